@@ -138,9 +138,9 @@ func (r *Result) Release() string { return release.FindString(r.Version) }
 func (c *Comparison) WriteText(w io.Writer) error {
 	var b strings.Builder
 	row := func(cells ...string) { fmt.Fprintf(&b, "| %s |\n", strings.Join(cells, " | ")) }
-	head := slices.Concat([]string{"case", "server", "rows/s", "dorisgo's rate", "p99 ms"}, costHead("row"), []string{"syncs", "check", "p50 ms"})
+	head := slices.Concat([]string{"case", "server", "rows/s", "dorisgo's rate", "p99 ms"}, costHead("row"), []string{"syncs", "check", "p50 ms"}, lagHead("rows"))
 	row(head...)
-	fmt.Fprintf(&b, "|---|---|%s---|---|--:|\n", strings.Repeat("--:|", len(head)-5))
+	fmt.Fprintf(&b, "|---|---|%s---|---|--:|--:|--:|\n", strings.Repeat("--:|", len(head)-7))
 	var ours *Result
 	versions := map[string]string{}
 	for _, r := range c.Medians() {
@@ -150,15 +150,15 @@ func (c *Comparison) WriteText(w io.Writer) error {
 		} else if !c.peers[i].syncs {
 			syncs = "no"
 		}
-		if r != ours && ours != nil && !ours.Failed() && !r.Failed() && r.Rate > 0 {
-			ratio = Figure(ours.Rate/r.Rate) + " ×"
+		if r != ours && ours != nil && !ours.Failed() && !r.Failed() && r.VisibleRate > 0 {
+			ratio = Figure(ours.VisibleRate/r.VisibleRate) + " ×"
 		}
-		row(slices.Concat([]string{title, r.Server, Figure(r.Rate), ratio, Figure(r.P99)}, r.costs(), []string{syncs, r.verdict(), Figure(r.P50)})...)
+		row(slices.Concat([]string{title, r.Server, Figure(r.Rate), ratio, Figure(r.P99)}, r.costs(), []string{syncs, r.verdict(), Figure(r.P50)}, r.lags())...)
 		if versions[r.Server] == "" {
 			versions[r.Server] = strings.TrimSpace(r.Server + " " + r.Release())
 		}
 	}
-	b.WriteString("\nA ratio above 1 favours dorisgo. A server that syncs has a write on disk before it answers.\n\n")
+	b.WriteString("\nA ratio above 1 favours dorisgo. It compares the rates until the last row was visible. A server that syncs has a write on disk before it answers.\n\n")
 	for _, p := range c.peers {
 		if name, ran := versions[p.title]; ran {
 			fmt.Fprintf(&b, "- %s %s\n", name, p.note)

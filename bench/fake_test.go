@@ -32,6 +32,8 @@ type fake struct {
 	// late is how many more times COUNT(*) finds nothing; each load sets it to delay.
 	late  atomic.Int64
 	delay int64
+	// txn, if set, is the transaction that loads name. It is visible once it was asked about delay times.
+	txn int64
 	// refuse makes every n-th INSERT fail.
 	refuse int64
 	n      atomic.Int64
@@ -87,7 +89,12 @@ func (s *fakeSession) Query(_ context.Context, sql []byte, w result.Writer) erro
 		if err := s.f.load(n); err != nil {
 			return err
 		}
-		return w.OK(result.OK{Affected: uint64(n)})
+		return w.OK(result.OK{Affected: uint64(n), Info: fmt.Appendf(nil, "{'txnId':'%d'}", s.f.txn)})
+	case bytes.HasPrefix(sql, []byte("SHOW TRANSACTION")):
+		if s.f.late.Add(-1) >= 0 {
+			return answer(w, 1, "PREPARE")
+		}
+		return answer(w, 1, "VISIBLE")
 	case bytes.HasPrefix(sql, []byte("SELECT COUNT(*)")):
 		if s.f.late.Add(-1) >= 0 {
 			return answer(w, 1, "0")
@@ -197,7 +204,7 @@ func (f *fake) serveHTTP(t *testing.T) (frontend, backend string) {
 			t.Error(err)
 		}
 		f.note(r.URL.Path + " " + r.Header.Get("group_commit"))
-		reply := map[string]any{"Status": "Success", "NumberLoadedRows": bytes.Count(body, []byte("\n"))}
+		reply := map[string]any{"Status": "Success", "TxnId": f.txn, "NumberLoadedRows": bytes.Count(body, []byte("\n"))}
 		if err := f.load(int64(bytes.Count(body, []byte("\n")))); err != nil {
 			reply = map[string]any{"Status": "Fail", "Message": err.Error()}
 		}

@@ -41,6 +41,8 @@ func Headlines() []Headline {
 	visible := func(mode string, rows, connections int) Ingest { return insert(Tables[1], rows, connections).In(mode) }
 	unique, many := insert(Tables[1], 100, 32), visible(Sync, 1, 300)
 	unique.Unique, many.Tables, many.Pace = true, 300, time.Second
+	rowStore, partial := unique, unique.In(Off) // partial updates use no group commit
+	rowStore.RowStore, partial.Partial = true, true
 	return []Headline{
 		{"insert-1", "INSERT, 1 row", inserts, insert(Tables[1], 1, 32)},
 		{"insert-100", "INSERT, 100 rows", inserts, insert(Tables[1], 100, 32)},
@@ -59,6 +61,9 @@ func Headlines() []Headline {
 		{"lines-1", "Influx lines, 1 line", lineWrites, lines(1, 500)},
 		{"lines-1-fewer", "Influx lines, 1 line", lineWrites, lines(1, 100)},
 		{"lines-10000", "Influx lines, 10,000 lines", lineWrites, lines(10_000, 4)},
+		{"sync-unique-100", "sync INSERT into a UNIQUE table, 100 rows", upserts, unique.In(Sync)},
+		{"row-store-100", "INSERT into a UNIQUE table with a row store, 100 rows", upserts, rowStore},
+		{"partial-100", "partial update, 100 rows", upserts, partial},
 	}
 }
 

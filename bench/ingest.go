@@ -3,6 +3,7 @@ package bench
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/dustin/go-humanize"
@@ -15,6 +16,8 @@ type Ingest struct {
 	Table *Table
 	// Unique takes a UNIQUE KEY table, and has every second row replace an earlier one.
 	Unique bool
+	// RowStore gives that table a row store. Partial gives it one more column, which the writers leave as it is.
+	RowStore, Partial bool
 	// RandomKeys scatters the first column, which otherwise rises.
 	RandomKeys bool
 	// Tokens gives each request a group_commit_token: a number of the session's for a prepared
@@ -92,8 +95,12 @@ func (c Ingest) ingest(ctx context.Context, s *session, r *Result, requests int6
 	}
 	l := loop{pace: c.Pace}
 	defer l.close()
-	w := writer{table: c.Table, unique: c.Unique, tokens: c.Tokens, randomKeys: c.RandomKeys, source: rows, format: c.Format, mode: c.Mode, batch: c.batch()}
+	w := writer{table: c.Table, unique: c.Unique, partial: c.Partial, tokens: c.Tokens, randomKeys: c.RandomKeys, source: rows, format: c.Format, mode: c.Mode, batch: c.batch()}
 	w.limit = requests * int64(w.batch)
+	stored := *c.Table
+	if c.Partial {
+		stored.columns = slices.Concat(stored.columns, []column{{"kept", "INT NULL", kindInt}})
+	}
 	names := make([]string, max(1, c.Tables))
 	for i := range names {
 		if c.Format == influxLines {
@@ -101,7 +108,7 @@ func (c Ingest) ingest(ctx context.Context, s *session, r *Result, requests int6
 			continue
 		}
 		names[i] = fmt.Sprint(scratchName(), i)
-		if err := s.driver.create(ctx, names[i], c.Table, model{unique: c.Unique, interval: c.Interval, walReplicas: c.WALReplicas}); err != nil {
+		if err := s.driver.create(ctx, names[i], &stored, model{unique: c.Unique, rowStore: c.RowStore, interval: c.Interval, walReplicas: c.WALReplicas}); err != nil {
 			return nil, err
 		}
 	}

@@ -38,6 +38,8 @@ type loop struct {
 	pass  *pass
 	// drain, if set, waits for the work that the server does after its answers.
 	drain func() error
+	// answered, if set, is shown each answer that reports success.
+	answered func(answer []byte, now time.Time)
 	// watcher, if set, is shown the pass a few times a second.
 	watcher func(*pass)
 	// query, if set, is what a soak asks beside the writers.
@@ -74,8 +76,9 @@ type pass struct {
 	// No transaction begins after limit, unless that is 0.
 	limit, elapsed time.Duration
 	count, bytes   int64
-	// lag is how long the loop's drain took after elapsed.
-	lag time.Duration
+	// lag is how long after elapsed the last row was visible, and longestLag how long any row was
+	// invisible after its answer.
+	lag, longestLag time.Duration
 	// bySecond has the count at the start of each second.
 	bySecond []int64
 	latency  Histogram
@@ -332,6 +335,9 @@ func (l *loop) succeeded(c *line, now time.Time, size int, rows int64) {
 	c.refusals = 0
 	if q.rows != anyRows && rows != q.rows {
 		l.mismatches.add(fmt.Sprintf("a statement found %d rows instead of %d", rows, q.rows), 1)
+	}
+	if l.answered != nil {
+		l.answered(c.in[:size], now)
 	}
 	l.pass.bytes += int64(len(q.bytes) + size)
 	if q.count > 0 {

@@ -86,7 +86,7 @@ func TestComparison(t *testing.T) {
 		return s.Serve(ctx, 0, func(context.Context) error { return errors.New("not yet") }, program)
 	}
 	steady := &Peer{title: "Steady", does: inserts, note: "is always the same.", measure: func(_ context.Context, _ string, _ Ingest, _ Options, r *Result) error {
-		r.Count, r.Rate, r.Version, r.unchecked = 1000, 1000, "1.2-beta", true
+		r.Count, r.Rate, r.VisibleRate, r.Version, r.unchecked = 1000, 1000, 1000, "1.2-beta", true
 		r.charge(time.Second)
 		return nil
 	}}
@@ -101,6 +101,7 @@ func TestComparison(t *testing.T) {
 	for _, r := range c.Results {
 		if r.Server == "dorisgo" {
 			r.Rate, r.P50, r.P99, r.Files, r.MostFiles, r.IdleAfter, r.CPUMicros, r.StillBusy = 2500, 2, 3, 7, 12, 4000, 8, r.Test == "INSERT, 1 row"
+			r.VisibleRate, r.LongestLag = 2000, 1500
 		}
 	}
 	var text bytes.Buffer

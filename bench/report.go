@@ -27,7 +27,7 @@ type Report struct {
 	Results []*Result `json:"results"`
 }
 
-// Medians returns, for each case and server, the round with the median rate.
+// Medians returns, for each case and server, the round with the median rate until visible.
 func (rep *Report) Medians() (medians []*Result) {
 	// A round may have several cases of one name: nth tells them apart.
 	type key struct {
@@ -47,7 +47,7 @@ func (rep *Report) Medians() (medians []*Result) {
 		rounds[k] = append(rounds[k], r)
 	}
 	for _, k := range order {
-		slices.SortFunc(rounds[k], func(a, b *Result) int { return cmp.Compare(a.Rate, b.Rate) })
+		slices.SortFunc(rounds[k], func(a, b *Result) int { return cmp.Compare(a.VisibleRate, b.VisibleRate) })
 		medians = append(medians, rounds[k][(len(rounds[k])-1)/2])
 	}
 	return medians
@@ -83,8 +83,19 @@ func (rep *Report) WriteText(w io.Writer) error {
 			fmt.Fprintln(t, strings.Join(append([]string{r.Test, r.Variant, r.Server}, r.costs()...), "\t"))
 		}
 	}
+	if slices.ContainsFunc(rep.Results, func(r *Result) bool { return r.VisibleRate < r.Rate || r.LongestLag > 0 }) {
+		fmt.Fprintf(t, "\ntest\tvariant\tserver\t%s\n", strings.Join(lagHead(rep.Unit), "\t"))
+		for _, r := range rep.Medians() {
+			fmt.Fprintln(t, strings.Join(append([]string{r.Test, r.Variant, r.Server}, r.lags()...), "\t"))
+		}
+	}
 	return t.Flush()
 }
+
+// lagHead names the cells of lags.
+func lagHead(unit string) []string { return []string{unit + "/s until visible", "longest lag s"} }
+
+func (r *Result) lags() []string { return []string{Figure(r.VisibleRate), Figure(r.LongestLag / 1e3)} }
 
 // costHead names the cells of costs.
 func costHead(unit string) []string {

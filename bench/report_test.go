@@ -13,7 +13,7 @@ import (
 func TestReport(t *testing.T) {
 	rep := Report{Title: "A <test>", Unit: "rows"}
 	for round, count := range []int64{9000, 250_000, 123_456} {
-		p := &pass{start: time.Unix(1e9, 0), elapsed: 2 * time.Second, count: count, bytes: 100 * count}
+		p := &pass{start: time.Unix(1e9, 0), elapsed: 2 * time.Second, count: count, bytes: 100 * count, longestLag: time.Second}
 		p.latency.addTimes(500*time.Microsecond, 9)
 		p.latency.Add(40 * time.Millisecond)
 		r := &Result{Server: "ours", Test: "async", Variant: "1 row, 2 connections", Connections: 2, Round: round + 1}

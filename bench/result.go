@@ -64,6 +64,8 @@ type Result struct {
 	PeakRSS int64 `json:"peakRSS"`
 	// Allocated is how many bytes Go allocated in the server for each of Count.
 	Allocated float64 `json:"allocatedBytes"`
+	// LongestLag is the longest time from the answer to an async write until its rows were visible.
+	LongestLag float64 `json:"longestLag"`
 
 	// counted is what the last check of the table found.
 	counted int64
@@ -82,6 +84,7 @@ func (r *Result) record(p *pass, u usage) {
 	r.Rate, r.QPS1, r.QPS5, r.QPS15 = p.rate(), p.recentRate(60), p.recentRate(300), p.recentRate(900)
 	r.VisibleRate, r.MBPerSecond = float64(p.count)/seconds, float64(p.bytes)/1e6/p.elapsed.Seconds()
 	r.Mean, r.P50, r.P99, r.P999, r.Max = ms(h.Mean()), ms(h.Quantile(0.5)), ms(h.Quantile(0.99)), ms(h.Quantile(0.999)), ms(h.Max())
+	r.LongestLag = ms(p.longestLag)
 	r.ClientCores = u.client.Seconds() / seconds
 	if u.server > 0 {
 		r.charge(u.server)

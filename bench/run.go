@@ -277,10 +277,15 @@ func (s *session) profile(ctx context.Context, d time.Duration) (wait func()) {
 
 // play returns once the server has done all that it acknowledged.
 func (s *session) play(ctx context.Context, l *loop, what string, d time.Duration) (*pass, error) {
+	finish := func(*pass) error { return nil }
+	if l.drain != nil && s.Doris {
+		finish = s.trackLag(ctx, l)
+	}
 	p, err := l.play(ctx, d, s.Timeout, func(p *pass) {
 		s.say(fmt.Sprintf("%s, %.0f s, %s/s", what, p.elapsed.Seconds(), commas(p.rate())))
 	})
-	if err == nil && l.drain != nil {
+	err = errors.Join(err, finish(p))
+	if err == nil && l.drain != nil && p.longestLag == 0 {
 		err = l.drain()
 		p.lag = time.Since(p.start) - p.elapsed
 	}

@@ -61,6 +61,17 @@ func TestIngest(t *testing.T) {
 	}
 }
 
+func TestLongestLag(t *testing.T) {
+	for _, format := range []Format{Text, JSON} {
+		f := &fake{txn: 7, delay: 2}
+		r, err := f.run(t, Ingest{Table: Tables[0], Format: format, Mode: Async, Connections: 1, Rows: 10})
+		wantError(t, err, "")
+		if r.LongestLag < float64(f.delay*lagResolution.Milliseconds()) || r.VisibleRate > r.Rate {
+			t.Errorf("%s: %+v", format, r)
+		}
+	}
+}
+
 // thrice ends after three requests to each table.
 type thrice struct{ Ingest }
 

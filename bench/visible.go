@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -68,7 +66,7 @@ func (c Visible) due(i int64) time.Duration {
 
 func (c Visible) run(ctx context.Context, s *session, r *Result) error {
 	return s.paced(ctx, r, model{interval: c.Interval}, c.Connections, "", func(ctx context.Context, w *rowWriters, p *pass) error {
-		sent := &sentRows{since: map[int64][]time.Time{}, seen: map[int64]time.Time{}}
+		sent := newSentRows(pollPause)
 		g, ctx := errgroup.WithContext(ctx)
 		g.Go(func() error { return sent.watch(ctx, s) })
 		g.Go(func() error {
@@ -104,66 +102,6 @@ func (c Visible) run(ctx context.Context, s *session, r *Result) error {
 		p.elapsed = p.limit
 		return nil
 	})
-}
-
-// sentRows are the times of rows, by transaction.
-type sentRows struct {
-	ended atomic.Bool
-
-	mu sync.Mutex
-	// since is when each row was sent, seen when the transaction was found visible.
-	since map[int64][]time.Time
-	seen  map[int64]time.Time
-	// pending are the transactions that are not seen yet.
-	pending map[int64]bool
-}
-
-func (t *sentRows) add(txnID int64, from time.Time) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.since[txnID] == nil {
-		if t.pending == nil {
-			t.pending = map[int64]bool{}
-		}
-		t.pending[txnID] = true
-	}
-	t.since[txnID] = append(t.since[txnID], from)
-}
-
-// watch asks about the oldest pending transaction until the writers have ended and none is
-// left. A read would do too, but it takes longer, and may hurry the commit.
-func (t *sentRows) watch(ctx context.Context, s *session) error {
-	for progress := time.Now(); ctx.Err() == nil; {
-		ended := t.ended.Load()
-		t.mu.Lock()
-		ids := slices.Collect(maps.Keys(t.pending))
-		t.mu.Unlock()
-		if len(ids) == 0 {
-			if ended {
-				return nil
-			}
-			time.Sleep(pollPause)
-			progress = time.Now()
-			continue
-		}
-		oldest := slices.Min(ids)
-		rows, err := s.admin.Query(fmt.Sprintf("SHOW TRANSACTION FROM %s WHERE id = %d", quote(s.Database), oldest))
-		switch {
-		case err != nil:
-			return err
-		case len(rows) == 1 && slices.Contains(rows[0], "VISIBLE"):
-			progress = time.Now()
-			t.mu.Lock()
-			t.seen[oldest] = progress
-			delete(t.pending, oldest)
-			t.mu.Unlock()
-		case time.Since(progress) > s.Timeout:
-			return fmt.Errorf("transaction %d is not visible after %s", oldest, s.Timeout)
-		default:
-			time.Sleep(pollPause)
-		}
-	}
-	return ctx.Err()
 }
 
 // ReadOwnWrites has each connection insert a row in async mode and select it, in turn. The

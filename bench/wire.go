@@ -2,7 +2,6 @@ package bench
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"crypto/sha1"
 	"encoding/binary"
@@ -10,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"strconv"
 	"strings"
 	"time"
 )
@@ -259,9 +257,8 @@ func (c *Conn) insert(sql string) (txnID int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	_, rest, _ := bytes.Cut(p, []byte("'txnId':'"))
-	id, _, _ := bytes.Cut(rest, []byte("'"))
-	if txnID, err = strconv.ParseInt(string(id), 10, 64); err != nil {
+	txnID = txnOf(p)
+	if txnID == 0 {
 		return 0, fmt.Errorf("the answer to an INSERT names no transaction: %q", p)
 	}
 	return txnID, nil

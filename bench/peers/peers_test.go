@@ -40,7 +40,7 @@ func TestOnlyWhatRanIsAResult(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 
-	r := &bench.Result{Rate: 12345, P50: 1.5, Version: "9.6.0 conda-forge"}
+	r := &bench.Result{Rate: 20000, VisibleRate: 12345, P50: 1.5, Version: "9.6.0 conda-forge"}
 	got := tab.markdown(map[cell]*bench.Result{{"t", "insert-1", mySQL}: r, {"t", "read", mySQL}: r})
 	if want := head + "| MySQL 9.6 | durable and visible | 12,300 | 1.50 |\n\n"; got != want {
 		t.Errorf("got\n%swant\n%s", got, want)

@@ -102,7 +102,7 @@ func (t table) markdown(results map[cell]*bench.Result) string {
 			case c.wait:
 				figures[i], release = bench.Figure(r.P50), r.Release()
 			default:
-				figures[i], release = bench.Figure(r.Rate), r.Release()
+				figures[i], release = bench.Figure(r.VisibleRate), r.Release()
 			}
 		}
 		if measured {
