@@ -20,6 +20,8 @@ const (
 	maxFailures = 100
 	// Publishes and replays also fail for a moment when another node restarts.
 	publishGrace, replayGrace = 5 * time.Second, time.Minute
+	// lagGrace outlasts an election and the take-over of a WAL.
+	lagGrace = 10 * time.Second
 )
 
 var failureKinds = map[storage.Work]fepb.Failure_Kind{
@@ -28,11 +30,8 @@ var failureKinds = map[storage.Work]fepb.Failure_Kind{
 
 // findings are what a heartbeat tells of what needs an operator.
 func (n *Node) findings() *fepb.Findings {
-	f := &fepb.Findings{Orphans: n.orphans.report()}
-	if list := n.failures.Load(); list != nil {
-		f.Failures = *list
-	}
-	return f
+	found := n.failures.Load()
+	return &fepb.Findings{Orphans: n.orphans.report(), Failures: found.GetFailures(), OldestInvisibleMs: found.GetOldestInvisibleMs()}
 }
 
 // findFailures keeps Node.failures up to date. It reads directories, for which no heartbeat
@@ -67,8 +66,14 @@ func (n *Node) findFailures() func(context.Context) error {
 		}
 		tables := n.Groups.Stats()
 		maps.DeleteFunc(waitsSince, func(id int64, _ time.Time) bool { return tables[id].Waiting == 0 })
+		var oldest time.Duration
 		for _, id := range slices.Sorted(maps.Keys(tables)) {
-			switch t := tables[id]; {
+			t := tables[id]
+			oldest = max(oldest, t.Lag)
+			if t.Overdue >= lagGrace {
+				add(&fepb.Failure{Kind: fepb.Failure_LAG, TableId: id, Reason: t.Lag.Truncate(time.Second).String()})
+			}
+			switch {
 			case t.Waiting == 0 || t.LastError == nil:
 			case waitsSince[id].IsZero():
 				waitsSince[id] = time.Now()
@@ -81,7 +86,7 @@ func (n *Node) findFailures() func(context.Context) error {
 				add(&fepb.Failure{Kind: fepb.Failure_WAL_ASIDE, TableId: tableID, Reason: string(reason), Path: path})
 			}
 		})
-		n.failures.Store(&list)
+		n.failures.Store(&fepb.Findings{Failures: list, OldestInvisibleMs: oldest.Milliseconds()})
 		return err
 	}
 }

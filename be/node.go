@@ -154,7 +154,7 @@ type Node struct {
 	// roomReturns is fepb.HeartbeatReply.RoomReturns of the last heartbeat.
 	roomReturns atomic.Uint64
 	// failures are what findFailures last found.
-	failures atomic.Pointer[[]*fepb.Failure]
+	failures atomic.Pointer[fepb.Findings]
 	// inflight are loads of FEs, which are admitted until Stop begins, requests the HTTP
 	// requests under way.
 	inflight, requests inflight.Counter

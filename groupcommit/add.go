@@ -34,13 +34,11 @@ func (m *Manager) Add(ctx context.Context, l *Load) (Ack, error) {
 		return m.AddAlone(ctx, l, nil)
 	}
 	for {
-		if err := m.mem.acquire(ctx, l.bytes(), m.running.Done()); err != nil {
+		if err := t.admitLoad(ctx, l); err != nil {
 			return Ack{}, err
 		}
 		j, err := t.join(ctx, l)
-		if err != nil || j.repeat {
-			m.mem.release(l.bytes())
-		}
+		t.settle(l, &j)
 		if err != nil {
 			return Ack{}, err
 		}
@@ -77,6 +75,8 @@ type joined struct {
 	repeat   bool
 	sync     bool // a repeat that wants to see the rows, whatever the first try asked for
 	switched SyncReason
+	// delay is how long at most the answer to an async load waits for the commit.
+	delay time.Duration
 }
 
 // join finds the place of a load. Until it returns without an error nothing of
@@ -194,6 +194,9 @@ func (j *joined) orphaned() bool {
 func (j *joined) wait(ctx context.Context) (Ack, error) {
 	g, duplicate := j.g, j.repeat && j.key != 0
 	if g.async && !j.sync && j.awaitFrame(ctx) {
+		if j.delay > 0 {
+			j.awaitDelay(ctx)
+		}
 		return Ack{Label: g.label, TxnID: g.txnID.Load(), Rows: j.rows, Async: true, Duplicate: duplicate}, nil
 	}
 	select {
@@ -231,6 +234,20 @@ func (j *joined) awaitFrame(ctx context.Context) (durable bool) {
 	case <-ctx.Done():
 	}
 	return false
+}
+
+// awaitDelay holds back the answer to a load whose rows are safe, but not so long that its client gives up.
+func (j *joined) awaitDelay(ctx context.Context) {
+	delay := j.delay
+	if deadline, ok := ctx.Deadline(); ok {
+		delay = min(delay, time.Until(deadline)/2)
+	}
+	select {
+	case <-j.g.done:
+	case <-j.g.ticket.parked:
+	case <-time.After(delay):
+	case <-ctx.Done():
+	}
 }
 
 // awaitRecovery waits until the table's WALs of earlier incarnations are taken over:

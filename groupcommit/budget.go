@@ -22,6 +22,8 @@ type budget struct {
 
 	mu    sync.Mutex
 	queue []*budgetWaiter
+	// overtaken is what overtake has given since a waiter was last served.
+	overtaken int64
 }
 
 type budgetWaiter struct {
@@ -45,6 +47,19 @@ func (b *budget) try(n int64) bool {
 
 // tryAcquire takes n bytes if they are free and nobody waits.
 func (b *budget) tryAcquire(n int64) bool { return b.queued.Load() == 0 && b.try(n) }
+
+// overtake takes n bytes that are not free, or that others wait for. It gives an eighth of the limit at most
+// until the first waiter is served, which bounds both the excess and that wait.
+func (b *budget) overtake(n int64) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.overtaken+n > b.limit.Load()/8 {
+		return false
+	}
+	b.overtaken += n
+	b.used.Add(n)
+	return true
+}
 
 // acquire takes n bytes and waits for them if it must.
 func (b *budget) acquire(ctx context.Context, n int64, stop <-chan struct{}) error {
@@ -89,7 +104,7 @@ func (b *budget) leave(w *budgetWaiter, err error) error {
 func (b *budget) serve() {
 	for len(b.queue) > 0 && b.try(b.queue[0].n) {
 		close(b.queue[0].ready)
-		b.queue = b.queue[1:]
+		b.queue, b.overtaken = b.queue[1:], 0
 		b.queued.Add(-1)
 	}
 }

@@ -48,7 +48,7 @@ func (h *held) free(t *table) {
 		t.m.blockPool.put(t.id, h.blk)
 	}
 	if h.bytes > 0 {
-		t.m.mem.release(h.bytes)
+		t.releaseMemory(h.bytes)
 	}
 	*h = held{}
 }

@@ -3,7 +3,7 @@
 // one group, one transaction, one version.
 //
 //	Add -> open group: rows to the block, record to the WAL -> ack (async)
-//	seal (bytes, interval, reader, memory, schema, stop) -> Write -> Commit -> ack (sync)
+//	seal (bytes, interval, reader, memory, backlog, schema, stop) -> Write -> Commit -> ack (sync)
 //	-> WAL unlinked -> group record released
 //
 // A group is an opening until its transaction has begun (open.go), then a queue that
@@ -69,4 +69,6 @@
 //     TestAnotherHoldersCommitProvesNothing, TestAFoundCopyAnswersNoRepeat.
 //  19. A holder that restarts commits all frames that the other one has, if that answers:
 //     TestTheLongerCopyWins.
+//  20. Async writers are slowed to the rate of their table's commits (throttle.go), and those of
+//     other tables are not: TestVisibilityIsBounded, TestLightTablesDoNotWaitForMemory.
 package groupcommit

@@ -155,6 +155,9 @@ func (q *queue) sealEarly() {
 // sealEarly looks at the open queues again, after a begin or a commit. t.mu is held.
 func (t *table) sealEarly() {
 	for _, q := range t.open {
+		if q.overdue {
+			q.sealWhenDue()
+		}
 		q.sealEarly()
 	}
 }
@@ -168,6 +171,9 @@ func (q *queue) enterLane() {
 		lane.committing++
 		lane.loads = q.loads
 		lane.sealed, lane.read, q.inLane = q.sealedAt, q.wanted, true
+		if q.async {
+			q.sample = q.t.throttle.seal(q.work)
+		}
 	}
 }
 
@@ -197,6 +203,9 @@ func (g *group) leaveLane() {
 	defer t.mu.Unlock()
 	if g.inLane {
 		g.inLane = false
+		if g.async {
+			t.throttle.finish(g.sample, g.resolved() && g.err == nil)
+		}
 		t.lane(g.async).committing--
 		t.sealEarly()
 	}

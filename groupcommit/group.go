@@ -35,6 +35,10 @@ type group struct {
 	number int
 	// inLane says that its lane counts it as committing; table.mu guards it.
 	inLane bool
+	// sample is set from then on if it is async.
+	sample sample
+	// first is when it got a load, and due when its interval ends; zero while it has no rows. table.mu guards them.
+	first, due time.Time
 	// epoch is that of the table when it took its loads; table.mu guards it.
 	epoch uint64
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 
 	"dorisgo/groupcommit/wal"
 )
@@ -59,6 +60,9 @@ func (p *parked) inspect() (unsound wal.Reason, detail, err error) {
 	p.t.mu.Lock()
 	defer p.t.mu.Unlock()
 	p.header, p.rows, p.epoch, p.witnessed = h, rows, h.TableEpoch, h.Witness() != 0
+	if rows > 0 && p.first.IsZero() {
+		p.first, p.due = time.UnixMilli(h.CreatedMs), p.since
+	}
 	for id, n := range seen {
 		p.seen.put(id, place{p.number, n})
 	}

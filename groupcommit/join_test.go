@@ -332,8 +332,11 @@ func TestALargeLoadIsRefusedWhole(t *testing.T) {
 	}{
 		"no block":        {func(_ *node, _ *calls, l *Load) { l.Encoded, l.Rows = []byte{0xff}, 0 }, doriserr.Corrupt},
 		"bytes behind it": {func(_ *node, _ *calls, l *Load) { l.Encoded = append(l.Encoded, 0) }, doriserr.Corrupt},
-		"no memory":       {func(n *node, _ *calls, _ *Load) { n.mem.try(n.mem.limit.Load()) }, doriserr.NotAdmitted},
-		"no transaction":  {func(_ *node, c *calls, _ *Load) { c.refuse("Begin", doriserr.SchemaChanged) }, doriserr.SchemaChanged},
+		"no memory": {func(n *node, _ *calls, _ *Load) {
+			n.mem.try(n.mem.limit.Load())
+			n.mem.overtake(n.mem.limit.Load() / 8)
+		}, doriserr.NotAdmitted},
+		"no transaction": {func(_ *node, c *calls, _ *Load) { c.refuse("Begin", doriserr.SchemaChanged) }, doriserr.SchemaChanged},
 		"a token in use": {func(n *node, _ *calls, l *Load) {
 			n.mustAdd(withToken("a", tableWithInterval(1, 60_000), true, 5, 1))
 			l.Token = withToken("a", tb, true, 0, 1).Token

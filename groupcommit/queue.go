@@ -3,6 +3,7 @@ package groupcommit
 import (
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"dorisgo/block"
@@ -21,8 +22,10 @@ type queue struct {
 	maxBytes int64
 	// next is when the group after this one should begin.
 	next time.Time
-	// first is when it got a load, due when its interval ends.
-	first, due time.Time
+	// work is that of its loads, if it is async.
+	work int64
+	// overdue says that its interval has ended, and it waits for a commit to end.
+	overdue bool
 	// timer seals it: at the end of its lifetime or, once it has a load, of its interval.
 	timer *time.Timer
 	early
@@ -41,10 +44,25 @@ func (t *table) addSpare(k key, b *batch, closes time.Time) {
 		if q.loads == 0 {
 			q.seal(SealIdle)
 		} else {
-			q.seal(SealInterval)
+			q.sealWhenDue()
 		}
 	})
 	t.spare[k] = q
+}
+
+// maxCommitting is how many async groups of a table are committed at a time before the next one stays open beyond
+// its interval. If a commit takes longer than the interval, groups would otherwise queue up without end.
+const maxCommitting = 2
+
+// sealWhenDue is called once q's interval has ended, and again after each commit. t.mu is held.
+func (q *queue) sealWhenDue() {
+	left := time.Until(q.closes)
+	q.overdue = q.async && q.t.open[q.key] == q && q.t.asyncLane.committing >= maxCommitting && left > 0
+	if q.overdue {
+		q.timer.Reset(left)
+	} else {
+		q.seal(SealInterval)
+	}
 }
 
 // seal ends the collecting: the batch is committed. t.mu is held.
@@ -105,15 +123,22 @@ func (q *queue) append(l *Load, now time.Time) (*wal.Pending, error) {
 	// A group that takes half of the memory of all queues is committed while the
 	// other half fills: if it had all of it, loads would have to wait for the commit.
 	share := q.t.m.mem.limit.Load() / 2
+	maxWork := int64(math.MaxInt64)
+	if q.async {
+		q.work += l.work()
+		maxWork = q.t.throttle.groupLimit(q.t.asyncLane.committing)
+	}
+	filling := q.bytes >= min(q.maxBytes, share)/2 || len(q.tokens.loads) >= maxTokens/2 || q.work >= maxWork/4
 	switch {
 	case q.bytes >= q.maxBytes:
 		q.seal(SealBytes)
 	case len(q.tokens.loads) >= maxTokens:
 		q.seal(SealTokens)
-	case q.bytes >= share, q.t.m.mem.pressed():
+	case q.bytes >= share, q.t.m.mem.pressed() && !q.t.light(0):
 		q.seal(SealMemory)
-	case q.loads > 1 && !q.prompt() && (!now.Before(q.next) || q.bytes >= min(q.maxBytes, share)/2 || len(q.tokens.loads) >= maxTokens/2) &&
-		q.t.spare[q.key] == nil && q.t.opening[q.key] == nil:
+	case q.work >= maxWork:
+		q.seal(SealBacklog)
+	case q.loads > 1 && !q.prompt() && (!now.Before(q.next) || filling) && q.t.spare[q.key] == nil && q.t.opening[q.key] == nil:
 		q.t.launch(q.tbl, q.key)
 	case q.loads == 1:
 		q.started()

@@ -2,6 +2,7 @@ package groupcommit
 
 import (
 	"cmp"
+	"slices"
 	"sync/atomic"
 	"time"
 )
@@ -16,6 +17,7 @@ const (
 	SealAuto     SealReason = "auto"   // the automatic interval
 	SealReader   SealReason = "reader" // a reader waits for its rows, or a load that was switched to sync
 	SealMemory   SealReason = "memory"
+	SealBacklog  SealReason = "backlog" // the commit of more rows would take too long
 	SealSchema   SealReason = "schema"
 	SealOrder    SealReason = "order"
 	SealTokens   SealReason = "tokens"
@@ -60,6 +62,10 @@ type TableStats struct {
 	Waiting   int
 	LastError error
 	Open      []OpenGroup
+	// Lag is the age of the oldest async row that is not visible. Overdue is how long ago the interval of such a row ended, at most.
+	Lag, Overdue time.Duration
+	// Throttled adds up how long async loads have waited for commits to catch up.
+	Throttled time.Duration
 }
 
 // OpenGroup is a group that has loads and takes more.
@@ -81,9 +87,11 @@ func (m *Manager) Stats() map[int64]TableStats {
 	m.eachTable(func(t *table) {
 		groups := t.groups()
 		copies, why := t.failingCopies()
+		lag, overdue := t.lag()
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		s := TableStats{DBID: t.dbID, Groups: groups, Waiting: t.waiting() + copies, LastError: cmp.Or(why, t.lastErr)}
+		s.Lag, s.Overdue, s.Throttled = lag, overdue, time.Duration(t.throttled.Load())
 		for _, q := range t.open {
 			if q.loads > 0 {
 				s.Open = append(s.Open, OpenGroup{q.async, q.loads, q.rows, q.bytes, q.maxBytes, q.first, q.due})
@@ -92,4 +100,21 @@ func (m *Manager) Stats() map[int64]TableStats {
 		out[t.id] = s
 	})
 	return out
+}
+
+// lag is TableStats.Lag and Overdue. It includes the closed WALs that are kept for other backends.
+func (t *table) lag() (lag, overdue time.Duration) {
+	for _, line := range append(t.copyLines(), t) {
+		line.mu.Lock()
+		dropped := slices.ContainsFunc(line.parked, func(p *parked) bool { return p.state == recycled })
+		for _, r := range line.seen {
+			for _, g := range r.groups {
+				if !dropped && g != nil && g.async && !g.first.IsZero() && !g.resolved() {
+					lag, overdue = max(lag, time.Since(g.first)), max(overdue, time.Since(g.due))
+				}
+			}
+		}
+		line.mu.Unlock()
+	}
+	return lag, overdue
 }

@@ -25,6 +25,12 @@ type table struct {
 	dbID int64
 	name string
 
+	throttle *throttle
+	// throttled adds up how long loads waited for it, in nanoseconds.
+	throttled atomic.Int64
+	// held is what the table's groups hold of the memory budget.
+	held atomic.Int64
+
 	// mu is the queue lock: a load gets its place in the block and in the WAL
 	// under it.
 	mu sync.Mutex
@@ -61,7 +67,7 @@ type table struct {
 
 func newTable(m *Manager, dbID, id int64, name string) *table {
 	return &table{
-		m: m, id: id, dbID: dbID, name: name, wake: make(chan struct{}, 1),
+		m: m, id: id, dbID: dbID, name: name, throttle: newThrottle(), wake: make(chan struct{}, 1),
 		open: map[key]*queue{}, spare: map[key]*queue{}, opening: map[key]*opening{},
 	}
 }
@@ -84,8 +90,9 @@ func (t *table) queueFor(tb *meta.Table, async bool, now time.Time) (*queue, *op
 	}
 	delete(t.spare, k)
 	t.open[k] = q
-	present := t.m.opts.Present(tb)
-	q.interval, q.auto = max(present.GroupInterval(), t.m.opts.Pace(t.id)), present.AutoInterval()
+	present, pace := t.m.opts.Present(tb), t.m.opts.Pace(t.id)
+	q.interval, q.auto = max(present.GroupInterval(), pace), present.AutoInterval()
+	t.throttle.follow(present, pace)
 	q.maxBytes = int64(tb.Props.GroupCommitDataBytes)
 	return q, nil
 }

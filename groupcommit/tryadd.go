@@ -11,7 +11,7 @@ func (m *Manager) TryAdd(l *Load) (j Joined, ok bool) {
 		return Joined{}, false
 	}
 	t := m.table(l.Table.DBID, l.Table.ID, l.Table.Name)
-	if !t.admitted.Load() || l.bytes() >= m.wals.Available()/10*8 || !m.mem.tryAcquire(l.bytes()) {
+	if !t.admitted.Load() || l.bytes() >= m.wals.Available()/10*8 || !t.tryAdmitLoad(l) {
 		return Joined{}, false
 	}
 	in, wait, err := t.tryJoin(l, true)
@@ -20,9 +20,7 @@ func (m *Manager) TryAdd(l *Load) (j Joined, ok bool) {
 		wait.waiters--
 		t.mu.Unlock()
 	}
-	if err != nil || wait != nil || in.repeat {
-		m.mem.release(l.bytes())
-	}
+	t.settle(l, &in)
 	if err != nil || wait != nil || in.repeat && !in.g.async {
 		return Joined{}, false
 	}
@@ -38,4 +36,4 @@ func (j *Joined) Wait(ctx context.Context) (Ack, error) { return j.j.wait(ctx) }
 
 // Together reports whether both loads are in the same group: what they wait for
 // comes at about the same time.
-func (j *Joined) Together(o *Joined) bool { return j.j.g == o.j.g }
+func (j *Joined) Together(o *Joined) bool { return j.j.g == o.j.g && j.j.delay == o.j.delay }

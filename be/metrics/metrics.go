@@ -78,8 +78,10 @@ var (
 	groupLoads  = List.Counter("dorisgo_be_group_commit_loads_total", "loads", "Loads that joined a group: INSERTs and Stream Loads with group commit.")
 	repeats     = List.Counter("dorisgo_be_group_commit_repeats_total", "loads", "Retries of loads that were recognized by their token and not stored again, by when they were recognized: `joined` (on arrival, because the first try was in a group on this backend) or `left_out` (only at the commit, so the group was written again without the retry).", "found")
 	groupRows   = List.Counter("dorisgo_be_group_commit_rows_total", "rows", "Rows of the loads that joined a group.")
-	commits     = List.Counter("dorisgo_be_group_commits_total", "groups", "Groups that were committed, by why they were sealed: `interval` (the interval ended), `auto` (the automatic interval ended), `reader` (a statement waited for their rows), `bytes` (size limit), `tokens` (limit on tokens), `memory` (memory limit), `wal` (the WAL file failed), `witness` (the WAL's second copy failed), `schema` (the table was altered), `order` (a later write to a UNIQUE KEY table waited for them), `asked` (a statement waited for their commit), `stop` (the node was stopping), `replay` (committed from the WAL after a failure or restart).", "sealed")
+	commits     = List.Counter("dorisgo_be_group_commits_total", "groups", "Groups that were committed, by why they were sealed: `interval` (the interval ended), `auto` (the automatic interval ended), `reader` (a statement waited for their rows), `bytes` (size limit), `tokens` (limit on tokens), `memory` (memory limit), `backlog` (a larger group would take too long to commit), `wal` (the WAL file failed), `witness` (the WAL's second copy failed), `schema` (the table was altered), `order` (a later write to a UNIQUE KEY table waited for them), `asked` (a statement waited for their commit), `stop` (the node was stopping), `replay` (committed from the WAL after a failure or restart).", "sealed")
 	seconds     = List.Histogram("dorisgo_be_group_commit_seconds", "seconds", "Time from the sealing of a group to its commit. Clients in `sync_mode` wait that long after the interval.")
+	lag         = List.Gauge("dorisgo_be_oldest_invisible_row_seconds", "seconds", "Age of a table's oldest row that was acknowledged in `async_mode` and is not visible yet; 0 if there is none.", "table_id")
+	throttled   = List.Counter("dorisgo_be_group_commit_throttled_seconds_total", "seconds", "How long a table's loads in `async_mode` were made to wait because its commits were behind.", "table_id")
 	groupFailed = List.Counter("dorisgo_be_group_commit_failures_total", "groups", "Groups in `sync_mode` that failed: their clients got an error and nothing was stored.")
 	switched    = List.Counter("dorisgo_be_group_commit_async_to_sync_total", "loads", "Loads in `async_mode`, INSERTs included, that had to wait for their commit, for any reason.")
 	noWitness   = List.Counter("dorisgo_be_group_commit_no_witness_total", "loads", "Loads in `async_mode` that had to wait for their commit because no other backend could keep the second copy of the WAL.")
@@ -177,6 +179,11 @@ func (m *Metrics) Collect(ch chan<- prometheus.Metric) {
 	system(ch)
 	if m.groups == nil {
 		return
+	}
+	for id, t := range m.groups.Stats() {
+		table := strconv.FormatInt(id, 10)
+		lag.Send(ch, t.Lag.Seconds(), table)
+		throttled.Send(ch, t.Throttled.Seconds(), table)
 	}
 	c := m.groups.Counters()
 	groupLoads.Send(ch, float64(c.Loads.Load()))

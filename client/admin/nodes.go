@@ -127,6 +127,8 @@ type Backend struct {
 	// RecycleBin and Trash take disk space besides Data.
 	RecycleBin *Bytes `json:"recycle_bin_bytes" table:"-"`
 	Trash      *Bytes `json:"trash_bytes" table:"-"`
+	// OldestInvisibleRowMs is the age of the oldest row that it has acknowledged and that is not visible, if there is one.
+	OldestInvisibleRowMs int64 `json:"oldest_invisible_row_ms,omitempty" table:"-"`
 }
 
 // contents says what takes the space of the disks, as far as that is known. The rest is the
@@ -163,9 +165,12 @@ func Backends(ctx context.Context, c Runner) ([]Backend, error) {
 			Replicas: r.number("TabletNum"), Data: r.size("DataUsedCapacity"), Free: r.size("AvailCapacity"), Total: r.size("TotalCapacity"),
 			HTTPPort: Port(r.number("HttpPort")), Version: build(r["Version"]), Problem: r["ErrMsg"], Trash: r.size("TrashUsedCapacity"),
 		}
-		var status struct{ RecycleBinBytes *Bytes }
+		var status struct {
+			RecycleBinBytes      *Bytes
+			OldestInvisibleRowMs int64
+		}
 		if json.Unmarshal([]byte(r["Status"]), &status) == nil {
-			b.RecycleBin = status.RecycleBinBytes
+			b.RecycleBin, b.OldestInvisibleRowMs = status.RecycleBinBytes, status.OldestInvisibleRowMs
 		}
 		if used, err := strconv.ParseFloat(strings.TrimSuffix(r["UsedPct"], " %"), 64); err == nil {
 			b.UsedPercent = &used

@@ -217,6 +217,7 @@ func (s *Status) WriteText(w io.Writer) error {
 		}
 	}
 	fmt.Fprintln(w)
+	s.writeLag(w)
 	if err := writeRoutineLoads(w, s.RoutineLoads); err != nil {
 		return err
 	}
@@ -225,6 +226,16 @@ func (s *Status) WriteText(w io.Writer) error {
 		return err
 	}
 	return s.writeProblems(w)
+}
+
+func (s *Status) writeLag(w io.Writer) {
+	var oldest int64
+	for _, b := range s.Backends {
+		oldest = max(oldest, b.OldestInvisibleRowMs)
+	}
+	if oldest > 0 {
+		fmt.Fprintf(w, "ASYNC WRITES\n  the oldest row that is not visible yet is %.1f s old\n", float64(oldest)/1000)
+	}
 }
 
 func (s *Status) writeProblems(w io.Writer) error {

@@ -31,6 +31,7 @@ func TestFindingsAreProblems(t *testing.T) {
 		{&fepb.Failure{Kind: fepb.Failure_PUBLISH, PartitionId: part, Reason: "no memory"}, "publish", "cannot publish committed rows of table db.t: no memory", "mem_limit"},
 		{&fepb.Failure{Kind: fepb.Failure_FLUSH, PartitionId: part, Reason: "no space"}, "flush", "table db.t: no space", "full disk"},
 		{&fepb.Failure{Kind: fepb.Failure_COMPACTION, PartitionId: part, Reason: "no memory"}, "compaction", "cannot compact the files of table db.t", "five minutes"},
+		{&fepb.Failure{Kind: fepb.Failure_LAG, TableId: tb.ID, Reason: "12s"}, "lag", "table db.t that were acknowledged 12s ago", "not visible yet is 12.3 s old"},
 		{&fepb.Failure{Kind: fepb.Failure_REPLAY, TableId: tb.ID, Reason: "few replicas"}, "replay", "table db.t: few replicas", "backends that are down"},
 		{&fepb.Failure{Kind: fepb.Failure_WAL_ASIDE, TableId: tb.ID, Reason: "damaged", Path: "/w/f"}, "wal_set_aside", "table db.t as damaged", "wal salvage /w/f"},
 		{&fepb.Failure{Kind: fepb.Failure_WAL_ASIDE, TableId: 7, Reason: "unknown", Path: "/w/f"}, "wal_set_aside", "table 7 as unknown", "wal export /w/f"},
@@ -38,10 +39,10 @@ func TestFindingsAreProblems(t *testing.T) {
 		{&fepb.Failure{Kind: 99, PartitionId: part, Reason: "of a newer build"}, "", "", ""},
 	} {
 		failures := []*fepb.Failure{tc.failure}
-		if tc.failure.Path == "" {
+		if tc.failure.PartitionId != 0 {
 			failures = append(failures, tc.failure) // another tablet of the table
 		}
-		w.beats = map[int64]cluster.Beat{backend: {Findings: &fepb.Findings{Failures: failures}}}
+		w.beats = map[int64]cluster.Beat{backend: {Findings: &fepb.Findings{Failures: failures, OldestInvisibleMs: 12300}}}
 		if got := strings.TrimSpace(shown(tb, must(t, run, showProblemsSQL), "Kind")); got != tc.kind {
 			t.Errorf("%v: kinds %q", tc.failure, got)
 		}

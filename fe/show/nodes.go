@@ -99,6 +99,9 @@ func showBackends(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 			if !has.recycled.unreported {
 				status += `,"recycleBinBytes":` + itoa(has.recycled.bytes)
 			}
+			if ms := told.Findings.GetOldestInvisibleMs(); ms > 0 && b.Alive {
+				status += `,"oldestInvisibleRowMs":` + itoa(ms)
+			}
 			if told.TrashBytes != nil {
 				trash = byteText(*told.TrashBytes)
 			}

@@ -20,6 +20,7 @@ import (
 // The kinds of problems, as SHOW PROC and the label of the metric have them.
 const (
 	problemInvisible      = "invisible"
+	problemLag            = "lag"
 	problemPublish        = "publish"
 	problemFlush          = "flush"
 	problemCompaction     = "compaction"
@@ -35,7 +36,7 @@ const (
 
 // ProblemKinds are all values of Problem.Kind.
 var ProblemKinds = []string{
-	problemInvisible, problemPublish, problemFlush, problemCompaction, problemReplay, problemWALQuarantined, problemDamaged, problemUnreconciled, problemErased, problemOrphans,
+	problemInvisible, problemLag, problemPublish, problemFlush, problemCompaction, problemReplay, problemWALQuarantined, problemDamaged, problemUnreconciled, problemErased, problemOrphans,
 	problemDiskFull, problemRoutineLoad,
 }
 
@@ -138,6 +139,8 @@ func damagedTablets(st *meta.State) (list []Problem) {
 
 const cureFull = "remove other programs' files, drop tables with FORCE, empty the recycle bin (SHOW CATALOG RECYCLE BIN), or add a disk or a backend. Loads resume by themselves"
 
+const cureLag = "end any long transaction on the table, start the nodes that are down, or give the backends more CPU time or faster disks. The rows are safe: do not load them again"
+
 // damagedIn are the tablets of a table of which every replica lacks a version.
 func damagedIn(st *meta.State, t *meta.Table) (ids []int64) {
 	for _, p := range t.Partitions {
@@ -184,6 +187,8 @@ func backendFailures(st *meta.State, b *meta.Backend, failures []*fepb.Failure) 
 			list = append(list, Problem{problemWALQuarantined, b.ID, on, what, cureQuarantined(f)})
 		case f.Kind == fepb.Failure_DISK_FULL:
 			list = append(list, Problem{problemDiskFull, b.ID, on, fmt.Sprintf("%s refuses loads for lack of space in %s: %s", backend, f.Path, f.Reason), cureFull})
+		case f.Kind == fepb.Failure_LAG && on.Table != "":
+			list = append(list, Problem{problemLag, b.ID, on, fmt.Sprintf("%s has rows of %s that were acknowledged %s ago and are not visible yet", backend, table, f.Reason), cureLag})
 		case !known || on.Table == "": // of a newer build, or of rows that were given up
 		case !slices.ContainsFunc(list, func(p Problem) bool { return p.Kind == work.kind && p.On == on }):
 			list = append(list, Problem{work.kind, b.ID, on, fmt.Sprintf("%s cannot %s %s: %s", backend, work.verb, table, f.Reason), work.cure})

@@ -66,3 +66,10 @@ tests:
   promql_expr_test:
   - {expr: 'count(ALERTS{alertname="DorisgoNoWitness",alertstate="firing"})', eval_time: 11m, exp_samples: []}
   - {expr: 'count(ALERTS{alertname="DorisgoNoWitness",alertstate="firing"})', eval_time: 25m, exp_samples: [{value: 1}]}
+# Rows are late for a moment when a node restarts.
+- input_series:
+  - {series: 'dorisgo_fe_problems{job="dorisgo",kind="lag"}', values: 0x3 1 0x9 1x10}
+  interval: 1m
+  promql_expr_test:
+  - {expr: 'count(ALERTS{alertname="DorisgoVisibilityLag",alertstate="firing"})', eval_time: 10m, exp_samples: []}
+  - {expr: 'count(ALERTS{alertname="DorisgoVisibilityLag",alertstate="firing"})', eval_time: 22m, exp_samples: [{value: 1}]}

@@ -141,6 +141,8 @@ const (
 	Failure_WAL_ASIDE  Failure_Kind = 5
 	// The BE has erased a partition that metadata which went back still have.
 	Failure_ERASED Failure_Kind = 6
+	// Acknowledged rows are invisible long after their interval. The reason is the age of the oldest.
+	Failure_LAG Failure_Kind = 7
 	// The storage root at path refuses loads for lack of space.
 	Failure_DISK_FULL Failure_Kind = 20
 )
@@ -155,6 +157,7 @@ var (
 		4:  "REPLAY",
 		5:  "WAL_ASIDE",
 		6:  "ERASED",
+		7:  "LAG",
 		20: "DISK_FULL",
 	}
 	Failure_Kind_value = map[string]int32{
@@ -165,6 +168,7 @@ var (
 		"REPLAY":     4,
 		"WAL_ASIDE":  5,
 		"ERASED":     6,
+		"LAG":        7,
 		"DISK_FULL":  20,
 	}
 )
@@ -1695,11 +1699,13 @@ func (x *FlightPort) GetProxyPort() int32 {
 
 // Findings are what a BE has that needs an operator.
 type Findings struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Failures      []*Failure             `protobuf:"bytes,1,rep,name=failures,proto3" json:"failures,omitempty"`
-	Orphans       []*OrphanPartition     `protobuf:"bytes,2,rep,name=orphans,proto3" json:"orphans,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Failures []*Failure             `protobuf:"bytes,1,rep,name=failures,proto3" json:"failures,omitempty"`
+	Orphans  []*OrphanPartition     `protobuf:"bytes,2,rep,name=orphans,proto3" json:"orphans,omitempty"`
+	// The age of the oldest async row that the BE has acknowledged, and that is not visible.
+	OldestInvisibleMs int64 `protobuf:"varint,3,opt,name=oldest_invisible_ms,json=oldestInvisibleMs,proto3" json:"oldest_invisible_ms,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Findings) Reset() {
@@ -1744,6 +1750,13 @@ func (x *Findings) GetOrphans() []*OrphanPartition {
 		return x.Orphans
 	}
 	return nil
+}
+
+func (x *Findings) GetOldestInvisibleMs() int64 {
+	if x != nil {
+		return x.OldestInvisibleMs
+	}
+	return 0
 }
 
 // Failure is work that keeps failing, or a WAL file that was set aside.
@@ -6147,16 +6160,17 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\vpublic_host\x18\x03 \x01(\tR\n" +
 	"publicHost\x12\x1d\n" +
 	"\n" +
-	"proxy_port\x18\x04 \x01(\x05R\tproxyPort\"v\n" +
+	"proxy_port\x18\x04 \x01(\x05R\tproxyPort\"\xa6\x01\n" +
 	"\bFindings\x121\n" +
 	"\bfailures\x18\x01 \x03(\v2\x15.dorisgo.fepb.FailureR\bfailures\x127\n" +
-	"\aorphans\x18\x02 \x03(\v2\x1d.dorisgo.fepb.OrphanPartitionR\aorphans\"\x96\x02\n" +
+	"\aorphans\x18\x02 \x03(\v2\x1d.dorisgo.fepb.OrphanPartitionR\aorphans\x12.\n" +
+	"\x13oldest_invisible_ms\x18\x03 \x01(\x03R\x11oldestInvisibleMs\"\x9f\x02\n" +
 	"\aFailure\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.dorisgo.fepb.Failure.KindR\x04kind\x12\x19\n" +
 	"\btable_id\x18\x02 \x01(\x03R\atableId\x12!\n" +
 	"\fpartition_id\x18\x03 \x01(\x03R\vpartitionId\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x12\n" +
-	"\x04path\x18\x05 \x01(\tR\x04path\"q\n" +
+	"\x04path\x18\x05 \x01(\tR\x04path\"z\n" +
 	"\x04Kind\x12\v\n" +
 	"\aUNKNOWN\x10\x00\x12\v\n" +
 	"\aPUBLISH\x10\x01\x12\t\n" +
@@ -6167,7 +6181,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x06REPLAY\x10\x04\x12\r\n" +
 	"\tWAL_ASIDE\x10\x05\x12\n" +
 	"\n" +
-	"\x06ERASED\x10\x06\x12\r\n" +
+	"\x06ERASED\x10\x06\x12\a\n" +
+	"\x03LAG\x10\a\x12\r\n" +
 	"\tDISK_FULL\x10\x14\"\xd1\x02\n" +
 	"\x0fOrphanPartition\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x0e\n" +

@@ -28,6 +28,11 @@
   for: 5m
   labels: {severity: critical}
   annotations: {summary: Committed rows are not published, runbook: "docs/alerts.md#dorisgorowsnotvisible"}
+- alert: DorisgoVisibilityLag
+  expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind="lag"}[2m])) > 0
+  for: 5m
+  labels: {severity: warning}
+  annotations: {summary: Acknowledged rows become visible late, runbook: "docs/alerts.md#dorisgovisibilitylag"}
 - alert: DorisgoTabletDamaged
   expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind="damaged_tablet"}[2m])) > 0
   for: 5m

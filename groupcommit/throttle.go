@@ -1,0 +1,176 @@
+package groupcommit
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"dorisgo/meta"
+)
+
+// A WAL takes rows faster than they can be committed. This file keeps the async rows that are not yet
+// visible to what their table can commit in a second or two (docs/internals/protocol/groups.md#backpressure).
+
+const (
+	// Work is measured in bytes. Each row counts for rowWork more, since sorting it and looking up its key
+	// cost the same however short it is.
+	rowWork = 128
+	// A table is assumed to commit firstCapacity of work a second until it is measured, and never less than minCapacity.
+	firstCapacity, minCapacity = 16 << 20, 4 << 20
+	// The horizon is how long the pending work may take. It is well below the 3 s that are promised, so that
+	// commits can become much slower without warning. A long interval adds to it: a group that is sealed early has time to spare.
+	minHorizon, maxHorizon = 800 * time.Millisecond, 2500 * time.Millisecond
+	// minShare of the capacity is admitted even while nothing is committed, so that light loads outlast an outage.
+	minShare = 0.1
+	// throttleStep is how often the first waiter looks at the rate again, and how much unused rate is saved up.
+	throttleStep = 10 * time.Millisecond
+)
+
+func (l *Load) work() int64 { return l.bytes() + rowWork*int64(l.Rows) }
+
+// throttle admits the async loads of one table at the rate at which they become visible.
+type throttle struct {
+	// first is held by the load that is admitted next. The others wait for it in the order of their arrival.
+	first chan struct{}
+
+	mu sync.Mutex
+	// capacity is the work that the table commits in a second, and horizon is in seconds.
+	capacity, horizon float64
+	// pending is the work that was admitted and is neither visible nor parked. committed is all that became visible so far.
+	pending, committed int64
+	// ahead is how far the admitted work was ahead of the rate, at the time of the last look.
+	ahead  float64
+	looked time.Time
+}
+
+func newThrottle() *throttle {
+	return &throttle{first: make(chan struct{}, 1), capacity: firstCapacity, horizon: minHorizon.Seconds()}
+}
+
+// follow takes the horizon from the table's interval and from Options.Pace. Commits into thousands of tablets
+// have such a fixed cost that the usual horizon would leave no time for their rows.
+func (th *throttle) follow(tb *meta.Table, pace time.Duration) {
+	th.mu.Lock()
+	defer th.mu.Unlock()
+	th.horizon = min(minHorizon+fixedInterval(tb)/8+min(5*pace, minHorizon), maxHorizon).Seconds()
+}
+
+// fixedInterval is how long a table's rows are meant to wait in an open group: not at all if its interval is automatic.
+func fixedInterval(tb *meta.Table) time.Duration {
+	if tb.AutoInterval() {
+		return 0
+	}
+	return tb.GroupInterval()
+}
+
+// window is the pending work at which writers are as fast as the commits. th.mu is held.
+func (th *throttle) window() float64 { return th.capacity * th.horizon }
+
+// take admits work and returns 0, or returns how long it has to wait at the present rate.
+func (th *throttle) take(work int64) time.Duration {
+	th.mu.Lock()
+	defer th.mu.Unlock()
+	if full := float64(th.pending) / th.window(); full > 0.75 {
+		rate, now := th.capacity*max(1/(full*full), minShare), time.Now()
+		th.ahead = max(th.ahead-rate*now.Sub(th.looked).Seconds(), -rate*throttleStep.Seconds())
+		th.looked = now
+		if th.ahead > 0 {
+			return seconds(th.ahead/rate) + time.Millisecond
+		}
+		th.ahead += float64(work)
+	} else {
+		th.ahead = 0
+	}
+	th.pending += work
+	return 0
+}
+
+func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
+
+// tryAdmit is admit without a wait.
+func (th *throttle) tryAdmit(work int64) bool { return len(th.first) == 0 && th.take(work) == 0 }
+
+// admit waits until the work may be added. Then it is pending until cancel, or the end of its group.
+func (th *throttle) admit(ctx context.Context, work int64, stop <-chan struct{}) error {
+	turn, again := th.first, (<-chan time.Time)(nil)
+	defer func() {
+		if turn == nil {
+			<-th.first
+		}
+	}()
+	for {
+		select {
+		case turn <- struct{}{}:
+			turn = nil
+		case <-again:
+		case <-stop:
+			return errStopping
+		case <-ctx.Done():
+			return notJoined(ctx, "the table's commits to catch up with its writers", nil)
+		}
+		wait := th.take(work)
+		if wait == 0 {
+			return nil
+		}
+		again = time.After(min(wait, throttleStep))
+	}
+}
+
+// cancel takes back work that was admitted, and joined no async group.
+func (th *throttle) cancel(work int64) {
+	th.mu.Lock()
+	defer th.mu.Unlock()
+	th.pending -= work
+}
+
+// groupLimit is the work at which a group is sealed. It grows with the number of groups that are being committed:
+// more of them would only queue up, and each commit has a fixed cost.
+func (th *throttle) groupLimit(committing int) int64 {
+	th.mu.Lock()
+	defer th.mu.Unlock()
+	return int64(th.window() / 4 * float64(1+committing))
+}
+
+// delay is how long at most the answer to a load waits for the commit. It is 0 unless the load is so large that
+// pacing those around it cannot keep the bound.
+func (th *throttle) delay(work int64) time.Duration {
+	th.mu.Lock()
+	defer th.mu.Unlock()
+	if float64(work) < th.window()/2 {
+		return 0
+	}
+	return seconds(float64(th.pending) / th.capacity)
+}
+
+// sample is a group's work, and what the throttle knew when the group was sealed.
+type sample struct {
+	sealedAt        time.Time
+	work, committed int64
+	capacity        float64
+}
+
+// seal notes that the commit of a group's work begins.
+func (th *throttle) seal(work int64) sample {
+	th.mu.Lock()
+	defer th.mu.Unlock()
+	return sample{time.Now(), work, th.committed, th.capacity}
+}
+
+// finish notes that a group is committed or parked, and learns from how long that took.
+func (th *throttle) finish(s sample, committed bool) {
+	th.mu.Lock()
+	defer th.mu.Unlock()
+	th.pending -= s.work
+	if !committed {
+		return
+	}
+	th.committed += s.work
+	took := max(time.Since(s.sealedAt), time.Millisecond).Seconds()
+	switch rate := float64(th.committed-s.committed) / took; {
+	case rate > th.capacity:
+		th.capacity = min((th.capacity+rate)/2, 2*th.capacity)
+	case took > th.horizon/3: // a quicker commit shows its fixed cost, and not the capacity
+		// One election delays many groups. Together they lower the capacity only once.
+		th.capacity = min(th.capacity, max(rate, s.capacity/4, minCapacity))
+	}
+}

@@ -1,0 +1,197 @@
+package groupcommit
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+)
+
+// slowSink makes commits take time. Those of a table take turns, as publishes do.
+type slowSink struct {
+	*sink
+	cost func(rows int64) time.Duration
+	// latency is added to each commit, and does not hold up the next.
+	latency time.Duration
+	turn    chan struct{}
+	// spared says, by transaction, whether its commit is quick.
+	spared  sync.Map
+	visible sync.Map // time.Time by transaction
+}
+
+func (s *slowSink) Begin(ctx context.Context, r BeginRequest) (Txn, error) {
+	tx, err := s.sink.Begin(ctx, r)
+	s.spared.Store(tx.ID, r.Table.ID != 1)
+	return tx, err
+}
+
+func (s *slowSink) Commit(ctx context.Context, t Txn, w Written, rows int64) (Outcome, error) {
+	if spared, _ := s.spared.Load(t.ID); spared == false {
+		s.turn <- struct{}{}
+		time.Sleep(s.cost(rows))
+		<-s.turn
+		time.Sleep(s.latency)
+	}
+	s.visible.Store(t.ID, time.Now())
+	return s.sink.Commit(ctx, t, w, rows)
+}
+
+// startSlow starts a backend on which the commits of table 1 are slow.
+func startSlow(t *testing.T, latency time.Duration, cost func(rows int64) time.Duration) (*node, *slowSink) {
+	s := &slowSink{cost: cost, latency: latency, turn: make(chan struct{}, 1)}
+	return start(t, vfs.NewMem(), newFSM(t), func(n *node, o *Options) { s.sink, o.Sink = n.sink, s }), s
+}
+
+// heavyLoad has rows that count for a quarter of a mebibyte each, so that few of them are much work.
+func heavyLoad(tb *meta.Table, first int64, rows int) *Load {
+	l := newLoad(tb, true, first, rows)
+	l.Bytes = int64(rows) << 18
+	return l
+}
+
+func roomyTable(id int64) *meta.Table {
+	tb := testTable(id)
+	tb.Props.GroupCommitDataBytes = 64 << 20
+	return tb
+}
+
+func TestVisibilityIsBounded(t *testing.T) {
+	const ms, run = time.Millisecond, 40 * time.Second
+	for name, tc := range map[string]struct {
+		// A row costs perRow, and in the second half of the run later.
+		perRow, later, perCommit, latency, interval time.Duration
+		writers, rows                               int
+		unique                                      bool
+		// leastRows must be stored, and answers must follow each other within gap.
+		leastRows int64
+		gap       time.Duration
+	}{
+		"steady":              {perRow: 20 * ms, later: 20 * ms, interval: time.Second, writers: 32, rows: 1, leastRows: 1900, gap: 200 * ms},
+		"ordered":             {perRow: 20 * ms, later: 20 * ms, interval: time.Second, writers: 32, rows: 1, unique: true, leastRows: 1900, gap: 200 * ms},
+		"a short interval":    {perRow: 20 * ms, later: 20 * ms, perCommit: 5 * ms, interval: 100 * ms, writers: 32, rows: 1, leastRows: 1800, gap: 200 * ms},
+		"commits that queue":  {perRow: 20 * ms, later: 20 * ms, perCommit: 200 * ms, interval: 50 * ms, writers: 32, rows: 1, leastRows: 600, gap: 500 * ms},
+		"a long interval":     {perRow: 20 * ms, later: 20 * ms, interval: 10 * time.Second, writers: 32, rows: 1, leastRows: 1900, gap: 200 * ms},
+		"many writers":        {perRow: 20 * ms, later: 20 * ms, interval: time.Second, writers: 500, rows: 1, leastRows: 1900, gap: 200 * ms},
+		"it becomes slower":   {perRow: 10 * ms, later: 20 * ms, interval: time.Second, writers: 32, rows: 1, leastRows: 2600, gap: 400 * ms},
+		"it becomes faster":   {perRow: 30 * ms, later: 10 * ms, interval: time.Second, writers: 32, rows: 1, leastRows: 2400, gap: 400 * ms},
+		"costly commits":      {perRow: 10 * ms, later: 10 * ms, perCommit: 400 * ms, interval: time.Second, writers: 32, rows: 1, leastRows: 1000, gap: 400 * ms},
+		"distant replicas":    {perRow: 20 * ms, later: 20 * ms, latency: 400 * ms, interval: time.Second, writers: 32, rows: 1, leastRows: 1500, gap: 400 * ms},
+		"loads of 4 s a time": {perRow: 20 * ms, later: 20 * ms, interval: time.Second, writers: 4, rows: 200, leastRows: 1900, gap: 8 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T) {
+				begun := time.Now()
+				n, s := startSlow(t, tc.latency, func(rows int64) time.Duration {
+					if time.Since(begun) > run/2 {
+						return tc.perCommit + time.Duration(rows)*tc.later
+					}
+					return tc.perCommit + time.Duration(rows)*tc.perRow
+				})
+				tb := roomyTable(1)
+				tb.Props.GroupCommitIntervalMs = int32(tc.interval.Milliseconds())
+				if tc.unique {
+					tb.Keys = meta.UniqueKeys
+				}
+				var (
+					rows     atomic.Int64
+					writers  sync.WaitGroup
+					mu       sync.Mutex
+					acked    = map[int64]time.Time{}
+					last     = begun
+					gap, lag time.Duration
+				)
+				for range tc.writers {
+					writers.Go(func() {
+						for time.Since(begun) < run && rows.Load() < 10_000 {
+							ack := n.mustAdd(heavyLoad(tb, rows.Add(int64(tc.rows)), tc.rows))
+							mu.Lock()
+							if acked[ack.TxnID].IsZero() {
+								acked[ack.TxnID] = time.Now()
+							}
+							if time.Since(begun) > run/8 { // by then the capacity is measured
+								gap = max(gap, time.Since(last))
+							}
+							last = time.Now()
+							mu.Unlock()
+						}
+					})
+				}
+				for i := range int64(10) {
+					time.Sleep(run / 10)
+					from := time.Now()
+					n.mustAdd(newLoad(testTable(2), true, i, 1))
+					if waited := time.Since(from); waited > 0 {
+						t.Errorf("a load into another table waited %s", waited)
+					}
+				}
+				writers.Wait()
+				n.end()
+				for id, at := range acked {
+					visible, _ := s.visible.Load(id)
+					lag = max(lag, visible.(time.Time).Sub(at))
+				}
+				t.Logf("%s: %d rows, the longest lag is %s and the longest gap between answers %s", name, rows.Load(), lag, gap)
+				if lag > tc.interval+3*time.Second || rows.Load() < tc.leastRows || gap > tc.gap {
+					t.Errorf("want a lag within 3 s of the interval, %d rows and gaps within %s", tc.leastRows, tc.gap)
+				}
+				if table := n.table(1, 1, ""); table.throttle.pending != 0 || table.held.Load() != 0 || n.Stats()[1].Throttled == 0 {
+					t.Errorf("%d of work and %d bytes are left, %+v", table.throttle.pending, table.held.Load(), n.Stats()[1])
+				}
+			})
+		})
+	}
+}
+
+func TestWritesWhileCommitsHang(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		n, s := startSlow(t, 0, func(int64) time.Duration { return 0 })
+		defer n.end()
+		s.turn <- struct{}{}
+		tb := roomyTable(1)
+		for i := range int64(60) {
+			n.mustAdd(heavyLoad(tb, 4*i, 2))
+			time.Sleep(time.Second)
+		}
+		if got := n.Stats()[1]; got.Throttled != 0 || got.Lag != time.Minute || got.Overdue != 59*time.Second {
+			t.Errorf("after a minute of light loads: %+v", got)
+		}
+		n.mustAdd(heavyLoad(tb, 1000, 30))
+		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+		defer cancel()
+		if _, err := n.Add(ctx, heavyLoad(tb, 2000, 1)); !doriserr.Is(err, doriserr.NotAdmitted) {
+			t.Errorf("a load whose time ends in the queue: %v", err)
+		}
+		if _, ok := n.TryAdd(heavyLoad(tb, 2001, 1)); ok {
+			t.Error("TryAdd passed the throttle")
+		}
+		<-s.turn
+		time.Sleep(2 * time.Second)
+		if got, rows := n.Stats()[1], len(n.sink.visible(1)); got.Lag != 0 || rows != 150 {
+			t.Errorf("afterwards %d rows are visible: %+v", rows, got)
+		}
+	})
+}
+
+func TestLightTablesDoNotWaitForMemory(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		n := start(t, vfs.NewMem(), newFSM(t), nil)
+		defer n.end()
+		limit := n.mem.limit.Load()
+		n.mem.try(limit)
+		time.AfterFunc(time.Second/2, func() { n.mem.release(limit) })
+		// An eighth of the limit has room for 32 of these loads.
+		for id := range int64(33) {
+			from := time.Now()
+			n.mustAdd(heavyLoad(roomyTable(1+id), 0, 1))
+			if waited := time.Since(from); (waited > 0) != (id == 32) {
+				t.Errorf("load %d waited %s", id, waited)
+			}
+		}
+	})
+}
