@@ -136,7 +136,7 @@ func TestVisibilityIsBounded(t *testing.T) {
 					visible, _ := s.visible.Load(id)
 					lag = max(lag, visible.(time.Time).Sub(at))
 				}
-				t.Logf("%s: %d rows, the longest lag is %s and the longest gap between answers %s", name, rows.Load(), lag, gap)
+				t.Logf("%d rows, the longest lag is %s and the longest gap between answers %s", rows.Load(), lag, gap)
 				if lag > tc.interval+3*time.Second || rows.Load() < tc.leastRows || gap > tc.gap {
 					t.Errorf("want a lag within 3 s of the interval, %d rows and gaps within %s", tc.leastRows, tc.gap)
 				}

@@ -2,6 +2,9 @@ package lint
 
 // readMutations break the rules of early seals and of reads after writes.
 var readMutations = []mutation{
+	{"backpressure: writers are slowed", "groupcommit/throttle.go", `full > 0.75`, `false`, "groupcommit", "TestVisibilityIsBounded"},
+	{"backpressure: a large load is answered late", "groupcommit/add.go", `if j.delay > 0 {`, `if false {`, "groupcommit", "TestVisibilityIsBounded"},
+	{"backpressure: groups do not queue up", "groupcommit/queue.go", `const maxCommitting = 2`, `const maxCommitting = 2000`, "groupcommit", "TestVisibilityIsBounded"},
 	{"early-seals: the next group is open first", "groupcommit/early.go", `if t.opening[q.key] != nil {`, `if false {`, "groupcommit", "TestReadersShareASeal"},
 	{"early-seals: one commit at a time", "groupcommit/early.go", `lane.committing > 0`, `false`, "groupcommit", "TestAutomaticInterval"},
 	{"early-seals: seals are rationed", "groupcommit/early.go", `r.next = at.Add(sealSpacing)`, ``, "groupcommit", "TestRationsOfSeals"},
