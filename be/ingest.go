@@ -2,6 +2,7 @@ package be
 
 import (
 	"cmp"
+	"context"
 	"net"
 	"net/http"
 	"strconv"
@@ -13,6 +14,7 @@ import (
 	berpc "dorisgo/be/rpc"
 	"dorisgo/internal/tcp"
 	"dorisgo/load/errlog"
+	"dorisgo/rpc/bepb"
 )
 
 // errorLogDir has the filtered rows of loads, spoolDir the bodies that can only be read from a file.
@@ -37,6 +39,12 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 	n.Writer = ingest.NewWriter(ingest.WriterOptions{
 		BackendID: n.ID, Tables: n.Resolver, Groups: n.Groups, Sink: n.Sink, HasKeys: peers.HasKeys, MaxRowBytes: cfg.MaxRowBytes,
 		PublishWait: cmp.Or(cfg.Groups.CommitTimeout, 180*time.Second) / 2, ForceSync: cfg.WaitGroups, Logger: n.log,
+		Lookup: func(ctx context.Context, id int64, r *bepb.LookupRequest) (*bepb.LookupReply, error) {
+			if id == n.ID {
+				return n.executor.Lookup(ctx, r)
+			}
+			return peers.Lookup(ctx, id, r)
+		},
 	})
 	n.loads = ingest.NewService(n.Writer, &n.inflight)
 	n.History = &ingest.History{Size: cfg.LoadRecords, ErrorLogs: o.ErrorLogs}

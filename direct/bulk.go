@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -68,26 +69,38 @@ func answerBulk(h *bepb.DirectHead, b *record.Batch) *bepb.DirectReply {
 	if bad, _ := b.Bad(); bad > 0 {
 		text = []byte(`{"took":0,"errors":true,"items":[`)
 	}
+	text = slices.Grow(text, len(b.Rows)*len(`{"create":{"_index":"logstash","status":201}},`))
 	for i := range b.Rows {
 		r := &b.Rows[i]
 		if i > 0 {
 			text = append(text, ',')
 		}
-		text = append(value.AppendQuoted(append(text, '{'), bulk.Action(b, r)), ":{"...)
+		text = append(append(append(text, `{"`...), r.Action.String()...), `":{`...)
 		if r.Table != nil {
 			text = append(value.AppendQuoted(append(text, `"_index":`...), []byte(r.Table.Name)), ',')
 		}
 		switch {
 		case r.Reason != "":
-			text = append(text, `"status":400,"error":{"type":"document_parsing_exception","reason":`...)
+			text = append(text, itemError(r.Outcome)...)
 			text = append(value.AppendQuoted(text, []byte(valid(r.Reason))), "}}}"...)
-		case r.Deletes:
+		case r.Action == record.Delete, r.Outcome == record.Updated:
 			text = append(text, `"status":200}}`...)
 		default:
 			text = append(text, `"status":201}}`...)
 		}
 	}
 	return &bepb.DirectReply{Status: http.StatusOK, ContentType: jsonType, Body: append(text, "]}\n"...)}
+}
+
+// itemError is the item of a bad row, up to its reason.
+func itemError(o record.Outcome) string {
+	switch o {
+	case record.Exists:
+		return `"status":409,"error":{"type":"version_conflict_engine_exception","reason":`
+	case record.NotFound:
+		return `"status":404,"error":{"type":"document_missing_exception","reason":`
+	}
+	return `"status":400,"error":{"type":"document_parsing_exception","reason":`
 }
 
 var bulkErrors = map[int]string{

@@ -11,7 +11,7 @@ import (
 // Delete is Append for a row that deletes its key, and needs no other field. The mapping must be that of a
 // UNIQUE KEY table. Without the option CheckKeys, the caller checks that the key is complete.
 func (r *Rows) Delete(fields [][]byte, line []byte) {
-	has := func(f int) bool { return !isMissing(fields[f]) }
+	has := func(f int) bool { return !IsMissing(fields[f]) }
 	// Some sources write null for each column that they do not know.
 	allNull := !slices.ContainsFunc(r.m.keyFields, func(f int) bool { return has(f) && fields[f] != nil })
 	for _, p := range r.m.parts {

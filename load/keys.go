@@ -21,10 +21,9 @@ type partSet uint64
 
 // bindKey lists the parts that a row can lack. given are the columns that the load names.
 func (m *Mapping) bindKey(given []bool) {
-	m.replaces = m.table.Keys == meta.UniqueKeys
+	m.replaces = ReplacesRows(m.table)
 	for col := range m.table.Columns {
 		c := &m.table.Columns[col]
-		m.replaces = m.replaces || c.Aggregation.Replaces()
 		if !c.Key && (m.partial || c.Name != m.table.Sequence()) {
 			continue
 		}
@@ -162,4 +161,9 @@ func (r *Rows) keyCure(col int) string {
 		orNull = " (as null if that is meant)"
 	}
 	return fmt.Sprintf("send it in every row%s, or name its field with %s", orNull, r.Setting("columns", fmt.Sprintf("field, …, %s = field", c.Name)))
+}
+
+// ReplacesRows reports whether a row of a table overwrites values of an earlier one with its key.
+func ReplacesRows(t *meta.Table) bool {
+	return t.Keys == meta.UniqueKeys || slices.ContainsFunc(t.Columns, func(c meta.Column) bool { return c.Aggregation.Replaces() })
 }

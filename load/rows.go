@@ -39,6 +39,9 @@ type RowOptions struct {
 	StopEarly bool
 	// Partitions filters the rows that have none.
 	Partitions partition.Filter
+	// Check, unless it is nil, gives the reason to filter a row that Append has converted and would
+	// keep, or "". It is not called if the mapping has expressions.
+	Check func(b *block.Block, row int) (reason string)
 	// Setting replaces Rows.Setting for clients that do not send headers.
 	Setting func(header, value string) string
 	// Locate, unless it is nil, finds the message that has a line. It is asked before the next Flush returns.
@@ -121,7 +124,7 @@ func (r *Rows) Stopped() error {
 // field that the row does not have. The line is the row's source text for the
 // error log. Nothing is kept of fields and line.
 func (r *Rows) Append(fields [][]byte, line []byte) {
-	lacking := r.survey(func(f int) bool { return isMissing(fields[f]) })
+	lacking := r.survey(func(f int) bool { return IsMissing(fields[f]) })
 	if r.stage != nil {
 		r.stageRow(fields, lacking, line)
 		return
@@ -133,6 +136,9 @@ func (r *Rows) Append(fields [][]byte, line []byte) {
 	}
 	if reason == "" {
 		reason = r.o.Partitions.Refuses(r.b, at, 1)
+	}
+	if reason == "" && r.o.Check != nil {
+		reason = r.o.Check(r.b, at)
 	}
 	if reason != "" {
 		r.b.Truncate(at)
@@ -152,14 +158,14 @@ func (r *Rows) Append(fields [][]byte, line []byte) {
 // row is to be filtered it gives the reason, and leaves b with a part of the row.
 func (r *Rows) convert(b *block.Block, fields [][]byte) (reason string) {
 	if r.m.kept != nil {
-		if reason := r.appendOmitted(b, func(f int) bool { return isMissing(fields[f]) }); reason != "" {
+		if reason := r.appendOmitted(b, func(f int) bool { return IsMissing(fields[f]) }); reason != "" {
 			return reason
 		}
 	}
 	for _, t := range r.m.targets {
 		f := fields[t.field]
 		c := b.Col(t.col)
-		switch hasValue := f != nil && !isMissing(f); {
+		switch hasValue := f != nil && !IsMissing(f); {
 		case r.deleting && r.appendToDelete(c, t.col, hasValue):
 		case hasValue:
 			if reason := r.appendText(c, t.col, f, r.m.strict); reason != "" && !(r.deleting && r.appendToDelete(c, t.col, false)) {
@@ -256,4 +262,5 @@ func (r *Rows) filter(at place, reason string, line []byte) {
 	}
 }
 
-func isMissing(f []byte) bool { return len(f) == 1 && &f[0] == &Missing[0] }
+// IsMissing reports whether a field is Missing.
+func IsMissing(f []byte) bool { return len(f) == 1 && &f[0] == &Missing[0] }

@@ -66,7 +66,7 @@ func (r *Rows) stageRow(fields [][]byte, lacking partSet, line []byte) {
 	for i, f := range r.m.steps[0].prog.Sources {
 		c, text := s.in.Col(i), fields[f]
 		switch {
-		case text == nil || isMissing(text):
+		case text == nil || IsMissing(text):
 			c.AppendNull()
 		case !utf8.Valid(text):
 			c.AppendNull()
@@ -80,7 +80,7 @@ func (r *Rows) stageRow(fields [][]byte, lacking partSet, line []byte) {
 	s.in.EndRow()
 	row := stagedRow{reason: reason, damaged: damaged, lacking: lacking, deletes: r.deleting}
 	if r.deleting {
-		unknown := func(f int) bool { return fields[f] == nil || isMissing(fields[f]) }
+		unknown := func(f int) bool { return fields[f] == nil || IsMissing(fields[f]) }
 		row.passesFilter, row.passesWhere = slices.ContainsFunc(r.m.filterFields, unknown), slices.ContainsFunc(r.m.whereFields, unknown)
 	}
 	r.staged(row, line)

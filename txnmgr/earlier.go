@@ -17,6 +17,9 @@ func (m *Manager) AwaitEarlier(ctx context.Context, txnID int64, timeout time.Du
 		return nil, doriserr.New(doriserr.TxnNotFound, "transaction [%d] not found", txnID)
 	}
 	reader := &meta.BeginTxn{Uses: []txn.Use{{TableID: t.TableID, Read: true}}, Barrier: t.ID}
+	if t.IsLease() {
+		reader.Barrier = t.Barrier // later groups wait for the lease
+	}
 	if err := m.awaitAcknowledged(ctx, m.termEnd(), reader, timeout); err != nil {
 		return nil, err
 	}

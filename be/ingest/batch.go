@@ -12,6 +12,7 @@ import (
 	"dorisgo/load/bulk"
 	"dorisgo/load/record"
 	"dorisgo/meta"
+	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
 )
 
@@ -36,11 +37,15 @@ type Batches struct {
 	w *Writer
 	// setups holds *Cache. Most loads have the same headers, and many the same table.
 	setups sync.Pool
+	recent record.RecentKeys
+	leases leases
+	// warned are the tables that the log has a warning for.
+	warned hourlyTables
 }
 
 // NewBatches returns Batches for a pipeline that stores its rows with w.
 func NewBatches(p *Pipeline, w *Writer) *Batches {
-	return &Batches{p: p, w: w, setups: sync.Pool{New: func() any { return &Cache{} }}}
+	return &Batches{p: p, w: w, setups: sync.Pool{New: func() any { return &Cache{} }}, leases: leases{w: w, queues: map[txn.Use]*changeQueue{}}}
 }
 
 // Write either calls w.Done, or fails without having stored a row.
@@ -58,7 +63,7 @@ func (bs *Batches) Write(ctx context.Context, w *BatchWrite) (err error) {
 	}
 	db := w.Head.Db
 	b, err := body.decode(ctx, func(b *record.Batch) error {
-		b.Exists = func(table string) bool { return bs.find(db, table) != nil }
+		b.Find = func(table string) *meta.Table { return bs.find(db, table) }
 		return w.Decode(b)
 	})
 	if err != nil {
@@ -92,7 +97,7 @@ func (bs *Batches) prepareAll(ctx context.Context, h *bepb.DirectHead, b *record
 	b.Qualify(string(h.SentDb))
 	for i, t := range b.Tables {
 		p := &parts[i]
-		*p = tablePart{batch: b, table: t, rows: t.Rows, option: h.Option}
+		*p = tablePart{bs: bs, batch: b, table: t, rows: t.Rows, option: h.Option}
 		err := bs.prepare(ctx, h, p)
 		switch {
 		case doriserr.Is(err, doriserr.NoPrivilege), doriserr.Is(err, doriserr.NoDatabasePrivilege):
@@ -116,16 +121,19 @@ func (bs *Batches) prepareAll(ctx context.Context, h *bepb.DirectHead, b *record
 
 // tablePart is one table's rows on their way into a load.
 type tablePart struct {
+	bs    *Batches
 	batch *record.Batch
 	table *record.Table
 	// rows are those of table.Rows that are neither stored nor kept as bad rows.
 	rows []int32
 	// plan is nil if there is no such table, or the user may not write to it.
 	plan *Plan
-	// Binding is for stored, and keys are its mergeKeys.
+	// Binding and key are for stored.
 	record.Binding
 	stored *meta.Table
-	keys   []int
+	key    record.Key
+	// collisions belongs to the current load, and may be nil.
+	collisions *record.Collisions
 	// documents is nil unless stored has columns to fill from the fields of _bulk. option is the request's.
 	documents *bulk.Columns
 	option    string

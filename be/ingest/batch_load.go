@@ -40,8 +40,14 @@ func (bs *Batches) load(ctx context.Context, h *bepb.DirectHead, p *tablePart) {
 	d.Cache = bs.setups.Get().(*Cache)
 	defer bs.setups.Put(d.Cache)
 	err := bs.p.Run(ctx, d, User{Name: h.User}, nil).Err
+	if errors.Is(err, errLateSchema) {
+		_ = bs.w.Tables.CatchUp(ctx) // if not, the load fails again
+		err = bs.p.Run(ctx, d, User{Name: h.User}, nil).Err
+	}
 	for err != nil && p.lasts(err) {
-		if p.badKept {
+		if !p.badKept {
+			p.forgetOutcomes()
+		} else {
 			p.rows, p.badKept = slices.DeleteFunc(slices.Clone(p.rows), func(i int32) bool { return p.batch.Rows[i].Reason != "" }), false
 		}
 		if !p.narrow(bs.w, err) {
@@ -54,6 +60,21 @@ func (bs *Batches) load(ctx context.Context, h *bepb.DirectHead, p *tablePart) {
 	if err != nil && p.table.Good > 0 {
 		p.table.Err = passing(p, err)
 	}
+}
+
+// writePart is Load.write for a direct write.
+func (l *Load) writePart(ctx context.Context, d *partDecoder) (err error) {
+	if d.readsTable() {
+		err = l.writeChange(ctx, d)
+	} else {
+		err = l.write(ctx, &l.source)
+	}
+	if err == nil {
+		l.warn(d.tablePart)
+	} else if d.collisions != nil {
+		d.collisions.Undo()
+	}
+	return err
 }
 
 // passing strips err of its kind, so that the client is told to retry.
@@ -70,6 +91,15 @@ func (p *tablePart) lasts(err error) bool {
 		return !p.begun // later on, they may stand for a lack of backends
 	}
 	return errors.As(err, &sink.PartitionLimitError{})
+}
+
+// forgetOutcomes lets a retry decide anew: a create may have conflicted with a row that was never stored.
+func (p *tablePart) forgetOutcomes() {
+	for _, i := range p.rows {
+		if row := &p.batch.Rows[i]; row.Outcome != 0 {
+			row.Outcome, row.Reason = 0, ""
+		}
+	}
 }
 
 // narrow makes the retry filter out the rows that may have caused err. It reports false if nothing is left to try.

@@ -22,7 +22,8 @@ type partDecoder struct {
 	columns []meta.Column
 	fields  [][]byte
 	line    []byte
-	nanos   [3]byte
+	// change is nil unless the part readsTable.
+	change *documentChange
 	// trial converts single rows for the checker.
 	trial *load.Rows
 	// maxRow is in bytes. A larger row would fail the whole load.
@@ -35,6 +36,7 @@ func (l *Load) partDecoder(m *load.Mapping) *partDecoder {
 	l.body.bytes = p.table.Bytes
 	p.begun = true
 	p.bindTo(t)
+	p.collisions = p.key.Collisions(&p.bs.recent)
 	d := &partDecoder{tablePart: p, bad: &l.bad, columns: t.Visible(), fields: make([][]byte, m.Fields()), maxRow: l.limits.MaxRowBytes}
 	if p.checker != nil {
 		d.trial = load.NewRows(m, load.RowOptions{})
@@ -53,13 +55,16 @@ func (d *partDecoder) Decode(rows *load.Rows, maxBytes int) error {
 		if row.Reason == "" {
 			row.Reason = d.fill(row)
 		}
+		if row.Reason == "" && row.Action == record.Update {
+			row.Reason = d.change.update(row)
+		}
 		if row.Reason == "" && d.trial != nil {
 			row.Reason = d.checkAlone()
 		}
 		switch d.bad.lastReason = ""; {
 		case row.Reason != "":
 			rows.Reject(row.Reason, source)
-		case row.Deletes:
+		case row.Action == record.Delete:
 			rows.Delete(d.fields, source)
 			row.Reason = d.bad.lastReason
 		default:
@@ -73,6 +78,17 @@ func (d *partDecoder) Decode(rows *load.Rows, maxBytes int) error {
 	return io.EOF
 }
 
+// check is load.RowOptions.Check.
+func (d *partDecoder) check(b *block.Block, n int) (reason string) {
+	switch row := &d.batch.Rows[d.rows[d.done-1]]; {
+	case d.change != nil:
+		return d.change.add(row, b, n)
+	case d.collisions != nil:
+		return d.collisions.Check(row, d.fields, b, n)
+	}
+	return ""
+}
+
 // fill sets the fields of a row, or gives the reason to filter it.
 func (d *partDecoder) fill(row *record.Row) (reason string) {
 	for i := range d.fields {
@@ -81,11 +97,11 @@ func (d *partDecoder) fill(row *record.Row) (reason string) {
 	const widest = 16 // of the values that are not texts
 	size := widest * len(d.fields)
 	values := d.batch.Values(row)
-	if reason := d.tagOutsideKey(values); reason != "" {
+	if reason := d.key.TagOutside(d.table, &d.Binding, values); reason != "" {
 		return reason
 	}
 	if d.documents != nil {
-		if reason := d.documents.Fill(d.batch.Bytes(row.Source), d.fields); reason != "" {
+		if reason := d.documents.Fill(d.batch, row, d.fields); reason != "" {
 			return reason
 		}
 		for _, field := range d.fields {
@@ -109,7 +125,7 @@ func (d *partDecoder) fill(row *record.Row) (reason string) {
 	if size > d.maxRow {
 		return fmt.Sprintf("the row exceeds the limit of %d bytes (%s)", d.maxRow, load.RowLimit)
 	}
-	return d.completeKey(row)
+	return d.key.Complete(row, d.fields)
 }
 
 // misfit is the reason to filter a row with a value v that has no column of its type. A conflict
@@ -117,7 +133,7 @@ func (d *partDecoder) fill(row *record.Row) (reason string) {
 func (d *partDecoder) misfit(values []record.Value, v record.Value) string {
 	i := slices.IndexFunc(values, d.conflicts)
 	if i < 0 {
-		return fmt.Sprintf("cannot add column %s: %s", d.columnName(int(v.Column)), cmp.Or(d.refusal, "it was dropped meanwhile"))
+		return fmt.Sprintf("cannot add column %s: %s", d.Name(d.stored, int(v.Column)), cmp.Or(d.refusal, "it was dropped meanwhile"))
 	}
 	c := &d.columns[d.Places[values[i].Column]]
 	return fmt.Sprintf("column_name[%s], field type conflict: the value is %s, and the column is %s", c.Name, values[i].Kind, strings.ToUpper(c.Type.String()))

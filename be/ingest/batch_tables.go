@@ -79,9 +79,33 @@ func (bs *Batches) bind(ctx context.Context, h *bepb.DirectHead, p *tablePart) (
 
 func (p *tablePart) bindTo(t *meta.Table) {
 	if t != p.stored {
-		p.stored, p.Binding, p.keys = t, p.table.Bind(t), mergeKeys(t)
+		p.stored, p.Binding, p.key = t, p.table.Bind(t), record.KeyOf(t, p.table.Layout)
 		p.documents = bulk.ColumnsOf(p.table, t, p.option)
-		p.rejectDeletes()
+		p.rejectActions()
+	}
+}
+
+// getsKeyedTable reports whether the part's table is still to be made, and needs a key for updates.
+func (p *tablePart) getsKeyedTable() bool {
+	return p.stored.ID == 0 && p.table.Has(record.Update) && p.mayLease()
+}
+
+// rejectActions makes bad rows of the deletes and updates that cannot find their rows.
+func (p *tablePart) rejectActions() {
+	for _, action := range []record.Action{record.Delete, record.Update} {
+		if !p.table.Has(action) || p.getsKeyedTable() {
+			continue
+		}
+		reason := p.key.RefusesAction(action)
+		if action == record.Update && !p.mayLease() {
+			reason = "the action update needs feature level 4: finish the cluster's upgrade"
+		}
+		for _, i := range p.rows {
+			if row := &p.batch.Rows[i]; row.Action == action && row.Reason == "" && reason != "" {
+				row.Reason = reason
+				p.table.Good--
+			}
+		}
 	}
 }
 
@@ -110,7 +134,7 @@ func (p *tablePart) request(h *bepb.DirectHead, mostColumns int, claims bool) *f
 		if !used[i] {
 			continue
 		}
-		wanted := &fepb.WantedColumn{Name: p.columnName(i), Type: c.Type, Tag: c.Role == record.Tag}
+		wanted := &fepb.WantedColumn{Name: p.Name(p.stored, i), Type: c.Type, Tag: c.Role == record.Tag}
 		if p.Unclaimed != nil {
 			wanted.Sent = p.Unclaimed[i]
 		}
@@ -118,6 +142,11 @@ func (p *tablePart) request(h *bepb.DirectHead, mostColumns int, claims bool) *f
 	}
 	if !due {
 		return nil
+	}
+	if p.getsKeyedTable() {
+		key := []*fepb.WantedColumn{{Name: record.IDColumn, Type: "VARCHAR(512)"}, {Name: record.IndexColumn, Type: "VARCHAR(255)"}}
+		rest := slices.DeleteFunc(r.Columns, func(c *fepb.WantedColumn) bool { return c.Name == record.IDColumn })
+		r.Columns, r.KeyColumns, r.Time = append(key, rest...), int32(len(key)), ""
 	}
 	return r
 }
@@ -139,7 +168,7 @@ func (p *tablePart) usedColumns(most int) []bool {
 				more++
 			}
 		}
-		if row.Reason != "" || most > 0 && total+more > most || slices.ContainsFunc(values, p.conflicts) || p.tagOutsideKey(values) != "" {
+		if row.Reason != "" || most > 0 && total+more > most || slices.ContainsFunc(values, p.conflicts) || p.key.TagOutside(p.table, &p.Binding, values) != "" {
 			continue
 		}
 		for _, v := range values {
@@ -157,12 +186,4 @@ func (p *tablePart) usedColumns(most int) []bool {
 func (p *tablePart) conflicts(v record.Value) bool {
 	at := p.Places[v.Column]
 	return at >= 0 && !v.Kind.Fits(p.stored.Columns[at].Type) && !p.documents.Spares(at)
-}
-
-// columnName is what SQL calls one of the part's columns.
-func (p *tablePart) columnName(i int) string {
-	if at := p.Places[i]; at >= 0 {
-		return p.stored.Columns[at].Name
-	}
-	return p.Names[i]
 }

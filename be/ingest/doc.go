@@ -18,6 +18,7 @@
 //
 // A direct write names its tables and columns in its body. Batches reads and decodes all of it, has
 // the leader add what is missing, and gives the Pipeline one load for each table (batch.go).
+// One that creates or updates documents by their ids runs under a table lease (batch_change.go).
 //
 // A batch of a Routine Load has messages in place of a body (messages.go).
 //

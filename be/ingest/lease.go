@@ -13,7 +13,7 @@ import (
 	"dorisgo/rpc/fepb"
 )
 
-// Under a table lease a backend only writes. The frontend begins and decides the transaction.
+// Under the table lease of a statement a backend only writes. The frontend begins and decides the transaction.
 
 func leaseTxn(t *bepb.Turn) sink.Txn { return sink.Txn{ID: t.TxnId, OwnerEpoch: t.Attempt} }
 

@@ -164,7 +164,11 @@ func (l *Load) run(ctx context.Context) (err error) {
 		return err
 	}
 	defer src.close()
-	err = l.write(ctx, src)
+	if d, ok := src.dec.(*partDecoder); ok {
+		err = l.writePart(ctx, d)
+	} else {
+		err = l.write(ctx, src)
+	}
 	o := &l.out
 	o.Counts, o.Warnings, o.FirstError = src.rows.Counts(), append(l.spec.warnings, src.rows.Warnings()...), src.rows.FirstError()
 	o.Warnings = append(o.Warnings, l.feedWarnings(o.Counts)...)

@@ -20,13 +20,8 @@ import (
 	"dorisgo/value"
 )
 
-const (
-	// keysBytes is how much one request to a replica holds, keysWait how long it may take.
-	keysBytes = 1 << 20
-	keysWait  = 30 * time.Second
-	// maxInserted bounds the keys that a flexible update remembers as its own.
-	maxInserted = 1 << 20
-)
+// maxInserted bounds the keys that a flexible update remembers as its own.
+const maxInserted = 1 << 20
 
 // partialUpdate prepares the rows of one partial update for the replicas, which complete
 // them when they publish. Only here can a client still be told that a key is missing.
@@ -213,25 +208,17 @@ func (u *partialUpdate) check(ctx context.Context, b *block.Block, toCheck []int
 	if err != nil {
 		return nil, err
 	}
-	tablets, err := sink.Distribute(table, u.epoch, asked)
+	err = keysByTablet(table, u.epoch, asked, func(t sink.TabletRows, keys [][]byte) error {
+		reply, err := askReplicas(ctx, u.w.BackendID, t.Tablet, u.w.HasKeys, &bepb.HasKeysRequest{
+			PartitionId: t.PartitionID, TabletId: t.Tablet.ID, LeastVersion: u.versions[t.PartitionID], Keys: keys,
+		})
+		for i, ok := range reply.GetFound() {
+			isNew[toCheck[t.Rows[i]]] = !ok
+		}
+		return err
+	})
 	if err != nil {
 		return nil, err
-	}
-	for _, t := range tablets {
-		for rows := t.Rows; len(rows) > 0; {
-			r := &bepb.HasKeysRequest{PartitionId: t.PartitionID, TabletId: t.Tablet.ID, LeastVersion: u.versions[t.PartitionID]}
-			for size := 0; size < keysBytes && len(r.Keys) < len(rows); size += len(r.Keys[len(r.Keys)-1]) {
-				r.Keys = append(r.Keys, asked.AppendKey(nil, u.keys, int(rows[len(r.Keys)])))
-			}
-			reply, err := u.ask(ctx, t.Tablet, r)
-			if err != nil {
-				return nil, err
-			}
-			for i, ok := range reply.Found {
-				isNew[toCheck[rows[i]]] = !ok
-			}
-			rows = rows[len(r.Keys):]
-		}
 	}
 	var kept []int32
 	for row := range isNew {
@@ -242,23 +229,6 @@ func (u *partialUpdate) check(ctx context.Context, b *block.Block, toCheck []int
 		}
 	}
 	return b.Gather(kept), nil
-}
-
-// ask tries a tablet's replicas, this backend's first.
-func (u *partialUpdate) ask(ctx context.Context, t *meta.Tablet, r *bepb.HasKeysRequest) (reply *bepb.HasKeysReply, err error) {
-	for _, local := range []bool{true, false} {
-		for _, replica := range t.Replicas {
-			if replica.Cloning || local != (replica.BackendID == u.w.BackendID) {
-				continue
-			}
-			call, cancel := context.WithTimeout(ctx, keysWait)
-			reply, err = u.w.HasKeys(call, replica.BackendID, r)
-			if cancel(); err == nil || ctx.Err() != nil {
-				return reply, ctx.Err()
-			}
-		}
-	}
-	return nil, doriserr.New(doriserr.FewReplicas, "no replica of tablet %d can look up the keys of the partial update: %v", t.ID, err)
 }
 
 // refuse filters a row whose key is new, or returns the error that fails the load.

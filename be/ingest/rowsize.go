@@ -129,7 +129,7 @@ func (u *partialUpdate) checkGrown(ctx context.Context, row *block.Block) error 
 	}
 	// First the loads under way, then the stored row: one that ends in between is then in both.
 	coming := u.w.growing.add(u.txnID, growingRow{t.Tablet.ID, string(key)}, sizes)
-	reply, err := u.ask(ctx, t.Tablet, &bepb.HasKeysRequest{
+	reply, err := askReplicas(ctx, u.w.BackendID, t.Tablet, u.w.HasKeys, &bepb.HasKeysRequest{
 		PartitionId: t.PartitionID, TabletId: t.Tablet.ID, LeastVersion: u.versions[t.PartitionID], Keys: [][]byte{key}, Measure: schema.ToPB(u.cols),
 	})
 	if err != nil {

@@ -60,11 +60,15 @@ func (l *Load) openSource(ctx context.Context, m *load.Mapping) (*source, error)
 		l.openMessages(ctx, m, o)
 		return s, nil
 	}
-	s.rows = load.NewRows(m, o)
 	if l.d.part != nil {
-		s.dec = l.partDecoder(m)
+		d := l.partDecoder(m)
+		if d.key.Replaces {
+			o.Check = d.check
+		}
+		s.dec, s.rows = d, load.NewRows(m, o)
 		return s, nil
 	}
+	s.rows = load.NewRows(m, o)
 	if h.compress != "" {
 		hint = -1
 		r, err := load.Decompress(h.compress, body, l.body.limitMB<<20)

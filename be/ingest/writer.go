@@ -23,6 +23,8 @@ type WriterOptions struct {
 	Sink      *sink.Sink
 	// HasKeys asks a replica which keys of a partial update it has.
 	HasKeys func(ctx context.Context, backendID int64, r *bepb.HasKeysRequest) (*bepb.HasKeysReply, error)
+	// Lookup reads rows by key from a replica.
+	Lookup func(ctx context.Context, backendID int64, r *bepb.LookupRequest) (*bepb.LookupReply, error)
 	// MaxRowBytes is max_row_bytes as it is now; nil for no limit.
 	MaxRowBytes func() int
 	// PublishWait is how long a Stream Load waits for VISIBLE before its answer

@@ -5,6 +5,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/peer"
 	"dorisgo/rpc/schema"
 	"dorisgo/storage"
 )
@@ -29,6 +30,19 @@ func (p *Peers) HasKeys(ctx context.Context, id int64, r *bepb.HasKeysRequest) (
 	}
 	reply, err := c.HasKeys(ctx, r)
 	return reply, doriserr.FromStatus(err)
+}
+
+// Lookup reads rows by key from another backend.
+func (p *Peers) Lookup(ctx context.Context, id int64, r *bepb.LookupRequest) (*bepb.LookupReply, error) {
+	if b, ok := p.Catalog.Backend(id); ok && !b.Alive {
+		return nil, doriserr.New(doriserr.NoBackend, "it is not alive")
+	}
+	to, err := p.node(id)
+	if err != nil {
+		return nil, err
+	}
+	reply := &bepb.LookupReply{}
+	return reply, p.Pool.Calls(to, peer.LookupService).Call(ctx, r, reply)
 }
 
 func hasKeys(ctx context.Context, e *storage.Engine, r *bepb.HasKeysRequest) (*bepb.HasKeysReply, error) {

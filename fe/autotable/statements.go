@@ -14,8 +14,12 @@ import (
 const wordIndex = `, INDEX words (%s) USING INVERTED PROPERTIES ('parser' = 'unicode', 'stopwords' = 'none', ` +
 	`'char_filter_type' = 'char_replace', 'char_filter_pattern' = '.:')`
 
-const newTable = `CREATE TABLE IF NOT EXISTS %s.%s (%s) DUPLICATE KEY(%s)%s ` +
-	`AUTO PARTITION BY RANGE (date_trunc(%s, 'day')) () DISTRIBUTED BY RANDOM BUCKETS AUTO ` +
+const (
+	byDay = `DUPLICATE KEY(%s)%s AUTO PARTITION BY RANGE (date_trunc(%s, 'day')) () DISTRIBUTED BY RANDOM`
+	byKey = `UNIQUE KEY(%s)%s DISTRIBUTED BY HASH(%s)`
+)
+
+const newTable = `CREATE TABLE IF NOT EXISTS %s.%s (%s) %s BUCKETS AUTO ` +
 	`PROPERTIES ('group_commit_mode' = 'async_mode', 'group_commit_interval_ms' = 'auto', 'bad_rows_table' = 'true', 'estimate_partition_size' = '1G')`
 
 // quoted and comment are the only ways by which a sender's text gets into a statement.
@@ -38,6 +42,7 @@ func createDatabase(r *fepb.EnsureTableRequest) string {
 	return "CREATE DATABASE IF NOT EXISTS " + quoted(r.Db)
 }
 
+// createTable makes a UNIQUE KEY table if the request names no column to partition by.
 func createTable(r *fepb.EnsureTableRequest) string {
 	var columns, key []string
 	for i, c := range r.Columns {
@@ -50,7 +55,11 @@ func createTable(r *fepb.EnsureTableRequest) string {
 	if r.Searched != "" {
 		definition += fmt.Sprintf(wordIndex, quoted(r.Searched))
 	}
-	return fmt.Sprintf(newTable, quoted(r.Db), quoted(r.Table), definition, strings.Join(key, ", "), comment(r.Table, r.Sent), quoted(r.Time))
+	model, by := byDay, quoted(r.Time)
+	if r.Time == "" {
+		model, by = byKey, key[0]
+	}
+	return fmt.Sprintf(newTable, quoted(r.Db), quoted(r.Table), definition, fmt.Sprintf(model, strings.Join(key, ", "), comment(r.Table, r.Sent), by))
 }
 
 func addColumns(r *fepb.EnsureTableRequest, model meta.KeysType, columns []*fepb.WantedColumn) string {

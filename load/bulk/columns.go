@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"dorisgo/load/record"
 	"dorisgo/meta"
@@ -16,8 +17,11 @@ import (
 )
 
 // Columns fills the columns that a user has given a table from the fields of the same names.
-// Decode cannot, since it runs before the tables are known.
+// Decode finds their values for the table as it is then. Fill parses a document again only if
+// the table has changed since, or the document had to be repaired.
 type Columns struct {
+	table   *meta.Table
+	key     record.Key
 	columns []meta.Column
 	// index is that of the actions that name none.
 	index []byte
@@ -26,17 +30,37 @@ type Columns struct {
 	objects map[string]bool
 	// own marks the columns of byName.
 	own []bool
-	// These are indexes in columns, or -1.
-	idAt, indexAt, timeAt int
-	// keys are nil unless rows replace each other. keyedByID says that _id is one, and keyedByTime that time is, without _id.
-	keys                                 []int
-	keyedByID, keyedByTime, takesDeletes bool
-	// timeIsFixed says that partitions have been planned by the time that Decode has found.
-	timeIsFixed bool
+	// These are indexes in columns, or -1. messageAt is also -1 if that column is the user's.
+	idAt, indexAt, timeAt, messageAt, docAt int
 
-	// tokens are the values of the current row. whole says that they are all that was sent.
-	tokens [][]byte
-	whole  bool
+	// tokens are the values of the current row, and unplaced counts its fields that have no column.
+	tokens   [][]byte
+	unplaced int
+	traits
+	// flattened has "host." if the row has something else than an object for host.
+	flattened []string
+
+	// notes are by record.Row.Note, which counts from 1.
+	notes []note
+	noted []notedToken
+}
+
+// traits are what is known of a document besides its tokens.
+type traits struct {
+	// whole says that each field has a column, and untimed that the column time gets the time of arrival.
+	whole, untimed bool
+}
+
+// note is what Decode has found in a document. Its tokens are Columns.noted[first:end].
+type note struct {
+	id, index  record.Text
+	first, end int32
+	traits
+}
+
+type notedToken struct {
+	text   record.Text
+	column int32
 }
 
 // ColumnsOf is nil if the rows are not documents, or if the table has just the columns that Decode fills.
@@ -44,14 +68,18 @@ func ColumnsOf(rows *record.Table, t *meta.Table, index string) *Columns {
 	if rows.Layout != layout {
 		return nil
 	}
-	columns, replaces := t.Visible(), replacesRows(t)
-	if !replaces && !slices.ContainsFunc(columns, isOwn) && find(columns, "doc") >= 0 {
+	if c, _ := rows.Notes.(*Columns); c != nil && c.table == t {
+		return c
+	}
+	columns, key := t.Visible(), record.KeyOf(t, layout)
+	if !key.Replaces && !slices.ContainsFunc(columns, isOwn) && find(columns, "doc") >= 0 {
 		return nil
 	}
 	c := &Columns{
-		columns: columns, index: []byte(index), byName: map[string]int{}, objects: map[string]bool{},
+		table: t, key: key, columns: columns, index: []byte(index), byName: map[string]int{}, objects: map[string]bool{},
 		own: make([]bool, len(columns)), tokens: make([][]byte, len(columns)),
-		idAt: find(columns, "_id"), indexAt: find(columns, "_index"), timeAt: find(columns, "time"), timeIsFixed: t.Partitioning.Auto,
+		idAt: find(columns, record.IDColumn), indexAt: find(columns, record.IndexColumn),
+		timeAt: find(columns, "time"), messageAt: find(columns, "message"), docAt: find(columns, "doc"),
 	}
 	for i, column := range columns {
 		if c.own[i] = isOwn(column) || i == c.idAt; !c.own[i] {
@@ -65,8 +93,8 @@ func ColumnsOf(rows *record.Table, t *meta.Table, index string) *Columns {
 			}
 		}
 	}
-	if replaces {
-		c.bindKey(t)
+	if c.messageAt >= 0 && c.own[c.messageAt] {
+		c.messageAt = -1
 	}
 	return c
 }
@@ -85,33 +113,119 @@ func isOwn(c meta.Column) bool {
 	return !strings.EqualFold(c.Name, "doc") && !c.AutoIncrement
 }
 
-// Fill sets the fields of a good row for the user's columns, or gives the reason to filter it.
-func (c *Columns) Fill(source []byte, fields [][]byte) (reason string) {
-	line, sent, _ := bytes.Cut(source, []byte("\n"))
-	doc := repaired(sent)
-	a, _ := readAction(line, c.index)
-	known := scan(doc, time.Now().UnixMicro())
+// fillsTime reports whether the table has a column for the time that Decode finds.
+func (c *Columns) fillsTime() bool { return c.timeAt >= 0 && !c.own[c.timeAt] }
+
+// parse is document.parse, and makes the document the current row. c may be nil.
+func (c *Columns) parse(d *document, text []byte, now int64) bool {
+	if c == nil {
+		return d.parse(text, now, nil)
+	}
 	clear(c.tokens)
-	c.whole = a.id == nil || c.idAt >= 0
-	if c.timeAt >= 0 && !c.own[c.timeAt] && known.stamp == nil {
-		if !c.timeIsFixed && couldBeTime(value.Unquote(known.doubtful)) {
-			c.tokens[c.timeAt], known.stamp = known.doubtful, known.doubtful
-		} else if c.keyedByTime {
-			return "column_name[time], the document has no value for this key column, so it could overwrite a different row: send @timestamp"
+	c.unplaced, c.flattened = 0, c.flattened[:0]
+	isObject := d.parse(text, now, c)
+	c.untimed = c.fillsTime() && d.stamp.value == nil
+	// Automatic partitions are planned by the time that Decode has found.
+	if c.untimed && d.doubtful != nil && !c.table.Partitioning.Auto && couldBeTime(value.Unquote(d.doubtful)) {
+		c.tokens[c.timeAt], c.untimed = d.doubtful, false
+		c.unplaced--
+	}
+	if c.fillsTime() && c.lacksColumn(&d.stamp) {
+		c.unplaced--
+	}
+	if c.messageAt >= 0 && c.lacksColumn(&d.message) {
+		c.unplaced--
+	}
+	c.whole = c.unplaced == 0
+	if c.key.OnlyID && c.docAt >= 0 && d.message.value != nil && string(d.message.name) != "message" {
+		c.tokens[c.docAt] = text // an update must know which field the message came from
+	}
+	return isObject
+}
+
+func (c *Columns) lacksColumn(m *member) bool {
+	_, has := c.byName[string(m.name)]
+	return m.value != nil && !has
+}
+
+// collect finds the columns for a field of the current row, and for the fields within it.
+func (c *Columns) collect(path, token []byte) {
+	name := path
+	if slices.ContainsFunc(path, func(b byte) bool { return b-'A' < 26 || b >= utf8.RuneSelf }) {
+		name = bytes.ToLower(path)
+	}
+	at, placed := c.byName[string(name)]
+	switch {
+	case placed && c.tokens[at] == nil:
+		c.tokens[at] = token
+	case placed: // of two spellings, the column's own counts
+		c.unplaced++
+		if c.columns[at].Name == string(path) {
+			c.tokens[at] = token
 		}
 	}
-	c.collect(nil, doc, &known)
-	c.identify(a)
-	for i, token := range c.tokens {
-		if token == nil {
-			continue
-		}
-		column := &c.columns[i]
-		if fields[i] = field(token, column.Type); losesFraction(fields[i], column.Type) {
-			return fmt.Sprintf("column_name[%s], field type conflict: the value is a float, and the column is %s", column.Name, strings.ToUpper(column.Type.String()))
+	switch isParent := c.objects[string(name)]; {
+	case isParent && token[0] == '{':
+		eachMember(token, func(m member) { c.collect(slices.Concat(path, []byte("."), m.name), m.value) })
+		return
+	case isParent:
+		c.flattened = append(c.flattened, string(name)+".")
+	}
+	if !placed {
+		c.unplaced++
+	}
+}
+
+// note keeps the current row, whose tokens lie in the body, for the open row of b. It returns about how many bytes that takes.
+func (c *Columns) note(b *record.Batch, id, index record.Text) int {
+	const noteBytes, tokenBytes = 36, 16
+	first := len(c.noted)
+	for at, token := range c.tokens {
+		if token != nil {
+			c.noted = append(c.noted, notedToken{b.Within(token), int32(at)})
 		}
 	}
-	return c.changedKey(fields, !bytes.Equal(doc, sent))
+	c.notes = append(c.notes, note{id, index, int32(first), int32(len(c.noted)), c.traits})
+	b.Open().Note = int32(len(c.notes))
+	return noteBytes + tokenBytes*(len(c.noted)-first)
+}
+
+// source takes apart the lines of a good row.
+func (c *Columns) source(b *record.Batch, row *record.Row) (a action, doc []byte) {
+	line, doc, _ := bytes.Cut(b.Bytes(row.Source), []byte("\n"))
+	a, _ = readAction(line, c.index)
+	return a, doc
+}
+
+// recall makes a good row the current one.
+func (c *Columns) recall(b *record.Batch, row *record.Row) (id, index []byte, wasRepaired bool) {
+	if row.Note > 0 && c.notes != nil {
+		n := &c.notes[row.Note-1]
+		clear(c.tokens)
+		for _, t := range c.noted[n.first:n.end] {
+			c.tokens[t.column] = b.Bytes(t.text)
+		}
+		c.traits = n.traits
+		return b.Bytes(n.id), b.Bytes(n.index), false
+	}
+	a, sent := c.source(b, row)
+	text := repaired(sent)
+	wasRepaired = !bytes.Equal(text, sent)
+	if a.kind == record.Update {
+		text, _, _ = readUpdate(text)
+	}
+	c.parse(&document{}, text, time.Now().UnixMicro())
+	return a.id, a.index, wasRepaired
+}
+
+// Fill sets the fields of a good row for the user's columns, or gives the reason to filter it.
+func (c *Columns) Fill(b *record.Batch, row *record.Row, fields [][]byte) (reason string) {
+	id, index, wasRepaired := c.recall(b, row)
+	c.whole = c.whole && (len(id) == 0 || c.idAt >= 0)
+	if reason := c.setFields(id, index, fields); reason != "" {
+		return reason
+	}
+	return c.key.CheckDocument(fields, c.untimed, wasRepaired)
 }
 
 // Spares reports whether the row that was just filled does without Decode's value for a column.
@@ -120,49 +234,38 @@ func (c *Columns) Spares(at int) bool {
 	return c != nil && (at < 0 && c.whole || at >= 0 && (c.own[at] || c.tokens[at] != nil))
 }
 
-// collect finds the tokens in an object. prefix is its path, with a dot.
-func (c *Columns) collect(prefix, object []byte, known *knownFields) {
-	for e := value.NewEntries(value.Map, object); e.Next(); {
-		path := value.Unquote(e.Key)
-		if prefix != nil {
-			path = slices.Concat(prefix, path)
-		}
-		name := bytes.ToLower(path)
-		at, placed := c.byName[string(name)]
-		switch {
-		case placed && c.tokens[at] == nil:
-			c.tokens[at] = e.Value
-		case placed: // of two spellings, the column's own counts
-			if c.whole = false; c.columns[at].Name == string(path) {
-				c.tokens[at] = e.Value
-			}
-		case sameToken(e.Value, known.stamp):
-			placed = c.timeAt >= 0 && !c.own[c.timeAt]
-		case sameToken(e.Value, known.message):
-			at = find(c.columns, "message")
-			placed = at >= 0 && !c.own[at]
-		}
-		if e.Value[0] == '{' && c.objects[string(name)] {
-			c.collect(slices.Concat(path, []byte(".")), e.Value, known)
-		} else if !placed {
-			c.whole = false
-		}
-	}
-}
-
-func sameToken(a, b []byte) bool { return len(b) > 0 && &a[0] == &b[0] }
-
-// identify sets _index and _id. Like Elasticsearch it makes up an id, or the documents without one would replace each other.
-func (c *Columns) identify(a action) {
+// setFields sets the fields that the current row has tokens for, and _id and _index.
+func (c *Columns) setFields(id, index []byte, fields [][]byte) (reason string) {
 	if c.indexAt >= 0 {
-		c.tokens[c.indexAt] = value.AppendQuoted(nil, a.index)
+		c.setText(c.indexAt, index, fields)
 	}
 	const idBytes = 20
 	switch {
-	case c.idAt >= 0 && len(a.id) > 0:
-		c.tokens[c.idAt] = value.AppendQuoted(nil, a.id)
-	case c.keyedByID && c.tokens[c.idAt] == nil && record.String.Fits(c.columns[c.idAt].Type):
-		c.tokens[c.idAt] = strconv.AppendQuote(nil, rand.Text()[:idBytes])
+	case c.idAt >= 0 && len(id) > 0:
+		c.setText(c.idAt, id, fields)
+	case c.key.HasID && c.tokens[c.idAt] == nil && record.String.Fits(c.columns[c.idAt].Type):
+		// As in Elasticsearch, or the documents without an id would replace each other.
+		c.setText(c.idAt, []byte(rand.Text()[:idBytes]), fields)
+	}
+	for i, token := range c.tokens {
+		if token == nil {
+			continue
+		}
+		column := &c.columns[i]
+		fields[i] = field(token, column.Type)
+		if losesFraction(fields[i], column.Type) {
+			return fmt.Sprintf("column_name[%s], field type conflict: the value is a float, and the column is %s", column.Name, strings.ToUpper(column.Type.String()))
+		}
+	}
+	return ""
+}
+
+// setText gives a column a text of the action. The usual type needs no token to be coerced from.
+func (c *Columns) setText(at int, text []byte, fields [][]byte) {
+	if c.columns[at].Type.Kind == value.VarChar {
+		fields[at], c.tokens[at] = text, nil
+	} else {
+		c.tokens[at] = value.AppendQuoted(nil, text)
 	}
 }
 

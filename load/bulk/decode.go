@@ -5,23 +5,18 @@ package bulk
 import (
 	"bytes"
 	"regexp"
-	"slices"
 	"time"
-	"unicode/utf8"
 
 	"dorisgo/doriserr"
 	"dorisgo/load/record"
+	"dorisgo/meta"
 	"dorisgo/value"
-	"dorisgo/value/jsonscan"
 )
 
 var layout = &record.Layout{
 	Columns: []record.Column{{Name: "time", Type: "DATETIME(6) NOT NULL"}, {Name: "message", Type: "STRING"}, {Name: "doc", Type: "VARIANT"}},
-	Key:     1, Time: "time", Searched: "message",
+	Key:     1, Time: "time", Searched: "message", Documents: true,
 }
-
-// messageKeys are where shippers put the text of a log line. The first that has a string counts.
-var messageKeys = []string{"message", "log", "msg"}
 
 // dated matches the end of an index of one day, such as logstash-2026.03.04. A partition does that job here.
 var dated = regexp.MustCompile(`[-_.]\d{4}[-.]\d\d[-.]\d\d$`)
@@ -43,18 +38,13 @@ func Decode(b *record.Batch, index string, now time.Time) error {
 			line := 1 + bytes.Count(b.Body()[:b.Within(start).Start], []byte("\n"))
 			return doriserr.New(doriserr.DataQuality, `line %d is not an action such as {"index": {"_index": "logs"}}`, line)
 		}
+		if err := b.Reserve(d.noted); err != nil {
+			return err
+		}
 		if err := b.End(b.Within(bytes.TrimRight(start[:len(start)-len(d.rest)], "\r\n"))); err != nil {
 			return err
 		}
 	}
-}
-
-// Action is the name of the action of a row that Decode has added.
-func Action(b *record.Batch, r *record.Row) []byte {
-	line, _, _ := bytes.Cut(b.Bytes(r.Source), []byte("\n"))
-	e := value.NewEntries(value.Map, line)
-	e.Next()
-	return value.Unquote(e.Key)
 }
 
 type decoder struct {
@@ -64,13 +54,17 @@ type decoder struct {
 	// last is the line of the last action, which most bodies repeat, and action what it says.
 	last   []byte
 	action action
-	// table is the name for the table of the action's index.
-	table []byte
+	// table is the name for the table of the action's index, and indexText that index in the batch.
+	table     []byte
+	indexText record.Text
+	// noted is the memory that the notes of the open row take.
+	noted int
 }
 
 type action struct {
-	name      string
+	kind      record.Action
 	index, id []byte
+	versioned bool
 }
 
 func (d *decoder) line() (line []byte) {
@@ -87,48 +81,57 @@ func (d *decoder) item() bool {
 			return false
 		}
 		if !bytes.Equal(a.index, d.action.index) {
-			d.table = d.undated(a.index)
+			d.table, d.indexText = d.undated(a.index), record.Text{}
 		}
 		d.action = a
 	}
 	a := &d.action
-	d.last = line
+	d.last, d.noted = line, 0
 	d.b.Begin(d.table, layout)
-	switch {
-	case a.name == "update":
-		d.b.Reject("the action update is not supported: use index or create, and change rows with SQL")
-		d.line()
-	case a.name != "delete":
-		d.document(d.line())
-	case len(a.id) == 0:
-		d.b.Reject("the action delete needs an _id")
-	default:
-		d.b.Delete()
+	row, id := d.b.Open(), d.b.Copy(a.id)
+	row.Action = a.kind
+	if a.versioned && row.Table != nil {
+		row.Table.Versioned = true
+	}
+	if len(a.id) == 0 && (a.kind == record.Update || a.kind == record.Delete) {
+		d.b.Reject("the action %s needs an _id", a.kind)
+	}
+	if a.kind != record.Delete {
+		d.document(d.line(), id)
 	}
 	if a.id != nil {
-		d.b.Put([]byte("_id"), record.String, d.b.Copy(a.id))
+		d.b.Put([]byte(record.IDColumn), record.String, id)
 	}
 	return true
 }
 
+var actions = map[string]record.Action{"index": record.Index, "create": record.Create, "update": record.Update, "delete": record.Delete}
+
 // readAction ignores the keys after the first, as Elasticsearch 8 does. A bad character is left to cost its row.
 func readAction(line, index []byte) (a action, ok bool) {
-	outer := value.NewEntries(value.Map, line)
-	if end, _ := jsonscan.Value(line, 0, value.MaxJSONDepth); end < 0 || jsonscan.SkipSpace(line, end) < len(line) || !outer.Next() {
-		return a, false
-	}
-	a = action{name: string(value.Unquote(outer.Key)), index: index}
-	e := value.NewEntries(value.Map, outer.Value)
-	for e.Next() {
-		switch key := string(value.Unquote(e.Key)); {
-		case value.IsNullToken(e.Value):
-		case key == "_index":
-			a.index = value.Unquote(e.Value)
-		case key == "_id":
-			a.id = value.Unquote(e.Value)
+	var first member
+	isObject := eachMember(line, func(m member) {
+		if first.key == nil {
+			first = m
 		}
+	})
+	kind, known := actions[string(first.name)]
+	a = action{kind: kind, index: index}
+	ok = eachMember(first.value, func(m member) {
+		switch name := string(m.name); {
+		case value.IsNullToken(m.value):
+		case name == record.IndexColumn:
+			a.index = value.Unquote(m.value)
+		case name == record.IDColumn:
+			a.id = value.Unquote(m.value)
+		case name == "version", name == "if_seq_no":
+			a.versioned = true
+		}
+	})
+	if a.kind == record.Create && len(a.id) == 0 {
+		a.kind = record.CreateWithoutID
 	}
-	return a, !e.Malformed() && slices.Contains([]string{"index", "create", "update", "delete"}, a.name)
+	return a, isObject && known && ok
 }
 
 // undated is an index without the date at its end. In doubt, a table of the whole name decides.
@@ -140,87 +143,72 @@ func (d *decoder) undated(index []byte) []byte {
 	if end := len(index) - len("-2026.03.04"); end > 0 && dated.Match(index[end:]) {
 		return index[:end]
 	}
-	if at := likelyDated.FindIndex(index); at != nil && at[0] > 0 && (d.b.Exists == nil || !d.b.Exists(record.PlainName(string(index)))) {
+	if at := likelyDated.FindIndex(index); at != nil && at[0] > 0 && d.find(record.PlainName(string(index))) == nil {
 		return index[:at[0]]
 	}
 	return index
 }
 
-// repaired has U+FFFD for each half of an emoji, and for bytes that are not UTF-8.
-func repaired(doc []byte) []byte {
-	if !utf8.Valid(doc) {
-		doc = bytes.ToValidUTF8(doc, []byte("\uFFFD"))
+func (d *decoder) find(table string) *meta.Table {
+	if d.b.Find == nil {
+		return nil
 	}
-	return jsonscan.ReplaceHalfSurrogates(doc)
+	return d.b.Find(table)
 }
 
-// knownFields are the tokens of a document that the columns of every table come from.
-type knownFields struct {
-	messageKey, message []byte
-	// stamp is nil if micros is the time of arrival. doubtful is a field named time that was not taken.
-	stamp, doubtful []byte
-	micros          int64
-	badStamp        bool
-}
-
-func scan(doc []byte, now int64) knownFields {
-	k, rank, best := knownFields{micros: now}, len(messageKeys), likely
-	var stamp []byte
-	for e := value.NewEntries(value.Map, doc); e.Next(); {
-		switch key := string(value.Unquote(e.Key)); {
-		case key == "@timestamp" && !value.IsNullToken(e.Value) && string(e.Value) != unsetTime:
-			stamp = e.Value
-		case stamp == nil && (key == "timestamp" || key == "time" || key == "timereported"):
-			if micros, c := guessTime(key, e.Value, now); c >= best {
-				k.stamp, k.micros, best = e.Value, micros, c
-			} else if key == "time" {
-				k.doubtful = e.Value
-			}
-		case e.Value[0] == '"':
-			if i := slices.Index(messageKeys[:rank], key); i >= 0 {
-				rank, k.messageKey, k.message = i, e.Key, e.Value
-			}
+// columns are those of the table that the open row is likely to go to. They may be nil.
+func (d *decoder) columns() *Columns {
+	t := d.b.Open().Table
+	if t == nil {
+		return nil
+	}
+	c, known := t.Notes.(*Columns)
+	if !known {
+		if stored := d.find(t.Name); stored != nil {
+			c = ColumnsOf(t, stored, string(d.index))
 		}
+		t.Notes = c
 	}
-	if stamp != nil {
-		micros, ok := timestamp(stamp)
-		k.stamp, k.micros, k.badStamp = stamp, micros, !ok
-	}
-	return k
+	return c
 }
 
 // document puts the values of a row. The message is taken out of the document, or most of a log would be stored twice.
-func (d *decoder) document(doc []byte) {
-	asSent := value.ValidJSON(doc)
-	if !asSent {
-		doc = repaired(doc)
+func (d *decoder) document(sent []byte, id record.Text) {
+	text, reason := repaired(sent), ""
+	asSent := sameToken(text, sent)
+	if d.action.kind == record.Update {
+		if text, _, reason = readUpdate(text); reason != "" {
+			d.b.Reject("%s", reason)
+		}
 	}
-	if !asSent && !value.ValidJSON(doc) || doc[jsonscan.SkipSpace(doc, 0)] != '{' {
+	var doc document
+	c := d.columns()
+	switch isObject := c.parse(&doc, text, d.now); {
+	case !isObject:
 		d.b.Reject("the document is not a JSON object on one line, of at most %d levels", value.MaxJSONDepth)
 		return
+	case doc.badStamp:
+		d.b.Reject("%s", doc.stampReason())
+	case c != nil && asSent:
+		if c.indexAt >= 0 && d.indexText == (record.Text{}) {
+			d.indexText = d.b.Copy(d.action.index)
+		}
+		d.noted = c.note(d.b, id, d.indexText)
 	}
-	k := scan(doc, d.now)
-	if k.badStamp {
-		d.b.Reject("column_name[time], the @timestamp %.40q is neither a time in ISO 8601 nor milliseconds since 1970", value.Unquote(k.stamp))
+	keep := d.b.Copy
+	if asSent {
+		keep = d.b.Within
 	}
-	d.b.PutTime(k.micros)
-	switch {
-	case k.message != nil:
-		d.b.Put([]byte("message"), record.String, d.b.Copy(value.Unquote(k.message)))
-		before, after := doc[:cap(doc)-cap(k.messageKey)], doc[cap(doc)-cap(k.message)+len(k.message):]
-		d.b.Put([]byte("doc"), record.Document, d.b.Make(func(dst []byte) []byte { return appendJoined(dst, before, after) }))
-	case asSent:
-		d.b.Put([]byte("doc"), record.Document, d.b.Within(doc))
-	default:
-		d.b.Put([]byte("doc"), record.Document, d.b.Copy(doc))
+	d.b.PutTime(doc.micros)
+	d.b.Open().Nanos = nanosOf(doc.stamp.value)
+	if doc.message.value == nil {
+		d.b.Put([]byte("doc"), record.Document, keep(text))
+		return
 	}
-}
-
-// appendJoined appends what stood before and after a member of an object, without the member's comma.
-func appendJoined(dst, before, after []byte) []byte {
-	before, cut := bytes.CutSuffix(bytes.TrimSpace(before), []byte(","))
-	if !cut {
-		after = bytes.TrimPrefix(bytes.TrimSpace(after), []byte(","))
+	message := value.Unquote(doc.message.value)
+	if !sameToken(message, doc.message.value[1:]) {
+		keep = d.b.Copy
 	}
-	return append(append(dst, before...), after...)
+	d.b.Put([]byte("message"), record.String, keep(message))
+	d.b.Put([]byte("doc"), record.Document, d.b.Make(doc.appendRest))
 }

@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"dorisgo/load/loadtest"
+	"dorisgo/load/record"
 	"dorisgo/load/record/recordtest"
+	"dorisgo/meta"
 	"dorisgo/value"
 )
 
@@ -18,6 +20,7 @@ var now = time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC)
 
 const (
 	index   = `{"index":{}}` + "\n"
+	update  = `{"update":{"_id":7}}` + "\n"
 	arrived = " time=2026-03-04 05:06:07.000000Z"
 	notJSON = "logs bad: the document is not a JSON object on one line, of at most 100 levels"
 )
@@ -46,7 +49,10 @@ var examples = []struct{ body, want string }{
 	{index + "[]\n" + index + "{a:1}\n" + index + "\n" + index, strings.Repeat(notJSON+" | ", 3) + notJSON},
 	{`{"delete":{}}` + "\n" + `{"update":{}}` + "\n{}\n" + index + "{}",
 		"logs bad: the action delete needs an _id | " +
-			"logs bad: the action update is not supported: use index or create, and change rows with SQL | logs" + arrived + " doc={}"},
+			"logs bad: the action update needs an _id | logs" + arrived + " doc={}"},
+	{update + `{"doc":{"msg":"m","log":{"offset":1}},"upsert":{"x":2}}`, "logs" + arrived + ` message=m doc={"log":{"offset":1}} _id=7`},
+	{update + `{"script":"x","upsert":{}}`, "logs bad: an update with a script is not supported: send the changed fields in doc, or change rows with SQL"},
+	{index + `{"a":1,}` + "\n" + index + `{"a":1}}`, notJSON + " | " + notJSON},
 	{`{"delete":{"_id":7}}`, "logs _id=7"},
 	{`{"index":{"_index":""}}` + "\n{}", `? bad: the name of a measurement or index must have 1 to 65535 bytes`},
 
@@ -86,31 +92,43 @@ func FuzzDecode(f *testing.F) {
 	for _, e := range examples {
 		f.Add(e.body)
 	}
-	table := loadtest.Table(f, "time DATETIME(3), _id INT, a DATE, x INT, log.offset STRING")
+	table := loadtest.Table(f, "time DATETIME(3), _id INT, a DATE, x INT, log.offset STRING, message STRING, doc STRING")
 	f.Fuzz(func(t *testing.T, body string) {
 		b := recordtest.New(body)
+		b.Find = func(string) *meta.Table { return table }
 		if Decode(b, "logs", now) != nil {
 			return
 		}
 		recordtest.Rows(t, b)
 		for i := range b.Rows {
 			r := &b.Rows[i]
-			if a := string(Action(b, r)); !slices.Contains([]string{"index", "create", "update", "delete"}, a) {
-				t.Fatalf("row %d has the action %q", i, a)
-			}
 			values := map[string][]byte{}
 			for _, v := range b.Values(r) {
 				values[r.Table.Columns[v.Column].Name] = b.Bytes(v.Text)
 			}
 			if r.Reason == "" {
-				ColumnsOf(r.Table, table, "logs").Fill(b.Bytes(r.Source), make([][]byte, len(table.Columns)))
+				wantSameFromNotes(t, b, r, table)
 			}
-			if r.Reason == "" && !r.Deletes {
+			if r.Reason == "" && r.Action != record.Delete && r.Action != record.Update {
 				_, sent, _ := strings.Cut(string(b.Bytes(r.Source)), "\n")
 				wantOnlyMessageMoved(t, string(repaired([]byte(sent))), values["doc"], values["message"] != nil)
 			}
 		}
 	})
+}
+
+// wantSameFromNotes compares what Decode has noted with what a table gets that has changed since.
+func wantSameFromNotes(t *testing.T, b *record.Batch, r *record.Row, table *meta.Table) {
+	noted, parsed := make([][]byte, len(table.Columns)), make([][]byte, len(table.Columns))
+	c := ColumnsOf(r.Table, table, "logs")
+	first, second := c.Fill(b, r, noted), ColumnsOf(r.Table, new(*table), "logs").Fill(b, r, parsed)
+	// Whether a field is the time depends on the clock.
+	if first != second || !reflect.DeepEqual(noted[1:], parsed[1:]) {
+		t.Fatalf("noted %q %s, parsed %q %s", noted, first, parsed, second)
+	}
+	if r.Action == record.Update && c.Update(b, r, parsed, noted) == "" && !value.ValidJSON(noted[c.docAt]) {
+		t.Fatalf("the update gives %q", noted)
+	}
 }
 
 func wantOnlyMessageMoved(t *testing.T, sent string, doc []byte, moved bool) {

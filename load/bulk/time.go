@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"dorisgo/load/record"
 	"dorisgo/value"
 )
 
@@ -49,6 +50,18 @@ func timestamp(token []byte) (micros int64, ok bool) {
 	}
 	micros, err := value.ParseDateTime(text, value.MaxDateTimeScale, time.UTC)
 	return micros, err == nil
+}
+
+// nanosOf is what the token of a time has beyond microseconds.
+func nanosOf(token []byte) uint16 {
+	const shortest = len("100000000000000000")
+	text := value.Unquote(token)
+	if len(text) >= shortest && text[4] != '-' {
+		if nanos, err := strconv.ParseUint(string(text), 10, 64); err == nil {
+			return uint16(nanos % 1000)
+		}
+	}
+	return record.NanosOf(text)
 }
 
 // year2001 is in microseconds. A smaller number is more likely a count than a time.

@@ -21,7 +21,8 @@ func TestTimes(t *testing.T) {
 		},
 	} {
 		for _, m := range members {
-			k := scan([]byte("{"+m+"}"), now.UnixMicro())
+			var k document
+			k.parse([]byte("{"+m+"}"), now.UnixMicro(), nil)
 			if got := time.UnixMicro(k.micros).UTC().Format(time.RFC3339Nano); got != want || k.badStamp {
 				t.Errorf("%s gives %s, want %s", m, got, want)
 			}

@@ -174,7 +174,14 @@ func (t *transcoder) scalar(f protoreflect.FieldDescriptor, token []byte) (ok bo
 }
 
 // asDouble takes an integer beyond 64 bits. JavaScript calls every double without a fraction an integer.
+// It leaves one with more digits than a double has.
 func (t *transcoder) asDouble(f protoreflect.FieldDescriptor, token []byte) bool {
+	if text := textOf(token); !bytes.ContainsAny(text, ".eE") {
+		x, _ := strconv.ParseFloat(string(text), 64) // what is no number differs from 0 below
+		if string(text) != strconv.FormatFloat(x, 'f', -1, 64) && string(text) != strconv.FormatFloat(x, 'f', 0, 64) {
+			return false
+		}
+	}
 	others := f.ContainingMessage().Fields()
 	return f.Name() == "as_int" && t.scalar(others.ByName("as_double"), token) ||
 		f.Name() == "int_value" && token[0] != '"' && t.scalar(others.ByName("double_value"), token)

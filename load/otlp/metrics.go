@@ -99,9 +99,14 @@ func addPoints[P point](w *writer, t *table, m *metricspb.Metric, points []P, pu
 func (w *writer) number(p *metricspb.NumberDataPoint) {
 	if p.Value != nil && recorded(p) {
 		w.float("value", new(p.GetAsDouble()+float64(p.GetAsInt())))
+		if doubleRounds(p.GetAsInt()) {
+			w.integer("value_int", p.GetAsInt()) // as an attribute it would make a series of each point
+		}
 	}
 	w.exemplars(p.Exemplars)
 }
+
+func doubleRounds(n int64) bool { return float64(n) >= 1<<63 || int64(float64(n)) != n }
 
 func (w *writer) histogram(p *metricspb.HistogramDataPoint) {
 	if !recorded(p) {
@@ -149,6 +154,9 @@ func (w *writer) summary(p *metricspb.SummaryDataPoint) {
 func (w *writer) exemplars(exemplars []*metricspb.Exemplar) {
 	putArray(w, "exemplars", exemplars, func(dst []byte, e *metricspb.Exemplar) []byte {
 		dst = appendAttributes(append(dst, `{"filtered_attributes":`...), e.FilteredAttributes)
+		if doubleRounds(e.GetAsInt()) {
+			dst = append(strconv.AppendInt(reopen(dst, "otel.value_int"), e.GetAsInt(), 10), '}')
+		}
 		dst = appendTimestamp(append(dst, ','), e.TimeUnixNano)
 		dst = appendFloat(append(dst, `,"value":`...), e.GetAsDouble()+float64(e.GetAsInt()))
 		return append(appendIDs(append(dst, ','), e.TraceId, e.SpanId), '}')

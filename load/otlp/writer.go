@@ -103,6 +103,7 @@ func (w *writer) end(nanos uint64) error {
 		w.b.Reject("column_name[timestamp], the time is missing")
 	}
 	w.b.PutTime(int64(nanos / 1000))
+	w.b.Open().Nanos = uint16(nanos % 1000)
 	if reason := cmp.Or(w.badResource, w.badScope); reason != "" {
 		w.b.Reject("%s", reason)
 	}

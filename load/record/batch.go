@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dorisgo/block"
+	"dorisgo/meta"
 	"dorisgo/sql/ddl"
 	"dorisgo/value"
 )
@@ -44,10 +45,12 @@ type Row struct {
 	// Source is the row as it was sent, or zero if that was not text.
 	Source Text
 	// Micros is its time, since 1970, and Nanos what that leaves of a time in nanoseconds.
-	Micros int64
-	Nanos  uint16
-	// Deletes says that it removes the stored row with its key.
-	Deletes bool
+	Micros  int64
+	Nanos   uint16
+	Action  Action
+	Outcome Outcome
+	// Note is for the decoder's own use, with Table.Notes.
+	Note int32
 	// Reason is set if the row is bad. The table's load adds to those that the decoder has set.
 	Reason string
 
@@ -61,8 +64,8 @@ type Batch struct {
 	Tables []*Table
 	// Nameless are the indexes of the rows without a Table.
 	Nameless []int32
-	// Exists, unless it is nil, tells a decoder whether the database has a table.
-	Exists func(table string) bool
+	// Find, unless it is nil, gives a decoder the stored table of a name, or nil.
+	Find func(table string) *meta.Table
 
 	texts  block.Cells
 	values []Value
@@ -199,8 +202,8 @@ func (b *Batch) Reject(format string, args ...any) {
 	}
 }
 
-// Delete makes the open row the delete of its key.
-func (b *Batch) Delete() { b.row.Deletes = true }
+// Open is the open row.
+func (b *Batch) Open() *Row { return &b.row }
 
 // Put gives the open row a value. The first value of a new column decides its type.
 func (b *Batch) Put(name []byte, k Kind, text Text) { b.PutAs(ByName, name, k, text) }
@@ -299,6 +302,7 @@ func (b *Batch) End(source Text) error {
 	switch {
 	case r.Reason == "":
 		t.Good++
+		t.actions |= 1 << r.Action
 	case t != nil:
 		if source == (Text{}) {
 			r.end = int32(len(b.values))

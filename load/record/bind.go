@@ -39,6 +39,14 @@ type Binding struct {
 	Names, Unclaimed []string
 }
 
+// Name is what SQL calls column i of the Table that was bound to stored.
+func (b *Binding) Name(stored *meta.Table, i int) string {
+	if at := b.Places[i]; at >= 0 {
+		return stored.Columns[at].Name
+	}
+	return b.Names[i]
+}
+
 // Bind gives each of t's columns a column of its own in stored, which may have none yet.
 func (t *Table) Bind(stored *meta.Table) Binding {
 	has, claims := stored.Visible(), stored.ColumnClaims

@@ -41,6 +41,8 @@ type Layout struct {
 	// Time names the column that chooses the partition. Searched names the one with an index
 	// of its words, if there is one.
 	Time, Searched string
+	// Documents says that the rows are those of _bulk, which may have an _id.
+	Documents bool
 }
 
 // Table is one table's part of a Batch. Once the batch is decoded, each of its tables may be used
@@ -51,20 +53,29 @@ type Table struct {
 	Layout     *Layout
 	// Columns are the layout's, then those that rows have brought.
 	Columns []Column
-	// Rows are indexes in Batch.Rows. Good counts those that the decoder did not reject, less the deletes that the table refuses.
+	// Rows are indexes in Batch.Rows. Good counts those that the decoder did not reject, less the actions that the table refuses.
 	Rows []int32
 	Good int
 	// Bytes is about the size of the rows.
 	Bytes int64
 	// Err is why the table's load failed. Its rows may have been stored nevertheless.
 	Err error
+	// Versioned says that a row is meant only for some version of its document.
+	Versioned bool
+	// Notes is what the decoder keeps for the load.
+	Notes any
 
+	// actions has a bit for each Action of a good row.
+	actions uint8
 	// whole is the sender's name as it came, and plain its PlainName.
 	whole, plain string
 	byName       map[columnKey]int
 	// lastRow is, for each column, the last row that had a value for it, counted from 1.
 	lastRow []int32
 }
+
+// Has reports whether a row that the decoder did not reject has an action.
+func (t *Table) Has(a Action) bool { return t.actions&(1<<a) != 0 }
 
 // usualColumns is how many columns a table has room for at first. Many requests have only one row.
 const usualColumns = 24

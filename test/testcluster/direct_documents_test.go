@@ -58,7 +58,10 @@ func TestDocumentsFillColumnsByName(t *testing.T) {
 func TestDocumentsAndKeys(t *testing.T) {
 	t.Parallel()
 	c := startWith(t, directOptions(1, 1))
-	for name, run := range map[string]func(*session, sender){"stay apart": documentsStayApart, "deletes": documentDeletes} {
+	for name, run := range map[string]func(*session, sender){
+		"stay apart": documentsStayApart, "deletes": documentDeletes,
+		"creates": documentCreates, "updates": documentUpdates, "updated columns": updatedColumns,
+	} {
 		t.Run(name, func(t *testing.T) { run(connect(t, c, 0), toFrontend(t, c, 0)) })
 	}
 }

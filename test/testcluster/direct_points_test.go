@@ -30,7 +30,8 @@ func TestDirectPoints(t *testing.T) {
 	c := startWith(t, o)
 	for name, run := range map[string]func(*session, sender){
 		"names": pointNames, "keys": pointKeys, "recipe": pointRecipe, "lasting errors": pointLastingErrors, "history": pointHistory,
-		"no table": func(s *session, w sender) { pointsWithoutTable(s, w, c.BEs[0].Node.History) },
+		"coarse times": func(s *session, w sender) { coarseTimes(s, w, c.BEs[0].Node) },
+		"no table":     func(s *session, w sender) { pointsWithoutTable(s, w, c.BEs[0].Node.History) },
 	} {
 		t.Run(name, func(t *testing.T) { run(connect(t, c, 0), toFrontend(t, c, 0)) })
 	}
@@ -63,6 +64,65 @@ func pointKeys(s *session, w sender) {
 	s.exec("CREATE TABLE keyed.ids (id BIGINT NOT NULL AUTO_INCREMENT, time DATETIME) UNIQUE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 1")
 	w.want(path, "ids,probe=a v=1 0\nids,probe=b v=1 0", 204, "")
 	s.want("SELECT probe FROM keyed.ids ORDER BY 1", "a", "b")
+}
+
+func coarseTimes(s *session, w sender, backend *be.Node) {
+	catchUp := func() {
+		if err := backend.Resolver.CatchUp(w.t.Context()); err != nil {
+			w.t.Fatal(err)
+		}
+	}
+	const path, rest = "/write?db=coarse", " KEY(k, time) DISTRIBUTED BY HASH(k) BUCKETS 1 PROPERTIES ('group_commit_interval_ms' = 'auto')"
+	s.exec("CREATE DATABASE coarse")
+	s.exec("USE coarse")
+	s.exec("SET GLOBAL time_zone = 'Europe/Berlin'")
+	defer s.exec("SET GLOBAL time_zone = 'UTC'")
+	for _, c := range []struct {
+		table, definition string
+		first, second     time.Duration
+		cure, sum         string
+		warned            bool
+	}{
+		{"seconds", "DATETIME, v INT) UNIQUE", 0, 400 * time.Millisecond, "DATETIME(6)", "1", true},
+		{"days", "DATE, v INT REPLACE) AGGREGATE", time.Hour, 2 * time.Hour, "DATETIME(6)", "1", true},
+		{"micros", "DATETIME(6), v INT) UNIQUE", 1, 2, "ADD COLUMN time__ns", "1", true},
+		{"autumn", "DATETIME, v INT) UNIQUE", 1761438600 * time.Second, 1761442200 * time.Second, "time_zone", "1", false},
+		{"sparse", "DATETIME, v INT) UNIQUE", 123, 10*time.Second + 456, "", "3", true},
+		{"repeated", "DATETIME, v INT) UNIQUE", 123, 123, "", "2", true},
+		{"whole", "DATETIME, v INT) UNIQUE", 0, time.Second, "", "3", false},
+		{"rollup", "DATE, v INT SUM, w INT REPLACE) AGGREGATE", 1, 2, "", "3", true},
+	} {
+		s.exec("CREATE TABLE `" + c.table + "` (k VARCHAR(9), time " + c.definition + rest)
+		point := func(k string, v int, at time.Duration) string {
+			return fmt.Sprintf("%s,k=%s v=%di %d\n", c.table, k, v, at)
+		}
+		status := 204
+		if c.cure != "" {
+			status = 400
+		}
+		w.want(path, point("a", 1, c.first)+point("b", 1, c.first)+point("a", 2, c.second), status, c.cure)
+		w.want(path, point("b", 2, c.second), status, c.cure)
+		s.want("SELECT sum(v) FROM `"+c.table+"` GROUP BY k", c.sum, c.sum)
+		loads, _ := backend.History.Find(&bepb.StreamLoadsRequest{Db: "coarse"})
+		if message := loads[len(loads)-1].Message; strings.Contains(message, "drops digits") != c.warned {
+			w.t.Errorf("%s: the load's message is %q", c.table, message)
+		}
+	}
+
+	s.exec("CREATE TABLE t (k VARCHAR(9), time DATETIME(6), v TINYINT) UNIQUE" + rest)
+	w.want(path, "t,k=a v=300i 1\nt,k=a v=1i 2", 400, "1 of 2 points") // a bad row takes no key
+	s.exec("TRUNCATE TABLE t")
+	catchUp()
+	w.want(path, "t,k=a v=2i 3", 204, "")
+	s.exec(regexp.MustCompile(`ALTER TABLE[^,]*`).FindString(w.post(w.t.Context(), path, strings.NewReader("t,k=a v=3i 4")).Body.String()))
+	s.eventually(time.Minute, "SELECT count(*) FROM information_schema.columns WHERE table_schema = 'coarse' AND column_name = 'time__ns'", "1")
+	catchUp()
+	w.want(path, "t,k=a v=3i 4", 204, "")
+	w.items("coarse/t", "201 201", `index - {"k":"a","v":4,"@timestamp":"2023-11-14T22:13:20.000000007Z"}`, `index - {"k":"a","v":5,"@timestamp":1700000000000000008}`)
+	s.want("SELECT v, time__ns FROM t ORDER BY v", "2,0", "3,4", "4,7", "5,8")
+
+	s.exec("CREATE TABLE own (seen DATETIME) UNIQUE KEY(seen) DISTRIBUTED BY HASH(seen) BUCKETS 1")
+	w.items("coarse/own", "201 201 400", `index - {"seen":1700000000100}`, `index - {"seen":"2023-11-14T22:13:20.1Z"}`, `index - {"seen":1700000000200}`)
 }
 
 // pointRecipe runs the manual's statements, and then the one that a reason advises.

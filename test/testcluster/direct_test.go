@@ -228,6 +228,10 @@ func otlpSignals(s *session, w sender) {
 	s.want(`SELECT g.value, g.exemplars[1].value, s.value, s.is_monotonic, h.explicit_bounds, h.min, e.scale, q.quantile_values[1].value
 		FROM otel.otel_metrics_gauge g, otel.otel_metrics_sum s, otel.otel_metrics_histogram h, otel.otel_metrics_exponential_histogram e, otel.otel_metrics_summary q`,
 		"0.5,2,7,1,[Infinity],NULL,3,8")
+	post("metrics", strings.ReplaceAll(`{"resourceMetrics":[{"scopeMetrics":[{"metrics":[{"sum":{"dataPoints":[{AT,"asInt":"9223372036854775807"},
+		{AT,"asInt":"-9007199254740993","exemplars":[{AT,"asInt":"9007199254740995"}],"attributes":[{"key":"k","value":{"intValue":18446744073709551615}}]}]}}]}]}]}`, "AT", at), "{}")
+	s.want("SELECT value_int, exemplars[1].filtered_attributes['otel.value_int'], attributes['k'] FROM otel.otel_metrics_sum ORDER BY value",
+		"-9007199254740993,9007199254740995,18446744073709551615", "NULL,NULL,NULL", "9223372036854775807,NULL,NULL")
 }
 
 // TestDirectWritesToAnyNode: a hundred senders bring a database, a table and new columns at once.

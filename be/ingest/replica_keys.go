@@ -1,0 +1,57 @@
+package ingest
+
+import (
+	"context"
+	"time"
+
+	"dorisgo/be/sink"
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+)
+
+const (
+	// keysBytes is how much one request to a replica holds, keysWait how long it may take.
+	keysBytes = 1 << 20
+	keysWait  = 30 * time.Second
+)
+
+// keysByTablet calls do with the keys of b's rows, for as many rows of one tablet as fit a request.
+func keysByTablet(t *meta.Table, epoch uint64, b *block.Block, do func(part sink.TabletRows, keys [][]byte) error) error {
+	tablets, err := sink.Distribute(t, epoch, b)
+	if err != nil {
+		return err
+	}
+	columns := t.KeyColumns()
+	for _, part := range tablets {
+		for rest := part.Rows; len(rest) > 0; {
+			var keys [][]byte
+			for size := 0; size < keysBytes && len(keys) < len(rest); size += len(keys[len(keys)-1]) {
+				keys = append(keys, b.AppendKey(nil, columns, int(rest[len(keys)])))
+			}
+			part.Rows, rest = rest[:len(keys)], rest[len(keys):]
+			if err := do(part, keys); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// askReplicas tries a tablet's replicas, that of the backend self first.
+func askReplicas[Q, R any](ctx context.Context, self int64, t *meta.Tablet, ask func(context.Context, int64, *Q) (*R, error), request *Q) (reply *R, err error) {
+	for _, local := range []bool{true, false} {
+		for _, replica := range t.Replicas {
+			if replica.Cloning || local != (replica.BackendID == self) {
+				continue
+			}
+			call, cancel := context.WithTimeout(ctx, keysWait)
+			reply, err = ask(call, replica.BackendID, request)
+			cancel()
+			if err == nil || ctx.Err() != nil {
+				return reply, ctx.Err()
+			}
+		}
+	}
+	return nil, doriserr.New(doriserr.FewReplicas, "no replica of tablet %d can look up the keys of the load: %v", t.ID, err)
+}

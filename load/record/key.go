@@ -1,0 +1,152 @@
+package record
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"dorisgo/load"
+	"dorisgo/meta"
+	"dorisgo/value"
+)
+
+const (
+	// IDColumn and IndexColumn together identify a document.
+	IDColumn, IndexColumn = "_id", "_index"
+	// nanosColumn is the key column that keeps apart the points of one microsecond, in a table that has it.
+	nanosColumn = "time__ns"
+)
+
+// Key has the rules by which no row silently replaces a different one in a stored table. Its
+// methods give the reason to filter a row, or "". One goroutine uses it.
+type Key struct {
+	table *meta.Table
+	// Columns are those by which rows replace or join each other, nil if they never do.
+	Columns []int
+	// Replaces says that a row overwrites values of an earlier one with its key.
+	Replaces bool
+	// HasID says that they are documents, and that _id is part of that key. OnlyID says that an
+	// action's _id and _index suffice to find a row and change it.
+	HasID, OnlyID bool
+	// These are among Columns, or -1.
+	timeAt, nanosAt int
+	// inexact are the key columns that may store two values as one.
+	inexact   []int
+	documents bool
+	nanos     [3]byte
+}
+
+// KeyOf is the key of a stored table, for rows of a layout.
+func KeyOf(t *meta.Table, l *Layout) Key {
+	k := Key{table: t, timeAt: -1, nanosAt: -1, documents: l.Documents}
+	if t.Keys == meta.DuplicateKeys {
+		return k
+	}
+	k.Columns, k.Replaces = t.KeyColumns(), load.ReplacesRows(t)
+	others := len(k.Columns)
+	for _, at := range k.Columns {
+		c := &t.Columns[at]
+		switch strings.ToLower(c.Name) {
+		case IDColumn:
+			k.HasID, others = k.Replaces && l.Documents, others-1
+		case IndexColumn:
+			others--
+		case l.Time:
+			k.timeAt = at
+		case nanosColumn:
+			k.nanosAt = at
+		}
+		if kind := c.Type.Kind; kind == value.Date || kind == value.DateTime || kind == value.Decimal || at == k.timeAt && c.Type.IsVar() {
+			k.inexact = append(k.inexact, at)
+		}
+	}
+	k.OnlyID = k.HasID && others == 0 && t.Keys == meta.UniqueKeys && t.Sequence() == ""
+	if !k.Replaces || k.HasID {
+		k.inexact = nil
+	}
+	return k
+}
+
+// RefusesAction checks that a delete or an update can find its row.
+func (k *Key) RefusesAction(a Action) (reason string) {
+	if k.OnlyID || a != Delete && a != Update {
+		return ""
+	}
+	return fmt.Sprintf("the action %s needs a table with UNIQUE KEY(_id) or UNIQUE KEY(_id, _index), and no sequence column: create one, or %[1]s rows with SQL", a)
+}
+
+// TagOutside checks that the key tells a point from those of other series.
+func (k *Key) TagOutside(t *Table, b *Binding, values []Value) (reason string) {
+	if k.Columns == nil {
+		return ""
+	}
+	i := slices.IndexFunc(values, func(v Value) bool {
+		return t.Columns[v.Column].Role == Tag && !slices.Contains(k.Columns, b.Places[v.Column])
+	})
+	if i < 0 || k.getsNewID(b, values) {
+		return ""
+	}
+	column := int(values[i].Column)
+	name := b.Name(k.table, column)
+	cure := fmt.Sprintf("run ALTER TABLE `%s` ADD COLUMN `%s` VARCHAR(255) KEY DEFAULT ''", k.table.Name, name)
+	if b.Places[column] >= 0 {
+		cure = "rename or drop the column, and " + cure
+	}
+	return fmt.Sprintf("column_name[%s], the tag is not in the table's key, so one series would overwrite another: send it as a field, or %s", name, cure)
+}
+
+// getsNewID reports whether AUTO_INCREMENT gives a row a key of its own.
+func (k *Key) getsNewID(b *Binding, values []Value) bool {
+	auto := k.table.AutoColumn()
+	return slices.Contains(k.Columns, auto) && !slices.ContainsFunc(values, func(v Value) bool { return b.Places[v.Column] == auto })
+}
+
+// Complete sets the field for time__ns, and checks that no other part of the key is missing.
+func (k *Key) Complete(row *Row, fields [][]byte) (reason string) {
+	for _, at := range k.Columns {
+		c, field := &k.table.Columns[at], fields[at]
+		switch missing := load.IsMissing(field); {
+		case field != nil && !missing:
+		case c.AutoIncrement:
+			return ""
+		case at == k.nanosAt:
+			fields[at] = strconv.AppendInt(k.nanos[:0], int64(row.Nanos), 10)
+		case reason == "" && (!missing || c.Default == nil || c.Default.Kind == meta.DefaultNull):
+			reason = fmt.Sprintf("column_name[%s], the row has no value for this key column, so it could overwrite a different row: send one, or give the column a DEFAULT", c.Name)
+		}
+	}
+	return reason
+}
+
+// CheckDocument checks that a document's key is stored as it was sent. untimed says that it got
+// the time of its arrival, and repaired that its bad characters were replaced.
+func (k *Key) CheckDocument(fields [][]byte, untimed, repaired bool) (reason string) {
+	if !k.Replaces {
+		return ""
+	}
+	for _, at := range k.Columns {
+		switch c := &k.table.Columns[at]; {
+		case untimed && at == k.timeAt && !k.HasID:
+			return "column_name[time], the document has no value for this key column, so it could overwrite a different row: send @timestamp"
+		case repaired && bytes.ContainsRune(fields[at], utf8.RuneError):
+			return fmt.Sprintf("column_name[%s], the value is not valid UTF-8", c.Name)
+		case rounds(fields[at], c.Type):
+			return fmt.Sprintf("column_name[%s], field type conflict: %s would change the key %.40s, so it could overwrite a different row",
+				c.Name, strings.ToUpper(c.Type.String()), fields[at])
+		}
+	}
+	return ""
+}
+
+// rounds finds a number that a DECIMAL or BOOLEAN column takes, but cannot hold.
+func rounds(text []byte, t value.Type) bool {
+	if t.Kind != value.Decimal && t.Kind != value.Boolean {
+		return false
+	}
+	x, err := strconv.ParseFloat(string(text), 64)
+	_, fraction, _ := strings.Cut(strconv.FormatFloat(x, 'f', -1, 64), ".")
+	return err == nil && (len(fraction) > int(t.Scale) || t.Kind == value.Boolean && x != 0 && x != 1)
+}

@@ -1,0 +1,192 @@
+package record
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"hash/maphash"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"dorisgo/block"
+	"dorisgo/meta"
+	"dorisgo/value"
+)
+
+// A key column may store two times as one: it drops digits, or the time zone repeats an hour. The
+// stored row does not say which of them it had, and most senders never send both. So a node
+// remembers what its recent keys were made from, refuses the collisions that it sees, and warns of
+// those that it could miss.
+
+// RecentKeys has at least the last shardKeys keys of each shard, and at most twice as many.
+const (
+	keyShards = 64
+	shardKeys = 1750
+)
+
+var keySeed = maphash.MakeSeed()
+
+// RecentKeys maps hashes of stored keys to their exact values. Its zero value is empty, and it
+// is safe for concurrent use.
+type RecentKeys struct{ shards [keyShards]keyShard }
+
+type keyShard struct {
+	mu           sync.Mutex
+	newer, older map[uint64]int64
+}
+
+// add returns the exact value that a key has from now on.
+func (r *RecentKeys) add(key uint64, exact int64) (first int64, isNew bool) {
+	s := &r.shards[key%keyShards]
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	first, known := s.newer[key]
+	if known {
+		return first, false
+	}
+	if first, known = s.older[key]; !known {
+		first = exact
+	}
+	if len(s.newer) == shardKeys {
+		s.newer, s.older = s.older, s.newer
+		clear(s.newer)
+	}
+	if s.newer == nil {
+		s.newer = map[uint64]int64{}
+	}
+	s.newer[key] = first
+	return first, !known
+}
+
+func (r *RecentKeys) remove(key uint64) {
+	s := &r.shards[key%keyShards]
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.newer, key)
+	delete(s.older, key)
+}
+
+// Collisions checks the rows of one load against the recent keys.
+type Collisions struct {
+	// Warning is set once the key has dropped digits of a row.
+	Warning string
+
+	key *Key
+	// recent is nil if the table itself says what becomes of the rows of one period.
+	recent *RecentKeys
+	added  []uint64
+	// prefix stands for the table, until rows are removed wholesale. It has room for a key.
+	prefix []byte
+}
+
+// Collisions is nil if the key stores no two values as one.
+func (k *Key) Collisions(recent *RecentKeys) *Collisions {
+	if k.inexact == nil {
+		return nil
+	}
+	accumulates := func(c meta.Column) bool { return c.Aggregation != value.NoAggregation && !c.Aggregation.Replaces() }
+	if k.table.Sequence() != "" || slices.ContainsFunc(k.table.Columns, accumulates) {
+		recent = nil
+	}
+	prefix := binary.AppendUvarint(binary.AppendVarint(make([]byte, 0, 128), k.table.ID), k.table.Epoch)
+	return &Collisions{key: k, recent: recent, prefix: prefix}
+}
+
+// Check gives the reason to filter a row, or "". Its fields were converted to row n of b.
+func (c *Collisions) Check(row *Row, fields [][]byte, b *block.Block, n int) (reason string) {
+	k := c.key
+	if slices.ContainsFunc(k.Columns, func(at int) bool { return b.Col(at).IsNull(n) }) {
+		return "" // AUTO_INCREMENT will give it a key of its own
+	}
+	const mixer = 0x2545f4914f6cdd1d
+	exact, blamed := int64(0), k.inexact[0]
+	for _, at := range k.inexact {
+		v, dropped := k.exactValue(at, row, fields[at])
+		exact = exact*mixer + v
+		if dropped {
+			blamed = at
+		}
+		if dropped && c.Warning == "" {
+			c.Warning = fmt.Sprintf("key column %s drops digits that the rows have, so a row may overwrite a different one: %s", k.table.Columns[at].Name, k.cure(at))
+		}
+	}
+	if c.recent == nil {
+		return ""
+	}
+	stored := b.AppendKey(c.prefix, k.Columns, n)
+	c.prefix = stored[:len(c.prefix)]
+	hash := maphash.Bytes(keySeed, stored)
+	first, isNew := c.recent.add(hash, exact)
+	if isNew {
+		c.added = append(c.added, hash)
+	}
+	if first == exact {
+		return ""
+	}
+	column, cure := &k.table.Columns[blamed], k.cure(blamed)
+	if len(k.inexact) == 1 && column.Type.Kind == value.DateTime && time.Duration(first-exact).Abs() > time.Minute {
+		cure = "use a time_zone whose clocks never go back, such as UTC"
+	}
+	return fmt.Sprintf("column_name[%s], the row would overwrite an earlier one whose %[1]s is different, because %s stores both as one: %s",
+		column.Name, strings.ToUpper(column.Type.String()), cure)
+}
+
+// Undo forgets the keys of a load that has failed. Its retry may have other times of arrival.
+func (c *Collisions) Undo() {
+	for _, hash := range c.added {
+		c.recent.remove(hash)
+	}
+}
+
+// exactValue is a time in nanoseconds, or the bits of a number. It reports whether its column drops some of its digits.
+func (k *Key) exactValue(at int, row *Row, field []byte) (exact int64, dropped bool) {
+	t := &k.table.Columns[at].Type
+	if t.Kind == value.Decimal {
+		x, _ := strconv.ParseFloat(string(field), 64) // 0 for a default
+		return int64(math.Float64bits(x)), rounds(field, *t)
+	}
+	micros, nanos := row.Micros, row.Nanos
+	if at != k.timeAt || k.documents { // a document may have a local time instead
+		micros, _ = value.ParseDateTime(field, value.MaxDateTimeScale, time.UTC) // 0 for a default
+	}
+	if at != k.timeAt {
+		nanos = NanosOf(field)
+	}
+	switch t.Kind {
+	case value.Date:
+		dropped = micros%(24*time.Hour).Microseconds() != 0
+	case value.DateTime:
+		dropped = t.Scale < value.MaxDateTimeScale && value.RoundDateTime(micros, t.Scale) != micros
+	}
+	return micros*1000 + int64(nanos), dropped || nanos != 0 && (at != k.timeAt || k.nanosAt < 0)
+}
+
+// cure says how to make a key column keep more digits.
+func (k *Key) cure(at int) string {
+	const orRound = ", or have the sender round its values"
+	switch t := &k.table.Columns[at].Type; {
+	case t.Kind == value.Decimal:
+		return "give the column a larger scale" + orRound
+	case !t.IsVar() && t.Scale < value.MaxDateTimeScale:
+		return "make the column a DATETIME(6)" + orRound
+	case at != k.timeAt || k.nanosAt >= 0:
+		return "make the column a VARCHAR" + orRound
+	}
+	return "run ALTER TABLE `" + k.table.Name + "` ADD COLUMN " + nanosColumn + " SMALLINT KEY DEFAULT '0'" + orRound
+}
+
+// NanosOf is the number that the 7th to 9th digits of a time's fraction make.
+func NanosOf(text []byte) (nanos uint16) {
+	_, fraction, _ := bytes.Cut(text, []byte("."))
+	for i, weight := range [...]uint16{6: 100, 10, 1} {
+		if i == len(fraction) || fraction[i]-'0' > 9 {
+			break
+		}
+		nanos += weight * uint16(fraction[i]-'0')
+	}
+	return nanos
+}
