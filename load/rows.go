@@ -42,6 +42,8 @@ type RowOptions struct {
 	// Check, unless it is nil, gives the reason to filter a row that Append has converted and would
 	// keep, or "". It is not called if the mapping has expressions.
 	Check func(b *block.Block, row int) (reason string)
+	// Line, unless it is nil, makes the text of a row that is filtered while it is appended without one.
+	Line func() []byte
 	// Setting replaces Rows.Setting for clients that do not send headers.
 	Setting func(header, value string) string
 	// Locate, unless it is nil, finds the message that has a line. It is asked before the next Flush returns.
@@ -233,6 +235,9 @@ func (r *Rows) lineToLocate(text []byte) int64 {
 }
 
 func (r *Rows) reject(reason string, text []byte, line int64) {
+	if text == nil && r.o.Line != nil {
+		text = r.o.Line()
+	}
 	r.counts.Total++
 	r.filter(place{line, r.counts.Total}, reason, text)
 }

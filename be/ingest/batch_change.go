@@ -251,6 +251,7 @@ func (c *documentChange) update(row *record.Row) (reason string) {
 	old := c.latest(c.keyOf[row]).fields(len(c.d.fields))
 	for _, field := range old {
 		c.merged += len(field)
+		c.d.size += len(field)
 	}
 	return c.d.documents.Update(c.d.batch, row, old, c.d.fields)
 }

@@ -6,12 +6,14 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"dorisgo/block"
 	"dorisgo/load"
 	"dorisgo/load/record"
 	"dorisgo/meta"
 	"dorisgo/sql/partition"
+	"dorisgo/value"
 )
 
 // partDecoder hands a table's part of a batch to its load, and notes in the batch which rows are
@@ -28,7 +30,12 @@ type partDecoder struct {
 	trial *load.Rows
 	// maxRow is in bytes. A larger row would fail the whole load.
 	maxRow int
-	done   int
+	// done counts the rows that were begun, and size is about that of the last one.
+	done, size int
+	// timeAt is the column that gets localTime, or -1.
+	timeAt int
+	zone   *time.Location
+	local  [len("2006-01-02 15:04:05.000000")]byte
 }
 
 func (l *Load) partDecoder(m *load.Mapping) *partDecoder {
@@ -38,6 +45,10 @@ func (l *Load) partDecoder(m *load.Mapping) *partDecoder {
 	p.bindTo(t)
 	p.collisions = p.key.Collisions(&p.bs.recent)
 	d := &partDecoder{tablePart: p, bad: &l.bad, columns: t.Visible(), fields: make([][]byte, m.Fields()), maxRow: l.limits.MaxRowBytes}
+	d.timeAt, d.zone = -1, cmp.Or(l.plan.Location, time.UTC)
+	if p.collisions == nil || !p.table.Layout.Documents { // else the collisions need the zone in the text
+		d.timeAt = slices.IndexFunc(d.columns, func(c meta.Column) bool { return c.Name == p.table.Layout.Time && c.Type.Kind == value.DateTime })
+	}
 	if p.checker != nil {
 		d.trial = load.NewRows(m, load.RowOptions{})
 		d.trial.Start(block.New(m.Types()))
@@ -50,7 +61,6 @@ func (d *partDecoder) Decode(rows *load.Rows, maxBytes int) error {
 	full := load.NewFull(maxBytes)
 	for d.done < len(d.rows) {
 		row := &d.batch.Rows[d.rows[d.done]]
-		source := d.batch.Line(row, &d.line)
 		d.done++
 		if row.Reason == "" {
 			row.Reason = d.fill(row)
@@ -63,24 +73,38 @@ func (d *partDecoder) Decode(rows *load.Rows, maxBytes int) error {
 		}
 		switch d.bad.lastReason = ""; {
 		case row.Reason != "":
-			rows.Reject(row.Reason, source)
+			rows.Reject(row.Reason, nil)
 		case row.Action == record.Delete:
-			rows.Delete(d.fields, source)
+			rows.Delete(d.fields, nil)
 			row.Reason = d.bad.lastReason
 		default:
-			rows.Append(d.fields, source)
+			rows.Append(d.fields, nil)
 			row.Reason = d.bad.lastReason
 		}
-		if full.Add(rows, 1, len(source)) && d.done < len(d.rows) {
+		if full.Add(rows, 1, d.size) && d.done < len(d.rows) {
 			return nil
 		}
 	}
 	return io.EOF
 }
 
+func (d *partDecoder) current() *record.Row { return &d.batch.Rows[d.rows[d.done-1]] }
+
+// source is load.RowOptions.Line.
+func (d *partDecoder) source() []byte { return d.batch.Line(d.current(), &d.line) }
+
+// localTime is the text of a row's time without a zone, which converts several times faster.
+func (d *partDecoder) localTime(row *record.Row, inUTC []byte) []byte {
+	_, offset := time.UnixMicro(row.Micros).In(d.zone).Zone()
+	if offset == 0 {
+		return inUTC[:len(inUTC)-len("Z")]
+	}
+	return value.AppendDateTime(d.local[:0], row.Micros+int64(offset)*1e6, value.MaxDateTimeScale)
+}
+
 // check is load.RowOptions.Check.
 func (d *partDecoder) check(b *block.Block, n int) (reason string) {
-	switch row := &d.batch.Rows[d.rows[d.done-1]]; {
+	switch row := d.current(); {
 	case d.change != nil:
 		return d.change.add(row, b, n)
 	case d.collisions != nil:
@@ -117,11 +141,15 @@ func (d *partDecoder) fill(row *record.Row) (reason string) {
 			return d.misfit(values, v)
 		}
 		d.fields[at] = d.batch.Bytes(v.Text)
+		if at == d.timeAt {
+			d.fields[at] = d.localTime(row, d.fields[at])
+		}
 		size += len(d.fields[at])
 		if len(d.fields[at]) > record.ExactDigits && d.table.Columns[v.Column].Role == record.Field && v.Kind.Rounds(d.fields[at], d.columns[at].Type) {
 			return fmt.Sprintf("column_name[%s], field type conflict: the column is DOUBLE, which would round the integer %.40s", d.columns[at].Name, d.fields[at])
 		}
 	}
+	d.size = size
 	if size > d.maxRow {
 		return fmt.Sprintf("the row exceeds the limit of %d bytes (%s)", d.maxRow, load.RowLimit)
 	}

@@ -62,6 +62,7 @@ func (l *Load) openSource(ctx context.Context, m *load.Mapping) (*source, error)
 	}
 	if l.d.part != nil {
 		d := l.partDecoder(m)
+		o.Line = d.source
 		if d.key.Replaces {
 			o.Check = d.check
 		}

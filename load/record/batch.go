@@ -74,10 +74,10 @@ type Batch struct {
 	reserve         func(bytes int) error
 	reserved, other int
 
-	// row is the open row. known is how many columns its table had before it, and next the column
-	// that is likely to come.
-	row         Row
-	known, next int
+	// row is the open row. known is how many columns its table had before it, and previous the
+	// column of the last value.
+	row             Row
+	known, previous int
 	// last is the last table that a row named.
 	last *Table
 	// spare is the first table of the batch whose memory this one has, until a row needs a table.
@@ -169,10 +169,10 @@ func (b *Batch) Begin(name []byte, l *Layout) {
 		return
 	}
 	if b.last == nil || b.last.whole != string(name) {
-		b.last = b.table(name, l)
+		b.last, b.previous = b.table(name, l), 0
 	}
 	if b.row.Table = b.last; b.last != nil {
-		b.known, b.next = len(b.last.Columns), len(l.Columns)
+		b.known = len(b.last.Columns)
 	}
 }
 
@@ -213,21 +213,20 @@ func (b *Batch) PutAs(role Role, name []byte, k Kind, text Text) {
 	if b.row.Reason != "" {
 		return
 	}
-	t, at := b.row.Table, b.next
-	if at >= len(t.Columns) {
-		at = 0
-	}
-	if c := &t.Columns[at]; c.Name != string(name) || c.Role != role {
+	t := b.row.Table
+	at := int(t.uses[b.previous].next)
+	if at >= len(t.Columns) || t.Columns[at].Name != string(name) || t.Columns[at].Role != role {
 		if at = b.column(role, name, k); at < 0 {
 			return
 		}
+		t.uses[b.previous].next = int32(at)
 	}
 	number := int32(len(b.Rows) + 1)
-	if t.lastRow[at] == number {
+	if t.uses[at].row == number {
 		b.putAgain(Value{text, uint16(at), k})
 		return
 	}
-	t.lastRow[at], b.next = number, at+1
+	t.uses[at].row, b.previous = number, at
 	t.Bytes += int64(len(b.Bytes(text))) + 1
 	b.values = append(b.values, Value{text, uint16(at), k})
 }
@@ -309,7 +308,7 @@ func (b *Batch) End(source Text) error {
 			source = b.Make(func(dst []byte) []byte { return b.appendObject(dst, r) })
 		}
 		t.truncate(b.known)
-		b.values = b.values[:r.first]
+		b.values, b.previous = b.values[:r.first], 0
 	}
 	r.Source, r.end = source, int32(len(b.values))
 	b.Rows, b.other = append(b.Rows, *r), b.other+len(r.Reason)
@@ -327,6 +326,7 @@ const sampleRows = 64
 func (b *Batch) expect(times int) {
 	times = min(times, 2*len(b.Body())/(len(b.Rows)*rowBytes+len(b.values)*valueBytes))
 	b.Rows, b.values = slices.Grow(b.Rows, times*len(b.Rows)), slices.Grow(b.values, times*len(b.values))
+	b.texts.Extra = slices.Grow(b.texts.Extra, min(times*len(b.texts.Extra), len(b.Body()), 1<<20))
 }
 
 // Reserve asks for the memory that the batch has taken, and for some that its decoder needs.

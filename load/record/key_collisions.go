@@ -79,8 +79,6 @@ type Collisions struct {
 	// recent is nil if the table itself says what becomes of the rows of one period.
 	recent *RecentKeys
 	added  []uint64
-	// prefix stands for the table, until rows are removed wholesale. It has room for a key.
-	prefix []byte
 }
 
 // Collisions is nil if the key stores no two values as one.
@@ -92,15 +90,20 @@ func (k *Key) Collisions(recent *RecentKeys) *Collisions {
 	if k.table.Sequence() != "" || slices.ContainsFunc(k.table.Columns, accumulates) {
 		recent = nil
 	}
-	prefix := binary.AppendUvarint(binary.AppendVarint(make([]byte, 0, 128), k.table.ID), k.table.Epoch)
-	return &Collisions{key: k, recent: recent, prefix: prefix}
+	return &Collisions{key: k, recent: recent}
 }
 
 // Check gives the reason to filter a row, or "". Its fields were converted to row n of b.
 func (c *Collisions) Check(row *Row, fields [][]byte, b *block.Block, n int) (reason string) {
 	k := c.key
-	if slices.ContainsFunc(k.Columns, func(at int) bool { return b.Col(at).IsNull(n) }) {
-		return "" // AUTO_INCREMENT will give it a key of its own
+	var room [128]byte
+	stored := binary.AppendUvarint(binary.AppendVarint(room[:0], k.table.ID), k.table.Epoch) // a TRUNCATE frees all keys
+	for _, at := range k.Columns {
+		if b.Col(at).IsNull(n) {
+			return "" // AUTO_INCREMENT will give it a key of its own
+		}
+		raw := b.Col(at).Raw(n)
+		stored = append(binary.AppendUvarint(stored, uint64(len(raw))), raw...)
 	}
 	const mixer = 0x2545f4914f6cdd1d
 	exact, blamed := int64(0), k.inexact[0]
@@ -117,8 +120,6 @@ func (c *Collisions) Check(row *Row, fields [][]byte, b *block.Block, n int) (re
 	if c.recent == nil {
 		return ""
 	}
-	stored := b.AppendKey(c.prefix, k.Columns, n)
-	c.prefix = stored[:len(c.prefix)]
 	hash := maphash.Bytes(keySeed, stored)
 	first, isNew := c.recent.add(hash, exact)
 	if isNew {

@@ -70,8 +70,14 @@ type Table struct {
 	// whole is the sender's name as it came, and plain its PlainName.
 	whole, plain string
 	byName       map[columnKey]int
-	// lastRow is, for each column, the last row that had a value for it, counted from 1.
-	lastRow []int32
+	// uses has an entry for each column.
+	uses []columnUse
+}
+
+// columnUse has the last row with a value for a column, counted from 1, and the column that came
+// next. Senders mostly keep their order, so that spares a search by name.
+type columnUse struct {
+	row, next int32
 }
 
 // Has reports whether a row that the decoder did not reject has an action.
@@ -83,11 +89,11 @@ const usualColumns = 24
 // reset makes t an empty table, in the memory that it has.
 func (t *Table) reset(name string, l *Layout) {
 	if t.byName == nil {
-		t.Columns, t.byName, t.lastRow = make([]Column, 0, usualColumns), make(map[columnKey]int, usualColumns), make([]int32, 0, usualColumns)
+		t.Columns, t.byName, t.uses = make([]Column, 0, usualColumns), make(map[columnKey]int, usualColumns), make([]columnUse, 0, usualColumns)
 	}
 	clear(t.byName)
 	plain := PlainName(name)
-	*t = Table{Name: plain, Sent: claimName(name), whole: name, plain: plain, Layout: l, Columns: t.Columns[:0], Rows: t.Rows[:0], byName: t.byName, lastRow: t.lastRow[:0]}
+	*t = Table{Name: plain, Sent: claimName(name), whole: name, plain: plain, Layout: l, Columns: t.Columns[:0], Rows: t.Rows[:0], byName: t.byName, uses: t.uses[:0]}
 	for _, c := range l.Columns {
 		t.add(c)
 	}
@@ -95,7 +101,7 @@ func (t *Table) reset(name string, l *Layout) {
 
 func (t *Table) add(c Column) {
 	t.byName[c.key()] = len(t.Columns)
-	t.Columns, t.lastRow = append(t.Columns, c), append(t.lastRow, 0)
+	t.Columns, t.uses = append(t.Columns, c), append(t.uses, columnUse{next: int32(len(t.Columns) + 1)})
 }
 
 // formerName is sent as a string. If the next column had that name before a reset, it needs no copy.
@@ -111,5 +117,5 @@ func (t *Table) truncate(n int) {
 	for _, c := range t.Columns[n:] {
 		delete(t.byName, c.key())
 	}
-	t.Columns, t.lastRow = t.Columns[:n], t.lastRow[:n]
+	t.Columns, t.uses = t.Columns[:n], t.uses[:n]
 }
