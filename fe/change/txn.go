@@ -300,7 +300,7 @@ func (x *Txn) Changed(t *meta.Table) bool {
 	return w != nil && len(w.steps) > 0
 }
 
-// Uncommitted returns the rows of translate.TableRef.Uncommitted.
+// Uncommitted returns the rows of logical.TableRef.Uncommitted.
 func (x *Txn) Uncommitted(ctx context.Context, t *meta.Table) (*block.Block, error) {
 	w, err := x.of(t)
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 	"dorisgo/query/plan"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/schema"
+	"dorisgo/sql/logical"
 	"dorisgo/sql/translate"
 	"dorisgo/value"
 )
@@ -167,7 +168,7 @@ func (d *Dispatcher) queryError(tr *translate.Translated, p *plan.Plan, err erro
 		}
 	}
 	if id, tablet := p.TabletOn(be.ID); tablet != nil {
-		i := slices.IndexFunc(tr.Tables, func(ref translate.TableRef) bool { return ref.Table.ID == id })
+		i := slices.IndexFunc(tr.Tables, func(ref logical.TableRef) bool { return ref.Table.ID == id })
 		return doriserr.New(doriserr.Internal, "tablet %d of table %s cannot be read: backend %d (%s) failed: %s",
 			tablet.TabletId, tr.Tables[i].Table.Name, be.ID, be.Host, err)
 	}
@@ -182,7 +183,7 @@ func (d *Dispatcher) Plan(r *Query) (err error) {
 }
 
 // FileColumns asks the backends that can read a call's files, until one answers.
-func (d *Dispatcher) FileColumns(ctx context.Context, id string, call *translate.FileCall) ([]*bepb.ColumnDesc, error) {
+func (d *Dispatcher) FileColumns(ctx context.Context, id string, call *logical.FileCall) ([]*bepb.ColumnDesc, error) {
 	ctx, cancel := context.WithCancel(ctx) // ends the stream
 	defer cancel()
 	var good, doubtful []*meta.Backend

@@ -15,8 +15,8 @@ import (
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/badrows"
+	"dorisgo/sql/function"
 	"dorisgo/sql/insert"
-	"dorisgo/sql/translate"
 )
 
 // rejectedOf is the table that keeps the bad rows of t, or nil.
@@ -58,7 +58,7 @@ func (s *Session) keepOnlyRow(ctx context.Context, c *cachedTarget, st *statemen
 // warnShortYear tells how a date such as 03/09/24 was read, unless it is empty.
 func (s *Session) warnShortYear(date string) {
 	if date != "" {
-		s.user.WarnOnce(translate.ShortYearWarning(date))
+		s.user.WarnOnce(function.ShortYearWarning(date))
 	}
 }
 

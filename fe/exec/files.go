@@ -14,6 +14,7 @@ import (
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/schema"
 	"dorisgo/sql/ddl"
+	"dorisgo/sql/logical"
 	"dorisgo/sql/syntax"
 	"dorisgo/sql/translate"
 )
@@ -85,7 +86,7 @@ func (s *Session) avoidRepositories(avoid func(*files.Location) error) error {
 }
 
 // bindFiles checks a table function and finds its columns.
-func (s *Session) bindFiles(ctx context.Context, call *translate.FileCall) error {
+func (s *Session) bindFiles(ctx context.Context, call *logical.FileCall) error {
 	ctx, cancel := context.WithTimeout(ctx, s.vars.QueryTimeout())
 	defer cancel()
 	if err := s.user.CatchUp(ctx); err != nil {
@@ -121,7 +122,7 @@ func (s *Session) bindFiles(ctx context.Context, call *translate.FileCall) error
 }
 
 // refuseFilesInView keeps keys out of the catalog.
-func refuseFilesInView(call *translate.FileCall) error {
+func refuseFilesInView(call *logical.FileCall) error {
 	return doriserr.New(doriserr.Unsupported, "%s() in a view is not supported: load the files with CREATE TABLE ... AS SELECT", call.Function)
 }
 

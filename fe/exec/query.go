@@ -16,6 +16,7 @@ import (
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/query/plan"
+	"dorisgo/sql/logical"
 	"dorisgo/sql/syntax"
 	"dorisgo/sql/translate"
 	"dorisgo/value"
@@ -156,7 +157,7 @@ func (s *Session) translateTree(ctx context.Context, sql []byte, q syntax.Query,
 	tables := &readable{user: s.user, catchUp: sync.OnceValue(func() error { return s.user.CatchUp(ctx) })}
 	env.Catalog = tables
 	if env.Files == nil {
-		env.Files = func(call *translate.FileCall) error { return s.bindFiles(ctx, call) }
+		env.Files = func(call *logical.FileCall) error { return s.bindFiles(ctx, call) }
 	}
 	err = s.translating(ctx, sql, func() (err error) {
 		env := *env // a transaction keeps the original beyond this statement

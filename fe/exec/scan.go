@@ -13,6 +13,7 @@ import (
 	"dorisgo/query/scan"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/schema"
+	"dorisgo/sql/logical"
 	"dorisgo/sql/token"
 	"dorisgo/sql/translate"
 	"dorisgo/value"
@@ -52,7 +53,7 @@ func (s *Session) split(ctx context.Context, id [16]byte, tr *translate.Translat
 	return done || err != nil, err
 }
 
-func (s *Session) tickets(ctx context.Context, ref *translate.TableRef, cols []result.Column, plans []*plan.Plan) ([]result.Part, error) {
+func (s *Session) tickets(ctx context.Context, ref *logical.TableRef, cols []result.Column, plans []*plan.Plan) ([]result.Part, error) {
 	user := s.srv.Catalog.Snapshot().User(s.vars.User)
 	if user == nil {
 		return nil, doriserr.New(doriserr.AccessDenied, "Access denied for user '%s': it was dropped", s.vars.User)
@@ -88,7 +89,7 @@ func (s *Server) Tablets(ctx context.Context, user, remoteHost string, table met
 	}
 	notPlain := doriserr.New(doriserr.Analysis, "only support single table filter-prune-scan, but found [ %.1000s]", sql)
 	env := u.Env()
-	env.Files = func(*translate.FileCall) error { return notPlain }
+	env.Files = func(*logical.FileCall) error { return notPlain }
 	tr, err := (&Session{srv: s, user: u, vars: u.Vars}).translate(ctx, sql, env)
 	switch {
 	case err != nil:

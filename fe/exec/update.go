@@ -16,6 +16,7 @@ import (
 	"dorisgo/query/duck"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/insert"
+	"dorisgo/sql/logical"
 	"dorisgo/sql/syntax"
 	"dorisgo/sql/translate"
 )
@@ -79,7 +80,7 @@ func (s *Session) bindUpdate(ctx context.Context, sql []byte) (*boundUpdate, err
 // may belong to another one, whose rows must not be written into u's.
 func (s *Session) translateFor(ctx context.Context, u *boundUpdate, query syntax.Query) (*translate.Translated, error) {
 	tr, err := s.translateTree(ctx, u.sql, query, u.env)
-	if err == nil && !slices.ContainsFunc(tr.Tables, func(r translate.TableRef) bool {
+	if err == nil && !slices.ContainsFunc(tr.Tables, func(r logical.TableRef) bool {
 		return r.Table.ID == u.table.ID && r.Table.Name == u.table.Name && r.Table.SchemaVersion == u.table.SchemaVersion
 	}) {
 		return nil, doriserr.New(doriserr.SchemaChanged, "table %s was altered or replaced during the statement, try again", u.table.Name)

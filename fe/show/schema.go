@@ -7,7 +7,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/fe/access"
 	"dorisgo/meta"
-	"dorisgo/sql/translate"
+	"dorisgo/sql/logical"
 	"dorisgo/value"
 )
 
@@ -49,7 +49,7 @@ func TableType(db string, t *meta.Table) string {
 const schemaBlock = 2048
 
 // Rows gives the columns that a query reads of one of its tables, and makes the rows on demand.
-func (sc Schema) Rows(ctx context.Context, ref *translate.TableRef) (columns []value.Column, rows iter.Seq2[*block.Block, error]) {
+func (sc Schema) Rows(ctx context.Context, ref *logical.TableRef) (columns []value.Column, rows iter.Seq2[*block.Block, error]) {
 	t := schemaTableOf(ref.DB, ref.Table.Name)
 	used := map[string]bool{}
 	for _, i := range ref.Columns {

@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"dorisgo/sql/translate"
+	"dorisgo/sql/logical"
 )
 
 // maxSent bounds what each backend gets of the tables that a leaf needs whole, in bytes.
@@ -14,7 +14,7 @@ const maxSent = 256 << 20
 // deal chooses the tables of which each backend reads its own tablets, such that the
 // fewest bytes travel. The others are sent to all of these backends. It returns nil if it
 // is cheaper to gather everything on the coordinator.
-func (r *reader) deal(b *translate.Block) (best []int) {
+func (r *reader) deal(b *logical.Block) (best []int) {
 	if slices.ContainsFunc(b.Tables, r.isFiles) {
 		return nil // every backend would read them
 	}
@@ -42,7 +42,7 @@ func (r *reader) deal(b *translate.Block) (best []int) {
 }
 
 // colocated is a table and those whose buckets lie beside its own.
-func (r *reader) colocated(b *translate.Block, first int) []int {
+func (r *reader) colocated(b *logical.Block, first int) []int {
 	dealt := []int{first}
 	on := r.common(dealt)
 	for n := 0; n < len(dealt); n++ {
@@ -57,7 +57,7 @@ func (r *reader) colocated(b *translate.Block, first int) []int {
 }
 
 // sent is about how many bytes the backends of a leaf fetch, infinite if it is too much for one.
-func (r *reader) sent(b *translate.Block, dealt []int) (total float64) {
+func (r *reader) sent(b *logical.Block, dealt []int) (total float64) {
 	// Only a trial: the tablets are not given away yet.
 	defer func(load map[int64]int) { r.load = load }(maps.Clone(r.load))
 	for _, id := range slices.Sorted(maps.Keys(r.places(dealt))) {

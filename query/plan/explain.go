@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"dorisgo/rpc/bepb"
-	"dorisgo/sql/translate"
+	"dorisgo/sql/logical"
 )
 
 // walk visits a request and all that it makes, each with its backend.
@@ -87,7 +87,7 @@ func (p *Plan) source(f fragment, relation int) string {
 	if i := slices.IndexFunc(p.Request.Shared, func(s *bepb.SharedQuery) bool { return s.Name == t.Name }); i >= 0 {
 		return fmt.Sprintf("SHARED from fragment %d", p.Request.Shared[i].Query.Fragment)
 	}
-	i := slices.IndexFunc(p.r.Statement.Tables, func(ref translate.TableRef) bool { return ref.Name == t.Name })
+	i := slices.IndexFunc(p.r.Statement.Tables, func(ref logical.TableRef) bool { return ref.Name == t.Name })
 	if i < 0 {
 		return fmt.Sprintf("GATHER from fragment %d", t.Parts[0].Query.Fragment)
 	}

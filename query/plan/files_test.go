@@ -3,13 +3,14 @@ package plan
 import (
 	"testing"
 
+	"dorisgo/sql/logical"
 	"dorisgo/sql/translate"
 )
 
 // CREATE TABLE AS finds its types by a query over empty tables, which must not download the files.
 func TestBlocksReplaceFiles(t *testing.T) {
 	r := newRoom(t, 1)
-	tr, err := translate.Select(`SELECT * FROM s3("uri" = "u")`, &translate.Env{Files: func(call *translate.FileCall) error {
+	tr, err := translate.Select(`SELECT * FROM s3("uri" = "u")`, &translate.Env{Files: func(call *logical.FileCall) error {
 		call.Table = r.create("t", []int{0})
 		return nil
 	}})

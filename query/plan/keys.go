@@ -3,7 +3,7 @@ package plan
 import (
 	"fmt"
 
-	"dorisgo/sql/translate"
+	"dorisgo/sql/logical"
 	"dorisgo/value"
 )
 
@@ -30,7 +30,7 @@ func maxKeys(t value.Type) int {
 }
 
 // keysFor chooses the match with the fewest keys for table i, nil if none is worth it.
-func (r *reader) keysFor(i int) (best *translate.Match) {
+func (r *reader) keysFor(i int) (best *logical.Match) {
 	for _, m := range r.Statement.Tables[i].Matches {
 		from := &r.Statement.Tables[m.From]
 		// Without a filter, the keys of most joins leave out nothing.
@@ -46,17 +46,17 @@ func (r *reader) keysFor(i int) (best *translate.Match) {
 }
 
 // scan is the fragment by which a backend sends its rows of table i.
-func (r *reader) scan(i int) *translate.Fragment {
-	ref, f := &r.Statement.Tables[i], &translate.Fragment{Tables: []int{i}}
+func (r *reader) scan(i int) *logical.Fragment {
+	ref, f := &r.Statement.Tables[i], &logical.Fragment{Tables: []int{i}}
 	where := ref.Pushed
 	if m := r.keysFor(i); m != nil {
 		from := &r.Statement.Tables[m.From]
 		name, most := fmt.Sprintf("__k%d_%d", m.From, m.FromColumn), maxKeys(from.Table.Columns[m.FromColumn].Type)
-		leaf := &translate.Fragment{Name: name + "_all", Tables: []int{m.From}, Dealt: []int{m.From}}
+		leaf := &logical.Fragment{Name: name + "_all", Tables: []int{m.From}, Distributed: []int{m.From}}
 		leaf.SQL = fmt.Sprintf("SELECT DISTINCT %s AS c0 FROM %q%s LIMIT %d", from.Quoted(m.FromColumn), from.Name, from.Pushed, most)
-		keys := &translate.Fragment{Name: name, Inputs: []*translate.Fragment{leaf}}
+		keys := &logical.Fragment{Name: name, Inputs: []*logical.Fragment{leaf}}
 		keys.SQL = fmt.Sprintf("SELECT DISTINCT c0 FROM %q LIMIT %d", leaf.Name, most)
-		f.Inputs = []*translate.Fragment{keys}
+		f.Inputs = []*logical.Fragment{keys}
 		word := " AND "
 		if where == "" {
 			word = " WHERE "

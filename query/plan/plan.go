@@ -9,6 +9,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/schema"
+	"dorisgo/sql/logical"
 	"dorisgo/sql/translate"
 	"dorisgo/value"
 )
@@ -114,7 +115,7 @@ type share map[int][]*tablet
 
 // request builds a fragment for the backend at. Of the tables in own it reads only those
 // tablets, of the others all rows.
-func (r *reader) request(f *translate.Fragment, at int64, own share) *bepb.QueryRequest {
+func (r *reader) request(f *logical.Fragment, at int64, own share) *bepb.QueryRequest {
 	out := &bepb.QueryRequest{QueryId: r.ID, Sql: f.SQL, Part: true, Profile: r.Profile}
 	for _, i := range f.Tables {
 		if tablets, dealt := own[i]; dealt {
@@ -133,9 +134,9 @@ func (r *reader) request(f *translate.Fragment, at int64, own share) *bepb.Query
 }
 
 // input is the result of a fragment as a relation.
-func (r *reader) input(f *translate.Fragment) *bepb.QueryTable {
-	if f.Dealt != nil {
-		return &bepb.QueryTable{Name: f.Name, Parts: r.parts(f, r.places(f.Dealt))}
+func (r *reader) input(f *logical.Fragment) *bepb.QueryTable {
+	if f.Distributed != nil {
+		return &bepb.QueryTable{Name: f.Name, Parts: r.parts(f, r.places(f.Distributed))}
 	}
 	if !slices.ContainsFunc(r.shared, func(s *bepb.SharedQuery) bool { return s.Name == f.Name }) {
 		q := r.request(f, r.at, nil) // which first adds those that it needs itself
@@ -145,7 +146,7 @@ func (r *reader) input(f *translate.Fragment) *bepb.QueryTable {
 }
 
 // parts are a leaf on each of its backends.
-func (r *reader) parts(f *translate.Fragment, places map[int64]share) (out []*bepb.QueryPart) {
+func (r *reader) parts(f *logical.Fragment, places map[int64]share) (out []*bepb.QueryPart) {
 	for _, id := range slices.Sorted(maps.Keys(places)) {
 		out = append(out, &bepb.QueryPart{BackendId: id, Query: r.request(f, id, places[id])})
 	}

@@ -9,8 +9,8 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
+	"dorisgo/sql/logical"
 	"dorisgo/sql/partition"
-	"dorisgo/sql/translate"
 	"dorisgo/value"
 )
 
@@ -159,7 +159,7 @@ func gather(tablets []*tablet) bool {
 }
 
 // bucketsOf returns those of so many buckets that can hold rows with the given values, nil for all.
-// among is translate.TableRef.Among.
+// among is logical.TableRef.Among.
 func bucketsOf(t *meta.Table, count int, among map[int][]string) []int32 {
 	if len(t.DistCols) == 0 {
 		return nil
@@ -170,7 +170,7 @@ func bucketsOf(t *meta.Table, count int, among map[int][]string) []int32 {
 			return nil
 		}
 		types[i], cols[i] = t.Columns[c].Stored().Type, i
-		if rows *= len(among[c]); rows > translate.MaxLookups {
+		if rows *= len(among[c]); rows > logical.MaxLookups {
 			return nil
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"dorisgo/doriserr"
-	"dorisgo/sql/translate"
+	"dorisgo/sql/logical"
 	"dorisgo/value"
 )
 
@@ -72,14 +72,14 @@ func (r *reader) gather(i int, share float64) {
 }
 
 // gatherLeaf counts a leaf that returns its rows one by one, less what its joins filter out.
-func (r *reader) gatherLeaf(f *translate.Fragment) {
+func (r *reader) gatherLeaf(f *logical.Fragment) {
 	share := 1.0
 	for _, i := range f.Tables {
-		if i != f.Dealt[0] {
+		if i != f.Distributed[0] {
 			share *= r.Statement.Tables[i].Keeps
 		}
 	}
-	r.gather(f.Dealt[0], share)
+	r.gather(f.Distributed[0], share)
 }
 
 // admit refuses a statement that would gather too much on its coordinator.

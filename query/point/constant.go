@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"dorisgo/block"
+	"dorisgo/sql/function"
 	"dorisgo/sql/syntax"
-	"dorisgo/sql/translate"
 	"dorisgo/value"
 )
 
@@ -120,7 +120,7 @@ func (k constant) momentSteps(t value.Type, loc *time.Location) (*big.Rat, place
 	text := string(bytes.TrimSpace(k.text))
 	switch k.kind {
 	case exactConstant, doubleConstant:
-		text = translate.DateDigits(text)
+		text = function.DateDigits(text)
 	case textConstant, momentConstant:
 	default:
 		return nil, undecided
@@ -129,7 +129,7 @@ func (k constant) momentSteps(t value.Type, loc *time.Location) (*big.Rat, place
 	switch {
 	case err == nil:
 		return big.NewRat(micros, microsOfStep(t)), onValue
-	case k.kind != momentConstant && translate.IsZeroDate(text):
+	case k.kind != momentConstant && function.IsZeroDate(text):
 		return nil, belowAll
 	}
 	return nil, undecided

@@ -2,8 +2,9 @@ package translate
 
 import (
 	"slices"
-	"strings"
 
+	"dorisgo/sql/expr"
+	"dorisgo/sql/function"
 	"dorisgo/sql/syntax"
 	"dorisgo/value"
 )
@@ -12,10 +13,10 @@ import (
 // instead, unless the statement says that NULL is meant: by TRY_CAST, by ifnull, or in a condition.
 
 // assign notes the nodes of a column's new value whose NULL may become that value.
-func (t *translator) assign(e syntax.Expr, column string) {
-	t.assigned[e] = column
+func (b *binder) assign(e syntax.Expr, column string) {
+	b.assigned[e] = column
 	for _, arg := range valueArgs(e) {
-		t.assign(arg, column)
+		b.assign(arg, column)
 	}
 }
 
@@ -47,7 +48,7 @@ func valueArgs(e syntax.Expr) (args []syntax.Expr) {
 			return e.Args[1:]
 		case e.Name == "nullif" && len(e.Args) == 2:
 			return e.Args[:1]
-		case !branches(e) && !takesLambda(e) && e.Name != "isnull" && !strings.HasSuffix(e.Name, "null_or_empty"):
+		case !branches(e) && !takesLambda(e) && !function.Is(e.Name, function.TestsNull):
 			return e.Args
 		}
 	}
@@ -55,71 +56,67 @@ func valueArgs(e syntax.Expr) (args []syntax.Expr) {
 }
 
 // guarded is x, which node e of a new value has become, in a form that fails where e converts a value to NULL.
-func (t *translator) guarded(e syntax.Expr, x expr) expr {
-	column := t.assigned[e]
-	if column == "" || x.typ.Kind == value.Invalid || x.lit != nil || x.digits != "" {
+func (b *binder) guarded(e syntax.Expr, x function.Value, args []function.Value) function.Value {
+	column := b.assigned[e]
+	if column == "" || x.Type.Kind == value.Invalid || x.Literal != nil || x.Digits != nil {
 		return x
 	}
-	var operands []expr
-	var given, shown []string
+	var operands []function.Value
+	var given, shown []*expr.Node
 	for _, arg := range valueArgs(e) {
-		o := expr{sql: t.sqls[arg], typ: t.types[t.sqls[arg]]}
-		if l, ok := arg.(*syntax.Literal); ok {
-			o, _ = t.literal(l) // it was translated before
-		}
-		if t.volatiles[o.sql] {
+		i := slices.IndexFunc(args, func(a function.Value) bool { return a.Node.Equal(b.nodes[arg]) })
+		if i < 0 || args[i].Node.Has(expr.Volatile) {
 			return x
 		}
-		if o.lit == nil || operands == nil {
-			shown = append(shown, asText(o))
+		o := args[i]
+		if o.Literal == nil || operands == nil {
+			shown = append(shown, function.AsText(o))
 		}
-		operands, given = append(operands, o), append(given, "trim("+asText(o)+") <> ''") // a blank text says NULL, as in a load
+		operands, given = append(operands, o), append(given, expr.SQL("trim($1) <> ''", function.AsText(o))) // a blank text says NULL, as in a load
 	}
-	lost := t.conversionLoses(e, operands)
-	if lost == "" {
+	lost := b.conversionLoses(e, operands)
+	if lost == nil {
 		return x
 	}
-	message := quote("cannot compute the new value of column '"+column+"' from '") + " || left(concat_ws(', ', " + strings.Join(shown, ", ") + "), 64) || " +
-		quote("': correct the value, or use TRY_CAST to store NULL")
-	if members := lostMembers(operands[0], x); members != "" {
-		x.sql = "CASE WHEN " + members + " IS NULL THEN " + x.sql + " END"
+	failure := b.rules.FailureAbout("cannot compute the new value of column '"+column+"' from '", expr.SQL("concat_ws(', ', $1)", shown),
+		"': correct the value, or use TRY_CAST to store NULL")
+	if members := lostMembers(operands[0], x); members != nil {
+		x.Node = expr.SQL("CASE WHEN $1 IS NULL THEN $2 END", members, x.Node)
 	}
-	return x.with("COALESCE(" + x.sql + ", CASE WHEN " + strings.Join(append(given, lost), " AND ") + " THEN " + t.failure(message) + " END)")
+	return x.With(expr.SQL("COALESCE($1, CASE WHEN $2 THEN $3 END)", x.Node, expr.Join(append(given, lost), " AND "), failure))
 }
 
 // conversionLoses is the condition under which a node's NULL comes of a conversion, although
-// all operands have a value. It is "" if the node converts nothing.
-func (t *translator) conversionLoses(e syntax.Expr, operands []expr) string {
+// all operands have a value. It is nil if the node converts nothing.
+func (b *binder) conversionLoses(e syntax.Expr, operands []function.Value) *expr.Node {
 	switch e := e.(type) {
 	case *syntax.Cast:
 		if !e.Try {
-			return "TRUE"
+			return expr.Raw("TRUE")
 		}
 	case *syntax.Call:
-		_, number := mathFuncs[e.Name]
-		_, rounded := roundFuncs[e.Name]
-		if number && e.Name != "conv" || rounded {
-			return t.anyNotNumber(operands)
+		if function.Is(e.Name, function.ParsesNumber) {
+			return b.anyNotNumber(operands)
 		}
-		if len(operands) > 0 && operands[0].class() == text && (e.Unit != "" || isReader(e.Name)) {
-			return "TRUE"
+		if len(operands) > 0 && operands[0].Class() == function.TextClass && (e.Unit != "" || function.Is(e.Name, function.Parses)) {
+			return expr.Raw("TRUE")
 		}
 	case *syntax.Binary, *syntax.Unary:
-		return t.anyNotNumber(operands)
+		return b.anyNotNumber(operands)
 	}
-	return ""
+	return nil
 }
 
-// anyNotNumber is true if a text among some values is not a number, and "" if there is no text.
-func (t *translator) anyNotNumber(vals []expr) string {
-	var tests []string
+// anyNotNumber is true if a text among some values is not a number, and nil if there is no text.
+func (b *binder) anyNotNumber(vals []function.Value) *expr.Node {
+	var tests []*expr.Node
 	for _, x := range vals {
-		if x.class() == text {
-			tests = append(tests, t.number(x).sql+" IS NULL")
+		if x.Class() == function.TextClass {
+			tests = append(tests, expr.SQL("$1 IS NULL", b.rules.Number(x).Node))
 		}
 	}
 	if tests == nil {
-		return ""
+		return nil
 	}
-	return joinedBy(" OR ", tests)
+	return expr.AnyOf(tests)
 }

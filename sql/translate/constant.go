@@ -1,23 +1,22 @@
 package translate
 
 import (
-	"cmp"
-
 	"dorisgo/block"
 	"dorisgo/sql/eval"
+	"dorisgo/sql/function"
 	"dorisgo/sql/syntax"
 	"dorisgo/value"
 )
 
 // constant evaluates a SELECT without tables here, if package eval can; else out.Constant
 // stays nil. What it evaluates has the result that DuckDB gives for out.SQL.
-func (t *translator) constant(stmt syntax.Query, out *Translated) {
+func (b *binder) constant(stmt syntax.Query, out *Translated) {
 	s, ok := stmt.(*syntax.Select)
 	if !ok || s.With != nil || s.GroupBy != nil || s.Having != nil || s.Qualify != nil || s.From != nil {
 		return
 	}
-	env := eval.Env{Now: t.env.Now, Resolve: t.literalValue}
-	hasRow := out.query.limit != "0" && cmp.Or(out.query.offset, "0") == "0"
+	env := eval.Env{Now: b.env.Now, Resolve: b.literalValue}
+	hasRow := out.query.Limit == nil || out.query.Limit.Count > 0 && out.query.Limit.Offset == 0
 	if s.Where != nil {
 		c, err := env.Eval(s.Where)
 		if err != nil {
@@ -33,7 +32,7 @@ func (t *translator) constant(stmt syntax.Query, out *Translated) {
 			return
 		}
 		if types[i] = vals[i].Type; types[i].Kind == value.Invalid {
-			types[i] = intType // as DuckDB does with NULL
+			types[i] = function.IntType // as DuckDB does with NULL
 		}
 	}
 	out.Constant = block.New(types)
@@ -49,17 +48,17 @@ func (t *translator) constant(stmt syntax.Query, out *Translated) {
 }
 
 // literalValue is the value of an expression that translates to a literal, as a variable does.
-func (t *translator) literalValue(e syntax.Expr) (eval.Value, bool) {
+func (b *binder) literalValue(e syntax.Expr) (eval.Value, bool) {
 	switch e.(type) {
 	case *syntax.Subquery, *syntax.Tuple, *syntax.Case:
 		return eval.Value{}, false
 	}
-	x, err := t.expr(e, new(scope).inner())
+	x, err := b.expr(e, newScope(nil))
 	switch {
-	case err == nil && x.null:
-		return eval.Null(x.typ), true
-	case err != nil, x.lit == nil, x.overlong():
+	case err == nil && x.Null:
+		return eval.Null(x.Type), true
+	case err != nil, x.Literal == nil, x.Overlong():
 		return eval.Value{}, false
 	}
-	return eval.Literal(x.typ, x.lit.text)
+	return eval.Literal(x.Type, x.Literal.Text)
 }

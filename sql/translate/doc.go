@@ -1,29 +1,17 @@
-// Package translate turns the tree of a query (package syntax) into SQL for DuckDB. Start at Query.
+// Package translate turns a query (package syntax) into SQL for DuckDB. Start at Query.
 //
-// DuckDB knows many functions and means something else than MySQL with some of
-// them, so nothing passes through: every operator and function is a rule here
-// (funcs.go is the table of functions), and whatever has no rule is refused by
-// name with doriserr.Unsupported. All names are resolved here as well: the SQL
-// mentions relations by the placeholders "__t0", "__t1", ... and never a name
-// that a client wrote, except as the name of a result column or of a column
-// found in the catalog.
-//
-// Types are followed through expressions as far as rules need them (type.go):
-// MySQL compares a date with a string as dates, divides integers into a
-// fraction and takes a number for a condition; DuckDB does none of it. An
-// expression whose type is not known (Invalid) is left alone.
-//
-// The result is a tree of queries (tree.go) whose expressions are text with marks
-// (text.go). Rules find what the statement needs of each table (prune.go, push.go,
-// match.go), and Translated.Cut takes it apart for several backends (cut.go, leaf.go).
+// Its own job is to resolve names. Package function translates each operator and call into a node of
+// package expr, package logical plans the tree of queries, and package printer writes it. The SQL
+// calls relations "__t0", "__t1", ... and has no name that a client wrote, except that of a result
+// column or of a column in the catalog.
 //
 // Statements that touch no table are evaluated by package eval (constant.go), so
 // that clients can ask SELECT 1 or SELECT @@version with no backend alive.
 //
 // Invariants:
 //   - Select never panics, whatever the text (FuzzSelect).
-//   - A string literal arrives as the same bytes: backslash escapes are MySQL's
-//     on the way in, and none exist on the way out (testdata/literals.txt).
+//   - A string literal arrives as the same bytes (testdata/golden/literals.txt), and what it
+//     spells has no effect on the SQL around it (TestKeywordsInLiterals).
 //   - The golden files in testdata say what becomes of what; test/sqltest
 //     runs translations against DuckDB.
 package translate

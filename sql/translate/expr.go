@@ -2,134 +2,120 @@ package translate
 
 import (
 	"cmp"
-	"strings"
 
 	"dorisgo/doriserr"
+	"dorisgo/sql/expr"
+	"dorisgo/sql/function"
+	"dorisgo/sql/logical"
 	"dorisgo/sql/syntax"
-	"dorisgo/value"
 )
 
-// expr translates an expression. The SQL that it returns may stand anywhere:
-// operators are in parentheses.
-func (t *translator) expr(e syntax.Expr, sc *scope) (expr, error) {
-	if err := t.enter(); err != nil {
-		return expr{}, err
+// expr translates an expression. Its SQL may stand anywhere: operators are in parentheses.
+func (b *binder) expr(e syntax.Expr, sc *scope) (function.Value, error) {
+	if err := b.enter(); err != nil {
+		return function.Value{}, err
 	}
-	defer t.leave()
-	volatile, first, params := t.volatile, len(t.args), t.params
-	t.params = 0
-	out, err := t.traced(e, sc)
-	free := t.params & (1<<len(t.bindings) - 1)
-	t.params, err = params|free, cmp.Or(err, t.refusal)
-	args := t.args[first:]
-	t.args = t.args[:first]
-	if err != nil {
-		return expr{}, err
+	defer b.leave()
+	volatile, first := b.rules.Volatile, len(b.args)
+	out, err := b.traced(e, sc)
+	args := b.args[first:]
+	b.args = b.args[:first]
+	if err := cmp.Or(err, b.rules.Refusal); err != nil {
+		return function.Value{}, err
 	}
-	out = t.bindRepeated(e, t.guarded(e, out), args, sc)
-	// A nested type counts too, since each use parses it.
-	if t.room -= len(out.sql) + len(out.typ.Of); t.room < 0 {
-		return expr{}, tooComplex("functions are nested too deeply in " + nodeName(e))
+	out = bindRepeated(e, b.guarded(e, out, args), args, sc).Meaning(meaningOf(e, args))
+	b.budget.Bytes -= out.Node.Size() + len(out.Type.Of) // a nested type counts too, since each use parses it
+	if b.budget.Bytes < 0 {
+		return function.Value{}, expr.TooComplex("functions are nested too deeply in %s", nodeName(e))
 	}
-	if out.lit == nil && !out.null {
-		out.sql = mark(out.sql)
-		t.types[out.sql], t.free[out.sql] = out.typ, free
-		t.args = append(t.args, out)
+	if b.rules.Volatile != volatile || out.Node.Has(expr.Volatile) { // the latter through an alias
+		out.Node = out.Node.With(expr.Volatile)
+		b.rules.Volatile++
 	}
-	if t.volatile != volatile || t.volatiles[out.sql] { // the latter through an alias
-		t.volatiles[out.sql] = true
-		t.volatile++
-	}
-	t.sqls[e] = out.sql
+	b.args, b.nodes[e] = append(b.args, out), out.Node
 	return out, nil
 }
 
-func (t *translator) exprs(list []syntax.Expr, sc *scope) ([]expr, error) {
-	out := make([]expr, len(list))
+func (b *binder) exprs(list []syntax.Expr, sc *scope) ([]function.Value, error) {
+	out := make([]function.Value, len(list))
 	for i, e := range list {
 		var err error
-		if out[i], err = t.expr(e, sc); err != nil {
+		if out[i], err = b.expr(e, sc); err != nil {
 			return nil, err
 		}
 	}
 	return out, nil
 }
 
-func (t *translator) node(e syntax.Expr, sc *scope) (expr, error) {
+func (b *binder) node(e syntax.Expr, sc *scope) (function.Value, error) {
 	switch e := e.(type) {
 	case *syntax.Literal:
-		return t.literal(e)
+		x, err := b.rules.Literal(e)
+		if err != nil || x.Literal != nil || x.Null {
+			return x, err
+		}
+		written, err := function.StringLiteral(e.Value) // TRUE and DATE '…' are casts of their texts
+		return x.Meaning(expr.Node{Kind: expr.Cast, Args: []*expr.Node{written.Meaning(expr.Node{}).Node}}), err
 	case *syntax.Param:
-		if t.env.Params {
-			return nullExpr, nil
+		if b.env.Params {
+			return function.Null, nil
 		}
-		return expr{}, unsupported("a parameter in a statement that is not prepared")
+		return function.Value{}, function.Unsupported("a parameter in a statement that is not prepared")
 	case *syntax.Column:
-		if t.anyValues[looseColumn{node: e}] {
-			return t.anyValue(e, sc)
+		if b.anyValues[looseColumn{node: e}] {
+			return b.expr(&syntax.Call{Name: "any_value", Args: []syntax.Expr{new(*e)}}, sc)
 		}
-		return t.column(e, sc)
+		return b.column(e, sc)
 	case *syntax.LambdaParam:
-		return t.lambdaParam(e)
+		return b.lambdaParam(e)
 	case *syntax.Variable:
-		return t.variable(e)
+		return b.variable(e)
 	case *syntax.Logic:
-		return t.logic(e, sc)
+		return b.logic(e, sc)
 	case *syntax.Unary:
-		return t.unary(e, sc)
+		return b.unary(e, sc)
 	case *syntax.Binary:
-		return t.binary(e, sc)
+		return b.binary(e, sc)
 	case *syntax.Between:
-		return t.between(e, sc)
+		return b.between(e, sc)
 	case *syntax.Subquery:
-		return t.scalar(e, sc)
+		return b.scalar(e, sc)
 	case *syntax.Case:
-		return t.caseExpr(e, sc)
+		return b.caseExpr(e, sc)
 	case *syntax.Cast:
-		return t.cast(e, sc)
+		return b.cast(e, sc)
 	case *syntax.Call:
 		if e.Over != nil {
-			return t.window(e, sc)
+			return b.window(e, sc)
 		}
-		return t.call(e, sc)
+		return b.call(e, sc)
 	case *syntax.Tuple:
-		return expr{}, operandColumns(1)
+		return function.Value{}, operandColumns(1)
 	}
-	return expr{}, unsupported("%s", nodeName(e))
+	return function.Value{}, function.Unsupported("%s", nodeName(e))
 }
 
 func operandColumns(n int) error {
 	return doriserr.New(doriserr.Analysis, "Operand should contain %d column(s)", n)
 }
 
-var nullExpr = expr{sql: "NULL", null: true}
-
-func truth(b bool) expr {
-	if b {
-		return expr{sql: "TRUE", typ: boolType}
-	}
-	return expr{sql: "FALSE", typ: boolType}
-}
-
 // logic is a chain of AND or OR, which may be long.
-func (t *translator) logic(e *syntax.Logic, sc *scope) (expr, error) {
-	conds, parts := make([]expr, len(e.Args)), make([]string, len(e.Args))
+func (b *binder) logic(e *syntax.Logic, sc *scope) (_ function.Value, err error) {
+	conds := make([]*expr.Node, len(e.Args))
 	for i, x := range e.Args {
-		c, err := t.expr(x, sc)
+		conds[i], err = b.condition(x, sc)
 		if err != nil {
-			return expr{}, err
+			return function.Value{}, err
 		}
-		c.sql = t.truthOf(c)
-		conds[i], parts[i] = c, c.sql
 	}
 	if e.Op == syntax.Or {
-		return t.shaped(anyOf(conds).sql, t.either(parts)), nil
+		return function.Value{Node: function.AnyOf(conds), Type: function.BoolType}, nil
 	}
-	all := t.shaped(joinedBy(" AND ", parts), shape{and: parts})
-	if n := len(t.conjuncts(mark(all.sql))); n > maxConjuncts {
-		return expr{}, tooComplex("AND joins " + itoa(n) + " conditions, more than " + itoa(maxConjuncts) + ": use NOT IN, or join a table")
+	all := expr.AllOf(conds)
+	if n := len(all.Conjuncts()); n > logical.MaxConjuncts {
+		return function.Value{}, expr.TooComplex("AND joins %d conditions, more than %d: use NOT IN, or join a table", n, logical.MaxConjuncts)
 	}
-	return all, nil
+	return function.Value{Node: all, Type: function.BoolType}, nil
 }
 
 // maxSubqueries bounds how deep subqueries nest within expressions: DuckDB's planner,
@@ -137,116 +123,150 @@ func (t *translator) logic(e *syntax.Logic, sc *scope) (expr, error) {
 const maxSubqueries = 12
 
 // subquery translates one that stands in an expression.
-func (t *translator) subquery(s *syntax.Subquery, sc *scope) (*query, error) {
-	if t.subqueries++; t.subqueries > maxSubqueries {
+func (b *binder) subquery(s *syntax.Subquery, sc *scope) (*logical.Query, error) {
+	b.subqueries++
+	if b.subqueries > maxSubqueries {
 		return nil, doriserr.New(doriserr.Analysis, "subqueries nest deeper than %d levels: join derived tables instead", maxSubqueries)
 	}
-	defer func() { t.subqueries-- }()
-	return t.query(s.Query, sc)
+	defer func() { b.subqueries-- }()
+	return b.query(s.Query, sc)
 }
 
 // scalar is a subquery as a value, or EXISTS.
-func (t *translator) scalar(e *syntax.Subquery, sc *scope) (expr, error) {
-	q, err := t.subquery(withoutGroupedStar(e), sc)
+func (b *binder) scalar(e *syntax.Subquery, sc *scope) (function.Value, error) {
+	q, err := b.subquery(withoutGroupedStar(e), sc)
 	if err != nil {
-		return expr{}, err
+		return function.Value{}, err
 	}
 	if e.Exists {
-		q.wanted = map[int]bool{}
-		return expr{sql: "EXISTS (" + t.inside(q) + ")", typ: boolType}, nil
+		q.Wanted = map[int]bool{}
+		return function.Typed(function.BoolType, "EXISTS ($1)", b.tree.Refer(q)).Meaning(expr.Node{Kind: expr.Subquery, Name: "EXISTS", Ref: q}), nil
 	}
-	if len(q.items) != 1 {
-		return expr{}, operandColumns(1)
+	if len(q.Items) != 1 {
+		return function.Value{}, operandColumns(1)
 	}
-	return expr{sql: "(" + t.inside(q) + ")", typ: q.items[0].typ, declared: q.items[0].declared}, nil
+	x := function.Value{Node: expr.SQL("($1)", b.tree.Refer(q)), Type: q.Items[0].Type, Declared: q.Items[0].Declared}
+	return x.Meaning(expr.Node{Kind: expr.Subquery, Ref: q}), nil
 }
 
-func (t *translator) caseExpr(e *syntax.Case, sc *scope) (expr, error) {
-	var subject expr
+func (b *binder) caseExpr(e *syntax.Case, sc *scope) (function.Value, error) {
+	var subject function.Value
 	var err error
 	if e.Subject != nil {
-		if subject, err = t.expr(e.Subject, sc); err != nil {
-			return expr{}, err
+		if subject, err = b.expr(e.Subject, sc); err != nil {
+			return function.Value{}, err
 		}
 	}
-	conds := make([]string, len(e.Whens))
-	vals := make([]expr, 0, len(e.Whens)+1)
+	conds := make([]*expr.Node, len(e.Whens))
+	vals := make([]function.Value, 0, len(e.Whens)+1)
 	for i, w := range e.Whens {
 		if e.Subject == nil {
-			conds[i], err = t.condition(w.Cond, sc)
+			conds[i], err = b.condition(w.Cond, sc)
 		} else {
-			var c, l, r expr
-			if c, err = t.expr(w.Cond, sc); err == nil {
-				l, r, err = t.coerceAgain(subject, c)
+			var c function.Value
+			c, err = b.expr(w.Cond, sc)
+			if err == nil {
+				conds[i], err = b.rules.Equality(subject, c)
 			}
-			conds[i] = l.sql + " = " + r.sql
 		}
 		if err != nil {
-			return expr{}, err
+			return function.Value{}, err
 		}
-		v, err := t.expr(w.Then, sc)
+		v, err := b.expr(w.Then, sc)
 		if err != nil {
-			return expr{}, err
+			return function.Value{}, err
 		}
 		vals = append(vals, v)
 	}
 	if e.Else != nil {
-		v, err := t.expr(e.Else, sc)
+		v, err := b.expr(e.Else, sc)
 		if err != nil {
-			return expr{}, err
+			return function.Value{}, err
 		}
 		vals = append(vals, v)
 	}
-	return t.choose(conds, vals), nil
+	return b.rules.Case(conds, vals), nil
 }
 
-// choose is a CASE whose values take their common type; one value more than
-// conditions is the ELSE.
-func (t *translator) choose(conds []string, vals []expr) expr {
-	typ := unify(vals)
-	var sb strings.Builder
-	sb.WriteString("CASE")
-	for i, v := range vals {
-		if i < len(conds) {
-			sb.WriteString(" WHEN " + conds[i] + " THEN " + v.sql)
-		} else {
-			sb.WriteString(" ELSE " + v.sql)
+// meaningOf is what a node means if its rule does not say more, as that of a comparison does.
+func meaningOf(e syntax.Expr, args []function.Value) expr.Node {
+	n := expr.Node{Kind: expr.Operator, Args: function.NodesOf(args)}
+	switch e := e.(type) {
+	case *syntax.Unary:
+		n.Name = string(e.Op)
+	case *syntax.Binary:
+		n.Name = string(e.Op)
+	case *syntax.Cast:
+		n.Kind = expr.Cast
+	case *syntax.Case:
+		n.Kind = expr.Case
+		if e.Subject != nil {
+			n.Name = "simple"
+		}
+	case *syntax.Call:
+		n.Kind, n.Name, n.Unit, n.Distinct = expr.Call, callee(e).Name, e.Unit, e.Distinct
+		if e.Over != nil {
+			n.Kind = expr.Window
+		} else if aggregating(e) {
+			n.Kind = expr.Aggregate
 		}
 	}
-	sb.WriteString(" END")
-	return typ.with("(" + sb.String() + ")")
+	return n
 }
 
-// unify converts values to their common type and returns it, without SQL.
-func unify(vals []expr) expr {
-	typ, named := common(vals), declared(vals...)
-	allNull := true
-	var dateOnly []string
-	for i, v := range vals {
-		if v.null {
-			continue
-		}
-		if v.dateOnly != "" && typ.Kind == value.DateTime {
-			dateOnly = append(dateOnly, v.dateOnly)
-		}
-		allNull = false
-		if typ.Kind == 0 {
-			continue
-		}
-		if v.needsCast(typ) {
-			vals[i].sql = convert(v, typ)
-		}
+// condition is an expression as a truth value.
+func (b *binder) condition(e syntax.Expr, sc *scope) (*expr.Node, error) {
+	x, err := b.expr(e, sc)
+	if err != nil {
+		return nil, err
 	}
-	if allNull {
-		return nullExpr
-	}
-	return expr{typ: typ, declared: named, dateOnly: strings.Join(dateOnly, " OR ")}
+	cond := function.Coerced(x, function.Value{Node: b.rules.TruthOf(x), Type: function.BoolType})
+	return cond, b.rules.Refusal
 }
 
-// with is the same type and other SQL.
-func (e expr) with(sql string) expr {
-	if e.null {
-		return expr{sql: sql}
+func (b *binder) variable(v *syntax.Variable) (function.Value, error) {
+	switch {
+	case v.User && b.env.UserVariable == nil:
+		return function.Null, nil
+	case v.User:
+		return function.Constant(b.env.UserVariable(v.Name))
+	case b.env.Variable == nil:
+		return function.Value{}, doriserr.New(doriserr.UnknownVariable, "Unknown system variable '%s'", v.Name)
 	}
-	return expr{sql: sql, typ: e.typ, declared: e.declared, dateOnly: e.dateOnly}
+	val, err := b.env.Variable(v.Name, v.Global)
+	if err != nil {
+		return function.Value{}, err
+	}
+	return function.Constant(val)
+}
+
+// cast is CAST and TRY_CAST, which differ only with enable_strict_cast.
+func (b *binder) cast(e *syntax.Cast, sc *scope) (function.Value, error) {
+	x, err := b.expr(e.X, sc)
+	if err != nil {
+		return function.Value{}, err
+	}
+	b.rules.IgnoreCharset(e.Charset)
+	out, err := b.rules.Cast(x, e.Type)
+	if err == nil && !e.Try && !x.Null && !out.Node.Equal(x.Node) && b.strictCasts() {
+		if members := lostMembers(x, out); members != nil {
+			out.Node = expr.SQL("CASE WHEN $1 IS NULL THEN $2 END", members, out.Node)
+		}
+		given := expr.SQL("$1 IS NOT NULL", x.Node)
+		if x.Type.IsJSON() {
+			given = expr.SQL("$1 <> 'null'", x.Node)
+		}
+		failure := b.rules.FailureAbout("cannot cast '", function.AsText(x), "' to "+e.Type.String()+": with enable_strict_cast, only TRY_CAST gives NULL")
+		out = out.With(expr.SQL("COALESCE($1, CASE WHEN $2 THEN $3 END)", out.Node, given, failure))
+	}
+	out.Declared = true
+	return out, err
+}
+
+func (b *binder) strictCasts() bool {
+	if b.env.Variable == nil {
+		return false
+	}
+	on, _ := b.env.Variable("enable_strict_cast", false) // an Env that lacks it has it off
+	return on == int64(1)
 }

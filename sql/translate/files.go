@@ -5,75 +5,74 @@ import (
 	"strconv"
 
 	"dorisgo/doriserr"
-	"dorisgo/meta"
+	"dorisgo/sql/expr"
+	"dorisgo/sql/function"
+	"dorisgo/sql/logical"
 	"dorisgo/sql/syntax"
 )
-
-// FileCall is a call of the table function local() or s3().
-type FileCall struct {
-	// Function and the keys of Properties are in lower case. The values include secrets.
-	Function   string
-	Properties map[string]string
-	// Limit is how many rows are enough for the statement, 0 if it needs all.
-	Limit int64
-
-	// Env.Files sets the rest: the columns, the backend that has the files (0 for any), and
-	// the time zone in which they are read.
-	Table    *meta.Table
-	Backend  int64
-	TimeZone string
-}
 
 // maxCalls bounds the table functions of a statement.
 const maxCalls = 64
 
 // fileCall is the call of a table function. A statement that is translated twice looks at its files once.
-func (t *translator) fileCall(f *syntax.TableFunc) (*FileCall, error) {
-	if t.calls == nil {
-		t.calls = map[*syntax.TableFunc]*FileCall{}
+func (b *binder) fileCall(f *syntax.TableFunc) (*logical.FileCall, error) {
+	if b.calls == nil {
+		b.calls = map[*syntax.TableFunc]*logical.FileCall{}
 	}
-	if t.calls[f] == nil {
-		t.calls[f] = &FileCall{Function: f.Name, Properties: f.Properties}
+	if b.calls[f] == nil {
+		b.calls[f] = &logical.FileCall{Function: f.Name, Properties: f.Properties}
 	}
-	if len(t.calls) > maxCalls {
+	if len(b.calls) > maxCalls {
 		return nil, doriserr.New(doriserr.Analysis, "the query has more than %d table functions: use a pattern for many files", maxCalls)
 	}
-	return t.calls[f], nil
+	return b.calls[f], nil
 }
 
 // files adds the relation of a table function. It is never spread over backends.
-func (t *translator) files(f *syntax.TableFunc, sc *scope) (string, error) {
-	call, err := t.fileCall(f)
+func (b *binder) files(f *syntax.TableFunc, sc *scope) (*expr.Node, error) {
+	call, err := b.fileCall(f)
 	switch {
 	case err != nil:
-		return "", err
+		return nil, err
 	case f.Name == numbersFunction:
-		return t.numbers(f, sc)
+		return b.numbers(f, sc)
 	case f.Name != "s3" && f.Name != "local":
-		return "", unsupported("table function %s()", f.Name)
-	case t.env.Files == nil:
-		return "", unsupported("%s() in this statement", f.Name)
+		return nil, function.Unsupported("table function %s()", f.Name)
+	case b.env.Files == nil:
+		return nil, function.Unsupported("%s() in this statement", f.Name)
 	case call.Table == nil:
-		if err := t.env.Files(call); err != nil {
-			return "", err
+		if err := b.env.Files(call); err != nil {
+			return nil, err
 		}
 	}
-	ref := &tableRef{TableRef: TableRef{Name: "__t" + strconv.Itoa(len(t.tables)), Table: call.Table, Files: call}, used: map[int]bool{}}
-	t.tables = append(t.tables, ref)
-	src := &source{alias: cmp.Or(f.Alias, f.Name), sql: quoteName(ref.Name)}
-	for i, c := range call.Table.Columns {
-		src.cols = append(src.cols, &sourceColumn{name: c.Name, sql: quoteName(c.Name), typ: c.Type, ref: ref, index: i})
-	}
-	return src.sql, sc.add(src)
+	src, from := b.tree.Scan(&logical.TableRef{Table: call.Table, Files: call})
+	src.Alias = cmp.Or(f.Alias, f.Name)
+	return from, sc.Add(src)
 }
 
-// limitFiles notes the LIMIT of a statement that only looks at the first rows of some files.
-func (t *translator) limitFiles(q *query) {
-	if len(t.tables) != 1 || t.tables[0].Files == nil || len(q.tables) != 1 || len(q.sources) != 1 || q.children != nil ||
-		q.grouped || q.windows != nil || q.distinct || len(q.where)+len(q.order) > 0 || q.having+q.qualify != "" || q.offset != "" {
-		return
+// numbersFunction is the table function that reads no files: the engine makes its rows.
+const numbersFunction = "numbers"
+
+// numbers adds numbers("number" = "n"): the column number counts n rows from 0, or has the
+// value of const_value in each.
+func (b *binder) numbers(call *syntax.TableFunc, sc *scope) (*expr.Node, error) {
+	rows, column := int64(-1), expr.Raw("range")
+	for key, text := range call.Properties {
+		n, err := strconv.ParseInt(text, 10, 64)
+		switch {
+		case key != "number" && key != "const_value":
+			return nil, doriserr.New(doriserr.BadProperty, "numbers() takes the properties number and const_value, not %q", key)
+		case err != nil:
+			return nil, doriserr.New(doriserr.BadProperty, "the %s of numbers() must be a BIGINT, not %q", key, text)
+		case key == "number":
+			rows = n
+		default:
+			column = expr.SQL("CAST($1 AS BIGINT)", expr.Quote(strconv.FormatInt(n, 10)))
+		}
 	}
-	if n, err := strconv.ParseInt(q.limit, 10, 64); err == nil {
-		t.tables[0].Files.Limit = max(n, 1)
+	if rows < 0 {
+		return nil, doriserr.New(doriserr.BadProperty, `numbers() needs a number of rows, 0 or more: numbers("number" = "10")`)
 	}
+	src := &logical.Source{Alias: cmp.Or(call.Alias, call.Name), Ident: expr.Ident(b.tree.NewName("__d")), Columns: []*logical.Column{{Name: "number", Ident: expr.Ident("c0"), Type: function.BigType}}}
+	return expr.SQL("(SELECT $1 AS c0 FROM range($2)) AS $3", column, rows, src.Ident), sc.Add(src)
 }

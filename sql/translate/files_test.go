@@ -8,6 +8,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"dorisgo/meta"
+	"dorisgo/sql/logical"
 	"dorisgo/sql/translate"
 	"dorisgo/value"
 )
@@ -15,7 +16,7 @@ import (
 // withFiles describes what becomes of a statement in which all files have one column.
 func withFiles(e *translate.Env, sql string) string {
 	out := ""
-	e.Files = func(c *translate.FileCall) error {
+	e.Files = func(c *logical.FileCall) error {
 		out += fmt.Sprintf("%s with %d properties; ", c.Function, len(c.Properties))
 		c.Table = &meta.Table{Columns: []meta.Column{{Name: "id", Type: value.Type{Kind: value.Int}}}}
 		return nil

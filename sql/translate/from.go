@@ -3,166 +3,144 @@ package translate
 import (
 	"cmp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/sql/expr"
+	"dorisgo/sql/function"
+	"dorisgo/sql/logical"
 	"dorisgo/sql/syntax"
 )
 
-// from translates FROM and fills the scope; "" if there is no table.
-func (t *translator) from(list []syntax.Table, sc *scope) (string, error) {
-	parts := make([]string, len(list))
+// from translates FROM and fills the scope; nil if there is no table.
+func (b *binder) from(list []syntax.Table, sc *scope) (*expr.Node, error) {
+	parts := make([]*expr.Node, len(list))
 	for i, te := range list {
 		var err error
-		if parts[i], err = t.tableExpr(te, sc); err != nil {
-			return "", err
+		if parts[i], err = b.tableExpr(te, sc); err != nil {
+			return nil, err
 		}
 	}
-	return strings.Join(parts, ", "), nil
+	return expr.Join(parts, ", "), nil
 }
 
-func (t *translator) tableExpr(te syntax.Table, sc *scope) (sql string, err error) {
-	if err := t.enter(); err != nil {
-		return "", err
+func (b *binder) tableExpr(te syntax.Table, sc *scope) (sql *expr.Node, err error) {
+	if err := b.enter(); err != nil {
+		return nil, err
 	}
-	defer t.leave()
+	defer b.leave()
 	switch te := te.(type) {
 	case *syntax.TableList:
-		return t.parenthesis(te.Tables, sc)
+		return b.parenthesis(te.Tables, sc)
 	case *syntax.Join:
-		return t.join(te, sc)
+		return b.join(te, sc)
 	case *syntax.LateralView:
-		return t.lateralView(te, sc)
+		return b.lateralView(te, sc)
 	case *syntax.TableName:
-		sql, err = t.table(te, sc)
+		sql, err = b.table(te, sc)
 	case *syntax.TableFunc:
-		sql, err = t.files(te, sc)
+		sql, err = b.files(te, sc)
 	case *syntax.Derived:
-		sql, err = t.fromSubquery(te, sc)
+		sql, err = b.fromSubquery(te, sc)
 	}
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	return sql, t.take(columnRoom*len(sc.joined[len(sc.joined)-1].cols), "a table")
+	return sql, b.budget.Take(columnBytes*len(sc.Joined[len(sc.Joined)-1].Columns), "a table")
 }
 
 // parenthesis is (a), (a, b) or (a JOIN b ...): DuckDB takes the last alone.
-func (t *translator) parenthesis(list []syntax.Table, sc *scope) (string, error) {
-	parts := make([]string, len(list))
+func (b *binder) parenthesis(list []syntax.Table, sc *scope) (*expr.Node, error) {
+	parts := make([]*expr.Node, len(list))
 	for i, te := range list {
 		var err error
-		if parts[i], err = t.tableExpr(te, sc); err != nil {
-			return "", err
+		if parts[i], err = b.tableExpr(te, sc); err != nil {
+			return nil, err
 		}
 		if bareJoin(te) {
-			parts[i] = "(" + parts[i] + ")"
+			parts[i] = expr.SQL("($1)", parts[i])
 		}
 	}
 	if len(parts) == 1 {
 		return parts[0], nil
 	}
-	return "(" + strings.Join(parts, " CROSS JOIN ") + ")", nil
+	return expr.SQL("($1)", expr.Join(parts, " CROSS JOIN ")), nil
 }
 
 // fromSubquery adds a subquery in FROM. It sees the queries around its SELECT, not its neighbours.
-func (t *translator) fromSubquery(d *syntax.Derived, sc *scope) (string, error) {
-	q, err := t.query(d.Query, &scope{parent: sc.parent, ctes: sc.ctes})
+func (b *binder) fromSubquery(d *syntax.Derived, sc *scope) (*expr.Node, error) {
+	q, err := b.query(d.Query, withCTEs(sc.parent, sc.ctes))
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	cols, err := t.outputs(q, d.Columns)
+	cols, err := q.Derive(d.Columns)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	return t.derivedTable(q, &source{alias: d.Alias, cols: cols}, sc)
+	return b.derivedTable(q, &logical.Source{Alias: d.Alias, Columns: cols}, sc)
 }
 
 // derivedTable adds a subquery or a view's query as a source.
-func (t *translator) derivedTable(q *query, src *source, sc *scope) (string, error) {
-	src.sql = quoteName("__d" + strconv.Itoa(t.derived))
-	t.derived++
-	return "(" + t.inside(q) + ") AS " + src.sql, sc.add(src)
+func (b *binder) derivedTable(q *logical.Query, src *logical.Source, sc *scope) (*expr.Node, error) {
+	src.Ident = expr.Ident(b.tree.NewName("__d"))
+	return expr.SQL("($1) AS $2", b.tree.Refer(q), src.Ident), sc.Add(src)
 }
 
 // table adds a table or view of the catalog or a subquery of WITH.
-func (t *translator) table(n *syntax.TableName, sc *scope) (string, error) {
+func (b *binder) table(n *syntax.TableName, sc *scope) (*expr.Node, error) {
 	name, db, alias := n.Name, n.DB, cmp.Or(n.Alias, n.Name)
 	if c := sc.cte(name); c != nil && db == "" {
 		if c.recursion != nil {
-			return t.previous(c.recursion, alias, sc)
+			return b.previous(c.recursion, alias, sc)
 		}
-		src := t.mention(c.cols, alias)
-		c.query.readers++
-		return numbered(cteKind, slices.Index(t.ctes, c)) + " AS " + src.sql, sc.add(src)
+		src := b.mention(c.cols, alias)
+		c.Query.Readers++
+		return expr.SQL("$1 AS $2", expr.Refer(c.Name, c.CTE), src.Ident), sc.Add(src)
 	}
 	if db == "" {
-		if db = t.env.DB; db == "" {
-			return "", doriserr.New(doriserr.NoDatabase, "No database selected")
+		if db = b.env.DB; db == "" {
+			return nil, doriserr.New(doriserr.NoDatabase, "No database selected")
 		}
 	}
 	restricted := len(n.Partitions)+len(n.Tablets) > 0
-	tbl, known := t.env.Catalog.Table(db, name)
+	tbl, known := b.env.Catalog.Table(db, name)
 	switch {
 	case !known:
-		return "", doriserr.New(doriserr.UnknownDatabase, "Unknown database '%s'", db)
+		return nil, doriserr.New(doriserr.UnknownDatabase, "Unknown database '%s'", db)
 	case tbl == nil:
-		return "", doriserr.New(doriserr.UnknownTable, "Table [%s] does not exist in database [%s].", name, db)
+		return nil, doriserr.New(doriserr.UnknownTable, "Table [%s] does not exist in database [%s].", name, db)
 	case len(tbl.Columns) == 0:
-		return "", doriserr.New(doriserr.Internal, "table [%s] has no columns", name)
+		return nil, doriserr.New(doriserr.Internal, "table [%s] has no columns", name)
 	case tbl.View != nil && restricted:
-		return "", meta.NotTable(db, name)
+		return nil, meta.NotTable(db, name)
 	case tbl.View != nil:
-		q, cols, err := t.view(db, tbl)
+		q, cols, err := b.view(db, tbl)
 		if err != nil {
-			return "", err
+			return nil, err
 		}
-		return t.derivedTable(q, &source{db: db, alias: alias, cols: cols, stored: n}, sc)
-	case t.env.Changed != nil && t.env.Changed(tbl):
-		return t.withUncommitted(tbl, restricted, &source{db: db, alias: alias}, sc)
+		return b.derivedTable(q, &logical.Source{DB: db, Alias: alias, Columns: cols, Stored: n}, sc)
+	case b.env.Changed != nil && b.env.Changed(tbl):
+		return b.withUncommitted(tbl, restricted, &logical.Source{DB: db, Alias: alias}, sc)
 	}
 	if n.Temporary {
 		tbl = tbl.Temporaries()
 	}
 	if _, err := tbl.Named(n.Partitions); err != nil {
-		return "", err
+		return nil, err
 	}
-	ref := &tableRef{TableRef: TableRef{Name: "__t" + strconv.Itoa(len(t.tables)), DB: db, Table: tbl, Partitions: n.Partitions, Tablets: n.Tablets}, used: map[int]bool{}}
-	t.tables = append(t.tables, ref)
-	src := &source{db: db, alias: alias, sql: quoteName(ref.Name), stored: n, anyCase: strings.EqualFold(db, meta.InformationSchema)}
-	for i, c := range tbl.Columns {
-		src.cols = append(src.cols, &sourceColumn{name: c.Name, sql: quoteName(c.Name), typ: c.Type, ref: ref, index: i, hidden: i >= len(tbl.Visible())})
-	}
-	return src.sql, sc.add(src)
+	src, from := b.tree.Scan(&logical.TableRef{DB: db, Table: tbl, Partitions: n.Partitions, Tablets: n.Tablets})
+	src.Alias, src.Stored, src.AnyCase = alias, n, strings.EqualFold(db, meta.InformationSchema)
+	return from, sc.Add(src)
 }
 
 // mention is a new source with the columns of a subquery of WITH.
-func (t *translator) mention(cols []*sourceColumn, alias string) *source {
-	src := &source{alias: alias, sql: quoteName("__d" + strconv.Itoa(t.derived))}
-	t.derived++
+func (b *binder) mention(cols []*logical.Column, alias string) *logical.Source {
+	src := &logical.Source{Alias: alias, Ident: expr.Ident(b.tree.NewName("__d"))}
 	for _, col := range cols {
-		src.cols = append(src.cols, new(*col))
+		src.Columns = append(src.Columns, new(*col))
 	}
 	return src
-}
-
-// add puts a source into the scope; two must not answer to the same name.
-func (s *scope) add(src *source) error {
-	if len(s.joined) == maxJoined {
-		return doriserr.New(doriserr.Analysis, "Too many tables; %d can be joined at most", maxJoined)
-	}
-	for _, other := range s.sources {
-		if other.alias == src.alias && other.db == src.db {
-			return doriserr.New(doriserr.Analysis, "Not unique table/alias: '%s'", src.alias)
-		}
-	}
-	for _, c := range src.cols {
-		c.src = src
-	}
-	s.sources = append(s.sources, src)
-	s.joined = append(s.joined, src)
-	return nil
 }
 
 // joinKind is what a join does with rows that have no partner, and with the columns.
@@ -175,7 +153,7 @@ type joinKind struct {
 }
 
 // drops are the sources whose rows the join leaves out unless they have a partner.
-func (k joinKind) drops(lefts, rights []*source) (out []*source) {
+func (k joinKind) drops(lefts, rights []*logical.Source) (out []*logical.Source) {
 	if !k.keepLeft {
 		out = append(out, lefts...)
 	}
@@ -206,47 +184,47 @@ var joinKinds = map[syntax.JoinKind]joinKind{
 
 // join translates a join. USING and NATURAL become conditions, so that a column
 // name never stands for two columns in the SQL.
-func (t *translator) join(j *syntax.Join, sc *scope) (string, error) {
+func (b *binder) join(j *syntax.Join, sc *scope) (*expr.Node, error) {
 	kind := joinKinds[j.Kind]
-	start := len(sc.sources)
-	left, err := t.tableExpr(j.Left, sc)
+	start := len(sc.Sources)
+	left, err := b.tableExpr(j.Left, sc)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	mid := len(sc.sources)
-	right, err := t.tableExpr(j.Right, sc)
+	mid := len(sc.Sources)
+	right, err := b.tableExpr(j.Right, sc)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	if bareJoin(j.Right) {
-		right = "(" + right + ")"
+		right = expr.SQL("($1)", right)
 	}
-	var conds []string
-	lefts, rights := sc.sources[start:mid:mid], sc.sources[mid:]
+	var conds []*expr.Node
+	lefts, rights := sc.Sources[start:mid:mid], sc.Sources[mid:]
 	names := usingNames(j, lefts, rights)
-	t.pins.noteUsing(j, names, lefts, rights)
+	b.pins.noteUsing(j, names, lefts, rights)
 	for _, name := range names {
-		c, err := t.using(name, lefts, rights, kind, sc)
+		c, err := b.using(name, lefts, rights, kind, sc)
 		if err != nil {
-			return "", err
+			return nil, err
 		}
 		conds = append(conds, c)
 	}
 	if j.On != nil {
-		c, err := t.condition(j.On, sc)
+		c, err := b.condition(j.On, sc)
 		if err != nil {
-			return "", err
+			return nil, err
 		}
 		conds = append(conds, c)
 	}
-	on := strings.Join(conds, " AND ")
+	on := expr.Join(conds, " AND ")
 	if len(conds) > 1 {
-		t.shapes[on] = shape{and: conds}
+		on = expr.Condition(expr.And, on, conds...)
 	}
-	on = t.limitEqualities(on, sc)
-	sc.require(on, kind.drops(lefts, rights))
-	t.outerJoins = t.outerJoins || kind.only == bothSides && (kind.keepLeft || kind.keepRight)
-	on = t.hoistIn(on, sc)
+	on = sc.LimitEqualities(on)
+	sc.Require(on, kind.drops(lefts, rights))
+	b.outerJoins = b.outerJoins || kind.only == bothSides && (kind.keepLeft || kind.keepRight)
+	on = b.tree.HoistIn(on, sc.Query)
 	if kind.keepLeft {
 		markPadded(rights)
 	}
@@ -255,43 +233,43 @@ func (t *translator) join(j *syntax.Join, sc *scope) (string, error) {
 	}
 	switch kind.only {
 	case leftSide:
-		sc.sources = sc.sources[:mid:mid]
+		sc.Sources = sc.Sources[:mid:mid]
 	case rightSide:
-		sc.sources = append(sc.sources[:start:start], rights...)
+		sc.Sources = append(sc.Sources[:start:start], rights...)
 		if bareJoin(j.Left) {
-			left = "(" + left + ")"
+			left = expr.SQL("($1)", left)
 		}
 		left, right = right, left
 	}
 	if len(conds) == 0 {
 		if kind.word == "INNER JOIN" {
-			return left + " CROSS JOIN " + right, nil
+			return expr.SQL("$1 CROSS JOIN $2", left, right), nil
 		}
-		on = "TRUE"
+		on = expr.Raw("TRUE")
 	}
-	return left + " " + kind.word + " " + right + " ON " + on, nil
+	return expr.SQL("$1 $2 $3 ON $4", left, kind.word, right, on), nil
 }
 
 // usingNames are the columns that a join merges.
-func usingNames(j *syntax.Join, lefts, rights []*source) (names []string) {
+func usingNames(j *syntax.Join, lefts, rights []*logical.Source) (names []string) {
 	if !j.Natural {
 		return j.Using
 	}
 	for _, src := range lefts {
-		for _, c := range src.cols {
-			if !c.hidden && len(columnsNamed(rights, c.name)) > 0 {
-				names = append(names, c.name)
+		for _, c := range src.Columns {
+			if !c.Hidden && !slices.Contains(names, c.Name) && len(columnsNamed(rights, c.Name)) > 0 {
+				names = append(names, c.Name)
 			}
 		}
 	}
 	return names
 }
 
-func columnsNamed(srcs []*source, name string) []*sourceColumn {
-	var out []*sourceColumn
+func columnsNamed(srcs []*logical.Source, name string) []*logical.Column {
+	var out []*logical.Column
 	for _, s := range srcs {
-		for _, c := range s.cols {
-			if strings.EqualFold(c.name, name) {
+		for _, c := range s.Columns {
+			if strings.EqualFold(c.Name, name) {
 				out = append(out, c)
 			}
 		}
@@ -301,35 +279,82 @@ func columnsNamed(srcs []*source, name string) []*sourceColumn {
 
 // using compares one merged column and makes its bare name mean the side that
 // is never filled up with NULLs, or both if there is none.
-func (t *translator) using(name string, lefts, rights []*source, kind joinKind, sc *scope) (string, error) {
-	if err := t.ended(); err != nil {
-		return "", err
+func (b *binder) using(name string, lefts, rights []*logical.Source, kind joinKind, sc *scope) (*expr.Node, error) {
+	if err := b.budget.Err(); err != nil {
+		return nil, err
 	}
 	key := strings.ToLower(name)
 	ls, rs := columnsNamed(lefts, name), columnsNamed(rights, name)
 	if m := sc.merged[key]; m != nil && len(ls) > 1 {
-		ls = []*sourceColumn{m}
+		ls = []*logical.Column{m}
 	}
 	switch {
 	case len(ls) == 0 || len(rs) == 0:
-		return "", doriserr.New(doriserr.UnknownColumn, "Unknown column '%s' in 'from clause'", name)
+		return nil, doriserr.New(doriserr.UnknownColumn, "Unknown column '%s' in 'from clause'", name)
 	case len(ls) > 1 || len(rs) > 1:
-		return "", doriserr.New(doriserr.Analysis, "Column '%s' in from clause is ambiguous", name)
+		return nil, doriserr.New(doriserr.Analysis, "Column '%s' in from clause is ambiguous", name)
 	}
 	l, r := ls[0], rs[0]
 	if sc.merged == nil {
-		sc.merged = map[string]*sourceColumn{}
+		sc.merged = map[string]*logical.Column{}
 	}
 	sc.merged[key] = l
 	switch {
 	case kind.keepLeft && kind.keepRight:
-		sc.merged[key] = &sourceColumn{src: l.src, name: l.name, sides: []*sourceColumn{l, r}}
+		sc.merged[key] = &logical.Column{Source: l.Source, Name: l.Name, Sides: []*logical.Column{l, r}}
 	case kind.keepRight || kind.only == rightSide:
 		sc.merged[key] = r
 	}
-	le, re, err := t.coerce(l.expr(), r.expr())
-	if err != nil {
-		return "", err
+	return b.rules.Equality(l.Value(), r.Value())
+}
+
+// severalTables reports whether a part of FROM is translated to a join.
+func severalTables(te syntax.Table) bool {
+	switch te := te.(type) {
+	case *syntax.TableList:
+		return len(te.Tables) > 1 || severalTables(te.Tables[0])
+	case *syntax.LateralView:
+		return severalTables(te.Left)
+	case *syntax.Join:
+		return true
 	}
-	return mark(t.shaped(le.sql+" = "+re.sql, shape{equal: []string{le.sql, re.sql}}).sql), nil
+	return false
+}
+
+// bareJoin is severalTables for what has no parentheses of its own.
+func bareJoin(te syntax.Table) bool {
+	_, list := te.(*syntax.TableList)
+	return !list && severalTables(te)
+}
+
+// lateralView gives each row on the left one row for each member of a value.
+func (b *binder) lateralView(v *syntax.LateralView, sc *scope) (*expr.Node, error) {
+	first := len(sc.Joined)
+	left, err := b.tableExpr(v.Left, sc)
+	if err != nil {
+		return nil, err
+	}
+	args, err := b.exprs(v.Call.Args, sc)
+	if err != nil {
+		return nil, err
+	}
+	cols, err := b.rules.Explode(v.Call.Name, args)
+	if err != nil {
+		return nil, err
+	}
+	if len(cols) != len(v.Columns) {
+		return nil, doriserr.New(doriserr.Analysis, "%s needs %d column names after AS", strings.TrimSuffix(v.Call.Name, "_outer"), len(cols))
+	}
+	src, inherited := &logical.Source{Alias: v.Alias}, func() logical.Analysis { return logical.SharedAnalysis(args[0].Node) }
+	for i, c := range cols {
+		src.Columns = append(src.Columns, &logical.Column{Name: v.Columns[i], Type: c.Type, Inherited: inherited})
+	}
+	return b.tree.AddLateral(sc.Query, left, first, severalTables(v.Left), src, function.NodesOf(cols))
+}
+
+// markPadded notes that an outer join may pad these sources with NULLs.
+func markPadded(sources []*logical.Source) {
+	for _, s := range sources {
+		s.Padded = true
+	}
 }

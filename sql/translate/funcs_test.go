@@ -8,13 +8,12 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"dorisgo/sql/function"
 )
 
 // grammarFuncs are those that the parser knows by name. The values are arguments.
 var grammarFuncs = map[string]string{
-	"count": "1", "sum": "1", "avg": "1", "min": "1", "max": "1", "any_value": "1", "group_concat": "1",
-	"std": "1", "stddev": "1", "stddev_pop": "1", "stddev_samp": "1", "variance": "1", "var_pop": "1", "var_samp": "1",
-	"bit_and": "1", "bit_or": "1", "bit_xor": "1",
 	"cast": "1 AS INT", "try_cast": "1 AS INT", "convert": "1, CHAR", "position": "'a' IN 'b'", "extract": "DAY FROM now()",
 	"timestampadd": "DAY, 1, now()", "timestampdiff": "DAY, now(), now()",
 	"regexp_like": "1, 1", "curtime": "", "current_time": "", "utc_time": "", "utc_timestamp": "",
@@ -32,8 +31,7 @@ func TestThePageListsEveryFunction(t *testing.T) {
 	for _, m := range regexp.MustCompile("`([a-z0-9_]+)`").FindAllStringSubmatch(lists, -1) {
 		listed[m[1]] = true
 	}
-	known := slices.Concat(slices.Sorted(maps.Keys(functions)), slices.Sorted(maps.Keys(aggregateFuncs)),
-		slices.Sorted(maps.Keys(windowFuncs)), slices.Sorted(maps.Keys(grammarFuncs)))
+	known := slices.Concat(function.Names(), slices.Sorted(maps.Keys(grammarFuncs)))
 	for _, name := range known {
 		if !listed[name] {
 			t.Errorf("docs/functions.md does not list %s", name)
@@ -57,7 +55,7 @@ func TestSleep(t *testing.T) {
 		"SELECT sleep(1.5)":                         1500 * time.Millisecond,
 		"SELECT sleep('1') + sleep(2) s ORDER BY s": 3 * time.Second,
 		"SELECT 1 FROM (SELECT 1) t WHERE sleep(1)": time.Second,
-		"SELECT sleep(1e300), sleep(1e300)":         maxSleep,
+		"SELECT sleep(1e300), sleep(1e300)":         365 * 24 * time.Hour,
 		"SELECT sleep(NULL)":                        0,
 		"SELECT sleep(-1)":                          refused,
 		"SELECT sleep(rand())":                      refused,

@@ -6,6 +6,9 @@ import (
 	"strings"
 
 	"dorisgo/doriserr"
+	"dorisgo/sql/expr"
+	"dorisgo/sql/function"
+	"dorisgo/sql/logical"
 	"dorisgo/sql/syntax"
 )
 
@@ -17,7 +20,7 @@ func walkOutput(s *syntax.Select, visit func(syntax.Node) bool) {
 // aggregating reports whether a node calls an aggregate function, and not as a window function.
 func aggregating(n syntax.Node) bool {
 	f, ok := n.(*syntax.Call)
-	return ok && f.Over == nil && isAggregate(f.Name)
+	return ok && f.Over == nil && function.Is(f.Name, function.Aggregates)
 }
 
 // aggregates reports whether a SELECT aggregates without GROUP BY.
@@ -33,17 +36,11 @@ func aggregates(s *syntax.Select) (found bool) {
 // maxGroupingSets is Doris' limit.
 const maxGroupingSets = 64
 
-// groupingFuncs say which of their arguments a row of several grouping sets sums up.
-var groupingFuncs = map[string]function{
-	"grouping":    {1, 1, plain("grouping", bigType, asItIs)},
-	"grouping_id": {1, many, plain("grouping", bigType, asItIs)},
-}
-
 // groupedConstant makes an expression of a constant in the select list that is in some
 // grouping sets: the engine then makes it NULL in the others, as it does a column.
-func (t *translator) groupedConstant(e expr, item *syntax.Item, sc *scope) expr {
+func (b *binder) groupedConstant(e function.Value, item *syntax.Item, sc *scope) function.Value {
 	s := sc.stmt
-	if e.lit == nil || s.GroupBy == nil {
+	if e.Literal == nil || s.GroupBy == nil {
 		return e
 	}
 	n := slices.Index(s.Items, item) + 1
@@ -58,7 +55,7 @@ func (t *translator) groupedConstant(e expr, item *syntax.Item, sc *scope) expr 
 			case *syntax.Column:
 				return inSet && g.Table == "" && strings.EqualFold(g.Name, item.Alias)
 			case *syntax.Literal:
-				return inSet && g.Kind == syntax.Integer && g.Value == itoa(n)
+				return inSet && g.Kind == syntax.Integer && g.Value == strconv.Itoa(n)
 			}
 			return false
 		})
@@ -67,17 +64,15 @@ func (t *translator) groupedConstant(e expr, item *syntax.Item, sc *scope) expr 
 		return e
 	}
 	// The position keeps it apart from an equal constant.
-	sql := mark("(CASE WHEN " + itoa(n) + " > 0 THEN " + e.sql + " END)")
-	t.types[sql] = e.typ
-	return expr{sql: sql, typ: e.typ}
+	return function.Typed(e.Type, "(CASE WHEN $1 > 0 THEN $2 END)", n, e.Node).Meaning(expr.Node{Kind: expr.Cast, Args: []*expr.Node{e.Node}})
 }
 
 // groupingArgs translates the arguments of grouping(), which may be aliases, as in GROUP BY.
-func (t *translator) groupingArgs(list []syntax.Expr, sc *scope) ([]expr, error) {
-	out := make([]expr, len(list))
+func (b *binder) groupingArgs(list []syntax.Expr, sc *scope) ([]function.Value, error) {
+	out := make([]function.Value, len(list))
 	for i, arg := range list {
 		var err error
-		if out[i], err = t.expr(arg, sc); err == nil {
+		if out[i], err = b.expr(arg, sc); err == nil {
 			continue
 		}
 		name, ok := arg.(*syntax.Column)
@@ -88,48 +83,48 @@ func (t *translator) groupingArgs(list []syntax.Expr, sc *scope) ([]expr, error)
 		if at < 0 {
 			return nil, err
 		}
-		it, err := t.item(sc.stmt.Items[at], sc)
+		it, err := b.item(sc.stmt.Items[at], sc)
 		if err != nil {
 			return nil, err
 		}
-		out[i], t.aliased[name] = it.expr, true
-		t.pins.noteAlias(name, sc, sc)
+		out[i], b.aliased[name] = it.Value, true
+		b.pins.noteAlias(name, sc, sc)
 	}
 	return out, nil
 }
 
 // groupBy translates GROUP BY; the scope knows the groups afterwards.
-func (t *translator) groupBy(s *syntax.Select, sc *scope, q *query) (string, error) {
+func (b *binder) groupBy(s *syntax.Select, sc *scope, q *logical.Query) (*expr.Node, error) {
 	if s.GroupBy == nil {
-		return "", nil
+		return nil, nil
 	}
-	if len(s.GroupBy) > maxKeys {
-		return "", tooComplex("GROUP BY has more than " + itoa(maxKeys) + " keys")
+	if len(s.GroupBy) > logical.MaxKeys {
+		return nil, expr.TooComplex("GROUP BY has more than %d keys", logical.MaxKeys)
 	}
 	sc.mode = aliasLast
 	defer func() { sc.mode = noAlias }()
-	groups := map[string]bool{}
-	parts, sets := make([]string, len(s.GroupBy)), 1
+	groups := map[expr.ID]bool{}
+	parts, sets := make([]*expr.Node, len(s.GroupBy)), 1
 	for i, ge := range s.GroupBy {
 		if _, row := ge.(*syntax.Tuple); row {
-			return "", operandColumns(1)
+			return nil, operandColumns(1)
 		}
-		sql, n, err := t.groupItem(ge, sc, q, groups)
+		sql, n, err := b.groupItem(ge, sc, q, groups)
 		if err != nil {
-			return "", err
+			return nil, err
 		}
 		if sets *= n; sets > maxGroupingSets {
-			return "", doriserr.New(doriserr.Analysis, "Too many sets in GROUP BY clause, the max grouping sets item is %d", maxGroupingSets)
+			return nil, doriserr.New(doriserr.Analysis, "Too many sets in GROUP BY clause, the max grouping sets item is %d", maxGroupingSets)
 		}
 		parts[i] = sql
 	}
 	sc.groups = groups
-	return strings.Join(parts, ", "), nil
+	return expr.Join(parts, ", "), nil
 }
 
 // groupItem is an expression, or ROLLUP, CUBE or GROUPING SETS, which make several
 // grouping sets. It adds the expressions to groups.
-func (t *translator) groupItem(ge syntax.Expr, sc *scope, q *query, groups map[string]bool) (sql string, sets int, err error) {
+func (b *binder) groupItem(ge syntax.Expr, sc *scope, q *logical.Query, groups map[expr.ID]bool) (sql *expr.Node, sets int, err error) {
 	word, args := "", []syntax.Expr(nil)
 	switch e := ge.(type) {
 	case *syntax.Call:
@@ -144,59 +139,59 @@ func (t *translator) groupItem(ge syntax.Expr, sc *scope, q *query, groups map[s
 	case *syntax.Tuple:
 		args, sets = e.Items, 1
 	}
-	q.sets = q.sets || sets > 0
+	q.Sets = q.Sets || sets > 0
 	if sets == 0 {
-		e, err := t.groupExpr(ge, sc, q)
+		e, err := b.groupExpr(ge, sc, q)
 		switch {
 		case err != nil:
-			return "", 0, err
-		case e.window:
-			return "", 0, aliasOfWindow(nodeName(ge))
+			return nil, 0, err
+		case e.Node.Has(expr.Windows):
+			return nil, 0, aliasOfWindow(nodeName(ge))
 		}
-		groups[e.sql] = true
-		if c := e.document(); c != nil {
-			t.groupedColumns = append(t.groupedColumns, c)
+		groups[e.Node.ID()] = true
+		if c := logical.DocumentOf(e); c != nil {
+			b.groupedColumns = append(b.groupedColumns, c)
 		}
-		if e.lit != nil || e.null {
+		if e.Literal != nil || e.Null {
 			// A bare number would be a position.
-			e.sql = "CAST(" + e.sql + " AS VARCHAR)"
+			e.Node = expr.SQL("CAST($1 AS VARCHAR)", e.Node)
 		} else {
-			q.keys = append(q.keys, e)
+			q.Keys = append(q.Keys, e.Node)
 		}
-		return e.sql, 1, nil
+		return e.Node, 1, nil
 	}
-	parts := make([]string, len(args))
+	parts := make([]*expr.Node, len(args))
 	for i, a := range args {
 		if l, ok := a.(*syntax.Literal); ok && l.Kind == syntax.Null && word == "GROUPING SETS " {
-			parts[i] = "()"
-		} else if parts[i], _, err = t.groupItem(a, sc, q, groups); err != nil {
-			return "", 0, err
+			parts[i] = expr.SQL("()")
+		} else if parts[i], _, err = b.groupItem(a, sc, q, groups); err != nil {
+			return nil, 0, err
 		}
 	}
-	return word + "(" + strings.Join(parts, ", ") + ")", sets, nil
+	return expr.SQL("$1($2)", word, parts), sets, nil
 }
 
 // checkGrouped refuses columns outside of aggregate functions and grouped
 // expressions. DuckDB would too, in words that mention its names.
-func (t *translator) checkGrouped(s *syntax.Select, sc *scope, q *query) error {
+func (b *binder) checkGrouped(s *syntax.Select, sc *scope, q *logical.Query) error {
 	var err error
 	walkOutput(s, func(n syntax.Node) bool {
 		e, ok := n.(syntax.Expr)
 		if !ok {
 			return true
 		}
-		sql, translated := t.sqls[e]
-		if _, subquery := e.(*syntax.Subquery); err != nil || subquery || aggregating(e) || translated && sc.groups[sql] {
+		sql, translated := b.nodes[e]
+		if _, subquery := e.(*syntax.Subquery); err != nil || subquery || aggregating(e) || translated && sc.groups[sql.ID()] {
 			return false
 		}
-		if c, ok := e.(*syntax.Column); ok && translated && !t.aliased[c] {
-			err = t.loose(looseColumn{node: c}, displayName(c))
+		if c, ok := e.(*syntax.Column); ok && translated && !b.aliased[c] {
+			err = b.loose(looseColumn{node: c}, displayName(c))
 		}
 		return true
 	})
-	for i, it := range q.items {
-		if err == nil && it.star != nil && !sc.groups[it.sql] {
-			err = t.loose(looseColumn{it.star, i}, it.name)
+	for i, it := range q.Items {
+		if err == nil && it.Star != nil && !sc.groups[it.Node.ID()] {
+			err = b.loose(looseColumn{it.Star, i}, it.Name)
 		}
 	}
 	return err
@@ -210,14 +205,14 @@ type looseColumn struct {
 }
 
 // loose refuses such a column, or notes it for the second translation.
-func (t *translator) loose(c looseColumn, name string) error {
-	if !t.env.AnyGrouped {
+func (b *binder) loose(c looseColumn, name string) error {
+	if !b.env.AnyGrouped {
 		return doriserr.New(doriserr.Analysis, "'%s' must appear in the GROUP BY clause or be used in an aggregate function", name)
 	}
-	if t.ungrouped == nil {
-		t.ungrouped = map[looseColumn]bool{}
+	if b.ungrouped == nil {
+		b.ungrouped = map[looseColumn]bool{}
 	}
-	t.ungrouped[c] = true
+	b.ungrouped[c] = true
 	return nil
 }
 
@@ -253,39 +248,33 @@ func withoutGroupedStar(e *syntax.Subquery) *syntax.Subquery {
 	return &syntax.Subquery{Span: e.Span, Query: s, Exists: true}
 }
 
-// anyValue is any_value(column), for a column that is not grouped.
-func (t *translator) anyValue(column *syntax.Column, sc *scope) (expr, error) {
-	return t.aggregateCall(&syntax.Call{Name: "any_value", Args: []syntax.Expr{new(*column)}}, sc)
-}
-
-// anyValuesOf is anyValue for the columns of a star, which are the items from first on.
-func (t *translator) anyValuesOf(star *syntax.Star, q *query, first int) error {
-	for i := first; i < len(q.items); i++ {
-		if !t.anyValues[looseColumn{star, i}] {
+// anyValuesOf applies any_value to the ungrouped columns of a star, which are the items from first on.
+func (b *binder) anyValuesOf(star *syntax.Star, q *logical.Query, first int) error {
+	for i := first; i < len(q.Items); i++ {
+		if !b.anyValues[looseColumn{star, i}] {
 			continue
 		}
-		it := q.items[i]
-		t.types[it.sql] = it.typ
-		e, err := ofItsType("any_value")(t, []expr{it.expr})
+		it := q.Items[i]
+		e, err := b.rules.Aggregate(function.Aggregation{Name: "any_value"}, []function.Value{it.Value})
 		if err != nil {
 			return err
 		}
-		e.sql = mark(e.sql)
-		t.types[e.sql], q.items[i] = e.typ, item{expr: e, name: it.name, named: true, generated: it.generated}
+		e = e.Meaning(expr.Node{Kind: expr.Aggregate, Name: "any_value", Args: []*expr.Node{it.Node}})
+		q.Items[i] = logical.Item{Value: e, Name: it.Name, Named: true, Generated: it.Generated}
 	}
 	return nil
 }
 
 // groupExpr is an expression, a position or an alias.
-func (t *translator) groupExpr(ge syntax.Expr, sc *scope, q *query) (expr, error) {
-	if i, ok, err := position(ge, len(q.items), "group"); ok || err != nil {
+func (b *binder) groupExpr(ge syntax.Expr, sc *scope, q *logical.Query) (function.Value, error) {
+	if i, ok, err := position(ge, len(q.Items), "group"); ok || err != nil {
 		if err != nil {
-			return expr{}, err
+			return function.Value{}, err
 		}
-		return q.items[i].expr, t.take(len(q.items[i].sql), "a position in GROUP BY")
+		return q.Items[i].Value, b.budget.Take(q.Items[i].Node.Size(), "a position in GROUP BY")
 	}
-	t.pins.noteKey(ge, sc, q)
-	return t.expr(ge, sc)
+	b.pins.noteKey(ge, sc, q)
+	return b.expr(ge, sc)
 }
 
 // position reads 1, 2, ... in GROUP BY and ORDER BY.

@@ -1,10 +1,14 @@
 package translate
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
 
+	"dorisgo/sql/expr"
+	"dorisgo/sql/function"
+	"dorisgo/sql/printer"
 	"dorisgo/sql/syntax"
 	"dorisgo/value"
 )
@@ -27,50 +31,29 @@ type Probes struct {
 type operation struct {
 	// e is nil for a conversion that is implied.
 	e    syntax.Expr
-	x    expr
+	x    function.Value
 	args []*operation
-	// dates and integers are the texts that it reads as such.
-	dates, integers []expr
+	function.Conversions
 	// inputs are the names at or below it.
 	inputs map[string]bool
 }
 
-// traced translates a node, and adds it to the arguments of the present operation.
-func (t *translator) traced(e syntax.Expr, sc *scope) (x expr, err error) {
-	outer := t.operation
+// traced translates a node, and adds it to the arguments of the current operation.
+func (b *binder) traced(e syntax.Expr, sc *scope) (x function.Value, err error) {
+	outer := b.operation
 	if outer == nil {
-		return t.node(e, sc)
+		return b.node(e, sc)
 	}
 	op := &operation{e: e, inputs: map[string]bool{}}
 	if c, ok := e.(*syntax.Column); ok {
 		op.inputs[strings.ToLower(c.Name)] = true
 	}
-	t.operation = op
-	op.x, err = t.node(e, sc)
-	t.operation, outer.args = outer, append(outer.args, op)
+	conversions := b.rules.Conversions
+	b.operation, b.rules.Conversions = op, &op.Conversions
+	op.x, err = b.node(e, sc)
+	b.operation, b.rules.Conversions, outer.args = outer, conversions, append(outer.args, op)
 	maps.Copy(outer.inputs, op.inputs)
 	return op.x, err
-}
-
-// reads notes that x is converted to a type. Outside a load op is nil.
-func (op *operation) reads(x expr, typ value.Type) {
-	if op == nil || x.lit != nil || (expr{typ: elementType(x.typ)}).class() != text {
-		return
-	}
-	switch (expr{typ: elementType(typ)}).class() {
-	case date:
-		op.dates = append(op.dates, x)
-	case integer:
-		op.integers = append(op.integers, x)
-	}
-}
-
-// elementType is what the innermost ARRAY holds, or typ itself.
-func elementType(typ value.Type) value.Type {
-	for typ.Kind == value.Array {
-		typ = typ.Members()[0].Type
-	}
-	return typ
 }
 
 func (op *operation) constant() bool { return len(op.inputs) == 0 }
@@ -78,26 +61,16 @@ func (op *operation) constant() bool { return len(op.inputs) == 0 }
 // name is that of the function that it calls, if any.
 func (op *operation) name() string {
 	if e, ok := op.e.(*syntax.Call); ok {
-		return e.Name
+		return callee(e).Name
 	}
 	return ""
 }
-
-var (
-	// textEdits never fail on the text that is their first argument.
-	textEdits = strings.Fields(`concat replace regexp_replace trim ltrim rtrim lower upper lcase ucase
-		left right substr substring mid lpad rpad length char_length`)
-	// readers give NULL for an argument that they cannot read, as do the functions of readerGroups.
-	readers = strings.Fields(`not format format_round money_format json_parse unhex from_base64 inet_aton inet6_aton
-		ipv4_string_to_num ipv6_string_to_num`)
-	readerGroups = []map[string]function{dateFuncs, timeFuncs, mathFuncs, roundFuncs, unitFuncs(), periodFuncs()}
-)
 
 // conversion reports whether the operation gives NULL only for a NULL or for an argument that it
 // cannot read, and whether there can be such an argument.
 func (op *operation) conversion() (is, fallible bool) {
 	name := op.name()
-	if slices.Contains(textEdits, name) {
+	if function.Is(name, function.EditsText) {
 		return true, name != "concat" && slices.ContainsFunc(op.args[1:], func(a *operation) bool { return !a.constant() })
 	}
 	switch e := op.e.(type) {
@@ -108,16 +81,16 @@ func (op *operation) conversion() (is, fallible bool) {
 		case syntax.In, syntax.NotIn, syntax.Like, syntax.NotLike, syntax.Regexp, syntax.NotRegexp:
 			return true, !alike(op.args)
 		}
-		return true, comparisonWords[e.Op] == "" || !alike(op.args)
+		return true, !function.Compares(e.Op) || !alike(op.args)
 	case *syntax.Between:
 		return true, !alike(op.args)
 	case *syntax.Unary:
 		if e.Op == syntax.Not {
-			return true, op.args[0].x.class() == text
+			return true, op.args[0].x.Class() == function.TextClass
 		}
 		return e.Op == syntax.Minus || e.Op == syntax.BitNot, true
 	case nil:
-		return true, op.x.typ != op.args[0].x.typ && op.x.typ != stringType
+		return true, op.x.Type != op.args[0].x.Type && op.x.Type != function.StringType
 	case *syntax.Cast:
 		return true, true
 	case *syntax.Call:
@@ -125,27 +98,23 @@ func (op *operation) conversion() (is, fallible bool) {
 			return true, true
 		}
 	}
-	return isReader(name), true
-}
-
-func isReader(name string) bool {
-	return slices.Contains(readers, name) || slices.ContainsFunc(readerGroups, func(g map[string]function) bool { return g[name].build != nil })
+	return function.Is(name, function.Parses), true
 }
 
 // alike reports whether values compare without being converted.
 func alike(ops []*operation) bool {
-	first := ops[0].x.class()
+	first := ops[0].x.Class()
 	return !slices.ContainsFunc(ops, func(op *operation) bool {
-		c := op.x.class()
-		return c != first && !(c.numeric() && first.numeric())
+		c := op.x.Class()
+		return c != first && !(c.Numeric() && first.Numeric())
 	})
 }
 
 // prober writes one probe.
 type prober struct {
-	*translator
+	*binder
 	// doubt finds the doubtful texts of an operation; it is nil in the probe for unreadable ones.
-	doubt  func(*operation) string
+	doubt  func(*operation) *expr.Node
 	hidden bool
 }
 
@@ -156,56 +125,51 @@ const (
 )
 
 // probes are those of an expression whose last operation is root.
-func (t *translator) probes(root *operation) Probes {
-	write := func(p *prober) string {
-		if sql := p.of(root); sql != "" {
-			return t.tried(sql)
-		}
-		return ""
-	}
-	lost := &prober{translator: t}
+func (b *binder) probes(root *operation) Probes {
+	write := func(p *prober) string { return printer.String(b.rules.Tried(p.of(root))) }
+	lost := &prober{binder: b}
 	out := Probes{
 		Unreadable: write(lost),
-		ShortYear:  write(&prober{translator: t, doubt: func(op *operation) string { return matching(op.dates, shortYearPattern) }}),
-		Fraction:   write(&prober{translator: t, doubt: func(op *operation) string { return matching(op.integers, fractionPattern) }}),
+		ShortYear:  write(&prober{binder: b, doubt: func(op *operation) *expr.Node { return matching(op.Dates, shortYearPattern) }}),
+		Fraction:   write(&prober{binder: b, doubt: func(op *operation) *expr.Node { return matching(op.Integers, fractionPattern) }}),
 	}
 	out.Hidden = lost.hidden
 	return out
 }
 
-func matching(texts []expr, pattern string) string {
-	var found []string
+func matching(texts []function.Value, pattern string) *expr.Node {
+	var found []*expr.Node
 	for _, x := range texts {
-		found = append(found, when("regexp_matches("+x.sql+", "+quote(pattern)+")", x.sql))
+		found = append(found, when(expr.SQL("regexp_matches($1, $2)", x.Node, expr.Quote(pattern)), x.Node))
 	}
 	return firstOf(found...)
 }
 
 // when is a probe that applies under a condition.
-func when(condition, probe string) string {
-	if probe == "" {
-		return ""
+func when(condition, probe *expr.Node) *expr.Node {
+	if probe == nil {
+		return nil
 	}
-	return "CASE WHEN " + condition + " THEN " + probe + " END"
+	return expr.SQL("CASE WHEN $1 THEN $2 END", condition, probe)
 }
 
 // firstOf is what the first of some probes finds.
-func firstOf(probes ...string) string {
-	probes = unique(slices.DeleteFunc(probes, func(p string) bool { return p == "" }))
+func firstOf(probes ...*expr.Node) *expr.Node {
+	probes = expr.Unique(slices.Clone(probes))
 	if len(probes) < 2 {
-		return strings.Join(probes, "")
+		return expr.Join(probes, "")
 	}
-	return "COALESCE(" + strings.Join(probes, ", ") + ")"
+	return expr.SQL("COALESCE($1)", probes)
 }
 
-func givesNull(x expr) string { return "TRY(" + x.sql + ") IS NULL" }
+func givesNull(x function.Value) *expr.Node { return expr.SQL("TRY($1) IS NULL", x.Node) }
 
 // of is the probe of an operation and of all that it evaluates.
-func (p *prober) of(op *operation) (probe string) {
-	if op.constant() || p.room < 0 {
-		return ""
+func (p *prober) of(op *operation) (probe *expr.Node) {
+	if op.constant() || p.budget.Bytes < 0 {
+		return nil
 	}
-	defer func() { p.room -= len(probe) }()
+	defer func() { p.budget.Bytes -= probe.Size() }()
 	if p.doubt != nil {
 		return firstOf(p.doubt(op), p.below(op))
 	}
@@ -216,7 +180,7 @@ func (p *prober) of(op *operation) (probe string) {
 }
 
 // below is the probe of an operation's arguments.
-func (p *prober) below(op *operation) string {
+func (p *prober) below(op *operation) *expr.Node {
 	name, args := op.name(), op.args
 	switch e := op.e.(type) {
 	case *syntax.Case:
@@ -246,7 +210,7 @@ func (p *prober) below(op *operation) string {
 	}
 	switch name {
 	case "isnull": // the way to ask whether a value can be read
-		return ""
+		return nil
 	case "if":
 		return p.branches(args)
 	case "coalesce", "ifnull", "nvl":
@@ -257,8 +221,8 @@ func (p *prober) below(op *operation) string {
 	return p.hide(p.all(args, p.of))
 }
 
-func (p *prober) all(ops []*operation, probe func(*operation) string) string {
-	found := make([]string, len(ops))
+func (p *prober) all(ops []*operation, probe func(*operation) *expr.Node) *expr.Node {
+	found := make([]*expr.Node, len(ops))
 	for i, op := range ops {
 		found[i] = probe(op)
 	}
@@ -266,35 +230,35 @@ func (p *prober) all(ops []*operation, probe func(*operation) string) string {
 }
 
 // hide marks a probe whose finding need not make the expression NULL.
-func (p *prober) hide(probe string) string {
-	p.hidden = p.hidden || probe != ""
+func (p *prober) hide(probe *expr.Node) *expr.Node {
+	p.hidden = p.hidden || probe != nil
 	return probe
 }
 
 // truth is the probe of a condition.
-func (p *prober) truth(op *operation) string {
-	return p.of(&operation{x: expr{sql: p.truthOf(op.x), typ: boolType}, args: []*operation{op}, inputs: op.inputs})
+func (p *prober) truth(op *operation) *expr.Node {
+	return p.of(&operation{x: function.Value{Node: p.rules.TruthOf(op.x), Type: function.BoolType}, args: []*operation{op}, inputs: op.inputs})
 }
 
 // equal is the comparison that a CASE or <=> implies.
 func (p *prober) equal(a, b *operation) *operation {
 	op := &operation{e: &syntax.Binary{Op: syntax.Equal}, args: []*operation{a, b}, inputs: maps.Clone(a.inputs)}
 	maps.Copy(op.inputs, b.inputs)
-	l, r, _ := p.coerce(a.x, b.x) // as it did in the expression itself
-	op.x = expr{sql: "(" + l.sql + " = " + r.sql + ")", typ: boolType}
+	l, r, _ := p.rules.Coerce(a.x, b.x) // as it did in the expression itself
+	op.x = function.Typed(function.BoolType, "($1 = $2)", l.Node, r.Node)
 	return op
 }
 
 // chain is the probe of conversions that feed each other: they have lost what went into them
 // if all of that has a value and the result has none. Blanks and the word null are no values.
-func (p *prober) chain(last *operation) string {
-	var found, given, texts []string
+func (p *prober) chain(last *operation) *expr.Node {
+	var found, given, texts []*expr.Node
 	fallible := false
 	var visit func(op *operation)
 	visit = func(op *operation) {
 		switch is, may := op.conversion(); {
-		case op.x.null:
-			given = append(given, "FALSE")
+		case op.x.Null:
+			given = append(given, expr.Raw("FALSE"))
 		case op.constant():
 		case is:
 			fallible = fallible || may
@@ -303,44 +267,44 @@ func (p *prober) chain(last *operation) string {
 			}
 			found = append(found, lostMembers(op.args[0].x, op.x))
 		default:
-			found, texts = append(found, p.of(op)), append(texts, asText(unquoted(op.x)))
+			found, texts = append(found, p.of(op)), append(texts, function.AsText(function.Unquoted(op.x)))
 			given = append(given, hasValue(op.x))
 		}
 	}
 	visit(last)
 	if fallible {
-		found = append(found, when(strings.Join(append([]string{givesNull(last.x)}, unique(given)...), " AND "), strings.Join(unique(texts), ` || ''', ''' || `)))
+		found = append(found, when(expr.Join(append([]*expr.Node{givesNull(last.x)}, expr.Unique(given)...), " AND "), expr.Join(expr.Unique(texts), ` || ''', ''' || `)))
 	}
 	return firstOf(found...)
 }
 
-func hasValue(x expr) string {
-	if x.class() != text {
-		return x.sql + " IS NOT NULL"
+func hasValue(x function.Value) *expr.Node {
+	if x.Class() != function.TextClass {
+		return expr.SQL("$1 IS NOT NULL", x.Node)
 	}
-	return "NOT regexp_full_match(" + unquoted(x).sql + `, '\s*((?i:null)|\\N)?\s*')`
+	return expr.SQL(`NOT regexp_full_match($1, '\s*((?i:null)|\\N)?\s*')`, function.Unquoted(x).Node)
 }
 
 // lostMembers is the probe of a cast to a nested type, which makes null of a member that it
 // cannot read.
-func lostMembers(from, to expr) string {
-	if to.class() != nested || to.typ == from.typ {
-		return ""
+func lostMembers(from, to function.Value) *expr.Node {
+	if to.Class() != function.NestedClass || to.Type == from.Type {
+		return nil
 	}
 	given := from
-	if strings.Contains(strings.ToLower(to.typ.String()), "struct<") {
-		given.sql = tokenOf(from, withTexts(to.typ)) // a field that is left out is null here too
+	if strings.Contains(strings.ToLower(to.Type.String()), "struct<") {
+		given.Node = function.TokenOf(from, withTexts(to.Type)) // a field that is left out is null here too
 	}
-	count := func(x expr, pattern string) string {
-		return "len(regexp_extract_all(" + x.sql + ", " + quote(pattern) + "))"
+	count := func(x function.Value, pattern string) *expr.Node {
+		return expr.SQL("len(regexp_extract_all($1, $2))", x.Node, expr.Quote(pattern))
 	}
-	return when(count(to, "null")+" > "+count(given, `(?i:null)|\\N|""|''`), from.sql)
+	return when(expr.SQL("$1 > $2", count(to, "null"), count(given, `(?i:null)|\\N|""|''`)), from.Node)
 }
 
 // withTexts is a type of the same shape whose scalars are all strings.
 func withTexts(typ value.Type) value.Type {
 	if !typ.IsNested() {
-		return stringType
+		return function.StringType
 	}
 	members := typ.Members()
 	for i := range members {
@@ -352,20 +316,19 @@ func withTexts(typ value.Type) value.Type {
 
 // extracted is the probe of a function that takes a value out of JSON. A text must be JSON,
 // and what the path finds must be of the function's type.
-func (p *prober) extracted(op *operation) string {
+func (p *prober) extracted(op *operation) *expr.Node {
 	name := op.name()
-	if !strings.Contains(name, "_extract") && !strings.HasPrefix(name, "get_json_") && (name != "json_unquote" || len(op.args) < 2) ||
-		jsonFuncs[name].build == nil || op.args[0].x.class() != text {
-		return ""
+	if !function.Is(name, function.ExtractsJSON) || op.args[0].x.Class() != function.TextClass {
+		return nil
 	}
-	var malformed, mistyped string
+	var malformed, mistyped *expr.Node
 	x := op.args[0].x
-	if !x.typ.IsJSON() {
-		malformed = when(hasValue(x)+" AND "+givesNull(asJSON(x)), x.sql)
+	if !x.Type.IsJSON() {
+		malformed = when(expr.SQL("$1 AND $2", hasValue(x), givesNull(function.AsJSON(x))), x.Node)
 	}
-	if op.x.class() != text && name != "json_extract_isnull" {
-		found, _ := jsonString(p.translator, []expr{x, op.args[1].x}) // the function has taken this path
-		mistyped = when(hasValue(found), found.sql)
+	if op.x.Class() != function.TextClass && name != "json_extract_isnull" {
+		found, _ := p.rules.Call("get_json_string", []function.Value{x, op.args[1].x}) // the function has taken this path
+		mistyped = when(hasValue(found), found.Node)
 	}
 	return when(givesNull(op.x), firstOf(malformed, mistyped))
 }
@@ -381,32 +344,34 @@ func (p *prober) retried(ops []*operation) bool {
 const maxNesting = 32
 
 // branches is the probe of conditions, each followed by its value, and perhaps of an ELSE.
-func (p *prober) branches(args []*operation) string {
+func (p *prober) branches(args []*operation) *expr.Node {
 	var conditions []*operation
 	for i := 0; i+1 < len(args); i += 2 {
 		conditions = append(conditions, args[i])
 	}
-	var whens, late []string
-	var rest string
+	var whens, late []*expr.Node
+	var rest *expr.Node
+	finds := false // whether any of whens has a probe
 	if len(args)%2 == 1 {
 		rest = p.of(args[len(args)-1])
 	}
 	// It is written from the end. whens and late are what goes before rest, in reverse.
-	closed := func() string {
+	closed := func() *expr.Node {
 		slices.Reverse(whens)
 		slices.Reverse(late)
 		sql := firstOf(append(late, rest)...)
-		if sql != "" || slices.ContainsFunc(whens, func(w string) bool { return !strings.HasSuffix(w, " THEN NULL") }) {
-			sql = "CASE" + strings.Join(whens, "") + " ELSE " + orNone(sql) + " END"
+		if sql != nil || finds {
+			sql = expr.SQL("CASE$1 ELSE $2 END", expr.Join(whens, ""), orNone(sql))
 		}
-		whens, late = nil, nil
+		whens, late, finds = nil, nil, false
 		return sql
 	}
 	retried := p.retried(conditions)
 	for i, c := range slices.Backward(conditions) {
-		whens = append(whens, " WHEN TRY("+p.truthOf(c.x)+") THEN "+orNone(p.of(args[2*i+1])))
+		then := p.of(args[2*i+1])
+		whens, finds = append(whens, expr.SQL(" WHEN TRY($1) THEN $2", p.rules.TruthOf(c.x), orNone(then))), finds || then != nil
 		switch probe := p.hide(p.truth(c)); {
-		case probe == "":
+		case probe == nil:
 		case retried && len(conditions) > 1, i >= maxNesting:
 			late = append(late, probe)
 		default:
@@ -419,22 +384,17 @@ func (p *prober) branches(args []*operation) string {
 	return closed()
 }
 
-func orNone(probe string) string {
-	if probe == "" {
-		return "NULL"
-	}
-	return probe
-}
+func orNone(probe *expr.Node) *expr.Node { return cmp.Or(probe, function.Null.Node) }
 
 // fallbacks is the probe of coalesce.
-func (p *prober) fallbacks(args []*operation) (probe string) {
+func (p *prober) fallbacks(args []*operation) (probe *expr.Node) {
 	attempts := slices.DeleteFunc(slices.Clone(args), (*operation).constant)
 	if len(attempts) > 1 && p.retried(attempts) || len(args) > maxNesting {
-		failed := make([]string, len(attempts))
+		failed := make([]*expr.Node, len(attempts))
 		for i, op := range attempts {
 			failed[i] = givesNull(op.x)
 		}
-		probe = when(strings.Join(failed, " AND "), p.all(attempts, p.of))
+		probe = when(expr.Join(failed, " AND "), p.all(attempts, p.of))
 		if len(attempts) < len(args) {
 			p.hide(probe)
 		}

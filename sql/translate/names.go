@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"dorisgo/sql/logical"
 	"dorisgo/sql/syntax"
 	"dorisgo/sql/token"
 	"dorisgo/value"
@@ -16,17 +17,17 @@ import (
 // it so, and else in a normal form. Clients and stored views depend on both.
 
 // nameAsWritten names the result's columns by their texts, unless a * stands for several.
-func nameAsWritten(q *query, stmt syntax.Query) {
+func nameAsWritten(q *logical.Query, stmt syntax.Query) {
 	switch s := stmt.(type) {
 	case *syntax.SetOp:
 		nameAsWritten(q, s.Left)
 	case *syntax.Select:
-		if len(s.Items) != len(q.items) {
+		if len(s.Items) != len(q.Items) {
 			return
 		}
 		for i, it := range s.Items {
-			if !q.items[i].named {
-				q.items[i].name = string(token.WithoutKeys([]byte(withoutQuotes(it.Text))))
+			if !q.Items[i].Named {
+				q.Items[i].Name = string(token.WithoutKeys([]byte(withoutQuotes(it.Text))))
 			}
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"dorisgo/sql/logical"
 	"dorisgo/sql/syntax"
 )
 
@@ -41,7 +42,7 @@ type pins struct {
 // reference is a use of a column, or of one of its fields.
 type reference struct {
 	written *syntax.Column
-	column  *sourceColumn
+	column  *logical.Column
 	field   string
 	// qualify says that it has no qualifier and needs one.
 	qualify bool
@@ -120,10 +121,10 @@ func onlyProjects(s *syntax.Select) bool {
 }
 
 // sourcesUntil are the sources of s and of the scopes around it that lie inside end, which may be nil.
-func (s *scope) sourcesUntil(end *scope) iter.Seq[*source] {
-	return func(yield func(*source) bool) {
+func (s *scope) sourcesUntil(end *scope) iter.Seq[*logical.Source] {
+	return func(yield func(*logical.Source) bool) {
 		for in := s; in != end; in = in.parent {
-			for _, src := range in.sources {
+			for _, src := range in.Sources {
 				if !yield(src) {
 					return
 				}
@@ -136,58 +137,58 @@ func (s *scope) sourcesUntil(end *scope) iter.Seq[*source] {
 func (s *scope) contested() bool {
 	n, stored := 0, false
 	for src := range s.sourcesUntil(nil) {
-		n, stored = n+1, stored || src.stored != nil
+		n, stored = n+1, stored || src.Stored != nil
 	}
 	return n > 1 && stored
 }
 
-func (p *pins) use(cols ...*sourceColumn) {
+func (p *pins) use(cols ...*logical.Column) {
 	for _, c := range cols {
-		if p.used[c.src.stored] == nil {
-			p.used[c.src.stored] = map[string]bool{}
+		if p.used[c.Source.Stored] == nil {
+			p.used[c.Source.Stored] = map[string]bool{}
 		}
-		p.used[c.src.stored][c.name] = true
-		if c.src.stored == nil {
-			p.wanted[strings.ToLower(c.name)] = true
+		p.used[c.Source.Stored][c.Name] = true
+		if c.Source.Stored == nil {
+			p.wanted[strings.ToLower(c.Name)] = true
 		}
 	}
 }
 
-func (p *pins) closeAll(sources iter.Seq[*source], except *source) {
+func (p *pins) closeAll(sources iter.Seq[*logical.Source], except *logical.Source) {
 	for src := range sources {
 		if src != except {
-			p.closed[src.stored] = true
+			p.closed[src.Stored] = true
 		}
 	}
 }
 
 // refer secures a name that stands in scope s, and means a column of scope in.
-func (p *pins) refer(n *syntax.Column, c *sourceColumn, s, in *scope) reference {
+func (p *pins) refer(n *syntax.Column, c *logical.Column, s, in *scope) reference {
 	p.use(c)
-	r, alias := reference{written: n, column: c}, c.src.alias
+	r, alias := reference{written: n, column: c}, c.Source.Alias
 	switch {
-	case c.sides != nil: // it belongs to no table, and comes first in its own scope
+	case c.Sides != nil: // it belongs to no table, and comes first in its own scope
 		p.closeAll(s.sourcesUntil(in), nil)
 		return r
 	case n.Table != "":
 	case !s.contested() && alias != n.Name: // in a table a, a.b may be a field of column a
 		return r
 	case alias == "" || n.Text != "" && p.params[strings.ToLower(alias)]:
-		p.closeAll(s.sourcesUntil(in.parent), c.src)
+		p.closeAll(s.sourcesUntil(in.parent), c.Source)
 		return r
 	default:
 		r.qualify = true
 	}
 	// Of two sources with one name, a closed one gets another.
 	for src := range s.sourcesUntil(in.parent) {
-		if src != c.src && src.named(n.DB, alias) {
-			p.closed[cmp.Or(src.stored, c.src.stored)] = true
+		if src != c.Source && src.Named(n.DB, alias) {
+			p.closed[cmp.Or(src.Stored, c.Source.Stored)] = true
 		}
 	}
 	return r
 }
 
-func (p *pins) noteColumn(n *syntax.Column, c *sourceColumn, s, in *scope) {
+func (p *pins) noteColumn(n *syntax.Column, c *logical.Column, s, in *scope) {
 	if p != nil {
 		p.refs[n.Pos] = p.refer(n, c, s, in)
 	}
@@ -205,14 +206,14 @@ func (p *pins) noteField(n *syntax.Column) {
 }
 
 // noteKey precedes the translation of a key of GROUP BY.
-func (p *pins) noteKey(key syntax.Expr, sc *scope, q *query) {
+func (p *pins) noteKey(key syntax.Expr, sc *scope, q *logical.Query) {
 	n, ok := key.(*syntax.Column)
 	// groupedConstant cannot count the places behind a star.
-	if p == nil || !ok || n.Table != "" || q.sets && slices.ContainsFunc(sc.stmt.Items, isStar) {
+	if p == nil || !ok || n.Table != "" || q.Sets && slices.ContainsFunc(sc.stmt.Items, isStar) {
 		return
 	}
 	if c, _ := sc.find(n); c == nil { // an ambiguous name is an alias too
-		p.keys[n] = slices.IndexFunc(q.items, func(it item) bool { return it.named && strings.EqualFold(it.name, n.Name) }) + 1
+		p.keys[n] = slices.IndexFunc(q.Items, func(it logical.Item) bool { return it.Named && strings.EqualFold(it.Name, n.Name) }) + 1
 	}
 }
 
@@ -224,13 +225,13 @@ func (p *pins) noteAlias(n *syntax.Column, s, in *scope) {
 	p.closeAll(s.sourcesUntil(in), nil)
 	// After GROUP BY, only a grouped column beats an alias.
 	if in.mode == noAlias || in.mode == aliasLast && in.groups == nil {
-		p.closeAll(slices.Values(in.sources), nil)
+		p.closeAll(slices.Values(in.Sources), nil)
 	}
-	p.use(columnsNamed(in.sources, n.Name)...) // the alias may count only because these are ambiguous
+	p.use(columnsNamed(in.Sources, n.Name)...) // the alias may count only because these are ambiguous
 }
 
 // noteStar leaves a star over subqueries alone, since their own stars are spelled out.
-func (p *pins) noteStar(star *syntax.Star, items []item, sc *scope) {
+func (p *pins) noteStar(star *syntax.Star, items []logical.Item, sc *scope) {
 	if p == nil || p.unread[star] {
 		return
 	}
@@ -239,33 +240,33 @@ func (p *pins) noteStar(star *syntax.Star, items []item, sc *scope) {
 	}
 	if !p.passing[star] {
 		for _, it := range items {
-			p.use(it.from)
+			p.use(it.From)
 		}
 	}
-	if !slices.ContainsFunc(sc.sources, func(src *source) bool { return src.stored != nil && src.named(star.DB, star.Table) }) {
+	if !slices.ContainsFunc(sc.Sources, func(src *logical.Source) bool { return src.Stored != nil && src.Named(star.DB, star.Table) }) {
 		return
 	}
 	refs := make([]reference, len(items))
 	for i, it := range items {
-		refs[i] = p.refer(&syntax.Column{Name: it.name}, it.from, sc, sc)
+		refs[i] = p.refer(&syntax.Column{Name: it.Name}, it.From, sc, sc)
 	}
 	p.stars[star] = refs
 }
 
 // noteUsing secures the names that a join is about to merge. Each must stay unambiguous on its side.
-func (p *pins) noteUsing(j *syntax.Join, names []string, lefts, rights []*source) {
+func (p *pins) noteUsing(j *syntax.Join, names []string, lefts, rights []*logical.Source) {
 	if p == nil {
 		return
 	}
 	if j.Natural {
-		p.naturals[j] = unique(slices.Clone(names))
+		p.naturals[j] = names
 	}
 	for _, name := range names {
-		for _, side := range [][]*source{lefts, rights} {
+		for _, side := range [][]*logical.Source{lefts, rights} {
 			cols := columnsNamed(side, name)
 			p.use(cols...)
 			if len(cols) == 1 { // several have been merged before
-				p.closeAll(slices.Values(side), cols[0].src)
+				p.closeAll(slices.Values(side), cols[0].Source)
 			}
 		}
 	}

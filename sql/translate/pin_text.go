@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"dorisgo/meta"
+	"dorisgo/sql/logical"
 	"dorisgo/sql/syntax"
 	"dorisgo/sql/token"
 )
@@ -20,34 +22,34 @@ func PinView(db string, v *meta.Table, env *Env) (*meta.Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := newTranslator(env, stmt)
-	t.pins, t.wholeDocuments = newPins(stmt), true
-	q, err := t.query(stmt, nil)
+	b := newBinder(env, stmt)
+	b.pins, b.tree.WholeDocuments = newPins(stmt), true
+	q, err := b.query(stmt, nil)
 	if err != nil {
 		return nil, err
 	}
-	cols, err := t.viewColumns(v, q)
+	cols, err := b.viewColumns(v, q)
 	if err != nil {
 		return nil, err
 	}
-	text, err := project(t.pins.rewrite(v.View.Query, stmt), len(q.items), cols)
+	text, err := project(b.pins.rewrite(v.View.Query, stmt), len(q.Items), cols)
 	if err != nil {
 		return nil, err
 	}
-	t = newTranslator(env, stmt)
-	t.wholeDocuments = true
-	if q, err = t.queryIn(env, text); err != nil {
+	b = newBinder(env, stmt)
+	b.tree.WholeDocuments = true
+	if q, err = b.queryIn(env, text); err != nil {
 		return nil, err
 	}
 	pinned := *v
-	pinned.View = &meta.View{Query: text, Outputs: q.outputs(), Definer: v.View.Definer}
+	pinned.View = &meta.View{Query: text, Outputs: outputNames(q), Definer: v.View.Definer}
 	return &pinned, nil
 }
 
 // project makes a query of width columns give only cols. It has others if a table has grown
 // under a star that an earlier release stored.
-func project(text string, width int, cols []*sourceColumn) (string, error) {
-	if len(cols) == width && slices.IsSortedFunc(cols, func(a, b *sourceColumn) int { return a.index - b.index }) {
+func project(text string, width int, cols []*logical.Column) (string, error) {
+	if len(cols) == width && slices.IsSortedFunc(cols, func(a, b *logical.Column) int { return a.Index - b.Index }) {
 		return text, nil
 	}
 	stmt, err := syntax.ParseQuery(text, false)
@@ -57,7 +59,7 @@ func project(text string, width int, cols []*sourceColumn) (string, error) {
 	items := make([]string, len(cols))
 	if s, ok := stmt.(*syntax.Select); ok && s.From != nil && onlyProjects(s) && !slices.ContainsFunc(s.Items, isStar) {
 		for i, c := range cols {
-			it := s.Items[c.index]
+			it := s.Items[c.Index]
 			if items[i] = it.Text; it.Alias != "" {
 				items[i] += " AS " + backquoted(it.Alias)
 			}
@@ -66,10 +68,10 @@ func project(text string, width int, cols []*sourceColumn) (string, error) {
 	}
 	all := make([]string, width)
 	for i := range all {
-		all[i] = "c" + itoa(i)
+		all[i] = "c" + strconv.Itoa(i)
 	}
 	for i, c := range cols {
-		items[i] = all[c.index] + " AS " + backquoted(c.name)
+		items[i] = all[c.Index] + " AS " + backquoted(c.Name)
 	}
 	return "SELECT " + strings.Join(items, ", ") + " FROM (" + text + ") AS q (" + strings.Join(all, ", ") + ")", nil
 }
@@ -81,7 +83,7 @@ const noColumn = "1 AS `1`"
 func (p *pins) rewrite(text string, stmt syntax.Query) string {
 	edits, aliases := p.closeTables(stmt)
 	for _, r := range p.refs {
-		if r.qualify || r.written.Table != "" && aliases[r.column.src.stored] != "" {
+		if r.qualify || r.written.Table != "" && aliases[r.column.Source.Stored] != "" {
 			edits = append(edits, r.written.Replace(r.text(aliases)))
 		}
 	}
@@ -96,7 +98,7 @@ func (p *pins) rewrite(text string, stmt syntax.Query) string {
 	}
 	for key, place := range p.keys {
 		if place > 0 {
-			edits = append(edits, key.Replace(itoa(place)))
+			edits = append(edits, key.Replace(strconv.Itoa(place)))
 		}
 	}
 	for j, names := range p.naturals {
@@ -112,8 +114,8 @@ func (p *pins) rewrite(text string, stmt syntax.Query) string {
 // text is the reference in full. aliases are those of the closed tables.
 func (r reference) text(aliases map[*syntax.TableName]string) string {
 	text := backquoted(r.written.Name)
-	if src := r.column.src; r.qualify || r.written.Table != "" {
-		text = backquoted(cmp.Or(aliases[src.stored], src.alias)) + "." + text
+	if src := r.column.Source; r.qualify || r.written.Table != "" {
+		text = backquoted(cmp.Or(aliases[src.Stored], src.Alias)) + "." + text
 	}
 	if r.field != "" {
 		text += "." + backquoted(r.field)
@@ -132,7 +134,7 @@ func (p *pins) closeTables(stmt syntax.Query) (edits []syntax.Edit, aliases map[
 		own := aliasOf(n)
 		alias := own
 		for i := 2; p.aliases[strings.ToLower(alias)] > 1; i++ {
-			alias = own + "_" + itoa(i)
+			alias = own + "_" + strconv.Itoa(i)
 			p.aliases[strings.ToLower(alias)]++
 		}
 		columns := cmp.Or(nameList(backquoted(own)+".", slices.Sorted(maps.Keys(p.used[n]))), noColumn)
@@ -182,3 +184,54 @@ func nameList(qualifier string, names []string) string {
 	}
 	return strings.Join(quoted, ", ")
 }
+
+// Qualify writes a database in front of the tables that a query names without one.
+func Qualify(sql, db string) (string, error) {
+	q, err := syntax.ParseQuery(sql, false)
+	if err != nil {
+		return "", err
+	}
+	var places []int
+	bareTables(q, nil, func(n *syntax.TableName) { places = append(places, n.Pos) })
+	slices.Sort(places)
+	var out []byte
+	done := 0
+	for _, at := range places {
+		out, done = append(token.AppendName(append(out, sql[done:at]...), db), '.'), at
+	}
+	return string(out) + sql[done:], nil
+}
+
+// bareTables finds the names in FROM that have no database, and are neither among ctes nor
+// defined by a WITH within q.
+func bareTables(q syntax.Query, ctes *cteNames, found func(*syntax.TableName)) {
+	var defined map[syntax.Query]bool
+	if w := q.Common().With; w != nil {
+		ctes, defined = &cteNames{outer: ctes, names: map[string]bool{}}, map[syntax.Query]bool{}
+		for _, c := range w.CTEs {
+			ctes.names[c.Name] = ctes.names[c.Name] || w.Recursive
+			bareTables(c.Query, ctes, found)
+			ctes.names[c.Name], defined[c.Query] = true, true
+		}
+	}
+	syntax.Walk(q, func(n syntax.Node) bool {
+		if in, ok := n.(syntax.Query); ok && in != q {
+			if !defined[in] {
+				bareTables(in, ctes, found)
+			}
+			return false
+		}
+		if n, ok := n.(*syntax.TableName); ok && n.DB == "" && !ctes.has(n.Name) {
+			found(n)
+		}
+		return true
+	})
+}
+
+// cteNames are the names that the WITH clauses around a query define. It is nil for none.
+type cteNames struct {
+	outer *cteNames
+	names map[string]bool
+}
+
+func (c *cteNames) has(name string) bool { return c != nil && (c.names[name] || c.outer.has(name)) }

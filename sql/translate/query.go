@@ -2,293 +2,242 @@ package translate
 
 import (
 	"cmp"
-	"strconv"
+	"maps"
+	"slices"
 	"strings"
 
 	"dorisgo/doriserr"
+	"dorisgo/sql/expr"
+	"dorisgo/sql/function"
+	"dorisgo/sql/logical"
 	"dorisgo/sql/syntax"
-	"dorisgo/value"
 )
 
-// query is a translated SELECT, UNION or VALUES. Its texts have marks.
-type query struct {
-	with  []*cte
-	items []item
-	// A SELECT has these clauses, "" for none; a UNION has its arms.
-	distinct        bool
-	from, group     string
-	where           []string
-	having, qualify string
-	arms            []*query
-	op              string // between the arms
-	order           []sortItem
-	limit, offset   string
-	// sortAll keeps DuckDB 1.5.6 from using its top-N operator. That drops rows in scans below outer
-	// joins too, whose partners then get NULLs and come first. In the arms of a UNION, it cuts its bound
-	// to the width of each scan's integers. Correlated queries never use it.
-	sortAll bool
-	// sortsOutside says that the ORDER BY of a UNION has expressions, which need a SELECT around it.
-	sortsOutside bool
-	// named says that the columns carry their names for clients, not c0, c1, ...
-	named bool
-	node
-}
-
-// sortItem is a key of ORDER BY, or the position of an output column, and its way.
-type sortItem struct{ key, way string }
-
-// item is one output column.
-type item struct {
-	expr
-	name string
-	// named says that name is an alias or a column and not the expression's text.
-	named bool
-	// generated says that it is a column of a subquery whose name is such a text.
-	generated      bool
-	db, table, org string
-	from           *sourceColumn
-	// star is the one that stands for it, or nil.
-	star *syntax.Star
-	// as is the type that a UNION wants; Invalid for the expression's own.
-	as value.Type
-	// inherited is sourceColumn.inherited, for the result of a recursion.
-	inherited func() wording
-}
-
-// closed reports whether a query needs parentheses as an arm.
-func (q *query) closed() bool { return len(q.order) > 0 || q.limit != "" || q.with != nil }
-
-// inside is the mark of a query in the text around it.
-func (t *translator) inside(q *query) string {
-	t.queries = append(t.queries, q)
-	return numbered(queryKind, len(t.queries)-1)
-}
-
-// columns is the select list.
-func (q *query) columns() string {
-	list := make([]string, len(q.items))
-	for i, it := range q.items {
-		list[i] = it.value() + " AS " + quoteName(q.columnName(i))
-	}
-	return strings.Join(list, ", ")
-}
-
-func (q *query) columnName(i int) string {
-	if q.named {
-		return q.items[i].name
-	}
-	return "c" + strconv.Itoa(i)
-}
-
-func (it *item) value() string {
-	if it.as.Kind != value.Invalid && !it.null {
-		return convert(it.expr, it.as)
-	}
-	if it.null && it.typ.Kind != value.Invalid {
-		return "CAST(NULL AS " + it.typ.EngineName() + ")"
-	}
-	return it.sql
-}
-
-// tail is ORDER BY and LIMIT.
-func (q *query) tail() string {
-	var sb strings.Builder
-	for i, o := range q.order {
-		sb.WriteString([]string{" ORDER BY ", ", "}[min(i, 1)] + o.key + o.way)
-	}
-	if q.limit != "" && q.sortAll && !q.correlated() {
-		// The operator needs a constant, and a UNION takes no subquery here.
-		sb.WriteString(" LIMIT " + q.limit + " + CAST(floor(random()) AS BIGINT)")
-	} else if q.limit != "" {
-		sb.WriteString(" LIMIT " + q.limit)
-	}
-	if q.offset != "" {
-		sb.WriteString(" OFFSET " + q.offset)
-	}
-	return sb.String()
-}
-
 // query translates a SELECT, UNION or parenthesized one.
-func (t *translator) query(stmt syntax.Query, parent *scope) (q *query, err error) {
-	if err := t.enter(); err != nil {
+func (b *binder) query(stmt syntax.Query, parent *scope) (q *logical.Query, err error) {
+	if err := b.enter(); err != nil {
 		return nil, err
 	}
-	defer t.leave()
-	defer func(before int, outer syntax.Query) {
-		t.present = outer
+	defer b.leave()
+	defer func(before int, inStep bool) {
+		b.rules.InStep = inStep
 		if err == nil {
-			q.volatile = t.volatile != before
+			q.Volatile = b.rules.Volatile != before
 		}
-	}(t.volatile, t.present)
-	t.present = stmt
+	}(b.rules.Volatile, b.rules.InStep)
+	b.rules.InStep = stmt == b.currentStep
 	switch s := stmt.(type) {
 	case *syntax.Select:
-		return t.selectQuery(s, parent)
+		return b.selectQuery(s, parent)
 	case *syntax.SetOp:
-		return t.union(s, parent)
+		return b.union(s, parent)
 	}
-	return t.values(stmt.(*syntax.Values), parent)
+	return b.values(stmt.(*syntax.Values), parent)
 }
 
 // withs translates WITH; the scope knows its names afterwards.
-func (t *translator) withs(w *syntax.With, s *scope) ([]*cte, error) {
+func (b *binder) withs(w *syntax.With, s *scope) ([]*logical.CTE, error) {
 	if w == nil {
 		return nil, nil
 	}
-	s.ctes = map[string]*cte{}
-	var out []*cte
+	s.ctes = map[string]*namedQuery{}
+	var out []*logical.CTE
 	for _, c := range w.CTEs {
-		var q *query
+		var q *logical.Query
 		var err error
 		if w.Recursive && mentions(c.Query, c.Name) {
-			q, err = t.recursive(c, s)
+			q, err = b.recursive(c, s)
 		} else {
-			q, err = t.query(c.Query, s)
+			q, err = b.query(c.Query, s)
 		}
 		if err != nil {
 			return nil, err
 		}
-		name := quoteName("__w" + strconv.Itoa(t.derived))
-		t.derived++
-		cols, err := t.outputs(q, c.Columns)
+		cols, err := q.Derive(c.Columns)
 		if err != nil {
 			return nil, err
 		}
-		e := &cte{sql: name, cols: cols, query: q}
-		t.ctes = append(t.ctes, e)
+		e := &logical.CTE{Name: b.tree.NewName("__w"), Query: q}
 		out = append(out, e)
-		s.ctes[c.Name] = e
+		s.ctes[c.Name] = &namedQuery{CTE: e, cols: cols}
 	}
 	return out, nil
 }
 
-// outputs are a subquery's columns for the query around it.
-func (t *translator) outputs(q *query, names []string) ([]*sourceColumn, error) {
-	if names != nil && len(names) != len(q.items) {
-		return nil, doriserr.New(doriserr.Analysis, "The column list of a derived table has %d names for %d columns", len(names), len(q.items))
-	}
-	cols := make([]*sourceColumn, len(q.items))
-	seen := map[string]bool{}
-	for i, it := range q.items {
-		name := it.name
-		if names != nil {
-			name = names[i]
-		}
-		if seen[strings.ToLower(name)] {
-			return nil, doriserr.New(doriserr.Analysis, "Duplicate column name '%s'", name)
-		}
-		seen[strings.ToLower(name)] = true
-		cols[i] = &sourceColumn{name: name, sql: quoteName("c" + strconv.Itoa(i)), typ: it.typ, of: q, index: i, computed: !it.declared, generated: names == nil && (!it.named || it.generated)}
-		cols[i].times = spellsTime(it.expr)
-	}
-	t.fence(q, cols)
-	q.derived, q.wanted, q.early = true, map[int]bool{}, map[string]int{}
-	return cols, nil
-}
-
-// maxJoined is MySQL's limit too. To order the joins of more takes DuckDB's planner
-// minutes, in which it cannot be interrupted.
-const maxJoined = 61
-
-func (t *translator) selectQuery(s *syntax.Select, parent *scope) (*query, error) {
-	sc := parent.inner()
-	q := &query{distinct: s.Distinct}
-	defer t.finish(q, sc)
+func (b *binder) selectQuery(s *syntax.Select, parent *scope) (*logical.Query, error) {
+	sc := newScope(parent)
+	q := sc.Query
+	q.Distinct = s.Distinct
 	var err error
 	if sc.named, err = namedWindows(s.Windows); err != nil {
 		return nil, err
 	}
-	if q.with, err = t.withs(s.With, sc); err != nil {
+	if q.With, err = b.withs(s.With, sc); err != nil {
 		return nil, err
 	}
-	if q.from, err = t.from(s.From, sc); err != nil {
+	if q.From, err = b.from(s.From, sc); err != nil {
 		return nil, err
 	}
 	if s.Where != nil {
-		c, err := t.condition(s.Where, sc)
+		c, err := b.condition(s.Where, sc)
 		if err != nil {
 			return nil, err
 		}
-		c = t.limitEqualities(c, sc)
-		q.where = append(q.where, c)
-		sc.require(c, sc.sources)
+		c = q.LimitEqualities(c)
+		q.Where = append(q.Where, c)
+		sc.Require(c, sc.Sources)
 	}
-	q.grouped = s.GroupBy != nil || aggregates(s)
+	q.Grouped = s.GroupBy != nil || aggregates(s)
 	sc.windowsHere = true
-	if err := t.selectList(s, sc, q); err != nil {
+	if err := b.selectList(s, sc, q); err != nil {
 		return nil, err
 	}
 	sc.windowsHere = false
-	if q.group, err = t.groupBy(s, sc, q); err != nil {
+	if q.Group, err = b.groupBy(s, sc, q); err != nil {
 		return nil, err
 	}
 	if s.Having != nil {
 		groups := sc.groups
 		if sc.mode = aliasLast; groups == nil {
-			sc.groups = map[string]bool{} // no column is grouped, so each alias wins
+			sc.groups = map[expr.ID]bool{} // no column is grouped, so each alias wins
 		}
-		c, err := t.condition(s.Having, sc)
+		c, err := b.condition(s.Having, sc)
 		sc.groups = groups
 		if err != nil {
 			return nil, err
 		}
-		c = t.limitEqualities(c, sc)
-		if q.grouped {
-			q.having = c
+		c = q.LimitEqualities(c)
+		if q.Grouped {
+			q.Having = c
 		} else {
-			q.where = append(q.where, c)
+			q.Where = append(q.Where, c)
 		}
 	}
 	sc.windowsHere = true
 	if s.Qualify != nil {
 		sc.mode = aliasLast
-		if q.qualify, err = t.condition(s.Qualify, sc); err != nil {
+		if q.Qualify, err = b.condition(s.Qualify, sc); err != nil {
 			return nil, err
 		}
 	}
-	if err = t.orderLimit(&s.Clauses, sc, q); err != nil {
+	if err = b.orderLimit(&s.Clauses, sc, q); err != nil {
 		return nil, err
 	}
-	if q.grouped {
-		if err := t.checkGrouped(s, sc, q); err != nil {
+	if q.Grouped {
+		if err := b.checkGrouped(s, sc, q); err != nil {
 			return nil, err
 		}
 	}
-	t.hoistClauses(q, sc)
+	b.tree.HoistClauses(q)
 	return q, nil
 }
 
-func (t *translator) item(se *syntax.Item, sc *scope) (item, error) {
+func (b *binder) item(se *syntax.Item, sc *scope) (logical.Item, error) {
 	if se.Assigns != "" {
-		t.assign(se.Expr, se.Assigns)
+		b.assign(se.Expr, se.Assigns)
 	}
-	before := len(sc.windows)
-	e, err := t.expr(se.Expr, sc)
+	e, err := b.expr(se.Expr, sc)
 	if err != nil {
-		return item{}, err
+		return logical.Item{}, err
 	}
-	e = t.groupedConstant(e, se, sc)
-	e.window = len(sc.windows) != before
-	it := item{expr: e, name: se.Alias, named: se.Alias != ""}
+	e = b.groupedConstant(e, se, sc)
+	it := logical.Item{Value: e, Name: se.Alias, Named: se.Alias != ""}
 	if n, ok := se.Expr.(*syntax.Column); ok {
-		it.name, it.named = cmp.Or(se.Alias, n.Name), true
-		if c, _ := sc.find(n); c != nil && !t.anyValues[looseColumn{node: n}] {
-			it.org, it.table, it.db, it.from = c.name, c.src.alias, c.src.db, c
+		it.Name, it.Named = cmp.Or(se.Alias, n.Name), true
+		if c, _ := sc.find(n); c != nil && !b.anyValues[looseColumn{node: n}] {
+			it.OrgName, it.Table, it.DB, it.From = c.Name, c.Source.Alias, c.Source.DB, c
 		}
 	}
-	if !it.named {
-		it.name = nodeName(se.Expr)
+	if !it.Named {
+		it.Name = nodeName(se.Expr)
 	}
 	return it, nil
 }
 
-// quoteName makes a SQL identifier.
-func quoteName(s string) string {
-	// DuckDB has no empty names and its parser ends at NUL.
-	if s = strings.ReplaceAll(s, "\x00", ""); s == "" {
-		s = " "
+func (b *binder) selectList(s *syntax.Select, sc *scope, q *logical.Query) error {
+	sc.aliases, sc.stmt = map[string]function.Value{}, s
+	for _, se := range s.Items {
+		if star, ok := se.Expr.(*syntax.Star); ok {
+			first := len(q.Items)
+			if err := b.star(star, sc, q); err != nil {
+				return err
+			}
+			b.pins.noteStar(star, q.Items[first:], sc)
+			if err := b.anyValuesOf(star, q, first); err != nil {
+				return err
+			}
+			continue
+		}
+		it, err := b.item(se, sc)
+		if err != nil {
+			return err
+		}
+		q.Items = append(q.Items, it)
 	}
-	return `"` + strings.ReplaceAll(s, `"`, `""`) + `"`
+	for i := len(q.Items) - 1; i >= 0; i-- {
+		if it := q.Items[i]; it.Named {
+			sc.aliases[strings.ToLower(it.Name)] = it.Value
+		}
+	}
+	return nil
 }
 
-func itoa(n int) string { return strconv.Itoa(n) }
+// star lists the columns that * or t.* stands for, without those of its EXCEPT.
+func (b *binder) star(se *syntax.Star, sc *scope, q *logical.Query) error {
+	left := map[string]bool{} // of EXCEPT, and whether it was found
+	for _, name := range se.Except {
+		left[strings.ToLower(name)] = false
+	}
+	first := len(q.Items)
+	table, db := se.Table, se.DB
+	add := func(c *logical.Column) {
+		if _, out := left[strings.ToLower(c.Name)]; out {
+			left[strings.ToLower(c.Name)] = true
+			return
+		}
+		q.Items = append(q.Items, logical.Item{Value: c.Value(), Name: c.Name, Named: true, Generated: c.Generated, OrgName: c.Name, Table: c.Source.Alias, DB: c.Source.DB, From: c, Star: se})
+	}
+	found := false
+	done := map[string]bool{}
+	if table == "" {
+		// Columns of USING come first and once.
+		for _, src := range sc.Sources {
+			for _, c := range src.Columns {
+				key := strings.ToLower(c.Name)
+				if m := sc.merged[key]; m != nil && !done[key] {
+					done[key] = true
+					add(m)
+				}
+			}
+		}
+	}
+	for _, src := range sc.Sources {
+		if (table != "" && src.Alias != table) || (db != "" && src.DB != db) {
+			continue
+		}
+		found = true
+		for _, c := range src.Columns {
+			if table == "" && done[strings.ToLower(c.Name)] || c.Hidden && !b.env.ShowHidden {
+				continue
+			}
+			add(c)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(left)) {
+		if found && !left[name] {
+			return doriserr.New(doriserr.UnknownColumn, "Unknown column '%s' in 'except list'", name)
+		}
+	}
+	if err := b.budget.Take(columnBytes*(len(q.Items)-first), "*"); err != nil {
+		return err
+	}
+	switch {
+	case found && se.Except != nil && (len(left) == 0 || len(q.Items) == first):
+		return doriserr.New(doriserr.Analysis, "EXCEPT must name some columns, and leave others")
+	case found:
+		return nil
+	case table == "":
+		return doriserr.New(doriserr.Analysis, "No tables used")
+	}
+	return doriserr.New(doriserr.Analysis, "Unknown table '%s'", table)
+}

@@ -4,10 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
+	"strconv"
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/sql/expr"
+	"dorisgo/sql/function"
+	"dorisgo/sql/logical"
 	"dorisgo/sql/syntax"
 	"dorisgo/value"
 )
@@ -22,11 +25,11 @@ type recursion struct {
 	name string
 	// sql is what the engine calls the rows of the previous iteration. Behind cols they have
 	// the column depth, which counts the iterations.
-	sql string
+	sql *expr.Node
 	// cols is nil until the anchor is translated.
-	cols []*sourceColumn
-	// reads are the mentions of those rows in the present step.
-	reads []*source
+	cols []*logical.Column
+	// reads are the mentions of those rows in the current step.
+	reads []*logical.Source
 	// starts are the literals that the columns begin with, "" for other values.
 	starts []string
 	// rounding tells of a column whose type may undo a step, and so keep the recursion from ending.
@@ -41,9 +44,8 @@ func mentions(q syntax.Query, name string) (found bool) {
 
 // recursive translates a subquery of WITH that reads itself. To the rules the result is a SELECT
 // from an opaque table. Only the anchor and the subqueries of steps can run in leaves.
-func (t *translator) recursive(c *syntax.CTE, parent *scope) (*query, error) {
-	r := &recursion{name: c.Name, sql: quoteName("__r" + itoa(t.derived))}
-	t.derived++
+func (b *binder) recursive(c *syntax.CTE, parent *scope) (*logical.Query, error) {
+	r := &recursion{name: c.Name, sql: expr.Ident(b.tree.NewName("__r"))}
 	u, ok := c.Query.(*syntax.SetOp)
 	if !ok || u.Op != syntax.Union {
 		return nil, r.invalid("should contain a UNION")
@@ -52,24 +54,25 @@ func (t *translator) recursive(c *syntax.CTE, parent *scope) (*query, error) {
 	if err != nil {
 		return nil, err
 	}
-	sc := (&scope{parent: parent, ctes: map[string]*cte{c.Name: {recursion: r}}}).inner()
-	q := &query{node: node{volatile: true}}
-	if q.with, err = t.withs(u.With, sc); err != nil {
+	sc := newScope(withCTEs(parent, map[string]*namedQuery{c.Name: {recursion: r}}))
+	q := &logical.Query{Volatile: true}
+	if q.With, err = b.withs(u.With, sc); err != nil {
 		return nil, err
 	}
-	first, err := t.anchor(r, anchor, c.Columns, sc)
+	first, err := b.anchor(r, anchor, c.Columns, sc)
 	if err != nil {
 		return nil, err
 	}
-	next := make([]string, len(steps))
+	next := make([]*expr.Node, len(steps))
 	for i, s := range steps {
-		if next[i], err = t.step(r, s, sc); err != nil {
+		if next[i], err = b.step(r, s, sc); err != nil {
 			return nil, err
 		}
 	}
-	q.from = "(" + t.iterate(r, first, strings.Join(next, " UNION ALL "), !u.All) + ") AS " + r.sql
+	q.From = expr.SQL("($1) AS $2", b.iterate(r, first, expr.Join(next, " UNION ALL "), !u.All), r.sql)
 	for _, col := range r.cols {
-		q.items = append(q.items, item{expr: expr{sql: r.sql + "." + col.sql, typ: col.typ, declared: true, times: col.times}, name: col.name, named: !col.generated, inherited: col.inherited})
+		x := function.Value{Node: expr.SQL("$1.$2", r.sql, col.Ident), Type: col.Type, Declared: true, Times: col.Times}
+		q.Items = append(q.Items, logical.Item{Value: x, Name: col.Name, Named: !col.Generated, Inherited: col.Inherited})
 	}
 	return q, nil
 }
@@ -90,10 +93,10 @@ func (r *recursion) split(u *syntax.SetOp) (anchor syntax.Query, steps []syntax.
 			break
 		}
 		if in.OrderBy != nil || in.Limit != nil {
-			return nil, nil, unsupported("ORDER BY or LIMIT over the UNION of a recursive Common Table Expression")
+			return nil, nil, function.Unsupported("ORDER BY or LIMIT over the UNION of a recursive Common Table Expression")
 		}
 		if in.All != u.All {
-			return nil, nil, unsupported("a mix of UNION and UNION ALL before recursive query blocks")
+			return nil, nil, function.Unsupported("a mix of UNION and UNION ALL before recursive query blocks")
 		}
 		anchor, steps = in.Left, append(steps, in.Right)
 	}
@@ -105,123 +108,109 @@ func (r *recursion) split(u *syntax.SetOp) (anchor syntax.Query, steps []syntax.
 }
 
 // anchor sets the columns, and returns the list and the FROM of a SELECT of the first rows.
-func (t *translator) anchor(r *recursion, stmt syntax.Query, names []string, sc *scope) (string, error) {
-	q, err := t.query(stmt, sc)
+func (b *binder) anchor(r *recursion, stmt syntax.Query, names []string, sc *scope) (*expr.Node, error) {
+	q, err := b.query(stmt, sc)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	if r.cols, err = t.outputs(q, names); err != nil {
-		return "", err
+	if r.cols, err = q.Derive(names); err != nil {
+		return nil, err
 	}
-	q.wanted = nil // the steps may need any column
-	list := make([]string, len(r.cols))
+	q.Wanted = nil // the steps may need any column
+	list := make([]*expr.Node, len(r.cols))
 	for i, c := range r.cols {
-		if q.items[i].null && c.typ.Kind == value.Invalid {
-			return "", r.invalid("takes the type of column '" + c.name + "' from a NULL: write CAST(NULL AS type)")
+		if q.Items[i].Null && c.Type.Kind == value.Invalid {
+			return nil, r.invalid("takes the type of column '" + c.Name + "' from a NULL: write CAST(NULL AS type)")
 		}
-		r.starts = append(r.starts, literalText(q.items[i].expr))
-		c.inherited = func() wording { return t.itemWording(q, i).passedOn() }
-		c.of, c.typ, list[i] = nil, growingType(q.items[i].expr), "s."+c.sql
-		if c.typ.Kind != value.Invalid {
-			list[i] = "CAST(" + list[i] + " AS " + c.typ.EngineName() + ")"
+		r.starts = append(r.starts, function.LiteralText(q.Items[i].Value))
+		c.Inherited = func() logical.Analysis { return q.ItemAnalysis(i).PassedOn() }
+		c.Query, c.Type, list[i] = nil, growingType(q.Items[i].Value), expr.SQL("s.$1", c.Ident)
+		if c.Type.Kind != value.Invalid {
+			list[i] = expr.SQL("CAST($1 AS $2)", list[i], c.Type)
 		}
 	}
-	return strings.Join(list, ", ") + ", CAST(0 AS BIGINT) FROM (" + t.inside(q) + ") AS s", nil
+	return expr.SQL("$1, CAST(0 AS BIGINT) FROM ($2) AS s", list, b.tree.Refer(q)), nil
 }
 
 // growingType is the type of a column that starts with x. An integer literal is a BIGINT, as in
 // MySQL, a fraction has room for more digits before its point, and a text has no length to outgrow.
-func growingType(x expr) value.Type {
-	switch c := x.class(); {
-	case c == integer && !x.declared:
-		return wider(x.typ, bigType)
-	case c == decimal && !x.declared:
+func growingType(x function.Value) value.Type {
+	switch c := x.Class(); {
+	case c == function.IntegerClass && !x.Declared:
+		return function.Wider(x.Type, function.BigType)
+	case c == function.DecimalClass && !x.Declared:
 		// With all 38 digits, any product would lose some of its fraction.
-		return decimalType(max(narrowDigits, int(x.typ.Precision)+1), int(x.typ.Scale))
-	case c == text && !x.typ.IsJSON():
-		return stringType
+		return function.DecimalType(max(function.NarrowDigits, int(x.Type.Precision)+1), int(x.Type.Scale))
+	case c == function.TextClass && !x.Type.IsJSON():
+		return function.StringType
 	}
-	return x.typ
+	return x.Type
 }
 
 // previous adds the rows of the previous iteration as a source.
-func (t *translator) previous(r *recursion, alias string, sc *scope) (string, error) {
+func (b *binder) previous(r *recursion, alias string, sc *scope) (*expr.Node, error) {
 	if r.cols == nil {
-		return "", r.lacksAnchor()
+		return nil, r.lacksAnchor()
 	}
-	t.volatile++ // no other fragment has these rows
-	src := t.mention(r.cols, alias)
+	b.rules.Volatile++ // no other fragment has these rows
+	src := b.mention(r.cols, alias)
 	r.reads = append(r.reads, src)
-	return r.sql + " AS " + src.sql, sc.add(src)
+	return expr.SQL("$1 AS $2", r.sql, src.Ident), sc.Add(src)
 }
 
 // step returns a SELECT of the rows that a step makes, with the depth of those they come from.
 // MySQL's restrictions make sure that each comes from exactly one.
-func (t *translator) step(r *recursion, stmt syntax.Query, sc *scope) (string, error) {
-	outer := t.presentStep
-	r.reads, t.presentStep = nil, stmt
-	q, err := t.query(stmt, sc)
-	t.presentStep = outer
+func (b *binder) step(r *recursion, stmt syntax.Query, sc *scope) (*expr.Node, error) {
+	outer := b.currentStep
+	r.reads, b.currentStep = nil, stmt
+	q, err := b.query(stmt, sc)
+	b.currentStep = outer
 	switch {
 	case err != nil:
-		return "", err
-	case len(q.items) != len(r.cols):
-		return "", unevenArms()
-	case len(r.reads) != 1 || r.reads[0].in != q:
-		return "", r.invalid("must be referenced only once in a recursive query block, and not in any subquery")
-	case !slices.Contains(unpadded(q.sources), r.reads[0]):
-		return "", r.invalid("must not be on the optional side of an outer, semi or anti join")
-	case q.grouped || q.windows != nil:
-		return "", r.invalid("can contain neither aggregation nor window functions in recursive query block")
-	case q.order != nil || q.limit != "":
-		return "", unsupported("ORDER BY or LIMIT in a recursive query block")
+		return nil, err
+	case len(q.Items) != len(r.cols):
+		return nil, unevenArms()
+	case len(r.reads) != 1 || r.reads[0].In != q:
+		return nil, r.invalid("must be referenced only once in a recursive query block, and not in any subquery")
+	case !slices.Contains(logical.Unpadded(q.Sources), r.reads[0]):
+		return nil, r.invalid("must not be on the optional side of an outer, semi or anti join")
+	case q.Grouped || q.Windows != nil:
+		return nil, r.invalid("can contain neither aggregation nor window functions in recursive query block")
+	case q.Order != nil || q.Limit != nil:
+		return nil, function.Unsupported("ORDER BY or LIMIT in a recursive query block")
 	}
 	// carry passes something of the previous row on to the SELECT around the step.
-	carry := func(sql string, typ value.Type) string {
-		q.items = append(q.items, item{expr: expr{sql: sql, typ: typ}})
-		return "s.c" + itoa(len(q.items)-1)
+	carry := func(sql *expr.Node, typ value.Type) *expr.Node {
+		q.Items = append(q.Items, logical.Item{Value: function.Value{Node: sql, Type: typ}})
+		return expr.SQL("s.c$1", len(q.Items)-1)
 	}
-	list := make([]string, len(r.cols))
+	list := make([]*expr.Node, len(r.cols))
 	for i, c := range r.cols {
-		x := expr{sql: "s." + c.sql, typ: q.items[i].typ, null: q.items[i].null}
-		if c.typ == stringType && x.typ.Kind == value.DateTime {
+		x := function.Value{Node: expr.SQL("s.$1", c.Ident), Type: q.Items[i].Type, Null: q.Items[i].Null}
+		if c.Type == function.StringType && x.Type.Kind == value.DateTime {
 			if changesForm(r.starts[i], stmt) {
-				t.warn("column '" + c.name + "' is a text, and is compared as one, but its later values are not written like '" + r.starts[i] +
+				b.rules.Warn("column '" + c.Name + "' is a text, and is compared as one, but its later values are not written like '" + r.starts[i] +
 					"': cast it to DATE, DATETIME or TIME in the first SELECT")
 			}
 			// A text such as '2024-02-28' is read as a DATETIME. Some days later it is still a date, as in MySQL.
-			wasDate := carry(cmp.Or(q.items[i].dateOnly, lacksTime(r.reads[0].sql+"."+c.sql)), boolType)
-			x = expr{sql: expand("(CASE WHEN $1 AND $2 = $3 THEN $4 ELSE $5 END)", wasDate, x.sql, dateOf(x).sql, asText(dateOf(x)), asText(x)), typ: stringType}
+			wasDate := carry(cmp.Or(q.Items[i].DateOnly, function.LacksTime(expr.SQL("$1.$2", r.reads[0].Ident, c.Ident))), function.BoolType)
+			x = function.Typed(function.StringType, "(CASE WHEN $1 AND $2 = $3 THEN $4 ELSE $5 END)", wasDate, x.Node, function.DateOf(x).Node, function.AsText(function.DateOf(x)), function.AsText(x))
 		}
-		if x.typ.Precision == value.MaxDecimalPrecision && x.typ.Scale < c.typ.Scale && !q.items[i].declared {
-			t.warn("the recursion computes column '" + c.name + "' with only " + itoa(int(x.typ.Scale)) + " digits of the fraction: cast it to DOUBLE or a narrower DECIMAL in the first SELECT")
+		if x.Type.Precision == value.MaxDecimalPrecision && x.Type.Scale < c.Type.Scale && !q.Items[i].Declared {
+			b.rules.Warn("the recursion computes column '" + c.Name + "' with only " + strconv.Itoa(int(x.Type.Scale)) + " digits of the fraction: cast it to DOUBLE or a narrower DECIMAL in the first SELECT")
 		}
-		if rounds(x, expr{typ: c.typ}) {
-			r.rounding = "the recursion rounds the values of column '" + c.name + "' to its type " + c.typ.String() + ": to keep more, cast it in the first SELECT"
-			t.warn(r.rounding)
+		if rounds(x, function.Value{Type: c.Type}) {
+			r.rounding = "the recursion rounds the values of column '" + c.Name + "' to its type " + c.Type.String() + ": to keep more, cast it in the first SELECT"
+			b.rules.Warn(r.rounding)
 		}
-		sql, err := t.stored(x, c)
+		sql, err := b.stored(x, c)
 		if err != nil {
-			return "", err
+			return nil, err
 		}
-		list[i] = sql + " AS " + c.sql
+		list[i] = expr.SQL("$1 AS $2", sql, c.Ident)
 	}
-	depth := carry(r.reads[0].sql+".depth", bigType)
-	return "SELECT " + strings.Join(list, ", ") + ", " + depth + " AS depth FROM (" + t.inside(q) + ") AS s", nil
-}
-
-// lacksTime is SQL that says whether the text of a date is too short to have a time.
-func lacksTime(text string) string { return "strlen(" + text + ") <= " + itoa(len(time.DateOnly)) }
-
-// inStep reports whether the SELECT that is being translated is a step of a recursion.
-func (t *translator) inStep() bool { return t.presentStep != nil && t.present == t.presentStep }
-
-// daysLater is the dateOnly of a moment that lies whole days from x.
-func (t *translator) daysLater(x expr) string {
-	if x.class() == text && t.inStep() {
-		return lacksTime(unquoted(x).sql)
-	}
-	return x.dateOnly
+	depth := carry(expr.SQL("$1.depth", r.reads[0].Ident), function.BigType)
+	return expr.SQL("SELECT $1, $2 AS depth FROM ($3) AS s", list, depth, b.tree.Refer(q)), nil
 }
 
 // changesForm reports whether a step writes its dates in another form than the literal that they start from.
@@ -236,74 +225,74 @@ func changesForm(start string, step syntax.Query) bool {
 }
 
 // rounds reports whether a column's type is coarser than that of a number or a time.
-func rounds(x, to expr) bool {
-	switch c := x.class(); {
-	case c.numeric():
-		return to.exact() && (c == float || x.typ.Scale > to.typ.Scale)
-	case c == date, c == clock:
-		return c == to.class() && x.typ.Scale > to.typ.Scale || x.typ.Kind == value.DateTime && to.typ.Kind == value.Date
+func rounds(x, to function.Value) bool {
+	switch c := x.Class(); {
+	case c.Numeric():
+		return to.Exact() && (c == function.FloatClass || x.Type.Scale > to.Type.Scale)
+	case c == function.DateClass, c == function.TimeClass:
+		return c == to.Class() && x.Type.Scale > to.Type.Scale || x.Type.Kind == value.DateTime && to.Type.Kind == value.Date
 	}
 	return false
 }
 
 // stored converts the value of a step to its column's type. One that does not fit fails:
 // as a NULL it would spoil the rows or end the recursion unnoticed.
-func (t *translator) stored(x expr, c *sourceColumn) (string, error) {
-	to := expr{typ: c.typ}
+func (b *binder) stored(x function.Value, c *logical.Column) (*expr.Node, error) {
+	to := function.Value{Type: c.Type}
 	switch {
-	case c.typ.Kind == value.Invalid, x.typ == c.typ && !x.null:
-		return x.sql, nil
-	case x.class() == unknown:
-		return convert(x, c.typ), nil
+	case c.Type.Kind == value.Invalid, x.Type == c.Type && !x.Null:
+		return x.Node, nil
+	case x.Class() == function.UnknownClass:
+		return function.Convert(x, c.Type), nil
 	}
-	y, err := t.castTo(x, c.typ)
+	y, err := b.rules.Cast(x, c.Type)
 	if err != nil {
-		return "", doriserr.Wrap(doriserr.Analysis, err, "column '%s' takes its type from the first SELECT", c.name)
+		return nil, doriserr.Wrap(doriserr.Analysis, err, "column '%s' takes its type from the first SELECT", c.Name)
 	}
-	fits := y.sql + " IS NOT NULL"
+	fits := expr.SQL("$1 IS NOT NULL", y.Node)
 	switch {
-	case x.null:
-		return y.sql, nil
-	case x.class() == date && to.class().numeric():
-		fits = "FALSE"
-	case x.class() == text && to.class() == integer: // a path such as 1.2 is not the number 1
-		fits = y.sql + " = " + t.number(x).sql
-	case x.class().numeric() && to.class().numeric(): // it is rounded
-		if x.class() == float && to.class() == integer {
+	case x.Null:
+		return y.Node, nil
+	case x.Class() == function.DateClass && to.Class().Numeric():
+		fits = expr.Raw("FALSE")
+	case x.Class() == function.TextClass && to.Class() == function.IntegerClass: // a path such as 1.2 is not the number 1
+		fits = expr.SQL("$1 = $2", y.Node, b.rules.Number(x).Node)
+	case x.Class().Numeric() && to.Class().Numeric(): // it is rounded
+		if x.Class() == function.FloatClass && to.Class() == function.IntegerClass {
 			// The engine would round half to even. MySQL does not for a quotient, which is a DECIMAL there.
-			x.sql = "round(" + x.sql + ")"
+			x.Node = expr.SQL("round($1)", x.Node)
 		}
-		y.sql = "TRY_" + convert(x, c.typ)
-		fits = y.sql + " IS NOT NULL"
-	case x.class().numeric() && to.class() == boolean:
-		fits = x.sql + " IN (0, 1)"
-	case x.class() == nested && to.class() == nested: // a member that does not fit has become null
-		nulls := "len(string_split($1, 'null'))"
-		fits = expand(nulls, y.sql) + " <= " + expand(nulls, x.sql)
+		y.Node = expr.SQL("TRY_CAST($1 AS $2)", x.Node, c.Type)
+		fits = expr.SQL("$1 IS NOT NULL", y.Node)
+	case x.Class().Numeric() && to.Class() == function.BooleanClass:
+		fits = expr.SQL("$1 IN (0, 1)", x.Node)
+	case x.Class() == function.NestedClass && to.Class() == function.NestedClass: // a member that does not fit has become null
+		fits = expr.SQL("len(string_split($1, 'null')) <= len(string_split($2, 'null'))", y.Node, x.Node)
 	}
-	message := quote("Data truncated for column '"+c.name+"': ") + " || left(" + asText(x) + ", 64) || " +
-		quote(" does not fit its type "+c.typ.String()+". Cast the column to a wider type in the first SELECT")
-	return "CASE WHEN " + x.sql + " IS NULL OR " + fits + " THEN " + y.sql + " ELSE " + t.failure(message) + " END", nil
+	failure := b.rules.FailureAbout("Data truncated for column '"+c.Name+"': ", function.AsText(x),
+		" does not fit its type "+c.Type.String()+". Cast the column to a wider type in the first SELECT")
+	return expr.SQL("CASE WHEN $1 IS NULL OR $2 THEN $3 ELSE $4 END", x.Node, fits, y.Node, failure), nil
 }
 
 // iterate is the engine's recursion. With distinct, a row that is known does not come again. The
 // engine's own UNION would take it for new, by its depth.
-func (t *translator) iterate(r *recursion, first, next string, distinct bool) string {
-	names, same := make([]string, len(r.cols)), make([]string, len(r.cols))
+func (b *binder) iterate(r *recursion, first, next *expr.Node, distinct bool) *expr.Node {
+	names, same := make([]*expr.Node, len(r.cols)), make([]*expr.Node, len(r.cols))
 	for i, c := range r.cols {
-		names[i], same[i] = c.sql, "known."+c.sql+" IS NOT DISTINCT FROM n."+c.sql
+		names[i], same[i] = c.Ident, expr.SQL("known.$1 IS NOT DISTINCT FROM n.$1", c.Ident)
 	}
-	cols, key, word, unknown := strings.Join(names, ", "), "", "SELECT ", ""
+	var key, unknown *expr.Node
+	cols := expr.Join(names, ", ")
 	if distinct {
-		key, word = " USING KEY ("+cols+")", "SELECT DISTINCT "
-		unknown = " WHERE NOT EXISTS (SELECT 1 FROM recurring." + r.sql + " AS known WHERE " + strings.Join(same, " AND ") + ")"
+		key = expr.SQL(" USING KEY ($1)", cols)
+		unknown = expr.SQL(" WHERE NOT EXISTS (SELECT 1 FROM recurring.$1 AS known WHERE $2)", r.sql, expr.Join(same, " AND "))
 	}
-	most := cmp.Or(t.env.RecursionDepth, DefaultRecursionDepth)
+	most := cmp.Or(b.env.RecursionDepth, DefaultRecursionDepth)
 	aborted := fmt.Sprintf("Recursive query aborted after %d iterations. Try increasing @@cte_max_recursion_depth to a larger value.", most+1)
 	if r.rounding != "" {
 		aborted += " It may never end, since " + r.rounding
 	}
-	depth := fmt.Sprintf("CASE WHEN depth < %d THEN depth + 1 ELSE %s END", most, t.failure(quote(aborted)))
-	return "WITH RECURSIVE " + r.sql + " (" + cols + ", depth)" + key + " AS (" + word + first +
-		" UNION ALL " + word + cols + ", " + depth + " FROM (" + next + ") AS n" + unknown + ") SELECT " + cols + " FROM " + r.sql
+	depth := expr.SQL("CASE WHEN depth < $1 THEN depth + 1 ELSE $2 END", most, b.rules.Failure(expr.Quote(aborted)))
+	return expr.SQL("WITH RECURSIVE $1 ($2, depth)$3 AS (SELECT $4$5 UNION ALL SELECT $4$2, $6 FROM ($7) AS n$8) SELECT $2 FROM $1",
+		r.sql, cols, key, function.DistinctWord(distinct), first, depth, next, unknown)
 }

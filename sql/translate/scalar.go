@@ -1,10 +1,13 @@
 package translate
 
 import (
-	"slices"
-	"strings"
+	"math"
 
 	"dorisgo/doriserr"
+	"dorisgo/sql/expr"
+	"dorisgo/sql/function"
+	"dorisgo/sql/logical"
+	"dorisgo/sql/printer"
 	"dorisgo/sql/syntax"
 	"dorisgo/value"
 )
@@ -55,82 +58,65 @@ func NewScalar(text string, inputs []Input, o ScalarOptions, env *Env) (*Scalar,
 	if err != nil {
 		return nil, err
 	}
-	t := newTranslator(env, e)
-	t.unknown, t.oneRow = o.Unknown, true
-	ref := &tableRef{used: map[int]bool{}}
-	src := &source{}
-	for i, in := range inputs {
-		src.cols = append(src.cols, &sourceColumn{src: src, name: in.Name, sql: in.SQL, typ: in.Type, ref: ref, index: i})
+	b := newBinder(env, e)
+	b.unknown, b.rules.OneRow = o.Unknown, true
+	sc := newScope(nil)
+	src := &logical.Source{In: sc.Query}
+	for _, in := range inputs {
+		src.Columns = append(src.Columns, &logical.Column{Source: src, Name: in.Name, Ident: expr.Raw(in.SQL), Type: in.Type})
 	}
-	sc := new(scope).inner()
-	sc.sources = []*source{src}
-	out := &Scalar{Type: boolType}
+	sc.Sources = []*logical.Source{src}
+	out := &Scalar{Type: function.BoolType}
 	root := &operation{inputs: map[string]bool{}}
-	t.operation = root
-	var sql string
+	b.operation, b.rules.Conversions = root, &root.Conversions
+	var sql *expr.Node
 	if o.Condition {
-		sql, err = t.condition(e, sc)
+		sql, err = b.condition(e, sc)
 	} else {
-		sql, out.Type, err = t.scalarAs(e, sc, o.Want)
+		sql, out.Type, err = b.scalarAs(e, sc, o.Want)
 	}
 	if err != nil {
 		return nil, err
 	}
-	root.x, t.operation = expr{sql: sql, typ: out.Type}, nil
-	if o.Want.IsNested() && root.args[0].x.class() == nested {
-		root.x.typ = o.Want
+	root.x, b.rules.Conversions = function.Value{Node: sql, Type: out.Type}, nil
+	if o.Want.IsNested() && root.args[0].x.Class() == function.NestedClass {
+		root.x.Type = o.Want
 	}
-	out.Probes = t.probes(root)
-	if t.room < 0 {
-		return nil, tooComplex("the checks of what its conversions cannot read are repeated too often")
+	out.Probes = b.probes(root)
+	if b.budget.Bytes < 0 {
+		return nil, expr.TooComplex("the checks of what its conversions cannot read are repeated too often")
 	}
-	out.SQL, out.Timed = t.tried(sql), t.timed
-	if err := checkEffort(out.SQL); err != nil {
+	p := printer.Printer{Limit: math.MaxInt}
+	out.SQL, out.Timed = p.Print(b.rules.Tried(sql)), b.rules.Timed
+	if err := p.Check(); err != nil {
 		return nil, err
 	}
-	for i := range ref.used {
-		out.Uses = append(out.Uses, i)
+	for i, c := range src.Columns {
+		if c.Mentioned() {
+			out.Uses = append(out.Uses, i)
+		}
 	}
-	slices.Sort(out.Uses)
 	return out, nil
 }
 
-// draw is a call of a volatile function. The engine allows none within TRY, so in an expression
-// of a load a name stands for it.
-func (t *translator) draw(call string) string {
-	if !t.oneRow {
-		return call
-	}
-	t.draws = append(t.draws, call)
-	return "__drawn[" + itoa(len(t.draws)) + "]"
-}
-
-// tried is the final SQL of an expression, which is NULL where it fails.
-func (t *translator) tried(sql string) string {
-	if sql = "TRY(" + sql + ")"; t.draws != nil {
-		sql = "list_transform([row(" + strings.Join(t.draws, ", ") + ")], lambda __drawn: " + sql + ")[1]"
-	}
-	return unmark.Replace(sql)
-}
-
 // scalarAs translates an expression whose value is to become a value of a type.
-func (t *translator) scalarAs(e syntax.Expr, sc *scope, want value.Type) (string, value.Type, error) {
-	x, err := t.expr(e, sc)
+func (b *binder) scalarAs(e syntax.Expr, sc *scope, want value.Type) (*expr.Node, value.Type, error) {
+	x, err := b.expr(e, sc)
 	if err != nil {
-		return "", want, err
+		return nil, want, err
 	}
-	if x.class() == nested && want.IsNested() {
-		x, err = t.castTo(x, want)
-		return x.sql, stringType, err
+	if x.Class() == function.NestedClass && want.IsNested() {
+		x, err = b.rules.Cast(x, want)
+		return x.Node, function.StringType, err
 	}
-	if c := x.class(); want.IsJSON() && (c != text || x.isVariant()) {
-		return asJSON(x).sql, stringType, nil
+	if c := x.Class(); want.IsJSON() && (c != function.TextClass || x.IsVariant()) {
+		return function.AsJSON(x).Node, function.StringType, nil
 	}
-	if c := x.class(); want.IsVar() || c == text || c == unknown {
-		return t.text(x), stringType, nil
+	if c := x.Class(); want.IsVar() || c == function.TextClass || c == function.UnknownClass {
+		return function.AsText(x), function.StringType, nil
 	}
-	x, err = t.castTo(x, want)
-	return x.sql, want, err
+	x, err = b.rules.Cast(x, want)
+	return x.Node, want, err
 }
 
 // checkOneRow refuses what needs more than one row.
@@ -140,7 +126,7 @@ func checkOneRow(e syntax.Expr) (err error) {
 		switch f, call := n.(*syntax.Call); {
 		case err != nil:
 		case subquery:
-			err = unsupported("a subquery in an expression of a load")
+			err = function.Unsupported("a subquery in an expression of a load")
 		case call && f.Over != nil:
 			err = doriserr.New(doriserr.Analysis, "window function %s is not allowed in an expression over one row", callName(f))
 		case aggregating(n):

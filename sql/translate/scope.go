@@ -4,45 +4,37 @@ import (
 	"strings"
 
 	"dorisgo/doriserr"
+	"dorisgo/sql/expr"
+	"dorisgo/sql/function"
+	"dorisgo/sql/logical"
 	"dorisgo/sql/syntax"
 	"dorisgo/value"
 )
 
 // scope is where the names of one SELECT are looked up.
 type scope struct {
-	parent  *scope
-	sources []*source
-	// joined are all sources, also those that a semi join has hidden.
-	joined     []*source
-	conditions []condition
-	views      []*lateral
+	parent *scope
+	// query is the one that is being built.
+	*logical.Query
 	// merged are the columns of USING and NATURAL joins: the name alone means
 	// one of the two columns.
-	merged map[string]*sourceColumn
-	ctes   map[string]*cte
+	merged map[string]*logical.Column
+	ctes   map[string]*namedQuery
 
 	// aliases are the select list's names, known once it is translated. Which
 	// clause may use them, and when, is decided by mode.
-	aliases map[string]expr
+	aliases map[string]function.Value
 	// stmt is the SELECT whose list is being translated.
 	stmt *syntax.Select
 	mode aliasMode
 
-	// inAggregate counts the aggregate functions around the present expression.
+	// inAggregate counts the aggregate functions around the current expression.
 	inAggregate int
-	// windowsHere says that a window function may stand here; windows has the PARTITION BY
-	// of each, and named are the windows of a WINDOW clause.
+	// windowsHere says that a window function may stand here; named are the windows of a WINDOW clause.
 	windowsHere bool
-	windows     [][]string
 	named       []*syntax.Window
 	// groups are the expressions of GROUP BY, nil until they are known.
-	groups map[string]bool
-	planning
-}
-
-// inner is a scope within s, which may be nil.
-func (s *scope) inner() *scope {
-	return &scope{parent: s, planning: planning{equal: map[string]*equalClass{}, lists: map[string]bool{}, orders: map[string]bool{}}}
+	groups map[expr.ID]bool
 }
 
 // aliasMode says whether an unqualified name may be an alias.
@@ -55,109 +47,22 @@ const (
 	aliasFirst
 )
 
-// source is a table, view or subquery in FROM.
-type source struct {
-	// db and alias are what qualifies its columns.
-	db, alias string
-	sql       string // how the statement calls it, quoted
-	cols      []*sourceColumn
-	// stored is where the text names it, if it is a table or view of the catalog.
-	stored *syntax.TableName
-	// padded says that an outer join makes rows of NULLs for it.
-	padded bool
-	// in is the SELECT in whose FROM it stands.
-	in *query
-	// anyCase says that clients write db and alias in any case.
-	anyCase bool
-}
-
-// table and query are what the source reads; at most one is not nil.
-func (s *source) table() *tableRef { return s.cols[0].ref }
-func (s *source) query() *query    { return s.cols[0].of }
-
-// named reports whether the qualifier of a column, which may be empty, means the source.
-func (s *source) named(db, table string) bool {
-	same := func(name, own string) bool {
-		return name == "" || name == own || s.anyCase && strings.EqualFold(name, own)
-	}
-	return same(table, s.alias) && same(db, s.db)
-}
-
-type sourceColumn struct {
-	src *source
-	// name is what clients call it, sql its quoted name inside the source.
-	name, sql string
-	typ       value.Type
-	// index is its place in the table ref, or in the result of the query of.
-	ref   *tableRef
-	of    *query
-	index int
-	// sides are the columns that a FULL JOIN merges: whichever is not NULL counts.
-	sides []*sourceColumn
-	// computed is the opposite of expr.declared.
-	computed bool
-	// mentions is how many columns a condition on it names once it has moved into the query of; see fence.
-	mentions int
-	// generated says that name is the text of an expression.
-	generated bool
-	// times is expr.times.
-	times bool
-	// inherited finds the wording of a column that has neither ref nor of; nil for the default.
-	inherited func() wording
-	// hidden keeps the column out of * and NATURAL JOIN.
-	hidden bool
-	// members are the columns that were made of a VARIANT's, by key. One of a table has a path, and
-	// its index is one of ref.paths.
-	members map[string]*sourceColumn
-	path    value.Path
-	// wording is nil until the column is searched.
-	wording *wording
-}
-
-// cte is a named subquery of WITH.
-type cte struct {
-	sql   string
-	cols  []*sourceColumn
-	query *query
-	// recursion is set instead of the rest where the subquery reads itself.
-	recursion *recursion
-}
-
-func (c *sourceColumn) expr() expr {
-	if c.sides != nil {
-		vals := []expr{c.sides[0].expr(), c.sides[1].expr()}
-		typ := unify(vals)
-		return typ.with("COALESCE(" + list(vals) + ")")
-	}
-	if c.ref != nil {
-		c.ref.use(c.index)
-	}
-	return expr{sql: c.text(), typ: c.typ, declared: !c.computed, times: c.times, column: c}
-}
-
-func (c *sourceColumn) text() string {
-	if c.src.sql == "" {
-		return mark(c.sql) // an input of a Scalar
-	}
-	return mark(c.src.sql + "." + c.sql)
-}
-
 // find looks a column up in this scope alone: nil without an error if it is not
 // there.
-func (s *scope) find(n *syntax.Column) (*sourceColumn, error) {
+func (s *scope) find(n *syntax.Column) (*logical.Column, error) {
 	name, table, db := n.Name, n.Table, n.DB
 	if table == "" {
 		if c := s.merged[strings.ToLower(name)]; c != nil {
 			return c, nil
 		}
 	}
-	var found *sourceColumn
-	for _, src := range s.sources {
-		if !src.named(db, table) {
+	var found *logical.Column
+	for _, src := range s.Sources {
+		if !src.Named(db, table) {
 			continue
 		}
-		for _, c := range src.cols {
-			if !strings.EqualFold(c.name, name) {
+		for _, c := range src.Columns {
+			if !strings.EqualFold(c.Name, name) {
 				continue
 			}
 			if found != nil {
@@ -170,7 +75,7 @@ func (s *scope) find(n *syntax.Column) (*sourceColumn, error) {
 }
 
 // column resolves a name, from the inside out.
-func (t *translator) column(n *syntax.Column, s *scope) (expr, error) {
+func (b *binder) column(n *syntax.Column, s *scope) (function.Value, error) {
 	bare := n.Table == ""
 	key := strings.ToLower(n.Name)
 	for in := s; in != nil; in = in.parent {
@@ -181,39 +86,39 @@ func (t *translator) column(n *syntax.Column, s *scope) (expr, error) {
 		}
 		alias, isAlias := in.aliases[key]
 		if bare && isAlias && mode == aliasFirst {
-			t.aliased[n] = true
-			t.pins.noteAlias(n, s, in)
+			b.aliased[n] = true
+			b.pins.noteAlias(n, s, in)
 			return alias, nil
 		}
 		c, err := in.find(n)
 		// As in MySQL, an alias settles what the tables leave ambiguous.
 		if err != nil && (!bare || !isAlias || mode != aliasLast) {
-			return expr{}, err
+			return function.Value{}, err
 		}
 		if c != nil {
-			e := c.expr()
+			e := c.Value()
 			// In HAVING a name is a column only if that is grouped.
-			if !bare || !isAlias || mode != aliasLast || in.groups == nil || in.groups[e.sql] {
-				t.pins.noteColumn(n, c, s, in)
+			if !bare || !isAlias || mode != aliasLast || in.groups == nil || in.groups[e.Node.ID()] {
+				b.pins.noteColumn(n, c, s, in)
 				return e, nil
 			}
 		}
 		if bare && isAlias && mode == aliasLast {
-			if alias.window && !in.windowsHere {
-				return expr{}, aliasOfWindow(n.Name)
+			if alias.Node.Has(expr.Windows) && !in.windowsHere {
+				return function.Value{}, aliasOfWindow(n.Name)
 			}
-			t.aliased[n] = true
-			t.pins.noteAlias(n, s, in)
+			b.aliased[n] = true
+			b.pins.noteAlias(n, s, in)
 			return alias, nil
 		}
 	}
-	if e, ok, err := t.field(n, s); ok {
+	if e, ok, err := b.field(n, s); ok {
 		return e, err
 	}
-	if t.unknown != nil {
-		return expr{}, t.unknown(displayName(n))
+	if b.unknown != nil {
+		return function.Value{}, b.unknown(displayName(n))
 	}
-	return expr{}, doriserr.New(doriserr.UnknownColumn, "Unknown column '%s' in 'table list'", displayName(n))
+	return function.Value{}, doriserr.New(doriserr.UnknownColumn, "Unknown column '%s' in 'table list'", displayName(n))
 }
 
 // aliasOfWindow is about a clause that is evaluated before window functions are.
@@ -228,11 +133,47 @@ func displayName(n *syntax.Column) string {
 	return n.Table + "." + n.Name
 }
 
-func (s *scope) cte(name string) *cte {
+func (s *scope) cte(name string) *namedQuery {
 	for in := s; in != nil; in = in.parent {
 		if c := in.ctes[name]; c != nil {
 			return c
 		}
 	}
 	return nil
+}
+
+// newScope is that of a new query within parent, which may be nil.
+func newScope(parent *scope) *scope { return withCTEs(parent, nil) }
+
+func withCTEs(parent *scope, ctes map[string]*namedQuery) *scope {
+	return &scope{parent: parent, Query: new(logical.Query), ctes: ctes}
+}
+
+// namedQuery is what a name of WITH stands for.
+type namedQuery struct {
+	*logical.CTE
+	cols []*logical.Column
+	// recursion is set instead of the rest where the subquery reads itself.
+	recursion *recursion
+}
+
+// field resolves s.name and t.s.name, where s is a STRUCT. It reports false if it is not.
+func (b *binder) field(n *syntax.Column, sc *scope) (function.Value, bool, error) {
+	if n.Table == "" {
+		return function.Value{}, false, nil
+	}
+	record, _ := b.column(&syntax.Column{Span: n.Span, Table: n.DB, Name: n.Table}, sc)
+	if record.Type.Kind != value.Struct {
+		return function.Value{}, false, nil
+	}
+	b.pins.noteField(n)
+	name, err := function.StringLiteral(n.Name)
+	if err != nil {
+		return function.Value{}, true, err
+	}
+	e, err := b.rules.Call("struct_element", []function.Value{record, name})
+	if err != nil {
+		return function.Value{}, true, err
+	}
+	return e.Meaning(expr.Node{Kind: expr.Call, Name: "struct_element", Args: []*expr.Node{record.Node, name.Meaning(expr.Node{}).Node}}), true, nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/sql/logical"
 	"dorisgo/sql/translate"
 	"dorisgo/sql/translate/translatetest"
 	"dorisgo/value"
@@ -101,7 +102,7 @@ func TestCut(t *testing.T) {
 				sb.WriteString(describeError(t, sql, err) + "\n")
 				continue
 			}
-			cut := tr.Cut(func(b *translate.Block) []int { return append(b.Spread[:1:1], b.Beside(b.Spread[0])...) })
+			cut := tr.Cut(func(b *logical.Block) []int { return append(b.Spread[:1:1], b.Beside(b.Spread[0])...) })
 			sb.WriteString(cmp.Or(cut.SQL, "no root") + "\n")
 			writeInputs(&sb, cut, "  ")
 		}
@@ -109,11 +110,11 @@ func TestCut(t *testing.T) {
 	})
 }
 
-func writeInputs(sb *strings.Builder, f *translate.Fragment, indent string) {
+func writeInputs(sb *strings.Builder, f *logical.Fragment, indent string) {
 	for _, in := range f.Inputs {
 		kind := "is shared"
-		if in.Dealt != nil {
-			kind = fmt.Sprint("deals ", in.Dealt)
+		if in.Distributed != nil {
+			kind = fmt.Sprint("deals ", in.Distributed)
 		}
 		fmt.Fprintf(sb, "%s%s %s: %s\n", indent, in.Name, kind, in.SQL)
 		writeInputs(sb, in, indent+"  ")

@@ -4,85 +4,68 @@ import (
 	"strconv"
 
 	"dorisgo/doriserr"
+	"dorisgo/sql/expr"
+	"dorisgo/sql/function"
+	"dorisgo/sql/logical"
 	"dorisgo/sql/syntax"
 	"dorisgo/value"
 )
 
 // union joins the arms, by whichever operator, and gives their columns one type each.
-func (t *translator) union(u *syntax.SetOp, parent *scope) (*query, error) {
-	sc := parent.inner()
-	q := &query{}
+func (b *binder) union(u *syntax.SetOp, parent *scope) (*logical.Query, error) {
+	sc := newScope(parent)
+	q := sc.Query
 	var err error
-	if q.with, err = t.withs(u.With, sc); err != nil {
+	if q.With, err = b.withs(u.With, sc); err != nil {
 		return nil, err
 	}
-	left, err := t.query(u.Left, sc)
+	left, err := b.query(u.Left, sc)
 	if err != nil {
 		return nil, err
 	}
-	right, err := t.query(u.Right, sc)
+	right, err := b.query(u.Right, sc)
 	if err != nil {
 		return nil, err
 	}
-	if len(left.items) != len(right.items) {
+	if len(left.Items) != len(right.Items) {
 		return nil, unevenArms()
 	}
-	q.op = string(u.Op)
+	q.Op = string(u.Op)
 	if u.All {
-		q.op += " ALL"
+		q.Op += " ALL"
 	}
-	q.arms, q.exploded = []*query{left, right}, left.exploded || right.exploded
-	q.items = make([]item, len(left.items))
-	for i := range q.items {
-		l, r := &left.items[i], &right.items[i]
-		it := item{expr: expr{typ: common([]expr{l.expr, r.expr}), declared: l.declared && r.declared}, name: l.name, named: l.named, generated: l.generated}
-		it.sql = strconv.Itoa(i + 1)
-		it.null = l.null && r.null
-		for _, arm := range q.arms {
-			arm.want(i, it.typ)
-			t.widenedArms = t.widenedArms || t.mayWiden(arm, i, it.typ)
+	q.Arms, q.Exploded = []*logical.Query{left, right}, left.Exploded || right.Exploded
+	q.Items = make([]logical.Item, len(left.Items))
+	for i := range q.Items {
+		l, r := &left.Items[i], &right.Items[i]
+		it := logical.Item{Value: function.Value{Type: function.CommonType([]function.Value{l.Value, r.Value}), Declared: l.Declared && r.Declared}, Name: l.Name, Named: l.Named, Generated: l.Generated}
+		it.Node = logical.SetColumn(i)
+		it.Null = l.Null && r.Null
+		for _, arm := range q.Arms {
+			arm.Want(i, it.Type)
+			b.widenedArms = b.widenedArms || mayWiden(arm, i, it.Type)
 		}
-		q.items[i] = it
+		q.Items[i] = it
 	}
 	sc.mode = noAlias
-	if err = t.orderLimit(&u.Clauses, sc, q); err != nil {
+	if err = b.orderLimit(&u.Clauses, sc, q); err != nil {
 		return nil, err
 	}
 	return q, nil
 }
 
-// selects are the arms of a chain of UNION ALL, or else the query itself.
-func (q *query) selects() []*query {
-	if q.op != "UNION ALL" {
-		return []*query{q}
-	}
-	return append(q.arms[0].selects(), q.arms[1].selects()...)
-}
-
-// show adds a column to a query, with the SQL that of gives for each SELECT in it.
-func (q *query) show(typ value.Type, of func(*query) string) {
-	for _, arm := range q.arms {
-		arm.show(typ, of)
-	}
-	sql := itoa(len(q.items) + 1)
-	if q.arms == nil {
-		sql = of(q)
-	}
-	q.items = append(q.items, item{expr: expr{sql: sql, typ: typ}})
-}
-
 // mayWiden reports whether column i of an arm may be a scan's integer, cast to the wider type typ.
-func (t *translator) mayWiden(arm *query, i int, typ value.Type) bool {
+func mayWiden(arm *logical.Query, i int, typ value.Type) bool {
 	if !isWideInteger(typ) {
 		return false
 	}
-	if arm.arms != nil {
-		return t.mayWiden(arm.arms[0], i, typ) || t.mayWiden(arm.arms[1], i, typ)
+	if arm.Arms != nil {
+		return mayWiden(arm.Arms[0], i, typ) || mayWiden(arm.Arms[1], i, typ)
 	}
-	it := &arm.items[i]
-	c := t.columns[it.sql]
-	stored := c != nil && c.ref != nil && it.typ.Kind == typ.Kind
-	return !stored && it.lit == nil && !it.null
+	it := &arm.Items[i]
+	c := logical.ColumnOf(it.Node)
+	stored := c != nil && c.Table != nil && it.Type.Kind == typ.Kind
+	return !stored && it.Literal == nil && !it.Null
 }
 
 func isWideInteger(t value.Type) bool { return t.Kind >= value.SmallInt && t.Kind <= value.LargeInt }
@@ -91,21 +74,54 @@ func unevenArms() error {
 	return doriserr.New(doriserr.Analysis, "The used SELECT statements have a different number of columns")
 }
 
-// want makes column i of q have type typ, where that needs a cast: DuckDB
-// finds the common type of numbers, but makes no text of anything.
-func (q *query) want(i int, typ value.Type) {
-	for _, a := range q.arms {
-		a.want(i, typ)
+// values translates VALUES (1, 'a'), (2, 'b') as a query. Its columns are column_0,
+// column_1, ..., of the type that all rows can take.
+func (b *binder) values(v *syntax.Values, parent *scope) (*logical.Query, error) {
+	sc := newScope(parent)
+	q := sc.Query
+	var err error
+	if q.With, err = b.withs(v.With, sc); err != nil {
+		return nil, err
 	}
-	if q.arms != nil || typ.Kind == value.Invalid {
-		return
+	cols := make([][]function.Value, len(v.Rows[0]))
+	if len(cols) == 0 {
+		return nil, doriserr.New(doriserr.Analysis, "VALUES needs a column")
 	}
-	it := &q.items[i]
-	if it.null {
-		it.typ = typ
-		return
+	for i, r := range v.Rows {
+		if len(r) != len(cols) {
+			return nil, doriserr.New(doriserr.Analysis, "Column count doesn't match value count at row %d", i+1)
+		}
+		row, err := b.exprs(r, sc)
+		if err != nil {
+			return nil, err
+		}
+		for c := range cols {
+			cols[c] = append(cols[c], row[c])
+		}
 	}
-	if it.needsCast(typ) {
-		it.as = typ
+	src := &logical.Source{Ident: expr.Ident(b.tree.NewName("__d"))}
+	names := make([]*expr.Node, len(cols))
+	for c := range cols {
+		names[c] = expr.Ident("c" + strconv.Itoa(c))
+		src.Columns = append(src.Columns, &logical.Column{Name: "column_" + strconv.Itoa(c), Ident: names[c], Type: function.Unify(cols[c]).Type})
 	}
+	if err := sc.Add(src); err != nil {
+		return nil, err
+	}
+	for _, c := range src.Columns {
+		q.Items = append(q.Items, logical.Item{Value: c.Value(), Name: c.Name, Named: true})
+	}
+	if err = b.orderLimit(&v.Clauses, sc, q); err != nil {
+		return nil, err
+	}
+	rows := make([]*expr.Node, len(v.Rows))
+	for i := range rows {
+		row := make([]function.Value, len(cols))
+		for c := range cols {
+			row[c] = cols[c][i]
+		}
+		rows[i] = expr.SQL("($1)", function.NodesOf(row))
+	}
+	q.From = expr.SQL("(VALUES $1) AS $2($3)", rows, src.Ident, names)
+	return q, nil
 }

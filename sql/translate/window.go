@@ -6,183 +6,59 @@ import (
 	"strings"
 
 	"dorisgo/doriserr"
+	"dorisgo/sql/expr"
+	"dorisgo/sql/function"
 	"dorisgo/sql/syntax"
 )
 
-// windowFunc is a function that needs OVER.
-type windowFunc struct {
-	function
-	// framed says that it looks at the frame and not at the whole partition.
-	framed bool
-}
-
-var windowFuncs = map[string]windowFunc{
-	"row_number":   {function: function{0, 0, plain("row_number", bigType, nil)}},
-	"rank":         {function: function{0, 0, plain("rank", bigType, nil)}},
-	"dense_rank":   {function: function{0, 0, plain("dense_rank", bigType, nil)}},
-	"percent_rank": {function: function{0, 0, plain("percent_rank", doubleType, nil)}},
-	"cume_dist":    {function: function{0, 0, plain("cume_dist", doubleType, nil)}},
-	"ntile": {function: function{1, 1, func(_ *translator, a []expr) (expr, error) {
-		if !constantCount(a[0], 1) {
-			return expr{}, doriserr.New(doriserr.Analysis, "The parameter of NTILE must be a constant positive integer")
-		}
-		return result(bigType, "ntile(", a[0].sql, ")")
-	}}},
-	"lag":         {function: function{1, 3, neighbour("lag")}},
-	"lead":        {function: function{1, 3, neighbour("lead")}},
-	"first_value": {function{1, 2, edge("first_value")}, true},
-	"last_value":  {function{1, 2, edge("last_value")}, true},
-	"nth_value": {function{2, 2, func(_ *translator, a []expr) (expr, error) {
-		if !constantCount(a[1], 1) {
-			return expr{}, doriserr.New(doriserr.Analysis, "The offset parameter of NTH_VALUE must be a constant positive integer")
-		}
-		return a[0].with("nth_value(" + a[0].sql + ", " + a[1].sql + ")"), nil
-	}}, true},
-}
-
-// constantCount reports whether e is a literal integer of at least least.
-func constantCount(e expr, least int64) bool {
-	if e.lit == nil || e.class() != integer {
-		return false
-	}
-	n, err := strconv.ParseInt(e.lit.text, 10, 64)
-	return err == nil && n >= least
-}
-
-// neighbour is lag or lead: the value some rows away, or else a default.
-func neighbour(name string) func(*translator, []expr) (expr, error) {
-	return func(t *translator, a []expr) (expr, error) {
-		offset := "1"
-		if len(a) > 1 {
-			if !constantCount(a[1], 0) {
-				return expr{}, doriserr.New(doriserr.Analysis, "The offset parameter of %s must be a constant positive integer", strings.ToUpper(name))
-			}
-			offset = a[1].sql
-		}
-		vals := []expr{a[0]}
-		if len(a) == 3 {
-			vals = append(vals, a[2])
-			if c := a[0].class(); a[2].class() == text && c != text && c != null && c != unknown {
-				var err error
-				if vals[1], err = t.castTo(a[2], a[0].typ); err != nil {
-					return expr{}, err
-				}
-			}
-		}
-		typ := unify(vals)
-		// The engine casts the default to the type of the value.
-		switch x := vals[0]; {
-		case x.null && !typ.null:
-			vals[0] = nullOf(typ.typ)
-		case x.class().numeric() && x.class() == typ.class() && x.typ != typ.typ:
-			vals[0].sql = convert(x, typ.typ)
-		}
-		args := vals[0].sql + ", " + offset
-		if len(a) == 3 {
-			args += ", " + vals[1].sql
-		}
-		return typ.with(name + "(" + args + ")"), nil
-	}
-}
-
-// edge is first_value or last_value; a second argument says whether to skip NULLs.
-func edge(name string) func(*translator, []expr) (expr, error) {
-	return func(_ *translator, a []expr) (expr, error) {
-		skip := ""
-		if len(a) == 2 {
-			switch unmark.Replace(a[1].sql) {
-			case "TRUE", "1":
-				skip = " IGNORE NULLS"
-			case "FALSE", "0":
-			default:
-				return expr{}, doriserr.New(doriserr.Analysis, "The second parameter of %s must be a constant or a constant expression, and the result of the calculated constant or constant expression must be true or false.", name)
-			}
-		}
-		return a[0].with(name + "(" + a[0].sql + skip + ")"), nil
-	}
-}
-
 // window translates f OVER (...).
-func (t *translator) window(f *syntax.Call, sc *scope) (expr, error) {
+func (b *binder) window(f *syntax.Call, sc *scope) (function.Value, error) {
 	name := f.Name
 	if !sc.windowsHere {
-		return expr{}, doriserr.New(doriserr.Analysis, "You cannot use the window function '%s' in this context.", name)
+		return function.Value{}, doriserr.New(doriserr.Analysis, "You cannot use the window function '%s' in this context.", name)
 	}
 	sc.windowsHere = false // not within each other
 	defer func() { sc.windowsHere = true }()
 	spec, err := sc.window(f.Over)
 	if err != nil {
-		return expr{}, err
+		return function.Value{}, err
 	}
-	keys, err := t.windowKeys(spec, sc)
+	keys, err := b.windowKeys(spec, sc)
 	if err != nil {
-		return expr{}, err
+		return function.Value{}, err
 	}
-	sc.orders[keys] = true
 	frame, err := frameOf(spec)
 	if err != nil {
-		return expr{}, err
+		return function.Value{}, err
 	}
-	if w, ok := windowFuncs[name]; ok {
-		if name == "dense_rank" && keys == "" {
-			// Both are 1, and DuckDB's dense_rank can crash the process in such a window.
-			w = windowFuncs["rank"]
-		}
-		a, err := t.exprs(f.Args, sc)
-		if err != nil {
-			return expr{}, err
-		}
-		e, err := w.apply(t, name, a)
-		if err != nil {
-			return expr{}, err
-		}
-		if !w.framed {
-			frame = ""
-		}
-		e.sql += " OVER (" + strings.TrimSpace(keys+frame) + ")"
-		return e, nil
+	over := function.Window{Keys: keys, Frame: frame}
+	if function.Is(name, function.Aggregates) {
+		return b.aggregateCall(f, &over, sc)
 	}
-	if !isAggregate(name) {
-		return expr{}, doriserr.New(doriserr.Analysis, "%s is not a window function", callName(f))
+	if !function.Is(name, function.NeedsWindow) {
+		return function.Value{}, doriserr.New(doriserr.Analysis, "%s is not a window function", callName(f))
 	}
-	t.over = " OVER (" + strings.TrimSpace(keys+frame) + ")"
-	defer func() { t.over = "" }()
-	return t.call(f, sc)
+	args, err := b.exprs(f.Args, sc)
+	if err != nil {
+		return function.Value{}, err
+	}
+	return b.rules.CallOver(name, args, over)
 }
 
 // windowKeys are PARTITION BY and ORDER BY. A literal means no column and orders nothing.
-func (t *translator) windowKeys(spec *syntax.Window, sc *scope) (string, error) {
-	var partition, order []string
-	for _, p := range spec.PartitionBy {
-		e, err := t.expr(p, sc)
-		if err != nil {
-			return "", err
-		}
-		if e.lit == nil && !e.null {
-			partition = append(partition, e.sql)
+func (b *binder) windowKeys(spec *syntax.Window, sc *scope) ([]*expr.Node, error) {
+	keys, err := b.exprs(spec.PartitionBy, sc)
+	if err != nil {
+		return nil, err
+	}
+	var partition []*expr.Node
+	for _, k := range keys {
+		if k.Node.Kind != expr.Constant {
+			partition = append(partition, k.Node)
 		}
 	}
-	sc.windows = append(sc.windows, partition)
-	for _, o := range spec.OrderBy {
-		e, err := t.expr(o.Expr, sc)
-		if err == nil {
-			err = scalars("ORDER BY", e)
-		}
-		if err != nil {
-			return "", err
-		}
-		if e.lit == nil && !e.null {
-			order = append(order, sortKey(e)+direction(o))
-		}
-	}
-	var sb strings.Builder
-	if partition != nil {
-		sb.WriteString(" PARTITION BY " + strings.Join(partition, ", "))
-	}
-	if order != nil {
-		sb.WriteString(" ORDER BY " + strings.Join(order, ", "))
-	}
-	return sb.String(), nil
+	order, err := b.sortKeys(spec.OrderBy, sc)
+	return sc.AddWindow(partition, slices.DeleteFunc(order, func(o expr.Order) bool { return o.Key.Kind == expr.Constant })), err
 }
 
 // window is what an OVER clause says, together with the named windows that it mentions.
@@ -244,14 +120,16 @@ func (s *scope) inherit(w *syntax.Window, name string, depth int) (*syntax.Windo
 	return out, nil
 }
 
-// frameOf translates a frame; "" is the default one.
-func frameOf(spec *syntax.Window) (string, error) {
+// frameOf translates a frame; nil is the default one.
+func frameOf(spec *syntax.Window) (*expr.Node, error) {
 	f := spec.Frame
 	if f == nil {
-		return "", nil
+		return nil, nil
 	}
 	from, until := f.Start.Kind, f.End.Kind
-	refuse := func(why string) (string, error) { return "", doriserr.New(doriserr.Analysis, "WindowFrame %s", why) }
+	refuse := func(why string) (*expr.Node, error) {
+		return nil, doriserr.New(doriserr.Analysis, "WindowFrame %s", why)
+	}
 	switch {
 	case from == syntax.UnboundedFollowing:
 		return refuse("in any window function cannot use UNBOUNDED FOLLOWING as left boundary")
@@ -264,32 +142,32 @@ func frameOf(spec *syntax.Window) (string, error) {
 	case f.Range && (f.Start.Offset != nil || f.End.Offset != nil):
 		return refuse("with RANGE must use both UNBOUNDED boundary or one UNBOUNDED boundary and one CURRENT ROW")
 	}
-	a, err := framePoint(f.Start)
+	start, err := framePoint(f.Start)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	b, err := framePoint(f.End)
+	end, err := framePoint(f.End)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	unit := " ROWS"
+	unit := "ROWS"
 	if f.Range {
-		unit = " RANGE"
+		unit = "RANGE"
 	}
-	return unit + " BETWEEN " + a + " AND " + b, nil
+	return expr.SQL("$1 BETWEEN $2 AND $3", unit, start, end), nil
 }
 
-func framePoint(p syntax.Bound) (string, error) {
+func framePoint(p syntax.Bound) (*expr.Node, error) {
 	if p.Offset == nil {
-		return string(p.Kind), nil
+		return expr.Raw(string(p.Kind)), nil
 	}
 	l, ok := p.Offset.(*syntax.Literal)
 	if !ok || l.Kind != syntax.Integer {
-		return "", doriserr.New(doriserr.Analysis, "BoundOffset of ROWS WindowFrame must be an Integer")
+		return nil, doriserr.New(doriserr.Analysis, "BoundOffset of ROWS WindowFrame must be an Integer")
 	}
 	n, err := strconv.ParseInt(l.Value, 10, 64)
 	if err != nil {
-		return "", doriserr.New(doriserr.Analysis, "BoundOffset of ROWS WindowFrame is out of range: %s", l.Value)
+		return nil, doriserr.New(doriserr.Analysis, "BoundOffset of ROWS WindowFrame is out of range: %s", l.Value)
 	}
-	return strconv.FormatInt(n, 10) + " " + string(p.Kind), nil
+	return expr.SQL("$1 $2", n, string(p.Kind)), nil
 }

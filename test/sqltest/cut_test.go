@@ -7,6 +7,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/query/duck"
+	"dorisgo/sql/logical"
 	"dorisgo/sql/translate"
 	"dorisgo/sql/translate/translatetest"
 )
@@ -18,7 +19,7 @@ const shares = 3
 // dealt out it takes the one with number pick. It reports false if there are no pieces.
 func (r *runner) runCut(tr *translate.Translated, pick int) (*duck.Query, bool) {
 	r.t.Helper()
-	cut := tr.Cut(func(b *translate.Block) []int {
+	cut := tr.Cut(func(b *logical.Block) []int {
 		first := b.Spread[pick%len(b.Spread)]
 		dealt := []int{first}
 		if pick < len(b.Spread) {
@@ -30,18 +31,18 @@ func (r *runner) runCut(tr *translate.Translated, pick int) (*duck.Query, bool) 
 }
 
 // fragment is a fragment's query on backend n; done has the results of others so far.
-func (r *runner) fragment(tr *translate.Translated, f *translate.Fragment, n int, done map[string]duck.TableInput) *duck.Query {
+func (r *runner) fragment(tr *translate.Translated, f *logical.Fragment, n int, done map[string]duck.TableInput) *duck.Query {
 	r.t.Helper()
 	q, all := &duck.Query{SQL: f.SQL}, r.inputs(tr, hot)
 	for _, i := range f.Tables {
-		if slices.Contains(f.Dealt, i) {
+		if slices.Contains(f.Distributed, i) {
 			all[i].Blocks[0] = r.share(&tr.Tables[i], all[i].Blocks[0], n)
 		}
 		q.Tables = append(q.Tables, all[i])
 	}
 	for _, from := range f.Inputs {
 		in, ok := done[from.Name]
-		for n := 0; !ok && (n == 0 || n < shares && from.Dealt != nil); n++ {
+		for n := 0; !ok && (n == 0 || n < shares && from.Distributed != nil); n++ {
 			cols, b := r.all(r.fragment(tr, from, n, done))
 			in = duck.TableInput{Name: from.Name, Columns: cols, Blocks: append(in.Blocks, b)}
 		}
@@ -61,7 +62,7 @@ func (r *runner) fragment(tr *translate.Translated, f *translate.Fragment, n int
 }
 
 // share is what backend n has of a table's rows.
-func (r *runner) share(ref *translate.TableRef, rows *block.Block, n int) *block.Block {
+func (r *runner) share(ref *logical.TableRef, rows *block.Block, n int) *block.Block {
 	r.t.Helper()
 	keys, err := r.cat.Rows(ref.DB, ref.Table.Name, ref.Table.DistCols)
 	if err != nil {

@@ -1,0 +1,76 @@
+package function
+
+import (
+	"slices"
+
+	"dorisgo/sql/expr"
+	"dorisgo/sql/syntax"
+)
+
+var conditionals = map[string]entry{
+	"if": takes(3, 3, func(t *Translator, a []Value) (Value, error) {
+		return t.Case([]*expr.Node{t.TruthOf(a[0])}, a[1:]), nil
+	}).with(Branches),
+	"ifnull":   takes(2, 2, coalesce).with(Branches),
+	"nvl":      takes(2, 2, coalesce).with(Branches),
+	"coalesce": takes(1, many, coalesce).with(Branches),
+	"nullif": takes(2, 2, func(t *Translator, a []Value) (Value, error) {
+		equal, err := t.Equality(a[0], a[1])
+		if err != nil {
+			return Value{}, err
+		}
+		return t.Case([]*expr.Node{equal.Body()}, []Value{Null, a[0]}), nil
+	}),
+	"isnull":            takes(1, 1, func(t *Translator, a []Value) (Value, error) { return t.Unary(syntax.IsNull, a[0]), nil }).with(TestsNull),
+	"not":               takes(1, 1, func(t *Translator, a []Value) (Value, error) { return t.Not(a[0]), nil }).with(Parses),
+	"null_or_empty":     formula(BoolType, "COALESCE($1, '') = ''", aText).with(TestsNull),
+	"not_null_or_empty": formula(BoolType, "COALESCE($1, '') <> ''", aText).with(TestsNull),
+	"greatest":          takes(1, many, extreme("greatest")),
+	"least":             takes(1, many, extreme("least")),
+}
+
+// extreme is NULL if any argument is; DuckDB would skip it.
+func extreme(name string) rule {
+	return func(t *Translator, a []Value) (Value, error) {
+		if err := RequireScalars(name, a...); err != nil {
+			return Value{}, err
+		}
+		// Beside numbers or dates, a literal that spells one is compared as one.
+		others := ClassOf(CommonType(slices.DeleteFunc(slices.Clone(a), func(x Value) bool { return x.Class() == TextClass && x.Literal != nil })))
+		for i, x := range a {
+			spelled := x.Class() == TextClass && x.Literal != nil
+			if n := t.Number(x); x.Class() == BooleanClass || spelled && others.Numeric() && n.Literal != nil {
+				a[i] = n
+			} else if spelled && others == DateClass {
+				if m, ok := t.parseDateLiteral(x.Literal.Text); ok {
+					a[i] = m
+				}
+			}
+		}
+		typ := Unify(a)
+		found := chosen(typ.Type, a, func(keys *expr.Node) *expr.Node { return expr.SQL("$1($2)", name, keys) })
+		return typ.With(expr.SQL("(CASE WHEN $1 THEN NULL ELSE $2 END)", joinEach(a, "$1 IS NULL", " OR "), found)), nil
+	}
+}
+
+func coalesce(_ *Translator, a []Value) (Value, error) { return Coalesce(a), nil }
+
+// Coalesce is COALESCE.
+func Coalesce(a []Value) Value {
+	typ := Unify(a)
+	return typ.With(expr.SQL("COALESCE($1)", NodesOf(a)))
+}
+
+// Case is a CASE whose values take their common type; one value more than
+// conditions is the ELSE.
+func (t *Translator) Case(conds []*expr.Node, vals []Value) Value {
+	typ, branches := Unify(vals), make([]*expr.Node, len(vals))
+	for i, v := range vals {
+		if i < len(conds) {
+			branches[i] = expr.SQL("WHEN $1 THEN $2", conds[i], v.Node)
+		} else {
+			branches[i] = expr.SQL("ELSE $1", v.Node)
+		}
+	}
+	return typ.With(expr.SQL("(CASE $1 END)", expr.Join(branches, " ")))
+}

@@ -1,0 +1,219 @@
+package function
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+
+	"dorisgo/doriserr"
+	"dorisgo/sql/expr"
+	"dorisgo/sql/syntax"
+	"dorisgo/value"
+)
+
+var jsonFuncs = map[string]entry{
+	"json_extract":         takes(2, many, jsonExtract).with(ExtractsJSON),
+	"jsonb_extract":        takes(2, many, jsonExtract).with(ExtractsJSON),
+	"json_extract_string":  takes(2, 2, jsonText).with(ExtractsJSON),
+	"jsonb_extract_string": takes(2, 2, jsonText).with(ExtractsJSON),
+	"get_json_string":      takes(2, 2, jsonString).with(ExtractsJSON),
+	"get_json_object":      takes(2, 2, jsonString).with(ExtractsJSON),
+	"json_extract_int":     takes(2, 2, jsonCast(IntType)).with(ExtractsJSON),
+	"jsonb_extract_int":    takes(2, 2, jsonCast(IntType)).with(ExtractsJSON),
+	"get_json_int":         takes(2, 2, jsonCast(IntType)).with(ExtractsJSON),
+	"json_extract_bigint":  takes(2, 2, jsonCast(BigType)).with(ExtractsJSON),
+	"jsonb_extract_bigint": takes(2, 2, jsonCast(BigType)).with(ExtractsJSON),
+	"get_json_bigint":      takes(2, 2, jsonCast(BigType)).with(ExtractsJSON),
+	"json_extract_double":  takes(2, 2, jsonCast(doubleType)).with(ExtractsJSON),
+	"jsonb_extract_double": takes(2, 2, jsonCast(doubleType)).with(ExtractsJSON),
+	"get_json_double":      takes(2, 2, jsonCast(doubleType)).with(ExtractsJSON),
+	"json_unquote":         bare(StringType, `(CASE WHEN $1 LIKE '"%"' AND json_valid($1) THEN json_extract_string($1, '$') ELSE $1 END)`, aText),
+	"json_length": takes(1, 2, func(t *Translator, a []Value) (Value, error) {
+		s := aDocument(t, a[0])
+		if len(a) == 2 {
+			s = jsonPath(t, a, "json_extract")
+		}
+		return Typed(IntType, "CAST(CASE json_type($1) WHEN 'ARRAY' THEN json_array_length($1) WHEN 'OBJECT' THEN len(json_keys($1)) ELSE CASE WHEN $1 IS NOT NULL THEN 1 END END AS INTEGER)", s), nil
+	}),
+	"json_valid": takes(1, 1, func(t *Translator, a []Value) (Value, error) {
+		// The engine's own takes NaN and trailing commas, which a JSON column refuses.
+		return Typed(BoolType, "(CASE WHEN $1 IS NOT NULL THEN json_compact($1) IS NOT NULL END)", AsText(a[0])), nil
+	}),
+
+	"json_extract_largeint": takes(2, 2, jsonCast(largeType)).with(ExtractsJSON),
+	"json_extract_bool":     takes(2, 2, jsonCast(BoolType)).with(ExtractsJSON),
+	"json_extract_isnull":   formula(BoolType, "json_type($1, $2) = 'NULL'", aDocument, aPath).with(ExtractsJSON),
+	"json_exists_path":      formula(BoolType, "json_exists($1, $2)", aDocument, aPath),
+	"json_type":             atPath(StringType, jsonTypeName, aDocument),
+	"json_keys":             atPath(jsonType, "CASE WHEN json_type($1) = 'OBJECT' THEN to_json(json_keys($1)) END", aDocument),
+	"json_contains":         atPath(BoolType, "json_includes(json($1), json($2))", aDocument, aDocument),
+	"json_quote":            formula(StringType, "to_json($1)", aText),
+	"json_parse": takes(1, 1, func(t *Translator, a []Value) (Value, error) {
+		s := AsText(a[0])
+		return Typed(jsonType, "COALESCE($1, CASE WHEN $2 IS NOT NULL THEN $3 END)", AsJSON(a[0]).Node, s, t.Failure(expr.SQL("'json_parse cannot read ' || left($1, 64)", s))), nil
+	}).with(Parses),
+	"json_parse_error_to_null": takes(1, 1, func(_ *Translator, a []Value) (Value, error) { return AsJSON(a[0]), nil }),
+	"json_set":                 takes(3, syntax.MaxDepth, jsonEdit("set")),
+	"json_insert":              takes(3, syntax.MaxDepth, jsonEdit("insert")),
+	"json_replace":             takes(3, syntax.MaxDepth, jsonEdit("replace")),
+	"json_remove":              takes(2, syntax.MaxDepth, jsonEdit("remove")),
+	"json_array":               takes(0, many, jsonArray),
+	"json_object":              takes(0, many, jsonObject),
+}
+
+// jsonTypeName is Doris' name for the type of the document $1.
+const jsonTypeName = "CASE WHEN regexp_full_match(json($1), '-?[0-9]+') THEN " +
+	"CASE WHEN TRY_CAST($1 AS INTEGER) IS NOT NULL THEN 'int' WHEN TRY_CAST($1 AS BIGINT) IS NOT NULL THEN 'bigint' " +
+	"WHEN TRY_CAST($1 AS HUGEINT) IS NOT NULL THEN 'largeint' ELSE 'double' END " +
+	"ELSE replace(replace(lower(json_type($1)), 'varchar', 'string'), 'boolean', 'bool') END"
+
+// atPath is a formula with an optional last argument: the path to the part of $1 that it reads.
+func atPath(typ value.Type, sql expr.Template, params ...parameter) entry {
+	part := "CAST(json_extract($1, $" + expr.Template(strconv.Itoa(len(params)+1)) + ") AS VARCHAR)"
+	return overloaded(formula(typ, sql, params...), formula(typ, expand(sql, part), append(params, aPath)...))
+}
+
+// aDocument is x as a text, NULL unless that is JSON: the engine's functions fail for anything else.
+func aDocument(_ *Translator, x Value) *expr.Node {
+	if x.IsVariant() {
+		return x.Node
+	}
+	s := AsText(x)
+	if x.Type.Kind == value.JSON || x.Null {
+		return s
+	}
+	return expr.SQL("(CASE WHEN json_valid($1) THEN $1 END)", s)
+}
+
+// aPath wants a literal path of the shape that both dialects read alike.
+func aPath(t *Translator, p Value) *expr.Node {
+	if p.Null {
+		return AsText(p)
+	}
+	if p.Literal == nil || !p.Literal.String || !strings.HasPrefix(p.Literal.Text, "$") || strings.Contains(p.Literal.Text, "*") || strings.HasPrefix(p.Literal.Text, "$..") {
+		t.refuse(Unsupported("a JSON path that is computed, has wildcards or does not start with $"))
+		return p.Node
+	}
+	return expr.Quote(respelled.ReplaceAllStringFunc(p.Literal.Text, func(step string) string {
+		if step == ".[" {
+			return "["
+		}
+		if !strings.HasSuffix(step, "]") {
+			return strings.TrimRight(step, " ")
+		}
+		n, _ := strconv.ParseUint(strings.Trim(step, ".[]last- "), 10, 31) // 0 for none
+		return "[#-" + strconv.Itoa(int(n)+1) + "]"
+	}))
+}
+
+// respelled matches the steps [last] and [last-1] of a path, a dot before an index, blanks after a dot, and the quoted keys within which none counts.
+var respelled = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\. +|\.?\[ *last *(?:- *[0-9]+ *)?\]|\.\[`)
+
+func jsonPath(t *Translator, a []Value, fn expr.Template) *expr.Node {
+	if !a[0].Type.IsJSON() && (a[0].Node.Kind == expr.Column || a[0].Node.Kind == expr.Constant) {
+		// This parses a column once, not twice. TRY takes no aggregate or subquery.
+		return expr.SQL("CAST(TRY("+fn+"($1, $2)) AS VARCHAR)", AsText(a[0]), aPath(t, a[1]))
+	}
+	return expr.SQL("CAST("+fn+"($1, $2) AS VARCHAR)", aDocument(t, a[0]), aPath(t, a[1]))
+}
+
+// jsonExtract gives what several paths find as an array.
+func jsonExtract(t *Translator, a []Value) (Value, error) {
+	if len(a) == 2 {
+		return Value{Node: jsonPath(t, a, "json_extract"), Type: jsonType}, nil
+	}
+	found := make([]*expr.Node, len(a)-1)
+	for i, path := range a[1:] {
+		found[i] = jsonPath(t, []Value{a[0], path}, "json_extract")
+		if err := t.Budget.Take(found[i].Size(), "the document of json_extract"); err != nil {
+			return Value{}, err
+		}
+	}
+	return strict(Typed(jsonType, "CAST('[' || list_aggr([$1], 'string_agg', ',') || ']' AS VARCHAR)", found), a[1:]...), nil
+}
+
+// jsonMember is SQL for x as a part of a document, where a text is a string.
+func jsonMember(x Value) *expr.Node {
+	sql := AsJSON(x).Node
+	if x.Class() == TextClass && !x.Type.IsJSON() {
+		sql = expr.SQL("CAST(to_json($1) AS VARCHAR)", x.Node)
+	}
+	return expr.SQL("COALESCE($1, 'null')", sql)
+}
+
+// jsonEdit changes a document at one path after the other. All but a removal have a value for each.
+func jsonEdit(verb string) rule {
+	return func(t *Translator, a []Value) (Value, error) {
+		paths, vals := a[1:], []Value(nil)
+		if verb != "remove" {
+			var err error
+			if paths, vals, err = alternating("json_"+verb, a[1:]); err != nil {
+				return Value{}, err
+			}
+		}
+		doc := AsText(a[0])
+		if a[0].IsVariant() {
+			doc = a[0].Node
+		}
+		for i, path := range paths {
+			member := expr.SQL("''")
+			if vals != nil {
+				member = jsonMember(vals[i])
+			}
+			doc = expr.SQL("json_edit($1, $2, $3, $4)", doc, expr.Quote(verb), AsText(path), member)
+		}
+		return Value{Node: doc, Type: jsonType}, nil
+	}
+}
+
+// jsonAggregate is json_arrayagg of a value, or json_objectagg of a key and a value. Of equal
+// keys any one stays.
+func jsonAggregate(t *Translator, a []Value) (Value, error) {
+	if len(a) == 1 {
+		return Typed(jsonType, "('[' || $1 || ']')", t.agg("string_agg", jsonMember(a[0]), expr.Quote(","))), nil
+	}
+	key := expr.SQL("CAST(to_json($1) AS VARCHAR)", AsText(a[0]))
+	pairs := t.accumulator(expr.Node{}, expr.SQL("list([$1, $2] ORDER BY $1) FILTER (WHERE $1 IS NOT NULL)", key, jsonMember(a[1])))
+	const once = "list_filter($1, lambda __e, __i: __i = 1 OR ($1)[__i - 1][1] <> __e[1])"
+	return Typed(jsonType, "CAST('{' || list_aggr(list_transform("+once+", lambda __e: __e[1] || ':' || __e[2]), 'string_agg', ',') || '}' AS VARCHAR)", pairs), nil
+}
+
+func jsonArray(_ *Translator, a []Value) (Value, error) {
+	return jsonOf("[", each(a, jsonMember), "]")
+}
+
+func jsonObject(t *Translator, a []Value) (Value, error) {
+	if len(a)%2 != 0 {
+		return Value{}, doriserr.New(doriserr.Analysis, "json_object needs a value for each key")
+	}
+	var pairs []*expr.Node
+	for i := 0; i < len(a); i += 2 {
+		key := AsText(a[i])
+		if a[i].Literal == nil && !t.OneRow {
+			key = expr.SQL("COALESCE($1, $2)", key, t.Failure(expr.Quote("a key of json_object is NULL")))
+		}
+		pairs = append(pairs, expr.SQL("CAST(to_json($1) AS VARCHAR) || ':' || $2", key, jsonMember(a[i+1])))
+	}
+	return jsonOf("{", pairs, "}")
+}
+
+// jsonOf joins the entries of a document, without those that are NULL. The engine's own
+// functions would write every fraction as a DOUBLE.
+func jsonOf(opening string, entries []*expr.Node, closing string) (Value, error) {
+	return Typed(jsonType, "('$1' || concat_ws(',', $2) || '$3')", opening, append(entries, expr.Raw("NULL")), closing), nil
+}
+
+// jsonText is jsonString with 'null' for JSON's null, as in Doris and MySQL.
+func jsonText(t *Translator, a []Value) (Value, error) {
+	return Typed(StringType, "COALESCE($1, CASE $2 WHEN 'NULL' THEN 'null' END)", jsonPath(t, a, "json_extract_string"), jsonPath(t, a, "json_type")), nil
+}
+
+func jsonString(t *Translator, a []Value) (Value, error) {
+	return Value{Node: jsonPath(t, a, "json_extract_string"), Type: StringType}, nil
+}
+
+func jsonCast(typ value.Type) rule {
+	return func(t *Translator, a []Value) (Value, error) {
+		return t.Cast(Value{Node: jsonPath(t, a, "json_extract"), Type: jsonType}, typ)
+	}
+}

@@ -1,0 +1,176 @@
+package function
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"dorisgo/doriserr"
+	"dorisgo/sql/expr"
+	"dorisgo/value"
+)
+
+// Session is what functions depend on besides their arguments. The fields are those of translate.Env.
+type Session struct {
+	DB, User, Version                 string
+	ConnectionID                      uint64
+	FoundRows, RowCount, LastInsertID int64
+	Now                               time.Time
+	FeatureLevel                      func() uint32
+	// MaySleep says that the caller waits for sleep().
+	MaySleep bool
+}
+
+// Translator applies the rules to the expressions of one statement.
+type Translator struct {
+	Session
+	Budget *expr.Budget
+	// MemberColumn is the column that has a member of a VARIANT, or nil.
+	MemberColumn func(x Value, key string) *expr.Node
+	// OneRow says that this is an expression of a load, InStep that it is in a step of WITH RECURSIVE.
+	OneRow, InStep bool
+	// Conversions collects those of the current node of a load; nil for none.
+	Conversions *Conversions
+
+	// Refusal is the first error of a conversion, which the node that asked for it returns.
+	Refusal  error
+	Warnings []string
+	// Volatile counts the calls of functions that return a different value each time.
+	Volatile int
+	// Timed says that the statement's time was used.
+	Timed bool
+	// Sleep is the sum of the calls of sleep().
+	Sleep time.Duration
+
+	// draws are the volatile calls of a load's expression.
+	draws []*expr.Node
+	// aggregation belongs to the aggregate function whose rule runs.
+	aggregation Aggregation
+	// lambdas counts those around the current expression.
+	lambdas int
+}
+
+// Conversions are the texts that an operation reads as dates and as integers.
+type Conversions struct{ Dates, Integers []Value }
+
+// note records that x is converted to a type.
+func (c *Conversions) note(x Value, typ value.Type) {
+	if c == nil || x.Literal != nil || ClassOf(elementType(x.Type)) != TextClass {
+		return
+	}
+	switch ClassOf(elementType(typ)) {
+	case DateClass:
+		c.Dates = append(c.Dates, x)
+	case IntegerClass:
+		c.Integers = append(c.Integers, x)
+	}
+}
+
+// now is the time of the statement.
+func (t *Translator) now() time.Time {
+	t.Timed = true
+	return t.Now
+}
+
+// hasLevel reports whether all backends know what a feature level brings.
+func (s *Session) hasLevel(level uint32) bool {
+	return s.FeatureLevel == nil || s.FeatureLevel() >= level
+}
+
+// refuse fails the node that is being translated. It serves conversions, which return no error.
+func (t *Translator) refuse(err error) { t.Refusal = cmp.Or(t.Refusal, err) }
+
+// maxWarnings bounds those of one statement.
+const maxWarnings = 16
+
+// Warn adds a warning for the client, once.
+func (t *Translator) Warn(text string) {
+	if len(t.Warnings) < maxWarnings && !slices.Contains(t.Warnings, text) {
+		t.Warnings = append(t.Warnings, text)
+	}
+}
+
+// Failure fails the statement with a message, SQL for a text; but the errors of a load's row
+// are NULL.
+func (t *Translator) Failure(message *expr.Node) *expr.Node {
+	if t.OneRow {
+		return expr.Raw("NULL")
+	}
+	return expr.New(expr.Node{Kind: expr.Failure}, expr.SQL("error($1)", message))
+}
+
+// draw is a call of a volatile function. The engine allows none within TRY, so in an expression
+// of a load a name stands for it.
+func (t *Translator) draw(call *expr.Node) *expr.Node {
+	if !t.OneRow {
+		return call
+	}
+	t.draws = append(t.draws, call)
+	return expr.SQL("__drawn[$1]", len(t.draws))
+}
+
+// Tried is the final form of a load's expression, which is NULL where it fails.
+func (t *Translator) Tried(x *expr.Node) *expr.Node {
+	x = expr.Optional("TRY($1)", x)
+	if x == nil || t.draws == nil {
+		return x
+	}
+	return expr.Let("__drawn", expr.SQL("row($1)", t.draws), x)
+}
+
+// Unsupported refuses by name.
+func Unsupported(format string, args ...any) error {
+	return doriserr.New(doriserr.Unsupported, "%s is not supported", fmt.Sprintf(format, args...))
+}
+
+// FailureAbout is failure with the start of a text in the middle of the message.
+func (t *Translator) FailureAbout(before string, text *expr.Node, after string) *expr.Node {
+	return t.Failure(expr.SQL("$1 || left($2, 64) || $3", expr.Quote(before), text, expr.Quote(after)))
+}
+
+var sessionFuncs = map[string]entry{
+	"database": takes(0, 0, currentDB), "schema": takes(0, 0, currentDB),
+	"version":         takes(0, 0, func(t *Translator, _ []Value) (Value, error) { return StringLiteral(t.Version) }),
+	"user":            takes(0, 0, currentUser),
+	"current_user":    takes(0, 0, currentUser),
+	"session_user":    takes(0, 0, currentUser),
+	"system_user":     takes(0, 0, currentUser),
+	"connection_id":   takes(0, 0, func(t *Translator, _ []Value) (Value, error) { return Constant(t.ConnectionID) }),
+	"current_catalog": takes(0, 0, func(*Translator, []Value) (Value, error) { return StringLiteral("internal") }),
+	"found_rows":      takes(0, 0, func(t *Translator, _ []Value) (Value, error) { return Constant(t.FoundRows) }),
+	"row_count":       takes(0, 0, func(t *Translator, _ []Value) (Value, error) { return Constant(t.RowCount) }),
+	"sleep":           takes(1, 1, sleep),
+	"last_insert_id":  takes(0, 0, func(t *Translator, _ []Value) (Value, error) { return Constant(t.LastInsertID) }),
+}
+
+func currentDB(t *Translator, _ []Value) (Value, error) {
+	if t.DB == "" {
+		return Null, nil
+	}
+	return StringLiteral(t.DB)
+}
+
+func currentUser(t *Translator, _ []Value) (Value, error) { return StringLiteral(t.User) }
+
+// maxSleep keeps the sum of all calls from overflowing.
+const maxSleep = 365 * 24 * time.Hour
+
+// sleep leaves the waiting to the caller: in the engine it would hold a thread that
+// other queries need. Its value is 1, as in Doris.
+func sleep(t *Translator, a []Value) (Value, error) {
+	t.Volatile++
+	if a[0].Null {
+		return t.Cast(Null, IntType)
+	}
+	if !t.MaySleep {
+		return Value{}, Unsupported("sleep outside a SELECT that returns rows to the client")
+	}
+	seconds, err := strconv.ParseFloat(LiteralText(t.Number(a[0])), 64)
+	if err != nil || seconds < 0 {
+		return Value{}, doriserr.New(doriserr.Analysis, "the argument of sleep must be a constant number of seconds, 0 or more")
+	}
+	t.Sleep = min(t.Sleep+time.Duration(min(seconds, maxSleep.Seconds())*float64(time.Second)), maxSleep)
+	return integerLiteral("1"), nil
+}

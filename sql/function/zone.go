@@ -1,0 +1,172 @@
+package function
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"dorisgo/sql/expr"
+	"dorisgo/value"
+)
+
+// DuckDB knows time zones only through an extension that is not linked. The offsets of the
+// session's zone come from zone_offset, a function of package duck, unless there are few
+// enough to write into the statement: the engine then needs no call, and backends of earlier
+// releases, which lack the function, can answer.
+
+const (
+	// maxOffsets is more than any zone has that has given up summer time.
+	maxOffsets = 100
+	// maxOffsetText bounds how much text the offsets of one call repeat.
+	maxOffsetText = 32 << 10
+)
+
+type offset struct {
+	// from is the first second of the offset since 1970, in UTC.
+	from    int64
+	seconds int
+}
+
+// offsets are all offsets that a zone ever has, or nil if there are more than maxOffsets.
+func offsets(loc *time.Location) (out []offset) {
+	at := time.UnixMicro(value.MinDateTime).In(loc)
+	for range maxOffsets {
+		_, seconds := at.Zone()
+		out = append(out, offset{at.Unix(), seconds})
+		// In a leap year that follows a rule, the end may be the time that was asked about.
+		if _, at = at.ZoneBounds(); at.IsZero() {
+			return out
+		}
+	}
+	return nil
+}
+
+// offsetAt is SQL for the session's offset in seconds at when, SQL for seconds since 1970:
+// in UTC, or with local on the zone's clocks. Of a time that these show twice the first
+// counts, and one that they skip is the instant of the jump.
+func (t *Translator) offsetAt(when *expr.Node, local bool) *expr.Node {
+	list := offsets(t.Now.Location())
+	switch {
+	case len(list) == 1:
+		return expr.Raw(strconv.Itoa(list[0].seconds))
+	case list == nil || len(list)*when.Size() > maxOffsetText:
+		return expr.SQL("zone_offset($1, $2, $3)", when, t.zone(), strconv.FormatBool(local))
+	}
+	var branches []*expr.Node
+	for i := len(list) - 1; i > 0; i-- {
+		o, before := list[i], list[i-1].seconds
+		from, seconds := o.from, expr.Raw(strconv.Itoa(o.seconds))
+		if local {
+			from += int64(before)
+			if o.seconds > before {
+				seconds = expr.SQL("least($1, $2 - ($3))", o.seconds, when, o.from)
+			}
+		}
+		branches = append(branches, expr.SQL("WHEN $1 >= $2 THEN $3", when, from, seconds))
+	}
+	return expr.SQL("(CASE $1 ELSE $2 END)", expr.Join(branches, " "), list[0].seconds)
+}
+
+// utcMicros is SQL for the microseconds since 1970 of a timestamp in the session's zone.
+func (t *Translator) utcMicros(stamp *expr.Node) *expr.Node {
+	offset := t.offsetAt(expr.SQL("epoch_us(date_trunc('second', $1)) // 1000000", stamp), true)
+	return expr.SQL("(epoch_us($1) - $2 * CAST(1000000 AS BIGINT))", stamp, offset)
+}
+
+// localTimestamp is SQL for the timestamp in the session's zone of n, a count of 10^-scale seconds
+// since 1970; NULL before that, and after the year 9999.
+func (t *Translator) localTimestamp(n *expr.Node, scale uint8) *expr.Node {
+	seconds := n
+	if scale > 0 {
+		seconds = expr.SQL("$1 // $2", n, powerOfTen(scale))
+	}
+	return expr.SQL("(CASE WHEN $1 >= 0 AND $2 <= "+lastSecond+" + 86400 THEN in_calendar(make_timestamp($1 * $4 + $3 * CAST(1000000 AS BIGINT))) END)",
+		n, seconds, t.offsetAt(seconds, false), powerOfTen(value.MaxDateTimeScale-scale))
+}
+
+// unixTimestamp is seconds since 1970 of a date in the session's zone, with the
+// fraction digits of its type; 0 for one before.
+func unixTimestamp(t *Translator, a []Value) (Value, error) {
+	if len(a) == 0 {
+		return Constant(t.now().Unix())
+	}
+	if len(a) == 2 {
+		s, err := t.Call("str_to_date", a)
+		if err != nil {
+			return Value{}, err
+		}
+		if s.Class() == TimeClass { // without a date it lies before 1970, not in the current day
+			s = Typed(datetime(s.Type.Scale), "(TIMESTAMP '0001-01-01' + to_microseconds($1))", s.Node)
+		}
+		a = []Value{s}
+	}
+	m := t.temporal(a[0])
+	micros := notNegative(t.utcMicros(timestampOf(m).Node))
+	scale := int(scaleOf(m.Type))
+	if scale == 0 {
+		return Typed(BigType, "($1 // 1000000)", micros), nil
+	}
+	// The year 9999 has 12 digits.
+	typ := DecimalType(12+scale, scale)
+	return Typed(typ, "CAST(CAST($1 AS DECIMAL(18,0)) * CAST('0.000001' AS DECIMAL(6,6)) AS $2)", micros, typ), nil
+}
+
+// fromUnixtime is a text in the session's zone. It has the fraction digits of a DECIMAL, and
+// six for a DOUBLE or a text that has a fraction.
+func fromUnixtime(t *Translator, a []Value) (Value, error) {
+	n := t.Number(a[0])
+	var stamp *expr.Node
+	switch n.Class() {
+	case DecimalClass:
+		stamp = t.localTimestamp(expr.SQL("CAST(TRY_CAST($1 AS DECIMAL(18,6)) * CAST(1000000 AS DECIMAL(20,0)) AS BIGINT)", n.Node), value.MaxDateTimeScale)
+	case FloatClass:
+		stamp = t.localTimestamp(expr.SQL("TRY_CAST($1 * 1000000 AS BIGINT)", n.Node), value.MaxDateTimeScale)
+	default:
+		stamp = t.localTimestamp(expr.SQL("TRY_CAST($1 AS BIGINT)", n.Node), 0)
+	}
+	if len(a) == 2 && a[1].Null {
+		return NullOf(StringType), nil
+	}
+	if len(a) == 2 {
+		return Value{Node: t.formatArg(a[1], dateSpecs).write(stamp), Type: StringType}, nil
+	}
+	if n.Class() == FloatClass {
+		return Typed(StringType, "replace($1, '.000000', '')", AsText(Value{Node: stamp, Type: datetime(value.MaxDateTimeScale)})), nil
+	}
+	return Value{Node: AsText(Value{Node: stamp, Type: datetime(min(n.Type.Scale, value.MaxDateTimeScale))}), Type: StringType}, nil
+}
+
+// lastSecond ends the year 9999.
+const lastSecond = "253402300799"
+
+func powerOfTen(n uint8) *expr.Node {
+	return expr.SQL("CAST(1$1 AS BIGINT)", strings.Repeat("0", int(n)))
+}
+
+// fromEpoch makes a DATETIME in the session's zone of a count of 10^-scale seconds since 1970.
+func fromEpoch(scale uint8) entry {
+	return takes(1, 1, func(t *Translator, a []Value) (Value, error) {
+		return Value{Node: t.localTimestamp(t.long(a[0]), scale), Type: datetime(scale)}, nil
+	})
+}
+
+// toEpoch is the inverse of fromEpoch.
+func toEpoch(scale uint8) entry {
+	return takes(1, 1, func(t *Translator, a []Value) (Value, error) {
+		return Typed(BigType, "($1 // $2)", t.utcMicros(aTimestamp(t, a[0])), powerOfTen(value.MaxDateTimeScale-scale)), nil
+	})
+}
+
+// convertZone moves a date from one time zone to another; NULL if one is unknown.
+func convertZone(t *Translator, a []Value) (Value, error) {
+	m := t.temporal(a[0])
+	return Typed(datetime(scaleOf(m.Type)), "CAST(convert_zone(strftime($1, '%Y-%m-%d %H:%M:%S.%f'), $2, $3) AS TIMESTAMP)", timestampOf(m).Node, t.zoneName(a[1]), t.zoneName(a[2])), nil
+}
+
+// zoneName is SQL for the name of a zone. SYSTEM is the frontend's, as in SET time_zone, whichever backend computes.
+func (t *Translator) zoneName(x Value) *expr.Node {
+	if x.Literal != nil && !strings.EqualFold(strings.TrimSpace(x.Literal.Text), "SYSTEM") {
+		return AsText(x)
+	}
+	return expr.SQL(`regexp_replace($1, '(?i)^\s*system\s*$', $2)`, AsText(x), expr.Quote(value.SystemZone()))
+}

@@ -1,0 +1,6 @@
+// Package logical is the planner's view of a statement: a tree of queries over sources, whose clauses
+// are nodes of package expr. Package translate builds it.
+//
+// Tree.Analyze finds what the statement needs of each table (push.go, match.go, search.go), and Tree.Cut
+// takes it apart into fragments for several backends (cut.go, leaf.go). Package query/plan places those.
+package logical

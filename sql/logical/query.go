@@ -1,0 +1,235 @@
+package logical
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"dorisgo/doriserr"
+	"dorisgo/sql/expr"
+	"dorisgo/sql/function"
+	"dorisgo/sql/syntax"
+	"dorisgo/value"
+)
+
+// Query is a SELECT, a set operation or VALUES.
+type Query struct {
+	With  []*CTE
+	Items []Item
+	// A SELECT has these clauses, nil for none.
+	Distinct        bool
+	From, Group     *expr.Node
+	Where           []*expr.Node
+	Having, Qualify *expr.Node
+	// A set operation has two arms, With an op such as UNION ALL between them.
+	Arms  []*Query
+	Op    string
+	Order []expr.Order
+	Limit *Limit
+	// SortAll keeps DuckDB 1.5.6 from using its top-*expr.Node operator. That drops rows in scans below outer
+	// joins too, whose partners then get NULLs and come first. In the arms of a UNION, it cuts its bound
+	// to the width of each scan's integers. Correlated queries never use it.
+	SortAll bool
+	// SortsOutside says that the ORDER BY of a UNION has expressions, which need a SELECT around it.
+	SortsOutside bool
+
+	// Sources are those whose columns the query can name. Joined also has those that a semi join hides.
+	Sources, Joined []*Source
+	// conditions are its WHERE and the ON of its joins.
+	conditions []condition
+	// Keys are the expressions of GROUP BY; Sets says that they make several grouping sets.
+	Keys          []*expr.Node
+	Grouped, Sets bool
+	// Windows has the PARTITION BY of each window function.
+	Windows [][]*expr.Node
+	// derived says that the query stands in a FROM, Compared that it follows IN, ANY or ALL.
+	derived, Compared bool
+	// Readers counts the mentions of a CTE.
+	Readers int
+	// Volatile says that the query must run as it is written, in one place.
+	Volatile bool
+	// Wanted are the output columns that are used; nil is all.
+	Wanted map[int]bool
+	// Exploded says that it has lateral views, or an arm or a derived table has.
+	Exploded bool
+
+	views []*lateral
+	// early has the indexes of the columns that were added for what its readers hoist, by expression.
+	early map[expr.ID]int
+	// clientNames says that the columns carry their names for clients, not c0, c1, ...
+	clientNames, linked bool
+	planning
+	// tables are those in its own FROM, matches what its conditions say of them.
+	tables  []*TableRef
+	matches []match
+	// uses is what its own clauses refer to; link fills it in.
+	uses
+	// within is the query and all that it contains, outer the queries around it whose
+	// columns these use; survey fills both in.
+	within, outer []*Query
+}
+
+// Limit is LIMIT and OFFSET, each up to MaxLimit.
+type Limit struct{ Count, Offset int64 }
+
+// MaxLimit is more rows than any table has, and still a BIGINT for DuckDB.
+const MaxLimit = 1 << 62
+
+// firstRows is a limit of all rows that the query's looks at, nil for none.
+func (q *Query) firstRows() *Limit {
+	if q.Limit == nil || q.Limit.Count >= MaxLimit-q.Limit.Offset {
+		return nil
+	}
+	return &Limit{Count: q.Limit.Count + q.Limit.Offset}
+}
+
+// Item is one output column.
+type Item struct {
+	function.Value
+	Name string
+	// Named says that name is an alias or a column and not the expression's text.
+	Named bool
+	// Generated says that it is a column of a subquery whose name is such a text.
+	Generated          bool
+	DB, Table, OrgName string
+	From               *Column
+	// Star is the one that stands for it, or nil.
+	Star *syntax.Star
+	// as is the type that a UNION wants; Invalid for the expression's own.
+	as value.Type
+	// Inherited is Column.inherited, for the result of a recursion.
+	Inherited func() Analysis
+}
+
+// Converted is the column's expression, in the type that its UNION wants.
+func (it *Item) Converted() *expr.Node {
+	if it.as.Kind != value.Invalid && !it.Null {
+		return function.Convert(it.Value, it.as)
+	}
+	if it.Null && it.Type.Kind != value.Invalid {
+		return function.NullOf(it.Type).Node
+	}
+	return it.Node
+}
+
+// values are the expressions of the select list.
+func (q *Query) values() []*expr.Node {
+	list := make([]*expr.Node, len(q.Items))
+	for i := range q.Items {
+		list[i] = q.Items[i].Converted()
+	}
+	return list
+}
+
+// CTE is a named subquery of WITH.
+type CTE struct {
+	Name  string
+	Query *Query
+}
+
+// condition is a WHERE or ON.
+type condition struct {
+	node *expr.Node
+	// drops are the sources whose rows have no effect unless they meet the condition;
+	// filters are those of them for which no earlier join makes rows of NULLs.
+	drops, filters []*Source
+}
+
+// Require notes a WHERE or ON, which may be nil, and the sources whose rows it drops.
+func (q *Query) Require(cond *expr.Node, drops []*Source) {
+	q.conditions = append(q.conditions, condition{cond, slices.Clone(drops), Unpadded(drops)})
+}
+
+func (q *Query) correlated() bool { return len(q.outer) > 0 }
+
+// transparent reports whether a rule may reach into a query on behalf of one reader.
+func (q *Query) transparent() bool { return q.Readers < 2 && q.Limit == nil && !q.Volatile }
+
+// separates reports whether rows with different values of an expression never meet in a
+// group or a window.
+func (q *Query) separates(x *expr.Node) bool {
+	if q.Grouped && !slices.ContainsFunc(q.commonKeys(), x.Equal) {
+		return false
+	}
+	return !slices.ContainsFunc(q.Windows, func(partition []*expr.Node) bool { return !slices.ContainsFunc(partition, x.Equal) })
+}
+
+// commonKeys are expressions that have one value in every group.
+func (q *Query) commonKeys() []*expr.Node {
+	if q.Sets {
+		return nil
+	}
+	return slices.Clip(q.Keys)
+}
+
+// selects are the arms of a chain of UNION ALL, or else the query itself.
+func (q *Query) selects() []*Query {
+	if q.Op != "UNION ALL" {
+		return []*Query{q}
+	}
+	return append(q.Arms[0].selects(), q.Arms[1].selects()...)
+}
+
+// Want makes column i of q have type typ, where that needs a cast: DuckDB
+// finds the common type of numbers, but makes no text of anything.
+func (q *Query) Want(i int, typ value.Type) {
+	for _, a := range q.Arms {
+		a.Want(i, typ)
+	}
+	if q.Arms != nil || typ.Kind == value.Invalid {
+		return
+	}
+	it := &q.Items[i]
+	if it.Null {
+		it.Type = typ
+		return
+	}
+	if it.NeedsCast(typ) {
+		it.as = typ
+	}
+}
+
+// show adds a column to a query, with the expression that of gives for each SELECT in it.
+func (q *Query) show(typ value.Type, of func(*Query) *expr.Node) {
+	for _, arm := range q.Arms {
+		arm.show(typ, of)
+	}
+	x := SetColumn(len(q.Items))
+	if q.Arms == nil {
+		x = of(q)
+	}
+	q.Items = append(q.Items, Item{Value: function.Value{Node: x, Type: typ}})
+}
+
+// SetColumn is column i of a set operation.
+func SetColumn(i int) *expr.Node { return expr.SQL("#$1", i+1) }
+
+// output is column i of a query as the one around it reads it.
+func (q *Query) output(i int) *Column {
+	return &Column{Ident: expr.Ident("c" + strconv.Itoa(i)), Type: q.Items[i].Type, Query: q, Index: i}
+}
+
+// Derive makes a derived table of a query, and returns its columns for the query around it.
+func (q *Query) Derive(names []string) ([]*Column, error) {
+	if names != nil && len(names) != len(q.Items) {
+		return nil, doriserr.New(doriserr.Analysis, "The column list of a derived table has %d names for %d columns", len(names), len(q.Items))
+	}
+	cols := make([]*Column, len(q.Items))
+	seen := map[string]bool{}
+	for i, it := range q.Items {
+		name := it.Name
+		if names != nil {
+			name = names[i]
+		}
+		if seen[strings.ToLower(name)] {
+			return nil, doriserr.New(doriserr.Analysis, "Duplicate column name '%s'", name)
+		}
+		seen[strings.ToLower(name)] = true
+		c := q.output(i)
+		c.Name, c.Generated = name, names == nil && (!it.Named || it.Generated)
+		c.computed, c.Times, cols[i] = !it.Declared, function.SpellsTime(it.Value), c
+	}
+	q.fence(cols)
+	q.derived, q.Wanted, q.early = true, map[int]bool{}, map[expr.ID]int{}
+	return cols, nil
+}

@@ -1,0 +1,147 @@
+package logical
+
+import (
+	"slices"
+	"strconv"
+
+	"dorisgo/internal/fulltext"
+	"dorisgo/meta"
+	"dorisgo/sql/expr"
+	"dorisgo/sql/partition"
+	"dorisgo/sql/printer"
+	"dorisgo/value"
+)
+
+// TableRef is one mention of a table.
+type TableRef struct {
+	// Name is what SQL calls the relation.
+	Name string
+	// DB is the database, as the client or the session named it.
+	DB    string
+	Table *meta.Table
+	// Files is set if the rows are those of a table function.
+	Files *FileCall
+	// Uncommitted is set if the rows are those that the open transaction has written to the
+	// table: of a UNIQUE KEY table one for each key, deletes included.
+	Uncommitted bool
+	// Columns are the indexes in Table.Columns that SQL uses, ascending; at
+	// least one, so that the relation has rows.
+	Columns []int
+	// Paths are further columns of the relation, which follow these: parts of VARIANT columns.
+	Paths []value.Column
+	// Partitions are the names in PARTITION (...), nil for all.
+	Partitions []string
+	// Tablets are the ids in TABLET (...), nil for all.
+	Tablets []int64
+	// Filters are conditions on its columns alone. Rows that fail one have no effect on the result.
+	// The statement still has them: a backend may send too many rows, never too few.
+	Filters []*expr.Node
+	// Pushed is " WHERE …" for SELECT * FROM Name, or nothing: of the table's rows SQL
+	// needs no others.
+	Pushed string
+	// First is ORDER BY and LIMIT to put behind Pushed, or nothing.
+	First string
+	// Among maps a column's index to the only values, as text, that it has in rows that SQL needs.
+	Among map[int][]string
+	// Limits are what the partition columns lie within in those rows, by index.
+	Limits map[int][]partition.Limit
+	// Words is what those rows have in their indexed texts, nil if nothing is known.
+	Words *fulltext.Condition
+	// Keeps is a guess at the share of the rows that Pushed leaves.
+	Keeps float64
+	// Matches say which rows of other tables its rows need to have an effect.
+	Matches []Match
+
+	// number is its index in Tree.Tables.
+	number int
+	paths  []tablePath
+}
+
+// Stored are the columns of the relation.
+func (r *TableRef) Stored() []value.Column {
+	cols := make([]value.Column, len(r.Columns))
+	for n, c := range r.Columns {
+		cols[n] = r.Table.Columns[c].Stored()
+	}
+	return append(cols, r.Paths...)
+}
+
+// FileCall is a call of the table function local() or s3().
+type FileCall struct {
+	// Function and the keys of Properties are in lower case. The values include secrets.
+	Function   string
+	Properties map[string]string
+	// Limit is how many rows are enough for the statement, 0 if it needs all.
+	Limit int64
+
+	// Env.Files sets the rest: the columns, the backend that has the files (0 for any), and
+	// the time zone in which they are read.
+	Table    *meta.Table
+	Backend  int64
+	TimeZone string
+}
+
+// Scan adds a mention of a table, and returns it as a source and as a part of FROM.
+func (t *Tree) Scan(ref *TableRef) (*Source, *expr.Node) {
+	ref.Name, ref.number = "__t"+strconv.Itoa(len(t.Tables)), len(t.Tables)
+	t.Tables = append(t.Tables, ref)
+	src, visible := &Source{DB: ref.DB, Ident: expr.Ident(ref.Name)}, len(ref.Table.Visible())
+	for i, c := range ref.Table.Columns {
+		src.Columns = append(src.Columns, &Column{Name: c.Name, Ident: expr.Ident(c.Name), Type: c.Type, Table: ref, Index: i, Hidden: i >= visible && ref.Files == nil})
+	}
+	return src, expr.Refer(ref.Name, ref)
+}
+
+// Quoted is what SQL calls a column of the relation, by its index in Table.Columns.
+func (r *TableRef) Quoted(column int) string {
+	return printer.String(expr.SQL("$1.$2", expr.Ident(r.Name), expr.Ident(r.Table.Columns[column].Name)))
+}
+
+// ColumnIndex is the index in Table.Columns of a node that is one of them.
+func (r *TableRef) ColumnIndex(n *expr.Node) (int, bool) {
+	if c := ColumnOf(n); c != nil && c.Table != nil && c.Table.number == r.number && c.Path == "" {
+		return c.Index, true
+	}
+	return 0, false
+}
+
+// finish sums up what the rules have found.
+func (r *TableRef) finish(indexes bool) {
+	if r.Columns == nil {
+		r.Columns = []int{narrowest(r.Table)}
+	}
+	slices.Sort(r.Columns)
+	r.Columns, r.Paths, r.Keeps = slices.Compact(r.Columns), r.usedPaths(), 1
+	for _, f := range r.Filters {
+		r.Keeps *= selectivity(f)
+		r.noteValues(f)
+		r.noteLimits(f)
+	}
+	if indexes {
+		r.Words = r.words()
+	}
+	r.Pushed = printer.String(expr.Optional(" WHERE $1", expr.Join(r.Filters, " AND ")))
+}
+
+// narrowest is the column that costs least to read.
+func narrowest(t *meta.Table) int {
+	best := 0
+	for i, c := range t.Columns {
+		if w, b := c.Type.Width(), t.Columns[best].Type.Width(); w > 0 && (b == 0 || w < b) {
+			best = i
+		}
+	}
+	return best
+}
+
+// ReadsRowByRow reports whether a query makes at most one row of each row of one table, in no order.
+func (q *Query) ReadsRowByRow() bool {
+	return len(q.tables) == 1 && len(q.Sources) == 1 && q.children == nil && !q.Grouped && !q.Distinct && q.Windows == nil && q.Order == nil
+}
+
+// limitFiles notes the LIMIT of a statement that only looks at the first rows of some files.
+func (t *Tree) limitFiles(q *Query) {
+	if len(t.Tables) == 1 && t.Tables[0].Files != nil && q.ReadsRowByRow() && q.Where == nil && q.Qualify == nil && q.Limit != nil && q.Limit.Offset == 0 {
+		t.Tables[0].Files.Limit = max(q.Limit.Count, 1)
+	}
+}

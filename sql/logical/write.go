@@ -1,0 +1,170 @@
+package logical
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"dorisgo/sql/expr"
+	"dorisgo/sql/function"
+	"dorisgo/sql/printer"
+)
+
+// writer arranges the queries of one fragment as nodes for the printer.
+type writer struct {
+	cut *cutter
+	at  place
+	// written has what stands for each query and CTE that the fragment mentions.
+	written map[any]*expr.Node
+}
+
+// place is a kind of fragment. Only the root has WITH: the others repeat what they need of it.
+type place uint8
+
+const (
+	inRoot place = iota
+	inShared
+	inLeaf
+)
+
+func (w *writer) query(q *Query) *expr.Node {
+	c := w.cut
+	if w.at == inLeaf && c.shared[q] == nil && q.shareable() {
+		own := c.writer(inShared)
+		f, _ := own.fragment(own.query(q)) // Cut looks at the budget
+		c.shared[q] = c.add(f)
+	}
+	if c.shared[q] != nil {
+		return expr.SQL("SELECT * FROM $1", c.shared[q])
+	}
+	if c.distribute != nil && w.at != inLeaf {
+		rest, ok := c.divide(q)
+		if ok {
+			return w.with(q, w.resolve(rest))
+		}
+	}
+	return w.with(q, w.uncut(q))
+}
+
+// uncut writes a query as it is; those within it may still be cut.
+func (w *writer) uncut(q *Query) *expr.Node {
+	switch {
+	case q.SortsOutside:
+		return expr.SQL("SELECT * FROM ($1)$2", w.union(q), q.tail())
+	case q.Arms != nil:
+		return expr.SQL("$1$2", w.union(q), q.tail())
+	}
+	return w.resolve(q.selectOf(q.values(), q.clauses(), q.tail()))
+}
+
+func (w *writer) union(q *Query) *expr.Node {
+	parts := make([]*expr.Node, len(q.Arms))
+	for i, a := range q.Arms {
+		a.clientNames = q.clientNames
+		for c := range a.Items {
+			a.Items[c].Name = q.Items[c].Name
+		}
+		parts[i] = w.query(a)
+		if a.Order != nil || a.Limit != nil || a.With != nil || a.Arms != nil && (i > 0 || strings.HasPrefix(q.Op, "INTERSECT")) {
+			parts[i] = expr.SQL("($1)", parts[i])
+		}
+	}
+	return expr.Join(parts, " "+q.Op+" ")
+}
+
+// with puts WITH before a query: all of it, or what the leaves have left of it.
+func (w *writer) with(q *Query, body *expr.Node) *expr.Node {
+	var list []*expr.Node
+	for _, c := range slices.Backward(q.With) {
+		if w.at == inRoot && (w.cut.distribute == nil || w.written[c] != nil) {
+			w.written[c.Query] = w.query(c.Query)
+			list = append(list, expr.SQL("$1 AS ($2)", expr.Ident(c.Name), expr.Refer(c.Name, c.Query)))
+		}
+	}
+	if list == nil {
+		return body
+	}
+	slices.Reverse(list)
+	return expr.SQL("WITH $1 $2", list, body)
+}
+
+// clauses are those between the select list and ORDER BY.
+func (q *Query) clauses() *expr.Node { return expr.SQL("$1$2", q.rows(), q.after()) }
+
+func (q *Query) rows() *expr.Node {
+	return expr.SQL("$1$2", expr.Optional(" FROM $1", q.From), expr.Optional(" WHERE $1", expr.Join(q.Where, " AND ")))
+}
+
+func (q *Query) after() *expr.Node {
+	return expr.SQL("$1$2$3", expr.Optional(" GROUP BY $1", q.Group), expr.Optional(" HAVING $1", q.Having), expr.Optional(" QUALIFY $1", q.Qualify))
+}
+
+// fragment prints a query that the writer has arranged. The error says that it is too much for the engine.
+func (w *writer) fragment(n *expr.Node) (*Fragment, error) {
+	f := &Fragment{}
+	p := printer.Printer{Limit: w.cut.budget, Resolve: func(ref any) *expr.Node {
+		switch ref := ref.(type) {
+		case *TableRef:
+			f.Tables = append(f.Tables, ref.number)
+			return expr.Ident(ref.Name)
+		case *Fragment:
+			f.Inputs = append(f.Inputs, ref)
+			return expr.Ident(ref.Name)
+		}
+		return w.written[ref]
+	}}
+	f.SQL = p.Print(n)
+	w.cut.budget -= len(f.SQL)
+	slices.Sort(f.Tables)
+	f.Tables, f.Inputs = slices.Compact(f.Tables), unique(f.Inputs)
+	return f, p.Check()
+}
+
+// resolve arranges the queries that a node refers to, and returns the node.
+func (w *writer) resolve(n *expr.Node) *expr.Node {
+	for _, ref := range usesOf(n).refs {
+		switch c, named := ref.(*CTE); {
+		case w.written[ref] != nil, w.cut.budget < 0:
+		case !named:
+			w.written[ref] = w.query(ref.(*Query))
+		case w.at == inRoot:
+			w.written[ref] = expr.Ident(c.Name)
+		default:
+			w.written[ref] = expr.SQL("($1)", w.query(c.Query))
+		}
+	}
+	return n
+}
+
+func (q *Query) selectOf(values []*expr.Node, clauses, tail *expr.Node) *expr.Node {
+	return expr.SQL("SELECT $1$2$3$4", function.DistinctWord(q.Distinct), q.labeled(values), clauses, tail)
+}
+
+// labeled gives values the names of the query's columns, in place.
+func (q *Query) labeled(values []*expr.Node) []*expr.Node {
+	for i, x := range values {
+		name := q.Items[i].Name
+		if !q.clientNames {
+			name = "c" + strconv.Itoa(i)
+		}
+		values[i] = expr.SQL("$1 AS $2", x, expr.Ident(name))
+	}
+	return values
+}
+
+// tail is ORDER BY and LIMIT.
+func (q *Query) tail() *expr.Node {
+	tail := expr.Optional(" ORDER BY $1", expr.OrderList(q.Order))
+	if q.Limit == nil {
+		return tail
+	}
+	tail = expr.SQL("$1 LIMIT $2", tail, q.Limit.Count)
+	if q.SortAll && !q.correlated() {
+		// The operator needs a constant, and a UNION takes no subquery here.
+		tail = expr.SQL("$1 + CAST(floor(random()) AS BIGINT)", tail)
+	}
+	if q.Limit.Offset > 0 {
+		tail = expr.SQL("$1 OFFSET $2", tail, q.Limit.Offset)
+	}
+	return tail
+}

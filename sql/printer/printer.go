@@ -1,0 +1,125 @@
+// Package printer writes the nodes of package expr as SQL for DuckDB. Nothing reads that text but the
+// engine: what a caller needs to know of it, the printer notes while it writes.
+package printer
+
+import (
+	"math"
+	"strings"
+
+	"dorisgo/sql/expr"
+)
+
+// Nothing interrupts the engine while it plans, so SQL that would take it more than a few seconds is
+// refused. The numbers were measured with DuckDB 1.5.6.
+const (
+	// maxEffort bounds the operators and calls. The planner's time for one grows with the square of
+	// its depth, so at depth n it counts 1 + n²/unit times.
+	maxEffort = 1 << 16
+	unit      = 36 * 36
+	// subqueryEffort is what each copy of a subquery counts.
+	subqueryEffort = 32
+)
+
+// Printer writes one statement or expression.
+type Printer struct {
+	// Limit is the length at which it gives up.
+	Limit int
+	// Resolve returns what stands for the Ref of an expr.Reference: a name or a query.
+	Resolve func(ref any) *expr.Node
+
+	out    strings.Builder
+	effort int
+}
+
+// String is the SQL of an expression without subqueries.
+func String(n *expr.Node) string { return (&Printer{Limit: math.MaxInt}).Print(n) }
+
+// Print returns the SQL of a node. It is incomplete if it is longer than the limit.
+func (p *Printer) Print(n *expr.Node) string {
+	p.write(n, 0)
+	return p.out.String()
+}
+
+// Check refuses what was printed if it is too long, or too much for the engine's planner.
+func (p *Printer) Check() error {
+	switch {
+	case p.out.Len() > p.Limit:
+		return expr.TooComplex("subqueries and functions are repeated too often")
+	case p.effort > maxEffort*unit:
+		return expr.TooComplex("its operators and calls count as %d, more than %d: shorten long chains such as a + b + …, "+
+			"or join a table in place of a long list of conditions", p.effort/unit, maxEffort)
+	}
+	return nil
+}
+
+func (p *Printer) write(n *expr.Node, depth int) {
+	if n == nil || p.out.Len() > p.Limit {
+		return
+	}
+	switch n.Kind {
+	case expr.Word:
+		p.out.WriteString(n.Name)
+	case expr.Text:
+		p.text(n.Name)
+	case expr.Identifier:
+		p.identifier(n.Name)
+	case expr.Form:
+		p.form(n, depth)
+	case expr.List:
+		p.list(n, depth)
+	case expr.Reference:
+		target := p.Resolve(n.Ref)
+		if target.Kind != expr.Identifier {
+			p.effort += subqueryEffort * unit
+		}
+		p.write(target, depth)
+	default:
+		p.write(n.Body(), depth)
+	}
+}
+
+func (p *Printer) form(n *expr.Node, depth int) {
+	args, layout := n.Parts()
+	if n.Has(expr.Columns|expr.References) || n.Uses(0) || n.Lambdas() > 0 { // constants are cheap
+		p.effort += layout.Calls * (unit + depth*depth)
+	}
+	if layout.IsCase {
+		depth = 0 // the search for common subexpressions, which is what takes the time, stops here
+	}
+	for _, h := range layout.Holes {
+		p.out.WriteString(h.Before)
+		p.write(args[h.Arg], depth+h.Depth)
+	}
+	p.out.WriteString(layout.End)
+}
+
+func (p *Printer) list(n *expr.Node, depth int) {
+	parts, _ := n.Parts()
+	p.write(parts[0], depth)
+	for _, part := range parts[1:] {
+		if n.Name == " || " { // a chain is as deep as it is long
+			depth++
+			p.effort += depth * depth
+		}
+		p.out.WriteString(n.Name)
+		p.write(part, depth)
+	}
+}
+
+// text takes NUL from a function, since the engine's parser ends there.
+func (p *Printer) text(s string) {
+	quoted := "'" + strings.ReplaceAll(s, "'", "''") + "'"
+	if strings.IndexByte(s, 0) >= 0 {
+		quoted = "(" + strings.ReplaceAll(quoted, "\x00", "' || chr(0) || '") + ")"
+	}
+	p.out.WriteString(quoted)
+}
+
+// identifier avoids NUL too, and the empty name, which the engine does not take.
+func (p *Printer) identifier(s string) {
+	s = strings.ReplaceAll(s, "\x00", "")
+	if s == "" {
+		s = " "
+	}
+	p.out.WriteString(`"` + strings.ReplaceAll(s, `"`, `""`) + `"`)
+}

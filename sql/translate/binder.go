@@ -1,0 +1,107 @@
+package translate
+
+import (
+	"slices"
+
+	"dorisgo/doriserr"
+	"dorisgo/sql/expr"
+	"dorisgo/sql/function"
+	"dorisgo/sql/logical"
+	"dorisgo/sql/syntax"
+)
+
+// binder resolves the names of one statement. It has rules translate what they are arguments of,
+// and builds the tree.
+type binder struct {
+	env    *Env
+	budget *expr.Budget
+	rules  *function.Translator
+	tree   *logical.Tree
+
+	// depth counts the nodes around the current one, and subqueries those that are subqueries in expressions.
+	depth, subqueries int
+	// currentStep is the innermost query under way that is a step of WITH RECURSIVE.
+	currentStep syntax.Query
+	// bindings are the parameters of the lambdas around the current expression.
+	bindings []binding
+	// args are the translated arguments of the nodes under way.
+	args []function.Value
+	// nodes are the translations of expressions; aliased are the names that turned out to be aliases.
+	nodes   map[syntax.Expr]*expr.Node
+	aliased map[*syntax.Column]bool
+	// calls are the table functions.
+	calls map[*syntax.TableFunc]*logical.FileCall
+	// assigned has the column for each node whose NULL an UPDATE may store in it.
+	assigned map[syntax.Expr]string
+	// The statement has so far had an outer join, a UNION in which an arm may widen an integer, and a
+	// query with SortAll and no LIMIT.
+	outerJoins, widenedArms, sortsAll bool
+	// operation is the node of a load's expression that is being translated.
+	operation *operation
+	// unknown words the error about an unknown column; nil for MySQL's.
+	unknown func(name string) error
+	// ungrouped are the columns that Env.AnyGrouped lets through. The statement is then
+	// translated again, with these as anyValues.
+	ungrouped, anyValues map[looseColumn]bool
+	views                expansion
+	// pins is nil except in the text that PinView rewrites.
+	pins *pins
+	// groupedColumns are the VARIANT columns that are keys of a GROUP BY.
+	groupedColumns []*logical.Column
+}
+
+// newBinder has room for what becomes of root, which may be nil.
+func newBinder(env *Env, root syntax.Node) *binder {
+	budget := &expr.Budget{Bytes: budgetFor(root), Ended: env.Ended}
+	tree := &logical.Tree{Budget: budget, NoIndexes: env.NoIndexes}
+	b := &binder{
+		budget: budget, tree: tree, rules: &function.Translator{Budget: budget, MemberColumn: tree.Member},
+		nodes: map[syntax.Expr]*expr.Node{}, aliased: map[*syntax.Column]bool{}, assigned: map[syntax.Expr]string{},
+	}
+	b.setEnv(env)
+	return b
+}
+
+func (b *binder) setEnv(env *Env) {
+	b.env, b.rules.Session = env, function.Session{
+		DB: env.DB, User: env.User, Version: env.Version, ConnectionID: env.ConnectionID, Now: env.Now, FeatureLevel: env.FeatureLevel,
+		FoundRows: env.FoundRows, RowCount: env.RowCount, LastInsertID: env.LastInsertID, MaySleep: env.Client != nil,
+	}
+}
+
+const (
+	// baseBudget is how many bytes of SQL even the shortest statement may become; each byte
+	// of its text adds budgetPerByte.
+	baseBudget    = 8 << 20
+	budgetPerByte = 32
+	// columnBytes is what a column of a table, or of a *, takes at each mention.
+	columnBytes = 16
+)
+
+// budgetFor is the room of a statement. Nodes that a program has built have no text, but those
+// below them may.
+func budgetFor(root syntax.Node) int {
+	room := baseBudget
+	syntax.Walk(root, func(n syntax.Node) bool {
+		room += budgetPerByte * len(n.Source().Text)
+		return n.Source().Text == ""
+	})
+	return room
+}
+
+// enter counts a level of nesting. Views add theirs to those that the parser has counted.
+func (b *binder) enter() error {
+	b.depth++
+	if b.depth > syntax.MaxDepth {
+		return doriserr.New(doriserr.Analysis, syntax.TooDeep, syntax.MaxDepth)
+	}
+	return b.budget.Err()
+}
+
+func (b *binder) leave() { b.depth-- }
+
+// groupsByDocument reports whether a column that has members as columns is a key of a GROUP BY.
+// The engine would not know that they follow from the key.
+func (b *binder) groupsByDocument() bool {
+	return slices.ContainsFunc(b.groupedColumns, func(c *logical.Column) bool { return c.Members != nil })
+}
