@@ -24,7 +24,7 @@ func otherValues(v *Variable) (values []Value) {
 // readers is the code that may ask for a variable by its name.
 func readers(t *testing.T) string {
 	var code []byte
-	for _, pattern := range []string{"../exec/*.go", "../access/*.go", "../../sql/translate/cast.go"} {
+	for _, pattern := range []string{"../exec/*.go", "../access/*.go", "../../sql/translate/expr.go"} {
 		paths, _ := filepath.Glob(pattern)
 		for _, path := range paths {
 			text, err := os.ReadFile(path)

@@ -5,6 +5,6 @@ func init() {
 	mutations = append(mutations, []mutation{
 		{"nested: no token has a control character", "value/entries.go", `c >= ' ' && `, ``, "value", "TestNestedValues"},
 		{"nested: a text's unknown field is not matched by position", "value/nested.go", ` && c.ByPosition`, ``, "value", "TestNestedValues"},
-		{"nested: texts give no order", "sql/translate/nested.go", `if x.class() == nested {`, `if x.class() == nested && use == "" {`, "test/sqltest", "TestGolden"},
+		{"nested: texts give no order", "sql/function/nested.go", `if x.Class() == NestedClass {`, `if x.Class() == NestedClass && use == "" {`, "test/sqltest", "TestGolden"},
 	}...)
 }

@@ -14,7 +14,7 @@ import (
 	"dorisgo/value"
 )
 
-// constant is a literal with what decides how sql/translate compares it.
+// constant is a literal with what decides how sql/function compares it.
 type constant struct {
 	kind constantKind
 	text []byte
