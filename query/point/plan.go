@@ -44,23 +44,23 @@ type Plan struct {
 type item struct {
 	// name is what ORDER BY may call it.
 	name string
-	fn   function
+	fn   itemFunc
 	// col is -1 for count(*), and for a constant, which is number.
 	col    int
 	number int64
 }
 
-type function uint8
+type itemFunc uint8
 
 const (
-	itself function = iota
+	itself itemFunc = iota
 	count
 	sum
 	least
 	greatest
 )
 
-var functions = map[string]function{"count": count, "sum": sum, "min": least, "max": greatest}
+var functions = map[string]itemFunc{"count": count, "sum": sum, "min": least, "max": greatest}
 
 type sortKey struct {
 	col        int

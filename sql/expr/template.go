@@ -2,6 +2,7 @@ package expr
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -75,7 +76,7 @@ func SQL(t Template, args ...any) *Node {
 		case int64:
 			n.parts[i] = Raw(strconv.FormatInt(arg, 10))
 		case value.Type:
-			n.parts[i] = Raw(arg.EngineName())
+			n.parts[i] = typeName(arg)
 		case string:
 			n.parts[i] = Raw(arg)
 		default:
@@ -83,6 +84,19 @@ func SQL(t Template, args ...any) *Node {
 		}
 	}
 	return n.derive()
+}
+
+// typeNames has the Word for each type of the engine that was used.
+var typeNames sync.Map
+
+func typeName(t value.Type) *Node {
+	key := [...]uint8{uint8(t.Kind), t.Precision, t.Scale}
+	word, ok := typeNames.Load(key)
+	if !ok {
+		word = Raw(t.EngineName())
+		typeNames.Store(key, word)
+	}
+	return word.(*Node)
 }
 
 // Fill is SQL for any number of nodes, which it keeps.
@@ -99,6 +113,11 @@ func Join(parts []*Node, separator string) *Node {
 		return parts[0]
 	}
 	return (&Node{Kind: List, Name: separator, parts: parts}).derive()
+}
+
+// Concat is the parts that are not nil, one after the other.
+func Concat(parts ...*Node) *Node {
+	return Join(slices.DeleteFunc(parts, func(p *Node) bool { return p == nil }), "")
 }
 
 // Optional fills in a template if its argument is not nil.

@@ -197,7 +197,7 @@ func (t *Tree) HoistClauses(q *Query) {
 	rewrite := func(x *expr.Node) *expr.Node { return t.HoistIn(x, q) }
 	if q.Grouped { // the output must go on naming the keys as they are
 		rewritten := map[expr.ID]*expr.Node{}
-		for _, a := range usesOf(append(q.values(), q.after(), q.tail())...).calls {
+		for _, a := range usesOf(q.outputs()...).calls {
 			rewritten[a.ID()] = a.Map(rewrite)
 		}
 		for i, k := range q.Keys {

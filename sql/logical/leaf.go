@@ -79,11 +79,11 @@ func (l *leaf) whole() *expr.Node {
 			rest.Order[i].Key = l.add(o.Key)
 		}
 	}
-	l.list[0] = expr.SQL("$1$2", function.DistinctWord(q.Distinct), l.list[0])
+	l.list[0] = expr.Concat(function.DistinctWord(q.Distinct), l.list[0])
 	if first.Limit == nil {
 		first.Order, l.bulky = nil, !q.Grouped && !q.Distinct
 	}
-	return q.selectOf(items, l.write(expr.SQL("$1$2", q.clauses(), first.tail())), rest.tail())
+	return q.selectOf(items, l.write(expr.Concat(q.clauses(), first.tail())), rest.tail())
 }
 
 // partial makes groups in the leaf, which the rest puts together. It reports false if a
@@ -116,7 +116,7 @@ func (l *leaf) partial() (*expr.Node, bool) {
 		}
 		names[a.ID()] = final
 	}
-	return l.rest(expr.SQL("$1$2", q.rows(), grouping), names)
+	return l.rest(expr.Concat(q.rows(), grouping), names)
 }
 
 // distincts makes what functions with DISTINCT read one more key of the leaf, and returns
@@ -154,7 +154,7 @@ func (l *leaf) distincts() (finals map[expr.ID]*expr.Node, ok bool) {
 func (l *leaf) columns() (*expr.Node, bool) {
 	l.list, l.names, l.bulky = nil, nil, true
 	var cols []*expr.Node
-	for _, c := range usesOf(append(l.q.values(), l.q.after(), l.q.tail())...).cols {
+	for _, c := range usesOf(l.q.outputs()...).cols {
 		cols = append(cols, c.expr())
 	}
 	names := l.send(cols)
@@ -170,7 +170,7 @@ func (l *leaf) columns() (*expr.Node, bool) {
 // rest writes the leaf, and returns what comes after FROM and WHERE in terms of its rows.
 // It reports false if a subquery there needs columns that the leaf does not send.
 func (l *leaf) rest(clauses *expr.Node, names map[expr.ID]*expr.Node) (*expr.Node, bool) {
-	list, after := l.q.values(), expr.SQL("$1$2", l.q.after(), l.q.tail()).Replace(names)
+	list, after := l.q.values(), expr.Concat(l.q.after(), l.q.tail()).Replace(names)
 	for i, x := range list {
 		list[i] = x.Replace(names)
 	}

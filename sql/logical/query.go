@@ -233,3 +233,17 @@ func (q *Query) Derive(names []string) ([]*Column, error) {
 	q.derived, q.Wanted, q.early = true, map[int]bool{}, map[expr.ID]int{}
 	return cols, nil
 }
+
+// outputs are the expressions that follow FROM and WHERE; some are nil.
+func (q *Query) outputs() []*expr.Node {
+	list := append(q.values(), q.Group, q.Having, q.Qualify)
+	for _, o := range q.Order {
+		list = append(list, o.Key)
+	}
+	return list
+}
+
+// nodes are those of all clauses, in the order of the text.
+func (q *Query) nodes() []*expr.Node {
+	return slices.Insert(q.outputs(), len(q.Items), append([]*expr.Node{q.From}, q.Where...)...)
+}

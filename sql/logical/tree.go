@@ -117,7 +117,7 @@ func (t *Tree) link(q *Query) {
 	t.linked++
 	q.prune()
 	q.finishViews()
-	q.uses = usesOf(append(q.values(), q.clauses(), q.tail())...)
+	q.uses = usesOf(q.nodes()...)
 	q.children = append(q.children, q.Arms...)
 	for _, c := range q.cols {
 		c.need()

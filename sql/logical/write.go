@@ -52,7 +52,7 @@ func (w *writer) uncut(q *Query) *expr.Node {
 	case q.SortsOutside:
 		return expr.SQL("SELECT * FROM ($1)$2", w.union(q), q.tail())
 	case q.Arms != nil:
-		return expr.SQL("$1$2", w.union(q), q.tail())
+		return expr.Concat(w.union(q), q.tail())
 	}
 	return w.resolve(q.selectOf(q.values(), q.clauses(), q.tail()))
 }
@@ -89,14 +89,14 @@ func (w *writer) with(q *Query, body *expr.Node) *expr.Node {
 }
 
 // clauses are those between the select list and ORDER BY.
-func (q *Query) clauses() *expr.Node { return expr.SQL("$1$2", q.rows(), q.after()) }
+func (q *Query) clauses() *expr.Node { return expr.Concat(q.rows(), q.after()) }
 
 func (q *Query) rows() *expr.Node {
-	return expr.SQL("$1$2", expr.Optional(" FROM $1", q.From), expr.Optional(" WHERE $1", expr.Join(q.Where, " AND ")))
+	return expr.Concat(expr.Optional(" FROM $1", q.From), expr.Optional(" WHERE $1", expr.Join(q.Where, " AND ")))
 }
 
 func (q *Query) after() *expr.Node {
-	return expr.SQL("$1$2$3", expr.Optional(" GROUP BY $1", q.Group), expr.Optional(" HAVING $1", q.Having), expr.Optional(" QUALIFY $1", q.Qualify))
+	return expr.Concat(expr.Optional(" GROUP BY $1", q.Group), expr.Optional(" HAVING $1", q.Having), expr.Optional(" QUALIFY $1", q.Qualify))
 }
 
 // fragment prints a query that the writer has arranged. The error says that it is too much for the engine.

@@ -3,6 +3,7 @@
 package printer
 
 import (
+	"cmp"
 	"math"
 	"strings"
 
@@ -36,6 +37,7 @@ func String(n *expr.Node) string { return (&Printer{Limit: math.MaxInt}).Print(n
 
 // Print returns the SQL of a node. It is incomplete if it is longer than the limit.
 func (p *Printer) Print(n *expr.Node) string {
+	p.out.Grow(max(0, min(n.Size()*3/2, p.Limit)))
 	p.write(n, 0)
 	return p.out.String()
 }
@@ -108,18 +110,22 @@ func (p *Printer) list(n *expr.Node, depth int) {
 
 // text takes NUL from a function, since the engine's parser ends there.
 func (p *Printer) text(s string) {
-	quoted := "'" + strings.ReplaceAll(s, "'", "''") + "'"
-	if strings.IndexByte(s, 0) >= 0 {
-		quoted = "(" + strings.ReplaceAll(quoted, "\x00", "' || chr(0) || '") + ")"
+	s = strings.ReplaceAll(s, "'", "''")
+	if strings.IndexByte(s, 0) < 0 {
+		p.enclose("'", s, "'")
+	} else {
+		p.enclose("('", strings.ReplaceAll(s, "\x00", "' || chr(0) || '"), "')")
 	}
-	p.out.WriteString(quoted)
 }
 
 // identifier avoids NUL too, and the empty name, which the engine does not take.
 func (p *Printer) identifier(s string) {
-	s = strings.ReplaceAll(s, "\x00", "")
-	if s == "" {
-		s = " "
-	}
-	p.out.WriteString(`"` + strings.ReplaceAll(s, `"`, `""`) + `"`)
+	s = cmp.Or(strings.ReplaceAll(s, "\x00", ""), " ")
+	p.enclose(`"`, strings.ReplaceAll(s, `"`, `""`), `"`)
+}
+
+func (p *Printer) enclose(opening, s, closing string) {
+	p.out.WriteString(opening)
+	p.out.WriteString(s)
+	p.out.WriteString(closing)
 }

@@ -26,7 +26,8 @@ type binder struct {
 	bindings []binding
 	// args are the translated arguments of the nodes under way.
 	args []function.Value
-	// nodes are the translations of expressions; aliased are the names that turned out to be aliases.
+	// nodes are the translations of expressions, for the checks of GROUP BY and UPDATE.
+	// aliased are the names that turned out to be aliases.
 	nodes   map[syntax.Expr]*expr.Node
 	aliased map[*syntax.Column]bool
 	// calls are the table functions.

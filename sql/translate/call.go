@@ -122,7 +122,7 @@ func (b *binder) lambdaCall(e *syntax.Call, l *syntax.Lambda, sc *scope) (functi
 	if err != nil {
 		return function.Value{}, err
 	}
-	res := b.nodes[l.Body]
+	res := b.args[len(b.args)-1].Node // the body came last
 	lambda := expr.New(expr.Node{Kind: expr.Lambda, Type: res.Type, Args: []*expr.Node{res}}, res)
 	return x.Meaning(expr.Node{Kind: expr.Call, Name: e.Name, Args: slices.Insert(function.NodesOf(args), 0, lambda)}), nil
 }

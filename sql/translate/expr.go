@@ -2,6 +2,7 @@ package translate
 
 import (
 	"cmp"
+	"slices"
 
 	"dorisgo/doriserr"
 	"dorisgo/sql/expr"
@@ -23,7 +24,10 @@ func (b *binder) expr(e syntax.Expr, sc *scope) (function.Value, error) {
 	if err := cmp.Or(err, b.rules.Refusal); err != nil {
 		return function.Value{}, err
 	}
-	out = bindRepeated(e, b.guarded(e, out, args), args, sc).Meaning(meaningOf(e, args))
+	if len(args) > 0 {
+		out = bindRepeated(e, b.guarded(e, out, args), args, sc)
+	}
+	out = out.Meaning(meaningOf(e, args))
 	b.budget.Bytes -= out.Node.Size() + len(out.Type.Of) // a nested type counts too, since each use parses it
 	if b.budget.Bytes < 0 {
 		return function.Value{}, expr.TooComplex("functions are nested too deeply in %s", nodeName(e))
@@ -32,12 +36,16 @@ func (b *binder) expr(e syntax.Expr, sc *scope) (function.Value, error) {
 		out.Node = out.Node.With(expr.Volatile)
 		b.rules.Volatile++
 	}
-	b.args, b.nodes[e] = append(b.args, out), out.Node
+	b.args = append(b.args, out)
+	if sc.Grouped || len(b.assigned) > 0 {
+		b.nodes[e] = out.Node
+	}
 	return out, nil
 }
 
 func (b *binder) exprs(list []syntax.Expr, sc *scope) ([]function.Value, error) {
 	out := make([]function.Value, len(list))
+	b.args = slices.Grow(b.args, len(list))
 	for i, e := range list {
 		var err error
 		if out[i], err = b.expr(e, sc); err != nil {

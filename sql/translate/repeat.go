@@ -2,6 +2,7 @@ package translate
 
 import (
 	"cmp"
+	"slices"
 
 	"dorisgo/sql/expr"
 	"dorisgo/sql/function"
@@ -30,10 +31,12 @@ func argumentsOf(list []function.Value) arguments {
 	args := arguments{}
 	for _, x := range list {
 		for _, n := range []*expr.Node{x.Node, x.Digits} {
-			if a := args[n.ID()]; a != nil {
-				a.written++
-			} else if n != nil && n.IsOperand() {
-				args[n.ID()] = &argument{copies: x.Copies, written: 1, volatile: x.Node.Has(expr.Volatile)}
+			switch {
+			case n == nil || !n.IsOperand():
+			case args.has(n):
+				args[n.ID()].written++
+			default:
+				args[n.ID()] = &argument{copies: max(x.Copies, 1), written: 1, volatile: x.Node.Has(expr.Volatile)}
 			}
 		}
 	}
@@ -66,8 +69,7 @@ func (a *argument) several() bool { return a.written > 1 && a.volatile }
 
 // bindRepeated is x, which node e has made of a list of arguments, in a form that does not multiply them.
 func bindRepeated(e syntax.Expr, x function.Value, list []function.Value, sc *scope) function.Value {
-	x.Copies = max(x.Copies, 1)
-	if len(list) == 0 || x.Literal != nil || x.Null {
+	if x.Literal != nil || x.Null || !slices.ContainsFunc(list, func(a function.Value) bool { return a.Node.IsOperand() }) {
 		return x
 	}
 	args := argumentsOf(list)

@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"slices"
 	"strconv"
 
 	"dorisgo/doriserr"
@@ -96,8 +97,9 @@ func (b *binder) values(v *syntax.Values, parent *scope) (*logical.Query, error)
 			return nil, err
 		}
 		for c := range cols {
-			cols[c] = append(cols[c], row[c])
+			cols[c] = append(slices.Grow(cols[c], len(v.Rows)-i), row[c])
 		}
+		b.args = b.args[:len(b.args)-len(row)] // they are arguments of nothing
 	}
 	src := &logical.Source{Ident: expr.Ident(b.tree.NewName("__d"))}
 	names := make([]*expr.Node, len(cols))
@@ -116,11 +118,11 @@ func (b *binder) values(v *syntax.Values, parent *scope) (*logical.Query, error)
 	}
 	rows := make([]*expr.Node, len(v.Rows))
 	for i := range rows {
-		row := make([]function.Value, len(cols))
+		row := make([]*expr.Node, len(cols))
 		for c := range cols {
-			row[c] = cols[c][i]
+			row[c] = cols[c][i].Node
 		}
-		rows[i] = expr.SQL("($1)", function.NodesOf(row))
+		rows[i] = expr.SQL("($1)", row)
 	}
 	q.From = expr.SQL("(VALUES $1) AS $2($3)", rows, src.Ident, names)
 	return q, nil
