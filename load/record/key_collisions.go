@@ -22,10 +22,12 @@ import (
 // remembers what its recent keys were made from, refuses the collisions that it sees, and warns of
 // those that it could miss.
 
-// RecentKeys has at least the last shardKeys keys of each shard, and at most twice as many.
+// RecentKeys takes 4 MB. A key stays until bucketKeys others have come to its bucket, which has
+// happened to one in a hundred after 50,000 keys.
 const (
-	keyShards = 64
-	shardKeys = 1750
+	keyShards    = 64
+	shardBuckets = 1024
+	bucketKeys   = 4
 )
 
 var keySeed = maphash.MakeSeed()
@@ -35,39 +37,47 @@ var keySeed = maphash.MakeSeed()
 type RecentKeys struct{ shards [keyShards]keyShard }
 
 type keyShard struct {
-	mu           sync.Mutex
-	newer, older map[uint64]int64
+	mu      sync.Mutex
+	buckets *[shardBuckets]keyBucket
+}
+
+// keyBucket has its newest key first. It is one line of the processor's cache; a map would miss several for each row.
+type keyBucket [bucketKeys]struct {
+	key   uint64
+	exact int64
+}
+
+func (r *RecentKeys) lock(key uint64) (*sync.Mutex, *keyBucket) {
+	s := &r.shards[key%keyShards]
+	s.mu.Lock()
+	if s.buckets == nil {
+		s.buckets = new([shardBuckets]keyBucket)
+	}
+	return &s.mu, &s.buckets[key/keyShards%shardBuckets]
 }
 
 // add returns the exact value that a key has from now on.
 func (r *RecentKeys) add(key uint64, exact int64) (first int64, isNew bool) {
-	s := &r.shards[key%keyShards]
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	first, known := s.newer[key]
-	if known {
-		return first, false
+	mu, b := r.lock(key)
+	defer mu.Unlock()
+	for i := range b {
+		if b[i].key == key {
+			return b[i].exact, false
+		}
 	}
-	if first, known = s.older[key]; !known {
-		first = exact
-	}
-	if len(s.newer) == shardKeys {
-		s.newer, s.older = s.older, s.newer
-		clear(s.newer)
-	}
-	if s.newer == nil {
-		s.newer = map[uint64]int64{}
-	}
-	s.newer[key] = first
-	return first, !known
+	copy(b[1:], b[:])
+	b[0].key, b[0].exact = key, exact
+	return exact, true
 }
 
 func (r *RecentKeys) remove(key uint64) {
-	s := &r.shards[key%keyShards]
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	delete(s.newer, key)
-	delete(s.older, key)
+	mu, b := r.lock(key)
+	defer mu.Unlock()
+	for i := range b {
+		if b[i].key == key {
+			b[i].key = 0
+		}
+	}
 }
 
 // Collisions checks the rows of one load against the recent keys.

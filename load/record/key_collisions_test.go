@@ -1,19 +1,26 @@
 package record
 
-import "testing"
+import (
+	"math/rand/v2"
+	"testing"
+)
 
-func TestRecentKeysAreBounded(t *testing.T) {
+func TestRecentKeys(t *testing.T) {
+	const keys, recent = 50_000, 7
 	var r RecentKeys
-	for i := range uint64(5 * shardKeys) {
-		r.add(i*keyShards, 1)
-		if n := len(r.shards[0].newer) + len(r.shards[0].older); n > 2*shardKeys || n < min(int(i), shardKeys) {
-			t.Fatalf("%d of %d keys are remembered", n, i+1)
+	written, asked, forgotten := rand.NewPCG(1, 1), rand.NewPCG(1, 1), 0
+	for range keys {
+		r.add(written.Uint64(), 1)
+	}
+	for range keys {
+		if first, _ := r.add(asked.Uint64(), 2); first != 1 {
+			forgotten++
 		}
 	}
-	const recent = (4*shardKeys - 1) * keyShards
-	if first, isNew := r.add(recent, 2); first != 1 || isNew {
-		t.Error("a recent key is forgotten")
+	if forgotten > keys/100 {
+		t.Errorf("%d of %d keys are forgotten", forgotten, keys)
 	}
+	r.add(recent, 1)
 	(&Collisions{recent: &r, added: []uint64{recent}}).Undo()
 	if first, isNew := r.add(recent, 2); first != 2 || !isNew {
 		t.Error("the key of a failed load is remembered")
