@@ -74,7 +74,7 @@ func (n *Node) beat(ctx context.Context, reported map[int64]int64, reports *repl
 	reply, err := peer.Ask(ctx, n.cfg.Leader, fepb.FrontendClient.Heartbeat, r)
 	if err == nil {
 		n.leaving.observe(reply, n.log)
-		n.Sink.SetFeatureLevel(reply.FeatureLevel)
+		n.setFeatureLevel(reply.FeatureLevel)
 		n.Engine.Visible(reply.Visible)
 		n.orphans.forgotten.Store(&reply.Forgotten)
 		n.catchUp.to.CompareAndSwap(nil, &reply.Visible)
@@ -224,4 +224,14 @@ func retryWALs(ctx context.Context, c *catalog.Catalog, replay func()) {
 func (n *Node) sweepWALs(ctx context.Context) error {
 	_, err := n.WALs.Sweep(ctx, time.Now().Add(-n.Engine.TrashExpire()))
 	return err
+}
+
+// keyRunsLevel is the feature level from which no backend goes back to a build that cannot read the runs of key indexes.
+const keyRunsLevel = 4
+
+func (n *Node) setFeatureLevel(level uint32) {
+	n.Sink.SetFeatureLevel(level)
+	if level >= keyRunsLevel {
+		n.Engine.AllowKeyRuns()
+	}
 }

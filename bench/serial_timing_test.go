@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
-	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"golang.org/x/sys/unix"
 
@@ -26,7 +25,10 @@ import (
 	"dorisgo/meta/txn"
 	"dorisgo/sql/ddl"
 	"dorisgo/sql/insert"
+	"dorisgo/storage/keyrun"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/record"
+	"dorisgo/storage/storagetest"
 )
 
 // These benchmarks time the stages of a row of lineitem, each on one thread. All but the first
@@ -246,29 +248,35 @@ func BenchmarkStagePublish(b *testing.B) {
 	}
 	var s stage
 	for b.Loop() {
-		o := &pebble.Options{MemTableSize: 32 << 20, CacheSize: 256 << 20}
-		o.Levels[0].FilterPolicy = bloom.FilterPolicy(10)
-		db, err := pebble.Open(b.TempDir(), o)
+		cache := pebble.NewCache(256 << 20)
+		db, err := pebble.Open(b.TempDir(), &pebble.Options{MemTableSize: 32 << 20, Cache: cache})
 		succeed(b, err)
-		x := pk.Index{DB: db, Prefix: []byte("a tablet's prefix"), Apply: func(batch *pebble.Batch) error { return batch.Commit(pebble.NoSync) }}
+		runs := storagetest.Runs(db, []byte("a tablet's prefix"), keyrun.NewCache(cache), storagetest.RunDir{FS: vfs.Default, Path: b.TempDir()}, 512<<10)
+		x := pk.Index{DB: db, Prefix: runs.Prefix, Apply: runs.Apply, Runs: runs}
 		for i, rows := range versions {
 			var blocks []*block.Block
 			for from := 0; from < versionRows; from += blockRows {
 				blocks = append(blocks, rows.Slice(from, min(from+blockRows, versionRows)))
 			}
 			s.time(versionRows, unix.CLOCK_THREAD_CPUTIME_ID, func() {
-				p, err := x.Publish(pk.Version{Number: int64(i + 2)})
+				p, err := x.PublishRun(pk.Version{Number: int64(i + 2)})
 				succeed(b, err)
 				for j, some := range blocks {
 					succeed(b, p.Add(l.table.Stored(), some, j*blockRows))
 				}
 				p.EndPart()
-				batch := db.NewBatch()
+				defer p.Close()
+				batch := &record.Batch{Batch: db.NewBatch()}
 				succeed(b, p.Finish(batch))
-				succeed(b, x.Apply(batch))
+				succeed(b, x.Apply(batch.Batch))
+				succeed(b, batch.RunThen())
 			})
+			_, err := x.MergeRuns(keyrun.Lanes-1, 1<<30, b.Context().Err)
+			succeed(b, err)
 		}
 		succeed(b, db.Close())
+		runs.Cache.CloseIdle()
+		cache.Unref()
 	}
 	s.report(b)
 }

@@ -53,6 +53,7 @@ import (
 //   - direct writes claim tables and columns for the names that senders use;
 //   - neither retention nor the recycle bin removes a partition that a precommitted load has rows for;
 //   - dynamic_partition.end may be 0;
+//   - backends keep large key indexes in runs, with storage format 2;
 //   - a routine load may read a change feed or tombstones (routine.SinceLevel4).
 var FeatureLevel = 4 + uint32(len(trial))
 

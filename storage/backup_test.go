@@ -20,10 +20,12 @@ func TestBackupIsOfItsVersion(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			from, now := newUnique(t, vfs.NewMem(), seed, last), newClock()
 			from.o.Now, from.o.StaleSweep = now.Now, time.Minute
+			from.runs = seed%4 > 0
 			defer from.start().stop()
 			advance := func(first, last int64) {
 				from.load(first, last)
 				flush(t, from.Engine, uniqueTablet)
+				from.mergeKeys()
 				for from.compact() {
 				}
 				noError(t, from.Sweep(t.Context()))

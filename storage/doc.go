@@ -50,7 +50,7 @@
 //   - Pebble never meets a full disk (TestDiskFull).
 //
 // Start with Engine, then pending.go, placement.go, publish.go, holes.go and snapshot.go.
-// UNIQUE tablets add upsert.go, lookup.go and reindex.go.
+// UNIQUE tablets add upsert.go, lookup.go, keyruns.go and reindex.go.
 //
 // The engine orders transactions and versions. It builds on these packages:
 //
@@ -59,6 +59,7 @@
 //	record      the keys and records in that Pebble; rowset has those of rowsets
 //	tablet      the rowsets of one tablet by version, and which of them to merge
 //	pk          the key index of a UNIQUE tablet
+//	keyrun      the sorted runs that have the entries of a large key index
 //	rowfile     rows to Parquet files and back
 //	rowio       reads, merges and checks the rows of a tablet's rowsets, without locks
 //	compaction  when to merge, and how much to slow down loads

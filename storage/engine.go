@@ -45,6 +45,7 @@ type Engine struct {
 	throttle compaction.Throttle
 	// quiet are the tablets that have got no rows for a while, and may have some to flush or merge.
 	quiet *compaction.Queue
+	keys  keyWork
 	// slowedDown is Stats.SlowedDown.
 	slowedDown atomic.Int64
 	failures   failures
@@ -116,6 +117,7 @@ func newEngine(opts Options) *Engine {
 		FlushRowsets: opts.FlushRowsets, FlushBytes: opts.FlushBytes, FlushMaxBytes: opts.FlushMaxBytes, StaleSweep: opts.StaleSweep,
 		Versions: e.versions, WantFlush: e.flush.Want, WantCompaction: e.compact.Want, NoteDamage: e.noteDamage, Erased: e.tablets.forget,
 	}
+	e.env.Keys = e.keys.init(&opts, e.cache)
 	if opts.WrapCodec != nil {
 		e.env.Codec = opts.WrapCodec(opts.Files)
 	}
@@ -173,9 +175,11 @@ func (e *Engine) Close() error {
 		if r.Err() == nil {
 			errs = append(errs, r.Sync())
 		}
+		e.env.Keys.Cache.RemoveGarbage()
 		errs = append(errs, r.Close())
 	}
 	e.roots = nil
+	e.env.Keys.Cache.CloseIdle()
 	e.cache.Unref()
 	return errors.Join(errs...)
 }

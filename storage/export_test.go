@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"dorisgo/storage/disk"
+	"dorisgo/storage/keyrun"
 	"dorisgo/storage/mend"
 	"dorisgo/storage/pk"
 	"dorisgo/storage/record"
@@ -162,3 +163,17 @@ func OnFileAdded(e *Engine, f func(hole int64)) {
 
 // TableBytes is the size of the tables of the first root's Pebble.
 func TableBytes(e *Engine) int64 { return e.roots[0].DB.Metrics().Total().TablesSize }
+
+// MergeKeys is one round of what Run does for the runs of a key index.
+func MergeKeys(ctx context.Context, e *Engine, tabletID int64) error {
+	defer e.env.Keys.Cache.RemoveGarbage()
+	for lane := range keyrun.Lanes {
+		if _, err := e.mergeKeys(ctx, tabletID, lane); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// KeyRuns are those of a tablet's key index.
+func KeyRuns(e *Engine, tabletID int64) *keyrun.Set { return e.tablets.get(tabletID).Index().Runs }

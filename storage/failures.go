@@ -38,7 +38,7 @@ const publishFailureTTL = 2 * time.Minute
 type failureKey struct {
 	work                  Work
 	partitionID, tabletID int64
-	// above tells the compactors apart (tablet.Sizes): the success of one says nothing of another.
+	// above tells the compactors apart (tablet.Sizes, or negative for a keyrun.Lane): the success of one says nothing of another.
 	above int64
 }
 

@@ -86,7 +86,9 @@ func TestSalvageUnique(t *testing.T) {
 	for seed := range uint64(firstPartial + 4) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			fs := vfs.NewMem()
-			r := newUnique(t, fs, seed, last).start()
+			r := newUnique(t, fs, seed, last)
+			r.runs = seed%5 < 3
+			r.start()
 			defer func() { r.stop() }()
 			r.load(2, last)
 			flush(t, r.Engine, uniqueTablet)

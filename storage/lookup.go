@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/cockroachdb/pebble/v2"
 
 	"dorisgo/block"
+	"dorisgo/storage/keyrun"
 	"dorisgo/storage/pk"
 	"dorisgo/storage/rowio"
 	"dorisgo/value"
@@ -57,6 +59,9 @@ func (e *Engine) lookup(ctx context.Context, l Lookup, search func(*pk.View, *ro
 	rows, err := e.lookupOnce(ctx, l, search)
 	if err != nil && pebble.IsCorruptionError(err) {
 		return e.lookupOnce(ctx, l, search) // see disk.Root.checkTable
+	}
+	if errors.Is(err, keyrun.ErrDamaged) { // the tablet is about to go out of service, and another replica can answer
+		err = fmt.Errorf("%w: %w", &BehindError{TabletID: l.TabletID, Version: l.Version, Hole: 2}, err)
 	}
 	return rows, err
 }

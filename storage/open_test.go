@@ -120,8 +120,8 @@ func TestOpenRefuses(t *testing.T) {
 			}
 		}, "its Pebble belongs to root"},
 		{"a later format", func(t *testing.T, fs vfs.FS) {
-			writeFile(t, fs, "/r1/IDENTITY", strings.Replace(identity(t, fs), "format 1", "format 2", 1)+"more 5\n")
-		}, "cannot read /r1/IDENTITY: it was written in storage format 2, this build reads formats up to 1"},
+			writeFile(t, fs, "/r1/IDENTITY", strings.Replace(identity(t, fs), "format 1", "format 3", 1)+"more 5\n")
+		}, "cannot read /r1/IDENTITY: it was written in storage format 3, this build reads formats up to 2"},
 		{"a damaged identity", func(t *testing.T, fs vfs.FS) {
 			writeFile(t, fs, "/r1/IDENTITY", strings.Replace(identity(t, fs), "boot_epoch 0", "boot_epoch 9", 1))
 		}, "cannot read /r1/IDENTITY: its content is damaged"},

@@ -68,7 +68,7 @@ type Options struct {
 	// FullPercent is storage_flood_stage_usage_percent: a root whose disk is used
 	// to a higher share gets no new tablets while another one has room; default 90.
 	FullPercent int
-	// CacheBytes is Pebble's block cache, shared by the roots; default 32 MiB.
+	// CacheBytes is for Pebble's blocks and the runs of key indexes, shared by the roots; default 32 MiB.
 	CacheBytes int64
 	// MemTableBytes is each root's memtable; by default 8 to 32 MiB, as CacheBytes and
 	// MinFreeBytes allow.

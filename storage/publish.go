@@ -266,7 +266,7 @@ func (tx *txn) publish(b *record.Batch, rowsets []*pendingRowset, version, count
 			node.Seq = nodes[i-1].Seq + 1
 		} else if p != nil {
 			node.Seq = 0
-			b.Check(p.Finish(b.Batch))
+			b.Check(p.Finish(b))
 		}
 		if rs.Partial() {
 			whole := u[rs.tablet].whole

@@ -40,6 +40,9 @@ func (e *Engine) recover(ctx context.Context, r *disk.Root) error {
 	if err := rec.dropReplaced(); err != nil {
 		return err
 	}
+	if err := rec.keyRuns(); err != nil {
+		return err
+	}
 	if err := rec.named.Check(r); err != nil {
 		return err
 	}
@@ -206,6 +209,20 @@ func (rec *recovery) owner(k, v []byte) error {
 	tx.fenced[rec.r] = struct{}{}
 	tx.epoch = max(tx.epoch, epoch)
 	tx.unlock()
+	return nil
+}
+
+// keyRuns finds the runs of the key indexes. A damaged one takes its tablet out of service once it is read.
+func (rec *recovery) keyRuns() error {
+	for _, t := range rec.e.tablets.sorted() {
+		if t.Root != rec.r || !t.Unique() {
+			continue
+		}
+		err := t.LoadKeyRuns(func(path string, bytes int64) { rec.named.Files[path] = repair.File{Bytes: bytes, Damaged: new(bool)} })
+		if err != nil {
+			return err
+		}
+	}
 	return nil
 }
 

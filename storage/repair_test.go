@@ -290,12 +290,17 @@ func TestRebuildIndex(t *testing.T) {
 		{name: "all of it, as loaded", from: "a", to: "z"},
 		{name: "keys, merged", from: "d", to: "z", merged: true},
 		{name: "some keys, merged", from: "k\x81\x10", to: "k\x81\x20", merged: true},
+		{name: "some runs, merged", from: "r\x00\x00\x00\x00\x00\x00\x00\x09", to: "t", merged: true},
 		{name: "marks, merged", from: "a", to: "c", merged: true, fails: true},
 	} {
 		for _, seed := range []uint64{0, 1, 2, firstPartial + 1} {
 			t.Run(fmt.Sprint(c.name, " ", seed), func(t *testing.T) {
 				r := newUnique(t, vfs.NewMem(), seed, 30).start()
-				r.load(2, 20)
+				r.load(2, 5)
+				if seed > 1 {
+					r.AllowKeyRuns()
+				}
+				r.load(6, 20)
 				if c.merged {
 					noError(t, r.Flush(t.Context(), uniqueTablet))
 				}

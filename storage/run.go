@@ -7,6 +7,7 @@ import (
 
 	"dorisgo/internal/retry"
 	"dorisgo/storage/disk"
+	"dorisgo/storage/keyrun"
 )
 
 // Run does the background work until ctx ends: it makes publishes durable soon
@@ -33,6 +34,10 @@ func (e *Engine) Run(ctx context.Context) error {
 	}
 	g.Go(func() error { return e.runFlush(ctx) })
 	g.Go(func() error { return e.compact.Run(ctx) })
+	for lane := range keyrun.Lanes {
+		g.Go(func() error { return e.runKeyMerges(ctx, lane) })
+	}
+	g.Go(func() error { return e.runKeyFiles(ctx) })
 	g.Go(func() error { return e.runQuiet(ctx) })
 	g.Go(func() error { return e.runSweep(ctx) })
 	g.Go(func() error { return e.trash.run(ctx) })

@@ -15,6 +15,7 @@ const sweepInterval = 30 * time.Second
 
 func (e *Engine) runSweep(ctx context.Context) error {
 	for retry.Sleep(ctx, sweepInterval) {
+		e.env.Keys.Cache.CloseIdle()
 		if e.roots.WritesWait() {
 			continue
 		}

@@ -41,6 +41,8 @@ type uniqueReplica struct {
 	sequence bool
 	// stored is how many leading columns are in the row store.
 	stored int
+	// runs lets the key index change to runs.
+	runs bool
 }
 
 // firstPartial is the first seed whose history has partial updates.
@@ -58,6 +60,9 @@ func newUnique(t *testing.T, fs vfs.FS, seed uint64, versions int) *uniqueReplic
 
 func (r *uniqueReplica) start() *uniqueReplica {
 	r.Engine = open(r.t, r.o)
+	if r.runs {
+		r.AllowKeyRuns()
+	}
 	return r
 }
 
@@ -99,6 +104,10 @@ func (r *uniqueReplica) compact() bool {
 	did, err := r.Compact(r.t.Context(), uniqueTablet)
 	noError(r.t, err)
 	return did
+}
+
+func (r *uniqueReplica) mergeKeys() {
+	noError(r.t, storage.MergeKeys(r.t.Context(), r.Engine, uniqueTablet))
 }
 
 func (r *uniqueReplica) hole() int64 { return r.Replicas()[0].Hole }
@@ -151,6 +160,7 @@ func uniqueModel(t *testing.T, seed uint64) {
 		if seed >= firstPartial && i == 0 {
 			r.o.FlushMaxBytes = 100 // it completes a rowset in several steps
 		}
+		r.runs = (seed/2+uint64(i))%3 > 0
 		pair[i] = r.start()
 		defer r.stop()
 	}
@@ -191,6 +201,7 @@ func (r *uniqueReplica) disturb(rng *rand.Rand, other *uniqueReplica, v, visible
 		flush(r.t, r.Engine, uniqueTablet)
 	case n < 18:
 		r.compact()
+		r.mergeKeys()
 	case n < 26:
 		noError(r.t, r.Sweep(r.t.Context()))
 	case n < 27:
@@ -211,6 +222,11 @@ func (r *uniqueReplica) disturb(rng *rand.Rand, other *uniqueReplica, v, visible
 // TestUniqueCrash cuts the power at every file operation of publishes, whole and partial,
 // merges and a clone. Later versions show whether the index survived.
 func TestUniqueCrash(t *testing.T) {
+	t.Run("in Pebble", func(t *testing.T) { uniqueCrash(t, false) })
+	t.Run("changing to runs", func(t *testing.T) { uniqueCrash(t, true) })
+}
+
+func uniqueCrash(t *testing.T, runs bool) {
 	const seed, missed, last = firstPartial + 2, 5, 10
 	source := newUnique(t, vfs.NewMem(), seed, last).start()
 	defer source.stop()
@@ -219,13 +235,24 @@ func TestUniqueCrash(t *testing.T) {
 
 	l := &crashLog{mem: vfs.NewCrashableMem(), rng: rand.New(rand.NewPCG(seed, 1))}
 	r := newUnique(t, errorfs.Wrap(gateFS{l.mem, &l.gate}, errorfs.InjectorFunc(l.before)), seed, last).start()
-	r.load(2, missed-1)
+	r.load(2, 2)
+	if runs {
+		r.AllowKeyRuns()
+	}
+	r.load(3, missed-1)
+	r.mergeKeys()
 	flush(t, r.Engine, uniqueTablet)
 	r.compact()
 	noError(t, r.Sweep(t.Context()))
 	r.publish(missed, missed)
 	r.clone(source, missed)
 	r.load(missed+1, missed+2)
+	r.mergeKeys()
+	noError(t, r.Sweep(t.Context()))
+	r.mergeKeys()
+	if storage.KeyRuns(r.Engine, uniqueTablet).Complete() != runs {
+		t.Fatal("the index is not of the kind to be tested")
+	}
 	r.stop()
 
 	for _, p := range l.pictures {

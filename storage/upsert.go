@@ -34,7 +34,7 @@ func indexBytes(rs *rowset.Record) int64 {
 			stored = max(stored, rs.Bytes) + 4*rs.Rows
 		}
 	}
-	// Twice: for the history, and while Pebble compacts.
+	// Twice: for the history, and while the index is compacted.
 	return 2 * (25*rs.Rows + min(keyBytes*rs.Rows, rs.Bytes) + stored)
 }
 
@@ -81,9 +81,16 @@ func (u upserts) batchBytes(r *disk.Root) (n int) {
 
 func (u upserts) close() {
 	for _, p := range u {
-		if p.whole != nil {
-			p.whole.Close()
-		}
+		p.close()
+	}
+}
+
+func (p *upsert) close() {
+	if p.Publish != nil {
+		p.Close()
+	}
+	if p.whole != nil {
+		p.whole.Close()
 	}
 }
 
@@ -128,12 +135,13 @@ func (p *publisher) decideEarly(work [][]*pendingRowset, allowed *int) (upserts,
 			return err
 		})
 	}
-	if err := cmp.Or(err, beside.Wait()); err != nil {
-		u.close()
-		return nil, err
-	}
+	err = cmp.Or(err, beside.Wait())
 	for _, own := range apart {
 		maps.Copy(u, own)
+	}
+	if err != nil {
+		u.close()
+		return nil, err
 	}
 	return u, nil
 }
@@ -149,8 +157,11 @@ func (u upserts) decide(e *Engine, rowsets []*pendingRowset, version int64, entr
 	if len(rowsets) == 0 || !pk.Unique(rowsets[0].Columns) || u[rowsets[0].tablet] != nil {
 		return true, nil
 	}
-	t := rowsets[0].tablet
-	p, err := t.Index().Publish(pk.Version{Number: version, CountsAs: entry.CountsAs, Forget: entry.Forget})
+	t, rows := rowsets[0].tablet, int64(0)
+	for _, rs := range rowsets {
+		rows += rs.Rows
+	}
+	p, err := t.PublishKeys(pk.Version{Number: version, CountsAs: entry.CountsAs, Forget: entry.Forget}, rows)
 	var whole *rowio.Completion
 	if rowsets[0].Partial() {
 		whole = u.newCompletion(e, t)
@@ -165,11 +176,15 @@ func (u upserts) decide(e *Engine, rowsets []*pendingRowset, version int64, entr
 			err = t.Reader().AddToIndex(ctx, p, rs)
 		}
 	}
+	if err == nil {
+		err = p.Seal()
+	}
 	if err == nil && u.rowBytes()+p.RowBytes() > rowio.StepBytes {
 		err = p.WriteAhead() // or a version would hold rows for each of its tablets
 	}
-	if err != nil && whole != nil {
-		whole.Close()
+	decided := &upsert{p, whole}
+	if err != nil {
+		decided.close()
 	}
 	if d, ok := errors.AsType[*rowio.DamageError](err); ok {
 		t.MarkDamaged(d.Rowset) // if it is an older one, which a partial update reads, heal takes it from here
@@ -179,7 +194,7 @@ func (u upserts) decide(e *Engine, rowsets []*pendingRowset, version int64, entr
 	if err != nil {
 		return false, fmt.Errorf("cannot publish version %d of tablet %d: %w", version, t.TabletID, err)
 	}
-	u[t] = &upsert{p, whole}
+	u[t] = decided
 	return true, nil
 }
 

@@ -3,7 +3,7 @@ package lint
 // backupMutations break the rules of backups.
 var backupMutations = []mutation{
 	{"consistent-backup: the index goes back to the moment", "storage/clone/backup.go", `min(v.Version, v.Last)`, `v.Last`, "storage", "TestBackupIsOfItsVersion"},
-	{"consistent-backup: deletes travel", "storage/pk/backup.go", `!e.exists()`, `!e.exists() || e.deleted`, "storage", "TestBackupIsOfItsVersion"},
+	{"consistent-backup: deletes travel", "storage/pk/view.go", `!e.exists()`, `!e.exists() || e.deleted`, "storage", "TestBackupIsOfItsVersion"},
 	{"consistent-backup: a manifest follows its objects", "be/backup/repository.go", `objectName(o)); !ok`, `objectName(o)); !ok && false`, "be/backup", "TestDropBesideCommit"},
 	{"repository-leases: a commit yields to a drop", "be/backup/lease.go", ` || fields[1] == everything`, ``, "be/backup", "TestDropBesideCommit"},
 	{"repository-leases: a drop yields to a commit", "be/backup/lease.go", ` || snapshot == everything`, ``, "be/backup", "TestDropBesideCommit"},

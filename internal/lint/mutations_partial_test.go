@@ -15,7 +15,7 @@ var partialMutations = []mutation{
 	{"partial-updates: a delete passes no values on", "storage/pk/partial.go", `m.rows.Col(m.sign).Int64(row) == 0`, `true`, "storage", "TestPartialModel"},
 	{"partial-updates: but for its sequence value", "storage/pk/partial.go", ` || inherits && i == m.sequence`, ``, "storage", "TestPartialModel"},
 	{"partial-updates: a lower sequence value changes nothing", "storage/pk/partial.go", `highest) < 0`, `highest) < -1`, "storage", "TestPartialModel"},
-	{"partial-updates: the log says what is forgotten", "storage/pk/partial.go", `p.forgotten(c.to)`, `false`, "storage", "TestPartialModel"},
+	{"partial-updates: the log says what is forgotten", "storage/pk/partial.go", `p.forgotten(holder)`, `false`, "storage", "TestPartialModel"},
 	{"partial-updates: a step ends with its key", "storage/rowio/partial.go", `to-1, to) == 0`, `to-1, to) == 2`, "storage", "TestPartialModel"},
 	{"partial-updates: pending files outlast the publish", "storage/publish.go", `Store.RemoveOnceDurable(&rs.Record)`, `Store.Remove(rs.ID)`, "storage", "TestPartialFiles"},
 }

@@ -34,9 +34,10 @@ const (
 	// identityMagic starts the file; the format version follows it, so that a
 	// later build's file is refused by name whatever comes after.
 	identityMagic = "dorisgo storage root, format "
-	// FormatVersion is the newest format of a storage root that this build
-	// reads, and the one that it writes.
+	// FormatVersion is the format of a new storage root, and of the records in Pebble.
 	FormatVersion = 1
+	// keyRunsFormat is that of a root whose key indexes may have runs. It is the newest that this build reads.
+	keyRunsFormat = 2
 )
 
 // identity is the content of a root's IDENTITY file (docs/internals/format/storage.md).
@@ -48,10 +49,16 @@ type identity struct {
 	// ready is false while the root is being formatted: nothing was stored in
 	// it yet, and formatting starts again.
 	ready bool
+	// keyRuns says that the root has keyRunsFormat.
+	keyRuns bool
 }
 
 func (id identity) encode() []byte {
-	body := fmt.Sprintf("%s%d\nuuid %s\nboot_epoch %d\nready %t\n", identityMagic, FormatVersion, id.uuid, id.bootEpoch, id.ready)
+	format := FormatVersion
+	if id.keyRuns {
+		format = keyRunsFormat
+	}
+	body := fmt.Sprintf("%s%d\nuuid %s\nboot_epoch %d\nready %t\n", identityMagic, format, id.uuid, id.bootEpoch, id.ready)
 	return fmt.Appendf(nil, "%scrc %08x\n", body, crc32.ChecksumIEEE([]byte(body)))
 }
 
@@ -65,8 +72,8 @@ func decodeIdentity(b []byte) (id identity, err error) {
 	}
 	if v, err := strconv.ParseUint(version, 10, 32); err != nil {
 		return id, errIdentity
-	} else if v > FormatVersion {
-		return id, fmt.Errorf("it was written in storage format %d, this build reads formats up to %d", v, FormatVersion)
+	} else if v > keyRunsFormat {
+		return id, fmt.Errorf("it was written in storage format %d, this build reads formats up to %d", v, keyRunsFormat)
 	}
 	var uuid string
 	var sum uint32
@@ -75,6 +82,7 @@ func decodeIdentity(b []byte) (id identity, err error) {
 		&format, &uuid, &id.bootEpoch, &id.ready, &sum); err != nil {
 		return id, errIdentity
 	}
+	id.keyRuns = format == keyRunsFormat
 	if id.uuid, err = ParseUUID(uuid); err != nil || string(id.encode()) != string(b) {
 		return id, errIdentity
 	}
@@ -125,6 +133,23 @@ func (r *Root) SetBootEpoch(epoch uint64) error {
 	}
 	id := r.id
 	id.bootEpoch = epoch
+	return r.setIdentity(id)
+}
+
+// AllowKeyRuns raises the root's format durably, so that a build that would miss the runs of key indexes refuses it.
+func (r *Root) AllowKeyRuns() error {
+	r.idMu.Lock()
+	defer r.idMu.Unlock()
+	if r.id.keyRuns {
+		return nil
+	}
+	id := r.id
+	id.keyRuns = true
+	return r.setIdentity(id)
+}
+
+// setIdentity is called with idMu held.
+func (r *Root) setIdentity(id identity) error {
 	if err := writeIdentity(r.FS, r.Path, id); NoSpace(err) {
 		return err
 	} else if err != nil {

@@ -24,7 +24,8 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // Pebble stores a CRC32C rotated and with a constant added.
 const maskDelta = 0xa282ead8
 
-func checksum(b []byte) uint32 {
+// Checksum is the one that Pebble stores for some bytes.
+func Checksum(b []byte) uint32 {
 	return bits.RotateLeft32(crc32.Checksum(b, castagnoli), -15) + maskDelta
 }
 
@@ -34,7 +35,7 @@ func flippedBit(body []byte, stored uint32) (bit int, ok bool) {
 	if len(body) > maxMendBytes {
 		return 0, false
 	}
-	if diff := checksum(body) ^ stored; bits.OnesCount32(diff) == 1 {
+	if diff := Checksum(body) ^ stored; bits.OnesCount32(diff) == 1 {
 		return 8*len(body) + bits.TrailingZeros32(diff), true
 	}
 	// A CRC is linear: what a bit changes in it depends only on its distance from the end.
@@ -47,4 +48,14 @@ func flippedBit(body []byte, stored uint32) (bit int, ok bool) {
 		change = change>>1 ^ crc32.Castagnoli&-(change&1)
 	}
 	return 0, false
+}
+
+// FlipBack corrects a body in memory if only one of its bits keeps it from matching a sound Checksum.
+func FlipBack(body []byte, sum uint32) bool {
+	bit, ok := flippedBit(body, sum)
+	if !ok || bit >= 8*len(body) || blank(body) {
+		return false
+	}
+	body[bit/8] ^= 1 << (bit % 8)
+	return true
 }

@@ -34,7 +34,7 @@ func TestMendOnlyWhatIsProven(t *testing.T) {
 			sound := make([]byte, c.size)
 			_, _ = rand.NewChaCha8([32]byte{}).Read(sound) // never fails
 			copy(sound[1024:], c.sector)
-			sound = binary.LittleEndian.AppendUint32(sound, checksum(sound))
+			sound = binary.LittleEndian.AppendUint32(sound, Checksum(sound))
 			found := bytes.Clone(sound)
 			found[100] ^= 4
 

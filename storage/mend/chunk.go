@@ -69,7 +69,7 @@ func (f *chunkFile) at(off int) (c chunk, ok bool) {
 	end := header + int(binary.LittleEndian.Uint16(b[sumBytes:]))
 	if end > len(b) || (header == plainHeader) != (f.number == 0) ||
 		f.number != 0 && binary.LittleEndian.Uint32(b[plainHeader:]) != f.number ||
-		checksum(b[typeAt:end]) != binary.LittleEndian.Uint32(b) {
+		Checksum(b[typeAt:end]) != binary.LittleEndian.Uint32(b) {
 		return c, false
 	}
 	c = chunk{payload: b[header:end], end: off + end, first: position <= 1, last: position == 0 || position == 3, synced: -1}

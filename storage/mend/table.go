@@ -113,7 +113,7 @@ func (t *tableFile) ReadAt(_ context.Context, p []byte, off int64) error {
 	if n == len(p) {
 		// Only blocks are read in such pieces. In a bad one Pebble would try bit after bit, with a
 		// checksum of the whole for each, which takes up to minutes.
-		if body := n - sumBytes; body > maxMendBytes && checksum(p[:body]) != binary.LittleEndian.Uint32(p[body:]) {
+		if body := n - sumBytes; body > maxMendBytes && Checksum(p[:body]) != binary.LittleEndian.Uint32(p[body:]) {
 			return fmt.Errorf("the block of %d bytes at byte %d does not match its checksum", n, off)
 		}
 		return nil

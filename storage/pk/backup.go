@@ -5,6 +5,8 @@ import (
 	"io"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"dorisgo/storage/keyrun"
 )
 
 // Keeps fails with doriserr.VersionGone if r no longer has the index at a version.
@@ -27,16 +29,6 @@ func (x Index) ExportAt(r pebble.Reader, version int64, w io.Writer) (_ int64, e
 		if err := scan(r, x.key(sectionMarks, nil), x.versionKey(sectionMarks, version+1), emit); err != nil {
 			return err
 		}
-		return scan(r, x.key(sectionKeys, nil), x.key(sectionKeys+1, nil), func(k, newest []byte) error {
-			key := k[len(x.Prefix)+1:]
-			e, err := v.entryAt(key, newest)
-			if err != nil || !e.exists() {
-				return err
-			}
-			if e.deleted {
-				err = emit(append(x.versionKey(sectionDeletes, e.Version), key...), nil)
-			}
-			return errors.Join(err, emit(k, e.encode()))
-		})
+		return v.walk(Range{}, keyrun.Scan, always, func(key []byte, e entry) error { return x.emitEntry(key, e, emit) })
 	})
 }

@@ -7,8 +7,10 @@ import (
 
 // change is what a publish makes of a key.
 type change struct {
-	key      []byte
-	from, to entry
+	key []byte
+	// from is the encoded entry that it replaces.
+	from []byte
+	to   entry
 }
 
 // changes are those that a publish has in memory. The rows of a rowset are sorted by key, so the
@@ -17,8 +19,8 @@ type changes struct {
 	list []change
 	// places has each key's place in list; it is nil while list is sorted.
 	places map[string]int
-	// keys is the memory of the latest keys.
-	keys []byte
+	// memory has the latest copies of keep.
+	memory []byte
 }
 
 // find returns the change of a key, or nil.
@@ -36,8 +38,8 @@ func (c *changes) find(key []byte) *change {
 	return &c.list[i]
 }
 
-// set notes a change, and copies its key.
-func (c *changes) set(key []byte, from, to entry) {
+// set notes a change, and copies its key and from.
+func (c *changes) set(key, from []byte, to entry) {
 	if have := c.find(key); have != nil {
 		have.to = to
 		return
@@ -52,8 +54,13 @@ func (c *changes) set(key []byte, from, to entry) {
 	if c.places != nil {
 		c.places[string(key)] = n
 	}
-	c.keys = append(c.keys, key...)
-	c.list = append(c.list, change{c.keys[len(c.keys)-len(key):], from, to})
+	c.list = append(c.list, change{c.keep(key), c.keep(from), to})
+}
+
+// keep returns a copy that lasts until reset.
+func (c *changes) keep(b []byte) []byte {
+	c.memory = append(c.memory, b...)
+	return c.memory[len(c.memory)-len(b):]
 }
 
 // sorted returns the changes in the order of their keys.
@@ -65,8 +72,8 @@ func (c *changes) sorted() []change {
 	return c.list
 }
 
-// reset keeps the memory of the list, but not that of its rows.
+// reset keeps the memory for the next changes.
 func (c *changes) reset() {
 	clear(c.list)
-	*c = changes{list: c.list[:0], keys: c.keys[:0]}
+	*c = changes{list: c.list[:0], memory: c.memory[:0]}
 }

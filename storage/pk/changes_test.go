@@ -17,7 +17,7 @@ func TestChanges(t *testing.T) {
 			if key[0] += byte(rng.IntN(3)); rng.IntN(20) == 0 {
 				key[0] = byte(rng.IntN(100))
 			}
-			c.set(key, entry{}, entry{Row: Row{N: n}})
+			c.set(key, nil, entry{Row: Row{N: n}})
 			want[key[0]] = n
 			for k := range byte(255) {
 				if got, n := c.find([]byte{k}), want[k]; got != nil && got.to.N != n || got == nil && n != 0 {

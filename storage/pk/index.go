@@ -12,10 +12,11 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"dorisgo/internal/bin"
+	"dorisgo/storage/keyrun"
 	"dorisgo/storage/rowset"
 )
 
-// The sections of an index.
+// The sections of an index, besides those of package keyrun.
 const (
 	sectionMarks   = 'b' // version, part -> the rows that died
 	sectionDeletes = 'd' // version, key -> nothing: deletes in the order they are forgotten
@@ -37,6 +38,11 @@ type Index struct {
 	Prefix []byte
 	// Apply commits a batch. It need not sync, but a crash must keep the order.
 	Apply func(*pebble.Batch) error
+	// Runs may be nil. Once it has a run, it gets all new entries, and those in Pebble are older.
+	Runs *keyrun.Set
+
+	// pinned are the runs that reads see.
+	pinned keyrun.List
 }
 
 func (x Index) key(section byte, rest []byte) []byte {
@@ -80,7 +86,8 @@ func (x Index) setNumber(b *pebble.Batch, section byte, n int64) error {
 // DiskBytes estimates the size of the index, without what is still in Pebble's log.
 func (x Index) DiskBytes() (int64, error) {
 	n, err := x.DB.EstimateDiskUsage(x.Prefix, x.key(0xff, nil))
-	return int64(n), err
+	files, _ := x.Runs.Bytes()
+	return int64(n) + files, err
 }
 
 // roundingBytes is by how much Pebble may overestimate a range, since it counts whole blocks on each level.
@@ -88,11 +95,15 @@ const roundingBytes = 32 << 10
 
 // KeyBytes is a low estimate of DiskBytes without the history and the delete marks, which sweeps remove.
 func (x Index) KeyBytes() (int64, error) {
+	_, inRuns := x.Runs.Bytes()
+	if x.Runs.Complete() {
+		return inRuns, nil
+	}
 	n, err := x.DB.EstimateDiskUsage(x.key(sectionKeys, nil), x.key(sectionKeys+1, nil))
-	return max(int64(n)-roundingBytes, 0), err
+	return max(int64(n)-roundingBytes, 0) + inRuns, err
 }
 
-// CompactKeys has Pebble drop the entries that were overwritten.
+// CompactKeys has Pebble drop the entries that were overwritten. Runs drop theirs when they are merged.
 func (x Index) CompactKeys(ctx context.Context) error {
 	return x.DB.Compact(ctx, x.key(sectionKeys, nil), x.key(sectionKeys+1, nil), false)
 }
@@ -181,9 +192,19 @@ func (x Index) Clear(b *pebble.Batch) error {
 	return b.DeleteRange(x.Prefix, x.key(0xff, nil), nil)
 }
 
-// Export writes the index as r has it and returns the number of bytes.
+// Export writes a pinned index as r has it and returns the number of bytes.
 func (x Index) Export(r pebble.Reader, w io.Writer) (int64, error) {
-	return x.export(w, func(emit func(k, v []byte) error) error { return scan(r, x.Prefix, x.key(0xff, nil), emit) })
+	return x.export(w, func(emit func(k, v []byte) error) error {
+		if err := scan(r, x.Prefix, x.key(sectionDeletes, nil), emit); err != nil {
+			return err
+		}
+		from := x.key(sectionDeletes, nil)
+		if x.pinned.Complete() {
+			from = x.key(sectionKeys+1, nil)
+		}
+		return errors.Join(scan(r, from, x.key(keyrun.SectionRecords, nil), emit),
+			scan(r, x.key(keyrun.SectionImages+1, nil), x.key(0xff, nil), emit), x.exportRuns(r, emit))
+	})
 }
 
 // export writes the pairs that walk emits, in any order.
@@ -206,7 +227,7 @@ func (x Index) export(w io.Writer, walk func(emit func(k, v []byte) error) error
 	return n, err
 }
 
-// Import replaces the index by what Export wrote. After an error it must not be used.
+// Import replaces an index without runs by what Export wrote. After an error it must not be used.
 func (x Index) Import(r io.Reader) error {
 	b := x.DB.NewBatch()
 	defer b.Close()

@@ -13,6 +13,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/internal/bin"
+	"dorisgo/storage/keyrun"
 	"dorisgo/storage/mend"
 	"dorisgo/storage/rowset"
 	"dorisgo/value"
@@ -79,31 +80,54 @@ func (x Index) Reset() error {
 	if err != nil || l == nil {
 		return err
 	}
+	if err := x.Runs.Clear(); err != nil {
+		return err
+	}
 	return x.write(func(b *pebble.Batch) error { return x.Lose(b, mend.Gaps{mend.Everything}, l.Resume) })
 }
 
-// CutAt makes an index ready for Restore: it keeps nothing above the last version that was
-// finished, and no history. The keys of rows that are lost count as deleted by those rows, so that
-// they keep older ones out as before.
-func (x Index) CutAt(version int64, lost func(Row) bool) error {
-	err := x.rewrite(x.key(sectionKeys, nil), x.key(sectionKeys+1, nil), func(b *pebble.Batch, k, v []byte) error {
+// CutAt makes an index ready for Restore: it keeps nothing above the last version that was finished, no
+// history and no runs. Each entry becomes a delete, since the one that replaced it may be lost. So a key
+// that Restore finds no row for keeps older rows out as before.
+func (x Index) CutAt(version int64) error {
+	bury := func(b *pebble.Batch, k, v []byte) error {
 		e, err := decodeEntry(v)
 		switch {
 		case err != nil:
 			return err
 		case e.Version > version:
 			return b.Delete(k, nil)
-		case e.deleted || !lost(e.Row):
-			return nil
 		}
 		e.deleted, e.stored = true, nil
-		return errors.Join(b.Set(k, e.encode(), nil), b.Set(append(x.versionKey(sectionDeletes, e.Version), k[len(x.Prefix)+1:]...), nil, nil))
+		return b.Set(k, e.encode(), nil)
+	}
+	x.Runs.StopMerges()
+	if err := x.rewrite(x.key(sectionKeys, nil), x.key(sectionKeys+1, nil), bury); err != nil {
+		return err
+	}
+	runs := x.Runs.Pin()
+	defer runs.Release()
+	err := x.write(func(b *pebble.Batch) error {
+		err := runs.Rescue(func(key []byte, e keyrun.Entry) error {
+			return errors.Join(bury(b, x.key(sectionKeys, key), e), x.spill(b, batchBytes))
+		})
+		return errors.Join(err, x.dropHistory(b, 0, math.MaxInt64-1), x.setNumber(b, sectionOldest, version),
+			b.Delete(x.key(sectionUndo, nil), nil), b.Delete(x.key(sectionForgot, nil), nil))
 	})
 	if err != nil {
 		return err
 	}
-	return x.write(func(b *pebble.Batch) error {
-		return errors.Join(x.dropHistory(b, 0, math.MaxInt64-1), x.setNumber(b, sectionOldest, version), b.Delete(x.key(sectionUndo, nil), nil))
+	return x.Runs.Clear()
+}
+
+// ListDeletes follows the last Restore, so that the deletes that are left can be forgotten.
+func (x Index) ListDeletes() error {
+	return x.rewrite(x.key(sectionKeys, nil), x.key(sectionKeys+1, nil), func(b *pebble.Batch, k, v []byte) error {
+		e, err := decodeEntry(v)
+		if err != nil || !e.deleted {
+			return err
+		}
+		return b.Set(append(x.versionKey(sectionDeletes, e.Version), k[len(x.Prefix)+1:]...), nil, nil)
 	})
 }
 
@@ -112,7 +136,7 @@ func addressOf(cols []value.Column, rows *block.Block, i int) Row {
 	return Row{rows.Col(len(cols)).Int64(i), rows.Col(len(cols) + 1).Int64(i)}
 }
 
-// Restore gives live rows the entries that they lack. The rows have cols and then their address.
+// Restore gives live rows their entries. The rows have cols and then their address.
 func (x Index) Restore(cols []value.Column, rows *block.Block, countsAs func(version int64) int64) (err error) {
 	it, err := x.DB.NewIter(nil)
 	if err != nil {
@@ -123,13 +147,14 @@ func (x Index) Restore(cols []value.Column, rows *block.Block, countsAs func(ver
 	keys, sequence := rowset.KeyColumns(cols), slices.IndexFunc(cols, func(c value.Column) bool { return c.Sequence })
 	for i := range rows.Rows() {
 		k := rows.AppendKey(x.key(sectionKeys, nil), keys, i)
-		if v, err := get(it, k); err != nil {
+		was, err := entryOf(get(it, k))
+		if err != nil {
 			return err
-		} else if len(v) > 0 {
-			continue
 		}
-		e := entry{Row: addressOf(cols, rows, i)}
-		e.countsAs = countsAs(e.Version)
+		e := entry{Row: addressOf(cols, rows, i), countsAs: was.countsAs}
+		if e.Row != was.Row {
+			e.countsAs = countsAs(e.Version)
+		}
 		if sequence >= 0 {
 			e.sequence = rows.AppendKey(nil, []int{sequence}, i)
 		}
@@ -173,13 +198,16 @@ var ErrDiffers = doriserr.New(doriserr.Corrupt, "the key index does not match th
 // Finish reads all keys and stored rows of a view, as long as more says so.
 func (a *Audit) Finish(v *View, more func() bool) error {
 	var d RowDecoder
-	err := v.Walk(Range{}, more, func(hit Hit) error {
-		a.buf = append(a.buf[:0], hit.Key...)
-		a.sum -= a.hash(hit.Row)
-		if len(hit.Stored) == 0 {
+	err := v.walk(Range{}, keyrun.Scan, more, func(key []byte, e entry) error {
+		if e.deleted {
 			return nil
 		}
-		if _, err := d.split(hit.Stored); err != nil || slices.ContainsFunc(d.cells, func(c cell) bool { return !c.null && !c.valid() }) {
+		a.buf = append(a.buf[:0], key...)
+		a.sum -= a.hash(e.Row)
+		if len(e.stored) == 0 {
+			return nil
+		}
+		if _, err := d.split(e.stored); err != nil || slices.ContainsFunc(d.cells, func(c cell) bool { return !c.null && !c.valid() }) {
 			return ErrDiffers
 		}
 		return nil

@@ -2,7 +2,6 @@ package pk
 
 import (
 	"bytes"
-	"errors"
 	"slices"
 
 	"dorisgo/block"
@@ -120,29 +119,24 @@ func (p *Publish) Complete(cols, kept []value.Column, rows *block.Block, want fu
 }
 
 func (p *Publish) updates(keys []int, rows *block.Block, want func(Hit) error) (out []update, err error) {
-	it, err := p.x.DB.NewIter(nil)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, it.Close()) }()
 	for i := range rows.Rows() {
 		if i > 0 && rows.CompareRows(keys, i-1, i) == 0 {
 			out[len(out)-1].end++
 			continue
 		}
 		key := rows.AppendKey(nil, keys, i)
-		c, err := p.find(it, key)
-		if err == nil && c.to.live() {
-			err = want(Hit{c.to.Row, key, c.to.stored})
+		holder, _, err := p.find(key)
+		if err == nil && holder.live() {
+			err = want(Hit{holder.Row, key, holder.stored})
 		}
 		if err != nil {
 			return nil, err
 		}
-		if p.forgotten(c.to) {
-			c.to = entry{}
+		if p.forgotten(holder) {
+			holder = entry{}
 		}
-		c.to.stored = nil
-		out = append(out, update{i, i + 1, c.to})
+		holder.sequence, holder.stored = bytes.Clone(holder.sequence), nil
+		out = append(out, update{i, i + 1, holder})
 	}
 	return out, nil
 }

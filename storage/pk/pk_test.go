@@ -3,7 +3,9 @@ package pk_test
 import (
 	"bytes"
 	"encoding/hex"
+	"errors"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -12,7 +14,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/block"
+	"dorisgo/storage/keyrun"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/record"
 	"dorisgo/storage/storagetest"
 	"dorisgo/value"
 )
@@ -94,7 +98,11 @@ func newIndex(t *testing.T) pk.Index {
 }
 
 func begin(t *testing.T, x pk.Index, v pk.Version, parts []*block.Block, sequence bool) *pk.Publish {
-	p, err := x.Publish(v)
+	publish := x.Publish
+	if x.Runs != nil {
+		publish = x.PublishRun
+	}
+	p, err := publish(v)
 	must(t, err)
 	for _, b := range parts {
 		must(t, p.Add(storagetest.UniqueColumns(sequence), b, 0))
@@ -104,14 +112,17 @@ func begin(t *testing.T, x pk.Index, v pk.Version, parts []*block.Block, sequenc
 }
 
 func finish(t *testing.T, x pk.Index, p *pk.Publish) {
-	b := x.DB.NewBatch()
+	defer p.Close()
+	b := &record.Batch{Batch: x.DB.NewBatch()}
 	defer b.Close()
 	must(t, p.Finish(b))
-	must(t, x.Apply(b))
+	must(t, errors.Join(x.Apply(b.Batch), b.RunThen()))
 }
 
 func export(t *testing.T, x pk.Index) []byte {
 	var buf bytes.Buffer
+	x = x.Pin()
+	defer x.Unpin()
 	n, err := x.Export(x.DB, &buf)
 	if err != nil || n != int64(buf.Len()) {
 		t.Fatalf("exported %d bytes, reported %d: %v", buf.Len(), n, err)
@@ -121,19 +132,27 @@ func export(t *testing.T, x pk.Index) []byte {
 
 // TestModel publishes random histories, with publishes that are cut off and with copies
 // of the index, and wants exactly the rows marked that a map loses, and the map's
-// rows at earlier versions.
+// rows at earlier versions. With the later seeds, the index changes to runs.
 func TestModel(t *testing.T) {
-	for seed := range uint64(20) {
+	lender := pebble.NewCache(1 << 20)
+	defer lender.Unref()
+	for seed := range uint64(40) {
 		rng, sequence := rand.New(rand.NewPCG(seed, 0)), seed%2 == 0
 		x, live, history := newIndex(t), map[pk.Row]int64{}, storagetest.History(rng, 50, sequence)
 		values, oldest := map[pk.Row]int64{}, int64(0)
 		for n, u := range history {
 			for rng.IntN(3) == 0 {
-				begin(t, x, u.Version, history[rng.IntN(len(history))].Parts, sequence)
+				begin(t, x, u.Version, history[rng.IntN(len(history))].Parts, sequence).Close()
+			}
+			if x.Runs != nil {
+				_, err := x.MergeRuns(keyrun.Lane(rng.IntN(4)/3)*(keyrun.Lanes-1), math.MaxInt64, func() error { return nil })
+				must(t, err)
+			} else if seed >= 20 && rng.IntN(3) == 0 {
+				x.Runs = storagetest.Runs(x.DB, x.Prefix, keyrun.NewCache(lender), storagetest.RunDir{FS: vfs.NewMem()}, 300)
 			}
 			if rng.IntN(10) == 0 {
 				data := export(t, x)
-				x.Prefix = []byte{byte(rng.IntN(3))}
+				x.Prefix, x.Runs = []byte{byte(rng.IntN(3))}, nil
 				must(t, x.Import(bytes.NewReader(data)))
 			}
 			if rng.IntN(5) == 0 {
@@ -188,9 +207,24 @@ func TestDeleteLeavesNothing(t *testing.T) {
 	}
 	trim(t, x, 5)
 	finish(t, x, begin(t, x, pk.Version{Number: 6, Forget: 5}, nil, true))
-	must(t, x.Sweep(func(pk.Row, int64) bool { return true }))
+	must(t, x.Sweep(6, func(pk.Row, int64) bool { return true }))
 	const bookmarks = "0166" + "0a00000000000000058107" + "016f" + "0105" + "0004"
 	if got := export(t, x); hex.EncodeToString(got[:len(got)-4]) != bookmarks {
 		t.Errorf("%x is left", got)
+	}
+}
+
+func TestSort(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 0))
+	for _, versions := range []int64{1, 300, 1 << 40} {
+		rows := make([]pk.Row, 1000)
+		for i := range rows {
+			rows[i] = pk.At(2+rng.Int64N(versions), rng.Uint32N(3), rng.IntN(70_000))
+		}
+		want := slices.SortedFunc(slices.Values(rows), pk.Row.Compare)
+		pk.Sort(rows)
+		if !slices.Equal(rows, want) {
+			t.Errorf("rows of %d versions are out of order", versions)
+		}
 	}
 }

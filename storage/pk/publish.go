@@ -12,6 +12,8 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/internal/bin"
+	"dorisgo/storage/keyrun"
+	"dorisgo/storage/record"
 	"dorisgo/storage/rowset"
 	"dorisgo/value"
 )
@@ -86,16 +88,29 @@ func decodeEntry(b []byte) (e entry, err error) {
 	return e, nil
 }
 
+// entryOf decodes what a lookup has found, if anything.
+func entryOf(encoded []byte, err error) (entry, error) {
+	if len(encoded) == 0 {
+		return entry{}, err
+	}
+	return decodeEntry(encoded)
+}
+
 // Publish applies the rows of one version to an index. It takes effect with the batch
-// given to Finish, and may be abandoned at any point before.
+// given to Finish, and may be abandoned at any point before. The caller closes it.
 //
-// The changes of each block but the last go ahead in a batch of their own, so that a
-// version of any size takes little memory. The entries that they replace are kept as
-// history, which serves older reads and takes an abandoned publish back.
+// Changes are written as they come, so that a version of any size takes little memory. In runs,
+// nobody sees them before the end. In Pebble, those of each block but the last go ahead in a batch of
+// their own, and the entries that they replace are kept as history, which serves older reads and
+// takes an abandoned publish back.
 type Publish struct {
 	x Index
 	v Version
-	// changes are those of the last block.
+	// draft is nil if the entries go to Pebble.
+	draft *keyrun.Draft
+	// it reads the entries in Pebble; it is nil until one is needed, and after they have changed.
+	it *pebble.Iterator
+	// changes are those that are not written yet.
 	changes changes
 	// rowBytes is the size of the stored rows in changes.
 	rowBytes int
@@ -109,8 +124,55 @@ type Publish struct {
 
 // Publish begins a version, which must follow all that were finished.
 func (x Index) Publish(v Version) (*Publish, error) {
+	if x.Runs.Len() > 0 {
+		return x.PublishRun(v)
+	}
+	return x.newPublish(v), x.undo()
+}
+
+func (x Index) newPublish(v Version) *Publish {
 	v.CountsAs = cmp.Or(v.CountsAs, v.Number)
-	return &Publish{x: x, v: v}, x.undo()
+	return &Publish{x: x, v: v}
+}
+
+// PublishRun is Publish into Runs, even if the index has none yet.
+func (x Index) PublishRun(v Version) (p *Publish, err error) {
+	if x.Runs.Len() == 0 {
+		if err := x.undo(); err != nil {
+			return nil, err
+		}
+	}
+	p = x.newPublish(v)
+	// The iterator comes first, since the entries in Pebble may move into a run at any time.
+	if !x.Runs.Complete() {
+		if err := p.openIter(); err != nil {
+			return nil, err
+		}
+	}
+	p.draft = x.Runs.Draft()
+	return p, nil
+}
+
+func (p *Publish) openIter() (err error) {
+	if p.it == nil {
+		p.it, err = p.x.DB.NewIter(nil)
+	}
+	return err
+}
+
+func (p *Publish) closeIter() {
+	if p.it != nil {
+		_ = p.it.Close() // get has returned its errors
+		p.it = nil
+	}
+}
+
+// Close releases what the publish has read, and removes the runs of one that was not finished.
+func (p *Publish) Close() {
+	p.closeIter()
+	if p.draft != nil {
+		p.draft.Close()
+	}
 }
 
 // undo takes back what an unfinished publish wrote ahead. It leaves the list of
@@ -136,17 +198,21 @@ func (x Index) undo() error {
 	})
 }
 
-// find returns what the publish has made of a key so far.
-func (p *Publish) find(it *pebble.Iterator, key []byte) (change, error) {
+// find returns what holds a key so far and, unless that is one of p.changes, its encoding. Both are valid until the next call.
+func (p *Publish) find(key []byte) (e entry, encoded []byte, err error) {
 	if c := p.changes.find(key); c != nil {
-		return *c, nil
+		return c.to, nil, nil
 	}
-	v, err := get(it, p.entryKey(key))
-	if len(v) == 0 {
-		return change{}, err
+	if p.draft != nil {
+		encoded, err = p.draft.Get(key)
+	} else {
+		err = p.openIter()
 	}
-	e, err := decodeEntry(bytes.Clone(v))
-	return change{from: e, to: e}, err
+	if encoded == nil && err == nil && (p.draft == nil || !p.draft.Complete()) {
+		encoded, err = get(p.it, p.entryKey(key))
+	}
+	e, err = entryOf(encoded, err)
+	return e, encoded, err
 }
 
 // entryKey is where the entry of a key is. It is valid until the next call.
@@ -160,39 +226,33 @@ func (p *Publish) forgotten(e entry) bool {
 }
 
 // Add takes the next rows of the current part, the first of which is at a position.
-func (p *Publish) Add(cols []value.Column, rows *block.Block, position int) (err error) {
-	for next := 0; next < rows.Rows() && err == nil; {
-		if err = p.spill(); err == nil {
-			next, err = p.addSome(cols, rows, position, next)
+func (p *Publish) Add(cols []value.Column, rows *block.Block, position int) error {
+	if p.draft == nil && rows.Rows() > 0 {
+		if err := p.spill(); err != nil {
+			return err
 		}
 	}
-	return err
-}
-
-// addSome takes rows until a batch is full, which a few small ones can do by replacing
-// large ones. It returns the first that it did not take.
-func (p *Publish) addSome(cols []value.Column, rows *block.Block, position, first int) (i int, err error) {
-	it, err := p.x.DB.NewIter(nil)
-	if err != nil {
-		return 0, err
-	}
-	defer func() { err = errors.Join(err, it.Close()) }()
 	keys, sign := rowset.KeyColumns(cols), rows.Col(slices.IndexFunc(cols, isSign))
 	sequence := slices.IndexFunc(cols, func(c value.Column) bool { return c.Sequence })
 	store := HasRowStore(cols)
-	p.changes.list = slices.Grow(p.changes.list, min(rows.Rows()-first, batchBytes/changeBytes))
-	var key, row []byte
-	for i = first; i < rows.Rows() && p.rowBytes < batchBytes; i++ {
+	p.changes.list = slices.Grow(p.changes.list, min(rows.Rows(), draftChanges))
+	var key, encoded []byte
+	for i := range rows.Rows() {
+		key = rows.AppendKey(key[:0], keys, i)
+		if p.full(key) {
+			if err := p.spill(); err != nil {
+				return err
+			}
+		}
 		e := entry{Row: At(p.v.Number, uint32(len(p.marks)), position+i), countsAs: p.v.CountsAs, deleted: sign.Int64(i) != 0}
 		if sequence >= 0 {
-			e.sequence = rows.AppendKey(nil, []int{sequence}, i)
+			encoded = rows.Col(sequence).AppendKey(encoded[:0], i)
+			e.sequence = p.changes.keep(encoded)
 		}
-		key = rows.AppendKey(key[:0], keys, i)
-		c, err := p.find(it, key)
+		old, from, err := p.find(key)
 		if err != nil {
-			return 0, err
+			return err
 		}
-		old := c.to
 		wins := !old.exists() || p.forgotten(old) || e.beats(old)
 		// A delete is dead from birth, so scans need no filter on the sign.
 		if !wins || e.deleted {
@@ -205,18 +265,31 @@ func (p *Publish) addSome(cols []value.Column, rows *block.Block, position, firs
 			p.dead = append(p.dead, old.Row)
 		}
 		if store && !e.deleted {
-			row = appendRow(row[:0], cols, rows, i)
-			e.stored = bytes.Clone(row)
+			encoded = appendRow(encoded[:0], cols, rows, i)
+			e.stored = p.changes.keep(encoded)
 		}
-		p.changes.set(key, c.from, e)
-		p.rowBytes += len(c.from.stored) + len(e.stored)
+		p.changes.set(key, from, e)
+		p.rowBytes += len(old.stored) + len(e.stored)
 	}
-	return i, nil
+	return nil
+}
+
+// draftChanges is how many changes go to a draft at a time. So few stay in the processor's cache.
+const draftChanges = 256
+
+// full reports whether the changes should be written before a key. A few small rows can fill a batch by
+// replacing large ones. A draft begins another run at a key that is not above the last, so it gets such keys late.
+func (p *Publish) full(key []byte) bool {
+	list := p.changes.list
+	if p.draft == nil {
+		return p.rowBytes >= batchBytes
+	}
+	return p.changedBytes() >= batchBytes || len(list) >= draftChanges && p.changes.places == nil && bytes.Compare(key, list[len(list)-1].key) > 0
 }
 
 // EndPart ends a part.
 func (p *Publish) EndPart() {
-	slices.SortFunc(p.dead, Row.Compare)
+	Sort(p.dead)
 	p.marks, p.dead = append(p.marks, encodeMarks(p.dead)), nil
 }
 
@@ -224,7 +297,18 @@ func (p *Publish) EndPart() {
 func (p *Publish) RowBytes() int { return p.rowBytes }
 
 // BatchBytes estimates the batch that takes the changes in memory, which need not grow then.
-func (p *Publish) BatchBytes() int { return p.rowBytes + changeBytes*len(p.changes.list) }
+func (p *Publish) BatchBytes() int {
+	n := p.changedBytes()
+	for _, marks := range p.marks {
+		n += len(marks)
+	}
+	if p.draft != nil {
+		n += p.draft.InlineBytes() + 1<<10
+	}
+	return n
+}
+
+func (p *Publish) changedBytes() int { return p.rowBytes + changeBytes*len(p.changes.list) }
 
 // changeBytes is about what a change with a short key and its history take beside their rows.
 const changeBytes = 128
@@ -236,20 +320,51 @@ func (p *Publish) WriteAhead() error {
 	return err
 }
 
+// Seal follows the last part. It writes the runs, so that Finish is quick.
+func (p *Publish) Seal() error {
+	p.closeIter()
+	if p.draft == nil {
+		return nil
+	}
+	if err := p.WriteAhead(); err != nil {
+		return err
+	}
+	return p.draft.Seal()
+}
+
 // spill is WriteAhead that keeps the memory for the next block.
 func (p *Publish) spill() error {
 	if len(p.changes.list) == 0 {
 		return nil
 	}
+	defer func() {
+		p.changes.reset()
+		p.rowBytes = 0
+	}()
+	if p.draft != nil {
+		return p.addToDraft()
+	}
+	p.closeIter()
 	p.ahead = true
-	b := p.x.DB.NewBatchWithSize(p.BatchBytes())
+	b := p.x.DB.NewBatchWithSize(p.changedBytes())
 	defer b.Close()
 	if err := errors.Join(p.writeChanges(b), p.x.setNumber(b, sectionUndo, p.v.Number)); err != nil {
 		return err
 	}
-	p.changes.reset()
-	p.rowBytes = 0
 	return p.x.Apply(b)
+}
+
+func (p *Publish) addToDraft() error {
+	var buf []byte
+	list := p.changes.sorted()
+	for i := range list {
+		c := &list[i]
+		buf = c.to.appendTo(buf[:0])
+		if err := p.draft.Add(c.key, buf, len(c.from)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // writeChanges goes section by section in key order, which Pebble inserts fastest.
@@ -257,15 +372,18 @@ func (p *Publish) writeChanges(b *pebble.Batch) error {
 	list, history := p.changes.sorted(), p.x.historyKey(p.v.Number, nil)
 	var buf []byte
 	for i := range list {
-		from := &list[i].from
+		from, err := entryOf(list[i].from, nil)
+		if err != nil {
+			return err
+		}
 		if from.Version == p.v.Number {
 			continue // an earlier block saved the entry
 		}
 		if !from.exists() && !p.ahead {
 			continue // only undo needs to know of new keys
 		}
-		p.key, buf = append(append(p.key[:0], history...), list[i].key...), from.appendTo(buf[:0])
-		if err := b.Set(p.key, buf, nil); err != nil {
+		p.key = append(append(p.key[:0], history...), list[i].key...)
+		if err := b.Set(p.key, list[i].from, nil); err != nil {
 			return err
 		}
 	}
@@ -284,8 +402,14 @@ func (p *Publish) writeChanges(b *pebble.Batch) error {
 }
 
 // Finish adds the rest of the publish to a batch.
-func (p *Publish) Finish(b *pebble.Batch) error {
-	errs := []error{p.forget(b), p.writeChanges(b)}
+func (p *Publish) Finish(b *record.Batch) error {
+	var errs []error
+	if p.draft == nil {
+		errs = []error{p.forget(b.Batch), p.writeChanges(b.Batch)}
+	} else {
+		errs = []error{p.spill(), p.draft.Commit(b.Batch)}
+		b.Then(func() { p.draft.Committed(p.v.Forget) })
+	}
 	for part, marks := range p.marks {
 		if len(marks) > 0 {
 			errs = append(errs, b.Set(binary.BigEndian.AppendUint32(p.x.versionKey(sectionMarks, p.v.Number), uint32(part)), marks, nil))
@@ -329,8 +453,8 @@ func (p *Publish) forget(b *pebble.Batch) (err error) {
 		}
 		last = append(last[:0], k[len(p.x.Prefix)+1:]...)
 		key := k[len(end):]
-		c, err := p.find(it, key)
-		if err == nil && p.forgotten(c.to) && c.to.Version <= oldest {
+		holder, _, err := p.find(key)
+		if err == nil && p.forgotten(holder) && holder.Version <= oldest {
 			err = b.Delete(p.x.key(sectionKeys, key), nil)
 		}
 		return errors.Join(err, b.Delete(k, nil))

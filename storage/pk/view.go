@@ -3,12 +3,12 @@ package pk
 import (
 	"bytes"
 	"errors"
-	"math"
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
 
 	"dorisgo/doriserr"
+	"dorisgo/storage/keyrun"
 )
 
 // Range is the keys with From <= key < To. The bounds are encodings of leading key
@@ -35,48 +35,104 @@ type View struct {
 	x       Index
 	version int64
 	it      *pebble.Iterator
-	buf     []byte
+	// runs is nil until Find needs it.
+	runs *keyrun.Reader
+	buf  []byte
 	// kept says that the version is known not to be trimmed.
 	kept bool
+	// unpin says that the pin of the index is the view's own.
+	unpin bool
 }
 
-// View reads the index as r has it. The version must not be above the last one whose
+// View reads a pinned index as r has it. The version must not be above the last one whose
 // Publish was finished: later entries may be those of an abandoned one.
 func (x Index) View(r pebble.Reader, version int64) (*View, error) {
 	it, err := r.NewIter(nil)
 	return &View{x: x, version: version, it: it}, err
 }
 
+// ViewNow is View of an index that is not pinned, as it is now. No Trim may run beside the call.
+func (x Index) ViewNow(version int64) (*View, error) {
+	v, err := x.View(x.DB, version)
+	if err == nil {
+		v.x, v.unpin = x.Pin(), true
+	}
+	return v, err
+}
+
 // Close ends the view.
-func (v *View) Close() error { return v.it.Close() }
+func (v *View) Close() error {
+	if v.runs != nil {
+		v.runs.Close()
+	}
+	if v.unpin {
+		v.x.Unpin()
+	}
+	return v.it.Close()
+}
 
 // Find looks up the live row of a key.
 func (v *View) Find(key []byte) (Hit, bool, error) {
-	v.buf = append(append(append(v.buf[:0], v.x.Prefix...), sectionKeys), key...)
-	newest, err := get(v.it, v.buf)
+	encoded, err := v.findInRuns(key)
+	if encoded == nil && err == nil && !v.x.pinned.Complete() {
+		v.buf = append(append(append(v.buf[:0], v.x.Prefix...), sectionKeys), key...)
+		encoded, err = get(v.it, v.buf)
+	}
 	if err != nil {
 		return Hit{}, false, err
 	}
-	e, err := v.entryAt(key, newest)
+	e, err := v.entryAt(key, encoded)
 	return Hit{e.Row, key, e.stored}, err == nil && e.live(), err
 }
 
+func (v *View) findInRuns(key []byte) ([]byte, error) {
+	if len(v.x.pinned) == 0 {
+		return nil, nil
+	}
+	if v.runs == nil {
+		v.runs = v.x.pinned.Read(keyrun.Query)
+	}
+	encoded, err := v.runs.Get(key, v.version)
+	if err == nil && v.runs.Passed {
+		err = v.checkKept() // a merge may have dropped the entry in between
+	}
+	return encoded, err
+}
+
 // entryAt goes back from an encoded entry to the one that held the key at the version.
-func (v *View) entryAt(key, encoded []byte) (entry, error) {
-	for later := int64(math.MaxInt64); len(encoded) > 0; {
-		e, err := decodeEntry(encoded)
-		if err != nil || e.Version <= v.version {
-			return e, err
+func (v *View) entryAt(key, encoded []byte) (found entry, err error) {
+	err = v.x.goBack(v.it, key, encoded, func(e entry, _ []byte, _ int64) (bool, error) {
+		if e.Version <= v.version {
+			found = e
 		}
-		if e.Version >= later {
-			return entry{}, doriserr.New(doriserr.Corrupt, "the history of key %.32x does not go back from version %d", key, later)
+		return !found.exists(), nil
+	})
+	if err == nil && !found.exists() {
+		err = v.checkKept()
+	}
+	return found, err
+}
+
+// goBack visits an entry and its history in Pebble, as long as visit says so. later is the version that replaced one, 0 for the first.
+func (x Index) goBack(it *pebble.Iterator, key, encoded []byte, visit func(e entry, encoded []byte, later int64) (bool, error)) error {
+	for later := int64(0); len(encoded) > 0; {
+		e, err := decodeEntry(encoded)
+		if err != nil {
+			return err
+		}
+		if later != 0 && e.Version >= later {
+			return doriserr.New(doriserr.Corrupt, "the history of key %.32x does not go back from version %d", key, later)
+		}
+		more, err := visit(e, encoded, later)
+		if err != nil || !more {
+			return err
 		}
 		later = e.Version
-		if encoded, err = get(v.it, v.x.historyKey(e.Version, key)); err != nil {
-			return entry{}, err
+		if encoded, err = get(it, x.historyKey(later, key)); err != nil {
+			return err
 		}
 	}
-	return entry{}, v.checkKept()
+	return nil
 }
 
 // checkKept makes sure that a missing entry means that there was none.
@@ -95,7 +151,7 @@ func (v *View) checkKept() error {
 // Walk visits the live rows of a range in its order, as long as more says so. That is
 // asked at deleted keys too, of which there may be many.
 func (v *View) Walk(r Range, more func() bool, visit func(Hit) error) error {
-	return v.walk(r, more, func(key []byte, e entry) error {
+	return v.walk(r, keyrun.Query, more, func(key []byte, e entry) error {
 		if !e.live() {
 			return nil
 		}
@@ -105,7 +161,7 @@ func (v *View) Walk(r Range, more func() bool, visit func(Hit) error) error {
 
 // Deletes visits the keys that a delete above a version holds, with its encoded sequence value.
 func (v *View) Deletes(above int64, visit func(key, sequence []byte) error) error {
-	return v.walk(Range{}, func() bool { return true }, func(key []byte, e entry) error {
+	return v.walk(Range{}, keyrun.Scan, always, func(key []byte, e entry) error {
 		if !e.deleted || e.Version <= above {
 			return nil
 		}
@@ -113,15 +169,62 @@ func (v *View) Deletes(above int64, visit func(key, sequence []byte) error) erro
 	})
 }
 
-func (v *View) walk(r Range, more func() bool, visit func(key []byte, e entry) error) (err error) {
-	from, to := v.x.key(sectionKeys, r.From), v.x.key(sectionKeys, r.To)
+func always() bool { return true }
+
+// walk visits the keys of a range that have an entry at the version, in the runs or else in Pebble.
+func (v *View) walk(r Range, use keyrun.Use, more func() bool, visit func(key []byte, e entry) error) error {
 	if len(r.To) == 0 {
-		to = After(to)
+		r.To = After(nil)
 	}
-	if err := v.checkKept(); err != nil || bytes.Compare(from, to) >= 0 {
+	if err := v.checkKept(); err != nil || bytes.Compare(r.From, r.To) >= 0 {
 		return err
 	}
-	it, err := v.it.Clone(pebble.CloneOptions{IterOptions: &pebble.IterOptions{LowerBound: from, UpperBound: to}})
+	start, sign := r.From, 1
+	if r.Descending {
+		start, sign = r.To, -1
+	}
+	emit := func(key, encoded []byte) error {
+		e, err := v.entryAt(key, encoded)
+		if err != nil || !e.exists() {
+			return err
+		}
+		return visit(key, e)
+	}
+	runs := v.x.pinned.Read(use)
+	defer runs.Close()
+	runs.Start(start, r.Descending)
+	key, encoded, err := runs.Next(v.version)
+	// emitRuns goes on to just before a key, or with nil to the end of the range.
+	emitRuns := func(until []byte) error {
+		for err == nil && key != nil && r.has(key) && (until == nil || sign*bytes.Compare(key, until) < 0) && more() {
+			if err = emit(key, encoded); err == nil {
+				key, encoded, err = runs.Next(v.version)
+			}
+		}
+		return err
+	}
+	failed := v.walkPebble(r, more, func(older, newest []byte) error {
+		if err := emitRuns(older); err != nil || !more() || encoded != nil && bytes.Equal(key, older) {
+			return err
+		}
+		return emit(older, newest)
+	})
+	if failed != nil {
+		return failed
+	}
+	return emitRuns(nil)
+}
+
+func (r Range) has(key []byte) bool {
+	return bytes.Compare(key, r.From) >= 0 && bytes.Compare(key, r.To) < 0
+}
+
+func (v *View) walkPebble(r Range, more func() bool, visit func(key, newest []byte) error) (err error) {
+	if v.x.pinned.Complete() {
+		return nil
+	}
+	bounds := &pebble.IterOptions{LowerBound: v.x.key(sectionKeys, r.From), UpperBound: v.x.key(sectionKeys, r.To)}
+	it, err := v.it.Clone(pebble.CloneOptions{IterOptions: bounds})
 	if err != nil {
 		return err
 	}
@@ -133,13 +236,8 @@ func (v *View) walk(r Range, more func() bool, visit func(key []byte, e entry) e
 	}
 	for first(); it.Valid() && more(); next() {
 		newest, err := it.ValueAndErr()
-		if err != nil {
-			return err
-		}
-		key := it.Key()[len(v.x.Prefix)+1:]
-		e, err := v.entryAt(key, newest)
 		if err == nil {
-			err = visit(key, e)
+			err = visit(it.Key()[len(v.x.Prefix)+1:], newest)
 		}
 		if err != nil {
 			return err

@@ -18,12 +18,15 @@ func trim(t *testing.T, x pk.Index, version int64) {
 	defer b.Close()
 	must(t, x.Trim(b, version))
 	must(t, x.Apply(b))
+	if x.Runs != nil {
+		x.Runs.Trimmed(version)
+	}
 }
 
 // checkView reads all keys at a version, which may be gone only if it is below oldest.
 func checkView(t *testing.T, x pk.Index, u storagetest.Upserts, oldest int64, values map[pk.Row]int64) {
 	t.Helper()
-	v, err := x.View(x.DB, u.Number)
+	v, err := x.ViewNow(u.Number)
 	must(t, err)
 	defer v.Close()
 	gone := func(err error) bool { return u.Number < oldest && doriserr.Is(err, doriserr.VersionGone) }

@@ -140,12 +140,12 @@ func (c *Clone) Switch(keep, through int64, entries Entries) (bool, error) {
 		rec.Hole = through + 1 // the engine checks whether it lacks that version
 	}
 	c.MayBeDurable = true // also if the commit fails
-	err := t.Root.WriteSync(func(b *record.Batch) { c.put(b, rec, old, now) })
+	err := t.runs.Detach(func() error { return t.Root.WriteSync(func(b *record.Batch) { c.put(b, rec, old, now) }) })
 	if err != nil {
 		return false, err
 	}
 	t.graph.Switch(keep, c.Rowsets, now)
-	t.rec, t.recorded = rec, true
+	t.rec, t.recorded, t.runs = rec, true, nil
 	t.recount()
 	if c.HasIndex {
 		t.indexGen++

@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"dorisgo/storage/compaction"
+	"dorisgo/storage/keyrun"
 	"dorisgo/storage/tablet"
 )
 
@@ -182,7 +183,7 @@ func (t *Replica) Backlog() int {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.env.Policy.Backlog(&t.graph)
+	return max(t.env.Policy.Backlog(&t.graph), t.runs.Len()-keyrun.Crowd)
 }
 
 // WantOverdue asks for a compaction if a time series has waited long enough, or DELETEs have become visible.

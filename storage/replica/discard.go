@@ -37,6 +37,9 @@ func (t *Replica) Discard(expiredMs, forgetMs int64) (freed bool, err error) {
 	default:
 		err = t.Store.TrashDir("tablet")
 	}
+	if t.Index().Runs != nil {
+		t.env.Keys.Cache.CloseIdle() // an open file keeps its space
+	}
 	switch {
 	case err != nil || !skipTrash && droppedMs > expiredMs:
 		return false, err

@@ -1,11 +1,14 @@
 package replica
 
 import (
+	"slices"
+
 	"github.com/cockroachdb/pebble/v2"
 
 	"dorisgo/storage/pk"
 	"dorisgo/storage/record"
 	"dorisgo/storage/rowio"
+	"dorisgo/storage/tablet"
 )
 
 // Unique reports whether the tablet has a key index.
@@ -25,7 +28,7 @@ func (t *Replica) Index() pk.Index {
 // index is a generation of the key index. Writing to it takes t.mu, so that
 // nothing arrives after the tablet was erased or the generation replaced.
 func (t *Replica) index(gen int64) pk.Index {
-	return pk.Index{DB: t.Root.DB, Prefix: record.Key(record.KeyIndex, t.TabletID, gen), Apply: func(b *pebble.Batch) error {
+	x := pk.Index{DB: t.Root.DB, Prefix: record.Key(record.KeyIndex, t.TabletID, gen), Apply: func(b *pebble.Batch) error {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		if t.rec.Dropped() || gen < t.indexGen {
@@ -33,6 +36,10 @@ func (t *Replica) index(gen int64) pk.Index {
 		}
 		return t.Root.Apply(b)
 	}}
+	if gen == t.indexGen {
+		x.Runs = t.runs
+	}
+	return x
 }
 
 // SetStoredIndex sets the generation of the key index that a start has found.
@@ -57,7 +64,7 @@ func (t *Replica) CountDead() error {
 	for rs := range t.graph.Live() {
 		rs.Dead = 0
 	}
-	return t.countDead(0, t.graph.Last())
+	return t.countDead(tablet.FirstDeath(slices.Collect(t.graph.Live())), t.graph.Last())
 }
 
 // countDead adds the rows that died in some versions. t.mu is held.
@@ -65,7 +72,7 @@ func (t *Replica) countDead(first, last int64) error {
 	if !t.graph.Unique() {
 		return nil
 	}
-	return t.index(t.indexGen).Dead(t.Root.DB, first, last, t.graph.CountDead)
+	return t.index(t.indexGen).Dead(t.Root.DB, first, last, t.graph.DeadCounter())
 }
 
 // NewestIndex opens the key index without pinning any rowset. Unless the version is the newest
@@ -79,5 +86,5 @@ func (t *Replica) NewestIndex(version int64) (*pk.View, error) {
 	if !t.graph.Unique() || version < t.graph.Last() {
 		return nil, rowio.ErrNeedsRowsets
 	}
-	return t.index(t.indexGen).View(t.Root.DB, t.graph.Last())
+	return t.index(t.indexGen).ViewNow(t.graph.Last())
 }

@@ -85,7 +85,7 @@ func (t *Replica) writeMerged(ctx context.Context, inputs []*tablet.Rowset, out 
 		r.Deletes = d.ByRowset(inputs)
 	}
 	t.mu.Unlock()
-	live, err := r.Live()
+	live, err := r.LiveIn(inputs)
 	if err == nil {
 		sums, err = live.Merge(ctx, inputs, out)
 	}

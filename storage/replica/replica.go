@@ -21,6 +21,7 @@ import (
 	"dorisgo/internal/fulltext"
 	"dorisgo/storage/compaction"
 	"dorisgo/storage/disk"
+	"dorisgo/storage/keyrun"
 	"dorisgo/storage/record"
 	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
@@ -34,6 +35,7 @@ type Env struct {
 	TimeSeries func(partitionID int64) (compaction.TimeSeries, bool)
 	Now        func() time.Time
 	Rand       io.Reader
+	Keys       Keys
 
 	Policy                    compaction.Policy
 	FlushRowsets              int
@@ -109,6 +111,9 @@ type Replica struct {
 	cloning    bool
 	// indexGen is the generation of the key index, which only a clone changes.
 	indexGen int64
+	// runs are those of that generation, nil before its first. indexedRows counts the rows that it got since the start.
+	runs        *keyrun.Set
+	indexedRows int64
 	// indexBytes is its size at the last sweep, and visibleSince has the visible versions at recent sweeps.
 	indexBytes   int64
 	visibleSince []visibleAt

@@ -47,8 +47,12 @@ func (t *Replica) sweepMarks() error {
 	t.marksSwept = true
 	kept, last, x := t.graph.Oldest(), t.graph.Last(), t.index(t.indexGen)
 	t.mu.Unlock()
+	holder, purged := tablet.Holders(kept), int64(0)
+	for _, rs := range kept {
+		purged = max(purged, rs.Purged)
+	}
 	// Rowsets of the last version and of later ones may be missing from kept.
-	return x.Sweep(func(row pk.Row, died int64) bool { return row.Version < last && tablet.Holder(kept, row, died) == nil })
+	return x.Sweep(purged, func(row pk.Row, died int64) bool { return row.Version < last && holder(row, died) == nil })
 }
 
 // visibleAt says that a version was visible at a time.
@@ -70,8 +74,12 @@ func (t *Replica) sweepIndex() (err error) {
 	x, b := t.index(t.indexGen), t.Root.DB.NewBatch()
 	defer b.Close()
 	t.indexBytes, err = x.DiskBytes()
-	if err := errors.Join(err, x.Trim(b, oldest)); err != nil || b.Empty() {
-		return err
+	err = errors.Join(err, x.Trim(b, oldest))
+	if err == nil && !b.Empty() {
+		err = t.Root.Apply(b)
 	}
-	return t.Root.Apply(b)
+	if err == nil && t.runs != nil {
+		t.runs.Trimmed(oldest)
+	}
+	return err
 }

@@ -83,7 +83,7 @@ func (t *Replica) checkReadable(version int64) error {
 func (t *Replica) view(rowsets []*tablet.Rowset, version int64) *View {
 	return &View{Handle: Handle{t}, unpin: t.pin(rowsets), Reader: rowio.Reader{
 		Store: t.Store, DB: t.Root.DB.NewSnapshot(), Rowsets: rowsets, Version: version,
-		Deletes: tablet.DeletesIn(rowsets, version).ByRowset(rowsets), Index: t.index(t.indexGen), Last: t.graph.Last(),
+		Deletes: tablet.DeletesIn(rowsets, version).ByRowset(rowsets), Index: t.index(t.indexGen).Pin(), Last: t.graph.Last(),
 	}}
 }
 
@@ -108,6 +108,7 @@ func (v *View) Close() error {
 	if v.unpin == nil {
 		return nil
 	}
+	v.Index.Unpin()
 	v.unpin()
 	v.unpin = nil
 	return v.DB.Close()

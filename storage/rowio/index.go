@@ -37,16 +37,20 @@ func (r *Reader) ReplayIndex(ctx context.Context, entries map[int64]*record.Entr
 	for left := r.Rowsets; len(left) > 0; {
 		version := left[0].End
 		p, err := r.Index.Publish(pk.Version{Number: version, CountsAs: entries[version].CountsAs, Forget: entries[version].Forget})
+		if err != nil {
+			return err
+		}
 		for ; err == nil && len(left) > 0 && left[0].End == version; left = left[1:] {
 			err = r.AddToIndex(ctx, p, left[0])
 		}
-		b := r.Index.DB.NewBatch()
+		b := &record.Batch{Batch: r.Index.DB.NewBatch()}
 		if err == nil {
 			err = p.Finish(b)
 		}
 		if err == nil {
-			err = r.Index.Apply(b)
+			err = r.Index.Apply(b.Batch)
 		}
+		p.Close()
 		if err := errors.Join(err, b.Close()); err != nil {
 			return err
 		}
@@ -60,11 +64,7 @@ func (r *Reader) RestoreKeys(ctx context.Context, entries map[int64]*record.Entr
 	if err != nil {
 		return err
 	}
-	salvaged := func(row pk.Row) bool {
-		rs := tablet.Covering(r.Rowsets, row)
-		return rs != nil && rs.Rows == 0
-	}
-	if err := r.Index.CutAt(r.Last, salvaged); err != nil {
+	if err := r.Index.CutAt(r.Last); err != nil {
 		return err
 	}
 	countsAs := func(version int64) int64 {
@@ -79,7 +79,7 @@ func (r *Reader) RestoreKeys(ctx context.Context, entries map[int64]*record.Entr
 			return err
 		}
 	}
-	return nil
+	return r.Index.ListDeletes()
 }
 
 // AuditIndex reads the key index and the row store of a UNIQUE tablet, and compares them with its

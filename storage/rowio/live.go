@@ -21,11 +21,14 @@ type Live struct {
 }
 
 // Live reads the delete marks, if the tablet has a key index.
-func (r *Reader) Live() (*Live, error) {
+func (r *Reader) Live() (*Live, error) { return r.LiveIn(r.Rowsets) }
+
+// LiveIn is Live for a merge, which reads only some neighbouring rowsets.
+func (r *Reader) LiveIn(rowsets []*tablet.Rowset) (*Live, error) {
 	if !r.Unique() {
 		return &Live{Reader: r}, nil
 	}
-	dead, err := r.readDead()
+	dead, err := r.readDead(rowsets)
 	return &Live{r, dead}, err
 }
 
@@ -100,7 +103,7 @@ func (s *Live) decodeLive(rs *tablet.Rowset, data []byte) (*block.Block, error) 
 	if err != nil {
 		return nil, err
 	}
-	return without(b, s.dead[rs], func(i int) pk.Row { return pk.At(rs.End, rs.Seq, i) }), nil
+	return without(b, newRowSet(s.dead[rs]), func(i int) pk.Row { return pk.At(rs.End, rs.Seq, i) }), nil
 }
 
 // inlineOf is an inline rowset with only some of its rows.

@@ -173,7 +173,7 @@ func (s *Store) makeFile(id rowset.ID, write func(tmp string) error) (err error)
 			err = fmt.Errorf("cannot write rowset file %s: %w", path, err)
 		}
 	}()
-	if err := s.makeDir(); err != nil {
+	if err := s.MakeDir(); err != nil {
 		return err
 	}
 	if err := write(tmp); err != nil {
@@ -189,8 +189,8 @@ func (s *Store) makeFile(id rowset.ID, write func(tmp string) error) (err error)
 	return fsutil.Rename(r.FS, tmp, path)
 }
 
-// makeDir makes the directory, durably. The lock keeps others from using it before that.
-func (s *Store) makeDir() error {
+// MakeDir makes the directory, durably. The lock keeps others from using it before that.
+func (s *Store) MakeDir() error {
 	s.dirMu.Lock()
 	defer s.dirMu.Unlock()
 	if s.DirDurable {

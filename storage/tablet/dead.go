@@ -1,6 +1,7 @@
 package tablet
 
 import (
+	"math"
 	"sort"
 
 	"dorisgo/storage/pk"
@@ -12,29 +13,57 @@ func (g *Graph) Unique() bool { return len(g.live) > 0 && pk.Unique(g.live[0].Co
 // Holder finds the rowset that still holds a row which died at a version, nil if
 // none does. The rowsets are in order and begin with the tablet's first.
 func Holder(rowsets []*Rowset, row pk.Row, died int64) *Rowset {
-	if rs := Covering(rowsets, row); rs != nil && died > rs.Purged {
-		return rs
+	return Holders(rowsets)(row, died)
+}
+
+// Holders is Holder for many rows. It is fastest if they come in order, as the marks of a version do.
+func Holders(rowsets []*Rowset) func(row pk.Row, died int64) *Rowset {
+	i := 0
+	return func(row pk.Row, died int64) *Rowset {
+		if i == len(rowsets) || !rowsets[i].reaches(row) || i > 0 && rowsets[i-1].reaches(row) {
+			i = place(rowsets, row)
+		}
+		if i < len(rowsets) && died > rowsets[i].Purged {
+			return rowsets[i]
+		}
+		return nil
 	}
-	return nil
 }
 
 // Covering finds the rowset that has the place of a row, whether it has kept the row or not.
 func Covering(rowsets []*Rowset, row pk.Row) *Rowset {
-	i := sort.Search(len(rowsets), func(i int) bool {
-		rs := rowsets[i]
-		return rs.End > row.Version || rs.End == row.Version && rs.Seq >= row.Part()
-	})
-	if i == len(rowsets) {
-		return nil
+	if i := place(rowsets, row); i < len(rowsets) {
+		return rowsets[i]
 	}
-	return rowsets[i]
+	return nil
 }
 
-// CountDead counts a dead row in the live rowset that holds it.
-func (g *Graph) CountDead(row pk.Row, died int64) {
-	if rs := Holder(g.live, row, died); rs != nil {
-		rs.Dead++
+func place(rowsets []*Rowset, row pk.Row) int {
+	return sort.Search(len(rowsets), func(i int) bool { return rowsets[i].reaches(row) })
+}
+
+// reaches reports whether a row came with the rowset or before it.
+func (rs *Rowset) reaches(row pk.Row) bool {
+	return rs.End > row.Version || rs.End == row.Version && rs.Seq >= row.Part()
+}
+
+// DeadCounter returns what counts a dead row in the live rowset that holds it.
+func (g *Graph) DeadCounter() func(row pk.Row, died int64) {
+	holder := Holders(g.live)
+	return func(row pk.Row, died int64) {
+		if rs := holder(row, died); rs != nil {
+			rs.Dead++
+		}
 	}
+}
+
+// FirstDeath is the first version whose marks may name a row that one of some rowsets still holds.
+func FirstDeath(rowsets []*Rowset) int64 {
+	first := int64(math.MaxInt64)
+	for _, rs := range rowsets {
+		first = min(first, max(rs.Start, rs.Purged+1))
+	}
+	return first
 }
 
 // wasteful reports whether a fifth of a rowset is dead, so that rewriting it copies at

@@ -1,0 +1,156 @@
+package keyrun
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2"
+)
+
+// Merge does one merge of a lane, of at most room bytes, and reports whether one was due. It ends early
+// with an error of check, which it calls now and then. It holds up no reader and no Draft.
+func (s *Set) Merge(lane Lane, room int64, check func() error) (bool, error) {
+	s.mu.Lock()
+	inputs, h, resets := s.pick(lane, room).pin(), s.horizon, s.resets
+	inputs.setMerging(true)
+	s.mu.Unlock()
+	if inputs == nil {
+		return false, nil
+	}
+	defer inputs.Release()
+	out, err := s.merge(inputs, h, inputs.Complete(), check)
+	if err != nil {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		inputs.setMerging(false)
+		return false, err
+	}
+	out.number = inputs[0].number
+	return true, s.replace(resets, inputs, out, func(b *pebble.Batch) (err error) {
+		for _, r := range inputs {
+			err = errors.Join(err, b.Delete(s.key(SectionRecords, r.number), nil))
+			if r.inline() {
+				err = errors.Join(err, b.Delete(s.key(SectionImages, r.number), nil))
+			}
+		}
+		return err
+	})
+}
+
+func (l List) setMerging(merging bool) {
+	for _, r := range l {
+		r.merging = merging
+	}
+}
+
+// with returns a list in which out takes the place of some neighbours, or the first place if there are none.
+func (l List) with(inputs List, out *Run) List {
+	at := 0
+	if len(inputs) > 0 {
+		at = slices.Index(l, inputs[0])
+	}
+	return slices.Concat(l[:at], List{out}, l[at+len(inputs):])
+}
+
+// Source is the signature of List.Each.
+type Source func(visit func(key []byte, e Entry, later int64) error) error
+
+func (s *Set) merge(inputs List, h horizon, first bool, check func() error) (*Run, error) {
+	if first {
+		return s.write(inputs.Each, h, check)
+	}
+	// A delete must stay while an earlier run may have its key.
+	out, err := s.write(inputs.Each, horizon{oldest: h.oldest}, check)
+	if err != nil {
+		return nil, err
+	}
+	replaced := out.raw
+	for _, r := range inputs {
+		replaced += r.replaced - r.raw
+	}
+	out.replaced = max(out.replaced, replaced)
+	return out, nil
+}
+
+// write makes a run of the entries that are still needed.
+func (s *Set) write(each Source, h horizon, check func() error) (*Run, error) {
+	const checkBytes = 1 << 20
+	w, unchecked := s.newWriter(), 0
+	err := each(func(key []byte, e Entry, later int64) error {
+		switch {
+		case later != 0 && later <= h.oldest, e.deleted() && e.Version() <= min(h.oldest, h.forget):
+		case later != 0:
+			w.add(key, e, len(e))
+		default:
+			w.add(key, e, 0)
+		}
+		unchecked += len(key) + len(e)
+		if unchecked < checkBytes {
+			return nil
+		}
+		unchecked = 0
+		return cmp.Or(w.err, check())
+	})
+	if err != nil {
+		w.abandon()
+		return nil, err
+	}
+	return w.finish()
+}
+
+// Adopt makes the set Complete, if it has runs: the entries that its index had before become its first run, in one batch
+// with their removal. Only one call may be under way. check is as in Merge.
+func (s *Set) Adopt(each Source, remove func(*pebble.Batch) error, check func() error) error {
+	s.mu.Lock()
+	list, h, resets := s.list, s.horizon, s.resets
+	s.mu.Unlock()
+	if len(list) == 0 || list.Complete() {
+		return nil
+	}
+	out, err := s.write(each, h, check)
+	if err != nil {
+		return err
+	}
+	return s.replace(resets, nil, out, remove)
+}
+
+// replace puts out into the list, and then into Pebble. So a reader that takes its snapshot of Pebble
+// first, and then pins the list, misses nothing that remove removes.
+func (s *Set) replace(resets int, inputs List, out *Run, remove func(*pebble.Batch) error) error {
+	b := s.DB.NewBatchWithSize(len(out.held) + 1<<10)
+	defer b.Close()
+	err := errors.Join(remove(b), s.put(b, out))
+	for _, r := range inputs {
+		r.hold()
+	}
+	s.commitMu.Lock()
+	defer s.commitMu.Unlock()
+	s.mu.Lock()
+	if err != nil || s.resets != resets {
+		s.mu.Unlock()
+		out.release()
+		return err
+	}
+	s.list, out.merging = s.list.with(inputs, out), true
+	s.mu.Unlock()
+	if err := s.Apply(b); err != nil {
+		return err // all files stay, since the batch may be durable or not
+	}
+	if slices.ContainsFunc(inputs, func(r *Run) bool { return !r.inline() }) {
+		s.Disk.AfterDurable(inputs.Release)
+	} else {
+		inputs.Release()
+	}
+	s.mu.Lock()
+	detached := s.resets != resets
+	s.mu.Unlock()
+	if !detached {
+		out.committed()
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	out.merging = false
+	s.wantMerges()
+	return nil
+}

@@ -1,0 +1,111 @@
+package storage_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"dorisgo/storage"
+	"dorisgo/storage/pk"
+)
+
+func (r *uniqueReplica) runFiles() []string {
+	return slices.DeleteFunc(list(r.t, r.o.FS, "/r1/data/11"), func(name string) bool { return !strings.HasSuffix(name, ".keys") })
+}
+
+// inBackground calls Run during f, and until that has nothing more to do.
+func (r *uniqueReplica) inBackground(f func()) {
+	ctx, cancel := context.WithCancel(r.t.Context())
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	defer cancel()
+	wg.Go(func() { r.Run(ctx) })
+	f()
+	time.Sleep(time.Second)
+}
+
+// TestKeyRuns: a root keeps the format of earlier releases until runs are allowed. Then they are merged
+// beside publishes and reads, and leave no files behind.
+func TestKeyRuns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newUnique(t, vfs.NewMem(), 2, 60)
+		r.o.InlineLimitBytes = 1
+		defer r.start().stop()
+		hasFormat := func(want string) {
+			rewrite(t, r.o.FS, "/r1/IDENTITY", func(b []byte) []byte {
+				if !strings.Contains(string(b), want) {
+					t.Errorf("got %q, want %s", b, want)
+				}
+				return b
+			})
+		}
+		r.load(2, 10)
+		hasFormat("format 1")
+		r.AllowKeyRuns()
+		r.inBackground(func() {
+			for v := int64(11); v <= 60; v++ {
+				r.load(v, v)
+				r.checkLookups(v, v)
+			}
+		})
+		noError(t, r.SetBootEpoch(t.Context(), 5))
+		hasFormat("format 2")
+		runs := storage.KeyRuns(r.Engine, uniqueTablet)
+		if !runs.Complete() || runs.Len() > 10 || len(r.runFiles()) != runs.Len() {
+			t.Errorf("%d runs, complete: %t, in the files %v", runs.Len(), runs.Complete(), r.runFiles())
+		}
+		before, estimate := runs.Bytes()
+		r.inBackground(func() { time.Sleep(time.Minute) })
+		if after, _ := runs.Bytes(); after > before/2 || estimate > 2*after || estimate < after/2 {
+			t.Errorf("%d bytes have become %d without their history; the estimate was %d", before, after, estimate)
+		}
+		r.state(60, 60)
+	})
+}
+
+// TestKeyRunDamage: a run that is damaged gives no wrong answer, and the index is rebuilt from the rows.
+func TestKeyRunDamage(t *testing.T) {
+	for name, spoil := range map[string]func(r *uniqueReplica, path string){
+		"missing": func(r *uniqueReplica, path string) { noError(r.t, r.o.FS.Remove(path)) },
+		"short": func(r *uniqueReplica, path string) {
+			rewrite(r.t, r.o.FS, path, func(b []byte) []byte { return b[:9] })
+		},
+		"garbled": func(r *uniqueReplica, path string) {
+			rewrite(r.t, r.o.FS, path, func(b []byte) []byte { return append([]byte("xy"), b[2:]...) })
+		},
+	} {
+		for seed := range uint64(3) {
+			t.Run(fmt.Sprint(name, " ", seed), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					r := newUnique(t, vfs.NewMem(), seed, 12)
+					r.runs = true
+					r.start().load(2, 12)
+					flush(t, r.Engine, uniqueTablet)
+					r.stop()
+					spoil(r, "/r1/data/11/"+r.runFiles()[0])
+					defer r.start().stop()
+					_, err := r.RowsInRange(t.Context(), lookupAt(12, 1), pk.Range{}, 1000)
+					r.inBackground(func() {})
+					if _, behind := errors.AsType[*storage.BehindError](err); !behind || len(r.LostIndexes()) != 1 {
+						t.Fatalf("read: %v; lost: %v", err, r.LostIndexes())
+					}
+					noError(t, r.RebuildIndex(t.Context(), uniqueTablet))
+					r.check(12, 12)
+					r.state(12, 12)
+					r.mergeKeys()
+					if left := r.runFiles(); len(left) > 0 {
+						t.Errorf("%v are left", left)
+					}
+				})
+			})
+		}
+	}
+}

@@ -1,0 +1,157 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"dorisgo/internal/fsutil"
+	"dorisgo/storage/keyrun"
+	"dorisgo/storage/pk"
+	"dorisgo/storage/rowset"
+)
+
+// Keys is what the key indexes of one engine share.
+type Keys struct {
+	Cache *keyrun.Cache
+	// MayUseRuns reports whether the roots may get the format that runs need.
+	MayUseRuns func() bool
+	// An index changes to runs once it has got RunRows rows since the start. A run of InlineBytes is a file.
+	RunRows     int64
+	InlineBytes int
+	// WantMerge asks for a call of MergeKeys in the background, and WantRepair for a look at KeyDamage.
+	WantMerge  func(keyrun.Lane, int64)
+	WantRepair func(tabletID int64)
+}
+
+// newRuns returns an empty set for an index.
+func (t *Replica) newRuns(x pk.Index) *keyrun.Set {
+	keys := &t.env.Keys
+	runs := &keyrun.Set{
+		DB: x.DB, Prefix: x.Prefix, Disk: runFiles{t}, Cache: keys.Cache, InlineBytes: keys.InlineBytes,
+		Log:       t.Root.Log,
+		WantMerge: func(lane keyrun.Lane) { keys.WantMerge(lane, t.TabletID) }, WantRepair: func() { keys.WantRepair(t.TabletID) },
+	}
+	runs.Apply = func(b *pebble.Batch) error {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		if t.rec.Dropped() || t.runs != runs { // a clone has replaced them
+			return nil
+		}
+		return t.Root.Apply(b)
+	}
+	return runs
+}
+
+// LoadKeyRuns finds the runs of the key index at a start, and names their files.
+func (t *Replica) LoadKeyRuns(file func(path string, bytes int64)) error {
+	runs := t.newRuns(t.Index())
+	err := runs.Load(func(id rowset.ID, bytes int64) { file(runFiles{t}.path(id), bytes) })
+	if runs.Len() > 0 {
+		t.runs = runs
+	}
+	return err
+}
+
+// PublishKeys begins a version of so many rows in the key index. An index that gets many rows changes to runs.
+func (t *Replica) PublishKeys(v pk.Version, rows int64) (*pk.Publish, error) {
+	t.mu.Lock()
+	t.indexedRows += rows
+	x, busy := t.index(t.indexGen), t.indexedRows >= t.env.Keys.RunRows
+	t.mu.Unlock()
+	if x.Runs.Len() > 0 || !busy || !t.env.Keys.MayUseRuns() || t.Root.Full() {
+		return x.Publish(v)
+	}
+	if err := t.Root.AllowKeyRuns(); err != nil {
+		return nil, err
+	}
+	if x.Runs == nil {
+		x.Runs = t.newRuns(x)
+		t.mu.Lock()
+		t.runs = x.Runs
+		t.mu.Unlock()
+	}
+	return x.PublishRun(v)
+}
+
+// KeyDamage is keyrun.Set.Damage.
+func (t *Replica) KeyDamage() error {
+	if runs := t.Index().Runs; runs != nil {
+		return runs.Damage()
+	}
+	return nil
+}
+
+var errOutOfService = errors.New("the replica is out of service")
+
+// MergeKeys is pk.Index.MergeRuns.
+func (t *Replica) MergeKeys(ctx context.Context, lane keyrun.Lane) (bool, error) {
+	t.compactMu.RLock()
+	defer t.compactMu.RUnlock()
+	t.mu.Lock()
+	x, unpin := t.index(t.indexGen), t.pin(nil)
+	t.mu.Unlock()
+	defer unpin()
+	// An index that has lost a part must stay as it is until its repair.
+	stopped := func() bool {
+		rec := t.Record()
+		return rec.Dropped() || rec.Hole == 2 || t.Root.Err() != nil || t.Root.Full()
+	}
+	if x.Runs == nil || stopped() {
+		return false, nil
+	}
+	room := int64(math.MaxInt64)
+	if lane > 0 {
+		if spare, limited := t.Root.Spare(); limited {
+			room = spare / 2
+		}
+	}
+	did, err := x.MergeRuns(lane, room, func() error {
+		if stopped() {
+			return errOutOfService
+		}
+		return errors.Join(context.Cause(ctx), t.Root.CheckSpace(0, true))
+	})
+	if err == nil || stopped() {
+		return did, nil
+	}
+	return false, fmt.Errorf("cannot compact the key index of tablet %d: %w", t.TabletID, err)
+}
+
+// runFiles keeps the files of runs beside those of the tablet's rowsets.
+type runFiles struct{ t *Replica }
+
+func (f runFiles) path(id rowset.ID) string {
+	return f.t.Root.FS.PathJoin(f.t.Store.Dir(), keyrun.FileName(id))
+}
+
+// Create implements keyrun.Disk.
+func (f runFiles) Create() (id rowset.ID, file vfs.File, err error) {
+	if err := errors.Join(f.t.Root.Err(), f.t.Root.CheckSpace(0, true), f.t.env.NewID(&id)); err != nil {
+		return id, nil, err
+	}
+	if err := f.t.Store.MakeDir(); err != nil {
+		return id, nil, err
+	}
+	file, err = f.t.Root.FS.Create(f.path(id), vfs.WriteCategoryUnspecified)
+	if err != nil {
+		return id, nil, err
+	}
+	return id, file, nil
+}
+
+// SyncDir implements keyrun.Disk.
+func (f runFiles) SyncDir() error { return fsutil.SyncDir(f.t.Root.FS, f.t.Store.Dir()) }
+
+// Open implements keyrun.Disk.
+func (f runFiles) Open(id rowset.ID) (vfs.File, error) { return f.t.Root.FS.Open(f.path(id)) }
+
+// Remove implements keyrun.Disk.
+func (f runFiles) Remove(id rowset.ID) { f.t.Root.Unlink(f.path(id)) }
+
+// AfterDurable implements keyrun.Disk.
+func (f runFiles) AfterDurable(fn func()) { f.t.Root.AfterDurable(fn) }
