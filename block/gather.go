@@ -48,15 +48,28 @@ func (c *Column) gather(src *Column, idx []int32) {
 		}
 		return
 	}
+	c.data = c.data[:len(idx)*c.width]
 	switch w := c.width; w {
 	case 0:
 		for _, i := range idx {
 			c.data = append(c.data, src.data[src.offsets[i]:src.offsets[i+1]]...)
 			c.offsets = append(c.offsets, int32(len(c.data)))
 		}
+	case 4:
+		for n, i := range idx {
+			*(*[4]byte)(c.data[n*4:]) = [4]byte(src.data[int(i)*4:])
+		}
+	case 8:
+		for n, i := range idx {
+			*(*[8]byte)(c.data[n*8:]) = [8]byte(src.data[int(i)*8:])
+		}
+	case 16:
+		for n, i := range idx {
+			*(*[16]byte)(c.data[n*16:]) = [16]byte(src.data[int(i)*16:])
+		}
 	default:
-		for _, i := range idx {
-			c.data = append(c.data, src.data[int(i)*w:(int(i)+1)*w]...)
+		for n, i := range idx {
+			copy(c.data[n*w:], src.Raw(int(i)))
 		}
 	}
 	c.rows = len(idx)

@@ -20,10 +20,10 @@ func (b *Block) AppendKey(dst []byte, cols []int, row int) []byte {
 // values do, NULL first, and none is a prefix of another. The width of an integer
 // type does not show, so widening a column changes no key.
 func (c *Column) AppendKey(dst []byte, row int) []byte {
-	switch t := c.Type(); {
+	switch t := &c.typ; {
 	case c.IsNull(row):
 		dst = append(dst, 0)
-	case t.IsVar():
+	case c.width == 0:
 		dst = appendKeyText(dst, c.Raw(row))
 	case t.Kind == value.LargeInt || t.Kind == value.Decimal:
 		v := c.Int128(row)
@@ -33,10 +33,9 @@ func (c *Column) AppendKey(dst []byte, row int) []byte {
 		if v < 0 {
 			v = -(v & math.MaxInt64)
 		}
-		dst = appendKeyInt(dst, v>>63, uint64(v))
+		dst = appendKeyInt64(dst, v)
 	default:
-		v := c.Int64(row)
-		dst = appendKeyInt(dst, v>>63, uint64(v))
+		dst = appendKeyInt64(dst, c.Int64(row))
 	}
 	return dst
 }
@@ -49,6 +48,14 @@ func appendKeyText(dst, text []byte) []byte {
 		}
 	}
 	return append(dst, 0, 1)
+}
+
+// appendKeyInt64 is appendKeyInt without a copy of variable length.
+func appendKeyInt64(dst []byte, v int64) []byte {
+	sign := v >> 63
+	n := (bits.Len64(uint64(v^sign)) + 7) / 8
+	dst = append(dst, byte(0x80+n)^byte(sign))
+	return binary.BigEndian.AppendUint64(dst, uint64(v)<<(64-8*n))[:len(dst)+n]
 }
 
 func appendKeyInt(dst []byte, hi int64, lo uint64) []byte {

@@ -45,6 +45,8 @@ type encoder struct {
 	narrow  []int32
 	packed  []byte
 	made    texts
+	// touched keeps the compiler from dropping the reads that fetch memory early.
+	touched byte
 	pages
 }
 
@@ -76,7 +78,7 @@ func (e *encoder) encode(c *block.Column, t value.Type, rows []int32) {
 	case as == format.Boolean:
 		e.booleans(c.Data(), present)
 	case t.IsVar():
-		e.bytes += e.texts(&texts{c.Data(), c.Offsets(), present})
+		e.bytes += e.texts(e.together(&texts{c.Data(), c.Offsets(), present}))
 	case as == format.ByteArray:
 		e.texts(e.convert(c, present, value.AppendInt128))
 	case as == format.FixedLenByteArray:
@@ -296,6 +298,44 @@ func (e *encoder) decimals(c *block.Column, rows []int32) {
 	e.indexes()
 }
 
+// together copies texts that a sort has scattered over much memory. In these short loops the processor
+// waits for many cache misses at once; each pass of the encoding would wait for them one by one.
+func (e *encoder) together(t *texts) *texts {
+	const cachedBytes, longBytes, step = 512 << 10, 1 << 10, 256
+	if len(t.data) < cachedBytes || len(t.data) > longBytes*len(t.offsets) || !scattered(t.rows) {
+		return t
+	}
+	out := &e.made
+	out.data, out.offsets, out.rows = out.data[:0], append(out.offsets[:0], 0), out.rows[:0]
+	var spans [step]span
+	for rows := range slices.Chunk(t.rows, step) {
+		for i, row := range rows {
+			spans[i] = span{uint32(t.offsets[row]), uint32(t.offsets[row+1])}
+		}
+		touched, last := e.touched, uint32(len(t.data)-1)
+		for _, s := range spans[:len(rows)] {
+			touched += t.data[min(s.from, last)] + t.data[min(s.to, last)]
+		}
+		e.touched = touched
+		for _, s := range spans[:len(rows)] {
+			out.data = append(out.data, t.data[s.from:s.to]...)
+			out.offsets, out.rows = append(out.offsets, int32(len(out.data))), append(out.rows, int32(len(out.rows)))
+		}
+	}
+	return out
+}
+
+// scattered reports whether rows often go backwards, by a sample.
+func scattered(rows []int32) bool {
+	sample, back := rows[len(rows)/2:min(len(rows)/2+1024, len(rows))], 0
+	for i := 1; i < len(sample); i++ {
+		if sample[i] < sample[i-1] {
+			back++
+		}
+	}
+	return 64*back > len(sample)
+}
+
 // texts returns the length of all of them.
 func (e *encoder) texts(t *texts) (size int) {
 	e.narrow = resize(e.narrow, len(t.rows))
@@ -322,22 +362,33 @@ func (e *encoder) texts(t *texts) (size int) {
 	return size
 }
 
+// head is the start of a text as a number, which decides most comparisons.
+func head(text []byte) uint64 {
+	if len(text) >= 8 {
+		return binary.BigEndian.Uint64(text)
+	}
+	var n uint64
+	for i, c := range text {
+		n |= uint64(c) << ((56 - 8*i) & 63)
+	}
+	return n
+}
+
 // boundBytes is the length to which the bounds of texts are cut.
 const boundBytes = 64
 
 func (e *encoder) textBounds(t *texts, rows []int32) {
 	least := t.at(rows[0])
-	most := least
+	most, low, high := least, head(least), head(least)
 	for _, row := range rows {
 		text := t.at(row)
-		// The first byte mostly decides.
-		if len(text) > 0 && len(least) > 0 && least[0] < text[0] && text[0] < most[0] {
+		if h := head(text); low < h && h < high {
 			continue
 		}
 		if bytes.Compare(text, least) < 0 {
-			least = text
+			least, low = text, head(text)
 		} else if bytes.Compare(text, most) > 0 {
-			most = text
+			most, high = text, head(text)
 		}
 	}
 	if len(least) > boundBytes {

@@ -18,7 +18,7 @@ func (w *Writer) Merge(ctx context.Context, inputs []Input) error {
 	for i := 0; i < len(parts) && w.err == nil; i++ {
 		w.fail(context.Cause(ctx))
 		p := parts[i]
-		m.takeUntil(&cursor{key: []byte(p.Low), number: p.number})
+		m.takeUntil(&cursor{key: []byte(p.Low), head: head([]byte(p.Low)), number: p.number})
 		if !p.copied {
 			m.open(p)
 			continue
@@ -54,6 +54,7 @@ type merge struct {
 type cursor struct {
 	// key is that of row, the next one.
 	key    []byte
+	head   uint64
 	number int
 	row    int
 
@@ -65,6 +66,9 @@ type cursor struct {
 }
 
 func (c *cursor) before(other *cursor) bool {
+	if c.head != other.head {
+		return c.head < other.head
+	}
 	order := bytes.Compare(c.key, other.key)
 	return order < 0 || order == 0 && c.number < other.number
 }
@@ -106,6 +110,7 @@ func (m *merge) open(p *part) {
 	}
 	m.blocks[c.slot], c.width = c.rows, c.rows.Bytes()/c.rows.Rows()
 	c.key = c.rows.AppendKey(nil, m.w.keys, 0)
+	c.head = head(c.key)
 	m.heap = append(m.heap, c)
 	for i := len(m.heap) - 1; i > 0 && c.before(m.heap[(i-1)/2]); i = (i - 1) / 2 {
 		m.heap[i], m.heap[(i-1)/2] = m.heap[(i-1)/2], c
@@ -122,6 +127,7 @@ func (m *merge) takeUntil(limit *cursor) {
 		m.picks = append(m.picks, block.Pick{Block: int32(c.slot), Row: int32(c.row)})
 		if c.row++; c.row < c.rows.Rows() {
 			c.key = c.rows.AppendKey(c.key[:0], m.w.keys, c.row)
+			c.head = head(c.key)
 		} else {
 			last := len(m.heap) - 1
 			m.heap[0], m.heap[last] = m.heap[last], nil

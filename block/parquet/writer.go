@@ -216,7 +216,7 @@ func (w *Writer) writeGroup(b *block.Block, rows []int32, same *part) {
 	defer encoders.Put(e)
 	w.samplePaths(b, rows)
 	g := Group{Rows: len(rows)}
-	g.Low, g.High = w.keyRange(b, rows)
+	g.Low, g.High = w.keyRange(b, w.outermost(e, b, rows))
 	chunks := make([]chunk, len(w.cols))
 	for i := range chunks {
 		if at := same.column(&w.cols[i]); at >= 0 {
@@ -240,6 +240,26 @@ func (w *Writer) addGroup(g Group, chunks []chunk) {
 	}
 	w.groups, w.footer.Groups = append(w.groups, g), append(w.footer.Groups, stored)
 	w.footer.Rows += stored.Rows
+}
+
+// outermost narrows rows to those that may have the least or the greatest key, if that begins with
+// an integer or a time. They are valid until e encodes.
+func (w *Writer) outermost(e *encoder, b *block.Block, rows []int32) []int32 {
+	if len(w.keys) == 0 {
+		return rows
+	}
+	c := b.Col(w.keys[0])
+	if as := physical(w.cols[w.keys[0]].Type); as != format.Int32 && as != format.Int64 || c.NullCount() > 0 {
+		return rows
+	}
+	least, most := e.load(c, rows)
+	e.present = e.present[:0]
+	for i, word := range e.words {
+		if word == least || word == most {
+			e.present = append(e.present, rows[i])
+		}
+	}
+	return e.present
 }
 
 // keyRange does not trust the rows to be sorted: reads by key would miss rows otherwise.
