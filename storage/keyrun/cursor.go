@@ -21,7 +21,7 @@ type Use int
 const (
 	// Query keeps all pages.
 	Query Use = iota
-	// Publish keeps no blocks: the entries that it finds are about to be replaced.
+	// Publish keeps only the blocks of small files. In a large one, it rarely needs a block twice.
 	Publish
 	// Scan keeps nothing, and reads from disk a section at a time.
 	Scan
@@ -132,7 +132,7 @@ func (c *cursor) fetch(s *slot, own *page, at ref) *page {
 		return nil
 	}
 	cache := c.run.set.Cache
-	keep := s != nil && (!isBlock || c.use == Query) && (isRoot || cache.admits())
+	keep := s != nil && (!isBlock || c.keepsBlocks()) && (isRoot || cache.admits())
 	switch {
 	case !keep:
 		return own
@@ -140,6 +140,10 @@ func (c *cursor) fetch(s *slot, own *page, at ref) *page {
 		return cache.put(s, bytes.Clone(d), 0)
 	}
 	return cache.put(s, bytes.Clone(d), d.len())
+}
+
+func (c *cursor) keepsBlocks() bool {
+	return c.use == Query || !c.dense && !c.run.inline() && c.run.size < c.run.set.Cache.limit/16
 }
 
 func (c *cursor) child(parent *page, i int, own *page) *page {
@@ -205,7 +209,7 @@ func (c *cursor) readAhead(block int) {
 // toBlock goes to the start of a block of the section, and leaves c.rest empty after an error.
 func (c *cursor) toBlock(i int) {
 	if c.block == nil || c.blockAt != i {
-		if c.visited == 0 && c.dense && c.err == nil && !c.run.inline() {
+		if c.visited == 0 && c.dense && c.section.child(i).get() == nil && c.err == nil && !c.run.inline() {
 			c.readAhead(i)
 		}
 		c.blockAt, c.block, c.visited = i, nil, c.visited+1

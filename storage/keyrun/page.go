@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"math/bits"
 
-	"github.com/zeebo/xxh3"
+	"dorisgo/storage/mend"
 )
 
 // A run is a tree of pages with three levels. Blocks have the entries, a section lists some blocks and
@@ -124,7 +124,11 @@ const filterBits = 12
 type fingerprint struct{ place, bits uint64 }
 
 func fingerprintOf(key []byte) fingerprint {
-	h := xxh3.Hash(key)
+	// A CRC is quick and never changes. It is linear, so similar keys need the mixing.
+	const odd = 0x9e3779b97f4a7c15
+	h := uint64(mend.Checksum(key)) * odd
+	h = (h ^ h>>32) * odd
+	h ^= h >> 32
 	return fingerprint{h >> 32, 1<<(h&63) | 1<<(h>>6&63) | 1<<(h>>12&63) | 1<<(h>>18&63) | 1<<(h>>24&63)}
 }
 

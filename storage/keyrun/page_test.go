@@ -2,6 +2,8 @@ package keyrun
 
 import (
 	"encoding/hex"
+	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -16,9 +18,9 @@ func TestGolden(t *testing.T) {
 	w.add([]byte("ac"), Entry{0, 6}, 0)
 	r, err := w.finish()
 	const want = "0002026162010702000300050901010263000600" + // the block
-		"01000000000000000000636100000000000000001400000082881616020000006163042484101000308000" + // the section
-		"01000000000000000000636114000000000000002b000000a487956002000000616300" + // the root
-		" 000000000000000000000000000000006223f09bff800d070d0504"
+		"010000000000000000006361000000000000000014000000828816160200000061632040808000a4812000" + // the section
+		"01000000000000000000636114000000000000002b000000ece8f1e902000000616300" + // the root
+		" 000000000000000000000000000000006223abfe9e9403070d0504"
 	if got := hex.EncodeToString(r.held) + " " + hex.EncodeToString(r.encode()); err != nil || got != want {
 		t.Errorf("the format changed: got %s, %v", got, err)
 	}
@@ -53,6 +55,20 @@ func FuzzPages(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestFilter(t *testing.T) {
+	const n = blockItems * sectionBlocks
+	for _, format := range []string{"%d", "%020d", "%d and a long common suffix"} {
+		var keys []fingerprint
+		for i := range 11 * n {
+			keys = append(keys, fingerprintOf(fmt.Appendf(nil, format, i)))
+		}
+		f := filter(appendFilter(nil, keys[:n]))
+		if passed := 10*n - len(slices.DeleteFunc(keys[n:], f.mayHave)); passed > 10*n/70 {
+			t.Errorf("%s: %d of %d absent keys pass", format, passed, 10*n)
+		}
+	}
 }
 
 // TestPolicy: runs stay few and entries are rarely rewritten, whatever the sizes of the versions.

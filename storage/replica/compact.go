@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"time"
 
 	"dorisgo/storage/compaction"
 	"dorisgo/storage/keyrun"
@@ -65,7 +66,7 @@ func (t *Replica) nextMerge(policy compaction.TimeSeries, series bool, sizes tab
 	} else {
 		inputs = t.graph.CompactRun(p)
 	}
-	for _, inputs := range [][]*tablet.Rowset{inputs, t.graph.PurgeRun(p.UpTo), t.graph.FoldRun(p.UpTo)} {
+	for _, inputs := range [][]*tablet.Rowset{inputs, t.purgeRun(p.UpTo), t.graph.FoldRun(p.UpTo)} {
 		if inputs != nil && sizes.Has(inputs) {
 			return inputs, t.compactRun
 		}
@@ -78,6 +79,30 @@ func (t *Replica) nextMerge(policy compaction.TimeSeries, series bool, sizes tab
 		t.env.WantFlush(t.TabletID) // it drops the DELETEs
 	}
 	return nil, nil
+}
+
+const (
+	// A tablet rests so many times as long as a compaction took, but at most longestRest.
+	restFactor  = 10
+	longestRest = 30 * time.Second
+	// A compaction of up to so many rows needs no rest.
+	effortlessRows = 1 << 16
+)
+
+// purgeRun picks a file of which a fifth is dead, so that four rows are copied for each that is dropped.
+// Under a stream of upserts that would be most of the work, so a tablet that has not rested waits for a third. t.mu is held.
+func (t *Replica) purgeRun(upTo int64) []*tablet.Rowset {
+	if t.env.Now().Before(t.restsUntil) {
+		return t.graph.PurgeRun(upTo, 3)
+	}
+	return t.graph.PurgeRun(upTo, 5)
+}
+
+func (t *Replica) restSince(start time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	now := t.env.Now()
+	t.restsUntil = now.Add(min(max(t.restsUntil.Sub(now), 0)+restFactor*now.Sub(start), longestRest))
 }
 
 // beginMerge pins the inputs, so that they stay whatever replaces them meanwhile. The context ends
@@ -136,6 +161,9 @@ func (t *Replica) compactRun(ctx context.Context, inputs []*tablet.Rowset) error
 	if err := t.Root.CheckSpace(fileBytes(inputs), true); err != nil {
 		return err
 	}
+	if out.Rows > effortlessRows {
+		defer t.restSince(t.env.Now())
+	}
 	replaced, err := t.merge(ctx, inputs, out)
 	if replaced {
 		t.env.Compactions.Add(1)
@@ -186,13 +214,13 @@ func (t *Replica) Backlog() int {
 	return max(t.env.Policy.Backlog(&t.graph), t.runs.Len()-keyrun.Crowd)
 }
 
-// WantOverdue asks for a compaction if a time series has waited long enough, or DELETEs have become visible.
+// WantOverdue asks for a compaction if a time series or a purge has waited long enough, or DELETEs have become visible.
 func (t *Replica) WantOverdue() {
 	policy, series := t.timeSeries()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	aged := series && !t.waitsSince.IsZero() && t.env.Now().Sub(t.waitsSince) >= policy.After
-	if aged || t.graph.Deletes(t.mergeLimit()).Last() != 0 {
+	if aged || !t.restsUntil.IsZero() && t.purgeRun(t.mergeLimit()) != nil || t.graph.Deletes(t.mergeLimit()).Last() != 0 {
 		t.env.WantCompaction(t.TabletID)
 	}
 }

@@ -108,6 +108,8 @@ type Replica struct {
 	merges map[*tablet.Rowset]context.CancelFunc
 	// waitsSince is when the oldest file that waits for a time-series merge was seen, zero while none waits.
 	waitsSince time.Time
+	// restsUntil is when the tablet has rested from its compactions (see purgeRun).
+	restsUntil time.Time
 	cloning    bool
 	// indexGen is the generation of the key index, which only a clone changes.
 	indexGen int64

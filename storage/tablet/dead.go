@@ -66,14 +66,10 @@ func FirstDeath(rowsets []*Rowset) int64 {
 	return first
 }
 
-// wasteful reports whether a fifth of a rowset is dead, so that rewriting it copies at
-// most four rows for each that it drops.
-func (rs *Rowset) wasteful() bool { return rs.Dead > 0 && rs.Dead*5 >= rs.Rows }
-
-// PurgeRun returns a file that is worth rewriting without the rows that are dead at a
-// version, nil if there is none.
-func (g *Graph) PurgeRun(version int64) []*Rowset {
-	return g.loneRun(version, func(rs *Rowset) bool { return rs.wasteful() && rs.Purged < version })
+// PurgeRun returns a file in which at least one of so many rows is dead, to be rewritten without the
+// rows that are dead at a version; nil if there is none.
+func (g *Graph) PurgeRun(version, oneOf int64) []*Rowset {
+	return g.loneRun(version, func(rs *Rowset) bool { return rs.Dead > 0 && rs.Dead*oneOf >= rs.Rows && rs.Purged < version })
 }
 
 // Oldest returns, in order, the oldest form of each row that Capture may return.
