@@ -177,3 +177,6 @@ func MergeKeys(ctx context.Context, e *Engine, tabletID int64) error {
 
 // KeyRuns are those of a tablet's key index.
 func KeyRuns(e *Engine, tabletID int64) *keyrun.Set { return e.tablets.get(tabletID).Index().Runs }
+
+// CheckKeys is what Run does once a run is found damaged.
+var CheckKeys = (*Engine).checkKeys

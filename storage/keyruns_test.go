@@ -71,6 +71,22 @@ func TestKeyRuns(t *testing.T) {
 	})
 }
 
+// TestPublishMeetsDamagedRun: the partition continues, and the tablet gets its versions after the rebuild.
+func TestPublishMeetsDamagedRun(t *testing.T) {
+	r := newUnique(t, vfs.NewMem(), 0, 12)
+	r.runs, r.o.InlineLimitBytes = true, 1
+	r.start().load(2, 8)
+	r.stop()
+	for _, name := range r.runFiles() {
+		noError(t, r.o.FS.Remove("/r1/data/11/"+name))
+	}
+	defer r.start().stop()
+	r.load(9, 12)
+	noError(t, storage.CheckKeys(r.Engine, uniqueTablet))
+	noError(t, r.RebuildIndex(t.Context(), uniqueTablet))
+	r.check(12, 12)
+}
+
 // TestKeyRunDamage: a run that is damaged gives no wrong answer, and the index is rebuilt from the rows.
 func TestKeyRunDamage(t *testing.T) {
 	for name, spoil := range map[string]func(r *uniqueReplica, path string){

@@ -12,6 +12,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/storage/disk"
+	"dorisgo/storage/keyrun"
 	"dorisgo/storage/pk"
 	"dorisgo/storage/record"
 	"dorisgo/storage/replica"
@@ -151,7 +152,7 @@ func (p *publisher) decideEarly(work [][]*pendingRowset, allowed *int) (upserts,
 const tabletsAtOnce = 4
 
 // decide adds to u what the rowsets of one tablet do to its index, unless u has that.
-// It reports false if one is damaged, so that the tablet lacks the version. The
+// It reports false if one of them or the index is damaged, so that the tablet lacks the version. The
 // partition's indexMu is held. allowed is rowio.Completion.Allowed.
 func (u upserts) decide(e *Engine, rowsets []*pendingRowset, version int64, entry *record.Entry, allowed *int) (bool, error) {
 	if len(rowsets) == 0 || !pk.Unique(rowsets[0].Columns) || u[rowsets[0].tablet] != nil {
@@ -190,6 +191,9 @@ func (u upserts) decide(e *Engine, rowsets []*pendingRowset, version int64, entr
 		t.MarkDamaged(d.Rowset) // if it is an older one, which a partial update reads, heal takes it from here
 		e.opts.Logger.Error("cannot publish a damaged rowset", "tablet_id", t.TabletID, "version", version, "err", err)
 		return false, nil
+	}
+	if errors.Is(err, keyrun.ErrDamaged) && t.KeyDamage() != nil {
+		return false, nil // checkKeys reports it
 	}
 	if err != nil {
 		return false, fmt.Errorf("cannot publish version %d of tablet %d: %w", version, t.TabletID, err)

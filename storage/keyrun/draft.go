@@ -20,6 +20,10 @@ type Draft struct {
 	named bool
 }
 
+// fullDiskBytes is how large a run of a draft may stay in Pebble if the disk takes no file. Its rows are
+// committed, and queries wait for them.
+const fullDiskBytes = 8 << 20
+
 // Draft begins a version. The caller closes it.
 func (s *Set) Draft() *Draft { return &Draft{set: s, before: s.Pin()} }
 
@@ -44,6 +48,7 @@ func (d *Draft) Add(key []byte, e Entry, replaced int) error {
 	}
 	if d.writer == nil {
 		d.writer = d.set.newWriter()
+		d.writer.maxInline = fullDiskBytes
 	}
 	d.writer.add(key, e, replaced)
 	return d.writer.err

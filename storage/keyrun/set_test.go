@@ -180,6 +180,13 @@ func TestDamage(t *testing.T) {
 	}
 }
 
+func TestPublishWithoutFiles(t *testing.T) {
+	r := newRig(t, storagetest.RunDir{FS: vfs.NewMem(), Path: "/missing"}, 1<<20, 0)
+	keys := [][]byte{[]byte("key")}
+	r.publish(entry(2, 0), keys...)
+	checkReads(t, r.Pin().Read(keyrun.Query), map[string][]int64{"key": {2}}, 2, keys)
+}
+
 func TestOpenFilesAreBounded(t *testing.T) {
 	r := newRig(t, inMemory(), 1<<20, 0)
 	for v := range int64(300) {
@@ -194,7 +201,7 @@ func TestOpenFilesAreBounded(t *testing.T) {
 
 // BenchmarkUpserts publishes random keys, every second of which is known. It includes the merges. The index grows with -benchtime.
 func BenchmarkUpserts(b *testing.B) {
-	for _, c := range []struct{ rows, cacheMB int }{{200_000, 512}, {200_000, 24}, {1600, 512}} {
+	for _, c := range []struct{ rows, cacheMB int }{{50_000, 512}, {50_000, 24}, {1600, 512}} {
 		b.Run(fmt.Sprintf("rows=%d,cache=%dMB", c.rows, c.cacheMB), func(b *testing.B) {
 			r := newRig(b, storagetest.RunDir{FS: vfs.Default, Path: b.TempDir()}, int64(c.cacheMB)<<20, 512<<10)
 			rng, numbers, keys := rand.New(rand.NewPCG(1, 0)), make([]uint64, c.rows), make([][]byte, c.rows)

@@ -28,6 +28,8 @@ type writer struct {
 	err  error
 	// out has the pages that are not in the file yet.
 	out []byte
+	// flushBytes is the size at which they are written. If the file cannot be created, it rises to maxInline.
+	flushBytes, maxInline int
 
 	last, block, packed []byte
 	items               int
@@ -36,7 +38,7 @@ type writer struct {
 	sectionStart        int64
 }
 
-func (s *Set) newWriter() *writer { return &writer{run: &Run{set: s}} }
+func (s *Set) newWriter() *writer { return &writer{run: &Run{set: s}, flushBytes: s.InlineBytes} }
 
 // add appends the next entry in a run's order. replaced is the length of the entry that it takes the place
 // of, in this run or in an earlier one, and 0 for a new key.
@@ -89,7 +91,7 @@ func (w *writer) put(page []byte, kind byte) ref {
 	w.out = append(append(w.out, page...), kind)
 	r := ref{w.run.size, uint32(len(page) + 1), mend.Checksum(w.out[start:])}
 	w.run.size += int64(r.size)
-	if len(w.out) >= w.run.set.InlineBytes {
+	if len(w.out) >= w.flushBytes {
 		w.flush()
 	}
 	return r
@@ -97,9 +99,15 @@ func (w *writer) put(page []byte, kind byte) ref {
 
 func (w *writer) flush() {
 	if w.file == nil && w.err == nil {
-		w.run.id, w.file, w.err = w.run.set.Disk.Create()
-		if w.err == nil {
-			w.file = vfs.NewSyncingFile(w.file, vfs.SyncingFileOptions{BytesPerSync: syncBytes, NoSyncOnClose: true})
+		id, file, err := w.run.set.Disk.Create()
+		switch {
+		case err == nil:
+			w.run.id, w.file = id, vfs.NewSyncingFile(file, vfs.SyncingFileOptions{BytesPerSync: syncBytes, NoSyncOnClose: true})
+		case len(w.out) < w.maxInline:
+			w.flushBytes = w.maxInline
+			return
+		default:
+			w.err = err
 		}
 	}
 	if w.err == nil {

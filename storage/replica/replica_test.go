@@ -296,3 +296,20 @@ func TestAFailedSwitchMayBeDurable(t *testing.T) {
 		t.Errorf("a switch on a failed disk: %v, %t", err, c.MayBeDurable)
 	}
 }
+
+// A tablet that has just been compacted waits for more dead rows, but not for long.
+func TestPurgeAfterRest(t *testing.T) {
+	r := newRig(t)
+	r.flush(13)
+	r.restSince(r.now.Add(-time.Hour))
+	for _, step := range []struct {
+		dead int64
+		wait time.Duration
+		due  bool
+	}{{3, 0, false}, {4, 0, true}, {3, longestRest, true}, {2, 0, false}} {
+		r.Live()[0].Dead, r.now = step.dead, r.now.Add(step.wait)
+		if due := r.purgeRun(13) != nil; due != step.due {
+			t.Errorf("%+v of 12 rows: due is %t", step, due)
+		}
+	}
+}
