@@ -41,12 +41,13 @@ func (t Template) compile() *Layout {
 		return l.(*Layout)
 	}
 	s := string(t)
-	l := &Layout{IsCase: strings.HasPrefix(s, "(CASE"), id: hashOf(s), size: len(s), lambdas: strings.Count(s, "lambda ")}
+	l := &Layout{IsCase: strings.HasPrefix(s, "(CASE"), size: len(s), lambdas: strings.Count(s, "lambda ")}
 	from, depth, counted, quoted := 0, 0, 0, false
 	for i, c := range s {
 		switch {
 		case c >= '1' && c <= '9' && i > 0 && s[i-1] == '$':
 			l.Holes = append(l.Holes, Hole{s[from : i-1], int(c - '1'), depth})
+			l.id = l.id.then(hashOf(s[from : i-1]))
 			l.Calls, l.size, counted, from = l.Calls+depth-counted, l.size-len("$1"), depth, i+1
 		case c == '\'':
 			quoted = !quoted
@@ -56,7 +57,7 @@ func (t Template) compile() *Layout {
 			depth, counted = depth-1, min(counted, depth-1)
 		}
 	}
-	l.End = s[from:]
+	l.End, l.id = s[from:], l.id.then(hashOf(s[from:]))
 	layouts.Store(t, l)
 	return l
 }

@@ -7,6 +7,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/sql/eval"
 	"dorisgo/sql/expr"
+	"dorisgo/sql/syntax"
 	"dorisgo/value"
 )
 
@@ -37,7 +38,7 @@ func (t *Translator) booleanOf(x Value) *expr.Node {
 	case c == BooleanClass, c == UnknownClass:
 		return x.Node
 	}
-	return expr.SQL("($1 <> 0)", t.Number(x).Node)
+	return expr.SQL(comparisons[syntax.NotEqual], t.Number(x).Node, 0)
 }
 
 // Number is x as a number.
@@ -98,11 +99,11 @@ func AsText(x Value) *expr.Node {
 		switch {
 		case x.Type.Kind == value.Date:
 			// DuckDB's cast writes the year 0 as 1 BC.
-			return expr.SQL("strftime($1, '%Y-%m-%d')", x.Node)
+			return expr.SQL("strftime($1, $2)", x.Node, expr.Quote("%Y-%m-%d"))
 		case x.Type.Scale == 0 && x.DateOnly != nil:
 			return expr.SQL("replace($1, CASE WHEN $2 THEN ' 00:00:00' ELSE '' END, '')", AsText(Value{Node: x.Node, Type: x.Type}), x.DateOnly)
 		case x.Type.Scale == 0:
-			return expr.SQL("strftime($1, '%Y-%m-%d %H:%M:%S')", x.Node)
+			return expr.SQL("strftime($1, $2)", x.Node, expr.Quote("%Y-%m-%d %H:%M:%S"))
 		}
 		return expr.SQL("left(strftime($1, '%Y-%m-%d %H:%M:%S.%f'), $2)", x.Node, 20+int(x.Type.Scale))
 	}

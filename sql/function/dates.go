@@ -151,8 +151,7 @@ func (t *Translator) temporal(x Value) Value {
 	return m
 }
 
-// parsedDatetime is what a text means by the rules of package value, to which function
-// moment leads.
+// parsedDatetime is what a text means by the rules of package value, which the engine's function moment applies.
 func (t *Translator) parsedDatetime(text *expr.Node, scale uint8) Value {
 	return Typed(datetime(scale), "moment($1, $2)", text, t.zone())
 }

@@ -120,13 +120,13 @@ func (t *Translator) lambdaBody(l Lambda, o *operands, params []Value) (Value, e
 	}
 	t.lambdas++
 	draws := len(t.draws)
-	x, err := l.Body(params)
+	x := l.Body(params)
 	t.lambdas--
 	if len(t.draws) > draws { // all elements would get the same value
 		return Value{}, Unsupported("a random value in a lambda of a load")
 	}
 	x.Node = o.capture(o.hoist(x.Node, l), l)
-	return x, err
+	return x, nil
 }
 
 // maxCompared bounds an array that is sorted by a lambda.
@@ -212,7 +212,7 @@ func elementwise(m mapping) (Value, error) {
 // Lambda is the first argument of a higher-order function.
 type Lambda struct {
 	// Body translates it with values for the parameters.
-	Body func(params []Value) (Value, error)
+	Body func(params []Value) Value
 	// Branches says that it may skip some of its parts.
 	Branches bool
 	// UsesOuter reports whether a node has a column of an enclosing query.

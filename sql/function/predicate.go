@@ -155,11 +155,13 @@ func (t *Translator) In(x Value, list []Value, write func(left *expr.Node, value
 	// With strings among the elements, all are compared as strings.
 	asStrings := x.Class() == TextClass && !x.IsVariant() && slices.ContainsFunc(list, func(r Value) bool { return r.Class() == TextClass })
 	// Elements of one kind share a left side. The engine would compare all as DOUBLEs if one is.
-	type group struct {
-		double       bool
-		values, args []*expr.Node // both begin with the left side
+	type key struct {
+		left   expr.ID
+		double bool
 	}
+	type group struct{ values, args []*expr.Node } // both begin with the left side
 	var groups []*group
+	byKey := map[key]*group{}
 	for _, element := range list {
 		r := element
 		if asStrings && (r.Class() != TextClass || r.IsVariant()) {
@@ -169,19 +171,19 @@ func (t *Translator) In(x Value, list []Value, write func(left *expr.Node, value
 		if err != nil {
 			return Value{}, err
 		}
-		double := l.Exact() && r.Class() == FloatClass
-		i := slices.IndexFunc(groups, func(g *group) bool { return g.double == double && g.values[0].Equal(l.Node) })
-		if i < 0 {
-			i, groups = len(groups), append(groups, &group{double, []*expr.Node{l.Node}, []*expr.Node{Coerced(x, l)}})
-			err = t.Budget.Take(l.Node.Size()+i, "a compared expression")
+		k := key{l.Node.ID(), l.Exact() && r.Class() == FloatClass}
+		g := byKey[k]
+		if g == nil {
+			g = &group{[]*expr.Node{l.Node}, []*expr.Node{Coerced(x, l)}}
+			byKey[k], groups = g, append(groups, g)
 		}
-		if err != nil {
-			return Value{}, err
-		}
-		groups[i].values, groups[i].args = append(groups[i].values, r.Node), append(groups[i].args, Coerced(element, r))
+		g.values, g.args = append(g.values, r.Node), append(g.args, Coerced(element, r))
 	}
 	bodies, conds := make([]*expr.Node, len(groups)), make([]*expr.Node, len(groups))
 	for i, g := range groups {
+		if err := t.Budget.Take(g.values[0].Size(), "a compared expression"); err != nil {
+			return Value{}, err
+		}
 		bodies[i] = write(g.values[0], g.values[1:])
 		conds[i] = expr.Condition(expr.In, expr.SQL("($1)", bodies[i]), g.args...)
 	}

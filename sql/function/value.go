@@ -67,7 +67,7 @@ type Value struct {
 	// Digits is SQL for the hexadecimal digits of a text that may be no UTF-8. The text
 	// itself is then an error, as DuckDB has none of the kind.
 	Digits *expr.Node
-	// Copies is how often sql has the part of the statement that it repeats most.
+	// Copies is how often the SQL has the part of the statement that it repeats most.
 	Copies int
 }
 

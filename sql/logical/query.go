@@ -21,12 +21,12 @@ type Query struct {
 	From, Group     *expr.Node
 	Where           []*expr.Node
 	Having, Qualify *expr.Node
-	// A set operation has two arms, With an op such as UNION ALL between them.
+	// A set operation has two arms, with an Op such as UNION ALL between them.
 	Arms  []*Query
 	Op    string
 	Order []expr.Order
 	Limit *Limit
-	// SortAll keeps DuckDB 1.5.6 from using its top-*expr.Node operator. That drops rows in scans below outer
+	// SortAll keeps DuckDB 1.5.6 from using its top-N operator. That drops rows in scans below outer
 	// joins too, whose partners then get NULLs and come first. In the arms of a UNION, it cuts its bound
 	// to the width of each scan's integers. Correlated queries never use it.
 	SortAll bool
@@ -87,7 +87,7 @@ func (q *Query) firstRows() *Limit {
 type Item struct {
 	function.Value
 	Name string
-	// Named says that name is an alias or a column and not the expression's text.
+	// Named says that Name is an alias or a column and not the expression's text.
 	Named bool
 	// Generated says that it is a column of a subquery whose name is such a text.
 	Generated          bool
@@ -97,7 +97,7 @@ type Item struct {
 	Star *syntax.Star
 	// as is the type that a UNION wants; Invalid for the expression's own.
 	as value.Type
-	// Inherited is Column.inherited, for the result of a recursion.
+	// Inherited is Column.Inherited, for the result of a recursion.
 	Inherited func() Analysis
 }
 

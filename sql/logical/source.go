@@ -23,7 +23,7 @@ type Source struct {
 	Padded bool
 	// In is the SELECT in whose FROM it stands.
 	In *Query
-	// AnyCase says that clients write db and Alias in any case.
+	// AnyCase says that clients write DB and Alias in any case.
 	AnyCase bool
 }
 
@@ -79,26 +79,26 @@ type Column struct {
 	Name  string
 	Ident *expr.Node
 	Type  value.Type
-	// Index is its place in the table ref, or in the result of the query of.
+	// Index is its place in Table, or in the result of Query.
 	Table *TableRef
 	Query *Query
 	Index int
 	// Sides are the columns that a FULL JOIN merges: whichever is not NULL counts.
 	Sides []*Column
-	// computed is the opposite of Value.declared.
+	// computed is the opposite of Value.Declared.
 	computed bool
-	// mentions is how many columns a condition on it names once it has moved into the query of; see fence.
+	// mentions is how many columns a condition on it names once it has moved into Query; see fence.
 	mentions int
-	// Generated says that name is the text of an expression.
+	// Generated says that Name is the text of an expression.
 	Generated bool
-	// Times is Value.times.
+	// Times is Value.Times.
 	Times bool
-	// Inherited finds the analysis of a column that has neither ref nor of; nil for the default.
+	// Inherited finds the analysis of a column that has neither Table nor Query; nil for the default.
 	Inherited func() Analysis
 	// Hidden keeps the column out of * and NATURAL JOIN.
 	Hidden bool
-	// Members are the columns that were made of a VARIANT's, by key. One of a table has a path, and
-	// its index is one of ref.paths.
+	// Members are the columns that were made of a VARIANT's, by key. One of a table has a Path, and
+	// its Index is one of Table.paths.
 	Members map[string]*Column
 	Path    value.Path
 	// analysis is nil until the column is searched.

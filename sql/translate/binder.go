@@ -10,8 +10,7 @@ import (
 	"dorisgo/sql/syntax"
 )
 
-// binder resolves the names of one statement. It has rules translate what they are arguments of,
-// and builds the tree.
+// binder resolves the names of one statement. It leaves operators and calls to rules, and builds the tree.
 type binder struct {
 	env    *Env
 	budget *expr.Budget
@@ -51,7 +50,7 @@ type binder struct {
 	groupedColumns []*logical.Column
 }
 
-// newBinder has room for what becomes of root, which may be nil.
+// newBinder has a budget for what becomes of root, which may be nil.
 func newBinder(env *Env, root syntax.Node) *binder {
 	budget := &expr.Budget{Bytes: budgetFor(root), Ended: env.Ended}
 	tree := &logical.Tree{Budget: budget, NoIndexes: env.NoIndexes}
@@ -79,24 +78,24 @@ const (
 	columnBytes = 16
 )
 
-// budgetFor is the room of a statement. Nodes that a program has built have no text, but those
+// budgetFor is the budget of a statement. Nodes that a program has built have no text, but those
 // below them may.
 func budgetFor(root syntax.Node) int {
-	room := baseBudget
+	bytes := baseBudget
 	syntax.Walk(root, func(n syntax.Node) bool {
-		room += budgetPerByte * len(n.Source().Text)
+		bytes += budgetPerByte * len(n.Source().Text)
 		return n.Source().Text == ""
 	})
-	return room
+	return bytes
 }
 
 // enter counts a level of nesting. Views add theirs to those that the parser has counted.
-func (b *binder) enter() error {
+func (b *binder) enter() {
 	b.depth++
 	if b.depth > syntax.MaxDepth {
-		return doriserr.New(doriserr.Analysis, syntax.TooDeep, syntax.MaxDepth)
+		panic(refusal(doriserr.Analysis, syntax.TooDeep, syntax.MaxDepth))
 	}
-	return b.budget.Err()
+	check(b.budget.Err())
 }
 
 func (b *binder) leave() { b.depth-- }
@@ -105,4 +104,43 @@ func (b *binder) leave() { b.depth-- }
 // The engine would not know that they follow from the key.
 func (b *binder) groupsByDocument() bool {
 	return slices.ContainsFunc(b.groupedColumns, func(c *logical.Column) bool { return c.Members != nil })
+}
+
+// bailout is the panic with which the binder gives up, as the parser does. Each entry point catches it.
+type bailout struct{ err error }
+
+func check(err error) {
+	if err != nil {
+		panic(bailout{err})
+	}
+}
+
+func must[T any](x T, err error) T {
+	check(err)
+	return x
+}
+
+func refusal(kind doriserr.Kind, format string, args ...any) bailout {
+	return bailout{doriserr.New(kind, format, args...)}
+}
+
+func unsupported(format string, args ...any) bailout {
+	return bailout{function.Unsupported(format, args...)}
+}
+
+// catch, which must be deferred, turns a bailout into an error.
+func catch(err *error) {
+	switch r := recover().(type) {
+	case nil:
+	case bailout:
+		*err = r.err
+	default:
+		panic(r)
+	}
+}
+
+// attempt returns the result of f, or the error with which it gave up.
+func attempt[T any](f func() T) (_ T, err error) {
+	defer catch(&err)
+	return f(), nil
 }

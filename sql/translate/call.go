@@ -1,7 +1,6 @@
 package translate
 
 import (
-	"cmp"
 	"slices"
 
 	"dorisgo/doriserr"
@@ -21,7 +20,7 @@ func callee(e *syntax.Call) *syntax.Call {
 }
 
 // call translates a call without OVER.
-func (b *binder) call(e *syntax.Call, sc *scope) (function.Value, error) {
+func (b *binder) call(e *syntax.Call, sc *scope) function.Value {
 	translate := b.exprs
 	switch {
 	case takesLambda(e):
@@ -29,59 +28,50 @@ func (b *binder) call(e *syntax.Call, sc *scope) (function.Value, error) {
 	case function.Is(e.Name, function.Aggregates):
 		return b.aggregateCall(e, nil, sc)
 	case e.Name == "values", e.Name == "default":
-		return function.Value{}, function.Unsupported("%s", nodeName(e))
+		panic(unsupported("%s", nodeName(e)))
 	case function.Is(e.Name, function.NamesKeys):
 		translate = b.groupingArgs
 	}
 	e = callee(e)
-	args, err := translate(e.Args, sc)
+	args := translate(e.Args, sc)
 	switch {
-	case err != nil:
-		return function.Value{}, err
 	case function.Is(e.Name, function.NeedsWindow):
-		return function.Value{}, doriserr.New(doriserr.Analysis, "window function %s needs an OVER clause", e.Name)
+		panic(refusal(doriserr.Analysis, "window function %s needs an OVER clause", e.Name))
 	case e.Unit != "":
-		return b.rules.CallWithUnit(e.Name, e.Unit, args)
+		return must(b.rules.CallWithUnit(e.Name, e.Unit, args))
 	}
-	return b.rules.Call(e.Name, args)
+	return must(b.rules.Call(e.Name, args))
 }
 
-func (b *binder) aggregateCall(e *syntax.Call, over *function.Window, sc *scope) (function.Value, error) {
+func (b *binder) aggregateCall(e *syntax.Call, over *function.Window, sc *scope) function.Value {
 	defer func(here bool) { sc.windowsHere, sc.inAggregate = here, sc.inAggregate-1 }(sc.windowsHere)
 	sc.windowsHere, sc.inAggregate = false, sc.inAggregate+1
-	args, err := b.exprs(e.Args, sc)
+	args := b.exprs(e.Args, sc)
 	call := function.Aggregation{Name: e.Name, Distinct: e.Distinct, Over: over}
 	switch {
-	case err != nil, e.Name != "group_concat":
+	case e.Name != "group_concat":
 	case e.Separator != nil:
-		call.Separator, err = function.StringLiteral(e.Separator.Value)
+		call.Separator = must(function.StringLiteral(e.Separator.Value))
 	case len(args) == 2 && (args[1].Class() == function.TextClass || args[1].Null): // as Doris writes it
 		call.Separator, args = args[1], args[:1]
 		if _, column := e.Args[1].(*syntax.Column); column {
 			b.rules.Warn("group_concat takes its second argument as the separator, unlike MySQL: to join two columns, write group_concat(concat(a, b))")
 		}
 	default:
-		call.Separator, err = function.StringLiteral(",")
+		call.Separator = must(function.StringLiteral(","))
 	}
-	if err == nil {
-		call.Order, err = b.sortKeys(e.OrderBy, sc)
-	}
-	if err != nil {
-		return function.Value{}, err
-	}
-	return b.rules.Aggregate(call, args)
+	call.Order = b.sortKeys(e.OrderBy, sc)
+	return must(b.rules.Aggregate(call, args))
 }
 
 // sortKeys translates the ORDER BY of a call or a window.
-func (b *binder) sortKeys(list []syntax.Order, sc *scope) (keys []expr.Order, _ error) {
+func (b *binder) sortKeys(list []syntax.Order, sc *scope) (keys []expr.Order) {
 	for _, o := range list {
-		x, err := b.expr(o.Expr, sc)
-		if err := cmp.Or(err, function.RequireScalars("ORDER BY", x)); err != nil {
-			return nil, err
-		}
+		x := b.expr(o.Expr, sc)
+		check(function.RequireScalars("ORDER BY", x))
 		keys = append(keys, expr.Order{Key: function.SortKey(x), Desc: o.Desc, NullsFirst: o.NullsFirst})
 	}
-	return keys, nil
+	return keys
 }
 
 // binding is a parameter of a lambda that is being translated.
@@ -101,14 +91,9 @@ func takesLambda(e syntax.Expr) bool {
 }
 
 // lambdaCall translates a call whose first argument is a lambda.
-func (b *binder) lambdaCall(e *syntax.Call, l *syntax.Lambda, sc *scope) (function.Value, error) {
-	if err := checkLambda(l); err != nil {
-		return function.Value{}, err
-	}
-	args, err := b.exprs(e.Args[1:], sc)
-	if err != nil {
-		return function.Value{}, err
-	}
+func (b *binder) lambdaCall(e *syntax.Call, l *syntax.Lambda, sc *scope) function.Value {
+	checkLambda(l)
+	args := b.exprs(e.Args[1:], sc)
 	if outer := b.operation; outer != nil {
 		// The probes of a load stand outside of the lambda, where its parameters mean nothing.
 		b.operation = &operation{inputs: outer.inputs}
@@ -117,40 +102,36 @@ func (b *binder) lambdaCall(e *syntax.Call, l *syntax.Lambda, sc *scope) (functi
 	if pair, ok := l.Body.(*syntax.Tuple); ok && e.Name == "map_apply" {
 		l = &syntax.Lambda{Span: l.Span, Params: l.Params, Body: &syntax.Call{Span: pair.Span, Name: "struct", Args: pair.Items}}
 	}
-	body := func(params []function.Value) (function.Value, error) { return b.bindLambda(l, args, params, sc) }
-	x, err := b.rules.CallWithLambda(e.Name, function.Lambda{Body: body, Branches: syntax.Contains(l, branches), UsesOuter: sc.UsesOuter}, args)
-	if err != nil {
-		return function.Value{}, err
-	}
+	body := func(params []function.Value) function.Value { return b.bindLambda(l, args, params, sc) }
+	x := must(b.rules.CallWithLambda(e.Name, function.Lambda{Body: body, Branches: syntax.Contains(l, branches), UsesOuter: sc.UsesOuter}, args))
 	res := b.args[len(b.args)-1].Node // the body came last
 	lambda := expr.New(expr.Node{Kind: expr.Lambda, Type: res.Type, Args: []*expr.Node{res}}, res)
-	return x.Meaning(expr.Node{Kind: expr.Call, Name: e.Name, Args: slices.Insert(function.NodesOf(args), 0, lambda)}), nil
+	return x.Meaning(expr.Node{Kind: expr.Call, Name: e.Name, Args: slices.Insert(function.NodesOf(args), 0, lambda)})
 }
 
 // checkLambda refuses what needs more than the elements and their row, as Doris does.
-func checkLambda(l *syntax.Lambda) error {
+func checkLambda(l *syntax.Lambda) {
 	if syntax.Contains[*syntax.Subquery](l, nil) {
-		return doriserr.New(doriserr.Unsupported, "a subquery in a lambda is not supported: join it, and use its column")
+		panic(refusal(doriserr.Unsupported, "a subquery in a lambda is not supported: join it, and use its column"))
 	}
 	if syntax.Contains(l, func(f *syntax.Call) bool { return f.Over != nil || aggregating(f) }) {
-		return doriserr.New(doriserr.Analysis, "an aggregate or window function is not allowed in a lambda: compute it in a derived table")
+		panic(refusal(doriserr.Analysis, "an aggregate or window function is not allowed in a lambda: compute it in a derived table"))
 	}
-	return nil
 }
 
-func (b *binder) lambdaParam(p *syntax.LambdaParam) (function.Value, error) {
+func (b *binder) lambdaParam(p *syntax.LambdaParam) function.Value {
 	for _, param := range slices.Backward(b.bindings) {
 		if param.name == p.Name {
-			return param.value, nil
+			return param.value
 		}
 	}
-	return function.Value{}, function.Unsupported("the parameter '%s' outside of its lambda", p.Name)
+	panic(unsupported("the parameter '%s' outside of its lambda", p.Name))
 }
 
 // bindLambda translates a lambda's body. Its parameters are members of the arguments.
-func (b *binder) bindLambda(l *syntax.Lambda, args, params []function.Value, sc *scope) (function.Value, error) {
+func (b *binder) bindLambda(l *syntax.Lambda, args, params []function.Value, sc *scope) function.Value {
 	if len(l.Params) != len(params) {
-		return function.Value{}, doriserr.New(doriserr.Analysis, "the lambda %s must have %d parameter(s)", l.Brief(), len(params))
+		panic(refusal(doriserr.Analysis, "the lambda %s must have %d parameter(s)", l.Brief(), len(params)))
 	}
 	defer func(outer []binding) { b.bindings = outer }(b.bindings)
 	for i, name := range l.Params {

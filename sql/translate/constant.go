@@ -15,7 +15,8 @@ func (b *binder) constant(stmt syntax.Query, out *Translated) {
 	if !ok || s.With != nil || s.GroupBy != nil || s.Having != nil || s.Qualify != nil || s.From != nil {
 		return
 	}
-	env := eval.Env{Now: b.env.Now, Resolve: b.literalValue}
+	sc := newScope(nil)
+	env := eval.Env{Now: b.env.Now, Resolve: func(e syntax.Expr) (eval.Value, bool) { return b.literalValue(e, sc) }}
 	hasRow := out.query.Limit == nil || out.query.Limit.Count > 0 && out.query.Limit.Offset == 0
 	if s.Where != nil {
 		c, err := env.Eval(s.Where)
@@ -31,7 +32,8 @@ func (b *binder) constant(stmt syntax.Query, out *Translated) {
 		if vals[i], err = env.Eval(it.Expr); err != nil {
 			return
 		}
-		if types[i] = vals[i].Type; types[i].Kind == value.Invalid {
+		types[i] = vals[i].Type
+		if types[i].Kind == value.Invalid {
 			types[i] = function.IntType // as DuckDB does with NULL
 		}
 	}
@@ -48,12 +50,12 @@ func (b *binder) constant(stmt syntax.Query, out *Translated) {
 }
 
 // literalValue is the value of an expression that translates to a literal, as a variable does.
-func (b *binder) literalValue(e syntax.Expr) (eval.Value, bool) {
+func (b *binder) literalValue(e syntax.Expr, sc *scope) (eval.Value, bool) {
 	switch e.(type) {
 	case *syntax.Subquery, *syntax.Tuple, *syntax.Case:
 		return eval.Value{}, false
 	}
-	x, err := b.expr(e, newScope(nil))
+	x, err := attempt(func() function.Value { return b.expr(e, sc) })
 	switch {
 	case err == nil && x.Null:
 		return eval.Null(x.Type), true

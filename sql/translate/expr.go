@@ -1,7 +1,6 @@
 package translate
 
 import (
-	"cmp"
 	"slices"
 
 	"dorisgo/doriserr"
@@ -12,25 +11,21 @@ import (
 )
 
 // expr translates an expression. Its SQL may stand anywhere: operators are in parentheses.
-func (b *binder) expr(e syntax.Expr, sc *scope) (function.Value, error) {
-	if err := b.enter(); err != nil {
-		return function.Value{}, err
-	}
+func (b *binder) expr(e syntax.Expr, sc *scope) function.Value {
+	b.enter()
 	defer b.leave()
 	volatile, first := b.rules.Volatile, len(b.args)
-	out, err := b.traced(e, sc)
+	out := b.traced(e, sc)
 	args := b.args[first:]
 	b.args = b.args[:first]
-	if err := cmp.Or(err, b.rules.Refusal); err != nil {
-		return function.Value{}, err
-	}
+	check(b.rules.Refusal)
 	if len(args) > 0 {
 		out = bindRepeated(e, b.guarded(e, out, args), args, sc)
 	}
 	out = out.Meaning(meaningOf(e, args))
 	b.budget.Bytes -= out.Node.Size() + len(out.Type.Of) // a nested type counts too, since each use parses it
 	if b.budget.Bytes < 0 {
-		return function.Value{}, expr.TooComplex("functions are nested too deeply in %s", nodeName(e))
+		panic(bailout{expr.TooComplex("functions are nested too deeply in %s", nodeName(e))})
 	}
 	if b.rules.Volatile != volatile || out.Node.Has(expr.Volatile) { // the latter through an alias
 		out.Node = out.Node.With(expr.Volatile)
@@ -40,35 +35,32 @@ func (b *binder) expr(e syntax.Expr, sc *scope) (function.Value, error) {
 	if sc.Grouped || len(b.assigned) > 0 {
 		b.nodes[e] = out.Node
 	}
-	return out, nil
+	return out
 }
 
-func (b *binder) exprs(list []syntax.Expr, sc *scope) ([]function.Value, error) {
+func (b *binder) exprs(list []syntax.Expr, sc *scope) []function.Value {
 	out := make([]function.Value, len(list))
 	b.args = slices.Grow(b.args, len(list))
 	for i, e := range list {
-		var err error
-		if out[i], err = b.expr(e, sc); err != nil {
-			return nil, err
-		}
+		out[i] = b.expr(e, sc)
 	}
-	return out, nil
+	return out
 }
 
-func (b *binder) node(e syntax.Expr, sc *scope) (function.Value, error) {
+func (b *binder) node(e syntax.Expr, sc *scope) function.Value {
 	switch e := e.(type) {
 	case *syntax.Literal:
-		x, err := b.rules.Literal(e)
-		if err != nil || x.Literal != nil || x.Null {
-			return x, err
+		x := must(b.rules.Literal(e))
+		if x.Literal != nil || x.Null {
+			return x
 		}
-		written, err := function.StringLiteral(e.Value) // TRUE and DATE '…' are casts of their texts
-		return x.Meaning(expr.Node{Kind: expr.Cast, Args: []*expr.Node{written.Meaning(expr.Node{}).Node}}), err
+		written := must(function.StringLiteral(e.Value)) // TRUE and DATE '…' are casts of their texts
+		return x.Meaning(expr.Node{Kind: expr.Cast, Args: []*expr.Node{written.Meaning(expr.Node{}).Node}})
 	case *syntax.Param:
 		if b.env.Params {
-			return function.Null, nil
+			return function.Null
 		}
-		return function.Value{}, function.Unsupported("a parameter in a statement that is not prepared")
+		panic(unsupported("a parameter in a statement that is not prepared"))
 	case *syntax.Column:
 		if b.anyValues[looseColumn{node: e}] {
 			return b.expr(&syntax.Call{Name: "any_value", Args: []syntax.Expr{new(*e)}}, sc)
@@ -81,7 +73,7 @@ func (b *binder) node(e syntax.Expr, sc *scope) (function.Value, error) {
 	case *syntax.Logic:
 		return b.logic(e, sc)
 	case *syntax.Unary:
-		return b.unary(e, sc)
+		return b.rules.Unary(e.Op, b.expr(e.X, sc))
 	case *syntax.Binary:
 		return b.binary(e, sc)
 	case *syntax.Between:
@@ -98,9 +90,9 @@ func (b *binder) node(e syntax.Expr, sc *scope) (function.Value, error) {
 		}
 		return b.call(e, sc)
 	case *syntax.Tuple:
-		return function.Value{}, operandColumns(1)
+		panic(bailout{operandColumns(1)})
 	}
-	return function.Value{}, function.Unsupported("%s", nodeName(e))
+	panic(unsupported("%s", nodeName(e)))
 }
 
 func operandColumns(n int) error {
@@ -108,22 +100,19 @@ func operandColumns(n int) error {
 }
 
 // logic is a chain of AND or OR, which may be long.
-func (b *binder) logic(e *syntax.Logic, sc *scope) (_ function.Value, err error) {
+func (b *binder) logic(e *syntax.Logic, sc *scope) function.Value {
 	conds := make([]*expr.Node, len(e.Args))
 	for i, x := range e.Args {
-		conds[i], err = b.condition(x, sc)
-		if err != nil {
-			return function.Value{}, err
-		}
+		conds[i] = b.condition(x, sc)
 	}
 	if e.Op == syntax.Or {
-		return function.Value{Node: function.AnyOf(conds), Type: function.BoolType}, nil
+		return function.Value{Node: function.AnyOf(conds), Type: function.BoolType}
 	}
 	all := expr.AllOf(conds)
 	if n := len(all.Conjuncts()); n > logical.MaxConjuncts {
-		return function.Value{}, expr.TooComplex("AND joins %d conditions, more than %d: use NOT IN, or join a table", n, logical.MaxConjuncts)
+		panic(bailout{expr.TooComplex("AND joins %d conditions, more than %d: use NOT IN, or join a table", n, logical.MaxConjuncts)})
 	}
-	return function.Value{Node: all, Type: function.BoolType}, nil
+	return function.Value{Node: all, Type: function.BoolType}
 }
 
 // maxSubqueries bounds how deep subqueries nest within expressions: DuckDB's planner,
@@ -131,69 +120,48 @@ func (b *binder) logic(e *syntax.Logic, sc *scope) (_ function.Value, err error)
 const maxSubqueries = 12
 
 // subquery translates one that stands in an expression.
-func (b *binder) subquery(s *syntax.Subquery, sc *scope) (*logical.Query, error) {
+func (b *binder) subquery(s *syntax.Subquery, sc *scope) *logical.Query {
 	b.subqueries++
 	if b.subqueries > maxSubqueries {
-		return nil, doriserr.New(doriserr.Analysis, "subqueries nest deeper than %d levels: join derived tables instead", maxSubqueries)
+		panic(refusal(doriserr.Analysis, "subqueries nest deeper than %d levels: join derived tables instead", maxSubqueries))
 	}
 	defer func() { b.subqueries-- }()
 	return b.query(s.Query, sc)
 }
 
 // scalar is a subquery as a value, or EXISTS.
-func (b *binder) scalar(e *syntax.Subquery, sc *scope) (function.Value, error) {
-	q, err := b.subquery(withoutGroupedStar(e), sc)
-	if err != nil {
-		return function.Value{}, err
-	}
+func (b *binder) scalar(e *syntax.Subquery, sc *scope) function.Value {
+	q := b.subquery(withoutGroupedStar(e), sc)
 	if e.Exists {
 		q.Wanted = map[int]bool{}
-		return function.Typed(function.BoolType, "EXISTS ($1)", b.tree.Refer(q)).Meaning(expr.Node{Kind: expr.Subquery, Name: "EXISTS", Ref: q}), nil
+		return function.Typed(function.BoolType, "EXISTS ($1)", b.tree.Refer(q)).Meaning(expr.Node{Kind: expr.Subquery, Name: "EXISTS", Ref: q})
 	}
 	if len(q.Items) != 1 {
-		return function.Value{}, operandColumns(1)
+		panic(bailout{operandColumns(1)})
 	}
 	x := function.Value{Node: expr.SQL("($1)", b.tree.Refer(q)), Type: q.Items[0].Type, Declared: q.Items[0].Declared}
-	return x.Meaning(expr.Node{Kind: expr.Subquery, Ref: q}), nil
+	return x.Meaning(expr.Node{Kind: expr.Subquery, Ref: q})
 }
 
-func (b *binder) caseExpr(e *syntax.Case, sc *scope) (function.Value, error) {
+func (b *binder) caseExpr(e *syntax.Case, sc *scope) function.Value {
 	var subject function.Value
-	var err error
 	if e.Subject != nil {
-		if subject, err = b.expr(e.Subject, sc); err != nil {
-			return function.Value{}, err
-		}
+		subject = b.expr(e.Subject, sc)
 	}
 	conds := make([]*expr.Node, len(e.Whens))
 	vals := make([]function.Value, 0, len(e.Whens)+1)
 	for i, w := range e.Whens {
 		if e.Subject == nil {
-			conds[i], err = b.condition(w.Cond, sc)
+			conds[i] = b.condition(w.Cond, sc)
 		} else {
-			var c function.Value
-			c, err = b.expr(w.Cond, sc)
-			if err == nil {
-				conds[i], err = b.rules.Equality(subject, c)
-			}
+			conds[i] = must(b.rules.Equality(subject, b.expr(w.Cond, sc)))
 		}
-		if err != nil {
-			return function.Value{}, err
-		}
-		v, err := b.expr(w.Then, sc)
-		if err != nil {
-			return function.Value{}, err
-		}
-		vals = append(vals, v)
+		vals = append(vals, b.expr(w.Then, sc))
 	}
 	if e.Else != nil {
-		v, err := b.expr(e.Else, sc)
-		if err != nil {
-			return function.Value{}, err
-		}
-		vals = append(vals, v)
+		vals = append(vals, b.expr(e.Else, sc))
 	}
-	return b.rules.Case(conds, vals), nil
+	return b.rules.Case(conds, vals)
 }
 
 // meaningOf is what a node means if its rule does not say more, as that of a comparison does.
@@ -223,40 +191,31 @@ func meaningOf(e syntax.Expr, args []function.Value) expr.Node {
 }
 
 // condition is an expression as a truth value.
-func (b *binder) condition(e syntax.Expr, sc *scope) (*expr.Node, error) {
-	x, err := b.expr(e, sc)
-	if err != nil {
-		return nil, err
-	}
+func (b *binder) condition(e syntax.Expr, sc *scope) *expr.Node {
+	x := b.expr(e, sc)
 	cond := function.Coerced(x, function.Value{Node: b.rules.TruthOf(x), Type: function.BoolType})
-	return cond, b.rules.Refusal
+	return must(cond, b.rules.Refusal)
 }
 
-func (b *binder) variable(v *syntax.Variable) (function.Value, error) {
+func (b *binder) variable(v *syntax.Variable) function.Value {
 	switch {
 	case v.User && b.env.UserVariable == nil:
-		return function.Null, nil
+		return function.Null
 	case v.User:
-		return function.Constant(b.env.UserVariable(v.Name))
+		return must(function.Constant(b.env.UserVariable(v.Name)))
 	case b.env.Variable == nil:
-		return function.Value{}, doriserr.New(doriserr.UnknownVariable, "Unknown system variable '%s'", v.Name)
+		panic(refusal(doriserr.UnknownVariable, "Unknown system variable '%s'", v.Name))
 	}
-	val, err := b.env.Variable(v.Name, v.Global)
-	if err != nil {
-		return function.Value{}, err
-	}
-	return function.Constant(val)
+	val := must(b.env.Variable(v.Name, v.Global))
+	return must(function.Constant(val))
 }
 
 // cast is CAST and TRY_CAST, which differ only with enable_strict_cast.
-func (b *binder) cast(e *syntax.Cast, sc *scope) (function.Value, error) {
-	x, err := b.expr(e.X, sc)
-	if err != nil {
-		return function.Value{}, err
-	}
+func (b *binder) cast(e *syntax.Cast, sc *scope) function.Value {
+	x := b.expr(e.X, sc)
 	b.rules.IgnoreCharset(e.Charset)
-	out, err := b.rules.Cast(x, e.Type)
-	if err == nil && !e.Try && !x.Null && !out.Node.Equal(x.Node) && b.strictCasts() {
+	out := must(b.rules.Cast(x, e.Type))
+	if !e.Try && !x.Null && !out.Node.Equal(x.Node) && b.strictCasts() {
 		if members := lostMembers(x, out); members != nil {
 			out.Node = expr.SQL("CASE WHEN $1 IS NULL THEN $2 END", members, out.Node)
 		}
@@ -268,7 +227,7 @@ func (b *binder) cast(e *syntax.Cast, sc *scope) (function.Value, error) {
 		out = out.With(expr.SQL("COALESCE($1, CASE WHEN $2 THEN $3 END)", out.Node, given, failure))
 	}
 	out.Declared = true
-	return out, err
+	return out
 }
 
 func (b *binder) strictCasts() bool {

@@ -15,7 +15,7 @@ import (
 const maxCalls = 64
 
 // fileCall is the call of a table function. A statement that is translated twice looks at its files once.
-func (b *binder) fileCall(f *syntax.TableFunc) (*logical.FileCall, error) {
+func (b *binder) fileCall(f *syntax.TableFunc) *logical.FileCall {
 	if b.calls == nil {
 		b.calls = map[*syntax.TableFunc]*logical.FileCall{}
 	}
@@ -23,31 +23,27 @@ func (b *binder) fileCall(f *syntax.TableFunc) (*logical.FileCall, error) {
 		b.calls[f] = &logical.FileCall{Function: f.Name, Properties: f.Properties}
 	}
 	if len(b.calls) > maxCalls {
-		return nil, doriserr.New(doriserr.Analysis, "the query has more than %d table functions: use a pattern for many files", maxCalls)
+		panic(refusal(doriserr.Analysis, "the query has more than %d table functions: use a pattern for many files", maxCalls))
 	}
-	return b.calls[f], nil
+	return b.calls[f]
 }
 
 // files adds the relation of a table function. It is never spread over backends.
-func (b *binder) files(f *syntax.TableFunc, sc *scope) (*expr.Node, error) {
-	call, err := b.fileCall(f)
+func (b *binder) files(f *syntax.TableFunc, sc *scope) *expr.Node {
+	call := b.fileCall(f)
 	switch {
-	case err != nil:
-		return nil, err
 	case f.Name == numbersFunction:
 		return b.numbers(f, sc)
 	case f.Name != "s3" && f.Name != "local":
-		return nil, function.Unsupported("table function %s()", f.Name)
+		panic(unsupported("table function %s()", f.Name))
 	case b.env.Files == nil:
-		return nil, function.Unsupported("%s() in this statement", f.Name)
+		panic(unsupported("%s() in this statement", f.Name))
 	case call.Table == nil:
-		if err := b.env.Files(call); err != nil {
-			return nil, err
-		}
+		check(b.env.Files(call))
 	}
 	src, from := b.tree.Scan(&logical.TableRef{Table: call.Table, Files: call})
 	src.Alias = cmp.Or(f.Alias, f.Name)
-	return from, sc.Add(src)
+	return must(from, sc.Add(src))
 }
 
 // numbersFunction is the table function that reads no files: the engine makes its rows.
@@ -55,15 +51,15 @@ const numbersFunction = "numbers"
 
 // numbers adds numbers("number" = "n"): the column number counts n rows from 0, or has the
 // value of const_value in each.
-func (b *binder) numbers(call *syntax.TableFunc, sc *scope) (*expr.Node, error) {
+func (b *binder) numbers(call *syntax.TableFunc, sc *scope) *expr.Node {
 	rows, column := int64(-1), expr.Raw("range")
 	for key, text := range call.Properties {
 		n, err := strconv.ParseInt(text, 10, 64)
 		switch {
 		case key != "number" && key != "const_value":
-			return nil, doriserr.New(doriserr.BadProperty, "numbers() takes the properties number and const_value, not %q", key)
+			panic(refusal(doriserr.BadProperty, "numbers() takes the properties number and const_value, not %q", key))
 		case err != nil:
-			return nil, doriserr.New(doriserr.BadProperty, "the %s of numbers() must be a BIGINT, not %q", key, text)
+			panic(refusal(doriserr.BadProperty, "the %s of numbers() must be a BIGINT, not %q", key, text))
 		case key == "number":
 			rows = n
 		default:
@@ -71,8 +67,8 @@ func (b *binder) numbers(call *syntax.TableFunc, sc *scope) (*expr.Node, error) 
 		}
 	}
 	if rows < 0 {
-		return nil, doriserr.New(doriserr.BadProperty, `numbers() needs a number of rows, 0 or more: numbers("number" = "10")`)
+		panic(refusal(doriserr.BadProperty, `numbers() needs a number of rows, 0 or more: numbers("number" = "10")`))
 	}
 	src := &logical.Source{Alias: cmp.Or(call.Alias, call.Name), Ident: expr.Ident(b.tree.NewName("__d")), Columns: []*logical.Column{{Name: "number", Ident: expr.Ident("c0"), Type: function.BigType}}}
-	return expr.SQL("(SELECT $1 AS c0 FROM range($2)) AS $3", column, rows, src.Ident), sc.Add(src)
+	return must(expr.SQL("(SELECT $1 AS c0 FROM range($2)) AS $3", column, rows, src.Ident), sc.Add(src))
 }

@@ -14,21 +14,16 @@ import (
 )
 
 // from translates FROM and fills the scope; nil if there is no table.
-func (b *binder) from(list []syntax.Table, sc *scope) (*expr.Node, error) {
+func (b *binder) from(list []syntax.Table, sc *scope) *expr.Node {
 	parts := make([]*expr.Node, len(list))
 	for i, te := range list {
-		var err error
-		if parts[i], err = b.tableExpr(te, sc); err != nil {
-			return nil, err
-		}
+		parts[i] = b.tableExpr(te, sc)
 	}
-	return expr.Join(parts, ", "), nil
+	return expr.Join(parts, ", ")
 }
 
-func (b *binder) tableExpr(te syntax.Table, sc *scope) (sql *expr.Node, err error) {
-	if err := b.enter(); err != nil {
-		return nil, err
-	}
+func (b *binder) tableExpr(te syntax.Table, sc *scope) (sql *expr.Node) {
+	b.enter()
 	defer b.leave()
 	switch te := te.(type) {
 	case *syntax.TableList:
@@ -38,57 +33,45 @@ func (b *binder) tableExpr(te syntax.Table, sc *scope) (sql *expr.Node, err erro
 	case *syntax.LateralView:
 		return b.lateralView(te, sc)
 	case *syntax.TableName:
-		sql, err = b.table(te, sc)
+		sql = b.table(te, sc)
 	case *syntax.TableFunc:
-		sql, err = b.files(te, sc)
+		sql = b.files(te, sc)
 	case *syntax.Derived:
-		sql, err = b.fromSubquery(te, sc)
+		sql = b.fromSubquery(te, sc)
 	}
-	if err != nil {
-		return nil, err
-	}
-	return sql, b.budget.Take(columnBytes*len(sc.Joined[len(sc.Joined)-1].Columns), "a table")
+	return must(sql, b.budget.Take(columnBytes*len(sc.Joined[len(sc.Joined)-1].Columns), "a table"))
 }
 
 // parenthesis is (a), (a, b) or (a JOIN b ...): DuckDB takes the last alone.
-func (b *binder) parenthesis(list []syntax.Table, sc *scope) (*expr.Node, error) {
+func (b *binder) parenthesis(list []syntax.Table, sc *scope) *expr.Node {
 	parts := make([]*expr.Node, len(list))
 	for i, te := range list {
-		var err error
-		if parts[i], err = b.tableExpr(te, sc); err != nil {
-			return nil, err
-		}
+		parts[i] = b.tableExpr(te, sc)
 		if bareJoin(te) {
 			parts[i] = expr.SQL("($1)", parts[i])
 		}
 	}
 	if len(parts) == 1 {
-		return parts[0], nil
+		return parts[0]
 	}
-	return expr.SQL("($1)", expr.Join(parts, " CROSS JOIN ")), nil
+	return expr.SQL("($1)", expr.Join(parts, " CROSS JOIN "))
 }
 
 // fromSubquery adds a subquery in FROM. It sees the queries around its SELECT, not its neighbours.
-func (b *binder) fromSubquery(d *syntax.Derived, sc *scope) (*expr.Node, error) {
-	q, err := b.query(d.Query, withCTEs(sc.parent, sc.ctes))
-	if err != nil {
-		return nil, err
-	}
-	cols, err := q.Derive(d.Columns)
-	if err != nil {
-		return nil, err
-	}
+func (b *binder) fromSubquery(d *syntax.Derived, sc *scope) *expr.Node {
+	q := b.query(d.Query, withCTEs(sc.parent, sc.ctes))
+	cols := must(q.Derive(d.Columns))
 	return b.derivedTable(q, &logical.Source{Alias: d.Alias, Columns: cols}, sc)
 }
 
 // derivedTable adds a subquery or a view's query as a source.
-func (b *binder) derivedTable(q *logical.Query, src *logical.Source, sc *scope) (*expr.Node, error) {
+func (b *binder) derivedTable(q *logical.Query, src *logical.Source, sc *scope) *expr.Node {
 	src.Ident = expr.Ident(b.tree.NewName("__d"))
-	return expr.SQL("($1) AS $2", b.tree.Refer(q), src.Ident), sc.Add(src)
+	return must(expr.SQL("($1) AS $2", b.tree.Refer(q), src.Ident), sc.Add(src))
 }
 
 // table adds a table or view of the catalog or a subquery of WITH.
-func (b *binder) table(n *syntax.TableName, sc *scope) (*expr.Node, error) {
+func (b *binder) table(n *syntax.TableName, sc *scope) *expr.Node {
 	name, db, alias := n.Name, n.DB, cmp.Or(n.Alias, n.Name)
 	if c := sc.cte(name); c != nil && db == "" {
 		if c.recursion != nil {
@@ -96,29 +79,25 @@ func (b *binder) table(n *syntax.TableName, sc *scope) (*expr.Node, error) {
 		}
 		src := b.mention(c.cols, alias)
 		c.Query.Readers++
-		return expr.SQL("$1 AS $2", expr.Refer(c.Name, c.CTE), src.Ident), sc.Add(src)
+		return must(expr.SQL("$1 AS $2", expr.Refer(c.Name, c.CTE), src.Ident), sc.Add(src))
 	}
+	db = cmp.Or(db, b.env.DB)
 	if db == "" {
-		if db = b.env.DB; db == "" {
-			return nil, doriserr.New(doriserr.NoDatabase, "No database selected")
-		}
+		panic(refusal(doriserr.NoDatabase, "No database selected"))
 	}
 	restricted := len(n.Partitions)+len(n.Tablets) > 0
 	tbl, known := b.env.Catalog.Table(db, name)
 	switch {
 	case !known:
-		return nil, doriserr.New(doriserr.UnknownDatabase, "Unknown database '%s'", db)
+		panic(refusal(doriserr.UnknownDatabase, "Unknown database '%s'", db))
 	case tbl == nil:
-		return nil, doriserr.New(doriserr.UnknownTable, "Table [%s] does not exist in database [%s].", name, db)
+		panic(refusal(doriserr.UnknownTable, "Table [%s] does not exist in database [%s].", name, db))
 	case len(tbl.Columns) == 0:
-		return nil, doriserr.New(doriserr.Internal, "table [%s] has no columns", name)
+		panic(refusal(doriserr.Internal, "table [%s] has no columns", name))
 	case tbl.View != nil && restricted:
-		return nil, meta.NotTable(db, name)
+		panic(bailout{meta.NotTable(db, name)})
 	case tbl.View != nil:
-		q, cols, err := b.view(db, tbl)
-		if err != nil {
-			return nil, err
-		}
+		q, cols := b.view(db, tbl)
 		return b.derivedTable(q, &logical.Source{DB: db, Alias: alias, Columns: cols, Stored: n}, sc)
 	case b.env.Changed != nil && b.env.Changed(tbl):
 		return b.withUncommitted(tbl, restricted, &logical.Source{DB: db, Alias: alias}, sc)
@@ -126,12 +105,10 @@ func (b *binder) table(n *syntax.TableName, sc *scope) (*expr.Node, error) {
 	if n.Temporary {
 		tbl = tbl.Temporaries()
 	}
-	if _, err := tbl.Named(n.Partitions); err != nil {
-		return nil, err
-	}
+	must(tbl.Named(n.Partitions))
 	src, from := b.tree.Scan(&logical.TableRef{DB: db, Table: tbl, Partitions: n.Partitions, Tablets: n.Tablets})
 	src.Alias, src.Stored, src.AnyCase = alias, n, strings.EqualFold(db, meta.InformationSchema)
-	return from, sc.Add(src)
+	return must(from, sc.Add(src))
 }
 
 // mention is a new source with the columns of a subquery of WITH.
@@ -184,18 +161,12 @@ var joinKinds = map[syntax.JoinKind]joinKind{
 
 // join translates a join. USING and NATURAL become conditions, so that a column
 // name never stands for two columns in the SQL.
-func (b *binder) join(j *syntax.Join, sc *scope) (*expr.Node, error) {
+func (b *binder) join(j *syntax.Join, sc *scope) *expr.Node {
 	kind := joinKinds[j.Kind]
 	start := len(sc.Sources)
-	left, err := b.tableExpr(j.Left, sc)
-	if err != nil {
-		return nil, err
-	}
+	left := b.tableExpr(j.Left, sc)
 	mid := len(sc.Sources)
-	right, err := b.tableExpr(j.Right, sc)
-	if err != nil {
-		return nil, err
-	}
+	right := b.tableExpr(j.Right, sc)
 	if bareJoin(j.Right) {
 		right = expr.SQL("($1)", right)
 	}
@@ -204,17 +175,11 @@ func (b *binder) join(j *syntax.Join, sc *scope) (*expr.Node, error) {
 	names := usingNames(j, lefts, rights)
 	b.pins.noteUsing(j, names, lefts, rights)
 	for _, name := range names {
-		c, err := b.using(name, lefts, rights, kind, sc)
-		if err != nil {
-			return nil, err
-		}
+		c := b.using(name, lefts, rights, kind, sc)
 		conds = append(conds, c)
 	}
 	if j.On != nil {
-		c, err := b.condition(j.On, sc)
-		if err != nil {
-			return nil, err
-		}
+		c := b.condition(j.On, sc)
 		conds = append(conds, c)
 	}
 	on := expr.Join(conds, " AND ")
@@ -243,11 +208,11 @@ func (b *binder) join(j *syntax.Join, sc *scope) (*expr.Node, error) {
 	}
 	if len(conds) == 0 {
 		if kind.word == "INNER JOIN" {
-			return expr.SQL("$1 CROSS JOIN $2", left, right), nil
+			return expr.SQL("$1 CROSS JOIN $2", left, right)
 		}
 		on = expr.Raw("TRUE")
 	}
-	return expr.SQL("$1 $2 $3 ON $4", left, kind.word, right, on), nil
+	return expr.SQL("$1 $2 $3 ON $4", left, kind.word, right, on)
 }
 
 // usingNames are the columns that a join merges.
@@ -279,10 +244,8 @@ func columnsNamed(srcs []*logical.Source, name string) []*logical.Column {
 
 // using compares one merged column and makes its bare name mean the side that
 // is never filled up with NULLs, or both if there is none.
-func (b *binder) using(name string, lefts, rights []*logical.Source, kind joinKind, sc *scope) (*expr.Node, error) {
-	if err := b.budget.Err(); err != nil {
-		return nil, err
-	}
+func (b *binder) using(name string, lefts, rights []*logical.Source, kind joinKind, sc *scope) *expr.Node {
+	check(b.budget.Err())
 	key := strings.ToLower(name)
 	ls, rs := columnsNamed(lefts, name), columnsNamed(rights, name)
 	if m := sc.merged[key]; m != nil && len(ls) > 1 {
@@ -290,9 +253,9 @@ func (b *binder) using(name string, lefts, rights []*logical.Source, kind joinKi
 	}
 	switch {
 	case len(ls) == 0 || len(rs) == 0:
-		return nil, doriserr.New(doriserr.UnknownColumn, "Unknown column '%s' in 'from clause'", name)
+		panic(refusal(doriserr.UnknownColumn, "Unknown column '%s' in 'from clause'", name))
 	case len(ls) > 1 || len(rs) > 1:
-		return nil, doriserr.New(doriserr.Analysis, "Column '%s' in from clause is ambiguous", name)
+		panic(refusal(doriserr.Analysis, "Column '%s' in from clause is ambiguous", name))
 	}
 	l, r := ls[0], rs[0]
 	if sc.merged == nil {
@@ -305,7 +268,7 @@ func (b *binder) using(name string, lefts, rights []*logical.Source, kind joinKi
 	case kind.keepRight || kind.only == rightSide:
 		sc.merged[key] = r
 	}
-	return b.rules.Equality(l.Value(), r.Value())
+	return must(b.rules.Equality(l.Value(), r.Value()))
 }
 
 // severalTables reports whether a part of FROM is translated to a join.
@@ -328,28 +291,19 @@ func bareJoin(te syntax.Table) bool {
 }
 
 // lateralView gives each row on the left one row for each member of a value.
-func (b *binder) lateralView(v *syntax.LateralView, sc *scope) (*expr.Node, error) {
+func (b *binder) lateralView(v *syntax.LateralView, sc *scope) *expr.Node {
 	first := len(sc.Joined)
-	left, err := b.tableExpr(v.Left, sc)
-	if err != nil {
-		return nil, err
-	}
-	args, err := b.exprs(v.Call.Args, sc)
-	if err != nil {
-		return nil, err
-	}
-	cols, err := b.rules.Explode(v.Call.Name, args)
-	if err != nil {
-		return nil, err
-	}
+	left := b.tableExpr(v.Left, sc)
+	args := b.exprs(v.Call.Args, sc)
+	cols := must(b.rules.Explode(v.Call.Name, args))
 	if len(cols) != len(v.Columns) {
-		return nil, doriserr.New(doriserr.Analysis, "%s needs %d column names after AS", strings.TrimSuffix(v.Call.Name, "_outer"), len(cols))
+		panic(refusal(doriserr.Analysis, "%s needs %d column names after AS", strings.TrimSuffix(v.Call.Name, "_outer"), len(cols)))
 	}
 	src, inherited := &logical.Source{Alias: v.Alias}, func() logical.Analysis { return logical.SharedAnalysis(args[0].Node) }
 	for i, c := range cols {
 		src.Columns = append(src.Columns, &logical.Column{Name: v.Columns[i], Type: c.Type, Inherited: inherited})
 	}
-	return b.tree.AddLateral(sc.Query, left, first, severalTables(v.Left), src, function.NodesOf(cols))
+	return must(b.tree.AddLateral(sc.Query, left, first, severalTables(v.Left), src, function.NodesOf(cols)))
 }
 
 // markPadded notes that an outer join may pad these sources with NULLs.

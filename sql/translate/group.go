@@ -68,38 +68,33 @@ func (b *binder) groupedConstant(e function.Value, item *syntax.Item, sc *scope)
 }
 
 // groupingArgs translates the arguments of grouping(), which may be aliases, as in GROUP BY.
-func (b *binder) groupingArgs(list []syntax.Expr, sc *scope) ([]function.Value, error) {
+func (b *binder) groupingArgs(list []syntax.Expr, sc *scope) []function.Value {
 	out := make([]function.Value, len(list))
 	for i, arg := range list {
-		var err error
-		if out[i], err = b.expr(arg, sc); err == nil {
+		name, ok := arg.(*syntax.Column)
+		x, err := attempt(func() function.Value { return b.expr(arg, sc) })
+		at := -1
+		if err != nil && ok && name.Table == "" && sc.stmt != nil && sc.inAggregate == 0 {
+			at = slices.IndexFunc(sc.stmt.Items, func(it *syntax.Item) bool { return strings.EqualFold(it.Alias, name.Name) })
+		}
+		if at < 0 {
+			out[i] = must(x, err)
 			continue
 		}
-		name, ok := arg.(*syntax.Column)
-		if !ok || name.Table != "" || sc.stmt == nil || sc.inAggregate > 0 {
-			return nil, err
-		}
-		at := slices.IndexFunc(sc.stmt.Items, func(it *syntax.Item) bool { return strings.EqualFold(it.Alias, name.Name) })
-		if at < 0 {
-			return nil, err
-		}
-		it, err := b.item(sc.stmt.Items[at], sc)
-		if err != nil {
-			return nil, err
-		}
+		it := b.item(sc.stmt.Items[at], sc)
 		out[i], b.aliased[name] = it.Value, true
 		b.pins.noteAlias(name, sc, sc)
 	}
-	return out, nil
+	return out
 }
 
 // groupBy translates GROUP BY; the scope knows the groups afterwards.
-func (b *binder) groupBy(s *syntax.Select, sc *scope, q *logical.Query) (*expr.Node, error) {
+func (b *binder) groupBy(s *syntax.Select, sc *scope, q *logical.Query) *expr.Node {
 	if s.GroupBy == nil {
-		return nil, nil
+		return nil
 	}
 	if len(s.GroupBy) > logical.MaxKeys {
-		return nil, expr.TooComplex("GROUP BY has more than %d keys", logical.MaxKeys)
+		panic(bailout{expr.TooComplex("GROUP BY has more than %d keys", logical.MaxKeys)})
 	}
 	sc.mode = aliasLast
 	defer func() { sc.mode = noAlias }()
@@ -107,24 +102,22 @@ func (b *binder) groupBy(s *syntax.Select, sc *scope, q *logical.Query) (*expr.N
 	parts, sets := make([]*expr.Node, len(s.GroupBy)), 1
 	for i, ge := range s.GroupBy {
 		if _, row := ge.(*syntax.Tuple); row {
-			return nil, operandColumns(1)
+			panic(bailout{operandColumns(1)})
 		}
-		sql, n, err := b.groupItem(ge, sc, q, groups)
-		if err != nil {
-			return nil, err
-		}
-		if sets *= n; sets > maxGroupingSets {
-			return nil, doriserr.New(doriserr.Analysis, "Too many sets in GROUP BY clause, the max grouping sets item is %d", maxGroupingSets)
+		sql, n := b.groupItem(ge, sc, q, groups)
+		sets *= n
+		if sets > maxGroupingSets {
+			panic(refusal(doriserr.Analysis, "Too many sets in GROUP BY clause, the max grouping sets item is %d", maxGroupingSets))
 		}
 		parts[i] = sql
 	}
 	sc.groups = groups
-	return expr.Join(parts, ", "), nil
+	return expr.Join(parts, ", ")
 }
 
 // groupItem is an expression, or ROLLUP, CUBE or GROUPING SETS, which make several
 // grouping sets. It adds the expressions to groups.
-func (b *binder) groupItem(ge syntax.Expr, sc *scope, q *logical.Query, groups map[expr.ID]bool) (sql *expr.Node, sets int, err error) {
+func (b *binder) groupItem(ge syntax.Expr, sc *scope, q *logical.Query, groups map[expr.ID]bool) (sql *expr.Node, sets int) {
 	word, args := "", []syntax.Expr(nil)
 	switch e := ge.(type) {
 	case *syntax.Call:
@@ -141,12 +134,9 @@ func (b *binder) groupItem(ge syntax.Expr, sc *scope, q *logical.Query, groups m
 	}
 	q.Sets = q.Sets || sets > 0
 	if sets == 0 {
-		e, err := b.groupExpr(ge, sc, q)
-		switch {
-		case err != nil:
-			return nil, 0, err
-		case e.Node.Has(expr.Windows):
-			return nil, 0, aliasOfWindow(nodeName(ge))
+		e := b.groupExpr(ge, sc, q)
+		if e.Node.Has(expr.Windows) {
+			panic(bailout{aliasOfWindow(nodeName(ge))})
 		}
 		groups[e.Node.ID()] = true
 		if c := logical.DocumentOf(e); c != nil {
@@ -158,43 +148,41 @@ func (b *binder) groupItem(ge syntax.Expr, sc *scope, q *logical.Query, groups m
 		} else {
 			q.Keys = append(q.Keys, e.Node)
 		}
-		return e.Node, 1, nil
+		return e.Node, 1
 	}
 	parts := make([]*expr.Node, len(args))
 	for i, a := range args {
 		if l, ok := a.(*syntax.Literal); ok && l.Kind == syntax.Null && word == "GROUPING SETS " {
 			parts[i] = expr.SQL("()")
-		} else if parts[i], _, err = b.groupItem(a, sc, q, groups); err != nil {
-			return nil, 0, err
+		} else {
+			parts[i], _ = b.groupItem(a, sc, q, groups)
 		}
 	}
-	return expr.SQL("$1($2)", word, parts), sets, nil
+	return expr.SQL("$1($2)", word, parts), sets
 }
 
 // checkGrouped refuses columns outside of aggregate functions and grouped
 // expressions. DuckDB would too, in words that mention its names.
-func (b *binder) checkGrouped(s *syntax.Select, sc *scope, q *logical.Query) error {
-	var err error
+func (b *binder) checkGrouped(s *syntax.Select, sc *scope, q *logical.Query) {
 	walkOutput(s, func(n syntax.Node) bool {
 		e, ok := n.(syntax.Expr)
 		if !ok {
 			return true
 		}
 		sql, translated := b.nodes[e]
-		if _, subquery := e.(*syntax.Subquery); err != nil || subquery || aggregating(e) || translated && sc.groups[sql.ID()] {
+		if _, subquery := e.(*syntax.Subquery); subquery || aggregating(e) || translated && sc.groups[sql.ID()] {
 			return false
 		}
 		if c, ok := e.(*syntax.Column); ok && translated && !b.aliased[c] {
-			err = b.loose(looseColumn{node: c}, displayName(c))
+			b.loose(looseColumn{node: c}, displayName(c))
 		}
 		return true
 	})
 	for i, it := range q.Items {
-		if err == nil && it.Star != nil && !sc.groups[it.Node.ID()] {
-			err = b.loose(looseColumn{it.Star, i}, it.Name)
+		if it.Star != nil && !sc.groups[it.Node.ID()] {
+			b.loose(looseColumn{it.Star, i}, it.Name)
 		}
 	}
-	return err
 }
 
 // looseColumn is a column that is neither grouped nor aggregated: a name, or a star and the
@@ -205,15 +193,14 @@ type looseColumn struct {
 }
 
 // loose refuses such a column, or notes it for the second translation.
-func (b *binder) loose(c looseColumn, name string) error {
+func (b *binder) loose(c looseColumn, name string) {
 	if !b.env.AnyGrouped {
-		return doriserr.New(doriserr.Analysis, "'%s' must appear in the GROUP BY clause or be used in an aggregate function", name)
+		panic(refusal(doriserr.Analysis, "'%s' must appear in the GROUP BY clause or be used in an aggregate function", name))
 	}
 	if b.ungrouped == nil {
 		b.ungrouped = map[looseColumn]bool{}
 	}
 	b.ungrouped[c] = true
-	return nil
 }
 
 func isStar(it *syntax.Item) bool {
@@ -249,43 +236,36 @@ func withoutGroupedStar(e *syntax.Subquery) *syntax.Subquery {
 }
 
 // anyValuesOf applies any_value to the ungrouped columns of a star, which are the items from first on.
-func (b *binder) anyValuesOf(star *syntax.Star, q *logical.Query, first int) error {
+func (b *binder) anyValuesOf(star *syntax.Star, q *logical.Query, first int) {
 	for i := first; i < len(q.Items); i++ {
 		if !b.anyValues[looseColumn{star, i}] {
 			continue
 		}
 		it := q.Items[i]
-		e, err := b.rules.Aggregate(function.Aggregation{Name: "any_value"}, []function.Value{it.Value})
-		if err != nil {
-			return err
-		}
+		e := must(b.rules.Aggregate(function.Aggregation{Name: "any_value"}, []function.Value{it.Value}))
 		e = e.Meaning(expr.Node{Kind: expr.Aggregate, Name: "any_value", Args: []*expr.Node{it.Node}})
 		q.Items[i] = logical.Item{Value: e, Name: it.Name, Named: true, Generated: it.Generated}
 	}
-	return nil
 }
 
 // groupExpr is an expression, a position or an alias.
-func (b *binder) groupExpr(ge syntax.Expr, sc *scope, q *logical.Query) (function.Value, error) {
-	if i, ok, err := position(ge, len(q.Items), "group"); ok || err != nil {
-		if err != nil {
-			return function.Value{}, err
-		}
-		return q.Items[i].Value, b.budget.Take(q.Items[i].Node.Size(), "a position in GROUP BY")
+func (b *binder) groupExpr(ge syntax.Expr, sc *scope, q *logical.Query) function.Value {
+	if i, ok := position(ge, len(q.Items), "group"); ok {
+		return must(q.Items[i].Value, b.budget.Take(q.Items[i].Node.Size(), "a position in GROUP BY"))
 	}
 	b.pins.noteKey(ge, sc, q)
 	return b.expr(ge, sc)
 }
 
 // position reads 1, 2, ... in GROUP BY and ORDER BY.
-func position(e syntax.Expr, n int, clause string) (int, bool, error) {
+func position(e syntax.Expr, n int, clause string) (int, bool) {
 	l, ok := e.(*syntax.Literal)
 	if !ok || l.Kind != syntax.Integer {
-		return 0, false, nil
+		return 0, false
 	}
 	i, err := strconv.Atoi(l.Value)
 	if err != nil || i < 1 || i > n {
-		return 0, false, doriserr.New(doriserr.UnknownColumn, "Unknown column '%s' in '%s statement'", l.Value, clause)
+		panic(refusal(doriserr.UnknownColumn, "Unknown column '%s' in '%s statement'", l.Value, clause))
 	}
-	return i - 1, true, nil
+	return i - 1, true
 }

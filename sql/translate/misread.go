@@ -39,7 +39,7 @@ type operation struct {
 }
 
 // traced translates a node, and adds it to the arguments of the current operation.
-func (b *binder) traced(e syntax.Expr, sc *scope) (x function.Value, err error) {
+func (b *binder) traced(e syntax.Expr, sc *scope) (x function.Value) {
 	outer := b.operation
 	if outer == nil {
 		return b.node(e, sc)
@@ -50,10 +50,10 @@ func (b *binder) traced(e syntax.Expr, sc *scope) (x function.Value, err error) 
 	}
 	conversions := b.rules.Conversions
 	b.operation, b.rules.Conversions = op, &op.Conversions
-	op.x, err = b.node(e, sc)
+	op.x = b.node(e, sc)
 	b.operation, b.rules.Conversions, outer.args = outer, conversions, append(outer.args, op)
 	maps.Copy(outer.inputs, op.inputs)
-	return op.x, err
+	return op.x
 }
 
 func (op *operation) constant() bool { return len(op.inputs) == 0 }

@@ -12,27 +12,22 @@ import (
 )
 
 // orderLimit translates ORDER BY and LIMIT.
-func (b *binder) orderLimit(c *syntax.Clauses, sc *scope, q *logical.Query) (err error) {
+func (b *binder) orderLimit(c *syntax.Clauses, sc *scope, q *logical.Query) {
 	sc.mode = aliasFirst
 	defer func() { sc.mode = noAlias }()
 	for _, o := range c.OrderBy {
-		e, err := b.orderExpr(o.Expr, sc, q)
-		if err != nil {
-			return err
-		}
+		e := b.orderExpr(o.Expr, sc, q)
 		e.Desc, e.NullsFirst = o.Desc, o.NullsFirst
 		q.Order = append(q.Order, e)
 	}
 	b.guardTopN(c, q) // also without a LIMIT: sql_select_limit, or the query around q, may bring one
 	if c.Limit == nil {
-		return nil
+		return
 	}
-	q.Limit = new(logical.Limit)
-	q.Limit.Count, err = b.limitNumber(c.Limit)
-	if err == nil && c.Offset != nil {
-		q.Limit.Offset, err = b.limitNumber(c.Offset)
+	q.Limit = &logical.Limit{Count: b.limitNumber(c.Limit)}
+	if c.Offset != nil {
+		q.Limit.Offset = b.limitNumber(c.Offset)
 	}
-	return err
 }
 
 // guardTopN sets q.SortAll where the engine's top-N could lose rows.
@@ -50,11 +45,8 @@ func (b *binder) guardTopN(c *syntax.Clauses, q *logical.Query) {
 
 // orderExpr is a position wherever the expression is an output column: DISTINCT
 // and UNION demand it.
-func (b *binder) orderExpr(oe syntax.Expr, sc *scope, q *logical.Query) (expr.Order, error) {
-	i, ok, err := position(oe, len(q.Items), "order")
-	if err != nil {
-		return expr.Order{}, err
-	}
+func (b *binder) orderExpr(oe syntax.Expr, sc *scope, q *logical.Query) expr.Order {
+	i, ok := position(oe, len(q.Items), "order")
 	if ok {
 		return orderByItem(q, i)
 	}
@@ -64,37 +56,32 @@ func (b *binder) orderExpr(oe syntax.Expr, sc *scope, q *logical.Query) (expr.Or
 				return orderByItem(q, i)
 			}
 		}
-		return expr.Order{}, doriserr.New(doriserr.UnknownColumn, "Unknown column '%s' in 'order clause'", n.Name)
+		panic(refusal(doriserr.UnknownColumn, "Unknown column '%s' in 'order clause'", n.Name))
 	}
 	if q.Arms != nil {
-		return expr.Order{}, function.Unsupported("ORDER BY an expression after UNION")
+		panic(unsupported("ORDER BY an expression after UNION"))
 	}
-	e, err := b.expr(oe, sc)
-	if err == nil {
-		err = function.RequireScalars("ORDER BY", e)
-	}
-	if err != nil {
-		return expr.Order{}, err
-	}
+	e := b.expr(oe, sc)
+	check(function.RequireScalars("ORDER BY", e))
 	for i, it := range q.Items {
 		if it.Node.Equal(e.Node) {
 			return orderByItem(q, i)
 		}
 	}
 	if e.Literal != nil || e.Null {
-		return expr.Order{Key: expr.SQL("CAST($1 AS VARCHAR)", e.Node)}, nil
+		return expr.Order{Key: expr.SQL("CAST($1 AS VARCHAR)", e.Node)}
 	}
-	return expr.Order{Key: function.SortKey(e)}, nil
+	return expr.Order{Key: function.SortKey(e)}
 }
 
-func (b *binder) limitNumber(e syntax.Expr) (int64, error) {
+func (b *binder) limitNumber(e syntax.Expr) int64 {
 	if _, param := e.(*syntax.Param); param && b.env.Params {
-		return 0, nil
+		return 0
 	}
 	l, ok := e.(*syntax.Literal)
 	// Perl's DBI binds every parameter as a string, and mysql2 every number as a DOUBLE.
 	if !ok || l.Kind != syntax.Integer && l.Kind != syntax.String && l.Kind != syntax.Float {
-		return 0, function.Unsupported("LIMIT %s", nodeName(e))
+		panic(unsupported("LIMIT %s", nodeName(e)))
 	}
 	digits := l.Value
 	if l.Kind == syntax.Float {
@@ -103,17 +90,17 @@ func (b *binder) limitNumber(e syntax.Expr) (int64, error) {
 	}
 	n, err := strconv.ParseUint(digits, 10, 64)
 	if err != nil {
-		return 0, doriserr.New(doriserr.Analysis, "LIMIT %s is out of range", l.Value)
+		panic(refusal(doriserr.Analysis, "LIMIT %s is out of range", l.Value))
 	}
-	return int64(min(n, logical.MaxLimit)), nil
+	return int64(min(n, logical.MaxLimit))
 }
 
 // orderByItem is the key that sorts by an output column.
-func orderByItem(q *logical.Query, i int) (expr.Order, error) {
+func orderByItem(q *logical.Query, i int) expr.Order {
 	x := q.Items[i].Value
 	if function.SortKey(x).Equal(x.Node) {
-		return expr.Order{Position: i + 1}, function.RequireScalars("ORDER BY", x)
+		return must(expr.Order{Position: i + 1}, function.RequireScalars("ORDER BY", x))
 	}
 	q.SortsOutside = q.Arms != nil
-	return expr.Order{Key: function.SortKey(x)}, nil
+	return expr.Order{Key: function.SortKey(x)}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // pins notes what the names of a view's text stand for while it is translated, so that pin_text.go
-// can spell that out. The translator calls its note methods, which do nothing on nil.
+// can spell that out. The binder calls its note methods, which do nothing on nil.
 //
 // A new column could capture a name in each table that the name is looked up in. Most names are
 // safe once they are qualified. For those that cannot be, such as aliases and the names in USING, these

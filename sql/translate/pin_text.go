@@ -15,56 +15,40 @@ import (
 
 // PinView returns a view with a text that means what v's means now, whichever columns its tables
 // gain, and that gives exactly the view's columns. A text that is pinned already stays as it is.
-func PinView(db string, v *meta.Table, env *Env) (*meta.Table, error) {
+func PinView(db string, v *meta.Table, env *Env) (_ *meta.Table, err error) {
+	defer catch(&err)
 	env = env.ofView(db)
 	env.Changed = nil
-	stmt, err := syntax.ParseQuery(v.View.Query, false)
-	if err != nil {
-		return nil, err
-	}
+	stmt := must(syntax.ParseQuery(v.View.Query, false))
 	b := newBinder(env, stmt)
 	b.pins, b.tree.WholeDocuments = newPins(stmt), true
-	q, err := b.query(stmt, nil)
-	if err != nil {
-		return nil, err
-	}
-	cols, err := b.viewColumns(v, q)
-	if err != nil {
-		return nil, err
-	}
-	text, err := project(b.pins.rewrite(v.View.Query, stmt), len(q.Items), cols)
-	if err != nil {
-		return nil, err
-	}
+	q := b.query(stmt, nil)
+	cols := b.viewColumns(v, q)
+	text := project(b.pins.rewrite(v.View.Query, stmt), len(q.Items), cols)
 	b = newBinder(env, stmt)
 	b.tree.WholeDocuments = true
-	if q, err = b.queryIn(env, text); err != nil {
-		return nil, err
-	}
 	pinned := *v
-	pinned.View = &meta.View{Query: text, Outputs: outputNames(q), Definer: v.View.Definer}
+	pinned.View = &meta.View{Query: text, Outputs: outputNames(b.queryIn(env, text)), Definer: v.View.Definer}
 	return &pinned, nil
 }
 
 // project makes a query of width columns give only cols. It has others if a table has grown
 // under a star that an earlier release stored.
-func project(text string, width int, cols []*logical.Column) (string, error) {
+func project(text string, width int, cols []*logical.Column) string {
 	if len(cols) == width && slices.IsSortedFunc(cols, func(a, b *logical.Column) int { return a.Index - b.Index }) {
-		return text, nil
+		return text
 	}
-	stmt, err := syntax.ParseQuery(text, false)
-	if err != nil {
-		return "", err
-	}
+	stmt := must(syntax.ParseQuery(text, false))
 	items := make([]string, len(cols))
 	if s, ok := stmt.(*syntax.Select); ok && s.From != nil && onlyProjects(s) && !slices.ContainsFunc(s.Items, isStar) {
 		for i, c := range cols {
 			it := s.Items[c.Index]
-			if items[i] = it.Text; it.Alias != "" {
+			items[i] = it.Text
+			if it.Alias != "" {
 				items[i] += " AS " + backquoted(it.Alias)
 			}
 		}
-		return text[:s.Items[0].Pos] + strings.Join(items, ", ") + " FROM " + text[s.From[0].Source().Pos:], nil
+		return text[:s.Items[0].Pos] + strings.Join(items, ", ") + " FROM " + text[s.From[0].Source().Pos:]
 	}
 	all := make([]string, width)
 	for i := range all {
@@ -73,7 +57,7 @@ func project(text string, width int, cols []*logical.Column) (string, error) {
 	for i, c := range cols {
 		items[i] = all[c.Index] + " AS " + backquoted(c.Name)
 	}
-	return "SELECT " + strings.Join(items, ", ") + " FROM (" + text + ") AS q (" + strings.Join(all, ", ") + ")", nil
+	return "SELECT " + strings.Join(items, ", ") + " FROM (" + text + ") AS q (" + strings.Join(all, ", ") + ")"
 }
 
 // noColumn is the select list of a subquery whose columns the view does not use.
@@ -184,54 +168,3 @@ func nameList(qualifier string, names []string) string {
 	}
 	return strings.Join(quoted, ", ")
 }
-
-// Qualify writes a database in front of the tables that a query names without one.
-func Qualify(sql, db string) (string, error) {
-	q, err := syntax.ParseQuery(sql, false)
-	if err != nil {
-		return "", err
-	}
-	var places []int
-	bareTables(q, nil, func(n *syntax.TableName) { places = append(places, n.Pos) })
-	slices.Sort(places)
-	var out []byte
-	done := 0
-	for _, at := range places {
-		out, done = append(token.AppendName(append(out, sql[done:at]...), db), '.'), at
-	}
-	return string(out) + sql[done:], nil
-}
-
-// bareTables finds the names in FROM that have no database, and are neither among ctes nor
-// defined by a WITH within q.
-func bareTables(q syntax.Query, ctes *cteNames, found func(*syntax.TableName)) {
-	var defined map[syntax.Query]bool
-	if w := q.Common().With; w != nil {
-		ctes, defined = &cteNames{outer: ctes, names: map[string]bool{}}, map[syntax.Query]bool{}
-		for _, c := range w.CTEs {
-			ctes.names[c.Name] = ctes.names[c.Name] || w.Recursive
-			bareTables(c.Query, ctes, found)
-			ctes.names[c.Name], defined[c.Query] = true, true
-		}
-	}
-	syntax.Walk(q, func(n syntax.Node) bool {
-		if in, ok := n.(syntax.Query); ok && in != q {
-			if !defined[in] {
-				bareTables(in, ctes, found)
-			}
-			return false
-		}
-		if n, ok := n.(*syntax.TableName); ok && n.DB == "" && !ctes.has(n.Name) {
-			found(n)
-		}
-		return true
-	})
-}
-
-// cteNames are the names that the WITH clauses around a query define. It is nil for none.
-type cteNames struct {
-	outer *cteNames
-	names map[string]bool
-}
-
-func (c *cteNames) has(name string) bool { return c != nil && (c.names[name] || c.outer.has(name)) }

@@ -14,98 +14,71 @@ import (
 )
 
 // query translates a SELECT, UNION or parenthesized one.
-func (b *binder) query(stmt syntax.Query, parent *scope) (q *logical.Query, err error) {
-	if err := b.enter(); err != nil {
-		return nil, err
-	}
+func (b *binder) query(stmt syntax.Query, parent *scope) (q *logical.Query) {
+	b.enter()
 	defer b.leave()
-	defer func(before int, inStep bool) {
-		b.rules.InStep = inStep
-		if err == nil {
-			q.Volatile = b.rules.Volatile != before
-		}
-	}(b.rules.Volatile, b.rules.InStep)
+	volatile, inStep := b.rules.Volatile, b.rules.InStep
 	b.rules.InStep = stmt == b.currentStep
 	switch s := stmt.(type) {
 	case *syntax.Select:
-		return b.selectQuery(s, parent)
+		q = b.selectQuery(s, parent)
 	case *syntax.SetOp:
-		return b.union(s, parent)
+		q = b.union(s, parent)
+	case *syntax.Values:
+		q = b.values(s, parent)
 	}
-	return b.values(stmt.(*syntax.Values), parent)
+	q.Volatile, b.rules.InStep = b.rules.Volatile != volatile, inStep
+	return q
 }
 
 // withs translates WITH; the scope knows its names afterwards.
-func (b *binder) withs(w *syntax.With, s *scope) ([]*logical.CTE, error) {
+func (b *binder) withs(w *syntax.With, s *scope) []*logical.CTE {
 	if w == nil {
-		return nil, nil
+		return nil
 	}
 	s.ctes = map[string]*namedQuery{}
 	var out []*logical.CTE
 	for _, c := range w.CTEs {
 		var q *logical.Query
-		var err error
 		if w.Recursive && mentions(c.Query, c.Name) {
-			q, err = b.recursive(c, s)
+			q = b.recursive(c, s)
 		} else {
-			q, err = b.query(c.Query, s)
+			q = b.query(c.Query, s)
 		}
-		if err != nil {
-			return nil, err
-		}
-		cols, err := q.Derive(c.Columns)
-		if err != nil {
-			return nil, err
-		}
+		cols := must(q.Derive(c.Columns))
 		e := &logical.CTE{Name: b.tree.NewName("__w"), Query: q}
 		out = append(out, e)
 		s.ctes[c.Name] = &namedQuery{CTE: e, cols: cols}
 	}
-	return out, nil
+	return out
 }
 
-func (b *binder) selectQuery(s *syntax.Select, parent *scope) (*logical.Query, error) {
+func (b *binder) selectQuery(s *syntax.Select, parent *scope) *logical.Query {
 	sc := newScope(parent)
 	q := sc.Query
 	q.Distinct = s.Distinct
-	var err error
-	if sc.named, err = namedWindows(s.Windows); err != nil {
-		return nil, err
-	}
-	if q.With, err = b.withs(s.With, sc); err != nil {
-		return nil, err
-	}
-	if q.From, err = b.from(s.From, sc); err != nil {
-		return nil, err
-	}
+	sc.named = namedWindows(s.Windows)
+	q.With = b.withs(s.With, sc)
+	q.From = b.from(s.From, sc)
 	if s.Where != nil {
-		c, err := b.condition(s.Where, sc)
-		if err != nil {
-			return nil, err
-		}
+		c := b.condition(s.Where, sc)
 		c = q.LimitEqualities(c)
 		q.Where = append(q.Where, c)
 		sc.Require(c, sc.Sources)
 	}
 	q.Grouped = s.GroupBy != nil || aggregates(s)
 	sc.windowsHere = true
-	if err := b.selectList(s, sc, q); err != nil {
-		return nil, err
-	}
+	b.selectList(s, sc, q)
 	sc.windowsHere = false
-	if q.Group, err = b.groupBy(s, sc, q); err != nil {
-		return nil, err
-	}
+	q.Group = b.groupBy(s, sc, q)
 	if s.Having != nil {
 		groups := sc.groups
-		if sc.mode = aliasLast; groups == nil {
+		sc.mode = aliasLast
+		if groups == nil {
 			sc.groups = map[expr.ID]bool{} // no column is grouped, so each alias wins
 		}
-		c, err := b.condition(s.Having, sc)
+		c := b.condition(s.Having, sc)
 		sc.groups = groups
-		if err != nil {
-			return nil, err
-		}
 		c = q.LimitEqualities(c)
 		if q.Grouped {
 			q.Having = c
@@ -116,30 +89,21 @@ func (b *binder) selectQuery(s *syntax.Select, parent *scope) (*logical.Query, e
 	sc.windowsHere = true
 	if s.Qualify != nil {
 		sc.mode = aliasLast
-		if q.Qualify, err = b.condition(s.Qualify, sc); err != nil {
-			return nil, err
-		}
+		q.Qualify = b.condition(s.Qualify, sc)
 	}
-	if err = b.orderLimit(&s.Clauses, sc, q); err != nil {
-		return nil, err
-	}
+	b.orderLimit(&s.Clauses, sc, q)
 	if q.Grouped {
-		if err := b.checkGrouped(s, sc, q); err != nil {
-			return nil, err
-		}
+		b.checkGrouped(s, sc, q)
 	}
 	b.tree.HoistClauses(q)
-	return q, nil
+	return q
 }
 
-func (b *binder) item(se *syntax.Item, sc *scope) (logical.Item, error) {
+func (b *binder) item(se *syntax.Item, sc *scope) logical.Item {
 	if se.Assigns != "" {
 		b.assign(se.Expr, se.Assigns)
 	}
-	e, err := b.expr(se.Expr, sc)
-	if err != nil {
-		return logical.Item{}, err
-	}
+	e := b.expr(se.Expr, sc)
 	e = b.groupedConstant(e, se, sc)
 	it := logical.Item{Value: e, Name: se.Alias, Named: se.Alias != ""}
 	if n, ok := se.Expr.(*syntax.Column); ok {
@@ -151,27 +115,20 @@ func (b *binder) item(se *syntax.Item, sc *scope) (logical.Item, error) {
 	if !it.Named {
 		it.Name = nodeName(se.Expr)
 	}
-	return it, nil
+	return it
 }
 
-func (b *binder) selectList(s *syntax.Select, sc *scope, q *logical.Query) error {
+func (b *binder) selectList(s *syntax.Select, sc *scope, q *logical.Query) {
 	sc.aliases, sc.stmt = map[string]function.Value{}, s
 	for _, se := range s.Items {
 		if star, ok := se.Expr.(*syntax.Star); ok {
 			first := len(q.Items)
-			if err := b.star(star, sc, q); err != nil {
-				return err
-			}
+			b.star(star, sc, q)
 			b.pins.noteStar(star, q.Items[first:], sc)
-			if err := b.anyValuesOf(star, q, first); err != nil {
-				return err
-			}
+			b.anyValuesOf(star, q, first)
 			continue
 		}
-		it, err := b.item(se, sc)
-		if err != nil {
-			return err
-		}
+		it := b.item(se, sc)
 		q.Items = append(q.Items, it)
 	}
 	for i := len(q.Items) - 1; i >= 0; i-- {
@@ -179,11 +136,10 @@ func (b *binder) selectList(s *syntax.Select, sc *scope, q *logical.Query) error
 			sc.aliases[strings.ToLower(it.Name)] = it.Value
 		}
 	}
-	return nil
 }
 
 // star lists the columns that * or t.* stands for, without those of its EXCEPT.
-func (b *binder) star(se *syntax.Star, sc *scope, q *logical.Query) error {
+func (b *binder) star(se *syntax.Star, sc *scope, q *logical.Query) {
 	left := map[string]bool{} // of EXCEPT, and whether it was found
 	for _, name := range se.Except {
 		left[strings.ToLower(name)] = false
@@ -225,19 +181,17 @@ func (b *binder) star(se *syntax.Star, sc *scope, q *logical.Query) error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(left)) {
 		if found && !left[name] {
-			return doriserr.New(doriserr.UnknownColumn, "Unknown column '%s' in 'except list'", name)
+			panic(refusal(doriserr.UnknownColumn, "Unknown column '%s' in 'except list'", name))
 		}
 	}
-	if err := b.budget.Take(columnBytes*(len(q.Items)-first), "*"); err != nil {
-		return err
-	}
+	check(b.budget.Take(columnBytes*(len(q.Items)-first), "*"))
 	switch {
 	case found && se.Except != nil && (len(left) == 0 || len(q.Items) == first):
-		return doriserr.New(doriserr.Analysis, "EXCEPT must name some columns, and leave others")
+		panic(refusal(doriserr.Analysis, "EXCEPT must name some columns, and leave others"))
 	case found:
-		return nil
+		return
 	case table == "":
-		return doriserr.New(doriserr.Analysis, "No tables used")
+		panic(refusal(doriserr.Analysis, "No tables used"))
 	}
-	return doriserr.New(doriserr.Analysis, "Unknown table '%s'", table)
+	panic(refusal(doriserr.Analysis, "Unknown table '%s'", table))
 }

@@ -44,37 +44,27 @@ func mentions(q syntax.Query, name string) (found bool) {
 
 // recursive translates a subquery of WITH that reads itself. To the rules the result is a SELECT
 // from an opaque table. Only the anchor and the subqueries of steps can run in leaves.
-func (b *binder) recursive(c *syntax.CTE, parent *scope) (*logical.Query, error) {
+func (b *binder) recursive(c *syntax.CTE, parent *scope) *logical.Query {
 	r := &recursion{name: c.Name, sql: expr.Ident(b.tree.NewName("__r"))}
 	u, ok := c.Query.(*syntax.SetOp)
 	if !ok || u.Op != syntax.Union {
-		return nil, r.invalid("should contain a UNION")
+		panic(bailout{r.invalid("should contain a UNION")})
 	}
-	anchor, steps, err := r.split(u)
-	if err != nil {
-		return nil, err
-	}
+	anchor, steps := r.split(u)
 	sc := newScope(withCTEs(parent, map[string]*namedQuery{c.Name: {recursion: r}}))
 	q := &logical.Query{Volatile: true}
-	if q.With, err = b.withs(u.With, sc); err != nil {
-		return nil, err
-	}
-	first, err := b.anchor(r, anchor, c.Columns, sc)
-	if err != nil {
-		return nil, err
-	}
+	q.With = b.withs(u.With, sc)
+	first := b.anchor(r, anchor, c.Columns, sc)
 	next := make([]*expr.Node, len(steps))
 	for i, s := range steps {
-		if next[i], err = b.step(r, s, sc); err != nil {
-			return nil, err
-		}
+		next[i] = b.step(r, s, sc)
 	}
 	q.From = expr.SQL("($1) AS $2", b.iterate(r, first, expr.Join(next, " UNION ALL "), !u.All), r.sql)
 	for _, col := range r.cols {
 		x := function.Value{Node: expr.SQL("$1.$2", r.sql, col.Ident), Type: col.Type, Declared: true, Times: col.Times}
 		q.Items = append(q.Items, logical.Item{Value: x, Name: col.Name, Named: !col.Generated, Inherited: col.Inherited})
 	}
-	return q, nil
+	return q
 }
 
 func (r *recursion) invalid(why string) error {
@@ -86,41 +76,36 @@ func (r *recursion) lacksAnchor() error {
 }
 
 // split takes the steps off the end of a chain of unions.
-func (r *recursion) split(u *syntax.SetOp) (anchor syntax.Query, steps []syntax.Query, err error) {
+func (r *recursion) split(u *syntax.SetOp) (anchor syntax.Query, steps []syntax.Query) {
 	for anchor = u; ; {
 		in, ok := anchor.(*syntax.SetOp)
 		if !ok || in.Op != syntax.Union || in != u && in.With != nil || !mentions(in.Right, r.name) {
 			break
 		}
 		if in.OrderBy != nil || in.Limit != nil {
-			return nil, nil, function.Unsupported("ORDER BY or LIMIT over the UNION of a recursive Common Table Expression")
+			panic(unsupported("ORDER BY or LIMIT over the UNION of a recursive Common Table Expression"))
 		}
 		if in.All != u.All {
-			return nil, nil, function.Unsupported("a mix of UNION and UNION ALL before recursive query blocks")
+			panic(unsupported("a mix of UNION and UNION ALL before recursive query blocks"))
 		}
 		anchor, steps = in.Left, append(steps, in.Right)
 	}
 	if steps == nil {
-		return nil, nil, r.lacksAnchor()
+		panic(bailout{r.lacksAnchor()})
 	}
 	slices.Reverse(steps)
-	return anchor, steps, nil
+	return anchor, steps
 }
 
 // anchor sets the columns, and returns the list and the FROM of a SELECT of the first rows.
-func (b *binder) anchor(r *recursion, stmt syntax.Query, names []string, sc *scope) (*expr.Node, error) {
-	q, err := b.query(stmt, sc)
-	if err != nil {
-		return nil, err
-	}
-	if r.cols, err = q.Derive(names); err != nil {
-		return nil, err
-	}
+func (b *binder) anchor(r *recursion, stmt syntax.Query, names []string, sc *scope) *expr.Node {
+	q := b.query(stmt, sc)
+	r.cols = must(q.Derive(names))
 	q.Wanted = nil // the steps may need any column
 	list := make([]*expr.Node, len(r.cols))
 	for i, c := range r.cols {
 		if q.Items[i].Null && c.Type.Kind == value.Invalid {
-			return nil, r.invalid("takes the type of column '" + c.Name + "' from a NULL: write CAST(NULL AS type)")
+			panic(bailout{r.invalid("takes the type of column '" + c.Name + "' from a NULL: write CAST(NULL AS type)")})
 		}
 		r.starts = append(r.starts, function.LiteralText(q.Items[i].Value))
 		c.Inherited = func() logical.Analysis { return q.ItemAnalysis(i).PassedOn() }
@@ -129,7 +114,7 @@ func (b *binder) anchor(r *recursion, stmt syntax.Query, names []string, sc *sco
 			list[i] = expr.SQL("CAST($1 AS $2)", list[i], c.Type)
 		}
 	}
-	return expr.SQL("$1, CAST(0 AS BIGINT) FROM ($2) AS s", list, b.tree.Refer(q)), nil
+	return expr.SQL("$1, CAST(0 AS BIGINT) FROM ($2) AS s", list, b.tree.Refer(q))
 }
 
 // growingType is the type of a column that starts with x. An integer literal is a BIGINT, as in
@@ -148,36 +133,34 @@ func growingType(x function.Value) value.Type {
 }
 
 // previous adds the rows of the previous iteration as a source.
-func (b *binder) previous(r *recursion, alias string, sc *scope) (*expr.Node, error) {
+func (b *binder) previous(r *recursion, alias string, sc *scope) *expr.Node {
 	if r.cols == nil {
-		return nil, r.lacksAnchor()
+		panic(bailout{r.lacksAnchor()})
 	}
 	b.rules.Volatile++ // no other fragment has these rows
 	src := b.mention(r.cols, alias)
 	r.reads = append(r.reads, src)
-	return expr.SQL("$1 AS $2", r.sql, src.Ident), sc.Add(src)
+	return must(expr.SQL("$1 AS $2", r.sql, src.Ident), sc.Add(src))
 }
 
 // step returns a SELECT of the rows that a step makes, with the depth of those they come from.
 // MySQL's restrictions make sure that each comes from exactly one.
-func (b *binder) step(r *recursion, stmt syntax.Query, sc *scope) (*expr.Node, error) {
+func (b *binder) step(r *recursion, stmt syntax.Query, sc *scope) *expr.Node {
 	outer := b.currentStep
 	r.reads, b.currentStep = nil, stmt
-	q, err := b.query(stmt, sc)
+	q := b.query(stmt, sc)
 	b.currentStep = outer
 	switch {
-	case err != nil:
-		return nil, err
 	case len(q.Items) != len(r.cols):
-		return nil, unevenArms()
+		panic(bailout{unevenArms()})
 	case len(r.reads) != 1 || r.reads[0].In != q:
-		return nil, r.invalid("must be referenced only once in a recursive query block, and not in any subquery")
+		panic(bailout{r.invalid("must be referenced only once in a recursive query block, and not in any subquery")})
 	case !slices.Contains(logical.Unpadded(q.Sources), r.reads[0]):
-		return nil, r.invalid("must not be on the optional side of an outer, semi or anti join")
+		panic(bailout{r.invalid("must not be on the optional side of an outer, semi or anti join")})
 	case q.Grouped || q.Windows != nil:
-		return nil, r.invalid("can contain neither aggregation nor window functions in recursive query block")
+		panic(bailout{r.invalid("can contain neither aggregation nor window functions in recursive query block")})
 	case q.Order != nil || q.Limit != nil:
-		return nil, function.Unsupported("ORDER BY or LIMIT in a recursive query block")
+		panic(unsupported("ORDER BY or LIMIT in a recursive query block"))
 	}
 	// carry passes something of the previous row on to the SELECT around the step.
 	carry := func(sql *expr.Node, typ value.Type) *expr.Node {
@@ -203,14 +186,11 @@ func (b *binder) step(r *recursion, stmt syntax.Query, sc *scope) (*expr.Node, e
 			r.rounding = "the recursion rounds the values of column '" + c.Name + "' to its type " + c.Type.String() + ": to keep more, cast it in the first SELECT"
 			b.rules.Warn(r.rounding)
 		}
-		sql, err := b.stored(x, c)
-		if err != nil {
-			return nil, err
-		}
+		sql := b.stored(x, c)
 		list[i] = expr.SQL("$1 AS $2", sql, c.Ident)
 	}
 	depth := carry(expr.SQL("$1.depth", r.reads[0].Ident), function.BigType)
-	return expr.SQL("SELECT $1, $2 AS depth FROM ($3) AS s", list, depth, b.tree.Refer(q)), nil
+	return expr.SQL("SELECT $1, $2 AS depth FROM ($3) AS s", list, depth, b.tree.Refer(q))
 }
 
 // changesForm reports whether a step writes its dates in another form than the literal that they start from.
@@ -237,22 +217,22 @@ func rounds(x, to function.Value) bool {
 
 // stored converts the value of a step to its column's type. One that does not fit fails:
 // as a NULL it would spoil the rows or end the recursion unnoticed.
-func (b *binder) stored(x function.Value, c *logical.Column) (*expr.Node, error) {
+func (b *binder) stored(x function.Value, c *logical.Column) *expr.Node {
 	to := function.Value{Type: c.Type}
 	switch {
 	case c.Type.Kind == value.Invalid, x.Type == c.Type && !x.Null:
-		return x.Node, nil
+		return x.Node
 	case x.Class() == function.UnknownClass:
-		return function.Convert(x, c.Type), nil
+		return function.Convert(x, c.Type)
 	}
 	y, err := b.rules.Cast(x, c.Type)
 	if err != nil {
-		return nil, doriserr.Wrap(doriserr.Analysis, err, "column '%s' takes its type from the first SELECT", c.Name)
+		panic(bailout{doriserr.Wrap(doriserr.Analysis, err, "column '%s' takes its type from the first SELECT", c.Name)})
 	}
 	fits := expr.SQL("$1 IS NOT NULL", y.Node)
 	switch {
 	case x.Null:
-		return y.Node, nil
+		return y.Node
 	case x.Class() == function.DateClass && to.Class().Numeric():
 		fits = expr.Raw("FALSE")
 	case x.Class() == function.TextClass && to.Class() == function.IntegerClass: // a path such as 1.2 is not the number 1
@@ -271,7 +251,7 @@ func (b *binder) stored(x function.Value, c *logical.Column) (*expr.Node, error)
 	}
 	failure := b.rules.FailureAbout("Data truncated for column '"+c.Name+"': ", function.AsText(x),
 		" does not fit its type "+c.Type.String()+". Cast the column to a wider type in the first SELECT")
-	return expr.SQL("CASE WHEN $1 IS NULL OR $2 THEN $3 ELSE $4 END", x.Node, fits, y.Node, failure), nil
+	return expr.SQL("CASE WHEN $1 IS NULL OR $2 THEN $3 ELSE $4 END", x.Node, fits, y.Node, failure)
 }
 
 // iterate is the engine's recursion. With distinct, a row that is known does not come again. The

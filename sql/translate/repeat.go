@@ -19,7 +19,7 @@ const maxCopies = 16
 
 // argument is an operand of the node that is being translated.
 type argument struct {
-	// copies is Value.copies, written how often the statement has it there, and used how often the SQL does.
+	// copies is Value.Copies, written how often the statement has it there, and used how often the SQL does.
 	copies, written, used int
 	volatile              bool
 }

@@ -50,14 +50,10 @@ type ScalarOptions struct {
 
 // NewScalar translates one expression. It may use the inputs and functions, but
 // no subquery and no aggregate function.
-func NewScalar(text string, inputs []Input, o ScalarOptions, env *Env) (*Scalar, error) {
-	e, err := syntax.ParseExpr(text, false)
-	if err == nil {
-		err = checkOneRow(e)
-	}
-	if err != nil {
-		return nil, err
-	}
+func NewScalar(text string, inputs []Input, o ScalarOptions, env *Env) (_ *Scalar, err error) {
+	defer catch(&err)
+	e := must(syntax.ParseExpr(text, false))
+	check(checkOneRow(e))
 	b := newBinder(env, e)
 	b.unknown, b.rules.OneRow = o.Unknown, true
 	sc := newScope(nil)
@@ -71,12 +67,9 @@ func NewScalar(text string, inputs []Input, o ScalarOptions, env *Env) (*Scalar,
 	b.operation, b.rules.Conversions = root, &root.Conversions
 	var sql *expr.Node
 	if o.Condition {
-		sql, err = b.condition(e, sc)
+		sql = b.condition(e, sc)
 	} else {
-		sql, out.Type, err = b.scalarAs(e, sc, o.Want)
-	}
-	if err != nil {
-		return nil, err
+		sql, out.Type = b.scalarAs(e, sc, o.Want)
 	}
 	root.x, b.rules.Conversions = function.Value{Node: sql, Type: out.Type}, nil
 	if o.Want.IsNested() && root.args[0].x.Class() == function.NestedClass {
@@ -88,9 +81,7 @@ func NewScalar(text string, inputs []Input, o ScalarOptions, env *Env) (*Scalar,
 	}
 	p := printer.Printer{Limit: math.MaxInt}
 	out.SQL, out.Timed = p.Print(b.rules.Tried(sql)), b.rules.Timed
-	if err := p.Check(); err != nil {
-		return nil, err
-	}
+	check(p.Check())
 	for i, c := range src.Columns {
 		if c.Mentioned() {
 			out.Uses = append(out.Uses, i)
@@ -100,23 +91,20 @@ func NewScalar(text string, inputs []Input, o ScalarOptions, env *Env) (*Scalar,
 }
 
 // scalarAs translates an expression whose value is to become a value of a type.
-func (b *binder) scalarAs(e syntax.Expr, sc *scope, want value.Type) (*expr.Node, value.Type, error) {
-	x, err := b.expr(e, sc)
-	if err != nil {
-		return nil, want, err
-	}
+func (b *binder) scalarAs(e syntax.Expr, sc *scope, want value.Type) (*expr.Node, value.Type) {
+	x := b.expr(e, sc)
 	if x.Class() == function.NestedClass && want.IsNested() {
-		x, err = b.rules.Cast(x, want)
-		return x.Node, function.StringType, err
+		x = must(b.rules.Cast(x, want))
+		return x.Node, function.StringType
 	}
 	if c := x.Class(); want.IsJSON() && (c != function.TextClass || x.IsVariant()) {
-		return function.AsJSON(x).Node, function.StringType, nil
+		return function.AsJSON(x).Node, function.StringType
 	}
 	if c := x.Class(); want.IsVar() || c == function.TextClass || c == function.UnknownClass {
-		return function.AsText(x), function.StringType, nil
+		return function.AsText(x), function.StringType
 	}
-	x, err = b.rules.Cast(x, want)
-	return x.Node, want, err
+	x = must(b.rules.Cast(x, want))
+	return x.Node, want
 }
 
 // checkOneRow refuses what needs more than one row.

@@ -75,7 +75,7 @@ func (s *scope) find(n *syntax.Column) (*logical.Column, error) {
 }
 
 // column resolves a name, from the inside out.
-func (b *binder) column(n *syntax.Column, s *scope) (function.Value, error) {
+func (b *binder) column(n *syntax.Column, s *scope) function.Value {
 	bare := n.Table == ""
 	key := strings.ToLower(n.Name)
 	for in := s; in != nil; in = in.parent {
@@ -88,37 +88,38 @@ func (b *binder) column(n *syntax.Column, s *scope) (function.Value, error) {
 		if bare && isAlias && mode == aliasFirst {
 			b.aliased[n] = true
 			b.pins.noteAlias(n, s, in)
-			return alias, nil
+			return alias
 		}
 		c, err := in.find(n)
 		// As in MySQL, an alias settles what the tables leave ambiguous.
 		if err != nil && (!bare || !isAlias || mode != aliasLast) {
-			return function.Value{}, err
+			panic(bailout{err})
 		}
 		if c != nil {
 			e := c.Value()
 			// In HAVING a name is a column only if that is grouped.
 			if !bare || !isAlias || mode != aliasLast || in.groups == nil || in.groups[e.Node.ID()] {
 				b.pins.noteColumn(n, c, s, in)
-				return e, nil
+				return e
 			}
 		}
 		if bare && isAlias && mode == aliasLast {
 			if alias.Node.Has(expr.Windows) && !in.windowsHere {
-				return function.Value{}, aliasOfWindow(n.Name)
+				panic(bailout{aliasOfWindow(n.Name)})
 			}
 			b.aliased[n] = true
 			b.pins.noteAlias(n, s, in)
-			return alias, nil
+			return alias
 		}
 	}
-	if e, ok, err := b.field(n, s); ok {
-		return e, err
+	e, ok := b.field(n, s)
+	if ok {
+		return e
 	}
 	if b.unknown != nil {
-		return function.Value{}, b.unknown(displayName(n))
+		panic(bailout{b.unknown(displayName(n))})
 	}
-	return function.Value{}, doriserr.New(doriserr.UnknownColumn, "Unknown column '%s' in 'table list'", displayName(n))
+	panic(refusal(doriserr.UnknownColumn, "Unknown column '%s' in 'table list'", displayName(n)))
 }
 
 // aliasOfWindow is about a clause that is evaluated before window functions are.
@@ -158,22 +159,16 @@ type namedQuery struct {
 }
 
 // field resolves s.name and t.s.name, where s is a STRUCT. It reports false if it is not.
-func (b *binder) field(n *syntax.Column, sc *scope) (function.Value, bool, error) {
+func (b *binder) field(n *syntax.Column, sc *scope) (function.Value, bool) {
 	if n.Table == "" {
-		return function.Value{}, false, nil
+		return function.Value{}, false
 	}
-	record, _ := b.column(&syntax.Column{Span: n.Span, Table: n.DB, Name: n.Table}, sc)
+	record, _ := attempt(func() function.Value { return b.column(&syntax.Column{Span: n.Span, Table: n.DB, Name: n.Table}, sc) })
 	if record.Type.Kind != value.Struct {
-		return function.Value{}, false, nil
+		return function.Value{}, false
 	}
 	b.pins.noteField(n)
-	name, err := function.StringLiteral(n.Name)
-	if err != nil {
-		return function.Value{}, true, err
-	}
-	e, err := b.rules.Call("struct_element", []function.Value{record, name})
-	if err != nil {
-		return function.Value{}, true, err
-	}
-	return e.Meaning(expr.Node{Kind: expr.Call, Name: "struct_element", Args: []*expr.Node{record.Node, name.Meaning(expr.Node{}).Node}}), true, nil
+	name := must(function.StringLiteral(n.Name))
+	e := must(b.rules.Call("struct_element", []function.Value{record, name}))
+	return e.Meaning(expr.Node{Kind: expr.Call, Name: "struct_element", Args: []*expr.Node{record.Node, name.Meaning(expr.Node{}).Node}}), true
 }

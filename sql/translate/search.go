@@ -11,11 +11,8 @@ import (
 )
 
 // search translates a MATCH operator.
-func (b *binder) search(e *syntax.Binary, sc *scope) (function.Value, error) {
-	l, r, err := b.pair(e.Left, e.Right, sc)
-	if err != nil {
-		return function.Value{}, err
-	}
+func (b *binder) search(e *syntax.Binary, sc *scope) function.Value {
+	l, r := b.expr(e.Left, sc), b.expr(e.Right, sc)
 	name, searched := "text_match", function.AsText(l)
 	switch c := l.Class(); {
 	case l.IsVariant():
@@ -23,19 +20,16 @@ func (b *binder) search(e *syntax.Binary, sc *scope) (function.Value, error) {
 	case l.Type.Kind == value.Array && function.ClassOf(l.Type.Members()[0].Type) == function.TextClass:
 		name = "array_match"
 	case c.Numeric(), c == function.BooleanClass, c == function.DateClass, c == function.TimeClass, c == function.NestedClass:
-		return function.Value{}, doriserr.New(doriserr.Analysis, "%s searches a text or an ARRAY of texts, and %s has type %s", e.Op, nodeName(e.Left), l.Type)
+		panic(refusal(doriserr.Analysis, "%s searches a text or an ARRAY of texts, and %s has type %s", e.Op, nodeName(e.Left), l.Type))
 	}
 	w := logical.AnalysisOf(l.Node)
 	if w.Err != nil {
-		return function.Value{}, w.Err
+		panic(bailout{w.Err})
 	}
 	var calls []*expr.Node
 	mode := fulltext.Mode(e.Op)
 	for _, a := range w.Analyzers {
-		q, err := b.searchQuery(e, r, a)
-		if err != nil {
-			return function.Value{}, err
-		}
+		q := b.searchQuery(e, r, a)
 		analyzer := a.For(mode).String()
 		if b.env.Changes && q == nil {
 			analyzer += fulltext.Lossless
@@ -45,18 +39,18 @@ func (b *binder) search(e *syntax.Binary, sc *scope) (function.Value, error) {
 		case len(w.Analyzers) > 1:
 			calls = append(calls, expr.SQL("WHEN $1 THEN $2", expr.Quote(a.String()), sql))
 		case q == nil:
-			return function.Value{Node: sql, Type: function.BoolType}, nil
+			return function.Value{Node: sql, Type: function.BoolType}
 		default:
 			match := expr.Node{Kind: expr.Match, Name: string(e.Op), Args: []*expr.Node{l.Node, r.Node}, Ref: &logical.Search{Analyzer: a, Query: q}}
-			return function.Value{Node: sql, Type: function.BoolType}.Meaning(match), nil
+			return function.Value{Node: sql, Type: function.BoolType}.Meaning(match)
 		}
 	}
-	return function.Typed(function.BoolType, "(CASE $1 $2 END)", w.OfRow, expr.Join(calls, " ")), nil
+	return function.Typed(function.BoolType, "(CASE $1 $2 END)", w.OfRow, expr.Join(calls, " "))
 }
 
 // searchQuery reads the right side of a MATCH, and tells of what the analyzer drops. It is nil
 // unless that is a string: then only the strings that it is made of can be judged beforehand.
-func (b *binder) searchQuery(e *syntax.Binary, r function.Value, a fulltext.Analyzer) (*fulltext.Query, error) {
+func (b *binder) searchQuery(e *syntax.Binary, r function.Value, a fulltext.Analyzer) *fulltext.Query {
 	mode := fulltext.Mode(e.Op)
 	if r.Literal == nil || !r.Literal.String {
 		syntax.Walk(e.Right, func(n syntax.Node) bool {
@@ -67,11 +61,11 @@ func (b *binder) searchQuery(e *syntax.Binary, r function.Value, a fulltext.Anal
 			}
 			return true
 		})
-		return nil, nil
+		return nil
 	}
 	q, err := fulltext.NewQuery(a, mode, r.Literal.Text)
 	if err != nil {
-		return nil, doriserr.New(doriserr.Analysis, "%v", err)
+		panic(refusal(doriserr.Analysis, "%v", err))
 	}
 	var loss string
 	switch {
@@ -80,12 +74,12 @@ func (b *binder) searchQuery(e *syntax.Binary, r function.Value, a fulltext.Anal
 	case q.Loss() != "":
 		loss = "' does not search for all that it says: " + q.Loss()
 	default:
-		return q, nil
+		return q
 	}
 	if b.env.Changes {
 		b.views.intact = true
-		return nil, doriserr.New(doriserr.Analysis, "no row is changed, since '%s%s", nodeName(e), loss)
+		panic(refusal(doriserr.Analysis, "no row is changed, since '%s%s", nodeName(e), loss))
 	}
 	b.rules.Warn("'" + nodeName(e) + loss)
-	return q, nil
+	return q
 }

@@ -162,11 +162,12 @@ func Query(stmt syntax.Query, env *Env) (*Translated, error) {
 		env.Client = nil
 	}
 	b := newBinder(env, stmt)
-	q, err := b.query(stmt, nil)
+	bind := func() *logical.Query { return b.query(stmt, nil) }
+	q, err := attempt(bind)
 	if first := b; len(first.ungrouped) > 0 || first.groupsByDocument() {
 		b = newBinder(env, stmt)
 		b.calls, b.anyValues, b.tree.WholeDocuments = first.calls, first.ungrouped, first.groupsByDocument()
-		q, err = b.query(stmt, nil)
+		q, err = attempt(bind)
 	}
 	if err != nil {
 		return nil, err

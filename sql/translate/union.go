@@ -13,23 +13,14 @@ import (
 )
 
 // union joins the arms, by whichever operator, and gives their columns one type each.
-func (b *binder) union(u *syntax.SetOp, parent *scope) (*logical.Query, error) {
+func (b *binder) union(u *syntax.SetOp, parent *scope) *logical.Query {
 	sc := newScope(parent)
 	q := sc.Query
-	var err error
-	if q.With, err = b.withs(u.With, sc); err != nil {
-		return nil, err
-	}
-	left, err := b.query(u.Left, sc)
-	if err != nil {
-		return nil, err
-	}
-	right, err := b.query(u.Right, sc)
-	if err != nil {
-		return nil, err
-	}
+	q.With = b.withs(u.With, sc)
+	left := b.query(u.Left, sc)
+	right := b.query(u.Right, sc)
 	if len(left.Items) != len(right.Items) {
-		return nil, unevenArms()
+		panic(bailout{unevenArms()})
 	}
 	q.Op = string(u.Op)
 	if u.All {
@@ -49,10 +40,8 @@ func (b *binder) union(u *syntax.SetOp, parent *scope) (*logical.Query, error) {
 		q.Items[i] = it
 	}
 	sc.mode = noAlias
-	if err = b.orderLimit(&u.Clauses, sc, q); err != nil {
-		return nil, err
-	}
-	return q, nil
+	b.orderLimit(&u.Clauses, sc, q)
+	return q
 }
 
 // mayWiden reports whether column i of an arm may be a scan's integer, cast to the wider type typ.
@@ -77,25 +66,19 @@ func unevenArms() error {
 
 // values translates VALUES (1, 'a'), (2, 'b') as a query. Its columns are column_0,
 // column_1, ..., of the type that all rows can take.
-func (b *binder) values(v *syntax.Values, parent *scope) (*logical.Query, error) {
+func (b *binder) values(v *syntax.Values, parent *scope) *logical.Query {
 	sc := newScope(parent)
 	q := sc.Query
-	var err error
-	if q.With, err = b.withs(v.With, sc); err != nil {
-		return nil, err
-	}
+	q.With = b.withs(v.With, sc)
 	cols := make([][]function.Value, len(v.Rows[0]))
 	if len(cols) == 0 {
-		return nil, doriserr.New(doriserr.Analysis, "VALUES needs a column")
+		panic(refusal(doriserr.Analysis, "VALUES needs a column"))
 	}
 	for i, r := range v.Rows {
 		if len(r) != len(cols) {
-			return nil, doriserr.New(doriserr.Analysis, "Column count doesn't match value count at row %d", i+1)
+			panic(refusal(doriserr.Analysis, "Column count doesn't match value count at row %d", i+1))
 		}
-		row, err := b.exprs(r, sc)
-		if err != nil {
-			return nil, err
-		}
+		row := b.exprs(r, sc)
 		for c := range cols {
 			cols[c] = append(slices.Grow(cols[c], len(v.Rows)-i), row[c])
 		}
@@ -107,15 +90,11 @@ func (b *binder) values(v *syntax.Values, parent *scope) (*logical.Query, error)
 		names[c] = expr.Ident("c" + strconv.Itoa(c))
 		src.Columns = append(src.Columns, &logical.Column{Name: "column_" + strconv.Itoa(c), Ident: names[c], Type: function.Unify(cols[c]).Type})
 	}
-	if err := sc.Add(src); err != nil {
-		return nil, err
-	}
+	check(sc.Add(src))
 	for _, c := range src.Columns {
 		q.Items = append(q.Items, logical.Item{Value: c.Value(), Name: c.Name, Named: true})
 	}
-	if err = b.orderLimit(&v.Clauses, sc, q); err != nil {
-		return nil, err
-	}
+	b.orderLimit(&v.Clauses, sc, q)
 	rows := make([]*expr.Node, len(v.Rows))
 	for i := range rows {
 		row := make([]*expr.Node, len(cols))
@@ -125,5 +104,5 @@ func (b *binder) values(v *syntax.Values, parent *scope) (*logical.Query, error)
 		rows[i] = expr.SQL("($1)", row)
 	}
 	q.From = expr.SQL("(VALUES $1) AS $2($3)", rows, src.Ident, names)
-	return q, nil
+	return q
 }

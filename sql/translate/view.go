@@ -2,18 +2,15 @@ package translate
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
-	"dorisgo/sql/expr"
 	"dorisgo/sql/function"
 	"dorisgo/sql/logical"
 	"dorisgo/sql/syntax"
-	"dorisgo/sql/token"
 	"dorisgo/value"
 )
 
@@ -51,28 +48,20 @@ func (e *expansion) enter(name, query string) error {
 
 func (e *expansion) leave() { e.open = e.open[:len(e.open)-1] }
 
-// view translates a view as a derived table.
-func (b *binder) view(db string, v *meta.Table) (*logical.Query, []*logical.Column, error) {
+// view translates a view as a derived table, in the view's database. Its scope has no parent, so
+// that neither a WITH nor a column of the statement around it can capture a name.
+func (b *binder) view(db string, v *meta.Table) (q *logical.Query, cols []*logical.Column) {
 	name := db + "." + v.Name
 	defer b.views.leave()
-	if err := b.views.enter(name, v.View.Query); err != nil {
-		return nil, nil, err
-	}
-	q, err := b.viewQuery(db, v.View.Query)
-	var cols []*logical.Column
-	if err == nil {
-		cols, err = b.viewColumns(v, q)
-	}
+	check(b.views.enter(name, v.View.Query))
+	cols, err := attempt(func() []*logical.Column {
+		q = b.queryIn(b.env.ofView(db), v.View.Query)
+		return b.viewColumns(v, q)
+	})
 	if err != nil && !b.views.intact && !doriserr.Is(err, doriserr.InvalidView) && !doriserr.Is(err, doriserr.ExceededLimit) {
 		err = doriserr.Wrap(doriserr.InvalidView, err, "View '%s' is invalid; restore what it reads or change it with ALTER VIEW", name)
 	}
-	return q, cols, err
-}
-
-// viewQuery translates a view's text in the view's database. Its scope has no parent, so
-// that neither a WITH nor a column of the statement around it can capture a name.
-func (b *binder) viewQuery(db, text string) (*logical.Query, error) {
-	return b.queryIn(b.env.ofView(db), text)
+	return q, must(cols, err)
 }
 
 // ofView is a copy of env for the text of a view in a database.
@@ -86,14 +75,9 @@ func (env *Env) ofView(db string) *Env {
 }
 
 // queryIn translates a text that is not part of the statement's own.
-func (b *binder) queryIn(env *Env, text string) (*logical.Query, error) {
-	stmt, err := syntax.ParseQuery(text, false)
-	if err == nil {
-		err = env.checkTail(stmt.Common())
-	}
-	if err != nil {
-		return nil, err
-	}
+func (b *binder) queryIn(env *Env, text string) *logical.Query {
+	stmt := must(syntax.ParseQuery(text, false))
+	check(env.checkTail(stmt.Common()))
 	defer func(p *pins) { b.pins = p }(b.pins)
 	defer b.setEnv(b.env)
 	b.pins = nil
@@ -103,7 +87,7 @@ func (b *binder) queryIn(env *Env, text string) (*logical.Query, error) {
 
 // viewColumns finds a view's columns in its query by name, as a * that an earlier release stored may stand for others by now.
 // Expressions without an alias count in their order: releases may spell their texts differently.
-func (b *binder) viewColumns(v *meta.Table, q *logical.Query) ([]*logical.Column, error) {
+func (b *binder) viewColumns(v *meta.Table, q *logical.Query) []*logical.Column {
 	places := map[string][]int{}
 	numbers := make([]string, len(q.Items)) // the query's own names may repeat
 	for i, name := range outputNames(q) {
@@ -113,10 +97,7 @@ func (b *binder) viewColumns(v *meta.Table, q *logical.Query) ([]*logical.Column
 		}
 		places[key], numbers[i] = append(places[key], i), strconv.Itoa(i)
 	}
-	all, err := q.Derive(numbers)
-	if err != nil {
-		return nil, err
-	}
+	all := must(q.Derive(numbers))
 	cols := make([]*logical.Column, len(v.Columns))
 	missing := ""
 	for i, name := range v.View.Outputs {
@@ -125,12 +106,12 @@ func (b *binder) viewColumns(v *meta.Table, q *logical.Query) ([]*logical.Column
 			key, missing = "", cmp.Or(missing, name)
 		}
 		if len(places[key]) == 0 {
-			return nil, doriserr.New(doriserr.UnknownColumn, "Unknown column '%s'", missing)
+			panic(refusal(doriserr.UnknownColumn, "Unknown column '%s'", missing))
 		}
 		cols[i], places[key] = all[places[key][0]], places[key][1:]
 		cols[i].Name = v.Columns[i].Name
 	}
-	return cols, nil
+	return cols
 }
 
 func outputNames(q *logical.Query) []string {
@@ -149,11 +130,9 @@ func (tr *Translated) Outputs() []string { return outputNames(tr.query) }
 // BindView checks a view, which need not be in the catalog yet, as a query of it would. It
 // returns hints for the types of its columns (see Column.Type) and the ids of the tables behind it.
 func BindView(db string, v *meta.Table, env *Env) (types []value.Type, tables []int64, err error) {
+	defer catch(&err)
 	b := newBinder(env, nil)
-	_, cols, err := b.view(db, v)
-	if err != nil {
-		return nil, nil, err
-	}
+	_, cols := b.view(db, v)
 	for _, c := range cols {
 		types = append(types, function.ShownType(c.Type))
 	}
@@ -161,45 +140,4 @@ func BindView(db string, v *meta.Table, env *Env) (types []value.Type, tables []
 		tables = append(tables, ref.Table.ID)
 	}
 	return types, tables, nil
-}
-
-// Tables is a Catalog that has the same tables in every database.
-type Tables map[string]*meta.Table
-
-// Table implements Catalog.
-func (c Tables) Table(_, name string) (*meta.Table, bool) { return c[name], true }
-
-// withUncommitted adds a table as the session's transaction has left it.
-func (b *binder) withUncommitted(tbl *meta.Table, restricted bool, src *logical.Source, sc *scope) (*expr.Node, error) {
-	if restricted {
-		return nil, function.Unsupported("PARTITION or TABLET on a table that the open transaction has changed")
-	}
-	if tbl.Keys == meta.AggregateKeys {
-		return nil, doriserr.New(doriserr.Unsupported, "AGGREGATE KEY table %s cannot be read by the transaction that has inserted into it: COMMIT first", tbl.Name)
-	}
-	text := "SELECT * FROM a UNION ALL SELECT * FROM b"
-	if tbl.Keys == meta.UniqueKeys {
-		var same []string
-		for _, c := range tbl.Columns {
-			if c.Key {
-				same = append(same, fmt.Sprintf("a.%s <=> b.%[1]s", token.AppendName(nil, c.Name)))
-			}
-		}
-		text = "SELECT * FROM a LEFT ANTI JOIN b ON " + strings.Join(same, " AND ") + " UNION ALL SELECT * FROM b WHERE " + meta.DeleteSignColumn + " = 0"
-	}
-	first := len(b.tree.Tables)
-	q, err := b.queryIn(&Env{Catalog: Tables{"a": tbl, "b": tbl}, DB: src.DB, ShowHidden: true}, text)
-	if err != nil {
-		return nil, err
-	}
-	for _, ref := range b.tree.Tables[first+1:] {
-		ref.Uncommitted = true
-	}
-	if src.Columns, err = q.Derive(nil); err != nil {
-		return nil, err
-	}
-	for _, c := range src.Columns[len(tbl.Visible()):] {
-		c.Hidden = true
-	}
-	return b.derivedTable(q, src, sc)
 }

@@ -12,70 +12,55 @@ import (
 )
 
 // window translates f OVER (...).
-func (b *binder) window(f *syntax.Call, sc *scope) (function.Value, error) {
+func (b *binder) window(f *syntax.Call, sc *scope) function.Value {
 	name := f.Name
 	if !sc.windowsHere {
-		return function.Value{}, doriserr.New(doriserr.Analysis, "You cannot use the window function '%s' in this context.", name)
+		panic(refusal(doriserr.Analysis, "You cannot use the window function '%s' in this context.", name))
 	}
 	sc.windowsHere = false // not within each other
 	defer func() { sc.windowsHere = true }()
-	spec, err := sc.window(f.Over)
-	if err != nil {
-		return function.Value{}, err
-	}
-	keys, err := b.windowKeys(spec, sc)
-	if err != nil {
-		return function.Value{}, err
-	}
-	frame, err := frameOf(spec)
-	if err != nil {
-		return function.Value{}, err
-	}
+	spec := sc.window(f.Over)
+	keys := b.windowKeys(spec, sc)
+	frame := frameOf(spec)
 	over := function.Window{Keys: keys, Frame: frame}
 	if function.Is(name, function.Aggregates) {
 		return b.aggregateCall(f, &over, sc)
 	}
 	if !function.Is(name, function.NeedsWindow) {
-		return function.Value{}, doriserr.New(doriserr.Analysis, "%s is not a window function", callName(f))
+		panic(refusal(doriserr.Analysis, "%s is not a window function", callName(f)))
 	}
-	args, err := b.exprs(f.Args, sc)
-	if err != nil {
-		return function.Value{}, err
-	}
-	return b.rules.CallOver(name, args, over)
+	args := b.exprs(f.Args, sc)
+	return must(b.rules.CallOver(name, args, over))
 }
 
 // windowKeys are PARTITION BY and ORDER BY. A literal means no column and orders nothing.
-func (b *binder) windowKeys(spec *syntax.Window, sc *scope) ([]*expr.Node, error) {
-	keys, err := b.exprs(spec.PartitionBy, sc)
-	if err != nil {
-		return nil, err
-	}
+func (b *binder) windowKeys(spec *syntax.Window, sc *scope) []*expr.Node {
+	keys := b.exprs(spec.PartitionBy, sc)
 	var partition []*expr.Node
 	for _, k := range keys {
 		if k.Node.Kind != expr.Constant {
 			partition = append(partition, k.Node)
 		}
 	}
-	order, err := b.sortKeys(spec.OrderBy, sc)
-	return sc.AddWindow(partition, slices.DeleteFunc(order, func(o expr.Order) bool { return o.Key.Kind == expr.Constant })), err
+	order := b.sortKeys(spec.OrderBy, sc)
+	return sc.AddWindow(partition, slices.DeleteFunc(order, func(o expr.Order) bool { return o.Key.Kind == expr.Constant }))
 }
 
 // window is what an OVER clause says, together with the named windows that it mentions.
-func (s *scope) window(over *syntax.Window) (*syntax.Window, error) {
+func (s *scope) window(over *syntax.Window) *syntax.Window {
 	if over.Name != "" {
 		return s.namedWindow(over.Name, 0)
 	}
 	return s.inherit(over, "<unnamed window>", 0)
 }
 
-func (s *scope) namedWindow(name string, depth int) (*syntax.Window, error) {
+func (s *scope) namedWindow(name string, depth int) *syntax.Window {
 	i := slices.IndexFunc(s.named, func(w *syntax.Window) bool { return strings.EqualFold(w.Name, name) })
 	switch {
 	case i < 0:
-		return nil, doriserr.New(doriserr.Analysis, "Window name '%s' is not defined.", name)
+		panic(refusal(doriserr.Analysis, "Window name '%s' is not defined.", name))
 	case depth > len(s.named):
-		return nil, doriserr.New(doriserr.Analysis, "There is a circularity in the window dependency graph.")
+		panic(refusal(doriserr.Analysis, "There is a circularity in the window dependency graph."))
 	}
 	return s.inherit(s.named[i], name, depth)
 }
@@ -84,51 +69,48 @@ func (s *scope) namedWindow(name string, depth int) (*syntax.Window, error) {
 const maxWindows = 127
 
 // namedWindows checks the windows of a WINDOW clause.
-func namedWindows(list []*syntax.Window) ([]*syntax.Window, error) {
+func namedWindows(list []*syntax.Window) []*syntax.Window {
 	for i, w := range list {
 		if slices.ContainsFunc(list[:i], func(o *syntax.Window) bool { return strings.EqualFold(o.Name, w.Name) }) {
-			return nil, doriserr.New(doriserr.Analysis, "Window '%s' is defined twice.", w.Name)
+			panic(refusal(doriserr.Analysis, "Window '%s' is defined twice.", w.Name))
 		}
 		if i == maxWindows {
-			return nil, doriserr.New(doriserr.Analysis, "Too many windows in SELECT; %d can be named at most", maxWindows)
+			panic(refusal(doriserr.Analysis, "Too many windows in SELECT; %d can be named at most", maxWindows))
 		}
 	}
-	return list, nil
+	return list
 }
 
 // inherit adds to a window what it takes from the one that it names.
-func (s *scope) inherit(w *syntax.Window, name string, depth int) (*syntax.Window, error) {
+func (s *scope) inherit(w *syntax.Window, name string, depth int) *syntax.Window {
 	if w.Base == "" {
-		return w, nil
+		return w
 	}
-	base, err := s.namedWindow(w.Base, depth+1)
-	if err != nil {
-		return nil, err
-	}
+	base := s.namedWindow(w.Base, depth+1)
 	switch {
 	case w.PartitionBy != nil:
-		return nil, doriserr.New(doriserr.Analysis, "A window which depends on another cannot define partitioning.")
+		panic(refusal(doriserr.Analysis, "A window which depends on another cannot define partitioning."))
 	case base.Frame != nil:
-		return nil, doriserr.New(doriserr.Analysis, "Window '%s' has a frame definition, so cannot be referenced by another window.", w.Base)
+		panic(refusal(doriserr.Analysis, "Window '%s' has a frame definition, so cannot be referenced by another window.", w.Base))
 	case base.OrderBy != nil && w.OrderBy != nil:
-		return nil, doriserr.New(doriserr.Analysis, "Window '%s' cannot inherit '%s' since both contain an ORDER BY clause.", name, w.Base)
+		panic(refusal(doriserr.Analysis, "Window '%s' cannot inherit '%s' since both contain an ORDER BY clause.", name, w.Base))
 	}
 	out := &syntax.Window{PartitionBy: base.PartitionBy, OrderBy: base.OrderBy, Frame: w.Frame}
 	if w.OrderBy != nil {
 		out.OrderBy = w.OrderBy
 	}
-	return out, nil
+	return out
 }
 
 // frameOf translates a frame; nil is the default one.
-func frameOf(spec *syntax.Window) (*expr.Node, error) {
+func frameOf(spec *syntax.Window) *expr.Node {
 	f := spec.Frame
 	if f == nil {
-		return nil, nil
+		return nil
 	}
 	from, until := f.Start.Kind, f.End.Kind
-	refuse := func(why string) (*expr.Node, error) {
-		return nil, doriserr.New(doriserr.Analysis, "WindowFrame %s", why)
+	refuse := func(why string) *expr.Node {
+		panic(refusal(doriserr.Analysis, "WindowFrame %s", why))
 	}
 	switch {
 	case from == syntax.UnboundedFollowing:
@@ -142,32 +124,24 @@ func frameOf(spec *syntax.Window) (*expr.Node, error) {
 	case f.Range && (f.Start.Offset != nil || f.End.Offset != nil):
 		return refuse("with RANGE must use both UNBOUNDED boundary or one UNBOUNDED boundary and one CURRENT ROW")
 	}
-	start, err := framePoint(f.Start)
-	if err != nil {
-		return nil, err
-	}
-	end, err := framePoint(f.End)
-	if err != nil {
-		return nil, err
-	}
 	unit := "ROWS"
 	if f.Range {
 		unit = "RANGE"
 	}
-	return expr.SQL("$1 BETWEEN $2 AND $3", unit, start, end), nil
+	return expr.SQL("$1 BETWEEN $2 AND $3", unit, framePoint(f.Start), framePoint(f.End))
 }
 
-func framePoint(p syntax.Bound) (*expr.Node, error) {
+func framePoint(p syntax.Bound) *expr.Node {
 	if p.Offset == nil {
-		return expr.Raw(string(p.Kind)), nil
+		return expr.Raw(string(p.Kind))
 	}
 	l, ok := p.Offset.(*syntax.Literal)
 	if !ok || l.Kind != syntax.Integer {
-		return nil, doriserr.New(doriserr.Analysis, "BoundOffset of ROWS WindowFrame must be an Integer")
+		panic(refusal(doriserr.Analysis, "BoundOffset of ROWS WindowFrame must be an Integer"))
 	}
 	n, err := strconv.ParseInt(l.Value, 10, 64)
 	if err != nil {
-		return nil, doriserr.New(doriserr.Analysis, "BoundOffset of ROWS WindowFrame is out of range: %s", l.Value)
+		panic(refusal(doriserr.Analysis, "BoundOffset of ROWS WindowFrame is out of range: %s", l.Value))
 	}
-	return expr.SQL("$1 $2", n, string(p.Kind)), nil
+	return expr.SQL("$1 $2", n, string(p.Kind))
 }
