@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"dorisgo/value"
 )
@@ -25,7 +24,7 @@ const (
 // through a UNION, and may leave too little work to pay for a file. A wrong guess costs
 // only time.
 func (q *Query) mayBeLookup() bool {
-	return len(q.Tables) == 1 && strings.Contains(q.SQL, " WHERE ")
+	return len(q.Tables) == 1 && q.Filtered
 }
 
 // worthHotFile reports whether the relation's hot rows are cheap to write, compared with

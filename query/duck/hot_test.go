@@ -3,6 +3,7 @@ package duck
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"dorisgo/block"
@@ -39,7 +40,7 @@ func TestHotFile(t *testing.T) {
 		{"small files", "t", []TableInput{small}, 20, 0},
 		{"many hot rows", "t", []TableInput{busy}, 20_010, 0},
 	} {
-		r, err := d.Query(t.Context(), &Query{SQL: "SELECT count(*) FROM " + tc.from, Tables: tc.tables})
+		r, err := d.Query(t.Context(), &Query{SQL: "SELECT count(*) FROM " + tc.from, Tables: tc.tables, Filtered: strings.Contains(tc.from, "WHERE")})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -84,6 +85,6 @@ func TestHotFileKeepsValues(t *testing.T) {
 			rows.EndRow()
 		}
 		in := []TableInput{besideLargeFile(t, d, filepath.Join(dir, typ.String()), cols, rows)}
-		equal(t, typ.String(), mustAll(t, d, &Query{SQL: "FROM t", Tables: in}), mustAll(t, d, &Query{SQL: "FROM t WHERE true", Tables: in}))
+		equal(t, typ.String(), mustAll(t, d, &Query{SQL: "FROM t", Tables: in}), mustAll(t, d, &Query{SQL: "FROM t WHERE true", Tables: in, Filtered: true}))
 	}
 }

@@ -23,6 +23,9 @@ type Query struct {
 	// Wide says that rows may be of any width, whatever Tables say. The result is then not
 	// computed ahead of its reader, and so by hardly more than one thread.
 	Wide bool
+	// Filtered says that SQL has a WHERE, Unjoined that it is one SELECT from one relation, without a
+	// window, which the engine may turn into a join. It is always safe to leave them false.
+	Filtered, Unjoined bool
 }
 
 // Query starts q. The whole query, fetching included, is interrupted when ctx
@@ -76,7 +79,7 @@ func (d *DB) start(ctx context.Context, q *Query) (*Rows, error) {
 
 func (r *Rows) start(q *Query) error {
 	for _, in := range q.Tables {
-		if q.joinsNothing() {
+		if q.Filtered && q.Unjoined {
 			in.markUnjoined()
 		}
 		if err := r.conn.create(r.ctx, in, !q.mayBeLookup()); err != nil {

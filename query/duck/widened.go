@@ -3,7 +3,6 @@ package duck
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"dorisgo/value"
 )
@@ -46,13 +45,6 @@ func sameUnit(was, now value.Type) bool {
 		return was.Scale == now.Scale
 	}
 	return false
-}
-
-// joinsNothing reports whether the query is one SELECT that filters one relation. The engine may turn
-// a window into a join.
-func (q *Query) joinsNothing() bool {
-	return len(q.Tables) == 1 && strings.Contains(q.SQL, " FROM "+quoteIdent(q.Tables[0].Name)+" WHERE ") &&
-		strings.Count(q.SQL, "SELECT ") == 1 && !strings.Contains(q.SQL, " OVER ")
 }
 
 // markUnjoined sets File.unjoined, in copies of the caller's lists.

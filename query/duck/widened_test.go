@@ -67,11 +67,11 @@ func TestWidenedColumns(t *testing.T) {
 				"JOIN u USING (p) WHERE u.rowid <> 0 ORDER BY 1":  c.values[1:],
 				"WHERE p IN (FROM u WHERE rowid <> 0) ORDER BY 1": c.values[1:],
 			} {
-				// With an alias, a query is not known to join nothing.
-				for _, from := range []string{`"t"`, `"t" AS a`} {
-					q := &Query{SQL: "SELECT p FROM " + from + " " + rest, Tables: []TableInput{in}, Types: value.Types(cols)}
+				for _, hinted := range []bool{true, false} {
+					q := &Query{SQL: "SELECT p FROM t " + rest, Tables: []TableInput{in}, Types: value.Types(cols)}
+					q.Filtered, q.Unjoined = strings.Contains(rest, "WHERE"), hinted
 					if strings.Contains(rest, " u ") {
-						q.Tables = append(q.Tables, other)
+						q.Tables, q.Unjoined = append(q.Tables, other), false
 					}
 					equal(t, fmt.Sprintf("%s to %s: %s", c.was, c.now, q.SQL), mustAll(t, d, q), columnOf(t, c.now, want...))
 				}
@@ -115,10 +115,10 @@ func TestLookupOfAWidenedKeySkipsGroups(t *testing.T) {
 		t.Fatal(err)
 	}
 	in := []TableInput{{Name: "t", Columns: []value.Column{{UniqueID: 1, Name: "n", Type: bigT}}, Files: []File{f}}}
-	if n := single(t, d, &Query{SQL: `SELECT n FROM "t" WHERE n = 4000`, Tables: in}); n != 4000 {
+	if n := single(t, d, &Query{SQL: `SELECT n FROM "t" WHERE n = 4000`, Tables: in, Filtered: true, Unjoined: true}); n != 4000 {
 		t.Errorf("found %d", n)
 	}
-	if _, _, err := all(t, d, &Query{SQL: `SELECT n FROM "t" WHERE n = 4`, Tables: in}); err == nil {
+	if _, _, err := all(t, d, &Query{SQL: `SELECT n FROM "t" WHERE n = 4`, Tables: in, Filtered: true, Unjoined: true}); err == nil {
 		t.Error("the destroyed row group was read")
 	}
 }

@@ -144,7 +144,7 @@ func (c *copier) run(ctx context.Context) (err error) {
 		t := c.request.Tables[0]
 		in := duck.TableInput{Name: t.Name, Columns: schema.FromPB(t.Columns)}
 		c.addFiles(ctx, &in, c.foreign, nil)
-		q := &duck.Query{SQL: c.request.Sql, Tables: []duck.TableInput{in}, Types: value.Types(c.cols)}
+		q := &duck.Query{SQL: c.request.Sql, Filtered: c.request.Filtered, Unjoined: c.request.Unjoined, Tables: []duck.TableInput{in}, Types: value.Types(c.cols)}
 		return c.inTurn(ctx, func() error { return c.compute(ctx, q, c.pins, send) })
 	})
 }

@@ -2,7 +2,6 @@ package plan
 
 import (
 	"cmp"
-	"regexp"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -19,26 +18,24 @@ type Additions map[string]uint32
 // must still be while the level is lower: see translate.Env.FeatureLevel.
 var Added = Additions{"nested_by_name": 3}
 
-// call matches the calls of a statement, and the literals and names within which none counts.
-var call = regexp.MustCompile(`'[^']*'|"[^"]*"|(\w+)\(`)
-
 // Check refuses a request with something that a backend of a cluster at this level may not know.
 // It would fail on an unknown function, and pass over an unknown field in silence.
-func (a Additions) Check(r *bepb.QueryRequest, level uint32) error {
-	for _, since := range a {
-		if since > level {
-			return a.check(r.ProtoReflect(), level)
+// calls reports whether the request's statement calls a function.
+func (a Additions) Check(r *bepb.QueryRequest, calls func(name string) bool, level uint32) error {
+	behind := false
+	for name, since := range a {
+		if since > level && calls(name) {
+			return a.allow(name, level)
 		}
+		behind = behind || since > level
 	}
-	return nil
+	if !behind {
+		return nil
+	}
+	return a.check(r.ProtoReflect(), level)
 }
 
 func (a Additions) check(m protoreflect.Message, level uint32) (err error) {
-	if r, ok := m.Interface().(*bepb.QueryRequest); ok {
-		for _, found := range call.FindAllStringSubmatch(r.Sql, -1) {
-			err = cmp.Or(err, a.allow(found[1], level))
-		}
-	}
 	m.Range(func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
 		err = cmp.Or(err, a.allow(string(f.FullName()), level))
 		switch {

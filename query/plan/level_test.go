@@ -14,17 +14,18 @@ func TestAdditionsWaitForTheirLevel(t *testing.T) {
 	}
 	for _, c := range []struct {
 		r       *bepb.QueryRequest
+		calls   string
 		refused bool
 	}{
-		{&bepb.QueryRequest{Sql: `SELECT older(1), not_newer(2), 'it''s newer(' AS "newer(x)"`, ResultTypes: []*bepb.ColumnDesc{{Name: "c"}}}, false},
-		{&bepb.QueryRequest{Sql: `SELECT '"', older(newer(1))`}, true},
-		{inPart(&bepb.QueryRequest{Sql: "SELECT newer(1)"}), true},
-		{inPart(&bepb.QueryRequest{ResultTypes: []*bepb.ColumnDesc{{}, {Path: "a"}}}), true},
+		{&bepb.QueryRequest{ResultTypes: []*bepb.ColumnDesc{{Name: "c"}}}, "older", false},
+		{&bepb.QueryRequest{}, "newer", true},
+		{inPart(&bepb.QueryRequest{ResultTypes: []*bepb.ColumnDesc{{}, {Path: "a"}}}), "older", true},
 	} {
-		if err := added.Check(c.r, 2); doriserr.Is(err, doriserr.Unsupported) != c.refused {
+		calls := func(name string) bool { return name == c.calls }
+		if err := added.Check(c.r, calls, 2); doriserr.Is(err, doriserr.Unsupported) != c.refused {
 			t.Errorf("%v at level 2: %v", c.r, err)
 		}
-		if err := added.Check(c.r, 3); err != nil {
+		if err := added.Check(c.r, calls, 3); err != nil {
 			t.Errorf("%v at level 3: %v", c.r, err)
 		}
 	}

@@ -95,7 +95,7 @@ func Make(view func(func(*meta.State)), q *Query) (_ *Plan, err error) {
 			part.Query.ResultTypes = p.Request.ResultTypes
 		}
 	}
-	if err := Added.Check(p.Request, level); err != nil {
+	if err := Added.Check(p.Request, q.Statement.Calls, level); err != nil {
 		return nil, err
 	}
 	return p, nil
@@ -116,7 +116,7 @@ type share map[int][]*tablet
 // request builds a fragment for the backend at. Of the tables in own it reads only those
 // tablets, of the others all rows.
 func (r *reader) request(f *logical.Fragment, at int64, own share) *bepb.QueryRequest {
-	out := &bepb.QueryRequest{QueryId: r.ID, Sql: f.SQL, Part: true, Profile: r.Profile}
+	out := &bepb.QueryRequest{QueryId: r.ID, Sql: f.SQL, Filtered: f.Filtered, Unjoined: f.Unjoined, Part: true, Profile: r.Profile}
 	for _, i := range f.Tables {
 		if tablets, dealt := own[i]; dealt {
 			out.Tables = append(out.Tables, r.relation(i, tablets, at))

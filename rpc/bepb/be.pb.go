@@ -4851,6 +4851,10 @@ type QueryRequest struct {
 	Picks []int32 `protobuf:"varint,16,rep,packed,name=picks,proto3" json:"picks,omitempty"`
 	// tell_short_year allows a chunk with short_year.
 	TellShortYear bool `protobuf:"varint,17,opt,name=tell_short_year,json=tellShortYear,proto3" json:"tell_short_year,omitempty"`
+	// filtered says that sql has a WHERE, unjoined that it is one SELECT from one table, without
+	// windows. Both only make it faster.
+	Filtered      bool `protobuf:"varint,18,opt,name=filtered,proto3" json:"filtered,omitempty"`
+	Unjoined      bool `protobuf:"varint,19,opt,name=unjoined,proto3" json:"unjoined,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4979,6 +4983,20 @@ func (x *QueryRequest) GetPicks() []int32 {
 func (x *QueryRequest) GetTellShortYear() bool {
 	if x != nil {
 		return x.TellShortYear
+	}
+	return false
+}
+
+func (x *QueryRequest) GetFiltered() bool {
+	if x != nil {
+		return x.Filtered
+	}
+	return false
+}
+
+func (x *QueryRequest) GetUnjoined() bool {
+	if x != nil {
+		return x.Unjoined
 	}
 	return false
 }
@@ -6850,7 +6868,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\tQueryPart\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x01 \x01(\x03R\tbackendId\x120\n" +
-	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\xee\x03\n" +
+	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\xa6\x04\n" +
 	"\fQueryRequest\x12\x19\n" +
 	"\bquery_id\x18\x01 \x01(\tR\aqueryId\x121\n" +
 	"\x06shared\x18\v \x03(\v2\x19.dorisgo.bepb.SharedQueryR\x06shared\x12\x12\n" +
@@ -6865,7 +6883,9 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x05files\x18\x06 \x01(\v2\x16.dorisgo.bepb.FileScanR\x05files\x12/\n" +
 	"\aoutfile\x18\a \x01(\v2\x15.dorisgo.bepb.OutfileR\aoutfile\x12\x14\n" +
 	"\x05picks\x18\x10 \x03(\x05R\x05picks\x12&\n" +
-	"\x0ftell_short_year\x18\x11 \x01(\bR\rtellShortYear\"\xa8\x02\n" +
+	"\x0ftell_short_year\x18\x11 \x01(\bR\rtellShortYear\x12\x1a\n" +
+	"\bfiltered\x18\x12 \x01(\bR\bfiltered\x12\x1a\n" +
+	"\bunjoined\x18\x13 \x01(\bR\bunjoined\"\xa8\x02\n" +
 	"\bFileScan\x12\x1a\n" +
 	"\bfunction\x18\x01 \x01(\tR\bfunction\x12F\n" +
 	"\n" +

@@ -23,6 +23,7 @@ type Layout struct {
 	Calls  int
 	IsCase bool
 
+	functions     []string
 	id            ID
 	size, lambdas int
 }
@@ -53,6 +54,7 @@ func (t Template) compile() *Layout {
 			quoted = !quoted
 		case c == '(' && !quoted:
 			depth++
+			l.functions = append(l.functions, s[strings.LastIndexAny(s[:i], " ([-~")+1:i])
 		case c == ')' && !quoted:
 			depth, counted = depth-1, min(counted, depth-1)
 		}
@@ -150,3 +152,8 @@ func Let(name string, val, body *Node) *Node {
 
 // Parts are what a node's SQL is made of, with the layout of a Form.
 func (n *Node) Parts() ([]*Node, *Layout) { return n.parts, n.layout }
+
+// Names reports whether a node itself names a function of the engine: in its template, or as a Word.
+func (n *Node) Names(function string) bool {
+	return n.Kind == Word && n.Name == function || n.Kind == Form && slices.Contains(n.layout.functions, function)
+}

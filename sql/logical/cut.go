@@ -25,6 +25,8 @@ type Fragment struct {
 	Distributed []int
 	// Bulky says that a leaf neither groups nor limits its rows, and that its reader keeps them.
 	Bulky bool
+	// Filtered says that SQL has a WHERE, Unjoined that it is one SELECT from one table, without windows.
+	Filtered, Unjoined bool
 	// Inputs are the leaves and shared fragments that SQL names.
 	Inputs []*Fragment
 }

@@ -58,6 +58,7 @@ func (l *leaf) send(exprs []*expr.Node) map[expr.ID]*expr.Node {
 // write makes the fragment of the list and the clauses behind it, and returns the rest's FROM.
 func (l *leaf) write(clauses *expr.Node) *expr.Node {
 	w := l.c.writer(inLeaf)
+	w.selects = []*Query{l.q}
 	f, _ := w.fragment(w.resolve(expr.SQL("SELECT $1$2", l.list, clauses))) // Cut looks at the budget
 	f.Distributed, f.Bulky = l.distributed, l.bulky
 	return expr.SQL(" FROM $1 AS "+leafAlias, l.c.add(f))

@@ -57,7 +57,7 @@ type Query struct {
 	// early has the indexes of the columns that were added for what its readers hoist, by expression.
 	early map[expr.ID]int
 	// clientNames says that the columns carry their names for clients, not c0, c1, ...
-	clientNames, linked bool
+	clientNames bool
 	planning
 	// tables are those in its own FROM, matches what its conditions say of them.
 	tables  []*TableRef

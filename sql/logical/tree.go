@@ -20,8 +20,10 @@ type Tree struct {
 	WholeDocuments, NoIndexes bool
 
 	root *Query
-	// names counts the relations that have been named, subqueries those in other queries, and linked the queries that run.
-	names, subqueries, linked int
+	// names counts the relations that have been named, subqueries those in other queries.
+	names, subqueries int
+	// linked are the queries that run.
+	linked map[*Query]bool
 	// spent counts the bytes that rules have handled.
 	spent int
 }
@@ -40,9 +42,9 @@ func (t *Tree) Refer(q *Query) *expr.Node {
 
 // Analyze applies the rules that hold wherever the statement runs, and returns it as one fragment.
 func (t *Tree) Analyze(root *Query) (*Fragment, error) {
-	root.clientNames, t.root = true, root
+	root.clientNames, t.root, t.linked = true, root, map[*Query]bool{}
 	t.link(root)
-	if t.linked <= maxQueries {
+	if len(t.linked) <= maxQueries {
 		survey(root)
 		for _, q := range root.within {
 			for i := range q.conditions {
@@ -110,11 +112,10 @@ func usesOf(nodes ...*expr.Node) (u uses) {
 // link finds what each query uses, from the outside in: a query comes after all that can
 // name its columns, so that the unused ones are known by then.
 func (t *Tree) link(q *Query) {
-	if q.linked {
+	if t.linked[q] {
 		return
 	}
-	q.linked = true
-	t.linked++
+	t.linked[q] = true
 	q.prune()
 	q.finishViews()
 	q.uses = usesOf(q.nodes()...)
@@ -198,4 +199,16 @@ func (c *Column) need() {
 	case c.Query != nil:
 		c.Query.Wanted[c.Index] = true
 	}
+}
+
+// Calls reports whether the analyzed statement calls a function of the engine.
+func (t *Tree) Calls(name string) bool {
+	found := false
+	for q := range t.linked {
+		expr.Concat(q.nodes()...).Walk(func(n *expr.Node) bool {
+			found = found || n.Names(name)
+			return !found
+		})
+	}
+	return found
 }

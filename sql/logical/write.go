@@ -16,6 +16,8 @@ type writer struct {
 	at  place
 	// written has what stands for each query and CTE that the fragment mentions.
 	written map[any]*expr.Node
+	// selects are those whose FROM and WHERE the fragment has.
+	selects []*Query
 }
 
 // place is a kind of fragment. Only the root has WITH: the others repeat what they need of it.
@@ -54,6 +56,7 @@ func (w *writer) uncut(q *Query) *expr.Node {
 	case q.Arms != nil:
 		return expr.Concat(w.union(q), q.tail())
 	}
+	w.selects = append(w.selects, q)
 	return w.resolve(q.selectOf(q.values(), q.clauses(), q.tail()))
 }
 
@@ -117,6 +120,10 @@ func (w *writer) fragment(n *expr.Node) (*Fragment, error) {
 	w.cut.budget -= len(f.SQL)
 	slices.Sort(f.Tables)
 	f.Tables, f.Inputs = slices.Compact(f.Tables), unique(f.Inputs)
+	for _, q := range w.selects {
+		f.Filtered = f.Filtered || q.Where != nil
+		f.Unjoined = len(w.selects) == 1 && f.Inputs == nil && len(q.Joined) == 1 && len(q.tables) == 1 && q.Windows == nil
+	}
 	return f, p.Check()
 }
 

@@ -276,3 +276,6 @@ func (b *binder) keepVariants(q *logical.Query, stmt syntax.Query) []value.Type 
 func (tr *Translated) Cut(deal func(*logical.Block) []int) *logical.Fragment {
 	return cmp.Or(tr.tree.Cut(deal), tr.whole)
 }
+
+// Calls reports whether SQL calls a function of the engine.
+func (tr *Translated) Calls(name string) bool { return tr.tree.Calls(name) }

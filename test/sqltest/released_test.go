@@ -32,6 +32,8 @@ const (
 
 // optional are the additions that need no feature level, each with the reason. A call stands for its fields too.
 var optional = map[string]string{
+	"dorisgo.bepb.QueryRequest.filtered": "it only saves time",
+	"dorisgo.bepb.QueryRequest.unjoined": "it only saves time",
 	"dorisgo.bepb.Backend.MeasureTablet": "retention counts the tablets of a backend without it as nothing, and so removes less",
 	"dorisgo.bepb.DirectHead.sent_db":    "it serves only claims, which begin at feature level 4",
 }
@@ -168,7 +170,7 @@ func TestStatementsAtTheReleasedLevel(t *testing.T) {
 				continue // a refused statement, or a line of results or comments
 			}
 			translated++
-			if err := plan.Added.Check(&bepb.QueryRequest{Sql: tr.SQL}, releasedLevel); err != nil {
+			if err := plan.Added.Check(&bepb.QueryRequest{Sql: tr.SQL}, tr.Calls, releasedLevel); err != nil {
 				t.Errorf("%s: %s%v\nbelow that level, translate it as before (Env.FeatureLevel)", file, line, err)
 			}
 		}
