@@ -331,7 +331,7 @@ sim: compiler
 ## RANDTEST_FOR and RANDTEST_SEED change the time and the seed; RANDTEST_MARIADB= leaves MariaDB out,
 ## and RANDTEST_MYSQL=mysqld asks MySQL too.
 random: compiler
-	RANDTEST_FOR=$${RANDTEST_FOR:-30m} RANDTEST_MARIADB=$${RANDTEST_MARIADB-mariadbd} go test -count 1 -timeout 0 -failfast -v -run TestRandomQueries ./test/randtest
+	RANDTEST_FOR=$${RANDTEST_FOR:-30m} RANDTEST_MARIADB=$${RANDTEST_MARIADB-mariadbd} go test -count 1 -timeout 0 -failfast -v -parallel 2 -run TestRandom ./test/randtest
 
 .PHONY: soak
 ## soak: model, sim, random, the property tests and the fuzzers side by side, with fresh seeds, for DURATION.

@@ -162,6 +162,9 @@ func (s *Session) translateTree(ctx context.Context, sql []byte, q syntax.Query,
 	err = s.translating(ctx, sql, func() (err error) {
 		env := *env // a transaction keeps the original beyond this statement
 		env.Ended = ctx.Err
+		if !env.Params {
+			env.Fold = func(sql string) (*block.Block, error) { return s.fold(ctx, sql) }
+		}
 		if q == nil {
 			if q, err = syntax.ParseQuery(string(sql), s.vars.NoBackslashEscapes()); err != nil {
 				return err

@@ -61,6 +61,8 @@ type Server struct {
 	changes *change.Batcher
 	// formulas computes changes by key. Their table waits, so they do not queue behind queries.
 	formulas localEngine
+	// constants folds those of queries, which must neither delay changes nor queue behind information_schema.
+	constants localEngine
 }
 
 // New returns a Server.
@@ -74,7 +76,7 @@ func New(cfg Config) *Server {
 func (s *Server) Close() error {
 	s.changes.Close()
 	s.Dispatch.Close()
-	return errors.Join(s.schema.close(), s.formulas.close())
+	return errors.Join(s.schema.close(), s.formulas.close(), s.constants.close())
 }
 
 // Credential implements mysql.Handler. Without a leader users log in as before, to see

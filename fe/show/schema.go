@@ -57,9 +57,9 @@ func (sc Schema) Rows(ctx context.Context, ref *logical.TableRef) (columns []val
 		used[t.Columns[i].Name] = true
 	}
 	wanted := map[string]string{}
-	for i, texts := range ref.Among {
-		if len(texts) == 1 {
-			wanted[t.Columns[i].Name] = texts[0]
+	for i, s := range ref.Domain {
+		if len(s.Ranges) == 1 && s.Discrete() && !s.Null {
+			wanted[t.Columns[i].Name] = string(value.AppendText(nil, s.Type, s.Ranges[0].Low.Value))
 		}
 	}
 	r := &schemaReader{ctx: ctx, s: sc.s, rights: sc.s.user.Rights(), schemaCatalog: sc.catalog.restrict(wanted), needs: func(column string) bool { return used[column] }}

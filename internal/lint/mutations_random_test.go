@@ -10,7 +10,7 @@ func init() {
 		{"leaves keep the rows of OFFSET", "sql/logical/query.go", `q.Limit.Count + q.Limit.Offset`, `q.Limit.Count`},
 		{"a side with NULLs is not dealt out", "sql/logical/cut.go", `range Unpadded(q.Sources)`, `range q.Sources`},
 		{"ON spares the preserved side", "sql/translate/from.go", `if !k.keepLeft {`, `if true {`},
-		{"every value of IN keeps its bucket", "query/plan/replicas.go", `texts[n%len(texts)]`, `texts[0]`},
+		{"every value of IN keeps its bucket", "sql/partition/prune.go", `s.Ranges[at]`, `s.Ranges[0]`},
 		{"only matching buckets join in place", "sql/logical/cut.go", `m.sameBucket(q.matches)`, `true`},
 		{"windows need all their rows", "sql/logical/cut.go", `return !covers(partition, ref)`, `return false`},
 		{"grouping sets are made last", "sql/logical/query.go", `if q.Sets {`, `if false {`},

@@ -71,6 +71,10 @@ func (p *Plan) Explain(profiles []*bepb.FragmentProfile) (lines []string) {
 		lines = append(lines, fmt.Sprintf("PLAN FRAGMENT %d, backends=%d", n, backends), "  "+statement(f.requests[0]))
 		for i, t := range f.requests[0].Tables {
 			lines = append(lines, "  "+t.Name+": "+p.source(f, i))
+			if at := p.tableIndex(t.Name); at >= 0 && len(p.r.Statement.Tables[at].Domain) > 0 {
+				ref := &p.r.Statement.Tables[at]
+				lines = append(lines, "    needs "+ref.Domain.Describe(ref.Table.Stored()))
+			}
 		}
 		for _, id := range backends {
 			if line := profileOf(profiles, int32(n), id); line != "" {
@@ -81,13 +85,18 @@ func (p *Plan) Explain(profiles []*bepb.FragmentProfile) (lines []string) {
 	return lines
 }
 
+// tableIndex is the place of a relation among the statement's tables, -1 if it is a fragment's result.
+func (p *Plan) tableIndex(name string) int {
+	return slices.IndexFunc(p.r.Statement.Tables, func(ref logical.TableRef) bool { return ref.Name == name })
+}
+
 // source says where the rows of a fragment's relation come from.
 func (p *Plan) source(f fragment, relation int) string {
 	t := f.requests[0].Tables[relation]
 	if i := slices.IndexFunc(p.Request.Shared, func(s *bepb.SharedQuery) bool { return s.Name == t.Name }); i >= 0 {
 		return fmt.Sprintf("SHARED from fragment %d", p.Request.Shared[i].Query.Fragment)
 	}
-	i := slices.IndexFunc(p.r.Statement.Tables, func(ref logical.TableRef) bool { return ref.Name == t.Name })
+	i := p.tableIndex(t.Name)
 	if i < 0 {
 		return fmt.Sprintf("GATHER from fragment %d", t.Parts[0].Query.Fragment)
 	}

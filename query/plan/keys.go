@@ -33,8 +33,9 @@ func maxKeys(t value.Type) int {
 func (r *reader) keysFor(i int) (best *logical.Match) {
 	for _, m := range r.Statement.Tables[i].Matches {
 		from := &r.Statement.Tables[m.From]
+		_, listed := r.Statement.Tables[i].Domain.Discrete(m.Column)
 		// Without a filter, the keys of most joins leave out nothing.
-		if from.Pushed == "" || !r.stored(m.From) || r.Statement.Tables[i].Among[m.Column] != nil {
+		if from.Pushed == "" || !r.stored(m.From) || listed {
 			continue
 		}
 		keys, t := r.rows(m.From), from.Table.Columns[m.FromColumn].Type

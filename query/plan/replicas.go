@@ -5,13 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
-	"dorisgo/sql/logical"
 	"dorisgo/sql/partition"
-	"dorisgo/value"
 )
 
 // reader is the state of one Make: which backend reads each tablet, and what travels.
@@ -114,10 +111,10 @@ func (r *reader) table(i int) error {
 	}
 	byCount := map[int][]int32{}
 	// The conditions name columns as the statement saw them.
-	for n, part := range partition.Prune(ref.Table, parts, ref.Among, ref.Limits) {
+	for n, part := range partition.Prune(ref.Table, parts, ref.Domain) {
 		buckets, known := byCount[len(part.Tablets)]
 		if !known {
-			buckets = bucketsOf(ref.Table, len(part.Tablets), ref.Among)
+			buckets = partition.Buckets(ref.Table, len(part.Tablets), ref.Domain)
 			byCount[len(part.Tablets)] = buckets
 		}
 		v, ok := r.st.PartitionVersion(part.ID)
@@ -156,36 +153,6 @@ func gather(tablets []*tablet) bool {
 		tb.holders = on[tb.slot]
 	}
 	return true
-}
-
-// bucketsOf returns those of so many buckets that can hold rows with the given values, nil for all.
-// among is logical.TableRef.Among.
-func bucketsOf(t *meta.Table, count int, among map[int][]string) []int32 {
-	if len(t.DistCols) == 0 {
-		return nil
-	}
-	types, cols, rows := make([]value.Type, len(t.DistCols)), make([]int, len(t.DistCols)), 1
-	for i, c := range t.DistCols {
-		if among[c] == nil {
-			return nil
-		}
-		types[i], cols[i] = t.Columns[c].Stored().Type, i
-		if rows *= len(among[c]); rows > logical.MaxLookups {
-			return nil
-		}
-	}
-	b := block.New(types)
-	for n := range rows {
-		for i, c := range t.DistCols {
-			texts := among[c]
-			if b.Col(i).AppendText([]byte(texts[n%len(texts)]), &block.ConvertOptions{}) != nil {
-				return nil // no row has it, or the engine knows better
-			}
-			n /= len(texts)
-		}
-		b.EndRow()
-	}
-	return b.Buckets(cols, count, make([]int32, 0, rows))
 }
 
 // Holders are the backends on which q can read a tablet at a version. If there is none,

@@ -7,11 +7,12 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/sql/expr"
+	"dorisgo/sql/ranges"
 	"dorisgo/value"
 )
 
 var dateFuncs = map[string]entry{
-	"year":       bare(BigType, "year($1)", aTemporal),
+	"year":       bare(BigType, "year($1)", aTemporal).monotonic(ranges.Year),
 	"month":      bare(BigType, "month($1)", aTemporal),
 	"day":        bare(BigType, "day($1)", aTemporal),
 	"dayofmonth": bare(BigType, "day($1)", aTemporal),
@@ -28,14 +29,14 @@ var dateFuncs = map[string]entry{
 	"microsecond": takes(1, 1, timePart("(microsecond($1) % 1000000)", "% 1000000")),
 	"dayname":     bare(StringType, "dayname($1)", aTemporal),
 	"monthname":   bare(StringType, "monthname($1)", aTemporal),
-	"date":        takes(1, 1, toDate),
-	"to_date":     takes(1, 1, toDate),
-	"timestamp":   takes(1, 2, timestamp),
-	"last_day":    bare(dateType, "last_day($1)", aTemporal),
-	"to_days":     bare(BigType, "date_diff('day', DATE '0000-01-01', $1)", aDate),
+	"date":        takes(1, 1, toDate).monotonic(ranges.ToDate),
+	"to_date":     takes(1, 1, toDate).monotonic(ranges.ToDate),
+	"timestamp":   takes(1, 2, timestamp).monotonic(ranges.ToDate),
+	"last_day":    bare(dateType, "last_day($1)", aTemporal).monotonic(ranges.LastDay),
+	"to_days":     bare(BigType, "date_diff('day', DATE '0000-01-01', $1)", aDate).monotonic(ranges.Difference("day", false)),
 	"week":        orNull(BigType, takes(1, 2, weekFunc(false))),
 	"yearweek":    orNull(BigType, takes(1, 2, weekFunc(true))),
-	"convert_tz":  takes(3, 3, convertZone),
+	"convert_tz":  takes(3, 3, convertZone).monotonic(ranges.ConvertZone),
 	"from_days":   formula(dateType, "CASE WHEN $1 BETWEEN 0 AND DATE '9999-12-31' - DATE '0000-01-01' THEN DATE '0000-01-01' + CAST($1 AS INTEGER) END", aCount),
 	"to_iso8601": takes(1, 1, func(t *Translator, a []Value) (Value, error) {
 		m := t.temporal(a[0])
@@ -44,10 +45,10 @@ var dateFuncs = map[string]entry{
 		}
 		return Typed(StringType, "strftime($1, '%Y-%m-%dT%H:%M:%S.%f')", m.Node), nil
 	}),
-	"datediff": bare(BigType, "date_diff('day', $2, $1)", aDate, aDate),
+	"datediff": bare(BigType, "date_diff('day', $2, $1)", aDate, aDate).monotonic(ranges.DateDiff),
 	"date_format": orNull(StringType, takes(2, 2, func(t *Translator, a []Value) (Value, error) {
 		return Value{Node: t.formatArg(a[1], dateSpecs).write(t.temporal(a[0]).Node), Type: StringType}, nil
-	})),
+	})).monotonic(ranges.Formatted(ranges.ToDate, javaFormats)),
 	"str_to_date": orNull(datetimeType, takes(2, 2, func(t *Translator, a []Value) (Value, error) {
 		f := t.formatArg(a[1], dateSpecs)
 		s := expr.SQL("formatted_moment($1, $2)", AsText(a[0]), expr.Quote(f.mysql))
@@ -76,15 +77,15 @@ var dateFuncs = map[string]entry{
 			return Typed(dateType, "CAST($1 AS DATE)", s), nil
 		}
 		return Value{Node: s, Type: datetimeType}, nil
-	})),
+	})).monotonic(ranges.DateTrunc),
 	"curdate": takes(0, 0, currentDate), "current_date": takes(0, 0, currentDate),
 	"utc_date": takes(0, 0, func(t *Translator, _ []Value) (Value, error) { return dateLiteral(t.now().UTC()), nil }),
 	"now":      clockFunc("now"), "sysdate": clockFunc("sysdate"), "current_timestamp": clockFunc("current_timestamp"),
 	"localtime": clockFunc("localtime"), "localtimestamp": clockFunc("localtimestamp"), "utc_timestamp": clockFunc("utc_timestamp"),
 	"curtime": clockFunc("curtime"), "current_time": clockFunc("current_time"), "utc_time": clockFunc("utc_time"),
 
-	"unix_timestamp": takes(0, 2, unixTimestamp),
-	"from_unixtime":  takes(1, 2, fromUnixtime),
+	"unix_timestamp": takes(0, 2, unixTimestamp).monotonic(ranges.ToEpoch(0)),
+	"from_unixtime":  takes(1, 2, fromUnixtime).monotonic(ranges.Formatted(ranges.FromEpoch(0), javaFormats)),
 
 	"from_second":           fromEpoch(0),
 	"from_millisecond":      fromEpoch(3),
@@ -93,14 +94,14 @@ var dateFuncs = map[string]entry{
 	"millisecond_timestamp": toEpoch(3),
 	"microsecond_timestamp": toEpoch(6),
 
-	"datetime":          takes(1, 1, timestamp),
-	"add_months":        takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.Call("months_add", a) }),
-	"to_monday":         formula(dateType, "CASE WHEN $1 BETWEEN DATE '1970-01-01' AND DATE '1970-01-04' THEN DATE '1970-01-01' ELSE in_calendar(date_trunc('week', $1)) END", aDate),
+	"datetime":          takes(1, 1, timestamp).monotonic(ranges.ToDate),
+	"add_months":        takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.Call("months_add", a) }).monotonic(ranges.Shift("month", false)),
+	"to_monday":         formula(dateType, "CASE WHEN $1 BETWEEN DATE '1970-01-01' AND DATE '1970-01-04' THEN DATE '1970-01-01' ELSE in_calendar(date_trunc('week', $1)) END", aDate).monotonic(ranges.Near(7 * 24 * time.Hour)),
 	"year_of_week":      formula(IntType, "isoyear($1)", aDate),
-	"to_seconds":        formula(BigType, "date_sub('second', TIMESTAMP '0000-01-01', $1)", aTimestamp),
-	"milliseconds_add":  addMillis("+"),
-	"milliseconds_sub":  addMillis("-"),
-	"milliseconds_diff": formula(BigType, "date_sub('millisecond', $2, $1)", aTimestamp, aTimestamp),
+	"to_seconds":        formula(BigType, "date_sub('second', TIMESTAMP '0000-01-01', $1)", aTimestamp).monotonic(ranges.Difference("second", false)),
+	"milliseconds_add":  addMillis("+").monotonic(ranges.Shift("millisecond", false)),
+	"milliseconds_sub":  addMillis("-").monotonic(ranges.Shift("millisecond", true)),
+	"milliseconds_diff": formula(BigType, "date_sub('millisecond', $2, $1)", aTimestamp, aTimestamp).monotonic(ranges.Difference("millisecond", false)),
 	"makedate": formula(dateType, "CASE WHEN $1 BETWEEN 0 AND 9999 THEN CASE WHEN $2 BETWEEN 1 AND DATE '10000-01-01' - make_date($1, 1, 1) "+
 		"THEN make_date($1, 1, 1) + CAST($2 - 1 AS INTEGER) END END", aCount, aCount),
 }

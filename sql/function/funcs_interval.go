@@ -2,10 +2,10 @@ package function
 
 import (
 	"strconv"
-	"time"
 
 	"dorisgo/doriserr"
 	"dorisgo/sql/expr"
+	"dorisgo/sql/ranges"
 	"dorisgo/sql/syntax"
 	"dorisgo/value"
 )
@@ -22,12 +22,7 @@ var intervalFuncs = map[string]struct {
 	"minute": {"to_minutes", "", false, 6e9}, "second": {"to_seconds", "", false, 4e11}, "microsecond": {"to_microseconds", "", false, 4e17},
 }
 
-var (
-	unitSeconds = map[string]int64{
-		"second": 1, "minute": 60, "hour": 3600, "day": 24 * 3600, "week": 7 * 24 * 3600,
-	}
-	unitMonths = map[string]int64{"month": 1, "quarter": 3, "year": 12}
-)
+var unitMonths = map[string]int64{"month": 1, "quarter": 3, "year": 12}
 
 // CallWithUnit translates the functions that name a unit of time.
 func (t *Translator) CallWithUnit(name, unit string, a []Value) (Value, error) {
@@ -43,13 +38,12 @@ func (t *Translator) CallWithUnit(name, unit string, a []Value) (Value, error) {
 }
 
 // addInterval keeps a DATE a DATE if the unit is a day or more.
-func (t *Translator) addInterval(d, n Value, unit string, sub bool) (out Value, _ error) {
+func (t *Translator) addInterval(d, n Value, unit string, sub bool) (Value, error) {
 	f, ok := intervalFuncs[unit]
 	if !ok {
 		return Value{}, Unsupported("INTERVAL %s", unit)
 	}
 	m := t.temporal(d)
-	defer func() { out.Node = movedDate(out, m, n, unit, sub) }()
 	num := t.Number(n)
 	if count, err := strconv.ParseInt(LiteralText(num), 10, 64); n.Null {
 		num = NullOf(BigType)
@@ -79,7 +73,7 @@ func (t *Translator) addInterval(d, n Value, unit string, sub bool) (out Value, 
 	if m.Class() == UnknownClass {
 		typ = value.Type{}
 	}
-	out = Typed(typ, "in_calendar($1 $2 $3)", timestampOf(m).Node, op, iv)
+	out := Typed(typ, "in_calendar($1 $2 $3)", timestampOf(m).Node, op, iv)
 	if f.days {
 		out.DateOnly = t.daysLater(d)
 	}
@@ -133,36 +127,14 @@ func (t *Translator) extract(unit string, from Value) (Value, error) {
 func unitFuncs() map[string]entry {
 	out := map[string]entry{}
 	for unit := range intervalFuncs {
-		out[unit+"s_add"] = takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.addInterval(a[0], a[1], unit, false) })
-		out[unit+"s_sub"] = takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.addInterval(a[0], a[1], unit, true) })
-		out[unit+"s_diff"] = takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.unitsBetween(unit, a[1], a[0]) })
+		out[unit+"s_add"] = takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.addInterval(a[0], a[1], unit, false) }).monotonic(ranges.Shift(unit, false))
+		out[unit+"s_sub"] = takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.addInterval(a[0], a[1], unit, true) }).monotonic(ranges.Shift(unit, true))
+		out[unit+"s_diff"] = takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.unitsBetween(unit, a[1], a[0]) }).monotonic(ranges.Difference(unit, false))
 	}
 	for name, sub := range map[string]bool{"date_add": false, "adddate": false, "date_sub": true, "subdate": true} {
-		out[name] = takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.addInterval(a[0], a[1], "day", sub) })
+		out[name] = takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.addInterval(a[0], a[1], "day", sub) }).monotonic(ranges.Shift("day", sub))
 	}
 	return out
-}
-
-// movedDate is out, which lies n units after from or before it, as a constant if both are.
-func movedDate(out, from, n Value, unit string, before bool) *expr.Node {
-	count, err := strconv.ParseInt(LiteralText(n), 10, 32)
-	if from.Node.Literal() == nil || err != nil || n.Literal.Hex || unitSeconds[unit]+unitMonths[unit] == 0 {
-		return out.Node
-	}
-	us, err := value.ParseDateTime([]byte(from.Node.Literal().Text), value.MaxDateTimeScale, time.UTC)
-	if err != nil {
-		return out.Node
-	}
-	if before {
-		count = -count
-	}
-	at := time.UnixMicro(us).UTC()
-	moved := at.AddDate(0, int(count*unitMonths[unit]), 0)
-	if moved.Day() != at.Day() { // the month is too short
-		moved = moved.AddDate(0, 0, -moved.Day())
-	}
-	moved = time.Unix(moved.Unix()+count*unitSeconds[unit], int64(moved.Nanosecond())).UTC()
-	return constantNode(out.Type, &expr.Literal{Text: moved.Format(time.DateTime + ".999999")}, out.Node)
 }
 
 // periodFuncs round to periods: minute_floor(d), minute_floor(d, 5), minute_ceil(d, origin),
@@ -170,8 +142,8 @@ func movedDate(out, from, n Value, unit string, before bool) *expr.Node {
 func periodFuncs() map[string]entry {
 	out := map[string]entry{}
 	for _, unit := range []string{"year", "quarter", "month", "week", "day", "hour", "minute", "second"} {
-		out[unit+"_floor"] = takes(1, 3, func(t *Translator, a []Value) (Value, error) { return t.toPeriod(a, unit, false) })
-		out[unit+"_ceil"] = takes(1, 3, func(t *Translator, a []Value) (Value, error) { return t.toPeriod(a, unit, true) })
+		out[unit+"_floor"] = takes(1, 3, func(t *Translator, a []Value) (Value, error) { return t.toPeriod(a, unit, false) }).monotonic(ranges.ToPeriod(unit, false))
+		out[unit+"_ceil"] = takes(1, 3, func(t *Translator, a []Value) (Value, error) { return t.toPeriod(a, unit, true) }).monotonic(ranges.ToPeriod(unit, true))
 	}
 	return out
 }

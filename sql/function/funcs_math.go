@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"dorisgo/sql/expr"
+	"dorisgo/sql/ranges"
 	"dorisgo/sql/syntax"
 	"dorisgo/value"
 )
@@ -168,11 +169,11 @@ var (
 )
 
 var roundFuncs = map[string]entry{
-	"ceil":          overloaded(takes(1, 1, whole("ceil")), takes(2, 2, up.call)),
-	"ceiling":       overloaded(takes(1, 1, whole("ceil")), takes(2, 2, up.call)),
-	"floor":         overloaded(takes(1, 1, whole("floor")), takes(2, 2, down.call)),
+	"ceil":          overloaded(takes(1, 1, whole("ceil")), takes(2, 2, up.call)).monotonic(ranges.Round),
+	"ceiling":       overloaded(takes(1, 1, whole("ceil")), takes(2, 2, up.call)).monotonic(ranges.Round),
+	"floor":         overloaded(takes(1, 1, whole("floor")), takes(2, 2, down.call)).monotonic(ranges.Round),
 	"truncate":      takes(1, 2, towardZero.call),
-	"round":         takes(1, 2, round),
+	"round":         takes(1, 2, round).monotonic(ranges.Round),
 	"round_bankers": takes(1, 2, halfEven.call),
 }
 

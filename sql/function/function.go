@@ -10,6 +10,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/sql/expr"
+	"dorisgo/sql/ranges"
 	"dorisgo/value"
 )
 
@@ -18,6 +19,7 @@ type entry struct {
 	min, max int // arguments
 	build    rule
 	traits   Traits
+	inverse  *ranges.Func
 }
 
 // rule translates a call whose arguments are translated.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dorisgo/sql/expr"
+	"dorisgo/sql/ranges"
 	"dorisgo/value"
 )
 
@@ -147,14 +148,14 @@ func powerOfTen(n uint8) *expr.Node {
 func fromEpoch(scale uint8) entry {
 	return takes(1, 1, func(t *Translator, a []Value) (Value, error) {
 		return Value{Node: t.localTimestamp(t.long(a[0]), scale), Type: datetime(scale)}, nil
-	})
+	}).monotonic(ranges.FromEpoch(scale))
 }
 
 // toEpoch is the inverse of fromEpoch.
 func toEpoch(scale uint8) entry {
 	return takes(1, 1, func(t *Translator, a []Value) (Value, error) {
 		return Typed(BigType, "($1 // $2)", t.utcMicros(aTimestamp(t, a[0])), powerOfTen(value.MaxDateTimeScale-scale)), nil
-	})
+	}).monotonic(ranges.ToEpoch(scale))
 }
 
 // convertZone moves a date from one time zone to another; NULL if one is unknown.

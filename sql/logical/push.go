@@ -13,6 +13,7 @@ import (
 // push gives each source what a condition says of it alone.
 func (t *Tree) push(c *condition) {
 	for _, sql := range c.node.Conjuncts() {
+		sql = t.inlineConstants(sql)
 		var sources []*Source
 		for _, col := range usesOf(sql).cols {
 			sources = append(sources, col.Source)
@@ -20,6 +21,8 @@ func (t *Tree) push(c *condition) {
 		for _, src := range unique(sources) {
 			if own := t.implied(sql, src); own != nil && slices.Contains(c.filters, src) {
 				t.descend(own, src)
+			} else if ref := src.table(); own != nil && ref != nil && slices.Contains(c.drops, src) {
+				ref.paddedFilters = append(ref.paddedFilters, own)
 			}
 		}
 	}
@@ -100,9 +103,6 @@ func (t *Tree) enterWith(f *expr.Node, q *Query) {
 		t.descend(f, src)
 	}
 }
-
-// MaxLookups bounds the values, or combinations of values, that choose a table's buckets.
-const MaxLookups = 64
 
 // pushLimit gives a table the ORDER BY and LIMIT of its SELECT, for the case that the SELECT
 // cannot be a leaf. That takes a table whose filtered rows each give at least one row of the

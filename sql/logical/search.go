@@ -233,9 +233,12 @@ func (s *Search) condition(f fulltext.Field) *fulltext.Condition {
 	return s.Query.Condition(f.Column)
 }
 
+// maxEquals bounds the literals whose words are looked up.
+const maxEquals = 64
+
 // equalsCondition says that a text has all words of one of some literals.
 func equalsCondition(f fulltext.Field, lits []*expr.Literal) *fulltext.Condition {
-	if len(lits) > MaxLookups {
+	if len(lits) > maxEquals {
 		return nil
 	}
 	conds := make([]*fulltext.Condition, len(lits))

@@ -1,15 +1,16 @@
 package logical
 
 import (
+	"math"
 	"slices"
 	"strconv"
 
 	"dorisgo/internal/fulltext"
 	"dorisgo/meta"
 	"dorisgo/sql/expr"
-	"dorisgo/sql/partition"
 	"dorisgo/sql/printer"
 	"dorisgo/value"
+	"dorisgo/value/domain"
 )
 
 // TableRef is one mention of a table.
@@ -41,10 +42,9 @@ type TableRef struct {
 	Pushed string
 	// First is ORDER BY and LIMIT to put behind Pushed, or nothing.
 	First string
-	// Among maps a column's index to the only values, as text, that it has in rows that SQL needs.
-	Among map[int][]string
-	// Limits are what the partition columns lie within in those rows, by index.
-	Limits map[int][]partition.Limit
+	// Domain has the values that its columns may have in the rows that SQL needs. In a table with
+	// a UNIQUE or AGGREGATE KEY, it is about the rows as they are after replacement or aggregation.
+	Domain domain.Columns
 	// Words is what those rows have in their indexed texts, nil if nothing is known.
 	Words *fulltext.Condition
 	// Keeps is a guess at the share of the rows that Pushed leaves.
@@ -55,6 +55,8 @@ type TableRef struct {
 	// number is its index in Tree.Tables.
 	number int
 	paths  []tablePath
+	// paddedFilters are conditions on its columns that apply after an outer join has added rows of NULLs.
+	paddedFilters []*expr.Node
 }
 
 // Stored are the columns of the relation.
@@ -106,7 +108,7 @@ func (r *TableRef) ColumnIndex(n *expr.Node) (int, bool) {
 }
 
 // finish sums up what the rules have found.
-func (r *TableRef) finish(indexes bool) {
+func (r *TableRef) finish(t *Tree) {
 	if r.Columns == nil {
 		r.Columns = []int{narrowest(r.Table)}
 	}
@@ -114,13 +116,12 @@ func (r *TableRef) finish(indexes bool) {
 	r.Columns, r.Paths, r.Keeps = slices.Compact(r.Columns), r.usedPaths(), 1
 	for _, f := range r.Filters {
 		r.Keeps *= selectivity(f)
-		r.noteValues(f)
-		r.noteLimits(f)
 	}
-	if indexes {
+	if !t.NoIndexes {
 		r.Words = r.words()
 	}
-	r.Pushed = printer.String(expr.Optional(" WHERE $1", expr.Join(r.Filters, " AND ")))
+	p := printer.Printer{Limit: math.MaxInt, Folded: t.literals}
+	r.Pushed = p.Print(expr.Optional(" WHERE $1", expr.Join(r.Filters, " AND ")))
 }
 
 // narrowest is the column that costs least to read.

@@ -5,9 +5,12 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"time"
 
+	"dorisgo/block"
 	"dorisgo/sql/expr"
 	"dorisgo/sql/function"
+	"dorisgo/sql/ranges"
 	"dorisgo/value"
 )
 
@@ -18,6 +21,9 @@ type Tree struct {
 	Tables []*TableRef
 	// WholeDocuments keeps paths into VARIANTs from becoming columns, and NoIndexes scans from using word filters.
 	WholeDocuments, NoIndexes bool
+	// Zone is the session's, and Fold is that of translate.Env.
+	Zone *time.Location
+	Fold func(sql string) (*block.Block, error)
 
 	root *Query
 	// names counts the relations that have been named, subqueries those in other queries.
@@ -26,6 +32,10 @@ type Tree struct {
 	linked map[*Query]bool
 	// spent counts the bytes that rules have handled.
 	spent int
+	// unfolded are the constants that domains depend on. fold gives them values, and literals that are printed in their place.
+	unfolded []*expr.Node
+	values   map[expr.ID]ranges.Constant
+	literals map[expr.ID]*expr.Node
 }
 
 // NewName is a name for a relation that no other one has.
@@ -54,6 +64,7 @@ func (t *Tree) Analyze(root *Query) (*Fragment, error) {
 			t.pushLimit(q)
 		}
 		t.carry(root)
+		t.findDomains()
 	}
 	t.limitFiles(root)
 	w := (&cutter{t: t, budget: t.Budget.Bytes}).writer(inRoot)
@@ -62,7 +73,7 @@ func (t *Tree) Analyze(root *Query) (*Fragment, error) {
 		return nil, err
 	}
 	for _, ref := range t.Tables {
-		ref.finish(!t.NoIndexes)
+		ref.finish(t)
 	}
 	return whole, nil
 }

@@ -105,7 +105,7 @@ func (q *Query) after() *expr.Node {
 // fragment prints a query that the writer has arranged. The error says that it is too much for the engine.
 func (w *writer) fragment(n *expr.Node) (*Fragment, error) {
 	f := &Fragment{}
-	p := printer.Printer{Limit: w.cut.budget, Resolve: func(ref any) *expr.Node {
+	p := printer.Printer{Limit: w.cut.budget, Folded: w.cut.t.literals, Resolve: func(ref any) *expr.Node {
 		switch ref := ref.(type) {
 		case *TableRef:
 			f.Tables = append(f.Tables, ref.number)

@@ -9,7 +9,9 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/meta"
+	"dorisgo/sql/ranges"
 	"dorisgo/value"
+	"dorisgo/value/domain"
 )
 
 func must[T any](v T, err error) T {
@@ -176,8 +178,9 @@ func FuzzRanges(f *testing.F) {
 			b := rowsOf(table, row)
 			table = must(table.WithPartitions(must(Needed(table, 0, b))...))
 			order := timeAt(b.Col(0), 0).Compare(at.Truncate(time.Microsecond))
-			l := Limit{Text: at.Format(time.DateTime + ".999999"), Lower: order > 0, Strict: order != 0}
-			if p := NewLocator(table, 0).Find(b, 0); !slices.Contains(Prune(table, table.Partitions, nil, map[int][]Limit{0: {l}}), p) {
+			c := ranges.Constant{Type: value.Type{Kind: value.DateTime}, Text: at.Format(time.DateTime + ".999999")}
+			l := ranges.Solve(firstType(table), nil, domain.Less<<(order+1), c)
+			if p := NewLocator(table, 0).Find(b, 0); !slices.Contains(Prune(table, table.Partitions, domain.Columns{0: l}), p) {
 				t.Errorf("%s is lost to %+v", row, l)
 			}
 		}

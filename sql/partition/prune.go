@@ -1,95 +1,149 @@
 package partition
 
 import (
+	"encoding/binary"
 	"slices"
-	"strings"
+	"sort"
 
 	"dorisgo/block"
 	"dorisgo/meta"
 	"dorisgo/value"
+	"dorisgo/value/domain"
 )
 
-// Limit says that a value is at most Text, or at least if Lower is set. Strict
-// rules out Text itself.
-type Limit struct {
-	Text          string
-	Lower, Strict bool
-}
+const (
+	// maxSpans bounds the combinations of values that Prune tells apart.
+	maxSpans = 1024
+	// maxHashed bounds those that Buckets hashes.
+	maxHashed = 64
+)
 
-// maxSpans bounds the combinations of values that Prune tells apart.
-const maxSpans = 1024
-
-// Prune returns those of a table's partitions that may have rows whose columns, by their
-// indexes, have one of the values in among and are within limits.
-func Prune(t *meta.Table, parts []*meta.Partition, among map[int][]string, limits map[int][]Limit) []*meta.Partition {
+// Prune returns those of a table's partitions that may have rows within a domain.
+func Prune(t *meta.Table, parts []*meta.Partition, within domain.Columns) []*meta.Partition {
+	if within.Empty() {
+		return nil
+	}
 	if !t.Partitioned() {
 		return parts
 	}
-	var spans []meta.Span
-	prefixes, rest := []string{""}, meta.Span{To: meta.MaxKey}
+	spans := []meta.Span{{To: meta.MaxKey}}
 	for _, col := range t.Partitioning.Columns {
-		longer := extend(prefixes, t.Columns[col].Type, among[col])
-		if longer == nil {
-			rest = within(t.Columns[col].Type, limits[col])
+		s, ok := within[col]
+		if !ok || len(spans) > 1 && len(spans)*(len(s.Ranges)+1) > maxSpans {
 			break
 		}
-		prefixes = longer
+		spans = extend(spans, s)
+		if !s.Discrete() {
+			break
+		}
 	}
-	for _, p := range prefixes {
-		spans = append(spans, meta.Span{From: p + rest.From, To: p + rest.To})
-	}
-	return slices.DeleteFunc(slices.Clone(parts), func(p *meta.Partition) bool { return !slices.ContainsFunc(spans, p.Meets) })
+	return slices.DeleteFunc(slices.Clone(parts), func(p *meta.Partition) bool {
+		for own := range p.Spans {
+			i := sort.Search(len(spans), func(i int) bool { return spans[i].To > own.From })
+			if i < len(spans) && spans[i].From < own.To {
+				return false
+			}
+		}
+		return true
+	})
 }
 
-// extend follows each prefix with each value, or returns nil.
-func extend(prefixes []string, t value.Type, texts []string) (out []string) {
-	for _, text := range texts {
-		col, err := convert(t, Literal{Text: text})
-		if err != nil || len(out) >= maxSpans {
-			return nil
+// extend narrows spans, each of the keys with one prefix, by the next column's set. They stay in ascending order.
+func extend(prefixes []meta.Span, s domain.Set) (out []meta.Span) {
+	col := block.New([]value.Type{s.Type}).Col(0)
+	col.AppendNull()
+	nullKey := string(col.AppendKey(nil, 0))
+	key := func(b domain.Bound) string {
+		switch b.Side {
+		case domain.BelowAll:
+			return nullKey + meta.MaxKey
+		case domain.AboveAll:
+			return meta.MaxKey
 		}
-		for _, p := range prefixes {
-			out = append(out, string(col.AppendKey([]byte(p), 0)))
+		appendPhysical(col, b.Value)
+		key := string(col.AppendKey(nil, col.Len()-1))
+		if b.Side == domain.Above {
+			key += meta.MaxKey
+		}
+		return key
+	}
+	for _, p := range prefixes {
+		if s.Null {
+			out = append(out, meta.Span{From: p.From + nullKey, To: p.From + nullKey + meta.MaxKey})
+		}
+		for _, r := range s.Ranges {
+			out = append(out, meta.Span{From: p.From + key(r.Low), To: p.From + key(r.High)})
 		}
 	}
 	return out
 }
 
-func within(t value.Type, limits []Limit) meta.Span {
-	s := meta.Span{To: meta.MaxKey}
-	for _, l := range limits {
-		col, err := convert(t, Literal{Text: l.Text})
-		if err != nil {
-			continue
+// Buckets returns those of so many buckets that may have rows within a domain, nil for all.
+func Buckets(t *meta.Table, count int, within domain.Columns) []int32 {
+	size := func(s domain.Set) int {
+		if s.Null {
+			return len(s.Ranges) + 1
 		}
-		// The value that a limit was rounded to may be within it.
-		exact := strings.TrimRight(literalAt(col, 0).Text, "0:. ") == strings.TrimRight(l.Text, "0:. ")
-		key := string(col.AppendKey(nil, 0))
-		if l.Lower == (l.Strict && exact) {
-			key += meta.MaxKey
-		}
-		if l.Lower {
-			s.From = max(s.From, key)
-		} else {
-			s.To = min(s.To, key)
+		return len(s.Ranges)
+	}
+	types, cols, rows := make([]value.Type, len(t.DistCols)), make([]int, len(t.DistCols)), 1
+	for i, c := range t.DistCols {
+		s, ok := within.Discrete(c)
+		types[i], cols[i], rows = s.Type, i, rows*size(s)
+		if !ok || rows > maxHashed {
+			return nil
 		}
 	}
-	return s
+	if len(cols) == 0 {
+		return nil
+	}
+	b := block.New(types)
+	for n := range rows {
+		for i, c := range t.DistCols {
+			s := within[c]
+			if at := n % size(s); at < len(s.Ranges) {
+				appendPhysical(b.Col(i), s.Ranges[at].Low.Value)
+			} else {
+				b.Col(i).AppendNull()
+			}
+			n /= size(s)
+		}
+		b.EndRow()
+	}
+	return b.Buckets(cols, count, make([]int32, 0, rows))
+}
+
+var orders = map[block.Op]domain.Order{
+	block.In: domain.Equal, block.Less: domain.Less, block.LessEqual: domain.Less | domain.Equal,
+	block.Greater: domain.Greater, block.GreaterEqual: domain.Greater | domain.Equal,
 }
 
 // Matching are those of a table's partitions in which a predicate may match rows.
 func Matching(t *meta.Table, parts []*meta.Partition, p block.Predicate) []*meta.Partition {
-	among, limits := map[int][]string{}, map[int][]Limit{}
+	within := domain.Columns{}
 	for _, term := range p {
-		switch col := t.ColumnByID(term.Column.UniqueID); {
-		case !slices.Contains(t.Partitioning.Columns, col):
-		case term.Op == block.In:
-			for row := range term.Values.Rows() {
-				among[col] = append(among[col], literalAt(term.Values.Col(0), row).Text)
-			}
-		case block.Less <= term.Op && term.Op <= block.GreaterEqual:
-			limits[col] = append(limits[col], Limit{literalAt(term.Values.Col(0), 0).Text, term.Op >= block.Greater, term.Op == block.Less || term.Op == block.Greater})
+		col, order := t.ColumnByID(term.Column.UniqueID), orders[term.Op]
+		if order == 0 || !slices.Contains(t.Partitioning.Columns, col) {
+			continue
 		}
+		values, sets := term.Values.Col(0), make([]domain.Set, term.Values.Rows())
+		for row := range sets {
+			sets[row] = domain.Compared(values.Type(), order, values.Raw(row))
+		}
+		within.Restrict(col, domain.Union(sets...))
 	}
-	return Prune(t, parts, among, limits)
+	return Prune(t, parts, within)
+}
+
+func appendPhysical(c *block.Column, raw []byte) {
+	switch width := c.Type().Width(); {
+	case width == 0:
+		c.AppendBytes(raw)
+	case width > 8:
+		c.AppendInt128(value.Int128FromBytes(raw))
+	default:
+		var word [8]byte
+		copy(word[:], raw)
+		c.AppendInt64(int64(binary.LittleEndian.Uint64(word[:])))
+	}
 }

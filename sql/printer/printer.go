@@ -27,6 +27,8 @@ type Printer struct {
 	Limit int
 	// Resolve returns what stands for the Ref of an expr.Reference: a name or a query.
 	Resolve func(ref any) *expr.Node
+	// Folded has the literals that are written in place of constant expressions.
+	Folded map[expr.ID]*expr.Node
 
 	out    strings.Builder
 	effort int
@@ -66,7 +68,7 @@ func (p *Printer) write(n *expr.Node, depth int) {
 	case expr.Identifier:
 		p.identifier(n.Name)
 	case expr.Form:
-		p.form(n, depth)
+		p.form(cmp.Or(p.Folded[n.ID()], n), depth)
 	case expr.List:
 		p.list(n, depth)
 	case expr.Reference:

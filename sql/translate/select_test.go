@@ -1,7 +1,6 @@
 package translate_test
 
 import (
-	"fmt"
 	"testing"
 
 	"dorisgo/sql/translate"
@@ -25,34 +24,6 @@ func TestAnyGrouped(t *testing.T) {
 		tr, err := translate.Select(sql, env)
 		if err != nil || tr.SQL != want {
 			t.Errorf("%s:\n%v\n%v\nwant\n%s", sql, tr, err, want)
-		}
-	}
-}
-
-// TestAmong: what columns have to equal is known, unless rows of NULLs may be made for the
-// table.
-func TestAmong(t *testing.T) {
-	cat, err := translatetest.New()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for sql, want := range map[string]string{
-		"select 1 from users where name = 'a' and city = database() and id = 3":                                  "map[0:[3] 1:[a] 3:[test]]",
-		"select 1 from users where 'a' = name or city = 'b'":                                                     "map[]",
-		"select 1 from users u join orders o on o.status = 'x' and u.name <> 'y'":                                "map[] map[3:[x]]",
-		"select 1 from users u left join orders o on o.status = 'x' and u.name = 'y'":                            "map[] map[3:[x]]",
-		"select 1 from users u left join orders o on o.user_id = u.id where o.status = 'x' and not u.name = 'y'": "map[] map[]",
-	} {
-		tr, err := translate.Select(sql, translatetest.Env(cat))
-		if err != nil {
-			t.Fatal(err)
-		}
-		got := ""
-		for _, ref := range tr.Tables {
-			got += fmt.Sprint(" ", ref.Among)
-		}
-		if got != " "+want {
-			t.Errorf("%s: %s, want %s", sql, got, want)
 		}
 	}
 }

@@ -77,6 +77,9 @@ type Env struct {
 	FeatureLevel func() uint32
 	// Ended is the Err of the statement's context, with which the translation stops; nil for none.
 	Ended func() error
+	// Fold returns the row of a query for DuckDB that reads no table. If it is nil or fails, only
+	// literals narrow the tables' domains.
+	Fold func(sql string) (*block.Block, error)
 }
 
 // Translated is a statement for DuckDB.

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"testing"
 
@@ -68,8 +66,8 @@ func describe(tr *translate.Translated) string {
 		if ref.Partitions != nil {
 			fmt.Fprintf(&sb, " partitions %v", ref.Partitions)
 		}
-		for _, i := range slices.Sorted(maps.Keys(ref.Among)) {
-			fmt.Fprintf(&sb, " %s in %q", ref.Table.Columns[i].Name, ref.Among[i])
+		if len(ref.Domain) > 0 {
+			fmt.Fprintf(&sb, " %s", ref.Domain.Describe(ref.Table.Stored()))
 		}
 		if ref.Pushed != "" {
 			fmt.Fprintf(&sb, " pushed%s", ref.Pushed)

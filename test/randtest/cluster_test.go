@@ -26,9 +26,10 @@ import (
 	"dorisgo/value"
 )
 
-// cluster is the system under test. No other file knows translator, planner or executor.
+// cluster is the system under test. No other file knows planner or executor.
 type cluster struct {
 	*store
+	db        *duck.DB
 	executors map[int64]*exec.Executor
 	parts     sync.WaitGroup
 }
@@ -38,7 +39,7 @@ func newCluster(t *testing.T, w *world, d dice) *cluster {
 	db, err := duck.Open(duck.Options{Dirs: []string{dir}, TempDir: filepath.Join(dir, "spill"), Threads: 1, MaxConcurrent: 256})
 	must(t, err)
 	t.Cleanup(func() { db.Close() })
-	c := &cluster{store: newStore(t, w, d, filepath.Join(dir, "storage")), executors: map[int64]*exec.Executor{}}
+	c := &cluster{db: db, store: newStore(t, w, d, filepath.Join(dir, "storage")), executors: map[int64]*exec.Executor{}}
 	for _, id := range c.backends {
 		c.executors[id] = &exec.Executor{Self: id, Storage: replicas{c.engine, c.holders, id}, Peers: c, Duck: db}
 	}
@@ -47,7 +48,7 @@ func newCluster(t *testing.T, w *world, d dice) *cluster {
 
 // plan plans a statement with pretended sizes, so that each way to join gets its turn.
 func (c *cluster) plan(st *statement) (*plan.Plan, error) {
-	tr, err := translate.Select(st.print(mySQL), &translate.Env{Catalog: c, DB: database, Now: time.Unix(0, 0).UTC()})
+	tr, err := translate.Select(st.print(mySQL), &translate.Env{Catalog: c, DB: database, Now: time.Unix(0, 0).UTC(), Fold: folder(c.t, c.db)})
 	if err != nil {
 		return nil, err
 	}

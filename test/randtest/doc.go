@@ -11,6 +11,8 @@
 //
 // A statement that fails is shrunk, and printed with its plan, its tables and the seed.
 //
+// TestRandomPruning has statements of its own, which it runs with and without constant folding and pruning.
+//
 //	RANDTEST_SEED     the first seed: 1, or the time if RANDTEST_FOR is set
 //	RANDTEST_FOR      how long to continue with further seeds, such as 30m
 //	RANDTEST_MARIADB  the mariadbd binary, of which a private instance is started

@@ -40,7 +40,8 @@ func (t tally) add(name string, happened bool) {
 	t[name] = n
 }
 
-func TestRandomQueries(t *testing.T) {
+// eachSeed runs a subtest for each seed that the environment asks for.
+func eachSeed(t *testing.T, test func(t *testing.T, seed uint64)) {
 	first, length, err := uint64(1), time.Duration(0), error(nil)
 	if s := os.Getenv("RANDTEST_FOR"); s != "" {
 		length, err = time.ParseDuration(s)
@@ -51,6 +52,23 @@ func TestRandomQueries(t *testing.T) {
 		first, err = strconv.ParseUint(s, 10, 64)
 		must(t, err)
 	}
+	t.Logf("RANDTEST_SEED=%d", first)
+	end := time.Now().Add(length)
+	for seed := first; seed < first+shortRun || time.Now().Before(end); seed++ {
+		// go test -failfast ends the run with the first world that fails.
+		ran := false
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			ran = true
+			test(t, seed)
+		})
+		if !ran {
+			return
+		}
+	}
+}
+
+func TestRandomQueries(t *testing.T) {
+	t.Parallel()
 	c := &checker{running: filepath.Join(t.TempDir(), "running.sql")}
 	if binary := os.Getenv("RANDTEST_MARIADB"); binary != "" {
 		c.servers = append(c.servers, newMariaDB(t, binary))
@@ -58,18 +76,11 @@ func TestRandomQueries(t *testing.T) {
 	if binary := os.Getenv("RANDTEST_MYSQL"); binary != "" {
 		c.servers = append(c.servers, newMySQL(t, binary))
 	}
-	t.Logf("RANDTEST_SEED=%d; if the engine crashes, its statement is in %s", first, c.running)
-	seen, end := tally{}, time.Now().Add(length)
-	for seed := first; seed < first+shortRun || time.Now().Before(end); seed++ {
-		// go test -failfast ends the run with the first world that fails.
-		ran := false
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			ran = true
-			c.runWorld(t, seed, seen)
-		})
-		if !ran {
-			return
-		}
+	t.Logf("if the engine crashes, its statement is in %s", c.running)
+	seen := tally{}
+	eachSeed(t, func(t *testing.T, seed uint64) { c.runWorld(t, seed, seen) })
+	if t.Failed() {
+		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(seen)) {
 		t.Logf("%7d %s", seen[name], name)
