@@ -2,17 +2,54 @@ package exec
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"dorisgo/block"
 	"dorisgo/query/duck"
 )
 
-// foldTimeout is how long a statement waits for its constants before it leaves them to the backends.
-const foldTimeout = 5 * time.Second
+const (
+	// foldTimeout is how long a statement waits for its constants before it leaves them to the backends.
+	foldTimeout = 5 * time.Second
+	// recentFoldBytes bounds folder.recent.
+	recentFoldBytes = 256 << 10
+)
+
+// folder computes constants. It remembers recent ones, since all panels of a dashboard have the same time range.
+// Their SQL alone decides their values: the time, the zone and variables are literals in it.
+type folder struct {
+	localEngine
+
+	recentMu sync.Mutex
+	recent   map[string]*block.Block
+	bytes    int
+}
+
+func (f *folder) recall(sql string) *block.Block {
+	f.recentMu.Lock()
+	defer f.recentMu.Unlock()
+	return f.recent[sql]
+}
+
+func (f *folder) remember(sql string, row *block.Block) {
+	f.recentMu.Lock()
+	defer f.recentMu.Unlock()
+	if f.recent == nil {
+		f.recent = map[string]*block.Block{}
+	}
+	f.recent[sql] = row
+	f.bytes += len(sql) + row.Bytes()
+	if f.bytes > recentFoldBytes {
+		f.recent, f.bytes = nil, 0
+	}
+}
 
 // fold implements translate.Env.Fold.
 func (s *Session) fold(ctx context.Context, sql string) (*block.Block, error) {
+	if row := s.srv.constants.recall(sql); row != nil {
+		return row, nil
+	}
 	engine, err := s.srv.constants.open(s.srv)
 	if err != nil {
 		return nil, err
@@ -25,6 +62,10 @@ func (s *Session) fold(ctx context.Context, sql string) (*block.Block, error) {
 	}
 	defer rows.Close()
 	row, err := rows.Next(ctx)
-	s.warnShortYear(rows.ShortYear())
+	if date := rows.ShortYear(); date != "" {
+		s.warnShortYear(date) // each time, so the row is not remembered
+	} else if err == nil {
+		s.srv.constants.remember(sql, row)
+	}
 	return row, err
 }

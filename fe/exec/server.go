@@ -62,7 +62,7 @@ type Server struct {
 	// formulas computes changes by key. Their table waits, so they do not queue behind queries.
 	formulas localEngine
 	// constants folds those of queries, which must neither delay changes nor queue behind information_schema.
-	constants localEngine
+	constants folder
 }
 
 // New returns a Server.

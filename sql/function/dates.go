@@ -28,6 +28,7 @@ func (t *Translator) comparedDate(x Value) (Value, error) {
 	m, err := t.parseTemporal(x)
 	switch c := x.Class(); {
 	case c != TextClass && !c.Numeric():
+	case x.Node.Kind == expr.Call && x.Node.Name == "from_unixtime" && len(x.Node.Args) == 1: // never a zero date
 	case x.Literal == nil:
 		m.Node = expr.SQL("COALESCE($1, CASE WHEN regexp_matches($2, '"+zeroDate+"') THEN $3 END)", m.Node, AsText(x), beforeAll)
 	case err != nil && IsZeroDate(dateText(x)):

@@ -20,6 +20,8 @@ const (
 	maxOffsets = 100
 	// maxOffsetText bounds how much text the offsets of one call repeat.
 	maxOffsetText = 32 << 10
+	// zoneOffsetLevel is a feature level at which all backends have zone_offset.
+	zoneOffsetLevel = 3
 )
 
 type offset struct {
@@ -50,7 +52,8 @@ func (t *Translator) offsetAt(when *expr.Node, local bool) *expr.Node {
 	switch {
 	case len(list) == 1:
 		return expr.Raw(strconv.Itoa(list[0].seconds))
-	case list == nil || len(list)*when.Size() > maxOffsetText:
+	case list == nil, len(list)*when.Size() > maxOffsetText,
+		when.IsConstant() && t.hasLevel(zoneOffsetLevel): // one call costs less than planning a long CASE
 		return expr.SQL("zone_offset($1, $2, $3)", when, t.zone(), strconv.FormatBool(local))
 	}
 	var branches []*expr.Node

@@ -21,6 +21,28 @@ func TestPartitions(t *testing.T) {
 	runScript(t, "testdata/partitions.txt")
 }
 
+func TestPreparedQueriesArePrunedEachTime(t *testing.T) {
+	t.Parallel()
+	s := connect(t, start(t, 1, 1), 0)
+	created(s, "d", "d DATE NOT NULL", "AUTO PARTITION BY RANGE(date_trunc(d, 'day')) () DISTRIBUTED BY RANDOM BUCKETS 1")
+	s.exec("INSERT INTO t VALUES ('1970-01-01'), ('1970-01-02'), ('1970-01-03')")
+	read, err := s.conn.PrepareContext(t.Context(), "SELECT day(d) FROM t WHERE d = date(from_unixtime(? * 3600))")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer read.Close()
+	for _, c := range []struct {
+		zone       string
+		hours, day int
+	}{{"UTC", 23, 1}, {"UTC", 47, 2}, {"Asia/Tokyo", 47, 3}, {"UTC", 47, 2}} {
+		s.exec("SET time_zone = '" + c.zone + "'")
+		var got int
+		if err := read.QueryRow(c.hours).Scan(&got); got != c.day {
+			t.Errorf("%+v: %d, %v", c, got, err)
+		}
+	}
+}
+
 // The rows wait in the WAL of a dead backend while their partitions and their table come and go.
 func TestWALsFollowTheirPartitions(t *testing.T) {
 	t.Parallel() // it waits out the lifetime of a group
