@@ -132,7 +132,7 @@ func (w *pendingWrite) encodeColumns(columns []value.Column) ([]byte, rowset.Col
 	l := &w.last
 	if len(columns) == 0 || len(l.columns) != len(columns) || &l.columns[0] != &columns[0] {
 		l.columns = columns
-		l.encoded = rowset.AppendColumns(nil, columns)
+		l.encoded = rowset.AppendColumns(make([]byte, 0, 32*len(columns)), columns)
 		l.id = rowset.HashColumns(l.encoded)
 	}
 	return l.encoded, l.id
@@ -298,7 +298,7 @@ func (w *pendingWrite) commit() error {
 }
 
 func (p *pendingPart) commit(w *pendingWrite) error {
-	return p.root.WriteSync(func(b *record.Batch) {
+	return p.root.WriteShared(func(b *record.Batch) {
 		p.columns.Put(p.root, b)
 		for _, old := range p.older {
 			old.remove(b)

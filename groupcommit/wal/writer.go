@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/internal/buffer"
+	"dorisgo/internal/pace"
 )
 
 const (
@@ -25,6 +26,8 @@ const (
 	padFrame = 8 << 10
 	// mostUsual bounds the room that a frame gets before it needs it.
 	mostUsual = 1 << 20
+	// enoughRecords make the share of each in an fsync small.
+	enoughRecords = 32
 )
 
 // Writer appends the records of one group to its file. Any number of goroutines
@@ -55,6 +58,7 @@ type Writer struct {
 
 	wake     chan struct{}
 	finished chan struct{}
+	gatherer pace.Gatherer
 }
 
 // hooks are called by the goroutine that writes. Each may be nil.
@@ -71,7 +75,7 @@ func (h *hooks) isCopy() bool { return h.stored != nil }
 func newWriter(m *Manager, d *dir, h *Header, file *openFile, f vfs.File, off, end int64, seed uint32, hooks hooks) *Writer {
 	w := &Writer{
 		m: m, header: h, dir: d, path: file.info.Path, file: file, f: f, seed: seed, before: seed, off: off, end: end, hooks: hooks,
-		wake: make(chan struct{}, 1), finished: make(chan struct{}),
+		wake: make(chan struct{}, 1), finished: make(chan struct{}), gatherer: pace.Gatherer{Enough: enoughRecords},
 	}
 	w.padding.Store(end - off)
 	go w.run()
@@ -111,6 +115,7 @@ func (w *Writer) Enqueue(id [16]byte, rows int, encoded []byte) (*Pending, error
 	}
 	p.buf.B = appendRecord(p.buf.B, id, rows, encoded)
 	p.n++
+	w.gatherer.Arrive()
 	w.file.grow(w.dir, int64(len(p.buf.B)-before))
 	return p, nil
 }
@@ -196,6 +201,12 @@ func (w *Writer) takeWaiting() (p *Pending, more bool) {
 		return nil, false
 	}
 	if w.next != nil && (w.sealed || w.next.wanted) {
+		// The fsync of a large frame costs little beside its bytes.
+		if !w.sealed && !w.isCopy() && w.usual <= padFrame {
+			w.mu.Unlock()
+			w.gatherer.Await()
+			w.mu.Lock()
+		}
 		p, w.next = w.next, nil
 		w.usual = min(len(p.buf.B), mostUsual)
 	}
@@ -210,6 +221,7 @@ func (w *Writer) write(p *Pending) {
 		return
 	}
 	if !w.isCopy() {
+		w.gatherer.Done(int(p.n))
 		w.m.counters.frames.Add(1)
 		w.m.counters.records.Add(p.n)
 		w.m.counters.bytes.Add(n)

@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -36,6 +37,7 @@ const pebbleFormat = pebble.FormatTableFormatV6
 func Open(ctx context.Context, path string, o Options) (r *Root, err error) {
 	r = &Root{Path: path, FS: o.FS, Log: o.Logger, opts: o}
 	r.dur.wake = make(chan struct{}, 1)
+	r.shared.gatherer.Enough = enoughWrites
 	r.patientFS = waitingFS{r.FS, r.awaitRoom}
 	r.options = r.pebbleOptions()
 	// Pebble does not watch a file system that it is given. One in memory needs no watching.
@@ -156,11 +158,15 @@ func (r *Root) pebbleOptions() *pebble.Options {
 	}
 	// A lookup by key then reads one level, not each. The other levels inherit it.
 	o.Levels[0].FilterPolicy = bloom.FilterPolicy(10)
+	// Inline rows are large, and their keys rise. A table that ends with them overlaps fewer
+	// newer ones, so compactions rewrite them less often.
+	inline := pebble.KeyRange{End: []byte{record.KeyData + 1}}
+	o.Experimental.SpanPolicyFunc = pebble.MakeStaticSpanPolicyFunc(bytes.Compare, inline, pebble.SpanPolicy{})
 	return o
 }
 
 func (r *Root) pebbleFS(base vfs.FS) vfs.FS {
-	return mend.Strict(bufferedTables{waitingFS{base, r.awaitRoom}})
+	return mend.Strict(bufferedTables{paddedLogs{waitingFS{base, r.awaitRoom}}})
 }
 
 // slowDisk is how long a write or an fsync of Pebble may take before it is logged.

@@ -73,6 +73,7 @@ type Root struct {
 	watcher   io.Closer
 	lock      io.Closer
 	dur       durability
+	shared    sharedWrites
 	// options are those of DB.
 	options *pebble.Options
 
