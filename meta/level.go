@@ -20,8 +20,7 @@ import (
 //  4. have recordLogs reach the new rules, and record logs at the new level:
 //     go test ./meta -run TestRecordedLogs -record.
 //
-// A text that the State keeps is part of it: the reason of an abort, why a backend counts
-// as dead. That of an error is not.
+// A text that the State keeps is part of it: the reason of an abort, why a backend counts as dead. That of an error is not.
 //
 // Levels 1 to 3 are released, and so frozen (docs/releases.md): new rules take level 4.
 // Level 1 is that of 0.1.0 and 0.2.0. Level 2 is that of 0.3.0, and brings:
@@ -53,6 +52,7 @@ import (
 //   - direct writes claim tables and columns for the names that senders use;
 //   - neither retention nor the recycle bin removes a partition that a precommitted load has rows for;
 //   - dynamic_partition.end may be 0;
+//   - a frontend keeps the newest entries of its log in a file of their own;
 //   - backends keep large key indexes in runs, with storage format 2;
 //   - a routine load may read a change feed or tombstones (routine.SinceLevel4).
 var FeatureLevel = 4 + uint32(len(trial))

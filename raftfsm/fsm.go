@@ -21,6 +21,8 @@ type fsm struct {
 	// whoever saw a change in the State finds its index here.
 	applied atomic.Uint64
 	waits   waits
+	// level is the feature level as of the last Apply, for raft's main loop, which must not wait for mu.
+	level atomic.Uint32
 	// halted is set when an entry could not be decoded: nothing is applied any
 	// more, since to skip it would let the FEs diverge.
 	halted atomic.Bool
@@ -73,6 +75,7 @@ func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 		f.wantSnapshot()
 	}
 	if last > 0 {
+		f.level.Store(f.state.FeatureLevel())
 		f.applied.Store(last)
 	}
 	catalog := f.state.CatalogIndex()

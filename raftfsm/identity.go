@@ -18,9 +18,16 @@ import (
 
 // The files of a data directory (docs/internals/format/fe-dir.md).
 const (
-	identityFile  = "identity.json"
-	logFile       = "raft.db"
-	formatVersion = 1
+	identityFile = "identity.json"
+	logFile      = "raft.db"
+	tailFile     = "raft.tail"
+)
+
+// A directory has firstFormat until the cluster reaches tailLevel, so that an earlier release can open it.
+const (
+	firstFormat   = 1
+	formatVersion = 2
+	tailLevel     = 4
 )
 
 // identity is what a directory remembers of itself: who it is, never by name
@@ -87,7 +94,7 @@ func openDirectory(dir, serverID string) (*directory, error) {
 		if _, err := os.Stat(filepath.Join(dir, logFile)); err == nil {
 			return nil, fmt.Errorf("data directory %q has a log but no %s: it is damaged; restore it, or let the node join as a new one from an empty directory", dir, identityFile)
 		}
-		id := identity{Format: formatVersion, ServerID: cmp.Or(serverID, uuid.NewString())}
+		id := identity{Format: firstFormat, ServerID: cmp.Or(serverID, uuid.NewString())}
 		return &directory{path: dir, id: id}, id.save(dir)
 	}
 	if err != nil {
@@ -104,7 +111,7 @@ func (id *identity) check(dir string) error {
 	switch {
 	case id.Format > formatVersion:
 		return fmt.Errorf("data directory %q has format %d, this build knows up to %d: start a newer build", dir, id.Format, formatVersion)
-	case id.Format < 1 || id.ServerID == "":
+	case id.Format < firstFormat || id.ServerID == "":
 		return fmt.Errorf("data directory %q: %s names no format or server id", dir, identityFile)
 	case id.Dropped:
 		return droppedError(dir)

@@ -107,7 +107,7 @@ func (n *Node) start() error {
 	}
 	n.spawn(n.lead)
 	// Close cannot wait for it: the future that it may be waiting for fails only afterwards.
-	go n.shared.run(n.closed, func(p []*proposal) { n.submit(p, n.cfg.EnqueueBound) })
+	go n.shared.run(n.closed, func(p []*proposal) []answer { return n.submit(p, n.cfg.EnqueueBound) })
 	n.spawn(func() { n.confirmations.run(n.confirmLeader) })
 	n.spawn(func() { n.readIndexes.run(n.askReadIndex) })
 	n.spawn(n.snapshotWhenFull)
@@ -161,7 +161,7 @@ func (n *Node) openStores() (store, raft.SnapshotStore, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	n.disk = disk
+	n.disk, disk.allowTail = disk, n.allowTail
 	snaps, err := openSnapshots(n.cfg.Dir, &logWriter{logger: n.cfg.Logger})
 	if err != nil {
 		return nil, nil, err
@@ -173,6 +173,18 @@ func (n *Node) openStores() (store, raft.SnapshotStore, error) {
 		return fsutil.SyncDir(vfs.Default, n.cfg.Dir)
 	})
 	return disk, snaps, err
+}
+
+// allowTail reports whether the log may have a tail. If so, it first closes the directory to
+// earlier releases, which would overlook those entries.
+func (n *Node) allowTail() (bool, error) {
+	if n.fsm.level.Load() < tailLevel {
+		return false, nil
+	}
+	return true, n.dir.change(func(id *identity) error {
+		id.Format = formatVersion
+		return nil
+	})
 }
 
 func (n *Node) openTransport() {

@@ -153,8 +153,8 @@ func TestDirectoriesThatAreRefused(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	write(strings.Replace(string(good), `"format": 1`, `"format": 2`, 1))
-	refused("has format 2, this build knows up to 1")
+	write(strings.Replace(string(good), `"format": 1`, `"format": 3`, 1))
+	refused("has format 3, this build knows up to 2")
 	write(strings.Replace(string(good), `"started"`, `"dropped": true, "started"`, 1))
 	refused("was dropped from its cluster")
 	write("{")

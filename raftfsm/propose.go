@@ -56,7 +56,8 @@ func (n *Node) Propose(ctx context.Context, c meta.Command) (meta.Result, error)
 	if shares {
 		n.shared.add(p)
 	} else {
-		go n.submit([]*proposal{p}, n.enqueueBound(ctx))
+		bound := n.enqueueBound(ctx)
+		go func() { p.decided <- n.submit([]*proposal{p}, bound)[0] }()
 	}
 	select {
 	case a := <-p.decided:
@@ -80,8 +81,11 @@ type proposal struct {
 	decided chan answer // has room for the answer
 }
 
-// submit gives raft one entry with the proposals, and each of them its answer.
-func (n *Node) submit(proposals []*proposal, enqueueBound time.Duration) {
+// submit gives raft one entry with the proposals, if there are any, and returns their answers.
+func (n *Node) submit(proposals []*proposal, enqueueBound time.Duration) []answer {
+	if len(proposals) == 0 {
+		return nil
+	}
 	encoded := make([][]byte, len(proposals))
 	for i, p := range proposals {
 		encoded[i] = p.data
@@ -97,13 +101,12 @@ func (n *Node) submit(proposals []*proposal, enqueueBound time.Duration) {
 	if err == nil && answers == nil {
 		err = errHalted
 	}
-	for i, p := range proposals {
-		if err != nil {
-			p.decided <- answer{err: n.raftError(err, meta.CommandName(p.command))}
-		} else {
-			p.decided <- answers[i]
+	if err != nil {
+		for _, p := range proposals {
+			answers = append(answers, answer{err: n.raftError(err, meta.CommandName(p.command))})
 		}
 	}
+	return answers
 }
 
 var errHalted = errors.New("this frontend stopped applying changes")

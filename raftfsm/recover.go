@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
@@ -27,7 +28,7 @@ type Offline struct {
 	State *meta.State
 
 	dir   *directory
-	log   *raftboltdb.BoltStore
+	log   *diskStore
 	snaps raft.SnapshotStore
 }
 
@@ -84,6 +85,15 @@ func OpenOffline(dir string, logger *slog.Logger) (_ *Offline, err error) {
 	return o, broken
 }
 
+// Commands returns those of an entry that is still in the log. Raft's own entries have none.
+func (o *Offline) Commands(index uint64) ([]meta.Command, error) {
+	var l raft.Log
+	if err := o.log.GetLog(index, &l); err != nil || l.Type != raft.LogCommand {
+		return nil, err
+	}
+	return meta.DecodeEntry(l.Data)
+}
+
 // Recover makes the node the only member of its cluster, in a new epoch of the metadata
 // (meta.State.StartEpoch). Whatever others have that this directory lacks is given up.
 // A crash leaves the old state or the new one.
@@ -121,12 +131,16 @@ func (r *recovered) Snapshot() (raft.FSMSnapshot, error) {
 // currentTerm is where raft keeps its term.
 var currentTerm = []byte("CurrentTerm")
 
-func openLog(dir string) (*raftboltdb.BoltStore, error) {
+func openLog(dir string) (*diskStore, error) {
 	path := filepath.Join(dir, logFile)
 	opts := &bbolt.Options{Timeout: time.Second, NoFreelistSync: true, FreelistType: bbolt.FreelistMapType}
-	log, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: opts})
+	base, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: opts})
 	if err != nil {
 		return nil, fmt.Errorf("cannot open %s (is another process using it?): %w", path, err)
+	}
+	log := &diskStore{baseStore: base, fs: vfs.Default, path: filepath.Join(dir, tailFile)}
+	if err := log.load(); err != nil {
+		return nil, errors.Join(err, log.Close())
 	}
 	if err := undoFounding(log); err != nil {
 		return nil, errors.Join(fmt.Errorf("cannot read %s: %w", path, err), log.Close())
@@ -137,7 +151,7 @@ func openLog(dir string) (*raftboltdb.BoltStore, error) {
 // undoFounding takes back the term of a founding that a crash cut off before its first
 // entry: raft would never found again. Only a founding writes term 1; who votes is in a
 // later one.
-func undoFounding(log *raftboltdb.BoltStore) error {
+func undoFounding(log store) error {
 	term, err := log.GetUint64(currentTerm)
 	switch {
 	case err != nil && !absent(err):

@@ -1,23 +1,34 @@
 package raftfsm
 
-import "sync"
+import (
+	"sync"
+
+	"dorisgo/internal/pace"
+)
 
 // maxSharedBytes is the size at which an entry takes no further command.
 const maxSharedBytes = 256 << 10
 
+// enoughCommands make the share of each in an entry's cost small.
+const enoughCommands = 16
+
 // sharedEntries gathers the proposals that come while an entry is under way into the next one. So
 // entries grow with the load, and their number follows the speed of the log. It is safe for concurrent use.
 type sharedEntries struct {
-	mu      sync.Mutex
-	waiting []*proposal
-	wake    chan struct{}
+	mu       sync.Mutex
+	waiting  []*proposal
+	wake     chan struct{}
+	gatherer pace.Gatherer
 }
 
-func newSharedEntries() *sharedEntries { return &sharedEntries{wake: make(chan struct{}, 1)} }
+func newSharedEntries() *sharedEntries {
+	return &sharedEntries{wake: make(chan struct{}, 1), gatherer: pace.Gatherer{Enough: enoughCommands}}
+}
 
 func (s *sharedEntries) add(p *proposal) {
 	s.mu.Lock()
 	s.waiting = append(s.waiting, p)
+	s.gatherer.Arrive()
 	s.mu.Unlock()
 	select {
 	case s.wake <- struct{}{}:
@@ -26,24 +37,36 @@ func (s *sharedEntries) add(p *proposal) {
 }
 
 // run calls submit with the proposals of one entry after another, until stop is closed.
-func (s *sharedEntries) run(stop <-chan struct{}, submit func([]*proposal)) {
+func (s *sharedEntries) run(stop <-chan struct{}, submit func([]*proposal) []answer) {
 	for {
 		select {
 		case <-stop:
 			return
 		case <-s.wake:
 		}
-		for entry := s.next(); len(entry) > 0; entry = s.next() {
-			submit(entry)
+		for !s.idle() {
+			s.gatherer.Await()
+			entry, taken := s.next()
+			answers := submit(entry)
+			s.gatherer.Done(taken)
+			for i, p := range entry {
+				p.decided <- answers[i]
+			}
 		}
 	}
 }
 
-// next takes the proposals of the next entry, and drops those that nobody waits for.
-func (s *sharedEntries) next() (entry []*proposal) {
+func (s *sharedEntries) idle() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for size := 0; len(s.waiting) > 0 && size < maxSharedBytes; {
+	return len(s.waiting) == 0
+}
+
+// next takes the proposals of the next entry, and drops those that nobody waits for. taken counts both.
+func (s *sharedEntries) next() (entry []*proposal, taken int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for size := 0; len(s.waiting) > 0 && size < maxSharedBytes; taken++ {
 		p := s.waiting[0]
 		s.waiting[0], s.waiting = nil, s.waiting[1:]
 		select {
@@ -52,5 +75,5 @@ func (s *sharedEntries) next() (entry []*proposal) {
 			entry, size = append(entry, p), size+len(p.data)
 		}
 	}
-	return entry
+	return entry, taken
 }

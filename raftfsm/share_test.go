@@ -62,8 +62,9 @@ func TestSharedEntriesAreBounded(t *testing.T) {
 		s.add(&proposal{data: make([]byte, maxSharedBytes/2)})
 	}
 	for _, want := range []int{2, 1, 0} {
-		if got := len(s.next()); got != want {
-			t.Errorf("an entry of %d proposals, want %d", got, want)
+		got, _ := s.next()
+		if len(got) != want {
+			t.Errorf("an entry of %d proposals, want %d", len(got), want)
 		}
 	}
 }

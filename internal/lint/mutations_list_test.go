@@ -100,6 +100,8 @@ var mutations = []mutation{
 
 	{"raft: a vote is asked for on a live connection", "raftfsm/transport.go", `for range pooled + 1 {`, `for range 1 {`, "raftfsm", "TestAVoteFindsTheNextIncarnation"},
 	{"raft: a silent sender does not take a vote along", "raftfsm/transport.go", `if c.begun || c.bounded {`, `if false {`, "raftfsm", "TestHalfASnapshotEnds"},
+	{"raft: the tail is synced", "raftfsm/store.go", `err := s.file.SyncData();`, `err := error(nil);`, "raftfsm", "TestTheLogSurvivesPowerCuts"},
+	{"raft: deleted entries leave the tail", "raftfsm/store.go", ` || hi >= s.entries[0].Index`, ``, "raftfsm", "TestTheLogSurvivesPowerCuts"},
 	{"raft: the log is cut in pieces", "raftfsm/watch.go", `deletePiece = 4096`, `deletePiece = 1 << 40`, "raftfsm", "TestTheLogIsDeletedInPieces"},
 	{"raft: its end from above", "raftfsm/watch.go", `from, to = max(lo, hi-min(hi, deletePiece-1)), hi`, ``, "raftfsm", "TestTheLogIsDeletedInPieces"},
 	{"raft: a snapshot is synced in pieces", "raftfsm/snapshots.go", `s.sync()`, `nil`, "raftfsm", "TestSnapshotsAreSyncedInPieces"},

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"encoding/json"
+	"log/slog"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -9,10 +10,10 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/hashicorp/raft"
-	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
+	"dorisgo/raftfsm"
 	"dorisgo/storage/record"
 	"dorisgo/storage/rowset"
 )
@@ -73,21 +74,15 @@ func snapshotsIn(t *testing.T, metaDir string) []string {
 // readEntries returns the commands of each entry of the log, from the first one on.
 func readEntries(t *testing.T, metaDir string) [][]meta.Command {
 	t.Helper()
-	store, err := raftboltdb.NewBoltStore(filepath.Join(metaDir, "raft.db"))
+	dir, err := raftfsm.OpenOffline(metaDir, slog.New(slog.DiscardHandler))
 	must(t, err)
-	defer store.Close()
-	last, err := store.LastIndex()
-	must(t, err)
-	entries := make([][]meta.Command, last)
-	for i := range last {
-		var entry raft.Log
-		must(t, store.GetLog(i+1, &entry))
-		if entry.Type == raft.LogCommand {
-			entries[i], err = meta.DecodeEntry(entry.Data)
-			must(t, err)
-		}
+	defer dir.Close()
+	log := make([][]meta.Command, dir.Index)
+	for i := range dir.Index {
+		log[i], err = dir.Commands(i + 1)
+		must(t, err)
 	}
-	return entries
+	return log
 }
 
 func (c contents) noteEntries(where string, entries [][]meta.Command) {

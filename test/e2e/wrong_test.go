@@ -223,8 +223,8 @@ func TestWrongDirectories(t *testing.T) {
 	s.run("INSERT INTO db.t (id) VALUES (7)")
 	a.stop()
 	for _, c := range []struct{ file, old, new, word string }{
-		{"fe/identity.json", `"format": 1`, `"format": 2`, "format 2"},
 		{"be/storage/IDENTITY", "format 1", "format 3", "format 3"},
+		{"fe/identity.json", `"format": 2`, `"format": 3`, "format 3"},
 		{"be/storage/BACKEND", `"version":1`, `"version":2`, "version 2"},
 		{"be/storage/wal/IDENTITY", "directory 1", "directory 2", "be/storage/wal"},
 		{"be/storage/IDENTITY", "ready true", "ready trux", "damaged"},

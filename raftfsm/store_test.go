@@ -1,0 +1,180 @@
+package raftfsm
+
+import (
+	"bytes"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/hashicorp/raft"
+
+	"dorisgo/internal/fsutil"
+	"dorisgo/meta"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// steppedBase calls step after each change, which is atomic and durable, as those of bbolt are.
+type steppedBase struct {
+	*raft.InmemStore
+	step func()
+}
+
+func (b steppedBase) StoreLogs(entries []*raft.Log) error {
+	defer b.step()
+	return b.InmemStore.StoreLogs(entries)
+}
+
+func (b steppedBase) DeleteRange(lo, hi uint64) error {
+	defer b.step()
+	return b.InmemStore.DeleteRange(lo, hi)
+}
+
+func (b steppedBase) SetUint64(key []byte, v uint64) error {
+	defer b.step()
+	return b.InmemStore.SetUint64(key, v)
+}
+
+func (steppedBase) Close() error { return nil }
+
+func storeOn(base baseStore, fs vfs.FS) *diskStore {
+	return &diskStore{baseStore: base, fs: fs, path: "/tail", allowTail: func() (bool, error) { return true, nil }}
+}
+
+func holds(s raft.LogStore, want []*raft.Log) bool {
+	first, _ := s.FirstIndex()
+	last, _ := s.LastIndex()
+	if len(want) == 0 {
+		return first == 0 && last == 0
+	}
+	return first == want[0].Index && last == want[len(want)-1].Index && !slices.ContainsFunc(want, func(w *raft.Log) bool {
+		var e raft.Log
+		return s.GetLog(w.Index, &e) != nil || e.Term != w.Term || e.Type != w.Type || !e.AppendedAt.Equal(w.AppendedAt) ||
+			!bytes.Equal(e.Data, w.Data) || !bytes.Equal(e.Extensions, w.Extensions)
+	})
+}
+
+// A power cut within a call leaves the log as it was before or after it. One between calls loses nothing.
+func TestTheLogSurvivesPowerCuts(t *testing.T) {
+	const seed = 1
+	r, fs := rand.New(rand.NewPCG(seed, 0)), vfs.NewCrashableMem()
+	var before, after []*raft.Log
+	base := &steppedBase{InmemStore: raft.NewInmemStore()}
+	base.step = func() {
+		s := storeOn(base, fs.CrashClone(vfs.CrashCloneCfg{}))
+		must(t, s.load())
+		if !holds(s, before) && !holds(s, after) {
+			t.Fatalf("seed %d: a power cut between %d and %d entries changes the log", seed, len(before), len(after))
+		}
+	}
+	s, next := storeOn(base, fs), uint64(1)
+	for term := range uint64(120) {
+		switch op, at := r.IntN(12), r.IntN(max(1, len(before))); {
+		case op > 4 || len(before) == 0:
+			for range 1 + r.IntN(3) {
+				size := []int{0, 10, 100, pageBytes, 3 * pageBytes, tailBytes / 4, tailBytes / 2}[r.IntN(7)]
+				after = append(slices.Clip(after), &raft.Log{
+					Index: next, Term: term, Type: raft.LogType(op % 3), AppendedAt: time.Unix(int64(term), 7),
+					Data: bytes.Repeat([]byte{byte(term)}, size), Extensions: make([]byte, op%2),
+				})
+				next++
+			}
+			must(t, s.StoreLogs(after[len(before):]))
+		case op == 0:
+			after = before[at+1:]
+			must(t, s.DeleteRange(before[0].Index, before[at].Index))
+		case op == 1:
+			after = before[:at]
+			must(t, s.DeleteRange(before[at].Index, next-1))
+			next = before[at].Index
+		case op == 2:
+			after = slices.Clone(before)
+			after[at] = &raft.Log{Index: before[at].Index, Term: term}
+			must(t, s.StoreLog(after[at]))
+		default:
+			if op == 3 {
+				must(t, s.Close())
+			}
+			fs = fs.CrashClone(vfs.CrashCloneCfg{})
+			s = storeOn(base, fs)
+			must(t, s.load())
+		}
+		before = after
+		base.step()
+		if !holds(s, after) {
+			t.Fatalf("seed %d: the log is wrong after step %d", seed, term)
+		}
+	}
+	must(t, s.Close())
+	if !holds(base, after) {
+		t.Error("Close leaves entries in the tail")
+	}
+}
+
+func TestADamagedTail(t *testing.T) {
+	entries := []*raft.Log{{Index: 1}, {Index: 2}, {Index: 3}}
+	overwrite := func(frame int64) func(vfs.FS) error {
+		return func(fs vfs.FS) error { return fsutil.Overwrite(fs, "/tail", frame*pageBytes+frameHeader, []byte{9}) }
+	}
+	for name, tc := range map[string]struct {
+		harm func(vfs.FS) error
+		want string
+	}{
+		"a torn write":     {harm: overwrite(2)},
+		"an earlier frame": {overwrite(1), "offset 4096 is damaged"},
+		"a short file":     {func(fs vfs.FS) error { return fsutil.WriteFile(fs, "/tail", nil) }, "it has 0 bytes"},
+		"no file":          {func(fs vfs.FS) error { return fs.Remove("/tail") }, "restore the directory"},
+	} {
+		s := storeOn(steppedBase{raft.NewInmemStore(), func() {}}, vfs.NewMem())
+		for _, e := range entries {
+			must(t, s.StoreLog(e))
+		}
+		must(t, tc.harm(s.fs))
+		s = storeOn(s.baseStore, s.fs)
+		err := s.load()
+		if (err == nil) != (tc.want == "") || err == nil && !holds(s, entries[:2]) || err != nil && !strings.Contains(err.Error(), tc.want) {
+			t.Errorf("%s: %d entries and %v, want the error %q", name, len(s.entries), err, tc.want)
+		}
+	}
+}
+
+// An earlier release can open the directory of a killed node until the cluster has a level that it does not know.
+func TestTheTailWaitsForItsLevel(t *testing.T) {
+	for level, format := range map[uint32]int{tailLevel - 1: firstFormat, tailLevel: formatVersion} {
+		dir, killed := t.TempDir(), t.TempDir()
+		n := mustOpen(t, dir, func(c *Config) { c.FeatureLevel = level })
+		leads(t, n)
+		index := propose(t, n, &meta.CompareState{}).Index
+		n.dir.mu.Lock() // no temporary file goes during the copy
+		err := os.CopyFS(killed, os.DirFS(dir))
+		n.dir.mu.Unlock()
+		mustClose(t, n)
+		must(t, err)
+		o, err := OpenOffline(killed, quiet())
+		must(t, err)
+		commands, err := o.Commands(index)
+		if len(commands) != 1 || o.dir.id.Format != format || (len(o.log.entries) > 0) != (level == tailLevel) {
+			t.Errorf("level %d: format %d, %d entries in the tail, the last is %v, %v", level, o.dir.id.Format, len(o.log.entries), commands, err)
+		}
+		must(t, o.Close())
+	}
+}
+
+func FuzzTailEntries(f *testing.F) {
+	f.Add(encodeFrame(1, []*raft.Log{{Index: 1, Data: []byte("ab")}})[frameHeader:][:entryHeaderBytes+2])
+	f.Fuzz(func(t *testing.T, b []byte) {
+		entries, err := decodeEntries(nil, b)
+		if err == nil && frameBytes(entries) != wholePages(frameHeader+len(b)) {
+			t.Errorf("%d bytes give entries of %d", len(b), frameBytes(entries))
+		}
+	})
+}
