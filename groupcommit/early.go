@@ -21,6 +21,8 @@ const (
 	parkedPause = time.Second
 	// maxReturnWait bounds the wait for the clients of the last sync group.
 	maxReturnWait = 5 * time.Millisecond
+	// splitBytes is the size from which a sync group's rows cost more than its commit.
+	splitBytes = 128 << 10
 	// pauseCheck is how often a long pause is computed again.
 	pauseCheck = 100 * time.Millisecond
 )
@@ -33,9 +35,11 @@ type lane struct {
 	// sealed is when the last one was sealed, read whether a reader wanted it.
 	sealed time.Time
 	read   bool
-	// loads is how many that one had. The next group waits for expected loads, until expectedBy.
-	loads, expected int
-	expectedBy      time.Time
+	// The next group waits for expected loads, until expectedBy.
+	expected   int
+	expectedBy time.Time
+	// waiting counts the loads of the groups that are committing. clients estimates how many write in a loop.
+	waiting, clients int
 }
 
 func (t *table) lane(async bool) *lane {
@@ -86,6 +90,13 @@ func (q *queue) want() {
 // automatic, and clients wait. Its size then follows the load.
 func (q *queue) prompt() bool { return q.auto && (!q.async || q.wanted) }
 
+// hasHalf reports whether q is a large sync group with half of the table's clients. It then waits neither for the
+// rest nor for the commit before it: one half's rows are decoded while the other's are written. t.mu is held.
+func (q *queue) hasHalf() bool {
+	lane := &q.t.syncLane
+	return q.auto && !q.async && q.bytes >= splitBytes && 2*q.loads >= lane.clients && lane.committing < maxCommitting
+}
+
 // started is called after the queue's first load. t.mu is held.
 func (q *queue) started() {
 	if q.t.lane(q.async).read && q.t.open[q.key] == q {
@@ -116,7 +127,7 @@ func (q *queue) sealEarly() {
 			return
 		}
 	}
-	if lane.committing > 0 {
+	if lane.committing > 0 && !q.hasHalf() {
 		return
 	}
 	reason, seals := SealAuto, &m.autoSeals
@@ -129,7 +140,7 @@ func (q *queue) sealEarly() {
 	}
 	now := time.Now()
 	wait := min(lane.sealed.Add(pause).Sub(now), pauseCheck)
-	if q.auto && q.loads < lane.expected {
+	if q.auto && q.loads < lane.expected && !q.hasHalf() {
 		wait = max(wait, lane.expectedBy.Sub(now))
 	}
 	if wait <= 0 && !q.prompt() {
@@ -169,8 +180,8 @@ func (q *queue) enterLane() {
 	}
 	if lane := q.t.lane(q.async); q.loads > 0 {
 		lane.committing++
-		lane.loads = q.loads
-		lane.sealed, lane.read, q.inLane = q.sealedAt, q.wanted, true
+		lane.waiting += q.loads
+		lane.sealed, lane.read, q.inLane = q.sealedAt, q.wanted, q.loads
 		if q.async {
 			q.sample = q.t.throttle.seal(q.work)
 		}
@@ -184,16 +195,17 @@ func (g *group) expectReturns(took time.Duration) {
 	t := g.t
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if g.async || !g.inLane {
+	if g.async || g.inLane == 0 {
 		return
 	}
-	lane := &t.syncLane
-	lane.expected, lane.expectedBy = lane.loads, time.Now().Add(min(took, maxReturnWait))
+	lane, open := &t.syncLane, 0
 	for _, q := range t.open {
 		if !q.async {
-			lane.expected += q.loads
+			open += q.loads
 		}
 	}
+	lane.expected, lane.expectedBy = g.inLane+open, time.Now().Add(min(took, maxReturnWait))
+	lane.clients = max(lane.waiting+open, lane.clients*15/16) // some are always on their way back
 }
 
 // leaveLane notes that the group's commit is no longer under way. It may be repeated.
@@ -201,8 +213,9 @@ func (g *group) leaveLane() {
 	t := g.t
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if g.inLane {
-		g.inLane = false
+	if g.inLane > 0 {
+		t.lane(g.async).waiting -= g.inLane
+		g.inLane = 0
 		if g.async {
 			t.throttle.finish(g.sample, g.resolved() && g.err == nil)
 		}

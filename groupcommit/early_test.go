@@ -201,6 +201,37 @@ func TestLoopsShareOneGroup(t *testing.T) {
 	})
 }
 
+// TestLargeLoadsCommitInHalves: four clients that write in a loop settle into groups of two.
+func TestLargeLoadsCommitInHalves(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		p := startPaced(t, nil)
+		defer p.end()
+		p.with(func() { p.takes["Begin"] = 0 })
+		tb := tableWithInterval(1, meta.AutoIntervalMs)
+		const clients, rounds, rows = 4, 4, splitBytes / 16
+		var txns [clients * rounds]int64
+		var wg sync.WaitGroup
+		for client := range clients {
+			wg.Go(func() {
+				for i := client; i < len(txns); i += clients {
+					time.Sleep(time.Duration(client+1) * 7 * time.Microsecond)
+					txns[i] = p.mustAdd(newLoad(tb, false, int64(i*rows), rows)).TxnID
+				}
+			})
+		}
+		wg.Wait()
+		loads := map[int64]int{}
+		for _, id := range txns {
+			loads[id]++
+		}
+		for _, id := range txns[2*clients : 3*clients] {
+			if loads[id] != clients/2 {
+				t.Fatalf("the loads went into the groups %v", txns)
+			}
+		}
+	})
+}
+
 // TestALongCommitSlowsNobodyElse: a commit that waited for its table does not count.
 func TestALongCommitSlowsNobodyElse(t *testing.T) {
 	bubble(t, func(t *testing.T) {

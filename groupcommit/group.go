@@ -33,8 +33,8 @@ type group struct {
 	// seen has the request ids of its loads, under its number.
 	seen   *requests
 	number int
-	// inLane says that its lane counts it as committing; table.mu guards it.
-	inLane bool
+	// inLane is the number of its loads while its lane counts it as committing; table.mu guards it.
+	inLane int
 	// sample is set from then on if it is async.
 	sample sample
 	// first is when it got a load, and due when its interval ends; zero while it has no rows. table.mu guards them.

@@ -142,7 +142,7 @@ func (q *queue) append(l *Load, now time.Time) (*wal.Pending, error) {
 		q.t.launch(q.tbl, q.key)
 	case q.loads == 1:
 		q.started()
-	case !q.async && q.loads == q.t.syncLane.expected:
+	case !q.async && q.loads == q.t.syncLane.expected, q.hasHalf():
 		q.sealEarly()
 	}
 	return p, nil

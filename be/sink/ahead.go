@@ -59,7 +59,7 @@ func (s *Sink) TakeAhead(series groupcommit.Series) (_ Txn, asked time.Time, ok 
 		return Txn{}, time.Time{}, false
 	}
 	next := st.txns[0]
-	st.txns = st.txns[1:]
+	st.txns = slices.Delete(st.txns, 0, 1)
 	return next.Txn, next.asked, true
 }
 
@@ -128,15 +128,19 @@ func (s *Sink) dropStale(st *stock, age time.Duration) {
 	st.txns = slices.DeleteFunc(st.txns, func(tx waitingTxn) bool {
 		stale := now.Sub(tx.asked) >= age
 		if stale && tx.Series.Group {
-			s.ahead.aborts.Go(func() {
-				ctx, cancel := context.WithTimeout(s.late.ctx, aheadAbortWait)
-				defer cancel()
-				if err := s.Abort(ctx, tx.Txn, string(groupcommit.SealIdle)); err != nil {
-					s.log.Debug("cannot abort an unused group", "txn_id", tx.ID, "err", err)
-				}
-			})
+			s.abortUnused(new(tx.Txn))
 		}
 		return stale
+	})
+}
+
+func (s *Sink) abortUnused(tx *Txn) {
+	s.ahead.aborts.Go(func() {
+		ctx, cancel := context.WithTimeout(s.late.ctx, aheadAbortWait)
+		defer cancel()
+		if err := s.Abort(ctx, *tx, string(groupcommit.SealIdle)); err != nil {
+			s.log.Debug("cannot abort an unused group", "txn_id", tx.ID, "err", err)
+		}
 	})
 }
 

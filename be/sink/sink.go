@@ -68,7 +68,8 @@ type Sink struct {
 	late    *lateWrites
 	ahead   ahead
 	// paces maps a table's id to its Pace, unless that is 0.
-	paces sync.Map
+	paces       sync.Map
+	lastColumns atomic.Pointer[tableColumns]
 }
 
 // New returns the sink of one incarnation of a BE.

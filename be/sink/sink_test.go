@@ -146,16 +146,22 @@ func TestWhichWritesAreQuick(t *testing.T) {
 	for name, tc := range map[string]struct {
 		rows, width       int
 		rowStore, partial bool
+		duplicate         bool
 		want              bool
 	}{
-		"a few rows":           {rows: 100, width: 10, want: true},
-		"wide ones":            {rows: 2, width: quickBytes},
-		"few into a row store": {rows: quickStoreRows, rowStore: true, want: true},
-		"more into one":        {rows: quickStoreRows + 1, rowStore: true},
-		"a partial update":     {rows: 1, partial: true},
+		"a few rows":               {rows: 100, width: 10, want: true},
+		"many":                     {rows: quickRows + 1},
+		"many without a key index": {rows: quickRows + 1, width: 300, duplicate: true, want: true},
+		"wide ones":                {rows: 2, width: quickBytes},
+		"few into a row store":     {rows: quickStoreRows, rowStore: true, want: true},
+		"more into one":            {rows: quickStoreRows + 1, rowStore: true},
+		"a partial update":         {rows: 1, partial: true},
 	} {
 		tb := table(meta.UniqueKeys, []int{0}, []int64{1})
 		tb.Props.StoreRowColumn = tc.rowStore
+		if tc.duplicate {
+			tb.Keys = meta.DuplicateKeys
+		}
 		types := tb.Types()
 		if tc.partial {
 			types = append(types, rowset.GivenColumn.Type)

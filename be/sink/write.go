@@ -74,13 +74,29 @@ type tabletWrite struct {
 
 func newWrite(s *Sink, tx Txn, t *meta.Table, replay, stream bool) *write {
 	w := &write{
-		s: s, tx: tx, t: t, replay: replay, stream: stream, columns: schema.ToPB(t.Stored()),
+		s: s, tx: tx, t: t, replay: replay, stream: stream, columns: s.columnsOf(t),
 		tablets: map[int64]*tabletWrite{}, failed: map[int64]error{}, overwrites: t.OverwriteOf(tx.ID) != nil, placedAt: t.ModIndex,
 	}
 	if job := t.Rewrite; job != nil && tx.ID >= job.Since {
 		w.job, w.mirror = job, newWrite(s, tx, job.To, replay, stream)
 	}
 	return w
+}
+
+// tableColumns are the columns of a table in their wire form. Nobody changes them.
+type tableColumns struct {
+	table   *meta.Table
+	columns []*bepb.ColumnDesc
+}
+
+// columnsOf remembers its last answer, which is larger than a small load.
+func (s *Sink) columnsOf(t *meta.Table) []*bepb.ColumnDesc {
+	last := s.lastColumns.Load()
+	if last == nil || last.table != t {
+		last = &tableColumns{t, schema.ToPB(t.Stored())}
+		s.lastColumns.Store(last)
+	}
+	return last.columns
 }
 
 // add writes a block as one more rowset of each tablet that it has rows for.
@@ -216,16 +232,20 @@ func (tw *tabletWrite) sort() {
 	}
 }
 
-// A quick write has at most quickBytes, and at most quickStoreRows for a row store.
+// A quick write to a UNIQUE KEY table has at most quickBytes and quickRows, or quickStoreRows for a row store.
 const (
 	quickBytes     = 256 << 10
+	quickRows      = 1024
 	quickStoreRows = 64
 )
 
 // quick reports whether readers can be made to wait for the publish. That of a partial update, or into
 // a row store, reads the rows that it replaces, which may be of any width.
 func (w *write) quick() bool {
-	return !w.partial && w.bytes <= quickBytes && (!w.t.Props.StoreRowColumn || w.rows <= quickStoreRows)
+	if w.t.Keys != meta.UniqueKeys {
+		return !w.partial // the publish reads no rows
+	}
+	return !w.partial && w.rows <= quickRows && w.bytes <= quickBytes && (!w.t.Props.StoreRowColumn || w.rows <= quickStoreRows)
 }
 
 // written is what the commit names, tablets in the order of their ids.

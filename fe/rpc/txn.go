@@ -112,7 +112,7 @@ func (s *Server) commitCommand(r *fepb.CommitRequest) *meta.CommitTxn {
 
 // A small commit's publish takes milliseconds at most, which readers may have to wait for.
 const (
-	smallRows    = 1024
+	smallRows    = 16384
 	smallTablets = 64
 )
 

@@ -39,7 +39,8 @@ type Codec struct {
 
 // Sized returns a Codec for a process that has so many bytes of memory to write and merge files with.
 func Sized(memory int64) Codec {
-	return Codec{GroupBytes: parquet.GroupBytes(memory), SortBytes: int(min(max(memory/8, 1<<20), 32<<20))}
+	// A flush of the default tablet_flush_bytes should not have to sort on disk.
+	return Codec{GroupBytes: parquet.GroupBytes(memory), SortBytes: int(min(max(memory/8, 1<<20), 64<<20))}
 }
 
 func (c Codec) sort(ctx context.Context, cols []value.Column, blocks Blocks, keys []int) (*extsort.Sorter, error) {
