@@ -51,7 +51,7 @@ import (
 //   - a view that was made from the stored one replaces no later one;
 //   - direct writes claim tables and columns for the names that senders use;
 //   - neither retention nor the recycle bin removes a partition that a precommitted load has rows for;
-//   - dynamic_partition.end may be 0;
+//   - dynamic_partition.end may be 0, and backends may take table leases;
 //   - a frontend keeps the newest entries of its log in a file of their own;
 //   - backends keep large key indexes in runs, with storage format 2;
 //   - a routine load may read a change feed or tombstones (routine.SinceLevel4).

@@ -7,7 +7,7 @@ import (
 	"dorisgo/doriserr"
 )
 
-// A table lease is a frontend's transaction that names its tables when it begins. Until it is
+// A table lease is a transaction that names its tables when it begins. Until it is
 // decided, nobody else commits into those that it reads
 // (docs/internals/protocol/changes.md#table-leases).
 

@@ -405,7 +405,7 @@ type EnsureTableRequest struct {
 	Table   string          `protobuf:"bytes,4,opt,name=table,proto3" json:"table,omitempty"`
 	Columns []*WantedColumn `protobuf:"bytes,5,rep,name=columns,proto3" json:"columns,omitempty"`
 	// A new table is sorted by its first key_columns columns, partitioned by the column time,
-	// and has an index of the words of the column searched, if one is named.
+	// and has an index of the words of the column searched, if one is named. Without time, it is a UNIQUE KEY table.
 	KeyColumns int32  `protobuf:"varint,6,opt,name=key_columns,json=keyColumns,proto3" json:"key_columns,omitempty"`
 	Time       string `protobuf:"bytes,7,opt,name=time,proto3" json:"time,omitempty"`
 	Searched   string `protobuf:"bytes,8,opt,name=searched,proto3" json:"searched,omitempty"`
