@@ -42,6 +42,8 @@ type RowOptions struct {
 	// Check, unless it is nil, gives the reason to filter a row that Append has converted and would
 	// keep, or "". It is not called if the mapping has expressions.
 	Check func(b *block.Block, row int) (reason string)
+	// Redact, unless it is nil, rewrites the reason why Append cannot convert a value. Like Check, it needs a mapping without expressions.
+	Redact func(reason string) string
 	// Line, unless it is nil, makes the text of a row that is filtered while it is appended without one.
 	Line func() []byte
 	// Setting replaces Rows.Setting for clients that do not send headers.
@@ -135,6 +137,8 @@ func (r *Rows) Append(fields [][]byte, line []byte) {
 	reason := r.convert(r.b, fields)
 	if reason == "" {
 		reason = r.checkKey(r.b, at, lacking)
+	} else if r.o.Redact != nil {
+		reason = r.o.Redact(reason)
 	}
 	if reason == "" {
 		reason = r.o.Partitions.Refuses(r.b, at, 1)

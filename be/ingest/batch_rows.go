@@ -113,6 +113,15 @@ func (d *partDecoder) check(b *block.Block, n int) (reason string) {
 	return ""
 }
 
+// redact is load.RowOptions.Redact. An updated row has stored values, which its sender may have no right to read.
+func (d *partDecoder) redact(reason string) string {
+	if d.current().Outcome != record.Updated {
+		return reason
+	}
+	column, _, _ := strings.Cut(reason, "], ")
+	return column + "], the updated value does not fit the column: check its type, its length and whether it may be NULL"
+}
+
 // fill sets the fields of a row, or gives the reason to filter it.
 func (d *partDecoder) fill(row *record.Row) (reason string) {
 	for i := range d.fields {

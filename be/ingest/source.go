@@ -64,7 +64,7 @@ func (l *Load) openSource(ctx context.Context, m *load.Mapping) (*source, error)
 		d := l.partDecoder(m)
 		o.Line = d.source
 		if d.key.Replaces {
-			o.Check = d.check
+			o.Check, o.Redact = d.check, d.redact
 		}
 		s.dec, s.rows = d, load.NewRows(m, o)
 		return s, nil

@@ -97,7 +97,11 @@ func (c *Columns) merge(d *document, old, fields [][]byte) {
 			fields[i] = nil
 		}
 		if c.tokens[i] != nil && i != c.docAt {
-			c.tokens[i] = appendMerged(nil, old[i], c.tokens[i])
+			stored := old[i]
+			if stored != nil && column.Type.IsNested() { // a text such as {1:2} is not JSON
+				stored = value.JSONWriterOf(column.Type)(nil, stored)
+			}
+			c.tokens[i] = appendMerged(nil, stored, c.tokens[i])
 		}
 	}
 	if c.docAt >= 0 || d.message.value == nil { // without doc, a new message has no other place than the old one's

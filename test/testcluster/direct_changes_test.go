@@ -100,6 +100,14 @@ func updatedColumns(s *session, w sender) {
 	s.want(query, `1700000000,1,h,["a\",b", null],{"a":"1","b":2},,1`)
 	w.items(index, "200 200", `update a {"doc":{"@timestamp":1700000005,"host":null,"tags":null,"v":"7"}}`, `update a {"doc":{"N":2}}`)
 	s.want(query, "1700000005,2,NULL,NULL,7,,1")
+
+	s.exec("CREATE TABLE patched.objects (_id INT, v VARCHAR(20), s STRUCT<a:STRING,b:INT>, m MAP<INT,INT>) UNIQUE KEY(_id) DISTRIBUTED BY HASH(_id) BUCKETS 1")
+	w.items("patched/objects", "201 200", `index 1 {"v":{"a":"secret"},"s":{"a":"secret"},"m":{"1":2,"3":0}}`, `update 1 {"doc":{"m":{"3":4}}}`)
+	s.want("SELECT m FROM patched.objects", "{1:2, 3:4}")
+	got, answer := w.bulk("patched/objects", "", `update 1 {"doc":{"v":{"b":"too long"}}}`, `update 1 {"doc":{"s":{"b":"x"}}}`)
+	if got != "400 400" || strings.Contains(answer, "secret") || !strings.Contains(answer, "column_name[s], ") {
+		w.t.Errorf("want errors that name the columns and quote no stored value: %s", answer)
+	}
 }
 
 // TestRivalChangesOfDocuments: of the senders to all backends one creates each document, and no update is lost.
