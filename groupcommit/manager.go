@@ -108,6 +108,8 @@ type Manager struct {
 	// replayMem bounds the rows that replays hold.
 	replayMem budget
 	maxWALs   atomic.Int64
+	// busyTables is shared by the throttles.
+	busyTables atomic.Int64
 	// Readers and automatic intervals each have a rate limit, so that neither holds up the other.
 	readerSeals, autoSeals rateLimiter
 	commitTime             commitTime

@@ -67,7 +67,7 @@ type table struct {
 
 func newTable(m *Manager, dbID, id int64, name string) *table {
 	return &table{
-		m: m, id: id, dbID: dbID, name: name, throttle: newThrottle(), wake: make(chan struct{}, 1),
+		m: m, id: id, dbID: dbID, name: name, throttle: newThrottle(&m.busyTables), wake: make(chan struct{}, 1),
 		open: map[key]*queue{}, spare: map[key]*queue{}, opening: map[key]*opening{},
 	}
 }

@@ -3,6 +3,7 @@ package groupcommit
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"dorisgo/meta"
@@ -17,6 +18,9 @@ const (
 	rowWork = 128
 	// A table is assumed to commit firstCapacity of work a second until it is measured, and never less than minCapacity.
 	firstCapacity, minCapacity = 16 << 20, 4 << 20
+	// A table is busy while busyWork of it is being committed. If more than parallelTables are busy, each gets only a part of
+	// the backend, but no less than minSharedCapacity: smaller groups would spend their time on fixed costs.
+	busyWork, parallelTables, minSharedCapacity = 512 << 10, 2, 1 << 20
 	// The horizon is how long the pending work may take. It is well below the 3 s that are promised, so that
 	// commits can become much slower without warning. A long interval adds to it: a group that is sealed early has time to spare.
 	minHorizon, maxHorizon = 800 * time.Millisecond, 2500 * time.Millisecond
@@ -32,19 +36,23 @@ func (l *Load) work() int64 { return l.bytes() + rowWork*int64(l.Rows) }
 type throttle struct {
 	// first is held by the load that is admitted next. The others wait for it in the order of their arrival.
 	first chan struct{}
+	// busy counts the busy tables of the backend.
+	busy *atomic.Int64
 
 	mu sync.Mutex
-	// capacity is the work that the table commits in a second, and horizon is in seconds.
+	// capacity is the work that the table commits in a second while few others are busy, and horizon is in seconds.
 	capacity, horizon float64
 	// pending is the work that was admitted and is neither visible nor parked. committed is all that became visible so far.
 	pending, committed int64
+	// sealed is the part of pending that is being committed.
+	sealed int64
 	// ahead is how far the admitted work was ahead of the rate, at the time of the last look.
 	ahead  float64
 	looked time.Time
 }
 
-func newThrottle() *throttle {
-	return &throttle{first: make(chan struct{}, 1), capacity: firstCapacity, horizon: minHorizon.Seconds()}
+func newThrottle(busy *atomic.Int64) *throttle {
+	return &throttle{first: make(chan struct{}, 1), busy: busy, capacity: firstCapacity, horizon: minHorizon.Seconds()}
 }
 
 // follow takes the horizon from the table's interval and from Options.Pace. Commits into thousands of tablets
@@ -63,15 +71,21 @@ func fixedInterval(tb *meta.Table) time.Duration {
 	return tb.GroupInterval()
 }
 
+// contention is how many times slower a table commits because others are busy.
+func (th *throttle) contention() float64 { return max(1, float64(th.busy.Load())/parallelTables) }
+
+// available is the part of the capacity that the table has now. th.mu is held.
+func (th *throttle) available() float64 { return max(th.capacity/th.contention(), minSharedCapacity) }
+
 // window is the pending work at which writers are as fast as the commits. th.mu is held.
-func (th *throttle) window() float64 { return th.capacity * th.horizon }
+func (th *throttle) window() float64 { return th.available() * th.horizon }
 
 // take admits work and returns 0, or returns how long it has to wait at the present rate.
 func (th *throttle) take(work int64) time.Duration {
 	th.mu.Lock()
 	defer th.mu.Unlock()
 	if full := float64(th.pending) / th.window(); full > 0.75 {
-		rate, now := th.capacity*max(1/(full*full), minShare), time.Now()
+		rate, now := th.available()*max(1/(full*full), minShare), time.Now()
 		th.ahead = max(th.ahead-rate*now.Sub(th.looked).Seconds(), -rate*throttleStep.Seconds())
 		th.looked = now
 		if th.ahead > 0 {
@@ -139,7 +153,7 @@ func (th *throttle) delay(work int64) time.Duration {
 	if float64(work) < th.window()/2 {
 		return 0
 	}
-	return seconds(float64(th.pending) / th.capacity)
+	return seconds(float64(th.pending) / th.available())
 }
 
 // sample is a group's work, and what the throttle knew when the group was sealed.
@@ -153,7 +167,14 @@ type sample struct {
 func (th *throttle) seal(work int64) sample {
 	th.mu.Lock()
 	defer th.mu.Unlock()
+	th.addSealed(work)
 	return sample{time.Now(), work, th.committed, th.capacity}
+}
+
+// addSealed keeps the count of busy tables. th.mu is held.
+func (th *throttle) addSealed(work int64) {
+	th.busy.Add(min((th.sealed+work)/busyWork, 1) - min(th.sealed/busyWork, 1))
+	th.sealed += work
 }
 
 // finish notes that a group is committed or parked, and learns from how long that took.
@@ -161,12 +182,14 @@ func (th *throttle) finish(s sample, committed bool) {
 	th.mu.Lock()
 	defer th.mu.Unlock()
 	th.pending -= s.work
+	contention := th.contention()
+	th.addSealed(-s.work)
 	if !committed {
 		return
 	}
 	th.committed += s.work
 	took := max(time.Since(s.sealedAt), time.Millisecond).Seconds()
-	switch rate := float64(th.committed-s.committed) / took; {
+	switch rate := float64(th.committed-s.committed) / took * contention; {
 	case rate > th.capacity:
 		th.capacity = min((th.capacity+rate)/2, 2*th.capacity)
 	case took > th.horizon/3: // a quicker commit shows its fixed cost, and not the capacity

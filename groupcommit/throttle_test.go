@@ -13,7 +13,7 @@ import (
 	"dorisgo/meta"
 )
 
-// slowSink makes commits take time. Those of a table take turns, as publishes do.
+// slowSink makes commits take time. They take turns, as publishes do.
 type slowSink struct {
 	*sink
 	cost func(rows int64) time.Duration
@@ -27,7 +27,7 @@ type slowSink struct {
 
 func (s *slowSink) Begin(ctx context.Context, r BeginRequest) (Txn, error) {
 	tx, err := s.sink.Begin(ctx, r)
-	s.spared.Store(tx.ID, r.Table.ID != 1)
+	s.spared.Store(tx.ID, r.Table.ID == 2)
 	return tx, err
 }
 
@@ -42,7 +42,7 @@ func (s *slowSink) Commit(ctx context.Context, t Txn, w Written, rows int64) (Ou
 	return s.sink.Commit(ctx, t, w, rows)
 }
 
-// startSlow starts a backend on which the commits of table 1 are slow.
+// startSlow starts a backend on which the commits of all tables but table 2 are slow.
 func startSlow(t *testing.T, latency time.Duration, cost func(rows int64) time.Duration) (*node, *slowSink) {
 	s := &slowSink{cost: cost, latency: latency, turn: make(chan struct{}, 1)}
 	return start(t, vfs.NewMem(), newFSM(t), func(n *node, o *Options) { s.sink, o.Sink = n.sink, s }), s
@@ -66,7 +66,7 @@ func TestVisibilityIsBounded(t *testing.T) {
 	for name, tc := range map[string]struct {
 		// A row costs perRow, and in the second half of the run later.
 		perRow, later, perCommit, latency, interval time.Duration
-		writers, rows                               int
+		writers, rows, tables                       int
 		unique                                      bool
 		// leastRows must be stored, and answers must follow each other within gap.
 		leastRows int64
@@ -78,6 +78,7 @@ func TestVisibilityIsBounded(t *testing.T) {
 		"commits that queue":  {perRow: 20 * ms, later: 20 * ms, perCommit: 200 * ms, interval: 50 * ms, writers: 32, rows: 1, leastRows: 600, gap: 500 * ms},
 		"a long interval":     {perRow: 20 * ms, later: 20 * ms, interval: 10 * time.Second, writers: 32, rows: 1, leastRows: 1900, gap: 200 * ms},
 		"many writers":        {perRow: 20 * ms, later: 20 * ms, interval: time.Second, writers: 500, rows: 1, leastRows: 1900, gap: 200 * ms},
+		"many tables":         {perRow: 10 * ms, later: 10 * ms, interval: time.Second, writers: 16, rows: 1, tables: 16, leastRows: 3800, gap: 400 * ms},
 		"it becomes slower":   {perRow: 10 * ms, later: 20 * ms, interval: time.Second, writers: 32, rows: 1, leastRows: 2600, gap: 400 * ms},
 		"it becomes faster":   {perRow: 30 * ms, later: 10 * ms, interval: time.Second, writers: 32, rows: 1, leastRows: 2400, gap: 400 * ms},
 		"costly commits":      {perRow: 10 * ms, later: 10 * ms, perCommit: 400 * ms, interval: time.Second, writers: 32, rows: 1, leastRows: 1000, gap: 400 * ms},
@@ -106,10 +107,14 @@ func TestVisibilityIsBounded(t *testing.T) {
 					last     = begun
 					gap, lag time.Duration
 				)
-				for range tc.writers {
+				for i := range tc.writers {
+					nth := i % max(tc.tables, 1)
+					own := testTable(int64(1 + 2*nth))
+					own.Props, own.Keys = tb.Props, tb.Keys
 					writers.Go(func() {
+						time.Sleep(time.Duration(nth) * time.Second) // or the scheduler would decide the size of the first burst
 						for time.Since(begun) < run && rows.Load() < 10_000 {
-							ack := n.mustAdd(heavyLoad(tb, rows.Add(int64(tc.rows)), tc.rows))
+							ack := n.mustAdd(heavyLoad(own, rows.Add(int64(tc.rows)), tc.rows))
 							mu.Lock()
 							if acked[ack.TxnID].IsZero() {
 								acked[ack.TxnID] = time.Now()
@@ -140,7 +145,7 @@ func TestVisibilityIsBounded(t *testing.T) {
 				if lag > tc.interval+3*time.Second || rows.Load() < tc.leastRows || gap > tc.gap {
 					t.Errorf("want a lag within 3 s of the interval, %d rows and gaps within %s", tc.leastRows, tc.gap)
 				}
-				if table := n.table(1, 1, ""); table.throttle.pending != 0 || table.held.Load() != 0 || n.Stats()[1].Throttled == 0 {
+				if table := n.table(1, 1, ""); table.throttle.pending != 0 || n.busyTables.Load() != 0 || table.held.Load() != 0 || n.Stats()[1].Throttled == 0 {
 					t.Errorf("%d of work and %d bytes are left, %+v", table.throttle.pending, table.held.Load(), n.Stats()[1])
 				}
 			})
