@@ -13,8 +13,12 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"dorisgo/block"
 	"dorisgo/storage"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/rowset"
+	"dorisgo/storage/storagetest"
+	"dorisgo/value"
 )
 
 func (r *uniqueReplica) runFiles() []string {
@@ -122,6 +126,38 @@ func TestKeyRunDamage(t *testing.T) {
 					}
 				})
 			})
+		}
+	}
+}
+
+// TestInlineRunsShareABatch: a version does not hold the row stores of all its tablets in memory.
+func TestInlineRunsShareABatch(t *testing.T) {
+	const tablets, keys = 4, 4 << 10
+	o := options(vfs.NewMem())
+	o.InlineLimitBytes, o.InlineBatchBytes = 512<<10, 256<<10
+	e := opened(t, o)
+	e.AllowKeyRuns()
+	cols := storagetest.UniqueColumns(false)
+	cols[0].RowStore = true
+	b := block.New(value.Types(cols))
+	for k := range int64(4 * keys) { // enough rows to change to runs
+		for i, v := range []int64{1, k / 4, 0, 0} {
+			b.Col(i).AppendInt64(v)
+		}
+		b.EndRow()
+	}
+	var rowsets []storage.PendingRowset
+	for id := range int64(tablets) {
+		rs := rows(id+1, 1, id+1)
+		rs.Columns, rs.Rows, rs.Data = cols, int64(b.Rows()), block.AppendEncoded(nil, b)
+		rs.Bytes, rs.Checksum = int64(len(rs.Data)), rowset.Checksum(rs.Data)
+		rowsets = append(rowsets, rs)
+	}
+	write(t, e, 1, rowsets...)
+	publish(t, e, order(2, 1, rowsets...))
+	for _, rs := range rowsets {
+		if files, all := storage.KeyRuns(e, rs.TabletID).Bytes(); files == 0 {
+			t.Errorf("tablet %d has %d of %d bytes in files", rs.TabletID, files, all)
 		}
 	}
 }

@@ -117,7 +117,7 @@ func (p *publisher) uniqueRowsets() (work [][]*pendingRowset) {
 // decideEarly does a publish's lookups before it takes the partition's lock, which
 // writes and reports need meanwhile. part.indexMu is held.
 func (p *publisher) decideEarly(work [][]*pendingRowset, allowed *int) (upserts, error) {
-	u, entry := upserts{}, p.entry(nil)
+	u, entry := upserts{}, p.entry(p.Tablets)
 	var beside errgroup.Group
 	beside.SetLimit(tabletsAtOnce)
 	var apart []upserts
@@ -163,6 +163,9 @@ func (u upserts) decide(e *Engine, rowsets []*pendingRowset, version int64, entr
 		rows += rs.Rows
 	}
 	p, err := t.PublishKeys(pk.Version{Number: version, CountsAs: entry.CountsAs, Forget: entry.Forget}, rows)
+	if err == nil { // the tablets of a version share one batch
+		p.LimitInline(int(e.opts.InlineBatchBytes) * len(rowsets) / len(entry.Rowsets))
+	}
 	var whole *rowio.Completion
 	if rowsets[0].Partial() {
 		whole = u.newCompletion(e, t)

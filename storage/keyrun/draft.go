@@ -16,6 +16,8 @@ type Draft struct {
 	before, own List
 	writer      *writer
 	reader      *Reader
+	// fileBytes is the size from which a run is a file.
+	fileBytes int
 	// named says that a batch has the records of own. It may be durable even if it has failed.
 	named bool
 }
@@ -25,7 +27,19 @@ type Draft struct {
 const fullDiskBytes = 8 << 20
 
 // Draft begins a version. The caller closes it.
-func (s *Set) Draft() *Draft { return &Draft{set: s, before: s.Pin()} }
+func (s *Set) Draft() *Draft { return &Draft{set: s, before: s.Pin(), fileBytes: s.InlineBytes} }
+
+// LimitInline lowers the size from which a run is a file. Smaller runs wait in memory for their batch.
+func (d *Draft) LimitInline(bytes int) {
+	const worthAFile = 32 << 10
+	d.fileBytes = min(d.fileBytes, max(bytes, worthAFile))
+}
+
+func (d *Draft) newWriter() *writer {
+	w := d.set.newWriter()
+	w.flushBytes, w.maxInline = d.fileBytes, fullDiskBytes
+	return w
+}
 
 // Complete is List.Complete.
 func (d *Draft) Complete() bool { return d.before.Complete() }
@@ -47,8 +61,7 @@ func (d *Draft) Add(key []byte, e Entry, replaced int) error {
 		return err
 	}
 	if d.writer == nil {
-		d.writer = d.set.newWriter()
-		d.writer.maxInline = fullDiskBytes
+		d.writer = d.newWriter()
 	}
 	d.writer.add(key, e, replaced)
 	return d.writer.err
@@ -79,7 +92,7 @@ func (d *Draft) Seal() error {
 		if inputs == nil {
 			break
 		}
-		out, err := d.set.merge(inputs, horizon{}, false, func() error { return nil })
+		out, err := d.newWriter().merge(inputs, horizon{}, false, func() error { return nil })
 		if err != nil {
 			return err
 		}

@@ -19,7 +19,7 @@ func (s *Set) Merge(lane Lane, room int64, check func() error) (bool, error) {
 		return false, nil
 	}
 	defer inputs.Release()
-	out, err := s.merge(inputs, h, inputs.Complete(), check)
+	out, err := s.newWriter().merge(inputs, h, inputs.Complete(), check)
 	if err != nil {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -56,12 +56,12 @@ func (l List) with(inputs List, out *Run) List {
 // Source is the signature of List.Each.
 type Source func(visit func(key []byte, e Entry, later int64) error) error
 
-func (s *Set) merge(inputs List, h horizon, first bool, check func() error) (*Run, error) {
+func (w *writer) merge(inputs List, h horizon, first bool, check func() error) (*Run, error) {
 	if first {
-		return s.write(inputs.Each, h, check)
+		return w.write(inputs.Each, h, check)
 	}
 	// A delete must stay while an earlier run may have its key.
-	out, err := s.write(inputs.Each, horizon{oldest: h.oldest}, check)
+	out, err := w.write(inputs.Each, horizon{oldest: h.oldest}, check)
 	if err != nil {
 		return nil, err
 	}
@@ -74,9 +74,9 @@ func (s *Set) merge(inputs List, h horizon, first bool, check func() error) (*Ru
 }
 
 // write makes a run of the entries that are still needed.
-func (s *Set) write(each Source, h horizon, check func() error) (*Run, error) {
+func (w *writer) write(each Source, h horizon, check func() error) (*Run, error) {
 	const checkBytes = 1 << 20
-	w, unchecked := s.newWriter(), 0
+	unchecked := 0
 	err := each(func(key []byte, e Entry, later int64) error {
 		switch {
 		case later != 0 && later <= h.oldest, e.deleted() && e.Version() <= min(h.oldest, h.forget):
@@ -108,7 +108,7 @@ func (s *Set) Adopt(each Source, remove func(*pebble.Batch) error, check func() 
 	if len(list) == 0 || list.Complete() {
 		return nil
 	}
-	out, err := s.write(each, h, check)
+	out, err := s.newWriter().write(each, h, check)
 	if err != nil {
 		return err
 	}

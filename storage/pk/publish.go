@@ -153,6 +153,13 @@ func (x Index) PublishRun(v Version) (p *Publish, err error) {
 	return p, nil
 }
 
+// LimitInline is keyrun.Draft.LimitInline.
+func (p *Publish) LimitInline(bytes int) {
+	if p.draft != nil {
+		p.draft.LimitInline(bytes)
+	}
+}
+
 func (p *Publish) openIter() (err error) {
 	if p.it == nil {
 		p.it, err = p.x.DB.NewIter(nil)
@@ -308,7 +315,9 @@ func (p *Publish) BatchBytes() int {
 	return n
 }
 
-func (p *Publish) changedBytes() int { return p.rowBytes + changeBytes*len(p.changes.list) }
+func (p *Publish) changedBytes() int {
+	return max(p.rowBytes, len(p.changes.memory)) + changeBytes*len(p.changes.list)
+}
 
 // changeBytes is about what a change with a short key and its history take beside their rows.
 const changeBytes = 128
