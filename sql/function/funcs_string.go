@@ -10,6 +10,7 @@ import (
 	"dorisgo/internal/fulltext"
 	"dorisgo/sql/expr"
 	"dorisgo/sql/inverted"
+	"dorisgo/sql/ranges"
 	"dorisgo/value"
 )
 
@@ -50,11 +51,11 @@ var stringFuncs = map[string]entry{
 	"replace":      bare(StringType, "replace($1, $2, $3)", aText, aText, aText).with(EditsText),
 	"starts_with":  bare(BoolType, "starts_with($1, $2)", aText, aText),
 	"ends_with":    bare(BoolType, "ends_with($1, $2)", aText, aText),
-	"substring":    takes(2, 3, substring).with(EditsText),
-	"substr":       takes(2, 3, substring).with(EditsText),
-	"mid":          takes(2, 3, substring).with(EditsText),
-	"left":         bare(StringType, "left($1, $2)", aText, aLength).with(EditsText),
-	"strleft":      bare(StringType, "left($1, $2)", aText, aLength),
+	"substring":    takes(2, 3, substring).with(EditsText).monotonic(ranges.Prefix(2)),
+	"substr":       takes(2, 3, substring).with(EditsText).monotonic(ranges.Prefix(2)),
+	"mid":          takes(2, 3, substring).with(EditsText).monotonic(ranges.Prefix(2)),
+	"left":         bare(StringType, "left($1, $2)", aText, aLength).with(EditsText).monotonic(ranges.Prefix(1)),
+	"strleft":      bare(StringType, "left($1, $2)", aText, aLength).monotonic(ranges.Prefix(1)),
 	"right":        takes(2, 2, right).with(EditsText),
 	"strright":     takes(2, 2, right),
 	"lpad":         takes(3, 3, pad("lpad")).with(EditsText),

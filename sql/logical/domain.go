@@ -225,7 +225,7 @@ func (s *solver) solve(x *expr.Node, o domain.Order, constants []*expr.Node, joi
 		at := slices.IndexFunc(n.Args, varies)
 		args, known := s.valuesOf(slices.Concat(n.Args[:at], n.Args[at+1:]))
 		calls[i] = ranges.Call{Func: *function.Monotonic(n), Operand: n.Args[at].Type, Result: n.Type, Position: at, Args: args, Zone: s.t.Zone}
-		ok = ok && known
+		ok = ok && known && !slices.ContainsFunc(n.Args, isHex)
 	}
 	if !ok {
 		return nil
@@ -238,6 +238,9 @@ func (s *solver) solve(x *expr.Node, o domain.Order, constants []*expr.Node, joi
 }
 
 func varies(n *expr.Node) bool { return !n.IsConstant() }
+
+// isHex finds a literal such as 0x31, which one function reads as the text '1' and another as 49.
+func isHex(n *expr.Node) bool { return n.Literal() != nil && n.Literal().Hex }
 
 func (s *solver) valuesOf(constants []*expr.Node) ([]ranges.Constant, bool) {
 	values, all := make([]ranges.Constant, len(constants)), true
