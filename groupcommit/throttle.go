@@ -153,7 +153,7 @@ func (th *throttle) delay(work int64) time.Duration {
 	if float64(work) < th.window()/2 {
 		return 0
 	}
-	return seconds(float64(th.pending) / th.available())
+	return min(seconds(float64(th.pending)/th.available()/minShare), joinTimeout)
 }
 
 // sample is a group's work, and what the throttle knew when the group was sealed.

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -166,7 +167,8 @@ func TestWritesWhileCommitsHang(t *testing.T) {
 		if got := n.Stats()[1]; got.Throttled != 0 || got.Lag != time.Minute || got.Overdue != 59*time.Second {
 			t.Errorf("after a minute of light loads: %+v", got)
 		}
-		n.mustAdd(heavyLoad(tb, 1000, 30))
+		go n.mustAdd(heavyLoad(tb, 1000, 30))
+		synctest.Wait()
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		defer cancel()
 		if _, err := n.Add(ctx, heavyLoad(tb, 2000, 1)); !doriserr.Is(err, doriserr.NotAdmitted) {

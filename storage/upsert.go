@@ -196,7 +196,7 @@ func (u upserts) decide(e *Engine, rowsets []*pendingRowset, version int64, entr
 		return false, nil
 	}
 	if errors.Is(err, keyrun.ErrDamaged) && t.KeyDamage() != nil {
-		return false, nil // checkKeys reports it
+		return false, nil //nolint:nilerr // checkKeys reports it
 	}
 	if err != nil {
 		return false, fmt.Errorf("cannot publish version %d of tablet %d: %w", version, t.TabletID, err)

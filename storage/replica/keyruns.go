@@ -57,11 +57,14 @@ func (t *Replica) LoadKeyRuns(file func(path string, bytes int64)) error {
 	return err
 }
 
+// batchRows in one version make an index change to runs at once. Many tablets that each put so many entries into Pebble would stall it.
+const batchRows = 2048
+
 // PublishKeys begins a version of so many rows in the key index. An index that gets many rows changes to runs.
 func (t *Replica) PublishKeys(v pk.Version, rows int64) (*pk.Publish, error) {
 	t.mu.Lock()
 	t.indexedRows += rows
-	x, busy := t.index(t.indexGen), t.indexedRows >= t.env.Keys.RunRows
+	x, busy := t.index(t.indexGen), t.indexedRows >= t.env.Keys.RunRows || rows >= batchRows
 	t.mu.Unlock()
 	if x.Runs.Len() > 0 || !busy || !t.env.Keys.MayUseRuns() || t.Root.Full() {
 		return x.Publish(v)
