@@ -93,7 +93,7 @@ func (p *tablePart) lasts(err error) bool {
 	return errors.As(err, &sink.PartitionLimitError{})
 }
 
-// forgetOutcomes lets a retry decide anew: a create may have conflicted with a row that was never stored.
+// forgetOutcomes lets a retry decide again: a create may have conflicted with a row that was never stored.
 func (p *tablePart) forgetOutcomes() {
 	for _, i := range p.rows {
 		if row := &p.batch.Rows[i]; row.Outcome != 0 {

@@ -177,7 +177,7 @@ func (t *transcoder) scalar(f protoreflect.FieldDescriptor, token []byte) (ok bo
 // It leaves one with more digits than a double has.
 func (t *transcoder) asDouble(f protoreflect.FieldDescriptor, token []byte) bool {
 	if text := textOf(token); !bytes.ContainsAny(text, ".eE") {
-		x, _ := strconv.ParseFloat(string(text), 64) // what is no number differs from 0 below
+		x, _ := strconv.ParseFloat(string(text), 64) // after an error x is 0, which fails the comparison below
 		if string(text) != strconv.FormatFloat(x, 'f', -1, 64) && string(text) != strconv.FormatFloat(x, 'f', 0, 64) {
 			return false
 		}

@@ -21,7 +21,7 @@ func (b *Budget) Take(n int, what string) error {
 	return b.Err()
 }
 
-// Err is why nobody waits for the translation any more, or nil.
+// Err is why the statement was canceled, or nil.
 func (b *Budget) Err() error {
 	if b.Ended == nil {
 		return nil

@@ -19,7 +19,7 @@ const zeroDate = `^0[-0:. ]*$`
 
 var zeroDateRegexp = regexp.MustCompile(zeroDate)
 
-// IsZeroDate reports whether a text that is no date compares as one before all others.
+// IsZeroDate reports whether a text that is not a valid date compares as earlier than all dates.
 func IsZeroDate(text string) bool { return zeroDateRegexp.MatchString(text) }
 
 // comparedDate is parseTemporal for what is compared with a date.

@@ -90,7 +90,27 @@ func (t *Translator) Compare(l Value, op syntax.Op, r Value) (Value, error) {
 	if err != nil {
 		return Value{}, err
 	}
-	return Value{Node: comparisonOf(op, expr.SQL(comparisons[op], a.Node, b.Node), Coerced(l, a), Coerced(r, b)), Type: BoolType}, nil
+	form := comparisons[op]
+	if byOrder, ok := equalityByOrder[op]; ok && (b.Node.IsConstant() && truncated(a) || a.Node.IsConstant() && truncated(b)) {
+		form = byOrder
+	}
+	return Value{Node: comparisonOf(op, expr.SQL(form, a.Node, b.Node), Coerced(l, a), Coerced(r, b)), Type: BoolType}, nil
+}
+
+// The engine's optimizer makes date_trunc(x) = c false if c is not the start of a period, even where x is NULL.
+// It gets the other comparisons right.
+var equalityByOrder = map[syntax.Op]expr.Template{syntax.Equal: "($1 >= $2 AND $1 <= $2)", syntax.NotEqual: "($1 < $2 OR $1 > $2)"}
+
+// truncated reports whether the optimizer may reduce x to a call of date_trunc.
+func truncated(x Value) (found bool) {
+	if x.Type.Kind != value.DateTime || x.Node.Has(expr.Volatile) {
+		return false
+	}
+	x.Node.Walk(func(n *expr.Node) bool {
+		found = found || n.Kind == expr.Call && n.Name == "date_trunc"
+		return !found && n.Kind != expr.Compare
+	})
+	return found
 }
 
 func comparisonOf(op syntax.Op, body *expr.Node, args ...*expr.Node) *expr.Node {
