@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/moby/moby/api/types/container"
@@ -116,6 +116,9 @@ func (c *cluster) upgradeNext(s *survey) bool {
 	return len(left) == 1
 }
 
+// tooNew is how a build refuses a higher feature level, or the newer format of a directory.
+var tooNew = regexp.MustCompile(`start a newer (one|build)|this build reads formats up to`)
+
 // refused starts a node with the older build, which has to end by itself and to say why,
 // and then with the newer one again.
 func (c *cluster) refused(ctx context.Context, n *node) error {
@@ -137,7 +140,7 @@ func (c *cluster) refused(ctx context.Context, n *node) error {
 	if err != nil {
 		return err
 	}
-	if last := lastLines(log, 5); code == 0 || !strings.Contains(last, "start a newer one") {
+	if last := lastLines(log, 5); code == 0 || !tooNew.MatchString(last) {
 		return fmt.Errorf("it ended with code %d:\n%s", code, last)
 	}
 	n.id = newer
