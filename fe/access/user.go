@@ -96,6 +96,7 @@ func (u *User) Env() *translate.Env {
 		ViewCatalog:  u.Catalog,
 		ShowHidden:   u.Vars.Bool("show_hidden_columns"),
 		NoIndexes:    !u.Vars.Bool("enable_inverted_index_query"),
+		Shortcuts:    u.Vars.Bool("enable_scan_shortcuts"),
 	}
 }
 

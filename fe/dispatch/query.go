@@ -229,7 +229,7 @@ func (d *Dispatcher) RowCount(ctx context.Context, db, table string) (int64, err
 	if err != nil {
 		return 0, err
 	}
-	tr, err := translate.Select("SELECT count(*) FROM t", &translate.Env{Catalog: oneTableCatalog{t}, DB: db})
+	tr, err := translate.Select("SELECT count(*) FROM t", &translate.Env{Catalog: oneTableCatalog{t}, DB: db, Shortcuts: true})
 	if err != nil {
 		return 0, err
 	}

@@ -144,12 +144,23 @@ func profileOf(profiles []*bepb.FragmentProfile, fragment int32, backend int64) 
 		sum.BytesRead += p.BytesRead
 		sum.RowsReturned += p.RowsReturned
 		sum.BytesShipped += p.BytesShipped
+		sum.Partitions += p.Partitions
+		sum.PartitionsSkipped += p.PartitionsSkipped
+		sum.FilesSkipped += p.FilesSkipped
+		sum.RowGroups += p.RowGroups
+		sum.RowGroupsSkipped += p.RowGroupsSkipped
+		sum.InlineRowsets += p.InlineRowsets
+		sum.InlineRowsetsSkipped += p.InlineRowsetsSkipped
+		sum.EngineFiles += p.EngineFiles
+		sum.ShortcutSaved += p.ShortcutSaved
 		sum.QueuedUs, sum.ElapsedUs = max(sum.QueuedUs, p.QueuedUs), max(sum.ElapsedUs, p.ElapsedUs)
 	}
 	if sum.BackendId == 0 {
 		return ""
 	}
-	return fmt.Sprintf("  backend %d: RowsRead=%d, Files=%d, BytesRead=%d, RowsReturned=%d, BytesShipped=%d, QueueTime=%s, Time=%s",
+	return fmt.Sprintf("  backend %d: RowsRead=%d, Files=%d, BytesRead=%d, RowsReturned=%d, BytesShipped=%d, QueueTime=%s, Time=%s, "+
+		"Partitions=%d, PartitionsSkipped=%d, FilesSkipped=%d, RowGroups=%d, RowGroupsSkipped=%d, InlineRowsets=%d, InlineRowsetsSkipped=%d, EngineFiles=%d, ShortcutSaved=%d",
 		backend, sum.RowsRead, sum.Files, sum.BytesRead, sum.RowsReturned, sum.BytesShipped,
-		time.Duration(sum.QueuedUs)*time.Microsecond, time.Duration(sum.ElapsedUs)*time.Microsecond)
+		time.Duration(sum.QueuedUs)*time.Microsecond, time.Duration(sum.ElapsedUs)*time.Microsecond,
+		sum.Partitions, sum.PartitionsSkipped, sum.FilesSkipped, sum.RowGroups, sum.RowGroupsSkipped, sum.InlineRowsets, sum.InlineRowsetsSkipped, sum.EngineFiles, sum.ShortcutSaved)
 }

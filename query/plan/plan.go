@@ -160,6 +160,12 @@ func (r *reader) relation(i int, tablets []*tablet, at int64) *bepb.QueryTable {
 	if keys := foldKeys(ref.Table); keys != nil {
 		t.Keys = schema.ToPB(keys)
 	}
+	t.Plain = ref.Plain
+	for n, c := range ref.Columns {
+		if s, ok := ref.Domain[c]; ok && !ref.Plain {
+			t.Domains = append(t.Domains, schema.SetToPB(n, s))
+		}
+	}
 	for _, tb := range tablets {
 		t.Tablets = append(t.Tablets, tb.on(at))
 	}

@@ -4071,7 +4071,10 @@ type ScanTablet struct {
 	BackendId   int64                  `protobuf:"varint,4,opt,name=backend_id,json=backendId,proto3" json:"backend_id,omitempty"`
 	// alternatives says that another backend has the version as well: a backend
 	// that has not published it yet waits briefly and then says so.
-	Alternatives  bool `protobuf:"varint,5,opt,name=alternatives,proto3" json:"alternatives,omitempty"`
+	Alternatives bool `protobuf:"varint,5,opt,name=alternatives,proto3" json:"alternatives,omitempty"`
+	// With Shortcut.partitioned_by: the partition's keys are at least from_key, and below to_key.
+	FromKey       []byte `protobuf:"bytes,6,opt,name=from_key,json=fromKey,proto3" json:"from_key,omitempty"`
+	ToKey         []byte `protobuf:"bytes,7,opt,name=to_key,json=toKey,proto3" json:"to_key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4139,6 +4142,20 @@ func (x *ScanTablet) GetAlternatives() bool {
 		return x.Alternatives
 	}
 	return false
+}
+
+func (x *ScanTablet) GetFromKey() []byte {
+	if x != nil {
+		return x.FromKey
+	}
+	return nil
+}
+
+func (x *ScanTablet) GetToKey() []byte {
+	if x != nil {
+		return x.ToKey
+	}
+	return nil
 }
 
 type PinFilesRequest struct {
@@ -4550,7 +4567,12 @@ type QueryTable struct {
 	// Of an AGGREGATE KEY table, all key columns: the tablets give one row for each key.
 	Keys []*ColumnDesc `protobuf:"bytes,8,rep,name=keys,proto3" json:"keys,omitempty"`
 	// Rows that fail it need not be read. The statement leaves them out as well.
-	Words         *WordCondition `protobuf:"bytes,40,opt,name=words,proto3" json:"words,omitempty"`
+	Words *WordCondition `protobuf:"bytes,40,opt,name=words,proto3" json:"words,omitempty"`
+	// Nor need the rows with a value outside of these.
+	Domains  []*ColumnDomain `protobuf:"bytes,9,rep,name=domains,proto3" json:"domains,omitempty"`
+	Shortcut *Shortcut       `protobuf:"bytes,10,opt,name=shortcut,proto3" json:"shortcut,omitempty"`
+	// plain asks for a scan that reads all rows of the tablets in the simplest way.
+	Plain         bool `protobuf:"varint,11,opt,name=plain,proto3" json:"plain,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4641,6 +4663,417 @@ func (x *QueryTable) GetWords() *WordCondition {
 	return nil
 }
 
+func (x *QueryTable) GetDomains() []*ColumnDomain {
+	if x != nil {
+		return x.Domains
+	}
+	return nil
+}
+
+func (x *QueryTable) GetShortcut() *Shortcut {
+	if x != nil {
+		return x.Shortcut
+	}
+	return nil
+}
+
+func (x *QueryTable) GetPlain() bool {
+	if x != nil {
+		return x.Plain
+	}
+	return false
+}
+
+// ColumnDomain is a domain.Set. Here and in Shortcut, a column is an index in QueryTable.columns.
+type ColumnDomain struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Column int32                  `protobuf:"varint,1,opt,name=column,proto3" json:"column,omitempty"`
+	Null   bool                   `protobuf:"varint,2,opt,name=null,proto3" json:"null,omitempty"`
+	// The low and the high bound of each range: a byte with its domain.Side, and then its value.
+	Bounds        [][]byte `protobuf:"bytes,3,rep,name=bounds,proto3" json:"bounds,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ColumnDomain) Reset() {
+	*x = ColumnDomain{}
+	mi := &file_bepb_be_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ColumnDomain) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ColumnDomain) ProtoMessage() {}
+
+func (x *ColumnDomain) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ColumnDomain.ProtoReflect.Descriptor instead.
+func (*ColumnDomain) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *ColumnDomain) GetColumn() int32 {
+	if x != nil {
+		return x.Column
+	}
+	return 0
+}
+
+func (x *ColumnDomain) GetNull() bool {
+	if x != nil {
+		return x.Null
+	}
+	return false
+}
+
+func (x *ColumnDomain) GetBounds() [][]byte {
+	if x != nil {
+		return x.Bounds
+	}
+	return nil
+}
+
+// Shortcut says that fewer rows than those in the domains give the statement the same result.
+// It has either first or summary.
+type Shortcut struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// filter is empty if the domains are exact: all rows in them meet the statement's conditions.
+	// Otherwise it is a SELECT * of the relation's rows that do, which needs the columns in tested.
+	Filter  string     `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
+	Tested  []int32    `protobuf:"varint,2,rep,packed,name=tested,proto3" json:"tested,omitempty"`
+	First   *FirstRows `protobuf:"bytes,3,opt,name=first,proto3" json:"first,omitempty"`
+	Summary *Summary   `protobuf:"bytes,4,opt,name=summary,proto3" json:"summary,omitempty"`
+	// The first column of the keys in ScanTablet.
+	PartitionedBy *int32 `protobuf:"varint,5,opt,name=partitioned_by,json=partitionedBy,proto3,oneof" json:"partitioned_by,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Shortcut) Reset() {
+	*x = Shortcut{}
+	mi := &file_bepb_be_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Shortcut) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Shortcut) ProtoMessage() {}
+
+func (x *Shortcut) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Shortcut.ProtoReflect.Descriptor instead.
+func (*Shortcut) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *Shortcut) GetFilter() string {
+	if x != nil {
+		return x.Filter
+	}
+	return ""
+}
+
+func (x *Shortcut) GetTested() []int32 {
+	if x != nil {
+		return x.Tested
+	}
+	return nil
+}
+
+func (x *Shortcut) GetFirst() *FirstRows {
+	if x != nil {
+		return x.First
+	}
+	return nil
+}
+
+func (x *Shortcut) GetSummary() *Summary {
+	if x != nil {
+		return x.Summary
+	}
+	return nil
+}
+
+func (x *Shortcut) GetPartitionedBy() int32 {
+	if x != nil && x.PartitionedBy != nil {
+		return *x.PartitionedBy
+	}
+	return 0
+}
+
+// FirstRows says that only the first count rows matter, or with groups the rows of that many groups.
+type FirstRows struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Count  int64                  `protobuf:"varint,1,opt,name=count,proto3" json:"count,omitempty"`
+	Groups bool                   `protobuf:"varint,2,opt,name=groups,proto3" json:"groups,omitempty"`
+	// Without a column any rows will do.
+	Column     *int32 `protobuf:"varint,3,opt,name=column,proto3,oneof" json:"column,omitempty"`
+	Descending bool   `protobuf:"varint,4,opt,name=descending,proto3" json:"descending,omitempty"`
+	NullsFirst bool   `protobuf:"varint,5,opt,name=nulls_first,json=nullsFirst,proto3" json:"nulls_first,omitempty"`
+	// ties says that more sort keys follow.
+	Ties bool `protobuf:"varint,6,opt,name=ties,proto3" json:"ties,omitempty"`
+	// Set if the sort key is a function of the column. Two values in regular sort as their results
+	// do, provided that they are more than reach apart.
+	Regular       *ColumnDomain `protobuf:"bytes,7,opt,name=regular,proto3" json:"regular,omitempty"`
+	Reach         int64         `protobuf:"varint,8,opt,name=reach,proto3" json:"reach,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FirstRows) Reset() {
+	*x = FirstRows{}
+	mi := &file_bepb_be_proto_msgTypes[63]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FirstRows) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FirstRows) ProtoMessage() {}
+
+func (x *FirstRows) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[63]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FirstRows.ProtoReflect.Descriptor instead.
+func (*FirstRows) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{63}
+}
+
+func (x *FirstRows) GetCount() int64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *FirstRows) GetGroups() bool {
+	if x != nil {
+		return x.Groups
+	}
+	return false
+}
+
+func (x *FirstRows) GetColumn() int32 {
+	if x != nil && x.Column != nil {
+		return *x.Column
+	}
+	return 0
+}
+
+func (x *FirstRows) GetDescending() bool {
+	if x != nil {
+		return x.Descending
+	}
+	return false
+}
+
+func (x *FirstRows) GetNullsFirst() bool {
+	if x != nil {
+		return x.NullsFirst
+	}
+	return false
+}
+
+func (x *FirstRows) GetTies() bool {
+	if x != nil {
+		return x.Ties
+	}
+	return false
+}
+
+func (x *FirstRows) GetRegular() *ColumnDomain {
+	if x != nil {
+		return x.Regular
+	}
+	return nil
+}
+
+func (x *FirstRows) GetReach() int64 {
+	if x != nil {
+		return x.Reach
+	}
+	return 0
+}
+
+// Summary says that of the rows with equal keys only those with the extremes matter, or else any one.
+type Summary struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Keys     []int32                `protobuf:"varint,1,rep,packed,name=keys,proto3" json:"keys,omitempty"`
+	Extremes []*Extreme             `protobuf:"bytes,2,rep,name=extremes,proto3" json:"extremes,omitempty"`
+	// Set if the rows are counted too. The column is stored nowhere, and its default is 1: it says
+	// how many rows a row stands for. These must agree in which of the counted columns are NULL.
+	Weight  *int32  `protobuf:"varint,3,opt,name=weight,proto3,oneof" json:"weight,omitempty"`
+	Counted []int32 `protobuf:"varint,4,rep,packed,name=counted,proto3" json:"counted,omitempty"`
+	// whole_rows says that the statement reads all columns of the rows with the extremes.
+	WholeRows     bool `protobuf:"varint,5,opt,name=whole_rows,json=wholeRows,proto3" json:"whole_rows,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Summary) Reset() {
+	*x = Summary{}
+	mi := &file_bepb_be_proto_msgTypes[64]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Summary) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Summary) ProtoMessage() {}
+
+func (x *Summary) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[64]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Summary.ProtoReflect.Descriptor instead.
+func (*Summary) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{64}
+}
+
+func (x *Summary) GetKeys() []int32 {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
+func (x *Summary) GetExtremes() []*Extreme {
+	if x != nil {
+		return x.Extremes
+	}
+	return nil
+}
+
+func (x *Summary) GetWeight() int32 {
+	if x != nil && x.Weight != nil {
+		return *x.Weight
+	}
+	return 0
+}
+
+func (x *Summary) GetCounted() []int32 {
+	if x != nil {
+		return x.Counted
+	}
+	return nil
+}
+
+func (x *Summary) GetWholeRows() bool {
+	if x != nil {
+		return x.WholeRows
+	}
+	return false
+}
+
+// Extreme is the column result in the row with the least or greatest value of the column by,
+// among the rows in which neither is NULL.
+type Extreme struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Result        int32                  `protobuf:"varint,1,opt,name=result,proto3" json:"result,omitempty"`
+	By            int32                  `protobuf:"varint,2,opt,name=by,proto3" json:"by,omitempty"`
+	Greatest      bool                   `protobuf:"varint,3,opt,name=greatest,proto3" json:"greatest,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Extreme) Reset() {
+	*x = Extreme{}
+	mi := &file_bepb_be_proto_msgTypes[65]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Extreme) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Extreme) ProtoMessage() {}
+
+func (x *Extreme) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[65]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Extreme.ProtoReflect.Descriptor instead.
+func (*Extreme) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{65}
+}
+
+func (x *Extreme) GetResult() int32 {
+	if x != nil {
+		return x.Result
+	}
+	return 0
+}
+
+func (x *Extreme) GetBy() int32 {
+	if x != nil {
+		return x.By
+	}
+	return 0
+}
+
+func (x *Extreme) GetGreatest() bool {
+	if x != nil {
+		return x.Greatest
+	}
+	return false
+}
+
 // WordCondition is a fulltext.Condition.
 type WordCondition struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4655,7 +5088,7 @@ type WordCondition struct {
 
 func (x *WordCondition) Reset() {
 	*x = WordCondition{}
-	mi := &file_bepb_be_proto_msgTypes[61]
+	mi := &file_bepb_be_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4667,7 +5100,7 @@ func (x *WordCondition) String() string {
 func (*WordCondition) ProtoMessage() {}
 
 func (x *WordCondition) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[61]
+	mi := &file_bepb_be_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4680,7 +5113,7 @@ func (x *WordCondition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WordCondition.ProtoReflect.Descriptor instead.
 func (*WordCondition) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{61}
+	return file_bepb_be_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *WordCondition) GetColumn() int32 {
@@ -4730,7 +5163,7 @@ type SharedQuery struct {
 
 func (x *SharedQuery) Reset() {
 	*x = SharedQuery{}
-	mi := &file_bepb_be_proto_msgTypes[62]
+	mi := &file_bepb_be_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4742,7 +5175,7 @@ func (x *SharedQuery) String() string {
 func (*SharedQuery) ProtoMessage() {}
 
 func (x *SharedQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[62]
+	mi := &file_bepb_be_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4755,7 +5188,7 @@ func (x *SharedQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedQuery.ProtoReflect.Descriptor instead.
 func (*SharedQuery) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{62}
+	return file_bepb_be_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *SharedQuery) GetName() string {
@@ -4782,7 +5215,7 @@ type QueryPart struct {
 
 func (x *QueryPart) Reset() {
 	*x = QueryPart{}
-	mi := &file_bepb_be_proto_msgTypes[63]
+	mi := &file_bepb_be_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4794,7 +5227,7 @@ func (x *QueryPart) String() string {
 func (*QueryPart) ProtoMessage() {}
 
 func (x *QueryPart) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[63]
+	mi := &file_bepb_be_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4807,7 +5240,7 @@ func (x *QueryPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryPart.ProtoReflect.Descriptor instead.
 func (*QueryPart) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{63}
+	return file_bepb_be_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *QueryPart) GetBackendId() int64 {
@@ -4861,7 +5294,7 @@ type QueryRequest struct {
 
 func (x *QueryRequest) Reset() {
 	*x = QueryRequest{}
-	mi := &file_bepb_be_proto_msgTypes[64]
+	mi := &file_bepb_be_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4873,7 +5306,7 @@ func (x *QueryRequest) String() string {
 func (*QueryRequest) ProtoMessage() {}
 
 func (x *QueryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[64]
+	mi := &file_bepb_be_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4886,7 +5319,7 @@ func (x *QueryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryRequest.ProtoReflect.Descriptor instead.
 func (*QueryRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{64}
+	return file_bepb_be_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *QueryRequest) GetQueryId() string {
@@ -5019,7 +5452,7 @@ type FileScan struct {
 
 func (x *FileScan) Reset() {
 	*x = FileScan{}
-	mi := &file_bepb_be_proto_msgTypes[65]
+	mi := &file_bepb_be_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5031,7 +5464,7 @@ func (x *FileScan) String() string {
 func (*FileScan) ProtoMessage() {}
 
 func (x *FileScan) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[65]
+	mi := &file_bepb_be_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5044,7 +5477,7 @@ func (x *FileScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileScan.ProtoReflect.Descriptor instead.
 func (*FileScan) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{65}
+	return file_bepb_be_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *FileScan) GetFunction() string {
@@ -5106,7 +5539,7 @@ type Outfile struct {
 
 func (x *Outfile) Reset() {
 	*x = Outfile{}
-	mi := &file_bepb_be_proto_msgTypes[66]
+	mi := &file_bepb_be_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5118,7 +5551,7 @@ func (x *Outfile) String() string {
 func (*Outfile) ProtoMessage() {}
 
 func (x *Outfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[66]
+	mi := &file_bepb_be_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5131,7 +5564,7 @@ func (x *Outfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outfile.ProtoReflect.Descriptor instead.
 func (*Outfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{66}
+	return file_bepb_be_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Outfile) GetUri() string {
@@ -5184,7 +5617,7 @@ type QueryChunk struct {
 
 func (x *QueryChunk) Reset() {
 	*x = QueryChunk{}
-	mi := &file_bepb_be_proto_msgTypes[67]
+	mi := &file_bepb_be_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5196,7 +5629,7 @@ func (x *QueryChunk) String() string {
 func (*QueryChunk) ProtoMessage() {}
 
 func (x *QueryChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[67]
+	mi := &file_bepb_be_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5209,7 +5642,7 @@ func (x *QueryChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryChunk.ProtoReflect.Descriptor instead.
 func (*QueryChunk) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{67}
+	return file_bepb_be_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *QueryChunk) GetColumns() []*ColumnDesc {
@@ -5245,22 +5678,34 @@ type FragmentProfile struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Fragment  int32                  `protobuf:"varint,1,opt,name=fragment,proto3" json:"fragment,omitempty"`
 	BackendId int64                  `protobuf:"varint,2,opt,name=backend_id,json=backendId,proto3" json:"backend_id,omitempty"`
-	// What its tablets hold; bytes are those of the columns that it reads.
+	// What it has read of its tablets; bytes are those of the columns that it reads.
 	RowsRead     int64 `protobuf:"varint,3,opt,name=rows_read,json=rowsRead,proto3" json:"rows_read,omitempty"`
 	Files        int64 `protobuf:"varint,4,opt,name=files,proto3" json:"files,omitempty"`
 	BytesRead    int64 `protobuf:"varint,5,opt,name=bytes_read,json=bytesRead,proto3" json:"bytes_read,omitempty"`
 	RowsReturned int64 `protobuf:"varint,6,opt,name=rows_returned,json=rowsReturned,proto3" json:"rows_returned,omitempty"`
 	// bytes_shipped went between this backend and the one that asked it.
-	BytesShipped  int64 `protobuf:"varint,7,opt,name=bytes_shipped,json=bytesShipped,proto3" json:"bytes_shipped,omitempty"`
-	QueuedUs      int64 `protobuf:"varint,8,opt,name=queued_us,json=queuedUs,proto3" json:"queued_us,omitempty"`
-	ElapsedUs     int64 `protobuf:"varint,9,opt,name=elapsed_us,json=elapsedUs,proto3" json:"elapsed_us,omitempty"`
+	BytesShipped int64 `protobuf:"varint,7,opt,name=bytes_shipped,json=bytesShipped,proto3" json:"bytes_shipped,omitempty"`
+	QueuedUs     int64 `protobuf:"varint,8,opt,name=queued_us,json=queuedUs,proto3" json:"queued_us,omitempty"`
+	ElapsedUs    int64 `protobuf:"varint,9,opt,name=elapsed_us,json=elapsedUs,proto3" json:"elapsed_us,omitempty"`
+	// The tablets and row groups that a Shortcut kept from being read.
+	ShortcutSaved int64 `protobuf:"varint,10,opt,name=shortcut_saved,json=shortcutSaved,proto3" json:"shortcut_saved,omitempty"`
+	// What its scans have read, and what they have not.
+	Partitions           int64 `protobuf:"varint,11,opt,name=partitions,proto3" json:"partitions,omitempty"`
+	PartitionsSkipped    int64 `protobuf:"varint,12,opt,name=partitions_skipped,json=partitionsSkipped,proto3" json:"partitions_skipped,omitempty"`
+	FilesSkipped         int64 `protobuf:"varint,13,opt,name=files_skipped,json=filesSkipped,proto3" json:"files_skipped,omitempty"`
+	RowGroups            int64 `protobuf:"varint,14,opt,name=row_groups,json=rowGroups,proto3" json:"row_groups,omitempty"`
+	RowGroupsSkipped     int64 `protobuf:"varint,15,opt,name=row_groups_skipped,json=rowGroupsSkipped,proto3" json:"row_groups_skipped,omitempty"`
+	InlineRowsets        int64 `protobuf:"varint,16,opt,name=inline_rowsets,json=inlineRowsets,proto3" json:"inline_rowsets,omitempty"`
+	InlineRowsetsSkipped int64 `protobuf:"varint,17,opt,name=inline_rowsets_skipped,json=inlineRowsetsSkipped,proto3" json:"inline_rowsets_skipped,omitempty"`
+	// The files that DuckDB has read by itself.
+	EngineFiles   int64 `protobuf:"varint,18,opt,name=engine_files,json=engineFiles,proto3" json:"engine_files,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FragmentProfile) Reset() {
 	*x = FragmentProfile{}
-	mi := &file_bepb_be_proto_msgTypes[68]
+	mi := &file_bepb_be_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5272,7 +5717,7 @@ func (x *FragmentProfile) String() string {
 func (*FragmentProfile) ProtoMessage() {}
 
 func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[68]
+	mi := &file_bepb_be_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5285,7 +5730,7 @@ func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FragmentProfile.ProtoReflect.Descriptor instead.
 func (*FragmentProfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{68}
+	return file_bepb_be_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *FragmentProfile) GetFragment() int32 {
@@ -5351,6 +5796,69 @@ func (x *FragmentProfile) GetElapsedUs() int64 {
 	return 0
 }
 
+func (x *FragmentProfile) GetShortcutSaved() int64 {
+	if x != nil {
+		return x.ShortcutSaved
+	}
+	return 0
+}
+
+func (x *FragmentProfile) GetPartitions() int64 {
+	if x != nil {
+		return x.Partitions
+	}
+	return 0
+}
+
+func (x *FragmentProfile) GetPartitionsSkipped() int64 {
+	if x != nil {
+		return x.PartitionsSkipped
+	}
+	return 0
+}
+
+func (x *FragmentProfile) GetFilesSkipped() int64 {
+	if x != nil {
+		return x.FilesSkipped
+	}
+	return 0
+}
+
+func (x *FragmentProfile) GetRowGroups() int64 {
+	if x != nil {
+		return x.RowGroups
+	}
+	return 0
+}
+
+func (x *FragmentProfile) GetRowGroupsSkipped() int64 {
+	if x != nil {
+		return x.RowGroupsSkipped
+	}
+	return 0
+}
+
+func (x *FragmentProfile) GetInlineRowsets() int64 {
+	if x != nil {
+		return x.InlineRowsets
+	}
+	return 0
+}
+
+func (x *FragmentProfile) GetInlineRowsetsSkipped() int64 {
+	if x != nil {
+		return x.InlineRowsetsSkipped
+	}
+	return 0
+}
+
+func (x *FragmentProfile) GetEngineFiles() int64 {
+	if x != nil {
+		return x.EngineFiles
+	}
+	return 0
+}
+
 type SealRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	TableId int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
@@ -5364,7 +5872,7 @@ type SealRequest struct {
 
 func (x *SealRequest) Reset() {
 	*x = SealRequest{}
-	mi := &file_bepb_be_proto_msgTypes[69]
+	mi := &file_bepb_be_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5376,7 +5884,7 @@ func (x *SealRequest) String() string {
 func (*SealRequest) ProtoMessage() {}
 
 func (x *SealRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[69]
+	mi := &file_bepb_be_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5389,7 +5897,7 @@ func (x *SealRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealRequest.ProtoReflect.Descriptor instead.
 func (*SealRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{69}
+	return file_bepb_be_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *SealRequest) GetTableId() int64 {
@@ -5421,7 +5929,7 @@ type SealReply struct {
 
 func (x *SealReply) Reset() {
 	*x = SealReply{}
-	mi := &file_bepb_be_proto_msgTypes[70]
+	mi := &file_bepb_be_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5433,7 +5941,7 @@ func (x *SealReply) String() string {
 func (*SealReply) ProtoMessage() {}
 
 func (x *SealReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[70]
+	mi := &file_bepb_be_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5446,7 +5954,7 @@ func (x *SealReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealReply.ProtoReflect.Descriptor instead.
 func (*SealReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{70}
+	return file_bepb_be_proto_rawDescGZIP(), []int{75}
 }
 
 type AwaitCatalogRequest struct {
@@ -5458,7 +5966,7 @@ type AwaitCatalogRequest struct {
 
 func (x *AwaitCatalogRequest) Reset() {
 	*x = AwaitCatalogRequest{}
-	mi := &file_bepb_be_proto_msgTypes[71]
+	mi := &file_bepb_be_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5470,7 +5978,7 @@ func (x *AwaitCatalogRequest) String() string {
 func (*AwaitCatalogRequest) ProtoMessage() {}
 
 func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[71]
+	mi := &file_bepb_be_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5483,7 +5991,7 @@ func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogRequest.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{71}
+	return file_bepb_be_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *AwaitCatalogRequest) GetIndex() uint64 {
@@ -5501,7 +6009,7 @@ type AwaitCatalogReply struct {
 
 func (x *AwaitCatalogReply) Reset() {
 	*x = AwaitCatalogReply{}
-	mi := &file_bepb_be_proto_msgTypes[72]
+	mi := &file_bepb_be_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5513,7 +6021,7 @@ func (x *AwaitCatalogReply) String() string {
 func (*AwaitCatalogReply) ProtoMessage() {}
 
 func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[72]
+	mi := &file_bepb_be_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5526,7 +6034,7 @@ func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogReply.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{72}
+	return file_bepb_be_proto_rawDescGZIP(), []int{77}
 }
 
 type StatusRequest struct {
@@ -5539,7 +6047,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_bepb_be_proto_msgTypes[73]
+	mi := &file_bepb_be_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5551,7 +6059,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[73]
+	mi := &file_bepb_be_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5564,7 +6072,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{73}
+	return file_bepb_be_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *StatusRequest) GetTableIds() []int64 {
@@ -5588,7 +6096,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_bepb_be_proto_msgTypes[74]
+	mi := &file_bepb_be_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5600,7 +6108,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[74]
+	mi := &file_bepb_be_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5613,7 +6121,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{74}
+	return file_bepb_be_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *StatusReply) GetWals() map[int64]int64 {
@@ -5652,7 +6160,7 @@ type TableActivity struct {
 
 func (x *TableActivity) Reset() {
 	*x = TableActivity{}
-	mi := &file_bepb_be_proto_msgTypes[75]
+	mi := &file_bepb_be_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5664,7 +6172,7 @@ func (x *TableActivity) String() string {
 func (*TableActivity) ProtoMessage() {}
 
 func (x *TableActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[75]
+	mi := &file_bepb_be_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5677,7 +6185,7 @@ func (x *TableActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableActivity.ProtoReflect.Descriptor instead.
 func (*TableActivity) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{75}
+	return file_bepb_be_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *TableActivity) GetTableId() int64 {
@@ -5731,7 +6239,7 @@ type OpenGroup struct {
 
 func (x *OpenGroup) Reset() {
 	*x = OpenGroup{}
-	mi := &file_bepb_be_proto_msgTypes[76]
+	mi := &file_bepb_be_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5743,7 +6251,7 @@ func (x *OpenGroup) String() string {
 func (*OpenGroup) ProtoMessage() {}
 
 func (x *OpenGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[76]
+	mi := &file_bepb_be_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5756,7 +6264,7 @@ func (x *OpenGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenGroup.ProtoReflect.Descriptor instead.
 func (*OpenGroup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{76}
+	return file_bepb_be_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *OpenGroup) GetAsync() bool {
@@ -5821,7 +6329,7 @@ type LoadSecond struct {
 
 func (x *LoadSecond) Reset() {
 	*x = LoadSecond{}
-	mi := &file_bepb_be_proto_msgTypes[77]
+	mi := &file_bepb_be_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5833,7 +6341,7 @@ func (x *LoadSecond) String() string {
 func (*LoadSecond) ProtoMessage() {}
 
 func (x *LoadSecond) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[77]
+	mi := &file_bepb_be_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5846,7 +6354,7 @@ func (x *LoadSecond) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadSecond.ProtoReflect.Descriptor instead.
 func (*LoadSecond) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{77}
+	return file_bepb_be_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *LoadSecond) GetLoads() int64 {
@@ -5886,7 +6394,7 @@ type TrashRequest struct {
 
 func (x *TrashRequest) Reset() {
 	*x = TrashRequest{}
-	mi := &file_bepb_be_proto_msgTypes[78]
+	mi := &file_bepb_be_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5898,7 +6406,7 @@ func (x *TrashRequest) String() string {
 func (*TrashRequest) ProtoMessage() {}
 
 func (x *TrashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[78]
+	mi := &file_bepb_be_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5911,7 +6419,7 @@ func (x *TrashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashRequest.ProtoReflect.Descriptor instead.
 func (*TrashRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{78}
+	return file_bepb_be_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *TrashRequest) GetClean() bool {
@@ -5930,7 +6438,7 @@ type TrashReply struct {
 
 func (x *TrashReply) Reset() {
 	*x = TrashReply{}
-	mi := &file_bepb_be_proto_msgTypes[79]
+	mi := &file_bepb_be_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5942,7 +6450,7 @@ func (x *TrashReply) String() string {
 func (*TrashReply) ProtoMessage() {}
 
 func (x *TrashReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[79]
+	mi := &file_bepb_be_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5955,7 +6463,7 @@ func (x *TrashReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashReply.ProtoReflect.Descriptor instead.
 func (*TrashReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{79}
+	return file_bepb_be_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *TrashReply) GetRoots() []*RootTrash {
@@ -5977,7 +6485,7 @@ type RootTrash struct {
 
 func (x *RootTrash) Reset() {
 	*x = RootTrash{}
-	mi := &file_bepb_be_proto_msgTypes[80]
+	mi := &file_bepb_be_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5989,7 +6497,7 @@ func (x *RootTrash) String() string {
 func (*RootTrash) ProtoMessage() {}
 
 func (x *RootTrash) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[80]
+	mi := &file_bepb_be_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6002,7 +6510,7 @@ func (x *RootTrash) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootTrash.ProtoReflect.Descriptor instead.
 func (*RootTrash) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{80}
+	return file_bepb_be_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *RootTrash) GetPath() string {
@@ -6040,7 +6548,7 @@ type StreamLoadsRequest struct {
 
 func (x *StreamLoadsRequest) Reset() {
 	*x = StreamLoadsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[81]
+	mi := &file_bepb_be_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6052,7 +6560,7 @@ func (x *StreamLoadsRequest) String() string {
 func (*StreamLoadsRequest) ProtoMessage() {}
 
 func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[81]
+	mi := &file_bepb_be_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6065,7 +6573,7 @@ func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsRequest.ProtoReflect.Descriptor instead.
 func (*StreamLoadsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{81}
+	return file_bepb_be_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *StreamLoadsRequest) GetDb() string {
@@ -6098,7 +6606,7 @@ type StreamLoadsReply struct {
 
 func (x *StreamLoadsReply) Reset() {
 	*x = StreamLoadsReply{}
-	mi := &file_bepb_be_proto_msgTypes[82]
+	mi := &file_bepb_be_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6110,7 +6618,7 @@ func (x *StreamLoadsReply) String() string {
 func (*StreamLoadsReply) ProtoMessage() {}
 
 func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[82]
+	mi := &file_bepb_be_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6123,7 +6631,7 @@ func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsReply.ProtoReflect.Descriptor instead.
 func (*StreamLoadsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{82}
+	return file_bepb_be_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *StreamLoadsReply) GetRecords() []*StreamLoadRecord {
@@ -6161,7 +6669,7 @@ type StreamLoadRecord struct {
 
 func (x *StreamLoadRecord) Reset() {
 	*x = StreamLoadRecord{}
-	mi := &file_bepb_be_proto_msgTypes[83]
+	mi := &file_bepb_be_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6173,7 +6681,7 @@ func (x *StreamLoadRecord) String() string {
 func (*StreamLoadRecord) ProtoMessage() {}
 
 func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[83]
+	mi := &file_bepb_be_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6186,7 +6694,7 @@ func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadRecord.ProtoReflect.Descriptor instead.
 func (*StreamLoadRecord) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{83}
+	return file_bepb_be_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *StreamLoadRecord) GetLabel() string {
@@ -6329,7 +6837,7 @@ type MeasureTabletRequest struct {
 
 func (x *MeasureTabletRequest) Reset() {
 	*x = MeasureTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[84]
+	mi := &file_bepb_be_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6341,7 +6849,7 @@ func (x *MeasureTabletRequest) String() string {
 func (*MeasureTabletRequest) ProtoMessage() {}
 
 func (x *MeasureTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[84]
+	mi := &file_bepb_be_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6354,7 +6862,7 @@ func (x *MeasureTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeasureTabletRequest.ProtoReflect.Descriptor instead.
 func (*MeasureTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{84}
+	return file_bepb_be_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *MeasureTabletRequest) GetPartitionId() int64 {
@@ -6398,7 +6906,7 @@ type MeasureTabletReply struct {
 
 func (x *MeasureTabletReply) Reset() {
 	*x = MeasureTabletReply{}
-	mi := &file_bepb_be_proto_msgTypes[85]
+	mi := &file_bepb_be_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6410,7 +6918,7 @@ func (x *MeasureTabletReply) String() string {
 func (*MeasureTabletReply) ProtoMessage() {}
 
 func (x *MeasureTabletReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[85]
+	mi := &file_bepb_be_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6423,7 +6931,7 @@ func (x *MeasureTabletReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeasureTabletReply.ProtoReflect.Descriptor instead.
 func (*MeasureTabletReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{85}
+	return file_bepb_be_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *MeasureTabletReply) GetBytes() int64 {
@@ -6801,7 +7309,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\tfirst_key\x18\x05 \x01(\fR\bfirstKey\x12\x19\n" +
 	"\blast_key\x18\x06 \x01(\fR\alastKey\x12\x1b\n" +
 	"\tkeys_path\x18\a \x01(\tR\bkeysPath\x12 \n" +
-	"\vunpublished\x18\b \x01(\bR\vunpublished\"\xa9\x01\n" +
+	"\vunpublished\x18\b \x01(\bR\vunpublished\"\xdb\x01\n" +
 	"\n" +
 	"ScanTablet\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x1b\n" +
@@ -6809,7 +7317,9 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\aversion\x18\x03 \x01(\x03R\aversion\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x04 \x01(\x03R\tbackendId\x12\"\n" +
-	"\falternatives\x18\x05 \x01(\bR\falternatives\"\xba\x02\n" +
+	"\falternatives\x18\x05 \x01(\bR\falternatives\x12\x19\n" +
+	"\bfrom_key\x18\x06 \x01(\fR\afromKey\x12\x15\n" +
+	"\x06to_key\x18\a \x01(\fR\x05toKey\"\xba\x02\n" +
 	"\x0fPinFilesRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x19\n" +
 	"\btable_id\x18\x02 \x01(\x03R\atableId\x12\x16\n" +
@@ -6845,7 +7355,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\n" +
 	"LookupRows\x12\x16\n" +
 	"\x06blocks\x18\x01 \x01(\fR\x06blocks\x12\x1b\n" +
-	"\ttoo_large\x18\x02 \x01(\bR\btooLarge\"\xd1\x02\n" +
+	"\ttoo_large\x18\x02 \x01(\bR\btooLarge\"\xd1\x03\n" +
 	"\n" +
 	"QueryTable\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
@@ -6855,7 +7365,47 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x05parts\x18\a \x03(\v2\x17.dorisgo.bepb.QueryPartR\x05parts\x12\x16\n" +
 	"\x06blocks\x18\x06 \x03(\fR\x06blocks\x12,\n" +
 	"\x04keys\x18\b \x03(\v2\x18.dorisgo.bepb.ColumnDescR\x04keys\x121\n" +
-	"\x05words\x18( \x01(\v2\x1b.dorisgo.bepb.WordConditionR\x05wordsJ\x04\b\x05\x10\x06\"\x9e\x01\n" +
+	"\x05words\x18( \x01(\v2\x1b.dorisgo.bepb.WordConditionR\x05words\x124\n" +
+	"\adomains\x18\t \x03(\v2\x1a.dorisgo.bepb.ColumnDomainR\adomains\x122\n" +
+	"\bshortcut\x18\n" +
+	" \x01(\v2\x16.dorisgo.bepb.ShortcutR\bshortcut\x12\x14\n" +
+	"\x05plain\x18\v \x01(\bR\x05plainJ\x04\b\x05\x10\x06\"R\n" +
+	"\fColumnDomain\x12\x16\n" +
+	"\x06column\x18\x01 \x01(\x05R\x06column\x12\x12\n" +
+	"\x04null\x18\x02 \x01(\bR\x04null\x12\x16\n" +
+	"\x06bounds\x18\x03 \x03(\fR\x06bounds\"\xd9\x01\n" +
+	"\bShortcut\x12\x16\n" +
+	"\x06filter\x18\x01 \x01(\tR\x06filter\x12\x16\n" +
+	"\x06tested\x18\x02 \x03(\x05R\x06tested\x12-\n" +
+	"\x05first\x18\x03 \x01(\v2\x17.dorisgo.bepb.FirstRowsR\x05first\x12/\n" +
+	"\asummary\x18\x04 \x01(\v2\x15.dorisgo.bepb.SummaryR\asummary\x12*\n" +
+	"\x0epartitioned_by\x18\x05 \x01(\x05H\x00R\rpartitionedBy\x88\x01\x01B\x11\n" +
+	"\x0f_partitioned_by\"\x82\x02\n" +
+	"\tFirstRows\x12\x14\n" +
+	"\x05count\x18\x01 \x01(\x03R\x05count\x12\x16\n" +
+	"\x06groups\x18\x02 \x01(\bR\x06groups\x12\x1b\n" +
+	"\x06column\x18\x03 \x01(\x05H\x00R\x06column\x88\x01\x01\x12\x1e\n" +
+	"\n" +
+	"descending\x18\x04 \x01(\bR\n" +
+	"descending\x12\x1f\n" +
+	"\vnulls_first\x18\x05 \x01(\bR\n" +
+	"nullsFirst\x12\x12\n" +
+	"\x04ties\x18\x06 \x01(\bR\x04ties\x124\n" +
+	"\aregular\x18\a \x01(\v2\x1a.dorisgo.bepb.ColumnDomainR\aregular\x12\x14\n" +
+	"\x05reach\x18\b \x01(\x03R\x05reachB\t\n" +
+	"\a_column\"\xb1\x01\n" +
+	"\aSummary\x12\x12\n" +
+	"\x04keys\x18\x01 \x03(\x05R\x04keys\x121\n" +
+	"\bextremes\x18\x02 \x03(\v2\x15.dorisgo.bepb.ExtremeR\bextremes\x12\x1b\n" +
+	"\x06weight\x18\x03 \x01(\x05H\x00R\x06weight\x88\x01\x01\x12\x18\n" +
+	"\acounted\x18\x04 \x03(\x05R\acounted\x12\x1d\n" +
+	"\n" +
+	"whole_rows\x18\x05 \x01(\bR\twholeRowsB\t\n" +
+	"\a_weight\"M\n" +
+	"\aExtreme\x12\x16\n" +
+	"\x06result\x18\x01 \x01(\x05R\x06result\x12\x0e\n" +
+	"\x02by\x18\x02 \x01(\x05R\x02by\x12\x1a\n" +
+	"\bgreatest\x18\x03 \x01(\bR\bgreatest\"\x9e\x01\n" +
 	"\rWordCondition\x12\x16\n" +
 	"\x06column\x18\x01 \x01(\x05R\x06column\x12\x16\n" +
 	"\x06filter\x18\x02 \x01(\tR\x06filter\x12\x12\n" +
@@ -6915,7 +7465,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x05block\x18\x02 \x01(\fR\x05block\x129\n" +
 	"\bprofiles\x18\x0f \x03(\v2\x1d.dorisgo.bepb.FragmentProfileR\bprofiles\x12\x1d\n" +
 	"\n" +
-	"short_year\x18\x10 \x01(\tR\tshortYear\"\xa4\x02\n" +
+	"short_year\x18\x10 \x01(\tR\tshortYear\"\x8c\x05\n" +
 	"\x0fFragmentProfile\x12\x1a\n" +
 	"\bfragment\x18\x01 \x01(\x05R\bfragment\x12\x1d\n" +
 	"\n" +
@@ -6928,7 +7478,20 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\rbytes_shipped\x18\a \x01(\x03R\fbytesShipped\x12\x1b\n" +
 	"\tqueued_us\x18\b \x01(\x03R\bqueuedUs\x12\x1d\n" +
 	"\n" +
-	"elapsed_us\x18\t \x01(\x03R\telapsedUs\"Z\n" +
+	"elapsed_us\x18\t \x01(\x03R\telapsedUs\x12%\n" +
+	"\x0eshortcut_saved\x18\n" +
+	" \x01(\x03R\rshortcutSaved\x12\x1e\n" +
+	"\n" +
+	"partitions\x18\v \x01(\x03R\n" +
+	"partitions\x12-\n" +
+	"\x12partitions_skipped\x18\f \x01(\x03R\x11partitionsSkipped\x12#\n" +
+	"\rfiles_skipped\x18\r \x01(\x03R\ffilesSkipped\x12\x1d\n" +
+	"\n" +
+	"row_groups\x18\x0e \x01(\x03R\trowGroups\x12,\n" +
+	"\x12row_groups_skipped\x18\x0f \x01(\x03R\x10rowGroupsSkipped\x12%\n" +
+	"\x0einline_rowsets\x18\x10 \x01(\x03R\rinlineRowsets\x124\n" +
+	"\x16inline_rowsets_skipped\x18\x11 \x01(\x03R\x14inlineRowsetsSkipped\x12!\n" +
+	"\fengine_files\x18\x12 \x01(\x03R\vengineFiles\"Z\n" +
 	"\vSealRequest\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x03R\athrough\x12\x16\n" +
@@ -7064,7 +7627,7 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 }
 
 var file_bepb_be_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 93)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 98)
 var file_bepb_be_proto_goTypes = []any{
 	(SalvageRequest_Step)(0),       // 0: dorisgo.bepb.SalvageRequest.Step
 	(*LoadItem)(nil),               // 1: dorisgo.bepb.LoadItem
@@ -7128,51 +7691,56 @@ var file_bepb_be_proto_goTypes = []any{
 	(*LookupReply)(nil),            // 59: dorisgo.bepb.LookupReply
 	(*LookupRows)(nil),             // 60: dorisgo.bepb.LookupRows
 	(*QueryTable)(nil),             // 61: dorisgo.bepb.QueryTable
-	(*WordCondition)(nil),          // 62: dorisgo.bepb.WordCondition
-	(*SharedQuery)(nil),            // 63: dorisgo.bepb.SharedQuery
-	(*QueryPart)(nil),              // 64: dorisgo.bepb.QueryPart
-	(*QueryRequest)(nil),           // 65: dorisgo.bepb.QueryRequest
-	(*FileScan)(nil),               // 66: dorisgo.bepb.FileScan
-	(*Outfile)(nil),                // 67: dorisgo.bepb.Outfile
-	(*QueryChunk)(nil),             // 68: dorisgo.bepb.QueryChunk
-	(*FragmentProfile)(nil),        // 69: dorisgo.bepb.FragmentProfile
-	(*SealRequest)(nil),            // 70: dorisgo.bepb.SealRequest
-	(*SealReply)(nil),              // 71: dorisgo.bepb.SealReply
-	(*AwaitCatalogRequest)(nil),    // 72: dorisgo.bepb.AwaitCatalogRequest
-	(*AwaitCatalogReply)(nil),      // 73: dorisgo.bepb.AwaitCatalogReply
-	(*StatusRequest)(nil),          // 74: dorisgo.bepb.StatusRequest
-	(*StatusReply)(nil),            // 75: dorisgo.bepb.StatusReply
-	(*TableActivity)(nil),          // 76: dorisgo.bepb.TableActivity
-	(*OpenGroup)(nil),              // 77: dorisgo.bepb.OpenGroup
-	(*LoadSecond)(nil),             // 78: dorisgo.bepb.LoadSecond
-	(*TrashRequest)(nil),           // 79: dorisgo.bepb.TrashRequest
-	(*TrashReply)(nil),             // 80: dorisgo.bepb.TrashReply
-	(*RootTrash)(nil),              // 81: dorisgo.bepb.RootTrash
-	(*StreamLoadsRequest)(nil),     // 82: dorisgo.bepb.StreamLoadsRequest
-	(*StreamLoadsReply)(nil),       // 83: dorisgo.bepb.StreamLoadsReply
-	(*StreamLoadRecord)(nil),       // 84: dorisgo.bepb.StreamLoadRecord
-	(*MeasureTabletRequest)(nil),   // 85: dorisgo.bepb.MeasureTabletRequest
-	(*MeasureTabletReply)(nil),     // 86: dorisgo.bepb.MeasureTabletReply
-	nil,                            // 87: dorisgo.bepb.LoadDataHead.HeadersEntry
-	nil,                            // 88: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 89: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 90: dorisgo.bepb.PinFilesRequest.KnownEntry
-	nil,                            // 91: dorisgo.bepb.FileScan.PropertiesEntry
-	nil,                            // 92: dorisgo.bepb.Outfile.PropertiesEntry
-	nil,                            // 93: dorisgo.bepb.StatusReply.WalsEntry
-	(*RepositoryRequest)(nil),      // 94: dorisgo.bepb.RepositoryRequest
-	(*SaveTabletsRequest)(nil),     // 95: dorisgo.bepb.SaveTabletsRequest
-	(*RestoreTabletRequest)(nil),   // 96: dorisgo.bepb.RestoreTabletRequest
-	(*RenewFilesRequest)(nil),      // 97: dorisgo.bepb.RenewFilesRequest
-	(*CheckJobRequest)(nil),        // 98: dorisgo.bepb.CheckJobRequest
-	(*RoutineJob)(nil),             // 99: dorisgo.bepb.RoutineJob
-	(*RepositoryReply)(nil),        // 100: dorisgo.bepb.RepositoryReply
-	(*SavedTablet)(nil),            // 101: dorisgo.bepb.SavedTablet
-	(*RestoreTabletReply)(nil),     // 102: dorisgo.bepb.RestoreTabletReply
-	(*PinFilesReply)(nil),          // 103: dorisgo.bepb.PinFilesReply
-	(*RenewFilesReply)(nil),        // 104: dorisgo.bepb.RenewFilesReply
-	(*KafkaTopic)(nil),             // 105: dorisgo.bepb.KafkaTopic
-	(*TaskReport)(nil),             // 106: dorisgo.bepb.TaskReport
+	(*ColumnDomain)(nil),           // 62: dorisgo.bepb.ColumnDomain
+	(*Shortcut)(nil),               // 63: dorisgo.bepb.Shortcut
+	(*FirstRows)(nil),              // 64: dorisgo.bepb.FirstRows
+	(*Summary)(nil),                // 65: dorisgo.bepb.Summary
+	(*Extreme)(nil),                // 66: dorisgo.bepb.Extreme
+	(*WordCondition)(nil),          // 67: dorisgo.bepb.WordCondition
+	(*SharedQuery)(nil),            // 68: dorisgo.bepb.SharedQuery
+	(*QueryPart)(nil),              // 69: dorisgo.bepb.QueryPart
+	(*QueryRequest)(nil),           // 70: dorisgo.bepb.QueryRequest
+	(*FileScan)(nil),               // 71: dorisgo.bepb.FileScan
+	(*Outfile)(nil),                // 72: dorisgo.bepb.Outfile
+	(*QueryChunk)(nil),             // 73: dorisgo.bepb.QueryChunk
+	(*FragmentProfile)(nil),        // 74: dorisgo.bepb.FragmentProfile
+	(*SealRequest)(nil),            // 75: dorisgo.bepb.SealRequest
+	(*SealReply)(nil),              // 76: dorisgo.bepb.SealReply
+	(*AwaitCatalogRequest)(nil),    // 77: dorisgo.bepb.AwaitCatalogRequest
+	(*AwaitCatalogReply)(nil),      // 78: dorisgo.bepb.AwaitCatalogReply
+	(*StatusRequest)(nil),          // 79: dorisgo.bepb.StatusRequest
+	(*StatusReply)(nil),            // 80: dorisgo.bepb.StatusReply
+	(*TableActivity)(nil),          // 81: dorisgo.bepb.TableActivity
+	(*OpenGroup)(nil),              // 82: dorisgo.bepb.OpenGroup
+	(*LoadSecond)(nil),             // 83: dorisgo.bepb.LoadSecond
+	(*TrashRequest)(nil),           // 84: dorisgo.bepb.TrashRequest
+	(*TrashReply)(nil),             // 85: dorisgo.bepb.TrashReply
+	(*RootTrash)(nil),              // 86: dorisgo.bepb.RootTrash
+	(*StreamLoadsRequest)(nil),     // 87: dorisgo.bepb.StreamLoadsRequest
+	(*StreamLoadsReply)(nil),       // 88: dorisgo.bepb.StreamLoadsReply
+	(*StreamLoadRecord)(nil),       // 89: dorisgo.bepb.StreamLoadRecord
+	(*MeasureTabletRequest)(nil),   // 90: dorisgo.bepb.MeasureTabletRequest
+	(*MeasureTabletReply)(nil),     // 91: dorisgo.bepb.MeasureTabletReply
+	nil,                            // 92: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 93: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 94: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 95: dorisgo.bepb.PinFilesRequest.KnownEntry
+	nil,                            // 96: dorisgo.bepb.FileScan.PropertiesEntry
+	nil,                            // 97: dorisgo.bepb.Outfile.PropertiesEntry
+	nil,                            // 98: dorisgo.bepb.StatusReply.WalsEntry
+	(*RepositoryRequest)(nil),      // 99: dorisgo.bepb.RepositoryRequest
+	(*SaveTabletsRequest)(nil),     // 100: dorisgo.bepb.SaveTabletsRequest
+	(*RestoreTabletRequest)(nil),   // 101: dorisgo.bepb.RestoreTabletRequest
+	(*RenewFilesRequest)(nil),      // 102: dorisgo.bepb.RenewFilesRequest
+	(*CheckJobRequest)(nil),        // 103: dorisgo.bepb.CheckJobRequest
+	(*RoutineJob)(nil),             // 104: dorisgo.bepb.RoutineJob
+	(*RepositoryReply)(nil),        // 105: dorisgo.bepb.RepositoryReply
+	(*SavedTablet)(nil),            // 106: dorisgo.bepb.SavedTablet
+	(*RestoreTabletReply)(nil),     // 107: dorisgo.bepb.RestoreTabletReply
+	(*PinFilesReply)(nil),          // 108: dorisgo.bepb.PinFilesReply
+	(*RenewFilesReply)(nil),        // 109: dorisgo.bepb.RenewFilesReply
+	(*KafkaTopic)(nil),             // 110: dorisgo.bepb.KafkaTopic
+	(*TaskReport)(nil),             // 111: dorisgo.bepb.TaskReport
 }
 var file_bepb_be_proto_depIdxs = []int32{
 	19,  // 0: dorisgo.bepb.LoadItem.partial:type_name -> dorisgo.bepb.PartialUpdate
@@ -7180,17 +7748,17 @@ var file_bepb_be_proto_depIdxs = []int32{
 	2,   // 2: dorisgo.bepb.LoadItem.overwrite:type_name -> dorisgo.bepb.Overwrite
 	7,   // 3: dorisgo.bepb.GroupsReply.groups:type_name -> dorisgo.bepb.GroupProgress
 	9,   // 4: dorisgo.bepb.InsertRequest.job:type_name -> dorisgo.bepb.InsertJob
-	65,  // 5: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
+	70,  // 5: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
 	1,   // 6: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
 	4,   // 7: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
 	12,  // 8: dorisgo.bepb.DirectWriteRequest.head:type_name -> dorisgo.bepb.DirectHead
 	15,  // 9: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
-	87,  // 10: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	92,  // 10: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
 	17,  // 11: dorisgo.bepb.HasKeysRequest.measure:type_name -> dorisgo.bepb.ColumnDesc
 	17,  // 12: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	18,  // 13: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
 	26,  // 14: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	88,  // 15: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	93,  // 15: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
 	29,  // 16: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
 	33,  // 17: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
 	31,  // 18: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
@@ -7200,7 +7768,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	27,  // 22: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
 	36,  // 23: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
 	34,  // 24: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	89,  // 25: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	94,  // 25: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
 	35,  // 26: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
 	26,  // 27: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
 	34,  // 28: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
@@ -7210,7 +7778,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	53,  // 32: dorisgo.bepb.SalvageReply.lost:type_name -> dorisgo.bepb.LostRowset
 	17,  // 33: dorisgo.bepb.PinFilesRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	54,  // 34: dorisgo.bepb.PinFilesRequest.tablets:type_name -> dorisgo.bepb.ScanTablet
-	90,  // 35: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
+	95,  // 35: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
 	57,  // 36: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
 	17,  // 37: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
 	58,  // 38: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
@@ -7218,89 +7786,95 @@ var file_bepb_be_proto_depIdxs = []int32{
 	60,  // 40: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
 	17,  // 41: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
 	54,  // 42: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
-	64,  // 43: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
+	69,  // 43: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
 	17,  // 44: dorisgo.bepb.QueryTable.keys:type_name -> dorisgo.bepb.ColumnDesc
-	62,  // 45: dorisgo.bepb.QueryTable.words:type_name -> dorisgo.bepb.WordCondition
-	62,  // 46: dorisgo.bepb.WordCondition.operands:type_name -> dorisgo.bepb.WordCondition
-	65,  // 47: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
-	65,  // 48: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
-	63,  // 49: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
-	61,  // 50: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
-	17,  // 51: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
-	66,  // 52: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
-	67,  // 53: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
-	91,  // 54: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
-	17,  // 55: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	92,  // 56: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
-	17,  // 57: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
-	69,  // 58: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	93,  // 59: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	76,  // 60: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
-	78,  // 61: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
-	77,  // 62: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
-	81,  // 63: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
-	84,  // 64: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	24,  // 65: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	65,  // 66: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	74,  // 67: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	5,   // 68: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
-	72,  // 69: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
-	70,  // 70: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
-	39,  // 71: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	41,  // 72: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	45,  // 73: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	20,  // 74: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
-	22,  // 75: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
-	47,  // 76: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
-	85,  // 77: dorisgo.bepb.Backend.MeasureTablet:input_type -> dorisgo.bepb.MeasureTabletRequest
-	49,  // 78: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	51,  // 79: dorisgo.bepb.Backend.Salvage:input_type -> dorisgo.bepb.SalvageRequest
-	28,  // 80: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	94,  // 81: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
-	95,  // 82: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
-	96,  // 83: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
-	79,  // 84: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
-	82,  // 85: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	8,   // 86: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	14,  // 87: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	11,  // 88: dorisgo.bepb.Backend.DirectWrite:input_type -> dorisgo.bepb.DirectWriteRequest
-	55,  // 89: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
-	97,  // 90: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
-	98,  // 91: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
-	99,  // 92: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
-	25,  // 93: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	68,  // 94: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	75,  // 95: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	6,   // 96: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
-	73,  // 97: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
-	71,  // 98: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	40,  // 99: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	42,  // 100: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	46,  // 101: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	21,  // 102: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
-	23,  // 103: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
-	48,  // 104: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
-	86,  // 105: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
-	50,  // 106: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	52,  // 107: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
-	30,  // 108: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	100, // 109: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
-	101, // 110: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
-	102, // 111: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
-	80,  // 112: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
-	83,  // 113: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	10,  // 114: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	16,  // 115: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	13,  // 116: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
-	103, // 117: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
-	104, // 118: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
-	105, // 119: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
-	106, // 120: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
-	93,  // [93:121] is the sub-list for method output_type
-	65,  // [65:93] is the sub-list for method input_type
-	65,  // [65:65] is the sub-list for extension type_name
-	65,  // [65:65] is the sub-list for extension extendee
-	0,   // [0:65] is the sub-list for field type_name
+	67,  // 45: dorisgo.bepb.QueryTable.words:type_name -> dorisgo.bepb.WordCondition
+	62,  // 46: dorisgo.bepb.QueryTable.domains:type_name -> dorisgo.bepb.ColumnDomain
+	63,  // 47: dorisgo.bepb.QueryTable.shortcut:type_name -> dorisgo.bepb.Shortcut
+	64,  // 48: dorisgo.bepb.Shortcut.first:type_name -> dorisgo.bepb.FirstRows
+	65,  // 49: dorisgo.bepb.Shortcut.summary:type_name -> dorisgo.bepb.Summary
+	62,  // 50: dorisgo.bepb.FirstRows.regular:type_name -> dorisgo.bepb.ColumnDomain
+	66,  // 51: dorisgo.bepb.Summary.extremes:type_name -> dorisgo.bepb.Extreme
+	67,  // 52: dorisgo.bepb.WordCondition.operands:type_name -> dorisgo.bepb.WordCondition
+	70,  // 53: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
+	70,  // 54: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
+	68,  // 55: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
+	61,  // 56: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
+	17,  // 57: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
+	71,  // 58: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
+	72,  // 59: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
+	96,  // 60: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	17,  // 61: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
+	97,  // 62: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	17,  // 63: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
+	74,  // 64: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
+	98,  // 65: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	81,  // 66: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
+	83,  // 67: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
+	82,  // 68: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
+	86,  // 69: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
+	89,  // 70: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	24,  // 71: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
+	70,  // 72: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	79,  // 73: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	5,   // 74: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
+	77,  // 75: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
+	75,  // 76: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
+	39,  // 77: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	41,  // 78: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	45,  // 79: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	20,  // 80: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
+	22,  // 81: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
+	47,  // 82: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
+	90,  // 83: dorisgo.bepb.Backend.MeasureTablet:input_type -> dorisgo.bepb.MeasureTabletRequest
+	49,  // 84: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	51,  // 85: dorisgo.bepb.Backend.Salvage:input_type -> dorisgo.bepb.SalvageRequest
+	28,  // 86: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	99,  // 87: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
+	100, // 88: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
+	101, // 89: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
+	84,  // 90: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
+	87,  // 91: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	8,   // 92: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	14,  // 93: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	11,  // 94: dorisgo.bepb.Backend.DirectWrite:input_type -> dorisgo.bepb.DirectWriteRequest
+	55,  // 95: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
+	102, // 96: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
+	103, // 97: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
+	104, // 98: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
+	25,  // 99: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	73,  // 100: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	80,  // 101: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	6,   // 102: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
+	78,  // 103: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	76,  // 104: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	40,  // 105: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	42,  // 106: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	46,  // 107: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	21,  // 108: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
+	23,  // 109: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
+	48,  // 110: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
+	91,  // 111: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
+	50,  // 112: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	52,  // 113: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
+	30,  // 114: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	105, // 115: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
+	106, // 116: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
+	107, // 117: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
+	85,  // 118: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
+	88,  // 119: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	10,  // 120: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	16,  // 121: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	13,  // 122: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
+	108, // 123: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
+	109, // 124: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
+	110, // 125: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
+	111, // 126: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
+	99,  // [99:127] is the sub-list for method output_type
+	71,  // [71:99] is the sub-list for method input_type
+	71,  // [71:71] is the sub-list for extension type_name
+	71,  // [71:71] is the sub-list for extension extendee
+	0,   // [0:71] is the sub-list for field type_name
 }
 
 func init() { file_bepb_be_proto_init() }
@@ -7312,13 +7886,16 @@ func file_bepb_be_proto_init() {
 	file_bepb_files_proto_init()
 	file_bepb_routine_proto_init()
 	file_bepb_be_proto_msgTypes[16].OneofWrappers = []any{}
+	file_bepb_be_proto_msgTypes[62].OneofWrappers = []any{}
+	file_bepb_be_proto_msgTypes[63].OneofWrappers = []any{}
+	file_bepb_be_proto_msgTypes[64].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   93,
+			NumMessages:   98,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

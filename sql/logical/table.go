@@ -45,6 +45,8 @@ type TableRef struct {
 	// Domain has the values that its columns may have in the rows that SQL needs. In a table with
 	// a UNIQUE or AGGREGATE KEY, it is about the rows as they are after replacement or aggregation.
 	Domain domain.Columns
+	// Plain says that Domain only chooses tablets, of which all rows are then read.
+	Plain bool
 	// Words is what those rows have in their indexed texts, nil if nothing is known.
 	Words *fulltext.Condition
 	// Keeps is a guess at the share of the rows that Pushed leaves.
@@ -117,6 +119,7 @@ func (r *TableRef) finish(t *Tree) {
 	for _, f := range r.Filters {
 		r.Keeps *= selectivity(f)
 	}
+	r.Plain = !t.Shortcuts
 	if !t.NoIndexes {
 		r.Words = r.words()
 	}

@@ -21,9 +21,10 @@ type Tree struct {
 	Tables []*TableRef
 	// WholeDocuments keeps paths into VARIANTs from becoming columns, and NoIndexes scans from using word filters.
 	WholeDocuments, NoIndexes bool
-	// Zone is the session's, and Fold is that of translate.Env.
-	Zone *time.Location
-	Fold func(sql string) (*block.Block, error)
+	// Zone is the session's. Shortcuts and Fold are those of translate.Env.
+	Zone      *time.Location
+	Shortcuts bool
+	Fold      func(sql string) (*block.Block, error)
 
 	root *Query
 	// names counts the relations that have been named, subqueries those in other queries.

@@ -53,7 +53,7 @@ type binder struct {
 // newBinder has a budget for what becomes of root, which may be nil.
 func newBinder(env *Env, root syntax.Node) *binder {
 	budget := &expr.Budget{Bytes: budgetFor(root), Ended: env.Ended}
-	tree := &logical.Tree{Budget: budget, NoIndexes: env.NoIndexes, Zone: env.Now.Location(), Fold: env.Fold}
+	tree := &logical.Tree{Budget: budget, NoIndexes: env.NoIndexes, Shortcuts: env.Shortcuts, Zone: env.Now.Location(), Fold: env.Fold}
 	b := &binder{
 		budget: budget, tree: tree, rules: &function.Translator{Budget: budget, MemberColumn: tree.Member},
 		nodes: map[syntax.Expr]*expr.Node{}, aliased: map[*syntax.Column]bool{}, assigned: map[syntax.Expr]string{},

@@ -64,6 +64,8 @@ type Env struct {
 	ShowHidden bool
 	// NoIndexes makes scans read all row groups, whatever their word filters say.
 	NoIndexes bool
+	// Shortcuts lets the scan of a tablet leave out rows that the statement does not need.
+	Shortcuts bool
 	// RecursionDepth is how many iterations of WITH RECURSIVE may give rows; 0 for DefaultRecursionDepth.
 	RecursionDepth int64
 	// TopLevel says that the query is a statement of its own. It may then have a locking clause

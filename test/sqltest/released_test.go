@@ -30,10 +30,15 @@ const (
 	releasedLevel   = 3
 )
 
-// optional are the additions that need no feature level, each with the reason. A call stands for its fields too.
+// optional are the additions that need no feature level, each with the reason. A call or a message stands for its fields too.
 var optional = map[string]string{
 	"dorisgo.bepb.QueryRequest.filtered": "it only saves time",
 	"dorisgo.bepb.QueryRequest.unjoined": "it only saves time",
+	"dorisgo.bepb.QueryTable.domains":    "it only saves time",
+	"dorisgo.bepb.QueryTable.shortcut":   "it only saves time",
+	"dorisgo.bepb.ScanTablet.from_key":   "it only saves time",
+	"dorisgo.bepb.ScanTablet.to_key":     "it only saves time",
+	"dorisgo.bepb.QueryTable.plain":      "a backend without it has no other scan",
 	"dorisgo.bepb.Backend.MeasureTablet": "retention counts the tablets of a backend without it as nothing, and so removes less",
 	"dorisgo.bepb.DirectHead.sent_db":    "it serves only claims, which begin at feature level 4",
 }
@@ -83,7 +88,7 @@ func addFields(known map[string]bool, m protoreflect.MessageDescriptor) {
 		f := m.Fields().Get(i)
 		if name := string(f.FullName()); !known[name] {
 			known[name] = true
-			if f.Message() != nil && !f.IsMap() {
+			if f.Message() != nil && !f.IsMap() && (optional[name] == "" || *recordBackend) {
 				addFields(known, f.Message())
 			}
 		}
