@@ -224,6 +224,7 @@ type Properties struct {
 	TimeSeriesFileCount      int64
 	TimeSeriesTimeThresholdS int64
 	ColocateWith             string
+	SeriesKey                string  // the tags and then the time, as prop.JoinNames lists them
 	Dynamic                  Dynamic `wire:",omitzero"`
 	BadRows                  BadRows `wire:",omitzero"`
 }

@@ -54,8 +54,12 @@ import (
 //   - dynamic_partition.end may be 0, and backends may take table leases;
 //   - a frontend keeps the newest entries of its log in a file of their own;
 //   - backends keep large key indexes in runs, with storage format 2;
+//   - a table may have a series_key;
 //   - a routine load may read a change feed or tombstones (routine.SinceLevel4).
 var FeatureLevel = 4 + uint32(len(trial))
+
+// SeriesLevel is the feature level from which a table may have Properties.SeriesKey.
+const SeriesLevel = 4
 
 // trial is one byte in a build that stands for the next release in the chaos test: it knows
 // one level more, which brings nothing but commands that older builds cannot read. The
@@ -131,6 +135,9 @@ func (s *State) MayPropose(c Command) error {
 	}
 	if s.featureLevel < 4 && t != nil && t.Props.Dynamic.Unit != "" && t.Props.Dynamic.End == 0 {
 		return doriserr.New(doriserr.Unsupported, "dynamic_partition.end = 0 needs feature level 4, and this cluster is at %d: finish its upgrade", s.featureLevel)
+	}
+	if s.featureLevel < SeriesLevel && t != nil && t.Props.SeriesKey != "" {
+		return doriserr.New(doriserr.Unsupported, "series_key needs feature level %d, and this cluster is at %d: finish its upgrade", SeriesLevel, s.featureLevel)
 	}
 	if s.featureLevel < 3 && t != nil && t.Props.Dynamic.RetentionBytes != 0 {
 		return doriserr.New(doriserr.Unsupported, "partition.retention_bytes needs feature level 3, and this cluster is at %d: finish its upgrade", s.featureLevel)

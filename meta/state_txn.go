@@ -140,6 +140,9 @@ func (s *State) FirstMissing(partitionID, tabletID, backendID int64) int64 {
 	return s.book.Missing(partitionID, tabletID, backendID)
 }
 
+// AnyMissing reports whether some replica lacks a committed version. It walks all partitions.
+func (s *State) AnyMissing() bool { return s.book.AnyMissing() }
+
 // Clock is the FSM's time in milliseconds.
 func (s *State) Clock() int64 { return s.book.Clock() }
 

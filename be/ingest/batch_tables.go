@@ -128,13 +128,13 @@ func (p *tablePart) request(h *bepb.DirectHead, mostColumns int, claims bool) *f
 	}
 	r := &fepb.EnsureTableRequest{
 		User: h.User, Client: h.Client, Db: h.Db, Table: t.Name, Sent: t.Sent,
-		KeyColumns: int32(t.Layout.Key), Time: t.Layout.Time, Searched: t.Layout.Searched,
+		KeyColumns: int32(t.Layout.Key), Time: t.Layout.Time, Searched: t.Layout.Searched, Indexed: t.Layout.Indexed, Series: t.Layout.Series,
 	}
 	for i, c := range t.Columns {
 		if !used[i] {
 			continue
 		}
-		wanted := &fepb.WantedColumn{Name: p.Name(p.stored, i), Type: c.Type, Tag: c.Role == record.Tag}
+		wanted := &fepb.WantedColumn{Name: p.Name(p.stored, i), Type: c.Type, Tag: c.Role == record.Tag || slices.Contains(t.Layout.Tags, c.Name)}
 		if p.Unclaimed != nil {
 			wanted.Sent = p.Unclaimed[i]
 		}

@@ -16,6 +16,7 @@ import (
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/result"
 	"dorisgo/meta"
+	"dorisgo/meta/prop"
 	"dorisgo/rpc/fepb"
 	"dorisgo/value"
 )
@@ -126,7 +127,7 @@ func planFor(st *meta.State, r *fepb.EnsureTableRequest, l Limits) (p plan) {
 	case len(r.Columns) > l.MaxColumns:
 		return tooWide(r.Table, 0, len(r.Columns), l)
 	}
-	p.statements = append(p.statements, createTable(r))
+	p.statements = append(p.statements, createTable(r, r.Series && st.FeatureLevel() >= meta.SeriesLevel))
 	return p
 }
 
@@ -157,7 +158,11 @@ func planColumns(t *meta.Table, r *fepb.EnsureTableRequest, l Limits) plan {
 	case t.Rewrite != nil:
 		return plan{busy: true}
 	}
-	return plan{statements: []string{addColumns(r, t.Keys, missing)}, alters: true}
+	p := plan{statements: []string{addColumns(r, t.Keys, missing)}, alters: true}
+	if key, tags := prop.SplitNames(t.Props.SeriesKey), tagsOf(missing); key != nil && tags != nil {
+		p.statements = append(p.statements, setSeriesKey(r, slices.Insert(key, len(key)-1, tags...)))
+	}
+	return p
 }
 
 func (m *Maker) run(ctx context.Context, r *fepb.EnsureTableRequest, statements []string) error {

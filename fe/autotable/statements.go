@@ -6,6 +6,7 @@ import (
 	"unicode"
 
 	"dorisgo/meta"
+	"dorisgo/meta/prop"
 	"dorisgo/rpc/fepb"
 	"dorisgo/sql/token"
 )
@@ -14,15 +15,18 @@ import (
 const wordIndex = `, INDEX words (%s) USING INVERTED PROPERTIES ('parser' = 'unicode', 'stopwords' = 'none', ` +
 	`'char_filter_type' = 'char_replace', 'char_filter_pattern' = '.:')`
 
+// idIndex has the parser of a column without an index, so it changes no answer of MATCH.
+const idIndex = `, INDEX ids (%s) USING INVERTED PROPERTIES ('parser' = 'english')`
+
 const (
 	byDay = `DUPLICATE KEY(%s)%s AUTO PARTITION BY RANGE (date_trunc(%s, 'day')) () DISTRIBUTED BY RANDOM`
 	byKey = `UNIQUE KEY(%s)%s DISTRIBUTED BY HASH(%s)`
 )
 
 const newTable = `CREATE TABLE IF NOT EXISTS %s.%s (%s) %s BUCKETS AUTO ` +
-	`PROPERTIES ('group_commit_mode' = 'async_mode', 'group_commit_interval_ms' = 'auto', 'bad_rows_table' = 'true', 'estimate_partition_size' = '1G')`
+	`PROPERTIES ('group_commit_mode' = 'async_mode', 'group_commit_interval_ms' = 'auto', 'bad_rows_table' = 'true', 'estimate_partition_size' = '1G'%s)`
 
-// quoted and comment are the only ways by which a sender's text gets into a statement.
+// quoted, comment and seriesKey are the only ways by which a sender's text gets into a statement.
 func quoted(name string) string { return string(token.AppendName(nil, name)) }
 
 // comment shows the sender's name where SQL's differs. It has nothing that needs an escape.
@@ -43,7 +47,7 @@ func createDatabase(r *fepb.EnsureTableRequest) string {
 }
 
 // createTable makes a UNIQUE KEY table if the request names no column to partition by.
-func createTable(r *fepb.EnsureTableRequest) string {
+func createTable(r *fepb.EnsureTableRequest, series bool) string {
 	var columns, key []string
 	for i, c := range r.Columns {
 		columns = append(columns, quoted(c.Name)+" "+c.Type+comment(c.Name, c.Sent))
@@ -55,11 +59,18 @@ func createTable(r *fepb.EnsureTableRequest) string {
 	if r.Searched != "" {
 		definition += fmt.Sprintf(wordIndex, quoted(r.Searched))
 	}
+	if r.Indexed != "" {
+		definition += fmt.Sprintf(idIndex, quoted(r.Indexed))
+	}
+	properties := ""
+	if series {
+		properties = ", " + seriesKey(append(tagsOf(r.Columns), r.Time))
+	}
 	model, by := byDay, quoted(r.Time)
 	if r.Time == "" {
 		model, by = byKey, key[0]
 	}
-	return fmt.Sprintf(newTable, quoted(r.Db), quoted(r.Table), definition, fmt.Sprintf(model, strings.Join(key, ", "), comment(r.Table, r.Sent), by))
+	return fmt.Sprintf(newTable, quoted(r.Db), quoted(r.Table), definition, fmt.Sprintf(model, strings.Join(key, ", "), comment(r.Table, r.Sent), by), properties)
 }
 
 func addColumns(r *fepb.EnsureTableRequest, model meta.KeysType, columns []*fepb.WantedColumn) string {
@@ -73,4 +84,22 @@ func addColumns(r *fepb.EnsureTableRequest, model meta.KeysType, columns []*fepb
 		clauses[i] += comment(c.Name, c.Sent)
 	}
 	return fmt.Sprintf("ALTER TABLE %s.%s %s", quoted(r.Db), quoted(r.Table), strings.Join(clauses, ", "))
+}
+
+// tagsOf leaves out names with a backslash, whose meaning in a string depends on the global sql_mode.
+func tagsOf(columns []*fepb.WantedColumn) (names []string) {
+	for _, c := range columns {
+		if c.Tag && !strings.Contains(c.Name, `\`) {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}
+
+func seriesKey(names []string) string {
+	return "'series_key' = " + string(token.AppendString(nil, []byte(prop.JoinNames(names)), false))
+}
+
+func setSeriesKey(r *fepb.EnsureTableRequest, names []string) string {
+	return fmt.Sprintf("ALTER TABLE %s.%s SET (%s)", quoted(r.Db), quoted(r.Table), seriesKey(names))
 }

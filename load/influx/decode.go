@@ -21,7 +21,7 @@ import (
 
 // layout keeps every point. A key of the tags would make a repeated point replace the first, but
 // senders add tags, and the key of a table cannot grow without rewriting it.
-var layout = &record.Layout{Columns: []record.Column{{Name: "time", Type: "DATETIME(6) NOT NULL"}}, Key: 1, Time: "time"}
+var layout = &record.Layout{Columns: []record.Column{{Name: "time", Type: "DATETIME(6) NOT NULL"}}, Key: 1, Time: "time", Series: true}
 
 // Decode reads the body of a batch. Timestamps count in unit. A line without one gets now, cut to that unit.
 func Decode(b *record.Batch, unit time.Duration, now time.Time) error {

@@ -33,7 +33,10 @@ func metricsTable(kind string, own ...string) *table {
 		serviceColumn, timestampColumn, instanceColumn,
 		"metric_name VARCHAR(65533)", "metric_description STRING", "metric_unit STRING", "attributes VARIANT", "start_time DATETIME(6)",
 	}
-	return newTable("otel_metrics_"+kind, "", slices.Concat(first, own, []string{"resource_attributes VARIANT", "scope_name STRING", "scope_version STRING"})...)
+	t := newTable("otel_metrics_"+kind, "", slices.Concat(first, own, []string{"resource_attributes VARIANT", "scope_name STRING", "scope_version STRING"})...)
+	// service_instance_id is among the resource's attributes. As a tag it would go before the metric, which nearly every query names.
+	t.Series, t.Tags = true, []string{"service_name", "metric_name", "attributes", "resource_attributes"}
+	return t
 }
 
 var metrics = &Signal{

@@ -35,6 +35,9 @@ func newTable(name, searched string, columns ...string) *table {
 	for _, c := range columns {
 		name, typ, _ := strings.Cut(c, " ")
 		l.Columns = append(l.Columns, record.Column{Name: name, Type: typ})
+		if name == "trace_id" {
+			l.Indexed = name
+		}
 	}
 	return &table{[]byte(name), l}
 }

@@ -41,6 +41,12 @@ type Layout struct {
 	// Time names the column that chooses the partition. Searched names the one with an index
 	// of its words, if there is one.
 	Time, Searched string
+	// Indexed names a column of ids that rows are looked up by, if there is one.
+	Indexed string
+	// Series says that the rows are points of series. Tags names the columns that tell those apart,
+	// besides the ones with that Role.
+	Series bool
+	Tags   []string
 	// Documents says that the rows are those of _bulk, which may have an _id.
 	Documents bool
 }

@@ -161,6 +161,16 @@ func (b *Book) Missing(partitionID, tabletID, backendID int64) int64 {
 	return 0
 }
 
+// AnyMissing reports whether some replica lacks a committed version.
+func (b *Book) AnyMissing() bool {
+	for _, p := range b.parts {
+		if len(p.missing) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // at is the transaction of a version above base, nil if there is no such version yet.
 func (b *Book) at(p *partition, version int64) *Txn {
 	i := version - p.base - 1

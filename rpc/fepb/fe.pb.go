@@ -410,7 +410,10 @@ type EnsureTableRequest struct {
 	Time       string `protobuf:"bytes,7,opt,name=time,proto3" json:"time,omitempty"`
 	Searched   string `protobuf:"bytes,8,opt,name=searched,proto3" json:"searched,omitempty"`
 	// sent is the sender's name to claim the table for. Nothing is done if another name has it.
-	Sent          string `protobuf:"bytes,9,opt,name=sent,proto3" json:"sent,omitempty"`
+	Sent string `protobuf:"bytes,9,opt,name=sent,proto3" json:"sent,omitempty"`
+	// series gives a new table a series_key of its tags and its time. indexed names a column of ids, which gets an index.
+	Series        bool   `protobuf:"varint,10,opt,name=series,proto3" json:"series,omitempty"`
+	Indexed       string `protobuf:"bytes,11,opt,name=indexed,proto3" json:"indexed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -504,6 +507,20 @@ func (x *EnsureTableRequest) GetSearched() string {
 func (x *EnsureTableRequest) GetSent() string {
 	if x != nil {
 		return x.Sent
+	}
+	return ""
+}
+
+func (x *EnsureTableRequest) GetSeries() bool {
+	if x != nil {
+		return x.Series
+	}
+	return false
+}
+
+func (x *EnsureTableRequest) GetIndexed() string {
+	if x != nil {
+		return x.Indexed
 	}
 	return ""
 }
@@ -6016,7 +6033,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x14AddPartitionsRequest\x12\x18\n" +
 	"\acommand\x18\x01 \x01(\fR\acommand\"*\n" +
 	"\x12AddPartitionsReply\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"\x81\x02\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"\xb3\x02\n" +
 	"\x12EnsureTableRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
 	"\x06client\x18\x02 \x01(\tR\x06client\x12\x0e\n" +
@@ -6027,7 +6044,10 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"keyColumns\x12\x12\n" +
 	"\x04time\x18\a \x01(\tR\x04time\x12\x1a\n" +
 	"\bsearched\x18\b \x01(\tR\bsearched\x12\x12\n" +
-	"\x04sent\x18\t \x01(\tR\x04sent\"\\\n" +
+	"\x04sent\x18\t \x01(\tR\x04sent\x12\x16\n" +
+	"\x06series\x18\n" +
+	" \x01(\bR\x06series\x12\x18\n" +
+	"\aindexed\x18\v \x01(\tR\aindexed\"\\\n" +
 	"\fWantedColumn\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x12\n" +

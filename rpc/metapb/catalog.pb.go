@@ -901,10 +901,12 @@ type Properties struct {
 	TimeSeriesTimeThresholdS int64                  `protobuf:"varint,20,opt,name=time_series_time_threshold_s,json=timeSeriesTimeThresholdS,proto3" json:"time_series_time_threshold_s,omitempty"`
 	ColocateWith             string                 `protobuf:"bytes,21,opt,name=colocate_with,json=colocateWith,proto3" json:"colocate_with,omitempty"`
 	SequenceType             string                 `protobuf:"bytes,22,opt,name=sequence_type,json=sequenceType,proto3" json:"sequence_type,omitempty"`
-	Dynamic                  *Dynamic               `protobuf:"bytes,100,opt,name=dynamic,proto3" json:"dynamic,omitempty"`
-	BadRows                  *BadRows               `protobuf:"bytes,140,opt,name=bad_rows,json=badRows,proto3" json:"bad_rows,omitempty"`
-	unknownFields            protoimpl.UnknownFields
-	sizeCache                protoimpl.SizeCache
+	// From feature level 4 on.
+	SeriesKey     string   `protobuf:"bytes,31,opt,name=series_key,json=seriesKey,proto3" json:"series_key,omitempty"`
+	Dynamic       *Dynamic `protobuf:"bytes,100,opt,name=dynamic,proto3" json:"dynamic,omitempty"`
+	BadRows       *BadRows `protobuf:"bytes,140,opt,name=bad_rows,json=badRows,proto3" json:"bad_rows,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Properties) Reset() {
@@ -1108,6 +1110,13 @@ func (x *Properties) GetColocateWith() string {
 func (x *Properties) GetSequenceType() string {
 	if x != nil {
 		return x.SequenceType
+	}
+	return ""
+}
+
+func (x *Properties) GetSeriesKey() string {
+	if x != nil {
+		return x.SeriesKey
 	}
 	return ""
 }
@@ -3122,7 +3131,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\fDefaultValue\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x14\n" +
-	"\x05scale\x18\x03 \x01(\rR\x05scale\"\x8e\n" +
+	"\x05scale\x18\x03 \x01(\rR\x05scale\"\xad\n" +
 	"\n" +
 	"\n" +
 	"Properties\x12'\n" +
@@ -3152,7 +3161,9 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x16time_series_file_count\x18\x13 \x01(\x03R\x13timeSeriesFileCount\x12>\n" +
 	"\x1ctime_series_time_threshold_s\x18\x14 \x01(\x03R\x18timeSeriesTimeThresholdS\x12#\n" +
 	"\rcolocate_with\x18\x15 \x01(\tR\fcolocateWith\x12#\n" +
-	"\rsequence_type\x18\x16 \x01(\tR\fsequenceType\x121\n" +
+	"\rsequence_type\x18\x16 \x01(\tR\fsequenceType\x12\x1d\n" +
+	"\n" +
+	"series_key\x18\x1f \x01(\tR\tseriesKey\x121\n" +
 	"\adynamic\x18d \x01(\v2\x17.dorisgo.metapb.DynamicR\adynamic\x123\n" +
 	"\bbad_rows\x18\x8c\x01 \x01(\v2\x17.dorisgo.metapb.BadRowsR\abadRows\"k\n" +
 	"\aBadRows\x12\x12\n" +

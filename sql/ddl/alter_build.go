@@ -9,6 +9,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/meta/prop"
 	"dorisgo/value"
 )
 
@@ -45,6 +46,9 @@ func (a *AlterTable) Build(t *meta.Table, now time.Time) (def *meta.Table, warni
 	}
 	if keys == 0 && len(t.KeyColumns()) > 0 {
 		return nil, nil, analysis("No key column left. table[%s]", t.Name)
+	}
+	if _, err := prop.SeriesKey(&next); err != nil {
+		return nil, nil, err
 	}
 	next.Columns = append(next.Columns, t.Columns[len(t.Visible()):]...)
 	return &next, b.warnings(), b.model()
@@ -173,11 +177,14 @@ func editColumn(name string, edit func(*meta.Column)) change {
 
 func (b *builder) dropColumn(name string) error {
 	i, err := b.existing(name)
+	series := prop.SplitNames(b.t.Props.SeriesKey)
 	switch {
 	case err != nil:
 		return err
 	case b.t.Columns[i].Name == b.t.Sequence():
 		return analysis("Can not drop sequence column[%s]", name)
+	case len(series) > 0 && series[len(series)-1] == b.t.Columns[i].Name:
+		return analysis("cannot drop column %s, which is the time of series_key: change the property first", name)
 	case b.t.Columns[i].Key && b.t.Keys == meta.UniqueKeys:
 		return analysis("Can not drop key column in Unique data model table")
 	}
@@ -206,7 +213,7 @@ func (b *builder) renameColumn(from, to string) error {
 func (b *builder) replaceMentions(name string, with ...string) {
 	replace := func(names []string) (out []string) {
 		for _, n := range names {
-			if strings.EqualFold(strings.TrimSpace(n), name) {
+			if strings.EqualFold(n, name) {
 				out = append(out, with...)
 			} else {
 				out = append(out, n)
@@ -219,8 +226,15 @@ func (b *builder) replaceMentions(name string, with ...string) {
 	}
 	p := &b.t.Props
 	p.SequenceCol = strings.Join(replace([]string{p.SequenceCol}), "")
+	p.SeriesKey = prop.JoinNames(replace(prop.SplitNames(p.SeriesKey)))
 	for _, list := range []*string{&p.BloomFilterColumns, &p.RowStoreColumns} {
-		*list = strings.Join(replace(strings.Split(*list, ",")), ",")
+		names := strings.Split(*list, ",")
+		for i, n := range names {
+			if strings.EqualFold(strings.TrimSpace(n), name) {
+				names[i] = name
+			}
+		}
+		*list = strings.Join(replace(names), ",")
 	}
 }
 

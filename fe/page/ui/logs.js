@@ -47,7 +47,7 @@ export async function offer(relations) {
   if (begun || !tables.size || form.offsetParent === null) return;
   begun = true;
   /** @type {{outcomes: Outcome[]}} */
-  const {outcomes} = await api.run({sql: "SELECT table_schema, table_name FROM information_schema.statistics WHERE index_type = 'INVERTED' ORDER BY 1, 2 LIMIT 1"});
+  const {outcomes} = await api.run({sql: "SELECT table_schema, table_name FROM information_schema.statistics WHERE index_type = 'INVERTED' AND column_name != 'trace_id' ORDER BY 1, 2 LIMIT 1"});
   const [db, table] = outcomes[0].rows?.[0] ?? [];
   if (running) return; // the user was faster
   if (db && table && tables.has(fullName(db, table))) tableBox.value = fullName(db, table);
