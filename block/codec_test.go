@@ -137,6 +137,7 @@ func FuzzDecodeAppend(f *testing.F) {
 		for _, types := range shapes {
 			b := New(types)
 			rest, err := DecodeAppend(b, src)
+			checkDecodeColumns(t, src, b, err == nil)
 			if b.MemSize() > 4096+len(src)*rowsPerByte*20*len(types)*2 {
 				t.Fatalf("%d bytes made %d", len(src), b.MemSize())
 			}
@@ -156,6 +157,21 @@ func FuzzDecodeAppend(f *testing.F) {
 			b.Gather(b.SortPermutation([]int{0}))
 		}
 	})
+}
+
+// checkDecodeColumns decodes each column of src alone. If src is sound, whole has its rows.
+func checkDecodeColumns(t *testing.T, src []byte, whole *Block, sound bool) {
+	var cols []value.Column
+	for _, typ := range whole.Types() {
+		cols = append(cols, value.Column{Type: typ})
+	}
+	for i := range cols {
+		got, err := DecodeColumns(src, cols, []int{i})
+		want := &Block{cols: whole.cols[i : i+1], rows: whole.rows}
+		if sound && (err != nil || !bytes.Equal(AppendEncoded(nil, got[0]), AppendEncoded(nil, want))) {
+			t.Fatalf("column %d of %x differs when decoded alone: %v", i, src, err)
+		}
+	}
 }
 
 // TestFull: a column of 2 GiB refuses more by every way in. Its bytes

@@ -11,7 +11,7 @@ func (b *Block) Gather(idx []int32) *Block {
 	out := &Block{cols: make([]Column, len(b.cols)), rows: len(idx)}
 	for i := range b.cols {
 		out.cols[i].init(b.cols[i].typ)
-		out.cols[i].gather(&b.cols[i], idx)
+		out.cols[i].Gather(&b.cols[i], idx)
 	}
 	return out
 }
@@ -30,30 +30,15 @@ func (b *Block) Where(keep func(row int) bool) *Block {
 	return b.Gather(rows)
 }
 
-// gather appends the values of src named by idx to an empty column.
-func (c *Column) gather(src *Column, idx []int32) {
-	if c.width > 0 {
-		c.data = make([]byte, 0, len(idx)*c.width)
-	} else {
-		total := 0
-		for _, i := range idx {
-			total += int(src.offsets[i+1] - src.offsets[i])
-		}
-		c.data = make([]byte, 0, total)
-		c.offsets = slices.Grow(c.offsets, len(idx))
-	}
-	if src.nulls > 0 {
-		for _, i := range idx {
-			c.AppendFrom(src, int(i))
-		}
-		return
-	}
-	c.data = c.data[:len(idx)*c.width]
+// Gather fills an empty column with the values of src named by idx.
+func (c *Column) Gather(src *Column, idx []int32) {
+	c.data = room(c.data, len(idx)*c.width)[:len(idx)*c.width]
 	switch w := c.width; w {
 	case 0:
-		for _, i := range idx {
-			c.data = append(c.data, src.data[src.offsets[i]:src.offsets[i+1]]...)
-			c.offsets = append(c.offsets, int32(len(c.data)))
+		c.gatherTexts(src, idx)
+	case 1:
+		for n, i := range idx {
+			c.data[n] = src.data[i]
 		}
 	case 4:
 		for n, i := range idx {
@@ -72,7 +57,27 @@ func (c *Column) gather(src *Column, idx []int32) {
 			copy(c.data[n*w:], src.Raw(int(i)))
 		}
 	}
-	c.rows = len(idx)
+	if src.nulls == 0 {
+		c.rows = len(idx)
+		return
+	}
+	c.addRowsBy(len(idx), func(n int) bool { return src.IsNull(int(idx[n])) })
+}
+
+func (c *Column) gatherTexts(src *Column, idx []int32) {
+	total := 0
+	for _, i := range idx {
+		total += int(src.offsets[i+1] - src.offsets[i])
+	}
+	if !c.Fits(total) {
+		panic("block: a column of more than 2 GiB")
+	}
+	data, offsets := room(c.data, total), slices.Grow(c.offsets, len(idx))
+	for _, i := range idx {
+		data = appendFirst(data, src.data[src.offsets[i]:], int(src.offsets[i+1]-src.offsets[i]))
+		offsets = append(offsets, int32(len(data)))
+	}
+	c.data, c.offsets = data, offsets
 }
 
 // Buckets appends to dst the bucket, 0 to n-1, of every row by the hash of the
