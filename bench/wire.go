@@ -204,10 +204,11 @@ func lengthOf(p []byte) (n uint64, size int) {
 	if len(p) == 0 {
 		return 0, 0
 	}
-	switch size = map[byte]int{0xfc: 3, 0xfd: 4, 0xfe: 9}[p[0]]; {
-	case p[0] < 0xfb:
+	if p[0] < 0xfb {
 		return uint64(p[0]), 1
-	case size == 0 || len(p) < size:
+	}
+	size = map[byte]int{0xfc: 3, 0xfd: 4, 0xfe: 9}[p[0]]
+	if size == 0 || len(p) < size {
 		return 0, 0
 	}
 	for i, b := range p[1:size] {

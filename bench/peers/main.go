@@ -27,6 +27,8 @@ var (
 	only       = flag.String("only", "", "regular expression for the measurements to make")
 	list       = flag.Bool("list", false, "print the names of those measurements, and make none")
 	resultDir  = flag.String("result-dir", "bin/peers", "where to write result.csv and result.svg")
+	hosts      = flag.Int("hosts", 4000, "how many hosts report to the table of the dashboards")
+	hours      = flag.Int("hours", 12, "how many hours of their reports it has")
 )
 
 func main() {
@@ -46,22 +48,30 @@ func run(ctx context.Context) error {
 		return fmt.Errorf("-only: %w", err)
 	}
 	todo := slices.DeleteFunc(cells(tables), func(c cell) bool { return !wanted.MatchString(c.String()) })
+	viewed := slices.DeleteFunc(slices.Clone(sources), func(s *source) bool { return !wanted.MatchString(s.String()) })
 	switch {
-	case len(todo) == 0:
+	case len(todo)+len(viewed) == 0:
 		return fmt.Errorf("-only %s matches nothing: -list prints the names", *only)
 	case *duration <= 0:
 		return errors.New("-duration must be positive")
+	case *hosts < 8 || *hours < 1:
+		return errors.New("-hosts must be at least 8, and -hours at least 1")
 	case *list:
 		for _, c := range todo {
 			fmt.Println(c)
 		}
+		for _, s := range viewed {
+			fmt.Println(s)
+		}
 		return nil
+	case len(todo) == 0:
+		return compareDashboards(ctx, viewed, os.Stdout, os.Stderr)
 	}
 	if err := os.MkdirAll(*resultDir, 0o755); err != nil {
 		return err
 	}
 	report, err := compare(ctx, tables, todo, os.Stdout, os.Stderr)
-	return errors.Join(err, report.Err(), report.Save(*resultDir))
+	return errors.Join(err, report.Err(), report.Save(*resultDir), compareDashboards(ctx, viewed, os.Stdout, os.Stderr))
 }
 
 // compare prints what it has measured, also if ctx ends early. A server that cannot be installed is

@@ -44,6 +44,7 @@ func startQuestDB(commitMode string) starter {
 				return err
 			}
 		}
+		s.Target.HTTP = q.addr
 		s.Speak(q.addr, q, bench.Fields)
 		ready := func(ctx context.Context) error {
 			_, err := q.Version(ctx)

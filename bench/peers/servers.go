@@ -69,7 +69,8 @@ var (
 )
 
 const (
-	questDBJar          = "org.questdb:questdb:9.3.4"
+	questDBVersion      = "9.3.4"
+	questDBJar          = "org.questdb:questdb:" + questDBVersion
 	victoriaLogsPackage = "github.com/VictoriaMetrics/VictoriaLogs/app/victoria-logs@v1.52.2"
 )
 

@@ -1,0 +1,265 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"dorisgo/bench"
+	"dorisgo/internal/retry"
+)
+
+const (
+	// liveRate is how many rows a second arrive beside the last measurement.
+	liveRate = 50_000
+	// compared is how many answers of each panel must agree. No panel is asked less often.
+	compared  = 4
+	panelTime = 2 * time.Second
+	patience  = 5 * time.Minute
+)
+
+// dashboard is what was measured of one source. Times are medians in milliseconds.
+type dashboard struct {
+	name string
+	// times has one entry for each panel, and answers its first answers one after another.
+	times   []float64
+	answers [][][]string
+	// live is the time of the first panel beside writes, which reached liveRate rows a second.
+	live, liveRate     float64
+	loadRate, rowBytes float64
+}
+
+// compareDashboards measures one source after another, and prints those that did not fail.
+func compareDashboards(ctx context.Context, todo []*source, out, log io.Writer) (failures error) {
+	var done []*dashboard
+	for _, s := range todo {
+		if ctx.Err() != nil {
+			break
+		}
+		start := time.Now()
+		d, err := s.measure(ctx)
+		if err == nil && len(done) > 0 {
+			err = d.agrees(done[0])
+		}
+		if err != nil {
+			failures = errors.Join(failures, fmt.Errorf("%s: %w", s, err))
+			continue
+		}
+		done = append(done, d)
+		fmt.Fprintf(log, "%s, measured in %s: %.1f ms\n", s, time.Since(start).Round(time.Second), d.times)
+	}
+	if len(done) > 0 {
+		fmt.Fprintln(out, dashboardTable(done))
+	}
+	return errors.Join(failures, ctx.Err())
+}
+
+func (s *source) measure(ctx context.Context) (_ *dashboard, err error) {
+	who, err := s.install(ctx)
+	if err != nil {
+		return nil, err
+	}
+	c := &connection{source: s, web: http.Client{Transport: &http.Transport{DisableCompression: true}, Timeout: patience}}
+	c.server, err = who.Start(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, c.server.Stop()) }()
+	defer c.web.CloseIdleConnections()
+	if c.server.Target.Doris {
+		c.mysql, err = bench.Dial(ctx, c.server.Target.Login)
+		if err != nil {
+			return nil, err
+		}
+		defer c.mysql.Close()
+	}
+	d, f := &dashboard{name: s.name}, newFleet(*hosts, !s.csv)
+	if err := c.load(ctx, f, d); err != nil {
+		return nil, err
+	}
+	for i, p := range panels {
+		v := viewer{s.dialect, rand.New(rand.NewPCG(2, uint64(i))), *hosts}
+		median, answers, err := c.repeat(ctx, min(*duration, panelTime), func() string { return v.fill(p, 0, *hours*hour) })
+		if err != nil {
+			return nil, err
+		}
+		d.times, d.answers = append(d.times, median), append(d.answers, answers)
+	}
+	return d, c.watch(ctx, f, d)
+}
+
+// load fills the table, and leaves the server some time for its merges.
+func (c *connection) load(ctx context.Context, f *fleet, d *dashboard) error {
+	for _, sql := range c.setup {
+		if _, _, err := c.ask(ctx, c, sql); err != nil {
+			return err
+		}
+	}
+	var body []byte
+	start := time.Now()
+	for range *hours * hourlyReports {
+		body = f.appendReport(body)
+		if c.csv && f.reports%60 != 0 { // ClickHouse's manual asks for large batches
+			continue
+		}
+		if err := c.write(ctx, body); err != nil {
+			return err
+		}
+		body = body[:0]
+	}
+	if err := c.awaitRows(ctx, f); err != nil {
+		return err
+	}
+	rows := float64(*hosts * f.reports)
+	d.loadRate = rows / time.Since(start).Seconds()
+	retry.Sleep(ctx, min(*duration*2, 20*time.Second))
+	size, err := c.sum(ctx, c.size, c.sizeAt)
+	d.rowBytes = float64(size) / rows
+	return err
+}
+
+func (c *connection) sum(ctx context.Context, sql string, column int) (sum int, _ error) {
+	rows, _, err := c.ask(ctx, c, sql)
+	for _, r := range rows {
+		n, bad := strconv.Atoi(r[column])
+		sum, err = sum+n, errors.Join(err, bad)
+	}
+	return sum, err
+}
+
+// awaitRows waits until queries see all that was written.
+func (c *connection) awaitRows(ctx context.Context, f *fleet) error {
+	want, deadline := *hosts*f.reports, time.Now().Add(patience)
+	for now := range retry.NowAndEvery(ctx, 100*time.Millisecond) {
+		got, err := c.sum(ctx, "SELECT count(*) FROM cpu", 0)
+		if err != nil || got == want {
+			return err
+		}
+		if got > want || now.After(deadline) {
+			return fmt.Errorf("the table has %d rows, but %d were written", got, want)
+		}
+	}
+	return ctx.Err()
+}
+
+// repeat asks one query after another. Those of the first half warm up caches and Java's compiler, and do not count.
+func (c *connection) repeat(ctx context.Context, length time.Duration, next func() string) (median float64, answers [][]string, _ error) {
+	var times []time.Duration
+	for start := time.Now(); len(times) < compared || time.Since(start) < length; {
+		sql := next()
+		rows, took, err := c.ask(ctx, c, sql)
+		if err := errors.Join(err, ctx.Err()); err != nil {
+			return 0, nil, fmt.Errorf("%s: %w", sql, err)
+		}
+		if len(times) < compared {
+			answers = append(answers, rows...)
+		}
+		times = append(times, took)
+	}
+	times = slices.Sorted(slices.Values(times[len(times)/2:]))
+	return times[len(times)/2].Seconds() * 1000, answers, nil
+}
+
+// watch charts the newest hour of a host while the fleet goes on reporting.
+func (c *connection) watch(ctx context.Context, f *fleet, d *dashboard) error {
+	length, pause := min(*duration, 10*time.Second), time.Duration(*hosts)*time.Second/liveRate
+	var newest atomic.Int64
+	newest.Store(int64(f.reports * reportEvery))
+	var writer errgroup.Group
+	writer.Go(func() error {
+		var body []byte
+		for start, sent := time.Now(), 1; time.Since(start) < length; sent++ {
+			body = f.appendReport(body[:0])
+			if err := c.write(ctx, body); err != nil {
+				return err
+			}
+			newest.Add(reportEvery)
+			retry.Sleep(ctx, time.Duration(sent)*pause-time.Since(start))
+			d.liveRate = float64(*hosts*sent) / time.Since(start).Seconds()
+		}
+		return nil
+	})
+	v := viewer{c.dialect, rand.New(rand.NewPCG(3, 0)), *hosts}
+	median, _, err := c.repeat(ctx, length, func() string {
+		// Without a pause, most queries would fall into the moments when queries are fast.
+		retry.Sleep(ctx, time.Duration(v.rng.IntN(50))*time.Millisecond)
+		now := int(newest.Load())
+		return v.fill(panels[0], now-hour, now)
+	})
+	if err := errors.Join(err, writer.Wait()); err != nil {
+		return err
+	}
+	d.live = median
+	return c.awaitRows(ctx, f)
+}
+
+// agrees compares each value of the answers.
+func (d *dashboard) agrees(other *dashboard) error {
+	for i, got := range d.answers {
+		want := other.answers[i]
+		if len(got) != len(want) {
+			return fmt.Errorf("%s: %d rows, but %s has %d", panels[i].title, len(got), other.name, len(want))
+		}
+		for n := range got {
+			if !slices.EqualFunc(got[n], want[n], sameValue) {
+				return fmt.Errorf("%s: %q, but %s has %q", panels[i].title, got[n], other.name, want[n])
+			}
+		}
+	}
+	return nil
+}
+
+var plainTime = strings.NewReplacer("T", " ", ".000000", "", "Z", "")
+
+func sameValue(a, b string) bool {
+	x, errA := strconv.ParseFloat(a, 64)
+	y, errB := strconv.ParseFloat(b, 64)
+	if errA == nil && errB == nil {
+		return math.Abs(x-y) < 1e-9
+	}
+	return plainTime.Replace(a) == plainTime.Replace(b)
+}
+
+func (d *dashboard) geometricMean() float64 {
+	sum := 0.0
+	for _, ms := range d.times {
+		sum += math.Log(ms)
+	}
+	return math.Exp(sum / float64(len(d.times)))
+}
+
+func dashboardTable(all []*dashboard) string {
+	head := []string{fmt.Sprintf("%s rows of %s hosts, median ms", bench.Figure(float64(*hosts**hours*hourlyReports)), bench.Figure(float64(*hosts)))}
+	for _, d := range all {
+		head = append(head, d.name)
+	}
+	text := row(head) + "|---|" + strings.Repeat("--:|", len(all)) + "\n"
+	add := func(title string, figure func(*dashboard) float64) {
+		cells := []string{title}
+		for _, d := range all {
+			cells = append(cells, bench.Figure(figure(d)))
+		}
+		text += row(cells)
+	}
+	for i, p := range panels {
+		add(p.title, func(d *dashboard) float64 { return d.times[i] })
+	}
+	add("**geometric mean**", (*dashboard).geometricMean)
+	add(all[0].name+"'s mean divided by it", func(d *dashboard) float64 { return all[0].geometricMean() / d.geometricMean() })
+	add("one host, newest hour, beside writes", func(d *dashboard) float64 { return d.live })
+	add("rows/s of those writes", func(d *dashboard) float64 { return d.liveRate })
+	add("rows/s of the load, one client", func(d *dashboard) float64 { return d.loadRate })
+	add("bytes a row", func(d *dashboard) float64 { return d.rowBytes })
+	return text
+}
