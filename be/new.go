@@ -114,7 +114,7 @@ func config(c *conf.BE, mem memory, roots, wals []string) Config {
 			InlineLimitBytes: c.InlineLimit.Get(), FlushRowsets: c.FlushRowsets.Int(), FlushBytes: c.FlushBytes.Get(),
 			CompactMinFiles: c.CompactFiles.Int(), CompactMaxBytes: c.CompactBytes.Get(), MaxVersions: c.MaxVersions.Int(),
 			MinFreeBytes: c.FloodLeft.Get(), FullPercent: c.FloodPercent.Int(), BallastBytes: c.Ballast.Get(), TrashExpire: cmp.Or(c.TrashSeconds.Seconds(), -1),
-			CacheBytes: mem.cache, MaxPublishes: mem.publishes(), RowsetMemory: mem.part(8),
+			CacheBytes: mem.cache, MaxPublishes: mem.publishes(), RowsetMemory: mem.part(8), DeadRowsMemory: mem.part(16),
 		},
 		Duck: duck.Options{
 			Dirs: roots, TempDir: spill, MemoryLimitBytes: mem.query, Threads: threads, MaxConcurrent: c.QueryNum.Int(),

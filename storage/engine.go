@@ -16,6 +16,7 @@ import (
 	"dorisgo/storage/record"
 	"dorisgo/storage/repair"
 	"dorisgo/storage/replica"
+	"dorisgo/storage/rowio"
 )
 
 // Engine is the storage of one BE. All methods may be called at the same time.
@@ -28,6 +29,7 @@ type Engine struct {
 	env   replica.Env
 	cache *pebble.Cache
 	roots disk.Set
+	dead  rowio.DeadCache
 
 	tablets tabletSet
 	trash   trashCollector
@@ -106,6 +108,7 @@ func newEngine(opts Options) *Engine {
 	}
 	e.tablets = tabletSet{env: &e.env, byID: map[int64]*replica.Replica{}, removed: map[int64]map[int64]int64{}, lost: map[int64]lostTablet{}}
 	e.trash.e = e
+	e.dead.Limit = opts.DeadRowsMemory
 	e.compact = compaction.NewScheduler(backlogs{e}, opts.MaxVersions, opts.Logger)
 	e.throttle = compaction.Throttle{
 		Tablets: backlogs{e}, FlushRowsets: opts.FlushRowsets, MaxRowsets: opts.MaxVersions,

@@ -201,7 +201,7 @@ func snapshotRows(ctx context.Context, fs vfs.FS, s *storage.Snapshot) ([]int64,
 		return nil, fmt.Errorf("%d rows, not %d", len(out), s.Rows())
 	}
 	slices.Sort(out)
-	return out, nil
+	return out, checkPositions(ctx, fs, s)
 }
 
 // liveRows leaves out the dead ones of a file's rows.

@@ -103,6 +103,8 @@ type Options struct {
 	StaleSweep time.Duration
 	// RowsetMemory is for the records of rowsets until then. SlowDown paces the writes to fit; 0 is no limit.
 	RowsetMemory int64
+	// DeadRowsMemory is for what queries have learned about the dead rows of UNIQUE tablets; default 64 MiB.
+	DeadRowsMemory int64
 	// TrashExpire is trash_file_expire_time_sec; default 3 days, negative for
 	// at once.
 	TrashExpire time.Duration
@@ -151,6 +153,7 @@ func (o Options) withDefaults() (Options, error) {
 	setDefault(&o.MinFreeBytes, 1<<30)
 	setDefault(&o.FullPercent, 90)
 	setDefault(&o.CacheBytes, 32<<20)
+	setDefault(&o.DeadRowsMemory, 64<<20)
 	setDefault(&o.MemTableBytes, o.memTableBytes())
 	setDefault(&o.FlushRowsets, 256)
 	setDefault(&o.FlushBytes, 8<<20)

@@ -60,6 +60,7 @@ func (e *Engine) RebuildIndex(ctx context.Context, tabletID int64) (err error) {
 		err = corrupt("it is no longer known which of its rows were replaced or deleted")
 	}
 	if err == nil {
+		e.dead.Forget(t.Store)
 		err = part.resume(t, loss.Resume)
 	}
 	if err != nil {

@@ -29,7 +29,7 @@ func (e *Engine) Scrub(ctx context.Context, tabletID int64) error {
 	if rec := t.Record(); !t.Unique() || rec.Hole != 0 || rec.Dropped() || rec.Cloned > published {
 		return nil
 	}
-	s, err := e.Snapshot(ctx, t.PartitionID, tabletID, published)
+	s, err := e.uncachedSnapshot(ctx, t.PartitionID, tabletID, published)
 	if err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func (e *Engine) Checksum(ctx context.Context, partitionID, tabletID, replicaID,
 	if t := e.tablets.get(tabletID); t != nil && !t.Record().Is(replicaID) {
 		return out, errOtherReplica(tabletID, replicaID)
 	}
-	s, err := e.Snapshot(ctx, partitionID, tabletID, version)
+	s, err := e.uncachedSnapshot(ctx, partitionID, tabletID, version)
 	if err != nil {
 		return out, err
 	}

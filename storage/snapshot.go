@@ -26,11 +26,20 @@ type Snapshot struct {
 // doriserr.VersionGone that it cannot be read any more, so that the query is
 // planned again. A tablet that never had rows here is empty.
 func (e *Engine) Snapshot(ctx context.Context, partitionID, tabletID, version int64) (*Snapshot, error) {
+	return e.snapshot(ctx, partitionID, tabletID, version, e.dead.Live)
+}
+
+// uncachedSnapshot is Snapshot for checks, which have to read the stored delete marks.
+func (e *Engine) uncachedSnapshot(ctx context.Context, partitionID, tabletID, version int64) (*Snapshot, error) {
+	return e.snapshot(ctx, partitionID, tabletID, version, (*rowio.Reader).Live)
+}
+
+func (e *Engine) snapshot(ctx context.Context, partitionID, tabletID, version int64, findDead func(*rowio.Reader) (*rowio.Live, error)) (*Snapshot, error) {
 	t, v, err := e.view(ctx, partitionID, tabletID, version)
 	if err != nil {
 		return nil, err
 	}
-	live, err := v.Live()
+	live, err := findDead(&v.Reader)
 	if err != nil {
 		return nil, errors.Join(err, v.Close())
 	}

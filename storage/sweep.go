@@ -16,6 +16,7 @@ const sweepInterval = 30 * time.Second
 func (e *Engine) runSweep(ctx context.Context) error {
 	for retry.Sleep(ctx, sweepInterval) {
 		e.env.Keys.Cache.CloseIdle()
+		e.dead.Age()
 		if e.roots.WritesWait() {
 			continue
 		}

@@ -160,6 +160,7 @@ func uniqueModel(t *testing.T, seed uint64) {
 		if seed >= firstPartial && i == 0 {
 			r.o.FlushMaxBytes = 100 // it completes a rowset in several steps
 		}
+		r.o.DeadRowsMemory = []int64{0, 8 << 10, 0, 1}[(int(seed)+i)%4]
 		r.runs = (seed/2+uint64(i))%3 > 0
 		pair[i] = r.start()
 		defer r.stop()

@@ -3,6 +3,7 @@ package duck
 import (
 	"context"
 	"os"
+	"sync/atomic"
 	"time"
 
 	bindings "github.com/duckdb/duckdb-go-bindings"
@@ -22,12 +23,19 @@ type conn struct {
 	watched []watchedFile
 	// lastQuery is the statement whose result is being fetched.
 	lastQuery string
+	// offers are the names that it has offered.
+	offers []string
+	// feedErr is the first error of a feed, which the engine cannot carry.
+	feedErr atomic.Pointer[error]
 }
 
 func (c *conn) close() {
 	key := c.key()
 	mapping.Disconnect(&c.raw)
 	shortYears.Delete(key)
+	for _, name := range c.offers {
+		offers.Delete(offerKey{key, name})
+	}
 	for _, path := range c.hotFiles {
 		os.Remove(path)
 	}
@@ -75,6 +83,9 @@ func (c *conn) call(ctx context.Context, fn func() error) error {
 	if err != nil {
 		if cause := ended(ctx); cause != nil {
 			return cause
+		}
+		if cause := c.feedErr.Load(); cause != nil {
+			return *cause
 		}
 	}
 	return err

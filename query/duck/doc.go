@@ -6,12 +6,10 @@
 //
 // What the package guarantees, each with a test:
 //
-//   - A relation belongs to one query. Hot rows are copied into a TEMP table of
-//     the query's own connection, so they may be scanned as often as the query
-//     likes (self-joins), are seen by no other query, and are never read after
-//     their memory was given back (TestHotRowsSelfJoin, TestConcurrentQueries).
-//     An Arrow view has none of these three properties, which is why the
-//     package fills DuckDB's vectors directly from block vectors instead.
+//   - A relation belongs to one query. Its rows in Go's memory are fed to the query's own
+//     connection, or copied into a TEMP table there. So they may be scanned as often as the
+//     query likes (self-joins), are seen by no other query, and are never read after
+//     Rows.Close (TestHotRowsSelfJoin, TestConcurrentQueries, TestFeed).
 //   - Spill files and files of hot rows are private to an instance and go with it, or
 //     with RemoveLeftovers after a crash (TestInstancesSpillApart, TestHotFile).
 //   - Every value of every type comes back bit for bit, through TEMP tables,

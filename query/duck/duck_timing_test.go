@@ -63,3 +63,20 @@ func BenchmarkPrepared(b *testing.B) {
 		})
 	}
 }
+
+// BenchmarkSmallQuery measures little but the fixed cost of a statement.
+func BenchmarkSmallQuery(b *testing.B) {
+	d, _ := open(b)
+	rows := strings2(360, func(i int) (int64, string) { return int64(i), "host" })
+	for name, sql := range map[string]string{
+		"chart":  "SELECT k // 6 AS b, max(k) FROM t WHERE s IN ('host') AND k >= 0 AND k < 1000 GROUP BY b ORDER BY b",
+		"newest": "SELECT k FROM t WHERE s IN ('host') ORDER BY k DESC LIMIT 1",
+	} {
+		q := &Query{SQL: sql, Filtered: true, Unjoined: true, Tables: []TableInput{{Name: "t", Columns: keyed, Blocks: []*block.Block{rows}}}}
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				mustAll(b, d, q)
+			}
+		})
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"math"
 	"strings"
 
 	"dorisgo/block"
@@ -54,3 +55,34 @@ func selectExported(cols []value.Column) string {
 	}
 	return "SELECT * REPLACE (" + strings.Join(times, ", ") + ") FROM (" + selectStored(cols) + ")"
 }
+
+// copyRows writes the rows of s to a Parquet file. query selects from "rows", which has cols,
+// and options are further ones of COPY.
+func (c *conn) copyRows(ctx context.Context, s *extsort.Sorter, pieceBytes int, cols []value.Column, query, path, options string) error {
+	next, err := s.Rows()
+	if err != nil {
+		return err
+	}
+	// Unlike a scan of a table, a feed cuts chunks by bytes, and DuckDB ends a row group only with a chunk.
+	rows := &Feed{Units: math.MaxInt, Open: func([]int) UnitReader { return sortedRows(next) }}
+	if err := c.feed(ctx, TableInput{Name: "rows", Columns: cols, Feed: rows}, pieceBytes); err != nil {
+		return err
+	}
+	// DuckDB limits row groups by bytes only if it need not keep the order. It does all the
+	// same, since this feed is read by one task.
+	return c.exec(ctx, fmt.Sprintf("SET SESSION preserve_insertion_order=false; COPY (%s) TO %s "+
+		"(FORMAT parquet, USE_TMP_FILE false, ROW_GROUP_SIZE_BYTES %d, %s)", query, quoteString(path), pieceBytes, options))
+}
+
+// sortedRows serves a single scan of all columns, in their order.
+type sortedRows extsort.Source
+
+func (next sortedRows) Read(context.Context, int) (*block.Block, error) {
+	b, err := next()
+	if b == nil && err == nil {
+		return nil, errLastUnit
+	}
+	return b, err
+}
+
+func (sortedRows) Close() {}

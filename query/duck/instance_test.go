@@ -19,7 +19,7 @@ func TestInstancesSpillApart(t *testing.T) {
 	for i := range 2 {
 		d, _ := open(t, func(o *Options) { o.TempDir, o.MemoryLimitBytes, o.Threads = temp, 16<<20, 1 })
 		blocks := slices.Repeat([]*block.Block{numbers(i, 10_000)}, n/10_000)
-		r, err := d.Query(t.Context(), &Query{SQL: "FROM t", Tables: []TableInput{{Name: "t", Columns: numberCols, Blocks: blocks}}})
+		r, err := d.Query(t.Context(), &Query{SQL: "FROM t", Tables: []TableInput{{Name: "t", Columns: numberCols, Rows: sequence(blocks)}}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -82,7 +82,7 @@ func (r *Rows) start(q *Query) error {
 		if q.Filtered && q.Unjoined {
 			in.markUnjoined()
 		}
-		if err := r.conn.create(r.ctx, in, !q.mayBeLookup()); err != nil {
+		if err := r.conn.create(r.ctx, in, q); err != nil {
 			return err
 		}
 	}

@@ -374,7 +374,7 @@ func TestRowsBeyondMemory(t *testing.T) {
 	b := block.New([]value.Type{stringT})
 	b.Col(0).AppendBytes(make([]byte, 32<<20))
 	b.EndRow()
-	in := TableInput{Name: "t", Columns: []value.Column{{Name: "s", Type: stringT}}, Blocks: []*block.Block{b}}
+	in := TableInput{Name: "t", Columns: []value.Column{{Name: "s", Type: stringT}}, Rows: sequence([]*block.Block{b})}
 	_, _, err := all(t, d, &Query{SQL: "SELECT length(s) FROM t", Tables: []TableInput{in}})
 	if !doriserr.Is(err, doriserr.ExceededLimit) || !strings.Contains(err.Error(), "exceeds the memory limit") {
 		t.Errorf("%s: %v", doriserr.KindOf(err), err)

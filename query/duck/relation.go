@@ -9,6 +9,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/block/parquet"
+	"dorisgo/internal/bitmap"
 	"dorisgo/internal/filesum"
 	"dorisgo/value"
 )
@@ -25,8 +26,9 @@ type File struct {
 	Rows int64
 	// RowBytes is about how much memory all of them take; 0 if that is not known.
 	RowBytes int64
-	// Deleted are the row numbers (from 0, ascending) that do not exist any
-	// more; nil for none.
+	// Dead has the numbers (from 0) of the rows that do not exist any more; nil for none.
+	Dead bitmap.Bitmap
+	// Deleted, if it is set instead, lists them in ascending order. That costs a join.
 	Deleted []uint32
 	// Except, if it is set instead, names such rows by their values in ExceptBy:
 	// columns of the file that the relation does not have.
@@ -44,7 +46,7 @@ type File struct {
 	unjoined bool
 }
 
-// TableInput is one relation of a query: the rows of Blocks and of Files
+// TableInput is one relation of a query: the rows of Blocks, Rows, Feed and Files
 // together, in this order.
 type TableInput struct {
 	// Name is how the query's SQL calls it. Names are private to the query.
@@ -54,12 +56,14 @@ type TableInput struct {
 	// and Blocks it may be nil: the columns are then c0, c1, … with the types of
 	// the first block of Rows, which may have no rows.
 	Columns []value.Column
-	// Blocks have exactly Columns. They are copied before Query returns.
+	// Blocks have exactly Columns. They must not change until the Rows are closed.
 	Blocks []*block.Block
 	// Rows, if it is set, gives further blocks as they come, walked once before
 	// Query returns: what does not fit into the memory limit is spilled. It must
 	// end soon after the query's context does.
 	Rows iter.Seq2[*block.Block, error]
+	// Feed, if it is set, is read until the Rows are closed.
+	Feed *Feed
 	// Files must exist until the Rows are closed.
 	Files []File
 	// Runs add one row for each value of Keys that they have. Keys need not be among Columns.
@@ -68,9 +72,8 @@ type TableInput struct {
 	Keys []value.Column
 }
 
-// create makes the relation on the query's connection. With hotFile, its hot rows may go
-// to a file.
-func (c *conn) create(ctx context.Context, in TableInput, hotFile bool) error {
+// create makes a relation of q on the query's connection.
+func (c *conn) create(ctx context.Context, in TableInput, q *Query) error {
 	if len(in.Columns) == 0 && in.Rows != nil {
 		return c.createFrom(ctx, &in)
 	}
@@ -80,29 +83,25 @@ func (c *conn) create(ctx context.Context, in TableInput, hotFile bool) error {
 	if err := c.watch(ctx, &in); err != nil {
 		return err
 	}
-	hot, view := in.Name, len(in.Files)+len(in.Runs) > 0
-	if view {
-		hot += ":hot"
-	}
-	var parts []string
-	if len(in.Blocks) > 0 || in.Rows != nil || !view {
-		if err := c.createTable(ctx, hot, in.Columns); err != nil {
-			return err
+	// A table has the statistics by which joins are ordered, and it can spill.
+	copied := in.Rows != nil || len(in.Blocks) > 0 && len(q.Tables) > 1
+	if len(in.Files)+len(in.Runs) == 0 {
+		if !copied {
+			return c.feed(ctx, in, resultBytes)
 		}
-		rows, err := c.fillTable(ctx, hot, in.Columns, in.HotRows())
-		if err != nil {
-			return err
-		}
-		parts = append(parts, "SELECT * FROM "+quoteIdent(hot))
-		if stored, ok := hotColumns(ctx, in.Columns); ok && hotFile && c.in.tempDir != "" && in.worthHotFile() {
-			// If this fails, as on a full disk, the query reads the table.
-			if path, err := c.writeHotFile(ctx, hot, stored); err == nil {
-				parts, in.Files = nil, append([]File{{Path: path, Rows: rows, hot: true}}, in.Files...)
-			}
+		if in.Feed == nil {
+			return c.copyHot(ctx, in.Name, &in)
 		}
 	}
-	if !view {
-		return nil
+	parts, err := c.hotScans(ctx, in, copied)
+	if err != nil {
+		return err
+	}
+	if stored, ok := hotColumns(ctx, in.Columns); ok && !q.mayBeLookup() && c.in.tempDir != "" && in.worthHotFile() {
+		// If this fails, as on a full disk, the query reads the rows where they are.
+		if path, err := c.writeHotFile(ctx, strings.Join(parts, " UNION ALL "), stored); err == nil {
+			parts, in.Files = nil, append([]File{{Path: path, Rows: in.fedRows(), hot: true}}, in.Files...)
+		}
 	}
 	if len(in.Runs) > 0 {
 		folded, err := c.fold(ctx, &in)
@@ -162,8 +161,8 @@ func (in *TableInput) byStoredColumns(ctx context.Context) (parts []*TableInput)
 	return parts
 }
 
-// scans are the SELECTs over files that can share a scan: one for all without deleted
-// rows, one for all that share an Except, one for each of the others.
+// scans are the SELECTs over files that can share a scan: one for all that need no join or
+// predicate, one for all that share an Except, one for each of the others.
 func (c *conn) scans(ctx context.Context, in *TableInput) ([]string, error) {
 	var out []string
 	var whole []File
@@ -207,7 +206,7 @@ func (c *conn) scans(ctx context.Context, in *TableInput) ([]string, error) {
 			" "+f.join()+" "+quoteIdent(name)+" AS d ON d.n = f.file_row_number")
 	}
 	if len(whole) > 0 {
-		out = append([]string{scanFiles(in.Columns, whole, false)}, out...)
+		out = append([]string{c.scanLive(in.Columns, whole)}, out...)
 	}
 	return out, nil
 }

@@ -18,17 +18,19 @@ func fileType(t value.Type) string {
 	return t.EngineName()
 }
 
+var engineTypes = map[value.Kind]mapping.Type{
+	value.Boolean: mapping.TypeBoolean, value.TinyInt: mapping.TypeTinyInt, value.SmallInt: mapping.TypeSmallInt,
+	value.Int: mapping.TypeInteger, value.BigInt: mapping.TypeBigInt, value.LargeInt: mapping.TypeHugeInt,
+	value.Float: mapping.TypeFloat, value.Double: mapping.TypeDouble,
+	value.Date: mapping.TypeDate, value.DateTime: mapping.TypeTimestamp, value.Time: mapping.TypeBigInt,
+}
+
 // logicalType is Type.EngineName for the C interface; the caller destroys it.
 func logicalType(t value.Type) mapping.LogicalType {
 	if t.Kind == value.Decimal {
 		return mapping.CreateDecimalType(t.Precision, t.Scale)
 	}
-	id, ok := map[value.Kind]mapping.Type{
-		value.Boolean: mapping.TypeBoolean, value.TinyInt: mapping.TypeTinyInt, value.SmallInt: mapping.TypeSmallInt,
-		value.Int: mapping.TypeInteger, value.BigInt: mapping.TypeBigInt, value.LargeInt: mapping.TypeHugeInt,
-		value.Float: mapping.TypeFloat, value.Double: mapping.TypeDouble,
-		value.Date: mapping.TypeDate, value.DateTime: mapping.TypeTimestamp, value.Time: mapping.TypeBigInt,
-	}[t.Kind]
+	id, ok := engineTypes[t.Kind]
 	if !ok {
 		id = mapping.TypeVarchar
 	}

@@ -27,6 +27,9 @@ func (in *TableInput) textBytes() int64 {
 			declared += cmp.Or(int64(c.Type.Length), resultBytes)
 		}
 	}
+	if in.Feed != nil {
+		widest = in.Feed.RowBytes / max(in.Feed.Rows, 1)
+	}
 	for _, f := range in.Files {
 		widest = max(widest, f.RowBytes/max(f.Rows, 1))
 	}
@@ -66,7 +69,7 @@ func checkBlock(table string, b *block.Block, cols []value.Column) error {
 		return errColumns(table, b.NumCols(), len(cols))
 	}
 	for i, col := range cols {
-		if t := b.Col(i).Type(); t.Kind != col.Type.Kind || t.Scale != col.Type.Scale {
+		if t := b.Col(i).Type(); t.Kind != col.Type.Kind || t.Scale != col.Type.Scale || t.Kind == value.Decimal && decimalWidth(t.Precision) != decimalWidth(col.Type.Precision) {
 			return errType(col.Name, t, col.Type)
 		}
 	}

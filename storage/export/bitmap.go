@@ -1,44 +1,31 @@
 package export
 
 import (
-	"math/bits"
-
 	"dorisgo/block"
+	"dorisgo/internal/bitmap"
 )
 
-// bitmap is a set of positions.
-type bitmap struct {
-	words []uint64
+// positionSet is a bitmap that keeps count.
+type positionSet struct {
+	words bitmap.Bitmap
 	count int64
 }
 
-func (m *bitmap) has(position int64) bool {
-	return position>>6 < int64(len(m.words)) && m.words[position>>6]>>(position&63)&1 != 0
-}
+func (m *positionSet) has(position int64) bool { return m.words.Has(int(position)) }
 
-func (m *bitmap) add(position int64) {
-	if m.has(position) {
-		return
+func (m *positionSet) add(position int64) {
+	if !m.has(position) {
+		m.words = m.words.With(int(position))
+		m.count++
 	}
-	if lacking := int(position>>6) + 1 - len(m.words); lacking > 0 {
-		m.words = append(m.words, make([]uint64, lacking)...)
-	}
-	m.words[position>>6] |= 1 << (position & 63)
-	m.count++
 }
 
 // all yields the positions in ascending order.
-func (m *bitmap) all(yield func(int64) bool) {
-	for i, w := range m.words {
-		for ; w != 0; w &= w - 1 {
-			if !yield(int64(i<<6 + bits.TrailingZeros64(w))) {
-				return
-			}
-		}
-	}
+func (m *positionSet) all(yield func(int64) bool) {
+	m.words.All(func(position int) bool { return yield(int64(position)) })
 }
 
 // without is a rowfile.Filter that drops the rows at the positions.
-func (m *bitmap) without(b *block.Block, position int) (*block.Block, error) {
+func (m *positionSet) without(b *block.Block, position int) (*block.Block, error) {
 	return b.Where(func(i int) bool { return !m.has(int64(position + i)) }), nil
 }

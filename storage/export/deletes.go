@@ -7,17 +7,18 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/tablet"
 )
 
 // deadSet has the rows of a rowset that delete marks or the predicates of DELETEs hide.
 type deadSet struct {
-	bitmap
+	positionSet
 	// It holds for the versions in [changed, through].
 	changed, through int64
 	// lookups counts how often addresses had to be found in the rowset's file.
 	lookups int
-	index   *addressIndex
+	index   *rowio.AddressIndex
 }
 
 // findDead brings the dead rows of all rowsets to the job's version.
@@ -32,7 +33,7 @@ func (j *job) findDead(ctx context.Context) error {
 		if d == nil {
 			d = &deadSet{through: alive}
 		} else if j.Version < d.changed {
-			d.bitmap, d.changed, d.through = bitmap{}, 0, alive
+			d.positionSet, d.changed, d.through = positionSet{}, 0, alive
 		}
 		sets[rs] = d
 	}
@@ -104,7 +105,7 @@ func (j *job) mark(ctx context.Context, rs *tablet.Rowset, d *deadSet, rows []pk
 	}
 	missing := make(map[pk.Row]struct{})
 	for _, row := range rows {
-		if position, ok := d.index.find(row); ok {
+		if position, ok := d.index.Find(row); ok {
 			d.add(position)
 		} else {
 			missing[row] = struct{}{}

@@ -114,7 +114,7 @@ type Exporter struct {
 	opts                  Options
 	longTurns, shortTurns chan struct{}
 	jobs                  sync.WaitGroup
-	// indexBytes is the size of all addressIndexes.
+	// indexBytes is the size of all address indexes.
 	indexBytes atomic.Int64
 
 	mu     sync.Mutex
@@ -226,7 +226,7 @@ func (c *cache) prune(e *Exporter) {
 	before := c.indexBytes
 	c.indexBytes = 0
 	for _, d := range c.deadSets {
-		c.indexBytes += d.index.bytes()
+		c.indexBytes += d.index.Bytes()
 	}
 	e.indexBytes.Add(c.indexBytes - before)
 }

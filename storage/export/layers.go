@@ -29,7 +29,7 @@ type foldedTablet struct {
 type layer struct {
 	*piece
 	reader *parquet.Reader
-	dead   bitmap
+	dead   positionSet
 }
 
 const (

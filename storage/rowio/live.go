@@ -17,7 +17,9 @@ import (
 // Live reads what a query sees of a tablet: no rows that were replaced or deleted. It may be used by several goroutines.
 type Live struct {
 	*Reader
-	dead map[*tablet.Rowset][]pk.Row
+	dead deadSets
+	// cache is nil unless dead came from there.
+	cache *DeadCache
 }
 
 // Live reads the delete marks, if the tablet has a key index.
@@ -28,17 +30,20 @@ func (r *Reader) LiveIn(rowsets []*tablet.Rowset) (*Live, error) {
 	if !r.Unique() {
 		return &Live{Reader: r}, nil
 	}
-	dead, err := r.readDead(rowsets)
-	return &Live{r, dead}, err
+	dead, err := r.readDead(rowsets, deadVersion{})
+	return &Live{Reader: r, dead: dead}, err
 }
 
-// Files are the Parquet files, in version order.
+// File is that of a rowset. Readers must also leave out the rows at its DeadPositions.
+func (s *Live) File(rs *tablet.Rowset) rowfile.File { return s.file(rs) }
+
+// Files are the Parquet files in version order, with lists of their dead rows, which may be long.
 func (s *Live) Files() []rowfile.File {
 	var files []rowfile.File
 	for _, rs := range s.Rowsets {
 		if rs.Kind == rowset.File {
 			f := s.file(rs)
-			setDead(&f, rs, s.dead[rs])
+			setDead(&f, rs, slices.Collect(s.dead[rs].all))
 			files = append(files, f)
 		}
 	}
@@ -51,7 +56,7 @@ func (s *Live) Files() []rowfile.File {
 func (s *Live) Rows() int64 {
 	var n int64
 	for _, rs := range s.Rowsets {
-		n += rs.Rows - int64(len(s.dead[rs]))
+		n += rs.Rows - s.DeadCount(rs)
 	}
 	return n
 }
@@ -86,7 +91,7 @@ func (s *Live) noted(err error) error {
 func (s *Live) Inline(ctx context.Context) iter.Seq2[InlineRowset, error] {
 	return sequence(func(emit func(InlineRowset) error) error {
 		return s.noted(s.eachInline(ctx, s.Rowsets, func(rs *tablet.Rowset, data []byte) error {
-			if len(s.dead[rs]) == 0 && len(s.Deletes[rs]) == 0 {
+			if s.dead[rs] == nil && len(s.Deletes[rs]) == 0 {
 				return emit(InlineRowset{&rs.Record, data})
 			}
 			b, err := s.decodeLive(rs, data)
@@ -103,7 +108,7 @@ func (s *Live) decodeLive(rs *tablet.Rowset, data []byte) (*block.Block, error) 
 	if err != nil {
 		return nil, err
 	}
-	return without(b, newRowSet(s.dead[rs]), func(i int) pk.Row { return pk.At(rs.End, rs.Seq, i) }), nil
+	return without(b, s.dead[rs].asLoaded(rs)), nil
 }
 
 // inlineOf is an inline rowset with only some of its rows.
@@ -143,7 +148,7 @@ func (s *Live) eachBlock(ctx context.Context, cols []value.Column, visit func(*b
 	for _, rs := range s.Rowsets {
 		switch {
 		case err != nil || rs.Kind != rowset.File:
-		case len(s.dead[rs]) == 0:
+		case s.dead[rs] == nil:
 			err = each(s.Store.Codec.Read(ctx, s.file(rs), cols), visit)
 		default:
 			err = each(s.liveBlocks(ctx, rs, cols), projected(slices.Concat(cols, rowfile.AddressColumns), cols, visit))

@@ -47,7 +47,7 @@ func (s *Live) planMerge(ctx context.Context, spec *rowfile.Spec, inputs []*tabl
 		default:
 			filters[in] = keepAll(in, out.Columns)
 		}
-		rows += left - int64(len(s.dead[in]))
+		rows += left - s.DeadCount(in)
 		if in.Kind == rowset.File {
 			spec.Inputs = append(spec.Inputs, rowfile.Input{File: s.Store.File(in), Keep: filters[in]})
 		}

@@ -1,0 +1,60 @@
+// Package bitmap has sets of small numbers, such as the positions of rows in a file.
+package bitmap
+
+import "math/bits"
+
+// Bitmap has bit i%64 of word i/64 set if i is in the set. Nil is the empty set.
+type Bitmap []uint64
+
+// New returns an empty set with room for the numbers below n.
+func New(n int) Bitmap { return make(Bitmap, (n+63)/64) }
+
+// Has reports whether i is in the set.
+func (b Bitmap) Has(i int) bool { return uint(i>>6) < uint(len(b)) && b[i>>6]>>(i&63)&1 != 0 }
+
+// With adds i. Like append, it changes b if that has room.
+func (b Bitmap) With(i int) Bitmap {
+	if lacking := i>>6 + 1 - len(b); lacking > 0 {
+		b = append(b, make(Bitmap, lacking)...)
+	}
+	b[i>>6] |= 1 << (i & 63)
+	return b
+}
+
+// Count is the size of the set.
+func (b Bitmap) Count() (n int) {
+	for _, w := range b {
+		n += bits.OnesCount64(w)
+	}
+	return n
+}
+
+// All yields the numbers in ascending order.
+func (b Bitmap) All(yield func(int) bool) {
+	for i, w := range b {
+		for ; w != 0; w &= w - 1 {
+			if !yield(i<<6 + bits.TrailingZeros64(w)) {
+				return
+			}
+		}
+	}
+}
+
+// Cut returns a copy of n bits, in which bit first has become bit 0. It is nil if none of them is set.
+func (b Bitmap) Cut(first, n int) Bitmap {
+	from := b[min(first>>6, len(b)):]
+	out := New(min(n, 64*len(from)))
+	for i := range out {
+		out[i] = from[i] >> (first & 63)
+		if i+1 < len(from) {
+			out[i] |= from[i+1] << (64 - first&63)
+		}
+	}
+	if n>>6 < len(out) {
+		out[n>>6] &= 1<<(n&63) - 1
+	}
+	if out.Count() == 0 {
+		return nil
+	}
+	return out
+}

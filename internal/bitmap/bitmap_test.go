@@ -1,0 +1,31 @@
+package bitmap
+
+import (
+	"slices"
+	"testing"
+)
+
+func TestEveryCut(t *testing.T) {
+	numbers := []int{0, 1, 63, 64, 100, 127, 191, 192}
+	var b Bitmap
+	for _, n := range numbers {
+		b = b.With(n)
+	}
+	for first := range 270 {
+		if b.Has(first) != slices.Contains(numbers, first) {
+			t.Errorf("Has(%d) is %t", first, b.Has(first))
+		}
+		for n := range 270 {
+			var want []int
+			for _, i := range numbers {
+				if i >= first && i < first+n {
+					want = append(want, i-first)
+				}
+			}
+			cut := b.Cut(first, n)
+			if got := slices.Collect(cut.All); !slices.Equal(got, want) || cut.Count() != len(want) || (cut == nil) != (want == nil) {
+				t.Fatalf("Cut(%d, %d) has %v, want %v", first, n, got, want)
+			}
+		}
+	}
+}

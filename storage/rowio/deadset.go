@@ -1,0 +1,171 @@
+package rowio
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"dorisgo/internal/bitmap"
+	"dorisgo/storage/pk"
+	"dorisgo/storage/tablet"
+)
+
+// deadSet has the rows of a rowset that are dead at some version. Once readDead has returned it, its
+// rows never change, so queries share it. A nil set is empty.
+type deadSet struct {
+	count int64
+	// parts has the rows' positions in the rowsets that loads brought them in, by partOf.
+	parts map[pk.Row]bitmap.Bitmap
+	// bytes is about its size, once all positions are known.
+	bytes int64
+
+	// The rest is for a merged file, where the rows have other positions. Those are found on demand:
+	// for the whole file, or for row groups, by their first position.
+	positions atomic.Pointer[bitmap.Bitmap]
+	groups    sync.Map
+	file      *mergedFile
+}
+
+// deadSets has an entry for each rowset of a tablet.
+type deadSets map[*tablet.Rowset]*deadSet
+
+// partBytes is about the size of an entry in a map of parts.
+const partBytes = 64
+
+// partOf is the address of the first row of the rowset that a load brought a row in.
+func partOf(row pk.Row) pk.Row { return pk.At(row.Version, row.Part(), 0) }
+
+// all yields the rows in order.
+func (d *deadSet) all(yield func(pk.Row) bool) {
+	if d == nil {
+		return
+	}
+	for _, part := range slices.SortedFunc(maps.Keys(d.parts), pk.Row.Compare) {
+		for position := range d.parts[part].All {
+			if !yield(pk.At(part.Version, part.Part(), position)) {
+				return
+			}
+		}
+	}
+}
+
+// asLoaded are the positions in a rowset that no merge has made.
+func (d *deadSet) asLoaded(rs *tablet.Rowset) bitmap.Bitmap {
+	if d == nil {
+		return nil
+	}
+	return d.parts[pk.At(rs.End, rs.Seq, 0)]
+}
+
+// partFinder is several times faster than its map for the rows of a merged file, whose parts take turns.
+type partFinder[T any] struct {
+	parts  map[pk.Row]T
+	recent [256]struct {
+		part  pk.Row
+		value T
+	}
+}
+
+func (f *partFinder[T]) of(row pk.Row) T {
+	part := partOf(row)
+	r := &f.recent[byte(row.Version+row.N>>32*37)]
+	if r.part != part {
+		r.part, r.value = part, f.parts[part]
+	}
+	return r.value
+}
+
+// readDead finds the dead rows at Version of some neighbouring rowsets. It reads only the marks that
+// are news to known, which is of that version or an earlier one.
+func (r *Reader) readDead(of []*tablet.Rowset, known deadVersion) (deadSets, error) {
+	sets, first := make(deadSets, len(of)), int64(math.MaxInt64)
+	for i, rs := range of {
+		d, ok := known.sets[rs]
+		if ok {
+			first = min(first, known.version+1)
+		} else {
+			first = min(first, tablet.FirstDeath(of[i:i+1]))
+		}
+		sets[rs] = d
+	}
+	var last *deadUpdate // marks come sorted, so most are for the same rowset as the one before
+	updates := map[*tablet.Rowset]*deadUpdate{}
+	holder, born := tablet.Holders(r.Rowsets), pk.Span{First: of[0].Start, Last: of[len(of)-1].End}
+	err := r.Index.DeadOf(r.DB, born, pk.Span{First: first, Last: r.Version}, func(row pk.Row, died int64) {
+		rs := holder(row, died)
+		if rs == nil {
+			return
+		}
+		if last == nil || last.rs != rs {
+			if updates[rs] == nil {
+				updates[rs] = newDeadUpdate(rs, sets[rs])
+			}
+			last = updates[rs]
+		}
+		last.add(row)
+	})
+	for rs, u := range updates {
+		sets[rs] = u.finish()
+	}
+	return sets, err
+}
+
+// deadUpdate makes a set from an earlier one, with which it shares the parts that do not change.
+type deadUpdate struct {
+	rs      *tablet.Rowset
+	earlier *deadSet
+	// added has the rows that earlier lacks. Those of the part at hand are in bits, and earlier's in had.
+	added     map[pk.Row]bitmap.Bitmap
+	part      pk.Row
+	bits, had bitmap.Bitmap
+}
+
+func newDeadUpdate(rs *tablet.Rowset, earlier *deadSet) *deadUpdate {
+	if earlier == nil {
+		earlier = &deadSet{parts: map[pk.Row]bitmap.Bitmap{}, file: &mergedFile{}, bytes: 8*partBytes + rs.Rows/8}
+	}
+	return &deadUpdate{rs: rs, earlier: earlier, added: map[pk.Row]bitmap.Bitmap{}}
+}
+
+func (u *deadUpdate) add(row pk.Row) {
+	if part := partOf(row); part != u.part {
+		u.turnTo(part)
+	}
+	if i := int(row.Position()); !u.had.Has(i) {
+		u.bits = u.bits.With(i)
+	}
+}
+
+func (u *deadUpdate) turnTo(part pk.Row) {
+	if u.bits != nil {
+		u.added[u.part] = u.bits
+	}
+	u.part, u.bits, u.had = part, u.added[part], u.earlier.parts[part]
+}
+
+func (u *deadUpdate) finish() *deadSet {
+	u.turnTo(pk.Row{})
+	was := u.earlier
+	if len(u.added) == 0 {
+		return was
+	}
+	d := &deadSet{count: was.count, parts: maps.Clone(was.parts), bytes: was.bytes, file: was.file}
+	if positions := was.positions.Load(); positions != nil {
+		d.locate(*positions, u.added)
+	}
+	for part, bits := range u.added {
+		had := was.parts[part]
+		both := make(bitmap.Bitmap, max(len(had), len(bits)))
+		copy(both, had)
+		for i, word := range bits {
+			both[i] |= word
+		}
+		d.parts[part] = both
+		d.count += int64(bits.Count())
+		d.bytes += 8 * int64(len(both)-len(had))
+	}
+	d.bytes += partBytes * int64(len(d.parts)-len(was.parts))
+	return d
+}
