@@ -13,6 +13,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
+	"dorisgo/storage/tablescan"
 )
 
 // startPeriodicTasks starts what runs until the node stops.
@@ -31,6 +32,10 @@ func (n *Node) startPeriodicTasks() {
 	n.every(time.Hour, "cannot remove old WAL files", n.sweepWALs)
 	n.every(derivedEvery, "cannot remove derived files", func(context.Context) error {
 		n.exporter.Sweep()
+		return nil
+	})
+	n.every(tablescan.SweepEvery, "cannot release the cache of scans", func(context.Context) error {
+		n.executor.Cache.Sweep()
 		return nil
 	})
 	n.wg.Go(func() { n.Pins.Run(n.ctx) })

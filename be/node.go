@@ -64,6 +64,8 @@ type Config struct {
 	Duck        duck.Options
 	FlushMemory int64
 	LoadMemory  int64
+	// ScanCache is the size of the cache of scans in bytes; 0 is its default.
+	ScanCache int64
 	// NoQueries leaves DuckDB out, which cannot read a simulated FS. The node still takes loads and reads by key.
 	NoQueries bool
 	// BlockBytes makes the blocks of large loads smaller than their defaults; 0 does not.
@@ -448,6 +450,7 @@ func (n *Node) serve() error {
 		Queue: exec.Queue{Slots: statements(n.cfg.Duck), Timeout: n.cfg.QueueTimeout},
 		Spool: exec.Spool{Dir: n.cfg.Duck.TempDir, Files: n.resultFiles}, ReadFiles: n.files.Read,
 	}
+	n.executor.Cache.Limit = cfg.ScanCache
 	server := &berpc.Server{
 		Engine: n.Engine, Logger: n.log, WALs: n.WALs, Loads: n.loads, History: n.History, Fetch: peers.Fetch, Files: n.files,
 		GroupCommit: n.Groups, Catalog: n.Catalog, RemoveGone: n.removeGone, Index: n.buildIndex, Pins: n.Pins, Kafka: n.kafka,

@@ -96,5 +96,8 @@ func (s *Snapshot) Damage(err error) error {
 	return nil
 }
 
+// Handle outlasts the snapshot, which must have rowsets.
+func (s *Snapshot) Handle() replica.Handle { return s.view.Handle }
+
 // Close releases what the snapshot pins.
 func (s *Snapshot) Close() error { return s.view.Close() }

@@ -36,24 +36,39 @@ func errPage() error { return corrupt("a page does not have the values that the 
 
 // decode fills an empty column from d.stored. rows are as in Reader.ReadRows.
 func (d *decoder) decode(c *block.Column, m *chunkMeta, rows []int32) (err error) {
-	var dictionary, page []byte
-	var h pageHeader
+	var dictionary []byte
 	rest := d.stored
 	if m.WordsAt != 0 {
 		if _, dictionary, rest, err = d.readPage(rest, m, &d.packedDictionary); err != nil {
 			return err
 		}
 	}
-	if h, page, _, err = d.readPage(rest, m, &d.packedData); err != nil {
+	page, encoding, err := d.dataPage(rest, m, c.Type())
+	if err != nil {
 		return err
+	}
+	return d.values(c, encoding, dictionary, page, rows)
+}
+
+// dataPage reads the levels of the page that stored begins with, and returns its values.
+func (d *decoder) dataPage(stored []byte, m *chunkMeta, t value.Type) ([]byte, format.Encoding, error) {
+	h, page, _, err := d.readPage(stored, m, &d.packedData)
+	if err != nil {
+		return nil, 0, err
 	}
 	d.rows = int(m.Values)
 	page, ok := d.levels(page)
-	t, encoding := c.Type(), h.Data.V.Encoding
-	switch as := physical(t); {
-	case !ok || h.Type != format.DataPage || int64(h.Data.V.Values) != m.Values || as != m.Type:
-		return errPage()
-	case as == format.ByteArray || as == format.FixedLenByteArray:
+	if !ok || h.Type != format.DataPage || int64(h.Data.V.Values) != m.Values || physical(t) != m.Type {
+		return nil, 0, errPage()
+	}
+	return page, h.Data.V.Encoding, nil
+}
+
+// values fills an empty column with some rows of what dataPage returned.
+func (d *decoder) values(c *block.Column, encoding format.Encoding, dictionary, page []byte, rows []int32) error {
+	var ok bool
+	switch as := physical(c.Type()); as {
+	case format.ByteArray, format.FixedLenByteArray:
 		if page, ok = d.findTexts(as, encoding, dictionary, page); ok {
 			d.spans = pick(d, d.spans, rows)
 			ok = d.storeTexts(c, page)
@@ -147,11 +162,7 @@ func (d *decoder) findWords(as format.Type, encoding format.Encoding, dictionary
 	default:
 		ids, ok := d.ids(page, len(dictionary)/size)
 		for i, id := range ids {
-			if size == 4 {
-				d.words[i] = int64(int32(binary.LittleEndian.Uint32(dictionary[4*id:])))
-			} else {
-				d.words[i] = int64(binary.LittleEndian.Uint64(dictionary[8*id:]))
-			}
+			d.words[i] = plainWord(dictionary[size*int(id):], size)
 		}
 		return ok
 	}
@@ -179,19 +190,25 @@ func (d *decoder) unpack(size int, encoding format.Encoding, page []byte) bool {
 	return true
 }
 
-func (d *decoder) storeWords(c *block.Column) {
-	if d.valid != nil {
-		// From the end, each word moves to its row.
-		d.words = append(d.words, make([]int64, d.rows-d.present)...)
-		for row, n := d.rows-1, d.present; row >= n; row-- {
-			if d.null(row) {
-				d.words[row] = 0
-			} else {
-				n--
-				d.words[row] = d.words[n]
-			}
+// spread moves each value to its row, from the end, and puts null into the other rows.
+func spread[T any](d *decoder, values []T, null T) []T {
+	if d.valid == nil {
+		return values
+	}
+	values = append(values, make([]T, d.rows-d.present)...)
+	for row, n := d.rows-1, d.present; row >= n; row-- {
+		if d.null(row) {
+			values[row] = null
+		} else {
+			n--
+			values[row] = values[n]
 		}
 	}
+	return values
+}
+
+func (d *decoder) storeWords(c *block.Column) {
+	d.words = spread(d, d.words, 0)
 	c.Allot(d.rows, 0, d.valid)
 	switch data := c.Data(); c.Type().Width() {
 	case 1:

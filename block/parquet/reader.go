@@ -202,20 +202,12 @@ func (r *Reader) ReadGroup(b *block.Block, group int, cols []value.Column) error
 
 // ReadRows is ReadGroup for some rows, whose numbers in the group are strictly ascending. nil stands for all.
 func (r *Reader) ReadRows(b *block.Block, group int, cols []value.Column, rows []int32) error {
-	d := decoders.Get().(*decoder)
-	defer decoders.Put(d)
 	b.Reset()
 	g := &r.footer.Groups[group]
 	for i := range cols {
-		at, ok := r.places[cols[i].UniqueID]
-		if !ok {
-			return fmt.Errorf("BUG: column %q is not one of the file's", cols[i].Name)
-		}
-		m := &g.Chunks[at.number].Meta
-		d.stored = resize(d.stored, int(m.Size)+slack)[:m.Size]
-		err := r.read(d.stored, m.start())
+		c, err := r.Chunk(group, &cols[i])
 		if err == nil {
-			err = d.decode(b.Col(i), m, rows)
+			err = c.Read(r.in, b.Col(i), rows)
 		}
 		if err != nil {
 			return fmt.Errorf("column %q of row group %d: %w", cols[i].Name, group, err)

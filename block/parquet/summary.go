@@ -63,6 +63,51 @@ type (
 	}
 )
 
+func decodeAnyFooter(p []byte) (f anyFooter, _ error) {
+	if err := thrift.NewDecoder(boundedLists{compact.NewReaderFromBytes(p), len(p)}).Decode(&f); err != nil {
+		return f, corrupt("its footer is unreadable: %v", err)
+	}
+	for _, g := range f.Groups {
+		if len(g.Chunks) == 0 || len(g.Chunks) != len(f.Schema)-1 {
+			return f, corrupt("a row group has %d columns instead of %d", len(g.Chunks), len(f.Schema)-1)
+		}
+	}
+	return f, nil
+}
+
+// Layout has the number of rows in each row group of a file, and its chunks in the order of the file.
+type Layout struct {
+	Rows    []int64
+	Extents []Extent
+}
+
+// Extent says which bytes of a file are the pages of a chunk.
+type Extent struct {
+	Group    int
+	UniqueID int32
+	From, To int64
+}
+
+// ReadLayout reads the footer of a rowset's file of size bytes, whichever release wrote it.
+func ReadLayout(in io.ReaderAt, size int64) (l Layout, _ error) {
+	p, _, err := (&Reader{in: in}).readFooter(size)
+	if err != nil {
+		return l, err
+	}
+	f, err := decodeAnyFooter(p)
+	if err != nil {
+		return l, err
+	}
+	for group, g := range f.Groups {
+		l.Rows = append(l.Rows, g.Rows)
+		for i, c := range g.Chunks {
+			from := cmp.Or(c.Meta.WordsAt, c.Meta.DataAt)
+			l.Extents = append(l.Extents, Extent{group, f.Schema[i+1].ID.V, from, from + c.Meta.Size})
+		}
+	}
+	return l, nil
+}
+
 // Summarize reads the footer of a rowset's file of size bytes, whichever release wrote it. cols
 // are among those that it was written with.
 func Summarize(in io.ReaderAt, size int64, cols []value.Column) (Summary, error) {
@@ -70,18 +115,15 @@ func Summarize(in io.ReaderAt, size int64, cols []value.Column) (Summary, error)
 	if err != nil {
 		return Summary{}, err
 	}
-	var f anyFooter
-	if err := thrift.NewDecoder(boundedLists{compact.NewReaderFromBytes(p), len(p)}).Decode(&f); err != nil {
-		return Summary{}, corrupt("its footer is unreadable: %v", err)
+	f, err := decodeAnyFooter(p)
+	if err != nil {
+		return Summary{}, err
 	}
 	var s Summary
 	if s.Patches, err = widenIntegers(p, start); err != nil {
 		return Summary{}, corrupt("its footer is unreadable: %v", err)
 	}
 	for _, g := range f.Groups {
-		if len(g.Chunks) == 0 || len(g.Chunks) != len(f.Schema)-1 {
-			return Summary{}, corrupt("a row group has %d columns instead of %d", len(g.Chunks), len(f.Schema)-1)
-		}
 		first := &g.Chunks[0].Meta
 		s.Rows, s.SplitOffsets = s.Rows+g.Rows, append(s.SplitOffsets, cmp.Or(first.WordsAt, first.DataAt))
 	}

@@ -11,7 +11,7 @@ var tableMutations = []mutation{
 	{"light-changes: checksums share their columns", "storage/rowio/checksum.go", `tablet.Newest(s.Rowsets)`, `tablet.Newest(s.Rowsets[:1])`, "test/testcluster", "TestSchemaChangeModel"},
 	{"light-changes: a refused load begins again", "be/ingest/resolver.go", ` || now.SchemaVersion > t.SchemaVersion`, ``, "test/testcluster", "TestSchemaChangeInTheMiddle"},
 	{"light-changes: a read checks its columns", "query/plan/replicas.go", `t.SchemaVersion != ref.Table.SchemaVersion`, `false`, "query/plan", "TestSchemaChangesAfterTranslation"},
-	{"light-changes: a query knows the types of a file", "query/exec/search.go", `Columns: c.Columns, `, ``, "test/testcluster", "TestSchemaChangesChangeNoAnswer"},
+	{"light-changes: a query knows the types of a file", "query/exec/source.go", `Columns: c.Columns, `, ``, "test/testcluster", "TestSchemaChangesChangeNoAnswer"},
 	{"light-changes: no constant is rounded", "query/duck/widened.go", `return was.Scale == now.Scale`, `return true`, "query/duck", "TestWidenedColumns"},
 	{"light-changes: top-N keeps its bound", "query/duck/relation.go", `-(-CAST(f.%s AS %s))`, `CAST(f.%s AS %s)`, "query/duck", "TestWidenedColumns"},
 	{"light-changes: a join sees the cast", "query/duck/query.go", `if q.Filtered && q.Unjoined {`, `if true {`, "query/duck", "TestJoinOfAWidenedColumn"},

@@ -1,7 +1,6 @@
 package duck
 
 import (
-	"context"
 	"fmt"
 	"strings"
 
@@ -34,23 +33,4 @@ func fieldIDs(cols []value.Column) string {
 		ids[i] = fmt.Sprintf("%s: %d", quoteIdent(col.Name), col.UniqueID)
 	}
 	return "{" + strings.Join(ids, ", ") + "}"
-}
-
-// bigint runs a query that returns one BIGINT.
-func (c *conn) bigint(ctx context.Context, sql string) (int64, error) {
-	r := &Rows{conn: c, ctx: ctx}
-	var err error
-	if r.res, err = c.query(ctx, sql); err != nil {
-		return 0, err
-	}
-	defer destroy(&r.res)
-	if err := r.describe(nil); err != nil {
-		return 0, err
-	}
-	chunk, err := r.fetch(ctx)
-	if err != nil {
-		return 0, err
-	}
-	defer destroyChunk(&chunk)
-	return r.read(chunk, 0, 1).Col(0).Int64(0), nil
 }

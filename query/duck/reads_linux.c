@@ -19,6 +19,11 @@ int __real_open(const char *path, int flags, ...);
 int __real_close(int fd);
 ssize_t __real_pread(int fd, void *p, size_t n, off_t at);
 
+struct range {
+	int64_t from, to;
+	_Atomic int read;
+};
+
 // watched is a file that queries may read. They and its descriptors share it.
 struct watched {
 	struct watched *next;
@@ -26,6 +31,8 @@ struct watched {
 	int refs;
 	_Atomic int failures;
 	int64_t size;
+	struct range *traced;
+	size_t ranges;
 	uint32_t sums[]; // little-endian, like every machine that DuckDB is built for
 };
 
@@ -90,11 +97,40 @@ void duck_unwatch(struct watched *w) {
 	if (last)
 		*find_path(w->path) = w->next;
 	pthread_mutex_unlock(&mu);
-	if (last)
+	if (last) {
+		free(w->traced);
 		free(w);
+	}
 }
 
 int duck_failures(struct watched *w) { return atomic_load(&w->failures); }
+
+int duck_trace(struct watched *w, const int64_t *ranges, size_t n) {
+	if (n == 0 || w->traced)
+		return 1;
+	w->traced = calloc(n, sizeof *w->traced);
+	if (!w->traced)
+		return 0;
+	for (size_t i = 0; i < n; i++)
+		w->traced[i].from = ranges[2 * i], w->traced[i].to = ranges[2 * i + 1];
+	w->ranges = n;
+	return 1;
+}
+
+int duck_was_read(struct watched *w, size_t range) { return atomic_load(&w->traced[range].read); }
+
+static int locate(const void *at, const void *range) {
+	const struct range *r = range;
+	return (*(const int64_t *)at >= r->to) - (*(const int64_t *)at < r->from);
+}
+
+// note_read goes by the start of a read, since DuckDB reads a little ahead. A read up to the end of the
+// file is for the footer, wherever it starts.
+static void note_read(struct watched *w, int64_t at, int64_t n) {
+	struct range *r = w->ranges ? bsearch(&at, w->traced, w->ranges, sizeof *r, locate) : NULL;
+	if (r && (at + n < w->size || at == r->from))
+		atomic_store(&r->read, 1);
+}
 
 int __wrap_open(const char *path, int flags, ...) {
 	mode_t mode = 0;
@@ -182,6 +218,7 @@ ssize_t __wrap_pread(int fd, void *p, size_t n, off_t at) {
 	pthread_mutex_unlock(&mu);
 	if (!o)
 		return __real_pread(fd, p, n, at);
+	note_read(o->file, at, n);
 	// DuckDB goes by the length that the file has now, so it reads beyond the end of one that has grown.
 	int sound = at >= 0 && at <= o->file->size && n <= (size_t)(o->file->size - at);
 	for (size_t done = 0; sound && done < n;) {

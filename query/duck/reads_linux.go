@@ -21,6 +21,7 @@ var _ [filesum.BlockBytes]struct{} = [C.DUCK_BLOCK]struct{}{}
 type watch struct {
 	file   *C.struct_watched
 	before C.int
+	trace  trace
 }
 
 func startWatch(ctx context.Context, f *File) (watch, error) {
@@ -34,10 +35,26 @@ func startWatch(ctx context.Context, f *File) (watch, error) {
 	if file == nil {
 		return watch{}, &engineError{"Out of Memory Error: " + noMemory}
 	}
-	return watch{file, C.duck_failures(file)}, nil
+	var ranges []C.int64_t
+	for _, e := range f.trace.extents {
+		ranges = append(ranges, C.int64_t(e.From), C.int64_t(e.To))
+	}
+	traced := C.duck_trace(file, unsafe.SliceData(ranges), C.size_t(len(f.trace.extents)))
+	if traced == 0 {
+		C.duck_unwatch(file)
+		return watch{}, &engineError{"Out of Memory Error: " + noMemory}
+	}
+	return watch{file, C.duck_failures(file), f.trace}, nil
 }
 
 // failed reports whether a read has met damage.
 func (w watch) failed() bool { return C.duck_failures(w.file) != w.before }
 
-func (w watch) stop() { C.duck_unwatch(w.file) }
+func (w watch) stop() {
+	for i, e := range w.trace.extents {
+		if C.duck_was_read(w.file, C.size_t(i)) != 0 {
+			w.trace.note(e)
+		}
+	}
+	C.duck_unwatch(w.file)
+}

@@ -4,6 +4,7 @@ package duck
 
 import (
 	"context"
+	"path/filepath"
 	"sync"
 	"time"
 
@@ -23,18 +24,21 @@ var verified struct {
 type watch struct{}
 
 func startWatch(ctx context.Context, f *File) (watch, error) {
+	for _, e := range f.trace.extents {
+		f.trace.note(e)
+	}
 	verified.Lock()
 	if time.Since(verified.since) > verifyEvery {
 		verified.since, verified.paths = time.Now(), new(sync.Map)
 	}
 	paths := verified.paths
 	verified.Unlock()
-	if _, ok := paths.Load(f.Path); ok {
+	if _, ok := paths.Load(filepath.Clean(f.Path)); ok {
 		return watch{}, nil
 	}
 	err := filesum.Verify(ctx, f.Path, f.Source)
 	if err == nil {
-		paths.Store(f.Path, nil)
+		paths.Store(filepath.Clean(f.Path), nil)
 	}
 	return watch{}, err
 }

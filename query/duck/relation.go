@@ -42,6 +42,8 @@ type File struct {
 	hot bool
 	// skipped are set by Skip.
 	skipped []parquet.RowRange
+	// trace is set by Trace.
+	trace trace
 	// unjoined marks a file of a query that joins nothing.
 	unjoined bool
 }

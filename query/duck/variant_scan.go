@@ -15,19 +15,6 @@ import (
 
 func hasPath(c value.Column) bool { return c.Path != "" }
 
-// pathBytes is ColumnBytes for a relation with paths.
-func (d *DB) pathBytes(ctx context.Context, in *TableInput) (sum int64, err error) {
-	for _, part := range in.byStoredColumns(ctx) {
-		part.Columns = withDocuments(part.Columns)
-		n, err := d.ColumnBytes(ctx, part)
-		if err != nil {
-			return 0, err
-		}
-		sum += n
-	}
-	return sum, nil
-}
-
 // asStoredIn replaces the paths among cols that a file stores by its columns, under their names in
 // the relation.
 func asStoredIn(ctx context.Context, f File, cols []value.Column) []value.Column {

@@ -2,9 +2,8 @@
 // fragments for other coordinators. Start at Executor.Query.
 //
 // Before the first row each fragment pins its tablets at the versions that the
-// FE took: a Pebble snapshot and the files. Rows that are still inline become private
-// tables or files of the query, stored files are scanned in place, rows of other BEs
-// come as a stream.
+// FE took: a Pebble snapshot and the files. Package tablescan finds what the statement may need of them,
+// and reads that itself or leaves files to the engine (source.go). Rows of other BEs come as a stream.
 //
 // A scan that only picks columns needs no engine, and is read straight from storage (scan.go).
 //

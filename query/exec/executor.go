@@ -16,6 +16,7 @@ import (
 	"dorisgo/rpc/schema"
 	"dorisgo/storage"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/tablescan"
 	"dorisgo/value"
 )
 
@@ -46,8 +47,9 @@ type Executor struct {
 	Spool Spool
 	// ReadFiles sends the columns and rows of a table function.
 	ReadFiles func(context.Context, *bepb.FileScan, func(*bepb.QueryChunk) error) error
+	// Cache has what scans have read. The executor's owner sweeps it.
+	Cache tablescan.Cache
 
-	search searchCache
 	// copies counts the scans that bypass the engine.
 	copies atomic.Int32
 }
@@ -148,8 +150,6 @@ type fragment struct {
 	// pins and results are released by close.
 	pins    pins
 	results []*result
-	// hotBytes is the size of the inline rows that are in memory.
-	hotBytes int
 }
 
 // pins are a statement's tablets here, at the versions that it reads.
@@ -184,6 +184,9 @@ func (e *Executor) run(ctx context.Context, r *bepb.QueryRequest, as role, send 
 		return err
 	}
 	f.profile.own.Fragment, f.profile.own.BackendId, f.profile.own.ElapsedUs = r.Fragment, e.Self, time.Since(start).Microseconds()
+	if err := f.countReads(ctx); err != nil {
+		return err
+	}
 	return send(f.profile.chunk())
 }
 
@@ -255,7 +258,7 @@ func (e *Executor) sendRelation(ctx context.Context, in *duck.TableInput, pins p
 	if err := send(&bepb.QueryChunk{Columns: schema.ToPB(in.Columns)}); err != nil {
 		return err
 	}
-	for b, err := range in.HotRows() {
+	for b, err := range then(in.HotRows(), in.Feed.Blocks(ctx, len(in.Columns))) {
 		if err != nil {
 			return err
 		}
@@ -279,21 +282,8 @@ func (e *Executor) sendRelation(ctx context.Context, in *duck.TableInput, pins p
 // input pins a relation's tablets here, and prepares the queries for its other rows.
 func (f *fragment) input(ctx context.Context, t *bepb.QueryTable) (*duck.TableInput, error) {
 	in := &duck.TableInput{Name: t.Name, Columns: schema.FromPB(t.Columns), Keys: schema.FromPB(t.Keys)}
-	first := len(f.pins)
-	if err := f.pinAll(ctx, t); err != nil {
+	if err := f.addTablets(ctx, in, t); err != nil {
 		return nil, err
-	}
-	var files []storage.File
-	for _, s := range f.pins[first:] {
-		if err := f.addLocal(ctx, in, s, &files); err != nil {
-			return nil, err
-		}
-	}
-	f.addFiles(ctx, in, files, schema.WordsFromPB(t.Words))
-	if f.request.Profile {
-		if err := f.profile.read(ctx, f.Duck, in); err != nil {
-			return nil, f.blame(f.pins, err)
-		}
 	}
 	for _, p := range t.Blocks {
 		b := block.New(value.Types(in.Columns))
@@ -318,30 +308,4 @@ func (f *fragment) pinAll(ctx context.Context, t *bepb.QueryTable) error {
 		f.pins = append(f.pins, s)
 	}
 	return nil
-}
-
-// addLocal adds a pinned tablet's inline rows to a relation, and its files to files.
-func (f *fragment) addLocal(ctx context.Context, in *duck.TableInput, s *storage.Snapshot, files *[]storage.File) error {
-	switch runs, err := s.Runs(ctx); {
-	case err != nil:
-		return f.failed(s.TabletID, err)
-	case runs != nil:
-		in.Runs = append(in.Runs, engineRuns(runs)...)
-		return nil
-	}
-	if err := f.addInline(ctx, in, s); err != nil {
-		return err
-	}
-	*files = append(*files, s.Files()...)
-	return nil
-}
-
-// engineRuns describes the rowsets of an AGGREGATE tablet to the engine.
-func engineRuns(runs []storage.Run) []duck.Run {
-	out := make([]duck.Run, len(runs))
-	for i, r := range runs {
-		file := duck.File{Path: r.File.Path, Source: r.File.Source, Columns: r.File.Columns, Rows: r.File.Rows, Without: r.File.Without}
-		out[i] = duck.Run{Rows: r.Rows, Columns: r.Columns, File: file, Bytes: r.Bytes, Rank: r.Rank}
-	}
-	return out
 }

@@ -2,19 +2,21 @@ package exec
 
 import (
 	"context"
-	"slices"
 	"sync"
 
 	"google.golang.org/protobuf/proto"
 
 	"dorisgo/block"
+	"dorisgo/block/parquet"
 	"dorisgo/query/duck"
 	"dorisgo/rpc/bepb"
+	"dorisgo/storage/tablescan"
 )
 
 // profile collects the counters of a request and of the requests that it made.
 type profile struct {
-	own bepb.FragmentProfile
+	own      bepb.FragmentProfile
+	counters tablescan.Counters
 
 	mu     sync.Mutex
 	others []*bepb.FragmentProfile
@@ -52,40 +54,46 @@ func (p *profile) receiving(r *bepb.QueryRequest, remote bool, take sender) send
 	}
 }
 
-// read counts a relation's rows on this backend.
-func (p *profile) read(ctx context.Context, db *duck.DB, from *duck.TableInput) error {
-	in := &duck.TableInput{Columns: slices.Concat(from.Columns, from.Keys), Blocks: slices.Clip(from.Blocks), Files: slices.Clip(from.Files)}
-	for _, r := range from.Runs {
-		if r.Rows != nil {
-			in.Blocks = append(in.Blocks, r.Rows)
-		} else {
-			in.Files = append(in.Files, r.File)
+// trace has the profile, if one is asked for, count what the engine reads of a rowset's file.
+func (f *fragment) trace(ctx context.Context, rs tablescan.Rowset, file *duck.File) error {
+	if !f.request.Profile {
+		return nil
+	}
+	layout, err := f.Cache.Layout(ctx, rs)
+	if err != nil {
+		return f.blame(f.pins, err)
+	}
+	f.profile.own.EngineFiles++
+	file.Trace(layout.Extents, func(e parquet.Extent) { f.profile.counters.NoteExtent(rs, e) })
+	return nil
+}
+
+// countInline counts an inline rowset that is decoded whole.
+func (f *fragment) countInline(rs tablescan.Rowset) {
+	if f.request.Profile {
+		f.profile.counters.NoteInline(rs)
+	}
+}
+
+// countReads sums up what the request has read of its tablets, and what it has not.
+func (f *fragment) countReads(ctx context.Context) error {
+	sum, err := f.profile.counters.Totals(ctx, &f.Cache, f.pins)
+	if err != nil {
+		return f.blame(f.pins, err)
+	}
+	partitions := map[int64]bool{}
+	for _, t := range f.request.Tables {
+		for _, tablet := range t.Tablets {
+			partitions[tablet.PartitionId] = true
 		}
 	}
-	count := func(b *block.Block) {
-		p.own.RowsRead += int64(b.Rows())
-		p.own.BytesRead += int64(b.MemSize())
-	}
-	for _, b := range in.Blocks {
-		count(b)
-	}
-	if later := from.Rows; later != nil {
-		from.Rows = func(yield func(*block.Block, error) bool) {
-			later(func(b *block.Block, err error) bool {
-				if err == nil {
-					count(b)
-				}
-				return yield(b, err)
-			})
-		}
-	}
-	for _, f := range in.Files {
-		p.own.RowsRead += f.RowsRead()
-		p.own.Files++
-	}
-	n, err := db.ColumnBytes(ctx, in)
-	p.own.BytesRead += n
-	return err
+	p := &f.profile.own
+	p.RowsRead, p.BytesRead = sum.Rows, sum.Bytes
+	p.Partitions, p.PartitionsSkipped = int64(len(sum.Partitions)), int64(len(partitions)-len(sum.Partitions))
+	p.Files, p.FilesSkipped = sum.Files.Read, sum.Files.Skipped
+	p.RowGroups, p.RowGroupsSkipped = sum.RowGroups.Read, sum.RowGroups.Skipped
+	p.InlineRowsets, p.InlineRowsetsSkipped = sum.Inline.Read, sum.Inline.Skipped
+	return nil
 }
 
 // chunk ends a result; the request's own profile comes first.

@@ -4,17 +4,12 @@ import (
 	"bytes"
 	"errors"
 	"os"
-	"slices"
 	"testing"
 	"time"
 
 	"dorisgo/block"
-	"dorisgo/block/parquet"
 	"dorisgo/doriserr"
 	"dorisgo/rpc/bepb"
-	"dorisgo/storage"
-	"dorisgo/storage/rowfile"
-	"dorisgo/value"
 )
 
 // picking asks for the columns n and id of a tablet.
@@ -59,56 +54,6 @@ func TestScanLimits(t *testing.T) {
 	b.Queue.Timeout = func() time.Duration { return 0 }
 	if err := read(1); !doriserr.Is(err, doriserr.ExceededLimit) {
 		t.Errorf("with a full queue: %v", err)
-	}
-}
-
-// TestLiveRows: dead rows are found in every row group, by position and by address.
-func TestLiveRows(t *testing.T) {
-	const rows = 1000
-	cols := slices.Concat([]value.Column{id1}, rowfile.AddressColumns)
-	all, dead := block.New(value.Types(cols)), block.New(value.Types(rowfile.AddressColumns))
-	var positions []uint32
-	var want []int64
-	for i := range int64(rows) {
-		for c, v := range []int64{i, 2 + i%2, i / 2} {
-			all.Col(c).AppendInt64(v)
-		}
-		if all.EndRow(); i%3 != 0 && (i < 200 || i > 600) {
-			want = append(want, i)
-			continue
-		}
-		positions = append(positions, uint32(i))
-		dead.Col(0).AppendInt64(2 + i%2)
-		dead.Col(1).AppendInt64(i / 2)
-		dead.EndRow()
-	}
-	var file bytes.Buffer
-	w := parquet.NewWriter(&file, cols, 2<<10)
-	if err := w.Write(all); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := w.Close(); err != nil {
-		t.Fatal(err)
-	}
-	r, err := parquet.Open(bytes.NewReader(file.Bytes()), int64(file.Len()), cols)
-	if err != nil || len(r.Groups()) < 5 {
-		t.Fatalf("too few row groups, or %v", err)
-	}
-	for _, f := range []storage.File{{Deleted: positions}, {Dead: dead}} {
-		var got []int64
-		live, group := newLiveRows(r, f, cols[:1]), &block.Block{}
-		for range r.Groups() {
-			b, err := live.next(group)
-			if err != nil {
-				t.Fatal(err)
-			}
-			for i := range b.Rows() {
-				got = append(got, b.Col(0).Int64(i))
-			}
-		}
-		if !slices.Equal(got, want) {
-			t.Errorf("by address: %t: %d rows, want %d", f.Dead != nil, len(got), len(want))
-		}
 	}
 }
 

@@ -1,0 +1,70 @@
+package exec
+
+import (
+	"context"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/query/duck"
+	"dorisgo/storage"
+	"dorisgo/storage/tablescan"
+	"dorisgo/storage/tablet"
+	"dorisgo/value"
+)
+
+// addPlain adds all rows of some tablets to a relation. It skips nothing and reads nothing from the
+// cache, so that the answers of other scans can be compared with it.
+func (f *fragment) addPlain(ctx context.Context, in *duck.TableInput, tablets pins) (err error) {
+	for i := 0; i < len(tablets) && err == nil; i++ {
+		if s := tablets[i]; s.NeedsFolding() {
+			err = f.addRuns(ctx, in, s, tablet.WithRows(s.Rowsets))
+		} else {
+			err = f.addWhole(ctx, in, s)
+		}
+	}
+	return err
+}
+
+func (f *fragment) addWhole(ctx context.Context, in *duck.TableInput, s *storage.Snapshot) error {
+	files := s.Files()
+	if len(files) < len(s.Rowsets) {
+		in.Rows = then(in.Rows, f.inlineRows(ctx, s, in.Columns))
+	}
+	for _, stored := range s.Rowsets {
+		rs := tablescan.Rowset{Tablet: s, Rowset: stored}
+		if rs.Inline() {
+			f.countInline(rs)
+			continue
+		}
+		file, err := f.engineFile(ctx, rs, files[0])
+		if err != nil {
+			return err
+		}
+		in.Files, files = append(in.Files, file), files[1:]
+	}
+	return nil
+}
+
+// inlineRows yields the live rows of each inline rowset as a block of cols.
+func (e *Executor) inlineRows(ctx context.Context, s *storage.Snapshot, cols []value.Column) rowBlocks {
+	return func(yield func(*block.Block, error) bool) {
+		for rs, err := range s.Inline(ctx) {
+			if err != nil {
+				yield(nil, e.failed(s.TabletID, err))
+				return
+			}
+			b := block.New(value.Types(rs.Columns))
+			if _, err := block.DecodeAppend(b, rs.Data); err != nil {
+				yield(nil, e.failed(s.TabletID, doriserr.Wrap(doriserr.Corrupt, err, "rowset %s", rs.ID)))
+				return
+			}
+			if b.Rows() == 0 {
+				continue
+			}
+			b, err = b.Project(rs.Columns, cols)
+			if !yield(b, err) || err != nil {
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,213 @@
+package exec
+
+import (
+	"context"
+	"iter"
+	"time"
+
+	"dorisgo/block"
+	"dorisgo/query/duck"
+	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/schema"
+	"dorisgo/storage"
+	"dorisgo/storage/rowfile"
+	"dorisgo/storage/tablescan"
+	"dorisgo/storage/tablet"
+)
+
+// addTablets pins a relation's tablets here, and adds the rows that the statement may need.
+func (f *fragment) addTablets(ctx context.Context, in *duck.TableInput, t *bepb.QueryTable) error {
+	first := len(f.pins)
+	if err := f.pinAll(ctx, t); err != nil {
+		return err
+	}
+	if t.Plain {
+		return f.addPlain(ctx, in, f.pins[first:])
+	}
+	scan, err := f.openScan(ctx, t, f.pins[first:])
+	if err != nil {
+		return err
+	}
+	return f.addScan(ctx, in, scan)
+}
+
+func (f *fragment) openScan(ctx context.Context, t *bepb.QueryTable, tablets pins) (*tablescan.Scan, error) {
+	cols := schema.FromPB(t.Columns)
+	r := tablescan.Request{Columns: cols, Domain: schema.DomainFromPB(t.Domains, cols), Words: schema.WordsFromPB(t.Words)}
+	if f.request.Profile {
+		r.Counters = &f.profile.counters
+	}
+	scan, err := tablescan.Open(ctx, &f.Cache, tablets, r)
+	return scan, f.blame(f.pins, err)
+}
+
+// addScan adds the rows of a scan to a relation.
+func (f *fragment) addScan(ctx context.Context, in *duck.TableInput, scan *tablescan.Scan) error {
+	joined := len(f.request.Tables) > 1
+	d, err := scan.Divide(ctx, joined)
+	if err != nil {
+		return f.blame(f.pins, err)
+	}
+	for _, rs := range scan.Unlisted {
+		if err := f.addFile(ctx, in, rs); err != nil {
+			return err
+		}
+	}
+	for _, file := range d.Files {
+		if err := f.addFile(ctx, in, file.Rowset); err != nil {
+			return err
+		}
+		if scan.Words != nil { // the engine compares bounds by itself
+			in.Files[len(in.Files)-1].Skip(file.Unwanted())
+		}
+	}
+	switch {
+	case len(d.Units) == 0:
+	case joined && len(in.Files) == 0:
+		// These become a table, which has the statistics by which joins are ordered.
+		in.Rows = then(in.Rows, f.feed(scan, d).Blocks(ctx, len(in.Columns)))
+	default:
+		in.Feed = f.feed(scan, d)
+	}
+	return f.addUnfolded(ctx, in, scan.Unfolded)
+}
+
+// addFile leaves a file to the engine.
+func (f *fragment) addFile(ctx context.Context, in *duck.TableInput, rs tablescan.Rowset) error {
+	file, err := f.engineFile(ctx, rs, rs.Tablet.File(rs.Rowset))
+	if err != nil {
+		return err
+	}
+	file.Dead, err = rs.Tablet.DeadPositions(ctx, rs.Rowset)
+	if err != nil {
+		return f.failed(rs.TabletID, err)
+	}
+	in.Files = append(in.Files, file)
+	return nil
+}
+
+// engineFile describes a rowset's file to the engine.
+func (f *fragment) engineFile(ctx context.Context, rs tablescan.Rowset, c storage.File) (duck.File, error) {
+	file := duck.File{
+		Path: c.Path, Source: c.Source, Columns: c.Columns, Rows: c.Rows, RowBytes: c.RowBytes,
+		Deleted: c.Deleted, Except: c.Dead, ExceptBy: rowfile.AddressColumns, Without: c.Without,
+	}
+	err := f.trace(ctx, rs, &file)
+	return file, err
+}
+
+func (f *fragment) addUnfolded(ctx context.Context, in *duck.TableInput, all []tablescan.Rowset) error {
+	for len(all) > 0 {
+		var rowsets []*tablet.Rowset
+		s := all[0].Tablet
+		for ; len(all) > 0 && all[0].Tablet == s; all = all[1:] {
+			rowsets = append(rowsets, all[0].Rowset)
+		}
+		if err := f.addRuns(ctx, in, s, rowsets); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addRuns has the engine fold some rowsets of an AGGREGATE tablet.
+func (f *fragment) addRuns(ctx context.Context, in *duck.TableInput, s *storage.Snapshot, rowsets []*tablet.Rowset) error {
+	runs, err := s.RunsOf(ctx, rowsets)
+	if err != nil {
+		return f.failed(s.TabletID, s.Handle().NoteDamage(err))
+	}
+	for i, r := range runs {
+		var file duck.File
+		if rs := (tablescan.Rowset{Tablet: s, Rowset: rowsets[i]}); rs.Inline() {
+			f.countInline(rs)
+		} else {
+			file, err = f.engineFile(ctx, rs, r.File)
+		}
+		if err != nil {
+			return err
+		}
+		in.Runs = append(in.Runs, duck.Run{Rows: r.Rows, Columns: r.Columns, File: file, Bytes: r.Bytes, Rank: r.Rank})
+	}
+	return nil
+}
+
+const (
+	// parallelWork is from how much work on a feed pays for handing it to several threads.
+	parallelWork = 2 * time.Millisecond
+	// The engine pays for each block, so small results of units are joined until they have about
+	// batchRows. batchBytes bounds what those units store, since their results are only estimated.
+	batchRows  = 2048
+	batchBytes = 16 << 20
+)
+
+// feed gives the engine the units that it does not read by itself.
+func (f *fragment) feed(scan *tablescan.Scan, d tablescan.Division) *duck.Feed {
+	batches, widest := batchesOf(d.Units, int(batchRows*int64(len(d.Units))/d.Rows), batchBytes), int64(0)
+	for _, u := range d.Units {
+		widest = max(widest, u.Bytes()/int64(u.Rows))
+	}
+	return &duck.Feed{
+		Units: len(batches), Rows: d.Rows, RowBytes: d.Rows * widest, Parallel: d.Work > parallelWork,
+		Open: func(columns []int) duck.UnitReader {
+			return &batchReader{fragment: f, reader: scan.NewReader(), batches: batches, columns: columns}
+		},
+	}
+}
+
+// batchesOf cuts units into batches, each of which stays within both limits or has one unit.
+func batchesOf(units []*tablescan.Unit, maxUnits int, maxBytes int64) (batches [][]*tablescan.Unit) {
+	for len(units) > 0 {
+		n, bytes := 1, units[0].Bytes()
+		for ; n < min(len(units), maxUnits) && bytes+units[n].Bytes() <= maxBytes; n++ {
+			bytes += units[n].Bytes()
+		}
+		batches, units = append(batches, units[:n]), units[n:]
+	}
+	return batches
+}
+
+// batchReader reads each batch as one block.
+type batchReader struct {
+	fragment   *fragment
+	reader     *tablescan.Reader
+	batches    [][]*tablescan.Unit
+	columns    []int
+	rows, more block.Block
+}
+
+// Read implements duck.UnitReader.
+func (r *batchReader) Read(ctx context.Context, batch int) (*block.Block, error) {
+	for i, u := range r.batches[batch] {
+		into := &r.more
+		if i == 0 {
+			into = &r.rows
+		}
+		if err := r.reader.ReadColumns(ctx, u, into, r.columns); err != nil {
+			return nil, r.fragment.blame(r.fragment.pins, err)
+		}
+		if i > 0 && into.Rows() > 0 {
+			r.rows.AppendBlock(into)
+		}
+	}
+	return &r.rows, nil
+}
+
+// Close implements duck.UnitReader.
+func (*batchReader) Close() {}
+
+type rowBlocks = iter.Seq2[*block.Block, error]
+
+// then yields the blocks of first, which may be nil, and then those of second.
+func then(first, second rowBlocks) rowBlocks {
+	if first == nil {
+		return second
+	}
+	return func(yield func(*block.Block, error) bool) {
+		for b, err := range first {
+			if !yield(b, err) || err != nil {
+				return
+			}
+		}
+		second(yield)
+	}
+}

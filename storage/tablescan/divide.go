@@ -1,0 +1,145 @@
+package tablescan
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"dorisgo/block/parquet"
+)
+
+// Division says who reads the Units of a scan. A Reader is fast at finding few rows, and pays little
+// for each file. The engine is faster at many rows, and applies the filters of joins while it reads.
+type Division struct {
+	// Units are for a Reader. Rows and Work estimate how many rows they give, and how long that takes.
+	Units []*Unit
+	Rows  int64
+	Work  time.Duration
+	// Files are for the engine, which may read all of their rows.
+	Files []File
+}
+
+// File is a rowset of which only some row groups may have wanted rows.
+type File struct {
+	Rowset
+	units []*Unit
+}
+
+// Unwanted returns the other row groups.
+func (f File) Unwanted() (ranges []parquet.RowRange) {
+	at := int64(0)
+	for _, u := range slices.SortedFunc(slices.Values(f.units), func(a, b *Unit) int { return int(a.number - b.number) }) {
+		ranges, at = append(ranges, parquet.RowRange{From: at, To: u.First}), u.First+int64(u.Rows)
+	}
+	ranges = append(ranges, parquet.RowRange{From: at, To: f.Rows})
+	return slices.DeleteFunc(ranges, func(r parquet.RowRange) bool { return r.From == r.To })
+}
+
+const (
+	// A scan is selective if it needs at most this share of the rows in its row groups.
+	selective       = 1.0 / 16
+	selectiveInJoin = 1.0 / 512
+	// The engine spends as long on opening a file as a Reader does on fileRows rows. Each row that it
+	// skips costs it time too, for the footer.
+	fileRows     = 32 << 10
+	skippedShare = 8
+	// sampleUnits is how many units are tried for an estimate.
+	sampleUnits = 3
+)
+
+// Divide chooses between a Reader and the engine. joined says that the query has other relations too.
+func (s *Scan) Divide(ctx context.Context, joined bool) (d Division, _ error) {
+	var inline, groups []*Unit
+	files := map[*source][]*Unit{}
+	for _, u := range s.Units {
+		if u.source.Inline() {
+			inline = append(inline, u)
+		} else {
+			groups, files[u.source] = append(groups, u), append(files[u.source], u)
+		}
+	}
+	ofInline, err := s.sample(ctx, inline)
+	if err != nil {
+		return d, err
+	}
+	ofGroups, err := s.sample(ctx, groups)
+	if err != nil {
+		return d, err
+	}
+	ours := s.readerIsFaster(files, ofGroups.share, joined)
+	for _, u := range s.Units {
+		switch units := files[u.source]; {
+		case units == nil:
+			d.add(u, ofInline)
+		case ours || len(units) < u.source.listed: // the engine would read the units that the caller has dropped
+			d.add(u, ofGroups)
+		case u == units[0]:
+			d.Files = append(d.Files, File{u.Rowset(), units})
+		}
+	}
+	return d, nil
+}
+
+func (s *Scan) readerIsFaster(files map[*source][]*Unit, share float64, joined bool) bool {
+	var rows, allowance int64
+	slow := false
+	for src, units := range files {
+		slow = slow || slices.ContainsFunc(src.layout.columns, column.slow)
+		allowance += fileRows + src.Rows/skippedShare
+		for _, u := range units {
+			rows += int64(u.Rows)
+		}
+	}
+	if joined && s.Words == nil {
+		return share <= selectiveInJoin
+	}
+	return share <= selective || !slow && rows <= allowance
+}
+
+// slow reports whether a Reader takes far more time or memory than the engine for each value.
+func (c column) slow() bool {
+	const longDefault = 256
+	return c.converted() || c.initial != nil && len(c.initial.Column().Data()) > longDefault
+}
+
+// estimate has the share of the rows that pass, and of the columns that are not cached.
+type estimate struct{ share, uncached float64 }
+
+func (s *Scan) sample(ctx context.Context, units []*Unit) (e estimate, _ error) {
+	r, n := s.NewReader(), min(sampleUnits, len(units))
+	var rows, passed int
+	for i := range n {
+		u := units[(2*i+1)*len(units)/(2*n)]
+		selected := u.Rows
+		if !u.Covered() {
+			list, err := r.Select(ctx, u)
+			if err != nil {
+				return e, err
+			}
+			selected = len(list)
+		}
+		rows, passed = rows+u.Rows, passed+selected
+		for _, c := range u.source.layout.columns {
+			if selected > 0 && c.stored != nil && !u.has(&c) {
+				e.uncached += 1 / float64(n*len(s.Columns))
+			}
+		}
+	}
+	e.share = float64(passed) / float64(max(rows, 1))
+	return e, nil
+}
+
+func (d *Division) add(u *Unit, e estimate) {
+	// These are nanoseconds, and only their magnitude matters.
+	const perChunk, perLoad, perLoadedRow, perTestedRow, perSiftedRow, perValue = 500, 20_000, 1, 0.2, 50, 10
+	s, stored := u.source.scan, float64(u.Rows)
+	rows, work := stored*e.share, stored*perTestedRow
+	if u.Covered() {
+		rows = stored
+	}
+	if s.Words != nil {
+		work = stored * perSiftedRow
+	}
+	work += float64(len(s.Columns)) * (perChunk + e.uncached*(perLoad+stored*perLoadedRow) + rows*perValue)
+	d.Units, d.Rows, d.Work = append(d.Units, u), d.Rows+max(int64(rows), 1), d.Work+time.Duration(work)
+}

@@ -1,0 +1,113 @@
+package tablescan
+
+import (
+	"slices"
+	"unique"
+
+	"dorisgo/block"
+	"dorisgo/block/parquet"
+	"dorisgo/block/vector"
+	"dorisgo/value"
+)
+
+// layout says how the columns of a scan come from those that a rowset was written with.
+type layout struct {
+	written []value.Column
+	columns []column
+}
+
+type column struct {
+	wanted *value.Column
+	// stored is nil for a column that was added later. Then initial has its value in all rows.
+	stored  *value.Column
+	initial *vector.Vector
+	// as is set if the stored values have to be widened, or are the documents that contain the wanted path.
+	as unique.Handle[conversion]
+}
+
+type conversion struct {
+	typ  value.Type
+	path value.Path
+}
+
+func (c *column) converted() bool { return c.as != unique.Handle[conversion]{} }
+
+// asStored reads a column of a rowset as it is.
+func asStored(c *value.Column) *column { return &column{wanted: c, stored: c} }
+
+// layoutOf is for a rowset that stores some paths beside the columns that it was written with.
+func (s *Scan) layoutOf(written []value.Column, paths []string) (*layout, error) {
+	for _, l := range slices.Backward(s.layouts) {
+		if len(l.written) == len(written) && (&l.written[0] == &written[0] || value.SameColumns(l.written, written)) {
+			return l.withPaths(paths), nil
+		}
+	}
+	l := &layout{written, make([]column, len(s.Columns))}
+	for i := range l.columns {
+		c := &l.columns[i]
+		c.wanted = &s.Columns[i]
+		if err := c.find(written); err != nil {
+			return nil, err
+		}
+	}
+	s.layouts = append(s.layouts, l)
+	return l.withPaths(paths), nil
+}
+
+func (c *column) find(written []value.Column) error {
+	if at := placeOf(written, c.wanted.UniqueID); at >= 0 {
+		c.stored = &written[at]
+		if c.wanted.Path != "" || !sameBytes(c.stored.Type, c.wanted.Type) {
+			c.as = unique.Make(conversion{c.wanted.Type, c.wanted.Path})
+		}
+		return nil
+	}
+	row := block.New(nil)
+	row.EndRow()
+	row, err := row.Project(nil, []value.Column{*c.wanted})
+	if err != nil {
+		return err
+	}
+	c.initial = vector.Plain(row.Col(0))
+	return nil
+}
+
+// placeOf is -1 if no column has the unique id.
+func placeOf(cols []value.Column, id int32) int {
+	for i := range cols {
+		if cols[i].UniqueID == id {
+			return i
+		}
+	}
+	return -1
+}
+
+// sameBytes reports whether widening a type has left its values as they are.
+func sameBytes(was, now value.Type) bool {
+	return was.Width() == now.Width() && parquet.ReadsAs(was, now)
+}
+
+func (l *layout) withPaths(paths []string) *layout {
+	if len(paths) == 0 {
+		return l
+	}
+	own := &layout{l.written, slices.Clone(l.columns)}
+	for i, c := range own.columns {
+		if c.wanted.Path == "" {
+			continue
+		}
+		if stored := parquet.PathColumn(c.wanted.UniqueID, c.wanted.Path); slices.Contains(paths, stored.Name) {
+			own.columns[i] = column{wanted: c.wanted, stored: &stored}
+		}
+	}
+	return own
+}
+
+// convert makes the wanted values of a block of stored ones.
+func (c *column) convert(b *block.Block) (*block.Column, error) {
+	b, err := b.Project([]value.Column{*c.stored}, []value.Column{*c.wanted})
+	if err != nil {
+		return nil, err
+	}
+	return b.Col(0), nil
+}

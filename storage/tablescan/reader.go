@@ -1,0 +1,160 @@
+package tablescan
+
+import (
+	"context"
+	"slices"
+
+	"dorisgo/block"
+	"dorisgo/block/vector"
+	"dorisgo/internal/fulltext"
+	"dorisgo/value"
+)
+
+// Reader reads units of a scan. It belongs to one goroutine, and holds only memory between its calls.
+type Reader struct {
+	scan *Scan
+	file file
+	// rows are the selected ones. Unless they are all, they lie in the memory of kept.
+	rows, kept []int32
+	entries    []int32
+	types      []value.Type
+	// sieve tests the words of the columns searched.
+	sieve    *fulltext.Sieve
+	searched []int
+}
+
+// NewReader returns a Reader for any of the scan's units.
+func (s *Scan) NewReader() *Reader {
+	r := &Reader{scan: s}
+	if s.Words == nil {
+		return r
+	}
+	var ids []int32
+	for i, c := range s.Columns {
+		if c.Type.IsVar() && c.Path == "" && s.Words.Mentions(c.UniqueID) {
+			r.searched, ids = append(r.searched, i), append(ids, c.UniqueID)
+		}
+	}
+	r.sieve = fulltext.NewSieve(s.Words, ids)
+	return r
+}
+
+// Select returns the unit's live rows that are in the domain, less most of those that lack the words.
+// The list is ascending, must not be changed, and is valid until the next Select.
+func (r *Reader) Select(ctx context.Context, u *Unit) ([]int32, error) {
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
+	r.file, r.rows = file{ctx: ctx, source: u.source}, vector.All(u.Rows)
+	defer r.file.close()
+	for _, step := range [...]func(*Unit) error{r.consultDictionaries, r.applyFilters, r.sift, r.dropDead, r.dropDeleted} {
+		if err := step(u); err != nil || len(r.rows) == 0 {
+			return nil, u.source.failed(err)
+		}
+	}
+	return r.rows, nil
+}
+
+// keep narrows the selected rows. test gets each with its place among them.
+func (r *Reader) keep(test func(i int, row int32) bool) {
+	kept, n := slices.Grow(r.kept[:0], len(r.rows))[:len(r.rows)], 0
+	for i, row := range r.rows {
+		kept[n] = row
+		if test(i, row) {
+			n++
+		}
+	}
+	r.rows, r.kept = kept[:n], kept
+}
+
+// consultDictionaries rules out a unit before any of its data pages is read.
+func (r *Reader) consultDictionaries(u *Unit) error {
+	for i, f := range r.scan.filters {
+		if !f.discrete || u.covered>>i&1 != 0 {
+			continue
+		}
+		dictionary, err := u.dictionary(&r.file, &u.source.layout.columns[f.column])
+		if err != nil {
+			return err
+		}
+		if dictionary == nil {
+			continue
+		}
+		r.entries = f.Apply(r.entries, dictionary, vector.All(dictionary.Len()))
+		if len(r.entries) == 0 {
+			r.rows = nil
+			break
+		}
+	}
+	return nil
+}
+
+func (r *Reader) applyFilters(u *Unit) error {
+	for i, f := range r.scan.filters {
+		if u.covered>>i&1 != 0 || len(r.rows) == 0 {
+			continue
+		}
+		v, err := u.vector(&r.file, &u.source.layout.columns[f.column])
+		if err != nil {
+			return err
+		}
+		r.kept = f.Apply(r.kept, v, r.rows)
+		r.rows = r.kept
+	}
+	return nil
+}
+
+func (r *Reader) sift(u *Unit) (err error) {
+	if r.searched == nil {
+		return nil
+	}
+	texts := make([]*vector.Vector, len(r.searched))
+	for i, column := range r.searched {
+		texts[i], err = u.vector(&r.file, &u.source.layout.columns[column])
+		if err != nil {
+			return err
+		}
+	}
+	r.keep(func(_ int, row int32) bool { return r.sieve.Passes(func(i int) []byte { return texts[i].Text(row) }) })
+	return nil
+}
+
+// ReadRows puts some rows of a unit into b, in place of what b had. rows are strictly ascending, and
+// nil columns stand for all.
+func (r *Reader) ReadRows(ctx context.Context, u *Unit, b *block.Block, columns []int, rows []int32) error {
+	count, at := len(columns), func(i int) *column { return &u.source.layout.columns[columns[i]] }
+	if columns == nil {
+		count, at = len(r.scan.Columns), func(i int) *column { return &u.source.layout.columns[i] }
+	}
+	r.types = r.types[:0]
+	for i := range count {
+		r.types = append(r.types, at(i).wanted.Type)
+	}
+	b.Reuse(r.types)
+	if len(rows) == 0 {
+		return nil
+	}
+	r.file = file{ctx: ctx, source: u.source}
+	defer r.file.close()
+	for i := range count {
+		if err := u.gather(&r.file, b.Col(i), at(i), rows); err != nil {
+			return u.source.failed(err)
+		}
+	}
+	b.EndRows(len(rows))
+	return nil
+}
+
+// Read is ReadRows for all columns of the rows that Select returns.
+func (r *Reader) Read(ctx context.Context, u *Unit, b *block.Block) error {
+	return r.ReadColumns(ctx, u, b, nil)
+}
+
+// ReadColumns is Read for some columns.
+func (r *Reader) ReadColumns(ctx context.Context, u *Unit, b *block.Block, columns []int) error {
+	rows, err := r.Select(ctx, u)
+	if err != nil {
+		return err
+	}
+	return r.ReadRows(ctx, u, b, columns, rows)
+}

@@ -1,0 +1,219 @@
+// Package tablescan reads of pinned tablets only what a query needs, without the query engine.
+//
+// Open lists the units, which are row groups and inline rowsets, and leaves out those that
+// statistics or word filters rule out. A Reader finds a unit's live rows that are in the query's
+// domain, and then decodes the other columns for those rows alone. A Cache spares later scans most of that work.
+//
+// Start at Open, then Reader.Select.
+package tablescan
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync/atomic"
+
+	"dorisgo/block/parquet"
+	"dorisgo/block/vector"
+	"dorisgo/internal/fulltext"
+	"dorisgo/storage"
+	"dorisgo/storage/tablet"
+	"dorisgo/value"
+	"dorisgo/value/domain"
+)
+
+// Request says what a scan needs. Everywhere else, a column is an index in Columns.
+type Request struct {
+	Columns []value.Column
+	Domain  domain.Columns
+	// Words, if it is set, is a condition without which rows may be left out.
+	Words *fulltext.Condition
+	// Counters, if it is set, notes what is read.
+	Counters *Counters
+}
+
+// Rowset is a rowset of a pinned tablet.
+type Rowset struct {
+	Tablet *storage.Snapshot
+	*tablet.Rowset
+}
+
+// Error is a failure to read a tablet. The caller passes it to storage.Snapshot.Damage.
+type Error struct {
+	TabletID int64
+	err      error
+}
+
+// Error says what failed.
+func (e *Error) Error() string { return e.err.Error() }
+
+// Unwrap returns the cause.
+func (e *Error) Unwrap() error { return e.err }
+
+// Scan has the parts of some tablets that may hold wanted rows. It is valid while they are pinned. Apart
+// from Add and Narrow, it and its units are safe for concurrent use.
+type Scan struct {
+	Request
+	// Units are in the order of tablets, versions and positions. The caller may reorder or drop them.
+	Units []*Unit
+	// Unlisted are the files of releases 0.1.0 and 0.2.0, which only the engine reads.
+	Unlisted []Rowset
+	// Unfolded are the rowsets of AGGREGATE tablets that may have several rows of a key, in the same order.
+	Unfolded []Rowset
+
+	cache *Cache
+	// filters are those of Domain, in the order in which they are applied.
+	filters []filter
+	// layouts has one for each list of columns that the rowsets were written with.
+	layouts []*layout
+	// footer is the last one that was used, in case the cache has no room for it.
+	footer atomic.Pointer[footerOf]
+}
+
+type filter struct {
+	*vector.Filter
+	column   int
+	discrete bool
+}
+
+// Open lists the units of some tablets.
+func Open(ctx context.Context, cache *Cache, tablets []*storage.Snapshot, r Request) (*Scan, error) {
+	s := &Scan{Request: r, cache: cache}
+	s.compile()
+	return s, s.Add(ctx, tablets)
+}
+
+// compile puts lists of values before ranges, since they usually leave fewer rows.
+func (s *Scan) compile() {
+	var lists, ranges []filter
+	for _, column := range slices.Sorted(maps.Keys(s.Domain)) {
+		if set := s.Domain[column]; set.Discrete() {
+			lists = append(lists, filter{vector.NewFilter(set), column, true})
+		} else {
+			ranges = append(ranges, filter{vector.NewFilter(set), column, false})
+		}
+	}
+	s.filters = append(lists, ranges...)
+}
+
+// Add lists the units of more tablets.
+func (s *Scan) Add(ctx context.Context, tablets []*storage.Snapshot) error {
+	for _, t := range tablets {
+		folds, sources := t.NeedsFolding(), make([]source, len(t.Rowsets))
+		for i, rs := range t.Rowsets {
+			if ctx.Err() != nil {
+				return context.Cause(ctx)
+			}
+			if rs.Rows == t.DeadCount(rs) {
+				continue
+			}
+			sources[i] = source{Rowset: Rowset{t, rs}, scan: s, folds: folds}
+			if err := s.add(ctx, &sources[i]); err != nil {
+				return sources[i].failed(err)
+			}
+		}
+	}
+	return nil
+}
+
+func (s *Scan) add(ctx context.Context, src *source) error {
+	o, err := src.outline(ctx)
+	if err != nil {
+		return err
+	}
+	if o.foreign {
+		if src.folds {
+			s.Unfolded = append(s.Unfolded, src.Rowset)
+		} else {
+			s.Unlisted = append(s.Unlisted, src.Rowset)
+		}
+		return nil
+	}
+	src.layout, err = s.layoutOf(src.Columns, o.paths)
+	if err != nil {
+		return err
+	}
+	var room [4]*columnStats
+	stats, possible, err := src.filterStats(ctx, room[:0])
+	switch {
+	case err != nil || !possible:
+		return err
+	case src.folds:
+		s.Unfolded = append(s.Unfolded, src.Rowset)
+		return nil
+	}
+	return s.addUnits(ctx, src, o, stats)
+}
+
+func (s *Scan) addUnits(ctx context.Context, src *source, o outline, stats []*columnStats) error {
+	excluded, err := src.withoutWords(ctx, o.words)
+	if err != nil {
+		return err
+	}
+	ends, first := o.ends, int64(0)
+	if src.Inline() {
+		ends = []int64{src.Rows}
+	}
+	for i, end := range ends {
+		u := Unit{First: first, Rows: int(end - first), source: src, number: int32(i)}
+		first = end
+		if within(excluded, u.First) {
+			continue
+		}
+		if covered, possible := s.judge(stats, u.number); possible {
+			u.covered = covered
+			s.Units = append(s.Units, new(u))
+			src.listed++
+		}
+	}
+	return nil
+}
+
+func within(ranges []parquet.RowRange, row int64) bool {
+	i, _ := slices.BinarySearchFunc(ranges, row+1, func(r parquet.RowRange, to int64) int { return cmp.Compare(r.To, to) })
+	return i < len(ranges) && ranges[i].From <= row
+}
+
+// judge compares a unit's statistics with the filters, and returns its Unit.covered.
+func (s *Scan) judge(stats []*columnStats, unit int32) (covered uint64, possible bool) {
+	for i, f := range s.filters {
+		// An only unit has passed as a whole rowset.
+		if len(stats[i].units) > 1 && f.Excludes(stats[i].of(unit)) {
+			return 0, false
+		}
+	}
+	for i, f := range s.filters {
+		if f.Covers(stats[i].of(unit)) {
+			covered |= 1 << i
+		}
+	}
+	return covered, true
+}
+
+// Narrow restricts the domain of a column, and drops the Units that this rules out. Units that the
+// caller has dropped must not be used afterwards.
+func (s *Scan) Narrow(ctx context.Context, column int, set domain.Set) (err error) {
+	s.Domain = maps.Collect(maps.All(s.Domain))
+	s.Domain.Restrict(column, set)
+	s.compile()
+	var kept []*Unit
+	var stats []*columnStats
+	possible := false
+	for i, u := range s.Units {
+		if i == 0 || u.source != s.Units[i-1].source {
+			stats, possible, err = u.source.filterStats(ctx, stats[:0])
+		}
+		if err != nil {
+			return u.source.failed(err)
+		}
+		if !possible {
+			continue
+		}
+		if covered, ok := s.judge(stats, u.number); ok {
+			u.covered, kept = covered, append(kept, u)
+		}
+	}
+	s.Units = kept
+	return nil
+}
