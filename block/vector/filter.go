@@ -2,7 +2,6 @@ package vector
 
 import (
 	"bytes"
-	"hash/maphash"
 	"math"
 	"slices"
 
@@ -15,13 +14,13 @@ type Filter struct {
 	set, outside domain.Set
 	// For an Ordinal type, the ranges run from lows to highs, both included.
 	lows, highs []int64
-	// texts is set if the set lists single texts. tags has the distinct tags of those.
-	texts map[string]bool
-	tags  []byte
+	// These are set if the set lists single texts.
+	texts  map[string]bool
+	hashes []int32
 }
 
-// maxSearches is up to how many passes of bytes.IndexByte are faster than one test of each row.
-const maxSearches = 16
+// An index is used to find at most one value or row in rare. For more, testing each row is as fast.
+const rare = 16
 
 // NewFilter prepares a set for vectors of its type.
 func NewFilter(set domain.Set) *Filter {
@@ -34,10 +33,8 @@ func NewFilter(set domain.Set) *Filter {
 	case set.Type.IsVar() && set.Discrete():
 		f.texts = make(map[string]bool, len(set.Ranges))
 		for _, r := range set.Ranges {
-			f.texts[string(r.Low.Value)], f.tags = true, append(f.tags, tag(r.Low.Value))
+			f.texts[string(r.Low.Value)], f.hashes = true, append(f.hashes, hashText(r.Low.Value))
 		}
-		slices.Sort(f.tags)
-		f.tags = slices.Compact(f.tags)
 	}
 	return f
 }
@@ -77,10 +74,6 @@ func ordinal(t value.Type, v []byte) int64 {
 	return n[0]
 }
 
-var tagSeed = maphash.MakeSeed()
-
-func tag(text []byte) byte { return byte(maphash.Bytes(tagSeed, text)) }
-
 // Excludes reports whether statistics prove that no row passes.
 func (f *Filter) Excludes(s *Stats) bool { return disjoint(&f.set, s) }
 
@@ -104,10 +97,15 @@ func (f *Filter) Apply(dst []int32, v *Vector, rows []int32) []int32 {
 		f.coded(s, v, rows)
 	case Ordinal(f.set.Type):
 		f.numbers(s, v, rows)
-	case f.texts != nil && len(f.tags) <= maxSearches && !f.set.Null && len(rows) == v.rows:
-		f.search(s, v)
+	case len(f.texts) == 1 && v.plain.NullCount() == 0:
+		data, offsets, text := v.plain.Data(), v.plain.Offsets(), f.set.Ranges[0].Low.Value
+		for _, row := range f.candidates(s, v, rows) {
+			if bytes.Equal(data[offsets[row]:offsets[row+1]], text) {
+				s.rows = append(s.rows, row)
+			}
+		}
 	default:
-		for _, row := range rows {
+		for _, row := range f.candidates(s, v, rows) {
 			if f.passes(v, int(row)) {
 				s.rows = append(s.rows, row)
 			}
@@ -122,38 +120,29 @@ func (f *Filter) passes(v *Vector, row int) bool {
 		return f.set.Null
 	case f.texts == nil:
 		return f.set.Overlaps(raw, raw)
-	case len(f.texts) == 1:
-		return bytes.Equal(raw, f.set.Ranges[0].Low.Value)
 	default:
 		return f.texts[string(raw)]
 	}
 }
 
-// search tests only the plain texts that have one of the filter's tags.
-func (f *Filter) search(s *scratch, v *Vector) {
-	v.tagged.Do(func() {
-		v.tags = make([]byte, v.rows)
-		for row := range v.tags {
-			v.tags[row] = tag(v.plain.Raw(row))
-		}
-	})
-	for _, t := range f.tags {
-		s.rows = appendPlaces(s.rows, v.tags, t)
+// candidates narrows the rows of a plain vector by its index, if it has one.
+func (f *Filter) candidates(s *scratch, v *Vector, rows []int32) []int32 {
+	if len(f.hashes) == 0 || f.set.Null || len(rows) < v.rows || len(f.hashes) > v.rows/rare {
+		return rows
 	}
-	s.rows = slices.DeleteFunc(s.rows, func(row int32) bool { return !f.passes(v, int(row)) })
-	slices.Sort(s.rows)
-}
-
-// appendPlaces appends where b occurs in p.
-func appendPlaces(dst []int32, p []byte, b byte) []int32 {
-	for at := 0; ; at++ {
-		n := bytes.IndexByte(p[at:], b)
-		if n < 0 {
-			return dst
-		}
-		at += n
-		dst = append(dst, int32(at))
+	x := v.searchIndex()
+	if x == nil {
+		return rows
 	}
+	s.codes = s.codes[:0]
+	for _, hash := range f.hashes {
+		s.codes = append(s.codes, x.withHash(hash)...)
+		if len(s.codes) > v.rows/rare {
+			return rows
+		}
+	}
+	slices.Sort(s.codes)
+	return slices.Compact(s.codes)
 }
 
 func (f *Filter) numbers(s *scratch, v *Vector, rows []int32) {
@@ -190,10 +179,9 @@ func oneIf(b bool) int {
 
 // coded tests each value of the dictionary once, and then looks only at codes.
 func (f *Filter) coded(s *scratch, v *Vector, rows []int32) {
-	const rare = 32 // a search pays for each row that it finds
 	s.codes = f.Apply(s.codes, v.dictionary, All(v.dictionary.rows))
-	if v.low != nil && len(rows) == v.rows && len(s.codes) <= min(maxSearches, v.dictionary.rows/rare) {
-		s.searchCodes(v)
+	done := len(s.codes) == 0 || len(rows) == v.rows && s.searchCodes(v)
+	if done {
 		return
 	}
 	s.passes = resize(s.passes, v.dictionary.rows)
@@ -214,18 +202,23 @@ func (f *Filter) coded(s *scratch, v *Vector, rows []int32) {
 	s.rows = out[:n]
 }
 
-// searchCodes finds all rows that have one of s.codes.
-func (s *scratch) searchCodes(v *Vector) {
-	for _, code := range s.codes {
-		n := len(s.rows)
-		s.rows = appendPlaces(s.rows, v.low, byte(code))
-		for _, row := range s.rows[n:] {
-			s.rows[n] = row
-			n += oneIf(v.high == nil || v.high[row] == byte(code>>8))
+// searchCodes finds all rows that have one of s.codes in the index. It reports false if that is of no use.
+func (s *scratch) searchCodes(v *Vector) bool {
+	if v.ends != nil || len(s.codes) > v.dictionary.rows/rare {
+		return false
+	}
+	x := v.searchIndex()
+	if x == nil {
+		return false
+	}
+	for i, code := range s.codes {
+		s.rows = append(s.rows, x.withCode(code)...)
+		if i > 0 && len(s.rows) > v.rows/rare {
+			return false
 		}
-		s.rows = s.rows[:n]
 	}
 	slices.Sort(s.rows)
+	return true
 }
 
 // keepRuns finds those of rows that lie in a run whose code is marked in s.passes.

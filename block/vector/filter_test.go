@@ -29,12 +29,15 @@ func TestCodes(t *testing.T) {
 		if ends, _ := v.Runs(); (ends != nil) != (tc.run > 1) || !slices.Equal(v.Codes(nil, all), codes) {
 			t.Fatalf("%+v: the codes differ, or are kept as %d runs", tc, len(ends))
 		}
-		for range 20 {
+		for range 40 {
 			set := blocktest.RandomSet(r, want)
 			rows := slices.DeleteFunc(slices.Clone(all), func(row int32) bool { return !blocktest.InSet(set, want, int(row)) })
 			if got := NewFilter(set).Apply(nil, v, all); !slices.Equal(got, rows) {
 				t.Fatalf("%+v: %d rows are in %s, want %d", tc, len(got), set, len(rows))
 			}
+		}
+		if tc.distinct > rare && (v.dictionary.index.Load() == nil || tc.run == 1 && v.index.Load() == nil) {
+			t.Errorf("%+v: no search has used an index", tc)
 		}
 	}
 }

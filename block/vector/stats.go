@@ -46,11 +46,15 @@ func extremes(c *block.Column, rows []int32) (least, most []byte) {
 		find := func(n int64) []byte { return c.Raw(int(rows[slices.Index(s.numbers, n)])) }
 		return find(slices.Min(s.numbers)), find(slices.Max(s.numbers))
 	}
+	compare := bytes.Compare
+	if !t.IsVar() {
+		compare = func(a, b []byte) int { return value.Compare(t, a, b) }
+	}
 	least, most = c.Raw(int(rows[0])), c.Raw(int(rows[0]))
 	for _, row := range rows[1:] {
-		if v := c.Raw(int(row)); value.Compare(t, v, most) > 0 {
+		if v := c.Raw(int(row)); compare(v, most) > 0 {
 			most = v
-		} else if value.Compare(t, v, least) < 0 {
+		} else if compare(v, least) < 0 {
 			least = v
 		}
 	}

@@ -9,12 +9,13 @@ import (
 	"math"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"dorisgo/block"
 	"dorisgo/value"
 )
 
-// Vector is a column that never changes. It is safe for concurrent use.
+// Vector is a column whose values never change. It is safe for concurrent use.
 type Vector struct {
 	rows int
 
@@ -23,14 +24,14 @@ type Vector struct {
 	packed     Packed
 	dictionary *Vector
 
-	// A row's code is the place of its value in the dictionary. Codes are kept either as runs, or as
-	// their low and high bytes, apart so that bytes.IndexByte can search them. high may be nil.
+	// A row's code is the place of its value in the dictionary. Codes are kept as runs, or else in
+	// one or two bytes each.
 	ends, codes []int32
-	low, high   []byte
+	narrow      []uint8
+	wide        []uint16
 
-	// tags has one byte of the hash of each plain text, from the first search on.
-	tags   []byte
-	tagged sync.Once
+	searches atomic.Int32
+	index    atomic.Pointer[index]
 }
 
 // Packed is a list of integers, none of them NULL, in the encoding of a file.
@@ -73,17 +74,16 @@ func Coded(dictionary *Vector, codes []int32) *Vector {
 			return OfRuns(dictionary, ends, runs)
 		}
 	}
-	v := &Vector{rows: len(codes), dictionary: dictionary, low: bytesOf(codes, 0)}
-	if dictionary.rows > 1<<8 {
-		v.high = bytesOf(codes, 8)
+	if dictionary.rows <= 1<<8 {
+		return &Vector{rows: len(codes), dictionary: dictionary, narrow: shrink[uint8](codes)}
 	}
-	return v
+	return &Vector{rows: len(codes), dictionary: dictionary, wide: shrink[uint16](codes)}
 }
 
-func bytesOf(codes []int32, shift uint) []byte {
-	out := make([]byte, len(codes))
+func shrink[T uint8 | uint16](codes []int32) []T {
+	out := make([]T, len(codes))
 	for i, code := range codes {
-		out[i] = byte(code >> (shift & 31))
+		out[i] = T(code)
 	}
 	return out
 }
@@ -112,16 +112,17 @@ func count(n int) []int32 {
 // Len is the number of rows.
 func (v *Vector) Len() int { return v.rows }
 
-// MemSize is about how much memory it takes, with its dictionary.
+// MemSize is about how much memory it takes, with its dictionary. Filter.Apply may add an index to that.
 func (v *Vector) MemSize() int {
 	const structs = 384
+	size := structs + v.index.Load().memSize()
 	switch {
 	case v.plain != nil:
-		return structs + cap(v.plain.Data()) + 5*cap(v.plain.Offsets()) + v.rows/8
+		return size + cap(v.plain.Data()) + 4*cap(v.plain.Offsets()) + v.rows/8
 	case v.packed != nil:
-		return structs + v.packed.MemSize()
+		return size + v.packed.MemSize()
 	}
-	return structs + v.dictionary.MemSize() + 8*cap(v.ends) + len(v.low) + len(v.high)
+	return size + v.dictionary.MemSize() + 8*cap(v.ends) + len(v.narrow) + 2*len(v.wide)
 }
 
 // Column is that of a plain vector, and nil for others.
@@ -141,14 +142,14 @@ func (v *Vector) Runs() (ends, codes []int32) { return v.ends, v.codes }
 // Codes returns the places of some rows' values in the Dictionary, in the memory of dst.
 func (v *Vector) Codes(dst, rows []int32) []int32 {
 	dst = resize(dst, len(rows))
-	switch low, high := v.low, v.high; {
-	case high != nil:
+	switch narrow, wide := v.narrow, v.wide; {
+	case wide != nil:
 		for i, row := range rows {
-			dst[i] = int32(low[row]) | int32(high[row])<<8
+			dst[i] = int32(wide[row])
 		}
-	case low != nil:
+	case narrow != nil:
 		for i, row := range rows {
-			dst[i] = int32(low[row])
+			dst[i] = int32(narrow[row])
 		}
 	default:
 		for i := 0; i < len(rows); {

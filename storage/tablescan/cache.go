@@ -92,7 +92,10 @@ func (c *Cache) put(k key, of replica.Handle, value any, bytes int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	limit, size := cmp.Or(c.Limit, 64<<20), int64(bytes)+itemBytes
-	if c.items[k] != nil || size > limit/2 {
+	if c.items[k] != nil {
+		c.remove(k)
+	}
+	if size > limit/2 {
 		return
 	}
 	for c.bytes+size > limit {

@@ -106,7 +106,8 @@ func (c column) slow() bool {
 type estimate struct{ share, uncached float64 }
 
 func (s *Scan) sample(ctx context.Context, units []*Unit) (e estimate, _ error) {
-	r, n := s.NewReader(), min(sampleUnits, len(units))
+	// This Reader ignores the words, which take too long to be tested twice.
+	r, n := &Reader{scan: s}, min(sampleUnits, len(units))
 	var rows, passed int
 	for i := range n {
 		u := units[(2*i+1)*len(units)/(2*n)]
@@ -131,7 +132,7 @@ func (s *Scan) sample(ctx context.Context, units []*Unit) (e estimate, _ error) 
 
 func (d *Division) add(u *Unit, e estimate) {
 	// These are nanoseconds, and only their magnitude matters.
-	const perChunk, perLoad, perLoadedRow, perTestedRow, perSiftedRow, perValue = 500, 20_000, 1, 0.2, 50, 10
+	const perChunk, perLoad, perLoadedRow, perTestedRow, perSiftedRow, perValue = 1000, 20_000, 2, 0.05, 50, 10
 	s, stored := u.source.scan, float64(u.Rows)
 	rows, work := stored*e.share, stored*perTestedRow
 	if u.Covered() {

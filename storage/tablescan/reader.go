@@ -80,7 +80,7 @@ func (r *Reader) consultDictionaries(u *Unit) error {
 		if dictionary == nil {
 			continue
 		}
-		r.entries = f.Apply(r.entries, dictionary, vector.All(dictionary.Len()))
+		r.entries = u.apply(f, dictionaryKind, r.entries, dictionary, vector.All(dictionary.Len()))
 		if len(r.entries) == 0 {
 			r.rows = nil
 			break
@@ -98,10 +98,20 @@ func (r *Reader) applyFilters(u *Unit) error {
 		if err != nil {
 			return err
 		}
-		r.kept = f.Apply(r.kept, v, r.rows)
+		r.kept = u.apply(f, vectorKind, r.kept, v, r.rows)
 		r.rows = r.kept
 	}
 	return nil
+}
+
+// apply is Filter.Apply for a vector or a dictionary of the unit. It tells the cache if that has gained an index.
+func (u *Unit) apply(f filter, of kind, dst []int32, v *vector.Vector, rows []int32) []int32 {
+	before := v.MemSize()
+	dst = f.Apply(dst, v, rows)
+	if s, size := u.source, v.MemSize(); size > before {
+		s.scan.cache.put(u.key(of, &s.layout.columns[f.column]), s.Tablet.Handle(), v, size)
+	}
+	return dst
 }
 
 func (r *Reader) sift(u *Unit) (err error) {
