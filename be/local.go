@@ -25,6 +25,25 @@ func (n *Node) Lookup(ctx context.Context, r *bepb.LookupRequest) (*bepb.LookupR
 
 // Scan reads a plain scan for an FE in the same process, on the caller's goroutine.
 func (n *Node) Scan(ctx context.Context, r *bepb.QueryRequest, take func(*block.Block) error) error {
+	return n.whileRunning(ctx, func(ctx context.Context) error { return n.executor.Scan(ctx, r, take) })
+}
+
+// Query runs a query without picks or an outfile for an FE in the same process. It may change r.
+func (n *Node) Query(ctx context.Context, r *bepb.QueryRequest, chunks chan<- *bepb.QueryChunk) error {
+	return n.whileRunning(ctx, func(ctx context.Context) error {
+		return n.executor.Query(ctx, r, func(c *bepb.QueryChunk) error {
+			select {
+			case chunks <- c:
+				return nil
+			case <-ctx.Done():
+				return context.Cause(ctx)
+			}
+		})
+	})
+}
+
+// whileRunning calls read with a context that also ends with the node, which waits for it.
+func (n *Node) whileRunning(ctx context.Context, read func(context.Context) error) error {
 	if !n.inflight.Enter() {
 		return doriserr.New(doriserr.Stopping, "the backend is stopping")
 	}
@@ -32,5 +51,5 @@ func (n *Node) Scan(ctx context.Context, r *bepb.QueryRequest, take func(*block.
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(n.ctx, cancel)()
-	return n.executor.Scan(ctx, r, take)
+	return read(ctx)
 }

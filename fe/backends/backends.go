@@ -31,8 +31,9 @@ type Backends struct {
 	bootEpochs sync.Map
 }
 
-// Loader takes loads, direct writes, scans and reads by key in this process; be.Node implements it.
+// Loader takes loads, direct writes, queries, scans and reads by key in this process; be.Node implements it.
 type Loader interface {
+	Query(ctx context.Context, r *bepb.QueryRequest, chunks chan<- *bepb.QueryChunk) error
 	Scan(ctx context.Context, r *bepb.QueryRequest, take func(*block.Block) error) error
 	Lookup(ctx context.Context, r *bepb.LookupRequest) (*bepb.LookupReply, error)
 	Load(ctx context.Context, item *bepb.LoadItem) (*bepb.LoadReply, error)
@@ -144,6 +145,9 @@ const takeWait = 3 * time.Second
 
 // Query starts a statement on its coordinator and returns when it was taken.
 func (b *Backends) Query(ctx context.Context, be *meta.Backend, r *bepb.QueryRequest) (bepb.Backend_QueryClient, error) {
+	if l := b.Local(be); l != nil && r.Outfile == nil && len(r.Picks) == 0 {
+		return queryLocally(ctx, l, r), nil
+	}
 	c, err := b.Dial(be)
 	if err != nil {
 		return nil, err

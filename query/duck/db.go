@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"os"
 	"sync"
+	"sync/atomic"
 
 	"dorisgo/doriserr"
 )
 
-// DB runs queries on one instance, which it replaces if a fatal error hit it.
+// DB runs queries on an instance, which it replaces if a fatal error hit it.
 // Its methods may be called from many goroutines. Each kind of work gets a DB of its own,
 // so that none takes another's slots, memory or lifetime.
 type DB struct {
@@ -18,6 +19,9 @@ type DB struct {
 	// lifetime ends with Close and interrupts whatever still runs.
 	lifetime context.Context
 	end      context.CancelCauseFunc
+	// small runs the queries over few rows, which smallQueries counts. It may be nil.
+	small        *DB
+	smallQueries atomic.Int64
 
 	mu     sync.Mutex
 	in     *instance // nil once closed, and before the first use if it is lazy
@@ -35,9 +39,13 @@ func Open(o Options) (*DB, error) {
 			return nil, fmt.Errorf("duck: %w", err)
 		}
 	}
-	d := &DB{opts: o, slots: make(chan struct{}, o.MaxConcurrent)}
+	slots := make(chan struct{}, o.MaxConcurrent)
+	small, err := openSmall(o, slots)
+	if err != nil {
+		return nil, err
+	}
+	d := &DB{opts: o, small: small, slots: slots}
 	if !o.Lazy {
-		var err error
 		if d.in, err = openInstance(o); err != nil {
 			return nil, err
 		}
@@ -48,17 +56,20 @@ func Open(o Options) (*DB, error) {
 
 // Close interrupts what runs and waits until it has ended and every Rows is
 // closed. The memory of the instance is free afterwards.
-func (d *DB) Close() error {
+func (d *DB) Close() (err error) {
 	d.mu.Lock()
 	in := d.in
 	d.in = nil
 	d.end(doriserr.New(doriserr.Stopping, "the query engine is stopping"))
 	d.mu.Unlock()
+	if d.small != nil {
+		err = d.small.Close()
+	}
 	d.active.Wait()
 	if in != nil {
 		in.release()
 	}
-	return nil
+	return err
 }
 
 // enter waits for a slot and opens a connection on the instance in service.

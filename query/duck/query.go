@@ -9,6 +9,7 @@ import (
 	"github.com/duckdb/duckdb-go/v2/mapping"
 
 	"dorisgo/block"
+	"dorisgo/doriserr"
 	"dorisgo/value"
 )
 
@@ -32,8 +33,9 @@ type Query struct {
 // ends. The caller closes the Rows. Errors are worded for clients; those of a
 // context are its cause.
 func (d *DB) Query(ctx context.Context, q *Query) (*Rows, error) {
-	r, err := d.start(ctx, q)
-	if wasInvalid(err) {
+	first := d.engineFor(q)
+	r, err := first.start(ctx, q)
+	if wasInvalid(err) || first != d && doriserr.Is(clientError(err), doriserr.ExceededLimit) {
 		r, err = d.start(ctx, q)
 	}
 	if err != nil {

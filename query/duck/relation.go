@@ -77,7 +77,7 @@ type TableInput struct {
 // create makes a relation of q on the query's connection.
 func (c *conn) create(ctx context.Context, in TableInput, q *Query) error {
 	if len(in.Columns) == 0 && in.Rows != nil {
-		return c.createFrom(ctx, &in)
+		return c.createFrom(ctx, &in, len(q.Tables) == 1)
 	}
 	if len(in.Columns) == 0 {
 		return fmt.Errorf("duck: relation %q has no columns", in.Name)
@@ -122,8 +122,9 @@ func (c *conn) create(ctx context.Context, in TableInput, q *Query) error {
 	return c.exec(ctx, "CREATE TEMP VIEW "+quoteIdent(in.Name)+" AS "+strings.Join(parts, " UNION ALL "))
 }
 
-// createFrom makes a relation whose first block says what its columns are.
-func (c *conn) createFrom(ctx context.Context, in *TableInput) error {
+// createFrom makes a relation whose first block says what its columns are. With mayFeed, a few rows
+// need no table.
+func (c *conn) createFrom(ctx context.Context, in *TableInput, mayFeed bool) error {
 	next, stop := iter.Pull2(in.Rows)
 	defer stop()
 	b, err, ok := next()
@@ -137,10 +138,19 @@ func (c *conn) createFrom(ctx context.Context, in *TableInput) error {
 	for i, t := range b.Types() {
 		cols[i] = value.Column{Name: fmt.Sprint("c", i), Type: t, Nullable: true}
 	}
+	few := block.New(b.Types())
+	for mayFeed && ok && err == nil && slices.Equal(b.Types(), few.Types()) && few.Bytes()+b.Bytes() <= resultBytes/4 {
+		few.AppendBlock(b)
+		b, err, ok = next()
+	}
+	if !ok {
+		return c.feed(ctx, TableInput{Name: in.Name, Columns: cols, Blocks: []*block.Block{few}}, resultBytes)
+	}
 	if err := c.createTable(ctx, in.Name, cols); err != nil {
 		return err
 	}
 	_, err = c.fillTable(ctx, in.Name, cols, func(yield func(*block.Block, error) bool) {
+		ok = yield(few, nil)
 		for ok && yield(b, err) && err == nil {
 			b, err, ok = next()
 		}

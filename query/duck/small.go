@@ -1,0 +1,53 @@
+package duck
+
+// A query over a few rows spends a quarter of its time on waking the engine's threads and dividing
+// its work among them. DuckDB has one number of threads for a whole instance, so such queries go to
+// a second instance, which works on its callers' threads alone.
+const (
+	smallRows  = 50_000
+	smallBytes = 8 << 20
+	// smallMemory is that instance's limit. It never spills: a query that needs more starts over in the first.
+	smallMemory = 64 << 20
+	// smallAfter is how many small queries must come before the instance is worth opening.
+	smallAfter = 16
+)
+
+// openSmall returns nil if a DB with these options has no use or no memory for a second instance.
+// The two share their slots.
+func openSmall(o Options, slots chan struct{}) (*DB, error) {
+	if o.Threads == 1 || o.MemoryLimitBytes < 4*smallMemory {
+		return nil, nil
+	}
+	small, err := Open(Options{MemoryLimitBytes: smallMemory, Threads: 1, Lazy: true, Logger: o.Logger})
+	if err == nil {
+		small.slots = slots
+	}
+	return small, err
+}
+
+// small reports whether the query has few rows to work on, and can read them again. Without a
+// join, it has gathered all that it needs before its first row, so it runs out of memory in time to start over.
+func (q *Query) small() bool {
+	if !q.Unjoined || q.Wide || len(q.Tables) != 1 {
+		return false
+	}
+	in, bytes := &q.Tables[0], int64(0)
+	if in.Feed != nil {
+		bytes = in.Feed.RowBytes
+	}
+	for _, b := range in.Blocks {
+		bytes += int64(b.Bytes())
+	}
+	return in.Rows == nil && len(in.Files)+len(in.Runs) == 0 && !in.fedInParallel() && in.fedRows() <= smallRows && bytes <= smallBytes
+}
+
+// engineFor chooses the DB in which a query starts.
+func (d *DB) engineFor(q *Query) *DB {
+	if d.small == nil || !q.small() {
+		return d
+	}
+	if seen := d.smallQueries.Add(1); seen <= smallAfter {
+		return d
+	}
+	return d.small
+}
