@@ -160,6 +160,8 @@ type Node struct {
 	// inflight are loads of FEs, which are admitted until Stop begins, requests the HTTP
 	// requests under way.
 	inflight, requests inflight.Counter
+	// localQueries are those of an FE in this process.
+	localQueries inflight.Counter
 	// stopping is closed when Stop begins.
 	stopping chan struct{}
 	stopOnce sync.Once

@@ -38,6 +38,8 @@ func (n *Node) Stop(ctx context.Context) error {
 		defer cancel()
 		stopGRPC(ctx, n.flight)
 	}
+	n.localQueries.Close()
+	n.localQueries.Wait(ctx)
 	if n.rpc != nil {
 		stopGRPC(ctx, n.rpc)
 	}
@@ -88,7 +90,8 @@ func stopGRPC(ctx context.Context, s grpcServer) {
 func (n *Node) idle() error {
 	ctx, cancel := context.WithTimeout(context.Background(), idleWait)
 	defer cancel()
-	if left := n.inflight.Wait(ctx) + n.requests.Wait(ctx); left > 0 {
+	n.localQueries.Close()
+	if left := n.inflight.Wait(ctx) + n.requests.Wait(ctx) + n.localQueries.Wait(ctx); left > 0 {
 		return fmt.Errorf("%d requests did not end", left)
 	}
 	return nil

@@ -21,6 +21,7 @@ func BenchmarkUpdatedRows(b *testing.B) {
 	for _, model := range models {
 		w.exec(fmt.Sprintf(`CREATE TABLE t_%s (id BIGINT, kind VARCHAR(20), amount INT) %[1]s KEY(id)
 			DISTRIBUTED BY HASH(id) BUCKETS 4 PROPERTIES ("replication_num" = "1")`, model))
+		w.must(w.stock.Exec("CREATE TABLE t_" + model + " (id BIGINT, kind VARCHAR, amount INT)"))
 		for first := range loads {
 			load("t_"+model, first, loads, "true")
 		}
