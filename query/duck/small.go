@@ -1,6 +1,6 @@
 package duck
 
-// A query over a few rows spends a quarter of its time on waking the engine's threads and dividing
+// A query over a few rows spends a third of its time on waking the engine's threads and dividing
 // its work among them. DuckDB has one number of threads for a whole instance, so such queries go to
 // a second instance, which works on its callers' threads alone.
 const (

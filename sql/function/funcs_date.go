@@ -69,7 +69,7 @@ var dateFuncs = map[string]entry{
 			return Value{}, doriserr.New(doriserr.Unsupported, "the unit of date_trunc must be one of the constants 'year', 'quarter', 'month', 'week', 'day', 'hour', 'minute' and 'second'")
 		}
 		m := t.temporal(when)
-		s := expr.SQL("date_trunc($1, $2)", expr.Quote(strings.ToLower(unit.Literal.Text)), m.Node)
+		s := t.startOf(strings.ToLower(unit.Literal.Text), m)
 		if strings.EqualFold(unit.Literal.Text, "week") {
 			s = expr.SQL("in_calendar($1)", s) // the year 0 begins on a Saturday
 		}
@@ -117,6 +117,22 @@ func timestamp(t *Translator, a []Value) (Value, error) {
 
 func addMillis(sign expr.Template) entry {
 	return formula(datetime(value.MaxDateTimeScale), "CASE WHEN $2 BETWEEN -4e14 AND 4e14 THEN in_calendar($1 "+sign+" to_microseconds($2 * 1000)) END", aTimestamp, aLong)
+}
+
+// floorTimeLevel is the feature level from which all backends have the function floor_time.
+const floorTimeLevel = 4
+
+var floorTimes = map[string]expr.Template{
+	"second": "floor_time($1, 1)", "minute": "floor_time($1, 60)", "hour": "floor_time($1, 3600)", "day": "floor_time($1, 86400)",
+}
+
+// startOf truncates a time. floor_time is far faster, but the engine skips row groups only for a
+// condition on its own date_trunc.
+func (t *Translator) startOf(unit string, m Value) *expr.Node {
+	if form, ok := floorTimes[unit]; ok && t.Grouping && m.Type.Kind == value.DateTime && !m.Node.IsConstant() && t.hasLevel(floorTimeLevel) {
+		return expr.SQL(form, m.Node)
+	}
+	return expr.SQL("date_trunc($1, $2)", expr.Quote(unit), m.Node)
 }
 
 var truncUnits = map[string]bool{"year": true, "quarter": true, "month": true, "week": true, "day": true, "hour": true, "minute": true, "second": true}

@@ -30,6 +30,8 @@ type Translator struct {
 	MemberColumn func(x Value, key string) *expr.Node
 	// OneRow says that this is an expression of a load, InStep that it is in a step of WITH RECURSIVE.
 	OneRow, InStep bool
+	// Grouping says that the current call is in a SELECT with groups, and not in its FROM or WHERE.
+	Grouping bool
 	// Conversions collects those of the current node of a load; nil for none.
 	Conversions *Conversions
 

@@ -2,6 +2,7 @@ package translate
 
 import (
 	"slices"
+	"sync"
 
 	"dorisgo/doriserr"
 	"dorisgo/sql/expr"
@@ -16,6 +17,8 @@ type binder struct {
 	budget *expr.Budget
 	rules  *function.Translator
 	tree   *logical.Tree
+	// level is read once, so that equal expressions are translated alike while it rises.
+	level func() uint32
 
 	// depth counts the nodes around the current one, and subqueries those that are subqueries in expressions.
 	depth, subqueries int
@@ -64,9 +67,13 @@ func newBinder(env *Env, root syntax.Node) *binder {
 
 func (b *binder) setEnv(env *Env) {
 	b.env, b.rules.Session = env, function.Session{
-		DB: env.DB, User: env.User, Version: env.Version, ConnectionID: env.ConnectionID, Now: env.Now, FeatureLevel: env.FeatureLevel,
+		DB: env.DB, User: env.User, Version: env.Version, ConnectionID: env.ConnectionID, Now: env.Now,
 		FoundRows: env.FoundRows, RowCount: env.RowCount, LastInsertID: env.LastInsertID, MaySleep: env.Client != nil,
 	}
+	if b.level == nil && env.FeatureLevel != nil {
+		b.level = sync.OnceValue(env.FeatureLevel)
+	}
+	b.rules.FeatureLevel = b.level
 }
 
 const (

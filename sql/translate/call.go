@@ -40,7 +40,13 @@ func (b *binder) call(e *syntax.Call, sc *scope) function.Value {
 	case e.Unit != "":
 		return must(b.rules.CallWithUnit(e.Name, e.Unit, args))
 	}
+	b.rules.Grouping = sc.grouping()
 	return must(b.rules.Call(e.Name, args))
+}
+
+// grouping is function.Translator.Grouping. It holds in subqueries too, since they may repeat a key of GROUP BY.
+func (sc *scope) grouping() bool {
+	return sc != nil && (sc.Query != nil && sc.Grouped || sc.parent.grouping())
 }
 
 func (b *binder) aggregateCall(e *syntax.Call, over *function.Window, sc *scope) function.Value {

@@ -1,0 +1,47 @@
+package duck
+
+/*
+void dorisgo_floor_time(void *, void *, void *);
+*/
+import "C"
+
+import (
+	"unsafe"
+
+	"github.com/duckdb/duckdb-go/v2/mapping"
+)
+
+// floorFunction is floor_time(timestamp, seconds): the start of its period of that constant length.
+// DuckDB's date_trunc takes each value apart, which is half of the work of a GROUP BY.
+func floorFunction() function {
+	return function{
+		name: "floor_time", call: C.dorisgo_floor_time,
+		args:   []mapping.LogicalType{mapping.CreateLogicalType(mapping.TypeTimestamp), mapping.CreateLogicalType(mapping.TypeInteger)},
+		result: mapping.CreateLogicalType(mapping.TypeTimestamp),
+	}
+}
+
+//export dorisgo_floor_time
+func dorisgo_floor_time(_, input, output unsafe.Pointer) {
+	chunk, out := mapping.DataChunk{Ptr: input}, mapping.Vector{Ptr: output}
+	in, n := vectorOf(chunk, 0), int(mapping.DataChunkGetSize(chunk))
+	if n == 0 {
+		return
+	}
+	period, start := max(1, 1_000_000*int64(*at[int32](vectorOf(chunk, 1).data, 0))), int64(0)
+	starts := unsafe.Slice((*int64)(mapping.VectorGetData(out)), n)
+	for i, v := range unsafe.Slice((*int64)(in.data), n) {
+		if uint64(v-start) >= uint64(period) { // most neighbours share their period, and need no division
+			start = v - v%period
+			if start > v {
+				start -= period
+			}
+		}
+		starts[i] = start
+	}
+	if in.valid != nil {
+		mapping.VectorEnsureValidityWritable(out)
+		words := (n + 63) / 64
+		copy(unsafe.Slice((*uint64)(mapping.VectorGetValidity(out)), words), unsafe.Slice((*uint64)(in.valid), words))
+	}
+}
