@@ -10,6 +10,7 @@ import (
 	"github.com/duckdb/duckdb-go/v2/mapping"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/bitmap"
 )
 
 // conn is one connection: it serves one query and is closed with it, and its
@@ -25,6 +26,8 @@ type conn struct {
 	lastQuery string
 	// offers are the names that it has offered.
 	offers []string
+	// dead has the dead rows of the files that its query reads.
+	dead []bitmap.Bitmap
 	// feedErr is the first error of a feed, which the engine cannot carry.
 	feedErr atomic.Pointer[error]
 }

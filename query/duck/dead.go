@@ -1,86 +1,116 @@
 package duck
 
 /*
-void dorisgo_is_live(void *, void *, void *);
+void dorisgo_is_dead(void *, void *, void *);
 */
 import "C"
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"unsafe"
 
 	"github.com/duckdb/duckdb-go/v2/mapping"
 
+	"dorisgo/internal/bitmap"
 	"dorisgo/value"
 )
 
-// scanLive is the SELECT over files without the rows in their Dead.
-func (c *conn) scanLive(cols []value.Column, files []File) string {
-	if !slices.ContainsFunc(files, func(f File) bool { return f.Dead != nil }) {
-		return scanFiles(cols, files, false)
-	}
+// scanLive returns the SELECTs over files without the rows in their Dead.
+func (c *conn) scanLive(cols []value.Column, files []File) (scans []string) {
 	// Other names inside, so that no column hides one of the reader's own.
 	inner, names := slices.Clone(cols), make([]string, len(cols))
 	for i := range inner {
 		inner[i].Name = fmt.Sprint("c", i)
 		names[i] = inner[i].Name + " AS " + quoteIdent(cols[i].Name)
 	}
-	var scans []string
 	scan := func(files []File, index string, virtual ...string) {
-		list := len(c.offers)
-		c.offer(deadListName(list), files)
-		scans = append(scans, fmt.Sprintf("SELECT %s FROM (%s) WHERE is_live(%d, %s, file_row_number)",
-			strings.Join(names, ", "), scanFiles(inner, files, false, virtual...), list, index))
+		// The engine selects rows faster by a comparison than by a BOOLEAN.
+		scans = append(scans, fmt.Sprintf("SELECT %s FROM (%s) WHERE is_dead(CAST(%s + %d AS UINTEGER), file_row_number) = 0",
+			strings.Join(names, ", "), scanFiles(inner, files, false, virtual...), index, len(c.dead)))
+		for _, f := range files {
+			c.dead = append(c.dead, f.Dead)
+		}
+		c.offer(deadOffer, c.dead)
 	}
-	var whole []File
+	var clean, whole []File
 	for _, f := range files {
-		if f.skipped == nil {
+		switch {
+		case f.Dead == nil:
+			clean = append(clean, f)
+		case f.skipped == nil:
 			whole = append(whole, f)
-		} else {
+		default:
 			scan([]File{f}, "0", "file_row_number")
 		}
 	}
 	if whole != nil {
 		scan(whole, "file_index", "file_index", "file_row_number")
 	}
-	return strings.Join(scans, " UNION ALL ")
+	if clean != nil {
+		scans = append(scans, scanFiles(cols, clean, false))
+	}
+	return scans
 }
 
-func deadListName(list int) string { return ":dead:" + strconv.Itoa(list) }
+// deadOffer is the name under which conn.dead is offered.
+const deadOffer = ":dead"
 
-// liveFunction is is_live(list, file, position), for a file in a list that scanLive has offered.
-func liveFunction() function {
+// deadFunction is is_dead(file, position), which gives 0 or 1. file is an index in conn.dead.
+func deadFunction() function {
 	return function{
-		name: "is_live", call: C.dorisgo_is_live,
-		args: []mapping.LogicalType{
-			mapping.CreateLogicalType(mapping.TypeInteger), mapping.CreateLogicalType(mapping.TypeUBigInt), mapping.CreateLogicalType(mapping.TypeBigInt),
-		},
-		result:  mapping.CreateLogicalType(mapping.TypeBoolean),
+		name: "is_dead", call: C.dorisgo_is_dead,
+		args:    []mapping.LogicalType{mapping.CreateLogicalType(mapping.TypeUInteger), mapping.CreateLogicalType(mapping.TypeBigInt)},
+		result:  mapping.CreateLogicalType(mapping.TypeUTinyInt),
 		options: []func(mapping.ScalarFunction){bindConnection},
 	}
 }
 
-//export dorisgo_is_live
-func dorisgo_is_live(info, input, output unsafe.Pointer) {
+//export dorisgo_is_dead
+func dorisgo_is_dead(info, input, output unsafe.Pointer) {
 	call, chunk := mapping.FunctionInfo{Ptr: info}, mapping.DataChunk{Ptr: input}
-	n := int(mapping.DataChunkGetSize(chunk))
-	if n == 0 {
-		return
+	n, first := int(mapping.DataChunkGetSize(chunk)), vectorOf(chunk, 0).data
+	dead, _ := offered(callerOf(call), deadOffer).([]bitmap.Bitmap)
+	files, positions := unsafe.Slice((*uint32)(first), n), unsafe.Slice((*int64)(vectorOf(chunk, 1).data), n)
+	out := unsafe.Slice((*bool)(mapping.VectorGetData(mapping.Vector{Ptr: output})), n)
+	step := 1
+	if raw := unsafe.Slice((*byte)(first), 4*n); n > 0 && bytes.Equal(raw[4:], raw[:len(raw)-4]) {
+		step = n // all rows are of one file
 	}
-	files, _ := offered(callerOf(call), deadListName(int(*at[int32](vectorOf(chunk, 0).data, 0)))).([]File)
-	indexes, positions := unsafe.Slice((*uint64)(vectorOf(chunk, 1).data), n), unsafe.Slice((*int64)(vectorOf(chunk, 2).data), n)
-	live := unsafe.Slice((*bool)(mapping.VectorGetData(mapping.Vector{Ptr: output})), n)
-	for i := 0; i < n; {
-		file := indexes[i]
-		if file >= uint64(len(files)) {
+	for i := 0; i < n; i += step {
+		if int(files[i]) >= len(dead) {
 			mapping.ScalarFunctionSetError(call, "BUG: the dead rows of a file are unknown")
 			return
 		}
-		for dead := files[file].Dead; i < n && indexes[i] == file; i++ {
-			live[i] = !dead.Has(int(positions[i]))
-		}
+		lookUp(out[i:i+step], dead[files[i]], positions[i:i+step])
 	}
+}
+
+// bitsOf has the bits of each byte, the lowest first.
+var bitsOf = func() (table [256][8]bool) {
+	for i := range 256 * 8 {
+		table[i/8][i%8] = i/8>>(i%8)&1 != 0
+	}
+	return table
+}()
+
+// lookUp tells for each position whether it is in the set. It takes eight at a time where they are consecutive.
+func lookUp(out []bool, set bitmap.Bitmap, positions []int64) {
+	for i := 0; i < len(positions); {
+		p := positions[i]
+		if p&7 == 0 && i+8 <= len(positions) && uint64(p>>6) < uint64(len(set)) && consecutive((*[8]int64)(positions[i:])) {
+			*(*[8]bool)(out[i:]) = bitsOf[byte(set[p>>6]>>(p&63))]
+			i += 8
+			continue
+		}
+		out[i] = set.Has(int(p))
+		i++
+	}
+}
+
+func consecutive(p *[8]int64) bool {
+	n := p[0]
+	return p[1] == n+1 && p[2] == n+2 && p[3] == n+3 && p[4] == n+4 && p[5] == n+5 && p[6] == n+6 && p[7] == n+7
 }

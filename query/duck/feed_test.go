@@ -87,7 +87,7 @@ func TestFeedBesideOtherRows(t *testing.T) {
 	other := besideLargeFile(t, d, filepath.Join(dir, "a"), keyed, strings2(1, func(int) (int64, string) { return 1, "" }))
 	for with := range 8 {
 		in, want := new(testFeed).input(), int64(12_000)
-		for bit, add := range []func(){func() { in.Blocks = other.Blocks }, func() { in.Rows = other.HotRows() }, func() { in.Files = other.Files }} {
+		for bit, add := range []func(){func() { in.Blocks, in.Prefiltered = other.Blocks, true }, func() { in.Rows = other.HotRows() }, func() { in.Files = other.Files }} {
 			if with>>bit&1 == 1 {
 				add()
 				want++

@@ -60,6 +60,9 @@ type TableInput struct {
 	Columns []value.Column
 	// Blocks have exactly Columns. They must not change until the Rows are closed.
 	Blocks []*block.Block
+	// Prefiltered says that the query's comparisons with constants rule out few rows of Blocks. Otherwise
+	// they become a table, whose scan applies those before any condition that may fail.
+	Prefiltered bool
 	// Rows, if it is set, gives further blocks as they come, walked once before
 	// Query returns: what does not fit into the memory limit is spilled. It must
 	// end soon after the query's context does.
@@ -86,7 +89,7 @@ func (c *conn) create(ctx context.Context, in TableInput, q *Query) error {
 		return err
 	}
 	// A table has the statistics by which joins are ordered, and it can spill.
-	copied := in.Rows != nil || len(in.Blocks) > 0 && len(q.Tables) > 1
+	copied := in.Rows != nil || len(in.Blocks) > 0 && (len(q.Tables) > 1 || !in.Prefiltered)
 	if len(in.Files)+len(in.Runs) == 0 {
 		if !copied {
 			return c.feed(ctx, in, resultBytes)
@@ -173,8 +176,8 @@ func (in *TableInput) byStoredColumns(ctx context.Context) (parts []*TableInput)
 	return parts
 }
 
-// scans are the SELECTs over files that can share a scan: one for all that need no join or
-// predicate, one for all that share an Except, one for each of the others.
+// scans are the SELECTs over files that can share a scan: those of scanLive,
+// one for all that share an Except, one for each of the others.
 func (c *conn) scans(ctx context.Context, in *TableInput) ([]string, error) {
 	var out []string
 	var whole []File
@@ -217,10 +220,7 @@ func (c *conn) scans(ctx context.Context, in *TableInput) ([]string, error) {
 		out = append(out, scanFiles(in.Columns, []File{f}, true)+
 			" "+f.join()+" "+quoteIdent(name)+" AS d ON d.n = f.file_row_number")
 	}
-	if len(whole) > 0 {
-		out = append([]string{c.scanLive(in.Columns, whole)}, out...)
-	}
-	return out, nil
+	return append(c.scanLive(in.Columns, whole), out...), nil
 }
 
 // scanFiles reads columns by their unique ids. Column names inside files are

@@ -281,7 +281,7 @@ func (e *Executor) sendRelation(ctx context.Context, in *duck.TableInput, pins p
 
 // input pins a relation's tablets here, and prepares the queries for its other rows.
 func (f *fragment) input(ctx context.Context, t *bepb.QueryTable) (*duck.TableInput, error) {
-	in := &duck.TableInput{Name: t.Name, Columns: schema.FromPB(t.Columns), Keys: schema.FromPB(t.Keys)}
+	in := &duck.TableInput{Name: t.Name, Columns: schema.FromPB(t.Columns), Keys: schema.FromPB(t.Keys), Prefiltered: !t.Plain && t.Blocks == nil}
 	if err := f.addTablets(ctx, in, t); err != nil {
 		return nil, err
 	}

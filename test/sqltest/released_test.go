@@ -32,7 +32,7 @@ const (
 
 // optional are the additions that need no feature level, each with the reason. A call or a message stands for its fields too.
 var optional = map[string]string{
-	"is_live": "only the backend's own scans call it",
+	"is_dead": "only the backend's own scans call it",
 
 	"dorisgo.bepb.QueryRequest.filtered": "it only saves time",
 	"dorisgo.bepb.QueryRequest.unjoined": "it only saves time",
