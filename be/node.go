@@ -299,7 +299,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	so := n.cfg.Storage
 	so.FS = n.cfg.FS
 	n.policies = newPolicies(n.Catalog)
-	so.TimeSeries, so.FieldsOf, so.OnlyReplica = n.policies.of, n.policies.fieldsOf, n.onlyReplica
+	so.TimeSeries, so.FieldsOf, so.SeriesOf, so.OnlyReplica = n.policies.of, n.policies.fieldsOf, n.policies.seriesOf, n.onlyReplica
 	so.Files = rowfile.Sized(n.cfg.flushMemory())
 	if !n.cfg.NoQueries {
 		so.Files.TempDir, so.Files.ReadOld = n.cfg.Duck.TempDir, n.oldFiles.read

@@ -5,65 +5,100 @@ import (
 	"time"
 
 	"dorisgo/be/catalog"
+	"dorisgo/block/parquet"
 	"dorisgo/internal/fulltext"
+	"dorisgo/meta"
+	"dorisgo/meta/prop"
 	"dorisgo/sql/inverted"
 	"dorisgo/storage"
 )
 
-// policies tells the storage which partitions are compacted as time series and which have
-// word filters, from this BE's copy of the catalog. It is safe for concurrent use.
+// policies tells the storage how to write and merge the files of each partition, from this BE's
+// copy of the catalog. It is safe for concurrent use.
 type policies struct {
 	catalog *catalog.Catalog
 
 	mu    sync.Mutex
 	index uint64
-	known bool
-	// series are the partitions of tables with compaction_policy time_series.
-	series map[int64]storage.TimeSeries
-	// fields are those of the partitions of tables with inverted indexes.
-	fields map[int64][]fulltext.Field
+	// tables are those of that index, nil before the first call.
+	tables      map[*meta.Table]bool
+	byPartition map[int64]*policy
 }
 
-func newPolicies(c *catalog.Catalog) *policies { return &policies{catalog: c} }
+// policy is what a table asks of its files.
+type policy struct {
+	// timeSeries is set for the compaction_policy time_series.
+	timeSeries *storage.TimeSeries
+	fields     []fulltext.Field
+	key        parquet.SeriesKey
+}
+
+func newPolicies(c *catalog.Catalog) *policies {
+	return &policies{catalog: c, byPartition: map[int64]*policy{}}
+}
 
 // of is storage.Options.TimeSeries.
 func (p *policies) of(partitionID int64) (storage.TimeSeries, bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.refresh()
-	s, ok := p.series[partitionID]
-	return s, ok
-}
-
-func (p *policies) fieldsOf(partitionID int64) []fulltext.Field {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.refresh()
-	return p.fields[partitionID]
-}
-
-func (p *policies) refresh() {
-	index, _ := p.catalog.Index()
-	if p.known && index == p.index {
-		return
+	if s := p.find(partitionID).timeSeries; s != nil {
+		return *s, true
 	}
-	p.index, p.known = index, true
-	p.series, p.fields = map[int64]storage.TimeSeries{}, map[int64][]fulltext.Field{}
+	return storage.TimeSeries{}, false
+}
+
+func (p *policies) fieldsOf(partitionID int64) []fulltext.Field { return p.find(partitionID).fields }
+
+func (p *policies) seriesOf(partitionID int64) parquet.SeriesKey { return p.find(partitionID).key }
+
+func (p *policies) find(partitionID int64) policy {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if index, _ := p.catalog.Index(); p.tables == nil || index != p.index {
+		p.index = index
+		p.refresh()
+	}
+	if found := p.byPartition[partitionID]; found != nil {
+		return *found
+	}
+	return policy{}
+}
+
+// refresh visits only the partitions of tables that have changed.
+func (p *policies) refresh() {
+	before := p.tables
+	p.tables = map[*meta.Table]bool{}
 	for _, t := range p.catalog.Tables() {
-		if fields := inverted.Fields(t); fields != nil {
+		p.tables[t] = true
+	}
+	for t := range before {
+		if !p.tables[t] {
 			for _, part := range t.AllPartitions() {
-				p.fields[part.ID] = fields
+				delete(p.byPartition, part.ID)
 			}
 		}
-		if t.Props.CompactionPolicy != "time_series" {
-			continue
+	}
+	for t := range p.tables {
+		if !before[t] {
+			own := policyOf(t)
+			for _, part := range t.AllPartitions() {
+				p.byPartition[part.ID] = own
+			}
 		}
-		s := storage.TimeSeries{
+	}
+}
+
+func policyOf(t *meta.Table) *policy {
+	p := &policy{fields: inverted.Fields(t)}
+	if t.Props.CompactionPolicy == "time_series" {
+		p.timeSeries = &storage.TimeSeries{
 			GoalBytes: t.Props.TimeSeriesGoalSizeMB << 20, FileCount: int(t.Props.TimeSeriesFileCount),
 			After: time.Duration(t.Props.TimeSeriesTimeThresholdS) * time.Second,
 		}
-		for _, part := range t.AllPartitions() {
-			p.series[part.ID] = s
+	}
+	// Statements keep the key valid. One of the time alone waits for tags.
+	if cols, _ := prop.SeriesKey(t); len(cols) > 1 {
+		for _, c := range cols {
+			p.key = append(p.key, c.UniqueID)
 		}
 	}
+	return p
 }

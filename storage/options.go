@@ -12,6 +12,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"dorisgo/block/parquet"
 	"dorisgo/internal/fulltext"
 	"dorisgo/storage/rowfile"
 )
@@ -33,6 +34,8 @@ type Options struct {
 	WrapCodec func(Codec) Codec
 	// FieldsOf names the word filters of a partition's files; nil for none.
 	FieldsOf func(partitionID int64) []fulltext.Field
+	// SeriesOf tells the key by which compactions regroup the rows of a partition; nil for none.
+	SeriesOf func(partitionID int64) parquet.SeriesKey
 	Logger   *slog.Logger
 	// Rand gives UUIDs and rowset ids, by default crypto/rand. It is read by
 	// several goroutines at once.

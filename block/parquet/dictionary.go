@@ -68,6 +68,10 @@ func (d *dictionary) ofTexts(t *texts, limit int) bool {
 	shift := d.reset(len(t.rows), 2*limit+1)
 	slots, mask := d.slots, uint64(len(d.slots)-1)
 	for i, row := range t.rows {
+		if i > 0 && row == t.rows[i-1] {
+			d.ids[i] = d.ids[i-1]
+			continue
+		}
 		text := t.at(row)
 		w := hashText(text)
 		slot := uint64(w) * multiplier >> (shift & 63) & mask

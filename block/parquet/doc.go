@@ -8,6 +8,7 @@
 // those of releases 0.1.0 and 0.2.0, which DuckDB wrote.
 //
 // Start with writer.go (row groups) and encode.go (one column of one), then reader.go and merge.go.
+// regroup.go, slice.go and series.go merge files so that the rows of each series lie together.
 // paths.go adds the frequent paths of VARIANT columns.
 // words.go has the filters of text search.
 // summary.go, patch.go and positions.go serve Iceberg's readers.

@@ -14,7 +14,7 @@ import (
 func (w *Writer) Merge(ctx context.Context, inputs []Input) error {
 	w.inheritPaths(inputs)
 	parts, _ := w.plan(inputs)
-	m := &merge{w: w, spare: map[*Input][]*block.Block{}, out: block.New(value.Types(w.cols))}
+	m := w.newMerge()
 	for i := 0; i < len(parts) && w.err == nil; i++ {
 		w.fail(context.Cause(ctx))
 		p := parts[i]
@@ -176,8 +176,8 @@ func (m *merge) copy(p *part) {
 		for i := range chunks {
 			chunks[i] = w.copyChunk(p, p.column(&w.cols[i]), i)
 		}
-		chunks = append(chunks, w.writePaths(nil, nil, nil, p)...)
-		w.writeFilters(nil, nil, p)
+		chunks = append(chunks, w.writePaths(nil, nil, p)...)
+		w.writeFilters(nil, p)
 		w.addGroup(p.Group, chunks)
 		return
 	}
@@ -201,18 +201,23 @@ func (w *Writer) copyChunk(p *part, from, column int) chunk {
 		return chunk{}
 	}
 	c := p.in.footer.Groups[p.group].Chunks[from]
-	m := &c.Meta
-	start, size := m.start(), m.Size+int64(m.BloomLength)
-	for _, at := range []*int64{&m.WordsAt, &m.DataAt, &m.BloomAt} {
-		if *at != 0 {
-			*at += w.at - start
-		}
-	}
-	m.Path = w.paths[column]
+	start, size := c.Meta.moveTo(w.at)
+	c.Meta.Path = w.paths[column]
 	d := decoders.Get().(*decoder)
 	defer decoders.Put(d)
 	d.stored = resize(d.stored, int(size))
 	w.fail(p.in.read(d.stored, start))
 	w.write(d.stored)
 	return c
+}
+
+// moveTo gives a chunk and its Bloom filter a new offset, and returns where their bytes were.
+func (m *chunkMeta) moveTo(offset int64) (start, size int64) {
+	start = m.start()
+	for _, at := range []*int64{&m.WordsAt, &m.DataAt, &m.BloomAt} {
+		if *at != 0 {
+			*at += offset - start
+		}
+	}
+	return start, m.Size + int64(m.BloomLength)
 }

@@ -1,6 +1,7 @@
 package parquet
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"fmt"
@@ -250,9 +251,9 @@ func (w *Writer) hasPaths(p *part) bool {
 	return true
 }
 
-// writePaths writes the chunks of a row group's path columns. The arguments are those of writeGroup;
-// if same hasPaths, it needs no others.
-func (w *Writer) writePaths(e *encoder, b *block.Block, rows []int32, same *part) (chunks []chunk) {
+// writePaths writes the chunks of a row group's path columns. same is that of writeGroup;
+// if it hasPaths, no other argument is needed.
+func (w *Writer) writePaths(e *encoder, group groupValues, same *part) (chunks []chunk) {
 	for _, s := range w.shredders {
 		var values *block.Block
 		var all []int32
@@ -262,20 +263,24 @@ func (w *Writer) writePaths(e *encoder, b *block.Block, rows []int32, same *part
 				continue
 			}
 			if values == nil {
-				values = s.shred(b.Col(s.source), rows)
-				all = values.SortPermutation(nil)
+				values, all = s.shred(group(s.source))
 			}
 			e.encode(values.Col(n), s.cols[n].Type, all)
-			chunks = append(chunks, w.writeChunk(e, s.first+n, len(rows)))
+			chunks = append(chunks, w.writeChunk(e, s.first+n, len(all)))
 		}
 	}
 	return chunks
 }
 
-// shred reads each document once.
-func (s *shredder) shred(docs *block.Column, rows []int32) *block.Block {
-	out := block.New(value.Types(s.cols))
-	for _, row := range rows {
+// shred reads each document once, and neighbours that are equal as one. places has each row's in out.
+func (s *shredder) shred(docs *block.Column, rows []int32) (out *block.Block, places []int32) {
+	out, places = block.New(value.Types(s.cols)), make([]int32, len(rows))
+	for i, row := range rows {
+		if i > 0 && bytes.Equal(docs.Raw(int(row)), docs.Raw(int(rows[i-1]))) {
+			places[i] = places[i-1]
+			continue
+		}
+		places[i] = int32(out.Rows())
 		s.root.shred(out, docs.Raw(int(row)))
 		for n := range s.cols {
 			if c := out.Col(n); c.Len() == out.Rows() {
@@ -284,7 +289,7 @@ func (s *shredder) shred(docs *block.Column, rows []int32) *block.Block {
 		}
 		out.EndRow()
 	}
-	return out
+	return out, places
 }
 
 func (n *pathNode) shred(out *block.Block, doc []byte) {

@@ -10,7 +10,7 @@ import (
 	"dorisgo/value"
 )
 
-// Input is a file to be merged. It must be SortedBy the columns of the output.
+// Input is a file to be merged. For Merge it must be SortedBy the columns of the output.
 type Input struct {
 	*Reader
 	// Keep makes rows of the output from a row group, which begins at a position in the file. It may
@@ -28,6 +28,15 @@ type part struct {
 	number int
 	// copied says that its rows stay together.
 	copied bool
+}
+
+func (in *Input) appendParts(parts []*part) []*part {
+	position := 0
+	for n, g := range in.groups {
+		parts = append(parts, &part{in: in, Group: g, group: n, position: position, number: len(parts)})
+		position += g.Rows
+	}
+	return parts
 }
 
 // column is the place of c in the part's file, -1 if it is not stored there as it is or if p
@@ -68,11 +77,7 @@ const (
 // a merge has to hold at the same time.
 func (w *Writer) plan(inputs []Input) (parts []*part, memory int) {
 	for i := range inputs {
-		position := 0
-		for n, g := range inputs[i].groups {
-			parts = append(parts, &part{in: &inputs[i], Group: g, group: n, position: position, number: len(parts)})
-			position += g.Rows
-		}
+		parts = inputs[i].appendParts(parts)
 	}
 	slices.SortFunc(parts, func(a, b *part) int { return a.first().compare(b.first()) })
 	byLast := slices.SortedFunc(slices.Values(parts), func(a, b *part) int { return a.last().compare(b.last()) })

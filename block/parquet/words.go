@@ -82,9 +82,9 @@ type filterMaker struct {
 
 var filterMakers = sync.Pool{New: func() any { return new(filterMaker) }}
 
-// writeFilters writes those of a row group, after its chunks. The group has some rows of b, or
-// those of same, whose filters are then copied as far as it has them. Without b, same is set.
-func (w *Writer) writeFilters(b *block.Block, rows []int32, same *part) {
+// writeFilters writes those of a row group, after its chunks. The group has values, or
+// those of same, whose filters are then copied as far as it has them. Without values, same is set.
+func (w *Writer) writeFilters(values groupValues, same *part) {
 	for i, f := range w.fields {
 		m, column := filterMakers.Get().(*filterMaker), textColumn(w.cols, f)
 		var old filterPlace
@@ -95,8 +95,9 @@ func (w *Writer) writeFilters(b *block.Block, rows []int32, same *part) {
 		case old.pages > 0:
 			m.stored = resize(m.stored, int(old.pages*pageBytes))
 			w.fail(same.in.read(m.stored, old.at))
-		case b != nil:
-			m.make(f.Analyzer, b.Col(column), rows)
+		case values != nil:
+			c, rows := values(column)
+			m.make(f.Analyzer, c, rows)
 		default:
 			cols := w.cols[column : column+1]
 			texts := block.New(value.Types(cols))

@@ -47,6 +47,7 @@ type Info struct {
 type Writer struct {
 	cols              []value.Column
 	keys              []int
+	sortKey           string
 	paths             [][]string
 	maxRows, maxBytes int
 
@@ -71,7 +72,7 @@ type Writer struct {
 // NewWriter begins a file whose columns have their unique ids as field_id. A row group has rows
 // of at most groupBytes, or one row.
 func NewWriter(out io.Writer, cols []value.Column, groupBytes int) *Writer {
-	w := &Writer{cols: cols, maxRows: groupRows(cols), maxBytes: groupBytes, out: bufio.NewWriterSize(out, 32<<10), held: block.New(value.Types(cols))}
+	w := &Writer{cols: cols, sortKey: sortKey(cols), maxRows: groupRows(cols), maxBytes: groupBytes, out: bufio.NewWriterSize(out, 32<<10), held: block.New(value.Types(cols))}
 	w.footer = footer{Version: 2, CreatedBy: createdBy, Schema: []field{{Name: "rowset"}}, Groups: []rowGroup{}}
 	for i := range cols {
 		if cols[i].Key {
@@ -176,18 +177,24 @@ func (w *Writer) widthsOf(b *block.Block, rows []int32) []int32 {
 	clear(w.widths)
 	fixed := 0
 	for n := range w.cols {
-		if fixed += w.cols[n].Type.Width(); !w.cols[n].Type.IsVar() {
-			continue
-		}
-		offsets := b.Col(n).Offsets()
-		for i, row := range rows {
-			w.widths[i] += 4 + offsets[row+1] - offsets[row]
-		}
+		fixed += w.cols[n].Type.Width()
+		addLengths(w.widths, b.Col(n), rows)
 	}
 	for i := range w.widths {
 		w.widths[i] += int32(fixed)
 	}
 	return w.widths
+}
+
+// addLengths adds the sizes of some values of c to widths, if they are texts.
+func addLengths(widths []int32, c *block.Column, rows []int32) {
+	if !c.Type().IsVar() {
+		return
+	}
+	offsets := c.Offsets()
+	for i, row := range rows {
+		widths[i] += 4 + offsets[row+1] - offsets[row]
+	}
 }
 
 // fitting is how many rows, from the first on, stay within both limits.
@@ -209,6 +216,9 @@ func (w *Writer) endGroup() {
 	}
 }
 
+// groupValues returns a column of a row group, as the places of its rows in a vector. They are valid until the next call.
+type groupValues func(column int) (c *block.Column, rows []int32)
+
 // writeGroup writes a row group. If same is set, it has these very rows, and what is stored
 // there is copied instead of being encoded again.
 func (w *Writer) writeGroup(b *block.Block, rows []int32, same *part) {
@@ -228,8 +238,9 @@ func (w *Writer) writeGroup(b *block.Block, rows []int32, same *part) {
 		chunks[i] = w.writeChunk(e, i, len(rows))
 		g.Bytes += e.bytes
 	}
-	chunks = append(chunks, w.writePaths(e, b, rows, same)...)
-	w.writeFilters(b, rows, same)
+	values := func(column int) (*block.Column, []int32) { return b.Col(column), rows }
+	chunks = append(chunks, w.writePaths(e, values, same)...)
+	w.writeFilters(values, same)
 	w.addGroup(g, chunks)
 }
 
@@ -278,7 +289,7 @@ func (w *Writer) keyRange(b *block.Block, rows []int32) (low, high string) {
 // Close writes the rest of the file. It neither closes nor syncs what it writes to.
 func (w *Writer) Close() (Info, error) {
 	w.endGroup()
-	w.footer.Entries = []format.KeyValue{{Key: sortKeyEntry, Value: sortKey(w.cols)}, {Key: groupsEntry, Value: encodeGroups(w.groups)}}
+	w.footer.Entries = []format.KeyValue{{Key: sortKeyEntry, Value: w.sortKey}, {Key: groupsEntry, Value: encodeGroups(w.groups)}}
 	if w.fields != nil {
 		w.footer.Entries = append(w.footer.Entries, format.KeyValue{Key: filtersEntry, Value: w.filters.encode()})
 	}

@@ -18,8 +18,9 @@ import (
 func (t *Replica) Compact(ctx context.Context, sizes tablet.Sizes) (bool, error) {
 	room := t.mergeRoom(sizes)
 	policy, series := t.timeSeries()
+	regroups := t.regroups()
 	return t.compactPicked(ctx, func() ([]*tablet.Rowset, mergeFunc) {
-		inputs, run := t.nextMerge(policy, series, sizes)
+		inputs, run := t.nextMerge(policy, series, regroups, sizes)
 		if !compaction.Small.Has(inputs) && fileBytes(inputs) > room {
 			return nil, nil
 		}
@@ -55,15 +56,18 @@ func (t *Replica) compactPicked(ctx context.Context, pick func() ([]*tablet.Rows
 }
 
 // nextMerge returns the inputs of the merge that is due, if any, and what does it. t.mu is held.
-func (t *Replica) nextMerge(policy compaction.TimeSeries, series bool, sizes tablet.Sizes) (inputs []*tablet.Rowset, run mergeFunc) {
+func (t *Replica) nextMerge(policy compaction.TimeSeries, series, regroups bool, sizes tablet.Sizes) (inputs []*tablet.Rowset, run mergeFunc) {
 	p := t.env.Policy.BySize(&t.graph)
 	p.UpTo, p.Sizes = t.mergeLimit(), sizes
 	if t.graph.Waiting(p) >= p.MinFiles && !series && t.graph.InlineAmongFiles() {
 		t.env.WantFlush(t.TabletID)
 	}
-	if series {
+	switch {
+	case series:
 		inputs = t.env.Policy.SeriesRun(&t.graph, policy, p, t.env.Now(), &t.waitsSince)
-	} else {
+	case regroups:
+		inputs = t.regroupRun(sizes)
+	default:
 		inputs = t.graph.CompactRun(p)
 	}
 	for _, inputs := range [][]*tablet.Rowset{inputs, t.purgeRun(p.UpTo), t.graph.FoldRun(p.UpTo)} {
@@ -79,6 +83,30 @@ func (t *Replica) nextMerge(policy compaction.TimeSeries, series bool, sizes tab
 		t.env.WantFlush(t.TabletID) // it drops the DELETEs
 	}
 	return nil, nil
+}
+
+// regroups reports whether the tablet's table has a series key.
+func (t *Replica) regroups() bool {
+	return t.env.SeriesOf != nil && t.env.SeriesOf(t.PartitionID) != nil
+}
+
+// regroupRun picks the files to be merged now in such a tablet. t.mu is held.
+func (t *Replica) regroupRun(sizes tablet.Sizes) []*tablet.Rowset {
+	p := t.env.Policy.ForSeries(&t.graph)
+	p.UpTo, p.Sizes = t.mergeLimit(), sizes
+	run, urgent := t.env.Policy.RegroupRun(&t.graph, p)
+	now := t.env.Now()
+	switch wait := t.pausesUntil.Sub(now); {
+	case run == nil || !sizes.Has(run):
+	case urgent || wait <= 0:
+		t.pausesUntil = now.Add(compaction.RegroupPause)
+		return run
+	case t.pause == nil:
+		t.pause = time.AfterFunc(wait, func() { t.env.WantCompaction(t.TabletID) })
+	default:
+		t.pause.Reset(wait)
+	}
+	return nil
 }
 
 const (
@@ -155,7 +183,7 @@ func (t *Replica) compactRun(ctx context.Context, inputs []*tablet.Rowset) error
 	for _, in := range inputs {
 		out.Merges = max(out.Merges, in.Merges+1)
 	}
-	if len(inputs) == 1 {
+	if len(inputs) == 1 && !t.regroups() {
 		out.Merges-- // a time series still has to merge it
 	}
 	if err := t.Root.CheckSpace(fileBytes(inputs), true); err != nil {
@@ -209,8 +237,12 @@ func (t *Replica) Backlog() int {
 	if _, series := t.timeSeries(); series {
 		return -1
 	}
+	regroups := t.regroups()
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if regroups {
+		return t.env.Policy.RegroupBacklog(&t.graph)
+	}
 	return max(t.env.Policy.Backlog(&t.graph), t.runs.Len()-keyrun.Crowd)
 }
 

@@ -17,6 +17,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"dorisgo/block/parquet"
 	"dorisgo/doriserr"
 	"dorisgo/internal/fulltext"
 	"dorisgo/storage/compaction"
@@ -32,6 +33,7 @@ import (
 type Env struct {
 	Codec      rowio.Codec
 	FieldsOf   func(partitionID int64) []fulltext.Field
+	SeriesOf   func(partitionID int64) parquet.SeriesKey
 	TimeSeries func(partitionID int64) (compaction.TimeSeries, bool)
 	Now        func() time.Time
 	Rand       io.Reader
@@ -110,7 +112,10 @@ type Replica struct {
 	waitsSince time.Time
 	// restsUntil is when the tablet has rested from its compactions (see purgeRun).
 	restsUntil time.Time
-	cloning    bool
+	// pause asks for a compaction at pausesUntil, before which only urgent ones regroup rows.
+	pause       *time.Timer
+	pausesUntil time.Time
+	cloning     bool
 	// indexGen is the generation of the key index, which only a clone changes.
 	indexGen int64
 	// runs are those of that generation, nil before its first. indexedRows counts the rows that it got since the start.
@@ -126,7 +131,7 @@ type Replica struct {
 // New returns a replica without rowsets, whose record is not stored yet.
 func New(env *Env, root *disk.Root, tabletID int64, rec record.Tablet) *Replica {
 	t := &Replica{TabletID: tabletID, PartitionID: rec.PartitionID, Root: root, env: env, rec: rec, writtenAt: env.Now()}
-	t.Store = &rowio.Store{Root: root, TabletID: tabletID, Codec: env.Codec, FieldsOf: env.FieldsOf, NoteDamage: t.NoteDamage, KeepSums: t.keepSums}
+	t.Store = &rowio.Store{Root: root, TabletID: tabletID, Codec: env.Codec, FieldsOf: env.FieldsOf, SeriesOf: env.SeriesOf, NoteDamage: t.NoteDamage, KeepSums: t.keepSums}
 	root.Tablets.Add(1)
 	return t
 }

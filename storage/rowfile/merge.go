@@ -65,8 +65,17 @@ func (m *merger) write(ctx context.Context, out io.Writer) (_ parquet.Info, err 
 			return parquet.Info{}, err
 		}
 	}
-	return m.merge(ctx, out, inputs)
+	if !m.regroups() {
+		return m.merge(ctx, out, inputs)
+	}
+	w := m.newWriter(out, m.spec)
+	if err := w.Regroup(ctx, inputs, m.spec.Series); err != nil {
+		return parquet.Info{}, err
+	}
+	return w.Close()
 }
+
+func (m *merger) regroups() bool { return m.spec.Series.Fits(m.spec.Columns) }
 
 // release closes a file, which gives the space of a temporary one back.
 func (m *merger) release(r *parquet.Reader) {
@@ -74,7 +83,7 @@ func (m *merger) release(r *parquet.Reader) {
 	delete(m.open, r)
 }
 
-// input opens a file. One from an older release, or with other key columns, is rewritten first.
+// input opens a file. One from an older release, or in another order than the merge needs, is rewritten first.
 func (m *merger) input(ctx context.Context, in Input) (parquet.Input, error) {
 	file, r, err := Open(ctx, in.File)
 	if err != nil && !errors.Is(err, parquet.ErrForeign) {
@@ -82,7 +91,7 @@ func (m *merger) input(ctx context.Context, in Input) (parquet.Input, error) {
 	}
 	if err == nil {
 		m.open[r] = file
-		if r.SortedBy(m.spec.Columns) {
+		if r.SortedBy(m.spec.Columns) || m.regroups() {
 			return parquet.Input{Reader: r, Keep: in.Keep}, nil
 		}
 		m.release(r)

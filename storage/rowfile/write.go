@@ -21,6 +21,8 @@ type Spec struct {
 	// SortKey are the columns to sort by, as indexes in Columns, NULLs first. Rows with equal keys
 	// keep their order. It is empty if the rows are in order already, and for Runs.
 	SortKey []int
+	// Series takes the place of SortKey in a merge of Inputs, if it fits the Columns.
+	Series parquet.SeriesKey
 	// Words are the fields that get word filters.
 	Words []fulltext.Field
 	// OmitPaths leaves out the columns of VARIANT paths, for a file that only other programs read.
@@ -28,7 +30,7 @@ type Spec struct {
 
 	// Blocks are walked once. If they are sorted or folded, they must not change afterwards.
 	Blocks Blocks
-	// Inputs are merged. Each is sorted by its key columns.
+	// Inputs are merged.
 	Inputs []Input
 	// Runs are folded, sorted by key and written with their ranks. Blocks, if set as well,
 	// are earlier rows that have the Ranked columns.

@@ -45,6 +45,8 @@ type Store struct {
 	Codec    Codec
 	// FieldsOf names the word filters of a partition's files; nil for none.
 	FieldsOf func(partitionID int64) []fulltext.Field
+	// SeriesOf tells the key by which compactions regroup the rows of a partition; nil for none.
+	SeriesOf func(partitionID int64) parquet.SeriesKey
 	// NoteDamage gets the errors that Live returns to queries, and may wrap them.
 	NoteDamage func(error) error
 	// KeepSums stores the sums that were computed for a file without any.
@@ -94,6 +96,9 @@ func (s *Store) File(rs *tablet.Rowset) rowfile.File {
 func (s *Store) WriteFile(ctx context.Context, rec *rowset.Record, spec *rowfile.Spec) ([]byte, error) {
 	if s.FieldsOf != nil {
 		spec.Words = s.FieldsOf(rec.PartitionID)
+	}
+	if s.SeriesOf != nil {
+		spec.Series = s.SeriesOf(rec.PartitionID)
 	}
 	var sums filesum.Sums
 	err := s.makeFile(rec.ID, func(tmp string) error {

@@ -71,7 +71,7 @@ func (s *salvage) keysInFooter(ctx context.Context, rs *tablet.Rowset) (first, l
 		return "", ""
 	}
 	defer file.Close()
-	if len(r.Groups()) == 0 || !r.SortedBy(rs.Columns) {
+	if len(r.Groups()) == 0 || !r.BoundedBy(rs.Columns) {
 		return "", ""
 	}
 	low, high := r.Groups()[0].Low, ""

@@ -1,0 +1,290 @@
+package parquet
+
+import (
+	"bufio"
+	"bytes"
+	"slices"
+
+	"dorisgo/block"
+	"dorisgo/value"
+)
+
+// seriesGroupRows is the usual size of the row groups of a slice.
+const seriesGroupRows = 32768
+
+// slice rewrites some row groups series by series. It never has whole rows: texts stay in their
+// dictionaries, and the other columns pass through memory one at a time.
+type slice struct {
+	w       *Writer
+	parts   []*part
+	rows    int
+	columns []sliceColumn
+	groups  []sliceGroup
+	// encoded has the chunks of the columns of a fixed width, until the turn of their row groups.
+	encoded bytes.Buffer
+	// read, ids and picked are memory that serves again.
+	read        block.Block
+	ids, picked []int32
+}
+
+// sliceColumn has the values of a column in all rows of a slice.
+type sliceColumn struct {
+	values *block.Block
+	// ids has each row's place in values, unless that is the row's own number or the column is a tag.
+	ids []int32
+	tag *tag
+}
+
+// sliceGroup is a row group of the output.
+type sliceGroup struct {
+	Group
+	// rows are its rows in the slice, and series theirs.
+	rows, series []int32
+	chunks       []chunk
+}
+
+// write takes the places of the tags and the time.
+func (s *slice) write(key []int) error {
+	for _, p := range s.parts {
+		s.rows += p.Rows
+	}
+	if s.rows == 0 || s.w.err != nil {
+		return s.w.err
+	}
+	set, err := s.findSeries(key)
+	if err != nil {
+		return err
+	}
+	s.cutGroups(set, s.columns[key[len(key)-1]].values.SortPermutation([]int{0}))
+	e := encoders.Get().(*encoder)
+	defer encoders.Put(e)
+	if err := s.encodeFixed(e); err != nil {
+		return err
+	}
+	for i := range s.groups {
+		s.writeGroup(e, &s.groups[i])
+	}
+	return s.w.err
+}
+
+// findSeries reads the columns that the order of the rows, and the sizes and bounds of row groups, depend on.
+func (s *slice) findSeries(key []int) (_ *seriesSet, err error) {
+	set := newSeriesSet(s.rows)
+	for i := 0; i < len(s.columns) && err == nil; i++ {
+		c, isTag := &s.columns[i], slices.Contains(key[:len(key)-1], i)
+		switch {
+		case i == key[len(key)-1], !isTag && s.w.cols[i].Key:
+			c.values = new(block.Block)
+			err = s.readPlain(c.values, i)
+		case isTag || s.w.cols[i].Type.IsVar():
+			c.values, err = s.readCoded(i)
+			if isTag && err == nil {
+				c.tag = set.divide(c.values, s.ids)
+			}
+			if c.tag != nil {
+				c.values = c.tag.values
+			} else {
+				c.ids, s.ids = s.ids, nil
+			}
+		}
+	}
+	set.finish()
+	return set, err
+}
+
+// readPlain puts a column of all rows into b.
+func (s *slice) readPlain(b *block.Block, column int) error {
+	cols := s.w.cols[column : column+1]
+	s.read.Reuse(value.Types(cols))
+	b.Reuse(value.Types(cols))
+	b.Col(0).Allot(s.rows, 0, nil)
+	b.Reset()
+	for _, p := range s.parts {
+		if err := p.in.ReadGroup(&s.read, p.group, cols); err != nil {
+			return err
+		}
+		b.AppendBlock(&s.read)
+	}
+	return nil
+}
+
+// readCoded returns the entries of a column's dictionaries, and all values of the chunks that have none.
+// It puts each row's place among them into s.ids.
+func (s *slice) readCoded(column int) (*block.Block, error) {
+	cols := s.w.cols[column : column+1]
+	values := block.New(value.Types(cols))
+	s.read.Reuse(value.Types(cols))
+	s.ids = resize(s.ids, s.rows)
+	ids := s.ids
+	for _, p := range s.parts {
+		if err := p.readCoded(&s.read, ids[:p.Rows], int32(values.Rows()), cols); err != nil {
+			return nil, err
+		}
+		values.AppendBlock(&s.read)
+		ids = ids[p.Rows:]
+	}
+	return values, nil
+}
+
+// readCoded is slice.readCoded for one row group. The places begin at base.
+func (p *part) readCoded(b *block.Block, ids []int32, base int32, cols []value.Column) error {
+	chunks, at := p.in.footer.Groups[p.group].Chunks, p.column(&cols[0])
+	if at < 0 || chunks[at].Meta.WordsAt == 0 || !cols[0].Type.IsVar() {
+		for row := range ids {
+			ids[row] = base + int32(row)
+		}
+		return p.in.ReadGroup(b, p.group, cols)
+	}
+	d, m := decoders.Get().(*decoder), &chunks[at].Meta
+	defer decoders.Put(d)
+	d.stored = resize(d.stored, int(m.Size)+slack)[:m.Size]
+	if err := p.in.read(d.stored, m.start()); err != nil {
+		return err
+	}
+	present, err := d.dictionaryTexts(b, m)
+	if err != nil {
+		return err
+	}
+	if d.valid == nil {
+		for row, id := range present {
+			ids[row] = base + id
+		}
+		return nil
+	}
+	for row := range ids {
+		ids[row] = base + int32(b.Rows())
+		if !d.null(row) {
+			ids[row], present = base+present[0], present[1:]
+		}
+	}
+	b.Col(0).AppendNull()
+	b.EndRow()
+	return nil
+}
+
+// dictionaryTexts puts the dictionary of d.stored into b, and returns the places of the values that are not NULL.
+func (d *decoder) dictionaryTexts(b *block.Block, m *chunkMeta) ([]int32, error) {
+	_, dictionary, rest, err := d.readPage(d.stored, m, &d.packedDictionary)
+	if err != nil {
+		return nil, err
+	}
+	_, page, _, err := d.readPage(rest, m, &d.packedData)
+	if err != nil {
+		return nil, err
+	}
+	d.rows, d.spans = int(m.Values), d.spans[:0]
+	page, hasLevels := d.levels(page)
+	hasTexts := d.plainTexts(m.Type, dictionary)
+	ids, hasIDs := d.ids(page, len(d.spans))
+	if !hasLevels || !hasTexts || !hasIDs {
+		return nil, errPage()
+	}
+	b.Reset()
+	for _, text := range d.spans {
+		b.Col(0).AppendBytes(dictionary[text.from:text.to])
+	}
+	b.EndRows(len(d.spans))
+	return ids, nil
+}
+
+// cutGroups plans the row groups. One whose rows are wider than the others is cut once more.
+func (s *slice) cutGroups(set *seriesSet, byTime []int32) {
+	w, size := s.w, 0
+	for _, p := range s.parts {
+		size += p.Bytes
+	}
+	// A group may get half as many rows again as it should.
+	most := min(w.maxRows, w.maxBytes/max(size/s.rows, 1))
+	rows, series, groups := set.arrange(byTime, max(min(seriesGroupRows, most*2/3), 1))
+	shared := make([]int32, len(set.sizes))
+	for _, t := range set.tags {
+		addLengths(shared, t.values.Col(0), t.of)
+	}
+	for _, n := range groups {
+		for widths := s.widths(&sliceGroup{rows: rows[:n], series: series[:n]}, shared); len(widths) > 0; widths = widths[n:] {
+			n = max(fitting(widths, w.maxRows, w.maxBytes), 1)
+			s.groups = append(s.groups, sliceGroup{Group{Rows: n}, rows[:n], series[:n], make([]chunk, len(w.cols))})
+			rows, series = rows[n:], series[n:]
+		}
+	}
+}
+
+// widths is Writer.widthsOf for a group. shared is the size of the texts in the tags of each series.
+func (s *slice) widths(g *sliceGroup, shared []int32) []int32 {
+	w, fixed := s.w, 0
+	w.widths = lookUp(w.widths, shared, g.series)
+	for i := range s.columns {
+		fixed += w.cols[i].Type.Width()
+		if w.cols[i].Type.IsVar() && s.columns[i].tag == nil {
+			c, rows := s.valuesOf(g)(i)
+			addLengths(w.widths, c, rows)
+		}
+	}
+	for i := range w.widths {
+		w.widths[i] += int32(fixed)
+	}
+	return w.widths
+}
+
+func (s *slice) valuesOf(g *sliceGroup) groupValues {
+	return func(column int) (*block.Column, []int32) {
+		c := &s.columns[column]
+		switch {
+		case c.tag != nil:
+			s.picked = lookUp(s.picked, c.tag.of, g.series)
+		case c.ids != nil:
+			s.picked = lookUp(s.picked, c.ids, g.rows)
+		default:
+			return c.values.Col(0), g.rows
+		}
+		return c.values.Col(0), s.picked
+	}
+}
+
+// encodeFixed makes the chunks of the columns that findSeries has not read.
+func (s *slice) encodeFixed(e *encoder) error {
+	side := &Writer{footer: s.w.footer, paths: s.w.paths, out: bufio.NewWriter(&s.encoded)}
+	side.write([]byte(magic)) // no page may lie at 0
+	var b block.Block
+	for i := range s.columns {
+		if s.columns[i].values != nil {
+			continue
+		}
+		if err := s.readPlain(&b, i); err != nil {
+			return err
+		}
+		for n := range s.groups {
+			g := &s.groups[n]
+			e.encode(b.Col(0), s.w.cols[i].Type, g.rows)
+			g.chunks[i] = side.writeChunk(e, i, g.Rows)
+			g.Bytes += e.bytes
+		}
+	}
+	side.fail(side.out.Flush())
+	return side.err
+}
+
+func (s *slice) writeGroup(e *encoder, g *sliceGroup) {
+	w, values := s.w, s.valuesOf(g)
+	for i := range s.columns {
+		b := s.columns[i].values
+		if b == nil {
+			start, size := g.chunks[i].Meta.moveTo(w.at)
+			w.write(s.encoded.Bytes()[start : start+size])
+			continue
+		}
+		c, rows := values(i)
+		if w.cols[i].Key {
+			// The bounds of the key's columns together bound the keys.
+			alone := &Writer{cols: w.cols[i : i+1], keys: []int{0}}
+			low, high := alone.keyRange(b, slices.Compact(slices.Clone(alone.outermost(e, b, rows))))
+			g.Low, g.High = g.Low+low, g.High+high
+		}
+		e.encode(c, w.cols[i].Type, rows)
+		g.chunks[i] = w.writeChunk(e, i, g.Rows)
+		g.Bytes += e.bytes
+	}
+	g.chunks = append(g.chunks, w.writePaths(e, values, nil)...)
+	w.writeFilters(values, nil)
+	w.addGroup(g.Group, g.chunks)
+}
