@@ -76,6 +76,8 @@ func cached[T any](s *source, k key, load func() (T, int, error)) (T, error) {
 	return v, err
 }
 
+func (c *Cache) limit() int64 { return cmp.Or(c.Limit, 64<<20) }
+
 func (c *Cache) get(k key) any {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -91,7 +93,7 @@ func (c *Cache) get(k key) any {
 func (c *Cache) put(k key, of replica.Handle, value any, bytes int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	limit, size := cmp.Or(c.Limit, 64<<20), int64(bytes)+itemBytes
+	limit, size := c.limit(), int64(bytes)+itemBytes
 	if c.items[k] != nil {
 		c.remove(k)
 	}

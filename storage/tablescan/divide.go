@@ -36,9 +36,10 @@ func (f File) Unwanted() (ranges []parquet.RowRange) {
 }
 
 const (
-	// A scan is selective if it needs at most this share of the rows in its row groups.
-	selective       = 1.0 / 16
-	selectiveInJoin = 1.0 / 512
+	// A scan is selective if it needs at most this share of the rows in its row groups. A Reader finds
+	// the values of a list faster than a range, but not faster than the engine applies a join's filters.
+	selective       = 1.0 / 512
+	selectiveByList = 1.0 / 16
 	// The engine spends as long on opening a file as a Reader does on fileRows rows. Each row that it
 	// skips costs it time too, for the footer.
 	fileRows     = 32 << 10
@@ -66,7 +67,7 @@ func (s *Scan) Divide(ctx context.Context, joined bool) (d Division, _ error) {
 	if err != nil {
 		return d, err
 	}
-	ours := s.readerIsFaster(files, ofGroups.share, joined)
+	ours := s.readerIsFaster(files, ofGroups, joined)
 	for _, u := range s.Units {
 		switch units := files[u.source]; {
 		case units == nil:
@@ -80,7 +81,7 @@ func (s *Scan) Divide(ctx context.Context, joined bool) (d Division, _ error) {
 	return d, nil
 }
 
-func (s *Scan) readerIsFaster(files map[*source][]*Unit, share float64, joined bool) bool {
+func (s *Scan) readerIsFaster(files map[*source][]*Unit, e estimate, joined bool) bool {
 	var rows, allowance int64
 	slow := false
 	for src, units := range files {
@@ -90,10 +91,14 @@ func (s *Scan) readerIsFaster(files map[*source][]*Unit, share float64, joined b
 			rows += int64(u.Rows)
 		}
 	}
-	if joined && s.Words == nil {
-		return share <= selectiveInJoin
+	most := selective
+	if !joined && len(s.filters) > 0 && s.filters[0].discrete {
+		most = selectiveByList
 	}
-	return share <= selective || !slow && rows <= allowance
+	if e.share <= most && e.testedBytes*float64(rows) <= float64(s.cache.limit()) {
+		return true
+	}
+	return rows <= allowance && !slow && (!joined || s.Words != nil)
 }
 
 // slow reports whether a Reader takes far more time or memory than the engine for each value.
@@ -102,8 +107,12 @@ func (c column) slow() bool {
 	return c.converted() || c.initial != nil && len(c.initial.Column().Data()) > longDefault
 }
 
-// estimate has the share of the rows that pass, and of the columns that are not cached.
-type estimate struct{ share, uncached float64 }
+type estimate struct {
+	// share is that of the rows that pass, uncached that of the columns that are not cached.
+	share, uncached float64
+	// testedBytes is what the filters need of the cache for each row.
+	testedBytes float64
+}
 
 func (s *Scan) sample(ctx context.Context, units []*Unit) (e estimate, _ error) {
 	// This Reader ignores the words, which take too long to be tested twice.
@@ -126,7 +135,7 @@ func (s *Scan) sample(ctx context.Context, units []*Unit) (e estimate, _ error) 
 			}
 		}
 	}
-	e.share = float64(passed) / float64(max(rows, 1))
+	e.share, e.testedBytes = float64(passed)/float64(max(rows, 1)), float64(r.testedBytes)/float64(max(rows, 1))
 	return e, nil
 }
 

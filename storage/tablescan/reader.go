@@ -18,6 +18,8 @@ type Reader struct {
 	rows, kept []int32
 	entries    []int32
 	types      []value.Type
+	// testedBytes sums up the vectors that filters were applied to.
+	testedBytes int
 	// sieve tests the words of the columns searched.
 	sieve    *fulltext.Sieve
 	searched []int
@@ -99,7 +101,7 @@ func (r *Reader) applyFilters(u *Unit) error {
 			return err
 		}
 		r.kept = u.apply(f, vectorKind, r.kept, v, r.rows)
-		r.rows = r.kept
+		r.rows, r.testedBytes = r.kept, r.testedBytes+v.MemSize()
 	}
 	return nil
 }

@@ -169,6 +169,11 @@ func TestDivide(t *testing.T) {
 			t.Errorf("%+v: %d units and %d files: %v", tc, len(d.Units), len(d.Files), err)
 		}
 	}
+	r.cache = Cache{Limit: 1}
+	d, err := r.open(r.pin(), Request{Columns: metrics, Domain: domain.Columns{0: number(domain.Equal, 600), 1: host("a")[1]}}).Divide(t.Context(), true)
+	if err != nil || len(d.Files) != 1 || len(d.Files[0].Unwanted()) != 2 {
+		t.Errorf("a scan that does not fit into the cache leaves %d files to the engine: %v", len(d.Files), err)
+	}
 }
 
 func TestOnlyKeysRuleOutUnfoldedRowsets(t *testing.T) {
