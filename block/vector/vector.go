@@ -206,6 +206,12 @@ func store(c *block.Column, numbers []int64) {
 		for i, n := range numbers {
 			binary.LittleEndian.PutUint64(data[8*i:], uint64(n))
 		}
+	case 4:
+		c.Allot(len(numbers), 0, nil)
+		data := c.Data()
+		for i, n := range numbers {
+			binary.LittleEndian.PutUint32(data[4*i:], uint32(n))
+		}
 	case 16:
 		for _, n := range numbers {
 			c.AppendInt128(value.Int128{Hi: n >> 63, Lo: uint64(n)})

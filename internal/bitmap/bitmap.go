@@ -1,7 +1,10 @@
 // Package bitmap has sets of small numbers, such as the positions of rows in a file.
 package bitmap
 
-import "math/bits"
+import (
+	"math/bits"
+	"slices"
+)
 
 // Bitmap has bit i%64 of word i/64 set if i is in the set. Nil is the empty set.
 type Bitmap []uint64
@@ -57,4 +60,20 @@ func (b Bitmap) Cut(first, n int) Bitmap {
 		return nil
 	}
 	return out
+}
+
+// Missing lists the numbers below n that are not in the set, in the memory of dst.
+func (b Bitmap) Missing(dst []int32, n int) []int32 {
+	dst, at := slices.Grow(dst[:0], n)[:n], 0
+	for first := 0; first < n; first += 64 {
+		w := ^uint64(0) >> max(first+64-n, 0)
+		if first>>6 < len(b) {
+			w &^= b[first>>6]
+		}
+		for ; w != 0; w &= w - 1 {
+			dst[at] = int32(first + bits.TrailingZeros64(w))
+			at++
+		}
+	}
+	return dst[:at]
 }

@@ -11,7 +11,14 @@ func TestEveryCut(t *testing.T) {
 	for _, n := range numbers {
 		b = b.With(n)
 	}
+	var missing []int32
 	for first := range 270 {
+		if got := b.Missing(nil, first); !slices.Equal(got, missing) {
+			t.Errorf("below %d, %v are missing", first, got)
+		}
+		if !slices.Contains(numbers, first) {
+			missing = append(missing, int32(first))
+		}
 		if b.Has(first) != slices.Contains(numbers, first) {
 			t.Errorf("Has(%d) is %t", first, b.Has(first))
 		}

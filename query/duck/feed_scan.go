@@ -21,7 +21,7 @@ type fedRelation struct {
 	TableInput
 	conn *conn
 	ctx  context.Context
-	// chunkBytes bounds a chunk, unless it is one row.
+	// chunkBytes bounds a chunk, unless it is one row or comes from a CodedReader.
 	chunkBytes int
 }
 
@@ -63,6 +63,8 @@ type feedThread struct {
 	rows    *block.Block
 	vectors []*block.Column
 	at      int
+	// codes are those of a CodedReader.
+	codes [][]int32
 	// pins hold the texts of the last chunk.
 	pins runtime.Pinner
 }
@@ -86,12 +88,17 @@ func (t *feedThread) fill(s *feedScan, chunk mapping.DataChunk) (err error) {
 		}
 	}
 	n := min(t.rows.Rows()-t.at, vectorSize)
-	if t.rows.Bytes() > s.chunkBytes {
+	if t.codes == nil && t.rows.Bytes() > s.chunkBytes {
 		width := extsort.RowWidths(t.rows)
 		n = extsort.Fitting(n, s.chunkBytes, func(i int) int { return width(t.at + i) })
 	}
 	for i, v := range t.vectors {
-		fillVector(mapping.DataChunkGetVector(chunk, mapping.IdxT(i)), &t.pins, v, t.at, t.at+n)
+		vec := mapping.DataChunkGetVector(chunk, mapping.IdxT(i))
+		if t.codes == nil || len(t.codes[i]) == 0 {
+			fillVector(vec, &t.pins, v, t.at, t.at+n)
+		} else if err := fillCoded(vec, &t.pins, v, t.codes[i][t.at:t.at+n]); err != nil {
+			return err
+		}
 	}
 	mapping.DataChunkSetSize(chunk, mapping.IdxT(n))
 	t.at += n
@@ -99,7 +106,7 @@ func (t *feedThread) fill(s *feedScan, chunk mapping.DataChunk) (err error) {
 }
 
 func (t *feedThread) takeUnit(s *feedScan) (err error) {
-	t.rows, t.vectors, t.at = nil, t.vectors[:0], 0
+	t.rows, t.vectors, t.codes, t.at = nil, t.vectors[:0], nil, 0
 	unit := int(s.taken.Add(1)) - 1
 	switch {
 	case unit >= s.units():
@@ -115,7 +122,11 @@ func (t *feedThread) takeUnit(s *feedScan) (err error) {
 	case t.reader == nil:
 		t.reader = s.Feed.Open(s.picks)
 	}
-	t.rows, err = t.reader.Read(s.ctx, unit-len(s.Blocks))
+	if coded, ok := t.reader.(CodedReader); ok {
+		t.rows, t.codes, err = coded.ReadCoded(s.ctx, unit-len(s.Blocks))
+	} else {
+		t.rows, err = t.reader.Read(s.ctx, unit-len(s.Blocks))
+	}
 	if err != nil || t.rows == nil || t.rows.Rows() == 0 {
 		return err
 	}

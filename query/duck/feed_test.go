@@ -160,3 +160,34 @@ func TestDeadPositions(t *testing.T) {
 		}
 	}
 }
+
+// codedUnits has 3,000 rows in each unit, in which NULL, "a" and a long text of the unit take turns.
+type codedUnits struct{ sortedRows }
+
+func (codedUnits) ReadCoded(_ context.Context, unit int) (*block.Block, [][]int32, error) {
+	b, codes := block.New([]value.Type{stringT}), make([]int32, 3000)
+	b.Col(0).AppendNull()
+	for _, s := range []string{"a", fmt.Sprint("a text of unit ", unit), "of no row"} {
+		b.Col(0).AppendBytes([]byte(s))
+	}
+	for i := range codes {
+		codes[i] = int32(i % 3)
+	}
+	b.EndRows(len(codes))
+	return b, [][]int32{codes}, nil
+}
+
+func TestCodedFeed(t *testing.T) {
+	d, _ := open(t)
+	in := TableInput{Name: "t", Columns: keyed[1:], Feed: &Feed{Units: 2, Open: func([]int) UnitReader { return codedUnits{} }}}
+	for sql, want := range map[string]int64{
+		"SELECT count(s) FROM t": 4000,
+		"SELECT sum(n * coalesce(length(s), 100)) FROM (SELECT s, count(*) AS n FROM t GROUP BY s)": 2000 * (100 + 1 + 16),
+		"SELECT count(DISTINCT upper(s)) FROM t WHERE s <> 'a'":                                     2,
+		"SELECT count(CAST(if(s LIKE 'a%', '1', s) AS INT)) FROM t":                                 4000,
+	} {
+		if got := single(t, d, &Query{SQL: sql, Tables: []TableInput{in}}); got != want {
+			t.Errorf("%s: got %d, want %d", sql, got, want)
+		}
+	}
+}

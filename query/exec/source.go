@@ -143,13 +143,16 @@ const (
 // feed gives the engine the units that it does not read by itself.
 func (f *fragment) feed(scan *tablescan.Scan, d tablescan.Division) *duck.Feed {
 	batches, widest := batchesOf(d.Units, int(batchRows*int64(len(d.Units))/d.Rows), batchBytes), int64(0)
+	if d.Coded {
+		batches = batchesOf(d.Units, 1, 0) // each has its own dictionaries
+	}
 	for _, u := range d.Units {
 		widest = max(widest, u.Bytes()/int64(u.Rows))
 	}
 	return &duck.Feed{
 		Units: len(batches), Rows: d.Rows, RowBytes: d.Rows * widest, Parallel: d.Work > parallelWork,
 		Open: func(columns []int) duck.UnitReader {
-			return &batchReader{fragment: f, reader: scan.NewReader(), batches: batches, columns: columns}
+			return &batchReader{fragment: f, reader: scan.NewReader(), batches: batches, columns: columns, mayCode: d.Coded}
 		},
 	}
 }
@@ -173,6 +176,8 @@ type batchReader struct {
 	batches    [][]*tablescan.Unit
 	columns    []int
 	rows, more block.Block
+	mayCode    bool
+	coded      tablescan.Coded
 }
 
 // Read implements duck.UnitReader.
@@ -190,6 +195,16 @@ func (r *batchReader) Read(ctx context.Context, batch int) (*block.Block, error)
 		}
 	}
 	return &r.rows, nil
+}
+
+// ReadCoded implements duck.CodedReader.
+func (r *batchReader) ReadCoded(ctx context.Context, batch int) (*block.Block, [][]int32, error) {
+	if !r.mayCode {
+		b, err := r.Read(ctx, batch)
+		return b, nil, err
+	}
+	err := r.reader.ReadCoded(ctx, r.batches[batch][0], &r.coded, r.columns)
+	return &r.coded.Rows, r.coded.Codes, r.fragment.blame(r.fragment.pins, err)
 }
 
 // Close implements duck.UnitReader.

@@ -42,7 +42,12 @@ func (u *Unit) dead(f *file) (bitmap.Bitmap, error) {
 
 func (r *Reader) dropDead(u *Unit) error {
 	dead, err := u.dead(&r.file)
-	if dead != nil {
+	switch {
+	case dead == nil:
+	case len(r.rows) == u.Rows:
+		r.kept = dead.Missing(r.kept, u.Rows)
+		r.rows = r.kept
+	default:
 		r.keep(func(_ int, row int32) bool { return !dead.Has(int(row)) })
 	}
 	return err

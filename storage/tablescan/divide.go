@@ -15,6 +15,8 @@ type Division struct {
 	Units []*Unit
 	Rows  int64
 	Work  time.Duration
+	// Coded says that the units are best read with ReadCoded.
+	Coded bool
 	// Files are for the engine, which may read all of their rows.
 	Files []File
 }
@@ -68,11 +70,17 @@ func (s *Scan) Divide(ctx context.Context, joined bool) (d Division, _ error) {
 		return d, err
 	}
 	ours := s.readerIsFaster(files, ofGroups, joined)
+	if !joined && ofGroups.share > selectiveByList {
+		d.Coded, err = s.narrowWithDead(ctx, groups)
+	}
+	if err != nil {
+		return d, err
+	}
 	for _, u := range s.Units {
 		switch units := files[u.source]; {
 		case units == nil:
 			d.add(u, ofInline)
-		case ours || len(units) < u.source.listed: // the engine would read the units that the caller has dropped
+		case ours || d.Coded || len(units) < u.source.listed: // the engine would read the units that the caller has dropped
 			d.add(u, ofGroups)
 		case u == units[0]:
 			d.Files = append(d.Files, File{u.Rowset(), units})

@@ -43,6 +43,7 @@ func BenchmarkEventsCPU(b *testing.B) {
 // fullSize replaces the small limits and quick heartbeats of a test's backend.
 func fullSize(cfg *be.Config) {
 	cfg.Heartbeat, cfg.Duck.Threads, cfg.Duck.MemoryLimitBytes = time.Second, runtime.NumCPU(), 4<<30
+	cfg.ScanCache, cfg.Storage.DeadRowsMemory = 512<<20, 512<<20
 }
 
 // loadEvents generates and loads a shop's click stream, and returns the queries.

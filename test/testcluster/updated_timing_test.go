@@ -35,7 +35,8 @@ func BenchmarkUpdatedRows(b *testing.B) {
 		for _, q := range []namedQuery{
 			{name: "COUNT(*)", sql: "SELECT count(*) FROM t_%s"},
 			{name: "LIMIT 10", sql: "SELECT * FROM t_%s LIMIT 10"},
-			{name: "GROUP BY", sql: "SELECT kind, count(*), sum(amount) FROM t_%s GROUP BY kind"},
+			{name: "GROUP BY a text", sql: "SELECT kind, count(*), sum(amount) FROM t_%s GROUP BY kind"},
+			{name: "GROUP BY a number", sql: "SELECT amount, sum(id) FROM t_%s GROUP BY amount"},
 		} {
 			var ms [2][]float64
 			for round := range 2 * rounds {
