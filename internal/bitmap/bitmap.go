@@ -64,16 +64,29 @@ func (b Bitmap) Cut(first, n int) Bitmap {
 
 // Missing lists the numbers below n that are not in the set, in the memory of dst.
 func (b Bitmap) Missing(dst []int32, n int) []int32 {
-	dst, at := slices.Grow(dst[:0], n)[:n], 0
+	dst, at := slices.Grow(dst[:0], n+8)[:n+8], 0
 	for first := 0; first < n; first += 64 {
 		w := ^uint64(0) >> max(first+64-n, 0)
 		if first>>6 < len(b) {
 			w &^= b[first>>6]
 		}
-		for ; w != 0; w &= w - 1 {
-			dst[at] = int32(first + bits.TrailingZeros64(w))
-			at++
+		// Eight stores for each byte, of which the next overwrites the spare ones, beat a loop over its bits.
+		for base := int32(first); w != 0; w, base = w>>8, base+8 {
+			p, to := &placesOf[byte(w)], (*[8]int32)(dst[at:])
+			to[0], to[1], to[2], to[3] = base+p[0], base+p[1], base+p[2], base+p[3]
+			to[4], to[5], to[6], to[7] = base+p[4], base+p[5], base+p[6], base+p[7]
+			at += bits.OnesCount8(byte(w))
 		}
 	}
 	return dst[:at]
 }
+
+// placesOf lists the set bits of each byte.
+var placesOf = func() (table [256][8]int32) {
+	for b := range table {
+		for i, place := range slices.Collect(Bitmap{uint64(b)}.All) {
+			table[b][i] = int32(place)
+		}
+	}
+	return table
+}()

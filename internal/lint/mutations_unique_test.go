@@ -30,6 +30,7 @@ var uniqueMutations = []mutation{
 	{"merge-on-write: merged rows keep their addresses", "storage/rowio/deadrows.go", `rs.Seq, position+i))`, `rs.Seq, position+b.Rows()-1-i))`, "storage", "TestUniqueModel"},
 	{"merge-on-write: a clone builds a new generation", "storage/replica/clone.go", `t.index(t.indexGen + 1)`, `t.index(t.indexGen)`, "storage", "TestUniqueModel"},
 	{"merge-on-write: a fill looks again after its lookups", "storage/holes.go", `fillFrom(p, t) != hole`, `hole == 0`, "storage", "TestWritesBesideAFill"},
+	{"merge-on-write: a late query gets no newer dead rows", "storage/rowio/deadcache.go", `v.version <= version`, `version > 0`, "storage", "TestUniqueModel"},
 	{"merge-on-write: later marks do not apply", "storage/rowio/deadset.go", `Last: r.Version}`, `Last: r.Version + 1}`, "storage", "TestUniqueModel"},
 	{"merge-on-write: no read below purged", "storage/tablet/graph.go", `max(rs.End, rs.Purged)`, `rs.End`, "storage", "TestUniqueModel"},
 	{"merge-on-write: marks go with the inputs", "storage/replica/sweep.go", `t.graph.Oldest()`, `slices.Collect(t.graph.Live())`, "storage", "TestUniqueModel"},
