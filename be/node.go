@@ -29,7 +29,6 @@ import (
 	"dorisgo/be/pins"
 	berpc "dorisgo/be/rpc"
 	"dorisgo/be/sink"
-	"dorisgo/block/parquet"
 	"dorisgo/conf"
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
@@ -248,6 +247,13 @@ func statements(o duck.Options) int {
 // flushMemory is what writing and merging files may take, in bytes.
 func (c *Config) flushMemory() int64 { return cmp.Or(c.FlushMemory, c.Duck.MemoryLimitBytes, 1<<30) }
 
+// files has the sizes for that memory. Only tests choose the size of a row group.
+func (c *Config) files() rowfile.Codec {
+	sized := rowfile.Sized(c.flushMemory())
+	sized.GroupBytes = cmp.Or(c.Storage.Files.GroupBytes, sized.GroupBytes)
+	return sized
+}
+
 // openEngines opens DuckDB: one instance for queries, and those that read the files of older releases.
 func (n *Node) openEngines() (err error) {
 	if n.cfg.NoQueries {
@@ -300,7 +306,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	so.FS = n.cfg.FS
 	n.policies = newPolicies(n.Catalog)
 	so.TimeSeries, so.FieldsOf, so.SeriesOf, so.OnlyReplica = n.policies.of, n.policies.fieldsOf, n.policies.seriesOf, n.onlyReplica
-	so.Files = rowfile.Sized(n.cfg.flushMemory())
+	so.Files = n.cfg.files()
 	if !n.cfg.NoQueries {
 		so.Files.TempDir, so.Files.ReadOld = n.cfg.Duck.TempDir, n.oldFiles.read
 	}
@@ -424,7 +430,7 @@ func (n *Node) serve() error {
 	n.Sink = sink.New(sink.Identity{BackendID: n.ID, BootEpoch: n.Epoch, Name: "BE: " + cfg.Host}, cfg.Leader, peers, n.log)
 	n.Sink.Catalog = n.Catalog
 	n.setFeatureLevel(n.level)
-	n.Sink.Files = sink.Files{From: n.Engine.InlineLimitBytes(), GroupBytes: parquet.GroupBytes(cfg.flushMemory()), FieldsOf: n.policies.fieldsOf}
+	n.Sink.Files = sink.Files{From: n.Engine.InlineLimitBytes(), GroupBytes: cfg.files().GroupBytes, FieldsOf: n.policies.fieldsOf}
 	n.Sink.LimitStreams(2 * cfg.BlockBytes)
 	n.exporter = export.New(n.Engine, export.Options{Logger: n.log, IndexBytes: cfg.Storage.CacheBytes / 2})
 	n.Pins = pins.New(n.ID, n.Engine, n.exporter, cfg.Pins, n.log)
