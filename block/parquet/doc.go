@@ -1,5 +1,5 @@
 // Package parquet writes blocks as Parquet files, reads such files back and merges them
-// (docs/internals/format/rowset.md). Queries read the files with DuckDB.
+// (docs/internals/format/rowset.md). Queries read the files with DuckDB, or chunk by chunk (chunk.go).
 //
 // The Thrift codec, the encodings and the Bloom filters are those of parquet-go. Its own writer
 // takes rows or values one by one, and could not copy a column chunk from a block's vectors.

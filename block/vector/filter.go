@@ -19,8 +19,8 @@ type Filter struct {
 	hashes []int32
 }
 
-// An index is used to find at most one value or row in rare. For more, testing each row is as fast.
-const rare = 16
+// An index is used to find at most one code in rare, or one text in rareText. For more, testing each row is as fast.
+const rare, rareText = 16, 3
 
 // NewFilter prepares a set for vectors of its type.
 func NewFilter(set domain.Set) *Filter {
@@ -127,7 +127,7 @@ func (f *Filter) passes(v *Vector, row int) bool {
 
 // candidates narrows the rows of a plain vector by its index, if it has one.
 func (f *Filter) candidates(s *scratch, v *Vector, rows []int32) []int32 {
-	if len(f.hashes) == 0 || f.set.Null || len(rows) < v.rows || len(f.hashes) > v.rows/rare {
+	if len(f.hashes) == 0 || f.set.Null || len(rows) < v.rows || len(f.hashes) > v.rows/rareText {
 		return rows
 	}
 	x := v.searchIndex()
@@ -137,7 +137,7 @@ func (f *Filter) candidates(s *scratch, v *Vector, rows []int32) []int32 {
 	s.codes = s.codes[:0]
 	for _, hash := range f.hashes {
 		s.codes = append(s.codes, x.withHash(hash)...)
-		if len(s.codes) > v.rows/rare {
+		if len(s.codes) > v.rows/rareText {
 			return rows
 		}
 	}

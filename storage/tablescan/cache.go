@@ -22,7 +22,7 @@ type Cache struct {
 	bytes int64
 	// uses counts the uses of items. sweeps has its values at the last calls of Sweep, the oldest first.
 	uses   int64
-	sweeps [idleTime / SweepEvery]int64
+	sweeps [boundsIdleTime / SweepEvery]int64
 }
 
 const (
@@ -30,6 +30,8 @@ const (
 	SweepEvery = 10 * time.Second
 	// idleTime lets an item outlast the pause of a dashboard that is refreshed once a minute.
 	idleTime = 90 * time.Second
+	// boundsIdleTime is for the small items by which scans skip files without reading their footers.
+	boundsIdleTime = 15 * time.Minute
 	// itemBytes is what an item takes besides its value.
 	itemBytes = 192
 )
@@ -161,7 +163,11 @@ func (c *Cache) releaseIdle() map[*tablet.Rowset]replica.Handle {
 	defer c.mu.Unlock()
 	rowsets, before := map[*tablet.Rowset]replica.Handle{}, len(c.items)
 	for k, it := range c.items {
-		if it.used <= c.sweeps[0] {
+		idle := c.sweeps[(boundsIdleTime-idleTime)/SweepEvery]
+		if k.kind == outlineKind || k.kind == statsKind {
+			idle = c.sweeps[0]
+		}
+		if it.used <= idle {
 			c.remove(k)
 		} else {
 			rowsets[k.rowset] = it.replica

@@ -209,7 +209,7 @@ func TestCacheLifetime(t *testing.T) {
 		r.must(err)
 	}
 
-	for range len(r.cache.sweeps) + 1 {
+	for range idleTime/SweepEvery + 1 {
 		r.cache.Sweep()
 	}
 	if left := r.cache.Bytes(); left != 0 {
