@@ -17,6 +17,9 @@ import (
 
 // addTablets pins a relation's tablets here, and adds the rows that the statement may need.
 func (f *fragment) addTablets(ctx context.Context, in *duck.TableInput, t *bepb.QueryTable) error {
+	if t.Shortcut != nil {
+		return f.addByShortcut(ctx, in, t)
+	}
 	first := len(f.pins)
 	if err := f.pinAll(ctx, t); err != nil {
 		return err

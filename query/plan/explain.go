@@ -75,6 +75,9 @@ func (p *Plan) Explain(profiles []*bepb.FragmentProfile) (lines []string) {
 				ref := &p.r.Statement.Tables[at]
 				lines = append(lines, "    needs "+ref.Domain.Describe(ref.Table.Stored()))
 			}
+			if t.Shortcut != nil {
+				lines = append(lines, "    shortcut: "+describeShortcut(t))
+			}
 		}
 		for _, id := range backends {
 			if line := profileOf(profiles, int32(n), id); line != "" {
@@ -100,9 +103,9 @@ func (p *Plan) source(f fragment, relation int) string {
 	if i < 0 {
 		return fmt.Sprintf("GATHER from fragment %d", t.Parts[0].Query.Fragment)
 	}
-	ref, names := &p.r.Statement.Tables[i], make([]string, len(t.Columns))
-	for n, c := range t.Columns {
-		names[n] = c.Name
+	ref, names := &p.r.Statement.Tables[i], []string(nil)
+	for _, c := range ref.Read() {
+		names = append(names, c.Name)
 	}
 	s := fmt.Sprintf("TABLE %s (%s)", strings.TrimPrefix(ref.DB+"."+ref.Table.Name, "."), strings.Join(names, ", "))
 	if !p.r.stored(i) {
@@ -110,7 +113,7 @@ func (p *Plan) source(f fragment, relation int) string {
 	}
 	partitions := map[int64]bool{}
 	for _, tb := range p.r.tables[i] {
-		partitions[tb.scan.PartitionId] = true
+		partitions[tb.part.ID] = true
 	}
 	s += fmt.Sprintf(", partitions=%d/%d, tablets=%d/%d", len(partitions), len(ref.Table.Partitions), len(p.r.tables[i]), TabletCount(ref.Table))
 	if rows := p.r.rows(i); rows > 0 {

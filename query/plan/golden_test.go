@@ -48,7 +48,10 @@ func TestGolden(t *testing.T) {
 	rows := map[string]int64{"small": 1e4, "everywhere": 1e4}
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
-			tr, err := translate.Select(d.Input, &translate.Env{Catalog: r, DB: "d"})
+			if d.Cmd == "shortcuts" {
+				return shortcutsOf(t, r, d.Input)
+			}
+			tr, err := translate.Select(d.Input, &translate.Env{Catalog: r, DB: "d", Shortcuts: d.HasArg("shortcuts")})
 			if err != nil {
 				return err.Error()
 			}
@@ -84,6 +87,24 @@ func (p *Plan) scans() (text string) {
 			text += " " + ref.Table.Columns[c].Name
 		}
 		text += fmt.Sprintf(", %d tablets%s\n", len(p.r.tables[i]), ref.Pushed+ref.First)
+	}
+	return text
+}
+
+// shortcutsOf has a line for each line of statements.
+func shortcutsOf(t *testing.T, catalog translate.Catalog, statements string) (text string) {
+	for sql := range strings.Lines(statements) {
+		tr, err := translate.Select(sql, &translate.Env{Catalog: catalog, DB: "d", Shortcuts: true})
+		if err != nil {
+			t.Fatal(sql, err)
+		}
+		var found []string
+		for i, ref := range tr.Tables {
+			if ref.Shortcut != nil {
+				found = append(found, describeShortcut((&reader{Query: &Query{Statement: tr}}).relation(i, nil, 0)))
+			}
+		}
+		text += cmp.Or(strings.Join(found, "; "), "none") + "\n"
 	}
 	return text
 }

@@ -38,6 +38,10 @@ func (r *reader) keysFor(i int) (best *logical.Match) {
 		if from.Pushed == "" || !r.stored(m.From) || listed {
 			continue
 		}
+		// A second scan of the first rows might choose other ones.
+		if from.Shortcut.GetFirst() != nil || from.Shortcut.GetSummary().GetWholeRows() {
+			continue
+		}
 		keys, t := r.rows(m.From), from.Table.Columns[m.FromColumn].Type
 		if keys < keysPayOff*float64(maxKeys(t)) && keysPayOff*max(keys*width(t), keyBytes/keysPayOff) < r.size(i) && (best == nil || keys < r.rows(best.From)) {
 			best = &m

@@ -10,6 +10,7 @@ import (
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/schema"
 	"dorisgo/sql/logical"
+	"dorisgo/sql/partition"
 	"dorisgo/sql/translate"
 	"dorisgo/value"
 )
@@ -160,14 +161,19 @@ func (r *reader) relation(i int, tablets []*tablet, at int64) *bepb.QueryTable {
 	if keys := foldKeys(ref.Table); keys != nil {
 		t.Keys = schema.ToPB(keys)
 	}
-	t.Plain = ref.Plain
+	t.Plain, t.Shortcut = ref.Plain, ref.Shortcut
 	for n, c := range ref.Columns {
 		if s, ok := ref.Domain[c]; ok && !ref.Plain {
 			t.Domains = append(t.Domains, schema.SetToPB(n, s))
 		}
 	}
 	for _, tb := range tablets {
-		t.Tablets = append(t.Tablets, tb.on(at))
+		scan := tb.on(at)
+		if t.Shortcut != nil && t.Shortcut.PartitionedBy != nil {
+			keys := partition.Hull(tb.part)
+			scan.FromKey, scan.ToKey = []byte(keys.From), []byte(keys.To)
+		}
+		t.Tablets = append(t.Tablets, scan)
 	}
 	return t
 }

@@ -41,9 +41,10 @@ func TabletCount(t *meta.Table) (n int) {
 
 // tablet is one that the statement reads, and the backends that can.
 type tablet struct {
-	scan    *bepb.ScanTablet
-	slot    slot
-	holders []int64
+	part        *meta.Partition
+	id, version int64
+	slot        slot
+	holders     []int64
 }
 
 func (t *tablet) heldBy(id int64) bool { return slices.Contains(t.holders, id) }
@@ -51,7 +52,7 @@ func (t *tablet) heldBy(id int64) bool { return slices.Contains(t.holders, id) }
 // on is the tablet read on one of the backends.
 func (t *tablet) on(id int64) *bepb.ScanTablet {
 	return &bepb.ScanTablet{
-		PartitionId: t.scan.PartitionId, TabletId: t.scan.TabletId, Version: t.scan.Version, BackendId: id, Alternatives: len(t.holders) > 1,
+		PartitionId: t.part.ID, TabletId: t.id, Version: t.version, BackendId: id, Alternatives: len(t.holders) > 1,
 	}
 }
 
@@ -87,7 +88,7 @@ func (r *reader) table(i int) error {
 		return doriserr.New(doriserr.SchemaChanged, "Table [%s] was dropped or replaced while the query was planned", ref.Table.Name)
 	}
 	if t.SchemaVersion != ref.Table.SchemaVersion {
-		for _, c := range append(ref.Stored(), foldKeys(ref.Table)...) {
+		for _, c := range append(ref.Read(), foldKeys(ref.Table)...) {
 			if err := t.CheckReadable(c); err != nil {
 				return err
 			}
@@ -129,8 +130,7 @@ func (r *reader) table(i int) error {
 			if err != nil {
 				return err
 			}
-			scan := &bepb.ScanTablet{PartitionId: part.ID, TabletId: tb.ID, Version: v.Visible}
-			r.tables[i] = append(r.tables[i], &tablet{scan, slot{n, tb.Bucket}, on})
+			r.tables[i] = append(r.tables[i], &tablet{part, tb.ID, v.Visible, slot{n, tb.Bucket}, on})
 		}
 	}
 	r.apart[i] = t.Partitioned() && (t.Props.ColocateWith == "" || !gather(r.tables[i]))

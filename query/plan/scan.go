@@ -104,7 +104,7 @@ func (r *reader) find(in *bepb.QueryTable) error {
 		if slices.Contains(on, scan.BackendId) {
 			on = []int64{scan.BackendId}
 		}
-		r.tables[0] = append(r.tables[0], &tablet{scan: scan, holders: on})
+		r.tables[0] = append(r.tables[0], &tablet{part: s.part, id: scan.TabletId, version: scan.Version, holders: on})
 	}
 	return nil
 }
@@ -142,7 +142,7 @@ func Tablets(view func(func(*meta.State)), q *Query) (out []Tablet, err error) {
 			return
 		}
 		for _, tb := range r.tables[0] {
-			t := Tablet{ID: tb.scan.TabletId, Version: tb.scan.Version}
+			t := Tablet{ID: tb.id, Version: tb.version}
 			for _, id := range tb.holders {
 				t.Backends = append(t.Backends, st.Backend(id))
 			}

@@ -3,6 +3,7 @@ package function
 import (
 	"cmp"
 	"strconv"
+	"strings"
 
 	"dorisgo/doriserr"
 	"dorisgo/sql/eval"
@@ -296,6 +297,10 @@ var combined = map[string]struct {
 // InTwoPhases splits an expr.Accumulator. It passes the calls of the first phase to send, which names their
 // results, and returns the second phase; nil if there is no way.
 func InTwoPhases(a *expr.Node, send func(*expr.Node) *expr.Node) *expr.Node {
+	if extreme, by := strings.CutPrefix(a.Name, "arg_"); by && a.Args[0].IsOperand() && a.Args[1].IsOperand() {
+		key := expr.SQL("$1($3) FILTER (WHERE $2 IS NOT NULL)", extreme, a.Args[0], a.Args[1])
+		return expr.SQL("$1($2, $3)", a.Name, send(a.Body()), send(key))
+	}
 	phases, ok := combined[a.Name]
 	if !ok || a.Args[0].Equal(Null.Node) {
 		return nil
@@ -306,6 +311,14 @@ func InTwoPhases(a *expr.Node, send func(*expr.Node) *expr.Node) *expr.Node {
 		results[i] = expr.Join(append([]*expr.Node{send(aggCall(name, a.Distinct, a.Args))}, a.Args[1:]...), ", ")
 	}
 	return phases.whole.Fill(results)
+}
+
+// WeightedCount is an expr.Accumulator of count for rows that each stand for weight rows.
+func WeightedCount(a, weight *expr.Node) *expr.Node {
+	if !a.Args[0].Equal(expr.Raw("*")) {
+		weight = expr.New(expr.Node{Kind: expr.Part, Type: BigType}, expr.SQL("CASE WHEN $1 IS NOT NULL THEN $2 END", a.Args[0], weight))
+	}
+	return expr.SQL("CAST(COALESCE($1, 0) AS BIGINT)", new(Translator).agg("sum", weight))
 }
 
 // DependsOnOrder reports whether the result of an expr.Accumulator may change with the order of its rows.

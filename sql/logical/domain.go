@@ -205,14 +205,7 @@ func (s *solver) isNull(x *expr.Node, truth bool) domain.Columns {
 
 // solve joins the solutions of "x o c" for some constants, if x is a column within monotonic functions.
 func (s *solver) solve(x *expr.Node, o domain.Order, constants []*expr.Node, join func(...domain.Set) domain.Set) domain.Columns {
-	var path []*expr.Node
-	for len(path) < maxNested && function.Monotonic(x) != nil {
-		at := slices.IndexFunc(x.Args, varies)
-		if at < 0 || slices.ContainsFunc(x.Args[at+1:], varies) {
-			return nil
-		}
-		path, x = append(path, x), x.Args[at]
-	}
+	x, path := monotonicPath(x)
 	column, ok := s.ref.ColumnIndex(x)
 	cost := len(path) * len(constants)
 	if !ok || !ranges.Supports(x.Type) || len(constants) > maxOperands || s.inverted+cost > maxInverted || slices.ContainsFunc(constants, varies) {
@@ -220,14 +213,8 @@ func (s *solver) solve(x *expr.Node, o domain.Order, constants []*expr.Node, joi
 	}
 	s.inverted += cost
 	values, ok := s.valuesOf(constants)
-	calls := make([]ranges.Call, len(path))
-	for i, n := range path {
-		at := slices.IndexFunc(n.Args, varies)
-		args, known := s.valuesOf(slices.Concat(n.Args[:at], n.Args[at+1:]))
-		calls[i] = ranges.Call{Func: *function.Monotonic(n), Operand: n.Args[at].Type, Result: n.Type, Position: at, Args: args, Zone: s.t.Zone}
-		ok = ok && known && !slices.ContainsFunc(n.Args, isHex)
-	}
-	if !ok {
+	calls, known := s.callsOf(path)
+	if !ok || !known {
 		return nil
 	}
 	sets := make([]domain.Set, len(values))
@@ -235,6 +222,30 @@ func (s *solver) solve(x *expr.Node, o domain.Order, constants []*expr.Node, joi
 		sets[i] = ranges.Solve(x.Type, calls, o, c)
 	}
 	return domain.Columns{column: join(sets...)}
+}
+
+// monotonicPath returns the monotonic functions around an operand, the outermost first.
+func monotonicPath(x *expr.Node) (operand *expr.Node, path []*expr.Node) {
+	for len(path) < maxNested && function.Monotonic(x) != nil {
+		at := slices.IndexFunc(x.Args, varies)
+		if at < 0 || slices.ContainsFunc(x.Args[at+1:], varies) {
+			break
+		}
+		path, x = append(path, x), x.Args[at]
+	}
+	return x, path
+}
+
+// callsOf describes the functions of a path, and reports whether all their constants are known.
+func (s *solver) callsOf(path []*expr.Node) ([]ranges.Call, bool) {
+	calls, ok := make([]ranges.Call, len(path)), true
+	for i, n := range path {
+		at := slices.IndexFunc(n.Args, varies)
+		args, known := s.valuesOf(slices.Concat(n.Args[:at], n.Args[at+1:]))
+		calls[i] = ranges.Call{Func: *function.Monotonic(n), Operand: n.Args[at].Type, Result: n.Type, Position: at, Args: args, Zone: s.t.Zone}
+		ok = ok && known && !slices.ContainsFunc(n.Args, isHex)
+	}
+	return calls, ok
 }
 
 func varies(n *expr.Node) bool { return !n.IsConstant() }

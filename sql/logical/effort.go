@@ -183,6 +183,7 @@ func (q *Query) InList(left *expr.Node, values []*expr.Node) *expr.Node {
 func (q *Query) AddWindow(partition []*expr.Node, order []expr.Order) []*expr.Node {
 	keys := expr.Unique([]*expr.Node{expr.Optional("PARTITION BY $1", expr.Join(partition, ", ")), expr.Optional("ORDER BY $1", expr.OrderList(order))})
 	q.Windows, q.orders = append(q.Windows, partition), append(q.orders, expr.Join(keys, " "))
+	q.windowOrder = order
 	return keys
 }
 

@@ -86,22 +86,31 @@ func (t *Tree) enterWith(f *expr.Node, q *Query) {
 		}
 		return
 	}
+	f = t.restate(f, q)
+	if f == nil {
+		return
+	}
+	if src := t.owner(f); slices.Contains(Unpadded(q.Sources), src) {
+		t.descend(f, src)
+	}
+}
+
+// restate puts an expression of a SELECT's result in terms of its sources. It returns nil if rows with
+// different values of it may meet in a group or a window, or if that takes too much.
+func (t *Tree) restate(f *expr.Node, q *Query) *expr.Node {
 	items := map[expr.ID]*expr.Node{}
 	for _, mention := range f.Columns() {
 		c := ColumnOf(mention)
 		it := &q.Items[c.Index]
 		if it.Type != c.Type || it.as.Kind != value.Invalid || it.Null || !q.separates(it.Node) || !t.spend(it.Node.Size()) {
-			return
+			return nil
 		}
 		if it.Node.Has(expr.Scopes) && f.Has(expr.Scopes) { // their lambdas might nest too deeply for the engine
-			return
+			return nil
 		}
 		items[mention.ID()] = it.Node
 	}
-	f = f.Substitute(items)
-	if src := t.owner(f); slices.Contains(Unpadded(q.Sources), src) {
-		t.descend(f, src)
-	}
+	return f.Substitute(items)
 }
 
 // pushLimit gives a table the ORDER BY and LIMIT of its SELECT, for the case that the SELECT
@@ -127,9 +136,7 @@ func (t *Tree) pushLimit(q *Query) {
 		return
 	}
 	for _, o := range q.Order {
-		if o.Key == nil {
-			o.Key = q.Items[o.Position-1].Converted()
-		}
+		o.Key = q.sortKey(o)
 		first.Order, dropping = append(first.Order, o), append(dropping, o.Key)
 	}
 	// owner also fails if push ran out of budget before it had moved all of WHERE.

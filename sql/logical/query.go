@@ -42,6 +42,8 @@ type Query struct {
 	Grouped, Sets bool
 	// Windows has the PARTITION BY of each window function.
 	Windows [][]*expr.Node
+	// windowOrder is the ORDER BY of the last one.
+	windowOrder []expr.Order
 	// derived says that the query stands in a FROM, Compared that it follows IN, ANY or ALL.
 	derived, Compared bool
 	// Readers counts the mentions of a CTE.

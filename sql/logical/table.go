@@ -7,6 +7,7 @@ import (
 
 	"dorisgo/internal/fulltext"
 	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
 	"dorisgo/sql/expr"
 	"dorisgo/sql/printer"
 	"dorisgo/value"
@@ -45,6 +46,8 @@ type TableRef struct {
 	// Domain has the values that its columns may have in the rows that SQL needs. In a table with
 	// a UNIQUE or AGGREGATE KEY, it is about the rows as they are after replacement or aggregation.
 	Domain domain.Columns
+	// Shortcut says which of those rows are enough, nil if all are needed.
+	Shortcut *bepb.Shortcut
 	// Plain says that Domain only chooses tablets, of which all rows are then read.
 	Plain bool
 	// Words is what those rows have in their indexed texts, nil if nothing is known.
@@ -63,6 +66,14 @@ type TableRef struct {
 
 // Stored are the columns of the relation.
 func (r *TableRef) Stored() []value.Column {
+	if s := r.Shortcut.GetSummary(); s != nil && s.Weight != nil {
+		return append(r.Read(), weightColumn)
+	}
+	return r.Read()
+}
+
+// Read are those columns of the relation that come from the table.
+func (r *TableRef) Read() []value.Column {
 	cols := make([]value.Column, len(r.Columns))
 	for n, c := range r.Columns {
 		cols[n] = r.Table.Columns[c].Stored()
@@ -109,13 +120,18 @@ func (r *TableRef) ColumnIndex(n *expr.Node) (int, bool) {
 	return 0, false
 }
 
-// finish sums up what the rules have found.
-func (r *TableRef) finish(t *Tree) {
+// settleColumns sums up what link has found.
+func (r *TableRef) settleColumns() {
 	if r.Columns == nil {
 		r.Columns = []int{narrowest(r.Table)}
 	}
 	slices.Sort(r.Columns)
-	r.Columns, r.Paths, r.Keeps = slices.Compact(r.Columns), r.usedPaths(), 1
+	r.Columns, r.Paths = slices.Compact(r.Columns), r.usedPaths()
+}
+
+// finish sums up what the rules have found.
+func (r *TableRef) finish(t *Tree) {
+	r.Keeps = 1
 	for _, f := range r.Filters {
 		r.Keeps *= selectivity(f)
 	}

@@ -55,6 +55,9 @@ func (t *Tree) Refer(q *Query) *expr.Node {
 func (t *Tree) Analyze(root *Query) (*Fragment, error) {
 	root.clientNames, t.root, t.linked = true, root, map[*Query]bool{}
 	t.link(root)
+	for _, ref := range t.Tables {
+		ref.settleColumns()
+	}
 	if len(t.linked) <= maxQueries {
 		survey(root)
 		for _, q := range root.within {
@@ -66,6 +69,9 @@ func (t *Tree) Analyze(root *Query) (*Fragment, error) {
 		}
 		t.carry(root)
 		t.findDomains()
+	}
+	for _, q := range root.within {
+		t.findShortcuts(q)
 	}
 	t.limitFiles(root)
 	w := (&cutter{t: t, budget: t.Budget.Bytes}).writer(inRoot)

@@ -23,7 +23,7 @@ func Prune(t *meta.Table, parts []*meta.Partition, within domain.Columns) []*met
 	if within.Empty() {
 		return nil
 	}
-	if !t.Partitioned() {
+	if !t.Partitioned() || len(within) == 0 {
 		return parts
 	}
 	spans := []meta.Span{{To: meta.MaxKey}}
@@ -48,6 +48,18 @@ func Prune(t *meta.Table, parts []*meta.Partition, within domain.Columns) []*met
 	})
 }
 
+// Hull is the smallest span that has all keys of a partition.
+func Hull(p *meta.Partition) meta.Span {
+	hull := meta.Span{From: meta.MaxKey}
+	for own := range p.Spans {
+		hull = meta.Span{From: min(hull.From, own.From), To: max(hull.To, own.To)}
+	}
+	return hull
+}
+
+// Spans are the keys whose first column is in a set.
+func Spans(s domain.Set) []meta.Span { return extend([]meta.Span{{}}, s) }
+
 // extend narrows spans, each of the keys with one prefix, by the next column's set. They stay in ascending order.
 func extend(prefixes []meta.Span, s domain.Set) (out []meta.Span) {
 	col := block.New([]value.Type{s.Type}).Col(0)
@@ -60,7 +72,7 @@ func extend(prefixes []meta.Span, s domain.Set) (out []meta.Span) {
 		case domain.AboveAll:
 			return meta.MaxKey
 		}
-		appendPhysical(col, b.Value)
+		AppendPhysical(col, b.Value)
 		key := string(col.AppendKey(nil, col.Len()-1))
 		if b.Side == domain.Above {
 			key += meta.MaxKey
@@ -102,7 +114,7 @@ func Buckets(t *meta.Table, count int, within domain.Columns) []int32 {
 		for i, c := range t.DistCols {
 			s := within[c]
 			if at := n % size(s); at < len(s.Ranges) {
-				appendPhysical(b.Col(i), s.Ranges[at].Low.Value)
+				AppendPhysical(b.Col(i), s.Ranges[at].Low.Value)
 			} else {
 				b.Col(i).AppendNull()
 			}
@@ -135,7 +147,8 @@ func Matching(t *meta.Table, parts []*meta.Partition, p block.Predicate) []*meta
 	return Prune(t, parts, within)
 }
 
-func appendPhysical(c *block.Column, raw []byte) {
+// AppendPhysical appends a value in the form that value.Compare takes.
+func AppendPhysical(c *block.Column, raw []byte) {
 	switch width := c.Type().Width(); {
 	case width == 0:
 		c.AppendBytes(raw)

@@ -73,11 +73,11 @@ func (s span) dates(f func(end int64, high bool) int64) span {
 // The functions of dates that have no unit.
 var (
 	// ToDate keeps a date, or drops its time.
-	ToDate = &Func{ofDates: true}
+	ToDate = &Func{ofDates: true, band: fixed(1, 0)}
 	// DateTrunc takes a unit, before or after the date.
 	DateTrunc = &Func{ofDates: true, args: 1, invert: func(c Call, s span) span {
 		return ToPeriod(strings.ToLower(c.Args[0].Text), false).invert(Call{}, s)
-	}}
+	}, band: func(c Call) band { return periodBand(Call{}, strings.ToLower(c.Args[0].Text)) }}
 	// DateDiff counts the midnights between two dates.
 	DateDiff = &Func{ofDates: true, args: 1, invert: func(c Call, s span) span {
 		other, ok := c.Args[0].date(c.Zone)
@@ -86,14 +86,14 @@ var (
 		}
 		return difference(c, s.scaled(whole(day)), floor(whole(other), whole(day))).ceil(whole(day))
 	}}
-	Year = &Func{ofDates: true, invert: func(_ Call, s span) span {
+	Year = &Func{ofDates: true, band: fixed(1/(365.2425*float64(day)), 2), invert: func(_ Call, s span) span {
 		return s.clamped(-1, 10001, func(y int64, _ bool) int64 { return monthStart(0, (y-1970)*12) })
 	}}
 	LastDay = &Func{ofDates: true, invert: func(_ Call, s span) span {
 		return s.dates(func(end int64, _ bool) int64 { return monthStart(end, 0) })
 	}}
 	// ConvertZone takes the names of two zones.
-	ConvertZone = &Func{ofDates: true, args: 2, invert: func(c Call, s span) span {
+	ConvertZone = &Func{ofDates: true, args: 2, band: convertZoneBand, invert: func(c Call, s span) span {
 		from, err := value.ParseZone(c.Args[0].Text)
 		to, other := value.ParseZone(c.Args[1].Text)
 		if err != nil || other != nil || c.Position != 0 {
@@ -110,7 +110,7 @@ func Near(d time.Duration) *Func {
 
 // Shift adds a number of units to a date, or subtracts them.
 func Shift(unit string, subtract bool) *Func {
-	return &Func{ofDates: true, args: 1, invert: func(c Call, s span) span {
+	return &Func{ofDates: true, args: 1, band: func(c Call) band { return shiftBand(c, unit) }, invert: func(c Call, s span) span {
 		back, ok := periodOf(c, unit)
 		if !ok {
 			return span{}
@@ -135,14 +135,9 @@ func Shift(unit string, subtract bool) *Func {
 // ToPeriod rounds a date down or up to the start of a period. It may take the number of units in a period,
 // and the start of one.
 func ToPeriod(unit string, up bool) *Func {
-	return &Func{ofDates: true, args: 2, invert: func(c Call, s span) span {
-		origin, known := time.Time{}.UnixMicro(), true
-		if last := len(c.Args) - 1; last == 1 || last == 0 && !isExact(c.Args[0].Type) {
-			origin, known = c.Args[last].date(c.Zone)
-			c.Args = c.Args[:last]
-		}
-		p, ok := periodOf(c, unit)
-		if !ok || !known || c.Position != 0 || p.months+p.micros <= 0 {
+	return &Func{ofDates: true, args: 2, band: func(c Call) band { return periodBand(c, unit) }, invert: func(c Call, s span) span {
+		p, origin, ok := periodsOf(c, unit)
+		if !ok {
 			return span{}
 		}
 		start := func(n int64) int64 { return addMonths(origin, n*p.months) + n*p.micros }
@@ -155,6 +150,17 @@ func ToPeriod(unit string, up bool) *Func {
 			return start(n)
 		})
 	}}
+}
+
+// periodsOf reads the constants of ToPeriod.
+func periodsOf(c Call, unit string) (p period, origin int64, ok bool) {
+	origin, known := time.Time{}.UnixMicro(), true
+	if last := len(c.Args) - 1; last == 1 || last == 0 && !isExact(c.Args[0].Type) {
+		origin, known = c.Args[last].date(c.Zone)
+		c.Args = c.Args[:last]
+	}
+	p, ok = periodOf(c, unit)
+	return p, origin, ok && known && c.Position == 0 && p.months+p.micros > 0
 }
 
 // search is the first number from least on for which f is true, or most.
@@ -185,7 +191,7 @@ func Difference(unit string, reversed bool) *Func {
 
 // ToEpoch counts 10^-scale seconds from 1970 to a time in the session's zone. An earlier time may give 0.
 func ToEpoch(scale uint8) *Func {
-	return &Func{ofDates: true, invert: func(c Call, s span) span {
+	return &Func{ofDates: true, band: func(c Call) band { return toEpochBand(c, tick(scale)) }, invert: func(c Call, s span) span {
 		if s.low != nil && s.low.Sign() <= 0 {
 			s.low = nil
 		}
@@ -195,7 +201,7 @@ func ToEpoch(scale uint8) *Func {
 
 // FromEpoch is the inverse of ToEpoch.
 func FromEpoch(scale uint8) *Func {
-	return &Func{invert: func(c Call, s span) span {
+	return &Func{band: func(c Call) band { return fromEpochBand(c, tick(scale)) }, invert: func(c Call, s span) span {
 		s = s.inUTC(c.Zone).scaled(quo(one, tick(scale)))
 		if c.Operand.Kind > value.LargeInt { // a fraction is rounded
 			return s.widened(one)
@@ -255,7 +261,7 @@ var (
 
 // Formatted is f, whose result is then written in one of MySQL's formats. These may have other names.
 func Formatted(f *Func, names map[string]string) *Func {
-	return &Func{ofDates: f.ofDates, args: 1, invert: f.invert, format: func(c Call) string {
+	return &Func{ofDates: f.ofDates, args: 1, invert: f.invert, band: f.band, format: func(c Call) string {
 		if len(c.Args) == 0 {
 			return usualFormat
 		}
@@ -268,7 +274,7 @@ var prefixFormats = map[string]string{"4": "%Y", "7": "%Y-%m", "10": "%Y-%m-%d"}
 
 // Prefix is the start of a date's text. Its args constants are a length, or the position 1 and a length.
 func Prefix(args int) *Func {
-	return &Func{ofDates: true, args: args, format: func(c Call) string {
+	return &Func{ofDates: true, args: args, band: ToDate.band, format: func(c Call) string {
 		if !isDate(c.Operand) || c.Position != 0 || len(c.Args) != args || args == 2 && c.Args[0].Text != "1" {
 			return ""
 		}

@@ -18,22 +18,24 @@ type Func struct {
 	args int
 	// format is set if the result is the text of a date, which invert then gets in its place.
 	format func(Call) string
+	// band is nil for a function that has no Trend.
+	band func(Call) band
 }
 
 // The functions of numbers.
 var (
 	// Round goes to one of the two nearest integers.
-	Round    = &Func{invert: func(_ Call, s span) span { return s.widened(one) }}
-	Negate   = &Func{invert: func(c Call, s span) span { return s.times(c, whole(-1)) }}
-	Add      = operator(func(_ Call, s span, n *big.Rat) span { return s.plus(neg(n)) })
-	Subtract = operator(difference)
-	Multiply = operator(func(c Call, s span, n *big.Rat) span {
+	Round    = &Func{band: fixed(1, 1), invert: func(_ Call, s span) span { return s.widened(one) }}
+	Negate   = &Func{band: fixed(-1, 0), invert: func(c Call, s span) span { return s.times(c, whole(-1)) }}
+	Add      = operator(sumBand, func(_ Call, s span, n *big.Rat) span { return s.plus(neg(n)) })
+	Subtract = operator(differenceBand, difference)
+	Multiply = operator(productBand, func(c Call, s span, n *big.Rat) span {
 		if n.Sign() == 0 {
 			return span{}
 		}
 		return s.times(c, quo(one, n))
 	})
-	Divide = operator(func(c Call, s span, n *big.Rat) span {
+	Divide = operator(quotientBand, func(c Call, s span, n *big.Rat) span {
 		if c.Position != 0 {
 			return span{}
 		}
@@ -43,7 +45,7 @@ var (
 		return s.times(c, n)
 	})
 	// DivideWhole is DIV.
-	DivideWhole = operator(func(c Call, s span, n *big.Rat) span {
+	DivideWhole = operator(wholeQuotientBand, func(c Call, s span, n *big.Rat) span {
 		if c.Position != 0 || !n.IsInt() {
 			return span{}
 		}
@@ -58,21 +60,21 @@ func Cast(from, to value.Type) *Func {
 		return ToDate
 	case to.Kind == value.DateTime:
 		_, _, step := limits(to)
-		return &Func{ofDates: true, invert: func(_ Call, s span) span {
+		return &Func{ofDates: true, band: fixed(1, step), invert: func(_ Call, s span) span {
 			s = s.ceil(whole(step))
 			return span{s.plus(whole(-step / 2)).low, s.high} // the calendar's last second is rounded down
 		}}
 	case to.Kind == value.Boolean, !isExact(to) && to.Kind != value.Double:
 		return nil
 	case to.Kind == value.Double, isExact(from) && from.Scale <= to.Scale:
-		return &Func{}
+		return &Func{band: numberCastBand}
 	}
-	return &Func{invert: func(_ Call, s span) span { return s.widened(unit(to)) }}
+	return &Func{band: numberCastBand, invert: func(_ Call, s span) span { return s.widened(unit(to)) }}
 }
 
 // operator is a function of the operand and a constant n.
-func operator(invert func(c Call, s span, n *big.Rat) span) *Func {
-	return &Func{args: 1, invert: func(c Call, s span) span {
+func operator(of func(c Call, n float64) band, invert func(c Call, s span, n *big.Rat) span) *Func {
+	return &Func{args: 1, band: byConstant(of), invert: func(c Call, s span) span {
 		n := c.Args[0].number()
 		if n == nil || isDate(c.Args[0].Type) {
 			return span{}

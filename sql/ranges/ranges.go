@@ -2,6 +2,7 @@
 //
 // Start with Solve. Each monotonic function has a Func, which maps a range of its results to a range
 // of its operand. That range may be too wide, but never too narrow (TestRandomPruning in test/randtest).
+// TrendOf says how the order of such a function follows from that of its column.
 package ranges
 
 import (
@@ -72,12 +73,17 @@ func Solve(column value.Type, calls []Call, o domain.Order, c Constant) domain.S
 		if rounds(compared, c) {
 			s = s.blurred()
 		}
-		for _, call := range calls {
-			s = call.invert(s)
-		}
-		out = append(out, domain.Range{Low: bound(column, s.low, domain.Below), High: bound(column, s.high, domain.Above)})
+		out = append(out, s.ofColumn(column, calls))
 	})
 	return domain.New(column, out)
+}
+
+// ofColumn maps a span of the results of calls to a range of their column.
+func (s span) ofColumn(column value.Type, calls []Call) domain.Range {
+	for _, call := range calls {
+		s = call.invert(s)
+	}
+	return domain.Range{Low: bound(column, s.low, domain.Below), High: bound(column, s.high, domain.Above)}
 }
 
 func (c Call) changesFloat() bool { return c.Func.invert != nil || c.Result.Kind != value.Double }

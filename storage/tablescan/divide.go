@@ -80,7 +80,7 @@ func (s *Scan) Divide(ctx context.Context, joined bool) (d Division, _ error) {
 		switch units := files[u.source]; {
 		case units == nil:
 			d.add(u, ofInline)
-		case ours || d.Coded || len(units) < u.source.listed: // the engine would read the units that the caller has dropped
+		case ours || d.Coded || s.narrowed || len(units) < u.source.listed: // the engine would read the rows that the caller has dropped
 			d.add(u, ofGroups)
 		case u == units[0]:
 			d.Files = append(d.Files, File{u.Rowset(), units})

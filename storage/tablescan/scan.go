@@ -65,6 +65,8 @@ type Scan struct {
 	cache *Cache
 	// filters are those of Domain, in the order in which they are applied.
 	filters []filter
+	// narrowed says that Domain rules out more than the query's own conditions do.
+	narrowed bool
 	// layouts has one for each list of columns that the rowsets were written with.
 	layouts []*layout
 	// footer is the last one that was used, in case the cache has no room for it.
@@ -194,7 +196,7 @@ func (s *Scan) judge(stats []*columnStats, unit int32) (covered uint64, possible
 // Narrow restricts the domain of a column, and drops the Units that this rules out. Units that the
 // caller has dropped must not be used afterwards.
 func (s *Scan) Narrow(ctx context.Context, column int, set domain.Set) (err error) {
-	s.Domain = maps.Collect(maps.All(s.Domain))
+	s.Domain, s.narrowed = maps.Collect(maps.All(s.Domain)), true
 	s.Domain.Restrict(column, set)
 	s.compile()
 	var kept []*Unit

@@ -47,11 +47,15 @@ func (u *Unit) Stats(ctx context.Context, column int) (vector.Stats, error) {
 	return s, nil
 }
 
-// Dictionary has the distinct values of a column, NULL too if it occurs. It is nil if only the rows can tell them.
+// Dictionary has the distinct values of a column, NULL too if it occurs. It is nil for a row group that stores none.
 func (u *Unit) Dictionary(ctx context.Context, column int) (*block.Column, error) {
 	f := u.source.file(ctx)
 	defer f.close()
-	v, err := u.dictionary(f, &u.source.layout.columns[column])
+	c, find := &u.source.layout.columns[column], u.dictionary
+	if u.source.Inline() && c.stored != nil {
+		find = u.distinct
+	}
+	v, err := find(f, c)
 	if v == nil {
 		return nil, u.source.failed(err)
 	}
@@ -98,6 +102,27 @@ func (u *Unit) dictionary(f *file, c *column) (*vector.Vector, error) {
 			return nil, 0, err
 		}
 		return measured(chunk.Dictionary(f))
+	})
+}
+
+// distinct makes the dictionary of an inline rowset.
+func (u *Unit) distinct(f *file, c *column) (*vector.Vector, error) {
+	return cached(u.source, u.key(dictionaryKind, c), func() (*vector.Vector, int, error) {
+		v, err := u.vector(f, c)
+		if err != nil {
+			return nil, 0, err
+		}
+		var key []byte
+		var firsts []int32
+		seen, values := map[string]bool{}, block.New([]value.Type{c.wanted.Type}).Col(0)
+		for row := range u.Rows {
+			key = v.Column().AppendKey(key[:0], row)
+			if !seen[string(key)] {
+				seen[string(key)], firsts = true, append(firsts, int32(row))
+			}
+		}
+		v.Gather(values, firsts)
+		return measured(vector.Plain(values), nil)
 	})
 }
 

@@ -141,15 +141,22 @@ func (p *pruner) addRow(near time.Time) {
 	p.rows.EndRow()
 }
 
-// comparison compares functions of a column with the same functions of some of its values.
-func (p *pruner) comparison() string {
-	at := pick(p.dice, p.IntN(4), p.IntN(len(prunedColumns)))
-	col, calls, result := p.rows.Col(at), "$", prunedColumns[at].kind
+// calls nests some monotonicCalls that suit a column.
+func (p *pruner) calls(column int) (calls string, result kind) {
+	calls, result = "$", prunedColumns[column].kind
 	for depth := p.IntN(4); depth > 0 && result != text; {
 		if c := pick(p.dice, monotonicCalls...); c.from == result {
 			calls, result, depth = strings.ReplaceAll(p.expand(c.sql), "$", calls), c.to, depth-1
 		}
 	}
+	return calls, result
+}
+
+// comparison compares functions of a column with the same functions of some of its values.
+func (p *pruner) comparison() string {
+	at := pick(p.dice, p.IntN(4), p.IntN(len(prunedColumns)))
+	col := p.rows.Col(at)
+	calls, result := p.calls(at)
 	sql := strings.ReplaceAll(calls, "$", "a."+prunedColumns[at].name)
 	sql = p.expand(pick(p.dice, sql+" {=|<|<=|>|>=} #", "# {=|<|<=|>|>=|<>|<=>} "+sql, sql+" {||NOT} {BETWEEN # AND #|IN (#, #)}", sql+" {= #|IS NULL|IS NOT NULL}"))
 	for strings.Contains(sql, "#") {
@@ -200,7 +207,7 @@ func (p *pruner) translate(sql string, fold bool) (*translate.Translated, error)
 		Variable: func(string, bool) (any, error) { return p.zone.String(), nil },
 	}
 	if fold {
-		env.Fold = folder(p.t, p.db)
+		env.Fold, env.Shortcuts = folder(p.t, p.db), true
 	}
 	return translate.Select(sql, env)
 }
@@ -253,7 +260,11 @@ func (p *pruner) count(sql string, prune bool) (count int64, skipped int, err er
 	if err != nil {
 		return 0, 0, err
 	}
-	return b.Col(0).Int64(0), skipped, nil
+	count = b.Col(0).Int64(0)
+	if tr.Tables[0].Shortcut.GetSummary() != nil && len(tr.Tables) == 1 && int(count) != p.rows.Rows()-skipped {
+		p.t.Errorf("in %s: %s\nthe domain counts as exact, but only %d of its %d rows pass", p.zone, sql, count, p.rows.Rows()-skipped)
+	}
+	return count, skipped, nil
 }
 
 // check compares the answers with and without folding and pruning, unless the statement fails without them.

@@ -1,0 +1,286 @@
+package shortcut
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"runtime"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"dorisgo/block"
+	"dorisgo/block/vector"
+	"dorisgo/doriserr"
+	"dorisgo/rpc/bepb"
+	"dorisgo/storage/tablescan"
+	"dorisgo/value"
+	"dorisgo/value/domain"
+)
+
+// summary collects a row for each group, and the rows with its extremes. It visits the most promising
+// units first, and skips those that can add nothing to any group that they may have.
+type summary struct {
+	*run
+	*bepb.Summary
+	keys []int
+	// orders has one for each of Extremes.
+	orders []order
+	// groups has, by encoded keys, the first value so far in each of the orders, nil for none.
+	groups map[string][][]byte
+	// size is about how much memory the groups and their rows take.
+	size int
+	// passed has, by the encoded keys of skipped units, bounds that beat none of their groups.
+	passed       map[string][][]byte
+	passedBytes  int
+	reducers     []*reducer
+	key, encoded []byte
+}
+
+const (
+	// maxReducers bounds the units that are read at once.
+	maxReducers = 8
+	// groupBytes and extremeBytes are about the memory for an entry of summary.groups.
+	groupBytes, extremeBytes = 96, 24
+)
+
+func (r *run) summarize(ctx context.Context, spec *bepb.Summary) error {
+	s := &summary{run: r, Summary: spec, groups: map[string][][]byte{}, passed: map[string][][]byte{}}
+	for _, k := range spec.Keys {
+		s.keys = append(s.keys, int(k))
+	}
+	for _, e := range spec.Extremes {
+		s.orders = append(s.orders, r.orderBy(e.By, e.Greatest))
+	}
+	if s.orders != nil {
+		s.orders[0].sortTablets(r.closed)
+		fromBothEnds(r.closed, s.orders)
+	}
+	for len(r.closed) > 0 {
+		units, err := r.openMore(ctx)
+		if err == nil && s.orders != nil {
+			err = s.orders[0].sortUnits(ctx, units)
+			fromBothEnds(units, s.orders)
+		}
+		if err != nil {
+			return err
+		}
+		r.Scan.Units = slices.Clip(r.Scan.Units[:len(r.Scan.Units)-len(units)])
+		if err := s.visit(ctx, units); err != nil {
+			return err
+		}
+		s.dropTablets()
+	}
+	return nil
+}
+
+// fromBothEnds alternates between the ends of a list in the first order, if the opposite order is wanted too.
+func fromBothEnds[T any](list []T, orders []order) {
+	if !slices.Contains(orders, order{orders[0].column, orders[0].typ, !orders[0].descending}) {
+		return
+	}
+	for i, x := range slices.Clone(list) {
+		list[min(2*i, 2*(len(list)-i)-1)] = x
+	}
+}
+
+// dropTablets forgets the partitions that cannot add to the only group.
+func (s *summary) dropTablets() {
+	var wanted []domain.Set
+	for i, best := range s.groups[""] {
+		if best == nil || s.orders[i].column != s.orders[0].column {
+			return
+		}
+		wanted = append(wanted, s.orders[i].values(domain.Less, best))
+	}
+	if wanted != nil {
+		s.keepTablets(s.orders[0].column, domain.Union(wanted...))
+	}
+}
+
+// visit skips or reduces each unit, or else gives it back to the scan.
+func (s *summary) visit(ctx context.Context, units []*tablescan.Unit) error {
+	var batch []*tablescan.Unit
+	for _, u := range units {
+		read, err := s.consider(ctx, u)
+		if err != nil {
+			return err
+		}
+		if read {
+			batch = append(batch, u)
+		}
+		// Batches start small, since the first units often make the others needless.
+		if len(batch) > min(len(s.reducers), 2*runtime.GOMAXPROCS(0), maxReducers-1) {
+			if err := s.reduce(ctx, batch); err != nil {
+				return err
+			}
+			batch = batch[:0]
+		}
+	}
+	return s.reduce(ctx, batch)
+}
+
+// consider does what it can without a unit's rows, and reports whether they should be reduced.
+func (s *summary) consider(ctx context.Context, u *tablescan.Unit) (read bool, _ error) {
+	if s.size > maxBytes {
+		s.Scan.Units = append(s.Scan.Units, u)
+		return false, nil
+	}
+	keys, exact, err := s.keysOf(ctx, u)
+	done := false
+	if keys != nil {
+		done, err = s.addsNothing(ctx, u, keys)
+	}
+	if err == nil && !done && keys != nil && exact {
+		done, err = s.addKnown(ctx, u, keys)
+	}
+	switch {
+	case err != nil:
+	case done:
+		s.Saved++
+	case s.credit > 0 && (keys != nil || u.Rowset().Inline() || u.Rows <= filterCost):
+		return true, nil
+	default: // other row groups like this one could not be skipped either
+		s.Scan.Units = append(s.Scan.Units, u)
+	}
+	return false, err
+}
+
+// addsNothing reports whether all groups that a unit may have are known, with extremes that its bounds cannot beat.
+func (s *summary) addsNothing(ctx context.Context, u *tablescan.Unit, keys *block.Block) (bool, error) {
+	starts := make([][]byte, len(s.orders)) // nil where no row counts
+	for i, e := range s.Extremes {
+		result, err := u.Stats(ctx, int(e.Result))
+		if err != nil {
+			return false, err
+		}
+		switch by, err := u.Stats(ctx, int(e.By)); {
+		case err != nil:
+			return false, err
+		case result.Nulls == result.Rows, by.Nulls == by.Rows:
+		case !by.Bounded:
+			return false, nil
+		default:
+			starts[i] = notNil(s.orders[i].start(&by))
+		}
+	}
+	// Successive units often have the same series, so what was found for their keys is tried first.
+	s.encoded = block.AppendEncoded(s.encoded[:0], keys)
+	passed, known := s.passed[string(s.encoded)]
+	if known && !s.beats(starts, passed) {
+		return true, nil
+	}
+	for row := range keys.Rows() {
+		s.key = s.key[:0]
+		for i := range s.keys {
+			s.key = keys.Col(i).AppendKey(s.key, row)
+		}
+		if best, ok := s.groups[string(s.key)]; (!ok || s.beats(starts, best)) && s.inDomain(keys, row) {
+			return false, nil
+		}
+	}
+	if s.passedBytes < maxBytes/4 {
+		s.passed[string(s.encoded)], s.passedBytes = starts, s.passedBytes+groupBytes+len(s.encoded)+extremeBytes*len(starts)
+	}
+	return true, nil
+}
+
+// beats reports whether a has a value that comes before that of b in any of the orders.
+func (s *summary) beats(a, b [][]byte) bool {
+	for i, v := range a {
+		if v != nil && (b[i] == nil || s.orders[i].compare(v, b[i]) < 0) {
+			return true
+		}
+	}
+	return false
+}
+
+// notNil tells an empty text from no value.
+func notNil(v []byte) []byte {
+	if v == nil {
+		return []byte{}
+	}
+	return v
+}
+
+// addKnown makes rows of a unit's exact keys and its statistics, if they can stand in for its own.
+func (s *summary) addKnown(ctx context.Context, u *tablescan.Unit, keys *block.Block) (bool, error) {
+	stats := make([]vector.Stats, len(s.Scan.Columns))
+	known, err := s.describe(ctx, u, s.Summary, stats)
+	if !known {
+		return false, err
+	}
+	b := block.New(value.Types(s.Scan.Columns))
+	if s.keys == nil {
+		s.standIn(b, s.Summary, stats, 0)
+	}
+	for n := b.Rows(); n < keys.Rows(); n++ {
+		for column := range stats {
+			if i := slices.Index(s.keys, column); i >= 0 {
+				b.Col(column).AppendFrom(keys.Col(i), n)
+			} else {
+				s.appendBound(b, column, &stats[column], false)
+			}
+		}
+		b.EndRow()
+	}
+	s.merge(b)
+	return true, nil
+}
+
+// reduce reads units side by side, and merges their rows in order.
+func (s *summary) reduce(ctx context.Context, units []*tablescan.Unit) error {
+	var others errgroup.Group
+	var own error
+	for len(s.reducers) < len(units) {
+		s.reducers = append(s.reducers, &reducer{s: s, reader: s.Scan.NewReader()})
+	}
+	for i, u := range slices.Backward(units) {
+		read := func() (err error) {
+			defer doriserr.Catch(s.Logger, &err)
+			return s.reducers[i].reduce(ctx, u)
+		}
+		if i > 0 {
+			others.Go(read)
+		} else {
+			own = read()
+		}
+	}
+	if err := cmp.Or(others.Wait(), own); err != nil {
+		return err
+	}
+	for _, r := range s.reducers[:len(units)] {
+		before := len(s.groups)
+		s.merge(&r.rows)
+		if len(s.groups) == before {
+			s.credit -= r.effort
+		}
+	}
+	return nil
+}
+
+// merge keeps the rows that begin a group, or beat one of its extremes.
+func (s *summary) merge(b *block.Block) {
+	kept := b.Where(func(row int) bool {
+		s.key = b.AppendKey(s.key[:0], s.keys, row)
+		best, known := s.groups[string(s.key)]
+		if !known {
+			best = make([][]byte, len(s.orders))
+			s.groups[string(s.key)], s.size = best, s.size+groupBytes+len(s.key)+extremeBytes*len(best)
+		}
+		var copied []byte
+		for i, e := range s.Extremes {
+			by := b.Col(int(e.By))
+			if by.IsNull(row) || b.Col(int(e.Result)).IsNull(row) || best[i] != nil && s.orders[i].compare(by.Raw(row), best[i]) >= 0 {
+				continue
+			}
+			if copied == nil || !bytes.Equal(copied, by.Raw(row)) {
+				copied = append([]byte{}, by.Raw(row)...)
+			}
+			best[i] = copied
+		}
+		return !known || copied != nil
+	})
+	s.Rows.AppendBlock(kept)
+	s.size += kept.Bytes()
+}

@@ -1,0 +1,198 @@
+package logical
+
+import (
+	"math"
+	"slices"
+	"strings"
+
+	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
+	"dorisgo/sql/expr"
+	"dorisgo/sql/function"
+	"dorisgo/sql/ranges"
+	"dorisgo/value"
+)
+
+// summary is a bepb.Summary while it is made. Its columns are still indexes in exprs.
+type summary struct {
+	*bepb.Summary
+	exprs []*expr.Node
+	// counting is the query whose count() calls need weights, or nil.
+	counting *Query
+}
+
+func (s *summary) add(x *expr.Node) int32 {
+	s.exprs = append(s.exprs, x)
+	return int32(len(s.exprs) - 1)
+}
+
+func (s *summary) addKeys(keys []*expr.Node) {
+	for _, k := range keys {
+		s.Keys = append(s.Keys, s.add(k))
+	}
+}
+
+func (s *summary) addExtreme(result, by *expr.Node, greatest bool) {
+	s.Extremes = append(s.Extremes, &bepb.Extreme{Result: s.add(result), By: s.add(by), Greatest: greatest})
+}
+
+// summarize is the shortcut of DISTINCT, and of groups whose aggregates need few of their rows.
+func (t *Tree) summarize(q *Query) {
+	s := &summary{Summary: &bepb.Summary{}}
+	switch {
+	case slices.ContainsFunc(q.children, (*Query).correlated):
+		return
+	case q.Grouped:
+		s.addKeys(q.Keys)
+	case q.Distinct && q.keepsAll() && !slices.ContainsFunc(q.Order, func(o expr.Order) bool { return o.Key != nil }):
+		s.addKeys(q.values())
+	default:
+		return
+	}
+	for _, a := range q.calls {
+		switch {
+		case a.Name == "min", a.Name == "max", a.Name == "arg_min", a.Name == "arg_max":
+			s.addExtreme(a.Args[0], a.Args[len(a.Args)-1], strings.HasSuffix(a.Name, "max"))
+		case a.Name != "count":
+			return
+		case a.Distinct:
+			s.addKeys(a.Args)
+		default:
+			s.counting = q
+			if !a.Args[0].IsConstant() {
+				s.Counted = append(s.Counted, s.add(a.Args[0]))
+			}
+		}
+	}
+	t.followSummary(q, s)
+}
+
+// firstOfEach is the shortcut of a query whose rows matter only where x, perhaps a row_number(), is 1.
+func (t *Tree) firstOfEach(q *Query, x *expr.Node) {
+	if x.Kind != expr.Window || x.Name != "row_number" || len(q.Windows) != 1 || len(q.windowOrder) != 1 || q.Grouped {
+		return
+	}
+	s, o := &summary{Summary: &bepb.Summary{WholeRows: true}}, q.windowOrder[0]
+	if c := origin(o.Key); o.NullsFirst && (c == nil || c.Table.Table.Columns[c.Index].Nullable) {
+		return
+	}
+	s.addKeys(q.Windows[0])
+	s.addExtreme(o.Key, o.Key, o.Desc)
+	t.followSummary(q, s)
+}
+
+func (t *Tree) followSummary(q *Query, s *summary) {
+	t.follow(q, trail{exprs: s.exprs, arrive: func(ref *TableRef, tr trail) {
+		// The first groups in time are few. For those in the order of a text, dictionaries save more.
+		if ref.Shortcut != nil && !ref.Stored()[ref.Shortcut.First.GetColumn()].Type.IsVar() {
+			return
+		}
+		if placed := s.placed(ref, tr.exprs); placed != nil {
+			t.takeSummary(ref, tr, placed, s.counting)
+		}
+	}})
+}
+
+// placed is the summary for a table, in whose terms its expressions are exprs. It is nil if they do not suit a scan.
+func (s *summary) placed(ref *TableRef, exprs []*expr.Node) *bepb.Summary {
+	out, ok := &bepb.Summary{WholeRows: s.WholeRows}, true
+	place := func(i int32) int32 {
+		if _, plain := ref.ColumnIndex(exprs[i]); !plain || !ranges.Supports(exprs[i].Type) {
+			ok = false
+			return 0
+		}
+		return ref.place(ColumnOf(exprs[i]))
+	}
+	for _, i := range s.Keys {
+		for _, c := range usesOf(exprs[i]).cols {
+			out.Keys, ok = append(out.Keys, ref.place(c)), ok && mayHaveFewValues(c.Type)
+		}
+	}
+	out.Keys = unique(out.Keys)
+	for _, e := range s.Extremes {
+		out.Extremes = append(out.Extremes, &bepb.Extreme{Result: place(e.Result), By: place(e.By), Greatest: e.Greatest})
+	}
+	for _, i := range s.Counted {
+		out.Counted = append(out.Counted, place(i))
+	}
+	if !ok {
+		return nil
+	}
+	return out
+}
+
+func mayHaveFewValues(t value.Type) bool {
+	return ranges.Supports(t) && (t.IsVar() || t.Kind <= value.BigInt || t.Kind == value.Date)
+}
+
+// takeSummary gives a table a summary, if the conditions on the trail allow it.
+func (t *Tree) takeSummary(ref *TableRef, tr trail, s *bepb.Summary, counting *Query) {
+	// A condition on keys alone drops whole groups.
+	other := func(place int32) bool { return !slices.Contains(s.Keys, place) }
+	exact := !slices.ContainsFunc(ref.places(t.unproven(ref, tr.conds)...), other)
+	byBounds := s.Keys == nil && !slices.ContainsFunc(s.Extremes, func(e *bepb.Extreme) bool { return e.Result != e.By })
+	if !exact {
+		if byBounds && counting == nil && len(s.Extremes) == 1 {
+			tr.exprs = slices.DeleteFunc(slices.Clone(tr.exprs), (*expr.Node).IsConstant)[:1]
+			t.takeFirst(ref, tr, []expr.Order{{Desc: s.Extremes[0].Greatest}}, 1)
+		}
+		return
+	}
+	shortcut := &bepb.Shortcut{Summary: s}
+	switch {
+	case counting == nil && s.Extremes != nil:
+		shortcut.PartitionedBy = ref.ifPartitionedBy(s.Extremes[0].By)
+	case counting == nil:
+	case !byBounds, tr.united, ref.Table.Keys == meta.AggregateKeys, slices.ContainsFunc(ref.Stored(), isNamedAsWeight):
+		return
+	default:
+		s.Weight = new(int32(len(ref.Stored())))
+		counting.countByWeight()
+	}
+	ref.Shortcut = shortcut
+}
+
+// weightColumn is bepb.Summary.Weight. To a scan that takes no shortcut, it is a column that was added
+// after all rows were written.
+var weightColumn = value.Column{UniqueID: math.MaxInt32, Name: "__DORIS_ROWS__", Type: function.BigType, Default: new("1")}
+
+func isNamedAsWeight(c value.Column) bool { return strings.EqualFold(c.Name, weightColumn.Name) }
+
+// countByWeight makes a query add up the weights of its rows where it counts them.
+func (q *Query) countByWeight() {
+	weight, sums := q.weight(), map[expr.ID]*expr.Node{}
+	for _, a := range q.calls {
+		if a.Name == "count" && !a.Distinct {
+			sums[a.ID()] = function.WeightedCount(a, weight)
+		}
+	}
+	for i := range q.Items {
+		q.Items[i].Node = q.Items[i].Node.Rewrite(accumulators(sums))
+	}
+	for i := range q.Order {
+		q.Order[i].Key = q.Order[i].Key.Rewrite(accumulators(sums))
+	}
+	q.Having, q.Qualify = q.Having.Rewrite(accumulators(sums)), q.Qualify.Rewrite(accumulators(sums))
+	q.calls = usesOf(q.outputs()...).calls
+}
+
+// accumulators replaces only those. The operand around one has the same ID, and keeps its type and meaning.
+func accumulators(with map[expr.ID]*expr.Node) func(*expr.Node) *expr.Node {
+	return func(n *expr.Node) *expr.Node {
+		if n.Kind != expr.Accumulator {
+			return nil
+		}
+		return with[n.ID()]
+	}
+}
+
+// weight is weightColumn in the only source of a SELECT. Subqueries are made to pass it on.
+func (q *Query) weight() *expr.Node {
+	c := &Column{Ident: expr.Ident(weightColumn.Name), Type: weightColumn.Type}
+	if in := q.Joined[0].query(); in != nil {
+		in.show(c.Type, (*Query).weight)
+		c = in.output(len(in.Items) - 1)
+	}
+	c.Source = q.Joined[0]
+	return c.expr()
+}
