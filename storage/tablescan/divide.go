@@ -91,10 +91,11 @@ func (s *Scan) Divide(ctx context.Context, joined bool) (d Division, _ error) {
 
 func (s *Scan) readerIsFaster(files map[*source][]*Unit, e estimate, joined bool) bool {
 	var rows, allowance int64
-	slow := false
+	// fileRows holds for up to two values of each row.
+	slow, effort := false, min(max(e.share*float64(len(s.Columns))/2, 1), 4)
 	for src, units := range files {
 		slow = slow || slices.ContainsFunc(src.layout.columns, column.slow)
-		allowance += fileRows + src.Rows/skippedShare
+		allowance += int64(fileRows/effort) + src.Rows/skippedShare
 		for _, u := range units {
 			rows += int64(u.Rows)
 		}
