@@ -4,6 +4,8 @@ package lint
 func init() {
 	mutations = append(mutations, []mutation{
 		{"plan: filters are pushed", "sql/logical/tree.go", `t.push(&q.conditions[i])`, ``, "query/plan", "TestGolden"},
+		{"plan: HAVING needs more than the first groups", "sql/logical/shortcut.go", `q.Having == nil && `, ``, "query/plan", "TestGolden"},
+		{"plan: a summary needs an exact domain", "sql/logical/summary.go", `if !exact {`, `if !exact && false {`, "query/plan", "TestGolden"},
 		{"plan: no filter for another block or a preserved side", "sql/logical/push.go", ` && slices.Contains(c.filters, src)`, ``, "query/plan", "TestGolden"},
 		{"plan: WHERE spares the side with NULLs", "sql/logical/query.go", `Unpadded(drops)}`, `drops}`, "query/plan", "TestGolden"},
 		{"plan: ON spares the preserved side", "sql/translate/from.go", `if !k.keepLeft {`, `if true {`, "query/plan", "TestGolden"},

@@ -105,27 +105,6 @@ func (u *Unit) dictionary(f *file, c *column) (*vector.Vector, error) {
 	})
 }
 
-// distinct makes the dictionary of an inline rowset.
-func (u *Unit) distinct(f *file, c *column) (*vector.Vector, error) {
-	return cached(u.source, u.key(dictionaryKind, c), func() (*vector.Vector, int, error) {
-		v, err := u.vector(f, c)
-		if err != nil {
-			return nil, 0, err
-		}
-		var key []byte
-		var firsts []int32
-		seen, values := map[string]bool{}, block.New([]value.Type{c.wanted.Type}).Col(0)
-		for row := range u.Rows {
-			key = v.Column().AppendKey(key[:0], row)
-			if !seen[string(key)] {
-				seen[string(key)], firsts = true, append(firsts, int32(row))
-			}
-		}
-		v.Gather(values, firsts)
-		return measured(vector.Plain(values), nil)
-	})
-}
-
 func (u *Unit) vector(f *file, c *column) (v *vector.Vector, err error) {
 	switch {
 	case c.stored == nil:

@@ -31,13 +31,22 @@ type summary struct {
 	// size is about how much memory the groups and their rows take.
 	size int
 	// passed has, by the encoded keys of skipped units, bounds that beat none of their groups.
-	passed       map[string][][]byte
-	passedBytes  int
+	passed      map[string][][]byte
+	passedBytes int
+	files       map[tablescan.Rowset]fileVisits
+	// saved and left are the units that were not reduced. missed counts the rows left since the last saved one.
+	saved        map[*tablescan.Unit]bool
+	left         []*tablescan.Unit
+	missed       int
 	reducers     []*reducer
 	key, encoded []byte
 }
 
 const (
+	// smallUnit is how many rows are worth reducing even if their keys are not known beforehand.
+	smallUnit = 1 << 15
+	// Reading a unit was of no avail unless it added a group for every growth known ones.
+	growth = 128
 	// maxReducers bounds the units that are read at once.
 	maxReducers = 8
 	// groupBytes and extremeBytes are about the memory for an entry of summary.groups.
@@ -46,6 +55,7 @@ const (
 
 func (r *run) summarize(ctx context.Context, spec *bepb.Summary) error {
 	s := &summary{run: r, Summary: spec, groups: map[string][][]byte{}, passed: map[string][][]byte{}}
+	s.files, s.saved = map[tablescan.Rowset]fileVisits{}, map[*tablescan.Unit]bool{}
 	for _, k := range spec.Keys {
 		s.keys = append(s.keys, int(k))
 	}
@@ -65,14 +75,46 @@ func (r *run) summarize(ctx context.Context, spec *bepb.Summary) error {
 		if err != nil {
 			return err
 		}
-		r.Scan.Units = slices.Clip(r.Scan.Units[:len(r.Scan.Units)-len(units)])
+		r.Scan.Units, s.left = slices.Clip(r.Scan.Units[:len(r.Scan.Units)-len(units)]), nil
 		if err := s.visit(ctx, units); err != nil {
 			return err
 		}
+		s.giveBack(units)
 		s.dropTablets()
 	}
 	return nil
 }
+
+// giveBack returns the units that are left to the scan. If they are most of a file, it returns the file's
+// other units too: the engine reads only whole files, but faster, and a row may come twice.
+func (s *summary) giveBack(units []*tablescan.Unit) {
+	if s.left == nil {
+		return
+	}
+	left, balance := map[*tablescan.Unit]bool{}, map[tablescan.Rowset]int{}
+	for _, u := range s.left {
+		left[u] = true
+		balance[u.Rowset()] += 2
+	}
+	for _, u := range units {
+		balance[u.Rowset()]--
+	}
+	for _, u := range units {
+		if !left[u] && balance[u.Rowset()] <= 0 {
+			continue
+		}
+		s.Scan.Units = append(s.Scan.Units, u)
+		if s.saved[u] {
+			s.Saved--
+		}
+	}
+}
+
+// save notes that a unit need not be read.
+func (s *summary) save(u *tablescan.Unit) { s.saved[u], s.Saved, s.missed = true, s.Saved+1, 0 }
+
+// leave notes that the scan must read a unit.
+func (s *summary) leave(u *tablescan.Unit) { s.left, s.missed = append(s.left, u), s.missed+u.Rows }
 
 // fromBothEnds alternates between the ends of a list in the first order, if the opposite order is wanted too.
 func fromBothEnds[T any](list []T, orders []order) {
@@ -98,7 +140,7 @@ func (s *summary) dropTablets() {
 	}
 }
 
-// visit skips or reduces each unit, or else gives it back to the scan.
+// visit skips or reduces each unit, or else leaves it.
 func (s *summary) visit(ctx context.Context, units []*tablescan.Unit) error {
 	var batch []*tablescan.Unit
 	for _, u := range units {
@@ -122,85 +164,34 @@ func (s *summary) visit(ctx context.Context, units []*tablescan.Unit) error {
 
 // consider does what it can without a unit's rows, and reports whether they should be reduced.
 func (s *summary) consider(ctx context.Context, u *tablescan.Unit) (read bool, _ error) {
-	if s.size > maxBytes {
-		s.Scan.Units = append(s.Scan.Units, u)
+	if s.size > maxBytes || s.missed > 4*patience {
+		s.leave(u)
 		return false, nil
 	}
-	keys, exact, err := s.keysOf(ctx, u)
-	done := false
-	if keys != nil {
-		done, err = s.addsNothing(ctx, u, keys)
+	starts, err := s.startsOf(ctx, u)
+	if err != nil {
+		return false, err
 	}
-	if err == nil && !done && keys != nil && exact {
+	done, err := s.fileAddsNothing(ctx, u, starts)
+	if done || err != nil {
+		s.save(u)
+		return false, err
+	}
+	keys, exact, err := s.keysOf(ctx, u)
+	done = keys != nil && starts != nil && s.addsNothing(keys, starts)
+	if !done && keys != nil && exact {
 		done, err = s.addKnown(ctx, u, keys)
 	}
 	switch {
 	case err != nil:
 	case done:
-		s.Saved++
-	case s.credit > 0 && (keys != nil || u.Rowset().Inline() || u.Rows <= filterCost):
+		s.save(u)
+	case s.credit > 0 && (keys != nil || u.Rowset().Inline() || u.Rows <= smallUnit):
 		return true, nil
 	default: // other row groups like this one could not be skipped either
-		s.Scan.Units = append(s.Scan.Units, u)
+		s.leave(u)
 	}
 	return false, err
-}
-
-// addsNothing reports whether all groups that a unit may have are known, with extremes that its bounds cannot beat.
-func (s *summary) addsNothing(ctx context.Context, u *tablescan.Unit, keys *block.Block) (bool, error) {
-	starts := make([][]byte, len(s.orders)) // nil where no row counts
-	for i, e := range s.Extremes {
-		result, err := u.Stats(ctx, int(e.Result))
-		if err != nil {
-			return false, err
-		}
-		switch by, err := u.Stats(ctx, int(e.By)); {
-		case err != nil:
-			return false, err
-		case result.Nulls == result.Rows, by.Nulls == by.Rows:
-		case !by.Bounded:
-			return false, nil
-		default:
-			starts[i] = notNil(s.orders[i].start(&by))
-		}
-	}
-	// Successive units often have the same series, so what was found for their keys is tried first.
-	s.encoded = block.AppendEncoded(s.encoded[:0], keys)
-	passed, known := s.passed[string(s.encoded)]
-	if known && !s.beats(starts, passed) {
-		return true, nil
-	}
-	for row := range keys.Rows() {
-		s.key = s.key[:0]
-		for i := range s.keys {
-			s.key = keys.Col(i).AppendKey(s.key, row)
-		}
-		if best, ok := s.groups[string(s.key)]; (!ok || s.beats(starts, best)) && s.inDomain(keys, row) {
-			return false, nil
-		}
-	}
-	if s.passedBytes < maxBytes/4 {
-		s.passed[string(s.encoded)], s.passedBytes = starts, s.passedBytes+groupBytes+len(s.encoded)+extremeBytes*len(starts)
-	}
-	return true, nil
-}
-
-// beats reports whether a has a value that comes before that of b in any of the orders.
-func (s *summary) beats(a, b [][]byte) bool {
-	for i, v := range a {
-		if v != nil && (b[i] == nil || s.orders[i].compare(v, b[i]) < 0) {
-			return true
-		}
-	}
-	return false
-}
-
-// notNil tells an empty text from no value.
-func notNil(v []byte) []byte {
-	if v == nil {
-		return []byte{}
-	}
-	return v
 }
 
 // addKnown makes rows of a unit's exact keys and its statistics, if they can stand in for its own.
@@ -252,7 +243,7 @@ func (s *summary) reduce(ctx context.Context, units []*tablescan.Unit) error {
 	for _, r := range s.reducers[:len(units)] {
 		before := len(s.groups)
 		s.merge(&r.rows)
-		if len(s.groups) == before {
+		if len(s.groups) <= before+before/growth {
 			s.credit -= r.effort
 		}
 	}
