@@ -167,11 +167,17 @@ func (r *reader) relation(i int, tablets []*tablet, at int64) *bepb.QueryTable {
 			t.Domains = append(t.Domains, schema.SetToPB(n, s))
 		}
 	}
+	var keys []byte // in one piece, since a table may have thousands of partitions
+	keep := func(key string) []byte {
+		keys = append(keys, key...)
+		return keys[len(keys)-len(key):]
+	}
+	t.Tablets = slices.Grow(t.Tablets, len(tablets))
 	for _, tb := range tablets {
 		scan := tb.on(at)
 		if t.Shortcut != nil && t.Shortcut.PartitionedBy != nil {
-			keys := partition.Hull(tb.part)
-			scan.FromKey, scan.ToKey = []byte(keys.From), []byte(keys.To)
+			hull := partition.Hull(tb.part)
+			scan.FromKey, scan.ToKey = keep(hull.From), keep(hull.To)
 		}
 		t.Tablets = append(t.Tablets, scan)
 	}
@@ -191,7 +197,7 @@ func foldKeys(t *meta.Table) (keys []value.Column) {
 // gathered is a table whose rows come to one backend. Others leave out what the statement
 // does not need.
 func (r *reader) gathered(i int, at int64) *bepb.QueryTable {
-	var here []*tablet
+	here := make([]*tablet, 0, len(r.tables[i]))
 	away := map[int64]share{}
 	for _, tb := range r.tables[i] {
 		if tb.heldBy(at) {

@@ -55,7 +55,7 @@ func TestPlans(t *testing.T) {
 
 	s.want("SHOW QUERY PROFILE")
 	s.exec("SET enable_profile = true")
-	s.want("SELECT max(id) FROM big", "300000")
+	s.want("SELECT sum(id) FROM big", "45000150000")
 	s.exec("SET enable_profile = false")
 	id, _, _ := strings.Cut(s.text("SHOW QUERY PROFILE '/'"), ",")
 	show := fmt.Sprintf("SHOW QUERY PROFILE '/%s'", id)

@@ -46,7 +46,7 @@ type Result struct {
 const (
 	// maxBytes is the memory at which a shortcut gives up.
 	maxBytes = 16 << 20
-	// It also gives up once it has read patience rows to no avail, and one in patientShare of those listed.
+	// It also gives up when its fruitless reads exceed patience rows, plus one in patientShare of the scan's.
 	patience     = 1 << 19
 	patientShare = 16
 )

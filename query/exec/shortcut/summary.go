@@ -45,7 +45,7 @@ type summary struct {
 const (
 	// smallUnit is how many rows are worth reducing even if their keys are not known beforehand.
 	smallUnit = 1 << 15
-	// Reading a unit was of no avail unless it added a group for every growth known ones.
+	// Reading a unit was fruitless unless the groups grew by more than one in growth.
 	growth = 128
 	// maxReducers bounds the units that are read at once.
 	maxReducers = 8
