@@ -207,7 +207,7 @@ func (p *partition) expire(cutoffMs int64) error {
 		}
 	}
 	p.e.mu.Lock()
-	delete(p.e.partitions, p.id)
+	p.e.partitions.remove(p.id)
 	p.e.mu.Unlock()
 	p.e.tablets.forgetRemovals(p.id)
 	return nil

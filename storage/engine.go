@@ -35,7 +35,7 @@ type Engine struct {
 	trash   trashCollector
 
 	mu         sync.Mutex // guards the two maps
-	partitions map[int64]*partition
+	partitions idMap[*partition]
 	txns       map[int64]*txn
 
 	// dropMu is held shared while rowsets are committed to tablets, and alone
@@ -102,11 +102,11 @@ func openMending(ctx context.Context, opts Options) (e *Engine, err error) {
 func newEngine(opts Options) *Engine {
 	e := &Engine{
 		opts: opts, cache: pebble.NewCache(opts.CacheBytes),
-		partitions: map[int64]*partition{}, txns: map[int64]*txn{}, rootWake: make(chan struct{}, 1),
+		txns: map[int64]*txn{}, rootWake: make(chan struct{}, 1),
 		flush: compaction.NewQueue(), fileLookups: make(chan struct{}, maxFileLookups), steps: make(chan struct{}, maxSteps),
 		pools: publishPools(opts.MaxPublishes), quiet: compaction.NewQueue(),
 	}
-	e.tablets = tabletSet{env: &e.env, byID: map[int64]*replica.Replica{}, removed: map[int64]map[int64]int64{}, lost: map[int64]lostTablet{}}
+	e.tablets = tabletSet{env: &e.env, removed: map[int64]map[int64]int64{}, lost: map[int64]lostTablet{}}
 	e.trash.e = e
 	e.dead.Limit = opts.DeadRowsMemory
 	e.compact = compaction.NewScheduler(backlogs{e}, opts.MaxVersions, opts.Logger)

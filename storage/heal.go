@@ -19,6 +19,9 @@ func (e *Engine) runHeal(ctx context.Context) error {
 	for due := map[int64]time.Time{}; retry.Sleep(ctx, healEvery); {
 		next := map[int64]time.Time{}
 		for _, t := range e.tablets.sorted() {
+			if t.Hole() == 0 {
+				continue
+			}
 			start := time.Now()
 			if start.Before(due[t.TabletID]) {
 				next[t.TabletID] = due[t.TabletID]

@@ -1,8 +1,6 @@
 package storage
 
 import (
-	"cmp"
-	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -42,12 +40,12 @@ type partition struct {
 func (e *Engine) partition(id int64) *partition {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	p := e.partitions[id]
+	p := e.partitions.get(id)
 	if p == nil {
 		p = &partition{e: e, id: id, homes: make([]*home, len(e.roots)), changed: make(chan struct{})}
 		p.published.Store(1)
 		p.visible.Store(1)
-		e.partitions[id] = p
+		e.partitions.put(id, p)
 	}
 	return p
 }
@@ -56,7 +54,7 @@ func (e *Engine) partition(id int64) *partition {
 func (e *Engine) knownPartition(id int64) *partition {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return e.partitions[id]
+	return e.partitions.get(id)
 }
 
 // lockWithIndex takes p.indexMu and p.mu, until unlock is called.
@@ -77,11 +75,11 @@ func (p *partition) needHome() {
 	}
 }
 
-// partitionsSorted are the partitions in order of their ids.
+// partitionsSorted are the partitions in order of their ids. The caller must not change the slice.
 func (e *Engine) partitionsSorted() []*partition {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return slices.SortedFunc(maps.Values(e.partitions), func(a, b *partition) int { return cmp.Compare(a.id, b.id) })
+	return e.partitions.sorted()
 }
 
 // Visible tells the visible versions of partitions. What is published above them

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"dorisgo/block/parquet"
 	"dorisgo/storage"
 	"dorisgo/storage/compaction"
 )
@@ -166,5 +167,41 @@ func TestAQuietFlushWaitsForRoom(t *testing.T) {
 		r.after(2*time.Minute, 0, 1)
 		disk.others.Store(0)
 		r.after(time.Minute, 1, 0)
+	})
+}
+
+func TestRowsAreRegroupedWhenWritesPause(t *testing.T) {
+	withQuietRig(t, func(r *quietRig) {
+		r.stop()
+		r.o.InlineLimitBytes, r.o.Files.GroupBytes = 1, 64<<10
+		r.o.SeriesOf = func(int64) parquet.SeriesKey { return parquet.SeriesKey{98, 99} }
+		r.start()
+		for files := 1; files <= 6; files++ {
+			r.add(1, 300)
+			r.Visible(map[int64]int64{part: r.version})
+			r.after(time.Second, files, 0)
+		}
+		r.after(3*time.Second, 2, 0)
+	})
+}
+
+func TestChangedReplicas(t *testing.T) {
+	withQuietRig(t, func(r *quietRig) {
+		r.add(1, 1)
+		r.add(2, 1)
+		damage := func() {
+			noError(t, r.o.FS.RemoveAll(r.o.FS.PathJoin(r.o.Roots[0].Path, "data", "2")))
+			if r.Scrub(r.t.Context(), 2) == nil {
+				t.Error("a scrub missed the loss of a file")
+			}
+		}
+		for i, change := range []func(){func() { r.add(2, 1) }, func() { noError(t, r.Flush(r.t.Context(), 2)) }, damage} {
+			_, mark := r.ChangedReplicas(0, nil)
+			before, mark := r.ChangedReplicas(mark, nil)
+			change()
+			if after, _ := r.ChangedReplicas(mark, nil); len(before) != 0 || len(after) != 1 || after[0].TabletID != 2 {
+				t.Errorf("change %d: %v before it, and %v after", i, before, after)
+			}
+		}
 	})
 }

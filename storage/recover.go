@@ -85,7 +85,7 @@ func (rec *recovery) tablet(k, v []byte) error {
 		return corrupt("tablet %d is in root %s as well", id, other.Root.Path)
 	}
 	state := replica.Stored(&rec.e.env, rec.r, id, t)
-	rec.e.tablets.byID[id] = state
+	rec.e.tablets.byID.put(id, state)
 	rec.named.Dirs[state.Store.Dir()] = t.DroppedMs == 0 // Trash moves a dropped one as a whole
 	return nil
 }
@@ -254,7 +254,7 @@ func (e *Engine) finishRecovery(ctx context.Context) error {
 	if err := e.rejoinRoots(); err != nil {
 		return fmt.Errorf("cannot use a returned storage root: %w", err)
 	}
-	for _, p := range e.partitions {
+	for _, p := range e.partitions.sorted() {
 		p.mu.Lock()
 		p.advance()
 		p.mu.Unlock()

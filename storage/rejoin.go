@@ -19,7 +19,7 @@ func (e *Engine) rejoinRoots() error {
 		if !ok {
 			continue
 		}
-		for _, p := range e.partitions {
+		for _, p := range e.partitions.sorted() {
 			if err := p.catchUp(r, note); err != nil {
 				return err
 			}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"dorisgo/storage/replica"
 	"dorisgo/value"
 )
 
@@ -51,9 +52,27 @@ func (e *Engine) Stats() Stats {
 
 // Replicas reports all tablets that are here and not dropped, and those that were
 // lost with their roots, in order of ids.
-func (e *Engine) Replicas() []ReplicaInfo {
-	var out []ReplicaInfo
-	for _, t := range e.tablets.sorted() {
+func (e *Engine) Replicas() []ReplicaInfo { return e.report(e.tablets.sorted()) }
+
+// ChangedReplicas is Replicas, but may leave out those whose record and rowsets are as they were at the
+// call that returned mark, unless they are among also. The mark 0 asks for all.
+func (e *Engine) ChangedReplicas(mark int64, also []int64) (_ []ReplicaInfo, next int64) {
+	ids, next, known := e.env.Changes.Since(mark)
+	if !known {
+		return e.Replicas(), next
+	}
+	var changed []*replica.Replica
+	for _, id := range slices.Compact(slices.Sorted(slices.Values(append(ids, also...)))) {
+		if t := e.tablets.get(id); t != nil {
+			changed = append(changed, t)
+		}
+	}
+	return e.report(changed), next
+}
+
+func (e *Engine) report(tablets []*replica.Replica) (out []ReplicaInfo) {
+	out = slices.Grow(out, len(tablets))
+	for _, t := range tablets {
 		if info, ok := t.Info(); ok {
 			out = append(out, info)
 		}

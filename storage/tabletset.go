@@ -1,9 +1,7 @@
 package storage
 
 import (
-	"cmp"
 	"maps"
-	"slices"
 	"sync"
 
 	"dorisgo/storage/disk"
@@ -16,7 +14,7 @@ type tabletSet struct {
 	env *replica.Env
 
 	mu   sync.Mutex
-	byID map[int64]*replica.Replica
+	byID idMap[*replica.Replica]
 	// removed has the partition of each replica that was removed from this BE, by tablet and
 	// replica. Such a tablet had rows here, whatever is here now.
 	removed map[int64]map[int64]int64
@@ -36,16 +34,14 @@ type lostTablet struct {
 func (s *tabletSet) get(id int64) *replica.Replica {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.byID[id]
+	return s.byID.get(id)
 }
 
-// sorted are the tablets in order of their ids.
+// sorted are the tablets in order of their ids. The caller must not change the slice.
 func (s *tabletSet) sorted() []*replica.Replica {
 	s.mu.Lock()
-	ts := slices.Collect(maps.Values(s.byID))
-	s.mu.Unlock()
-	slices.SortFunc(ts, func(a, b *replica.Replica) int { return cmp.Compare(a.TabletID, b.TabletID) })
-	return ts
+	defer s.mu.Unlock()
+	return s.byID.sorted()
 }
 
 // add makes a replica on a root where its partition is published through a version, and notes what it lacks.
@@ -67,15 +63,16 @@ func (s *tabletSet) add(root *disk.Root, partitionID int64, r TabletReplica, pub
 		// those versions had.
 		rec.Added, rec.Hole, rec.Base = true, 2, published
 	}
-	s.byID[r.TabletID] = replica.New(s.env, root, r.TabletID, rec)
-	return s.byID[r.TabletID]
+	t := replica.New(s.env, root, r.TabletID, rec)
+	s.byID.put(r.TabletID, t)
+	return t
 }
 
 func (s *tabletSet) forget(t *replica.Replica) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t.Detached.Store(true)
-	delete(s.byID, t.TabletID)
+	s.byID.remove(t.TabletID)
 }
 
 // holes are those that replicas have now.
@@ -134,7 +131,7 @@ func (s *tabletSet) removedReplicas() []ReplicaInfo {
 	var out []ReplicaInfo
 	for tablet, replicas := range s.removed {
 		for id, partition := range replicas {
-			if _, lost := s.lost[tablet]; s.byID[tablet] == nil && !lost {
+			if _, lost := s.lost[tablet]; s.byID.get(tablet) == nil && !lost {
 				out = append(out, ReplicaInfo{PartitionID: partition, TabletID: tablet, ReplicaID: id, Hole: 2, Through: 1})
 			}
 		}
@@ -171,7 +168,7 @@ func (s *tabletSet) lose(t *replica.Replica) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t.Detached.Store(true)
-	delete(s.byID, t.TabletID)
+	s.byID.remove(t.TabletID)
 	if !rec.Dropped() {
 		s.lost[t.TabletID] = lostTablet{t.PartitionID, rec.Replica, rec.Gen, t.Root.Path}
 	}

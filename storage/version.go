@@ -82,10 +82,12 @@ type PartitionVersions struct {
 
 // Partitions reports every partition of which this BE has published something,
 // in order of ids.
-func (e *Engine) Partitions() []PartitionVersions {
-	var out []PartitionVersions
+func (e *Engine) Partitions() []PartitionVersions { return e.PartitionsAbove(nil) }
+
+// PartitionsAbove is Partitions for those that are published beyond some versions.
+func (e *Engine) PartitionsAbove(versions map[int64]int64) (out []PartitionVersions) {
 	for _, p := range e.partitionsSorted() {
-		if v := p.published.Load(); v > 1 {
+		if v := p.published.Load(); v > max(versions[p.id], 1) {
 			out = append(out, PartitionVersions{p.id, v, p.durableVersion()})
 		}
 	}

@@ -112,15 +112,17 @@ func byPartition(t *meta.Table, epoch uint64, b *block.Block, order []int32) (ou
 		return []partitionRows{{t.Partitions[0], order}}, nil
 	}
 	l, at := partition.NewLocator(t, cmp.Or(epoch, t.Epoch)), map[*meta.Partition]int{}
+	i := 0
 	for _, row := range order {
 		p := l.Find(b, int(row))
 		if p == nil {
 			return nil, doriserr.New(doriserr.DataQuality, "%s", l.Reason(b, int(row)))
 		}
-		i, ok := at[p]
-		if !ok {
-			i, at[p] = len(out), len(out)
-			out = append(out, partitionRows{Partition: p})
+		if out == nil || out[i].Partition != p {
+			if _, ok := at[p]; !ok {
+				at[p], out = len(out), append(out, partitionRows{Partition: p})
+			}
+			i = at[p]
 		}
 		out[i].rows = append(out[i].rows, row)
 	}

@@ -38,16 +38,14 @@ func (d *dictionary) reset(n, slots int) int {
 
 // ofWords reports false if more than limit are distinct. least and most are their bounds.
 func (d *dictionary) ofWords(words []int64, least, most int64, limit int) bool {
-	// Numbers that lie close together each have a slot of their own.
-	base, factor, shift := least, uint64(1), 0
 	if span := uint64(most - least); span <= uint64(2*limit) {
 		d.reset(len(words), int(span))
-	} else {
-		factor, shift = multiplier, d.reset(len(words), 2*limit+1)
+		return d.ofCloseWords(words, least, limit)
 	}
+	shift := d.reset(len(words), 2*limit+1)
 	slots, mask := d.slots, uint64(len(d.slots)-1)
 	for i, w := range words {
-		slot := uint64(w-base) * factor >> (shift & 63) & mask
+		slot := uint64(w) * multiplier >> (shift & 63) & mask
 		for slots[slot] != 0 && d.words[slots[slot]-1] != w {
 			slot = (slot + 1) & mask
 		}
@@ -62,6 +60,26 @@ func (d *dictionary) ofWords(words []int64, least, most int64, limit int) bool {
 	}
 	return true
 }
+
+// ofCloseWords is ofWords for numbers that each have a slot of their own.
+func (d *dictionary) ofCloseWords(words []int64, least int64, limit int) bool {
+	slots, ids := d.slots, d.ids[:len(words)]
+	for i, w := range words {
+		slot := &slots[w-least]
+		if *slot == 0 {
+			if len(d.words) == limit {
+				return false
+			}
+			d.words = append(d.words, w)
+			*slot = int32(len(d.words))
+		}
+		ids[i] = *slot - 1
+	}
+	return true
+}
+
+// width is the number of bits that a place takes.
+func (d *dictionary) width() int { return bits.Len(uint(len(d.words) - 1)) }
 
 // ofTexts is ofWords for texts.
 func (d *dictionary) ofTexts(t *texts, limit int) bool {

@@ -106,7 +106,7 @@ func (e *encoder) levels(c *block.Column, rows []int32) []int32 {
 		present = e.present
 	}
 	if len(present) == len(rows) {
-		e.data = append(binary.AppendUvarint(e.data, uint64(len(rows))<<1), 1) // one run of ones
+		e.data = appendRun(e.data, len(rows), 1, 1)
 	} else {
 		e.data = append(binary.AppendUvarint(e.data, uint64(len(e.packed))<<1|1), e.packed...)
 	}
@@ -209,8 +209,10 @@ func (e *encoder) wordDictionary(size int) {
 
 // indexes ends the data page with the values' places in the dictionary.
 func (e *encoder) indexes() {
-	e.packed, _ = indexes.EncodeInt32(e.packed, e.dict.ids)
-	e.data, e.encoding = append(e.data, e.packed...), format.RLEDictionary
+	// The library's encoding for dictionaries would go through all places to find their width.
+	places := rle.Encoding{BitWidth: e.dict.width()}
+	e.packed, _ = places.EncodeInt32(e.packed, e.dict.ids)
+	e.data, e.encoding = append(append(e.data, byte(places.BitWidth)), e.packed...), format.RLEDictionary
 }
 
 // distinctLimit is how many of n values may be distinct for a dictionary to pay.
@@ -344,13 +346,8 @@ func (e *encoder) texts(t *texts) (size int) {
 		size += int(e.narrow[i])
 	}
 	if e.dict.ofTexts(t, distinctLimit(len(t.rows))) {
-		for _, row := range e.dict.rows {
-			text := t.at(row)
-			e.dictionaryData = append(binary.LittleEndian.AppendUint32(e.dictionaryData, uint32(len(text))), text...)
-			e.hashes = append(e.hashes, xxhash.Sum64(text))
-		}
+		e.textDictionary(t)
 		e.indexes()
-		e.textBounds(t, e.dict.rows)
 		return size
 	}
 	e.packed, _ = deltas.EncodeInt32(e.packed, e.narrow)
@@ -360,6 +357,41 @@ func (e *encoder) texts(t *texts) (size int) {
 	}
 	e.textBounds(t, t.rows)
 	return size
+}
+
+func (e *encoder) textDictionary(t *texts) {
+	for _, row := range e.dict.rows {
+		text := t.at(row)
+		e.dictionaryData = append(binary.LittleEndian.AppendUint32(e.dictionaryData, uint32(len(text))), text...)
+		e.hashes = append(e.hashes, xxhash.Sum64(text))
+	}
+	e.textBounds(t, e.dict.rows)
+}
+
+// encodeRuns is encode for texts other than NULL, each of which is repeated so many times. Its work
+// does not grow with the repeats.
+func (e *encoder) encodeRuns(c *block.Column, rows, repeats []int32) {
+	t, total := &texts{c.Data(), c.Offsets(), rows}, 0
+	e.dictionaryData, e.hashes, e.encoding, e.stats, e.bytes = e.dictionaryData[:0], e.hashes[:0], format.RLEDictionary, statistics{}, 0
+	for i, n := range repeats {
+		total, e.bytes = total+int(n), e.bytes+int(n)*(4+len(t.at(rows[i])))
+	}
+	e.dict.ofTexts(t, len(rows))
+	e.textDictionary(t)
+	levels, width := appendRun(nil, total, 1, 1), e.dict.width()
+	e.data = append(append(binary.LittleEndian.AppendUint32(e.data[:0], uint32(len(levels))), levels...), byte(width))
+	n := 0
+	for i, id := range e.dict.ids {
+		n += int(repeats[i])
+		if i == len(rows)-1 || e.dict.ids[i+1] != id {
+			e.data, n = appendRun(e.data, n, id, width), 0
+		}
+	}
+}
+
+// appendRun appends n times a number of so many bits, in the RLE encoding.
+func appendRun(dst []byte, n int, number int32, width int) []byte {
+	return appendWord(binary.AppendUvarint(dst, uint64(n)<<1), int64(number), ceil(width, 8))
 }
 
 // head is the start of a text as a number, which decides most comparisons.

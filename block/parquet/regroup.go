@@ -94,8 +94,8 @@ func (w *Writer) proceeds(ctx context.Context) bool {
 func (w *Writer) writeSlices(ctx context.Context, parts []*part, key []int) {
 	for len(parts) > 0 && w.proceeds(ctx) {
 		n, size := len(parts), w.slicesOf(parts...)
-		if count := int(size + 0.5); count > 1 {
-			for n, size = 0, size/float64(count); size > 0; n++ {
+		if count := min(int(size+0.5), n); count > 1 {
+			for n, size = 0, size/float64(count); n == 0 || n < len(parts) && size > w.slicesOf(parts[n])/2; n++ {
 				size -= w.slicesOf(parts[n])
 			}
 		}

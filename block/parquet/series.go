@@ -10,14 +10,14 @@ import (
 
 // seriesSet finds the series of a slice, and decides which of them share a row group.
 type seriesSet struct {
-	// of has the series of each row, and first the first row of each series.
+	// of has the series of each row, and first one row of each series.
 	of, first []int32
 	tags      []*tag
 	// sizes counts the rows of each series.
 	sizes []int32
 
 	dict  dictionary
-	words []int64
+	pairs []int64
 }
 
 // tag is a column that has one value in each series.
@@ -29,34 +29,53 @@ type tag struct {
 	parents []int32
 }
 
+// hasTexts reports whether the tag is a text, and not NULL, in each of some series.
+func (t *tag) hasTexts(series []int32) bool {
+	c := t.values.Col(0)
+	return c.Type().IsVar() && !slices.ContainsFunc(series, func(one int32) bool { return c.IsNull(int(t.of[one])) })
+}
+
 func newSeriesSet(rows int) *seriesSet {
 	return &seriesSet{of: make([]int32, rows), first: []int32{0}}
 }
 
 // divide tells series apart by one more column, in which ids has each row's place in values. If most
-// rows have a value of their own, as with the id of a request, it returns nil. Otherwise it changes ids.
+// rows have a value of their own, as with the id of a request, it returns nil. Otherwise it may change ids.
 func (s *seriesSet) divide(values *block.Block, ids []int32) *tag {
 	distinct, places := rankValues(values, len(ids)/2)
 	if distinct == nil {
 		return nil
 	}
-	t, divides := &tag{values: distinct}, false
+	t := &tag{values: distinct}
 	for _, row := range s.first {
 		t.of = append(t.of, places[ids[row]])
 	}
-	for row, id := range ids {
-		ids[row] = places[id]
-		divides = divides || places[id] != t.of[s.of[row]]
-	}
 	s.tags = append(s.tags, t)
-	if !divides {
+	if len(s.first) == 1 {
+		// The values are the series.
+		s.first, t.of, t.parents = make([]int32, distinct.Rows()), upTo(distinct.Rows()), make([]int32, distinct.Rows())
+		for row, series := range lookUp(s.of, places, ids) {
+			s.first[series] = int32(row)
+		}
 		return t
 	}
-	s.words = resize(s.words, len(ids))
+	of, expected := s.of[:len(ids)], t.of
 	for row, id := range ids {
-		s.words[row] = int64(s.of[row])*int64(distinct.Rows()) + int64(id)
+		if places[id] != expected[of[row]] {
+			s.subdivide(t, lookUp(ids, places, ids))
+			break
+		}
 	}
-	s.dict.ofWords(s.words, 0, int64(len(s.first))*int64(distinct.Rows()), len(ids))
+	return t
+}
+
+// subdivide makes a series of each pair of a series and a value of t. ids has each row's place in t.values.
+func (s *seriesSet) subdivide(t *tag, ids []int32) {
+	s.pairs = resize(s.pairs, len(ids))
+	for row, id := range ids {
+		s.pairs[row] = int64(s.of[row])*int64(t.values.Rows()) + int64(id)
+	}
+	s.dict.ofWords(s.pairs, 0, int64(len(s.first))*int64(t.values.Rows()), len(ids))
 	s.first, t.of = s.first[:0], t.of[:0]
 	for row, series := range s.dict.ids {
 		if int(series) == len(s.first) {
@@ -64,7 +83,6 @@ func (s *seriesSet) divide(values *block.Block, ids []int32) *tag {
 		}
 		s.of[row] = series
 	}
-	return t
 }
 
 // rankValues returns the distinct values in order, and the place of each value among them; nil if there are more than limit.
@@ -136,17 +154,21 @@ func (s *seriesSet) finish() {
 func (s *seriesSet) arrange(byTime []int32, groupRows int) (rows, series []int32, groups []int) {
 	order := upTo(len(s.first))
 	groups = s.split(nil, order, len(byTime), groupRows)
-	rows, series = make([]int32, len(byTime)), make([]int32, 0, len(byTime))
-	next := make([]int32, len(order))
+	rows = make([]int32, len(byTime))
+	next, at := make([]int32, len(order)), int32(0)
 	for _, one := range order {
-		next[one] = int32(len(series))
-		for range s.sizes[one] {
-			series = append(series, one)
-		}
+		next[one], at = at, at+s.sizes[one]
 	}
 	for _, row := range byTime {
 		rows[next[s.of[row]]] = row
 		next[s.of[row]]++
+	}
+	// The rows' series are now wanted in their new order, and take the memory of the old.
+	series, s.of = s.of[:0], nil
+	for _, one := range order {
+		for range s.sizes[one] {
+			series = append(series, one)
+		}
 	}
 	return rows, series, groups
 }

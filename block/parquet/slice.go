@@ -20,8 +20,6 @@ type slice struct {
 	rows    int
 	columns []sliceColumn
 	groups  []sliceGroup
-	// encoded has the chunks of the columns of a fixed width, until the turn of their row groups.
-	encoded bytes.Buffer
 	// read, ids and picked are memory that serves again.
 	read        block.Block
 	ids, picked []int32
@@ -41,6 +39,8 @@ type sliceGroup struct {
 	// rows are its rows in the slice, and series theirs.
 	rows, series []int32
 	chunks       []chunk
+	// encoded has the bytes of the chunks that encodeFixed made, in order, until the group is written.
+	encoded [][]byte
 }
 
 // write takes the places of the tags and the time.
@@ -145,20 +145,13 @@ func (p *part) readCoded(b *block.Block, ids []int32, base int32, cols []value.C
 	if err != nil {
 		return err
 	}
-	if d.valid == nil {
-		for row, id := range present {
-			ids[row] = base + id
-		}
-		return nil
+	for row, id := range spread(d, present, int32(b.Rows())) {
+		ids[row] = base + id
 	}
-	for row := range ids {
-		ids[row] = base + int32(b.Rows())
-		if !d.null(row) {
-			ids[row], present = base+present[0], present[1:]
-		}
+	if d.valid != nil {
+		b.Col(0).AppendNull()
+		b.EndRow()
 	}
-	b.Col(0).AppendNull()
-	b.EndRow()
 	return nil
 }
 
@@ -168,15 +161,14 @@ func (d *decoder) dictionaryTexts(b *block.Block, m *chunkMeta) ([]int32, error)
 	if err != nil {
 		return nil, err
 	}
-	_, page, _, err := d.readPage(rest, m, &d.packedData)
+	page, _, err := d.dataPage(rest, m, b.Col(0).Type())
 	if err != nil {
 		return nil, err
 	}
-	d.rows, d.spans = int(m.Values), d.spans[:0]
-	page, hasLevels := d.levels(page)
+	d.spans = d.spans[:0]
 	hasTexts := d.plainTexts(m.Type, dictionary)
 	ids, hasIDs := d.ids(page, len(d.spans))
-	if !hasLevels || !hasTexts || !hasIDs {
+	if !hasTexts || !hasIDs {
 		return nil, errPage()
 	}
 	b.Reset()
@@ -203,7 +195,7 @@ func (s *slice) cutGroups(set *seriesSet, byTime []int32) {
 	for _, n := range groups {
 		for widths := s.widths(&sliceGroup{rows: rows[:n], series: series[:n]}, shared); len(widths) > 0; widths = widths[n:] {
 			n = max(fitting(widths, w.maxRows, w.maxBytes), 1)
-			s.groups = append(s.groups, sliceGroup{Group{Rows: n}, rows[:n], series[:n], make([]chunk, len(w.cols))})
+			s.groups = append(s.groups, sliceGroup{Group: Group{Rows: n}, rows: rows[:n], series: series[:n], chunks: make([]chunk, len(w.cols))})
 			rows, series = rows[n:], series[n:]
 		}
 	}
@@ -243,8 +235,8 @@ func (s *slice) valuesOf(g *sliceGroup) groupValues {
 
 // encodeFixed makes the chunks of the columns that findSeries has not read.
 func (s *slice) encodeFixed(e *encoder) error {
-	side := &Writer{footer: s.w.footer, paths: s.w.paths, out: bufio.NewWriter(&s.encoded)}
-	side.write([]byte(magic)) // no page may lie at 0
+	var out bytes.Buffer
+	side := &Writer{footer: s.w.footer, paths: s.w.paths, out: bufio.NewWriter(&out), at: 1} // the offset 0 stands for none
 	var b block.Block
 	for i := range s.columns {
 		if s.columns[i].values != nil {
@@ -257,30 +249,51 @@ func (s *slice) encodeFixed(e *encoder) error {
 			g := &s.groups[n]
 			e.encode(b.Col(0), s.w.cols[i].Type, g.rows)
 			g.chunks[i] = side.writeChunk(e, i, g.Rows)
-			g.Bytes += e.bytes
+			side.fail(side.out.Flush())
+			g.encoded, g.Bytes = append(g.encoded, bytes.Clone(out.Next(out.Len()))), g.Bytes+e.bytes
 		}
 	}
-	side.fail(side.out.Flush())
 	return side.err
+}
+
+// shortestRuns is the mean length from which runs take less space than packed numbers.
+const shortestRuns = 8
+
+// countRepeats returns numbers without their repeats, and how often each came in a row.
+func countRepeats(all []int32) (numbers, repeats []int32) {
+	from := 0
+	for i, n := range all {
+		if i+1 == len(all) || all[i+1] != n {
+			numbers, repeats, from = append(numbers, n), append(repeats, int32(i+1-from)), i+1
+		}
+	}
+	return numbers, repeats
 }
 
 func (s *slice) writeGroup(e *encoder, g *sliceGroup) {
 	w, values := s.w, s.valuesOf(g)
+	series, repeats := countRepeats(g.series)
 	for i := range s.columns {
 		b := s.columns[i].values
 		if b == nil {
-			start, size := g.chunks[i].Meta.moveTo(w.at)
-			w.write(s.encoded.Bytes()[start : start+size])
+			g.chunks[i].Meta.moveTo(w.at)
+			w.write(g.encoded[0])
+			g.encoded = g.encoded[1:]
 			continue
 		}
-		c, rows := values(i)
 		if w.cols[i].Key {
+			_, rows := values(i)
 			// The bounds of the key's columns together bound the keys.
 			alone := &Writer{cols: w.cols[i : i+1], keys: []int{0}}
 			low, high := alone.keyRange(b, slices.Compact(slices.Clone(alone.outermost(e, b, rows))))
 			g.Low, g.High = g.Low+low, g.High+high
 		}
-		e.encode(c, w.cols[i].Type, rows)
+		if t := s.columns[i].tag; t != nil && len(series)*shortestRuns <= g.Rows && t.hasTexts(series) {
+			e.encodeRuns(b.Col(0), lookUp(nil, t.of, series), repeats)
+		} else {
+			c, rows := values(i)
+			e.encode(c, w.cols[i].Type, rows)
+		}
 		g.chunks[i] = w.writeChunk(e, i, g.Rows)
 		g.Bytes += e.bytes
 	}

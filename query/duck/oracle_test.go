@@ -59,6 +59,38 @@ func FuzzParquet(f *testing.F) {
 	})
 }
 
+// The tags in a file of series are runs, which package parquet encodes itself.
+func TestOthersReadFilesOfSeries(t *testing.T) {
+	d, dir := open(t)
+	cols := blocktest.Columns(value.Type{Kind: value.String}, value.Type{Kind: value.String}, value.Type{Kind: value.Int})
+	rows := block.New(value.Types(cols))
+	for i := range 3300 {
+		rows.Col(0).AppendBytes([]byte("constant"))
+		rows.Col(1).AppendBytes(fmt.Append(nil, i%300))
+		rows.Col(2).AppendInt64(int64(i))
+		rows.EndRow()
+	}
+	data, err := written(cols, func(w *parquet.Writer) error { return w.Write(rows) })
+	in, opened := parquet.Open(bytes.NewReader(data), int64(len(data)), cols)
+	if err := errors.Join(err, opened); err != nil {
+		t.Fatal(err)
+	}
+	data, err = written(cols, func(w *parquet.Writer) error {
+		return w.Regroup(t.Context(), []parquet.Input{{Reader: in}}, parquet.SeriesKey{0, 1, 2})
+	})
+	path, want := filepath.Join(dir, "a.parquet"), rows.Gather(rows.SortPermutation([]int{1}))
+	if err := errors.Join(err, os.WriteFile(path, data, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	tables := []TableInput{{Name: "t", Columns: cols, Files: []File{{Path: path}}}}
+	for name, got := range map[string]*block.Block{"DuckDB": mustAll(t, d, &Query{SQL: "FROM t", Tables: tables, Types: want.Types()}), "Arrow": readByArrow(t, data, cols)} {
+		if diff := blocktest.Diff(got, want); diff != "" {
+			t.Errorf("%s: %s", name, diff)
+		}
+	}
+	checkFilters(t, d, tables, want, rand.New(rand.NewPCG(0, 0)))
+}
+
 func written(cols []value.Column, write func(*parquet.Writer) error) ([]byte, error) {
 	var out bytes.Buffer
 	w := parquet.NewWriter(&out, cols, 256<<10)

@@ -47,7 +47,7 @@ func define(t *meta.Table, sql string) (next *meta.Table, warnings []string, err
 func outline(t *meta.Table) string {
 	var props []Property
 	for _, p := range prop.Show(t) {
-		if strings.Contains(p.Key, "column") || strings.Contains(p.Key, "partition.") {
+		if strings.Contains(p.Key, "column") || strings.Contains(p.Key, "partition.") || p.Key == "series_key" {
 			props = append(props, p)
 		}
 	}

@@ -53,6 +53,9 @@ type ranking struct {
 	at      map[int64]int
 }
 
+// manyTablets wait at once only after a start or a backfill. The memory for them is not kept.
+const manyTablets = 256
+
 type scored struct {
 	id    int64
 	score int
@@ -74,6 +77,9 @@ func (r *ranking) next(ctx context.Context) (int64, bool) {
 		}
 		if r.Len() > 0 {
 			return heap.Pop(r).(scored).id, ctx.Err() == nil
+		}
+		if cap(r.waiting) > manyTablets {
+			r.waiting, r.at = nil, map[int64]int{}
 		}
 		select {
 		case <-ctx.Done():

@@ -12,14 +12,22 @@ import (
 // The merges of a table with a series key regroup its rows (parquet.Writer.Regroup). A file is open until
 // it has been regrouped and is large enough to stay as it is.
 const (
-	// RegroupPause is the time after a merge in which only a whole slice is regrouped. Rows that fill
-	// one sooner are thus rewritten once.
-	RegroupPause = 3 * time.Second
+	// See RegroupAt.
+	shortPause, longPause = 3 * time.Second, time.Minute
 	// maxOpenFiles are merged even if they fill no slice.
 	maxOpenFiles = 128
 	// worthSlices of rows that were never regrouped slow queries down enough for a merge.
 	worthSlices = 1.0 / 16
 )
+
+// RegroupAt is when a tablet regroups rows that fill no slice, given the times of its last merge and its last
+// write. Such rows are rewritten again later, so they wait longer while more keep coming and nobody reads them.
+func RegroupAt(merged, written time.Time, read bool) time.Time {
+	if read {
+		return merged.Add(shortPause)
+	}
+	return merged.Add(min(written.Sub(merged), longPause) + shortPause)
+}
 
 func (c Policy) slicesOf(rs *tablet.Rowset) float64 {
 	return parquet.Slices(rs.Rows, rs.Bytes, c.GroupBytes)
@@ -38,7 +46,7 @@ func (c Policy) ForSeries(g *tablet.Graph) tablet.CompactPolicy {
 	return p
 }
 
-// RegroupRun picks the files of such a table to be merged. Unless they are urgent, they wait for the RegroupPause.
+// RegroupRun picks the files of such a table to be merged. Unless they are urgent, they wait until RegroupAt.
 func (c Policy) RegroupRun(g *tablet.Graph, p tablet.CompactPolicy) (run []*tablet.Rowset, urgent bool) {
 	var neighbours, fresh []*tablet.Rowset
 	var size, freshSize float64

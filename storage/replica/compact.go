@@ -96,10 +96,10 @@ func (t *Replica) regroupRun(sizes tablet.Sizes) []*tablet.Rowset {
 	p.UpTo, p.Sizes = t.mergeLimit(), sizes
 	run, urgent := t.env.Policy.RegroupRun(&t.graph, p)
 	now := t.env.Now()
-	switch wait := t.pausesUntil.Sub(now); {
+	switch wait := compaction.RegroupAt(t.regroupedAt, t.writtenAt, t.read).Sub(now); {
 	case run == nil || !sizes.Has(run):
 	case urgent || wait <= 0:
-		t.pausesUntil = now.Add(compaction.RegroupPause)
+		t.regroupedAt, t.read = now, false
 		return run
 	case t.pause == nil:
 		t.pause = time.AfterFunc(wait, func() { t.env.WantCompaction(t.TabletID) })

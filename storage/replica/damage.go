@@ -36,6 +36,7 @@ func (t *Replica) StopAt(rs *tablet.Rowset, published int64) bool {
 	}
 	// The base keeps how far the replica had come, for ResumeAt.
 	t.rec.Base, t.rec.Hole = max(t.rec.Base, t.rec.GapFree(published)), rs.Start
+	t.noteChange()
 	return true
 }
 

@@ -60,6 +60,7 @@ type Env struct {
 	Flushes, Compactions, CompactedBytes atomic.Int64
 	// Sequence is the last Info.Sequence.
 	Sequence atomic.Uint64
+	Changes  Changes
 }
 
 // NewID makes the id of a rowset.
@@ -112,9 +113,11 @@ type Replica struct {
 	waitsSince time.Time
 	// restsUntil is when the tablet has rested from its compactions (see purgeRun).
 	restsUntil time.Time
-	// pause asks for a compaction at pausesUntil, before which only urgent ones regroup rows.
+	// regroupedAt is when rows were last regrouped, and read says that a view was taken since. pause
+	// asks for the compaction that waits for compaction.RegroupAt.
+	regroupedAt time.Time
+	read        bool
 	pause       *time.Timer
-	pausesUntil time.Time
 	cloning     bool
 	// indexGen is the generation of the key index, which only a clone changes.
 	indexGen int64
@@ -132,6 +135,7 @@ type Replica struct {
 func New(env *Env, root *disk.Root, tabletID int64, rec record.Tablet) *Replica {
 	t := &Replica{TabletID: tabletID, PartitionID: rec.PartitionID, Root: root, env: env, rec: rec, writtenAt: env.Now()}
 	t.Store = &rowio.Store{Root: root, TabletID: tabletID, Codec: env.Codec, FieldsOf: env.FieldsOf, SeriesOf: env.SeriesOf, NoteDamage: t.NoteDamage, KeepSums: t.keepSums}
+	t.noteChange()
 	root.Tablets.Add(1)
 	return t
 }
@@ -170,6 +174,7 @@ func (t *Replica) Change(b *record.Batch, change func(*record.Tablet)) {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		change(&t.rec)
+		t.noteChange()
 		t.recorded = true
 		if t.rec.Dropped() {
 			for _, cancel := range t.merges {
@@ -196,6 +201,7 @@ func (t *Replica) AdoptID(replicaID int64, synced bool) (unsaved bool) {
 	defer t.mu.Unlock()
 	if t.rec.Replica == 0 && replicaID != 0 {
 		t.rec.Replica, t.recorded = replicaID, false
+		t.noteChange()
 	}
 	return !t.recorded || synced && !t.durable.Load()
 }

@@ -14,6 +14,7 @@ func (t *Replica) Add(rs *tablet.Rowset, last bool) error {
 	err := t.graph.Add(rs)
 	t.count(rs)
 	t.noteWrite()
+	t.noteChange()
 	if err == nil && last {
 		err = t.countDead(rs.End, rs.End)
 	}
@@ -43,6 +44,7 @@ func (t *Replica) count(rs *tablet.Rowset) {
 
 // recount sets those counters after rowsets were replaced. t.mu is held.
 func (t *Replica) recount() {
+	t.noteChange()
 	t.inline, t.inlineBytes = 0, 0
 	for rs := range t.graph.Live() {
 		t.count(rs)

@@ -73,7 +73,11 @@ func (t *Replica) sweepIndex() (err error) {
 	}
 	x, b := t.index(t.indexGen), t.Root.DB.NewBatch()
 	defer b.Close()
+	before := t.indexBytes
 	t.indexBytes, err = x.DiskBytes()
+	if t.indexBytes != before {
+		t.noteChange()
+	}
 	err = errors.Join(err, x.Trim(b, oldest))
 	if err == nil && !b.Empty() {
 		err = t.Root.Apply(b)

@@ -56,6 +56,7 @@ func (t *Replica) View(version int64) (*View, error) {
 	if !ok {
 		return nil, doriserr.New(doriserr.VersionGone, "version %d of tablet %d can no longer be read", version, t.TabletID)
 	}
+	t.read = true
 	return t.view(rowsets, version), nil
 }
 

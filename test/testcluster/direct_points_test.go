@@ -1,6 +1,7 @@
 package testcluster
 
 import (
+	"errors"
 	"fmt"
 	"net/http/httptest"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"dorisgo/be"
 	"dorisgo/be/ingest"
 	"dorisgo/rpc/bepb"
+	"dorisgo/storage"
 )
 
 func TestDirectPoints(t *testing.T) {
@@ -31,6 +33,7 @@ func TestDirectPoints(t *testing.T) {
 	for name, run := range map[string]func(*session, sender){
 		"names": pointNames, "keys": pointKeys, "recipe": pointRecipe, "lasting errors": pointLastingErrors, "history": pointHistory,
 		"coarse times": func(s *session, w sender) { coarseTimes(s, w, c.BEs[0].Node) },
+		"series":       func(s *session, w sender) { pointSeries(s, w, c.BEs[0].Node) },
 		"no table":     func(s *session, w sender) { pointsWithoutTable(s, w, c.BEs[0].Node.History) },
 	} {
 		t.Run(name, func(t *testing.T) { run(connect(t, c, 0), toFrontend(t, c, 0)) })
@@ -50,6 +53,37 @@ func pointNames(s *session, w sender) {
 	w.want(path, "a.b,host=h v=1", 204, "")
 	w.want(path, "a_b,host=other v=2\na.b host=\"field\",v=3", 204, "")
 	s.want("SELECT host, v, host__field FROM named.a_b ORDER BY v", "h,1,NULL", "NULL,3,field")
+}
+
+// pointSeries relies on the order in which a scan of one small file returns its rows.
+func pointSeries(s *session, w sender, backend *be.Node) {
+	const key = "SELECT property_value FROM information_schema.table_properties WHERE table_schema = 'series' AND property_name = 'series_key'"
+	write := func(lines string) { w.want("/write?db=series&precision=s", lines, 204, "") }
+	write("m v=0i 0")
+	s.want(key, "time")
+	write("m,host=b v=1i 1\nm,host=a v=2i 2\nm,host=b v=3i 3\nm,host=a v=4i 4")
+	write(`m,host=c,it's\,odd=x,back\slash=x v=5i,note="n" 5`)
+	s.exec("ALTER TABLE series.m RENAME COLUMN host machine")
+	s.exec("CREATE TABLE series.twin LIKE series.m")
+	s.want(key, "machine,`it's,odd`,time", "machine,`it's,odd`,time")
+	rewrite := func() {
+		ctx := w.t.Context()
+		err := backend.Resolver.CatchUp(ctx)
+		db, _ := backend.Catalog.Database("series")
+		table, _ := backend.Catalog.Table(db.ID, "m")
+		p := table.Partitions[0]
+		backend.Engine.Visible(map[int64]int64{p.ID: backend.Engine.PublishedVersion(p.ID)})
+		all := func(storage.File) (bool, error) { return true, nil }
+		if err := errors.Join(err, backend.Engine.Flush(ctx, p.Tablets[0].ID), backend.Engine.RewriteFiles(ctx, p.Tablets[0].ID, all)); err != nil {
+			w.t.Fatal(err)
+		}
+	}
+	rewrite()
+	s.want("SELECT v FROM series.m WHERE machine < 'c'", "2", "4", "1", "3")
+	s.exec("ALTER TABLE series.m SET ('series_key' = '')")
+	rewrite()
+	s.want("SELECT v FROM series.m WHERE machine < 'c'", "1", "2", "3", "4")
+	s.want("SELECT count(*) FROM series.m", "6")
 }
 
 func pointKeys(s *session, w sender) {

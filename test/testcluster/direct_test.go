@@ -228,6 +228,9 @@ func otlpSignals(s *session, w sender) {
 	s.want(`SELECT g.value, g.exemplars[1].value, s.value, s.is_monotonic, h.explicit_bounds, h.min, e.scale, q.quantile_values[1].value
 		FROM otel.otel_metrics_gauge g, otel.otel_metrics_sum s, otel.otel_metrics_histogram h, otel.otel_metrics_exponential_histogram e, otel.otel_metrics_summary q`,
 		"0.5,2,7,1,[Infinity],NULL,3,8")
+	s.want("SELECT count(*), property_value FROM information_schema.table_properties WHERE table_schema = 'otel' AND property_name = 'series_key' GROUP BY 2",
+		"5,service_name,metric_name,attributes,resource_attributes,timestamp")
+	s.want("SELECT table_name FROM information_schema.statistics WHERE table_schema = 'otel' AND column_name = 'trace_id' ORDER BY 1", "otel_logs", "otel_traces")
 	post("metrics", strings.ReplaceAll(`{"resourceMetrics":[{"scopeMetrics":[{"metrics":[{"sum":{"dataPoints":[{AT,"asInt":"9223372036854775807"},
 		{AT,"asInt":"-9007199254740993","exemplars":[{AT,"asInt":"9007199254740995"}],"attributes":[{"key":"k","value":{"intValue":18446744073709551615}}]}]}}]}]}]}`, "AT", at), "{}")
 	s.want("SELECT value_int, exemplars[1].filtered_attributes['otel.value_int'], attributes['k'] FROM otel.otel_metrics_sum ORDER BY value",
