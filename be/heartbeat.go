@@ -10,7 +10,6 @@ import (
 	berpc "dorisgo/be/rpc"
 	"dorisgo/doriserr"
 	"dorisgo/internal/retry"
-	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
 	"dorisgo/storage/tablescan"
@@ -25,7 +24,8 @@ func (n *Node) startPeriodicTasks() {
 	n.every(n.cfg.Heartbeat, "cannot list quarantined WAL files", n.findFailures())
 	n.every(resolveEvery, "still waiting for the outcome of transactions", n.resolvePending())
 	n.every(dropEvery, "cannot remove dropped partitions", newDropper(n).run)
-	n.every(removeEvery, "cannot remove dropped replicas", n.removeGone)
+	var gone replicaWatch
+	n.every(removeEvery, "cannot remove dropped replicas", func(ctx context.Context) error { return n.removeGoneSince(ctx, &gone) })
 	n.every(rebuildEvery, "a tablet without another replica stays out of service", n.rebuildIndexes())
 	n.every(adoptEvery, "cannot take salvaged WAL files back", n.Groups.Adopt)
 	n.every(n.cfg.Heartbeat, "cannot record the names of partitions", n.orphans.noteNames)
@@ -64,7 +64,7 @@ var ErrOutdated = errors.New("the metadata was rolled back and continues in a ne
 // the last report.
 func (n *Node) beat(ctx context.Context, reported map[int64]int64, reports *replicaReports) error {
 	// These two may wait for the storage, so the time of the call begins after them.
-	partitions, all := n.Engine.Partitions(), n.allReplicas()
+	partitions, all := n.Engine.PartitionsAbove(reported), n.toReport(reports)
 	ctx, cancel := context.WithTimeout(ctx, n.beatTimeout())
 	defer cancel()
 	r, at := n.status(), time.Now()
@@ -164,7 +164,7 @@ func (n *Node) addUsage(r *fepb.HeartbeatRequest) {
 		trash += d.Trash
 	}
 	r.TrashBytes = &trash
-	n.eachReplica(func(*meta.Partition, *meta.Tablet, meta.Replica) { r.Tablets++ })
+	r.Tablets = int64(len(n.assigned()))
 }
 
 // resolveEvery is how often rowsets of undecided transactions are checked: a

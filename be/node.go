@@ -156,6 +156,8 @@ type Node struct {
 	roomReturns atomic.Uint64
 	// failures are what findFailures last found.
 	failures atomic.Pointer[fepb.Findings]
+	// placed is the last result of placement.
+	placed atomic.Pointer[placement]
 	// inflight are loads of FEs, which are admitted until Stop begins, requests the HTTP
 	// requests under way.
 	inflight, requests inflight.Counter

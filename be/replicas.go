@@ -17,6 +17,8 @@ const (
 	replicasPerReport = 2000
 	// sizesEvery is the number of heartbeats between reports of a replica's size.
 	sizesEvery = 10
+	// checkAllEvery is how often replicas are looked at although nothing has changed.
+	checkAllEvery = time.Minute
 	// refreshEvery is how often an unchanged replica is reported.
 	refreshEvery = 5 * time.Minute
 	// removeEvery is how often replicas are looked for that the catalog has not
@@ -28,6 +30,9 @@ const (
 type replicaReports struct {
 	term    uint64
 	tablets map[int64]reportedReplica
+	// waiting are the tablets whose new sizes are not reported yet.
+	waiting []int64
+	watch   replicaWatch
 }
 
 type reportedReplica struct {
@@ -38,6 +43,7 @@ type reportedReplica struct {
 // next are the replicas that are worth a report.
 func (reports *replicaReports) next(now []storage.ReplicaInfo, at time.Time, heartbeat time.Duration) []storage.ReplicaInfo {
 	var out []storage.ReplicaInfo
+	reports.waiting = nil
 	for _, r := range now {
 		if len(out) == replicasPerReport {
 			break
@@ -45,9 +51,11 @@ func (reports *replicaReports) next(now []storage.ReplicaInfo, at time.Time, hea
 		old, known := reports.tablets[r.TabletID]
 		age := at.Sub(old.at)
 		sizes := r.Rows != old.Rows || r.Bytes != old.Bytes || r.Versions != old.Versions
-		first := !known || old.Through == 0 && r.Through != 0 // see allReplicas
+		first := !known || old.Through == 0 && r.Through != 0 // see toReport
 		if first || r.Hole != old.Hole || r.ReplicaID != old.ReplicaID || sizes && age >= sizesEvery*heartbeat || age >= refreshEvery {
 			out = append(out, r)
+		} else if sizes {
+			reports.waiting = append(reports.waiting, r.TabletID)
 		}
 	}
 	return out
@@ -60,6 +68,7 @@ func (reports *replicaReports) acknowledged(list []storage.ReplicaInfo, at time.
 		clear(reports.tablets)
 		return
 	}
+	reports.watch.done = len(list) < replicasPerReport
 	for _, r := range list {
 		reports.tablets[r.TabletID] = reportedReplica{r, at}
 	}
@@ -76,24 +85,64 @@ func replicaStates(list []storage.ReplicaInfo) []*fepb.ReplicaState {
 	return out
 }
 
-// assigned returns the ids of the replicas that the catalog places here, by tablet.
-func (n *Node) assigned() map[int64]storage.ReplicaInfo {
+// placement has the replicas that the catalog places here while it has some tables.
+type placement struct {
+	tables   []*meta.Table
+	byTablet map[int64]storage.ReplicaInfo
+}
+
+// assigned returns the ids of the replicas that the catalog places here, by tablet. The caller must not change the map.
+func (n *Node) assigned() map[int64]storage.ReplicaInfo { return n.placement().byTablet }
+
+func (n *Node) placement() *placement {
+	tables := n.Catalog.Tables()
+	if known := n.placed.Load(); known != nil && slices.Equal(known.tables, tables) {
+		return known
+	}
 	mine := map[int64]storage.ReplicaInfo{}
 	n.eachReplica(func(p *meta.Partition, t *meta.Tablet, r meta.Replica) {
 		mine[t.ID] = storage.ReplicaInfo{PartitionID: p.ID, TabletID: t.ID, ReplicaID: r.ID}
 	})
-	return mine
+	now := &placement{tables, mine}
+	n.placed.Store(now)
+	return now
 }
 
-// allReplicas includes the replicas that storage does not know because they never got a row:
-// without them their table has no size. Their Through is 0, so they vouch for no version.
-func (n *Node) allReplicas() []storage.ReplicaInfo {
-	unwritten := n.assigned()
+// replicaWatch spares a periodic task the replicas that have not changed since its last run.
+type replicaWatch struct {
+	// done is set by the task once it has dealt with all that the last look returned.
+	done bool
+	mark int64
+	// All replicas were last visited at this time, with this placement.
+	checked time.Time
+	placed  *placement
+}
+
+// look returns the stored replicas that the task has to visit, and whether it has to visit all.
+func (w *replicaWatch) look(n *Node, also []int64) (stored []storage.ReplicaInfo, all bool) {
+	placed := n.placement()
+	all = !w.done || placed != w.placed || time.Since(w.checked) >= checkAllEvery
+	if all {
+		w.mark, w.checked, w.placed = 0, time.Now(), placed
+	}
+	stored, w.mark = n.Engine.ChangedReplicas(w.mark, also)
+	w.done = false
+	return stored, all
+}
+
+// toReport are the replicas that may be due for a report. They include those that storage does not know because they
+// never got a row: without them their table has no size. Their Through is 0, so they vouch for no version.
+func (n *Node) toReport(reports *replicaReports) []storage.ReplicaInfo {
+	stored, all := reports.watch.look(n, reports.waiting)
+	mine := reports.watch.placed.byTablet
 	// One that is being restored has a hole and is not in the catalog, which is therefore read first.
-	stored := slices.DeleteFunc(n.Engine.Replicas(), func(r storage.ReplicaInfo) bool {
-		_, known := unwritten[r.TabletID]
-		return r.Hole != 0 && !known && r.Versions == 0
+	stored = slices.DeleteFunc(stored, func(r storage.ReplicaInfo) bool {
+		return r.Hole != 0 && r.Versions == 0 && mine[r.TabletID].TabletID == 0
 	})
+	if !all {
+		return stored
+	}
+	unwritten := maps.Clone(mine)
 	for _, r := range stored {
 		delete(unwritten, r.TabletID)
 	}
@@ -103,19 +152,25 @@ func (n *Node) allReplicas() []storage.ReplicaInfo {
 // removeGone removes replicas that were dropped from the catalog. What the copy
 // of the catalog lacks is only asked for: the leader's word counts.
 func (n *Node) removeGone(ctx context.Context) error {
+	return n.removeGoneSince(ctx, new(replicaWatch))
+}
+
+func (n *Node) removeGoneSince(ctx context.Context, watch *replicaWatch) error {
 	if _, loaded := n.Catalog.Index(); !loaded {
 		return nil
 	}
-	mine := n.assigned()
+	stored, _ := watch.look(n, nil)
+	mine := watch.placed.byTablet
 	byID := map[int64]storage.ReplicaInfo{}
 	var ask []storage.ReplicaInfo
-	for _, r := range n.Engine.Replicas() {
+	for _, r := range stored {
 		if r.ReplicaID != 0 && mine[r.TabletID].ReplicaID != r.ReplicaID && len(ask) < replicasPerReport {
 			ask = append(ask, r)
 			byID[r.ReplicaID] = r
 		}
 	}
 	if len(ask) == 0 {
+		watch.done = true
 		return nil
 	}
 	reply, err := peer.Ask(ctx, n.cfg.Leader, fepb.FrontendClient.GoneReplicas, &fepb.GoneReplicasRequest{BackendId: n.ID, BootEpoch: n.Epoch, Replicas: replicaStates(ask)})

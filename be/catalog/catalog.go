@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"sync"
 	"time"
@@ -71,6 +72,9 @@ func (c *Catalog) Apply(ev *fepb.CatalogEvent) error {
 	if err != nil {
 		return fmt.Errorf("cannot read a role of the catalog: %w", err)
 	}
+	for _, t := range tables {
+		c.sharePartitions(t)
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if ev.Snapshot {
@@ -115,6 +119,18 @@ func (c *Catalog) Apply(ev *fepb.CatalogEvent) error {
 	close(c.changed)
 	c.changed = make(chan struct{})
 	return nil
+}
+
+// sharePartitions gives a table that was just decoded those partitions of its last state that are the same.
+// Loads and connections keep older states, each of which would otherwise hold a copy of all partitions.
+func (c *Catalog) sharePartitions(t *meta.Table) {
+	old, ok := c.TableByID(t.ID)
+	for i := 0; ok && i < len(t.Partitions); i++ {
+		at, found := slices.BinarySearchFunc(old.Partitions, t.Partitions[i], meta.ByBounds)
+		if found && reflect.DeepEqual(old.Partitions[at], t.Partitions[i]) {
+			t.Partitions[i] = old.Partitions[at]
+		}
+	}
 }
 
 func decodeAll[T any](raw [][]byte, decode func([]byte) (T, error)) ([]T, error) {

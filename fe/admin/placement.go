@@ -71,7 +71,7 @@ func (s *Server) place(t *meta.Table, parts []*meta.Partition, buckets int) erro
 // doing so after midnight.
 func (s *Server) nodesFor(copies int) (nodes []placement.Node, _ error) {
 	var backends []*meta.Backend
-	s.Catalog.View(func(st *meta.State) { nodes, backends = placement.Nodes(st), st.Backends() })
+	s.Catalog.View(func(st *meta.State) { nodes, backends = s.census.Nodes(st), st.Backends() })
 	if roomy := slices.DeleteFunc(slices.Clone(nodes), func(n placement.Node) bool { return s.Full(n.ID) }); len(roomy) >= copies {
 		return roomy, nil
 	}

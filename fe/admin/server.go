@@ -13,6 +13,7 @@ import (
 	"dorisgo/fe/cluster"
 	"dorisgo/fe/routineload"
 	"dorisgo/meta"
+	"dorisgo/meta/placement"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/ddl"
 )
@@ -55,6 +56,7 @@ type Server struct {
 	makeAdding sync.Once
 	// measuring has the ids of the tables that retention is asking backends about.
 	measuring sync.Map
+	census    placement.Census
 }
 
 // request is one statement of a user.

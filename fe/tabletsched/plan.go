@@ -124,7 +124,9 @@ type planner struct {
 }
 
 // Make plans the next steps. It reads the state alone and is called in a View.
-func Make(s *meta.State, in *Input) Plan {
+func Make(s *meta.State, in *Input) Plan { return makePlan(s, in).out }
+
+func makePlan(s *meta.State, in *Input) *planner {
 	p := &planner{s: s, in: in, count: map[int64]int{}, to: map[int64]int{}, from: map[int64]int{}, seen: map[int64]int64{}, down: map[int64]int64{}, bare: map[int64]int64{}}
 	for _, b := range s.Backends() {
 		if !b.Alive {
@@ -170,7 +172,7 @@ func Make(s *meta.State, in *Input) Plan {
 	}
 	p.empty()
 	in.HoleSeen, in.DownSeen, in.EmptySeen = p.seen, p.down, p.bare
-	return p.out
+	return p
 }
 
 // since is when something was first seen.

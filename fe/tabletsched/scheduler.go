@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"log/slog"
 	"maps"
+	"reflect"
 	"slices"
 	"sync"
 	"time"
@@ -56,6 +57,52 @@ type Scheduler struct {
 	holes, down, bare map[int64]int64
 	stats             Stats
 	wake              chan struct{}
+	// calm is what the last plan was made of, if it had nothing to do or to wait for. seen is
+	// the index of the log at the last poll. Both belong to Lead.
+	calm *basis
+	seen uint64
+}
+
+// basis is all that a plan depends on while every replica is complete and every backend in service.
+type basis struct {
+	catalog uint64
+	limits  Limits
+	full    []int64
+}
+
+// basisOf is nil while a clone runs or a backend is out of service. A plan then also depends on the time, and on loads.
+func basisOf(st *meta.State, in *Input) *basis {
+	if len(in.Busy) > 0 {
+		return nil
+	}
+	b := &basis{catalog: st.CatalogIndex(), limits: in.Limits}
+	for _, be := range st.Backends() {
+		if !be.Alive || be.Decommissioned {
+			return nil
+		}
+		if in.Usage[be.ID].Full(in.Limits.HighWatermark) {
+			b.full = append(b.full, be.ID)
+		}
+	}
+	return b
+}
+
+// plan is Make, but visits no tablet while a healthy cluster stays as it is.
+func (s *Scheduler) plan(st *meta.State, in *Input) Plan {
+	now := basisOf(st, in)
+	if (s.calm == nil || st.Index() != s.seen) && st.AnyMissing() {
+		now = nil
+	}
+	s.seen = st.Index()
+	if now != nil && reflect.DeepEqual(now, s.calm) {
+		return Plan{}
+	}
+	p := makePlan(st, in)
+	s.calm = nil
+	if p.moving == 0 && reflect.ValueOf(p.out).IsZero() {
+		s.calm = now
+	}
+	return p.out
 }
 
 // failure is what is known of clones to a replica that failed.
@@ -127,7 +174,7 @@ func (s *Scheduler) Lead(ctx context.Context, term uint64) {
 	defer wg.Wait()
 	defer s.count(func(st *Stats) { st.Unhealthy = -1 })
 	s.mu.Lock()
-	s.holes, s.down, s.bare = nil, nil, nil
+	s.holes, s.down, s.bare, s.calm = nil, nil, nil, nil
 	s.mu.Unlock()
 	ticker := time.NewTicker(s.cfg.Every)
 	defer ticker.Stop()
@@ -158,7 +205,7 @@ func (s *Scheduler) schedule(ctx context.Context, term uint64, wg *sync.WaitGrou
 				in.Tries[id], in.Rest[id] = f.times, now.Before(f.until)
 			}
 		}
-		plan = Make(st, in)
+		plan = s.plan(st, in)
 	})
 	s.mu.Lock()
 	s.holes, s.down, s.bare = in.HoleSeen, in.DownSeen, in.EmptySeen

@@ -149,3 +149,25 @@ func TestChanges(t *testing.T) {
 		c.wantHealthy(3)
 	})
 }
+
+// A cluster that was healthy gets a new plan at once, also after what leaves the catalog as it is.
+func TestCalmEnds(t *testing.T) {
+	for name, change := range map[string]func(c *cluster, table int64){
+		"a missed commit": func(c *cluster, table int64) { c.commit(table, c.backends()[0]) },
+		"a dead backend":  func(c *cluster, _ int64) { c.setAlive(c.backends()[0], false) },
+		"a new backend":   func(c *cluster, _ int64) { c.join("new") },
+	} {
+		c, s := newCluster(t, 3), New(Config{})
+		table := c.table("t", c.backends(), c.backends(), c.backends())
+		plan := func() (p Plan) {
+			c.View(func(st *meta.State) { p = s.plan(st, &Input{Limits: DefaultLimits()}) })
+			return p
+		}
+		plan()
+		calm := s.calm != nil
+		change(c, table.ID)
+		if p := plan(); !calm || p.Unhealthy+p.steps() == 0 {
+			t.Errorf("%s: calm before is %v, and the plan %+v", name, calm, p)
+		}
+	}
+}

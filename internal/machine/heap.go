@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
@@ -26,7 +27,7 @@ func (u usage) heapLimit(limit int64) int64 {
 
 // ShareMemory keeps garbage from taking the process beyond limit, until ctx ends. Go and C
 // both keep what they have freed, and neither knows of the other. release makes C give it back.
-// Far from the limit it changes nothing. A lower GOMEMLIMIT stays in force.
+// Far from the limit it only gives free memory back when the process rests. A lower GOMEMLIMIT stays in force.
 func ShareMemory(ctx context.Context, limit int64, release func()) {
 	const every = 100 * time.Millisecond
 	given := debug.SetMemoryLimit(-1)
@@ -41,6 +42,7 @@ func ShareMemory(ctx context.Context, limit int64, release func()) {
 	tick := time.NewTicker(every)
 	defer tick.Stop()
 	var collected time.Time
+	resting := rest{looked: time.Now()}
 	// left is what stayed after the last release: a full process is not swept at each poll.
 	for left := int64(0); ctx.Err() == nil; {
 		u := readUsage(statm)
@@ -57,6 +59,11 @@ func ShareMemory(ctx context.Context, limit int64, release func()) {
 		if u.resident > limit/8*7 && u.held > limit/4 && time.Since(collected) > time.Second {
 			debug.FreeOSMemory()
 			collected = time.Now()
+		}
+		if resting.due(time.Now(), u.resident, cpuTime) {
+			runtime.GC() // pools let go only at the second collection
+			debug.FreeOSMemory()
+			release()
 		}
 		select {
 		case <-ctx.Done():
