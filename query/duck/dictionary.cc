@@ -1,12 +1,24 @@
 #include <cstdint>
 #include <cstring>
+#include <memory>
 
-// DuckDB's C interface can slice a vector, but cannot tell the size of the dictionary, without which
-// GROUP BY hashes each row. Its handles point to these classes. The link fails if the method changes.
+// DuckDB's C interface can slice a vector, but cannot tell the size of a dictionary or share one among
+// chunks, without which GROUP BY hashes each row. Its handles point to these classes. The link fails
+// if the parameters of a method change.
 namespace duckdb {
+struct LogicalType;
 struct SelectionVector;
+struct VectorChildBuffer;
+template <class T, bool safe> struct shared_ptr {
+	std::shared_ptr<T> pointer;
+};
+using Shared = shared_ptr<VectorChildBuffer, true>;
+struct DictionaryVector {
+	static Shared CreateReusableDictionary(const LogicalType &type, const uint64_t &size);
+};
 struct Vector {
-	void Dictionary(uint64_t dictionary_size, const SelectionVector &codes, uint64_t count);
+	void Dictionary(uint64_t size, const SelectionVector &codes, uint64_t count);
+	void Dictionary(Shared dictionary, const SelectionVector &codes);
 };
 }
 
@@ -16,14 +28,29 @@ duckdb::SelectionVector *duckdb_create_selection_vector(uint64_t size);
 uint32_t *duckdb_selection_vector_get_data_ptr(duckdb::SelectionVector *selection);
 void duckdb_destroy_selection_vector(duckdb::SelectionVector *selection);
 
-// dorisgo_set_codes makes the first values of a vector its dictionary. It reports whether there was memory for that.
-bool dorisgo_set_codes(void *vector, uint64_t values, const int32_t *codes, uint64_t count) {
+// dorisgo_new_dictionary returns NULL if there is no memory.
+void *dorisgo_new_dictionary(void *type, uint64_t size) {
+	try {
+		return new duckdb::Shared(duckdb::DictionaryVector::CreateReusableDictionary(*static_cast<duckdb::LogicalType *>(type), size));
+	} catch (...) {
+		return nullptr;
+	}
+}
+
+void dorisgo_free_dictionary(void *shared) { delete static_cast<duckdb::Shared *>(shared); }
+
+// dorisgo_set_codes gives a vector a shared dictionary, or else makes its first values one. Either way the
+// vector's data are then the dictionary's. It reports whether there was memory for that.
+bool dorisgo_set_codes(void *vector, void *shared, uint64_t size, const int32_t *codes, uint64_t count) {
 	duckdb::SelectionVector *selection = nullptr;
 	bool done = true;
 	try {
 		selection = duckdb_create_selection_vector(count);
 		memcpy(duckdb_selection_vector_get_data_ptr(selection), codes, count * sizeof *codes);
-		static_cast<duckdb::Vector *>(vector)->Dictionary(values, *selection, count);
+		if (shared)
+			static_cast<duckdb::Vector *>(vector)->Dictionary(*static_cast<duckdb::Shared *>(shared), *selection);
+		else
+			static_cast<duckdb::Vector *>(vector)->Dictionary(size, *selection, count);
 	} catch (...) {
 		done = false;
 	}

@@ -4,7 +4,9 @@ package duck
 #include <stdbool.h>
 #include <stdint.h>
 
-bool dorisgo_set_codes(void *vector, uint64_t values, const int32_t *codes, uint64_t count);
+void *dorisgo_new_dictionary(void *type, uint64_t size);
+void dorisgo_free_dictionary(void *shared);
+bool dorisgo_set_codes(void *vector, void *shared, uint64_t size, const int32_t *codes, uint64_t count);
 */
 import "C"
 
@@ -12,28 +14,60 @@ import (
 	"context"
 	"fmt"
 	"runtime"
+	"unsafe"
 
 	"github.com/duckdb/duckdb-go/v2/mapping"
 
 	"dorisgo/block"
 )
 
-// CodedReader is a UnitReader whose columns may have small dictionaries, by which the engine groups faster.
+// CodedReader is a UnitReader whose columns may have dictionaries, by which the engine groups faster.
 type CodedReader interface {
 	UnitReader
 	// ReadCoded is Read, except for each column i whose codes[i] is not empty. That column has only a
-	// dictionary of at most 2,048 values, and codes[i] has each row's place in it.
+	// dictionary, and codes[i] has each row's place in it. A dictionary with NULL has at most 2,048 values.
 	ReadCoded(ctx context.Context, unit int) (b *block.Block, codes [][]int32, err error)
 }
 
-// fillCoded gives a vector the values of a dictionary that some codes name.
-func fillCoded(vec mapping.Vector, pins *runtime.Pinner, dictionary *block.Column, codes []int32) error {
-	if dictionary.Len() > vectorSize {
-		return fmt.Errorf("BUG: a dictionary of %d values does not fit into a vector", dictionary.Len())
+// dictionaries are the engine's copies of those of a unit, which all its chunks share.
+type dictionaries map[*block.Column]unsafe.Pointer
+
+func (d dictionaries) free() {
+	for _, shared := range d {
+		C.dorisgo_free_dictionary(shared)
 	}
-	fillVector(vec, pins, dictionary, 0, dictionary.Len())
-	if done := C.dorisgo_set_codes(vec.Ptr, C.uint64_t(dictionary.Len()), (*C.int32_t)(&codes[0]), C.uint64_t(len(codes))); !done {
-		return &engineError{"Out of Memory Error: " + noMemory}
+	clear(d)
+}
+
+var errNoMemory = &engineError{"Out of Memory Error: " + noMemory}
+
+// fill gives a vector the values that some codes name. pins must last as long as the unit.
+func (d dictionaries) fill(vec mapping.Vector, pins *runtime.Pinner, values *block.Column, codes []int32) error {
+	size := values.Len()
+	setCodes := func() error {
+		if done := C.dorisgo_set_codes(vec.Ptr, d[values], C.uint64_t(size), (*C.int32_t)(&codes[0]), C.uint64_t(len(codes))); !done {
+			return errNoMemory
+		}
+		return nil
 	}
+	switch {
+	case d[values] != nil:
+		return setCodes()
+	case values.NullCount() > 0 && size > vectorSize:
+		return fmt.Errorf("BUG: a dictionary of %d values does not fit into a vector", size)
+	case values.NullCount() > 0: // the validity mask of a shared dictionary is out of reach
+		fillVector(vec, pins, values, 0, size)
+		return setCodes()
+	}
+	t := mapping.VectorGetColumnType(vec)
+	defer mapping.DestroyLogicalType(&t)
+	d[values] = C.dorisgo_new_dictionary(t.Ptr, C.uint64_t(size))
+	if d[values] == nil {
+		return errNoMemory
+	}
+	if err := setCodes(); err != nil {
+		return err
+	}
+	fillVector(vec, pins, values, 0, size)
 	return nil
 }

@@ -111,7 +111,7 @@ func dorisgo_feed_init(info unsafe.Pointer) {
 
 //export dorisgo_feed_init_thread
 func dorisgo_feed_init_thread(info unsafe.Pointer) {
-	mapping.InitSetInitData(mapping.InitInfo{Ptr: info}, hold(&feedThread{}), C.dorisgo_feed_release)
+	mapping.InitSetInitData(mapping.InitInfo{Ptr: info}, hold(&feedThread{shared: dictionaries{}}), C.dorisgo_feed_release)
 }
 
 //export dorisgo_feed

@@ -64,8 +64,9 @@ type feedThread struct {
 	vectors []*block.Column
 	at      int
 	// codes are those of a CodedReader.
-	codes [][]int32
-	// pins hold the texts of the last chunk.
+	codes  [][]int32
+	shared dictionaries
+	// pins hold the texts of the unit.
 	pins runtime.Pinner
 }
 
@@ -78,7 +79,6 @@ func (t *feedThread) fill(s *feedScan, chunk mapping.DataChunk) (err error) {
 	}()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.pins.Unpin()
 	for t.rows == nil || t.at == t.rows.Rows() {
 		switch err := t.takeUnit(s); {
 		case errors.Is(err, errLastUnit):
@@ -96,7 +96,7 @@ func (t *feedThread) fill(s *feedScan, chunk mapping.DataChunk) (err error) {
 		vec := mapping.DataChunkGetVector(chunk, mapping.IdxT(i))
 		if t.codes == nil || len(t.codes[i]) == 0 {
 			fillVector(vec, &t.pins, v, t.at, t.at+n)
-		} else if err := fillCoded(vec, &t.pins, v, t.codes[i][t.at:t.at+n]); err != nil {
+		} else if err := t.shared.fill(vec, &t.pins, v, t.codes[i][t.at:t.at+n]); err != nil {
 			return err
 		}
 	}
@@ -106,6 +106,8 @@ func (t *feedThread) fill(s *feedScan, chunk mapping.DataChunk) (err error) {
 }
 
 func (t *feedThread) takeUnit(s *feedScan) (err error) {
+	t.pins.Unpin()
+	t.shared.free()
 	t.rows, t.vectors, t.codes, t.at = nil, t.vectors[:0], nil, 0
 	unit := int(s.taken.Add(1)) - 1
 	switch {
@@ -140,6 +142,7 @@ func (t *feedThread) close() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.pins.Unpin()
+	t.shared.free()
 	if t.reader != nil {
 		t.reader.Close()
 	}

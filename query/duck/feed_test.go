@@ -161,17 +161,23 @@ func TestDeadPositions(t *testing.T) {
 	}
 }
 
-// codedUnits has 3,000 rows in each unit, in which NULL, "a" and a long text of the unit take turns.
+// codedUnits has 3,000 rows in each unit, in which "ab", "a" and a long text of the unit take turns.
+// The first unit has NULL for "ab".
 type codedUnits struct{ sortedRows }
 
 func (codedUnits) ReadCoded(_ context.Context, unit int) (*block.Block, [][]int32, error) {
 	b, codes := block.New([]value.Type{stringT}), make([]int32, 3000)
-	b.Col(0).AppendNull()
+	if unit == 0 {
+		b.Col(0).AppendNull()
+	}
+	for range 2500 * unit {
+		b.Col(0).AppendBytes([]byte("ab"))
+	}
 	for _, s := range []string{"a", fmt.Sprint("a text of unit ", unit), "of no row"} {
 		b.Col(0).AppendBytes([]byte(s))
 	}
 	for i := range codes {
-		codes[i] = int32(i % 3)
+		codes[i] = int32(b.Col(0).Len() - 4 + i%3)
 	}
 	b.EndRows(len(codes))
 	return b, [][]int32{codes}, nil
@@ -179,12 +185,12 @@ func (codedUnits) ReadCoded(_ context.Context, unit int) (*block.Block, [][]int3
 
 func TestCodedFeed(t *testing.T) {
 	d, _ := open(t)
-	in := TableInput{Name: "t", Columns: keyed[1:], Feed: &Feed{Units: 2, Open: func([]int) UnitReader { return codedUnits{} }}}
+	in := TableInput{Name: "t", Columns: keyed[1:], Feed: &Feed{Units: 3, Open: func([]int) UnitReader { return codedUnits{} }}}
 	for sql, want := range map[string]int64{
-		"SELECT count(s) FROM t": 4000,
-		"SELECT sum(n * coalesce(length(s), 100)) FROM (SELECT s, count(*) AS n FROM t GROUP BY s)": 2000 * (100 + 1 + 16),
-		"SELECT count(DISTINCT upper(s)) FROM t WHERE s <> 'a'":                                     2,
-		"SELECT count(CAST(if(s LIKE 'a%', '1', s) AS INT)) FROM t":                                 4000,
+		"SELECT count(s) FROM t": 8000,
+		"SELECT sum(n * coalesce(length(s), 100)) FROM (SELECT s, count(*) AS n FROM t GROUP BY s)": 1000*(100+2+2) + 3000*(1+16),
+		"SELECT count(DISTINCT upper(s)) FROM t WHERE s <> 'a'":                                     4,
+		"SELECT count(CAST(if(s LIKE 'a%', '1', s) AS INT)) FROM t":                                 8000,
 	} {
 		if got := single(t, d, &Query{SQL: sql, Tables: []TableInput{in}}); got != want {
 			t.Errorf("%s: got %d, want %d", sql, got, want)

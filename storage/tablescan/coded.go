@@ -13,9 +13,13 @@ import (
 // cost, and keeps up with the engine as long as it has such columns cached and need not expand their texts.
 const (
 	narrowColumns = 4
-	// smallDictionary is the largest by which the engine groups.
-	smallDictionary = 1023
+	// These are the largest dictionaries by which the engine groups.
+	maxDictionary, maxDictionaryWithNull = 19_999, 1023
 )
+
+func worthKeeping(dictionary *block.Column) bool {
+	return dictionary != nil && dictionary.Len() <= maxDictionary && (dictionary.NullCount() == 0 || dictionary.Len() <= maxDictionaryWithNull)
+}
 
 // narrowWithDead reports whether most rows of some row groups lie among dead ones, and suit ReadCoded.
 func (s *Scan) narrowWithDead(ctx context.Context, groups []*Unit) (bool, error) {
@@ -34,7 +38,7 @@ func (s *Scan) narrowWithDead(ctx context.Context, groups []*Unit) (bool, error)
 	for i, c := range s.Columns {
 		if c.Type.IsVar() {
 			dictionary, err := u.Dictionary(ctx, i)
-			if dictionary == nil || dictionary.Len() > smallDictionary {
+			if !worthKeeping(dictionary) {
 				return false, err
 			}
 		}
@@ -77,7 +81,7 @@ func (r *Reader) ReadCoded(ctx context.Context, u *Unit, out *Coded, columns []i
 }
 
 func (c *Coded) set(i int, v *vector.Vector, rows []int32) {
-	if dictionary := v.Dictionary(); dictionary != nil && dictionary.Len() <= smallDictionary {
+	if dictionary := v.Dictionary(); worthKeeping(dictionary) {
 		c.Rows.Col(i).AppendColumn(dictionary)
 		c.Codes[i] = v.Codes(c.Codes[i], rows)
 		return
