@@ -328,11 +328,14 @@ sim: compiler
 	SIM_FOR=$${SIM_FOR:-30m} go test -count 1 -timeout 0 -v -run TestRandomFaults ./test/sim
 
 .PHONY: random
-## random: half an hour of random queries over several backends against DuckDB and MariaDB.
-## RANDTEST_FOR and RANDTEST_SEED change the time and the seed; RANDTEST_MARIADB= leaves MariaDB out,
+## random: random queries against DuckDB and MariaDB, and then against plain scans, each for 15 minutes.
+## RANDTEST_FOR and RANDTEST_SEED change that time and the seed; RANDTEST_MARIADB= leaves MariaDB out,
 ## and RANDTEST_MYSQL=mysqld asks MySQL too.
-random: compiler
-	RANDTEST_FOR=$${RANDTEST_FOR:-30m} RANDTEST_MARIADB=$${RANDTEST_MARIADB-mariadbd} go test -count 1 -timeout 0 -failfast -v -parallel 2 -run TestRandom ./test/randtest
+random: export RANDTEST_FOR ?= 15m
+random: build
+	RANDTEST_MARIADB=$${RANDTEST_MARIADB-mariadbd} go test -count 1 -timeout 0 -failfast -v -parallel 2 -run TestRandom ./test/randtest
+	go test -count 1 -timeout 0 -v -run TestRandomScans ./test/testcluster
+	$(E2E_TEST) -count 1 -run TestReleasedData
 
 .PHONY: soak
 ## soak: model, sim, random, the property tests and the fuzzers side by side, with fresh seeds, for DURATION.

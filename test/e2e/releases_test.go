@@ -51,6 +51,9 @@ func TestReleasedData(t *testing.T) {
 				}
 				p.start()
 				p.expect(filepath.Join(dir, "answers.txt"))
+				if from == "snapshot" {
+					p.checkScans()
+				}
 				p.stop()
 			})
 		}

@@ -1,0 +1,28 @@
+package e2e
+
+import (
+	"math/rand/v2"
+	"os"
+	"slices"
+
+	"dorisgo/test/scantest"
+)
+
+// checkScans compares the shortcuts of scans with plain scans, on the tables in which a release left files or replaced rows.
+func (p *player) checkScans() {
+	queries := 3
+	if os.Getenv("RANDTEST_FOR") != "" {
+		queries = 100
+	}
+	seen, rng := scantest.Coverage{}, rand.New(rand.NewPCG(1, 0))
+	c := scantest.NewChecker(p.t, connect(p.t, p.address("db")).conn, connect(p.t, p.address("db")).conn, seen)
+	for _, name := range slices.Concat(p.root.run("SHOW TABLES FROM db")...) {
+		if slices.Contains([]string{"filed", "keyed", "sums", "ranged", "docs_keyed", "indexed", "small"}, name) {
+			table := c.Table(rng, name)
+			for range queries {
+				c.Check(table.Query(rng.Int()))
+			}
+		}
+	}
+	seen.RequireAnswers(p.t)
+}
