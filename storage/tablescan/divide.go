@@ -111,10 +111,7 @@ func (s *Scan) readerIsFaster(files map[*source][]*Unit, e estimate, joined bool
 }
 
 // slow reports whether a Reader takes far more time or memory than the engine for each value.
-func (c column) slow() bool {
-	const longDefault = 256
-	return c.converted() || c.initial != nil && len(c.initial.Column().Data()) > longDefault
-}
+func (c column) slow() bool { return c.converted() }
 
 type estimate struct {
 	// share is that of the rows that pass, uncached that of the columns that are not cached.

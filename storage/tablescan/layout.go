@@ -72,6 +72,19 @@ func (c *column) find(written []value.Column) error {
 	return nil
 }
 
+// maxDefaultBytes keeps a row group in bounds: a Reader copies a default into each row, while the engine has it once.
+const maxDefaultBytes = 256
+
+// defaultBytes is the size of the texts that each row gets from columns that were added later.
+func (l *layout) defaultBytes() (n int) {
+	for _, c := range l.columns {
+		if c.initial != nil && c.wanted.Type.IsVar() {
+			n += len(c.initial.Column().Data())
+		}
+	}
+	return n
+}
+
 // placeOf is -1 if no column has the unique id.
 func placeOf(cols []value.Column, id int32) int {
 	for i := range cols {

@@ -57,7 +57,7 @@ type Scan struct {
 	Request
 	// Units are in the order of tablets, versions and positions. The caller may reorder or drop them.
 	Units []*Unit
-	// Unlisted are the files of releases 0.1.0 and 0.2.0, which only the engine reads.
+	// Unlisted are the files that only the engine reads: those of releases 0.1.0 and 0.2.0, and those that lack columns with long defaults.
 	Unlisted []Rowset
 	// Unfolded are the rowsets of AGGREGATE tablets that may have several rows of a key, in the same order.
 	Unfolded []Rowset
@@ -143,6 +143,9 @@ func (s *Scan) add(ctx context.Context, src *source) error {
 		return err
 	case src.folds:
 		s.Unfolded = append(s.Unfolded, src.Rowset)
+		return nil
+	case !src.Inline() && src.layout.defaultBytes() > maxDefaultBytes:
+		s.Unlisted = append(s.Unlisted, src.Rowset)
 		return nil
 	}
 	return s.addUnits(ctx, src, o, stats)
