@@ -60,7 +60,7 @@ var shapes = []Query{
 	},
 	{
 		sql: "{SELECT $g, $t, $x FROM $T $w QUALIFY $R = 1|SELECT g, o, x FROM (SELECT $g g, $t o, $x x, $R r FROM $T $w) s WHERE r {=|<=} 1}", fixed: 2,
-		winners: "SELECT $g, $t, $x FROM $T $w",
+		winners: "SELECT $g, $t, $x FROM $T $w ORDER BY 1", // so that choosing matches both
 	},
 	{sql: "{SELECT $t FROM $T $w UNION {ALL|ALL|} SELECT $t FROM $T WHERE $q|SELECT * FROM (SELECT $f o, count(*) k FROM $T $w GROUP BY 1) s {||WHERE k > 2}} ORDER BY 1 $o $l"},
 	{sql: "SELECT {count(*)|max($t)|$t} FROM $T LATERAL VIEW explode_numbers($n % 3) e AS e $w ORDER BY 1 $o $l"},
