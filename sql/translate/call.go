@@ -45,8 +45,8 @@ func (b *binder) call(e *syntax.Call, sc *scope) function.Value {
 }
 
 // grouping is function.Translator.Grouping. It holds in subqueries too, since they may repeat a key of GROUP BY.
-func (sc *scope) grouping() bool {
-	return sc != nil && (sc.Query != nil && sc.Grouped || sc.parent.grouping())
+func (s *scope) grouping() bool {
+	return s != nil && (s.Query != nil && s.Grouped || s.parent.grouping())
 }
 
 func (b *binder) aggregateCall(e *syntax.Call, over *function.Window, sc *scope) function.Value {
