@@ -13,7 +13,7 @@ import (
 	"dorisgo/storage"
 )
 
-// policies tells the storage how to write and merge the files of each partition, from this BE's
+// policies provides the settings for writing and merging each partition's files. It reads this BE's
 // copy of the catalog. It is safe for concurrent use.
 type policies struct {
 	catalog *catalog.Catalog

@@ -34,7 +34,7 @@ type Options struct {
 	WrapCodec func(Codec) Codec
 	// FieldsOf names the word filters of a partition's files; nil for none.
 	FieldsOf func(partitionID int64) []fulltext.Field
-	// SeriesOf tells the key by which compactions regroup the rows of a partition; nil for none.
+	// SeriesOf returns the series key by which compactions group a partition's rows, or nil if it has none.
 	SeriesOf func(partitionID int64) parquet.SeriesKey
 	Logger   *slog.Logger
 	// Rand gives UUIDs and rowset ids, by default crypto/rand. It is read by

@@ -140,7 +140,7 @@ func (c *DeadCache) indexRoom() int64 {
 	return c.Limit/4*3 - c.bytes
 }
 
-// reserve sets the memory that a file's index counts for, unless there is no room.
+// reserve charges the size of a file's index to the cache. It reports false if there is no room.
 func (c *DeadCache) reserve(key deadKey, f *mergedFile, bytes int64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -165,7 +165,7 @@ func (c *DeadCache) Age() {
 	}
 }
 
-// Forget drops what is known of a replica whose delete marks were written anew.
+// Forget evicts a replica's entries after its delete marks were rebuilt.
 func (c *DeadCache) Forget(s *Store) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

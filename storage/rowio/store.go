@@ -45,7 +45,7 @@ type Store struct {
 	Codec    Codec
 	// FieldsOf names the word filters of a partition's files; nil for none.
 	FieldsOf func(partitionID int64) []fulltext.Field
-	// SeriesOf tells the key by which compactions regroup the rows of a partition; nil for none.
+	// SeriesOf returns the series key by which compactions group a partition's rows, or nil if it has none.
 	SeriesOf func(partitionID int64) parquet.SeriesKey
 	// NoteDamage gets the errors that Live returns to queries, and may wrap them.
 	NoteDamage func(error) error

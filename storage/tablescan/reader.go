@@ -106,7 +106,7 @@ func (r *Reader) applyFilters(u *Unit) error {
 	return nil
 }
 
-// apply is Filter.Apply for a vector or a dictionary of the unit. It tells the cache if that has gained an index.
+// apply is Filter.Apply for a vector or a dictionary of the unit. If that builds an index, it updates the cache entry's size.
 func (u *Unit) apply(f filter, of kind, dst []int32, v *vector.Vector, rows []int32) []int32 {
 	before := v.MemSize()
 	dst = f.Apply(dst, v, rows)

@@ -54,7 +54,7 @@ type scanWorld struct {
 	// writer makes plain scans.
 	writer  *session
 	checker *scantest.Checker
-	// table is made anew when the columns change.
+	// table is rebuilt when the columns change.
 	table *scantest.Table
 	// A load has up to batch rows. Each step is followed by so many queries.
 	batch, rounds, queries, asked int
