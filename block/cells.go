@@ -72,7 +72,11 @@ func (c *Column) AppendCells(cs *Cells, field, from, to int, o *ConvertOptions) 
 	case value.Date:
 		n = c.dates(dst, cs, at, n, o)
 	case value.DateTime:
-		n = c.dateTimes(dst, cs, at, n, o)
+		if c.typ.IsInstant() {
+			n = c.instants(dst, cs, at, n, o)
+		} else {
+			n = c.dateTimes(dst, cs, at, n, o)
+		}
 	case value.Float, value.Double:
 		n = c.floats(dst, cs, at, n)
 	default:

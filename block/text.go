@@ -15,8 +15,8 @@ var ErrFull = errors.New("block: column is full")
 
 // ConvertOptions is what the conversion of text depends on besides the type.
 type ConvertOptions struct {
-	// Loc is the zone to which texts with a zone of their own are converted;
-	// nil is UTC.
+	// Loc is the zone to which texts with a zone of their own are converted, and in which
+	// the others are read as instants; nil is UTC.
 	Loc *time.Location
 	// StringLimit is the longest STRING, JSON, VARIANT or nested value in bytes, 0 for
 	// value.MaxStringLength.
@@ -89,6 +89,9 @@ func (c *Column) AppendText(b []byte, o *ConvertOptions) error {
 		}
 		c.AppendInt64(int64(v))
 	case value.DateTime:
+		if c.typ.Precision != 0 {
+			return c.appendInstant(b, o)
+		}
 		if v, ok := value.ShortDateTime(b, 0, len(b), c.typ.Scale); ok {
 			c.AppendInt64(v)
 			break

@@ -196,6 +196,14 @@ func (d *Default) At(now time.Time) string {
 	return d.Text
 }
 
+// DefaultAt is Default.At, with the offset that tells an instant from its twin in a repeated hour.
+func (c *Column) DefaultAt(now time.Time) string {
+	if c.Type.IsInstant() && c.Default.Kind == DefaultCurrentTimestamp {
+		return c.Default.At(now.UTC()) + "Z"
+	}
+	return c.Default.At(now)
+}
+
 // Properties are the table properties that have a meaning to us, parsed. Their
 // names, defaults and SHOW order are the table in meta/prop.
 type Properties struct {

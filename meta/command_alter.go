@@ -180,6 +180,9 @@ func (t *Table) checkColumn(c *Column) error {
 		return doriserr.New(doriserr.Analysis, "Can not change from nullable to non-nullable: column %s", c.Name)
 	case was.Key != c.Key && t.Keys != DuplicateKeys:
 		return needsNewTable("making column %s a part of the key", c.Name)
+	case was.Type.IsInstant() != c.Type.IsInstant() && !c.Type.IsVar():
+		// It would need the zone that each row was written in.
+		return needsNewTable("converting column %s to or from a type with a time zone", c.Name)
 	case was.Aggregation != c.Aggregation:
 		return doriserr.New(doriserr.Analysis, "Can not change aggregation type: column %s", c.Name)
 	case c.Aggregation != value.NoAggregation && !c.Aggregation.Replaces() && was.Type != c.Type && !widens(was.Type, c.Type):

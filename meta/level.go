@@ -49,6 +49,7 @@ import (
 // Level 4 is not released yet, and brings:
 //
 //   - a view that was made from the stored one replaces no later one;
+//   - a column may hold instants (value.Type.IsInstant);
 //   - direct writes claim tables and columns for the names that senders use;
 //   - neither retention nor the recycle bin removes a partition that a precommitted load has rows for;
 //   - dynamic_partition.end may be 0, and backends may take table leases;
@@ -60,6 +61,9 @@ var FeatureLevel = 4 + uint32(len(trial))
 
 // SeriesLevel is the feature level from which a table may have Properties.SeriesKey.
 const SeriesLevel = 4
+
+// InstantLevel is the feature level from which a column may hold instants.
+const InstantLevel = 4
 
 // trial is one byte in a build that stands for the next release in the chaos test: it knows
 // one level more, which brings nothing but commands that older builds cannot read. The
@@ -141,6 +145,9 @@ func (s *State) MayPropose(c Command) error {
 	}
 	if s.featureLevel < 3 && t != nil && t.Props.Dynamic.RetentionBytes != 0 {
 		return doriserr.New(doriserr.Unsupported, "partition.retention_bytes needs feature level 3, and this cluster is at %d: finish its upgrade", s.featureLevel)
+	}
+	if s.featureLevel < InstantLevel && t != nil && slices.ContainsFunc(t.Columns, func(c Column) bool { return c.Type.IsInstant() }) {
+		return doriserr.New(doriserr.Unsupported, "TIMESTAMPTZ and WITH LOCAL TIME ZONE need feature level %d, and this cluster is at %d: finish its upgrade", InstantLevel, s.featureLevel)
 	}
 	if s.featureLevel < 2 && t != nil && slices.ContainsFunc(t.Columns, func(c Column) bool { return c.Type.Kind == value.Variant }) {
 		return doriserr.New(doriserr.Unsupported, "type VARIANT needs feature level 2, and this cluster is at %d: finish its upgrade", s.featureLevel)

@@ -16,6 +16,7 @@
 //	DATE                  4 bytes: days since 1970-01-01
 //	DATETIME(s)           8 bytes: microseconds since 1970-01-01 00:00:00,
 //	                      without zone, rounded to s digits of a second
+//	TIMESTAMPTZ(s)        the same, in UTC (instant.go)
 //	TIME(s)               8 bytes: microseconds, rounded to s digits of a second
 //	CHAR to JSON          the bytes, valid UTF-8
 //	ARRAY, MAP, STRUCT    the canonical text, which clients see too (nested.go)

@@ -54,7 +54,7 @@ func (t Type) nesting() int {
 }
 
 // Nest makes an ARRAY of one member, a MAP of two or a STRUCT of one or more. Names become
-// lower case. The error is a *TypeError.
+// lower case, and instants local times. The error is a *TypeError.
 func Nest(k Kind, members ...Member) (Type, error) {
 	t := Type{Kind: k}
 	name := t.Name()
@@ -71,7 +71,7 @@ func Nest(k Kind, members ...Member) (Type, error) {
 		case k == Struct && seen[field]:
 			return Type{}, typeError(name, "Duplicate field name '%s' in struct", field)
 		}
-		if seen[field], parts[i] = true, m.Type.String(); m.Type.Kind == Invalid {
+		if seen[field], parts[i] = true, m.Type.Local().String(); m.Type.Kind == Invalid {
 			parts[i] = nullType
 		}
 		if k == Struct {
@@ -183,7 +183,11 @@ func (s *typeScan) scalar(name string) (Type, error) {
 			return Type{}, s.expected("')'")
 		}
 	}
-	return ParseType(name, params...)
+	t, err := ParseType(name, params...)
+	if t.IsInstant() {
+		return Type{}, &TypeError{Name: t.Name(), Unsupported: true, Msg: "TIMESTAMPTZ is not supported within an ARRAY, a MAP or a STRUCT: use DATETIME"}
+	}
+	return t, err
 }
 
 // members reads what follows '<'.

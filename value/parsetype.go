@@ -24,7 +24,7 @@ var typeNames = map[string]Kind{
 	"tinyint": TinyInt, "smallint": SmallInt, "int": Int, "integer": Int, "bigint": BigInt, "largeint": LargeInt,
 	"float": Float, "double": Double,
 	"decimal": Decimal, "decimalv3": Decimal, "numeric": Decimal,
-	"date": Date, "datev2": Date, "datetime": DateTime, "datetimev2": DateTime,
+	"date": Date, "datev2": Date, "datetime": DateTime, "datetimev2": DateTime, "timestamptz": DateTime,
 	"char": Char, "varchar": VarChar, "string": String, "text": String,
 	"json": JSON, "jsonb": JSON, "variant": Variant, "time": Time, "timev2": Time,
 }
@@ -32,7 +32,7 @@ var typeNames = map[string]Kind{
 // unsupportedTypes are types of Doris that dorisgo refuses by name.
 var unsupportedTypes = map[string]bool{
 	"hll": true, "bitmap": true,
-	"quantile_state": true, "agg_state": true, "ipv4": true, "ipv6": true, "timestamptz": true,
+	"quantile_state": true, "agg_state": true, "ipv4": true, "ipv6": true,
 	"varbinary": true, "decimalv2": true, "datev1": true, "datetimev1": true,
 }
 
@@ -115,6 +115,9 @@ func parseTimeType(name string, k Kind, params []int) (Type, error) {
 	}
 	if s < 0 || s > MaxDateTimeScale {
 		return Type{}, typeError(name, "Scale of Datetime/Time must between 0 and %d. Scale was set to: %d", MaxDateTimeScale, s)
+	}
+	if name == "timestamptz" {
+		return Type{Kind: k, Precision: WithZone, Scale: uint8(s)}, nil
 	}
 	return Type{Kind: k, Scale: uint8(s)}, nil
 }

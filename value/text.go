@@ -8,7 +8,8 @@ import (
 
 // AppendText appends the text of one physical value that is not NULL (the
 // bytes of block.Column.Raw), as the MySQL text protocol shows it: booleans
-// as 0 or 1, decimals and datetimes with all digits of their scale.
+// as 0 or 1, decimals and datetimes with all digits of their scale. An instant is in UTC and
+// says so, and thus reads back the same in any zone.
 func AppendText(dst []byte, t Type, raw []byte) []byte {
 	switch t.Kind {
 	case Boolean, TinyInt:
@@ -30,6 +31,9 @@ func AppendText(dst []byte, t Type, raw []byte) []byte {
 	case Date:
 		return AppendDate(dst, int32(binary.LittleEndian.Uint32(raw)))
 	case DateTime:
+		if t.IsInstant() {
+			return append(AppendDateTime(dst, int64(binary.LittleEndian.Uint64(raw)), t.Scale), "+00:00"...)
+		}
 		return AppendDateTime(dst, int64(binary.LittleEndian.Uint64(raw)), t.Scale)
 	case Time:
 		return AppendTime(dst, int64(binary.LittleEndian.Uint64(raw)), t.Scale)

@@ -45,7 +45,7 @@ const (
 // Type is a column type. The zero value is invalid. Types are comparable.
 type Type struct {
 	Kind Kind
-	// Precision is the number of digits of a Decimal, 1 to 38.
+	// Precision is the number of digits of a Decimal, 1 to 38. In a DateTime it is the mark of an instant.
 	Precision uint8
 	// Scale is the digits after the point of a Decimal, or the fraction
 	// digits (0 to 6) of a DateTime or a Time.
@@ -107,10 +107,14 @@ func (t Type) String() string {
 	case Date:
 		return "date"
 	case DateTime:
-		if t.Scale == 0 {
-			return "datetime"
+		name := "datetime"
+		if t.ShowsOffset() {
+			name = "timestamptz"
 		}
-		return fmt.Sprintf("datetime(%d)", t.Scale)
+		if t.Scale == 0 {
+			return name
+		}
+		return fmt.Sprintf("%s(%d)", name, t.Scale)
 	case Char:
 		return fmt.Sprintf("char(%d)", t.Length)
 	case VarChar:

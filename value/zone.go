@@ -50,7 +50,7 @@ func ParseZone(s string) (*time.Location, error) {
 	}
 	if loc, offset, ok := scanZone(b); loc != nil {
 		return loc, nil
-	} else if ok {
+	} else if ok && strings.Count(s, ":") < 2 {
 		return offsetZone(offset), nil
 	}
 	if len(b) > 0 && isSign(b[0]) {
@@ -79,20 +79,20 @@ func scanZone(b []byte) (loc *time.Location, offset int, ok bool) {
 	return nil, offset, ok && len(c.b) == 0
 }
 
-// offset reads a sign and H, HH, HMM, HHMM or H:M.
+// offset reads a sign and H, HH, HMM, HHMM, H:M or H:M:S.
 func (c *cursor) offset() (seconds int, ok bool) {
 	neg := c.skip('-')
 	if !neg && !c.skip('+') {
 		return 0, false
 	}
-	var h, m int
+	var h, m, s int
 	if n := digitRun(c.b); n == 3 || n == 4 {
 		h, m = c.take(n-2), c.take(2)
-	} else if !c.short(&h) || c.skip(':') && !c.short(&m) {
+	} else if !c.short(&h) || c.skip(':') && (!c.short(&m) || c.skip(':') && !c.short(&s)) {
 		return 0, false
 	}
-	seconds = h*3600 + m*60
-	ok = m < 60 && seconds <= maxOffset
+	seconds = h*3600 + m*60 + s
+	ok = m < 60 && s < 60 && seconds <= maxOffset
 	if neg {
 		seconds = -seconds
 	}

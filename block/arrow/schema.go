@@ -81,6 +81,8 @@ func typeOf(t value.Type) arrow.DataType {
 	switch {
 	case t.Kind == value.Decimal:
 		return &arrow.Decimal128Type{Precision: int32(min(t.Precision, value.MaxDecimalPrecision)), Scale: int32(t.Scale)}
+	case t.ShowsOffset():
+		return &arrow.TimestampType{Unit: typeOf(t.Local()).(*arrow.TimestampType).Unit, TimeZone: "UTC"}
 	case t.Kind == value.DateTime && t.Scale == 0:
 		return &arrow.TimestampType{Unit: arrow.Second}
 	case t.Kind == value.DateTime && t.Scale <= 3:

@@ -5441,9 +5441,10 @@ type FileScan struct {
 	// As the client wrote them, secrets included.
 	Properties map[string]string `protobuf:"bytes,2,rep,name=properties,proto3" json:"properties,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// names are all columns. If none is wanted, the result is the columns without rows.
-	Names    []string      `protobuf:"bytes,3,rep,name=names,proto3" json:"names,omitempty"`
-	Wanted   []*ColumnDesc `protobuf:"bytes,4,rep,name=wanted,proto3" json:"wanted,omitempty"`
-	TimeZone string        `protobuf:"bytes,5,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	Names  []string      `protobuf:"bytes,3,rep,name=names,proto3" json:"names,omitempty"`
+	Wanted []*ColumnDesc `protobuf:"bytes,4,rep,name=wanted,proto3" json:"wanted,omitempty"`
+	// A request for the columns has it from feature level 4 on, and may then get instants.
+	TimeZone string `protobuf:"bytes,5,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
 	// limit is how many rows are enough; 0 for all.
 	Limit         int64 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -5532,7 +5533,9 @@ type Outfile struct {
 	// The names of the result's columns.
 	Columns []string `protobuf:"bytes,4,rep,name=columns,proto3" json:"columns,omitempty"`
 	// The locations of the backup repositories in directories, which take no export.
-	Repositories  []string `protobuf:"bytes,5,rep,name=repositories,proto3" json:"repositories,omitempty"`
+	Repositories []string `protobuf:"bytes,5,rep,name=repositories,proto3" json:"repositories,omitempty"`
+	// The session's time zone, if a column has instants.
+	TimeZone      string `protobuf:"bytes,6,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5600,6 +5603,13 @@ func (x *Outfile) GetRepositories() []string {
 		return x.Repositories
 	}
 	return nil
+}
+
+func (x *Outfile) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
+	}
+	return ""
 }
 
 type QueryChunk struct {
@@ -7447,7 +7457,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x05limit\x18\x06 \x01(\x03R\x05limit\x1a=\n" +
 	"\x0fPropertiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf7\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x94\x02\n" +
 	"\aOutfile\x12\x10\n" +
 	"\x03uri\x18\x01 \x01(\tR\x03uri\x12\x16\n" +
 	"\x06format\x18\x02 \x01(\tR\x06format\x12E\n" +
@@ -7455,7 +7465,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"properties\x18\x03 \x03(\v2%.dorisgo.bepb.Outfile.PropertiesEntryR\n" +
 	"properties\x12\x18\n" +
 	"\acolumns\x18\x04 \x03(\tR\acolumns\x12\"\n" +
-	"\frepositories\x18\x05 \x03(\tR\frepositories\x1a=\n" +
+	"\frepositories\x18\x05 \x03(\tR\frepositories\x12\x1b\n" +
+	"\ttime_zone\x18\x06 \x01(\tR\btimeZone\x1a=\n" +
 	"\x0fPropertiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xb0\x01\n" +

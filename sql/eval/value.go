@@ -23,6 +23,8 @@ type Value struct {
 	f     float64
 	ticks int64
 	s     string
+	// instant is that of a result of Now, and otherwise 0.
+	instant int64
 }
 
 var (
@@ -45,7 +47,16 @@ func Double(f float64) Value { return Value{Type: doubleType, f: f} }
 func Now(t time.Time, scale uint8) Value {
 	_, offset := t.Zone()
 	micros, unit := t.Nanosecond()/1e3, int(math.Pow10(value.MaxDateTimeScale-int(scale)))
-	return Value{Type: value.Type{Kind: value.DateTime, Scale: scale}, ticks: (t.Unix()+int64(offset))*1e6 + int64(micros-micros%unit)}
+	instant := t.Unix()*1e6 + int64(micros-micros%unit)
+	return Value{Type: value.Type{Kind: value.DateTime, Scale: scale}, ticks: instant + int64(offset)*1e6, instant: instant}
+}
+
+// For is the value on its way to a column of a type. A result of Now stays an instant if the column holds those.
+func (v Value) For(t value.Type) Value {
+	if t.IsInstant() && v.instant != 0 {
+		v.Type.Precision, v.ticks = t.Precision, v.instant
+	}
+	return v
 }
 
 // Today is the DATE of t in its zone.
@@ -141,6 +152,8 @@ func (v Value) AppendText(dst []byte) []byte {
 		return value.AppendFloat(dst, v.f, k)
 	case k == value.Date:
 		return value.AppendDate(dst, int32(v.ticks))
+	case v.Type.IsInstant():
+		return new(value.Clock).Append(dst, v.ticks, v.Type.Scale)
 	case k == value.DateTime:
 		return value.AppendDateTime(dst, v.ticks, v.Type.Scale)
 	case k == value.Time:

@@ -81,6 +81,8 @@ type Literal struct {
 	String, Hex bool
 	// Clock says that the string is the current time of day.
 	Clock bool
+	// Instant is a DATETIME as a text with a zone, if its zone is known.
+	Instant string
 }
 
 // Traits say what an expression contains, outside of its subqueries.

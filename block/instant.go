@@ -1,0 +1,71 @@
+package block
+
+import (
+	"encoding/binary"
+	"slices"
+	"time"
+
+	"dorisgo/value"
+)
+
+func (c *Column) appendInstant(b []byte, o *ConvertOptions) error {
+	v, err := (&value.Clock{Zone: o.Loc}).Parse(b, c.typ.Scale)
+	if err == nil {
+		c.AppendInt64(v)
+	}
+	return err
+}
+
+func (c *Column) instants(dst []byte, cs *Cells, at []Cell, n int, o *ConvertOptions) int {
+	clock := value.Clock{Zone: o.Loc}
+	for i := range n {
+		text := cs.Field(at[i*cs.Stride])
+		if text == nil || MayBeginWithDay(text) {
+			return i
+		}
+		v, err := clock.Parse(text, c.typ.Scale)
+		if err != nil {
+			return i
+		}
+		binary.LittleEndian.PutUint64(dst[i*8:], uint64(v))
+	}
+	return n
+}
+
+// InZone is the block as a client in a zone sees it: a DATETIME WITH LOCAL TIME ZONE becomes a DATETIME,
+// and a TIMESTAMPTZ a text, unless the client's format has instants. The other columns share b's memory.
+func (b *Block) InZone(zone *time.Location, hasInstants bool) *Block {
+	out := b
+	for i := range b.cols {
+		c := &b.cols[i]
+		if !c.typ.IsInstant() || hasInstants && c.typ.ShowsOffset() {
+			continue
+		}
+		if out == b {
+			out = &Block{cols: slices.Clone(b.cols), rows: b.rows}
+		}
+		out.cols[i] = c.inZone(zone)
+	}
+	return out
+}
+
+func (c *Column) inZone(zone *time.Location) (out Column) {
+	typ, clock := c.typ.Local(), value.Clock{Zone: zone}
+	if c.typ.ShowsOffset() {
+		typ = value.Type{Kind: value.String}
+	}
+	out.init(typ)
+	var text []byte
+	for row := range c.rows {
+		switch {
+		case c.IsNull(row):
+			out.AppendNull()
+		case typ.IsVar():
+			text = clock.Append(text[:0], c.Int64(row), c.typ.Scale)
+			out.AppendBytes(text)
+		default:
+			out.AppendInt64(clock.Local(c.Int64(row)))
+		}
+	}
+	return out
+}
