@@ -73,8 +73,8 @@ func (t *Translator) whole(x Value) Value {
 	return t.Number(x)
 }
 
-// bits is x as a BIGINT, without its fraction.
-func (t *Translator) bits(x Value) *expr.Node {
+// Bits is x as a BIGINT, without its fraction.
+func (t *Translator) Bits(x Value) *expr.Node {
 	n := t.whole(x)
 	if c := n.Class(); c == DecimalClass || c == FloatClass {
 		n.Node = expr.SQL("trunc($1)", n.Node)
@@ -99,9 +99,9 @@ func (t *Translator) calculation(l Value, op syntax.Op, r Value) (Value, error) 
 	}
 	switch op {
 	case syntax.BitAnd, syntax.BitOr:
-		return Typed(BigType, "($1 $2 $3)", t.bits(l), string(op), t.bits(r)), nil
+		return Typed(BigType, "($1 $2 $3)", t.Bits(l), string(op), t.Bits(r)), nil
 	case syntax.BitXor:
-		return Typed(BigType, "xor($1, $2)", t.bits(l), t.bits(r)), nil
+		return Typed(BigType, "xor($1, $2)", t.Bits(l), t.Bits(r)), nil
 	case syntax.Mod:
 		return t.remainder(l, r), nil
 	case syntax.Add, syntax.Sub, syntax.Mul:
@@ -192,11 +192,11 @@ func (t *Translator) divideWhole(l, r Value) Value {
 	if typ.Kind == value.LargeInt {
 		return Typed(typ, "(CAST($1 AS HUGEINT) // $2)", l.Node, notZero(r).Node)
 	}
-	divisor := Value{Node: t.bits(r)}
+	divisor := Value{Node: t.Bits(r)}
 	if r.Class() == IntegerClass {
 		divisor.Literal = r.Literal
 	}
-	return Typed(BigType, "($1 // $2)", t.bits(l), notZero(divisor).Node)
+	return Typed(BigType, "($1 // $2)", t.Bits(l), notZero(divisor).Node)
 }
 
 // NarrowDigits are those of the engine's DECIMALs of up to 64 bits.

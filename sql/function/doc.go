@@ -1,4 +1,4 @@
-// Package function has the rules of Doris' functions, operators and conversions. A rule takes typed
+// Package function has the rules of Doris' scalar functions, operators and conversions. A rule takes typed
 // arguments (Value), and returns the type of the result and how DuckDB computes it. It knows no names,
 // scopes or queries. The tables of functions are in funcs_*.go; function.go has the forms of an entry.
 //

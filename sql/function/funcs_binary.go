@@ -13,7 +13,7 @@ import (
 var binaryFuncs = map[string]entry{
 	"hex": takes(1, 1, func(t *Translator, a []Value) (Value, error) {
 		if c := a[0].Class(); c == IntegerClass || c == BooleanClass {
-			return Typed(StringType, "hex($1)", t.bits(a[0])), nil
+			return Typed(StringType, "hex($1)", t.Bits(a[0])), nil
 		}
 		return Value{Node: hexDigits(t, a[0]), Type: StringType}, nil
 	}),

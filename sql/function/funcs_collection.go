@@ -78,14 +78,14 @@ func asArray(_ *Translator, c column, _ []Value) (Value, error) { return c.array
 func concatenated(parts []*expr.Node) *expr.Node { return expr.SQL("concat_ws(', ', $1)", parts) }
 
 func makeArray(_ *Translator, a []Value) (Value, error) {
-	typ := elementsType(a)
+	typ := ElementsType(a)
 	if len(a) == 0 {
-		return arrayOf(typ, expr.SQL("''"))
+		return ArrayOf(typ, expr.SQL("''"))
 	}
 	if err := sameShape(a, typ); err != nil {
 		return Value{}, err
 	}
-	return arrayOf(typ, concatenated(each(a, func(x Value) *expr.Node { return memberOf(x, typ) })))
+	return ArrayOf(typ, concatenated(each(a, func(x Value) *expr.Node { return MemberOf(x, typ) })))
 }
 
 // alternating splits the arguments of a function that takes pairs.
@@ -111,11 +111,11 @@ func makeMap(t *Translator, a []Value) (Value, error) {
 	}
 	entries := make([]*expr.Node, len(keys))
 	for i := range keys {
-		entries[i] = expr.SQL("$1 || ':' || $2", memberOf(keys[i], k), memberOf(vals[i], v))
+		entries[i] = expr.SQL("$1 || ':' || $2", MemberOf(keys[i], k), MemberOf(vals[i], v))
 	}
 	// Once more as a whole, since keys may repeat.
 	whole := Typed(StringType, "('{' || $1 || '}')", concatenated(entries))
-	return Value{Node: TokenOf(whole, typ), Type: typ}, cmp.Or(err, sameShape(vals, elementsType(vals)))
+	return Value{Node: TokenOf(whole, typ), Type: typ}, cmp.Or(err, sameShape(vals, ElementsType(vals)))
 }
 
 func namedStruct(t *Translator, a []Value) (Value, error) {
@@ -133,7 +133,7 @@ func (t *Translator) makeStruct(vals []Value, name func(int) string) (Value, err
 	members, entries := make([]value.Member, len(vals)), make([]*expr.Node, len(vals))
 	for i, x := range vals {
 		members[i] = value.Member{Name: name(i), Type: t.memberType(vals[i : i+1])}
-		entries[i] = expr.SQL("$1 || $2", expr.Quote(string(value.AppendQuoted(nil, []byte(name(i))))+":"), memberOf(x, members[i].Type))
+		entries[i] = expr.SQL("$1 || $2", expr.Quote(string(value.AppendQuoted(nil, []byte(name(i))))+":"), MemberOf(x, members[i].Type))
 	}
 	typ, err := nest(value.Struct, members...)
 	return Typed(typ, "('{' || $1 || '}')", concatenated(entries)), err
@@ -220,7 +220,7 @@ func arrayJoin(t *Translator, c column, a []Value) (Value, error) {
 		texts = expr.SQL("(CASE WHEN $1 IS NOT NULL THEN list_transform(list_zip($1, list_resize([]::VARCHAR[], len($1), $2)), "+
 			"lambda __e: COALESCE(nested_plain(__e[1]), __e[2])) END)", c.tokens, AsText(a[1]))
 	}
-	return strict(joinTexts(texts, a[0]), a[1:]...), nil
+	return strict(JoinTexts(texts, a[0]), a[1:]...), nil
 }
 
 // arraySlice takes elements from a position on, which counts from the end if it is negative.
@@ -258,7 +258,7 @@ func push(front bool) rule {
 func arrayExtreme(duck string) func(*Translator, column, []Value) (Value, error) {
 	return func(_ *Translator, c column, _ []Value) (Value, error) {
 		m := c.member()
-		return m.With(chosen(m.Type, []Value{m}, func(key *expr.Node) *expr.Node { return expr.SQL("$1($2)", duck, c.each(key)) })), RequireScalars("sorting", m)
+		return m.With(Chosen(m.Type, []Value{m}, func(key *expr.Node) *expr.Node { return expr.SQL("$1($2)", duck, c.each(key)) })), RequireScalars("sorting", m)
 	}
 }
 
@@ -283,7 +283,12 @@ func arrayAvg(t *Translator, c column, _ []Value) (Value, error) {
 	}
 	sum, err := arraySum(t, c, nil)
 	count := Typed(BigType, "list_count($1)", c.each(n.Node))
-	return exactCall("decimal_divide", sum, count, DecimalType(value.MaxDecimalPrecision, max(int(n.Type.Scale), eval.DivisionDigits))), err
+	return ExactMean(sum, count), err
+}
+
+// ExactMean is the average of DECIMALs.
+func ExactMean(sum, count Value) Value {
+	return exactCall("decimal_divide", sum, count, DecimalType(value.MaxDecimalPrecision, max(int(sum.Type.Scale), eval.DivisionDigits)))
 }
 
 func arrayEnumerate(_ *Translator, c column, _ []Value) (Value, error) {
@@ -369,22 +374,6 @@ func arrayConcat(_ *Translator, a []Value) (Value, error) {
 	return column{chained(lists), typ.Members()[0].Type}.array()
 }
 
-// collect is an aggregate function that makes an ARRAY of the tokens of its argument. A second
-// one says how many at most.
-func collect(token func(Value, value.Type) *expr.Node, distinct bool) entry {
-	return takes(1, 2, func(t *Translator, a []Value) (Value, error) {
-		typ := elementsType(a[:1])
-		all, err := arrayOf(typ, expr.SQL("COALESCE($1, '')", t.aggOf("string_agg", distinct, token(a[0], typ), expr.Quote(", "))))
-		if err != nil || len(a) == 1 {
-			return all, err
-		}
-		if a[1].Literal == nil || a[1].Class() != IntegerClass || a[1].Literal.Text[0] == '-' {
-			return Value{}, doriserr.New(doriserr.Analysis, "the limit of collected values must be a constant integer, and not negative")
-		}
-		return t.Call("array_slice", []Value{all, integerLiteral("1"), a[1]})
-	})
-}
-
 // jsonArrayTypes are the types that the functions for JSON arrays give their elements.
 var jsonArrayTypes = map[string]value.Type{
 	"explode_json_array_int": BigType, "explode_json_array_double": doubleType, "explode_json_array_string": StringType, "explode_json_array_json": jsonType,
@@ -408,9 +397,9 @@ func (t *Translator) exploded(name string, args []Value) (cols []column, err err
 		switch typ := jsonArrayTypes[name]; typ {
 		case jsonType:
 		case StringType:
-			c = column{c.each(memberOf(Typed(StringType, "nested_plain(__e)"), typ)), typ}
+			c = column{c.each(MemberOf(Typed(StringType, "nested_plain(__e)"), typ)), typ}
 		default: // in capitals, the string "true" is no number
-			c = column{c.each(memberOf(Typed(StringType, `if(starts_with(__e, '"'), upper(nested_plain(__e)), nested_plain(__e))`), typ)), typ}
+			c = column{c.each(MemberOf(Typed(StringType, `if(starts_with(__e, '"'), upper(nested_plain(__e)), nested_plain(__e))`), typ)), typ}
 		}
 		return []column{c}, nil
 	case name != "explode" || len(args) != 1:

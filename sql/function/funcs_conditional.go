@@ -48,7 +48,7 @@ func extreme(name string) rule {
 			}
 		}
 		typ := Unify(a)
-		found := chosen(typ.Type, a, func(keys *expr.Node) *expr.Node { return expr.SQL("$1($2)", name, keys) })
+		found := Chosen(typ.Type, a, func(keys *expr.Node) *expr.Node { return expr.SQL("$1($2)", name, keys) })
 		return typ.With(expr.SQL("(CASE WHEN $1 THEN NULL ELSE $2 END)", joinEach(a, "$1 IS NULL", " OR "), found)), nil
 	}
 }
@@ -73,4 +73,14 @@ func (t *Translator) Case(conds []*expr.Node, vals []Value) Value {
 		}
 	}
 	return typ.With(expr.SQL("(CASE $1 END)", expr.Join(branches, " ")))
+}
+
+// groupingFuncs say which of their arguments a row of several grouping sets sums up.
+var groupingFuncs = map[string]entry{
+	"grouping":    takes(1, 1, grouping).with(NamesKeys),
+	"grouping_id": takes(1, many, grouping).with(NamesKeys),
+}
+
+func grouping(_ *Translator, a []Value) (Value, error) {
+	return Typed(BigType, "grouping($1)", NodesOf(a)), nil
 }

@@ -132,8 +132,8 @@ func jsonExtract(t *Translator, a []Value) (Value, error) {
 	return strict(Typed(jsonType, "CAST('[' || list_aggr([$1], 'string_agg', ',') || ']' AS VARCHAR)", found), a[1:]...), nil
 }
 
-// jsonMember is SQL for x as a part of a document, where a text is a string.
-func jsonMember(x Value) *expr.Node {
+// JSONMember is SQL for x as a part of a document, where a text is a string.
+func JSONMember(x Value) *expr.Node {
 	sql := AsJSON(x).Node
 	if x.Class() == TextClass && !x.Type.IsJSON() {
 		sql = expr.SQL("CAST(to_json($1) AS VARCHAR)", x.Node)
@@ -158,7 +158,7 @@ func jsonEdit(verb string) rule {
 		for i, path := range paths {
 			member := expr.SQL("''")
 			if vals != nil {
-				member = jsonMember(vals[i])
+				member = JSONMember(vals[i])
 			}
 			doc = expr.SQL("json_edit($1, $2, $3, $4)", doc, expr.Quote(verb), AsText(path), member)
 		}
@@ -166,20 +166,8 @@ func jsonEdit(verb string) rule {
 	}
 }
 
-// jsonAggregate is json_arrayagg of a value, or json_objectagg of a key and a value. Of equal
-// keys any one stays.
-func jsonAggregate(t *Translator, a []Value) (Value, error) {
-	if len(a) == 1 {
-		return Typed(jsonType, "('[' || $1 || ']')", t.agg("string_agg", jsonMember(a[0]), expr.Quote(","))), nil
-	}
-	key := expr.SQL("CAST(to_json($1) AS VARCHAR)", AsText(a[0]))
-	pairs := t.accumulator(expr.Node{}, expr.SQL("list([$1, $2] ORDER BY $1) FILTER (WHERE $1 IS NOT NULL)", key, jsonMember(a[1])))
-	const once = "list_filter($1, lambda __e, __i: __i = 1 OR ($1)[__i - 1][1] <> __e[1])"
-	return Typed(jsonType, "CAST('{' || list_aggr(list_transform("+once+", lambda __e: __e[1] || ':' || __e[2]), 'string_agg', ',') || '}' AS VARCHAR)", pairs), nil
-}
-
 func jsonArray(_ *Translator, a []Value) (Value, error) {
-	return jsonOf("[", each(a, jsonMember), "]")
+	return jsonOf("[", each(a, JSONMember), "]")
 }
 
 func jsonObject(t *Translator, a []Value) (Value, error) {
@@ -192,7 +180,7 @@ func jsonObject(t *Translator, a []Value) (Value, error) {
 		if a[i].Literal == nil && !t.OneRow {
 			key = expr.SQL("COALESCE($1, $2)", key, t.Failure(expr.Quote("a key of json_object is NULL")))
 		}
-		pairs = append(pairs, expr.SQL("CAST(to_json($1) AS VARCHAR) || ':' || $2", key, jsonMember(a[i+1])))
+		pairs = append(pairs, expr.SQL("CAST(to_json($1) AS VARCHAR) || ':' || $2", key, JSONMember(a[i+1])))
 	}
 	return jsonOf("{", pairs, "}")
 }

@@ -103,7 +103,7 @@ func arraySplit(starts expr.Template) func([]column, *expr.Node) (Value, error) 
 		if piece == VariantArray { // the pieces become VARIANTs
 			return variantElements(Typed(StringType, "('[' || $1 || ']')", joined)).arrayOnce()
 		}
-		return arrayOf(piece, joined)
+		return ArrayOf(piece, joined)
 	}
 }
 

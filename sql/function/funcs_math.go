@@ -103,7 +103,7 @@ func random(t *Translator, a []Value) (Value, error) {
 	}
 	if len(a) == 2 {
 		return Typed(BigType, "CAST(CASE WHEN $1 <= $2 THEN least($1 + CAST(floor($3 * (CAST($2 AS HUGEINT) - $1 + 1)) AS HUGEINT), $2) END AS BIGINT)",
-			t.bits(a[0]), t.bits(a[1]), t.draw(expr.SQL("random()"))), nil
+			t.Bits(a[0]), t.Bits(a[1]), t.draw(expr.SQL("random()"))), nil
 	}
 	if a[0].Null {
 		a[0] = integerLiteral("0")
@@ -114,14 +114,14 @@ func random(t *Translator, a []Value) (Value, error) {
 	if t.OneRow { // each batch of rows would start the sequence anew
 		return Value{}, Unsupported("rand with a seed in an expression of a load")
 	}
-	return Typed(doubleType, "seeded_random($1)", t.bits(a[0])), nil
+	return Typed(doubleType, "seeded_random($1)", t.Bits(a[0])), nil
 }
 
 // bitTest says whether all the bits at some positions are set. One beyond the type is not.
 func bitTest(t *Translator, a []Value) (Value, error) {
 	n := t.Number(a[0])
 	if n.Class() != IntegerClass {
-		n = Value{Node: t.bits(n), Type: BigType}
+		n = Value{Node: t.Bits(n), Type: BigType}
 	}
 	set := make([]*expr.Node, len(a)-1)
 	for i, at := range a[1:] {

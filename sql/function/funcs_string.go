@@ -182,7 +182,7 @@ const maxFormatDigits = "1024"
 // formatted writes a number with commas and a number of digits.
 func formatted(t *Translator, a []Value) (Value, error) {
 	if len(a) > 2 {
-		return Value{}, wrongArity("format", len(a))
+		return Value{}, WrongArity("format", len(a))
 	}
 	digits := Typed(IntType, "CAST(trunc(least(greatest($1, 0), "+maxFormatDigits+")) AS INTEGER)", aDouble(t, a[1]))
 	scale, constant := digitsArg(t.Number(a[1]))
@@ -257,11 +257,11 @@ func concatWith(t *Translator, a []Value) (Value, error) {
 			lists[i] = c.each(expr.SQL("nested_plain(__e)"))
 		}
 	}
-	return joinTexts(expr.SQL("flatten([$1])", lists), a[0]), nil
+	return JoinTexts(expr.SQL("flatten([$1])", lists), a[0]), nil
 }
 
-// joinTexts joins those of a list of texts that are not NULL.
-func joinTexts(list *expr.Node, separator Value) Value {
+// JoinTexts joins those of a list of texts that are not NULL.
+func JoinTexts(list *expr.Node, separator Value) Value {
 	if separator.Literal != nil {
 		return Value{Node: joinList(expr.SQL("list_filter($1, lambda __e: __e IS NOT NULL)", list), AsText(separator)), Type: StringType}
 	}
@@ -320,7 +320,7 @@ func substring(t *Translator, a []Value) (Value, error) {
 
 // right takes a negative length for a position from the left, as Doris does.
 func right(t *Translator, a []Value) (Value, error) {
-	if constantCount(a[1], 0) {
+	if ConstantCount(a[1], 0) {
 		return Typed(StringType, "right($1, $2)", AsText(a[0]), t.length(a[1])), nil
 	}
 	return formula(StringType, "CASE WHEN $2 < 0 THEN substring($1, -$2) ELSE right($1, $2) END", aText, aCount).build(t, a)

@@ -38,16 +38,13 @@ type Traits uint16
 
 // The traits of functions.
 const (
-	Aggregates   Traits = 1 << iota
-	NeedsWindow         // it is only called with OVER
-	framed              // it looks at the window's frame, not at the whole partition
-	NamesKeys           // its arguments are keys of GROUP BY
-	Branches            // it skips the arguments that it does not need, and their errors
-	TestsNull           // it has an answer for NULL
-	Parses              // it gives NULL for an argument that it cannot read
-	ParsesNumber        // it reads all arguments as numbers
-	ExtractsJSON        // it takes the value at a path out of a document
-	EditsText           // it never fails on the text that is its first argument
+	NamesKeys    Traits = 1 << iota // its arguments are keys of GROUP BY
+	Branches                        // it skips the arguments that it does not need, and their errors
+	TestsNull                       // it has an answer for NULL
+	Parses                          // it gives NULL for an argument that it cannot read
+	ParsesNumber                    // it reads all arguments as numbers
+	ExtractsJSON                    // it takes the value at a path out of a document
+	EditsText                       // it never fails on the text that is its first argument
 )
 
 func (f entry) with(t Traits) entry {
@@ -58,15 +55,13 @@ func (f entry) with(t Traits) entry {
 // Is reports whether a function has any of some traits.
 func Is(name string, t Traits) bool { return functions[name].traits&t != 0 }
 
-// functions are all that a statement may call, by lower-case name.
+// functions are the scalar functions, by lower-case name.
 var functions = map[string]entry{}
 
 func init() {
 	register(0, conditionals, stringFuncs, jsonFuncs, sessionFuncs, binaryFuncs, hashFuncs, urlFuncs, searchFuncs, nestedFuncs, withoutLambdas(), groupingFuncs)
 	register(Parses, dateFuncs, timeFuncs, unitFuncs(), periodFuncs())
 	register(Parses|ParsesNumber, mathFuncs, roundFuncs)
-	register(Aggregates, aggregateFuncs)
-	register(NeedsWindow, windowFuncs)
 }
 
 func register(common Traits, tables ...map[string]entry) {
@@ -77,7 +72,7 @@ func register(common Traits, tables ...map[string]entry) {
 	}
 }
 
-// Names are those of all functions, sorted.
+// Names are those of all scalar functions, sorted.
 func Names() []string { return slices.Sorted(maps.Keys(functions)) }
 
 // Call translates a call of a function.
@@ -87,12 +82,13 @@ func (t *Translator) Call(name string, args []Value) (Value, error) {
 	case !ok:
 		return Value{}, Unsupported("function %s", name)
 	case len(args) < f.min || len(args) > f.max:
-		return Value{}, wrongArity(name, len(args))
+		return Value{}, WrongArity(name, len(args))
 	}
 	return f.build(t, args)
 }
 
-func wrongArity(name string, args int) error {
+// WrongArity refuses a call for its number of arguments.
+func WrongArity(name string, args int) error {
 	return doriserr.New(doriserr.Analysis, "Can not found function '%s' which has %d arity", name, args)
 }
 
@@ -101,8 +97,9 @@ type parameter func(*Translator, Value) *expr.Node
 
 var (
 	aCount  = (*Translator).count
+	aDouble = (*Translator).Double
 	aLong   = (*Translator).long
-	theBits = (*Translator).bits
+	theBits = (*Translator).Bits
 	aLength = (*Translator).length
 )
 
@@ -167,7 +164,8 @@ func aTemporal(t *Translator, x Value) *expr.Node { return t.temporal(x).Node }
 
 func aText(_ *Translator, x Value) *expr.Node { return AsText(x) }
 
-func aDouble(t *Translator, x Value) *expr.Node {
+// Double is x as a DOUBLE.
+func (t *Translator) Double(x Value) *expr.Node {
 	n := t.Number(x)
 	if n.Type == doubleType {
 		return n.Node

@@ -152,7 +152,7 @@ func (t *Translator) sortWith(l Lambda, o *operands) (Value, error) {
 
 // arrayOnce is array for tokens that are costly.
 func (c column) arrayOnce() (Value, error) {
-	return arrayOf(c.typ, joinOnce(c.tokens, expr.SQL("', '")))
+	return ArrayOf(c.typ, joinOnce(c.tokens, expr.SQL("', '")))
 }
 
 func joinOnce(list, separator *expr.Node) *expr.Node {
@@ -205,8 +205,8 @@ func withoutLambdas() map[string]entry {
 
 // elementwise is the ARRAY of a mapping's values.
 func elementwise(m mapping) (Value, error) {
-	typ := elementsType([]Value{m.value})
-	return column{m.each(memberOf(m.value, typ)), typ}.arrayOnce()
+	typ := ElementsType([]Value{m.value})
+	return column{m.each(MemberOf(m.value, typ)), typ}.arrayOnce()
 }
 
 // Lambda is the first argument of a higher-order function.
@@ -244,7 +244,7 @@ func (t *Translator) CallWithLambda(name string, l Lambda, args []Value) (Value,
 	defer t.ignoreConversions()()
 	f := higherOrderFuncs[name]
 	if len(args) == 0 || (f.ofMap || name == "array_sort") && len(args) > 1 {
-		return Value{}, wrongArity(name, len(args)+1)
+		return Value{}, WrongArity(name, len(args)+1)
 	}
 	o, err := t.operandsOf(args, f.parts())
 	if err != nil {

@@ -174,3 +174,12 @@ func truth(b bool) Value {
 func dateConstant(typ value.Type, text string) Value {
 	return Value{Node: constantNode(typ, &expr.Literal{Text: text}, expr.SQL("$1 $2", typ, expr.Quote(text))), Type: typ}
 }
+
+// ConstantCount reports whether e is a literal integer of at least least.
+func ConstantCount(e Value, least int64) bool {
+	if e.Literal == nil || e.Class() != IntegerClass {
+		return false
+	}
+	n, err := strconv.ParseInt(e.Literal.Text, 10, 64)
+	return err == nil && n >= least
+}

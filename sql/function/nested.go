@@ -25,15 +25,15 @@ func nest(k value.Kind, members ...value.Member) (value.Type, error) {
 	return typ, nil
 }
 
-// arrayOf is the ARRAY whose text has the joined tokens between its brackets.
-func arrayOf(element value.Type, joined *expr.Node) (Value, error) {
+// ArrayOf is the ARRAY whose text has the joined tokens between its brackets.
+func ArrayOf(element value.Type, joined *expr.Node) (Value, error) {
 	typ, err := nest(value.Array, value.Member{Type: element})
 	// Without the cast a constant NULL would lose its type.
 	return Typed(typ, "CAST('[' || $1 || ']' AS VARCHAR)", joined), err
 }
 
-// elementsType is the common type of values that become elements: Invalid if all are NULL.
-func elementsType(vals []Value) value.Type {
+// ElementsType is the common type of values that become elements: Invalid if all are NULL.
+func ElementsType(vals []Value) value.Type {
 	typ := CommonType(vals)
 	switch {
 	case slices.ContainsFunc(vals, func(v Value) bool { return v.Type.IsJSON() || v.Type == VariantArray }):
@@ -44,9 +44,9 @@ func elementsType(vals []Value) value.Type {
 	return typ
 }
 
-// memberType is elementsType for a MAP or a STRUCT, which hold no VARIANTs.
+// memberType is ElementsType for a MAP or a STRUCT, which hold no VARIANTs.
 func (t *Translator) memberType(vals []Value) value.Type {
-	typ := elementsType(vals)
+	typ := ElementsType(vals)
 	if typ != VariantType {
 		return typ
 	}
@@ -122,8 +122,8 @@ func tokenIn(x Value, typ value.Type, zone *expr.Node) *expr.Node {
 // TokenOf is tokenIn for a type that is x's own or a wider one, where no zone matters.
 func TokenOf(x Value, typ value.Type) *expr.Node { return tokenIn(x, typ, expr.SQL("'0'")) }
 
-// memberOf is TokenOf with null for NULL.
-func memberOf(x Value, typ value.Type) *expr.Node {
+// MemberOf is TokenOf with null for NULL.
+func MemberOf(x Value, typ value.Type) *expr.Node {
 	return expr.SQL("COALESCE($1, 'null')", TokenOf(x, typ))
 }
 
@@ -202,7 +202,18 @@ func (c column) each(body *expr.Node) *expr.Node {
 func (c column) values() *expr.Node { return c.each(c.member().Node) }
 
 // array is the ARRAY of the members.
-func (c column) array() (Value, error) { return arrayOf(c.typ, joinList(c.tokens, expr.SQL("', '"))) }
+func (c column) array() (Value, error) { return ArrayOf(c.typ, joinList(c.tokens, expr.SQL("', '"))) }
+
+// Elements turns an ARRAY into a list of the engine. The result's Type is that of the elements.
+func Elements(array Value) (Value, error) {
+	c, err := elements.of(array)
+	return Value{Node: c.values(), Type: c.member().Type}, err
+}
+
+// FromElements is the inverse of Elements.
+func FromElements(list Value) (Value, error) {
+	return column{column{tokens: list.Node}.each(MemberOf(Typed(list.Type, "__e"), list.Type)), list.Type}.arrayOnce()
+}
 
 // joinList joins texts by a constant separator.
 func joinList(list, separator *expr.Node) *expr.Node {

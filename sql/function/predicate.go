@@ -40,7 +40,7 @@ func (t *Translator) Unary(op syntax.Op, x Value) Value {
 	case syntax.Minus:
 		return t.minus(x)
 	case syntax.BitNot:
-		return Typed(BigType, "(~$1)", t.bits(x))
+		return Typed(BigType, "(~$1)", t.Bits(x))
 	case syntax.Not:
 		return t.Not(x)
 	case syntax.IsNull, syntax.IsNotNull:

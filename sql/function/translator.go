@@ -47,8 +47,6 @@ type Translator struct {
 
 	// draws are the volatile calls of a load's expression.
 	draws []*expr.Node
-	// aggregation belongs to the aggregate function whose rule runs.
-	aggregation Aggregation
 	// lambdas counts those around the current expression.
 	lambdas int
 }

@@ -145,8 +145,8 @@ func SortKey(x Value) *expr.Node {
 	return x.Node
 }
 
-// chosen is the one of some values of a type that choose picks from the list of their sort keys.
-func chosen(typ value.Type, vals []Value, choose func(keys *expr.Node) *expr.Node) *expr.Node {
+// Chosen is the one of some values of a type that choose picks from the list of their sort keys.
+func Chosen(typ value.Type, vals []Value, choose func(keys *expr.Node) *expr.Node) *expr.Node {
 	if !typ.IsJSON() {
 		return choose(expr.Join(NodesOf(vals), ", "))
 	}

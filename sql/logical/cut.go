@@ -5,8 +5,8 @@ import (
 	"strconv"
 
 	"dorisgo/meta"
+	"dorisgo/sql/aggregate"
 	"dorisgo/sql/expr"
-	"dorisgo/sql/function"
 	"dorisgo/value"
 )
 
@@ -217,5 +217,5 @@ func (t *Tree) Cut(distribute func(*Block) []int) *Fragment {
 
 // deterministic reports whether a query gives the same rows in whichever order it reads them.
 func (q *Query) deterministic() bool {
-	return q.Limit == nil && q.Windows == nil && !slices.ContainsFunc(q.calls, function.DependsOnOrder)
+	return q.Limit == nil && q.Windows == nil && !slices.ContainsFunc(q.calls, aggregate.DependsOnOrder)
 }

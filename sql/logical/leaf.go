@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strconv"
 
+	"dorisgo/sql/aggregate"
 	"dorisgo/sql/expr"
-	"dorisgo/sql/function"
 	"dorisgo/value"
 )
 
@@ -80,7 +80,7 @@ func (l *leaf) whole() *expr.Node {
 			rest.Order[i].Key = l.add(o.Key)
 		}
 	}
-	l.list[0] = expr.Concat(function.DistinctWord(q.Distinct), l.list[0])
+	l.list[0] = expr.Concat(aggregate.DistinctWord(q.Distinct), l.list[0])
 	if first.Limit == nil {
 		first.Order, l.bulky = nil, !q.Grouped && !q.Distinct
 	}
@@ -110,7 +110,7 @@ func (l *leaf) partial() (*expr.Node, bool) {
 	for _, a := range q.calls {
 		final := finals[a.ID()]
 		if final == nil && !slices.ContainsFunc(a.Body().Operands(), untyped) {
-			final = function.InTwoPhases(a, l.add)
+			final = aggregate.InTwoPhases(a, l.add)
 		}
 		if final == nil {
 			return nil, false

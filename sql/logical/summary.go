@@ -7,6 +7,7 @@ import (
 
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
+	"dorisgo/sql/aggregate"
 	"dorisgo/sql/expr"
 	"dorisgo/sql/function"
 	"dorisgo/sql/ranges"
@@ -163,7 +164,7 @@ func (q *Query) countByWeight() {
 	weight, sums := q.weight(), map[expr.ID]*expr.Node{}
 	for _, a := range q.calls {
 		if a.Name == "count" && !a.Distinct {
-			sums[a.ID()] = function.WeightedCount(a, weight)
+			sums[a.ID()] = aggregate.WeightedCount(a, weight)
 		}
 	}
 	for i := range q.Items {

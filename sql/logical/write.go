@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
+	"dorisgo/sql/aggregate"
 	"dorisgo/sql/expr"
-	"dorisgo/sql/function"
 	"dorisgo/sql/printer"
 )
 
@@ -144,7 +144,7 @@ func (w *writer) resolve(n *expr.Node) *expr.Node {
 }
 
 func (q *Query) selectOf(values []*expr.Node, clauses, tail *expr.Node) *expr.Node {
-	return expr.SQL("SELECT $1$2$3$4", function.DistinctWord(q.Distinct), q.labeled(values), clauses, tail)
+	return expr.SQL("SELECT $1$2$3$4", aggregate.DistinctWord(q.Distinct), q.labeled(values), clauses, tail)
 }
 
 // labeled gives values the names of the query's columns, in place.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"dorisgo/doriserr"
+	"dorisgo/sql/aggregate"
 	"dorisgo/sql/expr"
 	"dorisgo/sql/function"
 	"dorisgo/sql/syntax"
@@ -25,7 +26,7 @@ func (b *binder) call(e *syntax.Call, sc *scope) function.Value {
 	switch {
 	case takesLambda(e):
 		return b.lambdaCall(e, e.Args[0].(*syntax.Lambda), sc)
-	case function.Is(e.Name, function.Aggregates):
+	case aggregate.Is(e.Name):
 		return b.aggregateCall(e, nil, sc)
 	case e.Name == "values", e.Name == "default":
 		panic(unsupported("%s", nodeName(e)))
@@ -35,7 +36,7 @@ func (b *binder) call(e *syntax.Call, sc *scope) function.Value {
 	e = callee(e)
 	args := translate(e.Args, sc)
 	switch {
-	case function.Is(e.Name, function.NeedsWindow):
+	case aggregate.NeedsWindow(e.Name):
 		panic(refusal(doriserr.Analysis, "window function %s needs an OVER clause", e.Name))
 	case e.Unit != "":
 		return must(b.rules.CallWithUnit(e.Name, e.Unit, args))
@@ -49,11 +50,11 @@ func (s *scope) grouping() bool {
 	return s != nil && (s.Query != nil && s.Grouped || s.parent.grouping())
 }
 
-func (b *binder) aggregateCall(e *syntax.Call, over *function.Window, sc *scope) function.Value {
+func (b *binder) aggregateCall(e *syntax.Call, over *aggregate.Window, sc *scope) function.Value {
 	defer func(here bool) { sc.windowsHere, sc.inAggregate = here, sc.inAggregate-1 }(sc.windowsHere)
 	sc.windowsHere, sc.inAggregate = false, sc.inAggregate+1
 	args := b.exprs(e.Args, sc)
-	call := function.Aggregation{Name: e.Name, Distinct: e.Distinct, Over: over}
+	call := aggregate.Call{Name: e.Name, Distinct: e.Distinct, Over: over}
 	switch {
 	case e.Name != "group_concat":
 	case e.Separator != nil:
@@ -67,7 +68,7 @@ func (b *binder) aggregateCall(e *syntax.Call, over *function.Window, sc *scope)
 		call.Separator = must(function.StringLiteral(","))
 	}
 	call.Order = b.sortKeys(e.OrderBy, sc)
-	return must(b.rules.Aggregate(call, args))
+	return must(call.Translate(b.rules, args))
 }
 
 // sortKeys translates the ORDER BY of a call or a window.

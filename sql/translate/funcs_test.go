@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"dorisgo/sql/aggregate"
 	"dorisgo/sql/function"
 )
 
@@ -31,7 +32,7 @@ func TestThePageListsEveryFunction(t *testing.T) {
 	for _, m := range regexp.MustCompile("`([a-z0-9_]+)`").FindAllStringSubmatch(lists, -1) {
 		listed[m[1]] = true
 	}
-	known := slices.Concat(function.Names(), slices.Sorted(maps.Keys(grammarFuncs)))
+	known := slices.Concat(function.Names(), aggregate.Names(), slices.Sorted(maps.Keys(grammarFuncs)))
 	for _, name := range known {
 		if !listed[name] {
 			t.Errorf("docs/functions.md does not list %s", name)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dorisgo/doriserr"
+	"dorisgo/sql/aggregate"
 	"dorisgo/sql/expr"
 	"dorisgo/sql/function"
 	"dorisgo/sql/logical"
@@ -20,7 +21,7 @@ func walkOutput(s *syntax.Select, visit func(syntax.Node) bool) {
 // aggregating reports whether a node calls an aggregate function, and not as a window function.
 func aggregating(n syntax.Node) bool {
 	f, ok := n.(*syntax.Call)
-	return ok && f.Over == nil && function.Is(f.Name, function.Aggregates)
+	return ok && f.Over == nil && aggregate.Is(f.Name)
 }
 
 // aggregates reports whether a SELECT aggregates without GROUP BY.
@@ -242,7 +243,7 @@ func (b *binder) anyValuesOf(star *syntax.Star, q *logical.Query, first int) {
 			continue
 		}
 		it := q.Items[i]
-		e := must(b.rules.Aggregate(function.Aggregation{Name: "any_value"}, []function.Value{it.Value}))
+		e := must(aggregate.Call{Name: "any_value"}.Translate(b.rules, []function.Value{it.Value}))
 		e = e.Meaning(expr.Node{Kind: expr.Aggregate, Name: "any_value", Args: []*expr.Node{it.Node}})
 		q.Items[i] = logical.Item{Value: e, Name: it.Name, Named: true, Generated: it.Generated}
 	}

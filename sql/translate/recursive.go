@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/sql/aggregate"
 	"dorisgo/sql/expr"
 	"dorisgo/sql/function"
 	"dorisgo/sql/logical"
@@ -274,5 +275,5 @@ func (b *binder) iterate(r *recursion, first, next *expr.Node, distinct bool) *e
 	}
 	depth := expr.SQL("CASE WHEN depth < $1 THEN depth + 1 ELSE $2 END", most, b.rules.Failure(expr.Quote(aborted)))
 	return expr.SQL("WITH RECURSIVE $1 ($2, depth)$3 AS (SELECT $4$5 UNION ALL SELECT $4$2, $6 FROM ($7) AS n$8) SELECT $2 FROM $1",
-		r.sql, cols, key, function.DistinctWord(distinct), first, depth, next, unknown)
+		r.sql, cols, key, aggregate.DistinctWord(distinct), first, depth, next, unknown)
 }

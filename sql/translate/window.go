@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dorisgo/doriserr"
+	"dorisgo/sql/aggregate"
 	"dorisgo/sql/expr"
 	"dorisgo/sql/function"
 	"dorisgo/sql/syntax"
@@ -22,15 +23,15 @@ func (b *binder) window(f *syntax.Call, sc *scope) function.Value {
 	spec := sc.window(f.Over)
 	keys := b.windowKeys(spec, sc)
 	frame := frameOf(spec)
-	over := function.Window{Keys: keys, Frame: frame}
-	if function.Is(name, function.Aggregates) {
+	over := aggregate.Window{Keys: keys, Frame: frame}
+	if aggregate.Is(name) {
 		return b.aggregateCall(f, &over, sc)
 	}
-	if !function.Is(name, function.NeedsWindow) {
+	if !aggregate.NeedsWindow(name) {
 		panic(refusal(doriserr.Analysis, "%s is not a window function", callName(f)))
 	}
 	args := b.exprs(f.Args, sc)
-	return must(b.rules.CallOver(name, args, over))
+	return must(aggregate.Call{Name: name, Over: &over}.Translate(b.rules, args))
 }
 
 // windowKeys are PARTITION BY and ORDER BY. A literal means no column and orders nothing.

@@ -1,0 +1,240 @@
+package aggregate
+
+import (
+	"cmp"
+	"strconv"
+
+	"dorisgo/doriserr"
+	"dorisgo/sql/expr"
+	"dorisgo/sql/function"
+	"dorisgo/value"
+)
+
+var aggregateFuncs = map[string]entry{
+	"count":        takes(0, many, func(t *translator, a []operand) (operand, error) { return t.countOf(a, t.call.Distinct), nil }),
+	"sum":          ofScalar(func(t *translator, a []operand) (operand, error) { return t.sum(a[0], t.call.Distinct), nil }),
+	"avg":          ofScalar(func(t *translator, a []operand) (operand, error) { return t.avg(a[0], t.call.Distinct), nil }),
+	"group_concat": takes(1, many, groupConcat),
+	"min":          ofScalar(extremeOf("min")), "max": ofScalar(extremeOf("max")),
+	"min_by": takes(2, 2, extremeBy("arg_min")), "max_by": takes(2, 2, extremeBy("arg_max")),
+	"ndv": takes(1, 1, countDistinct), "approx_count_distinct": takes(1, 1, countDistinct),
+	"any_value": takes(1, 1, func(t *translator, a []operand) (operand, error) {
+		return a[0].With(t.agg("any_value", a[0].Node)), nil
+	}),
+
+	"percentile":        takes(2, 2, percentile("quantile_cont")),
+	"percentile_approx": takes(2, 3, percentile("approx_quantile")), // the third argument says how exact the answer is to be
+	"percentile_array":  takes(2, 2, percentileArray),
+	"median": takes(1, 1, func(t *translator, a []operand) (operand, error) {
+		return operand{Node: t.agg("median", t.Double(a[0])), Type: doubleType}, nil
+	}),
+	"std": dispersion("stddev_pop"), "stddev": dispersion("stddev_pop"), "stddev_pop": dispersion("stddev_pop"), "stddev_samp": dispersion("stddev_samp"),
+	"variance": dispersion("var_pop"), "var_pop": dispersion("var_pop"), "variance_pop": dispersion("var_pop"),
+	"var_samp": dispersion("var_samp"), "variance_samp": dispersion("var_samp"),
+
+	"bit_and": ofScalar(bitwise("bit_and")), "group_bit_and": takes(1, 1, bitwise("bit_and")),
+	"bit_or": ofScalar(bitwise("bit_or")), "group_bit_or": takes(1, 1, bitwise("bit_or")),
+	"bit_xor": ofScalar(bitwise("bit_xor")), "group_bit_xor": takes(1, 1, bitwise("bit_xor")),
+
+	"collect_list":   collect(function.TokenOf, false),
+	"collect_set":    collect(function.TokenOf, true),
+	"array_agg":      collect(function.MemberOf, false),
+	"json_arrayagg":  takes(1, 1, jsonAggregate),
+	"json_objectagg": takes(2, 2, jsonAggregate),
+}
+
+// ofScalar is a function of one value that is not nested.
+func ofScalar(build rule) entry {
+	return takes(1, 1, func(t *translator, a []operand) (operand, error) {
+		x, err := build(t, a)
+		return x, cmp.Or(function.RequireScalars(t.call.Name, a[0]), err)
+	})
+}
+
+// countDistinct is exact: DuckDB's sketch is a tenth off on average, and cannot travel between backends.
+func countDistinct(t *translator, a []operand) (operand, error) { return t.countOf(a, true), nil }
+
+// extremeOf is the least or the greatest of its values.
+func extremeOf(duck string) rule {
+	return func(t *translator, a []operand) (operand, error) {
+		return a[0].With(function.Chosen(a[0].Type, a, func(key *expr.Node) *expr.Node { return t.agg(duck, key) })), nil
+	}
+}
+
+// percentile interpolates between the two nearest values.
+func percentile(duck string) rule {
+	return func(t *translator, a []operand) (operand, error) {
+		if a[1].Literal == nil {
+			least, most := t.agg("min", t.Double(a[1])), t.agg("max", t.Double(a[1]))
+			return function.Typed(doubleType, "(CASE WHEN $1 < $2 THEN $3 ELSE $4 END)",
+				least, most, t.Failure(expr.Quote("the second parameter of percentile must be the same in all rows")), t.atLevel(a[0], least)), nil
+		}
+		level, err := strconv.ParseFloat(function.LiteralText(a[1]), 64)
+		if err != nil || level < 0 || level > 1 {
+			return operand{}, doriserr.New(doriserr.Analysis, "the second parameter of percentile must be between 0 and 1")
+		}
+		return operand{Node: t.agg(duck, t.Double(a[0]), expr.Raw(strconv.FormatFloat(level, 'f', -1, 64))), Type: doubleType}, nil
+	}
+}
+
+// atLevel is percentile for a level that is computed, which DuckDB's does not take.
+func (t *translator) atLevel(x operand, level *expr.Node) *expr.Node {
+	v := t.Double(x)
+	sorted, at := expr.SQL("list_sort($1, 'ASC', 'NULLS LAST')", t.agg("list", v)), expr.SQL("(($1 - 1) * $2)", t.agg("count", v), level)
+	return expr.SQL("(CASE WHEN $3 < 0 OR $3 > 1 THEN error('the second parameter of percentile must be between 0 and 1') ELSE "+
+		"$1[CAST(floor($2) AS BIGINT) + 1] + ($1[CAST(ceil($2) AS BIGINT) + 1] - $1[CAST(floor($2) AS BIGINT) + 1]) * ($2 - floor($2)) END)", sorted, at, level)
+}
+
+// percentileArray has a percentile for each level in an ARRAY.
+func percentileArray(t *translator, a []operand) (operand, error) {
+	levels, err := function.Elements(a[1].With(t.agg("any_value", a[1].Node)))
+	if err != nil {
+		return operand{}, err
+	}
+	at := t.atLevel(a[0], t.Double(function.Typed(levels.Type, "__e")))
+	return function.FromElements(function.Typed(doubleType, "(CASE WHEN $1 = 0 THEN [] ELSE list_transform($2, lambda __e: $3) END)", t.agg("count", t.Double(a[0])), levels.Node, at))
+}
+
+// dispersion is a variance or a standard deviation.
+func dispersion(duck string) entry {
+	return ofScalar(func(t *translator, a []operand) (operand, error) {
+		return operand{Node: t.agg(duck, t.Number(a[0]).Node), Type: doubleType}, nil
+	})
+}
+
+// extremeBy is the first argument in the row with the greatest or least second one.
+// Rows in which either is NULL do not count.
+func extremeBy(duck string) rule {
+	return func(t *translator, a []operand) (operand, error) {
+		return a[0].With(t.agg(duck, a[0].Node, function.SortKey(a[1]))), function.RequireScalars("sorting", a[1])
+	}
+}
+
+func bitwise(duck string) rule {
+	return func(t *translator, a []operand) (operand, error) {
+		if a[0].Type.Kind == value.LargeInt {
+			return operand{Node: t.agg(duck, a[0].Node), Type: largeType}, nil
+		}
+		return operand{Node: t.agg(duck, t.Bits(a[0])), Type: function.BigType}, nil
+	}
+}
+
+// countOf counts the rows where no argument is NULL.
+func (t *translator) countOf(args []operand, distinct bool) operand {
+	counted := expr.Raw("*")
+	if len(args) == 1 {
+		counted = args[0].Node
+	} else if len(args) > 1 {
+		counted = expr.SQL("CASE WHEN $1 THEN row($2) END", noneNull(function.NodesOf(args)), function.NodesOf(args))
+	}
+	return operand{Node: t.aggOf("count", distinct, counted), Type: function.BigType}
+}
+
+// sum of small integers is a BIGINT, which no number of rows overflows; of
+// BIGINT and LARGEINT it is a LARGEINT.
+func (t *translator) sum(a operand, distinct bool) operand {
+	if a.Null {
+		return operand{Node: t.agg("sum", expr.SQL("CAST(NULL AS DOUBLE)")), Type: doubleType}
+	}
+	n := t.Number(a)
+	s := t.aggOf("sum", distinct, n.Node)
+	switch n.Class() {
+	case function.IntegerClass:
+		if n.Type.Kind < value.BigInt {
+			return function.Typed(function.BigType, "CAST($1 AS BIGINT)", s)
+		}
+		return operand{Node: s, Type: largeType}
+	case function.DecimalClass:
+		return operand{Node: s, Type: function.DecimalType(value.MaxDecimalPrecision, int(n.Type.Scale))}
+	case function.FloatClass:
+		return operand{Node: s, Type: doubleType}
+	}
+	return operand{Node: s}
+}
+
+// avg of decimals is a decimal.
+func (t *translator) avg(a operand, distinct bool) operand {
+	if a.Null {
+		return operand{Node: t.agg("avg", expr.SQL("CAST(NULL AS DOUBLE)")), Type: doubleType}
+	}
+	n := t.Number(a)
+	if n.Class() == function.DecimalClass {
+		return function.ExactMean(t.sum(n, distinct), t.countOf([]operand{n}, distinct))
+	}
+	return operand{Node: t.aggOf("avg", distinct, n.Node), Type: doubleType}
+}
+
+func groupConcat(t *translator, args []operand) (operand, error) {
+	g, separator := t.call, t.call.Separator
+	if separator.Literal == nil { // all rows of a group get the same one
+		separator = operand{Node: t.agg("min", function.AsText(separator)), Type: function.StringType}
+	}
+	joined, err := t.Call("concat", args)
+	order := expr.Optional(" ORDER BY $1", expr.OrderList(g.Order))
+	switch {
+	case err != nil:
+		return operand{}, err
+	case g.Distinct && order != nil:
+		return t.distinctConcat(joined.Node, separator, g.Order)
+	case separator.Literal == nil:
+		all := expr.SQL("list($1$2$3) FILTER (WHERE $2 IS NOT NULL)", DistinctWord(g.Distinct), joined.Node, order)
+		return function.JoinTexts(t.accumulator(expr.Node{Distinct: g.Distinct}, all), separator), nil
+	case order == nil:
+		return operand{Node: t.aggOf("string_agg", g.Distinct, joined.Node, function.AsText(separator)), Type: function.StringType}, nil
+	}
+	return operand{Node: t.accumulator(expr.Node{}, expr.SQL("string_agg($1, $2$3)", joined.Node, function.AsText(separator), order)), Type: function.StringType}, nil
+}
+
+// distinctConcat sorts texts of which equal ones count once. DuckDB sorts these by
+// nothing but the argument, so that the keys are a part of it: equal texts come to
+// stand next to each other, and the first of them is then sorted by its keys. NULL
+// is the greatest value inside of a row, which the tests for it change.
+func (t *translator) distinctConcat(text *expr.Node, separator operand, order []expr.Order) (operand, error) {
+	parts, way := make([]*expr.Node, len(order)), "ASC"
+	if order[0].Desc {
+		way = "DESC"
+	}
+	for i, o := range order {
+		if o.Desc != order[0].Desc {
+			return operand{}, function.Unsupported("group_concat with DISTINCT and an ORDER BY in both directions")
+		}
+		parts[i] = expr.SQL("$1 IS NOT NULL, $1", o.Key)
+		if o.NullsFirst == o.Desc {
+			parts[i] = expr.SQL("$1 IS NULL, $1", o.Key)
+		}
+	}
+	pair := expr.SQL("{'text': $1, 'keys': row($2)}", text, parts)
+	all := t.accumulator(expr.Node{Distinct: true}, expr.SQL("list(DISTINCT $1 ORDER BY $1) FILTER (WHERE $2 IS NOT NULL)", pair, text))
+	// In HAVING, DuckDB would take x.text for a column.
+	once := expr.SQL("list_filter($1, lambda x, i: i = 1 OR ($1)[i - 1].text <> x['text'])", all)
+	sorted := expr.SQL("list_sort(list_transform($1, lambda x: {'keys': x['keys'], 'text': x['text']}), '$2')", once, way)
+	return function.JoinTexts(expr.SQL("list_transform($1, lambda x: x['text'])", sorted), separator), nil
+}
+
+// collect is an aggregate function that makes an ARRAY of the tokens of its argument. A second
+// one says how many at most.
+func collect(token func(operand, value.Type) *expr.Node, distinct bool) entry {
+	return takes(1, 2, func(t *translator, a []operand) (operand, error) {
+		typ := function.ElementsType(a[:1])
+		all, err := function.ArrayOf(typ, expr.SQL("COALESCE($1, '')", t.aggOf("string_agg", distinct, token(a[0], typ), expr.Quote(", "))))
+		if err != nil || len(a) == 1 {
+			return all, err
+		}
+		if a[1].Literal == nil || a[1].Class() != function.IntegerClass || a[1].Literal.Text[0] == '-' {
+			return operand{}, doriserr.New(doriserr.Analysis, "the limit of collected values must be a constant integer, and not negative")
+		}
+		return t.Call("array_slice", []operand{all, function.Typed(function.IntType, "1"), a[1]})
+	})
+}
+
+// jsonAggregate is json_arrayagg of a value, or json_objectagg of a key and a value. Of equal
+// keys any one stays.
+func jsonAggregate(t *translator, a []operand) (operand, error) {
+	if len(a) == 1 {
+		return function.Typed(jsonType, "('[' || $1 || ']')", t.agg("string_agg", function.JSONMember(a[0]), expr.Quote(","))), nil
+	}
+	key := expr.SQL("CAST(to_json($1) AS VARCHAR)", function.AsText(a[0]))
+	pairs := t.accumulator(expr.Node{}, expr.SQL("list([$1, $2] ORDER BY $1) FILTER (WHERE $1 IS NOT NULL)", key, function.JSONMember(a[1])))
+	const once = "list_filter($1, lambda __e, __i: __i = 1 OR ($1)[__i - 1][1] <> __e[1])"
+	return function.Typed(jsonType, "CAST('{' || list_aggr(list_transform("+once+", lambda __e: __e[1] || ':' || __e[2]), 'string_agg', ',') || '}' AS VARCHAR)", pairs), nil
+}

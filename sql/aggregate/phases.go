@@ -1,0 +1,76 @@
+package aggregate
+
+import (
+	"strings"
+
+	"dorisgo/sql/expr"
+	"dorisgo/sql/function"
+)
+
+// squares is the sum of squared deviations, from each part's count ($1), mean ($2) and
+// variance ($3): Chan's formula. The covariances give the sum of count × (mean − total
+// mean)² in one pass, where a sum of squares would cancel its digits away.
+const squares = "(sum($1 * $3) + CASE WHEN count($2) < 2 THEN 0 ELSE " +
+	"greatest(0, count($2) * (covar_pop($1 * $2, $2) - sum($1 * $2) / sum($1) * covar_pop($1, $2))) END)"
+
+var varianceParts = []string{"count", "avg", "var_pop"}
+
+// combined are the functions that can be computed from parts of the rows: the leaves call
+// parts, whose results are $1, $2 and so on in whole.
+var combined = map[string]struct {
+	parts []string
+	whole expr.Template
+}{
+	"count":       {[]string{"count"}, "CAST(COALESCE(sum($1), 0) AS BIGINT)"},
+	"sum":         {[]string{"sum"}, "sum($1)"},
+	"avg":         {[]string{"sum", "count"}, "(sum($1) / sum($2))"},
+	"min":         {[]string{"min"}, "min($1)"},
+	"max":         {[]string{"max"}, "max($1)"},
+	"any_value":   {[]string{"any_value"}, "any_value($1)"},
+	"bit_and":     {[]string{"bit_and"}, "bit_and($1)"},
+	"bit_or":      {[]string{"bit_or"}, "bit_or($1)"},
+	"bit_xor":     {[]string{"bit_xor"}, "bit_xor($1)"},
+	"string_agg":  {[]string{"string_agg"}, "string_agg($1)"},
+	"var_pop":     {varianceParts, "(" + squares + " / sum($1))"},
+	"var_samp":    {varianceParts, "(" + squares + " / nullif(sum($1) - 1, 0))"},
+	"stddev_pop":  {varianceParts, "sqrt(" + squares + " / sum($1))"},
+	"stddev_samp": {varianceParts, "sqrt(" + squares + " / nullif(sum($1) - 1, 0))"},
+}
+
+// InTwoPhases splits an expr.Accumulator. It passes the calls of the first phase to send, which names their
+// results, and returns the second phase; nil if there is no way.
+func InTwoPhases(a *expr.Node, send func(*expr.Node) *expr.Node) *expr.Node {
+	if extreme, by := strings.CutPrefix(a.Name, "arg_"); by && a.Args[0].IsOperand() && a.Args[1].IsOperand() {
+		key := expr.SQL("$1($3) FILTER (WHERE $2 IS NOT NULL)", extreme, a.Args[0], a.Args[1])
+		return expr.SQL("$1($2, $3)", a.Name, send(a.Body()), send(key))
+	}
+	phases, ok := combined[a.Name]
+	if !ok || a.Args[0].Equal(function.Null.Node) {
+		return nil
+	}
+	results := make([]*expr.Node, len(phases.parts))
+	for i, name := range phases.parts {
+		// Further arguments are constants that both phases need.
+		results[i] = expr.Join(append([]*expr.Node{send(aggCall(name, a.Distinct, a.Args))}, a.Args[1:]...), ", ")
+	}
+	return phases.whole.Fill(results)
+}
+
+// WeightedCount is an expr.Accumulator of count for rows that each stand for weight rows.
+func WeightedCount(a, weight *expr.Node) *expr.Node {
+	if !a.Args[0].Equal(expr.Raw("*")) {
+		weight = expr.New(expr.Node{Kind: expr.Part, Type: function.BigType}, expr.SQL("CASE WHEN $1 IS NOT NULL THEN $2 END", a.Args[0], weight))
+	}
+	return expr.SQL("CAST(COALESCE($1, 0) AS BIGINT)", new(translator).agg("sum", weight))
+}
+
+// DependsOnOrder reports whether the result of an expr.Accumulator may change with the order of its rows.
+func DependsOnOrder(a *expr.Node) bool {
+	switch a.Name {
+	case "count", "min", "max", "bit_and", "bit_or", "bit_xor":
+		return false
+	case "sum", "avg":
+		return !operand{Type: a.Args[0].Type}.Exact()
+	}
+	return true
+}
