@@ -68,6 +68,10 @@ type Table struct {
 	CreatedMs int64
 	// View is set if this is a view, which has columns but no keys, properties or partitions.
 	View *View
+	// Views are the table's materialized views, oldest first.
+	Views []*Table
+	// Base is the table of a materialized view. It is never set in a State: see MaterializedViews.
+	Base *Table `wire:"-"`
 	// MySQL says that the table was created in MySQL's spelling, and is shown in it.
 	MySQL   bool
 	Indexes []Index

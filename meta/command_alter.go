@@ -95,6 +95,9 @@ func (t *Table) Altered(def *Table) (*Table, error) {
 	if reflect.DeepEqual(t.Columns, next.Columns) {
 		return &next, nil
 	}
+	if err := t.checkViews(&next); err != nil {
+		return nil, err
+	}
 	next.SchemaVersion++
 	var err error
 	if next.Partitioning, err = t.partitioningOf(&next); err != nil {

@@ -264,7 +264,7 @@ func (c *CommitRestore) apply(s *State) (Result, error) {
 			s.book.AddPartitionAt(p.ID, holdersOf(p), c.Versions[p.ID])
 			s.book.ForgetDeletes(p.ID, c.Forgotten[p.ID])
 		}
-		s.putTable(&t)
+		s.putTable(s.withFreeViewNames(&t, c.Tables))
 		s.names[tableName{db.ID, t.Name}] = t.ID
 	}
 	for _, saved := range c.RoutineLoads {

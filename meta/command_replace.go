@@ -48,6 +48,8 @@ func (c *ReplaceTable) apply(s *State) (Result, error) {
 			return Result{}, doriserr.New(doriserr.UnknownTable, "Unknown table '%s'", name)
 		case t.View != nil:
 			return Result{}, NotTable(d.Name, name)
+		case len(t.Views) > 0:
+			return Result{}, doriserr.New(doriserr.Unsupported, "REPLACE WITH TABLE is not supported while table '%s' has the materialized view '%s': drop the view, or use INSERT OVERWRITE", name, t.Views[0].Name)
 		case t.IsRejected():
 			return Result{}, CheckNotRejected(name)
 		}

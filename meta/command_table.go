@@ -52,7 +52,7 @@ func (c *CreateTable) apply(s *State) (Result, error) {
 		return Result{}, err
 	}
 	t.ID, t.Epoch, t.ModIndex, t.CreatedMs = s.newID(), 1, s.index, c.WallMs
-	t.Columns, t.Rewrite, t.Rewritten = slices.Clone(t.Columns), nil, 0
+	t.Columns, t.Rewrite, t.Rewritten, t.Views = slices.Clone(t.Columns), nil, 0, nil
 	if t.NextColumnID == 0 {
 		for i := range t.Columns {
 			t.Columns[i].UniqueID = int32(i) + 1
@@ -266,7 +266,7 @@ func (c *RecoverTable) apply(s *State) (Result, error) {
 		return Result{}, err
 	}
 	delete(s.recycled, found.Table.ID)
-	s.putAs(found.Table, name)
+	s.putAs(s.withFreeViewNames(found.Table, []*Table{{Name: name}}), name)
 	return Result{ID: found.Table.ID}, nil
 }
 

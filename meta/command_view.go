@@ -22,6 +22,8 @@ type View struct {
 	Outputs []string
 	// Definer is the user who wrote the query, for SHOW only.
 	Definer string
+	// Materialized is nil for an ordinary view.
+	Materialized *Materialized
 }
 
 // ViewMode says whether PutView expects the view to exist.
@@ -37,12 +39,18 @@ const (
 
 // Relation is a table or view by name, nil if there is none.
 func (s *State) Relation(dbID int64, name string) *Table {
-	return cmp.Or(s.TableByName(dbID, name), s.views[tableName{dbID, name}])
+	if t := cmp.Or(s.TableByName(dbID, name), s.views[tableName{dbID, name}]); t != nil {
+		return t
+	}
+	return s.materializedView(dbID, name)
 }
 
 // Relations are the tables and views of a database (0: of all), by name then id.
 func (s *State) Relations(dbID int64) []*Table {
 	out := s.Tables(dbID)
+	for _, t := range out {
+		out = append(out, t.MaterializedViews()...)
+	}
 	for _, v := range s.views {
 		if dbID == 0 || v.DBID == dbID {
 			out = append(out, v)
@@ -69,6 +77,9 @@ type PutView struct {
 	View   *Table
 	Mode   ViewMode
 	WallMs int64
+	// TableID and SchemaVersion are those of the table that a materialized view was made for.
+	TableID       int64
+	SchemaVersion int32
 }
 
 func (c *PutView) apply(s *State) (Result, error) {
@@ -83,6 +94,8 @@ func (c *PutView) apply(s *State) (Result, error) {
 	switch old := s.Relation(d.ID, v.Name); {
 	case old == nil && c.Mode == AlterView:
 		return Result{}, doriserr.New(doriserr.UnknownTable, "Unknown table '%s'", v.Name)
+	case old == nil && v.View.Materialized != nil:
+		return c.materialize(s, d.ID)
 	case old == nil:
 		v.ID, v.CreatedMs = s.newID(), c.WallMs
 	case c.Mode == CreateViewIfNotExists:
@@ -91,6 +104,8 @@ func (c *PutView) apply(s *State) (Result, error) {
 		return Result{ID: old.ID}, doriserr.New(doriserr.TableExists, "Table '%s' already exists", v.Name)
 	case old.View == nil:
 		return Result{}, NotView(d.Name, v.Name)
+	case old.Base != nil || v.View.Materialized != nil:
+		return Result{}, doriserr.New(doriserr.WrongObject, "materialized view '%s' cannot be altered or replaced: drop it, and create it again", v.Name)
 	case s.featureLevel >= 4 && v.ModIndex != 0 && v.ModIndex != old.ModIndex:
 		return Result{}, doriserr.New(doriserr.Conflict, "View '%s' has changed in the meantime, try again", v.Name)
 	default:
@@ -100,7 +115,7 @@ func (c *PutView) apply(s *State) (Result, error) {
 		}
 	}
 	v.DBID, v.ModIndex = d.ID, s.index
-	v.Columns, v.View = slices.Clone(v.Columns), &View{v.View.Query, slices.Clone(v.View.Outputs), v.View.Definer}
+	v.Columns, v.View = slices.Clone(v.Columns), &View{Query: v.View.Query, Outputs: slices.Clone(v.View.Outputs), Definer: v.View.Definer}
 	s.views[tableName{d.ID, v.Name}] = &v
 	return Result{ID: v.ID}, nil
 }
@@ -125,6 +140,8 @@ func (c *DropView) apply(s *State) (Result, error) {
 		return Result{}, doriserr.New(doriserr.UnknownTable, "Unknown table '%s'", c.Name)
 	case v.View == nil:
 		return Result{}, NotView(d.Name, c.Name)
+	case v.Base != nil:
+		s.dropMaterialized(v)
 	}
 	delete(s.views, tableName{d.ID, c.Name})
 	return Result{ID: v.ID}, nil

@@ -50,6 +50,7 @@ import (
 //
 //   - a view that was made from the stored one replaces no later one;
 //   - a column may hold instants (value.Type.IsInstant);
+//   - materialized views;
 //   - direct writes claim tables and columns for the names that senders use;
 //   - neither retention nor the recycle bin removes a partition that a precommitted load has rows for;
 //   - dynamic_partition.end may be 0, and backends may take table leases;
@@ -134,6 +135,9 @@ func (s *State) MayPropose(c Command) error {
 		t = c.Table
 	case *PutView:
 		t = c.View
+		if c.TableID != 0 && s.featureLevel < MaterializedLevel {
+			return doriserr.New(doriserr.Unsupported, "a materialized view needs feature level %d, and this cluster is at %d: finish its upgrade", MaterializedLevel, s.featureLevel)
+		}
 	case *AlterTableProps:
 		t = &Table{Props: c.Props}
 	}

@@ -158,7 +158,7 @@ func recordLogs(t *testing.T) {
 		}
 		logs = append(logs, log)
 	}
-	logs = append(logs, walkClaims(t), walkSeriesKey(t))
+	logs = append(logs, walkClaims(t), walkSeriesKey(t), walkMaterializedViews(t))
 	logs = append(logs, walkRetention(t), walkViewRace(t))
 	for _, log := range append(logs, level3Logs(t)...) {
 		b := binary.AppendUvarint(nil, uint64(len(log)))

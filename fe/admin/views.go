@@ -50,7 +50,7 @@ func (s *Server) viewsNaming(name string) (views []*meta.PutView) {
 	name = strings.ReplaceAll(name, "`", "``")
 	s.Catalog.View(func(st *meta.State) {
 		for _, v := range st.Relations(0) {
-			if v.View != nil && strings.Contains(v.View.Query, name) {
+			if v.View != nil && v.Base == nil && strings.Contains(v.View.Query, name) {
 				views = append(views, &meta.PutView{DB: st.Database(v.DBID).Name, View: v, Mode: meta.AlterView})
 			}
 		}

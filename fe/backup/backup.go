@@ -64,7 +64,8 @@ func tablesToSave(st *meta.State, job *meta.BackupJob) ([]*meta.Table, error) {
 	if db == nil {
 		return nil, final{doriserr.New(doriserr.UnknownDatabase, "Unknown database '%s'", job.DB)}
 	}
-	return choose(job, st.Relations(db.ID))
+	// A materialized view is saved as a part of its table.
+	return choose(job, slices.DeleteFunc(st.Relations(db.ID), func(t *meta.Table) bool { return t.Base != nil }))
 }
 
 // identity tells a job from those of all clusters.

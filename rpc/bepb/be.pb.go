@@ -4572,7 +4572,8 @@ type QueryTable struct {
 	Domains  []*ColumnDomain `protobuf:"bytes,9,rep,name=domains,proto3" json:"domains,omitempty"`
 	Shortcut *Shortcut       `protobuf:"bytes,10,opt,name=shortcut,proto3" json:"shortcut,omitempty"`
 	// plain asks for a scan that reads all rows of the tablets in the simplest way.
-	Plain         bool `protobuf:"varint,11,opt,name=plain,proto3" json:"plain,omitempty"`
+	Plain         bool       `protobuf:"varint,11,opt,name=plain,proto3" json:"plain,omitempty"`
+	View          *ViewMatch `protobuf:"bytes,12,opt,name=view,proto3" json:"view,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4684,6 +4685,146 @@ func (x *QueryTable) GetPlain() bool {
 	return false
 }
 
+func (x *QueryTable) GetView() *ViewMatch {
+	if x != nil {
+		return x.View
+	}
+	return nil
+}
+
+// ViewMatch lets a scan read the summaries of a materialized view in place of their files.
+type ViewMatch struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The view's definition, as logical.Rollup.Key names it.
+	Key string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	// If it is set, summaries may stand only for the rows with these times.
+	Times *ColumnDomain `protobuf:"bytes,2,opt,name=times,proto3" json:"times,omitempty"`
+	// A scan that reads summaries adds these partial aggregates to its relation, and makes the edits.
+	Partials      []int32    `protobuf:"varint,3,rep,packed,name=partials,proto3" json:"partials,omitempty"`
+	Edits         []*SqlEdit `protobuf:"bytes,4,rep,name=edits,proto3" json:"edits,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ViewMatch) Reset() {
+	*x = ViewMatch{}
+	mi := &file_bepb_be_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ViewMatch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ViewMatch) ProtoMessage() {}
+
+func (x *ViewMatch) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ViewMatch.ProtoReflect.Descriptor instead.
+func (*ViewMatch) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *ViewMatch) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *ViewMatch) GetTimes() *ColumnDomain {
+	if x != nil {
+		return x.Times
+	}
+	return nil
+}
+
+func (x *ViewMatch) GetPartials() []int32 {
+	if x != nil {
+		return x.Partials
+	}
+	return nil
+}
+
+func (x *ViewMatch) GetEdits() []*SqlEdit {
+	if x != nil {
+		return x.Edits
+	}
+	return nil
+}
+
+// SqlEdit replaces the bytes of QueryRequest.sql from pos up to end.
+type SqlEdit struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Pos           int32                  `protobuf:"varint,1,opt,name=pos,proto3" json:"pos,omitempty"`
+	End           int32                  `protobuf:"varint,2,opt,name=end,proto3" json:"end,omitempty"`
+	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SqlEdit) Reset() {
+	*x = SqlEdit{}
+	mi := &file_bepb_be_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SqlEdit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SqlEdit) ProtoMessage() {}
+
+func (x *SqlEdit) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SqlEdit.ProtoReflect.Descriptor instead.
+func (*SqlEdit) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *SqlEdit) GetPos() int32 {
+	if x != nil {
+		return x.Pos
+	}
+	return 0
+}
+
+func (x *SqlEdit) GetEnd() int32 {
+	if x != nil {
+		return x.End
+	}
+	return 0
+}
+
+func (x *SqlEdit) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
 // ColumnDomain is a domain.Set. Here and in Shortcut, a column is an index in QueryTable.columns.
 type ColumnDomain struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -4697,7 +4838,7 @@ type ColumnDomain struct {
 
 func (x *ColumnDomain) Reset() {
 	*x = ColumnDomain{}
-	mi := &file_bepb_be_proto_msgTypes[61]
+	mi := &file_bepb_be_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4709,7 +4850,7 @@ func (x *ColumnDomain) String() string {
 func (*ColumnDomain) ProtoMessage() {}
 
 func (x *ColumnDomain) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[61]
+	mi := &file_bepb_be_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4722,7 +4863,7 @@ func (x *ColumnDomain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnDomain.ProtoReflect.Descriptor instead.
 func (*ColumnDomain) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{61}
+	return file_bepb_be_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ColumnDomain) GetColumn() int32 {
@@ -4764,7 +4905,7 @@ type Shortcut struct {
 
 func (x *Shortcut) Reset() {
 	*x = Shortcut{}
-	mi := &file_bepb_be_proto_msgTypes[62]
+	mi := &file_bepb_be_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4776,7 +4917,7 @@ func (x *Shortcut) String() string {
 func (*Shortcut) ProtoMessage() {}
 
 func (x *Shortcut) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[62]
+	mi := &file_bepb_be_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4789,7 +4930,7 @@ func (x *Shortcut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shortcut.ProtoReflect.Descriptor instead.
 func (*Shortcut) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{62}
+	return file_bepb_be_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Shortcut) GetFilter() string {
@@ -4848,7 +4989,7 @@ type FirstRows struct {
 
 func (x *FirstRows) Reset() {
 	*x = FirstRows{}
-	mi := &file_bepb_be_proto_msgTypes[63]
+	mi := &file_bepb_be_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4860,7 +5001,7 @@ func (x *FirstRows) String() string {
 func (*FirstRows) ProtoMessage() {}
 
 func (x *FirstRows) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[63]
+	mi := &file_bepb_be_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4873,7 +5014,7 @@ func (x *FirstRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FirstRows.ProtoReflect.Descriptor instead.
 func (*FirstRows) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{63}
+	return file_bepb_be_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *FirstRows) GetCount() int64 {
@@ -4949,7 +5090,7 @@ type Summary struct {
 
 func (x *Summary) Reset() {
 	*x = Summary{}
-	mi := &file_bepb_be_proto_msgTypes[64]
+	mi := &file_bepb_be_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4961,7 +5102,7 @@ func (x *Summary) String() string {
 func (*Summary) ProtoMessage() {}
 
 func (x *Summary) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[64]
+	mi := &file_bepb_be_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4974,7 +5115,7 @@ func (x *Summary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Summary.ProtoReflect.Descriptor instead.
 func (*Summary) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{64}
+	return file_bepb_be_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Summary) GetKeys() []int32 {
@@ -5025,7 +5166,7 @@ type Extreme struct {
 
 func (x *Extreme) Reset() {
 	*x = Extreme{}
-	mi := &file_bepb_be_proto_msgTypes[65]
+	mi := &file_bepb_be_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5037,7 +5178,7 @@ func (x *Extreme) String() string {
 func (*Extreme) ProtoMessage() {}
 
 func (x *Extreme) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[65]
+	mi := &file_bepb_be_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5050,7 +5191,7 @@ func (x *Extreme) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Extreme.ProtoReflect.Descriptor instead.
 func (*Extreme) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{65}
+	return file_bepb_be_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Extreme) GetResult() int32 {
@@ -5088,7 +5229,7 @@ type WordCondition struct {
 
 func (x *WordCondition) Reset() {
 	*x = WordCondition{}
-	mi := &file_bepb_be_proto_msgTypes[66]
+	mi := &file_bepb_be_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5100,7 +5241,7 @@ func (x *WordCondition) String() string {
 func (*WordCondition) ProtoMessage() {}
 
 func (x *WordCondition) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[66]
+	mi := &file_bepb_be_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5113,7 +5254,7 @@ func (x *WordCondition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WordCondition.ProtoReflect.Descriptor instead.
 func (*WordCondition) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{66}
+	return file_bepb_be_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *WordCondition) GetColumn() int32 {
@@ -5163,7 +5304,7 @@ type SharedQuery struct {
 
 func (x *SharedQuery) Reset() {
 	*x = SharedQuery{}
-	mi := &file_bepb_be_proto_msgTypes[67]
+	mi := &file_bepb_be_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5175,7 +5316,7 @@ func (x *SharedQuery) String() string {
 func (*SharedQuery) ProtoMessage() {}
 
 func (x *SharedQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[67]
+	mi := &file_bepb_be_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5188,7 +5329,7 @@ func (x *SharedQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedQuery.ProtoReflect.Descriptor instead.
 func (*SharedQuery) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{67}
+	return file_bepb_be_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *SharedQuery) GetName() string {
@@ -5215,7 +5356,7 @@ type QueryPart struct {
 
 func (x *QueryPart) Reset() {
 	*x = QueryPart{}
-	mi := &file_bepb_be_proto_msgTypes[68]
+	mi := &file_bepb_be_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5227,7 +5368,7 @@ func (x *QueryPart) String() string {
 func (*QueryPart) ProtoMessage() {}
 
 func (x *QueryPart) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[68]
+	mi := &file_bepb_be_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5240,7 +5381,7 @@ func (x *QueryPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryPart.ProtoReflect.Descriptor instead.
 func (*QueryPart) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{68}
+	return file_bepb_be_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *QueryPart) GetBackendId() int64 {
@@ -5294,7 +5435,7 @@ type QueryRequest struct {
 
 func (x *QueryRequest) Reset() {
 	*x = QueryRequest{}
-	mi := &file_bepb_be_proto_msgTypes[69]
+	mi := &file_bepb_be_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5306,7 +5447,7 @@ func (x *QueryRequest) String() string {
 func (*QueryRequest) ProtoMessage() {}
 
 func (x *QueryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[69]
+	mi := &file_bepb_be_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5319,7 +5460,7 @@ func (x *QueryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryRequest.ProtoReflect.Descriptor instead.
 func (*QueryRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{69}
+	return file_bepb_be_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *QueryRequest) GetQueryId() string {
@@ -5453,7 +5594,7 @@ type FileScan struct {
 
 func (x *FileScan) Reset() {
 	*x = FileScan{}
-	mi := &file_bepb_be_proto_msgTypes[70]
+	mi := &file_bepb_be_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5465,7 +5606,7 @@ func (x *FileScan) String() string {
 func (*FileScan) ProtoMessage() {}
 
 func (x *FileScan) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[70]
+	mi := &file_bepb_be_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5478,7 +5619,7 @@ func (x *FileScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileScan.ProtoReflect.Descriptor instead.
 func (*FileScan) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{70}
+	return file_bepb_be_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *FileScan) GetFunction() string {
@@ -5542,7 +5683,7 @@ type Outfile struct {
 
 func (x *Outfile) Reset() {
 	*x = Outfile{}
-	mi := &file_bepb_be_proto_msgTypes[71]
+	mi := &file_bepb_be_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5554,7 +5695,7 @@ func (x *Outfile) String() string {
 func (*Outfile) ProtoMessage() {}
 
 func (x *Outfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[71]
+	mi := &file_bepb_be_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5567,7 +5708,7 @@ func (x *Outfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outfile.ProtoReflect.Descriptor instead.
 func (*Outfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{71}
+	return file_bepb_be_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *Outfile) GetUri() string {
@@ -5627,7 +5768,7 @@ type QueryChunk struct {
 
 func (x *QueryChunk) Reset() {
 	*x = QueryChunk{}
-	mi := &file_bepb_be_proto_msgTypes[72]
+	mi := &file_bepb_be_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5639,7 +5780,7 @@ func (x *QueryChunk) String() string {
 func (*QueryChunk) ProtoMessage() {}
 
 func (x *QueryChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[72]
+	mi := &file_bepb_be_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5652,7 +5793,7 @@ func (x *QueryChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryChunk.ProtoReflect.Descriptor instead.
 func (*QueryChunk) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{72}
+	return file_bepb_be_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *QueryChunk) GetColumns() []*ColumnDesc {
@@ -5708,14 +5849,16 @@ type FragmentProfile struct {
 	InlineRowsets        int64 `protobuf:"varint,16,opt,name=inline_rowsets,json=inlineRowsets,proto3" json:"inline_rowsets,omitempty"`
 	InlineRowsetsSkipped int64 `protobuf:"varint,17,opt,name=inline_rowsets_skipped,json=inlineRowsetsSkipped,proto3" json:"inline_rowsets_skipped,omitempty"`
 	// The files that DuckDB has read by itself.
-	EngineFiles   int64 `protobuf:"varint,18,opt,name=engine_files,json=engineFiles,proto3" json:"engine_files,omitempty"`
+	EngineFiles int64 `protobuf:"varint,18,opt,name=engine_files,json=engineFiles,proto3" json:"engine_files,omitempty"`
+	// The summaries of materialized views that were read in place of files.
+	Summaries     int64 `protobuf:"varint,19,opt,name=summaries,proto3" json:"summaries,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FragmentProfile) Reset() {
 	*x = FragmentProfile{}
-	mi := &file_bepb_be_proto_msgTypes[73]
+	mi := &file_bepb_be_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5727,7 +5870,7 @@ func (x *FragmentProfile) String() string {
 func (*FragmentProfile) ProtoMessage() {}
 
 func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[73]
+	mi := &file_bepb_be_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5740,7 +5883,7 @@ func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FragmentProfile.ProtoReflect.Descriptor instead.
 func (*FragmentProfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{73}
+	return file_bepb_be_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *FragmentProfile) GetFragment() int32 {
@@ -5869,6 +6012,13 @@ func (x *FragmentProfile) GetEngineFiles() int64 {
 	return 0
 }
 
+func (x *FragmentProfile) GetSummaries() int64 {
+	if x != nil {
+		return x.Summaries
+	}
+	return 0
+}
+
 type SealRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	TableId int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
@@ -5882,7 +6032,7 @@ type SealRequest struct {
 
 func (x *SealRequest) Reset() {
 	*x = SealRequest{}
-	mi := &file_bepb_be_proto_msgTypes[74]
+	mi := &file_bepb_be_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5894,7 +6044,7 @@ func (x *SealRequest) String() string {
 func (*SealRequest) ProtoMessage() {}
 
 func (x *SealRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[74]
+	mi := &file_bepb_be_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5907,7 +6057,7 @@ func (x *SealRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealRequest.ProtoReflect.Descriptor instead.
 func (*SealRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{74}
+	return file_bepb_be_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *SealRequest) GetTableId() int64 {
@@ -5939,7 +6089,7 @@ type SealReply struct {
 
 func (x *SealReply) Reset() {
 	*x = SealReply{}
-	mi := &file_bepb_be_proto_msgTypes[75]
+	mi := &file_bepb_be_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5951,7 +6101,7 @@ func (x *SealReply) String() string {
 func (*SealReply) ProtoMessage() {}
 
 func (x *SealReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[75]
+	mi := &file_bepb_be_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5964,7 +6114,7 @@ func (x *SealReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealReply.ProtoReflect.Descriptor instead.
 func (*SealReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{75}
+	return file_bepb_be_proto_rawDescGZIP(), []int{77}
 }
 
 type AwaitCatalogRequest struct {
@@ -5976,7 +6126,7 @@ type AwaitCatalogRequest struct {
 
 func (x *AwaitCatalogRequest) Reset() {
 	*x = AwaitCatalogRequest{}
-	mi := &file_bepb_be_proto_msgTypes[76]
+	mi := &file_bepb_be_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5988,7 +6138,7 @@ func (x *AwaitCatalogRequest) String() string {
 func (*AwaitCatalogRequest) ProtoMessage() {}
 
 func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[76]
+	mi := &file_bepb_be_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6001,7 +6151,7 @@ func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogRequest.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{76}
+	return file_bepb_be_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *AwaitCatalogRequest) GetIndex() uint64 {
@@ -6019,7 +6169,7 @@ type AwaitCatalogReply struct {
 
 func (x *AwaitCatalogReply) Reset() {
 	*x = AwaitCatalogReply{}
-	mi := &file_bepb_be_proto_msgTypes[77]
+	mi := &file_bepb_be_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6031,7 +6181,7 @@ func (x *AwaitCatalogReply) String() string {
 func (*AwaitCatalogReply) ProtoMessage() {}
 
 func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[77]
+	mi := &file_bepb_be_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6044,7 +6194,7 @@ func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogReply.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{77}
+	return file_bepb_be_proto_rawDescGZIP(), []int{79}
 }
 
 type StatusRequest struct {
@@ -6057,7 +6207,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_bepb_be_proto_msgTypes[78]
+	mi := &file_bepb_be_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6069,7 +6219,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[78]
+	mi := &file_bepb_be_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6082,7 +6232,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{78}
+	return file_bepb_be_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *StatusRequest) GetTableIds() []int64 {
@@ -6106,7 +6256,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_bepb_be_proto_msgTypes[79]
+	mi := &file_bepb_be_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6118,7 +6268,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[79]
+	mi := &file_bepb_be_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6131,7 +6281,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{79}
+	return file_bepb_be_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *StatusReply) GetWals() map[int64]int64 {
@@ -6170,7 +6320,7 @@ type TableActivity struct {
 
 func (x *TableActivity) Reset() {
 	*x = TableActivity{}
-	mi := &file_bepb_be_proto_msgTypes[80]
+	mi := &file_bepb_be_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6182,7 +6332,7 @@ func (x *TableActivity) String() string {
 func (*TableActivity) ProtoMessage() {}
 
 func (x *TableActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[80]
+	mi := &file_bepb_be_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6195,7 +6345,7 @@ func (x *TableActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableActivity.ProtoReflect.Descriptor instead.
 func (*TableActivity) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{80}
+	return file_bepb_be_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *TableActivity) GetTableId() int64 {
@@ -6249,7 +6399,7 @@ type OpenGroup struct {
 
 func (x *OpenGroup) Reset() {
 	*x = OpenGroup{}
-	mi := &file_bepb_be_proto_msgTypes[81]
+	mi := &file_bepb_be_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6261,7 +6411,7 @@ func (x *OpenGroup) String() string {
 func (*OpenGroup) ProtoMessage() {}
 
 func (x *OpenGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[81]
+	mi := &file_bepb_be_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6274,7 +6424,7 @@ func (x *OpenGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenGroup.ProtoReflect.Descriptor instead.
 func (*OpenGroup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{81}
+	return file_bepb_be_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *OpenGroup) GetAsync() bool {
@@ -6339,7 +6489,7 @@ type LoadSecond struct {
 
 func (x *LoadSecond) Reset() {
 	*x = LoadSecond{}
-	mi := &file_bepb_be_proto_msgTypes[82]
+	mi := &file_bepb_be_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6351,7 +6501,7 @@ func (x *LoadSecond) String() string {
 func (*LoadSecond) ProtoMessage() {}
 
 func (x *LoadSecond) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[82]
+	mi := &file_bepb_be_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6364,7 +6514,7 @@ func (x *LoadSecond) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadSecond.ProtoReflect.Descriptor instead.
 func (*LoadSecond) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{82}
+	return file_bepb_be_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *LoadSecond) GetLoads() int64 {
@@ -6404,7 +6554,7 @@ type TrashRequest struct {
 
 func (x *TrashRequest) Reset() {
 	*x = TrashRequest{}
-	mi := &file_bepb_be_proto_msgTypes[83]
+	mi := &file_bepb_be_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6416,7 +6566,7 @@ func (x *TrashRequest) String() string {
 func (*TrashRequest) ProtoMessage() {}
 
 func (x *TrashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[83]
+	mi := &file_bepb_be_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6429,7 +6579,7 @@ func (x *TrashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashRequest.ProtoReflect.Descriptor instead.
 func (*TrashRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{83}
+	return file_bepb_be_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *TrashRequest) GetClean() bool {
@@ -6448,7 +6598,7 @@ type TrashReply struct {
 
 func (x *TrashReply) Reset() {
 	*x = TrashReply{}
-	mi := &file_bepb_be_proto_msgTypes[84]
+	mi := &file_bepb_be_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6460,7 +6610,7 @@ func (x *TrashReply) String() string {
 func (*TrashReply) ProtoMessage() {}
 
 func (x *TrashReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[84]
+	mi := &file_bepb_be_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6473,7 +6623,7 @@ func (x *TrashReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashReply.ProtoReflect.Descriptor instead.
 func (*TrashReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{84}
+	return file_bepb_be_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *TrashReply) GetRoots() []*RootTrash {
@@ -6495,7 +6645,7 @@ type RootTrash struct {
 
 func (x *RootTrash) Reset() {
 	*x = RootTrash{}
-	mi := &file_bepb_be_proto_msgTypes[85]
+	mi := &file_bepb_be_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6507,7 +6657,7 @@ func (x *RootTrash) String() string {
 func (*RootTrash) ProtoMessage() {}
 
 func (x *RootTrash) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[85]
+	mi := &file_bepb_be_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6520,7 +6670,7 @@ func (x *RootTrash) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootTrash.ProtoReflect.Descriptor instead.
 func (*RootTrash) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{85}
+	return file_bepb_be_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *RootTrash) GetPath() string {
@@ -6558,7 +6708,7 @@ type StreamLoadsRequest struct {
 
 func (x *StreamLoadsRequest) Reset() {
 	*x = StreamLoadsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[86]
+	mi := &file_bepb_be_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6570,7 +6720,7 @@ func (x *StreamLoadsRequest) String() string {
 func (*StreamLoadsRequest) ProtoMessage() {}
 
 func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[86]
+	mi := &file_bepb_be_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6583,7 +6733,7 @@ func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsRequest.ProtoReflect.Descriptor instead.
 func (*StreamLoadsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{86}
+	return file_bepb_be_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *StreamLoadsRequest) GetDb() string {
@@ -6616,7 +6766,7 @@ type StreamLoadsReply struct {
 
 func (x *StreamLoadsReply) Reset() {
 	*x = StreamLoadsReply{}
-	mi := &file_bepb_be_proto_msgTypes[87]
+	mi := &file_bepb_be_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6628,7 +6778,7 @@ func (x *StreamLoadsReply) String() string {
 func (*StreamLoadsReply) ProtoMessage() {}
 
 func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[87]
+	mi := &file_bepb_be_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6641,7 +6791,7 @@ func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsReply.ProtoReflect.Descriptor instead.
 func (*StreamLoadsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{87}
+	return file_bepb_be_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *StreamLoadsReply) GetRecords() []*StreamLoadRecord {
@@ -6679,7 +6829,7 @@ type StreamLoadRecord struct {
 
 func (x *StreamLoadRecord) Reset() {
 	*x = StreamLoadRecord{}
-	mi := &file_bepb_be_proto_msgTypes[88]
+	mi := &file_bepb_be_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6691,7 +6841,7 @@ func (x *StreamLoadRecord) String() string {
 func (*StreamLoadRecord) ProtoMessage() {}
 
 func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[88]
+	mi := &file_bepb_be_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6704,7 +6854,7 @@ func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadRecord.ProtoReflect.Descriptor instead.
 func (*StreamLoadRecord) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{88}
+	return file_bepb_be_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *StreamLoadRecord) GetLabel() string {
@@ -6847,7 +6997,7 @@ type MeasureTabletRequest struct {
 
 func (x *MeasureTabletRequest) Reset() {
 	*x = MeasureTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[89]
+	mi := &file_bepb_be_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6859,7 +7009,7 @@ func (x *MeasureTabletRequest) String() string {
 func (*MeasureTabletRequest) ProtoMessage() {}
 
 func (x *MeasureTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[89]
+	mi := &file_bepb_be_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6872,7 +7022,7 @@ func (x *MeasureTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeasureTabletRequest.ProtoReflect.Descriptor instead.
 func (*MeasureTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{89}
+	return file_bepb_be_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *MeasureTabletRequest) GetPartitionId() int64 {
@@ -6916,7 +7066,7 @@ type MeasureTabletReply struct {
 
 func (x *MeasureTabletReply) Reset() {
 	*x = MeasureTabletReply{}
-	mi := &file_bepb_be_proto_msgTypes[90]
+	mi := &file_bepb_be_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6928,7 +7078,7 @@ func (x *MeasureTabletReply) String() string {
 func (*MeasureTabletReply) ProtoMessage() {}
 
 func (x *MeasureTabletReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[90]
+	mi := &file_bepb_be_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6941,7 +7091,7 @@ func (x *MeasureTabletReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeasureTabletReply.ProtoReflect.Descriptor instead.
 func (*MeasureTabletReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{90}
+	return file_bepb_be_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *MeasureTabletReply) GetBytes() int64 {
@@ -7365,7 +7515,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\n" +
 	"LookupRows\x12\x16\n" +
 	"\x06blocks\x18\x01 \x01(\fR\x06blocks\x12\x1b\n" +
-	"\ttoo_large\x18\x02 \x01(\bR\btooLarge\"\xd1\x03\n" +
+	"\ttoo_large\x18\x02 \x01(\bR\btooLarge\"\xfe\x03\n" +
 	"\n" +
 	"QueryTable\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
@@ -7379,7 +7529,17 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\adomains\x18\t \x03(\v2\x1a.dorisgo.bepb.ColumnDomainR\adomains\x122\n" +
 	"\bshortcut\x18\n" +
 	" \x01(\v2\x16.dorisgo.bepb.ShortcutR\bshortcut\x12\x14\n" +
-	"\x05plain\x18\v \x01(\bR\x05plainJ\x04\b\x05\x10\x06\"R\n" +
+	"\x05plain\x18\v \x01(\bR\x05plain\x12+\n" +
+	"\x04view\x18\f \x01(\v2\x17.dorisgo.bepb.ViewMatchR\x04viewJ\x04\b\x05\x10\x06\"\x98\x01\n" +
+	"\tViewMatch\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x120\n" +
+	"\x05times\x18\x02 \x01(\v2\x1a.dorisgo.bepb.ColumnDomainR\x05times\x12\x1a\n" +
+	"\bpartials\x18\x03 \x03(\x05R\bpartials\x12+\n" +
+	"\x05edits\x18\x04 \x03(\v2\x15.dorisgo.bepb.SqlEditR\x05edits\"A\n" +
+	"\aSqlEdit\x12\x10\n" +
+	"\x03pos\x18\x01 \x01(\x05R\x03pos\x12\x10\n" +
+	"\x03end\x18\x02 \x01(\x05R\x03end\x12\x12\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\"R\n" +
 	"\fColumnDomain\x12\x16\n" +
 	"\x06column\x18\x01 \x01(\x05R\x06column\x12\x12\n" +
 	"\x04null\x18\x02 \x01(\bR\x04null\x12\x16\n" +
@@ -7476,7 +7636,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x05block\x18\x02 \x01(\fR\x05block\x129\n" +
 	"\bprofiles\x18\x0f \x03(\v2\x1d.dorisgo.bepb.FragmentProfileR\bprofiles\x12\x1d\n" +
 	"\n" +
-	"short_year\x18\x10 \x01(\tR\tshortYear\"\x8c\x05\n" +
+	"short_year\x18\x10 \x01(\tR\tshortYear\"\xaa\x05\n" +
 	"\x0fFragmentProfile\x12\x1a\n" +
 	"\bfragment\x18\x01 \x01(\x05R\bfragment\x12\x1d\n" +
 	"\n" +
@@ -7502,7 +7662,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x12row_groups_skipped\x18\x0f \x01(\x03R\x10rowGroupsSkipped\x12%\n" +
 	"\x0einline_rowsets\x18\x10 \x01(\x03R\rinlineRowsets\x124\n" +
 	"\x16inline_rowsets_skipped\x18\x11 \x01(\x03R\x14inlineRowsetsSkipped\x12!\n" +
-	"\fengine_files\x18\x12 \x01(\x03R\vengineFiles\"Z\n" +
+	"\fengine_files\x18\x12 \x01(\x03R\vengineFiles\x12\x1c\n" +
+	"\tsummaries\x18\x13 \x01(\x03R\tsummaries\"Z\n" +
 	"\vSealRequest\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x03R\athrough\x12\x16\n" +
@@ -7638,7 +7799,7 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 }
 
 var file_bepb_be_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 98)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 100)
 var file_bepb_be_proto_goTypes = []any{
 	(SalvageRequest_Step)(0),       // 0: dorisgo.bepb.SalvageRequest.Step
 	(*LoadItem)(nil),               // 1: dorisgo.bepb.LoadItem
@@ -7702,56 +7863,58 @@ var file_bepb_be_proto_goTypes = []any{
 	(*LookupReply)(nil),            // 59: dorisgo.bepb.LookupReply
 	(*LookupRows)(nil),             // 60: dorisgo.bepb.LookupRows
 	(*QueryTable)(nil),             // 61: dorisgo.bepb.QueryTable
-	(*ColumnDomain)(nil),           // 62: dorisgo.bepb.ColumnDomain
-	(*Shortcut)(nil),               // 63: dorisgo.bepb.Shortcut
-	(*FirstRows)(nil),              // 64: dorisgo.bepb.FirstRows
-	(*Summary)(nil),                // 65: dorisgo.bepb.Summary
-	(*Extreme)(nil),                // 66: dorisgo.bepb.Extreme
-	(*WordCondition)(nil),          // 67: dorisgo.bepb.WordCondition
-	(*SharedQuery)(nil),            // 68: dorisgo.bepb.SharedQuery
-	(*QueryPart)(nil),              // 69: dorisgo.bepb.QueryPart
-	(*QueryRequest)(nil),           // 70: dorisgo.bepb.QueryRequest
-	(*FileScan)(nil),               // 71: dorisgo.bepb.FileScan
-	(*Outfile)(nil),                // 72: dorisgo.bepb.Outfile
-	(*QueryChunk)(nil),             // 73: dorisgo.bepb.QueryChunk
-	(*FragmentProfile)(nil),        // 74: dorisgo.bepb.FragmentProfile
-	(*SealRequest)(nil),            // 75: dorisgo.bepb.SealRequest
-	(*SealReply)(nil),              // 76: dorisgo.bepb.SealReply
-	(*AwaitCatalogRequest)(nil),    // 77: dorisgo.bepb.AwaitCatalogRequest
-	(*AwaitCatalogReply)(nil),      // 78: dorisgo.bepb.AwaitCatalogReply
-	(*StatusRequest)(nil),          // 79: dorisgo.bepb.StatusRequest
-	(*StatusReply)(nil),            // 80: dorisgo.bepb.StatusReply
-	(*TableActivity)(nil),          // 81: dorisgo.bepb.TableActivity
-	(*OpenGroup)(nil),              // 82: dorisgo.bepb.OpenGroup
-	(*LoadSecond)(nil),             // 83: dorisgo.bepb.LoadSecond
-	(*TrashRequest)(nil),           // 84: dorisgo.bepb.TrashRequest
-	(*TrashReply)(nil),             // 85: dorisgo.bepb.TrashReply
-	(*RootTrash)(nil),              // 86: dorisgo.bepb.RootTrash
-	(*StreamLoadsRequest)(nil),     // 87: dorisgo.bepb.StreamLoadsRequest
-	(*StreamLoadsReply)(nil),       // 88: dorisgo.bepb.StreamLoadsReply
-	(*StreamLoadRecord)(nil),       // 89: dorisgo.bepb.StreamLoadRecord
-	(*MeasureTabletRequest)(nil),   // 90: dorisgo.bepb.MeasureTabletRequest
-	(*MeasureTabletReply)(nil),     // 91: dorisgo.bepb.MeasureTabletReply
-	nil,                            // 92: dorisgo.bepb.LoadDataHead.HeadersEntry
-	nil,                            // 93: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 94: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 95: dorisgo.bepb.PinFilesRequest.KnownEntry
-	nil,                            // 96: dorisgo.bepb.FileScan.PropertiesEntry
-	nil,                            // 97: dorisgo.bepb.Outfile.PropertiesEntry
-	nil,                            // 98: dorisgo.bepb.StatusReply.WalsEntry
-	(*RepositoryRequest)(nil),      // 99: dorisgo.bepb.RepositoryRequest
-	(*SaveTabletsRequest)(nil),     // 100: dorisgo.bepb.SaveTabletsRequest
-	(*RestoreTabletRequest)(nil),   // 101: dorisgo.bepb.RestoreTabletRequest
-	(*RenewFilesRequest)(nil),      // 102: dorisgo.bepb.RenewFilesRequest
-	(*CheckJobRequest)(nil),        // 103: dorisgo.bepb.CheckJobRequest
-	(*RoutineJob)(nil),             // 104: dorisgo.bepb.RoutineJob
-	(*RepositoryReply)(nil),        // 105: dorisgo.bepb.RepositoryReply
-	(*SavedTablet)(nil),            // 106: dorisgo.bepb.SavedTablet
-	(*RestoreTabletReply)(nil),     // 107: dorisgo.bepb.RestoreTabletReply
-	(*PinFilesReply)(nil),          // 108: dorisgo.bepb.PinFilesReply
-	(*RenewFilesReply)(nil),        // 109: dorisgo.bepb.RenewFilesReply
-	(*KafkaTopic)(nil),             // 110: dorisgo.bepb.KafkaTopic
-	(*TaskReport)(nil),             // 111: dorisgo.bepb.TaskReport
+	(*ViewMatch)(nil),              // 62: dorisgo.bepb.ViewMatch
+	(*SqlEdit)(nil),                // 63: dorisgo.bepb.SqlEdit
+	(*ColumnDomain)(nil),           // 64: dorisgo.bepb.ColumnDomain
+	(*Shortcut)(nil),               // 65: dorisgo.bepb.Shortcut
+	(*FirstRows)(nil),              // 66: dorisgo.bepb.FirstRows
+	(*Summary)(nil),                // 67: dorisgo.bepb.Summary
+	(*Extreme)(nil),                // 68: dorisgo.bepb.Extreme
+	(*WordCondition)(nil),          // 69: dorisgo.bepb.WordCondition
+	(*SharedQuery)(nil),            // 70: dorisgo.bepb.SharedQuery
+	(*QueryPart)(nil),              // 71: dorisgo.bepb.QueryPart
+	(*QueryRequest)(nil),           // 72: dorisgo.bepb.QueryRequest
+	(*FileScan)(nil),               // 73: dorisgo.bepb.FileScan
+	(*Outfile)(nil),                // 74: dorisgo.bepb.Outfile
+	(*QueryChunk)(nil),             // 75: dorisgo.bepb.QueryChunk
+	(*FragmentProfile)(nil),        // 76: dorisgo.bepb.FragmentProfile
+	(*SealRequest)(nil),            // 77: dorisgo.bepb.SealRequest
+	(*SealReply)(nil),              // 78: dorisgo.bepb.SealReply
+	(*AwaitCatalogRequest)(nil),    // 79: dorisgo.bepb.AwaitCatalogRequest
+	(*AwaitCatalogReply)(nil),      // 80: dorisgo.bepb.AwaitCatalogReply
+	(*StatusRequest)(nil),          // 81: dorisgo.bepb.StatusRequest
+	(*StatusReply)(nil),            // 82: dorisgo.bepb.StatusReply
+	(*TableActivity)(nil),          // 83: dorisgo.bepb.TableActivity
+	(*OpenGroup)(nil),              // 84: dorisgo.bepb.OpenGroup
+	(*LoadSecond)(nil),             // 85: dorisgo.bepb.LoadSecond
+	(*TrashRequest)(nil),           // 86: dorisgo.bepb.TrashRequest
+	(*TrashReply)(nil),             // 87: dorisgo.bepb.TrashReply
+	(*RootTrash)(nil),              // 88: dorisgo.bepb.RootTrash
+	(*StreamLoadsRequest)(nil),     // 89: dorisgo.bepb.StreamLoadsRequest
+	(*StreamLoadsReply)(nil),       // 90: dorisgo.bepb.StreamLoadsReply
+	(*StreamLoadRecord)(nil),       // 91: dorisgo.bepb.StreamLoadRecord
+	(*MeasureTabletRequest)(nil),   // 92: dorisgo.bepb.MeasureTabletRequest
+	(*MeasureTabletReply)(nil),     // 93: dorisgo.bepb.MeasureTabletReply
+	nil,                            // 94: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 95: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 96: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 97: dorisgo.bepb.PinFilesRequest.KnownEntry
+	nil,                            // 98: dorisgo.bepb.FileScan.PropertiesEntry
+	nil,                            // 99: dorisgo.bepb.Outfile.PropertiesEntry
+	nil,                            // 100: dorisgo.bepb.StatusReply.WalsEntry
+	(*RepositoryRequest)(nil),      // 101: dorisgo.bepb.RepositoryRequest
+	(*SaveTabletsRequest)(nil),     // 102: dorisgo.bepb.SaveTabletsRequest
+	(*RestoreTabletRequest)(nil),   // 103: dorisgo.bepb.RestoreTabletRequest
+	(*RenewFilesRequest)(nil),      // 104: dorisgo.bepb.RenewFilesRequest
+	(*CheckJobRequest)(nil),        // 105: dorisgo.bepb.CheckJobRequest
+	(*RoutineJob)(nil),             // 106: dorisgo.bepb.RoutineJob
+	(*RepositoryReply)(nil),        // 107: dorisgo.bepb.RepositoryReply
+	(*SavedTablet)(nil),            // 108: dorisgo.bepb.SavedTablet
+	(*RestoreTabletReply)(nil),     // 109: dorisgo.bepb.RestoreTabletReply
+	(*PinFilesReply)(nil),          // 110: dorisgo.bepb.PinFilesReply
+	(*RenewFilesReply)(nil),        // 111: dorisgo.bepb.RenewFilesReply
+	(*KafkaTopic)(nil),             // 112: dorisgo.bepb.KafkaTopic
+	(*TaskReport)(nil),             // 113: dorisgo.bepb.TaskReport
 }
 var file_bepb_be_proto_depIdxs = []int32{
 	19,  // 0: dorisgo.bepb.LoadItem.partial:type_name -> dorisgo.bepb.PartialUpdate
@@ -7759,17 +7922,17 @@ var file_bepb_be_proto_depIdxs = []int32{
 	2,   // 2: dorisgo.bepb.LoadItem.overwrite:type_name -> dorisgo.bepb.Overwrite
 	7,   // 3: dorisgo.bepb.GroupsReply.groups:type_name -> dorisgo.bepb.GroupProgress
 	9,   // 4: dorisgo.bepb.InsertRequest.job:type_name -> dorisgo.bepb.InsertJob
-	70,  // 5: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
+	72,  // 5: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
 	1,   // 6: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
 	4,   // 7: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
 	12,  // 8: dorisgo.bepb.DirectWriteRequest.head:type_name -> dorisgo.bepb.DirectHead
 	15,  // 9: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
-	92,  // 10: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	94,  // 10: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
 	17,  // 11: dorisgo.bepb.HasKeysRequest.measure:type_name -> dorisgo.bepb.ColumnDesc
 	17,  // 12: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	18,  // 13: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
 	26,  // 14: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	93,  // 15: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	95,  // 15: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
 	29,  // 16: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
 	33,  // 17: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
 	31,  // 18: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
@@ -7779,7 +7942,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	27,  // 22: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
 	36,  // 23: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
 	34,  // 24: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	94,  // 25: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	96,  // 25: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
 	35,  // 26: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
 	26,  // 27: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
 	34,  // 28: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
@@ -7789,7 +7952,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	53,  // 32: dorisgo.bepb.SalvageReply.lost:type_name -> dorisgo.bepb.LostRowset
 	17,  // 33: dorisgo.bepb.PinFilesRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	54,  // 34: dorisgo.bepb.PinFilesRequest.tablets:type_name -> dorisgo.bepb.ScanTablet
-	95,  // 35: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
+	97,  // 35: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
 	57,  // 36: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
 	17,  // 37: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
 	58,  // 38: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
@@ -7797,95 +7960,98 @@ var file_bepb_be_proto_depIdxs = []int32{
 	60,  // 40: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
 	17,  // 41: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
 	54,  // 42: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
-	69,  // 43: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
+	71,  // 43: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
 	17,  // 44: dorisgo.bepb.QueryTable.keys:type_name -> dorisgo.bepb.ColumnDesc
-	67,  // 45: dorisgo.bepb.QueryTable.words:type_name -> dorisgo.bepb.WordCondition
-	62,  // 46: dorisgo.bepb.QueryTable.domains:type_name -> dorisgo.bepb.ColumnDomain
-	63,  // 47: dorisgo.bepb.QueryTable.shortcut:type_name -> dorisgo.bepb.Shortcut
-	64,  // 48: dorisgo.bepb.Shortcut.first:type_name -> dorisgo.bepb.FirstRows
-	65,  // 49: dorisgo.bepb.Shortcut.summary:type_name -> dorisgo.bepb.Summary
-	62,  // 50: dorisgo.bepb.FirstRows.regular:type_name -> dorisgo.bepb.ColumnDomain
-	66,  // 51: dorisgo.bepb.Summary.extremes:type_name -> dorisgo.bepb.Extreme
-	67,  // 52: dorisgo.bepb.WordCondition.operands:type_name -> dorisgo.bepb.WordCondition
-	70,  // 53: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
-	70,  // 54: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
-	68,  // 55: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
-	61,  // 56: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
-	17,  // 57: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
-	71,  // 58: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
-	72,  // 59: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
-	96,  // 60: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
-	17,  // 61: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	97,  // 62: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
-	17,  // 63: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
-	74,  // 64: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	98,  // 65: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	81,  // 66: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
-	83,  // 67: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
-	82,  // 68: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
-	86,  // 69: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
-	89,  // 70: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	24,  // 71: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	70,  // 72: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	79,  // 73: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	5,   // 74: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
-	77,  // 75: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
-	75,  // 76: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
-	39,  // 77: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	41,  // 78: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	45,  // 79: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	20,  // 80: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
-	22,  // 81: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
-	47,  // 82: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
-	90,  // 83: dorisgo.bepb.Backend.MeasureTablet:input_type -> dorisgo.bepb.MeasureTabletRequest
-	49,  // 84: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	51,  // 85: dorisgo.bepb.Backend.Salvage:input_type -> dorisgo.bepb.SalvageRequest
-	28,  // 86: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	99,  // 87: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
-	100, // 88: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
-	101, // 89: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
-	84,  // 90: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
-	87,  // 91: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	8,   // 92: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	14,  // 93: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	11,  // 94: dorisgo.bepb.Backend.DirectWrite:input_type -> dorisgo.bepb.DirectWriteRequest
-	55,  // 95: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
-	102, // 96: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
-	103, // 97: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
-	104, // 98: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
-	25,  // 99: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	73,  // 100: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	80,  // 101: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	6,   // 102: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
-	78,  // 103: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
-	76,  // 104: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	40,  // 105: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	42,  // 106: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	46,  // 107: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	21,  // 108: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
-	23,  // 109: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
-	48,  // 110: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
-	91,  // 111: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
-	50,  // 112: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	52,  // 113: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
-	30,  // 114: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	105, // 115: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
-	106, // 116: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
-	107, // 117: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
-	85,  // 118: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
-	88,  // 119: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	10,  // 120: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	16,  // 121: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	13,  // 122: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
-	108, // 123: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
-	109, // 124: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
-	110, // 125: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
-	111, // 126: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
-	99,  // [99:127] is the sub-list for method output_type
-	71,  // [71:99] is the sub-list for method input_type
-	71,  // [71:71] is the sub-list for extension type_name
-	71,  // [71:71] is the sub-list for extension extendee
-	0,   // [0:71] is the sub-list for field type_name
+	69,  // 45: dorisgo.bepb.QueryTable.words:type_name -> dorisgo.bepb.WordCondition
+	64,  // 46: dorisgo.bepb.QueryTable.domains:type_name -> dorisgo.bepb.ColumnDomain
+	65,  // 47: dorisgo.bepb.QueryTable.shortcut:type_name -> dorisgo.bepb.Shortcut
+	62,  // 48: dorisgo.bepb.QueryTable.view:type_name -> dorisgo.bepb.ViewMatch
+	64,  // 49: dorisgo.bepb.ViewMatch.times:type_name -> dorisgo.bepb.ColumnDomain
+	63,  // 50: dorisgo.bepb.ViewMatch.edits:type_name -> dorisgo.bepb.SqlEdit
+	66,  // 51: dorisgo.bepb.Shortcut.first:type_name -> dorisgo.bepb.FirstRows
+	67,  // 52: dorisgo.bepb.Shortcut.summary:type_name -> dorisgo.bepb.Summary
+	64,  // 53: dorisgo.bepb.FirstRows.regular:type_name -> dorisgo.bepb.ColumnDomain
+	68,  // 54: dorisgo.bepb.Summary.extremes:type_name -> dorisgo.bepb.Extreme
+	69,  // 55: dorisgo.bepb.WordCondition.operands:type_name -> dorisgo.bepb.WordCondition
+	72,  // 56: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
+	72,  // 57: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
+	70,  // 58: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
+	61,  // 59: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
+	17,  // 60: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
+	73,  // 61: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
+	74,  // 62: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
+	98,  // 63: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	17,  // 64: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
+	99,  // 65: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	17,  // 66: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
+	76,  // 67: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
+	100, // 68: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	83,  // 69: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
+	85,  // 70: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
+	84,  // 71: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
+	88,  // 72: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
+	91,  // 73: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	24,  // 74: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
+	72,  // 75: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	81,  // 76: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	5,   // 77: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
+	79,  // 78: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
+	77,  // 79: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
+	39,  // 80: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	41,  // 81: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	45,  // 82: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	20,  // 83: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
+	22,  // 84: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
+	47,  // 85: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
+	92,  // 86: dorisgo.bepb.Backend.MeasureTablet:input_type -> dorisgo.bepb.MeasureTabletRequest
+	49,  // 87: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	51,  // 88: dorisgo.bepb.Backend.Salvage:input_type -> dorisgo.bepb.SalvageRequest
+	28,  // 89: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	101, // 90: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
+	102, // 91: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
+	103, // 92: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
+	86,  // 93: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
+	89,  // 94: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	8,   // 95: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	14,  // 96: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	11,  // 97: dorisgo.bepb.Backend.DirectWrite:input_type -> dorisgo.bepb.DirectWriteRequest
+	55,  // 98: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
+	104, // 99: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
+	105, // 100: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
+	106, // 101: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
+	25,  // 102: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	75,  // 103: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	82,  // 104: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	6,   // 105: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
+	80,  // 106: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	78,  // 107: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	40,  // 108: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	42,  // 109: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	46,  // 110: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	21,  // 111: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
+	23,  // 112: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
+	48,  // 113: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
+	93,  // 114: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
+	50,  // 115: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	52,  // 116: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
+	30,  // 117: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	107, // 118: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
+	108, // 119: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
+	109, // 120: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
+	87,  // 121: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
+	90,  // 122: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	10,  // 123: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	16,  // 124: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	13,  // 125: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
+	110, // 126: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
+	111, // 127: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
+	112, // 128: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
+	113, // 129: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
+	102, // [102:130] is the sub-list for method output_type
+	74,  // [74:102] is the sub-list for method input_type
+	74,  // [74:74] is the sub-list for extension type_name
+	74,  // [74:74] is the sub-list for extension extendee
+	0,   // [0:74] is the sub-list for field type_name
 }
 
 func init() { file_bepb_be_proto_init() }
@@ -7897,16 +8063,16 @@ func file_bepb_be_proto_init() {
 	file_bepb_files_proto_init()
 	file_bepb_routine_proto_init()
 	file_bepb_be_proto_msgTypes[16].OneofWrappers = []any{}
-	file_bepb_be_proto_msgTypes[62].OneofWrappers = []any{}
-	file_bepb_be_proto_msgTypes[63].OneofWrappers = []any{}
 	file_bepb_be_proto_msgTypes[64].OneofWrappers = []any{}
+	file_bepb_be_proto_msgTypes[65].OneofWrappers = []any{}
+	file_bepb_be_proto_msgTypes[66].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   98,
+			NumMessages:   100,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

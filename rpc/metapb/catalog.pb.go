@@ -1787,7 +1787,9 @@ type Table struct {
 	ModIndex      uint64                 `protobuf:"varint,16,opt,name=mod_index,json=modIndex,proto3" json:"mod_index,omitempty"`
 	CreatedMs     int64                  `protobuf:"varint,17,opt,name=created_ms,json=createdMs,proto3" json:"created_ms,omitempty"`
 	// Set for a view, which has no partitions.
-	View          *View               `protobuf:"bytes,18,opt,name=view,proto3" json:"view,omitempty"`
+	View *View `protobuf:"bytes,18,opt,name=view,proto3" json:"view,omitempty"`
+	// Its materialized views.
+	Views         []*Table            `protobuf:"bytes,220,rep,name=views,proto3" json:"views,omitempty"`
 	Mysql         bool                `protobuf:"varint,19,opt,name=mysql,proto3" json:"mysql,omitempty"`
 	Indexes       []*Index            `protobuf:"bytes,20,rep,name=indexes,proto3" json:"indexes,omitempty"`
 	AutoStart     int64               `protobuf:"varint,21,opt,name=auto_start,json=autoStart,proto3" json:"auto_start,omitempty"`
@@ -1953,6 +1955,13 @@ func (x *Table) GetCreatedMs() int64 {
 func (x *Table) GetView() *View {
 	if x != nil {
 		return x.View
+	}
+	return nil
+}
+
+func (x *Table) GetViews() []*Table {
+	if x != nil {
+		return x.Views
 	}
 	return nil
 }
@@ -2202,6 +2211,7 @@ type View struct {
 	Query         string                 `protobuf:"bytes,1,opt,name=query,proto3" json:"query,omitempty"`
 	Outputs       []string               `protobuf:"bytes,2,rep,name=outputs,proto3" json:"outputs,omitempty"`
 	Definer       string                 `protobuf:"bytes,3,opt,name=definer,proto3" json:"definer,omitempty"`
+	Materialized  *Materialized          `protobuf:"bytes,4,opt,name=materialized,proto3" json:"materialized,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2257,6 +2267,65 @@ func (x *View) GetDefiner() string {
 	return ""
 }
 
+func (x *View) GetMaterialized() *Materialized {
+	if x != nil {
+		return x.Materialized
+	}
+	return nil
+}
+
+type Materialized struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Zone          string                 `protobuf:"bytes,1,opt,name=zone,proto3" json:"zone,omitempty"`
+	Reads         []int32                `protobuf:"varint,2,rep,packed,name=reads,proto3" json:"reads,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Materialized) Reset() {
+	*x = Materialized{}
+	mi := &file_metapb_catalog_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Materialized) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Materialized) ProtoMessage() {}
+
+func (x *Materialized) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_catalog_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Materialized.ProtoReflect.Descriptor instead.
+func (*Materialized) Descriptor() ([]byte, []int) {
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *Materialized) GetZone() string {
+	if x != nil {
+		return x.Zone
+	}
+	return ""
+}
+
+func (x *Materialized) GetReads() []int32 {
+	if x != nil {
+		return x.Reads
+	}
+	return nil
+}
+
 type RecycledDatabase struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Database      *Database              `protobuf:"bytes,1,opt,name=database,proto3" json:"database,omitempty"`
@@ -2270,7 +2339,7 @@ type RecycledDatabase struct {
 
 func (x *RecycledDatabase) Reset() {
 	*x = RecycledDatabase{}
-	mi := &file_metapb_catalog_proto_msgTypes[23]
+	mi := &file_metapb_catalog_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2282,7 +2351,7 @@ func (x *RecycledDatabase) String() string {
 func (*RecycledDatabase) ProtoMessage() {}
 
 func (x *RecycledDatabase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[23]
+	mi := &file_metapb_catalog_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2295,7 +2364,7 @@ func (x *RecycledDatabase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecycledDatabase.ProtoReflect.Descriptor instead.
 func (*RecycledDatabase) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{23}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RecycledDatabase) GetDatabase() *Database {
@@ -2346,7 +2415,7 @@ type RecycledTable struct {
 
 func (x *RecycledTable) Reset() {
 	*x = RecycledTable{}
-	mi := &file_metapb_catalog_proto_msgTypes[24]
+	mi := &file_metapb_catalog_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2358,7 +2427,7 @@ func (x *RecycledTable) String() string {
 func (*RecycledTable) ProtoMessage() {}
 
 func (x *RecycledTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[24]
+	mi := &file_metapb_catalog_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2371,7 +2440,7 @@ func (x *RecycledTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecycledTable.ProtoReflect.Descriptor instead.
 func (*RecycledTable) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{24}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RecycledTable) GetTable() *Table {
@@ -2421,7 +2490,7 @@ type BackendDir struct {
 
 func (x *BackendDir) Reset() {
 	*x = BackendDir{}
-	mi := &file_metapb_catalog_proto_msgTypes[25]
+	mi := &file_metapb_catalog_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2433,7 +2502,7 @@ func (x *BackendDir) String() string {
 func (*BackendDir) ProtoMessage() {}
 
 func (x *BackendDir) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[25]
+	mi := &file_metapb_catalog_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2446,7 +2515,7 @@ func (x *BackendDir) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackendDir.ProtoReflect.Descriptor instead.
 func (*BackendDir) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{25}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *BackendDir) GetUuid() string {
@@ -2503,7 +2572,7 @@ type Backend struct {
 
 func (x *Backend) Reset() {
 	*x = Backend{}
-	mi := &file_metapb_catalog_proto_msgTypes[26]
+	mi := &file_metapb_catalog_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2515,7 +2584,7 @@ func (x *Backend) String() string {
 func (*Backend) ProtoMessage() {}
 
 func (x *Backend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[26]
+	mi := &file_metapb_catalog_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2528,7 +2597,7 @@ func (x *Backend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backend.ProtoReflect.Descriptor instead.
 func (*Backend) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{26}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Backend) GetId() int64 {
@@ -2660,7 +2729,7 @@ type Tag struct {
 
 func (x *Tag) Reset() {
 	*x = Tag{}
-	mi := &file_metapb_catalog_proto_msgTypes[27]
+	mi := &file_metapb_catalog_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2672,7 +2741,7 @@ func (x *Tag) String() string {
 func (*Tag) ProtoMessage() {}
 
 func (x *Tag) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[27]
+	mi := &file_metapb_catalog_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2685,7 +2754,7 @@ func (x *Tag) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tag.ProtoReflect.Descriptor instead.
 func (*Tag) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{27}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Tag) GetKey() string {
@@ -2727,7 +2796,7 @@ type Frontend struct {
 
 func (x *Frontend) Reset() {
 	*x = Frontend{}
-	mi := &file_metapb_catalog_proto_msgTypes[28]
+	mi := &file_metapb_catalog_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2739,7 +2808,7 @@ func (x *Frontend) String() string {
 func (*Frontend) ProtoMessage() {}
 
 func (x *Frontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[28]
+	mi := &file_metapb_catalog_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2752,7 +2821,7 @@ func (x *Frontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frontend.ProtoReflect.Descriptor instead.
 func (*Frontend) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{28}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Frontend) GetId() string {
@@ -2857,7 +2926,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_metapb_catalog_proto_msgTypes[29]
+	mi := &file_metapb_catalog_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2869,7 +2938,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[29]
+	mi := &file_metapb_catalog_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2882,7 +2951,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{29}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *User) GetName() string {
@@ -2944,7 +3013,7 @@ type Role struct {
 
 func (x *Role) Reset() {
 	*x = Role{}
-	mi := &file_metapb_catalog_proto_msgTypes[30]
+	mi := &file_metapb_catalog_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2956,7 +3025,7 @@ func (x *Role) String() string {
 func (*Role) ProtoMessage() {}
 
 func (x *Role) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[30]
+	mi := &file_metapb_catalog_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2969,7 +3038,7 @@ func (x *Role) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Role.ProtoReflect.Descriptor instead.
 func (*Role) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{30}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Role) GetName() string {
@@ -2998,7 +3067,7 @@ type Grant struct {
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_metapb_catalog_proto_msgTypes[31]
+	mi := &file_metapb_catalog_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3010,7 +3079,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[31]
+	mi := &file_metapb_catalog_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3023,7 +3092,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{31}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Grant) GetDb() string {
@@ -3222,7 +3291,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x05lower\x18d \x01(\v2\x15.dorisgo.metapb.TupleR\x05lower\x12+\n" +
 	"\x05upper\x18e \x01(\v2\x15.dorisgo.metapb.TupleR\x05upper\x12-\n" +
 	"\x06values\x18f \x03(\v2\x15.dorisgo.metapb.TupleR\x06values\x12\x12\n" +
-	"\x04kept\x18g \x01(\bR\x04kept\"\xb3\n" +
+	"\x04kept\x18g \x01(\bR\x04kept\"\xe1\n" +
 	"\n" +
 	"\x05Table\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x13\n" +
@@ -3245,7 +3314,8 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\tmod_index\x18\x10 \x01(\x04R\bmodIndex\x12\x1d\n" +
 	"\n" +
 	"created_ms\x18\x11 \x01(\x03R\tcreatedMs\x12(\n" +
-	"\x04view\x18\x12 \x01(\v2\x14.dorisgo.metapb.ViewR\x04view\x12\x14\n" +
+	"\x04view\x18\x12 \x01(\v2\x14.dorisgo.metapb.ViewR\x04view\x12,\n" +
+	"\x05views\x18\xdc\x01 \x03(\v2\x15.dorisgo.metapb.TableR\x05views\x12\x14\n" +
 	"\x05mysql\x18\x13 \x01(\bR\x05mysql\x12/\n" +
 	"\aindexes\x18\x14 \x03(\v2\x15.dorisgo.metapb.IndexR\aindexes\x12\x1d\n" +
 	"\n" +
@@ -3274,11 +3344,15 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\tOverwrite\x12\x15\n" +
 	"\x06txn_id\x18\x01 \x01(\x03R\x05txnId\x12\x14\n" +
 	"\x05whole\x18\x02 \x01(\bR\x05whole\x121\n" +
-	"\x06staged\x18\x03 \x03(\v2\x19.dorisgo.metapb.PartitionR\x06staged\"P\n" +
+	"\x06staged\x18\x03 \x03(\v2\x19.dorisgo.metapb.PartitionR\x06staged\"\x92\x01\n" +
 	"\x04View\x12\x14\n" +
 	"\x05query\x18\x01 \x01(\tR\x05query\x12\x18\n" +
 	"\aoutputs\x18\x02 \x03(\tR\aoutputs\x12\x18\n" +
-	"\adefiner\x18\x03 \x01(\tR\adefiner\"\xcd\x01\n" +
+	"\adefiner\x18\x03 \x01(\tR\adefiner\x12@\n" +
+	"\fmaterialized\x18\x04 \x01(\v2\x1c.dorisgo.metapb.MaterializedR\fmaterialized\"8\n" +
+	"\fMaterialized\x12\x12\n" +
+	"\x04zone\x18\x01 \x01(\tR\x04zone\x12\x14\n" +
+	"\x05reads\x18\x02 \x03(\x05R\x05reads\"\xcd\x01\n" +
 	"\x10RecycledDatabase\x124\n" +
 	"\bdatabase\x18\x01 \x01(\v2\x18.dorisgo.metapb.DatabaseR\bdatabase\x12\x16\n" +
 	"\x06tables\x18\x02 \x03(\x03R\x06tables\x12+\n" +
@@ -3372,7 +3446,7 @@ func file_metapb_catalog_proto_rawDescGZIP() []byte {
 	return file_metapb_catalog_proto_rawDescData
 }
 
-var file_metapb_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
+var file_metapb_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_metapb_catalog_proto_goTypes = []any{
 	(*Database)(nil),         // 0: dorisgo.metapb.Database
 	(*Type)(nil),             // 1: dorisgo.metapb.Type
@@ -3397,15 +3471,16 @@ var file_metapb_catalog_proto_goTypes = []any{
 	(*Claim)(nil),            // 20: dorisgo.metapb.Claim
 	(*Overwrite)(nil),        // 21: dorisgo.metapb.Overwrite
 	(*View)(nil),             // 22: dorisgo.metapb.View
-	(*RecycledDatabase)(nil), // 23: dorisgo.metapb.RecycledDatabase
-	(*RecycledTable)(nil),    // 24: dorisgo.metapb.RecycledTable
-	(*BackendDir)(nil),       // 25: dorisgo.metapb.BackendDir
-	(*Backend)(nil),          // 26: dorisgo.metapb.Backend
-	(*Tag)(nil),              // 27: dorisgo.metapb.Tag
-	(*Frontend)(nil),         // 28: dorisgo.metapb.Frontend
-	(*User)(nil),             // 29: dorisgo.metapb.User
-	(*Role)(nil),             // 30: dorisgo.metapb.Role
-	(*Grant)(nil),            // 31: dorisgo.metapb.Grant
+	(*Materialized)(nil),     // 23: dorisgo.metapb.Materialized
+	(*RecycledDatabase)(nil), // 24: dorisgo.metapb.RecycledDatabase
+	(*RecycledTable)(nil),    // 25: dorisgo.metapb.RecycledTable
+	(*BackendDir)(nil),       // 26: dorisgo.metapb.BackendDir
+	(*Backend)(nil),          // 27: dorisgo.metapb.Backend
+	(*Tag)(nil),              // 28: dorisgo.metapb.Tag
+	(*Frontend)(nil),         // 29: dorisgo.metapb.Frontend
+	(*User)(nil),             // 30: dorisgo.metapb.User
+	(*Role)(nil),             // 31: dorisgo.metapb.Role
+	(*Grant)(nil),            // 32: dorisgo.metapb.Grant
 }
 var file_metapb_catalog_proto_depIdxs = []int32{
 	1,  // 0: dorisgo.metapb.Column.type:type_name -> dorisgo.metapb.Type
@@ -3427,29 +3502,31 @@ var file_metapb_catalog_proto_depIdxs = []int32{
 	18, // 16: dorisgo.metapb.Table.partitions:type_name -> dorisgo.metapb.Partition
 	10, // 17: dorisgo.metapb.Table.props:type_name -> dorisgo.metapb.Properties
 	22, // 18: dorisgo.metapb.Table.view:type_name -> dorisgo.metapb.View
-	3,  // 19: dorisgo.metapb.Table.indexes:type_name -> dorisgo.metapb.Index
-	7,  // 20: dorisgo.metapb.Table.schema_changes:type_name -> dorisgo.metapb.SchemaChange
-	8,  // 21: dorisgo.metapb.Table.index_builds:type_name -> dorisgo.metapb.IndexBuild
-	14, // 22: dorisgo.metapb.Table.partitioning:type_name -> dorisgo.metapb.Partitioning
-	17, // 23: dorisgo.metapb.Table.dropped:type_name -> dorisgo.metapb.DroppedPartition
-	5,  // 24: dorisgo.metapb.Table.rewrite:type_name -> dorisgo.metapb.Rewrite
-	18, // 25: dorisgo.metapb.Table.temporary:type_name -> dorisgo.metapb.Partition
-	21, // 26: dorisgo.metapb.Table.overwrites:type_name -> dorisgo.metapb.Overwrite
-	20, // 27: dorisgo.metapb.Table.claim:type_name -> dorisgo.metapb.Claim
-	20, // 28: dorisgo.metapb.Table.column_claims:type_name -> dorisgo.metapb.Claim
-	18, // 29: dorisgo.metapb.Overwrite.staged:type_name -> dorisgo.metapb.Partition
-	0,  // 30: dorisgo.metapb.RecycledDatabase.database:type_name -> dorisgo.metapb.Database
-	19, // 31: dorisgo.metapb.RecycledDatabase.views:type_name -> dorisgo.metapb.Table
-	19, // 32: dorisgo.metapb.RecycledTable.table:type_name -> dorisgo.metapb.Table
-	25, // 33: dorisgo.metapb.Backend.dirs:type_name -> dorisgo.metapb.BackendDir
-	27, // 34: dorisgo.metapb.Backend.tags:type_name -> dorisgo.metapb.Tag
-	31, // 35: dorisgo.metapb.User.grants_on:type_name -> dorisgo.metapb.Grant
-	31, // 36: dorisgo.metapb.Role.grants:type_name -> dorisgo.metapb.Grant
-	37, // [37:37] is the sub-list for method output_type
-	37, // [37:37] is the sub-list for method input_type
-	37, // [37:37] is the sub-list for extension type_name
-	37, // [37:37] is the sub-list for extension extendee
-	0,  // [0:37] is the sub-list for field type_name
+	19, // 19: dorisgo.metapb.Table.views:type_name -> dorisgo.metapb.Table
+	3,  // 20: dorisgo.metapb.Table.indexes:type_name -> dorisgo.metapb.Index
+	7,  // 21: dorisgo.metapb.Table.schema_changes:type_name -> dorisgo.metapb.SchemaChange
+	8,  // 22: dorisgo.metapb.Table.index_builds:type_name -> dorisgo.metapb.IndexBuild
+	14, // 23: dorisgo.metapb.Table.partitioning:type_name -> dorisgo.metapb.Partitioning
+	17, // 24: dorisgo.metapb.Table.dropped:type_name -> dorisgo.metapb.DroppedPartition
+	5,  // 25: dorisgo.metapb.Table.rewrite:type_name -> dorisgo.metapb.Rewrite
+	18, // 26: dorisgo.metapb.Table.temporary:type_name -> dorisgo.metapb.Partition
+	21, // 27: dorisgo.metapb.Table.overwrites:type_name -> dorisgo.metapb.Overwrite
+	20, // 28: dorisgo.metapb.Table.claim:type_name -> dorisgo.metapb.Claim
+	20, // 29: dorisgo.metapb.Table.column_claims:type_name -> dorisgo.metapb.Claim
+	18, // 30: dorisgo.metapb.Overwrite.staged:type_name -> dorisgo.metapb.Partition
+	23, // 31: dorisgo.metapb.View.materialized:type_name -> dorisgo.metapb.Materialized
+	0,  // 32: dorisgo.metapb.RecycledDatabase.database:type_name -> dorisgo.metapb.Database
+	19, // 33: dorisgo.metapb.RecycledDatabase.views:type_name -> dorisgo.metapb.Table
+	19, // 34: dorisgo.metapb.RecycledTable.table:type_name -> dorisgo.metapb.Table
+	26, // 35: dorisgo.metapb.Backend.dirs:type_name -> dorisgo.metapb.BackendDir
+	28, // 36: dorisgo.metapb.Backend.tags:type_name -> dorisgo.metapb.Tag
+	32, // 37: dorisgo.metapb.User.grants_on:type_name -> dorisgo.metapb.Grant
+	32, // 38: dorisgo.metapb.Role.grants:type_name -> dorisgo.metapb.Grant
+	39, // [39:39] is the sub-list for method output_type
+	39, // [39:39] is the sub-list for method input_type
+	39, // [39:39] is the sub-list for extension type_name
+	39, // [39:39] is the sub-list for extension extendee
+	0,  // [0:39] is the sub-list for field type_name
 }
 
 func init() { file_metapb_catalog_proto_init() }
@@ -3464,7 +3541,7 @@ func file_metapb_catalog_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_catalog_proto_rawDesc), len(file_metapb_catalog_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   32,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

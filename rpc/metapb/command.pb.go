@@ -1673,6 +1673,8 @@ type PutView struct {
 	Db            string                 `protobuf:"bytes,1,opt,name=db,proto3" json:"db,omitempty"`
 	View          *Table                 `protobuf:"bytes,2,opt,name=view,proto3" json:"view,omitempty"`
 	Mode          uint32                 `protobuf:"varint,3,opt,name=mode,proto3" json:"mode,omitempty"`
+	TableId       int64                  `protobuf:"varint,10,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	SchemaVersion int32                  `protobuf:"varint,11,opt,name=schema_version,json=schemaVersion,proto3" json:"schema_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1724,6 +1726,20 @@ func (x *PutView) GetView() *Table {
 func (x *PutView) GetMode() uint32 {
 	if x != nil {
 		return x.Mode
+	}
+	return 0
+}
+
+func (x *PutView) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *PutView) GetSchemaVersion() int32 {
+	if x != nil {
+		return x.SchemaVersion
 	}
 	return 0
 }
@@ -5987,11 +6003,14 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1b\n" +
 	"\tif_exists\x18\x03 \x01(\bR\bifExists\x12\x14\n" +
 	"\x05force\x18\x04 \x01(\bR\x05force\x12\x19\n" +
-	"\btable_id\x18\x05 \x01(\x03R\atableId\"X\n" +
+	"\btable_id\x18\x05 \x01(\x03R\atableId\"\x9a\x01\n" +
 	"\aPutView\x12\x0e\n" +
 	"\x02db\x18\x01 \x01(\tR\x02db\x12)\n" +
 	"\x04view\x18\x02 \x01(\v2\x15.dorisgo.metapb.TableR\x04view\x12\x12\n" +
-	"\x04mode\x18\x03 \x01(\rR\x04mode\"K\n" +
+	"\x04mode\x18\x03 \x01(\rR\x04mode\x12\x19\n" +
+	"\btable_id\x18\n" +
+	" \x01(\x03R\atableId\x12%\n" +
+	"\x0eschema_version\x18\v \x01(\x05R\rschemaVersion\"K\n" +
 	"\bDropView\x12\x0e\n" +
 	"\x02db\x18\x01 \x01(\tR\x02db\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1b\n" +

@@ -38,6 +38,7 @@ var optional = map[string]string{
 	"dorisgo.bepb.QueryRequest.unjoined": "it only saves time",
 	"dorisgo.bepb.QueryTable.domains":    "it only saves time",
 	"dorisgo.bepb.QueryTable.shortcut":   "it only saves time",
+	"dorisgo.bepb.QueryTable.view":       "it only saves time",
 	"dorisgo.bepb.ScanTablet.from_key":   "it only saves time",
 	"dorisgo.bepb.ScanTablet.to_key":     "it only saves time",
 	"dorisgo.bepb.QueryTable.plain":      "a backend without it has no other scan",

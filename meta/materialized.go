@@ -1,0 +1,113 @@
+package meta
+
+import (
+	"slices"
+	"strconv"
+
+	"dorisgo/doriserr"
+)
+
+// A materialized view is a part of its table, so it is dropped, recovered, saved and sent to
+// backends with it. Its name is in the database's namespace, like that of any view.
+
+const (
+	// MaterializedLevel is the feature level from which a table may have Views.
+	MaterializedLevel = 4
+	// MaxMaterialized bounds the Views of a table.
+	MaxMaterialized = 16
+)
+
+// Materialized is what a materialized view has beyond an ordinary one. Its query reads the table
+// that has the view, whichever name the text gives it.
+type Materialized struct {
+	// Zone is the time zone in which the query is computed.
+	Zone string
+	// Reads are the unique ids of the columns that the query names.
+	Reads []int32
+}
+
+// MaterializedViews returns the table's Views as relations, each with its Base.
+func (t *Table) MaterializedViews() []*Table { return each(t.Views, t.withBase) }
+
+func (t *Table) withBase(v *Table) *Table {
+	v = new(*v)
+	v.DBID, v.Base = t.DBID, t
+	return v
+}
+
+// materializedView is nil if the database has none of that name.
+func (s *State) materializedView(dbID int64, name string) *Table {
+	for _, t := range s.tables {
+		for _, v := range t.Views {
+			if t.DBID == dbID && v.Name == name {
+				return t.withBase(v)
+			}
+		}
+	}
+	return nil
+}
+
+// materialize is apply for a materialized view whose name is free.
+func (c *PutView) materialize(s *State, dbID int64) (Result, error) {
+	t, err := s.liveTable(c.TableID)
+	if err != nil {
+		return Result{}, err
+	}
+	if err := t.checkNoRewrite(); err != nil {
+		return Result{}, err
+	}
+	switch {
+	case t.DBID != dbID || t.SchemaVersion != c.SchemaVersion:
+		return Result{}, doriserr.New(doriserr.Conflict, "Table '%s' has changed in the meantime, try again", t.Name)
+	case len(t.Views) >= MaxMaterialized:
+		return Result{}, doriserr.New(doriserr.ExceededLimit, "table '%s' has %d materialized views, which is the limit: drop one, or merge two with the same GROUP BY", t.Name, MaxMaterialized)
+	}
+	v, next := *c.View, *t
+	v.ID, v.CreatedMs, v.ModIndex, v.Base = s.newID(), c.WallMs, s.index, nil
+	next.Views = append(slices.Clip(t.Views), &v)
+	s.putAs(&next, t.Name)
+	return Result{ID: v.ID}, nil
+}
+
+func (s *State) dropMaterialized(v *Table) {
+	next := *v.Base
+	next.Views = nil
+	for _, other := range v.Base.Views {
+		if other.ID != v.ID {
+			next.Views = append(next.Views, other)
+		}
+	}
+	s.putAs(&next, next.Name)
+}
+
+// withFreeViewNames prepares a table that is recovered or restored. Its views get new ids, and a number
+// after any name that is in use, or is that of one of the arriving relations.
+func (s *State) withFreeViewNames(t *Table, arriving []*Table) *Table {
+	next := *t
+	next.Views = nil
+	for _, old := range t.Views {
+		v := *old
+		v.ID = s.newID()
+		sameName := func(other *Table) bool { return other.Name == v.Name }
+		for n := 2; s.Relation(t.DBID, v.Name) != nil || slices.ContainsFunc(slices.Concat(arriving, next.Views), sameName); n++ {
+			v.Name = old.Name + "_" + strconv.Itoa(n)
+		}
+		next.Views = append(next.Views, &v)
+	}
+	return &next
+}
+
+// checkViews refuses a new definition in which a column that a view reads has lost its name or its type.
+func (t *Table) checkViews(next *Table) error {
+	for _, v := range t.Views {
+		for _, was := range t.Columns {
+			if !slices.Contains(v.View.Materialized.Reads, was.UniqueID) {
+				continue
+			}
+			if i := next.ColumnByID(was.UniqueID); i < 0 || next.Columns[i].Name != was.Name || next.Columns[i].Type != was.Type {
+				return doriserr.New(doriserr.Analysis, "column %s cannot be dropped, renamed or given another type while materialized view '%s' reads it: drop the view first", was.Name, v.Name)
+			}
+		}
+	}
+	return nil
+}
