@@ -20,6 +20,8 @@ const InformationSchema = "information_schema"
 type Database struct {
 	ID   int64
 	Name string
+	// TTL is the Dynamic.TTL of the tables that direct writes create in it.
+	TTL string
 }
 
 // KeysType is the table model.
@@ -86,6 +88,10 @@ type Table struct {
 	Rewritten int32
 	// RejectedID is the table that has this one's bad rows, 0 if it never kept any.
 	RejectedID int64
+	// IsHistory says that the table has the History of a materialized view.
+	IsHistory bool
+	// WithHistory is never set in a State.
+	WithHistory HistoryRead `wire:"-"`
 	// Temporary are sorted ByBounds. Only statements that name them read or write them.
 	Temporary  []*Partition
 	Overwrites []*Overwrite

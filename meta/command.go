@@ -28,7 +28,7 @@ type Command interface {
 var commandTypes = slices.Concat(
 	clusterCommands, frontendCommands, backendCommands, userCommands,
 	databaseCommands, tableCommands, viewCommands, partitionCommands, alterCommands, rewriteCommands, replaceCommands,
-	indexCommands, replicaCommands, backupCommands, txnCommands, twoPhaseCommands, routineCommands, claimCommands,
+	indexCommands, replicaCommands, backupCommands, txnCommands, twoPhaseCommands, routineCommands, claimCommands, historyCommands,
 )
 
 // commandFlags say how Apply and the codec treat a type of command.

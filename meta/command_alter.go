@@ -257,6 +257,7 @@ func (s *State) putAs(t *Table, name string) {
 	}
 	s.names[tableName{t.DBID, name}] = t.ID
 	s.tendRejected(&next)
+	s.tendHistories(&next)
 	s.putTable(&next)
 }
 

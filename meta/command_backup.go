@@ -260,12 +260,17 @@ func (c *CommitRestore) apply(s *State) (Result, error) {
 			s.views[tableName{db.ID, t.Name}] = &t
 			continue
 		}
-		for _, p := range t.Partitions {
+		for _, p := range t.KeptPartitions() {
 			s.book.AddPartitionAt(p.ID, holdersOf(p), c.Versions[p.ID])
 			s.book.ForgetDeletes(p.ID, c.Forgotten[p.ID])
 		}
 		s.putTable(s.withFreeViewNames(&t, c.Tables))
 		s.names[tableName{db.ID, t.Name}] = t.ID
+	}
+	for _, given := range c.Tables {
+		if len(given.Views) > 0 { // their history tables get their names
+			s.putAs(s.tables[given.ID], given.Name)
+		}
 	}
 	for _, saved := range c.RoutineLoads {
 		s.restoreRoutineLoad(saved, j.DB, c.WallMs)

@@ -10,6 +10,7 @@ import (
 
 var databaseCommands = []*commandType{
 	define[*CreateDatabase]("create_database", inStatement|changesCatalog),
+	define[*AlterDatabase]("alter_database", inStatement|changesCatalog),
 	define[*DropDatabase]("drop_database", inStatement|changesCatalog),
 	define[*RecoverDatabase]("recover_database", inStatement|changesCatalog),
 	define[*EraseRecycled]("erase_recycled", inStatement|changesCatalog),
@@ -20,6 +21,7 @@ type CreateDatabase struct {
 	RequestID   [16]byte
 	Name        string
 	IfNotExists bool
+	TTL         string
 }
 
 func (c *CreateDatabase) apply(s *State) (Result, error) {
@@ -29,8 +31,22 @@ func (c *CreateDatabase) apply(s *State) (Result, error) {
 		}
 		return Result{ID: d.ID}, doriserr.New(doriserr.DatabaseExists, "Can't create database '%s'; database exists", c.Name)
 	}
-	d := &Database{ID: s.newID(), Name: c.Name}
+	d := &Database{ID: s.newID(), Name: c.Name, TTL: c.TTL}
 	s.dbs[d.ID], s.dbNames[d.Name] = d, d.ID
+	return Result{ID: d.ID}, nil
+}
+
+// AlterDatabase sets Database.TTL.
+type AlterDatabase struct{ Name, TTL string }
+
+func (c *AlterDatabase) apply(s *State) (Result, error) {
+	d, err := s.database(c.Name)
+	if err != nil {
+		return Result{}, err
+	}
+	next := *d
+	next.TTL = c.TTL
+	s.dbs[d.ID] = &next
 	return Result{ID: d.ID}, nil
 }
 
@@ -91,7 +107,7 @@ func (c *RecoverDatabase) apply(s *State) (Result, error) {
 		}
 		var tables []*Table
 		for _, id := range d.Tables {
-			if r := s.recycled[id]; r != nil && !r.Erased {
+			if r := s.recycled[id]; r != nil && !r.Erased && !r.Table.IsHistory { // putAs recovers a history with its view
 				if err := s.checkColocation(r.Table); err != nil {
 					return Result{}, err
 				}
@@ -99,7 +115,7 @@ func (c *RecoverDatabase) apply(s *State) (Result, error) {
 			}
 		}
 		s.recycledDBs = slices.Delete(s.recycledDBs, i, i+1)
-		s.dbs[d.ID], s.dbNames[name] = &Database{ID: d.ID, Name: name}, d.ID
+		s.dbs[d.ID], s.dbNames[name] = &Database{ID: d.ID, Name: name, TTL: d.TTL}, d.ID
 		for _, t := range tables {
 			delete(s.recycled, t.ID)
 			s.putAs(t, t.Name)
@@ -117,12 +133,15 @@ func (c *RecoverDatabase) apply(s *State) (Result, error) {
 type EraseRecycled struct{ ID, WallMs int64 }
 
 func (c *EraseRecycled) apply(s *State) (Result, error) {
+	if r := s.recycled[c.ID]; r != nil && r.Table.IsHistory {
+		return Result{}, r.Table.CheckNotHistory()
+	}
 	before := len(s.recycledDBs)
 	s.recycledDBs = slices.DeleteFunc(s.recycledDBs, func(d *RecycledDatabase) bool { return d.ID == c.ID })
 	found := len(s.recycledDBs) < before
 	owner := s.recycled[c.ID]
 	for _, r := range s.RecycledTables() {
-		if !r.Erased && (r.Table.ID == c.ID || r.Table.DBID == c.ID || owner != nil && r.Table.ID == owner.Table.RejectedID) {
+		if !r.Erased && (r.Table.ID == c.ID || r.Table.DBID == c.ID || owner != nil && slices.Contains(owner.Table.hiddenIDs(), r.Table.ID)) {
 			s.erase(r, c.WallMs)
 			found = true
 		}

@@ -69,7 +69,7 @@ type DropPartitions struct {
 	Names           []string
 	IfExists, Force bool
 	// ExpectModIndex is the Table.ModIndex that the drop was decided on, 0 for any. Retention
-	// sets it, and is then refused the partitions that precommitted loads have rows for.
+	// sets it, and is then refused the partitions that precommitted loads have rows for. Only its drops make History.
 	ExpectModIndex uint64
 	WallMs         int64
 }
@@ -90,19 +90,26 @@ func (c *DropPartitions) apply(s *State) (Result, error) {
 			}
 		}
 	}
+	var copies []HistoryCopy
+	if c.ExpectModIndex != 0 {
+		copies = t.pendingCopies()
+	}
 	next := *t
 	next.Partitions, next.Dropped = slices.Clone(t.Partitions), slices.Clip(t.Dropped)
 	next.Epoch, next.ModIndex = t.Epoch+1, s.index
 	for _, name := range c.Names {
 		if p := next.PartitionByName(name); p != nil {
 			next.Partitions = slices.DeleteFunc(next.Partitions, func(o *Partition) bool { return o == p })
-			next.Dropped = append(next.Dropped, &DroppedPartition{p, next.Epoch, c.WallMs, s.book.Clock()})
+			next.Dropped = append(next.Dropped, &DroppedPartition{Partition: p, Until: next.Epoch, DroppedMs: c.WallMs, DroppedFSM: s.book.Clock(), Copies: copies})
 		} else if !c.IfExists {
 			return Result{}, doriserr.New(doriserr.Analysis, "Error in list of partitions to DROP: table %s has no partition %s", t.Name, name)
 		}
 	}
 	if len(next.Partitions) == len(t.Partitions) {
 		return Result{ID: t.ID}, nil
+	}
+	if copies != nil {
+		s.book.DiscardUnnamed(t.ID)
 	}
 	s.eraseDropped(&next, c.WallMs, func(d *DroppedPartition) bool { return c.Force && d.Until == next.Epoch })
 	s.putTable(&next)
@@ -126,6 +133,11 @@ func (s *State) PrecommittedPartitions(tableID int64) map[int64]bool {
 func (s *State) eraseDropped(t *Table, wallMs int64, which func(*DroppedPartition) bool) {
 	t.Dropped = each(t.Dropped, func(d *DroppedPartition) *DroppedPartition {
 		if !d.InBin() || !which(d) {
+			return d
+		}
+		if d.Pending() {
+			d = new(*d)
+			d.Erase = true
 			return d
 		}
 		s.erasePartition(d.ID, wallMs)
@@ -168,6 +180,7 @@ func (c *RecoverPartition) apply(s *State) (Result, error) {
 		}
 		next.Dropped, next.ModIndex = slices.Clone(t.Dropped), s.index
 		next.Dropped[i] = d.trace()
+		s.eraseCopies(d)
 		s.putTable(next)
 		return Result{ID: p.ID}, nil
 	}
@@ -175,10 +188,16 @@ func (c *RecoverPartition) apply(s *State) (Result, error) {
 }
 
 // expiry is the FSM time at which a partition in the bin is erased, or its trace removed.
-// ok is false while a transaction needs either.
+// ok is false while a transaction or a History needs either.
 func (s *State) expiry(t *Table, d *DroppedPartition) (ms int64, ok bool) {
+	if d.Pending() {
+		return 0, false
+	}
 	if d.InBin() {
 		ms = d.DroppedFSM + s.trashMs()
+		if d.Erase {
+			ms = s.book.Clock()
+		}
 		return ms, ms > s.book.Clock() || s.featureLevel < 4 || !s.PrecommittedPartitions(t.ID)[d.ID]
 	}
 	return s.book.Clock(), !slices.ContainsFunc(s.book.Undecided(), func(x *txn.Txn) bool { return x.TableID == t.ID && x.TableEpoch < d.Until })
@@ -221,7 +240,8 @@ func (t *Table) replacePartition(p *Partition) {
 	t.Overwrites = each(t.Overwrites, func(o *Overwrite) *Overwrite { return &Overwrite{o.TxnID, o.Whole, in(o.Staged)} })
 	for i, d := range t.Dropped {
 		if d.ID == p.ID && d.InBin() {
-			t.Dropped[i] = &DroppedPartition{p, d.Until, d.DroppedMs, d.DroppedFSM}
+			t.Dropped[i] = new(*d)
+			t.Dropped[i].Partition = p
 		}
 	}
 	if t.Rewrite.Shadow(p.ID) != nil {

@@ -50,6 +50,8 @@ func (c *ReplaceTable) apply(s *State) (Result, error) {
 			return Result{}, NotTable(d.Name, name)
 		case len(t.Views) > 0:
 			return Result{}, doriserr.New(doriserr.Unsupported, "REPLACE WITH TABLE is not supported while table '%s' has the materialized view '%s': drop the view, or use INSERT OVERWRITE", name, t.Views[0].Name)
+		case t.IsHistory:
+			return Result{}, t.CheckNotHistory()
 		case t.IsRejected():
 			return Result{}, CheckNotRejected(name)
 		}
@@ -69,7 +71,7 @@ func (c *ReplaceTable) apply(s *State) (Result, error) {
 		s.moveRoutineLoads(othersJobs, old.ID)
 		s.putAs(old, c.With)
 	} else {
-		s.recycleWithRejected(old, d.Name, c.Force, c.WallMs)
+		s.recycleWithHidden(old, d.Name, c.Force, c.WallMs)
 	}
 	s.putAs(with, c.Name)
 	return Result{ID: with.ID}, nil

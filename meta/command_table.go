@@ -169,17 +169,22 @@ func (c *DropTable) apply(s *State) (Result, error) {
 	if t == nil {
 		return Result{}, doriserr.New(doriserr.UnknownTable, "Unknown table '%s'", c.Name)
 	}
+	if t.IsHistory {
+		return Result{}, t.CheckNotHistory()
+	}
 	if t.View != nil {
 		return Result{}, doriserr.New(doriserr.WrongObject, "'%s.%s' is not TABLE: use DROP VIEW", d.Name, t.Name)
 	}
-	s.recycleWithRejected(t, d.Name, c.Force, c.WallMs)
+	s.recycleWithHidden(t, d.Name, c.Force, c.WallMs)
 	return Result{ID: t.ID}, nil
 }
 
-func (s *State) recycleWithRejected(t *Table, dbName string, force bool, wallMs int64) {
+func (s *State) recycleWithHidden(t *Table, dbName string, force bool, wallMs int64) {
 	s.recycle(t, dbName, force, wallMs)
-	if r := s.tables[t.RejectedID]; r != nil {
-		s.recycle(r, dbName, force, wallMs)
+	for _, id := range t.hiddenIDs() {
+		if r := s.tables[id]; r != nil {
+			s.recycle(r, dbName, force, wallMs)
+		}
 	}
 }
 
@@ -255,7 +260,7 @@ func (c *RecoverTable) apply(s *State) (Result, error) {
 	}
 	var found *RecycledTable
 	for _, r := range s.RecycledTables() {
-		if !r.Erased && r.Table.DBID == d.ID && r.Table.Name == c.Name && (c.ID == 0 || r.Table.ID == c.ID) && (found == nil || r.DroppedFSM >= found.DroppedFSM) {
+		if !r.Erased && !r.Table.IsHistory && r.Table.DBID == d.ID && r.Table.Name == c.Name && (c.ID == 0 || r.Table.ID == c.ID) && (found == nil || r.DroppedFSM >= found.DroppedFSM) {
 			found = r
 		}
 	}
@@ -312,6 +317,7 @@ func (c *AlterTableProps) apply(s *State) (Result, error) {
 		return Result{}, err
 	}
 	s.tendRejected(&next)
+	s.tendHistories(&next)
 	s.putTable(&next)
 	return Result{ID: t.ID}, nil
 }

@@ -53,6 +53,7 @@ import (
 //   - materialized views;
 //   - direct writes claim tables and columns for the names that senders use;
 //   - neither retention nor the recycle bin removes a partition that a precommitted load has rows for;
+//   - a table and a database may have a ttl, and a materialized view a history;
 //   - dynamic_partition.end may be 0, and backends may take table leases;
 //   - a frontend keeps the newest entries of its log in a file of their own;
 //   - backends keep large key indexes in runs, with storage format 2;
@@ -107,6 +108,13 @@ func (s *State) MayRaise(level uint32) error {
 	return nil
 }
 
+func (s *State) checkTTLLevel() error {
+	if s.featureLevel < 4 {
+		return doriserr.New(doriserr.Unsupported, "the property ttl needs feature level 4, and this cluster is at %d: finish its upgrade", s.featureLevel)
+	}
+	return nil
+}
+
 // MayPropose reports why a command must wait for a higher feature level: older builds would
 // misread it, or not know it.
 func (s *State) MayPropose(c Command) error {
@@ -123,6 +131,12 @@ func (s *State) MayPropose(c Command) error {
 		if c.Progress != nil {
 			return s.CheckRoutineLoads()
 		}
+	case *CreateDatabase:
+		if c.TTL != "" {
+			return s.checkTTLLevel()
+		}
+	case *AlterDatabase, *SetHistory, *CommitHistory, *AbandonHistory:
+		return s.checkTTLLevel()
 	case *PutRoutineLoad, *SetRoutineState:
 		return s.CheckRoutineLoads()
 	case *ClaimNames:
@@ -146,6 +160,9 @@ func (s *State) MayPropose(c Command) error {
 	}
 	if s.featureLevel < SeriesLevel && t != nil && t.Props.SeriesKey != "" {
 		return doriserr.New(doriserr.Unsupported, "series_key needs feature level %d, and this cluster is at %d: finish its upgrade", SeriesLevel, s.featureLevel)
+	}
+	if s.featureLevel < 4 && t != nil && t.Props.Dynamic.TTL != "" {
+		return s.checkTTLLevel()
 	}
 	if s.featureLevel < 3 && t != nil && t.Props.Dynamic.RetentionBytes != 0 {
 		return doriserr.New(doriserr.Unsupported, "partition.retention_bytes needs feature level 3, and this cluster is at %d: finish its upgrade", s.featureLevel)

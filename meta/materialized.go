@@ -24,6 +24,8 @@ type Materialized struct {
 	Zone string
 	// Reads are the unique ids of the columns that the query names.
 	Reads []int32
+	// History is nil if the view loses the rows that its table's retention drops.
+	History *History
 }
 
 // MaterializedViews returns the table's Views as relations, each with its Base.
@@ -76,6 +78,9 @@ func (s *State) dropMaterialized(v *Table) {
 		if other.ID != v.ID {
 			next.Views = append(next.Views, other)
 		}
+	}
+	if h := v.History(); h != nil {
+		s.dropHistory(&next, h)
 	}
 	s.putAs(&next, next.Name)
 }

@@ -68,6 +68,8 @@ type Dynamic struct {
 	RetentionCount int32
 	// RetentionBytes, unless it is 0, is the size of one replica above which the oldest past partitions are erased.
 	RetentionBytes int64
+	// TTL is how long a partition stays after its end, such as 30d (prop.TTLDuration). Empty is for ever.
+	TTL string
 }
 
 // Tuple is a value of the partition columns.
@@ -136,6 +138,10 @@ type DroppedPartition struct {
 	Until uint64
 	// DroppedMs is the wall clock of the drop, DroppedFSM the FSM's.
 	DroppedMs, DroppedFSM int64
+	// Copies has an entry for each History that the table had when retention dropped the partition.
+	Copies []HistoryCopy
+	// Erase says that it stays in the bin only while it is Pending.
+	Erase bool
 }
 
 // InBin reports whether the partition can be recovered.

@@ -135,7 +135,7 @@ func recordLogs(t *testing.T) {
 	z := gzip.NewWriter(&out)
 	runs := rapid.Custom(func(t *rapid.T) [][]byte { return runModel(t).log })
 	witnessed := rapid.Custom(func(t *rapid.T) [][]byte { return runWitnesses(t).log })
-	var logs [][][]byte
+	logs := append(walkHistories(t), walkTTL(t))
 	for seed := range 234 {
 		var log [][]byte
 		switch {

@@ -12,7 +12,7 @@ import (
 // That is a table like any other, except that no command names it to create, rename, drop or
 // recover it: it follows its owner within the same Apply.
 
-// RejectedSuffix ends the name of a table of bad rows. No other name can have a $.
+// RejectedSuffix ends the name of a table of bad rows.
 const RejectedSuffix = "$rejected"
 
 // BadRows holds the properties that keep filtered rows.
@@ -90,15 +90,20 @@ func (s *State) tendRejected(t *Table) {
 	case t.Props.BadRows.Keep:
 		r = NewRejected()
 		r.ID, r.DBID, r.HashVersion, r.CreatedMs = s.newID(), t.DBID, t.HashVersion, t.CreatedMs
-		// The interval is automatic because loads that are not async wait for it.
-		r.Props = Properties{
-			GroupCommitIntervalMs: AutoIntervalMs, GroupCommitDataBytes: 64 << 20, GroupCommitMode: OffMode.String(), LightSchemaChange: true,
-			Compression: t.Props.Compression, StorageMedium: t.Props.StorageMedium, InvertedIndexFormat: t.Props.InvertedIndexFormat, CompactionPolicy: "size_based",
-		}
+		r.Props = hiddenProps(t)
 	default:
 		t.RejectedID = 0
 		return
 	}
 	t.RejectedID, r.Props.ReplicationNum, r.Props.GroupCommitWALReplicas = r.ID, t.Props.ReplicationNum, t.Props.GroupCommitWALReplicas
 	s.putAs(r, t.Name+RejectedSuffix)
+}
+
+// hiddenProps are the properties of a new Hidden table of t.
+func hiddenProps(t *Table) Properties {
+	// The interval is automatic because loads that are not async wait for it.
+	return Properties{
+		GroupCommitIntervalMs: AutoIntervalMs, GroupCommitDataBytes: 64 << 20, GroupCommitMode: OffMode.String(), LightSchemaChange: true,
+		Compression: t.Props.Compression, StorageMedium: t.Props.StorageMedium, InvertedIndexFormat: t.Props.InvertedIndexFormat, CompactionPolicy: "size_based",
+	}
 }

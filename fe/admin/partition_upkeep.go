@@ -3,12 +3,14 @@ package admin
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/cluster"
 	"dorisgo/meta"
+	"dorisgo/meta/prop"
 	"dorisgo/sql/partition"
 )
 
@@ -53,12 +55,12 @@ func (s *Server) KeepPartitions(ctx context.Context, now time.Time) {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for _, t := range tables {
-		if d := &t.Props.Dynamic; !d.Enable && d.RetentionCount == 0 && d.RetentionBytes == 0 || ctx.Err() != nil {
+		if d := &t.Props.Dynamic; !d.Enable && d.RetentionCount == 0 && d.RetentionBytes == 0 && d.TTL == "" || ctx.Err() != nil {
 			continue
 		}
 		u := cluster.Upkeep{At: now, Add: s.addDue(ctx, t.ID, now)}
 		wg.Go(func() {
-			u.Drop = s.retain(ctx, t.ID, now, s.retainByAge, s.retainByCount, s.retainBySize)
+			u.Drop = s.retain(ctx, t.ID, now, s.retainByTTL, s.retainByAge, s.retainByCount, s.retainBySize)
 			if err := errors.Join(u.Add, u.Drop); err != nil && ctx.Err() == nil {
 				s.Logger.Warn("cannot keep the partitions of a table up to date", "table", t.Name, "table_id", t.ID, "err", err)
 			}
@@ -77,6 +79,14 @@ func (s *Server) addDue(ctx context.Context, table int64, now time.Time) error {
 		return err
 	}
 	parts, err := partition.Due(t, now)
+	if ttl := prop.TTLDuration(t.Props.Dynamic.TTL); ttl > 0 && err == nil {
+		// Otherwise create_history_partition would make in each round what the ttl drops.
+		due := *t
+		due.Partitions = parts
+		var expired []*meta.Partition
+		expired, err = s.past(&due, now.Add(-ttl))
+		parts = slices.DeleteFunc(parts, func(p *meta.Partition) bool { return slices.Contains(expired, p) })
+	}
 	if err != nil {
 		return err
 	}

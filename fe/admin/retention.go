@@ -88,7 +88,10 @@ func (s *Server) retainByAge(ctx context.Context, t *meta.Table, now time.Time) 
 
 // warnOfUndated tells the user if retention is on, but cannot tell the age of some partitions.
 func (s *request) warnOfUndated(t *meta.Table, d *meta.Dynamic, parts []*meta.Partition) {
-	if d.RetentionBytes == 0 && (!d.Enable || d.Start >= 0) {
+	if i := slices.IndexFunc(parts, func(p *meta.Partition) bool { return p.Upper.Key == meta.MaxKey }); i >= 0 && d.TTL != "" {
+		s.user.Warn("ttl will never drop partition " + parts[i].Name + ", which has no upper bound")
+	}
+	if d.RetentionBytes == 0 && d.TTL == "" && (!d.Enable || d.Start >= 0) {
 		return
 	}
 	if i := slices.IndexFunc(parts, func(p *meta.Partition) bool { return partition.Undated(t, p) }); i >= 0 {

@@ -57,6 +57,7 @@ type Server struct {
 	// measuring has the ids of the tables that retention is asking backends about.
 	measuring sync.Map
 	census    placement.Census
+	jumps     clockJumps
 }
 
 // request is one statement of a user.
@@ -117,7 +118,10 @@ func (s *request) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 			return nil, access.ErrSchemaTable
 		}
 		s.user.Warnings = append(s.user.Warnings, st.Lost...)
-		return &meta.CreateDatabase{Name: st.Name, IfNotExists: st.IfNotExists}, ddl.CheckDatabaseName(st.Name)
+		s.warnOfUnsetTTL(st)
+		return &meta.CreateDatabase{Name: st.Name, IfNotExists: st.IfNotExists, TTL: st.TTL}, ddl.CheckDatabaseName(st.Name)
+	case *ddl.AlterDatabase:
+		return s.alterDatabase(st)
 	case *ddl.DropDatabase:
 		return &meta.DropDatabase{Name: st.Name, IfExists: st.IfExists, Force: st.Force}, nil
 	case *ddl.CreateTableLike:

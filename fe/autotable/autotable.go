@@ -113,7 +113,8 @@ func tooWide(table string, has, wanted int, l Limits) plan {
 }
 
 func planFor(st *meta.State, r *fepb.EnsureTableRequest, l Limits) (p plan) {
-	if db := st.DatabaseByName(r.Db); db == nil {
+	db := st.DatabaseByName(r.Db)
+	if db == nil {
 		if len(st.Databases()) >= l.MaxDatabases {
 			return refuse("there is no database %s, and max_auto_database_num (%d) allows no more", r.Db, l.MaxDatabases)
 		}
@@ -127,7 +128,7 @@ func planFor(st *meta.State, r *fepb.EnsureTableRequest, l Limits) (p plan) {
 	case len(r.Columns) > l.MaxColumns:
 		return tooWide(r.Table, 0, len(r.Columns), l)
 	}
-	p.statements = append(p.statements, createTable(r, r.Series && st.FeatureLevel() >= meta.SeriesLevel))
+	p.statements = append(p.statements, createTable(r, db, r.Series && st.FeatureLevel() >= meta.SeriesLevel))
 	return p
 }
 

@@ -46,8 +46,8 @@ func createDatabase(r *fepb.EnsureTableRequest) string {
 	return "CREATE DATABASE IF NOT EXISTS " + quoted(r.Db)
 }
 
-// createTable makes a UNIQUE KEY table if the request names no column to partition by.
-func createTable(r *fepb.EnsureTableRequest, series bool) string {
+// createTable makes a UNIQUE KEY table if the request names no column to partition by. db is nil if it is new.
+func createTable(r *fepb.EnsureTableRequest, db *meta.Database, series bool) string {
 	var columns, key []string
 	for i, c := range r.Columns {
 		columns = append(columns, quoted(c.Name)+" "+c.Type+comment(c.Name, c.Sent))
@@ -69,6 +69,8 @@ func createTable(r *fepb.EnsureTableRequest, series bool) string {
 	model, by := byDay, quoted(r.Time)
 	if r.Time == "" {
 		model, by = byKey, key[0]
+	} else if db != nil && db.TTL != "" {
+		properties += ", 'ttl' = '" + db.TTL + "'"
 	}
 	return fmt.Sprintf(newTable, quoted(r.Db), quoted(r.Table), definition, fmt.Sprintf(model, strings.Join(key, ", "), comment(r.Table, r.Sent), by), properties)
 }

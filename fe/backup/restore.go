@@ -90,7 +90,7 @@ func renew(t *meta.Table, job *meta.BackupJob) {
 	}
 	if !job.KeepDynamic { // retention might drop what was just restored
 		d := &t.Props.Dynamic
-		d.Enable, d.RetentionCount, d.RetentionBytes = false, 0, 0
+		d.Enable, d.RetentionCount, d.RetentionBytes, d.TTL = false, 0, 0, ""
 	}
 }
 

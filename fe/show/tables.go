@@ -288,10 +288,15 @@ func showCreateTable(ctx context.Context, s *request, st *ddl.Show) (*Result, er
 }
 
 func showCreateDatabase(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
-	if _, err := s.Catalog.Database(st.Name); err != nil {
+	db, err := s.Catalog.Database(st.Name)
+	if err != nil {
 		return nil, err
 	}
-	return &Result{Columns: []string{"Database", "Create Database"}, Rows: [][]string{{st.Name, ddl.CreateDatabaseText(st.Name, st.IfNotExists)}}}, nil
+	text := ddl.CreateDatabaseText(st.Name, st.IfNotExists)
+	if db != nil {
+		text += ddl.TTLClause(db.TTL)
+	}
+	return &Result{Columns: []string{"Database", "Create Database"}, Rows: [][]string{{st.Name, text}}}, nil
 }
 
 // cellText is a cell of information_schema as SHOW has it.

@@ -42,6 +42,7 @@ var rules = []Rule{
 	{"UPDATE", table, []Privilege{Load}}, // and SELECT, as for DELETE and ON DUPLICATE KEY UPDATE
 	{"DELETE", table, []Privilege{Load}},
 	{"CREATE DATABASE", database, []Privilege{Create}},
+	{"ALTER DATABASE", database, []Privilege{Alter}},
 	{"DROP DATABASE", database, []Privilege{Drop}},
 	{"CREATE TABLE", table, []Privilege{Create}},
 	{"DROP TABLE", table, []Privilege{Drop}},

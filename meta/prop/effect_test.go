@@ -15,7 +15,7 @@ var harmless = strings.Fields(`min_load_replica_num is_being_synced dynamic_part
 	enable_unique_key_skip_bitmap_column storage_type`)
 
 func TestEachPropertyIsKeptOrWarnsOrIsHarmless(t *testing.T) {
-	values := strings.Fields("true false 2 -2 100 100000000 10G seq int DAY UTC ssd V1 zstd row time_series sync_mode error tag.location.default:2 [2020-01-01,2020-01-02]")
+	values := strings.Fields("true false 2 -2 100 100000000 10G 30d seq int DAY UTC ssd V1 zstd row time_series sync_mode error tag.location.default:2 [2020-01-01,2020-01-02]")
 	for _, e := range table {
 		effect := false
 		for _, keys := range []meta.KeysType{meta.DuplicateKeys, meta.UniqueKeys} {

@@ -154,7 +154,7 @@ func check(c *context) error {
 		c.p.CompactionPolicy = sizeBased
 		c.dropped("compaction_policy", timeSeries, "UNIQUE KEY tables are compacted by size")
 	}
-	return cmp.Or(checkRowStore(c), checkDynamic(c))
+	return cmp.Or(checkRowStore(c), checkTTL(c), checkDynamic(c))
 }
 
 // javaMap prints pairs as Doris does.

@@ -52,6 +52,7 @@ var table = []entry{
 	{name: dynamic + "storage_medium", parse: oneOf("HDD", "SSD")},
 	{name: retentionCount, mutable: true, parse: parseRetentionCount, show: showRetentionCount},
 	{name: retentionBytes, mutable: true, parse: parseRetentionBytes, show: showRetentionBytes},
+	{name: TTL, mutable: true, parse: parseTTL, show: nonEmpty(func(p *meta.Properties) string { return p.Dynamic.TTL })},
 	{name: "in_memory", parse: parseInMemory},
 	{name: "storage_medium", parse: parseStorageMedium, show: shown(func(p *meta.Properties) string { return p.StorageMedium })},
 	{name: "storage_format", parse: oneOf("V2", "V3", "DEFAULT"), show: always("V2")},

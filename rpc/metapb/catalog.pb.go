@@ -28,6 +28,7 @@ type Database struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            int64                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Ttl           string                 `protobuf:"bytes,3,opt,name=ttl,proto3" json:"ttl,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -72,6 +73,13 @@ func (x *Database) GetId() int64 {
 func (x *Database) GetName() string {
 	if x != nil {
 		return x.Name
+	}
+	return ""
+}
+
+func (x *Database) GetTtl() string {
+	if x != nil {
+		return x.Ttl
 	}
 	return ""
 }
@@ -1468,6 +1476,7 @@ type Dynamic struct {
 	ReservedPeriods string                 `protobuf:"bytes,12,opt,name=reserved_periods,json=reservedPeriods,proto3" json:"reserved_periods,omitempty"`
 	RetentionCount  int32                  `protobuf:"varint,13,opt,name=retention_count,json=retentionCount,proto3" json:"retention_count,omitempty"`
 	RetentionBytes  int64                  `protobuf:"varint,14,opt,name=retention_bytes,json=retentionBytes,proto3" json:"retention_bytes,omitempty"`
+	Ttl             string                 `protobuf:"bytes,15,opt,name=ttl,proto3" json:"ttl,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1600,12 +1609,21 @@ func (x *Dynamic) GetRetentionBytes() int64 {
 	return 0
 }
 
+func (x *Dynamic) GetTtl() string {
+	if x != nil {
+		return x.Ttl
+	}
+	return ""
+}
+
 type DroppedPartition struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Partition     *Partition             `protobuf:"bytes,1,opt,name=partition,proto3" json:"partition,omitempty"`
 	Until         uint64                 `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`
 	DroppedMs     int64                  `protobuf:"varint,3,opt,name=dropped_ms,json=droppedMs,proto3" json:"dropped_ms,omitempty"`
 	DroppedFsm    int64                  `protobuf:"varint,4,opt,name=dropped_fsm,json=droppedFsm,proto3" json:"dropped_fsm,omitempty"`
+	Copies        []*HistoryCopy         `protobuf:"bytes,5,rep,name=copies,proto3" json:"copies,omitempty"`
+	Erase         bool                   `protobuf:"varint,6,opt,name=erase,proto3" json:"erase,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1666,6 +1684,20 @@ func (x *DroppedPartition) GetDroppedFsm() int64 {
 		return x.DroppedFsm
 	}
 	return 0
+}
+
+func (x *DroppedPartition) GetCopies() []*HistoryCopy {
+	if x != nil {
+		return x.Copies
+	}
+	return nil
+}
+
+func (x *DroppedPartition) GetErase() bool {
+	if x != nil {
+		return x.Erase
+	}
+	return false
 }
 
 type Partition struct {
@@ -1790,6 +1822,7 @@ type Table struct {
 	View *View `protobuf:"bytes,18,opt,name=view,proto3" json:"view,omitempty"`
 	// Its materialized views.
 	Views         []*Table            `protobuf:"bytes,220,rep,name=views,proto3" json:"views,omitempty"`
+	IsHistory     bool                `protobuf:"varint,230,opt,name=is_history,json=isHistory,proto3" json:"is_history,omitempty"`
 	Mysql         bool                `protobuf:"varint,19,opt,name=mysql,proto3" json:"mysql,omitempty"`
 	Indexes       []*Index            `protobuf:"bytes,20,rep,name=indexes,proto3" json:"indexes,omitempty"`
 	AutoStart     int64               `protobuf:"varint,21,opt,name=auto_start,json=autoStart,proto3" json:"auto_start,omitempty"`
@@ -1964,6 +1997,13 @@ func (x *Table) GetViews() []*Table {
 		return x.Views
 	}
 	return nil
+}
+
+func (x *Table) GetIsHistory() bool {
+	if x != nil {
+		return x.IsHistory
+	}
+	return false
 }
 
 func (x *Table) GetMysql() bool {
@@ -2278,6 +2318,7 @@ type Materialized struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Zone          string                 `protobuf:"bytes,1,opt,name=zone,proto3" json:"zone,omitempty"`
 	Reads         []int32                `protobuf:"varint,2,rep,packed,name=reads,proto3" json:"reads,omitempty"`
+	History       *History               `protobuf:"bytes,10,opt,name=history,proto3" json:"history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2326,6 +2367,149 @@ func (x *Materialized) GetReads() []int32 {
 	return nil
 }
 
+func (x *Materialized) GetHistory() *History {
+	if x != nil {
+		return x.History
+	}
+	return nil
+}
+
+type History struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	Ttl           string                 `protobuf:"bytes,2,opt,name=ttl,proto3" json:"ttl,omitempty"`
+	Partial       string                 `protobuf:"bytes,3,opt,name=partial,proto3" json:"partial,omitempty"`
+	Final         string                 `protobuf:"bytes,4,opt,name=final,proto3" json:"final,omitempty"`
+	Columns       []*Column              `protobuf:"bytes,5,rep,name=columns,proto3" json:"columns,omitempty"`
+	Gap           string                 `protobuf:"bytes,6,opt,name=gap,proto3" json:"gap,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *History) Reset() {
+	*x = History{}
+	mi := &file_metapb_catalog_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *History) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*History) ProtoMessage() {}
+
+func (x *History) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_catalog_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use History.ProtoReflect.Descriptor instead.
+func (*History) Descriptor() ([]byte, []int) {
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *History) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *History) GetTtl() string {
+	if x != nil {
+		return x.Ttl
+	}
+	return ""
+}
+
+func (x *History) GetPartial() string {
+	if x != nil {
+		return x.Partial
+	}
+	return ""
+}
+
+func (x *History) GetFinal() string {
+	if x != nil {
+		return x.Final
+	}
+	return ""
+}
+
+func (x *History) GetColumns() []*Column {
+	if x != nil {
+		return x.Columns
+	}
+	return nil
+}
+
+func (x *History) GetGap() string {
+	if x != nil {
+		return x.Gap
+	}
+	return ""
+}
+
+type HistoryCopy struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	PartitionId   int64                  `protobuf:"varint,2,opt,name=partition_id,json=partitionId,proto3" json:"partition_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HistoryCopy) Reset() {
+	*x = HistoryCopy{}
+	mi := &file_metapb_catalog_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HistoryCopy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HistoryCopy) ProtoMessage() {}
+
+func (x *HistoryCopy) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_catalog_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HistoryCopy.ProtoReflect.Descriptor instead.
+func (*HistoryCopy) Descriptor() ([]byte, []int) {
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *HistoryCopy) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *HistoryCopy) GetPartitionId() int64 {
+	if x != nil {
+		return x.PartitionId
+	}
+	return 0
+}
+
 type RecycledDatabase struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Database      *Database              `protobuf:"bytes,1,opt,name=database,proto3" json:"database,omitempty"`
@@ -2339,7 +2523,7 @@ type RecycledDatabase struct {
 
 func (x *RecycledDatabase) Reset() {
 	*x = RecycledDatabase{}
-	mi := &file_metapb_catalog_proto_msgTypes[24]
+	mi := &file_metapb_catalog_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2351,7 +2535,7 @@ func (x *RecycledDatabase) String() string {
 func (*RecycledDatabase) ProtoMessage() {}
 
 func (x *RecycledDatabase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[24]
+	mi := &file_metapb_catalog_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2364,7 +2548,7 @@ func (x *RecycledDatabase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecycledDatabase.ProtoReflect.Descriptor instead.
 func (*RecycledDatabase) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{24}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RecycledDatabase) GetDatabase() *Database {
@@ -2415,7 +2599,7 @@ type RecycledTable struct {
 
 func (x *RecycledTable) Reset() {
 	*x = RecycledTable{}
-	mi := &file_metapb_catalog_proto_msgTypes[25]
+	mi := &file_metapb_catalog_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2427,7 +2611,7 @@ func (x *RecycledTable) String() string {
 func (*RecycledTable) ProtoMessage() {}
 
 func (x *RecycledTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[25]
+	mi := &file_metapb_catalog_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2440,7 +2624,7 @@ func (x *RecycledTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecycledTable.ProtoReflect.Descriptor instead.
 func (*RecycledTable) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{25}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RecycledTable) GetTable() *Table {
@@ -2490,7 +2674,7 @@ type BackendDir struct {
 
 func (x *BackendDir) Reset() {
 	*x = BackendDir{}
-	mi := &file_metapb_catalog_proto_msgTypes[26]
+	mi := &file_metapb_catalog_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2502,7 +2686,7 @@ func (x *BackendDir) String() string {
 func (*BackendDir) ProtoMessage() {}
 
 func (x *BackendDir) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[26]
+	mi := &file_metapb_catalog_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2515,7 +2699,7 @@ func (x *BackendDir) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackendDir.ProtoReflect.Descriptor instead.
 func (*BackendDir) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{26}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *BackendDir) GetUuid() string {
@@ -2572,7 +2756,7 @@ type Backend struct {
 
 func (x *Backend) Reset() {
 	*x = Backend{}
-	mi := &file_metapb_catalog_proto_msgTypes[27]
+	mi := &file_metapb_catalog_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2584,7 +2768,7 @@ func (x *Backend) String() string {
 func (*Backend) ProtoMessage() {}
 
 func (x *Backend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[27]
+	mi := &file_metapb_catalog_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2597,7 +2781,7 @@ func (x *Backend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backend.ProtoReflect.Descriptor instead.
 func (*Backend) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{27}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Backend) GetId() int64 {
@@ -2729,7 +2913,7 @@ type Tag struct {
 
 func (x *Tag) Reset() {
 	*x = Tag{}
-	mi := &file_metapb_catalog_proto_msgTypes[28]
+	mi := &file_metapb_catalog_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2741,7 +2925,7 @@ func (x *Tag) String() string {
 func (*Tag) ProtoMessage() {}
 
 func (x *Tag) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[28]
+	mi := &file_metapb_catalog_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2754,7 +2938,7 @@ func (x *Tag) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tag.ProtoReflect.Descriptor instead.
 func (*Tag) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{28}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Tag) GetKey() string {
@@ -2796,7 +2980,7 @@ type Frontend struct {
 
 func (x *Frontend) Reset() {
 	*x = Frontend{}
-	mi := &file_metapb_catalog_proto_msgTypes[29]
+	mi := &file_metapb_catalog_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2808,7 +2992,7 @@ func (x *Frontend) String() string {
 func (*Frontend) ProtoMessage() {}
 
 func (x *Frontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[29]
+	mi := &file_metapb_catalog_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2821,7 +3005,7 @@ func (x *Frontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frontend.ProtoReflect.Descriptor instead.
 func (*Frontend) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{29}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Frontend) GetId() string {
@@ -2926,7 +3110,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_metapb_catalog_proto_msgTypes[30]
+	mi := &file_metapb_catalog_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2938,7 +3122,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[30]
+	mi := &file_metapb_catalog_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2951,7 +3135,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{30}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *User) GetName() string {
@@ -3013,7 +3197,7 @@ type Role struct {
 
 func (x *Role) Reset() {
 	*x = Role{}
-	mi := &file_metapb_catalog_proto_msgTypes[31]
+	mi := &file_metapb_catalog_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3025,7 +3209,7 @@ func (x *Role) String() string {
 func (*Role) ProtoMessage() {}
 
 func (x *Role) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[31]
+	mi := &file_metapb_catalog_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3038,7 +3222,7 @@ func (x *Role) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Role.ProtoReflect.Descriptor instead.
 func (*Role) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{31}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Role) GetName() string {
@@ -3067,7 +3251,7 @@ type Grant struct {
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_metapb_catalog_proto_msgTypes[32]
+	mi := &file_metapb_catalog_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3079,7 +3263,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[32]
+	mi := &file_metapb_catalog_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3092,7 +3276,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{32}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Grant) GetDb() string {
@@ -3120,10 +3304,11 @@ var File_metapb_catalog_proto protoreflect.FileDescriptor
 
 const file_metapb_catalog_proto_rawDesc = "" +
 	"\n" +
-	"\x14metapb/catalog.proto\x12\x0edorisgo.metapb\".\n" +
+	"\x14metapb/catalog.proto\x12\x0edorisgo.metapb\"@\n" +
 	"\bDatabase\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\"v\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
+	"\x03ttl\x18\x03 \x01(\tR\x03ttl\"v\n" +
 	"\x04Type\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x1c\n" +
 	"\tprecision\x18\x02 \x01(\rR\tprecision\x12\x14\n" +
@@ -3258,7 +3443,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x04unit\x18\x04 \x01(\tR\x04unit\"5\n" +
 	"\x05Tuple\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\x12\x1a\n" +
-	"\bliterals\x18\x02 \x03(\tR\bliterals\"\xa3\x03\n" +
+	"\bliterals\x18\x02 \x03(\tR\bliterals\"\xb5\x03\n" +
 	"\aDynamic\x12\x16\n" +
 	"\x06enable\x18\x01 \x01(\bR\x06enable\x12\x12\n" +
 	"\x04unit\x18\x02 \x01(\tR\x04unit\x12\x12\n" +
@@ -3275,14 +3460,17 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\fmonth_offset\x18\v \x01(\x05R\vmonthOffset\x12)\n" +
 	"\x10reserved_periods\x18\f \x01(\tR\x0freservedPeriods\x12'\n" +
 	"\x0fretention_count\x18\r \x01(\x05R\x0eretentionCount\x12'\n" +
-	"\x0fretention_bytes\x18\x0e \x01(\x03R\x0eretentionBytes\"\xa1\x01\n" +
+	"\x0fretention_bytes\x18\x0e \x01(\x03R\x0eretentionBytes\x12\x10\n" +
+	"\x03ttl\x18\x0f \x01(\tR\x03ttl\"\xec\x01\n" +
 	"\x10DroppedPartition\x127\n" +
 	"\tpartition\x18\x01 \x01(\v2\x19.dorisgo.metapb.PartitionR\tpartition\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x04R\x05until\x12\x1d\n" +
 	"\n" +
 	"dropped_ms\x18\x03 \x01(\x03R\tdroppedMs\x12\x1f\n" +
 	"\vdropped_fsm\x18\x04 \x01(\x03R\n" +
-	"droppedFsm\"\x94\x02\n" +
+	"droppedFsm\x123\n" +
+	"\x06copies\x18\x05 \x03(\v2\x1b.dorisgo.metapb.HistoryCopyR\x06copies\x12\x14\n" +
+	"\x05erase\x18\x06 \x01(\bR\x05erase\"\x94\x02\n" +
 	"\tPartition\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3291,8 +3479,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x05lower\x18d \x01(\v2\x15.dorisgo.metapb.TupleR\x05lower\x12+\n" +
 	"\x05upper\x18e \x01(\v2\x15.dorisgo.metapb.TupleR\x05upper\x12-\n" +
 	"\x06values\x18f \x03(\v2\x15.dorisgo.metapb.TupleR\x06values\x12\x12\n" +
-	"\x04kept\x18g \x01(\bR\x04kept\"\xe1\n" +
-	"\n" +
+	"\x04kept\x18g \x01(\bR\x04kept\"\x81\v\n" +
 	"\x05Table\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x13\n" +
 	"\x05db_id\x18\x02 \x01(\x03R\x04dbId\x12\x12\n" +
@@ -3315,7 +3502,9 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\n" +
 	"created_ms\x18\x11 \x01(\x03R\tcreatedMs\x12(\n" +
 	"\x04view\x18\x12 \x01(\v2\x14.dorisgo.metapb.ViewR\x04view\x12,\n" +
-	"\x05views\x18\xdc\x01 \x03(\v2\x15.dorisgo.metapb.TableR\x05views\x12\x14\n" +
+	"\x05views\x18\xdc\x01 \x03(\v2\x15.dorisgo.metapb.TableR\x05views\x12\x1e\n" +
+	"\n" +
+	"is_history\x18\xe6\x01 \x01(\bR\tisHistory\x12\x14\n" +
 	"\x05mysql\x18\x13 \x01(\bR\x05mysql\x12/\n" +
 	"\aindexes\x18\x14 \x03(\v2\x15.dorisgo.metapb.IndexR\aindexes\x12\x1d\n" +
 	"\n" +
@@ -3349,10 +3538,22 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x05query\x18\x01 \x01(\tR\x05query\x12\x18\n" +
 	"\aoutputs\x18\x02 \x03(\tR\aoutputs\x12\x18\n" +
 	"\adefiner\x18\x03 \x01(\tR\adefiner\x12@\n" +
-	"\fmaterialized\x18\x04 \x01(\v2\x1c.dorisgo.metapb.MaterializedR\fmaterialized\"8\n" +
+	"\fmaterialized\x18\x04 \x01(\v2\x1c.dorisgo.metapb.MaterializedR\fmaterialized\"k\n" +
 	"\fMaterialized\x12\x12\n" +
 	"\x04zone\x18\x01 \x01(\tR\x04zone\x12\x14\n" +
-	"\x05reads\x18\x02 \x03(\x05R\x05reads\"\xcd\x01\n" +
+	"\x05reads\x18\x02 \x03(\x05R\x05reads\x121\n" +
+	"\ahistory\x18\n" +
+	" \x01(\v2\x17.dorisgo.metapb.HistoryR\ahistory\"\xaa\x01\n" +
+	"\aHistory\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x10\n" +
+	"\x03ttl\x18\x02 \x01(\tR\x03ttl\x12\x18\n" +
+	"\apartial\x18\x03 \x01(\tR\apartial\x12\x14\n" +
+	"\x05final\x18\x04 \x01(\tR\x05final\x120\n" +
+	"\acolumns\x18\x05 \x03(\v2\x16.dorisgo.metapb.ColumnR\acolumns\x12\x10\n" +
+	"\x03gap\x18\x06 \x01(\tR\x03gap\"K\n" +
+	"\vHistoryCopy\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\x12!\n" +
+	"\fpartition_id\x18\x02 \x01(\x03R\vpartitionId\"\xcd\x01\n" +
 	"\x10RecycledDatabase\x124\n" +
 	"\bdatabase\x18\x01 \x01(\v2\x18.dorisgo.metapb.DatabaseR\bdatabase\x12\x16\n" +
 	"\x06tables\x18\x02 \x03(\x03R\x06tables\x12+\n" +
@@ -3446,7 +3647,7 @@ func file_metapb_catalog_proto_rawDescGZIP() []byte {
 	return file_metapb_catalog_proto_rawDescData
 }
 
-var file_metapb_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
+var file_metapb_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_metapb_catalog_proto_goTypes = []any{
 	(*Database)(nil),         // 0: dorisgo.metapb.Database
 	(*Type)(nil),             // 1: dorisgo.metapb.Type
@@ -3472,15 +3673,17 @@ var file_metapb_catalog_proto_goTypes = []any{
 	(*Overwrite)(nil),        // 21: dorisgo.metapb.Overwrite
 	(*View)(nil),             // 22: dorisgo.metapb.View
 	(*Materialized)(nil),     // 23: dorisgo.metapb.Materialized
-	(*RecycledDatabase)(nil), // 24: dorisgo.metapb.RecycledDatabase
-	(*RecycledTable)(nil),    // 25: dorisgo.metapb.RecycledTable
-	(*BackendDir)(nil),       // 26: dorisgo.metapb.BackendDir
-	(*Backend)(nil),          // 27: dorisgo.metapb.Backend
-	(*Tag)(nil),              // 28: dorisgo.metapb.Tag
-	(*Frontend)(nil),         // 29: dorisgo.metapb.Frontend
-	(*User)(nil),             // 30: dorisgo.metapb.User
-	(*Role)(nil),             // 31: dorisgo.metapb.Role
-	(*Grant)(nil),            // 32: dorisgo.metapb.Grant
+	(*History)(nil),          // 24: dorisgo.metapb.History
+	(*HistoryCopy)(nil),      // 25: dorisgo.metapb.HistoryCopy
+	(*RecycledDatabase)(nil), // 26: dorisgo.metapb.RecycledDatabase
+	(*RecycledTable)(nil),    // 27: dorisgo.metapb.RecycledTable
+	(*BackendDir)(nil),       // 28: dorisgo.metapb.BackendDir
+	(*Backend)(nil),          // 29: dorisgo.metapb.Backend
+	(*Tag)(nil),              // 30: dorisgo.metapb.Tag
+	(*Frontend)(nil),         // 31: dorisgo.metapb.Frontend
+	(*User)(nil),             // 32: dorisgo.metapb.User
+	(*Role)(nil),             // 33: dorisgo.metapb.Role
+	(*Grant)(nil),            // 34: dorisgo.metapb.Grant
 }
 var file_metapb_catalog_proto_depIdxs = []int32{
 	1,  // 0: dorisgo.metapb.Column.type:type_name -> dorisgo.metapb.Type
@@ -3494,39 +3697,42 @@ var file_metapb_catalog_proto_depIdxs = []int32{
 	11, // 8: dorisgo.metapb.Properties.bad_rows:type_name -> dorisgo.metapb.BadRows
 	12, // 9: dorisgo.metapb.Tablet.replicas:type_name -> dorisgo.metapb.Replica
 	18, // 10: dorisgo.metapb.DroppedPartition.partition:type_name -> dorisgo.metapb.Partition
-	13, // 11: dorisgo.metapb.Partition.tablets:type_name -> dorisgo.metapb.Tablet
-	15, // 12: dorisgo.metapb.Partition.lower:type_name -> dorisgo.metapb.Tuple
-	15, // 13: dorisgo.metapb.Partition.upper:type_name -> dorisgo.metapb.Tuple
-	15, // 14: dorisgo.metapb.Partition.values:type_name -> dorisgo.metapb.Tuple
-	2,  // 15: dorisgo.metapb.Table.columns:type_name -> dorisgo.metapb.Column
-	18, // 16: dorisgo.metapb.Table.partitions:type_name -> dorisgo.metapb.Partition
-	10, // 17: dorisgo.metapb.Table.props:type_name -> dorisgo.metapb.Properties
-	22, // 18: dorisgo.metapb.Table.view:type_name -> dorisgo.metapb.View
-	19, // 19: dorisgo.metapb.Table.views:type_name -> dorisgo.metapb.Table
-	3,  // 20: dorisgo.metapb.Table.indexes:type_name -> dorisgo.metapb.Index
-	7,  // 21: dorisgo.metapb.Table.schema_changes:type_name -> dorisgo.metapb.SchemaChange
-	8,  // 22: dorisgo.metapb.Table.index_builds:type_name -> dorisgo.metapb.IndexBuild
-	14, // 23: dorisgo.metapb.Table.partitioning:type_name -> dorisgo.metapb.Partitioning
-	17, // 24: dorisgo.metapb.Table.dropped:type_name -> dorisgo.metapb.DroppedPartition
-	5,  // 25: dorisgo.metapb.Table.rewrite:type_name -> dorisgo.metapb.Rewrite
-	18, // 26: dorisgo.metapb.Table.temporary:type_name -> dorisgo.metapb.Partition
-	21, // 27: dorisgo.metapb.Table.overwrites:type_name -> dorisgo.metapb.Overwrite
-	20, // 28: dorisgo.metapb.Table.claim:type_name -> dorisgo.metapb.Claim
-	20, // 29: dorisgo.metapb.Table.column_claims:type_name -> dorisgo.metapb.Claim
-	18, // 30: dorisgo.metapb.Overwrite.staged:type_name -> dorisgo.metapb.Partition
-	23, // 31: dorisgo.metapb.View.materialized:type_name -> dorisgo.metapb.Materialized
-	0,  // 32: dorisgo.metapb.RecycledDatabase.database:type_name -> dorisgo.metapb.Database
-	19, // 33: dorisgo.metapb.RecycledDatabase.views:type_name -> dorisgo.metapb.Table
-	19, // 34: dorisgo.metapb.RecycledTable.table:type_name -> dorisgo.metapb.Table
-	26, // 35: dorisgo.metapb.Backend.dirs:type_name -> dorisgo.metapb.BackendDir
-	28, // 36: dorisgo.metapb.Backend.tags:type_name -> dorisgo.metapb.Tag
-	32, // 37: dorisgo.metapb.User.grants_on:type_name -> dorisgo.metapb.Grant
-	32, // 38: dorisgo.metapb.Role.grants:type_name -> dorisgo.metapb.Grant
-	39, // [39:39] is the sub-list for method output_type
-	39, // [39:39] is the sub-list for method input_type
-	39, // [39:39] is the sub-list for extension type_name
-	39, // [39:39] is the sub-list for extension extendee
-	0,  // [0:39] is the sub-list for field type_name
+	25, // 11: dorisgo.metapb.DroppedPartition.copies:type_name -> dorisgo.metapb.HistoryCopy
+	13, // 12: dorisgo.metapb.Partition.tablets:type_name -> dorisgo.metapb.Tablet
+	15, // 13: dorisgo.metapb.Partition.lower:type_name -> dorisgo.metapb.Tuple
+	15, // 14: dorisgo.metapb.Partition.upper:type_name -> dorisgo.metapb.Tuple
+	15, // 15: dorisgo.metapb.Partition.values:type_name -> dorisgo.metapb.Tuple
+	2,  // 16: dorisgo.metapb.Table.columns:type_name -> dorisgo.metapb.Column
+	18, // 17: dorisgo.metapb.Table.partitions:type_name -> dorisgo.metapb.Partition
+	10, // 18: dorisgo.metapb.Table.props:type_name -> dorisgo.metapb.Properties
+	22, // 19: dorisgo.metapb.Table.view:type_name -> dorisgo.metapb.View
+	19, // 20: dorisgo.metapb.Table.views:type_name -> dorisgo.metapb.Table
+	3,  // 21: dorisgo.metapb.Table.indexes:type_name -> dorisgo.metapb.Index
+	7,  // 22: dorisgo.metapb.Table.schema_changes:type_name -> dorisgo.metapb.SchemaChange
+	8,  // 23: dorisgo.metapb.Table.index_builds:type_name -> dorisgo.metapb.IndexBuild
+	14, // 24: dorisgo.metapb.Table.partitioning:type_name -> dorisgo.metapb.Partitioning
+	17, // 25: dorisgo.metapb.Table.dropped:type_name -> dorisgo.metapb.DroppedPartition
+	5,  // 26: dorisgo.metapb.Table.rewrite:type_name -> dorisgo.metapb.Rewrite
+	18, // 27: dorisgo.metapb.Table.temporary:type_name -> dorisgo.metapb.Partition
+	21, // 28: dorisgo.metapb.Table.overwrites:type_name -> dorisgo.metapb.Overwrite
+	20, // 29: dorisgo.metapb.Table.claim:type_name -> dorisgo.metapb.Claim
+	20, // 30: dorisgo.metapb.Table.column_claims:type_name -> dorisgo.metapb.Claim
+	18, // 31: dorisgo.metapb.Overwrite.staged:type_name -> dorisgo.metapb.Partition
+	23, // 32: dorisgo.metapb.View.materialized:type_name -> dorisgo.metapb.Materialized
+	24, // 33: dorisgo.metapb.Materialized.history:type_name -> dorisgo.metapb.History
+	2,  // 34: dorisgo.metapb.History.columns:type_name -> dorisgo.metapb.Column
+	0,  // 35: dorisgo.metapb.RecycledDatabase.database:type_name -> dorisgo.metapb.Database
+	19, // 36: dorisgo.metapb.RecycledDatabase.views:type_name -> dorisgo.metapb.Table
+	19, // 37: dorisgo.metapb.RecycledTable.table:type_name -> dorisgo.metapb.Table
+	28, // 38: dorisgo.metapb.Backend.dirs:type_name -> dorisgo.metapb.BackendDir
+	30, // 39: dorisgo.metapb.Backend.tags:type_name -> dorisgo.metapb.Tag
+	34, // 40: dorisgo.metapb.User.grants_on:type_name -> dorisgo.metapb.Grant
+	34, // 41: dorisgo.metapb.Role.grants:type_name -> dorisgo.metapb.Grant
+	42, // [42:42] is the sub-list for method output_type
+	42, // [42:42] is the sub-list for method input_type
+	42, // [42:42] is the sub-list for extension type_name
+	42, // [42:42] is the sub-list for extension extendee
+	0,  // [0:42] is the sub-list for field type_name
 }
 
 func init() { file_metapb_catalog_proto_init() }
@@ -3541,7 +3747,7 @@ func file_metapb_catalog_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_catalog_proto_rawDesc), len(file_metapb_catalog_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   33,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -39,6 +39,10 @@ type Command struct {
 	//
 	//	*Command_InitCluster
 	//	*Command_CreateDatabase
+	//	*Command_AlterDatabase
+	//	*Command_SetHistory
+	//	*Command_CommitHistory
+	//	*Command_AbandonHistory
 	//	*Command_DropDatabase
 	//	*Command_CreateTable
 	//	*Command_DropTable
@@ -199,6 +203,42 @@ func (x *Command) GetCreateDatabase() *CreateDatabase {
 	if x != nil {
 		if x, ok := x.Body.(*Command_CreateDatabase); ok {
 			return x.CreateDatabase
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetAlterDatabase() *AlterDatabase {
+	if x != nil {
+		if x, ok := x.Body.(*Command_AlterDatabase); ok {
+			return x.AlterDatabase
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetSetHistory() *SetHistory {
+	if x != nil {
+		if x, ok := x.Body.(*Command_SetHistory); ok {
+			return x.SetHistory
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetCommitHistory() *CommitHistory {
+	if x != nil {
+		if x, ok := x.Body.(*Command_CommitHistory); ok {
+			return x.CommitHistory
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetAbandonHistory() *AbandonHistory {
+	if x != nil {
+		if x, ok := x.Body.(*Command_AbandonHistory); ok {
+			return x.AbandonHistory
 		}
 	}
 	return nil
@@ -846,6 +886,22 @@ type Command_CreateDatabase struct {
 	CreateDatabase *CreateDatabase `protobuf:"bytes,11,opt,name=create_database,json=createDatabase,proto3,oneof"`
 }
 
+type Command_AlterDatabase struct {
+	AlterDatabase *AlterDatabase `protobuf:"bytes,140,opt,name=alter_database,json=alterDatabase,proto3,oneof"`
+}
+
+type Command_SetHistory struct {
+	SetHistory *SetHistory `protobuf:"bytes,141,opt,name=set_history,json=setHistory,proto3,oneof"`
+}
+
+type Command_CommitHistory struct {
+	CommitHistory *CommitHistory `protobuf:"bytes,142,opt,name=commit_history,json=commitHistory,proto3,oneof"`
+}
+
+type Command_AbandonHistory struct {
+	AbandonHistory *AbandonHistory `protobuf:"bytes,143,opt,name=abandon_history,json=abandonHistory,proto3,oneof"`
+}
+
 type Command_DropDatabase struct {
 	DropDatabase *DropDatabase `protobuf:"bytes,12,opt,name=drop_database,json=dropDatabase,proto3,oneof"`
 }
@@ -1129,6 +1185,14 @@ type Command_ClaimNames struct {
 func (*Command_InitCluster) isCommand_Body() {}
 
 func (*Command_CreateDatabase) isCommand_Body() {}
+
+func (*Command_AlterDatabase) isCommand_Body() {}
+
+func (*Command_SetHistory) isCommand_Body() {}
+
+func (*Command_CommitHistory) isCommand_Body() {}
+
+func (*Command_AbandonHistory) isCommand_Body() {}
 
 func (*Command_DropDatabase) isCommand_Body() {}
 
@@ -1424,6 +1488,7 @@ type CreateDatabase struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	IfNotExists   bool                   `protobuf:"varint,2,opt,name=if_not_exists,json=ifNotExists,proto3" json:"if_not_exists,omitempty"`
+	Ttl           string                 `protobuf:"bytes,3,opt,name=ttl,proto3" json:"ttl,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1472,6 +1537,65 @@ func (x *CreateDatabase) GetIfNotExists() bool {
 	return false
 }
 
+func (x *CreateDatabase) GetTtl() string {
+	if x != nil {
+		return x.Ttl
+	}
+	return ""
+}
+
+type AlterDatabase struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Ttl           string                 `protobuf:"bytes,2,opt,name=ttl,proto3" json:"ttl,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AlterDatabase) Reset() {
+	*x = AlterDatabase{}
+	mi := &file_metapb_command_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AlterDatabase) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AlterDatabase) ProtoMessage() {}
+
+func (x *AlterDatabase) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AlterDatabase.ProtoReflect.Descriptor instead.
+func (*AlterDatabase) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *AlterDatabase) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *AlterDatabase) GetTtl() string {
+	if x != nil {
+		return x.Ttl
+	}
+	return ""
+}
+
 type DropDatabase struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -1483,7 +1607,7 @@ type DropDatabase struct {
 
 func (x *DropDatabase) Reset() {
 	*x = DropDatabase{}
-	mi := &file_metapb_command_proto_msgTypes[4]
+	mi := &file_metapb_command_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1495,7 +1619,7 @@ func (x *DropDatabase) String() string {
 func (*DropDatabase) ProtoMessage() {}
 
 func (x *DropDatabase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[4]
+	mi := &file_metapb_command_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1508,7 +1632,7 @@ func (x *DropDatabase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDatabase.ProtoReflect.Descriptor instead.
 func (*DropDatabase) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{4}
+	return file_metapb_command_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *DropDatabase) GetName() string {
@@ -1543,7 +1667,7 @@ type CreateTable struct {
 
 func (x *CreateTable) Reset() {
 	*x = CreateTable{}
-	mi := &file_metapb_command_proto_msgTypes[5]
+	mi := &file_metapb_command_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1555,7 +1679,7 @@ func (x *CreateTable) String() string {
 func (*CreateTable) ProtoMessage() {}
 
 func (x *CreateTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[5]
+	mi := &file_metapb_command_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1568,7 +1692,7 @@ func (x *CreateTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTable.ProtoReflect.Descriptor instead.
 func (*CreateTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{5}
+	return file_metapb_command_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *CreateTable) GetDb() string {
@@ -1605,7 +1729,7 @@ type DropTable struct {
 
 func (x *DropTable) Reset() {
 	*x = DropTable{}
-	mi := &file_metapb_command_proto_msgTypes[6]
+	mi := &file_metapb_command_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1617,7 +1741,7 @@ func (x *DropTable) String() string {
 func (*DropTable) ProtoMessage() {}
 
 func (x *DropTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[6]
+	mi := &file_metapb_command_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1630,7 +1754,7 @@ func (x *DropTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropTable.ProtoReflect.Descriptor instead.
 func (*DropTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{6}
+	return file_metapb_command_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *DropTable) GetDb() string {
@@ -1681,7 +1805,7 @@ type PutView struct {
 
 func (x *PutView) Reset() {
 	*x = PutView{}
-	mi := &file_metapb_command_proto_msgTypes[7]
+	mi := &file_metapb_command_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1693,7 +1817,7 @@ func (x *PutView) String() string {
 func (*PutView) ProtoMessage() {}
 
 func (x *PutView) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[7]
+	mi := &file_metapb_command_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1706,7 +1830,7 @@ func (x *PutView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutView.ProtoReflect.Descriptor instead.
 func (*PutView) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{7}
+	return file_metapb_command_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PutView) GetDb() string {
@@ -1744,6 +1868,194 @@ func (x *PutView) GetSchemaVersion() int32 {
 	return 0
 }
 
+type SetHistory struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	ViewId        int64                  `protobuf:"varint,2,opt,name=view_id,json=viewId,proto3" json:"view_id,omitempty"`
+	History       *History               `protobuf:"bytes,3,opt,name=history,proto3" json:"history,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetHistory) Reset() {
+	*x = SetHistory{}
+	mi := &file_metapb_command_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetHistory) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetHistory) ProtoMessage() {}
+
+func (x *SetHistory) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetHistory.ProtoReflect.Descriptor instead.
+func (*SetHistory) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *SetHistory) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *SetHistory) GetViewId() int64 {
+	if x != nil {
+		return x.ViewId
+	}
+	return 0
+}
+
+func (x *SetHistory) GetHistory() *History {
+	if x != nil {
+		return x.History
+	}
+	return nil
+}
+
+type CommitHistory struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	HistoryId     int64                  `protobuf:"varint,2,opt,name=history_id,json=historyId,proto3" json:"history_id,omitempty"`
+	Temporary     string                 `protobuf:"bytes,3,opt,name=temporary,proto3" json:"temporary,omitempty"`
+	Expired       int64                  `protobuf:"varint,4,opt,name=expired,proto3" json:"expired,omitempty"`
+	Versions      map[int64]int64        `protobuf:"bytes,5,rep,name=versions,proto3" json:"versions,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CommitHistory) Reset() {
+	*x = CommitHistory{}
+	mi := &file_metapb_command_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CommitHistory) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CommitHistory) ProtoMessage() {}
+
+func (x *CommitHistory) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CommitHistory.ProtoReflect.Descriptor instead.
+func (*CommitHistory) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *CommitHistory) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *CommitHistory) GetHistoryId() int64 {
+	if x != nil {
+		return x.HistoryId
+	}
+	return 0
+}
+
+func (x *CommitHistory) GetTemporary() string {
+	if x != nil {
+		return x.Temporary
+	}
+	return ""
+}
+
+func (x *CommitHistory) GetExpired() int64 {
+	if x != nil {
+		return x.Expired
+	}
+	return 0
+}
+
+func (x *CommitHistory) GetVersions() map[int64]int64 {
+	if x != nil {
+		return x.Versions
+	}
+	return nil
+}
+
+type AbandonHistory struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	PartitionId   int64                  `protobuf:"varint,2,opt,name=partition_id,json=partitionId,proto3" json:"partition_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AbandonHistory) Reset() {
+	*x = AbandonHistory{}
+	mi := &file_metapb_command_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AbandonHistory) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AbandonHistory) ProtoMessage() {}
+
+func (x *AbandonHistory) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AbandonHistory.ProtoReflect.Descriptor instead.
+func (*AbandonHistory) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *AbandonHistory) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *AbandonHistory) GetPartitionId() int64 {
+	if x != nil {
+		return x.PartitionId
+	}
+	return 0
+}
+
 type DropView struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Db            string                 `protobuf:"bytes,1,opt,name=db,proto3" json:"db,omitempty"`
@@ -1755,7 +2067,7 @@ type DropView struct {
 
 func (x *DropView) Reset() {
 	*x = DropView{}
-	mi := &file_metapb_command_proto_msgTypes[8]
+	mi := &file_metapb_command_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1767,7 +2079,7 @@ func (x *DropView) String() string {
 func (*DropView) ProtoMessage() {}
 
 func (x *DropView) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[8]
+	mi := &file_metapb_command_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1780,7 +2092,7 @@ func (x *DropView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropView.ProtoReflect.Descriptor instead.
 func (*DropView) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{8}
+	return file_metapb_command_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *DropView) GetDb() string {
@@ -1816,7 +2128,7 @@ type AddPartitions struct {
 
 func (x *AddPartitions) Reset() {
 	*x = AddPartitions{}
-	mi := &file_metapb_command_proto_msgTypes[9]
+	mi := &file_metapb_command_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1828,7 +2140,7 @@ func (x *AddPartitions) String() string {
 func (*AddPartitions) ProtoMessage() {}
 
 func (x *AddPartitions) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[9]
+	mi := &file_metapb_command_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1841,7 +2153,7 @@ func (x *AddPartitions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddPartitions.ProtoReflect.Descriptor instead.
 func (*AddPartitions) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{9}
+	return file_metapb_command_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AddPartitions) GetTableId() int64 {
@@ -1885,7 +2197,7 @@ type DropPartitions struct {
 
 func (x *DropPartitions) Reset() {
 	*x = DropPartitions{}
-	mi := &file_metapb_command_proto_msgTypes[10]
+	mi := &file_metapb_command_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1897,7 +2209,7 @@ func (x *DropPartitions) String() string {
 func (*DropPartitions) ProtoMessage() {}
 
 func (x *DropPartitions) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[10]
+	mi := &file_metapb_command_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1910,7 +2222,7 @@ func (x *DropPartitions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropPartitions.ProtoReflect.Descriptor instead.
 func (*DropPartitions) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{10}
+	return file_metapb_command_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DropPartitions) GetTableId() int64 {
@@ -1960,7 +2272,7 @@ type RecoverPartition struct {
 
 func (x *RecoverPartition) Reset() {
 	*x = RecoverPartition{}
-	mi := &file_metapb_command_proto_msgTypes[11]
+	mi := &file_metapb_command_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1972,7 +2284,7 @@ func (x *RecoverPartition) String() string {
 func (*RecoverPartition) ProtoMessage() {}
 
 func (x *RecoverPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[11]
+	mi := &file_metapb_command_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1985,7 +2297,7 @@ func (x *RecoverPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverPartition.ProtoReflect.Descriptor instead.
 func (*RecoverPartition) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{11}
+	return file_metapb_command_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RecoverPartition) GetTableId() int64 {
@@ -2027,7 +2339,7 @@ type RecoverDatabase struct {
 
 func (x *RecoverDatabase) Reset() {
 	*x = RecoverDatabase{}
-	mi := &file_metapb_command_proto_msgTypes[12]
+	mi := &file_metapb_command_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2039,7 +2351,7 @@ func (x *RecoverDatabase) String() string {
 func (*RecoverDatabase) ProtoMessage() {}
 
 func (x *RecoverDatabase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[12]
+	mi := &file_metapb_command_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2052,7 +2364,7 @@ func (x *RecoverDatabase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverDatabase.ProtoReflect.Descriptor instead.
 func (*RecoverDatabase) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{12}
+	return file_metapb_command_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RecoverDatabase) GetId() int64 {
@@ -2085,7 +2397,7 @@ type EraseRecycled struct {
 
 func (x *EraseRecycled) Reset() {
 	*x = EraseRecycled{}
-	mi := &file_metapb_command_proto_msgTypes[13]
+	mi := &file_metapb_command_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2097,7 +2409,7 @@ func (x *EraseRecycled) String() string {
 func (*EraseRecycled) ProtoMessage() {}
 
 func (x *EraseRecycled) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[13]
+	mi := &file_metapb_command_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2110,7 +2422,7 @@ func (x *EraseRecycled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRecycled.ProtoReflect.Descriptor instead.
 func (*EraseRecycled) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{13}
+	return file_metapb_command_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *EraseRecycled) GetId() int64 {
@@ -2132,7 +2444,7 @@ type RecoverTable struct {
 
 func (x *RecoverTable) Reset() {
 	*x = RecoverTable{}
-	mi := &file_metapb_command_proto_msgTypes[14]
+	mi := &file_metapb_command_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2144,7 +2456,7 @@ func (x *RecoverTable) String() string {
 func (*RecoverTable) ProtoMessage() {}
 
 func (x *RecoverTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[14]
+	mi := &file_metapb_command_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2157,7 +2469,7 @@ func (x *RecoverTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverTable.ProtoReflect.Descriptor instead.
 func (*RecoverTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{14}
+	return file_metapb_command_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RecoverTable) GetDb() string {
@@ -2199,7 +2511,7 @@ type AlterTableProps struct {
 
 func (x *AlterTableProps) Reset() {
 	*x = AlterTableProps{}
-	mi := &file_metapb_command_proto_msgTypes[15]
+	mi := &file_metapb_command_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2211,7 +2523,7 @@ func (x *AlterTableProps) String() string {
 func (*AlterTableProps) ProtoMessage() {}
 
 func (x *AlterTableProps) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[15]
+	mi := &file_metapb_command_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2224,7 +2536,7 @@ func (x *AlterTableProps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterTableProps.ProtoReflect.Descriptor instead.
 func (*AlterTableProps) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{15}
+	return file_metapb_command_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *AlterTableProps) GetTableId() int64 {
@@ -2260,7 +2572,7 @@ type AlterTable struct {
 
 func (x *AlterTable) Reset() {
 	*x = AlterTable{}
-	mi := &file_metapb_command_proto_msgTypes[16]
+	mi := &file_metapb_command_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2272,7 +2584,7 @@ func (x *AlterTable) String() string {
 func (*AlterTable) ProtoMessage() {}
 
 func (x *AlterTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[16]
+	mi := &file_metapb_command_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2285,7 +2597,7 @@ func (x *AlterTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterTable.ProtoReflect.Descriptor instead.
 func (*AlterTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{16}
+	return file_metapb_command_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AlterTable) GetTable() *Table {
@@ -2329,7 +2641,7 @@ type AdvanceRewrite struct {
 
 func (x *AdvanceRewrite) Reset() {
 	*x = AdvanceRewrite{}
-	mi := &file_metapb_command_proto_msgTypes[17]
+	mi := &file_metapb_command_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2341,7 +2653,7 @@ func (x *AdvanceRewrite) String() string {
 func (*AdvanceRewrite) ProtoMessage() {}
 
 func (x *AdvanceRewrite) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[17]
+	mi := &file_metapb_command_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2354,7 +2666,7 @@ func (x *AdvanceRewrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRewrite.ProtoReflect.Descriptor instead.
 func (*AdvanceRewrite) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{17}
+	return file_metapb_command_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *AdvanceRewrite) GetTableId() int64 {
@@ -2403,7 +2715,7 @@ type CancelRewrite struct {
 
 func (x *CancelRewrite) Reset() {
 	*x = CancelRewrite{}
-	mi := &file_metapb_command_proto_msgTypes[18]
+	mi := &file_metapb_command_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2415,7 +2727,7 @@ func (x *CancelRewrite) String() string {
 func (*CancelRewrite) ProtoMessage() {}
 
 func (x *CancelRewrite) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[18]
+	mi := &file_metapb_command_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2428,7 +2740,7 @@ func (x *CancelRewrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRewrite.ProtoReflect.Descriptor instead.
 func (*CancelRewrite) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{18}
+	return file_metapb_command_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CancelRewrite) GetTableId() int64 {
@@ -2465,7 +2777,7 @@ type ReplaceTable struct {
 
 func (x *ReplaceTable) Reset() {
 	*x = ReplaceTable{}
-	mi := &file_metapb_command_proto_msgTypes[19]
+	mi := &file_metapb_command_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2477,7 +2789,7 @@ func (x *ReplaceTable) String() string {
 func (*ReplaceTable) ProtoMessage() {}
 
 func (x *ReplaceTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[19]
+	mi := &file_metapb_command_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2490,7 +2802,7 @@ func (x *ReplaceTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceTable.ProtoReflect.Descriptor instead.
 func (*ReplaceTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{19}
+	return file_metapb_command_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ReplaceTable) GetDb() string {
@@ -2539,7 +2851,7 @@ type AddTemporary struct {
 
 func (x *AddTemporary) Reset() {
 	*x = AddTemporary{}
-	mi := &file_metapb_command_proto_msgTypes[20]
+	mi := &file_metapb_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2551,7 +2863,7 @@ func (x *AddTemporary) String() string {
 func (*AddTemporary) ProtoMessage() {}
 
 func (x *AddTemporary) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[20]
+	mi := &file_metapb_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2564,7 +2876,7 @@ func (x *AddTemporary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTemporary.ProtoReflect.Descriptor instead.
 func (*AddTemporary) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{20}
+	return file_metapb_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *AddTemporary) GetTableId() int64 {
@@ -2599,7 +2911,7 @@ type DropTemporary struct {
 
 func (x *DropTemporary) Reset() {
 	*x = DropTemporary{}
-	mi := &file_metapb_command_proto_msgTypes[21]
+	mi := &file_metapb_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2611,7 +2923,7 @@ func (x *DropTemporary) String() string {
 func (*DropTemporary) ProtoMessage() {}
 
 func (x *DropTemporary) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[21]
+	mi := &file_metapb_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2624,7 +2936,7 @@ func (x *DropTemporary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropTemporary.ProtoReflect.Descriptor instead.
 func (*DropTemporary) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{21}
+	return file_metapb_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DropTemporary) GetTableId() int64 {
@@ -2662,7 +2974,7 @@ type ReplacePartitions struct {
 
 func (x *ReplacePartitions) Reset() {
 	*x = ReplacePartitions{}
-	mi := &file_metapb_command_proto_msgTypes[22]
+	mi := &file_metapb_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2674,7 +2986,7 @@ func (x *ReplacePartitions) String() string {
 func (*ReplacePartitions) ProtoMessage() {}
 
 func (x *ReplacePartitions) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[22]
+	mi := &file_metapb_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2687,7 +2999,7 @@ func (x *ReplacePartitions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplacePartitions.ProtoReflect.Descriptor instead.
 func (*ReplacePartitions) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{22}
+	return file_metapb_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ReplacePartitions) GetTableId() int64 {
@@ -2744,7 +3056,7 @@ type StageOverwrite struct {
 
 func (x *StageOverwrite) Reset() {
 	*x = StageOverwrite{}
-	mi := &file_metapb_command_proto_msgTypes[23]
+	mi := &file_metapb_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2756,7 +3068,7 @@ func (x *StageOverwrite) String() string {
 func (*StageOverwrite) ProtoMessage() {}
 
 func (x *StageOverwrite) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[23]
+	mi := &file_metapb_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2769,7 +3081,7 @@ func (x *StageOverwrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StageOverwrite.ProtoReflect.Descriptor instead.
 func (*StageOverwrite) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{23}
+	return file_metapb_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *StageOverwrite) GetTableId() int64 {
@@ -2811,7 +3123,7 @@ type ClaimNames struct {
 
 func (x *ClaimNames) Reset() {
 	*x = ClaimNames{}
-	mi := &file_metapb_command_proto_msgTypes[24]
+	mi := &file_metapb_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2823,7 +3135,7 @@ func (x *ClaimNames) String() string {
 func (*ClaimNames) ProtoMessage() {}
 
 func (x *ClaimNames) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[24]
+	mi := &file_metapb_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2836,7 +3148,7 @@ func (x *ClaimNames) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNames.ProtoReflect.Descriptor instead.
 func (*ClaimNames) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{24}
+	return file_metapb_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ClaimNames) GetTableId() int64 {
@@ -2871,7 +3183,7 @@ type BuildIndex struct {
 
 func (x *BuildIndex) Reset() {
 	*x = BuildIndex{}
-	mi := &file_metapb_command_proto_msgTypes[25]
+	mi := &file_metapb_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2883,7 +3195,7 @@ func (x *BuildIndex) String() string {
 func (*BuildIndex) ProtoMessage() {}
 
 func (x *BuildIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[25]
+	mi := &file_metapb_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2896,7 +3208,7 @@ func (x *BuildIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BuildIndex.ProtoReflect.Descriptor instead.
 func (*BuildIndex) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{25}
+	return file_metapb_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *BuildIndex) GetTableId() int64 {
@@ -2931,7 +3243,7 @@ type EndIndexBuild struct {
 
 func (x *EndIndexBuild) Reset() {
 	*x = EndIndexBuild{}
-	mi := &file_metapb_command_proto_msgTypes[26]
+	mi := &file_metapb_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2943,7 +3255,7 @@ func (x *EndIndexBuild) String() string {
 func (*EndIndexBuild) ProtoMessage() {}
 
 func (x *EndIndexBuild) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[26]
+	mi := &file_metapb_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2956,7 +3268,7 @@ func (x *EndIndexBuild) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndIndexBuild.ProtoReflect.Descriptor instead.
 func (*EndIndexBuild) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{26}
+	return file_metapb_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *EndIndexBuild) GetTableId() int64 {
@@ -2989,7 +3301,7 @@ type RenameTables struct {
 
 func (x *RenameTables) Reset() {
 	*x = RenameTables{}
-	mi := &file_metapb_command_proto_msgTypes[27]
+	mi := &file_metapb_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3001,7 +3313,7 @@ func (x *RenameTables) String() string {
 func (*RenameTables) ProtoMessage() {}
 
 func (x *RenameTables) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[27]
+	mi := &file_metapb_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3014,7 +3326,7 @@ func (x *RenameTables) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenameTables.ProtoReflect.Descriptor instead.
 func (*RenameTables) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{27}
+	return file_metapb_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RenameTables) GetRenames() []*Rename {
@@ -3035,7 +3347,7 @@ type Rename struct {
 
 func (x *Rename) Reset() {
 	*x = Rename{}
-	mi := &file_metapb_command_proto_msgTypes[28]
+	mi := &file_metapb_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3047,7 +3359,7 @@ func (x *Rename) String() string {
 func (*Rename) ProtoMessage() {}
 
 func (x *Rename) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[28]
+	mi := &file_metapb_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3060,7 +3372,7 @@ func (x *Rename) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rename.ProtoReflect.Descriptor instead.
 func (*Rename) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{28}
+	return file_metapb_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Rename) GetDb() string {
@@ -3094,7 +3406,7 @@ type ReserveIDs struct {
 
 func (x *ReserveIDs) Reset() {
 	*x = ReserveIDs{}
-	mi := &file_metapb_command_proto_msgTypes[29]
+	mi := &file_metapb_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3106,7 +3418,7 @@ func (x *ReserveIDs) String() string {
 func (*ReserveIDs) ProtoMessage() {}
 
 func (x *ReserveIDs) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[29]
+	mi := &file_metapb_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3119,7 +3431,7 @@ func (x *ReserveIDs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveIDs.ProtoReflect.Descriptor instead.
 func (*ReserveIDs) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{29}
+	return file_metapb_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ReserveIDs) GetTableId() int64 {
@@ -3145,7 +3457,7 @@ type RaiseTableEpoch struct {
 
 func (x *RaiseTableEpoch) Reset() {
 	*x = RaiseTableEpoch{}
-	mi := &file_metapb_command_proto_msgTypes[30]
+	mi := &file_metapb_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3157,7 +3469,7 @@ func (x *RaiseTableEpoch) String() string {
 func (*RaiseTableEpoch) ProtoMessage() {}
 
 func (x *RaiseTableEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[30]
+	mi := &file_metapb_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3170,7 +3482,7 @@ func (x *RaiseTableEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseTableEpoch.ProtoReflect.Descriptor instead.
 func (*RaiseTableEpoch) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{30}
+	return file_metapb_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RaiseTableEpoch) GetTableId() int64 {
@@ -3191,7 +3503,7 @@ type TruncateTable struct {
 
 func (x *TruncateTable) Reset() {
 	*x = TruncateTable{}
-	mi := &file_metapb_command_proto_msgTypes[31]
+	mi := &file_metapb_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3203,7 +3515,7 @@ func (x *TruncateTable) String() string {
 func (*TruncateTable) ProtoMessage() {}
 
 func (x *TruncateTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[31]
+	mi := &file_metapb_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3216,7 +3528,7 @@ func (x *TruncateTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TruncateTable.ProtoReflect.Descriptor instead.
 func (*TruncateTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{31}
+	return file_metapb_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *TruncateTable) GetTableId() int64 {
@@ -3250,7 +3562,7 @@ type SetGlobalVar struct {
 
 func (x *SetGlobalVar) Reset() {
 	*x = SetGlobalVar{}
-	mi := &file_metapb_command_proto_msgTypes[32]
+	mi := &file_metapb_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3262,7 +3574,7 @@ func (x *SetGlobalVar) String() string {
 func (*SetGlobalVar) ProtoMessage() {}
 
 func (x *SetGlobalVar) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[32]
+	mi := &file_metapb_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3275,7 +3587,7 @@ func (x *SetGlobalVar) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGlobalVar.ProtoReflect.Descriptor instead.
 func (*SetGlobalVar) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{32}
+	return file_metapb_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SetGlobalVar) GetName() string {
@@ -3302,7 +3614,7 @@ type SetConfig struct {
 
 func (x *SetConfig) Reset() {
 	*x = SetConfig{}
-	mi := &file_metapb_command_proto_msgTypes[33]
+	mi := &file_metapb_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3314,7 +3626,7 @@ func (x *SetConfig) String() string {
 func (*SetConfig) ProtoMessage() {}
 
 func (x *SetConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[33]
+	mi := &file_metapb_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3327,7 +3639,7 @@ func (x *SetConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetConfig.ProtoReflect.Descriptor instead.
 func (*SetConfig) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{33}
+	return file_metapb_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *SetConfig) GetKey() string {
@@ -3354,7 +3666,7 @@ type CreateUser struct {
 
 func (x *CreateUser) Reset() {
 	*x = CreateUser{}
-	mi := &file_metapb_command_proto_msgTypes[34]
+	mi := &file_metapb_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3366,7 +3678,7 @@ func (x *CreateUser) String() string {
 func (*CreateUser) ProtoMessage() {}
 
 func (x *CreateUser) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[34]
+	mi := &file_metapb_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3379,7 +3691,7 @@ func (x *CreateUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateUser.ProtoReflect.Descriptor instead.
 func (*CreateUser) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{34}
+	return file_metapb_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CreateUser) GetUser() *User {
@@ -3406,7 +3718,7 @@ type DropUser struct {
 
 func (x *DropUser) Reset() {
 	*x = DropUser{}
-	mi := &file_metapb_command_proto_msgTypes[35]
+	mi := &file_metapb_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3418,7 +3730,7 @@ func (x *DropUser) String() string {
 func (*DropUser) ProtoMessage() {}
 
 func (x *DropUser) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[35]
+	mi := &file_metapb_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3431,7 +3743,7 @@ func (x *DropUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropUser.ProtoReflect.Descriptor instead.
 func (*DropUser) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{35}
+	return file_metapb_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *DropUser) GetName() string {
@@ -3459,7 +3771,7 @@ type SetPassword struct {
 
 func (x *SetPassword) Reset() {
 	*x = SetPassword{}
-	mi := &file_metapb_command_proto_msgTypes[36]
+	mi := &file_metapb_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3471,7 +3783,7 @@ func (x *SetPassword) String() string {
 func (*SetPassword) ProtoMessage() {}
 
 func (x *SetPassword) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[36]
+	mi := &file_metapb_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3484,7 +3796,7 @@ func (x *SetPassword) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPassword.ProtoReflect.Descriptor instead.
 func (*SetPassword) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{36}
+	return file_metapb_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *SetPassword) GetName() string {
@@ -3525,7 +3837,7 @@ type SetGrants struct {
 
 func (x *SetGrants) Reset() {
 	*x = SetGrants{}
-	mi := &file_metapb_command_proto_msgTypes[37]
+	mi := &file_metapb_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3537,7 +3849,7 @@ func (x *SetGrants) String() string {
 func (*SetGrants) ProtoMessage() {}
 
 func (x *SetGrants) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[37]
+	mi := &file_metapb_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3550,7 +3862,7 @@ func (x *SetGrants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGrants.ProtoReflect.Descriptor instead.
 func (*SetGrants) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{37}
+	return file_metapb_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *SetGrants) GetName() string {
@@ -3605,7 +3917,7 @@ type CreateRole struct {
 
 func (x *CreateRole) Reset() {
 	*x = CreateRole{}
-	mi := &file_metapb_command_proto_msgTypes[38]
+	mi := &file_metapb_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3617,7 +3929,7 @@ func (x *CreateRole) String() string {
 func (*CreateRole) ProtoMessage() {}
 
 func (x *CreateRole) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[38]
+	mi := &file_metapb_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3630,7 +3942,7 @@ func (x *CreateRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRole.ProtoReflect.Descriptor instead.
 func (*CreateRole) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{38}
+	return file_metapb_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *CreateRole) GetName() string {
@@ -3657,7 +3969,7 @@ type DropRole struct {
 
 func (x *DropRole) Reset() {
 	*x = DropRole{}
-	mi := &file_metapb_command_proto_msgTypes[39]
+	mi := &file_metapb_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3669,7 +3981,7 @@ func (x *DropRole) String() string {
 func (*DropRole) ProtoMessage() {}
 
 func (x *DropRole) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[39]
+	mi := &file_metapb_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3682,7 +3994,7 @@ func (x *DropRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRole.ProtoReflect.Descriptor instead.
 func (*DropRole) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{39}
+	return file_metapb_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *DropRole) GetName() string {
@@ -3711,7 +4023,7 @@ type SetRoles struct {
 
 func (x *SetRoles) Reset() {
 	*x = SetRoles{}
-	mi := &file_metapb_command_proto_msgTypes[40]
+	mi := &file_metapb_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3723,7 +4035,7 @@ func (x *SetRoles) String() string {
 func (*SetRoles) ProtoMessage() {}
 
 func (x *SetRoles) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[40]
+	mi := &file_metapb_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3736,7 +4048,7 @@ func (x *SetRoles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoles.ProtoReflect.Descriptor instead.
 func (*SetRoles) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{40}
+	return file_metapb_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SetRoles) GetUser() string {
@@ -3790,7 +4102,7 @@ type RegisterBackend struct {
 
 func (x *RegisterBackend) Reset() {
 	*x = RegisterBackend{}
-	mi := &file_metapb_command_proto_msgTypes[41]
+	mi := &file_metapb_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3802,7 +4114,7 @@ func (x *RegisterBackend) String() string {
 func (*RegisterBackend) ProtoMessage() {}
 
 func (x *RegisterBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[41]
+	mi := &file_metapb_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3815,7 +4127,7 @@ func (x *RegisterBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterBackend.ProtoReflect.Descriptor instead.
 func (*RegisterBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{41}
+	return file_metapb_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *RegisterBackend) GetUuid() string {
@@ -3942,7 +4254,7 @@ type SetBackendAlive struct {
 
 func (x *SetBackendAlive) Reset() {
 	*x = SetBackendAlive{}
-	mi := &file_metapb_command_proto_msgTypes[42]
+	mi := &file_metapb_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3954,7 +4266,7 @@ func (x *SetBackendAlive) String() string {
 func (*SetBackendAlive) ProtoMessage() {}
 
 func (x *SetBackendAlive) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[42]
+	mi := &file_metapb_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3967,7 +4279,7 @@ func (x *SetBackendAlive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackendAlive.ProtoReflect.Descriptor instead.
 func (*SetBackendAlive) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{42}
+	return file_metapb_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *SetBackendAlive) GetId() int64 {
@@ -4008,7 +4320,7 @@ type DecommissionBackend struct {
 
 func (x *DecommissionBackend) Reset() {
 	*x = DecommissionBackend{}
-	mi := &file_metapb_command_proto_msgTypes[43]
+	mi := &file_metapb_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4020,7 +4332,7 @@ func (x *DecommissionBackend) String() string {
 func (*DecommissionBackend) ProtoMessage() {}
 
 func (x *DecommissionBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[43]
+	mi := &file_metapb_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4033,7 +4345,7 @@ func (x *DecommissionBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionBackend.ProtoReflect.Descriptor instead.
 func (*DecommissionBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{43}
+	return file_metapb_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *DecommissionBackend) GetId() int64 {
@@ -4061,7 +4373,7 @@ type ModifyBackend struct {
 
 func (x *ModifyBackend) Reset() {
 	*x = ModifyBackend{}
-	mi := &file_metapb_command_proto_msgTypes[44]
+	mi := &file_metapb_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4073,7 +4385,7 @@ func (x *ModifyBackend) String() string {
 func (*ModifyBackend) ProtoMessage() {}
 
 func (x *ModifyBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[44]
+	mi := &file_metapb_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4086,7 +4398,7 @@ func (x *ModifyBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModifyBackend.ProtoReflect.Descriptor instead.
 func (*ModifyBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{44}
+	return file_metapb_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ModifyBackend) GetId() int64 {
@@ -4113,7 +4425,7 @@ type DropBackend struct {
 
 func (x *DropBackend) Reset() {
 	*x = DropBackend{}
-	mi := &file_metapb_command_proto_msgTypes[45]
+	mi := &file_metapb_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4125,7 +4437,7 @@ func (x *DropBackend) String() string {
 func (*DropBackend) ProtoMessage() {}
 
 func (x *DropBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[45]
+	mi := &file_metapb_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4138,7 +4450,7 @@ func (x *DropBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropBackend.ProtoReflect.Descriptor instead.
 func (*DropBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{45}
+	return file_metapb_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *DropBackend) GetId() int64 {
@@ -4164,7 +4476,7 @@ type RegisterFrontend struct {
 
 func (x *RegisterFrontend) Reset() {
 	*x = RegisterFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[46]
+	mi := &file_metapb_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4176,7 +4488,7 @@ func (x *RegisterFrontend) String() string {
 func (*RegisterFrontend) ProtoMessage() {}
 
 func (x *RegisterFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[46]
+	mi := &file_metapb_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4189,7 +4501,7 @@ func (x *RegisterFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterFrontend.ProtoReflect.Descriptor instead.
 func (*RegisterFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{46}
+	return file_metapb_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RegisterFrontend) GetFrontend() *Frontend {
@@ -4209,7 +4521,7 @@ type AddFrontend struct {
 
 func (x *AddFrontend) Reset() {
 	*x = AddFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[47]
+	mi := &file_metapb_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4221,7 +4533,7 @@ func (x *AddFrontend) String() string {
 func (*AddFrontend) ProtoMessage() {}
 
 func (x *AddFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[47]
+	mi := &file_metapb_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4234,7 +4546,7 @@ func (x *AddFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddFrontend.ProtoReflect.Descriptor instead.
 func (*AddFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{47}
+	return file_metapb_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *AddFrontend) GetRaftAddr() string {
@@ -4267,7 +4579,7 @@ type SettlePartition struct {
 
 func (x *SettlePartition) Reset() {
 	*x = SettlePartition{}
-	mi := &file_metapb_command_proto_msgTypes[48]
+	mi := &file_metapb_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4279,7 +4591,7 @@ func (x *SettlePartition) String() string {
 func (*SettlePartition) ProtoMessage() {}
 
 func (x *SettlePartition) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[48]
+	mi := &file_metapb_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4292,7 +4604,7 @@ func (x *SettlePartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlePartition.ProtoReflect.Descriptor instead.
 func (*SettlePartition) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{48}
+	return file_metapb_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *SettlePartition) GetPartitionId() int64 {
@@ -4347,7 +4659,7 @@ type WholeTablet struct {
 
 func (x *WholeTablet) Reset() {
 	*x = WholeTablet{}
-	mi := &file_metapb_command_proto_msgTypes[49]
+	mi := &file_metapb_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4359,7 +4671,7 @@ func (x *WholeTablet) String() string {
 func (*WholeTablet) ProtoMessage() {}
 
 func (x *WholeTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[49]
+	mi := &file_metapb_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4372,7 +4684,7 @@ func (x *WholeTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WholeTablet.ProtoReflect.Descriptor instead.
 func (*WholeTablet) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{49}
+	return file_metapb_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *WholeTablet) GetTabletId() int64 {
@@ -4398,7 +4710,7 @@ type DropFrontend struct {
 
 func (x *DropFrontend) Reset() {
 	*x = DropFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[50]
+	mi := &file_metapb_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4410,7 +4722,7 @@ func (x *DropFrontend) String() string {
 func (*DropFrontend) ProtoMessage() {}
 
 func (x *DropFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[50]
+	mi := &file_metapb_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4423,7 +4735,7 @@ func (x *DropFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropFrontend.ProtoReflect.Descriptor instead.
 func (*DropFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{50}
+	return file_metapb_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *DropFrontend) GetId() string {
@@ -4442,7 +4754,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_metapb_command_proto_msgTypes[51]
+	mi := &file_metapb_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4454,7 +4766,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[51]
+	mi := &file_metapb_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4467,7 +4779,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{51}
+	return file_metapb_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -4486,7 +4798,7 @@ type CompareState struct {
 
 func (x *CompareState) Reset() {
 	*x = CompareState{}
-	mi := &file_metapb_command_proto_msgTypes[52]
+	mi := &file_metapb_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4498,7 +4810,7 @@ func (x *CompareState) String() string {
 func (*CompareState) ProtoMessage() {}
 
 func (x *CompareState) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[52]
+	mi := &file_metapb_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4511,7 +4823,7 @@ func (x *CompareState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareState.ProtoReflect.Descriptor instead.
 func (*CompareState) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{52}
+	return file_metapb_command_proto_rawDescGZIP(), []int{56}
 }
 
 type BeginTxn struct {
@@ -4535,7 +4847,7 @@ type BeginTxn struct {
 
 func (x *BeginTxn) Reset() {
 	*x = BeginTxn{}
-	mi := &file_metapb_command_proto_msgTypes[53]
+	mi := &file_metapb_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4547,7 +4859,7 @@ func (x *BeginTxn) String() string {
 func (*BeginTxn) ProtoMessage() {}
 
 func (x *BeginTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[53]
+	mi := &file_metapb_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4560,7 +4872,7 @@ func (x *BeginTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTxn.ProtoReflect.Descriptor instead.
 func (*BeginTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{53}
+	return file_metapb_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *BeginTxn) GetDbId() int64 {
@@ -4683,7 +4995,7 @@ type CommitTxn struct {
 
 func (x *CommitTxn) Reset() {
 	*x = CommitTxn{}
-	mi := &file_metapb_command_proto_msgTypes[54]
+	mi := &file_metapb_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4695,7 +5007,7 @@ func (x *CommitTxn) String() string {
 func (*CommitTxn) ProtoMessage() {}
 
 func (x *CommitTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[54]
+	mi := &file_metapb_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4708,7 +5020,7 @@ func (x *CommitTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitTxn.ProtoReflect.Descriptor instead.
 func (*CommitTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{54}
+	return file_metapb_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *CommitTxn) GetTxnId() int64 {
@@ -4855,7 +5167,7 @@ type Naming struct {
 
 func (x *Naming) Reset() {
 	*x = Naming{}
-	mi := &file_metapb_command_proto_msgTypes[55]
+	mi := &file_metapb_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4867,7 +5179,7 @@ func (x *Naming) String() string {
 func (*Naming) ProtoMessage() {}
 
 func (x *Naming) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[55]
+	mi := &file_metapb_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4880,7 +5192,7 @@ func (x *Naming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Naming.ProtoReflect.Descriptor instead.
 func (*Naming) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{55}
+	return file_metapb_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Naming) GetRequestId() []byte {
@@ -4916,7 +5228,7 @@ type FinishTwoPhase struct {
 
 func (x *FinishTwoPhase) Reset() {
 	*x = FinishTwoPhase{}
-	mi := &file_metapb_command_proto_msgTypes[56]
+	mi := &file_metapb_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4928,7 +5240,7 @@ func (x *FinishTwoPhase) String() string {
 func (*FinishTwoPhase) ProtoMessage() {}
 
 func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[56]
+	mi := &file_metapb_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4941,7 +5253,7 @@ func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhase.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhase) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{56}
+	return file_metapb_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *FinishTwoPhase) GetDbId() int64 {
@@ -4984,7 +5296,7 @@ type AbortTxn struct {
 
 func (x *AbortTxn) Reset() {
 	*x = AbortTxn{}
-	mi := &file_metapb_command_proto_msgTypes[57]
+	mi := &file_metapb_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4996,7 +5308,7 @@ func (x *AbortTxn) String() string {
 func (*AbortTxn) ProtoMessage() {}
 
 func (x *AbortTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[57]
+	mi := &file_metapb_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5009,7 +5321,7 @@ func (x *AbortTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortTxn.ProtoReflect.Descriptor instead.
 func (*AbortTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{57}
+	return file_metapb_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *AbortTxn) GetTxnId() int64 {
@@ -5054,7 +5366,7 @@ type TakeOver struct {
 
 func (x *TakeOver) Reset() {
 	*x = TakeOver{}
-	mi := &file_metapb_command_proto_msgTypes[58]
+	mi := &file_metapb_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5066,7 +5378,7 @@ func (x *TakeOver) String() string {
 func (*TakeOver) ProtoMessage() {}
 
 func (x *TakeOver) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[58]
+	mi := &file_metapb_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5079,7 +5391,7 @@ func (x *TakeOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOver.ProtoReflect.Descriptor instead.
 func (*TakeOver) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{58}
+	return file_metapb_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *TakeOver) GetTxnId() int64 {
@@ -5130,7 +5442,7 @@ type BuryGroup struct {
 
 func (x *BuryGroup) Reset() {
 	*x = BuryGroup{}
-	mi := &file_metapb_command_proto_msgTypes[59]
+	mi := &file_metapb_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5142,7 +5454,7 @@ func (x *BuryGroup) String() string {
 func (*BuryGroup) ProtoMessage() {}
 
 func (x *BuryGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[59]
+	mi := &file_metapb_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5155,7 +5467,7 @@ func (x *BuryGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BuryGroup.ProtoReflect.Descriptor instead.
 func (*BuryGroup) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{59}
+	return file_metapb_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *BuryGroup) GetDbId() int64 {
@@ -5203,7 +5515,7 @@ type PublishDone struct {
 
 func (x *PublishDone) Reset() {
 	*x = PublishDone{}
-	mi := &file_metapb_command_proto_msgTypes[60]
+	mi := &file_metapb_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5215,7 +5527,7 @@ func (x *PublishDone) String() string {
 func (*PublishDone) ProtoMessage() {}
 
 func (x *PublishDone) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[60]
+	mi := &file_metapb_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5228,7 +5540,7 @@ func (x *PublishDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishDone.ProtoReflect.Descriptor instead.
 func (*PublishDone) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{60}
+	return file_metapb_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *PublishDone) GetTxnId() int64 {
@@ -5256,7 +5568,7 @@ type ReleaseGroups struct {
 
 func (x *ReleaseGroups) Reset() {
 	*x = ReleaseGroups{}
-	mi := &file_metapb_command_proto_msgTypes[61]
+	mi := &file_metapb_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5268,7 +5580,7 @@ func (x *ReleaseGroups) String() string {
 func (*ReleaseGroups) ProtoMessage() {}
 
 func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[61]
+	mi := &file_metapb_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5281,7 +5593,7 @@ func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseGroups.ProtoReflect.Descriptor instead.
 func (*ReleaseGroups) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{61}
+	return file_metapb_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ReleaseGroups) GetBackendId() int64 {
@@ -5314,7 +5626,7 @@ type ReleaseLost struct {
 
 func (x *ReleaseLost) Reset() {
 	*x = ReleaseLost{}
-	mi := &file_metapb_command_proto_msgTypes[62]
+	mi := &file_metapb_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5326,7 +5638,7 @@ func (x *ReleaseLost) String() string {
 func (*ReleaseLost) ProtoMessage() {}
 
 func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[62]
+	mi := &file_metapb_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5339,7 +5651,7 @@ func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLost.ProtoReflect.Descriptor instead.
 func (*ReleaseLost) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{62}
+	return file_metapb_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ReleaseLost) GetTxnId() int64 {
@@ -5359,7 +5671,7 @@ type DurableVersion struct {
 
 func (x *DurableVersion) Reset() {
 	*x = DurableVersion{}
-	mi := &file_metapb_command_proto_msgTypes[63]
+	mi := &file_metapb_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5371,7 +5683,7 @@ func (x *DurableVersion) String() string {
 func (*DurableVersion) ProtoMessage() {}
 
 func (x *DurableVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[63]
+	mi := &file_metapb_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5384,7 +5696,7 @@ func (x *DurableVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DurableVersion.ProtoReflect.Descriptor instead.
 func (*DurableVersion) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{63}
+	return file_metapb_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *DurableVersion) GetPartitionId() int64 {
@@ -5413,7 +5725,7 @@ type ReportDurable struct {
 
 func (x *ReportDurable) Reset() {
 	*x = ReportDurable{}
-	mi := &file_metapb_command_proto_msgTypes[64]
+	mi := &file_metapb_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5425,7 +5737,7 @@ func (x *ReportDurable) String() string {
 func (*ReportDurable) ProtoMessage() {}
 
 func (x *ReportDurable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[64]
+	mi := &file_metapb_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5438,7 +5750,7 @@ func (x *ReportDurable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportDurable.ProtoReflect.Descriptor instead.
 func (*ReportDurable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{64}
+	return file_metapb_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ReportDurable) GetBackendId() int64 {
@@ -5485,7 +5797,7 @@ type ReportReplica struct {
 
 func (x *ReportReplica) Reset() {
 	*x = ReportReplica{}
-	mi := &file_metapb_command_proto_msgTypes[65]
+	mi := &file_metapb_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5497,7 +5809,7 @@ func (x *ReportReplica) String() string {
 func (*ReportReplica) ProtoMessage() {}
 
 func (x *ReportReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[65]
+	mi := &file_metapb_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5510,7 +5822,7 @@ func (x *ReportReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportReplica.ProtoReflect.Descriptor instead.
 func (*ReportReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{65}
+	return file_metapb_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ReportReplica) GetEvent() uint32 {
@@ -5579,7 +5891,7 @@ type AddReplica struct {
 
 func (x *AddReplica) Reset() {
 	*x = AddReplica{}
-	mi := &file_metapb_command_proto_msgTypes[66]
+	mi := &file_metapb_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5591,7 +5903,7 @@ func (x *AddReplica) String() string {
 func (*AddReplica) ProtoMessage() {}
 
 func (x *AddReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[66]
+	mi := &file_metapb_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5604,7 +5916,7 @@ func (x *AddReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddReplica.ProtoReflect.Descriptor instead.
 func (*AddReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{66}
+	return file_metapb_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *AddReplica) GetTabletId() int64 {
@@ -5631,7 +5943,7 @@ type DropReplica struct {
 
 func (x *DropReplica) Reset() {
 	*x = DropReplica{}
-	mi := &file_metapb_command_proto_msgTypes[67]
+	mi := &file_metapb_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5643,7 +5955,7 @@ func (x *DropReplica) String() string {
 func (*DropReplica) ProtoMessage() {}
 
 func (x *DropReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[67]
+	mi := &file_metapb_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5656,7 +5968,7 @@ func (x *DropReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropReplica.ProtoReflect.Descriptor instead.
 func (*DropReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{67}
+	return file_metapb_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *DropReplica) GetTabletId() int64 {
@@ -5683,7 +5995,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_metapb_command_proto_msgTypes[68]
+	mi := &file_metapb_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5695,7 +6007,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[68]
+	mi := &file_metapb_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5708,7 +6020,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{68}
+	return file_metapb_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Tick) GetDeltaMs() int64 {
@@ -5735,7 +6047,7 @@ type CleanLabel struct {
 
 func (x *CleanLabel) Reset() {
 	*x = CleanLabel{}
-	mi := &file_metapb_command_proto_msgTypes[69]
+	mi := &file_metapb_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5747,7 +6059,7 @@ func (x *CleanLabel) String() string {
 func (*CleanLabel) ProtoMessage() {}
 
 func (x *CleanLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[69]
+	mi := &file_metapb_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5760,7 +6072,7 @@ func (x *CleanLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CleanLabel.ProtoReflect.Descriptor instead.
 func (*CleanLabel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{69}
+	return file_metapb_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *CleanLabel) GetDbId() int64 {
@@ -5793,7 +6105,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_metapb_command_proto_msgTypes[70]
+	mi := &file_metapb_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5805,7 +6117,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[70]
+	mi := &file_metapb_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5818,7 +6130,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{70}
+	return file_metapb_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Result) GetIndex() uint64 {
@@ -5874,7 +6186,7 @@ var File_metapb_command_proto protoreflect.FileDescriptor
 
 const file_metapb_command_proto_rawDesc = "" +
 	"\n" +
-	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\x97(\n" +
+	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xb5*\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1d\n" +
 	"\n" +
@@ -5884,7 +6196,12 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x06joined\x18\x05 \x03(\fR\x06joined\x12@\n" +
 	"\finit_cluster\x18\n" +
 	" \x01(\v2\x1b.dorisgo.metapb.InitClusterH\x00R\vinitCluster\x12I\n" +
-	"\x0fcreate_database\x18\v \x01(\v2\x1e.dorisgo.metapb.CreateDatabaseH\x00R\x0ecreateDatabase\x12C\n" +
+	"\x0fcreate_database\x18\v \x01(\v2\x1e.dorisgo.metapb.CreateDatabaseH\x00R\x0ecreateDatabase\x12G\n" +
+	"\x0ealter_database\x18\x8c\x01 \x01(\v2\x1d.dorisgo.metapb.AlterDatabaseH\x00R\ralterDatabase\x12>\n" +
+	"\vset_history\x18\x8d\x01 \x01(\v2\x1a.dorisgo.metapb.SetHistoryH\x00R\n" +
+	"setHistory\x12G\n" +
+	"\x0ecommit_history\x18\x8e\x01 \x01(\v2\x1d.dorisgo.metapb.CommitHistoryH\x00R\rcommitHistory\x12J\n" +
+	"\x0fabandon_history\x18\x8f\x01 \x01(\v2\x1e.dorisgo.metapb.AbandonHistoryH\x00R\x0eabandonHistory\x12C\n" +
 	"\rdrop_database\x18\f \x01(\v2\x1c.dorisgo.metapb.DropDatabaseH\x00R\fdropDatabase\x12@\n" +
 	"\fcreate_table\x18\r \x01(\v2\x1b.dorisgo.metapb.CreateTableH\x00R\vcreateTable\x12:\n" +
 	"\n" +
@@ -5986,10 +6303,14 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\tsha2_hash\x18\x05 \x01(\fR\bsha2Hash\x1a9\n" +
 	"\vConfigEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"H\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"Z\n" +
 	"\x0eCreateDatabase\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\"\n" +
-	"\rif_not_exists\x18\x02 \x01(\bR\vifNotExists\"U\n" +
+	"\rif_not_exists\x18\x02 \x01(\bR\vifNotExists\x12\x10\n" +
+	"\x03ttl\x18\x03 \x01(\tR\x03ttl\"5\n" +
+	"\rAlterDatabase\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
+	"\x03ttl\x18\x02 \x01(\tR\x03ttl\"U\n" +
 	"\fDropDatabase\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1b\n" +
 	"\tif_exists\x18\x02 \x01(\bR\bifExists\x12\x14\n" +
@@ -6010,7 +6331,25 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x04mode\x18\x03 \x01(\rR\x04mode\x12\x19\n" +
 	"\btable_id\x18\n" +
 	" \x01(\x03R\atableId\x12%\n" +
-	"\x0eschema_version\x18\v \x01(\x05R\rschemaVersion\"K\n" +
+	"\x0eschema_version\x18\v \x01(\x05R\rschemaVersion\"s\n" +
+	"\n" +
+	"SetHistory\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x17\n" +
+	"\aview_id\x18\x02 \x01(\x03R\x06viewId\x121\n" +
+	"\ahistory\x18\x03 \x01(\v2\x17.dorisgo.metapb.HistoryR\ahistory\"\x87\x02\n" +
+	"\rCommitHistory\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x1d\n" +
+	"\n" +
+	"history_id\x18\x02 \x01(\x03R\thistoryId\x12\x1c\n" +
+	"\ttemporary\x18\x03 \x01(\tR\ttemporary\x12\x18\n" +
+	"\aexpired\x18\x04 \x01(\x03R\aexpired\x12G\n" +
+	"\bversions\x18\x05 \x03(\v2+.dorisgo.metapb.CommitHistory.VersionsEntryR\bversions\x1a;\n" +
+	"\rVersionsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"N\n" +
+	"\x0eAbandonHistory\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\x12!\n" +
+	"\fpartition_id\x18\x02 \x01(\x03R\vpartitionId\"K\n" +
 	"\bDropView\x12\x0e\n" +
 	"\x02db\x18\x01 \x01(\tR\x02db\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1b\n" +
@@ -6364,212 +6703,224 @@ func file_metapb_command_proto_rawDescGZIP() []byte {
 	return file_metapb_command_proto_rawDescData
 }
 
-var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 72)
+var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 77)
 var file_metapb_command_proto_goTypes = []any{
 	(*Command)(nil),             // 0: dorisgo.metapb.Command
 	(*Request)(nil),             // 1: dorisgo.metapb.Request
 	(*InitCluster)(nil),         // 2: dorisgo.metapb.InitCluster
 	(*CreateDatabase)(nil),      // 3: dorisgo.metapb.CreateDatabase
-	(*DropDatabase)(nil),        // 4: dorisgo.metapb.DropDatabase
-	(*CreateTable)(nil),         // 5: dorisgo.metapb.CreateTable
-	(*DropTable)(nil),           // 6: dorisgo.metapb.DropTable
-	(*PutView)(nil),             // 7: dorisgo.metapb.PutView
-	(*DropView)(nil),            // 8: dorisgo.metapb.DropView
-	(*AddPartitions)(nil),       // 9: dorisgo.metapb.AddPartitions
-	(*DropPartitions)(nil),      // 10: dorisgo.metapb.DropPartitions
-	(*RecoverPartition)(nil),    // 11: dorisgo.metapb.RecoverPartition
-	(*RecoverDatabase)(nil),     // 12: dorisgo.metapb.RecoverDatabase
-	(*EraseRecycled)(nil),       // 13: dorisgo.metapb.EraseRecycled
-	(*RecoverTable)(nil),        // 14: dorisgo.metapb.RecoverTable
-	(*AlterTableProps)(nil),     // 15: dorisgo.metapb.AlterTableProps
-	(*AlterTable)(nil),          // 16: dorisgo.metapb.AlterTable
-	(*AdvanceRewrite)(nil),      // 17: dorisgo.metapb.AdvanceRewrite
-	(*CancelRewrite)(nil),       // 18: dorisgo.metapb.CancelRewrite
-	(*ReplaceTable)(nil),        // 19: dorisgo.metapb.ReplaceTable
-	(*AddTemporary)(nil),        // 20: dorisgo.metapb.AddTemporary
-	(*DropTemporary)(nil),       // 21: dorisgo.metapb.DropTemporary
-	(*ReplacePartitions)(nil),   // 22: dorisgo.metapb.ReplacePartitions
-	(*StageOverwrite)(nil),      // 23: dorisgo.metapb.StageOverwrite
-	(*ClaimNames)(nil),          // 24: dorisgo.metapb.ClaimNames
-	(*BuildIndex)(nil),          // 25: dorisgo.metapb.BuildIndex
-	(*EndIndexBuild)(nil),       // 26: dorisgo.metapb.EndIndexBuild
-	(*RenameTables)(nil),        // 27: dorisgo.metapb.RenameTables
-	(*Rename)(nil),              // 28: dorisgo.metapb.Rename
-	(*ReserveIDs)(nil),          // 29: dorisgo.metapb.ReserveIDs
-	(*RaiseTableEpoch)(nil),     // 30: dorisgo.metapb.RaiseTableEpoch
-	(*TruncateTable)(nil),       // 31: dorisgo.metapb.TruncateTable
-	(*SetGlobalVar)(nil),        // 32: dorisgo.metapb.SetGlobalVar
-	(*SetConfig)(nil),           // 33: dorisgo.metapb.SetConfig
-	(*CreateUser)(nil),          // 34: dorisgo.metapb.CreateUser
-	(*DropUser)(nil),            // 35: dorisgo.metapb.DropUser
-	(*SetPassword)(nil),         // 36: dorisgo.metapb.SetPassword
-	(*SetGrants)(nil),           // 37: dorisgo.metapb.SetGrants
-	(*CreateRole)(nil),          // 38: dorisgo.metapb.CreateRole
-	(*DropRole)(nil),            // 39: dorisgo.metapb.DropRole
-	(*SetRoles)(nil),            // 40: dorisgo.metapb.SetRoles
-	(*RegisterBackend)(nil),     // 41: dorisgo.metapb.RegisterBackend
-	(*SetBackendAlive)(nil),     // 42: dorisgo.metapb.SetBackendAlive
-	(*DecommissionBackend)(nil), // 43: dorisgo.metapb.DecommissionBackend
-	(*ModifyBackend)(nil),       // 44: dorisgo.metapb.ModifyBackend
-	(*DropBackend)(nil),         // 45: dorisgo.metapb.DropBackend
-	(*RegisterFrontend)(nil),    // 46: dorisgo.metapb.RegisterFrontend
-	(*AddFrontend)(nil),         // 47: dorisgo.metapb.AddFrontend
-	(*SettlePartition)(nil),     // 48: dorisgo.metapb.SettlePartition
-	(*WholeTablet)(nil),         // 49: dorisgo.metapb.WholeTablet
-	(*DropFrontend)(nil),        // 50: dorisgo.metapb.DropFrontend
-	(*RaiseFeatureLevel)(nil),   // 51: dorisgo.metapb.RaiseFeatureLevel
-	(*CompareState)(nil),        // 52: dorisgo.metapb.CompareState
-	(*BeginTxn)(nil),            // 53: dorisgo.metapb.BeginTxn
-	(*CommitTxn)(nil),           // 54: dorisgo.metapb.CommitTxn
-	(*Naming)(nil),              // 55: dorisgo.metapb.Naming
-	(*FinishTwoPhase)(nil),      // 56: dorisgo.metapb.FinishTwoPhase
-	(*AbortTxn)(nil),            // 57: dorisgo.metapb.AbortTxn
-	(*TakeOver)(nil),            // 58: dorisgo.metapb.TakeOver
-	(*BuryGroup)(nil),           // 59: dorisgo.metapb.BuryGroup
-	(*PublishDone)(nil),         // 60: dorisgo.metapb.PublishDone
-	(*ReleaseGroups)(nil),       // 61: dorisgo.metapb.ReleaseGroups
-	(*ReleaseLost)(nil),         // 62: dorisgo.metapb.ReleaseLost
-	(*DurableVersion)(nil),      // 63: dorisgo.metapb.DurableVersion
-	(*ReportDurable)(nil),       // 64: dorisgo.metapb.ReportDurable
-	(*ReportReplica)(nil),       // 65: dorisgo.metapb.ReportReplica
-	(*AddReplica)(nil),          // 66: dorisgo.metapb.AddReplica
-	(*DropReplica)(nil),         // 67: dorisgo.metapb.DropReplica
-	(*Tick)(nil),                // 68: dorisgo.metapb.Tick
-	(*CleanLabel)(nil),          // 69: dorisgo.metapb.CleanLabel
-	(*Result)(nil),              // 70: dorisgo.metapb.Result
-	nil,                         // 71: dorisgo.metapb.InitCluster.ConfigEntry
-	(*Repository)(nil),          // 72: dorisgo.metapb.Repository
-	(*DropRepository)(nil),      // 73: dorisgo.metapb.DropRepository
-	(*BackupJob)(nil),           // 74: dorisgo.metapb.BackupJob
-	(*EndBackupJob)(nil),        // 75: dorisgo.metapb.EndBackupJob
-	(*StageRestore)(nil),        // 76: dorisgo.metapb.StageRestore
-	(*CommitRestore)(nil),       // 77: dorisgo.metapb.CommitRestore
-	(*PutRoutineLoad)(nil),      // 78: dorisgo.metapb.PutRoutineLoad
-	(*SetRoutineState)(nil),     // 79: dorisgo.metapb.SetRoutineState
-	(*Table)(nil),               // 80: dorisgo.metapb.Table
-	(*Partition)(nil),           // 81: dorisgo.metapb.Partition
-	(*Properties)(nil),          // 82: dorisgo.metapb.Properties
-	(*Claim)(nil),               // 83: dorisgo.metapb.Claim
-	(*Index)(nil),               // 84: dorisgo.metapb.Index
-	(*User)(nil),                // 85: dorisgo.metapb.User
-	(*BackendDir)(nil),          // 86: dorisgo.metapb.BackendDir
-	(*Tag)(nil),                 // 87: dorisgo.metapb.Tag
-	(*Frontend)(nil),            // 88: dorisgo.metapb.Frontend
-	(*Owner)(nil),               // 89: dorisgo.metapb.Owner
-	(*GroupRecord)(nil),         // 90: dorisgo.metapb.GroupRecord
-	(*Use)(nil),                 // 91: dorisgo.metapb.Use
-	(*PartitionCommit)(nil),     // 92: dorisgo.metapb.PartitionCommit
-	(*Base)(nil),                // 93: dorisgo.metapb.Base
-	(*Progress)(nil),            // 94: dorisgo.metapb.Progress
-	(*Txn)(nil),                 // 95: dorisgo.metapb.Txn
+	(*AlterDatabase)(nil),       // 4: dorisgo.metapb.AlterDatabase
+	(*DropDatabase)(nil),        // 5: dorisgo.metapb.DropDatabase
+	(*CreateTable)(nil),         // 6: dorisgo.metapb.CreateTable
+	(*DropTable)(nil),           // 7: dorisgo.metapb.DropTable
+	(*PutView)(nil),             // 8: dorisgo.metapb.PutView
+	(*SetHistory)(nil),          // 9: dorisgo.metapb.SetHistory
+	(*CommitHistory)(nil),       // 10: dorisgo.metapb.CommitHistory
+	(*AbandonHistory)(nil),      // 11: dorisgo.metapb.AbandonHistory
+	(*DropView)(nil),            // 12: dorisgo.metapb.DropView
+	(*AddPartitions)(nil),       // 13: dorisgo.metapb.AddPartitions
+	(*DropPartitions)(nil),      // 14: dorisgo.metapb.DropPartitions
+	(*RecoverPartition)(nil),    // 15: dorisgo.metapb.RecoverPartition
+	(*RecoverDatabase)(nil),     // 16: dorisgo.metapb.RecoverDatabase
+	(*EraseRecycled)(nil),       // 17: dorisgo.metapb.EraseRecycled
+	(*RecoverTable)(nil),        // 18: dorisgo.metapb.RecoverTable
+	(*AlterTableProps)(nil),     // 19: dorisgo.metapb.AlterTableProps
+	(*AlterTable)(nil),          // 20: dorisgo.metapb.AlterTable
+	(*AdvanceRewrite)(nil),      // 21: dorisgo.metapb.AdvanceRewrite
+	(*CancelRewrite)(nil),       // 22: dorisgo.metapb.CancelRewrite
+	(*ReplaceTable)(nil),        // 23: dorisgo.metapb.ReplaceTable
+	(*AddTemporary)(nil),        // 24: dorisgo.metapb.AddTemporary
+	(*DropTemporary)(nil),       // 25: dorisgo.metapb.DropTemporary
+	(*ReplacePartitions)(nil),   // 26: dorisgo.metapb.ReplacePartitions
+	(*StageOverwrite)(nil),      // 27: dorisgo.metapb.StageOverwrite
+	(*ClaimNames)(nil),          // 28: dorisgo.metapb.ClaimNames
+	(*BuildIndex)(nil),          // 29: dorisgo.metapb.BuildIndex
+	(*EndIndexBuild)(nil),       // 30: dorisgo.metapb.EndIndexBuild
+	(*RenameTables)(nil),        // 31: dorisgo.metapb.RenameTables
+	(*Rename)(nil),              // 32: dorisgo.metapb.Rename
+	(*ReserveIDs)(nil),          // 33: dorisgo.metapb.ReserveIDs
+	(*RaiseTableEpoch)(nil),     // 34: dorisgo.metapb.RaiseTableEpoch
+	(*TruncateTable)(nil),       // 35: dorisgo.metapb.TruncateTable
+	(*SetGlobalVar)(nil),        // 36: dorisgo.metapb.SetGlobalVar
+	(*SetConfig)(nil),           // 37: dorisgo.metapb.SetConfig
+	(*CreateUser)(nil),          // 38: dorisgo.metapb.CreateUser
+	(*DropUser)(nil),            // 39: dorisgo.metapb.DropUser
+	(*SetPassword)(nil),         // 40: dorisgo.metapb.SetPassword
+	(*SetGrants)(nil),           // 41: dorisgo.metapb.SetGrants
+	(*CreateRole)(nil),          // 42: dorisgo.metapb.CreateRole
+	(*DropRole)(nil),            // 43: dorisgo.metapb.DropRole
+	(*SetRoles)(nil),            // 44: dorisgo.metapb.SetRoles
+	(*RegisterBackend)(nil),     // 45: dorisgo.metapb.RegisterBackend
+	(*SetBackendAlive)(nil),     // 46: dorisgo.metapb.SetBackendAlive
+	(*DecommissionBackend)(nil), // 47: dorisgo.metapb.DecommissionBackend
+	(*ModifyBackend)(nil),       // 48: dorisgo.metapb.ModifyBackend
+	(*DropBackend)(nil),         // 49: dorisgo.metapb.DropBackend
+	(*RegisterFrontend)(nil),    // 50: dorisgo.metapb.RegisterFrontend
+	(*AddFrontend)(nil),         // 51: dorisgo.metapb.AddFrontend
+	(*SettlePartition)(nil),     // 52: dorisgo.metapb.SettlePartition
+	(*WholeTablet)(nil),         // 53: dorisgo.metapb.WholeTablet
+	(*DropFrontend)(nil),        // 54: dorisgo.metapb.DropFrontend
+	(*RaiseFeatureLevel)(nil),   // 55: dorisgo.metapb.RaiseFeatureLevel
+	(*CompareState)(nil),        // 56: dorisgo.metapb.CompareState
+	(*BeginTxn)(nil),            // 57: dorisgo.metapb.BeginTxn
+	(*CommitTxn)(nil),           // 58: dorisgo.metapb.CommitTxn
+	(*Naming)(nil),              // 59: dorisgo.metapb.Naming
+	(*FinishTwoPhase)(nil),      // 60: dorisgo.metapb.FinishTwoPhase
+	(*AbortTxn)(nil),            // 61: dorisgo.metapb.AbortTxn
+	(*TakeOver)(nil),            // 62: dorisgo.metapb.TakeOver
+	(*BuryGroup)(nil),           // 63: dorisgo.metapb.BuryGroup
+	(*PublishDone)(nil),         // 64: dorisgo.metapb.PublishDone
+	(*ReleaseGroups)(nil),       // 65: dorisgo.metapb.ReleaseGroups
+	(*ReleaseLost)(nil),         // 66: dorisgo.metapb.ReleaseLost
+	(*DurableVersion)(nil),      // 67: dorisgo.metapb.DurableVersion
+	(*ReportDurable)(nil),       // 68: dorisgo.metapb.ReportDurable
+	(*ReportReplica)(nil),       // 69: dorisgo.metapb.ReportReplica
+	(*AddReplica)(nil),          // 70: dorisgo.metapb.AddReplica
+	(*DropReplica)(nil),         // 71: dorisgo.metapb.DropReplica
+	(*Tick)(nil),                // 72: dorisgo.metapb.Tick
+	(*CleanLabel)(nil),          // 73: dorisgo.metapb.CleanLabel
+	(*Result)(nil),              // 74: dorisgo.metapb.Result
+	nil,                         // 75: dorisgo.metapb.InitCluster.ConfigEntry
+	nil,                         // 76: dorisgo.metapb.CommitHistory.VersionsEntry
+	(*Repository)(nil),          // 77: dorisgo.metapb.Repository
+	(*DropRepository)(nil),      // 78: dorisgo.metapb.DropRepository
+	(*BackupJob)(nil),           // 79: dorisgo.metapb.BackupJob
+	(*EndBackupJob)(nil),        // 80: dorisgo.metapb.EndBackupJob
+	(*StageRestore)(nil),        // 81: dorisgo.metapb.StageRestore
+	(*CommitRestore)(nil),       // 82: dorisgo.metapb.CommitRestore
+	(*PutRoutineLoad)(nil),      // 83: dorisgo.metapb.PutRoutineLoad
+	(*SetRoutineState)(nil),     // 84: dorisgo.metapb.SetRoutineState
+	(*Table)(nil),               // 85: dorisgo.metapb.Table
+	(*History)(nil),             // 86: dorisgo.metapb.History
+	(*Partition)(nil),           // 87: dorisgo.metapb.Partition
+	(*Properties)(nil),          // 88: dorisgo.metapb.Properties
+	(*Claim)(nil),               // 89: dorisgo.metapb.Claim
+	(*Index)(nil),               // 90: dorisgo.metapb.Index
+	(*User)(nil),                // 91: dorisgo.metapb.User
+	(*BackendDir)(nil),          // 92: dorisgo.metapb.BackendDir
+	(*Tag)(nil),                 // 93: dorisgo.metapb.Tag
+	(*Frontend)(nil),            // 94: dorisgo.metapb.Frontend
+	(*Owner)(nil),               // 95: dorisgo.metapb.Owner
+	(*GroupRecord)(nil),         // 96: dorisgo.metapb.GroupRecord
+	(*Use)(nil),                 // 97: dorisgo.metapb.Use
+	(*PartitionCommit)(nil),     // 98: dorisgo.metapb.PartitionCommit
+	(*Base)(nil),                // 99: dorisgo.metapb.Base
+	(*Progress)(nil),            // 100: dorisgo.metapb.Progress
+	(*Txn)(nil),                 // 101: dorisgo.metapb.Txn
 }
 var file_metapb_command_proto_depIdxs = []int32{
 	1,   // 0: dorisgo.metapb.Command.request:type_name -> dorisgo.metapb.Request
 	2,   // 1: dorisgo.metapb.Command.init_cluster:type_name -> dorisgo.metapb.InitCluster
 	3,   // 2: dorisgo.metapb.Command.create_database:type_name -> dorisgo.metapb.CreateDatabase
-	4,   // 3: dorisgo.metapb.Command.drop_database:type_name -> dorisgo.metapb.DropDatabase
-	5,   // 4: dorisgo.metapb.Command.create_table:type_name -> dorisgo.metapb.CreateTable
-	6,   // 5: dorisgo.metapb.Command.drop_table:type_name -> dorisgo.metapb.DropTable
-	14,  // 6: dorisgo.metapb.Command.recover_table:type_name -> dorisgo.metapb.RecoverTable
-	15,  // 7: dorisgo.metapb.Command.alter_table_props:type_name -> dorisgo.metapb.AlterTableProps
-	30,  // 8: dorisgo.metapb.Command.raise_table_epoch:type_name -> dorisgo.metapb.RaiseTableEpoch
-	31,  // 9: dorisgo.metapb.Command.truncate_table:type_name -> dorisgo.metapb.TruncateTable
-	9,   // 10: dorisgo.metapb.Command.add_partitions:type_name -> dorisgo.metapb.AddPartitions
-	10,  // 11: dorisgo.metapb.Command.drop_partitions:type_name -> dorisgo.metapb.DropPartitions
-	11,  // 12: dorisgo.metapb.Command.recover_partition:type_name -> dorisgo.metapb.RecoverPartition
-	12,  // 13: dorisgo.metapb.Command.recover_database:type_name -> dorisgo.metapb.RecoverDatabase
-	13,  // 14: dorisgo.metapb.Command.erase_recycled:type_name -> dorisgo.metapb.EraseRecycled
-	32,  // 15: dorisgo.metapb.Command.set_global_var:type_name -> dorisgo.metapb.SetGlobalVar
-	33,  // 16: dorisgo.metapb.Command.set_config:type_name -> dorisgo.metapb.SetConfig
-	34,  // 17: dorisgo.metapb.Command.create_user:type_name -> dorisgo.metapb.CreateUser
-	35,  // 18: dorisgo.metapb.Command.drop_user:type_name -> dorisgo.metapb.DropUser
-	36,  // 19: dorisgo.metapb.Command.set_password:type_name -> dorisgo.metapb.SetPassword
-	37,  // 20: dorisgo.metapb.Command.set_grants:type_name -> dorisgo.metapb.SetGrants
-	41,  // 21: dorisgo.metapb.Command.register_backend:type_name -> dorisgo.metapb.RegisterBackend
-	42,  // 22: dorisgo.metapb.Command.set_backend_alive:type_name -> dorisgo.metapb.SetBackendAlive
-	43,  // 23: dorisgo.metapb.Command.decommission_backend:type_name -> dorisgo.metapb.DecommissionBackend
-	45,  // 24: dorisgo.metapb.Command.drop_backend:type_name -> dorisgo.metapb.DropBackend
-	46,  // 25: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
-	50,  // 26: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
-	51,  // 27: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
-	53,  // 28: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
-	54,  // 29: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
-	56,  // 30: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
-	57,  // 31: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
-	58,  // 32: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
-	59,  // 33: dorisgo.metapb.Command.bury_group:type_name -> dorisgo.metapb.BuryGroup
-	60,  // 34: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
-	61,  // 35: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
-	62,  // 36: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
-	64,  // 37: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
-	65,  // 38: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
-	68,  // 39: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
-	69,  // 40: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
-	44,  // 41: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
-	66,  // 42: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
-	67,  // 43: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
-	38,  // 44: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
-	39,  // 45: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
-	40,  // 46: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
-	47,  // 47: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
-	52,  // 48: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
-	48,  // 49: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
-	7,   // 50: dorisgo.metapb.Command.put_view:type_name -> dorisgo.metapb.PutView
-	8,   // 51: dorisgo.metapb.Command.drop_view:type_name -> dorisgo.metapb.DropView
-	16,  // 52: dorisgo.metapb.Command.alter_table:type_name -> dorisgo.metapb.AlterTable
-	17,  // 53: dorisgo.metapb.Command.advance_rewrite:type_name -> dorisgo.metapb.AdvanceRewrite
-	18,  // 54: dorisgo.metapb.Command.cancel_rewrite:type_name -> dorisgo.metapb.CancelRewrite
-	19,  // 55: dorisgo.metapb.Command.replace_table:type_name -> dorisgo.metapb.ReplaceTable
-	20,  // 56: dorisgo.metapb.Command.add_temporary:type_name -> dorisgo.metapb.AddTemporary
-	21,  // 57: dorisgo.metapb.Command.drop_temporary:type_name -> dorisgo.metapb.DropTemporary
-	22,  // 58: dorisgo.metapb.Command.replace_partitions:type_name -> dorisgo.metapb.ReplacePartitions
-	23,  // 59: dorisgo.metapb.Command.stage_overwrite:type_name -> dorisgo.metapb.StageOverwrite
-	25,  // 60: dorisgo.metapb.Command.build_index:type_name -> dorisgo.metapb.BuildIndex
-	26,  // 61: dorisgo.metapb.Command.end_index_build:type_name -> dorisgo.metapb.EndIndexBuild
-	27,  // 62: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
-	29,  // 63: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
-	72,  // 64: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
-	73,  // 65: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
-	74,  // 66: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
-	75,  // 67: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
-	76,  // 68: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
-	77,  // 69: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
-	78,  // 70: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
-	79,  // 71: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
-	24,  // 72: dorisgo.metapb.Command.claim_names:type_name -> dorisgo.metapb.ClaimNames
-	71,  // 73: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
-	80,  // 74: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
-	80,  // 75: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
-	81,  // 76: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
-	82,  // 77: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
-	80,  // 78: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
-	81,  // 79: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
-	81,  // 80: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
-	83,  // 81: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
-	84,  // 82: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
-	28,  // 83: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
-	85,  // 84: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
-	86,  // 85: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
-	63,  // 86: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
-	87,  // 87: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
-	88,  // 88: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
-	49,  // 89: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
-	89,  // 90: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
-	90,  // 91: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
-	91,  // 92: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
-	89,  // 93: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
-	92,  // 94: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
-	93,  // 95: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
-	55,  // 96: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
-	94,  // 97: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
-	89,  // 98: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
-	63,  // 99: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
-	95,  // 100: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
-	101, // [101:101] is the sub-list for method output_type
-	101, // [101:101] is the sub-list for method input_type
-	101, // [101:101] is the sub-list for extension type_name
-	101, // [101:101] is the sub-list for extension extendee
-	0,   // [0:101] is the sub-list for field type_name
+	4,   // 3: dorisgo.metapb.Command.alter_database:type_name -> dorisgo.metapb.AlterDatabase
+	9,   // 4: dorisgo.metapb.Command.set_history:type_name -> dorisgo.metapb.SetHistory
+	10,  // 5: dorisgo.metapb.Command.commit_history:type_name -> dorisgo.metapb.CommitHistory
+	11,  // 6: dorisgo.metapb.Command.abandon_history:type_name -> dorisgo.metapb.AbandonHistory
+	5,   // 7: dorisgo.metapb.Command.drop_database:type_name -> dorisgo.metapb.DropDatabase
+	6,   // 8: dorisgo.metapb.Command.create_table:type_name -> dorisgo.metapb.CreateTable
+	7,   // 9: dorisgo.metapb.Command.drop_table:type_name -> dorisgo.metapb.DropTable
+	18,  // 10: dorisgo.metapb.Command.recover_table:type_name -> dorisgo.metapb.RecoverTable
+	19,  // 11: dorisgo.metapb.Command.alter_table_props:type_name -> dorisgo.metapb.AlterTableProps
+	34,  // 12: dorisgo.metapb.Command.raise_table_epoch:type_name -> dorisgo.metapb.RaiseTableEpoch
+	35,  // 13: dorisgo.metapb.Command.truncate_table:type_name -> dorisgo.metapb.TruncateTable
+	13,  // 14: dorisgo.metapb.Command.add_partitions:type_name -> dorisgo.metapb.AddPartitions
+	14,  // 15: dorisgo.metapb.Command.drop_partitions:type_name -> dorisgo.metapb.DropPartitions
+	15,  // 16: dorisgo.metapb.Command.recover_partition:type_name -> dorisgo.metapb.RecoverPartition
+	16,  // 17: dorisgo.metapb.Command.recover_database:type_name -> dorisgo.metapb.RecoverDatabase
+	17,  // 18: dorisgo.metapb.Command.erase_recycled:type_name -> dorisgo.metapb.EraseRecycled
+	36,  // 19: dorisgo.metapb.Command.set_global_var:type_name -> dorisgo.metapb.SetGlobalVar
+	37,  // 20: dorisgo.metapb.Command.set_config:type_name -> dorisgo.metapb.SetConfig
+	38,  // 21: dorisgo.metapb.Command.create_user:type_name -> dorisgo.metapb.CreateUser
+	39,  // 22: dorisgo.metapb.Command.drop_user:type_name -> dorisgo.metapb.DropUser
+	40,  // 23: dorisgo.metapb.Command.set_password:type_name -> dorisgo.metapb.SetPassword
+	41,  // 24: dorisgo.metapb.Command.set_grants:type_name -> dorisgo.metapb.SetGrants
+	45,  // 25: dorisgo.metapb.Command.register_backend:type_name -> dorisgo.metapb.RegisterBackend
+	46,  // 26: dorisgo.metapb.Command.set_backend_alive:type_name -> dorisgo.metapb.SetBackendAlive
+	47,  // 27: dorisgo.metapb.Command.decommission_backend:type_name -> dorisgo.metapb.DecommissionBackend
+	49,  // 28: dorisgo.metapb.Command.drop_backend:type_name -> dorisgo.metapb.DropBackend
+	50,  // 29: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
+	54,  // 30: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
+	55,  // 31: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
+	57,  // 32: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
+	58,  // 33: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
+	60,  // 34: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
+	61,  // 35: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
+	62,  // 36: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
+	63,  // 37: dorisgo.metapb.Command.bury_group:type_name -> dorisgo.metapb.BuryGroup
+	64,  // 38: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
+	65,  // 39: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
+	66,  // 40: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
+	68,  // 41: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
+	69,  // 42: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
+	72,  // 43: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
+	73,  // 44: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
+	48,  // 45: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
+	70,  // 46: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
+	71,  // 47: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
+	42,  // 48: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
+	43,  // 49: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
+	44,  // 50: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
+	51,  // 51: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
+	56,  // 52: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
+	52,  // 53: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
+	8,   // 54: dorisgo.metapb.Command.put_view:type_name -> dorisgo.metapb.PutView
+	12,  // 55: dorisgo.metapb.Command.drop_view:type_name -> dorisgo.metapb.DropView
+	20,  // 56: dorisgo.metapb.Command.alter_table:type_name -> dorisgo.metapb.AlterTable
+	21,  // 57: dorisgo.metapb.Command.advance_rewrite:type_name -> dorisgo.metapb.AdvanceRewrite
+	22,  // 58: dorisgo.metapb.Command.cancel_rewrite:type_name -> dorisgo.metapb.CancelRewrite
+	23,  // 59: dorisgo.metapb.Command.replace_table:type_name -> dorisgo.metapb.ReplaceTable
+	24,  // 60: dorisgo.metapb.Command.add_temporary:type_name -> dorisgo.metapb.AddTemporary
+	25,  // 61: dorisgo.metapb.Command.drop_temporary:type_name -> dorisgo.metapb.DropTemporary
+	26,  // 62: dorisgo.metapb.Command.replace_partitions:type_name -> dorisgo.metapb.ReplacePartitions
+	27,  // 63: dorisgo.metapb.Command.stage_overwrite:type_name -> dorisgo.metapb.StageOverwrite
+	29,  // 64: dorisgo.metapb.Command.build_index:type_name -> dorisgo.metapb.BuildIndex
+	30,  // 65: dorisgo.metapb.Command.end_index_build:type_name -> dorisgo.metapb.EndIndexBuild
+	31,  // 66: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
+	33,  // 67: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
+	77,  // 68: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
+	78,  // 69: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
+	79,  // 70: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
+	80,  // 71: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
+	81,  // 72: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
+	82,  // 73: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
+	83,  // 74: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
+	84,  // 75: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
+	28,  // 76: dorisgo.metapb.Command.claim_names:type_name -> dorisgo.metapb.ClaimNames
+	75,  // 77: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
+	85,  // 78: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
+	85,  // 79: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
+	86,  // 80: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
+	76,  // 81: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
+	87,  // 82: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
+	88,  // 83: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
+	85,  // 84: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
+	87,  // 85: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
+	87,  // 86: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
+	89,  // 87: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
+	90,  // 88: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
+	32,  // 89: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
+	91,  // 90: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
+	92,  // 91: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
+	67,  // 92: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
+	93,  // 93: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
+	94,  // 94: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
+	53,  // 95: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
+	95,  // 96: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
+	96,  // 97: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
+	97,  // 98: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
+	95,  // 99: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
+	98,  // 100: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
+	99,  // 101: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
+	59,  // 102: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
+	100, // 103: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
+	95,  // 104: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
+	67,  // 105: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
+	101, // 106: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
+	107, // [107:107] is the sub-list for method output_type
+	107, // [107:107] is the sub-list for method input_type
+	107, // [107:107] is the sub-list for extension type_name
+	107, // [107:107] is the sub-list for extension extendee
+	0,   // [0:107] is the sub-list for field type_name
 }
 
 func init() { file_metapb_command_proto_init() }
@@ -6584,6 +6935,10 @@ func file_metapb_command_proto_init() {
 	file_metapb_command_proto_msgTypes[0].OneofWrappers = []any{
 		(*Command_InitCluster)(nil),
 		(*Command_CreateDatabase)(nil),
+		(*Command_AlterDatabase)(nil),
+		(*Command_SetHistory)(nil),
+		(*Command_CommitHistory)(nil),
+		(*Command_AbandonHistory)(nil),
 		(*Command_DropDatabase)(nil),
 		(*Command_CreateTable)(nil),
 		(*Command_DropTable)(nil),
@@ -6661,7 +7016,7 @@ func file_metapb_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_command_proto_rawDesc), len(file_metapb_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   72,
+			NumMessages:   77,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

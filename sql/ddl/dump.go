@@ -79,9 +79,11 @@ func (p *parser) aroundPrograms() Statement {
 	case p.accept("DO", "SETVAL"):
 		ahead = *p
 		ahead.skipParens()
-	case p.accept("ALTER", "DATABASE"):
-		ahead = *p
+	case p.isWord("ALTER") && ahead.accept("ALTER", "DATABASE"):
 		ahead.database()
+		if ahead.isWord("SET") {
+			return nil
+		}
 		ahead.databaseCharset()
 	default:
 		return nil

@@ -140,7 +140,7 @@ func (p *parser) create() Statement {
 		return p.putView(meta.CreateView)
 	case p.acceptOne("DATABASE", "SCHEMA") != "":
 		s := &CreateDatabase{IfNotExists: p.accept("IF", "NOT", "EXISTS"), Name: p.database()}
-		s.Lost = p.databaseOptions()
+		p.databaseOptions(s)
 		return s
 	case p.accept("USER"):
 		return p.createUser()
@@ -161,17 +161,6 @@ func (p *parser) create() Statement {
 func (p *parser) databaseCharset() (lost []string) {
 	for more := true; more; more = p.textOption(&lost) {
 		p.accept("DEFAULT")
-	}
-	return lost
-}
-
-// databaseOptions reads what follows the name in CREATE DATABASE, and returns warnings: a database keeps none of it.
-func (p *parser) databaseOptions() (lost []string) {
-	if lost = p.databaseCharset(); p.dump { // each of its tables repeats them
-		lost = nil
-	}
-	for _, kv := range p.optionalProperties() {
-		lost = append(lost, "database property "+token.Shown([]byte(kv.Key))+" is ignored: set properties on each table")
 	}
 	return lost
 }
@@ -237,6 +226,8 @@ func (p *parser) alter() Statement {
 		return p.putView(meta.AlterView)
 	case p.accept("SYSTEM"):
 		return p.alterSystem()
+	case p.acceptOne("DATABASE", "SCHEMA") != "":
+		return p.alterDatabase()
 	case p.accept("USER"):
 		return p.alterUser()
 	case p.accept("ROUTINE", "LOAD"):

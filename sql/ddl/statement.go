@@ -18,7 +18,12 @@ type CreateDatabase struct {
 	IfNotExists bool
 	// Lost are warnings about options that have no effect.
 	Lost []string
+	// TTL is meta.Database.TTL.
+	TTL string
 }
+
+// AlterDatabase is ALTER DATABASE|SCHEMA … SET PROPERTIES.
+type AlterDatabase struct{ Name, TTL string }
 
 // DropDatabase is DROP DATABASE|SCHEMA.
 type DropDatabase struct {

@@ -1,0 +1,211 @@
+package meta
+
+import (
+	"slices"
+
+	"dorisgo/doriserr"
+	"dorisgo/meta/txn"
+	"dorisgo/value"
+)
+
+// HistorySuffix follows a view's name in that of its history table.
+const HistorySuffix = "$history"
+
+// History lets a materialized view outlive the partitions that retention drops
+// (docs/internals/protocol/tables.md#history-of-views). Their partial aggregates are copied into a
+// history table, which follows the view within the same Apply.
+//
+// That table is partitioned by a LIST of arbitrary numbers, since the same period can expire twice. The
+// Lower and Upper of its partitions are those of the expired ones.
+type History struct {
+	TableID int64
+	// TTL is like Dynamic.TTL.
+	TTL string
+	// Partial is the query that makes the partial aggregates, and Final the one that makes the view's rows of
+	// any number of them. They are stored, so that no later release changes what the Columns mean.
+	Partial, Final string
+	Columns        []Column
+	// Gap names the last partition that was erased without a copy.
+	Gap string
+}
+
+// HistoryCopy is what a history table has of an expired partition.
+type HistoryCopy struct {
+	// PartitionID is 0 while the copy is pending.
+	TableID, PartitionID int64
+}
+
+// HistoryRead marks the two tables that a query reads for a view with a History.
+type HistoryRead struct {
+	// HistoryID is the history table. The view's table includes the expired partitions that this still lacks.
+	HistoryID int64
+	// Only, unless it is 0, is the one such partition to read, without any others.
+	Only int64
+}
+
+// History is that of a materialized view, nil if t has none.
+func (t *Table) History() *History {
+	if t.View == nil || t.View.Materialized == nil {
+		return nil
+	}
+	return t.View.Materialized.History
+}
+
+// Histories yields the table's views that have a History.
+func (t *Table) Histories(yield func(*Table, *History) bool) {
+	for _, v := range t.Views {
+		if h := v.History(); h != nil && !yield(t.withBase(v), h) {
+			return
+		}
+	}
+}
+
+// setHistory gives one of the Views a History. t is not in the State yet.
+func (t *Table) setHistory(viewID int64, h History) {
+	t.Views = each(t.Views, func(v *Table) *Table {
+		if v.ID == viewID {
+			v = new(*v)
+			v.View = new(*v.View)
+			v.View.Materialized = new(*v.View.Materialized)
+			v.View.Materialized.History = &h
+		}
+		return v
+	})
+}
+
+// Table defines the history table. Apply uses it, so a change needs a feature level.
+func (h *History) Table(name string) *Table {
+	columns := append([]Column{{Name: "__copy", Type: value.Type{Kind: value.BigInt}, Key: true}}, h.Columns...)
+	for i := range columns {
+		columns[i].UniqueID = int32(i) + 1
+	}
+	return &Table{
+		ID: h.TableID, Name: name, IsHistory: true, Keys: DuplicateKeys, Columns: columns, NextColumnID: int32(len(columns)) + 1,
+		Buckets: 1, Epoch: 1, Partitioning: Partitioning{Kind: ByList, Columns: []int{0}},
+	}
+}
+
+// AsExpired returns the partitions of a history table with the ranges that their rows came from.
+func AsExpired(parts []*Partition) []*Partition {
+	return each(parts, func(p *Partition) *Partition {
+		p = new(*p)
+		p.Values = nil
+		return p
+	})
+}
+
+// Hidden reports whether the table belongs to another one, and is left out of lists.
+func (t *Table) Hidden() bool { return t.IsHistory || t.IsRejected() }
+
+// CheckNotHistory refuses a client's change to a history table.
+func (t *Table) CheckNotHistory() error {
+	if t.IsHistory {
+		return doriserr.New(doriserr.WrongObject, "'%s' is the history of a materialized view, and takes only SELECT, DELETE, TRUNCATE and RECOVER PARTITION: "+
+			"for anything else, name the view or its table", t.Name)
+	}
+	return nil
+}
+
+// hiddenIDs are the Hidden tables that belong to t, and possibly 0.
+func (t *Table) hiddenIDs() []int64 {
+	ids := []int64{t.RejectedID}
+	for _, h := range t.Histories {
+		ids = append(ids, h.TableID)
+	}
+	return ids
+}
+
+// Pending reports whether some history still lacks the partition.
+func (d *DroppedPartition) Pending() bool {
+	return slices.ContainsFunc(d.Copies, func(c HistoryCopy) bool { return c.PartitionID == 0 })
+}
+
+// PendingFor are the expired partitions that a history table still lacks.
+func (t *Table) PendingFor(historyID int64) (pending []*DroppedPartition) {
+	for _, d := range t.Dropped {
+		if slices.Contains(d.Copies, HistoryCopy{TableID: historyID}) {
+			pending = append(pending, d)
+		}
+	}
+	return pending
+}
+
+// WithPending are the table's Partitions and those of PendingFor, sorted ByBounds. Some may overlap.
+func (t *Table) WithPending(historyID int64) []*Partition {
+	parts := slices.Clone(t.Partitions)
+	for _, d := range t.PendingFor(historyID) {
+		parts = append(parts, d.Partition)
+	}
+	slices.SortStableFunc(parts, ByBounds)
+	return parts
+}
+
+// Recoverable reports whether a partition of a history table is the copy of one that is still in t's recycle bin.
+func (t *Table) Recoverable(c HistoryCopy) bool {
+	return slices.ContainsFunc(t.Dropped, func(d *DroppedPartition) bool { return slices.Contains(d.Copies, c) })
+}
+
+// mayStillWrite is a transaction that may commit into a partition in the bin, nil if there is none. None can begin later.
+func (s *State) mayStillWrite(t *Table, d *DroppedPartition) *txn.Txn {
+	for _, x := range s.book.Undecided() {
+		if x.TableID == t.ID && x.TableEpoch < d.Until && !x.IsLease() && (x.State != txn.Precommitted || names(x.Partitions, d.ID)) {
+			return x
+		}
+	}
+	return nil
+}
+
+// pendingCopies are the Copies of a partition that retention drops.
+func (t *Table) pendingCopies() (copies []HistoryCopy) {
+	for _, h := range t.Histories {
+		copies = append(copies, HistoryCopy{TableID: h.TableID})
+	}
+	return copies
+}
+
+// tendHistories is tendRejected for the history tables of t's views.
+func (s *State) tendHistories(t *Table) {
+	for v, h := range t.Histories {
+		table := s.GroupTable(h.TableID)
+		if table == nil {
+			made := *h
+			made.TableID = s.newID()
+			t.setHistory(v.ID, made)
+			table = made.Table("")
+			table.DBID, table.HashVersion, table.CreatedMs, table.Props = t.DBID, t.HashVersion, v.CreatedMs, hiddenProps(t)
+		}
+		name := v.Name + HistorySuffix
+		for other := s.Relation(t.DBID, name); other != nil && other.ID != table.ID; other = s.Relation(t.DBID, name) {
+			name += HistorySuffix // a dump may have made a table of that name
+		}
+		if s.tables[table.ID] == nil || table.Name != name || table.Props.ReplicationNum != t.Props.ReplicationNum {
+			table = new(*table)
+			table.Props.ReplicationNum = t.Props.ReplicationNum
+			delete(s.recycled, table.ID)
+			s.putAs(table, name)
+		}
+	}
+}
+
+// dropHistory erases the history table of a view that t, which is not in the State yet, has lost.
+func (s *State) dropHistory(t *Table, h *History) {
+	s.recycle(s.tables[h.TableID], s.dbs[t.DBID].Name, true, 0)
+	t.Dropped = each(t.Dropped, func(d *DroppedPartition) *DroppedPartition {
+		next := *d
+		next.Copies = slices.DeleteFunc(slices.Clone(d.Copies), func(c HistoryCopy) bool { return c.TableID == h.TableID })
+		return &next
+	})
+}
+
+// eraseCopies takes a recovered partition out of all histories.
+func (s *State) eraseCopies(d *DroppedPartition) {
+	for _, c := range d.Copies {
+		next := *s.tables[c.TableID]
+		if p := next.PartitionByID(c.PartitionID); p != nil {
+			next.Partitions, next.ModIndex = except(next.Partitions, []*Partition{p}), s.index
+			next.Dropped = slices.DeleteFunc(slices.Clone(next.Dropped), func(o *DroppedPartition) bool { return o.ID == p.ID })
+			s.erasePartition(p.ID, d.DroppedMs)
+			s.putTable(&next)
+		}
+	}
+}

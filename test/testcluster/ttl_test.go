@@ -1,0 +1,70 @@
+package testcluster
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+// retain runs rounds of retention until one succeeds for a table: the first may come before the backends' heartbeats.
+func (c *Cluster) retain(t *testing.T, db, table string) {
+	t.Helper()
+	var err error
+	if !poll(t, time.Minute, func() bool {
+		leader := c.FEs[0].Node.Admin
+		leader.KeepPartitions(t.Context(), time.Now())
+		err = (*leader.Cluster.Upkeep.Load())[c.table(t, db, table).ID].Drop
+		return err == nil
+	}) {
+		t.Fatal(err)
+	}
+}
+
+func TestTTLStatements(t *testing.T) {
+	t.Parallel()
+	runScript(t, "testdata/ttl.txt")
+}
+
+func TestTTL(t *testing.T) {
+	t.Parallel()
+	c := startWith(t, directOptions(1, 1))
+	s, w := connect(t, c, 0), toFrontend(t, c, 0)
+	send := func(table string, ages ...int) {
+		for _, days := range ages {
+			w.want("/write?db=d&precision=s", fmt.Sprintf("%s v=%di %d", table, days, time.Now().AddDate(0, 0, -days).Unix()), 204, "")
+		}
+	}
+	send("older", 100)
+	s.exec(`ALTER DATABASE d SET PROPERTIES ("ttl" = "30d")`)
+	s.exec("USE d")
+	send("m", 300, 32, 29, 0)
+	c.FEs[0].Node.Admin.KeepPartitions(t.Context(), time.Now().AddDate(1, 0, 0))
+	s.want("SELECT count(*) FROM m", "4")
+	c.retain(t, "d", "m")
+	s.want("SELECT v FROM m UNION ALL SELECT v FROM older ORDER BY 1", "0", "29", "100")
+
+	s.exec("RECOVER PARTITION " + c.table(t, "d", "m").Dropped[0].Name + " FROM m")
+	send("m", 32)
+	s.want("SELECT count(*) FROM m", "4")
+	c.retain(t, "d", "m")
+	s.want("SELECT v FROM m ORDER BY v", "0", "29", "300")
+	s.exec(`ALTER TABLE m SET ("ttl" = "1w")`)
+	c.retain(t, "d", "m")
+	s.want("SELECT v FROM m", "0")
+
+	for i, zone := range []string{"-11:00", "+13:00"} {
+		s.exec(fmt.Sprintf("SET GLOBAL time_zone = '%s', SESSION time_zone = '%[1]s'", zone))
+		created(s, fmt.Sprint("zone", i), "at DATETIME NOT NULL, v INT", `AUTO PARTITION BY RANGE (date_trunc(at, 'hour')) () PROPERTIES ("ttl" = "3h")`)
+		s.exec("INSERT INTO t VALUES (now() - INTERVAL 2 HOUR, 2), (now() - INTERVAL 5 HOUR, 5)")
+		c.retain(t, fmt.Sprint("zone", i), "t")
+		s.want("SELECT v FROM t", "2")
+	}
+
+	created(s, "dynamic", "day INT", `PARTITION BY RANGE (day) () PROPERTIES ("ttl" = "2d", "dynamic_partition.time_unit" = "DAY", "dynamic_partition.prefix" = "p",
+		"dynamic_partition.start" = "-9", "dynamic_partition.end" = "1", "dynamic_partition.create_history_partition" = "true")`)
+	c.retain(t, "dynamic", "t")
+	c.retain(t, "dynamic", "t")
+	if n := len(c.table(t, "dynamic", "t").Dropped); n != 7 && n != 8 { // midnight may have passed
+		t.Errorf("%d partitions have expired, want each of 7 once", n)
+	}
+}
