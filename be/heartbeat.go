@@ -39,6 +39,12 @@ func (n *Node) startPeriodicTasks() {
 		return nil
 	})
 	n.wg.Go(func() { n.Pins.Run(n.ctx) })
+	n.wg.Go(func() {
+		// Without the catalog, every summary would look like a leftover.
+		if n.queries != nil && n.Catalog.Wait(n.ctx, 0) == nil {
+			n.executor.Summaries.Run(n.ctx)
+		}
+	})
 }
 
 // derivedEvery is how often the files that were made for Iceberg's readers are looked through.

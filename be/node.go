@@ -40,6 +40,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/query/duck"
 	"dorisgo/query/exec"
+	"dorisgo/query/exec/summary"
 	"dorisgo/query/files"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
@@ -65,6 +66,8 @@ type Config struct {
 	LoadMemory  int64
 	// ScanCache is the size of the cache of scans in bytes; 0 is its default.
 	ScanCache int64
+	// EagerSummaries is summary.Store.Eager.
+	EagerSummaries bool
 	// NoQueries leaves DuckDB out, which cannot read a simulated FS. The node still takes loads and reads by key.
 	NoQueries bool
 	// BlockBytes makes the blocks of large loads smaller than their defaults; 0 does not.
@@ -461,6 +464,8 @@ func (n *Node) serve() error {
 		Spool: exec.Spool{Dir: n.cfg.Duck.TempDir, Files: n.resultFiles}, ReadFiles: n.files.Read,
 	}
 	n.executor.Cache.Limit = cfg.ScanCache
+	n.executor.Summaries = &summary.Store{Engine: n.Engine, Duck: n.queries, Logger: n.log, Tables: n.Catalog.Tables, Eager: cfg.EagerSummaries}
+	n.Metrics.Summaries = n.executor.Summaries.Stats
 	server := &berpc.Server{
 		Engine: n.Engine, Logger: n.log, WALs: n.WALs, Loads: n.loads, History: n.History, Fetch: peers.Fetch, Files: n.files,
 		GroupCommit: n.Groups, Catalog: n.Catalog, RemoveGone: n.removeGone, Index: n.buildIndex, Pins: n.Pins, Kafka: n.kafka,

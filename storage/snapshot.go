@@ -26,16 +26,24 @@ type Snapshot struct {
 // doriserr.VersionGone that it cannot be read any more, so that the query is
 // planned again. A tablet that never had rows here is empty.
 func (e *Engine) Snapshot(ctx context.Context, partitionID, tabletID, version int64) (*Snapshot, error) {
-	return e.snapshot(ctx, partitionID, tabletID, version, e.dead.Live)
+	return e.snapshot(ctx, partitionID, tabletID, version, (*replica.Replica).View, e.dead.Live)
 }
+
+// Peek is Snapshot of the published version, for background work.
+func (e *Engine) Peek(ctx context.Context, partitionID, tabletID int64) (*Snapshot, error) {
+	return e.snapshot(ctx, partitionID, tabletID, e.PublishedVersion(partitionID), (*replica.Replica).Peek, e.dead.Live)
+}
+
+// pinner is Replica.View or Replica.Peek.
+type pinner func(*replica.Replica, int64) (*View, error)
 
 // uncachedSnapshot is Snapshot for checks, which have to read the stored delete marks.
 func (e *Engine) uncachedSnapshot(ctx context.Context, partitionID, tabletID, version int64) (*Snapshot, error) {
-	return e.snapshot(ctx, partitionID, tabletID, version, (*rowio.Reader).Live)
+	return e.snapshot(ctx, partitionID, tabletID, version, (*replica.Replica).View, (*rowio.Reader).Live)
 }
 
-func (e *Engine) snapshot(ctx context.Context, partitionID, tabletID, version int64, findDead func(*rowio.Reader) (*rowio.Live, error)) (*Snapshot, error) {
-	t, v, err := e.view(ctx, partitionID, tabletID, version)
+func (e *Engine) snapshot(ctx context.Context, partitionID, tabletID, version int64, pin pinner, findDead func(*rowio.Reader) (*rowio.Live, error)) (*Snapshot, error) {
+	t, v, err := e.view(ctx, partitionID, tabletID, version, pin)
 	if err != nil {
 		return nil, err
 	}
@@ -48,11 +56,11 @@ func (e *Engine) snapshot(ctx context.Context, partitionID, tabletID, version in
 
 // View is Snapshot for those who copy a tablet: it has the dead rows too, and reads no marks.
 func (e *Engine) View(ctx context.Context, partitionID, tabletID, version int64) (*View, error) {
-	_, v, err := e.view(ctx, partitionID, tabletID, version)
+	_, v, err := e.view(ctx, partitionID, tabletID, version, (*replica.Replica).View)
 	return v, err
 }
 
-func (e *Engine) view(ctx context.Context, partitionID, tabletID, version int64) (*replica.Replica, *View, error) {
+func (e *Engine) view(ctx context.Context, partitionID, tabletID, version int64, pin pinner) (*replica.Replica, *View, error) {
 	t, err := e.forRead(ctx, partitionID, tabletID, version)
 	if err != nil {
 		return nil, nil, err
@@ -60,7 +68,7 @@ func (e *Engine) view(ctx context.Context, partitionID, tabletID, version int64)
 	if t == nil {
 		return nil, replica.EmptyView(version), nil
 	}
-	v, err := t.View(version)
+	v, err := pin(t, version)
 	return t, v, err
 }
 

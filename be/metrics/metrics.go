@@ -20,6 +20,9 @@ import (
 
 // Metrics are the metrics of one BE in a registry of their own.
 type Metrics struct {
+	// Summaries is summary.Store.Stats, or nil. It is set before the first scrape.
+	Summaries func() (bytes, pending int64)
+
 	reg     *prometheus.Registry
 	commits *prometheus.CounterVec
 	seconds *prometheus.HistogramVec
@@ -99,6 +102,9 @@ var (
 	walRecords  = List.Counter("dorisgo_be_wal_records_total", "loads", "Loads written to the WAL.")
 	walBytes    = List.Counter("dorisgo_be_wal_bytes_total", "bytes", "Bytes written to the WAL.")
 
+	summaryBytes     = List.Gauge("dorisgo_be_summary_bytes", "bytes", "Size of the summaries of materialized views.")
+	summariesPending = List.Gauge("dorisgo_be_summaries_pending", "files", "Summaries of materialized views that are still to be built. Until then, queries read the rows of their files.")
+
 	tablets      = List.Gauge("dorisgo_be_tablets", "tablets", "Tablets with rows.")
 	rowsets      = List.Gauge("dorisgo_be_rowsets", "rowsets", "Rowsets of all tablets, by kind: `inline` (small rowsets in the key-value store) or `file`.", "kind")
 	mostRowsets  = List.Gauge("doris_be_tablet_base_max_compaction_score", "rowsets", "The highest number of rowsets in any tablet. At `max_tablet_version_num`, that tablet refuses loads with E-235.")
@@ -162,6 +168,11 @@ func (m *Metrics) Collect(ch chan<- prometheus.Metric) {
 	walCopies.Send(ch, float64(m.wals.Copies()))
 	m.disks(ch)
 	m.pinned(ch)
+	if m.Summaries != nil {
+		bytes, pending := m.Summaries()
+		summaryBytes.Send(ch, float64(bytes))
+		summariesPending.Send(ch, float64(pending))
+	}
 	s := m.engine.Stats()
 	tablets.Send(ch, float64(s.Tablets))
 	rowsets.Send(ch, float64(s.Files), "file")

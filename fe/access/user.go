@@ -97,6 +97,7 @@ func (u *User) Env() *translate.Env {
 		ShowHidden:   u.Vars.Bool("show_hidden_columns"),
 		NoIndexes:    !u.Vars.Bool("enable_inverted_index_query"),
 		Shortcuts:    u.Vars.Bool("enable_scan_shortcuts"),
+		MatchViews:   u.Vars.Bool("enable_materialized_view_rewrite"),
 	}
 }
 

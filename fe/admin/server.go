@@ -142,6 +142,9 @@ func (s *request) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 		return s.recoverCommand(st)
 	case *ddl.DropView:
 		db, err := s.user.DatabaseOf(st.Name)
+		if v, _ := s.Catalog.Table(db, st.Name.Table); v != nil && st.Materialized {
+			err = ddl.CheckMaterialized(v, v.Name, st.On)
+		}
 		return &meta.DropView{DB: db, Name: st.Name.Table, IfExists: st.IfExists}, err
 	case *ddl.EraseRecycled:
 		return &meta.EraseRecycled{ID: st.ID}, s.checkErase(st)

@@ -46,6 +46,9 @@ func (s *Session) putView(ctx context.Context, st *ddl.PutView) error {
 func (s *Session) storeView(ctx context.Context, st *ddl.PutView, v *meta.Table) error {
 	db := st.Name.DB
 	c := &meta.PutView{DB: db, Mode: st.Mode, View: v}
+	if v.Base != nil {
+		c.TableID, c.SchemaVersion = v.Base.ID, v.Base.SchemaVersion
+	}
 	old, _ := s.srv.Catalog.Table(db, st.Name.Table)
 	for _, text := range st.Lost {
 		s.user.Warn("view '" + st.Name.Table + "': " + text)
@@ -67,6 +70,9 @@ func (s *Session) storeView(ctx context.Context, st *ddl.PutView, v *meta.Table)
 
 // buildView checks a view's query with the user's privileges, and finds its columns.
 func (s *Session) buildView(ctx context.Context, db string, st *ddl.PutView) (*meta.Table, error) {
+	if st.On != "" {
+		return s.buildMaterialized(ctx, db, st)
+	}
 	ctx, cancel := context.WithTimeout(ctx, admin.ChangeTimeout)
 	defer cancel()
 	text, env := st.Query, s.env()

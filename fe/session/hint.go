@@ -23,7 +23,7 @@ var connectionVars = []string{"autocommit", ImplicitTransactions, "character_set
 var tuningVars = strings.Fields(`
 	query_timeout max_execution_time insert_timeout insert_visible_timeout_ms net_write_timeout long_query_time
 	query_gather_limit_bytes cte_max_recursion_depth enable_profile enable_prepared_stmt_audit_log
-	enable_short_circuit_query enable_parallel_result_sink enable_inverted_index_query enable_scan_shortcuts`)
+	enable_short_circuit_query enable_parallel_result_sink enable_inverted_index_query enable_scan_shortcuts enable_materialized_view_rewrite`)
 
 // Hint obeys a hint until EndHints, or returns warnings. A wrong value is an error if
 // without the hint the statement could read or write other rows than were meant.

@@ -104,7 +104,6 @@ var harmlessVars = []*Variable{
 	boolean("enable_unicode_name_support", false),
 	boolean("enable_unified_load", false),
 	boolean("enable_auto_analyze", true),
-	boolean("enable_materialized_view_rewrite", true),
 	boolean("enable_sync_mv_cost_based_rewrite", true),
 	boolean("enable_agg_state", false),
 	boolean("enable_share_hash_table_for_broadcast_join", true),

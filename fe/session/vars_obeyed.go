@@ -36,6 +36,7 @@ var obeyedVars = []*Variable{
 	boolean("enable_parallel_result_sink", true),
 	boolean("enable_inverted_index_query", true),
 	boolean("enable_scan_shortcuts", true),
+	boolean("enable_materialized_view_rewrite", true),
 	onOff("autocommit", true),
 	warning(checked("sql_mode", "ONLY_FULL_GROUP_BY", checkSQLMode), unobeyedModes),
 	checked("time_zone", SystemZone(), checkTimeZone),

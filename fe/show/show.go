@@ -89,7 +89,6 @@ func init() {
 	forms[ddl.ShowProcedureStatus] = empty("Db", "Name", "Type", "Definer", "Modified", "Created", "Security_type", "Comment", "character_set_client", "collation_connection", "Database Collation")
 	forms[ddl.ShowFunctionStatus] = empty("Db", "Name", "Type", "Definer", "Modified", "Created", "Security_type", "Comment", "character_set_client", "collation_connection", "Database Collation")
 	forms[ddl.ShowOpenTables] = empty("Database", "Table", "In_use", "Name_locked")
-	forms[ddl.ShowAlterRollup] = empty("JobId", "TableName", "CreateTime", "FinishTime", "BaseIndexName", "RollupIndexName", "RollupId", "TransactionId", "State", "Msg", "Progress", "Timeout")
 	forms[ddl.ShowCatalogs] = fixed([]string{"CatalogId", "CatalogName", "Type", "IsCurrent", "CreateTime", "LastUpdateTime", "Comment"}, []string{"0", "internal", "internal", "yes", "UNRECORDED", "", "Doris internal catalog"})
 }
 

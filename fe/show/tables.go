@@ -219,7 +219,7 @@ func Columns(user *access.User, t *meta.Table, full bool) *Result {
 	return r
 }
 
-// allColumns is DESC t ALL, which lists a table's rollups. The table is its own only one.
+// allColumns is the part of DESC t ALL that lists the table itself.
 func allColumns(user *access.User, t *meta.Table) *Result {
 	r := &Result{Columns: []string{"IndexName", "IndexKeysType", "Field", "Type", "InternalType", "Null", "Key", "Default", "Extra", "Visible", "DefineExpr", "WhereClause"}}
 	for i, c := range Columns(user, t, false).Rows {
@@ -261,6 +261,7 @@ func (s *Server) Describe(user *access.User, st *ddl.Describe) (*Result, error) 
 	r := Columns(user, t, false)
 	if st.All && t.Buckets > 0 {
 		r = allColumns(user, t)
+		r.Rows = append(r.Rows, (&request{s, user}).materializedColumns(cmp.Or(st.Name.DB, user.Vars.DB), t)...)
 	}
 	if st.Column != "" {
 		r.Rows = slices.DeleteFunc(r.Rows, func(row []string) bool { return !eval.Like(st.Column, row[0]) })

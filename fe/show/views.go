@@ -63,6 +63,9 @@ func showCreateView(_ context.Context, s *request, st *ddl.Show) (*Result, error
 	if err := s.maySeeQuery(db, v); err != nil {
 		return nil, err
 	}
+	if st.Materialized {
+		return createMaterialized(v, st.Name)
+	}
 	return &Result{
 		Columns: []string{"View", "Create View", "character_set_client", "collation_connection"},
 		Rows:    [][]string{{v.Name, ddl.CreateViewText(s.pinned(db, v)), session.Charset, session.Collation}},

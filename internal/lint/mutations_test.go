@@ -20,7 +20,7 @@ type mutation struct {
 var runMutations = flag.Bool("mutations", false, "run TestMutations, which takes a while")
 
 func allMutations() []mutation {
-	return slices.Concat(mutations, copyMutations, witnessMutations, tokenMutations, backupMutations, routineMutations, directMutations, pinMutations, tableMutations, rewriteMutations, partitionMutations, replaceMutations, changeMutations, uniqueMutations, leaseMutations, readMutations, partialMutations)
+	return slices.Concat(mutations, copyMutations, witnessMutations, tokenMutations, backupMutations, routineMutations, directMutations, pinMutations, tableMutations, rewriteMutations, partitionMutations, replaceMutations, changeMutations, uniqueMutations, leaseMutations, readMutations, viewMutations, partialMutations)
 }
 
 // TestMutations: for each rule there is a test that notices when it is broken.

@@ -72,3 +72,33 @@ func (in *TableInput) fedInParallel() bool {
 	const fewRows = 100_000
 	return in.Feed != nil && in.Feed.Parallel || in.fedRows() > fewRows
 }
+
+// Then returns a feed with the units of f, which may be nil, and then those of next.
+func (f *Feed) Then(next *Feed) *Feed {
+	if f == nil {
+		return next
+	}
+	return &Feed{
+		Units: f.Units + next.Units, Rows: f.Rows + next.Rows, RowBytes: f.RowBytes + next.RowBytes, Parallel: f.Parallel || next.Parallel,
+		Open: func(columns []int) UnitReader { return chained{f.Open(columns), next.Open(columns), f.Units} },
+	}
+}
+
+type chained struct {
+	first, second UnitReader
+	unitsOfFirst  int
+}
+
+// Read implements UnitReader.
+func (c chained) Read(ctx context.Context, unit int) (*block.Block, error) {
+	if unit < c.unitsOfFirst {
+		return c.first.Read(ctx, unit)
+	}
+	return c.second.Read(ctx, unit-c.unitsOfFirst)
+}
+
+// Close implements UnitReader.
+func (c chained) Close() {
+	c.first.Close()
+	c.second.Close()
+}

@@ -12,8 +12,10 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/query/duck"
+	"dorisgo/query/exec/summary"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/schema"
+	"dorisgo/sql/syntax"
 	"dorisgo/storage"
 	"dorisgo/storage/pk"
 	"dorisgo/storage/tablescan"
@@ -49,6 +51,8 @@ type Executor struct {
 	ReadFiles func(context.Context, *bepb.FileScan, func(*bepb.QueryChunk) error) error
 	// Cache has what scans have read. The executor's owner sweeps it.
 	Cache tablescan.Cache
+	// Summaries are those of materialized views; nil for none.
+	Summaries *summary.Store
 
 	// copies counts the scans that bypass the engine.
 	copies atomic.Int32
@@ -147,15 +151,21 @@ type fragment struct {
 	request *bepb.QueryRequest
 	profile profile
 	doubt   shortYear
-	// pins and results are released by close.
-	pins    pins
-	results []*result
+	// edits adapt the SQL to the summaries that it reads.
+	edits []syntax.Edit
+	// pins, results and summaries are released by close.
+	pins      pins
+	results   []*result
+	summaries []*summary.Set
 }
 
 // pins are a statement's tablets here, at the versions that it reads.
 type pins []*storage.Snapshot
 
 func (f *fragment) close() {
+	for _, s := range f.summaries {
+		s.Close()
+	}
 	for _, s := range f.pins {
 		s.Close()
 	}
@@ -217,6 +227,9 @@ func (f *fragment) rows(ctx context.Context, as role, send sender) error {
 	}
 	if r.Sql == "" {
 		return f.sendRelation(ctx, &q.Tables[0], f.pins, send)
+	}
+	if f.edits != nil {
+		q.SQL = string(syntax.Edited(q.SQL, f.edits))
 	}
 	return f.compute(ctx, q, f.pins, send)
 }

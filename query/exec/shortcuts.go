@@ -45,7 +45,7 @@ func (f *fragment) addByShortcut(ctx context.Context, in *duck.TableInput, t *be
 		}
 		in.Feed, scan.Units = f.feed(scan, d), nil
 	}
-	return f.addScan(ctx, in, scan)
+	return f.addRows(ctx, in, scan, t.View)
 }
 
 // filter returns the result of a SELECT * of a few rows.

@@ -31,7 +31,7 @@ func (f *fragment) addTablets(ctx context.Context, in *duck.TableInput, t *bepb.
 	if err != nil {
 		return err
 	}
-	return f.addScan(ctx, in, scan)
+	return f.addRows(ctx, in, scan, t.View)
 }
 
 func (f *fragment) openScan(ctx context.Context, t *bepb.QueryTable, tablets pins) (*tablescan.Scan, error) {

@@ -78,12 +78,31 @@ func (p *Plan) Explain(profiles []*bepb.FragmentProfile) (lines []string) {
 			if t.Shortcut != nil {
 				lines = append(lines, "    shortcut: "+describeShortcut(t))
 			}
+			lines = append(lines, p.describeViews(t)...)
 		}
 		for _, id := range backends {
 			if line := profileOf(profiles, int32(n), id); line != "" {
 				lines = append(lines, line)
 			}
 		}
+	}
+	return lines
+}
+
+// describeViews says which materialized view a relation may use, and why not the others.
+func (p *Plan) describeViews(t *bepb.QueryTable) (lines []string) {
+	i := p.tableIndex(t.Name)
+	if i < 0 {
+		return nil
+	}
+	ref := &p.r.Statement.Tables[i]
+	if t.View != nil {
+		lines = append(lines, "    materialized view: "+ref.View)
+	} else if ref.View != "" {
+		lines = append(lines, "    materialized view "+ref.View+" is not used: the rows are not grouped where they are stored")
+	}
+	for _, note := range ref.ViewNotes {
+		lines = append(lines, "    "+note)
 	}
 	return lines
 }
@@ -155,6 +174,7 @@ func profileOf(profiles []*bepb.FragmentProfile, fragment int32, backend int64) 
 		sum.InlineRowsets += p.InlineRowsets
 		sum.InlineRowsetsSkipped += p.InlineRowsetsSkipped
 		sum.EngineFiles += p.EngineFiles
+		sum.Summaries += p.Summaries
 		sum.ShortcutSaved += p.ShortcutSaved
 		sum.QueuedUs, sum.ElapsedUs = max(sum.QueuedUs, p.QueuedUs), max(sum.ElapsedUs, p.ElapsedUs)
 	}
@@ -162,8 +182,8 @@ func profileOf(profiles []*bepb.FragmentProfile, fragment int32, backend int64) 
 		return ""
 	}
 	return fmt.Sprintf("  backend %d: RowsRead=%d, Files=%d, BytesRead=%d, RowsReturned=%d, BytesShipped=%d, QueueTime=%s, Time=%s, "+
-		"Partitions=%d, PartitionsSkipped=%d, FilesSkipped=%d, RowGroups=%d, RowGroupsSkipped=%d, InlineRowsets=%d, InlineRowsetsSkipped=%d, EngineFiles=%d, ShortcutSaved=%d",
+		"Partitions=%d, PartitionsSkipped=%d, FilesSkipped=%d, RowGroups=%d, RowGroupsSkipped=%d, InlineRowsets=%d, InlineRowsetsSkipped=%d, EngineFiles=%d, ShortcutSaved=%d, Summaries=%d",
 		backend, sum.RowsRead, sum.Files, sum.BytesRead, sum.RowsReturned, sum.BytesShipped,
 		time.Duration(sum.QueuedUs)*time.Microsecond, time.Duration(sum.ElapsedUs)*time.Microsecond,
-		sum.Partitions, sum.PartitionsSkipped, sum.FilesSkipped, sum.RowGroups, sum.RowGroupsSkipped, sum.InlineRowsets, sum.InlineRowsetsSkipped, sum.EngineFiles, sum.ShortcutSaved)
+		sum.Partitions, sum.PartitionsSkipped, sum.FilesSkipped, sum.RowGroups, sum.RowGroupsSkipped, sum.InlineRowsets, sum.InlineRowsetsSkipped, sum.EngineFiles, sum.ShortcutSaved, sum.Summaries)
 }

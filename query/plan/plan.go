@@ -124,6 +124,9 @@ func (r *reader) request(f *logical.Fragment, at int64, own share) *bepb.QueryRe
 		} else {
 			out.Tables = append(out.Tables, r.gathered(i, at))
 		}
+		if t := out.Tables[len(out.Tables)-1]; t.Parts == nil {
+			t.View = f.Views[i]
+		}
 	}
 	for _, in := range f.Inputs {
 		out.Tables = append(out.Tables, r.input(in))

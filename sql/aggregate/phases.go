@@ -1,6 +1,7 @@
 package aggregate
 
 import (
+	"slices"
 	"strings"
 
 	"dorisgo/sql/expr"
@@ -37,12 +38,13 @@ var combined = map[string]struct {
 	"stddev_samp": {varianceParts, "sqrt(" + squares + " / nullif(sum($1) - 1, 0))"},
 }
 
-// InTwoPhases splits an expr.Accumulator. It passes the calls of the first phase to send, which names their
+// InTwoPhases splits an expr.Accumulator. It passes the accumulators of the first phase to send, which names their
 // results, and returns the second phase; nil if there is no way.
 func InTwoPhases(a *expr.Node, send func(*expr.Node) *expr.Node) *expr.Node {
 	if extreme, by := strings.CutPrefix(a.Name, "arg_"); by && a.Args[0].IsOperand() && a.Args[1].IsOperand() {
 		key := expr.SQL("$1($3) FILTER (WHERE $2 IS NOT NULL)", extreme, a.Args[0], a.Args[1])
-		return expr.SQL("$1($2, $3)", a.Name, send(a.Body()), send(key))
+		counted := expr.SQL("CASE WHEN $1 IS NOT NULL THEN $2 END", a.Args[0], a.Args[1])
+		return expr.SQL("$1($2, $3)", a.Name, send(a), send(expr.New(expr.Node{Kind: expr.Accumulator, Name: extreme, Args: []*expr.Node{counted}}, key)))
 	}
 	phases, ok := combined[a.Name]
 	if !ok || a.Args[0].Equal(function.Null.Node) {
@@ -51,9 +53,34 @@ func InTwoPhases(a *expr.Node, send func(*expr.Node) *expr.Node) *expr.Node {
 	results := make([]*expr.Node, len(phases.parts))
 	for i, name := range phases.parts {
 		// Further arguments are constants that both phases need.
-		results[i] = expr.Join(append([]*expr.Node{send(aggCall(name, a.Distinct, a.Args))}, a.Args[1:]...), ", ")
+		results[i] = expr.Join(append([]*expr.Node{send(partial(name, a.Distinct, a.Args...))}, a.Args[1:]...), ", ")
 	}
 	return phases.whole.Fill(results)
+}
+
+func partial(name string, distinct bool, args ...*expr.Node) *expr.Node {
+	return expr.New(expr.Node{Kind: expr.Accumulator, Name: name, Distinct: distinct, Args: args}, aggCall(name, distinct, args))
+}
+
+// CountRows is the expr.Accumulator of count(*).
+var CountRows = partial("count", false, expr.Raw("*"))
+
+// OfOneRow is the result of an accumulator of the first phase for a single row.
+func OfOneRow(a *expr.Node) *expr.Node {
+	switch {
+	case a.Equal(CountRows):
+		return expr.Raw("1")
+	case a.Name == "count":
+		return expr.SQL("CAST(($1) IS NOT NULL AS BIGINT)", a.Args[0])
+	case a.Name == "var_pop":
+		return expr.SQL("0 * CAST($1 AS DOUBLE)", a.Args[0])
+	}
+	return a.Args[0]
+}
+
+// IgnoresRepeats reports whether an expr.Accumulator has the same result however often a row occurs.
+func IgnoresRepeats(a *expr.Node) bool {
+	return a.Distinct || slices.Contains([]string{"min", "max", "arg_min", "arg_max", "any_value", "bit_and", "bit_or"}, a.Name)
 }
 
 // WeightedCount is an expr.Accumulator of count for rows that each stand for weight rows.

@@ -28,6 +28,8 @@ func About(s Statement) (kind string, on TableName) {
 			return "ALTER VIEW", s.Name
 		}
 		return "CREATE VIEW", s.Name
+	case *RefreshView:
+		return "DESCRIBE", s.Name
 	case *DropView:
 		return "DROP VIEW", s.Name
 	case *TruncateTable:

@@ -12,8 +12,8 @@ var substitutes = []struct {
 	objects          []string
 	feature, instead string
 }{
-	{[]string{"MATERIALIZED VIEW", "CREATE MATERIALIZED VIEW"}, "a materialized view",
-		"use CREATE VIEW, or fill a table by INSERT ... SELECT"},
+	{[]string{"MATERIALIZED VIEW"}, "this statement about a materialized view",
+		"it has no jobs, and to change its query, drop it and create it again"},
 	{[]string{"JOB"}, "a job",
 		"run the statement from cron with dorisgo sql -e, and follow another database with Flink CDC"},
 	{[]string{"STORAGE POLICY"}, "a storage policy",

@@ -53,6 +53,7 @@ var firstWords = map[string]func(*parser) Statement{
 	"ALTER":     (*parser).alter,
 	"RENAME":    (*parser).renameTables,
 	"RECOVER":   (*parser).recover,
+	"REFRESH":   (*parser).refresh,
 	"USE":       func(p *parser) Statement { return &Use{Database: p.database()} },
 	"SET":       (*parser).set,
 	"SHOW":      (*parser).show,
@@ -87,7 +88,7 @@ var firstWords = map[string]func(*parser) Statement{
 // refusedWords start statements of Doris and MySQL that dorisgo has not.
 var refusedWords = []string{
 	"ANALYZE", "CALL", "CHECK", "COPY", "DO", "EXPORT", "FLUSH", "IMPORT", "INSTALL",
-	"OPTIMIZE", "REFRESH", "REPLACE", "UNINSTALL", "UNSET", "WARM",
+	"OPTIMIZE", "REPLACE", "UNINSTALL", "UNSET", "WARM",
 }
 
 func (p *parser) statement() Statement {
@@ -138,6 +139,8 @@ func (p *parser) create() Statement {
 		return p.putView(meta.CreateOrReplaceView)
 	case p.isView():
 		return p.putView(meta.CreateView)
+	case p.accept("MATERIALIZED", "VIEW"):
+		return p.materializedView()
 	case p.acceptOne("DATABASE", "SCHEMA") != "":
 		s := &CreateDatabase{IfNotExists: p.accept("IF", "NOT", "EXISTS"), Name: p.database()}
 		p.databaseOptions(s)
@@ -189,6 +192,10 @@ func (p *parser) drop() Statement {
 		return &DropRepository{Name: p.name()}
 	case p.accept("SNAPSHOT"):
 		return p.dropSnapshot()
+	case p.accept("MATERIALIZED", "VIEW"):
+		s := &DropView{IfExists: p.accept("IF", "EXISTS"), Materialized: true}
+		s.Name, s.On = p.viewOn()
+		return s
 	case p.accept("VIEW"):
 		return &DropView{IfExists: p.accept("IF", "EXISTS"), Name: p.table()}
 	case p.accept("USER"):

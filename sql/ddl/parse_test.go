@@ -345,7 +345,7 @@ func TestSyntaxErrors(t *testing.T) {
 func TestRefused(t *testing.T) {
 	for sql, want := range map[string]string{
 		"create table t (a agg_state<int>)":         "type agg_state is not supported",
-		"create materialized view v as select 1":    "a materialized view is not supported: use CREATE VIEW",
+		"create materialized view v as select 1":    "GROUP BY is not supported in a materialized view",
 		"explain format=json select 1":              "EXPLAIN FORMAT is not supported",
 		"explain create table t as select 1":        "EXPLAIN CREATE TABLE is not supported",
 		"drop function f":                           "DROP FUNCTION is not supported",
@@ -356,7 +356,7 @@ func TestRefused(t *testing.T) {
 		"load label l (x)":                          "LOAD LABEL is not supported",
 		"create routine load j from kafka ()":       "a routine load without ON",
 		"create routine load j on t from pulsar ()": "a routine load FROM PULSAR is not supported",
-		"refresh materialized view v":               "a materialized view is not supported",
+		"create or replace materialized view v":     "a materialized view is not supported",
 		"create job j on streaming do select 1":     "a job is not supported: run the statement from cron",
 		"drop job where jobName = 'j'":              "a job is not supported",
 		"create storage policy p":                   "a storage policy is not supported: all rows stay",

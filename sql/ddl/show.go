@@ -22,6 +22,8 @@ type Show struct {
 	Partitions []string
 	// Temporary says that the statement is about temporary partitions.
 	Temporary bool
+	// Materialized says that it is about a materialized view, whose table Name may name.
+	Materialized bool
 	// Name is the object of forms such as SHOW CREATE DATABASE; the path of
 	// SHOW PROC; the id of SHOW TABLET.
 	Name string
@@ -78,6 +80,8 @@ func (p *parser) acceptForm(f showForm, s *Show) bool {
 		return false
 	}
 	switch f.kind {
+	case ShowCreateView:
+		s.Materialized = f.words[1] == "MATERIALIZED"
 	case ShowPartitions:
 		s.Temporary = f.words[0] == "TEMPORARY"
 	case ShowRoutineLoad, ShowCreateRoutine:
@@ -124,7 +128,11 @@ func (p *parser) showObject(o showObject, s *Show) {
 	case onBackends:
 		s.Backends = p.backendList()
 	case namedTable:
-		s.Table = p.table()
+		if s.Materialized {
+			s.Table, s.Name = p.viewOn()
+		} else {
+			s.Table = p.table()
+		}
 	case namedDatabase:
 		s.IfNotExists = p.accept("IF", "NOT", "EXISTS")
 		s.Name = p.database()

@@ -124,6 +124,7 @@ var showForms = []showForm{
 	fullForm(ShowViews, onDatabase, "VIEWS"),
 	form(ShowView, onTable, "VIEW"),
 	form(ShowCreateView, namedTable, "CREATE", "VIEW"),
+	form(ShowCreateView, namedTable, "CREATE", "MATERIALIZED", "VIEW"),
 	form(ShowTableStatus, onDatabase, "TABLE", "STATUS"),
 	fullForm(ShowColumns, onTable, "COLUMNS"),
 	fullForm(ShowColumns, onTable, "FIELDS"),

@@ -11,7 +11,7 @@ import (
 	"dorisgo/sql/token"
 )
 
-// PutView is CREATE VIEW or ALTER VIEW.
+// PutView is CREATE [MATERIALIZED] VIEW or ALTER VIEW.
 type PutView struct {
 	Name TableName
 	Mode meta.ViewMode
@@ -23,12 +23,17 @@ type PutView struct {
 	// Dump says that it is a statement of one, and Lost what the view does not get of it.
 	Dump bool
 	Lost []string
+	// On is the table of a materialized view, and empty for any other. Zone is its property time_zone.
+	On, Zone string
 }
 
-// DropView is DROP VIEW.
+// DropView is DROP [MATERIALIZED] VIEW.
 type DropView struct {
 	Name     TableName
 	IfExists bool
+	// Materialized spares any other view. On, unless it is empty, names its table.
+	Materialized bool
+	On           string
 }
 
 // isView reports whether a view follows CREATE or ALTER.
@@ -38,7 +43,16 @@ func (p *parser) isView() bool { return p.isWord("VIEW", "ALGORITHM", "DEFINER",
 func (p *parser) putView(mode meta.ViewMode) Statement {
 	s := &PutView{Dump: p.dump}
 	p.viewOptions(s)
+	p.refuseFeature()
 	p.expect("VIEW")
+	p.viewHead(s, mode)
+	p.expect("AS")
+	s.Query = p.viewQuery(s)
+	return s
+}
+
+// viewHead reads the name, the columns and the comment.
+func (p *parser) viewHead(s *PutView, mode meta.ViewMode) {
 	if p.accept("IF", "NOT", "EXISTS") {
 		if mode != meta.CreateView {
 			p.fail(analysis("IF NOT EXISTS cannot be combined with OR REPLACE or ALTER"))
@@ -53,9 +67,6 @@ func (p *parser) putView(mode meta.ViewMode) Statement {
 		p.expectSign(')')
 	}
 	s.Comment = p.optionalComment()
-	p.expect("AS")
-	s.Query = p.viewQuery(s)
-	return s
 }
 
 // viewOptions reads what MySQL's dumps put in front of VIEW. The definer is always the
@@ -149,7 +160,11 @@ func (s *PutView) Build(def *meta.View, columns []meta.Column) (*meta.Table, err
 // CreateViewText is the statement that SHOW CREATE VIEW shows. It has no semicolon, which
 // would end the comment that dumps wrap it in.
 func CreateViewText(v *meta.Table) string {
-	b := token.AppendName([]byte("CREATE VIEW "), v.Name)
+	verb, rest := "CREATE VIEW ", " AS "+v.View.Query
+	if v.Base != nil {
+		verb, rest = "CREATE MATERIALIZED VIEW ", materializedText(v)
+	}
+	b := token.AppendName([]byte(verb), v.Name)
 	if !slices.EqualFunc(v.Columns, v.View.Outputs, func(c meta.Column, name string) bool { return c.Name == name && c.Comment == "" }) {
 		b = append(b, " ("...)
 		for i, c := range v.Columns {
@@ -157,7 +172,7 @@ func CreateViewText(v *meta.Table) string {
 		}
 		b = append(b, ')')
 	}
-	return string(appendComment(b, v.Comment)) + " AS " + v.View.Query
+	return string(appendComment(b, v.Comment)) + rest
 }
 
 func appendComment(b []byte, comment string) []byte {

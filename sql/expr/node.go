@@ -9,6 +9,7 @@ package expr
 
 import (
 	"hash/maphash"
+	"time"
 
 	"dorisgo/value"
 )
@@ -67,6 +68,8 @@ type Node struct {
 	Name, Unit string
 	Args       []*Node
 	Ref        any
+	// Zone is the time zone in which it is computed, if that is not the statement's.
+	Zone *time.Location
 
 	layout        *Layout
 	parts         []*Node
@@ -192,6 +195,16 @@ func (n *Node) Has(t Traits) bool { return n != nil && n.traits&t != 0 }
 func (n Node) With(t Traits) *Node {
 	n.own |= t
 	return n.derive()
+}
+
+// NoteZone completes a node that has just been made, and its arguments. Constants, which may be shared, need no zone.
+func (n *Node) NoteZone(zone *time.Location) {
+	if n.Has(Columns) && n.Kind != Column && n.Zone == nil {
+		n.Zone = zone
+		for _, arg := range n.Args {
+			arg.NoteZone(zone)
+		}
+	}
 }
 
 // Using is the node as a use of a local name. The level, from 0 to 7, tells nested scopes apart.

@@ -45,6 +45,7 @@ const (
 	ParsesNumber                    // it reads all arguments as numbers
 	ExtractsJSON                    // it takes the value at a path out of a document
 	EditsText                       // it never fails on the text that is its first argument
+	OfSession                       // its result depends on who calls it
 )
 
 func (f entry) with(t Traits) entry {
@@ -59,7 +60,8 @@ func Is(name string, t Traits) bool { return functions[name].traits&t != 0 }
 var functions = map[string]entry{}
 
 func init() {
-	register(0, conditionals, stringFuncs, jsonFuncs, sessionFuncs, binaryFuncs, hashFuncs, urlFuncs, searchFuncs, nestedFuncs, withoutLambdas(), groupingFuncs)
+	register(0, conditionals, stringFuncs, jsonFuncs, binaryFuncs, hashFuncs, urlFuncs, searchFuncs, nestedFuncs, withoutLambdas(), groupingFuncs)
+	register(OfSession, sessionFuncs)
 	register(Parses, dateFuncs, timeFuncs, unitFuncs(), periodFuncs())
 	register(Parses|ParsesNumber, mathFuncs, roundFuncs)
 }

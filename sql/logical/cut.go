@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
 	"dorisgo/sql/aggregate"
 	"dorisgo/sql/expr"
 	"dorisgo/value"
@@ -29,6 +30,8 @@ type Fragment struct {
 	Filtered, Unjoined bool
 	// Inputs are the leaves and shared fragments that SQL names.
 	Inputs []*Fragment
+	// Views are for those of Tables whose rows SQL groups as a materialized view does.
+	Views map[int]*bepb.ViewMatch
 }
 
 // Block is a SELECT that can become a leaf. Tables are indexes in Translated.Tables.

@@ -1,6 +1,7 @@
 package logical
 
 import (
+	"cmp"
 	"slices"
 
 	"dorisgo/sql/expr"
@@ -242,7 +243,7 @@ func (s *solver) callsOf(path []*expr.Node) ([]ranges.Call, bool) {
 	for i, n := range path {
 		at := slices.IndexFunc(n.Args, varies)
 		args, known := s.valuesOf(slices.Concat(n.Args[:at], n.Args[at+1:]))
-		calls[i] = ranges.Call{Func: *function.Monotonic(n), Operand: n.Args[at].Type, Result: n.Type, Position: at, Args: args, Zone: s.t.Zone}
+		calls[i] = ranges.Call{Func: *function.Monotonic(n), Operand: n.Args[at].Type, Result: n.Type, Position: at, Args: args, Zone: cmp.Or(n.Zone, s.t.Zone)}
 		ok = ok && known && !slices.ContainsFunc(n.Args, isHex)
 	}
 	return calls, ok

@@ -110,7 +110,7 @@ func (l *leaf) partial() (*expr.Node, bool) {
 	for _, a := range q.calls {
 		final := finals[a.ID()]
 		if final == nil && !slices.ContainsFunc(a.Body().Operands(), untyped) {
-			final = aggregate.InTwoPhases(a, l.add)
+			final = aggregate.InTwoPhases(a, func(first *expr.Node) *expr.Node { return l.add(q.view.mark(first)) })
 		}
 		if final == nil {
 			return nil, false

@@ -64,6 +64,8 @@ type Query struct {
 	// tables are those in its own FROM, matches what its conditions say of them.
 	tables  []*TableRef
 	matches []match
+	// view is the materialized view that it matches, or nil.
+	view *viewMatch
 	// uses is what its own clauses refer to; link fills it in.
 	uses
 	// within is the query and all that it contains, outer the queries around it whose

@@ -167,13 +167,18 @@ func (q *Query) countByWeight() {
 			sums[a.ID()] = aggregate.WeightedCount(a, weight)
 		}
 	}
+	q.replaceCalls(sums)
+}
+
+// replaceCalls puts other nodes in the place of the query's accumulators.
+func (q *Query) replaceCalls(with map[expr.ID]*expr.Node) {
 	for i := range q.Items {
-		q.Items[i].Node = q.Items[i].Node.Rewrite(accumulators(sums))
+		q.Items[i].Node = q.Items[i].Node.Rewrite(accumulators(with))
 	}
 	for i := range q.Order {
-		q.Order[i].Key = q.Order[i].Key.Rewrite(accumulators(sums))
+		q.Order[i].Key = q.Order[i].Key.Rewrite(accumulators(with))
 	}
-	q.Having, q.Qualify = q.Having.Rewrite(accumulators(sums)), q.Qualify.Rewrite(accumulators(sums))
+	q.Having, q.Qualify = q.Having.Rewrite(accumulators(with)), q.Qualify.Rewrite(accumulators(with))
 	q.calls = usesOf(q.outputs()...).calls
 }
 

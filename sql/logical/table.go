@@ -48,6 +48,9 @@ type TableRef struct {
 	Domain domain.Columns
 	// Shortcut says which of those rows are enough, nil if all are needed.
 	Shortcut *bepb.Shortcut
+	// View is the materialized view that its SELECT matches, if any. ViewNotes say why others do not.
+	View      string
+	ViewNotes []string
 	// Plain says that Domain only chooses tablets, of which all rows are then read.
 	Plain bool
 	// Words is what those rows have in their indexed texts, nil if nothing is known.

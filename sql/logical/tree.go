@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dorisgo/block"
+	"dorisgo/meta"
 	"dorisgo/sql/expr"
 	"dorisgo/sql/function"
 	"dorisgo/sql/ranges"
@@ -25,6 +26,8 @@ type Tree struct {
 	Zone      *time.Location
 	Shortcuts bool
 	Fold      func(sql string) (*block.Block, error)
+	// RollupOf translates a materialized view of the table in a source. If it is nil, no view is matched.
+	RollupOf func(v *meta.Table, src *Source) (*Rollup, error)
 
 	root *Query
 	// names counts the relations that have been named, subqueries those in other queries.
@@ -73,6 +76,9 @@ func (t *Tree) Analyze(root *Query) (*Fragment, error) {
 	for _, q := range root.within {
 		t.findShortcuts(q)
 	}
+	for _, q := range root.within {
+		t.matchViews(q)
+	}
 	t.limitFiles(root)
 	w := (&cutter{t: t, budget: t.Budget.Bytes}).writer(inRoot)
 	whole, tooLarge := w.fragment(w.query(root))
@@ -116,7 +122,7 @@ func usesOf(nodes ...*expr.Node) (u uses) {
 			u.children, u.refs = append(u.children, ref), append(u.refs, ref)
 		case *CTE:
 			u.children, u.refs = append(u.children, ref.Query), append(u.refs, ref)
-		case nil:
+		case nil, *alternative:
 			u.calls = append(u.calls, n)
 		}
 		return n.Kind == expr.Accumulator

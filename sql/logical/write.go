@@ -116,6 +116,7 @@ func (w *writer) fragment(n *expr.Node) (*Fragment, error) {
 		}
 		return w.written[ref]
 	}}
+	f.Views, p.Mark = w.viewMatches()
 	f.SQL = p.Print(n)
 	w.cut.budget -= len(f.SQL)
 	slices.Sort(f.Tables)

@@ -29,6 +29,8 @@ type Printer struct {
 	Resolve func(ref any) *expr.Node
 	// Folded has the literals that are written in place of constant expressions.
 	Folded map[expr.ID]*expr.Node
+	// Mark, if it is set, learns where each accumulator with a Ref was written.
+	Mark func(ref any, pos, end int)
 
 	out    strings.Builder
 	effort int
@@ -77,6 +79,12 @@ func (p *Printer) write(n *expr.Node, depth int) {
 			p.effort += subqueryEffort * unit
 		}
 		p.write(target, depth)
+	case expr.Accumulator:
+		pos := p.out.Len()
+		p.write(n.Body(), depth)
+		if n.Ref != nil && p.Mark != nil {
+			p.Mark(n.Ref, pos, p.out.Len())
+		}
 	default:
 		p.write(n.Body(), depth)
 	}

@@ -49,6 +49,8 @@ type binder struct {
 	views                expansion
 	// pins is nil except in the text that PinView rewrites.
 	pins *pins
+	// given is the table of another query, for which a materialized view is translated; nil for none.
+	given *logical.Source
 	// groupedColumns are the VARIANT columns that are keys of a GROUP BY.
 	groupedColumns []*logical.Column
 }
@@ -60,6 +62,9 @@ func newBinder(env *Env, root syntax.Node) *binder {
 	b := &binder{
 		budget: budget, tree: tree, rules: &function.Translator{Budget: budget, MemberColumn: tree.Member},
 		nodes: map[syntax.Expr]*expr.Node{}, aliased: map[*syntax.Column]bool{}, assigned: map[syntax.Expr]string{},
+	}
+	if env.Shortcuts && env.MatchViews {
+		tree.RollupOf = b.rollupOf
 	}
 	b.setEnv(env)
 	return b

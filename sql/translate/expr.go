@@ -31,6 +31,9 @@ func (b *binder) expr(e syntax.Expr, sc *scope) function.Value {
 		out.Node = out.Node.With(expr.Volatile)
 		b.rules.Volatile++
 	}
+	if zone := b.env.Now.Location(); zone != b.tree.Zone {
+		out.Node.NoteZone(zone)
+	}
 	b.args = append(b.args, out)
 	if sc.Grouped || len(b.assigned) > 0 {
 		b.nodes[e] = out.Node

@@ -73,6 +73,9 @@ func (b *binder) derivedTable(q *logical.Query, src *logical.Source, sc *scope) 
 // table adds a table or view of the catalog or a subquery of WITH.
 func (b *binder) table(n *syntax.TableName, sc *scope) *expr.Node {
 	name, db, alias := n.Name, n.DB, cmp.Or(n.Alias, n.Name)
+	if b.given != nil {
+		return b.givenTable(alias, sc)
+	}
 	if c := sc.cte(name); c != nil && db == "" {
 		if c.recursion != nil {
 			return b.previous(c.recursion, alias, sc)

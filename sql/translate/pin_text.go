@@ -17,6 +17,9 @@ import (
 // gain, and that gives exactly the view's columns. A text that is pinned already stays as it is.
 func PinView(db string, v *meta.Table, env *Env) (_ *meta.Table, err error) {
 	defer catch(&err)
+	if v.Base != nil {
+		return v, nil // see lastingText
+	}
 	env = env.ofView(db)
 	env.Changed = nil
 	stmt := must(syntax.ParseQuery(v.View.Query, false))

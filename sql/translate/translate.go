@@ -66,6 +66,8 @@ type Env struct {
 	NoIndexes bool
 	// Shortcuts lets the scan of a tablet leave out rows that the statement does not need.
 	Shortcuts bool
+	// MatchViews lets it also read the summaries of materialized views.
+	MatchViews bool
 	// RecursionDepth is how many iterations of WITH RECURSIVE may give rows; 0 for DefaultRecursionDepth.
 	RecursionDepth int64
 	// TopLevel says that the query is a statement of its own. It may then have a locking clause

@@ -55,7 +55,7 @@ func (b *binder) view(db string, v *meta.Table) (q *logical.Query, cols []*logic
 	defer b.views.leave()
 	check(b.views.enter(name, v.View.Query))
 	cols, err := attempt(func() []*logical.Column {
-		q = b.queryIn(b.env.ofView(db), v.View.Query)
+		q = b.viewQuery(db, v)
 		return b.viewColumns(v, q)
 	})
 	if err != nil && !b.views.intact && !doriserr.Is(err, doriserr.InvalidView) && !doriserr.Is(err, doriserr.ExceededLimit) {

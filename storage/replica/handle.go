@@ -24,6 +24,9 @@ func (h Handle) NoteDamage(err error) error { return h.t.NoteDamage(err) }
 
 // Retired reports whether no new view gets a rowset any more.
 func (h Handle) Retired(rs *tablet.Rowset) bool {
+	if rs.Derived != nil {
+		rs = rs.Derived.From
+	}
 	h.t.mu.Lock()
 	defer h.t.mu.Unlock()
 	return !rs.Live() || rs.Damaged || h.t.rec.Dropped()

@@ -46,7 +46,12 @@ func EmptyView(version int64) *View { return &View{Reader: rowio.Reader{Version:
 
 // View pins a published version. It reads no rows or marks, so it is quick. A *BehindError says that the
 // replica lacks the version, and doriserr.VersionGone that it cannot be read any more.
-func (t *Replica) View(version int64) (*View, error) {
+func (t *Replica) View(version int64) (*View, error) { return t.viewAt(version, true) }
+
+// Peek is View for background work, which does not make compactions hurry as a reader does.
+func (t *Replica) Peek(version int64) (*View, error) { return t.viewAt(version, false) }
+
+func (t *Replica) viewAt(version int64, read bool) (*View, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if err := t.checkReadable(version); err != nil {
@@ -56,7 +61,7 @@ func (t *Replica) View(version int64) (*View, error) {
 	if !ok {
 		return nil, doriserr.New(doriserr.VersionGone, "version %d of tablet %d can no longer be read", version, t.TabletID)
 	}
-	t.read = true
+	t.read = t.read || read
 	return t.view(rowsets, version), nil
 }
 

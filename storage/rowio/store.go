@@ -82,6 +82,9 @@ func (s *Store) RemoveOnceDurable(rec *rowset.Record) {
 
 // File is that of a rowset, with all of its rows.
 func (s *Store) File(rs *tablet.Rowset) rowfile.File {
+	if d := rs.Derived; d != nil {
+		return rowfile.File{Path: d.Path, Source: d.Source, Rows: rs.Rows, Bytes: rs.FileBytes, RowBytes: rs.Bytes, Columns: rs.Columns}
+	}
 	return rowfile.File{
 		Path: s.Path(rs.ID), Rows: rs.Rows, Bytes: rs.FileBytes, RowBytes: rs.Bytes,
 		Columns: asStored(rs, rs.Columns), Start: rs.Start, End: rs.End, Source: s.source(rs),

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 
+	"dorisgo/internal/filesum"
 	"dorisgo/storage/rowset"
 )
 
@@ -24,11 +25,20 @@ type Rowset struct {
 	Clean int64
 	// Merging says that it is an input of a compaction that runs.
 	Merging bool
+	// Derived is set if it belongs to no tablet, and only describes a file to a scan.
+	Derived *Derived
 	// refs counts readers.
 	refs int
 	// inputs are the rowsets that this one replaced while they are kept.
 	inputs []*Rowset
 	live   bool
+}
+
+// Derived is a file that was computed from a rowset.
+type Derived struct {
+	From   *Rowset
+	Path   string
+	Source *filesum.Source
 }
 
 // Live reports whether the rowset is neither replaced nor removed.

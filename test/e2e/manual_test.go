@@ -13,7 +13,7 @@ import (
 // examples/pages.sh runs those that need a cluster.
 var guides = []string{
 	"README.md", "docs/group-commit.md", "docs/insert.md", "docs/stream-load.md", "docs/contract.md", "docs/changes.md",
-	"docs/table-models.md", "docs/tables.md", "docs/partitions.md", "docs/types.md", "docs/search.md",
+	"docs/table-models.md", "docs/tables.md", "docs/partitions.md", "docs/types.md", "docs/search.md", "docs/materialized-views.md",
 	"docs/lakehouse.md", "docs/security.md", "docs/backup.md", "docs/direct-writes.md", "docs/change-feeds.md",
 }
 

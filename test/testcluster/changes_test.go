@@ -10,7 +10,7 @@ import (
 
 // outcome is the rows of a query, the affected rows of another statement, or its error.
 func (s *session) outcome(sql string, args ...any) string {
-	if strings.HasPrefix(sql, "SELECT") || strings.HasPrefix(sql, "EXPLAIN") || strings.HasPrefix(sql, "SHOW") {
+	if strings.HasPrefix(sql, "SELECT") || strings.HasPrefix(sql, "EXPLAIN") || strings.HasPrefix(sql, "SHOW") || strings.HasPrefix(sql, "DESC") {
 		rows, err := s.rows(sql)
 		if err != nil {
 			return err.Error()

@@ -82,7 +82,7 @@ func verify(ctx context.Context, db *sql.DB, name string, checks []check) error 
 
 // export starts the three exporters, hands each its data, and stops them, which empties their queues.
 func export(ctx context.Context, factory exporter.Factory, cfg component.Config) error {
-	// The Doris exporter's warnings are about the materialized views and the job, which dorisgo refuses.
+	// The Doris exporter's warnings are about the job, which dorisgo refuses.
 	logger, err := zap.NewProduction(zap.IncreaseLevel(zap.ErrorLevel))
 	if err != nil {
 		return err

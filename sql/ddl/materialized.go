@@ -1,0 +1,113 @@
+package ddl
+
+import (
+	"cmp"
+	"strings"
+
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/sql/syntax"
+	"dorisgo/sql/token"
+)
+
+// RefreshView is REFRESH MATERIALIZED VIEW, which has nothing to do.
+type RefreshView struct{ Name TableName }
+
+// materializedView reads what follows CREATE MATERIALIZED VIEW.
+func (p *parser) materializedView() Statement {
+	s := &PutView{Dump: p.dump}
+	p.viewHead(s, meta.CreateView)
+	for !p.isWord("PROPERTIES", "AS", "SELECT") {
+		s.Lost = append(s.Lost, p.asyncClause()+" has no effect: the view is always current, and is stored with its table")
+		s.Comment = cmp.Or(p.optionalComment(), s.Comment)
+	}
+	for _, property := range p.optionalProperties() {
+		p.materializedProperty(s, property)
+	}
+	p.accept("AS")
+	s.Query = p.viewQuery(s)
+	_, from, err := syntax.ParseMaterialized(s.Query)
+	if err != nil {
+		p.fail(err)
+	}
+	s.Name, s.On = p.viewBeside(s.Name, from.DB), from.Name
+	return s
+}
+
+// asyncClause passes over a clause of Doris' asynchronous views, and returns its name.
+func (p *parser) asyncClause() string {
+	starts := []string{"BUILD", "REFRESH", "DUPLICATE", "KEY", "PARTITION", "DISTRIBUTED"}
+	name := p.acceptOne(starts...)
+	if name == "" {
+		p.wrong(p.peek(), "'AS'")
+	}
+	p.accept("KEY")
+	for !p.atEnd() && !p.isWord(starts...) && !p.isWord("COMMENT", "PROPERTIES", "AS", "SELECT") {
+		if p.isSign('(') {
+			p.skipParens()
+		} else {
+			p.next()
+		}
+	}
+	return "the clause " + name
+}
+
+func (p *parser) materializedProperty(s *PutView, property Property) {
+	switch strings.ToLower(property.Key) {
+	case "time_zone":
+		s.Zone = property.Value
+	case "replication_num", "replication_allocation", "storage_medium", "grace_period", "refresh_partition_num", "workload_group":
+		s.Lost = append(s.Lost, "the property "+property.Key+" has no effect")
+	default:
+		p.fail(analysis("Unknown property of a materialized view: %s", token.Shown([]byte(property.Key))))
+	}
+}
+
+// viewOn reads the name of a materialized view, and that of its table if ON follows.
+func (p *parser) viewOn() (view TableName, table string) {
+	view = p.table()
+	if !p.accept("ON") {
+		return view, ""
+	}
+	on := p.table()
+	return p.viewBeside(view, on.DB), on.Table
+}
+
+// viewBeside puts a view into the database of its table, if the statement names that.
+func (p *parser) viewBeside(view TableName, db string) TableName {
+	if db != "" && view.DB != "" && db != view.DB {
+		p.unsupported("a materialized view in another database than its table")
+	}
+	return TableName{DB: cmp.Or(db, view.DB), Table: view.Table}
+}
+
+// refresh reads what follows REFRESH.
+func (p *parser) refresh() Statement {
+	if !p.accept("MATERIALIZED", "VIEW") {
+		p.unsupported("statement REFRESH")
+	}
+	s := &RefreshView{Name: p.table()}
+	if p.acceptOne("COMPLETE", "AUTO") == "" {
+		p.partitionNames()
+	}
+	return s
+}
+
+// CheckMaterialized refuses a relation, which may be nil, unless it is a materialized view of the table on, or of any if on is empty.
+func CheckMaterialized(v *meta.Table, name, on string) error {
+	switch {
+	case v == nil:
+		return doriserr.New(doriserr.UnknownTable, "Materialized view [%s] does not exist", name)
+	case v.Base == nil:
+		return doriserr.New(doriserr.WrongObject, "'%s' is not a materialized view", name)
+	case on != "" && on != v.Base.Name:
+		return doriserr.New(doriserr.WrongObject, "materialized view '%s' is not on table '%s'", name, on)
+	}
+	return nil
+}
+
+// materializedText is the part of CreateViewText that follows the comment.
+func materializedText(v *meta.Table) string {
+	b := appendQuoted([]byte(` PROPERTIES ("time_zone" = `), v.View.Materialized.Zone, '"')
+	return string(b) + ") AS " + syntax.WithTable(v.View.Query, string(token.AppendName(nil, v.Base.Name)))
+}

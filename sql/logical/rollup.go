@@ -1,0 +1,213 @@
+package logical
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"dorisgo/internal/version"
+	"dorisgo/meta"
+	"dorisgo/sql/aggregate"
+	"dorisgo/sql/expr"
+	"dorisgo/sql/printer"
+	"dorisgo/sql/ranges"
+	"dorisgo/sql/syntax"
+	"dorisgo/value"
+)
+
+// Rollup says what the summaries of a materialized view hold (docs/internals/materialized-views.md). A row
+// of a summary stands for a group of the table's rows. It is one of those rows, with the group's partial aggregates.
+type Rollup struct {
+	// All rows of a group meet the conditions in where, and are equal in the keys.
+	where, keys []*expr.Node
+	// If time is set, they also have that column in the same slot of a grain.
+	time  *Column
+	grain ranges.Grain
+	// partials are accumulators. The first is count(*).
+	partials []*expr.Node
+}
+
+// RollupKey names the Rollup of a view. Another release may give it other partials.
+func RollupKey(v *meta.Table) string { return strconv.FormatInt(v.ID, 10) + " " + version.Version }
+
+// PartialName is the name of a partial aggregate's column.
+func PartialName(i int) string { return partialPrefix + strconv.Itoa(i) + "__" }
+
+const partialPrefix = "__DORIS_PARTIAL_"
+
+func isNamedAsPartial(c value.Column) bool {
+	return strings.HasPrefix(strings.ToUpper(c.Name), partialPrefix)
+}
+
+// NewRollup returns the Rollup of a view's query.
+func (t *Tree) NewRollup(q *Query) (*Rollup, error) {
+	r := &Rollup{where: conjunctsOf(q.Where), partials: []*expr.Node{aggregate.CountRows}}
+	for _, key := range q.Keys {
+		cols := usesOf(key).cols
+		if cols == nil {
+			continue
+		}
+		slots := Rollup{time: cmp.Or(r.time, cols[0])}
+		switch grain, ok := slots.decides(t, key); {
+		case !ok:
+			r.keys = append(r.keys, key)
+		case slots.time.Type.Kind == value.Date:
+			r.keys = append(r.keys, slots.time.expr())
+		default:
+			r.time, r.grain = slots.time, r.grain.With(grain)
+		}
+	}
+	return r, r.AddPartials(q)
+}
+
+func conjunctsOf(conds []*expr.Node) (out []*expr.Node) {
+	for _, c := range conds {
+		out = append(out, c.Conjuncts()...)
+	}
+	return out
+}
+
+// AddPartials adds what the aggregates of a query need.
+func (r *Rollup) AddPartials(q *Query) error {
+	for _, a := range usesOf(q.values()...).calls {
+		if aggregate.InTwoPhases(a, r.addPartial) == nil {
+			return syntax.NotMaterialized("an aggregate of NULL, or one that sorts by JSON or a VARIANT,", "CAST the argument to another type")
+		}
+	}
+	return nil
+}
+
+// addPartial also adds the partials of a partial, since a leaf may ask for it as for any other aggregate.
+func (r *Rollup) addPartial(p *expr.Node) *expr.Node {
+	if r.partialIndex(p) < 0 {
+		r.partials = append(r.partials, p)
+		aggregate.InTwoPhases(p, r.addPartial)
+	}
+	return p
+}
+
+func (r *Rollup) partialIndex(p *expr.Node) int {
+	return slices.IndexFunc(r.partials, func(own *expr.Node) bool {
+		return own.Name == p.Name && own.Distinct == p.Distinct && slices.EqualFunc(own.Args, p.Args, (*expr.Node).Equal)
+	})
+}
+
+// decides reports whether the keys, and slots of some grain, decide an expression. The grain is 0 if the keys are enough.
+func (r *Rollup) decides(t *Tree, x *expr.Node) (grain ranges.Grain, ok bool) {
+	ok = true
+	x.Walk(func(n *expr.Node) bool {
+		if !ok || !n.Has(expr.Columns) || slices.ContainsFunc(r.keys, n.Equal) || slices.ContainsFunc(r.where, n.Equal) {
+			return false
+		}
+		own := t.grainOf(n, r.time)
+		grain, ok = grain.With(own), n.Kind != expr.Column
+		return own == 0
+	})
+	return grain, ok
+}
+
+// grainOf is the grain of a node that puts a column, which may be nil, into buckets of time. For any other it is 0.
+func (t *Tree) grainOf(n *expr.Node, column *Column) ranges.Grain {
+	if column == nil || column.Type.Kind != value.DateTime && column.Type.Kind != value.Date {
+		return 0
+	}
+	call := ranges.Call{Operand: column.Type, Position: slices.IndexFunc(n.Args, column.expr().Equal), Zone: cmp.Or(n.Zone, t.Zone)}
+	if operands := wholeQuotient(n); operands != nil {
+		epoch, seconds := operands[0], operands[1]
+		if !isCall(epoch, "unix_timestamp") || !epoch.Args[0].Equal(column.expr()) || !isPlainLiteral(seconds) {
+			return 0
+		}
+		return ranges.EpochGrain(column.Type, ranges.Constant{Type: seconds.Type, Text: seconds.Literal().Text}, call.Zone)
+	}
+	for _, arg := range n.Args {
+		if isPlainLiteral(arg) {
+			call.Args = append(call.Args, ranges.Constant{Type: arg.Type, Text: arg.Literal().Text})
+		}
+	}
+	switch {
+	case call.Position < 0 || len(call.Args) != len(n.Args)-1:
+	case n.Kind == expr.Cast && n.Type.Kind == value.Date:
+		return ranges.CalendarGrain("date", call)
+	case isCall(n, "extract"):
+		return ranges.CalendarGrain(n.Unit, call)
+	case n.Kind == expr.Call && n.Unit == "":
+		return ranges.CalendarGrain(n.Name, call)
+	}
+	return 0
+}
+
+// wholeQuotient returns the operands of a DIV b or floor(a / b), or nil.
+func wholeQuotient(n *expr.Node) []*expr.Node {
+	op := syntax.IntDiv
+	if isCall(n, "floor") {
+		n, op = n.Args[0], syntax.Div
+	}
+	if n.Kind != expr.Operator || n.Name != string(op) {
+		return nil
+	}
+	return n.Args
+}
+
+// isCall reports whether a node calls a function with one argument.
+func isCall(n *expr.Node, name string) bool {
+	return n.Kind == expr.Call && n.Name == name && len(n.Args) == 1
+}
+
+func isPlainLiteral(n *expr.Node) bool { return n.Literal() != nil && !isHex(n) }
+
+// Summarizer is the query that makes the rows of a summary.
+type Summarizer struct {
+	// SQL reads a Relation with the columns Input. Its result has the columns Kept, and then the partial aggregates.
+	SQL, Relation string
+	Input, Kept   []value.Column
+}
+
+// Summarizer returns the query for the table that the rollup was made of.
+func (r *Rollup) Summarizer(ref *TableRef) *Summarizer {
+	var groups, list []*expr.Node
+	if r.time != nil {
+		groups = append(groups, expr.SQL("epoch_us($1) // $2", r.time.expr(), int64(r.grain)))
+	}
+	for _, key := range r.keys {
+		groups = append(groups, key)
+		if key.Type.Kind == value.Float || key.Type.Kind == value.Double {
+			groups = append(groups, expr.SQL("signbit($1)", key)) // some functions tell -0 from 0
+		}
+	}
+	s := &Summarizer{Relation: ref.Name}
+	for _, i := range ref.wholeColumns(usesOf(slices.Concat(groups, r.where)...).cols) {
+		c := ref.Table.Columns[i].Stored()
+		kept := expr.SQL("$1.$2", expr.Ident(ref.Name), expr.Ident(c.Name))
+		if !slices.ContainsFunc(groups, kept.Equal) {
+			kept = expr.SQL("first($1)", kept)
+		}
+		s.Kept, list, ref.Columns = append(s.Kept, c), append(list, kept), append(ref.Columns, i)
+	}
+	for _, p := range r.partials {
+		// Queries add up BIGINTs much faster. A file in which one overflows gets no summary.
+		if k := p.Args[0].Type.Kind; p.Name == "sum" && k >= value.TinyInt && k <= value.BigInt {
+			p = expr.SQL("CAST($1 AS BIGINT)", p)
+		}
+		list = append(list, p)
+	}
+	query := expr.SQL("SELECT $1 FROM $2$3 GROUP BY $4 ORDER BY $4", list, expr.Ident(ref.Name), expr.Optional(" WHERE $1", expr.Join(r.where, " AND ")), groups)
+	for _, c := range usesOf(query).cols {
+		c.need()
+	}
+	ref.settleColumns()
+	s.SQL, s.Input = printer.String(query), ref.Read()
+	return s
+}
+
+// wholeColumns are the indexes in Table.Columns of some columns, or of the VARIANTs that they are paths into.
+func (r *TableRef) wholeColumns(cols []*Column) (indexes []int) {
+	for _, c := range cols {
+		if c.Path == "" {
+			indexes = append(indexes, c.Index)
+		} else {
+			indexes = append(indexes, r.paths[c.Index].column)
+		}
+	}
+	return unique(indexes)
+}
