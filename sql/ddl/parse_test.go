@@ -28,7 +28,7 @@ func TestParse(t *testing.T) {
 	}{
 		{"create database d default character set latin1 collate = 'latin1_swedish_ci'", &CreateDatabase{Name: "d", Lost: []string{
 			"CHARACTER SET latin1 is ignored: texts are UTF-8", "COLLATE latin1_swedish_ci is ignored: texts are compared byte by byte"}}},
-		{"create database if not exists `d b` properties ('a'='b')", &CreateDatabase{"d b", true, []string{"database property a is ignored: set properties on each table"}}, ""},
+		{"create database if not exists `d b` properties ('a'='b')", &CreateDatabase{"d b", true, []string{"database property a is ignored: set properties on each table"}, ""}},
 		{"CREATE SCHEMA internal.d;", &CreateDatabase{Name: "d"}},
 		{"drop database if exists d force", &DropDatabase{"d", true, true}},
 		{"-- c\nDROP TABLE IF EXISTS d.t FORCE ; ;", &DropTable{TableName{"d", "t"}, nil, true, true}},

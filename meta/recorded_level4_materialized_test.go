@@ -1,0 +1,61 @@
+package meta
+
+import (
+	"slices"
+	"strconv"
+	"testing"
+)
+
+func putMaterialized(name string, on *Table) *PutView {
+	def := &View{Query: "SELECT v FROM p GROUP BY v", Outputs: []string{"v"}, Materialized: &Materialized{Zone: "UTC", Reads: []int32{2}}}
+	return &PutView{DB: "d", View: &Table{Name: name, Columns: []Column{{Name: "v"}}, View: def}, TableID: on.ID, SchemaVersion: on.SchemaVersion}
+}
+
+func walkMaterializedViews(t *testing.T) [][]byte {
+	w := newCatalogWalk(t, 0)
+	w.create("p")
+	w.create("q")
+	p, q := w.s.Table(w.tables[0]), w.s.Table(w.tables[1])
+	expect := func(accepted bool, c Command) {
+		t.Helper()
+		if got := w.send(c).ID != 0; got != accepted {
+			t.Fatalf("%T %+[1]v: accepted is %t", c, got)
+		}
+	}
+	expect(true, putMaterialized("m", p))
+	expect(false, putMaterialized("m", q))
+	expect(false, putMaterialized("q", p))
+	expect(false, putMaterialized("stale", &Table{ID: p.ID, SchemaVersion: 7}))
+	expect(false, &PutView{DB: "d", Mode: CreateOrReplaceView, View: &Table{Name: "m", View: &View{}}})
+	expect(false, &ReplaceTable{DB: "d", Name: "p", With: "q"})
+
+	def := *w.s.Table(p.ID)
+	def.Columns = slices.Clone(def.Columns)
+	def.Columns[1].Name = "w"
+	expect(false, &AlterTable{Table: &def})
+	def.Columns = def.Columns[:1]
+	expect(false, &AlterTable{Table: &def})
+
+	expect(true, &DropTable{DB: "d", Name: "p"})
+	expect(true, putMaterialized("m", q))
+	expect(true, &RecoverTable{DB: "d", Name: "p"})
+	if v := w.s.Relation(p.DBID, "m_2"); v == nil || v.Base.ID != p.ID {
+		t.Fatalf("the recovered view is %+v", v)
+	}
+	for i := 1; i <= MaxMaterialized; i++ {
+		expect(i < MaxMaterialized, putMaterialized("n"+strconv.Itoa(i), p))
+	}
+	expect(true, &DropView{DB: "d", Name: "m"})
+	expect(false, &DropView{DB: "d", Name: "m"})
+	return w.log
+}
+
+func TestMaterializedViewsWaitForTheirLevel(t *testing.T) {
+	walkMaterializedViews(t)
+	s := New()
+	for s.featureLevel = MaterializedLevel - 1; s.featureLevel <= MaterializedLevel; s.featureLevel++ {
+		if err := s.MayPropose(putMaterialized("m", &Table{ID: 1})); (err == nil) != (s.featureLevel == MaterializedLevel) {
+			t.Errorf("at level %d: %v", s.featureLevel, err)
+		}
+	}
+}
