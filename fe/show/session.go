@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"dorisgo/sql/ddl"
+	"dorisgo/sql/translate"
 )
 
 func init() {
@@ -41,7 +42,7 @@ func showLastInsert(_ context.Context, s *request, _ *ddl.Show) (*Result, error)
 func showWarnings(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"Level", "Code", "Message"}}
 	for _, text := range s.user.Earlier {
-		r.Rows = append(r.Rows, []string{"Warning", "1105", text})
+		r.Rows = append(r.Rows, []string{"Warning", itoa(translate.WarningCode(text)), text})
 	}
 	return r, nil
 }

@@ -5,6 +5,9 @@ package duck
 #include <stdint.h>
 
 bool dorisgo_assign(void *, uint64_t, const char *, uint64_t);
+void dorisgo_array_cum_sum(void *, void *, void *);
+void dorisgo_histogram_buckets(void *, void *, void *);
+void dorisgo_window_funnel(void *, void *, void *);
 void dorisgo_ip_hex(void *, void *, void *);
 void dorisgo_ip_text(void *, void *, void *);
 void dorisgo_conv(void *, void *, void *);
@@ -66,6 +69,7 @@ func textFunctions() []function {
 		{"form_decode", 1, C.dorisgo_form_decode}, {"initcap", 1, C.dorisgo_initcap}, {"json_includes", 2, C.dorisgo_json_includes},
 		{"nested_tokens", 2, C.dorisgo_nested_tokens}, {"nested_plain", 1, C.dorisgo_nested_plain}, {"nested_token", 3, C.dorisgo_nested_token},
 		{"time_micros", 2, C.dorisgo_time_micros}, {"json_compact", 1, C.dorisgo_json_compact}, {"json_edit", 4, C.dorisgo_json_edit},
+		{"array_cum_sum", 2, C.dorisgo_array_cum_sum}, {"histogram_buckets", 2, C.dorisgo_histogram_buckets}, {"window_funnel", 3, C.dorisgo_window_funnel},
 		{"number_key", 1, C.dorisgo_number_key}, {"nested_json", 2, C.dorisgo_nested_json}, {"nested_by_name", 3, C.dorisgo_nested_by_name},
 		{"variant_at", 2, C.dorisgo_variant_at}, {"variant_element", 2, C.dorisgo_variant_element}, {"variant_parse", 1, C.dorisgo_variant_parse},
 		{"variant_text", 1, C.dorisgo_variant_text}, {"variant_key", 1, C.dorisgo_variant_key}, {"variant_of_key", 1, C.dorisgo_variant_of_key},

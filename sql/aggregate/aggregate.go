@@ -68,6 +68,8 @@ type Call struct {
 type translator struct {
 	*function.Translator
 	call Call
+	// rows, if set, is a list that is aggregated in place of the group. Arguments call its members __r.
+	rows *expr.Node
 }
 
 // Translate applies the function's rule to its arguments.
@@ -92,6 +94,9 @@ func (t *translator) agg(name string, args ...*expr.Node) *expr.Node {
 }
 
 func (t *translator) aggOf(name string, distinct bool, args ...*expr.Node) *expr.Node {
+	if t.rows != nil {
+		return expr.SQL("list_aggr(list_transform($1, lambda __r: $2), '$3')", t.rows, args, name)
+	}
 	return t.accumulator(expr.Node{Name: name, Distinct: distinct, Args: args}, aggCall(name, distinct, args))
 }
 

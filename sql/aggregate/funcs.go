@@ -11,9 +11,9 @@ import (
 )
 
 var aggregateFuncs = map[string]entry{
-	"count":        takes(0, many, func(t *translator, a []operand) (operand, error) { return t.countOf(a, t.call.Distinct), nil }),
-	"sum":          ofScalar(func(t *translator, a []operand) (operand, error) { return t.sum(a[0], t.call.Distinct), nil }),
-	"avg":          ofScalar(func(t *translator, a []operand) (operand, error) { return t.avg(a[0], t.call.Distinct), nil }),
+	"count":        takes(0, many, count),
+	"sum":          ofScalar(sum),
+	"avg":          ofScalar(avg),
 	"group_concat": takes(1, many, groupConcat),
 	"min":          ofScalar(extremeOf("min")), "max": ofScalar(extremeOf("max")),
 	"min_by": takes(2, 2, extremeBy("arg_min")), "max_by": takes(2, 2, extremeBy("arg_max")),
@@ -41,6 +41,19 @@ var aggregateFuncs = map[string]entry{
 	"array_agg":      collect(function.MemberOf, false),
 	"json_arrayagg":  takes(1, 1, jsonAggregate),
 	"json_objectagg": takes(2, 2, jsonAggregate),
+	"map_agg":        takes(2, 2, mapAggregate),
+
+	"sum_foreach": forEach(sum), "avg_foreach": forEach(avg), "count_foreach": forEach(count),
+	"min_foreach": forEach(extremeOf("min")), "max_foreach": forEach(extremeOf("max")),
+
+	"bool_and": ofTruths("min"), "bool_or": ofTruths("max"),
+	"regr_slope": takes(2, 2, regression), "regr_intercept": takes(2, 2, regression),
+
+	"avg_weighted":  takes(2, 2, weightedMean),
+	"topn":          takes(2, 3, mostFrequent), // exact, so the third argument is not needed
+	"histogram":     takes(1, 2, histogram),
+	"retention":     takes(1, maxEvents, retention),
+	"window_funnel": takes(4, 3+maxEvents, funnel),
 }
 
 // ofScalar is a function of one value that is not nested.
@@ -50,6 +63,12 @@ func ofScalar(build rule) entry {
 		return x, cmp.Or(function.RequireScalars(t.call.Name, a[0]), err)
 	})
 }
+
+func count(t *translator, a []operand) (operand, error) { return t.countOf(a, t.call.Distinct), nil }
+
+func sum(t *translator, a []operand) (operand, error) { return t.sum(a[0], t.call.Distinct), nil }
+
+func avg(t *translator, a []operand) (operand, error) { return t.avg(a[0], t.call.Distinct), nil }
 
 // countDistinct is exact: DuckDB's sketch is a tenth off on average, and cannot travel between backends.
 func countDistinct(t *translator, a []operand) (operand, error) { return t.countOf(a, true), nil }
@@ -108,6 +127,24 @@ func extremeBy(duck string) rule {
 	return func(t *translator, a []operand) (operand, error) {
 		return a[0].With(t.agg(duck, a[0].Node, function.SortKey(a[1]))), function.RequireScalars("sorting", a[1])
 	}
+}
+
+func ofTruths(duck string) entry {
+	return takes(1, 1, func(t *translator, a []operand) (operand, error) {
+		return operand{Node: t.agg(duck, t.TruthOf(a[0])), Type: function.BoolType}, nil
+	})
+}
+
+// regression is NULL where all points have the same x. DuckDB gives NaN there.
+func regression(t *translator, a []operand) (operand, error) {
+	y, x := t.Double(a[0]), t.Double(a[1])
+	return function.Typed(doubleType, "(CASE WHEN $1 <> 0 THEN $2 END)", t.agg("regr_sxx", y, x), t.agg(t.call.Name, y, x)), nil
+}
+
+func weightedMean(t *translator, a []operand) (operand, error) {
+	x, weight := t.Double(a[0]), t.Double(a[1])
+	return function.Typed(doubleType, "(CASE WHEN $2 = 0 THEN CAST('nan' AS DOUBLE) ELSE $1 / $2 END)",
+		t.agg("sum", expr.SQL("$1 * $2", x, weight)), t.agg("sum", expr.SQL("CASE WHEN $1 IS NOT NULL THEN $2 END", x, weight))), nil
 }
 
 func bitwise(duck string) rule {
@@ -237,4 +274,30 @@ func jsonAggregate(t *translator, a []operand) (operand, error) {
 	pairs := t.accumulator(expr.Node{}, expr.SQL("list([$1, $2] ORDER BY $1) FILTER (WHERE $1 IS NOT NULL)", key, function.JSONMember(a[1])))
 	const once = "list_filter($1, lambda __e, __i: __i = 1 OR ($1)[__i - 1][1] <> __e[1])"
 	return function.Typed(jsonType, "CAST('{' || list_aggr(list_transform("+once+", lambda __e: __e[1] || ':' || __e[2]), 'string_agg', ',') || '}' AS VARCHAR)", pairs), nil
+}
+
+// mapAggregate leaves out the rows whose key is NULL. Of equal keys any one stays.
+func mapAggregate(t *translator, a []operand) (operand, error) {
+	one, err := t.Call("map", a)
+	entries := t.agg("string_agg", expr.SQL("CASE WHEN $1 IS NOT NULL THEN ($2)[2:-2] END", a[0].Node, one.Node), expr.Quote(", "))
+	return one.With(function.TokenOf(function.Typed(function.StringType, "('{' || COALESCE($1, '') || '}')", entries), one.Type)), err
+}
+
+// forEach applies an aggregate function to the first elements of ARRAYs, to the second ones, and so on.
+func forEach(build rule) entry {
+	return takes(1, 1, func(t *translator, a []operand) (operand, error) {
+		list, err := function.Elements(a[0])
+		err = cmp.Or(err, function.RequireScalars(t.call.Name, list))
+		if err != nil {
+			return operand{}, err
+		}
+		all := t.agg("list", list.Node)
+		t.rows = expr.Raw("__a") // a window function within a lambda can cost DuckDB an internal error
+		x, err := build(t, []operand{function.Typed(list.Type, "__r[__i]")})
+		if err != nil {
+			return operand{}, err
+		}
+		results := expr.SQL("list_transform(generate_series(1, list_max(list_transform($1, lambda __r: len(__r)))), lambda __i: $2)", t.rows, x.Node)
+		return function.FromElements(x.With(expr.Let("__a", all, results)))
+	})
 }

@@ -37,6 +37,7 @@ var nestedFuncs = map[string]entry{
 	"array_min":       over(elements, 1, 1, arrayExtreme("list_min")),
 	"array_max":       over(elements, 1, 1, arrayExtreme("list_max")),
 	"array_sum":       over(elements, 1, 1, arraySum),
+	"array_cum_sum":   over(elements, 1, 1, arrayCumSum),
 	"array_avg":       over(elements, 1, 1, arrayAvg),
 	"array_enumerate": over(elements, 1, 1, arrayEnumerate),
 	"array_range":     takes(1, 3, arrayRange),
@@ -275,6 +276,19 @@ func arraySum(t *Translator, c column, _ []Value) (Value, error) {
 	return Typed(typ, "CAST(list_sum($1) AS $2)", c.each(n.Node), typ), RequireScalars("a sum", c.member())
 }
 
+// arrayCumSum has elements of the type of array_sum.
+func arrayCumSum(t *Translator, c column, _ []Value) (Value, error) {
+	sum, err := arraySum(t, c, nil)
+	if err != nil {
+		return Value{}, err
+	}
+	scale := ""
+	if sum.Exact() {
+		scale = strconv.Itoa(int(sum.Type.Scale))
+	}
+	return FromElements(Typed(sum.Type, "CAST(array_cum_sum(CAST($1 AS VARCHAR), '$2') AS $3[])", c.each(t.Number(c.member()).Node), scale, sum.Type))
+}
+
 // arrayAvg has the type of avg.
 func arrayAvg(t *Translator, c column, _ []Value) (Value, error) {
 	n := t.Number(c.member())
@@ -380,7 +394,7 @@ var jsonArrayTypes = map[string]value.Type{
 }
 
 // exploded returns the columns that a function of LATERAL VIEW makes from its arguments.
-func (t *Translator) exploded(name string, args []Value) (cols []column, err error) {
+func (t *Translator) exploded(name string, args []Value, names int) (cols []column, err error) {
 	parts := []part{elements}
 	switch {
 	case name == "explode_split" && len(args) == 2:
@@ -388,6 +402,8 @@ func (t *Translator) exploded(name string, args []Value) (cols []column, err err
 		return []column{splitText(expr.SQL("(CASE WHEN $2 IS NOT NULL THEN string_split($1, $2) END)", AsText(args[0]), AsText(args[1])))}, nil
 	case name == "explode_numbers" && len(args) == 1:
 		return []column{{expr.SQL("CAST(range($1) AS VARCHAR[])", t.count(args[0])), IntType}}, nil
+	case name == "posexplode" && len(args) == 1:
+		return numbered(args[0], names)
 	case name == "explode_map" && len(args) == 1:
 		parts = []part{mapKeys, mapValues}
 	case name == "explode_variant_array" && len(args) == 1:
@@ -403,7 +419,7 @@ func (t *Translator) exploded(name string, args []Value) (cols []column, err err
 		}
 		return []column{c}, nil
 	case name != "explode" || len(args) != 1:
-		return nil, doriserr.New(doriserr.Unsupported, "LATERAL VIEW takes explode(array), explode_map(map), explode_numbers(count), explode_split(text, separator), "+
+		return nil, doriserr.New(doriserr.Unsupported, "LATERAL VIEW takes explode(array), posexplode(array), explode_map(map), explode_numbers(count), explode_split(text, separator), "+
 			"explode_variant_array(variant) or explode_json_array_int, _double, _string and _json(json), not this call of %s", name)
 	}
 	for _, p := range parts {
@@ -416,11 +432,21 @@ func (t *Translator) exploded(name string, args []Value) (cols []column, err err
 	return cols, nil
 }
 
+// numbered are the positions in an ARRAY, from 0, and its elements. Under one name they make a STRUCT.
+func numbered(array Value, names int) ([]column, error) {
+	c, err := elements.of(array)
+	if err != nil || names > 1 {
+		return []column{{expr.SQL("CAST(range(len($1)) AS VARCHAR[])", c.tokens), IntType}, c}, err
+	}
+	pair, err := nest(value.Struct, value.Member{Name: "pos", Type: IntType}, value.Member{Name: "col", Type: c.typ})
+	return []column{{expr.SQL(`list_transform($1, lambda __e, __i: '{"pos":' || (__i - 1) || ', "col":' || __e || '}')`, c.tokens), pair}}, err
+}
+
 // Explode translates the function of a LATERAL VIEW to a list for each column, with the type of its members.
-// The forms with _outer give one NULL for a value that is empty or NULL.
-func (t *Translator) Explode(name string, args []Value) (lists []Value, err error) {
+// The forms with _outer give one NULL for a value that is empty or NULL. names counts those after AS.
+func (t *Translator) Explode(name string, args []Value, names int) (lists []Value, err error) {
 	name, outer := strings.CutSuffix(name, "_outer")
-	cols, err := t.exploded(name, args)
+	cols, err := t.exploded(name, args, names)
 	for _, c := range cols {
 		if outer {
 			c.tokens = expr.SQL("COALESCE(nullif($1, []), ['null'])", c.tokens)

@@ -105,6 +105,18 @@ func monthsBetween(a, b *expr.Node) *expr.Node {
 	return expr.SQL("(CASE WHEN $1 >= $2 THEN $3 - CAST($4 < $5 AS BIGINT) ELSE $3 + CAST($4 > $5 AS BIGINT) END)", b, a, n, rest(b), rest(a))
 }
 
+// Interval is the engine's value for a count of units that is not negative. As in date_add, only seconds keep a fraction.
+func Interval(count float64, unit string) (*expr.Node, error) {
+	if unit == "second" {
+		count, unit = count*1e6, "microsecond"
+	}
+	f, ok := intervalFuncs[unit]
+	if !ok {
+		return nil, Unsupported("INTERVAL %s", unit)
+	}
+	return expr.SQL(f.fn+"("+f.factor+"$1)", int64(min(count+0.5, float64(f.most)))), nil
+}
+
 // compoundUnits are the units that EXTRACT answers with the digits of several fields.
 var compoundUnits = map[string]string{
 	"year_month": "%Y%m", "day_hour": "%d%H", "day_minute": "%d%H%i", "day_second": "%d%H%i%s",

@@ -220,5 +220,5 @@ func (t *Tree) Cut(distribute func(*Block) []int) *Fragment {
 
 // deterministic reports whether a query gives the same rows in whichever order it reads them.
 func (q *Query) deterministic() bool {
-	return q.Limit == nil && q.Windows == nil && !slices.ContainsFunc(q.calls, aggregate.DependsOnOrder)
+	return q.Limit == nil && q.Windows == nil && !slices.ContainsFunc(q.calls, aggregate.DependsOnOrder) && !slices.ContainsFunc(q.Joined, competes)
 }

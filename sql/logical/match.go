@@ -78,7 +78,7 @@ func (q *Query) origin(i int) *Column {
 		return nil
 	}
 	it := &q.Items[i]
-	if c := ColumnOf(it.Node); c == nil || c.Source.In != q || it.as.Kind != value.Invalid || !q.separates(it.Node) {
+	if c := ColumnOf(it.Node); c == nil || c.Source.In != q || c.Source.competes || it.as.Kind != value.Invalid || !q.separates(it.Node) {
 		return nil
 	}
 	return origin(it.Node)

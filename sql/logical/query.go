@@ -141,7 +141,7 @@ type condition struct {
 
 // Require notes a WHERE or ON, which may be nil, and the sources whose rows it drops.
 func (q *Query) Require(cond *expr.Node, drops []*Source) {
-	q.conditions = append(q.conditions, condition{cond, slices.Clone(drops), Unpadded(drops)})
+	q.conditions = append(q.conditions, condition{cond, slices.DeleteFunc(slices.Clone(drops), competes), Unpadded(drops)})
 }
 
 func (q *Query) correlated() bool { return len(q.outer) > 0 }

@@ -19,8 +19,11 @@ type Source struct {
 	Columns   []*Column
 	// Stored is where the text names it, if it is a table or view of the catalog.
 	Stored *syntax.TableName
-	// Padded says that an outer join makes rows of NULLs for it.
+	// Padded says that an outer join makes rows of NULLs for it. That is also assumed if it competes.
 	Padded bool
+	// competes says that it is on the right of an ASOF JOIN. No later condition may drop its rows
+	// early, or a more distant row would take the place of the nearest.
+	competes bool
 	// In is the SELECT in whose FROM it stands.
 	In *Query
 	// AnyCase says that clients write DB and Alias in any case.

@@ -44,6 +44,7 @@ var synonyms = map[string]string{
 	"substr": "substring", "mid": "substring", "position": "locate", "regexp_like": "regexp", "sequence": "array_range",
 	"dceil": "ceil", "dfloor": "floor", "dround": "round", "dexp": "exp", "dlog1": "ln", "dlog10": "log10", "dpow": "pow", "fpow": "pow", "dsqrt": "sqrt",
 	"add_time": "addtime", "sub_time": "subtime", "dow": "dayofweek", "doy": "dayofyear", "yow": "year_of_week", "xxhash3_64": "xxhash_64",
+	"hist": "histogram", "boolor_agg": "bool_or", "booland_agg": "bool_and",
 	"any": "any_value", "group_array": "collect_list", "group_uniq_array": "collect_set", "jsonb_valid": "json_valid",
 }
 
@@ -52,6 +53,7 @@ func (p *parser) call() *Call {
 	start, quoted := p.tok.Pos, p.tok.Kind == token.Quoted
 	name := strings.ToLower(p.anyName())
 	c := &Call{Name: name}
+	p.refuseForeignFunc(name)
 	p.expect("(")
 	if quoted {
 		c.Args = p.exprsUntil(")")

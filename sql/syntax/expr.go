@@ -368,6 +368,9 @@ func (p *parser) interval() (n Expr, unit string) {
 	if _, ok := n.(*Tuple); ok {
 		p.unsupported("function interval")
 	}
+	if l, ok := n.(*Literal); ok && l.Kind == String && !lookup(units, p.word()) {
+		p.wrong("a unit of time outside the quotes, as in INTERVAL 5 MINUTE")
+	}
 	return n, p.unit("")
 }
 

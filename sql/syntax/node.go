@@ -394,6 +394,8 @@ type Join struct {
 	Natural     bool
 	On          Expr
 	Using       []string
+	// Match is the MATCH_CONDITION of an ASOF JOIN, whose Kind is LeftJoin or InnerJoin.
+	Match Expr
 }
 
 // JoinKind is the keywords in front of JOIN.

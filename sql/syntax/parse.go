@@ -72,7 +72,13 @@ func ReadExpr(l *token.Lexer) (Expr, error) {
 
 // ReadQuery parses a query, such as that of INSERT … SELECT, which ends before ON DUPLICATE KEY.
 func ReadQuery(l *token.Lexer) (Query, error) {
-	return read(l, parserAt(l, len(l.Src)), (*parser).outermost)
+	return read(l, parserAt(l, len(l.Src)), func(p *parser) Query {
+		q := p.outermost()
+		if !p.ahead("ON", "DUPLICATE") {
+			p.refuseForeignClause()
+		}
+		return q
+	})
 }
 
 // ReadWith parses a WITH clause, such as that in front of an INSERT. It is nil if none comes next.

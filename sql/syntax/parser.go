@@ -26,6 +26,8 @@ type parser struct {
 	// pipes makes || concatenate. chains are the concatenations that have been read.
 	pipes  bool
 	chains []chain
+	// asofAlias is the result of qualifiesByAsof, once it is known.
+	asofAlias *bool
 }
 
 // cursor is a place in the text. The parser returns to one only over a few tokens, so it
@@ -52,6 +54,7 @@ func (p *parser) wrong(expecting string) {
 		line, col := token.LineColumn(p.lex.Src, p.tok.Pos)
 		p.fail(doriserr.Parse, "mismatched input, expecting %s(line %d, pos %d)", expecting, line, col)
 	}
+	p.refuseForeignClause()
 	panic(failure{token.SyntaxError(p.lex.Src, p.tok, expecting)})
 }
 

@@ -60,29 +60,49 @@ func (p *parser) query(start int, first Query) Query {
 	if first == nil {
 		with = p.with()
 	}
-	q := p.setOps(start, first, false)
-	if c := q.Common(); c.Limit != nil && p.isAny("ORDER", "LIMIT") || c.With != nil && with != nil {
+	var chain operands
+	q := p.setOps(start, first, false, &chain)
+	tail := chain.tail
+	if tail == nil {
+		tail = p.orderLimit()
+	}
+	if c := q.Common(); c.Limit != nil && tail != nil || c.With != nil && with != nil {
 		at := *q.Source()
 		q = &Select{Span: at, Items: []*Item{{Span: at, Expr: &Star{Span: at}}}, From: []Table{&Derived{Span: at, Query: q, Alias: "query"}}}
 	}
-	c, end := q.Common(), p.last
+	c := q.Common()
 	if with != nil {
 		c.With = with
 	}
-	if p.is("ORDER") {
-		c.OrderBy = p.orderBy()
-	}
-	if p.accept("LIMIT") {
-		if c.Limit = p.expr(); p.accept(",") {
-			c.Offset, c.Limit = c.Limit, p.expr()
-		} else {
-			c.Offset = p.exprAfter("OFFSET")
+	if tail != nil {
+		c.Limit, c.Offset = tail.Limit, tail.Offset
+		if tail.OrderBy != nil {
+			c.OrderBy = tail.OrderBy
 		}
 	}
-	if p.refuseInto(); with != nil || p.last > end {
+	if p.refuseInto(); with != nil || tail != nil {
 		*q.Source() = p.span(start)
 	}
 	return q
+}
+
+// orderLimit reads ORDER BY and LIMIT, or returns nil if neither comes next.
+func (p *parser) orderLimit() *Clauses {
+	if !p.isAny("ORDER", "LIMIT") {
+		return nil
+	}
+	c := &Clauses{OrderBy: p.orderBy(), Limit: p.exprAfter("LIMIT")}
+	switch {
+	case c.Limit == nil:
+	case p.is("BY"):
+		p.fail(doriserr.Unsupported, "LIMIT ... BY is not supported: %s", useLatest)
+	case p.accept(","):
+		c.Offset = c.Limit
+		c.Limit = p.expr()
+	default:
+		c.Offset = p.exprAfter("OFFSET")
+	}
+	return c
 }
 
 func (p *parser) refuseInto() {
@@ -130,10 +150,10 @@ func (p *parser) setOperator() Op {
 }
 
 // setOps reads queries with operators between them, or with INTERSECT alone, which binds tighter.
-func (p *parser) setOps(start int, left Query, intersectOnly bool) Query {
+func (p *parser) setOps(start int, left Query, intersectOnly bool, chain *operands) Query {
 	if left == nil {
 		start = p.tok.Pos
-		left = p.simpleQuery()
+		left = p.setOperand(chain)
 	}
 	for {
 		op := p.setOperator()
@@ -143,15 +163,40 @@ func (p *parser) setOps(start int, left Query, intersectOnly bool) Query {
 		p.next()
 		s := &SetOp{Op: op, All: p.is("ALL"), Left: left}
 		if p.acceptAny("ALL", "DISTINCT"); op == Intersect {
-			s.Right = p.simpleQuery()
+			s.Right = p.setOperand(chain)
 		} else {
-			s.Right = p.setOps(0, nil, true)
+			s.Right = p.setOps(0, nil, true, chain)
 		}
 		s.Span, left = p.span(start), s
 	}
 }
 
-// simpleQuery reads an operand of setOps.
+// operands is what the SELECTs of one chain of set operators leave for its end.
+type operands struct {
+	// ownTails says that one had ORDER BY or LIMIT without parentheses.
+	ownTails bool
+	// tail has those of the whole chain, if they followed the last SELECT.
+	tail *Clauses
+}
+
+// setOperand reads an operand of setOps. ORDER BY and LIMIT before an operator are the SELECT's own. In a
+// chain that is written so, a LIMIT at the end is the last SELECT's, as in Doris.
+func (p *parser) setOperand(chain *operands) Query {
+	start, bare := p.tok.Pos, p.is("SELECT")
+	q := p.simpleQuery()
+	if !bare {
+		return q
+	}
+	tail := p.orderLimit()
+	if tail != nil && (p.setOperator() != "" || chain.ownTails && tail.Limit != nil) {
+		*q.Common(), *q.Source(), chain.ownTails = *tail, p.span(start), true
+	} else {
+		chain.tail = tail
+	}
+	return q
+}
+
+// simpleQuery reads a SELECT up to its ORDER BY, VALUES, or a query in parentheses.
 func (p *parser) simpleQuery() Query {
 	switch start := p.tok.Pos; {
 	case p.accept("SELECT"):

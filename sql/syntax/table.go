@@ -21,6 +21,10 @@ func (p *parser) table() Table {
 func (p *parser) joins(start int, left Table) Table {
 	for {
 		left = p.viewsOf(start, left, p.lateralViews())
+		if p.atAsof() {
+			left = p.asofJoin(start, left)
+			continue
+		}
 		j := &Join{Left: left, Natural: p.accept("NATURAL")}
 		if j.Natural && !p.isAny("JOIN", "LEFT", "RIGHT") {
 			p.wrong("{'JOIN', 'LEFT JOIN', 'RIGHT JOIN'}")
@@ -28,7 +32,7 @@ func (p *parser) joins(start int, left Table) Table {
 		if j.Kind = p.joinKind(j.Natural); j.Kind == "" {
 			return left
 		}
-		_ = p.accept("[", "BROADCAST", "]") || p.accept("[", "SHUFFLE", "]")
+		p.joinHint()
 		var views []*LateralView
 		switch right := p.tok.Pos; {
 		case j.Natural:
@@ -45,16 +49,25 @@ func (p *parser) joins(start int, left Table) Table {
 				j.Right, views = p.viewsOf(right, j.Right, views), nil
 			}
 		}
-		if !j.Natural && p.atCondition() {
-			if j.On = p.exprAfter("ON"); j.On == nil {
-				p.expect("USING")
-				j.Using = listInParens(p, p.name)
-			}
+		if !j.Natural {
+			p.joinCondition(j)
 		}
 		if views == nil {
 			j.Span = p.span(start)
 		}
 		left = p.viewsOf(start, j, views)
+	}
+}
+
+func (p *parser) joinHint() { _ = p.accept("[", "BROADCAST", "]") || p.accept("[", "SHUFFLE", "]") }
+
+// joinCondition reads ON or USING if that comes next.
+func (p *parser) joinCondition(j *Join) {
+	switch {
+	case p.accept("USING"):
+		j.Using = listInParens(p, p.name)
+	case p.atCondition():
+		j.On = p.exprAfter("ON")
 	}
 }
 
@@ -94,7 +107,8 @@ func (p *parser) lateralViews() (views []*LateralView) {
 		p.expect("AS")
 		v.Columns = []string{p.name()}
 		// After any other function a comma begins the next table.
-		if strings.HasPrefix(v.Call.Name, "explode_map") && p.accept(",") {
+		name := strings.TrimSuffix(v.Call.Name, "_outer")
+		if (name == "explode_map" || name == "posexplode") && p.accept(",") {
 			v.Columns = append(v.Columns, p.name())
 		}
 		v.Span = p.span(start)
@@ -216,8 +230,11 @@ func (p *parser) tableAlias() string {
 
 // atAlias reports whether a name comes next that does not start what follows a table.
 func (p *parser) atAlias() bool {
+	if p.atAsof() {
+		return p.qualifiesByAsof()
+	}
 	if !p.is("QUALIFY") {
-		return p.isName() && !p.atFullJoin() && p.setOperator() == ""
+		return p.isName() && !p.atFullJoin() && !p.ahead("MATCH_CONDITION", "(") && p.setOperator() == ""
 	}
 	at := p.cursor
 	p.next()
@@ -244,6 +261,7 @@ func (p *parser) tableFunc() Table {
 	start, known := p.tok.Pos, p.isAny("S3", "LOCAL", "NUMBERS", "HTTP_STREAM")
 	f := &TableFunc{Name: strings.ToLower(p.name())}
 	if !known {
+		p.refuseForeignFunc(f.Name)
 		at := p.cursor
 		if p.next(); p.peek().Is(p.lex.Src, '=') {
 			p.unsupported("table function %s()", f.Name)

@@ -87,7 +87,7 @@ func (c children) of(n Node) {
 		c.tables(n.Tables...)
 	case *Join:
 		c.tables(n.Left, n.Right)
-		c.each(&n.On)
+		c.each(&n.Match, &n.On)
 	case *LateralView:
 		c.node(n.Left)
 		c.node(n.Call)

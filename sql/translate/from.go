@@ -169,7 +169,11 @@ func (b *binder) join(j *syntax.Join, sc *scope) *expr.Node {
 	start := len(sc.Sources)
 	left := b.tableExpr(j.Left, sc)
 	mid := len(sc.Sources)
+	outerUses := sc.parent.uses()
 	right := b.tableExpr(j.Right, sc)
+	if j.Match != nil && sc.parent.uses() != outerUses { // the engine would match against the rows for all outer rows at once
+		panic(unsupported("a column of an outer query in the right table of an ASOF JOIN"))
+	}
 	if bareJoin(j.Right) {
 		right = expr.SQL("($1)", right)
 	}
@@ -188,6 +192,10 @@ func (b *binder) join(j *syntax.Join, sc *scope) *expr.Node {
 	on := expr.Join(conds, " AND ")
 	if len(conds) > 1 {
 		on = expr.Condition(expr.And, on, conds...)
+	}
+	if j.Match != nil {
+		on = must(sc.JoinNearest(b.condition(j.Match, sc), on, lefts, rights, kind.drops(lefts, rights)))
+		return expr.SQL("$1 ASOF $2 $3 ON $4", left, kind.word, right, b.tree.HoistIn(on, sc.Query))
 	}
 	on = sc.LimitEqualities(on)
 	sc.Require(on, kind.drops(lefts, rights))
@@ -298,7 +306,7 @@ func (b *binder) lateralView(v *syntax.LateralView, sc *scope) *expr.Node {
 	first := len(sc.Joined)
 	left := b.tableExpr(v.Left, sc)
 	args := b.exprs(v.Call.Args, sc)
-	cols := must(b.rules.Explode(v.Call.Name, args))
+	cols := must(b.rules.Explode(v.Call.Name, args, len(v.Columns)))
 	if len(cols) != len(v.Columns) {
 		panic(refusal(doriserr.Analysis, "%s needs %d column names after AS", strings.TrimSuffix(v.Call.Name, "_outer"), len(cols)))
 	}

@@ -255,7 +255,23 @@ func (b *binder) groupExpr(ge syntax.Expr, sc *scope, q *logical.Query) function
 		return must(q.Items[i].Value, b.budget.Take(q.Items[i].Node.Size(), "a position in GROUP BY"))
 	}
 	b.pins.noteKey(ge, sc, q)
-	return b.expr(ge, sc)
+	key := b.expr(ge, sc)
+	if n, ok := ge.(*syntax.Column); ok && n.Table == "" {
+		if alias, taken := sc.aliases[strings.ToLower(n.Name)]; taken && !alias.Node.Equal(key.Node) {
+			b.rules.Warn("Column '" + n.Name + ambiguousKey)
+		}
+	}
+	return key
+}
+
+const ambiguousKey = "' in group statement is ambiguous: it means the table's column. To group by the alias, write its position, as in GROUP BY 1"
+
+// WarningCode is MySQL's number for the text of a warning.
+func WarningCode(text string) int {
+	if strings.HasSuffix(text, ambiguousKey) {
+		return 1052
+	}
+	return 1105
 }
 
 // position reads 1, 2, ... in GROUP BY and ORDER BY.

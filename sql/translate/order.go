@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -9,13 +10,18 @@ import (
 	"dorisgo/sql/function"
 	"dorisgo/sql/logical"
 	"dorisgo/sql/syntax"
+	"dorisgo/sql/token"
 )
 
 // orderLimit translates ORDER BY and LIMIT.
 func (b *binder) orderLimit(c *syntax.Clauses, sc *scope, q *logical.Query) {
-	sc.mode = aliasFirst
 	defer func() { sc.mode = noAlias }()
+	selected := selectedSpellings(sc.stmt)
 	for _, o := range c.OrderBy {
+		sc.mode = aliasFirst
+		if selected != nil && selected[spelling(o.Expr)] { // as in SELECT f(time) AS time … ORDER BY f(time)
+			sc.mode = noAlias
+		}
 		e := b.orderExpr(o.Expr, sc, q)
 		e.Desc, e.NullsFirst = o.Desc, o.NullsFirst
 		q.Order = append(q.Order, e)
@@ -28,6 +34,42 @@ func (b *binder) orderLimit(c *syntax.Clauses, sc *scope, q *logical.Query) {
 	if c.Offset != nil {
 		q.Limit.Offset = b.limitNumber(c.Offset)
 	}
+}
+
+// selectedSpellings are those of the computed items of a SELECT, if it sorts by anything computed. s may be nil.
+func selectedSpellings(s *syntax.Select) map[string]bool {
+	if s == nil || !slices.ContainsFunc(s.OrderBy, func(o syntax.Order) bool { return isComputed(o.Expr) }) {
+		return nil
+	}
+	set := map[string]bool{}
+	for _, it := range s.Items {
+		if isComputed(it.Expr) {
+			set[spelling(it.Expr)] = true
+		}
+	}
+	return set
+}
+
+func isComputed(e syntax.Expr) bool {
+	switch e.(type) {
+	case *syntax.Column, *syntax.Literal:
+		return false
+	}
+	return e.Source().Text != ""
+}
+
+// spelling is the text of an expression, whatever its blanks, comments, backquotes and case of words.
+func spelling(e syntax.Expr) string {
+	var words []string
+	l := token.Lexer{Src: []byte(e.Source().Text)}
+	for k := l.Next(); k.Kind != token.EOF; k = l.Next() {
+		word := string(l.Src[k.Pos:k.End])
+		if k.Kind == token.Word || k.Kind == token.Quoted {
+			word = strings.ToLower(token.Name(l.Src[k.Pos:k.End]))
+		}
+		words = append(words, word)
+	}
+	return strings.Join(words, "\x00")
 }
 
 // guardTopN sets q.SortAll where the engine's top-N could lose rows.

@@ -40,6 +40,7 @@ func (b *binder) withs(w *syntax.With, s *scope) []*logical.CTE {
 	var out []*logical.CTE
 	for _, c := range w.CTEs {
 		var q *logical.Query
+		outerUses := s.parent.uses()
 		if w.Recursive && mentions(c.Query, c.Name) {
 			q = b.recursive(c, s)
 		} else {
@@ -48,7 +49,7 @@ func (b *binder) withs(w *syntax.With, s *scope) []*logical.CTE {
 		cols := must(q.Derive(c.Columns))
 		e := &logical.CTE{Name: b.tree.NewName("__w"), Query: q}
 		out = append(out, e)
-		s.ctes[c.Name] = &namedQuery{CTE: e, cols: cols}
+		s.ctes[c.Name] = &namedQuery{CTE: e, cols: cols, correlated: s.parent.uses() != outerUses}
 	}
 	return out
 }

@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"regexp"
 	"strings"
 
 	"dorisgo/doriserr"
@@ -35,6 +36,16 @@ type scope struct {
 	named       []*syntax.Window
 	// groups are the expressions of GROUP BY, nil until they are known.
 	groups map[expr.ID]bool
+	// lookups counts the names that have been looked up here.
+	lookups int
+}
+
+// uses adds up the lookups in s, which may be nil, and around it.
+func (s *scope) uses() int {
+	if s == nil {
+		return 0
+	}
+	return s.lookups + s.parent.uses()
 }
 
 // aliasMode says whether an unqualified name may be an alias.
@@ -79,6 +90,7 @@ func (b *binder) column(n *syntax.Column, s *scope) function.Value {
 	bare := n.Table == ""
 	key := strings.ToLower(n.Name)
 	for in := s; in != nil; in = in.parent {
+		in.lookups++
 		// Inside an aggregate function a name is a column.
 		mode := in.mode
 		if in.inAggregate > 0 {
@@ -119,8 +131,15 @@ func (b *binder) column(n *syntax.Column, s *scope) function.Value {
 	if b.unknown != nil {
 		panic(bailout{b.unknown(displayName(n))})
 	}
-	panic(refusal(doriserr.UnknownColumn, "Unknown column '%s' in 'table list'", displayName(n)))
+	advice := ""
+	if duration.MatchString(n.Text) {
+		advice = ": write a duration as in now() - INTERVAL 1 HOUR or date_floor(time, INTERVAL 5 MINUTE)"
+	}
+	panic(refusal(doriserr.UnknownColumn, "Unknown column '%s' in 'table list'%s", displayName(n), advice))
 }
+
+// duration is one of InfluxQL, such as 5m.
+var duration = regexp.MustCompile(`^\d+(ms|[smhdw])$`)
 
 // aliasOfWindow is about a clause that is evaluated before window functions are.
 func aliasOfWindow(name string) error {
@@ -137,6 +156,9 @@ func displayName(n *syntax.Column) string {
 func (s *scope) cte(name string) *namedQuery {
 	for in := s; in != nil; in = in.parent {
 		if c := in.ctes[name]; c != nil {
+			if c.correlated {
+				in.parent.lookups++
+			}
 			return c
 		}
 	}
@@ -154,6 +176,8 @@ func withCTEs(parent *scope, ctes map[string]*namedQuery) *scope {
 type namedQuery struct {
 	*logical.CTE
 	cols []*logical.Column
+	// correlated says that it names a column of a query around it.
+	correlated bool
 	// recursion is set instead of the rest where the subquery reads itself.
 	recursion *recursion
 }

@@ -2,7 +2,6 @@ package translate
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 
 	"dorisgo/doriserr"
@@ -20,10 +19,7 @@ func (b *binder) window(f *syntax.Call, sc *scope) function.Value {
 	}
 	sc.windowsHere = false // not within each other
 	defer func() { sc.windowsHere = true }()
-	spec := sc.window(f.Over)
-	keys := b.windowKeys(spec, sc)
-	frame := frameOf(spec)
-	over := aggregate.Window{Keys: keys, Frame: frame}
+	over := b.windowClauses(sc.window(f.Over), sc)
 	if aggregate.Is(name) {
 		return b.aggregateCall(f, &over, sc)
 	}
@@ -34,8 +30,8 @@ func (b *binder) window(f *syntax.Call, sc *scope) function.Value {
 	return must(aggregate.Call{Name: name, Over: &over}.Translate(b.rules, args))
 }
 
-// windowKeys are PARTITION BY and ORDER BY. A literal means no column and orders nothing.
-func (b *binder) windowKeys(spec *syntax.Window, sc *scope) []*expr.Node {
+// windowClauses are PARTITION BY, ORDER BY and the frame. A literal means no column and orders nothing.
+func (b *binder) windowClauses(spec *syntax.Window, sc *scope) aggregate.Window {
 	keys := b.exprs(spec.PartitionBy, sc)
 	var partition []*expr.Node
 	for _, k := range keys {
@@ -43,8 +39,17 @@ func (b *binder) windowKeys(spec *syntax.Window, sc *scope) []*expr.Node {
 			partition = append(partition, k.Node)
 		}
 	}
-	order := b.sortKeys(spec.OrderBy, sc)
-	return sc.AddWindow(partition, slices.DeleteFunc(order, func(o expr.Order) bool { return o.Key.Kind == expr.Constant }))
+	order, offsets := b.sortKeys(spec.OrderBy, sc), rowsOffset
+	if f := spec.Frame; f != nil && f.Range && (f.Start.Offset != nil || f.End.Offset != nil) {
+		if len(order) != 1 {
+			panic(refusal(doriserr.Analysis, "a RANGE frame with an offset needs exactly one ORDER BY expression"))
+		}
+		typ := order[0].Key.Type
+		offsets = func(e syntax.Expr) *expr.Node { return b.rangeOffset(e, typ, sc) }
+		order[0].Key = rangeKey(order[0].Key)
+	}
+	order = slices.DeleteFunc(order, func(o expr.Order) bool { return o.Key.Kind == expr.Constant })
+	return aggregate.Window{Keys: sc.AddWindow(partition, order), Frame: frameOf(spec.Frame, offsets)}
 }
 
 // window is what an OVER clause says, together with the named windows that it mentions.
@@ -101,48 +106,4 @@ func (s *scope) inherit(w *syntax.Window, name string, depth int) *syntax.Window
 		out.OrderBy = w.OrderBy
 	}
 	return out
-}
-
-// frameOf translates a frame; nil is the default one.
-func frameOf(spec *syntax.Window) *expr.Node {
-	f := spec.Frame
-	if f == nil {
-		return nil
-	}
-	from, until := f.Start.Kind, f.End.Kind
-	refuse := func(why string) *expr.Node {
-		panic(refusal(doriserr.Analysis, "WindowFrame %s", why))
-	}
-	switch {
-	case from == syntax.UnboundedFollowing:
-		return refuse("in any window function cannot use UNBOUNDED FOLLOWING as left boundary")
-	case until == syntax.UnboundedPreceding:
-		return refuse("in any window function cannot use UNBOUNDED PRECEDING as right boundary")
-	case from == syntax.Following && until != syntax.Following && until != syntax.UnboundedFollowing:
-		return refuse("with FOLLOWING left boundary requires UNBOUNDED FOLLOWING or FOLLOWING right boundary")
-	case until == syntax.Preceding && from != syntax.Preceding && from != syntax.UnboundedPreceding:
-		return refuse("with PRECEDING right boundary requires UNBOUNDED PRECEDING or PRECEDING left boundary")
-	case f.Range && (f.Start.Offset != nil || f.End.Offset != nil):
-		return refuse("with RANGE must use both UNBOUNDED boundary or one UNBOUNDED boundary and one CURRENT ROW")
-	}
-	unit := "ROWS"
-	if f.Range {
-		unit = "RANGE"
-	}
-	return expr.SQL("$1 BETWEEN $2 AND $3", unit, framePoint(f.Start), framePoint(f.End))
-}
-
-func framePoint(p syntax.Bound) *expr.Node {
-	if p.Offset == nil {
-		return expr.Raw(string(p.Kind))
-	}
-	l, ok := p.Offset.(*syntax.Literal)
-	if !ok || l.Kind != syntax.Integer {
-		panic(refusal(doriserr.Analysis, "BoundOffset of ROWS WindowFrame must be an Integer"))
-	}
-	n, err := strconv.ParseInt(l.Value, 10, 64)
-	if err != nil {
-		panic(refusal(doriserr.Analysis, "BoundOffset of ROWS WindowFrame is out of range: %s", l.Value))
-	}
-	return expr.SQL("$1 $2", n, string(p.Kind))
 }

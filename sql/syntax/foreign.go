@@ -1,0 +1,107 @@
+package syntax
+
+import (
+	"cmp"
+	"strings"
+
+	"dorisgo/doriserr"
+	"dorisgo/sql/token"
+)
+
+// Errors for the SQL of other databases say how to write it here. The parser refuses their functions too,
+// since the arguments often do not parse.
+
+const (
+	usePeriods  = "group by date_trunc(time, 'hour') or date_floor(time, INTERVAL 5 MINUTE)"
+	useNumbers  = `select from numbers("number" = "10"), or use LATERAL VIEW explode(array_range(start, stop, INTERVAL 1 HOUR)) v AS time`
+	useFilling  = `LEFT JOIN the rows to a series from numbers("number" = "24"), and fill the gaps with last_value(x, true) OVER (ORDER BY time)`
+	useLatest   = "use max_by(x, time) with GROUP BY, or QUALIFY row_number() OVER (PARTITION BY id ORDER BY time DESC) = 1"
+	useCase     = "put the condition into the argument, as in sum(if(condition, x, NULL))"
+	useExplode  = "use LATERAL VIEW explode(array) v AS x"
+	useQuantile = "use percentile(x, 0.95) or percentile_approx(x, 0.95)"
+	useOrdered  = useQuantile + ", or group_concat(x ORDER BY y)"
+	useEpoch    = "use unix_timestamp(time)"
+	useZone     = "use convert_tz(time, from_zone, to_zone), or SET time_zone"
+)
+
+// foreignFuncs has the advice for each lower-case name.
+var foreignFuncs = func() map[string]string {
+	m := map[string]string{}
+	for names, advice := range map[string]string{
+		"time_bucket date_bin date_bucket timestamp_floor timestamp_trunc time_floor time_slice timeslot tumble": usePeriods,
+
+		"time_bucket_gapfill date_bin_gapfill locf interpolate":                   useFilling,
+		"generate_series long_sequence timestamp_sequence":                        useNumbers,
+		"last last_row argmax arg_max anylast selector_last":                      "use max_by(x, time)",
+		"first argmin arg_min selector_first":                                     "use min_by(x, time)",
+		"quantile quantiles quantile_cont percentile_cont approx_percentile":      useQuantile,
+		"rate irate increase delta difference derivative non_negative_derivative": "subtract lag(x) OVER (PARTITION BY id ORDER BY time) from x",
+
+		"moving_average":                 "use avg(x) OVER (ORDER BY time RANGE INTERVAL 5 MINUTE PRECEDING)",
+		"countif count_if sumif avgif":   useCase,
+		"unnest arrayjoin":               useExplode,
+		"epoch tounixtimestamp":          useEpoch,
+		"totimezone to_timezone":         useZone,
+		"to_timestamp todatetime todate": "use from_unixtime(seconds), str_to_date(text, format) or CAST",
+		"dateadd":                        "use date_add(time, INTERVAL 1 HOUR)",
+		"uniq uniqexact count_distinct":  "use count(DISTINCT x)",
+		"mean":                           "use avg(x)",
+	} {
+		for name := range setOf(names) {
+			m[name] = advice
+		}
+	}
+	return m
+}()
+
+func (p *parser) refuseForeignFunc(name string) {
+	advice := foreignFuncs[name]
+	if strings.HasPrefix(name, "tostartof") {
+		advice = usePeriods
+	}
+	if advice != "" {
+		p.fail(doriserr.Unsupported, "function %.64s is not supported: %s", name, advice)
+	}
+}
+
+// foreignClauses are known by their first tokens. The name is needed where these make none.
+var foreignClauses = []struct{ tokens, name, advice string }{
+	{"SAMPLE BY", "", usePeriods},
+	{"LATEST ON", "", useLatest},
+	{"LATEST BY", "", useLatest},
+	{"DISTINCT ON", "", useLatest},
+	{"WITH FILL", "", useFilling},
+	{"FILL (", "FILL", useFilling},
+	{"IGNORE NULLS", "", "use first_value(x, true) or last_value(x, true)"},
+	{"RESPECT NULLS", "", "leave it out, since it is the default"},
+	{"FILTER ( WHERE", "FILTER", useCase},
+	{"GROUP ( ORDER", "WITHIN GROUP", useOrdered},
+	{"WITHIN GROUP", "", useOrdered},
+	{"AT TIME ZONE", "", useZone},
+	{"EPOCH FROM", "EXTRACT of EPOCH", useEpoch},
+	{": :", "the operator ::", "use CAST(x AS type)"},
+	{"LEFT ASOF", "", "write " + asofForm},
+	{"INNER ASOF", "", "write " + asofForm},
+	{"MATCH_CONDITION (", "MATCH_CONDITION in this place", "write " + asofForm},
+}
+
+// refuseForeignClause fails if the parser has stopped at such a clause, or behind its first word, which
+// it may have taken for an alias.
+func (p *parser) refuseForeignClause() {
+	previous := p.last
+	for previous > p.base && token.IsWordByte(p.lex.Src[previous-1]) {
+		previous--
+	}
+	for _, start := range []int{p.tok.Pos, previous} {
+		l, ahead := token.Lexer{Src: p.lex.Src, Pos: start}, ""
+		for range 3 {
+			k := l.Next()
+			ahead += strings.ToUpper(token.Shown(l.Src[k.Pos:k.End])) + " "
+		}
+		for _, c := range foreignClauses {
+			if strings.HasPrefix(ahead, c.tokens+" ") {
+				p.fail(doriserr.Unsupported, "%s is not supported: %s", cmp.Or(c.name, c.tokens), c.advice)
+			}
+		}
+	}
+}

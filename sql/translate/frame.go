@@ -1,0 +1,98 @@
+package translate
+
+import (
+	"strconv"
+
+	"dorisgo/doriserr"
+	"dorisgo/sql/eval"
+	"dorisgo/sql/expr"
+	"dorisgo/sql/function"
+	"dorisgo/sql/syntax"
+	"dorisgo/value"
+)
+
+// frameOf translates a frame; nil is the default one.
+func frameOf(f *syntax.Frame, offset func(syntax.Expr) *expr.Node) *expr.Node {
+	if f == nil {
+		return nil
+	}
+	from, until := f.Start.Kind, f.End.Kind
+	refuse := func(why string) *expr.Node {
+		panic(refusal(doriserr.Analysis, "WindowFrame %s", why))
+	}
+	switch {
+	case from == syntax.UnboundedFollowing:
+		return refuse("in any window function cannot use UNBOUNDED FOLLOWING as left boundary")
+	case until == syntax.UnboundedPreceding:
+		return refuse("in any window function cannot use UNBOUNDED PRECEDING as right boundary")
+	case from == syntax.Following && until != syntax.Following && until != syntax.UnboundedFollowing:
+		return refuse("with FOLLOWING left boundary requires UNBOUNDED FOLLOWING or FOLLOWING right boundary")
+	case until == syntax.Preceding && from != syntax.Preceding && from != syntax.UnboundedPreceding:
+		return refuse("with PRECEDING right boundary requires UNBOUNDED PRECEDING or PRECEDING left boundary")
+	}
+	unit := "ROWS"
+	if f.Range {
+		unit = "RANGE"
+	}
+	point := func(p syntax.Bound) *expr.Node {
+		if p.Offset == nil {
+			return expr.Raw(string(p.Kind))
+		}
+		return expr.SQL("$1 $2", offset(p.Offset), string(p.Kind))
+	}
+	return expr.SQL("$1 BETWEEN $2 AND $3", unit, point(f.Start), point(f.End))
+}
+
+func rowsOffset(e syntax.Expr) *expr.Node {
+	l, ok := e.(*syntax.Literal)
+	if !ok || l.Kind != syntax.Integer {
+		panic(refusal(doriserr.Analysis, "BoundOffset of ROWS WindowFrame must be an Integer"))
+	}
+	n, err := strconv.ParseInt(l.Value, 10, 64)
+	if err != nil {
+		panic(refusal(doriserr.Analysis, "BoundOffset of ROWS WindowFrame is out of range: %s", l.Value))
+	}
+	return expr.SQL("$1", n)
+}
+
+// rangeKey is the sort key of a RANGE frame, with room to add an offset.
+func rangeKey(key *expr.Node) *expr.Node {
+	typ := key.Type
+	switch class := function.ClassOf(typ); {
+	case class == function.DateClass, class == function.TimeClass, typ.Kind == value.LargeInt:
+	case class == function.FloatClass:
+		typ = value.Type{Kind: value.Double}
+	case class.Numeric(), class == function.BooleanClass:
+		precision, scale := eval.Digits(typ)
+		typ = function.DecimalType(max(precision, function.NarrowDigits+1), scale) // the engine widens no sum beyond 64 bits
+	default:
+		panic(refusal(doriserr.Analysis, "a RANGE frame with an offset must be ordered by a number, a date or a time: cast the ORDER BY expression"))
+	}
+	return expr.SQL("CAST($1 AS $2)", key, typ)
+}
+
+// rangeOffset is a distance between sort keys of a type.
+func (b *binder) rangeOffset(e syntax.Expr, key value.Type, sc *scope) *expr.Node {
+	class := function.ClassOf(key)
+	interval, isInterval := e.(*syntax.Call)
+	if isInterval != (class == function.DateClass || class == function.TimeClass) {
+		panic(refusal(doriserr.Analysis, "%s is no offset for a RANGE frame over %s: dates and times take one such as INTERVAL 5 MINUTE, and numbers take a number", e.Brief(), key))
+	}
+	if isInterval {
+		e = interval.Args[0]
+	}
+	if _, param := e.(*syntax.Param); param && b.env.Params {
+		e = &syntax.Literal{Kind: syntax.Integer, Value: "0"}
+	}
+	n := b.rules.Number(b.expr(e, sc))
+	count, err := strconv.ParseFloat(function.LiteralText(n), 64)
+	switch {
+	case err != nil, !(count >= 0):
+		panic(refusal(doriserr.Analysis, "the offset of a RANGE frame must be a literal number that is not negative, not %s", e.Brief()))
+	case !isInterval:
+		return n.Node
+	case class == function.TimeClass:
+		return expr.SQL("epoch_us($1)", must(function.Interval(count, interval.Unit)))
+	}
+	return must(function.Interval(count, interval.Unit))
+}
