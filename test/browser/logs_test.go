@@ -55,7 +55,7 @@ func TestLogsView(t *testing.T) {
 	b.choose("Search")
 	b.until(`(e => (e?.focus(), e === document.activeElement))([...document.querySelectorAll('[aria-busy=false] .log button')].find(e => e.textContent.includes(%q)))`, markup)
 	run(b, dp.KeyEvent("\r"))
-	b.see(`message ` + markup + ` doc { "user": { "id": 12345678901234567890, "tags": \[ "a: b, c", {} \] } }`)
+	b.see(`message ` + markup + ` = ≠ doc user.id 12345678901234567890 = ≠ user.tags \[ "a: b, c", {} \]`)
 	b.shoot("log-line")
 	b.press("[data-do=close]")
 	b.choose("Open in SQL")

@@ -24,5 +24,8 @@ export function duration(ms) {
   return ms < 7200e3 ? `${Math.round(ms / 60e3)} min` : `${Math.round(ms / 3600e3)} h`;
 }
 
+// elapsed keeps three digits at every size, so that the spans of a trace can be compared.
+export const elapsed = ms => !ms ? '0' : Math.abs(ms) < 1 ? `${rough.format(ms * 1e3)} µs` : ms < 1e3 ? duration(ms) : `${rough.format(ms / 1e3)} s`;
+
 export const sqlName = name => '`' + name.replaceAll('`', '``') + '`';
 export const sqlText = text => `'${text.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`;

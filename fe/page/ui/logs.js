@@ -1,13 +1,16 @@
-// The Logs view: words, a time range, a histogram and the newest lines. What its buttons do is in main.js.
+// The Logs view: words, filters, a time range, a histogram and the newest lines. What its buttons do is in main.js.
 
 import * as api from './api.js';
 import {timeMarks} from './axes.js';
-import {empty, h, notice, patch, scroll, tag} from './dom.js';
-import {count, counted, duration, sqlName} from './format.js';
+import {empty, h, notice, patch, tag} from './dom.js';
+import {fieldList, fieldsOf, isDocument, nameOf, traceLink, traceNames, valueNamed} from './fields.js';
+import * as filters from './filters.js';
+import {count, counted, duration, elapsed, sqlName} from './format.js';
 import {part, plain} from './parts.js';
-import {describe} from './requests.js';
+import {ask, describe} from './requests.js';
 import {failure} from './result.js';
-import {parseStamp, plan, stamp, termsOf, textColumns} from './search.js';
+import {plan, stamp, termsOf, textColumns} from './search.js';
+import {timeOf} from './series.js';
 import {fullName} from './suggest.js';
 
 /**
@@ -20,6 +23,8 @@ const form = part('log-search', HTMLFormElement), found = part('log-found', HTML
 const tableBox = part('log-table', HTMLSelectElement), columnBox = part('log-column', HTMLSelectElement), rangeBox = part('log-range', HTMLSelectElement);
 const words = part('log-words', HTMLInputElement), follow = part('log-follow', HTMLInputElement);
 const fromBox = part('log-from', HTMLInputElement), toBox = part('log-to', HTMLInputElement);
+const filterForm = part('log-filter', HTMLFormElement), refusal = part('log-refusal', HTMLElement);
+const fieldBox = part('log-field', HTMLInputElement), valueBox = part('log-value', HTMLInputElement);
 
 // A search that follows waits followMs, or longer if it is slow, so that it takes a fifth of the time at most.
 const followMs = 2e3;
@@ -30,8 +35,10 @@ const aheadMs = 5e3;
 let tables = new Map();
 /** @type {AbortController | undefined} */
 let running;
-/** @type {{columns: string[], rows: Row[]}} */
-let shown = {columns: [], rows: []};
+/** @type {import('./requests.js').Column[]} those of the chosen table */
+let columns = [];
+/** @type {{db: string, lines: import('./fields.js').Field[][]}} */
+let shown = {db: '', lines: []};
 let begun = false, timer = 0;
 
 /**
@@ -69,6 +76,7 @@ async function search(again = false) {
   running?.abort();
   const {signal} = running = new AbortController(), began = performance.now();
   part('log-between', HTMLElement).hidden = rangeBox.value !== 'between';
+  if (!again) refusal.textContent = '';
   found.ariaBusy = String(!again);
   const drawn = await find(signal).catch(err => failure({error: plain(err)}));
   if (signal.aborted) return;
@@ -84,32 +92,19 @@ function followUp() {
 }
 
 /**
- * ask runs statements, and throws the first error.
- * @param {string[]} statements
- * @param {AbortSignal} signal
- */
-async function ask(statements, signal) {
-  /** @type {{outcomes: Outcome[]}} */
-  const {outcomes} = await api.run({sql: statements.join(';\n')}, signal);
-  const failed = outcomes.find(o => o.error);
-  if (failed) throw new Error(failed.error);
-  return outcomes;
-}
-
-/**
  * @param {AbortSignal} signal
  * @returns {Promise<Source>}
  */
 async function chosenSource(signal) {
   const table = tableBox.value, names = tables.get(table);
-  const columns = (names && (await describe(names, signal)).columns) ?? [];
+  columns = (names && (await describe(names, signal)).columns) ?? [];
   const texts = textColumns(columns).map(c => c.name), chosen = columnBox.value;
   patch(columnBox, texts.map(name => h('option', {value: name}, name)));
   columnBox.value = texts.includes(chosen) ? chosen : texts[0];
-  const time = columns.find(c => /^datetime/i.test(c.type)) ?? columns.find(c => /^date/i.test(c.type));
-  if (!time) throw new Error('Choose a table that has a column of type DATETIME or DATE.');
+  const time = columns.find(c => /^(datetime|timestamp)/i.test(c.type)) ?? columns.find(c => /^date/i.test(c.type));
+  if (!time) throw new Error('Choose a table that has a column of type DATETIME, TIMESTAMPTZ or DATE.');
   words.disabled = columnBox.disabled = !texts.length;
-  return {table, time: time.name, text: columnBox.value};
+  return {table, time: time.name, text: columnBox.value, conditions: filters.conditions(columns)};
 }
 
 /**
@@ -123,7 +118,7 @@ async function chosenRange({table, time}, signal) {
   }
   const all = rangeBox.value === 'all';
   const sql = all ? `SELECT coalesce(min(${sqlName(time)}), now()), coalesce(max(${sqlName(time)}), now()) FROM ${table}` : 'SELECT now(), now()';
-  const [first, last] = ((await ask([sql], signal))[0].rows?.[0] ?? []).map(text => Math.floor(parseStamp(text ?? '') / 1e3) * 1e3);
+  const [first, last] = ((await ask([sql], signal))[0].rows?.[0] ?? []).map(text => Math.floor(timeOf(text) / 1e3) * 1e3);
   fromBox.valueAsNumber = all ? first : first - 60e3 * Number(rangeBox.value);
   toBox.valueAsNumber = last + aheadMs;
   return {from: all ? first : fromBox.valueAsNumber, to: last + aheadMs};
@@ -136,15 +131,15 @@ async function find(signal) {
   const [bars, warned, lines] = await ask([p.counts, 'SHOW WARNINGS', p.lines], signal);
   const counts = Array(p.bars).fill(0);
   for (const [bar, n] of bars.rows ?? []) counts[Number(bar)] = Number(n);
-  const {columns = [], rows = []} = lines, total = counts.reduce((a, b) => a + b);
-  shown = {columns, rows};
+  const {rows = []} = lines, total = counts.reduce((a, b) => a + b);
+  shown = {db: tables.get(source.table)?.db ?? '', lines: rows.map(row => fieldsOf(columns, row))};
   return [
     warned.rows?.map(row => notice('warn', row[2])),
     h('section.card.result',
       h('header', h('h2', counted(total, 'line')), h('small', `${duration(p.step)} a bar · ${duration((bars.ms ?? 0) + (lines.ms ?? 0))}`),
         h('div.actions', h('button.small', {'data-do': 'browse', 'data-sql': p.lines}, 'Open in SQL'))),
       total > 0 && histogram(counts, p.start, p.step),
-      rows.length ? list(source, typed) : empty('No line matches in this time range.'),
+      rows.length ? list(source, typed, rows) : empty('No line matches in this time range.'),
       rows.length > 0 && total > rows.length && empty(`These are the newest ${count(rows.length)}. For earlier ones, choose a bar.`)),
   ];
 }
@@ -166,50 +161,66 @@ function histogram(counts, start, step) {
 /** @type {[RegExp, string][]} */
 const tones = [[/^(err|fatal|crit|emerg|alert|panic)/i, 'bad'], [/^warn/i, 'warn']];
 
-/** @type {(source: Source, typed: string) => HTMLElement} */
-function list(source, typed) {
-  const {columns, rows} = shown, time = columns.indexOf(source.time), text = columns.indexOf(source.text ?? '');
-  const level = columns.findIndex(name => /^(level|severity|severity_text)$/i.test(name));
+/** @type {(source: Source, typed: string, rows: Row[]) => HTMLElement} */
+function list(source, typed, rows) {
+  const [time, text] = [source.time, source.text].map(name => columns.findIndex(c => c.name === name));
   const wanted = termsOf(typed).filter(t => !t.excluded).map(t => t.text.replace(/[^\p{L}\p{N} ]/gu, c => `\\u{${c.codePointAt(0)?.toString(16)}}`));
   const pattern = wanted.length ? new RegExp(`(${wanted.join('|')})`, 'iu') : null;
   /** @param {string} line */
   const marked = line => pattern ? line.split(pattern).map((piece, i) => i % 2 ? h('mark', piece) : piece) : line;
   /** @param {Row} row */
-  const others = row => columns.flatMap((name, i) => i === time || !row[i] ? [] : `${name}=${row[i]}`).join(' ');
-  return h('div.log', rows.map((row, i) => h('button', {'data-do': 'logLine', 'data-row': i},
-    h('time', row[time]?.slice(0, 23)),
-    h('code', row[level] && tag(tones.find(([names]) => names.test(row[level] ?? ''))?.[1] ?? '', row[level]), marked((row[text] || others(row)).slice(0, 1000))))));
+  const others = row => columns.flatMap(({name}, i) => i === time || !row[i] ? [] : `${name}=${row[i]}`).join(' ');
+  return h('div.log', rows.map((row, i) => {
+    const named = (/** @type {RegExp} */ names) => valueNamed(shown.lines[i], names);
+    const service = named(/^(service([._]?name)?|app(lication|[-_]?name)?)$/i), trace = named(traceNames), span = named(/^span_name$/), micros = span && named(/^duration$/);
+    const level = named(/^((log\.)?level|severity(_text)?)$/i) ?? named(/^status_code$/)?.match(/error/i)?.[0];
+    return h('div', h('button', {'data-do': 'logLine', 'data-row': i},
+      h('time', row[time]?.match(/^.{10}[ \d:.]{0,13}/)?.[0]), service && h('b', {title: service}, service),
+      h('code', level && tag(tones.find(([names]) => names.test(level))?.[1] ?? '', level), span && span !== row[text] && `${span} `,
+        marked((row[text] || others(row)).slice(0, 1000)), micros && h('small', ` ${elapsed(Number(micros) / 1e3)}`))),
+    trace && /[^0]/.test(trace) && traceLink(trace, 'Trace', shown.db));
+  }));
 }
 
-/**
- * indented lays out JSON. It does not parse it, which would round large numbers.
- * @param {string} json
- */
-function indented(json) {
-  let depth = 0;
-  const line = () => `\n${'  '.repeat(Math.max(depth, 0))}`;
-  return json.replace(/"(?:[^"\\]|\\.)*"|\{\}|\[\]|[{}[\]]|[,:] ?/g, token => {
-    if (token === '{' || token === '[') depth++;
-    else if (token === '}' || token === ']') depth--;
-    return {'{': `{${line()}`, '[': `[${line()}`, '}': `${line()}}`, ']': `${line()}]`, ',': `,${line()}`, ':': ': '}[token.trimEnd()] ?? token;
-  });
+/** @param {number} line */
+export const detail = line => fieldList(shown.lines[line], shown.db, filters.buttons);
+
+/** @param {import('./filters.js').Filter} filter */
+export function addFilter(filter) {
+  filters.add(filter);
+  search();
 }
 
-/**
- * detail has all values of a line.
- * @param {number} row
- */
-export const detail = row => scroll('Values', h('dl.values', shown.columns.map((name, i) => {
-  const value = shown.rows[row][i];
-  return [h('dt', name), h('dd', value == null ? h('i.muted', 'NULL') : h('pre', /^(\{"|\[\{").*[}\]]$/.test(value) ? indented(value) : value))];
-})));
+/** @param {string} label */
+export function dropFilter(label) {
+  filters.drop([label]);
+  if (!filterForm.contains(document.activeElement)) part('log-add', HTMLElement).focus();
+  search();
+}
 
+fieldBox.onfocus = () => filters.suggest('log-fields', [...columns.filter(c => !isDocument(c.type)).map(c => c.name), ...shown.lines.flat().filter(f => !f.json).map(nameOf)]);
+valueBox.onfocus = () => filters.suggest('log-values', shown.lines.flat().flatMap(f => nameOf(f) === fieldBox.value && f.value || []));
+filterForm.onsubmit = (/** @type {Event} */ e) => {
+  e.preventDefault();
+  const filter = {field: fieldBox.value.trim(), sign: part('log-sign', HTMLSelectElement).value, value: valueBox.value};
+  try {
+    filters.condition(columns, filter);
+  } catch (err) {
+    refusal.textContent = plain(err);
+    return;
+  }
+  filterForm.reset();
+  addFilter(filter);
+};
 form.onsubmit = (/** @type {Event} */ e) => {
   e.preventDefault();
   search();
 };
 form.onchange = (/** @type {Event} */ e) => {
-  if (e.target === tableBox) columnBox.replaceChildren();
+  if (e.target === tableBox) {
+    columnBox.replaceChildren();
+    filters.drop();
+  }
   if (e.target === follow && follow.checked && rangeBox.value === 'between') rangeBox.value = '15';
   if (e.target !== words) search();
 };

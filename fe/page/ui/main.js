@@ -5,18 +5,23 @@ import {sqlText} from './format.js';
 import {forget} from './history.js';
 import * as files from './import.js';
 import * as logs from './logs.js';
+import {dialog} from './parts.js';
 import {failure} from './result.js';
 import * as sidebar from './sidebar.js';
 import * as sql from './sql.js';
+import * as trace from './trace.js';
 import {views} from './views.js';
 
 let view, stream, paused = false, pointer = null;
 let feeds = {}; // the last event of each
+let beforeTrace; // what gets the focus again when the user comes back from a trace
 
 const draw = () => patch($('view'), view.draw(feeds, {pointer, filter: $('filter').value, order: $('order').value}));
 
 function navigate() {
-  const name = Object.hasOwn(views, location.hash.slice(1)) ? location.hash.slice(1) : 'overview';
+  const [asked, query] = location.hash.slice(1).split('?'), name = Object.hasOwn(views, asked) ? asked : 'overview';
+  $('dialog').close();
+  const left = view, focused = document.activeElement;
   view = views[name];
   feeds = Object.fromEntries(view.feeds.map(feed => [feed, paused ? undefined : feeds[feed]]));
   paused = false;
@@ -24,11 +29,14 @@ function navigate() {
   $('title').textContent = view.title;
   for (const link of document.querySelectorAll('nav a')) link.ariaCurrent = link.hash === `#${name}` ? 'page' : null;
   for (const part of document.querySelectorAll('[data-view]')) part.hidden = part.dataset.view !== name;
-  $('dialog').close();
   draw();
   connect();
   if (name === 'import') files.refresh();
   if (name === 'sql') sidebar.draw();
+  trace.leave();
+  if (name === 'trace') trace.show(new URLSearchParams(query));
+  if (left === views.trace) beforeTrace?.focus();
+  else beforeTrace = focused;
 }
 
 // offers pass feeds on to the views that keep their own state.
@@ -61,14 +69,6 @@ function showLink(tone, text, trouble = '') {
   patch($('live'), h(`span.dot.${tone}`, text));
   patch($('trouble'), trouble && new Text(trouble));
   $('view').classList.toggle('stale', !!trouble);
-}
-
-function dialog(title, note, body, ...buttons) {
-  $('dialog').close();
-  $('dialog').ariaLabel = title;
-  $('dialog').replaceChildren(h('header', h('h2', title), h('small', note)), body,
-    h('div.tools', h('button', {'data-do': 'close', autofocus: ''}, buttons.length ? 'Cancel' : 'Close'), buttons));
-  $('dialog').showModal();
 }
 
 // actions are what data-do names. Each gets its element's other data.
@@ -104,6 +104,11 @@ const actions = {
   },
   zoom: data => logs.zoom(Number(data.from), Number(data.to)),
   logLine: data => dialog('Line', '', logs.detail(Number(data.row))),
+  addFilter(data) {
+    $('dialog').close();
+    logs.addFilter(data);
+  },
+  dropFilter: data => logs.dropFilter(data.label),
   slowQuery: data => dialog('Slow query', data.note, scroll('Statement', h('pre', data.sql)),
     h('button', {'data-do': 'edit', 'data-sql': data.sql, 'data-db': data.db}, 'Open in SQL')),
   edit(data) {

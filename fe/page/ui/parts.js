@@ -1,6 +1,7 @@
-// Pieces that the SQL view and the Import view share.
+// Pieces that several views share.
 
 import {h, scroll} from './dom.js';
+import {traceLink, traceNames} from './fields.js';
 
 /**
  * part is an element of index.html.
@@ -26,6 +27,16 @@ export function button(classes, text, act) {
   return made;
 }
 
+/** @type {(title: string, note: string, body: HTMLElement, ...buttons: HTMLElement[]) => void} */
+export function dialog(title, note, body, ...buttons) {
+  const box = part('dialog', HTMLDialogElement);
+  box.close();
+  box.ariaLabel = title;
+  box.replaceChildren(h('header', h('h2', title), h('small', note)), body,
+    h('div.tools', h('button', {'data-do': 'close', autofocus: ''}, buttons.length ? 'Cancel' : 'Close'), buttons));
+  box.showModal();
+}
+
 // A value of more characters, such as a document, is wrapped.
 const longCell = 100;
 
@@ -36,10 +47,11 @@ const longCell = 100;
  * @param {(string | null)[][]} rows
  */
 export function grid(label, columns, rows) {
-  const kinds = columns.map(c => c.number ? 'number' : '');
+  const kinds = columns.map(c => c.number ? 'number' : ''), traces = columns.map(c => traceNames.test(String(c.title)));
   return scroll(label, h('table',
     h('thead', h('tr', columns.map((c, i) => h(`th.${kinds[i]}`, {scope: 'col'}, c.title)))),
-    h('tbody', rows.map(row => h('tr', row.map((cell, i) => h(`td.${cell && cell.length > longCell ? 'long' : kinds[i]}`, cell ?? h('i.muted', 'NULL'))))))));
+    h('tbody', rows.map(row => h('tr', row.map((cell, i) => h(`td.${cell && cell.length > longCell ? 'long' : kinds[i]}`,
+      cell && traces[i] ? traceLink(cell, cell) : cell ?? h('i.muted', 'NULL'))))))));
 }
 
 /**

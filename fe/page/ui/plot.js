@@ -4,6 +4,7 @@ import {numberMarks, timeMarks, timeUnits, valueMarks} from './axes.js';
 import {h} from './dom.js';
 import {counted} from './format.js';
 import {button} from './parts.js';
+import {runsOf} from './series.js';
 
 /**
  * @typedef {import('./series.js').Drawing} Drawing
@@ -45,7 +46,7 @@ function bars({title, series: [{points}]}) {
  * @param {Drawing} drawing
  */
 function lines({over, title, series: all}) {
-  const series = all.slice(0, tones.length).map((s, i) => ({...s, tone: tones[i], on: true, reading: h('b')}));
+  const series = all.slice(0, tones.length).map((s, i) => ({...s, runs: runsOf(s.points, over), tone: tones[i], on: true, reading: h('b')}));
   const labels = new Map(series.flatMap(s => s.points.map(p => [p.at, p.label])));
   const stops = [...labels.keys()].sort((a, b) => a - b);
   const [first, last] = rangeOf(stops), x = percent(first, last);
@@ -65,14 +66,15 @@ function lines({over, title, series: all}) {
     const visible = series.filter(s => s.on);
     const levels = valueMarks(...rangeOf(visible.flatMap(s => valuesOf(s.points))));
     const y = percent(levels[levels.length - 1].at, levels[0].at);
+    /** @param {Point[]} run */
+    const through = run => `M${run.map(p => `${x(p.at).toFixed(2)} ${y(Number(p.value)).toFixed(2)}`).join('L')}`;
     yAxis.replaceChildren(...levels.map(mark => h('span', mark.label)).reverse());
     picture.replaceChildren(
       h('path.grid', {d: levels.map(mark => `M0 ${y(mark.at)}H100`).join('')}),
-      ...visible.map(({points, tone}) => h(`path.curve.${tone}`, {d: points.map((p, i) => {
-        if (p.value == null) return '';
-        const to = `${x(p.at).toFixed(2)} ${y(p.value).toFixed(2)}`;
-        return points[i - 1]?.value == null ? `M${to}h0` : `L${to}`;
-      }).join('')})),
+      ...visible.flatMap(({runs, tone}) => [
+        h(`path.curve.${tone}`, {d: runs.filter(run => run.length > 1).map(through).join('')}),
+        h(`path.lone.${tone}`, {d: runs.filter(run => run.length === 1).map(run => `${through(run)}h0`).join('')}),
+      ]),
       cursor);
   }
 

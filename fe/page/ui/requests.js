@@ -1,6 +1,6 @@
-// The requests about tables and files (columns.go, upload.go), and the shapes of answers.
+// The requests about statements, tables and files (script.go, columns.go, upload.go), and the shapes of answers.
 
-import {call, session, logOut} from './api.js';
+import {call, run, session, logOut} from './api.js';
 
 /**
  * @typedef {{name: string, type: string}} Column
@@ -41,6 +41,19 @@ import {call, session, logOut} from './api.js';
  * @property {string} [failure]
  * @property {string} [error_url]
  */
+
+/**
+ * ask runs statements, and throws the first error.
+ * @param {string[]} statements
+ * @param {AbortSignal} signal
+ */
+export async function ask(statements, signal) {
+  /** @type {{outcomes: Outcome[]}} */
+  const {outcomes} = await run({sql: statements.join(';\n')}, signal);
+  const failed = outcomes.find(o => o.error);
+  if (failed) throw new Error(failed.error);
+  return outcomes;
+}
 
 /**
  * describe finds a table, or the one that is named after a file. Its columns are null if there is none.

@@ -6,7 +6,7 @@ import {sqlName, sqlText} from './format.js';
 
 /**
  * @typedef {import('./requests.js').Column} Column
- * @typedef {{table: string, time: string, text?: string}} Source a quoted table, and its columns of times and of lines
+ * @typedef {{table: string, time: string, text?: string, conditions: string[]}} Source a quoted table, its columns of times and of lines, and its filters in SQL
  * @typedef {{from: number, to: number}} Range without its end
  */
 
@@ -16,16 +16,13 @@ const mostBars = 100;
 /** @param {number} ms */
 export const stamp = ms => new Date(ms).toISOString().slice(0, 23).replace('T', ' ');
 
-/** @param {string} text a DATE or DATETIME */
-export const parseStamp = text => Date.parse(`${text.length > 10 ? text.slice(0, 23).replace(' ', 'T') : `${text}T00:00`}Z`);
-
 /**
  * textColumns can be searched. The one that most likely has the lines comes first.
  * @param {Column[]} columns
  */
 export function textColumns(columns) {
   /** @param {Column} c */
-  const rank = c => /^(message|body|msg|log|line)$/i.test(c.name) ? 0 : /^(string|text)/i.test(c.type) ? 1 : 2;
+  const rank = c => /^(message|body|msg|log|line|span_name)$/i.test(c.name) ? 0 : /^(string|text)/i.test(c.type) ? 1 : 2;
   return columns.filter(c => /^(string|text|varchar|char|variant)/i.test(c.type)).sort((a, b) => rank(a) - rank(b));
 }
 
@@ -41,9 +38,9 @@ export const termsOf = typed => [...typed.matchAll(/(-?)(?:"([^"]+)"?|([^\s"]+))
  * @param {Range} range
  * @param {string} typed
  */
-function rowsOf({table, time, text}, {from, to}, typed) {
-  const terms = text ? termsOf(typed).map(t => `\n  AND ${t.excluded ? 'NOT ' : ''}${sqlName(text)} MATCH_PHRASE ${sqlText(t.text)}`) : [];
-  return `FROM ${table}\nWHERE ${sqlName(time)} >= '${stamp(from)}' AND ${sqlName(time)} < '${stamp(to)}'${terms.join('')}`;
+function rowsOf({table, time, text, conditions}, {from, to}, typed) {
+  const terms = text ? termsOf(typed).map(t => `${t.excluded ? 'NOT ' : ''}${sqlName(text)} MATCH_PHRASE ${sqlText(t.text)}`) : [];
+  return `FROM ${table}\nWHERE ${sqlName(time)} >= '${stamp(from)}' AND ${sqlName(time)} < '${stamp(to)}'${[...conditions, ...terms].map(c => `\n  AND ${c}`).join('')}`;
 }
 
 const {second, minute, hour, day} = timeUnits;

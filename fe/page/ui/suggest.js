@@ -26,7 +26,7 @@ export async function chartQuery(db, table) {
   const columns = (await describe({db, table})).columns ?? [];
   if (!columns.length) throw new Error(`There is no table ${db}.${table}.`);
   const from = `FROM ${fullName(db, table)}`;
-  const date = columns.find(c => /^date/i.test(c.type));
+  const date = columns.find(c => /^(date|timestamp)/i.test(c.type));
   const year = columns.find(c => isNumeric(c.type) && /^year$/i.test(c.name));
   const amounts = columns.filter(c => isNumeric(c.type) && c !== year && !isIdentifier(c.name));
   const amount = amounts.find(c => !/int/i.test(c.type)) ?? amounts[0];

@@ -26,6 +26,7 @@ export const views = {
     ],
   },
   logs: {title: 'Logs', feeds: ['relations'], draw: () => []},
+  trace: {title: 'Trace', feeds: ['databases'], draw: () => []},
   activity: {
     title: 'Activity', feeds: ['statements', 'slow', 'transactions', 'activity', 'cluster'],
     draw: f => [

@@ -1,0 +1,97 @@
+// The fields of a log line or a span: its columns, and the members of its documents.
+
+import {h, scroll} from './dom.js';
+import {sqlText} from './format.js';
+
+/**
+ * @typedef {import('./requests.js').Column} Column
+ * @typedef {object} Field
+ * @property {string} column
+ * @property {string[]} path the keys that lead to it within the column
+ * @property {string | null} value
+ * @property {boolean} [json] says that the value is an array or a whole object
+ */
+
+// A document with more members is shown whole.
+const mostMembers = 500;
+
+/** @param {string} type */
+export const isDocument = type => /^(variant|json|map|struct|array)/i.test(type);
+
+/** @param {Field} field */
+export const nameOf = ({column, path}) => column + path.map(key => `[${sqlText(key)}]`).join('');
+
+/** @type {(columns: Column[], row: (string | null)[]) => Field[]} */
+export const fieldsOf = (columns, row) => columns.flatMap(({name: column, type}, i) => {
+  const value = row[i];
+  if (!value || !isDocument(type) || !/^[{[]/.test(value)) return {column, path: [], value};
+  const found = members(column, value);
+  return found && found.length <= mostMembers ? found : {column, path: [], value, json: true};
+});
+
+/**
+ * members takes its values from the text, since JSON.parse rounds large numbers.
+ * @type {(column: string, json: string) => Field[] | null}
+ */
+function members(column, json) {
+  try {
+    JSON.parse(json);
+  } catch (_) {
+    return null; // such as a MAP whose keys are numbers
+  }
+  const tokens = [...json.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\]]|[^\s"{}[\],:]+/g)];
+  let at = 0;
+  const next = () => tokens[at++][0];
+  /** @type {(path: string[]) => Field[]} */
+  const read = path => {
+    const {index} = tokens[at], first = next(), inside = [];
+    if (!'{['.includes(first)) return [{column, path, value: /^["n]/.test(first) ? JSON.parse(first) : first}];
+    while (!'}]'.includes(tokens[at][0])) inside.push(read(first === '{' ? [...path, JSON.parse(next())] : path));
+    const value = json.slice(index, Number(tokens[at++].index) + 1);
+    return first === '{' && inside.length ? inside.flat() : [{column, path, value, json: true}];
+  };
+  return read([]);
+}
+
+/** @type {(field: Field, names: RegExp) => boolean} */
+const isNamed = (field, names) => !!field.value && !field.json && names.test(field.path.join('.') || field.column);
+
+/**
+ * valueNamed prefers a column to a member of a document.
+ * @type {(fields: Field[], names: RegExp) => string | null | undefined}
+ */
+export const valueNamed = (fields, names) => fields.filter(f => isNamed(f, names)).sort((a, b) => a.path.length - b.path.length)[0]?.value;
+
+export const traceNames = /^trace[._]?id$/i;
+
+/** @type {(id: string, text: string, db?: string) => HTMLElement} */
+export const traceLink = (id, text, db) => h('a', {href: `#trace?${new URLSearchParams(db ? {id, db} : {id})}`}, text);
+
+/**
+ * fieldList shows all values of a row.
+ * @param {Field[]} fields
+ * @param {string} db where the spans of a trace_id are looked for first
+ * @param {(field: Field) => unknown} [buttons]
+ */
+export const fieldList = (fields, db, buttons) => scroll('Values', h('dl.values', fields.map((field, i) => {
+  const {column, path, value, json} = field;
+  const shown = value == null ? h('i.muted', 'NULL') : json ? indented(value) : isNamed(field, traceNames) ? traceLink(value, value, db) : value;
+  return [
+    path.length > 0 && column !== fields[i - 1]?.column && h('div', h('dt', column), h('dd')),
+    h('div', h(path.length ? 'dt.member' : 'dt', path.length ? path.join('.') : column), h('dd', h('pre', shown), value != null && !json && buttons?.(field))),
+  ];
+})));
+
+/**
+ * indented lays out JSON. It does not parse it, which would round large numbers.
+ * @param {string} json
+ */
+function indented(json) {
+  let depth = 0;
+  const line = () => `\n${'  '.repeat(Math.max(depth, 0))}`;
+  return json.replace(/"(?:[^"\\]|\\.)*"|\{\}|\[\]|[{}[\]]|[,:] ?/g, token => {
+    if (token === '{' || token === '[') depth++;
+    else if (token === '}' || token === ']') depth--;
+    return {'{': `{${line()}`, '[': `[${line()}`, '}': `${line()}}`, ']': `${line()}]`, ',': `,${line()}`, ':': ': '}[token.trimEnd()] ?? token;
+  });
+}
