@@ -26,6 +26,7 @@ func TestGaps(t *testing.T) {
 		{"unix times", "1700000000 + 300 * n, n", "n != 50", 2, 0},
 		{"no times", "n, n * n", "n != 50", 1, 0},
 		{"a repeated hour", "hours_add(t0, n DIV 2 - if(n > 5, 1, 0)), concat('d', n % 2), n", "true", 2, 0},
+		{"devices out of step", minutes + ", concat('d', n % 2), n", "n != 51", 3, 0},
 		{"offsets", "concat(hours_add(t0, n + if(n > 1, 1, 0)), if(n > 1, '+02:00', '+01:00')), n", "true", 1, 0},
 		{
 			"a silent device", "minutes_add(t0, n DIV 3 * 5) AS time, concat('sensor-', n % 3) AS device, round(20 + n % 3 * 2 + sin(n / 25 + n % 3), 2) AS celsius",

@@ -44,7 +44,7 @@ func TestLogsView(t *testing.T) {
 	b.pick("log-range", "all")
 	b.see("601 lines")
 	b.press("[data-do=zoom]")
-	b.see("From To 1 line .* the first start")
+	b.see("From To .* Add filter 1 line .* the first start")
 	b.shoot("logs-zoomed")
 
 	b.keys("#log-follow", " ")
@@ -65,6 +65,22 @@ func TestLogsView(t *testing.T) {
 	b.pick("log-table", "`archive`.`plain`")
 	b.see("Choose a table that has a column of type DATETIME")
 	sortTables(b)
+}
+
+func TestLogsAcrossClockChanges(t *testing.T) {
+	c, b := enter(t)
+	c.exec("SET GLOBAL time_zone = 'Europe/Berlin'")
+	c.ship(`{"@timestamp":"2025-10-25T20:00:00Z","message":"evening"}`,
+		`{"@timestamp":"2025-10-26T00:50:00Z","message":"summer"}`,
+		`{"@timestamp":"2025-10-26T01:10:00Z","message":"winter"}`)
+	b.view("logs")
+	b.see("0 lines")
+	for at, want := range map[string]string{"02:10": "winter", "02:50": "summer"} {
+		b.pick("log-range", "all")
+		b.see("3 lines")
+		b.press(`[data-do=zoom][title="1 line from 2025-10-26 ` + at + `:00"]`)
+		b.listed(want)
+	}
 }
 
 func searchWords(b *browser) {

@@ -75,7 +75,7 @@ export const traceLink = (id, text, db) => h('a', {href: `#trace?${new URLSearch
  */
 export const fieldList = (fields, db, buttons) => scroll('Values', h('dl.values', fields.map((field, i) => {
   const {column, path, value, json} = field;
-  const shown = value == null ? h('i.muted', 'NULL') : json ? indented(value) : isNamed(field, traceNames) ? traceLink(value, value, db) : value;
+  const shown = value == null ? h('i.muted', 'NULL') : /^(\{"|\[[{"]).*[}\]]$/.test(value) ? indented(value) : isNamed(field, traceNames) ? traceLink(value, value, db) : value;
   return [
     path.length > 0 && column !== fields[i - 1]?.column && h('div', h('dt', column), h('dd')),
     h('div', h(path.length ? 'dt.member' : 'dt', path.length ? path.join('.') : column), h('dd', h('pre', shown), value != null && !json && buttons?.(field))),

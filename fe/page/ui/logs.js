@@ -1,7 +1,7 @@
 // The Logs view: words, filters, a time range, a histogram and the newest lines. What its buttons do is in main.js.
 
 import * as api from './api.js';
-import {timeMarks} from './axes.js';
+import {timeMarks, timeUnits} from './axes.js';
 import {empty, h, notice, patch, tag} from './dom.js';
 import {fieldList, fieldsOf, isDocument, nameOf, traceLink, traceNames, valueNamed} from './fields.js';
 import * as filters from './filters.js';
@@ -9,7 +9,7 @@ import {count, counted, duration, elapsed, sqlName} from './format.js';
 import {part, plain} from './parts.js';
 import {ask, describe} from './requests.js';
 import {failure} from './result.js';
-import {plan, stamp, termsOf, textColumns} from './search.js';
+import {clocksChangeQuery, plan, stamp, termsOf, textColumns} from './search.js';
 import {timeOf} from './series.js';
 import {fullName} from './suggest.js';
 
@@ -127,7 +127,10 @@ async function chosenRange({table, time}, signal) {
 /** @param {AbortSignal} signal */
 async function find(signal) {
   const source = await chosenSource(signal), typed = words.value;
-  const p = plan(source, await chosenRange(source, signal), typed);
+  const {from, to} = await chosenRange(source, signal), clocksChange = (await ask([clocksChangeQuery({from, to})], signal))[0].rows?.[0][0] === '1';
+  // Around a change of the clocks, the newest line need not have the latest local time.
+  const slack = clocksChange && rangeBox.value !== 'between' ? timeUnits.hour : 0;
+  const p = plan(source, {from: from - slack, to: to + slack, clocksChange}, typed);
   const [bars, warned, lines] = await ask([p.counts, 'SHOW WARNINGS', p.lines], signal);
   const counts = Array(p.bars).fill(0);
   for (const [bar, n] of bars.rows ?? []) counts[Number(bar)] = Number(n);
@@ -202,7 +205,9 @@ fieldBox.onfocus = () => filters.suggest('log-fields', [...columns.filter(c => !
 valueBox.onfocus = () => filters.suggest('log-values', shown.lines.flat().flatMap(f => nameOf(f) === fieldBox.value && f.value || []));
 filterForm.onsubmit = (/** @type {Event} */ e) => {
   e.preventDefault();
-  const filter = {field: fieldBox.value.trim(), sign: part('log-sign', HTMLSelectElement).value, value: valueBox.value};
+  // The bare name of an attribute will do, if a listed line has it.
+  const typed = fieldBox.value.trim(), member = !columns.some(c => c.name === typed) && shown.lines.flat().find(f => f.path.length && f.path.join('.') === typed);
+  const filter = {field: member ? nameOf(member) : typed, sign: part('log-sign', HTMLSelectElement).value, value: valueBox.value};
   try {
     filters.condition(columns, filter);
   } catch (err) {

@@ -7,11 +7,12 @@ import {sqlName, sqlText} from './format.js';
 /**
  * @typedef {import('./requests.js').Column} Column
  * @typedef {{table: string, time: string, text?: string, conditions: string[]}} Source a quoted table, its columns of times and of lines, and its filters in SQL
- * @typedef {{from: number, to: number}} Range without its end
+ * @typedef {{from: number, to: number, clocksChange?: boolean}} Range without its end, and whether summer time begins or ends near one of its ends
  */
 
 const mostLines = 200;
 const mostBars = 100;
+const nearMs = 2 * timeUnits.hour;
 
 /** @param {number} ms */
 export const stamp = ms => new Date(ms).toISOString().slice(0, 23).replace('T', ' ');
@@ -32,15 +33,26 @@ export function textColumns(columns) {
  */
 export const termsOf = typed => [...typed.matchAll(/(-?)(?:"([^"]+)"?|([^\s"]+))/g)].map(m => ({text: m[2] ?? m[3], excluded: !!m[1]}));
 
+/** @param {string} time a column, which may hold instants */
+const local = time => `CAST(${sqlName(time)} AS DATETIME(6))`;
+
+/** @param {Range} range */
+export const clocksChangeQuery = ({from, to}) =>
+  `SELECT ${[from, to].map(at => `unix_timestamp('${stamp(at + nearMs)}') - unix_timestamp('${stamp(at - nearMs)}') NOT IN (0, ${2 * nearMs / 1e3})`).join(' OR ')}`;
+
 /**
  * rowsOf is FROM and WHERE. Each term is a phrase, since a parser may make several words of 10.0.0.7.
  * @param {Source} source
  * @param {Range} range
  * @param {string} typed
  */
-function rowsOf({table, time, text, conditions}, {from, to}, typed) {
+function rowsOf({table, time, text, conditions}, {from, to, clocksChange}, typed) {
   const terms = text ? termsOf(typed).map(t => `${t.excluded ? 'NOT ' : ''}${sqlName(text)} MATCH_PHRASE ${sqlText(t.text)}`) : [];
-  return `FROM ${table}\nWHERE ${sqlName(time)} >= '${stamp(from)}' AND ${sqlName(time)} < '${stamp(to)}'${[...conditions, ...terms].map(c => `\n  AND ${c}`).join('')}`;
+  /** @type {(of: string, slack: number) => string} */
+  const within = (of, slack) => `${of} >= '${stamp(from - slack)}' AND ${of} < '${stamp(to + slack)}'`;
+  // A local time that repeats stands for two instants. The wider condition still skips partitions.
+  const times = clocksChange ? [within(sqlName(time), nearMs), within(local(time), 0)] : [within(sqlName(time), 0)];
+  return `FROM ${table}\nWHERE ${[...times, ...conditions, ...terms].join('\n  AND ')}`;
 }
 
 const {second, minute, hour, day} = timeUnits;
@@ -57,7 +69,7 @@ export function plan(source, range, typed) {
   const start = Math.floor(range.from / step) * step, rows = rowsOf(source, range, typed), time = sqlName(source.time);
   return {
     start, step, bars: Math.ceil((range.to - start) / step),
-    counts: `SELECT timestampdiff(SECOND, '${stamp(start)}', ${time}) DIV ${step / second}, count(*) ${rows}\nGROUP BY 1`,
+    counts: `SELECT timestampdiff(SECOND, '${stamp(start)}', ${local(source.time)}) DIV ${step / second}, count(*) ${rows}\nGROUP BY 1`,
     lines: `SELECT * ${rows}\nORDER BY ${time} DESC LIMIT ${mostLines}`,
   };
 }

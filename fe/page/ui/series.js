@@ -118,7 +118,9 @@ export function drawingOf({columns, kinds, rows}) {
 
   /** @param {number[]} again */
   const harmless = again => !again.length || over === 'time' && 2 * again.length < placed.length && oneHourAYear(again);
-  const splits = [undefined, ...all.filter(i => i !== x && kinds[i] === 'text')].map(by => ({by, again: repeats(placed, by)})).filter(s => harmless(s.again));
+  const texts = all.filter(i => i !== x && kinds[i] === 'text' && rows.some(row => row[i] !== rows[0][i]));
+  // Of equal splits the first wins. Devices rarely report at the same moments, and one line for all would hide their gaps.
+  const splits = (over === 'time' && measures.length === 1 && texts.length === 1 ? [...texts, undefined] : [undefined, ...texts]).map(by => ({by, again: repeats(placed, by)})).filter(s => harmless(s.again));
   const single = splits.some(s => s.by == null), by = splits.sort((a, b) => a.again.length - b.again.length)[0]?.by;
   const groups = by == null ? [] : [...new Set(placed.map(p => p.row[by]))];
   if (by == null || groups.length > placed.length / 2) {

@@ -9,7 +9,7 @@ import {fullName} from './suggest.js';
  * @typedef {{id: string, parentId: string, service: string, name: string, failed: boolean, start: string, ms: number | null}} Span
  * its start is a Unix time, and its duration is null if it has no end
  * @typedef {Span & {depth: number, orphan: boolean}} Nested
- * @typedef {{id: string, db: string, table: string, spans: Span[], cut: boolean}} Trace
+ * @typedef {{id: string, db: string, table: string, began: string, spans: Span[], cut: boolean}} Trace
  */
 
 const mostSpans = 10000, mostTables = 20;
@@ -25,7 +25,7 @@ export async function findTrace(id, firstDb, signal) {
   const tried = [];
   for (const [db, table] of tables.map(row => row.map(String))) {
     /** @type {Trace} */
-    const trace = {id, db, table, spans: [], cut: false};
+    const trace = {id, db, table, began: '', spans: [], cut: false};
     const error = await readSpans(trace, signal).catch(err => err);
     if (!error && trace.spans.length) return trace;
     tried.push(`${db}.${table}: ${error?.message ?? 'no spans. They may not have arrived yet, or were not sampled, or have expired.'}`);
@@ -45,9 +45,10 @@ export const spansQuery = trace => `SELECT * ${rowsOf(trace)} ORDER BY \`timesta
  */
 async function readSpans(trace, signal) {
   for (let more = true; more;) {
-    const [{rows = [], cut}] = await ask([`SELECT DISTINCT unix_timestamp(\`timestamp\`), duration, span_id, parent_span_id, left(service_name, 200), left(span_name, 200), status_code
+    const [{rows = [], cut}] = await ask([`SELECT DISTINCT unix_timestamp(\`timestamp\`), duration, span_id, parent_span_id, left(service_name, 200), left(span_name, 200), status_code, \`timestamp\`
       ${rowsOf(trace)} AND \`timestamp\` IS NOT NULL ORDER BY 1, 2 DESC, 3, 4, 5, 6, 7 LIMIT ${mostSpans + 1 - trace.spans.length} OFFSET ${trace.spans.length}`], signal);
-    for (const [start, micros, id, parentId, service, name, status] of rows.map(row => row.map(cell => cell ?? ''))) {
+    for (const [start, micros, id, parentId, service, name, status, time] of rows.map(row => row.map(cell => cell ?? ''))) {
+      if (!trace.began) trace.began = time;
       trace.spans.push({id, parentId, service, name, start, failed: /error/i.test(status), ms: micros ? Number(micros) / 1e3 : null});
     }
     trace.cut = trace.spans.splice(mostSpans).length > 0 || !!cut;

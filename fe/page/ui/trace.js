@@ -2,7 +2,7 @@
 
 import {numberMarks} from './axes.js';
 import {h, notice, tag} from './dom.js';
-import {fieldList} from './fields.js';
+import {fieldList, valueNamed} from './fields.js';
 import {count, counted, elapsed} from './format.js';
 import {button, dialog, part, plain} from './parts.js';
 import {failure} from './result.js';
@@ -46,22 +46,26 @@ function waterfall(trace, signal) {
   const services = [...new Set(spans.map(s => s.service))], failed = spans.flatMap((s, i) => s.failed ? i : []);
   const rows = spans.map((s, i) => styled(h(`div.span.${s.failed ? 'bad' : tones[services.indexOf(s.service) % tones.length]}`,
     {role: 'treeitem', tabindex: i ? -1 : 0, 'aria-level': s.depth + 1, title: `${s.service} ${s.name}\nstarts at ${elapsed(s.at)}`, ...spans[i + 1]?.depth > s.depth && {'aria-expanded': true}},
-    h('div', h('i'), h('span', h('b', s.service), ' ', s.name), s.failed && tag('bad', 'error'), s.orphan && tag('warn', 'no parent')),
+    h('div', h('i'), h('b', s.service), h('span', s.name), s.failed && tag('bad', 'error'), s.orphan && tag('warn', 'no parent')),
     h('small.number', s.ms == null ? 'no end' : elapsed(s.ms))),
   {depth: s.depth, at: s.at / scale, share: (s.ms ?? 0) / scale}));
   const {element, next} = tree(rows, spans.map(s => s.depth), async i => {
-    const body = await spanFields(trace, spans[i], signal).then(fields => fieldList(fields, trace.db), err => failure({error: plain(err)}));
+    const body = await spanFields(trace, spans[i], signal).then(fields => details(fields, spans[i].failed, trace.db), err => failure({error: plain(err)}));
     if (!signal.aborted) dialog(spans[i].name || 'Span', `starts at ${elapsed(spans[i].at)}`, body);
   });
   return h('section.card.result',
     h('header', h('h2', (spans.find(s => !s.depth && !s.orphan) ?? spans[0]).name),
-      h('small', `${elapsed(total)} · ${counted(spans.length, 'span')} · ${counted(services.length, 'service')}`), failed.length > 0 && tag('bad', counted(failed.length, 'error')),
+      h('small', `${trace.began.slice(0, 19)} · ${elapsed(total)} · ${counted(spans.length, 'span')} · ${counted(services.length, 'service')}`), failed.length > 0 && tag('bad', counted(failed.length, 'error')),
       h('div.actions', failed.length > 0 && button('.small', 'Next error', () => next(failed)), h('button.small', {'data-do': 'browse', 'data-sql': spansQuery(trace)}, 'Open in SQL'))),
     trace.cut && notice('warn', `These are the first ${count(spans.length)} spans. The trace has more.`),
     h('div.ruler', h('small', `${trace.id} in ${trace.db}.${trace.table}`),
       h('div.marks', {'aria-hidden': true}, numberMarks(0, scale).map(({at}) => styled(h('span', elapsed(at)), {at: at / scale})))),
     element);
 }
+
+/** @type {(fields: import('./fields.js').Field[], failed: boolean, db: string) => HTMLElement} */
+const details = (fields, failed, db) => h('div', failed && notice('bad', valueNamed(fields, /^status_message$/)?.slice(0, 300)),
+  fieldList(fields.filter(f => f.path.length || f.value && f.column !== 'trace_id'), db));
 
 /**
  * tree lets the keyboard and the pointer walk, fold and open rows. Its next goes round some of them.
