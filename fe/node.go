@@ -72,6 +72,8 @@ type Config struct {
 	// CompareEvery is the pause between comparisons of the frontends' metadata, an hour by
 	// default.
 	CompareEvery time.Duration
+	// HistoryEvery is how often the leader looks for partitions to copy into the histories of views; 0 is a second.
+	HistoryEvery time.Duration
 	// LevelAfter is how long all nodes must know a feature level before the cluster uses
 	// it, ten minutes by default.
 	LevelAfter time.Duration

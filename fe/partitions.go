@@ -1,6 +1,7 @@
 package fe
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -20,5 +21,11 @@ func (n *Node) keepPartitions(ctx context.Context, _ uint64) {
 			last = time.Now()
 			rounds.Go(func() { n.Admin.KeepPartitions(ctx, time.Now()) })
 		}
+	}
+}
+
+func (n *Node) keepHistories(ctx context.Context, _ uint64) {
+	for retry.Sleep(ctx, cmp.Or(n.cfg.HistoryEvery, time.Second)) {
+		n.Admin.KeepHistories(ctx, time.Now(), n.Exec.LoadHistory)
 	}
 }

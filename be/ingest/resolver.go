@@ -77,6 +77,9 @@ func (r *Resolver) plan(db, table string) (*Plan, error) {
 	if err := meta.CheckNotRejected(table); err != nil { // the cluster token has passed no rule
 		return nil, err
 	}
+	if err := t.CheckNotHistory(); err != nil {
+		return nil, err
+	}
 	p := &Plan{Table: t}
 	if t.Props.BadRows.Keep {
 		p.Rejected, _ = r.Catalog.TableByID(t.RejectedID)

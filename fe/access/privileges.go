@@ -35,7 +35,13 @@ func (u *User) Check(rule string, on meta.Scope) error {
 	if IsSchema(on.DB) {
 		on.DB = meta.InformationSchema
 	}
-	return priv.For(rule).Check(u.Catalog.Snapshot(), priv.Who{User: u.Vars.User, Host: u.Vars.RemoteHost}, on)
+	err := priv.For(rule).Check(u.Catalog.Snapshot(), priv.Who{User: u.Vars.User, Host: u.Vars.RemoteHost}, on)
+	if err == nil && strings.HasSuffix(on.Table, meta.HistorySuffix) && !priv.For(rule).AllowsHistory() {
+		if t, _ := u.Catalog.Table(on.DB, on.Table); t != nil {
+			return t.CheckNotHistory()
+		}
+	}
+	return err
 }
 
 // Rights are the user's current privileges.

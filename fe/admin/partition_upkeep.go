@@ -55,12 +55,12 @@ func (s *Server) KeepPartitions(ctx context.Context, now time.Time) {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for _, t := range tables {
-		if d := &t.Props.Dynamic; !d.Enable && d.RetentionCount == 0 && d.RetentionBytes == 0 && d.TTL == "" || ctx.Err() != nil {
+		if d := &t.Props.Dynamic; !d.Enable && d.RetentionCount == 0 && d.RetentionBytes == 0 && d.TTL == "" && len(t.Views) == 0 || ctx.Err() != nil {
 			continue
 		}
 		u := cluster.Upkeep{At: now, Add: s.addDue(ctx, t.ID, now)}
 		wg.Go(func() {
-			u.Drop = s.retain(ctx, t.ID, now, s.retainByTTL, s.retainByAge, s.retainByCount, s.retainBySize)
+			u.Drop = s.retain(ctx, t.ID, now, s.retainHistories, s.retainByTTL, s.retainByAge, s.retainByCount, s.retainBySize)
 			if err := errors.Join(u.Add, u.Drop); err != nil && ctx.Err() == nil {
 				s.Logger.Warn("cannot keep the partitions of a table up to date", "table", t.Name, "table_id", t.ID, "err", err)
 			}

@@ -58,6 +58,8 @@ type Server struct {
 	measuring sync.Map
 	census    placement.Census
 	jumps     clockJumps
+	// keepingHistories is held during KeepHistories.
+	keepingHistories sync.Mutex
 }
 
 // request is one statement of a user.

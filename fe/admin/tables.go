@@ -169,6 +169,9 @@ func (s *request) truncate(ctx context.Context, st *ddl.TruncateTable) error {
 	if err != nil {
 		return err
 	}
+	if err := s.AwaitHistory(ctx, t); err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(ctx, ChangeTimeout)
 	defer cancel()
 	_, err = s.inNewEpoch(ctx, t, func(epoch uint64) meta.Command {

@@ -15,11 +15,16 @@ import (
 )
 
 func (s *Server) retainByTTL(ctx context.Context, t *meta.Table, now time.Time) error {
-	ttl := prop.TTLDuration(t.Props.Dynamic.TTL)
+	return s.expire(ctx, t, t, t.Props.Dynamic.TTL, now)
+}
+
+// expire drops the partitions of t that are too old by the bounds that they have in dated.
+func (s *Server) expire(ctx context.Context, t, dated *meta.Table, text string, now time.Time) error {
+	ttl := prop.TTLDuration(text)
 	if ttl == 0 {
 		return nil
 	}
-	parts, err := s.past(t, now.Add(-ttl))
+	parts, err := s.past(dated, now.Add(-ttl))
 	if err != nil {
 		return err
 	}

@@ -132,13 +132,13 @@ func planFor(st *meta.State, r *fepb.EnsureTableRequest, l Limits) (p plan) {
 	return p
 }
 
-// countTables leaves out the tables of bad rows.
+// countTables leaves out the hidden ones.
 func countTables(st *meta.State, name string) int {
 	db := st.DatabaseByName(name)
 	if db == nil {
 		return 0
 	}
-	return len(slices.DeleteFunc(st.Tables(db.ID), (*meta.Table).IsRejected))
+	return len(slices.DeleteFunc(st.Tables(db.ID), (*meta.Table).Hidden))
 }
 
 func planColumns(t *meta.Table, r *fepb.EnsureTableRequest, l Limits) plan {

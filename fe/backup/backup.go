@@ -17,7 +17,7 @@ import (
 )
 
 // choose returns copies of the tables and views that a job takes, under their aliases. Bad
-// rows go with their table.
+// rows and histories go with their table.
 func choose(job *meta.BackupJob, all []*meta.Table) (chosen []*meta.Table, err error) {
 	named := map[string]meta.BackupTable{}
 	for _, n := range job.Tables {
@@ -27,21 +27,21 @@ func choose(job *meta.BackupJob, all []*meta.Table) (chosen []*meta.Table, err e
 		if err := meta.CheckNotRejected(n.Name); err != nil {
 			return nil, final{err}
 		}
-		if !slices.ContainsFunc(all, func(t *meta.Table) bool { return t.Name == n.Name }) {
+		if !slices.ContainsFunc(all, func(t *meta.Table) bool { return t.Name == n.Name && !t.IsHistory }) {
 			return nil, final{doriserr.New(doriserr.UnknownTable, "Unknown table '%s'", n.Name)}
 		}
 		named[n.Name] = n
 	}
 	for _, original := range all {
 		n, ok := named[original.Name]
-		if len(named) > 0 && ok == job.Exclude || original.IsRejected() {
+		if len(named) > 0 && ok == job.Exclude || original.Hidden() {
 			continue
 		}
 		t := *original
 		if t.Partitions, err = t.Named(n.Partitions); err != nil {
 			return nil, final{err}
 		}
-		t.Name, t.Temporary, t.Overwrites = cmp.Or(n.Alias, t.Name), nil, nil
+		t.Name, t.Temporary, t.Overwrites, t.Dropped = cmp.Or(n.Alias, t.Name), nil, nil, pending(&t)
 		chosen = append(chosen, &t)
 		if t.RejectedID != 0 {
 			at := slices.IndexFunc(all, func(r *meta.Table) bool { return r.ID == t.RejectedID })
@@ -49,9 +49,14 @@ func choose(job *meta.BackupJob, all []*meta.Table) (chosen []*meta.Table, err e
 				return nil, refuse("the bad rows of table %s are missing", original.Name)
 			}
 			rejected := *all[at]
-			rejected.Name = t.Name + meta.RejectedSuffix
+			rejected.Name, rejected.Dropped = t.Name+meta.RejectedSuffix, nil
 			chosen = append(chosen, &rejected)
 		}
+		more, err := histories(&t, all)
+		if err != nil {
+			return nil, err
+		}
+		chosen = append(chosen, more...)
 	}
 	if len(chosen) == 0 {
 		return nil, refuse("there is no table to back up or restore")
@@ -104,7 +109,9 @@ func (j *Jobs) PrepareBackup(ctx context.Context, job *meta.BackupJob) (tables [
 func partitionIDs(tables []*meta.Table) (ids []int64) {
 	for _, t := range tables {
 		for _, p := range t.Partitions {
-			ids = append(ids, p.ID)
+			if !t.IsHistory { // a merge replaces partitions and loses no row
+				ids = append(ids, p.ID)
+			}
 		}
 	}
 	return ids
@@ -176,6 +183,7 @@ func (r *run) moment(st *meta.State) (*bepb.Manifest, map[*meta.Backend][]*bepb.
 		if err := saveRoutineLoads(st, t, m); err != nil {
 			return nil, nil, err
 		}
+		t.Partitions = t.KeptPartitions()
 		for _, p := range t.Partitions {
 			v, _ := st.PartitionVersion(p.ID)
 			m.Versions[p.ID], m.Forgotten[p.ID] = v.Visible, st.ForgottenDeletes(p.ID)

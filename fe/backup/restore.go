@@ -83,7 +83,7 @@ func renew(t *meta.Table, job *meta.BackupJob) {
 	if t.View != nil {
 		return
 	}
-	t.SchemaChanges, t.IndexBuilds, t.Dropped, t.Rewrite = nil, nil, nil, nil
+	t.SchemaChanges, t.IndexBuilds, t.Rewrite = nil, nil, nil
 	t.Props.ReplicationNum = cmp.Or(job.ReplicationNum, t.Props.ReplicationNum)
 	if !t.Partitioned() {
 		t.Partitions[0].Name = t.Name
@@ -91,6 +91,9 @@ func renew(t *meta.Table, job *meta.BackupJob) {
 	if !job.KeepDynamic { // retention might drop what was just restored
 		d := &t.Props.Dynamic
 		d.Enable, d.RetentionCount, d.RetentionBytes, d.TTL = false, 0, 0, ""
+		for _, h := range t.Histories {
+			h.TTL = ""
+		}
 	}
 }
 
@@ -110,7 +113,7 @@ func (p *restoration) place(st *meta.State, db string) error {
 		if n > len(nodes) {
 			return doriserr.New(doriserr.NoBackend, "table %s needs %d backends, and %d are available: start more, or restore with a lower replication_num", t.Name, n, len(nodes))
 		}
-		for _, part := range t.Partitions {
+		for _, part := range t.KeptPartitions() {
 			p.ids += int64(1 + len(part.Tablets)*(1+n))
 			places := placement.Choose(nodes, guides[group], len(part.Tablets), n)
 			if guides[group] == nil && group.Name != "" {
@@ -138,9 +141,12 @@ func (p *restoration) number(jobID, first int64) (map[int64][]*bepb.RestoreTable
 	for _, t := range p.manifest.Tablets {
 		saved[t.Id] = t
 	}
-	next := first
+	next, ids := first, map[int64]int64{}
 	renumber := func(id *int64) (old int64) {
 		old, *id, next = *id, next, next+1
+		if old != 0 { // replicas have none
+			ids[old] = *id
+		}
 		return old
 	}
 	for i, t := range p.tables {
@@ -150,7 +156,7 @@ func (p *restoration) number(jobID, first int64) (map[int64][]*bepb.RestoreTable
 		if t.IsRejected() {
 			p.tables[i-1].RejectedID = t.ID // choose puts it behind its owner
 		}
-		for _, part := range t.Partitions {
+		for _, part := range t.KeptPartitions() {
 			old := renumber(&part.ID)
 			c.Versions[part.ID], c.Forgotten[part.ID] = p.manifest.Versions[old], p.manifest.Forgotten[old]
 			for _, tablet := range part.Tablets {
@@ -167,6 +173,9 @@ func (p *restoration) number(jobID, first int64) (map[int64][]*bepb.RestoreTable
 				}
 			}
 		}
+	}
+	for _, t := range p.tables {
+		relinkHistories(t, ids)
 	}
 	return work, c
 }

@@ -39,6 +39,24 @@ type Facts struct {
 	Checks Checks
 	// Upkeep is the last round of dynamic partitioning, by table.
 	Upkeep atomic.Pointer[map[int64]Upkeep]
+	// HistoryFailures are by the history table and the partition that is to be read.
+	HistoryFailures atomic.Pointer[map[meta.HistoryCopy]HistoryFailure]
+}
+
+// HistoryFailure is why rows have not reached the history of a materialized view.
+type HistoryFailure struct {
+	Err error
+	// Pause ends at RetryAt.
+	Pause   time.Duration
+	RetryAt time.Time
+}
+
+// HistoryFailure is one of the HistoryFailures, or zero.
+func (f *Facts) HistoryFailure(key meta.HistoryCopy) HistoryFailure {
+	if all := f.HistoryFailures.Load(); all != nil {
+		return (*all)[key]
+	}
+	return HistoryFailure{}
 }
 
 // Members are the frontends, as member.Members knows them.

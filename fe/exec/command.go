@@ -85,6 +85,8 @@ func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *outpu
 	case *ddl.PutView:
 		s.warnOfViewHints()
 		err = s.putView(ctx, st)
+	case *ddl.SetViewTTL:
+		err = s.setViewTTL(ctx, st)
 	case *ddl.RefreshView:
 		err = s.refreshView(st)
 	default:

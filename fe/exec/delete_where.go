@@ -64,6 +64,9 @@ func (s *Session) deleteWhere(ctx context.Context, u *boundUpdate, w *output) er
 	if len(item.Delete) > maxPredicateBytes {
 		return doriserr.New(doriserr.ExceededLimit, "the values of the condition take more than %d KiB: split the DELETE", maxPredicateBytes>>10)
 	}
+	if err := s.srv.Admin.AwaitHistory(ctx, t); err != nil {
+		return err
+	}
 	reply, err := s.send(ctx, t, item)
 	if err != nil {
 		return err

@@ -47,8 +47,12 @@ func (s *Session) buildMaterialized(ctx context.Context, db string, st *ddl.PutV
 		return nil, err
 	}
 	v, err := st.Build(def, columns)
-	if err == nil {
-		v.Base = t
+	if err != nil {
+		return nil, err
+	}
+	v.Base = t
+	if st.TTL != nil {
+		err = s.addHistory(ctx, db, v, *st.TTL)
 	}
 	return v, err
 }

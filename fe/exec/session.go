@@ -58,13 +58,17 @@ type Session struct {
 
 // Connect implements mysql.Handler.
 func (s *Server) Connect(_ context.Context, info *mysql.ConnInfo) (mysql.Session, error) {
+	return s.newSession(info), nil
+}
+
+func (s *Server) newSession(info *mysql.ConnInfo) *Session {
 	var seed [32]byte
 	_, _ = crand.Read(seed[:])                                // never fails
 	host, _, _ := net.SplitHostPort(info.RemoteAddr.String()) // a pipe has none
 	user := s.Catalog.NewUser("", host)
 	user.Vars.ConnID = info.ID
 	user.Vars.SetLoginCollation(info.Charset)
-	return &Session{srv: s, info: info, user: user, vars: user.Vars, written: s.Dispatch.NewOwnWrites(user), rand: rand.NewChaCha8(seed)}, nil
+	return &Session{srv: s, info: info, user: user, vars: user.Vars, written: s.Dispatch.NewOwnWrites(user), rand: rand.NewChaCha8(seed)}
 }
 
 // newID is a new request or query id.

@@ -90,7 +90,7 @@ func (c *Catalog) listTables(q *call) (reply, error) {
 	c.cfg.Catalog.View(func(st *meta.State) { tables = st.Tables(db.ID) })
 	var names []string
 	for _, t := range tables {
-		if t.View == nil && q.rights.Allow(priv.Select, meta.Scope{DB: db.Name, Table: t.Name}) {
+		if t.View == nil && !t.IsHistory && q.rights.Allow(priv.Select, meta.Scope{DB: db.Name, Table: t.Name}) {
 			names = append(names, t.Name)
 		}
 	}

@@ -190,7 +190,7 @@ func (s *request) findToken(ctx context.Context, db *meta.Database, key uint64) 
 	search := func() (stored, open []*loadStatus) {
 		s.Catalog.View(func(state *meta.State) {
 			for _, table := range state.Tables(db.ID) {
-				if table.IsRejected() || !mine.Allow(priv.Load, meta.Scope{DB: db.Name, Table: table.Name}) {
+				if table.Hidden() || !mine.Allow(priv.Load, meta.Scope{DB: db.Name, Table: table.Name}) {
 					continue
 				}
 				held := state.TokenHeldBy(table.ID, key)

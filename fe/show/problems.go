@@ -29,6 +29,7 @@ const (
 	problemDamaged        = "damaged_tablet"
 	problemUnreconciled   = "unsettled"
 	problemErased         = "erased"
+	problemHistory        = "history"
 	problemOrphans        = "orphans"
 	problemDiskFull       = "disk_full"
 	problemRoutineLoad    = "routine_load"
@@ -36,7 +37,7 @@ const (
 
 // ProblemKinds are all values of Problem.Kind.
 var ProblemKinds = []string{
-	problemInvisible, problemLag, problemPublish, problemFlush, problemCompaction, problemReplay, problemWALQuarantined, problemDamaged, problemUnreconciled, problemErased, problemOrphans,
+	problemInvisible, problemLag, problemPublish, problemFlush, problemCompaction, problemReplay, problemWALQuarantined, problemDamaged, problemUnreconciled, problemErased, problemOrphans, problemHistory,
 	problemDiskFull, problemRoutineLoad,
 }
 
@@ -61,6 +62,7 @@ func (s *Server) problems(user *access.User) (list []Problem) {
 	beats := s.Cluster.Beats()
 	s.Catalog.View(func(st *meta.State) {
 		list = slices.Concat(damagedTablets(st), invisibleCommits(st, time.Now()), unreconciledTables(st), forgottenRows(st, beats))
+		list = append(list, s.lateHistories(st, time.Now())...)
 		for _, b := range st.Backends() {
 			list = append(list, backendFailures(st, b, beats[b.ID].Findings.GetFailures())...)
 		}
@@ -115,6 +117,31 @@ func invisibleCommits(st *meta.State, now time.Time) (list []Problem) {
 			What: fmt.Sprintf("rows of %s were committed %s ago and are not visible, nor are later ones of their partitions: transaction %d", table, age.Truncate(time.Second), t.ID),
 			Cure: cure,
 		})
+	}
+	return list
+}
+
+// historyAfter is how long an expired partition may wait for its copy before that is a problem.
+const historyAfter = 5 * time.Minute
+
+// lateHistories has a problem for each materialized view whose history cannot take an expired partition.
+func (s *Server) lateHistories(st *meta.State, now time.Time) (list []Problem) {
+	for _, t := range st.Tables(0) {
+		for v, h := range t.Histories {
+			for _, d := range t.PendingFor(h.TableID) {
+				f := s.Cluster.HistoryFailure(meta.HistoryCopy{TableID: h.TableID, PartitionID: d.ID})
+				if f.Err == nil || now.Sub(time.UnixMilli(d.DroppedMs)) < historyAfter {
+					continue
+				}
+				on, table := namedTable(st, t.ID)
+				list = append(list, Problem{
+					Kind: problemHistory, On: on,
+					What: fmt.Sprintf("partition %s of %s has expired, and stays in the recycle bin until it is copied into the history of view %s: %s", d.Name, table, v.Name, f.Err),
+					Cure: "remove the reason, mostly a backend that is down. To correct the rows, RECOVER the partition; to give them up, then drop it with FORCE",
+				})
+				break
+			}
+		}
 	}
 	return list
 }

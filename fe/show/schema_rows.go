@@ -50,7 +50,7 @@ func (s *request) visible() *schemaCatalog {
 	s.Catalog.View(func(st *meta.State) {
 		tables := map[int64][]*meta.Table{}
 		for _, t := range st.Relations(0) {
-			if !t.IsRejected() { // see tablesOf
+			if !t.Hidden() { // see tablesOf
 				tables[t.DBID] = append(tables[t.DBID], t)
 			}
 		}

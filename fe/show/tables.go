@@ -54,10 +54,10 @@ func (s *request) lacksMySQL() bool {
 }
 
 // tablesOf are the tables and views that the user sees in the database that a SHOW names or the
-// session has. Tables of bad rows are left out, or dumps would try to create them.
+// session has. Hidden tables are left out, or dumps would try to create them.
 func (s *request) tablesOf(name string) (string, []*meta.Table, error) {
 	name, tables, err := s.allTablesOf(name)
-	return name, slices.DeleteFunc(tables, (*meta.Table).IsRejected), err
+	return name, slices.DeleteFunc(tables, (*meta.Table).Hidden), err
 }
 
 func (s *request) allTablesOf(name string) (string, []*meta.Table, error) {

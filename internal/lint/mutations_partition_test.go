@@ -15,5 +15,8 @@ var partitionMutations = []mutation{
 	{"safe-retention: an empty partition does not count", "fe/admin/retention.go", `if c.hasRows {`, `if true {`, "test/testcluster", "TestEmptyPartitionsCostNoRows"},
 	{"safe-retention: what has changed is measured again", "fe/admin/measure.go", `v.Visible > c.version`, `v.Visible < c.version`, "test/testcluster", "TestAWriteDuringTheMeasurementSavesRows"},
 	{"safe-retention: a precommitted load keeps its partition", "meta/command_partition.go", `p != nil && held[p.ID]`, `p != nil && held[0]`, "meta", "TestPrecommittedLoadKeepsItsPartition"},
+	{"history-of-views: the copy waits for older loads", "meta/history.go", `x.TableEpoch < d.Until`, `false`, "meta", "TestHistory"},
+	{"history-of-views: a copy is of the last version", "meta/command_history.go", `v.Committed != c.Versions[id]`, `false`, "meta", "TestHistory"},
+	{"history-of-views: a recovered partition counts once", "meta/command_partition.go", `s.eraseCopies(d)`, ``, "meta", "TestHistory"},
 	{"safe-retention: what was recovered stays", "sql/partition/calendar.go", ` && !p.Kept`, ``, "sql/partition", "TestDue"},
 }

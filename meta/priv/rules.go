@@ -314,6 +314,11 @@ func (r *Rule) Check(a Accounts, who Who, on meta.Scope) error {
 	return nil
 }
 
+// AllowsHistory reports whether the rule's requests may name the history table of a materialized view.
+func (r *Rule) AllowsHistory() bool {
+	return r.on != table || slices.Contains(r.any, Select) || slices.Contains([]string{"DELETE", "TRUNCATE TABLE", "RECOVER TABLE"}, r.Name)
+}
+
 func (r *Rule) privileges() string {
 	names := make([]string, len(r.any))
 	for i, p := range r.any {

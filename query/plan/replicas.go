@@ -84,7 +84,7 @@ func (r *reader) table(i int) error {
 	// The definition may have changed since the statement was translated.
 	t := r.st.Table(ref.Table.ID)
 	// Several names were looked up one after the other, perhaps on both sides of a swap.
-	if t == nil || t.Name != ref.Table.Name && len(r.Statement.Tables) > 1 {
+	if t == nil || t.Name != ref.Table.Name && len(r.Statement.Tables) > 1 && !t.IsHistory {
 		return doriserr.New(doriserr.SchemaChanged, "Table [%s] was dropped or replaced while the query was planned", ref.Table.Name)
 	}
 	if t.SchemaVersion != ref.Table.SchemaVersion {
@@ -106,7 +106,7 @@ func (r *reader) table(i int) error {
 			return doriserr.New(doriserr.Analysis, "tablet %d does not exist in table %s: see SHOW TABLETS", id, t.Name)
 		}
 	}
-	parts, err := t.Named(ref.Partitions)
+	parts, err := r.partitions(i, t)
 	if err != nil {
 		return err
 	}

@@ -30,7 +30,7 @@ func (r *reader) rows(i int) float64 {
 		return 0
 	}
 	ref := &r.Statement.Tables[i]
-	return float64(r.Rows(ref.Table.ID)) * ref.Keeps * float64(len(r.tables[i])) / float64(TabletCount(ref.Table))
+	return float64(r.Rows(ref.Table.ID)) * ref.Keeps * float64(len(r.tables[i])) / float64(max(TabletCount(ref.Table), 1))
 }
 
 // size is about how many bytes those rows take on the wire.

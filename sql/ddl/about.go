@@ -9,6 +9,8 @@ func About(s Statement) (kind string, on TableName) {
 	switch s := s.(type) {
 	case *CreateDatabase:
 		return "CREATE DATABASE", TableName{DB: s.Name}
+	case *SetViewTTL:
+		return "ALTER VIEW", s.Name
 	case *AlterDatabase:
 		return "ALTER DATABASE", TableName{DB: s.Name}
 	case *DropDatabase:

@@ -6,6 +6,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/meta/prop"
 	"dorisgo/sql/syntax"
 	"dorisgo/sql/token"
 )
@@ -54,6 +55,8 @@ func (p *parser) asyncClause() string {
 
 func (p *parser) materializedProperty(s *PutView, property Property) {
 	switch strings.ToLower(property.Key) {
+	case prop.TTL:
+		s.TTL = new(p.ttl(property))
 	case "time_zone":
 		s.Zone = property.Value
 	case "replication_num", "replication_allocation", "storage_medium", "grace_period", "refresh_partition_num", "workload_group":
@@ -109,5 +112,8 @@ func CheckMaterialized(v *meta.Table, name, on string) error {
 // materializedText is the part of CreateViewText that follows the comment.
 func materializedText(v *meta.Table) string {
 	b := appendQuoted([]byte(` PROPERTIES ("time_zone" = `), v.View.Materialized.Zone, '"')
+	if h := v.History(); h != nil {
+		b = appendQuoted(append(b, `, "ttl" = `...), cmp.Or(h.TTL, prop.Forever), '"')
+	}
 	return string(b) + ") AS " + syntax.WithTable(v.View.Query, string(token.AppendName(nil, v.Base.Name)))
 }

@@ -235,6 +235,8 @@ func (p *parser) alter() Statement {
 		return p.alterSystem()
 	case p.acceptOne("DATABASE", "SCHEMA") != "":
 		return p.alterDatabase()
+	case p.accept("MATERIALIZED", "VIEW"):
+		return p.setViewTTL()
 	case p.accept("USER"):
 		return p.alterUser()
 	case p.accept("ROUTINE", "LOAD"):

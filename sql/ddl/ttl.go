@@ -14,7 +14,7 @@ func (p *parser) databaseOptions(s *CreateDatabase) {
 	}
 	for _, kv := range p.optionalProperties() {
 		if prop.IsTTL(kv) {
-			s.TTL = p.onlyTTL("a database", []Property{kv})
+			s.TTL = p.ttl(kv)
 		} else {
 			s.Lost = append(s.Lost, "database property "+token.Shown([]byte(kv.Key))+" is ignored: set properties on each table")
 		}
@@ -22,22 +22,35 @@ func (p *parser) databaseOptions(s *CreateDatabase) {
 }
 
 func (p *parser) alterDatabase() Statement {
-	s := &AlterDatabase{Name: p.database()}
-	set := p.accept("SET")
-	p.accept("PROPERTIES")
-	if !set || !p.isSign('(') {
-		p.fail(doriserr.New(doriserr.Unsupported, `ALTER DATABASE is not supported, except with SET PROPERTIES ("ttl" = "30d")`))
-	}
-	s.TTL = p.onlyTTL("a database", p.properties())
-	return s
+	return &AlterDatabase{Name: p.database(), TTL: p.setTTL("DATABASE")}
 }
 
-// onlyTTL reads the properties of an object that has no others.
-func (p *parser) onlyTTL(object string, props []Property) string {
-	if len(props) != 1 || !prop.IsTTL(props[0]) {
-		p.fail(doriserr.New(doriserr.BadProperty, `%s has one property, as in ("ttl" = "30d"): set the others on tables`, object))
+// SetViewTTL is ALTER MATERIALIZED VIEW … SET. TTL is that of meta.History.
+type SetViewTTL struct {
+	Name TableName
+	TTL  string
+}
+
+func (p *parser) setViewTTL() Statement {
+	return &SetViewTTL{Name: p.table(), TTL: p.setTTL("MATERIALIZED VIEW")}
+}
+
+// setTTL reads the rest of an ALTER that can change nothing else.
+func (p *parser) setTTL(object string) string {
+	var props []Property
+	set := p.accept("SET")
+	p.accept("PROPERTIES")
+	if set && p.isSign('(') {
+		props = p.properties()
 	}
-	ttl, err := prop.ParseTTL(props[0].Value)
+	if len(props) != 1 || !prop.IsTTL(props[0]) {
+		p.fail(doriserr.New(doriserr.Unsupported, `ALTER %s is not supported, except with SET PROPERTIES ("ttl" = "30d")`, object))
+	}
+	return p.ttl(props[0])
+}
+
+func (p *parser) ttl(property Property) string {
+	ttl, err := prop.ParseTTL(property.Value)
 	if err != nil {
 		p.fail(err)
 	}

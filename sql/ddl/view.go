@@ -25,6 +25,8 @@ type PutView struct {
 	Lost []string
 	// On is the table of a materialized view, and empty for any other. Zone is its property time_zone.
 	On, Zone string
+	// TTL is that of its meta.History, nil if it is to have none.
+	TTL *string
 }
 
 // DropView is DROP [MATERIALIZED] VIEW.

@@ -28,8 +28,10 @@ type Rollup struct {
 	partials []*expr.Node
 }
 
-// RollupKey names the Rollup of a view. Another release may give it other partials.
-func RollupKey(v *meta.Table) string { return strconv.FormatInt(v.ID, 10) + " " + version.Version }
+// RollupKey names the Rollup of a view. A history or another release may give it other partials.
+func RollupKey(v *meta.Table) string {
+	return strconv.FormatInt(v.ID, 10) + " " + strconv.FormatBool(v.History() != nil) + " " + version.Version
+}
 
 // PartialName is the name of a partial aggregate's column.
 func PartialName(i int) string { return partialPrefix + strconv.Itoa(i) + "__" }

@@ -32,6 +32,9 @@ func (b *binder) viewQuery(db string, v *meta.Table) *logical.Query {
 	if v.Base == nil {
 		return b.queryIn(b.env.ofView(db), v.View.Query)
 	}
+	if v.History() != nil {
+		return b.withHistory(db, v)
+	}
 	return b.queryIn(b.env.ofMaterialized(db, v), v.View.Query)
 }
 
@@ -146,7 +149,11 @@ func (b *binder) rollupOf(v *meta.Table, src *logical.Source) (_ *logical.Rollup
 	env := b.env.ofMaterialized(src.DB, v)
 	own := newBinder(env, nil)
 	own.tree.Zone, own.rules.MemberColumn, own.given = b.tree.Zone, b.tree.Member, src
-	return b.tree.NewRollup(own.queryIn(env, v.View.Query))
+	r := must(b.tree.NewRollup(own.queryIn(env, v.View.Query)))
+	if h := v.History(); h != nil {
+		check(r.AddPartials(own.queryIn(env, h.Partial)))
+	}
+	return r, nil
 }
 
 // givenTable adds binder.given, so that equal expressions of its columns are equal nodes in both queries.

@@ -16,18 +16,11 @@ import (
 )
 
 // TestRandomScans compares the shortcuts of scans with plain scans, on a table of each model while it
-// is loaded, changed and merged. RANDTEST_SEED and RANDTEST_FOR are those of test/randtest.
+// is loaded, changed and merged.
 func TestRandomScans(t *testing.T) {
 	t.Parallel()
-	first, long := "1", os.Getenv("RANDTEST_FOR") != ""
-	if long {
-		first = fmt.Sprint(time.Now().UnixMilli())
-	}
-	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("RANDTEST_SEED"), first), 10, 64)
-	must(t, err)
-	length, err := time.ParseDuration(cmp.Or(os.Getenv("RANDTEST_FOR"), "0"))
-	must(t, err)
-	seen, end := scantest.Coverage{}, time.Now().Add(length)
+	seed, end, long := randomRun(t)
+	seen := scantest.Coverage{}
 	// What a shortcut saves depends on the timing of merges, so the run goes on until each has saved something.
 	for n := 0; n < len(scanModels) || time.Now().Before(end) || len(seen.Missing()) > 0 && n < 10*len(scanModels); n++ {
 		if !t.Run(fmt.Sprint(seed), func(t *testing.T) { newScanWorld(t, seed, long, seen).run() }) {
@@ -39,6 +32,19 @@ func TestRandomScans(t *testing.T) {
 	if missing := seen.Missing(); len(missing) > 0 {
 		t.Errorf("no query took these shortcuts: %q", missing)
 	}
+}
+
+// randomRun reads RANDTEST_SEED and RANDTEST_FOR, which are those of test/randtest.
+func randomRun(t *testing.T) (seed uint64, end time.Time, long bool) {
+	first, long := "1", os.Getenv("RANDTEST_FOR") != ""
+	if long {
+		first = fmt.Sprint(time.Now().UnixMilli())
+	}
+	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("RANDTEST_SEED"), first), 10, 64)
+	must(t, err)
+	length, err := time.ParseDuration(cmp.Or(os.Getenv("RANDTEST_FOR"), "0"))
+	must(t, err)
+	return seed, time.Now().Add(length), long
 }
 
 // seriesModel is the table that the first write of Influx lines makes.

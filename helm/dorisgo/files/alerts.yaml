@@ -85,6 +85,10 @@
   for: 15m
   labels: {severity: warning}
   annotations: {summary: A backend cannot flush or compact a table, runbook: "docs/alerts.md#dorisgocompactionfails"}
+- alert: DorisgoViewHistoryFails
+  expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind="history"}[2m])) > 0
+  labels: {severity: warning}
+  annotations: {summary: An expired partition cannot be copied into the history of a materialized view, runbook: "docs/alerts.md#dorisgoviewhistoryfails"}
 - alert: DorisgoRoutineLoadBehind
   expr: min_over_time(dorisgo_fe_routine_load_lag{CLUSTER}[10m]) > 10000 and deriv(dorisgo_fe_routine_load_lag{CLUSTER}[10m]) > 0
   for: 10m
