@@ -16,7 +16,9 @@ func schemaColumn(c *meta.Column) fehttp.SchemaColumn {
 	out := fehttp.SchemaColumn{Name: c.Name, Type: strings.ToUpper(name), Comment: c.Comment, AggregationType: c.Aggregation.String(), IsKey: c.Key, Nullable: c.Nullable}
 	switch c.Type.Kind {
 	case value.Date, value.DateTime, value.Time:
-		out.Type += "V2"
+		if !c.Type.ShowsOffset() {
+			out.Type += "V2"
+		}
 	case value.String:
 		out.Type = "STRING"
 	case value.Decimal:

@@ -117,7 +117,7 @@ func (m *Mapping) constant(col int, v eval.Value) error {
 		v.Type.Scale = value.MaxDateTimeScale // a string gets all digits, as from a default
 	}
 	b := block.New([]value.Type{c.Type})
-	if err := b.Col(0).AppendText(v.AppendText(nil), &m.opts); err != nil {
+	if err := b.Col(0).AppendText(v.For(c.Type).AppendText(nil), &m.opts); err != nil {
 		return err
 	}
 	b.EndRow()

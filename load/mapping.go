@@ -276,7 +276,7 @@ func (m *Mapping) evaluate(now time.Time) error {
 			dst.AppendNull()
 			continue
 		}
-		if err := dst.AppendText([]byte(c.Default.At(now)), &m.opts); err != nil {
+		if err := dst.AppendText([]byte(c.DefaultAt(now)), &m.opts); err != nil {
 			return doriserr.Wrap(doriserr.Analysis, err, "cannot evaluate the default of column %s", c.Name)
 		}
 	}

@@ -19,7 +19,8 @@ import (
 )
 
 // What the actions create and update of _bulk store depends on the row that has their key. So
-// their load reads those rows, and is decoded and committed, under a table lease.
+// their load reads those rows, and is decoded and committed, under a table lease. So is one
+// with points of a repeated hour, whose keys may be those of the other hour.
 
 // maxChangeBytes bounds both the rows that such a load reads and those that it writes.
 const maxChangeBytes = 64 << 20
@@ -70,12 +71,20 @@ func (p *tablePart) readsTable() bool {
 	return p.key.HasID && p.stored.Keys == meta.UniqueKeys && p.mayLease() && (p.table.Has(record.Create) || p.table.Has(record.Update))
 }
 
+// checksRepeats reports whether it must be one for its points of a repeated hour, and is small enough.
+func (d *partDecoder) checksRepeats(limit int) bool {
+	return d.collisions != nil && d.stored.Keys == meta.UniqueKeys && d.mayLease() && int(d.table.Bytes)+widest*len(d.fields)*len(d.rows) < limit &&
+		slices.ContainsFunc(d.rows, func(i int32) bool { return d.collisions.InRepeatedHour(&d.batch.Rows[i]) })
+}
+
+func (l *Load) changeLimit() int { return int(min(maxChangeBytes, l.p.budget.total/4)) }
+
 func (p *tablePart) mayLease() bool { return p.bs.w.Sink.FeatureLevel() >= leaseLevel }
 
 // writeChange is Load.write for a part that readsTable.
 func (l *Load) writeChange(ctx context.Context, d *partDecoder) error {
 	d.change = &documentChange{
-		l: l, d: d, keyOf: map[*record.Row]string{}, own: make(rowsByKey, len(d.rows)), stored: rowsByKey{}, limit: int(min(maxChangeBytes, l.p.budget.total/4)),
+		l: l, d: d, keyOf: map[*record.Row]string{}, own: make(rowsByKey, len(d.rows)), stored: rowsByKey{}, limit: l.changeLimit(),
 	}
 	if err := d.change.findKeys(); err != nil {
 		return err
@@ -99,7 +108,7 @@ func (c *documentChange) findKeys() error {
 		row, into := &d.batch.Rows[i], c.creates
 		if row.Action == record.Update {
 			into = c.updates
-		} else if row.Action != record.Create {
+		} else if row.Action != record.Create && d.collisions == nil {
 			continue
 		}
 		if row.Reason != "" || d.fill(row) != "" {
@@ -260,7 +269,7 @@ func (c *documentChange) update(row *record.Row) (reason string) {
 func (c *documentChange) add(row *record.Row, b *block.Block, n int) (reason string) {
 	var room [128]byte
 	key := string(b.AppendKey(room[:0], c.d.key.Columns, n))
-	if row.Action == record.Create && c.latest(key).live {
+	if row.Action == record.Create && c.d.key.HasID && c.latest(key).live {
 		row.Outcome = record.Exists
 		return "version conflict, document already exists: use the action index to replace it"
 	}

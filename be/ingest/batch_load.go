@@ -64,7 +64,7 @@ func (bs *Batches) load(ctx context.Context, h *bepb.DirectHead, p *tablePart) {
 
 // writePart is Load.write for a direct write.
 func (l *Load) writePart(ctx context.Context, d *partDecoder) (err error) {
-	if d.readsTable() {
+	if d.readsTable() || d.checksRepeats(l.changeLimit()) {
 		err = l.writeChange(ctx, d)
 	} else {
 		err = l.write(ctx, &l.source)

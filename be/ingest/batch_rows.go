@@ -43,11 +43,13 @@ func (l *Load) partDecoder(m *load.Mapping) *partDecoder {
 	l.body.bytes = p.table.Bytes
 	p.begun = true
 	p.bindTo(t)
-	p.collisions = p.key.Collisions(&p.bs.recent)
+	p.collisions = p.key.Collisions(&p.bs.recent, l.plan.Location)
 	d := &partDecoder{tablePart: p, bad: &l.bad, columns: t.Visible(), fields: make([][]byte, m.Fields()), maxRow: l.limits.MaxRowBytes}
 	d.timeAt, d.zone = -1, cmp.Or(l.plan.Location, time.UTC)
 	if p.collisions == nil || !p.table.Layout.Documents { // else the collisions need the zone in the text
-		d.timeAt = slices.IndexFunc(d.columns, func(c meta.Column) bool { return c.Name == p.table.Layout.Time && c.Type.Kind == value.DateTime })
+		d.timeAt = slices.IndexFunc(d.columns, func(c meta.Column) bool {
+			return c.Name == p.table.Layout.Time && c.Type.Kind == value.DateTime && !c.Type.IsInstant()
+		})
 	}
 	if p.checker != nil {
 		d.trial = load.NewRows(m, load.RowOptions{})
@@ -105,6 +107,12 @@ func (d *partDecoder) localTime(row *record.Row, inUTC []byte) []byte {
 // check is load.RowOptions.Check.
 func (d *partDecoder) check(b *block.Block, n int) (reason string) {
 	switch row := d.current(); {
+	case d.change != nil && d.collisions != nil:
+		c := d.change
+		if reason := d.collisions.CheckAgainst(c.latest(string(b.AppendKey(nil, d.key.Columns, n))).live, row, d.fields, b, n); reason != "" {
+			return reason
+		}
+		return c.add(row, b, n)
 	case d.change != nil:
 		return d.change.add(row, b, n)
 	case d.collisions != nil:
@@ -122,12 +130,14 @@ func (d *partDecoder) redact(reason string) string {
 	return column + "], the updated value does not fit the column: check its type, its length and whether it may be NULL"
 }
 
+// widest is the most bytes of a value that is not a text.
+const widest = 16
+
 // fill sets the fields of a row, or gives the reason to filter it.
 func (d *partDecoder) fill(row *record.Row) (reason string) {
 	for i := range d.fields {
 		d.fields[i] = load.Missing
 	}
-	const widest = 16 // of the values that are not texts
 	size := widest * len(d.fields)
 	values := d.batch.Values(row)
 	if reason := d.key.TagOutside(d.table, &d.Binding, values); reason != "" {

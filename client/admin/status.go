@@ -24,6 +24,8 @@ type Status struct {
 	RoutineLoads []RoutineLoad `json:"routine_loads"`
 	// Problems are what needs attention, or time.
 	Problems []Problem `json:"problems"`
+	// Notices are worth knowing, but leave the cluster healthy.
+	Notices []Problem `json:"notices,omitempty"`
 }
 
 // Health counts the tablets of a database.
@@ -84,6 +86,13 @@ func Look(ctx context.Context, c Runner) (*Status, error) {
 	// The frontend, or the leader that it asks, may be of a release without this list.
 	if err != nil && !strings.Contains(err.Error(), "is not supported") {
 		return nil, err
+	}
+	rows, err = ask(ctx, c, "SHOW PROC '/cluster_health/notices'")
+	if err != nil && !strings.Contains(err.Error(), "is not supported") {
+		return nil, err
+	}
+	for _, r := range rows {
+		s.Notices = append(s.Notices, Problem{r["Notice"], r["Cure"]})
 	}
 	var lost []Txn
 	err = nil
@@ -221,6 +230,7 @@ func (s *Status) WriteText(w io.Writer) error {
 	if err := writeRoutineLoads(w, s.RoutineLoads); err != nil {
 		return err
 	}
+	s.writeNotices(w)
 	if s.Healthy {
 		_, err := fmt.Fprintln(w, "All is well.")
 		return err
@@ -235,6 +245,19 @@ func (s *Status) writeLag(w io.Writer) {
 	}
 	if oldest > 0 {
 		fmt.Fprintf(w, "ASYNC WRITES\n  the oldest row that is not visible yet is %.1f s old\n", float64(oldest)/1000)
+	}
+}
+
+// writeNotices gives a cure once for all the notices that share it.
+func (s *Status) writeNotices(w io.Writer) {
+	for i, n := range s.Notices {
+		if i == 0 {
+			fmt.Fprintln(w, "NOTICES")
+		}
+		fmt.Fprintf(w, "  %s\n", n.What)
+		if i == len(s.Notices)-1 || s.Notices[i+1].Cure != n.Cure {
+			fmt.Fprintf(w, "    %s\n", n.Cure)
+		}
 	}
 }
 

@@ -41,7 +41,7 @@ func kindOf(typ string) kind {
 		return integer
 	case name == "float", name == "double", strings.HasPrefix(name, "decimal"):
 		return fraction
-	case strings.HasPrefix(name, "date"), name == "timestamp":
+	case strings.HasPrefix(name, "date"), strings.HasPrefix(name, "timestamp"):
 		return moment
 	case name == "boolean":
 		return boolean

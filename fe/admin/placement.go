@@ -14,14 +14,14 @@ import (
 )
 
 // placeTable gives a new table its first partitions.
-func (s *Server) placeTable(t *meta.Table, st *ddl.CreateTable) (err error) {
+func (s *request) placeTable(t *meta.Table, st *ddl.CreateTable) (err error) {
 	if err := s.checkRaise(t.Props.ReplicationNum); err != nil {
 		return err
 	}
 	if t.Props.AutoBucket {
 		t.Buckets = prop.AutoBuckets(&t.Props, 0)
 	}
-	if t.Partitions, err = st.Partitions(t); err != nil {
+	if t.Partitions, err = st.Partitions(t, s.user.Vars.Location()); err != nil {
 		return err
 	}
 	due, err := partition.Due(t, time.Now())

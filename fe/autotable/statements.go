@@ -47,10 +47,14 @@ func createDatabase(r *fepb.EnsureTableRequest) string {
 }
 
 // createTable makes a UNIQUE KEY table if the request names no column to partition by. db is nil if it is new.
-func createTable(r *fepb.EnsureTableRequest, db *meta.Database, series bool) string {
+func createTable(r *fepb.EnsureTableRequest, db *meta.Database, series, instants bool) string {
 	var columns, key []string
 	for i, c := range r.Columns {
-		columns = append(columns, quoted(c.Name)+" "+c.Type+comment(c.Name, c.Sent))
+		typ := c.Type
+		if instants && strings.HasPrefix(typ, "DATETIME") {
+			typ += " WITH LOCAL TIME ZONE"
+		}
+		columns = append(columns, quoted(c.Name)+" "+typ+comment(c.Name, c.Sent))
 		if i < int(r.KeyColumns) {
 			key = append(key, quoted(c.Name))
 		}

@@ -23,13 +23,15 @@ func newCell(t value.Type) cell { return cell{col: block.New([]value.Type{t}).Co
 type quick struct {
 	expr syntax.Expr
 	now  time.Time
+	// into is the type of the assigned column.
+	into value.Type
 	// columns has the table's column for each node that names one.
 	columns map[syntax.Expr]int
 }
 
 // newQuick reports false if the expression needs the engine.
 func newQuick(e syntax.Expr, t *meta.Table, alias string, now time.Time) (quick, bool) {
-	q := quick{e, now, map[syntax.Expr]int{}}
+	q := quick{expr: e, now: now, columns: map[syntax.Expr]int{}}
 	trial := eval.Env{Mode: eval.Assignment, Now: now, Resolve: func(e syntax.Expr) (eval.Value, bool) {
 		if c, ok := e.(*syntax.Column); ok && c.DB == "" && (c.Table == "" || c.Table == alias) {
 			if at := columnIndex(t, c.Name); at >= 0 && t.Columns[at].Type.Kind != value.Variant {
@@ -51,6 +53,7 @@ func (q *quick) eval(r row) (cell, error) {
 	if err != nil {
 		return cell{}, err
 	}
+	v = v.For(q.into)
 	out := newCell(v.Type)
 	v.AppendTo(out.col)
 	return out, nil

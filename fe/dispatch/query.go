@@ -201,7 +201,7 @@ func (d *Dispatcher) FileColumns(ctx context.Context, id string, call *logical.F
 	if call.Backend != 0 {
 		last = doriserr.New(doriserr.NoBackend, "backend %d does not exist or is not alive: see SHOW BACKENDS", call.Backend)
 	}
-	r := &bepb.QueryRequest{QueryId: id, Part: true, Files: &bepb.FileScan{Function: call.Function, Properties: call.Properties}}
+	r := &bepb.QueryRequest{QueryId: id, Part: true, Files: &bepb.FileScan{Function: call.Function, Properties: call.Properties, TimeZone: call.TimeZone}}
 	all := slices.Concat(good, doubtful)
 	for _, be := range all[:min(len(all), maxLost)] {
 		stream, err := d.Backends.Query(ctx, be, r)

@@ -57,6 +57,9 @@ func (s *Session) outfile(ctx context.Context, into *syntax.Outfile, tr *transla
 	out := &bepb.Outfile{Uri: into.URI, Format: into.Format, Properties: into.Properties}
 	for _, c := range tr.Columns {
 		out.Columns = append(out.Columns, c.Name)
+		if c.Type.IsInstant() {
+			out.TimeZone = s.vars.Location().String()
+		}
 	}
 	for _, r := range s.repositories() {
 		if strings.HasPrefix(r.Location, "file://") {
@@ -109,12 +112,16 @@ func (s *Session) bindFiles(ctx context.Context, call *logical.FileCall) error {
 	if err != nil {
 		return err
 	}
-	call.Backend, call.TimeZone = source.Backend, s.vars.Location().String()
+	call.Backend = source.Backend
+	zone := s.vars.Location().String()
+	if s.env().FeatureLevel() >= meta.InstantLevel { // see bepb.FileScan.TimeZone
+		call.TimeZone = zone
+	}
 	cols, err := s.srv.Dispatch.FileColumns(ctx, queryID(s.newID()), call)
 	if err != nil {
 		return err
 	}
-	call.Table = &meta.Table{Name: call.Function}
+	call.Table, call.TimeZone = &meta.Table{Name: call.Function}, zone
 	for i, c := range schema.FromPB(cols) {
 		call.Table.Columns = append(call.Table.Columns, meta.Column{UniqueID: int32(i), Name: c.Name, Type: c.Type, Nullable: true})
 	}

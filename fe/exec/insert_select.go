@@ -38,6 +38,7 @@ func (s *Session) insertSelect(ctx context.Context, c *cachedTarget, st *stateme
 	if err != nil {
 		return 0, err
 	}
+	c.target.KeepInstants(q)
 	tr, err := s.translateTree(ctx, st.text, q, env)
 	if err != nil {
 		return 0, err

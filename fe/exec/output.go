@@ -49,12 +49,22 @@ func (s *Session) beginRows(w *output, cols []result.Column) error {
 	return w.to.Columns(cols)
 }
 
+// isFlight reports whether the client takes Arrow, and may fetch rows from backends.
+func (o *output) isFlight() bool {
+	_, ok := o.to.(result.Splitter)
+	return ok
+}
+
+func (s *Session) writeBlock(w *output, rows *block.Block) error {
+	return w.to.Block(rows.InZone(s.vars.Location(), w.isFlight()))
+}
+
 // sendBlock writes a whole result.
 func (s *Session) sendBlock(w *output, cols []result.Column, rows *block.Block) error {
 	if err := s.beginRows(w, cols); err != nil {
 		return err
 	}
-	if err := w.to.Block(rows); err != nil {
+	if err := s.writeBlock(w, rows); err != nil {
 		return err
 	}
 	return w.to.End(uint64(len(s.user.Warnings)))

@@ -41,7 +41,9 @@ func (s *Session) query(ctx context.Context, id [16]byte, sql []byte, w *output)
 	if done {
 		return rows, err
 	}
-	tr, err := s.translateTree(ctx, sql, tree, s.clientEnv())
+	env := s.clientEnv()
+	env.Client.Splits = w.isFlight()
+	tr, err := s.translateTree(ctx, sql, tree, env)
 	lock := err == nil && tr.Locks && s.joinTransaction()
 	if lock && tr.Outfile != nil {
 		err = doriserr.New(doriserr.Unsupported, "FOR UPDATE is not supported with INTO OUTFILE")
@@ -238,7 +240,7 @@ func (s *Session) sendRows(w *output, tr *translate.Translated, read func(dispat
 		Columns: func(given []value.Column) error { return s.beginRows(w, resultColumns(tr, given)) },
 		Block: func(b *block.Block) error {
 			rows += int64(b.Rows())
-			return w.to.Block(b)
+			return s.writeBlock(w, b)
 		},
 	})
 	if err == nil {

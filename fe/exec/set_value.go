@@ -33,6 +33,9 @@ func (s *Session) setValue(ctx context.Context, item ddl.SetItem) (session.Value
 	if err != nil || c.IsNull(0) {
 		return session.Null, err
 	}
+	if c.Type().IsInstant() {
+		return session.String(string((&value.Clock{Zone: s.vars.Location()}).AppendExactly(nil, c.Int64(0), c.Type()))), nil
+	}
 	text := string(value.AppendText(nil, c.Type(), c.Raw(0)))
 	if c.Kind() > value.Decimal {
 		return session.String(text), nil

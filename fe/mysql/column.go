@@ -53,6 +53,10 @@ var wireTypes = [...]wireType{
 // appendColumn appends a column definition's payload. fieldList adds the
 // default value's place, which only COM_FIELD_LIST has.
 func appendColumn(b []byte, c *result.Column, fieldList bool) []byte {
+	if c.Type.ShowsOffset() { // as in Doris: the protocol's times have no offset
+		c = new(*c)
+		c.Type = value.Type{Kind: value.VarChar}
+	}
 	wt := wireTypes[value.Invalid]
 	if int(c.Type.Kind) < len(wireTypes) {
 		wt = wireTypes[c.Type.Kind]

@@ -16,7 +16,7 @@ import (
 // ends the statement. Arguments are valid only during the call.
 type Writer interface {
 	Columns(cols []Column) error
-	// Block takes rows whose columns have the types that Columns was given.
+	// Block takes rows whose columns have the types that Columns was given, but for what block.Block.InZone changes.
 	Block(b *block.Block) error
 	End(warnings uint64) error
 	OK(ok OK) error

@@ -24,6 +24,7 @@ var procs = map[string]func(context.Context, *request, *ddl.Show) (*Result, erro
 	"/frontends":                       showFrontends,
 	"/trash":                           showTrash,
 	"/colocation_group":                showColocations,
+	"/cluster_health/notices":          showNotices,
 	"/cluster_health/problems":         showProblems,
 	"/cluster_health/tablet_health":    showTabletHealth,
 	"/cluster_balance/running_tablets": showRunningTablets,

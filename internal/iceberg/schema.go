@@ -83,6 +83,9 @@ func typeName(t value.Type) string {
 	case value.Date:
 		return "date"
 	case value.DateTime:
+		if t.IsInstant() {
+			return "timestamptz"
+		}
 		return "timestamp"
 	default:
 		return "string"

@@ -19,6 +19,7 @@ type printer struct {
 	// limit bounds text. Each value adds to it, so this bounds the work too.
 	limit int
 	zone  *time.Location
+	clock value.Clock
 	err   error
 	// scratch has a scalar that is about to be quoted.
 	scratch []byte
@@ -227,7 +228,10 @@ func (p *printer) timeText(b []byte, f *field, n int64) []byte {
 	case f.kind == timeOfDay:
 		return t.AppendFormat(b, time.TimeOnly+".999999999")
 	case f.zoned:
-		t = t.In(p.zone)
+		t, p.clock.Zone = t.In(p.zone), p.zone
+		if _, second := p.clock.Repeats(t.UnixMicro()); second { // without its offset, it would be read as the first
+			return t.AppendFormat(b, time.DateTime+".999999999-07:00")
+		}
 	}
 	return t.AppendFormat(b, time.DateTime+".999999999")
 }

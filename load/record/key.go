@@ -64,7 +64,12 @@ func KeyOf(t *meta.Table, l *Layout) Key {
 		}
 	}
 	k.OnlyID = k.HasID && others == 0 && t.Keys == meta.UniqueKeys && t.Sequence() == ""
-	if !k.Replaces || k.HasID {
+	if k.nanosAt >= 0 {
+		k.inexact = slices.DeleteFunc(k.inexact, func(at int) bool {
+			return at == k.timeAt && t.Columns[at].Type.IsInstant() && t.Columns[at].Type.Scale == value.MaxDateTimeScale
+		})
+	}
+	if !k.Replaces || k.HasID || len(k.inexact) == 0 {
 		k.inexact = nil
 	}
 	return k

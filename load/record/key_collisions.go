@@ -21,6 +21,9 @@ import (
 // stored row does not say which of them it had, and most senders never send both. So a node
 // remembers what its recent keys were made from, refuses the collisions that it sees, and warns of
 // those that it could miss.
+//
+// In a repeated hour, all senders send both. There the key of a point must be new to the table, or
+// remembered with the same instant. If the table cannot be asked, only the first of the two hours is stored.
 
 // RecentKeys takes 4 MB. A key stays until bucketKeys others have come to its bucket, which has
 // happened to one in a hundred after 50,000 keys.
@@ -89,10 +92,12 @@ type Collisions struct {
 	// recent is nil if the table itself says what becomes of the rows of one period.
 	recent *RecentKeys
 	added  []uint64
+	// clock is nil unless the key has the local time, in a zone other than UTC.
+	clock *value.Clock
 }
 
 // Collisions is nil if the key stores no two values as one.
-func (k *Key) Collisions(recent *RecentKeys) *Collisions {
+func (k *Key) Collisions(recent *RecentKeys, zone *time.Location) *Collisions {
 	if k.inexact == nil {
 		return nil
 	}
@@ -100,11 +105,41 @@ func (k *Key) Collisions(recent *RecentKeys) *Collisions {
 	if k.table.Sequence() != "" || slices.ContainsFunc(k.table.Columns, accumulates) {
 		recent = nil
 	}
-	return &Collisions{key: k, recent: recent}
+	c := &Collisions{key: k, recent: recent}
+	if k.timeAt >= 0 && !value.IsUTC(zone) {
+		if t := k.table.Columns[k.timeAt].Type; t.Kind == value.DateTime && !t.IsInstant() {
+			c.clock = &value.Clock{Zone: zone}
+		}
+	}
+	return c
+}
+
+const keepInstants = "copy the rows to a table whose time is a DATETIME(6) WITH LOCAL TIME ZONE"
+
+func (c *Collisions) repeats(row *Row) (twice, second bool) {
+	if c.clock == nil {
+		return false, false
+	}
+	return c.clock.Repeats(row.Micros)
+}
+
+// InRepeatedHour reports whether a row is best checked by CheckAgainst.
+func (c *Collisions) InRepeatedHour(row *Row) bool {
+	twice, _ := c.repeats(row)
+	return twice && c.recent != nil
 }
 
 // Check gives the reason to filter a row, or "". Its fields were converted to row n of b.
 func (c *Collisions) Check(row *Row, fields [][]byte, b *block.Block, n int) (reason string) {
+	twice, second := c.repeats(row)
+	if twice {
+		c.Warning = "the time zone repeats the hour of some rows, so a row may overwrite one of the other hour: " + keepInstants
+	}
+	return c.CheckAgainst(second, row, fields, b, n)
+}
+
+// CheckAgainst is Check for a caller that knows whether the table has the row's key.
+func (c *Collisions) CheckAgainst(taken bool, row *Row, fields [][]byte, b *block.Block, n int) (reason string) {
 	k := c.key
 	var room [128]byte
 	stored := binary.AppendUvarint(binary.AppendVarint(room[:0], k.table.ID), k.table.Epoch) // a TRUNCATE frees all keys
@@ -132,6 +167,10 @@ func (c *Collisions) Check(row *Row, fields [][]byte, b *block.Block, n int) (re
 	}
 	hash := maphash.Bytes(keySeed, stored)
 	first, isNew := c.recent.add(hash, exact)
+	if isNew && taken && c.InRepeatedHour(row) {
+		c.recent.remove(hash)
+		return fmt.Sprintf("column_name[%s], the time zone repeats this hour, so the row could overwrite one of the other hour: %s", k.table.Columns[k.timeAt].Name, keepInstants)
+	}
 	if isNew {
 		c.added = append(c.added, hash)
 	}
@@ -140,7 +179,7 @@ func (c *Collisions) Check(row *Row, fields [][]byte, b *block.Block, n int) (re
 	}
 	column, cure := &k.table.Columns[blamed], k.cure(blamed)
 	if len(k.inexact) == 1 && column.Type.Kind == value.DateTime && time.Duration(first-exact).Abs() > time.Minute {
-		cure = "use a time_zone whose clocks never go back, such as UTC"
+		cure = keepInstants
 	}
 	return fmt.Sprintf("column_name[%s], the row would overwrite an earlier one whose %[1]s is different, because %s stores both as one: %s",
 		column.Name, strings.ToUpper(column.Type.String()), cure)

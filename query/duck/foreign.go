@@ -128,7 +128,7 @@ func (c foreignColumn) text() (sql string, isHex bool) {
 	// A cast to text would call the year 0 "0001 (BC)".
 	case typ == "DATE":
 		return "strftime(" + name + ", '%Y-%m-%d')", false
-	case typ == "TIMESTAMP WITH TIME ZONE" || c.elements[0].oldInstant():
+	case c.isInstant():
 		// An instant: the load's time zone decides what it is called.
 		return "strftime(make_timestamp(epoch_us(" + name + ")), '%Y-%m-%d %H:%M:%S.%f') || 'Z'", false
 	case strings.HasPrefix(typ, "TIMESTAMP"):
@@ -210,6 +210,10 @@ var foreignKinds = map[string]value.Kind{
 	"FLOAT": value.Float, "DOUBLE": value.Double, "DATE": value.Date, "JSON": value.JSON,
 }
 
+func (c foreignColumn) isInstant() bool {
+	return c.typ == "TIMESTAMP WITH TIME ZONE" || c.elements[0].oldInstant()
+}
+
 func (c foreignColumn) nested() bool {
 	return strings.HasSuffix(c.typ, "]") || strings.HasPrefix(c.typ, "STRUCT") || strings.HasPrefix(c.typ, "MAP")
 }
@@ -218,6 +222,8 @@ func (c foreignColumn) nearest() value.Type {
 	switch {
 	case c.nested():
 		return value.Type{Kind: value.JSON}
+	case c.isInstant():
+		return value.Type{Kind: value.DateTime, Precision: value.WithLocalZone, Scale: value.MaxDateTimeScale}
 	case strings.HasPrefix(c.typ, "TIMESTAMP"):
 		return value.Type{Kind: value.DateTime, Scale: value.MaxDateTimeScale}
 	}

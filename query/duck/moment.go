@@ -2,6 +2,7 @@ package duck
 
 // void dorisgo_moment(void *, void *, void *);
 // void dorisgo_formatted_moment(void *, void *, void *);
+// void dorisgo_parse_instant(void *, void *, void *);
 import "C"
 
 import (
@@ -18,7 +19,7 @@ import (
 
 // momentFunctions make a TIMESTAMP of a text and of a second one that all rows share.
 func momentFunctions() (out []function) {
-	for name, call := range map[string]unsafe.Pointer{"moment": C.dorisgo_moment, "formatted_moment": C.dorisgo_formatted_moment} {
+	for name, call := range map[string]unsafe.Pointer{"moment": C.dorisgo_moment, "formatted_moment": C.dorisgo_formatted_moment, "parse_instant": C.dorisgo_parse_instant} {
 		out = append(out, function{
 			name: name, call: call,
 			args:   []mapping.LogicalType{mapping.CreateLogicalType(mapping.TypeVarchar), mapping.CreateLogicalType(mapping.TypeVarchar)},
@@ -36,18 +37,22 @@ func momentFunctions() (out []function) {
 //
 //export dorisgo_moment
 func dorisgo_moment(info, input, output unsafe.Pointer) {
-	zone, ok := sharedArgument(input)
-	if !ok {
-		return
-	}
-	loc, err := location(zone)
-	if err != nil {
-		mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, err.Error())
-		return
-	}
+	zone := clockOf(info, input).Zone
+	parseEach(info, input, output, func(text []byte, scale uint8) (int64, error) { return value.ParseDateTime(text, scale, zone) })
+}
+
+// parse_instant(text, zone) is moment for an instant.
+//
+//export dorisgo_parse_instant
+func dorisgo_parse_instant(info, input, output unsafe.Pointer) {
+	clock := clockOf(info, input)
+	parseEach(info, input, output, clock.Parse)
+}
+
+func parseEach(info, input, output unsafe.Pointer, parse func(text []byte, scale uint8) (int64, error)) {
 	doubted := false
 	eachWord(input, output, func(text []byte) (int64, bool) {
-		v, err := value.ParseDateTime(text, value.MaxDateTimeScale, loc)
+		v, err := parse(text, value.MaxDateTimeScale)
 		if err == nil && !doubted && block.MayBeginWithDay(text) {
 			doubted = true
 			shortYears.LoadOrStore(callerOf(mapping.FunctionInfo{Ptr: info}), string(text))

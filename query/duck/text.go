@@ -133,8 +133,8 @@ func dorisgo_convert_zone(info, input, output unsafe.Pointer) {
 		}
 		clock, err := value.ParseDateTime([]byte(a[0]), value.MaxDateTimeScale, nil)
 		seconds := time.UnixMicro(clock).Unix()
-		utc := seconds - offsetOfClock(from, seconds)
-		clock += (utc + offsetAt(to, utc) - seconds) * 1e6
+		utc := (&value.Clock{Zone: from}).Instant(seconds * 1e6)
+		clock += utc + (&value.Clock{Zone: to}).Offset(utc) - seconds*1e6
 		return string(value.AppendDateTime(nil, clock, value.MaxDateTimeScale)), err == nil && clock >= value.MinDateTime && clock <= value.MaxDateTime
 	})
 }

@@ -22,7 +22,7 @@ func (e *export) writeCSV(ctx context.Context) error {
 	if e.bom {
 		w.buf = append(w.buf, bom...)
 	}
-	if err := w.header(headerLines[e.format], e.block.Types()); err != nil {
+	if err := w.header(headerLines[e.format], e.received.Types()); err != nil {
 		return err
 	}
 	field := func(dst []byte, i int) ([]byte, bool) {

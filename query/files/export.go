@@ -1,12 +1,14 @@
 package files
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"iter"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
@@ -35,6 +37,9 @@ func (s *Service) Export(ctx context.Context, r *bepb.QueryRequest, query func(c
 		return err
 	}
 	e := &export{s: s, Target: t, id: r.QueryId, names: r.Outfile.Columns, prefix: t.path}
+	if e.zone, err = value.ParseZone(cmp.Or(r.Outfile.TimeZone, "UTC")); err != nil {
+		return err
+	}
 	if e.store, err = s.open(&t.Location); err != nil {
 		return err
 	}
@@ -91,6 +96,7 @@ type export struct {
 	store      filestore.Store
 	id, prefix string
 	names      []string
+	zone       *time.Location
 	// drafts are the files so far; the last one is being written.
 	drafts      []filestore.Draft
 	rows, bytes int64
@@ -98,9 +104,9 @@ type export struct {
 	shortYear *bepb.QueryChunk
 
 	next func() (*bepb.QueryChunk, error, bool)
-	// block has the result's next row at the index at.
-	block *block.Block
-	at    int
+	// block has the result's next row at the index at. It is the received one in the session's zone.
+	block, received *block.Block
+	at              int
 }
 
 // more reports whether the result has another row, and waits for it.
@@ -111,14 +117,16 @@ func (e *export) more() (bool, error) {
 		case !ok || err != nil:
 			return false, err
 		case e.block == nil:
-			e.block = block.New(value.Types(schema.FromPB(c.Columns)))
+			e.received = block.New(value.Types(schema.FromPB(c.Columns)))
+			e.block = e.received.InZone(e.zone, e.format == "parquet")
 		case c.ShortYear != "":
 			e.shortYear = c
 		case len(c.Block) > 0:
-			e.block.Reset()
-			if _, err := block.DecodeAppend(e.block, c.Block); err != nil {
+			e.received.Reset()
+			if _, err := block.DecodeAppend(e.received, c.Block); err != nil {
 				return false, err
 			}
+			e.block = e.received.InZone(e.zone, e.format == "parquet")
 			e.at, e.rows = 0, e.rows+int64(e.block.Rows())
 		}
 	}

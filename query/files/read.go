@@ -69,7 +69,7 @@ func (s *Service) Read(ctx context.Context, scan *bepb.FileScan, send Send) (err
 		return err
 	}
 	if len(r.want) == 0 {
-		return r.describe(ctx, names)
+		return r.describe(ctx, names, scan.TimeZone != "")
 	}
 	if r.convert.Loc, err = value.ParseZone(scan.TimeZone); err != nil {
 		return err
@@ -110,12 +110,15 @@ func (r *reading) visit(ctx context.Context, name string, parquet func(*parquetF
 	return nil
 }
 
-// describe sends the columns of the first file that has any.
-func (r *reading) describe(ctx context.Context, names []string) error {
+// describe sends the columns of the first file that has any. A frontend that knows no instants gets local times.
+func (r *reading) describe(ctx context.Context, names []string, instants bool) error {
 	cols := r.columns
 	for i := 0; len(cols) == 0 && i < len(names); i++ {
 		err := r.visit(ctx, names[i], func(f *parquetFile) error {
 			cols = f.engine.Schema()
+			for i := 0; !instants && i < len(cols); i++ {
+				cols[i].Type = cols[i].Type.Local()
+			}
 			return nil
 		}, func(f *load.Input) error {
 			fields, err := r.fieldNames(f)

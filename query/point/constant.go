@@ -125,7 +125,7 @@ func (k constant) momentSteps(t value.Type, loc *time.Location) (*big.Rat, place
 	default:
 		return nil, undecided
 	}
-	micros, err := value.ParseDateTime([]byte(text), value.MaxDateTimeScale, loc)
+	micros, err := parseMoment([]byte(text), t, loc)
 	switch {
 	case err == nil:
 		return big.NewRat(micros, microsOfStep(t)), onValue

@@ -71,11 +71,19 @@ func appendNumber(c *block.Column, text []byte) bool {
 
 func appendMoment(c *block.Column, text []byte, loc *time.Location) bool {
 	const day = int64(24 * time.Hour / time.Microsecond)
-	micros, err := value.ParseDateTime(bytes.TrimSpace(text), value.MaxDateTimeScale, loc)
+	micros, err := parseMoment(bytes.TrimSpace(text), c.Type(), loc)
 	if c.Type().Kind == value.Date {
 		c.AppendInt64(micros / day)
 		return err == nil && micros%day == 0
 	}
 	c.AppendInt64(micros)
 	return err == nil && value.RoundDateTime(micros, c.Type().Scale) == micros
+}
+
+// parseMoment reads a text that is compared with a column of a type.
+func parseMoment(text []byte, t value.Type, loc *time.Location) (int64, error) {
+	if t.IsInstant() {
+		return (&value.Clock{Zone: loc}).Parse(text, value.MaxDateTimeScale)
+	}
+	return value.ParseDateTime(text, value.MaxDateTimeScale, loc)
 }

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"dorisgo/block"
+	"dorisgo/sql/function"
 	"dorisgo/sql/syntax"
 	"dorisgo/value"
 )
@@ -59,6 +60,9 @@ func (c *comparison) onValues(typ value.Type, loc *time.Location, evaluate func(
 		k := literalConstant(e)
 		if k.kind == noConstant {
 			k = valueConstant(evaluate(e))
+			if typ.IsInstant() && !function.IsZeroDate(string(k.text)) {
+				k = valueConstant(evaluate(syntax.InstantOf(e))) // now() knows which of two equal times it is
+			}
 		}
 		one.Reset()
 		if at = locate(one.Col(0), k, loc); at == undecided {

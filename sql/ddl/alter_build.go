@@ -108,7 +108,7 @@ func (b *builder) initial(c *meta.Column, d *ColumnDef) (*string, error) {
 	var text string
 	switch def := cmp.Or(c.Default, &meta.Default{Kind: meta.DefaultNull}); {
 	case def.Kind != meta.DefaultNull:
-		text = def.At(b.now)
+		text = c.DefaultAt(b.now)
 	case c.Nullable:
 		return nil, nil
 	case !b.t.MySQL && !c.AutoIncrement, c.Type.Kind == value.Date, c.Type.Kind == value.DateTime:
@@ -147,6 +147,10 @@ func (b *builder) modifyColumn(d *ColumnDef, at position) error {
 		return err
 	}
 	was := b.t.Columns[i]
+	if was.Type.HasLocalZone() && c.Type.Kind == value.DateTime && !c.Type.IsInstant() { // as DESC shows it
+		c.Type.Precision = value.WithLocalZone
+		b.lose(c.Name, "it keeps WITH LOCAL TIME ZONE")
+	}
 	c.UniqueID, c.Name, c.Initial, c.Key = was.UniqueID, was.Name, was.Initial, was.Key || d.Key
 	c.Nullable = c.Nullable && !(c.Key && hasPrimaryKey(b.t))
 	if c.Initial != nil && c.Type != was.Type {

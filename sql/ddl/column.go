@@ -24,6 +24,8 @@ type ColumnDef struct {
 	Aggregate string
 	Nullable  bool
 	Default   *meta.Default
+	// LocalZone is WITH LOCAL TIME ZONE.
+	LocalZone bool
 	// OnUpdate is ON UPDATE CURRENT_TIMESTAMP.
 	OnUpdate      bool
 	AutoIncrement bool
@@ -45,6 +47,9 @@ func (b *builder) column(d *ColumnDef) (meta.Column, error) {
 	if d.Nested != "" && !d.Unsigned {
 		t, err = value.ParseNestedType(d.Nested)
 	}
+	if d.LocalZone && t.Kind == value.DateTime && !t.IsInstant() {
+		t.Precision, s.lost = value.WithLocalZone, ""
+	}
 	c := meta.Column{
 		Name: d.Name, Type: t, Declared: declared, Nullable: d.Nullable && !d.AutoIncrement || d.Generated, Default: d.Default,
 		OnUpdate: d.OnUpdate, AutoIncrement: d.AutoIncrement, Comment: d.Comment, Aggregation: value.ParseAggregation(d.Aggregate),
@@ -54,6 +59,8 @@ func (b *builder) column(d *ColumnDef) (meta.Column, error) {
 		return c, doriserr.New(doriserr.Unsupported, "column %s: %s", c.Name, e.Msg)
 	case err != nil:
 		return c, analysis("column %s: %s", c.Name, err)
+	case d.LocalZone && !t.HasLocalZone():
+		return c, analysis("column %s: WITH LOCAL TIME ZONE needs a DATETIME or TIMESTAMP", c.Name)
 	case c.OnUpdate && t.Kind != value.DateTime:
 		return c, analysis("Invalid ON UPDATE clause for '%s' column: it needs a DATETIME or TIMESTAMP", c.Name)
 	case c.AutoIncrement && (t.Kind < value.TinyInt || t.Kind > value.BigInt):

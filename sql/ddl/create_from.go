@@ -128,7 +128,7 @@ func (c *QueryColumn) storedType(key bool) value.Type {
 }
 
 func nullableColumn(name string, t value.Type) ColumnDef {
-	c := ColumnDef{Name: name, TypeName: t.Name(), Nullable: true}
+	c := ColumnDef{Name: name, TypeName: t.Name(), Nullable: true, LocalZone: t.HasLocalZone()}
 	switch t.Kind {
 	case value.Array, value.Map, value.Struct:
 		c.Nested = t.String()

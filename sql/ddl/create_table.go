@@ -240,6 +240,8 @@ func (p *parser) columnOption(c *ColumnDef) bool {
 			p.wrong(t, "CURRENT_TIMESTAMP")
 		}
 		c.OnUpdate = true
+	case p.accept("WITH", "LOCAL", "TIME", "ZONE"):
+		c.LocalZone = true
 	case p.accept("UNSIGNED"):
 		c.Unsigned = true
 	case p.accept("ZEROFILL"):

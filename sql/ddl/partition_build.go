@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"dorisgo/meta"
 	"dorisgo/meta/prop"
@@ -69,15 +70,15 @@ func (by *PartitionBy) takes(k value.Kind) bool {
 
 // Partitions are those that the statement gives the table which Build made, once that has its
 // properties. They are sorted, and have no tablets.
-func (c *CreateTable) Partitions(t *meta.Table) ([]*meta.Partition, error) {
+func (c *CreateTable) Partitions(t *meta.Table, zone *time.Location) ([]*meta.Partition, error) {
 	if c.Partition == nil {
 		return []*meta.Partition{{Name: t.Name}}, nil
 	}
-	return definePartitions(t, c.Partition.Defs)
+	return definePartitions(t, c.Partition.Defs, zone)
 }
 
 // Build returns the new partitions without tablets, and their buckets: 0 for the table's.
-func (a *AddPartitions) Build(t *meta.Table) (parts []*meta.Partition, buckets int, err error) {
+func (a *AddPartitions) Build(t *meta.Table, zone *time.Location) (parts []*meta.Partition, buckets int, err error) {
 	if err := t.CheckPartitioned(); err != nil {
 		return nil, 0, err
 	}
@@ -90,16 +91,21 @@ func (a *AddPartitions) Build(t *meta.Table) (parts []*meta.Partition, buckets i
 		}
 		buckets = d.Buckets
 	}
-	parts, err = definePartitions(t, a.Defs)
+	parts, err = definePartitions(t, a.Defs, zone)
 	return parts, buckets, err
 }
 
-func definePartitions(t *meta.Table, defs []PartitionDef) ([]*meta.Partition, error) {
+func definePartitions(t *meta.Table, defs []PartitionDef, zone *time.Location) ([]*meta.Partition, error) {
 	grown := *t
 	grown.Partitions = slices.Clone(t.Partitions)
 	for _, d := range defs {
 		if d.IfNotExists && grown.PartitionByName(d.Name) != nil {
 			continue
+		}
+		for _, values := range slices.Concat(d.Values, [][]partition.Literal{d.Lower, d.Upper}) {
+			for i := range values {
+				values[i].Zone = zone
+			}
 		}
 		more, err := d.define(&grown)
 		if err := cmp.Or(err, prop.CheckPartition(t, d.Properties), t.CheckTablets(len(grown.Partitions)+len(more))); err != nil {

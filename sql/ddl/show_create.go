@@ -101,6 +101,9 @@ func appendColumn(b []byte, t *meta.Table, c *meta.Column) []byte {
 	if c.OnUpdate {
 		b = append(b, " ON UPDATE "+CurrentTimestamp(c.Type.Scale)...)
 	}
+	if c.Type.HasLocalZone() { // so late that programs which parse this text still find the clauses that they know
+		b = append(b, " WITH LOCAL TIME ZONE"...)
+	}
 	if c.Comment != "" {
 		b = quote(append(b, " COMMENT "...), c.Comment)
 	}

@@ -33,6 +33,7 @@ func (t *Translator) Cast(x Value, typ value.Type) (Value, error) {
 		return NullOf(typ), nil
 	}
 	t.Conversions.note(x, typ)
+	x.Zone = t.Now.Location()
 	switch target := ClassOf(typ); {
 	case typ.Kind == value.JSON:
 		return AsJSON(x), nil
@@ -51,6 +52,8 @@ func (t *Translator) Cast(x Value, typ value.Type) (Value, error) {
 		return Value{}, cannotCast(x, typ)
 	case target == TimeClass:
 		return castTime(x, typ), nil
+	case typ.IsInstant():
+		return t.castInstant(x, typ)
 	case target == DateClass:
 		return t.castTemporal(x, typ)
 	case target == BooleanClass:

@@ -64,7 +64,7 @@ func (t *Translator) Number(x Value) Value {
 		if x.Type.Kind == value.Date {
 			return Typed(BigType, "CAST(strftime($1, '%Y%m%d') AS BIGINT)", x.Node)
 		}
-		return Typed(BigType, "CAST(strftime($1, '%Y%m%d%H%M%S') AS BIGINT)", x.Node)
+		return Typed(BigType, "CAST(strftime($1, '%Y%m%d%H%M%S') AS BIGINT)", t.temporal(x).Node)
 	case FloatClass:
 		if x.Type.Kind == value.Float {
 			return Typed(doubleType, "CAST($1 AS DOUBLE)", x.Node)
@@ -97,6 +97,8 @@ func AsText(x Value) *expr.Node {
 		return expr.SQL(`replace(regexp_replace(regexp_replace(CAST($1 AS VARCHAR), '\.0$', ''), '^-?nan', 'NaN'), 'inf', 'Infinity')`, x.Node)
 	case DateClass:
 		switch {
+		case x.isInstant():
+			return instantText(x)
 		case x.Type.Kind == value.Date:
 			// DuckDB's cast writes the year 0 as 1 BC.
 			return expr.SQL("strftime($1, $2)", x.Node, expr.Quote("%Y-%m-%d"))
@@ -135,6 +137,8 @@ func (t *Translator) Coerce(l, r Value) (Value, Value, error) {
 	case cl.Numeric() && cr.Numeric():
 		l, r = comparedNumbers(l, r)
 		return l, r, nil
+	case l.isInstant() != r.isInstant() && cl != BooleanClass && cr != BooleanClass && cl != NullClass && cr != NullClass:
+		return t.coerceInstants(l, r)
 	case cl == cr, cl == NullClass, cr == NullClass, cl == UnknownClass, cr == UnknownClass:
 		return l, r, nil
 	case cl == BooleanClass && cr == TextClass, cl == TextClass && cr == BooleanClass:
@@ -186,6 +190,9 @@ func Convert(x Value, typ value.Type) *expr.Node {
 	case DateClass:
 		if typ.Kind == value.Date {
 			return DateOf(x).Node
+		}
+		if typ.IsInstant() {
+			return x.instant(typ).Node
 		}
 		return timestampOf(x).Node
 	}

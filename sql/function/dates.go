@@ -109,14 +109,15 @@ func (t *Translator) daysLater(x Value) *expr.Node {
 	return x.DateOnly
 }
 
-// parseTemporal is x as a Date or DateTime. A string or number that is none is NULL,
+// parseTemporal is x as a Date or a local DateTime. A string or number that is none is NULL,
 // as a literal an error.
 func (t *Translator) parseTemporal(x Value) (Value, error) {
 	switch c := x.Class(); {
 	case c == NullClass:
 		return Typed(datetimeType, "CAST(NULL AS TIMESTAMP)"), nil
 	case c == DateClass, c == UnknownClass:
-		return x, nil
+		x.Zone = t.Now.Location()
+		return x.Local(), nil
 	case x.Literal != nil && (c == TextClass || c.Numeric()):
 		e, ok := t.parseDateLiteral(dateText(x))
 		if !ok {
@@ -158,10 +159,12 @@ func (t *Translator) parsedDatetime(text *expr.Node, scale uint8) Value {
 }
 
 // zone is the session's time zone as an argument of the engine's functions.
-func (t *Translator) zone() *expr.Node {
-	zone := t.Now.Location().String()
+func (t *Translator) zone() *expr.Node { return zoneOf(t.Now) }
+
+func zoneOf(now time.Time) *expr.Node {
+	zone := now.Location().String()
 	if _, err := value.ParseZone(zone); err != nil || strings.Contains(zone, ":") {
-		_, seconds := t.Now.Zone()
+		_, seconds := now.Zone()
 		zone = strconv.Itoa(seconds)
 	}
 	return expr.Quote(zone)
@@ -172,13 +175,13 @@ func DateOf(x Value) Value {
 	if x.Type.Kind == value.Date {
 		return x
 	}
-	return Typed(dateType, "CAST($1 AS DATE)", x.Node)
+	return Typed(dateType, "CAST($1 AS DATE)", x.Local().Node)
 }
 
 func timestampOf(x Value) Value {
 	if x.Type.Kind == value.DateTime {
 		x.DateOnly = nil
-		return x
+		return x.Local()
 	}
 	return Typed(datetimeType, "CAST($1 AS TIMESTAMP)", x.Node)
 }

@@ -43,7 +43,7 @@ func extreme(name string) rule {
 				a[i] = n
 			} else if spelled && others == DateClass {
 				if m, ok := t.parseDateLiteral(x.Literal.Text); ok {
-					a[i] = m
+					a[i], a[i].Zone = m, x.Zone
 				}
 			}
 		}

@@ -76,7 +76,7 @@ var dateFuncs = map[string]entry{
 		if m.Type.Kind == value.Date {
 			return Typed(dateType, "CAST($1 AS DATE)", s), nil
 		}
-		return Value{Node: s, Type: datetimeType}, nil
+		return t.rounded(when, Value{Node: s, Type: datetimeType}, unit.Literal.Text, 1), nil
 	})).monotonic(ranges.DateTrunc),
 	"curdate": takes(0, 0, currentDate), "current_date": takes(0, 0, currentDate),
 	"utc_date": takes(0, 0, func(t *Translator, _ []Value) (Value, error) { return dateLiteral(t.now().UTC()), nil }),
@@ -101,7 +101,7 @@ var dateFuncs = map[string]entry{
 	"to_seconds":        formula(BigType, "date_sub('second', TIMESTAMP '0000-01-01', $1)", aTimestamp).monotonic(ranges.Difference("second", false)),
 	"milliseconds_add":  addMillis("+").monotonic(ranges.Shift("millisecond", false)),
 	"milliseconds_sub":  addMillis("-").monotonic(ranges.Shift("millisecond", true)),
-	"milliseconds_diff": formula(BigType, "date_sub('millisecond', $2, $1)", aTimestamp, aTimestamp).monotonic(ranges.Difference("millisecond", false)),
+	"milliseconds_diff": formula(BigType, "date_sub('millisecond', $2, $1)", aTimestamp, aTimestamp).subtracts().monotonic(ranges.Difference("millisecond", false)),
 	"makedate": formula(dateType, "CASE WHEN $1 BETWEEN 0 AND 9999 THEN CASE WHEN $2 BETWEEN 1 AND DATE '10000-01-01' - make_date($1, 1, 1) "+
 		"THEN make_date($1, 1, 1) + CAST($2 - 1 AS INTEGER) END END", aCount, aCount),
 }
@@ -116,7 +116,7 @@ func timestamp(t *Translator, a []Value) (Value, error) {
 }
 
 func addMillis(sign expr.Template) entry {
-	return formula(datetime(value.MaxDateTimeScale), "CASE WHEN $2 BETWEEN -4e14 AND 4e14 THEN in_calendar($1 "+sign+" to_microseconds($2 * 1000)) END", aTimestamp, aLong)
+	return formula(datetime(value.MaxDateTimeScale), "CASE WHEN $2 BETWEEN -4e14 AND 4e14 THEN in_calendar($1 "+sign+" to_microseconds($2 * 1000)) END", aTimestamp, aLong).adds()
 }
 
 // floorTimeLevel is the feature level from which all backends have the function floor_time.
@@ -187,7 +187,11 @@ func (t *Translator) currentTime(name string, scale int) (Value, error) {
 		return Value{Node: expr.Quote(s), Type: StringType, Literal: &expr.Literal{Text: s, String: true, Clock: true}}, nil
 	}
 	s := now.Format("2006-01-02 " + layout)
-	return Value{Node: dateConstant(datetime(uint8(scale)), s).Node, Type: datetime(uint8(scale)), Literal: &expr.Literal{Text: s}}, nil
+	l := &expr.Literal{Text: s}
+	if name != "utc_timestamp" {
+		l.Instant = now.UTC().Format("2006-01-02 "+layout) + "Z"
+	}
+	return Value{Node: dateConstant(datetime(uint8(scale)), s).Node, Type: datetime(uint8(scale)), Literal: l}, nil
 }
 
 // format is a date format in DuckDB's notation, and in MySQL's.

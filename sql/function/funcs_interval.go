@@ -43,6 +43,9 @@ func (t *Translator) addInterval(d, n Value, unit string, sub bool) (Value, erro
 	if !ok {
 		return Value{}, Unsupported("INTERVAL %s", unit)
 	}
+	if d.isInstant() {
+		return t.shiftInstant(d, n, unit, sub)
+	}
 	m := t.temporal(d)
 	num := t.Number(n)
 	if count, err := strconv.ParseInt(LiteralText(num), 10, 64); n.Null {
@@ -85,7 +88,11 @@ func (t *Translator) unitsBetween(unit string, a, b Value) (Value, error) {
 	if _, ok := intervalFuncs[unit]; !ok {
 		return Value{}, Unsupported("INTERVAL %s", unit)
 	}
-	from, to := aTimestamp(t, a), aTimestamp(t, b)
+	ends := []Value{a, b}
+	if !intervalFuncs[unit].days {
+		ends = t.inUTC(a, b)
+	}
+	from, to := aTimestamp(t, ends[0]), aTimestamp(t, ends[1])
 	switch unit {
 	case "month":
 		return Value{Node: monthsBetween(from, to), Type: BigType}, nil
@@ -208,5 +215,9 @@ func (t *Translator) toPeriod(a []Value, unit string, up bool) (Value, error) {
 	if m.Type.Kind == value.Date && f.days && (len(rest) == 0 || rest[0].Type.Kind == value.Date) {
 		return Typed(dateType, "CAST($1 AS DATE)", start), nil
 	}
-	return Value{Node: start, Type: datetime(max(scaleOf(m.Type), scaleOf(origin.Type)))}, nil
+	var units int64
+	if !up && len(rest) == 0 {
+		units, _ = strconv.ParseInt(period.Name, 10, 64) // 0 if it is computed
+	}
+	return t.rounded(a[0], Value{Node: start, Type: datetime(max(scaleOf(m.Type), scaleOf(origin.Type)))}, unit, units), nil
 }

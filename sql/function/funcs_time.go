@@ -16,9 +16,9 @@ var timeFuncs = map[string]entry{
 	"time": takes(1, 1, func(t *Translator, a []Value) (Value, error) {
 		return timeOf(aTime(t, a[0]), t.timeScale(a)), nil
 	}),
-	"addtime":     addTime(" + "),
-	"subtime":     addTime(" - "),
-	"timediff":    takes(2, 2, timeDiff),
+	"addtime":     addTime(" + ").adds(),
+	"subtime":     addTime(" - ").adds(),
+	"timediff":    takes(2, 2, timeDiff).subtracts(),
 	"time_format": orNull(StringType, takes(2, 2, timeFormat)),
 	"time_to_sec": formula(IntType, "$1 // 1000000", aTime),
 	"sec_to_time": takes(1, 1, func(t *Translator, a []Value) (Value, error) {

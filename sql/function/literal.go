@@ -129,7 +129,11 @@ func (t *Translator) parseDateLiteral(s string) (Value, bool) {
 	for unit := int64(1_000_000); us%unit != 0; unit /= 10 {
 		scale++
 	}
-	return Value{Node: timestampConstant(us, scale), Type: datetime(scale)}, true
+	x := Value{Node: timestampConstant(us, scale), Type: datetime(scale)}
+	if value.NamesZone([]byte(s)) {
+		x.Node.Literal().Instant = s
+	}
+	return x, true
 }
 
 // timestampConstant is a TIMESTAMP literal.

@@ -41,7 +41,7 @@ func ElementsType(vals []Value) value.Type {
 	case typ.Kind == value.Invalid && slices.ContainsFunc(vals, func(v Value) bool { return !v.Null }):
 		return StringType
 	}
-	return typ
+	return typ.Local()
 }
 
 // memberType is ElementsType for a MAP or a STRUCT, which hold no VARIANTs.
@@ -116,7 +116,7 @@ func tokenIn(x Value, typ value.Type, zone *expr.Node) *expr.Node {
 		array, _ := variantElements(x).arrayOnce() // the type is valid
 		return array.Node
 	}
-	return expr.SQL("nested_token($1, $2, $3)", AsText(x), expr.Quote(typ.String()), zone)
+	return expr.SQL("nested_token($1, $2, $3)", AsText(x.Local()), expr.Quote(typ.Local().String()), zone)
 }
 
 // TokenOf is tokenIn for a type that is x's own or a wider one, where no zone matters.
@@ -140,7 +140,7 @@ func fromToken(token *expr.Node, typ value.Type) Value {
 	case typ.IsVar():
 		return Value{Node: plain.Node, Type: typ}
 	}
-	return Typed(typ, "CAST($1 AS $2)", plain.Node, typ)
+	return Typed(typ.Local(), "CAST($1 AS $2)", plain.Node, typ)
 }
 
 // column is the members of a nested value that have one type: the elements of an ARRAY,

@@ -2,6 +2,7 @@ package function
 
 import (
 	"slices"
+	"time"
 
 	"dorisgo/sql/eval"
 	"dorisgo/sql/expr"
@@ -69,6 +70,8 @@ type Value struct {
 	Digits *expr.Node
 	// Copies is how often the SQL has the part of the statement that it repeats most.
 	Copies int
+	// Zone is the one in which it is converted to or from an instant; nil for UTC.
+	Zone *time.Location
 }
 
 // LiteralText is the text of a literal, "" for anything else.
@@ -162,7 +165,7 @@ func (e Value) NeedsCast(common value.Type) bool {
 	case c == DecimalClass:
 		return common.Precision == value.MaxDecimalPrecision && e.Type.Scale != common.Scale
 	default:
-		return c == DateClass && e.Type.Kind != common.Kind
+		return c == DateClass && (e.Type.Kind != common.Kind || e.isInstant() != common.IsInstant())
 	}
 }
 
@@ -188,7 +191,7 @@ func Wider(a, b value.Type) value.Type {
 	case ca == TextClass || cb == TextClass, ca == TimeClass || cb == TimeClass, ca == DateClass != (cb == DateClass):
 		return StringType
 	case ca == DateClass:
-		return datetime(max(scaleOf(a), scaleOf(b)))
+		return value.Type{Kind: value.DateTime, Precision: max(a.Precision, b.Precision), Scale: max(scaleOf(a), scaleOf(b))}
 	case ca == FloatClass || cb == FloatClass:
 		return doubleType
 	case ca == DecimalClass || cb == DecimalClass:
@@ -260,7 +263,7 @@ func (e Value) With(sql *expr.Node) Value {
 	if e.Null {
 		return Value{Node: sql}
 	}
-	return Value{Node: sql, Type: e.Type, Declared: e.Declared, DateOnly: e.DateOnly}
+	return Value{Node: sql, Type: e.Type, Declared: e.Declared, DateOnly: e.DateOnly, Zone: e.Zone}
 }
 
 // Unify converts values to their common type and returns it, without SQL.

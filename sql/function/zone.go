@@ -71,8 +71,12 @@ func (t *Translator) offsetAt(when *expr.Node, local bool) *expr.Node {
 	return expr.SQL("(CASE $1 ELSE $2 END)", expr.Join(branches, " "), list[0].seconds)
 }
 
-// utcMicros is SQL for the microseconds since 1970 of a timestamp in the session's zone.
-func (t *Translator) utcMicros(stamp *expr.Node) *expr.Node {
+// utcMicros is SQL for the microseconds since 1970 of an instant, or of a date in the session's zone.
+func (t *Translator) utcMicros(x Value) *expr.Node {
+	if x.isInstant() {
+		return expr.SQL("epoch_us($1)", x.Node)
+	}
+	stamp := aTimestamp(t, x)
 	offset := t.offsetAt(expr.SQL("epoch_us(date_trunc('second', $1)) // 1000000", stamp), true)
 	return expr.SQL("(epoch_us($1) - $2 * CAST(1000000 AS BIGINT))", stamp, offset)
 }
@@ -104,8 +108,11 @@ func unixTimestamp(t *Translator, a []Value) (Value, error) {
 		}
 		a = []Value{s}
 	}
-	m := t.temporal(a[0])
-	micros := notNegative(t.utcMicros(timestampOf(m).Node))
+	m := a[0]
+	if !m.isInstant() {
+		m = t.temporal(m)
+	}
+	micros := notNegative(t.utcMicros(m))
 	scale := int(scaleOf(m.Type))
 	if scale == 0 {
 		return Typed(BigType, "($1 // 1000000)", micros), nil
@@ -157,7 +164,7 @@ func fromEpoch(scale uint8) entry {
 // toEpoch is the inverse of fromEpoch.
 func toEpoch(scale uint8) entry {
 	return takes(1, 1, func(t *Translator, a []Value) (Value, error) {
-		return Typed(BigType, "($1 // $2)", t.utcMicros(aTimestamp(t, a[0])), powerOfTen(value.MaxDateTimeScale-scale)), nil
+		return Typed(BigType, "($1 // $2)", t.utcMicros(a[0]), powerOfTen(value.MaxDateTimeScale-scale)), nil
 	}).monotonic(ranges.ToEpoch(scale))
 }
 

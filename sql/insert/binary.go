@@ -80,7 +80,7 @@ func appendMoment(c *block.Column, b []byte) bool {
 	switch k := c.Kind(); {
 	case k == value.Date && seconds == 0 && fraction == 0:
 		c.AppendInt64(days)
-	case k == value.DateTime && (fraction == 0 || value.RoundDateTime(fraction, c.Type().Scale) == fraction):
+	case k == value.DateTime && !c.Type().IsInstant() && (fraction == 0 || value.RoundDateTime(fraction, c.Type().Scale) == fraction):
 		c.AppendInt64((days*24*3600+seconds)*1e6 + fraction)
 	default:
 		return false

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"slices"
 	"strconv"
 
 	"dorisgo/block"
@@ -36,7 +37,7 @@ func (d *Decoder) evaluate(c *block.Column) error {
 	v, err := env.Eval(e)
 	switch {
 	case errors.Is(err, eval.ErrDeclined):
-		return d.delegate(c, start)
+		return d.delegate(c, start, syntax.ForColumn(e, c.Type()) != e)
 	case doriserr.Is(err, doriserr.DataQuality): // a bad value like any other, which need not fail the statement
 		text, errText := d.spelled(start)
 		bad := value.NewConvError(value.Malformed, c.Type(), token.WithoutKeys(text))
@@ -47,7 +48,7 @@ func (d *Decoder) evaluate(c *block.Column) error {
 	case v.Null:
 		return d.null(c)
 	}
-	d.scratch = v.AppendText(d.scratch[:0])
+	d.scratch = v.For(c.Type()).AppendText(d.scratch[:0])
 	if v.Type.Kind == value.Boolean {
 		return d.truth(c, string(d.scratch) != "0")
 	}
@@ -118,7 +119,7 @@ const maxDeferred = 100_000
 
 // delegate leaves the expression that was read from start on to Compute. The first pass over
 // the rows notes it, the second one has its value.
-func (d *Decoder) delegate(c *block.Column, start place) error {
+func (d *Decoder) delegate(c *block.Column, start place, asInstant bool) error {
 	expr, err := d.spelled(start)
 	switch {
 	case err != nil:
@@ -131,6 +132,9 @@ func (d *Decoder) delegate(c *block.Column, start place) error {
 		return d.convert(c, src, 0)
 	case len(d.deferred) == maxDeferred:
 		return doriserr.New(doriserr.ExceededLimit, "VALUES has more than %d expressions: split the statement", maxDeferred)
+	}
+	if asInstant {
+		expr = slices.Concat([]byte("CAST("), expr, []byte("\nAS TIMESTAMPTZ(6))")) // it may end with a comment
 	}
 	d.deferred = append(d.deferred, expr)
 	c.AppendNull()

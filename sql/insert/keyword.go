@@ -77,6 +77,9 @@ func (d *Decoder) temporal(c *block.Column, l *token.Lexer, date bool) error {
 	d.pos = t.End
 	d.scratch = token.Unquote(d.scratch[:0], d.src[t.Pos:t.End], d.NoBackslashEscapes)
 	n := len(d.scratch)
+	if !date && c.Type().IsInstant() {
+		return d.text(c, d.scratch)
+	}
 	if date {
 		days, err := value.ParseDate(d.scratch)
 		if err != nil {

@@ -8,6 +8,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/sql/syntax"
 	"dorisgo/value"
 )
 
@@ -17,6 +18,17 @@ func (g *Target) CheckWidth(n int) error {
 		return nil
 	}
 	return doriserr.New(doriserr.ColumnCount, "Column count doesn't match value count: the query has %d columns, the INSERT takes %d", n, g.Width())
+}
+
+// KeepInstants applies syntax.ForColumn to the select list of an INSERT, unless that would change its groups.
+func (g *Target) KeepInstants(q syntax.Query) {
+	s, ok := q.(*syntax.Select)
+	if !ok || s.GroupBy != nil || s.Distinct || len(s.Items) != g.Width() {
+		return
+	}
+	for i, it := range s.Items {
+		it.Expr = syntax.ForColumn(it.Expr, g.Column(i).Type)
+	}
 }
 
 // Converter turns the result of a query into rows of a table. Each value is treated
@@ -106,6 +118,12 @@ func (d *Decoder) convert(dst, src *block.Column, row int) error {
 		return d.truth(dst, src.Raw(row)[0] != 0)
 	case t.IsVar():
 		return d.text(dst, value.Text(t, src.Raw(row)))
+	case t.IsInstant() && !dst.Type().IsInstant():
+		clock := value.Clock{Zone: d.target.opts.Loc}
+		if t.ShowsOffset() && dst.Type().IsVar() {
+			return d.text(dst, clock.Append(d.scratch[:0], src.Int64(row), t.Scale))
+		}
+		return d.moment(dst, value.AppendDateTime(d.scratch[:0], clock.Local(src.Int64(row)), t.Scale))
 	case t == dst.Type() && t.Kind <= value.Double:
 		// Decimals and dates are not copied: the engine's exceed the range of a column.
 		dst.AppendFrom(src, row)

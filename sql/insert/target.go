@@ -231,5 +231,5 @@ func (g *Target) appendNow(dst *block.Column, scale uint8) error {
 	case value.DateTime:
 		scale = min(scale, t.Scale)
 	}
-	return g.appendTime(dst, eval.Now(g.now, scale))
+	return g.appendTime(dst, eval.Now(g.now, scale).For(dst.Type()))
 }

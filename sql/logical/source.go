@@ -3,6 +3,7 @@ package logical
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"dorisgo/doriserr"
 	"dorisgo/sql/expr"
@@ -88,6 +89,8 @@ type Column struct {
 	Index int
 	// Sides are the columns that a FULL JOIN merges: whichever is not NULL counts.
 	Sides []*Column
+	// Zone is the Value.Zone of both sides.
+	Zone *time.Location
 	// computed is the opposite of Value.Declared.
 	computed bool
 	// mentions is how many columns a condition on it names once it has moved into Query; see fence.
@@ -116,6 +119,7 @@ func (c *Column) Value() function.Value {
 		return function.Value{Node: c.expr(), Type: c.Type, Declared: !c.computed, Times: c.Times}
 	}
 	l, r := c.Sides[0].Value(), c.Sides[1].Value()
+	l.Zone, r.Zone = c.Zone, c.Zone
 	return function.Coalesce([]function.Value{l, r}).Meaning(expr.Node{Kind: expr.Call, Name: "coalesce", Args: []*expr.Node{l.Node, r.Node}})
 }
 

@@ -13,8 +13,8 @@ import (
 	"dorisgo/value"
 )
 
-// calendar cuts time into periods. Columns have no zone, so its times are what a wall
-// clock shows, in UTC.
+// calendar cuts time into periods. Its times are in UTC. For a column without a zone they are what a wall
+// clock shows; the periods of instants are those of UTC, as in Doris.
 type calendar struct {
 	unit                    meta.TimeUnit
 	weekOffset, monthOffset int
@@ -128,11 +128,16 @@ func stepper(t *meta.Table, from, to Literal, step int, unit meta.TimeUnit) (fun
 			return nil, err
 		}
 		c := calendar{unit: unit}
-		at := c.start(timeAt(col, 0))
+		var clock value.Clock
+		if typ.IsInstant() && unit != meta.Hour && !value.NamesZone([]byte(from.Text)) {
+			clock.Zone = from.Zone
+		}
+		at := c.start(time.UnixMicro(clock.Local(timeAt(col, 0).UnixMicro())).UTC())
 		return func() (string, meta.Tuple, error) {
 			name := "p_" + c.name(at)
 			at = c.add(at, step)
-			end, err := boundAt(t, at)
+			offset := at.UnixMicro() - clock.Instant(at.UnixMicro())
+			end, err := boundAt(t, at.Add(-time.Duration(offset)*time.Microsecond))
 			return name, end, err
 		}, nil
 	}
@@ -150,13 +155,14 @@ func stepper(t *meta.Table, from, to Literal, step int, unit meta.TimeUnit) (fun
 }
 
 // present returns a table's calendar of dynamic partitions, and the beginning of the period that a time lies in.
-func present(d *meta.Dynamic, now time.Time) (calendar, time.Time, error) {
+func present(t *meta.Table, now time.Time) (calendar, time.Time, error) {
+	d := &t.Props.Dynamic
 	c := calendar{d.Unit, int(d.WeekOffset), int(d.MonthOffset)}
 	zone, err := value.ParseZone(d.Zone)
 	if err != nil {
 		return c, now, err
 	}
-	return c, c.start(wall(now.In(zone))), nil
+	return c, c.start(wall(t, now.In(zone))), nil
 }
 
 // Due are the missing partitions, without tablets, that a table's properties ask for at a time.
@@ -165,7 +171,7 @@ func Due(t *meta.Table, now time.Time) (add []*meta.Partition, _ error) {
 	if !d.Enable {
 		return nil, nil
 	}
-	c, begin, err := present(d, now)
+	c, begin, err := present(t, now)
 	if err != nil {
 		return nil, err
 	}
@@ -188,7 +194,7 @@ func Expired(t *meta.Table, now time.Time) (parts []*meta.Partition, by time.Tim
 	if !d.Enable || d.Start >= 0 {
 		return nil, by, nil
 	}
-	c, begin, err := present(d, now)
+	c, begin, err := present(t, now)
 	if err != nil {
 		return nil, by, err
 	}
@@ -208,7 +214,7 @@ func Past(t *meta.Table, now time.Time) ([]*meta.Partition, error) {
 		}
 		now = now.In(zone)
 	}
-	return Ended(t, wall(now))
+	return Ended(t, wall(t, now))
 }
 
 // Ended is Past for a table whose times are in UTC.
@@ -244,7 +250,11 @@ func Undated(t *meta.Table, p *meta.Partition) bool {
 	return err != nil
 }
 
-func wall(t time.Time) time.Time {
-	_, offset := t.Zone()
-	return t.UTC().Add(time.Duration(offset) * time.Second)
+// wall is a time as the table's first partition column holds it.
+func wall(t *meta.Table, at time.Time) time.Time {
+	if firstType(t).IsInstant() {
+		return at.UTC()
+	}
+	_, offset := at.Zone()
+	return at.UTC().Add(time.Duration(offset) * time.Second)
 }

@@ -1,6 +1,7 @@
 package partition
 
 import (
+	"encoding/binary"
 	"math"
 	"strconv"
 	"strings"
@@ -16,6 +17,8 @@ import (
 type Literal struct {
 	Text      string
 	Null, Max bool
+	// Zone is that of an instant whose text names none; nil for UTC.
+	Zone *time.Location
 }
 
 func analysis(format string, args ...any) error {
@@ -69,7 +72,7 @@ func isCut(t value.Type, given, stored string) bool {
 	case value.Date, value.DateTime:
 		a, err := value.ParseDateTime([]byte(given), value.MaxDateTimeScale, time.UTC)
 		b, other := value.ParseDateTime([]byte(stored), value.MaxDateTimeScale, time.UTC)
-		return err == nil && other == nil && a != b
+		return err == nil && other == nil && a != b && (!t.IsInstant() || (a-b)%1e6 != 0)
 	}
 	return false
 }
@@ -91,7 +94,10 @@ func convert(t value.Type, v Literal) (*block.Column, error) {
 		col.AppendNull()
 		return col, nil
 	}
-	return col, col.AppendText([]byte(v.Text), &block.ConvertOptions{})
+	if !t.IsInstant() {
+		v.Zone = nil
+	}
+	return col, col.AppendText([]byte(v.Text), &block.ConvertOptions{Loc: v.Zone})
 }
 
 func literalAt(c *block.Column, row int) Literal {
@@ -106,7 +112,8 @@ func lowest(t value.Type) string {
 	case value.Date:
 		return "0000-01-01"
 	case value.DateTime:
-		return strings.TrimSuffix("0000-01-01 00:00:00."+strings.Repeat("0", int(t.Scale)), ".")
+		least := value.MinDateTime
+		return string(value.AppendText(nil, t, binary.LittleEndian.AppendUint64(nil, uint64(least))))
 	case value.LargeInt:
 		return "-170141183460469231731687303715884105728"
 	case value.TinyInt, value.SmallInt, value.Int, value.BigInt:

@@ -77,7 +77,9 @@ var (
 	// DateTrunc takes a unit, before or after the date.
 	DateTrunc = &Func{ofDates: true, args: 1, invert: func(c Call, s span) span {
 		return ToPeriod(strings.ToLower(c.Args[0].Text), false).invert(Call{}, s)
-	}, band: func(c Call) band { return periodBand(Call{}, strings.ToLower(c.Args[0].Text)) }}
+	}, band: func(c Call) band {
+		return periodBand(Call{Operand: c.Operand, Zone: c.Zone}, strings.ToLower(c.Args[0].Text))
+	}}
 	// DateDiff counts the midnights between two dates.
 	DateDiff = &Func{ofDates: true, args: 1, invert: func(c Call, s span) span {
 		other, ok := c.Args[0].date(c.Zone)
@@ -110,7 +112,7 @@ func Near(d time.Duration) *Func {
 
 // Shift adds a number of units to a date, or subtracts them.
 func Shift(unit string, subtract bool) *Func {
-	return &Func{ofDates: true, args: 1, band: func(c Call) band { return shiftBand(c, unit) }, invert: func(c Call, s span) span {
+	return &Func{ofDates: true, elapsed: units[unit].months == 0 && units[unit].micros < day, args: 1, band: func(c Call) band { return shiftBand(c, unit) }, invert: func(c Call, s span) span {
 		back, ok := periodOf(c, unit)
 		if !ok {
 			return span{}
@@ -185,13 +187,17 @@ func Difference(unit string, reversed bool) *Func {
 		if reversed {
 			c.Position = 1 - c.Position
 		}
-		return difference(c, s.untruncated().scaled(whole(units[unit].micros)), whole(other))
+		s = difference(c, s.untruncated().scaled(whole(units[unit].micros)), whole(other))
+		if c.mayElapse() {
+			return s.widened(whole(day + day/2))
+		}
+		return s
 	}}
 }
 
 // ToEpoch counts 10^-scale seconds from 1970 to a time in the session's zone. An earlier time may give 0.
 func ToEpoch(scale uint8) *Func {
-	return &Func{ofDates: true, band: func(c Call) band { return toEpochBand(c, tick(scale)) }, invert: func(c Call, s span) span {
+	return &Func{ofDates: true, elapsed: true, band: func(c Call) band { return toEpochBand(c, tick(scale)) }, invert: func(c Call, s span) span {
 		if s.low != nil && s.low.Sign() <= 0 {
 			s.low = nil
 		}

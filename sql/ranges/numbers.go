@@ -14,6 +14,8 @@ type Func struct {
 	invert func(c Call, s span) span
 	// ofDates says that the operand must be a date or the text of one, and not a number.
 	ofDates bool
+	// elapsed says that it takes an instant as it is, and not as a local time.
+	elapsed bool
 	// args is the most arguments that it may have besides the operand.
 	args int
 	// format is set if the result is the text of a date, which invert then gets in its place.

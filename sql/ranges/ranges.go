@@ -88,8 +88,8 @@ func (s span) ofColumn(column value.Type, calls []Call) domain.Range {
 
 func (c Call) changesFloat() bool { return c.Func.invert != nil || c.Result.Kind != value.Double }
 
-// invert maps a span of the call's results to one of its operand.
-func (c Call) invert(s span) span {
+// invertLocal is invert without the conversions of instants.
+func (c Call) invertLocal(s span) span {
 	switch {
 	case len(c.Args) > c.Func.args, !Supports(c.Result), c.Func.ofDates != (isDate(c.Operand) || isText(c.Operand)):
 		return span{}
@@ -239,6 +239,9 @@ func (c Constant) IsTrue() bool { return c.Text == "1" || c.Text == "true" }
 // date is the value of a date, or of a text that is read as one.
 func (c Constant) date(zone *time.Location) (int64, bool) {
 	n, err := value.ParseDateTime([]byte(c.Text), value.MaxDateTimeScale, zone)
+	if c.Type.IsInstant() {
+		n = (&value.Clock{Zone: zone}).Local(n)
+	}
 	return n, err == nil && (isDate(c.Type) || isText(c.Type))
 }
 

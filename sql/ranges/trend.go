@@ -1,6 +1,7 @@
 package ranges
 
 import (
+	"iter"
 	"math"
 	"math/big"
 	"slices"
@@ -26,6 +27,8 @@ type Trend struct {
 type band struct {
 	slope, height float64
 	within        span
+	// steady says that it holds for instants too, whatever their offsets.
+	steady bool
 }
 
 // No function with a band leaves the calendar from usualDates, nor does it stop at 1970. A DOUBLE keeps
@@ -61,7 +64,7 @@ func TrendOf(column value.Type, calls []Call) (Trend, bool) {
 	return Trend{regular, int64(reach * (1 + 0x1p-40)), slope < 0}, reach < 1<<60
 }
 
-func (c Call) band() band {
+func (c Call) localBand() band {
 	if c.Func.band == nil || len(c.Args) > c.Func.args || c.Func.ofDates != isDate(c.Operand) || isText(c.Operand) || !Supports(c.Result) ||
 		c.Result.Scale > 12 || slices.ContainsFunc(c.Args, func(a Constant) bool { return a.Null }) {
 		return band{}
@@ -118,7 +121,7 @@ func wholeQuotientBand(c Call, n float64) band {
 	if c.Position != 0 || n != math.Trunc(n) {
 		return band{}
 	}
-	return band{1 / n, 1, span{whole(0), whole(1 << 62)}}
+	return band{slope: 1 / n, height: 1, within: span{whole(0), whole(1 << 62)}}
 }
 
 // numberCastBand leaves out the types that some usual numbers do not fit.
@@ -130,11 +133,12 @@ func numberCastBand(c Call) band {
 }
 
 func periodBand(c Call, unit string) band {
-	p, _, ok := periodsOf(c, unit)
+	p, origin, ok := periodsOf(c, unit)
 	if !ok {
 		return band{}
 	}
-	return band{slope: 1, height: float64(p.months*31*day + p.micros)}
+	steady := c.Operand.IsInstant() && p.months == 0 && p.micros < day && changesBetween(c.Zone, p.micros, origin)
+	return band{slope: 1, height: float64(p.months*31*day + p.micros), steady: steady}
 }
 
 func shiftBand(c Call, unit string) band {
@@ -158,21 +162,29 @@ func toEpochBand(c Call, tick *big.Rat) band {
 }
 
 func fromEpochBand(c Call, tick *big.Rat) band {
-	return band{magnitude(tick), magnitude(tick) + spread(c.Zone), usualDates.scaled(quo(one, tick))}
+	return band{slope: magnitude(tick), height: magnitude(tick) + spread(c.Zone), within: usualDates.scaled(quo(one, tick))}
 }
 
-// spread is how far apart the offsets of a zone are since 1970. Those that follow 2040 only repeat earlier ones.
+// spread is how far apart the offsets of a zone are since 1970.
 func spread(zone *time.Location) float64 {
 	least, most := math.MaxInt, math.MinInt
-	for at := time.Unix(0, 0).In(zone); at.Year() < 2040; {
+	for at := range changes(zone) {
 		_, offset := at.Zone()
 		least, most = min(least, offset), max(most, offset)
-		_, end := at.ZoneBounds()
-		if end.IsZero() {
-			break
-		}
-		// In a leap year that follows a rule, the end may be the time that was asked about.
-		at = at.Add(max(end.Sub(at), time.Hour))
 	}
 	return float64(int64(most-least) * second)
+}
+
+// changes has the start of 1970, and of each later offset of a zone. Those that follow 2040 only repeat earlier ones.
+func changes(zone *time.Location) iter.Seq[time.Time] {
+	return func(yield func(time.Time) bool) {
+		for at := time.Unix(0, 0).In(zone); at.Year() < 2040 && yield(at); {
+			_, end := at.ZoneBounds()
+			if end.IsZero() {
+				break
+			}
+			// In a leap year that follows a rule, the end may be the time that was asked about.
+			at = at.Add(max(end.Sub(at), time.Hour))
+		}
+	}
 }

@@ -23,6 +23,7 @@ func (b *binder) expr(e syntax.Expr, sc *scope) function.Value {
 		out = bindRepeated(e, b.guarded(e, out, args), args, sc)
 	}
 	out = out.Meaning(meaningOf(e, args))
+	out.Zone = b.env.Now.Location()
 	b.budget.Bytes -= out.Node.Size() + len(out.Type.Of) // a nested type counts too, since each use parses it
 	if b.budget.Bytes < 0 {
 		panic(bailout{expr.TooComplex("functions are nested too deeply in %s", nodeName(e))})

@@ -275,7 +275,7 @@ func (b *binder) using(name string, lefts, rights []*logical.Source, kind joinKi
 	sc.merged[key] = l
 	switch {
 	case kind.keepLeft && kind.keepRight:
-		sc.merged[key] = &logical.Column{Source: l.Source, Name: l.Name, Sides: []*logical.Column{l, r}}
+		sc.merged[key] = &logical.Column{Source: l.Source, Name: l.Name, Sides: []*logical.Column{l, r}, Zone: b.env.Now.Location()}
 	case kind.keepRight || kind.only == rightSide:
 		sc.merged[key] = r
 	}

@@ -27,6 +27,9 @@ func (b *binder) query(stmt syntax.Query, parent *scope) (q *logical.Query) {
 	case *syntax.Values:
 		q = b.values(s, parent)
 	}
+	for i := range q.Items {
+		q.Items[i].Zone = b.env.Now.Location() // those of a * have none yet
+	}
 	q.Volatile, b.rules.InStep = b.rules.Volatile != volatile, inStep
 	return q
 }

@@ -170,13 +170,14 @@ func (b *binder) step(r *recursion, stmt syntax.Query, sc *scope) *expr.Node {
 	}
 	list := make([]*expr.Node, len(r.cols))
 	for i, c := range r.cols {
-		x := function.Value{Node: expr.SQL("s.$1", c.Ident), Type: q.Items[i].Type, Null: q.Items[i].Null}
+		x := function.Value{Node: expr.SQL("s.$1", c.Ident), Type: q.Items[i].Type, Null: q.Items[i].Null, Zone: q.Items[i].Zone}
 		if c.Type == function.StringType && x.Type.Kind == value.DateTime {
 			if changesForm(r.starts[i], stmt) {
 				b.rules.Warn("column '" + c.Name + "' is a text, and is compared as one, but its later values are not written like '" + r.starts[i] +
 					"': cast it to DATE, DATETIME or TIME in the first SELECT")
 			}
 			// A text such as '2024-02-28' is read as a DATETIME. Some days later it is still a date, as in MySQL.
+			x = x.Local()
 			wasDate := carry(cmp.Or(q.Items[i].DateOnly, function.LacksTime(expr.SQL("$1.$2", r.reads[0].Ident, c.Ident))), function.BoolType)
 			x = function.Typed(function.StringType, "(CASE WHEN $1 AND $2 = $3 THEN $4 ELSE $5 END)", wasDate, x.Node, function.DateOf(x).Node, function.AsText(function.DateOf(x)), function.AsText(x))
 		}

@@ -92,7 +92,7 @@ func NewScalar(text string, inputs []Input, o ScalarOptions, env *Env) (_ *Scala
 
 // scalarAs translates an expression whose value is to become a value of a type.
 func (b *binder) scalarAs(e syntax.Expr, sc *scope, want value.Type) (*expr.Node, value.Type) {
-	x := b.expr(e, sc)
+	x := b.expr(syntax.ForColumn(e, want), sc)
 	if x.Class() == function.NestedClass && want.IsNested() {
 		x = must(b.rules.Cast(x, want))
 		return x.Node, function.StringType

@@ -180,6 +180,7 @@ func Query(stmt syntax.Query, env *Env) (*Translated, error) {
 		return nil, err
 	}
 	env.Client.limit(q)
+	env.Client.localize(q)
 	nameAsWritten(q, stmt)
 	out := &Translated{Columns: make([]Column, len(q.Items)), NoTable: len(b.tree.Tables) == 0, Locks: tail.Lock, Outfile: tail.Outfile, tree: b.tree, query: q}
 	for i, typ := range b.keepVariants(q, stmt) {
@@ -249,12 +250,26 @@ func (tr *Translated) Whole() *logical.Fragment { return tr.whole }
 type Client struct {
 	// SelectLimit is the LIMIT of a statement without one; negative or math.MaxInt64 for none.
 	SelectLimit int64
+	// Splits says that it may fetch the rows of a plain scan from the backends.
+	Splits bool
 }
 
 // limit applies SelectLimit. c may be nil.
 func (c *Client) limit(q *logical.Query) {
 	if c != nil && c.SelectLimit >= 0 && c.SelectLimit < math.MaxInt64 && q.Limit == nil {
 		q.Limit = &logical.Limit{Count: min(c.SelectLimit, logical.MaxLimit)}
+	}
+}
+
+// localize has the engine do what the frontend does to the rows that pass through it: see block.Block.InZone.
+func (c *Client) localize(q *logical.Query) {
+	if c == nil || !c.Splits || !q.ReadsRowByRow() {
+		return
+	}
+	for i := range q.Items {
+		if it := &q.Items[i]; it.Type.HasLocalZone() && !value.IsUTC(it.Zone) {
+			it.Value = it.Local().Meaning(expr.Node{Kind: expr.Cast, Args: []*expr.Node{it.Node}})
+		}
 	}
 }
 

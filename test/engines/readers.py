@@ -9,6 +9,7 @@ import re
 import struct
 import subprocess
 import tempfile
+from datetime import datetime
 from decimal import Decimal
 
 import pyarrow
@@ -35,6 +36,8 @@ def canonical(value, mysql_type):
     """Gives the same for a reader's value and for SELECT's text of it."""
     if value is None:
         return None
+    if isinstance(value, str) and re.fullmatch(r"[\d-]{10} [\d:.]+(Z| UTC|[+-][\d:]+)", value):  # a TIMESTAMPTZ
+        return datetime.fromisoformat(value.replace(" UTC", "Z")).timestamp()
     match mysql_type:
         case FIELD_TYPE.TINY | FIELD_TYPE.SHORT | FIELD_TYPE.LONG | FIELD_TYPE.LONGLONG | FIELD_TYPE.NEWDECIMAL:
             return Decimal(value)

@@ -180,6 +180,8 @@ func TestFlightHistories(t *testing.T) {
 	check(t, err)
 	c := startStandalone(t)
 	c.exec(t, "SET GLOBAL time_zone = 'Europe/Berlin'")
+	c.exec(t, `CREATE DATABASE zoned; CREATE TABLE zoned.t (at DATETIME(3) WITH LOCAL TIME ZONE); INSERT INTO zoned.t VALUES ('2025-10-26 01:30:00Z'), (NULL)`)
+	flightAgrees(t, c.leader.open(t, "zoned"), c.leader.flightReaders(t), "zoned.t")
 	for _, path := range scripts {
 		database := strings.TrimSuffix(filepath.Base(path), ".sql")
 		t.Run(database, func(t *testing.T) {

@@ -136,6 +136,10 @@ func selectText(t testing.TB, v sql.NullString, mysqlType string) string {
 		at, err := time.Parse(timestampLayout, v.String)
 		check(t, err)
 		v.String = at.Format(timestampLayout)
+	case "CHAR":
+		if at, err := time.Parse(timestampLayout+"-07:00", v.String); err == nil { // a TIMESTAMPTZ
+			v.String = at.UTC().Format(timestampLayout + "MST")
+		}
 	case "TIME":
 		d, err := time.ParseDuration(strings.Replace(strings.Replace(v.String, ":", "h", 1), ":", "m", 1) + "s")
 		check(t, err)

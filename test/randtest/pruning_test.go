@@ -28,7 +28,7 @@ var monotonicCalls = []struct {
 	{moment, moment, "{date|to_date|timestamp|last_day|to_monday}($)"},
 	{moment, moment, "date_trunc($, '{year|quarter|month|week|day|hour|minute|second}')"},
 	{moment, moment, "{year|quarter|month|week|day|hour|minute|second}_{floor|ceil}(${||, 5|, curdate()|, 2 + 5, '2020-01-31 10:30:00.5'})"},
-	{moment, moment, "CAST($ AS {DATE|DATETIME|DATETIME(3)})"},
+	{moment, moment, "CAST($ AS {DATE|DATETIME|DATETIME(3)|TIMESTAMPTZ|TIMESTAMPTZ(6)})"},
 	{moment, moment, "($ {+|-} INTERVAL {1|1|-2|11|(6 * 2)} {YEAR|QUARTER|MONTH|MONTH})"},
 	{moment, moment, "{weeks|days|hours|minutes|seconds|milliseconds|microseconds}_{add|sub}($, {1|-30|1.5|0x31})"},
 	{moment, moment, "convert_tz($, {'UTC'|@@time_zone}, {'+05:45'|'Europe/Berlin'|@@time_zone})"},
@@ -47,7 +47,7 @@ var monotonicCalls = []struct {
 	{integer, integer, "(-$)"},
 	{integer, integer, "{floor|ceil|round}(${|||, -1})"},
 	{integer, integer, "CAST($ AS {INT|BIGINT|LARGEINT|DECIMAL(20, 1)|DECIMAL(38, 20)|DOUBLE|FLOAT|BOOLEAN})"},
-	{integer, moment, "{from_second($)|from_millisecond($ * 1000)|timestamp(from_unixtime($))|CAST(from_unixtime($) AS DATETIME)}"},
+	{integer, moment, "{from_second($)|from_millisecond($ * 1000)|timestamp(from_unixtime($))|CAST(from_unixtime($) AS DATETIME)|CAST(from_unixtime($) AS TIMESTAMPTZ)}"},
 	{integer, text, "from_unixtime(${||, '%Y-%m-%d %H'})"},
 }
 
@@ -77,6 +77,7 @@ var prunedColumns = []struct {
 }{
 	{"t", moment, value.Type{Kind: value.DateTime}},
 	{"u", moment, value.Type{Kind: value.DateTime, Scale: 6}},
+	{"z", moment, value.Type{Kind: value.DateTime, Precision: value.WithZone, Scale: 6}},
 	{"d", moment, value.Type{Kind: value.Date}},
 	{"n", integer, value.Type{Kind: value.BigInt}},
 	{"k", integer, value.Type{Kind: value.TinyInt}},
@@ -115,7 +116,7 @@ func newPruner(t *testing.T, seed uint64) *pruner {
 		must(t, err)
 		p.addRow(at)
 	}
-	const keyColumns = 7
+	const keyColumns = 8
 	p.table.DistCols = []int{p.IntN(keyColumns)}
 	p.table.Partitioning = meta.Partitioning{Kind: meta.ByList, Auto: true, Columns: p.Perm(keyColumns)[:2]}
 	return p
@@ -130,7 +131,7 @@ func (p *pruner) addRow(near time.Time) {
 	fraction := p.expand("{" + seconds + "|" + seconds + "|0|-1}.{0|1|5|99}")
 	float := pick(p.dice, fraction, fraction, p.expand("{NaN|Infinity|-Infinity|-0}"))
 	for i, cell := range []string{
-		clock, clock, clock, seconds, p.expand("{-128|-8|-7|-1|0|1|2|7|127}"), p.expand("{|a|a |A|ab|5|05|é}"), p.expand("{0|1}"), fraction, float, float,
+		clock, clock, near.Add(by).Format(time.RFC3339Nano), clock, seconds, p.expand("{-128|-8|-7|-1|0|1|2|7|127}"), p.expand("{|a|a |A|ab|5|05|é}"), p.expand("{0|1}"), fraction, float, float,
 	} {
 		if p.chance(4) {
 			p.rows.Col(i).AppendNull()
@@ -154,7 +155,7 @@ func (p *pruner) calls(column int) (calls string, result kind) {
 
 // comparison compares functions of a column with the same functions of some of its values.
 func (p *pruner) comparison() string {
-	at := pick(p.dice, p.IntN(4), p.IntN(len(prunedColumns)))
+	at := pick(p.dice, p.IntN(5), p.IntN(len(prunedColumns)))
 	col := p.rows.Col(at)
 	calls, result := p.calls(at)
 	sql := strings.ReplaceAll(calls, "$", "a."+prunedColumns[at].name)
@@ -287,7 +288,7 @@ func TestRandomPruning(t *testing.T) {
 		p := newPruner(t, seed)
 		for range 25 {
 			from := pick(p.dice, "p a", "p a", "p a", "(SELECT * FROM p UNION ALL SELECT * FROM p) a",
-				"p a {JOIN|LEFT JOIN|RIGHT JOIN|FULL JOIN} p b ON {a.t = b.t|a.u = b.u|a.n = b.k|a.d = b.t}")
+				"p a {JOIN|LEFT JOIN|RIGHT JOIN|FULL JOIN} p b ON {a.t = b.t|a.u = b.u|a.n = b.k|a.d = b.t|a.z = b.z|a.z = b.u}")
 			all++
 			if p.check("SELECT count(*) FROM "+p.expand(from)+" WHERE "+p.condition()) > p.rows.Rows()/5 {
 				pruned++

@@ -18,7 +18,7 @@ func TestRandomTrends(t *testing.T) {
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		p := newPruner(t, seed)
 		for range 40 {
-			at := p.IntN(5)
+			at := p.IntN(6)
 			calls, _ := p.calls(at)
 			sql := strings.ReplaceAll("SELECT $, "+calls+" FROM p ORDER BY 2 LIMIT 1000", "$", prunedColumns[at].name)
 			tr, err := p.translate(sql, true)

@@ -81,7 +81,7 @@ func (c column) is(types string) bool { return slices.Contains(strings.Fields(ty
 const (
 	integers = "tinyint smallint int bigint"
 	numbers  = integers + " largeint decimal float double"
-	moments  = "date datetime"
+	moments  = "date datetime timestamptz"
 	texts    = "char varchar text string"
 	ordered  = numbers + " " + moments + " " + texts + " boolean time"
 )
@@ -109,7 +109,7 @@ func (t *Table) function(c column) string {
 	pattern := "@"
 	switch {
 	case c.is(moments):
-		pattern = "{@|date_trunc(@, '{second|minute|minute|hour|day|week|month}')|date_trunc(@, 'hour')|date(@)|year(@)|hour(@)|minute_floor(@, 5)|unix_timestamp(@) DIV 300 * 300|date_format(@, '%Y-%m-%d %H')|CAST(@ AS DATETIME)}"
+		pattern = "{@|date_trunc(@, '{second|minute|minute|hour|day|week|month}')|date_trunc(@, 'hour')|date(@)|year(@)|hour(@)|minute_floor(@, 5)|unix_timestamp(@) DIV 300 * 300|date_format(@, '%Y-%m-%d %H')|CAST(@ AS {DATETIME|TIMESTAMPTZ})}"
 	case c.is(numbers):
 		pattern = "{@|@|floor(@ / 1e1)|@ * -1e0|CAST(@ AS {TINYINT|DOUBLE})|coalesce(@, 0)}"
 	case c.is(texts):

@@ -120,7 +120,7 @@ func coarseTimes(s *session, w sender, backend *be.Node) {
 		{"seconds", "DATETIME, v INT) UNIQUE", 0, 400 * time.Millisecond, "DATETIME(6)", "1", true},
 		{"days", "DATE, v INT REPLACE) AGGREGATE", time.Hour, 2 * time.Hour, "DATETIME(6)", "1", true},
 		{"micros", "DATETIME(6), v INT) UNIQUE", 1, 2, "ADD COLUMN time__ns", "1", true},
-		{"autumn", "DATETIME, v INT) UNIQUE", 1761438600 * time.Second, 1761442200 * time.Second, "time_zone", "1", false},
+		{"autumn", "DATETIME, v INT) UNIQUE", 1761438600 * time.Second, 1761442200 * time.Second, "WITH LOCAL TIME ZONE", "1", false},
 		{"sparse", "DATETIME, v INT) UNIQUE", 123, 10*time.Second + 456, "", "3", true},
 		{"repeated", "DATETIME, v INT) UNIQUE", 123, 123, "", "2", true},
 		{"whole", "DATETIME, v INT) UNIQUE", 0, time.Second, "", "3", false},

@@ -52,6 +52,7 @@ var scanTypes = []scanType{
 	{"DATE", "DATETIME{|(6)}", timed(time.DateOnly, 5*time.Hour), "0001-01-01|1969-12-31|9999-12-31"},
 	{"DATETIME", "DATETIME({3|6})", timed(time.DateTime, 7*time.Minute), "0001-01-01 00:00:00|1969-12-31 23:59:59|9999-12-31 23:59:59"},
 	{"DATETIME(6)", "", timed(time.DateTime+".000000", 250*time.Millisecond), "1969-12-31 23:59:59.999999|2024-03-31 02:30:00"},
+	{"TIMESTAMPTZ", "TIMESTAMPTZ({3|6})", timed(time.RFC3339, 7*time.Minute), "0001-01-01 00:00:00Z|2024-10-27 00:30:00Z|2024-10-27 01:30:00Z|9999-12-31 23:59:59Z"},
 	{"TIME", "TIME(3)", timed(time.TimeOnly, time.Second), "-838:59:59|838:59:59|00:00:00"},
 	{"CHAR(9)", "{CHAR(20)|STRING}", formatted("c%d", 1e6), "|a|a |A|é"},
 	{"VARCHAR(400)", "{VARCHAR(500)|STRING}", formatted("h %d", 1e6), oddScanTexts},
@@ -113,7 +114,7 @@ func (t *scanTable) addValue(name string, typ scanType) *scanColumn {
 
 func (t *scanTable) definition() string {
 	key := scantest.Pick(t.rng, "time, host, id", "host, time, id", "id, time, host")
-	columns := strings.NewReplacer("time", "time DATETIME NOT NULL", "host", "host VARCHAR(400)", "id", "id INT NOT NULL").Replace(key)
+	columns := strings.NewReplacer("time", "time {DATETIME|DATETIME WITH LOCAL TIME ZONE|TIMESTAMPTZ} NOT NULL", "host", "host VARCHAR(400)", "id", "id INT NOT NULL").Replace(key)
 	for _, c := range t.values {
 		columns += ", " + c.String()
 	}
@@ -207,7 +208,7 @@ func (t *scanTable) insert(rows int) string {
 		}
 	}
 	for _, id := range t.ids(rows) {
-		b = fmt.Appendf(b, "(%d,'%s'", id, t.timeOf(id).Format(time.DateTime))
+		b = fmt.Appendf(b, "(%d,'%s'", id, t.timeOf(id).Format(time.RFC3339))
 		add(fmt.Sprint("h ", id%t.hosts), id%t.hosts != 5)
 		for _, cell := range cells {
 			add(cell(id))

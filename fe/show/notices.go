@@ -1,0 +1,61 @@
+package show
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"dorisgo/meta"
+	"dorisgo/sql/ddl"
+	"dorisgo/value"
+)
+
+// showNotices lists what an operator should know of a healthy cluster. As problems, these would
+// stop the scripts that wait for its health after an upgrade.
+func showNotices(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
+	r := &Result{Columns: []string{"DbName", "TableName", "Notice", "Cure"}}
+	name, err := s.Catalog.Globals().Get("time_zone")
+	if err != nil {
+		return nil, err
+	}
+	zone, err := value.ParseZone(name.Str)
+	if err != nil || !changesOffset(time.Now().In(zone)) {
+		return r, err
+	}
+	s.Catalog.View(func(st *meta.State) {
+		for _, t := range st.Tables(0) {
+			if column := localTimeOfSenders(t); column != "" {
+				on, table := namedTable(st, t.ID)
+				r.Rows = append(r.Rows, []string{
+					on.DB, on.Table, fmt.Sprintf("%s stores local times of %s in column %s, so two hours become one when summer time ends", table, zone, column),
+					`convert the table, as "Tables with local times" in docs/direct-writes.md shows`,
+				})
+			}
+		}
+	})
+	return r, nil
+}
+
+// changesOffset reports whether the clocks are set within a year.
+func changesOffset(now time.Time) bool {
+	_, offset := now.Zone()
+	for week := range 53 {
+		if _, later := now.AddDate(0, 0, 7*week).Zone(); later != offset {
+			return true
+		}
+	}
+	return false
+}
+
+// localTimeOfSenders is the column in which direct writes lose their instants, or "". A table that has had none
+// since release 0.4.0 is known only by its shape.
+func localTimeOfSenders(t *meta.Table) string {
+	for _, c := range t.Columns {
+		named := strings.EqualFold(c.Name, "time") || strings.EqualFold(c.Name, "timestamp")
+		if named && c.Type.Kind == value.DateTime && !c.Type.IsInstant() && (t.ClaimedBy() != "" || c.Key && c.Type.Scale == value.MaxDateTimeScale) {
+			return c.Name
+		}
+	}
+	return ""
+}

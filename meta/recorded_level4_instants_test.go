@@ -1,0 +1,43 @@
+package meta
+
+import (
+	"slices"
+	"testing"
+
+	"dorisgo/value"
+)
+
+var instantType = value.Type{Kind: value.DateTime, Precision: value.WithZone}
+
+// walkInstants widens a column of instants, and fails to make local times of them.
+func walkInstants(t *testing.T) [][]byte {
+	w := newCatalogWalk(t, 0)
+	id := w.send(&CreateTable{DB: "d", Table: &Table{
+		Name: "p", Keys: DuplicateKeys, Buckets: 1, Props: Properties{ReplicationNum: 1, LightSchemaChange: true},
+		Columns: []Column{{Name: "k", Key: true}, {Name: "at", UniqueID: 1, Type: instantType}}, Partitions: []*Partition{samplePartition("p", Bounds{})},
+	}}).ID
+	wider := instantType
+	wider.Scale = 6
+	for _, typ := range []value.Type{wider, wider.Local()} {
+		def := *w.s.Table(id)
+		def.Columns = slices.Clone(def.Columns)
+		def.Columns[1].Type = typ
+		w.send(&AlterTable{Table: &def})
+		if got := w.s.Table(id).Columns[1].Type; got != wider {
+			t.Errorf("after a change to %s, the column is a %s", typ, got)
+		}
+	}
+	return w.log
+}
+
+func TestInstantsWaitForTheirLevel(t *testing.T) {
+	walkInstants(t)
+	s, table := New(), &Table{Columns: []Column{{Type: instantType}}}
+	for s.featureLevel = InstantLevel - 1; s.featureLevel <= InstantLevel; s.featureLevel++ {
+		for _, c := range []Command{&CreateTable{Table: table}, &AlterTable{Table: table}, &PutView{View: table}} {
+			if err := s.MayPropose(c); (err == nil) != (s.featureLevel == InstantLevel) {
+				t.Errorf("%T at level %d: %v", c, s.featureLevel, err)
+			}
+		}
+	}
+}

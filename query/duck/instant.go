@@ -1,0 +1,118 @@
+package duck
+
+// void dorisgo_local_time(void *, void *, void *);
+// void dorisgo_instant_of(void *, void *, void *);
+// void dorisgo_instant_near(void *, void *, void *);
+// void dorisgo_floor_instant(void *, void *, void *);
+// void dorisgo_same_words(void *, void *, void *);
+import "C"
+
+import (
+	"unsafe"
+
+	"github.com/duckdb/duckdb-go/v2/mapping"
+
+	"dorisgo/value"
+)
+
+// instantFunctions are the methods of value.Clock. Their second argument is a zone, named as for moment.
+// DuckDB's own conversions take each value apart, which is a hundred times slower. That includes its
+// casts between TIMESTAMP and TIMESTAMPTZ, the type of instants in files.
+func instantFunctions() []function {
+	const plain, zoned, zone = mapping.TypeTimestamp, mapping.TypeTimestampTZ, mapping.TypeVarchar
+	define := func(name string, call unsafe.Pointer, result mapping.Type, args ...mapping.Type) function {
+		f := function{name: name, call: call, result: mapping.CreateLogicalType(result)}
+		for _, arg := range args {
+			f.args = append(f.args, mapping.CreateLogicalType(arg))
+		}
+		return f
+	}
+	return []function{
+		define("local_time", C.dorisgo_local_time, plain, plain, zone),
+		define("instant_of", C.dorisgo_instant_of, plain, plain, zone),
+		define("instant_near", C.dorisgo_instant_near, plain, plain, zone, plain),
+		define("floor_instant", C.dorisgo_floor_instant, plain, plain, zone, mapping.TypeBigInt),
+		define("read_instant", C.dorisgo_same_words, plain, zoned),
+		define("write_instant", C.dorisgo_same_words, zoned, plain),
+	}
+}
+
+// words is an argument whose values have 8 bytes.
+func words(input unsafe.Pointer, arg int) []int64 {
+	chunk := mapping.DataChunk{Ptr: input}
+	return unsafe.Slice((*int64)(vectorOf(chunk, arg).data), mapping.DataChunkGetSize(chunk))
+}
+
+// copyWords copies the first argument to the result, and returns that to be changed in place. The
+// slot of a NULL repeats the value before it, since a stray one would make a clock seek.
+func copyWords(input, output unsafe.Pointer) []int64 {
+	in, from, out := vectorOf(mapping.DataChunk{Ptr: input}, 0), words(input, 0), mapping.Vector{Ptr: output}
+	to := unsafe.Slice((*int64)(mapping.VectorGetData(out)), len(from))
+	copy(to, from)
+	if in.valid == nil {
+		return to
+	}
+	mapping.VectorEnsureValidityWritable(out)
+	n, last := (len(to)+63)/64, int64(0)
+	copy(unsafe.Slice((*uint64)(mapping.VectorGetValidity(out)), n), unsafe.Slice((*uint64)(in.valid), n))
+	for i := range to {
+		if in.null(i) {
+			to[i] = last
+		}
+		last = to[i]
+	}
+	return to
+}
+
+// clockOf reads the second argument. If that is no zone, it fails the query.
+func clockOf(info, input unsafe.Pointer) (c value.Clock) {
+	zone, ok := sharedArgument(input)
+	if !ok {
+		return c
+	}
+	loc, err := location(zone)
+	if err != nil {
+		mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, err.Error())
+	}
+	return value.Clock{Zone: loc}
+}
+
+//export dorisgo_same_words
+func dorisgo_same_words(_, input, output unsafe.Pointer) { copyWords(input, output) }
+
+//export dorisgo_local_time
+func dorisgo_local_time(info, input, output unsafe.Pointer) {
+	clock, times := clockOf(info, input), copyWords(input, output)
+	for i, at := range times {
+		times[i] = clock.Local(at)
+	}
+}
+
+//export dorisgo_instant_of
+func dorisgo_instant_of(info, input, output unsafe.Pointer) {
+	clock, times := clockOf(info, input), copyWords(input, output)
+	for i, local := range times {
+		times[i] = value.ClampDateTime(clock.Instant(local))
+	}
+}
+
+//export dorisgo_instant_near
+func dorisgo_instant_near(info, input, output unsafe.Pointer) {
+	clock, times := clockOf(info, input), copyWords(input, output)
+	for i, other := range words(input, 2) {
+		times[i] = value.ClampDateTime(clock.Near(times[i], other))
+	}
+}
+
+//export dorisgo_floor_instant
+func dorisgo_floor_instant(info, input, output unsafe.Pointer) {
+	clock, times, seconds := clockOf(info, input), copyWords(input, output), words(input, 2)
+	var start, from, to int64
+	for i, at := range times {
+		if uint64(at-from) >= uint64(to-from) {
+			start, from, to = clock.Floor(at, seconds[0]*1e6)
+			start = value.ClampDateTime(start)
+		}
+		times[i] = start
+	}
+}

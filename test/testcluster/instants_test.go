@@ -1,0 +1,119 @@
+package testcluster
+
+import (
+	"bytes"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/arrow/array"
+	"github.com/apache/arrow-go/v18/arrow/ipc"
+	"github.com/apache/arrow-go/v18/arrow/memory"
+
+	"dorisgo/be"
+)
+
+func TestInstantsInSQL(t *testing.T) {
+	t.Parallel()
+	runScript(t, "testdata/instants.txt")
+}
+
+// In Berlin, both of these seconds are 2025-10-26 02:30:00.
+const firstHalfPast, secondHalfPast = "1761438600", "1761442200"
+
+func TestRepeatedHour(t *testing.T) {
+	t.Parallel()
+	o, dir := directOptions(1, 1), t.TempDir()
+	o.DefaultLimits.OutfileToLocal = true
+	o.TuneBackend = func(c *be.Config) {
+		c.UserFiles, c.Storage.InlineLimitBytes = dir, 1
+		c.ResultFiles = func() int64 { return 1 << 30 }
+		c.SpoolLimit = c.ResultFiles
+	}
+	c := startWith(t, o)
+	s, w := connect(t, c, 0), toBackend(t, c, 0)
+	for _, sql := range []string{"SET GLOBAL time_zone = 'Europe/Berlin'", "SET time_zone = 'Europe/Berlin'", "CREATE DATABASE d", "USE d"} {
+		s.exec(sql)
+	}
+	w.want("/write?db=d&precision=s", "m v=1 "+firstHalfPast+"\nm v=2 "+secondHalfPast, 204, "")
+	s.want("SELECT time, second_timestamp(time) FROM m ORDER BY time", "2025-10-26 02:30:00.000000,"+firstHalfPast, "2025-10-26 02:30:00.000000,"+secondHalfPast)
+	s.want("SHOW PROC '/cluster_health/notices'")
+	instantsInFiles(s, w, dir)
+	localTimesInKeys(s, w)
+}
+
+func instantsInFiles(s *session, w sender, dir string) {
+	exported := func(format string) []byte {
+		s.exec("SELECT CAST(time AS TIMESTAMPTZ) at FROM m INTO OUTFILE 'file://" + dir + "/" + format + "_' FORMAT AS " + format)
+		names, _ := filepath.Glob(dir + "/" + format + "_*")
+		data, err := os.ReadFile(names[0])
+		must(w.t, err)
+		return data
+	}
+	const rows = `[{"at":"2025-10-26T00:30:00Z"},{"at":"2025-10-26T01:30:00Z"}]`
+	schema := arrow.NewSchema([]arrow.Field{{Name: "at", Type: arrow.FixedWidthTypes.Timestamp_s}}, nil)
+	batch, _, err := array.RecordFromJSON(memory.DefaultAllocator, schema, strings.NewReader(rows))
+	must(w.t, err)
+	var stream bytes.Buffer
+	out := ipc.NewWriter(&stream, ipc.WithSchema(schema))
+	must(w.t, out.Write(batch))
+	must(w.t, out.Close())
+
+	s.exec("CREATE TABLE z (at TIMESTAMPTZ) DISTRIBUTED BY HASH(at) BUCKETS 1")
+	for headers, body := range map[string][]byte{
+		"format csv": exported("csv"), "format parquet": exported("parquet"), "format arrow": stream.Bytes(), "format json strip_outer_array true": []byte(rows),
+		"columns n,at=from_unixtime(n)": []byte(firstHalfPast + "\n" + secondHalfPast), "timezone -01:00": []byte("2025-10-25 23:30:00\n2025-10-26 00:30:00"),
+	} {
+		r, answer := httptest.NewRequest(http.MethodPut, "/api/d/z/_stream_load", bytes.NewReader(body)), httptest.NewRecorder()
+		r.SetBasicAuth("root", "")
+		for words := strings.Fields(headers); len(words) > 0; words = words[2:] {
+			r.Header.Set(words[0], words[1])
+		}
+		w.node.ServeHTTP(answer, r)
+		if !strings.Contains(answer.Body.String(), `"Success"`) {
+			w.t.Errorf("%s: %s", headers, answer.Body)
+		}
+	}
+	s.exec("INSERT INTO z SELECT * FROM local('file_path' = 'parquet_*', 'format' = 'parquet')")
+	s.exec("CREATE REPOSITORY r WITH LOCAL ON LOCATION 'file://" + dir + "/vault'")
+	s.job("BACKUP SNAPSHOT d.saved TO r ON (z)")
+	s.job("RESTORE SNAPSHOT d.saved FROM r ON (z AS restored)")
+	s.want("SELECT at, count(*) FROM restored GROUP BY at ORDER BY at", "2025-10-26 02:30:00+02:00,7", "2025-10-26 02:30:00+01:00,7")
+
+	var zoned, local string // the binary protocol
+	must(w.t, s.conn.QueryRowContext(w.t.Context(), "SELECT at, time FROM z JOIN m ON at = time WHERE at > ?", "2025-10-26 02:45:00").Scan(&zoned, &local))
+	if zoned != "2025-10-26 02:30:00+01:00" || local != "2025-10-26 02:30:00.000000" {
+		w.t.Errorf("a prepared statement gives %s and %s", zoned, local)
+	}
+}
+
+func localTimesInKeys(s *session, w sender) {
+	const path, key = "/write?db=d&precision=s", " KEY(k, time) DISTRIBUTED BY HASH(k) BUCKETS 1"
+	s.exec("CREATE TABLE u (k VARCHAR(9), time DATETIME(6), v INT) UNIQUE" + key)
+	s.exec("SET group_commit = async_mode")
+	s.exec("INSERT INTO u VALUES ('a', '2025-10-26 02:30:00', 1)") // the backend does not remember its instant
+	s.exec("SET group_commit = off_mode")
+	for range 2 {
+		w.want(path, "u,k=a v=2i "+secondHalfPast, 400, "repeats this hour")
+		w.want(path, "u,k=b v=3i "+secondHalfPast, 204, "")
+		w.want(path, "u,k=b v=4i "+firstHalfPast, 400, "WITH LOCAL TIME ZONE")
+	}
+	s.want("SELECT v FROM u ORDER BY k", "1", "3")
+	if table, err := s.column("SHOW PROC '/cluster_health/notices'", "TableName"); table != "u" {
+		w.t.Errorf("the notices name %q, %v", table, err)
+	}
+	s.exec("CREATE TABLE a (k VARCHAR(9), time DATETIME(6), v INT REPLACE) AGGREGATE" + key)
+	w.want(path, "a,k=a v=1i "+secondHalfPast, 400, "repeats this hour")
+	w.want(path, "a,k=a v=1i "+firstHalfPast, 204, "")
+
+	// The manual's conversion.
+	s.exec("CREATE TABLE spare (k VARCHAR(9), time DATETIME(6) WITH LOCAL TIME ZONE, v INT) UNIQUE" + key)
+	s.exec("ALTER TABLE u REPLACE WITH TABLE spare")
+	s.exec("INSERT INTO u SELECT * FROM spare")
+	w.want(path, "u,k=a v=2i "+secondHalfPast, 204, "")
+	s.want("SELECT v, second_timestamp(time) FROM u WHERE k = 'a' ORDER BY time", "1,"+firstHalfPast, "2,"+secondHalfPast)
+}
