@@ -2,6 +2,7 @@ package meta
 
 import (
 	"slices"
+	"strings"
 
 	"dorisgo/doriserr"
 	"dorisgo/meta/txn"
@@ -175,6 +176,9 @@ func (s *State) tendHistories(t *Table) {
 			table.DBID, table.HashVersion, table.CreatedMs, table.Props = t.DBID, t.HashVersion, v.CreatedMs, hiddenProps(t)
 		}
 		name := v.Name + HistorySuffix
+		if strings.HasPrefix(table.Name, name) { // the owner of the shorter name may be recovered next
+			name = table.Name
+		}
 		for other := s.Relation(t.DBID, name); other != nil && other.ID != table.ID; other = s.Relation(t.DBID, name) {
 			name += HistorySuffix // a dump may have made a table of that name
 		}

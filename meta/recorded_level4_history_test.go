@@ -129,6 +129,8 @@ var historyCases = map[string]func(historyWalk){
 		w.send(&EraseRecycled{ID: id})
 		w.create("v$history")
 		w.after(&RecoverTable{DB: "d", Name: "p"}, 2, 1, 1)
+		w.send(&DropDatabase{Name: "d"})
+		w.after(&RecoverDatabase{Name: "d"}, 2, 1, 1)
 		w.send(&DropView{DB: "d", Name: "v"})
 		w.send(&Tick{DeltaMs: 1, Term: 1})
 		if w.s.GroupTable(id) != nil || w.s.Partition(m.ID) != nil || w.s.TableByName(w.db, "v$history") == nil {

@@ -57,7 +57,7 @@ type Server struct {
 	// measuring has the ids of the tables that retention is asking backends about.
 	measuring sync.Map
 	census    placement.Census
-	jumps     clockJumps
+	jumps     ClockJumps
 	// keepingHistories is held during KeepHistories.
 	keepingHistories sync.Mutex
 }

@@ -28,7 +28,8 @@ func (s *Server) expire(ctx context.Context, t, dated *meta.Table, text string, 
 	if err != nil {
 		return err
 	}
-	if err := s.jumps.check(time.Now().Round(0).Sub(started), time.Since(started)); err != nil && len(parts) > 0 {
+	err = s.jumps.Check(time.Now().Round(0).Sub(started), time.Since(started))
+	if err != nil && len(parts) > 0 {
 		return err
 	}
 	return s.remove(ctx, t, now, removal{parts: parts, rule: prop.TTL, limit: int64(ttl.Hours()), figures: []any{"unit", "hours", "ended_by", now.Add(-ttl).Format(time.RFC3339)}})
@@ -43,8 +44,8 @@ const (
 	jumpPause = time.Hour
 )
 
-// clockJumps notices what checkClock cannot: a jump of the one clock that all nodes share, as in a standalone.
-type clockJumps struct {
+// ClockJumps notices what checkClock cannot: a jump of the one clock that all nodes share, as in a standalone.
+type ClockJumps struct {
 	mu sync.Mutex
 	// believed is the accepted lead of the wall clock over the monotonic one.
 	believed time.Duration
@@ -52,8 +53,8 @@ type clockJumps struct {
 	until time.Duration
 }
 
-// check takes the time since the start by both clocks.
-func (c *clockJumps) check(wall, monotonic time.Duration) error {
+// Check refuses a time that is not believed. It takes the time since the start by both clocks.
+func (c *ClockJumps) Check(wall, monotonic time.Duration) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	jump := wall - monotonic - c.believed

@@ -49,7 +49,7 @@ func runViews(t *testing.T, seed uint64, long bool) {
 	w.historyWorld = newHistoryWorld(t, Options{Frontends: 2, Backends: 3, Faults: true}, []int32{1, 3}[seed/2%2])
 	w.exec("SET read_own_writes = strict")
 	w.both(fmt.Sprintf("CREATE TABLE %%s (at %s NOT NULL, dev INT, era INT, serial INT, n INT) %s KEY(at, dev, era)%s2",
-		scantest.Pick(w.Rand, "DATETIME", "DATETIME(0)"), []string{"DUPLICATE", "UNIQUE"}[seed%2], byDay))
+		scantest.Pick(w.Rand, "DATETIME", "TIMESTAMPTZ"), []string{"DUPLICATE", "UNIQUE"}[seed%2], byDay))
 	for i, query := range randomViews {
 		w.exec(fmt.Sprintf(`CREATE MATERIALIZED VIEW v%d PROPERTIES ("ttl" = "forever") AS `+query, i, "t"))
 	}

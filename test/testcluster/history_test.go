@@ -130,7 +130,7 @@ func TestHistory(t *testing.T) {
 	shared := newHistoryWorld(t, Options{Frontends: 1, Backends: 1}, 1)
 	for name, run := range map[string]func(*historyWorld){
 		"by hand": historyByHand, "late rows": historyOfLateRows, "recover": historyRecovered, "own ttl": historyExpires, "failing copy": historyFails,
-		"delete": historyDeleted, "backup": historyBackedUp, "statements": historyStatements, "types": historyOfTypes,
+		"delete": historyDeleted, "backup": historyBackedUp, "statements": historyStatements, "types": historyOfTypes, "instants": historyOfInstants,
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := &historyWorld{connect(t, shared.c, 0), t, shared.c}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"dorisgo/fe/admin"
 )
 
 // retain runs rounds of retention until one succeeds for a table: the first may come before the backends' heartbeats.
@@ -66,5 +68,27 @@ func TestTTL(t *testing.T) {
 	c.retain(t, "dynamic", "t")
 	if n := len(c.table(t, "dynamic", "t").Dropped); n != 7 && n != 8 { // midnight may have passed
 		t.Errorf("%d partitions have expired, want each of 7 once", n)
+	}
+}
+
+func TestClockJumps(t *testing.T) {
+	var c admin.ClockJumps
+	for _, step := range []struct {
+		what         string
+		minute, lead time.Duration
+		believed     bool
+	}{
+		{"a small correction", 1, 5, true},
+		{"a jump", 2, 9000, false},
+		{"which is undone", 3, 5, true},
+		{"another one", 100, 9000, false},
+		{"which lasts", 159, 9000, false},
+		{"for an hour", 160, 9000, true},
+		{"and longer", 161, 9000, true},
+		{"a jump back", 162, -9000, true},
+	} {
+		if err := c.Check((step.minute+step.lead)*time.Minute, step.minute*time.Minute); (err == nil) != step.believed {
+			t.Errorf("%s: %v", step.what, err)
+		}
 	}
 }
