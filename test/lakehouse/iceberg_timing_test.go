@@ -57,7 +57,7 @@ func BenchmarkIcebergFreshness(b *testing.B) {
 
 var (
 	roundPairs = flag.Int("pairs", 3, "how many pairs of rounds BenchmarkIcebergWriters runs for each table model")
-	roundTime  = flag.Duration("round", 15*time.Second, "how long such a round is; a short one ends before most flushes and merges")
+	roundTime  = flag.Duration("round", 30*time.Second, "how long such a round is; a short one ends before most flushes and merges")
 )
 
 // BenchmarkIcebergWriters measures what writers lose while a reader loads the table and plans a
