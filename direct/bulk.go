@@ -17,7 +17,7 @@ import (
 
 var bulkProtocol = &Protocol{
 	name:    "bulk",
-	headers: map[string]string{"X-Elastic-Product": "Elasticsearch"}, // its clients refuse to go on without
+	headers: http.Header{"X-Elastic-Product": {"Elasticsearch"}}, // its clients refuse to go on without
 	Decode:  decodeBulk, Answer: answerBulk, failure: bulkFailure, shorten: shortenBulk,
 }
 

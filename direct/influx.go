@@ -20,7 +20,7 @@ const influxVersion = "1.8.0"
 
 var influxProtocol = &Protocol{
 	name:    "influx",
-	headers: map[string]string{"X-Influxdb-Version": influxVersion, "X-Influxdb-Build": "dorisgo"},
+	headers: http.Header{"X-Influxdb-Version": {influxVersion}, "X-Influxdb-Build": {"dorisgo"}},
 	Decode:  decodeInflux, Answer: answerInflux, failure: influxFailure,
 }
 

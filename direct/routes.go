@@ -27,7 +27,7 @@ var Routes = slices.Concat(influxRoutes, otlpRoutes, bulkRoutes)
 type Protocol struct {
 	name string
 	// headers are in every answer.
-	headers map[string]string
+	headers http.Header
 	// Decode reads the body of a batch. A bad row is no error.
 	Decode func(*bepb.DirectHead, *record.Batch) error
 	// Answer says what has become of a batch whose loads have ended.

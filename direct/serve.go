@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"io"
+	"maps"
 	"net/http"
 	"strconv"
 	"strings"
@@ -150,9 +151,7 @@ func statusOf(err error) int {
 
 func (p *Protocol) send(w http.ResponseWriter, reply *bepb.DirectReply) {
 	header := w.Header()
-	for name, v := range p.headers {
-		header.Set(name, v)
-	}
+	maps.Copy(header, p.headers)
 	switch reply.Status {
 	case http.StatusUnauthorized:
 		header.Set("WWW-Authenticate", `Basic realm="dorisgo"`)

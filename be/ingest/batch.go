@@ -128,10 +128,11 @@ type tablePart struct {
 	rows []int32
 	// plan is nil if there is no such table, or the user may not write to it.
 	plan *Plan
-	// Binding and key are for stored.
+	// Binding, key and lacksTags are for stored.
 	record.Binding
-	stored *meta.Table
-	key    record.Key
+	stored    *meta.Table
+	key       record.Key
+	lacksTags bool
 	// collisions belongs to the current load, and may be nil.
 	collisions *record.Collisions
 	// documents is nil unless stored has columns to fill from the fields of _bulk. option is the request's.

@@ -14,6 +14,7 @@ import (
 	"dorisgo/load/record"
 	"dorisgo/meta"
 	"dorisgo/sql/partition"
+	"dorisgo/value"
 )
 
 // Durations in microseconds.
@@ -81,7 +82,11 @@ func (g *partitionGuard) refuses(micros int64) (reason string) {
 	}
 	quarter := time.UnixMicro(micros).Truncate(15 * time.Minute).UnixMicro()
 	if g.probe == nil {
-		g.probe = block.New(g.table.Types()[:g.table.Partitioning.Columns[0]+1])
+		types := make([]value.Type, g.table.Partitioning.Columns[0]+1)
+		for i := range types {
+			types[i] = g.table.Columns[i].Type
+		}
+		g.probe = block.New(types)
 	} else if quarter == g.quarter {
 		return g.verdict
 	}

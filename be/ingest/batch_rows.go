@@ -140,7 +140,7 @@ func (d *partDecoder) fill(row *record.Row) (reason string) {
 	}
 	size := widest * len(d.fields)
 	values := d.batch.Values(row)
-	if reason := d.key.TagOutside(d.table, &d.Binding, values); reason != "" {
+	if reason := d.tagOutside(values); reason != "" {
 		return reason
 	}
 	if d.documents != nil {

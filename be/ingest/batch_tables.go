@@ -80,7 +80,7 @@ func (bs *Batches) bind(ctx context.Context, h *bepb.DirectHead, p *tablePart) (
 func (p *tablePart) bindTo(t *meta.Table) {
 	if t != p.stored {
 		p.stored, p.Binding, p.key = t, p.table.Bind(t), record.KeyOf(t, p.table.Layout)
-		p.documents = bulk.ColumnsOf(p.table, t, p.option)
+		p.documents, p.lacksTags = bulk.ColumnsOf(p.table, t, p.option), p.key.LacksTags(p.table, &p.Binding)
 		p.rejectActions()
 	}
 }
@@ -168,7 +168,7 @@ func (p *tablePart) usedColumns(most int) []bool {
 				more++
 			}
 		}
-		if row.Reason != "" || most > 0 && total+more > most || slices.ContainsFunc(values, p.conflicts) || p.key.TagOutside(p.table, &p.Binding, values) != "" {
+		if row.Reason != "" || most > 0 && total+more > most || slices.ContainsFunc(values, p.conflicts) || p.tagOutside(values) != "" {
 			continue
 		}
 		for _, v := range values {
@@ -180,6 +180,14 @@ func (p *tablePart) usedColumns(most int) []bool {
 		return nil
 	}
 	return used
+}
+
+// tagOutside is record.Key.TagOutside, which most parts need for none of their rows.
+func (p *tablePart) tagOutside(values []record.Value) (reason string) {
+	if !p.lacksTags {
+		return ""
+	}
+	return p.key.TagOutside(p.table, &p.Binding, values)
 }
 
 // conflicts reports whether a value has a column of another type.

@@ -84,6 +84,14 @@ func (s *setup) parse(header textproto.MIMEHeader, l Limits) (*spec, error) {
 	return h, nil
 }
 
+// parseBatch is parse for a setup that gets only batchHeaders, which differ in nothing but the mode.
+func (s *setup) parseBatch(header textproto.MIMEHeader, l Limits) (*spec, error) {
+	if s.spec != nil && s.limits == l && s.spec.mode == first(header["Group_commit"]) {
+		return new(*s.spec), nil
+	}
+	return s.parse(header, l)
+}
+
 // sameSpec returns the kept spec with the names of another load, or nil if anything else differs.
 func (s *setup) sameSpec(header textproto.MIMEHeader, l Limits) *spec {
 	if s.spec == nil || s.limits != l || len(misnamed(header)) > 0 {

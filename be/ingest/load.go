@@ -123,7 +123,11 @@ func (l *Load) parse() (err error) {
 			l.spec.csv.Escape = '\\'
 		}
 	default:
-		l.spec, err = l.setup.parse(l.d.Header, l.limits)
+		parse := l.setup.parse
+		if l.d.part != nil {
+			parse = l.setup.parseBatch
+		}
+		l.spec, err = parse(l.d.Header, l.limits)
 	}
 	return err
 }
@@ -131,9 +135,13 @@ func (l *Load) parse() (err error) {
 // Run reads the body and stores its rows, within the load's timeout. A Read that blocks must
 // fail when ctx ends, or else body must have the method SetReadDeadline of a net.Conn.
 func (l *Load) Run(ctx context.Context, u User, body io.Reader) error {
-	ctx, cancel := context.WithTimeout(ctx, l.spec.timeout)
-	defer cancel()
-	deadline, _ := ctx.Deadline()
+	deadline, bounded := ctx.Deadline()
+	if l.d.part == nil || !bounded || time.Until(deadline) > l.spec.timeout { // a direct write has a timer of its own
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, l.spec.timeout)
+		defer cancel()
+		deadline, _ = ctx.Deadline()
+	}
 	l.user, l.body.r, l.input = u, body, &l.body
 	l.body.setDeadline(deadline.Add(deadlineSlack))
 	err := l.run(ctx)

@@ -130,12 +130,17 @@ func (b *Backends) ScanLocally(ctx context.Context, be *meta.Backend, r *bepb.Qu
 	return false, nil
 }
 
+// reachTime is how long Reach waits for a connection.
+const reachTime = 500 * time.Millisecond
+
 // Reach returns an error if a BE takes no connection for loads. It costs nothing while
 // there is one.
 func (b *Backends) Reach(ctx context.Context, be *meta.Backend) error {
 	if b.Local(be) != nil {
 		return nil
 	}
+	ctx, cancel := context.WithTimeout(ctx, reachTime)
+	defer cancel()
 	return b.pool.Calls(node(be), peer.LoadService).Open(ctx)
 }
 

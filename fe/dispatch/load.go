@@ -77,12 +77,8 @@ func (d *Dispatcher) route(t *meta.Table, group bool, tried map[int64]bool) (*me
 	return set.Backends[id], nil
 }
 
-const (
-	// reachTime is how long to wait for a connection to a BE before another one is
-	// chosen, reachTries how often that is done.
-	reachTime  = 500 * time.Millisecond
-	reachTries = 2
-)
+// reachTries is how often another BE is chosen for one that cannot be reached.
+const reachTries = 2
 
 // Redirect is route for a client that goes there itself: one that has just died counts
 // as alive for some seconds, and would refuse the client's retries too.
@@ -93,9 +89,7 @@ func (d *Dispatcher) Redirect(ctx context.Context, t *meta.Table, group bool) (*
 		if err != nil || i == reachTries {
 			return be, err
 		}
-		reach, cancel := context.WithTimeout(ctx, reachTime)
-		err = d.Backends.Reach(reach, be)
-		cancel()
+		err = d.Backends.Reach(ctx, be)
 		if err == nil {
 			return be, nil
 		}

@@ -78,6 +78,9 @@ type Batch struct {
 	// column of the last value.
 	row             Row
 	known, previous int
+	// time is the text of micros, the last time that a row had. The points of one scrape share it.
+	time   Text
+	micros int64
 	// last is the last table that a row named.
 	last *Table
 	// spare is the first table of the batch whose memory this one has, until a row needs a table.
@@ -189,7 +192,7 @@ func (b *Batch) table(name []byte, l *Layout) *Table {
 	if b.spare = nil; t == nil {
 		t = &Table{}
 	}
-	t.reset(string(name), l)
+	t.reset(name, l)
 	b.byName[t.whole], b.Tables = t, append(b.Tables, t)
 	b.other += usualColumns*columnBytes + len(name)
 	return t
@@ -243,12 +246,17 @@ func (b *Batch) putAgain(v Value) {
 // column finds or adds a column of the open row's table. It rejects the row if it returns -1.
 func (b *Batch) column(role Role, sent []byte, k Kind) int {
 	t := b.row.Table
-	if at, ok := t.byName[columnKey{string(sent), role}]; ok {
+	if f := t.former(); len(f) > 0 && f[0].Name == string(sent) && f[0].Role == role && f[0].kind == k {
+		t.restore()
+		b.other += columnBytes + 2*len(sent)
+		return len(t.Columns) - 1
+	}
+	if at, ok := t.byName[columnKey{string(sent), role}]; ok && at < len(t.Columns) {
 		return at
 	}
-	c := Column{t.formerName(sent), kinds[k].column, role, k}
+	c := Column{string(sent), kinds[k].column, role, k}
 	if role == ByName {
-		if at, ok := t.byName[c.key()]; ok {
+		if at, ok := t.byName[c.key()]; ok && at < len(t.Columns) {
 			return at
 		}
 	}
@@ -272,10 +280,14 @@ func (b *Batch) PutTime(micros int64) {
 	if micros < math.MinInt64/1000-1 || micros > math.MaxInt64/1000 {
 		b.Reject("the time is outside the years 1677 to 2262")
 	}
-	if b.row.Reason == "" {
-		b.row.Micros = micros
-		b.Put([]byte(b.row.Table.Layout.Time), String, b.Make(func(dst []byte) []byte { return AppendTime(dst, micros) }))
+	if b.row.Reason != "" {
+		return
 	}
+	if micros != b.micros || b.time == (Text{}) {
+		b.micros, b.time = micros, b.Make(func(dst []byte) []byte { return AppendTime(dst, micros) })
+	}
+	b.row.Micros = micros
+	b.Put([]byte(b.row.Table.Layout.Time), String, b.time)
 }
 
 // PutNanos is PutTime for nanoseconds.

@@ -3,12 +3,16 @@ package record_test
 import (
 	"errors"
 	"fmt"
+	"math/rand/v2"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
+	"dorisgo/load/loadtest"
 	"dorisgo/load/record"
 	"dorisgo/load/record/recordtest"
+	"dorisgo/meta"
 	"dorisgo/value"
 )
 
@@ -71,6 +75,30 @@ func TestReleasedBatchLeavesNothing(t *testing.T) {
 		if !slices.Equal(recordtest.Rows(t, got), recordtest.Rows(t, want)) || !slices.Equal(got.Tables[0].Columns, want.Tables[0].Columns) {
 			t.Errorf("%q: got %+v, want %+v", columns, got.Tables[0], want.Tables[0])
 		}
+	}
+}
+
+// A batch remembers the columns of a released one, and their places.
+func TestRememberedColumnsChangeNothing(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	stored := []*meta.Table{loadtest.Table(t, "time DATETIME, x INT, y INT, z INT"), loadtest.Table(t, "y INT, x INT, time DATETIME")}
+	for step := range 2000 {
+		got := recordtest.New("") // mostly the one of the last step
+		want := recordtest.New("")
+		table := []string{"t", "a.b"}[r.IntN(2)]
+		for range 1 + r.IntN(3) {
+			columns := []string{"x", "y", "z", "X"}
+			columns[r.IntN(4)] = columns[r.IntN(4)]
+			columns = columns[:r.IntN(5)]
+			kind := record.Kind(r.IntN(5) / 4)
+			add(got, table, kind, columns...)
+			add(want, table, kind, columns...)
+		}
+		g, w, to := got.Tables[0], want.Tables[0], stored[step/10%2]
+		if !slices.Equal(recordtest.Rows(t, got), recordtest.Rows(t, want)) || !slices.Equal(g.Columns, w.Columns) || !reflect.DeepEqual(g.Bind(to), w.Bind(to)) {
+			t.Fatalf("step %d: got %+v, want %+v", step, g, w)
+		}
+		got.Release()
 	}
 }
 

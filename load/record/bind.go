@@ -49,6 +49,9 @@ func (b *Binding) Name(stored *meta.Table, i int) string {
 
 // Bind gives each of t's columns a column of its own in stored, which may have none yet.
 func (t *Table) Bind(stored *meta.Table) Binding {
+	if stored == t.bound && len(t.Columns) <= len(t.places) {
+		return Binding{Places: t.places[:len(t.Columns)]}
+	}
 	has, claims := stored.Visible(), stored.ColumnClaims
 	b := Binding{Places: make([]int, len(t.Columns))}
 	at, claim := -1, -1
@@ -65,6 +68,8 @@ func (t *Table) Bind(stored *meta.Table) Binding {
 	}
 	if slices.Contains(b.Places, -1) {
 		newBinder(t, stored, &b).bindRest()
+	} else {
+		t.bound, t.places = stored, b.Places
 	}
 	return b
 }

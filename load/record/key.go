@@ -83,14 +83,26 @@ func (k *Key) RefusesAction(a Action) (reason string) {
 	return fmt.Sprintf("the action %s needs a table with UNIQUE KEY(_id) or UNIQUE KEY(_id, _index), and no sequence column: create one, or %[1]s rows with SQL", a)
 }
 
+// LacksTags reports whether TagOutside can refuse any row of t.
+func (k *Key) LacksTags(t *Table, b *Binding) bool {
+	for i := 0; k.Columns != nil && i < len(t.Columns); i++ {
+		if k.lacks(t, b, i) {
+			return true
+		}
+	}
+	return false
+}
+
+func (k *Key) lacks(t *Table, b *Binding, column int) bool {
+	return t.Columns[column].Role == Tag && !slices.Contains(k.Columns, b.Places[column])
+}
+
 // TagOutside checks that the key tells a point from those of other series.
 func (k *Key) TagOutside(t *Table, b *Binding, values []Value) (reason string) {
 	if k.Columns == nil {
 		return ""
 	}
-	i := slices.IndexFunc(values, func(v Value) bool {
-		return t.Columns[v.Column].Role == Tag && !slices.Contains(k.Columns, b.Places[v.Column])
-	})
+	i := slices.IndexFunc(values, func(v Value) bool { return k.lacks(t, b, int(v.Column)) })
 	if i < 0 || k.getsNewID(b, values) {
 		return ""
 	}

@@ -1,5 +1,7 @@
 package record
 
+import "dorisgo/meta"
+
 // Role is what a sender's name for a column stands for.
 type Role uint8
 
@@ -75,9 +77,13 @@ type Table struct {
 	actions uint8
 	// whole is the sender's name as it came, and plain its PlainName.
 	whole, plain string
-	byName       map[columnKey]int
+	// byName has the Columns, and the former ones that follow them in their array.
+	byName map[columnKey]int
 	// uses has an entry for each column.
 	uses []columnUse
+	// places are those of the first columns of that array in bound, unless that is nil.
+	bound  *meta.Table
+	places []int
 }
 
 // columnUse has the last row with a value for a column, counted from 1, and the column that came
@@ -92,36 +98,46 @@ func (t *Table) Has(a Action) bool { return t.actions&(1<<a) != 0 }
 // usualColumns is how many columns a table has room for at first. Many requests have only one row.
 const usualColumns = 24
 
-// reset makes t an empty table, in the memory that it has.
-func (t *Table) reset(name string, l *Layout) {
+// reset makes t an empty table. It keeps what it has worked out, since a request mostly has the names of an earlier one.
+func (t *Table) reset(name []byte, l *Layout) {
 	if t.byName == nil {
 		t.Columns, t.byName, t.uses = make([]Column, 0, usualColumns), make(map[columnKey]int, usualColumns), make([]columnUse, 0, usualColumns)
 	}
-	clear(t.byName)
-	plain := PlainName(name)
-	*t = Table{Name: plain, Sent: claimName(name), whole: name, plain: plain, Layout: l, Columns: t.Columns[:0], Rows: t.Rows[:0], byName: t.byName, uses: t.uses[:0]}
+	if t.whole != string(name) {
+		t.whole = string(name)
+		t.plain = PlainName(t.whole)
+	}
+	same := t.Layout == l
+	*t = Table{
+		Name: t.plain, Sent: claimName(t.whole), whole: t.whole, plain: t.plain, Layout: l,
+		Columns: t.Columns[:0], Rows: t.Rows[:0], byName: t.byName, uses: t.uses[:0], bound: t.bound, places: t.places,
+	}
 	for _, c := range l.Columns {
-		t.add(c)
+		if same {
+			t.restore()
+		} else {
+			t.add(c)
+		}
 	}
 }
 
+// add appends a column that t does not have, in the place of the former ones.
 func (t *Table) add(c Column) {
-	t.byName[c.key()] = len(t.Columns)
+	for _, old := range t.former() {
+		delete(t.byName, old.key())
+	}
+	t.byName[c.key()], t.bound = len(t.Columns), nil
 	t.Columns, t.uses = append(t.Columns, c), append(t.uses, columnUse{next: int32(len(t.Columns) + 1)})
 }
 
-// formerName is sent as a string. If the next column had that name before a reset, it needs no copy.
-func (t *Table) formerName(sent []byte) string {
-	if former := t.Columns[len(t.Columns):cap(t.Columns)]; len(former) > 0 && former[0].Name == string(sent) {
-		return former[0].Name
-	}
-	return string(sent)
-}
+// truncate makes former columns of all but the first n.
+func (t *Table) truncate(n int) { t.Columns, t.uses = t.Columns[:n], t.uses[:n] }
 
-// truncate forgets all but the first n columns.
-func (t *Table) truncate(n int) {
-	for _, c := range t.Columns[n:] {
-		delete(t.byName, c.key())
-	}
-	t.Columns, t.uses = t.Columns[:n], t.uses[:n]
+// former are the columns that followed the present ones before a truncate or a reset.
+func (t *Table) former() []Column { return t.Columns[len(t.Columns):len(t.byName)] }
+
+// restore takes back the first of the former columns.
+func (t *Table) restore() {
+	n := len(t.Columns) + 1
+	t.Columns, t.uses = t.Columns[:n], append(t.uses, columnUse{next: int32(n)})
 }
