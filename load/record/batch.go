@@ -3,6 +3,7 @@ package record
 import (
 	"fmt"
 	"math"
+	"math/bits"
 	"slices"
 	"strings"
 	"sync"
@@ -87,29 +88,40 @@ type Batch struct {
 	spare *Table
 }
 
-// released has small batches. Setting one up would take a tenth of the time of a request with one row.
-var released = sync.Pool{New: func() any { return &Batch{texts: block.Cells{Extra: []byte{}}, byName: map[string]*Table{}} }}
+// smallBytes is an amount of memory that any request may inherit.
+const smallBytes = 32 << 10
 
-// smallBatch is the most memory of a batch that is used again.
-const smallBatch = 64 << 10
+// releasedBits says that the batches of bodies below 8 MiB are used again.
+const releasedBits = 23
+
+// released has them by the bits of their bodies' lengths, so that a request gets about the memory that it needs.
+var released [releasedBits + 1]sync.Pool
 
 // NewBatch returns an empty batch for a body of less than 1 GiB. reserve is told how many bytes
 // the batch takes in all, and its error ends the decoding.
 func NewBatch(body []byte, reserve func(bytes int) error) *Batch {
-	b := released.Get().(*Batch)
+	b, ok := released[min(bits.Len(uint(len(body))), releasedBits)].Get().(*Batch)
+	if !ok {
+		b = &Batch{texts: block.Cells{Extra: []byte{}}, byName: map[string]*Table{}}
+	}
 	b.texts.Text, b.reserve = body, reserve
 	return b
 }
 
-// Release gives up the batch and its tables.
+// Release gives up the batch and its tables. One that is far larger than its body is not used again.
 func (b *Batch) Release() {
-	if b.reserved+len(b.Body()) > smallBatch || len(b.Tables) != 1 {
+	class := bits.Len(uint(len(b.Body())))
+	if class > releasedBits || b.reserved > 4*len(b.Body())+smallBytes || len(b.Tables) == 0 {
 		return
 	}
+	if cap(b.texts.Extra) > smallBytes { // Reserve would charge the next request for it
+		b.texts.Extra = []byte{}
+	}
+	clear(b.Tables[1:])
 	clear(b.Rows)
 	clear(b.byName)
 	*b = Batch{Rows: b.Rows[:0], Tables: b.Tables[:0], texts: block.Cells{Extra: b.texts.Extra[:0]}, values: b.values[:0], byName: b.byName, spare: b.Tables[0]}
-	released.Put(b)
+	released[class].Put(b)
 }
 
 // Body is what is decoded.

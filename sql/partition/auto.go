@@ -21,6 +21,9 @@ const MaxAtOnce = 4096
 // of an epoch. Unless the table makes them automatically, the error is DataQuality.
 func Needed(t *meta.Table, epoch uint64, b *block.Block) (parts []*meta.Partition, _ error) {
 	l := NewLocator(t, epoch)
+	if l.inOnePeriod(b) {
+		return nil, nil
+	}
 	for row := range b.Rows() {
 		switch {
 		case l.Find(b, row) != nil:
@@ -41,6 +44,27 @@ func Needed(t *meta.Table, epoch uint64, b *block.Block) (parts []*meta.Partitio
 		l.live, parts = slices.Insert(l.live, i, p), append(parts, p)
 	}
 	return parts, nil
+}
+
+// inOnePeriod reports whether one range of times has the earliest and the latest row, as it does for most loads.
+func (l *Locator) inOnePeriod(b *block.Block) bool {
+	if b.Rows() <= 2 || l.table.Partitioning.Kind != meta.ByRange || len(l.Columns) != 1 || b.Col(l.Columns[0]).Type().Kind != value.DateTime {
+		return false
+	}
+	c, first, last := b.Col(l.Columns[0]), 0, 0
+	least, most := c.Int64(0), c.Int64(0)
+	for row := range b.Rows() {
+		switch v := c.Int64(row); {
+		case c.IsNull(row):
+			return false
+		case v < least:
+			first, least = row, v
+		case v > most:
+			last, most = row, v
+		}
+	}
+	p := l.Find(b, first)
+	return p != nil && p == l.Find(b, last)
 }
 
 // partitionFor defines the partition of the row for which Find has just found none.

@@ -67,6 +67,17 @@ func TestNeeded(t *testing.T) {
 	}
 }
 
+func TestNeededFindsAnyRowOutsideThePeriod(t *testing.T) {
+	table := tableOf(meta.ByRange, value.DateTime)
+	table.Partitioning.Unit, table.Partitions = meta.Day, append(days(table, "2024-02-10", "2024-02-11"), days(table, "2024-02-12", "2024-02-13")...)
+	for rows, want := range map[string]int{"10 10 10": 0, "10 12 10": 0, "10 11 12": 1, "10 09 10": 1, "10 11 10": 1, "11 11 11": 1} {
+		b := rowsOf(table, strings.Fields(strings.ReplaceAll(" "+rows, " ", " 2024-02-"))...)
+		if got := must(Needed(table, 0, b)); len(got) != want {
+			t.Errorf("the days %s need %s", rows, outline(got))
+		}
+	}
+}
+
 func TestAReservedDayKeepsAllItsHours(t *testing.T) {
 	table := tableOf(meta.ByRange, value.DateTime)
 	table.Partitions = must(Series(table, Literal{Text: "2024-01-31 22:00:00"}, Literal{Text: "2024-02-01 01:00:00"}, 1, meta.Hour))
