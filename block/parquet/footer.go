@@ -155,7 +155,7 @@ func fieldOf(c *value.Column) field {
 	case value.Date:
 		annotate(deprecated.Date, &format.DateType{})
 	case value.DateTime:
-		annotate(deprecated.TimestampMicros, &format.TimestampType{IsAdjustedToUTC: t.IsInstant(), Unit: format.TimeUnit{Value: &format.MicroSeconds{}}})
+		annotate(deprecated.TimestampMicros, &format.TimestampType{Unit: format.TimeUnit{Value: &format.MicroSeconds{}}})
 	case value.Decimal:
 		f.Scale, f.Precision = thrift.New(int32(t.Scale)), int32(t.Precision)
 		annotate(deprecated.Decimal, &format.DecimalType{Scale: f.Scale.V, Precision: f.Precision})

@@ -20,7 +20,7 @@ type Summary struct {
 	Columns []ColumnStats
 	// SplitOffsets are where the row groups begin, ascending.
 	SplitOffsets []int64
-	// Patches make the file declare its TINYINT and SMALLINT columns as INT.
+	// Patches make the file declare its TINYINT and SMALLINT columns as INT, and its instants as in UTC.
 	Patches []Patch
 }
 
@@ -120,7 +120,7 @@ func Summarize(in io.ReaderAt, size int64, cols []value.Column) (Summary, error)
 		return Summary{}, err
 	}
 	var s Summary
-	if s.Patches, err = widenIntegers(p, start); err != nil {
+	if s.Patches, err = findPatches(p, start, cols); err != nil {
 		return Summary{}, corrupt("its footer is unreadable: %v", err)
 	}
 	for _, g := range f.Groups {

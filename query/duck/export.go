@@ -48,6 +48,8 @@ func selectExported(cols []value.Column) string {
 	for _, c := range cols {
 		if c.Type.Kind == value.Time {
 			times = append(times, fmt.Sprintf("CAST(to_microseconds(%s) AS VARCHAR) AS %[1]s", quoteIdent(c.Name)))
+		} else if c.Type.IsInstant() {
+			times = append(times, fmt.Sprintf("make_timestamptz(epoch_us(%s)) AS %[1]s", quoteIdent(c.Name)))
 		}
 	}
 	if times == nil {

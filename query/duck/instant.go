@@ -4,7 +4,6 @@ package duck
 // void dorisgo_instant_of(void *, void *, void *);
 // void dorisgo_instant_near(void *, void *, void *);
 // void dorisgo_floor_instant(void *, void *, void *);
-// void dorisgo_same_words(void *, void *, void *);
 import "C"
 
 import (
@@ -16,24 +15,21 @@ import (
 )
 
 // instantFunctions are the methods of value.Clock. Their second argument is a zone, named as for moment.
-// DuckDB's own conversions take each value apart, which is a hundred times slower. That includes its
-// casts between TIMESTAMP and TIMESTAMPTZ, the type of instants in files.
+// DuckDB's own conversions take each value apart, which is far slower.
 func instantFunctions() []function {
-	const plain, zoned, zone = mapping.TypeTimestamp, mapping.TypeTimestampTZ, mapping.TypeVarchar
-	define := func(name string, call unsafe.Pointer, result mapping.Type, args ...mapping.Type) function {
-		f := function{name: name, call: call, result: mapping.CreateLogicalType(result)}
+	const plain, zone = mapping.TypeTimestamp, mapping.TypeVarchar
+	define := func(name string, call unsafe.Pointer, args ...mapping.Type) function {
+		f := function{name: name, call: call, result: mapping.CreateLogicalType(plain)}
 		for _, arg := range args {
 			f.args = append(f.args, mapping.CreateLogicalType(arg))
 		}
 		return f
 	}
 	return []function{
-		define("local_time", C.dorisgo_local_time, plain, plain, zone),
-		define("instant_of", C.dorisgo_instant_of, plain, plain, zone),
-		define("instant_near", C.dorisgo_instant_near, plain, plain, zone, plain),
-		define("floor_instant", C.dorisgo_floor_instant, plain, plain, zone, mapping.TypeBigInt),
-		define("read_instant", C.dorisgo_same_words, plain, zoned),
-		define("write_instant", C.dorisgo_same_words, zoned, plain),
+		define("local_time", C.dorisgo_local_time, plain, zone),
+		define("instant_of", C.dorisgo_instant_of, plain, zone),
+		define("instant_near", C.dorisgo_instant_near, plain, zone, plain),
+		define("floor_instant", C.dorisgo_floor_instant, plain, zone, mapping.TypeBigInt),
 	}
 }
 
@@ -77,14 +73,11 @@ func clockOf(info, input unsafe.Pointer) (c value.Clock) {
 	return value.Clock{Zone: loc}
 }
 
-//export dorisgo_same_words
-func dorisgo_same_words(_, input, output unsafe.Pointer) { copyWords(input, output) }
-
 //export dorisgo_local_time
 func dorisgo_local_time(info, input, output unsafe.Pointer) {
 	clock, times := clockOf(info, input), copyWords(input, output)
 	for i, at := range times {
-		times[i] = clock.Local(at)
+		times[i] = value.ClampDateTime(at + clock.Offset(at)) // Clock.Local, which is not inlined
 	}
 }
 

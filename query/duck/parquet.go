@@ -16,10 +16,6 @@ func selectStored(cols []value.Column) string {
 			sb.WriteString(", ")
 		}
 		name := quoteIdent(col.Name)
-		if col.Type.IsInstant() {
-			fmt.Fprintf(&sb, "write_instant(%s) AS %[1]s", name)
-			continue
-		}
 		if fileType(col.Type) != col.Type.EngineName() {
 			fmt.Fprintf(&sb, "CAST(%s AS %s) AS %s", name, fileType(col.Type), name)
 			continue

@@ -236,8 +236,6 @@ func scanFiles(cols []value.Column, list []File, rowNumbers bool, virtual ...str
 		switch name := quoteIdent(col.Name); {
 		case hasPath(col):
 			fmt.Fprintf(&sel, "variant_at(f.%s, %s) AS %s", quoteIdent(read[withID(read, col.UniqueID)].Name), quoteString(string(col.Path)), name)
-		case col.Type.IsInstant():
-			fmt.Fprintf(&sel, "read_instant(f.%s) AS %[1]s", name)
 		case earlier[col.UniqueID] != "" && col.Type.Kind <= value.BigInt:
 			// Top-N sees through a plain cast of an integer, and cuts its bound to the file's width.
 			fmt.Fprintf(&sel, "-(-CAST(f.%s AS %s)) AS %[1]s", name, col.Type.EngineName())

@@ -15,9 +15,6 @@ func fileType(t value.Type) string {
 	if t.Kind == value.LargeInt {
 		return "VARCHAR"
 	}
-	if t.IsInstant() {
-		return "TIMESTAMPTZ"
-	}
 	return t.EngineName()
 }
 

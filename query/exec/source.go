@@ -60,7 +60,7 @@ func (f *fragment) addScan(ctx context.Context, in *duck.TableInput, scan *table
 		if err := f.addFile(ctx, in, file.Rowset); err != nil {
 			return err
 		}
-		if scan.Words != nil || testsInstant(scan) { // the engine compares other bounds by itself
+		if scan.Words != nil { // the engine compares bounds by itself
 			in.Files[len(in.Files)-1].Skip(file.Unwanted())
 		}
 	}
@@ -73,15 +73,6 @@ func (f *fragment) addScan(ctx context.Context, in *duck.TableInput, scan *table
 		in.Feed = f.feed(scan, d)
 	}
 	return f.addUnfolded(ctx, in, scan.Unfolded)
-}
-
-func testsInstant(scan *tablescan.Scan) bool {
-	for _, s := range scan.Domain {
-		if s.Type.IsInstant() {
-			return true
-		}
-	}
-	return false
 }
 
 // addFile leaves a file to the engine.
