@@ -171,7 +171,7 @@ func TestReadParquetOfOthers(t *testing.T) {
 		rows.Close()
 		check(t, os.Rename(s.Scratch+"/f", fmt.Sprint(s.Directory, "/", i)))
 	}
-	const want = `[u l b t n] [255|["2024-01-01 00:00:00"]|x|2024-01-01 08:00:00.000000|1 7|NULL|NULL|NULL|2] <nil>`
+	const want = `[u l b t n] [255|["2024-01-01 00:00:00"]|x|2024-01-01 00:00:00.000000+00:00|1 7|NULL|NULL|NULL|2] <nil>`
 	if got := fmt.Sprint(read(t, s, "local", "backend_id=1 file_path=* format=parquet")); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
