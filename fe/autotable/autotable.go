@@ -159,11 +159,11 @@ func planColumns(t *meta.Table, r *fepb.EnsureTableRequest, l Limits) plan {
 	case t.Rewrite != nil:
 		return plan{busy: true}
 	}
-	p := plan{statements: []string{addColumns(r, t.Keys, missing)}, alters: true}
+	alter := addColumns(r, t.Keys, missing)
 	if key, tags := prop.SplitNames(t.Props.SeriesKey), tagsOf(missing); key != nil && tags != nil {
-		p.statements = append(p.statements, setSeriesKey(r, slices.Insert(key, len(key)-1, tags...)))
+		alter += " PROPERTIES (" + seriesKey(slices.Insert(key, len(key)-1, tags...)) + ")"
 	}
-	return p
+	return plan{statements: []string{alter}, alters: true}
 }
 
 func (m *Maker) run(ctx context.Context, r *fepb.EnsureTableRequest, statements []string) error {

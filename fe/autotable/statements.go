@@ -105,7 +105,3 @@ func tagsOf(columns []*fepb.WantedColumn) (names []string) {
 func seriesKey(names []string) string {
 	return "'series_key' = " + string(token.AppendString(nil, []byte(prop.JoinNames(names)), false))
 }
-
-func setSeriesKey(r *fepb.EnsureTableRequest, names []string) string {
-	return fmt.Sprintf("ALTER TABLE %s.%s SET (%s)", quoted(r.Db), quoted(r.Table), seriesKey(names))
-}

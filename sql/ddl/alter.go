@@ -75,6 +75,10 @@ func (p *parser) alterDefinition(name TableName) Statement {
 			p.unsupported("ROLLUP")
 		}
 		for _, kv := range p.optionalProperties() {
+			if kv.Key == "series_key" {
+				s.changes = append(s.changes, func(b *builder) error { return b.setSeriesKey(kv.Value) })
+				continue
+			}
 			if kv.Key != "timeout" {
 				p.unsupported("property " + token.Shown([]byte(kv.Key)) + " of a schema change")
 			}

@@ -179,6 +179,18 @@ func editColumn(name string, edit func(*meta.Column)) change {
 	}
 }
 
+// setSeriesKey stores the names as their columns spell them.
+func (b *builder) setSeriesKey(list string) error {
+	b.t.Props.SeriesKey = list
+	cols, err := prop.SeriesKey(b.t)
+	names := make([]string, len(cols))
+	for i, c := range cols {
+		names[i] = c.Name
+	}
+	b.t.Props.SeriesKey = prop.JoinNames(names)
+	return err
+}
+
 func (b *builder) dropColumn(name string) error {
 	i, err := b.existing(name)
 	series := prop.SplitNames(b.t.Props.SeriesKey)
