@@ -42,6 +42,8 @@ const (
 	// leastRowBytes. With enough memory that is a million rows.
 	sliceGroups   = 16
 	leastRowBytes = 256
+	// largestSlice bounds the memory of a merge.
+	largestSlice = 1.5
 	// FinishedSlices is the size from which a file of series is never regrouped again.
 	FinishedSlices = 0.6
 )
@@ -99,12 +101,19 @@ func (w *Writer) writeSlices(ctx context.Context, parts []*part, key []int) {
 				size -= w.slicesOf(parts[n])
 			}
 		}
+		w.writeKept(ctx, parts[:n], key)
+		parts = parts[n:]
+	}
+}
+
+// writeKept writes one slice, unless columns that were added later make its rows much wider than they are stored.
+func (w *Writer) writeKept(ctx context.Context, parts []*part, key []int) {
+	for len(parts) > 0 && w.proceeds(ctx) {
 		s := &slice{w: w, columns: make([]sliceColumn, len(w.cols))}
-		for _, p := range parts[:n] {
-			s.parts = append(s.parts, w.kept(p)...)
+		for len(parts) > 0 && w.slicesOf(s.parts...) < largestSlice {
+			s.parts, parts = append(s.parts, w.kept(parts[0])...), parts[1:]
 		}
 		w.fail(s.write(key))
-		parts = parts[n:]
 	}
 }
 

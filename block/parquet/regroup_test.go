@@ -141,6 +141,21 @@ func TestConditionsLeaveFewRowGroups(t *testing.T) {
 	}
 }
 
+// A slice is held in memory. Its size shows in how many points of a series lie together.
+func TestAddedColumnsMakeShorterSlices(t *testing.T) {
+	cols, key, b := points(32, 32, 1, func(s, _ int) []string { return []string{fmt.Sprint(s)} })
+	wide := append(slices.Clip(cols), value.Column{UniqueID: 9, Name: "added", Type: cols[1].Type, Default: new(strings.Repeat("x", 2000))})
+	in := inputOf(t, cols, 1<<10, b)
+	in.Keep = func(b *block.Block, _ int) (*block.Block, error) { return b.Project(cols, wide) }
+	got, err := readAll(regrouped(t, wide, 16<<10, key, in), wide)
+	if err != nil || got.Rows() != b.Rows() {
+		t.Fatal(got.Rows(), err)
+	}
+	if bytes.Equal(got.Col(1).Raw(0), got.Col(1).Raw(16)) {
+		t.Errorf("a slice has more than half of the rows, which fill eight")
+	}
+}
+
 func TestSeriesAreInTheOrderOfTime(t *testing.T) {
 	cols, key, b := points(300, 10, 1, func(s, _ int) []string { return []string{fmt.Sprint(s % 3), fmt.Sprint(s)} })
 	got, err := readAll(regrouped(t, cols, 1<<20, key, inputOf(t, cols, 1<<20, b.Slice(1000, 3000)), inputOf(t, cols, 1<<20, b.Slice(0, 1000))), cols)
