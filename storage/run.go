@@ -28,6 +28,10 @@ func (e *Engine) Run(ctx context.Context) error {
 		g.Go(func() error { return e.runSync(ctx, r) })
 		g.Go(func() error { return (&reclaimer{tablets: &e.tablets, root: r}).run(ctx) })
 		g.Go(func() error {
+			r.RenewMemTables(ctx)
+			return nil
+		})
+		g.Go(func() error {
 			r.ScrubTables(ctx, e.opts.ScrubInterval)
 			return nil
 		})
