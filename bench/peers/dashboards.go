@@ -173,7 +173,7 @@ func (c *connection) repeat(ctx context.Context, length time.Duration, next func
 
 // watch charts the newest hour of a host while the fleet goes on reporting.
 func (c *connection) watch(ctx context.Context, f *fleet, d *dashboard) error {
-	length, pause := min(*duration, 10*time.Second), time.Duration(*hosts)*time.Second/liveRate
+	length, pause := *duration, time.Duration(*hosts)*time.Second/liveRate
 	var newest atomic.Int64
 	newest.Store(int64(f.reports * reportEvery))
 	var writer errgroup.Group
