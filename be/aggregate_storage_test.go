@@ -341,7 +341,7 @@ func TestAFoldedFileKnowsItsSize(t *testing.T) {
 	s, err := e.Snapshot(t.Context(), 1, 1, m.version)
 	m.must(err)
 	defer s.Close()
-	runs, err := s.Runs(t.Context())
+	runs, err := s.RunsOf(t.Context(), s.Rowsets)
 	m.must(err)
 	if r := runs[0]; r.File.Rows != 1 || r.Bytes < length || r.Bytes > length+100 {
 		t.Errorf("%d rows in %d bytes, want one of about %d", r.File.Rows, r.Bytes, length)

@@ -94,13 +94,13 @@ func (c *DeadCache) put(key deadKey, v deadVersion) {
 	if c.bytes > c.Limit {
 		c.trim(h, 1)
 	}
+	if h.bytes > c.Limit {
+		c.remove(key)
+	}
 	// At random: scans go through the tablets in turn, which defeats an order by last use.
 	for other := range c.tablets {
 		if c.bytes <= c.Limit {
 			break
-		}
-		if h.bytes > c.Limit {
-			other = key
 		}
 		c.remove(other)
 	}

@@ -116,55 +116,68 @@ func (r *Reader) readDead(of []*tablet.Rowset, known deadVersion) (deadSets, err
 type deadUpdate struct {
 	rs      *tablet.Rowset
 	earlier *deadSet
-	// added has the rows that earlier lacks. Those of the part at hand are in bits, and earlier's in had.
-	added     map[pk.Row]bitmap.Bitmap
-	part      pk.Row
-	bits, had bitmap.Bitmap
+	// changed has its own copies of parts. bits are those of the part at hand, and own says that they are such a copy.
+	changed map[pk.Row]bitmap.Bitmap
+	part    pk.Row
+	bits    bitmap.Bitmap
+	own     bool
+	added   int64
+	// positions are kept up to date if index is set.
+	positions bitmap.Bitmap
+	index     *AddressIndex
 }
 
 func newDeadUpdate(rs *tablet.Rowset, earlier *deadSet) *deadUpdate {
 	if earlier == nil {
 		earlier = &deadSet{parts: map[pk.Row]bitmap.Bitmap{}, file: &mergedFile{}, bytes: 8*partBytes + rs.Rows/8}
 	}
-	return &deadUpdate{rs: rs, earlier: earlier, added: map[pk.Row]bitmap.Bitmap{}}
+	u := &deadUpdate{rs: rs, earlier: earlier, changed: map[pk.Row]bitmap.Bitmap{}}
+	if positions, index := earlier.positions.Load(), earlier.file.index.Load(); positions != nil && index != nil {
+		u.positions, u.index = slices.Clone(*positions), index
+	}
+	return u
 }
 
 func (u *deadUpdate) add(row pk.Row) {
 	if part := partOf(row); part != u.part {
 		u.turnTo(part)
 	}
-	if i := int(row.Position()); !u.had.Has(i) {
-		u.bits = u.bits.With(i)
+	if u.bits.Has(int(row.Position())) {
+		return
+	}
+	if !u.own {
+		u.bits, u.own = slices.Clone(u.bits), true
+	}
+	u.bits, u.added = u.bits.With(int(row.Position())), u.added+1
+	if position, ok := u.index.Find(row); ok {
+		u.positions = u.positions.With(int(position))
 	}
 }
 
 func (u *deadUpdate) turnTo(part pk.Row) {
-	if u.bits != nil {
-		u.added[u.part] = u.bits
+	if u.own {
+		u.changed[u.part] = u.bits
 	}
-	u.part, u.bits, u.had = part, u.added[part], u.earlier.parts[part]
+	u.part = part
+	u.bits, u.own = u.changed[part]
+	if !u.own {
+		u.bits = u.earlier.parts[part]
+	}
 }
 
 func (u *deadUpdate) finish() *deadSet {
 	u.turnTo(pk.Row{})
 	was := u.earlier
-	if len(u.added) == 0 {
+	if u.added == 0 {
 		return was
 	}
-	d := &deadSet{count: was.count, parts: maps.Clone(was.parts), bytes: was.bytes, file: was.file}
-	if positions := was.positions.Load(); positions != nil {
-		d.locate(*positions, u.added)
+	d := &deadSet{count: was.count + u.added, parts: maps.Clone(was.parts), bytes: was.bytes, file: was.file}
+	if u.index != nil {
+		d.positions.Store(new(u.positions))
 	}
-	for part, bits := range u.added {
-		had := was.parts[part]
-		both := make(bitmap.Bitmap, max(len(had), len(bits)))
-		copy(both, had)
-		for i, word := range bits {
-			both[i] |= word
-		}
-		d.parts[part] = both
-		d.count += int64(bits.Count())
-		d.bytes += 8 * int64(len(both)-len(had))
+	for part, bits := range u.changed {
+		d.parts[part] = bits
+		d.bytes += 8 * int64(cap(bits)-cap(was.parts[part]))
 	}
 	d.bytes += partBytes * int64(len(d.parts)-len(was.parts))
 	return d

@@ -61,16 +61,6 @@ func (s *Live) Rows() int64 {
 	return n
 }
 
-// Runs are the rowsets of an AGGREGATE tablet in version order. They are nil if Inline and
-// Files need no folding: in another kind of tablet, or if all rows are in one merged file.
-func (s *Live) Runs(ctx context.Context) ([]rowfile.Run, error) {
-	if !s.NeedsFolding() {
-		return nil, nil
-	}
-	runs, err := s.RunsOf(ctx, tablet.WithRows(s.Rowsets))
-	return runs, s.noted(err)
-}
-
 // InlineRowset is a rowset whose rows come out of Pebble.
 type InlineRowset struct {
 	*rowset.Record

@@ -2,12 +2,10 @@ package rowio
 
 import (
 	"context"
-	"slices"
 	"sync/atomic"
 
 	"dorisgo/block"
 	"dorisgo/internal/bitmap"
-	"dorisgo/storage/pk"
 	"dorisgo/storage/rowfile"
 	"dorisgo/storage/tablet"
 )
@@ -56,8 +54,8 @@ func (s *Live) DeadPositions(ctx context.Context, rs *tablet.Rowset) (bitmap.Bit
 	return positions, nil
 }
 
-// DeadIn is DeadPositions for a row group, whose rows count from 0 here and from first in the file. Unless
-// the answer is known, it calls addresses for the rowfile.AddressColumns of the whole group.
+// DeadIn is DeadPositions for a row group or its start, whose rows count from 0 here and from first in the file. Unless
+// the answer is known, it calls addresses for the rowfile.AddressColumns of all those rows.
 func (s *Live) DeadIn(ctx context.Context, rs *tablet.Rowset, first, rows int, addresses func() (*block.Block, error)) (bitmap.Bitmap, error) {
 	d, group := s.dead[rs], [2]int{first, rows}
 	if d == nil {
@@ -104,7 +102,7 @@ func (s *Live) knownPositions(ctx context.Context, rs *tablet.Rowset) (bitmap.Bi
 		if err := s.indexIfDue(ctx, rs, d.file); err != nil {
 			return nil, s.noted(err)
 		}
-		d.locate(nil, d.parts)
+		d.locate()
 	}
 	if positions := d.positions.Load(); positions != nil {
 		return *positions, nil
@@ -133,14 +131,14 @@ func (s *Live) indexIfDue(ctx context.Context, rs *tablet.Rowset, f *mergedFile)
 	return nil
 }
 
-// locate sets the positions to known and those of further rows, if the file has an index.
-func (d *deadSet) locate(known bitmap.Bitmap, further map[pk.Row]bitmap.Bitmap) {
+// locate sets the positions, if the file has an index.
+func (d *deadSet) locate() {
 	x := d.file.index.Load()
 	if x == nil {
 		return
 	}
-	positions := slices.Clone(known)
-	for part, rows := range further {
+	var positions bitmap.Bitmap
+	for part, rows := range d.parts {
 		s := x.parts[part]
 		for n := range rows.All {
 			if position, ok := x.in(s, int64(n)); ok {

@@ -112,7 +112,7 @@ func TestOnlyReplicaIsDamaged(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer snapshot.Close()
-		if runs, err := snapshot.Runs(t.Context()); err != nil || runs != nil {
+		if snapshot.NeedsFolding() {
 			_, _ = e.Compact(t.Context(), p.Tablets[0].ID) // the next round tells
 			return false
 		}
