@@ -29,19 +29,36 @@ func (u *Unit) LiveRows(ctx context.Context) (n int, known bool, _ error) {
 	}
 	f := u.source.file(ctx)
 	defer f.close()
-	dead, err := u.dead(f)
+	dead, err := u.dead(f, u.Rows)
 	return u.Rows - dead.Count(), err == nil, u.source.failed(err)
 }
 
-func (u *Unit) dead(f *file) (bitmap.Bitmap, error) {
+// dead finds the dead ones among the first rows.
+func (u *Unit) dead(f *file, rows int) (bitmap.Bitmap, error) {
 	rs := u.Rowset()
-	return rs.Tablet.DeadIn(f.ctx, rs.Rowset, int(u.First), u.Rows, func() (*block.Block, error) {
-		return u.stored(f, rowfile.AddressColumns, vector.All(u.Rows))
+	return rs.Tablet.DeadIn(f.ctx, rs.Rowset, int(u.First), rows, func() (*block.Block, error) {
+		return u.stored(f, rowfile.AddressColumns, vector.All(rows))
 	})
 }
 
+// SelectFirst is Select, but may stop once it has n rows. After each write, the dead rows of a merged
+// file may have to be searched for again.
+func (r *Reader) SelectFirst(ctx context.Context, u *Unit, n int64) ([]int32, error) {
+	const head = 256
+	if n <= head/2 && u.Rows > head && u.Covered() && len(u.source.deletes()) == 0 {
+		f := u.source.file(ctx)
+		defer f.close()
+		dead, err := u.dead(f, head)
+		r.kept = dead.Missing(r.kept, head)
+		if err != nil || int64(len(r.kept)) >= n {
+			return r.kept, u.source.failed(err)
+		}
+	}
+	return r.Select(ctx, u)
+}
+
 func (r *Reader) dropDead(u *Unit) error {
-	dead, err := u.dead(&r.file)
+	dead, err := u.dead(&r.file, u.Rows)
 	switch {
 	case dead == nil:
 	case len(r.rows) == u.Rows:

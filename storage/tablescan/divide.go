@@ -46,6 +46,8 @@ const (
 	// skips costs it time too, for the footer.
 	fileRows     = 32 << 10
 	skippedShare = 8
+	// A Reader takes convertCost times as long as the engine to test the values of a widened column.
+	convertCost = 8
 	// sampleUnits is how many units are tried for an estimate.
 	sampleUnits = 3
 )
@@ -90,7 +92,7 @@ func (s *Scan) Divide(ctx context.Context, joined bool) (d Division, _ error) {
 }
 
 func (s *Scan) readerIsFaster(files map[*source][]*Unit, e estimate, joined bool) bool {
-	var rows, allowance int64
+	var rows, converted, allowance int64
 	// fileRows holds for up to two values of each row.
 	slow, effort := false, min(max(e.share*float64(len(s.Columns))/2, 1), 4)
 	for src, units := range files {
@@ -98,13 +100,16 @@ func (s *Scan) readerIsFaster(files map[*source][]*Unit, e estimate, joined bool
 		allowance += int64(fileRows/effort) + src.Rows/skippedShare
 		for _, u := range units {
 			rows += int64(u.Rows)
+			if len(s.filters) > 0 && src.layout.columns[s.filters[0].column].slow() {
+				converted += int64(u.Rows)
+			}
 		}
 	}
 	most := selective
 	if !joined && len(s.filters) > 0 && s.filters[0].discrete {
 		most = selectiveByList
 	}
-	if e.share <= most && e.testedBytes*float64(rows) <= float64(s.cache.limit()) {
+	if e.share <= most && converted <= rows/convertCost && e.testedBytes*float64(rows) <= float64(s.cache.limit()) {
 		return true
 	}
 	return rows <= allowance && !slow && (!joined || s.Words != nil)

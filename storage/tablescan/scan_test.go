@@ -169,8 +169,14 @@ func TestDivide(t *testing.T) {
 			t.Errorf("%+v: %d units and %d files: %v", tc, len(d.Units), len(d.Files), err)
 		}
 	}
+	widened := slices.Clone(metrics)
+	widened[0].Type = text
+	d, err := r.open(r.pin(), Request{Columns: widened, Domain: domain.Columns{0: host("none")[1]}}).Divide(t.Context(), false)
+	if err != nil || len(d.Files) != 2 {
+		t.Errorf("a condition on a widened column leaves %d files to the engine: %v", len(d.Files), err)
+	}
 	r.cache = Cache{Limit: 1}
-	d, err := r.open(r.pin(), Request{Columns: metrics, Domain: domain.Columns{0: number(domain.Equal, 600), 1: host("a")[1]}}).Divide(t.Context(), true)
+	d, err = r.open(r.pin(), Request{Columns: metrics, Domain: domain.Columns{0: number(domain.Equal, 600), 1: host("a")[1]}}).Divide(t.Context(), true)
 	if err != nil || len(d.Files) != 1 || len(d.Files[0].Unwanted()) != 2 {
 		t.Errorf("a scan that does not fit into the cache leaves %d files to the engine: %v", len(d.Files), err)
 	}

@@ -34,7 +34,7 @@ func (r *run) count(ctx context.Context, s *bepb.Summary) error {
 			return err
 		case n == 0:
 			r.Scan.Units = append(r.Scan.Units, u)
-		default:
+		case rows > 0: // a row of weight 0 would still make a group for a constant key
 			r.standIn(r.Rows, s, stats, rows)
 		}
 		units, r.Saved = units[max(n, 1):], r.Saved+n

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
+	"math/bits"
 	"slices"
 
 	"dorisgo/block"
@@ -24,6 +25,8 @@ type ranking struct {
 	regular domain.Set
 	// leaders are the first values so far, one for each row or group. settle sorts them.
 	leaders [][]byte
+	// size is that of their values.
+	size int
 	// nulls counts the rows or groups of NULLs, if they come first.
 	nulls int64
 	// full says that there are enough of both. last is then the last leader, unless the NULLs alone are enough.
@@ -128,6 +131,9 @@ func (k *ranking) read(ctx context.Context, u *tablescan.Unit, b *block.Block) e
 		return err
 	}
 	k.probed[u], k.credit = true, k.credit-len(rows)-u.Rows/8
+	if k.Scan.Words != nil { // no cache saves the scan from searching these texts again
+		k.credit -= u.Rows / 2
+	}
 	if len(rows) > 0 && !k.typ.IsVar() { // have it cached, since the narrowed scan tests it again
 		if _, err := u.Vector(ctx, k.column); err != nil {
 			return err
@@ -144,9 +150,8 @@ func (k *ranking) offer(values *block.Column) {
 	if k.Groups {
 		k.nulls = min(k.nulls, 1)
 	}
-	k.settle()
 	var previous []byte
-	for i, n := 0, values.Len(); i < n && k.nulls < k.Count; i++ {
+	for i, n := 0, values.Len(); i < n && k.nulls < k.Count && k.size <= maxBytes; i++ {
 		row := i
 		if k.descending { // most columns that are sorted by rise within a unit
 			row = n - 1 - i
@@ -157,17 +162,23 @@ func (k *ranking) offer(values *block.Column) {
 		case k.Groups && previous != nil && k.compare(previous, v) <= 0 && !k.apart(previous, v):
 		case k.regular.Overlaps(v, v):
 			previous = bytes.Clone(v)
-			k.leaders = append(k.leaders, previous)
+			k.leaders, k.size = append(k.leaders, previous), k.size+len(v)
 			if int64(len(k.leaders)) > 2*k.Count {
 				k.settle()
 			}
 		}
 	}
-	k.settle()
+	if int64(len(k.leaders))+k.nulls >= k.Count {
+		k.settle()
+	}
+	if k.size > maxBytes {
+		k.credit = 0
+	}
 }
 
-// settle keeps only the leaders that count.
+// settle keeps only the leaders that count. With a large LIMIT or OFFSET, that costs far more than the reads.
 func (k *ranking) settle() {
+	k.credit -= len(k.leaders) * bits.Len(uint(len(k.leaders))) / 2
 	slices.SortFunc(k.leaders, k.compare)
 	kept, wanted, size := k.leaders[:0], int(max(0, k.Count-k.nulls)), 0
 	for _, v := range k.leaders {
@@ -175,12 +186,9 @@ func (k *ranking) settle() {
 			kept, size = append(kept, v), size+len(v)
 		}
 	}
-	k.leaders, k.full = kept, len(kept) == wanted
+	k.leaders, k.size, k.full = kept, size, len(kept) == wanted
 	if k.full && wanted > 0 {
 		k.last = kept[wanted-1]
-	}
-	if size > maxBytes {
-		k.credit = 0
 	}
 }
 

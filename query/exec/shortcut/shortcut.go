@@ -59,6 +59,8 @@ type run struct {
 	// closed are the tablets that are not pinned yet, and opened counts the others.
 	closed []*bepb.ScanTablet
 	opened int
+	// openRows are those of the units that were listed.
+	openRows int
 	// credit is how many rows may still be read to no avail.
 	credit int
 }
@@ -94,7 +96,7 @@ func (r *run) open(ctx context.Context, n int) ([]*tablescan.Unit, error) {
 	before := len(r.Scan.Units)
 	err = r.Scan.Add(ctx, tablets)
 	for _, u := range r.Scan.Units[before:] {
-		r.credit += u.Rows / patientShare
+		r.credit, r.openRows = r.credit+u.Rows/patientShare, r.openRows+u.Rows
 	}
 	return r.Scan.Units[before:], err
 }
@@ -198,7 +200,7 @@ func (r *run) anyRows(ctx context.Context, count int64) error {
 			continue
 		}
 		u := r.Scan.Units[next]
-		rows, err := r.reader.Select(ctx, u)
+		rows, err := r.reader.SelectFirst(ctx, u, count)
 		if err != nil {
 			return err
 		}

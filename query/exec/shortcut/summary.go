@@ -47,6 +47,8 @@ const (
 	smallUnit = 1 << 15
 	// Reading a unit was fruitless unless the groups grew by more than one in growth.
 	growth = 128
+	// Beyond fewGroups, the engine is faster unless the scan has groupRows for each group.
+	fewGroups, groupRows = 1 << 13, 128
 	// maxReducers bounds the units that are read at once.
 	maxReducers = 8
 	// groupBytes and extremeBytes are about the memory for an entry of summary.groups.
@@ -164,7 +166,7 @@ func (s *summary) visit(ctx context.Context, units []*tablescan.Unit) error {
 
 // consider does what it can without a unit's rows, and reports whether they should be reduced.
 func (s *summary) consider(ctx context.Context, u *tablescan.Unit) (read bool, _ error) {
-	if s.size > maxBytes || s.missed > 4*patience {
+	if s.size > maxBytes || s.tooManyGroups() || s.missed > 4*patience {
 		s.leave(u)
 		return false, nil
 	}
@@ -192,6 +194,11 @@ func (s *summary) consider(ctx context.Context, u *tablescan.Unit) (read bool, _
 		s.leave(u)
 	}
 	return false, err
+}
+
+// tooManyGroups assumes that the closed tablets are as large as the open ones.
+func (s *summary) tooManyGroups() bool {
+	return len(s.groups) > fewGroups+s.openRows/s.opened*(s.opened+len(s.closed))/groupRows
 }
 
 // addKnown makes rows of a unit's exact keys and its statistics, if they can stand in for its own.
