@@ -59,11 +59,13 @@ start standalone "$bin" standalone --data-dir "$dir/standalone" --mysql-port 0 -
 examples "$(port "$dir/standalone/ports.json" mysql)" "$(port "$dir/standalone/ports.json" fe_http)" 1
 stop
 MYSQL_PORT='' examples/logs/run.sh # with a standalone of its own
+MYSQL_PORT='' examples/metrics/run.sh
 
 echo "#### one FE, three BEs"
 cluster_start "$dir" 3
 examples "$CLUSTER_MYSQL_PORT" "$CLUSTER_HTTP_PORT" 6
 MYSQL_PORT=$CLUSTER_MYSQL_PORT HTTP_PORT=$CLUSTER_HTTP_PORT examples/logs/run.sh
+MYSQL_PORT=$CLUSTER_MYSQL_PORT HTTP_PORT=$CLUSTER_HTTP_PORT examples/metrics/run.sh
 cluster_check
 stop
 echo "clients: all examples passed"

@@ -7,7 +7,8 @@ import (
 
 // TestGaps counts the unbroken stretches of all lines, and the points that stand alone.
 func TestGaps(t *testing.T) {
-	_, b := enter(t)
+	c, b := enter(t)
+	c.exec("SET GLOBAL time_zone = 'Europe/Berlin'")
 	b.view("sql")
 	const minutes = "minutes_add(t0, n)"
 	for _, tt := range []struct {
@@ -27,7 +28,7 @@ func TestGaps(t *testing.T) {
 		{"no times", "n, n * n", "n != 50", 1, 0},
 		{"a repeated hour", "hours_add(t0, n DIV 2 - if(n > 5, 1, 0)), concat('d', n % 2), n", "true", 2, 0},
 		{"devices out of step", minutes + ", concat('d', n % 2), n", "n != 51", 3, 0},
-		{"offsets", "concat(hours_add(t0, n + if(n > 1, 1, 0)), if(n > 1, '+02:00', '+01:00')), n", "true", 1, 0},
+		{"a skipped hour", "hours_add(CAST('2025-03-29 00:00:00' AS TIMESTAMPTZ), n), n", "true", 1, 0},
 		{
 			"a silent device", "minutes_add(t0, n DIV 3 * 5) AS time, concat('sensor-', n % 3) AS device, round(20 + n % 3 * 2 + sin(n / 25 + n % 3), 2) AS celsius",
 			"n % 3 != 1 OR n = 139 OR n NOT BETWEEN 100 AND 172", 4, 1,

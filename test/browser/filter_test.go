@@ -23,7 +23,8 @@ func (b *browser) listed(want string) {
 
 func TestLogFilters(t *testing.T) {
 	c, b := enter(t)
-	c.exec("CREATE DATABASE d; CREATE TABLE d.t (at DATETIME(3), message STRING, `it's ?` STRING, " + `id BIGINT, f FLOAT, ok BOOLEAN, v VARIANT, j JSON,
+	c.exec("SET GLOBAL time_zone = '+05:30'")
+	c.exec("CREATE DATABASE d; CREATE TABLE d.t (at TIMESTAMPTZ(3), message STRING, `it's ?` STRING, " + `id BIGINT, f FLOAT, ok BOOLEAN, v VARIANT, j JSON,
 			m MAP<STRING, STRING>, s STRUCT<n:INT>, byNumber MAP<INT, INT>) DUPLICATE KEY(at);
 		INSERT INTO d.t VALUES
 		(now() - INTERVAL 1 MINUTE, 'one', 'a''; --\\', 9007199254740993, 0.1, true,
