@@ -13,6 +13,7 @@ import (
 	"dorisgo/storage"
 	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
+	"dorisgo/storage/tablescan"
 	"dorisgo/value"
 )
 
@@ -70,7 +71,7 @@ func TestPartialUpdateOfWideRows(t *testing.T) {
 	codec := &measured{}
 	var err error
 	u.e, err = storage.Open(t.Context(), storage.Options{
-		Roots: []storage.Root{{Path: u.root}}, Files: rowfile.Sized(16 << 20), MinFreeBytes: -1,
+		Roots: []storage.Root{{Path: u.root}}, Files: rowfile.Sized(16 << 20), MinFreeBytes: -1, Fetch: new(tablescan.Cache).Fetch,
 		WrapCodec: func(c storage.Codec) storage.Codec {
 			codec.Codec = c
 			return codec

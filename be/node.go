@@ -216,6 +216,8 @@ func newNode(cfg Config) *Node {
 	n := &Node{cfg: cfg, stopping: make(chan struct{}), log: quiet(cfg.Logger), Catalog: catalog.New(), leaving: leaving{left: make(chan struct{})}, failed: make(chan error, 1), front: health.New()}
 	n.cfg.Duck.Logger, n.cfg.WAL.Logger, n.cfg.Storage.Logger = n.log, n.log, n.log
 	n.orphans.n = n
+	n.executor = &exec.Executor{Logger: n.log}
+	n.executor.Cache.Limit = cfg.ScanCache
 	n.Expressions = exec.NewExpressions(n.openLoadEngine)
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	return n
@@ -311,7 +313,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	so.FS = n.cfg.FS
 	n.policies = newPolicies(n.Catalog)
 	so.TimeSeries, so.FieldsOf, so.SeriesOf, so.OnlyReplica = n.policies.of, n.policies.fieldsOf, n.policies.seriesOf, n.onlyReplica
-	so.Files = n.cfg.files()
+	so.Files, so.Fetch = n.cfg.files(), n.executor.Cache.Fetch
 	if !n.cfg.NoQueries {
 		so.Files.TempDir, so.Files.ReadOld = n.cfg.Duck.TempDir, n.oldFiles.read
 	}
@@ -458,14 +460,12 @@ func (n *Node) serve() error {
 	n.rpc = peer.NewServer(cfg.Pool.Self())
 	peer.HandleBatches(n.rpc, peer.LoadService, n.loads.HandleBatch)
 	n.rpc.HandleMessages(peer.WitnessService, n.serveCopies)
-	n.executor = &exec.Executor{
-		Self: n.ID, Storage: n.Engine, Peers: peers, Duck: n.queries, Logger: n.log,
-		Queue: exec.Queue{Slots: statements(n.cfg.Duck), Timeout: n.cfg.QueueTimeout},
-		Spool: exec.Spool{Dir: n.cfg.Duck.TempDir, Files: n.resultFiles}, ReadFiles: n.files.Read,
-	}
-	n.executor.Cache.Limit = cfg.ScanCache
-	n.executor.Summaries = &summary.Store{Engine: n.Engine, Duck: n.queries, Logger: n.log, Tables: n.Catalog.Tables, Eager: cfg.EagerSummaries}
-	n.Metrics.Summaries = n.executor.Summaries.Stats
+	x := n.executor // the storage uses its cache already
+	x.Self, x.Storage, x.Peers, x.Duck, x.ReadFiles = n.ID, n.Engine, peers, n.queries, n.files.Read
+	x.Queue = exec.Queue{Slots: statements(n.cfg.Duck), Timeout: n.cfg.QueueTimeout}
+	x.Spool = exec.Spool{Dir: n.cfg.Duck.TempDir, Files: n.resultFiles}
+	x.Summaries = &summary.Store{Engine: n.Engine, Duck: n.queries, Logger: n.log, Tables: n.Catalog.Tables, Eager: cfg.EagerSummaries}
+	n.Metrics.Summaries = x.Summaries.Stats
 	server := &berpc.Server{
 		Engine: n.Engine, Logger: n.log, WALs: n.WALs, Loads: n.loads, History: n.History, Fetch: peers.Fetch, Files: n.files,
 		GroupCommit: n.Groups, Catalog: n.Catalog, RemoveGone: n.removeGone, Index: n.buildIndex, Pins: n.Pins, Kafka: n.kafka,

@@ -75,7 +75,7 @@ func (e *Engine) lookupOnce(ctx context.Context, l Lookup, search func(*pk.View,
 		return nil, err
 	}
 	defer func() { err = cmp.Or(err, s.Close()) }()
-	a := rowio.NewAnswer(&s.Reader, l.Columns, cmp.Or(l.MaxBytes, maxAnswerBytes), l.Spare)
+	a := rowio.NewAnswer(e.fetching(s), l.Columns, cmp.Or(l.MaxBytes, maxAnswerBytes), l.Spare)
 	if len(s.Rowsets) == 0 {
 		return a.Finish(ctx)
 	}
@@ -99,6 +99,16 @@ func (e *Engine) lookupOnce(ctx context.Context, l Lookup, search func(*pk.View,
 		}
 	}
 	return a.Finish(ctx)
+}
+
+// fetching returns a view's reader, with Options.Fetch.
+func (e *Engine) fetching(v *View) *rowio.Reader {
+	if e.opts.Fetch != nil {
+		v.Fetch = func(ctx context.Context, f rowio.Fetch) (bool, error) {
+			return e.opts.Fetch(ctx, &Snapshot{Live: &rowio.Live{Reader: &v.Reader}, TabletID: v.Store.TabletID, view: v}, f)
+		}
+	}
+	return &v.Reader
 }
 
 // maxFileLookups is how many lookups read files at a time. Each holds a row group in memory.

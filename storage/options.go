@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"dorisgo/block/parquet"
 	"dorisgo/internal/fulltext"
 	"dorisgo/storage/rowfile"
+	"dorisgo/storage/rowio"
 )
 
 // Root names a storage root.
@@ -32,6 +34,8 @@ type Options struct {
 	Files rowfile.Codec
 	// WrapCodec lets a test hold up or fail the calls of Files; nil for none.
 	WrapCodec func(Codec) Codec
+	// Fetch is rowio.Reader.Fetch for lookups and partial updates; nil for none. Its snapshot knows of no dead rows.
+	Fetch func(context.Context, *Snapshot, rowio.Fetch) (done bool, err error)
 	// FieldsOf names the word filters of a partition's files; nil for none.
 	FieldsOf func(partitionID int64) []fulltext.Field
 	// SeriesOf returns the series key by which compactions group a partition's rows, or nil if it has none.

@@ -20,6 +20,7 @@ import (
 	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/storagetest"
+	"dorisgo/storage/tablescan"
 	"dorisgo/value"
 )
 
@@ -161,6 +162,9 @@ func uniqueModel(t *testing.T, seed uint64) {
 			r.o.FlushMaxBytes = 100 // it completes a rowset in several steps
 		}
 		r.o.DeadRowsMemory = []int64{0, 8 << 10, 0, 1}[(int(seed)+i)%4]
+		if (int(seed)/2+i)%2 == 0 {
+			r.o.Fetch = new(tablescan.Cache).Fetch
+		}
 		r.runs = (seed/2+uint64(i))%3 > 0
 		pair[i] = r.start()
 		defer r.stop()

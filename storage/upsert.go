@@ -175,7 +175,7 @@ func (u upserts) decide(e *Engine, rowsets []*pendingRowset, version int64, entr
 		// Not the order's context: a version that outlasts it would never be published.
 		if ctx, rs := forPublish(context.Background()), (&tablet.Rowset{Record: rowsets[i].Record}); whole != nil {
 			before := t.ViewLive()
-			err = errors.Join(whole.Add(ctx, p, before.Reader, rs, version), before.Close())
+			err = errors.Join(whole.Add(ctx, p, *e.fetching(before), rs, version), before.Close())
 		} else {
 			err = t.Reader().AddToIndex(ctx, p, rs)
 		}

@@ -16,6 +16,7 @@ var partialMutations = []mutation{
 	{"partial-updates: but for its sequence value", "storage/pk/partial.go", ` || inherits && i == m.sequence`, ``, "storage", "TestPartialModel"},
 	{"partial-updates: a lower sequence value changes nothing", "storage/pk/partial.go", `highest) < 0`, `highest) < -1`, "storage", "TestPartialModel"},
 	{"partial-updates: the log says what is forgotten", "storage/pk/partial.go", `p.forgotten(holder)`, `false`, "storage", "TestPartialModel"},
+	{"partial-updates: an equal hash is not the old row", "storage/tablescan/fetch.go", `m != 1`, `m < 1`, "storage/tablescan", "TestFetchWithEqualHashes"},
 	{"partial-updates: a step ends with its key", "storage/rowio/partial.go", `to-1, to) == 0`, `to-1, to) == 2`, "storage", "TestPartialModel"},
 	{"partial-updates: pending files outlast the publish", "storage/publish.go", `Store.RemoveOnceDurable(&rs.Record)`, `Store.Remove(rs.ID)`, "storage", "TestPartialFiles"},
 }

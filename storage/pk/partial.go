@@ -48,7 +48,7 @@ func (s *stretch) flush(dst *block.Column) {
 	}
 }
 
-// Kept returns the columns whose old values some rows of a partial update keep, and the key's.
+// Kept returns the columns whose old values some rows of a partial update keep.
 func Kept(cols []value.Column, rows *block.Block) (kept []value.Column) {
 	omitted := make([]bool, len(cols))
 	for row := range rows.Rows() {
@@ -58,7 +58,7 @@ func Kept(cols []value.Column, rows *block.Block) (kept []value.Column) {
 		}
 	}
 	for i, c := range cols {
-		if omitted[i] || c.Key {
+		if omitted[i] {
 			kept = append(kept, c)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"dorisgo/value"
 )
 
-func TestKeptAreTheKeyAndWhatAnyRowOmits(t *testing.T) {
+func TestKeptAreWhatAnyRowOmits(t *testing.T) {
 	cols := []value.Column{{Name: "k", Key: true}, {Name: "a"}, {Name: "b"}, {Name: "c"}}
 	text := rowset.GivenColumn.Type
 	rows := block.New([]value.Type{text, text, text, text, text})
@@ -24,7 +24,7 @@ func TestKeptAreTheKeyAndWhatAnyRowOmits(t *testing.T) {
 	for _, c := range Kept(cols, rows) {
 		got += c.Name
 	}
-	if got != "kac" {
-		t.Errorf("kept the columns %q, want kac", got)
+	if got != "ac" {
+		t.Errorf("kept the columns %q, want ac", got)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
@@ -39,9 +40,24 @@ func NewAnswer(from *Reader, cols []value.Column, most int, rows *block.Block) *
 	return &Answer{from: from, decoder: pk.RowDecoder{Columns: cols}, rows: rows, most: most}
 }
 
-type missingRow struct {
+// Wanted is a row that the key index has found.
+type Wanted struct {
 	pk.Row
-	key   string
+	Key string
+}
+
+// Fetch asks for some rows of a file.
+type Fetch struct {
+	Rowset  *tablet.Rowset
+	Columns []value.Column
+	// Rows have strictly ascending keys.
+	Rows []Wanted
+	// Put takes some of them, with their indexes in Rows. It does not keep the block.
+	Put func(b *block.Block, indexes []int) error
+}
+
+type missingRow struct {
+	Wanted
 	place int
 }
 
@@ -64,7 +80,7 @@ func (a *Answer) Add(hit pk.Hit) error {
 	if a.missing == nil {
 		a.missing = map[*tablet.Rowset][]missingRow{}
 	}
-	a.missing[rs] = append(a.missing[rs], missingRow{hit.Row, string(hit.Key), len(a.order) - 1})
+	a.missing[rs] = append(a.missing[rs], missingRow{Wanted{hit.Row, string(hit.Key)}, len(a.order) - 1})
 	return nil
 }
 
@@ -129,10 +145,44 @@ func (a *Answer) readInline(ctx context.Context, rs *tablet.Rowset, rows []missi
 	return nil
 }
 
+func (a *Answer) fetch(ctx context.Context, rs *tablet.Rowset, rows []missingRow) (done bool, _ error) {
+	if a.from.Fetch == nil {
+		return false, nil
+	}
+	slices.SortFunc(rows, func(x, y missingRow) int { return strings.Compare(x.Key, y.Key) })
+	f := Fetch{Rowset: rs, Columns: a.decoder.Columns}
+	// A lookup may name a key several times. starts has where each key begins in rows.
+	var starts []int
+	for i, row := range rows {
+		if i == 0 || row.Key != rows[i-1].Key {
+			f.Rows, starts = append(f.Rows, row.Wanted), append(starts, i)
+		}
+	}
+	starts = append(starts, len(rows))
+	f.Put = func(b *block.Block, indexes []int) error {
+		first := a.rows.Rows()
+		a.rows.AppendBlock(b)
+		for i, n := range indexes {
+			a.order[rows[starts[n]].place] = int32(first + i)
+			for _, repeat := range rows[starts[n]+1 : starts[n+1]] {
+				if err := a.put(repeat.place, b, i); err != nil {
+					return err
+				}
+			}
+		}
+		return a.checkSize()
+	}
+	return a.from.Fetch(ctx, f)
+}
+
 func (a *Answer) readFile(ctx context.Context, rs *tablet.Rowset, rows []missingRow) error {
+	done, err := a.fetch(ctx, rs, rows)
+	if done || err != nil {
+		return err
+	}
 	places, addresses := map[string][]int{}, map[pk.Row]bool{}
 	for _, row := range rows {
-		places[row.key], addresses[row.Row] = append(places[row.key], row.place), true
+		places[row.Key], addresses[row.Row] = append(places[row.Key], row.place), true
 	}
 	f := a.from.Store.File(rs)
 	setDead(&f, rs, slices.SortedFunc(maps.Keys(addresses), pk.Row.Compare))

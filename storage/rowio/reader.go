@@ -32,6 +32,8 @@ type Reader struct {
 	// Index is the key index of a UNIQUE tablet. Last is the last version that has changed it, and may be above Version.
 	Index pk.Index
 	Last  int64
+	// Fetch, if it is set, is how an Answer first tries to read a file. It may decline, before any call of Put.
+	Fetch func(context.Context, Fetch) (done bool, err error)
 }
 
 // Unique reports whether the tablet has a key index.

@@ -58,6 +58,7 @@ const (
 	statsKind
 	dictionaryKind
 	vectorKind
+	addressesKind
 )
 
 type item struct {

@@ -32,7 +32,7 @@ func newRig(t testing.TB, groupBytes int) *rig {
 	var err error
 	r.engine, err = storage.Open(t.Context(), storage.Options{
 		FS: r.fs, Roots: []storage.Root{{Path: "/root"}}, InlineLimitBytes: int64(2 * groupBytes), MinFreeBytes: -1, BallastBytes: -1,
-		Files: rowfile.Codec{GroupBytes: groupBytes, SortBytes: 64 << 20}, Logger: slog.New(slog.DiscardHandler),
+		Files: rowfile.Codec{GroupBytes: groupBytes, SortBytes: 64 << 20}, Logger: slog.New(slog.DiscardHandler), Fetch: r.cache.Fetch,
 	})
 	r.must(err)
 	t.Cleanup(func() { r.must(r.engine.Close()) })
