@@ -211,7 +211,7 @@ func (m *Manager) sealLargest() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		for _, q := range t.open {
-			if q.bytes > most {
+			if q.bytes > most && !q.behindLarger() {
 				most, largest = q.bytes, q
 			}
 		}

@@ -65,6 +65,12 @@ func (q *queue) sealWhenDue() {
 	}
 }
 
+// behindLarger reports whether q is async and follows groups that are about to free half of all memory. If it were sealed
+// for its memory, each load until then would become a rowset of its own, and compaction would fall behind. t.mu is held.
+func (q *queue) behindLarger() bool {
+	return q.async && q.t.asyncLane.committing >= maxCommitting && q.t.held.Load()-q.bytes > q.t.m.mem.limit.Load()/2
+}
+
 // seal ends the collecting: the batch is committed. t.mu is held.
 func (q *queue) seal(reason SealReason) {
 	switch t := q.t; q {
@@ -134,7 +140,7 @@ func (q *queue) append(l *Load, now time.Time) (*wal.Pending, error) {
 		q.seal(SealBytes)
 	case len(q.tokens.loads) >= maxTokens:
 		q.seal(SealTokens)
-	case q.bytes >= share, q.t.m.mem.pressed() && !q.t.light(0):
+	case q.bytes >= share, q.t.m.mem.pressed() && !q.t.light(0) && !q.behindLarger():
 		q.seal(SealMemory)
 	case q.work >= maxWork:
 		q.seal(SealBacklog)

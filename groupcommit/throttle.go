@@ -2,6 +2,7 @@ package groupcommit
 
 import (
 	"context"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,11 +17,11 @@ const (
 	// Work is measured in bytes. Each row counts for rowWork more, since sorting it and looking up its key
 	// cost the same however short it is.
 	rowWork = 128
-	// A table is assumed to commit firstCapacity of work a second until it is measured, and never less than minCapacity.
-	firstCapacity, minCapacity = 16 << 20, 4 << 20
-	// A table is busy while busyWork of it is being committed. If more than parallelTables are busy, each gets only a part of
-	// the backend, but no less than minSharedCapacity: smaller groups would spend their time on fixed costs.
-	busyWork, parallelTables, minSharedCapacity = 512 << 10, 2, 1 << 20
+	// A table is assumed to commit firstCapacity of work a second until it is measured. Only slow commits
+	// take the estimate below that, and never below minCapacity.
+	firstCapacity, minCapacity = 4 << 20, 256 << 10
+	// If more than parallelTables are busy, each gets only a part of the backend.
+	parallelTables = 2
 	// The horizon is how long the pending work may take. It is well below the 3 s that are promised, so that
 	// commits can become much slower without warning. A long interval adds to it: a group that is sealed early has time to spare.
 	minHorizon, maxHorizon = 800 * time.Millisecond, 2500 * time.Millisecond
@@ -42,17 +43,20 @@ type throttle struct {
 	mu sync.Mutex
 	// capacity is the work that the table commits in a second while few others are busy, and horizon is in seconds.
 	capacity, horizon float64
+	// floor is the least capacity for now. Where fixed costs dominate, smaller groups measure a lower capacity,
+	// which would make them smaller still.
+	floor float64
 	// pending is the work that was admitted and is neither visible nor parked. committed is all that became visible so far.
 	pending, committed int64
-	// sealed is the part of pending that is being committed.
-	sealed int64
+	// sealed is the part of pending that is being committed. counted is 1 while that makes the table busy.
+	sealed, counted int64
 	// ahead is how far the admitted work was ahead of the rate, at the time of the last look.
 	ahead  float64
 	looked time.Time
 }
 
 func newThrottle(busy *atomic.Int64) *throttle {
-	return &throttle{first: make(chan struct{}, 1), busy: busy, capacity: firstCapacity, horizon: minHorizon.Seconds()}
+	return &throttle{first: make(chan struct{}, 1), busy: busy, capacity: firstCapacity, floor: firstCapacity, horizon: minHorizon.Seconds()}
 }
 
 // follow takes the horizon from the table's interval and from Options.Pace. Commits into thousands of tablets
@@ -74,8 +78,8 @@ func fixedInterval(tb *meta.Table) time.Duration {
 // contention is how many times slower a table commits because others are busy.
 func (th *throttle) contention() float64 { return max(1, float64(th.busy.Load())/parallelTables) }
 
-// available is the part of the capacity that the table has now. th.mu is held.
-func (th *throttle) available() float64 { return max(th.capacity/th.contention(), minSharedCapacity) }
+// available is the part of the capacity that the table has now. Many busy tables each keep a quarter of their floor. th.mu is held.
+func (th *throttle) available() float64 { return max(th.capacity/th.contention(), th.floor/4) }
 
 // window is the pending work at which writers are as fast as the commits. th.mu is held.
 func (th *throttle) window() float64 { return th.available() * th.horizon }
@@ -85,7 +89,7 @@ func (th *throttle) take(work int64) time.Duration {
 	th.mu.Lock()
 	defer th.mu.Unlock()
 	if full := float64(th.pending) / th.window(); full > 0.75 {
-		rate, now := th.available()*max(1/(full*full), minShare), time.Now()
+		rate, now := th.available()*max(math.Pow(full, -4), minShare), time.Now()
 		th.ahead = max(th.ahead-rate*now.Sub(th.looked).Seconds(), -rate*throttleStep.Seconds())
 		th.looked = now
 		if th.ahead > 0 {
@@ -160,7 +164,7 @@ func (th *throttle) delay(work int64) time.Duration {
 type sample struct {
 	sealedAt        time.Time
 	work, committed int64
-	capacity        float64
+	capacity, floor float64
 }
 
 // seal notes that the commit of a group's work begins.
@@ -168,13 +172,15 @@ func (th *throttle) seal(work int64) sample {
 	th.mu.Lock()
 	defer th.mu.Unlock()
 	th.addSealed(work)
-	return sample{time.Now(), work, th.committed, th.capacity}
+	return sample{time.Now(), work, th.committed, th.capacity, th.floor}
 }
 
 // addSealed keeps the count of busy tables. th.mu is held.
 func (th *throttle) addSealed(work int64) {
-	th.busy.Add(min((th.sealed+work)/busyWork, 1) - min(th.sealed/busyWork, 1))
 	th.sealed += work
+	counted := min(th.sealed/int64(th.floor/8), 1)
+	th.busy.Add(counted - th.counted)
+	th.counted = counted
 }
 
 // finish notes that a group is committed or parked, and learns from how long that took.
@@ -194,6 +200,16 @@ func (th *throttle) finish(s sample, committed bool) {
 		th.capacity = min((th.capacity+rate)/2, 2*th.capacity)
 	case took > th.horizon/3: // a quicker commit shows its fixed cost, and not the capacity
 		// One election delays many groups. Together they lower the capacity only once.
-		th.capacity = min(th.capacity, max(rate, s.capacity/4, minCapacity))
+		th.capacity = min(th.capacity, max(rate, s.capacity/4))
 	}
+	th.moveFloor(s.floor, took)
+	th.capacity = max(th.capacity, th.floor)
+}
+
+// moveFloor lowers the floor after a commit that took too long, and raises it slowly after others. was is the floor
+// at that group's seal. A low floor allows more time, so that a delay which no smaller group would avoid
+// does not take it all the way down. th.mu is held.
+func (th *throttle) moveFloor(was, took float64) {
+	allowed := 1.1 * th.horizon * math.Pow(firstCapacity/was, 0.25)
+	th.floor = min(max(was*allowed/took, was/4, minCapacity), th.floor*9/8, firstCapacity)
 }

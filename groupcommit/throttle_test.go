@@ -10,6 +10,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 )
@@ -69,6 +70,8 @@ func TestVisibilityIsBounded(t *testing.T) {
 		perRow, later, perCommit, latency, interval time.Duration
 		writers, rows, tables                       int
 		unique                                      bool
+		// With light, a row counts for 32 KiB. With fades, its cost changes gradually, until the middle of the run.
+		light, fades bool
 		// leastRows must be stored, and answers must follow each other within gap.
 		leastRows int64
 		gap       time.Duration
@@ -79,21 +82,30 @@ func TestVisibilityIsBounded(t *testing.T) {
 		"commits that queue":  {perRow: 20 * ms, later: 20 * ms, perCommit: 200 * ms, interval: 50 * ms, writers: 32, rows: 1, leastRows: 600, gap: 500 * ms},
 		"a long interval":     {perRow: 20 * ms, later: 20 * ms, interval: 10 * time.Second, writers: 32, rows: 1, leastRows: 1900, gap: 200 * ms},
 		"many writers":        {perRow: 20 * ms, later: 20 * ms, interval: time.Second, writers: 500, rows: 1, leastRows: 1900, gap: 200 * ms},
-		"many tables":         {perRow: 10 * ms, later: 10 * ms, interval: time.Second, writers: 16, rows: 1, tables: 16, leastRows: 3800, gap: 400 * ms},
-		"it becomes slower":   {perRow: 10 * ms, later: 20 * ms, interval: time.Second, writers: 32, rows: 1, leastRows: 2600, gap: 400 * ms},
+		"many tables":         {perRow: 10 * ms, later: 10 * ms, interval: time.Second, writers: 32, rows: 1, tables: 32, leastRows: 3800, gap: 400 * ms},
+		"it becomes slower":   {perRow: 10 * ms, later: 25 * ms, interval: time.Second, writers: 32, rows: 1, leastRows: 2600, gap: 400 * ms},
 		"it becomes faster":   {perRow: 30 * ms, later: 10 * ms, interval: time.Second, writers: 32, rows: 1, leastRows: 2400, gap: 400 * ms},
 		"costly commits":      {perRow: 10 * ms, later: 10 * ms, perCommit: 400 * ms, interval: time.Second, writers: 32, rows: 1, leastRows: 1000, gap: 400 * ms},
 		"distant replicas":    {perRow: 20 * ms, later: 20 * ms, latency: 400 * ms, interval: time.Second, writers: 32, rows: 1, leastRows: 1500, gap: 400 * ms},
+		"a slow machine":      {light: true, perRow: 20 * ms, later: 20 * ms, interval: time.Second, writers: 32, rows: 1, leastRows: 1900, gap: 400 * ms},
+		"slow, then slower":   {light: true, perRow: 8 * ms, later: 18 * ms, interval: time.Second, writers: 32, rows: 1, unique: true, leastRows: 3400, gap: 400 * ms},
+		"it slows to a crawl": {light: true, fades: true, perRow: 10 * ms, later: 120 * ms, interval: time.Second, writers: 32, rows: 1, leastRows: 550, gap: time.Second},
+		"a slow disk":         {light: true, perRow: 15 * ms, later: 15 * ms, perCommit: 300 * ms, interval: time.Second, writers: 32, rows: 1, leastRows: 1300, gap: 400 * ms},
+		"many slow tables":    {light: true, fades: true, perRow: 4 * ms, later: 20 * ms, interval: time.Second, writers: 8, rows: 1, tables: 8, leastRows: 2700, gap: time.Second},
+		"a fixed delay":       {perRow: ms, later: ms, latency: 1200 * ms, interval: time.Second, writers: 32, rows: 1, leastRows: 200, gap: time.Second},
 		"loads of 4 s a time": {perRow: 20 * ms, later: 20 * ms, interval: time.Second, writers: 4, rows: 200, leastRows: 1900, gap: 8 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T) {
 				begun := time.Now()
 				n, s := startSlow(t, tc.latency, func(rows int64) time.Duration {
-					if time.Since(begun) > run/2 {
-						return tc.perCommit + time.Duration(rows)*tc.later
+					perRow := tc.perRow
+					if since := time.Since(begun); since > run/2 {
+						perRow = tc.later
+					} else if tc.fades {
+						perRow += (tc.later - tc.perRow) * (since / ms) / (run / 2 / ms)
 					}
-					return tc.perCommit + time.Duration(rows)*tc.perRow
+					return tc.perCommit + time.Duration(rows)*perRow
 				})
 				tb := roomyTable(1)
 				tb.Props.GroupCommitIntervalMs = int32(tc.interval.Milliseconds())
@@ -113,9 +125,12 @@ func TestVisibilityIsBounded(t *testing.T) {
 					own := testTable(int64(1 + 2*nth))
 					own.Props, own.Keys = tb.Props, tb.Keys
 					writers.Go(func() {
-						time.Sleep(time.Duration(nth) * time.Second) // or the scheduler would decide the size of the first burst
 						for time.Since(begun) < run && rows.Load() < 10_000 {
-							ack := n.mustAdd(heavyLoad(own, rows.Add(int64(tc.rows)), tc.rows))
+							l := heavyLoad(own, rows.Add(int64(tc.rows)), tc.rows)
+							if tc.light {
+								l.Bytes /= 8
+							}
+							ack := n.mustAdd(l)
 							mu.Lock()
 							if acked[ack.TxnID].IsZero() {
 								acked[ack.TxnID] = time.Now()
@@ -158,8 +173,12 @@ func TestWritesWhileCommitsHang(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		n, s := startSlow(t, 0, func(int64) time.Duration { return 0 })
 		defer n.end()
-		s.turn <- struct{}{}
 		tb := roomyTable(1)
+		for i := range int64(2) { // so that its capacity is measured
+			n.mustAdd(heavyLoad(tb, 500+2*i, 2))
+			time.Sleep(2 * time.Second)
+		}
+		s.turn <- struct{}{}
 		for i := range int64(60) {
 			n.mustAdd(heavyLoad(tb, 4*i, 2))
 			time.Sleep(time.Second)
@@ -179,8 +198,36 @@ func TestWritesWhileCommitsHang(t *testing.T) {
 		}
 		<-s.turn
 		time.Sleep(2 * time.Second)
-		if got, rows := n.Stats()[1], len(n.sink.visible(1)); got.Lag != 0 || rows != 150 {
+		if got, rows := n.Stats()[1], len(n.sink.visible(1)); got.Lag != 0 || rows != 154 {
 			t.Errorf("afterwards %d rows are visible: %+v", rows, got)
+		}
+	})
+}
+
+// slowWriter takes a second to write a group of more than one row.
+type slowWriter struct{ *sink }
+
+func (s slowWriter) Write(ctx context.Context, t Txn, tb *meta.Table, rows *block.Block) (Written, error) {
+	if rows.Rows() > 1 {
+		time.Sleep(time.Second)
+	}
+	return s.sink.Write(ctx, t, tb, rows)
+}
+
+func TestFullMemoryMakesNoTinyGroups(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		n := start(t, vfs.NewMem(), newFSM(t), func(n *node, o *Options) { o.Sink = slowWriter{n.sink} })
+		defer n.end()
+		// There is room for two groups of four loads, and one more load.
+		tb, groups := testTable(1), map[int64]bool{}
+		tb.Props.GroupCommitDataBytes = 4 << 18
+		n.mem.limit.Store(9 << 18)
+		for i := range int64(16) {
+			groups[n.mustAdd(heavyLoad(tb, i, 1)).TxnID] = true
+			time.Sleep(10 * time.Millisecond)
+		}
+		if len(groups) != 4 {
+			t.Errorf("16 loads made %d groups", len(groups))
 		}
 	})
 }

@@ -426,6 +426,7 @@ func TestManyTokensSealAGroup(t *testing.T) {
 		f, tb := newFSM(t), testTable(1)
 		n := start(t, vfs.NewMem(), f, nil)
 		defer n.end()
+		tb.Props.GroupCommitIntervalMs = 10_000 // or the work of a table's first group would seal it
 		n.mustAdd(withToken("first", tb, true, 0, 1))
 		for i := range int64(maxTokens - 1) {
 			if _, ok := n.TryAdd(withToken(fmt.Sprint(i), tb, true, i+1, 1)); !ok {

@@ -10,9 +10,11 @@ import (
 const (
 	// slowBacklog is the backlog beyond which loads are slowed.
 	slowBacklog = 8
-	// slowStep is the wait for a mebibyte of rows and each file beyond that. Up to ten groups of a
-	// table wait at the same time, so their rate only falls once full groups wait for seconds.
+	// slowStep is the wait for a mebibyte of rows and each file beyond that.
 	slowStep = 16 * time.Millisecond
+	// However large a write is, it waits at most largeWait, and largeStep more for each such file. Its rows may have been
+	// acknowledged, so the wait must not grow faster than groups shrink in response.
+	largeWait, largeStep = time.Second, 64 * time.Millisecond
 	// maxWait bounds the wait of one write.
 	maxWait = 3 * time.Second
 )
@@ -30,7 +32,7 @@ type Throttle struct {
 // size and with the backlog, so loads level off at the rate that can be merged. Small ones hardly
 // notice until their number is the trouble.
 func (t *Throttle) Wait(tableID int64, rowsets iter.Seq2[int64, int64]) time.Duration {
-	var behind, crowded time.Duration
+	var behind, limit, crowded time.Duration
 	n := 0
 	for id, bytes := range rowsets {
 		n++
@@ -38,9 +40,10 @@ func (t *Throttle) Wait(tableID int64, rowsets iter.Seq2[int64, int64]) time.Dur
 		if bytes >= 16<<10 { // less than a millisecond is not worth a look
 			files := int64(max(t.Tablets.Backlog(id)-slowBacklog, 0))
 			behind += time.Duration(files*bytes>>10) * slowStep >> 10 // in two steps, or it could overflow
+			limit = max(limit, largeWait+time.Duration(files)*largeStep)
 		}
 	}
-	return min(behind+max(crowded, t.Records.Take(tableID, n)), maxWait)
+	return min(min(behind, limit)+max(crowded, t.Records.Take(tableID, n)), maxWait)
 }
 
 // crowdedWait slows the commits of a tablet whose rowsets come faster than they are flushed and
