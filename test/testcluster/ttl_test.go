@@ -8,15 +8,16 @@ import (
 	"dorisgo/fe/admin"
 )
 
-// retain runs rounds of retention until one succeeds for a table: the first may come before the backends' heartbeats.
+// retain runs rounds of retention until one succeeds and leaves a table as it is. A round does nothing
+// before the backends' first heartbeats, or if the table changes meanwhile.
 func (c *Cluster) retain(t *testing.T, db, table string) {
 	t.Helper()
 	var err error
 	if !poll(t, time.Minute, func() bool {
-		leader := c.FEs[0].Node.Admin
+		leader, before := c.FEs[0].Node.Admin, c.table(t, db, table)
 		leader.KeepPartitions(t.Context(), time.Now())
-		err = (*leader.Cluster.Upkeep.Load())[c.table(t, db, table).ID].Drop
-		return err == nil
+		err = (*leader.Cluster.Upkeep.Load())[before.ID].Drop
+		return err == nil && c.table(t, db, table) == before
 	}) {
 		t.Fatal(err)
 	}
@@ -40,6 +41,7 @@ func TestTTL(t *testing.T) {
 	s.exec(`ALTER DATABASE d SET PROPERTIES ("ttl" = "30d")`)
 	s.exec("USE d")
 	send("m", 300, 32, 29, 0)
+	s.exec(`CREATE MATERIALIZED VIEW seen PROPERTIES ("ttl" = "1y") AS SELECT v FROM m GROUP BY v`)
 	c.FEs[0].Node.Admin.KeepPartitions(t.Context(), time.Now().AddDate(1, 0, 0))
 	s.want("SELECT count(*) FROM m", "4")
 	c.retain(t, "d", "m")
@@ -69,6 +71,7 @@ func TestTTL(t *testing.T) {
 	if n := len(c.table(t, "dynamic", "t").Dropped); n != 7 && n != 8 { // midnight may have passed
 		t.Errorf("%d partitions have expired, want each of 7 once", n)
 	}
+	s.eventually(time.Minute, "SELECT v FROM d.seen$history ORDER BY v", "29", "32", "32", "300")
 }
 
 func TestClockJumps(t *testing.T) {
