@@ -113,6 +113,7 @@ func DistinctWord(distinct bool) *expr.Node {
 }
 
 // accumulator is a call over the group, or over the window if there is one. n has no Name if the call has clauses.
+// Pass it into a lambda by expr.Let: within the body, a window function can give DuckDB an internal error.
 func (t *translator) accumulator(n expr.Node, call *expr.Node) *expr.Node {
 	if w := t.call.Over; w != nil {
 		return w.over(call)

@@ -84,9 +84,10 @@ func extremeOf(duck string) rule {
 func percentile(duck string) rule {
 	return func(t *translator, a []operand) (operand, error) {
 		if a[1].Literal == nil {
+			sorted, count := t.sortedDoubles(a[0])
 			least, most := t.agg("min", t.Double(a[1])), t.agg("max", t.Double(a[1]))
 			return function.Typed(doubleType, "(CASE WHEN $1 < $2 THEN $3 ELSE $4 END)",
-				least, most, t.Failure(expr.Quote("the second parameter of percentile must be the same in all rows")), t.atLevel(a[0], least)), nil
+				least, most, t.Failure(expr.Quote("the second parameter of percentile must be the same in all rows")), atLevel(sorted, count, least)), nil
 		}
 		level, err := strconv.ParseFloat(function.LiteralText(a[1]), 64)
 		if err != nil || level < 0 || level > 1 {
@@ -96,10 +97,15 @@ func percentile(duck string) rule {
 	}
 }
 
-// atLevel is percentile for a level that is computed, which DuckDB's does not take.
-func (t *translator) atLevel(x operand, level *expr.Node) *expr.Node {
+// sortedDoubles is the list of x with NULLs at its end, and the number of the others.
+func (t *translator) sortedDoubles(x operand) (sorted, count *expr.Node) {
 	v := t.Double(x)
-	sorted, at := expr.SQL("list_sort($1, 'ASC', 'NULLS LAST')", t.agg("list", v)), expr.SQL("(($1 - 1) * $2)", t.agg("count", v), level)
+	return expr.SQL("list_sort($1, 'ASC', 'NULLS LAST')", t.agg("list", v)), t.agg("count", v)
+}
+
+// atLevel is percentile for a level that is computed, which DuckDB's does not take.
+func atLevel(sorted, count, level *expr.Node) *expr.Node {
+	at := expr.SQL("(($1 - 1) * $2)", count, level)
 	return expr.SQL("(CASE WHEN $3 < 0 OR $3 > 1 THEN error('the second parameter of percentile must be between 0 and 1') ELSE "+
 		"$1[CAST(floor($2) AS BIGINT) + 1] + ($1[CAST(ceil($2) AS BIGINT) + 1] - $1[CAST(floor($2) AS BIGINT) + 1]) * ($2 - floor($2)) END)", sorted, at, level)
 }
@@ -110,8 +116,10 @@ func percentileArray(t *translator, a []operand) (operand, error) {
 	if err != nil {
 		return operand{}, err
 	}
-	at := t.atLevel(a[0], t.Double(function.Typed(levels.Type, "__e")))
-	return function.FromElements(function.Typed(doubleType, "(CASE WHEN $1 = 0 THEN [] ELSE list_transform($2, lambda __e: $3) END)", t.agg("count", t.Double(a[0])), levels.Node, at))
+	sorted, count := t.sortedDoubles(a[0])
+	at := atLevel(expr.Raw("__s[1]"), expr.Raw("__s[2]"), t.Double(function.Typed(levels.Type, "__e")))
+	each := expr.SQL("CASE WHEN __s[2] = 0 THEN [] ELSE list_transform(__s[3], lambda __e: $1) END", at)
+	return function.FromElements(operand{Node: expr.Let("__s", expr.SQL("row($1, $2, $3)", sorted, count, levels.Node), each), Type: doubleType})
 }
 
 // dispersion is a variance or a standard deviation.
@@ -279,7 +287,9 @@ func jsonAggregate(t *translator, a []operand) (operand, error) {
 // mapAggregate leaves out the rows whose key is NULL. Of equal keys any one stays.
 func mapAggregate(t *translator, a []operand) (operand, error) {
 	one, err := t.Call("map", a)
-	entries := t.agg("string_agg", expr.SQL("CASE WHEN $1 IS NOT NULL THEN ($2)[2:-2] END", a[0].Node, one.Node), expr.Quote(", "))
+	all := t.accumulator(expr.Node{}, expr.SQL("list(row($1, ($2)[2:-2])) FILTER (WHERE $1 IS NOT NULL)", a[0].Node, one.Node))
+	const once = "list_transform(__s, lambda __e, __i: CASE WHEN __e[1] IS DISTINCT FROM __s[__i + 1][1] THEN __e[2] END)"
+	entries := expr.Let("__s", expr.SQL("list_sort($1)", all), expr.SQL("list_aggr("+once+", 'string_agg', ', ')"))
 	return one.With(function.TokenOf(function.Typed(function.StringType, "('{' || COALESCE($1, '') || '}')", entries), one.Type)), err
 }
 
@@ -292,7 +302,7 @@ func forEach(build rule) entry {
 			return operand{}, err
 		}
 		all := t.agg("list", list.Node)
-		t.rows = expr.Raw("__a") // a window function within a lambda can cost DuckDB an internal error
+		t.rows = expr.Raw("__a")
 		x, err := build(t, []operand{function.Typed(list.Type, "__r[__i]")})
 		if err != nil {
 			return operand{}, err
