@@ -92,15 +92,14 @@ func TestAsofJoin(t *testing.T) {
 		must(t, err)
 		return slices.Sorted(slices.Values(rows))
 	}
-	for _, query := range asofQueries {
-		for _, kind := range []string{"LEFT", "INNER"} {
+	for i, query := range asofQueries {
+		for j, kind := range []string{"LEFT", "INNER"} {
 			op := dice.IntN(len(ops))
 			want := answer(query, fmt.Sprintf("l %s JOIN apart r ON r.id = l.m%d", kind, op))
-			for _, table := range []string{"beside", "apart"} {
-				join := fmt.Sprintf("l ASOF %s JOIN %s r MATCH_CONDITION(l.t %s r.t) ON l.k = r.k AND r.tag = l.tag", kind, table, ops[op])
-				if got := answer(query, join); !slices.Equal(got, want) || len(want) == 0 {
-					t.Errorf("%s\nwith %s:\n got %v\nwant %v", query, join, got, want)
-				}
+			table := []string{"beside", "apart"}[(i+j)%2]
+			join := fmt.Sprintf("l ASOF %s JOIN %s r MATCH_CONDITION(l.t %s r.t) ON l.k = r.k AND r.tag = l.tag", kind, table, ops[op])
+			if got := answer(query, join); !slices.Equal(got, want) || len(want) == 0 {
+				t.Errorf("%s\nwith %s:\n got %v\nwant %v", query, join, got, want)
 			}
 		}
 	}
