@@ -174,7 +174,7 @@ func TestAggregatesMultiplyNothing(t *testing.T) {
 	}
 	for _, name := range slices.Concat(documented(t, "Aggregate"), documented(t, "Window")) {
 		accepted := strings.HasPrefix(name, "grouping") // it only names a key
-		for _, args := range []string{"", "2", "$", "$, 1", "$, $", "$, [$]", "DISTINCT $ ORDER BY $"} {
+		for _, args := range []string{"", "2", "$", "$, 1", "$, $", "$, [$]", "[$]", "1, 'fixed', from_second($), $", "DISTINCT $ ORDER BY $"} {
 			for _, over := range []string{"", " OVER (ORDER BY $)"} {
 				call := "CAST(CAST(" + name + "(" + args + ")" + over + " AS STRING) AS DECIMAL(9, 2))"
 				level := func(x, from string) string {
