@@ -187,11 +187,12 @@ func (r *Rollup) Summarizer(ref *TableRef) *Summarizer {
 		s.Kept, list, ref.Columns = append(s.Kept, c), append(list, kept), append(ref.Columns, i)
 	}
 	for _, p := range r.partials {
+		call := expr.SQL("$1($2)", p.Name, p.Args) // its body may have a FILTER, which is slower
 		// Queries add up BIGINTs much faster. A file in which one overflows gets no summary.
 		if k := p.Args[0].Type.Kind; p.Name == "sum" && k >= value.TinyInt && k <= value.BigInt {
-			p = expr.SQL("CAST($1 AS BIGINT)", p)
+			call = expr.SQL("CAST($1 AS BIGINT)", call)
 		}
-		list = append(list, p)
+		list = append(list, call)
 	}
 	query := expr.SQL("SELECT $1 FROM $2$3 GROUP BY $4 ORDER BY $4", list, expr.Ident(ref.Name), expr.Optional(" WHERE $1", expr.Join(r.where, " AND ")), groups)
 	for _, c := range usesOf(query).cols {

@@ -5,7 +5,7 @@ import (
 	"dorisgo/sql/token"
 )
 
-// maxMaterializedBytes bounds the query of a materialized view, which is translated again for each query that may match it.
+// maxMaterializedBytes bounds the query of a materialized view, which is compared with each query on its table.
 const maxMaterializedBytes = 16 << 10
 
 // NotMaterialized refuses something in the query of a materialized view, and says what to do instead.

@@ -64,7 +64,7 @@ func newBinder(env *Env, root syntax.Node) *binder {
 		nodes: map[syntax.Expr]*expr.Node{}, aliased: map[*syntax.Column]bool{}, assigned: map[syntax.Expr]string{},
 	}
 	if env.Shortcuts && env.MatchViews {
-		tree.RollupOf = b.rollupOf
+		tree.RollupOf = b.cachedRollup
 	}
 	b.setEnv(env)
 	return b

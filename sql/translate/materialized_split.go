@@ -28,7 +28,7 @@ type splitter struct {
 // aggregates to the first query, and returns its text in the second.
 var mergers = map[string]func(*splitter, *syntax.Call) string{
 	"count": mergeSum, "sum": mergeSum, "avg": mergeAvg, "min_by": mergeBy, "max_by": mergeBy,
-	"min": mergeSame, "max": mergeSame, "any_value": mergeSame,
+	"min": mergeSame, "max": mergeSame, "any_value": mergeSame, "bool_and": mergeSame, "bool_or": mergeSame,
 	"bit_and": mergeSame, "bit_or": mergeSame, "bit_xor": mergeSame, "group_bit_and": mergeSame, "group_bit_or": mergeSame, "group_bit_xor": mergeSame,
 	"std": mergeVariance, "stddev": mergeVariance, "stddev_pop": mergeVariance, "stddev_samp": mergeVariance,
 	"variance": mergeVariance, "var_pop": mergeVariance, "variance_pop": mergeVariance, "var_samp": mergeVariance, "variance_samp": mergeVariance,
