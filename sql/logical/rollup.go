@@ -10,6 +10,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/sql/aggregate"
 	"dorisgo/sql/expr"
+	"dorisgo/sql/function"
 	"dorisgo/sql/printer"
 	"dorisgo/sql/ranges"
 	"dorisgo/sql/syntax"
@@ -30,7 +31,11 @@ type Rollup struct {
 
 // RollupKey names the Rollup of a view. A history or another release may give it other partials.
 func RollupKey(v *meta.Table) string {
-	return strconv.FormatInt(v.ID, 10) + " " + strconv.FormatBool(v.History() != nil) + " " + version.Version
+	key := strconv.FormatInt(v.ID, 10) + " " + strconv.FormatBool(v.History() != nil) + " " + version.Version
+	if strings.Contains(strings.ToLower(v.View.Query), "convert_tz") {
+		key += " " + value.SystemZone() // which a frontend and a backend may not share
+	}
+	return key
 }
 
 // PartialName is the name of a partial aggregate's column.
@@ -173,15 +178,16 @@ func (r *Rollup) Summarizer(ref *TableRef) *Summarizer {
 	}
 	for _, key := range r.keys {
 		groups = append(groups, key)
-		if key.Type.Kind == value.Float || key.Type.Kind == value.Double {
+		if function.ClassOf(key.Type) == function.FloatClass {
 			groups = append(groups, expr.SQL("signbit($1)", key)) // some functions tell -0 from 0
 		}
 	}
 	s := &Summarizer{Relation: ref.Name}
 	for _, i := range ref.wholeColumns(usesOf(slices.Concat(groups, r.where)...).cols) {
 		c := ref.Table.Columns[i].Stored()
+		c.Key, c.Nullable = false, true // an ALTER may change both while the view exists
 		kept := expr.SQL("$1.$2", expr.Ident(ref.Name), expr.Ident(c.Name))
-		if !slices.ContainsFunc(groups, kept.Equal) {
+		if !slices.ContainsFunc(groups, kept.Equal) || function.ClassOf(c.Type) == function.FloatClass { // a sort key turns -0 into 0
 			kept = expr.SQL("first($1)", kept)
 		}
 		s.Kept, list, ref.Columns = append(s.Kept, c), append(list, kept), append(ref.Columns, i)

@@ -92,19 +92,14 @@ func EpochGrain(operand value.Type, seconds Constant, zone *time.Location) Grain
 }
 
 // inZone refines a grain until a zone's offsets, and the times at which they change, are whole slots.
-// Those that follow 2040 only repeat earlier ones, on other days.
 func (g Grain) inZone(zone *time.Location) Grain {
-	for at := utc(grainsFrom - day).In(zone); at.Year() < 2040; {
-		_, offset := at.Zone()
-		g = g.With(Grain(int64(offset) * second))
-		_, end := at.ZoneBounds()
-		if end.IsZero() {
-			break
+	_, offset := utc(grainsFrom - day).In(zone).Zone()
+	g = g.With(Grain(int64(offset) * second))
+	for at := range changes(zone) {
+		if _, next := at.Zone(); next != offset && at.UnixMicro() > grainsFrom-day {
+			// The changes of later years fall on other days.
+			g, offset = g.With(Grain(int64(next)*second)).With(Grain(at.UnixMicro())).With(Grain(day)), next
 		}
-		if _, next := end.Zone(); next != offset {
-			g = g.With(Grain(end.UnixMicro())).With(Grain(day))
-		}
-		at = at.Add(max(end.Sub(at), time.Hour)) // see spread
 	}
 	return g
 }

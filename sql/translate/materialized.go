@@ -87,6 +87,10 @@ func (b *binder) checkMaterialized(s *syntax.Select, q *logical.Query) {
 			if n.DB != "" && n.DB != q.Sources[0].Alias {
 				check(syntax.NotMaterialized("a database in the name of a column", "write "+displayName(n)))
 			}
+		case *syntax.Binary:
+			if strings.HasPrefix(string(n.Op), "MATCH") {
+				check(syntax.NotMaterialized("MATCH, whose words change with the table's indexes,", "use LIKE or REGEXP"))
+			}
 		case *syntax.Call:
 			switch {
 			case function.Is(n.Name, function.OfSession|function.NamesKeys):

@@ -55,7 +55,7 @@ func newSummaryRig(t *testing.T, o Options, timeType, model string) *summaryRig 
 // summaryRows selects rows whose times are scattered over twelve hours.
 func summaryRows(first, count int) string {
 	return fmt.Sprintf(`SELECT n, if(n %% 97 = 0, NULL, from_unixtime(1761418800 + n * 7 %% 1440 * 30)), concat('h', nullif(n %% 4, 3)), nullif(n %% 11, 7),
-		n %% 37 / 4, n %% 13 / 4, concat('{"kind": "k', n %% 2, '", "n": ', n %% 5, '}') FROM (SELECT number + %d AS n FROM numbers("number" = "%d")) n`, first, count)
+		n %% 37 / if(n %% 74 = 0, -4, 4), n %% 13 / 4, concat('{"kind": "k', n %% 2, '", "n": ', n %% 5, '}') FROM (SELECT number + %d AS n FROM numbers("number" = "%d")) n`, first, count)
 }
 
 const hourlyView = "CREATE MATERIALIZED VIEW hourly AS " + hourlyQuery
@@ -120,7 +120,7 @@ func TestMaterializedViewMatching(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i, timeType := range []string{"DATETIME", "DATETIME(6)"} {
+	for i, timeType := range []string{"DATETIME", "DATETIME(6) WITH LOCAL TIME ZONE"} {
 		t.Run(timeType, func(t *testing.T) {
 			t.Parallel()
 			r := newSummaryRig(t, Options{Backends: 2 - i}, timeType, "DUPLICATE")
@@ -312,6 +312,18 @@ func TestViewFollowsChanges(t *testing.T) {
 			r.awaitFiles(0, "")
 		})
 	}
+}
+
+func TestViewOfAColumnThatBecomesNullable(t *testing.T) {
+	t.Parallel()
+	r := newSummaryRig(t, Options{Backends: 1}, "DATETIME", "DUPLICATE")
+	r.exec("ALTER TABLE t ADD COLUMN site INT NOT NULL DEFAULT '7'")
+	r.exec("CREATE MATERIALIZED VIEW sites AS SELECT site, count(*) FROM t GROUP BY 1")
+	r.awaitFiles(4, "parquet")
+	r.exec("ALTER TABLE t MODIFY COLUMN site INT NULL DEFAULT '7'")
+	r.exec("INSERT INTO t SELECT *, NULL FROM (" + summaryRows(3000, 400) + ") more")
+	r.awaitPlan("SELECT * FROM sites", "Summaries=6")
+	r.want("SELECT * FROM sites WHERE site IS NOT NULL", "7,2009")
 }
 
 func TestSummariesLeaveAFullDisk(t *testing.T) {
