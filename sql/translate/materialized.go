@@ -162,6 +162,12 @@ func (b *binder) rollupOf(v *meta.Table, src *logical.Source) (_ *logical.Rollup
 
 // givenTable adds binder.given, so that equal expressions of its columns are equal nodes in both queries.
 func (b *binder) givenTable(alias string, sc *scope) *expr.Node {
+	for _, c := range b.given.Columns {
+		// All mentions must share their paths, or a frontend and a backend would number the partials differently.
+		if c.Type.Kind == value.Variant && c.Members == nil {
+			c.Members = map[string]*logical.Column{}
+		}
+	}
 	src := b.mention(b.given.Columns, alias)
 	src.Ident = b.given.Ident
 	return must(src.Ident, sc.Add(src))
