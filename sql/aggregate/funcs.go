@@ -286,6 +286,9 @@ func jsonAggregate(t *translator, a []operand) (operand, error) {
 
 // mapAggregate leaves out the rows whose key is NULL. Of equal keys any one stays.
 func mapAggregate(t *translator, a []operand) (operand, error) {
+	if a[0].Type.IsInstant() && !value.IsUTC(t.Now.Location()) {
+		t.Warn("the keys of map_agg become local times, so instants in an hour that the clocks repeat may share one: use unix_timestamp(time) as the key")
+	}
 	one, err := t.Call("map", a)
 	all := t.accumulator(expr.Node{}, expr.SQL("list(row($1, ($2)[2:-2])) FILTER (WHERE $1 IS NOT NULL)", a[0].Node, one.Node))
 	const once = "list_transform(__s, lambda __e, __i: CASE WHEN __e[1] IS DISTINCT FROM __s[__i + 1][1] THEN __e[2] END)"
