@@ -57,7 +57,7 @@ func init() {
 		{"plan: an error of a filter is not retried", "query/exec/remote.go", `case doriserr.Unknown,`, `case doriserr.Analysis, doriserr.Unknown,`, "query/exec", "TestShipped"},
 		{"plan: the engine runs in UTC", "query/duck/options.go", `"SET GLOBAL TimeZone='UTC'",`, ``, "query/duck", "TestMachineZoneIsIgnored"},
 		{"scan: the engine gets no file with dropped units", "storage/tablescan/divide.go", ` || len(units) < u.source.listed`, ``, "storage/tablescan", "TestDivide"},
-		{"scan: unfolded values rule out nothing", "storage/tablescan/stats.go", ` || !c.stored.Key`, ``, "storage/tablescan", "TestOnlyKeys"},
+		{"scan: unfolded values rule out nothing", "storage/tablescan/stats.go", ` || !c.stored.Key`, ``, "storage/tablescan", "TestOnlyKeysRuleOutUnfoldedRowsets"},
 		{"scan: dead rows make no group", "query/exec/shortcut/count.go", `case rows > 0:`, `default:`, "test/testcluster", "TestQueriesStopEarly"},
 		{"scan: the bounds of texts may be cut", "block/parquet/chunk.go", `in.Min.V == in.Max.V`, `true`, "block/parquet", "TestVectors"},
 		{"plan: users take turns", "query/exec/queue.go", ` || of[t.user] < of[q.waiting[next].user]`, ``, "query/exec", "TestQueue"},
