@@ -63,6 +63,12 @@ const maxFlawText = 64
 // appendText appends the value of a text to the table's column col, or gives the reason to
 // filter the row and appends nothing.
 func (r *Rows) appendText(c *block.Column, col int, text []byte, strict bool) (reason string) {
+	if c.Type().Kind == value.Double { // most values of metrics
+		if v, ok := value.ShortFloat(text, 0, len(text), value.Double); ok {
+			c.AppendFloat64(v)
+			return ""
+		}
+	}
 	err := c.AppendText(text, &r.opts)
 	if err == nil {
 		if c.Doubtful(text) {
