@@ -50,7 +50,7 @@ var tables = []table{
 	{"direct", "lines/s", []*server{async, questDBPlain, influxDB}, []column{
 		// QuestDB opens up to 100 files for each connection, which for 500 may be more than a process can have.
 		{headline: "lines-1", title: "1 line, 500 connections", without: []*server{questDBPlain}},
-		{headline: "lines-1-fewer", title: "1 line, 100 connections"},
+		{headline: "lines-1-fewer", title: "1 line, 100 connections", without: []*server{influxDB}},
 		{headline: "lines-10000", title: "10,000 lines, 4 connections"},
 	}},
 }
