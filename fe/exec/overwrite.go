@@ -10,6 +10,7 @@ import (
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/insert"
+	"dorisgo/value"
 )
 
 // standsAlone reports whether an INSERT writes beside the table's own partitions. Such a one is
@@ -33,10 +34,18 @@ func (s *Session) checkAlone(c *cachedTarget, st *statement) error {
 		return noToken(what)
 	case h.Overwrite && len(c.target.Kept()) > 0:
 		return doriserr.New(doriserr.Unsupported, "%s cannot be a partial update: turn enable_unique_key_partial_update off", what)
+	case h.Detect && hasHiddenUTCPeriods(c.table) && !value.IsUTC(s.vars.Location()):
+		return doriserr.New(doriserr.Unsupported, "the partitions of table %s are periods of UTC, so PARTITION (*) would also remove rows of the neighboring local days: "+
+			"run SET time_zone = 'UTC', and overwrite whole days of UTC", c.table.Name)
 	case !s.vars.Autocommit():
 		s.user.WarnOnce(what + " is committed at once although autocommit is off: ROLLBACK does not undo it")
 	}
 	return s.srv.Admin.CheckReplacing()
+}
+
+// hasHiddenUTCPeriods reports whether a table is partitioned by the calendar of UTC, on a column that looks like a local time.
+func hasHiddenUTCPeriods(t *meta.Table) bool {
+	return t.Partitioned() && (t.Partitioning.Unit != "" || t.Props.Dynamic.Enable) && t.Columns[t.Partitioning.Columns[0]].Type.HasLocalZone()
 }
 
 // overwriteOf says what an INSERT replaces, nil if nothing.

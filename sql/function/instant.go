@@ -168,9 +168,17 @@ func (f entry) subtracts() entry {
 	return takes(f.min, f.max, func(t *Translator, a []Value) (Value, error) { return f.build(t, t.inUTC(a...)) })
 }
 
-// inUTC gives dates as DATETIMEs in UTC, if one of them is an instant.
+// inUTC gives dates as DATETIMEs in UTC, if one of them is an instant. But as in MySQL, a DATETIME WITH
+// LOCAL TIME ZONE is a local time beside another: programs count hours from a date to make their buckets.
 func (t *Translator) inUTC(dates ...Value) []Value {
 	if !slices.ContainsFunc(dates, Value.isInstant) || slices.ContainsFunc(dates, func(x Value) bool { return x.Class() == TimeClass || SpellsTime(x) }) {
+		return dates
+	}
+	isLocal := func(x Value) bool {
+		_, known := knownInstant(x.Node, t.Now.Location())
+		return !known && !x.isInstant()
+	}
+	if slices.ContainsFunc(dates, isLocal) && slices.ContainsFunc(dates, func(x Value) bool { return x.Type.HasLocalZone() }) {
 		return dates
 	}
 	out := make([]Value, len(dates))
