@@ -99,9 +99,9 @@ func (w *viewWorld) write() {
 
 func (w *viewWorld) remove() {
 	where := fmt.Sprintf(" WHERE era IN (0, %d) AND dev = ", w.era)
-	w.both(fmt.Sprint("DELETE FROM %s", where, w.IntN(3), " AND n < ", w.IntN(100)))
+	w.both("DELETE FROM %s" + fmt.Sprint(where, w.IntN(3), " AND n < ", w.IntN(100)))
 	if w.unique {
-		w.both(fmt.Sprint("UPDATE %s SET n = n + 1", where, w.IntN(3)))
+		w.both("UPDATE %s SET n = n + 1" + fmt.Sprint(where, w.IntN(3)))
 	}
 }
 

@@ -3,6 +3,7 @@ package summary
 import (
 	"context"
 	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"slices"
@@ -48,7 +49,7 @@ func (u *upkeep) provide(ctx context.Context, e *entry) (err error) {
 		return err
 	}
 	hash, root := sha256.New(), e.replica.Root()
-	fmt.Fprintln(hash, e.view, e.def.SQL, rs.FileChecksum, deletesOf(rs), dead)
+	fmt.Fprintln(hash, e.view, e.def.SQL, rs.FileChecksum, hex.EncodeToString(deletesOf(rs)), dead)
 	prefix := root.FS.PathJoin(dirOf(root), fmt.Sprintf("%s.%x.", e.stem, hash.Sum(nil)[:16]))
 	for _, path := range u.stored[e.stem] {
 		if u.adopt(ctx, e, prefix, path) == nil {
