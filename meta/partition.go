@@ -70,6 +70,8 @@ type Dynamic struct {
 	RetentionBytes int64
 	// TTL is how long a partition stays after its end, such as 30d (prop.TTLDuration). Empty is for ever.
 	TTL string
+	// PeriodZone is the time zone of automatic and dynamic partitions of instants. Empty is UTC.
+	PeriodZone string
 }
 
 // Tuple is a value of the partition columns.

@@ -38,7 +38,7 @@ func (bs *Batches) addDistantPartitions(ctx context.Context, p *tablePart) (err 
 	for range leaderTries {
 		g := partitionGuard{table: t, zone: cmp.Or(p.plan.Location, time.UTC), now: time.Now().UnixMicro(), limits: bs.p.o.Limits, full: full}
 		if t.Columns[t.Partitioning.Columns[0]].Type.IsInstant() {
-			g.zone = time.UTC
+			g.zone = partition.Zone(t)
 		}
 		for _, i := range p.rows {
 			if row := &p.batch.Rows[i]; row.Reason == "" {

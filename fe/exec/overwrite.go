@@ -3,6 +3,7 @@ package exec
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/dispatch"
@@ -10,6 +11,7 @@ import (
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/insert"
+	"dorisgo/sql/partition"
 	"dorisgo/value"
 )
 
@@ -34,18 +36,27 @@ func (s *Session) checkAlone(c *cachedTarget, st *statement) error {
 		return noToken(what)
 	case h.Overwrite && len(c.target.Kept()) > 0:
 		return doriserr.New(doriserr.Unsupported, "%s cannot be a partial update: turn enable_unique_key_partial_update off", what)
-	case h.Detect && hasHiddenUTCPeriods(c.table) && !value.IsUTC(s.vars.Location()):
-		return doriserr.New(doriserr.Unsupported, "the partitions of table %s are periods of UTC, so PARTITION (*) would also remove rows of the neighboring local days: "+
-			"run SET time_zone = 'UTC', and overwrite whole days of UTC", c.table.Name)
+	case h.Detect && hasForeignPeriods(c.table, s.vars.Location()):
+		return doriserr.New(doriserr.Unsupported, "the partitions of table %s are periods of %s, so PARTITION (*) would also remove rows of this session's neighboring days: "+
+			"run SET time_zone = '%[2]s' first", c.table.Name, partition.Zone(c.table))
 	case !s.vars.Autocommit():
 		s.user.WarnOnce(what + " is committed at once although autocommit is off: ROLLBACK does not undo it")
 	}
 	return s.srv.Admin.CheckReplacing()
 }
 
-// hasHiddenUTCPeriods reports whether a table is partitioned by the calendar of UTC, on a column that looks like a local time.
-func hasHiddenUTCPeriods(t *meta.Table) bool {
-	return t.Partitioned() && (t.Partitioning.Unit != "" || t.Props.Dynamic.Enable) && t.Columns[t.Partitioning.Columns[0]].Type.HasLocalZone()
+// hasForeignPeriods reports whether a table is partitioned by another zone's calendar, on a column that looks like a local time.
+func hasForeignPeriods(t *meta.Table, zone *time.Location) bool {
+	if t.Partitioning.Unit == "" && !t.Props.Dynamic.Enable || !t.Columns[t.Partitioning.Columns[0]].Type.HasLocalZone() {
+		return false
+	}
+	ours, theirs := value.Clock{Zone: zone}, value.Clock{Zone: partition.Zone(t)}
+	for months := range 12 { // one zone has many names
+		if at := time.Now().AddDate(0, -months, 0).UnixMicro(); ours.Offset(at) != theirs.Offset(at) {
+			return true
+		}
+	}
+	return false
 }
 
 // overwriteOf says what an INSERT replaces, nil if nothing.

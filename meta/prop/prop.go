@@ -20,7 +20,7 @@ type Target struct {
 	Keys         meta.KeysType
 	Columns      []meta.Column
 	Partitioning meta.Partitioning
-	// Zone is the default of dynamic_partition.time_zone.
+	// Zone is the default of dynamic_partition.time_zone and partition.time_zone.
 	Zone string
 	// ReplicationNum is the default of replication_num, 0 for Doris' own.
 	ReplicationNum int32
@@ -91,7 +91,8 @@ func Create(t *Target, props []Property) (meta.Properties, error) {
 	if len(unknown) > 0 {
 		return p, doriserr.New(doriserr.BadProperty, "Unknown properties: %s", javaMap(unknown))
 	}
-	return p, check(c)
+	err := cmp.Or(settlePeriodZone(c), check(c))
+	return p, err
 }
 
 // Alter reads the property of ALTER TABLE ... SET over a table's present ones.

@@ -1477,6 +1477,7 @@ type Dynamic struct {
 	RetentionCount  int32                  `protobuf:"varint,13,opt,name=retention_count,json=retentionCount,proto3" json:"retention_count,omitempty"`
 	RetentionBytes  int64                  `protobuf:"varint,14,opt,name=retention_bytes,json=retentionBytes,proto3" json:"retention_bytes,omitempty"`
 	Ttl             string                 `protobuf:"bytes,15,opt,name=ttl,proto3" json:"ttl,omitempty"`
+	PeriodZone      string                 `protobuf:"bytes,16,opt,name=period_zone,json=periodZone,proto3" json:"period_zone,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1612,6 +1613,13 @@ func (x *Dynamic) GetRetentionBytes() int64 {
 func (x *Dynamic) GetTtl() string {
 	if x != nil {
 		return x.Ttl
+	}
+	return ""
+}
+
+func (x *Dynamic) GetPeriodZone() string {
+	if x != nil {
+		return x.PeriodZone
 	}
 	return ""
 }
@@ -3443,7 +3451,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x04unit\x18\x04 \x01(\tR\x04unit\"5\n" +
 	"\x05Tuple\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\x12\x1a\n" +
-	"\bliterals\x18\x02 \x03(\tR\bliterals\"\xb5\x03\n" +
+	"\bliterals\x18\x02 \x03(\tR\bliterals\"\xd6\x03\n" +
 	"\aDynamic\x12\x16\n" +
 	"\x06enable\x18\x01 \x01(\bR\x06enable\x12\x12\n" +
 	"\x04unit\x18\x02 \x01(\tR\x04unit\x12\x12\n" +
@@ -3461,7 +3469,9 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x10reserved_periods\x18\f \x01(\tR\x0freservedPeriods\x12'\n" +
 	"\x0fretention_count\x18\r \x01(\x05R\x0eretentionCount\x12'\n" +
 	"\x0fretention_bytes\x18\x0e \x01(\x03R\x0eretentionBytes\x12\x10\n" +
-	"\x03ttl\x18\x0f \x01(\tR\x03ttl\"\xec\x01\n" +
+	"\x03ttl\x18\x0f \x01(\tR\x03ttl\x12\x1f\n" +
+	"\vperiod_zone\x18\x10 \x01(\tR\n" +
+	"periodZone\"\xec\x01\n" +
 	"\x10DroppedPartition\x127\n" +
 	"\tpartition\x18\x01 \x01(\v2\x19.dorisgo.metapb.PartitionR\tpartition\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x04R\x05until\x12\x1d\n" +

@@ -77,7 +77,11 @@ func (l *Locator) partitionFor(b *block.Block, row int) (*meta.Partition, error)
 		return listOf(l.table, values)
 	}
 	c := calendar{unit: l.table.Partitioning.Unit}
-	start := c.start(timeAt(b.Col(l.Columns[0]), row))
+	at := timeAt(b.Col(l.Columns[0]), row)
+	start := c.start(wall(l.table, at))
+	for !at.Before(instantOf(c.add(start, 1), Zone(l.table))) { // the clocks went back into a period that had ended
+		start = c.add(start, 1)
+	}
 	bounds, err := between(l.table, start, c.add(start, 1))
 	// Partitions that were made by hand may have parts of the period.
 	i := l.above()

@@ -13,8 +13,8 @@ import (
 	"dorisgo/value"
 )
 
-// calendar cuts time into periods. Its times are in UTC. For a column without a zone they are what a wall
-// clock shows; the periods of instants are those of UTC, as in Doris.
+// calendar cuts time into periods. Its times are what a wall clock shows, in UTC.
+// For a column of instants, that clock is in the table's Zone.
 type calendar struct {
 	unit                    meta.TimeUnit
 	weekOffset, monthOffset int
@@ -75,8 +75,26 @@ func (c calendar) name(t time.Time) string {
 
 func firstType(t *meta.Table) value.Type { return t.Columns[t.Partitioning.Columns[0]].Type }
 
-// boundAt is a time as a bound. An integer column holds dates as yyyyMMdd.
-func boundAt(t *meta.Table, at time.Time) (meta.Tuple, error) {
+// Zone is that of the periods of a table that is partitioned by instants. For any other it is UTC.
+func Zone(t *meta.Table) *time.Location {
+	if name := t.Props.Dynamic.PeriodZone; name != "" {
+		// A node that does not know the zone must still place the rows that it has acknowledged.
+		if zone, err := value.ParseZone(name); err == nil {
+			return zone
+		}
+	}
+	return time.UTC
+}
+
+// instantOf is when a zone's clocks first show a time.
+func instantOf(at time.Time, zone *time.Location) time.Time {
+	clock := value.Clock{Zone: zone}
+	return at.Add(time.Duration(clock.Instant(at.UnixMicro())-at.UnixMicro()) * time.Microsecond)
+}
+
+// boundAt is a time on a zone's clocks as a bound. An integer column holds dates as yyyyMMdd.
+func boundAt(t *meta.Table, at time.Time, zone *time.Location) (meta.Tuple, error) {
+	at = instantOf(at, zone)
 	if at.Year() < 0 {
 		return Parse(t)
 	}
@@ -90,8 +108,8 @@ func boundAt(t *meta.Table, at time.Time) (meta.Tuple, error) {
 }
 
 func between(t *meta.Table, from, to time.Time) (meta.Bounds, error) {
-	lower, errLower := boundAt(t, from)
-	upper, errUpper := boundAt(t, to)
+	lower, errLower := boundAt(t, from, Zone(t))
+	upper, errUpper := boundAt(t, to, Zone(t))
 	return meta.Bounds{Lower: lower, Upper: upper}, cmp.Or(errLower, errUpper)
 }
 
@@ -136,8 +154,7 @@ func stepper(t *meta.Table, from, to Literal, step int, unit meta.TimeUnit) (fun
 		return func() (string, meta.Tuple, error) {
 			name := "p_" + c.name(at)
 			at = c.add(at, step)
-			offset := at.UnixMicro() - clock.Instant(at.UnixMicro())
-			end, err := boundAt(t, at.Add(-time.Duration(offset)*time.Microsecond))
+			end, err := boundAt(t, at, clock.Zone)
 			return name, end, err
 		}, nil
 	}
@@ -180,7 +197,7 @@ func Due(t *meta.Table, now time.Time) (add []*meta.Partition, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		if !t.Covers(&bounds) {
+		if skipped := bounds.Lower.Key == bounds.Upper.Key; !skipped && !t.Covers(&bounds) { // clocks skip an hour in spring
 			add = append(add, &meta.Partition{Name: freeName(t.Partitions, d.Prefix+c.name(c.add(begin, n))), Bounds: bounds})
 		}
 	}
@@ -219,7 +236,7 @@ func Past(t *meta.Table, now time.Time) ([]*meta.Partition, error) {
 
 // Ended is Past for a table whose times are in UTC.
 func Ended(t *meta.Table, by time.Time) (parts []*meta.Partition, _ error) {
-	end, errEnd := boundAt(t, by.UTC())
+	end, errEnd := boundAt(t, by.UTC(), Zone(t))
 	reserved, errReserved := prop.ReservedPeriods(&t.Props.Dynamic)
 	if err := cmp.Or(errEnd, errReserved); err != nil {
 		return nil, err
@@ -250,10 +267,10 @@ func Undated(t *meta.Table, p *meta.Partition) bool {
 	return err != nil
 }
 
-// wall is a time as the table's first partition column holds it.
+// wall is a time in the table's calendar.
 func wall(t *meta.Table, at time.Time) time.Time {
 	if firstType(t).IsInstant() {
-		return at.UTC()
+		at = at.In(Zone(t))
 	}
 	_, offset := at.Zone()
 	return at.UTC().Add(time.Duration(offset) * time.Second)
