@@ -262,7 +262,7 @@ func (r *schemaReader) partitions() error {
 				size := own[p.Name]
 				method, columns, values := "UNPARTITIONED", cell(nil), cell(nil)
 				if by := &t.Partitioning; t.Partitioned() {
-					method, columns, values = string(by.Kind), columnNames(t, by.Columns, ", "), strings.TrimPrefix(partition.Text(&p.Bounds), "IN ")
+					method, columns, values = string(by.Kind), columnNames(t, by.Columns, ", "), strings.TrimPrefix(partition.Text(partition.Listed(t, p.Bounds)), "IN ")
 				}
 				r.add(internal, d.name, t.Name, p.Name, nil, itoa(i+1), nil, method, nil,
 					columns, nil, values, cellOf(size.rows, ""), cellOf(size.average, ""), cellOf(size.bytes, ""), nil, "0", "0", nil, r.s.changed(t), nil, nil,

@@ -123,6 +123,24 @@ func lowest(t value.Type) string {
 	return ""
 }
 
+// Listed are bounds for lists of partitions. Where clients read the column as a local time, they are times in the table's Zone.
+func Listed(t *meta.Table, b meta.Bounds) *meta.Bounds {
+	if t.Partitioning.Kind != meta.ByRange || !firstType(t).HasLocalZone() {
+		return &b
+	}
+	clock, typ := value.Clock{Zone: Zone(t)}, firstType(t)
+	for _, bound := range []*meta.Tuple{&b.Lower, &b.Upper} {
+		if bound.Key == "" || bound.Key == meta.MaxKey {
+			continue
+		}
+		if at, err := clock.Parse([]byte(strings.Trim(bound.Literals[0], `"`)), typ.Scale); err == nil {
+			local := Literal{Text: string(clock.AppendExactly(nil, at, typ))}
+			bound.Literals = append([]string{local.String()}, bound.Literals[1:]...)
+		}
+	}
+	return &b
+}
+
 // Text is what follows VALUES in the definition of a partition.
 func Text(b *meta.Bounds) string {
 	tuple := func(t meta.Tuple) string { return "(" + strings.Join(t.Literals, ", ") + ")" }

@@ -42,6 +42,8 @@ func TestRepeatedHour(t *testing.T) {
 	w.want("/write?db=d&precision=s", "m v=1 "+firstHalfPast+"\nm v=2 "+secondHalfPast, 204, "")
 	s.want("SELECT time, second_timestamp(time) FROM m ORDER BY time", "2025-10-26 02:30:00.000000,"+firstHalfPast, "2025-10-26 02:30:00.000000,"+secondHalfPast)
 	w.want("/write?db=d&precision=s", "days v=1 1761429599\ndays v=2 1761429600\ndays v=3 1761519599\ndays v=4 1761519600", 204, "")
+	s.want("SELECT partition_description FROM information_schema.partitions WHERE table_name = 'days' AND partition_name = 'p20251026000000'",
+		`[("2025-10-26 00:00:00.000000"), ("2025-10-27 00:00:00.000000"))`)
 	s.exec("ALTER TABLE days DROP PARTITION p20251026000000")
 	s.want("SELECT time FROM days ORDER BY time", "2025-10-25 23:59:59.000000", "2025-10-27 00:00:00.000000")
 	s.want("SHOW PROC '/cluster_health/notices'")
