@@ -48,7 +48,7 @@ const sampleParted = 10033
 func samplePartitioned() *Table {
 	t := sampleTable("p", 10001)
 	t.Partitioning = Partitioning{ByRange, []int{0}, true, Day}
-	t.Props.Dynamic = Dynamic{true, Day, "UTC", "p", -1, 2, 3, true, 4, 5, 6, "[2024-01-01,2024-01-02]", 7, 0, ""}
+	t.Props.Dynamic = Dynamic{true, Day, "UTC", "p", -1, 2, 3, true, 4, 5, 6, "[2024-01-01,2024-01-02]", 7, 0, "", ""}
 	t.Partitions = []*Partition{samplePartition("a", Bounds{Lower: Tuple{"\x81\x07", []string{`"7"`}}, Upper: Tuple{MaxKey, []string{"MAXVALUE"}}})}
 	return t
 }
