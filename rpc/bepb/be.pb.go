@@ -2073,7 +2073,9 @@ func (x *WriteRowsetsRequest) GetReplicas() []*TabletReplica {
 type WriteRowsetsReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// How long the writer should wait, because compaction is behind.
-	SlowDownUs    int64 `protobuf:"varint,1,opt,name=slow_down_us,json=slowDownUs,proto3" json:"slow_down_us,omitempty"`
+	SlowDownUs int64 `protobuf:"varint,1,opt,name=slow_down_us,json=slowDownUs,proto3" json:"slow_down_us,omitempty"`
+	// The part of that wait which is for the bytes of the rowsets. The rest is for their number.
+	BacklogUs     int64 `protobuf:"varint,2,opt,name=backlog_us,json=backlogUs,proto3" json:"backlog_us,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2111,6 +2113,13 @@ func (*WriteRowsetsReply) Descriptor() ([]byte, []int) {
 func (x *WriteRowsetsReply) GetSlowDownUs() int64 {
 	if x != nil {
 		return x.SlowDownUs
+	}
+	return 0
+}
+
+func (x *WriteRowsetsReply) GetBacklogUs() int64 {
+	if x != nil {
+		return x.BacklogUs
 	}
 	return 0
 }
@@ -7295,10 +7304,12 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\acolumns\x18\x05 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\acolumns\x12.\n" +
 	"\arowsets\x18\x06 \x03(\v2\x14.dorisgo.bepb.RowsetR\arowsets\x12\x16\n" +
 	"\x06replay\x18\a \x01(\bR\x06replay\x127\n" +
-	"\breplicas\x18\b \x03(\v2\x1b.dorisgo.bepb.TabletReplicaR\breplicas\"5\n" +
+	"\breplicas\x18\b \x03(\v2\x1b.dorisgo.bepb.TabletReplicaR\breplicas\"T\n" +
 	"\x11WriteRowsetsReply\x12 \n" +
 	"\fslow_down_us\x18\x01 \x01(\x03R\n" +
-	"slowDownUs\"\x80\x01\n" +
+	"slowDownUs\x12\x1d\n" +
+	"\n" +
+	"backlog_us\x18\x02 \x01(\x03R\tbacklogUs\"\x80\x01\n" +
 	"\rTabletReplica\x12\x1b\n" +
 	"\ttablet_id\x18\x01 \x01(\x03R\btabletId\x12\x1d\n" +
 	"\n" +
