@@ -21,6 +21,8 @@ var errHistoryChanged = doriserr.New(doriserr.Conflict, "the materialized view o
 type SetHistory struct {
 	TableID, ViewID int64
 	History         History
+	// SchemaVersion is that of the table from which a new History got its types.
+	SchemaVersion int32
 }
 
 func (c *SetHistory) apply(s *State) (Result, error) {
@@ -31,6 +33,14 @@ func (c *SetHistory) apply(s *State) (Result, error) {
 	i := slices.IndexFunc(t.Views, func(v *Table) bool { return v.ID == c.ViewID })
 	if i < 0 {
 		return Result{}, errHistoryChanged
+	}
+	if t.Views[i].History() == nil {
+		if err := t.checkNoRewrite(); err != nil {
+			return Result{}, err
+		}
+		if t.SchemaVersion != c.SchemaVersion {
+			return Result{}, errHistoryChanged
+		}
 	}
 	next, h := *t, *cmp.Or(t.Views[i].History(), &c.History)
 	if table := s.tables[h.TableID]; table != nil && h.TTL != c.History.TTL {

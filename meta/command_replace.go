@@ -49,7 +49,8 @@ func (c *ReplaceTable) apply(s *State) (Result, error) {
 		case t.View != nil:
 			return Result{}, NotTable(d.Name, name)
 		case len(t.Views) > 0:
-			return Result{}, doriserr.New(doriserr.Unsupported, "REPLACE WITH TABLE is not supported while table '%s' has the materialized view '%s': drop the view, or use INSERT OVERWRITE", name, t.Views[0].Name)
+			return Result{}, doriserr.New(doriserr.Unsupported, "REPLACE WITH TABLE is not supported while table '%s' has the materialized view '%s': use INSERT OVERWRITE, or %s",
+				name, t.Views[0].Name, dropAdvice(t.Views[0]))
 		case t.IsHistory:
 			return Result{}, t.CheckNotHistory()
 		case t.IsRejected():

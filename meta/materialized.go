@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"dorisgo/doriserr"
+	"dorisgo/value"
 )
 
 // A materialized view is a part of its table, so it is dropped, recovered, saved and sent to
@@ -102,17 +103,39 @@ func (s *State) withFreeViewNames(t *Table, arriving []*Table) *Table {
 	return &next
 }
 
-// checkViews refuses a new definition in which a column that a view reads has lost its name or its type.
+// checkViews refuses a new definition that changes a column in a way that a view of it cannot follow.
 func (t *Table) checkViews(next *Table) error {
 	for _, v := range t.Views {
 		for _, was := range t.Columns {
 			if !slices.Contains(v.View.Materialized.Reads, was.UniqueID) {
 				continue
 			}
-			if i := next.ColumnByID(was.UniqueID); i < 0 || next.Columns[i].Name != was.Name || next.Columns[i].Type != was.Type {
-				return doriserr.New(doriserr.Analysis, "column %s cannot be dropped, renamed or given another type while materialized view '%s' reads it: drop the view first", was.Name, v.Name)
+			var change string
+			switch i := next.ColumnByID(was.UniqueID); {
+			case i < 0 || next.Columns[i].Name != was.Name:
+				change = "dropped or renamed"
+			case !allowsType(v.History(), was.Type, next.Columns[i].Type):
+				change = "changed to " + next.Columns[i].Type.String()
+			default:
+				continue
 			}
+			return doriserr.New(doriserr.Analysis, "column %s cannot be %s while materialized view '%s' reads it: %s", was.Name, change, v.Name, dropAdvice(v))
 		}
 	}
 	return nil
+}
+
+// allowsType reports whether a view, whose history may be nil, can go on reading a column with a new type.
+// The types of a history are fixed. Only its texts have room to grow, unless they are in a nested value.
+func allowsType(h *History, from, to value.Type) bool {
+	nested := func(c Column) bool { return c.Type.Of != "" }
+	return from == to || widens(from, to) && (h == nil || from.IsVar() && !slices.ContainsFunc(h.Columns, nested))
+}
+
+// dropAdvice ends the error of a statement that a materialized view prevents.
+func dropAdvice(v *Table) string {
+	if v.History() == nil {
+		return "drop the view first"
+	}
+	return "save the view's rows with CREATE TABLE ... AS SELECT, then drop the view. Dropping it erases its history for good"
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"testing"
+
+	"dorisgo/value"
 )
 
 func putMaterialized(name string, on *Table) *PutView {
@@ -47,6 +49,32 @@ func walkMaterializedViews(t *testing.T) [][]byte {
 	}
 	expect(true, &DropView{DB: "d", Name: "m"})
 	expect(false, &DropView{DB: "d", Name: "m"})
+
+	retype := func(column int, kind value.Kind) *AlterTable {
+		def := *w.s.Relation(p.DBID, "r")
+		def.Columns = slices.Clone(def.Columns)
+		def.Columns[column].Type.Kind = kind
+		return &AlterTable{Table: &def}
+	}
+	r := w.s.Table(w.send(&CreateTable{DB: "d", Table: &Table{
+		Name: "r", Keys: DuplicateKeys, Buckets: 1, Props: Properties{ReplicationNum: 1, LightSchemaChange: true}, Partitions: []*Partition{samplePartition("r", Bounds{})},
+		Columns: []Column{{Name: "k", Key: true, Type: value.Type{Kind: value.Date}}, {Name: "v", Type: value.Type{Kind: value.Int}}, {Name: "s", Type: value.Type{Kind: value.VarChar}}},
+	}}).ID)
+	put := putMaterialized("wide", r)
+	put.View.View.Materialized.Reads = []int32{1, 2, 3}
+	id := w.send(put).ID
+	keep := func(seen *Table) Command {
+		return &SetHistory{TableID: r.ID, ViewID: id, SchemaVersion: seen.SchemaVersion}
+	}
+	expect(false, retype(1, value.TinyInt))
+	expect(true, retype(1, value.BigInt))
+	expect(false, keep(r))
+	job := w.send(retype(0, value.DateTime)).ID
+	expect(false, keep(w.s.Table(r.ID)))
+	w.send(&CancelRewrite{TableID: r.ID, JobID: job})
+	expect(true, keep(w.s.Table(r.ID)))
+	expect(false, retype(1, value.LargeInt))
+	expect(true, retype(2, value.String))
 	return w.log
 }
 

@@ -15,6 +15,7 @@ import (
 	"dorisgo/sql/ddl"
 	"dorisgo/sql/insert"
 	"dorisgo/sql/translate"
+	"dorisgo/value"
 )
 
 // addHistory gives a materialized view, which is not in the catalog, a history.
@@ -25,6 +26,11 @@ func (s *Session) addHistory(ctx context.Context, db string, v *meta.Table, ttl 
 	}
 	if h.Columns, err = s.viewColumns(ctx, partial); err != nil {
 		return err
+	}
+	for i, c := range h.Columns {
+		if c.Type.Kind == value.Char || c.Type.Kind == value.VarChar { // an ALTER may lengthen the table's texts
+			h.Columns[i].Type = value.Type{Kind: value.String}
+		}
 	}
 	v.View = new(*v.View)
 	v.View.Materialized = new(*v.View.Materialized)
@@ -49,7 +55,7 @@ func (s *Session) setViewTTL(ctx context.Context, st *ddl.SetViewTTL) error {
 	if err := s.user.Check("ALTER TABLE", meta.Scope{DB: db, Table: v.Base.Name}); err != nil {
 		return err
 	}
-	c := &meta.SetHistory{TableID: v.Base.ID, ViewID: v.ID, History: meta.History{TTL: st.TTL}}
+	c := &meta.SetHistory{TableID: v.Base.ID, ViewID: v.ID, History: meta.History{TTL: st.TTL}, SchemaVersion: v.Base.SchemaVersion}
 	if v.History() == nil {
 		if err := s.addHistory(ctx, db, v, st.TTL); err != nil {
 			return err

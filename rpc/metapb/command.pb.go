@@ -1873,6 +1873,7 @@ type SetHistory struct {
 	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
 	ViewId        int64                  `protobuf:"varint,2,opt,name=view_id,json=viewId,proto3" json:"view_id,omitempty"`
 	History       *History               `protobuf:"bytes,3,opt,name=history,proto3" json:"history,omitempty"`
+	SchemaVersion int32                  `protobuf:"varint,4,opt,name=schema_version,json=schemaVersion,proto3" json:"schema_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1926,6 +1927,13 @@ func (x *SetHistory) GetHistory() *History {
 		return x.History
 	}
 	return nil
+}
+
+func (x *SetHistory) GetSchemaVersion() int32 {
+	if x != nil {
+		return x.SchemaVersion
+	}
+	return 0
 }
 
 type CommitHistory struct {
@@ -6331,12 +6339,13 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x04mode\x18\x03 \x01(\rR\x04mode\x12\x19\n" +
 	"\btable_id\x18\n" +
 	" \x01(\x03R\atableId\x12%\n" +
-	"\x0eschema_version\x18\v \x01(\x05R\rschemaVersion\"s\n" +
+	"\x0eschema_version\x18\v \x01(\x05R\rschemaVersion\"\x9a\x01\n" +
 	"\n" +
 	"SetHistory\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x17\n" +
 	"\aview_id\x18\x02 \x01(\x03R\x06viewId\x121\n" +
-	"\ahistory\x18\x03 \x01(\v2\x17.dorisgo.metapb.HistoryR\ahistory\"\x87\x02\n" +
+	"\ahistory\x18\x03 \x01(\v2\x17.dorisgo.metapb.HistoryR\ahistory\x12%\n" +
+	"\x0eschema_version\x18\x04 \x01(\x05R\rschemaVersion\"\x87\x02\n" +
 	"\rCommitHistory\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x1d\n" +
 	"\n" +
