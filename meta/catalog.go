@@ -160,6 +160,9 @@ type Column struct {
 	Initial *string
 	// Aggregation is set for the value columns of an AGGREGATE KEY table.
 	Aggregation value.Aggregation
+	// ConvertedIn is the time zone in which ALTER TABLE turned the column's instants into another type, if it did.
+	// All replicas need the same one, also for loads that began before the change.
+	ConvertedIn string
 }
 
 // TypeName is the type as it was declared.

@@ -183,7 +183,7 @@ func (t *Table) checkColumn(c *Column) error {
 		return doriserr.New(doriserr.Analysis, "Can not change from nullable to non-nullable: column %s", c.Name)
 	case was.Key != c.Key && t.Keys != DuplicateKeys:
 		return needsNewTable("making column %s a part of the key", c.Name)
-	case was.Type.IsInstant() != c.Type.IsInstant() && !c.Type.IsVar():
+	case was.Type.IsInstant() != c.Type.IsInstant() && c.Type.Kind == value.DateTime:
 		// It would need the zone that each row was written in.
 		return needsNewTable("converting column %s to or from a type with a time zone", c.Name)
 	case was.Aggregation != c.Aggregation:

@@ -176,6 +176,7 @@ type Column struct {
 	Initial       *string                `protobuf:"bytes,11,opt,name=initial,proto3,oneof" json:"initial,omitempty"`
 	// A value.Aggregation.
 	Aggregation   uint32 `protobuf:"varint,20,opt,name=aggregation,proto3" json:"aggregation,omitempty"`
+	ConvertedIn   string `protobuf:"bytes,21,opt,name=converted_in,json=convertedIn,proto3" json:"converted_in,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -292,6 +293,13 @@ func (x *Column) GetAggregation() uint32 {
 		return x.Aggregation
 	}
 	return 0
+}
+
+func (x *Column) GetConvertedIn() string {
+	if x != nil {
+		return x.ConvertedIn
+	}
+	return ""
 }
 
 type Index struct {
@@ -3322,7 +3330,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\tprecision\x18\x02 \x01(\rR\tprecision\x12\x14\n" +
 	"\x05scale\x18\x03 \x01(\rR\x05scale\x12\x16\n" +
 	"\x06length\x18\x04 \x01(\rR\x06length\x12\x0e\n" +
-	"\x02of\x18\x05 \x01(\tR\x02of\"\x90\x03\n" +
+	"\x02of\x18\x05 \x01(\tR\x02of\"\xb3\x03\n" +
 	"\x06Column\x12\x1b\n" +
 	"\tunique_id\x18\x01 \x01(\x05R\buniqueId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12(\n" +
@@ -3336,7 +3344,8 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\bdeclared\x18\n" +
 	" \x01(\tR\bdeclared\x12\x1d\n" +
 	"\ainitial\x18\v \x01(\tH\x00R\ainitial\x88\x01\x01\x12 \n" +
-	"\vaggregation\x18\x14 \x01(\rR\vaggregationB\n" +
+	"\vaggregation\x18\x14 \x01(\rR\vaggregation\x12!\n" +
+	"\fconverted_in\x18\x15 \x01(\tR\vconvertedInB\n" +
 	"\n" +
 	"\b_initial\"\x9c\x01\n" +
 	"\x05Index\x12\x12\n" +
