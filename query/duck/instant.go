@@ -60,7 +60,7 @@ func copyWords(input, output unsafe.Pointer) []int64 {
 	return to
 }
 
-// clockOf reads the second argument. If that is no zone, it fails the query.
+// clockOf returns a clock for the time zone that a function's second argument names. An unknown name fails the query.
 func clockOf(info, input unsafe.Pointer) (c value.Clock) {
 	zone, ok := sharedArgument(input)
 	if !ok {

@@ -68,7 +68,7 @@ var (
 )
 
 // knownInstant is the instant that a local time was made from, as in from_unixtime(n) or now() - INTERVAL 5 MINUTE.
-// The time alone would not tell it in the hour that the clocks repeat.
+// Converting the local time back would be ambiguous when summer time ends and an hour occurs twice.
 func knownInstant(n *expr.Node, zone *time.Location) (x Value, ok bool) {
 	if l := n.Literal(); l != nil && l.Instant != "" {
 		return instantConstant(l.Instant, anInstant, nil)

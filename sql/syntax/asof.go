@@ -7,7 +7,8 @@ import (
 	"dorisgo/sql/token"
 )
 
-const asofForm = "FROM a ASOF [LEFT | INNER] JOIN b MATCH_CONDITION(a.time >= b.time) ON a.id = b.id"
+// AsofForm shows the syntax in messages.
+const AsofForm = "FROM a ASOF [LEFT | INNER] JOIN b MATCH_CONDITION(a.time >= b.time) ON a.id = b.id"
 
 // atAsof reports whether ASOF comes next, and then a join.
 func (p *parser) atAsof() bool {
@@ -17,21 +18,30 @@ func (p *parser) atAsof() bool {
 	return found
 }
 
-// qualifiesByAsof reports whether the statement names a column as asof.x, and has no MATCH_CONDITION. Only then
-// is the word an alias in front of a join: another system's ASOF JOIN would silently become a plain one.
-func (p *parser) qualifiesByAsof() bool {
-	if p.asofAlias == nil {
+// asofUse is what a statement does with the word asof.
+type asofUse struct {
+	// Once the statement is scanned, qualifies says that it has asof.x, and matches that it has a MATCH_CONDITION.
+	scanned, qualifies, matches bool
+	// aliasEnd is the end of the last asof that was taken for an alias in front of a join.
+	aliasEnd int
+}
+
+// asofIsAlias decides on the asof between a table and a join. It is a keyword only in a statement with a MATCH_CONDITION.
+func (p *parser) asofIsAlias() bool {
+	u := &p.asof
+	if !u.scanned {
 		l, before := p.lex, token.Token{}
-		l.Pos = p.base
-		qualifies, matches := false, false
+		l.Pos, u.scanned = p.base, true
 		for k := l.Next(); k.Kind != token.EOF; before, k = k, l.Next() {
 			database := before.IsWord(l.Src, "FROM") || before.IsWord(l.Src, "JOIN")
-			qualifies = qualifies || !database && l.Peek().Is(l.Src, '.') && strings.EqualFold(token.Name(l.Src[k.Pos:k.End]), "asof")
-			matches = matches || k.IsWord(l.Src, "MATCH_CONDITION") && l.Peek().Is(l.Src, '(')
+			u.qualifies = u.qualifies || !database && l.Peek().Is(l.Src, '.') && strings.EqualFold(token.Name(l.Src[k.Pos:k.End]), "asof")
+			u.matches = u.matches || k.IsWord(l.Src, "MATCH_CONDITION") && l.Peek().Is(l.Src, '(')
 		}
-		p.asofAlias = new(qualifies && !matches)
 	}
-	return *p.asofAlias
+	if !u.matches {
+		u.aliasEnd = p.tok.End
+	}
+	return !u.matches
 }
 
 // asofJoin reads the ASOF JOIN that follows left, which began at start.
@@ -43,7 +53,7 @@ func (p *parser) asofJoin(start int, left Table) *Join {
 	}
 	require := func(ok bool, what string) {
 		if !ok {
-			p.fail(doriserr.Parse, "ASOF JOIN must %s: write %s. If asof is an alias, put AS before it", what, asofForm)
+			p.fail(doriserr.Parse, "ASOF JOIN must %s: write %s. If asof is an alias, put AS before it", what, AsofForm)
 		}
 	}
 	require(j.Kind == LeftJoin || j.Kind == InnerJoin, "be a LEFT or an INNER join")

@@ -80,9 +80,9 @@ var foreignClauses = []struct{ tokens, name, advice string }{
 	{"AT TIME ZONE", "", useZone},
 	{"EPOCH FROM", "EXTRACT of EPOCH", useEpoch},
 	{": :", "the operator ::", "use CAST(x AS type)"},
-	{"LEFT ASOF", "", "write " + asofForm},
-	{"INNER ASOF", "", "write " + asofForm},
-	{"MATCH_CONDITION (", "MATCH_CONDITION in this place", "write " + asofForm},
+	{"LEFT ASOF", "", "write " + AsofForm},
+	{"INNER ASOF", "", "write " + AsofForm},
+	{"MATCH_CONDITION (", "MATCH_CONDITION in this place", "write " + AsofForm},
 }
 
 // refuseForeignClause fails if the parser has stopped at such a clause, or behind its first word, which

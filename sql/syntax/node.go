@@ -396,6 +396,9 @@ type Join struct {
 	Using       []string
 	// Match is the MATCH_CONDITION of an ASOF JOIN, whose Kind is LeftJoin or InnerJoin.
 	Match Expr
+	// AfterAsof says that the alias asof comes right before the join, without AS, and qualifies no column.
+	// Its author may have meant another system's ASOF JOIN.
+	AfterAsof bool
 }
 
 // JoinKind is the keywords in front of JOIN.

@@ -26,8 +26,7 @@ type parser struct {
 	// pipes makes || concatenate. chains are the concatenations that have been read.
 	pipes  bool
 	chains []chain
-	// asofAlias is the result of qualifiesByAsof, once it is known.
-	asofAlias *bool
+	asof   asofUse
 }
 
 // cursor is a place in the text. The parser returns to one only over a few tokens, so it

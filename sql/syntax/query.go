@@ -14,7 +14,8 @@ func (p *parser) outermost() Query {
 	if p.ahead("INTO", "OUTFILE") {
 		c.Outfile = p.outfile()
 	}
-	if c.Lock = p.lock(); c.Lock && p.isAny("SKIP", "INTO") {
+	c.Lock = p.lock()
+	if c.Lock && p.isAny("SKIP", "INTO") {
 		p.refuseLock()
 	}
 	return q
@@ -80,7 +81,8 @@ func (p *parser) query(start int, first Query) Query {
 			c.OrderBy = tail.OrderBy
 		}
 	}
-	if p.refuseInto(); with != nil || tail != nil {
+	p.refuseInto()
+	if with != nil || tail != nil {
 		*q.Source() = p.span(start)
 	}
 	return q
@@ -162,7 +164,8 @@ func (p *parser) setOps(start int, left Query, intersectOnly bool, chain *operan
 		}
 		p.next()
 		s := &SetOp{Op: op, All: p.is("ALL"), Left: left}
-		if p.acceptAny("ALL", "DISTINCT"); op == Intersect {
+		p.acceptAny("ALL", "DISTINCT")
+		if op == Intersect {
 			s.Right = p.setOperand(chain)
 		} else {
 			s.Right = p.setOps(0, nil, true, chain)
@@ -227,7 +230,8 @@ func (p *parser) selectQuery(start int) *Select {
 		p.unsupported("SQL_CALC_FOUND_ROWS")
 	}
 	s.Items = list(p, p.item)
-	if p.refuseInto(); p.accept("FROM") {
+	p.refuseInto()
+	if p.accept("FROM") {
 		s.From = list(p, p.table)
 		if t, ok := s.From[0].(*TableName); ok && len(s.From) == 1 && t.DB == "" && strings.EqualFold(t.Name, "dual") {
 			s.From = nil

@@ -25,7 +25,8 @@ func (p *parser) joins(start int, left Table) Table {
 			left = p.asofJoin(start, left)
 			continue
 		}
-		j := &Join{Left: left, Natural: p.accept("NATURAL")}
+		j := &Join{Left: left, AfterAsof: p.last == p.asof.aliasEnd && !p.asof.qualifies}
+		j.Natural = p.accept("NATURAL")
 		if j.Natural && !p.isAny("JOIN", "LEFT", "RIGHT") {
 			p.wrong("{'JOIN', 'LEFT JOIN', 'RIGHT JOIN'}")
 		}
@@ -231,7 +232,7 @@ func (p *parser) tableAlias() string {
 // atAlias reports whether a name comes next that does not start what follows a table.
 func (p *parser) atAlias() bool {
 	if p.atAsof() {
-		return p.qualifiesByAsof()
+		return p.asofIsAlias()
 	}
 	if !p.is("QUALIFY") {
 		return p.isName() && !p.atFullJoin() && !p.ahead("MATCH_CONDITION", "(") && p.setOperator() == ""

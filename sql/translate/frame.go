@@ -76,7 +76,7 @@ func (b *binder) rangeOffset(e syntax.Expr, key value.Type, sc *scope) *expr.Nod
 	class := function.ClassOf(key)
 	interval, isInterval := e.(*syntax.Call)
 	if isInterval != (class == function.DateClass || class == function.TimeClass) {
-		panic(refusal(doriserr.Analysis, "%s is no offset for a RANGE frame over %s: dates and times take one such as INTERVAL 5 MINUTE, and numbers take a number", e.Brief(), key))
+		panic(refusal(doriserr.Analysis, "%s is not a valid offset for a RANGE frame ordered by %s: use an interval such as INTERVAL 5 MINUTE for dates and times, and a number for numeric types", e.Brief(), key))
 	}
 	if isInterval {
 		e = interval.Args[0]

@@ -19,6 +19,7 @@ func addViews(cat translatetest.Catalog) {
 		{"first_two", "id", "select id from people order by id limit 2"},
 		{"spent", "user_id total", "with o as (select * from test.orders) select user_id, sum(amount) total from o group by 1"},
 		{"respelled", "substr(nick,2) id", "select * from (select substring(nick from 2), id from other.users) t"},
+		{"aliased", "score", "select score from test.users asof join test.orders on score > user_id"},
 		{"outdated", "gone id+1", "select * from (select id, id + 1 from other.users) t"},
 	} {
 		v := &meta.Table{Name: def.name, View: &meta.View{Query: def.query, Outputs: strings.Fields(def.columns)}}
