@@ -140,6 +140,10 @@ func partitioningFromPB(p *metapb.Partitioning) Partitioning {
 	return Partitioning{PartitionKind(p.GetKind()), each(p.GetColumns(), func(i int32) int { return int(i) }), p.GetAuto(), TimeUnit(p.GetUnit())}
 }
 
+func spanToPB(s Span) *metapb.Span { return &metapb.Span{From: []byte(s.From), To: []byte(s.To)} }
+
+func spanFromPB(p *metapb.Span) Span { return Span{string(p.GetFrom()), string(p.GetTo())} }
+
 func tupleToPB(t Tuple) *metapb.Tuple {
 	if t.Key == "" && t.Literals == nil {
 		return nil

@@ -230,6 +230,8 @@ type CommitRestore struct {
 	BootEpochs map[int64]uint64
 	// RoutineLoads are the saved jobs, with the new ids of their tables.
 	RoutineLoads []*RoutineLoad
+	// DatabaseTTL is for a database that the restore creates.
+	DatabaseTTL string
 }
 
 func (c *CommitRestore) apply(s *State) (Result, error) {
@@ -249,7 +251,7 @@ func (c *CommitRestore) apply(s *State) (Result, error) {
 	if err := s.CheckRestore(j.DB, c.Tables); err != nil {
 		return Result{}, err
 	}
-	db, err := (&CreateDatabase{Name: j.DB, IfNotExists: true}).apply(s)
+	db, err := (&CreateDatabase{Name: j.DB, IfNotExists: true, TTL: c.DatabaseTTL}).apply(s)
 	if err != nil {
 		return Result{}, err
 	}

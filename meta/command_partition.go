@@ -112,6 +112,7 @@ func (c *DropPartitions) apply(s *State) (Result, error) {
 		s.book.DiscardUnnamed(t.ID)
 	}
 	s.eraseDropped(&next, c.WallMs, func(d *DroppedPartition) bool { return c.Force && d.Until == next.Epoch })
+	s.closePeriods(&next)
 	s.putTable(&next)
 	return Result{ID: t.ID, Epoch: next.Epoch}, nil
 }
@@ -181,6 +182,7 @@ func (c *RecoverPartition) apply(s *State) (Result, error) {
 		next.Dropped, next.ModIndex = slices.Clone(t.Dropped), s.index
 		next.Dropped[i] = d.trace()
 		s.eraseCopies(d)
+		s.closePeriods(next)
 		s.putTable(next)
 		return Result{ID: p.ID}, nil
 	}
@@ -224,6 +226,9 @@ func (s *State) sweepPartitions(wallMs int64) {
 		next.Dropped = slices.DeleteFunc(next.Dropped, due(t))
 		next.ModIndex, s.catalogIndex = s.index, s.index
 		s.putTable(&next)
+	}
+	for _, t := range tables {
+		s.reopenPeriods(t)
 	}
 }
 

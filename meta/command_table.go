@@ -385,6 +385,7 @@ func (c *TruncateTable) apply(s *State) (Result, error) {
 		s.erasePartitions(t.Temporary, c.WallMs)
 	}
 	s.putTable(&next)
+	s.reopenPeriods(&next)
 	return Result{ID: t.ID, Epoch: next.Epoch}, nil
 }
 

@@ -45,6 +45,7 @@ var knownConverters = func() map[conversion]converter {
 	known := map[conversion]converter{}
 	byHand(known, partitionToPB, partitionFromPB)
 	byHand(known, partitioningToPB, partitioningFromPB)
+	byHand(known, spanToPB, spanFromPB)
 	byHand(known, grantToPB, grantFromPB)
 	byHand(known, ownerToPB, ownerFromPB)
 	byHand(known, idToPB, idFromPB)

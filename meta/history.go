@@ -28,6 +28,9 @@ type History struct {
 	Columns        []Column
 	// Gap names the last partition that was erased without a copy.
 	Gap string
+	// Closed are the periods of a UNIQUE KEY table that the history has, in order. They take no more
+	// rows, since a row could not replace an expired one with its key, and would count twice.
+	Closed []Span
 }
 
 // HistoryCopy is what a history table has of an expired partition.
@@ -187,6 +190,48 @@ func (s *State) tendHistories(t *Table) {
 			table.Props.ReplicationNum = t.Props.ReplicationNum
 			delete(s.recycled, table.ID)
 			s.putAs(table, name)
+		}
+	}
+	s.closePeriods(t)
+}
+
+// ClosesPeriods reports whether the partitions that retention drops become History.Closed.
+func (t *Table) ClosesPeriods() bool {
+	return t.Keys == UniqueKeys && slices.ContainsFunc(t.Views, func(v *Table) bool { return v.History() != nil })
+}
+
+// HeldByHistory are the partitions that have expired rows of t for a history, with the ranges of those rows.
+func (s *State) HeldByHistory(t *Table, h *History) []*Partition {
+	parts := slices.DeleteFunc(AsExpired(s.tables[h.TableID].KeptPartitions()), func(p *Partition) bool {
+		v, _ := s.PartitionVersion(p.ID)
+		return v.Committed == txn.FirstVersion // it was truncated
+	})
+	for _, d := range t.PendingFor(h.TableID) {
+		parts = append(parts, d.Partition)
+	}
+	return parts
+}
+
+// closePeriods brings History.Closed up to date. t is not in the State yet.
+func (s *State) closePeriods(t *Table) {
+	if !t.ClosesPeriods() {
+		return
+	}
+	for v, h := range t.Histories {
+		next := *h
+		next.Closed = covered(s.HeldByHistory(t, h))
+		t.setHistory(v.ID, next)
+	}
+}
+
+// reopenPeriods follows the erasure of partitions of a table, which may be a history table.
+func (s *State) reopenPeriods(history *Table) {
+	if !history.IsHistory {
+		return
+	}
+	for _, t := range s.Tables(history.DBID) {
+		if t.ClosesPeriods() && slices.Contains(t.hiddenIDs(), history.ID) {
+			s.putAs(t, t.Name)
 		}
 	}
 }

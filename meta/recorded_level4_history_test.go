@@ -48,7 +48,7 @@ func (w historyWalk) copyOf(parts ...*Partition) *CommitHistory {
 	if len(parts) == 1 {
 		c.Expired = parts[0].ID
 	}
-	w.send(&AddTemporary{TableID: c.HistoryID, Partitions: []*Partition{samplePartition(c.Temporary, Bounds{Values: []Tuple{{Key: c.Temporary}}})}})
+	w.send(&AddTemporary{TableID: c.HistoryID, Partitions: []*Partition{samplePartition(c.Temporary, Bounds{Lower: parts[0].Lower, Upper: parts[0].Upper, Values: []Tuple{{Key: c.Temporary}}})}})
 	w.send(w.write(w.open(w.history()), w.history().Temporaries().PartitionByName(c.Temporary)))
 	return c
 }
@@ -108,6 +108,36 @@ var historyCases = map[string]func(historyWalk){
 		w.after(c, 0, 0, 2)
 		w.after(w.copyOf(w.history().Partitions...), 0, 0, 1)
 	},
+	"closed periods": func(w historyWalk) {
+		closed := func(parts ...*Partition) {
+			w.t.Helper()
+			if got := w.table().Views[0].History().Closed; !slices.Equal(got, covered(parts)) {
+				w.t.Errorf("%q are closed, want %q", got, covered(parts))
+			}
+		}
+		w.expire("a", false)
+		closed()
+		unique := *w.table()
+		unique.Name, unique.Keys, unique.Partitions, unique.Dropped = "unique", UniqueKeys, unique.WithPending(w.history().ID), nil
+		w.tables[0] = w.send(&CreateTable{DB: "d", Table: &unique}).ID
+		w.addView("of_unique")
+		a, m := w.expire("a", false), w.expire("m", false)
+		closed(a, m)
+		w.send(w.copyOf(a))
+		w.send(w.copyOf(m))
+		closed(a, m)
+		w.send(&RecoverPartition{TableID: w.tables[0], Name: "a"})
+		w.send(twoDays())
+		closed(m)
+		w.send(&TruncateTable{TableID: w.history().ID})
+		closed()
+		c := w.copyOf(w.expire("a", false))
+		w.send(c)
+		w.send(&DropPartitions{TableID: c.HistoryID, Names: []string{c.Temporary}})
+		closed(a)
+		w.send(twoDays())
+		closed()
+	},
 	"erasures wait": func(w historyWalk) {
 		a, m := w.expire("a", true), w.expire("m", false)
 		abandon := &AbandonHistory{TableID: w.tables[0], PartitionID: m.ID}
@@ -143,11 +173,15 @@ func newHistoryWalk(t *testing.T) historyWalk {
 	w := historyWalk{newCatalogWalk(t, 0)}
 	w.send(&Tick{DeltaMs: w.s.limits.TickGraceMs, Term: 1})
 	w.create("p")
-	v := sampleView("v", "SELECT k FROM p GROUP BY k")
+	w.addView("v")
+	return w
+}
+
+func (w historyWalk) addView(name string) {
+	v := sampleView(name, "SELECT k FROM p GROUP BY k")
 	v.View.Materialized = &Materialized{}
 	id := w.send(&PutView{DB: "d", View: v, TableID: w.tables[0]}).ID
 	w.send(&SetHistory{TableID: w.tables[0], ViewID: id, History: History{TTL: "1y", Columns: v.Columns}})
-	return w
 }
 
 func walkHistories(t *testing.T) (logs [][][]byte) {

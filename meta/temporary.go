@@ -60,8 +60,8 @@ func covered(parts []*Partition) (joined []Span) {
 	}
 	slices.SortFunc(spans, func(a, b Span) int { return cmp.Compare(a.From, b.From) })
 	for _, s := range spans {
-		if last := len(joined) - 1; last >= 0 && joined[last].To == s.From {
-			joined[last].To = s.To
+		if last := len(joined) - 1; last >= 0 && joined[last].To >= s.From {
+			joined[last].To = max(joined[last].To, s.To)
 		} else {
 			joined = append(joined, s)
 		}

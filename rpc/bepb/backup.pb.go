@@ -92,7 +92,9 @@ type Manifest struct {
 	Forgotten map[int64]int64 `protobuf:"bytes,7,rep,name=forgotten,proto3" json:"forgotten,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	Tablets   []*SavedTablet  `protobuf:"bytes,8,rep,name=tablets,proto3" json:"tablets,omitempty"`
 	// The jobs of the tables, each an encoded metapb.RoutineLoad. From feature level 3 on.
-	RoutineLoads  [][]byte `protobuf:"bytes,9,rep,name=routine_loads,json=routineLoads,proto3" json:"routine_loads,omitempty"`
+	RoutineLoads [][]byte `protobuf:"bytes,9,rep,name=routine_loads,json=routineLoads,proto3" json:"routine_loads,omitempty"`
+	// From feature level 4 on.
+	DatabaseTtl   string `protobuf:"bytes,10,opt,name=database_ttl,json=databaseTtl,proto3" json:"database_ttl,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -188,6 +190,13 @@ func (x *Manifest) GetRoutineLoads() [][]byte {
 		return x.RoutineLoads
 	}
 	return nil
+}
+
+func (x *Manifest) GetDatabaseTtl() string {
+	if x != nil {
+		return x.DatabaseTtl
+	}
+	return ""
 }
 
 type SavedTablet struct {
@@ -699,7 +708,7 @@ var File_bepb_backup_proto protoreflect.FileDescriptor
 
 const file_bepb_backup_proto_rawDesc = "" +
 	"\n" +
-	"\x11bepb/backup.proto\x12\fdorisgo.bepb\"\xee\x03\n" +
+	"\x11bepb/backup.proto\x12\fdorisgo.bepb\"\x91\x04\n" +
 	"\bManifest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12#\n" +
 	"\rfeature_level\x18\x02 \x01(\rR\ffeatureLevel\x12\x1a\n" +
@@ -709,7 +718,9 @@ const file_bepb_backup_proto_rawDesc = "" +
 	"\bversions\x18\x06 \x03(\v2$.dorisgo.bepb.Manifest.VersionsEntryR\bversions\x12C\n" +
 	"\tforgotten\x18\a \x03(\v2%.dorisgo.bepb.Manifest.ForgottenEntryR\tforgotten\x123\n" +
 	"\atablets\x18\b \x03(\v2\x19.dorisgo.bepb.SavedTabletR\atablets\x12#\n" +
-	"\rroutine_loads\x18\t \x03(\fR\froutineLoads\x1a;\n" +
+	"\rroutine_loads\x18\t \x03(\fR\froutineLoads\x12!\n" +
+	"\fdatabase_ttl\x18\n" +
+	" \x01(\tR\vdatabaseTtl\x1a;\n" +
 	"\rVersionsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1a<\n" +

@@ -507,7 +507,9 @@ type CommitRestore struct {
 	// By backend.
 	BootEpochs map[int64]uint64 `protobuf:"bytes,6,rep,name=boot_epochs,json=bootEpochs,proto3" json:"boot_epochs,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// From feature level 3 on.
-	RoutineLoads  []*RoutineLoad `protobuf:"bytes,7,rep,name=routine_loads,json=routineLoads,proto3" json:"routine_loads,omitempty"`
+	RoutineLoads []*RoutineLoad `protobuf:"bytes,7,rep,name=routine_loads,json=routineLoads,proto3" json:"routine_loads,omitempty"`
+	// From feature level 4 on.
+	DatabaseTtl   string `protobuf:"bytes,8,opt,name=database_ttl,json=databaseTtl,proto3" json:"database_ttl,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -591,6 +593,13 @@ func (x *CommitRestore) GetRoutineLoads() []*RoutineLoad {
 	return nil
 }
 
+func (x *CommitRestore) GetDatabaseTtl() string {
+	if x != nil {
+		return x.DatabaseTtl
+	}
+	return ""
+}
+
 var File_metapb_backup_proto protoreflect.FileDescriptor
 
 const file_metapb_backup_proto_rawDesc = "" +
@@ -646,7 +655,7 @@ const file_metapb_backup_proto_rawDesc = "" +
 	"\x05error\x18\x02 \x01(\tR\x05error\"7\n" +
 	"\fStageRestore\x12\x15\n" +
 	"\x06job_id\x18\x01 \x01(\x03R\x05jobId\x12\x10\n" +
-	"\x03ids\x18\x02 \x01(\x03R\x03ids\"\xd1\x04\n" +
+	"\x03ids\x18\x02 \x01(\x03R\x03ids\"\xf4\x04\n" +
 	"\rCommitRestore\x12\x15\n" +
 	"\x06job_id\x18\x01 \x01(\x03R\x05jobId\x12\x19\n" +
 	"\bfirst_id\x18\x02 \x01(\x03R\afirstId\x12-\n" +
@@ -655,7 +664,8 @@ const file_metapb_backup_proto_rawDesc = "" +
 	"\tforgotten\x18\x05 \x03(\v2,.dorisgo.metapb.CommitRestore.ForgottenEntryR\tforgotten\x12N\n" +
 	"\vboot_epochs\x18\x06 \x03(\v2-.dorisgo.metapb.CommitRestore.BootEpochsEntryR\n" +
 	"bootEpochs\x12@\n" +
-	"\rroutine_loads\x18\a \x03(\v2\x1b.dorisgo.metapb.RoutineLoadR\froutineLoads\x1a;\n" +
+	"\rroutine_loads\x18\a \x03(\v2\x1b.dorisgo.metapb.RoutineLoadR\froutineLoads\x12!\n" +
+	"\fdatabase_ttl\x18\b \x01(\tR\vdatabaseTtl\x1a;\n" +
 	"\rVersionsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1a<\n" +

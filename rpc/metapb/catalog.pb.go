@@ -2398,6 +2398,7 @@ type History struct {
 	Final         string                 `protobuf:"bytes,4,opt,name=final,proto3" json:"final,omitempty"`
 	Columns       []*Column              `protobuf:"bytes,5,rep,name=columns,proto3" json:"columns,omitempty"`
 	Gap           string                 `protobuf:"bytes,6,opt,name=gap,proto3" json:"gap,omitempty"`
+	Closed        []*Span                `protobuf:"bytes,7,rep,name=closed,proto3" json:"closed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2474,6 +2475,65 @@ func (x *History) GetGap() string {
 	return ""
 }
 
+func (x *History) GetClosed() []*Span {
+	if x != nil {
+		return x.Closed
+	}
+	return nil
+}
+
+type Span struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	From          []byte                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
+	To            []byte                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Span) Reset() {
+	*x = Span{}
+	mi := &file_metapb_catalog_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Span) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Span) ProtoMessage() {}
+
+func (x *Span) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_catalog_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Span.ProtoReflect.Descriptor instead.
+func (*Span) Descriptor() ([]byte, []int) {
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *Span) GetFrom() []byte {
+	if x != nil {
+		return x.From
+	}
+	return nil
+}
+
+func (x *Span) GetTo() []byte {
+	if x != nil {
+		return x.To
+	}
+	return nil
+}
+
 type HistoryCopy struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
@@ -2484,7 +2544,7 @@ type HistoryCopy struct {
 
 func (x *HistoryCopy) Reset() {
 	*x = HistoryCopy{}
-	mi := &file_metapb_catalog_proto_msgTypes[25]
+	mi := &file_metapb_catalog_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2496,7 +2556,7 @@ func (x *HistoryCopy) String() string {
 func (*HistoryCopy) ProtoMessage() {}
 
 func (x *HistoryCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[25]
+	mi := &file_metapb_catalog_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2509,7 +2569,7 @@ func (x *HistoryCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryCopy.ProtoReflect.Descriptor instead.
 func (*HistoryCopy) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{25}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *HistoryCopy) GetTableId() int64 {
@@ -2539,7 +2599,7 @@ type RecycledDatabase struct {
 
 func (x *RecycledDatabase) Reset() {
 	*x = RecycledDatabase{}
-	mi := &file_metapb_catalog_proto_msgTypes[26]
+	mi := &file_metapb_catalog_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2551,7 +2611,7 @@ func (x *RecycledDatabase) String() string {
 func (*RecycledDatabase) ProtoMessage() {}
 
 func (x *RecycledDatabase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[26]
+	mi := &file_metapb_catalog_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2564,7 +2624,7 @@ func (x *RecycledDatabase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecycledDatabase.ProtoReflect.Descriptor instead.
 func (*RecycledDatabase) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{26}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RecycledDatabase) GetDatabase() *Database {
@@ -2615,7 +2675,7 @@ type RecycledTable struct {
 
 func (x *RecycledTable) Reset() {
 	*x = RecycledTable{}
-	mi := &file_metapb_catalog_proto_msgTypes[27]
+	mi := &file_metapb_catalog_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2627,7 +2687,7 @@ func (x *RecycledTable) String() string {
 func (*RecycledTable) ProtoMessage() {}
 
 func (x *RecycledTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[27]
+	mi := &file_metapb_catalog_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2640,7 +2700,7 @@ func (x *RecycledTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecycledTable.ProtoReflect.Descriptor instead.
 func (*RecycledTable) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{27}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RecycledTable) GetTable() *Table {
@@ -2690,7 +2750,7 @@ type BackendDir struct {
 
 func (x *BackendDir) Reset() {
 	*x = BackendDir{}
-	mi := &file_metapb_catalog_proto_msgTypes[28]
+	mi := &file_metapb_catalog_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2702,7 +2762,7 @@ func (x *BackendDir) String() string {
 func (*BackendDir) ProtoMessage() {}
 
 func (x *BackendDir) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[28]
+	mi := &file_metapb_catalog_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2715,7 +2775,7 @@ func (x *BackendDir) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackendDir.ProtoReflect.Descriptor instead.
 func (*BackendDir) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{28}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *BackendDir) GetUuid() string {
@@ -2772,7 +2832,7 @@ type Backend struct {
 
 func (x *Backend) Reset() {
 	*x = Backend{}
-	mi := &file_metapb_catalog_proto_msgTypes[29]
+	mi := &file_metapb_catalog_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2784,7 +2844,7 @@ func (x *Backend) String() string {
 func (*Backend) ProtoMessage() {}
 
 func (x *Backend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[29]
+	mi := &file_metapb_catalog_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2797,7 +2857,7 @@ func (x *Backend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backend.ProtoReflect.Descriptor instead.
 func (*Backend) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{29}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Backend) GetId() int64 {
@@ -2929,7 +2989,7 @@ type Tag struct {
 
 func (x *Tag) Reset() {
 	*x = Tag{}
-	mi := &file_metapb_catalog_proto_msgTypes[30]
+	mi := &file_metapb_catalog_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2941,7 +3001,7 @@ func (x *Tag) String() string {
 func (*Tag) ProtoMessage() {}
 
 func (x *Tag) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[30]
+	mi := &file_metapb_catalog_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2954,7 +3014,7 @@ func (x *Tag) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tag.ProtoReflect.Descriptor instead.
 func (*Tag) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{30}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Tag) GetKey() string {
@@ -2996,7 +3056,7 @@ type Frontend struct {
 
 func (x *Frontend) Reset() {
 	*x = Frontend{}
-	mi := &file_metapb_catalog_proto_msgTypes[31]
+	mi := &file_metapb_catalog_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3008,7 +3068,7 @@ func (x *Frontend) String() string {
 func (*Frontend) ProtoMessage() {}
 
 func (x *Frontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[31]
+	mi := &file_metapb_catalog_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3021,7 +3081,7 @@ func (x *Frontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frontend.ProtoReflect.Descriptor instead.
 func (*Frontend) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{31}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Frontend) GetId() string {
@@ -3126,7 +3186,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_metapb_catalog_proto_msgTypes[32]
+	mi := &file_metapb_catalog_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3138,7 +3198,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[32]
+	mi := &file_metapb_catalog_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3151,7 +3211,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{32}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *User) GetName() string {
@@ -3213,7 +3273,7 @@ type Role struct {
 
 func (x *Role) Reset() {
 	*x = Role{}
-	mi := &file_metapb_catalog_proto_msgTypes[33]
+	mi := &file_metapb_catalog_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3225,7 +3285,7 @@ func (x *Role) String() string {
 func (*Role) ProtoMessage() {}
 
 func (x *Role) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[33]
+	mi := &file_metapb_catalog_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3238,7 +3298,7 @@ func (x *Role) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Role.ProtoReflect.Descriptor instead.
 func (*Role) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{33}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Role) GetName() string {
@@ -3267,7 +3327,7 @@ type Grant struct {
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_metapb_catalog_proto_msgTypes[34]
+	mi := &file_metapb_catalog_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3279,7 +3339,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[34]
+	mi := &file_metapb_catalog_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3292,7 +3352,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{34}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Grant) GetDb() string {
@@ -3562,14 +3622,18 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x04zone\x18\x01 \x01(\tR\x04zone\x12\x14\n" +
 	"\x05reads\x18\x02 \x03(\x05R\x05reads\x121\n" +
 	"\ahistory\x18\n" +
-	" \x01(\v2\x17.dorisgo.metapb.HistoryR\ahistory\"\xaa\x01\n" +
+	" \x01(\v2\x17.dorisgo.metapb.HistoryR\ahistory\"\xd8\x01\n" +
 	"\aHistory\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x10\n" +
 	"\x03ttl\x18\x02 \x01(\tR\x03ttl\x12\x18\n" +
 	"\apartial\x18\x03 \x01(\tR\apartial\x12\x14\n" +
 	"\x05final\x18\x04 \x01(\tR\x05final\x120\n" +
 	"\acolumns\x18\x05 \x03(\v2\x16.dorisgo.metapb.ColumnR\acolumns\x12\x10\n" +
-	"\x03gap\x18\x06 \x01(\tR\x03gap\"K\n" +
+	"\x03gap\x18\x06 \x01(\tR\x03gap\x12,\n" +
+	"\x06closed\x18\a \x03(\v2\x14.dorisgo.metapb.SpanR\x06closed\"*\n" +
+	"\x04Span\x12\x12\n" +
+	"\x04from\x18\x01 \x01(\fR\x04from\x12\x0e\n" +
+	"\x02to\x18\x02 \x01(\fR\x02to\"K\n" +
 	"\vHistoryCopy\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12!\n" +
 	"\fpartition_id\x18\x02 \x01(\x03R\vpartitionId\"\xcd\x01\n" +
@@ -3666,7 +3730,7 @@ func file_metapb_catalog_proto_rawDescGZIP() []byte {
 	return file_metapb_catalog_proto_rawDescData
 }
 
-var file_metapb_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_metapb_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
 var file_metapb_catalog_proto_goTypes = []any{
 	(*Database)(nil),         // 0: dorisgo.metapb.Database
 	(*Type)(nil),             // 1: dorisgo.metapb.Type
@@ -3693,16 +3757,17 @@ var file_metapb_catalog_proto_goTypes = []any{
 	(*View)(nil),             // 22: dorisgo.metapb.View
 	(*Materialized)(nil),     // 23: dorisgo.metapb.Materialized
 	(*History)(nil),          // 24: dorisgo.metapb.History
-	(*HistoryCopy)(nil),      // 25: dorisgo.metapb.HistoryCopy
-	(*RecycledDatabase)(nil), // 26: dorisgo.metapb.RecycledDatabase
-	(*RecycledTable)(nil),    // 27: dorisgo.metapb.RecycledTable
-	(*BackendDir)(nil),       // 28: dorisgo.metapb.BackendDir
-	(*Backend)(nil),          // 29: dorisgo.metapb.Backend
-	(*Tag)(nil),              // 30: dorisgo.metapb.Tag
-	(*Frontend)(nil),         // 31: dorisgo.metapb.Frontend
-	(*User)(nil),             // 32: dorisgo.metapb.User
-	(*Role)(nil),             // 33: dorisgo.metapb.Role
-	(*Grant)(nil),            // 34: dorisgo.metapb.Grant
+	(*Span)(nil),             // 25: dorisgo.metapb.Span
+	(*HistoryCopy)(nil),      // 26: dorisgo.metapb.HistoryCopy
+	(*RecycledDatabase)(nil), // 27: dorisgo.metapb.RecycledDatabase
+	(*RecycledTable)(nil),    // 28: dorisgo.metapb.RecycledTable
+	(*BackendDir)(nil),       // 29: dorisgo.metapb.BackendDir
+	(*Backend)(nil),          // 30: dorisgo.metapb.Backend
+	(*Tag)(nil),              // 31: dorisgo.metapb.Tag
+	(*Frontend)(nil),         // 32: dorisgo.metapb.Frontend
+	(*User)(nil),             // 33: dorisgo.metapb.User
+	(*Role)(nil),             // 34: dorisgo.metapb.Role
+	(*Grant)(nil),            // 35: dorisgo.metapb.Grant
 }
 var file_metapb_catalog_proto_depIdxs = []int32{
 	1,  // 0: dorisgo.metapb.Column.type:type_name -> dorisgo.metapb.Type
@@ -3716,7 +3781,7 @@ var file_metapb_catalog_proto_depIdxs = []int32{
 	11, // 8: dorisgo.metapb.Properties.bad_rows:type_name -> dorisgo.metapb.BadRows
 	12, // 9: dorisgo.metapb.Tablet.replicas:type_name -> dorisgo.metapb.Replica
 	18, // 10: dorisgo.metapb.DroppedPartition.partition:type_name -> dorisgo.metapb.Partition
-	25, // 11: dorisgo.metapb.DroppedPartition.copies:type_name -> dorisgo.metapb.HistoryCopy
+	26, // 11: dorisgo.metapb.DroppedPartition.copies:type_name -> dorisgo.metapb.HistoryCopy
 	13, // 12: dorisgo.metapb.Partition.tablets:type_name -> dorisgo.metapb.Tablet
 	15, // 13: dorisgo.metapb.Partition.lower:type_name -> dorisgo.metapb.Tuple
 	15, // 14: dorisgo.metapb.Partition.upper:type_name -> dorisgo.metapb.Tuple
@@ -3740,18 +3805,19 @@ var file_metapb_catalog_proto_depIdxs = []int32{
 	23, // 32: dorisgo.metapb.View.materialized:type_name -> dorisgo.metapb.Materialized
 	24, // 33: dorisgo.metapb.Materialized.history:type_name -> dorisgo.metapb.History
 	2,  // 34: dorisgo.metapb.History.columns:type_name -> dorisgo.metapb.Column
-	0,  // 35: dorisgo.metapb.RecycledDatabase.database:type_name -> dorisgo.metapb.Database
-	19, // 36: dorisgo.metapb.RecycledDatabase.views:type_name -> dorisgo.metapb.Table
-	19, // 37: dorisgo.metapb.RecycledTable.table:type_name -> dorisgo.metapb.Table
-	28, // 38: dorisgo.metapb.Backend.dirs:type_name -> dorisgo.metapb.BackendDir
-	30, // 39: dorisgo.metapb.Backend.tags:type_name -> dorisgo.metapb.Tag
-	34, // 40: dorisgo.metapb.User.grants_on:type_name -> dorisgo.metapb.Grant
-	34, // 41: dorisgo.metapb.Role.grants:type_name -> dorisgo.metapb.Grant
-	42, // [42:42] is the sub-list for method output_type
-	42, // [42:42] is the sub-list for method input_type
-	42, // [42:42] is the sub-list for extension type_name
-	42, // [42:42] is the sub-list for extension extendee
-	0,  // [0:42] is the sub-list for field type_name
+	25, // 35: dorisgo.metapb.History.closed:type_name -> dorisgo.metapb.Span
+	0,  // 36: dorisgo.metapb.RecycledDatabase.database:type_name -> dorisgo.metapb.Database
+	19, // 37: dorisgo.metapb.RecycledDatabase.views:type_name -> dorisgo.metapb.Table
+	19, // 38: dorisgo.metapb.RecycledTable.table:type_name -> dorisgo.metapb.Table
+	29, // 39: dorisgo.metapb.Backend.dirs:type_name -> dorisgo.metapb.BackendDir
+	31, // 40: dorisgo.metapb.Backend.tags:type_name -> dorisgo.metapb.Tag
+	35, // 41: dorisgo.metapb.User.grants_on:type_name -> dorisgo.metapb.Grant
+	35, // 42: dorisgo.metapb.Role.grants:type_name -> dorisgo.metapb.Grant
+	43, // [43:43] is the sub-list for method output_type
+	43, // [43:43] is the sub-list for method input_type
+	43, // [43:43] is the sub-list for extension type_name
+	43, // [43:43] is the sub-list for extension extendee
+	0,  // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_metapb_catalog_proto_init() }
@@ -3766,7 +3832,7 @@ func file_metapb_catalog_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_catalog_proto_rawDesc), len(file_metapb_catalog_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   35,
+			NumMessages:   36,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -43,6 +43,7 @@ var optional = map[string]string{
 	"dorisgo.bepb.ScanTablet.to_key":     "it only saves time",
 	"dorisgo.bepb.QueryTable.plain":      "a backend without it has no other scan",
 	"dorisgo.bepb.Backend.MeasureTablet": "retention counts the tablets of a backend without it as nothing, and so removes less",
+	"dorisgo.bepb.Manifest.database_ttl": "no database has a ttl before feature level 4",
 	"dorisgo.bepb.DirectHead.sent_db":    "it serves only claims, which begin at feature level 4",
 }
 
