@@ -10,6 +10,7 @@ import (
 	"flag"
 	"fmt"
 	"log"
+	"slices"
 	"strings"
 	"time"
 
@@ -59,7 +60,7 @@ func run(addr, url string) error {
 			return err
 		}
 	}
-	if err := verify(ctx, db, database, checks); err != nil {
+	if err := verify(ctx, db, database, slices.Concat(checks, viewChecks)); err != nil {
 		return err
 	}
 	if err := runDirect(ctx, db, url); err != nil {
@@ -82,7 +83,7 @@ func verify(ctx context.Context, db *sql.DB, name string, checks []check) error 
 
 // export starts the three exporters, hands each its data, and stops them, which empties their queues.
 func export(ctx context.Context, factory exporter.Factory, cfg component.Config) error {
-	// The Doris exporter's warnings are about the job, which dorisgo refuses.
+	// The Doris exporter's warnings are about the job, which dorisgo refuses, and about views that exist already.
 	logger, err := zap.NewProduction(zap.IncreaseLevel(zap.ErrorLevel))
 	if err != nil {
 		return err

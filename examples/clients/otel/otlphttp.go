@@ -30,7 +30,7 @@ func runDirect(ctx context.Context, db *sql.DB, url string) error {
 		}
 	}
 	const columns = `SELECT table_name, column_name, column_type FROM information_schema.columns
-		WHERE table_schema = '%s' AND table_name <> 'otel_traces_graph' ORDER BY 1, ordinal_position`
+		WHERE table_schema = '%s' AND table_name NOT REGEXP '_(graph|services)$' ORDER BY 1, ordinal_position`
 	theirs, err := query(ctx, db, fmt.Sprintf(columns, database))
 	if err != nil {
 		return err

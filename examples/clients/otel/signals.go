@@ -84,3 +84,9 @@ var checks = []check{
 	{"SELECT scale, positive_offset, positive_bucket_counts, sum(count) FROM otel_metrics_exponential_histogram GROUP BY 1, 2, 3", "1 | 2 | [1, 2] | 6"},
 	{"SELECT array_first(q -> q.quantile > 0.9, quantile_values).value, count(*) FROM otel_metrics_summary GROUP BY 1", "8 | 2"},
 }
+
+// viewChecks read the materialized views, which only the Doris exporter creates.
+var viewChecks = []check{
+	{"SELECT count(*) FROM information_schema.tables WHERE table_schema = database() AND table_name LIKE '%_services'", "7"},
+	{"SELECT DISTINCT service_name FROM otel_traces_services ORDER BY 1", "bank\nshop"},
+}
