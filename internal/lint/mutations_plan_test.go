@@ -21,7 +21,7 @@ func init() {
 		{"plan: NOT IN matches nothing", "sql/translate/operator.go", `word == "IN" && !converted`, `!converted`, "query/plan", "TestGolden"},
 		{"plan: unused columns go", "sql/logical/tree.go", `q.prune()`, ``, "query/plan", "TestGolden"},
 		{"plan: DISTINCT uses all columns", "sql/logical/tree.go", ` || q.Distinct || q.SortsOutside`, ` || q.SortsOutside`, "query/plan", "TestGolden"},
-		{"plan: partitions are pruned", "query/plan/replicas.go", `t.Named(ref.Partitions)`, `t.Named(nil)`, "query/plan", "TestGolden"},
+		{"plan: partitions are pruned", "query/plan/history.go", `t.Named(ref.Partitions)`, `t.Named(nil)`, "query/plan", "TestGolden"},
 		{"plan: buckets are pruned", "query/plan/replicas.go", `len(part.Tablets), ref.Domain)`, `len(part.Tablets), nil)`, "query/plan", "TestGolden"},
 		{"plan: an outer join's NULLs may pass a condition", "sql/logical/domain.go", `rejectsNulls(d) {`, `d != nil {`, "test/randtest", "TestDomains"},
 		{"plan: several days lead to the end of a month", "sql/ranges/dates.go", `high && end > monthStart(end, 1)-day`, `false`, "test/randtest", "TestDomains"},

@@ -23,6 +23,13 @@ func allMutations() []mutation {
 	return slices.Concat(mutations, copyMutations, witnessMutations, tokenMutations, backupMutations, routineMutations, directMutations, pinMutations, tableMutations, rewriteMutations, partitionMutations, replaceMutations, changeMutations, uniqueMutations, leaseMutations, readMutations, viewMutations, partialMutations)
 }
 
+// TestEditsStillApply: a single outdated edit keeps TestMutations from running any mutant.
+func TestEditsStillApply(t *testing.T) {
+	if _, err := prepareMutants(filepath.Join("..", ".."), t.TempDir(), allMutations()); err != nil {
+		t.Error(err)
+	}
+}
+
 // TestMutations: for each rule there is a test that notices when it is broken.
 func TestMutations(t *testing.T) {
 	if !*runMutations {
