@@ -22,11 +22,12 @@ func (p *parser) materializedView() Statement {
 		s.Lost = append(s.Lost, p.asyncClause()+" has no effect: the view is always current, and is stored with its table")
 		s.Comment = cmp.Or(p.optionalComment(), s.Comment)
 	}
-	for _, property := range p.optionalProperties() {
-		p.materializedProperty(s, property)
-	}
+	properties := p.optionalProperties()
 	p.accept("AS")
 	s.Query = p.viewQuery(s)
+	for _, property := range append(properties, p.optionalProperties()...) { // Doris' synchronous views have them last
+		p.materializedProperty(s, property)
+	}
 	_, from, err := syntax.ParseMaterialized(s.Query)
 	if err != nil {
 		p.fail(err)
@@ -59,7 +60,8 @@ func (p *parser) materializedProperty(s *PutView, property Property) {
 		s.TTL = new(p.ttl(property))
 	case "time_zone":
 		s.Zone = property.Value
-	case "replication_num", "replication_allocation", "storage_medium", "grace_period", "refresh_partition_num", "workload_group":
+	case "replication_num", "replication_allocation", "storage_medium", "grace_period", "refresh_partition_num", "workload_group",
+		"excluded_trigger_tables", "enable_nondeterministic_function", "use_for_rewrite":
 		s.Lost = append(s.Lost, "the property "+property.Key+" has no effect")
 	default:
 		p.fail(analysis("Unknown property of a materialized view: %s", token.Shown([]byte(property.Key))))

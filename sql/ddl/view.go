@@ -104,7 +104,7 @@ func (p *parser) viewQuery(s *PutView) string {
 		p.wrong(p.peek(), "a query")
 	}
 	var text []byte
-	for end := p.peek().Pos; !p.atEnd(); end = p.lex.Pos {
+	for end := p.peek().Pos; !p.atEnd() && !p.atProperties(); end = p.lex.Pos {
 		if p.accept("WITH", "CHECK", "OPTION") || p.accept("WITH", "CASCADED", "CHECK", "OPTION") || p.accept("WITH", "LOCAL", "CHECK", "OPTION") {
 			p.lack(&s.Lost, "WITH CHECK OPTION", "no view can be written to")
 			break
@@ -125,6 +125,12 @@ func (p *parser) viewQuery(s *PutView) string {
 		text = append(append(text, gap...), word...)
 	}
 	return string(text)
+}
+
+// atProperties tells the clause PROPERTIES from a column or an alias of that name.
+func (p *parser) atProperties() bool {
+	ahead := p.lex
+	return ahead.Next().IsWord(ahead.Src, "PROPERTIES") && ahead.Next().Is(ahead.Src, '(') && ahead.Next().Kind == token.String
 }
 
 // Build checks the statement against the columns of its query and makes the view.
