@@ -40,11 +40,12 @@ func createMaterialized(v *meta.Table, on string) (*Result, error) {
 
 // materializedColumns are the rows that DESC t ALL has for the views whose queries the user may see.
 func (s *request) materializedColumns(db string, t *meta.Table) (rows [][]string) {
-	for _, v := range t.Views {
+	for _, v := range t.MaterializedViews() {
 		query, _, err := syntax.ParseMaterialized(v.View.Query)
 		if err != nil || s.maySeeQuery(db, v) != nil {
 			continue
 		}
+		v = s.retyped(db, v)
 		index, where := []string{v.Name, "AGG_KEYS"}, ""
 		if query.Where != nil {
 			where = query.Where.Source().Text

@@ -205,7 +205,7 @@ func table(relation string, cols []*bepb.ColumnDesc, tablets ...[]*bepb.ScanTabl
 // away makes parts of a relation's tablets that are on other boxes, whose rows are filtered
 // there.
 func (b *box) away(t *bepb.QueryTable, pushed string) *bepb.QueryTable {
-	out := &bepb.QueryTable{Name: t.Name, TableId: t.TableId, Columns: t.Columns, Parts: t.Parts}
+	out := &bepb.QueryTable{Name: t.Name, TableId: t.TableId, Columns: t.Columns, Parts: t.Parts, View: t.View}
 	remote := map[int64]*bepb.QueryTable{}
 	for _, tablet := range t.Tablets {
 		if tablet.BackendId == b.Self {

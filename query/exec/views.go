@@ -14,8 +14,8 @@ import (
 	"dorisgo/value/domain"
 )
 
-// minSaved is how many rows summaries must spare a query, to make up for its longer SQL.
-const minSaved = 50_000
+// minScanRows is the size of the smallest scan for which summaries make up for the longer SQL.
+const minScanRows = 50_000
 
 // addRows is addScan, but reads the summaries of a materialized view in place of their files if that is faster.
 func (f *fragment) addRows(ctx context.Context, in *duck.TableInput, scan *tablescan.Scan, view *bepb.ViewMatch) error {
@@ -51,7 +51,7 @@ func (f *fragment) addRows(ctx context.Context, in *duck.TableInput, scan *table
 
 // summarized is a scan in three parts, which have the columns of the partial aggregates too.
 type summarized struct {
-	// ends are the rows of summarized files whose times the summaries may not stand for. rest are the other rowsets.
+	// ends reads summarized files for the slots of time that the query covers only in part. rest reads the rowsets without a summary.
 	summaries, ends, rest estimated
 }
 
@@ -60,10 +60,10 @@ type estimated struct {
 	division tablescan.Division
 }
 
-// withSummaries returns nil unless summaries leave at most half of a scan's rows. Those cost more, since their aggregates test each row.
+// withSummaries returns nil unless summaries at least halve the rows to read: the rewritten aggregates cost more for each row.
 func (f *fragment) withSummaries(ctx context.Context, scan *tablescan.Scan, view *bepb.ViewMatch) (*summarized, error) {
 	whole, err := scan.Undivided(ctx)
-	if err != nil || whole.Rows < minSaved && !f.Summaries.Eager {
+	if err != nil || whole.Rows < minScanRows && !f.Summaries.Eager {
 		return nil, err
 	}
 	set := f.Summaries.Open(view.Key, scan.Rowsets())

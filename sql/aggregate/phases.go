@@ -38,8 +38,9 @@ var combined = map[string]struct {
 	"stddev_samp": {varianceParts, "sqrt(" + squares + " / nullif(sum($1) - 1, 0))"},
 }
 
-// InTwoPhases splits an expr.Accumulator. It passes the accumulators of the first phase to send, which names their
-// results, and returns the second phase; nil if there is no way.
+// InTwoPhases splits an expr.Accumulator into partial aggregates, and returns the expression that combines them:
+// avg(x) becomes sum(send(sum(x))) / sum(send(count(x))). send returns the column in which a partial aggregate
+// arrives. The result is nil if the function cannot be split.
 func InTwoPhases(a *expr.Node, send func(*expr.Node) *expr.Node) *expr.Node {
 	if extreme, by := strings.CutPrefix(a.Name, "arg_"); by && a.Args[0].IsOperand() && a.Args[1].IsOperand() {
 		key := expr.SQL("$1($3) FILTER (WHERE $2 IS NOT NULL)", extreme, a.Args[0], a.Args[1])

@@ -2,12 +2,14 @@ package logical
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
 
 	"dorisgo/internal/version"
-	"dorisgo/meta"
 	"dorisgo/sql/aggregate"
 	"dorisgo/sql/expr"
 	"dorisgo/sql/function"
@@ -20,6 +22,9 @@ import (
 // Rollup says what the summaries of a materialized view hold (docs/internals/materialized-views.md). A row
 // of a summary stands for a group of the table's rows. It is one of those rows, with the group's partial aggregates.
 type Rollup struct {
+	// Key has a hash of all the rest. A frontend and a backend each translate the view, and summaries are
+	// read only if both arrive at the same Key.
+	Key string
 	// All rows of a group meet the conditions in where, and are equal in the keys.
 	where, keys []*expr.Node
 	// If time is set, they also have that column in the same slot of a grain.
@@ -29,13 +34,31 @@ type Rollup struct {
 	partials []*expr.Node
 }
 
-// RollupKey names the Rollup of a view. A history or another release may give it other partials.
-func RollupKey(v *meta.Table) string {
-	key := strconv.FormatInt(v.ID, 10) + " " + strconv.FormatBool(v.History() != nil) + " " + version.Version
-	if strings.Contains(strings.ToLower(v.View.Query), "convert_tz") {
-		key += " " + value.SystemZone() // which a frontend and a backend may not share
+// Identify sets the Key, once all partials are added.
+func (r *Rollup) Identify(viewID int64) {
+	all := expr.SQL("WHERE $1 GROUP BY $2 SELECT $3", r.where, r.groups(), r.partials)
+	// Each statement has its own names for tables and paths, so columns are written in a form that all share.
+	p := printer.Printer{Limit: math.MaxInt, Folded: map[expr.ID]*expr.Node{}}
+	for _, c := range usesOf(all).cols {
+		whole := &c.Table.Table.Columns[c.Table.wholeColumn(c)]
+		p.Folded[c.expr().Body().ID()] = expr.SQL("column($1, $2, $3)", int(whole.UniqueID), expr.Quote(whole.Type.String()), expr.Quote(string(c.Path)))
 	}
-	return key
+	// Another release may compute other values from the same SQL.
+	r.Key = fmt.Sprintf("%d %s %x", viewID, version.Version, sha256.Sum256([]byte(p.Print(all))))
+}
+
+// groups are the expressions that have one value in each group.
+func (r *Rollup) groups() (groups []*expr.Node) {
+	if r.time != nil {
+		groups = append(groups, expr.SQL("epoch_us($1) // $2", r.time.expr(), int64(r.grain)))
+	}
+	for _, key := range r.keys {
+		groups = append(groups, key)
+		if function.ClassOf(key.Type) == function.FloatClass {
+			groups = append(groups, expr.SQL("signbit($1)", key)) // some functions tell -0 from 0
+		}
+	}
+	return groups
 }
 
 // PartialName is the name of a partial aggregate's column.
@@ -85,7 +108,7 @@ func (r *Rollup) AddPartials(q *Query) error {
 	return nil
 }
 
-// addPartial also adds the partials of a partial, since a leaf may ask for it as for any other aggregate.
+// addPartial splits p in turn: in a cluster, each backend runs a query whose aggregates are these partials.
 func (r *Rollup) addPartial(p *expr.Node) *expr.Node {
 	if r.partialIndex(p) < 0 {
 		r.partials = append(r.partials, p)
@@ -100,7 +123,8 @@ func (r *Rollup) partialIndex(p *expr.Node) int {
 	})
 }
 
-// decides reports whether the keys, and slots of some grain, decide an expression. The grain is 0 if the keys are enough.
+// decides reports whether an expression has one value for all rows with equal keys and the same slot of time.
+// It returns how long the slots may be, or 0 if the time does not matter.
 func (r *Rollup) decides(t *Tree, x *expr.Node) (grain ranges.Grain, ok bool) {
 	ok = true
 	x.Walk(func(n *expr.Node) bool {
@@ -165,6 +189,8 @@ func isPlainLiteral(n *expr.Node) bool { return n.Literal() != nil && !isHex(n) 
 
 // Summarizer is the query that makes the rows of a summary.
 type Summarizer struct {
+	// Key is that of the Rollup.
+	Key string
 	// SQL reads a Relation with the columns Input. Its result has the columns Kept, and then the partial aggregates.
 	SQL, Relation string
 	Input, Kept   []value.Column
@@ -172,17 +198,8 @@ type Summarizer struct {
 
 // Summarizer returns the query for the table that the rollup was made of.
 func (r *Rollup) Summarizer(ref *TableRef) *Summarizer {
-	var groups, list []*expr.Node
-	if r.time != nil {
-		groups = append(groups, expr.SQL("epoch_us($1) // $2", r.time.expr(), int64(r.grain)))
-	}
-	for _, key := range r.keys {
-		groups = append(groups, key)
-		if function.ClassOf(key.Type) == function.FloatClass {
-			groups = append(groups, expr.SQL("signbit($1)", key)) // some functions tell -0 from 0
-		}
-	}
-	s := &Summarizer{Relation: ref.Name}
+	var list []*expr.Node
+	groups, s := r.groups(), &Summarizer{Key: r.Key, Relation: ref.Name}
 	for _, i := range ref.wholeColumns(usesOf(slices.Concat(groups, r.where)...).cols) {
 		c := ref.Table.Columns[i].Stored()
 		c.Key, c.Nullable = false, true // an ALTER may change both while the view exists
@@ -209,14 +226,17 @@ func (r *Rollup) Summarizer(ref *TableRef) *Summarizer {
 	return s
 }
 
-// wholeColumns are the indexes in Table.Columns of some columns, or of the VARIANTs that they are paths into.
+// wholeColumn is the index in Table.Columns of a column, or of the VARIANT that it is a path into.
+func (r *TableRef) wholeColumn(c *Column) int {
+	if c.Path == "" {
+		return c.Index
+	}
+	return r.paths[c.Index].column
+}
+
 func (r *TableRef) wholeColumns(cols []*Column) (indexes []int) {
 	for _, c := range cols {
-		if c.Path == "" {
-			indexes = append(indexes, c.Index)
-		} else {
-			indexes = append(indexes, r.paths[c.Index].column)
-		}
+		indexes = append(indexes, r.wholeColumn(c))
 	}
 	return unique(indexes)
 }

@@ -31,7 +31,7 @@ type viewMatch struct {
 	used  []int32
 }
 
-// alternative is the Ref of an accumulator that is computed otherwise if its table has rows of summaries.
+// alternative is the SQL that replaces an accumulator if the backend reads summaries. The accumulator has it as its Ref.
 type alternative struct {
 	table int
 	sql   *expr.Node
@@ -104,7 +104,7 @@ func (m *viewMatch) checkShape(q *Query) error {
 		return errors.New("the query has a random function")
 	case shortcut != nil && shortcut.Weight != nil:
 		return errors.New("the statistics of the files are enough")
-	case first != nil && !first.Groups: // it narrows the domain of a column that is no key
+	case first != nil && !first.Groups: // that shortcut filters by a column which summaries may not store
 		return errors.New("the shortcut looks for a single row")
 	case slices.ContainsFunc(m.ref.Stored(), isNamedAsPartial):
 		return errors.New("the name of a column begins with " + partialPrefix)
@@ -171,7 +171,7 @@ func (m *viewMatch) needsOneRow(a *expr.Node) bool {
 	return aggregate.IgnoresRepeats(a) && m.checkSteady(a.Body()) == nil
 }
 
-// fromPartials computes an accumulator of rows of which some are those of summaries. It is nil if these lack something.
+// fromPartials rewrites an accumulator for a mix of table rows and summary rows. It is nil if the view lacks a partial aggregate.
 func (m *viewMatch) fromPartials(a *expr.Node) *expr.Node {
 	complete := true
 	sql := aggregate.InTwoPhases(a, func(p *expr.Node) *expr.Node {
@@ -203,7 +203,7 @@ func (w *writer) viewMatches() (map[int]*bepb.ViewMatch, func(ref any, pos, end 
 			if views == nil {
 				views = map[int]*bepb.ViewMatch{}
 			}
-			views[m.ref.number] = &bepb.ViewMatch{Key: RollupKey(m.view), Times: m.times, Partials: unique(slices.Clone(m.used))}
+			views[m.ref.number] = &bepb.ViewMatch{Key: m.Key, Times: m.times, Partials: unique(slices.Clone(m.used))}
 		}
 	}
 	return views, func(ref any, pos, end int) {

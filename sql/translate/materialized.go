@@ -157,13 +157,14 @@ func (b *binder) rollupOf(v *meta.Table, src *logical.Source) (_ *logical.Rollup
 	if h := v.History(); h != nil {
 		check(r.AddPartials(own.queryIn(env, h.Partial)))
 	}
+	r.Identify(v.ID)
 	return r, nil
 }
 
 // givenTable adds binder.given, so that equal expressions of its columns are equal nodes in both queries.
 func (b *binder) givenTable(alias string, sc *scope) *expr.Node {
 	for _, c := range b.given.Columns {
-		// All mentions must share their paths, or a frontend and a backend would number the partials differently.
+		// All mentions must share their paths, so that equal aggregates become one partial.
 		if c.Type.Kind == value.Variant && c.Members == nil {
 			c.Members = map[string]*logical.Column{}
 		}

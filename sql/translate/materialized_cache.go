@@ -21,6 +21,7 @@ var recentRollups struct {
 // rollupKey has all that the nodes of a Rollup depend on.
 type rollupKey struct {
 	view          *meta.View
+	viewID        int64
 	schemaVersion int32
 	relation      string
 }
@@ -33,7 +34,7 @@ func (b *binder) cachedRollup(v *meta.Table, src *logical.Source) (*logical.Roll
 	if slices.ContainsFunc(v.Base.Columns, readsVariant) {
 		return b.rollupOf(v, src) // each statement numbers the paths in its own way
 	}
-	key := rollupKey{v.View, v.Base.SchemaVersion, src.Ident.Name}
+	key := rollupKey{v.View, v.ID, v.Base.SchemaVersion, src.Ident.Name}
 	recentRollups.Lock()
 	defer recentRollups.Unlock()
 	if r := recentRollups.of[key]; r != nil {

@@ -25,7 +25,8 @@ type splitter struct {
 }
 
 // mergers has the aggregate functions that a materialized view may call. Each adds its partial
-// aggregates to the first query, and returns its text in the second.
+// aggregates to the first query, and returns its text in the second. These texts are stored with a history, so they
+// are in our own dialect. aggregate.InTwoPhases does the same in DuckDB's, and may change with each release.
 var mergers = map[string]func(*splitter, *syntax.Call) string{
 	"count": mergeSum, "sum": mergeSum, "avg": mergeAvg, "min_by": mergeBy, "max_by": mergeBy,
 	"min": mergeSame, "max": mergeSame, "any_value": mergeSame, "bool_and": mergeSame, "bool_or": mergeSame,
@@ -61,7 +62,7 @@ func SplitView(v *meta.Table) (partial, final string, err error) {
 		if name := v.View.Outputs[i]; name != "" {
 			text += " AS " + backquoted(name)
 		} else if slices.Contains(s.keys, text) {
-			text = "coalesce(" + text + ")" // the view finds this output by its having no name
+			text = "coalesce(" + text + ")" // a bare column would give the output a name, and the view expects it unnamed
 		}
 		items = append(items, text)
 	}
@@ -90,7 +91,7 @@ func (s *splitter) merged(item syntax.Expr, keyNames map[expr.ID]string) string 
 	return string(syntax.Edited(item.Source().Text, edits))
 }
 
-// add puts an expression into the first query, once, and returns its name, which it chooses if that is empty.
+// add puts an expression into the first query, once, and returns its alias. An empty name gets a generated one.
 func (s *splitter) add(text, name string) string {
 	if s.names[text] == "" {
 		s.names[text] = cmp.Or(name, "__p"+strconv.Itoa(len(s.items)))
@@ -103,7 +104,7 @@ func (s *splitter) add(text, name string) string {
 func (s *splitter) ofNumber(function string, c *syntax.Call) string {
 	x := c.Args[0].Source().Text
 	if function == "count" && s.nodes[c.Args[0]].Type.IsVar() {
-		x = "(" + x + ") + 0" // a text that is no number does not count
+		x = "(" + x + ") + 0" // NULL for non-numeric text, which sum skips too
 	}
 	return s.add(function+"("+x+")", "")
 }

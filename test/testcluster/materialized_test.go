@@ -326,6 +326,36 @@ func TestViewOfAColumnThatBecomesNullable(t *testing.T) {
 	r.want("SELECT * FROM sites WHERE site IS NOT NULL", "7,2009")
 }
 
+func TestViewOfWidenedColumns(t *testing.T) {
+	t.Parallel()
+	r := newSummaryRig(t, Options{Backends: 1}, "DATETIME", "DUPLICATE")
+	r.exec(hourlyView)
+	r.exact(4)
+	r.exec("ALTER TABLE t MODIFY COLUMN v BIGINT, MODIFY COLUMN host VARCHAR(20), MODIFY COLUMN at DATETIME(3)")
+	r.exec(`INSERT INTO t (id, at, host, v) SELECT number + 3000, '2025-10-26 00:00:00.5', 'a longer name', 5000000000 FROM numbers("number" = "1000")`)
+	r.exact(6)
+	var total int64
+	err := r.conn.QueryRowContext(t.Context(), "SELECT sum(v) FROM t WHERE host = ? AND at > ?", "a longer name", "2025-10-25 20:10:00").Scan(&total)
+	if err != nil || total != 5e12 {
+		t.Errorf("the prepared statement gives %d, %v", total, err)
+	}
+}
+
+func TestHistoryTakesLongerTexts(t *testing.T) {
+	t.Parallel()
+	w := newHistoryWorld(t, Options{Frontends: 1, Backends: 1}, 1)
+	w.run("CREATE TABLE t (at DATETIME NOT NULL, host VARCHAR(2), v INT) DUPLICATE KEY(at) AUTO PARTITION BY RANGE (date_trunc(at, 'day')) () DISTRIBUTED BY RANDOM BUCKETS 1",
+		`CREATE MATERIALIZED VIEW kept PROPERTIES ("ttl" = "forever") AS SELECT host, max(host) m, sum(v) s FROM t GROUP BY 1`,
+		"ALTER TABLE t MODIFY COLUMN host VARCHAR(20)", "INSERT INTO t VALUES ('2020-01-01', 'longer', 1)", `ALTER TABLE t SET ("ttl" = "1d")`)
+	w.expire()
+	w.round(0, nil)
+	w.want("SELECT host FROM kept$history", "longer")
+	w.want("SELECT * FROM kept", "longer,longer,1")
+	w.run("DELETE FROM kept$history WHERE host = 'longer'", "CREATE TABLE saved AS SELECT * FROM kept")
+	w.refused("ALTER TABLE t MODIFY COLUMN v BIGINT", "erases its history")
+	w.refused("ALTER TABLE t REPLACE WITH TABLE saved", "erases its history")
+}
+
 func TestSummariesLeaveAFullDisk(t *testing.T) {
 	t.Parallel()
 	var free atomic.Uint64

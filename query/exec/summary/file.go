@@ -18,9 +18,9 @@ import (
 	"dorisgo/storage/tablet"
 )
 
-// A file's name says all that is known of it. After the stem comes a hash of everything that its rows
-// depend on, and then its counts and its checksum. So it needs no fsync: a torn file fails its checksum.
-// An empty file with the suffix unfitSuffix says that it is no use to try again.
+// A summary's file is named <stem>.<hash of its inputs>.<rows>.<bytes>.<checksum>.parquet, and nothing else
+// records it. It needs no fsync, since a torn file fails the checksum. An empty file <stem>.<hash>.none marks
+// a rowset that cannot be summarized, so that a restart does not try it again.
 const countsFormat, unfitSuffix = "%d.%d.%x.parquet", "none"
 
 func dirOf(root *disk.Root) string { return root.FS.PathJoin(root.Path, "summaries") }
@@ -29,7 +29,7 @@ func (d *definition) stem(rs *tablet.Rowset) string {
 	return fmt.Sprintf("%d-%d-%s", d.view.ID, rs.TabletID, rs.ID)
 }
 
-// provide gives an entry its file, unless its rowset has changed since the survey.
+// provide finds an entry's summary on disk or builds it, unless its rowset has changed since the survey.
 func (u *upkeep) provide(ctx context.Context, e *entry) (err error) {
 	defer doriserr.Catch(u.Logger, &err)
 	if err := e.def.prepare(ctx, u.Duck); err != nil {

@@ -24,32 +24,41 @@ const (
 	pieceRows, pieceBytes = 1 << 20, 256 << 20
 	// groupBytes is the size of a summary's row groups.
 	groupBytes = 4 << 20
-	// A summary has at most one part in maxShare of its file's rows, and no more than the bytes of those.
+	// A summary has at most 1/maxShare as many rows as its file, and no more bytes.
 	maxShare = 4
 	// firstPartialID is above the unique ids of all columns of tables.
 	firstPartialID = 1 << 29
 )
 
-// errUnfit says that a file's rows, and not the circumstances, keep it from having a summary.
+// errUnfit marks a failure that is due to a file's rows, so that a retry would fail too.
 var errUnfit = errors.New("its rows cannot be summarized")
 
-// definition is a materialized view. The Summarizer and the columns of its files are nil until prepare.
+// definition is a translated materialized view. The Summarizer is nil if the translation failed.
 type definition struct {
-	key  string
 	view *meta.Table
 	*logical.Summarizer
+	// columns are those of its files. They are nil until prepare.
 	columns  []value.Column
 	warnedAt time.Time
 }
 
-// prepare translates the view, and asks the engine for the types of its partial aggregates.
-func (d *definition) prepare(ctx context.Context, engine *duck.DB) (err error) {
+func (s *Store) define(v *meta.Table) *definition {
+	d := &definition{view: v}
+	err := func() (err error) {
+		defer doriserr.Catch(s.Logger, &err)
+		d.Summarizer, err = translate.Summarizer(v)
+		return err
+	}()
+	if err != nil {
+		s.Logger.Warn("a materialized view gets no summaries, so queries read its table's rows", "view", v.Name, "err", err)
+	}
+	return d
+}
+
+// prepare asks the engine for the types of the partial aggregates.
+func (d *definition) prepare(ctx context.Context, engine *duck.DB) error {
 	if d.columns != nil {
 		return nil
-	}
-	d.Summarizer, err = translate.Summarizer(d.view)
-	if err != nil {
-		return err
 	}
 	rows, err := engine.Query(ctx, d.query(nil))
 	if err != nil {

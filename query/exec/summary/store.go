@@ -71,10 +71,11 @@ type entry struct {
 	key
 	def     *definition
 	replica replica.Handle
-	// stem begins the name of its file, and due is when that may be built.
+	// stem begins the name of its file.
 	stem string
-	due  time.Time
-	// path is set once it has a file. summary stays nil if that only says that the rowset cannot have one.
+	// since is when the change of its tablet that called for it was seen.
+	since, failedAt time.Time
+	// path is set once it has a file. summary stays nil if that file marks the rowset as unfit.
 	path    string
 	summary *tablet.Rowset
 }

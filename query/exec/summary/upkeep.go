@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"dorisgo/internal/retry"
-	"dorisgo/sql/logical"
 	"dorisgo/storage"
 	"dorisgo/storage/disk"
 	"dorisgo/storage/tablescan"
@@ -19,12 +18,12 @@ import (
 const (
 	// A round looks for work, and then builds summaries for up to roundTime.
 	roundEvery, eagerEvery, roundTime = 2 * time.Second, 20 * time.Millisecond, 10 * time.Second
-	// In a tablet that is being loaded, a new file waits for newDelay, since it may soon be merged. One
-	// that has lost rows waits for changedDelay, since it may soon lose more.
-	newDelay, changedDelay = 10 * time.Second, time.Minute
+	// In a tablet that is being loaded, a file waits for settleTime, since it may soon be merged or lose more
+	// rows. One that has lost none stops waiting when the tablet has not changed for quietTime.
+	settleTime, quietTime = time.Minute, 5 * time.Second
 	// retryDelay follows a failure, and a lack of space.
 	retryDelay = 10 * time.Minute
-	// While rows are loaded, summaries take one part in loadedShare of the processors.
+	// While rows are loaded, summaries take 1/loadedShare of the processors.
 	loadedShare = 16
 	// minRows are the fewest for which a summary is faster than the file.
 	minRows = 1024
@@ -33,7 +32,7 @@ const (
 // upkeep is the state of Run.
 type upkeep struct {
 	*Store
-	views   map[string]*definition
+	views   map[revision]*definition
 	tablets map[int64]surveyed
 	// stored has the paths of the files on disk, by their stems. untidy says that some may be left over.
 	stored map[string][]string
@@ -50,6 +49,8 @@ type surveyed struct {
 	info    storage.ReplicaInfo
 	views   []*definition
 	entries []*entry
+	// changedAt is zero until info changes.
+	changedAt time.Time
 }
 
 // Run builds the summaries that the catalog asks for and removes the others, until ctx ends.
@@ -92,23 +93,37 @@ func (u *upkeep) forgetIfNeeded() {
 
 func (u *upkeep) lacksSpace(root *disk.Root) bool { return time.Since(u.short[root]) < retryDelay }
 
+// revision changes whenever a view has to be translated again. Its summaries stay if that gives the same key.
+type revision struct {
+	viewID        int64
+	schemaVersion int32
+	hasHistory    bool
+}
+
 // viewsByPartition returns the views that want summaries of each partition.
 func (u *upkeep) viewsByPartition() map[int64][]*definition {
-	known, byPartition := u.views, map[int64][]*definition{}
-	u.views = map[string]*definition{}
+	views, byPartition := map[revision]*definition{}, map[int64][]*definition{}
 	for _, t := range u.Tables() {
 		for _, v := range t.MaterializedViews() {
-			name := logical.RollupKey(v)
-			u.views[name] = cmp.Or(known[name], &definition{key: name, view: v})
+			rev := revision{v.ID, t.SchemaVersion, v.History() != nil}
+			def := u.views[rev]
+			if def == nil {
+				def = u.define(v)
+			}
+			views[rev] = def
+			if def.Summarizer == nil {
+				continue
+			}
 			for _, p := range t.Partitions {
-				byPartition[p.ID] = append(byPartition[p.ID], u.views[name])
+				byPartition[p.ID] = append(byPartition[p.ID], def)
 			}
 		}
 	}
+	u.views = views
 	return byPartition
 }
 
-// survey lists the wanted summaries anew for the tablets that have changed.
+// survey works out which summaries each tablet should have. An unchanged tablet keeps its list from the last round.
 func (u *upkeep) survey(ctx context.Context) {
 	var replicas []storage.ReplicaInfo
 	views, tablets, versions := u.viewsByPartition(), map[int64]surveyed{}, int64(0)
@@ -141,31 +156,29 @@ func (u *upkeep) withEntries(ctx context.Context, now, was surveyed) surveyed {
 		return was // the next round tries again
 	}
 	defer t.Close()
-	loaded := was.views != nil && was.info.Through != now.info.Through && !u.Eager
+	now.changedAt = was.changedAt
+	if was.views != nil && was.info != now.info && !u.Eager {
+		now.changedAt = time.Now()
+	}
 	for _, stored := range t.Rowsets {
 		rs := tablescan.Rowset{Tablet: t, Rowset: stored}
 		if rs.Inline() || rs.Rows < minRows && !u.Eager {
 			continue
 		}
 		for _, def := range now.views {
-			k := keyOf(rs, def.key)
-			now.entries = append(now.entries, cmp.Or(u.entries[k], &entry{key: k, def: def, replica: t.Handle(), stem: def.stem(stored), due: dueTime(k, loaded)}))
+			k := keyOf(rs, def.Key)
+			now.entries = append(now.entries, cmp.Or(u.entries[k], &entry{key: k, def: def, replica: t.Handle(), stem: def.stem(stored), since: now.changedAt}))
 		}
 	}
 	return now
 }
 
-func dueTime(k key, loaded bool) time.Time {
-	switch {
-	case !loaded:
-		return time.Time{}
-	case k.hidden != "":
-		return time.Now().Add(changedDelay)
-	}
-	return time.Now().Add(newDelay)
+func (u *upkeep) isDue(e *entry) bool {
+	quiet := e.hidden == "" && time.Since(u.tablets[e.rowset.TabletID].changedAt) > quietTime
+	return (quiet || time.Since(e.since) > settleTime) && time.Since(e.failedAt) > retryDelay
 }
 
-// tidy shows queries the surveyed entries, and removes the files that neither these nor a query need.
+// tidy publishes the surveyed entries to queries, and removes the files that no entry and no running query needs.
 func (u *upkeep) tidy() {
 	entries, wanted := map[key]*entry{}, map[string]bool{}
 	for _, t := range u.tablets {
@@ -205,7 +218,7 @@ func (u *upkeep) buildDue(ctx context.Context) {
 	start := time.Now()
 	for _, e := range u.entries {
 		u.untidy = u.untidy || e.path == ""
-		if e.path == "" && start.After(e.due) && !u.lacksSpace(e.replica.Root()) {
+		if e.path == "" && u.isDue(e) && !u.lacksSpace(e.replica.Root()) {
 			due = append(due, e)
 		}
 	}
@@ -218,10 +231,10 @@ func (u *upkeep) buildDue(ctx context.Context) {
 			return
 		}
 		if err := u.provide(ctx, e); err != nil && ctx.Err() == nil && !e.retired() {
-			e.due = began.Add(retryDelay)
+			e.failedAt = began
 			u.warn(e, err)
 		}
-		if began.Sub(u.loadedAt) < 2*roundTime && !u.Eager {
+		if start.Sub(u.loadedAt) < quietTime && !u.Eager {
 			rest := time.Since(began) * time.Duration(max(0, loadedShare/runtime.GOMAXPROCS(0)-1))
 			retry.Sleep(ctx, min(rest, time.Minute))
 		}

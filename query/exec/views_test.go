@@ -1,0 +1,122 @@
+package exec
+
+import (
+	"context"
+	"log/slog"
+	"strconv"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"dorisgo/meta"
+	"dorisgo/query/exec/summary"
+	"dorisgo/rpc/bepb"
+	"dorisgo/sql/translate"
+)
+
+// viewed is a table of schema1 with a materialized view, and the key of that view's summaries.
+func viewed(t *testing.T, query string) (*meta.Table, string) {
+	t.Helper()
+	base := &meta.Table{Keys: meta.DuplicateKeys, Partitions: []*meta.Partition{{ID: part}}}
+	for _, c := range schema1 {
+		base.Columns = append(base.Columns, meta.Column{UniqueID: c.UniqueID, Name: c.Name, Type: c.Type, Nullable: c.Nullable, Key: c.Key})
+	}
+	def, err := translate.Materialize(base, query, "UTC")
+	if err != nil {
+		t.Fatal(err)
+	}
+	base.Views = []*meta.Table{{ID: 9, View: def}}
+	s, err := translate.Summarizer(base.MaterializedViews()[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	return base, s.Key
+}
+
+// summaryBox keeps summaries with the default thresholds. It needs a synctest bubble.
+type summaryBox struct {
+	*box
+	key string
+}
+
+func newSummaryBox(t *testing.T) summaryBox {
+	b := newBoxes(t, 1, 2)[0]
+	base, key := viewed(t, "SELECT n, min(id), max(id) FROM t GROUP BY n")
+	b.Summaries = &summary.Store{Engine: b.engine, Duck: b.Duck, Logger: slog.New(slog.DiscardHandler), Tables: func() []*meta.Table { return []*meta.Table{base} }}
+	ctx, cancel := context.WithCancel(t.Context())
+	go b.Summaries.Run(ctx)
+	t.Cleanup(func() {
+		cancel()
+		synctest.Wait()
+	})
+	time.Sleep(time.Second) // so that the test acts between the rounds
+	return summaryBox{b, key}
+}
+
+func (b summaryBox) loadGroups(tablet int64, count, groups int) {
+	rows := make([][]string, count)
+	for i := range rows {
+		rows[i] = []string{"1", "NULL", strconv.Itoa(i % groups)}
+	}
+	b.load(tablet, schema1, rowsOf(b.t, schema1, rows...))
+}
+
+// wantRead counts the rows of files and of summaries that a scan yields.
+func (b summaryBox) wantRead(key string, rows int, tablets ...int64) {
+	b.t.Helper()
+	in := table("t", columnsPB(n1), b.on(tablets...))
+	in.View = &bepb.ViewMatch{Key: key, Partials: []int32{0}}
+	b.want("SELECT count(n) FROM t", []*bepb.QueryTable{in}, strconv.Itoa(rows))
+}
+
+func TestSummariesAreReadOnlyIfTheyPayAndMatch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newSummaryBox(t)
+		b.loadGroups(1, 20_000, 2)
+		b.loadGroups(2, 15_000, 2)
+		b.loadGroups(3, 30_000, 7501) // its groups are too small
+		b.loadGroups(4, 1023, 2)      // the file is too small
+		time.Sleep(2 * time.Second)
+		b.wantRead(b.key, 4+30_000+1023, 1, 2, 3, 4)
+		b.wantRead(b.key, 35_000, 1, 2) // the scan is too small
+		b.wantRead(b.key, 50_000, 1, 3) // more than half would be left
+
+		// Another build's frontend may translate the same view differently.
+		for _, query := range []string{
+			"SELECT n, max(id), min(id) FROM t GROUP BY n",
+			"SELECT n, min(id), max(n) FROM t GROUP BY n",
+			"SELECT n, min(id), max(id) FROM t GROUP BY n, name",
+			"SELECT n, min(id), max(id) FROM t WHERE n > 0 GROUP BY n",
+		} {
+			_, key := viewed(t, query)
+			b.wantRead(key, 65_000, 1, 2, 3)
+		}
+	})
+}
+
+func TestSummariesWaitWhileATabletIsLoaded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newSummaryBox(t)
+		pendingAfter := func(d time.Duration, want int64) {
+			t.Helper()
+			time.Sleep(d)
+			if _, got := b.Summaries.Stats(); got != want {
+				t.Fatalf("at %s, %d summaries are pending, want %d", time.Now().Format("4:05"), got, want)
+			}
+		}
+		b.loadGroups(1, 1024, 2)
+		pendingAfter(2*time.Second, 0)
+
+		b.loadGroups(1, 1024, 2)
+		pendingAfter(6*time.Second, 1)
+		pendingAfter(2*time.Second, 0)
+
+		// Loads that never pause hold a summary back for a minute.
+		b.loadGroups(1, 1024, 2)
+		for range 15 {
+			pendingAfter(4*time.Second, 1)
+			b.loadGroups(1, 1, 1)
+		}
+		pendingAfter(4*time.Second, 0)
+	})
+}
