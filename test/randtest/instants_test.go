@@ -1,6 +1,7 @@
 package randtest
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -37,6 +38,18 @@ func (p *pruner) answerOf(sql string, now time.Time) (string, error) {
 	return c.Type().String() + " " + string(value.AppendText(nil, c.Type(), c.Raw(0))), nil
 }
 
+var addsElapsedTime = regexp.MustCompile(`^(hour|minute|.*second)s_(add|sub)$`)
+
+// afterElapsing corrects an answer that was computed as if the zone kept the offset that it has at start.
+func afterElapsing(answer string, start time.Time) string {
+	typ, text, _ := strings.Cut(answer, " ")
+	at, err := time.ParseInLocation(time.DateTime, text, time.FixedZone(start.Zone()))
+	if err != nil {
+		return answer
+	}
+	return typ + " " + at.In(start.Location()).Format(time.DateTime) + text[len(time.DateTime):]
+}
+
 // Away from a change of the clocks, no function tells DATETIME WITH LOCAL TIME ZONE from DATETIME.
 func TestRandomCallsOnInstants(t *testing.T) {
 	t.Parallel()
@@ -49,9 +62,11 @@ func TestRandomCallsOnInstants(t *testing.T) {
 			name := pick(p.dice, names...)
 			sql := "SELECT " + name + p.expand("({$|$|$|$, 2|$, $|$, t|$, 'day'|$, '2024-07-02'|'k', $|array(t), $|$, 1, $|1, $, t}) FROM p")
 			want, err := p.answerOf(strings.ReplaceAll(sql, "$", "t"), now)
-			far := (strings.HasSuffix(name, "s_add") || strings.HasSuffix(name, "s_sub")) && !strings.Contains(sql, "$, 2") // a date as a count
-			if err != nil || far || strings.Contains(name, "rand") || strings.Contains(name, "shuffle") {
+			if err != nil || strings.Contains(name, "rand") || strings.Contains(name, "shuffle") {
 				continue
+			}
+			if addsElapsedTime.MatchString(name) { // a large count, such as the digits of a date, crosses changes of the clocks
+				want = afterElapsing(want, now)
 			}
 			if got, err := p.answerOf(strings.ReplaceAll(sql, "$", "z"), now); got != want {
 				t.Errorf("in %s: %s\ngot %s, %v; want %s", p.zone, sql, got, err, want)
