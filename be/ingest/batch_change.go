@@ -115,7 +115,7 @@ func (c *documentChange) findKeys() error {
 			continue
 		}
 		for at := range d.fields {
-			if !d.columns[at].Key {
+			if !d.columns[at].Key && d.columns[at].Name != d.stored.Sequence() {
 				d.fields[at] = load.Missing
 			}
 		}

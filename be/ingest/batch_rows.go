@@ -115,6 +115,9 @@ func (d *partDecoder) check(b *block.Block, n int) (reason string) {
 		return c.add(row, b, n)
 	case d.change != nil:
 		return d.change.add(row, b, n)
+	case d.collisions != nil && d.stored.Keys == meta.UniqueKeys && d.collisions.InRepeatedHour(row) && d.mayLease():
+		// The request is too large to look up its keys, and smaller ones may have stored either hour.
+		return d.collisions.CheckAgainst(true, row, d.fields, b, n)
 	case d.collisions != nil:
 		return d.collisions.Check(row, d.fields, b, n)
 	}

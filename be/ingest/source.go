@@ -63,7 +63,7 @@ func (l *Load) openSource(ctx context.Context, m *load.Mapping) (*source, error)
 	if l.d.part != nil {
 		d := l.partDecoder(m)
 		o.Line = d.source
-		if d.key.Replaces {
+		if d.key.Replaces || d.collisions != nil {
 			o.Check, o.Redact = d.check, d.redact
 		}
 		s.dec, s.rows = d, load.NewRows(m, o)

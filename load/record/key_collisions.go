@@ -23,7 +23,7 @@ import (
 // those that it could miss.
 //
 // In a repeated hour, all senders send both. There the key of a point must be new to the table, or
-// remembered with the same instant. If the table cannot be asked, only the first of the two hours is stored.
+// remembered with the same instant. A table that can never be asked stores only the first of the two hours.
 
 // RecentKeys takes 4 MB. A key stays until bucketKeys others have come to its bucket, which has
 // happened to one in a hundred after 50,000 keys.
@@ -89,7 +89,8 @@ type Collisions struct {
 	Warning string
 
 	key *Key
-	// recent is nil if the table itself says what becomes of the rows of one period.
+	// merges says that the table decides what becomes of the rows of one period. Only the two repeated hours collide then.
+	merges bool
 	recent *RecentKeys
 	added  []uint64
 	// clock is nil unless the key has the local time, in a zone other than UTC.
@@ -98,18 +99,19 @@ type Collisions struct {
 
 // Collisions is nil if the key stores no two values as one.
 func (k *Key) Collisions(recent *RecentKeys, zone *time.Location) *Collisions {
-	if k.inexact == nil {
+	picks := func(c meta.Column) bool { return c.Aggregation == value.Min || c.Aggregation == value.Max }
+	if k.inexact == nil && (k.Replaces || k.timeAt < 0 || !slices.ContainsFunc(k.table.Columns, picks)) {
 		return nil
 	}
 	accumulates := func(c meta.Column) bool { return c.Aggregation != value.NoAggregation && !c.Aggregation.Replaces() }
-	if k.table.Sequence() != "" || slices.ContainsFunc(k.table.Columns, accumulates) {
-		recent = nil
-	}
-	c := &Collisions{key: k, recent: recent}
+	c := &Collisions{key: k, recent: recent, merges: k.table.Sequence() != "" || slices.ContainsFunc(k.table.Columns, accumulates)}
 	if k.timeAt >= 0 && !value.IsUTC(zone) {
 		if t := k.table.Columns[k.timeAt].Type; t.Kind == value.DateTime && !t.IsInstant() {
 			c.clock = &value.Clock{Zone: zone}
 		}
+	}
+	if k.inexact == nil && c.clock == nil {
+		return nil
 	}
 	return c
 }
@@ -126,7 +128,7 @@ func (c *Collisions) repeats(row *Row) (twice, second bool) {
 // InRepeatedHour reports whether a row is best checked by CheckAgainst.
 func (c *Collisions) InRepeatedHour(row *Row) bool {
 	twice, _ := c.repeats(row)
-	return twice && c.recent != nil
+	return twice
 }
 
 // Check gives the reason to filter a row, or "". Its fields were converted to row n of b.
@@ -151,25 +153,28 @@ func (c *Collisions) CheckAgainst(taken bool, row *Row, fields [][]byte, b *bloc
 		stored = append(binary.AppendUvarint(stored, uint64(len(raw))), raw...)
 	}
 	const mixer = 0x2545f4914f6cdd1d
-	exact, blamed := int64(0), k.inexact[0]
-	for _, at := range k.inexact {
+	exact, blamed := int64(0), k.timeAt
+	for i, at := range k.inexact {
 		v, dropped := k.exactValue(at, row, fields[at])
 		exact = exact*mixer + v
-		if dropped {
+		if dropped || i == 0 {
 			blamed = at
 		}
 		if dropped && c.Warning == "" {
 			c.Warning = fmt.Sprintf("key column %s drops digits that the rows have, so a row may overwrite a different one: %s", k.table.Columns[at].Name, k.cure(at))
 		}
 	}
-	if c.recent == nil {
-		return ""
+	if c.merges {
+		if !c.InRepeatedHour(row) {
+			return ""
+		}
+		exact = c.clock.Offset(row.Micros)
 	}
 	hash := maphash.Bytes(keySeed, stored)
 	first, isNew := c.recent.add(hash, exact)
 	if isNew && taken && c.InRepeatedHour(row) {
 		c.recent.remove(hash)
-		return fmt.Sprintf("column_name[%s], the time zone repeats this hour, so the row could overwrite one of the other hour: %s", k.table.Columns[k.timeAt].Name, keepInstants)
+		return c.otherHour()
 	}
 	if isNew {
 		c.added = append(c.added, hash)
@@ -177,12 +182,19 @@ func (c *Collisions) CheckAgainst(taken bool, row *Row, fields [][]byte, b *bloc
 	if first == exact {
 		return ""
 	}
+	if c.merges {
+		return c.otherHour()
+	}
 	column, cure := &k.table.Columns[blamed], k.cure(blamed)
 	if len(k.inexact) == 1 && column.Type.Kind == value.DateTime && time.Duration(first-exact).Abs() > time.Minute {
 		cure = keepInstants
 	}
 	return fmt.Sprintf("column_name[%s], the row would overwrite an earlier one whose %[1]s is different, because %s stores both as one: %s",
 		column.Name, strings.ToUpper(column.Type.String()), cure)
+}
+
+func (c *Collisions) otherHour() (reason string) {
+	return fmt.Sprintf("column_name[%s], the time zone repeats this hour, so the row could overwrite one of the other hour: %s", c.key.table.Columns[c.key.timeAt].Name, keepInstants)
 }
 
 // Undo forgets the keys of a load that has failed. Its retry may have other times of arrival.
