@@ -27,10 +27,12 @@ func (s *Session) insertSelect(ctx context.Context, c *cachedTarget, st *stateme
 	start := time.Now()
 	defer func() { s.noteSlow(start, st.id, st.text, loaded, err) }()
 	ctx = s.insertContext(ctx, st, meta.OffMode)
-	env := s.env()
 	q, end, err := c.header.Query(st.text, s.vars.NoBackslashEscapes())
 	if err == nil {
 		err = s.parseUpsert(c, st, end)
+	}
+	if err == nil {
+		err = s.adoptTableZone(c, q)
 	}
 	if err == nil {
 		err = s.checkAlone(c, st)
@@ -39,6 +41,7 @@ func (s *Session) insertSelect(ctx context.Context, c *cachedTarget, st *stateme
 		return 0, err
 	}
 	c.target.KeepInstants(q)
+	env := s.env()
 	tr, err := s.translateTree(ctx, st.text, q, env)
 	if err != nil {
 		return 0, err

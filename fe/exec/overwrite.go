@@ -1,8 +1,11 @@
 package exec
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"dorisgo/doriserr"
@@ -12,6 +15,8 @@ import (
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/insert"
 	"dorisgo/sql/partition"
+	"dorisgo/sql/syntax"
+	"dorisgo/sql/token"
 	"dorisgo/value"
 )
 
@@ -43,6 +48,30 @@ func (s *Session) checkAlone(c *cachedTarget, st *statement) error {
 		s.user.WarnOnce(what + " is committed at once although autocommit is off: ROLLBACK does not undo it")
 	}
 	return s.srv.Admin.CheckReplacing()
+}
+
+// adoptTableZone runs a statement that overwrites partitions from the table's own rows in the zone of those
+// partitions. A condition on dates then selects whole partitions, as it does on a plain DATETIME.
+func (s *Session) adoptTableZone(c *cachedTarget, q syntax.Query) error {
+	h := c.header
+	if !h.Overwrite || !h.Detect && len(h.Partitions) == 0 || !hasForeignPeriods(c.table, s.vars.Location()) || !s.readsOnlyTarget(c, q) {
+		return nil
+	}
+	hint := token.Hint{Variable: true, Name: "time_zone", Value: partition.Zone(c.table).String()}
+	s.hints = append(slices.Clip(s.hints), hint)
+	_, err := s.vars.Hint(hint)
+	s.user.WarnOnce(fmt.Sprintf("the statement ran in time zone %s, which the partitions of table %s follow", hint.Value, c.table.Name))
+	return cmp.Or(err, c.target.Begin(time.Now(), s.vars.Location(), s.vars.InsertStrict()))
+}
+
+// readsOnlyTarget reports whether a query takes its times from the target alone. Those of another table,
+// or Unix times, may cover a day of the session's zone.
+func (s *Session) readsOnlyTarget(c *cachedTarget, q syntax.Query) bool {
+	other := func(t *syntax.TableName) bool { return t.Name != c.table.Name || cmp.Or(t.DB, s.vars.DB) != c.db }
+	unixTime := func(f *syntax.Call) bool {
+		return strings.HasPrefix(f.Name, "from_") || f.Name == "unix_timestamp" || strings.HasSuffix(f.Name, "second_timestamp")
+	}
+	return syntax.Contains[*syntax.TableName](q, nil) && !syntax.Contains(q, other) && !syntax.Contains[*syntax.TableFunc](q, nil) && !syntax.Contains(q, unixTime)
 }
 
 // hasForeignPeriods reports whether a table is partitioned by another zone's calendar, on a column that looks like a local time.

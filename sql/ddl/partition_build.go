@@ -96,6 +96,9 @@ func (a *AddPartitions) Build(t *meta.Table, zone *time.Location) (parts []*meta
 }
 
 func definePartitions(t *meta.Table, defs []PartitionDef, zone *time.Location) ([]*meta.Partition, error) {
+	if t.Props.Dynamic.PeriodZone != "" { // so that the bounds meet those of automatic partitions
+		zone = partition.Zone(t)
+	}
 	grown := *t
 	grown.Partitions = slices.Clone(t.Partitions)
 	for _, d := range defs {

@@ -132,7 +132,9 @@ func Series(t *meta.Table, from, to Literal, step int, unit meta.TimeUnit) (part
 		if p.Name, p.Upper, err = next(); p.Upper.Key > end.Key {
 			p.Upper = end
 		}
-		parts, lower = append(parts, p), p.Upper
+		if p.Upper.Key != lower.Key { // else the clocks skip the period
+			parts, lower = append(parts, p), p.Upper
+		}
 	}
 	return parts, err
 }
@@ -147,7 +149,7 @@ func stepper(t *meta.Table, from, to Literal, step int, unit meta.TimeUnit) (fun
 		}
 		c := calendar{unit: unit}
 		var clock value.Clock
-		if typ.IsInstant() && unit != meta.Hour && !value.NamesZone([]byte(from.Text)) {
+		if typ.IsInstant() && (unit != meta.Hour || t.Props.Dynamic.PeriodZone != "") && !value.NamesZone([]byte(from.Text)) {
 			clock.Zone = from.Zone
 		}
 		at := c.start(time.UnixMicro(clock.Local(timeAt(col, 0).UnixMicro())).UTC())
