@@ -9,7 +9,7 @@ import (
 
 var instantType = value.Type{Kind: value.DateTime, Precision: value.WithZone}
 
-// walkInstants widens a column of instants, and fails to make local times of them.
+// walkInstants widens a column of instants, fails to make local times of them, and begins to make dates.
 func walkInstants(t *testing.T) [][]byte {
 	w := newCatalogWalk(t, 0)
 	id := w.send(&CreateTable{DB: "d", Table: &Table{
@@ -26,6 +26,13 @@ func walkInstants(t *testing.T) [][]byte {
 		if got := w.s.Table(id).Columns[1].Type; got != wider {
 			t.Errorf("after a change to %s, the column is a %s", typ, got)
 		}
+	}
+	def := *w.s.Table(id)
+	def.Columns = slices.Clone(def.Columns)
+	def.Columns[1].Type, def.Columns[1].ConvertedIn = value.Type{Kind: value.Date}, "Europe/Berlin"
+	w.send(&AlterTable{Table: &def})
+	if job := w.s.Table(id).Rewrite; job == nil || job.To.Columns[1].ConvertedIn != "Europe/Berlin" {
+		t.Errorf("the change to a date has the job %+v", job)
 	}
 	return w.log
 }

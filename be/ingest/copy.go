@@ -128,6 +128,6 @@ func (o *oldRows) transaction() groupcommit.Stream {
 		if full = unique; rows.Rows() == 0 {
 			return nil, io.EOF
 		}
-		return sink.Convert(rows, o.table.Stored(), o.table.Rewrite.To.Stored())
+		return sink.Convert(rows, o.table.Stored(), o.table.Rewrite.To)
 	}
 }

@@ -122,7 +122,7 @@ func reshape(rows *block.Block, planned, now *meta.Table) (*block.Block, error) 
 	if now == planned {
 		return rows, nil
 	}
-	return sink.Convert(rows, planned.Stored(), now.Stored())
+	return sink.Convert(rows, planned.Stored(), now)
 }
 
 // ungrouped commits the rows of a group load by themselves: its client was sent here
@@ -149,7 +149,7 @@ func (w *Writer) ungrouped(ctx context.Context, g *GroupLoad) (groupcommit.Ack, 
 // they would fail the whole group.
 func checkRowsFit(t *meta.Table, rows *block.Block) (err error) {
 	if t.Rewrite != nil {
-		_, err = sink.Convert(rows, t.Stored(), t.Rewrite.To.Stored())
+		_, err = sink.Convert(rows, t.Stored(), t.Rewrite.To)
 	}
 	return err
 }

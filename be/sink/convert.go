@@ -2,10 +2,13 @@ package sink
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
+	"time"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/meta"
 	"dorisgo/value"
 )
 
@@ -15,7 +18,8 @@ import (
 //
 // A UNIQUE KEY or AGGREGATE KEY must convert back to what it was, or two keys could become one.
 // Of a delete only key and sequence value matter; it is left out if no converted row can have its key.
-func Convert(rows *block.Block, have, want []value.Column) (*block.Block, error) {
+func Convert(rows *block.Block, have []value.Column, to *meta.Table) (*block.Block, error) {
+	want := to.Stored()
 	before := slices.Clone(want)
 	for i := range before {
 		if at := slices.IndexFunc(have, func(c value.Column) bool { return c.UniqueID == want[i].UniqueID }); at >= 0 {
@@ -29,7 +33,14 @@ func Convert(rows *block.Block, have, want []value.Column) (*block.Block, error)
 	sign := slices.IndexFunc(want, func(c value.Column) bool { return c.DeleteSign })
 	out, void := block.New(value.Types(want)), map[int32]bool{}
 	for i, c := range want {
-		for _, row := range retype(out.Col(i), rows.Col(i), c.Nullable, c.Key && (sign >= 0 || value.Aggregated(want))) {
+		zone := time.UTC
+		if before[i].Type.IsInstant() {
+			zone, err = value.ParseZone(cmp.Or(to.Columns[i].ConvertedIn, "UTC"))
+		}
+		if err != nil {
+			return nil, doriserr.Wrap(doriserr.Unsupported, err, "cannot convert column %s in time zone %s", c.Name, to.Columns[i].ConvertedIn)
+		}
+		for _, row := range retype(out.Col(i), rows.Col(i), zone, c.Nullable, c.Key && (sign >= 0 || value.Aggregated(want))) {
 			if sign < 0 || rows.Col(sign).Int64(row) == 0 {
 				return nil, doriserr.New(doriserr.DataQuality, "a value of column %s does not survive the schema change from %s to %s", c.Name, before[i].Type, c.Type)
 			}
@@ -45,7 +56,7 @@ func Convert(rows *block.Block, have, want []value.Column) (*block.Block, error)
 }
 
 // retype fills dst as a load of the texts of src would, and returns the rows that do not fit.
-func retype(dst, src *block.Column, nullable, exact bool) (unfit []int) {
+func retype(dst, src *block.Column, zone *time.Location, nullable, exact bool) (unfit []int) {
 	for row := 0; !nullable && row < src.Len(); row++ {
 		if src.IsNull(row) {
 			unfit = append(unfit, row)
@@ -56,9 +67,16 @@ func retype(dst, src *block.Column, nullable, exact bool) (unfit []int) {
 		return unfit
 	}
 	var text []byte
-	opts := block.ConvertOptions{ByPosition: src.Type().IsNested()}
+	opts, clock := block.ConvertOptions{ByPosition: src.Type().IsNested(), Loc: zone}, value.Clock{Zone: zone}
 	move := func(to, from *block.Column, row int) bool {
-		text = value.AppendTextFor(text[:0], from.Type(), to.Type(), from.Raw(row))
+		switch t := from.Type(); {
+		case !t.IsInstant():
+			text = value.AppendTextFor(text[:0], t, to.Type(), from.Raw(row))
+		case exact, t.ShowsOffset():
+			text = clock.AppendExactly(text[:0], from.Int64(row), t)
+		default:
+			text = value.AppendDateTime(text[:0], clock.Local(from.Int64(row)), t.Scale)
+		}
 		return to.AppendText(text, &opts) == nil
 	}
 	back := block.New([]value.Type{src.Type()}).Col(0)

@@ -121,11 +121,11 @@ func (g Groups) Convert(ctx context.Context, tx groupcommit.Txn, h *wal.Header, 
 	if err != nil {
 		return nil, nil, fmt.Errorf("table %d: %w", h.TableID, err)
 	}
-	convert := (*block.Block).Project
 	if h.SchemaVersion < t.Rewritten {
-		convert = Convert
+		out, err := Convert(rows, h.Columns, t)
+		return t, out, err
 	}
-	out, err := convert(rows, h.Columns, t.Stored())
+	out, err := rows.Project(h.Columns, t.Stored())
 	return t, out, err
 }
 

@@ -62,7 +62,7 @@ func (w *write) writeShadows(ctx context.Context, rows *block.Block, sources []b
 	}
 	var built []builtRowset
 	for id, some := range byPartition {
-		converted, err := Convert(rows.Gather(some), w.t.Stored(), w.job.To.Stored())
+		converted, err := Convert(rows.Gather(some), w.t.Stored(), w.job.To)
 		if err != nil {
 			return err
 		}
@@ -109,7 +109,7 @@ func (w *write) forward(ctx context.Context, rows *block.Block) error {
 	if w.mirror.t = w.mirror.t.PlacedAs(w.t.Successor); w.mirror.t.Successor != nil || rows.NumCols() > len(w.t.Columns) {
 		return errRewritten
 	}
-	rows, err := Convert(rows, w.t.Stored(), w.mirror.t.Stored())
+	rows, err := Convert(rows, w.t.Stored(), w.mirror.t)
 	if err != nil {
 		return err
 	}

@@ -137,6 +137,16 @@ func canonical(c *meta.Column, text string, zone *time.Location) (*string, error
 	return &text, nil
 }
 
+// localInitial is the Initial of a column of instants, as a client in a zone reads it.
+func localInitial(c *meta.Column, zone *time.Location) *string {
+	if c.Initial == nil {
+		return nil
+	}
+	clock := value.Clock{Zone: zone}
+	at, _ := clock.Parse([]byte(*c.Initial), c.Type.Scale) // it is canonical
+	return new(string(clock.AppendExactly(nil, at, c.Type)))
+}
+
 func (b *builder) modifyColumn(d *ColumnDef, at position) error {
 	i, err := b.existing(d.Name)
 	if err != nil {
@@ -153,10 +163,16 @@ func (b *builder) modifyColumn(d *ColumnDef, at position) error {
 	}
 	c.UniqueID, c.Name, c.Initial, c.Key = was.UniqueID, was.Name, was.Initial, was.Key || d.Key
 	c.Nullable = c.Nullable && !(c.Key && hasPrimaryKey(b.t))
+	var zone *time.Location
+	c.ConvertedIn = was.ConvertedIn
+	if was.Type.IsInstant() && !c.Type.IsInstant() {
+		zone = b.now.Location()
+		c.ConvertedIn, c.Initial = zone.String(), localInitial(&was, zone)
+	}
 	if c.Initial != nil && c.Type != was.Type {
 		// A load that began before the column was added still needs it. If it does not fit, no
 		// stored row can keep it either, and that load gets the new default, if there is one.
-		if c.Initial, err = canonical(&c, *c.Initial, nil); err != nil {
+		if c.Initial, err = canonical(&c, *c.Initial, zone); err != nil {
 			c.Initial, _ = b.initial(&c, d)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
@@ -49,6 +50,8 @@ func TestRepeatedHour(t *testing.T) {
 	s.want("SHOW PROC '/cluster_health/notices'")
 	instantsInFiles(s, w, dir)
 	localTimesInKeys(s, w)
+	localTimesInMergingKeys(s, w)
+	instantsToOtherTypes(s)
 }
 
 func instantsInFiles(s *session, w sender, dir string) {
@@ -121,4 +124,34 @@ func localTimesInKeys(s *session, w sender) {
 	s.exec("INSERT INTO u SELECT * FROM spare")
 	w.want(path, "u,k=a v=2i "+secondHalfPast, 204, "")
 	s.want("SELECT v, second_timestamp(time) FROM u WHERE k = 'a' ORDER BY time", "1,"+firstHalfPast, "2,"+secondHalfPast)
+}
+
+// These tables merge the points of one second on purpose, but not those that lie an hour apart.
+func localTimesInMergingKeys(s *session, w sender) {
+	const path, key = "/write?db=d&precision=ms", " KEY(time) DISTRIBUTED BY HASH(time) BUCKETS 1"
+	for table, rest := range map[string]string{
+		"sequenced": "NOT NULL) UNIQUE" + key + " PROPERTIES ('function_column.sequence_col' = 'v')",
+		"counted":   "REPLACE, n INT SUM DEFAULT '1') AGGREGATE" + key,
+		"peaks":     "MAX) AGGREGATE" + key,
+	} {
+		s.exec("CREATE TABLE " + table + " (time DATETIME, v INT " + rest)
+		w.want(path, table+" v=1i "+firstHalfPast+"100\n"+table+" v=2i "+firstHalfPast+"200", 204, "")
+		w.want(path, table+" v=3i "+secondHalfPast+"100", 400, "WITH LOCAL TIME ZONE")
+		s.exec("INSERT INTO " + table + " (time, v) VALUES ('2025-10-26 02:30:01', 4)")
+		w.want(path, table+" v=5i 1761442201000", 400, "repeats this hour")
+		s.want("SELECT v FROM "+table+" ORDER BY time", "2", "4")
+	}
+	w.want(path, "sequenced v=6i 1761442202000", 204, "")
+	s.exec("CREATE TABLE sums (time DATETIME, v INT SUM) AGGREGATE" + key)
+	w.want(path, "sums v=1i "+firstHalfPast+"000\nsums v=2i "+secondHalfPast+"000", 204, "")
+	s.want("SELECT v FROM sums", "3")
+}
+
+func instantsToOtherTypes(s *session) {
+	const local = " DATETIME WITH LOCAL TIME ZONE"
+	s.exec("CREATE TABLE retyped (k" + local + ", a" + local + ", b" + local + ", c TIMESTAMPTZ) UNIQUE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 1")
+	s.exec("INSERT INTO retyped SELECT time, time, '2025-07-01 00:30:00', time FROM m")
+	s.exec("ALTER TABLE retyped MODIFY COLUMN k VARCHAR(30) KEY, MODIFY COLUMN a VARCHAR(19), MODIFY COLUMN b DATE, MODIFY COLUMN c STRING")
+	s.eventually(time.Minute, "SELECT * FROM retyped ORDER BY k", "2025-10-26 02:30:00,2025-10-26 02:30:00,2025-07-01,2025-10-26 02:30:00+02:00",
+		"2025-10-26 02:30:00+01:00,2025-10-26 02:30:00,2025-07-01,2025-10-26 02:30:00+01:00")
 }
