@@ -85,7 +85,9 @@ func (b *batch) run() {
 		b.log.Seal()
 	}
 	b.commit(b.t.m.ctx, func(ctx context.Context) (Written, error) {
-		return b.t.m.sink.Write(ctx, b.txn, b.tbl, b.blk)
+		tx := b.txn
+		tx.Throttled = b.async
+		return b.t.m.sink.Write(ctx, tx, b.tbl, b.blk)
 	})
 }
 

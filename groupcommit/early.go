@@ -217,7 +217,11 @@ func (g *group) leaveLane() {
 		t.lane(g.async).waiting -= g.inLane
 		g.inLane = 0
 		if g.async {
-			t.throttle.finish(g.sample, g.resolved() && g.err == nil)
+			committed := g.resolved() && g.err == nil
+			if committed {
+				t.throttle.yield(g.sample.work, g.outcome.Backlog)
+			}
+			t.throttle.finish(g.sample, committed)
 		}
 		t.lane(g.async).committing--
 		t.sealEarly()

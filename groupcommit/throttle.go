@@ -29,6 +29,8 @@ const (
 	minShare = 0.1
 	// throttleStep is how often the first waiter looks at the rate again, and how much unused rate is saved up.
 	throttleStep = 10 * time.Millisecond
+	// yieldTime is how long compaction's limit on the rate holds if no later group renews or lifts it.
+	yieldTime = 10 * time.Second
 )
 
 func (l *Load) work() int64 { return l.bytes() + rowWork*int64(l.Rows) }
@@ -53,6 +55,9 @@ type throttle struct {
 	// ahead is how far the admitted work was ahead of the rate, at the time of the last look.
 	ahead  float64
 	looked time.Time
+	// mergeRate is the most work that is admitted in a second because compaction is behind, or 0. It holds until mergeRateEnds.
+	mergeRate     float64
+	mergeRateEnds time.Time
 }
 
 func newThrottle(busy *atomic.Int64) *throttle {
@@ -84,12 +89,34 @@ func (th *throttle) available() float64 { return max(th.capacity/th.contention()
 // window is the pending work at which writers are as fast as the commits. th.mu is held.
 func (th *throttle) window() float64 { return th.available() * th.horizon }
 
+// rate is the work that is admitted in a second now. It is infinite unless commits or compaction are behind. th.mu is held.
+func (th *throttle) rate() float64 {
+	rate := math.Inf(1)
+	if full := float64(th.pending) / th.window(); full > 0.75 {
+		rate = th.available() * max(math.Pow(full, -4), minShare)
+	}
+	if th.mergeRate > 0 && time.Now().Before(th.mergeRateEnds) {
+		return min(rate, th.mergeRate)
+	}
+	return rate
+}
+
+// yield limits the rate to that of groups which wait so long for compaction, two at a time. No wait lifts the limit.
+func (th *throttle) yield(work int64, wait time.Duration) {
+	th.mu.Lock()
+	defer th.mu.Unlock()
+	th.mergeRate = 0
+	if wait > 0 {
+		th.mergeRate, th.mergeRateEnds = max(2*float64(work)/wait.Seconds(), minCapacity), time.Now().Add(yieldTime)
+	}
+}
+
 // take admits work and returns 0, or returns how long it has to wait at the present rate.
 func (th *throttle) take(work int64) time.Duration {
 	th.mu.Lock()
 	defer th.mu.Unlock()
-	if full := float64(th.pending) / th.window(); full > 0.75 {
-		rate, now := th.available()*max(math.Pow(full, -4), minShare), time.Now()
+	if rate := th.rate(); !math.IsInf(rate, 1) {
+		now := time.Now()
 		th.ahead = max(th.ahead-rate*now.Sub(th.looked).Seconds(), -rate*throttleStep.Seconds())
 		th.looked = now
 		if th.ahead > 0 {

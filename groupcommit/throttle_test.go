@@ -21,6 +21,8 @@ type slowSink struct {
 	cost func(rows int64) time.Duration
 	// latency is added to each commit, and does not hold up the next.
 	latency time.Duration
+	// backlog is the wait for compaction of each row, if it is not nil.
+	backlog func() time.Duration
 	turn    chan struct{}
 	// spared says, by transaction, whether its commit is quick.
 	spared  sync.Map
@@ -33,6 +35,20 @@ func (s *slowSink) Begin(ctx context.Context, r BeginRequest) (Txn, error) {
 	return tx, err
 }
 
+func (s *slowSink) Write(ctx context.Context, t Txn, tb *meta.Table, rows *block.Block) (Written, error) {
+	if !t.Throttled {
+		time.Sleep(s.waitFor(int64(rows.Rows())))
+	}
+	return s.sink.Write(ctx, t, tb, rows)
+}
+
+func (s *slowSink) waitFor(rows int64) time.Duration {
+	if s.backlog == nil {
+		return 0
+	}
+	return min(time.Duration(rows)*s.backlog(), 3*time.Second)
+}
+
 func (s *slowSink) Commit(ctx context.Context, t Txn, w Written, rows int64) (Outcome, error) {
 	if spared, _ := s.spared.Load(t.ID); spared == false {
 		s.turn <- struct{}{}
@@ -41,7 +57,9 @@ func (s *slowSink) Commit(ctx context.Context, t Txn, w Written, rows int64) (Ou
 		time.Sleep(s.latency)
 	}
 	s.visible.Store(t.ID, time.Now())
-	return s.sink.Commit(ctx, t, w, rows)
+	out, err := s.sink.Commit(ctx, t, w, rows)
+	out.Backlog = s.waitFor(rows)
+	return out, err
 }
 
 // startSlow starts a backend on which the commits of all tables but table 2 are slow.
@@ -167,6 +185,35 @@ func TestVisibilityIsBounded(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestCompactionSlowsWritersButNotAcknowledgedRows(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		const ms = time.Millisecond
+		n, s := startSlow(t, 0, func(rows int64) time.Duration { return time.Duration(rows) * 20 * ms })
+		defer n.end()
+		var backlog atomic.Int64
+		s.backlog = func() time.Duration { return time.Duration(backlog.Load()) }
+		tb, next := roomyTable(1), int64(0)
+		for _, phase := range []struct {
+			backlog     time.Duration
+			least, most int64
+		}{{0, 450, 550}, {100 * ms, 180, 220}, {time.Second, 18, 22}, {0, 450, 550}} {
+			backlog.Store(int64(phase.backlog))
+			var rows int64
+			var lag time.Duration
+			for begun := time.Now(); time.Since(begun) < 20*time.Second; next++ {
+				n.mustAdd(heavyLoad(tb, next, 1))
+				lag = max(lag, n.Stats()[1].Lag)
+				if time.Since(begun) > 10*time.Second {
+					rows++
+				}
+			}
+			if rows < phase.least || rows > phase.most || lag > 2*time.Second {
+				t.Errorf("%+v: %d rows in the last 10 s, with a lag of up to %s", phase, rows, lag)
+			}
+		}
+	})
 }
 
 func TestWritesWhileCommitsHang(t *testing.T) {

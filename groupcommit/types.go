@@ -112,6 +112,9 @@ type Txn struct {
 	// Replay: the rows were acknowledged long ago; writing them may use what
 	// is reserved on a full disk.
 	Replay bool
+	// Throttled says that the rows are acknowledged already, so Write does not delay them for a backlog of compaction.
+	// Outcome.Backlog passes that wait on to the table's next writers.
+	Throttled bool
 	// Lost, if it is set, says which of the group's acknowledged rows are lost. The
 	// commit of the others makes that known.
 	Lost string
@@ -190,6 +193,8 @@ type Outcome struct {
 	Index uint64
 	// Repeats is set if the transaction had one load, whose rows this one holds.
 	Repeats *txn.Holder
+	// Backlog is how long the write would have waited without Txn.Throttled.
+	Backlog time.Duration
 }
 
 // State is what the FSM says of a group whose WAL was found.

@@ -156,19 +156,19 @@ func TestSlowDownGrowsWithTheBacklog(t *testing.T) {
 		files, bytes int64
 		want         time.Duration
 	}{
-		{16, 64 << 20, 0}, {17, 64 << 20, 1024 * time.Millisecond}, {17, 1 << 20, 16 * time.Millisecond}, {18, 64 << 20, 1128 * time.Millisecond},
+		{16, 64 << 20, 0}, {17, 64 << 20, 1024 * time.Millisecond}, {17, 1 << 20, 16 * time.Millisecond}, {18, 64 << 20, 2048 * time.Millisecond},
 		{20, 1000, 0}, {48, 64 << 20, 3 * time.Second},
 	} {
 		for ; version <= tt.files; version++ {
 			load(t, e, version+1, version+1, finished(version+1, 1<<20))
 		}
-		if got := e.SlowDown(1, []storage.PendingRowset{finished(99, tt.bytes)}); got != tt.want {
-			t.Errorf("%d bytes behind %d files: %v, want %v", tt.bytes, tt.files, got, tt.want)
+		if got, backlog := e.SlowDown(1, []storage.PendingRowset{finished(99, tt.bytes)}); got != tt.want || backlog != got {
+			t.Errorf("%d bytes behind %d files: %v, %v of it for their size, want %v", tt.bytes, tt.files, got, backlog, tt.want)
 		}
 		total += tt.want
 	}
 	compact(t, e, 11)
-	if got := e.SlowDown(1, []storage.PendingRowset{finished(99, 64<<20)}); got != 0 || e.Stats().SlowedDown != total {
+	if got, _ := e.SlowDown(1, []storage.PendingRowset{finished(99, 64<<20)}); got != 0 || e.Stats().SlowedDown != total {
 		t.Errorf("%v after the compaction; %v in all, want %v", got, e.Stats().SlowedDown, total)
 	}
 }
@@ -182,12 +182,13 @@ func TestSmallCommitsSlowDownBeforeTheyAreRefused(t *testing.T) {
 	next := []storage.PendingRowset{rows(99, 99, 11, 1)}
 	for n := int64(1); n <= 20; n++ {
 		load(t, e, n+1, n, rows(n, n, 11, n))
-		if d, ok := want[n]; ok && e.SlowDown(1, next) != d {
-			t.Errorf("behind %d rowsets: %v, want %v", n, e.SlowDown(1, next), d)
+		got, backlog := e.SlowDown(1, next)
+		if d, ok := want[n]; ok && got != d || backlog != 0 {
+			t.Errorf("behind %d rowsets: %v, %v of it for their size, want %v", n, got, backlog, d)
 		}
 	}
 	check(t, e.Flush(t.Context(), 11))
-	if got := e.SlowDown(1, next); got != 0 {
+	if got, _ := e.SlowDown(1, next); got != 0 {
 		t.Errorf("after the flush: %v", got)
 	}
 }
@@ -198,10 +199,11 @@ func TestWritesArePacedToFitIntoMemory(t *testing.T) {
 		o := options(vfs.NewMem())
 		o.RowsetMemory, o.StaleSweep = 160_000, 300*time.Second
 		e := opened(t, o)
-		if burst, next := e.SlowDown(1, make([]storage.PendingRowset, 102)), e.SlowDown(1, make([]storage.PendingRowset, 2)); burst != 0 || next != 2*time.Second {
+		burst, _ := e.SlowDown(1, make([]storage.PendingRowset, 102))
+		if next, _ := e.SlowDown(1, make([]storage.PendingRowset, 2)); burst != 0 || next != 2*time.Second {
 			t.Errorf("the burst waits %v, and the next two rowsets %v", burst, next)
 		}
-		if other := e.SlowDown(2, make([]storage.PendingRowset, 2)); other != 0 {
+		if other, _ := e.SlowDown(2, make([]storage.PendingRowset, 2)); other != 0 {
 			t.Errorf("another table waits %v", other)
 		}
 	})
@@ -225,13 +227,13 @@ func TestStrandedFilesSlowNoLoad(t *testing.T) {
 	if did, err := e.Compact(t.Context(), 11); did || err != nil {
 		t.Fatalf("there is something to merge: %v, %v", did, err)
 	}
-	if got := e.SlowDown(1, next); got != 0 {
+	if got, _ := e.SlowDown(1, next); got != 0 {
 		t.Errorf("a load waits %v for compactors that have nothing to do", got)
 	}
 	add(10, 1)
 	add(1, 200)
 	add(7, 1)
-	if got := e.SlowDown(1, next); got != 16*time.Millisecond {
+	if got, _ := e.SlowDown(1, next); got != 16*time.Millisecond {
 		t.Errorf("a load waits %v behind 17 files on both sides of a full one", got)
 	}
 }
@@ -245,7 +247,7 @@ func TestInheritedFilesAloneSlowNoLoad(t *testing.T) {
 		if load(t, e, v, v, finished(v, bytes)); i == 108 {
 			want = 16 * time.Millisecond
 		}
-		if got := e.SlowDown(1, []storage.PendingRowset{finished(999, 1<<20)}); got != want {
+		if got, _ := e.SlowDown(1, []storage.PendingRowset{finished(999, 1<<20)}); got != want {
 			t.Fatalf("a load waits %v behind %d files, want %v", got, i+1, want)
 		}
 	}
@@ -258,7 +260,7 @@ func TestMergedFilesCountTowardsTheBacklog(t *testing.T) {
 	for files := int64(1); files <= 18; files++ {
 		load(t, e, files+1, files+1, finished(files+1, 512<<20))
 		want := time.Duration(max(files-16, 0)) * 16 * time.Millisecond
-		if got := e.SlowDown(1, []storage.PendingRowset{finished(999, 1<<20)}); got != want {
+		if got, _ := e.SlowDown(1, []storage.PendingRowset{finished(999, 1<<20)}); got != want {
 			t.Fatalf("a load waits %v behind %d files, want %v", got, files, want)
 		}
 	}

@@ -115,9 +115,9 @@ func (b backlogs) Backlog(id int64) int {
 const keptRowsetBytes = 400
 
 // SlowDown is how long the writer of rowsets should wait so that compaction catches up. The writer
-// waits, not the replica, which would only be left behind.
-func (e *Engine) SlowDown(tableID int64, rowsets []PendingRowset) time.Duration {
-	wait := e.throttle.Wait(tableID, func(yield func(tabletID, bytes int64) bool) {
+// waits, not the replica, which would only be left behind. The results are those of compaction.Throttle.Wait.
+func (e *Engine) SlowDown(tableID int64, rowsets []PendingRowset) (wait, backlog time.Duration) {
+	wait, backlog = e.throttle.Wait(tableID, func(yield func(tabletID, bytes int64) bool) {
 		for i := range rowsets {
 			if !yield(rowsets[i].TabletID, rowsets[i].Bytes) {
 				return
@@ -125,5 +125,5 @@ func (e *Engine) SlowDown(tableID int64, rowsets []PendingRowset) time.Duration 
 		}
 	})
 	e.slowedDown.Add(int64(wait))
-	return wait
+	return wait, backlog
 }

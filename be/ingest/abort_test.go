@@ -81,8 +81,8 @@ func (a *fakeFrontend) Abort(ctx context.Context, r *fepb.AbortRequest, _ ...grp
 }
 
 // WriteRowsets makes it a sink.Writer whose replicas take everything.
-func (a *fakeFrontend) WriteRowsets(context.Context, int64, *bepb.WriteRowsetsRequest) (time.Duration, error) {
-	return 0, nil
+func (a *fakeFrontend) WriteRowsets(context.Context, int64, *bepb.WriteRowsetsRequest) (*bepb.WriteRowsetsReply, error) {
+	return nil, nil
 }
 
 func serviceOn(fe *fakeFrontend) *Service {

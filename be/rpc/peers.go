@@ -6,7 +6,6 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"time"
 
 	"dorisgo/be/catalog"
 	"dorisgo/block"
@@ -55,17 +54,8 @@ func (p *Peers) client(id int64) (bepb.BackendClient, error) {
 	return p.Pool.Backend(to)
 }
 
-// WriteRowsets stores rowsets on a backend, durably. It returns how long the backend asks the
-// load to wait for its compaction.
-func (p *Peers) WriteRowsets(ctx context.Context, id int64, r *bepb.WriteRowsetsRequest) (time.Duration, error) {
-	reply, err := p.writeRowsets(ctx, id, r)
-	if err != nil {
-		return 0, err
-	}
-	return time.Duration(reply.SlowDownUs) * time.Microsecond, nil
-}
-
-func (p *Peers) writeRowsets(ctx context.Context, id int64, r *bepb.WriteRowsetsRequest) (*bepb.WriteRowsetsReply, error) {
+// WriteRowsets stores rowsets on a backend, durably.
+func (p *Peers) WriteRowsets(ctx context.Context, id int64, r *bepb.WriteRowsetsRequest) (*bepb.WriteRowsetsReply, error) {
 	if id == p.Self {
 		return write(ctx, p.Engine, p.RemoveGone, r)
 	}
@@ -191,5 +181,6 @@ func write(ctx context.Context, e *storage.Engine, removeGone func(context.Conte
 	if err != nil || r.Replay {
 		return &bepb.WriteRowsetsReply{}, err
 	}
-	return &bepb.WriteRowsetsReply{SlowDownUs: e.SlowDown(r.TableId, pending).Microseconds()}, nil
+	wait, backlog := e.SlowDown(r.TableId, pending)
+	return &bepb.WriteRowsetsReply{SlowDownUs: wait.Microseconds(), BacklogUs: backlog.Microseconds()}, nil
 }

@@ -133,7 +133,9 @@ func (s *Server) WriteRowsets(stream bepb.Backend_WriteRowsetsServer) error {
 		if err != nil {
 			return doriserr.ToStatus(err)
 		}
-		all.SlowDownUs = max(all.SlowDownUs, reply.SlowDownUs)
+		if reply.SlowDownUs > all.SlowDownUs {
+			all = reply
+		}
 	}
 }
 

@@ -59,17 +59,19 @@ func TestLargeRowsetsTravelAsFiles(t *testing.T) {
 // behind asks for a wait of as many seconds as a backend's id.
 type behind struct{}
 
-func (behind) WriteRowsets(_ context.Context, id int64, _ *bepb.WriteRowsetsRequest) (time.Duration, error) {
-	return time.Duration(id) * time.Second, nil
+func (behind) WriteRowsets(_ context.Context, id int64, _ *bepb.WriteRowsetsRequest) (*bepb.WriteRowsetsReply, error) {
+	return &bepb.WriteRowsetsReply{SlowDownUs: id * 1e6, BacklogUs: (id - 1) * 1e6}, nil
 }
 
 func TestALoadWaitsForTheSlowestCompaction(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tb := table(meta.DuplicateKeys, []int{0}, []int64{1, 3, 2})
-		start := time.Now()
-		written, err := New(Identity{}, nil, behind{}, slog.New(slog.DiscardHandler)).Write(t.Context(), Txn{ID: 9}, tb, blockOf(tb, row{key(1), "a"}), false)
-		if err != nil || time.Since(start) != 3*time.Second || len(written.Partitions[0].Tablets[0].Backends) != 3 {
-			t.Errorf("%v after %v: %v", written, time.Since(start), err)
+		for throttled, want := range map[bool]time.Duration{false: 3 * time.Second, true: time.Second} {
+			start, tx := time.Now(), Txn{ID: 9, Throttled: throttled}
+			written, err := New(Identity{}, nil, behind{}, slog.New(slog.DiscardHandler)).Write(t.Context(), tx, tb, blockOf(tb, row{key(1), "a"}), false)
+			if err != nil || time.Since(start) != want || written.backlog != 3*time.Second-want || len(written.Partitions[0].Tablets[0].Backends) != 3 {
+				t.Errorf("throttled %v: %v after %v: %v", throttled, written, time.Since(start), err)
+			}
 		}
 	})
 }

@@ -56,7 +56,9 @@ func (g Groups) Commit(ctx context.Context, t groupcommit.Txn, w groupcommit.Wri
 	if w == nil {
 		w = &Written{}
 	}
-	out, err := g.Sink.Commit(ctx, t, w.(*Written), 0, g.VisibleWait)
+	written := w.(*Written)
+	out, err := g.Sink.Commit(ctx, t, written, 0, g.VisibleWait)
+	out.Backlog = written.backlog
 	if err != nil || out.State == txn.Visible || out.State == txn.Committed {
 		return out, err
 	}

@@ -32,8 +32,8 @@ func moving(done bool) *meta.Table {
 
 type writerFunc func(backend int64, r *bepb.WriteRowsetsRequest) error
 
-func (f writerFunc) WriteRowsets(_ context.Context, backend int64, r *bepb.WriteRowsetsRequest) (time.Duration, error) {
-	return 0, f(backend, r)
+func (f writerFunc) WriteRowsets(_ context.Context, backend int64, r *bepb.WriteRowsetsRequest) (*bepb.WriteRowsetsReply, error) {
+	return nil, f(backend, r)
 }
 
 // movedLeader brings the sink's catalog up to date only when it is asked.

@@ -128,9 +128,9 @@ type sending struct {
 }
 
 type answer struct {
-	backend  int64
-	slowDown time.Duration
-	err      error
+	backend int64
+	reply   *bepb.WriteRowsetsReply
+	err     error
 }
 
 // send gives backends their rowsets, all at once. It waits for a majority of
@@ -200,11 +200,11 @@ func (w *write) requests(built []builtRowset) map[int64]*bepb.WriteRowsetsReques
 // write is one backend's write.
 func (s *sending) write(backend, size int64, r *bepb.WriteRowsetsRequest) {
 	start := time.Now()
-	slowDown, err := s.w.s.writer.WriteRowsets(s.ctx, backend, r)
+	reply, err := s.w.s.writer.WriteRowsets(s.ctx, backend, r)
 	s.mu.Lock()
 	left := s.left
 	if !left {
-		s.done <- answer{backend, slowDown, err}
+		s.done <- answer{backend, reply, err}
 	}
 	s.mu.Unlock()
 	s.w.s.late.end(backend, size, err == nil && (!left || time.Since(start) <= graceLeast))
@@ -251,7 +251,13 @@ var errLate = doriserr.New(doriserr.Timeout, "it did not answer in time")
 
 func (s *sending) take(a answer) {
 	delete(s.open, a.backend)
-	s.slowDown = max(s.slowDown, a.slowDown)
+	wait := time.Duration(a.reply.GetSlowDownUs()) * time.Microsecond
+	if s.w.tx.Throttled {
+		backlog := time.Duration(a.reply.GetBacklogUs()) * time.Microsecond
+		s.w.backlog = max(s.w.backlog, backlog)
+		wait -= backlog
+	}
+	s.slowDown = max(s.slowDown, wait)
 	if a.err != nil {
 		s.w.failed[a.backend] = a.err
 	}

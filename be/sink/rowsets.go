@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"dorisgo/block"
 	"dorisgo/meta"
@@ -29,6 +30,8 @@ type Written struct {
 	Progress []byte
 	// streamed says that the rows cannot be written again.
 	streamed bool
+	// backlog becomes groupcommit.Outcome.Backlog.
+	backlog time.Duration
 	// name is the load of a transaction that was begun ahead.
 	name *fepb.BeginRequest
 }

@@ -23,8 +23,7 @@ import (
 
 // Writer stores rowsets on a backend, this one or another, durably.
 type Writer interface {
-	// WriteRowsets returns how long the backend asks the load to wait for its compaction.
-	WriteRowsets(ctx context.Context, backendID int64, r *bepb.WriteRowsetsRequest) (time.Duration, error)
+	WriteRowsets(ctx context.Context, backendID int64, r *bepb.WriteRowsetsRequest) (*bepb.WriteRowsetsReply, error)
 }
 
 // Identity names one incarnation of a BE.

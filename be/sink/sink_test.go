@@ -92,20 +92,20 @@ type writer struct {
 }
 
 // WriteRowsets implements Writer.
-func (w *writer) WriteRowsets(ctx context.Context, id int64, r *bepb.WriteRowsetsRequest) (time.Duration, error) {
+func (w *writer) WriteRowsets(ctx context.Context, id int64, r *bepb.WriteRowsetsRequest) (*bepb.WriteRowsetsReply, error) {
 	if w.delay != nil {
 		w.delay(ctx, id)
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if err := w.fail[id]; err != nil {
-		return 0, err
+		return nil, err
 	}
 	if w.got == nil {
 		w.got = map[int64]*bepb.WriteRowsetsRequest{}
 	}
 	w.got[id] = r
-	return 0, nil
+	return nil, nil
 }
 
 // leader is an FE that answers by functions; nil is never asked.

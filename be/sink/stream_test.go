@@ -11,7 +11,6 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
@@ -31,7 +30,7 @@ type recorder struct {
 
 var errDisk = doriserr.New(doriserr.ExceededLimit, "the disk is full")
 
-func (r *recorder) WriteRowsets(_ context.Context, id int64, req *bepb.WriteRowsetsRequest) (time.Duration, error) {
+func (r *recorder) WriteRowsets(_ context.Context, id int64, req *bepb.WriteRowsetsRequest) (*bepb.WriteRowsetsReply, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.calls == nil {
@@ -39,10 +38,10 @@ func (r *recorder) WriteRowsets(_ context.Context, id int64, req *bepb.WriteRows
 	}
 	r.calls[id]++
 	if n, ok := r.failFrom[id]; ok && r.calls[id] >= n {
-		return 0, errDisk
+		return nil, errDisk
 	}
 	r.got[id] = append(r.got[id], req.Rowsets...)
-	return 0, nil
+	return nil, nil
 }
 
 func blocks(list ...*block.Block) func(context.Context) (*block.Block, error) {

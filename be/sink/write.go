@@ -50,6 +50,8 @@ type write struct {
 	tablets    map[int64]*tabletWrite
 	// rows and bytes are what was written so far, in memory.
 	rows, bytes int64
+	// backlog is the wait for compaction that a throttled transaction was spared.
+	backlog time.Duration
 	// failed are the backends that refused a rowset: they have holes, and get
 	// nothing more of this transaction.
 	failed map[int64]error
@@ -250,7 +252,10 @@ func (w *write) quick() bool {
 
 // written is what the commit names, tablets in the order of their ids.
 func (w *write) written() *Written {
-	out := &Written{Rows: w.rows, Bytes: w.bytes, Partitions: w.mirrored(), streamed: w.stream}
+	out := &Written{Rows: w.rows, Bytes: w.bytes, Partitions: w.mirrored(), streamed: w.stream, backlog: w.backlog}
+	if w.mirror != nil {
+		out.backlog += w.mirror.backlog
+	}
 	byPartition := map[int64]*fepb.PartitionWrite{}
 	for _, tw := range w.tablets {
 		tw.sort()

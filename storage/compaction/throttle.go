@@ -12,9 +12,6 @@ const (
 	slowBacklog = 8
 	// slowStep is the wait for a mebibyte of rows and each file beyond that.
 	slowStep = 16 * time.Millisecond
-	// However large a write is, it waits at most largeWait, and largeStep more for each such file. Its rows may have been
-	// acknowledged, so the wait must not grow faster than groups shrink in response.
-	largeWait, largeStep = time.Second, 64 * time.Millisecond
 	// maxWait bounds the wait of one write.
 	maxWait = 3 * time.Second
 )
@@ -30,9 +27,9 @@ type Throttle struct {
 
 // Wait is for a write of a table's rowsets, each given as its tablet and its bytes. It grows with their
 // size and with the backlog, so loads level off at the rate that can be merged. Small ones hardly
-// notice until their number is the trouble.
-func (t *Throttle) Wait(tableID int64, rowsets iter.Seq2[int64, int64]) time.Duration {
-	var behind, limit, crowded time.Duration
+// notice until their number is the trouble. backlog is the part of the wait that is for their size.
+func (t *Throttle) Wait(tableID int64, rowsets iter.Seq2[int64, int64]) (wait, backlog time.Duration) {
+	var behind, crowded time.Duration
 	n := 0
 	for id, bytes := range rowsets {
 		n++
@@ -40,10 +37,11 @@ func (t *Throttle) Wait(tableID int64, rowsets iter.Seq2[int64, int64]) time.Dur
 		if bytes >= 16<<10 { // less than a millisecond is not worth a look
 			files := int64(max(t.Tablets.Backlog(id)-slowBacklog, 0))
 			behind += time.Duration(files*bytes>>10) * slowStep >> 10 // in two steps, or it could overflow
-			limit = max(limit, largeWait+time.Duration(files)*largeStep)
 		}
 	}
-	return min(min(behind, limit)+max(crowded, t.Records.Take(tableID, n)), maxWait)
+	forNumber := min(max(crowded, t.Records.Take(tableID, n)), maxWait)
+	wait = min(forNumber+behind, maxWait)
+	return wait, wait - forNumber
 }
 
 // crowdedWait slows the commits of a tablet whose rowsets come faster than they are flushed and
