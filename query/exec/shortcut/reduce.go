@@ -124,7 +124,7 @@ func (r *reducer) groupByValue(ctx context.Context, u *tablescan.Unit) error {
 		return err
 	}
 	var key []byte
-	numbers := map[string]int32{}
+	numbers := make(map[string]int32, min(len(r.groups), fewGroups/2))
 	for at := range r.groups {
 		key = key[:0]
 		for i := range r.s.keys {

@@ -5,6 +5,7 @@ import (
 	"math/bits"
 
 	"dorisgo/block"
+	"dorisgo/block/vector"
 	"dorisgo/storage/tablescan"
 	"dorisgo/value"
 )
@@ -13,12 +14,13 @@ import (
 // The whole is nil if a bound is not known.
 func (s *summary) startsOf(ctx context.Context, u *tablescan.Unit) ([][]byte, error) {
 	starts := make([][]byte, len(s.orders))
+	var by vector.Stats
 	for i, e := range s.Extremes {
 		result, err := u.Stats(ctx, int(e.Result))
-		if err != nil {
-			return nil, err
+		if err == nil && (i == 0 || e.By != s.Extremes[i-1].By) {
+			by, err = u.Stats(ctx, int(e.By))
 		}
-		switch by, err := u.Stats(ctx, int(e.By)); {
+		switch {
 		case err != nil:
 			return nil, err
 		case result.Nulls == result.Rows, by.Nulls == by.Rows:

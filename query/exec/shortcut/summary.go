@@ -259,6 +259,9 @@ func (s *summary) reduce(ctx context.Context, units []*tablescan.Unit) error {
 
 // merge keeps the rows that begin a group, or beat one of its extremes.
 func (s *summary) merge(b *block.Block) {
+	if len(s.groups) == 0 {
+		s.groups = make(map[string][][]byte, b.Rows())
+	}
 	kept := b.Where(func(row int) bool {
 		s.key = b.AppendKey(s.key[:0], s.keys, row)
 		best, known := s.groups[string(s.key)]
