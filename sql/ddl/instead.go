@@ -13,7 +13,7 @@ var substitutes = []struct {
 	feature, instead string
 }{
 	{[]string{"MATERIALIZED VIEW"}, "this statement about a materialized view",
-		"it has no jobs, and to change its query, drop it and create it again"},
+		"SHOW ALTER TABLE MATERIALIZED VIEW lists the views, which have no jobs. For another query, create another view: dropping the old one erases its history"},
 	{[]string{"JOB"}, "a job",
 		"run the statement from cron with dorisgo sql -e, and follow another database with Flink CDC"},
 	{[]string{"STORAGE POLICY"}, "a storage policy",
