@@ -33,6 +33,8 @@ type changer struct {
 type proposer interface {
 	Propose(ctx context.Context, c meta.Command) (meta.Result, error)
 	WaitApplied(ctx context.Context, index uint64) error
+	TryCatchUp(ctx context.Context) error
+	View(f func(*meta.State))
 	IsLeader() bool
 	Term() uint64
 	// NoLeader is nil if a leader is known, and otherwise says why there is none.
@@ -87,12 +89,29 @@ func (c *changer) Change(ctx context.Context, cmd meta.Command) (meta.Result, er
 	if err := c.register(ctx); err != nil {
 		return meta.Result{}, err
 	}
+	if err := c.checkLevel(ctx, cmd); err != nil {
+		return meta.Result{}, err
+	}
 	seq, done, err := c.open.begin()
 	if err != nil {
 		return meta.Result{}, err
 	}
 	defer c.open.end(seq)
 	return c.decide(ctx, &meta.Statement{Frontend: c.self.Frontend.ID, BootEpoch: c.self.Frontend.BootEpoch, Seq: seq, Done: done, Command: cmd})
+}
+
+// checkLevel refuses a command that needs a higher feature level. A leader of an older release cannot tell.
+func (c *changer) checkLevel(ctx context.Context, cmd meta.Command) (early error) {
+	check := func(st *meta.State) { early = st.MayPropose(cmd) }
+	c.node.View(check)
+	if early == nil {
+		return nil
+	}
+	if err := c.node.TryCatchUp(ctx); err != nil { // the level may just have risen
+		return err
+	}
+	c.node.View(check)
+	return early
 }
 
 // decide repeats a command until its outcome is known.

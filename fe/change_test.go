@@ -48,6 +48,14 @@ func (l *lossy) Propose(_ context.Context, c meta.Command) (meta.Result, error) 
 
 func (l *lossy) WaitApplied(context.Context, uint64) error { return nil }
 
+func (l *lossy) TryCatchUp(context.Context) error { return nil }
+
+func (l *lossy) View(f func(*meta.State)) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	f(l.st)
+}
+
 func (l *lossy) IsLeader() bool { return true }
 
 func (l *lossy) Term() uint64 { return 1 }
@@ -216,5 +224,13 @@ func TestManyStatements(t *testing.T) {
 	s.end(1)
 	if seq, done, err := s.begin(); err != nil || seq != done {
 		t.Errorf("with nothing open: %d, %d, %v", seq, done, err)
+	}
+}
+
+// Like the leader of an older release, lossy does not know which commands need a newer level.
+func TestAFollowerChecksTheLevel(t *testing.T) {
+	_, frontend := newLossy(t)
+	if _, err := frontend("1", 1).Change(t.Context(), &meta.CreateDatabase{Name: "d", TTL: "1d"}); !doriserr.Is(err, doriserr.Unsupported) {
+		t.Errorf("a ttl at level 1: %v", err)
 	}
 }
