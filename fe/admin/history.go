@@ -16,6 +16,7 @@ import (
 	"dorisgo/fe/cluster"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
+	"dorisgo/sql/ddl"
 	"dorisgo/sql/partition"
 )
 
@@ -25,6 +26,8 @@ const (
 	maxHistoryPause = 5 * time.Minute
 	// abandonAfter is how long a partition that is to be erased may keep a disk full for the sake of a history.
 	abandonAfter = 10 * time.Minute
+	// idleRounds is for how many rounds of retention a period must get no rows before it is closed.
+	idleRounds = 10
 )
 
 // HistoryJob copies an expired partition into the history of a view, or merges partitions of that history.
@@ -70,7 +73,7 @@ func (s *Server) KeepHistories(ctx context.Context, now time.Time, load HistoryL
 	}
 }
 
-// historyJobs merge the copies that end on the same day, so that neither hourly partitions nor a steady
+// historyJobs merge the copies that begin on the same day, so that neither hourly partitions nor a steady
 // trickle of late rows gives a history more than one partition a day.
 func historyJobs(v, history *meta.Table) (jobs []*HistoryJob) {
 	add := func(expired int64, from ...*meta.Partition) {
@@ -134,7 +137,8 @@ func (s *Server) runHistoryJob(ctx context.Context, j *HistoryJob, load HistoryL
 	number, err := partition.Parse(j.History, partition.Literal{Text: strconv.FormatInt(j.Number, 10)})
 	lower := slices.MinFunc(j.From, func(a, b *meta.Partition) int { return cmp.Compare(a.Lower.Key, b.Lower.Key) }).Lower
 	upper := slices.MaxFunc(j.From, func(a, b *meta.Partition) int { return cmp.Compare(a.Upper.Key, b.Upper.Key) }).Upper
-	j.Temporary = fmt.Sprintf("until%.8s_%x", strings.ReplaceAll(strings.Trim(upper.Literals[0], `'"`), "-", ""), j.Number)
+	start := partition.Listed(j.View.Base, meta.Bounds{Lower: lower, Upper: upper}).Lower
+	j.Temporary = fmt.Sprintf("from%.8s_%x", strings.ReplaceAll(strings.Trim(start.Literals[0], `'"`), "-", ""), j.Number)
 	parts := []*meta.Partition{{Name: j.Temporary, Bounds: meta.Bounds{Lower: lower, Upper: upper, Values: []meta.Tuple{number}}}}
 	if err := cmp.Or(err, s.place(j.History, parts, 1)); err != nil {
 		return err
@@ -201,4 +205,44 @@ func (s *Server) AwaitHistory(ctx context.Context, history *meta.Table) error {
 			return doriserr.New(doriserr.Blocked, "nothing was removed: expired partitions are still being copied into %s, try again", history.Name)
 		}
 	}
+}
+
+// idle leaves out the partitions that a backfill may still be writing, or has just asked for.
+func (s *Server) idle(t *meta.Table, parts []*meta.Partition, now time.Time) (idle []*meta.Partition) {
+	added, _ := s.addedMs.Load(t.ID)
+	addedMs, _ := added.(int64)
+	since := now.Add(-idleRounds * s.Limits().KeepPartitionsEvery).UnixMilli()
+	s.Catalog.View(func(st *meta.State) {
+		for _, p := range parts {
+			if v, _ := st.PartitionVersion(p.ID); cmp.Or(v.VisibleTimeMs, addedMs) <= since {
+				idle = append(idle, p)
+			}
+		}
+	})
+	return idle
+}
+
+// dropView asks for FORCE before it erases a history. The recycle bin would not help: the view would miss what expires meanwhile.
+func (s *request) dropView(st *ddl.DropView) (meta.Command, error) {
+	db, err := s.user.DatabaseOf(st.Name)
+	if err != nil {
+		return nil, err
+	}
+	v, _ := s.Catalog.Table(db, st.Name.Table)
+	if v != nil && st.Materialized {
+		err = ddl.CheckMaterialized(v, v.Name, st.On)
+	}
+	if err == nil && v != nil && !st.Force && s.hasHistory(v) {
+		err = doriserr.New(doriserr.Analysis, "dropping materialized view '%s' would erase its history, which cannot be recovered: "+
+			"save its rows with CREATE TABLE ... AS SELECT if you need them, then use DROP MATERIALIZED VIEW ... FORCE", v.Name)
+	}
+	return &meta.DropView{DB: db, Name: st.Name.Table, IfExists: st.IfExists}, err
+}
+
+// hasHistory reports whether a view has rows that its table no longer has.
+func (s *Server) hasHistory(v *meta.Table) (has bool) {
+	if h := v.History(); h != nil {
+		s.Catalog.View(func(st *meta.State) { has = st.Table(h.TableID) != nil && len(st.HeldByHistory(v.Base, h)) > 0 })
+	}
+	return has
 }

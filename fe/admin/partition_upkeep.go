@@ -33,6 +33,9 @@ func (s *Server) AddAutomatic(ctx context.Context, c *meta.AddPartitions) error 
 		return doriserr.New(doriserr.ExceededLimit, "create partition failed. partition numbers %d of table %s will exceed limit variable max_auto_partition_num %d",
 			len(t.Partitions)+len(parts), t.Name, most)
 	}
+	if len(parts) > 0 && t.ClosesPeriods() {
+		s.addedMs.Store(t.ID, time.Now().UnixMilli())
+	}
 	return s.addFree(ctx, t, parts)
 }
 

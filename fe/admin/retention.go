@@ -44,6 +44,9 @@ type removal struct {
 
 // remove is how every rule drops partitions. Those that a precommitted load has rows for are left to a later round.
 func (s *Server) remove(ctx context.Context, t *meta.Table, now time.Time, r removal) error {
+	if t.ClosesPeriods() && !r.erase {
+		r.parts = s.idle(t, r.parts, now)
+	}
 	if len(r.parts) == 0 {
 		return nil
 	}

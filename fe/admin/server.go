@@ -54,6 +54,8 @@ type Server struct {
 	// adding has the one slot of AddAutomatic, which makes it.
 	adding     chan struct{}
 	makeAdding sync.Once
+	// addedMs has, by table id, the time at which AddAutomatic last made a partition.
+	addedMs sync.Map
 	// measuring has the ids of the tables that retention is asking backends about.
 	measuring sync.Map
 	census    placement.Census
@@ -143,11 +145,7 @@ func (s *request) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 	case *ddl.Recover:
 		return s.recoverCommand(st)
 	case *ddl.DropView:
-		db, err := s.user.DatabaseOf(st.Name)
-		if v, _ := s.Catalog.Table(db, st.Name.Table); v != nil && st.Materialized {
-			err = ddl.CheckMaterialized(v, v.Name, st.On)
-		}
-		return &meta.DropView{DB: db, Name: st.Name.Table, IfExists: st.IfExists}, err
+		return s.dropView(st)
 	case *ddl.EraseRecycled:
 		return &meta.EraseRecycled{ID: st.ID}, s.checkErase(st)
 	case *ddl.AlterTableKeys:

@@ -171,7 +171,7 @@ func (r *run) moment(st *meta.State) (*bepb.Manifest, map[*meta.Backend][]*bepb.
 	}
 	m := &bepb.Manifest{
 		Job: identity(st, r.job), FeatureLevel: st.FeatureLevel(), Database: r.job.DB, MomentMs: time.Now().UnixMilli(),
-		Versions: map[int64]int64{}, Forgotten: map[int64]int64{},
+		Versions: map[int64]int64{}, Forgotten: map[int64]int64{}, DatabaseTtl: st.DatabaseByName(r.job.DB).TTL,
 	}
 	work := map[*meta.Backend][]*bepb.TabletToSave{}
 	for _, t := range tables {

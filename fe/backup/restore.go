@@ -137,6 +137,7 @@ func (p *restoration) place(st *meta.State, db string) error {
 // that follows it.
 func (p *restoration) number(jobID, first int64) (map[int64][]*bepb.RestoreTabletRequest, *meta.CommitRestore) {
 	c := &meta.CommitRestore{JobID: jobID, FirstID: first, Tables: p.tables, Versions: map[int64]int64{}, Forgotten: map[int64]int64{}, BootEpochs: map[int64]uint64{}}
+	c.DatabaseTTL = p.manifest.DatabaseTtl
 	saved, work := map[int64]*bepb.SavedTablet{}, map[int64][]*bepb.RestoreTabletRequest{}
 	for _, t := range p.manifest.Tablets {
 		saved[t.Id] = t

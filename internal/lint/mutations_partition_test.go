@@ -18,5 +18,6 @@ var partitionMutations = []mutation{
 	{"history-of-views: the copy waits for older loads", "meta/history.go", `x.TableEpoch < d.Until`, `false`, "meta", "TestHistory"},
 	{"history-of-views: a copy is of the last version", "meta/command_history.go", `v.Committed != c.Versions[id]`, `false`, "meta", "TestHistory"},
 	{"history-of-views: a recovered partition counts once", "meta/command_partition.go", `s.eraseCopies(d)`, ``, "meta", "TestHistory"},
+	{"history-of-views: an expired key is not stored again", "meta/command_partition.go", `s.closePeriods(&next)`, ``, "meta", "TestHistory"},
 	{"safe-retention: what was recovered stays", "sql/partition/calendar.go", ` && !p.Kept`, ``, "sql/partition", "TestDue"},
 }

@@ -195,6 +195,7 @@ func (p *parser) drop() Statement {
 	case p.accept("MATERIALIZED", "VIEW"):
 		s := &DropView{IfExists: p.accept("IF", "EXISTS"), Materialized: true}
 		s.Name, s.On = p.viewOn()
+		s.Force = p.accept("FORCE")
 		return s
 	case p.accept("VIEW"):
 		return &DropView{IfExists: p.accept("IF", "EXISTS"), Name: p.table()}

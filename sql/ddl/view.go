@@ -36,6 +36,8 @@ type DropView struct {
 	// Materialized spares any other view. On, unless it is empty, names its table.
 	Materialized bool
 	On           string
+	// Force allows erasing its history.
+	Force bool
 }
 
 // isView reports whether a view follows CREATE or ALTER.

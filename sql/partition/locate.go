@@ -85,19 +85,38 @@ func (l *Locator) inList() *meta.Partition {
 	return l.live[i]
 }
 
-// Reason is Doris' text for a row that has no partition.
+// closedBy is a view whose history has closed the period of the row that Find saw last, or nil.
+func (l *Locator) closedBy() *meta.Table {
+	for _, v := range l.table.Views {
+		if h := v.History(); h != nil {
+			i := sort.Search(len(h.Closed), func(i int) bool { return string(l.key) < h.Closed[i].To })
+			if i < len(h.Closed) && h.Closed[i].From <= string(l.key) {
+				return v
+			}
+		}
+	}
+	return nil
+}
+
+// Reason is Doris' text for the row that Find saw last, if that can have no partition.
 func (l *Locator) Reason(b *block.Block, row int) string {
 	values := make([]string, len(l.Columns))
 	for i, at := range l.Columns {
 		values[i] = fmt.Sprintf("%s=%.128s", l.table.Columns[l.table.Partitioning.Columns[i]].Name, literalAt(b.Col(at), row))
 	}
-	return "no partition for this tuple. tuple=(" + strings.Join(values, ", ") + ")"
+	reason := "no partition for this tuple. tuple=(" + strings.Join(values, ", ") + ")"
+	if v := l.closedBy(); v != nil {
+		reason += fmt.Sprintf(": its period has expired, and materialized view %s could count its key twice. RECOVER the partition, or TRUNCATE that period of the view's history", v.Name)
+	}
+	return reason
 }
 
-// Filter keeps rows without a partition out of a load. The zero value passes all. It belongs
+// Filter keeps rows without a partition, or of a closed period, out of a load. The zero value passes all. It belongs
 // to one goroutine.
 type Filter struct {
 	l *Locator
+	// automatic says that rows get the partitions that they lack.
+	automatic bool
 	// Advice is appended to its reasons.
 	Advice string
 }
@@ -107,21 +126,22 @@ func NewFilter(t *meta.Table, names []string) (Filter, error) {
 	parts, err := t.Named(names)
 	// Rows get their automatic ids later. One that has no partition then fails its load.
 	numbered := slices.Contains(t.Partitioning.Columns, t.AutoColumn())
+	automatic := len(names) == 0 && t.Partitioning.Auto
 	switch {
-	case err != nil, !t.Partitioned(), len(names) == 0 && (t.Partitioning.Auto || numbered):
+	case err != nil, !t.Partitioned(), len(names) == 0 && numbered, automatic && !t.ClosesPeriods():
 		return Filter{}, err
 	case numbered:
 		return Filter{}, doriserr.New(doriserr.Unsupported, "naming the partitions of a load is not supported where an AUTO_INCREMENT column chooses them")
 	}
 	l := NewLocator(t, t.Epoch)
 	l.live = parts
-	return Filter{l: l}, nil
+	return Filter{l: l, automatic: automatic}, nil
 }
 
 // Refuses gives the reason to filter the first of some rows that has no partition, or "".
 func (f Filter) Refuses(b *block.Block, first, rows int) string {
 	for row := first; f.l != nil && row < first+rows; row++ {
-		if f.l.Find(b, row) == nil {
+		if found := f.l.Find(b, row) != nil; !found && !f.automatic || f.l.closedBy() != nil {
 			return f.l.Reason(b, row) + f.Advice
 		}
 	}

@@ -85,9 +85,12 @@ func (w *viewWorld) both(statement string) {
 
 func (w *viewWorld) write() {
 	w.exec("SET group_commit = " + scantest.Pick(w.Rand, "off_mode", "async_mode"))
-	rows := make([]string, 1+w.IntN(80))
+	rows, first := make([]string, 1+w.IntN(80)), 1
+	if w.unique { // its expired days take no more rows
+		first = 2*w.era - 1
+	}
 	for i := range rows {
-		day, era := scantest.Pick(w.Rand, "2020-01-01", "2020-01-02"), w.era
+		day, era := time.Date(2020, 1, first+w.IntN(2), 0, 0, 0, 0, time.UTC).Format(time.DateOnly), w.era
 		if w.IntN(3) == 0 {
 			day, era = "2200-01-01", 0
 		}

@@ -14,6 +14,7 @@ import (
 	"dorisgo/fe"
 	"dorisgo/fe/admin"
 	"dorisgo/meta"
+	"dorisgo/meta/txn"
 )
 
 // historyWorld is a cluster in which partitions of d.t expire, and are copied, only when the test says so.
@@ -119,8 +120,10 @@ const (
 )
 
 // fill gives each row a bit of its own, so that totals tells which one is lost or doubled.
-func (w *historyWorld) fill() {
-	w.run("CREATE TABLE t (at DATETIME NOT NULL, dev INT, n INT)"+byDay+`1 PROPERTIES ("ttl" = "30d")`,
+func (w *historyWorld) fill() { w.fillWith("") }
+
+func (w *historyWorld) fillWith(key string) {
+	w.run("CREATE TABLE t (at DATETIME NOT NULL, dev INT, n INT) "+key+byDay+`1 PROPERTIES ("ttl" = "30d")`,
 		`CREATE MATERIALIZED VIEW v PROPERTIES ("ttl" = "199y") AS SELECT date(at) AS day, dev, sum(n) AS total FROM t GROUP BY 1, 2`,
 		"INSERT INTO t VALUES ('2020-01-01', 1, 1), ('2020-01-02', 2, 2), ('2200-01-01', 1, 4)")
 }
@@ -131,6 +134,7 @@ func TestHistory(t *testing.T) {
 	for name, run := range map[string]func(*historyWorld){
 		"by hand": historyByHand, "late rows": historyOfLateRows, "recover": historyRecovered, "own ttl": historyExpires, "failing copy": historyFails,
 		"delete": historyDeleted, "backup": historyBackedUp, "statements": historyStatements, "types": historyOfTypes, "instants": historyOfInstants,
+		"keys": historyOfKeys, "backfill": historyOfABackfill, "points": historyOfPoints, "drop": historyDropped,
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := &historyWorld{connect(t, shared.c, 0), t, shared.c}
@@ -169,6 +173,62 @@ func historyOfLateRows(w *historyWorld) {
 	w.run("BEGIN", "INSERT INTO t VALUES ('2200-01-01', 1, 16)")
 	w.want(totals, "31")
 	w.exec("ROLLBACK")
+}
+
+func historyOfKeys(w *historyWorld) {
+	const closed = "its period has expired"
+	w.fillWith("UNIQUE KEY(at, dev)")
+	for _, step := range []func(){w.expire, w.copyAll} {
+		step()
+		must(w.t, w.c.BEs[0].Node.Catalog.Wait(w.t.Context(), w.table("t").ModIndex))
+		for _, mode := range []string{"async_mode", "off_mode"} {
+			w.exec("SET group_commit = " + mode)
+			w.refused("INSERT INTO t VALUES ('2020-01-01', 1, 8)", closed)
+		}
+		w.refused("INSERT INTO t SELECT '2020-01-02', 2, n FROM t", closed)
+		w.refused("INSERT INTO t VALUES ('2020-01-01', 1, 8) ON DUPLICATE KEY UPDATE n = 8", closed)
+		w.want(totals, "7")
+	}
+	w.run("INSERT INTO t VALUES ('2019-12-31 23:59:59', 1, 8), ('2020-01-03', 1, 16)", "RECOVER PARTITION p20200101000000 FROM t", "INSERT INTO t VALUES ('2020-01-01', 1, 32)")
+	w.want(totals, "62")
+	w.exec("ALTER TABLE t ADD PARTITION again VALUES [('2020-01-02'), ('2020-01-03'))")
+	w.refused("INSERT INTO t VALUES ('2020-01-02', 2, 64)", closed)
+	w.mentions("SHOW PARTITIONS FROM v$history", "from20200102_")
+	w.run("TRUNCATE TABLE v$history PARTITION ("+w.table("v$history").Partitions[0].Name+")", "INSERT INTO t VALUES ('2020-01-02', 2, 64)")
+	w.want(totals, "124")
+}
+
+func historyOfABackfill(w *historyWorld) {
+	w.fillWith("UNIQUE KEY(at, dev)")
+	a := w.c.FEs[0].Node.Admin
+	patient := &admin.Server{Catalog: a.Catalog, Cluster: a.Cluster, Changer: a.Changer, Logger: a.Logger, Limits: func() admin.Limits { return admin.Limits{KeepPartitionsEvery: time.Hour} }}
+	w.await("the backend confirms the time", func() bool { return len(a.Cluster.Beats()) == 1 })
+	patient.KeepPartitions(w.t.Context(), time.Now())
+	w.exec("INSERT INTO t VALUES ('2020-01-01', 1, 8), ('2020-01-01', 2, 16)")
+	w.expire()
+	w.want(totals, "30")
+}
+
+func historyOfPoints(w *historyWorld) {
+	w.run("CREATE TABLE t (time DATETIME NOT NULL, dev VARCHAR(9), n BIGINT) UNIQUE KEY(time, dev)"+strings.Replace(byDay, "(at", "(time", 1)+`1 PROPERTIES ("ttl" = "1d")`,
+		"INSERT INTO t VALUES (from_unixtime(1600000000), 'a', 1)")
+	w.outlive("SELECT dev, sum(n) AS total FROM t GROUP BY 1")
+	must(w.t, w.c.BEs[0].Node.Catalog.Wait(w.t.Context(), w.table("t").ModIndex))
+	toFrontend(w.t, w.c, 0).want("/write?db=d&precision=s", "t,dev=a n=2i 1600000000\nt,dev=a n=4i", 400, "1 of 2 points rejected", "group_commit", "off_mode")
+	w.eventually(time.Minute, totals+"0", "5")
+}
+
+func historyDropped(w *historyWorld) {
+	w.fill()
+	w.run(`CREATE MATERIALIZED VIEW young PROPERTIES ("ttl" = "1y") AS SELECT dev FROM t GROUP BY dev`, "DROP MATERIALIZED VIEW young")
+	for _, step := range []func(){w.expire, w.copyAll} {
+		step()
+		w.refused("DROP VIEW IF EXISTS v", "would erase its history")
+		w.refused("DROP MATERIALIZED VIEW v", "would erase its history")
+	}
+	w.run("CREATE TABLE saved AS SELECT * FROM v", "DROP MATERIALIZED VIEW v ON t FORCE")
+	w.want("SELECT sum(total) FROM saved", "7")
+	w.refused("SELECT * FROM v$history", "does not exist")
 }
 
 func historyRecovered(w *historyWorld) {
@@ -240,7 +300,11 @@ func historyBackedUp(w *historyWorld) {
 	w.copyAll()
 	w.exec("INSERT INTO t VALUES ('2020-01-01', 1, 8)")
 	w.expire()
+	w.exec(`ALTER DATABASE d SET PROPERTIES ("ttl" = "8w")`)
 	w.job("BACKUP SNAPSHOT d.s TO r ON (t)")
+	w.job("RESTORE SNAPSHOT fresh.s FROM r")
+	w.mentions("SHOW CREATE DATABASE fresh", `"ttl" = "8w"`)
+	w.exec("DROP DATABASE fresh FORCE")
 	w.job("RESTORE SNAPSHOT d.s FROM r ON (t AS u)")
 	w.want(totals+"_2", "15")
 	w.mentions("SHOW CREATE MATERIALIZED VIEW v_2", `"ttl" = "forever"`)
@@ -342,5 +406,10 @@ func TestHistoryUnderFaults(t *testing.T) {
 	w.rivalLeader()
 	w.copyAll()
 	w.want("SELECT count(*) FROM v$history", "2")
+	// A new leader erases nothing in its first seconds.
+	leader := w.c.FEs[0].Node.Raft
+	_, err := leader.Propose(t.Context(), &meta.Tick{DeltaMs: txn.DefaultLimits().TickGraceMs, Term: leader.Term()})
+	must(t, err)
+	w.await("the bin is empty", func() bool { return !slices.ContainsFunc(w.table("t").Dropped, (*meta.DroppedPartition).InBin) })
 	w.want(totals, "15")
 }
