@@ -134,7 +134,7 @@ func (b *batch) commit(ctx context.Context, write func(context.Context) (Written
 			// The rows are on the replicas, and in the WAL if they must be written again.
 			b.free(b.t)
 		}
-		if err := b.ticket.await(m.ctx); err != nil {
+		if err := b.ticket.await(m, replayPatience); err != nil {
 			b.failed(err, asked)
 			return
 		}
@@ -259,7 +259,7 @@ func (b *batch) failed(err error, asked bool) {
 	if b.async {
 		// Its replay must not overtake a group that opened before; whether that
 		// one is decided or parked by now does not matter.
-		_ = b.ticket.await(m.ctx)
+		_ = b.ticket.await(m, 0)
 		if m.ctx.Err() == nil {
 			b.park(err)
 			return

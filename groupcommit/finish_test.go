@@ -337,7 +337,7 @@ func TestOrderedTableCommitsInOrder(t *testing.T) {
 			var wg sync.WaitGroup
 			ok := ints(0, 0)
 			var mu sync.Mutex
-			for i := range int64(30) {
+			for i := range int64(50) {
 				wg.Go(func() {
 					if _, err := n.add(newLoad(tb, true, i, 1)); err == nil {
 						mu.Lock()

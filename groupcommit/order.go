@@ -3,6 +3,7 @@ package groupcommit
 import (
 	"context"
 	"errors"
+	"time"
 
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit/wal"
@@ -78,16 +79,26 @@ func newTicket() *ticket {
 	return &ticket{begun: make(chan struct{}), parked: make(chan struct{}), decided: make(chan struct{})}
 }
 
-// await waits until the groups that opened before are decided. One that failed or
-// was discarded leaves its own predecessor to wait for.
-func (t *ticket) await(ctx context.Context) error {
+// replayPatience is how long a written group waits for the replay of an earlier one. Parked at once, it would be
+// written twice, its writers would not be slowed, and the next group would be parked behind it in turn.
+const replayPatience = 10 * time.Second
+
+// await waits until the groups that opened before are decided, but for parked ones only so long in all.
+// One that failed or was discarded leaves its own predecessor to wait for.
+func (t *ticket) await(m *Manager, patience time.Duration) error {
+	deadline := time.Now().Add(patience)
 	for p := t.prev; p != nil; p = p.prev {
 		select {
 		case <-p.decided:
 			continue
 		case <-p.parked:
-		case <-ctx.Done():
-			return ctx.Err()
+		case <-m.ctx.Done():
+			return m.ctx.Err()
+		}
+		select {
+		case <-p.decided:
+		case <-time.After(time.Until(deadline)):
+		case <-m.running.Done():
 		}
 		if !closed(p.decided) {
 			return errEarlier

@@ -57,6 +57,10 @@ type parked struct {
 	retried bool
 }
 
+// lateReplicaPause precedes an extra, early replay of a group whose commit lacked a majority. That happens
+// on a healthy cluster too, for a moment, if two busy replicas are late one after the other.
+const lateReplicaPause = time.Second
+
 // park hands an async group to the table's replay. Its memory is free if its
 // WAL is sound; otherwise the rows are kept.
 func (b *batch) park(cause error) {
@@ -67,7 +71,14 @@ func (b *batch) park(cause error) {
 	}
 	p := &parked{
 		group: b.group, held: b.held, tokens: b.tokens, path: b.log.Path(), size: b.log.Bytes(), header: *b.log.Header(),
-		rows: b.rows, since: b.sealedAt, read: true, state: unclaimed, due: time.Now().Add(m.retryDelay(0)),
+		rows: b.rows, since: b.sealedAt, read: true, state: unclaimed, due: time.Now(),
+	}
+	switch {
+	case errors.Is(cause, errEarlier): // it only waits for its turn
+	case doriserr.Is(cause, doriserr.FewReplicas):
+		p.due, p.attempts = p.due.Add(min(lateReplicaPause, m.retryDelay(0))), -1 // the usual attempts follow
+	default:
+		p.due = p.due.Add(m.retryDelay(0))
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()

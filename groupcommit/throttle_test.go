@@ -1,7 +1,9 @@
 package groupcommit
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -214,6 +216,62 @@ func TestCompactionSlowsWritersButNotAcknowledgedRows(t *testing.T) {
 			}
 		}
 	})
+}
+
+// outage fails the writes that begin between two times, and at least one.
+type outage struct {
+	*slowSink
+	from, until time.Time
+	err         error
+	failed      atomic.Bool
+}
+
+func (o *outage) Write(ctx context.Context, t Txn, tb *meta.Table, rows *block.Block) (Written, error) {
+	if now := time.Now(); now.After(o.from) && (!o.failed.Load() || now.Before(o.until)) {
+		o.failed.Store(true)
+		return nil, cmp.Or(o.err, errors.New("no replica answers"))
+	}
+	return o.slowSink.Write(ctx, t, tb, rows)
+}
+
+func TestOrderedGroupsCatchUpAfterAReplay(t *testing.T) {
+	const ms = time.Millisecond
+	for name, tc := range map[string]struct {
+		outage, pause, retry, caughtUp time.Duration
+		err                            error
+	}{
+		"late replicas":                  {err: doriserr.New(doriserr.FewReplicas, "no majority"), retry: 5 * time.Second},
+		"one failure at full speed":      {retry: 5 * time.Second, caughtUp: 10 * time.Second},
+		"one failure under a light load": {pause: 500 * ms, retry: 5 * time.Second, caughtUp: 10 * time.Second},
+		"a short outage":                 {outage: 3 * time.Second, pause: 200 * ms, retry: 5 * time.Second, caughtUp: 12 * time.Second},
+		"a late retry":                   {pause: 200 * ms, retry: 15 * time.Second, caughtUp: 20 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T) {
+				s := &slowSink{cost: func(rows int64) time.Duration { return time.Duration(rows) * 20 * ms }, turn: make(chan struct{}, 1)}
+				from := time.Now().Add(3 * time.Second)
+				n := start(t, vfs.NewMem(), newFSM(t), func(n *node, o *Options) {
+					s.sink, o.Sink = n.sink, &outage{slowSink: s, from: from, until: from.Add(tc.outage), err: tc.err}
+					o.ReplayRetryInterval, o.ReplayRetryMax = tc.retry, time.Minute
+				})
+				defer n.end()
+				n.maxWALs.Store(10)
+				tb, rows := roomyTable(1), 0
+				tb.Keys = meta.UniqueKeys
+				for ; time.Since(from) < tc.caughtUp+5*time.Second && !t.Failed(); rows++ {
+					n.mustAdd(heavyLoad(tb, int64(rows), 1))
+					if lag := n.Stats()[1].Lag; time.Since(from) > tc.caughtUp && lag > 3*time.Second {
+						t.Errorf("%s after the failure, the lag is %s", time.Since(from), lag)
+					}
+					time.Sleep(tc.pause)
+				}
+				time.Sleep(3 * time.Second)
+				if got := len(n.sink.visible(1)); got != rows || n.counters.Replayed.Load() == 0 {
+					t.Errorf("%d of %d rows are visible after %d replays", got, rows, n.counters.Replayed.Load())
+				}
+			})
+		})
+	}
 }
 
 func TestWritesWhileCommitsHang(t *testing.T) {
