@@ -35,9 +35,9 @@ func TestHowOftenAGroupIsWrittenAgain(t *testing.T) {
 		async, stop bool
 		writes      int64
 	}{
-		"a sync one":            {writes: 1 + maxRewrites},
-		"not if it has a WAL":   {async: true, writes: 1},
-		"nor while the BE ends": {stop: true, writes: 1},
+		"a sync one":                           {writes: 1 + maxRewrites},
+		"with a WAL, only by its early replay": {async: true, writes: 2},
+		"nor while the BE ends":                {stop: true, writes: 1},
 	} {
 		s := &rewritable{}
 		oneNode(t, func(o *Options) { s.Sink, o.Sink = o.Sink, s }, func(t *testing.T, n *node, c *calls) {
