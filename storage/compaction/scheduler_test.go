@@ -60,13 +60,13 @@ func TestThrottle(t *testing.T) {
 	}{
 		{"a short backlog", &oneTablet{backlog: 8}, 1 << 20, 0},
 		{"a longer one", &oneTablet{backlog: 10}, 4 << 20, 128 * time.Millisecond},
-		{"a full group", &oneTablet{backlog: 13}, 64 << 20, 1320 * time.Millisecond},
+		{"a full group", &oneTablet{backlog: 10}, 64 << 20, 2048 * time.Millisecond},
 		{"a small write", &oneTablet{backlog: 100}, 100, 0},
 		{"half way to the most rowsets", &oneTablet{all: 600, inline: 600}, 100, maxWait / 4},
 		{"the longest wait", &oneTablet{backlog: 1000}, 1 << 30, maxWait},
 	} {
 		throttle := Throttle{Tablets: tc.tablets, FlushRowsets: 100, MaxRowsets: 1000, Records: pace.New(0, time.Minute)}
-		if got := throttle.Wait(1, maps.All(map[int64]int64{1: tc.bytes})); got != tc.want {
+		if got, _ := throttle.Wait(1, maps.All(map[int64]int64{1: tc.bytes})); got != tc.want {
 			t.Errorf("%s: %s, want %s", tc.name, got, tc.want)
 		}
 	}
