@@ -134,13 +134,14 @@ func (b *batch) commit(ctx context.Context, write func(context.Context) (Written
 			// The rows are on the replicas, and in the WAL if they must be written again.
 			b.free(b.t)
 		}
-		if err := b.ticket.await(m, replayPatience); err != nil {
-			b.failed(err, asked)
-			return
-		}
 		keep := func() {}
 		if logged || b.log == nil { // a replay of a dead WAL would lack loads that wait for the commit
 			keep = b.freeAfter(rewriteTime)
+		}
+		if err := b.ticket.await(m, replayPatience); err != nil {
+			keep()
+			b.failed(err, asked)
+			return
 		}
 		out, err := b.askCommit(b.txn, w, b.rows)
 		keep()
@@ -174,7 +175,7 @@ const (
 )
 
 // rewriteTime is how long a group keeps its rows for that while its commit is undecided. It may
-// wait minutes for a statement that has the table, and all tables share the memory.
+// wait for an earlier group, or minutes for a statement that has the table, and all tables share the memory.
 const rewriteTime = time.Second
 
 // freeAfter frees the rows after d, unless keep is called first. They must not be used before that call.

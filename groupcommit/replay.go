@@ -75,6 +75,7 @@ func (b *batch) park(cause error) {
 	}
 	switch {
 	case errors.Is(cause, errEarlier): // it only waits for its turn
+	case errors.Is(cause, txn.ErrTokensTaken): // it only needs its rows again, to leave the repeats out
 	case doriserr.Is(cause, doriserr.FewReplicas):
 		p.due, p.attempts = p.due.Add(min(lateReplicaPause, m.retryDelay(0))), -1 // the usual attempts follow
 	default:
