@@ -68,7 +68,7 @@ func (p *parked) claim() (err error) {
 		p.on(tableDropped)
 		return errors.New("the table is in the recycle bin")
 	}
-	tx.Replay, tx.Lost = true, p.lost
+	tx.Replay, tx.Throttled, tx.Lost = true, true, p.lost
 	p.owner = tx
 	p.on(granted)
 	return nil

@@ -113,7 +113,7 @@ type Txn struct {
 	// is reserved on a full disk.
 	Replay bool
 	// Throttled says that the rows are acknowledged already, so Write does not delay them for a backlog of compaction.
-	// Outcome.Backlog passes that wait on to the table's next writers.
+	// Outcome.Backlog passes that wait on to the table's next writers, except after a replay.
 	Throttled bool
 	// Lost, if it is set, says which of the group's acknowledged rows are lost. The
 	// commit of the others makes that known.
