@@ -73,6 +73,12 @@ func (b *batch) park(cause error) {
 		group: b.group, held: b.held, tokens: b.tokens, path: b.log.Path(), size: b.log.Bytes(), header: *b.log.Header(),
 		rows: b.rows, since: b.sealedAt, read: true, state: unclaimed, due: time.Now(),
 	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if p.header.Ordered && t.replayed.After(b.sealedAt) {
+		// It has waited for that replay, and probably failed for the same reason. The pauses must not add up.
+		p.due = b.sealedAt
+	}
 	switch {
 	case errors.Is(cause, errEarlier): // it only waits for its turn
 	case errors.Is(cause, txn.ErrTokensTaken): // it only needs its rows again, to leave the repeats out
@@ -81,8 +87,6 @@ func (b *batch) park(cause error) {
 	default:
 		p.due = p.due.Add(m.retryDelay(0))
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
 	if b.mirror != nil {
 		// If the file is damaged by now, the witness must be told.
 		p.witnessed, p.read = true, p.blk != nil
@@ -261,6 +265,9 @@ func (p *parked) attempt(written func()) (err error) {
 		out, n, err := p.commit(owner, rows, written)
 		if err == nil {
 			m.counters.Replayed.Add(1)
+			p.t.mu.Lock()
+			p.t.replayed = time.Now()
+			p.t.mu.Unlock()
 			p.free(p.t)
 			p.committed(out, n, SealReplay, p.since)
 			return p.drop()

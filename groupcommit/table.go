@@ -46,6 +46,8 @@ type table struct {
 	parked    []*parked
 	replaying bool
 	wake      chan struct{}
+	// replayed is when a replay last committed a group.
+	replayed time.Time
 	// last is the place in the commit order of the async group of an ordered table that opened last.
 	last *ticket
 	// strays are the empty WALs of groups that were given up after a begin without an answer,
