@@ -49,7 +49,7 @@ func TestGroupsBehindAReplayGiveUpTheirMemory(t *testing.T) {
 			n.mustAdd(l)
 		}
 		from := time.Now()
-		n.mustAdd(heavyLoad(testTable(2), 0, 1))
+		n.mustAdd(heavyLoad(testTable(2), 0, 4)) // it needs all of the memory
 		if waited := time.Since(from); waited > rewriteTime {
 			t.Errorf("a load into another table waited %s", waited)
 		}
