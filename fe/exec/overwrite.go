@@ -24,6 +24,11 @@ import (
 // always a transaction of its own, and looks for no keys.
 func standsAlone(h *insert.Header) bool { return h.Overwrite || h.Temporary }
 
+// replacesPartitions reports whether the rows of an INSERT are to take the place of chosen partitions, now or by REPLACE PARTITION.
+func replacesPartitions(h *insert.Header) bool {
+	return standsAlone(h) && (h.Detect || len(h.Partitions) > 0)
+}
+
 // checkAlone refuses what an INSERT that standsAlone cannot do.
 func (s *Session) checkAlone(c *cachedTarget, st *statement) error {
 	h, what := c.header, "INSERT into TEMPORARY PARTITION"
@@ -41,20 +46,19 @@ func (s *Session) checkAlone(c *cachedTarget, st *statement) error {
 		return noToken(what)
 	case h.Overwrite && len(c.target.Kept()) > 0:
 		return doriserr.New(doriserr.Unsupported, "%s cannot be a partial update: turn enable_unique_key_partial_update off", what)
-	case h.Detect && hasForeignPeriods(c.table, s.vars.Location()):
-		return doriserr.New(doriserr.Unsupported, "the partitions of table %s are periods of %s, so PARTITION (*) would also remove rows of this session's neighboring days: "+
-			"run SET time_zone = '%[2]s' first", c.table.Name, partition.Zone(c.table))
+	case replacesPartitions(h) && hasForeignPeriods(c.table, s.vars.Location()):
+		return doriserr.New(doriserr.Unsupported, "the partitions of table %s are periods of %s, so %s in this session's time zone could lose the rows at their edges: "+
+			"run SET time_zone = '%[2]s' first", c.table.Name, partition.Zone(c.table), what)
 	case !s.vars.Autocommit():
 		s.user.WarnOnce(what + " is committed at once although autocommit is off: ROLLBACK does not undo it")
 	}
 	return s.srv.Admin.CheckReplacing()
 }
 
-// adoptTableZone runs a statement that overwrites partitions from the table's own rows in the zone of those
+// adoptTableZone runs a statement that replaces partitions with the table's own rows in the zone of those
 // partitions. A condition on dates then selects whole partitions, as it does on a plain DATETIME.
 func (s *Session) adoptTableZone(c *cachedTarget, q syntax.Query) error {
-	h := c.header
-	if !h.Overwrite || !h.Detect && len(h.Partitions) == 0 || !hasForeignPeriods(c.table, s.vars.Location()) || !s.readsOnlyTarget(c, q) {
+	if !replacesPartitions(c.header) || !hasForeignPeriods(c.table, s.vars.Location()) || !s.readsOnlyTarget(c, q) {
 		return nil
 	}
 	hint := token.Hint{Variable: true, Name: "time_zone", Value: partition.Zone(c.table).String()}
@@ -76,7 +80,7 @@ func (s *Session) readsOnlyTarget(c *cachedTarget, q syntax.Query) bool {
 
 // hasForeignPeriods reports whether a table is partitioned by another zone's calendar, on a column that looks like a local time.
 func hasForeignPeriods(t *meta.Table, zone *time.Location) bool {
-	if t.Partitioning.Unit == "" && !t.Props.Dynamic.Enable || !t.Columns[t.Partitioning.Columns[0]].Type.HasLocalZone() {
+	if t.Partitioning.Kind != meta.ByRange || !t.Columns[t.Partitioning.Columns[0]].Type.HasLocalZone() {
 		return false
 	}
 	ours, theirs := value.Clock{Zone: zone}, value.Clock{Zone: partition.Zone(t)}
