@@ -110,8 +110,9 @@ func (c *CommitHistory) apply(s *State) (Result, error) {
 		return Result{}, err
 	}
 	gone := slices.DeleteFunc(slices.Clone(history.Partitions), func(o *Partition) bool { return c.Versions[o.ID] == 0 })
+	copyID := p.ID
 	if v, _ := s.PartitionVersion(p.ID); v.Visible == txn.FirstVersion { // it has no rows
-		gone = append(gone, p)
+		gone, copyID = append(gone, p), emptyCopy
 	}
 	history.Partitions, history.Temporary = except(append(slices.Clip(history.Partitions), p), gone), except(history.Temporary, []*Partition{p})
 	slices.SortFunc(history.Partitions, ByBounds)
@@ -121,7 +122,7 @@ func (c *CommitHistory) apply(s *State) (Result, error) {
 		if i := slices.Index(d.Copies, HistoryCopy{TableID: history.ID}); i >= 0 && d.ID == c.Expired {
 			d = new(*d)
 			d.Copies = slices.Clone(d.Copies)
-			d.Copies[i].PartitionID = p.ID
+			d.Copies[i].PartitionID = copyID
 		}
 		return d
 	})

@@ -174,7 +174,7 @@ func (c *RecoverPartition) apply(s *State) (Result, error) {
 		p.Name, p.Kept = cmp.Or(c.As, p.Name), true
 		next, err := t.WithPartitions(&p)
 		if err == nil {
-			err = s.checkColocation(next)
+			err = cmp.Or(s.checkColocation(next), s.checkNotReloaded(t, d))
 		}
 		if err != nil {
 			return Result{}, err

@@ -35,9 +35,12 @@ type History struct {
 
 // HistoryCopy is what a history table has of an expired partition.
 type HistoryCopy struct {
-	// PartitionID is 0 while the copy is pending.
+	// PartitionID is 0 while the copy is pending, and emptyCopy if it had no rows.
 	TableID, PartitionID int64
 }
+
+// emptyCopy distinguishes a copy that never needed a partition from one whose partition was truncated or erased.
+const emptyCopy = -1
 
 // HistoryRead marks the two tables that a query reads for a view with a History.
 type HistoryRead struct {
@@ -244,6 +247,23 @@ func (s *State) dropHistory(t *Table, h *History) {
 		next.Copies = slices.DeleteFunc(slices.Clone(d.Copies), func(c HistoryCopy) bool { return c.TableID == h.TableID })
 		return &next
 	})
+}
+
+// checkNotReloaded refuses to recover a partition whose period a history has from another load. If the history
+// still has the partition's own rows, the others are late rows, and the view already counts both.
+func (s *State) checkNotReloaded(t *Table, d *DroppedPartition) error {
+	for v, h := range t.Histories {
+		history := s.tables[h.TableID]
+		own := func(c HistoryCopy) bool {
+			return c.TableID == h.TableID && (c.PartitionID == 0 || c.PartitionID == emptyCopy || history.PartitionByID(c.PartitionID) != nil)
+		}
+		if !slices.ContainsFunc(d.Copies, own) && slices.ContainsFunc(covered(s.HeldByHistory(t, h)), d.Meets) {
+			return doriserr.New(doriserr.Analysis, "cannot recover partition %s of table %s: the history of materialized view %s has that period from another load, "+
+				"so the view could count its rows twice. RECOVER the partition of that load instead (see SHOW CATALOG RECYCLE BIN), or first TRUNCATE the period's partitions of %s",
+				d.Name, t.Name, v.Name, history.Name)
+		}
+	}
+	return nil
 }
 
 // eraseCopies takes a recovered partition out of all histories.

@@ -135,6 +135,7 @@ func TestHistory(t *testing.T) {
 		"by hand": historyByHand, "late rows": historyOfLateRows, "recover": historyRecovered, "own ttl": historyExpires, "failing copy": historyFails,
 		"delete": historyDeleted, "backup": historyBackedUp, "statements": historyStatements, "types": historyOfTypes, "instants": historyOfInstants,
 		"keys": historyOfKeys, "backfill": historyOfABackfill, "points": historyOfPoints, "drop": historyDropped,
+		"reload": historyReloaded, "recover beside late rows": historyRecoveredBesideLateRows,
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := &historyWorld{connect(t, shared.c, 0), t, shared.c}
@@ -243,6 +244,40 @@ func historyRecovered(w *historyWorld) {
 	w.exec("RECOVER PARTITION p20200102000000 FROM t")
 	w.want(totals+"_2", "7")
 	w.want("SELECT * FROM v_2$history")
+}
+
+func historyReloaded(w *historyWorld) {
+	for _, key := range []string{"DUPLICATE KEY(at)", "UNIQUE KEY(at, dev)"} {
+		w.fillWith(key)
+		old := w.table("t").Partitions[:2]
+		back := func(p *meta.Partition) string { return fmt.Sprintf("RECOVER PARTITION %s %d FROM t", p.Name, p.ID) }
+		w.exec("ALTER TABLE t DROP PARTITION " + old[1].Name)
+		w.expire()
+		w.copyAll()
+		w.run("TRUNCATE TABLE v$history", "INSERT INTO t VALUES ('2020-01-01', 1, 1), ('2020-01-02', 2, 2)")
+		for _, step := range []func(){w.expire, w.copyAll} {
+			step()
+			for _, p := range old {
+				w.refused(back(p), "could count its rows twice")
+			}
+			w.want(totals, "7")
+		}
+		w.run("RECOVER PARTITION "+old[1].Name+" FROM t", "TRUNCATE TABLE v$history", back(old[0]))
+		w.want(totals, "7")
+		w.exec("DROP TABLE t FORCE")
+	}
+}
+
+func historyRecoveredBesideLateRows(w *historyWorld) {
+	w.fill()
+	w.exec(`CREATE MATERIALIZED VIEW late PROPERTIES ("ttl" = "forever") AS SELECT dev FROM t WHERE n = 8 GROUP BY dev`) // its first copy is empty
+	first := w.table("t").Partitions[0]
+	w.expire()
+	w.exec("INSERT INTO t VALUES ('2020-01-01', 1, 8)")
+	w.expire()
+	w.copyAll()
+	w.exec(fmt.Sprintf("RECOVER PARTITION %s %d FROM t", first.Name, first.ID))
+	w.want(totals, "15")
 }
 
 func historyExpires(w *historyWorld) {
