@@ -129,7 +129,8 @@ func (p *parser) viewQuery(s *PutView) string {
 	return string(text)
 }
 
-// atProperties tells the clause PROPERTIES from a column or an alias of that name.
+// atProperties reports whether a PROPERTIES clause comes next, which ends the view's query. A column or an
+// alias may also be called "properties", so the word counts only if "(" and a string follow it.
 func (p *parser) atProperties() bool {
 	ahead := p.lex
 	return ahead.Next().IsWord(ahead.Src, "PROPERTIES") && ahead.Next().Is(ahead.Src, '(') && ahead.Next().Kind == token.String
