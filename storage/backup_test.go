@@ -46,7 +46,7 @@ func TestBackupIsOfItsVersion(t *testing.T) {
 
 			fs := vfs.NewCrashableMem()
 			to := newUnique(t, fs, seed, last)
-			to.o.Rand = newRand(9)
+			to.o.Rand, to.runs = newRand(9), seed%3 != 1
 			to.start()
 			restore := func(data []byte) error {
 				return clone.Restore(t.Context(), to.Engine, part, storage.TabletReplica{TabletID: uniqueTablet}, moment, rowsets, bytes.NewReader(data))
@@ -66,6 +66,9 @@ func TestBackupIsOfItsVersion(t *testing.T) {
 			to.o.FS = fs
 			defer to.start().stop()
 			to.check(moment, moment)
+			if inRun := storage.KeyRuns(to.Engine, uniqueTablet).Complete(); inRun != to.runs {
+				t.Errorf("the key index is a run: %t", inRun)
+			}
 			if marks, err := storage.Marks(to.Engine, uniqueTablet, moment+1, last); err != nil || len(marks) > 0 {
 				t.Errorf("marks of later versions: %v, %v", marks, err)
 			}

@@ -233,9 +233,11 @@ func TestUniqueCrash(t *testing.T) {
 
 func uniqueCrash(t *testing.T, runs bool) {
 	const seed, missed, last = firstPartial + 2, 5, 10
-	source := newUnique(t, vfs.NewMem(), seed, last).start()
-	defer source.stop()
+	source := newUnique(t, vfs.NewMem(), seed, last)
+	source.runs = runs
+	defer source.start().stop()
 	source.load(2, missed)
+	source.mergeKeys()
 	flush(t, source.Engine, uniqueTablet)
 
 	l := &crashLog{mem: vfs.NewCrashableMem(), rng: rand.New(rand.NewPCG(seed, 1))}
@@ -251,6 +253,9 @@ func uniqueCrash(t *testing.T, runs bool) {
 	noError(t, r.Sweep(t.Context()))
 	r.publish(missed, missed)
 	r.clone(source, missed)
+	if storage.KeyRuns(r.Engine, uniqueTablet).Complete() != runs {
+		t.Error("the clone has changed the kind of the index")
+	}
 	r.load(missed+1, missed+2)
 	r.mergeKeys()
 	noError(t, r.Sweep(t.Context()))

@@ -98,7 +98,9 @@ func Restore(ctx context.Context, e *storage.Engine, partitionID int64, r storag
 	}
 	defer func() { err = errors.Join(err, c.Close()) }()
 	for _, rs := range rowsets {
-		if len(rs.Record) > 0 {
+		if len(rs.Record) == 0 {
+			rs.Sorted = true // in the backups of all releases
+		} else {
 			rec, err := rowset.DecodeRecord(rs.Record)
 			if err != nil {
 				return err

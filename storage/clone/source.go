@@ -25,6 +25,8 @@ type Rowset struct {
 	Record, Columns []byte
 	// Bytes is the length of the data: rows in the block codec, or the file.
 	Bytes int64
+	// Sorted says that the entries of a key index come in the order of their keys.
+	Sorted bool
 }
 
 // Source is what another BE lacks of a tablet. It may be read by several goroutines; Close is
@@ -55,7 +57,7 @@ func Open(ctx context.Context, e *storage.Engine, partitionID, tabletID int64, e
 	if err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
-	s.Rowsets = append(s.Rowsets, Rowset{Bytes: size})
+	s.Rowsets = append(s.Rowsets, Rowset{Bytes: size, Sorted: v.Index.ExportsSorted()})
 	return s, nil
 }
 

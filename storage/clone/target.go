@@ -56,7 +56,7 @@ func (c *Target) Replica() storage.ReplicaInfo {
 func (c *Target) Add(ctx context.Context, rs Rowset, r io.Reader) error {
 	t := c.into.Replica
 	if len(rs.Record) == 0 {
-		return c.addIndex(ctx, rs.Bytes, r)
+		return c.addIndex(ctx, rs, r)
 	}
 	rec, err := c.record(rs)
 	if err != nil {
@@ -110,14 +110,12 @@ func (c *Target) readInline(ctx context.Context, rec *rowset.Record, r io.Reader
 	return data, nil
 }
 
-func (c *Target) addIndex(ctx context.Context, bytes int64, r io.Reader) error {
-	if err := c.into.Replica.Root.CheckSpace(2*bytes, false); err != nil {
+func (c *Target) addIndex(ctx context.Context, rs Rowset, r io.Reader) error {
+	if err := c.into.Replica.Root.CheckSpace(2*rs.Bytes, false); err != nil {
 		return err
 	}
 	c.importedIndex = true
-	err := c.into.Index.Import(rowfile.Until(ctx, r))
-	c.into.HasIndex = err == nil
-	return err
+	return c.into.ImportIndex(rowfile.Until(ctx, r), rs.Bytes, rs.Sorted)
 }
 
 // Finish is storage.Clone.Finish.
@@ -146,5 +144,5 @@ func (c *Target) Close() error {
 	}
 	b := into.Index.DB.NewBatch()
 	defer b.Close()
-	return errors.Join(into.Index.Clear(b), into.Index.Apply(b))
+	return into.Index.Runs.Detach(func() error { return errors.Join(into.Index.Clear(b), into.Index.Apply(b)) })
 }

@@ -115,6 +115,22 @@ func (s *Set) Adopt(each Source, remove func(*pebble.Batch) error, check func() 
 	return s.replace(resets, nil, out, remove)
 }
 
+// Import gives a new set, which nobody reads yet, all entries of its index as one run. apply takes the place of Apply.
+func (s *Set) Import(each Source, apply func(*pebble.Batch) error) error {
+	out, err := s.newWriter().write(each, horizon{}, func() error { return nil })
+	if err != nil {
+		return err
+	}
+	s.list = List{out}
+	b := s.DB.NewBatch()
+	defer b.Close()
+	if err := s.put(b, out); err != nil {
+		return err
+	}
+	defer out.committed()
+	return apply(b)
+}
+
 // replace puts out into the list, and then into Pebble. So a reader that takes its snapshot of Pebble
 // first, and then pins the list, misses nothing that remove removes.
 func (s *Set) replace(resets int, inputs List, out *Run, remove func(*pebble.Batch) error) error {

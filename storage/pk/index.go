@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 
@@ -225,46 +224,4 @@ func (x Index) export(w io.Writer, walk func(emit func(k, v []byte) error) error
 	}
 	err = errors.Join(pair(nil, sum.Sum(nil)), out.Flush())
 	return n, err
-}
-
-// Import replaces an index without runs by what Export wrote. After an error it must not be used.
-func (x Index) Import(r io.Reader) error {
-	b := x.DB.NewBatch()
-	defer b.Close()
-	if err := x.Clear(b); err != nil {
-		return err
-	}
-	in, sum := bufio.NewReader(r), rowset.NewHash()
-	for {
-		k, kerr := readField(in)
-		v, verr := readField(in)
-		if err := errors.Join(kerr, verr); err != nil {
-			return fmt.Errorf("cannot read the key index: %w", err)
-		}
-		if len(k) == 0 {
-			if !slices.Equal(v, sum.Sum(nil)) {
-				return errors.New("the key index arrived damaged: its checksum differs")
-			}
-			return x.spill(b, 0)
-		}
-		sum.Write(k)
-		sum.Write(v)
-		if err := errors.Join(b.Set(slices.Concat(x.Prefix, k), v, nil), x.spill(b, batchBytes)); err != nil {
-			return err
-		}
-	}
-}
-
-func readField(in *bufio.Reader) ([]byte, error) {
-	const limit = 1 << 30
-	n, err := binary.ReadUvarint(in)
-	if err != nil {
-		return nil, err
-	}
-	if n > limit {
-		return nil, fmt.Errorf("a field has %d bytes", n)
-	}
-	field := make([]byte, n)
-	_, err = io.ReadFull(in, field)
-	return field, err
 }

@@ -130,6 +130,30 @@ func export(t *testing.T, x pk.Index) []byte {
 	return buf.Bytes()
 }
 
+func emptyRuns(x pk.Index, lender *pebble.Cache) *keyrun.Set {
+	return storagetest.Runs(x.DB, x.Prefix, keyrun.NewCache(lender), storagetest.RunDir{FS: vfs.NewMem()}, 300)
+}
+
+// FuzzImportIntoRun: whatever is accepted can be read again.
+func FuzzImportIntoRun(f *testing.F) {
+	const entry = "\x05\x00\x05\x00\x00\x00"
+	f.Add("\x02ka" + entry + "\x0ah\x00\x00\x00\x00\x00\x00\x00\x05a" + entry)
+	f.Add("\x02kb" + entry + "\x02ka" + entry)
+	f.Add("\x01h" + entry)
+	f.Add("\x02ka\x00")
+	f.Add("\x00\x04\x00\x00\x00\x00")
+	f.Fuzz(func(t *testing.T, data string) {
+		x, lender := newIndex(t), pebble.NewCache(1<<20)
+		defer lender.Unref()
+		x.Runs = emptyRuns(x, lender)
+		if x.Import(bytes.NewBufferString(data)) == nil {
+			export(t, x)
+		} else if x.Runs.Len() > 0 {
+			t.Error("a run is left after an error")
+		}
+	})
+}
+
 // TestModel publishes random histories, with publishes that are cut off and with copies
 // of the index, and wants exactly the rows marked that a map loses, and the map's
 // rows at earlier versions. With the later seeds, the index changes to runs.
@@ -148,12 +172,18 @@ func TestModel(t *testing.T) {
 				_, err := x.MergeRuns(keyrun.Lane(rng.IntN(4)/3)*(keyrun.Lanes-1), math.MaxInt64, func() error { return nil })
 				must(t, err)
 			} else if seed >= 20 && rng.IntN(3) == 0 {
-				x.Runs = storagetest.Runs(x.DB, x.Prefix, keyrun.NewCache(lender), storagetest.RunDir{FS: vfs.NewMem()}, 300)
+				x.Runs = emptyRuns(x, lender)
 			}
 			if rng.IntN(10) == 0 {
-				data := export(t, x)
+				data, intoRun := export(t, x), x.Runs.Complete() && n%3 > 0
 				x.Prefix, x.Runs = []byte{byte(rng.IntN(3))}, nil
+				if intoRun {
+					x.Runs = emptyRuns(x, lender)
+				}
 				must(t, x.Import(bytes.NewReader(data)))
+				if intoRun && !bytes.Equal(export(t, x), data) {
+					t.Fatalf("seed %d, version %d: the copy differs", seed, u.Number)
+				}
 			}
 			if rng.IntN(5) == 0 {
 				to := max(0, u.Number-1-rng.Int64N(10))

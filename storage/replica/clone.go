@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"io"
 	"slices"
 
 	"dorisgo/doriserr"
@@ -98,6 +99,21 @@ func (t *Replica) BeginClone() (*Clone, error) {
 // NewID is Env.NewID.
 func (c *Clone) NewID(id *rowset.ID) error { return c.Replica.env.NewID(id) }
 
+// ImportIndex takes a key index of so many bytes. A large one that is sorted becomes a run: in Pebble it would stall the
+// writes of all tablets, and then slow the publishes that the replica has to catch up with.
+func (c *Clone) ImportIndex(r io.Reader, bytes int64, sorted bool) error {
+	t := c.Replica
+	if sorted && bytes >= int64(t.env.Keys.InlineBytes) && t.env.Keys.MayUseRuns() {
+		if err := t.Root.AllowKeyRuns(); err != nil {
+			return err
+		}
+		c.Index.Runs = t.newRuns(c.Index)
+	}
+	err := c.Index.Import(r)
+	c.HasIndex = err == nil
+	return err
+}
+
 // End lets the replica merge again.
 func (c *Clone) End() {
 	t := c.Replica
@@ -145,7 +161,7 @@ func (c *Clone) Switch(keep, through int64, entries Entries) (bool, error) {
 		return false, err
 	}
 	t.graph.Switch(keep, c.Rowsets, now)
-	t.rec, t.recorded, t.runs = rec, true, nil
+	t.rec, t.recorded, t.runs = rec, true, c.Index.Runs
 	t.recount()
 	if c.HasIndex {
 		t.indexGen++
