@@ -2,6 +2,8 @@ package storage
 
 import (
 	"errors"
+	"slices"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -15,7 +17,7 @@ import (
 func (e *Engine) fillWritten(rowsets []PendingRowset) error {
 	for i := range rowsets {
 		t := e.tablets.get(rowsets[i].TabletID)
-		if t == nil || t.Hole() == 0 {
+		if t == nil || t.Hole() == 0 || e.partition(t.PartitionID).joinFill(t) {
 			continue
 		}
 		if err := e.partition(t.PartitionID).lockAndFill(t); err != nil {
@@ -25,13 +27,18 @@ func (e *Engine) fillWritten(rowsets []PendingRowset) error {
 	return nil
 }
 
-func (p *partition) lockAndFill(t *replica.Replica) error {
+// joinFill leaves a tablet to the fill that is running, if there is one. A fill may take minutes, and writes
+// that waited for it would pile up at their senders, which would then leave the replica out.
+func (p *partition) joinFill(t *replica.Replica) bool {
 	p.mu.Lock()
-	running := p.filling == t
-	p.mu.Unlock()
-	if running {
-		return nil // it finds what was written until now
+	defer p.mu.Unlock()
+	if len(p.filling) > 0 && !slices.Contains(p.filling, t) {
+		p.filling = append(p.filling, t)
 	}
+	return len(p.filling) > 0
+}
+
+func (p *partition) lockAndFill(t *replica.Replica) error {
 	defer p.lockWithIndex()()
 	return p.fill(t)
 }
@@ -42,13 +49,19 @@ func (p *partition) lockAndFill(t *replica.Replica) error {
 // return; what a crash takes back is done again at the start. Versions whose
 // entries are not kept can only be cloned. p.indexMu and p.mu are held;
 // p.mu is released during lookups in a key index.
-func (p *partition) fill(t *replica.Replica) error {
+func (p *partition) fill(t *replica.Replica) (err error) {
+	defer func() { p.filling = nil }()
+	for p.filling = []*replica.Replica{t}; len(p.filling) > 0; p.filling = p.filling[1:] {
+		err = errors.Join(err, p.fillTablet(p.filling[0]))
+	}
+	return err
+}
+
+func (p *partition) fillTablet(t *replica.Replica) error {
 	version, h := fillFrom(p, t), p.homes[t.Root.Index]
 	if version == 0 {
 		return nil
 	}
-	p.filling = t
-	defer func() { p.filling = nil }()
 	for ; version <= h.through; version++ {
 		entry, err := h.entry(p.id, version)
 		if err != nil {
@@ -56,7 +69,7 @@ func (p *partition) fill(t *replica.Replica) error {
 		}
 		filled, err := p.fillVersion(t, version, &entry)
 		if errors.Is(err, errHoleChanged) {
-			return p.fill(t)
+			return p.fillTablet(t)
 		}
 		if err != nil || !filled {
 			return errors.Join(err, p.moveHole(t, version))
@@ -101,6 +114,7 @@ func (p *partition) fillVersion(t *replica.Replica, version int64, entry *record
 	}
 	u := upserts{}
 	defer u.close()
+	defer p.noteSpeed(version, u, time.Now())
 	if err := p.decideLate(u, t, version, entry); err != nil {
 		return false, err
 	}

@@ -110,20 +110,3 @@ func (b backlogs) Backlog(id int64) int {
 	}
 	return -1
 }
-
-// keptRowsetBytes is about what the record of a replaced rowset takes in memory.
-const keptRowsetBytes = 400
-
-// SlowDown is how long the writer of rowsets should wait so that compaction catches up. The writer
-// waits, not the replica, which would only be left behind. The results are those of compaction.Throttle.Wait.
-func (e *Engine) SlowDown(tableID int64, rowsets []PendingRowset) (wait, backlog time.Duration) {
-	wait, backlog = e.throttle.Wait(tableID, func(yield func(tabletID, bytes int64) bool) {
-		for i := range rowsets {
-			if !yield(rowsets[i].TabletID, rowsets[i].Bytes) {
-				return
-			}
-		}
-	})
-	e.slowedDown.Add(int64(wait))
-	return wait, backlog
-}

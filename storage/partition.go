@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"dorisgo/internal/pace"
 	"dorisgo/storage/disk"
 	"dorisgo/storage/replica"
 )
@@ -31,8 +32,10 @@ type partition struct {
 	waitMu  sync.Mutex
 	changed chan struct{}
 	dropped bool
-	// filling is the tablet whose hole is being filled, if any; guarded by mu.
-	filling *replica.Replica
+	// filling are the tablet whose hole is being filled, if any, and those that come next; guarded by mu.
+	filling []*replica.Replica
+	// backpressure slows the writers while key indexes here are behind the visible version. A majority of other replicas would not.
+	backpressure pace.CatchUp
 }
 
 // partition finds a partition or makes it, as one that has only the version of

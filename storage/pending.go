@@ -42,7 +42,8 @@ type PendingRowset struct {
 // more until it was compacted.
 //
 // A write may come after the publish that names its rowsets: what it brings to a
-// tablet with a hole is then published, in order, before the call returns.
+// tablet with a hole is then published, in order, before the call returns, unless another
+// call is filling holes in that partition and does it.
 func (e *Engine) WritePending(ctx context.Context, txnID int64, ownerEpoch uint64, rowsets []PendingRowset) error {
 	return e.writePending(ctx, txnID, ownerEpoch, rowsets, false)
 }

@@ -3,6 +3,7 @@ package storage
 import (
 	"context"
 	"slices"
+	"time"
 
 	"dorisgo/storage/disk"
 	"dorisgo/storage/record"
@@ -61,6 +62,7 @@ func (e *Engine) Publish(ctx context.Context, order Publish) ([]Hole, error) {
 	}
 	part.indexMu.Lock()
 	defer part.indexMu.Unlock()
+	start := time.Now()
 	u, pool, err := p.decideInPool(ctx, p.uniqueRowsets())
 	if err != nil {
 		return nil, err
@@ -80,6 +82,7 @@ func (e *Engine) Publish(ctx context.Context, order Publish) ([]Hole, error) {
 	if err != nil {
 		return nil, err
 	}
+	part.noteSpeed(p.Version, u, start)
 	return e.tablets.holes(p.PartitionID, p.replicas()), nil
 }
 

@@ -46,6 +46,8 @@ type upsert struct {
 	*pk.Publish
 	// whole is nil unless the version is a partial update.
 	whole *rowio.Completion
+	// work is the publishWork of its rowsets.
+	work int64
 }
 
 // newCompletion shares Options.InlineBatchBytes with those of other tablets.
@@ -158,9 +160,10 @@ func (u upserts) decide(e *Engine, rowsets []*pendingRowset, version int64, entr
 	if len(rowsets) == 0 || !pk.Unique(rowsets[0].Columns) || u[rowsets[0].tablet] != nil {
 		return true, nil
 	}
-	t, rows := rowsets[0].tablet, int64(0)
+	t, rows, work := rowsets[0].tablet, int64(0), int64(0)
 	for _, rs := range rowsets {
 		rows += rs.Rows
+		work += publishWork(&rs.Meta)
 	}
 	p, err := t.PublishKeys(pk.Version{Number: version, CountsAs: entry.CountsAs, Forget: entry.Forget}, rows)
 	if err == nil { // the tablets of a version share one batch
@@ -186,7 +189,7 @@ func (u upserts) decide(e *Engine, rowsets []*pendingRowset, version int64, entr
 	if err == nil && u.rowBytes()+p.RowBytes() > rowio.StepBytes {
 		err = p.WriteAhead() // or a version would hold rows for each of its tablets
 	}
-	decided := &upsert{p, whole}
+	decided := &upsert{p, whole, work}
 	if err != nil {
 		decided.close()
 	}

@@ -46,6 +46,9 @@ func (s *Server) clone(ctx context.Context, r *bepb.CloneTabletRequest) (reply *
 		return nil, err
 	}
 	replica := tabletReplicas([]*bepb.TabletReplica{r.Replica})[0]
+	if now, ok := s.Engine.AwaitCatchUp(ctx, replica, r.Version); ok {
+		return &bepb.CloneTabletReply{Through: now.Through, Sequence: now.Sequence}, nil
+	}
 	target, err := clone.Begin(ctx, s.Engine, partition, base, replica)
 	if doriserr.Is(err, doriserr.Conflict) {
 		// The order is of a replica that the log added after it had dropped ours.
@@ -74,7 +77,7 @@ func (s *Server) clone(ctx context.Context, r *bepb.CloneTabletRequest) (reply *
 	}
 	reply = &bepb.CloneTabletReply{Rowsets: int64(len(plan.Rowsets))}
 	for _, rs := range plan.Rowsets {
-		data := clone.Rowset{Record: rs.Record, Columns: rs.Columns, Bytes: rs.Bytes}
+		data := clone.Rowset{Record: rs.Record, Columns: rs.Columns, Bytes: rs.Bytes, Sorted: rs.Sorted}
 		if err := target.Add(ctx, data, io.LimitReader(in, rs.Bytes)); err != nil {
 			return nil, err
 		}
@@ -165,7 +168,7 @@ func (s *Server) fetch(ctx context.Context, r *bepb.FetchTabletRequest, send fun
 	defer func() { err = errors.Join(err, src.Close()) }()
 	plan := &bepb.FetchTabletPlan{Keep: src.Keep, Through: src.Through}
 	for _, rs := range src.Rowsets {
-		plan.Rowsets = append(plan.Rowsets, &bepb.FetchRowset{Record: rs.Record, Columns: rs.Columns, Bytes: rs.Bytes})
+		plan.Rowsets = append(plan.Rowsets, &bepb.FetchRowset{Record: rs.Record, Columns: rs.Columns, Bytes: rs.Bytes, Sorted: rs.Sorted})
 	}
 	if err := send(&bepb.FetchTabletChunk{Plan: plan}); err != nil {
 		return err

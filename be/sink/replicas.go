@@ -12,105 +12,6 @@ import (
 	"dorisgo/rpc/bepb"
 )
 
-const (
-	// graceLeast and graceMost bound how long a write waits for the replicas
-	// that are left once each tablet has a majority; between them it is twice
-	// what the majority took.
-	graceLeast, graceMost = 100 * time.Millisecond, 5 * time.Second
-	// lateLimit is how long a write that is late may continue. One that ends in
-	// this time closes the hole that its commit noted.
-	lateLimit = 60 * time.Second
-	// lateBytes bounds what is kept in memory for late writes to one backend:
-	// beyond it the backend gets nothing and needs a clone.
-	lateBytes = 64 << 20
-)
-
-// lateWrites is what a Sink knows of slow backends. It is safe for concurrent use.
-type lateWrites struct {
-	ctx    context.Context //nolint:containedctx // the lifetime of writes that outlive their load
-	cancel context.CancelFunc
-	wg     sync.WaitGroup
-
-	mu     sync.Mutex
-	closed bool
-	// backends that were late and have not answered in time since.
-	backends map[int64]*late
-}
-
-type late struct {
-	// bytes are on their way.
-	bytes int64
-	// slow says that no one waits for the backend beyond the majority. It ends with
-	// a write that somebody waited for, or that took no longer than graceLeast.
-	slow bool
-}
-
-func newLateWrites() *lateWrites {
-	l := &lateWrites{backends: map[int64]*late{}}
-	l.ctx, l.cancel = context.WithCancel(context.Background())
-	return l
-}
-
-// close ends the writes that are late and waits for them.
-func (l *lateWrites) close() {
-	l.mu.Lock()
-	l.closed = true
-	l.mu.Unlock()
-	l.cancel()
-	l.wg.Wait()
-}
-
-// begin notes a write to a backend; the error says that the backend is too far
-// behind to get it.
-func (l *lateWrites) begin(backend, bytes int64) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.closed {
-		return doriserr.New(doriserr.Stopping, "the backend is stopping")
-	}
-	b := l.backends[backend]
-	if b == nil {
-		b = &late{}
-		l.backends[backend] = b
-	}
-	if b.slow && b.bytes > 0 && b.bytes+bytes > lateBytes {
-		return doriserr.New(doriserr.ExceededLimit, "its queue of late writes is full (%d bytes)", b.bytes)
-	}
-	b.bytes += bytes
-	l.wg.Add(1)
-	return nil
-}
-
-// end notes that a write ended; inTime says that it was worth the wait.
-func (l *lateWrites) end(backend, bytes int64, inTime bool) {
-	l.mu.Lock()
-	b := l.backends[backend]
-	b.bytes -= bytes
-	if inTime {
-		b.slow = false
-	}
-	if b.bytes == 0 && !b.slow {
-		delete(l.backends, backend)
-	}
-	l.mu.Unlock()
-	l.wg.Done()
-}
-
-func (l *lateWrites) mark(backend int64) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if b := l.backends[backend]; b != nil {
-		b.slow = true
-	}
-}
-
-func (l *lateWrites) slow(backend int64) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	b := l.backends[backend]
-	return b != nil && b.slow
-}
-
 // sending is one call of write.send.
 type sending struct {
 	w     *write
@@ -136,7 +37,7 @@ type answer struct {
 // send gives backends their rowsets, all at once. It waits for a majority of
 // each tablet's replicas, and for the others a little longer; then they are
 // noted as failed and their writes continue alone. It returns how long the load should wait
-// for compaction.
+// for the replicas to catch up.
 func (w *write) send(ctx context.Context, built []builtRowset, requests map[int64]*bepb.WriteRowsetsRequest) time.Duration {
 	s := &sending{w: w, built: built, open: map[int64]bool{}, done: make(chan answer, len(requests))}
 	var cancel context.CancelFunc
@@ -145,10 +46,7 @@ func (w *write) send(ctx context.Context, built []builtRowset, requests map[int6
 	start := time.Now()
 	var all sync.WaitGroup
 	for backend, r := range requests {
-		size := int64(0)
-		for _, rs := range r.Rowsets {
-			size += int64(len(rs.Data))
-		}
+		size := dataBytes(r)
 		if err := w.s.late.begin(backend, size); err != nil {
 			w.failed[backend] = err
 			continue
@@ -166,6 +64,10 @@ func (w *write) send(ctx context.Context, built []builtRowset, requests map[int6
 		cancel()
 		return s.slowDown
 	}
+	for backend := range s.open {
+		wait := w.s.late.backlog(backend, w.t.ID, dataBytes(requests[backend]))
+		s.noteWait(wait, wait)
+	}
 	limit := time.AfterFunc(lateLimit, cancel)
 	go func() {
 		all.Wait()
@@ -173,6 +75,13 @@ func (w *write) send(ctx context.Context, built []builtRowset, requests map[int6
 		cancel()
 	}()
 	return s.slowDown
+}
+
+func dataBytes(r *bepb.WriteRowsetsRequest) (n int64) {
+	for _, rs := range r.Rowsets {
+		n += int64(len(rs.Data))
+	}
+	return n
 }
 
 // requests are the writes of the backends that have not failed yet.
@@ -207,6 +116,9 @@ func (s *sending) write(backend, size int64, r *bepb.WriteRowsetsRequest) {
 		s.done <- answer{backend, reply, err}
 	}
 	s.mu.Unlock()
+	if left {
+		s.w.s.late.noteBacklog(backend, r.TableId, size, time.Duration(reply.GetBacklogUs())*time.Microsecond)
+	}
 	s.w.s.late.end(backend, size, err == nil && (!left || time.Since(start) <= graceLeast))
 	if left {
 		s.w.s.log.Info("late write to a slow backend ended", "txn_id", r.TxnId, "backend_id", backend, "bytes", size, "err", err)
@@ -251,16 +163,19 @@ var errLate = doriserr.New(doriserr.Timeout, "it did not answer in time")
 
 func (s *sending) take(a answer) {
 	delete(s.open, a.backend)
-	wait := time.Duration(a.reply.GetSlowDownUs()) * time.Microsecond
+	s.noteWait(time.Duration(a.reply.GetSlowDownUs())*time.Microsecond, time.Duration(a.reply.GetBacklogUs())*time.Microsecond)
+	if a.err != nil {
+		s.w.failed[a.backend] = a.err
+	}
+}
+
+// noteWait takes a wait that a backend asks for, of which backlog is a part.
+func (s *sending) noteWait(wait, backlog time.Duration) {
 	if s.w.tx.Throttled {
-		backlog := time.Duration(a.reply.GetBacklogUs()) * time.Microsecond
 		s.w.backlog = max(s.w.backlog, backlog)
 		wait -= backlog
 	}
 	s.slowDown = max(s.slowDown, wait)
-	if a.err != nil {
-		s.w.failed[a.backend] = a.err
-	}
 }
 
 // stored reports whether enough replicas have each rowset. open are the backends that have not answered.

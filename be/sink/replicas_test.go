@@ -11,6 +11,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
 )
 
 // holders are the backends that a commit names for the first tablet.
@@ -79,6 +80,50 @@ func TestSlowReplica(t *testing.T) {
 			t.Errorf("a little behind: %v after %v", on, took)
 		}
 	})
+}
+
+// TestLateReplicaSlowsWriters: what its late answer asks for applies to the next writes of that table.
+func TestLateReplicaSlowsWriters(t *testing.T) {
+	const size, asked = 1 << 16, 2 * time.Second
+	for name, c := range map[string]struct {
+		bytes                int
+		table                int64
+		throttled            bool
+		after, wait, backlog time.Duration
+	}{
+		"a load":         {bytes: size, wait: asked},
+		"a smaller load": {bytes: size / 4, wait: asked / 4},
+		"a larger load":  {bytes: size * 4, wait: asked},
+		"an async group": {bytes: size, throttled: true, backlog: asked},
+		"another table":  {bytes: size, table: 1},
+		"much later":     {bytes: size, after: lateBacklogLife},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := newSink(nil, &writer{
+					reply: map[int64]*bepb.WriteRowsetsReply{3: {SlowDownUs: asked.Microseconds(), BacklogUs: asked.Microseconds()}},
+					delay: func(_ context.Context, id int64) { time.Sleep(time.Duration(id/3) * time.Second) },
+				})
+				defer s.Close()
+				write := func(tableID int64, bytes int) *Written {
+					tb := table(meta.DuplicateKeys, []int{0}, []int64{1, 2, 3})
+					tb.ID += tableID
+					w, err := s.Write(t.Context(), Txn{ID: 1, Throttled: c.throttled}, tb, blockOf(tb, row{key(1), string(make([]byte, bytes))}), false)
+					if err != nil {
+						t.Fatal(err)
+					}
+					return w
+				}
+				write(0, size)
+				time.Sleep(time.Second + c.after)
+				start := time.Now()
+				w := write(c.table, c.bytes)
+				if took := time.Since(start).Round(10 * time.Millisecond); took != c.wait || w.backlog != c.backlog {
+					t.Errorf("it took %v and passes on %v, want %v and %v", took, w.backlog, c.wait, c.backlog)
+				}
+			})
+		})
+	}
 }
 
 // TestHungReplica: what is kept for a backend that never answers is bounded, and

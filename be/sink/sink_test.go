@@ -88,6 +88,7 @@ type writer struct {
 	mu    sync.Mutex
 	got   map[int64]*bepb.WriteRowsetsRequest
 	fail  map[int64]error
+	reply map[int64]*bepb.WriteRowsetsReply
 	delay func(ctx context.Context, id int64)
 }
 
@@ -105,7 +106,7 @@ func (w *writer) WriteRowsets(ctx context.Context, id int64, r *bepb.WriteRowset
 		w.got = map[int64]*bepb.WriteRowsetsRequest{}
 	}
 	w.got[id] = r
-	return nil, nil
+	return w.reply[id], nil
 }
 
 // leader is an FE that answers by functions; nil is never asked.

@@ -62,8 +62,12 @@ type Input struct {
 	// HoleSeen is when a replica's hole was first seen, DownSeen when a backend
 	// was first seen not alive, EmptySeen when a decommissioned one was first seen
 	// without anything, by NowMs. Make brings them up to date.
-	HoleSeen, DownSeen, EmptySeen map[int64]int64
+	HoleSeen            map[int64]Hole
+	DownSeen, EmptySeen map[int64]int64
 }
+
+// Hole is the first version that a replica lacks, and when that was first seen.
+type Hole struct{ Version, SeenMs int64 }
 
 // Clone is an order to fill a replica.
 type Clone struct {
@@ -120,14 +124,15 @@ type planner struct {
 	moving int
 	// seen are the replicas with holes, down the backends that are not alive, bare
 	// those that are decommissioned and have nothing.
-	seen, down, bare map[int64]int64
+	seen       map[int64]Hole
+	down, bare map[int64]int64
 }
 
 // Make plans the next steps. It reads the state alone and is called in a View.
 func Make(s *meta.State, in *Input) Plan { return makePlan(s, in).out }
 
 func makePlan(s *meta.State, in *Input) *planner {
-	p := &planner{s: s, in: in, count: map[int64]int{}, to: map[int64]int{}, from: map[int64]int{}, seen: map[int64]int64{}, down: map[int64]int64{}, bare: map[int64]int64{}}
+	p := &planner{s: s, in: in, count: map[int64]int{}, to: map[int64]int{}, from: map[int64]int{}, seen: map[int64]Hole{}, down: map[int64]int64{}, bare: map[int64]int64{}}
 	for _, b := range s.Backends() {
 		if !b.Alive {
 			p.down[b.ID] = since(in.DownSeen, b.ID, in.NowMs)
@@ -263,12 +268,15 @@ func (p *planner) clone(part *meta.Partition, tablet *meta.Tablet, r *replicaVie
 	if !r.alive || missing == 0 && (!r.Cloning || p.s.AwaitedLoad(part.ID, tablet.ID, r.Replica) != nil) {
 		return
 	}
-	first := since(p.in.HoleSeen, r.ID, p.in.NowMs)
-	p.seen[r.ID] = first
+	hole, known := p.in.HoleSeen[r.ID]
+	if !known || missing > hole.Version { // a replica that is always a little late closes each of its holes itself
+		hole = Hole{missing, p.in.NowMs}
+	}
+	p.seen[r.ID] = hole
 	if _, busy := p.in.Busy[r.ID]; busy || p.in.Rest[r.ID] || p.to[r.BackendID] >= p.in.Limits.SlotsPerBackend {
 		return
 	}
-	if !r.Cloning && p.in.NowMs-first < p.in.Limits.HoleDelayMs {
+	if !r.Cloning && p.in.NowMs-hole.SeenMs < p.in.Limits.HoleDelayMs {
 		return
 	}
 	version := missing

@@ -58,6 +58,26 @@ func TestHole(t *testing.T) {
 	c.wantHealthy(3)
 }
 
+// TestLateReplicaIsNotCloned: it always lacks the newest version, but never one for long.
+func TestLateReplicaIsNotCloned(t *testing.T) {
+	c := newCluster(t, 3)
+	be := c.backends()
+	id := c.table("t", be).ID
+	tablet, in := c.tableByID(id).Partitions[0].Tablets[0], input()
+	for version := int64(2); version < 10; version++ {
+		c.commit(id, be[2])
+		in.NowMs += 1000
+		repaired := &meta.ReportReplica{Event: meta.ReplicaRepaired, TabletID: tablet.ID, BackendID: be[2], ReplicaID: tablet.Replicas[2].ID, Version: version}
+		c.View(func(s *meta.State) {
+			repaired.BootEpoch = s.Backend(be[2]).BootEpoch
+			if plan := Make(s, in); plan.steps() > 0 {
+				t.Errorf("at version %d: %+v", version, plan)
+			}
+		})
+		c.do(repaired)
+	}
+}
+
 // TestEmptyTablet: a new replica of a tablet without rows is cloned at once, before
 // it counts.
 func TestEmptyTablet(t *testing.T) {

@@ -54,9 +54,10 @@ type Scheduler struct {
 	fails map[int64]failure
 	// holes, down and bare are Input.HoleSeen, DownSeen and EmptySeen of the
 	// present term.
-	holes, down, bare map[int64]int64
-	stats             Stats
-	wake              chan struct{}
+	holes      map[int64]Hole
+	down, bare map[int64]int64
+	stats      Stats
+	wake       chan struct{}
 	// calm is what the last plan was made of, if it had nothing to do or to wait for. seen is
 	// the index of the log at the last poll. Both belong to Lead.
 	calm *basis

@@ -2072,7 +2072,7 @@ func (x *WriteRowsetsRequest) GetReplicas() []*TabletReplica {
 
 type WriteRowsetsReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// How long the writer should wait, because compaction is behind.
+	// How long the writer should wait, because compaction or publishing is behind.
 	SlowDownUs int64 `protobuf:"varint,1,opt,name=slow_down_us,json=slowDownUs,proto3" json:"slow_down_us,omitempty"`
 	// The part of that wait which is for the bytes of the rowsets. The rest is for their number.
 	BacklogUs     int64 `protobuf:"varint,2,opt,name=backlog_us,json=backlogUs,proto3" json:"backlog_us,omitempty"`
@@ -3430,7 +3430,9 @@ type FetchRowset struct {
 	Record  []byte `protobuf:"bytes,1,opt,name=record,proto3" json:"record,omitempty"`
 	Columns []byte `protobuf:"bytes,2,opt,name=columns,proto3" json:"columns,omitempty"`
 	// How many bytes of data it has: rows in the block codec, or the file.
-	Bytes         int64 `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Bytes int64 `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	// The entries of a key index come in the order of their keys, each followed by its history.
+	Sorted        bool `protobuf:"varint,4,opt,name=sorted,proto3" json:"sorted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3484,6 +3486,13 @@ func (x *FetchRowset) GetBytes() int64 {
 		return x.Bytes
 	}
 	return 0
+}
+
+func (x *FetchRowset) GetSorted() bool {
+	if x != nil {
+		return x.Sorted
+	}
+	return false
 }
 
 type CheckTabletRequest struct {
@@ -7423,11 +7432,12 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x0fFetchTabletPlan\x12\x12\n" +
 	"\x04keep\x18\x01 \x01(\x03R\x04keep\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x03R\athrough\x123\n" +
-	"\arowsets\x18\x03 \x03(\v2\x19.dorisgo.bepb.FetchRowsetR\arowsets\"U\n" +
+	"\arowsets\x18\x03 \x03(\v2\x19.dorisgo.bepb.FetchRowsetR\arowsets\"m\n" +
 	"\vFetchRowset\x12\x16\n" +
 	"\x06record\x18\x01 \x01(\fR\x06record\x12\x18\n" +
 	"\acolumns\x18\x02 \x01(\fR\acolumns\x12\x14\n" +
-	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\"\x8d\x01\n" +
+	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\x12\x16\n" +
+	"\x06sorted\x18\x04 \x01(\bR\x06sorted\"\x8d\x01\n" +
 	"\x12CheckTabletRequest\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x1b\n" +
 	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12\x1d\n" +

@@ -61,7 +61,7 @@ func TestThrottle(t *testing.T) {
 		{"a short backlog", &oneTablet{backlog: 8}, 1 << 20, 0},
 		{"a longer one", &oneTablet{backlog: 10}, 4 << 20, 128 * time.Millisecond},
 		{"a full group", &oneTablet{backlog: 10}, 64 << 20, 2048 * time.Millisecond},
-		{"a small write", &oneTablet{backlog: 100}, 100, 0},
+		{"a small write", &oneTablet{backlog: 72}, 128, 125 * time.Microsecond},
 		{"half way to the most rowsets", &oneTablet{all: 600, inline: 600}, 100, maxWait / 4},
 		{"the longest wait", &oneTablet{backlog: 1000}, 1 << 30, maxWait},
 	} {

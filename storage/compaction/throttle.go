@@ -34,10 +34,9 @@ func (t *Throttle) Wait(tableID int64, rowsets iter.Seq2[int64, int64]) (wait, b
 	for id, bytes := range rowsets {
 		n++
 		crowded = max(crowded, t.crowdedWait(id))
-		if bytes >= 16<<10 { // less than a millisecond is not worth a look
-			files := int64(max(t.Tablets.Backlog(id)-slowBacklog, 0))
-			behind += time.Duration(files*bytes>>10) * slowStep >> 10 // in two steps, or it could overflow
-		}
+		// Tiny rowsets count too: the groups of a table that is slowed shrink, and would lift its limit.
+		files := max(t.Tablets.Backlog(id)-slowBacklog, 0)
+		behind += time.Duration(float64(slowStep) * float64(files) * float64(bytes) / (1 << 20))
 	}
 	forNumber := min(max(crowded, t.Records.Take(tableID, n)), maxWait)
 	wait = min(forNumber+behind, maxWait)

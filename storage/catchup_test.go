@@ -1,0 +1,159 @@
+package storage_test
+
+import (
+	"math/rand/v2"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"dorisgo/block"
+	"dorisgo/storage"
+	"dorisgo/storage/clone"
+	"dorisgo/storage/rowset"
+	"dorisgo/storage/storagetest"
+	"dorisgo/value"
+)
+
+// upsertsOf is the rowset of a version for a UNIQUE tablet, with values that do not compress.
+func upsertsOf(version, tablet, keys int64) storage.PendingRowset {
+	rs, rng := rows(100*version+tablet, version, tablet), rand.New(rand.NewPCG(1, 1))
+	rs.Columns = storagetest.UniqueColumns(false)
+	b := block.New(value.Types(rs.Columns))
+	for k := range keys {
+		for i, v := range []int64{rng.Int64(), k, 0, 0} {
+			b.Col(i).AppendInt64(v)
+		}
+		b.EndRow()
+	}
+	rs.Rows, rs.Data = keys, block.AppendEncoded(nil, b)
+	rs.Bytes, rs.Checksum = int64(len(rs.Data)), rowset.Checksum(rs.Data)
+	return rs
+}
+
+// withSlowPublishes opens an engine that takes so long to publish a rowset.
+func withSlowPublishes(t *testing.T, d time.Duration) *storage.Engine {
+	o := options(vfs.NewMem())
+	o.InlineLimitBytes = 1
+	o.WrapCodec = func(c storage.Codec) storage.Codec { return readHook{c, func() { time.Sleep(d) }} }
+	e := opened(t, o)
+	e.AllowKeyRuns()
+	return e
+}
+
+func publishBehind(t *testing.T, e *storage.Engine, visible int64, rowsets ...storage.PendingRowset) {
+	p := order(rowsets[0].TxnID, rowsets[0].TxnID, rowsets...)
+	p.Visible = visible
+	_, err := e.Publish(t.Context(), p)
+	noError(t, err)
+}
+
+func TestWritersWaitForLatePublishes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const last, each = 5, 300 * time.Millisecond
+		e := withSlowPublishes(t, each)
+		for i, want := range []time.Duration{0, 2 * each, 5 * each, 0} {
+			rs := upsertsOf(int64(i+2), 11, 2000)
+			write(t, e, rs.TxnID, rs)
+			publishBehind(t, e, last, rs)
+			e.SlowDown(1, []storage.PendingRowset{rs})
+			if wait, backlog := e.SlowDown(1, []storage.PendingRowset{rs}); wait != backlog || wait.Round(time.Millisecond) != want {
+				t.Errorf("after version %d: a wait of %v, %v of it for the backlog; want %v", rs.TxnID, wait, backlog, want)
+			}
+			rs.PartitionID++
+			if wait, _ := e.SlowDown(2, []storage.PendingRowset{rs}); wait != 0 {
+				t.Errorf("another table waits %v", wait)
+			}
+		}
+	})
+}
+
+// TestWritesDoNotWaitForAFill: they are answered, and slowed, while another tablet of their partition catches up.
+func TestWritesDoNotWaitForAFill(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const last = 6
+		e := withSlowPublishes(t, time.Second)
+		for v := int64(2); v <= last; v++ {
+			both := []storage.PendingRowset{upsertsOf(v, 11, 10), upsertsOf(v, 12, 10)}
+			if v > 2 {
+				write(t, e, v, both...)
+			}
+			publishBehind(t, e, v, both...)
+		}
+		var fill sync.WaitGroup
+		fill.Go(func() { write(t, e, 2, upsertsOf(2, 11, 10)) })
+		time.Sleep(1500 * time.Millisecond)
+		late := []storage.PendingRowset{upsertsOf(2, 12, 10)}
+		write(t, e, 2, late...)
+		wantReplica(t, e, 11, 0, 3, 2)
+		e.SlowDown(1, late)
+		if wait, _ := e.SlowDown(1, late); wait == 0 {
+			t.Error("writers are not slowed")
+		}
+		fill.Wait()
+		wantReplica(t, e, 11, 0, 0, last)
+		wantReplica(t, e, 12, 0, 0, last)
+	})
+}
+
+func TestAwaitCatchUp(t *testing.T) {
+	const large, last = 60_000, 8
+	for name, c := range map[string]struct {
+		keys, lost, version int64
+		added, want         bool
+	}{
+		"late writes":              {keys: large, version: last, want: true},
+		"a hole that moves on":     {keys: large, lost: last, version: 4, want: true},
+		"a lost write":             {keys: large, lost: 5, version: 5},
+		"a later hole":             {keys: large, lost: 3, version: 2},
+		"a clone is quicker":       {keys: 10, version: 3},
+		"a replica that was added": {keys: large, version: 3, added: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				e := withSlowPublishes(t, 0)
+				load(t, e, 2, 2, upsertsOf(2, 11, c.keys))
+				var writes sync.WaitGroup
+				defer writes.Wait()
+				for v := int64(3); v <= last; v++ {
+					publishBehind(t, e, v, upsertsOf(v, 11, 1))
+					if v != c.lost {
+						writes.Go(func() {
+							time.Sleep(time.Duration(v-2) * 70 * time.Millisecond)
+							write(t, e, v, upsertsOf(v, 11, 1))
+						})
+					}
+				}
+				start := time.Now()
+				now, got := e.AwaitCatchUp(t.Context(), storage.TabletReplica{TabletID: 11, FromClone: c.added}, c.version)
+				if got != c.want || got && now.Through < c.version || time.Since(start) > time.Second {
+					t.Errorf("%t after %v: %+v", got, time.Since(start), now)
+				}
+			})
+		})
+	}
+}
+
+func TestAbandonedCloneLeavesNoRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		from, to := newUnique(t, vfs.NewMem(), 2, 12), newUnique(t, vfs.NewMem(), 2, 12)
+		from.runs, to.runs = true, true
+		defer from.start().stop()
+		defer to.start().stop()
+		from.load(2, 12)
+		from.mergeKeys()
+		c, err := clone.Begin(t.Context(), to.Engine, part, 0, storage.TabletReplica{TabletID: uniqueTablet, FromClone: true})
+		noError(t, err)
+		src, err := clone.Open(t.Context(), from.Engine, part, uniqueTablet, c.Ends(), 12)
+		noError(t, err)
+		defer src.Close()
+		noError(t, fetch(t.Context(), src, c))
+		arrived := to.runFiles()
+		to.inBackground(func() { noError(t, c.Close()) })
+		if left := to.runFiles(); len(arrived) != 1 || len(left) > 0 || storage.HasIndex(to.Engine) {
+			t.Errorf("%v arrived, and %v is left", arrived, left)
+		}
+	})
+}
