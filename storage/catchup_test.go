@@ -88,6 +88,9 @@ func TestWritesDoNotWaitForAFill(t *testing.T) {
 		late := []storage.PendingRowset{upsertsOf(2, 12, 10)}
 		write(t, e, 2, late...)
 		wantReplica(t, e, 11, 0, 3, 2)
+		if holed := e.WithHoles(late); len(holed) != 1 || holed[0] != 12 {
+			t.Errorf("tablets with holes: %v", holed)
+		}
 		e.SlowDown(1, late)
 		if wait, _ := e.SlowDown(1, late); wait == 0 {
 			t.Error("writers are not slowed")

@@ -12,6 +12,16 @@ import (
 	"dorisgo/storage/replica"
 )
 
+// WithHoles returns those tablets of some rowsets that lack a published version.
+func (e *Engine) WithHoles(rowsets []PendingRowset) (tabletIDs []int64) {
+	for i := range rowsets {
+		if t := e.tablets.get(rowsets[i].TabletID); t != nil && t.Hole() != 0 {
+			tabletIDs = append(tabletIDs, t.TabletID)
+		}
+	}
+	return tabletIDs
+}
+
 // fillWritten publishes what a write that came late brought to tablets that
 // have a hole.
 func (e *Engine) fillWritten(rowsets []PendingRowset) error {

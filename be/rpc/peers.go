@@ -178,9 +178,10 @@ func write(ctx context.Context, e *storage.Engine, removeGone func(context.Conte
 	if doriserr.Is(err, doriserr.Conflict) && removeGone != nil && removeGone(ctx) == nil {
 		err = store(ctx, r.TxnId, r.OwnerEpoch, pending)
 	}
-	if err != nil || r.Replay {
-		return &bepb.WriteRowsetsReply{}, err
+	reply := &bepb.WriteRowsetsReply{IncompleteTablets: e.WithHoles(pending)}
+	if err == nil && !r.Replay {
+		wait, backlog := e.SlowDown(r.TableId, pending)
+		reply.SlowDownUs, reply.BacklogUs = wait.Microseconds(), backlog.Microseconds()
 	}
-	wait, backlog := e.SlowDown(r.TableId, pending)
-	return &bepb.WriteRowsetsReply{SlowDownUs: wait.Microseconds(), BacklogUs: backlog.Microseconds()}, nil
+	return reply, err
 }

@@ -134,8 +134,9 @@ func (s *Server) WriteRowsets(stream bepb.Backend_WriteRowsetsServer) error {
 			return doriserr.ToStatus(err)
 		}
 		if reply.SlowDownUs > all.SlowDownUs {
-			all = reply
+			all.SlowDownUs, all.BacklogUs = reply.SlowDownUs, reply.BacklogUs
 		}
+		all.IncompleteTablets = append(all.IncompleteTablets, reply.IncompleteTablets...)
 	}
 }
 

@@ -22,6 +22,8 @@ type sending struct {
 	done chan answer
 	// slowDown is the longest wait that a backend has asked for.
 	slowDown time.Duration
+	// incomplete has, by backend, the tablets that it has answered for but that lack earlier versions there.
+	incomplete map[int64][]int64
 
 	mu sync.Mutex
 	// left says that no one waits for the answers any more.
@@ -132,8 +134,12 @@ func (s *sending) wait(start time.Time) {
 	if outlasts := func() bool { return s.w.stored(s.built, s.open, s.w.outlastsMove) }; s.w.stream && len(s.open) > 0 && !outlasts() {
 		s.waitUntil(time.After(moveWait), outlasts)
 	}
+	latest := time.Now().Add(graceMost)
 	if !s.onlySlow() {
 		s.waitUntil(time.After(min(max(graceLeast, 2*time.Since(start)), graceMost)), func() bool { return false })
+	}
+	if len(s.incomplete) > 0 {
+		s.waitUntil(time.After(time.Until(latest)), func() bool { return s.w.stored(s.built, s.open, s.needsNoOther) })
 	}
 	s.mu.Lock()
 	s.left = true
@@ -145,6 +151,12 @@ func (s *sending) wait(start time.Time) {
 		s.w.s.late.mark(backend)
 		s.w.failed[backend] = errLate
 	}
+}
+
+// needsNoOther reports whether a tablet has a majority of complete replicas, which its commit needs, or no replica left to wait for.
+func (s *sending) needsNoOther(t *meta.Tablet, has func(meta.Replica) bool) bool {
+	return !slices.ContainsFunc(t.Replicas, func(r meta.Replica) bool { return s.open[r.BackendID] }) ||
+		hasMajority(t, func(r meta.Replica) bool { return has(r) && !slices.Contains(s.incomplete[r.BackendID], t.ID) })
 }
 
 // waitUntil takes answers until there are enough, none is open, or it is too late.
@@ -166,6 +178,11 @@ func (s *sending) take(a answer) {
 	s.noteWait(time.Duration(a.reply.GetSlowDownUs())*time.Microsecond, time.Duration(a.reply.GetBacklogUs())*time.Microsecond)
 	if a.err != nil {
 		s.w.failed[a.backend] = a.err
+	} else if tablets := a.reply.GetIncompleteTablets(); len(tablets) > 0 {
+		if s.incomplete == nil {
+			s.incomplete = map[int64][]int64{}
+		}
+		s.incomplete[a.backend] = tablets
 	}
 }
 

@@ -126,6 +126,34 @@ func TestLateReplicaSlowsWriters(t *testing.T) {
 	}
 }
 
+// TestIncompleteReplicaMakesNoMajority: while one replica is repaired, the commit needs both others, also a slow one.
+func TestIncompleteReplicaMakesNoMajority(t *testing.T) {
+	for name, c := range map[string]struct {
+		incomplete  int64
+		delay, took time.Duration
+		holders     int
+	}{
+		"slow":           {100, time.Second, time.Second, 3},
+		"hung":           {100, time.Minute, graceMost, 2},
+		"another tablet": {101, time.Second, graceLeast, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				tb, start := table(meta.DuplicateKeys, []int{0}, []int64{1, 2, 3}), time.Now()
+				s := newSink(nil, &writer{
+					reply: map[int64]*bepb.WriteRowsetsReply{2: {IncompleteTablets: []int64{c.incomplete}}},
+					delay: func(_ context.Context, id int64) { time.Sleep(time.Duration(id/3) * c.delay) },
+				})
+				defer s.Close()
+				w, err := s.Write(t.Context(), Txn{ID: 1}, tb, blockOf(tb, row{key(1), "a"}), false)
+				if err != nil || len(holders(w)) != c.holders || time.Since(start) != c.took {
+					t.Errorf("%v, %v after %v", w, err, time.Since(start))
+				}
+			})
+		})
+	}
+}
+
 // TestHungReplica: what is kept for a backend that never answers is bounded, and
 // given up after a while.
 func TestHungReplica(t *testing.T) {

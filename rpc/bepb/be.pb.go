@@ -2075,9 +2075,11 @@ type WriteRowsetsReply struct {
 	// How long the writer should wait, because compaction or publishing is behind.
 	SlowDownUs int64 `protobuf:"varint,1,opt,name=slow_down_us,json=slowDownUs,proto3" json:"slow_down_us,omitempty"`
 	// The part of that wait which is for the bytes of the rowsets. The rest is for their number.
-	BacklogUs     int64 `protobuf:"varint,2,opt,name=backlog_us,json=backlogUs,proto3" json:"backlog_us,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	BacklogUs int64 `protobuf:"varint,2,opt,name=backlog_us,json=backlogUs,proto3" json:"backlog_us,omitempty"`
+	// The tablets that lack earlier versions here, so that the commit will not count them towards a majority.
+	IncompleteTablets []int64 `protobuf:"varint,3,rep,packed,name=incomplete_tablets,json=incompleteTablets,proto3" json:"incomplete_tablets,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *WriteRowsetsReply) Reset() {
@@ -2122,6 +2124,13 @@ func (x *WriteRowsetsReply) GetBacklogUs() int64 {
 		return x.BacklogUs
 	}
 	return 0
+}
+
+func (x *WriteRowsetsReply) GetIncompleteTablets() []int64 {
+	if x != nil {
+		return x.IncompleteTablets
+	}
+	return nil
 }
 
 // TabletReplica is a BE's replica of a tablet.
@@ -7313,12 +7322,13 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\acolumns\x18\x05 \x03(\v2\x18.dorisgo.bepb.ColumnDescR\acolumns\x12.\n" +
 	"\arowsets\x18\x06 \x03(\v2\x14.dorisgo.bepb.RowsetR\arowsets\x12\x16\n" +
 	"\x06replay\x18\a \x01(\bR\x06replay\x127\n" +
-	"\breplicas\x18\b \x03(\v2\x1b.dorisgo.bepb.TabletReplicaR\breplicas\"T\n" +
+	"\breplicas\x18\b \x03(\v2\x1b.dorisgo.bepb.TabletReplicaR\breplicas\"\x83\x01\n" +
 	"\x11WriteRowsetsReply\x12 \n" +
 	"\fslow_down_us\x18\x01 \x01(\x03R\n" +
 	"slowDownUs\x12\x1d\n" +
 	"\n" +
-	"backlog_us\x18\x02 \x01(\x03R\tbacklogUs\"\x80\x01\n" +
+	"backlog_us\x18\x02 \x01(\x03R\tbacklogUs\x12-\n" +
+	"\x12incomplete_tablets\x18\x03 \x03(\x03R\x11incompleteTablets\"\x80\x01\n" +
 	"\rTabletReplica\x12\x1b\n" +
 	"\ttablet_id\x18\x01 \x01(\x03R\btabletId\x12\x1d\n" +
 	"\n" +

@@ -41,7 +41,6 @@ var optional = map[string]string{
 	"dorisgo.bepb.QueryTable.view":       "it only saves time",
 	"dorisgo.bepb.ScanTablet.from_key":   "it only saves time",
 	"dorisgo.bepb.ScanTablet.to_key":     "it only saves time",
-	"dorisgo.bepb.FetchRowset.sorted":    "it only saves time",
 	"dorisgo.bepb.QueryTable.plain":      "a backend without it has no other scan",
 	"dorisgo.bepb.Backend.MeasureTablet": "retention counts the tablets of a backend without it as nothing, and so removes less",
 	"dorisgo.bepb.Manifest.database_ttl": "no database has a ttl before feature level 4",
