@@ -157,7 +157,7 @@ func TestSlowDownGrowsWithTheBacklog(t *testing.T) {
 		want         time.Duration
 	}{
 		{16, 64 << 20, 0}, {17, 64 << 20, 1024 * time.Millisecond}, {17, 1 << 20, 16 * time.Millisecond}, {18, 64 << 20, 2048 * time.Millisecond},
-		{20, 1000, 0}, {48, 64 << 20, 3 * time.Second},
+		{20, 2048, 125 * time.Microsecond}, {48, 64 << 20, 3 * time.Second},
 	} {
 		for ; version <= tt.files; version++ {
 			load(t, e, version+1, version+1, finished(version+1, 1<<20))
