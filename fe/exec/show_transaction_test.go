@@ -61,6 +61,8 @@ func TestShowTransaction(t *testing.T) {
 	transactions(t, w, run)
 	for _, tt := range []struct{ where, want string }{
 		{"id = 1", "prepared"},
+		{"id = '02' AND status != 'visible'", "precommitted"},
+		{"id = 1 OR id = 3", "prepared visible"},
 		{"label = 'visible'", "visible"},
 		{"label = 'Visible'", "Visible"},
 		{"status = 'precommitted'", "precommitted"},

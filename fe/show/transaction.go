@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"dorisgo/doriserr"
@@ -46,7 +47,7 @@ func showTransaction(_ context.Context, s *request, st *ddl.Show) (*Result, erro
 	if db != nil { // a virtual one has no transactions
 		mine := s.user.Rights()
 		s.Catalog.View(func(state *meta.State) {
-			all = slices.DeleteFunc(state.Txns(db.ID), func(t *txn.Txn) bool { return !mine.Allow(priv.Load, state.TxnScope(t)) })
+			all = slices.DeleteFunc(candidates(state, db.ID, id), func(t *txn.Txn) bool { return !mine.Allow(priv.Load, state.TxnScope(t)) })
 			for _, t := range all {
 				if t.Group != nil && t.Group.Lost {
 					losses[t.ID] = lossText(state, t)
@@ -68,6 +69,19 @@ func showTransaction(_ context.Context, s *request, st *ddl.Show) (*Result, erro
 	}
 	st.Where = nil // its columns are not those of the result
 	return r, nil
+}
+
+// candidates are the transactions of a database, or only the one with an id if that is a number. Clients poll
+// for one until it is visible, and a walk through all would hold up the commits.
+func candidates(state *meta.State, dbID int64, id string) []*txn.Txn {
+	n, err := strconv.ParseInt(id, 10, 64)
+	if err != nil {
+		return state.Txns(dbID)
+	}
+	if t := state.Txn(n); t != nil && t.DBID == dbID && !t.Unnamed() {
+		return []*txn.Txn{t}
+	}
+	return nil
 }
 
 // transactionColumn gives a transaction's values to a WHERE.
