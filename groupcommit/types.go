@@ -112,7 +112,7 @@ type Txn struct {
 	// Replay: the rows were acknowledged long ago; writing them may use what
 	// is reserved on a full disk.
 	Replay bool
-	// Throttled says that the rows are acknowledged already, so Write does not delay them for a backlog of compaction.
+	// Throttled says that the rows are acknowledged already, so Write does not delay them for a replica's backlog.
 	// Outcome.Backlog passes that wait on to the table's next writers, except after a replay.
 	Throttled bool
 	// Lost, if it is set, says which of the group's acknowledged rows are lost. The

@@ -10,6 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/block"
+	"dorisgo/doriserr"
 	"dorisgo/storage"
 	"dorisgo/storage/clone"
 	"dorisgo/storage/rowset"
@@ -88,7 +89,7 @@ func TestWritesDoNotWaitForAFill(t *testing.T) {
 		late := []storage.PendingRowset{upsertsOf(2, 12, 10)}
 		write(t, e, 2, late...)
 		wantReplica(t, e, 11, 0, 3, 2)
-		if holed := e.WithHoles(late); len(holed) != 1 || holed[0] != 12 {
+		if holed := e.IncompleteTablets(late); len(holed) != 1 || holed[0] != 12 {
 			t.Errorf("tablets with holes: %v", holed)
 		}
 		e.SlowDown(1, late)
@@ -101,42 +102,95 @@ func TestWritesDoNotWaitForAFill(t *testing.T) {
 	})
 }
 
+// TestWritersWaitForLateWrites: publishes come in time, and writes ever later.
+func TestWritersWaitForLateWrites(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e := withSlowPublishes(t, 300*time.Millisecond)
+		for v := int64(2); v < 8; v++ {
+			publishBehind(t, e, v, upsertsOf(v, 11, 10))
+			if v%2 == 1 {
+				write(t, e, v/2+1, upsertsOf(v/2+1, 11, 10))
+			}
+		}
+		next := []storage.PendingRowset{upsertsOf(8, 11, 10)}
+		e.SlowDown(1, next)
+		if wait, _ := e.SlowDown(1, next); wait == 0 || e.Stats().SlowedDown != wait {
+			t.Errorf("a wait of %v, counted as %v", wait, e.Stats().SlowedDown)
+		}
+	})
+}
+
+// manyKeys make a tablet whose clone is estimated to take longer than lateStep.
+const manyKeys, lateStep = 50_000, 70 * time.Millisecond
+
 func TestAwaitCatchUp(t *testing.T) {
-	const large, last = 60_000, 8
+	const clones, atOnce, caughtUp, blocked = "a clone", "a clone at once", "caught up", "blocked"
 	for name, c := range map[string]struct {
-		keys, lost, version int64
-		added, want         bool
+		keys, last, lost, jump int64
+		added                  bool
+		after                  time.Duration
+		want                   string
 	}{
-		"late writes":              {keys: large, version: last, want: true},
-		"a hole that moves on":     {keys: large, lost: last, version: 4, want: true},
-		"a lost write":             {keys: large, lost: 5, version: 5},
-		"a later hole":             {keys: large, lost: 3, version: 2},
-		"a clone is quicker":       {keys: 10, version: 3},
-		"a replica that was added": {keys: large, version: 3, added: true},
+		"late writes":            {keys: manyKeys, last: 8, want: caughtUp},
+		"always late":            {keys: manyKeys, last: 880, want: blocked},
+		"a later write is lost":  {keys: manyKeys, last: 8, lost: 6, want: clones},
+		"an old hole":            {keys: manyKeys, last: 3, lost: 3, after: time.Minute, want: atOnce},
+		"behind the publish log": {keys: manyKeys, jump: 100, want: atOnce},
+		"a new replica":          {keys: manyKeys, last: 3, added: true, want: atOnce},
+		"a small tablet":         {keys: 10, last: 3, want: atOnce},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				e := withSlowPublishes(t, 0)
+				e := opened(t, options(vfs.NewMem()))
+				e.AllowKeyRuns()
 				load(t, e, 2, 2, upsertsOf(2, 11, c.keys))
+				_, err := e.Jump(t.Context(), part, c.jump, []storage.TabletReplica{{TabletID: 11}})
+				noError(t, err)
 				var writes sync.WaitGroup
 				defer writes.Wait()
-				for v := int64(3); v <= last; v++ {
-					publishBehind(t, e, v, upsertsOf(v, 11, 1))
+				for v := int64(3); v <= c.last; v++ {
+					publishBehind(t, e, v, upsertsOf(v, 11, 0))
 					if v != c.lost {
 						writes.Go(func() {
-							time.Sleep(time.Duration(v-2) * 70 * time.Millisecond)
-							write(t, e, v, upsertsOf(v, 11, 1))
+							time.Sleep(time.Duration(v-2) * lateStep)
+							write(t, e, v, upsertsOf(v, 11, 0))
 						})
 					}
 				}
-				start := time.Now()
-				now, got := e.AwaitCatchUp(t.Context(), storage.TabletReplica{TabletID: 11, FromClone: c.added}, c.version)
-				if got != c.want || got && now.Through < c.version || time.Since(start) > time.Second {
-					t.Errorf("%t after %v: %+v", got, time.Since(start), now)
+				time.Sleep(c.after)
+				start, got := time.Now(), clones
+				switch now, err := e.AwaitCatchUp(t.Context(), storage.TabletReplica{TabletID: 11, FromClone: c.added}, 3); {
+				case doriserr.Is(err, doriserr.Blocked):
+					got = blocked
+				case err != nil || now != nil && now.Through != c.last:
+					t.Errorf("%+v, %v", now, err)
+				case now != nil:
+					got = caughtUp
+				case time.Since(start) == 0:
+					got = atOnce
+				}
+				if got != c.want {
+					t.Errorf("%s after %v, want %s", got, time.Since(start), c.want)
 				}
 			})
 		})
 	}
+}
+
+// TestAwaitCatchUpBehindAnotherTablet: the tablet has all its writes, and waits for its turn.
+func TestAwaitCatchUpBehindAnotherTablet(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e := withSlowPublishes(t, time.Second)
+		load(t, e, 2, 2, upsertsOf(2, 12, manyKeys))
+		both := []storage.PendingRowset{upsertsOf(3, 11, 10), upsertsOf(3, 12, 10)}
+		publishBehind(t, e, 3, both...)
+		var fill sync.WaitGroup
+		defer fill.Wait()
+		fill.Go(func() { write(t, e, 3, both...) })
+		if now, err := e.AwaitCatchUp(t.Context(), storage.TabletReplica{TabletID: 12}, 3); now == nil {
+			t.Errorf("it would be cloned: %v", err)
+		}
+	})
 }
 
 func TestAbandonedCloneLeavesNoRun(t *testing.T) {

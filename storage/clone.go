@@ -2,9 +2,7 @@ package storage
 
 import (
 	"context"
-	"time"
 
-	"dorisgo/internal/retry"
 	"dorisgo/storage/replica"
 )
 
@@ -28,39 +26,6 @@ func (e *Engine) ViewForClone(ctx context.Context, partitionID, tabletID int64, 
 		return nil, 0, errOtherPartition(t, partitionID)
 	}
 	return t.ViewForClone(published, ends, least)
-}
-
-const (
-	// cloneRate estimates the stored bytes of a UNIQUE tablet that are cloned in a second.
-	cloneRate = 4 << 20
-	// maxCatchUpStall is the longest wait for the next version of a replica that may only be late.
-	maxCatchUpStall = 10 * time.Second
-)
-
-// AwaitCatchUp reports whether a replica of a UNIQUE tablet reaches a version without a clone, which would copy all of
-// it. Its writes or publishes may only be late. It gives up once no version has arrived for about as long as that clone would take.
-func (e *Engine) AwaitCatchUp(ctx context.Context, r TabletReplica, version int64) (ReplicaInfo, bool) {
-	t := e.tablets.get(r.TabletID)
-	if t == nil || r.FromClone || !t.Unique() || !t.Record().Is(r.ReplicaID) {
-		return ReplicaInfo{}, false
-	}
-	const poll = 50 * time.Millisecond
-	before, _ := t.Info()
-	for stalled := poll; ; stalled += poll {
-		now, ok := t.Info()
-		advanced := now.Through > before.Through
-		// A later hole that does not move needs the clone too, and the leader may not know of it.
-		if !ok || now.Through >= version && (now.Hole == 0 || advanced) {
-			return now, ok
-		}
-		if advanced {
-			before, stalled = now, poll
-		}
-		patience := min(float64(now.Bytes)/cloneRate, maxCatchUpStall.Seconds())
-		if stalled.Seconds() > patience || !retry.Sleep(ctx, poll) {
-			return now, false
-		}
-	}
 }
 
 // Clone is a clone into a replica of this BE. A clone.Target fills it.

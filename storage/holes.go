@@ -12,8 +12,8 @@ import (
 	"dorisgo/storage/replica"
 )
 
-// WithHoles returns those tablets of some rowsets that lack a published version.
-func (e *Engine) WithHoles(rowsets []PendingRowset) (tabletIDs []int64) {
+// IncompleteTablets returns those tablets of some rowsets that lack a published version.
+func (e *Engine) IncompleteTablets(rowsets []PendingRowset) (tabletIDs []int64) {
 	for i := range rowsets {
 		if t := e.tablets.get(rowsets[i].TabletID); t != nil && t.Hole() != 0 {
 			tabletIDs = append(tabletIDs, t.TabletID)
@@ -59,10 +59,14 @@ func (p *partition) lockAndFill(t *replica.Replica) error {
 // return; what a crash takes back is done again at the start. Versions whose
 // entries are not kept can only be cloned. p.indexMu and p.mu are held;
 // p.mu is released during lookups in a key index.
-func (p *partition) fill(t *replica.Replica) (err error) {
+func (p *partition) fill(t *replica.Replica) error {
+	p.filling = []*replica.Replica{t}
 	defer func() { p.filling = nil }()
-	for p.filling = []*replica.Replica{t}; len(p.filling) > 0; p.filling = p.filling[1:] {
-		err = errors.Join(err, p.fillTablet(p.filling[0]))
+	err := p.fillTablet(t)
+	for p.filling = p.filling[1:]; len(p.filling) > 0; p.filling = p.filling[1:] { // see joinFill
+		if err := p.fillTablet(p.filling[0]); err != nil {
+			p.e.opts.Logger.Warn("cannot publish the late writes of a tablet", "tablet_id", p.filling[0].TabletID, "err", err)
+		}
 	}
 	return err
 }

@@ -82,8 +82,11 @@ func (e *Engine) Publish(ctx context.Context, order Publish) ([]Hole, error) {
 	if err != nil {
 		return nil, err
 	}
-	part.noteSpeed(p.Version, u, start)
-	return e.tablets.holes(p.PartitionID, p.replicas()), nil
+	holes := e.tablets.holes(p.PartitionID, p.replicas())
+	if len(holes) == 0 || p.Version < part.visible.Load() { // with a hole, even the newest version does not end the backlog
+		part.noteSpeed(p.Version, u, start)
+	}
+	return holes, nil
 }
 
 // publisher is one call of Engine.Publish.

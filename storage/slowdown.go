@@ -20,8 +20,8 @@ func (e *Engine) SlowDown(tableID int64, rowsets []PendingRowset) (wait, backlog
 			}
 		}
 	})
-	e.slowedDown.Add(int64(wait))
 	more := min(max(e.catchUpWait(rowsets)-backlog, 0), pace.MaxWait-wait)
+	e.slowedDown.Add(int64(wait + more))
 	return wait + more, backlog + more
 }
 

@@ -111,7 +111,7 @@ var (
 	mostFiles    = List.Gauge("dorisgo_be_tablet_max_files", "files", "The highest number of files in any tablet. More files make queries slower; compaction keeps the number small.")
 	flushes      = List.Counter("dorisgo_be_flushes_total", "flushes", "Flushes: each turns a tablet's inline rowsets into one file.")
 	compactions  = List.Counter("dorisgo_be_compactions_total", "compactions", "Compactions: each merges files of a tablet.")
-	slowedDown   = List.Counter("dorisgo_be_compaction_slowdown_seconds_total", "seconds", "How long loads were made to wait because compaction was behind, or because many small commits would have filled the memory. If it keeps growing, add backends, processors or memory.")
+	slowedDown   = List.Counter("dorisgo_be_compaction_slowdown_seconds_total", "seconds", "How long loads were made to wait because compaction was behind, because a replica here was catching up with the others, or because many small commits would have filled the memory. If it keeps growing, add backends, processors or memory.")
 	compactBytes = List.Counter("doris_be_compaction_bytes_total", "bytes", "Bytes of the files that compactions merged. There is one type: cumulative.", "type")
 	engineTasks  = List.Counter("doris_be_engine_requests_total", "compactions", "Doris' name for the number of compactions. The type is always `cumulative_compaction`, and the status `total`.", "type", "status")
 

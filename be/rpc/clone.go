@@ -46,7 +46,10 @@ func (s *Server) clone(ctx context.Context, r *bepb.CloneTabletRequest) (reply *
 		return nil, err
 	}
 	replica := tabletReplicas([]*bepb.TabletReplica{r.Replica})[0]
-	if now, ok := s.Engine.AwaitCatchUp(ctx, replica, r.Version); ok {
+	switch now, err := s.Engine.AwaitCatchUp(ctx, replica, r.Version); {
+	case err != nil:
+		return nil, err
+	case now != nil:
 		return &bepb.CloneTabletReply{Through: now.Through, Sequence: now.Sequence}, nil
 	}
 	target, err := clone.Begin(ctx, s.Engine, partition, base, replica)

@@ -178,7 +178,7 @@ func write(ctx context.Context, e *storage.Engine, removeGone func(context.Conte
 	if doriserr.Is(err, doriserr.Conflict) && removeGone != nil && removeGone(ctx) == nil {
 		err = store(ctx, r.TxnId, r.OwnerEpoch, pending)
 	}
-	reply := &bepb.WriteRowsetsReply{IncompleteTablets: e.WithHoles(pending)}
+	reply := &bepb.WriteRowsetsReply{IncompleteTablets: e.IncompleteTablets(pending)}
 	if err == nil && !r.Replay {
 		wait, backlog := e.SlowDown(r.TableId, pending)
 		reply.SlowDownUs, reply.BacklogUs = wait.Microseconds(), backlog.Microseconds()

@@ -118,7 +118,7 @@ func (s *sending) write(backend, size int64, r *bepb.WriteRowsetsRequest) {
 		s.done <- answer{backend, reply, err}
 	}
 	s.mu.Unlock()
-	if left {
+	if left && err == nil && !r.Replay {
 		s.w.s.late.noteBacklog(backend, r.TableId, size, time.Duration(reply.GetBacklogUs())*time.Microsecond)
 	}
 	s.w.s.late.end(backend, size, err == nil && (!left || time.Since(start) <= graceLeast))
@@ -155,7 +155,7 @@ func (s *sending) wait(start time.Time) {
 
 // needsNoOther reports whether a tablet has a majority of complete replicas, which its commit needs, or no replica left to wait for.
 func (s *sending) needsNoOther(t *meta.Tablet, has func(meta.Replica) bool) bool {
-	return !slices.ContainsFunc(t.Replicas, func(r meta.Replica) bool { return s.open[r.BackendID] }) ||
+	return !slices.ContainsFunc(t.Replicas, func(r meta.Replica) bool { return s.open[r.BackendID] && !r.Cloning }) ||
 		hasMajority(t, func(r meta.Replica) bool { return has(r) && !slices.Contains(s.incomplete[r.BackendID], t.ID) })
 }
 

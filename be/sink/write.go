@@ -50,7 +50,7 @@ type write struct {
 	tablets    map[int64]*tabletWrite
 	// rows and bytes are what was written so far, in memory.
 	rows, bytes int64
-	// backlog is the wait for compaction that a throttled transaction was spared.
+	// backlog is the wait for the replicas' backlog that a throttled transaction was spared.
 	backlog time.Duration
 	// failed are the backends that refused a rowset: they have holes, and get
 	// nothing more of this transaction.

@@ -23,12 +23,12 @@ func TestCatchUp(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				const size, seconds = 64 << 10, 30
 				var replica CatchUp
-				replica.Applied(c.speed, time.Second, true)
 				var written atomic.Int64
 				var writers sync.WaitGroup
 				for range c.writers {
 					writers.Go(func() {
 						for start := time.Now(); time.Since(start) < seconds*time.Second; written.Add(size) {
+							replica.Applied(c.speed, time.Second, true)
 							time.Sleep(replica.Take(size) + 10*time.Millisecond)
 						}
 					})
@@ -41,6 +41,14 @@ func TestCatchUp(t *testing.T) {
 				if small, large := replica.Take(100), replica.Take(100*mb); small > 20*time.Millisecond || large != MaxWait {
 					t.Errorf("behind a huge write, a small one waits %v and a large one %v", small, large)
 				}
+				time.Sleep(2 * catchUpMemory)
+				idle := replica.Take(mb) + replica.Take(mb)
+				replica.Applied(1, catchUpGrace/2, true)
+				if anew := replica.Take(mb) + replica.Take(mb); idle != 0 || anew != 0 {
+					t.Errorf("waits of %v for an idle replica, and of %v for a new, short backlog", idle, anew)
+				}
+				replica.Applied(1, time.Second, true)
+				replica.Take(mb)
 				replica.Applied(0, 0, false)
 				if wait := replica.Take(mb); wait != 0 {
 					t.Errorf("a wait of %v after it has caught up", wait)

@@ -113,6 +113,8 @@ type Replica struct {
 	waitsSince time.Time
 	// restsUntil is when the tablet has rested from its compactions (see purgeRun).
 	restsUntil time.Time
+	// holeMovedAt is the time of the last SetHole.
+	holeMovedAt time.Time
 	// regroupedAt is when rows were last regrouped, and read says that a view was taken since. pause
 	// asks for the compaction that waits for compaction.RegroupAt.
 	regroupedAt time.Time
@@ -192,6 +194,16 @@ func (t *Replica) ChangeSync(change func(*record.Tablet)) error {
 // SetHole is Change for the first version that the replica lacks, 0 for none.
 func (t *Replica) SetHole(b *record.Batch, version int64) {
 	t.Change(b, func(rec *record.Tablet) { rec.Hole = version })
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.holeMovedAt = time.Now()
+}
+
+// HoleMovedAt is when the replica got the hole that it has, or zero if that was before the start.
+func (t *Replica) HoleMovedAt() time.Time {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.holeMovedAt
 }
 
 // AdoptID gives the replica its id, if it has none yet. It reports whether the record must be saved
