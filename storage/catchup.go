@@ -42,7 +42,7 @@ func (e *Engine) AwaitCatchUp(ctx context.Context, r TabletReplica, version int6
 			last, progress = now, time.Now()
 		}
 		patience := min(float64(now.Bytes)/cloneRate, maxCatchUpStall.Seconds())
-		if !exists || lost || (time.Since(progress)+catchUpPoll).Seconds() > patience || !retry.Sleep(ctx, catchUpPoll) {
+		if !exists || lost || time.Since(progress).Seconds() > patience-catchUpPoll.Seconds() || !retry.Sleep(ctx, catchUpPoll) {
 			return nil, ctx.Err()
 		}
 	}

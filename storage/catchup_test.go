@@ -214,3 +214,19 @@ func TestAbandonedCloneLeavesNoRun(t *testing.T) {
 		}
 	})
 }
+
+func TestAHoleFromBeforeTheStartIsClonedAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := options(vfs.NewMem())
+		e := open(t, o)
+		load(t, e, 2, 2, upsertsOf(2, 11, 10))
+		publishBehind(t, e, 3, upsertsOf(3, 11, 10))
+		closeEngine(t, e)
+		e = opened(t, o)
+		wantReplica(t, e, 11, 0, 3, 2)
+		start := time.Now()
+		if now, err := e.AwaitCatchUp(t.Context(), storage.TabletReplica{TabletID: 11}, 3); now != nil || err != nil || time.Since(start) > 0 {
+			t.Errorf("after %v: %+v, %v", time.Since(start), now, err)
+		}
+	})
+}
