@@ -66,6 +66,9 @@ type Manager struct {
 	ended chan struct{}
 	// newest is by backend.
 	newest map[int64]*newestReports
+	// unanswered are transactions that may commit with nobody waiting, and newUnanswered signals one more.
+	unanswered    map[int64]bool
+	newUnanswered chan struct{}
 }
 
 // keptTxnBytes is about what a transaction that has ended takes in memory.
@@ -79,6 +82,7 @@ func New(cfg Config) *Manager {
 	return &Manager{
 		cfg: cfg, moved: make(chan struct{}), ended: make(chan struct{}), rescan: make(chan struct{}, 1), clock: clock{ticking: make(chan struct{}, 1)},
 		newest: map[int64]*newestReports{}, kept: pace.New(cfg.Memory/keptTxnBytes, time.Duration(txn.DefaultLimits().LabelGraceMs)*time.Millisecond),
+		unanswered: map[int64]bool{}, newUnanswered: make(chan struct{}, 1),
 	}
 }
 
@@ -127,6 +131,9 @@ func (m *Manager) decide(ctx context.Context, c meta.Command, small bool, wait t
 	ended := m.termEnd()
 	start := time.Now()
 	res, err := m.proposeOnceReconciled(ctx, c, ended, wait)
+	if doriserr.Is(err, doriserr.Unknown) {
+		m.noteUnanswered(c)
+	}
 	if err != nil {
 		return Outcome{}, err
 	}
@@ -258,6 +265,7 @@ func (m *Manager) Lead(ctx context.Context, term uint64) {
 	m.clock.begin(term)
 	defer m.clock.end()
 	wg.Go(func() { m.tick(ctx) })
+	wg.Go(func() { m.watchUnanswered(ctx) })
 	ticker := time.NewTicker(m.cfg.Tick)
 	defer ticker.Stop()
 	var catalog uint64
