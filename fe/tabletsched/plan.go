@@ -2,6 +2,7 @@ package tabletsched
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"dorisgo/meta"
@@ -126,13 +127,18 @@ type planner struct {
 	// those that are decommissioned and have nothing.
 	seen       map[int64]Hole
 	down, bare map[int64]int64
+	// retries plan the clones that have failed, by how often. They come last, or they could keep all slots for ever.
+	retries map[int][]func()
 }
 
 // Make plans the next steps. It reads the state alone and is called in a View.
 func Make(s *meta.State, in *Input) Plan { return makePlan(s, in).out }
 
 func makePlan(s *meta.State, in *Input) *planner {
-	p := &planner{s: s, in: in, count: map[int64]int{}, to: map[int64]int{}, from: map[int64]int{}, seen: map[int64]Hole{}, down: map[int64]int64{}, bare: map[int64]int64{}}
+	p := &planner{
+		s: s, in: in, count: map[int64]int{}, to: map[int64]int{}, from: map[int64]int{},
+		seen: map[int64]Hole{}, down: map[int64]int64{}, bare: map[int64]int64{}, retries: map[int][]func(){},
+	}
 	for _, b := range s.Backends() {
 		if !b.Alive {
 			p.down[b.ID] = since(in.DownSeen, b.ID, in.NowMs)
@@ -172,12 +178,21 @@ func makePlan(s *meta.State, in *Input) *planner {
 			}
 		}
 	}
+	p.planRetries()
 	if p.out.Unhealthy == 0 && len(p.out.Adds) == 0 && len(p.out.Drops) == 0 && !in.Limits.DisableBalance && s.MovesAwaitLoads() {
 		p.balance(tables)
 	}
 	p.empty()
 	in.HoleSeen, in.DownSeen, in.EmptySeen = p.seen, p.down, p.bare
 	return p
+}
+
+func (p *planner) planRetries() {
+	for _, tries := range slices.Sorted(maps.Keys(p.retries)) {
+		for _, plan := range p.retries[tries] {
+			plan()
+		}
+	}
 }
 
 // since is when something was first seen.
@@ -238,9 +253,7 @@ func (p *planner) tablet(want int, part *meta.Partition, tablet *meta.Tablet, mo
 	if p.in.Limits.DisableRepair {
 		return
 	}
-	for i := range replicas {
-		p.clone(part, tablet, &replicas[i], replicas)
-	}
+	p.clones(part, tablet, replicas)
 	if !moves {
 		return
 	}
@@ -258,6 +271,16 @@ func (p *planner) tablet(want int, part *meta.Partition, tablet *meta.Tablet, mo
 	}
 	if len(replicas) > want {
 		p.moving++
+	}
+}
+
+func (p *planner) clones(part *meta.Partition, tablet *meta.Tablet, all []replicaView) {
+	for i := range all {
+		if tries := p.in.Tries[all[i].ID]; tries > 0 {
+			p.retries[tries] = append(p.retries[tries], func() { p.clone(part, tablet, &all[i], all) })
+		} else {
+			p.clone(part, tablet, &all[i], all)
+		}
 	}
 }
 
