@@ -34,7 +34,10 @@ func (e *Engine) AwaitCatchUp(ctx context.Context, r TabletReplica, version int6
 	}
 	for time.Since(start) < maxCatchUp {
 		now, exists := t.Info()
-		if exists && now.Hole == 0 && now.Through >= version {
+		if !exists || t.Detached.Load() || t.Root.Err() != nil {
+			return nil, nil
+		}
+		if now.Hole == 0 && now.Through >= version {
 			return &now, nil
 		}
 		lost, queued := e.partition(t.PartitionID).holeOutlook(t)
@@ -42,7 +45,7 @@ func (e *Engine) AwaitCatchUp(ctx context.Context, r TabletReplica, version int6
 			last, progress = now, time.Now()
 		}
 		patience := min(float64(now.Bytes)/cloneRate, maxCatchUpStall.Seconds())
-		if !exists || lost || time.Since(progress).Seconds() > patience-catchUpPoll.Seconds() || !retry.Sleep(ctx, catchUpPoll) {
+		if lost || time.Since(progress).Seconds() > patience-catchUpPoll.Seconds() || !retry.Sleep(ctx, catchUpPoll) {
 			return nil, ctx.Err()
 		}
 	}

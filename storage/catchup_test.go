@@ -219,7 +219,7 @@ func TestAHoleFromBeforeTheStartIsClonedAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := options(vfs.NewMem())
 		e := open(t, o)
-		load(t, e, 2, 2, upsertsOf(2, 11, 10))
+		load(t, e, 2, 2, upsertsOf(2, 11, manyKeys))
 		publishBehind(t, e, 3, upsertsOf(3, 11, 10))
 		closeEngine(t, e)
 		e = opened(t, o)
@@ -229,4 +229,49 @@ func TestAHoleFromBeforeTheStartIsClonedAtOnce(t *testing.T) {
 			t.Errorf("after %v: %+v, %v", time.Since(start), now, err)
 		}
 	})
+}
+
+func TestAReplicaOnALostRootHasNotCaughtUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o, b := twoRoots(vfs.NewMem())
+		e := open(t, o)
+		defer e.Close()
+		e.AllowKeyRuns()
+		load(t, e, 2, 2, asReplica(upsertsOf(2, 11, 2*manyKeys), 111), asReplica(upsertsOf(2, 12, 10), 112))
+		var now *storage.ReplicaInfo
+		var wg sync.WaitGroup
+		wg.Go(func() { now, _ = e.AwaitCatchUp(t.Context(), storage.TabletReplica{TabletID: 11, ReplicaID: 111}, 3) })
+		synctest.Wait()
+		loseRoot(t, e, b)
+		holes, err := e.Publish(t.Context(), order(3, 3, asReplica(upsertsOf(3, 11, 10), 111)))
+		noError(t, err)
+		wg.Wait()
+		if now != nil {
+			t.Errorf("publish said %+v; the clone order is then answered with %+v", holes, *now)
+		}
+	})
+}
+
+// Tablet 12 waits for a clone. Tablet 11 keeps up: each order has two small commits, and ends at the visible version.
+func TestAHoleAloneSlowsNoWriter(t *testing.T) {
+	for _, holed := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			e := withSlowPublishes(t, 10*time.Millisecond)
+			for v := int64(2); v < 122; v++ {
+				both := []storage.PendingRowset{upsertsOf(v, 11, 10), upsertsOf(v, 12, 10)}
+				if holed && v == 2 {
+					write(t, e, v, both[0])
+				} else {
+					write(t, e, v, both...)
+				}
+				publishBehind(t, e, v|1, both...)
+				time.Sleep(time.Duration(v&1) * time.Second)
+			}
+			big := []storage.PendingRowset{upsertsOf(200, 11, 10000)}
+			first, _ := e.SlowDown(1, big)
+			if wait, _ := e.SlowDown(1, big); wait > first+time.Second {
+				t.Errorf("holed=%t: 10,000 rows wait %v (compaction alone: %v)", holed, wait, first)
+			}
+		})
+	}
 }

@@ -147,6 +147,7 @@ func (p *partition) fillVersion(t *replica.Replica, version int64, entry *record
 		tx.publish(b, rowsets, version, entry.CountsAs, u)
 		t.SetHole(b, version+1) // after the rowsets: a read below it finds them
 	})
+	p.filledAt = time.Now()
 	return err == nil, err
 }
 

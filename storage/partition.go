@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"dorisgo/internal/pace"
 	"dorisgo/storage/disk"
@@ -34,6 +35,8 @@ type partition struct {
 	dropped bool
 	// filling are the tablet whose hole is being filled, if any, and those that come next; guarded by mu.
 	filling []*replica.Replica
+	// filledAt is when a fill last published a version; guarded by mu.
+	filledAt time.Time
 	// backpressure slows the writers while key indexes here are behind the visible version. A majority of other replicas would not.
 	backpressure pace.CatchUp
 }

@@ -83,7 +83,8 @@ func (e *Engine) Publish(ctx context.Context, order Publish) ([]Hole, error) {
 		return nil, err
 	}
 	holes := e.tablets.holes(p.PartitionID, p.replicas())
-	if len(holes) == 0 || p.Version < part.visible.Load() { // with a hole, even the newest version does not end the backlog
+	// While late writes are closing a hole, even the newest version does not end the backlog.
+	if len(holes) == 0 || time.Since(part.filledAt) > maxCatchUpStall || p.Version < part.visible.Load() {
 		part.noteSpeed(p.Version, u, start)
 	}
 	return holes, nil

@@ -144,6 +144,11 @@ var mutations = []mutation{
 	{"bad-rows-follow: bad rows are recovered with their table", "meta/rejected.go", `bin != nil && !bin.Erased`, `false`, "meta", "TestBadRowsInTheRecycleBin"},
 	{"bad-rows-follow: a wrong clock erases no bad rows", "fe/admin/retention.go", `err := s.checkClock(now)`, `err := error(nil)`, "fe/exec", "TestTrimBadRows"},
 
+	{"unknown-outcome: an unanswered commit is published", "txnmgr/manager.go", `m.noteUnanswered(c)`, ``, "txnmgr", "TestAnUnansweredCommitIsPublished"},
+	{"catching-up: a hole that moves is not cloned", "fe/tabletsched/plan.go", ` || missing > hole.Version`, ``, "fe/tabletsched", "TestLateReplicaIsNotCloned"},
+	{"catching-up: retries come last", "fe/tabletsched/plan.go", `tries > 0 {`, `false {`, "fe/tabletsched", "TestALateTableLeavesSlotsForOthers"},
+	{"catching-up: a lost replica is not complete", "storage/catchup.go", ` || t.Detached.Load() || t.Root.Err() != nil`, ``, "storage", "TestAReplicaOnALostRootHasNotCaughtUp"},
+
 	{"superseded-replicas: a clone keeps nothing", "storage/replica/clone.go", `ends = []int64{1}`, `_ = ends`, "storage", "TestOnlyANewFullCloneRepairsASupersededReplica"},
 	{"superseded-replicas: an earlier clone is discarded", "storage/replica/clone.go", `t.rec.SupersededBy != c.supersededBy`, `false`, "storage", "TestOnlyANewFullCloneRepairsASupersededReplica"},
 	{"superseded-replicas: no clone from another one", "storage/replica/clone.go", `max(t.graph.Last(), t.rec.SupersededAt)`, `t.graph.Last()`, "storage", "TestOnlyANewFullCloneRepairsASupersededReplica"},
