@@ -2,6 +2,7 @@ package sink
 
 import (
 	"context"
+	"maps"
 	"sync"
 	"time"
 
@@ -33,6 +34,8 @@ type lateWrites struct {
 	closed bool
 	// backends that were late and have not answered in time since.
 	backends map[int64]*late
+	// refused has the transactions whose commit lacked a majority, and when.
+	refused map[int64]time.Time
 }
 
 type late struct {
@@ -53,7 +56,7 @@ type lateBacklog struct {
 }
 
 func newLateWrites() *lateWrites {
-	l := &lateWrites{backends: map[int64]*late{}}
+	l := &lateWrites{backends: map[int64]*late{}, refused: map[int64]time.Time{}}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	return l
 }
@@ -116,6 +119,22 @@ func (l *lateWrites) slow(backend int64) bool {
 	defer l.mu.Unlock()
 	b := l.backends[backend]
 	return b != nil && b.slow
+}
+
+// noteRefused has a transaction's next writes wait for slow backends too. The log learns only later
+// that a late write has arrived, so a replica may not count although it has no hole.
+func (l *lateWrites) noteRefused(txnID int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	maps.DeleteFunc(l.refused, func(_ int64, at time.Time) bool { return time.Since(at) > lateLimit })
+	l.refused[txnID] = time.Now()
+}
+
+func (l *lateWrites) wasRefused(txnID int64) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	_, refused := l.refused[txnID]
+	return refused
 }
 
 // noteBacklog keeps what a late answer asks of a table's writers. It precedes the end of that write.

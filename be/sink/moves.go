@@ -126,7 +126,11 @@ func (s *Sink) decide(ctx context.Context, r *fepb.CommitRequest, w *Written) (*
 	backoff := retry.Backoff{Min: 50 * time.Millisecond, Max: time.Second}
 	for start := time.Now(); ; {
 		reply, err := peer.Ask(ctx, s.leader, fepb.FrontendClient.Commit, r)
-		if err == nil || !w.streamed || !doriserr.Is(err, doriserr.FewReplicas) || time.Since(start) > moveWait || !backoff.Wait(ctx) {
+		if !doriserr.Is(err, doriserr.FewReplicas) {
+			return reply, err
+		}
+		s.late.noteRefused(r.TxnId)
+		if !w.streamed || time.Since(start) > moveWait || !backoff.Wait(ctx) {
 			return reply, err
 		}
 	}

@@ -138,7 +138,9 @@ func (s *sending) wait(start time.Time) {
 	if !s.onlySlow() {
 		s.waitUntil(time.After(min(max(graceLeast, 2*time.Since(start)), graceMost)), func() bool { return false })
 	}
-	if len(s.incomplete) > 0 {
+	if len(s.open) > 0 && s.w.s.late.wasRefused(s.w.tx.ID) {
+		s.waitUntil(time.After(time.Until(latest)), func() bool { return false })
+	} else if len(s.incomplete) > 0 {
 		s.waitUntil(time.After(time.Until(latest)), func() bool { return s.w.stored(s.built, s.open, s.needsNoOther) })
 	}
 	s.mu.Lock()

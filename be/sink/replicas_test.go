@@ -12,6 +12,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/fepb"
 )
 
 // holders are the backends that a commit names for the first tablet.
@@ -152,6 +153,29 @@ func TestIncompleteReplicaMakesNoMajority(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestARefusedLoadWaitsForSlowReplicas: the log may know of a hole that no answer names.
+func TestARefusedLoadWaitsForSlowReplicas(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tb := table(meta.DuplicateKeys, []int{0}, []int64{1, 2, 3})
+		s := newSink(&leader{commit: func(context.Context, *fepb.CommitRequest) (*fepb.CommitReply, error) {
+			return nil, doriserr.New(doriserr.FewReplicas, "no majority")
+		}}, &writer{delay: func(_ context.Context, id int64) { time.Sleep(time.Duration(id/3) * time.Second) }})
+		defer s.Close()
+		for i, c := range []struct {
+			txn     int64
+			holders int
+		}{{1, 2}, {2, 2}, {1, 3}, {3, 2}} {
+			w, err := s.Write(t.Context(), Txn{ID: c.txn}, tb, blockOf(tb, row{key(1), "a"}), false)
+			if err != nil || len(holders(w)) != c.holders {
+				t.Fatalf("write %d: %v, %v; want %d holders", i, w, err, c.holders)
+			}
+			if _, err := s.Commit(t.Context(), Txn{ID: c.txn}, w, 0, 0); !doriserr.Is(err, doriserr.FewReplicas) {
+				t.Fatalf("commit %d: %v", i, err)
+			}
+		}
+	})
 }
 
 // TestHungReplica: what is kept for a backend that never answers is bounded, and
