@@ -24,6 +24,8 @@ type newestReports struct {
 	// recent becomes older after reportLife, which forgets the replicas that are gone.
 	recent, older map[reportKey]replicaReport
 	since         time.Time
+	// undecided says that an event got no answer, and may still reach the log.
+	undecided bool
 }
 
 type reportKey struct {
@@ -53,12 +55,12 @@ func (n *newestReports) note(key reportKey, r replicaReport) replicaReport {
 }
 
 // inTurn proposes the events that a BE's report comes to, before any other report is looked at.
-func (m *Manager) inTurn(ctx context.Context, backendID int64, events func(*meta.State, *newestReports) []*meta.ReportReplica) error {
+func (m *Manager) inTurn(ctx context.Context, be *meta.Backend, events func(*meta.State, *newestReports) []*meta.ReportReplica) error {
 	m.mu.Lock()
-	n := m.newest[backendID]
+	n := m.newest[be.ID]
 	if n == nil {
 		n = &newestReports{turn: make(chan struct{}, 1)}
-		m.newest[backendID] = n
+		m.newest[be.ID] = n
 	}
 	m.mu.Unlock()
 	select {
@@ -70,7 +72,16 @@ func (m *Manager) inTurn(ctx context.Context, backendID int64, events func(*meta
 	if time.Since(n.since) > reportLife {
 		n.recent, n.older, n.since = map[reportKey]replicaReport{}, n.recent, time.Now()
 	}
-	return m.proposeEvents(ctx, func(s *meta.State) []*meta.ReportReplica { return events(s, n) })
+	if n.undecided {
+		// A report is compared with the state, so that event must be applied first. This one names no tablet, and changes nothing.
+		barrier := &meta.ReportReplica{Event: meta.ReplicaMissing, BackendID: be.ID, BootEpoch: be.BootEpoch}
+		if _, err := m.cfg.Node.Propose(ctx, barrier); err != nil && !doriserr.Is(err, doriserr.Conflict) {
+			return err
+		}
+	}
+	err := m.proposeEvents(ctx, func(s *meta.State) []*meta.ReportReplica { return events(s, n) })
+	n.undecided = doriserr.Is(err, doriserr.Unknown)
+	return err
 }
 
 func (m *Manager) proposeEvents(ctx context.Context, of func(*meta.State) []*meta.ReportReplica) error {
@@ -91,7 +102,7 @@ func (m *Manager) publishedReplicas(ctx context.Context, o *order, reply *bepb.P
 	if len(reply.Holes) == 0 {
 		return m.proposeEvents(ctx, events)
 	}
-	return m.inTurn(ctx, o.BackendID, func(s *meta.State, n *newestReports) []*meta.ReportReplica {
+	return m.inTurn(ctx, o.backend, func(s *meta.State, n *newestReports) []*meta.ReportReplica {
 		for _, h := range reply.Holes {
 			h.Version = n.note(reportKey{o.backend.BootEpoch, h.TabletId, h.ReplicaId}, replicaReport{h.Sequence, h.Version}).hole
 		}
@@ -102,7 +113,7 @@ func (m *Manager) publishedReplicas(ctx context.Context, o *order, reply *bepb.P
 
 // Cloned tells the log what a clone has brought a replica.
 func (m *Manager) Cloned(ctx context.Context, be *meta.Backend, r *bepb.TabletReplica, reply *bepb.CloneTabletReply) error {
-	return m.inTurn(ctx, be.ID, func(_ *meta.State, n *newestReports) []*meta.ReportReplica {
+	return m.inTurn(ctx, be, func(_ *meta.State, n *newestReports) []*meta.ReportReplica {
 		through := reply.Through
 		if hole := n.note(reportKey{be.BootEpoch, r.TabletId, r.ReplicaId}, replicaReport{sequence: reply.Sequence}).hole; hole > 0 {
 			through = min(through, hole-1)
@@ -118,7 +129,7 @@ func (m *Manager) ReportReplicas(ctx context.Context, be *meta.Backend, states [
 	if len(states) == 0 {
 		return nil
 	}
-	return m.inTurn(ctx, be.ID, func(s *meta.State, n *newestReports) []*meta.ReportReplica {
+	return m.inTurn(ctx, be, func(s *meta.State, n *newestReports) []*meta.ReportReplica {
 		return BeatEvents(s, be, slices.DeleteFunc(slices.Clone(states), func(r *fepb.ReplicaState) bool {
 			return n.note(reportKey{be.BootEpoch, r.TabletId, r.ReplicaId}, replicaReport{r.Sequence, r.Hole}).sequence > r.Sequence
 		}))

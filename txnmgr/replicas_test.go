@@ -1,12 +1,14 @@
 package txnmgr
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
@@ -199,4 +201,46 @@ func TestBehindTheLog(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A repair may reach the log after its proposal has timed out. The backend reports damage only once in minutes.
+func TestAnUnansweredRepairHidesNoDamage(t *testing.T) {
+	c := newCluster(t, 3)
+	m, part := c.manager(), c.table("t1").Partitions[0]
+	tablet, replica := part.Tablets[0].ID, part.Tablets[0].Replicas[0]
+	c.do(without(c.begin("t1"), replica.BackendID))
+	report := func(hole, through int64, sequence uint64) error {
+		return m.ReportReplicas(t.Context(), c.st.Backend(replica.BackendID), []*fepb.ReplicaState{
+			{PartitionId: part.ID, TabletId: tablet, ReplicaId: replica.ID, Hole: hole, Through: through, Sequence: sequence},
+		})
+	}
+	var undecided []meta.Command
+	c.refuse = func(cmd meta.Command) error {
+		undecided = append(undecided, cmd)
+		return doriserr.New(doriserr.Unknown, "timed out")
+	}
+	if report(0, 2, 1) == nil {
+		t.Fatal("the repair was answered")
+	}
+	if report(2, 1, 2) == nil {
+		t.Error("the damage was acknowledged while the repair was undecided")
+	}
+	decide := func(meta.Command) error {
+		for _, cmd := range undecided {
+			_, _ = c.apply(cmd)
+		}
+		undecided = nil
+		return nil
+	}
+	c.refuse = decide // a later proposal is decided after the earlier ones
+	if err := errors.Join(report(2, 1, 3), decide(nil)); err != nil {
+		t.Fatal(err)
+	}
+	if v := c.missing("t1", replica.BackendID); v != 2 {
+		t.Fatalf("version %d is missing, want 2", v)
+	}
+	index := c.AppliedIndex()
+	if err := report(2, 1, 4); err != nil || c.AppliedIndex() != index {
+		t.Errorf("a report without news: %v, %d commands", err, c.AppliedIndex()-index)
+	}
 }
