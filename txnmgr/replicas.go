@@ -114,13 +114,18 @@ func (m *Manager) publishedReplicas(ctx context.Context, o *order, reply *bepb.P
 // Cloned tells the log what a clone has brought a replica.
 func (m *Manager) Cloned(ctx context.Context, be *meta.Backend, r *bepb.TabletReplica, reply *bepb.CloneTabletReply) error {
 	return m.inTurn(ctx, be, func(_ *meta.State, n *newestReports) []*meta.ReportReplica {
+		var events []*meta.ReportReplica
 		through := reply.Through
 		if hole := n.note(reportKey{be.BootEpoch, r.TabletId, r.ReplicaId}, replicaReport{sequence: reply.Sequence}).hole; hole > 0 {
 			through = min(through, hole-1)
+			// The log may know only of the earlier hole that the clone has closed.
+			events = append(events, &meta.ReportReplica{
+				Event: meta.ReplicaMissing, TabletID: r.TabletId, BackendID: be.ID, BootEpoch: be.BootEpoch, ReplicaID: r.ReplicaId, Version: hole,
+			})
 		}
-		return []*meta.ReportReplica{{
+		return append(events, &meta.ReportReplica{
 			Event: meta.ReplicaRepaired, TabletID: r.TabletId, BackendID: be.ID, BootEpoch: be.BootEpoch, ReplicaID: r.ReplicaId, Version: through,
-		}}
+		})
 	})
 }
 

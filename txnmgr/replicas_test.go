@@ -244,3 +244,20 @@ func TestAnUnansweredRepairHidesNoDamage(t *testing.T) {
 		t.Errorf("a report without news: %v, %d commands", err, c.AppliedIndex()-index)
 	}
 }
+
+// A heartbeat overtakes the answer to a clone, and names a later hole than the one that the log knows.
+func TestACloneHidesNoLaterHole(t *testing.T) {
+	c := newCluster(t, 3)
+	m, part := c.manager(), c.table("t1").Partitions[0]
+	tablet, replica := part.Tablets[0].ID, part.Tablets[0].Replicas[0]
+	c.do(without(c.begin("t1"), replica.BackendID))
+	c.do(c.begin("t1"))
+	be := c.st.Backend(replica.BackendID)
+	err := errors.Join(
+		m.ReportReplicas(t.Context(), be, []*fepb.ReplicaState{{PartitionId: part.ID, TabletId: tablet, ReplicaId: replica.ID, Hole: 3, Through: 2, Sequence: 2}}),
+		m.Cloned(t.Context(), be, &bepb.TabletReplica{TabletId: tablet, ReplicaId: replica.ID}, &bepb.CloneTabletReply{Through: 3, Sequence: 1}),
+	)
+	if v := c.missing("t1", be.ID); err != nil || v != 3 {
+		t.Errorf("version %d is missing, want 3: %v", v, err)
+	}
+}
