@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -50,4 +51,42 @@ func TestALateTableLeavesSlotsForOthers(t *testing.T) {
 			})
 		})
 	}
+}
+
+// failsOnce refuses the first clone of one partition. Each clone of another takes a minute.
+type failsOnce struct {
+	*cluster
+	partition int64
+	failed    atomic.Bool
+}
+
+func (f *failsOnce) CloneTablet(ctx context.Context, be *meta.Backend, r *bepb.CloneTabletRequest) (*bepb.CloneTabletReply, error) {
+	if r.Base.PartitionId != f.partition {
+		retry.Sleep(ctx, time.Minute)
+	} else if !f.failed.Swap(true) {
+		return nil, doriserr.New(doriserr.Timeout, "the link broke")
+	}
+	return f.cluster.CloneTablet(ctx, be, r)
+}
+
+// The clones of a busy table succeed, but its replicas fall behind again.
+func TestAFailedCloneGetsItsTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3)
+		be := c.backends()
+		quiet, busy := c.table("a", be), c.table("b", slices.Repeat([][]int64{be}, 10)...)
+		c.commit(quiet.ID, be[2])
+		part := quiet.Partitions[0]
+		s := New(Config{Node: c, Cloned: c.cloned, Orders: &failsOnce{cluster: c, partition: part.ID}, Logger: slog.New(slog.DiscardHandler)})
+		defer lead(s, 1)()
+		start := time.Now()
+		for missing := int64(2); missing != 0 && time.Since(start) < time.Hour; {
+			c.commit(busy.ID, be[2])
+			time.Sleep(20 * time.Second)
+			c.View(func(st *meta.State) { missing = st.FirstMissing(part.ID, part.Tablets[0].ID, be[2]) })
+		}
+		if time.Since(start) > 5*time.Minute {
+			t.Errorf("after %v: %+v", time.Since(start), s.Stats())
+		}
+	})
 }

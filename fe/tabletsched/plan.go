@@ -2,7 +2,6 @@ package tabletsched
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"dorisgo/meta"
@@ -57,6 +56,8 @@ type Input struct {
 	Rest map[int64]bool
 	// Tries counts the clones of a replica that failed since one succeeded.
 	Tries map[int64]int
+	// FailedMs is when the last of those failed, by NowMs.
+	FailedMs map[int64]int64
 	// NowMs is the scheduler's own clock: a new leader begins to wait again, so
 	// that it hears everybody out.
 	NowMs int64
@@ -119,7 +120,7 @@ type planner struct {
 	count map[int64]int
 	colocation
 	overwritten map[int64]bool
-	// to and from count the clones of each backend.
+	// to and from count the clones of each backend; to includes those that are about to start.
 	to, from map[int64]int
 	// moving counts tablets with a replica more than they need.
 	moving int
@@ -127,18 +128,15 @@ type planner struct {
 	// those that are decommissioned and have nothing.
 	seen       map[int64]Hole
 	down, bare map[int64]int64
-	// retries plan the clones that have failed, by how often. They come last, or they could keep all slots for ever.
-	retries map[int][]func()
+	// queue has the replicas that wait for a clone.
+	queue []queuedClone
 }
 
 // Make plans the next steps. It reads the state alone and is called in a View.
 func Make(s *meta.State, in *Input) Plan { return makePlan(s, in).out }
 
 func makePlan(s *meta.State, in *Input) *planner {
-	p := &planner{
-		s: s, in: in, count: map[int64]int{}, to: map[int64]int{}, from: map[int64]int{},
-		seen: map[int64]Hole{}, down: map[int64]int64{}, bare: map[int64]int64{}, retries: map[int][]func(){},
-	}
+	p := &planner{s: s, in: in, count: map[int64]int{}, to: map[int64]int{}, from: map[int64]int{}, seen: map[int64]Hole{}, down: map[int64]int64{}, bare: map[int64]int64{}}
 	for _, b := range s.Backends() {
 		if !b.Alive {
 			p.down[b.ID] = since(in.DownSeen, b.ID, in.NowMs)
@@ -178,21 +176,13 @@ func makePlan(s *meta.State, in *Input) *planner {
 			}
 		}
 	}
-	p.planRetries()
+	p.startClones()
 	if p.out.Unhealthy == 0 && len(p.out.Adds) == 0 && len(p.out.Drops) == 0 && !in.Limits.DisableBalance && s.MovesAwaitLoads() {
 		p.balance(tables)
 	}
 	p.empty()
 	in.HoleSeen, in.DownSeen, in.EmptySeen = p.seen, p.down, p.bare
 	return p
-}
-
-func (p *planner) planRetries() {
-	for _, tries := range slices.Sorted(maps.Keys(p.retries)) {
-		for _, plan := range p.retries[tries] {
-			plan()
-		}
-	}
 }
 
 // since is when something was first seen.
@@ -253,7 +243,9 @@ func (p *planner) tablet(want int, part *meta.Partition, tablet *meta.Tablet, mo
 	if p.in.Limits.DisableRepair {
 		return
 	}
-	p.clones(part, tablet, replicas)
+	for i := range replicas {
+		p.queueClone(part, tablet, &replicas[i], replicas)
+	}
 	if !moves {
 		return
 	}
@@ -272,81 +264,6 @@ func (p *planner) tablet(want int, part *meta.Partition, tablet *meta.Tablet, mo
 	if len(replicas) > want {
 		p.moving++
 	}
-}
-
-func (p *planner) clones(part *meta.Partition, tablet *meta.Tablet, all []replicaView) {
-	for i := range all {
-		if tries := p.in.Tries[all[i].ID]; tries > 0 {
-			p.retries[tries] = append(p.retries[tries], func() { p.clone(part, tablet, &all[i], all) })
-		} else {
-			p.clone(part, tablet, &all[i], all)
-		}
-	}
-}
-
-// clone plans to fill a replica that lacks something, or is Cloning: that of an
-// empty tablet lacks nothing and waits for a clone anyway, as does one that has waited for loads.
-func (p *planner) clone(part *meta.Partition, tablet *meta.Tablet, r *replicaView, all []replicaView) {
-	missing := p.s.FirstMissing(part.ID, tablet.ID, r.BackendID)
-	if !r.alive || missing == 0 && (!r.Cloning || p.s.AwaitedLoad(part.ID, tablet.ID, r.Replica) != nil) {
-		return
-	}
-	hole, known := p.in.HoleSeen[r.ID]
-	if !known || missing > hole.Version { // a replica that is always a little late closes each of its holes itself
-		hole = Hole{missing, p.in.NowMs}
-	}
-	p.seen[r.ID] = hole
-	if _, busy := p.in.Busy[r.ID]; busy || p.in.Rest[r.ID] || p.to[r.BackendID] >= p.in.Limits.SlotsPerBackend {
-		return
-	}
-	if !r.Cloning && p.in.NowMs-hole.SeenMs < p.in.Limits.HoleDelayMs {
-		return
-	}
-	version := missing
-	if r.Cloning {
-		// Only what is committed from now on is sure to be ordered for it.
-		v, _ := p.s.PartitionVersion(part.ID)
-		version = v.Committed
-	}
-	source, sources := p.source(part, tablet, r, all, version)
-	if sources == 0 && missing == 0 && r.Since != 0 {
-		source, sources = r.BackendID, 1 // it has waited for loads, and only has to confirm that it is complete
-	}
-	if sources == 0 {
-		return
-	}
-	c := Clone{Partition: part.ID, Tablet: tablet.ID, Replica: r.Replica, Source: source, Sources: sources, Version: version, Base: p.s.LogBase(part.ID)}
-	for _, t := range part.Tablets {
-		for _, o := range t.Replicas {
-			if o.BackendID == r.BackendID {
-				c.Replicas = append(c.Replicas, TabletReplica{t.ID, o})
-			}
-		}
-	}
-	p.out.Clones = append(p.out.Clones, c)
-	p.to[r.BackendID]++
-	p.from[source]++
-}
-
-// source is the backend to clone from and the number of those that could be it: the
-// one that has most, or after a failure the next best, since some cannot give what the
-// log takes them to have.
-func (p *planner) source(part *meta.Partition, tablet *meta.Tablet, r *replicaView, all []replicaView, version int64) (id int64, of int) {
-	through := func(o *replicaView) int64 { return p.s.GapFree(part.ID, tablet.ID, o.BackendID) }
-	var can []*replicaView
-	for i := range all {
-		o := &all[i]
-		if o.ID != r.ID && o.alive && !o.Cloning && p.from[o.BackendID] < p.in.Limits.SlotsPerBackend && through(o) >= version {
-			can = append(can, o)
-		}
-	}
-	if len(can) == 0 {
-		return 0, 0
-	}
-	slices.SortStableFunc(can, func(a, b *replicaView) int {
-		return cmp.Or(cmp.Compare(through(b), through(a)), cmp.Compare(p.from[a.BackendID], p.from[b.BackendID]))
-	})
-	return can[p.in.Tries[r.ID]%len(can)].BackendID, len(can)
 }
 
 // add plans one more replica on the backend that suits best; it reports false if

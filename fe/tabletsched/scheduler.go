@@ -109,6 +109,7 @@ func (s *Scheduler) plan(st *meta.State, in *Input) Plan {
 // failure is what is known of clones to a replica that failed.
 type failure struct {
 	times int
+	last  time.Time
 	// rounds are those in which every source was asked, each followed by a pause until
 	// some time; tried are the sources asked since.
 	rounds, tried int
@@ -192,7 +193,7 @@ func (s *Scheduler) Lead(ctx context.Context, term uint64) {
 
 // schedule plans and takes the steps; clones continue in goroutines of wg.
 func (s *Scheduler) schedule(ctx context.Context, term uint64, wg *sync.WaitGroup) {
-	in := &Input{Limits: s.cfg.Limits(), Usage: s.cfg.Usage(), Rest: map[int64]bool{}, Tries: map[int64]int{}}
+	in := &Input{Limits: s.cfg.Limits(), Usage: s.cfg.Usage(), Rest: map[int64]bool{}, Tries: map[int64]int{}, FailedMs: map[int64]int64{}}
 	now := time.Now()
 	s.mu.Lock()
 	in.Busy, in.NowMs = maps.Clone(s.busy), now.Sub(s.start).Milliseconds()
@@ -204,6 +205,7 @@ func (s *Scheduler) schedule(ctx context.Context, term uint64, wg *sync.WaitGrou
 		for id, f := range fails {
 			if be := st.Backend(f.backend); be != nil && be.BootEpoch == f.boot {
 				in.Tries[id], in.Rest[id] = f.times, now.Before(f.until)
+				in.FailedMs[id] = f.last.Sub(s.start).Milliseconds()
 			}
 		}
 		plan = s.plan(st, in)
@@ -295,6 +297,7 @@ func (s *Scheduler) clone(ctx context.Context, term uint64, c Clone) {
 			f = failure{backend: c.Replica.BackendID, boot: boot}
 		}
 		f.times++
+		f.last = time.Now()
 		if f.tried++; f.tried >= c.Sources {
 			f.rounds++
 			f.tried, f.until = 0, time.Now().Add(min(time.Second<<min(f.rounds, 10), time.Minute))

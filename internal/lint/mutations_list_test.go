@@ -145,8 +145,8 @@ var mutations = []mutation{
 	{"bad-rows-follow: a wrong clock erases no bad rows", "fe/admin/retention.go", `err := s.checkClock(now)`, `err := error(nil)`, "fe/exec", "TestTrimBadRows"},
 
 	{"unknown-outcome: an unanswered commit is published", "txnmgr/manager.go", `m.noteUnanswered(c)`, ``, "txnmgr", "TestAnUnansweredCommitIsPublished"},
-	{"catching-up: a hole that moves is not cloned", "fe/tabletsched/plan.go", ` || missing > hole.Version`, ``, "fe/tabletsched", "TestLateReplicaIsNotCloned"},
-	{"catching-up: retries come last", "fe/tabletsched/plan.go", `tries > 0 {`, `false {`, "fe/tabletsched", "TestALateTableLeavesSlotsForOthers"},
+	{"catching-up: a hole that moves is not cloned", "fe/tabletsched/queue.go", ` || missing > hole.Version`, ``, "fe/tabletsched", "TestLateReplicaIsNotCloned"},
+	{"catching-up: retries come last", "fe/tabletsched/queue.go", `max(hole.SeenMs, p.in.FailedMs[r.ID])`, `hole.SeenMs`, "fe/tabletsched", "TestALateTableLeavesSlotsForOthers"},
 	{"catching-up: a lost replica is not complete", "storage/catchup.go", ` || t.Detached.Load() || t.Root.Err() != nil`, ``, "storage", "TestAReplicaOnALostRootHasNotCaughtUp"},
 
 	{"superseded-replicas: a clone keeps nothing", "storage/replica/clone.go", `ends = []int64{1}`, `_ = ends`, "storage", "TestOnlyANewFullCloneRepairsASupersededReplica"},

@@ -1,0 +1,105 @@
+package tabletsched
+
+import (
+	"cmp"
+	"slices"
+
+	"dorisgo/meta"
+)
+
+// queuedClone is a replica that waits for a slot.
+type queuedClone struct {
+	part    *meta.Partition
+	tablet  *meta.Tablet
+	replica *replicaView
+	all     []replicaView
+	// missing is the first version that it lacks, and version what its source must have.
+	missing, version int64
+	sinceMs          int64
+}
+
+// queueClone queues a replica that lacks something, or is Cloning: that of an
+// empty tablet lacks nothing and waits for a clone anyway, as does one that has waited for loads.
+func (p *planner) queueClone(part *meta.Partition, tablet *meta.Tablet, r *replicaView, all []replicaView) {
+	missing := p.s.FirstMissing(part.ID, tablet.ID, r.BackendID)
+	if !r.alive || missing == 0 && (!r.Cloning || p.s.AwaitedLoad(part.ID, tablet.ID, r.Replica) != nil) {
+		return
+	}
+	hole, known := p.in.HoleSeen[r.ID]
+	if !known || missing > hole.Version { // a replica that is always a little late closes each of its holes itself
+		hole = Hole{missing, p.in.NowMs}
+	}
+	p.seen[r.ID] = hole
+	if _, busy := p.in.Busy[r.ID]; busy || p.in.Rest[r.ID] {
+		return
+	}
+	if !r.Cloning && p.in.NowMs-hole.SeenMs < p.in.Limits.HoleDelayMs {
+		return
+	}
+	q := queuedClone{part: part, tablet: tablet, replica: r, all: all, missing: missing, version: missing, sinceMs: max(hole.SeenMs, p.in.FailedMs[r.ID])}
+	if r.Cloning {
+		// Only what is committed from now on is sure to be ordered for it.
+		v, _ := p.s.PartitionVersion(part.ID)
+		q.version = v.Committed
+	}
+	p.queue = append(p.queue, q)
+	// New replicas wait for a clone that can start, but not for one that may fail for ever.
+	if _, sources := p.source(q); sources > 0 && p.in.Tries[r.ID] == 0 {
+		p.to[r.BackendID]++
+	}
+}
+
+// startClones gives the free slots to the replicas that have waited longest, so that no table can keep them all.
+func (p *planner) startClones() {
+	running := map[int64]int{}
+	for _, c := range p.in.Busy {
+		running[c.Replica.BackendID]++
+	}
+	slices.SortStableFunc(p.queue, func(a, b queuedClone) int { return cmp.Compare(a.sinceMs, b.sinceMs) })
+	for _, q := range p.queue {
+		backend := q.replica.BackendID
+		if running[backend] >= p.in.Limits.SlotsPerBackend {
+			continue
+		}
+		source, sources := p.source(q)
+		if sources == 0 {
+			continue
+		}
+		c := Clone{Partition: q.part.ID, Tablet: q.tablet.ID, Replica: q.replica.Replica, Source: source, Sources: sources, Version: q.version, Base: p.s.LogBase(q.part.ID)}
+		for _, t := range q.part.Tablets {
+			for _, o := range t.Replicas {
+				if o.BackendID == backend {
+					c.Replicas = append(c.Replicas, TabletReplica{t.ID, o})
+				}
+			}
+		}
+		p.out.Clones = append(p.out.Clones, c)
+		running[backend]++
+		p.from[source]++
+	}
+}
+
+// source is the backend to clone from and the number of those that could be it: the
+// one that has most, or after a failure the next best, since some cannot give what the
+// log takes them to have.
+func (p *planner) source(q queuedClone) (id int64, of int) {
+	r := q.replica
+	through := func(o *replicaView) int64 { return p.s.GapFree(q.part.ID, q.tablet.ID, o.BackendID) }
+	var can []*replicaView
+	for i := range q.all {
+		o := &q.all[i]
+		if o.ID != r.ID && o.alive && !o.Cloning && p.from[o.BackendID] < p.in.Limits.SlotsPerBackend && through(o) >= q.version {
+			can = append(can, o)
+		}
+	}
+	if len(can) == 0 {
+		if q.missing == 0 && r.Since != 0 {
+			return r.BackendID, 1 // it has waited for loads, and only has to confirm that it is complete
+		}
+		return 0, 0
+	}
+	slices.SortStableFunc(can, func(a, b *replicaView) int {
+		return cmp.Or(cmp.Compare(through(b), through(a)), cmp.Compare(p.from[a.BackendID], p.from[b.BackendID]))
+	})
+	return can[p.in.Tries[r.ID]%len(can)].BackendID, len(can)
+}
