@@ -35,7 +35,7 @@ func (e *Engine) AwaitCatchUp(ctx context.Context, r TabletReplica, version int6
 	for time.Since(start) < maxCatchUp {
 		now, exists := t.Info()
 		if !exists || t.Detached.Load() || t.Root.Err() != nil {
-			return nil, nil
+			return nil, nil //nolint:nilerr // a clone replaces a replica whose disk has failed
 		}
 		if now.Hole == 0 && now.Through >= version {
 			return &now, nil
