@@ -114,19 +114,21 @@ func (m *Manager) publishedReplicas(ctx context.Context, o *order, reply *bepb.P
 // Cloned tells the log what a clone has brought a replica.
 func (m *Manager) Cloned(ctx context.Context, be *meta.Backend, r *bepb.TabletReplica, reply *bepb.CloneTabletReply) error {
 	return m.inTurn(ctx, be, func(_ *meta.State, n *newestReports) []*meta.ReportReplica {
-		var events []*meta.ReportReplica
-		through := reply.Through
-		if hole := n.note(reportKey{be.BootEpoch, r.TabletId, r.ReplicaId}, replicaReport{sequence: reply.Sequence}).hole; hole > 0 {
-			through = min(through, hole-1)
-			// The log may know only of the earlier hole that the clone has closed.
-			events = append(events, &meta.ReportReplica{
-				Event: meta.ReplicaMissing, TabletID: r.TabletId, BackendID: be.ID, BootEpoch: be.BootEpoch, ReplicaID: r.ReplicaId, Version: hole,
-			})
-		}
-		return append(events, &meta.ReportReplica{
-			Event: meta.ReplicaRepaired, TabletID: r.TabletId, BackendID: be.ID, BootEpoch: be.BootEpoch, ReplicaID: r.ReplicaId, Version: through,
-		})
+		newest := n.note(reportKey{be.BootEpoch, r.TabletId, r.ReplicaId}, replicaReport{reply.Sequence, reply.Hole})
+		return CloneEvents(be, r, reply.Through, newest.hole)
 	})
+}
+
+// CloneEvents tell the log that a replica was cloned through a version. A hole that is left comes
+// first: the log may know only of the one that the clone has closed, and would count the replica as complete.
+func CloneEvents(be *meta.Backend, r *bepb.TabletReplica, through, hole int64) []*meta.ReportReplica {
+	event := func(kind meta.ReplicaEvent, version int64) *meta.ReportReplica {
+		return &meta.ReportReplica{Event: kind, TabletID: r.TabletId, BackendID: be.ID, BootEpoch: be.BootEpoch, ReplicaID: r.ReplicaId, Version: version}
+	}
+	if hole == 0 {
+		return []*meta.ReportReplica{event(meta.ReplicaRepaired, through)}
+	}
+	return []*meta.ReportReplica{event(meta.ReplicaMissing, hole), event(meta.ReplicaRepaired, min(through, hole-1))}
 }
 
 // ReportReplicas proposes what a heartbeat or a registration says about replicas.

@@ -245,19 +245,24 @@ func TestAnUnansweredRepairHidesNoDamage(t *testing.T) {
 	}
 }
 
-// A heartbeat overtakes the answer to a clone, and names a later hole than the one that the log knows.
+// A replica has a later hole than the one that the log knows, and that a clone has closed.
 func TestACloneHidesNoLaterHole(t *testing.T) {
-	c := newCluster(t, 3)
-	m, part := c.manager(), c.table("t1").Partitions[0]
-	tablet, replica := part.Tablets[0].ID, part.Tablets[0].Replicas[0]
-	c.do(without(c.begin("t1"), replica.BackendID))
-	c.do(c.begin("t1"))
-	be := c.st.Backend(replica.BackendID)
-	err := errors.Join(
-		m.ReportReplicas(t.Context(), be, []*fepb.ReplicaState{{PartitionId: part.ID, TabletId: tablet, ReplicaId: replica.ID, Hole: 3, Through: 2, Sequence: 2}}),
-		m.Cloned(t.Context(), be, &bepb.TabletReplica{TabletId: tablet, ReplicaId: replica.ID}, &bepb.CloneTabletReply{Through: 3, Sequence: 1}),
-	)
-	if v := c.missing("t1", be.ID); err != nil || v != 3 {
-		t.Errorf("version %d is missing, want 3: %v", v, err)
+	for name, reply := range map[string]*bepb.CloneTabletReply{
+		"a heartbeat overtakes the answer": {Through: 3, Sequence: 1},
+		"the answer names the hole":        {Through: 2, Hole: 3, Sequence: 3},
+	} {
+		c := newCluster(t, 3)
+		m, part := c.manager(), c.table("t1").Partitions[0]
+		tablet, replica := part.Tablets[0].ID, part.Tablets[0].Replicas[0]
+		c.do(without(c.begin("t1"), replica.BackendID))
+		c.do(c.begin("t1"))
+		be := c.st.Backend(replica.BackendID)
+		err := errors.Join(
+			m.ReportReplicas(t.Context(), be, []*fepb.ReplicaState{{PartitionId: part.ID, TabletId: tablet, ReplicaId: replica.ID, Hole: 3, Through: 2, Sequence: 2}}),
+			m.Cloned(t.Context(), be, &bepb.TabletReplica{TabletId: tablet, ReplicaId: replica.ID}, reply),
+		)
+		if v := c.missing("t1", be.ID); err != nil || v != 3 {
+			t.Errorf("%s: version %d is missing, want 3: %v", name, v, err)
+		}
 	}
 }

@@ -96,7 +96,7 @@ func (s *Server) clone(ctx context.Context, r *bepb.CloneTabletRequest) (reply *
 // cloned adds to a reply what the replica has now.
 func cloned(target *clone.Target, reply *bepb.CloneTabletReply) *bepb.CloneTabletReply {
 	now := target.Replica()
-	reply.Through, reply.Sequence = now.Through, now.Sequence
+	reply.Through, reply.Hole, reply.Sequence = now.Through, now.Hole, now.Sequence
 	return reply
 }
 

@@ -3183,7 +3183,9 @@ type CloneTabletReply struct {
 	Bytes   int64 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	Rowsets int64 `protobuf:"varint,3,opt,name=rowsets,proto3" json:"rowsets,omitempty"`
 	// See fepb.ReplicaState.
-	Sequence      uint64 `protobuf:"varint,4,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	Sequence uint64 `protobuf:"varint,4,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	// The first published version that the replica still lacks, 0 for none.
+	Hole          int64 `protobuf:"varint,5,opt,name=hole,proto3" json:"hole,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3242,6 +3244,13 @@ func (x *CloneTabletReply) GetRowsets() int64 {
 func (x *CloneTabletReply) GetSequence() uint64 {
 	if x != nil {
 		return x.Sequence
+	}
+	return 0
+}
+
+func (x *CloneTabletReply) GetHole() int64 {
+	if x != nil {
+		return x.Hole
 	}
 	return 0
 }
@@ -7425,12 +7434,13 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\areplica\x18\x04 \x01(\v2\x1b.dorisgo.bepb.TabletReplicaR\areplica\x12/\n" +
 	"\x04base\x18\x05 \x01(\v2\x1b.dorisgo.bepb.PartitionBaseR\x04base\x12\x1b\n" +
 	"\tsource_id\x18\x06 \x01(\x03R\bsourceId\x12\x18\n" +
-	"\aversion\x18\a \x01(\x03R\aversion\"x\n" +
+	"\aversion\x18\a \x01(\x03R\aversion\"\x8c\x01\n" +
 	"\x10CloneTabletReply\x12\x18\n" +
 	"\athrough\x18\x01 \x01(\x03R\athrough\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x18\n" +
 	"\arowsets\x18\x03 \x01(\x03R\arowsets\x12\x1a\n" +
-	"\bsequence\x18\x04 \x01(\x04R\bsequence\"\x82\x01\n" +
+	"\bsequence\x18\x04 \x01(\x04R\bsequence\x12\x12\n" +
+	"\x04hole\x18\x05 \x01(\x03R\x04hole\"\x82\x01\n" +
 	"\x12FetchTabletRequest\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x1b\n" +
 	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12\x12\n" +

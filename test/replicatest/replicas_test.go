@@ -195,9 +195,9 @@ func (c *cluster) clone(o *tabletsched.Clone) {
 		c.count("clone whose answer is lost")
 		return
 	}
-	c.report(&meta.ReportReplica{
-		Event: meta.ReplicaRepaired, TabletID: o.Tablet, BackendID: b.id, BootEpoch: b.boot, ReplicaID: o.Replica.ID, Version: reply.Through,
-	})
+	for _, e := range txnmgr.CloneEvents(c.st.Backend(b.id), r.Replica, reply.Through, reply.Hole) {
+		c.report(e)
+	}
 }
 
 // publish0 has a backend publish in the middle of a clone; the answer is lost.

@@ -323,3 +323,11 @@ func TestTheOnlyReplicaIsANewClone(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+// A replica has lost two versions, and the log knows of the first. A clone from a source that has
+// published only that one must not make the replica count as complete.
+func TestACloneLeavesAHole(t *testing.T) {
+	if err := run(t.Context(), 139702366528201399, "", map[string]int{}); err != nil {
+		t.Fatal(err)
+	}
+}
