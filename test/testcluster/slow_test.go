@@ -1,6 +1,9 @@
 package testcluster
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 func TestSlowQueries(t *testing.T) {
 	t.Parallel()
@@ -16,7 +19,8 @@ func TestSlowQueries(t *testing.T) {
 	other.want("SELECT DISTINCT 7 FROM d.t", "7")
 	other.refused("SELECT nothing FROM d.t", "Unknown column")
 	other.exec("CREATE USER bob IDENTIFIED BY 'hush'")
-	root.want("SELECT user, stmt, return_rows, left(error, 14) FROM information_schema.slow_queries WHERE stmt NOT LIKE 'SET %' ORDER BY stmt",
+	// A frontend that does not answer within a second is left out, with a warning.
+	root.eventually(time.Minute, "SELECT user, stmt, return_rows, left(error, 14) FROM information_schema.slow_queries WHERE stmt NOT LIKE 'SET %' ORDER BY stmt",
 		"root,CREATE USER bob IDENTIFIED ***,0,NULL",
 		"root,INSERT INTO d.t SELECT k FROM d.t,2,NULL",
 		"root,SELECT DISTINCT 7 FROM d.t,1,NULL",
