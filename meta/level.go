@@ -22,7 +22,7 @@ import (
 //
 // A text that the State keeps is part of it: the reason of an abort, why a backend counts as dead. That of an error is not.
 //
-// Levels 1 to 3 are released, and so frozen (docs/releases.md): new rules take level 4.
+// Levels 1 to 4 are released, and so frozen (docs/releases.md): new rules take level 5.
 // Level 1 is that of 0.1.0 and 0.2.0. Level 2 is that of 0.3.0, and brings:
 //
 //   - BUILD INDEX;
@@ -46,7 +46,7 @@ import (
 //   - a salvage may supersede replicas;
 //   - Routine Load.
 //
-// Level 4 is not released yet, and brings:
+// Level 4 is that of 0.5.0, and brings:
 //
 //   - a view that was made from the stored one replaces no later one;
 //   - a column may hold instants (value.Type.IsInstant);
@@ -59,7 +59,9 @@ import (
 //   - backends keep large key indexes in runs, with storage format 2;
 //   - a table may have a series_key;
 //   - a routine load may read a change feed or tombstones (routine.SinceLevel4).
-var FeatureLevel = 4 + uint32(len(trial))
+//
+// Level 5 is not released yet, and brings:
+var FeatureLevel = 5 + uint32(len(trial))
 
 // SeriesLevel is the feature level from which a table may have Properties.SeriesKey.
 const SeriesLevel = 4

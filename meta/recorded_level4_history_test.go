@@ -40,6 +40,12 @@ func (w historyWalk) open(t *Table) *txn.Txn {
 
 // copyOf does what the leader does before CommitHistory.
 func (w historyWalk) copyOf(parts ...*Partition) *CommitHistory {
+	c := w.emptyCopyOf(parts...)
+	w.send(w.write(w.open(w.history()), w.history().Temporaries().PartitionByName(c.Temporary)))
+	return c
+}
+
+func (w historyWalk) emptyCopyOf(parts ...*Partition) *CommitHistory {
 	c := &CommitHistory{TableID: w.tables[0], HistoryID: w.history().ID, Temporary: fmt.Sprint("h", len(w.log)), Versions: map[int64]int64{}}
 	for _, p := range parts {
 		v, _ := w.s.PartitionVersion(p.ID)
@@ -49,8 +55,36 @@ func (w historyWalk) copyOf(parts ...*Partition) *CommitHistory {
 		c.Expired = parts[0].ID
 	}
 	w.send(&AddTemporary{TableID: c.HistoryID, Partitions: []*Partition{samplePartition(c.Temporary, Bounds{Lower: parts[0].Lower, Upper: parts[0].Upper, Values: []Tuple{{Key: c.Temporary}}})}})
-	w.send(w.write(w.open(w.history()), w.history().Temporaries().PartitionByName(c.Temporary)))
 	return c
+}
+
+// useUniqueKeys goes on with a UNIQUE KEY table that has the same partitions and a view of its own.
+func (w historyWalk) useUniqueKeys() {
+	unique := *w.table()
+	unique.Name, unique.Keys, unique.Partitions, unique.Dropped = "unique", UniqueKeys, unique.WithPending(w.history().ID), nil
+	w.tables[0] = w.send(&CreateTable{DB: "d", Table: &unique}).ID
+	w.addView("of_unique")
+}
+
+// renumbered gives a table the ids from *next on, as a restore does.
+func renumbered(t *Table, next *int64) *Table {
+	newID := func() int64 { *next++; return *next - 1 }
+	renumber := func(p *Partition) *Partition {
+		p = new(*p)
+		p.ID, p.Tablets = newID(), slices.Clone(p.Tablets)
+		for i := range p.Tablets {
+			p.Tablets[i].ID = newID()
+		}
+		return p
+	}
+	t = new(*t)
+	t.ID, t.Partitions = newID(), each(t.Partitions, renumber)
+	t.Dropped = each(t.Dropped, func(d *DroppedPartition) *DroppedPartition {
+		d = new(*d)
+		d.Partition = renumber(d.Partition)
+		return d
+	})
+	return t
 }
 
 // after sends a command, and wants so many partitions in the bin, pending among them, and in the history.
@@ -117,10 +151,7 @@ var historyCases = map[string]func(historyWalk){
 		}
 		w.expire("a", false)
 		closed()
-		unique := *w.table()
-		unique.Name, unique.Keys, unique.Partitions, unique.Dropped = "unique", UniqueKeys, unique.WithPending(w.history().ID), nil
-		w.tables[0] = w.send(&CreateTable{DB: "d", Table: &unique}).ID
-		w.addView("of_unique")
+		w.useUniqueKeys()
 		a, m := w.expire("a", false), w.expire("m", false)
 		closed(a, m)
 		w.send(w.copyOf(a))
@@ -137,6 +168,74 @@ var historyCases = map[string]func(historyWalk){
 		closed(a)
 		w.send(twoDays())
 		closed()
+	},
+	"a partition without rows": func(w historyWalk) {
+		c := w.emptyCopyOf(w.expire("a", false))
+		unknown := *c
+		unknown.Temporary = "none"
+		w.after(&unknown, 1, 1, 0)
+		w.after(c, 1, 0, 0)
+		w.after(&RecoverPartition{TableID: w.tables[0], Name: "a"}, 0, 0, 0)
+	},
+	"a copy that is not visible yet": func(w historyWalk) {
+		c := w.emptyCopyOf(w.expire("a", false))
+		publish := w.write(w.open(w.history()), w.history().Temporaries().PartitionByName(c.Temporary))
+		w.after(c, 1, 1, 0)
+		w.send(publish)
+		w.after(c, 1, 0, 1)
+	},
+	"a period that was loaded again": func(w historyWalk) {
+		first := w.table().PartitionByName("a")
+		w.send(&DropPartitions{TableID: w.tables[0], Names: []string{"a"}})
+		w.send(&AddPartitions{TableID: w.tables[0], Partitions: []*Partition{samplePartition("a", first.Bounds)}})
+		w.after(w.copyOf(w.expire("a", false)), 2, 0, 1)
+		w.after(&RecoverPartition{TableID: w.tables[0], ID: first.ID, Name: "a"}, 2, 0, 1)
+	},
+	"another ttl": func(w historyWalk) {
+		c := w.copyOf(w.expire("a", false))
+		w.send(c)
+		w.send(&DropPartitions{TableID: c.HistoryID, Names: []string{c.Temporary}})
+		w.send(&RecoverPartition{TableID: c.HistoryID, Name: c.Temporary})
+		w.send(&SetHistory{TableID: w.tables[0], History: History{TTL: "3y"}})
+		w.after(&SetHistory{TableID: w.tables[0], ViewID: w.table().Views[0].ID, History: History{TTL: "2y"}}, 1, 0, 1)
+		if ttl, kept := w.table().Views[0].History().TTL, w.history().Partitions[0].Kept; ttl != "2y" || kept {
+			w.t.Errorf("the ttl is %s; the recovered partition is kept: %t", ttl, kept)
+		}
+	},
+	"two views": func(w historyWalk) {
+		w.addView("second")
+		w.create("q")
+		c := w.copyOf(w.expire("a", false))
+		w.after(&ReplaceTable{DB: "d", Name: "q", With: "v$history"}, 1, 1, 0)
+		w.after(&DropView{DB: "d", Name: "v"}, 1, 1, 0)
+		w.after(c, 1, 1, 0)
+		id := w.history().ID
+		w.send(&DropTable{DB: "d", Name: "p"})
+		w.send(&EraseRecycled{ID: w.tables[0]})
+		if r := w.s.recycled[id]; r != nil && !r.Erased {
+			w.t.Error("the history outlasts its table")
+		}
+	},
+	"a restore": func(w historyWalk) {
+		w.useUniqueKeys()
+		w.send(w.copyOf(w.expire("a", true)))
+		w.send(&Tick{DeltaMs: 1, Term: 1})
+		w.expire("m", false)
+		w.send(&CreateRepository{Repository{Name: "r"}})
+		job := w.send(&BeginBackupJob{BackupJob{DB: "e", Repository: "r", Restore: true}}).ID
+		first := w.send(&StageRestore{JobID: job, IDs: 100}).ID
+		next := first
+		table, history := renumbered(w.table(), &next), renumbered(w.history(), &next)
+		h := *table.Views[0].History()
+		h.TableID = history.ID
+		table.setHistory(table.Views[0].ID, h)
+		table.Dropped = slices.DeleteFunc(table.Dropped, func(d *DroppedPartition) bool { return !d.Pending() })
+		table.Dropped[0].Copies = []HistoryCopy{{TableID: history.ID}}
+		w.tables[0] = table.ID
+		w.after(&CommitRestore{JobID: job, FirstID: first, Tables: []*Table{table, history}, DatabaseTTL: "2d"}, 1, 1, 1)
+		if ttl, closed := w.s.DatabaseByName("e").TTL, w.table().Views[0].History().Closed; ttl != "2d" || len(closed) == 0 {
+			w.t.Errorf("the database has the ttl %q, and %q are closed", ttl, closed)
+		}
 	},
 	"erasures wait": func(w historyWalk) {
 		a, m := w.expire("a", true), w.expire("m", false)

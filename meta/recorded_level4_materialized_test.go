@@ -71,6 +71,7 @@ func walkMaterializedViews(t *testing.T) [][]byte {
 	expect(false, keep(r))
 	job := w.send(retype(0, value.DateTime)).ID
 	expect(false, keep(w.s.Table(r.ID)))
+	expect(false, putMaterialized("during_a_rewrite", w.s.Table(r.ID)))
 	w.send(&CancelRewrite{TableID: r.ID, JobID: job})
 	expect(true, keep(w.s.Table(r.ID)))
 	expect(false, retype(1, value.LargeInt))

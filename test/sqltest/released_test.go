@@ -27,25 +27,11 @@ var recordBackend = flag.Bool("record-backend", false, "record what this build's
 // releasedBackend is what the backends of the last release know, which run at releasedLevel.
 const (
 	releasedBackend = "released/backend.txt"
-	releasedLevel   = 3
+	releasedLevel   = 4
 )
 
 // optional are the additions that need no feature level, each with the reason. A call or a message stands for its fields too.
-var optional = map[string]string{
-	"is_dead": "only the backend's own scans call it",
-
-	"dorisgo.bepb.QueryRequest.filtered": "it only saves time",
-	"dorisgo.bepb.QueryRequest.unjoined": "it only saves time",
-	"dorisgo.bepb.QueryTable.domains":    "it only saves time",
-	"dorisgo.bepb.QueryTable.shortcut":   "it only saves time",
-	"dorisgo.bepb.QueryTable.view":       "it only saves time",
-	"dorisgo.bepb.ScanTablet.from_key":   "it only saves time",
-	"dorisgo.bepb.ScanTablet.to_key":     "it only saves time",
-	"dorisgo.bepb.QueryTable.plain":      "a backend without it has no other scan",
-	"dorisgo.bepb.Backend.MeasureTablet": "retention counts the tablets of a backend without it as nothing, and so removes less",
-	"dorisgo.bepb.Manifest.database_ttl": "no database has a ttl before feature level 4",
-	"dorisgo.bepb.DirectHead.sent_db":    "it serves only claims, which begin at feature level 4",
-}
+var optional = map[string]string{}
 
 // vocabulary is what a backend of this build can be sent: a name on each line, and after a space
 // what must not change about it.
