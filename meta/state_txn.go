@@ -140,6 +140,11 @@ func (s *State) FirstMissing(partitionID, tabletID, backendID int64) int64 {
 	return s.book.Missing(partitionID, tabletID, backendID)
 }
 
+// Lacks reports whether a version is recorded as missing from a replica.
+func (s *State) Lacks(partitionID, tabletID, backendID, version int64) bool {
+	return s.book.Lacks(partitionID, tabletID, backendID, version)
+}
+
 // AnyMissing reports whether some replica lacks a committed version. It walks all partitions.
 func (s *State) AnyMissing() bool { return s.book.AnyMissing() }
 

@@ -119,8 +119,8 @@ func (m *Manager) Cloned(ctx context.Context, be *meta.Backend, r *bepb.TabletRe
 	})
 }
 
-// CloneEvents tell the log that a replica was cloned through a version. A hole that is left comes
-// first: the log may know only of the one that the clone has closed, and would count the replica as complete.
+// CloneEvents returns the commands that record a clone through a version. If the replica still lacks a
+// version, that is recorded first. Otherwise the repair could mark the replica as complete.
 func CloneEvents(be *meta.Backend, r *bepb.TabletReplica, through, hole int64) []*meta.ReportReplica {
 	event := func(kind meta.ReplicaEvent, version int64) *meta.ReportReplica {
 		return &meta.ReportReplica{Event: kind, TabletID: r.TabletId, BackendID: be.ID, BootEpoch: be.BootEpoch, ReplicaID: r.ReplicaId, Version: version}
@@ -154,7 +154,7 @@ func BeatEvents(s *meta.State, be *meta.Backend, states []*fepb.ReplicaState) []
 		switch {
 		case r.ReplicaId == 0:
 			continue // one that nothing was ever written to
-		case r.Hole > 0 && (missing == 0 || missing > r.Hole):
+		case r.Hole > 0 && !s.Lacks(r.PartitionId, r.TabletId, be.ID, r.Hole):
 			e.Event, e.Version = meta.ReplicaMissing, r.Hole
 		case r.Hole == 0 && missing > 0 && missing <= r.Through:
 			e.Event, e.Version = meta.ReplicaRepaired, r.Through

@@ -257,12 +257,34 @@ func TestACloneHidesNoLaterHole(t *testing.T) {
 		c.do(without(c.begin("t1"), replica.BackendID))
 		c.do(c.begin("t1"))
 		be := c.st.Backend(replica.BackendID)
-		err := errors.Join(
-			m.ReportReplicas(t.Context(), be, []*fepb.ReplicaState{{PartitionId: part.ID, TabletId: tablet, ReplicaId: replica.ID, Hole: 3, Through: 2, Sequence: 2}}),
-			m.Cloned(t.Context(), be, &bepb.TabletReplica{TabletId: tablet, ReplicaId: replica.ID}, reply),
-		)
+		var err error
+		if reply.Hole == 0 {
+			err = m.ReportReplicas(t.Context(), be, []*fepb.ReplicaState{{PartitionId: part.ID, TabletId: tablet, ReplicaId: replica.ID, Hole: 3, Through: 2, Sequence: 2}})
+		}
+		err = errors.Join(err, m.Cloned(t.Context(), be, &bepb.TabletReplica{TabletId: tablet, ReplicaId: replica.ID}, reply))
 		if v := c.missing("t1", be.ID); err != nil || v != 3 {
 			t.Errorf("%s: version %d is missing, want 3: %v", name, v, err)
 		}
+	}
+}
+
+// An older answer may still close the hole that the log knows, so a heartbeat's later one is recorded too, once.
+func TestAHeartbeatRecordsALaterHole(t *testing.T) {
+	c := newCluster(t, 3)
+	part := c.table("t1").Partitions[0]
+	tablet, replica := part.Tablets[0].ID, part.Tablets[0].Replicas[0]
+	c.do(without(c.begin("t1"), replica.BackendID))
+	c.do(c.begin("t1"))
+	be := c.st.Backend(replica.BackendID)
+	states := []*fepb.ReplicaState{{PartitionId: part.ID, TabletId: tablet, ReplicaId: replica.ID, Hole: 3, Through: 2}}
+	for _, e := range BeatEvents(c.st, be, states) {
+		c.do(e)
+	}
+	if again := BeatEvents(c.st, be, states); len(again) != 0 {
+		t.Errorf("the same heartbeat gives %d more events", len(again))
+	}
+	c.do(&meta.ReportReplica{Event: meta.ReplicaRepaired, TabletID: tablet, BackendID: be.ID, BootEpoch: be.BootEpoch, Version: 2})
+	if v := c.missing("t1", be.ID); v != 3 {
+		t.Errorf("version %d is missing, want 3", v)
 	}
 }

@@ -151,6 +151,12 @@ func (b *Book) LogBase(partitionID int64) int64 {
 	return 0
 }
 
+// Lacks reports whether a version is recorded as missing from a replica.
+func (b *Book) Lacks(partitionID, tabletID, backendID, version int64) bool {
+	p := b.parts[partitionID]
+	return p != nil && slices.Contains(p.missing[replica{tabletID, backendID}], version)
+}
+
 // Missing is the first committed version that a replica lacks, 0 if none.
 func (b *Book) Missing(partitionID, tabletID, backendID int64) int64 {
 	if p := b.parts[partitionID]; p != nil {
