@@ -86,8 +86,10 @@ func chart(t *testing.T) string {
 
 // A measured figure has its home, with its method, in benchmarks.md. The README only quotes some.
 func TestReadmeQuotesTheBenchmarks(t *testing.T) {
-	_, section, _ := strings.Cut(read(t, "../README.md"), "\n## Speed\n")
+	readme := read(t, "../README.md")
+	_, section, _ := strings.Cut(readme, "\n## Speed\n")
 	section, _, _ = strings.Cut(section, "\n## ")
+	section += regexp.MustCompile(`\[[^]]*\]\(#speed\)`).FindString(readme) // the headline
 	number := regexp.MustCompile(`\d+([,.]\d+)+`)
 	measured := map[string]bool{}
 	for _, figure := range number.FindAllString(read(t, "benchmarks.md"), -1) {

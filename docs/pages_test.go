@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -64,6 +65,7 @@ Metrics that begin with ` + "`process_` and `go_`" + ` are the standard ones of 
 		list  metric.List
 	}{{"Frontend", fe.MetricList}, {"Backend", metrics.List}, {"Stream Load, on backends", ingest.Metrics}, {"S3, on frontends and backends", s3serve.Metrics}} {
 		fmt.Fprintf(&b, "\n## %s\n\n| metric | type | meaning |\n|---|---|---|\n", part.title)
+		var lists strings.Builder
 		for _, m := range part.list {
 			labels := ""
 			if len(m.Labels) > 0 {
@@ -73,10 +75,32 @@ Metrics that begin with ` + "`process_` and `go_`" + ` are the standard ones of 
 			if !strings.Contains(strings.ToLower(m.Name+m.Help), m.Unit) {
 				kind += ", " + m.Unit
 			}
-			fmt.Fprintf(&b, "| `%s%s` | %s | %s |\n", m.Name, labels, kind, m.Help)
+			help, values := cutValues(m.Help)
+			if values != "" {
+				help += fmt.Sprintf(" See [the list](#%s).", m.Name)
+				fmt.Fprintf(&lists, "\n### `%s`\n\n%s", m.Name, values)
+			}
+			fmt.Fprintf(&b, "| `%s%s` | %s | %s |\n", m.Name, labels, kind, help)
 		}
+		b.WriteString(lists.String())
 	}
 	return b.String()
+}
+
+var (
+	// labelValues matches a help text such as "Groups, by kind: `a` (…), `b` (…). Only the leader counts."
+	labelValues   = regexp.MustCompile("^(.*?): (`.*\\))\\.(.*)$")
+	betweenValues = regexp.MustCompile(`\)(, and|,| and) `)
+)
+
+// cutValues takes the values of a label out of a help text that is too long for a cell, and returns them as a list.
+func cutValues(help string) (rest, list string) {
+	const cellBytes = 500
+	m := labelValues.FindStringSubmatch(help)
+	if len(help) <= cellBytes || m == nil {
+		return help, ""
+	}
+	return m[1] + "." + m[3], "- " + betweenValues.ReplaceAllString(m[2], ")\n- ") + "\n"
 }
 
 func httpPage() string {

@@ -1,5 +1,5 @@
 // Package audit writes one line for each statement of a client: when, who,
-// what, how long, and how it ended. Prepared statements are left out unless the
+// what, how long, and how it ended. Plain prepared INSERTs are left out unless the
 // session sets enable_prepared_stmt_audit_log.
 package audit
 
