@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
-	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
@@ -19,11 +19,34 @@ func StartsAgain(err error) bool {
 	return errors.Is(err, ErrOutdated) || errors.Is(err, disk.ErrDamaged) || errors.Is(err, storage.ErrRoom)
 }
 
-// reportLoss tells the frontends what a repair of the storage has cost, before anything is served.
+// hasLostWrites reports whether the storage lacks something that an earlier incarnation reported as durable.
+// The boot epoch does not reveal a copy that is less than a minute old, or a Pebble log that was cut between two records.
+func (n *Node) hasLostWrites(known *fepb.RegisterReply) bool {
+	const lost = "the storage has lost writes: it is an older copy, or its disk forgot them. The affected replicas are cloned, or else listed in dorisgo cluster status"
+	for id, version := range known.ReportedDurable {
+		if have := n.Engine.PublishedVersion(id); have < version {
+			n.log.Error(lost, "partition_id", id, "version", have, "reported_version", version)
+			return true
+		}
+	}
+	absent := maps.Clone(known.ClonedReplicas)
+	for _, r := range n.Engine.Replicas() {
+		if absent[r.TabletID] == r.ReplicaID {
+			delete(absent, r.TabletID)
+		}
+	}
+	if len(absent) > 0 {
+		n.log.Error(lost, "absent_replicas", len(absent))
+	}
+	return len(absent) > 0
+}
+
+// reportLoss tells the frontends what a repair of the storage or lost writes have cost, before anything is served.
 // A tablet that storage has forgotten looks like one that never had rows, so this incarnation registers
 // once more, as an older copy of itself: the log then believes only what it names.
 func (n *Node) reportLoss(ctx context.Context) error {
-	loss := n.Engine.Loss()
+	loss, lostWrites := n.Engine.Loss(), n.lostWrites
+	loss.Behind = loss.Behind || lostWrites
 	if !loss.Forgets() {
 		return n.Engine.LossReported()
 	}
@@ -37,15 +60,16 @@ func (n *Node) reportLoss(ctx context.Context) error {
 	n.eachReplica(func(p *meta.Partition, t *meta.Tablet, r meta.Replica) {
 		// Lost versions are made up for, but a lost clone is not: so only a replica that was
 		// created with its tablet, under one of the next ids, is sure to have had none.
-		original := r.ID <= t.ID+int64(len(t.Replicas))
-		if !stored[t.ID] && !loss.Tablet(t.ID) && (original || !loss.Behind) {
+		original := r.ID <= t.ID+int64(len(t.Replicas)) && !r.Cloned
+		// With several roots, the others may vouch for the very versions that brought this tablet's rows.
+		if !stored[t.ID] && !loss.Tablet(t.ID) && (original && len(n.cfg.Roots) == 1 || !loss.Behind) {
 			left = append(left, storage.ReplicaInfo{PartitionID: p.ID, TabletID: t.ID, ReplicaID: r.ID})
 		}
 	})
 	err := n.registerAs(ctx, func(r *fepb.RegisterRequest) {
 		r.LastBootEpoch, r.Replicas, r.Durable = 0, replicaStates(left), n.durable()
 		for i, root := range n.Engine.Roots() {
-			if root.Repaired {
+			if root.Repaired || lostWrites {
 				r.Dirs[i].BootEpoch, r.AcceptLoss = 0, append(r.AcceptLoss, r.Dirs[i].Uuid)
 			}
 		}
@@ -91,23 +115,4 @@ func (n *Node) onlyReplica(tabletID int64) (only bool) {
 		only = only || t.ID == tabletID && len(t.Replicas) == 1
 	})
 	return only
-}
-
-// rebuildEvery is how often lost key indexes are looked for.
-const rebuildEvery = 10 * time.Second
-
-// rebuildIndexes rebuilds the lost key indexes of tablets that have no other replica. The others
-// are cloned, which also brings back the deletes that they remember.
-func (n *Node) rebuildIndexes() func(context.Context) error {
-	unrecoverable := map[int64]bool{}
-	return func(ctx context.Context) error {
-		var errs []error
-		for _, id := range n.Engine.LostIndexes() {
-			if !unrecoverable[id] && n.onlyReplica(id) {
-				err := n.Engine.RebuildIndex(ctx, id)
-				unrecoverable[id], errs = doriserr.Is(err, doriserr.Corrupt), append(errs, err)
-			}
-		}
-		return errors.Join(errs...)
-	}
 }

@@ -26,7 +26,6 @@ func (n *Node) startPeriodicTasks() {
 	n.every(dropEvery, "cannot remove dropped partitions", newDropper(n).run)
 	var gone replicaWatch
 	n.every(removeEvery, "cannot remove dropped replicas", func(ctx context.Context) error { return n.removeGoneSince(ctx, &gone) })
-	n.every(rebuildEvery, "a tablet without another replica stays out of service", n.rebuildIndexes())
 	n.every(adoptEvery, "cannot take salvaged WAL files back", n.Groups.Adopt)
 	n.every(n.cfg.Heartbeat, "cannot record the names of partitions", n.orphans.noteNames)
 	n.every(time.Hour, "cannot remove old WAL files", n.sweepWALs)

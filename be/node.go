@@ -153,6 +153,8 @@ type Node struct {
 	term uint64
 	// level is the cluster's feature level at that time.
 	level uint32
+	// lostWrites says that the storage lacks something that it had reported as durable.
+	lostWrites bool
 	// counted is the boot epoch that the directories have advanced to.
 	counted atomic.Uint64
 	// roomReturns is fepb.HeartbeatReply.RoomReturns of the last heartbeat.
@@ -369,6 +371,7 @@ func (n *Node) registerAs(ctx context.Context, change func(*fepb.RegisterRequest
 		return fmt.Errorf("the frontend did not register this backend: %w", err)
 	}
 	n.ID, n.Epoch, n.term, n.level = reply.BackendId, reply.BootEpoch, reply.Term, reply.FeatureLevel
+	n.lostWrites = n.hasLostWrites(reply)
 	n.identity.ClusterID, n.identity.MetaEpoch = reply.ClusterId, reply.MetaEpoch
 	if len(n.cfg.AcceptLoss) > 0 { // on disk before the directories count as the newest ones
 		n.identity.OldWALs = wals

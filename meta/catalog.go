@@ -278,6 +278,9 @@ type Replica struct {
 	// has not been filled from another one yet: it gets new rows and counts for no
 	// majority.
 	Cloning bool
+	// Cloned says that a clone has filled it, so its backend stores it even if it has no rows.
+	// It is set from feature level 5 on.
+	Cloned bool
 	// Since is, while it is Cloning, the first transaction that began after AddReplica; 0 if it
 	// waits for none (State.AwaitedLoad).
 	Since int64

@@ -172,7 +172,7 @@ func (s *State) promote(at replicaAt, wallMs int64) {
 	replicas := slices.Clone(at.tablet.Replicas)
 	for i := range replicas {
 		if replicas[i].ID == at.replica.ID {
-			replicas[i].Cloning, replicas[i].Since = false, 0
+			replicas[i].Cloning, replicas[i].Cloned, replicas[i].Since = false, s.featureLevel >= 5, 0
 		}
 	}
 	s.setReplicas(at, replicas)
@@ -223,7 +223,7 @@ func (s *State) replaceReplicas(backendID int64, left []int64, wallMs int64) {
 		}
 		replicas := slices.Clone(at.tablet.Replicas)
 		i := slices.Index(replicas, at.replica)
-		replicas[i].ID = s.newID()
+		replicas[i].ID, replicas[i].Cloned = s.newID(), false
 		if !s.keepsPart(at.partition, backendID, left) {
 			s.book.ForgetDurable(at.partition.ID, backendID)
 		}
@@ -252,6 +252,30 @@ func (s *State) takeBack(backendID int64, durable []DurableVersion) {
 			s.book.TakeBack(at.partition.ID, id, backendID, max(through[at.partition.ID], txn.FirstVersion))
 		}
 	}
+}
+
+// StoredOn returns what a BE is known to have made durable: the versions that it has reported, by partition,
+// and the ids of its cloned replicas, by tablet. It leaves out the partitions that wait to be reconciled,
+// about which the BE may know better.
+func (s *State) StoredOn(backendID int64) (versions, cloned map[int64]int64) {
+	versions, cloned = map[int64]int64{}, map[int64]int64{}
+	for id, place := range s.places {
+		version, trusted := s.book.Reported(id, backendID)
+		if !trusted {
+			continue
+		}
+		if version > txn.FirstVersion {
+			versions[id] = version
+		}
+		for _, t := range place.of.Tablets {
+			for _, r := range t.Replicas {
+				if r.BackendID == backendID && r.Cloned && s.book.Missing(id, t.ID, backendID) == 0 {
+					cloned[t.ID] = r.ID
+				}
+			}
+		}
+	}
+	return versions, cloned
 }
 
 // tabletsOf are all tablets that have a replica on a BE, by id.

@@ -61,6 +61,8 @@ import (
 //   - a routine load may read a change feed or tombstones (routine.SinceLevel4).
 //
 // Level 5 is not released yet, and brings:
+//
+//   - a replica records that a clone has filled it;
 var FeatureLevel = 5 + uint32(len(trial))
 
 // SeriesLevel is the feature level from which a table may have Properties.SeriesKey.

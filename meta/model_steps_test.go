@@ -374,7 +374,7 @@ func (m *model) repair(t *rapid.T) {
 	}
 	m.applyWant(t, &ReportReplica{Event: ReplicaRepaired, TabletID: tablet, BackendID: be.id, BootEpoch: be.boot, ReplicaID: r.id, Version: through}, 0, true)
 	if r.cloning && p.gapFree(tablet, be.id, last) && !m.awaitsLoads(part, tablet, r) {
-		r.cloning, r.since = false, 0
+		r.cloning, r.cloned, r.since = false, m.s.FeatureLevel() >= 5, 0
 	}
 	m.advance()
 }
@@ -530,7 +530,7 @@ func (m *model) loseRoot(t *rapid.T) {
 						continue
 					}
 					p := m.parts[part.ID]
-					r.cloning = m.beginsCloning(part.ID, tablet.ID, be.id)
+					r.cloning, r.cloned = m.beginsCloning(part.ID, tablet.ID, be.id), false
 					if !r.cloning {
 						r.since = 0
 					}

@@ -57,6 +57,7 @@ type modelPartition struct {
 type modelReplica struct {
 	id, backend int64
 	cloning     bool
+	cloned      bool
 	// since is the id of the first transaction after it was added, while it waits for earlier ones.
 	since int64
 }
@@ -637,7 +638,7 @@ func (m *model) checkReplicas(t *rapid.T, part *Partition) {
 			t.Fatalf("tablet %d has %d replicas, want %d", tablet.ID, len(tablet.Replicas), len(want))
 		}
 		for i, r := range tablet.Replicas {
-			if w := want[i]; r != (Replica{ID: w.id, BackendID: w.backend, Cloning: w.cloning, Since: w.since}) {
+			if w := want[i]; r != (Replica{ID: w.id, BackendID: w.backend, Cloning: w.cloning, Cloned: w.cloned, Since: w.since}) {
 				t.Fatalf("tablet %d has replica %+v, want %+v", tablet.ID, r, w)
 			}
 			complete := m.s.GapFree(part.ID, tablet.ID, r.BackendID) >= committed

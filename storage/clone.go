@@ -96,3 +96,31 @@ func (c *Clone) switchIn(keep, through int64) (bool, error) {
 	}
 	return c.Switch(keep, through, replica.Entries{Floor: h.Floor, Through: h.through})
 }
+
+// RepairAlone is for a replica that no other one can fill. It rebuilds a lost key index, and returns the replica
+// if that is gap-free through a version. Unlike a clone it creates no replica, so one on a failed disk can still come back.
+func (e *Engine) RepairAlone(ctx context.Context, partitionID int64, r TabletReplica, version int64) (info ReplicaInfo, _ error) {
+	info.Through, info.Sequence = e.PublishedVersion(partitionID), e.env.Sequence.Add(1)
+	t := e.tablets.get(r.TabletID)
+	switch {
+	case t == nil && (r.FromClone || e.tablets.wasRemoved(r.TabletID, 0)):
+		return info, corrupt("this backend has nothing of the tablet")
+	case t == nil: // no version brought it rows
+	case t.PartitionID != partitionID || !t.Record().Is(r.ReplicaID):
+		return info, errOtherReplica(r.TabletID, r.ReplicaID)
+	default:
+		if indexLost(t) {
+			if err := e.RebuildIndex(ctx, r.TabletID); err != nil {
+				return info, err
+			}
+		}
+		if err := t.Root.Err(); err != nil {
+			return info, err
+		}
+		info, _ = t.Info()
+	}
+	if info.Through < version {
+		return info, corrupt("it has versions up to %d, not %d", info.Through, version)
+	}
+	return info, nil
+}

@@ -17,14 +17,20 @@ import (
 )
 
 // LostIndexes are the tablets that are out of service because their key index lacks a part.
-// A clone restores all of it; RebuildIndex is for those that have no other replica.
+// A clone restores all of it; RebuildIndex is for those that have no complete replica elsewhere.
 func (e *Engine) LostIndexes() (ids []int64) {
 	for _, t := range e.tablets.sorted() {
-		if loss, _ := t.IndexLoss(); loss != nil && !t.Record().Superseded() {
+		if indexLost(t) {
 			ids = append(ids, t.TabletID)
 		}
 	}
 	return ids
+}
+
+// indexLost reports whether a replica waits for RebuildIndex.
+func indexLost(t *replica.Replica) bool {
+	loss, _ := t.IndexLoss()
+	return loss != nil && !t.Record().Superseded()
 }
 
 // RebuildIndex makes a lost key index of the tablet's rowsets, and publishes what has come

@@ -3,7 +3,6 @@ package storage
 import (
 	"cmp"
 	"context"
-	"fmt"
 
 	"dorisgo/block"
 	"dorisgo/storage/record"
@@ -19,6 +18,11 @@ import (
 func (e *Engine) Salvage(ctx context.Context, partitionID int64, r TabletReplica, version int64, o salvage.Options) (none salvage.Result, _ error) {
 	if have := e.PublishedVersion(partitionID); have < version {
 		return none, &NotYetError{PartitionID: partitionID, Version: version, Have: have}
+	}
+	if r.FromClone {
+		if err := e.partition(partitionID).findTablets([]TabletReplica{r}); err != nil {
+			return none, err
+		}
 	}
 	t := e.tablets.get(r.TabletID)
 	switch {
@@ -54,42 +58,59 @@ type salvageEngine struct {
 	t    *replica.Replica
 }
 
-func (s salvageEngine) lacks(version int64) error {
-	return salvage.LacksMoreError(s.t.TabletID, fmt.Sprintf("version %d", version))
-}
-
 // Waiting implements salvage.Engine.
-func (s salvageEngine) Waiting() (list []*tablet.Rowset, _ error) {
+func (s salvageEngine) Waiting() (list []*tablet.Rowset, gaps []salvage.Gap, _ error) {
 	s.part.mu.Lock()
 	defer s.part.mu.Unlock()
 	loss, err := s.t.IndexLoss()
 	h, first := s.part.homes[s.t.Root.Index], cmp.Or(s.t.ResumeAt(), s.t.Hole())
 	if first == 0 || err != nil {
-		return nil, err
+		return nil, nil, err
+	}
+	if h == nil {
+		return nil, nil, replica.ChangedError(s.t.TabletID)
 	}
 	if loss != nil {
 		first = max(first, loss.Resume)
 	}
-	if h == nil || first <= h.Floor {
-		return nil, s.lacks(first)
+	unknown := h.Floor
+	if s.t.Record().Added { // the entries need not name it
+		unknown = max(h.through, first)
 	}
-	for v := first; v <= h.through; v++ {
+	if first <= unknown {
+		gaps = []salvage.Gap{{Start: first, End: unknown}}
+	}
+	for v := max(first, unknown+1); v <= h.through; v++ {
 		entry, err := h.entry(s.part.id, v)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		for _, named := range entry.Rowsets {
-			if named.TabletID != s.t.TabletID {
-				continue
-			}
-			rs := s.copyPending(entry.TxnID, named.RowsetID)
-			if rs == nil {
-				return nil, s.lacks(v)
-			}
-			rs.Start, rs.End, list = v, v, append(list, rs)
+		rowsets, complete := s.copyVersion(v, &entry)
+		switch last := len(gaps) - 1; {
+		case complete:
+			list = append(list, rowsets...)
+		case last >= 0 && gaps[last].End == v-1:
+			gaps[last].End = v
+		default:
+			gaps = append(gaps, salvage.Gap{Start: v, End: v})
 		}
 	}
-	return list, nil
+	return list, gaps, nil
+}
+
+// copyVersion copies the tablet's pending rowsets of a version, unless one of them is not here.
+func (s salvageEngine) copyVersion(version int64, entry *record.Entry) (list []*tablet.Rowset, complete bool) {
+	for _, named := range entry.Rowsets {
+		if named.TabletID != s.t.TabletID {
+			continue
+		}
+		rs := s.copyPending(entry.TxnID, named.RowsetID)
+		if rs == nil {
+			return nil, false
+		}
+		rs.Start, rs.End, list = version, version, append(list, rs)
+	}
+	return list, true
 }
 
 func (s salvageEngine) copyPending(txnID int64, id RowsetID) *tablet.Rowset {
@@ -136,7 +157,7 @@ func (s salvageEngine) Lock() (unlock func()) {
 }
 
 // Resume implements salvage.Engine.
-func (s salvageEngine) Resume(ctx context.Context) error {
+func (s salvageEngine) Resume(ctx context.Context, gaps []salvage.Gap) error {
 	if err := s.e.RebuildIndex(ctx, s.t.TabletID); err != nil {
 		return err
 	}
@@ -146,11 +167,37 @@ func (s salvageEngine) Resume(ctx context.Context) error {
 	if err := s.part.lockAndFill(s.t); err != nil {
 		return err
 	}
-	switch rec := s.t.Record(); {
-	case rec.Superseded():
+	for _, g := range gaps {
+		if err := s.skip(g); err != nil {
+			return err
+		}
+	}
+	if s.t.Hole() != 0 {
 		return replica.ChangedError(s.t.TabletID)
-	case rec.Hole != 0:
-		return s.lacks(rec.Hole)
 	}
 	return s.t.Root.Sync()
+}
+
+// skip moves the hole past a gap, as a clone without rowsets would, and publishes what follows.
+func (s salvageEngine) skip(g salvage.Gap) error {
+	defer s.part.lockWithIndex()()
+	rec, h := s.t.Record(), s.part.homes[s.t.Root.Index]
+	if rec.Hole == 0 || rec.Hole > g.End {
+		return nil // a late write has filled it
+	}
+	if h == nil || rec.Hole < g.Start || rec.Superseded() || rec.Dropped() || s.t.ResumeAt() != 0 {
+		return replica.ChangedError(s.t.TabletID)
+	}
+	through, hole := min(g.End, h.through), g.End+1
+	if hole > h.through {
+		hole = 0
+	}
+	s.e.dropMu.RLock()
+	err := s.t.ChangeSync(func(rec *record.Tablet) { rec.Cloned, rec.Hole, rec.Added = through, hole, false })
+	s.e.dropMu.RUnlock()
+	if err != nil {
+		return err
+	}
+	defer s.t.WantMerges()
+	return s.part.fill(s.t)
 }

@@ -47,19 +47,19 @@ func (s *Server) DistrustReplica(ctx context.Context, r *bepb.DistrustReplicaReq
 
 // Salvage implements bepb.BackendServer.
 func (s *Server) Salvage(ctx context.Context, r *bepb.SalvageRequest) (*bepb.SalvageReply, error) {
-	replica, reply := storage.TabletReplica{TabletID: r.TabletId, ReplicaID: r.ReplicaId}, &bepb.SalvageReply{}
+	replica, reply := storage.TabletReplica{TabletID: r.TabletId, ReplicaID: r.ReplicaId, FromClone: r.FromClone}, &bepb.SalvageReply{}
 	if r.Step == bepb.SalvageRequest_SUPERSEDE {
 		return reply, doriserr.ToStatus(s.Engine.Supersede(r.PartitionId, replica, r.Version, r.SalvageId))
 	}
-	o := salvage.Options{Accept: r.Step == bepb.SalvageRequest_ACCEPT_LOSS, MaxRows: r.MaxRows, ID: r.SalvageId}
+	o := salvage.Options{Accept: r.Step == bepb.SalvageRequest_ACCEPT_LOSS, MaxRows: r.MaxRows, MaxMissing: r.MaxMissing, ID: r.SalvageId}
 	res, err := storage.WhenPublished(ctx, s.Engine, storage.PublishWait(false), func() (salvage.Result, error) {
 		return s.Engine.Salvage(ctx, r.PartitionId, replica, r.Version, o)
 	})
-	reply.Superseded = res.Superseded
+	reply.Superseded, reply.RebuiltIndex = res.Superseded, res.RebuiltIndex
 	for _, l := range res.Lost {
 		reply.Lost = append(reply.Lost, &bepb.LostRowset{
 			Path: strings.ToValidUTF8(l.Path, "?"), KeysPath: strings.ToValidUTF8(l.KeysPath, "?"), Start: l.Start, End: l.End, Rows: l.Rows,
-			FirstKey: []byte(l.FirstKey), LastKey: []byte(l.LastKey), Unpublished: l.Unpublished,
+			FirstKey: []byte(l.FirstKey), LastKey: []byte(l.LastKey), Unpublished: l.Unpublished, Missing: l.Missing,
 		})
 	}
 	return reply, doriserr.ToStatus(err)

@@ -29,6 +29,10 @@ func (s *Server) CloneTablet(ctx context.Context, r *bepb.CloneTabletRequest) (*
 		return nil, doriserr.ToStatus(err)
 	}
 	reply, err := s.clone(ctx, r)
+	if err != nil && r.Alone {
+		err = fmt.Errorf("tablet %d has no complete replica to clone from, and this one cannot repair itself: %w", r.GetReplica().GetTabletId(), err)
+		return nil, doriserr.ToStatus(err)
+	}
 	if err != nil {
 		return nil, doriserr.ToStatus(fmt.Errorf("tablet %d cannot be cloned from backend %d: %w", r.GetReplica().GetTabletId(), r.SourceId, err))
 	}
@@ -46,6 +50,13 @@ func (s *Server) clone(ctx context.Context, r *bepb.CloneTabletRequest) (reply *
 		return nil, err
 	}
 	replica := tabletReplicas([]*bepb.TabletReplica{r.Replica})[0]
+	if r.Alone {
+		if err := s.awaitVersion(ctx, partition, r.Version); err != nil {
+			return nil, err
+		}
+		now, err := s.Engine.RepairAlone(ctx, partition, replica, r.Version)
+		return &bepb.CloneTabletReply{Through: now.Through, Hole: now.Hole, Sequence: now.Sequence}, err
+	}
 	switch now, err := s.Engine.AwaitCatchUp(ctx, replica, r.Version); {
 	case err != nil:
 		return nil, err
@@ -158,10 +169,18 @@ func (s *Server) FetchTablet(r *bepb.FetchTabletRequest, stream bepb.Backend_Fet
 	return doriserr.ToStatus(s.fetch(stream.Context(), r, stream.Send))
 }
 
-func (s *Server) fetch(ctx context.Context, r *bepb.FetchTabletRequest, send func(*bepb.FetchTabletChunk) error) (err error) {
+// awaitVersion gives a source sourceWait to publish a version. It is no error if that time passes.
+func (s *Server) awaitVersion(ctx context.Context, partitionID, version int64) error {
 	wait, cancel := context.WithTimeout(ctx, sourceWait)
 	defer cancel()
-	if err := s.Engine.WaitPublished(wait, r.PartitionId, r.Version); err != nil && wait.Err() == nil {
+	if err := s.Engine.WaitPublished(wait, partitionID, version); err != nil && wait.Err() == nil {
+		return err
+	}
+	return nil
+}
+
+func (s *Server) fetch(ctx context.Context, r *bepb.FetchTabletRequest, send func(*bepb.FetchTabletChunk) error) (err error) {
+	if err := s.awaitVersion(ctx, r.PartitionId, r.Version); err != nil {
 		return err
 	}
 	src, err := clone.Open(ctx, s.Engine, r.PartitionId, r.TabletId, r.Ends, r.Version)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 )
 
@@ -13,6 +14,8 @@ type Salvage struct {
 	// GivenUp says that the loss was accepted, so that the tablet is in service without the rows.
 	GivenUp bool       `json:"given_up"`
 	Lost    []LostFile `json:"lost"`
+	// Repairs are what the command has mended without a loss, such as a key index.
+	Repairs []string `json:"repairs,omitempty"`
 }
 
 // LostFile names the rows of a damaged file. What is not known is empty.
@@ -23,6 +26,8 @@ type LostFile struct {
 	Rows         int64  `json:"rows"`
 	FirstVersion int64  `json:"first_version"`
 	LastVersion  int64  `json:"last_version"`
+	// Missing says that the backend has nothing of these versions, so that their rows cannot be counted.
+	Missing bool `json:"missing,omitempty"`
 	// FirstKey and LastKey have tabs between their columns.
 	FirstKey string `json:"first_key"`
 	LastKey  string `json:"last_key"`
@@ -42,8 +47,15 @@ func SalvageTablet(ctx context.Context, c Runner, id int64, accept bool) (*Salva
 	for _, r := range rows {
 		s.Lost = append(s.Lost, LostFile{
 			Backend: r.number("BackendId"), Path: r["File"], Rows: r.number("LostRows"), FirstVersion: r.number("FirstVersion"), LastVersion: r.number("LastVersion"),
-			FirstKey: r["FirstKey"], LastKey: r["LastKey"], KeysPath: r["KeysFile"], Effect: r["Effect"],
+			FirstKey: r["FirstKey"], LastKey: r["LastKey"], KeysPath: r["KeysFile"], Effect: r["Effect"], Missing: r.known("LostRows") == nil,
 		})
+	}
+	warnings, err := ask(ctx, c, "SHOW WARNINGS")
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range warnings {
+		s.Repairs = append(s.Repairs, r["Message"])
 	}
 	return s, nil
 }
@@ -51,8 +63,15 @@ func SalvageTablet(ctx context.Context, c Runner, id int64, accept bool) (*Salva
 // WriteText writes it for people.
 func (s *Salvage) WriteText(w io.Writer) error {
 	var b strings.Builder
+	for _, repair := range s.Repairs {
+		fmt.Fprintf(&b, "Repaired: %s.\n", repair)
+	}
 	for _, l := range s.Lost {
-		fmt.Fprintf(&b, "%d rows of versions %d to %d are damaged on backend %d\n", l.Rows, l.FirstVersion, l.LastVersion, l.Backend)
+		if l.Missing {
+			fmt.Fprintf(&b, "the rows of versions %d to %d are missing on backend %d, if the tablet got any\n", l.FirstVersion, l.LastVersion, l.Backend)
+		} else {
+			fmt.Fprintf(&b, "%d rows of versions %d to %d are damaged on backend %d\n", l.Rows, l.FirstVersion, l.LastVersion, l.Backend)
+		}
 		if l.Path != "" {
 			fmt.Fprintf(&b, "  file      %s\n", l.Path)
 		}
@@ -69,6 +88,8 @@ func (s *Salvage) WriteText(w io.Writer) error {
 		fmt.Fprintf(&b, "Tablet %d has a sound replica: there is nothing to give up.\n", s.Tablet)
 	case s.GivenUp:
 		fmt.Fprintf(&b, "These rows were given up. Tablet %d is in service with all others.\n", s.Tablet)
+	case slices.ContainsFunc(s.Lost, func(l LostFile) bool { return l.Missing }):
+		b.WriteString("Nothing was given up. Restore the table from a backup, or repeat with --accept-loss.\n")
 	default:
 		b.WriteString("Nothing was given up. Put copies of the files back and run this again, or repeat with --accept-loss.\n")
 	}

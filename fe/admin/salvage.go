@@ -32,7 +32,7 @@ const (
 	supersedeLevel = 3
 )
 
-// Salvage has a row for each damaged rowset of a tablet that no replica can make up for. If the
+// Salvage has a row for each damaged rowset, and each range of missing versions, of a tablet that no replica can make up for. If the
 // statement accepts their loss, they are given up and the tablet is in service again.
 func (s *Server) Salvage(ctx context.Context, user *access.User, st *ddl.AdminSalvageTablet) ([][]string, error) {
 	accept, err := acceptsLoss(st.Properties)
@@ -61,6 +61,9 @@ func (s *Server) Salvage(ctx context.Context, user *access.User, st *ddl.AdminSa
 	}
 	if accept || len(best.lost) == 0 {
 		j.awaitRepaired(ctx, best)
+	}
+	if best.rebuiltIndex {
+		user.Warn(fmt.Sprintf("the lost key index of tablet %d was rebuilt from its rows on backend %d (%s)", j.tablet, best.on.ID, best.on.Host))
 	}
 	return j.rows(best, givesUp || comesBack), nil
 }
@@ -94,6 +97,22 @@ type salvagedReplica struct {
 	// lost and superseded are as its backend last listed them.
 	lost       []*bepb.LostRowset
 	superseded bool
+	// rebuiltIndex says that a step has rebuilt its key index.
+	rebuiltIndex bool
+}
+
+// missingVersions counts those that it lacks altogether, whose rows nobody can count.
+func (r *salvagedReplica) missingVersions() (n int64) {
+	for _, l := range r.lost {
+		if l.Missing {
+			n += l.End - l.Start + 1
+		}
+	}
+	return n
+}
+
+func (r *salvagedReplica) losesLessThan(other *salvagedReplica) bool {
+	return cmp.Or(cmp.Compare(r.missingVersions(), other.missingVersions()), cmp.Compare(r.lostRows(), other.lostRows())) < 0
 }
 
 func (r *salvagedReplica) lostRows() (n int64) {
@@ -129,23 +148,30 @@ func (s *Server) planSalvage(tabletID int64) (j *salvageJob, err error) {
 
 // ask has a replica take a step, and keeps in r what it lists.
 func (j *salvageJob) ask(ctx context.Context, r *salvagedReplica, step bepb.SalvageRequest_Step) error {
+	maxMissing := r.missingVersions()
+	if step == bepb.SalvageRequest_LIST {
+		maxMissing = math.MaxInt64
+	}
 	reply, err := j.Backends.Salvage(ctx, r.on, &bepb.SalvageRequest{
-		PartitionId: j.partition, TabletId: j.tablet, ReplicaId: r.ID, Version: j.version, Step: step, SalvageId: j.id, MaxRows: r.lostRows(),
+		PartitionId: j.partition, TabletId: j.tablet, ReplicaId: r.ID, FromClone: r.Cloning, Version: j.version,
+		Step: step, SalvageId: j.id, MaxRows: r.lostRows(), MaxMissing: maxMissing,
 	})
 	if err != nil {
 		return fmt.Errorf("backend %d (%s): %w", r.on.ID, r.on.Host, err)
 	}
 	if step != bepb.SalvageRequest_SUPERSEDE {
-		r.lost, r.superseded = reply.Lost, reply.Superseded
+		r.lost, r.superseded, r.rebuiltIndex = reply.Lost, reply.Superseded, r.rebuiltIndex || reply.RebuiltIndex
 	}
 	return nil
 }
 
-// choose finds a replica that is in service, or else the one that loses the fewest rows.
+// choose finds a replica that is in service, or else the one that loses the least. One that is Cloning
+// has nothing, and is chosen only if there is no other.
 func (j *salvageJob) choose(ctx context.Context) (best *salvagedReplica, _ error) {
 	var hopeless error = doriserr.New(doriserr.Corrupt, "no replica of tablet %d is left: restore the table from a backup, or give it up with TRUNCATE TABLE", j.tablet)
+	onlyNew := !slices.ContainsFunc(j.replicas, func(r *salvagedReplica) bool { return !r.Cloning })
 	for _, r := range j.replicas {
-		if r.Cloning {
+		if r.Cloning && !onlyNew {
 			continue
 		}
 		err := j.ask(ctx, r, bepb.SalvageRequest_LIST)
@@ -154,7 +180,7 @@ func (j *salvageJob) choose(ctx context.Context) (best *salvagedReplica, _ error
 			hopeless = err
 		case err != nil || len(r.lost) == 0 && !r.superseded:
 			return r, err
-		case best == nil || len(r.lost) == 0 || r.lostRows() < best.lostRows():
+		case best == nil || len(r.lost) == 0 || r.losesLessThan(best):
 			best = r
 		}
 	}
@@ -197,7 +223,7 @@ func (j *salvageJob) keepOnly(ctx context.Context, best *salvagedReplica) error 
 		return fmt.Errorf("the salvage of tablet %d may have given up %d rows (see the backend's log), and must be repeated: %w", j.tablet, best.lostRows(), err)
 	}
 	if len(best.lost) > 0 {
-		j.Logger.Error("rows are LOST: a damaged tablet was salvaged", "table_id", j.table.ID, "tablet_id", j.tablet, "backend_id", best.on.ID, "rows", best.lostRows())
+		j.Logger.Error("rows are LOST: a damaged tablet was salvaged", "table_id", j.table.ID, "tablet_id", j.tablet, "backend_id", best.on.ID, "rows", best.lostRows(), "missing_versions", best.missingVersions())
 	}
 	return nil
 }
@@ -226,8 +252,12 @@ func (j *salvageJob) rows(r *salvagedReplica, accepted bool) (rows [][]string) {
 		if other := j.elsewhere(l); other != "" && !accepted {
 			effect += "; " + other + ": copy its directory of the tablet before you accept the loss"
 		}
+		count := text(l.Rows)
+		if l.Missing {
+			count = result.Null
+		}
 		rows = append(rows, []string{
-			text(j.tablet), text(r.on.ID), state, text(l.Rows), text(l.Start), text(l.End), cmp.Or(string(l.FirstKey), result.Null), cmp.Or(string(l.LastKey), result.Null),
+			text(j.tablet), text(r.on.ID), state, count, text(l.Start), text(l.End), cmp.Or(string(l.FirstKey), result.Null), cmp.Or(string(l.LastKey), result.Null),
 			cmp.Or(l.Path, result.Null), cmp.Or(l.KeysPath, result.Null), effect,
 		})
 	}
@@ -250,7 +280,7 @@ func (j *salvageJob) elsewhere(l *bepb.LostRowset) (text string) {
 // effect says what the loss of a rowset does to the table.
 func (j *salvageJob) effect(l *bepb.LostRowset) string {
 	switch {
-	case j.table.Keys == meta.UniqueKeys && l.Unpublished:
+	case j.table.Keys == meta.UniqueKeys && (l.Unpublished || l.Missing):
 		return "these changes never take effect: their keys keep their older rows"
 	case j.table.Keys == meta.UniqueKeys:
 		return "these keys count as deleted: no older row comes back"

@@ -232,7 +232,10 @@ func (s *Server) Register(ctx context.Context, r *fepb.RegisterRequest) (*fepb.R
 	s.log.Info("backend registered", "backend_id", res.ID, "host", r.Host, "boot_epoch", res.BootEpoch)
 	s.logLost(res.ID, r.Host)
 	reply := &fepb.RegisterReply{BackendId: res.ID, BootEpoch: res.BootEpoch, ClusterId: cluster, MetaEpoch: epoch, Term: s.node.Term()}
-	s.node.View(func(st *meta.State) { reply.FeatureLevel = st.FeatureLevel() })
+	s.node.View(func(st *meta.State) {
+		reply.FeatureLevel = st.FeatureLevel()
+		reply.ReportedDurable, reply.ClonedReplicas = st.StoredOn(res.ID)
+	})
 	return reply, nil
 }
 

@@ -156,9 +156,9 @@ func damagedTablets(st *meta.State) (list []Problem) {
 		on, table := namedTable(st, t.ID)
 		list = append(list, Problem{
 			Kind: problemDamaged, On: on,
-			What: fmt.Sprintf("every replica of %d tablets of %s is damaged or lost, first of tablet %d: queries and loads that need them fail", len(ids), table, ids[0]),
-			Cure: fmt.Sprintf("dorisgo tablet salvage %d names the damaged files. Put copies of them back and run it again, "+
-				"or give up only their rows with --accept-loss. A lost key index is rebuilt by itself. If more is lost, restore the table from a backup", ids[0]),
+			What: fmt.Sprintf("every replica of %d tablets of %s is damaged or lost, or has lost writes, first of tablet %d: queries and loads that need them fail", len(ids), table, ids[0]),
+			Cure: fmt.Sprintf("dorisgo tablet salvage %d names the damaged files and missing versions. Put copies of the files back and run it again, "+
+				"or give up only those rows: dorisgo tablet salvage %[1]d --accept-loss. A lost key index is rebuilt by itself. If more is lost, restore the table from a backup", ids[0]),
 		})
 	}
 	return list

@@ -11,9 +11,13 @@ func (c *Clone) Request(s *meta.State, term uint64) *bepb.CloneTabletRequest {
 		MetaEpoch: s.MetaEpoch(), Term: term, Index: s.Index(),
 		Replica: &bepb.TabletReplica{TabletId: c.Tablet, ReplicaId: c.Replica.ID, FromClone: c.Replica.Cloning},
 		Base:    &bepb.PartitionBase{PartitionId: c.Partition, Base: c.Base}, SourceId: c.Source, Version: c.Version,
+		Alone: c.alone(),
 	}
 	for _, o := range c.Replicas {
 		r.Base.Replicas = append(r.Base.Replicas, &bepb.TabletReplica{TabletId: o.Tablet, ReplicaId: o.Replica.ID, FromClone: o.Replica.Cloning})
 	}
 	return r
 }
+
+// alone reports whether the replica is to repair itself.
+func (c *Clone) alone() bool { return c.Source == c.Replica.BackendID }

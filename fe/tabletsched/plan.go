@@ -76,8 +76,8 @@ type Clone struct {
 	Partition int64
 	Tablet    int64
 	Replica   meta.Replica
-	// Source is the backend that has more, one of Sources, Version what the replica
-	// must reach to be of use.
+	// Source is the backend that has more, one of Sources, or else the replica's own. Version is what
+	// the replica must reach to be of use.
 	Source  int64
 	Sources int
 	Version int64
@@ -122,6 +122,8 @@ type planner struct {
 	overwritten map[int64]bool
 	// to and from count the clones of each backend; to includes those that are about to start.
 	to, from map[int64]int
+	// alone has the tablets in which a replica is repairing itself.
+	alone map[int64]bool
 	// moving counts tablets with a replica more than they need.
 	moving int
 	// seen are the replicas with holes, down the backends that are not alive, bare
@@ -137,6 +139,7 @@ func Make(s *meta.State, in *Input) Plan { return makePlan(s, in).out }
 
 func makePlan(s *meta.State, in *Input) *planner {
 	p := &planner{s: s, in: in, count: map[int64]int{}, to: map[int64]int{}, from: map[int64]int{}, seen: map[int64]Hole{}, down: map[int64]int64{}, bare: map[int64]int64{}}
+	p.alone = map[int64]bool{}
 	for _, b := range s.Backends() {
 		if !b.Alive {
 			p.down[b.ID] = since(in.DownSeen, b.ID, in.NowMs)
@@ -145,6 +148,7 @@ func makePlan(s *meta.State, in *Input) *planner {
 	for _, c := range in.Busy {
 		p.to[c.Replica.BackendID]++
 		p.from[c.Source]++
+		p.alone[c.Tablet] = p.alone[c.Tablet] || c.alone()
 	}
 	tables := s.Tables(0)
 	p.colocation, p.overwritten = colocationOf(s), overwritten(tables)

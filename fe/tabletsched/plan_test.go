@@ -361,3 +361,41 @@ func TestRandomClusters(t *testing.T) {
 		c.wantHealthy(0)
 	})
 }
+
+func TestAReplicaRepairsItself(t *testing.T) {
+	c := newCluster(t, 3)
+	be := c.backends()
+	id := c.table("t", be).ID
+	c.commit(id)
+	tablet := c.tableByID(id).Partitions[0].Tablets[0]
+	for _, r := range tablet.Replicas[:2] {
+		c.do(&meta.ReportReplica{Event: meta.ReplicaMissing, TabletID: tablet.ID, BackendID: r.BackendID, BootEpoch: 1, Version: 2})
+	}
+	c.setAlive(be[2], false)
+	in := &Input{Limits: DefaultLimits()}
+	first, second := tablet.Replicas[0], tablet.Replicas[1]
+	for _, step := range []struct {
+		name   string
+		change func()
+		want   []int64
+	}{
+		{"the complete replica may come back", func() {}, nil},
+		{"it stays away", func() { in.NowMs = restartMs }, []int64{first.ID}},
+		{"one is at work", func() { in.Busy = map[int64]Clone{first.ID: {Tablet: tablet.ID, Replica: first, Source: first.BackendID}} }, nil},
+		{"it has failed", func() { in.Busy, in.Rest = nil, map[int64]bool{first.ID: true} }, []int64{second.ID}},
+	} {
+		step.change()
+		var got []int64
+		c.View(func(s *meta.State) {
+			for _, clone := range Make(s, in).Clones {
+				if !clone.Request(s, 1).Alone {
+					t.Errorf("%s: %+v has a source", step.name, clone)
+				}
+				got = append(got, clone.Replica.ID)
+			}
+		})
+		if !slices.Equal(got, step.want) {
+			t.Errorf("%s: replicas %v repair themselves, want %v", step.name, got, step.want)
+		}
+	}
+}

@@ -76,6 +76,7 @@ func (p *planner) startClones() {
 		p.out.Clones = append(p.out.Clones, c)
 		running[backend]++
 		p.from[source]++
+		p.alone[c.Tablet] = p.alone[c.Tablet] || c.alone()
 	}
 }
 
@@ -92,14 +93,27 @@ func (p *planner) source(q queuedClone) (id int64, of int) {
 			can = append(can, o)
 		}
 	}
-	if len(can) == 0 {
-		if q.missing == 0 && r.Since != 0 {
-			return r.BackendID, 1 // it has waited for loads, and only has to confirm that it is complete
-		}
-		return 0, 0
-	}
 	slices.SortStableFunc(can, func(a, b *replicaView) int {
 		return cmp.Or(cmp.Compare(through(b), through(a)), cmp.Compare(p.from[a.BackendID], p.from[b.BackendID]))
 	})
+	// A replica that has waited for loads only has to confirm that it is complete.
+	if len(can) == 0 && q.missing == 0 && r.Since != 0 || p.onItsOwn(q) {
+		can = append(can, r)
+	}
+	if len(can) == 0 {
+		return 0, 0
+	}
 	return can[p.in.Tries[r.ID]%len(can)].BackendID, len(can)
+}
+
+// restartMs is how long a replica waits for the backend of a complete one before it repairs itself.
+// A clone is better: a rebuilt key index may forget deleted keys.
+const restartMs = 10_000
+
+// onItsOwn reports whether a replica should try to repair itself, because no complete one can fill it. It may only
+// have lost its key index, or lack less than the log believes. One replica of a tablet tries at a time, and the others copy the result.
+func (p *planner) onItsOwn(q queuedClone) bool {
+	return !q.replica.Cloning && !p.alone[q.tablet.ID] && !slices.ContainsFunc(q.all, func(o replicaView) bool {
+		return o.complete && (o.alive || o.backend != nil && p.in.NowMs-p.down[o.BackendID] < restartMs)
+	})
 }

@@ -136,6 +136,16 @@ func (b *Book) Durable(partitionID, backendID int64) int64 {
 	return 0
 }
 
+// Reported is the version that a backend has reported durable, 0 if none. trusted is false while the
+// partition waits to be reconciled.
+func (b *Book) Reported(partitionID, backendID int64) (version int64, trusted bool) {
+	p := b.parts[partitionID]
+	if p == nil {
+		return 0, false
+	}
+	return p.durable[backendID], p.reconciling == 0
+}
+
 // Behind reports whether a backend is not known to have what the publish log does
 // not reach any more.
 func (b *Book) Behind(partitionID, backendID int64) bool {

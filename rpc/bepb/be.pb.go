@@ -3091,7 +3091,9 @@ type CloneTabletRequest struct {
 	// The backend that has more of the tablet.
 	SourceId int64 `protobuf:"varint,6,opt,name=source_id,json=sourceId,proto3" json:"source_id,omitempty"`
 	// The version that the source is believed to have at least.
-	Version       int64 `protobuf:"varint,7,opt,name=version,proto3" json:"version,omitempty"`
+	Version int64 `protobuf:"varint,7,opt,name=version,proto3" json:"version,omitempty"`
+	// The source is this backend itself: it copies nothing, but rebuilds a lost key index and tells what it has.
+	Alone         bool `protobuf:"varint,8,opt,name=alone,proto3" json:"alone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3173,6 +3175,13 @@ func (x *CloneTabletRequest) GetVersion() int64 {
 		return x.Version
 	}
 	return 0
+}
+
+func (x *CloneTabletRequest) GetAlone() bool {
+	if x != nil {
+		return x.Alone
+	}
+	return false
 }
 
 type CloneTabletReply struct {
@@ -3860,8 +3869,11 @@ type SalvageRequest struct {
 	Version int64               `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`
 	Step    SalvageRequest_Step `protobuf:"varint,5,opt,name=step,proto3,enum=dorisgo.bepb.SalvageRequest_Step" json:"step,omitempty"`
 	// As in salvage.Options.
-	SalvageId     int64 `protobuf:"varint,6,opt,name=salvage_id,json=salvageId,proto3" json:"salvage_id,omitempty"`
-	MaxRows       int64 `protobuf:"varint,7,opt,name=max_rows,json=maxRows,proto3" json:"max_rows,omitempty"`
+	SalvageId  int64 `protobuf:"varint,6,opt,name=salvage_id,json=salvageId,proto3" json:"salvage_id,omitempty"`
+	MaxRows    int64 `protobuf:"varint,7,opt,name=max_rows,json=maxRows,proto3" json:"max_rows,omitempty"`
+	MaxMissing int64 `protobuf:"varint,8,opt,name=max_missing,json=maxMissing,proto3" json:"max_missing,omitempty"`
+	// As in TabletReplica.
+	FromClone     bool `protobuf:"varint,9,opt,name=from_clone,json=fromClone,proto3" json:"from_clone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3945,11 +3957,26 @@ func (x *SalvageRequest) GetMaxRows() int64 {
 	return 0
 }
 
+func (x *SalvageRequest) GetMaxMissing() int64 {
+	if x != nil {
+		return x.MaxMissing
+	}
+	return 0
+}
+
+func (x *SalvageRequest) GetFromClone() bool {
+	if x != nil {
+		return x.FromClone
+	}
+	return false
+}
+
 type SalvageReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Lost  []*LostRowset          `protobuf:"bytes,1,rep,name=lost,proto3" json:"lost,omitempty"`
 	// As in salvage.Result.
 	Superseded    bool `protobuf:"varint,2,opt,name=superseded,proto3" json:"superseded,omitempty"`
+	RebuiltIndex  bool `protobuf:"varint,3,opt,name=rebuilt_index,json=rebuiltIndex,proto3" json:"rebuilt_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3998,6 +4025,13 @@ func (x *SalvageReply) GetSuperseded() bool {
 	return false
 }
 
+func (x *SalvageReply) GetRebuiltIndex() bool {
+	if x != nil {
+		return x.RebuiltIndex
+	}
+	return false
+}
+
 // LostRowset is salvage.LostRowset.
 type LostRowset struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4009,6 +4043,7 @@ type LostRowset struct {
 	LastKey       []byte                 `protobuf:"bytes,6,opt,name=last_key,json=lastKey,proto3" json:"last_key,omitempty"`
 	KeysPath      string                 `protobuf:"bytes,7,opt,name=keys_path,json=keysPath,proto3" json:"keys_path,omitempty"`
 	Unpublished   bool                   `protobuf:"varint,8,opt,name=unpublished,proto3" json:"unpublished,omitempty"`
+	Missing       bool                   `protobuf:"varint,9,opt,name=missing,proto3" json:"missing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4095,6 +4130,13 @@ func (x *LostRowset) GetKeysPath() string {
 func (x *LostRowset) GetUnpublished() bool {
 	if x != nil {
 		return x.Unpublished
+	}
+	return false
+}
+
+func (x *LostRowset) GetMissing() bool {
+	if x != nil {
+		return x.Missing
 	}
 	return false
 }
@@ -7425,7 +7467,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x05holes\x18\x03 \x03(\v2\x18.dorisgo.bepb.TabletHoleR\x05holes\x1a9\n" +
 	"\vFailedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xfc\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x92\x02\n" +
 	"\x12CloneTabletRequest\x12\x1d\n" +
 	"\n" +
 	"meta_epoch\x18\x01 \x01(\x04R\tmetaEpoch\x12\x12\n" +
@@ -7434,7 +7476,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\areplica\x18\x04 \x01(\v2\x1b.dorisgo.bepb.TabletReplicaR\areplica\x12/\n" +
 	"\x04base\x18\x05 \x01(\v2\x1b.dorisgo.bepb.PartitionBaseR\x04base\x12\x1b\n" +
 	"\tsource_id\x18\x06 \x01(\x03R\bsourceId\x12\x18\n" +
-	"\aversion\x18\a \x01(\x03R\aversion\"\x8c\x01\n" +
+	"\aversion\x18\a \x01(\x03R\aversion\x12\x14\n" +
+	"\x05alone\x18\b \x01(\bR\x05alone\"\x8c\x01\n" +
 	"\x10CloneTabletReply\x12\x18\n" +
 	"\athrough\x18\x01 \x01(\x03R\athrough\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x18\n" +
@@ -7481,7 +7524,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\ttablet_id\x18\x05 \x01(\x03R\btabletId\x12\x1d\n" +
 	"\n" +
 	"replica_id\x18\x06 \x01(\x03R\treplicaId\"\x16\n" +
-	"\x14DistrustReplicaReply\"\xac\x02\n" +
+	"\x14DistrustReplicaReply\"\xec\x02\n" +
 	"\x0eSalvageRequest\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x1b\n" +
 	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12\x1d\n" +
@@ -7491,16 +7534,21 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x04step\x18\x05 \x01(\x0e2!.dorisgo.bepb.SalvageRequest.StepR\x04step\x12\x1d\n" +
 	"\n" +
 	"salvage_id\x18\x06 \x01(\x03R\tsalvageId\x12\x19\n" +
-	"\bmax_rows\x18\a \x01(\x03R\amaxRows\"0\n" +
+	"\bmax_rows\x18\a \x01(\x03R\amaxRows\x12\x1f\n" +
+	"\vmax_missing\x18\b \x01(\x03R\n" +
+	"maxMissing\x12\x1d\n" +
+	"\n" +
+	"from_clone\x18\t \x01(\bR\tfromClone\"0\n" +
 	"\x04Step\x12\b\n" +
 	"\x04LIST\x10\x00\x12\x0f\n" +
 	"\vACCEPT_LOSS\x10\x01\x12\r\n" +
-	"\tSUPERSEDE\x10\x02\"\\\n" +
+	"\tSUPERSEDE\x10\x02\"\x81\x01\n" +
 	"\fSalvageReply\x12,\n" +
 	"\x04lost\x18\x01 \x03(\v2\x18.dorisgo.bepb.LostRowsetR\x04lost\x12\x1e\n" +
 	"\n" +
 	"superseded\x18\x02 \x01(\bR\n" +
-	"superseded\"\xd3\x01\n" +
+	"superseded\x12#\n" +
+	"\rrebuilt_index\x18\x03 \x01(\bR\frebuiltIndex\"\xed\x01\n" +
 	"\n" +
 	"LostRowset\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x14\n" +
@@ -7510,7 +7558,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\tfirst_key\x18\x05 \x01(\fR\bfirstKey\x12\x19\n" +
 	"\blast_key\x18\x06 \x01(\fR\alastKey\x12\x1b\n" +
 	"\tkeys_path\x18\a \x01(\tR\bkeysPath\x12 \n" +
-	"\vunpublished\x18\b \x01(\bR\vunpublished\"\xdb\x01\n" +
+	"\vunpublished\x18\b \x01(\bR\vunpublished\x12\x18\n" +
+	"\amissing\x18\t \x01(\bR\amissing\"\xdb\x01\n" +
 	"\n" +
 	"ScanTablet\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x1b\n" +

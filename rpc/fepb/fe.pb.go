@@ -1367,9 +1367,13 @@ type RegisterReply struct {
 	MetaEpoch uint64 `protobuf:"varint,4,opt,name=meta_epoch,json=metaEpoch,proto3" json:"meta_epoch,omitempty"`
 	Term      uint64 `protobuf:"varint,5,opt,name=term,proto3" json:"term,omitempty"`
 	// The cluster's feature level; 0 is 1.
-	FeatureLevel  uint32 `protobuf:"varint,6,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	FeatureLevel uint32 `protobuf:"varint,6,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
+	// The versions through which the BE has reported partitions durable. It has lost writes if it has less now.
+	ReportedDurable map[int64]int64 `protobuf:"bytes,20,rep,name=reported_durable,json=reportedDurable,proto3" json:"reported_durable,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// The ids of the replicas that clones have filled there, by tablet. The BE has lost writes if it lacks one.
+	ClonedReplicas map[int64]int64 `protobuf:"bytes,21,rep,name=cloned_replicas,json=clonedReplicas,proto3" json:"cloned_replicas,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *RegisterReply) Reset() {
@@ -1442,6 +1446,20 @@ func (x *RegisterReply) GetFeatureLevel() uint32 {
 		return x.FeatureLevel
 	}
 	return 0
+}
+
+func (x *RegisterReply) GetReportedDurable() map[int64]int64 {
+	if x != nil {
+		return x.ReportedDurable
+	}
+	return nil
+}
+
+func (x *RegisterReply) GetClonedReplicas() map[int64]int64 {
+	if x != nil {
+		return x.ClonedReplicas
+	}
+	return nil
 }
 
 type HeartbeatRequest struct {
@@ -6130,7 +6148,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\rfeature_level\x18\x11 \x01(\rR\ffeatureLevel\x1a:\n" +
 	"\fDurableEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01J\x04\b\f\x10\r\"\xc4\x01\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01J\x04\b\f\x10\r\"\x82\x04\n" +
 	"\rRegisterReply\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x01 \x01(\x03R\tbackendId\x12\x1d\n" +
@@ -6141,7 +6159,15 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\n" +
 	"meta_epoch\x18\x04 \x01(\x04R\tmetaEpoch\x12\x12\n" +
 	"\x04term\x18\x05 \x01(\x04R\x04term\x12#\n" +
-	"\rfeature_level\x18\x06 \x01(\rR\ffeatureLevel\"\xfb\x05\n" +
+	"\rfeature_level\x18\x06 \x01(\rR\ffeatureLevel\x12[\n" +
+	"\x10reported_durable\x18\x14 \x03(\v20.dorisgo.fepb.RegisterReply.ReportedDurableEntryR\x0freportedDurable\x12X\n" +
+	"\x0fcloned_replicas\x18\x15 \x03(\v2/.dorisgo.fepb.RegisterReply.ClonedReplicasEntryR\x0eclonedReplicas\x1aB\n" +
+	"\x14ReportedDurableEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1aA\n" +
+	"\x13ClonedReplicasEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xfb\x05\n" +
 	"\x10HeartbeatRequest\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x01 \x01(\x03R\tbackendId\x12\x1d\n" +
@@ -6616,7 +6642,7 @@ func file_fepb_fe_proto_rawDescGZIP() []byte {
 }
 
 var file_fepb_fe_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_fepb_fe_proto_msgTypes = make([]protoimpl.MessageInfo, 89)
+var file_fepb_fe_proto_msgTypes = make([]protoimpl.MessageInfo, 91)
 var file_fepb_fe_proto_goTypes = []any{
 	(WalCopy)(0),                  // 0: dorisgo.fepb.WalCopy
 	(TableFate)(0),                // 1: dorisgo.fepb.TableFate
@@ -6704,120 +6730,124 @@ var file_fepb_fe_proto_goTypes = []any{
 	(*Header)(nil),                // 83: dorisgo.fepb.Header
 	(*RedirectReply)(nil),         // 84: dorisgo.fepb.RedirectReply
 	nil,                           // 85: dorisgo.fepb.RegisterRequest.DurableEntry
-	nil,                           // 86: dorisgo.fepb.HeartbeatRequest.DurableEntry
-	nil,                           // 87: dorisgo.fepb.HeartbeatReply.VisibleEntry
-	nil,                           // 88: dorisgo.fepb.AwaitEarlierReply.CommittedEntry
-	nil,                           // 89: dorisgo.fepb.CatalogEvent.GlobalsEntry
-	nil,                           // 90: dorisgo.fepb.Hints.SpreadEntry
-	nil,                           // 91: dorisgo.fepb.Hints.FlightEntry
+	nil,                           // 86: dorisgo.fepb.RegisterReply.ReportedDurableEntry
+	nil,                           // 87: dorisgo.fepb.RegisterReply.ClonedReplicasEntry
+	nil,                           // 88: dorisgo.fepb.HeartbeatRequest.DurableEntry
+	nil,                           // 89: dorisgo.fepb.HeartbeatReply.VisibleEntry
+	nil,                           // 90: dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	nil,                           // 91: dorisgo.fepb.CatalogEvent.GlobalsEntry
+	nil,                           // 92: dorisgo.fepb.Hints.SpreadEntry
+	nil,                           // 93: dorisgo.fepb.Hints.FlightEntry
 }
 var file_fepb_fe_proto_depIdxs = []int32{
 	8,  // 0: dorisgo.fepb.EnsureTableRequest.columns:type_name -> dorisgo.fepb.WantedColumn
 	17, // 1: dorisgo.fepb.RegisterRequest.dirs:type_name -> dorisgo.fepb.Dir
 	26, // 2: dorisgo.fepb.RegisterRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
 	85, // 3: dorisgo.fepb.RegisterRequest.durable:type_name -> dorisgo.fepb.RegisterRequest.DurableEntry
-	86, // 4: dorisgo.fepb.HeartbeatRequest.durable:type_name -> dorisgo.fepb.HeartbeatRequest.DurableEntry
-	26, // 5: dorisgo.fepb.HeartbeatRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	22, // 6: dorisgo.fepb.HeartbeatRequest.findings:type_name -> dorisgo.fepb.Findings
-	21, // 7: dorisgo.fepb.HeartbeatRequest.flight:type_name -> dorisgo.fepb.FlightPort
-	23, // 8: dorisgo.fepb.Findings.failures:type_name -> dorisgo.fepb.Failure
-	24, // 9: dorisgo.fepb.Findings.orphans:type_name -> dorisgo.fepb.OrphanPartition
-	2,  // 10: dorisgo.fepb.Failure.kind:type_name -> dorisgo.fepb.Failure.Kind
-	26, // 11: dorisgo.fepb.OrphanPartition.replicas:type_name -> dorisgo.fepb.ReplicaState
-	87, // 12: dorisgo.fepb.HeartbeatReply.visible:type_name -> dorisgo.fepb.HeartbeatReply.VisibleEntry
-	25, // 13: dorisgo.fepb.HeartbeatReply.forgotten:type_name -> dorisgo.fepb.IDRange
-	16, // 14: dorisgo.fepb.BeginRequest.owner:type_name -> dorisgo.fepb.Owner
-	29, // 15: dorisgo.fepb.BeginRequest.uses:type_name -> dorisgo.fepb.Use
-	88, // 16: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
-	34, // 17: dorisgo.fepb.PartitionWrite.tablets:type_name -> dorisgo.fepb.TabletWrite
-	16, // 18: dorisgo.fepb.CommitRequest.owner:type_name -> dorisgo.fepb.Owner
-	36, // 19: dorisgo.fepb.CommitRequest.partitions:type_name -> dorisgo.fepb.PartitionWrite
-	30, // 20: dorisgo.fepb.CommitRequest.bases:type_name -> dorisgo.fepb.Base
-	35, // 21: dorisgo.fepb.CommitRequest.copied:type_name -> dorisgo.fepb.Copied
-	28, // 22: dorisgo.fepb.CommitRequest.name:type_name -> dorisgo.fepb.BeginRequest
-	39, // 23: dorisgo.fepb.CommitReply.taken:type_name -> dorisgo.fepb.TokenHolder
-	31, // 24: dorisgo.fepb.CommitReply.next:type_name -> dorisgo.fepb.BeginReply
-	39, // 25: dorisgo.fepb.CheckTokenReply.stored:type_name -> dorisgo.fepb.TokenHolder
-	16, // 26: dorisgo.fepb.AbortRequest.owner:type_name -> dorisgo.fepb.Owner
-	0,  // 27: dorisgo.fepb.TakeOverRequest.copy:type_name -> dorisgo.fepb.WalCopy
-	1,  // 28: dorisgo.fepb.TakeOverReply.table:type_name -> dorisgo.fepb.TableFate
-	36, // 29: dorisgo.fepb.Outcome.partitions:type_name -> dorisgo.fepb.PartitionWrite
-	51, // 30: dorisgo.fepb.OutcomesReply.outcomes:type_name -> dorisgo.fepb.Outcome
-	89, // 31: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
-	26, // 32: dorisgo.fepb.GoneReplicasRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	90, // 33: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
-	91, // 34: dorisgo.fepb.Hints.flight:type_name -> dorisgo.fepb.Hints.FlightEntry
-	73, // 35: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
-	76, // 36: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
-	79, // 37: dorisgo.fepb.SlowQueriesReply.queries:type_name -> dorisgo.fepb.SlowQuery
-	83, // 38: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
-	83, // 39: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
-	21, // 40: dorisgo.fepb.Hints.FlightEntry.value:type_name -> dorisgo.fepb.FlightPort
-	20, // 41: dorisgo.fepb.Frontend.Heartbeat:input_type -> dorisgo.fepb.HeartbeatRequest
-	28, // 42: dorisgo.fepb.Frontend.Begin:input_type -> dorisgo.fepb.BeginRequest
-	37, // 43: dorisgo.fepb.Frontend.Commit:input_type -> dorisgo.fepb.CommitRequest
-	42, // 44: dorisgo.fepb.Frontend.Abort:input_type -> dorisgo.fepb.AbortRequest
-	44, // 45: dorisgo.fepb.Frontend.FinishTwoPhase:input_type -> dorisgo.fepb.FinishTwoPhaseRequest
-	46, // 46: dorisgo.fepb.Frontend.TakeOver:input_type -> dorisgo.fepb.TakeOverRequest
-	48, // 47: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
-	50, // 48: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
-	63, // 49: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
-	65, // 50: dorisgo.fepb.Frontend.GroupTable:input_type -> dorisgo.fepb.GroupTableRequest
-	67, // 51: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
-	53, // 52: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
-	59, // 53: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
-	55, // 54: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
-	32, // 55: dorisgo.fepb.Frontend.AwaitEarlier:input_type -> dorisgo.fepb.AwaitEarlierRequest
-	57, // 56: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
-	5,  // 57: dorisgo.fepb.Frontend.AddPartitions:input_type -> dorisgo.fepb.AddPartitionsRequest
-	7,  // 58: dorisgo.fepb.Frontend.EnsureTable:input_type -> dorisgo.fepb.EnsureTableRequest
-	3,  // 59: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
-	40, // 60: dorisgo.fepb.Frontend.CheckToken:input_type -> dorisgo.fepb.CheckTokenRequest
-	61, // 61: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
-	69, // 62: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
-	71, // 63: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
-	74, // 64: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
-	80, // 65: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
-	77, // 66: dorisgo.fepb.Frontend.SlowQueries:input_type -> dorisgo.fepb.SlowQueriesRequest
-	82, // 67: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
-	10, // 68: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
-	12, // 69: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
-	14, // 70: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
-	27, // 71: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
-	31, // 72: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
-	38, // 73: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
-	43, // 74: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
-	45, // 75: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
-	47, // 76: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
-	49, // 77: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
-	52, // 78: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
-	64, // 79: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
-	66, // 80: dorisgo.fepb.Frontend.GroupTable:output_type -> dorisgo.fepb.GroupTableReply
-	68, // 81: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
-	54, // 82: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
-	60, // 83: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
-	56, // 84: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
-	33, // 85: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
-	58, // 86: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
-	6,  // 87: dorisgo.fepb.Frontend.AddPartitions:output_type -> dorisgo.fepb.AddPartitionsReply
-	9,  // 88: dorisgo.fepb.Frontend.EnsureTable:output_type -> dorisgo.fepb.EnsureTableReply
-	4,  // 89: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
-	41, // 90: dorisgo.fepb.Frontend.CheckToken:output_type -> dorisgo.fepb.CheckTokenReply
-	62, // 91: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
-	70, // 92: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
-	72, // 93: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
-	75, // 94: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
-	81, // 95: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
-	78, // 96: dorisgo.fepb.Frontend.SlowQueries:output_type -> dorisgo.fepb.SlowQueriesReply
-	84, // 97: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
-	11, // 98: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
-	13, // 99: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
-	15, // 100: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
-	71, // [71:101] is the sub-list for method output_type
-	41, // [41:71] is the sub-list for method input_type
-	41, // [41:41] is the sub-list for extension type_name
-	41, // [41:41] is the sub-list for extension extendee
-	0,  // [0:41] is the sub-list for field type_name
+	86, // 4: dorisgo.fepb.RegisterReply.reported_durable:type_name -> dorisgo.fepb.RegisterReply.ReportedDurableEntry
+	87, // 5: dorisgo.fepb.RegisterReply.cloned_replicas:type_name -> dorisgo.fepb.RegisterReply.ClonedReplicasEntry
+	88, // 6: dorisgo.fepb.HeartbeatRequest.durable:type_name -> dorisgo.fepb.HeartbeatRequest.DurableEntry
+	26, // 7: dorisgo.fepb.HeartbeatRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
+	22, // 8: dorisgo.fepb.HeartbeatRequest.findings:type_name -> dorisgo.fepb.Findings
+	21, // 9: dorisgo.fepb.HeartbeatRequest.flight:type_name -> dorisgo.fepb.FlightPort
+	23, // 10: dorisgo.fepb.Findings.failures:type_name -> dorisgo.fepb.Failure
+	24, // 11: dorisgo.fepb.Findings.orphans:type_name -> dorisgo.fepb.OrphanPartition
+	2,  // 12: dorisgo.fepb.Failure.kind:type_name -> dorisgo.fepb.Failure.Kind
+	26, // 13: dorisgo.fepb.OrphanPartition.replicas:type_name -> dorisgo.fepb.ReplicaState
+	89, // 14: dorisgo.fepb.HeartbeatReply.visible:type_name -> dorisgo.fepb.HeartbeatReply.VisibleEntry
+	25, // 15: dorisgo.fepb.HeartbeatReply.forgotten:type_name -> dorisgo.fepb.IDRange
+	16, // 16: dorisgo.fepb.BeginRequest.owner:type_name -> dorisgo.fepb.Owner
+	29, // 17: dorisgo.fepb.BeginRequest.uses:type_name -> dorisgo.fepb.Use
+	90, // 18: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	34, // 19: dorisgo.fepb.PartitionWrite.tablets:type_name -> dorisgo.fepb.TabletWrite
+	16, // 20: dorisgo.fepb.CommitRequest.owner:type_name -> dorisgo.fepb.Owner
+	36, // 21: dorisgo.fepb.CommitRequest.partitions:type_name -> dorisgo.fepb.PartitionWrite
+	30, // 22: dorisgo.fepb.CommitRequest.bases:type_name -> dorisgo.fepb.Base
+	35, // 23: dorisgo.fepb.CommitRequest.copied:type_name -> dorisgo.fepb.Copied
+	28, // 24: dorisgo.fepb.CommitRequest.name:type_name -> dorisgo.fepb.BeginRequest
+	39, // 25: dorisgo.fepb.CommitReply.taken:type_name -> dorisgo.fepb.TokenHolder
+	31, // 26: dorisgo.fepb.CommitReply.next:type_name -> dorisgo.fepb.BeginReply
+	39, // 27: dorisgo.fepb.CheckTokenReply.stored:type_name -> dorisgo.fepb.TokenHolder
+	16, // 28: dorisgo.fepb.AbortRequest.owner:type_name -> dorisgo.fepb.Owner
+	0,  // 29: dorisgo.fepb.TakeOverRequest.copy:type_name -> dorisgo.fepb.WalCopy
+	1,  // 30: dorisgo.fepb.TakeOverReply.table:type_name -> dorisgo.fepb.TableFate
+	36, // 31: dorisgo.fepb.Outcome.partitions:type_name -> dorisgo.fepb.PartitionWrite
+	51, // 32: dorisgo.fepb.OutcomesReply.outcomes:type_name -> dorisgo.fepb.Outcome
+	91, // 33: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
+	26, // 34: dorisgo.fepb.GoneReplicasRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
+	92, // 35: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
+	93, // 36: dorisgo.fepb.Hints.flight:type_name -> dorisgo.fepb.Hints.FlightEntry
+	73, // 37: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
+	76, // 38: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
+	79, // 39: dorisgo.fepb.SlowQueriesReply.queries:type_name -> dorisgo.fepb.SlowQuery
+	83, // 40: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
+	83, // 41: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
+	21, // 42: dorisgo.fepb.Hints.FlightEntry.value:type_name -> dorisgo.fepb.FlightPort
+	20, // 43: dorisgo.fepb.Frontend.Heartbeat:input_type -> dorisgo.fepb.HeartbeatRequest
+	28, // 44: dorisgo.fepb.Frontend.Begin:input_type -> dorisgo.fepb.BeginRequest
+	37, // 45: dorisgo.fepb.Frontend.Commit:input_type -> dorisgo.fepb.CommitRequest
+	42, // 46: dorisgo.fepb.Frontend.Abort:input_type -> dorisgo.fepb.AbortRequest
+	44, // 47: dorisgo.fepb.Frontend.FinishTwoPhase:input_type -> dorisgo.fepb.FinishTwoPhaseRequest
+	46, // 48: dorisgo.fepb.Frontend.TakeOver:input_type -> dorisgo.fepb.TakeOverRequest
+	48, // 49: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
+	50, // 50: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
+	63, // 51: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
+	65, // 52: dorisgo.fepb.Frontend.GroupTable:input_type -> dorisgo.fepb.GroupTableRequest
+	67, // 53: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
+	53, // 54: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
+	59, // 55: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
+	55, // 56: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
+	32, // 57: dorisgo.fepb.Frontend.AwaitEarlier:input_type -> dorisgo.fepb.AwaitEarlierRequest
+	57, // 58: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
+	5,  // 59: dorisgo.fepb.Frontend.AddPartitions:input_type -> dorisgo.fepb.AddPartitionsRequest
+	7,  // 60: dorisgo.fepb.Frontend.EnsureTable:input_type -> dorisgo.fepb.EnsureTableRequest
+	3,  // 61: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
+	40, // 62: dorisgo.fepb.Frontend.CheckToken:input_type -> dorisgo.fepb.CheckTokenRequest
+	61, // 63: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
+	69, // 64: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
+	71, // 65: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
+	74, // 66: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
+	80, // 67: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
+	77, // 68: dorisgo.fepb.Frontend.SlowQueries:input_type -> dorisgo.fepb.SlowQueriesRequest
+	82, // 69: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
+	10, // 70: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
+	12, // 71: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
+	14, // 72: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
+	27, // 73: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
+	31, // 74: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
+	38, // 75: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
+	43, // 76: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
+	45, // 77: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
+	47, // 78: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
+	49, // 79: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
+	52, // 80: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
+	64, // 81: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
+	66, // 82: dorisgo.fepb.Frontend.GroupTable:output_type -> dorisgo.fepb.GroupTableReply
+	68, // 83: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
+	54, // 84: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
+	60, // 85: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
+	56, // 86: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
+	33, // 87: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
+	58, // 88: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
+	6,  // 89: dorisgo.fepb.Frontend.AddPartitions:output_type -> dorisgo.fepb.AddPartitionsReply
+	9,  // 90: dorisgo.fepb.Frontend.EnsureTable:output_type -> dorisgo.fepb.EnsureTableReply
+	4,  // 91: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
+	41, // 92: dorisgo.fepb.Frontend.CheckToken:output_type -> dorisgo.fepb.CheckTokenReply
+	62, // 93: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
+	70, // 94: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
+	72, // 95: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
+	75, // 96: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
+	81, // 97: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
+	78, // 98: dorisgo.fepb.Frontend.SlowQueries:output_type -> dorisgo.fepb.SlowQueriesReply
+	84, // 99: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
+	11, // 100: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
+	13, // 101: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
+	15, // 102: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
+	73, // [73:103] is the sub-list for method output_type
+	43, // [43:73] is the sub-list for method input_type
+	43, // [43:43] is the sub-list for extension type_name
+	43, // [43:43] is the sub-list for extension extendee
+	0,  // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_fepb_fe_proto_init() }
@@ -6832,7 +6862,7 @@ func file_fepb_fe_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fepb_fe_proto_rawDesc), len(file_fepb_fe_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   89,
+			NumMessages:   91,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -1225,7 +1225,9 @@ type Replica struct {
 	BackendId int64                  `protobuf:"varint,2,opt,name=backend_id,json=backendId,proto3" json:"backend_id,omitempty"`
 	FromClone bool                   `protobuf:"varint,3,opt,name=from_clone,json=fromClone,proto3" json:"from_clone,omitempty"`
 	// From feature level 3 on.
-	Since         int64 `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"`
+	Since int64 `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"`
+	// From feature level 5 on.
+	Cloned        bool `protobuf:"varint,5,opt,name=cloned,proto3" json:"cloned,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1286,6 +1288,13 @@ func (x *Replica) GetSince() int64 {
 		return x.Since
 	}
 	return 0
+}
+
+func (x *Replica) GetCloned() bool {
+	if x != nil {
+		return x.Cloned
+	}
+	return false
 }
 
 type Tablet struct {
@@ -3501,14 +3510,15 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x04keep\x18\x01 \x01(\bR\x04keep\x12\x1b\n" +
 	"\tkeep_days\x18\x02 \x01(\x05R\bkeepDays\x12\x1b\n" +
 	"\tmax_bytes\x18\x03 \x01(\x03R\bmaxBytes\x12\x12\n" +
-	"\x04full\x18\x04 \x01(\bR\x04full\"m\n" +
+	"\x04full\x18\x04 \x01(\bR\x04full\"\x85\x01\n" +
 	"\aReplica\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x02 \x01(\x03R\tbackendId\x12\x1d\n" +
 	"\n" +
 	"from_clone\x18\x03 \x01(\bR\tfromClone\x12\x14\n" +
-	"\x05since\x18\x04 \x01(\x03R\x05since\"e\n" +
+	"\x05since\x18\x04 \x01(\x03R\x05since\x12\x16\n" +
+	"\x06cloned\x18\x05 \x01(\bR\x06cloned\"e\n" +
 	"\x06Tablet\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x16\n" +
 	"\x06bucket\x18\x02 \x01(\x05R\x06bucket\x123\n" +

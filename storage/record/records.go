@@ -35,8 +35,8 @@ type Tablet struct {
 	// Hole is the first version that lacks here, 0 if none does: nothing is
 	// published into the tablet from there on until it is filled.
 	Hole int64
-	// Cloned is the version through which the rows came by a clone, 0 without
-	// one: publishes through it have nothing to add.
+	// Cloned is the version through which the rows came by a clone or were given up by a salvage, 0 without
+	// either: publishes through it have nothing to add.
 	Cloned int64
 	// Added says that the replica was added to a tablet that may have had rows
 	// and waits for its first clone: nothing else fills its hole.

@@ -33,6 +33,8 @@ type LostRowset struct {
 	KeysPath string
 	// Unpublished says that the rows were committed but never readable, so that they have replaced no others.
 	Unpublished bool
+	// Missing says that it stands for a Gap, of which only the versions are known.
+	Missing bool
 }
 
 // describe names what is lost. With accept the paths are those in s.dir.
@@ -57,6 +59,9 @@ func (s *salvage) describe(ctx context.Context, accept bool) (list []LostRowset,
 			return nil, err
 		}
 		list = append(list, l)
+	}
+	for _, g := range s.gaps {
+		list = append(list, LostRowset{Start: g.Start, End: g.End, Missing: true})
 	}
 	return list, nil
 }

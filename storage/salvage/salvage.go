@@ -23,21 +23,27 @@ import (
 
 // Engine is what a salvage needs of the storage besides its replica.
 type Engine interface {
-	// Waiting copies the committed rowsets that wait for the replica's hole, with their versions.
-	Waiting() ([]*tablet.Rowset, error)
+	// Waiting copies the committed rowsets that wait for the replica's hole, with their versions. It also
+	// returns the versions whose rowsets are not on this backend, in order.
+	Waiting() ([]*tablet.Rowset, []Gap, error)
 	// EmptyWaiting takes the rows out of such a rowset, after a call of setAside.
 	EmptyWaiting(rs *tablet.Rowset, setAside func() error) error
 	// Lock keeps others from changing the replica's record and key index.
 	Lock() (unlock func())
-	// Resume puts the replica back into service, now that it has no damaged rowsets.
-	Resume(ctx context.Context) error
+	// Resume puts the replica back into service, now that it has no damaged rowsets. It skips the gaps.
+	Resume(ctx context.Context, gaps []Gap) error
 }
+
+// Gap is a range of versions that a replica lacks altogether.
+type Gap struct{ Start, End int64 }
 
 // Options say what Run may change.
 type Options struct {
 	// Accept gives up the damaged rows, unless they are more than MaxRows.
 	Accept  bool
 	MaxRows int64
+	// MaxMissing is the most versions that the gaps may have.
+	MaxMissing int64
 	// ID is that of the salvage which has superseded all replicas of the tablet. It is 0 if none had to be.
 	ID int64
 }
@@ -47,18 +53,20 @@ type Result struct {
 	Lost []LostRowset
 	// Superseded says that the replica stays out of service even if nothing is lost.
 	Superseded bool
+	// RebuiltIndex says that its lost key index was rebuilt.
+	RebuiltIndex bool
 }
 
 // Run reads all data of a replica, and says which rows are lost with those that are damaged. With o.Accept
 // it gives them up: empty rowsets take their place, their files go to a directory of the trash that does
 // not expire, and the replica is in service again. In a UNIQUE tablet their keys then count as deleted,
-// so that no older row comes back.
+// so that no older row comes back. Missing versions are given up too, as if they had brought no rows.
 //
 // doriserr.Corrupt says that the replica lacks more than that. A call that was cut off can be repeated.
 func Run(ctx context.Context, e Engine, t *replica.Replica, o Options) (res Result, err error) {
 	s := &salvage{e: e, t: t, view: t.ViewLive(), dir: t.Root.TrashPath(t.Root.KeptName())}
 	defer func() { err = errors.Join(err, s.view.Close()) }()
-	if err := s.findDamage(ctx); err != nil {
+	if err := s.findDamage(ctx, o.MaxMissing); err != nil {
 		return Result{}, err
 	}
 	res.Lost, err = s.describe(ctx, o.Accept)
@@ -70,7 +78,7 @@ func Run(ctx context.Context, e Engine, t *replica.Replica, o Options) (res Resu
 	}
 	res.Superseded = t.Record().Superseded()
 	if err == nil && (o.Accept || len(res.Lost) == 0 && !res.Superseded) {
-		err = e.Resume(ctx)
+		err, res.RebuiltIndex = e.Resume(ctx, s.gaps), s.indexLost
 	}
 	if err != nil {
 		return Result{}, fmt.Errorf("cannot salvage tablet %d: %w", t.TabletID, err)
@@ -92,23 +100,35 @@ type salvage struct {
 	dir string
 	// live are the damaged rowsets of the view, and waiting those of Engine.Waiting.
 	live, waiting []*tablet.Rowset
+	gaps          []Gap
+	indexLost     bool
 }
 
-func (s *salvage) findDamage(ctx context.Context) (err error) {
-	if s.t.Record().Added {
-		return LacksMoreError(s.t.TabletID, "its list of files")
+func (s *salvage) findDamage(ctx context.Context, maxMissing int64) error {
+	if s.t.Record().Added && len(s.view.Rowsets) > 0 {
+		return LacksMoreError(s.t.TabletID, "its agreement with the other replicas")
 	}
-	if loss, err := s.t.IndexLoss(); err != nil || loss != nil && loss.Marks {
+	loss, err := s.t.IndexLoss()
+	if err != nil || loss != nil && loss.Marks {
 		return cmp.Or(err, LacksMoreError(s.t.TabletID, "its list of replaced rows"))
 	}
+	s.indexLost = loss != nil
 	s.live, err = s.damagedOf(ctx, s.view.Rowsets)
 	if err != nil {
 		return err
 	}
-	waiting, err := s.e.Waiting()
-	if err == nil {
-		s.waiting, err = s.damagedOf(ctx, waiting)
+	waiting, gaps, err := s.e.Waiting()
+	if err != nil {
+		return err
 	}
+	for _, g := range gaps {
+		maxMissing -= g.End - g.Start + 1
+		if maxMissing < 0 {
+			return doriserr.New(doriserr.Corrupt, "the replica of tablet %d also lacks version %d, which this salvage has not listed: run it again, after any upgrade of the frontends", s.t.TabletID, g.End)
+		}
+	}
+	s.gaps = gaps
+	s.waiting, err = s.damagedOf(ctx, waiting)
 	return err
 }
 
@@ -143,6 +163,9 @@ func (s *salvage) reinstate(lost []LostRowset, o Options) error {
 
 // giveUp empties the damaged rowsets. The replica is still out of service afterwards.
 func (s *salvage) giveUp(ctx context.Context) error {
+	for _, g := range s.gaps {
+		s.t.Root.Log.Error("rows are LOST: missing versions are given up", "tablet_id", s.t.TabletID, "first_version", g.Start, "last_version", g.End)
+	}
 	for i, rs := range slices.Concat(s.waiting, s.live) {
 		var err error
 		setAside := func() error { return s.setAside(rs) }
