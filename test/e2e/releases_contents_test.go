@@ -10,10 +10,13 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+	"go.etcd.io/bbolt"
 
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/raftfsm"
+	"dorisgo/storage/keyrun"
 	"dorisgo/storage/record"
 	"dorisgo/storage/rowset"
 )
@@ -43,7 +46,9 @@ func checkContents(t *testing.T, metaDir string, roots ...string) {
 	must(t, err)
 
 	c := contents{}
+	inBolt := lastInBolt(t, metaDir)
 	log := readEntries(t, metaDir)
+	c.note("entries that only raft.tail has", inBolt < uint64(len(log)))
 	c.noteEntries("before the snapshot", log[:newest.Index])
 	c.noteEntries("after the snapshot", log[newest.Index:])
 	c.noteState("in the snapshot", state)
@@ -54,7 +59,11 @@ func checkContents(t *testing.T, metaDir string, roots ...string) {
 	}
 	c.noteState("at the end of the log", state)
 	for _, root := range roots {
-		c.noteRowsets(t, root)
+		db, err := pebble.Open(filepath.Join(root, "meta"), &pebble.Options{ReadOnly: true})
+		must(t, err)
+		c.noteRowsets(t, root, db)
+		c.noteKeyRuns(t, root, db)
+		must(t, db.Close())
 	}
 	for what, found := range c {
 		if !found {
@@ -69,6 +78,17 @@ func snapshotsIn(t *testing.T, metaDir string) []string {
 	dirs, err := filepath.Glob(filepath.Join(metaDir, "snapshots", "*[0-9]"))
 	must(t, err)
 	return dirs
+}
+
+// lastInBolt is the index of the last entry in raft.db.
+func lastInBolt(t *testing.T, metaDir string) uint64 {
+	t.Helper()
+	store, err := raftboltdb.New(raftboltdb.Options{Path: filepath.Join(metaDir, "raft.db"), BoltOptions: &bbolt.Options{ReadOnly: true}})
+	must(t, err)
+	defer store.Close()
+	last, err := store.LastIndex()
+	must(t, err)
+	return last
 }
 
 // readEntries returns the commands of each entry of the log, from the first one on.
@@ -94,6 +114,8 @@ func (c contents) noteEntries(where string, entries [][]meta.Command) {
 		commit, ok := command.(*meta.CommitTxn)
 		c.note("a load in one entry "+where, ok && commit.Small && commit.Name != nil && commit.Next != [16]byte{})
 		c.note("a batch of a job "+where, ok && commit.Progress != nil)
+		_, ok = command.(*meta.ClaimNames)
+		c.note("a claim on names "+where, ok)
 		backup, ok := command.(*meta.BeginBackupJob)
 		if ok {
 			c.note("the partitions of a backup", len(backup.Job.PartitionIDs) > 0)
@@ -111,13 +133,18 @@ func (c contents) noteState(where string, s *meta.State) {
 		return j.Cursor(0).Next > 0 && j.Cursor(1).Next > 0 && j.TopicID != [16]byte{} && len(j.Secrets) > 0
 	}))
 	c.note("the time of a password "+where, slices.ContainsFunc(s.Users(), func(u *meta.User) bool { return u.PasswordIndex > 0 }))
+	for _, table := range s.Tables(0) {
+		c.note("a table with claims "+where, table.ClaimedBy() != "" && len(table.ColumnClaims) > 0)
+		c.note("a table with a series_key "+where, table.Props.SeriesKey != "")
+		c.note("a history with rows "+where, table.IsHistory && len(table.Partitions) > 0)
+		c.note("an expired partition with its copy "+where, slices.ContainsFunc(table.Dropped, func(d *meta.DroppedPartition) bool {
+			return len(d.Copies) > 0 && !d.Pending()
+		}))
+	}
 }
 
-func (c contents) noteRowsets(t *testing.T, root string) {
+func (c contents) noteRowsets(t *testing.T, root string, db *pebble.DB) {
 	t.Helper()
-	db, err := pebble.Open(filepath.Join(root, "meta"), &pebble.Options{ReadOnly: true})
-	must(t, err)
-	defer db.Close()
 	live := record.Key(record.KeyLive)
 	it, err := db.NewIter(&pebble.IterOptions{LowerBound: live, UpperBound: record.PrefixEnd(live)})
 	must(t, err)
@@ -131,4 +158,21 @@ func (c contents) noteRowsets(t *testing.T, root string) {
 		files[tablet] = files[tablet] || r.Kind == rowset.File
 	}
 	c.note("a tablet with unflushed rowsets after a file in "+root, mixed)
+}
+
+func (c contents) noteKeyRuns(t *testing.T, root string, db *pebble.DB) {
+	t.Helper()
+	files, err := filepath.Glob(filepath.Join(root, "data", "*", "*.keys"))
+	must(t, err)
+	c.note("a run of keys in a file of "+root, len(files) > 0)
+	indexes := record.Key(record.KeyIndex)
+	it, err := db.NewIter(&pebble.IterOptions{LowerBound: indexes, UpperBound: record.PrefixEnd(indexes)})
+	must(t, err)
+	defer it.Close()
+	const sectionAt = 1 + 8 + 8 // after the letter, the tablet and the index generation
+	inline := false
+	for it.First(); it.Valid(); it.Next() {
+		inline = inline || it.Key()[sectionAt] == keyrun.SectionImages
+	}
+	c.note("a run of keys in the key-value store of "+root, inline)
 }

@@ -17,7 +17,7 @@ func (p *player) checkScans() {
 	seen, rng := scantest.Coverage{}, rand.New(rand.NewPCG(1, 0))
 	c := scantest.NewChecker(p.t, connect(p.t, p.address("db")).conn, connect(p.t, p.address("db")).conn, seen)
 	for _, name := range slices.Concat(p.root.run("SHOW TABLES FROM db")...) {
-		if slices.Contains([]string{"filed", "keyed", "sums", "ranged", "docs_keyed", "indexed", "small"}, name) {
+		if slices.Contains([]string{"filed", "keyed", "sums", "ranged", "docs_keyed", "indexed", "small", "runs", "series"}, name) {
 			table := c.Table(rng, name)
 			for range queries {
 				c.Check(table.Query(rng.Int()))

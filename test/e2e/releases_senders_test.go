@@ -18,17 +18,19 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 )
 
-// The scripts name this topic and this login.
-const feedTopic, feedUser, feedPassword = "feed", "loader", "secret"
+// The scripts name these topics and this login.
+const feedTopic, changesTopic, feedUser, feedPassword = "feed", "changes", "loader", "secret"
 
-// startFeed starts a mock broker with an empty topic of two partitions, and returns its address.
+// startFeed starts a mock broker with empty topics, and returns its address.
 // A stored job knows its topic by an id, which only the mock's files can set.
 func startFeed(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"meta.json":   `{"version": 1}`,
-		"topics.json": `{"version": 1, "topics": [{"name": "` + feedTopic + `", "id": "AQIDBAUGBwgJCgsMDQ4PEA==", "partitions": 2, "replicas": 1}]}`,
+		"meta.json": `{"version": 1}`,
+		"topics.json": `{"version": 1, "topics": [
+			{"name": "` + feedTopic + `", "id": "AQIDBAUGBwgJCgsMDQ4PEA==", "partitions": 2, "replicas": 1},
+			{"name": "` + changesTopic + `", "id": "AgIDBAUGBwgJCgsMDQ4PEA==", "partitions": 3, "replicas": 1}]}`,
 	} {
 		must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
 	}
@@ -42,8 +44,12 @@ func startFeed(t *testing.T) string {
 // whose port may be another test's by now.
 func onlyBroker(address string) string { return "DORISGO_KAFKA_BROKER_WHITE_LIST=" + address }
 
-func (p *player) produce(partition, messages string) {
+func (p *player) produce(target, messages string) {
 	p.t.Helper()
+	topic, partition, named := strings.Cut(target, "/")
+	if !named {
+		topic, partition = feedTopic, target
+	}
 	n, err := strconv.ParseInt(partition, 10, 32)
 	must(p.t, err)
 	producer, err := kgo.NewClient(kgo.SeedBrokers(p.broker), kgo.RecordPartitioner(kgo.ManualPartitioner()),
@@ -52,7 +58,11 @@ func (p *player) produce(partition, messages string) {
 	defer producer.Close()
 	var records []*kgo.Record
 	for message := range strings.FieldsSeq(messages) {
-		records = append(records, &kgo.Record{Topic: feedTopic, Partition: int32(n), Value: []byte(message)})
+		r := &kgo.Record{Topic: topic, Partition: int32(n), Value: []byte(message)}
+		if key, tombstone := strings.CutSuffix(message, "=>"); tombstone {
+			r.Key, r.Value = []byte(key), nil
+		}
+		records = append(records, r)
 	}
 	ctx, cancel := context.WithTimeout(p.t.Context(), statementTime)
 	defer cancel()

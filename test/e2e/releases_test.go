@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io/fs"
 	"net/http"
 	"os"
 	"os/exec"
@@ -220,7 +221,8 @@ func (p *player) expect(path string) {
 //	columns NAME,… SQL          some columns of the answer
 //	burst MODE SQL              the statement 30 times, from several sessions in a mode of group commit
 //	post PATH MODE BODY         a direct write; \n in the body ends a line
-//	produce PARTITION MESSAGE…  append to the topic of the broker at $BROKER
+//	produce [TOPIC/]N MESSAGE…  append to partition N of the broker at $BROKER; KEY=> is a tombstone
+//	stored PART [TEXT]          wait for a file that has the part in its path, and the text in its bytes
 //	snapshot SQL                wait for a snapshot of the metadata, and repeat the INSERT meanwhile
 func (p *player) play(text string) string {
 	t := p.t
@@ -257,11 +259,27 @@ func (p *player) play(text string) string {
 	case "produce":
 		p.produce(arg, rest)
 		return ""
+	case "stored":
+		p.awaitFile(arg, rest)
+		return ""
 	case "snapshot":
 		p.awaitSnapshot(arg + " " + rest)
 		return ""
 	}
 	return answer(p.root.run(text))
+}
+
+// awaitFile waits for the background work of a backend.
+func (p *player) awaitFile(part, text string) {
+	p.t.Helper()
+	eventually(p.t, 3*time.Minute, "a file with "+part+" "+text, func() (bool, string) {
+		found := false
+		_ = filepath.WalkDir(p.base, func(path string, _ fs.DirEntry, _ error) error { // files come and go meanwhile
+			found = found || strings.Contains(path, part) && strings.Contains(read(p.t, path), text)
+			return nil
+		})
+		return found, "none"
+	})
 }
 
 // awaitSnapshot waits for a new snapshot. Each round of INSERTs leaves a transaction that was begun
