@@ -1,15 +1,16 @@
 package be
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io/fs"
-	"reflect"
-	"strings"
+	"log/slog"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -42,14 +43,22 @@ func (id identity) who() peer.Identity {
 	return peer.Identity{UUID: id.UUID, Cluster: id.ClusterID, MetaEpoch: id.MetaEpoch}
 }
 
-// readIdentity finds this BE's identity in its roots; one that no root has is
-// made. Roots that disagree stop the start.
-func readIdentity(fsys vfs.FS, roots []string) (identity, error) {
-	var id identity
-	var from string
+// errIdentityDamaged is the error of a file that is no JSON, or fails its checksum.
+var errIdentityDamaged = errors.New("its content is damaged")
+
+// readIdentity finds this BE's identity in its roots; one that no root has is made. Roots that
+// disagree stop the start. If there are only damaged files, the UUID is empty: the frontends
+// know it by the roots, and a BE that they do not know must not join as a new one.
+func readIdentity(fsys vfs.FS, roots []string, log *slog.Logger) (identity, error) {
+	id, from, damaged := identity{Version: identityVersion}, "", false
 	for _, root := range roots {
 		path := fsys.PathJoin(root, identityFile)
 		got, err := readIdentityFile(fsys, path)
+		if errors.Is(err, errIdentityDamaged) {
+			log.Error("the file with this backend's identity is damaged, and is written again: check the disk", "err", err)
+			damaged = true
+			continue
+		}
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
@@ -65,12 +74,20 @@ func readIdentity(fsys vfs.FS, roots []string) (identity, error) {
 		}
 		from = path
 	}
-	if from == "" {
+	if from == "" && !damaged {
 		var b [16]byte
 		rand.Read(b[:])
-		id = identity{Version: identityVersion, UUID: hex.EncodeToString(b[:])}
+		id.UUID = hex.EncodeToString(b[:])
 	}
 	return id, nil
+}
+
+// checksumField begins the last field of the file. Releases before 0.6.0 ignore it, and write none.
+const checksumField = `,"crc":`
+
+// withChecksum completes a JSON object that lacks its closing brace.
+func withChecksum(fields []byte) []byte {
+	return fmt.Appendf(nil, "%s%s\"%08x\"}\n", fields, checksumField, crc32.ChecksumIEEE(fields))
 }
 
 func readIdentityFile(fsys vfs.FS, path string) (id identity, err error) {
@@ -78,27 +95,39 @@ func readIdentityFile(fsys vfs.FS, path string) (id identity, err error) {
 	if err != nil {
 		return id, fmt.Errorf("cannot read %s: %w", path, err)
 	}
-	if err := json.Unmarshal(b, &id); err != nil || id.UUID == "" {
-		return id, fmt.Errorf("%s is damaged: it should hold this backend's identity as JSON, and holds %q", path, strings.TrimSpace(string(b)))
-	}
-	if id.Version > identityVersion {
+	fields, _, hasChecksum := bytes.Cut(b, []byte(checksumField))
+	parsed, changed := json.Unmarshal(b, &id) == nil, hasChecksum && !bytes.Equal(b, withChecksum(fields))
+	switch {
+	case parsed && id.Version > identityVersion && changed:
+		return id, fmt.Errorf("%s has format version %d, newer than %d, but fails its checksum. If no newer dorisgo has used these directories, have the file restored: rm %[1]s",
+			path, id.Version, identityVersion)
+	case parsed && id.Version > identityVersion:
 		return id, fmt.Errorf("%s has format version %d, newer than %d: start a newer dorisgo on these directories", path, id.Version, identityVersion)
+	case !parsed || changed || id.UUID == "":
+		return id, fmt.Errorf("cannot read %s: %w: %.200q", path, errIdentityDamaged, b)
 	}
 	return id, nil
 }
 
-// writeIdentity puts the identity into every root, durably.
+// writeIdentity puts the identity into every root, durably, once its UUID is known.
 func writeIdentity(fsys vfs.FS, roots []string, id identity) error {
+	if id.UUID == "" {
+		return nil
+	}
 	b, err := json.Marshal(id)
 	if err != nil {
 		return fmt.Errorf("cannot encode this backend's identity: %w", err)
 	}
+	content := withChecksum(b[:len(b)-1])
 	for _, root := range roots {
 		path := fsys.PathJoin(root, identityFile)
-		if got, err := readIdentityFile(fsys, path); err == nil && reflect.DeepEqual(got, id) {
+		old, err := fsutil.ReadFile(fsys, path)
+		if err == nil && bytes.Equal(old, content) {
 			continue
 		}
-		if err := fsutil.WriteFile(fsys, path, append(b, '\n')); err != nil {
+		lacksOnlyChecksum := bytes.Equal(bytes.TrimSpace(old), b)
+		err = fsutil.WriteFile(fsys, path, bytes.Clone(content))
+		if err != nil && !lacksOnlyChecksum { // an upgrade starts on a full disk too
 			return err
 		}
 	}

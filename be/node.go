@@ -312,7 +312,7 @@ func (n *Node) openLoadEngine() (*duck.DB, error) {
 func (n *Node) open(ctx context.Context) (err error) {
 	n.front.While("this backend is opening its storage")
 	so := n.cfg.Storage
-	so.FS = n.cfg.FS
+	so.FS, so.AcceptLoss = n.cfg.FS, acceptedRoots(n.cfg.AcceptLoss)
 	n.policies = newPolicies(n.Catalog)
 	so.TimeSeries, so.FieldsOf, so.SeriesOf, so.OnlyReplica = n.policies.of, n.policies.fieldsOf, n.policies.seriesOf, n.onlyReplica
 	so.Files, so.Fetch = n.cfg.files(), n.executor.Cache.Fetch
@@ -328,7 +328,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	if n.WALs, err = wal.Open(n.cfg.FS, n.cfg.WALDirs, n.cfg.WAL); err != nil {
 		return fmt.Errorf("cannot open the WAL directories: %w", err)
 	}
-	if n.identity, err = readIdentity(n.cfg.FS, n.cfg.Roots); err != nil {
+	if n.identity, err = readIdentity(n.cfg.FS, n.cfg.Roots, n.log); err != nil {
 		return err
 	}
 	n.cfg.Pool.Self().Become(n.identity.who)
@@ -375,6 +375,10 @@ func (n *Node) registerAs(ctx context.Context, change func(*fepb.RegisterRequest
 	n.identity.ClusterID, n.identity.MetaEpoch = reply.ClusterId, reply.MetaEpoch
 	if len(n.cfg.AcceptLoss) > 0 { // on disk before the directories count as the newest ones
 		n.identity.OldWALs = wals
+	}
+	if reply.Uuid != "" && reply.Uuid != n.identity.UUID {
+		n.log.Warn("this backend had lost its identity, and the frontends have recognized it by its storage roots", "backend_id", n.ID)
+		n.identity.UUID, n.identity.OldWALs = reply.Uuid, wals // the earlier list was lost too
 	}
 	if err := writeIdentity(n.cfg.FS, n.cfg.Roots, n.identity); err != nil {
 		return err

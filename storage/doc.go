@@ -38,7 +38,8 @@
 //   - A snapshot reads the same rows as long as it is open (TestModel).
 //   - A file is durable before a record names it, is removed only after a
 //     durable decision, and an unknown one goes to the trash (TestTrace, TestUnknownFiles).
-//   - A root whose Pebble is new or foreign is not opened (TestOpenRefuses).
+//   - A root whose Pebble is new or foreign is not opened (TestOpenRefuses), nor one whose Pebble is missing,
+//     unless the operator accepts that (TestOpenGivesUpALostStoreOnlyOnRequest).
 //   - After a failed fsync nothing is tried again: a root whose Pebble met one
 //     is out of service (TestFaults).
 //   - A root that goes out of service is abandoned while there is another; of what

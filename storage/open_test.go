@@ -90,11 +90,6 @@ func TestOpenRefuses(t *testing.T) {
 			}
 			writeFile(t, fs, "/r1/data/file", "x")
 		}, `it has no IDENTITY file and is not empty (it contains "data")`},
-		{"no identity", func(t *testing.T, fs vfs.FS) {
-			if err := fs.Remove("/r1/IDENTITY"); err != nil {
-				t.Fatal(err)
-			}
-		}, "it has no IDENTITY file and is not empty"},
 		{"no Pebble", func(t *testing.T, fs vfs.FS) {
 			if err := fs.RemoveAll("/r1/meta"); err != nil {
 				t.Fatal(err)
@@ -122,11 +117,14 @@ func TestOpenRefuses(t *testing.T) {
 		{"a later format", func(t *testing.T, fs vfs.FS) {
 			writeFile(t, fs, "/r1/IDENTITY", strings.Replace(identity(t, fs), "format 1", "format 3", 1)+"more 5\n")
 		}, "cannot read /r1/IDENTITY: it was written in storage format 3, this build reads formats up to 2"},
-		{"a damaged identity", func(t *testing.T, fs vfs.FS) {
-			writeFile(t, fs, "/r1/IDENTITY", strings.Replace(identity(t, fs), "boot_epoch 0", "boot_epoch 9", 1))
-		}, "cannot read /r1/IDENTITY: its content is damaged"},
-		{"a foreign file", func(t *testing.T, fs vfs.FS) {
+		{"a flipped format", func(t *testing.T, fs vfs.FS) {
+			writeFile(t, fs, "/r1/IDENTITY", strings.Replace(identity(t, fs), "format 1", "format 3", 1))
+		}, "have the file restored: rm /r1/IDENTITY"},
+		{"a damaged identity and no Pebble", func(t *testing.T, fs vfs.FS) {
 			writeFile(t, fs, "/r1/IDENTITY", "hello")
+			if err := fs.RemoveAll("/r1/meta"); err != nil {
+				t.Fatal(err)
+			}
 		}, "cannot read /r1/IDENTITY: its content is damaged"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 
 	"dorisgo/block/parquet"
 	"dorisgo/internal/fulltext"
+	"dorisgo/storage/disk"
 	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowio"
 )
@@ -30,6 +31,8 @@ type Options struct {
 	// FS is the disk, by default the real one.
 	FS    vfs.FS
 	Roots []Root
+	// AcceptLoss names the roots that may start empty if their Pebble is missing.
+	AcceptLoss []disk.UUID
 	// Files writes and reads the Parquet files, on FS. It has the sizes for 1 GiB of memory by default.
 	Files rowfile.Codec
 	// WrapCodec lets a test hold up or fail the calls of Files; nil for none.

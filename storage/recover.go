@@ -219,6 +219,9 @@ func (rec *recovery) keyRuns() error {
 			continue
 		}
 		err := t.LoadKeyRuns(func(path string, bytes int64) { rec.named.Files[path] = repair.File{Bytes: bytes, Damaged: new(bool)} })
+		if err == nil && t.Index().Runs.Len() > 0 {
+			err = rec.r.AllowKeyRuns() // IDENTITY may have been restored, or be an older copy
+		}
 		if err != nil {
 			return err
 		}

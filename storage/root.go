@@ -13,7 +13,7 @@ func (e *Engine) openRoot(ctx context.Context, path string) (*disk.Root, error) 
 	o := &e.opts
 	return disk.Open(ctx, path, disk.Options{
 		FS: o.FS, Logger: o.Logger, Rand: o.Rand, Now: o.Now, Cache: e.cache, MemTableBytes: o.MemTableBytes,
-		MinFreeBytes: o.MinFreeBytes, BallastBytes: o.BallastBytes, FullPercent: o.FullPercent,
+		MinFreeBytes: o.MinFreeBytes, BallastBytes: o.BallastBytes, FullPercent: o.FullPercent, AcceptLoss: o.AcceptLoss,
 		Failed:  func(msg string) { e.rootFailed(path, msg) },
 		Damaged: e.wakeRoots, Trashed: func() { e.trash.due.Store(true) },
 		Started: e.open.Load, Stopping: e.ending.Load,

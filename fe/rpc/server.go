@@ -185,6 +185,9 @@ func (s *Server) Register(ctx context.Context, r *fepb.RegisterRequest) (*fepb.R
 	if err := s.lead(); err != nil {
 		return nil, err
 	}
+	if err := s.recognize(ctx, r); err != nil {
+		return nil, err
+	}
 	var cluster string
 	var epoch uint64
 	var known, holder *meta.Backend
@@ -231,7 +234,7 @@ func (s *Server) Register(ctx context.Context, r *fepb.RegisterRequest) (*fepb.R
 	s.txns.Registered(res.ID)
 	s.log.Info("backend registered", "backend_id", res.ID, "host", r.Host, "boot_epoch", res.BootEpoch)
 	s.logLost(res.ID, r.Host)
-	reply := &fepb.RegisterReply{BackendId: res.ID, BootEpoch: res.BootEpoch, ClusterId: cluster, MetaEpoch: epoch, Term: s.node.Term()}
+	reply := &fepb.RegisterReply{BackendId: res.ID, Uuid: r.Uuid, BootEpoch: res.BootEpoch, ClusterId: cluster, MetaEpoch: epoch, Term: s.node.Term()}
 	s.node.View(func(st *meta.State) {
 		reply.FeatureLevel = st.FeatureLevel()
 		reply.ReportedDurable, reply.ClonedReplicas = st.StoredOn(res.ID)

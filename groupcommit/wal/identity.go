@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -94,7 +95,7 @@ func (d *dir) setBootEpoch(epoch uint64) error {
 	return nil
 }
 
-func openDir(fs vfs.FS, path string, rand io.Reader, l limit) (*dir, error) {
+func openDir(fs vfs.FS, path string, opts Options, l limit) (*dir, error) {
 	path = fs.PathJoin(path) // cleaned: paths of files are compared with it
 	if err := fs.MkdirAll(path, 0o755); err != nil {
 		return nil, err
@@ -107,34 +108,37 @@ func openDir(fs vfs.FS, path string, rand io.Reader, l limit) (*dir, error) {
 		return nil, fmt.Errorf("another process uses it: %w", err)
 	}
 	d := &dir{fs: fs, path: path, lock: lock, limit: l}
-	if err := d.identify(rand); err != nil {
+	if err := d.identify(opts); err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
 	d.checkDisk()
 	return d, nil
 }
 
-// identify reads the identity, or makes one if the directory is empty. One that
-// holds WAL files without an identity is some other volume, or half of ours.
-func (d *dir) identify(rand io.Reader) error {
+// errDamagedIdentity is the error of a file that fails its checksum.
+var errDamagedIdentity = errors.New(identityFile + " file is damaged")
+
+// identify reads the identity, or makes a new one if it is missing or damaged. The frontends then
+// miss the earlier one, and refuse the backend until the operator accepts that. The files stay.
+func (d *dir) identify(opts Options) error {
 	id, err := readIdentity(d.fs, d.path)
 	if err == nil {
 		d.id = id
 		return nil
 	}
-	if !oserror.IsNotExist(err) {
+	damaged := errors.Is(err, errDamagedIdentity)
+	if !damaged && !oserror.IsNotExist(err) {
 		return err
 	}
-	names, err := d.fs.List(d.path)
-	if err != nil {
-		return err
+	names, listErr := d.fs.List(d.path)
+	if listErr != nil {
+		return listErr
 	}
-	for _, name := range names {
-		if _, isID := number(name); isID {
-			return fmt.Errorf("it holds WAL files (%s) and no %s file", name, identityFile)
-		}
+	if damaged || slices.ContainsFunc(names, func(name string) bool { _, isID := number(name); return isID }) {
+		opts.Logger.Error("a WAL directory has lost its identity, and gets a new one. Accepting the loss of the earlier one gives up none of its files: they are replayed",
+			"path", d.path, "err", err)
 	}
-	fresh, err := uuid.NewRandomFromReader(rand)
+	fresh, err := uuid.NewRandomFromReader(opts.Rand)
 	if err != nil {
 		return err
 	}
@@ -155,7 +159,7 @@ func readIdentity(fs vfs.FS, dir string) (identity, error) {
 	text, sum, ok := strings.Cut(string(b), "crc32c ")
 	var crc uint32
 	if _, err := fmt.Sscanf(sum, "%08x\n", &crc); !ok || err != nil || crc != crc32.Checksum([]byte(text), castagnoli) {
-		return identity{}, fmt.Errorf("%s file is damaged", identityFile)
+		return identity{}, errDamagedIdentity
 	}
 	var id identity
 	var version int
@@ -163,7 +167,7 @@ func readIdentity(fs vfs.FS, dir string) (identity, error) {
 		return identity{}, fmt.Errorf("%w: %s has format version %d, newer than %d: start a newer dorisgo on this directory",
 			ErrVersion, identityFile, version, identityVersion)
 	} else if err != nil || version != identityVersion {
-		return identity{}, fmt.Errorf("%s file is damaged", identityFile)
+		return identity{}, errDamagedIdentity
 	}
 	return id, nil
 }

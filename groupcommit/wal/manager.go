@@ -93,7 +93,7 @@ func (m *Manager) Counters() Counters {
 }
 
 // Open opens the directories, makes those that do not exist, and gives an
-// identity to those that are empty and have none (whether a new identity may be
+// identity to those that have no intact one (whether a new identity may be
 // used is the FSM's decision, see Dirs). Each directory is locked until Close.
 func Open(fs vfs.FS, paths []string, opts Options) (*Manager, error) {
 	if len(paths) == 0 {
@@ -111,7 +111,7 @@ func Open(fs vfs.FS, paths []string, opts Options) (*Manager, error) {
 	}
 	m := &Manager{fs: fs, opts: opts, log: opts.Logger, files: map[string]*openFile{}, durable: map[string]bool{}}
 	for _, path := range paths {
-		d, err := openDir(fs, path, opts.Rand, l)
+		d, err := openDir(fs, path, opts, l)
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("cannot open wal directory %q: %w", path, err), m.Close())
 		}

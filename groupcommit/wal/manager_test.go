@@ -128,10 +128,16 @@ func TestIdentity(t *testing.T) {
 	if err := m.Close(); err != nil {
 		t.Fatal(err)
 	}
-	writeFile(t, fs, "/a/IDENTITY", []byte("dorisgo wal directory 1\nuuid x\nboot_epoch 5\ncrc32c 00000000\n"))
-	if _, err := Open(fs, []string{"/a"}, Options{}); err == nil || !strings.Contains(err.Error(), "damaged") {
-		t.Fatalf("damaged identity: %v", err)
+	// The frontends miss the earlier identity.
+	wantNew := func(what, path string) {
+		t.Helper()
+		m, err := Open(fs, []string{path}, Options{})
+		if err != nil || !m.Dirs()[0].New || m.Dirs()[0].UUID == first[0].UUID || m.Close() != nil {
+			t.Fatalf("%s does not get a new identity: %v", what, err)
+		}
 	}
+	writeFile(t, fs, "/a/IDENTITY", []byte("dorisgo wal directory 1\nuuid x\nboot_epoch 5\ncrc32c 00000000\n"))
+	wantNew("a damaged identity", "/a")
 	// A newer format is named, and needs no damage to be refused.
 	text := "dorisgo wal directory 2\nwhatever comes then\n"
 	newer := text + fmt.Sprintf("crc32c %08x\n", crc32.Checksum([]byte(text), castagnoli))
@@ -140,16 +146,11 @@ func TestIdentity(t *testing.T) {
 		t.Fatalf("newer identity: %v", err)
 	}
 	writeFile(t, fs, "/a/IDENTITY", []byte(strings.Replace(newer, "what", "that", 1)))
-	if _, err := Open(fs, []string{"/a"}, Options{}); errors.Is(err, ErrVersion) || !strings.Contains(err.Error(), "damaged") {
-		t.Fatalf("damaged newer identity: %v", err)
-	}
-	// Files without an identity: some other volume, or half of ours.
-	if err := errors.Join(fs.MkdirAll("/c/11/22", 0o755)); err != nil {
+	wantNew("a damaged newer identity", "/a")
+	if err := fs.MkdirAll("/c/11/22", 0o755); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Open(fs, []string{"/c"}, Options{}); err == nil || !strings.Contains(err.Error(), "IDENTITY") {
-		t.Fatalf("directory without identity: %v", err)
-	}
+	wantNew("a directory with files alone", "/c")
 	// A crash at any point of making it leaves the old or the new one.
 	for _, bad := range []string{"", "0", "-5", "0%", "101%", "ten"} {
 		if _, err := Open(fs, []string{"/d"}, Options{Limit: bad}); (err == nil) != (bad == "") {

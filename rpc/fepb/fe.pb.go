@@ -1372,8 +1372,10 @@ type RegisterReply struct {
 	ReportedDurable map[int64]int64 `protobuf:"bytes,20,rep,name=reported_durable,json=reportedDurable,proto3" json:"reported_durable,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// The ids of the replicas that clones have filled there, by tablet. The BE has lost writes if it lacks one.
 	ClonedReplicas map[int64]int64 `protobuf:"bytes,21,rep,name=cloned_replicas,json=clonedReplicas,proto3" json:"cloned_replicas,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The BE's UUID. It differs from the request's if the BE had lost it, and was recognized by a storage root.
+	Uuid          string `protobuf:"bytes,30,opt,name=uuid,proto3" json:"uuid,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RegisterReply) Reset() {
@@ -1460,6 +1462,13 @@ func (x *RegisterReply) GetClonedReplicas() map[int64]int64 {
 		return x.ClonedReplicas
 	}
 	return nil
+}
+
+func (x *RegisterReply) GetUuid() string {
+	if x != nil {
+		return x.Uuid
+	}
+	return ""
 }
 
 type HeartbeatRequest struct {
@@ -6148,7 +6157,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\rfeature_level\x18\x11 \x01(\rR\ffeatureLevel\x1a:\n" +
 	"\fDurableEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01J\x04\b\f\x10\r\"\x82\x04\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01J\x04\b\f\x10\r\"\x96\x04\n" +
 	"\rRegisterReply\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x01 \x01(\x03R\tbackendId\x12\x1d\n" +
@@ -6161,7 +6170,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x04term\x18\x05 \x01(\x04R\x04term\x12#\n" +
 	"\rfeature_level\x18\x06 \x01(\rR\ffeatureLevel\x12[\n" +
 	"\x10reported_durable\x18\x14 \x03(\v20.dorisgo.fepb.RegisterReply.ReportedDurableEntryR\x0freportedDurable\x12X\n" +
-	"\x0fcloned_replicas\x18\x15 \x03(\v2/.dorisgo.fepb.RegisterReply.ClonedReplicasEntryR\x0eclonedReplicas\x1aB\n" +
+	"\x0fcloned_replicas\x18\x15 \x03(\v2/.dorisgo.fepb.RegisterReply.ClonedReplicasEntryR\x0eclonedReplicas\x12\x12\n" +
+	"\x04uuid\x18\x1e \x01(\tR\x04uuid\x1aB\n" +
 	"\x14ReportedDurableEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1aA\n" +

@@ -52,8 +52,8 @@ func readDamageNote(r *Root) (*Damage, error) {
 		return nil, nil
 	}
 	note := &Damage{}
-	if err == nil {
-		err = json.Unmarshal(b, note)
+	if err == nil && json.Unmarshal(b, note) != nil {
+		err = errContent
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot read %s: %w", path, err)
@@ -108,24 +108,33 @@ func (r *Root) noteFlips(path string, flips int) {
 
 // openStored opens the Pebble of a root that was formatted, after a repair if it needs one.
 func (r *Root) openStored() (err error) {
+	r.damage, err = readDamageNote(r)
+	if errors.Is(err, errContent) {
+		return r.giveUpStore(err)
+	}
+	startingOver := r.damage != nil && r.damage.Gaps.Touch(record.Key(record.KeyIdentity))
+	if err == nil && !startingOver {
+		err = r.restoreMarkers()
+	}
+	if err != nil {
+		return err
+	}
 	desc, err := pebble.Peek(r.MetaDir(), r.FS)
 	if err != nil && !isNotExist(err) {
 		return err
 	}
-	exists := err == nil && desc.Exists
-	if r.damage, err = readDamageNote(r); err != nil {
-		return err
-	}
-	switch {
-	case !exists && r.damage != nil && r.damage.Gaps.Touch(record.Key(record.KeyIdentity)):
+	switch exists := err == nil && desc.Exists; {
+	case !exists && startingOver:
 		return r.startOver() // it was cut off
 	case !exists:
-		return corrupt("its Pebble (%s) is missing although the root has an identity: files may have been lost, "+
-			"nothing is changed", r.MetaDir())
+		return r.giveUpStore(fmt.Errorf("its Pebble (%s) is missing although the root has an identity", r.MetaDir()))
 	case desc.FormatMajorVersion > pebbleFormat:
 		return r.openPebble(false) // only Pebble can judge it
 	}
 	err = r.repairLogs(desc.ManifestFilename)
+	if errors.Is(err, mend.ErrNoManifest) {
+		return r.giveUpStore(err)
+	}
 	if err == nil && r.damage == nil {
 		if err := r.chooseReadOnly(); err != nil {
 			return err
@@ -264,7 +273,7 @@ func (r *Root) keepPebble() error {
 		return err
 	}
 	names, err := r.FS.List(r.MetaDir())
-	if err != nil {
+	if err != nil && !isNotExist(err) {
 		return err
 	}
 	for _, name := range names {

@@ -62,16 +62,16 @@ func (id identity) encode() []byte {
 	return fmt.Appendf(nil, "%scrc %08x\n", body, crc32.ChecksumIEEE([]byte(body)))
 }
 
-var errIdentity = errors.New("its content is damaged")
+var errContent = errors.New("its content is damaged")
 
 func decodeIdentity(b []byte) (id identity, err error) {
 	first, _, _ := strings.Cut(string(b), "\n")
 	version, ok := strings.CutPrefix(first, identityMagic)
 	if !ok {
-		return id, errIdentity
+		return id, errContent
 	}
 	if v, err := strconv.ParseUint(version, 10, 32); err != nil {
-		return id, errIdentity
+		return id, errContent
 	} else if v > keyRunsFormat {
 		return id, fmt.Errorf("it was written in storage format %d, this build reads formats up to %d", v, keyRunsFormat)
 	}
@@ -80,11 +80,11 @@ func decodeIdentity(b []byte) (id identity, err error) {
 	var format int
 	if _, err := fmt.Sscanf(string(b), identityMagic+"%d\nuuid %36s\nboot_epoch %d\nready %t\ncrc %08x\n",
 		&format, &uuid, &id.bootEpoch, &id.ready, &sum); err != nil {
-		return id, errIdentity
+		return id, errContent
 	}
 	id.keyRuns = format == keyRunsFormat
 	if id.uuid, err = ParseUUID(uuid); err != nil || string(id.encode()) != string(b) {
-		return id, errIdentity
+		return id, errContent
 	}
 	return id, nil
 }
@@ -102,10 +102,24 @@ func readIdentity(fsys vfs.FS, dir string) (identity, error) {
 		return identity{}, fmt.Errorf("cannot read %s: %w", path, err)
 	}
 	id, err := decodeIdentity(b)
+	if err != nil && !errors.Is(err, errContent) && hasWrongFormat(b) {
+		err = fmt.Errorf("%w. Its checksum shows that this number was changed, so have the file restored: rm %s", err, path)
+	}
 	if err != nil {
 		return identity{}, fmt.Errorf("cannot read %s: %w", path, err)
 	}
 	return id, nil
+}
+
+// hasWrongFormat reports whether a file would be intact with the number of a known format.
+func hasWrongFormat(b []byte) bool {
+	_, rest, _ := strings.Cut(string(b), "\n")
+	for format := FormatVersion; format <= keyRunsFormat; format++ {
+		if _, err := decodeIdentity(fmt.Appendf(nil, "%s%d\n%s", identityMagic, format, rest)); err == nil {
+			return true
+		}
+	}
+	return false
 }
 
 func writeIdentity(fsys vfs.FS, dir string, id identity) error {

@@ -65,8 +65,8 @@ func Open(ctx context.Context, path string, o Options) (r *Root, err error) {
 		return r, fmt.Errorf("another process uses it: %w", err)
 	}
 	r.id, err = readIdentity(r.FS, path)
-	if isNotExist(err) {
-		err = r.begin()
+	if isNotExist(err) || errors.Is(err, errContent) {
+		err = r.restoreIdentity(err)
 	}
 	if err == nil {
 		r.UUID = r.id.uuid
@@ -191,8 +191,9 @@ func (r *Root) checkPebble() error {
 	if err != nil {
 		return err
 	}
+	wayOut := fmt.Sprintf("put the right one back, or set this one aside and start again: mv %s %s", r.MetaDir(), r.TrashPath(r.KeptName()))
 	if v == nil {
-		return corrupt("its Pebble is new although the root has an identity: files may have been lost, nothing is changed")
+		return corrupt("its Pebble is new although the root has an identity: %s", wayOut)
 	}
 	rec, err := record.DecodeRoot(v)
 	if err != nil {
@@ -203,7 +204,7 @@ func (r *Root) checkPebble() error {
 			rec.Format, FormatVersion)
 	}
 	if rec.UUID != r.UUID {
-		return corrupt("its Pebble belongs to root %s, the directory to root %s", rec.UUID, r.UUID)
+		return corrupt("its Pebble belongs to root %s, the directory to root %s: %s", rec.UUID, r.UUID, wayOut)
 	}
 	return nil
 }

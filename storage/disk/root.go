@@ -34,6 +34,7 @@ type Options struct {
 	MemTableBytes              uint64
 	MinFreeBytes, BallastBytes int64
 	FullPercent                int
+	AcceptLoss                 []UUID
 
 	// Failed is told once that the root went out of service, unless that is for damage that the
 	// next Open repairs: then Damaged is. Trashed is told of each new entry of the trash.

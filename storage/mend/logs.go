@@ -14,6 +14,9 @@ import (
 	"dorisgo/internal/bin"
 )
 
+// ErrNoManifest says that the MANIFEST which a Pebble names is missing.
+var ErrNoManifest = errors.New("could not open manifest file")
+
 // Logs is what CheckLogs found.
 type Logs struct {
 	Flips int
@@ -93,7 +96,7 @@ func (l *Logs) readManifest(o *pebble.Options, path string) (state, error) {
 	f, err := readChunks(o.FS, path, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		// Like a missing directory: it may be found again, or an earlier one may be right.
-		return m, fmt.Errorf("could not open manifest file, nothing is changed: %w", err)
+		return m, fmt.Errorf("%w: %w", ErrNoManifest, err)
 	}
 	if unreadable(err) {
 		return m, fmt.Errorf("%w: %w", ErrDamaged, err)

@@ -227,8 +227,6 @@ func TestWrongDirectories(t *testing.T) {
 		{"fe/identity.json", `"format": 2`, `"format": 3`, "format 3"},
 		{"be/storage/BACKEND", `"version":1`, `"version":2`, "version 2"},
 		{"be/storage/wal/IDENTITY", "directory 1", "directory 2", "be/storage/wal"},
-		{"be/storage/IDENTITY", "ready true", "ready trux", "damaged"},
-		{"be/storage/BACKEND", `"cluster_id":"`, `"cluster_id":"0`, "cluster"},
 	} {
 		path := filepath.Join(a.dir, c.file)
 		sound, err := os.ReadFile(path)
