@@ -18,6 +18,8 @@
 //   - Frame n+1 is written only after frame n's fsync returned, so a bad frame
 //     is the torn tail only if no sound frame follows; otherwise it is damage
 //     (TestCutAtEveryByte, TestFlipEveryBit).
+//   - A file without a second copy that has lost fsynced frames counts as cut, as far as its
+//     length file has survived (TestALostEndIsNoticed).
 //   - After a failed write or fsync nothing is ever appended to the file
 //     (TestDeadAfterError).
 //   - A record lies in one frame, so a load is there whole or not at all.

@@ -34,8 +34,8 @@ var (
 type TornError struct {
 	// Offset is the length of the sound part, Bytes the length of the rest.
 	Offset, Bytes int64
-	// Cut says that the file was shortened after it was written: what was
-	// acknowledged from behind its end is lost. A crash leaves whole blocks.
+	// Cut says that the file has lost frames after they were written: what was acknowledged
+	// from them is lost. A crash leaves whole blocks, and all that the length file names.
 	Cut bool
 }
 

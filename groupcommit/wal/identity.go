@@ -111,6 +111,9 @@ func openDir(fs vfs.FS, path string, opts Options, l limit) (*dir, error) {
 	if err := d.identify(opts); err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
+	if err := d.openLengths(); err != nil { // a full disk must not stop the start
+		opts.Logger.Warn("cannot open the directory for the length files of WALs", "path", path, "err", err)
+	}
 	d.checkDisk()
 	return d, nil
 }

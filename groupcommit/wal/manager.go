@@ -254,7 +254,9 @@ func (m *Manager) Remove(path string) error {
 	return fsutil.SyncDir(m.fs, m.fs.PathDir(path))
 }
 
+// forget follows the removal of a file from its place.
 func (m *Manager) forget(path string) {
+	_ = m.fs.Remove(lengthPath(m.fs, path)) // there may be none, and the next start removes what is left
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	file := m.files[path]

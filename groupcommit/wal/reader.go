@@ -27,6 +27,8 @@ type Reader struct {
 	before uint32
 	padded bool // zeros after the last frame are padding
 	cut    bool // the length is none that the writer gives
+	// least is where the frames end according to the length file, or 0.
+	least  int64
 	buf    []byte
 	rest   []byte // unread records of the present frame
 	frames int
@@ -48,8 +50,15 @@ func OpenReader(fs vfs.FS, path string) (*Reader, Header, error) {
 	return r, h, nil
 }
 
-// OpenReader opens a file in the manager's file system.
-func (m *Manager) OpenReader(path string) (*Reader, Header, error) { return OpenReader(m.fs, path) }
+// OpenReader opens a file in the manager's directories, which nobody may be writing. The file
+// counts as cut if it ends before the length that was noted for it.
+func (m *Manager) OpenReader(path string) (*Reader, Header, error) {
+	r, h, err := OpenReader(m.fs, path)
+	if err == nil {
+		r.least = readLength(m.fs, path, r.seed)
+	}
+	return r, h, err
+}
 
 func (r *Reader) readHeader() (Header, error) {
 	info, err := r.f.Stat()
@@ -150,8 +159,9 @@ func (r *Reader) Next() (Record, error) {
 		if r.end != nil {
 			return Record{}, r.end
 		}
-		if err := r.nextFrame(); err != nil {
-			r.end = err
+		r.end = r.nextFrame()
+		if r.off < r.least && (errors.Is(r.end, io.EOF) || errors.Is(r.end, ErrTorn)) {
+			r.end = &TornError{Offset: r.off, Bytes: r.least - r.off, Cut: true}
 		}
 	}
 	rec, rest, ok := parseRecord(r.rest)

@@ -161,7 +161,7 @@ func (m *Manager) Quarantine(path string, reason Reason) (string, error) {
 		return "", err
 	}
 	tableDir := fs.PathDir(path)
-	name := fmt.Sprintf("%s_%s_%s.%d.%s", fs.PathBase(fs.PathDir(tableDir)), fs.PathBase(tableDir), fs.PathBase(path), time.Now().Unix(), reason)
+	name := fmt.Sprintf("%s.%d.%s", flatName(fs, path), time.Now().Unix(), reason)
 	to := fs.PathJoin(tmp, name)
 	if err := fs.Rename(path, to); err != nil {
 		return "", fmt.Errorf("cannot quarantine a wal file: %w", err)

@@ -41,6 +41,9 @@ type Writer struct {
 	file   *openFile
 	f      vfs.File
 	seed   uint32
+	// length is the length file, or nil.
+	length    vfs.File
+	lengthBuf [12]byte
 	// before is the checksum that the next frame names, off where it goes, end
 	// the length of the file; they belong to who writes.
 	before   uint32
@@ -78,6 +81,9 @@ func newWriter(m *Manager, d *dir, h *Header, file *openFile, f vfs.File, off, e
 		wake: make(chan struct{}, 1), finished: make(chan struct{}), gatherer: pace.Gatherer{Enough: enoughRecords},
 	}
 	w.padding.Store(end - off)
+	if hooks.mirror == nil && !hooks.isCopy() {
+		w.length = m.createLength(w.path)
+	}
 	go w.run()
 	return w
 }
@@ -187,6 +193,9 @@ func (w *Writer) run() {
 		}
 		<-w.wake
 	}
+	if w.length != nil {
+		_ = w.length.Close() // it promises no durability
+	}
 	if err := w.f.Close(); err != nil && w.Err() == nil {
 		// Everything was fsynced before: nothing is lost by this.
 		w.m.log.Warn("cannot close wal file", "path", w.path, "err", err)
@@ -220,6 +229,7 @@ func (w *Writer) write(p *Pending) {
 		w.die(p, err)
 		return
 	}
+	w.noteLength()
 	if !w.isCopy() {
 		w.gatherer.Done(int(p.n))
 		w.m.counters.frames.Add(1)
