@@ -32,6 +32,7 @@ import (
 	ferpc "dorisgo/fe/rpc"
 	"dorisgo/fe/show"
 	"dorisgo/fe/tabletsched"
+	"dorisgo/fe/wallclock"
 	"dorisgo/internal/autoid"
 	"dorisgo/internal/health"
 	"dorisgo/internal/machine"
@@ -283,6 +284,7 @@ func (n *Node) wire(members *member.Members) {
 	n.facts = &cluster.Facts{
 		Catalog: n.catalog, ID: n.Raft.ID(), Host: cfg.Host, Members: members, Frontends: otherFrontends{n},
 		Beats: n.newestBeats, Replica: n.replica, Repairs: n.sched.Running, Checks: checks{n}, LowOnSpace: n.Raft.LowOnSpace,
+		PartitionLimits: n.partitionLimits, Clock: wallclock.Clock{Node: n.Raft, Logger: n.log},
 	}
 	n.dispatch = &dispatch.Dispatcher{
 		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Pins: n.Backends, Router: &n.router, IDs: ids, Logger: n.log,

@@ -94,13 +94,14 @@ func (c *DropPartitions) apply(s *State) (Result, error) {
 	if c.ExpectModIndex != 0 {
 		copies = t.pendingCopies()
 	}
+	expired := c.ExpectModIndex != 0 && s.featureLevel >= 5
 	next := *t
 	next.Partitions, next.Dropped = slices.Clone(t.Partitions), slices.Clip(t.Dropped)
 	next.Epoch, next.ModIndex = t.Epoch+1, s.index
 	for _, name := range c.Names {
 		if p := next.PartitionByName(name); p != nil {
 			next.Partitions = slices.DeleteFunc(next.Partitions, func(o *Partition) bool { return o == p })
-			next.Dropped = append(next.Dropped, &DroppedPartition{Partition: p, Until: next.Epoch, DroppedMs: c.WallMs, DroppedFSM: s.book.Clock(), Copies: copies})
+			next.Dropped = append(next.Dropped, &DroppedPartition{Partition: p, Until: next.Epoch, DroppedMs: c.WallMs, DroppedFSM: s.book.Clock(), Copies: copies, Expired: expired})
 		} else if !c.IfExists {
 			return Result{}, doriserr.New(doriserr.Analysis, "Error in list of partitions to DROP: table %s has no partition %s", t.Name, name)
 		}

@@ -24,7 +24,11 @@ const (
 	ConfigTokenMax      = "group_commit_max_tokens"
 )
 
-// ConfigKeys are all of them. Whoever sets one sends it through the log.
+// ConfigLogTime is where the leader keeps the log's time (fe/wallclock). Apply never reads it, and nobody
+// can set it as a configuration key. Builds of every feature level carry it along, so it works during an upgrade too.
+const ConfigLogTime = "log_time"
+
+// ConfigKeys are all keys that Apply reads. Whoever sets one sends it through the log.
 var ConfigKeys = []string{
 	ConfigMaxRunningTxns, ConfigLabelKeepS, ConfigLabelMax, ConfigDisableLoad, ConfigTrashS, ConfigAbortDownS, ConfigPrecommitS, ConfigHoldLevel, ConfigPublishLogMax,
 	ConfigTokenKeepS, ConfigTokenMax,

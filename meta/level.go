@@ -63,6 +63,7 @@ import (
 // Level 5 is not released yet, and brings:
 //
 //   - a replica records that a clone has filled it;
+//   - a partition in the recycle bin says whether retention dropped it;
 var FeatureLevel = 5 + uint32(len(trial))
 
 // SeriesLevel is the feature level from which a table may have Properties.SeriesKey.

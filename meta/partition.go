@@ -144,6 +144,8 @@ type DroppedPartition struct {
 	Copies []HistoryCopy
 	// Erase says that it stays in the bin only while it is Pending.
 	Erase bool
+	// Expired says that retention dropped it, and no statement. It is false before feature level 5.
+	Expired bool
 }
 
 // InBin reports whether the partition can be recovered.

@@ -1,10 +1,12 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/session"
@@ -67,6 +69,13 @@ func (c *Catalog) Globals() *session.Globals {
 	}
 	c.globals.Store(&globals{index: index, values: values})
 	return values
+}
+
+// Zone is the global time zone.
+func (c *Catalog) Zone() (*time.Location, error) {
+	name, errName := c.Globals().Get("time_zone")
+	zone, _, errZone := session.LoadLocation(name.Str)
+	return zone, cmp.Or(errName, errZone)
 }
 
 // Snapshot is what every INSERT needs of the catalog, without its lock: backends and accounts. It

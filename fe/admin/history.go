@@ -16,6 +16,7 @@ import (
 	"dorisgo/fe/cluster"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
+	"dorisgo/rpc/fepb"
 	"dorisgo/sql/ddl"
 	"dorisgo/sql/partition"
 )
@@ -24,10 +25,8 @@ const (
 	// historyTimeout bounds one attempt at a HistoryJob, and maxHistoryPause the time until the next.
 	historyTimeout  = time.Hour
 	maxHistoryPause = 5 * time.Minute
-	// abandonAfter is how long a partition that is to be erased may keep a disk full for the sake of a history.
+	// abandonAfter is for how long the copy of a partition that is to be erased may fail while that keeps a disk full.
 	abandonAfter = 10 * time.Minute
-	// idleRounds is for how many rounds of retention a period must get no rows before it is closed.
-	idleRounds = 10
 )
 
 // HistoryJob copies an expired partition into the history of a view, or merges partitions of that history.
@@ -42,35 +41,79 @@ type HistoryJob struct {
 // HistoryLoader loads the rows of a job.
 type HistoryLoader func(context.Context, *HistoryJob) error
 
-// KeepHistories runs the jobs that are due, one at a time. The leader calls it.
+// KeepHistories runs the jobs that are due, one at a time. The leader calls it. Views take turns, and each
+// turn looks for new jobs, so that none waits for another view's backlog.
 func (s *Server) KeepHistories(ctx context.Context, now time.Time, load HistoryLoader) {
 	s.keepingHistories.Lock()
 	defer s.keepingHistories.Unlock()
-	views := map[*meta.Table]*meta.Table{}
-	s.Catalog.View(func(st *meta.State) {
-		for _, t := range st.Tables(0) {
-			for v, h := range t.Histories {
-				views[v] = st.Table(h.TableID)
-			}
+	r := &historyRound{Server: s, now: now, load: load, started: map[meta.HistoryCopy]bool{}}
+	for count := -1; count < len(r.started) && ctx.Err() == nil; { // until a turn finds nothing new
+		count = len(r.started)
+		r.turn(ctx)
+	}
+}
+
+// historyRound is one call of KeepHistories.
+type historyRound struct {
+	*Server
+	now  time.Time
+	load HistoryLoader
+	// started are the jobs that have run in this round, and failures those that the present turn leaves failing.
+	started  map[meta.HistoryCopy]bool
+	failures map[meta.HistoryCopy]cluster.HistoryFailure
+}
+
+func (j *HistoryJob) key() meta.HistoryCopy {
+	return meta.HistoryCopy{TableID: j.HistoryID, PartitionID: j.From[0].ID}
+}
+
+// turn runs one job of each view.
+func (r *historyRound) turn(ctx context.Context) {
+	var tables []*meta.Table
+	r.Catalog.View(func(st *meta.State) { tables = st.Tables(0) })
+	r.failures = map[meta.HistoryCopy]cluster.HistoryFailure{}
+	queues := r.historyQueues(tables...)
+	for _, j := range slices.Concat(queues...) {
+		if f := r.Cluster.HistoryFailure(j.key()); f.Err != nil {
+			r.failures[j.key()] = f
 		}
-	})
-	failures := map[meta.HistoryCopy]cluster.HistoryFailure{}
-	for v, history := range views {
-		for _, j := range historyJobs(v, history) {
-			key := meta.HistoryCopy{TableID: j.HistoryID, PartitionID: j.From[0].ID}
-			f := s.Cluster.HistoryFailure(key)
-			if ctx.Err() == nil && !now.Before(f.RetryAt) {
-				f = s.attemptHistory(ctx, j, load, f.Pause)
+	}
+	for _, jobs := range queues {
+		for _, j := range jobs {
+			if ctx.Err() != nil || !r.due(j) {
+				continue
 			}
-			if f.Err != nil {
-				failures[key] = f
+			ran, err := r.attempt(ctx, j)
+			if ran && r.hopeless(ctx, j, err) {
+				r.abandonIfFull(ctx, j)
+			}
+			if ran {
+				break
 			}
 		}
 	}
-	s.Cluster.HistoryFailures.Store(&failures)
-	for key := range failures {
-		s.abandonIfFull(ctx, key.PartitionID, now)
+	r.Cluster.HistoryFailures.Store(new(r.failures))
+}
+
+// due reports whether the pause after a job's last failure is over.
+func (r *historyRound) due(j *HistoryJob) bool {
+	now := r.now
+	if r.started[j.key()] || time.Now().After(now) {
+		now = time.Now()
 	}
+	return !now.Before(r.failures[j.key()].RetryAt)
+}
+
+// historyQueues has the jobs of each view of some tables.
+func (s *Server) historyQueues(tables ...*meta.Table) (queues [][]*HistoryJob) {
+	for _, t := range tables {
+		for v, h := range t.Histories {
+			if history, err := s.Catalog.TableByID(h.TableID); err == nil { // otherwise the view was just dropped
+				queues = append(queues, historyJobs(v, history))
+			}
+		}
+	}
+	return queues
 }
 
 // historyJobs merge the copies that begin on the same day, so that neither hourly partitions nor a steady
@@ -99,10 +142,9 @@ func historyJobs(v, history *meta.Table) (jobs []*HistoryJob) {
 	return jobs
 }
 
-// attemptHistory doubles the pause if the job starts and fails. One that cannot start yet costs nothing.
-func (s *Server) attemptHistory(ctx context.Context, j *HistoryJob, load HistoryLoader, pause time.Duration) cluster.HistoryFailure {
-	var err error
-	s.Catalog.View(func(st *meta.State) {
+// attempt doubles the pause if the job runs and fails. One that cannot start yet costs nothing.
+func (r *historyRound) attempt(ctx context.Context, j *HistoryJob) (ran bool, err error) {
+	r.Catalog.View(func(st *meta.State) {
 		j.History, j.Versions = st.Table(j.HistoryID), map[int64]int64{}
 		for _, p := range j.From {
 			v, _ := st.PartitionVersion(p.ID)
@@ -110,17 +152,22 @@ func (s *Server) attemptHistory(ctx context.Context, j *HistoryJob, load History
 		}
 		err = j.Check(st)
 	})
+	last := r.failures[j.key()]
 	if err != nil {
-		return cluster.HistoryFailure{Err: err, Pause: pause}
+		r.failures[j.key()] = cluster.HistoryFailure{Err: err, Pause: last.Pause}
+		return false, err
 	}
-	log := s.Logger.With("view", j.View.Name, "table_id", j.TableID, "partition", j.From[0].Name, "merge", j.Expired == 0)
-	if err := s.runHistoryJob(ctx, j, load); err != nil {
+	r.started[j.key()] = true
+	log := r.Logger.With("view", j.View.Name, "table_id", j.TableID, "partition", j.From[0].Name, "merge", j.Expired == 0)
+	if err := r.runHistoryJob(ctx, j, r.load); err != nil {
 		log.Warn("cannot write the history of a materialized view", "err", err)
-		pause = min(2*pause+time.Second, maxHistoryPause)
-		return cluster.HistoryFailure{Err: err, Pause: pause, RetryAt: time.Now().Add(pause)}
+		pause := min(2*last.Pause+time.Second, maxHistoryPause)
+		r.failures[j.key()] = cluster.HistoryFailure{Err: err, Pause: pause, RetryAt: time.Now().Add(pause), Since: cmp.Or(last.Since, time.Now())}
+		return true, err
 	}
 	log.Info("the history of a materialized view has a new partition")
-	return cluster.HistoryFailure{}
+	delete(r.failures, j.key())
+	return true, nil
 }
 
 // runHistoryJob fills a new partition each time, because the load of an earlier attempt may still commit.
@@ -157,19 +204,47 @@ func (s *Server) runHistoryJob(ctx context.Context, j *HistoryJob, load HistoryL
 	}
 }
 
-// abandonIfFull gives up an expired partition whose copy has failed, if a backend that has it is short of disk.
-func (s *Server) abandonIfFull(ctx context.Context, id int64, now time.Time) {
-	var t *meta.Table
-	s.Catalog.View(func(st *meta.State) { t = st.PartitionTable(id) })
-	full := func(tablet *meta.Tablet) bool {
-		return slices.ContainsFunc(tablet.Replicas, func(r meta.Replica) bool { return s.Full(r.BackendID) })
+// hopeless reports whether a copy that has just run keeps failing. An error that only says to wait or to try again does not count.
+func (r *historyRound) hopeless(ctx context.Context, j *HistoryJob, err error) bool {
+	passing := slices.Contains([]doriserr.Kind{doriserr.Conflict, doriserr.Blocked, doriserr.NotLeader, doriserr.Unknown}, doriserr.KindOf(err))
+	return err != nil && !passing && ctx.Err() == nil && r.now.Sub(r.failures[j.key()].Since) >= abandonAfter
+}
+
+// abandonIfFull gives up the partition of a hopeless job, if it is to be erased and a backend that has it refuses
+// loads for lack of space. All views lose the partition, so each that lacks it gets a last attempt.
+func (r *historyRound) abandonIfFull(ctx context.Context, failed *HistoryJob) {
+	t, err := r.Catalog.TableByID(failed.TableID)
+	if err != nil {
+		return
 	}
-	for _, d := range cmp.Or(t, &meta.Table{}).Dropped {
-		if d.ID == id && d.Erase && now.Sub(time.UnixMilli(d.DroppedMs)) >= abandonAfter && slices.ContainsFunc(d.Tablets, full) {
-			err := s.change(ctx, &meta.AbandonHistory{TableID: t.ID, PartitionID: id})
-			s.Logger.Error("a full disk needs the space of a partition that the history of a view still lacks: erasing it", "table", t.Name, "table_id", t.ID, "partition", d.Name, "err", err)
+	i := slices.IndexFunc(t.Dropped, func(d *meta.DroppedPartition) bool { return d.ID == failed.Expired && d.Erase })
+	if i < 0 || !r.onFullDisk(t.Dropped[i].Partition) {
+		return
+	}
+	for _, j := range slices.Concat(r.historyQueues(t)...) {
+		if j.Expired != failed.Expired || j.HistoryID == failed.HistoryID {
+			continue
+		}
+		if ran, err := r.attempt(ctx, j); !ran || err != nil && !r.hopeless(ctx, j, err) {
+			return
 		}
 	}
+	err = r.change(ctx, &meta.AbandonHistory{TableID: t.ID, PartitionID: failed.Expired})
+	r.Logger.Error("a full disk needs the space of a partition that the history of a view still lacks: erasing it", "table", t.Name, "table_id", t.ID, "partition", t.Dropped[i].Name, "err", err)
+}
+
+// onFullDisk reports whether a live backend with a replica of a partition refuses loads for lack of space.
+func (s *Server) onFullDisk(p *meta.Partition) (full bool) {
+	beats := s.Cluster.Beats()
+	s.Catalog.View(func(st *meta.State) {
+		for _, tablet := range p.Tablets {
+			for _, r := range tablet.Replicas {
+				b := st.Backend(r.BackendID)
+				full = full || b != nil && b.Alive && slices.ContainsFunc(beats[b.ID].Findings.GetFailures(), func(f *fepb.Failure) bool { return f.Kind == fepb.Failure_DISK_FULL })
+			}
+		}
+	})
+	return full
 }
 
 // retainHistories applies the ttl of each view to its history.
@@ -205,21 +280,6 @@ func (s *Server) AwaitHistory(ctx context.Context, history *meta.Table) error {
 			return doriserr.New(doriserr.Blocked, "nothing was removed: expired partitions are still being copied into %s, try again", history.Name)
 		}
 	}
-}
-
-// idle leaves out the partitions that a backfill may still be writing, or has just asked for.
-func (s *Server) idle(t *meta.Table, parts []*meta.Partition, now time.Time) (idle []*meta.Partition) {
-	added, _ := s.addedMs.Load(t.ID)
-	addedMs, _ := added.(int64)
-	since := now.Add(-idleRounds * s.Limits().KeepPartitionsEvery).UnixMilli()
-	s.Catalog.View(func(st *meta.State) {
-		for _, p := range parts {
-			if v, _ := st.PartitionVersion(p.ID); cmp.Or(v.VisibleTimeMs, addedMs) <= since {
-				idle = append(idle, p)
-			}
-		}
-	})
-	return idle
 }
 
 // dropView asks for FORCE before it erases a history. The recycle bin would not help: the view would miss what expires meanwhile.

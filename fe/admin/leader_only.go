@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"strings"
+	"time"
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
@@ -39,6 +40,8 @@ func (s *request) leaderOnly(stmt ddl.Statement) func(ctx context.Context) error
 	switch st := stmt.(type) {
 	case *ddl.AdminCheckTablets:
 		return func(context.Context) error { return s.checkTablets(st) }
+	case *ddl.AdminConfirmClock:
+		return func(ctx context.Context) error { return s.Cluster.Clock.Confirm(ctx, time.Now()) }
 	case *ddl.CancelLoad:
 		return func(ctx context.Context) error { return s.cancelLoad(ctx, st) }
 	case *ddl.AlterSystem:

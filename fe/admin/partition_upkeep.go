@@ -33,9 +33,6 @@ func (s *Server) AddAutomatic(ctx context.Context, c *meta.AddPartitions) error 
 		return doriserr.New(doriserr.ExceededLimit, "create partition failed. partition numbers %d of table %s will exceed limit variable max_auto_partition_num %d",
 			len(t.Partitions)+len(parts), t.Name, most)
 	}
-	if len(parts) > 0 && t.ClosesPeriods() {
-		s.addedMs.Store(t.ID, time.Now().UnixMilli())
-	}
 	return s.addFree(ctx, t, parts)
 }
 
@@ -54,26 +51,40 @@ func (s *Server) addFree(ctx context.Context, t *meta.Table, parts []*meta.Parti
 func (s *Server) KeepPartitions(ctx context.Context, now time.Time) {
 	var tables []*meta.Table
 	s.Catalog.View(func(st *meta.State) { tables = st.Tables(0) })
-	round := map[int64]cluster.Upkeep{}
-	var mu sync.Mutex
+	kept := map[int64]bool{}
 	var wg sync.WaitGroup
 	for _, t := range tables {
-		if d := &t.Props.Dynamic; !d.Enable && d.RetentionCount == 0 && d.RetentionBytes == 0 && d.TTL == "" && len(t.Views) == 0 || ctx.Err() != nil {
+		kept[t.RejectedID] = true
+		if !t.Props.Dynamic.Enable && !t.HasRetention() || ctx.Err() != nil {
 			continue
 		}
+		kept[t.ID] = true
 		u := cluster.Upkeep{At: now, Add: s.addDue(ctx, t.ID, now)}
 		wg.Go(func() {
 			u.Drop = s.retain(ctx, t.ID, now, s.retainHistories, s.retainByTTL, s.retainByAge, s.retainByCount, s.retainBySize)
-			if err := errors.Join(u.Add, u.Drop); err != nil && ctx.Err() == nil {
-				s.Logger.Warn("cannot keep the partitions of a table up to date", "table", t.Name, "table_id", t.ID, "err", err)
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			round[t.ID] = u
+			s.noteUpkeep(ctx, t.ID, t.Name, u)
 		})
 	}
+	s.Cluster.Upkeep.Retain(kept)
+	s.forgetErased()
 	wg.Wait()
-	s.Cluster.Upkeep.Store(&round)
+}
+
+// noteUpkeep records how a round has ended for a table. A pause is not the table's failure, and a
+// round that was overtaken says nothing about the rules.
+func (s *Server) noteUpkeep(ctx context.Context, tableID int64, name string, u cluster.Upkeep) {
+	overtaken := errors.Is(u.Drop, errOvertaken)
+	if overtaken {
+		u.Drop = nil
+	}
+	if ctx.Err() != nil || overtaken && u.Add == nil {
+		return
+	}
+	failed := u.Add != nil || u.Drop != nil && !errors.Is(u.Drop, errPaused)
+	if failed {
+		s.Logger.Warn("cannot keep the partitions of a table up to date", "table", name, "table_id", tableID, "err", errors.Join(u.Add, u.Drop))
+	}
+	s.Cluster.Upkeep.Note(tableID, u, failed)
 }
 
 func (s *Server) addDue(ctx context.Context, table int64, now time.Time) error {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
-	"dorisgo/fe/session"
+	"dorisgo/fe/cluster"
 	"dorisgo/meta"
 	"dorisgo/sql/partition"
 )
@@ -17,18 +17,28 @@ import (
 // retentionRule removes the partitions that one property of a table gives up at a time.
 type retentionRule func(context.Context, *meta.Table, time.Time) error
 
-// retain applies rules in turn, each to what the one before has left of the table.
-func (s *Server) retain(ctx context.Context, table int64, now time.Time, rules ...retentionRule) (failed error) {
+var errPaused = doriserr.New(doriserr.Blocked, "retention is paused, because the leader's clock is far ahead of the metadata's log: correct the clock, or run ADMIN CONFIRM CLOCK")
+
+// retain applies rules in turn, each to what the one before has left of the table. They get only as much
+// of the wall clock as the log's time bears out. If none fails but one is left to the next round, it returns errOvertaken.
+func (s *Server) retain(ctx context.Context, table int64, wall time.Time, rules ...retentionRule) error {
+	doubt := s.Cluster.Clock.Judge(wall)
+	if doubt.Paused() {
+		return errPaused
+	}
+	var failed, overtaken error
 	for _, rule := range rules {
 		t, err := s.Catalog.TableByID(table)
 		if err == nil {
-			err = rule(ctx, t, now)
+			err = rule(ctx, t, wall.Add(-doubt.Lag))
 		}
-		if !errors.Is(err, errOvertaken) && !doriserr.Is(err, doriserr.Conflict) && !doriserr.Is(err, doriserr.UnknownTable) {
+		if errors.Is(err, errOvertaken) || doriserr.Is(err, doriserr.Conflict) || doriserr.Is(err, doriserr.UnknownTable) {
+			overtaken = errOvertaken
+		} else {
 			failed = errors.Join(failed, err)
 		}
 	}
-	return failed
+	return cmp.Or(failed, overtaken)
 }
 
 // removal is what a rule has decided.
@@ -45,7 +55,7 @@ type removal struct {
 // remove is how every rule drops partitions. Those that a precommitted load has rows for are left to a later round.
 func (s *Server) remove(ctx context.Context, t *meta.Table, now time.Time, r removal) error {
 	if t.ClosesPeriods() && !r.erase {
-		r.parts = s.idle(t, r.parts, now)
+		r.parts = s.idle(r.parts, now)
 	}
 	if len(r.parts) == 0 {
 		return nil
@@ -104,9 +114,8 @@ func (s *request) warnOfUndated(t *meta.Table, d *meta.Dynamic, parts []*meta.Pa
 
 // past is partition.Past in the zone that rows have their times in. In the leader's own, today's partition might seem past.
 func (s *Server) past(t *meta.Table, now time.Time) ([]*meta.Partition, error) {
-	name, errName := s.Catalog.Globals().Get("time_zone")
-	zone, _, errZone := session.LoadLocation(name.Str)
-	if err := cmp.Or(errName, errZone); err != nil {
+	zone, err := s.Catalog.Zone()
+	if err != nil {
 		return nil, err
 	}
 	return partition.Past(t, now.In(zone))
@@ -193,9 +202,7 @@ func (s *Server) TrimBadRows(ctx context.Context, now time.Time) {
 		}
 		wg.Go(func() {
 			b := badRowRules{s, t.Props.BadRows}
-			if err := s.retain(ctx, t.RejectedID, now, b.byAge, b.bySize); err != nil && ctx.Err() == nil {
-				s.Logger.Warn("cannot trim a table of bad rows", "table", t.Name, "table_id", t.RejectedID, "err", err)
-			}
+			s.noteUpkeep(ctx, t.RejectedID, t.Name+meta.RejectedSuffix, cluster.Upkeep{At: now, Drop: s.retain(ctx, t.RejectedID, now, b.byAge, b.bySize)})
 		})
 	}
 }

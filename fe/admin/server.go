@@ -54,12 +54,10 @@ type Server struct {
 	// adding has the one slot of AddAutomatic, which makes it.
 	adding     chan struct{}
 	makeAdding sync.Once
-	// addedMs has, by table id, the time at which AddAutomatic last made a partition.
-	addedMs sync.Map
+	seen       sightings
 	// measuring has the ids of the tables that retention is asking backends about.
 	measuring sync.Map
 	census    placement.Census
-	jumps     ClockJumps
 	// keepingHistories is held during KeepHistories.
 	keepingHistories sync.Mutex
 }
@@ -123,6 +121,7 @@ func (s *request) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 		}
 		s.user.Warnings = append(s.user.Warnings, st.Lost...)
 		s.warnOfUnsetTTL(st)
+		s.warnOfDatabaseTTL(st.TTL)
 		return &meta.CreateDatabase{Name: st.Name, IfNotExists: st.IfNotExists, TTL: st.TTL}, ddl.CheckDatabaseName(st.Name)
 	case *ddl.AlterDatabase:
 		return s.alterDatabase(st)

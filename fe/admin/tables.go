@@ -51,6 +51,7 @@ func (s *request) createTable(st *ddl.CreateTable) (meta.Command, error) {
 		s.user.Warn(text)
 	}
 	s.warnOfUndated(t, &t.Props.Dynamic, t.Partitions)
+	s.warnOfBudget(t, "table "+t.Name)
 	return &meta.CreateTable{DB: dbName, Table: t, IfNotExists: st.IfNotExists}, nil
 }
 
@@ -89,7 +90,10 @@ func (s *request) alterTable(st *ddl.AlterTableSet) (*meta.AlterTableProps, erro
 		}
 	}
 	if props.Dynamic != t.Props.Dynamic {
+		next := *t
+		next.Props = props
 		s.warnOfUndated(t, &props.Dynamic, t.Partitions)
+		s.warnOfBudget(&next, "table "+t.Name)
 	}
 	return &meta.AlterTableProps{TableID: t.ID, Props: props, ExpectModIndex: t.ModIndex}, nil
 }

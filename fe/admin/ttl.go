@@ -4,14 +4,13 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
-	"dorisgo/doriserr"
 	"dorisgo/fe/access"
 	"dorisgo/meta"
 	"dorisgo/meta/prop"
 	"dorisgo/sql/ddl"
+	"dorisgo/sql/partition"
 )
 
 func (s *Server) retainByTTL(ctx context.Context, t *meta.Table, now time.Time) error {
@@ -28,45 +27,21 @@ func (s *Server) expire(ctx context.Context, t, dated *meta.Table, text string, 
 	if err != nil {
 		return err
 	}
-	err = s.jumps.Check(time.Now().Round(0).Sub(started), time.Since(started))
-	if err != nil && len(parts) > 0 {
-		return err
-	}
 	return s.remove(ctx, t, now, removal{parts: parts, rule: prop.TTL, limit: int64(ttl.Hours()), figures: []any{"unit", "hours", "ended_by", now.Add(-ttl).Format(time.RFC3339)}})
 }
 
-// started has a reading of both the wall clock and the monotonic clock.
-var started = time.Now()
-
-// A wall clock that gains more than maxJump at once is not believed for jumpPause.
-const (
-	maxJump   = time.Hour
-	jumpPause = time.Hour
-)
-
-// ClockJumps notices what checkClock cannot: a jump of the one clock that all nodes share, as in a standalone.
-type ClockJumps struct {
-	mu sync.Mutex
-	// believed is the accepted lead of the wall clock over the monotonic one.
-	believed time.Duration
-	// until is the monotonic time at which a greater lead is accepted, 0 if there is none.
-	until time.Duration
+// warnOfBudget tells the user if a rule of retention keeps more partitions than the table may have.
+func (s *request) warnOfBudget(t *meta.Table, subject string) {
+	if b := partition.BudgetOf(t, s.Limits().MaxAutoPartitions); b.Shortfall() != "" {
+		s.user.Warn(fmt.Sprintf("in %s, %s: %s", subject, b.Shortfall(), b.Cure))
+	}
 }
 
-// Check refuses a time that is not believed. It takes the time since the start by both clocks.
-func (c *ClockJumps) Check(wall, monotonic time.Duration) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	jump := wall - monotonic - c.believed
-	if jump > maxJump && c.until == 0 {
-		c.until = monotonic + jumpPause
-	}
-	if jump > maxJump && monotonic < c.until {
-		return doriserr.New(doriserr.Blocked, "ttl drops nothing for another %s, because the leader's clock has jumped ahead by %s: check the clock",
-			(c.until - monotonic).Round(time.Second), jump.Round(time.Second))
-	}
-	c.believed, c.until = wall-monotonic, 0
-	return nil
+// warnOfDatabaseTTL is warnOfBudget for the tables of direct writes, which have a partition for each day.
+func (s *request) warnOfDatabaseTTL(ttl string) {
+	t := &meta.Table{Partitioning: meta.Partitioning{Kind: meta.ByRange, Auto: true, Unit: meta.Day}}
+	t.Props.Dynamic.TTL = ttl
+	s.warnOfBudget(t, "the tables that direct writes create")
 }
 
 // warnOfUnsetTTL is for a database that a sender has created first.
@@ -92,5 +67,6 @@ func (s *request) alterDatabase(st *ddl.AlterDatabase) (meta.Command, error) {
 	if i := slices.IndexFunc(tables, differs); i >= 0 {
 		s.user.Warn(fmt.Sprintf("the ttl is for tables that direct writes create from now on: use ALTER TABLE for existing ones, such as %s", tables[i].Name))
 	}
+	s.warnOfDatabaseTTL(st.TTL)
 	return &meta.AlterDatabase{Name: st.Name, TTL: st.TTL}, nil
 }

@@ -8,6 +8,7 @@ import (
 	"dorisgo/fe/member"
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/tabletsched"
+	"dorisgo/fe/wallclock"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 )
@@ -26,6 +27,8 @@ type Facts struct {
 	Slow SlowLog
 	// LowOnSpace is why this frontend's disk takes no changes, if it does not; it may be nil.
 	LowOnSpace func() error
+	// PartitionLimits reads the configuration, which may change at any time.
+	PartitionLimits func() PartitionLimits
 
 	// The rest is known only to the leader, and is empty elsewhere.
 
@@ -37,10 +40,20 @@ type Facts struct {
 	Repairs func() []tabletsched.Clone
 	// Checks compares replicas; nil if this frontend cannot.
 	Checks Checks
-	// Upkeep is the last round of dynamic partitioning, by table.
-	Upkeep atomic.Pointer[map[int64]Upkeep]
+	// Upkeep is the last round of dynamic partitioning and retention.
+	Upkeep Upkeeps
+	// Clock judges the wall clock for retention.
+	Clock wallclock.Clock
 	// HistoryFailures are by the history table and the partition that is to be read.
 	HistoryFailures atomic.Pointer[map[meta.HistoryCopy]HistoryFailure]
+}
+
+// PartitionLimits are the configuration keys that can keep a table's rules from working.
+type PartitionLimits struct {
+	// Off says that dynamic_partition_enable is false.
+	Off bool
+	// MaxAuto is max_auto_partition_num.
+	MaxAuto int
 }
 
 // HistoryFailure is why rows have not reached the history of a materialized view.
@@ -49,6 +62,8 @@ type HistoryFailure struct {
 	// Pause ends at RetryAt.
 	Pause   time.Duration
 	RetryAt time.Time
+	// Since is when a copy first started and failed. It is zero if none has.
+	Since time.Time
 }
 
 // HistoryFailure is one of the HistoryFailures, or zero.
@@ -97,13 +112,6 @@ type ReplicaReport struct {
 	Through, Rows, Bytes int64
 	// Versions is how many rowsets it has.
 	Versions int64
-}
-
-// Upkeep is when a table's due partitions were last added and its expired ones dropped, and why
-// that failed.
-type Upkeep struct {
-	At        time.Time
-	Add, Drop error
 }
 
 // Size adds up what backends have reported of partitions.

@@ -3,12 +3,14 @@ package exec
 import (
 	"bytes"
 	"context"
+	"errors"
 	"strings"
 	"testing"
 	"time"
 
 	"dorisgo/client"
 	"dorisgo/doriserr"
+	"dorisgo/fe/access"
 	"dorisgo/fe/cluster"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
@@ -98,6 +100,13 @@ func (w *world) commitRow(t *testing.T, table *meta.Table, p *meta.Partition) {
 	do(&meta.PublishDone{TxnID: id, BackendIDs: row.Backends})
 }
 
+// viewOnly is a wallclock.Node that takes no commands.
+type viewOnly struct{ access.Node }
+
+func (viewOnly) Propose(context.Context, meta.Command) (meta.Result, error) {
+	return meta.Result{}, errors.ErrUnsupported
+}
+
 func TestTrimBadRows(t *testing.T) {
 	now := time.Date(2025, 3, 5, 23, 0, 0, 0, time.FixedZone("", 7200))
 	for _, tt := range []struct {
@@ -107,12 +116,15 @@ func TestTrimBadRows(t *testing.T) {
 		ahead time.Duration
 		left  int
 		full  bool
+		// logged is how old the log's last command is.
+		logged time.Duration
 	}{
-		{"age", 1, 0, 4, false},
-		{"a flush frees enough", 6, 0, 4, false},
-		{"size", 10, 0, 2, false},
-		{"today alone is too large", 26, 0, 1, true},
-		{"a wrong clock", 1, 30 * 24 * time.Hour, 5, false},
+		{"age", 1, 0, 4, false, 0},
+		{"a flush frees enough", 6, 0, 4, false, 0},
+		{"size", 10, 0, 2, false, 0},
+		{"today alone is too large", 26, 0, 1, true, 0},
+		{"a wrong clock", 1, 48 * time.Hour, 5, false, -48 * time.Hour},
+		{"a wrong clock on all nodes", 10, 0, 5, false, 30 * 24 * time.Hour},
 	} {
 		w, run := startKeeping(t)
 		r := w.rejected()
@@ -128,6 +140,8 @@ func TestTrimBadRows(t *testing.T) {
 			w.reports[p.Tablets[0].Replicas[0].ID] = cluster.ReplicaReport{Bytes: 2 * tt.bytes}
 			w.commitRow(t, r, p)
 		}
+		w.server.Cluster.Clock.Node = viewOnly{w}
+		w.server.Cluster.Clock.Begin(now.Add(-tt.logged))
 		w.server.Admin.TrimBadRows(t.Context(), now.Add(tt.ahead))
 		if r = w.rejected(); len(r.Partitions) != tt.left || r.Partitions[tt.left-1].Name != "p_20250305" || r.Props.BadRows.Full != tt.full {
 			t.Errorf("%s: %d days are left, full is %v", tt.name, len(r.Partitions), r.Props.BadRows.Full)

@@ -199,6 +199,8 @@ func start(t *testing.T) (*world, func(user string) func(stmt string) (*client.R
 		Replica: func(_, _, replica int64) (cluster.ReplicaReport, bool) { r, ok := w.reports[replica]; return r, ok },
 		Beats:   func() map[int64]cluster.Beat { return w.beats },
 		Repairs: func() []tabletsched.Clone { return nil },
+
+		PartitionLimits: func() cluster.PartitionLimits { return cluster.PartitionLimits{} },
 	}
 	s := New(Config{
 		Catalog: catalog, Cluster: facts, Limits: limits, Logger: log,

@@ -1,11 +1,13 @@
 package show
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
 	"time"
 
+	"dorisgo/fe/result"
 	"dorisgo/meta"
 	"dorisgo/sql/ddl"
 	"dorisgo/value"
@@ -15,6 +17,10 @@ import (
 // stop the scripts that wait for its health after an upgrade.
 func showNotices(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"DbName", "TableName", "Notice", "Cure"}}
+	_, notices := s.reportRetention(time.Now())
+	for _, n := range notices {
+		r.Rows = append(r.Rows, []string{cmp.Or(n.On.DB, result.Null), cmp.Or(n.On.Table, result.Null), n.What, n.Cure})
+	}
 	name, err := s.Catalog.Globals().Get("time_zone")
 	if err != nil {
 		return nil, err

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"dorisgo/fe/cluster"
 	"dorisgo/fe/result"
 	"dorisgo/meta"
 	"dorisgo/meta/prop"
@@ -79,16 +78,15 @@ func showDynamicTables(_ context.Context, s *request, st *ddl.Show) (*Result, er
 	r := &Result{Columns: []string{"TableName", "Enable", "TimeUnit", "Start", "End", "Prefix", "Buckets", "ReplicationNum", "ReplicaAllocation", "StartOf",
 		"LastUpdateTime", "LastSchedulerTime", "State", "LastCreatePartitionMsg", "LastDropPartitionMsg", "ReservedHistoryPeriods"}}
 	const none = "N/A"
-	round := *cmp.Or(s.Cluster.Upkeep.Load(), new(map[int64]cluster.Upkeep))
 	for _, t := range tables {
 		d := &t.Props.Dynamic
-		if d.Unit == "" {
+		if d.Unit == "" && !t.HasRetention() {
 			continue
 		}
 		startOf := map[meta.TimeUnit]string{meta.Week: strings.ToUpper(time.Weekday((d.WeekOffset + 1) % 7).String()), meta.Month: itoa(d.MonthOffset + 1)}
 		at, state, messages := none, "NORMAL", []string{none, none}
-		u, ran := round[t.ID]
-		if ran {
+		u := s.Cluster.Upkeep.Of(t.ID)
+		if !u.At.IsZero() {
 			at = wallText(u.At.UnixMilli())
 		}
 		for i, err := range []error{u.Add, u.Drop} {
@@ -96,7 +94,7 @@ func showDynamicTables(_ context.Context, s *request, st *ddl.Show) (*Result, er
 				state, messages[i] = "ERROR", err.Error()
 			}
 		}
-		r.Rows = append(r.Rows, []string{t.Name, strconv.FormatBool(d.Enable), string(d.Unit), itoa(cmp.Or(d.Start, math.MinInt32)), itoa(d.End), d.Prefix,
+		r.Rows = append(r.Rows, []string{t.Name, strconv.FormatBool(d.Enable), string(cmp.Or(d.Unit, t.Partitioning.Unit, none)), itoa(cmp.Or(d.Start, math.MinInt32)), itoa(d.End), d.Prefix,
 			itoa(cmp.Or(int(d.Buckets), t.Buckets)), itoa(t.Props.ReplicationNum), prop.Allocation(t.Props.ReplicationNum), cmp.Or(startOf[d.Unit], none),
 			none, at, state, messages[0], messages[1], cmp.Or(d.Reserved, "NULL")})
 	}

@@ -33,12 +33,15 @@ const (
 	problemOrphans        = "orphans"
 	problemDiskFull       = "disk_full"
 	problemRoutineLoad    = "routine_load"
+	problemRetention      = "retention"
+	problemExpiredEarly   = "expired_early"
+	problemPartitionLimit = "partition_limit"
 )
 
 // ProblemKinds are all values of Problem.Kind.
 var ProblemKinds = []string{
 	problemInvisible, problemLag, problemPublish, problemFlush, problemCompaction, problemReplay, problemWALQuarantined, problemDamaged, problemUnreconciled, problemErased, problemOrphans, problemHistory,
-	problemDiskFull, problemRoutineLoad,
+	problemDiskFull, problemRoutineLoad, problemRetention, problemExpiredEarly, problemPartitionLimit,
 }
 
 // Problem is something that needs an operator, and that no client may hear of.
@@ -67,7 +70,8 @@ func (s *Server) problems(user *access.User) (list []Problem) {
 			list = append(list, backendFailures(st, b, beats[b.ID].Findings.GetFailures())...)
 		}
 	})
-	list = append(list, s.stalledRoutineLoads(user)...)
+	retention, _ := s.reportRetention(time.Now())
+	list = slices.Concat(list, retention, s.stalledRoutineLoads(user))
 	if low := s.Cluster.LowOnSpace; low != nil {
 		if err := low(); err != nil {
 			list = append(list, Problem{Kind: problemDiskFull, What: fmt.Sprintf("frontend %s refuses loads and changes: %s", s.Cluster.Host, err), Cure: "free space on that disk"})
@@ -130,7 +134,7 @@ func (s *Server) lateHistories(st *meta.State, now time.Time) (list []Problem) {
 		for v, h := range t.Histories {
 			for _, d := range t.PendingFor(h.TableID) {
 				f := s.Cluster.HistoryFailure(meta.HistoryCopy{TableID: h.TableID, PartitionID: d.ID})
-				if f.Err == nil || now.Sub(time.UnixMilli(d.DroppedMs)) < historyAfter {
+				if f.Err == nil || now.Sub(time.UnixMilli(d.DroppedMs)).Abs() < historyAfter { // the clock may have gone back
 					continue
 				}
 				on, table := namedTable(st, t.ID)

@@ -381,7 +381,9 @@ func TestAReplicaRepairsItself(t *testing.T) {
 	}{
 		{"the complete replica may come back", func() {}, nil},
 		{"it stays away", func() { in.NowMs = restartMs }, []int64{first.ID}},
-		{"one is at work", func() { in.Busy = map[int64]Clone{first.ID: {Tablet: tablet.ID, Replica: first, Source: first.BackendID}} }, nil},
+		{"one is at work", func() {
+			in.Busy = map[int64]Clone{first.ID: {Tablet: tablet.ID, Replica: first, Source: first.BackendID}}
+		}, nil},
 		{"it has failed", func() { in.Busy, in.Rest = nil, map[int64]bool{first.ID: true} }, []int64{second.ID}},
 	} {
 		step.change()

@@ -73,3 +73,10 @@ tests:
   promql_expr_test:
   - {expr: 'count(ALERTS{alertname="DorisgoVisibilityLag",alertstate="firing"})', eval_time: 10m, exp_samples: []}
   - {expr: 'count(ALERTS{alertname="DorisgoVisibilityLag",alertstate="firing"})', eval_time: 22m, exp_samples: [{value: 1}]}
+# Retention fails for a few minutes when a backend restarts.
+- input_series:
+  - {series: 'dorisgo_fe_problems{job="dorisgo",kind="retention"}', values: 0x3 1x3 0x9 1x20}
+  interval: 1m
+  promql_expr_test:
+  - {expr: 'count(ALERTS{alertname="DorisgoRetentionStopped",alertstate="firing"})', eval_time: 16m, exp_samples: []}
+  - {expr: 'count(ALERTS{alertname="DorisgoRetentionStopped",alertstate="firing"})', eval_time: 32m, exp_samples: [{value: 1}]}

@@ -110,6 +110,7 @@ var rules = []Rule{
 	{"ALTER SYSTEM", cluster, []Privilege{Node}},
 	{"ADMIN SET CONFIG", cluster, []Privilege{Admin}},
 	{"ADMIN CLEAN TRASH", cluster, []Privilege{Admin}},
+	{"ADMIN CONFIRM CLOCK", cluster, []Privilege{Admin}},
 	{"ADMIN CHECK TABLET", cluster, []Privilege{Admin}},
 	{"ADMIN SALVAGE TABLET", cluster, []Privilege{Admin}},
 

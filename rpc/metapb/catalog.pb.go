@@ -1649,6 +1649,7 @@ type DroppedPartition struct {
 	DroppedFsm    int64                  `protobuf:"varint,4,opt,name=dropped_fsm,json=droppedFsm,proto3" json:"dropped_fsm,omitempty"`
 	Copies        []*HistoryCopy         `protobuf:"bytes,5,rep,name=copies,proto3" json:"copies,omitempty"`
 	Erase         bool                   `protobuf:"varint,6,opt,name=erase,proto3" json:"erase,omitempty"`
+	Expired       bool                   `protobuf:"varint,7,opt,name=expired,proto3" json:"expired,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1721,6 +1722,13 @@ func (x *DroppedPartition) GetCopies() []*HistoryCopy {
 func (x *DroppedPartition) GetErase() bool {
 	if x != nil {
 		return x.Erase
+	}
+	return false
+}
+
+func (x *DroppedPartition) GetExpired() bool {
+	if x != nil {
+		return x.Expired
 	}
 	return false
 }
@@ -3550,7 +3558,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x0fretention_bytes\x18\x0e \x01(\x03R\x0eretentionBytes\x12\x10\n" +
 	"\x03ttl\x18\x0f \x01(\tR\x03ttl\x12\x1f\n" +
 	"\vperiod_zone\x18\x10 \x01(\tR\n" +
-	"periodZone\"\xec\x01\n" +
+	"periodZone\"\x86\x02\n" +
 	"\x10DroppedPartition\x127\n" +
 	"\tpartition\x18\x01 \x01(\v2\x19.dorisgo.metapb.PartitionR\tpartition\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x04R\x05until\x12\x1d\n" +
@@ -3559,7 +3567,8 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\vdropped_fsm\x18\x04 \x01(\x03R\n" +
 	"droppedFsm\x123\n" +
 	"\x06copies\x18\x05 \x03(\v2\x1b.dorisgo.metapb.HistoryCopyR\x06copies\x12\x14\n" +
-	"\x05erase\x18\x06 \x01(\bR\x05erase\"\x94\x02\n" +
+	"\x05erase\x18\x06 \x01(\bR\x05erase\x12\x18\n" +
+	"\aexpired\x18\a \x01(\bR\aexpired\"\x94\x02\n" +
 	"\tPartition\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +

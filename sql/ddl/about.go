@@ -173,6 +173,8 @@ func others(s Statement) string {
 		return "ADMIN SET CONFIG"
 	case *AdminCleanTrash:
 		return "ADMIN CLEAN TRASH"
+	case *AdminConfirmClock:
+		return "ADMIN CONFIRM CLOCK"
 	case *AdminCheckTablets:
 		return "ADMIN CHECK TABLET"
 	case *AdminSalvageTablet:

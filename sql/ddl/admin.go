@@ -24,6 +24,8 @@ func (p *parser) admin() Statement {
 		return p.checkTablets()
 	case p.accept("CLEAN", "TRASH"):
 		return &AdminCleanTrash{Backends: p.backendList()}
+	case p.accept("CONFIRM", "CLOCK"):
+		return &AdminConfirmClock{}
 	case p.accept("SALVAGE", "TABLET"):
 		s := &AdminSalvageTablet{Tablet: p.tabletID()}
 		if p.accept("PROPERTIES") {

@@ -68,6 +68,7 @@ func TestParse(t *testing.T) {
 		{`admin set frontend config ("a" = "1")`, &AdminSetConfig{Config: props{{"a", "1"}}}},
 		{`admin set frontend all configs (a = 'b')`, &AdminSetConfig{All: true, Config: props{{"a", "b"}}}},
 		{`admin salvage tablet 7 properties ("accept_loss" = "true")`, &AdminSalvageTablet{7, props{{"accept_loss", "true"}}}},
+		{"admin confirm clock", &AdminConfirmClock{}},
 		{`admin check tablet (1, 22) properties ("type" = "consistency")`, &AdminCheckTablets{[]int64{1, 22}, props{{"type", "consistency"}}}},
 		{`ALTER SYSTEM ADD BACKEND "h:9050", "i:9050" properties ("tag.location"="x")`, &AlterSystem{AddBackend, []string{"h:9050", "i:9050"}, props{{"tag.location", "x"}}}},
 		{`alter system drop backend '1:2'`, &AlterSystem{Action: DropBackend, Hosts: []string{"1:2"}}},

@@ -187,6 +187,9 @@ type AdminSetConfig struct {
 // AdminCleanTrash is ADMIN CLEAN TRASH [ON (...)]. Without Backends it means all.
 type AdminCleanTrash struct{ Backends []string }
 
+// AdminConfirmClock is ADMIN CONFIRM CLOCK.
+type AdminConfirmClock struct{}
+
 // AdminCheckTablets is ADMIN CHECK TABLET (...) [PROPERTIES (...)].
 type AdminCheckTablets struct {
 	Tablets    []int64

@@ -11,10 +11,13 @@ import (
 	"time"
 
 	"dorisgo/be"
+	"dorisgo/doriserr"
 	"dorisgo/fe"
 	"dorisgo/fe/admin"
+	"dorisgo/fe/cluster"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
+	"dorisgo/rpc/fepb"
 )
 
 // historyWorld is a cluster in which partitions of d.t expire, and are copied, only when the test says so.
@@ -135,6 +138,7 @@ func TestHistory(t *testing.T) {
 		"by hand": historyByHand, "late rows": historyOfLateRows, "recover": historyRecovered, "own ttl": historyExpires, "failing copy": historyFails,
 		"delete": historyDeleted, "backup": historyBackedUp, "statements": historyStatements, "types": historyOfTypes, "instants": historyOfInstants,
 		"keys": historyOfKeys, "backfill": historyOfABackfill, "points": historyOfPoints, "drop": historyDropped,
+		"full disk": historyOnAFullDisk, "turns": historiesTakeTurns,
 		"reload": historyReloaded, "recover beside late rows": historyRecoveredBesideLateRows,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -295,18 +299,87 @@ func historyExpires(w *historyWorld) {
 	w.want(totals, "15")
 }
 
+// eraseOldest does what partition.retention_bytes did a while ago.
+func (w *historyWorld) eraseOldest() {
+	t := w.table("t")
+	_, err := w.leader().Change(w.t.Context(), &meta.DropPartitions{TableID: t.ID, Names: []string{t.Partitions[0].Name}, Force: true, ExpectModIndex: t.ModIndex, WallMs: 1})
+	must(w.t, err)
+}
+
+// roundOnFullDisk is a round some time from now, while the backend reports that it refuses loads. fail runs before each load.
+func (w *historyWorld) roundOnFullDisk(later time.Duration, fail func(*admin.HistoryJob) error) {
+	a := w.leader()
+	facts := &cluster.Facts{Replica: a.Cluster.Replica, Beats: func() map[int64]cluster.Beat {
+		return map[int64]cluster.Beat{w.c.BEs[0].Node.ID: {Findings: &fepb.Findings{Failures: []*fepb.Failure{{Kind: fepb.Failure_DISK_FULL}}}}}
+	}}
+	facts.HistoryFailures.Store(a.Cluster.HistoryFailures.Load())
+	full := &admin.Server{Catalog: a.Catalog, Cluster: facts, Changer: a.Changer, Limits: a.Limits, Logger: a.Logger, Full: func(int64) bool { return true }}
+	full.KeepHistories(w.t.Context(), time.Now().Add(later), func(ctx context.Context, j *admin.HistoryJob) error {
+		if err := fail(j); err != nil {
+			return err
+		}
+		return w.c.FEs[0].Node.Exec.LoadHistory(ctx, j)
+	})
+}
+
+// Neither a copy that waits for a load, nor an old failure, nor that of another view costs a history its rows.
+func historyOnAFullDisk(w *historyWorld) {
+	w.fill()
+	w.exec(`CREATE MATERIALIZED VIEW other PROPERTIES ("ttl" = "199y") AS SELECT dev, sum(n) AS total FROM t GROUP BY dev`)
+	t, owner := w.table("t"), w.c.BEs[0].Node
+	leader := w.c.FEs[0].Node.Raft
+	slow, err := leader.Propose(w.t.Context(), &meta.BeginTxn{
+		DBID: t.DBID, TableID: t.ID, TableEpoch: t.Epoch, SchemaVersion: t.SchemaVersion, Label: "slow", TimeoutMs: 3600_000, Owner: txn.Owner{BackendID: owner.ID, BootEpoch: owner.Epoch},
+	})
+	must(w.t, err)
+	w.eraseOldest()
+	w.roundOnFullDisk(time.Hour, func(*admin.HistoryJob) error { return errors.New("it does not wait") })
+	w.want(totals, "7")
+	_, err = leader.Propose(w.t.Context(), &meta.AbortTxn{TxnID: slow.Txn.ID, Owner: slow.Txn.Owner})
+	must(w.t, err)
+	w.round(0, func() error { return errors.New("out of luck") })
+	w.roundOnFullDisk(time.Hour, func(j *admin.HistoryJob) error {
+		if j.View.Name == "v" {
+			return errors.New("out of luck")
+		}
+		return nil
+	})
+	w.want(totals, "6")
+	w.want("SELECT sum(total) FROM other", "7")
+}
+
+// A partition that expires during another table's backlog is copied next.
+func historiesTakeTurns(w *historyWorld) {
+	w.fill()
+	w.run("INSERT INTO t VALUES ('2020-01-03', 1, 8), ('2020-01-04', 1, 16), ('2020-01-05', 1, 32)", "CREATE TABLE u (at DATETIME NOT NULL, dev INT, n INT)"+byDay+"1",
+		`CREATE MATERIALIZED VIEW w PROPERTIES ("ttl" = "199y") AS SELECT dev FROM u GROUP BY dev`)
+	w.expire()
+	w.exec("INSERT INTO u VALUES ('2020-01-01', 1, 1)")
+	var order string
+	w.leader().KeepHistories(w.t.Context(), time.Now(), func(ctx context.Context, j *admin.HistoryJob) error {
+		if order += j.View.Name; len(order) == 1 {
+			w.dropAt("u", time.Now())
+		}
+		return w.c.FEs[0].Node.Exec.LoadHistory(ctx, j)
+	})
+	if order != "vvwvvv" {
+		w.t.Errorf("the views were copied in the order %s", order)
+	}
+}
+
 func historyFails(w *historyWorld) {
 	w.fill()
-	n, fail := w.c.FEs[0].Node, func() error { return errors.New("out of luck") }
-	// This is what partition.retention_bytes did a while ago.
-	_, err := n.Admin.Change(w.t.Context(), &meta.DropPartitions{TableID: w.table("t").ID, Names: []string{"p20200101000000"}, Force: true, ExpectModIndex: w.table("t").ModIndex, WallMs: 1})
-	must(w.t, err)
+	fail := func() error { return errors.New("out of luck") }
+	w.eraseOldest()
 	w.expire()
 	w.round(0, fail)
 	w.want(totals, "7")
 	w.mentions("SHOW PROC '/cluster_health/problems'", "into the history of view v: out of luck")
-	full := &admin.Server{Catalog: n.Admin.Catalog, Cluster: n.Admin.Cluster, Changer: n.Admin.Changer, Limits: n.Admin.Limits, Logger: n.Admin.Logger, Full: func(int64) bool { return true }}
-	full.KeepHistories(w.t.Context(), time.Now().Add(time.Hour), func(context.Context, *admin.HistoryJob) error { return fail() })
+	w.roundOnFullDisk(time.Minute, func(*admin.HistoryJob) error { return fail() })
+	w.want(totals, "7") // it has not failed for long
+	w.roundOnFullDisk(time.Hour, func(*admin.HistoryJob) error { return doriserr.New(doriserr.Blocked, "wait") })
+	w.want(totals, "7")
+	w.roundOnFullDisk(time.Hour, func(*admin.HistoryJob) error { return fail() })
 	w.copyAll()
 	w.want(totals, "6")
 	w.mentions("SHOW WARNINGS", "last of p20200101000000")

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"testing"
 	"time"
-
-	"dorisgo/fe/admin"
 )
 
 // retain runs rounds of retention until one succeeds and leaves a table as it is. A round does nothing
@@ -16,7 +14,7 @@ func (c *Cluster) retain(t *testing.T, db, table string) {
 	if !poll(t, time.Minute, func() bool {
 		leader, before := c.FEs[0].Node.Admin, c.table(t, db, table)
 		leader.KeepPartitions(t.Context(), time.Now())
-		err = (*leader.Cluster.Upkeep.Load())[before.ID].Drop
+		err = leader.Cluster.Upkeep.Of(before.ID).Drop
 		return err == nil && c.table(t, db, table) == before
 	}) {
 		t.Fatal(err)
@@ -72,26 +70,4 @@ func TestTTL(t *testing.T) {
 		t.Errorf("%d partitions have expired, want each of 7 once", n)
 	}
 	s.eventually(time.Minute, "SELECT v FROM d.seen$history ORDER BY v", "29", "32", "32", "300")
-}
-
-func TestClockJumps(t *testing.T) {
-	var c admin.ClockJumps
-	for _, step := range []struct {
-		what         string
-		minute, lead time.Duration
-		believed     bool
-	}{
-		{"a small correction", 1, 5, true},
-		{"a jump", 2, 9000, false},
-		{"which is undone", 3, 5, true},
-		{"another one", 100, 9000, false},
-		{"which lasts", 159, 9000, false},
-		{"for an hour", 160, 9000, true},
-		{"and longer", 161, 9000, true},
-		{"a jump back", 162, -9000, true},
-	} {
-		if err := c.Check((step.minute+step.lead)*time.Minute, step.minute*time.Minute); (err == nil) != step.believed {
-			t.Errorf("%s: %v", step.what, err)
-		}
-	}
 }

@@ -89,6 +89,20 @@
   expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind="history"}[2m])) > 0
   labels: {severity: warning}
   annotations: {summary: An expired partition cannot be copied into the history of a materialized view, runbook: "docs/alerts.md#dorisgoviewhistoryfails"}
+- alert: DorisgoRetentionStopped
+  expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind="retention"}[2m])) > 0
+  for: 10m
+  labels: {severity: warning}
+  annotations: {summary: Retention or dynamic partitioning is paused or keeps failing, runbook: "docs/alerts.md#dorisgoretentionstopped"}
+- alert: DorisgoPartitionsExpiredEarly
+  expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind="expired_early"}[2m])) > 0
+  labels: {severity: critical}
+  annotations: {summary: A wrong clock has put partitions into the recycle bin, runbook: "docs/alerts.md#dorisgopartitionsexpiredearly"}
+- alert: DorisgoPartitionLimitNear
+  expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind="partition_limit"}[2m])) > 0
+  for: 10m
+  labels: {severity: warning}
+  annotations: {summary: "{{ $value }} tables are near their limit of partitions", runbook: "docs/alerts.md#dorisgopartitionlimitnear"}
 - alert: DorisgoRoutineLoadBehind
   expr: min_over_time(dorisgo_fe_routine_load_lag{CLUSTER}[10m]) > 10000 and deriv(dorisgo_fe_routine_load_lag{CLUSTER}[10m]) > 0
   for: 10m
