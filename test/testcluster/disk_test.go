@@ -1,6 +1,7 @@
 package testcluster
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/be"
+	"dorisgo/fe"
 )
 
 // meteredDisk says that it has so many bytes free.
@@ -105,4 +107,29 @@ DROP TABLE recycled`)
 	s.eventually(time.Minute, "SHOW PROC '/cluster_health/problems'")
 	s.exec("RECOVER TABLE recycled")
 	s.want("SELECT k FROM recycled", "1")
+}
+
+func TestHistoryYieldsToAFullDisk(t *testing.T) {
+	t.Parallel()
+	var free atomic.Uint64
+	free.Store(5 << 30) // above the high watermark
+	o := directOptions(1, 1)
+	o.FS = func(int) vfs.FS { return meteredDisk{vfs.Default, &free} }
+	o.TuneFrontend = func(c *fe.Config) { c.HistoryEvery = time.Hour }
+	o.TuneBackend = func(c *be.Config) { c.Storage.MinFreeBytes, c.Storage.BallastBytes = 1<<30, -1 }
+	c := startWith(t, o)
+	w := &historyWorld{connect(t, c, 0), t, c}
+	w.run("CREATE DATABASE d", "USE d")
+	w.fill()
+	w.eraseOldest()
+	w.await("the backend counts as short of disk", func() bool { return w.leader().Full(c.BEs[0].Node.ID) })
+	w.round(0, func() error { return errors.New("out of luck") })
+	w.want(totals, "7")
+	free.Store(1 << 20)
+	w.await("the disk refuses loads", func() bool { return w.try("INSERT INTO t VALUES ('2200-01-01', 1, 0)") != nil })
+	w.await("the partition is given up", func() bool {
+		w.round(0, nil)
+		return !w.table("t").Dropped[0].InBin()
+	})
+	w.want(totals, "6")
 }
