@@ -51,6 +51,7 @@ func TestReleasedData(t *testing.T) {
 					must(t, os.RemoveAll(filepath.Join(p.metaDir, "snapshots")))
 				}
 				p.start()
+				p.play("ADMIN CONFIRM CLOCK") // an old archive is a long downtime, which pauses retention
 				p.expect(filepath.Join(dir, "answers.txt"))
 				if from == "snapshot" {
 					p.checkScans()
