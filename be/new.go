@@ -155,7 +155,8 @@ func pinLimits(c *conf.BE) func() pins.Limits {
 // loadLimits reads the keys that bound loads.
 func loadLimits(c *conf.BE, mem memory) ingest.Limits {
 	return ingest.Limits{
-		StreamingLoadMaxMB: c.MaxMB.Get(), StreamingLoadJSONMaxMB: c.MaxJSONMB.Get(), MaxRowBytes: int(mem.line()), StringLimit: c.StringLimit.Int(),
+		StreamingLoadMaxMB: c.MaxMB.Get(), StreamingLoadJSONMaxMB: c.MaxJSONMB.Get(), StringLimit: c.StringLimit.Int(),
+		MaxRowBytes: int(mem.line()), MaxDecodedBytes: int(max(mem.line(), mem.row())),
 		PartitionDaysAhead: c.PartitionDaysAhead.Get(), HistoryPartitions: c.HistoryPartitions.Int(),
 		Timeout: c.LoadTimeout.Seconds(), MinTimeout: c.MinTimeout.Seconds(), MaxTimeout: c.MaxTimeout.Seconds(),
 		MemoryRows: c.FilterRows.Get(), BlockBytes: min(ingest.DefaultLimits().BlockBytes, int(mem.block())),

@@ -7,12 +7,8 @@ import (
 	"dorisgo/block"
 )
 
-// Sizes of a batch: as many rows as keep its cells in the nearest cache, and no
-// more bytes than a decoder may read between two checks of its block's size.
-const (
-	batchRows  = 128
-	batchBytes = checkBytes
-)
+// batchRows is as many rows as keep the cells of a batch in the nearest cache.
+const batchRows = 128
 
 // Batch collects rows of a body whose bytes stay where they are, so that each
 // column can be converted in one loop. A decoder takes one with NewBatch for a
@@ -25,14 +21,18 @@ type Batch struct {
 	lines  []block.Cell
 	base   []byte
 	fields [][]byte
+	// A batch is full with as many rows or bytes as a decoder may read between two checks of its block's size.
+	mostRows, mostBytes int
+	maxRow              int
 }
 
 var batches = sync.Pool{New: func() any { return new(Batch) }}
 
-// NewBatch is an empty batch for rows of n fields. Release returns its memory.
-func NewBatch(n int) *Batch {
+// NewBatch is an empty batch for a mapping's rows of n fields. Release returns its memory.
+func NewBatch(m *Mapping, n int) *Batch {
 	b := batches.Get().(*Batch)
-	b.cells.Stride = n
+	b.cells.Stride, b.maxRow = n, m.maxRow
+	b.mostRows, b.mostBytes = m.growth.step(batchRows)
 	b.reset()
 	return b
 }
@@ -101,15 +101,15 @@ func (b *Batch) Drop() { b.cells.At = b.cells.At[:len(b.cells.At)-b.cells.Stride
 // text, and reports whether the batch is to be flushed.
 func (b *Batch) End(start, end int) bool {
 	b.lines = append(b.lines, block.Cell{Start: int32(start), End: int32(end)})
-	return len(b.lines) >= batchRows || end >= batchBytes
+	return len(b.lines) >= b.mostRows || end >= b.mostBytes
 }
 
 // Text adds a text that does not lie in the body, and is its cell. What append
-// does not make, ok false, leaves no trace.
+// does not make, or what exceeds the size of a row, leaves no trace: ok is false.
 func (b *Batch) Text(appendTo func(dst []byte) (text []byte, ok bool)) (c block.Cell, ok bool) {
 	start := len(b.cells.Extra)
 	text, ok := appendTo(b.cells.Extra)
-	if !ok {
+	if !ok || len(text) > b.maxRow {
 		b.cells.Extra = text[:start]
 		return c, false
 	}
@@ -154,6 +154,8 @@ func (r *Rows) appendBatch(batch *Batch) bool {
 	switch {
 	case r.o.StopEarly && r.firstBad > 0:
 		return false // rows are counted one by one until the load stops
+	case len(batch.cells.Text)*r.m.growth.perByte > r.m.maxRow:
+		return false // the last row is long, so each value must be measured
 	case r.stage != nil:
 		return r.stageBatch(batch)
 	case !r.convertBatch(r.b, batch):

@@ -10,7 +10,7 @@ type Decoder interface {
 	Decode(r *Rows, maxBytes int) error
 }
 
-// checkRows and checkBytes are how many rows and source bytes may pass before
+// checkRows and checkBytes are the most rows and source bytes that may pass before
 // a decoder looks at the block's size again.
 const (
 	checkRows  = 1024
@@ -19,18 +19,23 @@ const (
 
 // Full tells a decoder when its block has enough.
 type Full struct {
-	max         int
-	rows, bytes int
+	max                 int
+	rows, bytes         int
+	mostRows, mostBytes int
 }
 
 // NewFull starts counting towards a block of max bytes.
-func NewFull(maxBytes int) Full { return Full{max: maxBytes} }
+func NewFull(m *Mapping, maxBytes int) Full {
+	f := Full{max: maxBytes}
+	f.mostRows, f.mostBytes = m.growth.step(checkRows)
+	return f
+}
 
 // Add counts source rows of n bytes together and reports whether the block is
 // full.
 func (f *Full) Add(r *Rows, rows, n int) bool {
 	f.rows += rows
-	if f.bytes += n; f.rows < checkRows && f.bytes < checkBytes {
+	if f.bytes += n; f.rows < f.mostRows && f.bytes < f.mostBytes {
 		return false
 	}
 	f.rows, f.bytes = 0, 0

@@ -16,7 +16,7 @@
 //   - Total = Loaded + Filtered + Unselected after every row.
 //   - A row is in the block with all its columns or not at all.
 //   - Memory is bounded by the window (one row at most) and the caller's block
-//     size.
+//     size, however much a row's values outgrow its text (growth.go).
 //   - Defaults are evaluated once, when the Mapping is made.
 //
 // Conversion rules are those of package value. Without strict mode a value that

@@ -1,7 +1,9 @@
 package load
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -43,6 +45,8 @@ type Mapping struct {
 	kept []bool
 	// renewable says that nothing but the templates depends on the time of the load.
 	renewable bool
+	growth    growth
+	maxRow    int
 
 	// sign is the column of the delete sign, or -1.
 	sign int
@@ -64,6 +68,8 @@ type source struct {
 
 type target struct {
 	field, col int
+	// varies says that the column's values have no fixed width.
+	varies bool
 }
 
 type fill struct {
@@ -106,6 +112,8 @@ type MappingOptions struct {
 	Now time.Time
 	// StringLimit is the longest STRING and JSON in bytes, 0 for the default.
 	StringLimit int
+	// MaxRow filters the rows whose decoded values have more bytes; 0 is no limit.
+	MaxRow int
 	// Partial makes the load a partial update. With Flexible too, its fields are all of the
 	// table's columns, each row may miss others, and there are no expressions.
 	Partial, Flexible bool
@@ -131,6 +139,7 @@ func NewMapping(t *meta.Table, o MappingOptions) (*Mapping, error) {
 		jsonStrings: o.JSONStrings,
 		partial:     o.Partial,
 		flexible:    o.Flexible,
+		maxRow:      cmp.Or(o.MaxRow, math.MaxInt),
 		opts:        block.ConvertOptions{Loc: o.Location, StringLimit: o.StringLimit},
 	}
 	m.templates, m.renewable = block.New(m.types), len(o.Derived) == 0 && o.Filter == "" && o.Where == ""
@@ -187,6 +196,7 @@ func NewMapping(t *meta.Table, o MappingOptions) (*Mapping, error) {
 	if o.CheckKeys && t.Keys != meta.DuplicateKeys {
 		m.bindKey(given)
 	}
+	m.measureGrowth()
 	return m, nil
 }
 
@@ -218,7 +228,7 @@ func (m *Mapping) bindTargets(given []bool, same bool) {
 }
 
 func (m *Mapping) target(field, col int) {
-	m.targets = append(m.targets, target{field, col})
+	m.targets = append(m.targets, target{field, col, m.types[col].IsVar()})
 	if m.sources[field].col < 0 {
 		m.sources[field].col = col
 	}

@@ -34,6 +34,8 @@ type RowOptions struct {
 	// Evaluate computes a program's results; it is needed if the mapping has
 	// expressions. It carries the load's context.
 	Evaluate func(p *Program, in *block.Block) (*block.Block, error)
+	// Canceled, unless it is nil, is the Err of the load's context.
+	Canceled func() error
 	// StopEarly ends the load by ErrStopped soon after the first filtered row:
 	// for a max_filter_ratio of 0.
 	StopEarly bool
@@ -124,6 +126,14 @@ func (r *Rows) Stopped() error {
 	return nil
 }
 
+// Canceled is for a decoder that may work for long without reading or filling its block.
+func (r *Rows) Canceled() error {
+	if r.o.Canceled == nil {
+		return nil
+	}
+	return r.o.Canceled()
+}
+
 // Append converts one row. Fields are in source order: nil is NULL, Missing is a
 // field that the row does not have. The line is the row's source text for the
 // error log. Nothing is kept of fields and line.
@@ -168,6 +178,7 @@ func (r *Rows) convert(b *block.Block, fields [][]byte) (reason string) {
 			return reason
 		}
 	}
+	size := 0
 	for _, t := range r.m.targets {
 		f := fields[t.field]
 		c := b.Col(t.col)
@@ -176,6 +187,12 @@ func (r *Rows) convert(b *block.Block, fields [][]byte) (reason string) {
 		case hasValue:
 			if reason := r.appendText(c, t.col, f, r.m.strict); reason != "" && !(r.deleting && r.appendToDelete(c, t.col, false)) {
 				return reason
+			}
+			if t.varies {
+				size += len(c.Raw(c.Len() - 1))
+			}
+			if size > r.m.maxRow {
+				return r.m.TooLarge()
 			}
 		case r.appendNothing(c, t.col, f != nil):
 		case f != nil && r.m.parts != nil && r.m.table.Columns[t.col].Key:

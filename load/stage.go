@@ -14,6 +14,9 @@ import (
 // columns together, wait before they are evaluated, however few rows they are.
 const stageBytes = 1 << 20
 
+// derivedBytes is the same for what their expressions are expected to give at most.
+const derivedBytes = 16 << 20
+
 // stage collects the rows of a load with expressions until they are evaluated
 // together. All its parts have one entry for each row, also for rows that will
 // be filtered: their values are NULL.
@@ -62,12 +65,15 @@ func (r *Rows) stageRow(fields [][]byte, lacking partSet, line []byte) {
 		r.appendNulls(s.cols)
 	}
 	s.cols.EndRow()
-	damaged := false
+	damaged, size := false, -len(line) // only copies beyond the source text count
 	for i, f := range r.m.steps[0].prog.Sources {
 		c, text := s.in.Col(i), fields[f]
-		switch {
+		switch size += len(text); {
 		case text == nil || IsMissing(text):
 			c.AppendNull()
+		case size > r.m.maxRow:
+			c.AppendNull()
+			damaged, reason = true, r.m.TooLarge()
 		case !utf8.Valid(text):
 			c.AppendNull()
 			if damaged = true; reason == "" {
@@ -137,7 +143,7 @@ func (s *stage) note(row stagedRow, line []byte) {
 
 func (r *Rows) flushFull() {
 	s := r.stage
-	if len(s.rows) >= MaxBatch || s.in.Bytes()+s.cols.Bytes()+len(s.lines) >= stageBytes {
+	if len(s.rows) >= MaxBatch || s.in.Bytes()+s.cols.Bytes()+len(s.lines) >= stageBytes || s.in.Bytes()*r.m.growth.derived >= derivedBytes {
 		// Its error is told by Stopped, which decoders ask after every row.
 		_ = r.Flush()
 	}

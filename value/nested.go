@@ -279,7 +279,7 @@ func (c *converter) scalar(t Type, text []byte) (err error) {
 		case t.Length > 0 && len(text) > int(t.Length):
 			return NewConvError(TooLong, t, text)
 		}
-		c.out = AppendQuoted(c.out, text)
+		c.out = AppendQuoted(c.out, text[:min(len(text), max(c.end-len(c.out), 0))]) // a text that is cut exceeds end
 	default:
 		return NewConvError(Malformed, t, text)
 	}

@@ -122,6 +122,9 @@ func (c *documentChange) findKeys() error {
 		n := into.Rows()
 		keys.Start(into)
 		keys.Delete(d.fields, nil)
+		if into.Bytes() > c.limit { // a key takes the room of a row of NULLs
+			return c.tooLarge()
+		}
 		if into == c.updates && into.Rows() > n {
 			c.keyOf[row] = string(into.AppendKey(nil, d.key.Columns, n))
 		}

@@ -60,7 +60,7 @@ func (l *Load) partDecoder(m *load.Mapping) *partDecoder {
 
 // Decode implements load.Decoder.
 func (d *partDecoder) Decode(rows *load.Rows, maxBytes int) error {
-	full := load.NewFull(maxBytes)
+	full := load.NewFull(rows.Mapping(), maxBytes)
 	for d.done < len(d.rows) {
 		row := &d.batch.Rows[d.rows[d.done]]
 		d.done++

@@ -23,6 +23,8 @@ type Limits struct {
 	StreamingLoadMaxMB, StreamingLoadJSONMaxMB int64
 	// MaxRowBytes is the longest row.
 	MaxRowBytes int
+	// MaxDecodedBytes is the most that the values of a row may grow to while they are decoded.
+	MaxDecodedBytes int
 	// StringLimit is string_type_length_soft_limit_bytes.
 	StringLimit int
 	// Timeout is stream_load_default_timeout_second; MinTimeout and MaxTimeout
@@ -41,7 +43,7 @@ type Limits struct {
 // DefaultLimits are Doris' defaults.
 func DefaultLimits() Limits {
 	return Limits{
-		StreamingLoadMaxMB: 102400, StreamingLoadJSONMaxMB: 100, MaxRowBytes: 64 << 20, StringLimit: 10485760,
+		StreamingLoadMaxMB: 102400, StreamingLoadJSONMaxMB: 100, MaxRowBytes: 64 << 20, MaxDecodedBytes: 100 << 20, StringLimit: 10485760,
 		Timeout: 259200 * time.Second, MinTimeout: time.Second, MaxTimeout: 259200 * time.Second,
 		MemoryRows: 10000, BlockBytes: 32 << 20, PartitionDaysAhead: 366, HistoryPartitions: 1500,
 	}

@@ -50,7 +50,7 @@ func (l *Load) openSource(ctx context.Context, m *load.Mapping) (*source, error)
 	if err != nil {
 		return nil, err
 	}
-	o := load.RowOptions{Partitions: filter, Sink: s.bad, Keep: s.bad.list, Evaluate: func(p *load.Program, in *block.Block) (*block.Block, error) {
+	o := load.RowOptions{Partitions: filter, Sink: s.bad, Keep: s.bad.list, Canceled: ctx.Err, Evaluate: func(p *load.Program, in *block.Block) (*block.Block, error) {
 		return p.Eval(ctx, in)
 	}}
 	if l.d.Kind == LoadData {

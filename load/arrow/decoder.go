@@ -61,7 +61,7 @@ func tooLarge(limit int64) error {
 
 // Decode implements load.Decoder.
 func (d *Decoder) Decode(r *load.Rows, maxBytes int) error {
-	for full := load.NewFull(maxBytes); ; {
+	for full := load.NewFull(d.m, maxBytes); ; {
 		for d.row >= d.rows {
 			if err := d.message(r); err != nil {
 				return err

@@ -101,10 +101,10 @@ func (d *Decoder) Decode(r *load.Rows, maxBytes int) error {
 		}
 		d.started, d.lint.r = true, r
 	}
-	full := load.NewFull(maxBytes)
+	full := load.NewFull(r.Mapping(), maxBytes)
 	var batch *load.Batch
 	if d.fast {
-		batch = load.NewBatch(d.want)
+		batch = load.NewBatch(r.Mapping(), d.want)
 		defer batch.Release()
 	}
 	for {

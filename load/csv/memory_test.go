@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"runtime"
+	"strings"
 	"testing"
 
 	"dorisgo/block"
@@ -40,5 +41,19 @@ func TestMemoryIsBounded(t *testing.T) {
 	}
 	if used := after.TotalAlloc - before.TotalAlloc; used > 4<<20 {
 		t.Errorf("%d bytes were allocated for a body of %d", used, len(row)*rows)
+	}
+}
+
+// TestLongDefaults: a block ends near its size even if a few bytes of the body make a large row.
+func TestLongDefaults(t *testing.T) {
+	m, err := load.NewMapping(loadtest.Table(t, "id INT, s STRING DEFAULT "+strings.Repeat("x", 60_000)), load.MappingOptions{Columns: []string{"id"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, b := load.NewRows(m, load.RowOptions{}), block.New(m.Types())
+	r.Start(b)
+	d := NewDecoder(load.InputOf([]byte(strings.Repeat("1\n", 2000)), 1), m.Fields(), Options{})
+	if err := d.Decode(r, 256<<10); err != nil || b.Bytes() > 4<<20 {
+		t.Errorf("%v, a block of %d bytes", err, b.Bytes())
 	}
 }

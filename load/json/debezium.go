@@ -132,19 +132,26 @@ func (rr *rowReader) decodeValues(m *load.Mapping, deletes bool) (reason string)
 		if !isPresent(raw) || raw[0] == 'n' {
 			continue
 		}
-		switch decoded, problem := rr.decodeValue(f, value{raw: raw}, m.FieldColumn(f)); {
+		decoded, problem := rr.decodeValue(f, value{raw: raw}, m.FieldColumn(f))
+		if problem == "" && !rr.replace(f, decoded) {
+			problem = noRoom
+		}
+		switch {
 		case (onlyKey || problem != "" && deletes) && !slices.Contains(m.KeyFields(), f):
 			rr.fields[f] = load.Missing
+		case problem == noRoom:
+			return fmt.Sprintf("column_name[%s], %s", m.FieldName(f), m.TooLarge())
 		case problem != "":
 			return fmt.Sprintf("column_name[%s], %s", m.FieldName(f), problem)
-		default:
-			rr.replace(f, decoded)
 		}
 	}
 	return ""
 }
 
-// decodeValue returns a JSON value, or nil for one that stays as it is.
+// noRoom is the problem of a value that would make its row too large.
+const noRoom = "no room"
+
+// decodeValue returns a decoded value, or nil for one that stays as it is.
 func (rr *rowReader) decodeValue(field int, v value, column *meta.Column) (decoded []byte, problem string) {
 	if bare := bytes.Trim(v.raw, "[]"); slices.ContainsFunc(unavailable, func(s string) bool { return s == string(bare) }) {
 		return nil, "the source has not logged this value: set REPLICA IDENTITY FULL on its table"
@@ -155,39 +162,55 @@ func (rr *rowReader) decodeValue(field int, v value, column *meta.Column) (decod
 		}
 	}
 	if rr.schema.sum != 0 {
-		return rr.schema.fields[field].decodeAll(v, column.Type)
+		return rr.schema.fields[field].decodeAll(v, column.Type, rr.room)
 	}
 	text, problem := decodeByColumn(v, column.Type)
-	return quoted(text), problem
+	return unlessEmpty(text), problem
 }
 
-// decodeAll is decode for bytes and arrays too, and returns a JSON value.
-func (t logicalType) decodeAll(v value, column types.Type) (decoded []byte, problem string) {
+// decodeAll is decode for bytes and arrays too, and returns a decoded value. An array may have about room bytes.
+func (t logicalType) decodeAll(v value, column types.Type, room int) (decoded []byte, problem string) {
 	switch {
 	case t.name == "" && t.base != "bytes":
 		return nil, ""
 	case v.kind() == '[':
+		return t.appendArray(nil, v, column, room)
 	case t.name == "":
 		return new(mysqlType).decodeBytes(Debezium, v), ""
-	default:
-		text, problem := t.decode(v, column)
-		return quoted(text), problem
 	}
+	text, problem := t.decode(v, column)
+	return unlessEmpty(text), problem
+}
+
+// appendArray appends an array with its elements decoded, as JSON.
+func (t logicalType) appendArray(dst []byte, v value, column types.Type, room int) (_ []byte, problem string) {
 	if column.Kind == types.Array {
 		column = column.Members()[0].Type
 	}
-	var list [][]byte
+	dst = append(dst, '[')
 	all := elementsOf(v)
 	for e := all.next(); e.raw != nil; e = all.next() {
-		if decoded, problem = t.decodeAll(e, column); problem != "" {
+		if dst, problem = t.appendElement(dst, e, column, room); problem != "" {
 			return nil, problem
 		}
-		if decoded == nil {
-			decoded = e.raw
-		}
-		list = append(list, decoded)
+		dst = append(dst, ',')
 	}
-	return fmt.Appendf(nil, "[%s]", bytes.Join(list, []byte(","))), ""
+	return append(bytes.TrimSuffix(dst, []byte(",")), ']'), ""
+}
+
+func (t logicalType) appendElement(dst []byte, e value, column types.Type, room int) (_ []byte, problem string) {
+	if e.kind() == '[' {
+		return t.appendArray(dst, e, column, room)
+	}
+	decoded, problem := t.decodeAll(e, column, room)
+	if decoded == nil {
+		return append(dst, e.raw...), problem
+	}
+	dst, fits := appendJSON(dst, decoded, room)
+	if !fits {
+		return nil, noRoom
+	}
+	return dst, ""
 }
 
 // bits reads base64 of a little-endian number. One of more than 64 bits stays as it is.

@@ -48,12 +48,30 @@ type Decoder struct {
 	// searched is the part of the window that holds no line end.
 	searched int
 	frame    frame
+	// taken is the size of the line or value at the start of the window, whose rows are being read.
+	// values are the rest of that line, and list the rest of an array in it.
+	taken  int
+	values []byte
+	list   list
+	// decoded counts the bytes that the values of a feed have become, until they are added to the block's.
+	decoded int
 	// batch holds rows that were not yet handed on; it is there during Decode.
 	batch *load.Batch
 	// noFastPath keeps tests off the fast path.
 	noFastPath bool
 	array      arrayState
 	started    bool
+}
+
+// list is the rest of an array of rows. It is read row by row, so that a block can end within it.
+type list struct {
+	rows elements
+	// root is looked for in each of them, unless it is nil.
+	root Path
+	// These are for the rows of a feed's message.
+	old     elements
+	action  action
+	message []byte
 }
 
 // arrayState is where a streamed outer array stands.
@@ -87,7 +105,7 @@ func (d *Decoder) Decode(r *load.Rows, maxBytes int) error {
 			d.row.unmatched = append(d.row.unmatched, i)
 		}
 	}
-	d.batch = load.NewBatch(len(d.row.blank))
+	d.batch = load.NewBatch(r.Mapping(), len(d.row.blank))
 	err := d.decode(r, maxBytes)
 	d.batch.Flush(r)
 	d.batch.Release()
@@ -102,21 +120,53 @@ func (d *Decoder) Decode(r *load.Rows, maxBytes int) error {
 }
 
 func (d *Decoder) decode(r *load.Rows, maxBytes int) error {
-	full := load.NewFull(maxBytes)
-	for {
-		n, err := d.next(r)
+	for full := load.NewFull(r.Mapping(), maxBytes); ; {
+		n, err := d.step(r)
 		if err != nil {
 			return err
 		}
 		if err := r.Stopped(); err != nil {
 			return err
 		}
-		d.in.Advance(n)
-		d.searched, d.frame = 0, frame{}
+		n, d.decoded = n+d.decoded, 0
 		if full.Add(r, 1, n) {
 			return nil
 		}
 	}
+}
+
+// step reads the next row, or a value without one, and returns the size of its text.
+func (d *Decoder) step(r *load.Rows) (n int, err error) {
+	if d.list.rows != nil {
+		return d.nextInList(r)
+	}
+	if len(d.values) == 0 {
+		d.in.Advance(d.taken)
+		d.searched, d.frame = 0, frame{}
+		if d.taken, err = d.next(r); err != nil || len(d.values) == 0 {
+			return d.taken, err
+		}
+	}
+	line := d.values
+	n = d.firstValue(r, line)
+	d.values = line[jsonscan.SkipSpace(line, n):]
+	return n, nil
+}
+
+// nextInList reads one element. The rows of a feed may be huge and all bad, so the load's end is watched here.
+func (d *Decoder) nextInList(r *load.Rows) (n int, err error) {
+	l := &d.list
+	row := l.rows.next()
+	switch {
+	case row.raw == nil:
+		*l = list{}
+	case d.o.Feed == "":
+		d.element(r, row, l.root)
+	default:
+		d.changeRow(r, l.action, row, l.old.next(), l.message)
+		err = r.Canceled()
+	}
+	return len(row.raw), err
 }
 
 // more reads on, which moves the window.
@@ -147,20 +197,20 @@ func (d *Decoder) reject(r *load.Rows, reason string, line []byte) {
 	r.Reject(reason, line)
 }
 
-// nextLine reads the rows of one line.
+// nextLine finds the next line, and leaves its values to step.
 func (d *Decoder) nextLine(r *load.Rows) (n int, err error) {
 	for {
 		w := d.in.Bytes()
 		if i := bytes.IndexByte(w[d.searched:], '\n'); i >= 0 {
 			i += d.searched
-			d.line(r, w[:i])
+			d.values = w[:i]
 			return i + 1, nil
 		}
 		if d.in.EOF() {
 			if len(w) == 0 {
 				return 0, io.EOF
 			}
-			d.line(r, w)
+			d.values = w
 			return len(w), nil
 		}
 		d.searched = len(w)
@@ -170,30 +220,31 @@ func (d *Decoder) nextLine(r *load.Rows) (n int, err error) {
 	}
 }
 
-// line reads the values of a line.
-func (d *Decoder) line(r *load.Rows, line []byte) {
-	for i := jsonscan.SkipSpace(line, 0); i < len(line); i = jsonscan.SkipSpace(line, i) {
-		if line[i] == '{' && d.o.Root == nil && !d.o.StripOuterArray {
-			if end := d.fast(r, line[i:]); end >= 0 {
-				i += end
-				continue
-			}
-		}
-		end, esc := jsonscan.Value(line, i, maxDepth)
-		if end < 0 {
-			reason := syntaxError(line[i:], true)
-			if line[i] == '[' && !d.o.StripOuterArray {
-				reason = wantsStrip // an array over several lines
-			}
-			d.reject(r, reason, line[i:])
-			return
-		}
-		d.document(r, value{line[i:end], esc})
-		i = end
+// firstValue reads the first value of a line, and returns its end. After damage, that is the end of the line.
+func (d *Decoder) firstValue(r *load.Rows, line []byte) int {
+	i := jsonscan.SkipSpace(line, 0)
+	if i == len(line) {
+		return i
 	}
+	if line[i] == '{' && d.o.Root == nil && !d.o.StripOuterArray {
+		if end := d.fast(r, line[i:]); end >= 0 {
+			return i + end
+		}
+	}
+	end, esc := jsonscan.Value(line, i, maxDepth)
+	if end < 0 {
+		reason := syntaxError(line[i:], true)
+		if line[i] == '[' && !d.o.StripOuterArray {
+			reason = wantsStrip // an array over several lines
+		}
+		d.reject(r, reason, line[i:])
+		return len(line)
+	}
+	d.document(r, value{line[i:end], esc})
+	return end
 }
 
-// document reads the rows of one checked value. The root of an array is looked
+// document reads the row of one checked value, or opens its list of rows. The root of an array is looked
 // for in each of its elements.
 func (d *Decoder) document(r *load.Rows, v value) {
 	if d.o.Feed != "" {
@@ -220,12 +271,7 @@ func (d *Decoder) document(r *load.Rows, v value) {
 		d.row.value(r, v)
 	default:
 		d.batch.Flush(r)
-		b := v.raw
-		for i := jsonscan.SkipSpace(b, 1); b[i] != ']'; {
-			end, esc := jsonscan.Value(b, i, maxDepth)
-			d.element(r, value{b[i:end], esc}, root)
-			i = jsonscan.Next(b, end)
-		}
+		d.list = list{rows: elementsOf(v), root: root}
 	}
 }
 

@@ -24,6 +24,7 @@
 // holds the two against each other).
 //
 // The messages of a change feed become rows and deletes in feed.go, and the keys of tombstones in tombstone.go.
+// A block may end after any row, also within a line, an array or a message.
 //
 // Start reading at decoder.go. value.go is the tokenizer.
 package json

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"dorisgo/load"
+	types "dorisgo/value"
 	"dorisgo/value/jsonscan"
 )
 
@@ -80,10 +81,7 @@ func (d *Decoder) changeRows(r *load.Rows, m *message, line []byte) {
 		d.changeRow(r, m.action, m.rows, m.old, line)
 		return
 	}
-	rows, old := elementsOf(m.rows), elementsOf(m.old)
-	for row := rows.next(); row.raw != nil; row = rows.next() {
-		d.changeRow(r, m.action, row, old.next(), line)
-	}
+	d.list = list{rows: elementsOf(m.rows), old: elementsOf(m.old), action: m.action, message: line}
 }
 
 // binlogMessage reads one of Canal or Maxwell.
@@ -133,15 +131,72 @@ func (d *Decoder) changeRow(r *load.Rows, a action, row, old value, line []byte)
 
 // emit hands on the fields that are collected.
 func (d *Decoder) emit(r *load.Rows, line []byte, deletes bool) {
+	rr, reason := d.row, ""
+	rr.room = r.Mapping().MaxRow()
 	if d.o.Feed == Debezium {
-		if reason := d.row.decodeValues(r.Mapping(), deletes); reason != "" {
-			r.Reject(reason, line)
-			return
-		}
+		reason = rr.decodeValues(r.Mapping(), deletes)
 	} else if d.o.Feed != "" {
-		d.row.decodeBinlogValues(r.Mapping(), d.o.Feed)
+		reason = rr.decodeBinlogValues(r.Mapping(), d.o.Feed)
 	}
-	d.row.append(r, line, deletes)
+	d.decoded += r.Mapping().MaxRow() - rr.room
+	if reason != "" {
+		r.Reject(reason, line)
+		return
+	}
+	rr.append(r, line, deletes)
+}
+
+// Decoding a feed's value gives JSON, except that a string is only put between quotes: escapes
+// could make it six times as long, and most fields would lose them again at once.
+
+// inQuotes is a decoded string.
+func inQuotes[T string | []byte](text T) []byte {
+	return append(append(append(make([]byte, 0, len(text)+2), '"'), text...), '"')
+}
+
+// unlessEmpty is inQuotes, but nil for no text.
+func unlessEmpty(text string) []byte {
+	if text == "" {
+		return nil
+	}
+	return inQuotes(text)
+}
+
+// appendJSON appends a decoded value with its escapes, unless that would take more than room bytes in all.
+func appendJSON(dst, decoded []byte, room int) (_ []byte, fits bool) {
+	if decoded[0] != '"' {
+		return append(dst, decoded...), len(dst)+len(decoded) <= room
+	}
+	const piece = 64 << 10
+	dst = append(dst, '"')
+	for text := range slices.Chunk(decoded[1:len(decoded)-1], piece) {
+		at := len(dst)
+		dst = types.AppendQuoted(dst, text)
+		dst = append(dst[:at], dst[at+1:len(dst)-1]...)
+		if len(dst) > room {
+			return dst, false
+		}
+	}
+	return append(dst, '"'), true
+}
+
+// replace sets a field to a decoded value, unless that is nil. It reports false if the row has no room for it.
+func (rr *rowReader) replace(field int, decoded []byte) (fits bool) {
+	if decoded == nil {
+		return true
+	}
+	escaped := false
+	if rr.asJSON[field] && decoded[0] == '"' {
+		if decoded, fits = appendJSON(nil, decoded, rr.room); !fits {
+			return false
+		}
+		escaped = bytes.IndexByte(decoded, '\\') >= 0
+	}
+	if len(decoded) > rr.room {
+		return false
+	}
+	rr.fields[field], rr.escaped[field], rr.room = decoded, escaped, rr.room-len(decoded)
+	return true
 }
 
 // pick finds several members of a checked value in one pass, and returns how many it has in all.

@@ -23,8 +23,16 @@ type mysqlType struct {
 	name     string
 	length   int
 	unsigned bool
-	// members are those of an ENUM or SET.
-	members [][]byte
+	// members are those of an ENUM or SET, one after the other, and ends says where each ends.
+	members []byte
+	ends    []int32
+}
+
+func (t *mysqlType) member(i int) []byte {
+	if i == 0 {
+		return t.members[:t.ends[0]]
+	}
+	return t.members[t.ends[i-1]:t.ends[i]]
 }
 
 func parseMySQLType(text string) (t mysqlType) {
@@ -35,7 +43,8 @@ func parseMySQLType(text string) (t mysqlType) {
 		case t.name == "":
 			t.name = word
 		case tok.Kind == token.String:
-			t.members = append(t.members, token.Unquote(nil, lex.Src[tok.Pos:tok.End], false))
+			t.members = token.Unquote(t.members, lex.Src[tok.Pos:tok.End], false)
+			t.ends = append(t.ends, int32(len(t.members)))
 		case err == nil:
 			t.length = int(n)
 		case word == "unsigned":
@@ -63,41 +72,45 @@ func (rr *rowReader) readTypes(m *load.Mapping, list value) {
 	if list.kind() == '{' {
 		rr.collect(list)
 	}
+	firstAt := map[*byte]int{} // fields whose paths lead to one type share its members
 	for f, raw := range rr.fields {
-		text := m.FieldColumn(f).Declared
-		if isPresent(raw) {
-			text = value{raw: raw}.text()
+		switch first, shared := firstAt[&raw[0]]; {
+		case !isPresent(raw):
+			rr.source.fields[f] = parseMySQLType(m.FieldColumn(f).Declared)
+		case shared:
+			rr.source.fields[f] = rr.source.fields[first]
+		default:
+			rr.source.fields[f], firstAt[&raw[0]] = parseMySQLType(value{raw: raw}.text()), f
 		}
-		rr.source.fields[f] = parseMySQLType(text)
 	}
 }
 
-// decode returns a JSON value, or nil for one that stays as it is.
+// decode returns a decoded value, or nil for one that stays as it is.
 func (t *mysqlType) decode(feed Feed, v value, column *meta.Column) []byte {
 	switch {
 	case strings.HasSuffix(t.name, "binary"), strings.HasSuffix(t.name, "blob"):
 		return t.decodeBytes(feed, v)
 	case feed == Debezium && t.name == "bit":
-		return quoted(bits(v))
+		return unlessEmpty(bits(v))
 	case feed == Debezium && t.name == "bigint" && t.unsigned && v.kind() == '-': // it has overflowed Java's long
 		if n, err := strconv.ParseInt(string(v.raw), 10, 64); err == nil {
 			return strconv.AppendUint(nil, uint64(n), 10)
 		}
-	case feed == Canal && t.members != nil && !isInteger(column.Type):
+	case feed == Canal && t.ends != nil && !isInteger(column.Type):
 		return t.membersAt(v)
 	case feed == Maxwell && t.name == "set" && v.kind() == '[':
-		var names []string
+		var names []byte
 		all := elementsOf(v)
 		for e := all.next(); e.raw != nil; e = all.next() {
-			names = append(names, e.text())
+			names = append(append(names, e.text()...), ',')
 		}
-		return types.AppendQuoted(nil, []byte(strings.Join(names, ",")))
+		return inQuotes(bytes.TrimSuffix(names, []byte(",")))
 	case bytes.HasPrefix(v.raw, []byte(`"0000-00-00`)):
 		date, ok := types.ExistingDate([]byte(v.text()), column.Type, column.Nullable)
 		if ok && date == nil {
 			return []byte("null")
 		}
-		return quoted(string(date))
+		return unlessEmpty(string(date))
 	}
 	return nil
 }
@@ -114,7 +127,7 @@ func (t *mysqlType) decodeBytes(feed Feed, v value) []byte {
 	if !utf8.Valid(b) {
 		return fmt.Appendf(nil, `"0x%X"`, b)
 	}
-	return types.AppendQuoted(nil, b)
+	return inQuotes(b)
 }
 
 // bytesOf reads Canal's Latin-1, or the others' base64.
@@ -136,20 +149,23 @@ func bytesOf(feed Feed, text string) (b []byte, ok bool) {
 func (t *mysqlType) membersAt(v value) []byte {
 	n, err := strconv.ParseUint(v.text(), 10, 64)
 	isSet := t.name == "set"
-	if err != nil || isSet && n>>len(t.members) != 0 || !isSet && n > uint64(len(t.members)) {
+	switch {
+	case err != nil || isSet && n>>len(t.ends) != 0 || !isSet && n > uint64(len(t.ends)):
 		return nil
+	case !isSet && n > 0:
+		return inQuotes(t.member(int(n - 1)))
 	}
 	var chosen [][]byte
-	for i, name := range t.members {
-		if isSet && n>>i&1 != 0 || !isSet && n == uint64(i+1) {
-			chosen = append(chosen, name)
+	for i := 0; n>>i != 0; i++ {
+		if n>>i&1 != 0 {
+			chosen = append(chosen, t.member(i))
 		}
 	}
-	return types.AppendQuoted(nil, bytes.Join(chosen, []byte(",")))
+	return inQuotes(bytes.Join(chosen, []byte(",")))
 }
 
-// decodeBinlogValues replaces the encodings of Canal or Maxwell in the collected fields.
-func (rr *rowReader) decodeBinlogValues(m *load.Mapping, feed Feed) {
+// decodeBinlogValues replaces the encodings of Canal or Maxwell in the collected fields, or gives the reason to filter the row.
+func (rr *rowReader) decodeBinlogValues(m *load.Mapping, feed Feed) (reason string) {
 	for f, raw := range rr.fields {
 		if !isPresent(raw) {
 			continue
@@ -157,25 +173,13 @@ func (rr *rowReader) decodeBinlogValues(m *load.Mapping, feed Feed) {
 		t, v := &rr.source.fields[f], value{raw: raw}
 		decoded := t.decode(feed, v, m.FieldColumn(f))
 		if decoded == nil && rr.inUTC && t.name == "timestamp" && v.kind() == '"' {
-			decoded = quoted(v.text() + "Z")
+			decoded = inQuotes(v.text() + "Z")
 		}
-		rr.replace(f, decoded)
+		if !rr.replace(f, decoded) {
+			return m.TooLarge()
+		}
 	}
-}
-
-// replace sets a field to a JSON value, unless that is nil.
-func (rr *rowReader) replace(field int, raw []byte) {
-	if raw != nil {
-		rr.fields[field], rr.escaped[field] = raw, bytes.IndexByte(raw, '\\') >= 0
-	}
-}
-
-// quoted is nil for no text.
-func quoted(text string) []byte {
-	if text == "" {
-		return nil
-	}
-	return types.AppendQuoted(nil, []byte(text))
+	return ""
 }
 
 func isInteger(t types.Type) bool { return t.Kind >= types.TinyInt && t.Kind <= types.LargeInt }

@@ -49,6 +49,8 @@ type rowReader struct {
 	schema schema
 	source sourceTypes
 	inUTC  bool
+	// room is how many more bytes the decoded values of its current row may have.
+	room int
 }
 
 // pathEnd is a field and the steps to it after the first.
@@ -192,7 +194,12 @@ func (rr *rowReader) append(r *load.Rows, line []byte, deletes bool) {
 		return
 	}
 	rr.scratch = rr.scratch[:0]
+	copied := -len(line) // several paths may lead to one value
 	for i, f := range rr.fields {
+		if copied > r.Mapping().MaxRow() {
+			r.Reject(r.Mapping().TooLarge(), line)
+			return
+		}
 		switch f[0] {
 		case 'n':
 			rr.fields[i] = nil
@@ -206,12 +213,12 @@ func (rr *rowReader) append(r *load.Rows, line []byte, deletes bool) {
 			}
 		case '{', '[':
 			if rr.hasHalfSurrogate(i, f) {
-				rr.fields[i] = jsonscan.ReplaceHalfSurrogates(f)
+				rr.fields[i], copied = jsonscan.ReplaceHalfSurrogates(f), copied+len(f)
 			}
 		case '"':
 			if rr.escaped[i] {
 				f = jsonscan.ReplaceHalfSurrogates(f)
-				rr.fields[i] = f
+				rr.fields[i], copied = f, copied+len(f)
 			}
 			if rr.asJSON[i] && rr.staysString(f) {
 				continue

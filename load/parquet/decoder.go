@@ -45,9 +45,6 @@ func NewDecoder(m *load.Mapping, open func() (File, error)) *Decoder {
 	return &Decoder{m: m, open: open}
 }
 
-// checkBytes is about how many bytes of rows may pass before the block's size is looked at again.
-const checkBytes = 16 << 10
-
 // Decode implements load.Decoder.
 func (d *Decoder) Decode(r *load.Rows, maxBytes int) error {
 	if d.rows == nil {
@@ -55,7 +52,7 @@ func (d *Decoder) Decode(r *load.Rows, maxBytes int) error {
 			return err
 		}
 	}
-	for passed := 0; ; {
+	for full := load.NewFull(d.m, maxBytes); ; {
 		if d.block == nil || d.at == d.block.Rows() {
 			b, err := d.rows.Next()
 			if err != nil {
@@ -67,10 +64,7 @@ func (d *Decoder) Decode(r *load.Rows, maxBytes int) error {
 		if err := r.Stopped(); err != nil {
 			return err
 		}
-		if passed += len(d.line) + 1; passed < checkBytes {
-			continue
-		}
-		if passed = 0; r.Block().Bytes() >= maxBytes {
+		if full.Add(r, 1, len(d.line)) {
 			return nil
 		}
 	}

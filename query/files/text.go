@@ -99,7 +99,7 @@ func decode(fields, wanted []string, decoder func(*load.Mapping) load.Decoder, t
 	for _, name := range wanted {
 		t.Columns = append(t.Columns, meta.Column{Name: name, Type: stringType, Nullable: true})
 	}
-	m, err := load.NewMapping(t, load.MappingOptions{Columns: fields, Strict: true})
+	m, err := load.NewMapping(t, load.MappingOptions{Columns: fields, Strict: true, MaxRow: 2 * load.DefaultMaxRow})
 	if err != nil {
 		return err
 	}
