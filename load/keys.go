@@ -119,7 +119,7 @@ func (r *Rows) checkKey(b *block.Block, row int, lacking partSet) (reason string
 			if deletes && !hasTimedDefault(*c) {
 				r.note(row, p.col, unorderedDelete, nil)
 			}
-		case deletes && (whole || c.AutoIncrement), null && m.replaces && (whole || m.strict && p.fields != nil):
+		case deletes && (whole || c.AutoIncrement), null && m.replaces && whole:
 			return r.keylessReason(p.col, deletes)
 		case null, whole, deletes, p.fields != nil && !hasTimedDefault(*c):
 			r.note(row, p.col, keyless, nil)

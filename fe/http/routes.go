@@ -206,8 +206,7 @@ func (s *Server) routes() *http.ServeMux {
 func (s *Server) directHandler(r *direct.Route) http.HandlerFunc {
 	serve := r.Handler(s.o.Direct)
 	return func(w http.ResponseWriter, req *http.Request) {
-		// Pings are redirected too: a sender that follows no redirect must fail its health check, not only its writes.
-		if s.o.HTTPSPort != 0 && req.TLS == nil {
+		if s.o.HTTPSPort != 0 && req.TLS == nil && !r.Rule().Open() { // load balancers ask the plain port
 			s.toHTTPS(w, req)
 			return
 		}

@@ -250,13 +250,15 @@ func TestHTTPS(t *testing.T) {
 	}
 }
 
-func TestPingsGoWhereDirectWritesGo(t *testing.T) {
-	s := New(Options{Frontend: &fakeFrontend{ready: true}, Direct: &direct.Node{}, HTTPSPort: 8050, Logger: slog.New(slog.DiscardHandler)})
-	for path, method := range map[string]string{"/ping": "GET", "/health": "GET", "/write": "POST"} {
+func TestPingsAnswerOnThePlainPort(t *testing.T) {
+	node := &direct.Node{Ready: func() error { return nil }}
+	s := New(Options{Frontend: &fakeFrontend{ready: true}, Direct: node, HTTPSPort: 8050, Logger: slog.New(slog.DiscardHandler)})
+	for request, want := range map[string]int{"GET /ping": 204, "HEAD /ping": 204, "GET /health": 200, "POST /write": 307, "GET /query": 307} {
+		method, path, _ := strings.Cut(request, " ")
 		w := httptest.NewRecorder()
 		s.ServeHTTP(w, httptest.NewRequest(method, path, http.NoBody))
-		if w.Code != 307 || w.Header().Get("Location") != "https://example.com:8050"+path {
-			t.Errorf("%s: %d %v", path, w.Code, w.Header())
+		if w.Code != want || want == 307 && w.Header().Get("Location") != "https://example.com:8050"+path {
+			t.Errorf("%s: %d %v", request, w.Code, w.Header())
 		}
 	}
 }
