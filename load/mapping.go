@@ -47,6 +47,8 @@ type Mapping struct {
 	renewable bool
 	growth    growth
 	maxRow    int
+	// onOmission is the option of that name.
+	onOmission error
 
 	// sign is the column of the delete sign, or -1.
 	sign int
@@ -119,6 +121,8 @@ type MappingOptions struct {
 	Partial, Flexible bool
 	// Sparse says that a row may lack fields. A partial update then omits their columns from that row.
 	Sparse bool
+	// OnOmission, unless it is nil, fails a load that leaves out a column, or that has a row without one of its fields.
+	OnOmission error
 }
 
 // NewMapping binds a load's source fields to a table. It fails, before any byte
@@ -139,6 +143,7 @@ func NewMapping(t *meta.Table, o MappingOptions) (*Mapping, error) {
 		jsonStrings: o.JSONStrings,
 		partial:     o.Partial,
 		flexible:    o.Flexible,
+		onOmission:  o.OnOmission,
 		maxRow:      cmp.Or(o.MaxRow, math.MaxInt),
 		opts:        block.ConvertOptions{Loc: o.Location, StringLimit: o.StringLimit},
 	}
@@ -180,6 +185,9 @@ func NewMapping(t *meta.Table, o MappingOptions) (*Mapping, error) {
 				return nil, err
 			}
 			continue
+		}
+		if o.OnOmission != nil && i < len(t.Visible()) {
+			return nil, o.OnOmission
 		}
 		if err := t.CheckOmitted(i); err != nil {
 			return nil, err

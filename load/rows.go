@@ -46,6 +46,8 @@ type RowOptions struct {
 	Check func(b *block.Block, row int) (reason string)
 	// Redact, unless it is nil, rewrites the reason why Append cannot convert a value. Like Check, it needs a mapping without expressions.
 	Redact func(reason string) string
+	// Omit, unless it is nil, says whether Append treats a value that its column refuses as missing. Like Check, it needs a mapping without expressions.
+	Omit func(col int) bool
 	// Line, unless it is nil, makes the text of a row that is filtered while it is appended without one.
 	Line func() []byte
 	// Setting replaces Rows.Setting for clients that do not send headers.
@@ -64,6 +66,8 @@ type Rows struct {
 	counts   Counts
 	firstBad int64
 	firstMsg string
+	// err is the mapping's onOmission, once a row has lacked a field.
+	err error
 	// stage has the rows that wait for their expressions, nil without any.
 	stage *stage
 	// deleting is set during Delete.
@@ -115,8 +119,11 @@ func (r *Rows) FirstError() string { return r.firstMsg }
 func (r *Rows) Mapping() *Mapping { return r.m }
 
 // Stopped is ErrStopped once enough rows were seen after one that may not be
-// filtered, or why expressions could not be evaluated.
+// filtered, or why the load cannot go on.
 func (r *Rows) Stopped() error {
+	if r.err != nil {
+		return r.err
+	}
 	if r.stage != nil && r.stage.err != nil {
 		return r.stage.err
 	}
@@ -138,6 +145,10 @@ func (r *Rows) Canceled() error {
 // field that the row does not have. The line is the row's source text for the
 // error log. Nothing is kept of fields and line.
 func (r *Rows) Append(fields [][]byte, line []byte) {
+	if r.m.onOmission != nil && !r.deleting && r.omitsColumn(fields) {
+		r.err = r.m.onOmission
+		return
+	}
 	lacking := r.survey(func(f int) bool { return IsMissing(fields[f]) })
 	if r.stage != nil {
 		r.stageRow(fields, lacking, line)
@@ -170,6 +181,20 @@ func (r *Rows) Append(fields [][]byte, line []byte) {
 	}
 }
 
+// omitsColumn reports whether a row lacks a field that a visible column is made of.
+func (r *Rows) omitsColumn(fields [][]byte) bool {
+	lacks := func(f int) bool { return IsMissing(fields[f]) }
+	visible := len(r.m.table.Visible())
+	for _, s := range r.m.steps {
+		if slices.ContainsFunc(s.derived, func(d derivedColumn) bool {
+			return d.col < visible && slices.ContainsFunc(s.prog.Uses[d.output], lacks)
+		}) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(r.m.targets, func(t target) bool { return t.col < visible && lacks(t.field) })
+}
+
 // convert appends a row's values to b, those of derived columns excepted. If the
 // row is to be filtered it gives the reason, and leaves b with a part of the row.
 func (r *Rows) convert(b *block.Block, fields [][]byte) (reason string) {
@@ -185,7 +210,7 @@ func (r *Rows) convert(b *block.Block, fields [][]byte) (reason string) {
 		switch hasValue := f != nil && !IsMissing(f); {
 		case r.deleting && r.appendToDelete(c, t.col, hasValue):
 		case hasValue:
-			if reason := r.appendText(c, t.col, f, r.m.strict); reason != "" && !(r.deleting && r.appendToDelete(c, t.col, false)) {
+			if reason := r.appendText(c, t.col, f, r.m.strict); reason != "" && !r.appendInstead(c, t.col) {
 				return reason
 			}
 			if t.varies {
@@ -195,6 +220,7 @@ func (r *Rows) convert(b *block.Block, fields [][]byte) (reason string) {
 				return r.m.TooLarge()
 			}
 		case r.appendNothing(c, t.col, f != nil):
+		case f == nil && !r.deleting && r.appendInstead(c, t.col):
 		case f != nil && r.m.parts != nil && r.m.table.Columns[t.col].Key:
 			return r.nullReason(t.col) + ": the row lacks this key column, so " + r.keyCure(t.col)
 		default:
@@ -212,6 +238,14 @@ func (r *Rows) convert(b *block.Block, fields [][]byte) (reason string) {
 		}
 	}
 	return ""
+}
+
+// appendInstead appends what stands for a value that its column refuses; false if the row is to be filtered.
+func (r *Rows) appendInstead(c *block.Column, col int) bool {
+	if r.deleting {
+		return r.appendToDelete(c, col, false)
+	}
+	return r.o.Omit != nil && r.o.Omit(col) && r.appendNothing(c, col, true)
 }
 
 // appendNothing appends what a NULL or missing field becomes; false if the

@@ -64,6 +64,7 @@ func (bs *Batches) Write(ctx context.Context, w *BatchWrite) (err error) {
 	db := w.Head.Db
 	b, err := body.decode(ctx, func(b *record.Batch) error {
 		b.Find = func(table string) *meta.Table { return bs.find(db, table) }
+		b.Stored = func() []*meta.Table { return bs.tablesOf(db) }
 		return w.Decode(b)
 	})
 	if err != nil {
@@ -128,16 +129,17 @@ type tablePart struct {
 	rows []int32
 	// plan is nil if there is no such table, or the user may not write to it.
 	plan *Plan
-	// Binding, key and lacksTags are for stored.
+	// Binding and key are for stored.
 	record.Binding
-	stored    *meta.Table
-	key       record.Key
-	lacksTags bool
+	stored *meta.Table
+	key    record.Key
 	// collisions belongs to the current load, and may be nil.
 	collisions *record.Collisions
 	// documents is nil unless stored has columns to fill from the fields of _bulk. option is the request's.
 	documents *bulk.Columns
 	option    string
+	// rounded says that a row went without the column Layout.Exact.
+	rounded bool
 	// refusal is why the table, or some of its columns, could not be added.
 	refusal string
 

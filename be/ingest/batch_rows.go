@@ -24,6 +24,9 @@ type partDecoder struct {
 	columns []meta.Column
 	fields  [][]byte
 	line    []byte
+	// series may be nil.
+	series   *record.Series
+	arrivals record.Arrivals
 	// change is nil unless the part readsTable.
 	change *documentChange
 	// trial converts single rows for the checker.
@@ -45,6 +48,7 @@ func (l *Load) partDecoder(m *load.Mapping) *partDecoder {
 	p.bindTo(t)
 	p.collisions = p.key.Collisions(&p.bs.recent, l.plan.Location)
 	d := &partDecoder{tablePart: p, bad: &l.bad, columns: t.Visible(), fields: make([][]byte, m.Fields()), maxRow: l.limits.MaxRowBytes}
+	d.series = p.key.Series(p.table, &p.Binding)
 	d.timeAt, d.zone = -1, cmp.Or(l.plan.Location, time.UTC)
 	if p.collisions == nil || !p.table.Layout.Documents { // else the collisions need the zone in the text
 		d.timeAt = slices.IndexFunc(d.columns, func(c meta.Column) bool {
@@ -52,7 +56,7 @@ func (l *Load) partDecoder(m *load.Mapping) *partDecoder {
 		})
 	}
 	if p.checker != nil {
-		d.trial = load.NewRows(m, load.RowOptions{})
+		d.trial = load.NewRows(m, load.RowOptions{Omit: d.documents.Omit})
 		d.trial.Start(block.New(m.Types()))
 	}
 	return d
@@ -106,7 +110,16 @@ func (d *partDecoder) localTime(row *record.Row, inUTC []byte) []byte {
 
 // check is load.RowOptions.Check.
 func (d *partDecoder) check(b *block.Block, n int) (reason string) {
-	switch row := d.current(); {
+	row := d.current()
+	if reason := d.series.Check(&d.bs.recent, d.batch, row, b, n); reason != "" {
+		return reason
+	}
+	if d.documents.Untimed() {
+		if reason := d.key.CheckUntimed(&d.arrivals, b, n); reason != "" {
+			return reason
+		}
+	}
+	switch {
 	case d.change != nil && d.collisions != nil:
 		c := d.change
 		if reason := d.collisions.CheckAgainst(c.latest(string(b.AppendKey(nil, d.key.Columns, n))).live, row, d.fields, b, n); reason != "" {
@@ -143,7 +156,7 @@ func (d *partDecoder) fill(row *record.Row) (reason string) {
 	}
 	size := widest * len(d.fields)
 	values := d.batch.Values(row)
-	if reason := d.tagOutside(values); reason != "" {
+	if reason := d.series.CheckTags(values); reason != "" {
 		return reason
 	}
 	if d.documents != nil {
@@ -157,6 +170,10 @@ func (d *partDecoder) fill(row *record.Row) (reason string) {
 	for _, v := range values {
 		at := d.Places[v.Column]
 		if d.documents.Spares(at) {
+			continue
+		}
+		if at < 0 && d.table.Columns[v.Column].Name == d.table.Layout.Exact && d.table.Layout.Exact != "" {
+			d.rounded = true
 			continue
 		}
 		if at < 0 || !v.Kind.Fits(d.columns[at].Type) {

@@ -26,6 +26,15 @@ func (bs *Batches) find(db, name string) (t *meta.Table) {
 	return t
 }
 
+// tablesOf is like find for all tables of a database.
+func (bs *Batches) tablesOf(db string) []*meta.Table {
+	d, ok := bs.w.Tables.Catalog.Database(db)
+	if !ok {
+		return nil
+	}
+	return slices.DeleteFunc(bs.w.Tables.Catalog.Tables(), func(t *meta.Table) bool { return t.DBID != d.ID })
+}
+
 // prepare checks the privilege, and finds the table and its columns or has them made. Bad rows alone make nothing.
 func (bs *Batches) prepare(ctx context.Context, h *bepb.DirectHead, p *tablePart) error {
 	mostColumns, refused, claims := 0, false, bs.w.Sink.FeatureLevel() >= meta.ClaimLevel
@@ -80,7 +89,7 @@ func (bs *Batches) bind(ctx context.Context, h *bepb.DirectHead, p *tablePart) (
 func (p *tablePart) bindTo(t *meta.Table) {
 	if t != p.stored {
 		p.stored, p.Binding, p.key = t, p.table.Bind(t), record.KeyOf(t, p.table.Layout)
-		p.documents, p.lacksTags = bulk.ColumnsOf(p.table, t, p.option), p.key.LacksTags(p.table, &p.Binding)
+		p.documents = bulk.ColumnsOf(p.table, t, p.option)
 		p.rejectActions()
 	}
 }
@@ -160,6 +169,7 @@ func (p *tablePart) usedColumns(most int) []bool {
 			total++
 		}
 	}
+	series := p.key.Series(p.table, &p.Binding)
 	for _, i := range p.rows {
 		row, more := &p.batch.Rows[i], 0
 		values := p.batch.Values(row)
@@ -168,7 +178,7 @@ func (p *tablePart) usedColumns(most int) []bool {
 				more++
 			}
 		}
-		if row.Reason != "" || most > 0 && total+more > most || slices.ContainsFunc(values, p.conflicts) || p.tagOutside(values) != "" {
+		if row.Reason != "" || most > 0 && total+more > most || slices.ContainsFunc(values, p.conflicts) || series.CheckTags(values) != "" {
 			continue
 		}
 		for _, v := range values {
@@ -180,14 +190,6 @@ func (p *tablePart) usedColumns(most int) []bool {
 		return nil
 	}
 	return used
-}
-
-// tagOutside is record.Key.TagOutside, which most parts need for none of their rows.
-func (p *tablePart) tagOutside(values []record.Value) (reason string) {
-	if !p.lacksTags {
-		return ""
-	}
-	return p.key.TagOutside(p.table, &p.Binding, values)
 }
 
 // conflicts reports whether a value has a column of another type.

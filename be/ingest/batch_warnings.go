@@ -10,8 +10,10 @@ import (
 // warning says how the rows of a load that succeeded may have overwritten different ones, if they may.
 func (p *tablePart) warning() string {
 	switch {
-	case p.collisions != nil:
+	case p.collisions != nil && p.collisions.Warning != "":
 		return p.collisions.Warning
+	case p.key.Warning != "":
+		return p.key.Warning
 	case p.key.HasID && p.table.Has(record.Create) && !p.readsTable():
 		return "the action create may overwrite a document: to keep the first, it needs a UNIQUE KEY table and a cluster whose upgrade is finished"
 	case p.key.HasID && p.table.Versioned && p.stored.Sequence() == "":
@@ -22,6 +24,12 @@ func (p *tablePart) warning() string {
 
 // warn puts a part's warning where an operator finds it. No protocol of direct writes could tell the sender.
 func (l *Load) warn(p *tablePart) {
+	if p.rounded {
+		l.out.Message += ", but integers were rounded to a DOUBLE, since the column " + p.table.Layout.Exact + " cannot be added: " + p.refusal
+	}
+	if p.documents != nil && p.documents.Unsuited != "" {
+		l.out.Message += ", but some fields are only in doc, since they do not suit the column " + p.documents.Unsuited
+	}
 	text := p.warning()
 	if text == "" {
 		return

@@ -62,7 +62,7 @@ func (l *Load) openSource(ctx context.Context, m *load.Mapping) (*source, error)
 	}
 	if l.d.part != nil {
 		d := l.partDecoder(m)
-		o.Line = d.source
+		o.Line, o.Omit = d.source, d.documents.Omit
 		if d.key.Replaces || d.collisions != nil {
 			o.Check, o.Redact = d.check, d.redact
 		}

@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"dorisgo/load"
 	"dorisgo/load/record"
 	"dorisgo/meta"
 	"dorisgo/value"
@@ -20,6 +21,9 @@ import (
 // Decode finds their values for the table as it is then. Fill parses a document again only if
 // the table has changed since, or the document had to be repaired.
 type Columns struct {
+	// Unsuited names a column that some row has left out, because its field did not suit the column.
+	Unsuited string
+
 	table   *meta.Table
 	key     record.Key
 	columns []meta.Column
@@ -37,6 +41,8 @@ type Columns struct {
 	tokens   [][]byte
 	unplaced int
 	traits
+	// updating says that its action is update.
+	updating bool
 	// flattened has "host." if the row has something else than an object for host.
 	flattened []string
 
@@ -221,11 +227,30 @@ func (c *Columns) recall(b *record.Batch, row *record.Row) (id, index []byte, wa
 // Fill sets the fields of a good row for the user's columns, or gives the reason to filter it.
 func (c *Columns) Fill(b *record.Batch, row *record.Row, fields [][]byte) (reason string) {
 	id, index, wasRepaired := c.recall(b, row)
-	c.whole = c.whole && (len(id) == 0 || c.idAt >= 0)
+	c.whole, c.updating = c.whole && (len(id) == 0 || c.idAt >= 0), row.Action == record.Update
 	if reason := c.setFields(id, index, fields); reason != "" {
 		return reason
 	}
-	return c.key.CheckDocument(fields, c.untimed, wasRepaired)
+	return c.key.CheckDocument(fields, wasRepaired)
+}
+
+// Untimed reports whether the row that was just filled has got the time of its arrival. c may be nil.
+func (c *Columns) Untimed() bool { return c != nil && c.untimed }
+
+// Omit reports whether the row that was just filled may do without a field that does not suit its column,
+// and sets Unsuited if so. That loses nothing while the field stays in doc. c may be nil.
+func (c *Columns) Omit(at int) bool {
+	if c == nil || c.updating || c.docAt < 0 || at >= len(c.columns) {
+		return false
+	}
+	column := &c.columns[at]
+	inDoc := c.own[at] && at != c.idAt && at != c.indexAt && !strings.EqualFold(column.Name, "message")
+	hasDefault := column.Default != nil && column.Default.Kind != meta.DefaultNull
+	if !inDoc || !column.Nullable && !hasDefault || c.table.NullHarm(at, false) != "" {
+		return false
+	}
+	c.Unsuited = column.Name
+	return true
 }
 
 // Spares reports whether the row that was just filled does without Decode's value for a column.
@@ -253,7 +278,11 @@ func (c *Columns) setFields(id, index []byte, fields [][]byte) (reason string) {
 		}
 		column := &c.columns[i]
 		fields[i] = field(token, column.Type)
-		if losesFraction(fields[i], column.Type) {
+		switch {
+		case !losesFraction(fields[i], column.Type):
+		case c.Omit(i):
+			fields[i] = load.Missing
+		default:
 			return fmt.Sprintf("column_name[%s], field type conflict: the value is a float, and the column is %s", column.Name, strings.ToUpper(column.Type.String()))
 		}
 	}

@@ -36,6 +36,7 @@ func metricsTable(kind string, own ...string) *table {
 	t := newTable("otel_metrics_"+kind, "", slices.Concat(first, own, []string{"resource_attributes VARIANT", "scope_name STRING", "scope_version STRING"})...)
 	// service_instance_id is among the resource's attributes. As a tag it would go before the metric, which nearly every query names.
 	t.Series, t.Tags = true, []string{"service_name", "metric_name", "attributes", "resource_attributes"}
+	t.Exact = exactColumn
 	return t
 }
 
@@ -103,11 +104,13 @@ func (w *writer) number(p *metricspb.NumberDataPoint) {
 	if p.Value != nil && recorded(p) {
 		w.float("value", new(p.GetAsDouble()+float64(p.GetAsInt())))
 		if doubleRounds(p.GetAsInt()) {
-			w.integer("value_int", p.GetAsInt()) // as an attribute it would make a series of each point
+			w.integer(exactColumn, p.GetAsInt()) // as an attribute it would make a series of each point
 		}
 	}
 	w.exemplars(p.Exemplars)
 }
+
+const exactColumn = "value_int"
 
 func doubleRounds(n int64) bool { return float64(n) >= 1<<63 || int64(float64(n)) != n }
 

@@ -65,8 +65,9 @@ type Batch struct {
 	Tables []*Table
 	// Nameless are the indexes of the rows without a Table.
 	Nameless []int32
-	// Find, unless it is nil, gives a decoder the stored table of a name, or nil.
-	Find func(table string) *meta.Table
+	// Find, unless it is nil, gives a decoder the stored table of a name, or nil. Stored, likewise, gives all tables of the database.
+	Find   func(table string) *meta.Table
+	Stored func() []*meta.Table
 
 	texts  block.Cells
 	values []Value

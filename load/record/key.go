@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"dorisgo/block"
 	"dorisgo/load"
 	"dorisgo/meta"
 	"dorisgo/value"
@@ -31,6 +32,8 @@ type Key struct {
 	// HasID says that they are documents, and that _id is part of that key. OnlyID says that an
 	// action's _id and _index suffice to find a row and change it.
 	HasID, OnlyID bool
+	// Warning is set once a row that was let pass may have overwritten a different one.
+	Warning string
 	// These are among Columns, or -1.
 	timeAt, nanosAt int
 	// inexact are the key columns that may store two values as one.
@@ -83,71 +86,41 @@ func (k *Key) RefusesAction(a Action) (reason string) {
 	return fmt.Sprintf("the action %s needs a table with UNIQUE KEY(_id) or UNIQUE KEY(_id, _index), and no sequence column: create one, or %[1]s rows with SQL", a)
 }
 
-// LacksTags reports whether TagOutside can refuse any row of t.
-func (k *Key) LacksTags(t *Table, b *Binding) bool {
-	for i := 0; k.Columns != nil && i < len(t.Columns); i++ {
-		if k.lacks(t, b, i) {
-			return true
-		}
-	}
-	return false
-}
-
-func (k *Key) lacks(t *Table, b *Binding, column int) bool {
-	return t.Columns[column].Role == Tag && !slices.Contains(k.Columns, b.Places[column])
-}
-
-// TagOutside checks that the key tells a point from those of other series.
-func (k *Key) TagOutside(t *Table, b *Binding, values []Value) (reason string) {
-	if k.Columns == nil {
-		return ""
-	}
-	i := slices.IndexFunc(values, func(v Value) bool { return k.lacks(t, b, int(v.Column)) })
-	if i < 0 || k.getsNewID(b, values) {
-		return ""
-	}
-	column := int(values[i].Column)
-	name := b.Name(k.table, column)
-	cure := fmt.Sprintf("run ALTER TABLE `%s` ADD COLUMN `%s` VARCHAR(255) KEY DEFAULT ''", k.table.Name, name)
-	if b.Places[column] >= 0 {
-		cure = "rename or drop the column, and " + cure
-	}
-	return fmt.Sprintf("column_name[%s], the tag is not in the table's key, so one series would overwrite another: send it as a field, or %s", name, cure)
-}
-
-// getsNewID reports whether AUTO_INCREMENT gives a row a key of its own.
-func (k *Key) getsNewID(b *Binding, values []Value) bool {
-	auto := k.table.AutoColumn()
-	return slices.Contains(k.Columns, auto) && !slices.ContainsFunc(values, func(v Value) bool { return b.Places[v.Column] == auto })
-}
-
-// Complete sets the field for time__ns, and checks that no other part of the key is missing.
+// Complete sets the field for time__ns, and checks that a row has a key. A part that it lacks is NULL, with a warning:
+// points leave out tags, and many JSON encoders nulls.
 func (k *Key) Complete(row *Row, fields [][]byte) (reason string) {
+	var lacking *meta.Column
+	given := false
 	for _, at := range k.Columns {
 		c, field := &k.table.Columns[at], fields[at]
 		switch missing := load.IsMissing(field); {
 		case field != nil && !missing:
+			given = given || !strings.EqualFold(c.Name, IndexColumn)
 		case c.AutoIncrement:
 			return ""
 		case at == k.nanosAt:
 			fields[at] = strconv.AppendInt(k.nanos[:0], int64(row.Nanos), 10)
-		case reason == "" && (!missing || c.Default == nil || c.Default.Kind == meta.DefaultNull):
-			reason = fmt.Sprintf("column_name[%s], the row has no value for this key column, so it could overwrite a different row: send one, or give the column a DEFAULT", c.Name)
+		case lacking == nil && (!missing || c.Default == nil || c.Default.Kind == meta.DefaultNull):
+			lacking = c
 		}
 	}
-	return reason
+	switch {
+	case lacking == nil:
+	case !lacking.Nullable || k.Replaces && !given:
+		return fmt.Sprintf("column_name[%s], the row has no value for this key column, so it could overwrite a different row: send one, or give the column a DEFAULT", lacking.Name)
+	case k.Warning == "":
+		k.Warning = fmt.Sprintf("some rows have no value for the key column %s, so rows that differ only there count as one: send one, or give the column a DEFAULT", lacking.Name)
+	}
+	return ""
 }
 
-// CheckDocument checks that a document's key is stored as it was sent. untimed says that it got
-// the time of its arrival, and repaired that its bad characters were replaced.
-func (k *Key) CheckDocument(fields [][]byte, untimed, repaired bool) (reason string) {
+// CheckDocument checks that a document's key is stored as it was sent. repaired says that its bad characters were replaced.
+func (k *Key) CheckDocument(fields [][]byte, repaired bool) (reason string) {
 	if !k.Replaces {
 		return ""
 	}
 	for _, at := range k.Columns {
 		switch c := &k.table.Columns[at]; {
-		case untimed && at == k.timeAt && !k.HasID:
-			return "column_name[time], the document has no value for this key column, so it could overwrite a different row: send @timestamp"
 		case repaired && bytes.ContainsRune(fields[at], utf8.RuneError):
 			return fmt.Sprintf("column_name[%s], the value is not valid UTF-8", c.Name)
 		case rounds(fields[at], c.Type):
@@ -156,6 +129,30 @@ func (k *Key) CheckDocument(fields [][]byte, untimed, repaired bool) (reason str
 		}
 	}
 	return ""
+}
+
+// Arrivals are the keys of one load's documents that have got the time of their arrival, which is the same for all of them.
+type Arrivals map[string]bool
+
+// CheckUntimed checks that such a document, which was converted to row n of b, replaces no other one.
+func (k *Key) CheckUntimed(seen *Arrivals, b *block.Block, n int) (reason string) {
+	if !k.Replaces || k.timeAt < 0 || k.HasID || k.getsNewID(b, n) {
+		return ""
+	}
+	key := string(b.AppendKey(nil, k.Columns, n))
+	if (*seen)[key] {
+		return "column_name[time], the document has no value for this key column, so it would overwrite a different row: send @timestamp"
+	}
+	if *seen == nil {
+		*seen = Arrivals{}
+	}
+	(*seen)[key] = true
+	return ""
+}
+
+// getsNewID reports whether AUTO_INCREMENT will give row n of b a key of its own.
+func (k *Key) getsNewID(b *block.Block, n int) bool {
+	return slices.ContainsFunc(k.Columns, func(at int) bool { return k.table.Columns[at].AutoIncrement && b.Col(at).IsNull(n) })
 }
 
 // rounds finds a number that a DECIMAL or BOOLEAN column takes, but cannot hold.

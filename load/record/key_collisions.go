@@ -144,21 +144,19 @@ func (c *Collisions) Check(row *Row, fields [][]byte, b *block.Block, n int) (re
 func (c *Collisions) CheckAgainst(taken bool, row *Row, fields [][]byte, b *block.Block, n int) (reason string) {
 	k := c.key
 	var room [128]byte
-	stored := binary.AppendUvarint(binary.AppendVarint(room[:0], k.table.ID), k.table.Epoch) // a TRUNCATE frees all keys
-	for _, at := range k.Columns {
-		if b.Col(at).IsNull(n) {
-			return "" // AUTO_INCREMENT will give it a key of its own
-		}
-		raw := b.Col(at).Raw(n)
-		stored = append(binary.AppendUvarint(stored, uint64(len(raw))), raw...)
+	if k.getsNewID(b, n) {
+		return ""
 	}
+	stored := k.appendStored(room[:0], b, n)
 	const mixer = 0x2545f4914f6cdd1d
-	exact, blamed := int64(0), k.timeAt
-	for i, at := range k.inexact {
+	exact, blamed, hasBlame := int64(0), k.timeAt, false
+	for _, at := range k.inexact {
 		v, dropped := k.exactValue(at, row, fields[at])
-		exact = exact*mixer + v
-		if dropped || i == 0 {
-			blamed = at
+		if k.table.Columns[at].Type.Kind != value.Date { // a DATE asks for one row a day
+			exact = exact*mixer + v
+			if dropped || !hasBlame {
+				blamed, hasBlame = at, true
+			}
 		}
 		if dropped && c.Warning == "" {
 			c.Warning = fmt.Sprintf("key column %s drops digits that the rows have, so a row may overwrite a different one: %s", k.table.Columns[at].Name, k.cure(at))
@@ -191,6 +189,19 @@ func (c *Collisions) CheckAgainst(taken bool, row *Row, fields [][]byte, b *bloc
 	}
 	return fmt.Sprintf("column_name[%s], the row would overwrite an earlier one whose %[1]s is different, because %s stores both as one: %s",
 		column.Name, strings.ToUpper(column.Type.String()), cure)
+}
+
+// appendStored appends what identifies the key of row n of b among the recent keys.
+func (k *Key) appendStored(dst []byte, b *block.Block, n int) []byte {
+	dst = binary.AppendUvarint(binary.AppendVarint(dst, k.table.ID), k.table.Epoch) // a TRUNCATE frees all keys
+	for _, at := range k.Columns {
+		if c := b.Col(at); c.IsNull(n) {
+			dst = append(dst, 0)
+		} else {
+			dst = append(binary.AppendUvarint(dst, uint64(len(c.Raw(n))+1)), c.Raw(n)...)
+		}
+	}
+	return dst
 }
 
 func (c *Collisions) otherHour() (reason string) {

@@ -49,6 +49,8 @@ type Layout struct {
 	// besides the ones with that Role.
 	Series bool
 	Tags   []string
+	// Exact names a column that has all digits of a value that another one rounds. Rows do without it if it cannot be added.
+	Exact string
 	// Documents says that the rows are those of _bulk, which may have an _id.
 	Documents bool
 }

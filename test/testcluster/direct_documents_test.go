@@ -39,8 +39,13 @@ func TestDocumentsFillColumnsByName(t *testing.T) {
 
 	s.exec("CREATE TABLE d.timed (time DATETIME) UNIQUE KEY(time) DISTRIBUTED BY HASH(time) BUCKETS 1")
 	send("timed", "", stored, `{"time":"2023-11-14 10:00:00"}`, `{"time":1700000000}`, `{"@timestamp":1700000000000}`)
-	send("timed", "", "send @timestamp", `{}`)
 	s.want("SELECT time FROM d.timed ORDER BY 1", "2023-11-14 10:00:00", "2023-11-15 00:13:20")
+	send("timed", "", "send @timestamp", `{"n":1}`, `{"n":2}`)
+	s.want("SELECT doc['n'] FROM d.timed WHERE time > '2024-01-01'", "1")
+
+	s.exec("CREATE TABLE d.unsuited (time DATETIME, status INT, code VARCHAR(2) NOT NULL DEFAULT 'no')")
+	send("unsuited", "", stored, `{"status":"ok","code":"long"}`, `{"status":1.5,"code":null}`, `{"status":7,"code":"a"}`)
+	s.want("SELECT status, code, doc['status'] FROM d.unsuited ORDER BY CAST(doc['status'] AS STRING)", "NULL,no,1.5", "7,a,7", "NULL,no,ok")
 
 	s.exec("CREATE TABLE d.keyed (_id VARCHAR(512), _index VARCHAR(255)) UNIQUE KEY(_id, _index) DISTRIBUTED BY HASH(_id) BUCKETS 1")
 	send("keyed-20231114", `"_id":"a"`, stored, `{"message":"replaced"}`, `{"message":"1"}`)
@@ -75,7 +80,8 @@ func documentsStayApart(s *session, w sender) {
 		{"latin", "(k VARCHAR(9)) UNIQUE KEY(k)", `"caf\ufffd"`, "\"caf\xe9\"", "not valid UTF-8", "1"},
 		{"cut", "(k VARCHAR(9), v INT REPLACE) AGGREGATE KEY(k)", `"a"`, `"\ud83d"`, "not valid UTF-8", "1"},
 		{"sorted", "(k VARCHAR(9)) DUPLICATE KEY(k)", `"a"`, `"\ud83d"`, `"errors":false`, "2"},
-		{"merged", "(k INT, time DATETIME(6), v INT REPLACE_IF_NOT_NULL) AGGREGATE KEY(k, time)", `1,"@timestamp":1`, `1`, "send @timestamp", "1"},
+		{"merged", "(k INT, time DATETIME(6), v INT REPLACE_IF_NOT_NULL) AGGREGATE KEY(k, time)", `1`, `1`, "send @timestamp", "1"},
+		{"arrived", "(k INT, time DATETIME(6)) UNIQUE KEY(k, time)", `1`, `2`, `"errors":false`, "2"},
 		{"summed", "(k INT, time DATE, v INT SUM) AGGREGATE KEY(k, time)", `1`, `1`, `"errors":false`, "1"},
 	} {
 		const start = `{"index":{}}` + "\n" + `{"k":`

@@ -31,8 +31,9 @@ func TestDirectPoints(t *testing.T) {
 	}
 	c := startWith(t, o)
 	for name, run := range map[string]func(*session, sender){
-		"names": pointNames, "keys": pointKeys, "recipe": pointRecipe, "lasting errors": pointLastingErrors, "history": pointHistory,
+		"names": pointNames, "recipe": pointRecipe, "lasting errors": pointLastingErrors, "history": pointHistory,
 		"coarse times": func(s *session, w sender) { coarseTimes(s, w, c.BEs[0].Node) },
+		"keys":         func(s *session, w sender) { pointKeys(s, w, c.BEs[0].Node.History) },
 		"series":       func(s *session, w sender) { pointSeries(s, w, c.BEs[0].Node) },
 		"no table":     func(s *session, w sender) { pointsWithoutTable(s, w, c.BEs[0].Node.History) },
 	} {
@@ -86,15 +87,31 @@ func pointSeries(s *session, w sender, backend *be.Node) {
 	s.want("SELECT count(*) FROM series.m", "6")
 }
 
-func pointKeys(s *session, w sender) {
+func pointKeys(s *session, w sender, history *ingest.History) {
 	const path = "/write?db=keyed"
+	warned := func(part string) {
+		loads, _ := history.Find(&bepb.StreamLoadsRequest{Db: "keyed"})
+		if message := loads[len(loads)-1].Message; !strings.Contains(message, part) {
+			w.t.Errorf("the load's message is %q, without %q", message, part)
+		}
+	}
 	s.exec("CREATE DATABASE keyed")
 	s.exec("CREATE TABLE keyed.t (room VARCHAR(9), time DATETIME(6), site STRING, v DOUBLE) UNIQUE KEY(room, time) DISTRIBUTED BY HASH(room) BUCKETS 1")
-	w.want(path, "t,room=a v=1 0\nt,room=a,probe=a v=2,w=1 0", 400, "line 2: column_name[probe], the tag is not in the table's key")
+	w.want(path, "t,room=a v=1 0\nt,room=a,probe=a v=2 0", 400, "line 2: column_name[probe], the tag is not in the table's key")
 	w.want(path, "t,room=a,site=a v=3 0", 400, "rename or drop the column")
-	w.want(path, "t v=4 0", 400, "column_name[room], the row has no value for this key column")
-	s.want("SELECT * EXCEPT (time) FROM keyed.t", "a,NULL,1")
-	w.want("/elasticsearch/keyed/t/_bulk", "{\"index\":{}}\n{}\n", 200, "no value for this key column")
+	w.want(path, "t,room=b,site=x,probe=p v=4 0\nt,probe=p,site=x,room=b v=5 0\nt,room=c,site=y v=6 0", 204, "")
+	warned("is not in the table's key")
+	w.want(path, "t,room=b,site=p,probe=x v=7 0\nt,room=b v=7 0", 400, "2 of 2 points")
+	w.want(path, "t v=8 0", 204, "")
+	warned("no value for the key column room")
+	s.want("SELECT room, site, v FROM keyed.t ORDER BY v", "a,NULL,1", "b,x,5", "c,y,6", "NULL,NULL,8")
+	s.exec("CREATE TABLE keyed.sums (room VARCHAR(9), time DATETIME(6), v DOUBLE SUM, probe STRING REPLACE) AGGREGATE KEY(room, time) DISTRIBUTED BY HASH(room) BUCKETS 1")
+	w.want(path, "sums,room=a,probe=a v=1 0\nsums,room=a,probe=b v=2 0", 204, "")
+	s.want("SELECT v FROM keyed.sums", "3")
+	s.exec("CREATE TABLE keyed.last (room VARCHAR(9), time DATETIME(6), v DOUBLE) UNIQUE KEY(room) DISTRIBUTED BY HASH(room) BUCKETS 1")
+	w.want(path, "last,room=a,version=1 v=1 1\nlast,room=a,version=2 v=2 2\nlast v=3 3", 400, "1 of 3 points rejected, the first in line 3: column_name[room], the row has no value for this key column")
+	s.want("SELECT version FROM keyed.last", "2")
+	w.want("/elasticsearch/keyed/t/_bulk", strings.Repeat("{\"index\":{}}\n{}\n", 2), 200, "no value for this key column")
 	s.exec("CREATE TABLE keyed.ids (id BIGINT NOT NULL AUTO_INCREMENT, time DATETIME) UNIQUE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 1")
 	w.want(path, "ids,probe=a v=1 0\nids,probe=b v=1 0", 204, "")
 	s.want("SELECT probe FROM keyed.ids ORDER BY 1", "a", "b")
@@ -118,7 +135,7 @@ func coarseTimes(s *session, w sender, backend *be.Node) {
 		warned            bool
 	}{
 		{"seconds", "DATETIME, v INT) UNIQUE", 0, 400 * time.Millisecond, "DATETIME(6)", "1", true},
-		{"days", "DATE, v INT REPLACE) AGGREGATE", time.Hour, 2 * time.Hour, "DATETIME(6)", "1", true},
+		{"days", "DATE, v INT REPLACE) AGGREGATE", time.Hour, 2 * time.Hour, "", "2", true},
 		{"micros", "DATETIME(6), v INT) UNIQUE", 1, 2, "ADD COLUMN time__ns", "1", true},
 		{"autumn", "DATETIME, v INT) UNIQUE", 1761438600 * time.Second, 1761442200 * time.Second, "WITH LOCAL TIME ZONE", "1", false},
 		{"sparse", "DATETIME, v INT) UNIQUE", 123, 10*time.Second + 456, "", "3", true},

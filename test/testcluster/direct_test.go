@@ -231,6 +231,12 @@ func otlpSignals(s *session, w sender) {
 	s.want("SELECT count(*), property_value FROM information_schema.table_properties WHERE table_schema = 'otel' AND property_name = 'series_key' GROUP BY 2",
 		"5,service_name,metric_name,attributes,resource_attributes,timestamp")
 	s.want("SELECT table_name FROM information_schema.statistics WHERE table_schema = 'otel' AND column_name = 'trace_id' ORDER BY 1", "otel_logs", "otel_traces")
+	s.exec("CREATE USER meter")
+	s.exec("GRANT LOAD_PRIV ON otel.* TO meter")
+	meter := w
+	meter.user = "meter" // who cannot add value_int
+	meter.want("/v1/metrics", `{"resourceMetrics":[{"scopeMetrics":[{"metrics":[{"gauge":{"dataPoints":[{`+at+`,"asInt":"9007199254740993"}]}}]}]}]}`, 200, "{}", "Content-Type", "application/json")
+	s.want("SELECT count(*) FROM otel.otel_metrics_gauge WHERE value > 1e15", "1")
 	post("metrics", strings.ReplaceAll(`{"resourceMetrics":[{"scopeMetrics":[{"metrics":[{"sum":{"dataPoints":[{AT,"asInt":"9223372036854775807"},
 		{AT,"asInt":"-9007199254740993","exemplars":[{AT,"asInt":"9007199254740995"}],"attributes":[{"key":"k","value":{"intValue":18446744073709551615}}]}]}}]}]}]}`, "AT", at), "{}")
 	s.want("SELECT value_int, exemplars[1].filtered_attributes['otel.value_int'], attributes['k'] FROM otel.otel_metrics_sum ORDER BY value",
