@@ -62,7 +62,7 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 	n.batches = ingest.NewBatches(n.Pipeline, n.Writer)
 	n.kafka = &kafka.Service{
 		Pipeline: n.Pipeline, Tables: n.Resolver, Running: &n.inflight, Stopping: n.stopping, Dial: cfg.DialKafka,
-		Memory: cmp.Or(o.MemoryBytes, 512<<20), MaxRowBytes: n.Writer.MaxRowBytes, Logger: n.log,
+		Memory: cmp.Or(o.MemoryBytes, 512<<20), BatchMemory: cfg.KafkaBatchBytes, MaxRowBytes: n.Writer.MaxRowBytes, Logger: n.log,
 	}
 	return nil
 }

@@ -120,7 +120,7 @@ func config(c *conf.BE, mem memory, roots, wals []string) Config {
 			Dirs: roots, TempDir: spill, MemoryLimitBytes: mem.query, Threads: threads, MaxConcurrent: c.QueryNum.Int(),
 		},
 		ScanCache:   min(mem.part(16), 1<<30),
-		FlushMemory: mem.flush, LoadMemory: mem.load, BlockBytes: mem.block(), MaxRowBytes: func() int { return int(mem.row()) }, ResultFiles: c.ResultBytes.Get,
+		FlushMemory: mem.flush, LoadMemory: mem.load, BlockBytes: mem.block(), KafkaBatchBytes: mem.part(8), MaxRowBytes: func() int { return int(mem.row()) }, ResultFiles: c.ResultBytes.Get,
 		WaitGroups: c.WaitInternal.Get, UserFiles: c.UserFiles.Get(), QueueTimeout: c.QueueTimeout.Seconds, SpillLimit: c.SpillBytes.Get(),
 		Loads:             ingest.Options{MemoryBytes: mem.body(), Limits: func() ingest.Limits { return loadLimits(c, mem) }},
 		ErrorLogRetention: time.Duration(c.ErrorLogHours.Get()) * time.Hour, SpoolLimit: c.SpoolBytes.Get,

@@ -72,6 +72,8 @@ type Config struct {
 	NoQueries bool
 	// BlockBytes makes the blocks of large loads smaller than their defaults; 0 does not.
 	BlockBytes int64
+	// KafkaBatchBytes is kafka.Service.BatchMemory.
+	KafkaBatchBytes int64
 	// MaxRowBytes is the largest row that a write may make; nil for no limit.
 	MaxRowBytes func() int
 	// QueueTimeout bounds a statement's wait for a slot; nil means unbounded.

@@ -66,6 +66,8 @@ type spec struct {
 
 	// warnings are about headers that have no effect.
 	warnings []string
+	// onOmission is load.MappingOptions.OnOmission.
+	onOmission error
 }
 
 // headerUse is a set of facts about a header.

@@ -81,7 +81,8 @@ func parseStatement(header textproto.MIMEHeader, l Limits) (*spec, error) {
 	h.warnings = misnamed(header)
 	h.statement, h.partitions, h.temporary = st, st.Partitions, st.Temporary
 	h.csv.AnyWidth = !st.Star && h.namesLines == 0
-	return h, cmp.Or(err, h.applyHints(sql, l))
+	h.applyHints(sql, l)
+	return h, err
 }
 
 // statementHints are all hints of an HTTP stream. The size of a header bounds their number.
@@ -89,7 +90,7 @@ func statementHints(sql string) []token.Hint { return token.Hints([]byte(sql), f
 
 // applyHints takes the time zone from a hint unless a header gives it, and warns of the hints
 // that only a session obeys.
-func (h *spec) applyHints(sql string, l Limits) error {
+func (h *spec) applyHints(sql string, l Limits) {
 	var zone string
 	var ignored []string
 	for _, hint := range statementHints(sql) {
@@ -104,10 +105,18 @@ func (h *spec) applyHints(sql string, l Limits) error {
 	if ignored != nil {
 		h.warnings = append(h.warnings, fmt.Sprintf("These hints were ignored: %.1000s. Use headers such as `strict_mode` and `group_commit`.", strings.Join(ignored, ", ")))
 	}
-	if zone == "" || h.location != nil {
-		return nil
+	if zone != "" && h.location == nil {
+		h.obeyHint(setZone, "time_zone", zone, l)
 	}
-	return setZone(h, "time_zone", zone, l)
+}
+
+// obeyHint treats a hint like a header, except that a wrong value only gives a warning, as in a session.
+func (h *spec) obeyHint(set func(*spec, string, string, Limits) error, name, v string, l Limits) {
+	before := *h
+	if err := set(h, name, v, l); err != nil {
+		*h = before
+		h.warnings = append(h.warnings, fmt.Sprintf("The hint %s was ignored: %.200s.", name, err))
+	}
 }
 
 // statementMapping says which expression of the statement goes to which column.

@@ -203,7 +203,7 @@ func (l *Load) resolve(ctx context.Context, start time.Time) (err error) {
 		err = l.spec.checkTable(l.plan.Table)
 	}
 	if err == nil && l.plan.Table.Keys == meta.UniqueKeys {
-		err = l.resolvePartial()
+		l.resolvePartial()
 	}
 	if err == nil {
 		err = l.checkFeed()

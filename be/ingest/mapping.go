@@ -31,7 +31,7 @@ func (l *Load) newMapping(ctx context.Context, now time.Time) (_ *load.Mapping, 
 	o := load.MappingOptions{
 		Derived: h.computed(l.plan.Table), Where: h.where, Strict: h.strict, Location: cmp.Or(h.location, l.plan.Location),
 		Now: now, StringLimit: l.limits.StringLimit, MaxRow: l.limits.MaxDecodedBytes, Partial: h.update != "", Flexible: h.update == updateFlexible,
-		Lossless: l.plan.Rejected != nil && (h.strict || !h.strictSet), JSONStrings: h.json,
+		Lossless: l.plan.Rejected != nil && (h.strict || !h.strictSet), JSONStrings: h.json, OnOmission: h.onOmission,
 		Sparse:  h.json || h.parquet || h.arrow || h.csv.AnyWidth,
 		Compile: func(s *load.ProgramSpec) (*load.Program, error) { return l.p.o.Compile(ctx, s) },
 	}

@@ -20,22 +20,19 @@ import (
 const newKeysVariable = "partial_update_new_key_behavior"
 
 // resolvePartial completes the spec of a load into a UNIQUE KEY table.
-func (l *Load) resolvePartial() error {
+func (l *Load) resolvePartial() {
 	h := l.spec
 	if h.statement != nil {
-		if err := l.applyVariables(); err != nil {
-			return err
-		}
+		l.applyVariables()
 	}
-	if h.update != "" || len(h.warnings) == 0 { // a misnamed header has left a warning
-		return nil
+	if h.update == "" && h.merge != "DELETE" && len(h.warnings) > 0 { // a misnamed header has left a warning
+		h.onOmission = cmp.Or(h.onOmission, refuseMisnamedPartial(l.d.Header))
 	}
-	return refuseMisnamedPartial(l.d.Header)
 }
 
 // applyVariables treats the statement of an HTTP stream like any INSERT. Headers override its hints,
 // and those the global variables.
-func (l *Load) applyVariables() error {
+func (l *Load) applyVariables() {
 	h, header := l.spec, l.d.Header
 	partial, newKeys := l.plan.PartialInserts, l.plan.NewKeys
 	hints := statementHints(header.Get("sql"))
@@ -53,20 +50,17 @@ func (l *Load) applyVariables() error {
 	case !insert.DeclinesPartial(partial):
 		h.update = updateFixed
 	default:
-		if err := insert.RefuseMisnamedPartial(hints); err != nil {
-			return err
-		}
+		h.onOmission = insert.RefuseMisnamedPartial(hints)
 	}
 	if header.Get("strict_mode") == "" { // an INSERT is strict about values, not about new keys
 		newKeys = cmp.Or(newKeys, "APPEND")
 	}
-	if h.newKeyBehavior != "" || newKeys == "" {
-		return nil
+	if h.newKeyBehavior == "" && newKeys != "" {
+		h.obeyHint(setNewKeyBehavior, newKeysVariable, newKeys, l.limits)
 	}
-	return setNewKeyBehavior(h, newKeysVariable, newKeys, l.limits)
 }
 
-// refuseMisnamedPartial fails a load whose unknown header seems to ask for a partial update.
+// refuseMisnamedPartial is the error for a load whose unknown header seems to ask for a partial update.
 func refuseMisnamedPartial(header textproto.MIMEHeader) error {
 	for key, values := range header {
 		switch meant := meantBy(header, key); meant {

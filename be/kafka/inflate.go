@@ -11,8 +11,8 @@ import (
 const (
 	// recordBytes is about what the client allocates for a record, which may have 7 bytes in its batch.
 	recordBytes = 160
-	// mostRecords bounds those of a producer's packed batch.
-	mostRecords = 500_000
+	// leastRecords is how many a producer's packed batch may have, however little memory the backend has.
+	leastRecords = 500_000
 )
 
 // inflater bounds what a whole fetch takes once it is unpacked and decoded. The client fetches the rest again.
@@ -20,6 +20,8 @@ type inflater struct {
 	kgo.Decompressor
 	// room is in bytes, and is renewed for each fetch.
 	room atomic.Int64
+	// mostRecords bounds those of a producer's packed batch.
+	mostRecords int
 }
 
 var errNoRoom = errors.New("the fetch is too large")
@@ -35,7 +37,7 @@ func (f *inflater) Decompress(packed []byte, codec kgo.CompressionCodecType) ([]
 		records = countOldMessages(out)
 	}
 	f.room.Add(-int64(len(out) + records*recordBytes))
-	if records > mostRecords {
+	if records > f.mostRecords {
 		return nil, kgo.ErrMaxDecompress
 	}
 	return out, err

@@ -12,7 +12,7 @@ import (
 )
 
 func TestAFetchInflatesOnlySoFar(t *testing.T) {
-	f := &inflater{Decompressor: kgo.DefaultDecompressor()}
+	f := &inflater{Decompressor: kgo.DefaultDecompressor(), mostRecords: leastRecords}
 	f.room.Store(10)
 	for i, want := range []error{nil, nil, errNoRoom} {
 		if _, err := f.Decompress([]byte("123456"), kgo.CodecNone); !errors.Is(err, want) {
@@ -42,7 +42,7 @@ func decoded(records []byte, n int32, d kgo.Decompressor) kgo.FetchPartition {
 }
 
 func roomy() *inflater {
-	f := &inflater{Decompressor: stored{}}
+	f := &inflater{Decompressor: stored{}, mostRecords: leastRecords}
 	f.room.Store(mostBatch)
 	return f
 }
@@ -55,8 +55,13 @@ func TestTinyRecordsCount(t *testing.T) {
 	}
 	old := (&kmsg.MessageV1{Magic: 1, MessageSize: 22}).AppendTo(nil)
 	for _, record := range [][]byte{tiny, old} {
-		if _, err := roomy().Decompress(bytes.Repeat(record, mostRecords+1), kgo.CodecGzip); !errors.Is(err, kgo.ErrMaxDecompress) {
+		if _, err := roomy().Decompress(bytes.Repeat(record, leastRecords+1), kgo.CodecGzip); !errors.Is(err, kgo.ErrMaxDecompress) {
 			t.Errorf("too many of %x: %v", record, err)
+		}
+		large := roomy()
+		large.mostRecords++
+		if _, err := large.Decompress(bytes.Repeat(record, leastRecords+1), kgo.CodecGzip); err != nil {
+			t.Errorf("as many of %x with more memory: %v", record, err)
 		}
 	}
 }

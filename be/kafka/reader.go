@@ -61,7 +61,7 @@ type fetched struct {
 	records []*kgo.Record
 }
 
-func openReader(j *job, dial DialFunc, memory func() int64) (*reader, error) {
+func openReader(j *job, dial DialFunc, memory func() int64, batchMemory int64) (*reader, error) {
 	source, err := routine.ParseSource(j.Source, j.Secrets)
 	if err != nil {
 		return nil, err
@@ -76,6 +76,7 @@ func openReader(j *job, dial DialFunc, memory func() int64) (*reader, error) {
 		return nil, err
 	}
 	r.inflater.Decompressor = limited.OptValue(kgo.WithDecompressor).(kgo.Decompressor)
+	r.inflater.mostRecords = max(int(batchMemory/recordBytes), leastRecords)
 	limited.Close()
 	isolation := kgo.ReadCommitted()
 	if source.Uncommitted {
@@ -174,7 +175,7 @@ func (r *reader) accept(ctx context.Context, topicID [16]byte, p *kgo.FetchParti
 	at := r.partitions[p.Partition]
 	if large, ok := errors.AsType[*kgo.ErrDecompressTooLarge](p.Err); ok {
 		r.oversized = r.unsafe("the messages from offset %d to %d of partition %d take more than %d bytes unpacked, or are more than %d in one record batch",
-			large.Offset, large.NextOffset-1, large.Partition, mostBatch, mostRecords)
+			large.Offset, large.NextOffset-1, large.Partition, mostBatch, r.inflater.mostRecords)
 	} else if p.Err != nil && !errors.Is(p.Err, errNoRoom) {
 		return r.explain(ctx, at, p.Err)
 	}

@@ -32,6 +32,8 @@ type Service struct {
 	Dial     DialFunc
 	// Memory is about what all tasks together may hold of messages, in bytes.
 	Memory int64
+	// BatchMemory is what the records of one producer's batch may take once they are decoded, if that allows more than leastRecords.
+	BatchMemory int64
 	// MaxRowBytes is max_row_bytes as it is now.
 	MaxRowBytes func() int
 	Logger      *slog.Logger

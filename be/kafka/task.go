@@ -46,7 +46,7 @@ type task struct {
 
 // run reads from the job's cursors.
 func (t *task) run(ctx context.Context) (err error) {
-	if t.reader, err = openReader(t.job, t.s.Dial, func() int64 { return t.s.Memory / t.s.tasks.Load() }); err != nil {
+	if t.reader, err = openReader(t.job, t.s.Dial, func() int64 { return t.s.Memory / t.s.tasks.Load() }, t.s.BatchMemory); err != nil {
 		return err
 	}
 	defer t.turn.release()

@@ -6,6 +6,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
 	"dorisgo/meta"
+	"dorisgo/meta/routine"
 	"dorisgo/sql/ddl"
 )
 
@@ -54,16 +55,24 @@ func (s *request) newRoutineLoad(db string, st *ddl.PutRoutineLoad) (*meta.Routi
 	return &meta.RoutineLoad{TableID: t.ID, Name: st.Name, Properties: map[string]string{"timezone": s.user.Vars.Location().String()}}, err
 }
 
-// routineLoadToAlter returns a copy. Whoever alters a job decides what its password is used for, and where its messages go.
+// routineLoadToAlter returns a copy. Whoever changes the source decides what the job's password is used for, and whoever
+// changes how its messages are read can learn what they hold.
 func (s *request) routineLoadToAlter(db string, st *ddl.PutRoutineLoad) (*meta.RoutineLoad, error) {
 	job, err := s.routineLoad(db, st.Name)
 	if err != nil {
 		return nil, err
 	}
-	if job.User != s.user.Vars.User {
-		if err := s.user.Check("ALTER ROUTINE LOAD OF OTHERS", meta.Scope{}); err != nil {
-			return nil, doriserr.New(doriserr.KindOf(err), "%s: job %s belongs to user %s", err, job.Name, job.User)
-		}
+	var on meta.Scope
+	s.Catalog.View(func(state *meta.State) { on = state.RoutineScope(job) })
+	switch {
+	case job.User == s.user.Vars.User:
+	case st.Source != nil:
+		err = s.user.Check("ALTER ROUTINE LOAD OF OTHERS", meta.Scope{})
+	case len(st.Clauses) > 0 || !routine.OnlyTunes(st.Properties):
+		err = s.user.Check("SELECT", on)
+	}
+	if err != nil {
+		return nil, doriserr.New(doriserr.KindOf(err), "%s: job %s belongs to user %s", err, job.Name, job.User)
 	}
 	return new(*job), job.CheckPaused()
 }

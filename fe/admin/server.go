@@ -121,8 +121,15 @@ func (s *request) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 		}
 		s.user.Warnings = append(s.user.Warnings, st.Lost...)
 		s.warnOfUnsetTTL(st)
-		s.warnOfDatabaseTTL(st.TTL)
-		return &meta.CreateDatabase{Name: st.Name, IfNotExists: st.IfNotExists, TTL: st.TTL}, ddl.CheckDatabaseName(st.Name)
+		c := &meta.CreateDatabase{Name: st.Name, IfNotExists: st.IfNotExists, TTL: st.TTL}
+		s.Catalog.View(func(state *meta.State) {
+			if err := state.MayPropose(c); err != nil && c.TTL != "" { // the cluster's upgrade is not finished
+				s.user.Warn(ddl.IgnoredTTL(err))
+				c.TTL = ""
+			}
+		})
+		s.warnOfDatabaseTTL(c.TTL)
+		return c, ddl.CheckDatabaseName(st.Name)
 	case *ddl.AlterDatabase:
 		return s.alterDatabase(st)
 	case *ddl.DropDatabase:

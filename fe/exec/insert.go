@@ -147,6 +147,9 @@ func (s *Session) loadOnce(ctx context.Context, h *insert.Header, st *statement,
 	if err == nil {
 		err = s.checkAlone(c, st)
 	}
+	if err == nil {
+		err = s.checkPeriods(c, nil, rows)
+	}
 	if err != nil {
 		return 0, err
 	}

@@ -50,6 +50,9 @@ func (s *Session) insertSelect(ctx context.Context, c *cachedTarget, st *stateme
 		return 0, err
 	}
 	if _, looks := s.onDuplicate(c, st); !looks && !tr.NoTable && s.txn == nil && (s.vars.Autocommit() || standsAlone(c.header)) {
+		if err := s.checkPeriods(c, tr.Tables, nil); err != nil {
+			return 0, err
+		}
 		stored, err := s.checkToken(c, st, meta.OffMode)
 		if err != nil {
 			return 0, err
@@ -77,6 +80,9 @@ func (s *Session) insertSelect(ctx context.Context, c *cachedTarget, st *stateme
 	out.budget.Give(out.taken) // a transaction takes its own share
 	if err != nil {
 		return 0, dispatch.NotStored(err)
+	}
+	if err := s.checkPeriods(c, tr.Tables, out.rows); err != nil {
+		return 0, err
 	}
 	return s.store(ctx, c, st, s.mode(c.table, c.header, !tr.NoTable), out.rows, out.conv.Result(), w)
 }

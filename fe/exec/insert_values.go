@@ -54,7 +54,7 @@ func (s *Session) compute(ctx context.Context, exprs [][]byte, now time.Time) (v
 func (s *Session) parseValues(exprs [][]byte) (text []byte, some []syntax.Expr, _ error) {
 	for i := 0; i < min(len(exprs), computedAtOnce) && len(text) < syntax.MaxTokens; i++ {
 		e, err := syntax.ParseExpr(string(exprs[i]), s.vars.NoBackslashEscapes())
-		if err := cmp.Or(s.checkModes(exprs[i]), err); err != nil {
+		if err := cmp.Or(s.checkModes(exprs[i], nil), err); err != nil {
 			return nil, nil, err
 		}
 		text, some = append(text, exprs[i]...), append(some, e)

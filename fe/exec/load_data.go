@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/mysql"
@@ -13,6 +15,7 @@ import (
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/ddl"
 	"dorisgo/sql/insert"
+	"dorisgo/sql/token"
 )
 
 // loadData passes a client's file to a BE as the body of a Stream Load.
@@ -34,7 +37,7 @@ func (s *Session) loadData(ctx context.Context, id [16]byte, st *ddl.LoadData, w
 	if t.Keys == meta.UniqueKeys && st.Headers["columns"] != "" && st.Headers["partial_columns"] == "" {
 		if s.vars.Bool("enable_unique_key_partial_update") {
 			head.Headers["partial_columns"] = []byte("true")
-		} else if err := insert.RefuseMisnamedPartial(s.hints); err != nil {
+		} else if err := insert.RefuseMisnamedPartial(s.hints); err != nil && omitsColumn(t, st.Headers["columns"]) {
 			return err
 		}
 	}
@@ -56,4 +59,14 @@ func (s *Session) loadData(ctx context.Context, id [16]byte, st *ddl.LoadData, w
 	}
 	info := fmt.Sprintf("Records: %d  Deleted: 0  Skipped: %d  Warnings: %d", reply.Loaded+reply.Filtered, reply.Filtered, len(s.user.Warnings))
 	return w.OK(uint64(reply.Loaded), uint64(len(s.user.Warnings)), info)
+}
+
+// omitsColumn reports whether the header columns lacks the name of one of a table's columns.
+func omitsColumn(t *meta.Table, header string) bool {
+	named := map[string]bool{}
+	l := token.Lexer{Src: []byte(header)}
+	for k := l.Next(); k.Kind != token.EOF; k = l.Next() {
+		named[strings.ToLower(token.Name(l.Src[k.Pos:k.End]))] = true
+	}
+	return slices.ContainsFunc(t.Visible(), func(c meta.Column) bool { return !named[strings.ToLower(c.Name)] })
 }

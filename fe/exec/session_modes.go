@@ -1,31 +1,70 @@
 package exec
 
 import (
+	"bytes"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/session"
 	"dorisgo/meta"
+	"dorisgo/meta/priv"
 	"dorisgo/sql/ddl"
 	"dorisgo/sql/syntax"
 	"dorisgo/sql/token"
 )
 
-// checkModes refuses a change that relies on ANSI_QUOTES, which has no effect. Read
-// without it, WHERE "name" <> 'x' would match every row.
-func (s *Session) checkModes(sql []byte) error {
-	if !s.vars.HasMode(session.ANSIQuotes) {
+// checkModes refuses a change that relies on ANSI_QUOTES, which has no effect. Read without it, WHERE "name" <> 'x' would match
+// every row. A mode such as ORACLE may be set for its other flags, so there a text that names nothing stays a string.
+// target is a table that sql need not name, or nil.
+func (s *Session) checkModes(sql []byte, target *meta.Table) error {
+	if !s.vars.HasMode(session.ANSIQuotes) || !bytes.ContainsRune(sql, '"') {
 		return nil
 	}
+	explicit := strings.Contains(s.vars.Text("sql_mode"), "ANSI")
+	names := sync.OnceValue(func() map[string]bool { return s.columnNames(sql, target) })
 	l := token.Lexer{Src: sql, NoBackslash: s.vars.NoBackslashEscapes()}
 	for t := l.Next(); t.Kind != token.EOF; t = l.Next() {
-		if sql[t.Pos] == '"' {
+		if sql[t.Pos] != '"' {
+			continue
+		}
+		if explicit || names()[strings.ToLower(strings.Trim(string(sql[t.Pos:t.End]), `"`))] {
 			return doriserr.New(doriserr.Unsupported, "sql_mode ANSI_QUOTES is not supported: put names in backticks")
 		}
+		s.user.WarnOnce(`sql_mode ANSI_QUOTES has no effect: "x" is a string, so put texts in single quotes`)
 	}
 	return nil
+}
+
+// columnNames are, in lower case, the aliases of a statement and the columns of the tables that it may name and read.
+func (s *Session) columnNames(sql []byte, target *meta.Table) map[string]bool {
+	names, tables := map[string]bool{}, map[*meta.Table]bool{target: true}
+	l := token.Lexer{Src: sql, NoBackslash: s.vars.NoBackslashEscapes()}
+	db, before := s.vars.DB, token.Token{}
+	for k := l.Next(); k.Kind != token.EOF; before, k = k, l.Next() {
+		if k.Kind == token.String || k.Kind == token.Unterminated || k.Is(sql, '.') {
+			continue
+		}
+		name := token.Name(sql[k.Pos:k.End])
+		if before.IsWord(sql, "AS") {
+			names[strings.ToLower(name)] = true
+		}
+		if t, _ := s.srv.Catalog.Table(db, name); t != nil && s.user.Rights().Allow(priv.Select, meta.Scope{DB: db, Table: name}) {
+			tables[t] = true
+		}
+		if db = s.vars.DB; l.Peek().Is(sql, '.') {
+			db = name
+		}
+	}
+	delete(tables, nil)
+	for t := range tables {
+		for _, c := range t.Columns {
+			names[strings.ToLower(c.Name)] = true
+		}
+	}
+	return names
 }
 
 // warnOfDivision warns a write that relies on ERROR_FOR_DIVISION_BY_ZERO: it has a divisor that may be 0.

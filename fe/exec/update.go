@@ -44,10 +44,10 @@ func (s *Session) bindUpdate(ctx context.Context, sql []byte) (*boundUpdate, err
 		stmt, err = change.Parse(string(sql), s.vars.DB, s.vars.NoBackslashEscapes())
 		return err
 	})
-	if err := cmp.Or(s.checkModes(sql), err); err != nil {
-		return nil, err
+	if err == nil {
+		err = s.user.CatchUp(ctx)
 	}
-	if err := s.user.CatchUp(ctx); err != nil {
+	if err := cmp.Or(s.checkModes(sql, nil), err); err != nil {
 		return nil, err
 	}
 	env := s.changeEnv()

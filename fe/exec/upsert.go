@@ -21,7 +21,7 @@ func (s *Session) parseUpsert(c *cachedTarget, st *statement, pos int) (err erro
 	}
 	st.assign, err = change.ParseUpsert(&token.Lexer{Src: st.text, Pos: pos, NoBackslash: s.vars.NoBackslashEscapes()}, c.table.Name, columns)
 	s.warnOfDivision(st.text)
-	return cmp.Or(s.checkModes(st.text[pos:]), err)
+	return cmp.Or(s.checkModes(st.text[pos:], c.table), err)
 }
 
 // onDuplicate is what an INSERT does with keys that exist, if it has to look for them.

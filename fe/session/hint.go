@@ -19,15 +19,8 @@ var planHints = strings.Fields(`
 // connectionVars have done their work before a statement's hints are read, or outlast the statement.
 var connectionVars = []string{"autocommit", ImplicitTransactions, "character_set_client", "max_allowed_packet", "wait_timeout", "last_insert_id", "identity"}
 
-// tuningVars are obeyed, but do not change the rows of a statement that succeeds.
-var tuningVars = strings.Fields(`
-	query_timeout max_execution_time insert_timeout insert_visible_timeout_ms net_write_timeout long_query_time
-	query_gather_limit_bytes cte_max_recursion_depth enable_profile enable_prepared_stmt_audit_log
-	enable_short_circuit_query enable_parallel_result_sink enable_inverted_index_query enable_scan_shortcuts enable_materialized_view_rewrite`)
-
-// Hint obeys a hint until EndHints, or returns warnings. A wrong value is an error if
-// without the hint the statement could read or write other rows than were meant.
-func (s *Session) Hint(h token.Hint) (warnings []string, err error) {
+// Hint obeys a hint until EndHints, or returns warnings.
+func (s *Session) Hint(h token.Hint) (warnings []string) {
 	switch name := strings.ToLower(h.Name); {
 	case name == variables[tokenID].Name, name == variables[tokenNumberID].Name: // an INSERT reads them from any comment
 	case h.Variable:
@@ -39,30 +32,26 @@ func (s *Session) Hint(h token.Hint) (warnings []string, err error) {
 	case !slices.Contains(planHints, strings.ToUpper(name)):
 		warnings = []string{fmt.Sprintf("the hint %.64s is not supported, and has no effect", h.Name)}
 	}
-	return warnings, nil
+	return warnings
 }
 
-func (s *Session) hintVariable(name, text string) ([]string, error) {
+func (s *Session) hintVariable(name, text string) []string {
 	ignored := func(why string) []string {
 		return []string{fmt.Sprintf("SET_VAR(%.64s) has no effect: %.200s", name, why)}
 	}
 	v, refusal := s.settable(name)
 	switch {
 	case v == nil:
-		return ignored(refusal.Error()), nil
+		return ignored(refusal.Error())
 	case slices.Contains(connectionVars, name):
-		return ignored("it applies to the whole session, so use SET"), nil
+		return ignored("it applies to the whole session, so use SET")
 	case strings.EqualFold(text, "DEFAULT"):
 		s.forStatement(v.id, override{})
-		return nil, nil
+		return nil
 	}
 	val, err := v.Convert(String(text))
-	switch {
-	case err == nil:
-	case v.effect == obeyed && !slices.Contains(tuningVars, name):
-		return nil, err
-	default:
-		return ignored(err.Error()), nil
+	if err != nil {
+		return ignored(err.Error())
 	}
 	s.forStatement(v.id, override{val, true})
 	warnings := v.Warnings(val)
@@ -71,7 +60,7 @@ func (s *Session) hintVariable(name, text string) ([]string, error) {
 			warnings = append(warnings, "SET_VAR cannot change the sql_mode NO_BACKSLASH_ESCAPES: use SET")
 		}
 	}
-	return warnings, nil
+	return warnings
 }
 
 func (s *Session) forStatement(id int, to override) {

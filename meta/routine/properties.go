@@ -34,6 +34,22 @@ var Defaults = map[string]string{
 	"partial_columns": "false", "unique_key_update_mode": "", "partial_update_new_key_behavior": "",
 }
 
+// tuning are the properties that change neither how messages are read nor which of them are bad.
+var tuning = []string{
+	"desired_concurrent_number", "max_batch_interval", "max_batch_rows", "max_batch_size", "max_error_number", "max_filter_ratio",
+	"send_batch_parallelism", "exec_mem_limit", "load_to_single_tablet",
+}
+
+// OnlyTunes reports whether all properties are of that kind.
+func OnlyTunes(properties map[string]string) bool {
+	for key := range properties {
+		if !slices.Contains(tuning, key) {
+			return false
+		}
+	}
+	return true
+}
+
 // Settings are the properties that are about a job, and not about its rows.
 type Settings struct {
 	// Tasks is desired_concurrent_number.

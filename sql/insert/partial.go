@@ -32,7 +32,8 @@ func DeclinesPartial(v string) bool {
 // It fails if one seems to ask for a partial update: a warning would come too late.
 func RefuseMisnamedPartial(hints []token.Hint) error {
 	for _, h := range hints {
-		if h.Variable && (strings.EqualFold(h.Name, PartialVariable) || DeclinesPartial(h.Value)) {
+		understood := strings.EqualFold(h.Name, PartialVariable) && slices.Contains([]string{"true", "1", "on", "default"}, strings.ToLower(h.Value))
+		if h.Variable && (understood || DeclinesPartial(h.Value)) {
 			continue
 		}
 		// The variable ends up in a value if the syntax around it is wrong.

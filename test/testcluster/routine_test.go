@@ -539,6 +539,7 @@ func routineReaders(t *testing.T, f *feed, c *Cluster) {
 	for _, change := range []string{asJSON, "COLUMNS(v, k)", "WHERE v LIKE 'p%'"} {
 		device.refused("ALTER ROUTINE LOAD FOR j "+change, "belongs to user root")
 	}
+	device.exec(`ALTER ROUTINE LOAD FOR j PROPERTIES ("max_batch_rows" = "300000") COMMENT "tuned"`)
 	f.produce(0, "1\t"+strings.Repeat("private", 200))
 	device.exec("RESUME ROUTINE LOAD FOR j")
 	f.shows("ReasonOfStateChanged", "cannot load the message")
@@ -547,6 +548,7 @@ func routineReaders(t *testing.T, f *feed, c *Cluster) {
 	blind("at offset 1 of readers[0]")
 	f.exec("GRANT SELECT_PRIV ON readers.t TO device")
 	device.exec(warnings)
+	device.exec("ALTER ROUTINE LOAD FOR j COLUMNS(k, v)")
 	if all := seen(); !strings.Contains(all, "private") || !strings.Contains(all, url) {
 		t.Errorf("a reader sees only %s", all)
 	}
