@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io/fs"
 	"log/slog"
 	"time"
@@ -82,12 +81,11 @@ func readIdentity(fsys vfs.FS, roots []string, log *slog.Logger) (identity, erro
 	return id, nil
 }
 
-// checksumField begins the last field of the file. Releases before 0.6.0 ignore it, and write none.
-const checksumField = `,"crc":`
-
-// withChecksum completes a JSON object that lacks its closing brace.
-func withChecksum(fields []byte) []byte {
-	return fmt.Appendf(nil, "%s%s\"%08x\"}\n", fields, checksumField, crc32.ChecksumIEEE(fields))
+// ClusterOf returns the cluster that a backend's storage roots belong to, and the last meta epoch that they have seen.
+// The id is empty if the roots name no cluster, or cannot be read.
+func ClusterOf(roots []string) (clusterID string, metaEpoch uint64) {
+	id, _ := readIdentity(vfs.Default, roots, slog.New(slog.DiscardHandler)) // the backend's start reports any damage
+	return id.ClusterID, id.MetaEpoch
 }
 
 func readIdentityFile(fsys vfs.FS, path string) (id identity, err error) {
@@ -95,8 +93,7 @@ func readIdentityFile(fsys vfs.FS, path string) (id identity, err error) {
 	if err != nil {
 		return id, fmt.Errorf("cannot read %s: %w", path, err)
 	}
-	fields, _, hasChecksum := bytes.Cut(b, []byte(checksumField))
-	parsed, changed := json.Unmarshal(b, &id) == nil, hasChecksum && !bytes.Equal(b, withChecksum(fields))
+	parsed, changed := json.Unmarshal(b, &id) == nil, fsutil.FailsChecksum(b)
 	switch {
 	case parsed && id.Version > identityVersion && changed:
 		return id, fmt.Errorf("%s has format version %d, newer than %d, but fails its checksum. If no newer dorisgo has used these directories, have the file restored: rm %[1]s",
@@ -118,7 +115,7 @@ func writeIdentity(fsys vfs.FS, roots []string, id identity) error {
 	if err != nil {
 		return fmt.Errorf("cannot encode this backend's identity: %w", err)
 	}
-	content := withChecksum(b[:len(b)-1])
+	content := fsutil.WithChecksum(b)
 	for _, root := range roots {
 		path := fsys.PathJoin(root, identityFile)
 		old, err := fsutil.ReadFile(fsys, path)

@@ -176,6 +176,7 @@ type Node struct {
 	catchUp  catchUp
 	leaving  leaving
 	orphans  orphans
+	logMarks logMarks
 
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -220,6 +221,7 @@ func newNode(cfg Config) *Node {
 	n := &Node{cfg: cfg, stopping: make(chan struct{}), log: quiet(cfg.Logger), Catalog: catalog.New(), leaving: leaving{left: make(chan struct{})}, failed: make(chan error, 1), front: health.New()}
 	n.cfg.Duck.Logger, n.cfg.WAL.Logger, n.cfg.Storage.Logger = n.log, n.log, n.log
 	n.orphans.n = n
+	n.logMarks.unwritten, n.Catalog.NoteMark = make(chan struct{}, 1), n.logMarks.note
 	n.executor = &exec.Executor{Logger: n.log}
 	n.executor.Cache.Limit = cfg.ScanCache
 	n.Expressions = exec.NewExpressions(n.openLoadEngine)
@@ -235,6 +237,7 @@ func (n *Node) begin(ctx context.Context) error {
 	if err := n.register(ctx); err != nil {
 		return err
 	}
+	n.wg.Go(func() { n.writeLogMarks(n.ctx) })
 	n.front.While("this backend is waiting for a frontend's catalog")
 	id := n.ID // reportLoss may write it again
 	n.wg.Go(func() { n.Catalog.Follow(n.ctx, n.cfg.Leader, id, n.log) })
@@ -333,6 +336,9 @@ func (n *Node) open(ctx context.Context) (err error) {
 	if n.identity, err = readIdentity(n.cfg.FS, n.cfg.Roots, n.log); err != nil {
 		return err
 	}
+	if n.identity.ClusterID != "" {
+		n.readLogMarks()
+	}
 	n.cfg.Pool.Self().Become(n.identity.who)
 	return writeIdentity(n.cfg.FS, n.cfg.Roots, n.identity)
 }
@@ -354,7 +360,7 @@ func (n *Node) registerAs(ctx context.Context, change func(*fepb.RegisterRequest
 	r := &fepb.RegisterRequest{
 		RequestId: id, Uuid: n.identity.UUID, Host: n.cfg.Host, HttpPort: int32(tcp.Port(n.cfg.HTTP)), RpcPort: int32(n.cfg.RPCPort),
 		HeartbeatPort: int32(n.cfg.HeartbeatPort), Version: n.cfg.Version, AcceptLoss: n.cfg.AcceptLoss, ClusterId: n.identity.ClusterID, Wals: wals,
-		FeatureLevel: meta.FeatureLevel,
+		FeatureLevel: meta.FeatureLevel, MetaEpoch: n.identity.MetaEpoch, LogMark: n.logMarks.get().Proto(), Published: n.durable(),
 	}
 	for _, d := range n.Engine.Roots() {
 		r.Dirs = append(r.Dirs, &fepb.Dir{Uuid: d.UUID.String(), Path: d.Path, BootEpoch: d.BootEpoch})
@@ -444,7 +450,7 @@ func (n *Node) serve() error {
 	cfg := n.cfg
 	peers := &berpc.Peers{Self: n.ID, Engine: n.Engine, Catalog: n.Catalog, Pool: cfg.Pool, RemoveGone: n.removeGone}
 	n.Sink = sink.New(sink.Identity{BackendID: n.ID, BootEpoch: n.Epoch, Name: "BE: " + cfg.Host}, cfg.Leader, peers, n.log)
-	n.Sink.Catalog = n.Catalog
+	n.Sink.Catalog, n.Sink.NoteMark = n.Catalog, n.logMarks.note
 	n.setFeatureLevel(n.level)
 	n.Sink.Files = sink.Files{From: n.Engine.InlineLimitBytes(), GroupBytes: cfg.files().GroupBytes, FieldsOf: n.policies.fieldsOf}
 	n.Sink.LimitStreams(2 * cfg.BlockBytes)

@@ -53,6 +53,8 @@ type Place struct {
 	Heard       func() (frontends []string, inUse string)
 	ListenFirst time.Duration
 	NewCluster  bool
+	// ConfFile is the file that the configuration came from, for the commands that errors name; it may be empty.
+	ConfFile string
 	// Audit takes the statements of clients; it may be nil.
 	Audit   exec.Auditor
 	Version string

@@ -178,10 +178,11 @@ func (n *Node) start(ctx context.Context) (err error) {
 		}
 	}
 	rc.Find, rc.AskLeader, rc.Missing, rc.Self, rc.Logger, rc.Fatal = n.find, n.askLeader, n.missing, n.cfg.Pool.Self(), n.log, n.fail
-	rc.ClusterConfig, rc.FeatureLevel = n.cfg.ClusterConfig, meta.FeatureLevel
+	rc.ClusterConfig, rc.FeatureLevel, rc.ConfFile, rc.AwaitBackend = n.cfg.ClusterConfig, meta.FeatureLevel, n.cfg.ConfFile, true
 	if n.Raft, err = raftfsm.Open(rc); err != nil {
 		return fmt.Errorf("cannot open the metadata: %w", err)
 	}
+	rc.Self.OnNewerEpoch(n.seenNewerEpoch)
 	members := member.New(member.Config{
 		Node: n.Raft, Dial: n.cfg.Pool.Membership, Self: n.self(), Seeds: n.cfg.Seeds, Expected: max(n.cfg.Expected, 1),
 		Heard: n.cfg.Heard, ListenFirst: n.cfg.ListenFirst, NewCluster: n.cfg.NewCluster, FlightPort: tcp.Port(n.cfg.Flight), Logger: n.log,
@@ -217,6 +218,13 @@ func (n *Node) start(ctx context.Context) (err error) {
 	n.readiness.joined.Store(true)
 	n.wg.Go(func() { n.readiness.watch(n.ctx, n.MySQL.Dismiss, n.log) })
 	return nil
+}
+
+// seenNewerEpoch stops a leader whose directory is from before a recovery that another node has seen.
+func (n *Node) seenNewerEpoch(epoch uint64) {
+	if n.Raft.IsLeader() {
+		n.Raft.WentBack(fmt.Sprintf("another node has seen meta epoch %d, which the frontend lacks", epoch), "--after-epoch", strconv.FormatUint(epoch, 10))
+	}
 }
 
 // self is what the cluster knows of this FE, before it has registered in this incarnation.
@@ -257,6 +265,7 @@ func (n *Node) wire(members *member.Members) {
 	n.steps = newSteps(n.doris.logWrites)
 	n.txns = txnmgr.New(txnmgr.Config{Node: n.Raft, Orders: n.Backends, Seal: n.Backends.Seal, Memory: machine.Memory() / 4, Logger: n.log, Observe: n.steps.observe})
 	n.rpc = ferpc.New(n.Raft, members.LeaderAddr, n.txns, &n.router, n.log)
+	n.rpc.Log = n.Raft
 	n.rpc.Full = func(b ferpc.Beat) bool { return usage(b).Full(cfg.Scheduler().HighWatermark) }
 	n.rpc.AddAutomatic = func(ctx context.Context, c *meta.AddPartitions) error { return n.Admin.AddAutomatic(ctx, c) }
 	n.rpc.MayLeave = func(b *meta.Backend) error { return n.Admin.CheckDecommission(b) }
@@ -394,6 +403,9 @@ func (n *Node) register(ctx context.Context) error {
 		// The disk is full: queries continue, and an exit would make no room.
 		n.log.Warn("this frontend serves as it was last registered", "err", err)
 		return nil
+	}
+	if doriserr.Is(err, doriserr.StaleEpoch) {
+		return n.Raft.Lost("the log knows of a later start than identity.json does, unless another process runs on a copy of the directory")
 	}
 	if err != nil {
 		return fmt.Errorf("this frontend could not join its cluster: %w", err)

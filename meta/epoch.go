@@ -23,7 +23,7 @@ type leap struct{ id, nextID, nextTxn int64 }
 func (s *State) StartEpoch(frontend string) {
 	l := leap{id: s.nextID, nextID: s.nextID + idLeap, nextTxn: s.book.NextID() + idLeap}
 	s.leaps = append(s.leaps, l)
-	s.metaEpoch++
+	s.metaEpoch = max(s.metaEpoch, 1) + 1 // metadata that was lost entirely was in epoch 1 too
 	s.nextID = l.nextID
 	s.book.StartEpoch(l.nextTxn)
 	s.leapTables()
@@ -65,6 +65,17 @@ func (s *State) Forgotten() iter.Seq2[int64, int64] {
 			}
 		}
 	}
+}
+
+// ForgottenID reports whether an id lies in a range that Forgotten yields.
+func (s *State) ForgottenID(id int64) bool {
+	return slices.ContainsFunc(s.leaps, func(l leap) bool { return id >= l.id && id < l.nextID })
+}
+
+// NeverCommitted reports whether a backend that has published a version of a partition proves that the metadata
+// went back: the partition's id was not given out yet, or the version not committed yet.
+func (s *State) NeverCommitted(partitionID, version int64) bool {
+	return partitionID >= s.nextID || s.book.Beyond(partitionID, version)
 }
 
 // Reconciling are the partitions that take no rows until ReconcilePartition, by id.

@@ -183,7 +183,7 @@ func (s *State) TableErased(id int64) bool {
 }
 
 func (s *State) givenOut(id int64) bool {
-	return id >= firstID && id < s.nextID && !slices.ContainsFunc(s.leaps, func(l leap) bool { return id >= l.id && id < l.nextID })
+	return id >= firstID && id < s.nextID && !s.ForgottenID(id)
 }
 
 // ReplicaID is the replica of a tablet on a BE, 0 if there is none. It walks all

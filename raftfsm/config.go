@@ -16,6 +16,10 @@ import (
 type Config struct {
 	// Dir holds identity, log and snapshots. Unused if InMemory.
 	Dir string
+	// ConfFile is the frontend's configuration file, if it has one, for the commands that errors name.
+	ConfFile string
+	// AwaitBackend makes the first leader after a restart hold back its commands until Confirm is called.
+	AwaitBackend bool
 	// Listener takes the connections of other members. The Node closes it.
 	Listener net.Listener
 	// Find names the addresses (host:port) at which a member may listen, the
@@ -71,7 +75,7 @@ type Config struct {
 	// reaches back to the snapshot before, in case the new one is damaged.
 	SnapshotEntries, TrailingEntries uint64
 	SnapshotBytes                    int64
-	// SnapshotInterval is how often SnapshotEntries is looked at.
+	// SnapshotInterval is how often SnapshotEntries and changes of the catalog are looked at.
 	SnapshotInterval time.Duration
 
 	// startSilence is another one in tests.

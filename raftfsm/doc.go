@@ -4,7 +4,7 @@
 // Where to start: node.go (Config, Open), propose.go (the three answers), read.go (who may answer
 // for the cluster), fsm.go (what raft calls), transport.go (what members say to each other),
 // leader.go (terms and duties), watch.go (the watchdog of the store), identity.go (what a data
-// directory remembers of itself).
+// directory remembers of itself), survey.go (damaged files), loss.go (older copies).
 //
 // What holds:
 //

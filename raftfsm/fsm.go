@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"dorisgo/internal/logmark"
 	"dorisgo/meta"
 )
 
@@ -21,6 +22,9 @@ type fsm struct {
 	// whoever saw a change in the State finds its index here.
 	applied atomic.Uint64
 	waits   waits
+	// mark names the last command that was applied from the log, and restored the last one in a snapshot that was loaded.
+	mark     logmark.Mark
+	restored atomic.Uint64
 	// level is the feature level as of the last Apply, for raft's main loop, which must not wait for mu.
 	level atomic.Uint32
 	// halted is set when an entry could not be decoded: nothing is applied any
@@ -70,6 +74,7 @@ func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 			answers[j] = f.apply(l.Index, c)
 		}
 		out[i], last = answers, l.Index
+		f.mark = logmark.Mark{MetaEpoch: f.state.MetaEpoch(), Index: l.Index, WrittenNs: l.AppendedAt.UnixNano()}
 	}
 	if f.grown >= f.limit {
 		f.wantSnapshot()
@@ -125,6 +130,7 @@ func (f *fsm) Restore(in io.ReadCloser) error {
 	f.state, f.grown = s, 0
 	index, catalog := s.Index(), s.CatalogIndex()
 	f.applied.Store(index)
+	f.restored.Store(index)
 	f.mu.Unlock()
 	f.waits.wake(index, catalog)
 	return nil

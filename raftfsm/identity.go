@@ -21,6 +21,8 @@ const (
 	identityFile = "identity.json"
 	logFile      = "raft.db"
 	tailFile     = "raft.tail"
+	markFile     = "raft.mark"
+	snapshotDir  = "snapshots"
 )
 
 // A directory has firstFormat until the cluster reaches tailLevel, so that an earlier release can open it.
@@ -47,6 +49,9 @@ type identity struct {
 	Started bool `json:"started"`
 	// BootEpoch counts the starts.
 	BootEpoch uint64 `json:"boot_epoch,omitempty"`
+	// RecoveredEpoch is the meta epoch that the last recovery of this directory began, after the entry RecoveredIndex.
+	RecoveredEpoch uint64 `json:"recovered_epoch,omitempty"`
+	RecoveredIndex uint64 `json:"recovered_index,omitempty"`
 }
 
 // directory keeps the identity of a node, on disk unless path is empty. It is
@@ -81,45 +86,45 @@ func (d *directory) change(f func(*identity) error) error {
 	return nil
 }
 
-// openDirectory reads a directory's identity, or makes one for an empty directory, of
-// serverID if that is set. It refuses a newer format, a directory whose log is gone, and
-// one whose cluster has dropped it.
+// errIdentityLost is the error for an identity file that is missing or damaged.
+var errIdentityLost = errors.New(identityFile)
+
+// openDirectory reads a directory's identity, or makes one for an empty directory, of serverID if that is set.
 func openDirectory(dir, serverID string) (*directory, error) {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return nil, fmt.Errorf("cannot create data directory: %w", err)
 	}
-	path := filepath.Join(dir, identityFile)
-	data, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		if _, err := os.Stat(filepath.Join(dir, logFile)); err == nil {
-			return nil, fmt.Errorf("data directory %q has a log but no %s: it is damaged; restore it, or let the node join as a new one from an empty directory", dir, identityFile)
-		}
+	if !Exists(dir) {
 		id := identity{Format: firstFormat, ServerID: cmp.Or(serverID, uuid.NewString())}
 		return &directory{path: dir, id: id}, id.save(dir)
 	}
-	if err != nil {
-		return nil, fmt.Errorf("cannot read %s: %w", path, err)
-	}
-	d := &directory{path: dir}
-	if err := json.Unmarshal(data, &d.id); err != nil {
-		return nil, fmt.Errorf("cannot read %s: %w", path, err)
-	}
-	return d, d.id.check(dir)
+	id, err := readIdentity(dir)
+	return &directory{path: dir, id: id}, err
 }
 
-func (id *identity) check(dir string) error {
+// readIdentity refuses a newer format, and a directory whose cluster has dropped it.
+func readIdentity(dir string) (identity, error) {
+	data, err := os.ReadFile(filepath.Join(dir, identityFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return identity{}, fmt.Errorf("%w is missing", errIdentityLost)
+	}
+	if err != nil {
+		return identity{}, err
+	}
+	var id identity
+	err = json.Unmarshal(data, &id)
+	damaged := err != nil || id.Format < firstFormat || id.ServerID == "" || fsutil.FailsChecksum(data)
 	switch {
+	case damaged && id.Format > formatVersion:
+		return identity{}, fmt.Errorf("%w is damaged: it has format %d, this build knows up to %d", errIdentityLost, id.Format, formatVersion)
+	case damaged:
+		return identity{}, fmt.Errorf("%w is damaged", errIdentityLost)
 	case id.Format > formatVersion:
-		return fmt.Errorf("data directory %q has format %d, this build knows up to %d: start a newer build", dir, id.Format, formatVersion)
-	case id.Format < firstFormat || id.ServerID == "":
-		return fmt.Errorf("data directory %q: %s names no format or server id", dir, identityFile)
+		return identity{}, fmt.Errorf("data directory %q has format %d, this build knows up to %d: start a newer build", dir, id.Format, formatVersion)
 	case id.Dropped:
-		return droppedError(dir)
+		return identity{}, droppedError(dir)
 	}
-	if _, err := os.Stat(filepath.Join(dir, logFile)); id.Started && errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("data directory %q has lost its log %s: restore it, or let the node join as a new one from an empty directory", dir, logFile)
-	}
-	return nil
+	return id, nil
 }
 
 // save writes the identity so that a crash leaves the old one or the new one.
@@ -128,5 +133,5 @@ func (id *identity) save(dir string) error {
 	if err != nil {
 		return fmt.Errorf("cannot encode identity: %w", err)
 	}
-	return fsutil.WriteFile(vfs.Default, filepath.Join(dir, identityFile), append(data, '\n'))
+	return fsutil.WriteFile(vfs.Default, filepath.Join(dir, identityFile), fsutil.WithChecksum(data))
 }

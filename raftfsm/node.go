@@ -10,10 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 
-	"dorisgo/internal/fsutil"
 	"dorisgo/meta"
 	"dorisgo/rpc/peer"
 )
@@ -48,6 +46,12 @@ type Node struct {
 	// hashed is the newest hash of the State, nil before the first.
 	hashed atomic.Pointer[stateHash]
 
+	confirmed confirmation
+	// failure is why this node has stopped, nil while it runs.
+	failure atomic.Pointer[error]
+	// snapshotCatalog is the catalog's index at the last snapshot that a change of the catalog has caused.
+	snapshotCatalog atomic.Uint64
+
 	// dropped is closed once the cluster has dropped this node.
 	dropped     chan struct{}
 	droppedOnce sync.Once
@@ -73,6 +77,7 @@ func Open(cfg Config) (*Node, error) {
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.fsm = newFSM(cfg.SnapshotBytes, n.fatal)
 	n.shared = newSharedEntries()
+	n.confirmed.done = make(chan struct{})
 	n.confirmations, n.readIndexes = newRounds(n.ctx.Done()), newRounds(n.ctx.Done())
 	if err := n.start(); err != nil {
 		n.cancel()
@@ -98,7 +103,7 @@ func (n *Node) start() error {
 	}
 	n.logs = cache
 	rc := n.cfg.raftConfig(n.id, n.cfg.Logger)
-	if n.raft, err = newRaft(rc, n.fsm, cache, watched, snaps, n.transport); err != nil {
+	if n.raft, err = raft.NewRaft(rc, n.fsm, cache, watched, snaps, n.transport); err != nil {
 		return fmt.Errorf("cannot start raft: %w", err)
 	}
 	n.spawn(n.participate)
@@ -110,23 +115,11 @@ func (n *Node) start() error {
 	go n.shared.run(n.closed, func(p []*proposal) []answer { return n.submit(p, n.cfg.EnqueueBound) })
 	n.spawn(func() { n.confirmations.run(n.confirmLeader) })
 	n.spawn(func() { n.readIndexes.run(n.askReadIndex) })
-	n.spawn(n.snapshotWhenFull)
+	n.spawn(n.takeSnapshots)
 	n.spawn(n.hashStates)
 	n.spawn(n.watchSpace)
 	n.spawn(n.learnCluster)
 	return nil
-}
-
-// newRaft is raft.NewRaft, which panics if entries are missing between the newest snapshot that
-// can be read and the log.
-func newRaft(c *raft.Config, f raft.FSM, logs raft.LogStore, votes raft.StableStore, snaps raft.SnapshotStore, t raft.Transport) (r *raft.Raft, err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			err = fmt.Errorf("the newest snapshot of the metadata is damaged, and the log does not reach back to the one before it (%v). "+
-				"Move this directory away: beside other frontends this one joins again, a single one needs a backup", p)
-		}
-	}()
-	return raft.NewRaft(c, f, logs, votes, snaps, t)
 }
 
 // participate has this node answer the other members, and ask for their votes, once it is
@@ -140,51 +133,6 @@ func (n *Node) participate() {
 	}
 	n.transport.admitted.Store(true)
 	n.transport.receive(n.ctx, n.cfg.startSilence)
-}
-
-// openStores opens the log, votes and snapshots.
-func (n *Node) openStores() (store, raft.SnapshotStore, error) {
-	if m := n.cfg.Memory; n.cfg.InMemory {
-		n.dir = &m.dir
-		return m.Log, m.Snapshots, n.dir.change(func(id *identity) error {
-			id.ServerID = n.cfg.ServerID
-			id.BootEpoch++
-			return nil
-		})
-	}
-	var err error
-	if n.dir, err = openDirectory(n.cfg.Dir, n.cfg.ServerID); err != nil {
-		return nil, nil, err
-	}
-	n.id = n.dir.id.ServerID
-	disk, err := openLog(n.cfg.Dir)
-	if err != nil {
-		return nil, nil, err
-	}
-	n.disk, disk.allowTail = disk, n.allowTail
-	snaps, err := openSnapshots(n.cfg.Dir, &logWriter{logger: n.cfg.Logger})
-	if err != nil {
-		return nil, nil, err
-	}
-	snaps.replace = n.fsm.wantSnapshot
-	err = n.dir.change(func(id *identity) error {
-		id.Started = true
-		id.BootEpoch++
-		return fsutil.SyncDir(vfs.Default, n.cfg.Dir)
-	})
-	return disk, snaps, err
-}
-
-// allowTail reports whether the log may have a tail. If so, it first closes the directory to
-// earlier releases, which would overlook those entries.
-func (n *Node) allowTail() (bool, error) {
-	if n.fsm.level.Load() < tailLevel {
-		return false, nil
-	}
-	return true, n.dir.change(func(id *identity) error {
-		id.Format = formatVersion
-		return nil
-	})
 }
 
 func (n *Node) openTransport() {
@@ -246,24 +194,44 @@ func (n *Node) spawn(f func()) { n.running.Go(f) }
 // ends the process.
 func (n *Node) fatal(err error) {
 	n.fatalOnce.Do(func() {
+		n.failure.Store(&err)
 		n.cfg.Logger.Error("the metadata store failed", "err", err)
 		_ = n.transport.Close() // the process ends anyway
 		n.cfg.Fatal(err)
 	})
 }
 
-// snapshotWhenFull takes a snapshot when the log has grown by SnapshotBytes,
-// so that few large entries do not fill the disk before many small ones would.
-func (n *Node) snapshotWhenFull() {
+// takeSnapshots takes a snapshot when the log has grown by SnapshotBytes, so that few large entries
+// do not fill the disk before many small ones would. It also calls saveCatalog once in each SnapshotInterval.
+func (n *Node) takeSnapshots() {
+	interval := time.NewTicker(n.cfg.SnapshotInterval)
+	defer interval.Stop()
 	for {
 		select {
 		case <-n.ctx.Done():
 			return
 		case <-n.fsm.full:
-			if err := n.raft.Snapshot().Error(); err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) && !errors.Is(err, raft.ErrRaftShutdown) {
-				n.cfg.Logger.Warn("snapshot failed", "err", err)
-			}
+			n.takeSnapshot(n.ctx)
+		case <-interval.C:
+			n.saveCatalog(n.ctx)
 		}
+	}
+}
+
+// saveCatalog takes a snapshot if the catalog has changed. Without that second copy of the tables
+// and users, damage in the log of a quiet cluster could cost the changes of weeks.
+func (n *Node) saveCatalog(ctx context.Context) {
+	var index uint64
+	n.View(func(s *meta.State) { index = s.CatalogIndex() })
+	if n.disk != nil && n.failure.Load() == nil && n.lowOn.Load() == nil && n.snapshotCatalog.Swap(index) != index {
+		n.takeSnapshot(ctx)
+	}
+}
+
+func (n *Node) takeSnapshot(ctx context.Context) {
+	err := wait(ctx, n.raft.Snapshot())
+	if err != nil && ctx.Err() == nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) && !errors.Is(err, raft.ErrRaftShutdown) {
+		n.cfg.Logger.Warn("snapshot failed", "err", err)
 	}
 }
 
@@ -277,7 +245,7 @@ func (n *Node) learnCluster() {
 		if clusterID != "" {
 			if err := n.dir.change(func(id *identity) error {
 				if id.ClusterID != "" && id.ClusterID != clusterID {
-					return fmt.Errorf("data directory %q belongs to cluster %s, but the metadata belongs to cluster %s", n.cfg.Dir, id.ClusterID, clusterID)
+					return n.Lost(fmt.Sprintf("the directory belongs to cluster %s, but the metadata belongs to cluster %s", id.ClusterID, clusterID))
 				}
 				id.ClusterID, id.Founder = clusterID, ""
 				return nil
@@ -298,6 +266,7 @@ func (n *Node) learnCluster() {
 // returns the context's error if raft does not stop in time.
 func (n *Node) Close(ctx context.Context) error {
 	defer n.closedOnce.Do(func() { close(n.closed) })
+	n.saveCatalog(ctx)
 	n.cancel()
 	if err := wait(ctx, n.raft.Shutdown()); err != nil {
 		return fmt.Errorf("raft did not stop: %w", err)

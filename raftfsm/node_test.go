@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/fsutil"
 	"dorisgo/meta"
 )
 
@@ -153,24 +154,25 @@ func TestDirectoriesThatAreRefused(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	write(strings.Replace(string(good), `"format": 1`, `"format": 3`, 1))
-	refused("has format 3, this build knows up to 2")
-	write(strings.Replace(string(good), `"started"`, `"dropped": true, "started"`, 1))
+	fields, _, _ := strings.Cut(string(good), `,"crc"`)
+	write(string(fsutil.WithChecksum([]byte(strings.Replace(fields, `"format": 1`, `"format": 3`, 1)))))
+	refused("has format 3, this build knows up to 2: start a newer build")
+	write(strings.Replace(fields, `"started"`, `"dropped": true, "started"`, 1) + "}") // as 0.5.0 writes it
 	refused("was dropped from its cluster")
-	write("{")
-	refused("cannot read")
+	write(strings.Replace(string(good), `"boot_epoch": 1`, `"boot_epoch": 3`, 1))
+	refused("identity.json is damaged")
 	write(string(good))
 	if err := os.Rename(filepath.Join(dir, logFile), filepath.Join(dir, "away")); err != nil {
 		t.Fatal(err)
 	}
-	refused("has lost its log")
+	refused("raft.db: it is missing")
 	if err := os.Rename(filepath.Join(dir, "away"), filepath.Join(dir, logFile)); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.Remove(identity); err != nil {
 		t.Fatal(err)
 	}
-	refused("has a log but no identity.json")
+	refused("identity.json is missing")
 }
 
 // TestMetadataOfAnotherCluster: a log that does not belong to its directory ends the node.

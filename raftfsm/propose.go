@@ -35,6 +35,12 @@ func (n *Node) Propose(ctx context.Context, c meta.Command) (meta.Result, error)
 	if low := n.lowOn.Load(); low != nil {
 		return meta.Result{}, *low
 	}
+	if err := n.awaitConfirmation(ctx, c); err != nil {
+		return meta.Result{}, err
+	}
+	if failure := n.failure.Load(); failure != nil {
+		return meta.Result{}, n.raftError(*failure, meta.CommandName(c))
+	}
 	meta.Stamp(c, time.Now().UnixMilli())
 	var level uint32
 	var early error
@@ -162,7 +168,8 @@ func (n *Node) leaderless() error {
 // initCluster gives a new cluster its identity and its feature level.
 func (n *Node) initCluster(ctx context.Context) error {
 	var known bool
-	n.View(func(s *meta.State) { known = s.ClusterID() != "" })
+	var epoch uint64 // above 0 if a recovery has found no metadata at all
+	n.View(func(s *meta.State) { known, epoch = s.ClusterID() != "", s.MetaEpoch() })
 	if known {
 		return nil
 	}
@@ -170,7 +177,7 @@ func (n *Node) initCluster(ctx context.Context) error {
 	if id == "" { // a founder of an earlier build was stopped before this
 		id = uuid.NewString()
 	}
-	c := &meta.InitCluster{ClusterID: id, MetaEpoch: 1, Config: n.cfg.ClusterConfig, NativeHash: n.cfg.NativeHash, SHA2Hash: n.cfg.SHA2Hash}
+	c := &meta.InitCluster{ClusterID: id, MetaEpoch: max(epoch, 1), Config: n.cfg.ClusterConfig, NativeHash: n.cfg.NativeHash, SHA2Hash: n.cfg.SHA2Hash}
 	if _, err := n.Propose(ctx, c); err != nil {
 		return fmt.Errorf("cannot set the cluster id: %w", err)
 	}

@@ -25,23 +25,24 @@ func TestRecover(t *testing.T) {
 	if err := n.AddNonvoter(t.Context(), "lost"); err != nil {
 		t.Fatal(err)
 	}
+	killed := filesOf(t, n).write(t)
 	mustClose(t, n)
 
-	o, err := OpenOffline(dir, quiet())
+	o, err := OpenOffline(killed, "", quiet())
 	if err != nil {
 		t.Fatal(err)
 	}
 	if o.ServerID != n.ID() || o.ClusterID != "c" || o.Index <= last.Index || o.At.IsZero() || o.State.DatabaseByName("log") == nil || len(o.State.Frontends()) != 2 {
 		t.Errorf("the directory has %+v", o)
 	}
-	if err := o.Recover(quiet()); err != nil {
+	if _, err := o.Recover(0); err != nil {
 		t.Fatal(err)
 	}
 	if err := o.Close(); err != nil {
 		t.Fatal(err)
 	}
 
-	n = mustOpen(t, dir, nil)
+	n = mustOpen(t, killed, nil)
 	defer mustClose(t, n)
 	leads(t, n)
 	if m := fmt.Sprint(n.Members()); m != fmt.Sprint([]Member{{ID: n.ID(), Voter: true}}) {
@@ -70,7 +71,7 @@ func TestAFoundingThatWasCutOff(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := log.SetUint64(currentTerm, term); err != nil {
+		if err := log.SetUint64([]byte(currentTerm), term); err != nil {
 			t.Fatal(err)
 		}
 		if err := log.Close(); err != nil {
@@ -79,7 +80,7 @@ func TestAFoundingThatWasCutOff(t *testing.T) {
 		if log, err = openLog(dir); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := log.GetUint64(currentTerm); err != nil || got != want {
+		if got, err := log.GetUint64([]byte(currentTerm)); err != nil || got != want {
 			t.Errorf("after a start in term %d the term is %d, %v; want %d", term, got, err, want)
 		}
 		if err := log.Close(); err != nil {

@@ -14,11 +14,12 @@ import (
 	"github.com/hashicorp/raft"
 
 	"dorisgo/internal/fsutil"
+	"dorisgo/internal/logmark"
 )
 
 // tailGeneration is the key under which the base store names the frames that count. It is 0 or absent
 // while the tail is not in use.
-var tailGeneration = []byte("TailGeneration")
+const tailGeneration = "TailGeneration"
 
 // baseStore has the votes, and the entries that are not in the tail.
 type baseStore interface {
@@ -36,11 +37,13 @@ type diskStore struct {
 	// allowTail is asked before the tail is put into use; nil for never.
 	allowTail func() (bool, error)
 
-	// writeMu is held during each change of the log, and guards the next three fields.
+	// writeMu is held during each change of the log, and guards the next four fields.
 	writeMu    sync.Mutex
 	file       vfs.File
 	generation uint64
 	end        int
+	// mark has the index of the last entry that was stored, so that a start notices if that entry is gone.
+	mark logmark.File
 
 	// entries are those of the tail, in order. Changing them takes both locks.
 	mu      sync.RWMutex
@@ -49,7 +52,7 @@ type diskStore struct {
 
 // load reads the tail that a crash has left. It needs no disk space.
 func (s *diskStore) load() error {
-	generation, err := s.GetUint64(tailGeneration)
+	generation, err := s.GetUint64([]byte(tailGeneration))
 	if err != nil && !absent(err) {
 		return err
 	}
@@ -61,7 +64,7 @@ func (s *diskStore) load() error {
 		s.entries, s.end, err = decodeTail(data, generation)
 	}
 	if err != nil {
-		return fmt.Errorf("cannot read the newest entries of the log in %s: %w; restore the directory, or let the node join as a new one from an empty directory", s.path, err)
+		return fmt.Errorf("cannot read the newest entries of the log in %s: %w", s.path, err)
 	}
 	if s.file, err = s.fs.OpenReadWrite(s.path, vfs.WriteCategoryUnspecified); err != nil {
 		return err
@@ -93,9 +96,14 @@ func (s *diskStore) StoreLogs(entries []*raft.Log) error {
 		}
 	}
 	if toTail {
-		return s.appendFrame(entries)
+		err = s.appendFrame(entries)
+	} else {
+		err = s.baseStore.StoreLogs(entries)
 	}
-	return s.baseStore.StoreLogs(entries)
+	if err == nil {
+		_ = s.mark.Write(logmark.Mark{Index: entries[len(entries)-1].Index}) // the earlier mark is still true
+	}
+	return err
 }
 
 // startTail puts the tail into use, if it may. The file is filled beforehand, so that
@@ -163,7 +171,7 @@ func (s *diskStore) switchTo(generation uint64) error {
 			return err
 		}
 	}
-	if err := s.SetUint64(tailGeneration, generation); err != nil {
+	if err := s.SetUint64([]byte(tailGeneration), generation); err != nil {
 		return err
 	}
 	s.mu.Lock()
@@ -176,6 +184,13 @@ func (s *diskStore) switchTo(generation uint64) error {
 func (s *diskStore) DeleteRange(lo, hi uint64) error {
 	s.writeMu.Lock()
 	defer s.writeMu.Unlock()
+	last, err := s.LastIndex()
+	if err == nil && hi >= last {
+		err = s.mark.Lower(logmark.Mark{Index: max(lo, 1) - 1})
+	}
+	if err != nil {
+		return err
+	}
 	// Trimming old entries makes room on a full disk, where a checkpoint could fail.
 	if len(s.entries) == 0 || hi >= s.entries[0].Index {
 		if err := s.checkpoint(); err != nil {
@@ -235,5 +250,5 @@ func (s *diskStore) Close() (err error) {
 		err = errors.Join(err, s.file.Close())
 	}
 	s.file, s.generation, s.allowTail = nil, 0, nil
-	return errors.Join(err, s.baseStore.Close())
+	return errors.Join(err, s.mark.Close(), s.baseStore.Close())
 }

@@ -3,7 +3,6 @@ package raftfsm
 import (
 	"bytes"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"dorisgo/internal/fsutil"
+	"dorisgo/internal/logmark"
 	"dorisgo/meta"
 )
 
@@ -47,7 +47,7 @@ func (b steppedBase) SetUint64(key []byte, v uint64) error {
 func (steppedBase) Close() error { return nil }
 
 func storeOn(base baseStore, fs vfs.FS) *diskStore {
-	return &diskStore{baseStore: base, fs: fs, path: "/tail", allowTail: func() (bool, error) { return true, nil }}
+	return &diskStore{baseStore: base, fs: fs, path: "/tail", mark: logmark.File{FS: fs, Path: "/mark"}, allowTail: func() (bool, error) { return true, nil }}
 }
 
 func holds(s raft.LogStore, want []*raft.Log) bool {
@@ -72,6 +72,10 @@ func TestTheLogSurvivesPowerCuts(t *testing.T) {
 	base.step = func() {
 		s := storeOn(base, fs.CrashClone(vfs.CrashCloneCfg{}))
 		must(t, s.load())
+		mark, _ := logmark.Read(s.fs, "/mark")
+		if last, _ := s.LastIndex(); last > 0 && mark.Index > last {
+			t.Fatalf("seed %d: a power cut leaves the mark %d beyond the last entry %d", seed, mark.Index, last)
+		}
 		if !holds(s, before) && !holds(s, after) {
 			t.Fatalf("seed %d: a power cut between %d and %d entries changes the log", seed, len(before), len(after))
 		}
@@ -132,7 +136,7 @@ func TestADamagedTail(t *testing.T) {
 		"a torn write":     {harm: overwrite(2)},
 		"an earlier frame": {overwrite(1), "offset 4096 is damaged"},
 		"a short file":     {func(fs vfs.FS) error { return fsutil.WriteFile(fs, "/tail", nil) }, "it has 0 bytes"},
-		"no file":          {func(fs vfs.FS) error { return fs.Remove("/tail") }, "restore the directory"},
+		"no file":          {func(fs vfs.FS) error { return fs.Remove("/tail") }, "cannot read the newest entries"},
 	} {
 		s := storeOn(steppedBase{raft.NewInmemStore(), func() {}}, vfs.NewMem())
 		for _, e := range entries {
@@ -150,20 +154,17 @@ func TestADamagedTail(t *testing.T) {
 // An earlier release can open the directory of a killed node until the cluster has a level that it does not know.
 func TestTheTailWaitsForItsLevel(t *testing.T) {
 	for level, format := range map[uint32]int{tailLevel - 1: firstFormat, tailLevel: formatVersion} {
-		dir, killed := t.TempDir(), t.TempDir()
-		n := mustOpen(t, dir, func(c *Config) { c.FeatureLevel = level })
+		n := mustOpen(t, t.TempDir(), func(c *Config) { c.FeatureLevel = level })
 		leads(t, n)
 		index := propose(t, n, &meta.CompareState{}).Index
-		n.dir.mu.Lock() // no temporary file goes during the copy
-		err := os.CopyFS(killed, os.DirFS(dir))
-		n.dir.mu.Unlock()
+		killed := filesOf(t, n).write(t)
 		mustClose(t, n)
-		must(t, err)
-		o, err := OpenOffline(killed, quiet())
+		o, err := OpenOffline(killed, "", quiet())
 		must(t, err)
 		commands, err := o.Commands(index)
-		if len(commands) != 1 || o.dir.id.Format != format || (len(o.log.entries) > 0) != (level == tailLevel) {
-			t.Errorf("level %d: format %d, %d entries in the tail, the last is %v, %v", level, o.dir.id.Format, len(o.log.entries), commands, err)
+		inUse := o.found.number(tailGeneration) != 0
+		if len(commands) != 1 || o.id.Format != format || inUse != (level == tailLevel) {
+			t.Errorf("level %d: format %d, the tail is in use: %v, the last entry is %v, %v", level, o.id.Format, inUse, commands, err)
 		}
 		must(t, o.Close())
 	}

@@ -56,26 +56,30 @@ func encodeFrame(generation uint64, entries []*raft.Log) []byte {
 	return frame[:cap(frame)]
 }
 
+// frameGeneration is the generation that a page claims, whether or not a valid frame begins there.
+func frameGeneration(page []byte) uint64 { return binary.LittleEndian.Uint64(page[8:]) }
+
 // decodeTail returns the entries of a generation, and where their frames end. Only the last frame can be torn,
-// since each is synced before the next is written.
+// since each is synced before the next is written. With an error, it returns the entries before the damage.
 func decodeTail(file []byte, generation uint64) (entries []*raft.Log, end int, err error) {
-	if len(file) != tailBytes {
-		return nil, 0, fmt.Errorf("it has %d bytes instead of %d", len(file), tailBytes)
-	}
-	for at := 0; at < len(file); at = max(at+pageBytes, end) {
+	for at := 0; at+pageBytes <= len(file); at = max(at+pageBytes, end) {
 		frame := file[at:]
 		n := int(binary.LittleEndian.Uint32(frame[4:]))
-		if n < frameHeader || n > len(frame) || binary.LittleEndian.Uint64(frame[8:]) != generation ||
+		if n < frameHeader || n > len(frame) || frameGeneration(frame) != generation ||
 			binary.LittleEndian.Uint32(frame) != crc32.Checksum(frame[4:n], castagnoli) {
 			continue
 		}
 		if at != end {
-			return nil, 0, fmt.Errorf("the frame at offset %d is damaged", end)
+			return entries, end, fmt.Errorf("the frame at offset %d is damaged", end)
 		}
-		if entries, err = decodeEntries(entries, frame[frameHeader:n]); err != nil {
-			return nil, 0, fmt.Errorf("the frame at offset %d: %w", at, err)
+		more, err := decodeEntries(entries, frame[frameHeader:n])
+		if err != nil {
+			return entries, end, fmt.Errorf("the frame at offset %d: %w", at, err)
 		}
-		end = at + wholePages(n)
+		entries, end = more, at+wholePages(n)
+	}
+	if len(file) != tailBytes {
+		return entries, end, fmt.Errorf("it has %d bytes instead of %d", len(file), tailBytes)
 	}
 	return entries, end, nil
 }

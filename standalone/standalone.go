@@ -19,6 +19,7 @@ import (
 	"dorisgo/fe/exec"
 	"dorisgo/internal/tcp"
 	"dorisgo/internal/trust"
+	"dorisgo/raftfsm"
 	"dorisgo/rpc/peer"
 )
 
@@ -98,6 +99,9 @@ func Start(ctx context.Context, cfg Config) (_ *Standalone, err error) {
 			err = errors.Join(err, s.Stop(context.Background()))
 		}
 	}()
+	if err := checkMetaDir(cfg); err != nil {
+		return nil, err
+	}
 	my := listeners.Open(ctx, "MySQL", cfg.Host, cfg.MySQLPort)
 	feHTTP := listeners.Open(ctx, "FE HTTP", cfg.Host, cfg.FEHTTPPort)
 	beHTTP := listeners.Open(ctx, "BE HTTP", cfg.Host, cfg.BEHTTPPort)
@@ -137,15 +141,50 @@ func Start(ctx context.Context, cfg Config) (_ *Standalone, err error) {
 		return nil, err
 	}
 	bePool := pool()
-	s.BE, err = be.New(ctx, cfg.BE, be.Place{
+	beStart, started := s.whileFERuns(ctx)
+	s.BE, err = be.New(beStart, cfg.BE, be.Place{
 		Host: cfg.Host, HeartbeatPort: beBeat, RPC: beListener, RPCPort: beRPC, HTTP: beHTTP,
 		Leader: peer.NewLeader(bePool, []string{addr(feRPC)}), Pool: bePool, AcceptLoss: cfg.AcceptLoss, Version: cfg.Version, Logger: cfg.Logger.With("node", "be"),
 	})
+	if failed := started(); failed != nil {
+		return nil, failed
+	}
 	if err != nil {
 		return nil, err
 	}
 	s.FE.Backends.SetLocal(s.BE.ID, s.BE)
 	return s, nil
+}
+
+// checkMetaDir refuses to found a new cluster beside the data of an old one.
+func checkMetaDir(cfg Config) error {
+	dir := cfg.FE.MetaDir.Get()
+	cluster, epoch := be.ClusterOf(cfg.BE.Roots.List(";"))
+	if cluster == "" || raftfsm.Exists(dir) {
+		return nil
+	}
+	return fmt.Errorf("the metadata in %q is missing, but the backend has data of cluster %s. Put a copy of that directory back, or continue without tables and users, "+
+		"and export the rows with dorisgo orphans export: %s", dir, cluster, raftfsm.RecoverCommand(dir, "--cluster-id", cluster, "--after-epoch", strconv.FormatUint(epoch, 10)))
+}
+
+// whileFERuns returns a context that ends when the frontend fails, since the backend's start would wait for that
+// frontend forever. stop ends the context, and returns the frontend's error if it has failed.
+func (s *Standalone) whileFERuns(ctx context.Context) (_ context.Context, stop func() error) {
+	ctx, cancel := context.WithCancel(ctx)
+	var watch errgroup.Group
+	watch.Go(func() error {
+		defer cancel()
+		select {
+		case err := <-s.FE.Failed():
+			return err
+		case <-ctx.Done():
+			return nil
+		}
+	})
+	return ctx, func() error {
+		cancel()
+		return watch.Wait()
+	}
 }
 
 // Failed gives the error that makes one of the nodes unfit to continue.

@@ -16,6 +16,9 @@ import (
 
 // Catalog is the copy. It is safe for concurrent use.
 type Catalog struct {
+	// NoteMark is given the mark of each event that Follow receives. Set it before Follow; it may be nil.
+	NoteMark func(*fepb.LogMark)
+
 	mu       sync.RWMutex
 	index    uint64
 	loaded   bool

@@ -56,6 +56,9 @@ func (c *Catalog) watch(ctx context.Context, fe fepb.FrontendClient, backendID i
 			return err
 		}
 		silent.Reset(idleTimeout)
+		if c.NoteMark != nil {
+			c.NoteMark(ev.LogMark)
+		}
 		if err := c.Apply(ev); err != nil {
 			return err
 		}

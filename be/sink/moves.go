@@ -126,6 +126,9 @@ func (s *Sink) decide(ctx context.Context, r *fepb.CommitRequest, w *Written) (*
 	backoff := retry.Backoff{Min: 50 * time.Millisecond, Max: time.Second}
 	for start := time.Now(); ; {
 		reply, err := peer.Ask(ctx, s.leader, fepb.FrontendClient.Commit, r)
+		if err == nil && s.NoteMark != nil {
+			s.NoteMark(reply.LogMark)
+		}
 		if !doriserr.Is(err, doriserr.FewReplicas) {
 			return reply, err
 		}

@@ -64,8 +64,10 @@ type Sink struct {
 	// rowsets), write (until enough replicas have them), commit (the FE's answer,
 	// VISIBLE included if it is waited for). It may be nil.
 	Observe func(step string, took time.Duration)
-	late    *lateWrites
-	ahead   ahead
+	// NoteMark is given the mark in the answer to each commit. It may be nil.
+	NoteMark func(*fepb.LogMark)
+	late     *lateWrites
+	ahead    ahead
 	// paces maps a table's id to its Pace, unless that is 0.
 	paces       sync.Map
 	lastColumns atomic.Pointer[tableColumns]

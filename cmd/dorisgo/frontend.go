@@ -89,7 +89,7 @@ func runFE(cmd *cobra.Command, src conf.Source, newCluster bool) (err error) {
 	defer logClose(log, "the audit log", closeAudit)
 	n, err := fe.New(ctx, c, fe.Place{
 		Host: peers.host, RaftAddr: peers.address(raftL), RaftListener: raftL, RPC: rpcL, RPCPort: tcp.Port(rpcL), MySQL: mysqlL, HTTP: httpL, HTTPS: httpsL, Flight: flightL,
-		Pool: pool, Heard: heard(g.Members), ListenFirst: listenFirst, NewCluster: newCluster,
+		Pool: pool, Heard: heard(g.Members), ListenFirst: listenFirst, NewCluster: newCluster, ConfFile: src.File,
 		Audit: auditor, Version: version.Version, Logger: log,
 	})
 	if err != nil {

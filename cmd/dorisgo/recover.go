@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net"
 	"slices"
 	"strings"
 	"time"
@@ -14,7 +15,6 @@ import (
 
 	"dorisgo/cmd/dorisgo/output"
 	"dorisgo/conf"
-	"dorisgo/meta"
 	"dorisgo/raftfsm"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
@@ -24,7 +24,9 @@ import (
 // one of its cluster.
 func recoverCommands() []*cobra.Command {
 	var accept bool
-	command := func(use, short string, run func(ctx context.Context, c *conf.FE, o *raftfsm.Offline) (any, error)) *cobra.Command {
+	var cluster string
+	var afterEpoch uint64
+	command := func(use, short string, run func(cmd *cobra.Command, c *conf.FE, o *raftfsm.Offline) (any, error)) *cobra.Command {
 		verb, _, _ := strings.Cut(use, " ")
 		example := "  dorisgo fe " + verb + " --conf /etc/dorisgo/fe.conf"
 		c := &cobra.Command{Use: use, Short: short, Example: example, Args: cobra.NoArgs}
@@ -34,21 +36,26 @@ func recoverCommands() []*cobra.Command {
 			if err != nil {
 				return nil, err
 			}
-			o, err := raftfsm.OpenOffline(c.MetaDir.Get(), slog.New(slog.DiscardHandler))
+			o, err := raftfsm.OpenOffline(c.MetaDir.Get(), cluster, slog.New(slog.DiscardHandler))
 			if err != nil {
 				return nil, err
 			}
-			found, err := run(cmd.Context(), c, o)
+			found, err := run(cmd, c, o)
 			return found, errors.Join(err, o.Close())
 		})
 	}
-	inspect := command("inspect --conf fe.conf", "Show the state of the metadata in a stopped frontend's meta_dir", func(_ context.Context, _ *conf.FE, o *raftfsm.Offline) (any, error) {
+	inspect := command("inspect --conf fe.conf", "Show the state of the metadata in a stopped frontend's meta_dir", func(_ *cobra.Command, _ *conf.FE, o *raftfsm.Offline) (any, error) {
 		return describe(o), nil
 	})
-	recover := command("recover --conf fe.conf", "Make a stopped frontend its cluster's only frontend, after a majority is lost for good", func(ctx context.Context, c *conf.FE, o *raftfsm.Offline) (any, error) {
-		return recoverFE(ctx, c, o, accept)
+	recover := command("recover --conf fe.conf", "Make a stopped frontend its cluster's only frontend, after its files were damaged or a majority is lost for good", func(cmd *cobra.Command, c *conf.FE, o *raftfsm.Offline) (any, error) {
+		if err := othersAreLost(cmd.Context(), c, o, cmd.Flags().Changed("conf")); err != nil {
+			return describe(o), err
+		}
+		return recoverFE(o, accept, afterEpoch)
 	})
-	recover.Flags().BoolVar(&accept, "accept-loss", false, "give up what the other frontends have and this one lacks")
+	recover.Flags().BoolVar(&accept, "accept-loss", false, "give up the metadata that this frontend lacks or cannot read")
+	recover.Flags().StringVar(&cluster, "cluster-id", "", "the cluster's id, if meta_dir is empty or no longer names it")
+	recover.Flags().Uint64Var(&afterEpoch, "after-epoch", 0, "the meta epoch that the backends have seen, if meta_dir is from before an earlier recovery")
 	return []*cobra.Command{inspect, recover}
 }
 
@@ -62,6 +69,7 @@ type stopped struct {
 	Index     uint64       `json:"last_index"`
 	Written   *string      `json:"written_at"`
 	Members   []metaMember `json:"frontends"`
+	Damage    []string     `json:"damage,omitempty"`
 }
 
 type metaMember struct {
@@ -70,7 +78,7 @@ type metaMember struct {
 }
 
 func describe(o *raftfsm.Offline) *stopped {
-	s := &stopped{ID: o.ServerID, Cluster: o.ClusterID, MetaEpoch: o.State.MetaEpoch(), Term: o.Term, Index: o.Index, Members: []metaMember{}}
+	s := &stopped{ID: o.ServerID, Cluster: o.ClusterID, MetaEpoch: o.State.MetaEpoch(), Term: o.Term, Index: o.Index, Members: []metaMember{}, Damage: o.Damage}
 	if !o.At.IsZero() {
 		at := o.At.Format(time.RFC3339)
 		s.Written = &at
@@ -94,6 +102,12 @@ func (s *stopped) WriteText(w io.Writer) error {
 	for _, f := range s.Members {
 		fmt.Fprintf(&b, "member %s at %s\n", f.ID, f.Address)
 	}
+	for _, damage := range s.Damage {
+		fmt.Fprintf(&b, "damage: %s\n", damage)
+	}
+	if s.Index == 0 {
+		b.WriteString("no metadata is left: a recovery begins without tables and users, and root gets the password that a new cluster would\n")
+	}
 	_, err := io.WriteString(w, b.String())
 	return err
 }
@@ -103,13 +117,15 @@ func (s *stopped) WriteText(w io.Writer) error {
 type recovery struct {
 	stopped
 	NewEpoch *uint64 `json:"new_meta_epoch"`
+	// Kept is the folder with the files that the recovery has replaced.
+	Kept string `json:"replaced_files,omitempty"`
 }
 
 // WriteText implements output.Texter.
 func (r *recovery) WriteText(w io.Writer) error {
 	const loss = `
-Changes that only the lost frontends had are gone: tables, users and settings of the
-last moments. No query reads the rows of tables and partitions that were made since, also by
+Changes after that entry are gone: tables, users and settings of the last
+moments. No query reads the rows of tables and partitions that were made since, also by
 automatic partitioning, TRUNCATE or a schema change that rewrites a table. Backends keep
 them: once those run, dorisgo cluster status names each table with its rows, and
 dorisgo orphans export writes them out, so that you can load them again.
@@ -128,25 +144,18 @@ this on the one with the highest term, and among those the highest index, with
 	_, err := fmt.Fprintf(w, loss+`
 This frontend is the only one of its cluster now, in meta epoch %d. Start it: backends that
 run notice it. Empty the meta_dir of every other frontend before it starts again: it joins
-as a new one.
-`, *r.NewEpoch)
+as a new one. The replaced files are in %s.
+`, *r.NewEpoch, r.Kept)
 	return err
 }
 
-func recoverFE(ctx context.Context, c *conf.FE, o *raftfsm.Offline, accept bool) (any, error) {
-	keys, err := peersOfFE(c).open(slog.New(slog.DiscardHandler))
-	if err != nil {
-		return nil, usageError{err}
-	}
+func recoverFE(o *raftfsm.Offline, accept bool, afterEpoch uint64) (_ any, err error) {
 	had := describe(o)
-	if err := othersAreLost(ctx, keys, o); err != nil {
-		return had, err
-	}
 	r := &recovery{stopped: *had}
 	if !accept {
 		return r, nil
 	}
-	if err := o.Recover(slog.New(slog.DiscardHandler)); err != nil {
+	if r.Kept, err = o.Recover(afterEpoch); err != nil {
 		return had, err
 	}
 	epoch := o.State.MetaEpoch()
@@ -156,33 +165,50 @@ func recoverFE(ctx context.Context, c *conf.FE, o *raftfsm.Offline, accept bool)
 
 // othersAreLost refuses while another frontend answers: two histories would compete for
 // the backends.
-func othersAreLost(ctx context.Context, keys peer.Keys, o *raftfsm.Offline) error {
+func othersAreLost(ctx context.Context, c *conf.FE, o *raftfsm.Offline, hasConf bool) error {
+	keys, err := peersOfFE(c).open(slog.New(slog.DiscardHandler))
+	if err != nil {
+		return usageError{err}
+	}
 	self := peer.NewSelfWith(keys)
 	self.Become(func() peer.Identity {
 		return peer.Identity{UUID: o.ServerID, Cluster: o.ClusterID, MetaEpoch: o.State.MetaEpoch()}
 	})
 	pool := peer.NewPool(self, nil)
 	defer pool.Close()
-	for _, f := range others(o) {
-		c, err := pool.Membership(peer.Node{UUID: f.ID, Addr: f.RPCAddr})
+	for _, addr := range others(o, c.Frontends.List(",")) {
+		other, err := pool.Membership(peer.Node{Addr: addr})
 		if err != nil {
 			return err
 		}
 		asked, cancel := context.WithTimeout(ctx, 3*time.Second)
-		_, err = c.Status(asked, &fepb.StatusRequest{ServerId: o.ServerID})
+		reply, err := other.Status(asked, &fepb.StatusRequest{ServerId: o.ServerID})
+		// Without the cluster's token, a frontend that runs looks like any other program.
+		unknown := err != nil && !hasConf && !self.HasToken() && listens(asked, addr)
 		cancel()
-		if err == nil {
-			return fmt.Errorf("frontend %s at %s answers: it is not lost. Start this one again; if too few are left to decide anything, stop all of them first", f.ID, f.RPCAddr)
+		switch {
+		case err == nil && reply.Member:
+			return fmt.Errorf("frontend %s at %s answers: it is not lost. Start this one again, with an empty meta_dir if its own is damaged; "+
+				"if too few are left to decide anything, stop all of them first", reply.ServerId, addr)
+		case unknown:
+			return fmt.Errorf("a program listens at %s, the address of another frontend: give this command the frontend's --conf, so that it can ask that program", addr)
 		}
 	}
 	return nil
 }
 
-func others(o *raftfsm.Offline) (out []*meta.Frontend) {
+func listens(ctx context.Context, addr string) bool {
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
+	return err == nil && conn.Close() == nil
+}
+
+// others returns the addresses of the other frontends. Damaged metadata may lack some, which the configuration still names.
+func others(o *raftfsm.Offline, seeds []string) []string {
+	addrs := seeds
 	for _, f := range o.State.Frontends() {
-		if f.ID != o.ServerID && f.RPCAddr != "" {
-			out = append(out, f)
+		if f.ID != o.ServerID && f.RPCAddr != "" && !slices.Contains(addrs, f.RPCAddr) {
+			addrs = append(addrs, f.RPCAddr)
 		}
 	}
-	return out
+	return addrs
 }

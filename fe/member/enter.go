@@ -168,7 +168,8 @@ func (m *Members) found(ctx context.Context, found map[string]*Seen, silent []er
 	}
 	if m.cfg.Heard != nil && !m.cfg.NewCluster {
 		if _, inUse := m.cfg.Heard(); inUse != "" {
-			return fmt.Sprintf("nodes of cluster %s are here and none of its frontends: start one of those, or restore one; --new-cluster begins a cluster without their data", inUse), nil
+			return fmt.Sprintf("nodes of cluster %s are here and none of its frontends: start one of those, or restore one. "+
+				"If all are lost, dorisgo fe recover --cluster-id %[1]s lets you export the backends' rows; --new-cluster begins a cluster without their data", inUse), nil
 		}
 	}
 	cluster := uuid.NewString()

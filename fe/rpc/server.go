@@ -57,6 +57,8 @@ type Server struct {
 	MayLeave func(*meta.Backend) error
 	// AddAutomatic places and adds the partitions that a load needs; it is set like Full.
 	AddAutomatic func(context.Context, *meta.AddPartitions) error
+	// Log is set like Full. With nil, backends are not asked what they remember of the log.
+	Log Log
 
 	// leaderAddr is where the leader takes calls, empty while nobody knows.
 	leaderAddr func() string
@@ -188,18 +190,23 @@ func (s *Server) Register(ctx context.Context, r *fepb.RegisterRequest) (*fepb.R
 	if err := s.recognize(ctx, r); err != nil {
 		return nil, err
 	}
+	if err := s.compareWithStarting(ctx, r); err != nil {
+		return nil, err
+	}
 	var cluster string
 	var epoch uint64
 	var known, holder *meta.Backend
+	var stranger bool
 	s.node.View(func(st *meta.State) {
 		cluster, epoch = st.ClusterID(), st.MetaEpoch()
 		known, holder = st.BackendByUUID(r.Uuid), st.BackendAt(r.Host, int(r.HeartbeatPort))
+		stranger = r.ClusterId != "" && known == nil && !forgotten(st, r)
 	})
-	if r.ClusterId != "" && known == nil && epoch > 1 {
+	if stranger && epoch > 1 {
 		return nil, s.refuse(ctx, doriserr.New(doriserr.Conflict,
 			"the cluster does not know this backend (UUID %s): it was dropped, or joined after the moment to which the metadata went back. Empty its storage roots and WAL directories to let it join as a new one; rows of tables that were made since are only there", r.Uuid))
 	}
-	if r.ClusterId != "" && known == nil {
+	if stranger {
 		return nil, s.refuse(ctx, doriserr.New(doriserr.Conflict,
 			"this backend (UUID %s) was dropped from the cluster, by DECOMMISSION or DROP: empty its storage roots and WAL directories to let it join as a new one", r.Uuid))
 	}
@@ -288,6 +295,13 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 	var index uint64
 	var level uint32
 	s.node.View(func(st *meta.State) { be, index, level = st.Backend(r.BackendId), st.CatalogIndex(), st.FeatureLevel() })
+	host := "an unknown host"
+	if be != nil {
+		host = be.Host
+	}
+	if err := s.compareWithBackend(ctx, host, r.LogMark, r.Durable); err != nil {
+		return nil, err
+	}
 	if be == nil && r.Leaving {
 		reply := &fepb.HeartbeatReply{}
 		return reply, s.leave(ctx, nil, reply)

@@ -83,7 +83,7 @@ func (s *Server) Commit(ctx context.Context, r *fepb.CommitRequest) (*fepb.Commi
 		s.log.Warn("rows of a load are left out: their partition was emptied after it began", "table_id", t.TableID, "label", t.Label, "rows", t.DroppedRows)
 	}
 	s.notePressure(out.Txn, r.Bytes)
-	reply := &fepb.CommitReply{State: int32(out.State), Index: out.Index}
+	reply := &fepb.CommitReply{State: int32(out.State), Index: out.Index, LogMark: s.mark()}
 	if out.Next != nil && out.Next.State == txn.Prepare {
 		reply.Next = s.begun(out.Next)
 	}

@@ -28,6 +28,7 @@ func (s *Server) WatchCatalog(r *fepb.WatchCatalogRequest, stream fepb.Frontend_
 			if ev == nil {
 				ev = &fepb.CatalogEvent{Index: at}
 			}
+			ev.LogMark = s.mark()
 			if err := stream.Send(ev); err != nil {
 				return err
 			}

@@ -38,7 +38,10 @@ var mutations = []mutation{
 	{"meta-epochs: nor obeyed", "rpc/peer/hello.go", `case h.MetaEpoch < there.MetaEpoch && !joins && !registers:`, `case false:`, "rpc/peer", "TestWhoMaySpeakToWhom"},
 	{"meta-epochs: who was given up stays away", "meta/epoch.go", `s.frontends[id] = &Frontend{ID: id, Dropped: true}`, ``, "raftfsm", "TestRecover"},
 	{"meta-epochs: a forgotten transaction is not gone", "meta/state_txn.go", ` && !s.Unreconciled(id)`, ``, "meta", "TestWhatMetadataForgotIsNotGone"},
-	{"meta-epochs: nor is a partition", "meta/state.go", `id >= l.id && id < l.nextID`, `false`, "meta", "TestWhatMetadataForgotIsNotGone"},
+	{"meta-epochs: nor is a partition", "meta/epoch.go", `id >= l.id && id < l.nextID`, `false`, "meta", "TestWhatMetadataForgotIsNotGone"},
+	{"noticing-older-metadata: an index alone proves nothing", "raftfsm/loss.go", `e.AppendedAt.UnixNano() == m.WrittenNs`, `true`, "raftfsm", "TestACopyLacksLaterEntries"},
+	{"noticing-older-metadata: commands wait for a backend", "raftfsm/loss.go", `if !alive {`, `if !alive || true {`, "raftfsm", "TestCommandsWaitForABackend"},
+	{"noticing-older-metadata: versions count too", "meta/epoch.go", ` || s.book.Beyond(partitionID, version)`, ``, "fe/rpc", "TestABackendProvesThatTheMetadataWentBack"},
 	{"reconciling-partitions: backends publish what others have", "txnmgr/reconcile.go", `err := here.catchUp(ctx);`, `err := error(nil);`, "txnmgr", "TestReconcile"},
 	{"reconciling-partitions: and know what that is", "txnmgr/held.go", `written := p.written(ctx, next)
 		if err := p.majorities(); err != nil {`, `written := p.written(ctx, next)

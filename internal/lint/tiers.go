@@ -4,7 +4,7 @@ package lint
 // from lower tiers and from its own folder (the path up to the entry).
 var tiers = [][]string{
 	0: {"doriserr", "value", "conf", "rpc/metapb", "rpc/fepb", "rpc/bepb", "rpc/objectpb", "internal/bin", "internal/bitmap", "internal/buffer", "internal/egress", "internal/retry", "internal/pace", "internal/fsutil", "internal/fulltext", "internal/version", "internal/profiles", "internal/health", "internal/kube", "internal/machine", "internal/metric", "internal/pulse", "internal/route", "internal/share", "internal/signer", "internal/tcp", "internal/trust", "helm"},
-	1: {"meta", "block", "rpc/peer", "rpc/schema", "rpc/outside", "internal/gossip", "internal/filestore", "internal/filesum"},
+	1: {"meta", "block", "rpc/peer", "rpc/schema", "rpc/outside", "internal/gossip", "internal/filestore", "internal/filesum", "internal/logmark"},
 	2: {"internal/orphan", "internal/iceberg", "internal/s3serve", "internal/autoid", "query/duck", "sql", "raftfsm", "groupcommit/wal"},
 	3: {"load", "groupcommit", "storage", "txnmgr", "fe/tabletsched", "router", "query"},
 	// query/exec stands above storage, whose snapshots it pins and reads, and load,
@@ -44,7 +44,7 @@ var doors = []door{
 		"the raft store is raftfsm's", "raftfsm.Node"},
 	{"github.com/hashicorp/memberlist", []string{"internal/gossip"},
 		"gossip gives hints and nothing else", "gossip.Events"},
-	{"github.com/cockroachdb/pebble/v2", []string{"storage", "block/extsort", "internal/fsutil", "raftfsm", "groupcommit", "groupcommit/wal", "be", "standalone", "cmd/dorisgo", "test/testcluster"},
+	{"github.com/cockroachdb/pebble/v2", []string{"storage", "block/extsort", "internal/fsutil", "internal/logmark", "raftfsm", "groupcommit", "groupcommit/wal", "be", "standalone", "cmd/dorisgo", "test/testcluster"},
 		"Pebble is storage's; the others may use its vfs alone", "storage.Engine"},
 	{"github.com/go-mysql-org/go-mysql", []string{"fe/mysql"},
 		"the wire protocol is spoken in one place", "mysql.Handler"},

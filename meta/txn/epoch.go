@@ -13,15 +13,23 @@ const versionLeap = 1 << 20
 
 // StartEpoch makes a Book that went back to an earlier state continue. Ids leap to next, and no
 // transaction is committed into a partition until Reconcile says what its replicas have. One that
-// waits for that already keeps waiting.
+// waits for that already keeps waiting, and leaps again unless replicas may have continued from its base.
 func (b *Book) StartEpoch(next int64) {
 	b.nextID = max(b.nextID, next)
 	for _, p := range b.parts {
 		if p.reconciling == 0 {
 			p.reconciling = p.committed + versionLeap
 			b.unreconciled++
+		} else if p.reconciledThrough == 0 {
+			p.reconciling += versionLeap
 		}
 	}
+}
+
+// Beyond reports whether a version of a known partition lies above all that the Book has given out, or has leapt over.
+func (b *Book) Beyond(partitionID, version int64) bool {
+	p := b.parts[partitionID]
+	return p != nil && version > max(p.committed, p.reconciling)
 }
 
 // Reconciling is a partition that waits for Reconcile.

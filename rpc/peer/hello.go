@@ -290,6 +290,7 @@ func (s *Self) serverHandshake(conn net.Conn, serves func(service string) bool) 
 	}
 	conn = o.conn
 	self := s.Identity()
+	s.noteEpoch(self, o.hello.Identity)
 	w := o.hello.answer(self, serves)
 	w.UUID, w.Nonce = self.UUID, nonce()
 	b, said, err := framed("", &w)

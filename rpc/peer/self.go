@@ -22,6 +22,16 @@ import (
 // has to register again.
 func (s *Self) Outdated() bool { return s.outdated.Load() }
 
+// OnNewerEpoch sets a function to call whenever a node of this cluster connects that knows a later epoch of the metadata.
+func (s *Self) OnNewerEpoch(f func(epoch uint64)) { s.newerEpoch.Store(&f) }
+
+// noteEpoch calls that function if the dialer is such a node.
+func (s *Self) noteEpoch(self, dialer Identity) {
+	if f := s.newerEpoch.Load(); f != nil && dialer.Cluster == self.Cluster && self.MetaEpoch != 0 && dialer.MetaEpoch > self.MetaEpoch {
+		(*f)(dialer.MetaEpoch)
+	}
+}
+
 // Identity is who a node is.
 type Identity struct {
 	// UUID is that of the node's directories.
@@ -55,7 +65,8 @@ type Self struct {
 	// secret signs where there is no token.
 	secret string
 	// outdated is set once a node has refused this one for its older epoch.
-	outdated atomic.Bool
+	outdated   atomic.Bool
+	newerEpoch atomic.Pointer[func(uint64)]
 
 	mu sync.Mutex
 	// proved are the connections over TCP that have both proofs.

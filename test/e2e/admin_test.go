@@ -115,7 +115,7 @@ func (n *names) port(port int, name string) {
 var (
 	transferPattern = regexp.MustCompile(`dorisgo fe transfer \S+`)
 	idPattern       = regexp.MustCompile(`(?m)^( +"(?:\w+_)?(?:uu)?id": )"?([0-9a-f-]+)"?(,?)$`)
-	volatilePattern = regexp.MustCompile(`(?m)("(?:\w*bytes|disk_used_percent|\w+_index|last_term|start|end|LoadTimeMs)": |^id: )(?:[0-9.]+|null)|(wal/)[\w/.]+|(group_commit_)[0-9a-f]{8}\w+|("version": )"[^"]*"|"?\d{4}-\d\d-\d\d[ T]\d\d:\d\d:\d\d(?:Z|[+-]\d\d:\d\d)?"?`)
+	volatilePattern = regexp.MustCompile(`(?m)("(?:\w*bytes|disk_used_percent|\w+_index|last_term|start|end|LoadTimeMs)": |^id: )(?:[0-9.]+|null)|(wal/)[\w/.]+|(group_commit_)[0-9a-f]{8}\w+|("(?:version|replaced_files)": )"[^"]*"|"?\d{4}-\d\d-\d\d[ T]\d\d:\d\d:\d\d(?:Z|[+-]\d\d:\d\d)?"?`)
 )
 
 // seek puts what the test has in place of the names.

@@ -1,7 +1,11 @@
 package e2e
 
 import (
+	"fmt"
+	"os"
 	"os/exec"
+	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -48,5 +52,62 @@ func TestRecover(t *testing.T) {
 	}
 	if files := quarantinedFiles(t, be.root+"/wal"); len(files) > 0 {
 		t.Errorf("WAL files are quarantined: %v", files)
+	}
+}
+
+// runRecovery runs the command that a refusal ends with.
+func runRecovery(t *testing.T, refusal string) {
+	t.Helper()
+	_, command, found := strings.Cut(refusal[max(0, strings.LastIndex(refusal, "dorisgo fe recover")):], "dorisgo ")
+	command, _, _ = strings.Cut(command, "\n")
+	if out, err := exec.CommandContext(t.Context(), binary, strings.Fields(command)...).CombinedOutput(); !found || err != nil {
+		t.Fatalf("the command of the refusal %s: %v\n%s", refusal, err, out)
+	}
+}
+
+// TestAnOlderCopyOfTheOnlyFrontend is noticed through its running backend, also if the copy is from before
+// a recovery. The rows of a table that the copy knows survive, and a new table gets none of a forgotten one.
+func TestAnOlderCopyOfTheOnlyFrontend(t *testing.T) {
+	t.Parallel()
+	base := t.TempDir()
+	c := newFrontend(t, base, noFaults)
+	c.fe.start()
+	startBackend(t, base, "be", c.rpc)
+	dir, older := filepath.Join(base, "meta"), filepath.Join(base, "older")
+	createT(connect(t, c.address("")), "")
+	c.fe.stop()
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	check(os.CopyFS(older, os.DirFS(dir)))
+	c.fe.start()
+	for round, seen := range []string{"has seen", "has seen meta epoch 2", ""} {
+		s, id := connect(t, c.address("db")), strconv.Itoa(round)
+		eventually(t, time.Minute, "the table takes a row", func() (bool, string) {
+			_, err := s.try("INSERT INTO t WITH LABEL round" + id + " (id) VALUES (" + id + ")")
+			return err == nil || strings.Contains(err.Error(), "already been used"), fmt.Sprint(err)
+		})
+		s.run("CREATE TABLE later (id INT) DISTRIBUTED BY HASH(id) BUCKETS 1")
+		s.run("INSERT INTO later VALUES (" + id + ")")
+		if old, fresh := s.value("SELECT count(*) FROM t"), s.value("SELECT group_concat(id) FROM later"); old != strconv.Itoa(round+1) || fresh != id {
+			t.Fatalf("round %d: t has %s rows, and the new table has the rows %s", round, old, fresh)
+		}
+		if seen == "" {
+			return
+		}
+		c.fe.kill()
+		check(os.RemoveAll(dir))
+		check(os.CopyFS(dir, os.DirFS(older)))
+		c.fe.launch()
+		code := c.fe.wait(readyTime)
+		said := tail(c.fe.log, 3)
+		if code == 0 || !strings.Contains(said, seen) {
+			t.Fatalf("round %d: exit code %d after %s", round, code, said)
+		}
+		runRecovery(t, said)
+		c.fe.start()
 	}
 }

@@ -94,7 +94,7 @@ func lastInBolt(t *testing.T, metaDir string) uint64 {
 // readEntries returns the commands of each entry of the log, from the first one on.
 func readEntries(t *testing.T, metaDir string) [][]meta.Command {
 	t.Helper()
-	dir, err := raftfsm.OpenOffline(metaDir, slog.New(slog.DiscardHandler))
+	dir, err := raftfsm.OpenOffline(metaDir, "", slog.New(slog.DiscardHandler))
 	must(t, err)
 	defer dir.Close()
 	log := make([][]meta.Command, dir.Index)
