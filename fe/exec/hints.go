@@ -23,7 +23,11 @@ func applyHints(vars *session.Session, hints []token.Hint) (warnings []string, e
 		return nil, doriserr.New(doriserr.ExceededLimit, "a statement can have at most %d hints", maxHints)
 	}
 	for _, h := range hints {
-		warnings = append(warnings, vars.Hint(h)...)
+		more, err := vars.Hint(h)
+		if err != nil {
+			return nil, err
+		}
+		warnings = append(warnings, more...)
 	}
 	return warnings, nil
 }

@@ -48,7 +48,7 @@ func (s *Session) adoptTableZone(c *cachedTarget, q syntax.Query) error {
 	}
 	hint := token.Hint{Variable: true, Name: "time_zone", Value: partition.Zone(c.table).String()}
 	s.hints = append(slices.Clip(s.hints), hint)
-	s.vars.Hint(hint) // if that fails, checkPeriods refuses the statement
+	_, _ = s.vars.Hint(hint) // if that fails, checkPeriods refuses the statement
 	s.user.WarnOnce(fmt.Sprintf("the statement ran in time zone %s, which the partitions of table %s follow", hint.Value, c.table.Name))
 	return c.target.Begin(time.Now(), s.vars.Location(), s.vars.InsertStrict())
 }

@@ -82,9 +82,9 @@ func TestAHintIsLikeSetAndLeavesNoTrace(t *testing.T) {
 		for _, val := range otherValues(v) {
 			s, h := begin(), token.Hint{Name: strings.ToUpper(v.Name), Value: v.Show(val), Variable: true}
 			s.Hint(h)
-			warnings := s.Hint(h)
-			if isToken := v.id == tokenID || v.id == tokenNumberID; s.value(v.id) != val && warnings == nil && !isToken {
-				t.Errorf("%v is neither obeyed nor warned of", h)
+			warnings, err := s.Hint(h)
+			if isToken := v.id == tokenID || v.id == tokenNumberID; err != nil || s.value(v.id) != val && warnings == nil && !isToken {
+				t.Errorf("%v is neither obeyed nor warned of: %v", h, err)
 			}
 			s.EndHints()
 			if !reflect.DeepEqual(s, begin()) {

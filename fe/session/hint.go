@@ -19,8 +19,9 @@ var planHints = strings.Fields(`
 // connectionVars have done their work before a statement's hints are read, or outlast the statement.
 var connectionVars = []string{"autocommit", ImplicitTransactions, "character_set_client", "max_allowed_packet", "wait_timeout", "last_insert_id", "identity"}
 
-// Hint obeys a hint until EndHints, or returns warnings.
-func (s *Session) Hint(h token.Hint) (warnings []string) {
+// Hint obeys a hint until EndHints, or returns warnings. A wrong value is an error only for the
+// variables of Reads: the answer could then lack rows that the client has asked to wait for.
+func (s *Session) Hint(h token.Hint) (warnings []string, err error) {
 	switch name := strings.ToLower(h.Name); {
 	case name == variables[tokenID].Name, name == variables[tokenNumberID].Name: // an INSERT reads them from any comment
 	case h.Variable:
@@ -32,26 +33,30 @@ func (s *Session) Hint(h token.Hint) (warnings []string) {
 	case !slices.Contains(planHints, strings.ToUpper(name)):
 		warnings = []string{fmt.Sprintf("the hint %.64s is not supported, and has no effect", h.Name)}
 	}
-	return warnings
+	return warnings, nil
 }
 
-func (s *Session) hintVariable(name, text string) []string {
+func (s *Session) hintVariable(name, text string) ([]string, error) {
 	ignored := func(why string) []string {
 		return []string{fmt.Sprintf("SET_VAR(%.64s) has no effect: %.200s", name, why)}
 	}
 	v, refusal := s.settable(name)
 	switch {
 	case v == nil:
-		return ignored(refusal.Error())
+		return ignored(refusal.Error()), nil
 	case slices.Contains(connectionVars, name):
-		return ignored("it applies to the whole session, so use SET")
+		return ignored("it applies to the whole session, so use SET"), nil
 	case strings.EqualFold(text, "DEFAULT"):
 		s.forStatement(v.id, override{})
-		return nil
+		return nil, nil
 	}
 	val, err := v.Convert(String(text))
-	if err != nil {
-		return ignored(err.Error())
+	switch {
+	case err == nil:
+	case name == readOwnWrites, name == readTimeout, name == readAfterTxn:
+		return nil, err
+	default:
+		return ignored(err.Error()), nil
 	}
 	s.forStatement(v.id, override{val, true})
 	warnings := v.Warnings(val)
@@ -60,7 +65,7 @@ func (s *Session) hintVariable(name, text string) []string {
 			warnings = append(warnings, "SET_VAR cannot change the sql_mode NO_BACKSLASH_ESCAPES: use SET")
 		}
 	}
-	return warnings
+	return warnings, nil
 }
 
 func (s *Session) forStatement(id int, to override) {

@@ -30,14 +30,14 @@ func TestReads(t *testing.T) {
 	} {
 		s := New(globals)
 		hinted := New(globals)
-		warnings := hinted.Hint(token.Hint{Name: tc.name, Value: tc.value, Variable: true})
-		show := func(failed bool, r *Reads) string {
-			if failed {
+		_, err := hinted.Hint(token.Hint{Name: tc.name, Value: tc.value, Variable: true})
+		show := func(err error, r *Reads) string {
+			if err != nil {
 				return refused
 			}
 			return fmt.Sprint(*r)
 		}
-		if hint, set := show(warnings != nil, &hinted.reads), show(s.Set(tc.name, String(tc.value)) != nil, &s.reads); hint != tc.want || set != tc.want {
+		if hint, set := show(err, &hinted.reads), show(s.Set(tc.name, String(tc.value)), &s.reads); hint != tc.want || set != tc.want {
 			t.Errorf("%s = %.20q: %s by hint, %s by SET, want %s", tc.name, tc.value, hint, set, tc.want)
 		}
 	}
