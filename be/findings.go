@@ -1,6 +1,7 @@
 package be
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"dorisgo/groupcommit/wal"
+	"dorisgo/internal/fsutil"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
 	"dorisgo/storage"
@@ -47,8 +49,10 @@ func (n *Node) findFailures() func(context.Context) error {
 				list = append(list, f)
 			}
 		}
+		var starved error
 		for _, d := range n.Engine.Disks() {
-			if d.Shortage != disk.NoShortage {
+			starved = cmp.Or(starved, d.Starved)
+			if d.Shortage != disk.NoShortage && d.Starved == nil {
 				add(&fepb.Failure{Kind: fepb.Failure_DISK_FULL, Path: d.Path, Reason: fmt.Sprintf("it has %d MB free, and %d MB must stay free", d.Avail>>20, d.Floor>>20)})
 			}
 		}
@@ -86,6 +90,12 @@ func (n *Node) findFailures() func(context.Context) error {
 				add(&fepb.Failure{Kind: fepb.Failure_WAL_ASIDE, TableId: tableID, Reason: string(reason), Path: path})
 			}
 		})
+		if fsutil.Starved(err) {
+			starved = err
+		}
+		if starved != nil {
+			add(&fepb.Failure{Kind: fepb.Failure_STARVED, Reason: starved.Error()})
+		}
 		n.failures.Store(&fepb.Findings{Failures: list, OldestInvisibleMs: oldest.Milliseconds()})
 		return err
 	}

@@ -2,13 +2,12 @@ package be
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"sync"
-	"syscall"
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/storage/disk"
 )
 
 // quietFor is how long a line about a full disk is not repeated.
@@ -67,7 +66,7 @@ func aboutALimit(r *slog.Record) (is bool) {
 	r.Attrs(func(a slog.Attr) bool {
 		if a.Key == "err" {
 			err, ok := a.Value.Any().(error)
-			is = ok && (errors.Is(err, syscall.ENOSPC) || doriserr.Is(err, doriserr.ExceededLimit))
+			is = ok && (disk.Passing(err) || doriserr.Is(err, doriserr.ExceededLimit))
 		}
 		return !is
 	})

@@ -78,10 +78,10 @@ func Open(ctx context.Context, opts Options) (*Engine, error) {
 	}
 	for {
 		e, err := openMending(ctx, opts)
-		if !disk.NoSpace(err) {
+		if !disk.Passing(err) {
 			return e, err
 		}
-		opts.Logger.Error("the start waits for free disk space", "err", err)
+		opts.Logger.Error("the start waits for free disk space, file descriptors or memory", "err", err)
 		if !retry.Sleep(ctx, flushRetry) {
 			return nil, err
 		}

@@ -32,6 +32,7 @@ const (
 	problemHistory        = "history"
 	problemOrphans        = "orphans"
 	problemDiskFull       = "disk_full"
+	problemOpenFiles      = "open_files"
 	problemRoutineLoad    = "routine_load"
 	problemRetention      = "retention"
 	problemExpiredEarly   = "expired_early"
@@ -41,7 +42,7 @@ const (
 // ProblemKinds are all values of Problem.Kind.
 var ProblemKinds = []string{
 	problemInvisible, problemLag, problemPublish, problemFlush, problemCompaction, problemReplay, problemWALQuarantined, problemDamaged, problemUnreconciled, problemErased, problemOrphans, problemHistory,
-	problemDiskFull, problemRoutineLoad, problemRetention, problemExpiredEarly, problemPartitionLimit,
+	problemDiskFull, problemOpenFiles, problemRoutineLoad, problemRetention, problemExpiredEarly, problemPartitionLimit,
 }
 
 // Problem is something that needs an operator, and that no client may hear of.
@@ -170,6 +171,8 @@ func damagedTablets(st *meta.State) (list []Problem) {
 
 const cureFull = "remove other programs' files, drop tables with FORCE, empty the recycle bin (SHOW CATALOG RECYCLE BIN), or add a disk or a backend. Loads resume by themselves"
 
+const cureOpenFiles = "raise its limit on open files (LimitNOFILE in systemd) or that of its machine (fs.file-max), or free memory there. Nothing is lost, and it resumes by itself"
+
 const cureLag = "end any long transaction on the table, start the nodes that are down, or give the backends more CPU time or faster disks. The rows are safe: do not load them again"
 
 // damagedIn are the tablets of a table of which every replica lacks a version.
@@ -218,6 +221,8 @@ func backendFailures(st *meta.State, b *meta.Backend, failures []*fepb.Failure) 
 			list = append(list, Problem{problemWALQuarantined, b.ID, on, what, cureQuarantined(f)})
 		case f.Kind == fepb.Failure_DISK_FULL:
 			list = append(list, Problem{problemDiskFull, b.ID, on, fmt.Sprintf("%s refuses loads for lack of space in %s: %s", backend, f.Path, f.Reason), cureFull})
+		case f.Kind == fepb.Failure_STARVED:
+			list = append(list, Problem{problemOpenFiles, b.ID, on, fmt.Sprintf("%s cannot open or write files: %s", backend, f.Reason), cureOpenFiles})
 		case f.Kind == fepb.Failure_LAG && on.Table != "":
 			list = append(list, Problem{problemLag, b.ID, on, fmt.Sprintf("%s has rows of %s that were acknowledged %s ago and are not visible yet", backend, table, f.Reason), cureLag})
 		case !known || on.Table == "": // of a newer build, or of rows that were given up

@@ -160,14 +160,14 @@ func (m *Manager) Quarantine(path string, reason Reason) (string, error) {
 	if err := m.makeDir(tmp); err != nil {
 		return "", err
 	}
-	tableDir := fs.PathDir(path)
 	name := fmt.Sprintf("%s.%d.%s", flatName(fs, path), time.Now().Unix(), reason)
 	to := fs.PathJoin(tmp, name)
-	if err := fs.Rename(path, to); err != nil {
+	err := fsutil.Rename(fs, path, to)
+	if _, notMoved := fs.Stat(to); err != nil && notMoved != nil {
 		return "", fmt.Errorf("cannot quarantine a wal file: %w", err)
 	}
 	m.forget(path)
-	return to, errors.Join(fsutil.SyncDir(fs, tmp), fsutil.SyncDir(fs, tableDir))
+	return to, err
 }
 
 // quarantined is a file in tmp, whose name is <db>_<table>_<old name>.<unix s>.<reason>.

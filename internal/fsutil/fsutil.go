@@ -12,6 +12,16 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
+// Starved reports whether the process or its machine had no file descriptor or kernel memory left for a call.
+// That says nothing about the file or its disk, and passes.
+func Starved(err error) bool {
+	errno, _ := errors.AsType[syscall.Errno](err)
+	return errno == syscall.EMFILE || errno == syscall.ENFILE || errno == syscall.ENOMEM || errno == syscall.ENOBUFS
+}
+
+// NoSpace reports whether an error is that of a full disk, or of a quota that is used up.
+func NoSpace(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
+
 // ReadFile is os.ReadFile on fs.
 func ReadFile(fs vfs.FS, path string) ([]byte, error) {
 	f, err := fs.Open(path)
@@ -54,7 +64,7 @@ const sectorBytes = 512
 // change on a full disk too. There it overwrites the file, unless that would have to shrink.
 func WriteSector(fs vfs.FS, path, tmp string, data []byte) error {
 	err := writeFileVia(fs, path, tmp, slices.Clone(data))
-	if !errors.Is(err, syscall.ENOSPC) || len(data) > sectorBytes {
+	if !NoSpace(err) || len(data) > sectorBytes {
 		return err
 	}
 	if old, unknown := fs.Stat(path); unknown != nil || old.Size() > int64(len(data)) {
@@ -81,15 +91,31 @@ func Overwrite(fs vfs.FS, path string, at int64, data []byte) error {
 
 // Rename moves a file or directory. The new directory is synced before the old one, so that a
 // crash between the two leaves both names rather than none.
-func Rename(fs vfs.FS, from, to string) error {
+// Both are opened first, so that a lack of file descriptors leaves nothing half done.
+func Rename(fs vfs.FS, from, to string) (err error) {
+	paths := slices.Compact([]string{fs.PathDir(to), fs.PathDir(from)})
+	var dirs []vfs.File
+	defer func() {
+		for _, d := range dirs {
+			err = errors.Join(err, d.Close())
+		}
+	}()
+	for _, path := range paths {
+		d, err := fs.OpenDir(path)
+		if err != nil {
+			return err
+		}
+		dirs = append(dirs, d)
+	}
 	if err := fs.Rename(from, to); err != nil {
 		return err
 	}
-	err := SyncDir(fs, fs.PathDir(to))
-	if fs.PathDir(from) != fs.PathDir(to) {
-		err = errors.Join(err, SyncDir(fs, fs.PathDir(from)))
+	for i, d := range dirs {
+		if err := d.Sync(); err != nil {
+			return fmt.Errorf("cannot fsync directory %s: %w", paths[i], err)
+		}
 	}
-	return err
+	return nil
 }
 
 // SyncDir makes the entries of a directory durable.

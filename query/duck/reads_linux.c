@@ -221,12 +221,15 @@ ssize_t __wrap_pread(int fd, void *p, size_t n, off_t at) {
 	note_read(o->file, at, n);
 	// DuckDB goes by the length that the file has now, so it reads beyond the end of one that has grown.
 	int sound = at >= 0 && at <= o->file->size && n <= (size_t)(o->file->size - at);
+	errno = 0;
 	for (size_t done = 0; sound && done < n;) {
 		int64_t got = read_some(o, (unsigned char *)p + done, n - done, at + done);
 		sound = got > 0, done += got;
 	}
 	if (sound)
 		return n;
+	if (errno == ENOMEM || errno == ENOBUFS) // these say nothing about the file
+		return -1;
 	atomic_fetch_add(&o->file->failures, 1);
 	errno = EIO;
 	return -1;

@@ -145,6 +145,8 @@ const (
 	Failure_LAG Failure_Kind = 7
 	// The storage root at path refuses loads for lack of space.
 	Failure_DISK_FULL Failure_Kind = 20
+	// The process has run out of file descriptors or kernel memory.
+	Failure_STARVED Failure_Kind = 21
 )
 
 // Enum value maps for Failure_Kind.
@@ -159,6 +161,7 @@ var (
 		6:  "ERASED",
 		7:  "LAG",
 		20: "DISK_FULL",
+		21: "STARVED",
 	}
 	Failure_Kind_value = map[string]int32{
 		"UNKNOWN":    0,
@@ -170,6 +173,7 @@ var (
 		"ERASED":     6,
 		"LAG":        7,
 		"DISK_FULL":  20,
+		"STARVED":    21,
 	}
 )
 
@@ -6348,13 +6352,13 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\bFindings\x121\n" +
 	"\bfailures\x18\x01 \x03(\v2\x15.dorisgo.fepb.FailureR\bfailures\x127\n" +
 	"\aorphans\x18\x02 \x03(\v2\x1d.dorisgo.fepb.OrphanPartitionR\aorphans\x12.\n" +
-	"\x13oldest_invisible_ms\x18\x03 \x01(\x03R\x11oldestInvisibleMs\"\x9f\x02\n" +
+	"\x13oldest_invisible_ms\x18\x03 \x01(\x03R\x11oldestInvisibleMs\"\xad\x02\n" +
 	"\aFailure\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.dorisgo.fepb.Failure.KindR\x04kind\x12\x19\n" +
 	"\btable_id\x18\x02 \x01(\x03R\atableId\x12!\n" +
 	"\fpartition_id\x18\x03 \x01(\x03R\vpartitionId\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x12\n" +
-	"\x04path\x18\x05 \x01(\tR\x04path\"z\n" +
+	"\x04path\x18\x05 \x01(\tR\x04path\"\x87\x01\n" +
 	"\x04Kind\x12\v\n" +
 	"\aUNKNOWN\x10\x00\x12\v\n" +
 	"\aPUBLISH\x10\x01\x12\t\n" +
@@ -6367,7 +6371,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\n" +
 	"\x06ERASED\x10\x06\x12\a\n" +
 	"\x03LAG\x10\a\x12\r\n" +
-	"\tDISK_FULL\x10\x14\"\xd1\x02\n" +
+	"\tDISK_FULL\x10\x14\x12\v\n" +
+	"\aSTARVED\x10\x15\"\xd1\x02\n" +
 	"\x0fOrphanPartition\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x0e\n" +
 	"\x02db\x18\x02 \x01(\tR\x02db\x12\x14\n" +

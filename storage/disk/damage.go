@@ -140,7 +140,7 @@ func (r *Root) openStored() (err error) {
 			return err
 		}
 		// Pebble refuses to open if a table is missing or has another size.
-		if err = r.openPebble(false); err == nil || r.Err() != nil || NoSpace(err) {
+		if err = r.openPebble(false); err == nil || r.Err() != nil || Passing(err) {
 			return err
 		}
 		r.ReadOnly = false

@@ -4,11 +4,13 @@ import (
 	"errors"
 	"strings"
 	"time"
+
+	"dorisgo/internal/fsutil"
 )
 
 // Another program may take the last byte of a disk, and the ballast's space too. Reads go on then.
 // A write that Pebble has begun waits for room, and no new one is begun. A start on such a disk opens
-// Pebble read-only, since opening it for writes takes space.
+// Pebble read-only, since opening it for writes takes space. A lack of file descriptors is waited out like a full disk.
 
 const (
 	// roomPoll is how often a write that waits for room is tried.
@@ -18,30 +20,48 @@ const (
 )
 
 // awaitRoom is waitingFS.await. The wait ends when the owner stops.
-func (r *Root) awaitRoom(retry func() (full bool)) {
-	r.makeRoom(r.floor())
-	if !retry() {
+func (r *Root) awaitRoom(err error, retry func() error) {
+	if fsutil.NoSpace(err) {
+		r.makeRoom(r.floor())
+		err = retry()
+	}
+	if fsutil.NoSpace(err) {
+		r.dropBallast("a write found no space")
+		err = retry()
+	}
+	if !Passing(err) {
 		return
 	}
-	r.dropBallast("a write found no space")
-	if !retry() {
-		return
-	}
+	r.waitsFor.Store(new(err))
 	r.waiting.Add(1)
 	defer r.waiting.Add(-1)
-	r.Log.Error("writes to a storage root wait for free space; queries continue", "root", r.Path, "err", r.ErrFull())
+	if fsutil.Starved(err) {
+		r.Log.Error("a storage root waits for file descriptors or memory", "root", r.Path, "err", r.ErrFull())
+	} else {
+		r.Log.Error("writes to a storage root wait for free space; queries continue", "root", r.Path, "err", r.ErrFull())
+	}
 	for {
 		time.Sleep(roomPoll) // also at the end: Pebble repeats a failed flush without a pause
-		if !retry() {
+		last := retry()
+		if !Passing(last) {
 			return
 		}
+		r.waitsFor.Store(&last)
 		if r.opts.Stopping() {
 			break
 		}
 	}
 	if !r.opts.Started() {
-		_ = r.Fail("its disk is full") // Pebble would never give up the flush of its start
+		_ = r.Fail(r.ErrFull().Error()) // Pebble would never give up the flush of its start
 	}
+}
+
+// starved is the error of a call that waits for file descriptors or memory, nil if none does.
+func (r *Root) starved() error {
+	if err := r.waitsFor.Load(); r.WritesWait() && err != nil && fsutil.Starved(*err) {
+		return *err
+	}
+	return nil
 }
 
 // Full reports whether nothing can be written to a root now.
@@ -60,8 +80,11 @@ func (r *Root) Exhausted() bool {
 // WritesWait reports whether a write waits for room.
 func (r *Root) WritesWait() bool { return r.waiting.Load() > 0 }
 
-// ErrFull refuses a write to a root that is full.
+// ErrFull refuses a write to a root that is Full.
 func (r *Root) ErrFull() error {
+	if err := r.starved(); err != nil {
+		return errNoSpace("storage root %s takes no writes for now: %v; raise the backend's limit on open files or give its machine more memory, then try again", r.Path, err)
+	}
 	return errNoSpace("disk %s exceed capacity limit, path: %s: it is full; free disk space, then try again", r.UUID, r.Path)
 }
 

@@ -164,7 +164,7 @@ func (r *Root) AllowKeyRuns() error {
 
 // setIdentity is called with idMu held.
 func (r *Root) setIdentity(id identity) error {
-	if err := writeIdentity(r.FS, r.Path, id); NoSpace(err) {
+	if err := writeIdentity(r.FS, r.Path, id); Passing(err) {
 		return err
 	} else if err != nil {
 		return r.Fail(err.Error())

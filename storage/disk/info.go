@@ -54,6 +54,8 @@ type Info struct {
 	// Trash is the size of the files in the root's trash, Floor the space that loads must leave free.
 	Trash, Floor int64
 	Shortage     Shortage
+	// Starved is the error of a call that waits for file descriptors or memory. That is then the reason for the Shortage.
+	Starved error
 }
 
 // Info describes the root's disk.
@@ -61,7 +63,7 @@ func (r *Root) Info() Info {
 	info := Info{
 		Path: r.Path, InService: r.Err() == nil,
 		Ballast: r.ballast.held.Load(), BallastDrops: r.ballast.drops.Load(), Refused: r.ballast.refused.Load(),
-		Trash: r.trash.bytes.Load(), Floor: r.floor(),
+		Trash: r.trash.bytes.Load(), Floor: r.floor(), Starved: r.starved(),
 	}
 	if !info.InService {
 		return info

@@ -59,7 +59,7 @@ func (w *logWriter) Write(p []byte) (int, error) {
 // SyncData implements vfs.File.
 func (w *logWriter) SyncData() error {
 	if w.written > max(w.filled, padBytes) && w.written-w.synced <= smallWriteBytes {
-		if err := w.pad(); err != nil && !NoSpace(err) {
+		if err := w.pad(); err != nil && !Passing(err) {
 			return err
 		}
 	}

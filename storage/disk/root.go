@@ -92,6 +92,8 @@ type Root struct {
 	trash   trashDirectory
 	// waiting counts the writes that wait for room.
 	waiting atomic.Int64
+	// waitsFor is the last error of such a write.
+	waitsFor atomic.Pointer[error]
 	// stalledSince is when Pebble began to hold back writes, nil while it does not.
 	stalledSince atomic.Pointer[time.Time]
 	// refusal is the last write of new rows that was refused for lack of space, nil before.

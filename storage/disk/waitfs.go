@@ -1,29 +1,28 @@
 package disk
 
 import (
-	"errors"
-	"syscall"
-
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"dorisgo/internal/fsutil"
 )
 
-// waitingFS repeats a write that found no space, so that to Pebble a full disk is a slow one. A
+// waitingFS repeats a call that found no space or no file descriptor, so that to Pebble the disk is only slow. A
 // failed fsync is not repeated: its pages may be lost.
 type waitingFS struct {
 	vfs.FS
-	// await calls retry until that finds space, or until it gives up.
-	await func(retry func() (full bool))
+	// await calls retry for as long as the error is Passing, or until it gives up.
+	await func(err error, retry func() error)
 }
 
-// NoSpace reports whether an error is that of a full disk.
-func NoSpace(err error) bool { return errors.Is(err, syscall.ENOSPC) }
+// Passing reports whether an error is a lack of space, file descriptors or memory, rather than a fault of the disk.
+func Passing(err error) bool { return fsutil.NoSpace(err) || fsutil.Starved(err) }
 
-func (fs waitingFS) do(write func() error) error {
-	err := write()
-	if NoSpace(err) {
-		fs.await(func() bool {
-			err = write()
-			return NoSpace(err)
+func (fs waitingFS) do(call func() error) error {
+	err := call()
+	if Passing(err) {
+		fs.await(err, func() error {
+			err = call()
+			return err
 		})
 	}
 	return err
@@ -44,6 +43,24 @@ func (fs waitingFS) file(open func() (vfs.File, error)) (vfs.File, error) {
 // Create implements vfs.FS.
 func (fs waitingFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	return fs.file(func() (vfs.File, error) { return fs.FS.Create(name, category) })
+}
+
+// Open implements vfs.FS.
+func (fs waitingFS) Open(name string, opts ...vfs.OpenOption) (f vfs.File, err error) {
+	err = fs.do(func() error { f, err = fs.FS.Open(name, opts...); return err })
+	return f, err
+}
+
+// OpenDir implements vfs.FS.
+func (fs waitingFS) OpenDir(name string) (f vfs.File, err error) {
+	err = fs.do(func() error { f, err = fs.FS.OpenDir(name); return err })
+	return f, err
+}
+
+// List implements vfs.FS.
+func (fs waitingFS) List(dir string) (names []string, err error) {
+	err = fs.do(func() error { names, err = fs.FS.List(dir); return err })
+	return names, err
 }
 
 // ReuseForWrite implements vfs.FS.
