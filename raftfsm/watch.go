@@ -6,12 +6,13 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"syscall"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
+	"dorisgo/internal/fsutil"
 	"dorisgo/internal/retry"
 )
 
@@ -28,7 +29,9 @@ type store interface {
 //
 // A write that found no space is not such a failure: nothing was synced, and
 // ending the process would not make room. Raft gives up leadership when it cannot
-// append; its term and vote, without which it panics, wait for space.
+// append; its term and vote, without which it panics, wait for space. So do a truncation
+// of the log and the append after it: raft would keep the old last index if they failed,
+// and refuse the leader's entries from then on. A lack of file descriptors counts as a lack of space.
 type watchedStore struct {
 	store    store
 	bound    time.Duration
@@ -43,6 +46,8 @@ type watchedStore struct {
 	// The end of the log stays after a snapshot, as far as it is within both of these.
 	trailingEntries uint64
 	trailingBytes   int64
+	// truncated says that the end of the log was removed, and nothing was appended since.
+	truncated atomic.Bool
 }
 
 // do runs one call under watch.
@@ -66,11 +71,11 @@ func absent(err error) bool {
 	return errors.Is(err, raft.ErrLogNotFound) || errors.Is(err, raftboltdb.ErrKeyNotFound) || err.Error() == "not found"
 }
 
-// noSpace reports a write that found no space. bbolt has undone its transaction
-// then, before any fsync.
+// noSpace reports an open or a write that found no space, file descriptor or memory. bbolt has undone
+// its transaction then, before any fsync.
 func noSpace(err error) bool {
 	e, ok := errors.AsType[*fs.PathError](err)
-	return ok && e.Op == "write" && errors.Is(e, syscall.ENOSPC)
+	return ok && (e.Op == "write" || e.Op == "open") && (fsutil.NoSpace(e) || fsutil.Starved(e))
 }
 
 // spacePause is the pause between tries of a write that needs space.
@@ -83,7 +88,9 @@ func (w *watchedStore) doWithSpace(name string, f func() error) error {
 		if !noSpace(err) {
 			return err
 		}
-		if tries == 0 {
+		if tries == 0 && fsutil.Starved(err) {
+			w.logger.Error("this frontend takes no part in elections until it can open and write files again", "err", err)
+		} else if tries == 0 {
 			w.logger.Error("the disk of meta_dir is full: this frontend takes no part in elections until there is space", "err", err)
 		}
 		if !retry.Sleep(w.ctx, spacePause) {
@@ -120,8 +127,13 @@ func (w *watchedStore) StoreLog(l *raft.Log) error {
 
 // StoreLogs implements raft.LogStore.
 func (w *watchedStore) StoreLogs(ls []*raft.Log) error {
-	err := w.do("StoreLogs", func() error { return w.store.StoreLogs(ls) })
+	do := w.do
+	if w.truncated.Load() {
+		do = w.doWithSpace
+	}
+	err := do("StoreLogs", func() error { return w.store.StoreLogs(ls) })
 	if err == nil {
+		w.truncated.Store(false)
 		w.size.add(ls)
 	}
 	return err
@@ -149,12 +161,17 @@ func (w *watchedStore) DeleteRange(lo, hi uint64) error {
 		keep = min(keep, hi+1)
 		hi = max(w.needed(keep), min(w.size.begin(), keep)) - 1
 	}
+	do := w.do
+	if hi >= last {
+		do = w.doWithSpace
+		w.truncated.Store(true)
+	}
 	for lo <= hi {
 		from, to := lo, min(hi, lo+deletePiece-1)
 		if suffix {
 			from, to = max(lo, hi-min(hi, deletePiece-1)), hi
 		}
-		if err := w.do("DeleteRange", func() error { return w.store.DeleteRange(from, to) }); err != nil {
+		if err := do("DeleteRange", func() error { return w.store.DeleteRange(from, to) }); err != nil {
 			return err
 		}
 		if suffix {

@@ -3,10 +3,12 @@ package raftfsm
 import (
 	"context"
 	"errors"
+	"io"
 	"io/fs"
 	"net"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -263,4 +265,45 @@ func TestANewLeaderKeepsTheLog(t *testing.T) {
 			t.Errorf("after %s it keeps the log from entry %d on", led, first)
 		}
 	}
+}
+
+func TestNoFileDescriptorsDoNotEndTheProcess(t *testing.T) {
+	starved := &fs.PathError{Op: "open", Path: "raft.db", Err: syscall.EMFILE}
+	w := watch(&faultyStore{store: raft.NewInmemStore(), err: starved}, time.Hour, func(err error) { t.Errorf("fatal: %v", err) })
+	if err := w.StoreLogs([]*raft.Log{{Index: 1}}); !errors.Is(err, syscall.EMFILE) {
+		t.Errorf("raft sees %v", err)
+	}
+}
+
+// The test plays two leaders. The second one replaces entries of the first, while the follower's disk is full.
+func TestAFollowerCatchesUpAfterATruncationOnAFullDisk(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := &faultyStore{store: raft.NewInmemStore()}
+		w := watch(f, time.Minute, func(err error) { t.Errorf("fatal: %v", err) })
+		_, leader := raft.NewInmemTransportWithTimeout("leader", time.Minute)
+		addr, transport := raft.NewInmemTransport("follower")
+		leader.Connect(addr, transport)
+		cfg := raft.DefaultConfig()
+		cfg.LocalID, cfg.LogOutput = "follower", io.Discard
+		follower, err := raft.NewRaft(cfg, &raft.MockFSM{}, w, raft.NewInmemStore(), raft.NewInmemSnapshotStore(), transport)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer func() { _ = follower.Shutdown().Error() }()
+		send := func(term, after, afterTerm, last uint64) bool {
+			r := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: cfg.ProtocolVersion}, Term: term, PrevLogEntry: after, PrevLogTerm: afterTerm}
+			for i := after + 1; i <= last; i++ {
+				r.Entries = append(r.Entries, &raft.Log{Index: i, Term: term, Type: raft.LogNoop})
+			}
+			var reply raft.AppendEntriesResponse
+			return leader.AppendEntries("follower", addr, r, &reply) == nil && reply.Success
+		}
+		if !send(1, 0, 0, 5) {
+			t.Fatal("the first entries are refused")
+		}
+		f.full.Store(3)
+		if !slices.ContainsFunc(make([]int, 5), func(int) bool { return send(2, 2, 1, 4) }) || follower.LastIndex() != 4 {
+			t.Errorf("the follower refuses the new entries, and takes %d for its last", follower.LastIndex())
+		}
+	})
 }
