@@ -277,6 +277,7 @@ func (n *Node) wire(members *member.Members) {
 	n.sched = tabletsched.New(tabletsched.Config{
 		Node: n.Raft, Orders: n.Backends, Cloned: n.txns.Cloned, Logger: n.log, Limits: cfg.Scheduler, Usage: n.usage, Every: cfg.PollEvery,
 	})
+	n.rpc.NoteWriter = n.sched.NoteWriter
 	n.grpc = peer.NewServer(cfg.Pool.Self())
 	n.rpc.Offer(n.grpc, server{n.rpc, n})
 	members.Offer(n.grpc)
@@ -292,7 +293,7 @@ func (n *Node) wire(members *member.Members) {
 	n.catalog = &access.Catalog{Node: n.Raft, SchemaTable: show.SchemaTable, Variables: variables, Logger: n.log}
 	n.facts = &cluster.Facts{
 		Catalog: n.catalog, ID: n.Raft.ID(), Host: cfg.Host, Members: members, Frontends: otherFrontends{n},
-		Beats: n.newestBeats, Replica: n.replica, Repairs: n.sched.Running, Checks: checks{n}, LowOnSpace: n.Raft.LowOnSpace,
+		Beats: n.newestBeats, Replica: n.replica, Repairs: n.sched.Running, RepairFirst: n.sched.RepairFirst, Checks: checks{n}, LowOnSpace: n.Raft.LowOnSpace,
 		PartitionLimits: n.partitionLimits, Clock: wallclock.Clock{Node: n.Raft, Logger: n.log},
 	}
 	n.dispatch = &dispatch.Dispatcher{

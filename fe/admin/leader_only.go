@@ -42,6 +42,8 @@ func (s *request) leaderOnly(stmt ddl.Statement) func(ctx context.Context) error
 		return func(context.Context) error { return s.checkTablets(st) }
 	case *ddl.AdminConfirmClock:
 		return func(ctx context.Context) error { return s.Cluster.Clock.Confirm(ctx, time.Now()) }
+	case *ddl.AdminRepairTable:
+		return func(context.Context) error { return s.repairTable(st) }
 	case *ddl.CancelLoad:
 		return func(ctx context.Context) error { return s.cancelLoad(ctx, st) }
 	case *ddl.AlterSystem:
@@ -118,5 +120,22 @@ func (s *Server) checkTablets(st *ddl.AdminCheckTablets) error {
 		return cluster.ErrNoLeader
 	}
 	s.Cluster.Checks.Start(st.Tablets)
+	return nil
+}
+
+// repairTable has the leader repair the tablets of some partitions first, or no longer.
+func (s *request) repairTable(st *ddl.AdminRepairTable) error {
+	t, err := s.user.TableOf(st.Name)
+	if err != nil {
+		return err
+	}
+	partitions, err := t.Named(st.Partitions)
+	if err != nil {
+		return err
+	}
+	if !s.Catalog.IsLeader() || s.Cluster.RepairFirst == nil {
+		return cluster.ErrNoLeader
+	}
+	s.Cluster.RepairFirst(partitions, !st.Cancel)
 	return nil
 }

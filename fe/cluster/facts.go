@@ -38,6 +38,8 @@ type Facts struct {
 	Replica func(backendID, tabletID, replicaID int64) (r ReplicaReport, ok bool)
 	// Repairs are the replicas that are being filled.
 	Repairs func() []tabletsched.Clone
+	// RepairFirst is tabletsched.Scheduler.RepairFirst.
+	RepairFirst func(partitions []*meta.Partition, first bool)
 	// Checks compares replicas; nil if this frontend cannot.
 	Checks Checks
 	// Upkeep is the last round of dynamic partitioning and retention.

@@ -55,6 +55,8 @@ type Server struct {
 	Full func(Beat) bool
 	// MayLeave says why a BE cannot be decommissioned; it is set like Full.
 	MayLeave func(*meta.Backend) error
+	// NoteWriter, unless it is nil, is told the table of each load that begins; it is set like Full.
+	NoteWriter func(tableID int64)
 	// AddAutomatic places and adds the partitions that a load needs; it is set like Full.
 	AddAutomatic func(context.Context, *meta.AddPartitions) error
 	// Log is set like Full. With nil, backends are not asked what they remember of the log.

@@ -30,6 +30,9 @@ func (s *Server) Begin(ctx context.Context, r *fepb.BeginRequest) (*fepb.BeginRe
 	for _, u := range r.Uses {
 		c.Uses = append(c.Uses, txn.Use{TableID: u.TableId, SchemaVersion: u.SchemaVersion, Read: u.Read})
 	}
+	if s.NoteWriter != nil {
+		s.NoteWriter(r.TableId)
+	}
 	res, err := s.begin(ctx, c, time.Duration(r.WaitMs)*time.Millisecond)
 	if doriserr.Is(err, doriserr.LabelExists) && res.Txn != nil {
 		return &fepb.BeginReply{TxnId: res.Txn.ID, Label: res.Txn.Label, ExistingState: int32(res.Txn.State)}, nil

@@ -2,6 +2,7 @@ package tabletsched
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"dorisgo/meta"
@@ -58,6 +59,10 @@ type Input struct {
 	Tries map[int64]int
 	// FailedMs is when the last of those failed, by NowMs.
 	FailedMs map[int64]int64
+	// Writers are the tables that have begun loads lately, and Asked the partitions of ADMIN REPAIR TABLE.
+	Writers, Asked map[int64]bool
+	// Served orders the tables by the start of their last clone. Make brings it up to date.
+	Served map[int64]int
 	// NowMs is the scheduler's own clock: a new leader begins to wait again, so
 	// that it hears everybody out.
 	NowMs int64
@@ -73,6 +78,7 @@ type Hole struct{ Version, SeenMs int64 }
 
 // Clone is an order to fill a replica.
 type Clone struct {
+	Table     int64
 	Partition int64
 	Tablet    int64
 	Replica   meta.Replica
@@ -124,6 +130,8 @@ type planner struct {
 	to, from map[int64]int
 	// alone has the tablets in which a replica is repairing itself.
 	alone map[int64]bool
+	// writers are Input.Writers and the tables of undecided transactions.
+	writers map[int64]bool
 	// moving counts tablets with a replica more than they need.
 	moving int
 	// seen are the replicas with holes, down the backends that are not alive, bare
@@ -139,7 +147,11 @@ func Make(s *meta.State, in *Input) Plan { return makePlan(s, in).out }
 
 func makePlan(s *meta.State, in *Input) *planner {
 	p := &planner{s: s, in: in, count: map[int64]int{}, to: map[int64]int{}, from: map[int64]int{}, seen: map[int64]Hole{}, down: map[int64]int64{}, bare: map[int64]int64{}}
-	p.alone = map[int64]bool{}
+	p.alone, p.writers = map[int64]bool{}, map[int64]bool{}
+	maps.Copy(p.writers, in.Writers)
+	for _, t := range s.UndecidedTxns() {
+		p.writers[t.TableID] = true
+	}
 	for _, b := range s.Backends() {
 		if !b.Alive {
 			p.down[b.ID] = since(in.DownSeen, b.ID, in.NowMs)
@@ -163,22 +175,24 @@ func makePlan(s *meta.State, in *Input) *planner {
 			}
 		}
 	}
-	for _, t := range tables {
+	var tasks []*task
+	addTasks := func(t *meta.Table, moves bool) {
 		for _, part := range t.AllPartitions() {
 			for _, tablet := range part.Tablets {
-				p.tablet(int(t.Props.ReplicationNum), part, tablet, true)
+				tasks = append(tasks, p.newTask(t, part, tablet, moves))
 			}
 		}
 	}
+	for _, t := range tables {
+		addTasks(t, true)
+	}
 	for _, r := range s.RecycledTables() {
-		if r.Erased {
-			continue
+		if !r.Erased {
+			addTasks(r.Table, s.TendsRecycled())
 		}
-		for _, part := range r.Table.AllPartitions() {
-			for _, tablet := range part.Tablets {
-				p.tablet(int(r.Table.Props.ReplicationNum), part, tablet, s.TendsRecycled())
-			}
-		}
+	}
+	for _, t := range p.order(tasks) {
+		p.tablet(t)
 	}
 	p.startClones()
 	if p.out.Unhealthy == 0 && len(p.out.Adds) == 0 && len(p.out.Drops) == 0 && !in.Limits.DisableBalance && s.MovesAwaitLoads() {
@@ -222,35 +236,28 @@ func (p *planner) view(part *meta.Partition, tablet *meta.Tablet) []replicaView 
 	return out
 }
 
-// tablet plans for one tablet; moves says that it may get other replicas.
-func (p *planner) tablet(want int, part *meta.Partition, tablet *meta.Tablet, moves bool) {
-	replicas := p.view(part, tablet)
-	staying, good, complete, cloning := 0, 0, 0, 0
-	for i := range replicas {
-		r := &replicas[i]
-		if r.complete && r.alive {
-			complete++
-		}
+// tablet plans for one tablet.
+func (p *planner) tablet(t *task) {
+	tablet, replicas, want, good, complete := t.tablet, t.replicas, t.want(), t.good, t.complete
+	staying, cloning := 0, 0
+	for _, r := range replicas {
 		if !r.gone {
 			staying++
-			if r.complete && r.alive {
-				good++
-			}
 		}
 		if r.Cloning {
 			cloning++
 		}
 	}
-	if good < want {
+	if t.unhealthy {
 		p.out.Unhealthy++
 	}
 	if p.in.Limits.DisableRepair {
 		return
 	}
 	for i := range replicas {
-		p.queueClone(part, tablet, &replicas[i], replicas)
+		p.queueClone(t, &replicas[i])
 	}
-	if !moves {
+	if !t.moves {
 		return
 	}
 	switch {

@@ -3,24 +3,23 @@ package tabletsched
 import (
 	"cmp"
 	"slices"
-
-	"dorisgo/meta"
 )
 
 // queuedClone is a replica that waits for a slot.
 type queuedClone struct {
-	part    *meta.Partition
-	tablet  *meta.Tablet
+	*task
 	replica *replicaView
-	all     []replicaView
 	// missing is the first version that it lacks, and version what its source must have.
 	missing, version int64
 	sinceMs          int64
+	// writtenAtMs is that of the planner until a clone has failed, so that one replica cannot keep a slot by failing.
+	writtenAtMs int64
 }
 
 // queueClone queues a replica that lacks something, or is Cloning: that of an
 // empty tablet lacks nothing and waits for a clone anyway, as does one that has waited for loads.
-func (p *planner) queueClone(part *meta.Partition, tablet *meta.Tablet, r *replicaView, all []replicaView) {
+func (p *planner) queueClone(t *task, r *replicaView) {
+	part, tablet := t.part, t.tablet
 	missing := p.s.FirstMissing(part.ID, tablet.ID, r.BackendID)
 	if !r.alive || missing == 0 && (!r.Cloning || p.s.AwaitedLoad(part.ID, tablet.ID, r.Replica) != nil) {
 		return
@@ -36,7 +35,10 @@ func (p *planner) queueClone(part *meta.Partition, tablet *meta.Tablet, r *repli
 	if !r.Cloning && p.in.NowMs-hole.SeenMs < p.in.Limits.HoleDelayMs {
 		return
 	}
-	q := queuedClone{part: part, tablet: tablet, replica: r, all: all, missing: missing, version: missing, sinceMs: max(hole.SeenMs, p.in.FailedMs[r.ID])}
+	q := queuedClone{task: t, replica: r, missing: missing, version: missing, sinceMs: max(hole.SeenMs, p.in.FailedMs[r.ID])}
+	if p.in.Tries[r.ID] == 0 {
+		q.writtenAtMs = p.writtenAtMs(t)
+	}
 	if r.Cloning {
 		// Only what is committed from now on is sure to be ordered for it.
 		v, _ := p.s.PartitionVersion(part.ID)
@@ -49,13 +51,23 @@ func (p *planner) queueClone(part *meta.Partition, tablet *meta.Tablet, r *repli
 	}
 }
 
-// startClones gives the free slots to the replicas that have waited longest, so that no table can keep them all.
+// startClones gives the free slots to the most urgent replicas, and among those of a table to the ones that have waited longest.
 func (p *planner) startClones() {
 	running := map[int64]int{}
 	for _, c := range p.in.Busy {
 		running[c.Replica.BackendID]++
 	}
-	slices.SortStableFunc(p.queue, func(a, b queuedClone) int { return cmp.Compare(a.sinceMs, b.sinceMs) })
+	slices.SortStableFunc(p.queue, func(a, b queuedClone) int {
+		return cmp.Or(cmp.Compare(b.writtenAtMs, a.writtenAtMs), cmp.Compare(a.sinceMs, b.sinceMs))
+	})
+	inTurns(p, p.queue, func(q queuedClone) *task { return q.task })
+	if p.in.Served == nil || p.out.Unhealthy == 0 {
+		p.in.Served = map[int64]int{}
+	}
+	last := 0
+	for _, turn := range p.in.Served {
+		last = max(last, turn)
+	}
 	for _, q := range p.queue {
 		backend := q.replica.BackendID
 		if running[backend] >= p.in.Limits.SlotsPerBackend {
@@ -65,7 +77,7 @@ func (p *planner) startClones() {
 		if sources == 0 {
 			continue
 		}
-		c := Clone{Partition: q.part.ID, Tablet: q.tablet.ID, Replica: q.replica.Replica, Source: source, Sources: sources, Version: q.version, Base: p.s.LogBase(q.part.ID)}
+		c := Clone{Table: q.table.ID, Partition: q.part.ID, Tablet: q.tablet.ID, Replica: q.replica.Replica, Source: source, Sources: sources, Version: q.version, Base: p.s.LogBase(q.part.ID)}
 		for _, t := range q.part.Tablets {
 			for _, o := range t.Replicas {
 				if o.BackendID == backend {
@@ -75,6 +87,8 @@ func (p *planner) startClones() {
 		}
 		p.out.Clones = append(p.out.Clones, c)
 		running[backend]++
+		last++
+		p.in.Served[c.Table] = last
 		p.from[source]++
 		p.alone[c.Tablet] = p.alone[c.Tablet] || c.alone()
 	}
@@ -87,8 +101,8 @@ func (p *planner) source(q queuedClone) (id int64, of int) {
 	r := q.replica
 	through := func(o *replicaView) int64 { return p.s.GapFree(q.part.ID, q.tablet.ID, o.BackendID) }
 	var can []*replicaView
-	for i := range q.all {
-		o := &q.all[i]
+	for i := range q.replicas {
+		o := &q.replicas[i]
 		if o.ID != r.ID && o.alive && !o.Cloning && p.from[o.BackendID] < p.in.Limits.SlotsPerBackend && through(o) >= q.version {
 			can = append(can, o)
 		}
@@ -113,7 +127,7 @@ const restartMs = 10_000
 // onItsOwn reports whether a replica should try to repair itself, because no complete one can fill it. It may only
 // have lost its key index, or lack less than the log believes. One replica of a tablet tries at a time, and the others copy the result.
 func (p *planner) onItsOwn(q queuedClone) bool {
-	return !q.replica.Cloning && !p.alone[q.tablet.ID] && !slices.ContainsFunc(q.all, func(o replicaView) bool {
+	return !q.replica.Cloning && !p.alone[q.tablet.ID] && !slices.ContainsFunc(q.replicas, func(o replicaView) bool {
 		return o.complete && (o.alive || o.backend != nil && p.in.NowMs-p.down[o.BackendID] < restartMs)
 	})
 }

@@ -56,12 +56,15 @@ type Scheduler struct {
 	// present term.
 	holes      map[int64]Hole
 	down, bare map[int64]int64
-	stats      Stats
-	wake       chan struct{}
+	// writers have when tables last began a load, and asked when ADMIN REPAIR TABLE named partitions.
+	writers, asked map[int64]time.Time
+	stats          Stats
+	wake           chan struct{}
 	// calm is what the last plan was made of, if it had nothing to do or to wait for. seen is
-	// the index of the log at the last poll. Both belong to Lead.
-	calm *basis
-	seen uint64
+	// the index of the log at the last poll, and served is Input.Served. All belong to Lead.
+	calm   *basis
+	seen   uint64
+	served map[int64]int
 }
 
 // basis is all that a plan depends on while every replica is complete and every backend in service.
@@ -141,7 +144,10 @@ func New(cfg Config) *Scheduler {
 	if cfg.Usage == nil {
 		cfg.Usage = func() map[int64]Usage { return nil }
 	}
-	return &Scheduler{cfg: cfg, busy: map[int64]Clone{}, fails: map[int64]failure{}, start: time.Now(), wake: make(chan struct{}, 1), stats: Stats{Unhealthy: -1}}
+	return &Scheduler{
+		cfg: cfg, busy: map[int64]Clone{}, fails: map[int64]failure{}, writers: map[int64]time.Time{}, asked: map[int64]time.Time{},
+		start: time.Now(), wake: make(chan struct{}, 1), stats: Stats{Unhealthy: -1},
+	}
 }
 
 // Stats tells what was done.
@@ -162,6 +168,42 @@ func (s *Scheduler) Running() []Clone {
 	})
 }
 
+// A table counts as having writers for writersLast after the begin of a load. A request of ADMIN REPAIR TABLE holds for askedLasts, as in Doris.
+const writersLast, askedLasts = 10 * time.Minute, 4 * time.Hour
+
+// NoteWriter notes that a load into a table begins.
+func (s *Scheduler) NoteWriter(tableID int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.writers[tableID] = time.Now()
+}
+
+// RepairFirst has partitions repaired before all others, or takes that back. Only this leader knows of it.
+func (s *Scheduler) RepairFirst(partitions []*meta.Partition, first bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, p := range partitions {
+		if first {
+			s.asked[p.ID] = time.Now()
+		} else {
+			delete(s.asked, p.ID)
+		}
+	}
+}
+
+// recent removes the ids that were noted too long ago, and returns the others.
+func recent(noted map[int64]time.Time, within time.Duration) map[int64]bool {
+	ids := map[int64]bool{}
+	for id, at := range noted {
+		if time.Since(at) < within {
+			ids[id] = true
+		} else {
+			delete(noted, id)
+		}
+	}
+	return ids
+}
+
 // Wake has the scheduler plan again soon.
 func (s *Scheduler) Wake() {
 	select {
@@ -174,7 +216,10 @@ func (s *Scheduler) Wake() {
 func (s *Scheduler) Lead(ctx context.Context, term uint64) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	defer s.count(func(st *Stats) { st.Unhealthy = -1 })
+	defer s.count(func(st *Stats) {
+		st.Unhealthy = -1
+		clear(s.asked) // the next leader may be told otherwise
+	})
 	s.mu.Lock()
 	s.holes, s.down, s.bare, s.calm = nil, nil, nil, nil
 	s.mu.Unlock()
@@ -198,6 +243,7 @@ func (s *Scheduler) schedule(ctx context.Context, term uint64, wg *sync.WaitGrou
 	s.mu.Lock()
 	in.Busy, in.NowMs = maps.Clone(s.busy), now.Sub(s.start).Milliseconds()
 	in.HoleSeen, in.DownSeen, in.EmptySeen = s.holes, s.down, s.bare
+	in.Writers, in.Asked, in.Served = recent(s.writers, writersLast), recent(s.asked, askedLasts), s.served
 	fails := maps.Clone(s.fails)
 	s.mu.Unlock()
 	var plan Plan
@@ -212,6 +258,10 @@ func (s *Scheduler) schedule(ctx context.Context, term uint64, wg *sync.WaitGrou
 	})
 	s.mu.Lock()
 	s.holes, s.down, s.bare = in.HoleSeen, in.DownSeen, in.EmptySeen
+	s.served = in.Served
+	if plan.Unhealthy == 0 {
+		clear(s.writers) // only loads that come during an outage suffer from it
+	}
 	for id := range s.fails {
 		if _, ok := s.holes[id]; !ok {
 			delete(s.fails, id)

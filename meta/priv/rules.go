@@ -112,6 +112,7 @@ var rules = []Rule{
 	{"ADMIN CLEAN TRASH", cluster, []Privilege{Admin}},
 	{"ADMIN CONFIRM CLOCK", cluster, []Privilege{Admin}},
 	{"ADMIN CHECK TABLET", cluster, []Privilege{Admin}},
+	{"ADMIN REPAIR TABLE", cluster, []Privilege{Admin}}, // also to cancel it
 	{"ADMIN SALVAGE TABLET", cluster, []Privilege{Admin}},
 
 	{"SHOW DATABASES", login, nil}, // those that the user sees

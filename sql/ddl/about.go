@@ -177,6 +177,8 @@ func others(s Statement) string {
 		return "ADMIN CONFIRM CLOCK"
 	case *AdminCheckTablets:
 		return "ADMIN CHECK TABLET"
+	case *AdminRepairTable:
+		return "ADMIN REPAIR TABLE"
 	case *AdminSalvageTablet:
 		return "ADMIN SALVAGE TABLET"
 	}

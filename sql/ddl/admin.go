@@ -26,6 +26,10 @@ func (p *parser) admin() Statement {
 		return &AdminCleanTrash{Backends: p.backendList()}
 	case p.accept("CONFIRM", "CLOCK"):
 		return &AdminConfirmClock{}
+	case p.accept("REPAIR", "TABLE"):
+		return &AdminRepairTable{Name: p.table(), Partitions: p.partitionNames()}
+	case p.accept("CANCEL", "REPAIR", "TABLE"):
+		return &AdminRepairTable{Name: p.table(), Partitions: p.partitionNames(), Cancel: true}
 	case p.accept("SALVAGE", "TABLET"):
 		s := &AdminSalvageTablet{Tablet: p.tabletID()}
 		if p.accept("PROPERTIES") {

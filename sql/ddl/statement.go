@@ -196,6 +196,13 @@ type AdminCheckTablets struct {
 	Properties []Property
 }
 
+// AdminRepairTable is ADMIN [CANCEL] REPAIR TABLE name [PARTITION (...)].
+type AdminRepairTable struct {
+	Name       TableName
+	Partitions []string
+	Cancel     bool
+}
+
 // AdminSalvageTablet is ADMIN SALVAGE TABLET id [PROPERTIES (...)].
 type AdminSalvageTablet struct {
 	Tablet     int64

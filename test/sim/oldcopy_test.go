@@ -99,6 +99,7 @@ func TestARecentSnapshotIsCloned(t *testing.T) {
 		c.leader().kill()
 		c.heal()
 		rollBack()
+		c.client().mustExec("ADMIN REPAIR TABLE d.later")
 		for name, rows := range map[string]int{"DUPLICATE": 6, "UNIQUE": 6, "later": 2} {
 			c.awaitRows(name, rows)
 		}
