@@ -13,7 +13,6 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
-	"dorisgo/internal/fsutil"
 	"dorisgo/storage"
 )
 
@@ -69,11 +68,12 @@ func TestNoFileDescriptors(t *testing.T) {
 				} {
 					timer := s.starve(n)
 					err := work()
-					if err != nil && !fsutil.Starved(err) {
+					if err != nil && !strings.Contains(err.Error(), errno.Error()) {
 						t.Errorf("%v at call %d of work %d: %v", errno, n, i, err)
 					}
 					timer.Stop()
 					s.feed()
+					time.Sleep(time.Second) // for Pebble's own work, which may have waited too
 					if err != nil {
 						noError(t, work())
 					}

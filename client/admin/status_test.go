@@ -35,6 +35,7 @@ func TestJudge(t *testing.T) {
 		{"a failed disk", func(s *Status) { s.Backends[0].Problem = "1 storage roots are out of service" }, nil, "backend a:9050: 1 storage roots|storage_root_path"},
 		{"a full disk", func(s *Status) { s.Backends[0].UsedPercent = &full }, nil, "a:9050 are 91 % full|add a backend"},
 		{"unreadable tablets", func(s *Status) { s.Databases[0].Unreadable = 2 }, nil, "2 tablets of database d have no whole replica|start the backends"},
+		{"replicas with holes", func(s *Status) { s.Databases[0].Behind = 1 }, nil, "1 tablets of database d have too few|wait: replicas that lack rows"},
 		{"replicas behind", func(s *Status) { s.Databases[0].Behind, s.Databases[0].Missing = 1, 1 }, nil, "2 tablets of database d have too few|start the backends"},
 		{"lost rows", func(*Status) {}, []Txn{{DB: "d", Label: "group_commit_1", Problem: "acknowledged rows are lost"}}, "acknowledged rows are lost|CLEAN LABEL group_commit_1 FROM d"},
 	} {

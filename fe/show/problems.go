@@ -208,6 +208,7 @@ var failedWork = map[fepb.Failure_Kind]struct{ kind, verb, cure string }{
 // table and kind of work that fails there.
 func backendFailures(st *meta.State, b *meta.Backend, failures []*fepb.Failure) (list []Problem) {
 	backend := "backend " + cluster.HostPort(b.Host, b.HeartbeatPort)
+	starved := slices.ContainsFunc(failures, func(f *fepb.Failure) bool { return f.Kind == fepb.Failure_STARVED })
 	for _, f := range failures {
 		tableID := f.TableId
 		if t := st.PartitionTable(f.PartitionId); t != nil && slices.Contains(t.AllPartitions(), st.Partition(f.PartitionId)) {
@@ -215,6 +216,9 @@ func backendFailures(st *meta.State, b *meta.Backend, failures []*fepb.Failure) 
 		}
 		on, table := namedTable(st, tableID)
 		work, known := failedWork[f.Kind]
+		if starved && work.kind != problemErased {
+			work.cure = cureOpenFiles
+		}
 		switch {
 		case f.Kind == fepb.Failure_WAL_ASIDE:
 			what := fmt.Sprintf("%s has quarantined a WAL file of %s as %s, and its rows may be nowhere else: %s", backend, table, f.Reason, f.Path)

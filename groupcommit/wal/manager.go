@@ -247,11 +247,19 @@ func (m *Manager) RemoveTable(dbID, tableID int64) {
 // released. A file that is gone already is not an error. The caller has the FSM's word
 // that the group is COMMITTED, VISIBLE or empty.
 func (m *Manager) Remove(path string) error {
-	if err := m.fs.Remove(path); err != nil && !oserror.IsNotExist(err) {
+	// The directory is opened first, so that a lack of file descriptors leaves the file in place.
+	dir, err := m.fs.OpenDir(m.fs.PathDir(path))
+	if err != nil {
 		return fmt.Errorf("cannot remove wal file: %w", err)
 	}
+	if err := m.fs.Remove(path); err != nil && !oserror.IsNotExist(err) {
+		return errors.Join(fmt.Errorf("cannot remove wal file: %w", err), dir.Close())
+	}
 	m.forget(path)
-	return fsutil.SyncDir(m.fs, m.fs.PathDir(path))
+	if err := errors.Join(dir.Sync(), dir.Close()); err != nil {
+		return fmt.Errorf("cannot fsync the directory of %s: %w", path, err)
+	}
+	return nil
 }
 
 // forget follows the removal of a file from its place.
