@@ -375,6 +375,11 @@ func (n *Node) registerAs(ctx context.Context, change func(*fepb.RegisterRequest
 	}
 	change(r)
 	reply, err := n.askToRegister(ctx, r)
+	if err == nil && reply.BootEpoch <= r.LastBootEpoch {
+		// A backend that a recovery forgot has joined as a new one. Only a known one continues its directories' boot epoch.
+		rand.Read(r.RequestId)
+		reply, err = n.askToRegister(ctx, r)
+	}
 	if err != nil {
 		return fmt.Errorf("the frontend did not register this backend: %w", err)
 	}

@@ -93,20 +93,21 @@ func describe(o *raftfsm.Offline) *stopped {
 // WriteText implements output.Texter.
 func (s *stopped) WriteText(w io.Writer) error {
 	var b strings.Builder
-	fmt.Fprintf(&b, "frontend %s of cluster %s, meta epoch %d\n", s.ID, s.Cluster, s.MetaEpoch)
 	written := "in a snapshot"
 	if s.Written != nil {
 		written = "written at " + *s.Written
 	}
-	fmt.Fprintf(&b, "last log entry: term %d, index %d, %s\n", s.Term, s.Index, written)
+	if s.Index == 0 && len(s.Damage) > 0 {
+		fmt.Fprintf(&b, "no metadata of cluster %s is left: a recovery begins without tables and users, and root gets the password that a new cluster would\n", s.Cluster)
+	} else {
+		fmt.Fprintf(&b, "frontend %s of cluster %s, meta epoch %d\n", s.ID, s.Cluster, s.MetaEpoch)
+		fmt.Fprintf(&b, "last log entry: term %d, index %d, %s\n", s.Term, s.Index, written)
+	}
 	for _, f := range s.Members {
 		fmt.Fprintf(&b, "member %s at %s\n", f.ID, f.Address)
 	}
 	for _, damage := range s.Damage {
 		fmt.Fprintf(&b, "damage: %s\n", damage)
-	}
-	if s.Index == 0 {
-		b.WriteString("no metadata is left: a recovery begins without tables and users, and root gets the password that a new cluster would\n")
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
@@ -124,7 +125,7 @@ type recovery struct {
 // WriteText implements output.Texter.
 func (r *recovery) WriteText(w io.Writer) error {
 	const loss = `
-Changes after that entry are gone: tables, users and settings of the last
+Changes that this frontend lacks are gone: tables, users and settings of the last
 moments. No query reads the rows of tables and partitions that were made since, also by
 automatic partitioning, TRUNCATE or a schema change that rewrites a table. Backends keep
 them: once those run, dorisgo cluster status names each table with its rows, and

@@ -84,6 +84,8 @@ Back up:
 // routineMessages begin the messages by which nodes say how they find each other and who leads. In a
 // standalone they are the same at each start.
 var routineMessages = []string{
+	"raft: starting snapshot", "snapshot: creating", "snapshot: reaping", "raft: compacting logs", "raft: no logs to truncate", "raft: snapshot complete",
+	"raft: starting restore", "raft: snapshot restore progress", "raft: restored from snapshot",
 	"raft: initial configuration", "raft: entering ", "raft: heartbeat timeout reached", "raft: pre-vote successful", "raft: election won",
 	"this frontend founds a cluster", "this frontend belongs to no cluster yet", "this frontend leads",
 	"waiting for a frontend to register this backend", "backend registered", "storage root created its ballast file",

@@ -111,3 +111,32 @@ func TestAnOlderCopyOfTheOnlyFrontend(t *testing.T) {
 		c.fe.start()
 	}
 }
+
+// TestAStandaloneWithoutItsMetadata founds no new cluster beside its data. After the command that it names, the old rows can be exported.
+func TestAStandaloneWithoutItsMetadata(t *testing.T) {
+	t.Parallel()
+	a := startAlone(t, noFaults)
+	s := connect(t, a.address(""))
+	createT(s, "")
+	s.run("INSERT INTO db.t (id) VALUES (705)")
+	eventually(t, time.Minute, "the backend has noted the table's name", func() (bool, string) {
+		names, err := os.ReadFile(filepath.Join(a.dir, "be", "storage", "NAMES"))
+		return strings.Contains(string(names), `"db"`), fmt.Sprint(err)
+	})
+	a.stop()
+	if err := os.RemoveAll(filepath.Join(a.dir, "fe")); err != nil {
+		t.Fatal(err)
+	}
+	runRecovery(t, a.fails(1))
+	a.start()
+	s = connect(t, a.address(""))
+	createT(s, "")
+	s.run("INSERT INTO db.t (id) VALUES (1)")
+	if ids := s.value("SELECT group_concat(id) FROM db.t"); ids != "1" {
+		t.Errorf("the new table has the rows %s", ids)
+	}
+	eventually(t, time.Minute, "the old row is exported", func() (bool, string) {
+		out, err := exec.CommandContext(t.Context(), binary, "orphans", "export", "db.t", "-P", strconv.Itoa(a.mysql)).CombinedOutput()
+		return err == nil && strings.Contains(string(out), "705"), string(out)
+	})
+}
