@@ -136,7 +136,8 @@ func (l *Load) parse() (err error) {
 // fail when ctx ends, or else body must have the method SetReadDeadline of a net.Conn.
 func (l *Load) Run(ctx context.Context, u User, body io.Reader) error {
 	deadline, bounded := ctx.Deadline()
-	if l.d.part == nil || !bounded || time.Until(deadline) > l.spec.timeout { // a direct write has a timer of its own
+	callerEnds := bounded && time.Until(deadline) <= l.spec.timeout
+	if l.d.part == nil || !callerEnds { // a direct write has a timer of its own
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, l.spec.timeout)
 		defer cancel()
@@ -147,6 +148,9 @@ func (l *Load) Run(ctx context.Context, u User, body io.Reader) error {
 	err := l.run(ctx)
 	if err != nil && !doriserr.Is(err, doriserr.Unknown) && !time.Now().Before(deadline) &&
 		(errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)) {
+		if callerEnds {
+			return doriserr.New(doriserr.Timeout, "load timeout: the request reached its time limit, which is a minute for a direct write")
+		}
 		return doriserr.New(doriserr.Timeout, "load timeout: the load took longer than %s, see header timeout", l.spec.timeout)
 	}
 	return err

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
@@ -89,6 +91,29 @@ func TestRun(t *testing.T) {
 			}
 			if p.open.Load() != 0 || p.budget.held() != 0 {
 				t.Errorf("%d loads are open and hold %d bytes", p.open.Load(), p.budget.held())
+			}
+		})
+	}
+}
+
+// stuckStore takes no rows until the load ends.
+type stuckStore struct{ *oneTable }
+
+func (stuckStore) Normal(ctx context.Context, _ *NormalLoad) (NormalResult, error) {
+	<-ctx.Done()
+	return NormalResult{}, ctx.Err()
+}
+
+func TestATimeoutNamesTheLimitThatEndedTheLoad(t *testing.T) {
+	for callerLimit, want := range map[time.Duration]string{time.Minute: "the request reached its time limit", time.Hour: "longer than 10m0s, see header timeout"} {
+		synctest.Test(t, func(t *testing.T) {
+			store := stuckStore{&oneTable{t: t, table: loadtest.Table(t, loadtest.T3)}}
+			p := NewPipeline(Options{Tables: store, Store: store, Logger: slog.New(slog.DiscardHandler)})
+			ctx, cancel := context.WithTimeout(t.Context(), callerLimit)
+			defer cancel()
+			r := p.Run(ctx, Description{Header: textproto.MIMEHeader{"Timeout": {"600"}}, Length: -1}, User{Name: "root"}, strings.NewReader("1\ta\t2\n"))
+			if !strings.Contains(r.Message, want) {
+				t.Errorf("%s, want %q", r.Message, want)
 			}
 		})
 	}
