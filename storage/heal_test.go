@@ -131,6 +131,29 @@ func TestSalvageUnique(t *testing.T) {
 	}
 }
 
+// The key index cannot name the lost rows if its runs were in the same lost directory.
+func TestSalvageWithoutKeyRuns(t *testing.T) {
+	const last = 12
+	fs := vfs.NewMem()
+	r := newUnique(t, fs, 0, last)
+	r.runs, r.o.InlineLimitBytes = true, 1
+	r.start().load(2, last)
+	all := files(t, r.Engine, uniqueTablet, last)
+	r.stop()
+	noError(t, fs.Remove(all[len(all)-1].Path))
+	for _, name := range r.runFiles() {
+		noError(t, fs.Remove("/r1/data/11/"+name))
+	}
+	defer r.start().stop()
+	res, err := r.Salvage(t.Context(), part, storage.TabletReplica{TabletID: uniqueTablet}, last, salvage.Options{Accept: true, MaxRows: 1000})
+	noError(t, err)
+	got, err := read(t.Context(), fs, r.Engine, uniqueTablet, last)
+	if want := r.history[last-2].Live; err != nil || len(res.Lost) != 1 || int64(len(want)-len(got)) != res.Lost[0].Rows || res.Lost[0].KeysPath != "" {
+		t.Errorf("got %v, %v, want %v but for %+v", got, err, want, res.Lost)
+	}
+	noError(t, r.Scrub(t.Context(), uniqueTablet))
+}
+
 // A file that is damaged between its write and its publish holds up no later version.
 func TestSalvageUnpublished(t *testing.T) {
 	for _, seed := range []uint64{1, firstPartial} {

@@ -87,6 +87,8 @@ type salvageJob struct {
 	table                      *meta.Table
 	partition, tablet, version int64
 	replicas                   []*salvagedReplica
+	// truncate is the statement that empties the tablet's partition.
+	truncate string
 	// id is in the marks of the replicas, once they are superseded.
 	id int64
 }
@@ -131,6 +133,10 @@ func (s *Server) planSalvage(tabletID int64) (j *salvageJob, err error) {
 		}
 		v, _ := st.PartitionVersion(p.ID)
 		j = &salvageJob{Server: s, table: t, partition: p.ID, tablet: tabletID, version: v.Committed}
+		j.truncate = fmt.Sprintf("TRUNCATE TABLE `%s`.`%s`", st.Database(t.DBID).Name, t.Name)
+		if len(t.Partitions) > 1 {
+			j.truncate += fmt.Sprintf(" PARTITION (`%s`)", p.Name)
+		}
 		for _, r := range tablet.Replicas {
 			switch be := st.Backend(r.BackendID); {
 			case be == nil:
@@ -185,7 +191,7 @@ func (j *salvageJob) choose(ctx context.Context) (best *salvagedReplica, _ error
 		}
 	}
 	if best == nil {
-		return nil, hopeless
+		return nil, fmt.Errorf("%w. To give up the tablet's whole partition: dorisgo sql -e '%s'", hopeless, j.truncate)
 	}
 	return best, nil
 }

@@ -67,6 +67,13 @@ func (t *Replica) CountDead() error {
 	return t.countDead(tablet.FirstDeath(slices.Collect(t.graph.Live())), t.graph.Last())
 }
 
+// LiveRows counts the rows of a rowset that no later version has replaced or deleted.
+func (t *Replica) LiveRows(rs *tablet.Rowset) int64 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return rs.Rows - rs.Dead
+}
+
 // countDead adds the rows that died in some versions. t.mu is held.
 func (t *Replica) countDead(first, last int64) error {
 	if !t.graph.Unique() {

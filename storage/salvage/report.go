@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/internal/fsutil"
+	"dorisgo/storage/keyrun"
 	"dorisgo/storage/pk"
 	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowio"
@@ -29,7 +30,7 @@ type LostRowset struct {
 	Rows int64
 	// FirstKey and LastKey bound their keys, as keyText writes them. They are empty if that is not known.
 	FirstKey, LastKey string
-	// KeysPath is a file with a line for each key, of a UNIQUE tablet whose loss was accepted.
+	// KeysPath is a file with a line for each key, of a UNIQUE tablet whose loss was accepted and whose key index is intact.
 	KeysPath string
 	// Unpublished says that the rows were committed but never readable, so that they have replaced no others.
 	Unpublished bool
@@ -54,6 +55,10 @@ func (s *salvage) describe(ctx context.Context, accept bool) (list []LostRowset,
 			err = s.saveKeys(ctx, rs, &l)
 		default:
 			err = s.listKeys(ctx, rs, &l, io.Discard)
+		}
+		if errors.Is(err, keyrun.ErrDamaged) { // the delete marks still count the live rows
+			err = s.removeKeys([]LostRowset{l})
+			l.Rows, l.FirstKey, l.LastKey, l.KeysPath = s.t.LiveRows(rs), "", "", ""
 		}
 		if err != nil {
 			return nil, err
