@@ -17,5 +17,6 @@
 // tests.
 //
 // `make faults`, not `make test`, runs those in which a cluster loses nodes under
-// load; the Makefile names them. `make engines` runs those with the tag engines.
+// load, and the sweep over all damage to a node's files; the Makefile names them.
+// `make engines` runs those with the tag engines.
 package e2e
