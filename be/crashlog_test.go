@@ -137,7 +137,7 @@ var (
 // note adds an operation to the trace; writes of one file without another operation on
 // it in between are one line.
 func (r *recorder) note(line string) {
-	if pebbleOwn.MatchString(line) {
+	if pebbleOwn.MatchString(line) || strings.HasSuffix(line, logMarkFile) { // the mark is written beside the loads, and never synced
 		return
 	}
 	op, file, _ := strings.Cut(line, " ")

@@ -81,11 +81,15 @@ func decodeBoltEntry(key, value []byte) (*raft.Log, error) {
 		return nil, errors.New("an entry's key is damaged")
 	}
 	index, e := binary.BigEndian.Uint64(key), new(raft.Log)
-	if err := codec.NewDecoderBytes(value, &entryCodec).Decode(e); err != nil {
+	if err := codec.NewDecoderBytes(value, entryCodec).Decode(e); err != nil {
 		return nil, fmt.Errorf("entry %d is damaged", index)
 	}
 	return e, checkEntry(index, e)
 }
 
 // entryCodec refuses unknown fields: a damaged length could otherwise make the checksum pass for one.
-var entryCodec = codec.MsgpackHandle{BasicHandle: codec.BasicHandle{DecodeOptions: codec.DecodeOptions{ErrorIfNoField: true}}}
+var entryCodec = func() *codec.MsgpackHandle {
+	h := new(codec.MsgpackHandle)
+	h.ErrorIfNoField = true
+	return h
+}()

@@ -70,6 +70,9 @@ func (s *survey) readSnapshots(snaps *snapshots) error {
 			s.snapshot = name
 			break
 		}
+		if fsutil.Starved(err) || errors.Is(err, fs.ErrPermission) {
+			return err // the snapshot may well be intact
+		}
 		s.note(filepath.Join(snapshotDir, name.id), err)
 		s.badSnapshots = append(s.badSnapshots, name)
 	}
