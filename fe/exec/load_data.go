@@ -67,6 +67,10 @@ func omitsColumn(t *meta.Table, header string) bool {
 	l := token.Lexer{Src: []byte(header)}
 	for k := l.Next(); k.Kind != token.EOF; k = l.Next() {
 		named[strings.ToLower(token.Name(l.Src[k.Pos:k.End]))] = true
+		if l.Next().Is(l.Src, '=') {
+			l.Expression()
+			l.Next() // the comma
+		}
 	}
 	return slices.ContainsFunc(t.Visible(), func(c meta.Column) bool { return !named[strings.ToLower(c.Name)] })
 }

@@ -17,7 +17,7 @@ import (
 )
 
 // checkModes refuses a change that relies on ANSI_QUOTES, which has no effect. Read without it, WHERE "name" <> 'x' would match
-// every row. A mode such as ORACLE may be set for its other flags, so there a text that names nothing stays a string.
+// every row. A mode such as ORACLE may be set for its other flags, so there a text stays a string unless it could be a name.
 // target is a table that sql need not name, or nil.
 func (s *Session) checkModes(sql []byte, target *meta.Table) error {
 	if !s.vars.HasMode(session.ANSIQuotes) || !bytes.ContainsRune(sql, '"') {
@@ -30,7 +30,7 @@ func (s *Session) checkModes(sql []byte, target *meta.Table) error {
 		if sql[t.Pos] != '"' {
 			continue
 		}
-		if explicit || names()[strings.ToLower(strings.Trim(string(sql[t.Pos:t.End]), `"`))] {
+		if explicit || names()[strings.ToLower(strings.Trim(string(sql[t.Pos:t.End]), `"`))] || comparesWithConstant(l) {
 			return doriserr.New(doriserr.Unsupported, "sql_mode ANSI_QUOTES is not supported: put names in backticks")
 		}
 		s.user.WarnOnce(`sql_mode ANSI_QUOTES has no effect: "x" is a string, so put texts in single quotes`)
@@ -38,7 +38,24 @@ func (s *Session) checkModes(sql []byte, target *meta.Table) error {
 	return nil
 }
 
-// columnNames are, in lower case, the aliases of a statement and the columns of the tables that it may name and read.
+// comparesWithConstant reports whether the next tokens compare what came before with a constant, as in "nmae" <> 'x'.
+// Nobody does that with a text, so it is a misspelled name.
+func comparesWithConstant(l token.Lexer) bool {
+	for k, compares := l.Next(), false; ; k = l.Next() {
+		switch {
+		case k.IsWord(l.Src, "IS"):
+			return true
+		case k.IsWord(l.Src, "NOT"), k.IsWord(l.Src, "IN"), k.IsWord(l.Src, "LIKE"), k.IsWord(l.Src, "BETWEEN"),
+			k.Kind == token.Punct && strings.IndexByte("<=>!", l.Src[k.Pos]) >= 0:
+			compares = true
+		case compares && (k.Is(l.Src, '(') || k.Is(l.Src, '-')):
+		default:
+			return compares && (k.Kind == token.String || k.Kind == token.Integer || k.Kind == token.Number)
+		}
+	}
+}
+
+// columnNames are, in lower case, the possible aliases of a statement and the columns of the tables that it may name and read.
 func (s *Session) columnNames(sql []byte, target *meta.Table) map[string]bool {
 	names, tables := map[string]bool{}, map[*meta.Table]bool{target: true}
 	l := token.Lexer{Src: sql, NoBackslash: s.vars.NoBackslashEscapes()}
@@ -48,13 +65,15 @@ func (s *Session) columnNames(sql []byte, target *meta.Table) map[string]bool {
 			continue
 		}
 		name := token.Name(sql[k.Pos:k.End])
-		if before.IsWord(sql, "AS") {
+		next := l.Peek()
+		endsItem := next.Is(sql, ',') || next.Is(sql, ')') || next.IsWord(sql, "FROM") && !k.IsWord(sql, "DELETE")
+		if before.IsWord(sql, "AS") || endsItem && (k.Kind == token.Word || k.Kind == token.Quoted) {
 			names[strings.ToLower(name)] = true
 		}
 		if t, _ := s.srv.Catalog.Table(db, name); t != nil && s.user.Rights().Allow(priv.Select, meta.Scope{DB: db, Table: name}) {
 			tables[t] = true
 		}
-		if db = s.vars.DB; l.Peek().Is(sql, '.') {
+		if db = s.vars.DB; next.Is(sql, '.') {
 			db = name
 		}
 	}
