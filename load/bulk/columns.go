@@ -246,7 +246,10 @@ func (c *Columns) Omit(at int) bool {
 	column := &c.columns[at]
 	inDoc := c.own[at] && at != c.idAt && at != c.indexAt && !strings.EqualFold(column.Name, "message")
 	hasDefault := column.Default != nil && column.Default.Kind != meta.DefaultNull
-	if !inDoc || !column.Nullable && !hasDefault || c.table.NullHarm(at, false) != "" {
+	// An aggregate outlasts the document, and retention may soon drop a row in the wrong partition.
+	aggregated := column.Aggregation != value.NoAggregation && !column.Aggregation.Replaces()
+	needed := aggregated || slices.Contains(c.table.Partitioning.Columns, at) || c.table.NullHarm(at, false) != ""
+	if !inDoc || needed || !column.Nullable && !hasDefault {
 		return false
 	}
 	c.Unsuited = column.Name

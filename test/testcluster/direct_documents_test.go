@@ -46,6 +46,11 @@ func TestDocumentsFillColumnsByName(t *testing.T) {
 	s.exec("CREATE TABLE d.unsuited (time DATETIME, status INT, code VARCHAR(2) NOT NULL DEFAULT 'no')")
 	send("unsuited", "", stored, `{"status":"ok","code":"long"}`, `{"status":1.5,"code":null}`, `{"status":7,"code":"a"}`)
 	s.want("SELECT status, code, doc['status'] FROM d.unsuited ORDER BY CAST(doc['status'] AS STRING)", "NULL,no,1.5", "7,a,7", "NULL,no,ok")
+	s.exec("CREATE TABLE d.summed (k INT, bytes BIGINT SUM, last INT REPLACE, doc VARIANT REPLACE) AGGREGATE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 1")
+	send("summed", "", "column_name[bytes]", `{"k":1,"bytes":100.5}`)
+	send("summed", "", stored, `{"k":1,"bytes":1,"last":"x"}`)
+	s.exec("CREATE TABLE d.dated (day DATE NOT NULL DEFAULT '2020-01-01') AUTO PARTITION BY RANGE (date_trunc(day, 'day')) ()")
+	send("dated", "", "column_name[day]", `{"day":"last Friday"}`)
 
 	s.exec("CREATE TABLE d.keyed (_id VARCHAR(512), _index VARCHAR(255)) UNIQUE KEY(_id, _index) DISTRIBUTED BY HASH(_id) BUCKETS 1")
 	send("keyed-20231114", `"_id":"a"`, stored, `{"message":"replaced"}`, `{"message":"1"}`)
