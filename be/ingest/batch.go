@@ -37,8 +37,9 @@ type Batches struct {
 	w *Writer
 	// setups holds *Cache. Most loads have the same headers, and many the same table.
 	setups sync.Pool
-	recent record.RecentKeys
-	leases leases
+	// recent are the keys of rows, and points those of record.Series. In one set they would push each other out.
+	recent, points record.RecentKeys
+	leases         leases
 	// warned are the tables that the log has a warning for.
 	warned hourlyTables
 }

@@ -111,7 +111,7 @@ func (d *partDecoder) localTime(row *record.Row, inUTC []byte) []byte {
 // check is load.RowOptions.Check.
 func (d *partDecoder) check(b *block.Block, n int) (reason string) {
 	row := d.current()
-	if reason := d.series.Check(&d.bs.recent, d.batch, row, b, n); reason != "" {
+	if reason := d.series.Check(&d.bs.points, d.batch, row, b, n); reason != "" {
 		return reason
 	}
 	if d.documents.Untimed() {

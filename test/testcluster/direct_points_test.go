@@ -260,6 +260,28 @@ func pointsWithoutTable(s *session, w sender, history *ingest.History) {
 }
 
 // TestRivalNamesOnSeveralBackends: names that SQL takes for one arrive at once, each with its own type.
+// The oldest of 50,000 keys are remembered with a chance of 99%, so far more than 60 of 2,000 are forgotten only by a fault.
+func TestBackendRemembersItsLastKeys(t *testing.T) {
+	t.Parallel()
+	c := startWith(t, directOptions(1, 1))
+	s, w := connect(t, c, 0), toFrontend(t, c, 0)
+	s.exec("CREATE DATABASE d")
+	s.exec("CREATE TABLE d.m (time DATETIME, v DOUBLE) UNIQUE KEY(time) DISTRIBUTED BY HASH(time) BUCKETS 1")
+	const batch = 2000
+	points := func(first, millis int) string {
+		var b strings.Builder
+		for i := range batch {
+			fmt.Fprintf(&b, "m v=%d %d%03d\n", millis, 1700000000+first+i, millis)
+		}
+		return b.String()
+	}
+	for first := 0; first < 50_000; first += batch {
+		w.want("/write?db=d&precision=ms", points(first, 0), 204, "")
+	}
+	w.want("/write?db=d&precision=ms", points(0, 1), 400, "overwrite")
+	s.want("SELECT greatest(sum(v), 60) FROM d.m", "60")
+}
+
 func TestRivalNamesOnSeveralBackends(t *testing.T) {
 	t.Parallel()
 	c := startWith(t, directOptions(1, 2))
