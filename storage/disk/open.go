@@ -191,9 +191,8 @@ func (r *Root) checkPebble() error {
 	if err != nil {
 		return err
 	}
-	wayOut := fmt.Sprintf("put the right one back, or set this one aside and start again: mv %s %s", r.MetaDir(), r.TrashPath(r.KeptName()))
 	if v == nil {
-		return corrupt("its Pebble is new although the root has an identity: %s", wayOut)
+		return corrupt("its Pebble is new although the root has an identity: %s", r.setPebbleAside())
 	}
 	rec, err := record.DecodeRoot(v)
 	if err != nil {
@@ -204,9 +203,14 @@ func (r *Root) checkPebble() error {
 			rec.Format, FormatVersion)
 	}
 	if rec.UUID != r.UUID {
-		return corrupt("its Pebble belongs to root %s, the directory to root %s: %s", rec.UUID, r.UUID, wayOut)
+		return corrupt("its Pebble belongs to root %s, the directory to root %s: %s", rec.UUID, r.UUID, r.setPebbleAside())
 	}
 	return nil
+}
+
+// setPebbleAside says what to do about a Pebble that is not this root's.
+func (r *Root) setPebbleAside() string {
+	return fmt.Sprintf("put the right one back, or set this one aside and start again: mv %s %s", r.MetaDir(), r.TrashPath(r.KeptName()))
 }
 
 // clearDerived removes what an earlier process left.

@@ -31,7 +31,11 @@ const (
 )
 
 // optional are the additions that need no feature level, each with the reason. A call or a message stands for its fields too.
-var optional = map[string]string{}
+var optional = map[string]string{
+	"dorisgo.bepb.CloneTabletRequest.alone":   "a backend without it finds nothing to copy from itself, and rebuilds the key index of an only replica unasked",
+	"dorisgo.bepb.SalvageRequest.from_clone":  "a backend without it refuses to salvage a replica of which it has nothing",
+	"dorisgo.bepb.SalvageRequest.max_missing": "a backend without it gives up no missing version",
+}
 
 // vocabulary is what a backend of this build can be sent: a name on each line, and after a space
 // what must not change about it.
