@@ -19,5 +19,6 @@ func (c *Clone) Request(s *meta.State, term uint64) *bepb.CloneTabletRequest {
 	return r
 }
 
-// alone reports whether the replica is to repair itself.
-func (c *Clone) alone() bool { return c.Source == c.Replica.BackendID }
+// alone reports whether the replica is to repair itself. A Cloning replica that is its own source needs a
+// real clone, since its backend keeps a hole in a new replica until the first one.
+func (c *Clone) alone() bool { return c.Source == c.Replica.BackendID && !c.Replica.Cloning }

@@ -205,3 +205,23 @@ func TestAMovedReplicaIsSalvaged(t *testing.T) {
 		c.awaitRows("t", kept-len(lost)+10)
 	})
 }
+
+// While all slots of the source are taken, a new replica of an empty tablet is filled from itself. That is a clone, and no repair.
+func TestMovedEmptyTabletsTakeRows(t *testing.T) {
+	s := defaults
+	s.feKeys = []string{"disable_balance=true", "schedule_slot_num_per_hdd_path=1"}
+	simulate(t, s, func(c *cluster) {
+		c.keyTable("t", "DUPLICATE", 12, 1)
+		leaving := c.be[0].backend().ID
+		c.propose(&meta.DecommissionBackend{ID: leaving})
+		c.until(time.Minute, "all replicas are moved", func() bool {
+			table, _ := c.table("t")
+			return !slices.ContainsFunc(table.Partitions[0].Tablets, func(t *meta.Tablet) bool {
+				return slices.ContainsFunc(t.Replicas, func(r meta.Replica) bool { return r.BackendID == leaving })
+			})
+		})
+		c.propose(&meta.DecommissionBackend{ID: leaving, Cancel: true})
+		c.insertKeys("t", 0, 30)
+		c.awaitRows("t", 30)
+	})
+}
