@@ -5,6 +5,7 @@ import (
 	"io"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -25,6 +26,8 @@ type fsm struct {
 	// mark names the last command that was applied from the log, and restored the last one in a snapshot that was loaded.
 	mark     logmark.Mark
 	restored atomic.Uint64
+	// confirmedAt is when the leader wrote the last applied command that needs a confirmation.
+	confirmedAt time.Time
 	// level is the feature level as of the last Apply, for raft's main loop, which must not wait for mu.
 	level atomic.Uint32
 	// halted is set when an entry could not be decoded: nothing is applied any
@@ -72,6 +75,9 @@ func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 		answers := make([]answer, len(commands))
 		for j, c := range commands {
 			answers[j] = f.apply(l.Index, c)
+			if needsConfirmation(c) {
+				f.confirmedAt = l.AppendedAt
+			}
 		}
 		out[i], last = answers, l.Index
 		f.mark = logmark.Mark{MetaEpoch: f.state.MetaEpoch(), Index: l.Index, WrittenNs: l.AppendedAt.UnixNano()}

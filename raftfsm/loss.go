@@ -83,6 +83,26 @@ type confirmation struct {
 // Confirm records that a backend has seen nothing that this node's metadata lacks.
 func (n *Node) Confirm() { n.confirmed.once.Do(func() { close(n.confirmed.done) }) }
 
+// needsConfirmation is false for the commands that a leader needs before a backend can report.
+func needsConfirmation(c meta.Command) bool {
+	switch c.(type) {
+	case *meta.InitCluster, *meta.RaiseFeatureLevel, *meta.RegisterFrontend, *meta.SetBackendAlive, *meta.Tick:
+		return false
+	}
+	return true
+}
+
+// isVouchedFor reports whether this node has founded its cluster, or has followed a confirmed leader since its start.
+// Any other leader proves nothing: it may have stopped because all frontends are older copies.
+func (n *Node) isVouchedFor() bool {
+	if n.raft.LastContact().IsZero() {
+		return n.BootEpoch() == 1
+	}
+	n.fsm.mu.RLock()
+	defer n.fsm.mu.RUnlock()
+	return n.fsm.confirmedAt.After(n.opened)
+}
+
 // awaitConfirmation waits until a command may be proposed. The wait ends at the latest when all backends count as
 // dead: no tablet can be placed or written then, and each backend is compared before it counts as alive again.
 func (n *Node) awaitConfirmation(ctx context.Context, c meta.Command) error {
@@ -91,12 +111,11 @@ func (n *Node) awaitConfirmation(ctx context.Context, c meta.Command) error {
 		return nil
 	default:
 	}
-	switch c.(type) {
-	case *meta.InitCluster, *meta.RaiseFeatureLevel, *meta.RegisterFrontend, *meta.SetBackendAlive, *meta.Tick:
+	if !needsConfirmation(c) {
 		return nil
 	}
-	if !n.cfg.AwaitBackend || n.BootEpoch() == 1 || !n.raft.LastContact().IsZero() {
-		n.Confirm() // the directory is new, or another frontend has led since the start
+	if !n.cfg.AwaitBackend || n.isVouchedFor() {
+		n.Confirm()
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, n.cfg.ProposeBound)

@@ -92,3 +92,33 @@ func TestRecoverCommandQuotesPaths(t *testing.T) {
 		t.Errorf("%s, want %s", got, want)
 	}
 }
+
+// If all frontends are older copies, the first leader stops, and the next one must not give out ids either.
+func TestASuccessorWaitsUnlessALeaderWasConfirmed(t *testing.T) {
+	for _, confirmed := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			g := newGroup(t, 3, func(c *Config) { c.AwaitBackend = true })
+			defer g.close(t)
+			propose(t, g.nodes[0], &meta.RegisterBackend{UUID: "u", Host: "h", HeartbeatPort: 1})
+			time.Sleep(time.Second)
+			for _, n := range g.nodes {
+				mustClose(t, n)
+			}
+			for i := range g.nodes {
+				g.start(t, i)
+			}
+			first := g.leader(t)
+			propose(t, g.nodes[first], &meta.Tick{})
+			if confirmed {
+				g.nodes[first].Confirm()
+				propose(t, g.nodes[first], &meta.CreateDatabase{Name: "before"})
+			}
+			g.cut(first)
+			defer g.heal(first)
+			_, err := g.nodes[g.leader(t, first)].Propose(t.Context(), &meta.CreateDatabase{Name: "d"})
+			if confirmed && err != nil || !confirmed && !errors.Is(err, errNoBackendYet) {
+				t.Errorf("the first leader was confirmed: %t, and its successor answers %v", confirmed, err)
+			}
+		})
+	}
+}
