@@ -37,10 +37,10 @@ func (r record) after(elapsed time.Duration, wall time.Time) (record, Doubt) {
 		gap, r.setBack = gap-r.setBack, 0
 	}
 	switch {
-	case gap > maxDowntime:
-		return r, Doubt{Ahead: gap}
+	case gap > maxStep && r.lag+gap > maxDowntime:
+		return r, Doubt{Ahead: r.lag + gap}
 	case gap > maxStep:
-		r.lag, r.steady = min(r.lag+gap, maxDowntime), 0
+		r.lag, r.steady = r.lag+gap, 0
 	case gap < -maxDowntime:
 		r.lag, r.setBack = 0, r.setBack+gap.Abs()
 	case gap < 0:
