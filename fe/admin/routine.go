@@ -56,23 +56,17 @@ func (s *request) newRoutineLoad(db string, st *ddl.PutRoutineLoad) (*meta.Routi
 }
 
 // routineLoadToAlter returns a copy. Whoever changes the source decides what the job's password is used for, and whoever
-// changes how its messages are read can learn what they hold.
+// changes how its messages are read can learn all that they hold. Other users may only tune the job.
 func (s *request) routineLoadToAlter(db string, st *ddl.PutRoutineLoad) (*meta.RoutineLoad, error) {
 	job, err := s.routineLoad(db, st.Name)
 	if err != nil {
 		return nil, err
 	}
-	var on meta.Scope
-	s.Catalog.View(func(state *meta.State) { on = state.RoutineScope(job) })
-	switch {
-	case job.User == s.user.Vars.User:
-	case st.Source != nil:
-		err = s.user.Check("ALTER ROUTINE LOAD OF OTHERS", meta.Scope{})
-	case len(st.Clauses) > 0 || !routine.OnlyTunes(st.Properties):
-		err = s.user.Check("SELECT", on)
-	}
-	if err != nil {
-		return nil, doriserr.New(doriserr.KindOf(err), "%s: job %s belongs to user %s", err, job.Name, job.User)
+	onlyTunes := st.Source == nil && len(st.Clauses) == 0 && routine.OnlyTunes(st.Properties)
+	if job.User != s.user.Vars.User && !onlyTunes {
+		if err := s.user.Check("ALTER ROUTINE LOAD OF OTHERS", meta.Scope{}); err != nil {
+			return nil, doriserr.New(doriserr.KindOf(err), "%s: job %s belongs to user %s", err, job.Name, job.User)
+		}
 	}
 	return new(*job), job.CheckPaused()
 }

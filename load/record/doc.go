@@ -5,7 +5,7 @@
 // Invariants:
 //   - Resolve and Bind give every table and column a name that a statement may create, and never
 //     one that another name of a sender has claimed.
-//   - No row silently replaces a different one (key.go, key_collisions.go, key_series.go).
+//   - A row that would replace a recent one of another time or series is bad, unless the key has a DATE or no time (key.go, key_collisions.go, key_series.go).
 //   - A bad row adds no column to its table.
 //   - The memory that a Batch takes is asked for as it grows.
 //

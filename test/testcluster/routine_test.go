@@ -548,7 +548,7 @@ func routineReaders(t *testing.T, f *feed, c *Cluster) {
 	blind("at offset 1 of readers[0]")
 	f.exec("GRANT SELECT_PRIV ON readers.t TO device")
 	device.exec(warnings)
-	device.exec("ALTER ROUTINE LOAD FOR j COLUMNS(k, v)")
+	device.refused("ALTER ROUTINE LOAD FOR j COLUMNS(k, v)", "belongs to user root") // a message may have fields that the table lacks
 	if all := seen(); !strings.Contains(all, "private") || !strings.Contains(all, url) {
 		t.Errorf("a reader sees only %s", all)
 	}
