@@ -221,6 +221,23 @@ func TestTheMarkFollowsATruncation(t *testing.T) {
 	}
 }
 
+// A node whose term is below that of its log has forgotten a vote, and could give it again.
+func TestATermBelowTheLogIsRefused(t *testing.T) {
+	dir := t.TempDir()
+	log, err := openLog(dir)
+	must(t, err)
+	must(t, log.SetUint64([]byte(currentTerm), 2))
+	must(t, log.StoreLog(&raft.Log{Index: 1, Term: 3}))
+	must(t, log.Close())
+	snaps, err := openSnapshots(dir, &logWriter{logger: quiet()})
+	must(t, err)
+	s, err := takeSurvey(dir, snaps, false)
+	must(t, err)
+	if loss := s.loss(); !strings.Contains(loss, "older than the log") {
+		t.Errorf("the loss is %q", loss)
+	}
+}
+
 // A stop leaves the catalog in a snapshot, so that the loss of the log costs no table.
 func TestAStopSavesTheCatalog(t *testing.T) {
 	dir := t.TempDir()
