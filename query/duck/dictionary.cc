@@ -8,17 +8,17 @@
 namespace duckdb {
 struct LogicalType;
 struct SelectionVector;
-struct VectorChildBuffer;
+struct DictionaryEntry;
 template <class T, bool safe> struct shared_ptr {
 	std::shared_ptr<T> pointer;
 };
-using Shared = shared_ptr<VectorChildBuffer, true>;
+using Shared = shared_ptr<DictionaryEntry, true>;
 struct DictionaryVector {
 	static Shared CreateReusableDictionary(const LogicalType &type, const uint64_t &size);
 };
 struct Vector {
 	void Dictionary(uint64_t size, const SelectionVector &codes, uint64_t count);
-	void Dictionary(Shared dictionary, const SelectionVector &codes);
+	void Dictionary(Shared dictionary, const SelectionVector &codes, uint64_t count);
 };
 }
 
@@ -48,7 +48,7 @@ bool dorisgo_set_codes(void *vector, void *shared, uint64_t size, const int32_t 
 		selection = duckdb_create_selection_vector(count);
 		memcpy(duckdb_selection_vector_get_data_ptr(selection), codes, count * sizeof *codes);
 		if (shared)
-			static_cast<duckdb::Vector *>(vector)->Dictionary(*static_cast<duckdb::Shared *>(shared), *selection);
+			static_cast<duckdb::Vector *>(vector)->Dictionary(*static_cast<duckdb::Shared *>(shared), *selection, count);
 		else
 			static_cast<duckdb::Vector *>(vector)->Dictionary(size, *selection, count);
 	} catch (...) {
