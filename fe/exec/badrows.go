@@ -84,7 +84,7 @@ func (s *Session) keepBadRows(ctx context.Context, c *cachedTarget, st *statemen
 		return nil
 	}
 	from := badrows.Origin{At: time.Now(), User: s.vars.User, Client: s.info.RemoteAddr.String(), Label: c.header.Label}
-	if _, looks := s.onDuplicate(c, st); looks || !standsAlone(c.header) && s.joinTransaction() {
+	if _, looks := s.onDuplicate(c, st); looks || !c.commitsAlone() && s.joinTransaction() {
 		mode = meta.OffMode
 	} else if mode == meta.OffMode {
 		from.Label = cmp.Or(from.Label, txn.InsertLabel(st.id))

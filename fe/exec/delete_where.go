@@ -33,9 +33,6 @@ func modelName(t *meta.Table) string {
 // no row, so it reports none as affected, like Doris.
 func (s *Session) deleteWhere(ctx context.Context, u *boundUpdate, w *output) error {
 	id, t := s.newID(), u.table
-	if err := s.checkAutocommit("a DELETE from " + modelName(t)); err != nil {
-		return err
-	}
 	if u.stmt.Where == nil {
 		return doriserr.New(doriserr.Analysis, "Where clause is not set: use TRUNCATE TABLE to delete all rows of %s", t.Name)
 	}
@@ -63,6 +60,9 @@ func (s *Session) deleteWhere(ctx context.Context, u *boundUpdate, w *output) er
 	}
 	if len(item.Delete) > maxPredicateBytes {
 		return doriserr.New(doriserr.ExceededLimit, "the values of the condition take more than %d KiB: split the DELETE", maxPredicateBytes>>10)
+	}
+	if err := s.leaveTransaction(ctx, "a DELETE from "+modelName(t), w); err != nil {
+		return err
 	}
 	if err := s.srv.Admin.AwaitHistory(ctx, t); err != nil {
 		return err

@@ -145,7 +145,7 @@ func (s *Session) loadOnce(ctx context.Context, h *insert.Header, st *statement,
 		err = s.parseUpsert(c, st, res.Upsert)
 	}
 	if err == nil {
-		err = s.checkAlone(c, st)
+		err = s.prepareAlone(ctx, c, st, w)
 	}
 	if err == nil {
 		err = s.checkPeriods(c, nil, rows)
@@ -159,11 +159,8 @@ func (s *Session) loadOnce(ctx context.Context, h *insert.Header, st *statement,
 // checkUpsert checks the columns that an INSERT into a UNIQUE KEY table leaves out.
 func (s *Session) checkUpsert(c *cachedTarget) error {
 	t := c.table
-	if t.Keys != meta.UniqueKeys {
+	if t.Keys != meta.UniqueKeys || len(c.target.Kept()) > 0 {
 		return nil
-	}
-	if len(c.target.Kept()) > 0 {
-		return s.checkAutocommit("an INSERT of some columns with enable_unique_key_partial_update")
 	}
 	if s.hints != nil && !c.partial && slices.ContainsFunc(c.target.Omitted(), func(i int) bool { return i < len(t.Visible()) }) {
 		if err := insert.RefuseMisnamedPartial(s.hints); err != nil {
@@ -203,7 +200,7 @@ func (s *Session) store(ctx context.Context, c *cachedTarget, st *statement, mod
 	if on, looks := s.onDuplicate(c, st); looks {
 		return s.upsert(ctx, c, st, on, rows, &res, w)
 	}
-	if !standsAlone(h) && s.joinTransaction() {
+	if !c.commitsAlone() && s.joinTransaction() {
 		if err := s.generated(res.FirstID, w); err != nil {
 			return 0, err
 		}

@@ -35,7 +35,7 @@ func (s *Session) insertSelect(ctx context.Context, c *cachedTarget, st *stateme
 		err = s.adoptTableZone(c, q)
 	}
 	if err == nil {
-		err = s.checkAlone(c, st)
+		err = s.prepareAlone(ctx, c, st, w)
 	}
 	if err != nil {
 		return 0, err
@@ -49,7 +49,7 @@ func (s *Session) insertSelect(ctx context.Context, c *cachedTarget, st *stateme
 	if err := c.target.CheckWidth(len(tr.Columns)); err != nil {
 		return 0, err
 	}
-	if _, looks := s.onDuplicate(c, st); !looks && !tr.NoTable && s.txn == nil && (s.vars.Autocommit() || standsAlone(c.header)) {
+	if _, looks := s.onDuplicate(c, st); !looks && !tr.NoTable && s.txn == nil && (s.vars.Autocommit() || c.commitsAlone()) {
 		if err := s.checkPeriods(c, tr.Tables, nil); err != nil {
 			return 0, err
 		}

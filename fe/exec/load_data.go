@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"dorisgo/doriserr"
 	"dorisgo/fe/mysql"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
@@ -20,9 +19,6 @@ import (
 
 // loadData passes a client's file to a BE as the body of a Stream Load.
 func (s *Session) loadData(ctx context.Context, id [16]byte, st *ddl.LoadData, w *output) error {
-	if s.txn != nil {
-		return doriserr.New(doriserr.Unsupported, "LOAD DATA is not supported inside a transaction: COMMIT or ROLLBACK first")
-	}
 	db, t, err := s.srv.Catalog.BaseTable(cmp.Or(st.Name.DB, s.vars.DB), st.Name.Table)
 	if err != nil {
 		return err
@@ -47,6 +43,9 @@ func (s *Session) loadData(ctx context.Context, id [16]byte, st *ddl.LoadData, w
 	if head.Headers["partial_columns"] != nil {
 		head.Headers["partial_update_new_key_behavior"] = []byte(s.vars.Text("partial_update_new_key_behavior"))
 	}
+	if err := s.leaveTransaction(ctx, "LOAD DATA", w); err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(ctx, s.vars.InsertTimeout())
 	defer cancel()
 	reply, err := s.srv.Dispatch.LoadData(ctx, head, func(send func(io.Reader) error) error { return w.conn.LocalFile(ctx, st.File, send) })
@@ -54,9 +53,6 @@ func (s *Session) loadData(ctx context.Context, id [16]byte, st *ddl.LoadData, w
 		return err
 	}
 	s.user.Warnings = append(s.user.Warnings, reply.Warnings...)
-	if !s.vars.Autocommit() {
-		s.user.Warn("LOAD DATA is committed at once although autocommit is off: ROLLBACK does not undo it")
-	}
 	info := fmt.Sprintf("Records: %d  Deleted: 0  Skipped: %d  Warnings: %d", reply.Loaded+reply.Filtered, reply.Filtered, len(s.user.Warnings))
 	return w.OK(uint64(reply.Loaded), uint64(len(s.user.Warnings)), info)
 }

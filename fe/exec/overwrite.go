@@ -16,27 +16,35 @@ import (
 // always a transaction of its own, and looks for no keys.
 func standsAlone(h *insert.Header) bool { return h.Overwrite || h.Temporary }
 
-// checkAlone refuses what an INSERT that standsAlone cannot do.
-func (s *Session) checkAlone(c *cachedTarget, st *statement) error {
+// commitsAlone reports whether an INSERT cannot be part of a transaction.
+func (c *cachedTarget) commitsAlone() bool { return standsAlone(c.header) || len(c.target.Kept()) > 0 }
+
+// prepareAlone refuses what an INSERT that commitsAlone cannot do, and takes it out of the transaction.
+func (s *Session) prepareAlone(ctx context.Context, c *cachedTarget, st *statement, w *output) error {
+	if !c.commitsAlone() {
+		return nil
+	}
 	h, what := c.header, "INSERT into TEMPORARY PARTITION"
 	if h.Overwrite {
 		what = "INSERT OVERWRITE"
 	}
+	looks := h.Replace || h.Ignore || st.assign != nil
 	switch {
+	case !standsAlone(h) && looks:
+		return doriserr.New(doriserr.Unsupported, "REPLACE, IGNORE and ON DUPLICATE KEY UPDATE are not supported in a partial update: turn enable_unique_key_partial_update off")
 	case !standsAlone(h):
-		return nil
-	case s.txn != nil:
-		return doriserr.New(doriserr.Unsupported, "%s is not supported inside a transaction: COMMIT or ROLLBACK first", what)
-	case h.Replace, h.Ignore, st.assign != nil:
+		return s.leaveTransaction(ctx, "an INSERT of some columns with enable_unique_key_partial_update", w)
+	case looks:
 		return doriserr.New(doriserr.Unsupported, "%s takes no REPLACE, IGNORE or ON DUPLICATE KEY UPDATE", what)
 	case h.Overwrite && st.token.Key != 0:
 		return noToken(what)
 	case h.Overwrite && len(c.target.Kept()) > 0:
 		return doriserr.New(doriserr.Unsupported, "%s cannot be a partial update: turn enable_unique_key_partial_update off", what)
-	case !s.vars.Autocommit():
-		s.user.WarnOnce(what + " is committed at once although autocommit is off: ROLLBACK does not undo it")
 	}
-	return s.srv.Admin.CheckReplacing()
+	if err := s.srv.Admin.CheckReplacing(); err != nil {
+		return err
+	}
+	return s.leaveTransaction(ctx, what, w)
 }
 
 // overwriteOf says what an INSERT replaces, nil if nothing.

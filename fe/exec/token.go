@@ -29,7 +29,7 @@ func (s *Session) checkToken(c *cachedTarget, st *statement, mode meta.CommitMod
 	if _, looks := s.onDuplicate(c, st); looks {
 		return nil, noToken("an INSERT that looks for existing keys")
 	}
-	if s.txn != nil || !s.vars.Autocommit() && !standsAlone(c.header) {
+	if s.txn != nil || !s.vars.Autocommit() && !c.commitsAlone() {
 		return nil, noToken("an INSERT within a transaction")
 	}
 	st.token.Sum = insert.Sum(st.text, c.header, st.params, s.vars.NoBackslashEscapes())

@@ -28,7 +28,8 @@ type transaction struct {
 	id [16]byte
 	// savepoints are in the order in which they were set.
 	savepoints []savepoint
-	readOnly   bool
+	// begun is false for a transaction that a statement has opened because autocommit is off.
+	begun, readOnly bool
 }
 
 // terms say how a transaction is committed.
@@ -78,7 +79,7 @@ func (s *Session) begin(ctx context.Context, id [16]byte, st *ddl.Begin, w *outp
 		return err
 	}
 	s.openTransaction(id, terms{named: st.Label})
-	s.txn.readOnly = st.ReadOnly
+	s.txn.begun, s.txn.readOnly = true, st.ReadOnly
 	return w.OK(0, 0, s.txn.info())
 }
 
@@ -183,6 +184,22 @@ func (s *Session) commitOpen(ctx context.Context, w *output) error {
 		s.written.Add(reply)
 	}
 	return nil
+}
+
+// leaveTransaction comes before a write that can only be committed by itself. Many drivers turn
+// autocommit off unasked, so only a transaction that the client has begun refuses the write. Any other
+// is committed first, since the write may rely on it, as a DELETE relies on a copy of its rows.
+func (s *Session) leaveTransaction(ctx context.Context, what string, w *output) error {
+	if s.txn != nil && s.txn.begun {
+		return doriserr.New(doriserr.Unsupported, "%s cannot be part of a transaction: COMMIT or ROLLBACK first", what)
+	}
+	if s.txn != nil && !s.txn.Empty() {
+		s.user.WarnOnce(what + " commits the open transaction first: ROLLBACK does not undo the earlier statements")
+	}
+	if !s.vars.Autocommit() {
+		s.user.WarnOnce(what + " is committed at once although autocommit is off: ROLLBACK does not undo it")
+	}
+	return s.commitOpen(ctx, w)
 }
 
 // savepoint sets a savepoint, forgets it, or drops the changes that came after it. Without a

@@ -45,8 +45,6 @@ func (s *Session) upsert(ctx context.Context, c *cachedTarget, st *statement, on
 	switch {
 	case c.table.Keys != meta.UniqueKeys:
 		return 0, doriserr.New(doriserr.Analysis, "REPLACE and ON DUPLICATE KEY UPDATE need a UNIQUE KEY table, and %s is %s: use a plain INSERT", c.table.Name, modelName(c.table))
-	case len(c.target.Kept()) > 0:
-		return 0, doriserr.New(doriserr.Unsupported, "REPLACE, IGNORE and ON DUPLICATE KEY UPDATE are not supported in a partial update: turn enable_unique_key_partial_update off")
 	case on == change.Assign && c.header.Replace:
 		return 0, doriserr.New(doriserr.Parse, "REPLACE takes no ON DUPLICATE KEY UPDATE")
 	case on == change.Assign:

@@ -47,7 +47,7 @@ func TestLoadData(t *testing.T) {
 	kill := "KILL QUERY " + s.value("SELECT connection_id()")
 	s.refused(load("", many, pause(func() { other.run(kill) }), strings.NewReader(many)), 1317)
 	s.run("BEGIN")
-	s.refused(load("", many), 1235, "inside a transaction")
+	s.refused(load("", many), 1235, "cannot be part of a transaction")
 	s.run("ROLLBACK")
 	want("SELECT * FROM db.t ORDER BY id", "[[1 a 1] [2 b,c 7] [3 d 7]]")
 
