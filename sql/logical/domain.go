@@ -2,6 +2,7 @@ package logical
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"dorisgo/sql/expr"
@@ -18,6 +19,10 @@ const (
 	// maxNested bounds the monotonic functions around a column, and maxInverted those of all comparisons.
 	maxNested   = 16
 	maxInverted = 4096
+	// A search of the calendar counts as searchCost of those. Each of maxRounds narrows the next one, as
+	// a year does the search for a month, and that month the search for a day.
+	searchCost = 64
+	maxRounds  = 3
 )
 
 // findDomains gives each table the Domain that follows from its conditions.
@@ -48,9 +53,11 @@ func (t *Tree) carryDomains(to *TableRef) {
 func (t *Tree) solveFilters() {
 	s := solver{t: t}
 	for _, ref := range t.Tables {
-		s.ref, ref.Domain = ref, nil
-		for _, f := range ref.Filters {
-			ref.Domain = both(ref.Domain, s.where(f, true))
+		s.ref, s.searched, ref.Domain = ref, false, nil
+		for round := 0; round == 0 || s.searched && round < maxRounds; round++ {
+			for _, f := range ref.Filters {
+				ref.Domain = both(ref.Domain, s.where(f, true))
+			}
 		}
 		for _, f := range ref.paddedFilters {
 			// The join makes rows of NULLs in place of skipped ones, and those must fail too.
@@ -86,6 +93,8 @@ type solver struct {
 	t        *Tree
 	ref      *TableRef
 	inverted int
+	// searched says that a domain came from a search of the calendar, which a narrower ref.Domain may improve.
+	searched bool
 }
 
 var orders = map[syntax.Op]domain.Order{
@@ -123,6 +132,10 @@ func (s *solver) where(cond *expr.Node, truth bool) domain.Columns {
 		return compare(args[0], orders[op], args[1])
 	case cond.Kind == expr.Operator && (op == syntax.IsNull || op == syntax.IsNotNull):
 		return s.isNull(args[0], (op == syntax.IsNull) == truth)
+	case isTruthTest(cond):
+		return s.truthTest(args[0], op == syntax.IsTrue || op == syntax.IsNotTrue, (op == syntax.IsTrue || op == syntax.IsFalse) == truth)
+	case isLike(cond):
+		return s.like(cond, (op != syntax.NotLike) == truth)
 	case cond.Kind == expr.Column && cond.Type.Kind == value.Boolean:
 		return compare(cond, domain.Equal, isTrue)
 	}
@@ -204,25 +217,88 @@ func (s *solver) isNull(x *expr.Node, truth bool) domain.Columns {
 	return domain.Columns{column: domain.NotNull(x.Type)}
 }
 
-// solve joins the solutions of "x o c" for some constants, if x is a column within monotonic functions.
+// isTruthTest finds IS [NOT] TRUE and IS [NOT] FALSE of a condition.
+func isTruthTest(n *expr.Node) bool {
+	tests := []syntax.Op{syntax.IsTrue, syntax.IsNotTrue, syntax.IsFalse, syntax.IsNotFalse}
+	return n.Kind == expr.Operator && slices.Contains(tests, syntax.Op(n.Name)) && n.Args[0].Type.Kind == value.Boolean
+}
+
+// truthTest has the rows in which x has a truth value, or else those in which x has the other one or is NULL.
+func (s *solver) truthTest(x *expr.Node, truth, has bool) domain.Columns {
+	if has {
+		return s.where(x, truth)
+	}
+	either := []domain.Columns{s.where(x, !truth), s.isNull(x, true)}
+	return s.combine(len(either), false, func(i int) domain.Columns { return either[i] })
+}
+
+// isLike finds [NOT] LIKE and starts_with.
+func isLike(n *expr.Node) bool {
+	op := syntax.Op(n.Name)
+	return n.Kind == expr.Operator && (op == syntax.Like || op == syntax.NotLike) || n.Kind == expr.Call && n.Name == "starts_with"
+}
+
+// like has the rows whose text may match the pattern of a condition, or else may fail to.
+func (s *solver) like(cond *expr.Node, matches bool) domain.Columns {
+	pattern, escape := cond.Args[1], `\`
+	if len(cond.Args) > 2 {
+		escape = cond.Args[2].Literal().Text
+	}
+	if function.ClassOf(pattern.Type) != function.TextClass || pattern.Type.IsJSON() || isHex(pattern) {
+		return nil
+	}
+	d := s.invert(cond.Args[0], cond.Args[1:2], func(column value.Type, calls []ranges.Call, values []ranges.Constant) domain.Set {
+		p := ranges.Pattern{Prefix: values[0].Text, Open: true}
+		switch {
+		case values[0].Null:
+			return domain.Set{Type: column}
+		case cond.Kind == expr.Operator:
+			p = ranges.ParsePattern(values[0].Text, escape)
+		}
+		return p.Solve(column, calls, matches, cmp.Or(cond.Zone, s.t.Zone))
+	})
+	// It would not pay to read long texts only to find those that are NULL.
+	maps.DeleteFunc(d, func(_ int, set domain.Set) bool { return len(set.Complement().Ranges) == 0 })
+	return d
+}
+
+// solve joins the solutions of "x o c" for some constants.
 func (s *solver) solve(x *expr.Node, o domain.Order, constants []*expr.Node, join func(...domain.Set) domain.Set) domain.Columns {
+	return s.invert(x, constants, func(column value.Type, calls []ranges.Call, values []ranges.Constant) domain.Set {
+		sets := make([]domain.Set, len(values))
+		for i, c := range values {
+			sets[i] = ranges.Solve(column, calls, o, c)
+		}
+		return join(sets...)
+	})
+}
+
+// invert is the domain of a condition on x and some constants, if x is a column or a partSum within monotonic
+// functions. solve returns the values of that operand for which the condition may hold.
+func (s *solver) invert(x *expr.Node, constants []*expr.Node, solve func(value.Type, []ranges.Call, []ranges.Constant) domain.Set) domain.Columns {
 	x, path := monotonicPath(x)
+	sum, cost := s.t.partSumOf(x), len(path)*len(constants)
+	var datePath []*expr.Node
+	if sum != nil {
+		x, datePath = monotonicPath(sum.date)
+		cost += searchCost * (1 + len(datePath))
+	}
 	column, ok := s.ref.ColumnIndex(x)
-	cost := len(path) * len(constants)
 	if !ok || !ranges.Supports(x.Type) || len(constants) > maxOperands || s.inverted+cost > maxInverted || slices.ContainsFunc(constants, varies) {
 		return nil
 	}
 	s.inverted += cost
 	values, ok := s.valuesOf(constants)
-	calls, known := s.callsOf(path)
-	if !ok || !known {
+	calls, known := s.callsOf(slices.Concat(path, datePath))
+	switch {
+	case !ok || !known:
 		return nil
+	case sum == nil:
+		return domain.Columns{column: solve(x.Type, calls, values)}
 	}
-	sets := make([]domain.Set, len(values))
-	for i, c := range values {
-		sets[i] = ranges.Solve(x.Type, calls, o, c)
-	}
-	return domain.Columns{column: join(sets...)}
+	near := s.ref.Domain[column]
+	near.Type, s.searched = x.Type, true
+	return domain.Columns{column: sum.Solve(near, calls[len(path):], solve(ranges.SumType, calls[:len(path)], values))}
 }
 
 // monotonicPath returns the monotonic functions around an operand, the outermost first.

@@ -30,10 +30,13 @@ func (s *solver) neverNull(x *expr.Node) bool {
 		return known && !c.Null
 	}
 	switch op := syntax.Op(x.Name); {
-	case x.Kind == expr.Operator && (op == syntax.IsNull || op == syntax.IsNotNull), x.Kind == expr.Compare && op == syntax.NullSafeEqual:
+	case x.Kind == expr.Operator && (op == syntax.IsNull || op == syntax.IsNotNull), x.Kind == expr.Compare && op == syntax.NullSafeEqual, isTruthTest(x):
 		return true
-	case slices.Contains([]expr.Kind{expr.Not, expr.And, expr.Or, expr.In, expr.Between, expr.Compare}, x.Kind):
+	case slices.Contains([]expr.Kind{expr.Not, expr.And, expr.Or, expr.In, expr.Between, expr.Compare}, x.Kind), isLike(x):
 		return !slices.ContainsFunc(x.Args, func(arg *expr.Node) bool { return !s.neverNull(arg) })
+	}
+	if sum := s.t.partSumOf(x); sum != nil {
+		return s.neverNull(sum.date)
 	}
 	c, trend, ok := s.trend(x)
 	if !ok {

@@ -278,14 +278,18 @@ func Formatted(f *Func, names map[string]string) *Func {
 // prefixFormats has the formats of the first characters of a date's text, by their number.
 var prefixFormats = map[string]string{"4": "%Y", "7": "%Y-%m", "10": "%Y-%m-%d"}
 
-// Prefix is the start of a date's text. Its args constants are a length, or the position 1 and a length.
+// Prefix is the start of a text, or of a date's text. Its args constants are a length, or the position 1 and a length.
 func Prefix(args int) *Func {
-	return &Func{ofDates: true, args: args, band: ToDate.band, format: func(c Call) string {
-		if !isDate(c.Operand) || c.Position != 0 || len(c.Args) != args || args == 2 && c.Args[0].Text != "1" {
+	return &Func{ofDates: true, cuts: true, args: args, band: ToDate.band, format: func(c Call) string {
+		if !isDate(c.Operand) || !c.takesPrefix() {
 			return ""
 		}
 		return prefixFormats[c.Args[args-1].Text]
 	}}
+}
+
+func (c Call) takesPrefix() bool {
+	return c.Func.cuts && c.Position == 0 && len(c.Args) == c.Func.args && (len(c.Args) == 1 || c.Args[0].Text == "1")
 }
 
 // formattedAs is the span of the times that have a text in a format. It has no ends if the format does not sort.

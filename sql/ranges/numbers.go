@@ -16,6 +16,8 @@ type Func struct {
 	ofDates bool
 	// elapsed says that it takes an instant as it is, and not as a local time.
 	elapsed bool
+	// cuts says that it is a Prefix.
+	cuts bool
 	// args is the most arguments that it may have besides the operand.
 	args int
 	// format is set if the result is the text of a date, which invert then gets in its place.

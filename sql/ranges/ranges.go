@@ -2,6 +2,7 @@
 //
 // Start with Solve. Each monotonic function has a Func, which maps a range of its results to a range
 // of its operand. That range may be too wide, but never too narrow (TestRandomPruning in test/randtest).
+// Pattern solves LIKE, and PartSum conditions such as month(t) = 4.
 // TrendOf says how the order of such a function follows from that of its column.
 package ranges
 
@@ -50,6 +51,8 @@ func Solve(column value.Type, calls []Call, o domain.Order, c Constant) domain.S
 		return domain.Set{Type: column}
 	case isText(column) && isText(c.Type) && len(calls) == 0:
 		return domain.Compared(column, o, []byte(c.Text))
+	case isText(column) && isText(c.Type) && len(calls) == 1 && o == domain.Equal && calls[0].takesPrefix():
+		return Pattern{Prefix: c.Text}.Solve(column, nil, true, nil)
 	case isFloat(column) && !slices.ContainsFunc(calls, Call.changesFloat):
 		return solveFloat(column, o, c)
 	case !isExact(column) && !isDate(column), isDate(compared) != isDate(c.Type), isText(compared) != isText(c.Type):

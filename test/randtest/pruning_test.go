@@ -37,6 +37,8 @@ var monotonicCalls = []struct {
 	{moment, text, "{left($|substr($, 1|substr($, 4|substr($}, {4|7|10|13})"},
 	{moment, integer, "unix_timestamp($)"},
 	{moment, integer, "{year|to_days|to_seconds|second_timestamp|millisecond_timestamp}($)"},
+	{moment, integer, "{quarter|month|month|day|dayofyear|dayofweek|weekday|hour}($)"},
+	{moment, integer, "(year($) * {100|10000|12} + {month($)|quarter($)|100 * extract(MONTH FROM $) + dayofmonth($)})"},
 	{moment, integer, "{datediff|hours_diff|weeks_diff|milliseconds_diff}({$, now()|now(), $|$, '2024-03-01 01:00:00+09:00'|$, 20240301})"},
 	{moment, integer, "{timestampdiff(DAY, $, now())|timestampdiff(MONTH, now(), $)|extract(YEAR FROM $)|extract(DAY FROM $)}"},
 	{moment, integer, "{($ + 0)|CAST($ AS BIGINT)|floor($)|unix_timestamp($, '%Y-%d-%m')}"},
@@ -51,14 +53,14 @@ var monotonicCalls = []struct {
 	{integer, text, "from_unixtime(${||, '%Y-%m-%d %H'})"},
 }
 
-// expand makes the choices in a pattern.
+// expand makes the choices in a pattern, which may contain others.
 func (d dice) expand(pattern string) string {
-	before, rest, found := strings.Cut(pattern, "{")
-	if !found {
+	open := strings.LastIndexByte(pattern, '{')
+	if open < 0 {
 		return pattern
 	}
-	choices, rest, _ := strings.Cut(rest, "}")
-	return before + pick(d, strings.Split(choices, "|")...) + d.expand(rest)
+	choices, rest, _ := strings.Cut(pattern[open+1:], "}")
+	return d.expand(pattern[:open] + pick(d, strings.Split(choices, "|")...) + rest)
 }
 
 // clockChanges has zones, each with two instants at which its clocks were set.
@@ -131,7 +133,7 @@ func (p *pruner) addRow(near time.Time) {
 	fraction := p.expand("{" + seconds + "|" + seconds + "|0|-1}.{0|1|5|99}")
 	float := pick(p.dice, fraction, fraction, p.expand("{NaN|Infinity|-Infinity|-0}"))
 	for i, cell := range []string{
-		clock, clock, near.Add(by).Format(time.RFC3339Nano), clock, seconds, p.expand("{-128|-8|-7|-1|0|1|2|7|127}"), p.expand("{|a|a |A|ab|5|05|é}"), p.expand("{0|1}"), fraction, float, float,
+		clock, clock, near.Add(by).Format(time.RFC3339Nano), clock, seconds, p.expand("{-128|-8|-7|-1|0|1|2|7|127}"), p.expand("{|a|a |A|ab|5|05|é|a%|a_b|a\\b|п|пa|р|\ud7ff|\U0010ffff|a\U0010ffffb}"), p.expand("{0|1}"), fraction, float, float,
 	} {
 		if p.chance(4) {
 			p.rows.Col(i).AppendNull()
@@ -178,8 +180,29 @@ func (p *pruner) comparison() string {
 	return sql
 }
 
+// prefixTest matches a text or a date with the start of one of its values.
+func (p *pruner) prefixTest() string {
+	at := pick(p.dice, p.IntN(4), 6, 6)
+	col, row := p.rows.Col(at), p.IntN(p.rows.Rows())
+	var start []rune
+	if !col.IsNull(row) {
+		start = []rune(string(value.AppendText(nil, col.Type(), col.Raw(row))))
+	}
+	start = start[:p.IntN(len(start)+1)]
+	sql := p.expand(pick(p.dice, `$ {||NOT} LIKE concat(#, '{%|%|%%||_|%b|\\%|\\_%|\\}') {|||ESCAPE 'a'|ESCAPE ''|ESCAPE '%'}`, "$ {|NOT} LIKE #",
+		"starts_with($, #)", "{left($|substr($, 1|substr($, 2}, {1|2|7}) {=|=|<>|<|LIKE} #", "date_format($, '%Y-%m-%d') LIKE concat(#, '%')"))
+	return strings.NewReplacer("$", "a."+prunedColumns[at].name, "#", quoted(strings.ReplaceAll(string(start), `\`, `\\`))).Replace(sql)
+}
+
 func (p *pruner) condition() string {
-	switch p.IntN(8) {
+	switch p.IntN(12) {
+	case 2, 3:
+		return p.prefixTest()
+	case 4:
+		return "(" + pick(p.dice, "a.o", "a.k", p.comparison()) + p.expand(") IS {|NOT} {TRUE|FALSE}")
+	case 5:
+		return strings.ReplaceAll(p.expand("(year($) {=|=|>=} 2024 AND {month($) {=|<>|<} {2|3|11}|quarter($) = 4}{| AND day($) {=|>} {3|10|31}}{|| AND hour($) {=|<} 2})"),
+			"$", p.expand("{a.{t|u|z|z|d}|convert_tz(a.t, 'UTC', @@time_zone)}"))
 	case 0:
 		return "NOT (" + p.condition() + ")"
 	case 1:

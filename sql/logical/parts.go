@@ -1,0 +1,68 @@
+package logical
+
+import (
+	"cmp"
+	"strconv"
+
+	"dorisgo/sql/expr"
+	"dorisgo/sql/function"
+	"dorisgo/sql/ranges"
+	"dorisgo/sql/syntax"
+)
+
+// maxTerms and maxFactor keep a sum of parts far from overflowing.
+const maxTerms, maxFactor = 8, 1e8
+
+// partSum is an expression of the parts of one date, such as month(t), or Tableau's year(t) * 100 + month(t).
+type partSum struct {
+	ranges.PartSum
+	date *expr.Node
+}
+
+// partSumOf returns nil if x is no such sum.
+func (t *Tree) partSumOf(x *expr.Node) *partSum {
+	p := &partSum{}
+	if !p.add(x, 1, 0) {
+		return nil
+	}
+	p.Zone = cmp.Or(p.Zone, t.Zone)
+	return p
+}
+
+// add adds a multiple of x, which is nested in some operators, and reports whether x has the right form.
+func (p *partSum) add(x *expr.Node, factor int64, nested int) bool {
+	name, op := x.Name, syntax.Op(x.Name)
+	if isCall(x, "extract") {
+		name = x.Unit
+	}
+	switch {
+	case function.ClassOf(x.Type) != function.IntegerClass, nested > maxTerms, len(p.Terms) == maxTerms:
+	case x.Kind == expr.Operator && op == syntax.Add && len(x.Args) == 2:
+		return p.add(x.Args[0], factor, nested+1) && p.add(x.Args[1], factor, nested+1)
+	case x.Kind == expr.Operator && op == syntax.Mul:
+		for i, arg := range x.Args {
+			if n := factorOf(arg); n > 0 && n*factor <= maxFactor {
+				return p.add(x.Args[1-i], n*factor, nested+1)
+			}
+		}
+	case isCall(x, x.Name) && ranges.Parts[name] != nil && function.ClassOf(x.Args[0].Type) == function.DateClass:
+		if p.date == nil {
+			p.date, p.Date, p.Zone = x.Args[0], x.Args[0].Type, x.Zone
+		}
+		p.Terms = append(p.Terms, ranges.Term{Part: ranges.Parts[name], Factor: factor})
+		return p.date.Equal(x.Args[0]) && p.Date == x.Args[0].Type && p.Zone == x.Zone
+	}
+	return false
+}
+
+// factorOf is the value of an integer literal up to maxFactor, or else 0.
+func factorOf(x *expr.Node) int64 {
+	if !isPlainLiteral(x) || x.Literal().String {
+		return 0
+	}
+	n, err := strconv.ParseInt(x.Literal().Text, 10, 64)
+	if err != nil || n > maxFactor {
+		return 0
+	}
+	return n
+}
