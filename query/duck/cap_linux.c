@@ -1,17 +1,27 @@
-// The linker gives DuckDB's calls of its allocator and of operator new to this file
-// (--wrap in cap_linux.go): DuckDB answers a NULL of the one and a bad_alloc of the
-// other with an error of the query that asked.
+// This file sees what DuckDB asks of its allocators (duck_cap_allocators) and of operator new (--wrap
+// in cap_linux.go). DuckDB answers a NULL or a bad_alloc with an error of the query that asked.
 
 #include <fcntl.h>
 #include <malloc.h>
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-void *__real_duckdb_je_malloc(size_t n);
-void *__real_duckdb_je_realloc(void *p, size_t n);
+// allocator is the start of the class duckdb::Allocator. DuckDB's library is one object file, so the
+// linker cannot wrap its calls of jemalloc. The link fails if the parameters of these methods change.
+struct allocator {
+	void *(*allocate)(void *data, size_t n);
+	void (*release)(void *data, void *p, size_t n);
+	void *(*reallocate)(void *data, void *p, size_t old, size_t n);
+};
+struct allocator *default_allocator(void) __asm__("_ZN6duckdb9Allocator16DefaultAllocatorEv");
+struct allocator *instance_allocator(void *client) __asm__("_ZN6duckdb9Allocator3GetERNS_13ClientContextE");
+void *default_allocate(void *data, size_t n) __asm__("_ZN6duckdb9Allocator15DefaultAllocateEPNS_20PrivateAllocatorDataEm");
+void *default_reallocate(void *data, void *p, size_t old, size_t n) __asm__("_ZN6duckdb9Allocator17DefaultReallocateEPNS_20PrivateAllocatorDataEPhmm");
+
 void *__real__Znwm(size_t n);
 int duckdb_je_mallctl(const char *name, void *old, size_t *oldlen, void *new, size_t newlen);
 
@@ -66,9 +76,25 @@ static int over(size_t n) {
 	return n > INT64_MAX / 2 || resident() + (int64_t)n > limit;
 }
 
-void *__wrap_duckdb_je_malloc(size_t n) { return over(n) ? NULL : __real_duckdb_je_malloc(n); }
+static void *capped_allocate(void *data, size_t n) { return over(n) ? NULL : default_allocate(data, n); }
 
-void *__wrap_duckdb_je_realloc(void *p, size_t n) { return over(n) ? NULL : __real_duckdb_je_realloc(p, n); }
+static void *capped_reallocate(void *data, void *p, size_t old, size_t n) { return over(n) ? NULL : default_reallocate(data, p, old, n); }
+
+static int cap_allocator(struct allocator *a) {
+	if (a->allocate == default_allocate && a->reallocate == default_reallocate)
+		a->allocate = capped_allocate, a->reallocate = capped_reallocate;
+	return a->allocate == capped_allocate && a->reallocate == capped_reallocate;
+}
+
+// duck_cap_allocators caps the allocator of a client's instance, and the one that all instances use for
+// texts. It reports whether both had the expected layout. client is a duckdb_client_context.
+int duck_cap_allocators(void *client) {
+	static pthread_mutex_t mu = PTHREAD_MUTEX_INITIALIZER;
+	pthread_mutex_lock(&mu);
+	int capped = cap_allocator(default_allocator()) && cap_allocator(instance_allocator(*(void **)client));
+	pthread_mutex_unlock(&mu);
+	return capped;
+}
 
 // C cannot throw: operator new does, when asked for what no machine has.
 void *__wrap__Znwm(size_t n) { return __real__Znwm(over(n) ? SIZE_MAX / 2 : n); }

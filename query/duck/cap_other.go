@@ -9,3 +9,5 @@ func CapProcess(int64) {}
 func ReleaseMemory() {}
 
 func passCap() (done func()) { return func() {} }
+
+func (*conn) capAllocators() error { return nil }

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"dorisgo/doriserr"
@@ -23,6 +24,11 @@ func TestCapProcess(t *testing.T) {
 			t.Fatalf("%v\n%s", err, out)
 		}
 		return
+	}
+	// If the cap is broken, the queries would take all memory of the machine.
+	most := uint64(memory(t, "VmData")) + 3<<30
+	if err := syscall.Setrlimit(syscall.RLIMIT_DATA, &syscall.Rlimit{Cur: most, Max: most}); err != nil {
+		t.Fatal(err)
 	}
 	d, err := Open(Options{TempDir: t.TempDir(), MemoryLimitBytes: 128 << 20})
 	if err != nil {

@@ -70,6 +70,9 @@ func openInstance(o Options) (*instance, error) {
 	}
 	defer in.release()
 	defer c.close()
+	if err := c.capAllocators(); err != nil {
+		return nil, err
+	}
 	if err := registerFunctions(c); err != nil {
 		return nil, err
 	}
