@@ -17,7 +17,6 @@ struct DictionaryVector {
 	static Shared CreateReusableDictionary(const LogicalType &type, const uint64_t &size);
 };
 struct Vector {
-	void Dictionary(uint64_t size, const SelectionVector &codes, uint64_t count);
 	void Dictionary(Shared dictionary, const SelectionVector &codes, uint64_t count);
 };
 }
@@ -39,18 +38,17 @@ void *dorisgo_new_dictionary(void *type, uint64_t size) {
 
 void dorisgo_free_dictionary(void *shared) { delete static_cast<duckdb::Shared *>(shared); }
 
-// dorisgo_set_codes gives a vector a shared dictionary, or else makes its first values one. Either way the
-// vector's data are then the dictionary's. It reports whether there was memory for that.
-bool dorisgo_set_codes(void *vector, void *shared, uint64_t size, const int32_t *codes, uint64_t count) {
+// dorisgo_dictionary_values returns the vector with which a DictionaryEntry begins.
+void *dorisgo_dictionary_values(void *shared) { return static_cast<duckdb::Shared *>(shared)->pointer.get(); }
+
+// dorisgo_set_codes makes a vector name values of a dictionary. It reports whether there was memory for that.
+bool dorisgo_set_codes(void *vector, void *shared, const int32_t *codes, uint64_t count) {
 	duckdb::SelectionVector *selection = nullptr;
 	bool done = true;
 	try {
 		selection = duckdb_create_selection_vector(count);
 		memcpy(duckdb_selection_vector_get_data_ptr(selection), codes, count * sizeof *codes);
-		if (shared)
-			static_cast<duckdb::Vector *>(vector)->Dictionary(*static_cast<duckdb::Shared *>(shared), *selection, count);
-		else
-			static_cast<duckdb::Vector *>(vector)->Dictionary(size, *selection, count);
+		static_cast<duckdb::Vector *>(vector)->Dictionary(*static_cast<duckdb::Shared *>(shared), *selection, count);
 	} catch (...) {
 		done = false;
 	}

@@ -6,13 +6,13 @@ package duck
 
 void *dorisgo_new_dictionary(void *type, uint64_t size);
 void dorisgo_free_dictionary(void *shared);
-bool dorisgo_set_codes(void *vector, void *shared, uint64_t size, const int32_t *codes, uint64_t count);
+void *dorisgo_dictionary_values(void *shared);
+bool dorisgo_set_codes(void *vector, void *shared, const int32_t *codes, uint64_t count);
 */
 import "C"
 
 import (
 	"context"
-	"fmt"
 	"runtime"
 	"unsafe"
 
@@ -25,7 +25,7 @@ import (
 type CodedReader interface {
 	UnitReader
 	// ReadCoded is Read, except for each column i whose codes[i] is not empty. That column has only a
-	// dictionary, and codes[i] has each row's place in it. A dictionary with NULL has at most 2,048 values.
+	// dictionary, and codes[i] has each row's place in it.
 	ReadCoded(ctx context.Context, unit int) (b *block.Block, codes [][]int32, err error)
 }
 
@@ -43,31 +43,17 @@ var errNoMemory = &engineError{"Out of Memory Error: " + noMemory}
 
 // fill gives a vector the values that some codes name. pins must last as long as the unit.
 func (d dictionaries) fill(vec mapping.Vector, pins *runtime.Pinner, values *block.Column, codes []int32) error {
-	size := values.Len()
-	setCodes := func() error {
-		if done := C.dorisgo_set_codes(vec.Ptr, d[values], C.uint64_t(size), (*C.int32_t)(&codes[0]), C.uint64_t(len(codes))); !done {
+	if d[values] == nil {
+		t := mapping.VectorGetColumnType(vec)
+		defer mapping.DestroyLogicalType(&t)
+		d[values] = C.dorisgo_new_dictionary(t.Ptr, C.uint64_t(values.Len()))
+		if d[values] == nil {
 			return errNoMemory
 		}
-		return nil
+		fillVector(mapping.Vector{Ptr: C.dorisgo_dictionary_values(d[values])}, pins, values, 0, values.Len())
 	}
-	switch {
-	case d[values] != nil:
-		return setCodes()
-	case values.NullCount() > 0 && size > vectorSize:
-		return fmt.Errorf("BUG: a dictionary of %d values does not fit into a vector", size)
-	case values.NullCount() > 0: // the validity mask of a shared dictionary is out of reach
-		fillVector(vec, pins, values, 0, size)
-		return setCodes()
-	}
-	t := mapping.VectorGetColumnType(vec)
-	defer mapping.DestroyLogicalType(&t)
-	d[values] = C.dorisgo_new_dictionary(t.Ptr, C.uint64_t(size))
-	if d[values] == nil {
+	if done := C.dorisgo_set_codes(vec.Ptr, d[values], (*C.int32_t)(&codes[0]), C.uint64_t(len(codes))); !done {
 		return errNoMemory
 	}
-	if err := setCodes(); err != nil {
-		return err
-	}
-	fillVector(vec, pins, values, 0, size)
 	return nil
 }

@@ -167,11 +167,11 @@ type codedUnits struct{ sortedRows }
 
 func (codedUnits) ReadCoded(_ context.Context, unit int) (*block.Block, [][]int32, error) {
 	b, codes := block.New([]value.Type{stringT}), make([]int32, 3000)
+	for range 2500 * (unit + 1) { // more than a vector holds
+		b.Col(0).AppendBytes([]byte("ab"))
+	}
 	if unit == 0 {
 		b.Col(0).AppendNull()
-	}
-	for range 2500 * unit {
-		b.Col(0).AppendBytes([]byte("ab"))
 	}
 	for _, s := range []string{"a", fmt.Sprint("a text of unit ", unit), "of no row"} {
 		b.Col(0).AppendBytes([]byte(s))
