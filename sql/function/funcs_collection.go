@@ -331,7 +331,7 @@ func arrayRange(t *Translator, a []Value) (Value, error) {
 		a = []Value{integerLiteral("0"), a[0]}
 	}
 	a = append(a, integerLiteral("1"))
-	return column{expr.SQL("(CASE WHEN $1 < 0 OR $2 < 0 OR $3 <= 0 THEN NULL WHEN $2 - $1 > $5 * $3 THEN $4 ELSE range($1, $2, $3) END)",
+	return column{expr.SQL("range($1, CASE WHEN $1 < 0 OR $2 < 0 OR $3 <= 0 THEN NULL WHEN $2 - $1 > $5 * $3 THEN $4 ELSE $2 END, $3)",
 		t.count(a[0]), t.count(a[1]), t.count(a[2]), t.tooLongRange(), maxRange), IntType}.arrayOnce()
 }
 
@@ -347,7 +347,7 @@ func (t *Translator) dateRange(from, to, n Value, unit string) (Value, error) {
 	if unit == "microsecond" {
 		m.Type.Scale = value.MaxDateTimeScale
 	}
-	dates := column{tokens: expr.SQL("(CASE WHEN COALESCE($3, 0) <= 0 THEN NULL WHEN date_sub($7, $1, $2) > $5 * $3 THEN $4 ELSE range($1, $2, "+step+") END)",
+	dates := column{tokens: expr.SQL("range($1, CASE WHEN COALESCE($3, 0) <= 0 THEN NULL WHEN date_sub($7, $1, $2) > $5 * $3 THEN $4 ELSE $2 END, "+step+")",
 		timestampOf(from).Node, timestampOf(to).Node, t.count(n), t.tooLongRange(), maxRange, min(f.most, math.MaxInt32), expr.Quote(unit))}
 	return column{dates.each(expr.SQL(`'"' || $1 || '"'`, AsText(m))), m.Type}.arrayOnce()
 }

@@ -346,23 +346,21 @@ func fits(size int, times Value) bool {
 
 func repeat(t *Translator, name string, what, times Value) (Value, error) {
 	s, n := AsText(what), t.length(times)
-	call := expr.SQL("repeat($1, $2)", s, n)
 	if what.Literal != nil && fits(len(what.Literal.Text), times) {
-		return Value{Node: call, Type: StringType}, nil
+		return Typed(StringType, "repeat($1, $2)", s, n), nil
 	}
-	return Typed(StringType, "(CASE WHEN strlen($1) * CAST($2 AS DOUBLE) > $3 THEN $4 ELSE $5 END)", s, n, maxMade, t.tooLong(name), call), nil
+	return Typed(StringType, "repeat($1, CASE WHEN strlen($1) * CAST($2 AS DOUBLE) > $3 THEN $4 ELSE $2 END)", s, n, maxMade, t.tooLong(name)), nil
 }
 
 // pad: nothing to pad with gives the empty string if padding is needed.
 func pad(name string) rule {
 	return func(t *Translator, a []Value) (Value, error) {
 		s, n, p := AsText(a[0]), expr.SQL("CAST($1 AS INTEGER)", t.count(a[1])), AsText(a[2])
-		call := expr.SQL("$1($2, $3, $4)", name, s, n, p)
 		if a[2].Literal != nil && a[2].Literal.Text != "" && a[1].Literal != nil && a[1].Literal.Text[0] != '-' && fits(1, a[1]) {
-			return Value{Node: call, Type: StringType}, nil
+			return Typed(StringType, "$1($2, $3, $4)", name, s, n, p), nil
 		}
-		return Typed(StringType, "(CASE WHEN $1 < 0 THEN NULL WHEN $1 > $2 THEN $3 WHEN $4 = '' AND length($5) < $1 THEN '' ELSE $6 END)",
-			n, maxMade, t.tooLong(name), p, s, call), nil
+		return Typed(StringType, "$6($5, CASE WHEN $1 < 0 THEN NULL WHEN $1 > $2 THEN $3 WHEN $4 = '' AND length($5) < $1 THEN 0 ELSE $1 END, $4)",
+			n, maxMade, t.tooLong(name), p, s, name), nil
 	}
 }
 

@@ -143,9 +143,10 @@ func (t *Translator) sortWith(l Lambda, o *operands) (Value, error) {
 	if order.Class() != IntegerClass {
 		return Value{}, doriserr.New(doriserr.Analysis, "the lambda of array_sort must return an integer: -1, 0 or 1 for less than, equal to or greater than")
 	}
-	keys := expr.SQL("list_transform($1, lambda $3, __j: len(list_filter($1, lambda $2, __i: __i <> __j AND $4 < 0)))", c.tokens, x, y, order.Node)
-	c.tokens = expr.SQL("(CASE WHEN len($1) > $3 THEN $4 ELSE list_select($1, list_grade_up($2, 'ASC')) END)", c.tokens, keys, maxCompared,
+	few := expr.SQL("CASE WHEN len($1) > $2 THEN $3 ELSE $1 END", c.tokens, maxCompared,
 		t.Failure(expr.Quote("array_sort with a lambda takes at most "+strconv.Itoa(maxCompared)+" elements: use array_sortby")))
+	keys := expr.SQL("list_transform($5, lambda $3, __j: len(list_filter($1, lambda $2, __i: __i <> __j AND $4 < 0)))", c.tokens, x, y, order.Node, few)
+	c.tokens = expr.SQL("list_select($1, list_grade_up($2, 'ASC'))", c.tokens, keys)
 	sorted, err := c.arrayOnce()
 	return o.around(sorted), err
 }

@@ -92,7 +92,8 @@ func (t *Translator) Warn(text string) {
 }
 
 // Failure fails the statement with a message, SQL for a text; but the errors of a load's row
-// are NULL.
+// are NULL. A limit on the work of a call belongs in an argument, not around the call: the engine
+// computes constants while it plans, also in a branch of CASE that no row takes.
 func (t *Translator) Failure(message *expr.Node) *expr.Node {
 	if t.OneRow {
 		return expr.Raw("NULL")
