@@ -2,14 +2,12 @@ package duck
 
 import (
 	"context"
-	"os"
 	"sync/atomic"
 	"time"
 
 	bindings "github.com/duckdb/duckdb-go-bindings"
 	"github.com/duckdb/duckdb-go/v2/mapping"
 
-	"dorisgo/doriserr"
 	"dorisgo/internal/bitmap"
 )
 
@@ -18,12 +16,8 @@ import (
 type conn struct {
 	in  *instance
 	raw mapping.Connection
-	// hotFiles are removed when the connection closes.
-	hotFiles []string
 	// watched are the files that its query may read.
 	watched []watchedFile
-	// lastQuery is the statement whose result is being fetched.
-	lastQuery string
 	// offers are the names that it has offered.
 	offers []string
 	// dead has the dead rows of the files that its query reads.
@@ -38,9 +32,6 @@ func (c *conn) close() {
 	shortYears.Delete(key)
 	for _, name := range c.offers {
 		offers.Delete(offerKey{key, name})
-	}
-	for _, path := range c.hotFiles {
-		os.Remove(path)
 	}
 	for _, w := range c.watched {
 		w.stop()
@@ -109,7 +100,6 @@ func (c *conn) exec(ctx context.Context, sql string) error {
 // query starts one statement whose result is produced while it is fetched, so
 // that a large result takes no memory here. The caller destroys the result.
 func (c *conn) query(ctx context.Context, sql string) (res mapping.Result, err error) {
-	c.lastQuery = sql
 	err = c.call(ctx, func() error {
 		var stmt mapping.PreparedStatement
 		defer mapping.DestroyPrepare(&stmt)
@@ -132,17 +122,6 @@ func (c *conn) query(ctx context.Context, sql string) (res mapping.Result, err e
 		return nil
 	})
 	return res, err
-}
-
-// findCause returns the error that ended the last query when DuckDB says only that it was
-// interrupted, although nobody did that. A worker thread that fails interrupts the others, and
-// a fetch that notices this first discards the worker's error. A statement that returns no
-// stream keeps it, so the query runs again, up to the error, with its rows dropped.
-func (c *conn) findCause(ctx context.Context) error {
-	if err := c.exec(ctx, "EXPLAIN ANALYZE "+c.lastQuery); err != nil {
-		return err
-	}
-	return doriserr.New(doriserr.ExceededLimit, "query failed while it returned rows, probably for lack of memory or spill space: run it again")
 }
 
 func destroy(res *mapping.Result)           { mapping.DestroyResult(res) }

@@ -10,8 +10,8 @@
 //     connection, or copied into a TEMP table there. So they may be scanned as often as the
 //     query likes (self-joins), are seen by no other query, and are never read after
 //     Rows.Close (TestHotRowsSelfJoin, TestConcurrentQueries, TestFeed).
-//   - Spill files and files of hot rows are private to an instance and go with it, or
-//     with RemoveLeftovers after a crash (TestInstancesSpillApart, TestHotFile).
+//   - Spill files are private to an instance and go with it, or with RemoveLeftovers
+//     after a crash (TestInstancesSpillApart).
 //   - Every value of every type comes back bit for bit, through TEMP tables,
 //     Parquet files and results. Parquet has no 128-bit integers in DuckDB, so
 //     a LARGEINT is stored there as decimal text and cast in the scan

@@ -28,12 +28,6 @@ func wasInvalid(err error) bool {
 	return ok && strings.Contains(e.msg, "database has been invalidated")
 }
 
-// wasInterrupted reports whether DuckDB stopped a statement without saying why.
-func wasInterrupted(err error) bool {
-	e, ok := errors.AsType[*engineError](err)
-	return ok && strings.HasPrefix(e.msg, "INTERRUPT Error")
-}
-
 // noMemory is DuckDB's text for an allocation that was refused.
 const noMemory = "Allocation failure"
 

@@ -13,19 +13,36 @@ import (
 // scanExcept is the SELECT over files without the rows that their Except names, which it
 // puts into a table with the given name.
 func (c *conn) scanExcept(ctx context.Context, table string, cols []value.Column, files []File) (string, error) {
-	f := files[0]
-	if err := c.createTable(ctx, table, f.ExceptBy); err != nil {
+	by := files[0].ExceptBy
+	return c.joinList(ctx, table, cols, files, scanFiles(slices.Concat(cols, by), files, false), by, files[0].Except)
+}
+
+// scanDeleted is scanExcept for a file's Deleted.
+func (c *conn) scanDeleted(ctx context.Context, table string, cols []value.Column, f File) (string, error) {
+	by := []value.Column{{Name: "file_row_number", Type: value.Type{Kind: value.BigInt}}}
+	list := block.New(value.Types(by))
+	for _, n := range f.Deleted {
+		list.Col(0).AppendInt64(int64(n))
+		list.EndRow()
+	}
+	return c.joinList(ctx, table, cols, []File{f}, scanFiles(cols, []File{f}, true, by[0].Name), by, list)
+}
+
+// joinList joins a scan of files, which has the columns cols and by, with a list that has the columns by.
+func (c *conn) joinList(ctx context.Context, table string, cols []value.Column, files []File, scan string, by []value.Column, list *block.Block) (string, error) {
+	if err := c.createTable(ctx, table, by); err != nil {
 		return "", err
 	}
-	if _, err := c.fillTable(ctx, table, f.ExceptBy, sequence([]*block.Block{f.Except})); err != nil {
+	if _, err := c.fillTable(ctx, table, by, sequence([]*block.Block{list})); err != nil {
 		return "", err
 	}
 	var names []string
-	for _, col := range f.ExceptBy {
+	for _, col := range by {
 		names = append(names, quoteIdent(col.Name))
 	}
+	rows := append(c.estimate(ctx, table, slices.Concat(cols, by), rowsIn(files)), scan)
 	return fmt.Sprintf("SELECT f.* EXCLUDE (%[1]s) FROM (%[2]s) AS f %[4]s %[3]s USING (%[1]s)",
-		strings.Join(names, ", "), scanFiles(slices.Concat(cols, f.ExceptBy), files, false), quoteIdent(table), f.join()), nil
+		strings.Join(names, ", "), strings.Join(rows, " UNION ALL "), quoteIdent(table), files[0].join()), nil
 }
 
 // join is how a file meets its list of rows.

@@ -84,7 +84,11 @@ func TestFeed(t *testing.T) {
 
 func TestFeedBesideOtherRows(t *testing.T) {
 	d, dir := open(t)
-	other := besideLargeFile(t, d, filepath.Join(dir, "a"), keyed, strings2(1, func(int) (int64, string) { return 1, "" }))
+	row := strings2(1, func(int) (int64, string) { return 1, "" })
+	other := TableInput{Blocks: []*block.Block{row}, Files: []File{{Path: filepath.Join(dir, "a"), Rows: 1}}}
+	if _, err := d.writeFile(t.Context(), other.Files[0].Path, keyed, other.HotRows(), nil); err != nil {
+		t.Fatal(err)
+	}
 	for with := range 8 {
 		in, want := new(testFeed).input(), int64(12_000)
 		for bit, add := range []func(){func() { in.Blocks, in.Prefiltered = other.Blocks, true }, func() { in.Rows = other.HotRows() }, func() { in.Files = other.Files }} {

@@ -150,7 +150,7 @@ func TestOnlyKeysFilterRuns(t *testing.T) {
 			t.Errorf("got %d", got)
 		}
 		plan := string(mustAll(t, d, &Query{SQL: "EXPLAIN (FORMAT json) " + query, Tables: in}).Col(1).Raw(0))
-		if !strings.Contains(plan, `"Filters": "c0=123"`) {
+		if !strings.Contains(plan, `"Filters": "(c0 = 123)"`) {
 			t.Errorf("the scan does not get the key alone:\n%s", plan)
 		}
 	}

@@ -128,11 +128,15 @@ func (c foreignColumn) text() (sql string, isHex bool) {
 	// A cast to text would call the year 0 "0001 (BC)".
 	case typ == "DATE":
 		return "strftime(" + name + ", '%Y-%m-%d')", false
-	case c.isInstant():
-		// An instant: the load's time zone decides what it is called.
-		return "strftime(make_timestamp(epoch_us(" + name + ")), '%Y-%m-%d %H:%M:%S.%f') || 'Z'", false
 	case strings.HasPrefix(typ, "TIMESTAMP"):
-		return "strftime(CAST(" + name + " AS TIMESTAMP), '%Y-%m-%d %H:%M:%S.%f')", false
+		micros, zone := "epoch_us("+name+")", ""
+		if strings.HasSuffix(typ, "_NS") {
+			micros = "epoch_ns(" + name + ") // 1000" // the engine would round, which can change the day
+		}
+		if c.isInstant() {
+			zone = "Z" // the load's time zone decides what an instant is called
+		}
+		return "strftime(make_timestamp(" + micros + "), '%Y-%m-%d %H:%M:%S.%f" + zone + "')", false
 	}
 	return "CAST(" + name + " AS VARCHAR)", false
 }
@@ -211,7 +215,7 @@ var foreignKinds = map[string]value.Kind{
 }
 
 func (c foreignColumn) isInstant() bool {
-	return c.typ == "TIMESTAMP WITH TIME ZONE" || c.elements[0].oldInstant()
+	return c.typ == "TIMESTAMP WITH TIME ZONE" || c.typ == "TIMESTAMPTZ_NS" || c.elements[0].oldInstant()
 }
 
 func (c foreignColumn) nested() bool {

@@ -115,7 +115,7 @@ func (f *ForeignFile) check(c foreignColumn) error {
 
 // memberType matches the timestamps and blobs in a type, with what follows them, and quoted
 // names in order to pass them by. Other names are followed by a blank.
-var memberType = regexp.MustCompile(`"(?:[^"]|"")*"|\b(?:BLOB|TIMESTAMP(?:_\w+| WITH TIME ZONE)?)(?:[,)\[]|$)`)
+var memberType = regexp.MustCompile(`"(?:[^"]|"")*"|\b(?:BLOB|TIMESTAMP(?:\w+| WITH TIME ZONE)?)(?:[,)\[]|$)`)
 
 // withInstants is SQL for a nested column whose old instants have their zone, which is the
 // engine's, UTC. Its type has the members in the order of the elements.

@@ -209,7 +209,8 @@ func TestForeignSpecification(t *testing.T) {
 		{"TIMESTAMP(ms)", leaf{pqInt64, 9, timeType(8, false, 1), le64(ms)}, "2024-03-09 14:05:00.123000", `"2024-03-09 14:05:00.123"`},
 		{"TIMESTAMP(ns)", leaf{pqInt64, -1, timeType(8, false, 3), le64(ms*1e6 + 4)}, "2024-03-09 14:05:00.123000", `"2024-03-09 14:05:00.123000004"`},
 		{"TIMESTAMP(ms, UTC)", leaf{pqInt64, -1, timeType(8, true, 1), le64(-1)}, "1969-12-31 23:59:59.999000Z", `"1969-12-31 23:59:59.999+00"`},
-		{"TIMESTAMP(ns, UTC)", leaf{pqInt64, -1, timeType(8, true, 3), le64(ms*1e6 + 4)}, "2024-03-09 14:05:00.123000Z", `"2024-03-09 14:05:00.123+00"`},
+		{"TIMESTAMP(ns, UTC)", leaf{pqInt64, -1, timeType(8, true, 3), le64(ms*1e6 + 999)}, "2024-03-09 14:05:00.123000Z", `"2024-03-09 14:05:00.123000999+00"`},
+		{"TIMESTAMP(ns)", leaf{pqInt64, -1, timeType(8, false, 3), le64(ms*1e6 + 999)}, "2024-03-09 14:05:00.123000", `"2024-03-09 14:05:00.123000999"`},
 		{"INTERVAL", leaf{pqFixed, 21, nil, le32(14) + le32(2) + le32(3004)}, "1 year 2 months 2 days 00:00:03.004", `"1 year 2 months 2 days 00:00:03.004"`},
 	} {
 		for shape, frame := range map[string]string{"": "", "list": "[%]", "map": `{"k":%}`, "struct": `{"TIMESTAMP, \"local\"":"1970-01-01 00:00:00","TIMESTAMP_NS":%}`} {

@@ -83,6 +83,10 @@ func (o Options) settings() []string {
 		"SET max_temp_directory_size=" + quoteString(spill),
 		fmt.Sprintf("SET memory_limit='%dB'", o.MemoryLimitBytes),
 		fmt.Sprintf("SET threads=%d", o.Threads),
+		// Files are local. Threads that read ahead would be outside of Threads and Reserved, and read what a LIMIT does not need.
+		"SET async_threads=0",
+		// Frontends of 0.5.0 write their SQL for this rule of DuckDB 1.5.
+		"SET error_on_division_by_zero=false",
 		// Doris and MySQL: NULL is the smallest value.
 		"SET default_null_order='NULLS_FIRST_ON_ASC_LAST_ON_DESC'",
 		// No result may depend on the time zone of the machine.

@@ -241,9 +241,19 @@ func TestJoinsKnowSizes(t *testing.T) {
 		}
 		in.Files = append(in.Files, File{Path: path, Rows: info.Rows})
 	}
-	plan := mustAll(t, d, &Query{SQL: "EXPLAIN (FORMAT json) SELECT * FROM t", Tables: []TableInput{in}})
-	if got := strs(plan.Col(1)); !strings.Contains(got, `"Estimated Cardinality": "21000"`) {
-		t.Errorf("%s", got)
+	few := TableInput{Name: "u", Columns: cols, Blocks: []*block.Block{numbers(0, 3000)}}
+	listed := TableInput{Name: "t", Columns: cols, Files: []File{in.Files[0]}}
+	listed.Files[0].Deleted = []uint32{1, 2, 3, 4, 5, 6, 7, 8}
+	for sql, tables := range map[string][]TableInput{
+		"FROM t JOIN u USING (n)": {in, few},
+		"FROM u JOIN t USING (n)": {in, few},
+		"FROM t":                  {listed},
+	} {
+		// The second child of a join makes its hash table.
+		plan := strs(mustAll(t, d, &Query{SQL: "EXPLAIN (FORMAT json) " + sql, Tables: tables}).Col(1))
+		if file, table := strings.Index(plan, "READ_PARQUET"), strings.Index(plan, "SEQ_SCAN"); file < 0 || table < file {
+			t.Errorf("%s hashes the files:\n%s", sql, plan)
+		}
 	}
 }
 

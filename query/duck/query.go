@@ -21,8 +21,7 @@ type Query struct {
 	// Types are hints for the result columns, Invalid where nothing is known:
 	// the fraction digits of a DateTime, JSON or the length of a string.
 	Types []value.Type
-	// Wide says that rows may be of any width, whatever Tables say. The result is then not
-	// computed ahead of its reader, and so by hardly more than one thread.
+	// Wide says that rows may be of any width, whatever Tables say.
 	Wide bool
 	// Filtered says that SQL has a WHERE, Unjoined that it is one SELECT from one relation, without a
 	// window, which the engine may turn into a join. It is always safe to leave them false.

@@ -38,8 +38,6 @@ type File struct {
 	Inverted bool
 	// Without, if it is set instead, are predicates of which such rows match one.
 	Without []block.Predicate
-	// hot marks a file of writeHotFile, which has all of the relation's columns.
-	hot bool
 	// skipped are set by Skip.
 	skipped []parquet.RowRange
 	// trace is set by Trace.
@@ -102,11 +100,8 @@ func (c *conn) create(ctx context.Context, in TableInput, q *Query) error {
 	if err != nil {
 		return err
 	}
-	if stored, ok := hotColumns(ctx, in.Columns); ok && !q.mayBeLookup() && c.in.tempDir != "" && in.worthHotFile() {
-		// If this fails, as on a full disk, the query reads the rows where they are.
-		if path, err := c.writeHotFile(ctx, strings.Join(parts, " UNION ALL "), stored); err == nil {
-			parts, in.Files = nil, append([]File{{Path: path, Rows: in.fedRows(), hot: true}}, in.Files...)
-		}
+	if !q.Unjoined {
+		parts = append(c.estimate(ctx, in.Name, in.Columns, in.plainRows()), parts...)
 	}
 	if len(in.Runs) > 0 {
 		folded, err := c.fold(ctx, &in)
@@ -204,21 +199,11 @@ func (c *conn) scans(ctx context.Context, in *TableInput) ([]string, error) {
 			whole = append(whole, f)
 			continue
 		}
-		name := fmt.Sprintf("%s:deleted:%d", in.Name, i)
-		col := []value.Column{{Name: "n", Type: value.Type{Kind: value.BigInt}}}
-		if err := c.createTable(ctx, name, col); err != nil {
+		scan, err := c.scanDeleted(ctx, fmt.Sprintf("%s:deleted:%d", in.Name, i), in.Columns, f)
+		if err != nil {
 			return nil, err
 		}
-		b := block.New([]value.Type{col[0].Type})
-		for _, n := range f.Deleted {
-			b.Col(0).AppendInt64(int64(n))
-			b.EndRow()
-		}
-		if _, err := c.fillTable(ctx, name, col, sequence([]*block.Block{b})); err != nil {
-			return nil, err
-		}
-		out = append(out, scanFiles(in.Columns, []File{f}, true)+
-			" "+f.join()+" "+quoteIdent(name)+" AS d ON d.n = f.file_row_number")
+		out = append(out, scan)
 	}
 	return append(c.scanLive(in.Columns, whole), out...), nil
 }
@@ -236,14 +221,8 @@ func scanFiles(cols []value.Column, list []File, rowNumbers bool, virtual ...str
 		switch name := quoteIdent(col.Name); {
 		case hasPath(col):
 			fmt.Fprintf(&sel, "variant_at(f.%s, %s) AS %s", quoteIdent(read[withID(read, col.UniqueID)].Name), quoteString(string(col.Path)), name)
-		case earlier[col.UniqueID] != "" && col.Type.Kind <= value.BigInt:
-			// Top-N sees through a plain cast of an integer, and cuts its bound to the file's width.
-			fmt.Fprintf(&sel, "-(-CAST(f.%s AS %s)) AS %[1]s", name, col.Type.EngineName())
 		case earlier[col.UniqueID] != "", fileType(col.Type) != col.Type.EngineName():
 			fmt.Fprintf(&sel, "CAST(f.%s AS %s) AS %s", name, col.Type.EngineName(), name)
-		case col.Type.Kind == value.Float || col.Type.Kind == value.Double:
-			// The same bits, but hidden from Bloom filters, for which -0 is not 0.
-			fmt.Fprintf(&sel, "-(-f.%s) AS %[1]s", name)
 		default:
 			fmt.Fprintf(&sel, "f.%s", name)
 		}
@@ -271,21 +250,10 @@ func scanFiles(cols []value.Column, list []File, rowNumbers bool, virtual ...str
 // readFiles is the call of read_parquet with the entries of a schema map.
 func readFiles(list []File, schema string, rowNumbers bool) string {
 	extra := ""
-	if rows := rowsIn(list); rows > 0 {
-		// With a schema the engine reads no footer to plan, and takes 1,000 rows a file.
-		extra = fmt.Sprintf(", explicit_cardinality = %d", rows)
-	}
 	if rowNumbers {
 		extra += ", file_row_number = true"
 	}
 	return fmt.Sprintf("read_parquet(%s, schema = MAP {%s}%s)", pathList(list), schema, extra)
-}
-
-func rowsIn(files []File) (n int64) {
-	for _, f := range files {
-		n += f.RowsRead()
-	}
-	return n
 }
 
 // pathList is a SQL list of the files' paths.

@@ -132,9 +132,6 @@ func (r *Rows) fetch(ctx context.Context) (chunk mapping.DataChunk, err error) {
 	if err != nil && chunk.Ptr != nil {
 		mapping.DestroyDataChunk(&chunk)
 	}
-	if wasInterrupted(err) {
-		err = r.conn.findCause(both)
-	}
 	if err == nil && chunk.Ptr == nil {
 		// An interrupted fetch may look like the end.
 		err = ended(both)

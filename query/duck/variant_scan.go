@@ -21,11 +21,7 @@ func asStoredIn(ctx context.Context, f File, cols []value.Column) []value.Column
 	if !slices.ContainsFunc(cols, hasPath) {
 		return cols
 	}
-	stores := func(value.Column) bool { return true }
-	if !f.hot {
-		stores = storedPaths(ctx, f)
-	}
-	out := slices.Clone(cols)
+	stores, out := storedPaths(ctx, f), slices.Clone(cols)
 	for i, col := range cols {
 		if !hasPath(col) {
 			continue
@@ -47,15 +43,6 @@ func storedPaths(ctx context.Context, f File) func(value.Column) bool {
 		}
 	}
 	return func(c value.Column) bool { return slices.Contains(names, c.Name) }
-}
-
-// hotColumns are the columns of a file of hot rows. It reports false if two paths have the same id.
-func hotColumns(ctx context.Context, cols []value.Column) ([]value.Column, bool) {
-	stored, ids := asStoredIn(ctx, File{hot: true}, cols), map[int32]bool{}
-	for _, c := range stored {
-		ids[c.UniqueID] = true
-	}
-	return stored, len(ids) == len(stored)
 }
 
 // withDocuments returns what is read of files to give cols: each id once, and no path. It has the

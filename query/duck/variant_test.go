@@ -51,8 +51,7 @@ func TestPathsOfFiles(t *testing.T) {
 				want.AppendBlock(rows)
 				continue
 			}
-			// With so many rows the hot ones become a file too.
-			f := File{Path: filepath.Join(dir, fmt.Sprint(seed, "-", part)), Rows: int64(seed%2) * hotFileMinRows}
+			f := File{Path: filepath.Join(dir, fmt.Sprint(seed, "-", part))}
 			if _, err := d.writeFile(t.Context(), f.Path, stored, sequence([]*block.Block{b}), nil); err != nil {
 				t.Fatal(err)
 			}

@@ -3,7 +3,7 @@ package duck
 import (
 	"cmp"
 	"context"
-	"fmt"
+	"slices"
 
 	"dorisgo/block"
 	"dorisgo/block/parquet"
@@ -42,25 +42,16 @@ func (in *TableInput) textBytes() int64 {
 }
 
 // The settings that a connection may change for itself, although all others are locked.
-const ownSettings = "['streaming_buffer_size', 'enable_caching_operators', 'preserve_insertion_order']"
+const ownSettings = "['debug_enable_caching_operators', 'preserve_insertion_order']"
 
-// fitBuffers keeps the engine from gathering wide rows. It computes a result ahead until it
-// has a megabyte, for which each text counts as stringWidth, and after a filter or a join it
-// fills small chunks up.
+// fitBuffers keeps the engine from gathering wide rows: after a filter or a join it fills small chunks up.
 func (c *conn) fitBuffers(ctx context.Context, q *Query) error {
-	const gathered, ahead = 4 * resultBytes, 1 << 20
-	var width int64
-	if q.Wide {
-		width = gathered
-	}
-	for i := range q.Tables {
-		width = max(width, q.Tables[i].textBytes())
-	}
-	rows := max(1, gathered/max(width, 1))
-	if rows*stringWidth >= ahead {
+	const gathered = 4 * resultBytes
+	wide := func(in TableInput) bool { return in.textBytes()*int64(vectorSize) > gathered }
+	if !q.Wide && !slices.ContainsFunc(q.Tables, wide) {
 		return nil
 	}
-	return c.exec(ctx, fmt.Sprintf("SET streaming_buffer_size='%dB'; SET enable_caching_operators=%t", rows*stringWidth, rows >= int64(vectorSize)))
+	return c.exec(ctx, "SET debug_enable_caching_operators=false")
 }
 
 // checkBlock refuses a block whose columns are not cols.

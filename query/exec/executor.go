@@ -283,7 +283,7 @@ func (e *Executor) sendRelation(ctx context.Context, in *duck.TableInput, pins p
 		return nil
 	}
 	rest := duck.TableInput{Name: "t", Columns: in.Columns, Files: in.Files, Runs: in.Runs, Keys: in.Keys}
-	q := &duck.Query{SQL: `SELECT * FROM "t"`, Tables: []duck.TableInput{rest}, Types: value.Types(in.Columns)}
+	q := &duck.Query{SQL: `SELECT * FROM "t"`, Tables: []duck.TableInput{rest}, Types: value.Types(in.Columns), Unjoined: true}
 	return e.compute(ctx, q, pins, func(c *bepb.QueryChunk) error {
 		if c.Block == nil {
 			return nil
