@@ -3,6 +3,7 @@ package aggregate
 import (
 	"cmp"
 	"strconv"
+	"strings"
 
 	"dorisgo/doriserr"
 	"dorisgo/sql/expr"
@@ -125,7 +126,13 @@ func percentileArray(t *translator, a []operand) (operand, error) {
 // dispersion is a variance or a standard deviation.
 func dispersion(duck string) entry {
 	return ofScalar(func(t *translator, a []operand) (operand, error) {
-		return operand{Node: t.agg(duck, t.Number(a[0]).Node), Type: doubleType}, nil
+		n := t.Number(a[0])
+		result := t.agg(duck, n.Node)
+		if n.Class() != function.FloatClass || strings.HasSuffix(duck, "_samp") {
+			return operand{Node: result, Type: doubleType}, nil
+		}
+		// DuckDB gives 0 for any single value, but parts with a NaN or an infinity combine to NaN.
+		return function.Typed(doubleType, "(CASE WHEN $2 = 1 THEN abs(0 * $3) ELSE $1 END)", result, t.agg("count", n.Node), t.agg("sum", n.Node)), nil
 	})
 }
 
@@ -160,7 +167,7 @@ func bitwise(duck string) rule {
 		if a[0].Type.Kind == value.LargeInt {
 			return operand{Node: t.agg(duck, a[0].Node), Type: largeType}, nil
 		}
-		return operand{Node: t.agg(duck, t.Bits(a[0])), Type: function.BigType}, nil
+		return operand{Node: t.agg(duck, t.BitsOrNull(a[0])), Type: function.BigType}, nil
 	}
 }
 

@@ -74,12 +74,19 @@ func (t *Translator) whole(x Value) Value {
 }
 
 // Bits is x as a BIGINT, without its fraction.
-func (t *Translator) Bits(x Value) *expr.Node {
+func (t *Translator) Bits(x Value) *expr.Node { return expr.SQL("CAST($1 AS BIGINT)", t.truncated(x)) }
+
+// BitsOrNull is Bits, but NULL for NaN and for what a BIGINT cannot hold, as a CAST is.
+func (t *Translator) BitsOrNull(x Value) *expr.Node {
+	return expr.SQL("TRY_CAST($1 AS BIGINT)", t.truncated(x))
+}
+
+func (t *Translator) truncated(x Value) *expr.Node {
 	n := t.whole(x)
 	if c := n.Class(); c == DecimalClass || c == FloatClass {
-		n.Node = expr.SQL("trunc($1)", n.Node)
+		return expr.SQL("trunc($1)", n.Node)
 	}
-	return expr.SQL("CAST($1 AS BIGINT)", n.Node)
+	return n.Node
 }
 
 // shifts move the 64 bits of $1 by $2 places and fill up with zeros. DuckDB's fail where a bit
