@@ -7,6 +7,8 @@ type Counts struct {
 	Total, Loaded, Filtered, Unselected int64
 	// Unconverted are the values that became NULL because their columns could not read them.
 	Unconverted int64
+	// Expired are the Unselected rows that delete a key without a partition.
+	Expired int64
 }
 
 // TooMany reports whether the filtered rows exceed the ratio (0 to 1) of the

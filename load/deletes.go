@@ -31,6 +31,24 @@ func (r *Rows) Skip() {
 	r.counts.Unselected++
 }
 
+// checkPartition gives the reason to filter a row that has no partition, or unselected if that row is a delete.
+func (r *Rows) checkPartition(b *block.Block, row int) (reason string) {
+	reason = r.o.Partitions.Refuses(b, row, 1)
+	if reason != "" && r.o.Partitions.Skips(b, row) {
+		r.counts.Expired++
+		return unselected
+	}
+	return reason
+}
+
+// expiredWarnings tell of the deletes that checkPartition has left out.
+func (r *Rows) expiredWarnings() []string {
+	if r.counts.Expired == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("%d of the deletes were skipped, since their partitions have expired or do not exist. The history of a materialized view keeps such rows.", r.counts.Expired)}
+}
+
 // appendToDelete appends a column of a row of Delete if that is the sign, or needs a value that
 // the row does not have. It reports whether it did.
 func (r *Rows) appendToDelete(c *block.Column, col int, hasValue bool) bool {

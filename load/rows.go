@@ -162,7 +162,7 @@ func (r *Rows) Append(fields [][]byte, line []byte) {
 		reason = r.o.Redact(reason)
 	}
 	if reason == "" {
-		reason = r.o.Partitions.Refuses(r.b, at, 1)
+		reason = r.checkPartition(r.b, at)
 	}
 	if reason == "" && r.o.Check != nil {
 		reason = r.o.Check(r.b, at)
@@ -170,7 +170,11 @@ func (r *Rows) Append(fields [][]byte, line []byte) {
 	if reason != "" {
 		r.b.Truncate(at)
 		r.flaws = r.flaws[:0]
-		r.reject(reason, line, r.lineToLocate(line))
+		if reason == unselected {
+			r.Skip()
+		} else {
+			r.reject(reason, line, r.lineToLocate(line))
+		}
 		return
 	}
 	r.b.EndRow()

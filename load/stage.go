@@ -301,7 +301,7 @@ func (r *Rows) emitStaged() {
 			row.reason = r.checkKey(s.cols, i, row.lacking)
 		}
 		if row.reason == "" {
-			row.reason = r.o.Partitions.Refuses(s.cols, i, 1)
+			row.reason = r.checkPartition(s.cols, i)
 		}
 		switch row.reason {
 		case "":

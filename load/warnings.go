@@ -103,7 +103,7 @@ func (r *Rows) Setting(header, value string) string {
 // Warnings are sentences about what the load has read in another way than its client may
 // expect: first about the form of the body, then about values, the earliest first.
 func (r *Rows) Warnings() []string {
-	if r.warnings == nil && r.tallies == nil && len(r.unseen) == 0 {
+	if r.warnings == nil && r.tallies == nil && len(r.unseen) == 0 && r.counts.Expired == 0 {
 		return nil
 	}
 	tallies := make([]*tally, 0, len(r.tallies))
@@ -113,7 +113,7 @@ func (r *Rows) Warnings() []string {
 	slices.SortFunc(tallies, func(a, b *tally) int {
 		return cmp.Or(cmp.Compare(a.at.row, b.at.row), cmp.Compare(a.col, b.col), cmp.Compare(a.kind, b.kind))
 	})
-	all := append(r.unseenWarnings(), r.warnings...)
+	all := slices.Concat(r.unseenWarnings(), r.warnings, r.expiredWarnings())
 	for i, t := range tallies {
 		if len(all) >= maxWarnings {
 			all = append(all, fmt.Sprintf("%d more warnings about values are not shown.", len(tallies)-i))

@@ -55,7 +55,7 @@ func (l *Load) checkFeed() error {
 // feedWarnings point to a misspelled source_table. Once a task has found its table, it may well get batches about others.
 func (l *Load) feedWarnings(c load.Counts) []string {
 	form := &l.spec.jsonForm
-	if form.Feed == "" || form.SourceTable == "" || c.Total == 0 || c.Unselected < c.Total || l.d.Messages != nil && l.d.Messages.LoadedBefore {
+	if form.Feed == "" || form.SourceTable == "" || c.Total == 0 || c.Unselected-c.Expired < c.Total || l.d.Messages != nil && l.d.Messages.LoadedBefore {
 		return nil
 	}
 	return []string{fmt.Sprintf("No message had a row to load from the source_table %.200s: check the spelling, in which case counts.", form.SourceTable)}

@@ -248,6 +248,8 @@ func (d *Decoder) admit(b *block.Block) error {
 	case reason == "", d.deferred != nil: // the pass with the computed values decides
 		b.EndRow()
 		d.res.Unconverted += d.rowUnconverted
+	case d.target.filter.Skips(b, b.Rows()):
+		b.Truncate(b.Rows())
 	case d.target.strict && d.Rejected == nil:
 		return d.noPartition(reason)
 	default:

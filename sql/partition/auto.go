@@ -28,7 +28,7 @@ func Needed(t *meta.Table, epoch uint64, b *block.Block) (parts []*meta.Partitio
 		switch {
 		case l.Find(b, row) != nil:
 			continue
-		case !t.Partitioning.Auto, l.closedBy() != nil:
+		case !t.Partitioning.Auto, l.closed():
 			return nil, doriserr.New(doriserr.DataQuality, "%s", l.Reason(b, row))
 		case len(parts) == MaxAtOnce:
 			return nil, doriserr.New(doriserr.DataQuality, "the load needs more than %d new partitions of table %s: check its partition columns", MaxAtOnce, t.Name)

@@ -85,17 +85,17 @@ func (l *Locator) inList() *meta.Partition {
 	return l.live[i]
 }
 
-// closedBy is a view whose history has closed the period of the row that Find saw last, or nil.
-func (l *Locator) closedBy() *meta.Table {
+// closed reports whether the history of a view has closed the period of the row that Find saw last.
+func (l *Locator) closed() bool {
 	for _, v := range l.table.Views {
 		if h := v.History(); h != nil {
 			i := sort.Search(len(h.Closed), func(i int) bool { return string(l.key) < h.Closed[i].To })
 			if i < len(h.Closed) && h.Closed[i].From <= string(l.key) {
-				return v
+				return true
 			}
 		}
 	}
-	return nil
+	return false
 }
 
 // Reason is Doris' text for the row that Find saw last, if that can have no partition.
@@ -105,8 +105,8 @@ func (l *Locator) Reason(b *block.Block, row int) string {
 		values[i] = fmt.Sprintf("%s=%.128s", l.table.Columns[l.table.Partitioning.Columns[i]].Name, literalAt(b.Col(at), row))
 	}
 	reason := "no partition for this tuple. tuple=(" + strings.Join(values, ", ") + ")"
-	if v := l.closedBy(); v != nil {
-		reason += fmt.Sprintf(": its period has expired, and materialized view %s could count its key twice. RECOVER the partition, or TRUNCATE that period of the view's history", v.Name)
+	if l.closed() { // the sender may have no right to know the view's name
+		reason += ": its period has expired, and a materialized view could count its key twice. RECOVER the partition, or TRUNCATE that period of the view's history"
 	}
 	return reason
 }
@@ -117,6 +117,8 @@ type Filter struct {
 	l *Locator
 	// automatic says that rows get the partitions that they lack.
 	automatic bool
+	// partial says that the table has other partitions than the locator's.
+	partial bool
 	// Advice is appended to its reasons.
 	Advice string
 }
@@ -135,15 +137,23 @@ func NewFilter(t *meta.Table, names []string) (Filter, error) {
 	}
 	l := NewLocator(t, t.Epoch)
 	l.live = parts
-	return Filter{l: l, automatic: automatic}, nil
+	return Filter{l: l, automatic: automatic, partial: len(names) > 0}, nil
 }
 
 // Refuses gives the reason to filter the first of some rows that has no partition, or "".
 func (f Filter) Refuses(b *block.Block, first, rows int) string {
 	for row := first; f.l != nil && row < first+rows; row++ {
-		if found := f.l.Find(b, row) != nil; !found && !f.automatic || f.l.closedBy() != nil {
+		if found := f.l.Find(b, row) != nil; !found && !f.automatic || f.l.closed() {
 			return f.l.Reason(b, row) + f.Advice
 		}
 	}
 	return ""
+}
+
+// Skips reports whether the row that Refuses has just refused is a delete of a key that the table cannot have, as
+// after its partition has expired. Such a row is no error: it would stop a change feed whose source purges old rows.
+func (f Filter) Skips(b *block.Block, row int) bool {
+	sign := slices.IndexFunc(f.l.table.Columns, func(c meta.Column) bool { return c.Name == meta.DeleteSignColumn })
+	deletes := f.l.table.Keys == meta.UniqueKeys && sign >= 0 && !b.Col(sign).IsNull(row) && b.Col(sign).Int64(row) != 0
+	return deletes && (!f.partial || f.l.closed())
 }
