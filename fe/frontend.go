@@ -106,7 +106,7 @@ func (f frontend) table(db, table string) (d *meta.Database, t *meta.Table) {
 func (f frontend) Table(_ context.Context, db, table string) (fehttp.TableState, error) {
 	d, t := f.table(db, table)
 	if t != nil && t.View != nil {
-		return fehttp.TableState{}, meta.NotTable(db, table)
+		return fehttp.TableState{}, meta.NotTable(db, t)
 	}
 	s := fehttp.TableState{DatabaseExists: d != nil, TableExists: t != nil}
 	if t != nil {
@@ -308,7 +308,7 @@ func (f frontend) Schema(ctx context.Context, db, table string) (fehttp.TableSch
 	}
 	d, t := f.table(db, table)
 	if t != nil && t.View != nil {
-		return fehttp.TableSchema{}, meta.NotTable(db, table)
+		return fehttp.TableSchema{}, meta.NotTable(db, t)
 	}
 	if d == nil {
 		return fehttp.TableSchema{}, doriserr.New(doriserr.UnknownDatabase, "unknown database, database=%s", db)

@@ -1,9 +1,9 @@
 package meta
 
 import (
-	"maps"
 	"reflect"
 	"slices"
+	"strings"
 
 	"dorisgo/doriserr"
 	"dorisgo/meta/txn"
@@ -261,31 +261,53 @@ func (s *State) putAs(t *Table, name string) {
 	s.putTable(&next)
 }
 
-// RenameTables renames tables one after the other, all or none.
+// RenameTables renames tables and views one after the other, all or none.
 type RenameTables struct{ Renames []Rename }
 
-// Rename gives a table another name in its database.
+// Rename gives a table or view another name in its database.
 type Rename struct{ DB, From, To string }
 
 func (c *RenameTables) apply(s *State) (Result, error) {
-	names := maps.Clone(s.names)
-	ids := make([]int64, len(c.Renames))
-	for i, r := range c.Renames {
-		d, err := s.database(r.DB)
-		if err != nil {
-			return Result{}, err
-		}
-		from, to := tableName{d.ID, r.From}, tableName{d.ID, r.To}
-		if ids[i] = names[from]; s.tables[ids[i]] == nil {
-			return Result{}, doriserr.New(doriserr.UnknownTable, "Unknown table '%s'", r.From)
-		}
-		if other := s.Relation(d.ID, r.To); names[to] != 0 || other != nil && other.View != nil {
-			return Result{}, errNameUsed(r.To)
-		}
-		names[from], names[to] = 0, ids[i]
+	relations, err := c.check(s)
+	if err != nil {
+		return Result{}, err
 	}
-	for i, r := range c.Renames {
-		s.putAs(s.tables[ids[i]], r.To)
+	for i, t := range relations {
+		if r := c.Renames[i]; t.View != nil {
+			s.renameView(s.Relation(t.DBID, r.From), r.To)
+		} else {
+			s.putAs(s.tables[t.ID], r.To)
+		}
 	}
 	return Result{}, nil
+}
+
+// check returns the table or view that each Rename means.
+func (c *RenameTables) check(s *State) (relations []*Table, _ error) {
+	renamed, movesHistory := map[tableName]*Table{}, false
+	find := func(n tableName) *Table {
+		if t, ok := renamed[n]; ok {
+			return t
+		}
+		return s.Relation(n.dbID, n.name)
+	}
+	for _, r := range c.Renames {
+		d, err := s.database(r.DB)
+		if err != nil {
+			return nil, err
+		}
+		from, to := tableName{d.ID, r.From}, tableName{d.ID, r.To}
+		t := find(from)
+		switch {
+		case t == nil:
+			return nil, doriserr.New(doriserr.UnknownTable, "Unknown table '%s'", r.From)
+		case t.View != nil && s.featureLevel < 5:
+			return nil, doriserr.New(doriserr.UnknownTable, "renaming view '%s' needs feature level 5, and this cluster is at %d: finish its upgrade", r.From, s.featureLevel)
+		case find(to) != nil, movesHistory && strings.HasSuffix(r.To, HistorySuffix): // a history may have taken that name
+			return nil, errNameUsed(r.To)
+		}
+		renamed[from], renamed[to], relations = nil, t, append(relations, t)
+		movesHistory = movesHistory || t.History() != nil
+	}
+	return relations, nil
 }

@@ -47,10 +47,10 @@ func (c *ReplaceTable) apply(s *State) (Result, error) {
 		case t == nil:
 			return Result{}, doriserr.New(doriserr.UnknownTable, "Unknown table '%s'", name)
 		case t.View != nil:
-			return Result{}, NotTable(d.Name, name)
+			return Result{}, NotTable(d.Name, t)
 		case len(t.Views) > 0:
-			return Result{}, doriserr.New(doriserr.Unsupported, "REPLACE WITH TABLE is not supported while table '%s' has the materialized view '%s': use INSERT OVERWRITE, or %s",
-				name, t.Views[0].Name, dropAdvice(t.Views[0]))
+			return Result{}, doriserr.New(doriserr.Unsupported, "REPLACE WITH TABLE is not supported while table '%s' has %s: "+
+				"use INSERT OVERWRITE, or swap the tables and their views with one RENAME TABLE", name, t.Views[0].Mention())
 		case t.IsHistory:
 			return Result{}, t.CheckNotHistory()
 		case t.IsRejected():
@@ -182,7 +182,7 @@ func (c *ReplacePartitions) apply(s *State) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	if err := cmp.Or(s.checkColocation(next), t.checkEpoch(c.Epoch), s.CheckOpenGroups(t, c.Epoch), s.checkVisible(added)); err != nil {
+	if err := cmp.Or(s.checkColocation(next), t.checkEpoch(c.Epoch), s.CheckOpenGroups(t, c.Epoch), s.checkVisible(added), s.checkNotClosed(t, added)); err != nil {
 		return Result{}, err
 	}
 	for _, p := range added {

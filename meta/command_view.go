@@ -66,8 +66,12 @@ func NotView(db, name string) error {
 }
 
 // NotTable is the error of a statement or load that needs stored rows and names a view.
-func NotTable(db, name string) error {
-	return doriserr.New(doriserr.WrongObject, "'%s.%s' is not BASE TABLE: it is a view, which stores no rows and can only be queried", db, name)
+func NotTable(db string, v *Table) error {
+	if v.History() != nil {
+		return doriserr.New(doriserr.WrongObject, "'%s.%s' is not BASE TABLE: it is a materialized view, which can only be queried. "+
+			"Change the rows of its table, or remove expired ones with DELETE or TRUNCATE on %[2]s%s", db, v.Name, HistorySuffix)
+	}
+	return doriserr.New(doriserr.WrongObject, "'%s.%s' is not BASE TABLE: it is a view, which stores no rows and can only be queried", db, v.Name)
 }
 
 // PutView creates or replaces a view. Apply gives the ids; Result.ID is the view's.
@@ -118,6 +122,21 @@ func (c *PutView) apply(s *State) (Result, error) {
 	v.Columns, v.View = slices.Clone(v.Columns), &View{Query: v.View.Query, Outputs: slices.Clone(v.View.Outputs), Definer: v.View.Definer}
 	s.views[tableName{d.ID, v.Name}] = &v
 	return Result{ID: v.ID}, nil
+}
+
+// renameView gives a view a name that is free. A history table follows its view.
+func (s *State) renameView(v *Table, name string) {
+	next := *v
+	next.Name, next.ModIndex, next.Base = name, s.index, nil
+	if v.Base == nil {
+		delete(s.views, tableName{v.DBID, v.Name})
+		s.views[tableName{v.DBID, name}] = &next
+		return
+	}
+	t := *v.Base
+	t.Views = slices.Clone(t.Views)
+	t.Views[slices.IndexFunc(t.Views, func(o *Table) bool { return o.ID == v.ID })] = &next
+	s.putAs(&t, t.Name)
 }
 
 // DropView removes a view. Views that read it stay, and fail until it is back.

@@ -64,6 +64,9 @@ import (
 //
 //   - a replica records that a clone has filled it;
 //   - a partition in the recycle bin says whether retention dropped it;
+//   - RECOVER PARTITION after a DELETE from a history, and REPLACE PARTITION in a closed period, cannot count rows twice;
+//   - views can be renamed;
+//   - a table that is partitioned by local times may have a partition.time_zone;
 var FeatureLevel = 5 + uint32(len(trial))
 
 // SeriesLevel is the feature level from which a table may have Properties.SeriesKey.
@@ -71,6 +74,9 @@ const SeriesLevel = 4
 
 // InstantLevel is the feature level from which a column may hold instants.
 const InstantLevel = 4
+
+// RetentionZoneLevel is the feature level from which a table that is partitioned by local times may have a Dynamic.PeriodZone.
+const RetentionZoneLevel = 5
 
 // trial is one byte in a build that stands for the next release in the chaos test: it knows
 // one level more, which brings nothing but commands that older builds cannot read. The
@@ -159,6 +165,12 @@ func (s *State) MayPropose(c Command) error {
 		}
 	case *AlterTableProps:
 		t = &Table{Props: c.Props}
+		if stored := s.tables[c.TableID]; stored != nil {
+			t.Columns, t.Partitioning = stored.Columns, stored.Partitioning
+		}
+	}
+	if s.featureLevel < RetentionZoneLevel && t != nil && t.Props.Dynamic.PeriodZone != "" && t.ByLocalTimes() {
+		return doriserr.New(doriserr.Unsupported, "partition.time_zone on a column without a zone needs feature level %d, and this cluster is at %d: finish its upgrade", RetentionZoneLevel, s.featureLevel)
 	}
 	if s.featureLevel < 4 && t != nil && t.Props.Dynamic.Unit != "" && t.Props.Dynamic.End == 0 {
 		return doriserr.New(doriserr.Unsupported, "dynamic_partition.end = 0 needs feature level 4, and this cluster is at %d: finish its upgrade", s.featureLevel)

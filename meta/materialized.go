@@ -38,6 +38,10 @@ func (t *Table) withBase(v *Table) *Table {
 	return v
 }
 
+// Mention is how a message about a table names one of its Views. Frontends look for this text, to
+// take out the names that the user may not see.
+func (t *Table) Mention() string { return "materialized view '" + t.Name + "'" }
+
 // materializedView is nil if the database has none of that name.
 func (s *State) materializedView(dbID int64, name string) *Table {
 	for _, t := range s.tables {
@@ -119,7 +123,7 @@ func (t *Table) checkViews(next *Table) error {
 			default:
 				continue
 			}
-			return doriserr.New(doriserr.Analysis, "column %s cannot be %s while materialized view '%s' reads it: %s", was.Name, change, v.Name, dropAdvice(v))
+			return doriserr.New(doriserr.Analysis, "column %s cannot be %s while %s reads it: %s", was.Name, change, v.Mention(), dropAdvice(v))
 		}
 	}
 	return nil

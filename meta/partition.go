@@ -71,6 +71,7 @@ type Dynamic struct {
 	// TTL is how long a partition stays after its end, such as 30d (prop.TTLDuration). Empty is for ever.
 	TTL string
 	// PeriodZone is the time zone of automatic and dynamic partitions of instants. Empty is UTC.
+	// In a table that is partitioned ByLocalTimes, retention reads those times in this zone. Empty is the global one.
 	PeriodZone string
 }
 
@@ -124,6 +125,9 @@ func (b *Bounds) Meets(s Span) bool {
 	return false
 }
 
+// Overlaps reports whether a range shares keys with another partition.
+func (p *Partition) Overlaps(o *Partition) bool { return o.Meets(Span{p.Lower.Key, p.Upper.Key}) }
+
 // ByBounds is the order of Table.Partitions.
 func ByBounds(a, b *Partition) int {
 	if a.Values != nil && b.Values != nil {
@@ -153,6 +157,12 @@ func (d *DroppedPartition) InBin() bool { return d.Tablets != nil }
 
 // Partitioned reports whether the table has a PARTITION BY clause.
 func (t *Table) Partitioned() bool { return t.Partitioning.Kind != "" }
+
+// ByLocalTimes reports whether the table has ranges of a column that holds no instants, so that their age depends on a time zone.
+func (t *Table) ByLocalTimes() bool {
+	by := &t.Partitioning
+	return by.Kind == ByRange && len(by.Columns) > 0 && !t.Columns[by.Columns[0]].Type.IsInstant()
+}
 
 // AllPartitions are those with tablets: KeptPartitions and their shadows, the temporary and the staged ones.
 func (t *Table) AllPartitions() []*Partition {

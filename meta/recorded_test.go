@@ -162,6 +162,7 @@ func recordLogs(t *testing.T) {
 	logs = append(logs, walkRetention(t), walkViewRace(t))
 	logs = append(logs, walkInstants(t))
 	logs = append(logs, walkExpired(t))
+	logs = append(logs, walkHistoryGuards(t)...)
 	for _, log := range append(logs, level3Logs(t)...) {
 		b := binary.AppendUvarint(nil, uint64(len(log)))
 		for _, data := range log {

@@ -3,12 +3,16 @@ package meta
 // HasRetention reports whether a rule removes old partitions of the table, or of a history of its views.
 // Its table of bad rows has rules of its own.
 func (t *Table) HasRetention() bool {
-	d := &t.Props.Dynamic
 	for _, h := range t.Histories {
 		if h.TTL != "" {
 			return true
 		}
 	}
+	return t.Props.Dynamic.Expires()
+}
+
+// Expires reports whether one of the properties removes old partitions.
+func (d *Dynamic) Expires() bool {
 	return d.Enable && d.Start < 0 || d.RetentionCount != 0 || d.RetentionBytes != 0 || d.TTL != ""
 }
 

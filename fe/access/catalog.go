@@ -153,7 +153,7 @@ func (c *Catalog) BaseTable(dbName, name string) (*meta.Database, *meta.Table, e
 	})
 	switch {
 	case t != nil && t.View != nil:
-		return nil, nil, meta.NotTable(dbName, name)
+		return nil, nil, meta.NotTable(dbName, t)
 	case t != nil:
 		return db, t, nil
 	case c.SchemaTable(dbName, name) != nil:

@@ -76,6 +76,41 @@ func (u *User) SeesRows(sender string, on meta.Scope) bool {
 	return sender == u.Vars.User || u.Rights().Allow(priv.Select, on)
 }
 
+// Sees reports whether the user may know of a table or view.
+func (u *User) Sees(db, name string) bool { return u.Rights().See(meta.Scope{DB: db, Table: name}) }
+
+// Mention is how a message names a materialized view to the user.
+func (u *User) Mention(db string, v *meta.Table) string {
+	if u.Sees(db, v.Name) {
+		return v.Mention()
+	}
+	return "a materialized view"
+}
+
+// HideViews takes the names of a database's materialized views out of an error, unless the user may see them.
+// The metadata words its errors without knowing the user.
+func (u *User) HideViews(db string, err error) error {
+	if err == nil || !strings.Contains(err.Error(), "materialized view") {
+		return err
+	}
+	text := err.Error()
+	var relations []*meta.Table
+	u.Catalog.View(func(st *meta.State) {
+		if d := st.DatabaseByName(db); d != nil {
+			relations = st.Relations(d.ID)
+		}
+	})
+	for _, v := range relations {
+		if v.Base != nil {
+			text = strings.ReplaceAll(text, v.Mention(), u.Mention(db, v))
+		}
+	}
+	if text == err.Error() {
+		return err
+	}
+	return doriserr.New(doriserr.KindOf(err), "%s", text)
+}
+
 // RoutineLoad is a job with the name of its table.
 type RoutineLoad struct {
 	*meta.RoutineLoad

@@ -17,7 +17,6 @@ import (
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
-	"dorisgo/sql/ddl"
 	"dorisgo/sql/partition"
 )
 
@@ -271,38 +270,40 @@ func (s *Server) AwaitHistory(ctx context.Context, history *meta.Table) error {
 	ctx, cancel := context.WithTimeout(ctx, ChangeTimeout)
 	defer cancel()
 	for {
-		var tables []*meta.Table
-		s.Catalog.View(func(st *meta.State) { tables = st.Tables(history.DBID) })
-		if !slices.ContainsFunc(tables, func(t *meta.Table) bool { return t.PendingFor(history.ID) != nil }) {
+		v := s.viewOf(history)
+		if v == nil || v.Base.PendingFor(history.ID) == nil {
 			return nil
 		}
+		pending := v.Base.PendingFor(history.ID)
+		const cure = "RECOVER PARTITION %s %d on the view's table, and correct or delete its rows there"
+		for _, d := range pending {
+			// Only the leader knows the failures.
+			if err := s.Cluster.HistoryFailure(meta.HistoryCopy{TableID: history.ID, PartitionID: d.ID}).Err; err != nil && isOfRows(err) {
+				return doriserr.New(doriserr.Blocked, "nothing was removed: an expired partition cannot be copied into %s: %s. Use "+cure, history.Name, err, d.Name, d.ID)
+			}
+		}
 		if !retry.Sleep(ctx, 50*time.Millisecond) {
-			return doriserr.New(doriserr.Blocked, "nothing was removed: expired partitions are still being copied into %s, try again", history.Name)
+			return doriserr.New(doriserr.Blocked, "nothing was removed: expired partitions are still being copied into %s, try again. "+
+				"If the view fails on their rows, use "+cure, history.Name, pending[0].Name, pending[0].ID)
 		}
 	}
 }
 
-// dropView asks for FORCE before it erases a history. The recycle bin would not help: the view would miss what expires meanwhile.
-func (s *request) dropView(st *ddl.DropView) (meta.Command, error) {
-	db, err := s.user.DatabaseOf(st.Name)
-	if err != nil {
-		return nil, err
-	}
-	v, _ := s.Catalog.Table(db, st.Name.Table)
-	if v != nil && st.Materialized {
-		err = ddl.CheckMaterialized(v, v.Name, st.On)
-	}
-	if err == nil && v != nil && !st.Force && s.hasHistory(v) {
-		err = doriserr.New(doriserr.Analysis, "dropping materialized view '%s' would erase its history, which cannot be recovered: "+
-			"save its rows with CREATE TABLE ... AS SELECT if you need them, then use DROP MATERIALIZED VIEW ... FORCE", v.Name)
-	}
-	return &meta.DropView{DB: db, Name: st.Name.Table, IfExists: st.IfExists}, err
+// isOfRows reports whether a copy has failed on the rows themselves, as in an overflow, and so will fail again.
+func isOfRows(err error) bool {
+	return slices.Contains([]doriserr.Kind{doriserr.Analysis, doriserr.OutOfRange, doriserr.DataQuality}, doriserr.KindOf(err))
 }
 
-// hasHistory reports whether a view has rows that its table no longer has.
-func (s *Server) hasHistory(v *meta.Table) (has bool) {
-	if h := v.History(); h != nil {
-		s.Catalog.View(func(st *meta.State) { has = st.Table(h.TableID) != nil && len(st.HeldByHistory(v.Base, h)) > 0 })
+// viewOf is the view of a history table, or nil.
+func (s *Server) viewOf(history *meta.Table) *meta.Table {
+	var tables []*meta.Table
+	s.Catalog.View(func(st *meta.State) { tables = st.Tables(history.DBID) })
+	for _, t := range tables {
+		for v, h := range t.Histories {
+			if h.TableID == history.ID {
+				return v
+			}
+		}
 	}
-	return has
+	return nil
 }

@@ -22,6 +22,7 @@ func (s *request) addPartitions(st *ddl.AddPartitions) (meta.Command, error) {
 		return nil, err
 	}
 	s.warnOfUndated(t, &t.Props.Dynamic, parts)
+	s.WarnOfKeptHistory(s.user, t, Overlapping(parts))
 	if st.Temporary {
 		return &meta.AddTemporary{TableID: t.ID, Partitions: parts, IfNotExists: st.Defs[0].IfNotExists}, cmp.Or(s.CheckReplacing(), s.place(t, parts, buckets))
 	}
@@ -47,6 +48,7 @@ func (s *request) dropPartitions(ctx context.Context, st *ddl.DropPartitions) er
 	if err != nil {
 		return err
 	}
+	s.warnOfDroppedPartitions(t, st.Partitions)
 	if open := s.awaitOlderGroups(wait, t, dropped.Epoch); open != nil {
 		s.user.Warn(fmt.Sprintf("the partitions are dropped, and rows that a backend still takes for them will go with them: %s", open))
 	}

@@ -67,7 +67,8 @@ func (s *request) replacePartitions(ctx context.Context, st *ddl.ReplacePartitio
 		return err
 	}
 	c := meta.ReplacePartitions{TableID: t.ID, Names: st.Partitions, Temporary: st.Temporary, StrictRange: st.StrictRange, TemporaryNames: st.TemporaryNames}
-	if _, _, _, err := c.Replaced(t); err != nil {
+	_, _, added, err := c.Replaced(t)
+	if err != nil {
 		return err
 	}
 	wait, cancel := context.WithTimeout(ctx, ChangeTimeout)
@@ -79,6 +80,7 @@ func (s *request) replacePartitions(ctx context.Context, st *ddl.ReplacePartitio
 	if err != nil {
 		return err
 	}
+	s.WarnOfKeptHistory(s.user, t, Overlapping(added))
 	if open := s.awaitOlderGroups(wait, t, res.Epoch); open != nil {
 		s.user.Warn(fmt.Sprintf("the partitions are replaced, and rows that a backend still takes for values without a partition will be left out: %s", open))
 	}

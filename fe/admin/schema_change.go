@@ -52,11 +52,16 @@ func (s *request) renameTables(st *ddl.RenameTables) (meta.Command, error) {
 	c := &meta.RenameTables{}
 	for i := range st.From {
 		r, err := s.rename(st.From[i], st.To[i])
+		if err == nil && st.Materialized {
+			v, _ := s.Catalog.Table(r.DB, r.From)
+			err = ddl.CheckMaterialized(v, r.From, "")
+		}
 		if err != nil {
 			return nil, err
 		}
 		c.Renames = append(c.Renames, r)
 	}
+	s.warnOfViewsLeft(c.Renames)
 	return c, nil
 }
 

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -70,7 +71,9 @@ type request struct {
 
 // Run runs a statement whose own privilege has been checked. sql is its text, for the leader.
 func (s *Server) Run(ctx context.Context, user *access.User, stmt ddl.Statement, sql string) error {
-	return (&request{s, user}).run(ctx, stmt, sql)
+	_, on := ddl.About(stmt)
+	err := (&request{s, user}).run(ctx, stmt, sql)
+	return user.HideViews(cmp.Or(on.DB, user.Vars.DB), err)
 }
 
 func (s *request) run(ctx context.Context, stmt ddl.Statement, sql string) error {
@@ -133,6 +136,7 @@ func (s *request) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 	case *ddl.AlterDatabase:
 		return s.alterDatabase(st)
 	case *ddl.DropDatabase:
+		s.warnOfDroppedDatabase(st)
 		return &meta.DropDatabase{Name: st.Name, IfExists: st.IfExists, Force: st.Force}, nil
 	case *ddl.CreateTableLike:
 		return s.createTableLike(st)
@@ -153,6 +157,7 @@ func (s *request) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 	case *ddl.DropView:
 		return s.dropView(st)
 	case *ddl.EraseRecycled:
+		s.warnOfErasedHistories(st.ID)
 		return &meta.EraseRecycled{ID: st.ID}, s.checkErase(st)
 	case *ddl.AlterTableKeys:
 		_, err := s.user.TableOf(st.Name)

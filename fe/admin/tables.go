@@ -52,13 +52,14 @@ func (s *request) createTable(st *ddl.CreateTable) (meta.Command, error) {
 	}
 	s.warnOfUndated(t, &t.Props.Dynamic, t.Partitions)
 	s.warnOfBudget(t, "table "+t.Name)
+	s.WarnOfEarlyExpiry(s.user, t)
 	return &meta.CreateTable{DB: dbName, Table: t, IfNotExists: st.IfNotExists}, nil
 }
 
 func (s *request) propTarget(t *meta.Table) *prop.Target {
 	l := s.Limits()
 	return &prop.Target{
-		Keys: t.Keys, Columns: t.Columns, Partitioning: t.Partitioning, Zone: s.user.Vars.Location().String(),
+		Keys: t.Keys, Columns: t.Columns, Partitioning: t.Partitioning, Zone: s.user.Vars.Location().String(), RetentionZone: s.retentionZone(),
 		ReplicationNum: l.ReplicationNum, IntervalMs: l.IntervalMs, DataBytes: l.DataBytes, Warn: s.user.Warn,
 	}
 }
@@ -94,6 +95,7 @@ func (s *request) alterTable(st *ddl.AlterTableSet) (*meta.AlterTableProps, erro
 		next.Props = props
 		s.warnOfUndated(t, &props.Dynamic, t.Partitions)
 		s.warnOfBudget(&next, "table "+t.Name)
+		s.WarnOfEarlyExpiry(s.user, &next)
 	}
 	return &meta.AlterTableProps{TableID: t.ID, Props: props, ExpectModIndex: t.ModIndex}, nil
 }
@@ -160,6 +162,10 @@ func (s *request) dropTables(ctx context.Context, st *ddl.DropTable) error {
 			return doriserr.New(doriserr.Analysis, "Not unique table/alias: '%s'", name.Table)
 		case err == nil:
 			named[t.ID] = true
+			if err := s.mayDropHistories(db, t); err != nil {
+				return err
+			}
+			s.warnOfDroppedHistories(db, t, st.Force)
 		case s.Catalog.SchemaTable(db, name.Table) != nil, !st.IfExists && st.More != nil:
 			return err
 		}
@@ -181,6 +187,9 @@ func (s *request) truncate(ctx context.Context, st *ddl.TruncateTable) error {
 	_, err = s.inNewEpoch(ctx, t, func(epoch uint64) meta.Command {
 		return &meta.TruncateTable{TableID: t.ID, Epoch: epoch, Partitions: st.Partitions}
 	})
+	if err == nil {
+		s.WarnOfKeptHistory(s.user, t, Named(t, st.Partitions))
+	}
 	return err
 }
 

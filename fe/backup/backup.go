@@ -28,7 +28,7 @@ func choose(job *meta.BackupJob, all []*meta.Table) (chosen []*meta.Table, err e
 			return nil, final{err}
 		}
 		if !slices.ContainsFunc(all, func(t *meta.Table) bool { return t.Name == n.Name && !t.IsHistory }) {
-			return nil, final{doriserr.New(doriserr.UnknownTable, "Unknown table '%s'", n.Name)}
+			return nil, final{errUnknown(n.Name, all)}
 		}
 		named[n.Name] = n
 	}
@@ -62,6 +62,18 @@ func choose(job *meta.BackupJob, all []*meta.Table) (chosen []*meta.Table, err e
 		return nil, refuse("there is no table to back up or restore")
 	}
 	return chosen, nil
+}
+
+// errUnknown is the error for a name that is no table or ordinary view among all.
+func errUnknown(name string, all []*meta.Table) error {
+	for _, t := range all {
+		for _, v := range t.Views {
+			if name == v.Name || name == v.Name+meta.HistorySuffix {
+				return doriserr.New(doriserr.WrongObject, "%s and its history are saved and restored with their table: name table '%s'", v.Mention(), t.Name)
+			}
+		}
+	}
+	return doriserr.New(doriserr.UnknownTable, "Unknown table '%s'", name)
 }
 
 func tablesToSave(st *meta.State, job *meta.BackupJob) ([]*meta.Table, error) {

@@ -37,13 +37,12 @@ func (s *Session) deleteWhere(ctx context.Context, u *boundUpdate, w *output) er
 		return doriserr.New(doriserr.Analysis, "Where clause is not set: use TRUNCATE TABLE to delete all rows of %s", t.Name)
 	}
 	// The condition has the errors and the warnings that it has in a SELECT.
-	from := point.From{DB: u.db, Alias: u.stmt.Target.Alias, Table: t}
 	query := selectOf(&syntax.Literal{Kind: syntax.Integer, Value: "1"})
-	query.From, query.Where = []syntax.Table{&syntax.TableName{DB: from.DB, Name: t.Name, Alias: from.Alias}}, u.stmt.Where
+	query.From, query.Where = []syntax.Table{&syntax.TableName{DB: u.db, Name: t.Name, Alias: u.stmt.Target.Alias}}, u.stmt.Where
 	if _, err := s.translateFor(ctx, u, query); err != nil {
 		return err
 	}
-	predicate := point.Predicate(from, u.stmt.Where, s.vars.Location(), func(e syntax.Expr) *block.Column { return s.valueOf(ctx, u, e) })
+	predicate := s.predicateOf(ctx, u)
 	if predicate == nil {
 		return doriserr.New(doriserr.Unsupported, "a DELETE from %s, %s, takes only tests of its columns, joined by AND: "+
 			"=, !=, <, <=, >, >=, BETWEEN or [NOT] IN with constants, and IS [NOT] NULL. FLOAT, DOUBLE, JSON, VARIANT and nested columns take only the last, "+
@@ -67,11 +66,25 @@ func (s *Session) deleteWhere(ctx context.Context, u *boundUpdate, w *output) er
 	if err := s.srv.Admin.AwaitHistory(ctx, t); err != nil {
 		return err
 	}
-	reply, err := s.send(ctx, t, item)
+	if t.IsHistory && len(item.Partitions) == 0 {
+		return s.deleteFromHistory(ctx, u, query, item, w)
+	}
+	return s.sendDelete(ctx, u, item, w)
+}
+
+func (s *Session) sendDelete(ctx context.Context, u *boundUpdate, item *bepb.LoadItem, w *output) error {
+	reply, err := s.send(ctx, u.table, item)
 	if err != nil {
 		return err
 	}
-	return s.answer(&cachedTarget{db: u.db, table: t}, &statement{id: id}, &insert.Result{}, reply, w)
+	s.warnOfUndeletedHistory(ctx, u)
+	return s.answer(&cachedTarget{db: u.db, table: u.table}, &statement{id: [16]byte(item.RequestId)}, &insert.Result{}, reply, w)
+}
+
+// predicateOf is the condition of u, nil if it is more than tests of columns.
+func (s *Session) predicateOf(ctx context.Context, u *boundUpdate) block.Predicate {
+	from := point.From{DB: u.db, Alias: u.stmt.Target.Alias, Table: u.table}
+	return point.Predicate(from, u.stmt.Where, s.vars.Location(), func(e syntax.Expr) *block.Column { return s.valueOf(ctx, u, e) })
 }
 
 // perRow are the functions that have no one value in a statement.

@@ -79,7 +79,8 @@ func (s *Session) explainQuery(ctx context.Context, id [16]byte, sql []byte, q s
 		with = s.withQuery
 	}
 	err = with(ctx, id, tr, func(r *dispatch.Query) (err error) {
-		if r.Profile = analyze; analyze {
+		r.Profile, r.Sees = analyze, s.user.Sees
+		if analyze {
 			err = s.srv.Dispatch.Read(ctx, r, dispatch.Sink{})
 		} else {
 			r.GatherLimit = 0 // the plan shows why a query is refused

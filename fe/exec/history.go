@@ -4,16 +4,22 @@ import (
 	"cmp"
 	"context"
 	"net"
+	"slices"
 	"time"
 
+	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/fe/admin"
+	"dorisgo/fe/change"
+	"dorisgo/fe/dispatch"
 	"dorisgo/fe/mysql"
 	"dorisgo/meta"
 	"dorisgo/meta/prop"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/ddl"
 	"dorisgo/sql/insert"
+	"dorisgo/sql/partition"
+	"dorisgo/sql/syntax"
 	"dorisgo/sql/translate"
 	"dorisgo/value"
 )
@@ -89,3 +95,90 @@ func (s *Server) LoadHistory(ctx context.Context, j *admin.HistoryJob) error {
 	_, err := in.exchange(&bepb.InsertRequest{Commit: true})
 	return err
 }
+
+// warnOfOverwrittenHistory follows an INSERT. An overwrite does not replace the rows that have expired into a history.
+func (s *Session) warnOfOverwrittenHistory(c *cachedTarget) {
+	if c.header == nil || !c.header.Overwrite || len(c.table.Views) == 0 {
+		return
+	}
+	if !c.header.Detect {
+		s.srv.Admin.WarnOfKeptHistory(s.user, c.table, admin.Named(c.table, c.header.Partitions))
+		return
+	}
+	// The rows have chosen the partitions, and are in those that the table has gained.
+	ctx, cancel := context.WithTimeout(context.Background(), catchUpAfterOverwrite)
+	defer cancel()
+	_ = s.user.TryCatchUp(ctx) // an older catalog may only cost the warning
+	if now, err := s.srv.Catalog.TableByID(c.table.ID); err == nil {
+		gained := slices.DeleteFunc(slices.Clone(now.AllPartitions()), func(p *meta.Partition) bool {
+			return c.table.PartitionByID(p.ID) != nil || c.table.Temporaries().PartitionByID(p.ID) != nil
+		})
+		s.srv.Admin.WarnOfKeptHistory(s.user, now, func(held []*meta.Partition) []*meta.Partition {
+			return admin.Overlapping(gained)(slices.DeleteFunc(held, func(p *meta.Partition) bool { return slices.Contains(gained, p) }))
+		})
+	}
+}
+
+// catchUpAfterOverwrite bounds the wait for the catalog that has an overwrite's partitions.
+const catchUpAfterOverwrite = 5 * time.Second
+
+// warnOfUndeletedHistory follows a DELETE whose condition may hold for rows that have expired into a history.
+func (s *Session) warnOfUndeletedHistory(ctx context.Context, u *boundUpdate) {
+	if !u.stmt.Delete || len(u.stmt.Target.Partitions) > 0 {
+		return
+	}
+	s.srv.Admin.WarnOfKeptHistory(s.user, u.table, func(held []*meta.Partition) []*meta.Partition {
+		if held == nil || u.stmt.Where == nil || !change.OneTable(u.stmt) {
+			return held
+		}
+		return partition.Matching(u.table, held, s.predicateOf(ctx, u))
+	})
+}
+
+// deleteFromHistory sends a DELETE only to the partitions of a history table that have matching rows, since
+// RECOVER PARTITION trusts only a copy that no DELETE has touched.
+func (s *Session) deleteFromHistory(ctx context.Context, u *boundUpdate, matching *syntax.Select, item *bepb.LoadItem, w *output) (err error) {
+	item.Partitions, err = s.copiesWith(ctx, u, matching)
+	if err != nil || len(item.Partitions) == 0 {
+		return s.acknowledge(w, err)
+	}
+	err = s.sendDelete(ctx, u, item, w)
+	if err == nil || !doriserr.Decided(err) || s.user.TryCatchUp(ctx) != nil {
+		return err
+	}
+	now, _ := s.srv.Catalog.TableByID(u.table.ID)
+	if now != nil && slices.ContainsFunc(item.Partitions, func(name string) bool { return now.PartitionByName(name) == nil }) {
+		return errHistoryMerged
+	}
+	return err
+}
+
+// copiesWith names the partitions of a history table in which a query finds rows.
+func (s *Session) copiesWith(ctx context.Context, u *boundUpdate, matching *syntax.Select) (names []string, _ error) {
+	query := selectOf(&syntax.Column{Name: u.table.Columns[0].Name})
+	query.Distinct, query.From, query.Where = true, matching.From, matching.Where
+	tr, err := s.translateFor(ctx, u, query)
+	if err != nil {
+		return nil, err
+	}
+	err = s.withQuery(ctx, s.newID(), tr, func(r *dispatch.Query) error {
+		return s.srv.Dispatch.Read(ctx, r, dispatch.Sink{Block: func(numbers *block.Block) error {
+			now, err := s.srv.Catalog.TableByID(u.table.ID)
+			if err != nil {
+				return err
+			}
+			l := partition.NewLocator(now, now.Epoch)
+			for row := range numbers.Rows() {
+				p := l.Find(numbers, row)
+				if p == nil {
+					return errHistoryMerged
+				}
+				names = append(names, p.Name)
+			}
+			return nil
+		}})
+	})
+	return names, err
+}
+
+var errHistoryMerged = doriserr.New(doriserr.SchemaChanged, "nothing was removed: the partitions of the history have changed during the statement, try again")

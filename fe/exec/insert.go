@@ -136,6 +136,7 @@ func (s *Session) loadOnce(ctx context.Context, h *insert.Header, st *statement,
 	if err := s.checkUpsert(c); err != nil {
 		return 0, err
 	}
+	s.srv.Admin.WarnOfEarlyExpiry(s.user, c.table)
 	if h.Select {
 		return s.insertSelect(ctx, c, st, w)
 	}
@@ -425,6 +426,7 @@ func (s *Session) insertError(err error, c *cachedTarget, st *statement) error {
 func (s *Session) answer(c *cachedTarget, st *statement, res *insert.Result, reply *bepb.LoadReply, w *output) error {
 	s.written.Add(reply)
 	s.warnOfLateSwitch(c, reply)
+	s.warnOfOverwrittenHistory(c)
 	if !reply.Duplicate { // the ids that a repeat drew belong to no row
 		if err := s.generated(res.FirstID, w); err != nil {
 			return err

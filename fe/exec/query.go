@@ -253,6 +253,7 @@ func (s *Session) sendRows(w *output, tr *translate.Translated, read func(dispat
 func (s *Session) readProfiled(ctx context.Context, r *dispatch.Query, sql []byte, out dispatch.Sink) error {
 	start := time.Now()
 	r.Profile = s.vars.Bool("enable_profile") && s.seesPlan(r.Statement)
+	r.Sees = s.user.Sees
 	err := s.srv.Dispatch.Read(ctx, r, out)
 	if err == nil && r.Profile {
 		s.srv.Show.AddProfile(s.user, r.ID, sql, start, r.Explain())

@@ -128,6 +128,7 @@ func (s *Session) update(ctx context.Context, id [16]byte, sql []byte, w *output
 		if err != nil {
 			return 0, err
 		}
+		s.warnOfUndeletedHistory(ctx, u)
 		info := ""
 		if !u.stmt.Delete {
 			info = fmt.Sprintf("Rows matched: %d  Changed: %d  Warnings: %d", n.Matched, n.Changed, len(s.user.Warnings))

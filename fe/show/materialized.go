@@ -16,10 +16,13 @@ func init() { forms[ddl.ShowAlterRollup] = form{show: showAlterRollup, catchUp: 
 
 // showAlterRollup lists materialized views as jobs. Each is finished, since a view is exact from the start.
 func showAlterRollup(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
-	_, tables, err := s.tablesOf(st.DB)
+	db, tables, err := s.tablesOf(st.DB)
 	r := &Result{Columns: []string{"JobId", "TableName", "CreateTime", "FinishTime", "BaseIndexName", "RollupIndexName", "RollupId", "TransactionId", "State", "Msg", "Progress", "Timeout"}}
 	for _, t := range tables {
 		for _, v := range t.Views {
+			if !s.user.Sees(db, v.Name) {
+				continue
+			}
 			at := s.localTime(v.CreatedMs)
 			r.Rows = append(r.Rows, []string{itoa(v.ID), t.Name, at, at, t.Name, v.Name, itoa(v.ID), "-1", "FINISHED", "", result.Null, itoa(lightChangeMs / 1000)})
 		}

@@ -10,6 +10,9 @@ import (
 const periodZone = "partition.time_zone"
 
 func parsePeriodZone(c *context, name, v string) error {
+	if c.alter && !c.byLocalTimes() { // the bounds of the existing partitions follow the old zone
+		return errImmutable(name)
+	}
 	var parsed meta.Dynamic
 	err := parseZone(&parsed, name, v)
 	c.p.Dynamic.PeriodZone = parsed.Zone
@@ -25,8 +28,25 @@ func settlePeriodZone(c *context) error {
 	switch d := &c.p.Dynamic; {
 	case by.HasLocalZone():
 		d.PeriodZone = cmp.Or(d.PeriodZone, d.Zone, c.Zone)
-	case d.PeriodZone != "" && !by.IsInstant():
-		return bad("%s needs RANGE partitions by a TIMESTAMPTZ or a DATETIME WITH LOCAL TIME ZONE", periodZone)
+	case d.PeriodZone != "" && !by.IsInstant() && !c.byLocalTimes():
+		return bad("%s needs RANGE partitions by a date or time", periodZone)
 	}
 	return nil
+}
+
+func (c *context) byLocalTimes() bool {
+	t := &meta.Table{Columns: c.Columns, Partitioning: c.Partitioning}
+	return t.ByLocalTimes() && CheckDated(t) == nil
+}
+
+// settleRetentionZone gives a table of local times the RetentionZone with its first rule of retention. Dynamic partitions have a zone of their own.
+func settleRetentionZone(c *context, old *meta.Dynamic) {
+	switch d := &c.p.Dynamic; {
+	case !c.byLocalTimes():
+	case d.Zone != "" && d.PeriodZone != "":
+		c.dropped(periodZone, d.PeriodZone, "the table follows "+dynamic+"time_zone")
+		d.PeriodZone = ""
+	case d.Zone == "" && d.Expires() && !old.Expires():
+		d.PeriodZone = cmp.Or(d.PeriodZone, c.RetentionZone)
+	}
 }

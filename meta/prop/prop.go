@@ -22,6 +22,8 @@ type Target struct {
 	Partitioning meta.Partitioning
 	// Zone is the default of dynamic_partition.time_zone and partition.time_zone.
 	Zone string
+	// RetentionZone is the default of partition.time_zone for a table of local times that gets its first rule of retention.
+	RetentionZone string
 	// ReplicationNum is the default of replication_num, 0 for Doris' own.
 	ReplicationNum int32
 	// IntervalMs and DataBytes are the defaults of group_commit_interval_ms and
@@ -92,6 +94,7 @@ func Create(t *Target, props []Property) (meta.Properties, error) {
 		return p, doriserr.New(doriserr.BadProperty, "Unknown properties: %s", javaMap(unknown))
 	}
 	err := cmp.Or(settlePeriodZone(c), check(c))
+	settleRetentionZone(c, &meta.Dynamic{})
 	return p, err
 }
 
@@ -107,8 +110,11 @@ func Alter(t *Target, old meta.Properties, props []Property) (meta.Properties, e
 	c := &context{Target: t, p: &next, alter: true, hasEnd: old.Dynamic.Unit != ""}
 	for _, kv := range props {
 		e := find(kv.Key)
-		if e == nil || !e.mutable {
+		if e == nil {
 			return old, doriserr.New(doriserr.BadProperty, "Unknown table property: [%s]", kv.Key)
+		}
+		if !e.mutable {
+			return old, errImmutable(e.name)
 		}
 		if err := e.parse(c, e.name, strings.TrimSpace(kv.Value)); err != nil {
 			return old, err
@@ -117,7 +123,12 @@ func Alter(t *Target, old meta.Properties, props []Property) (meta.Properties, e
 	if err := check(c); err != nil {
 		return old, err
 	}
+	settleRetentionZone(c, &old.Dynamic)
 	return next, nil
+}
+
+func errImmutable(name string) error {
+	return bad("table property [%s] cannot be changed: create a table that has it, and copy the rows with INSERT ... SELECT", name)
 }
 
 // Show are a table's properties in the order of SHOW CREATE TABLE.

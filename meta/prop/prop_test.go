@@ -80,7 +80,7 @@ func TestTexts(t *testing.T) {
 		{meta.DuplicateKeys, false, "nope", "1", "Unknown properties: {nope=1}"},
 		{meta.DuplicateKeys, true, "nope", "1", "Unknown table property: [nope]"},
 		{meta.DuplicateKeys, true, "replication_num", "0", "Replication num should be greater than 0, not 0"},
-		{meta.DuplicateKeys, true, "storage_medium", "ssd", "Unknown table property: [storage_medium]"},
+		{meta.DuplicateKeys, true, "storage_medium", "ssd", "table property [storage_medium] cannot be changed: create a table that has it, and copy the rows with INSERT ... SELECT"},
 		{meta.DuplicateKeys, false, "default.replication_num", "1", "Unknown properties: {default.replication_num=1}"},
 		{meta.DuplicateKeys, false, "replication_allocation", "3", "Invalid replication allocation property: 3"},
 		{meta.DuplicateKeys, false, "replication_allocation", "tag.rack.a:3", "Invalid replication allocation tag property: tag.rack.a:3"},

@@ -50,7 +50,7 @@ var table = []entry{
 	{name: dynamic + "storage_policy", parse: parseStoragePolicy},
 	{name: "storage_policy", mutable: true, parse: parseStoragePolicy},
 	{name: dynamic + "storage_medium", parse: oneOf("HDD", "SSD")},
-	{name: periodZone, parse: parsePeriodZone, show: nonEmpty(func(p *meta.Properties) string { return p.Dynamic.PeriodZone })},
+	{name: periodZone, mutable: true, parse: parsePeriodZone, show: nonEmpty(func(p *meta.Properties) string { return p.Dynamic.PeriodZone })},
 	{name: retentionCount, mutable: true, parse: parseRetentionCount, show: showRetentionCount},
 	{name: retentionBytes, mutable: true, parse: parseRetentionBytes, show: showRetentionBytes},
 	{name: TTL, mutable: true, parse: parseTTL, show: nonEmpty(func(p *meta.Properties) string { return p.Dynamic.TTL })},

@@ -96,13 +96,19 @@ func (p *Plan) describeViews(t *bepb.QueryTable) (lines []string) {
 		return nil
 	}
 	ref := &p.r.Statement.Tables[i]
-	if t.View != nil {
+	seen := func(view string) bool { return p.r.Sees == nil || p.r.Sees(ref.DB, view) }
+	switch {
+	case t.View != nil && seen(ref.View):
 		lines = append(lines, "    materialized view: "+ref.View)
-	} else if ref.View != "" {
+	case t.View != nil:
+		lines = append(lines, "    materialized view: (hidden)")
+	case ref.View != "" && seen(ref.View):
 		lines = append(lines, "    materialized view "+ref.View+" is not used: the rows are not grouped where they are stored")
 	}
 	for _, note := range ref.ViewNotes {
-		lines = append(lines, "    "+note)
+		if seen(note.View) {
+			lines = append(lines, fmt.Sprintf("    materialized view %s is not used: %v", note.View, note.Why))
+		}
 	}
 	return lines
 }

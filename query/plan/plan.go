@@ -33,6 +33,8 @@ type Query struct {
 	User string
 	// Profile has the result end with the profiles of all fragments.
 	Profile bool
+	// Sees reports whether Explain may name a materialized view. If it is nil, all are named.
+	Sees func(db, view string) bool
 	// Seed spreads queries over replicas: the same seed chooses the same ones.
 	Seed uint64
 	// Avoid is what failed before; nil is nothing.

@@ -48,7 +48,11 @@ func (p *parser) jobs() (ids []int64) {
 type change func(*builder) error
 
 // RenameTables is RENAME TABLE From[0] TO To[0], ...
-type RenameTables struct{ From, To []TableName }
+type RenameTables struct {
+	From, To []TableName
+	// Materialized is set for ALTER MATERIALIZED VIEW ... RENAME.
+	Materialized bool
+}
 
 func (p *parser) renameTables() Statement {
 	if p.acceptOne("TABLE", "TABLES") == "" {

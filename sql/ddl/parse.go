@@ -237,7 +237,7 @@ func (p *parser) alter() Statement {
 	case p.acceptOne("DATABASE", "SCHEMA") != "":
 		return p.alterDatabase()
 	case p.accept("MATERIALIZED", "VIEW"):
-		return p.setViewTTL()
+		return p.alterMaterialized()
 	case p.accept("USER"):
 		return p.alterUser()
 	case p.accept("ROUTINE", "LOAD"):

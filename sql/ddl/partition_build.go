@@ -96,7 +96,7 @@ func (a *AddPartitions) Build(t *meta.Table, zone *time.Location) (parts []*meta
 }
 
 func definePartitions(t *meta.Table, defs []PartitionDef, zone *time.Location) ([]*meta.Partition, error) {
-	if t.Props.Dynamic.PeriodZone != "" { // so that the bounds meet those of automatic partitions
+	if t.Props.Dynamic.PeriodZone != "" && !t.ByLocalTimes() { // so that the bounds meet those of automatic partitions
 		zone = partition.Zone(t)
 	}
 	grown := *t

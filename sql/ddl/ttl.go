@@ -39,8 +39,13 @@ type SetViewTTL struct {
 	TTL  string
 }
 
-func (p *parser) setViewTTL() Statement {
-	return &SetViewTTL{Name: p.table(), TTL: p.setTTL("MATERIALIZED VIEW")}
+func (p *parser) alterMaterialized() Statement {
+	name := p.table()
+	if p.accept("RENAME") {
+		p.accept("TO")
+		return &RenameTables{From: []TableName{name}, To: []TableName{p.table()}, Materialized: true}
+	}
+	return &SetViewTTL{Name: name, TTL: p.setTTL("MATERIALIZED VIEW")}
 }
 
 // setTTL reads the rest of an ALTER that can change nothing else.

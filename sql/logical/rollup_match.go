@@ -43,7 +43,7 @@ func (t *Tree) matchViews(q *Query) {
 		for _, v := range ref.Table.MaterializedViews() {
 			m := &viewMatch{t: t, ref: ref, view: v, used: []int32{0}}
 			if err := m.try(q); err != nil {
-				ref.ViewNotes = append(ref.ViewNotes, fmt.Sprintf("materialized view %s is not used: %v", v.Name, err))
+				ref.ViewNotes = append(ref.ViewNotes, ViewNote{v.Name, err})
 			} else if q.view == nil || m.coarserThan(q.view.Rollup) {
 				q.view = m
 			}

@@ -50,7 +50,7 @@ type TableRef struct {
 	Shortcut *bepb.Shortcut
 	// View is the materialized view that its SELECT matches, if any. ViewNotes say why others do not.
 	View      string
-	ViewNotes []string
+	ViewNotes []ViewNote
 	// Plain says that Domain only chooses tablets, of which all rows are then read.
 	Plain bool
 	// Words is what those rows have in their indexed texts, nil if nothing is known.
@@ -167,4 +167,10 @@ func (t *Tree) limitFiles(q *Query) {
 	if len(t.Tables) == 1 && t.Tables[0].Files != nil && q.ReadsRowByRow() && q.Where == nil && q.Qualify == nil && q.Limit != nil && q.Limit.Offset == 0 {
 		t.Tables[0].Files.Limit = max(q.Limit.Count, 1)
 	}
+}
+
+// ViewNote says why a SELECT does not match a materialized view.
+type ViewNote struct {
+	View string
+	Why  error
 }

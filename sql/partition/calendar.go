@@ -77,7 +77,7 @@ func firstType(t *meta.Table) value.Type { return t.Columns[t.Partitioning.Colum
 
 // Zone is that of the periods of a table that is partitioned by instants. For any other it is UTC.
 func Zone(t *meta.Table) *time.Location {
-	if name := t.Props.Dynamic.PeriodZone; name != "" {
+	if name := t.Props.Dynamic.PeriodZone; name != "" && !t.ByLocalTimes() {
 		// A node that does not know the zone must still place the rows that it has acknowledged.
 		if zone, err := value.ParseZone(name); err == nil {
 			return zone
@@ -225,15 +225,19 @@ func Expired(t *meta.Table, now time.Time) (parts []*meta.Partition, by time.Tim
 // Past are the partitions that have ended at a time and are not spared, oldest first. now's zone
 // counts unless the table has its own.
 func Past(t *meta.Table, now time.Time) ([]*meta.Partition, error) {
-	d := &t.Props.Dynamic
-	if d.Zone != "" {
-		zone, err := value.ParseZone(d.Zone)
-		if err != nil {
-			return nil, err
-		}
-		now = now.In(zone)
+	zone, err := RetentionZone(t, now.Location())
+	if err != nil {
+		return nil, err
 	}
-	return Ended(t, wall(t, now))
+	return Ended(t, wall(t, now.In(zone)))
+}
+
+// RetentionZone is the zone in which retention reads a table's local times: the table's own, or else the global one.
+func RetentionZone(t *meta.Table, global *time.Location) (*time.Location, error) {
+	if name := cmp.Or(t.Props.Dynamic.Zone, t.Props.Dynamic.PeriodZone); name != "" {
+		return value.ParseZone(name)
+	}
+	return global, nil
 }
 
 // Ended is Past for a table whose times are in UTC.

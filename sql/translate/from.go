@@ -98,7 +98,7 @@ func (b *binder) table(n *syntax.TableName, sc *scope) *expr.Node {
 	case len(tbl.Columns) == 0:
 		panic(refusal(doriserr.Internal, "table [%s] has no columns", name))
 	case tbl.View != nil && restricted:
-		panic(bailout{meta.NotTable(db, name)})
+		panic(bailout{meta.NotTable(db, tbl)})
 	case tbl.View != nil:
 		q, cols := b.view(db, tbl)
 		return b.derivedTable(q, &logical.Source{DB: db, Alias: alias, Columns: cols, Stored: n}, sc)

@@ -140,6 +140,8 @@ func TestHistory(t *testing.T) {
 		"keys": historyOfKeys, "backfill": historyOfABackfill, "points": historyOfPoints, "drop": historyDropped,
 		"full disk": historyOnAFullDisk, "turns": historiesTakeTurns,
 		"reload": historyReloaded, "recover beside late rows": historyRecoveredBesideLateRows,
+		"warnings": historyWarns, "recover after a delete": historyRecoveredAfterDelete, "replace": historyReplaced, "late deletes": historyOfLateDeletes,
+		"privileges": historyOfAnotherUser, "rename": historyRenamed, "not a number": historyOfNaN, "overflow": historyOverflows,
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := &historyWorld{connect(t, shared.c, 0), t, shared.c}

@@ -65,6 +65,24 @@ func TestTTL(t *testing.T) {
 		s.want("SELECT v FROM t", "2")
 	}
 
+	// The global zone is +13:00. A session behind it gives the table its own zone, and one further behind is warned.
+	const hourly = `AUTO PARTITION BY RANGE (date_trunc(at, 'hour')) () `
+	s.exec("SET time_zone = '+01:00'")
+	for i, properties := range []string{`PROPERTIES ("ttl" = "3h")`, ""} {
+		created(s, fmt.Sprint("west", i), "at DATETIME NOT NULL, v INT", hourly+properties)
+		s.exec(`ALTER TABLE t SET ("ttl" = "3h")`)
+		s.exec("INSERT INTO t VALUES (now(), 0), (now() - INTERVAL 5 HOUR, 5)")
+		s.want("SHOW WARNINGS")
+		c.retain(t, fmt.Sprint("west", i), "t")
+		s.want("SELECT v FROM t", "0")
+	}
+	s.exec("SET time_zone = '-10:00'")
+	s.exec("INSERT INTO t VALUES (now(), 1)")
+	s.warned(`expire 11 hours early: use ALTER TABLE ... SET ("partition.time_zone" = "-10:00")`)
+	s.exec(`ALTER TABLE t SET ("partition.time_zone" = "-10:00")`)
+	c.retain(t, "west1", "t")
+	s.want("SELECT v FROM t ORDER BY v", "0", "1")
+
 	created(s, "dynamic", "day INT", `PARTITION BY RANGE (day) () PROPERTIES ("ttl" = "2d", "dynamic_partition.time_unit" = "DAY", "dynamic_partition.prefix" = "p",
 		"dynamic_partition.start" = "-9", "dynamic_partition.end" = "1", "dynamic_partition.create_history_partition" = "true")`)
 	c.retain(t, "dynamic", "t")

@@ -1,0 +1,182 @@
+package testcluster
+
+import (
+	"fmt"
+	"strings"
+)
+
+// warned wants a text among the warnings of the last statement, or no warning if the text is empty.
+func (s *session) warned(text string) {
+	s.t.Helper()
+	rows, err := s.rows("SHOW WARNINGS")
+	if got := strings.Join(rows, "\n"); err != nil || !strings.Contains(got, text) || text == "" && got != "" {
+		s.t.Errorf("the warnings are %q, %v, want %q", got, err, text)
+	}
+}
+
+func (w *historyWorld) warns(statement, text string) {
+	w.t.Helper()
+	w.exec(statement)
+	w.warned(text)
+}
+
+func historyWarns(w *historyWorld) {
+	const kept, dropped = "count twice: to remove the old ones, use DELETE or TRUNCATE on v$history", "materialized view 'v' and its history are dropped"
+	w.fill()
+	w.warns("DELETE FROM t WHERE dev = 9", "")
+	w.expire()
+	w.warns("DELETE FROM t WHERE dev = 9", "is not copied there yet")
+	w.copyAll()
+	w.exec("SET enable_auto_create_when_overwrite = true")
+	for _, c := range [][2]string{
+		{"DELETE FROM t WHERE at < '2020-01-02'", kept},
+		{"DELETE FROM t WHERE at >= '2020-01-03'", ""},
+		{"INSERT OVERWRITE TABLE t PARTITION (*) VALUES ('2200-01-01', 1, 4)", ""},
+		{"INSERT OVERWRITE TABLE t PARTITION (*) VALUES ('2020-01-01', 1, 1)", kept},
+		{"INSERT OVERWRITE TABLE t PARTITION (*) SELECT * FROM t WHERE n = 1", kept},
+		{"INSERT OVERWRITE TABLE t PARTITION (p20200101000000) VALUES ('2020-01-01', 1, 1)", kept},
+		{"INSERT OVERWRITE TABLE t PARTITION (p22000101000000) VALUES ('2200-01-01', 1, 4)", ""},
+		{"INSERT OVERWRITE TABLE t SELECT * FROM t", kept},
+		{"TRUNCATE TABLE t PARTITION (p22000101000000)", ""},
+		{"TRUNCATE TABLE t PARTITION (p20200101000000)", kept},
+		{"TRUNCATE TABLE t", kept},
+		{"ALTER TABLE t ADD TEMPORARY PARTITION fixed VALUES [('2020-01-01'), ('2020-01-02'))", kept},
+		{"ALTER TABLE t REPLACE PARTITION (p20200101000000) WITH TEMPORARY PARTITION (fixed)", kept},
+		{"ALTER TABLE t DROP PARTITION IF EXISTS p20200102000000", kept},
+		{"ALTER TABLE t DROP PARTITION p22000101000000", "loses the rows of the dropped partitions"},
+		{"CREATE TABLE fresh LIKE t", ""},
+		{"RENAME TABLE t TO former, fresh TO t", "stays with the table that was called t"},
+		{"DROP TABLE t", ""},
+		{"DROP TABLE IF EXISTS former", dropped},
+		{"RECOVER TABLE former AS t", ""},
+		{"DROP DATABASE d", dropped},
+		{"RECOVER DATABASE d", ""},
+		{"USE d", ""},
+	} {
+		w.warns(c[0], c[1])
+	}
+	w.want(totals, "3")
+	id := w.table("t").ID
+	w.exec("DROP TABLE t")
+	w.warns(fmt.Sprint("DROP CATALOG RECYCLE BIN WHERE 'TableId' = ", id), "only a backup")
+}
+
+func historyRecoveredAfterDelete(w *historyWorld) {
+	w.fill()
+	old := w.table("t").Partitions
+	back := func(i int) string { return fmt.Sprintf("RECOVER PARTITION %s %d FROM t", old[i].Name, old[i].ID) }
+	w.expire()
+	w.copyAll()
+	w.run("DELETE FROM v$history WHERE dev = 9", "DELETE FROM v$history WHERE day = '2020-01-01'", "INSERT INTO t VALUES ('2020-01-01', 1, 1), ('2020-01-02', 2, 8)")
+	w.expire()
+	w.copyAll()
+	w.refused(back(0), "could count its rows twice")
+	w.exec(back(1)) // no DELETE has found rows in its copy, so the other row is a late one
+	w.want(totals, "15")
+}
+
+func historyReplaced(w *historyWorld) {
+	const replace = "ALTER TABLE t REPLACE PARTITION (again) WITH TEMPORARY PARTITION (fixed)"
+	const days = " VALUES [('2020-01-02'), ('2020-01-04'))"
+	w.fillWith("UNIQUE KEY(at, dev)")
+	w.run("ALTER TABLE t ADD TEMPORARY PARTITION fixed"+days, "INSERT INTO t TEMPORARY PARTITION (fixed) VALUES ('2020-01-02', 2, 2)")
+	w.expire()
+	w.exec("ALTER TABLE t ADD PARTITION again" + days)
+	w.refused(replace, "could count its keys twice")
+	w.copyAll()
+	w.refused(replace, "could count its keys twice")
+	w.run("ALTER TABLE t DROP TEMPORARY PARTITION fixed", "ALTER TABLE t ADD TEMPORARY PARTITION fixed"+days, "INSERT INTO t TEMPORARY PARTITION (fixed) VALUES ('2020-01-03', 2, 8)", replace)
+	w.want(totals, "15")
+}
+
+func historyOfLateDeletes(w *historyWorld) {
+	w.fillWith("UNIQUE KEY(at, dev)")
+	w.expire()
+	must(w.t, w.c.BEs[0].Node.Catalog.Wait(w.t.Context(), w.table("t").ModIndex))
+	const gone, added = `{"at":"2020-01-01","dev":1,"n":1}`, `{"at":"2200-01-01","dev":%d,"n":8}`
+	loads := [][]string{
+		{`{"op":"d","before":` + gone + "}\n" + `{"op":"c","after":` + added + "}", "format", "debezium_json"},
+		{`{"database":"a","table":"t","type":"delete","data":` + gone + "}\n" + `{"database":"a","table":"t","type":"insert","data":` + added + "}", "format", "maxwell_json", "source_table", "a.t"},
+		{"2020-01-01\t1\t1\t1\n2200-01-01\t%d\t8\t0", "hidden_columns", "__DORIS_DELETE_SIGN__"},
+		{"2020-01-01\t1\t1\n2200-01-01\t%d\t8", "merge_type", "MERGE", "delete", "n = 1"},
+		{"2020-01-01\t1\t1\n2200-01-01\t%d\t8", "merge_type", "MERGE", "delete", "n = 1", "partitions", "p22000101000000"},
+	}
+	for i, l := range loads {
+		must(w.t, loadOver(w.t, w.c.BEs[0], nil, fmt.Sprintf(l[0], i+2), l[1:]...))
+	}
+	w.run("INSERT INTO t (at, dev, n, __DORIS_DELETE_SIGN__) VALUES ('2020-01-01', 1, 1, 1), ('2200-01-01', 9, 8, 0)",
+		"INSERT INTO t (at, dev, n, __DORIS_DELETE_SIGN__) SELECT '2020-01-01', dev, n, 1 FROM t")
+	w.warns("DELETE FROM t WHERE at = '2020-01-01' AND dev = 1", "keeps the expired rows")
+	w.warns("DELETE FROM t WHERE at = '2200-01-01' AND dev = 1", "")
+	w.want(totals, fmt.Sprint(3+8*(len(loads)+1)))
+	w.refused("INSERT INTO t PARTITION (p22000101000000) (at, dev, __DORIS_DELETE_SIGN__) VALUES ('2201-01-01', 1, 1)", "no partition")
+}
+
+func historyOfAnotherUser(w *historyWorld) {
+	w.fill()
+	w.run("RENAME TABLE v TO secret", "CREATE TABLE u LIKE t", "CREATE USER IF NOT EXISTS owner", "GRANT ALL ON d.t TO owner", "GRANT ALL ON d.u TO owner")
+	w.expire()
+	owner := connectAs(w.t, w.c, 0, "owner")
+	for statement, want := range map[string]string{
+		"DROP TABLE d.t FORCE":                             "needs DROP_PRIV on that view",
+		"DROP TABLE d.u, d.t":                              "needs DROP_PRIV on that view",
+		"ALTER TABLE d.t DROP COLUMN n":                    "while a materialized view reads it",
+		"ALTER TABLE d.t REPLACE WITH TABLE u":             "has a materialized view",
+		"DELETE FROM d.t WHERE dev = 9":                    "the history of a materialized view",
+		"SHOW ALTER TABLE MATERIALIZED VIEW FROM d":        "",
+		"EXPLAIN SELECT n, count(*) FROM d.t GROUP BY 1":   "PLAN FRAGMENT",
+		"EXPLAIN SELECT dev, count(*) FROM d.t GROUP BY 1": "materialized view: (hidden)",
+	} {
+		rows, err := owner.rows(statement)
+		warnings, _ := owner.rows("SHOW WARNINGS")
+		if got := fmt.Sprint(rows, err, warnings); !strings.Contains(got, want) || strings.Contains(got, "secret") {
+			w.t.Errorf("%s: %s, want %q and not the view's name", statement, got, want)
+		}
+	}
+	w.exec("GRANT DROP_PRIV ON d.secret TO owner")
+	owner.exec("DROP TABLE d.u, d.t")
+	owner.warned("materialized view 'secret' and its history are dropped")
+	w.exec("DROP USER owner")
+}
+
+func historyRenamed(w *historyWorld) {
+	w.fill()
+	w.expire()
+	w.copyAll()
+	w.refused("DELETE FROM v WHERE dev = 1", "v$history")
+	w.refused("BACKUP SNAPSHOT d.swap TO r ON (v)", "name table 't'")
+	w.job("BACKUP SNAPSHOT d.swap TO r ON (t)")
+	w.exec("TRUNCATE TABLE v$history")
+	w.job("RESTORE SNAPSHOT d.swap FROM r ON (t AS saved)")
+	w.warns("RENAME TABLE t TO former, saved TO t, v TO v_former, v_2 TO v", "")
+	w.run("DROP TABLE former", "CREATE VIEW plain AS "+totals, "RENAME TABLE plain TO moved")
+	w.want("SELECT * FROM moved", "7")
+	w.refused("RENAME TABLE v TO w, moved TO t", "already used")
+	w.refused("ALTER MATERIALIZED VIEW t RENAME w", "not a materialized view")
+	w.exec("ALTER MATERIALIZED VIEW v RENAME w")
+	w.want("SELECT count(*) FROM w$history", "2")
+	w.want("SHOW TABLES", "moved", "t", "w")
+}
+
+func historyOfNaN(w *historyWorld) {
+	w.run("CREATE TABLE t (at DATETIME NOT NULL, dev INT, x DOUBLE)"+byDay+`1 PROPERTIES ("ttl" = "1d")`,
+		`INSERT INTO t VALUES ('2020-01-01', 1, 'NaN'), ('2020-01-01', 1, 1), ('2020-01-01', 2, 'Infinity'), ('2020-01-02', 2, 1), ('2020-01-01', 3, 'NaN'),
+			('2020-01-01', 4, '-Infinity'), ('2020-01-02', 4, 'Infinity'), ('2020-01-01', 5, 1), ('2020-01-02', 5, 3), ('2020-01-01', 6, 1e30)`)
+	w.outlive("SELECT dev, stddev(x), stddev_samp(x), var_pop(x), var_samp(x), avg(x), sum(x), max(x), min_by(dev, x), bit_or(x), bool_and(x) FROM t GROUP BY 1",
+		"SELECT x, count(*) FROM t GROUP BY 1")
+	w.want("SELECT count(*) FROM v0$history", "9")
+}
+
+// A copy that fails on its rows names the cure at once, and the cure works.
+func historyOverflows(w *historyWorld) {
+	w.run("CREATE TABLE t (at DATETIME NOT NULL, dev INT, n LARGEINT)"+byDay+`1 PROPERTIES ("ttl" = "1d")`,
+		`CREATE MATERIALIZED VIEW v PROPERTIES ("ttl" = "199y") AS SELECT dev, sum(n) AS total FROM t GROUP BY 1`,
+		"INSERT INTO t VALUES ('2020-01-01', 1, 1e38), ('2020-01-01', 1, 1e38), ('2020-01-01', 2, 2)")
+	p := w.table("t").Partitions[0]
+	w.expire()
+	w.round(0, nil)
+	cure := fmt.Sprintf("RECOVER PARTITION %s %d", p.Name, p.ID)
+	w.refused("DELETE FROM v$history WHERE dev = 1", ". Use "+cure)
+	w.run(cure+" FROM t", "DELETE FROM t WHERE dev = 1")
+	w.want(totals, "2")
+}
