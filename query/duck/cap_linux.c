@@ -1,5 +1,5 @@
-// This file sees what DuckDB asks of its allocators (duck_cap_allocators) and of operator new (--wrap
-// in cap_linux.go). DuckDB answers a NULL or a bad_alloc with an error of the query that asked.
+// This file sees what DuckDB asks of its allocators (duck_cap_allocators) and of operator new
+// (new_linux.cc). DuckDB answers a NULL or a bad_alloc with an error of the query that asked.
 
 #include <fcntl.h>
 #include <malloc.h>
@@ -22,7 +22,6 @@ struct allocator *instance_allocator(void *client) __asm__("_ZN6duckdb9Allocator
 void *default_allocate(void *data, size_t n) __asm__("_ZN6duckdb9Allocator15DefaultAllocateEPNS_20PrivateAllocatorDataEm");
 void *default_reallocate(void *data, void *p, size_t old, size_t n) __asm__("_ZN6duckdb9Allocator17DefaultReallocateEPNS_20PrivateAllocatorDataEPhmm");
 
-void *__real__Znwm(size_t n);
 int duckdb_je_mallctl(const char *name, void *old, size_t *oldlen, void *new, size_t newlen);
 
 // What is smaller is counted and never refused: code that cleans up needs little.
@@ -63,7 +62,8 @@ static int64_t resident(void) {
 	return (pages - strtoll(at, &at, 10)) * sysconf(_SC_PAGESIZE);
 }
 
-static int over(size_t n) {
+// duck_over_cap reports whether an allocation is refused.
+int duck_over_cap(size_t n) {
 	static _Thread_local size_t since;
 	int64_t limit = atomic_load_explicit(&cap, memory_order_relaxed);
 	since += n;
@@ -76,9 +76,9 @@ static int over(size_t n) {
 	return n > INT64_MAX / 2 || resident() + (int64_t)n > limit;
 }
 
-static void *capped_allocate(void *data, size_t n) { return over(n) ? NULL : default_allocate(data, n); }
+static void *capped_allocate(void *data, size_t n) { return duck_over_cap(n) ? NULL : default_allocate(data, n); }
 
-static void *capped_reallocate(void *data, void *p, size_t old, size_t n) { return over(n) ? NULL : default_reallocate(data, p, old, n); }
+static void *capped_reallocate(void *data, void *p, size_t old, size_t n) { return duck_over_cap(n) ? NULL : default_reallocate(data, p, old, n); }
 
 static int cap_allocator(struct allocator *a) {
 	if (a->allocate == default_allocate && a->reallocate == default_reallocate)
@@ -95,6 +95,3 @@ int duck_cap_allocators(void *client) {
 	pthread_mutex_unlock(&mu);
 	return capped;
 }
-
-// C cannot throw: operator new does, when asked for what no machine has.
-void *__wrap__Znwm(size_t n) { return __real__Znwm(over(n) ? SIZE_MAX / 2 : n); }

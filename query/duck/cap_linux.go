@@ -1,7 +1,6 @@
 package duck
 
 /*
-#cgo LDFLAGS: -Wl,--wrap=_Znwm
 #include <stdint.h>
 void duck_cap(int64_t bytes);
 int duck_cap_allocators(void *client);

@@ -5,7 +5,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	bindings "github.com/duckdb/duckdb-go-bindings"
 	"github.com/duckdb/duckdb-go/v2/mapping"
 
 	"dorisgo/internal/bitmap"
@@ -101,16 +100,11 @@ func (c *conn) exec(ctx context.Context, sql string) error {
 // that a large result takes no memory here. The caller destroys the result.
 func (c *conn) query(ctx context.Context, sql string) (res mapping.Result, err error) {
 	err = c.call(ctx, func() error {
-		var stmt mapping.PreparedStatement
-		defer mapping.DestroyPrepare(&stmt)
-		if mapping.Prepare(c.raw, sql, &stmt) == mapping.StateError {
-			return &engineError{mapping.PrepareError(stmt)}
+		pending := submit(c.raw, sql)
+		if pending.Ptr == nil {
+			return errNoMemory
 		}
-		var pending mapping.PendingResult
 		defer mapping.DestroyPending(&pending)
-		if bindings.PendingPreparedStreaming(stmt, &pending) == mapping.StateError {
-			return &engineError{mapping.PendingError(pending)}
-		}
 		if err := runTasks(pending); err != nil {
 			return err
 		}

@@ -31,6 +31,8 @@ type Options struct {
 	Lazy bool
 	// Logger hears of replaced instances; nil discards.
 	Logger *slog.Logger
+	// callersOnly counts all Threads as those of callers, so that DuckDB starts none.
+	callersOnly bool
 }
 
 func (o Options) withDefaults() Options {
@@ -72,6 +74,10 @@ func (o Options) settings() []string {
 	if o.SpillLimitBytes > 0 {
 		spill = fmt.Sprintf("%dB", o.SpillLimitBytes)
 	}
+	callers := 1
+	if o.callersOnly {
+		callers = o.Threads
+	}
 	if o.Reserved {
 		o.MemoryLimitBytes = 1 << 50
 	}
@@ -82,7 +88,7 @@ func (o Options) settings() []string {
 		"SET temp_directory=" + quoteString(o.TempDir),
 		"SET max_temp_directory_size=" + quoteString(spill),
 		fmt.Sprintf("SET memory_limit='%dB'", o.MemoryLimitBytes),
-		fmt.Sprintf("SET threads=%d", o.Threads),
+		fmt.Sprintf("SET threads=%d; SET external_threads=%d", o.Threads, callers),
 		// Files are local. Threads that read ahead would be outside of Threads and Reserved, and read what a LIMIT does not need.
 		"SET async_threads=0",
 		// Frontends of 0.5.0 write their SQL for this rule of DuckDB 1.5.

@@ -8,6 +8,8 @@ const (
 	smallBytes = 8 << 20
 	// smallMemory is that instance's limit. It never spills: a query that needs more starts over in the first.
 	smallMemory = 64 << 20
+	// smallThreads is what that instance is told. With fewer, each GROUP BY would clear a hash table of 2 MB.
+	smallThreads = 3
 	// smallAfter is how many small queries must come before the instance is worth opening.
 	smallAfter = 16
 )
@@ -18,7 +20,7 @@ func openSmall(o Options, slots chan struct{}) (*DB, error) {
 	if o.Threads == 1 || o.MemoryLimitBytes < 4*smallMemory {
 		return nil, nil
 	}
-	small, err := Open(Options{MemoryLimitBytes: smallMemory, Threads: 1, Lazy: true, Logger: o.Logger})
+	small, err := Open(Options{MemoryLimitBytes: smallMemory, Threads: smallThreads, callersOnly: true, Lazy: true, Logger: o.Logger})
 	if err == nil {
 		small.slots = slots
 	}

@@ -14,7 +14,7 @@ func TestSmallQueries(t *testing.T) {
 		order   string
 		threads int64
 	}{
-		"few rows":    {10, "n", 1},
+		"few rows":    {10, "n", smallThreads},
 		"many rows":   {smallRows + 1, "n", 2},
 		"much memory": {10, "length(list(repeat(n::VARCHAR || repeat('x', 999), 7000)))", 2},
 	} {

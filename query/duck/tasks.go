@@ -1,12 +1,23 @@
 package duck
 
-// #include <unistd.h>
+/*
+#include <unistd.h>
+
+void *dorisgo_submit(void *connection, const char *sql, size_t size);
+*/
 import "C"
 
 import (
+	"unsafe"
+
 	bindings "github.com/duckdb/duckdb-go-bindings"
 	"github.com/duckdb/duckdb-go/v2/mapping"
 )
+
+// submit plans a statement, whose error runTasks reports. The result is nil if there was no memory.
+func submit(c mapping.Connection, sql string) mapping.PendingResult {
+	return mapping.PendingResult{Ptr: C.dorisgo_submit(c.Ptr, (*C.char)(unsafe.Pointer(unsafe.StringData(sql))), C.size_t(len(sql)))}
+}
 
 // runTasks works on a statement until its first rows are ready. When other threads have
 // all the tasks it sleeps, where DuckDB's own loop would spin.
