@@ -22,10 +22,11 @@ const (
 	// plainPairs is how many pairs of equal expressions one SELECT has before further equalities are
 	// hidden. The planner derives all pairs from a chain, and then compares each with each.
 	plainPairs = 128
-	// plainLists is how many IN lists of joinedList values or more one SELECT has before further ones
+	// plainLists is how many IN lists of JoinedList values or more one SELECT has before further ones
 	// are hidden. The planner makes a join of each, in a time that grows with the cube of their number.
 	plainLists = 32
-	joinedList = 5
+	// JoinedList is the length from which a list of constants becomes a join.
+	JoinedList = 5
 )
 
 // planning is what the clauses of one SELECT ask of the planner.
@@ -170,7 +171,7 @@ func (q *Query) InList(left *expr.Node, values []*expr.Node) *expr.Node {
 	list := expr.Join(values, ", ")
 	in := expr.SQL("$1 IN ($2)", left, list)
 	switch {
-	case len(values) < joinedList, slices.ContainsFunc(q.lists, in.Equal):
+	case len(values) < JoinedList, slices.ContainsFunc(q.lists, in.Equal):
 	case len(q.lists) < plainLists:
 		q.lists = append(q.lists, in)
 	case list.IsScalar() && !list.Has(expr.Columns):

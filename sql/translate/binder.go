@@ -22,6 +22,8 @@ type binder struct {
 
 	// depth counts the nodes around the current one, and subqueries those that are subqueries in expressions.
 	depth, subqueries int
+	// quantifiers are the comparisons with ANY or ALL around the present expression.
+	quantifiers int
 	// currentStep is the innermost query under way that is a step of WITH RECURSIVE.
 	currentStep syntax.Query
 	// bindings are the parameters of the lambdas around the current expression.

@@ -123,11 +123,15 @@ func (b *binder) logic(e *syntax.Logic, sc *scope) function.Value {
 // which cannot be interrupted, takes twice the time for each level.
 const maxSubqueries = 12
 
+func subqueriesTooDeep() bailout {
+	return refusal(doriserr.Analysis, "subqueries nest deeper than %d levels: join derived tables instead", maxSubqueries)
+}
+
 // subquery translates one that stands in an expression.
 func (b *binder) subquery(s *syntax.Subquery, sc *scope) *logical.Query {
 	b.subqueries++
 	if b.subqueries > maxSubqueries {
-		panic(refusal(doriserr.Analysis, "subqueries nest deeper than %d levels: join derived tables instead", maxSubqueries))
+		panic(subqueriesTooDeep())
 	}
 	defer func() { b.subqueries-- }()
 	return b.query(s.Query, sc)

@@ -60,6 +60,12 @@ func (b *binder) quantified(e *syntax.Binary, sc *scope) function.Value {
 	case row:
 		panic(bailout{operandColumns(1)})
 	}
+	// The planner also takes twice the time for each such comparison on the left side of another.
+	b.quantifiers++
+	defer func() { b.quantifiers-- }()
+	if b.quantifiers > maxSubqueries {
+		panic(subqueriesTooDeep())
+	}
 	return b.withRows(e, string(e.Op)+" "+string(e.Quantifier), sc)
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"dorisgo/sql/expr"
 	"dorisgo/sql/function"
+	"dorisgo/sql/logical"
 	"dorisgo/sql/syntax"
 )
 
@@ -51,6 +52,21 @@ func (a *argument) multiplied() bool {
 	return a.copies > 1 && a.repeats() > 1 && a.copies*a.repeats() > maxCopies
 }
 
+// engineCopies is how often the engine repeats the first argument of a node. It compares the left side
+// of IN with each value, unless those are many constants.
+func engineCopies(e syntax.Expr, others []function.Value) int {
+	in, ok := e.(*syntax.Binary)
+	if !ok || in.Op != syntax.In && in.Op != syntax.NotIn {
+		return 1
+	}
+	list, ok := in.Right.(*syntax.Tuple)
+	varies := slices.ContainsFunc(others, func(x function.Value) bool { return x.Node.Has(expr.Columns) })
+	if !ok || len(list.Items) >= logical.JoinedList && !varies {
+		return 1
+	}
+	return max(len(list.Items), 1)
+}
+
 // branches reports whether a node leaves out the arguments that it does not need, and their errors.
 func branches(e syntax.Expr) bool {
 	switch e := e.(type) {
@@ -75,6 +91,9 @@ func bindRepeated(e syntax.Expr, x function.Value, list []function.Value, sc *sc
 	args := argumentsOf(list)
 	for _, n := range x.Node.Find(args.has) {
 		args[n.ID()].used++
+	}
+	if left := list[0].Node; args.has(left) {
+		args[left.ID()].used *= engineCopies(e, list[1:])
 	}
 	bind := false
 	for _, a := range args {

@@ -16,7 +16,7 @@ import (
 var operators = strings.Split(`-id; ~id; NOT id; id IS NULL; id IS TRUE; id IS NOT FALSE; id + id; id - id; id * id; id / id; id DIV id; id % id
 id & id; id | id; id ^ id; id << id; id >> id; balance + balance; balance * balance; balance / balance; balance % balance
 id AND id; id OR id; id XOR id; id = id; id <> id; id < id; id <=> id; id = doc; huge < balance; balance < 0.0000000000000000000000000000000000000001
-id BETWEEN id AND id; id NOT BETWEEN 0 AND 5; flag BETWEEN FALSE AND TRUE; id IN (1, 2); id IN (1, 'a', 2e0); id NOT IN (id, id); id IN (1, 2, 3, 4, 5, 6, 7)
+id BETWEEN id AND id; id NOT BETWEEN 0 AND 5; flag BETWEEN FALSE AND TRUE; id IN (1, 2); id IN (1, 'a', 2e0); id NOT IN (id, id); id IN (id, 2, 3, 4, 5); id IN (1, 2, 3, 4, 5, 6, 7)
 (id, id) = (id, id); (id, 1) IN ((1, 2), (id, 4)); id IN (SELECT 1); huge < ALL (SELECT 0.5)
 name LIKE name; name REGEXP name; name MATCH_ANY name; CASE id WHEN id THEN id WHEN 2 THEN 3 ELSE id END; CASE WHEN id THEN id ELSE name END
 seen + INTERVAL id DAY; seen - INTERVAL id MONTH; [id][id]; {id: 1}[id]; doc -> '$.a'; doc ->> '$.a'; CAST(name AS VARIANT)[name]
