@@ -52,7 +52,6 @@ func init() {
 		{"plan: a count of no groups is 0", "sql/aggregate/phases.go", `COALESCE(sum($1), 0)`, `sum($1)`, "test/sqltest", "TestGolden"},
 		{"plan: an average is not one of averages", "sql/aggregate/phases.go", `"(sum($1) / sum($2))"`, `"avg($1 / nullif($2, 0))"`, "test/sqltest", "TestGolden"},
 		{"plan: a variance keeps its digits", "sql/aggregate/phases.go", `count($2) * (covar_pop($1 * $2, $2) - sum($1 * $2) / sum($1) * covar_pop($1, $2))`, `sum($1 * $2 * $2) - pow(sum($1 * $2), 2) / sum($1)`, "test/sqltest", "TestGolden"},
-		{"plan: a sum has 38 digits", "query/duck/rows.go", `if overflows(b) {`, `if false {`, "test/sqltest", "TestGolden"},
 		{"plan: a full list of keys filters nothing", "query/plan/keys.go", `%[2]q) = %d`, `%[2]q) > %d`, "test/testcluster", "TestPlans"},
 		{"plan: an error of a filter is not retried", "query/exec/remote.go", `case doriserr.Unknown,`, `case doriserr.Analysis, doriserr.Unknown,`, "query/exec", "TestShipped"},
 		{"plan: the engine runs in UTC", "query/duck/options.go", `"SET GLOBAL TimeZone='UTC'",`, ``, "query/duck", "TestMachineZoneIsIgnored"},

@@ -90,7 +90,10 @@ func (o Options) settings() []string {
 		fmt.Sprintf("SET memory_limit='%dB'", o.MemoryLimitBytes),
 		fmt.Sprintf("SET threads=%d; SET external_threads=%d", o.Threads, callers),
 		// Files are local. Threads that read ahead would be outside of Threads and Reserved, and read what a LIMIT does not need.
+		// Without such threads no scan may wait for a task: a recursive query would wait for its own thread.
 		"SET async_threads=0",
+		"SET GLOBAL disable_parquet_prefetching=true",
+		"SET GLOBAL debug_physical_table_scan_execution_strategy='SYNCHRONOUS'",
 		// Frontends of 0.5.0 write their SQL for this rule of DuckDB 1.5.
 		"SET error_on_division_by_zero=false",
 		// Doris and MySQL: NULL is the smallest value.

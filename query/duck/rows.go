@@ -12,7 +12,6 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/block/extsort"
-	"dorisgo/doriserr"
 	"dorisgo/value"
 )
 
@@ -57,9 +56,6 @@ func (r *Rows) Next(ctx context.Context) (*block.Block, error) {
 			r.chunk, r.at = chunk, 0
 		}
 		b := r.piece()
-		if overflows(b) {
-			return nil, doriserr.New(doriserr.Analysis, "Arithmetic overflow: a DECIMAL has more than %d digits", value.MaxDecimalPrecision)
-		}
 		if b.Rows() > 0 {
 			return b, nil
 		}
@@ -96,21 +92,6 @@ func (r *Rows) dropChunk() {
 		mapping.DestroyDataChunk(&r.chunk)
 		r.chunk = mapping.DataChunk{}
 	}
-}
-
-// overflows finds the 39 digits that DuckDB lets a sum of decimals reach.
-func overflows(b *block.Block) bool {
-	for n, t := range b.Types() {
-		if t.Kind != value.Decimal || t.Precision < value.MaxDecimalPrecision {
-			continue
-		}
-		for i := range b.Rows() {
-			if !b.Col(n).Int128(i).FitsDecimal(t.Precision) {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 func (r *Rows) fetch(ctx context.Context) (chunk mapping.DataChunk, err error) {
