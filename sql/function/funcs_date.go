@@ -102,8 +102,8 @@ var dateFuncs = map[string]entry{
 	"milliseconds_add":  addMillis("+").monotonic(ranges.Shift("millisecond", false)),
 	"milliseconds_sub":  addMillis("-").monotonic(ranges.Shift("millisecond", true)),
 	"milliseconds_diff": formula(BigType, "date_sub('millisecond', $2, $1)", aTimestamp, aTimestamp).subtracts().monotonic(ranges.Difference("millisecond", false)),
-	"makedate": formula(dateType, "CASE WHEN $1 BETWEEN 0 AND 9999 THEN CASE WHEN $2 BETWEEN 1 AND DATE '10000-01-01' - make_date($1, 1, 1) "+
-		"THEN make_date($1, 1, 1) + CAST($2 - 1 AS INTEGER) END END", aCount, aCount),
+	"makedate": formula(dateType, "CASE WHEN $2 BETWEEN 1 AND DATE '10000-01-01' - make_date(CASE WHEN $1 BETWEEN 0 AND 9999 THEN $1 END, 1, 1) "+
+		"THEN make_date($1, 1, 1) + CAST($2 - 1 AS INTEGER) END", aCount, aCount),
 }
 
 // timestamp is a date, and adds a time to it if there is one.
