@@ -36,6 +36,15 @@ type Term struct {
 // Predicate matches the rows that pass all of its terms. It is not changed once built.
 type Predicate []Term
 
+// absentID is the unique id of no column: those of tables stay below it, and those that files add begin above it.
+const absentID = 1<<30 - 1
+
+// AllRows matches every row: it tests for NULL in a column that no row has. An empty Predicate cannot be stored.
+func AllRows() Predicate {
+	absent := value.Column{UniqueID: absentID, Type: value.Type{Kind: value.TinyInt}, Nullable: true}
+	return Predicate{{Column: absent, Op: IsNull, Values: New([]value.Type{absent.Type})}}
+}
+
 // Passes tests a value of c, which has the type of Values.
 func (t *Term) Passes(c *Column, row int) bool {
 	if c.IsNull(row) {

@@ -92,6 +92,8 @@ const (
 	TokenUsed
 	// SourceUnavailable: Kafka's brokers cannot be reached, refuse the login, or lack the topic.
 	SourceUnavailable
+	// StoredNull: a column cannot become NOT NULL, since a row has NULL there.
+	StoredNull
 )
 
 type row struct {
@@ -169,6 +171,7 @@ var table = map[Kind]row{
 	UnsafeUpdate:        {"unsafe_update", 1175, "HY000", "ANALYSIS_ERROR", false},
 	TokenUsed:           {"token_used", 1062, "23000", "ALREADY_EXIST", true},
 	SourceUnavailable:   {"source_unavailable", 1105, "HY000", "INTERNAL_ERROR", false},
+	StoredNull:          {"stored_null", 1138, "22004", "DATA_QUALITY_ERROR", false},
 }
 
 // String is the kind's name in logs and metrics.

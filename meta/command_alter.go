@@ -60,7 +60,7 @@ func (c *AlterTable) apply(s *State) (Result, error) {
 	if def.Name != t.Name && s.Relation(t.DBID, def.Name) != nil {
 		return Result{}, errNameUsed(def.Name)
 	}
-	next, err := t.Altered(def)
+	next, err := t.Altered(def, s.featureLevel)
 	if err != nil {
 		return Result{}, err
 	}
@@ -88,8 +88,8 @@ func (t *Table) define(def *Table) {
 }
 
 // Altered is the table with the columns, indexes, comment and properties of def. It
-// refuses what not even a Rewrite can do.
-func (t *Table) Altered(def *Table) (*Table, error) {
+// refuses what not even a Rewrite can do at a feature level.
+func (t *Table) Altered(def *Table, level uint32) (*Table, error) {
 	next := *t
 	next.define(def)
 	if reflect.DeepEqual(t.Columns, next.Columns) {
@@ -112,7 +112,7 @@ func (t *Table) Altered(def *Table) (*Table, error) {
 		next.DistCols = append(next.DistCols, at)
 	}
 	for i := range next.Columns {
-		if err := t.checkColumn(&next.Columns[i]); err != nil {
+		if err := t.checkColumn(&next.Columns[i], level); err != nil {
 			return nil, err
 		}
 	}
@@ -170,7 +170,7 @@ func needsNewTable(format string, args ...any) error {
 
 // checkColumn refuses a column that the table's rows cannot be given, or under which other
 // rows would win.
-func (t *Table) checkColumn(c *Column) error {
+func (t *Table) checkColumn(c *Column, level uint32) error {
 	i := t.ColumnByID(c.UniqueID)
 	if c.AutoIncrement && (i < 0 || !t.Columns[i].AutoIncrement) {
 		return needsNewTable("adding AUTO_INCREMENT to column %s", c.Name)
@@ -179,8 +179,8 @@ func (t *Table) checkColumn(c *Column) error {
 		return nil
 	}
 	switch was := &t.Columns[i]; {
-	case was.Nullable && !c.Nullable:
-		return doriserr.New(doriserr.Analysis, "Can not change from nullable to non-nullable: column %s", c.Name)
+	case was.Nullable && !c.Nullable && level < notNullLevel:
+		return doriserr.New(doriserr.Analysis, "Can not change from nullable to non-nullable: column %s. That needs feature level %d, and this cluster is at %d: finish its upgrade", c.Name, notNullLevel, level)
 	case was.Key != c.Key && t.Keys != DuplicateKeys:
 		return needsNewTable("making column %s a part of the key", c.Name)
 	case was.Type.IsInstant() != c.Type.IsInstant() && c.Type.Kind == value.DateTime:
@@ -203,7 +203,7 @@ func (t *Table) NeedsRewrite(next *Table) bool {
 		return false
 	}
 	sameKey := slices.EqualFunc(t.KeyColumns(), next.KeyColumns(), func(a, b int) bool { return t.Columns[a].UniqueID == next.Columns[b].UniqueID })
-	return !t.Props.LightSchemaChange || !sameKey || slices.ContainsFunc(next.Columns, func(c Column) bool {
+	return !t.Props.LightSchemaChange || !sameKey || t.AddsNotNull(next) || slices.ContainsFunc(next.Columns, func(c Column) bool {
 		i := t.ColumnByID(c.UniqueID)
 		if i < 0 || t.Columns[i].Type == c.Type {
 			return false
@@ -213,6 +213,15 @@ func (t *Table) NeedsRewrite(next *Table) bool {
 		hashed := slices.Contains(t.HashColumns(), i) && (t.Partitioned() || t.Buckets > 1)
 		// Where a sum has wrapped around in the narrower type depends on what a replica has merged.
 		return !widens(was.Type, c.Type) || c.Aggregation == value.Sum || indexed && !sameKeyBytes(was.Type, c.Type) || hashed && !was.Type.IsVar()
+	})
+}
+
+// AddsNotNull reports whether next forbids NULL in a column that allows it now. Only a Rewrite checks
+// every row, including those of the loads that are under way.
+func (t *Table) AddsNotNull(next *Table) bool {
+	return slices.ContainsFunc(next.Columns, func(c Column) bool {
+		i := t.ColumnByID(c.UniqueID)
+		return i >= 0 && t.Columns[i].Nullable && !c.Nullable
 	})
 }
 

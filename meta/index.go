@@ -1,5 +1,7 @@
 package meta
 
+import "slices"
+
 // IndexKind is the clause that declares an index. The texts are in the log.
 type IndexKind string
 
@@ -23,10 +25,15 @@ type Index struct {
 	Name    string
 	Kind    IndexKind
 	Columns []string
-	// Detail is the condition of a Check, or what follows USING in a SearchIndex.
+	// Detail is the condition of a Check, or what follows USING in an index that IsSearch.
 	Detail string
 	// References is set for a ForeignKey.
 	References *Reference
+}
+
+// IsSearch reports whether the index is one of Doris': a SearchIndex, or the same in the spelling of a PlainIndex.
+func (x *Index) IsSearch() bool {
+	return x.Kind == SearchIndex || x.Kind == PlainIndex && x.Detail != ""
 }
 
 // Reference is the target of a foreign key. Fields that the statement left out are empty.
@@ -34,4 +41,9 @@ type Reference struct {
 	DB, Table          string
 	Columns            []string
 	OnDelete, OnUpdate string
+}
+
+// HasPrimaryKey reports whether the table's key was declared as MySQL's PRIMARY KEY.
+func (t *Table) HasPrimaryKey() bool {
+	return slices.ContainsFunc(t.Indexes, func(x Index) bool { return x.Kind == PrimaryKey })
 }

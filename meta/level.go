@@ -67,6 +67,8 @@ import (
 //   - RECOVER PARTITION after a DELETE from a history, and REPLACE PARTITION in a closed period, cannot count rows twice;
 //   - views can be renamed;
 //   - a table that is partitioned by local times may have a partition.time_zone;
+//   - a schema change may make a column NOT NULL;
+//   - an inverted index may be spelled as a KEY;
 var FeatureLevel = 5 + uint32(len(trial))
 
 // SeriesLevel is the feature level from which a table may have Properties.SeriesKey.
@@ -77,6 +79,12 @@ const InstantLevel = 4
 
 // RetentionZoneLevel is the feature level from which a table that is partitioned by local times may have a Dynamic.PeriodZone.
 const RetentionZoneLevel = 5
+
+// KeySpellingLevel is the feature level from which all nodes know that a KEY may be an inverted index.
+const KeySpellingLevel = 5
+
+// notNullLevel is the feature level from which a column may become NOT NULL.
+const notNullLevel = 5
 
 // trial is one byte in a build that stands for the next release in the chaos test: it knows
 // one level more, which brings nothing but commands that older builds cannot read. The

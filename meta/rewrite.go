@@ -83,6 +83,9 @@ func (j *Rewrite) find(is func(Shadow) bool) *Shadow {
 	return nil
 }
 
+// NullFailure begins the error of a row that has NULL in a column which a job makes NOT NULL. The words are MySQL's.
+const NullFailure = "Invalid use of NULL value"
+
 // MaxSetbacks is how often a job starts a copy over before it Blocks.
 const MaxSetbacks = 3
 

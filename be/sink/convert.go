@@ -41,10 +41,12 @@ func Convert(rows *block.Block, have []value.Column, to *meta.Table) (*block.Blo
 			return nil, doriserr.Wrap(doriserr.Unsupported, err, "cannot convert column %s in time zone %s", c.Name, to.Columns[i].ConvertedIn)
 		}
 		for _, row := range retype(out.Col(i), rows.Col(i), zone, c.Nullable, c.Key && (sign >= 0 || value.Aggregated(want))) {
-			if sign < 0 || rows.Col(sign).Int64(row) == 0 {
+			switch deletes := sign >= 0 && rows.Col(sign).Int64(row) != 0; {
+			case !deletes && rows.Col(i).IsNull(row):
+				return nil, doriserr.New(doriserr.DataQuality, "%s: the schema change makes column %s NOT NULL, and a row has NULL there", meta.NullFailure, c.Name)
+			case !deletes:
 				return nil, doriserr.New(doriserr.DataQuality, "a value of column %s does not survive the schema change from %s to %s", c.Name, before[i].Type, c.Type)
-			}
-			if c.Key {
+			case c.Key:
 				void[int32(row)] = true
 			}
 		}

@@ -3,8 +3,10 @@ package admin
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"dorisgo/doriserr"
@@ -19,13 +21,13 @@ func (s *request) alterDefinition(ctx context.Context, st *ddl.AlterTable) error
 			return err
 		}
 	}
-	var t *meta.Table
+	s.Catalog.View(func(state *meta.State) { st.SpellsKeys = state.FeatureLevel() >= meta.KeySpellingLevel })
+	var t, def *meta.Table
 	var warnings []string
 	res, err := s.changeNewest(ctx, func() (_ meta.Command, err error) {
 		if t, err = s.user.TableOf(st.Name); err != nil {
 			return nil, err
 		}
-		var def *meta.Table
 		if def, warnings, err = st.Build(t, time.Now().In(s.user.Vars.Location())); err != nil {
 			return nil, err
 		}
@@ -37,8 +39,12 @@ func (s *request) alterDefinition(ctx context.Context, st *ddl.AlterTable) error
 		}
 		return &meta.AlterTable{Table: def, Distributed: st.Distribution != nil, TimeoutMs: st.Timeout.Milliseconds(), InitialsFit: true}, nil
 	})
-	if err == nil && res.Count > 0 && t.MySQL {
+	switch {
+	case err != nil, res.Count == 0:
+	case t.MySQL, t.AddsNotNull(def):
 		err = s.awaitRewrite(ctx, t.ID, res.ID)
+	case ddl.HasPlainLayout(t):
+		err = s.awaitShortRewrite(ctx, t.ID, res.ID)
 	}
 	if err != nil {
 		return err
@@ -94,12 +100,32 @@ func (s *request) awaitRewrite(ctx context.Context, tableID, jobID int64) error 
 			continue
 		}
 		for _, c := range t.SchemaChanges {
-			if c.ID == jobID && c.Failure != "" {
+			switch {
+			case c.ID != jobID, c.Failure == "":
+			case strings.Contains(c.Failure, meta.NullFailure):
+				return doriserr.New(doriserr.StoredNull, "%s. The table is unchanged: update or delete such rows first", c.Failure)
+			default:
 				return doriserr.New(doriserr.Analysis, "the schema change was cancelled: %s", c.Failure)
 			}
 		}
 		return nil
 	}
+}
+
+// shortRewrite is how long ALTER TABLE waits for a job if the client may be one of MySQL, which sends
+// its next change at once, or one of Doris, which expects no long wait.
+const shortRewrite = 10 * time.Second
+
+// awaitShortRewrite is awaitRewrite, but leaves a longer job to the background.
+func (s *request) awaitShortRewrite(ctx context.Context, tableID, jobID int64) error {
+	short, cancel := context.WithTimeout(ctx, shortRewrite)
+	defer cancel()
+	err := s.awaitRewrite(short, tableID, jobID)
+	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
+		s.user.Warn(fmt.Sprintf("job %d continues in the background: see SHOW ALTER TABLE COLUMN", jobID))
+		return nil
+	}
+	return err
 }
 
 func (s *request) cancelAlter(st *ddl.CancelAlter) (meta.Command, error) {

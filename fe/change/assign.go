@@ -140,9 +140,6 @@ func (g *target) appendAssigned(dst *block.Block, old row, set []assignment, val
 	if dst.EndRow(); dst.Bytes() > MaxBytes {
 		return row{}, ErrTooLarge
 	}
-	if slices.ContainsFunc(g.keyCols, func(c int) bool { return !old.same(lastRow(dst), c) }) {
-		return row{}, errKeyChanged
-	}
 	return lastRow(dst), nil
 }
 
@@ -171,8 +168,6 @@ func (g *target) write(dst *block.Block, old, next row, weight int) (row, Counts
 	return old, Counts{Matched: 1}, nil
 }
 
-var errKeyChanged = doriserr.New(doriserr.Analysis, "Only value columns of unique table could be updated: to change a key, DELETE the row and INSERT it in one transaction")
-
 // ErrTooLarge refuses a statement whose rows do not fit into a frontend.
 var ErrTooLarge = doriserr.New(doriserr.ExceededLimit, "the rows of the statement take more than %d MB: change fewer at a time; "+
-	"UPDATE and DELETE have no limit outside a transaction", MaxBytes>>20)
+	"outside a transaction, a DELETE has no limit, nor has an UPDATE that assigns no key", MaxBytes>>20)

@@ -16,6 +16,6 @@
 //     (TestLateRowsHoldUpNoOtherTable).
 //   - What is computed without the engine equals what the engine computes (TestQuickEqualsEngine).
 //
-// Start with step.go, then txn.go and batch.go; update.go and insert.go make the steps
-// from what parse.go has read.
+// Start with step.go, then txn.go and batch.go; update.go, move.go and insert.go make
+// the steps from what parse.go has read.
 package change

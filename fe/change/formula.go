@@ -77,11 +77,20 @@ func (f *formula) apply(ctx context.Context, rows []row) (next []row, err error)
 		if !r.exists() || f.cond != nil && !f.cond.Matches(r.b, nil, r.i) {
 			continue
 		}
-		if next[i], err = f.appendAssigned(dst, r, f.set, func(n int) (cell, error) { return f.quick[n].eval(r) }); err != nil {
+		if next[i], err = f.appendInPlace(dst, r, func(n int) (cell, error) { return f.quick[n].eval(r) }); err != nil {
 			return nil, err
 		}
 	}
 	return next, nil
+}
+
+// appendInPlace is appendAssigned for a row that must keep its key.
+func (f *formula) appendInPlace(dst *block.Block, old row, value func(int) (cell, error)) (row, error) {
+	next, err := f.appendAssigned(dst, old, f.set, value)
+	if err == nil && !f.sameKey(old, next) {
+		return row{}, errKeyChanged
+	}
+	return next, err
 }
 
 // ask is apply by the engine.
@@ -107,7 +116,7 @@ func (f *formula) ask(ctx context.Context, rows []row) ([]row, error) {
 	dst := block.New(f.types)
 	for n, id := range f.newKeys().addAll(keys).ids {
 		i := places[id]
-		if next[i], err = f.appendAssigned(dst, rows[i], f.set, cellsFrom(row{result, n}, len(f.keyCols))); err != nil {
+		if next[i], err = f.appendInPlace(dst, rows[i], cellsFrom(row{result, n}, len(f.keyCols))); err != nil {
 			return nil, err
 		}
 	}

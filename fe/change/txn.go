@@ -141,6 +141,9 @@ func (x *Txn) reshape(w *written, now *table) (err error) {
 		if rows[i], err = s.first.wrote.Project(w.Stored(), now.Stored()); err != nil {
 			return err
 		}
+		if err := now.checkNulls(rows[i]); err != nil {
+			return err
+		}
 		grown += rows[i].Bytes() - s.first.wrote.Bytes()
 	}
 	if err := x.Take(max(grown, 0)); err != nil {
@@ -150,6 +153,18 @@ func (x *Txn) reshape(w *written, now *table) (err error) {
 		s.table, s.first.wrote = now, rows[i]
 	}
 	w.table, w.indexed, w.rows = now, 0, map[string]ownRow{}
+	return nil
+}
+
+// checkNulls refuses rows that were inserted before one of their columns became NOT NULL.
+func (t *table) checkNulls(rows *block.Block) error {
+	for i, c := range t.Columns {
+		for n := 0; !c.Nullable && rows.Col(i).NullCount() > 0 && n < rows.Rows(); n++ {
+			if r := (row{rows, n}); rows.Col(i).IsNull(n) && (c.Key || t.sign < 0 || t.live(r).exists()) {
+				return doriserr.New(doriserr.NullViolation, "column %s of table %s became NOT NULL within the transaction, which has inserted NULL there: roll back and begin again", c.Name, t.Name)
+			}
+		}
+	}
 	return nil
 }
 
@@ -292,6 +307,11 @@ func (x *Txn) Read(ctx context.Context, t *meta.Table, keys *block.Block, lock b
 		}
 	}
 	return out, err
+}
+
+// Rows implements Reader, with the transaction's changes.
+func (x *Txn) Rows(ctx context.Context, t *meta.Table, keys *block.Block) (*block.Block, error) {
+	return x.Read(ctx, t, keys, false)
 }
 
 // Changed reports whether the transaction has written to a table.

@@ -134,7 +134,8 @@ func allOf(conds ...syntax.Expr) syntax.Expr {
 }
 
 // Found makes a step of the result of Query. A row that a join finds several times changes once.
-func (u *Update) Found(result *block.Block) (*Step, error) {
+// from must show the same state of the table as the result.
+func (u *Update) Found(ctx context.Context, result *block.Block, from Reader) (*Step, error) {
 	old, err := u.leading(result, u.allColumns())
 	if err != nil {
 		return nil, err
@@ -151,6 +152,9 @@ func (u *Update) Found(result *block.Block) (*Step, error) {
 			return nil, err
 		}
 		saw, next = append(saw, r), append(next, n)
+	}
+	if !slices.EqualFunc(saw, next, u.sameKey) {
+		return u.move(ctx, from, keys, saw, next)
 	}
 	s := u.step(keys)
 	s.first = u.newOutcome(saw)

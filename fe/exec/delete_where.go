@@ -33,9 +33,6 @@ func modelName(t *meta.Table) string {
 // no row, so it reports none as affected, like Doris.
 func (s *Session) deleteWhere(ctx context.Context, u *boundUpdate, w *output) error {
 	id, t := s.newID(), u.table
-	if u.stmt.Where == nil {
-		return doriserr.New(doriserr.Analysis, "Where clause is not set: use TRUNCATE TABLE to delete all rows of %s", t.Name)
-	}
 	// The condition has the errors and the warnings that it has in a SELECT.
 	query := selectOf(&syntax.Literal{Kind: syntax.Integer, Value: "1"})
 	query.From, query.Where = []syntax.Table{&syntax.TableName{DB: u.db, Name: t.Name, Alias: u.stmt.Target.Alias}}, u.stmt.Where
@@ -49,7 +46,7 @@ func (s *Session) deleteWhere(ctx context.Context, u *boundUpdate, w *output) er
 			"string columns only strings, and long numbers must be written without an exponent", t.Name, modelName(t))
 	}
 	// The predicate meets rows before they are aggregated.
-	if t.Keys == meta.AggregateKeys && slices.ContainsFunc(predicate, func(test block.Term) bool { return !test.Column.Key }) {
+	if t.Keys == meta.AggregateKeys && u.stmt.Where != nil && slices.ContainsFunc(predicate, func(test block.Term) bool { return !test.Column.Key }) {
 		return doriserr.New(doriserr.Analysis, "delete predicate on value column only supports Unique table with merge-on-write enabled "+
 			"and Duplicate table, but Table[%s] is an Aggregate table.", t.Name)
 	}
@@ -83,6 +80,9 @@ func (s *Session) sendDelete(ctx context.Context, u *boundUpdate, item *bepb.Loa
 
 // predicateOf is the condition of u, nil if it is more than tests of columns.
 func (s *Session) predicateOf(ctx context.Context, u *boundUpdate) block.Predicate {
+	if u.stmt.Where == nil {
+		return block.AllRows()
+	}
 	from := point.From{DB: u.db, Alias: u.stmt.Target.Alias, Table: u.table}
 	return point.Predicate(from, u.stmt.Where, s.vars.Location(), func(e syntax.Expr) *block.Column { return s.valueOf(ctx, u, e) })
 }

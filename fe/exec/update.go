@@ -27,6 +27,9 @@ const (
 	bulkBytes = 16 << 20
 )
 
+// foundBytes bounds the rows that a statement may find if no backend can write them.
+const foundBytes = change.MaxBytes / 2
+
 // boundUpdate is an UPDATE or DELETE that the user may run.
 type boundUpdate struct {
 	// Update is nil for a DELETE from a table without a UNIQUE KEY.
@@ -139,7 +142,13 @@ func (s *Session) update(ctx context.Context, id [16]byte, sql []byte, w *output
 
 func (s *Session) runUpdate(ctx context.Context, id [16]byte, u *boundUpdate) (n change.Counts, err error) {
 	if step := u.ByKey(); step != nil {
-		return s.runStep(ctx, u.table, step, "")
+		n, err = s.runStep(ctx, u.table, step, "")
+		switch {
+		case !u.Moves(err):
+			return n, err
+		case u.stmt.TooLong:
+			return n, syntax.ErrTooLong
+		}
 	}
 	if !s.joinTransaction() {
 		return s.updateUnderLease(ctx, id, u)
@@ -151,7 +160,7 @@ func (s *Session) runUpdate(ctx context.Context, id [16]byte, u *boundUpdate) (n
 	if err != nil {
 		return n, err
 	}
-	step, err := s.findRows(ctx, id, u, tr, &rowBuffer{maxRows: change.MaxRows, maxBytes: change.MaxBytes / 2})
+	step, err := s.findRows(ctx, id, u, tr, rowBuffer{maxRows: change.MaxRows, maxBytes: foundBytes}, s.txn)
 	if err != nil {
 		return n, err
 	}
@@ -182,7 +191,11 @@ func (s *Session) runStep(ctx context.Context, t *meta.Table, step *change.Step,
 
 // updateUnderLease finds and changes rows while no other statement writes to their table.
 func (s *Session) updateUnderLease(ctx context.Context, id [16]byte, u *boundUpdate) (n change.Counts, err error) {
-	tr, err := s.translateFor(ctx, u, u.Query(bulkRows))
+	limit, room := bulkRows, rowBuffer{maxRows: bulkRows - 1, maxBytes: bulkBytes}
+	if u.MayMove() {
+		limit, room = 0, rowBuffer{maxRows: change.MaxRows, maxBytes: foundBytes}
+	}
+	tr, err := s.translateFor(ctx, u, u.Query(limit))
 	// These waits come before the lease, under which the table's writers would wait as well. The lease
 	// itself follows the acknowledged rows of its table.
 	if err == nil {
@@ -196,8 +209,8 @@ func (s *Session) updateUnderLease(ctx context.Context, id [16]byte, u *boundUpd
 		return n, err
 	}
 	reply, err := s.srv.Dispatch.WithLease(ctx, dispatch.LeaseRequest{Read: []*meta.Table{u.table}, Visible: s.visibleWait()}, func(ctx context.Context, t *dispatch.Lease) error {
-		step, err := s.findRows(ctx, id, u, tr, &rowBuffer{maxRows: bulkRows - 1, maxBytes: bulkBytes})
-		if errors.Is(err, change.ErrTooLarge) {
+		step, err := s.findRows(ctx, id, u, tr, room, changeStore{s.srv})
+		if errors.Is(err, change.ErrTooLarge) && !u.MayMove() {
 			n, err = s.updateInBulk(ctx, t, u)
 		} else if err == nil {
 			rows, counts := step.Found()
@@ -211,13 +224,13 @@ func (s *Session) updateUnderLease(ctx context.Context, id [16]byte, u *boundUpd
 }
 
 // findRows runs the translation of u.Query.
-func (s *Session) findRows(ctx context.Context, id [16]byte, u *boundUpdate, tr *translate.Translated, out *rowBuffer) (*change.Step, error) {
+func (s *Session) findRows(ctx context.Context, id [16]byte, u *boundUpdate, tr *translate.Translated, out rowBuffer, from change.Reader) (*change.Step, error) {
 	out.budget = s.info.Budget
 	defer func() { out.budget.Give(out.taken) }()
 	if err := s.withQuery(ctx, id, tr, func(r *dispatch.Query) error { return s.srv.Dispatch.Read(ctx, r, out.sink()) }); err != nil {
 		return nil, err
 	}
-	step, err := u.Found(out.rows)
+	step, err := u.Found(ctx, out.rows, from)
 	if err == nil {
 		s.warnShortYear(step.ShortYear())
 	}

@@ -31,7 +31,8 @@ func indexRows(t *meta.Table) (rows [][]string) {
 			nonUnique, comment = "0", "not enforced"
 		case meta.FulltextIndex:
 			kind = "FULLTEXT"
-		case meta.SearchIndex:
+		}
+		if x.IsSearch() {
 			kind, properties, _ = strings.Cut(x.Detail, " PROPERTIES")
 			if inverted.WhyNotBuilt(t, &x) == "" {
 				comment = ""
@@ -108,7 +109,7 @@ func columnKey(t *meta.Table, c *meta.Column) (mark string) {
 	}
 	for _, x := range t.Indexes {
 		switch {
-		case x.Kind == meta.SearchIndex || len(x.Columns) == 0 || x.Columns[0] != c.Name:
+		case x.IsSearch() || len(x.Columns) == 0 || x.Columns[0] != c.Name:
 		case x.Kind == meta.UniqueIndex && len(x.Columns) == 1:
 			return "UNI"
 		default:

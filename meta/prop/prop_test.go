@@ -190,7 +190,7 @@ func TestShowIsReadAgain(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		again, err := Create(target, Show(&meta.Table{Keys: keys, Props: p}))
+		again, err := Create(target, Show(&meta.Table{Keys: keys, Columns: columns, Props: p}))
 		if err != nil || again != p {
 			t.Errorf("read again: %+v, %v, want %+v", again, err, p)
 		}

@@ -157,4 +157,7 @@ func showMode(t *meta.Table) (string, bool) {
 	return t.Props.GroupCommitMode, t.Props.GroupCommitMode != meta.OffMode.String()
 }
 
-func showNoKeys(t *meta.Table) (string, bool) { return "true", t.Props.EnableDuplicateNoKeys }
+// showNoKeys also holds for a table that got no key because of its first column, or has lost its key: a copy must not get one.
+func showNoKeys(t *meta.Table) (string, bool) {
+	return "true", t.Props.EnableDuplicateNoKeys || t.Keys == meta.DuplicateKeys && !t.MySQL && len(t.KeyColumns()) == 0
+}

@@ -29,7 +29,7 @@ var kindsByCode = map[codes.Code][]doriserr.Kind{
 	codes.PermissionDenied:   {doriserr.NoPrivilege, doriserr.NoDatabasePrivilege, doriserr.NoGlobalPrivilege},
 	codes.ResourceExhausted:  {doriserr.PacketTooLarge, doriserr.TooManyStatements, doriserr.ExceededLimit, doriserr.TooManyVersions},
 	codes.Unimplemented:      {doriserr.Unsupported, doriserr.UnknownCommand},
-	codes.FailedPrecondition: {doriserr.TxnState, doriserr.Blocked, doriserr.ReadOnlyTxn},
+	codes.FailedPrecondition: {doriserr.TxnState, doriserr.Blocked, doriserr.ReadOnlyTxn, doriserr.StoredNull},
 	codes.Aborted:            {doriserr.SchemaChanged, doriserr.Conflict, doriserr.Deadlock, doriserr.VersionGone},
 	codes.Unavailable: {
 		doriserr.NoBackend, doriserr.SourceUnavailable, doriserr.NotLeader, doriserr.Stopping, doriserr.NotAdmitted, doriserr.NotPublished, doriserr.FewReplicas, doriserr.NotCurrent,

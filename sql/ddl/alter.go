@@ -19,7 +19,9 @@ type AlterTable struct {
 	Distribution *Distribution
 	// Timeout bounds a job; 0 is the default.
 	Timeout time.Duration
-	changes []change
+	// SpellsKeys is set by the caller from meta.KeySpellingLevel on.
+	SpellsKeys bool
+	changes    []change
 }
 
 // CancelAlter is CANCEL ALTER TABLE COLUMN FROM table [(job, ...)].

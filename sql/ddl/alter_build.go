@@ -19,7 +19,8 @@ func (a *AlterTable) Build(t *meta.Table, now time.Time) (def *meta.Table, warni
 	next := *t
 	next.Columns, next.Indexes, next.Partitions = slices.Clone(t.Visible()), slices.Clone(t.Indexes), nil
 	next.Dropped, next.Rewrite, next.Temporary, next.Overwrites = nil, nil, nil, nil
-	b := &builder{t: &next, now: now}
+	b := &builder{t: &next, now: now, plain: HasPlainLayout(t)}
+	b.spellsKeys = b.plain && a.SpellsKeys
 	for _, i := range t.DistCols {
 		b.hashed = append(b.hashed, t.Columns[i].UniqueID)
 	}
@@ -31,7 +32,10 @@ func (a *AlterTable) Build(t *meta.Table, now time.Time) (def *meta.Table, warni
 	if len(next.Columns) == 0 {
 		return nil, nil, analysis("table should contain at least one column")
 	}
-	if keys := next.KeyColumns(); !hasPrimaryKey(&next) && len(keys) > 0 && keys[len(keys)-1] >= len(keys) {
+	if b.plain {
+		b.shortenKey(t)
+	}
+	if keys := next.KeyColumns(); !next.HasPrimaryKey() && len(keys) > 0 && keys[len(keys)-1] >= len(keys) {
 		return nil, nil, analysis("Invalid column order. value should be after key. table[%s]", t.Name)
 	}
 	if a.Distribution != nil {
@@ -41,10 +45,10 @@ func (a *AlterTable) Build(t *meta.Table, now time.Time) (def *meta.Table, warni
 		}
 	}
 	keys := len(next.KeyColumns())
-	if hasPrimaryKey(t) && keys != len(t.KeyColumns()) {
+	if t.HasPrimaryKey() && keys != len(t.KeyColumns()) {
 		return nil, nil, errPrimaryKey
 	}
-	if keys == 0 && len(t.KeyColumns()) > 0 {
+	if keys == 0 && len(t.KeyColumns()) > 0 && !b.plain {
 		return nil, nil, analysis("No key column left. table[%s]", t.Name)
 	}
 	if _, err := prop.SeriesKey(&next); err != nil {
@@ -52,6 +56,24 @@ func (a *AlterTable) Build(t *meta.Table, now time.Time) (def *meta.Table, warni
 	}
 	next.Columns = append(next.Columns, t.Columns[len(t.Visible()):]...)
 	return &next, b.warnings(), b.model()
+}
+
+// HasPlainLayout reports whether a table is laid out as CREATE TABLE does without a key or a distribution.
+// Programs that are written for MySQL make such tables, and know nothing of sort keys or jobs.
+func HasPlainLayout(t *meta.Table) bool { return t.Keys == meta.DuplicateKeys && len(t.DistCols) == 0 }
+
+// shortenKey ends the key before the first column that is no part of it, and warns of the columns
+// that leave the key of was.
+func (b *builder) shortenKey(was *meta.Table) {
+	leading := true
+	for i := range b.t.Columns {
+		c := &b.t.Columns[i]
+		leading = leading && c.Key
+		c.Key = leading
+		if at := was.ColumnByID(c.UniqueID); at >= 0 && was.Columns[at].Key && !c.Key {
+			b.lose(c.Name, "no longer a part of the DUPLICATE KEY, which sorts the rows")
+		}
+	}
 }
 
 // existing is the index of a column that a clause names.
@@ -111,11 +133,14 @@ func (b *builder) initial(c *meta.Column, d *ColumnDef) (*string, error) {
 		text = c.DefaultAt(b.now)
 	case c.Nullable:
 		return nil, nil
-	case !b.t.MySQL && !c.AutoIncrement, c.Type.Kind == value.Date, c.Type.Kind == value.DateTime:
+	case !b.t.MySQL && !b.plain && !c.AutoIncrement:
 		return nil, analysis("Field '%s' doesn't have a default value", c.Name)
 	// The rest are MySQL's implicit defaults.
 	case strings.EqualFold(d.TypeName, "enum"):
 		text = d.Members[0]
+	case c.Type.Kind == value.Date, c.Type.Kind == value.DateTime:
+		text = "0000-01-01"
+		b.lose(c.Name, "it has no default, so the rows that the table has get "+text)
 	case c.Type.IsJSON():
 		text = "null"
 	case c.Type.Kind == value.Array:
@@ -162,7 +187,10 @@ func (b *builder) modifyColumn(d *ColumnDef, at position) error {
 		b.lose(c.Name, "it keeps WITH LOCAL TIME ZONE")
 	}
 	c.UniqueID, c.Name, c.Initial, c.Key = was.UniqueID, was.Name, was.Initial, was.Key || d.Key
-	c.Nullable = c.Nullable && !(c.Key && hasPrimaryKey(b.t))
+	if b.plain && !d.Key && keyTypeError(&c) != nil {
+		c.Key = false
+	}
+	c.Nullable = c.Nullable && !(c.Key && b.t.HasPrimaryKey())
 	var zone *time.Location
 	c.ConvertedIn = was.ConvertedIn
 	if was.Type.IsInstant() && !c.Type.IsInstant() {

@@ -58,6 +58,8 @@ type builder struct {
 	// now and hashed, the ids of the distribution columns, are set for ALTER TABLE.
 	now    time.Time
 	hashed []int32
+	// plain is HasPlainLayout of the table that is altered. spellsKeys is set if AlterTable.SpellsKeys is too.
+	plain, spellsKeys bool
 }
 
 func analysis(format string, args ...any) error {
@@ -177,14 +179,12 @@ func (b *builder) keys() error {
 	}
 	if b.t.Keys == 0 {
 		b.t.Keys = meta.DuplicateKeys
-		switch n := b.defaultKeys(); {
+		switch {
 		case b.wantsNoKeys():
 		case b.t.MySQL:
 			b.warn("the table has no PRIMARY KEY: it is a DUPLICATE KEY table, whose rows cannot be updated")
-		case n == 0:
-			return analysis("The olap table first column could not be float, double, string or array, struct, map, please use decimal or varchar instead.")
 		default:
-			b.markKeys(n)
+			b.markKeys(b.defaultKeys())
 		}
 		return nil
 	}
@@ -222,7 +222,7 @@ const (
 
 // defaultKeys is how many leading columns become the key of a table without a
 // key clause: up to three that take at most 36 bytes, ending with the first
-// VARCHAR.
+// VARCHAR. There are none if the first column cannot be a key.
 func (b *builder) defaultKeys() int {
 	size := 0
 	for i, c := range b.t.Columns {

@@ -61,9 +61,14 @@ func TestDefaultKeys(t *testing.T) {
 			t.Errorf("%s: distribution %+v", cols, got)
 		}
 	}
-	got, err := build(t, `create table t (a double, b int) distributed by random buckets 2 properties ("enable_duplicate_without_keys_by_default" = "true")`)
-	if err != nil || len(got.KeyColumns()) != 0 || got.Columns[0].Key {
-		t.Errorf("without keys: %+v, %v", got, err)
+	for _, definition := range []string{
+		`(a int, b int) properties ("enable_duplicate_without_keys_by_default" = "true")`,
+		"(a double, b int)", "(a float)", "(a text, b int)", "(a json)", "(a variant)", "(a array<int>)", "(a map<int,int>, b int) distributed by hash(b)",
+	} {
+		got, err := build(t, "create table t "+definition)
+		if err != nil || got.Keys != meta.DuplicateKeys || len(got.KeyColumns()) != 0 {
+			t.Errorf("%s: %+v, %v, want no keys", definition, got, err)
+		}
 	}
 }
 
@@ -75,12 +80,10 @@ func TestBuildErrors(t *testing.T) {
 		"create table t (a string) duplicate key(a)":                                   "String Type should not be used in key column[a]",
 		"create table t (a json) duplicate key(a)":                                     "JsonType type should not be used in key column[a].",
 		"create table t (a array<int>) duplicate key(a)":                               "Array can only be used in the non-key column of the duplicate table at present.",
-		"create table t (a map<int,int>, b int)":                                       "The olap table first column could not be float, double, string or array, struct, map",
 		"create table t (a int, b struct<c:int>) distributed by hash(b)":               "Struct Type should not be used in distribution column[b].",
 		"create table t (a int, b array<int> default '[1]')":                           "Array type column default value only support null or []",
 		"create table t (a int, b map<int,int> default '{}')":                          "Map type column default value just support null",
 		"create table t (a int, b array<json>)":                                        "column b: ARRAY unsupported sub-type: json",
-		"create table t (a float, b int)":                                              "The olap table first column could not be float, double, string or array, struct, map, please use decimal or varchar instead.",
 		"create table t (`__DORIS_x` int)":                                             "Disable to create table column with name start with __DORIS_: __DORIS_x",
 		"create table t (a int not null default null)":                                 "Can not set null default value to non nullable column: a",
 		"create table t (a int, A int)":                                                "Duplicate column name 'A'",

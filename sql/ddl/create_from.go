@@ -104,14 +104,12 @@ func (c *CreateTable) placesBy(column string) bool {
 // defaultLayout hashes by the first column. If its type rules that out, the table is
 // distributed at random and has no key.
 func (c *CreateTable) defaultLayout(first *meta.Column) {
-	d := &Distribution{Buckets: queryTableBuckets}
-	if keyTypeError(first) == nil {
-		d.Columns = []string{first.Name}
-	} else if c.Keys == 0 && !slices.ContainsFunc(c.Properties, func(p Property) bool { return strings.EqualFold(p.Key, noKeysProperty) }) {
-		c.Properties = append(slices.Clip(c.Properties), Property{Key: noKeysProperty, Value: "true"})
+	if c.Distribution != nil {
+		return
 	}
-	if c.Distribution == nil {
-		c.Distribution = d
+	c.Distribution = &Distribution{Buckets: queryTableBuckets}
+	if keyTypeError(first) == nil {
+		c.Distribution.Columns = []string{first.Name}
 	}
 }
 

@@ -305,6 +305,9 @@ func (b *builder) resolveIndex(d *IndexDef) error {
 		}
 	}
 	switch {
+	case d.Kind == meta.PlainIndex && d.Using == "INVERTED" && len(d.Columns) == 1 && d.Properties == nil:
+		d.Detail = d.Using
+		return nil
 	case d.Kind != meta.SearchIndex:
 		return nil
 	case d.Using == "" && (b.t.MySQL || len(d.Columns) > 1):
@@ -312,6 +315,9 @@ func (b *builder) resolveIndex(d *IndexDef) error {
 		return nil
 	case len(d.Columns) != 1:
 		return analysis("index '%s' has %d columns: write an index for each", d.Name, len(d.Columns))
+	}
+	if b.spellsKeys && d.Using == "" && d.Properties == nil { // SQLAlchemy would miss an INDEX, and try to create it again
+		d.Kind = meta.PlainIndex
 	}
 	d.Using = cmp.Or(d.Using, "INVERTED")
 	if d.Detail = d.Using; len(d.Properties) > 0 {

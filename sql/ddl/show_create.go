@@ -50,7 +50,7 @@ func appendMySQLOptions(b []byte, t *meta.Table, props []Property) []byte {
 	if t.Comment != "" {
 		b = append(appendMySQLQuoted(append(b, "COMMENT="...), t.Comment), ' ')
 	}
-	if hasPrimaryKey(t) && !t.Props.StoreRowColumn {
+	if t.HasPrimaryKey() && !t.Props.StoreRowColumn {
 		props = append(slices.Clip(props), Property{Key: "store_row_column", Value: "false"})
 	}
 	b = appendDistribution(appendPartitioning(appendKeys(b, t), t, " "), t)
@@ -130,7 +130,7 @@ func appendIndex(b []byte, x *meta.Index) []byte {
 	if x.Kind == meta.Check {
 		return append(b, " "+x.Detail...)
 	}
-	if b = appendNames(b, x.Columns); x.Kind == meta.SearchIndex {
+	if b = appendNames(b, x.Columns); x.IsSearch() {
 		return append(b, " USING "+x.Detail...)
 	}
 	r := x.References
@@ -161,14 +161,10 @@ func appendNames(b []byte, names []string) []byte {
 	return append(b, ')')
 }
 
-func hasPrimaryKey(t *meta.Table) bool {
-	return slices.ContainsFunc(t.Indexes, func(x meta.Index) bool { return x.Kind == meta.PrimaryKey })
-}
-
 // appendKeys appends the key clause; a table without keys or with a PRIMARY KEY has none.
 func appendKeys(b []byte, t *meta.Table) []byte {
 	keys := t.KeyColumns()
-	if len(keys) == 0 || hasPrimaryKey(t) {
+	if len(keys) == 0 || t.HasPrimaryKey() {
 		return b
 	}
 	b = append(b, strings.ToUpper(keysName(t.Keys))...)

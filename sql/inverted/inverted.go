@@ -17,7 +17,7 @@ import (
 const using = "INVERTED"
 
 // Is reports whether an index is an inverted one.
-func Is(x *meta.Index) bool { return x.Kind == meta.SearchIndex && strings.HasPrefix(x.Detail, using) }
+func Is(x *meta.Index) bool { return x.IsSearch() && strings.HasPrefix(x.Detail, using) }
 
 // Analyzer is that of an inverted index. Any properties are stored, so it may be an error.
 func Analyzer(x *meta.Index) (fulltext.Analyzer, error) {

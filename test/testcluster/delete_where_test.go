@@ -32,11 +32,24 @@ func TestDeleteWhere(t *testing.T) {
 		s.refused("DELETE FROM t WHERE "+where, "takes only tests of its columns")
 	}
 	s.refused("DELETE FROM t WHERE other = 1", "Unknown column")
-	s.refused("DELETE FROM t", "TRUNCATE")
 	s.exec("BEGIN")
 	s.refused("DELETE FROM t WHERE k = 2", "cannot be part of a transaction")
 	s.exec("ROLLBACK")
 	s.want("SELECT k FROM t ORDER BY k", "2", "3", "6", "7")
+
+	for _, be := range c.BEs {
+		for _, tablet := range c.table(t, "d", "t").Partitions[0].Tablets {
+			if err := be.Node.Engine.Flush(t.Context(), tablet.ID); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	s.exec("INSERT INTO t (k) VALUES (NULL)")
+	s.exec("DELETE FROM t")
+	s.exec("SET group_commit = off_mode")
+	s.exec("INSERT INTO t (k) VALUES (8)")
+	s.want("SELECT k FROM t", "8")
+	s.want("SELECT count(*) FROM t", "1")
 }
 
 // The table is never altered: a backend commits its open groups when it learns of an ALTER, which may be late.

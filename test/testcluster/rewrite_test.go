@@ -136,7 +136,7 @@ func TestRewrite(t *testing.T) {
 		{"predicates", r.predicates}, {"upserts", r.upserts}, {"sequences", r.sequences}, {"block", r.block},
 		{"unfit", r.unfitRows}, {"across", r.loadsAcrossTheSwitch}, {"partitions", r.partitions}, {"large", r.large}, {"statements", r.statements},
 		{"streams", r.streams}, {"cut gone", r.cutGone}, {"added and retyped", r.addedAndRetyped}, {"void deletes", r.voidDeletes},
-		{"late shadow", r.lateShadow},
+		{"late shadow", r.lateShadow}, {"not null", r.notNull},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r.session = connect(t, r.c, 0)
@@ -229,6 +229,46 @@ func (r *rewriting) unfitRows() {
 	commit()
 	r.all("SET group_commit = off_mode", "INSERT INTO t VALUES (4, 'n/a')")
 	r.want(allRows, "1,n/a", "3,03", "4,n/a")
+}
+
+// notNull has NULLs arrive before and during a job that forbids them.
+func (r *rewriting) notNull() {
+	r.create("k INT, v INT", "UNIQUE KEY(k)"+oneBucket+")")
+	other, done := connect(r.t, r.c, 0), make(chan error, 1)
+	alterUntil := func(step meta.RewriteStep) {
+		s := r.stopAt(step)
+		go func() { done <- other.try("ALTER TABLE d.t MODIFY v INT NOT NULL") }()
+		if !poll(r.t, time.Minute, s.reached.Load) {
+			r.t.Fatalf("the job does not get to %s", step)
+		}
+	}
+	fails := func() {
+		r.stopAt(jobEnd)
+		if err := <-done; err == nil || !strings.Contains(err.Error(), "Error 1138") {
+			r.t.Errorf("the ALTER ends with %v", err)
+		}
+	}
+	r.all("SET group_commit = async_mode", "INSERT INTO t VALUES (1, NULL)")
+	alterUntil(meta.CutShadow)
+	fails()
+	r.exec("UPDATE t SET v = 1")
+
+	alterUntil(meta.SwitchShadows)
+	r.precommit("partial", "2", "columns", "k", "partial_columns", "true")()
+	fails()
+	r.want("SELECT k FROM t WHERE v IS NULL", "2")
+	r.exec("DELETE FROM t WHERE k = 2")
+
+	alterUntil(meta.SwitchShadows)
+	for _, mode := range []string{"async_mode", "sync_mode", "off_mode"} {
+		r.exec("SET group_commit = " + mode)
+		r.refused("INSERT INTO t VALUES (3, NULL)", meta.NullFailure)
+	}
+	r.refused("UPDATE t SET v = NULL", meta.NullFailure)
+	r.all("INSERT INTO t (k, __DORIS_DELETE_SIGN__) VALUES (1, 1)", "INSERT INTO t VALUES (4, 4)")
+	r.stopAt(jobEnd)
+	r.must(<-done)
+	r.want(allRows, "4,4")
 }
 
 func (r *rewriting) loadsAcrossTheSwitch() {
