@@ -1,0 +1,8 @@
+# shellcheck shell=bash disable=SC2154 # run sets scratch
+# The rows of test/engines/run for tools that reach MySQL through SQLAlchemy, with their default settings.
+
+pandas_check() { standalone "$2/bin/python" test/engines/pandas_check.py "$1"; }
+alembic_check() { standalone "$2/bin/python" test/engines/alembic_check.py "$1" "$scratch/$1"; }
+packages=('pip pandas==3.1.2 alembic==1.20.1 sqlalchemy==2.1.10 pymysql==1.2.4')
+row 'pandas with sqlalchemy 2.1.10' 3.1.2 pandas_check "${packages[@]}"
+row 'alembic with sqlalchemy 2.1.10' 1.20.1 alembic_check "${packages[@]}"
