@@ -179,7 +179,10 @@ func (t *Translator) In(x Value, list []Value, write func(left *expr.Node, value
 		left   expr.ID
 		double bool
 	}
-	type group struct{ values, args []*expr.Node } // both begin with the left side
+	type group struct {
+		values, args []*expr.Node // both begin with the left side
+		packed       packedList
+	}
 	var groups []*group
 	byKey := map[key]*group{}
 	for _, element := range list {
@@ -194,17 +197,24 @@ func (t *Translator) In(x Value, list []Value, write func(left *expr.Node, value
 		k := key{l.Node.ID(), l.Exact() && r.Class() == FloatClass}
 		g := byKey[k]
 		if g == nil {
-			g = &group{[]*expr.Node{l.Node}, []*expr.Node{Coerced(x, l)}}
+			g = &group{values: []*expr.Node{l.Node}, args: []*expr.Node{Coerced(x, l)}}
 			byKey[k], groups = g, append(groups, g)
 		}
 		g.values, g.args = append(g.values, r.Node), append(g.args, Coerced(element, r))
+		if len(list) >= minPacked && t.hasLevel(5) {
+			g.packed.add(l, r)
+		}
 	}
 	bodies, conds := make([]*expr.Node, len(groups)), make([]*expr.Node, len(groups))
 	for i, g := range groups {
 		if err := t.Budget.Take(g.values[0].Size(), "a compared expression"); err != nil {
 			return Value{}, err
 		}
-		bodies[i] = write(g.values[0], g.values[1:])
+		if n := len(g.packed.texts); n >= minPacked && n == len(g.values)-1 {
+			bodies[i] = g.packed.contains(g.values[0])
+		} else {
+			bodies[i] = write(g.values[0], g.values[1:])
+		}
 		conds[i] = expr.Condition(expr.In, expr.SQL("($1)", bodies[i]), g.args...)
 	}
 	if len(conds) == 1 {

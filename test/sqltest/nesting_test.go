@@ -1,6 +1,7 @@
 package sqltest
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
@@ -242,5 +243,28 @@ func TestTooDeepForTheEngine(t *testing.T) {
 	_, _, err := newRunner(t).run("WITH "+strings.Join(ctes, ", ")+" SELECT * FROM c0", hot)
 	if !doriserr.Is(err, doriserr.Analysis) || !strings.Contains(err.Error(), "Each subquery of WITH") {
 		t.Error(err)
+	}
+}
+
+// TestLongListsChangeNoAnswer adds so many values without rows to a list that it is written as one string.
+func TestLongListsChangeNoAnswer(t *testing.T) {
+	r := newRunner(t)
+	for _, tt := range []struct {
+		cond, more string
+		packed     bool
+	}{
+		{"score IN (60, -1, 9223372036854775807%s)", ", 1000", true},
+		{"score NOT IN (90%s)", ", 1000", true},
+		{"score IN (60, NULL%s)", ", 1000", false},
+		{"name IN ('d''Arc', '', 'Çelik', 'a\\0b'%s)", ", 'x'", true},
+		{"city NOT IN ('', 'Paris'%s)", ", 'x'", true},
+		{"name IN ('Ann\x1fbob'%s)", ", 'x'", false},
+	} {
+		ask := func(more string) string { return "SELECT " + fmt.Sprintf(tt.cond, more) + " AS x FROM users ORDER BY id" }
+		want, _, _ := r.run(ask(""), hot)
+		got, tr, err := r.run(ask(strings.Repeat(tt.more, 4096)), hot)
+		if err != nil || !slices.Equal(got, want) || strings.Contains(tr.SQL, "string_split") != tt.packed {
+			t.Errorf("%s: %q, %v, want %q", tt.cond, got, err, want)
+		}
 	}
 }
