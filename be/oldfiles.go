@@ -37,7 +37,7 @@ func (o oldFiles) read(ctx context.Context, f storage.File, cols []value.Column)
 	if storage.ForPublish(ctx) {
 		db = o.publishes
 	}
-	t := duck.TableInput{Name: "t", Columns: cols, Files: []duck.File{{Path: f.Path, Source: f.Source, Columns: f.Columns, Rows: f.Rows, Without: f.Without}}}
+	t := duck.TableInput{Name: "t", Columns: cols, Files: []duck.File{{Path: f.Path, Source: f.Source, Rows: f.Rows, Without: f.Without}}}
 	q := &duck.Query{SQL: "SELECT * FROM t", Tables: []duck.TableInput{t}, Types: value.Types(cols), Wide: true, Unjoined: true}
 	if f.Keys != nil {
 		onlyListed(q, f)

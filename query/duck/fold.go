@@ -167,8 +167,7 @@ func (f *folding) names() string {
 	return strings.Join(names, ", ")
 }
 
-// scans are the SELECTs over the files: one for all that have the same rows deleted, and are read
-// in the same types.
+// scans are the SELECTs over the files: one for all that have the same rows deleted.
 func (f *folding) scans() (out []string) {
 	type shared struct {
 		filter string
@@ -180,7 +179,7 @@ func (f *folding) scans() (out []string) {
 			continue
 		}
 		filter := r.filter()
-		at := slices.IndexFunc(all, func(s shared) bool { return s.filter == filter && r.File.readsLike(&f.runs[s.runs[0]].File, f.cols) })
+		at := slices.IndexFunc(all, func(s shared) bool { return s.filter == filter })
 		if at < 0 {
 			at, all = len(all), append(all, shared{filter: filter})
 		}

@@ -192,7 +192,7 @@ func TestSchemaChangeTouchesNoFile(t *testing.T) {
 		{UniqueID: 9, Name: "at", Type: value.Type{Kind: value.DateTime}, Default: text("2024-01-01 00:00:00")},
 		{UniqueID: 10, Name: "dec", Type: value.Type{Kind: value.Decimal, Precision: 27, Scale: 9}, Default: text("-1.5")},
 	}
-	got := mustAll(t, d, &Query{SQL: "SELECT * FROM t", Types: value.Types(cols), Tables: []TableInput{{Name: "t", Columns: cols, Files: []File{{Path: path, Columns: old}}}}})
+	got := mustAll(t, d, &Query{SQL: "SELECT * FROM t", Types: value.Types(cols), Tables: []TableInput{{Name: "t", Columns: cols, Files: []File{{Path: path}}}}})
 	var out []string
 	for i := range cols {
 		if got.Col(i).IsNull(0) {

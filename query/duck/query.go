@@ -80,9 +80,6 @@ func (d *DB) start(ctx context.Context, q *Query) (*Rows, error) {
 
 func (r *Rows) start(q *Query) error {
 	for _, in := range q.Tables {
-		if q.Filtered && q.Unjoined {
-			in.markUnjoined()
-		}
 		if err := r.conn.create(r.ctx, in, q); err != nil {
 			return err
 		}

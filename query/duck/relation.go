@@ -19,8 +19,6 @@ type File struct {
 	Path string
 	// Source, if it is set, has all reads of the file checked. A query that meets damage fails with its error.
 	Source *filesum.Source
-	// Columns are those that it was written with. They may be nil if none has been widened since.
-	Columns []value.Column
 	// Rows is how many rows the file has, by which joins are planned; 0 if that
 	// is not known.
 	Rows int64
@@ -42,8 +40,6 @@ type File struct {
 	skipped []parquet.RowRange
 	// trace is set by Trace.
 	trace trace
-	// unjoined marks a file of a query that joins nothing.
-	unjoined bool
 }
 
 // TableInput is one relation of a query: the rows of Blocks, Rows, Feed and Files
@@ -157,11 +153,11 @@ func (c *conn) createFrom(ctx context.Context, in *TableInput, mayFeed bool) err
 }
 
 // byStoredColumns divides the files into relations whose files can share a scan: they store the
-// same of the paths, and are read in the same types.
+// same of the paths.
 func (in *TableInput) byStoredColumns(ctx context.Context) (parts []*TableInput) {
 	for _, f := range in.Files {
 		cols := asStoredIn(ctx, f, in.Columns)
-		i := slices.IndexFunc(parts, func(o *TableInput) bool { return value.SameColumns(o.Columns, cols) && f.readsLike(&o.Files[0], cols) })
+		i := slices.IndexFunc(parts, func(o *TableInput) bool { return value.SameColumns(o.Columns, cols) })
 		if i < 0 {
 			i = len(parts)
 			parts = append(parts, &TableInput{Name: fmt.Sprintf("%s:files:%d", in.Name, i), Columns: cols})
@@ -209,11 +205,11 @@ func (c *conn) scans(ctx context.Context, in *TableInput) ([]string, error) {
 }
 
 // scanFiles reads columns by their unique ids. Column names inside files are
-// for people: the schema map gives each id its present name, and its type, which is the
-// same in all files (readsLike). virtual are further columns that DuckDB's reader has.
+// for people: the schema map gives each id its present name, and its present type, to which
+// the reader converts a column that was widened. virtual are further columns that DuckDB's reader has.
 func scanFiles(cols []value.Column, list []File, rowNumbers bool, virtual ...string) string {
 	var sel, schema strings.Builder
-	read, earlier := withDocuments(cols), list[0].earlierTypes(cols)
+	read := withDocuments(cols)
 	for i, col := range cols {
 		if i > 0 {
 			sel.WriteString(", ")
@@ -221,7 +217,7 @@ func scanFiles(cols []value.Column, list []File, rowNumbers bool, virtual ...str
 		switch name := quoteIdent(col.Name); {
 		case hasPath(col):
 			fmt.Fprintf(&sel, "variant_at(f.%s, %s) AS %s", quoteIdent(read[withID(read, col.UniqueID)].Name), quoteString(string(col.Path)), name)
-		case earlier[col.UniqueID] != "", fileType(col.Type) != col.Type.EngineName():
+		case fileType(col.Type) != col.Type.EngineName():
 			fmt.Fprintf(&sel, "CAST(f.%s AS %s) AS %s", name, col.Type.EngineName(), name)
 		default:
 			fmt.Fprintf(&sel, "f.%s", name)
@@ -232,9 +228,7 @@ func scanFiles(cols []value.Column, list []File, rowNumbers bool, virtual ...str
 			schema.WriteString(", ")
 		}
 		typ, def := fileType(col.Type), "CAST(NULL AS VARCHAR)"
-		if was, widened := earlier[col.UniqueID]; widened {
-			typ = was
-		} else if col.Default != nil {
+		if col.Default != nil {
 			def = textSQL(engineText(col.Type, *col.Default))
 		}
 		fmt.Fprintf(&schema, "%d: {name: %s, type: %s, default_value: %s}",

@@ -26,12 +26,14 @@ func columnOf(t *testing.T, typ value.Type, texts ...string) *block.Block {
 	return b
 }
 
-// DuckDB's reader, if it converts a column, rounds the constants of filters and top-N to the file's
-// type, and fails on the Bloom filter of a join. Through a plain cast, top-N cuts an integer's high bytes.
+// DuckDB's reader converts a widened column, and must not round the constants of filters and top-N to the file's type.
 func TestWidenedColumns(t *testing.T) {
 	d, dir := open(t, func(o *Options) { o.Threads = 1 })
 	decimal := func(precision, scale uint8) value.Type {
 		return value.Type{Kind: value.Decimal, Precision: precision, Scale: scale}
+	}
+	keyOf := func(typ value.Type) []value.Column {
+		return []value.Column{{UniqueID: 1, Name: "p", Type: typ, Key: true}}
 	}
 	for n, c := range []struct {
 		was, now value.Type
@@ -45,14 +47,14 @@ func TestWidenedColumns(t *testing.T) {
 		{value.Type{Kind: value.Date}, value.Type{Kind: value.DateTime}, [4]string{"2024-03-09", "2024-03-09 12:00:00", "2024-03-10", "2024-03-10 00:00:01"}},
 	} {
 		file := func(name string, typ value.Type, texts ...string) File {
-			f := File{Path: filepath.Join(dir, fmt.Sprint(name, n)), Columns: []value.Column{{UniqueID: 1, Name: "p", Type: typ, Key: true}}, Rows: 1000}
-			if _, err := d.writeFile(t.Context(), f.Path, f.Columns, sequence([]*block.Block{columnOf(t, typ, texts...)}), nil); err != nil {
+			f := File{Path: filepath.Join(dir, fmt.Sprint(name, n)), Rows: 1000}
+			if _, err := d.writeFile(t.Context(), f.Path, keyOf(typ), sequence([]*block.Block{columnOf(t, typ, texts...)}), nil); err != nil {
 				t.Fatal(err)
 			}
 			return f
 		}
 		older, newer := file("old", c.was, c.values[0], c.values[2]), file("new", c.now, c.values[1], c.values[3])
-		cols, second := newer.Columns, fmt.Sprintf("CAST('%s' AS %s)", c.values[1], c.now.EngineName())
+		cols, second := keyOf(c.now), fmt.Sprintf("CAST('%s' AS %s)", c.values[1], c.now.EngineName())
 		other := TableInput{Name: "u", Columns: cols, Blocks: []*block.Block{columnOf(t, c.now, c.values[:]...)}}
 		for _, in := range []TableInput{
 			{Name: "t", Columns: cols, Files: []File{newer, older}},
@@ -83,8 +85,8 @@ func TestWidenedColumns(t *testing.T) {
 // A join makes a Bloom filter only from a filtered side that has too many keys for an IN list.
 func TestJoinOfAWidenedColumn(t *testing.T) {
 	d, dir := open(t)
-	f := File{Path: filepath.Join(dir, "f"), Columns: numberCols, Rows: 20_000}
-	if _, err := d.writeFile(t.Context(), f.Path, f.Columns, sequence([]*block.Block{numbers(0, 20_000)}), nil); err != nil {
+	f := File{Path: filepath.Join(dir, "f"), Rows: 20_000}
+	if _, err := d.writeFile(t.Context(), f.Path, numberCols, sequence([]*block.Block{numbers(0, 20_000)}), nil); err != nil {
 		t.Fatal(err)
 	}
 	keys := []string{"2000000000"} // a narrow range would be joined through an array
@@ -110,7 +112,7 @@ func TestLookupOfAWidenedKeySkipsGroups(t *testing.T) {
 		t.Fatal(err)
 	}
 	copy(buf.Bytes()[len("PAR1"):], bytes.Repeat([]byte{0xff}, 16))
-	f := File{Path: filepath.Join(dir, "f"), Columns: numberCols}
+	f := File{Path: filepath.Join(dir, "f")}
 	if err := os.WriteFile(f.Path, buf.Bytes(), 0o644); err != nil {
 		t.Fatal(err)
 	}

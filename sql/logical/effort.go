@@ -9,7 +9,8 @@ import (
 
 // Nothing interrupts the engine while it plans. So what it would plan slowly is written in a form
 // that its optimizer leaves alone, and a statement that would still take more than a few seconds
-// is refused. The numbers were measured with DuckDB 1.5.6.
+// is refused. The numbers were measured with DuckDB 1.5.6. Those of 2.0 are within a factor of
+// six, except for hundreds of scalar subqueries in one SELECT, which take up to 20 seconds.
 
 const (
 	// MaxConjuncts bounds the conditions that AND joins, and MaxKeys those of a GROUP BY: the
