@@ -164,6 +164,15 @@ func (t *Table) ByLocalTimes() bool {
 	return by.Kind == ByRange && len(by.Columns) > 0 && !t.Columns[by.Columns[0]].Type.IsInstant()
 }
 
+// GainedSince are those of AllPartitions that were made after an earlier state of the table.
+func (t *Table) GainedSince(earlier *Table) []*Partition {
+	var last int64
+	for _, p := range earlier.AllPartitions() {
+		last = max(last, p.ID)
+	}
+	return slices.DeleteFunc(slices.Clone(t.AllPartitions()), func(p *Partition) bool { return p.ID <= last })
+}
+
 // AllPartitions are those with tablets: KeptPartitions and their shadows, the temporary and the staged ones.
 func (t *Table) AllPartitions() []*Partition {
 	all := append(append(t.KeptPartitions(), t.Temporary...), t.staged()...)

@@ -184,6 +184,9 @@ func (l *Load) run(ctx context.Context) (err error) {
 	o := &l.out
 	o.Counts, o.Warnings, o.FirstError = src.rows.Counts(), append(l.spec.warnings, src.rows.Warnings()...), src.rows.FirstError()
 	o.Warnings = append(o.Warnings, l.feedWarnings(o.Counts)...)
+	if err == nil {
+		o.Warnings = append(o.Warnings, l.reloadWarnings(ctx)...)
+	}
 	o.Bytes, o.ReadTime, o.ErrorURL = l.body.bytes, l.body.spent, l.bad.errorURL()
 	return err
 }

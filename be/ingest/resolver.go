@@ -84,6 +84,11 @@ func (r *Resolver) plan(db, table string) (*Plan, error) {
 	if t.Props.BadRows.Keep {
 		p.Rejected, _ = r.Catalog.TableByID(t.RejectedID)
 	}
+	for _, h := range t.Histories {
+		if history, ok := r.Catalog.TableByID(h.TableID); ok {
+			p.Histories = append(p.Histories, history)
+		}
+	}
 	if t.Keys == meta.UniqueKeys {
 		p.PartialInserts, _ = r.Catalog.Global(insert.PartialVariable)
 		p.NewKeys, _ = r.Catalog.Global(newKeysVariable)

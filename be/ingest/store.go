@@ -44,6 +44,8 @@ type Plan struct {
 	Table *meta.Table
 	// Rejected takes the rows that the load filters; nil if they are not kept.
 	Rejected *meta.Table
+	// Histories are the history tables of the table's views.
+	Histories []*meta.Table
 	// Location is the cluster's time_zone: that of a load without a timezone
 	// header. Nil means UTC.
 	Location *time.Location

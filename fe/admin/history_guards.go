@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
 	"dorisgo/meta"
+	"dorisgo/meta/prop"
 	"dorisgo/sql/ddl"
 )
 
@@ -174,5 +176,19 @@ func (s *request) warnOfRecoveredHistory(history *meta.Table, st *ddl.Recover) {
 		if slices.ContainsFunc(slices.Concat(s.heldBy(v), v.Base.Partitions), other) {
 			s.user.WarnOnce(fmt.Sprintf("the view may have other rows in the period of partition %s of %s: any that were loaded again now count twice", d.Name, history.Name))
 		}
+	}
+}
+
+// WarnOfExpiringHistory tells the user if a new ttl gives up a part of the history that a view has now.
+func (s *Server) WarnOfExpiringHistory(user *access.User, v *meta.Table, ttl string) {
+	age := prop.TTLDuration(ttl)
+	history, _ := s.Catalog.TableByID(v.History().TableID)
+	if age == 0 || history == nil {
+		return
+	}
+	dated := *v.Base
+	dated.Partitions = meta.AsExpired(history.Partitions)
+	if parts, _ := s.past(&dated, time.Now().Add(-age)); len(parts) > 0 { // after an error, retention drops none either
+		user.Warn(fmt.Sprintf("%d partitions of %s are older than the new ttl, and go to the recycle bin: until that erases them, RECOVER PARTITION brings them back", len(parts), history.Name))
 	}
 }

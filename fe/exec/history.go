@@ -68,6 +68,7 @@ func (s *Session) setViewTTL(ctx context.Context, st *ddl.SetViewTTL) error {
 		}
 		c.History = *v.History()
 	}
+	s.srv.Admin.WarnOfExpiringHistory(s.user, v, st.TTL)
 	_, err = s.srv.Admin.Change(ctx, c)
 	return err
 }
@@ -96,31 +97,32 @@ func (s *Server) LoadHistory(ctx context.Context, j *admin.HistoryJob) error {
 	return err
 }
 
-// warnOfOverwrittenHistory follows an INSERT. An overwrite does not replace the rows that have expired into a history.
-func (s *Session) warnOfOverwrittenHistory(c *cachedTarget) {
-	if c.header == nil || !c.header.Overwrite || len(c.table.Views) == 0 {
+// warnOfReloadedHistory follows an INSERT. Not even an overwrite replaces the rows that have expired into a history.
+func (s *Session) warnOfReloadedHistory(c *cachedTarget) {
+	h := c.header
+	if h == nil || len(c.table.Views) == 0 {
 		return
 	}
-	if !c.header.Detect {
-		s.srv.Admin.WarnOfKeptHistory(s.user, c.table, admin.Named(c.table, c.header.Partitions))
+	if h.Overwrite && !h.Detect {
+		s.srv.Admin.WarnOfKeptHistory(s.user, c.table, admin.Named(c.table, h.Partitions))
 		return
 	}
-	// The rows have chosen the partitions, and are in those that the table has gained.
-	ctx, cancel := context.WithTimeout(context.Background(), catchUpAfterOverwrite)
-	defer cancel()
-	_ = s.user.TryCatchUp(ctx) // an older catalog may only cost the warning
-	if now, err := s.srv.Catalog.TableByID(c.table.ID); err == nil {
-		gained := slices.DeleteFunc(slices.Clone(now.AllPartitions()), func(p *meta.Partition) bool {
-			return c.table.PartitionByID(p.ID) != nil || c.table.Temporaries().PartitionByID(p.ID) != nil
-		})
+	if h.Overwrite || h.Select { // a plain INSERT is too frequent to wait for the sake of a warning
+		ctx, cancel := context.WithTimeout(context.Background(), catchUpForWarning)
+		defer cancel()
+		_ = s.user.TryCatchUp(ctx) // an older catalog only costs the warning
+	}
+	// The rows of an expired period are in a partition that the table has gained, which may have expired by now.
+	if now, _ := s.srv.Catalog.TableByID(c.table.ID); now != nil && now != c.table {
+		gained := now.GainedSince(c.table)
 		s.srv.Admin.WarnOfKeptHistory(s.user, now, func(held []*meta.Partition) []*meta.Partition {
 			return admin.Overlapping(gained)(slices.DeleteFunc(held, func(p *meta.Partition) bool { return slices.Contains(gained, p) }))
 		})
 	}
 }
 
-// catchUpAfterOverwrite bounds the wait for the catalog that has an overwrite's partitions.
-const catchUpAfterOverwrite = 5 * time.Second
+// catchUpForWarning bounds the wait for the catalog that has a statement's new partitions.
+const catchUpForWarning = 5 * time.Second
 
 // warnOfUndeletedHistory follows a DELETE whose condition may hold for rows that have expired into a history.
 func (s *Session) warnOfUndeletedHistory(ctx context.Context, u *boundUpdate) {
@@ -143,9 +145,10 @@ func (s *Session) deleteFromHistory(ctx context.Context, u *boundUpdate, matchin
 		return s.acknowledge(w, err)
 	}
 	err = s.sendDelete(ctx, u, item, w)
-	if err == nil || !doriserr.Decided(err) || s.user.TryCatchUp(ctx) != nil {
+	if err == nil || !doriserr.Decided(err) {
 		return err
 	}
+	_ = s.user.TryCatchUp(ctx) // with an older catalog, err stands
 	now, _ := s.srv.Catalog.TableByID(u.table.ID)
 	if now != nil && slices.ContainsFunc(item.Partitions, func(name string) bool { return now.PartitionByName(name) == nil }) {
 		return errHistoryMerged

@@ -426,7 +426,7 @@ func (s *Session) insertError(err error, c *cachedTarget, st *statement) error {
 func (s *Session) answer(c *cachedTarget, st *statement, res *insert.Result, reply *bepb.LoadReply, w *output) error {
 	s.written.Add(reply)
 	s.warnOfLateSwitch(c, reply)
-	s.warnOfOverwrittenHistory(c)
+	s.warnOfReloadedHistory(c)
 	if !reply.Duplicate { // the ids that a repeat drew belong to no row
 		if err := s.generated(res.FirstID, w); err != nil {
 			return err

@@ -2,7 +2,10 @@ package testcluster
 
 import (
 	"fmt"
+	"net/textproto"
 	"strings"
+
+	"dorisgo/be/ingest"
 )
 
 // warned wants a text among the warnings of the last statement, or no warning if the text is empty.
@@ -44,6 +47,13 @@ func historyWarns(w *historyWorld) {
 		{"ALTER TABLE t REPLACE PARTITION (p20200101000000) WITH TEMPORARY PARTITION (fixed)", kept},
 		{"ALTER TABLE t DROP PARTITION IF EXISTS p20200102000000", kept},
 		{"ALTER TABLE t DROP PARTITION p22000101000000", "loses the rows of the dropped partitions"},
+		{"INSERT INTO t VALUES ('2019-01-01', 1, 0)", ""},
+		{"INSERT INTO t SELECT '2020-01-02', dev, n FROM t", kept},
+		{"ALTER TABLE t DROP PARTITION p20200102000000", kept},
+		{"INSERT INTO t VALUES ('2020-01-02', 1, 0)", kept},
+		{`ALTER MATERIALIZED VIEW v SET ("ttl" = "198y")`, ""},
+		{`ALTER MATERIALIZED VIEW v SET ("ttl" = "1d")`, "2 partitions of v$history are older"},
+		{`ALTER MATERIALIZED VIEW v SET ("ttl" = "forever")`, ""},
 		{"CREATE TABLE fresh LIKE t", ""},
 		{"RENAME TABLE t TO former, fresh TO t", "stays with the table that was called t"},
 		{"DROP TABLE t", ""},
@@ -59,6 +69,23 @@ func historyWarns(w *historyWorld) {
 	id := w.table("t").ID
 	w.exec("DROP TABLE t")
 	w.warns(fmt.Sprint("DROP CATALOG RECYCLE BIN WHERE 'TableId' = ", id), "only a backup")
+}
+
+func historyWarnsALoad(w *historyWorld) {
+	w.fill()
+	w.expire()
+	w.copyAll()
+	w.exec("TRUNCATE TABLE v$history PARTITION (" + w.table("v$history").PartitionByID(w.table("t").Dropped[1].Copies[0].PartitionID).Name + ")")
+	be := w.c.BEs[0].Node
+	must(w.t, be.Catalog.Wait(w.t.Context(), w.table("v$history").ModIndex))
+	for day, want := range map[string]int{"2020-01-01": 1, "2020-01-02": 0, "2020-01-03": 0} {
+		body := day + "\t1\t8"
+		l, err := be.Pipeline.Open(ingest.Description{DB: "d", Table: "t", Header: textproto.MIMEHeader{}, Length: int64(len(body))})
+		must(w.t, err)
+		if r := l.Finish(l.Run(w.t.Context(), ingest.User{Cluster: true}, strings.NewReader(body))); r.Err != nil || len(r.Warnings) != want {
+			w.t.Errorf("a load of %s: %v, %q, want %d warnings", day, r.Err, r.Warnings, want)
+		}
+	}
 }
 
 func historyRecoveredAfterDelete(w *historyWorld) {

@@ -140,7 +140,7 @@ func TestHistory(t *testing.T) {
 		"keys": historyOfKeys, "backfill": historyOfABackfill, "points": historyOfPoints, "drop": historyDropped,
 		"full disk": historyOnAFullDisk, "turns": historiesTakeTurns,
 		"reload": historyReloaded, "recover beside late rows": historyRecoveredBesideLateRows,
-		"warnings": historyWarns, "recover after a delete": historyRecoveredAfterDelete, "replace": historyReplaced, "late deletes": historyOfLateDeletes,
+		"warnings": historyWarns, "warning of a load": historyWarnsALoad, "recover after a delete": historyRecoveredAfterDelete, "replace": historyReplaced, "late deletes": historyOfLateDeletes,
 		"privileges": historyOfAnotherUser, "rename": historyRenamed, "not a number": historyOfNaN, "overflow": historyOverflows,
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -353,7 +353,7 @@ func TestHistoryTakesLongerTexts(t *testing.T) {
 	w.want("SELECT * FROM kept", "longer,longer,1")
 	w.run("DELETE FROM kept$history WHERE host = 'longer'", "CREATE TABLE saved AS SELECT * FROM kept")
 	w.refused("ALTER TABLE t MODIFY COLUMN v BIGINT", "erases its history")
-	w.refused("ALTER TABLE t REPLACE WITH TABLE saved", "erases its history")
+	w.refused("ALTER TABLE t REPLACE WITH TABLE saved", "with one RENAME TABLE")
 }
 
 func TestSummariesLeaveAFullDisk(t *testing.T) {
