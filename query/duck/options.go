@@ -103,7 +103,8 @@ func (o Options) settings() []string {
 		// In 1.5.6 the first fails with an internal error, which costs the instance, on some
 		// correlated subqueries with ORDER BY and LIMIT. The second drops all rows of an anti
 		// join whose condition always holds, even if the other side turns out to be empty.
-		"SET disabled_optimizers='top_n_window_elimination,statistics_propagation'",
+		// The third drops a LEFT JOIN below DISTINCT, even if a LIMIT or a window between them counts its rows.
+		"SET disabled_optimizers='top_n_window_elimination,statistics_propagation,join_elimination'",
 		"SET preserve_insertion_order=true",
 		// Files are immutable and the page cache has them already.
 		"SET enable_external_file_cache=false",

@@ -102,6 +102,7 @@ const (
 	Scopes   // see Defining
 	NullIfs  // the engine's NULLIF, which copies its argument
 	Betweens // the engine's BETWEEN, which does too
+	Draws    // a call of the engine that gives a new value each time, which Volatile also finds in subqueries
 )
 
 var kindTraits = [...]Traits{Column: Columns, Accumulator: Aggregates, Failure: Failures, Reference: References}

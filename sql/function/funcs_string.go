@@ -94,7 +94,11 @@ var stringFuncs = map[string]entry{
 	"ltrim":  takes(1, 2, trimChars("ltrim")).with(EditsText),
 	"rtrim":  takes(1, 2, trimChars("rtrim")).with(EditsText),
 	"regexp": takes(2, 2, func(t *Translator, a []Value) (Value, error) {
-		return Typed(BoolType, "regexp_matches($1, $2)", besidePattern(a[0], a[1]), aRegexp(t, a[1])), nil
+		pattern := aRegexp(t, a[1])
+		if unlikeLike(a[1]) {
+			pattern = expr.SQL("('()' || $1)", pattern) // the optimizer leaves a pattern with a group alone
+		}
+		return Typed(BoolType, "regexp_matches($1, $2)", besidePattern(a[0], a[1]), pattern), nil
 	}),
 	"regexp_replace": bare(StringType, "regexp_replace($1, $2, $3, 'g')", aText, aRegexp, aText).with(EditsText),
 	"regexp_extract": takes(3, 3, func(t *Translator, a []Value) (Value, error) {

@@ -187,6 +187,21 @@ func aRegexp(t *Translator, x Value) *expr.Node {
 	return expr.SQL("('(?s)' || $1)", AsText(x))
 }
 
+// unlikeLike reports whether the engine's optimizer would change the meaning of a pattern by making
+// a LIKE of it. The optimizer takes an empty group for an anchor, and in 1.5.6 loses an anchor in the middle.
+func unlikeLike(pattern Value) bool {
+	re, err := resyntax.Parse(LiteralText(pattern), resyntax.Perl)
+	if err != nil || re.Op != resyntax.OpConcat {
+		return false
+	}
+	for i, part := range re.Sub {
+		if part.Op == resyntax.OpEmptyMatch || part.Op == resyntax.OpBeginText && i > 0 || part.Op == resyntax.OpEndText && i < len(re.Sub)-1 {
+			return true
+		}
+	}
+	return false
+}
+
 // length is count for a number of characters, which is never negative.
 func (t *Translator) length(x Value) *expr.Node {
 	if n := t.Number(x); n.Literal != nil && n.Type == IntType && n.Literal.Text[0] != '-' {

@@ -78,6 +78,9 @@ func (s *Session) hasLevel(level uint32) bool {
 	return s.FeatureLevel == nil || s.FeatureLevel() >= level
 }
 
+// HasDuckDB2 reports whether no backend has DuckDB 1.5.6, which those up to feature level 4 do.
+func (s *Session) HasDuckDB2() bool { return s.hasLevel(5) }
+
 // refuse fails the node that is being translated. It serves conversions, which return no error.
 func (t *Translator) refuse(err error) { t.Refusal = cmp.Or(t.Refusal, err) }
 
@@ -105,7 +108,7 @@ func (t *Translator) Failure(message *expr.Node) *expr.Node {
 // of a load a name stands for it.
 func (t *Translator) draw(call *expr.Node) *expr.Node {
 	if !t.OneRow {
-		return call
+		return call.With(expr.Draws)
 	}
 	t.draws = append(t.draws, call)
 	return expr.SQL("__drawn[$1]", len(t.draws))

@@ -26,10 +26,10 @@ type Query struct {
 	Op    string
 	Order []expr.Order
 	Limit *Limit
-	// SortAll keeps DuckDB 1.5.6 from using its top-N operator. That drops rows in scans below outer
-	// joins too, whose partners then get NULLs and come first. In the arms of a UNION, it cuts its bound
-	// to the width of each scan's integers. Correlated queries never use it.
-	SortAll bool
+	// HidesFirstKey keeps the engine's top-N operator from giving its bound to scans. The bound drops rows
+	// below outer joins too, whose partners then get NULLs and come first. In the arms of a UNION,
+	// DuckDB 1.5.6 cuts the bound to the width of each scan's integers.
+	HidesFirstKey bool
 	// SortsOutside says that the ORDER BY of a UNION has expressions, which need a SELECT around it.
 	SortsOutside bool
 

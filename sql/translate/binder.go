@@ -26,6 +26,8 @@ type binder struct {
 	quantifiers int
 	// currentStep is the innermost query under way that is a step of WITH RECURSIVE.
 	currentStep syntax.Query
+	// compared is the latest side of a comparison, where a subquery may have several columns.
+	compared syntax.Expr
 	// bindings are the parameters of the lambdas around the current expression.
 	bindings []binding
 	// args are the translated arguments of the nodes under way.
@@ -38,9 +40,8 @@ type binder struct {
 	calls map[*syntax.TableFunc]*logical.FileCall
 	// assigned has the column for each node whose NULL an UPDATE may store in it.
 	assigned map[syntax.Expr]string
-	// The statement has so far had an outer join, a UNION in which an arm may widen an integer, and a
-	// query with SortAll and no LIMIT.
-	outerJoins, widenedArms, sortsAll bool
+	// The statement has so far had an outer join, and a UNION in which an arm may widen an integer.
+	outerJoins, widenedArms bool
 	// operation is the node of a load's expression that is being translated.
 	operation *operation
 	// unknown words the error about an unknown column; nil for MySQL's.

@@ -139,10 +139,14 @@ func (b *binder) subquery(s *syntax.Subquery, sc *scope) *logical.Query {
 
 // scalar is a subquery as a value, or EXISTS.
 func (b *binder) scalar(e *syntax.Subquery, sc *scope) function.Value {
+	mayBeRow := b.compared == e
 	q := b.subquery(withoutGroupedStar(e), sc)
 	if e.Exists {
 		q.Wanted = map[int]bool{}
 		return function.Typed(function.BoolType, "EXISTS ($1)", b.tree.Refer(q)).Meaning(expr.Node{Kind: expr.Subquery, Name: "EXISTS", Ref: q})
+	}
+	if len(q.Items) > 1 && mayBeRow {
+		return b.rowOf(q)
 	}
 	if len(q.Items) != 1 {
 		panic(bailout{operandColumns(1)})

@@ -165,9 +165,9 @@ var joinKinds = map[syntax.JoinKind]joinKind{
 // joinCondition translates ON. After the alias asof, its writer may have meant another system's ASOF JOIN.
 func (b *binder) joinCondition(j *syntax.Join, sc *scope) *expr.Node {
 	if !j.AfterAsof {
-		return b.condition(j.On, sc)
+		return b.filter(j.On, sc)
 	}
-	on, err := attempt(func() *expr.Node { return b.condition(j.On, sc) })
+	on, err := attempt(func() *expr.Node { return b.filter(j.On, sc) })
 	if doriserr.Is(err, doriserr.UnknownColumn) {
 		err = doriserr.New(doriserr.UnknownColumn, "%s: asof is read as a table alias, since an ASOF JOIN must specify MATCH_CONDITION: write %s", err, syntax.AsofForm)
 	}
@@ -212,6 +212,9 @@ func (b *binder) join(j *syntax.Join, sc *scope) *expr.Node {
 		return expr.SQL("$1 ASOF $2 $3 ON $4", left, kind.word, right, b.tree.HoistIn(on, sc.Query))
 	}
 	on = sc.LimitEqualities(on)
+	if j.Kind == syntax.InnerJoin || b.rules.HasDuckDB2() { // DuckDB 1.5.6 takes no subquery in the others
+		on = anchorDraws(on)
+	}
 	sc.Require(on, kind.drops(lefts, rights))
 	b.outerJoins = b.outerJoins || kind.only == bothSides && (kind.keepLeft || kind.keepRight)
 	on = b.tree.HoistIn(on, sc.Query)

@@ -1,6 +1,8 @@
 package translate
 
 import (
+	"strings"
+
 	"dorisgo/sql/expr"
 	"dorisgo/sql/function"
 	"dorisgo/sql/syntax"
@@ -37,10 +39,11 @@ func (b *binder) in(e *syntax.Binary, sc *scope) function.Value {
 	if !ok {
 		panic(unsupported("IN %s", nodeName(e.Right)))
 	}
-	if _, ok := e.Left.(*syntax.Tuple); ok {
-		return b.rowIn(e.Left, list.Items, e.Op == syntax.NotIn, sc)
+	left := b.operand(e.Left, sc)
+	if left.row != nil {
+		return b.rowInList(left, list.Items, e.Op == syntax.NotIn, sc)
 	}
-	x := must(b.rules.In(b.expr(e.Left, sc), b.exprs(list.Items, sc), sc.InList))
+	x := must(b.rules.In(left.Value, b.exprs(list.Items, sc), sc.InList))
 	if e.Op == syntax.In {
 		return x
 	}
@@ -49,7 +52,6 @@ func (b *binder) in(e *syntax.Binary, sc *scope) function.Value {
 
 // quantified is a comparison with ANY or ALL rows of a subquery.
 func (b *binder) quantified(e *syntax.Binary, sc *scope) function.Value {
-	_, row := e.Left.(*syntax.Tuple)
 	switch {
 	case e.Op == syntax.Equal && e.Quantifier == syntax.Any:
 		return b.withRows(e, "IN", sc)
@@ -57,8 +59,6 @@ func (b *binder) quantified(e *syntax.Binary, sc *scope) function.Value {
 		return b.withRows(e, "NOT IN", sc)
 	case e.Op == syntax.NullSafeEqual:
 		panic(unsupported("<=> with ANY or ALL"))
-	case row:
-		panic(bailout{operandColumns(1)})
 	}
 	// The planner also takes twice the time for each such comparison on the left side of another.
 	b.quantifiers++
@@ -72,12 +72,13 @@ func (b *binder) quantified(e *syntax.Binary, sc *scope) function.Value {
 // withRows compares a value or a row with the rows of the subquery on the right, by an
 // operator of the engine such as IN or < ALL.
 func (b *binder) withRows(e *syntax.Binary, word string, sc *scope) function.Value {
-	list := []syntax.Expr{e.Left}
-	if tuple, ok := e.Left.(*syntax.Tuple); ok {
-		list = tuple.Items
+	ls := b.operand(e.Left, sc).values()
+	if len(ls) > 1 && word != "IN" && word != "NOT IN" {
+		panic(bailout{operandColumns(1)})
 	}
-	ls := b.exprs(list, sc)
+	outerUses := sc.uses()
 	q := b.subquery(e.Right.(*syntax.Subquery), sc)
+	correlated := sc.uses() != outerUses
 	if len(q.Items) != len(ls) {
 		panic(bailout{operandColumns(len(ls))})
 	}
@@ -87,7 +88,7 @@ func (b *binder) withRows(e *syntax.Binary, word string, sc *scope) function.Val
 	parts, columns, converted := make([]*expr.Node, len(ls)), make([]*expr.Node, len(ls)), false
 	n := expr.Node{Kind: expr.Subquery, Name: word, Ref: q}
 	for i, l := range ls {
-		column := function.Value{Node: expr.SQL(`"__in".c$1`, i), Type: q.Items[i].Type, Null: q.Items[i].Null}
+		column := comparedColumn(q, i)
 		l, r, err := b.rules.Coerce(l, column)
 		check(err)
 		if function.Orders(e.Op) {
@@ -98,15 +99,21 @@ func (b *binder) withRows(e *syntax.Binary, word string, sc *scope) function.Val
 		l = bindRepeated(e, function.Value{Node: l.Node}, ls[i:i+1], sc)
 		parts[i], columns[i], converted = l.Node, r.Node, converted || !r.Node.Equal(column.Node)
 	}
+	if word == "IN" && !converted { // any NULL in the subquery decides NOT IN
+		n.Kind = expr.InQuery
+	}
 	s, rows := expr.Join(parts, ", "), b.tree.Refer(q)
 	if len(parts) > 1 {
 		s = expr.SQL("($1)", s)
+		// The engine refuses a correlated subquery here, and DuckDB 1.5.6 gives NULL for rows that differ.
+		filters := word == "IN" && isConjunct(e, sc.filter)
+		if correlated || !filters && !b.rules.HasDuckDB2() {
+			in := rowInQuery{parts, columns, rows}.node(filters, sc)
+			return function.Typed(function.BoolType, "($1$2)", strings.TrimSuffix(word, "IN"), in).Meaning(n)
+		}
 	}
 	if converted {
 		rows = expr.SQL(`SELECT $1 FROM ($2) AS "__in"`, columns, rows)
-	}
-	if word == "IN" && !converted { // any NULL in the subquery decides NOT IN
-		n.Kind = expr.InQuery
 	}
 	return function.Typed(function.BoolType, "($1 $2 ($3))", s, word, rows).Meaning(n)
 }
@@ -132,64 +139,4 @@ func (b *binder) like(e *syntax.Binary, sc *scope) function.Value {
 		escape = esc.Literal.Text
 	}
 	return function.Like(l, e.Op, r, escape)
-}
-
-// operand is a side of a comparison: a value, or else a row such as (a, b).
-type operand struct {
-	function.Value
-	row []operand
-}
-
-func (b *binder) operand(e syntax.Expr, sc *scope) (o operand) {
-	tuple, ok := e.(*syntax.Tuple)
-	if !ok {
-		o.Value = b.expr(e, sc)
-		return o
-	}
-	o.row = make([]operand, len(tuple.Items))
-	for i := range o.row {
-		o.row[i] = b.operand(tuple.Items[i], sc)
-	}
-	return o
-}
-
-// compareOperands compares (a, b) with (c, d) element by element.
-func (b *binder) compareOperands(l operand, op syntax.Op, r operand) function.Value {
-	switch {
-	case l.row == nil && r.row == nil:
-		return must(b.rules.Compare(l.Value, op, r.Value))
-	case l.row == nil || r.row == nil:
-		panic(bailout{operandColumns(1)})
-	case len(l.row) != len(r.row):
-		panic(bailout{operandColumns(len(l.row))})
-	case function.Orders(op):
-		panic(unsupported("the order of row values"))
-	case op == syntax.NotEqual:
-		return b.rules.Not(b.compareOperands(l, syntax.Equal, r))
-	}
-	parts := make([]*expr.Node, len(l.row))
-	for i := range parts {
-		x := b.compareOperands(l.row[i], op, r.row[i])
-		check(b.budget.Take(x.Node.Size(), "a compared row"))
-		parts[i] = x.Node
-	}
-	return function.Value{Node: expr.AllOf(parts), Type: function.BoolType}
-}
-
-// rowIn is IN, or NOT IN, of a row and a list of rows.
-func (b *binder) rowIn(left syntax.Expr, list []syntax.Expr, not bool, sc *scope) function.Value {
-	l := b.operand(left, sc)
-	parts := make([]function.Value, len(list))
-	for i, x := range list {
-		if _, ok := x.(*syntax.Tuple); !ok {
-			panic(bailout{operandColumns(len(l.row))})
-		}
-		r := b.operand(x, sc)
-		parts[i] = b.compareOperands(l, syntax.Equal, r)
-	}
-	or := function.AnyOf(function.NodesOf(parts))
-	if not {
-		return b.rules.Not(function.Value{Node: or, Type: function.BoolType})
-	}
-	return function.Value{Node: expr.New(*or, expr.SQL("($1)", or.Body())), Type: function.BoolType}
 }

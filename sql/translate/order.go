@@ -26,7 +26,7 @@ func (b *binder) orderLimit(c *syntax.Clauses, sc *scope, q *logical.Query) {
 		e.Desc, e.NullsFirst = o.Desc, o.NullsFirst
 		q.Order = append(q.Order, e)
 	}
-	b.guardTopN(c, q) // also without a LIMIT: sql_select_limit, or the query around q, may bring one
+	b.guardTopN(q) // also without a LIMIT: sql_select_limit, or the query around q, may bring one
 	if c.Limit == nil {
 		return
 	}
@@ -72,17 +72,14 @@ func spelling(e syntax.Expr) string {
 	return strings.Join(words, "\x00")
 }
 
-// guardTopN sets q.SortAll where the engine's top-N could lose rows.
-func (b *binder) guardTopN(c *syntax.Clauses, q *logical.Query) {
+// guardTopN sets q.HidesFirstKey where the engine's top-N could lose rows.
+func (b *binder) guardTopN(q *logical.Query) {
 	if len(q.Order) == 0 {
-		// The engine joins a LIMIT with the ORDER BY of a subquery.
-		q.SortAll = b.sortsAll
 		return
 	}
 	first := q.Order[0]
 	mayBeWidened := first.Key != nil || isWideInteger(q.Items[first.Position-1].Type)
-	q.SortAll = b.outerJoins && first.NullsFirst || b.widenedArms && mayBeWidened
-	b.sortsAll = b.sortsAll || q.SortAll && c.Limit == nil
+	q.HidesFirstKey = b.outerJoins && first.NullsFirst || b.widenedArms && mayBeWidened
 }
 
 // orderExpr is a position wherever the expression is an output column: DISTINCT

@@ -65,8 +65,7 @@ func (b *binder) selectQuery(s *syntax.Select, parent *scope) *logical.Query {
 	q.With = b.withs(s.With, sc)
 	q.From = b.from(s.From, sc)
 	if s.Where != nil {
-		c := b.condition(s.Where, sc)
-		c = q.LimitEqualities(c)
+		c := anchorDraws(q.LimitEqualities(b.filter(s.Where, sc)))
 		q.Where = append(q.Where, c)
 		sc.Require(c, sc.Sources)
 	}
@@ -81,9 +80,9 @@ func (b *binder) selectQuery(s *syntax.Select, parent *scope) *logical.Query {
 		if groups == nil {
 			sc.groups = map[expr.ID]bool{} // no column is grouped, so each alias wins
 		}
-		c := b.condition(s.Having, sc)
+		c := b.filter(s.Having, sc)
 		sc.groups = groups
-		c = q.LimitEqualities(c)
+		c = anchorDraws(q.LimitEqualities(c))
 		if q.Grouped {
 			q.Having = c
 		} else {
@@ -93,7 +92,7 @@ func (b *binder) selectQuery(s *syntax.Select, parent *scope) *logical.Query {
 	sc.windowsHere = true
 	if s.Qualify != nil {
 		sc.mode = aliasLast
-		q.Qualify = b.condition(s.Qualify, sc)
+		q.Qualify = anchorDraws(b.filter(s.Qualify, sc))
 	}
 	b.orderLimit(&s.Clauses, sc, q)
 	if q.Grouped {

@@ -22,7 +22,7 @@ const maxCopies = 16
 type argument struct {
 	// copies is Value.Copies, written how often the statement has it there, and used how often the SQL does.
 	copies, written, used int
-	volatile              bool
+	volatile, draws       bool
 }
 
 // arguments are those of a node. Literals are not among them.
@@ -37,7 +37,7 @@ func argumentsOf(list []function.Value) arguments {
 			case args.has(n):
 				args[n.ID()].written++
 			default:
-				args[n.ID()] = &argument{copies: max(x.Copies, 1), written: 1, volatile: x.Node.Has(expr.Volatile)}
+				args[n.ID()] = &argument{copies: max(x.Copies, 1), written: 1, volatile: x.Node.Has(expr.Volatile), draws: x.Node.Has(expr.Draws)}
 			}
 		}
 	}
@@ -47,9 +47,10 @@ func argumentsOf(list []function.Value) arguments {
 // repeats is how often a rule has written the argument for each time that the statement has.
 func (a *argument) repeats() int { return max(1, (a.used+a.written-1)/a.written) }
 
-// multiplied reports whether the repetitions of a rule meet too many in its argument.
+// multiplied reports whether the repetitions of a rule meet too many in its argument, or would
+// each draw a random value.
 func (a *argument) multiplied() bool {
-	return a.copies > 1 && a.repeats() > 1 && a.copies*a.repeats() > maxCopies
+	return a.repeats() > 1 && (a.draws || a.copies > 1 && a.copies*a.repeats() > maxCopies)
 }
 
 // engineCopies is how often the engine repeats the first argument of a node. It compares the left side
@@ -97,8 +98,11 @@ func bindRepeated(e syntax.Expr, x function.Value, list []function.Value, sc *sc
 	}
 	bind := false
 	for _, a := range args {
-		if a.several() {
+		switch {
+		case a.several():
 			a.used = a.written
+		case a.draws && x.Node.Has(expr.NullIfs): // the engine repeats the argument
+			a.used += a.written
 		}
 		bind = bind || a.multiplied()
 	}

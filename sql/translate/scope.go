@@ -29,6 +29,8 @@ type scope struct {
 	stmt *syntax.Select
 	mode aliasMode
 
+	// filter is the latest WHERE, ON, HAVING or QUALIFY.
+	filter syntax.Expr
 	// inAggregate counts the aggregate functions around the current expression.
 	inAggregate int
 	// windowsHere says that a window function may stand here; named are the windows of a WINDOW clause.
