@@ -11,5 +11,6 @@
 // regroup.go, slice.go and series.go merge files so that the rows of each series lie together.
 // paths.go adds the frequent paths of VARIANT columns.
 // words.go has the filters of text search.
+// unsplit.go rewrites the pages of other programs' files that DuckDB cannot read.
 // summary.go, patch.go and positions.go serve Iceberg's readers.
 package parquet

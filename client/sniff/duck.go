@@ -16,8 +16,8 @@ import (
 )
 
 // withEngine calls use with a DuckDB that can read the file at a path, which it is given in
-// its absolute form.
-func withEngine(path string, use func(db *duck.DB, path string) error) error {
+// its absolute form, and the files in dirs.
+func withEngine(path string, use func(db *duck.DB, path string) error, dirs ...string) error {
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return err
@@ -25,7 +25,7 @@ func withEngine(path string, use func(db *duck.DB, path string) error) error {
 	if path, err = filepath.EvalSymlinks(path); err != nil {
 		return err
 	}
-	db, err := duck.Open(duck.Options{Dirs: []string{filepath.Dir(path)}, MemoryLimitBytes: 512 << 20, Threads: 1})
+	db, err := duck.Open(duck.Options{Dirs: append(dirs, filepath.Dir(path)), MemoryLimitBytes: 512 << 20, Threads: 1})
 	if err != nil {
 		return err
 	}
@@ -121,11 +121,16 @@ func (f *File) parquetRows(ctx context.Context, n int) (names []string, rows [][
 
 // readParquet starts to read all columns as the server does, and so refuses those that it would.
 func (f *File) readParquet(ctx context.Context, use func(*duck.ForeignFile, *duck.ForeignRows) error) error {
+	scratch, err := filepath.Abs(os.TempDir())
+	if err != nil {
+		return err
+	}
 	return withEngine(f.source.Name, func(db *duck.DB, path string) error {
 		file, err := db.OpenForeign(ctx, path, f.source.Name)
 		if err != nil {
 			return err
 		}
+		file.Scratch = scratch
 		all := make([]int, len(file.Columns()))
 		for i := range all {
 			all[i] = i
@@ -136,5 +141,5 @@ func (f *File) readParquet(ctx context.Context, use func(*duck.ForeignFile, *duc
 		}
 		defer result.Close()
 		return use(file, result)
-	})
+	}, scratch)
 }

@@ -3,7 +3,6 @@ package duck
 import (
 	"cmp"
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -19,10 +18,16 @@ import (
 // client would write into a CSV file for the same values, so that they are
 // converted by the same rules.
 type ForeignFile struct {
+	// Scratch is where a copy goes if the engine cannot read the file as it is: one of Options.Dirs,
+	// or empty for the file's own directory.
+	Scratch string
+
 	db   *DB
 	path string
 	what string
 	cols []foreignColumn
+	// copied says that this is such a copy.
+	copied bool
 }
 
 type foreignColumn struct {
@@ -35,7 +40,7 @@ type foreignColumn struct {
 // Parquet, or is damaged where that shows, is a DataQuality error, which calls it what.
 func (d *DB) OpenForeign(ctx context.Context, path, what string) (*ForeignFile, error) {
 	f := &ForeignFile{db: d, path: path, what: what}
-	err := f.each(ctx, "SELECT column_name, column_type FROM (DESCRIBE SELECT * FROM "+f.scan("")+")", func(b *block.Block, i int) {
+	err := f.each(ctx, "SELECT column_name, column_type FROM (DESCRIBE SELECT * FROM "+f.scan()+")", func(b *block.Block, i int) {
 		f.cols = append(f.cols, foreignColumn{name: string(b.Col(0).Raw(i)), typ: string(b.Col(1).Raw(i))})
 	})
 	if err == nil {
@@ -48,8 +53,8 @@ func (d *DB) OpenForeign(ctx context.Context, path, what string) (*ForeignFile, 
 }
 
 // scan is SQL for the file's rows. By itself the engine takes a key=value in the path for a column.
-func (f *ForeignFile) scan(options string) string {
-	return "read_parquet(" + quoteString(f.path) + ", hive_partitioning = false" + options + ")"
+func (f *ForeignFile) scan() string {
+	return "read_parquet(" + quoteString(f.path) + ", hive_partitioning = false)"
 }
 
 // Columns are the names of the file's columns in order.
@@ -80,54 +85,49 @@ func (f *ForeignFile) Read(ctx context.Context, columns []int) (*ForeignRows, er
 // ReadAs is Read, but numbers that already have the type wanted for their column come as
 // they are. Dates stay texts, since the engine allows years that Doris does not.
 func (f *ForeignFile) ReadAs(ctx context.Context, columns []int, wanted []value.Type) (*ForeignRows, error) {
-	out := &ForeignRows{file: f}
-	exprs, options := make([]string, len(columns)), ""
+	exprs := make([]string, len(columns))
 	for i, c := range columns {
 		if err := f.check(f.cols[c]); err != nil {
 			return nil, err
 		}
-		// to_json would spell the bytes of a binary member as \xNN. Older writers store all
-		// strings that way.
-		if f.cols[c].nested() && strings.Contains(f.cols[c].typ, "BLOB") {
-			options = ", binary_as_string = true"
-		}
-		expr, isHex := f.cols[c].text()
+		expr := f.cols[c].text()
 		if wanted != nil && f.cols[c].typ == wanted[i].EngineName() && !slices.Contains([]value.Kind{value.Date, value.DateTime, value.Time}, wanted[i].Kind) {
 			expr = quoteIdent(f.cols[c].name)
 		}
 		exprs[i] = expr + fmt.Sprintf(" AS c%d", i)
-		out.hex = append(out.hex, isHex)
 	}
 	if len(columns) == 0 {
 		exprs = []string{"'' AS c0"} // the rows count
-		out.hex = []bool{false}
 	}
-	rows, err := f.db.Query(ctx, &Query{Wide: true, SQL: "SELECT " + strings.Join(exprs, ", ") + " FROM " + f.scan(options)})
+	file, err := f.readable(ctx, columns)
 	if err != nil {
-		return nil, f.blameValues(ctx, columns, options, f.wrong(err))
+		return nil, err
 	}
-	out.rows, out.columns, out.options = rows, columns, options
-	return out, nil
+	rows, err := f.db.Query(ctx, &Query{Wide: true, SQL: "SELECT " + strings.Join(exprs, ", ") + " FROM " + file.scan()})
+	if err != nil {
+		defer file.removeCopy()
+		return nil, file.blameValues(ctx, columns, file.wrong(err))
+	}
+	return &ForeignRows{file: file, rows: rows, columns: columns}, nil
 }
 
-// text is SQL for a column as a text. Bytes without a character set come in
-// hexadecimal digits, since they may not be UTF-8.
-func (c foreignColumn) text() (sql string, isHex bool) {
+// text is SQL for a column as a text.
+func (c foreignColumn) text() string {
 	name := quoteIdent(c.name)
 	switch typ := c.typ; {
 	case c.nested():
-		return "CAST(to_json(" + c.withInstants() + ") AS VARCHAR)", false
+		return "CAST(to_json(" + withoutBytes(c.withInstants(), c.typ) + ") AS VARCHAR)"
 	case typ == "VARCHAR":
-		return name, false
+		return name
 	case typ == "BLOB":
-		return "hex(" + name + ")", true
+		return withoutBytes(name, typ)
 	case typ == "BOOLEAN":
-		return "CAST(CAST(" + name + " AS TINYINT) AS VARCHAR)", false
+		return "CAST(CAST(" + name + " AS TINYINT) AS VARCHAR)"
 	case typ == "FLOAT" || typ == "DOUBLE":
-		return "regexp_replace(CAST(" + name + " AS VARCHAR), '\\.0$', '')", false
+		return "regexp_replace(CAST(" + name + " AS VARCHAR), '\\.0$', '')"
 	// A cast to text would call the year 0 "0001 (BC)".
 	case typ == "DATE":
-		return "strftime(" + name + ", '%Y-%m-%d')", false
+		return "strftime(" + name + ", '%Y-%m-%d')"
 	case strings.HasPrefix(typ, "TIMESTAMP"):
 		micros, zone := "epoch_us("+name+")", ""
 		if strings.HasSuffix(typ, "_NS") {
@@ -136,23 +136,20 @@ func (c foreignColumn) text() (sql string, isHex bool) {
 		if c.isInstant() {
 			zone = "Z" // the load's time zone decides what an instant is called
 		}
-		return "strftime(make_timestamp(" + micros + "), '%Y-%m-%d %H:%M:%S.%f" + zone + "')", false
+		return "strftime(make_timestamp(" + micros + "), '%Y-%m-%d %H:%M:%S.%f" + zone + "')"
 	}
-	return "CAST(" + name + " AS VARCHAR)", false
+	return "CAST(" + name + " AS VARCHAR)"
 }
 
 // ForeignRows are rows of a ForeignFile. They are owned by one goroutine.
 type ForeignRows struct {
 	file *ForeignFile
 	rows *Rows
-	hex  []bool
-	// columns and options are what is read, and how.
+	// columns are those that are read.
 	columns []int
-	options string
 }
 
-// Next returns the next rows, whose texts may not be UTF-8, and
-// io.EOF after the last.
+// Next returns the next rows, and io.EOF after the last.
 func (r *ForeignRows) Next(ctx context.Context) (*block.Block, error) {
 	b, err := r.rows.Next(ctx)
 	if errors.Is(err, io.EOF) {
@@ -160,44 +157,16 @@ func (r *ForeignRows) Next(ctx context.Context) (*block.Block, error) {
 	}
 	if err != nil {
 		_ = r.rows.Close() // for its slot
-		return nil, r.file.blameValues(ctx, r.columns, r.options, r.file.wrong(err))
-	}
-	for i, isHex := range r.hex {
-		if isHex {
-			return r.unhex(b, i)
-		}
+		return nil, r.file.blameValues(ctx, r.columns, r.file.wrong(err))
 	}
 	return b, nil
 }
 
-// unhex turns the columns that need it, of which from is the first, into bytes.
-func (r *ForeignRows) unhex(b *block.Block, from int) (*block.Block, error) {
-	types := b.Types()
-	out := block.New(types)
-	for i := range types {
-		src, dst := b.Col(i), out.Col(i)
-		if i < from || !r.hex[i] {
-			dst.AppendColumn(src)
-			continue
-		}
-		for k := range src.Len() {
-			if src.IsNull(k) {
-				dst.AppendNull()
-				continue
-			}
-			raw, err := hex.DecodeString(string(src.Raw(k)))
-			if err != nil {
-				return nil, fmt.Errorf("BUG: the engine's hexadecimal digits: %w", err)
-			}
-			dst.AppendBytes(raw)
-		}
-	}
-	out.EndRows(b.Rows())
-	return out, nil
-}
-
 // Close ends the reading.
-func (r *ForeignRows) Close() error { return r.rows.Close() }
+func (r *ForeignRows) Close() error {
+	defer r.file.removeCopy()
+	return r.rows.Close()
+}
 
 // Schema is the file's columns with the nearest types of Doris.
 func (f *ForeignFile) Schema() []value.Column {

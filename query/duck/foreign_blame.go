@@ -15,13 +15,13 @@ import (
 
 // blameValues adds to an error the first of some columns that cannot be read by itself. The
 // caller holds no slot.
-func (f *ForeignFile) blameValues(ctx context.Context, columns []int, options string, err error) error {
+func (f *ForeignFile) blameValues(ctx context.Context, columns []int, err error) error {
 	if !doriserr.Is(err, doriserr.DataQuality) {
 		return err
 	}
 	for _, c := range columns {
 		name := f.cols[c].name
-		alone := f.each(ctx, "SELECT max(hash("+quoteIdent(name)+")) IS NULL FROM "+f.scan(options), func(*block.Block, int) {})
+		alone := f.each(ctx, "SELECT max(hash("+quoteIdent(name)+")) IS NULL FROM "+f.scan(), func(*block.Block, int) {})
 		if doriserr.Is(alone, doriserr.DataQuality) {
 			return doriserr.Wrap(doriserr.DataQuality, alone, "column %s", name)
 		}

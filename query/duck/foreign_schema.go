@@ -113,9 +113,9 @@ func (f *ForeignFile) check(c foreignColumn) error {
 	return nil
 }
 
-// memberType matches the timestamps and blobs in a type, with what follows them, and quoted
+// memberType matches the timestamps in a type, with what follows them, and quoted
 // names in order to pass them by. Other names are followed by a blank.
-var memberType = regexp.MustCompile(`"(?:[^"]|"")*"|\b(?:BLOB|TIMESTAMP(?:\w+| WITH TIME ZONE)?)(?:[,)\[]|$)`)
+var memberType = regexp.MustCompile(`"(?:[^"]|"")*"|\bTIMESTAMP(?:\w+| WITH TIME ZONE)?(?:[,)\[]|$)`)
 
 // withInstants is SQL for a nested column whose old instants have their zone, which is the
 // engine's, UTC. Its type has the members in the order of the elements.
@@ -125,9 +125,6 @@ func (c foreignColumn) withInstants() string {
 	}
 	times := slices.DeleteFunc(slices.Clone(c.elements), func(e element) bool { return e.children > 0 || !strings.HasPrefix(e.engine, "TIMESTAMP") })
 	typ := memberType.ReplaceAllStringFunc(c.typ, func(s string) string {
-		if rest, ok := strings.CutPrefix(s, "BLOB"); ok {
-			return "VARCHAR" + rest // as they are read
-		}
 		if rest, ok := strings.CutPrefix(s, "TIMESTAMP"); ok && len(times) > 0 {
 			if times[0].oldInstant() {
 				s = "TIMESTAMPTZ" + rest

@@ -80,7 +80,14 @@ func TestForeignTypes(t *testing.T) {
 		{"TIME '01:02:03'", "01:02:03"},
 		{"'中文 text'", "中文 text"},
 		{"''", ""},
-		{"'\\xFFa'::BLOB", "\xffa"},
+		{`'\xFFa'::BLOB`, "0xFF61"},
+		{`'a\xE4\xB8'::BLOB`, "0x61E4B8"},
+		{`'\xED\xA0\x80'::BLOB`, "0xEDA080"},
+		{`encode('é?') || '\x00'::BLOB`, "é?\x00"},
+		{"''::BLOB", ""},
+		{`[['\xFF'::BLOB, NULL, encode('é')], NULL, []]`, `[["0xFF",null,"é"],null,[]]`},
+		{`MAP {'\xFE'::BLOB: ['\xFF'::BLOB], 'a'::BLOB: NULL}`, `{"0xFE":["0xFF"],"a":null}`},
+		{`[{'a, "(b': '\xFF'::BLOB, 'BLOB': 1.5, 'c d': {'order': '\xFE'::BLOB, 't': '\xFF'}}, NULL]`, `[{"a, \"(b":"0xFF","BLOB":1.5,"c d":{"order":"0xFE","t":"\\xFF"}},null]`},
 		{"'11111111-2222-3333-4444-555555555555'::UUID", "11111111-2222-3333-4444-555555555555"},
 		{"[1, 2]", "[1,2]"},
 		{"{'a': 1, 'b': 'x'}", `{"a":1,"b":"x"}`},
@@ -109,25 +116,6 @@ func TestForeignTypes(t *testing.T) {
 }
 
 // TestForeignRows: many rows in order, columns in the order that was asked for.
-// TestForeignBinaryMembers: one that is not UTF-8 fails the reads of its column, and no others.
-func TestForeignBinaryMembers(t *testing.T) {
-	d, dir := open(t)
-	path := foreign(t, d, dir, "binary.parquet", `SELECT ['\xFF'::BLOB] AS bad, '\xFF'::BLOB AS plain, encode('é') AS good, [encode('é')] AS list`)
-	f, err := d.OpenForeign(t.Context(), path, "the body")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got, err := readForeign(t, f, 0); !doriserr.Is(err, doriserr.DataQuality) {
-		t.Errorf("the bad list: %q, %v", got, err)
-	}
-	if got, err := readForeign(t, f, 1); err != nil || !slices.Equal(got, []string{"\xff"}) {
-		t.Errorf("the plain column: %q, %v", got, err)
-	}
-	if got, err := readForeign(t, f, 2, 3); err != nil || !slices.Equal(got, []string{`é | ["é"]`}) {
-		t.Errorf("the good columns: %q, %v", got, err)
-	}
-}
-
 func TestForeignRows(t *testing.T) {
 	d, dir := open(t)
 	path := foreign(t, d, dir, "rows.parquet", "SELECT range AS a, 'x' || range AS b, CAST('y' || range AS BLOB) AS c FROM range(10000)")
