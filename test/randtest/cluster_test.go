@@ -36,7 +36,7 @@ type cluster struct {
 
 func newCluster(t *testing.T, w *world, d dice) *cluster {
 	dir := t.TempDir()
-	db, err := duck.Open(duck.Options{Dirs: []string{dir}, TempDir: filepath.Join(dir, "spill"), Threads: 1, MaxConcurrent: 256})
+	db, err := duck.Open(duck.Options{Dirs: []string{dir}, TempDir: filepath.Join(dir, "spill"), Threads: pick(d, 1, 2), MaxConcurrent: 256})
 	must(t, err)
 	t.Cleanup(func() { db.Close() })
 	c := &cluster{db: db, store: newStore(t, w, d, filepath.Join(dir, "storage")), executors: map[int64]*exec.Executor{}}
@@ -48,7 +48,11 @@ func newCluster(t *testing.T, w *world, d dice) *cluster {
 
 // plan plans a statement with pretended sizes, so that each way to join gets its turn.
 func (c *cluster) plan(st *statement) (*plan.Plan, error) {
-	tr, err := translate.Select(st.print(mySQL), &translate.Env{Catalog: c, DB: database, Now: time.Unix(0, 0).UTC(), Fold: folder(c.t, c.db)})
+	env := &translate.Env{Catalog: c, DB: database, Now: time.Unix(0, 0).UTC(), Fold: folder(c.t, c.db)}
+	if st.seed%4 == 0 { // as in an upgrade
+		env.FeatureLevel = func() uint32 { return meta.FeatureLevel - 1 }
+	}
+	tr, err := translate.Select(st.print(mySQL), env)
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,9 @@
 // and MySQL if it is named, wherever Doris agrees with them. Some values are read from a
 // stored VARIANT here, and from plain columns there (document_test.go).
 //
+// The stock engine shares the faults that lie outside of its optimizer. So its text spells out what
+// rows and their comparisons mean (rows_test.go), and only MariaDB and MySQL are independent of it.
+//
 // A statement that fails is shrunk, and printed with its plan, its tables and the seed.
 //
 // TestRandomPruning has statements of its own, which it runs with and without constant folding and pruning.

@@ -258,7 +258,9 @@ func (g *generator) condition(s *scope, depth int) *node {
 			not := g.word("", "NOT ")
 			return forms(boolean, "(($1, $2) "+not+"IN (($3, $4), ($5, $6)))", "("+not+"($1 = $3 AND $2 = $4 OR $1 = $5 AND $2 = $6))",
 				a, b, g.literal(a.kind), g.literal(b.kind), g.comparand(a.kind), g.comparand(b.kind))
-		case n < 60 && g.nests(s):
+		case n < 44:
+			return g.compareRows(g.rowValue(s), func(k kind) *node { return pick(g.dice, g.comparand(k), g.comparand(k), g.operand(s, k)) })
+		case n < 64 && g.nests(s):
 			return g.subcondition(s)
 		}
 	}
@@ -275,6 +277,12 @@ func (g *generator) condition(s *scope, depth int) *node {
 // test is a condition on one value.
 func (g *generator) test(a *node) *node {
 	not := g.word("", "NOT ")
+	switch {
+	case a.kind == text && g.chance(30):
+		return g.pattern(a, not)
+	case a.kind == boolean && g.chance(50):
+		return form(boolean, "($1 IS "+not+g.word("TRUE", "FALSE")+")", a)
+	}
 	switch g.IntN(10) {
 	case 0, 1:
 		return form(boolean, "($1 IS "+not+"NULL)", a)
@@ -283,14 +291,20 @@ func (g *generator) test(a *node) *node {
 	case 4:
 		return form(boolean, "($1 NOT IN $2)", a, g.comparands(a.kind))
 	case 5:
-		if a.kind == text {
-			return form(boolean, "($1 "+not+"LIKE "+quoted(g.word("a%", "%5%", "_", "%", "a", ""))+")", a)
-		}
 		return form(boolean, "($1 "+not+"BETWEEN $2 AND $3)", a, g.comparand(a.kind), g.comparand(a.kind))
 	case 6:
 		return g.compare(g.comparand(a.kind), a)
 	}
 	return g.compare(a, g.comparand(a.kind))
+}
+
+// pattern is LIKE or REGEXP. The last byte of 线 and of п is the greatest that UTF-8 has there.
+func (g *generator) pattern(a *node, not string) *node {
+	if g.chance(70) {
+		return form(boolean, "($1 "+not+"LIKE "+quoted(g.word("a%", "%5%", "_", "%", "a", "", "线%5", "线_5", "线%", "Поп%а", "Поп_", "%本_"))+")", a)
+	}
+	p := quoted(g.word("^a", "a$.*", ".*^5", "(?:)5.*", "^线.5", "п.", "^[а-яП]+$.*", "é|日"))
+	return forms(boolean, "($1 "+not+"REGEXP "+p+")", "("+not+"regexp_matches($1, "+p+"))", a)
 }
 
 func (g *generator) comparands(k kind) *node {

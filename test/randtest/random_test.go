@@ -5,6 +5,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +19,8 @@ const (
 	statementsPerWorld = 50
 	// maxWait is after how long a statement counts as hung.
 	maxWait = 2 * time.Minute
+	// repeats is how often a statement runs whose answer may depend on a race.
+	repeats = 4
 	// maxShrinks bounds the attempts to shrink a statement.
 	maxShrinks = 1000
 )
@@ -98,6 +101,20 @@ func TestRandomQueries(t *testing.T) {
 	}
 }
 
+// joinAboveLimit matches a subquery with a LIMIT. A filter that the engine derives from a join
+// while it runs may reach the scans below that LIMIT in one run, and come too late in the next.
+var joinAboveLimit = regexp.MustCompile(`LIMIT [^()]+\) r\d+.* JOIN | JOIN .*LIMIT [^()]+\) r\d+`)
+
+// shapes are those that the engine has got wrong.
+var shapes = map[string]*regexp.Regexp{
+	"a join above a LIMIT": joinAboveLimit,
+	"the order of rows":    regexp.MustCompile(`ROW\([^()]+\) [<>]=? `),
+	"a row IN a subquery":  regexp.MustCompile(`ROW\([^()]+\) (NOT )?IN \(+SELECT`),
+	"<> in EXISTS":         regexp.MustCompile(`EXISTS .*\(r\d+\.\w+ <> r\d+\.\w+\)`),
+	"a CTE read twice":     regexp.MustCompile(`FROM w\d+ WHERE .*FROM w\d+ WHERE`),
+	"a non-ASCII pattern":  regexp.MustCompile(`(LIKE|REGEXP) '[^']*[^[:ascii:]]`),
+}
+
 // checker runs statements in one world after another.
 type checker struct {
 	t       *testing.T
@@ -124,6 +141,9 @@ func (c *checker) runWorld(t *testing.T, seed uint64, seen tally) {
 		st := c.draw(w, newDice(seed, 2+i))
 		seen.add("statements", true)
 		seen.add("statements with a stored VARIANT", strings.Contains(st.print(mySQL), ".v["))
+		for name, shape := range shapes {
+			seen.add("statements with "+name, shape.MatchString(st.print(mySQL)))
+		}
 		if f := c.check(st, seen); f != nil {
 			f = c.shrink(st, f)
 			p, _ := c.cluster.plan(st)
@@ -185,6 +205,12 @@ func (c *checker) check(st *statement, seen tally) *failure {
 	seen.add("statements with rows", len(want) > 0)
 	if d := difference(got, want, st.ordered()); d != "" {
 		return &failure{"against DuckDB", d}
+	}
+	for run := 1; run < repeats && joinAboveLimit.MatchString(st.print(mySQL)); run++ {
+		again, err := c.cluster.query(c.t.Context(), st)
+		if d := difference(again, want, st.ordered()); err != nil || d != "" {
+			return &failure{"against DuckDB", fmt.Sprintf("in run %d: %s %v", run+1, d, err)}
+		}
 	}
 	for _, o := range c.loaded {
 		if !o.judges(st) {

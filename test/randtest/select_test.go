@@ -53,6 +53,8 @@ type request struct {
 	outer []column
 	// single asks for at most one row.
 	single bool
+	// limited asks for ORDER BY and LIMIT.
+	limited bool
 	// outermost allows inexact columns.
 	outermost bool
 }
@@ -81,11 +83,25 @@ func newStatement(w *world, d dice) *statement {
 		// Without an order, only the number of rows is certain.
 		from, s, where := g.from(nil)
 		st.relation = &relation{node: form(clause, "SELECT count(*) FROM (SELECT "+g.word("", "DISTINCT ")+"$1 FROM $2$3$4) x", g.anyOperand(s), from.node, where, g.limit())}
+	case n < 16:
+		with.args = append(with.args, g.twice(st))
 	default:
 		st.relation = g.query(request{outermost: true})
 	}
 	st.node = form(clause, "$1$2", with, st.node)
 	return st
+}
+
+// twice makes st count the rows of a CTE under two conditions, which the engine joins by OR. It returns the CTE's definition.
+func (g *generator) twice(st *statement) *node {
+	q, name := g.part(), g.name("w")
+	c := pick(g.dice, q.columns...)
+	a := form(c.kind, c.name)
+	first := g.test(a)
+	second := pick(g.dice, g.test(a), form(boolean, "($1 IS NOT TRUE)", first))
+	count := "(SELECT count(*) FROM " + name + " WHERE "
+	st.relation = &relation{node: form(clause, "SELECT "+count+"$1), "+count+"$2)", first, second)}
+	return form(clause, name+" AS ($1)", q.node)
 }
 
 // recursive adds a CTE that repeats some rows of another one, and counts the rounds. It returns its definition.
@@ -115,7 +131,7 @@ func (g *generator) part() *relation {
 	g.room -= kept
 	defer func() { g.room += kept }()
 	if !g.chance(20) {
-		return g.query(request{})
+		return g.query(request{limited: g.chance(25)})
 	}
 	g.room--
 	of := g.source()
@@ -216,7 +232,7 @@ func (g *generator) block(r request) *relation {
 	case r.single && s.input == nil:
 		out.order = form(clause, "$1 LIMIT 1", order)
 	case r.single || !sortable:
-	case g.chance(15) || r.outermost && g.chance(20):
+	case r.limited || g.chance(15) || r.outermost && g.chance(20):
 		out.order = form(clause, "$1$2", order, g.limit()).or(nothing())
 	case r.outermost && g.chance(15):
 		out.order = optional(order)
@@ -256,6 +272,8 @@ func (g *generator) items(s *scope, r request) (out []column) {
 			out = append(out, column{node: g.literal(g.kind())})
 		case n < 20 && g.nests(s):
 			out = append(out, column{node: g.scalar(s, g.kind())})
+		case n < 26 && g.nests(s):
+			out = append(out, column{node: g.subcondition(s)})
 		case n < 60 && s.input == nil:
 			out = append(out, g.column(s.columns))
 		default:
@@ -315,6 +333,11 @@ func (g *generator) from(outer []column) (*relation, *scope, *node) {
 	s := &scope{columns: from.columns, outer: outer, unique: from.unique}
 	if len(outer) > 0 {
 		where.args = append(where.args, g.equalities(g.pairs(outer, s.columns))...)
+		if l := pick(g.dice, outer...); g.chance(25) { // unlike = it lets NULLs meet
+			if r, ok := g.partner(l, s.columns); ok {
+				where.args = append(where.args, optional(form(boolean, "($1 <> $2)", r.node, l.node)))
+			}
+		}
 		if g.chance(25) {
 			where.args = append(where.args, optional(g.condition(&scope{columns: slices.Concat(outer, s.columns)}, 1)))
 		}
@@ -506,7 +529,13 @@ func (g *generator) subcondition(s *scope) *node {
 	if len(s.columns) > 0 && g.chance(70) {
 		a = g.column(s.columns)
 	}
-	switch g.IntN(5) {
+	switch g.IntN(7) {
+	case 5:
+		return g.rowAndQuery(s)
+	case 6:
+		if len(s.visible()) > 0 {
+			return g.rowInQuery(s, not)
+		}
 	case 0, 1:
 		return form(boolean, "("+not+"EXISTS ($1))", g.query(request{kinds: []kind{integer}, outer: g.correlated(s, 90)}).node)
 	case 2, 3:
