@@ -76,6 +76,14 @@ func (r *schemaReader) tableConstraints(db string, t *meta.Table) {
 	}
 }
 
+func (r *schemaReader) checkConstraints(db string, t *meta.Table) {
+	for _, x := range t.Indexes {
+		if x.Kind == meta.Check {
+			r.add(internal, db, x.Name, x.Detail)
+		}
+	}
+}
+
 func (r *schemaReader) keyColumnUsage(db string, t *meta.Table) {
 	for _, x := range t.Indexes {
 		if constraintTypes[x.Kind] == "" {

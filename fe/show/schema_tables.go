@@ -22,7 +22,7 @@ type schemaTable struct {
 }
 
 // schemaTables are the tables by name: Doris' with Doris' columns, the others as MySQL
-// 5.7 has them; slow_queries is our own. A column is a name and its type: a number is the length of a VARCHAR, and
+// has them; slow_queries is our own. A column is a name and its type: a number is the length of a VARCHAR, and
 // nothing is VARCHAR(64).
 var schemaTables = map[string]*schemaTable{}
 
@@ -32,6 +32,7 @@ func init() {
 		rows          func(r *schemaReader) error
 	}{
 		{"character_sets", "CHARACTER_SET_NAME:512 DEFAULT_COLLATE_NAME DESCRIPTION MAXLEN:bigint", fromShow(ddl.ShowCharset, 0, 2, 1, 3)},
+		{"check_constraints", "CONSTRAINT_CATALOG CONSTRAINT_SCHEMA CONSTRAINT_NAME CHECK_CLAUSE:text", perTable((*schemaReader).checkConstraints)},
 		{"collation_character_set_applicability", "COLLATION_NAME CHARACTER_SET_NAME", fromShow(ddl.ShowCollation, 0, 1)},
 		{"collations", "COLLATION_NAME:512 CHARACTER_SET_NAME ID:bigint IS_DEFAULT IS_COMPILED SORTLEN:bigint", fromShow(ddl.ShowCollation, 0, 1, 2, 3, 4, 5)},
 		{"column_privileges", "GRANTEE:128 TABLE_CATALOG:512 TABLE_SCHEMA TABLE_NAME COLUMN_NAME PRIVILEGE_TYPE IS_GRANTABLE:3", nil},

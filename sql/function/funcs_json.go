@@ -44,6 +44,7 @@ var jsonFuncs = map[string]entry{
 	"json_extract_bool":     takes(2, 2, jsonCast(BoolType)).with(ExtractsJSON),
 	"json_extract_isnull":   formula(BoolType, "json_type($1, $2) = 'NULL'", aDocument, aPath).with(ExtractsJSON),
 	"json_exists_path":      formula(BoolType, "json_exists($1, $2)", aDocument, aPath),
+	"json_contains_path":    orNull(BoolType, takes(3, syntax.MaxDepth, jsonContainsPath)),
 	"json_type":             atPath(StringType, jsonTypeName, aDocument),
 	"json_keys":             atPath(jsonType, "CASE WHEN json_type($1) = 'OBJECT' THEN to_json(json_keys($1)) END", aDocument),
 	"json_contains":         atPath(BoolType, "json_includes(json($1), json($2))", aDocument, aDocument),
@@ -130,6 +131,26 @@ func jsonExtract(t *Translator, a []Value) (Value, error) {
 		}
 	}
 	return strict(Typed(jsonType, "CAST('[' || list_aggr([$1], 'string_agg', ',') || ']' AS VARCHAR)", found), a[1:]...), nil
+}
+
+// jsonContainsPath reports whether a document has one or all of some paths.
+func jsonContainsPath(t *Translator, a []Value) (Value, error) {
+	mode, _ := constantString(a[1])
+	one := strings.EqualFold(mode, "one")
+	if !one && !strings.EqualFold(mode, "all") {
+		return Value{}, doriserr.New(doriserr.Analysis, "the second argument of json_contains_path must be 'one' or 'all'")
+	}
+	tests := make([]*expr.Node, len(a)-2)
+	for i, path := range a[2:] {
+		tests[i] = expr.SQL("json_exists($1, $2)", aDocument(t, a[0]), aPath(t, path))
+		if err := t.Budget.Take(tests[i].Size(), "the document of json_contains_path"); err != nil {
+			return Value{}, err
+		}
+	}
+	if one {
+		return Typed(BoolType, "($1)", expr.Join(tests, " OR ")), nil
+	}
+	return Typed(BoolType, "($1)", expr.Join(tests, " AND ")), nil
 }
 
 // JSONMember is SQL for x as a part of a document, where a text is a string.

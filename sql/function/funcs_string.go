@@ -87,19 +87,13 @@ var stringFuncs = map[string]entry{
 	"sub_replace": overloaded(
 		formula(StringType, expand(subReplace, "$1", "$2", "$3", "length($2)"), aText, aText, aCount),
 		formula(StringType, subReplace, aText, aText, aCount, aCount)),
-	"ascii":  bare(IntType, "(CASE WHEN $1 = '' THEN 0 ELSE CAST('0x' || left(hex($1), 2) AS INTEGER) END)", aText), // the first byte
-	"char":   takes(1, many, char),
-	"insert": insert,
-	"trim":   takes(1, 2, trimChars("trim")).with(EditsText),
-	"ltrim":  takes(1, 2, trimChars("ltrim")).with(EditsText),
-	"rtrim":  takes(1, 2, trimChars("rtrim")).with(EditsText),
-	"regexp": takes(2, 2, func(t *Translator, a []Value) (Value, error) {
-		pattern := aRegexp(t, a[1])
-		if unlikeLike(a[1]) {
-			pattern = expr.SQL("('()' || $1)", pattern) // the optimizer leaves a pattern with a group alone
-		}
-		return Typed(BoolType, "regexp_matches($1, $2)", besidePattern(a[0], a[1]), pattern), nil
-	}),
+	"ascii":          bare(IntType, "(CASE WHEN $1 = '' THEN 0 ELSE CAST('0x' || left(hex($1), 2) AS INTEGER) END)", aText), // the first byte
+	"char":           takes(1, many, char),
+	"insert":         insert,
+	"trim":           takes(1, 2, trimChars("trim")).with(EditsText),
+	"ltrim":          takes(1, 2, trimChars("ltrim")).with(EditsText),
+	"rtrim":          takes(1, 2, trimChars("rtrim")).with(EditsText),
+	"regexp":         takes(2, 3, regexpLike),
 	"regexp_replace": bare(StringType, "regexp_replace($1, $2, $3, 'g')", aText, aRegexp, aText).with(EditsText),
 	"regexp_extract": takes(3, 3, func(t *Translator, a []Value) (Value, error) {
 		if n, ok := digitsArg(a[2]); !ok || n < 0 || n > 9 {
@@ -282,6 +276,35 @@ const subReplace = "CASE WHEN $3 >= 0 AND $4 >= 0 AND $3 < length($1) THEN left(
 
 // hasGroup says whether the pattern $2 has a group: a parenthesis that is not quoted, escaped or in a class, and captures.
 const hasGroup = `regexp_matches(regexp_replace($2, '(?s)\\Q.*?(\\E|$)|\\.|\[\^?\]?(\[:\w+:\]|\\.|[^\]])*\]', 'x', 'g'), '\(([^?]|\?P?<)')`
+
+// regexpLike is REGEXP, and MySQL's REGEXP_LIKE with its match type. Given a match type, a dot matches a line feed only with n.
+func regexpLike(t *Translator, a []Value) (Value, error) {
+	flags := "s"
+	if len(a) == 3 {
+		if a[2].Null {
+			return NullOf(BoolType), nil
+		}
+		letters, constant := constantString(a[2])
+		if !constant || strings.Trim(letters, "cimnu") != "" {
+			return Value{}, doriserr.New(doriserr.Analysis, "the match type of regexp_like must be a constant string of the letters c, i, m, n and u")
+		}
+		flags = ""
+		if strings.LastIndex(letters, "i") > strings.LastIndex(letters, "c") {
+			flags += "i"
+		}
+		if strings.Contains(letters, "m") {
+			flags += "m"
+		}
+		if strings.Contains(letters, "n") {
+			flags += "s"
+		}
+	}
+	pattern := t.regexpWith(flags, a[1])
+	if unlikeLike(a[1]) {
+		pattern = expr.SQL("('()' || $1)", pattern) // the optimizer leaves a pattern with a group alone
+	}
+	return Typed(BoolType, "regexp_matches($1, $2)", besidePattern(a[0], a[1]), pattern), nil
+}
 
 // allMatches is regexp_extract_all: a text such as ['a','b'] with a group of each match.
 func allMatches(t *Translator, a []Value) (Value, error) {

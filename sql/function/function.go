@@ -176,15 +176,22 @@ func (t *Translator) Double(x Value) *expr.Node {
 }
 
 // aRegexp is a regular expression in which a point matches a line feed too, as in Doris.
-func aRegexp(t *Translator, x Value) *expr.Node {
+func aRegexp(t *Translator, x Value) *expr.Node { return t.regexpWith("s", x) }
+
+// regexpWith is a regular expression with some of RE2's flags.
+func (t *Translator) regexpWith(flags string, x Value) *expr.Node {
+	prefix := ""
+	if flags != "" {
+		prefix = "(?" + flags + ")"
+	}
 	if x.Literal != nil && x.Literal.String {
 		// The engine's errors do not say that they are about a pattern. Only it knows \C.
 		if _, err := resyntax.Parse(x.Literal.Text, resyntax.Perl); err != nil && !strings.Contains(x.Literal.Text, `\C`) {
 			t.refuse(doriserr.New(doriserr.Analysis, "%v. Patterns are RE2's, without lookarounds and back references", err))
 		}
-		return expr.Quote("(?s)" + x.Literal.Text)
+		return expr.Quote(prefix + x.Literal.Text)
 	}
-	return expr.SQL("('(?s)' || $1)", AsText(x))
+	return expr.SQL("($1 || $2)", expr.Quote(prefix), AsText(x))
 }
 
 // unlikeLike reports whether the engine's optimizer would change the meaning of a pattern by making

@@ -82,7 +82,7 @@ func (p *parser) checkArity(c *Call, name string) {
 		at := c.Args[a.max].Source()
 		p.tok = token.Token{Kind: token.Word, Pos: at.Pos, End: at.End()}
 		p.wrong("no more arguments of " + name)
-	case n > a.min && strings.HasPrefix(name, "regexp_") && a.min > 0:
+	case n > a.min && (name == "regexp_substr" || name == "regexp_replace"):
 		p.unsupported("%s with a position or a match type", name)
 	}
 }

@@ -153,7 +153,7 @@ type Cast struct {
 //	SUBSTRING(s FROM a FOR n)        substring(s, a, n); also SUBSTR and MID
 //	POSITION(a IN s)                 locate(a, s)
 //	TRIM(LEADING a FROM s)           ltrim(s, a); rtrim for TRAILING, trim for BOTH
-//	REGEXP_LIKE(s, p)                regexp(s, p)
+//	REGEXP_LIKE(s, p[, type])        regexp(s, p[, type])
 //	CHAR(a USING utf8)               char(a)
 //	CONVERT(x USING charset)         convert(x)
 //	CURRENT_DATE, NOW, …             current_date(), now(), …
