@@ -103,7 +103,9 @@ func (b *binder) table(n *syntax.TableName, sc *scope) *expr.Node {
 		q, cols := b.view(db, tbl)
 		return b.derivedTable(q, &logical.Source{DB: db, Alias: alias, Columns: cols, Stored: n}, sc)
 	case b.env.Changed != nil && b.env.Changed(tbl):
-		return b.withUncommitted(tbl, restricted, &logical.Source{DB: db, Alias: alias}, sc)
+		src := &logical.Source{DB: db, Alias: alias}
+		sc.noteTable(src, tbl)
+		return b.withUncommitted(tbl, restricted, src, sc)
 	}
 	if n.Temporary {
 		tbl = tbl.Temporaries()
@@ -111,6 +113,7 @@ func (b *binder) table(n *syntax.TableName, sc *scope) *expr.Node {
 	must(tbl.Named(n.Partitions))
 	src, from := b.tree.Scan(&logical.TableRef{DB: db, Table: tbl, Partitions: n.Partitions, Tablets: n.Tablets})
 	src.Alias, src.Stored, src.AnyCase = alias, n, strings.EqualFold(db, meta.InformationSchema)
+	sc.noteTable(src, tbl)
 	return must(from, sc.Add(src))
 }
 
@@ -211,6 +214,7 @@ func (b *binder) join(j *syntax.Join, sc *scope) *expr.Node {
 		on = must(sc.JoinNearest(b.condition(j.Match, sc), on, lefts, rights, kind.drops(lefts, rights)))
 		return expr.SQL("$1 ASOF $2 $3 ON $4", left, kind.word, right, b.tree.HoistIn(on, sc.Query))
 	}
+	sc.noteJoin(j, rights)
 	on = sc.LimitEqualities(on)
 	if j.Kind == syntax.InnerJoin || b.rules.HasDuckDB2() { // DuckDB 1.5.6 takes no subquery in the others
 		on = anchorDraws(on)

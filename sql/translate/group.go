@@ -139,10 +139,7 @@ func (b *binder) groupItem(ge syntax.Expr, sc *scope, q *logical.Query, groups m
 		if e.Node.Has(expr.Windows) {
 			panic(bailout{aliasOfWindow(nodeName(ge))})
 		}
-		groups[e.Node.ID()] = true
-		if c := logical.DocumentOf(e); c != nil {
-			b.groupedColumns = append(b.groupedColumns, c)
-		}
+		b.noteGrouped(e, groups)
 		if e.Literal != nil || e.Null {
 			// A bare number would be a position.
 			e.Node = expr.SQL("CAST($1 AS VARCHAR)", e.Node)
@@ -162,9 +159,21 @@ func (b *binder) groupItem(ge syntax.Expr, sc *scope, q *logical.Query, groups m
 	return expr.SQL("$1($2)", word, parts), sets
 }
 
-// checkGrouped refuses columns outside of aggregate functions and grouped
-// expressions. DuckDB would too, in words that mention its names.
+// noteGrouped adds a key of GROUP BY to groups.
+func (b *binder) noteGrouped(key function.Value, groups map[expr.ID]bool) {
+	groups[key.Node.ID()] = true
+	if c := logical.DocumentOf(key); c != nil {
+		b.groupedColumns = append(b.groupedColumns, c)
+	}
+}
+
+// checkGrouped refuses columns outside of aggregate functions and grouped expressions, unless they
+// depend on the keys. DuckDB would refuse them too, in words that mention its names.
 func (b *binder) checkGrouped(s *syntax.Select, sc *scope, q *logical.Query) {
+	grouped := b.groupDependents(s, sc)
+	for _, c := range sc.deps.correlated {
+		grouped(c)
+	}
 	walkOutput(s, func(n syntax.Node) bool {
 		e, ok := n.(syntax.Expr)
 		if !ok {
@@ -174,13 +183,13 @@ func (b *binder) checkGrouped(s *syntax.Select, sc *scope, q *logical.Query) {
 		if _, subquery := e.(*syntax.Subquery); subquery || aggregating(e) || translated && sc.groups[sql.ID()] {
 			return false
 		}
-		if c, ok := e.(*syntax.Column); ok && translated && !b.aliased[c] {
+		if c, ok := e.(*syntax.Column); ok && translated && !b.aliased[c] && !grouped(sc.own(c)) {
 			b.loose(looseColumn{node: c}, displayName(c))
 		}
 		return true
 	})
 	for i, it := range q.Items {
-		if it.Star != nil && !sc.groups[it.Node.ID()] {
+		if it.Star != nil && !sc.groups[it.Node.ID()] && !grouped(it.From) {
 			b.loose(looseColumn{it.Star, i}, it.Name)
 		}
 	}

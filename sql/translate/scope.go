@@ -38,6 +38,7 @@ type scope struct {
 	named       []*syntax.Window
 	// groups are the expressions of GROUP BY, nil until they are known.
 	groups map[expr.ID]bool
+	deps   dependencies
 	// lookups counts the names that have been looked up here.
 	lookups int
 }
@@ -114,6 +115,9 @@ func (b *binder) column(n *syntax.Column, s *scope) function.Value {
 			// In HAVING a name is a column only if that is grouped.
 			if !bare || !isAlias || mode != aliasLast || in.groups == nil || in.groups[e.Node.ID()] {
 				b.pins.noteColumn(n, c, s, in)
+				if in != s && in.Grouped && in.inAggregate == 0 {
+					in.deps.correlated = append(in.deps.correlated, c)
+				}
 				return e
 			}
 		}
