@@ -32,7 +32,16 @@ func (s *Session) createTableAs(ctx context.Context, id [16]byte, st *ddl.Create
 	if err != nil {
 		return err
 	}
-	create, err := s.tableFor(ctx, id, st, tr)
+	def, err := s.tableFor(ctx, id, st, tr)
+	if err != nil {
+		return err
+	}
+	if extra := len(def.Columns) - len(tr.Columns); extra > 0 { // those get their defaults
+		for _, c := range def.Columns[extra:] {
+			h.Columns = append(h.Columns, c.Name)
+		}
+	}
+	create, err := s.srv.Admin.CreateTable(s.user, def)
 	if err != nil {
 		return err
 	}
@@ -71,9 +80,9 @@ func (s *Session) fill(ctx context.Context, id [16]byte, h *insert.Header, table
 	return in, in.run(ctx, id, tr)
 }
 
-// tableFor returns the command that creates the table for a query. Only the engine knows
+// tableFor returns the definition of the table for a query. Only the engine knows
 // every type of a result, so the query runs once over empty tables.
-func (s *Session) tableFor(ctx context.Context, id [16]byte, st *ddl.CreateTableAs, tr *translate.Translated) (meta.Command, error) {
+func (s *Session) tableFor(ctx context.Context, id [16]byte, st *ddl.CreateTableAs, tr *translate.Translated) (*ddl.CreateTable, error) {
 	r := &dispatch.Query{Query: plan.Query{ID: queryID(id), Statement: tr, Blocks: map[int][][]byte{}}}
 	for i := range tr.Tables {
 		r.Blocks[i] = [][]byte{}
@@ -88,9 +97,5 @@ func (s *Session) tableFor(ctx context.Context, id [16]byte, st *ddl.CreateTable
 	if err != nil {
 		return nil, err
 	}
-	def, err := st.Define(cols)
-	if err != nil {
-		return nil, err
-	}
-	return s.srv.Admin.CreateTable(s.user, def)
+	return st.Define(cols)
 }

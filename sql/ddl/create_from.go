@@ -16,9 +16,9 @@ type CreateTableLike struct {
 	IfNotExists  bool
 }
 
-// CreateTableAs is CREATE TABLE name [(names)] [clauses] [AS] query.
+// CreateTableAs is CREATE TABLE name [(names or definitions)] [clauses] [AS] query.
 type CreateTableAs struct {
-	// Table has no columns: see Define.
+	// Table has only the columns that the statement defines: see Define.
 	Table *CreateTable
 	// Names replace those of the query's columns, unless nil.
 	Names []string
@@ -34,9 +34,6 @@ func (p *parser) createTableLike(t *CreateTable) Statement {
 }
 
 func (p *parser) createTableAs(t *CreateTable, names []string) Statement {
-	if len(t.Columns) > 0 {
-		p.fail(doriserr.New(doriserr.Unsupported, "column definitions are not supported in CREATE TABLE AS SELECT: list only the names, and CAST in the query"))
-	}
 	if !p.atQuery() && !p.isWord("VALUES") {
 		p.wrong(p.peek(), "a query")
 	}
@@ -70,24 +67,32 @@ type QueryColumn struct {
 // queryTableBuckets is Doris' number of buckets for CREATE TABLE AS SELECT.
 const queryTableBuckets = 10
 
-// Define returns the plain CREATE TABLE for a query with the given columns.
+// Define returns the plain CREATE TABLE for a query with the given columns. As in MySQL, these
+// come last, and a definition replaces the type of the query's column of that name.
 func (c *CreateTableAs) Define(cols []QueryColumn) (*CreateTable, error) {
 	if c.Names != nil && len(c.Names) != len(cols) {
 		return nil, doriserr.New(doriserr.ColumnCount, "the table has %d column names and the query %d columns", len(c.Names), len(cols))
 	}
-	t := *c.Table
+	t, defined := *c.Table, c.Table.Columns
+	t.Columns = slices.DeleteFunc(slices.Clone(defined), func(d ColumnDef) bool {
+		return slices.ContainsFunc(cols, func(col QueryColumn) bool { return strings.EqualFold(col.Name, d.Name) })
+	})
 	for i, col := range cols {
 		if c.Names != nil {
 			col.Name = c.Names[i]
 		} else if checkColumnName(col.Name) != nil { // the text of an expression
 			col.Name = "__" + strconv.Itoa(i)
 		}
+		if at := slices.IndexFunc(defined, func(d ColumnDef) bool { return strings.EqualFold(d.Name, col.Name) }); at >= 0 {
+			t.Columns = append(t.Columns, defined[at])
+			continue
+		}
 		typ := col.storedType(i == 0 || t.placesBy(col.Name))
 		t.Columns = append(t.Columns, nullableColumn(col.Name, typ))
 		if by := t.Partition; by != nil && by.Unit != "" && strings.EqualFold(by.Columns[0], col.Name) {
-			t.Columns[i].Nullable = false
+			t.Columns[len(t.Columns)-1].Nullable = false
 		}
-		if i == 0 {
+		if i == 0 && len(defined) == 0 {
 			t.defaultLayout(&meta.Column{Name: col.Name, Type: typ})
 		}
 	}
@@ -98,7 +103,7 @@ func (c *CreateTableAs) Define(cols []QueryColumn) (*CreateTable, error) {
 func (c *CreateTable) placesBy(column string) bool {
 	same := func(name string) bool { return strings.EqualFold(name, column) }
 	return slices.ContainsFunc(c.KeyColumns, same) || c.Distribution != nil && slices.ContainsFunc(c.Distribution.Columns, same) ||
-		c.Partition != nil && slices.ContainsFunc(c.Partition.Columns, same)
+		c.Partition != nil && slices.ContainsFunc(c.Partition.Columns, same) || c.primaryKey() != nil && slices.ContainsFunc(c.primaryKey().Columns, same)
 }
 
 // defaultLayout hashes by the first column. If its type rules that out, the table is

@@ -21,10 +21,9 @@ func TestCreateTableFrom(t *testing.T) {
 		}
 	}
 	for sql, want := range map[string]string{
-		"create table t (a, b)":              "a type for each column",
-		"create table t as":                  "a query",
-		"create table t (a int) as select 1": "column definitions are not supported",
-		"create table t like u with rollup":  "ROLLUP is not supported",
+		"create table t (a, b)":             "a type for each column",
+		"create table t as":                 "a query",
+		"create table t like u with rollup": "ROLLUP is not supported",
 	} {
 		if _, err := Parse(sql); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", sql, err, want)
@@ -46,6 +45,10 @@ func TestDefine(t *testing.T) {
 		{
 			"(x, y) duplicate key(x) distributed by hash(y) buckets 2", []QueryColumn{{"a", value.Type{Kind: value.DateTime, Scale: 3}, true}, {"a", text, true}},
 			"`x` datetime(3) NULL, `y` varchar(65533) NULL ) ENGINE=OLAP DUPLICATE KEY(`x`) DISTRIBUTED BY HASH(`y`) BUCKETS 2",
+		},
+		{
+			"(c int not null, n int default 7, primary key (a))", []QueryColumn{{"b", short, false}, {"C", short, true}, {"a", text, false}},
+			"( `n` int NULL DEFAULT '7', `b` varchar(5) NULL, `c` int NOT NULL, `a` varchar(65533) NOT NULL, PRIMARY KEY (`a`) )",
 		},
 		{"", []QueryColumn{{"a", value.Type{Kind: value.Double}, true}}, "`a` double NULL ) ENGINE=OLAP DISTRIBUTED BY RANDOM BUCKETS 10"},
 	} {

@@ -37,6 +37,7 @@ func (p *parser) createTable() Statement {
 	if names != nil {
 		p.wrong(p.peek(), "AS SELECT, or a type for each column")
 	}
+	s.keyChangeLog()
 	return s
 }
 
