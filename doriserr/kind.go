@@ -94,6 +94,10 @@ const (
 	SourceUnavailable
 	// StoredNull: a column cannot become NOT NULL, since a row has NULL there.
 	StoredNull
+	// LockName: the name of a named lock is NULL, empty or too long.
+	LockName
+	// LockDeadlock: connections wait for each other's named locks. Unlike Deadlock, it rolls nothing back.
+	LockDeadlock
 )
 
 type row struct {
@@ -172,6 +176,8 @@ var table = map[Kind]row{
 	TokenUsed:           {"token_used", 1062, "23000", "ALREADY_EXIST", true},
 	SourceUnavailable:   {"source_unavailable", 1105, "HY000", "INTERNAL_ERROR", false},
 	StoredNull:          {"stored_null", 1138, "22004", "DATA_QUALITY_ERROR", false},
+	LockName:            {"lock_name", 3057, "42000", "INVALID_ARGUMENT", false},
+	LockDeadlock:        {"lock_deadlock", 3058, "HY000", "INTERNAL_ERROR", false},
 }
 
 // String is the kind's name in logs and metrics.

@@ -5,6 +5,7 @@ import (
 	"runtime/pprof"
 	"sync"
 
+	"dorisgo/fe/locks"
 	"dorisgo/fe/tabletsched"
 	"dorisgo/meta"
 	"dorisgo/txnmgr"
@@ -36,6 +37,7 @@ func (n *Node) duties() []duty {
 		{"raft membership", n.members.Load().Lead},
 		{"backups", n.Admin.Backups.Lead},
 		{"routine loads", n.Admin.Routines.Lead},
+		{"named locks", func(ctx context.Context, _ uint64) { locks.Expire(ctx, n.Raft, n.log) }},
 		{"metadata comparison", n.comparer().Lead},
 		{"feature level", levels.Lead},
 	}

@@ -26,6 +26,7 @@ import (
 	"dorisgo/fe/exec"
 	"dorisgo/fe/flight"
 	feiceberg "dorisgo/fe/iceberg"
+	"dorisgo/fe/locks"
 	"dorisgo/fe/member"
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/routineload"
@@ -119,6 +120,7 @@ type Node struct {
 	http         *http.Server
 	front        *health.Front
 	changer      *changer
+	locks        *locks.Table
 	router       router.Router
 	nextFollower atomic.Uint64 // of the followers that are handed Stream Loads
 	readiness    *readiness
@@ -203,6 +205,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	}
 	n.run("membership", func() error { return members.Run(n.ctx) })
 	n.wg.Go(n.followHints)
+	n.wg.Go(func() { n.locks.Run(n.ctx) })
 	n.wg.Go(func() { n.prober().Run(n.ctx) })
 	n.wg.Go(func() { n.rpc.KeepFeed(n.ctx) })
 	if err := members.Enter(ctx); err != nil {
@@ -309,11 +312,16 @@ func (n *Node) wire(members *member.Members) {
 			return err
 		},
 	}
+	n.locks = locks.New(locks.Config{
+		Frontend: n.Raft.ID(), View: n.Raft.View, Change: n.changer.Change, Logger: n.log,
+		CatchUp: func(ctx context.Context) error { return n.Raft.CatchUp(ctx, true) },
+		Kill:    func(connection uint32) { n.MySQL.Kill(connection, false) },
+	})
 	n.Exec = exec.New(exec.Config{
 		Catalog: n.catalog, Cluster: n.facts, Dispatch: n.dispatch, Show: n.show, Admin: n.Admin,
-		IDs: ids, Limits: cfg.Limits, Audit: cfg.Audit, Queried: n.doris.queried, Logger: n.log,
+		IDs: ids, Locks: n.locks, Limits: cfg.Limits, Audit: cfg.Audit, Queried: n.doris.queried, Logger: n.log,
 	})
-	cfg.Protocol.Number = n.number
+	cfg.Protocol.Number, cfg.Protocol.Version = n.number, n.catalog.Version
 	n.readiness = &readiness{leaderless: n.Raft.Leaderless, waits: n.waits}
 	n.MySQL = mysql.New(loginGate{n.Exec, n.readiness}, cfg.Protocol)
 	n.facts.Processes = n.MySQL

@@ -18,6 +18,7 @@ var (
 	roleToPB, roleFromPB                         = converters[*Role, *metapb.Role]()
 	repositoryToPB, repositoryFromPB             = converters[*Repository, *metapb.Repository]()
 	backupJobToPB, backupJobFromPB               = converters[*BackupJob, *metapb.BackupJob]()
+	namedLocksToPB, namedLocksFromPB             = converters[*NamedLocks, *metapb.NamedLocks]()
 	routineLoadToPB, routineLoadFromPB           = converters[*RoutineLoad, *metapb.RoutineLoad]()
 	progressToPB, progressFromPB                 = converters[*Progress, *metapb.Progress]()
 )

@@ -9,7 +9,7 @@ var frontendCommands = []*commandType{
 }
 
 // RegisterFrontend makes a starting FE known. Its boot epoch has to be higher than
-// that of its last registration, whose statements are refused from now on. The State
+// that of its last registration, whose statements are refused from now on and whose named locks are freed. The State
 // gives it a number. Result.ID is that. Whether it votes is what AddFrontend said of
 // its address, or its own wish at the first registration.
 type RegisterFrontend struct {
@@ -54,6 +54,7 @@ func (c *RegisterFrontend) apply(s *State) (Result, error) {
 	}
 	s.frontends[fe.ID] = &fe
 	delete(s.requests, fe.ID)
+	s.locks.forget(fe.ID)
 	return Result{ID: int64(fe.Number), BootEpoch: fe.BootEpoch}, nil
 }
 

@@ -69,6 +69,7 @@ import (
 //   - a table that is partitioned by local times may have a partition.time_zone;
 //   - a schema change may make a column NOT NULL;
 //   - an inverted index may be spelled as a KEY;
+//   - named locks;
 var FeatureLevel = 5 + uint32(len(trial))
 
 // SeriesLevel is the feature level from which a table may have Properties.SeriesKey.
@@ -158,6 +159,8 @@ func (s *State) MayPropose(c Command) error {
 		return s.checkTTLLevel()
 	case *PutRoutineLoad, *SetRoutineState:
 		return s.CheckRoutineLoads()
+	case *SetLocks, *ExpireLocks:
+		return s.CheckNamedLocks()
 	case *ClaimNames:
 		if s.featureLevel < ClaimLevel {
 			return doriserr.New(doriserr.Unsupported, "claims on names need feature level %d, and this cluster is at %d", ClaimLevel, s.featureLevel)

@@ -110,6 +110,8 @@ func (s *State) restoreRecord(rec *metapb.SnapshotRecord, img *txn.Image, first 
 		s.backupJobs[v.BackupJob.GetId()] = backupJobFromPB(v.BackupJob)
 	case *metapb.SnapshotRecord_RoutineLoad:
 		s.routineLoads[v.RoutineLoad.GetId()] = routineLoadFromPB(v.RoutineLoad)
+	case *metapb.SnapshotRecord_NamedLocks:
+		s.locks = *namedLocksFromPB(v.NamedLocks)
 	case *metapb.SnapshotRecord_Answer:
 		s.answers.add(idFromPB(v.Answer.GetRequestId()), answerFromPB(v.Answer))
 	case *metapb.SnapshotRecord_Requests:

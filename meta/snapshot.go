@@ -45,6 +45,7 @@ type Snapshot struct {
 	repositories []*Repository
 	backupJobs   []*BackupJob
 	routineLoads []*RoutineLoad
+	locks        NamedLocks
 }
 
 type frontendRequests struct {
@@ -77,7 +78,7 @@ func (s *State) Snapshot() *Snapshot {
 		frontends: slices.Collect(maps.Values(s.frontends)), users: slices.Collect(maps.Values(s.users)),
 		roles: slices.Collect(maps.Values(s.roles)), views: slices.Collect(maps.Values(s.views)),
 		vars: s.vars, config: s.config, answers: s.answers.list(), requests: asked, txns: img,
-		repositories: s.Repositories(), backupJobs: s.BackupJobs(), routineLoads: s.RoutineLoads(),
+		repositories: s.Repositories(), backupJobs: s.BackupJobs(), routineLoads: s.RoutineLoads(), locks: s.locks,
 	}
 }
 
@@ -145,6 +146,9 @@ func (s *Snapshot) writeCatalog(w *recordWriter) {
 	}
 	for _, j := range s.routineLoads {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_RoutineLoad{RoutineLoad: routineLoadToPB(j)}})
+	}
+	if len(s.locks.Leases) > 0 {
+		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_NamedLocks{NamedLocks: namedLocksToPB(&s.locks)}})
 	}
 	for _, a := range s.answers {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Answer{Answer: a.toPB()}})

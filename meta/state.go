@@ -50,6 +50,7 @@ type State struct {
 	repositories map[string]*Repository
 	backupJobs   map[int64]*BackupJob
 	routineLoads map[int64]*RoutineLoad
+	locks        NamedLocks
 }
 
 type tableName struct {

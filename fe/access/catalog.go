@@ -71,6 +71,12 @@ func (c *Catalog) Globals() *session.Globals {
 	return values
 }
 
+// Version is the global variable version: the MySQL that clients take the server for.
+func (c *Catalog) Version() string {
+	v, _ := c.Globals().Get("version") // the variable exists
+	return v.Str
+}
+
 // Zone is the global time zone.
 func (c *Catalog) Zone() (*time.Location, error) {
 	name, errName := c.Globals().Get("time_zone")

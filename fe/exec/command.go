@@ -36,6 +36,8 @@ func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *outpu
 	switch st := stmt.(type) {
 	case *ddl.Set:
 		return s.set(ctx, st, w)
+	case *ddl.Do:
+		return s.acknowledge(w, s.do(ctx, st))
 	case *ddl.Use:
 		return s.acknowledge(w, s.use(st.Database))
 	case *ddl.Describe:
@@ -99,7 +101,7 @@ func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *outpu
 // statement's privilege.
 func authorize(ctx context.Context, user *access.User, stmt ddl.Statement) (err error) {
 	switch stmt.(type) {
-	case *ddl.Set, *ddl.Begin, *ddl.Commit, *ddl.Rollback, *ddl.Savepoint, *ddl.LockTables, *ddl.UnlockTables, *ddl.Sync, *ddl.Switch, *ddl.LeftOut, *ddl.Kill, *ddl.Explain:
+	case *ddl.Set, *ddl.Do, *ddl.Begin, *ddl.Commit, *ddl.Rollback, *ddl.Savepoint, *ddl.LockTables, *ddl.UnlockTables, *ddl.Sync, *ddl.Switch, *ddl.LeftOut, *ddl.Kill, *ddl.Explain:
 	case *ddl.Use, *ddl.Describe:
 		err = user.CatchUp(ctx)
 	default: // the log checks again what changes it, and waits for a leader

@@ -35,6 +35,9 @@ func applyHints(vars *session.Session, hints []token.Hint) (warnings []string, e
 // beginStatement puts the hints of the next statement in force. Call endHints even if it fails.
 func (s *Session) beginStatement(hints []token.Hint) (err error) {
 	s.user.NextStatement()
+	if err := s.locks.Check(); err != nil {
+		return err
+	}
 	if s.hints = hints; hints != nil {
 		s.user.Warnings, err = applyHints(s.vars, hints)
 	}

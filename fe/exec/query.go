@@ -43,7 +43,7 @@ func (s *Session) query(ctx context.Context, id [16]byte, sql []byte, w *output)
 	}
 	env := s.clientEnv()
 	env.Client.Splits = w.isFlight()
-	tr, err := s.translateTree(ctx, sql, tree, env)
+	tr, err := s.translateLocking(ctx, sql, tree, env)
 	lock := err == nil && tr.Locks && s.joinTransaction()
 	if lock && tr.Outfile != nil {
 		err = doriserr.New(doriserr.Unsupported, "FOR UPDATE is not supported with INTO OUTFILE")

@@ -14,6 +14,7 @@ import (
 	"dorisgo/fe/change"
 	"dorisgo/fe/cluster"
 	"dorisgo/fe/dispatch"
+	"dorisgo/fe/locks"
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/show"
 	"dorisgo/internal/autoid"
@@ -38,6 +39,7 @@ type Config struct {
 	Admin    *admin.Server
 	Show     *show.Server
 	IDs      *autoid.Filler
+	Locks    *locks.Table
 	// Limits reads the configuration, which may change at any time.
 	Limits func() admin.Limits
 	// Audit hears of each finished statement and Queried of each finished query; both may be nil.

@@ -13,6 +13,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
 	"dorisgo/fe/dispatch"
+	"dorisgo/fe/locks"
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/result"
 	"dorisgo/fe/session"
@@ -29,9 +30,10 @@ type Session struct {
 	info *mysql.ConnInfo
 	user *access.User
 	// vars is user.Vars.
-	vars *session.Session
-	rand *rand.ChaCha8
-	txn  *transaction
+	vars  *session.Session
+	rand  *rand.ChaCha8
+	txn   *transaction
+	locks locks.Owner
 
 	headers insert.Headers
 	decoder insert.Decoder
@@ -68,7 +70,7 @@ func (s *Server) newSession(info *mysql.ConnInfo) *Session {
 	user := s.Catalog.NewUser("", host)
 	user.Vars.ConnID = info.ID
 	user.Vars.SetLoginCollation(info.Charset)
-	return &Session{srv: s, info: info, user: user, vars: user.Vars, written: s.Dispatch.NewOwnWrites(user), rand: rand.NewChaCha8(seed)}
+	return &Session{srv: s, info: info, user: user, vars: user.Vars, written: s.Dispatch.NewOwnWrites(user), rand: rand.NewChaCha8(seed), locks: s.Locks.NewOwner(info.ID)}
 }
 
 // newID is a new request or query id.
@@ -126,6 +128,7 @@ func (s *Session) FieldList(ctx context.Context, table string) ([]result.Column,
 // Reset implements mysql.Session.
 func (s *Session) Reset(context.Context) error {
 	s.endTransaction()
+	s.locks.ReleaseAll()
 	s.foundRows, s.rowCount, s.waitingViews = 0, 0, nil
 	s.vars.Reset(s.srv.Catalog.Globals())
 	return nil
@@ -154,6 +157,7 @@ func (s *Session) WaitTimeout() time.Duration { return s.vars.WaitTimeout() }
 // Close implements mysql.Session.
 func (s *Session) Close() {
 	s.endTransaction()
+	s.locks.ReleaseAll()
 	s.insertDeadline.drop()
 	s.readDeadline.drop()
 }

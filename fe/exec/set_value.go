@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/fe/change"
 	"dorisgo/fe/session"
 	"dorisgo/sql/ddl"
 	"dorisgo/sql/syntax"
@@ -67,8 +68,9 @@ func (s *Session) number(text string, warn bool) (session.Value, error) {
 }
 
 // evaluate gives a column with the value of an expression. A constant needs no backend.
-func (s *Session) evaluate(ctx context.Context, expr string) (*block.Column, error) {
-	tr, err := s.translate(ctx, []byte("SELECT "+expr), s.env())
+func (s *Session) evaluate(ctx context.Context, expr string) (_ *block.Column, err error) {
+	env := s.env()
+	tr, err := s.translateLocking(ctx, []byte("SELECT "+expr), nil, env)
 	if err != nil {
 		return nil, err
 	}
@@ -76,10 +78,32 @@ func (s *Session) evaluate(ctx context.Context, expr string) (*block.Column, err
 		return tr.Constant.Col(0), nil
 	}
 	ctx, finish := s.queryContext(ctx)
+	defer finish(&err)
+	if len(env.Locks.Calls) > 0 { // compute would translate without the answers
+		out := &rowBuffer{maxRows: 1, maxBytes: change.MaxBytes, budget: s.info.Budget}
+		err = s.readForWrite(ctx, s.newID(), tr, out.sink())
+		s.info.Budget.Give(out.taken)
+		if err != nil {
+			return nil, err
+		}
+		if out.rows.Rows() != 1 || out.rows.NumCols() != 1 {
+			return nil, doriserr.New(doriserr.Parse, "the expression is not a single value")
+		}
+		return out.rows.Col(0), nil
+	}
 	values, err := s.compute(ctx, [][]byte{[]byte(expr)}, time.Now())
-	finish(&err)
 	if err != nil {
 		return nil, err
 	}
 	return values[0], nil
+}
+
+// do runs DO, which evaluates expressions and drops their values.
+func (s *Session) do(ctx context.Context, st *ddl.Do) error {
+	for _, expr := range st.Exprs {
+		if _, err := s.evaluate(ctx, expr); err != nil {
+			return err
+		}
+	}
+	return nil
 }

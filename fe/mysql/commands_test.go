@@ -78,7 +78,6 @@ func TestNextStatement(t *testing.T) {
 }
 
 func TestVersionedComments(t *testing.T) {
-	s := New(newFake(), Options{Version: "5.7.99-x"})
 	for _, tt := range []struct{ sql, want string }{
 		{"/*!40101 SET a='*/' */", "SET a='*/'"},
 		{"a /*! b */ c", "a b c"},
@@ -91,7 +90,7 @@ func TestVersionedComments(t *testing.T) {
 		{"/*!", ""}, {"/*!99999", "/* 99999"}, {"/*!40101", ""}, {"a /*!40101 b", "a b"}, {"*/ /*!1*/ */", "*/ 1 */"},
 	} {
 		sql := []byte(tt.sql)
-		s.uncomment(sql, false)
+		uncomment(sql, false)
 		if got := strings.Join(strings.Fields(string(sql)), " "); got != tt.want || len(sql) != len(tt.sql) {
 			t.Errorf("%q became %q, want %q", tt.sql, got, tt.want)
 		}

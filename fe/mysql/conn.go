@@ -304,7 +304,7 @@ func (c *conn) answer(err error) error {
 // commandQuery answers COM_QUERY: one result for each statement, until the
 // first error.
 func (c *conn) commandQuery(ctx context.Context, sql []byte) error {
-	c.server.uncomment(sql, c.session.Status().NoBackslashEscapes)
+	uncomment(sql, c.session.Status().NoBackslashEscapes)
 	if !c.has(proto.CLIENT_MULTI_STATEMENTS) {
 		stmt, err := c.single(sql)
 		if err != nil {

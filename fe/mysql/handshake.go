@@ -30,7 +30,7 @@ func (c *conn) greet() error {
 	caps := c.server.caps()
 	c.w.begin()
 	b := append(c.w.out, 10)
-	b = append(append(b, c.server.opt.Version...), 0)
+	b = append(append(b, c.server.opt.Version()...), 0)
 	b = binary.LittleEndian.AppendUint32(b, c.id)
 	b = append(append(b, c.salt[:8]...), 0)
 	b = binary.LittleEndian.AppendUint16(b, uint16(caps))

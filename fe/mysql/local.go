@@ -170,7 +170,7 @@ func (s *Server) Budget() *Budget { return &s.budget }
 func (l *Local) Statements(script string) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		sql := []byte(script)
-		l.c.server.uncomment(sql, l.c.session.Status().NoBackslashEscapes)
+		uncomment(sql, l.c.session.Status().NoBackslashEscapes)
 		for {
 			var stmt []byte
 			if stmt, sql = nextStatement(sql, l.c.session.Status().NoBackslashEscapes); !yield(stmt) || sql == nil {
@@ -194,7 +194,7 @@ func (l *Local) Run(stmt []byte, w result.Writer) (err error) {
 // autocommit says, since no COMMIT can follow.
 func (l *Local) RunAlone(sql string, w result.Writer) error {
 	text := []byte(sql)
-	l.c.server.uncomment(text, l.c.session.Status().NoBackslashEscapes)
+	uncomment(text, l.c.session.Status().NoBackslashEscapes)
 	stmt, err := l.c.single(text)
 	if err == nil && !l.c.session.Status().Autocommit {
 		err = l.Run([]byte("SET autocommit = 1"), okOnly{})

@@ -25,8 +25,8 @@ import (
 type Options struct {
 	// Logger takes what the server has to say. Default: nothing is said.
 	Logger *slog.Logger
-	// Version is what the greeting and @@version tell. Default "5.7.99".
-	Version string
+	// Version is what the greeting tells, asked at each connection. Default "5.7.99".
+	Version func() string
 	// AuthPlugin is mysql_native_password (default) or caching_sha2_password.
 	AuthPlugin string
 	// Number is the upper byte of connection ids, so that those of all frontends
@@ -56,8 +56,6 @@ type Server struct {
 	opt     Options
 	handler Handler
 	started time.Time
-	// version is Options.Version as in /*!50799 ... */.
-	version int
 	// nobody is the credential of users that do not exist. It fits no password.
 	nobody Credential
 	// ctx is the parent of every command's.
@@ -88,8 +86,8 @@ func New(h Handler, opt Options) *Server {
 	if opt.Logger == nil {
 		opt.Logger = slog.New(slog.DiscardHandler)
 	}
-	if opt.Version == "" {
-		opt.Version = "5.7.99"
+	if opt.Version == nil {
+		opt.Version = func() string { return "5.7.99" }
 	}
 	if opt.AuthPlugin == "" {
 		opt.AuthPlugin = proto.AUTH_NATIVE_PASSWORD
@@ -107,9 +105,6 @@ func New(h Handler, opt Options) *Server {
 		conns: make(map[uint32]*conn), listeners: make(map[net.Listener]struct{}),
 		nobody: Credential{Native: make([]byte, 20), SHA2: make([]byte, 32)},
 	}
-	var major, minor, patch int
-	_, _ = fmt.Sscanf(opt.Version, "%d.%d.%d", &major, &minor, &patch)
-	s.version = 10000*major + 100*minor + patch
 	_, _ = rand.Read(s.nobody.Native)
 	_, _ = rand.Read(s.nobody.SHA2)
 	s.budget.limit = opt.StatementMem

@@ -7,10 +7,13 @@ import (
 	"dorisgo/sql/token"
 )
 
+// syntaxVersion is the MySQL whose SQL the server reads, whichever version its greeting tells.
+const syntaxVersion = 50799
+
 // uncomment makes what stands in /*! ... */ part of the statement, in place, as
 // clients write it for MySQL alone. /*!50503 ... */ is for servers from version
 // 5.5.3 on: what is for newer ones than this stays a comment.
-func (s *Server) uncomment(sql []byte, noBackslash bool) {
+func uncomment(sql []byte, noBackslash bool) {
 	if !versioned(sql) {
 		return
 	}
@@ -18,7 +21,7 @@ func (s *Server) uncomment(sql []byte, noBackslash bool) {
 	for t, inside := l.Next(), false; t.Kind != token.EOF; t = l.Next() {
 		switch rest := sql[t.Pos:]; {
 		case bytes.HasPrefix(rest, []byte("/*!")):
-			if version, digits := commentVersion(rest[3:]); version > s.version {
+			if version, digits := commentVersion(rest[3:]); version > syntaxVersion {
 				rest[2], l.Pos = ' ', t.Pos
 			} else {
 				inside = true

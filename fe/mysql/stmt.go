@@ -58,7 +58,7 @@ func (c *conn) commandPrepare(ctx context.Context, sql []byte) error {
 		return c.writeError(doriserr.New(doriserr.TooManyStatements,
 			"Can't create more than max_prepared_stmt_count statements (current value: %d)", n))
 	}
-	c.server.uncomment(sql, c.session.Status().NoBackslashEscapes)
+	uncomment(sql, c.session.Status().NoBackslashEscapes)
 	sql, err := c.single(sql)
 	if err != nil {
 		return c.writeError(err)

@@ -12,6 +12,7 @@ const (
 // obeyedVars are the variables that statements obey.
 var obeyedVars = []*Variable{
 	choice("group_commit", meta.OffMode.String(), meta.SyncMode.String(), meta.AsyncMode.String()),
+	checked("version", Version, checkVersion),
 	boolean(ImplicitTransactions, true),
 	boolean("enable_prepared_stmt_audit_log", false),
 	boolean("enable_insert_strict", true),

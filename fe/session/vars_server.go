@@ -1,5 +1,11 @@
 package session
 
+import (
+	"regexp"
+
+	"dorisgo/doriserr"
+)
+
 // Version texts of the server: what clients parse, and what people read.
 const (
 	Version = "5.7.99"
@@ -8,6 +14,16 @@ const (
 	// VersionComment begins as Doris' does: tools read from it which SQL they may send.
 	VersionComment = "Doris version " + DorisRelease + " (dorisgo), a Doris-compatible ingestion database"
 )
+
+// versionForm is what drivers can parse in a greeting. With any other text, nobody could connect to set it back.
+var versionForm = regexp.MustCompile(`^([5-9]|[1-9][0-9])\.[0-9]{1,2}\.[0-9]{1,3}(-[ -~]{1,48})?$`)
+
+func checkVersion(name, text string) (string, error) {
+	if !versionForm.MatchString(text) {
+		return "", doriserr.Wrap(doriserr.WrongVariableValue, errWrongValue(name, text), "drivers need a version of MySQL 5 or later, such as '8.0.33' or '8.0.33-dorisgo'")
+	}
+	return text, nil
+}
 
 // Charset and Collation are those of all texts.
 const (
@@ -28,7 +44,6 @@ var serverVars = []*Variable{
 	readOnly(text("have_profiling", "NO")),
 	readOnly(text("have_compress", "NO")),
 	readOnly(onOff("performance_schema", false)),
-	readOnly(text("version", Version)),
 	readOnly(text("version_comment", VersionComment)),
 	readOnly(text("version_compile_os", "Linux")),
 	readOnly(text("version_compile_machine", "x86_64")),

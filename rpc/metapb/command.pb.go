@@ -113,6 +113,8 @@ type Command struct {
 	//	*Command_PutRoutineLoad
 	//	*Command_SetRoutineState
 	//	*Command_ClaimNames
+	//	*Command_SetLocks
+	//	*Command_ExpireLocks
 	Body          isCommand_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -874,6 +876,24 @@ func (x *Command) GetClaimNames() *ClaimNames {
 	return nil
 }
 
+func (x *Command) GetSetLocks() *SetLocks {
+	if x != nil {
+		if x, ok := x.Body.(*Command_SetLocks); ok {
+			return x.SetLocks
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetExpireLocks() *ExpireLocks {
+	if x != nil {
+		if x, ok := x.Body.(*Command_ExpireLocks); ok {
+			return x.ExpireLocks
+		}
+	}
+	return nil
+}
+
 type isCommand_Body interface {
 	isCommand_Body()
 }
@@ -1182,6 +1202,14 @@ type Command_ClaimNames struct {
 	ClaimNames *ClaimNames `protobuf:"bytes,200,opt,name=claim_names,json=claimNames,proto3,oneof"`
 }
 
+type Command_SetLocks struct {
+	SetLocks *SetLocks `protobuf:"bytes,210,opt,name=set_locks,json=setLocks,proto3,oneof"`
+}
+
+type Command_ExpireLocks struct {
+	ExpireLocks *ExpireLocks `protobuf:"bytes,211,opt,name=expire_locks,json=expireLocks,proto3,oneof"`
+}
+
 func (*Command_InitCluster) isCommand_Body() {}
 
 func (*Command_CreateDatabase) isCommand_Body() {}
@@ -1333,6 +1361,10 @@ func (*Command_PutRoutineLoad) isCommand_Body() {}
 func (*Command_SetRoutineState) isCommand_Body() {}
 
 func (*Command_ClaimNames) isCommand_Body() {}
+
+func (*Command_SetLocks) isCommand_Body() {}
+
+func (*Command_ExpireLocks) isCommand_Body() {}
 
 // Request names a frontend's attempt to have a statement's command decided.
 type Request struct {
@@ -3120,6 +3152,195 @@ func (x *StageOverwrite) GetPartitions() []string {
 	return nil
 }
 
+// LockRequest is a connection's place in the queue of a named lock.
+type LockRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Frontend      string                 `protobuf:"bytes,1,opt,name=frontend,proto3" json:"frontend,omitempty"`
+	Id            uint64                 `protobuf:"varint,2,opt,name=id,proto3" json:"id,omitempty"`
+	Connection    uint32                 `protobuf:"varint,3,opt,name=connection,proto3" json:"connection,omitempty"`
+	Name          string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LockRequest) Reset() {
+	*x = LockRequest{}
+	mi := &file_metapb_command_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LockRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LockRequest) ProtoMessage() {}
+
+func (x *LockRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LockRequest.ProtoReflect.Descriptor instead.
+func (*LockRequest) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *LockRequest) GetFrontend() string {
+	if x != nil {
+		return x.Frontend
+	}
+	return ""
+}
+
+func (x *LockRequest) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *LockRequest) GetConnection() uint32 {
+	if x != nil {
+		return x.Connection
+	}
+	return 0
+}
+
+func (x *LockRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+type SetLocks struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Frontend      string                 `protobuf:"bytes,1,opt,name=frontend,proto3" json:"frontend,omitempty"`
+	Last          uint64                 `protobuf:"varint,2,opt,name=last,proto3" json:"last,omitempty"`
+	Keep          []uint64               `protobuf:"varint,3,rep,packed,name=keep,proto3" json:"keep,omitempty"`
+	Add           []*LockRequest         `protobuf:"bytes,4,rep,name=add,proto3" json:"add,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetLocks) Reset() {
+	*x = SetLocks{}
+	mi := &file_metapb_command_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetLocks) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetLocks) ProtoMessage() {}
+
+func (x *SetLocks) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetLocks.ProtoReflect.Descriptor instead.
+func (*SetLocks) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *SetLocks) GetFrontend() string {
+	if x != nil {
+		return x.Frontend
+	}
+	return ""
+}
+
+func (x *SetLocks) GetLast() uint64 {
+	if x != nil {
+		return x.Last
+	}
+	return 0
+}
+
+func (x *SetLocks) GetKeep() []uint64 {
+	if x != nil {
+		return x.Keep
+	}
+	return nil
+}
+
+func (x *SetLocks) GetAdd() []*LockRequest {
+	if x != nil {
+		return x.Add
+	}
+	return nil
+}
+
+type ExpireLocks struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Frontend      string                 `protobuf:"bytes,1,opt,name=frontend,proto3" json:"frontend,omitempty"`
+	Renewed       uint64                 `protobuf:"varint,2,opt,name=renewed,proto3" json:"renewed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExpireLocks) Reset() {
+	*x = ExpireLocks{}
+	mi := &file_metapb_command_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExpireLocks) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExpireLocks) ProtoMessage() {}
+
+func (x *ExpireLocks) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExpireLocks.ProtoReflect.Descriptor instead.
+func (*ExpireLocks) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *ExpireLocks) GetFrontend() string {
+	if x != nil {
+		return x.Frontend
+	}
+	return ""
+}
+
+func (x *ExpireLocks) GetRenewed() uint64 {
+	if x != nil {
+		return x.Renewed
+	}
+	return 0
+}
+
 type ClaimNames struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
@@ -3131,7 +3352,7 @@ type ClaimNames struct {
 
 func (x *ClaimNames) Reset() {
 	*x = ClaimNames{}
-	mi := &file_metapb_command_proto_msgTypes[28]
+	mi := &file_metapb_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3143,7 +3364,7 @@ func (x *ClaimNames) String() string {
 func (*ClaimNames) ProtoMessage() {}
 
 func (x *ClaimNames) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[28]
+	mi := &file_metapb_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3156,7 +3377,7 @@ func (x *ClaimNames) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNames.ProtoReflect.Descriptor instead.
 func (*ClaimNames) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{28}
+	return file_metapb_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ClaimNames) GetTableId() int64 {
@@ -3191,7 +3412,7 @@ type BuildIndex struct {
 
 func (x *BuildIndex) Reset() {
 	*x = BuildIndex{}
-	mi := &file_metapb_command_proto_msgTypes[29]
+	mi := &file_metapb_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3203,7 +3424,7 @@ func (x *BuildIndex) String() string {
 func (*BuildIndex) ProtoMessage() {}
 
 func (x *BuildIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[29]
+	mi := &file_metapb_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3216,7 +3437,7 @@ func (x *BuildIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BuildIndex.ProtoReflect.Descriptor instead.
 func (*BuildIndex) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{29}
+	return file_metapb_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *BuildIndex) GetTableId() int64 {
@@ -3251,7 +3472,7 @@ type EndIndexBuild struct {
 
 func (x *EndIndexBuild) Reset() {
 	*x = EndIndexBuild{}
-	mi := &file_metapb_command_proto_msgTypes[30]
+	mi := &file_metapb_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3263,7 +3484,7 @@ func (x *EndIndexBuild) String() string {
 func (*EndIndexBuild) ProtoMessage() {}
 
 func (x *EndIndexBuild) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[30]
+	mi := &file_metapb_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3276,7 +3497,7 @@ func (x *EndIndexBuild) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndIndexBuild.ProtoReflect.Descriptor instead.
 func (*EndIndexBuild) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{30}
+	return file_metapb_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *EndIndexBuild) GetTableId() int64 {
@@ -3309,7 +3530,7 @@ type RenameTables struct {
 
 func (x *RenameTables) Reset() {
 	*x = RenameTables{}
-	mi := &file_metapb_command_proto_msgTypes[31]
+	mi := &file_metapb_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3321,7 +3542,7 @@ func (x *RenameTables) String() string {
 func (*RenameTables) ProtoMessage() {}
 
 func (x *RenameTables) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[31]
+	mi := &file_metapb_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3334,7 +3555,7 @@ func (x *RenameTables) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenameTables.ProtoReflect.Descriptor instead.
 func (*RenameTables) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{31}
+	return file_metapb_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RenameTables) GetRenames() []*Rename {
@@ -3355,7 +3576,7 @@ type Rename struct {
 
 func (x *Rename) Reset() {
 	*x = Rename{}
-	mi := &file_metapb_command_proto_msgTypes[32]
+	mi := &file_metapb_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3367,7 +3588,7 @@ func (x *Rename) String() string {
 func (*Rename) ProtoMessage() {}
 
 func (x *Rename) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[32]
+	mi := &file_metapb_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3380,7 +3601,7 @@ func (x *Rename) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rename.ProtoReflect.Descriptor instead.
 func (*Rename) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{32}
+	return file_metapb_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Rename) GetDb() string {
@@ -3414,7 +3635,7 @@ type ReserveIDs struct {
 
 func (x *ReserveIDs) Reset() {
 	*x = ReserveIDs{}
-	mi := &file_metapb_command_proto_msgTypes[33]
+	mi := &file_metapb_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3426,7 +3647,7 @@ func (x *ReserveIDs) String() string {
 func (*ReserveIDs) ProtoMessage() {}
 
 func (x *ReserveIDs) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[33]
+	mi := &file_metapb_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3439,7 +3660,7 @@ func (x *ReserveIDs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveIDs.ProtoReflect.Descriptor instead.
 func (*ReserveIDs) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{33}
+	return file_metapb_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ReserveIDs) GetTableId() int64 {
@@ -3465,7 +3686,7 @@ type RaiseTableEpoch struct {
 
 func (x *RaiseTableEpoch) Reset() {
 	*x = RaiseTableEpoch{}
-	mi := &file_metapb_command_proto_msgTypes[34]
+	mi := &file_metapb_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3477,7 +3698,7 @@ func (x *RaiseTableEpoch) String() string {
 func (*RaiseTableEpoch) ProtoMessage() {}
 
 func (x *RaiseTableEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[34]
+	mi := &file_metapb_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3490,7 +3711,7 @@ func (x *RaiseTableEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseTableEpoch.ProtoReflect.Descriptor instead.
 func (*RaiseTableEpoch) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{34}
+	return file_metapb_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RaiseTableEpoch) GetTableId() int64 {
@@ -3511,7 +3732,7 @@ type TruncateTable struct {
 
 func (x *TruncateTable) Reset() {
 	*x = TruncateTable{}
-	mi := &file_metapb_command_proto_msgTypes[35]
+	mi := &file_metapb_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3523,7 +3744,7 @@ func (x *TruncateTable) String() string {
 func (*TruncateTable) ProtoMessage() {}
 
 func (x *TruncateTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[35]
+	mi := &file_metapb_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3536,7 +3757,7 @@ func (x *TruncateTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TruncateTable.ProtoReflect.Descriptor instead.
 func (*TruncateTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{35}
+	return file_metapb_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *TruncateTable) GetTableId() int64 {
@@ -3570,7 +3791,7 @@ type SetGlobalVar struct {
 
 func (x *SetGlobalVar) Reset() {
 	*x = SetGlobalVar{}
-	mi := &file_metapb_command_proto_msgTypes[36]
+	mi := &file_metapb_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3582,7 +3803,7 @@ func (x *SetGlobalVar) String() string {
 func (*SetGlobalVar) ProtoMessage() {}
 
 func (x *SetGlobalVar) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[36]
+	mi := &file_metapb_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3595,7 +3816,7 @@ func (x *SetGlobalVar) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGlobalVar.ProtoReflect.Descriptor instead.
 func (*SetGlobalVar) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{36}
+	return file_metapb_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *SetGlobalVar) GetName() string {
@@ -3622,7 +3843,7 @@ type SetConfig struct {
 
 func (x *SetConfig) Reset() {
 	*x = SetConfig{}
-	mi := &file_metapb_command_proto_msgTypes[37]
+	mi := &file_metapb_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3634,7 +3855,7 @@ func (x *SetConfig) String() string {
 func (*SetConfig) ProtoMessage() {}
 
 func (x *SetConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[37]
+	mi := &file_metapb_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3647,7 +3868,7 @@ func (x *SetConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetConfig.ProtoReflect.Descriptor instead.
 func (*SetConfig) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{37}
+	return file_metapb_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *SetConfig) GetKey() string {
@@ -3674,7 +3895,7 @@ type CreateUser struct {
 
 func (x *CreateUser) Reset() {
 	*x = CreateUser{}
-	mi := &file_metapb_command_proto_msgTypes[38]
+	mi := &file_metapb_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3686,7 +3907,7 @@ func (x *CreateUser) String() string {
 func (*CreateUser) ProtoMessage() {}
 
 func (x *CreateUser) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[38]
+	mi := &file_metapb_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3699,7 +3920,7 @@ func (x *CreateUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateUser.ProtoReflect.Descriptor instead.
 func (*CreateUser) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{38}
+	return file_metapb_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *CreateUser) GetUser() *User {
@@ -3726,7 +3947,7 @@ type DropUser struct {
 
 func (x *DropUser) Reset() {
 	*x = DropUser{}
-	mi := &file_metapb_command_proto_msgTypes[39]
+	mi := &file_metapb_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3738,7 +3959,7 @@ func (x *DropUser) String() string {
 func (*DropUser) ProtoMessage() {}
 
 func (x *DropUser) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[39]
+	mi := &file_metapb_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3751,7 +3972,7 @@ func (x *DropUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropUser.ProtoReflect.Descriptor instead.
 func (*DropUser) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{39}
+	return file_metapb_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *DropUser) GetName() string {
@@ -3779,7 +4000,7 @@ type SetPassword struct {
 
 func (x *SetPassword) Reset() {
 	*x = SetPassword{}
-	mi := &file_metapb_command_proto_msgTypes[40]
+	mi := &file_metapb_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3791,7 +4012,7 @@ func (x *SetPassword) String() string {
 func (*SetPassword) ProtoMessage() {}
 
 func (x *SetPassword) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[40]
+	mi := &file_metapb_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3804,7 +4025,7 @@ func (x *SetPassword) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPassword.ProtoReflect.Descriptor instead.
 func (*SetPassword) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{40}
+	return file_metapb_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SetPassword) GetName() string {
@@ -3845,7 +4066,7 @@ type SetGrants struct {
 
 func (x *SetGrants) Reset() {
 	*x = SetGrants{}
-	mi := &file_metapb_command_proto_msgTypes[41]
+	mi := &file_metapb_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3857,7 +4078,7 @@ func (x *SetGrants) String() string {
 func (*SetGrants) ProtoMessage() {}
 
 func (x *SetGrants) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[41]
+	mi := &file_metapb_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3870,7 +4091,7 @@ func (x *SetGrants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGrants.ProtoReflect.Descriptor instead.
 func (*SetGrants) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{41}
+	return file_metapb_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SetGrants) GetName() string {
@@ -3925,7 +4146,7 @@ type CreateRole struct {
 
 func (x *CreateRole) Reset() {
 	*x = CreateRole{}
-	mi := &file_metapb_command_proto_msgTypes[42]
+	mi := &file_metapb_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3937,7 +4158,7 @@ func (x *CreateRole) String() string {
 func (*CreateRole) ProtoMessage() {}
 
 func (x *CreateRole) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[42]
+	mi := &file_metapb_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3950,7 +4171,7 @@ func (x *CreateRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRole.ProtoReflect.Descriptor instead.
 func (*CreateRole) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{42}
+	return file_metapb_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *CreateRole) GetName() string {
@@ -3977,7 +4198,7 @@ type DropRole struct {
 
 func (x *DropRole) Reset() {
 	*x = DropRole{}
-	mi := &file_metapb_command_proto_msgTypes[43]
+	mi := &file_metapb_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3989,7 +4210,7 @@ func (x *DropRole) String() string {
 func (*DropRole) ProtoMessage() {}
 
 func (x *DropRole) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[43]
+	mi := &file_metapb_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4002,7 +4223,7 @@ func (x *DropRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRole.ProtoReflect.Descriptor instead.
 func (*DropRole) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{43}
+	return file_metapb_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *DropRole) GetName() string {
@@ -4031,7 +4252,7 @@ type SetRoles struct {
 
 func (x *SetRoles) Reset() {
 	*x = SetRoles{}
-	mi := &file_metapb_command_proto_msgTypes[44]
+	mi := &file_metapb_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4043,7 +4264,7 @@ func (x *SetRoles) String() string {
 func (*SetRoles) ProtoMessage() {}
 
 func (x *SetRoles) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[44]
+	mi := &file_metapb_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4056,7 +4277,7 @@ func (x *SetRoles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoles.ProtoReflect.Descriptor instead.
 func (*SetRoles) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{44}
+	return file_metapb_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *SetRoles) GetUser() string {
@@ -4110,7 +4331,7 @@ type RegisterBackend struct {
 
 func (x *RegisterBackend) Reset() {
 	*x = RegisterBackend{}
-	mi := &file_metapb_command_proto_msgTypes[45]
+	mi := &file_metapb_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4122,7 +4343,7 @@ func (x *RegisterBackend) String() string {
 func (*RegisterBackend) ProtoMessage() {}
 
 func (x *RegisterBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[45]
+	mi := &file_metapb_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4135,7 +4356,7 @@ func (x *RegisterBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterBackend.ProtoReflect.Descriptor instead.
 func (*RegisterBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{45}
+	return file_metapb_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *RegisterBackend) GetUuid() string {
@@ -4262,7 +4483,7 @@ type SetBackendAlive struct {
 
 func (x *SetBackendAlive) Reset() {
 	*x = SetBackendAlive{}
-	mi := &file_metapb_command_proto_msgTypes[46]
+	mi := &file_metapb_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4274,7 +4495,7 @@ func (x *SetBackendAlive) String() string {
 func (*SetBackendAlive) ProtoMessage() {}
 
 func (x *SetBackendAlive) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[46]
+	mi := &file_metapb_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4287,7 +4508,7 @@ func (x *SetBackendAlive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackendAlive.ProtoReflect.Descriptor instead.
 func (*SetBackendAlive) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{46}
+	return file_metapb_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SetBackendAlive) GetId() int64 {
@@ -4328,7 +4549,7 @@ type DecommissionBackend struct {
 
 func (x *DecommissionBackend) Reset() {
 	*x = DecommissionBackend{}
-	mi := &file_metapb_command_proto_msgTypes[47]
+	mi := &file_metapb_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4340,7 +4561,7 @@ func (x *DecommissionBackend) String() string {
 func (*DecommissionBackend) ProtoMessage() {}
 
 func (x *DecommissionBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[47]
+	mi := &file_metapb_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4353,7 +4574,7 @@ func (x *DecommissionBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionBackend.ProtoReflect.Descriptor instead.
 func (*DecommissionBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{47}
+	return file_metapb_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *DecommissionBackend) GetId() int64 {
@@ -4381,7 +4602,7 @@ type ModifyBackend struct {
 
 func (x *ModifyBackend) Reset() {
 	*x = ModifyBackend{}
-	mi := &file_metapb_command_proto_msgTypes[48]
+	mi := &file_metapb_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4393,7 +4614,7 @@ func (x *ModifyBackend) String() string {
 func (*ModifyBackend) ProtoMessage() {}
 
 func (x *ModifyBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[48]
+	mi := &file_metapb_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4406,7 +4627,7 @@ func (x *ModifyBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModifyBackend.ProtoReflect.Descriptor instead.
 func (*ModifyBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{48}
+	return file_metapb_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ModifyBackend) GetId() int64 {
@@ -4433,7 +4654,7 @@ type DropBackend struct {
 
 func (x *DropBackend) Reset() {
 	*x = DropBackend{}
-	mi := &file_metapb_command_proto_msgTypes[49]
+	mi := &file_metapb_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4445,7 +4666,7 @@ func (x *DropBackend) String() string {
 func (*DropBackend) ProtoMessage() {}
 
 func (x *DropBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[49]
+	mi := &file_metapb_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4458,7 +4679,7 @@ func (x *DropBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropBackend.ProtoReflect.Descriptor instead.
 func (*DropBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{49}
+	return file_metapb_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *DropBackend) GetId() int64 {
@@ -4484,7 +4705,7 @@ type RegisterFrontend struct {
 
 func (x *RegisterFrontend) Reset() {
 	*x = RegisterFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[50]
+	mi := &file_metapb_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4496,7 +4717,7 @@ func (x *RegisterFrontend) String() string {
 func (*RegisterFrontend) ProtoMessage() {}
 
 func (x *RegisterFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[50]
+	mi := &file_metapb_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4509,7 +4730,7 @@ func (x *RegisterFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterFrontend.ProtoReflect.Descriptor instead.
 func (*RegisterFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{50}
+	return file_metapb_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RegisterFrontend) GetFrontend() *Frontend {
@@ -4529,7 +4750,7 @@ type AddFrontend struct {
 
 func (x *AddFrontend) Reset() {
 	*x = AddFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[51]
+	mi := &file_metapb_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4541,7 +4762,7 @@ func (x *AddFrontend) String() string {
 func (*AddFrontend) ProtoMessage() {}
 
 func (x *AddFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[51]
+	mi := &file_metapb_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4554,7 +4775,7 @@ func (x *AddFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddFrontend.ProtoReflect.Descriptor instead.
 func (*AddFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{51}
+	return file_metapb_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *AddFrontend) GetRaftAddr() string {
@@ -4587,7 +4808,7 @@ type SettlePartition struct {
 
 func (x *SettlePartition) Reset() {
 	*x = SettlePartition{}
-	mi := &file_metapb_command_proto_msgTypes[52]
+	mi := &file_metapb_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4599,7 +4820,7 @@ func (x *SettlePartition) String() string {
 func (*SettlePartition) ProtoMessage() {}
 
 func (x *SettlePartition) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[52]
+	mi := &file_metapb_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4612,7 +4833,7 @@ func (x *SettlePartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlePartition.ProtoReflect.Descriptor instead.
 func (*SettlePartition) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{52}
+	return file_metapb_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SettlePartition) GetPartitionId() int64 {
@@ -4667,7 +4888,7 @@ type WholeTablet struct {
 
 func (x *WholeTablet) Reset() {
 	*x = WholeTablet{}
-	mi := &file_metapb_command_proto_msgTypes[53]
+	mi := &file_metapb_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4679,7 +4900,7 @@ func (x *WholeTablet) String() string {
 func (*WholeTablet) ProtoMessage() {}
 
 func (x *WholeTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[53]
+	mi := &file_metapb_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4692,7 +4913,7 @@ func (x *WholeTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WholeTablet.ProtoReflect.Descriptor instead.
 func (*WholeTablet) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{53}
+	return file_metapb_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *WholeTablet) GetTabletId() int64 {
@@ -4718,7 +4939,7 @@ type DropFrontend struct {
 
 func (x *DropFrontend) Reset() {
 	*x = DropFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[54]
+	mi := &file_metapb_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4730,7 +4951,7 @@ func (x *DropFrontend) String() string {
 func (*DropFrontend) ProtoMessage() {}
 
 func (x *DropFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[54]
+	mi := &file_metapb_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4743,7 +4964,7 @@ func (x *DropFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropFrontend.ProtoReflect.Descriptor instead.
 func (*DropFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{54}
+	return file_metapb_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *DropFrontend) GetId() string {
@@ -4762,7 +4983,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_metapb_command_proto_msgTypes[55]
+	mi := &file_metapb_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4774,7 +4995,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[55]
+	mi := &file_metapb_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4787,7 +5008,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{55}
+	return file_metapb_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -4806,7 +5027,7 @@ type CompareState struct {
 
 func (x *CompareState) Reset() {
 	*x = CompareState{}
-	mi := &file_metapb_command_proto_msgTypes[56]
+	mi := &file_metapb_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4818,7 +5039,7 @@ func (x *CompareState) String() string {
 func (*CompareState) ProtoMessage() {}
 
 func (x *CompareState) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[56]
+	mi := &file_metapb_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4831,7 +5052,7 @@ func (x *CompareState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareState.ProtoReflect.Descriptor instead.
 func (*CompareState) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{56}
+	return file_metapb_command_proto_rawDescGZIP(), []int{59}
 }
 
 type BeginTxn struct {
@@ -4855,7 +5076,7 @@ type BeginTxn struct {
 
 func (x *BeginTxn) Reset() {
 	*x = BeginTxn{}
-	mi := &file_metapb_command_proto_msgTypes[57]
+	mi := &file_metapb_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4867,7 +5088,7 @@ func (x *BeginTxn) String() string {
 func (*BeginTxn) ProtoMessage() {}
 
 func (x *BeginTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[57]
+	mi := &file_metapb_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4880,7 +5101,7 @@ func (x *BeginTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTxn.ProtoReflect.Descriptor instead.
 func (*BeginTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{57}
+	return file_metapb_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *BeginTxn) GetDbId() int64 {
@@ -5003,7 +5224,7 @@ type CommitTxn struct {
 
 func (x *CommitTxn) Reset() {
 	*x = CommitTxn{}
-	mi := &file_metapb_command_proto_msgTypes[58]
+	mi := &file_metapb_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5015,7 +5236,7 @@ func (x *CommitTxn) String() string {
 func (*CommitTxn) ProtoMessage() {}
 
 func (x *CommitTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[58]
+	mi := &file_metapb_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5028,7 +5249,7 @@ func (x *CommitTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitTxn.ProtoReflect.Descriptor instead.
 func (*CommitTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{58}
+	return file_metapb_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *CommitTxn) GetTxnId() int64 {
@@ -5175,7 +5396,7 @@ type Naming struct {
 
 func (x *Naming) Reset() {
 	*x = Naming{}
-	mi := &file_metapb_command_proto_msgTypes[59]
+	mi := &file_metapb_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5187,7 +5408,7 @@ func (x *Naming) String() string {
 func (*Naming) ProtoMessage() {}
 
 func (x *Naming) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[59]
+	mi := &file_metapb_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5200,7 +5421,7 @@ func (x *Naming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Naming.ProtoReflect.Descriptor instead.
 func (*Naming) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{59}
+	return file_metapb_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Naming) GetRequestId() []byte {
@@ -5236,7 +5457,7 @@ type FinishTwoPhase struct {
 
 func (x *FinishTwoPhase) Reset() {
 	*x = FinishTwoPhase{}
-	mi := &file_metapb_command_proto_msgTypes[60]
+	mi := &file_metapb_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5248,7 +5469,7 @@ func (x *FinishTwoPhase) String() string {
 func (*FinishTwoPhase) ProtoMessage() {}
 
 func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[60]
+	mi := &file_metapb_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5261,7 +5482,7 @@ func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhase.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhase) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{60}
+	return file_metapb_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *FinishTwoPhase) GetDbId() int64 {
@@ -5304,7 +5525,7 @@ type AbortTxn struct {
 
 func (x *AbortTxn) Reset() {
 	*x = AbortTxn{}
-	mi := &file_metapb_command_proto_msgTypes[61]
+	mi := &file_metapb_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5316,7 +5537,7 @@ func (x *AbortTxn) String() string {
 func (*AbortTxn) ProtoMessage() {}
 
 func (x *AbortTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[61]
+	mi := &file_metapb_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5329,7 +5550,7 @@ func (x *AbortTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortTxn.ProtoReflect.Descriptor instead.
 func (*AbortTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{61}
+	return file_metapb_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *AbortTxn) GetTxnId() int64 {
@@ -5374,7 +5595,7 @@ type TakeOver struct {
 
 func (x *TakeOver) Reset() {
 	*x = TakeOver{}
-	mi := &file_metapb_command_proto_msgTypes[62]
+	mi := &file_metapb_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5386,7 +5607,7 @@ func (x *TakeOver) String() string {
 func (*TakeOver) ProtoMessage() {}
 
 func (x *TakeOver) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[62]
+	mi := &file_metapb_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5399,7 +5620,7 @@ func (x *TakeOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOver.ProtoReflect.Descriptor instead.
 func (*TakeOver) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{62}
+	return file_metapb_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *TakeOver) GetTxnId() int64 {
@@ -5450,7 +5671,7 @@ type BuryGroup struct {
 
 func (x *BuryGroup) Reset() {
 	*x = BuryGroup{}
-	mi := &file_metapb_command_proto_msgTypes[63]
+	mi := &file_metapb_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5462,7 +5683,7 @@ func (x *BuryGroup) String() string {
 func (*BuryGroup) ProtoMessage() {}
 
 func (x *BuryGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[63]
+	mi := &file_metapb_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5475,7 +5696,7 @@ func (x *BuryGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BuryGroup.ProtoReflect.Descriptor instead.
 func (*BuryGroup) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{63}
+	return file_metapb_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *BuryGroup) GetDbId() int64 {
@@ -5523,7 +5744,7 @@ type PublishDone struct {
 
 func (x *PublishDone) Reset() {
 	*x = PublishDone{}
-	mi := &file_metapb_command_proto_msgTypes[64]
+	mi := &file_metapb_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5535,7 +5756,7 @@ func (x *PublishDone) String() string {
 func (*PublishDone) ProtoMessage() {}
 
 func (x *PublishDone) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[64]
+	mi := &file_metapb_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5548,7 +5769,7 @@ func (x *PublishDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishDone.ProtoReflect.Descriptor instead.
 func (*PublishDone) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{64}
+	return file_metapb_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *PublishDone) GetTxnId() int64 {
@@ -5576,7 +5797,7 @@ type ReleaseGroups struct {
 
 func (x *ReleaseGroups) Reset() {
 	*x = ReleaseGroups{}
-	mi := &file_metapb_command_proto_msgTypes[65]
+	mi := &file_metapb_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5588,7 +5809,7 @@ func (x *ReleaseGroups) String() string {
 func (*ReleaseGroups) ProtoMessage() {}
 
 func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[65]
+	mi := &file_metapb_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5601,7 +5822,7 @@ func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseGroups.ProtoReflect.Descriptor instead.
 func (*ReleaseGroups) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{65}
+	return file_metapb_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ReleaseGroups) GetBackendId() int64 {
@@ -5634,7 +5855,7 @@ type ReleaseLost struct {
 
 func (x *ReleaseLost) Reset() {
 	*x = ReleaseLost{}
-	mi := &file_metapb_command_proto_msgTypes[66]
+	mi := &file_metapb_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5646,7 +5867,7 @@ func (x *ReleaseLost) String() string {
 func (*ReleaseLost) ProtoMessage() {}
 
 func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[66]
+	mi := &file_metapb_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5659,7 +5880,7 @@ func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLost.ProtoReflect.Descriptor instead.
 func (*ReleaseLost) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{66}
+	return file_metapb_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ReleaseLost) GetTxnId() int64 {
@@ -5679,7 +5900,7 @@ type DurableVersion struct {
 
 func (x *DurableVersion) Reset() {
 	*x = DurableVersion{}
-	mi := &file_metapb_command_proto_msgTypes[67]
+	mi := &file_metapb_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5691,7 +5912,7 @@ func (x *DurableVersion) String() string {
 func (*DurableVersion) ProtoMessage() {}
 
 func (x *DurableVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[67]
+	mi := &file_metapb_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5704,7 +5925,7 @@ func (x *DurableVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DurableVersion.ProtoReflect.Descriptor instead.
 func (*DurableVersion) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{67}
+	return file_metapb_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *DurableVersion) GetPartitionId() int64 {
@@ -5733,7 +5954,7 @@ type ReportDurable struct {
 
 func (x *ReportDurable) Reset() {
 	*x = ReportDurable{}
-	mi := &file_metapb_command_proto_msgTypes[68]
+	mi := &file_metapb_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5745,7 +5966,7 @@ func (x *ReportDurable) String() string {
 func (*ReportDurable) ProtoMessage() {}
 
 func (x *ReportDurable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[68]
+	mi := &file_metapb_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5758,7 +5979,7 @@ func (x *ReportDurable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportDurable.ProtoReflect.Descriptor instead.
 func (*ReportDurable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{68}
+	return file_metapb_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ReportDurable) GetBackendId() int64 {
@@ -5805,7 +6026,7 @@ type ReportReplica struct {
 
 func (x *ReportReplica) Reset() {
 	*x = ReportReplica{}
-	mi := &file_metapb_command_proto_msgTypes[69]
+	mi := &file_metapb_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5817,7 +6038,7 @@ func (x *ReportReplica) String() string {
 func (*ReportReplica) ProtoMessage() {}
 
 func (x *ReportReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[69]
+	mi := &file_metapb_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5830,7 +6051,7 @@ func (x *ReportReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportReplica.ProtoReflect.Descriptor instead.
 func (*ReportReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{69}
+	return file_metapb_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ReportReplica) GetEvent() uint32 {
@@ -5899,7 +6120,7 @@ type AddReplica struct {
 
 func (x *AddReplica) Reset() {
 	*x = AddReplica{}
-	mi := &file_metapb_command_proto_msgTypes[70]
+	mi := &file_metapb_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5911,7 +6132,7 @@ func (x *AddReplica) String() string {
 func (*AddReplica) ProtoMessage() {}
 
 func (x *AddReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[70]
+	mi := &file_metapb_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5924,7 +6145,7 @@ func (x *AddReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddReplica.ProtoReflect.Descriptor instead.
 func (*AddReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{70}
+	return file_metapb_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *AddReplica) GetTabletId() int64 {
@@ -5951,7 +6172,7 @@ type DropReplica struct {
 
 func (x *DropReplica) Reset() {
 	*x = DropReplica{}
-	mi := &file_metapb_command_proto_msgTypes[71]
+	mi := &file_metapb_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5963,7 +6184,7 @@ func (x *DropReplica) String() string {
 func (*DropReplica) ProtoMessage() {}
 
 func (x *DropReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[71]
+	mi := &file_metapb_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5976,7 +6197,7 @@ func (x *DropReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropReplica.ProtoReflect.Descriptor instead.
 func (*DropReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{71}
+	return file_metapb_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *DropReplica) GetTabletId() int64 {
@@ -6003,7 +6224,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_metapb_command_proto_msgTypes[72]
+	mi := &file_metapb_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6015,7 +6236,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[72]
+	mi := &file_metapb_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6028,7 +6249,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{72}
+	return file_metapb_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Tick) GetDeltaMs() int64 {
@@ -6055,7 +6276,7 @@ type CleanLabel struct {
 
 func (x *CleanLabel) Reset() {
 	*x = CleanLabel{}
-	mi := &file_metapb_command_proto_msgTypes[73]
+	mi := &file_metapb_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6067,7 +6288,7 @@ func (x *CleanLabel) String() string {
 func (*CleanLabel) ProtoMessage() {}
 
 func (x *CleanLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[73]
+	mi := &file_metapb_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6080,7 +6301,7 @@ func (x *CleanLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CleanLabel.ProtoReflect.Descriptor instead.
 func (*CleanLabel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{73}
+	return file_metapb_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *CleanLabel) GetDbId() int64 {
@@ -6113,7 +6334,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_metapb_command_proto_msgTypes[74]
+	mi := &file_metapb_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6125,7 +6346,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[74]
+	mi := &file_metapb_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6138,7 +6359,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{74}
+	return file_metapb_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Result) GetIndex() uint64 {
@@ -6194,7 +6415,7 @@ var File_metapb_command_proto protoreflect.FileDescriptor
 
 const file_metapb_command_proto_rawDesc = "" +
 	"\n" +
-	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xb5*\n" +
+	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xb2+\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1d\n" +
 	"\n" +
@@ -6292,7 +6513,9 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x10put_routine_load\x18\xbe\x01 \x01(\v2\x1e.dorisgo.metapb.PutRoutineLoadH\x00R\x0eputRoutineLoad\x12N\n" +
 	"\x11set_routine_state\x18\xbf\x01 \x01(\v2\x1f.dorisgo.metapb.SetRoutineStateH\x00R\x0fsetRoutineState\x12>\n" +
 	"\vclaim_names\x18\xc8\x01 \x01(\v2\x1a.dorisgo.metapb.ClaimNamesH\x00R\n" +
-	"claimNamesB\x06\n" +
+	"claimNames\x128\n" +
+	"\tset_locks\x18\xd2\x01 \x01(\v2\x18.dorisgo.metapb.SetLocksH\x00R\bsetLocks\x12A\n" +
+	"\fexpire_locks\x18\xd3\x01 \x01(\v2\x1b.dorisgo.metapb.ExpireLocksH\x00R\vexpireLocksB\x06\n" +
 	"\x04body\"j\n" +
 	"\aRequest\x12\x1a\n" +
 	"\bfrontend\x18\x01 \x01(\tR\bfrontend\x12\x1d\n" +
@@ -6442,7 +6665,22 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x05whole\x18\x03 \x01(\bR\x05whole\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x04 \x03(\tR\n" +
-	"partitions\"l\n" +
+	"partitions\"m\n" +
+	"\vLockRequest\x12\x1a\n" +
+	"\bfrontend\x18\x01 \x01(\tR\bfrontend\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\x04R\x02id\x12\x1e\n" +
+	"\n" +
+	"connection\x18\x03 \x01(\rR\n" +
+	"connection\x12\x12\n" +
+	"\x04name\x18\x04 \x01(\tR\x04name\"}\n" +
+	"\bSetLocks\x12\x1a\n" +
+	"\bfrontend\x18\x01 \x01(\tR\bfrontend\x12\x12\n" +
+	"\x04last\x18\x02 \x01(\x04R\x04last\x12\x12\n" +
+	"\x04keep\x18\x03 \x03(\x04R\x04keep\x12-\n" +
+	"\x03add\x18\x04 \x03(\v2\x1b.dorisgo.metapb.LockRequestR\x03add\"C\n" +
+	"\vExpireLocks\x12\x1a\n" +
+	"\bfrontend\x18\x01 \x01(\tR\bfrontend\x12\x18\n" +
+	"\arenewed\x18\x02 \x01(\x04R\arenewed\"l\n" +
 	"\n" +
 	"ClaimNames\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x12\n" +
@@ -6712,7 +6950,7 @@ func file_metapb_command_proto_rawDescGZIP() []byte {
 	return file_metapb_command_proto_rawDescData
 }
 
-var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 77)
+var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 80)
 var file_metapb_command_proto_goTypes = []any{
 	(*Command)(nil),             // 0: dorisgo.metapb.Command
 	(*Request)(nil),             // 1: dorisgo.metapb.Request
@@ -6742,80 +6980,83 @@ var file_metapb_command_proto_goTypes = []any{
 	(*DropTemporary)(nil),       // 25: dorisgo.metapb.DropTemporary
 	(*ReplacePartitions)(nil),   // 26: dorisgo.metapb.ReplacePartitions
 	(*StageOverwrite)(nil),      // 27: dorisgo.metapb.StageOverwrite
-	(*ClaimNames)(nil),          // 28: dorisgo.metapb.ClaimNames
-	(*BuildIndex)(nil),          // 29: dorisgo.metapb.BuildIndex
-	(*EndIndexBuild)(nil),       // 30: dorisgo.metapb.EndIndexBuild
-	(*RenameTables)(nil),        // 31: dorisgo.metapb.RenameTables
-	(*Rename)(nil),              // 32: dorisgo.metapb.Rename
-	(*ReserveIDs)(nil),          // 33: dorisgo.metapb.ReserveIDs
-	(*RaiseTableEpoch)(nil),     // 34: dorisgo.metapb.RaiseTableEpoch
-	(*TruncateTable)(nil),       // 35: dorisgo.metapb.TruncateTable
-	(*SetGlobalVar)(nil),        // 36: dorisgo.metapb.SetGlobalVar
-	(*SetConfig)(nil),           // 37: dorisgo.metapb.SetConfig
-	(*CreateUser)(nil),          // 38: dorisgo.metapb.CreateUser
-	(*DropUser)(nil),            // 39: dorisgo.metapb.DropUser
-	(*SetPassword)(nil),         // 40: dorisgo.metapb.SetPassword
-	(*SetGrants)(nil),           // 41: dorisgo.metapb.SetGrants
-	(*CreateRole)(nil),          // 42: dorisgo.metapb.CreateRole
-	(*DropRole)(nil),            // 43: dorisgo.metapb.DropRole
-	(*SetRoles)(nil),            // 44: dorisgo.metapb.SetRoles
-	(*RegisterBackend)(nil),     // 45: dorisgo.metapb.RegisterBackend
-	(*SetBackendAlive)(nil),     // 46: dorisgo.metapb.SetBackendAlive
-	(*DecommissionBackend)(nil), // 47: dorisgo.metapb.DecommissionBackend
-	(*ModifyBackend)(nil),       // 48: dorisgo.metapb.ModifyBackend
-	(*DropBackend)(nil),         // 49: dorisgo.metapb.DropBackend
-	(*RegisterFrontend)(nil),    // 50: dorisgo.metapb.RegisterFrontend
-	(*AddFrontend)(nil),         // 51: dorisgo.metapb.AddFrontend
-	(*SettlePartition)(nil),     // 52: dorisgo.metapb.SettlePartition
-	(*WholeTablet)(nil),         // 53: dorisgo.metapb.WholeTablet
-	(*DropFrontend)(nil),        // 54: dorisgo.metapb.DropFrontend
-	(*RaiseFeatureLevel)(nil),   // 55: dorisgo.metapb.RaiseFeatureLevel
-	(*CompareState)(nil),        // 56: dorisgo.metapb.CompareState
-	(*BeginTxn)(nil),            // 57: dorisgo.metapb.BeginTxn
-	(*CommitTxn)(nil),           // 58: dorisgo.metapb.CommitTxn
-	(*Naming)(nil),              // 59: dorisgo.metapb.Naming
-	(*FinishTwoPhase)(nil),      // 60: dorisgo.metapb.FinishTwoPhase
-	(*AbortTxn)(nil),            // 61: dorisgo.metapb.AbortTxn
-	(*TakeOver)(nil),            // 62: dorisgo.metapb.TakeOver
-	(*BuryGroup)(nil),           // 63: dorisgo.metapb.BuryGroup
-	(*PublishDone)(nil),         // 64: dorisgo.metapb.PublishDone
-	(*ReleaseGroups)(nil),       // 65: dorisgo.metapb.ReleaseGroups
-	(*ReleaseLost)(nil),         // 66: dorisgo.metapb.ReleaseLost
-	(*DurableVersion)(nil),      // 67: dorisgo.metapb.DurableVersion
-	(*ReportDurable)(nil),       // 68: dorisgo.metapb.ReportDurable
-	(*ReportReplica)(nil),       // 69: dorisgo.metapb.ReportReplica
-	(*AddReplica)(nil),          // 70: dorisgo.metapb.AddReplica
-	(*DropReplica)(nil),         // 71: dorisgo.metapb.DropReplica
-	(*Tick)(nil),                // 72: dorisgo.metapb.Tick
-	(*CleanLabel)(nil),          // 73: dorisgo.metapb.CleanLabel
-	(*Result)(nil),              // 74: dorisgo.metapb.Result
-	nil,                         // 75: dorisgo.metapb.InitCluster.ConfigEntry
-	nil,                         // 76: dorisgo.metapb.CommitHistory.VersionsEntry
-	(*Repository)(nil),          // 77: dorisgo.metapb.Repository
-	(*DropRepository)(nil),      // 78: dorisgo.metapb.DropRepository
-	(*BackupJob)(nil),           // 79: dorisgo.metapb.BackupJob
-	(*EndBackupJob)(nil),        // 80: dorisgo.metapb.EndBackupJob
-	(*StageRestore)(nil),        // 81: dorisgo.metapb.StageRestore
-	(*CommitRestore)(nil),       // 82: dorisgo.metapb.CommitRestore
-	(*PutRoutineLoad)(nil),      // 83: dorisgo.metapb.PutRoutineLoad
-	(*SetRoutineState)(nil),     // 84: dorisgo.metapb.SetRoutineState
-	(*Table)(nil),               // 85: dorisgo.metapb.Table
-	(*History)(nil),             // 86: dorisgo.metapb.History
-	(*Partition)(nil),           // 87: dorisgo.metapb.Partition
-	(*Properties)(nil),          // 88: dorisgo.metapb.Properties
-	(*Claim)(nil),               // 89: dorisgo.metapb.Claim
-	(*Index)(nil),               // 90: dorisgo.metapb.Index
-	(*User)(nil),                // 91: dorisgo.metapb.User
-	(*BackendDir)(nil),          // 92: dorisgo.metapb.BackendDir
-	(*Tag)(nil),                 // 93: dorisgo.metapb.Tag
-	(*Frontend)(nil),            // 94: dorisgo.metapb.Frontend
-	(*Owner)(nil),               // 95: dorisgo.metapb.Owner
-	(*GroupRecord)(nil),         // 96: dorisgo.metapb.GroupRecord
-	(*Use)(nil),                 // 97: dorisgo.metapb.Use
-	(*PartitionCommit)(nil),     // 98: dorisgo.metapb.PartitionCommit
-	(*Base)(nil),                // 99: dorisgo.metapb.Base
-	(*Progress)(nil),            // 100: dorisgo.metapb.Progress
-	(*Txn)(nil),                 // 101: dorisgo.metapb.Txn
+	(*LockRequest)(nil),         // 28: dorisgo.metapb.LockRequest
+	(*SetLocks)(nil),            // 29: dorisgo.metapb.SetLocks
+	(*ExpireLocks)(nil),         // 30: dorisgo.metapb.ExpireLocks
+	(*ClaimNames)(nil),          // 31: dorisgo.metapb.ClaimNames
+	(*BuildIndex)(nil),          // 32: dorisgo.metapb.BuildIndex
+	(*EndIndexBuild)(nil),       // 33: dorisgo.metapb.EndIndexBuild
+	(*RenameTables)(nil),        // 34: dorisgo.metapb.RenameTables
+	(*Rename)(nil),              // 35: dorisgo.metapb.Rename
+	(*ReserveIDs)(nil),          // 36: dorisgo.metapb.ReserveIDs
+	(*RaiseTableEpoch)(nil),     // 37: dorisgo.metapb.RaiseTableEpoch
+	(*TruncateTable)(nil),       // 38: dorisgo.metapb.TruncateTable
+	(*SetGlobalVar)(nil),        // 39: dorisgo.metapb.SetGlobalVar
+	(*SetConfig)(nil),           // 40: dorisgo.metapb.SetConfig
+	(*CreateUser)(nil),          // 41: dorisgo.metapb.CreateUser
+	(*DropUser)(nil),            // 42: dorisgo.metapb.DropUser
+	(*SetPassword)(nil),         // 43: dorisgo.metapb.SetPassword
+	(*SetGrants)(nil),           // 44: dorisgo.metapb.SetGrants
+	(*CreateRole)(nil),          // 45: dorisgo.metapb.CreateRole
+	(*DropRole)(nil),            // 46: dorisgo.metapb.DropRole
+	(*SetRoles)(nil),            // 47: dorisgo.metapb.SetRoles
+	(*RegisterBackend)(nil),     // 48: dorisgo.metapb.RegisterBackend
+	(*SetBackendAlive)(nil),     // 49: dorisgo.metapb.SetBackendAlive
+	(*DecommissionBackend)(nil), // 50: dorisgo.metapb.DecommissionBackend
+	(*ModifyBackend)(nil),       // 51: dorisgo.metapb.ModifyBackend
+	(*DropBackend)(nil),         // 52: dorisgo.metapb.DropBackend
+	(*RegisterFrontend)(nil),    // 53: dorisgo.metapb.RegisterFrontend
+	(*AddFrontend)(nil),         // 54: dorisgo.metapb.AddFrontend
+	(*SettlePartition)(nil),     // 55: dorisgo.metapb.SettlePartition
+	(*WholeTablet)(nil),         // 56: dorisgo.metapb.WholeTablet
+	(*DropFrontend)(nil),        // 57: dorisgo.metapb.DropFrontend
+	(*RaiseFeatureLevel)(nil),   // 58: dorisgo.metapb.RaiseFeatureLevel
+	(*CompareState)(nil),        // 59: dorisgo.metapb.CompareState
+	(*BeginTxn)(nil),            // 60: dorisgo.metapb.BeginTxn
+	(*CommitTxn)(nil),           // 61: dorisgo.metapb.CommitTxn
+	(*Naming)(nil),              // 62: dorisgo.metapb.Naming
+	(*FinishTwoPhase)(nil),      // 63: dorisgo.metapb.FinishTwoPhase
+	(*AbortTxn)(nil),            // 64: dorisgo.metapb.AbortTxn
+	(*TakeOver)(nil),            // 65: dorisgo.metapb.TakeOver
+	(*BuryGroup)(nil),           // 66: dorisgo.metapb.BuryGroup
+	(*PublishDone)(nil),         // 67: dorisgo.metapb.PublishDone
+	(*ReleaseGroups)(nil),       // 68: dorisgo.metapb.ReleaseGroups
+	(*ReleaseLost)(nil),         // 69: dorisgo.metapb.ReleaseLost
+	(*DurableVersion)(nil),      // 70: dorisgo.metapb.DurableVersion
+	(*ReportDurable)(nil),       // 71: dorisgo.metapb.ReportDurable
+	(*ReportReplica)(nil),       // 72: dorisgo.metapb.ReportReplica
+	(*AddReplica)(nil),          // 73: dorisgo.metapb.AddReplica
+	(*DropReplica)(nil),         // 74: dorisgo.metapb.DropReplica
+	(*Tick)(nil),                // 75: dorisgo.metapb.Tick
+	(*CleanLabel)(nil),          // 76: dorisgo.metapb.CleanLabel
+	(*Result)(nil),              // 77: dorisgo.metapb.Result
+	nil,                         // 78: dorisgo.metapb.InitCluster.ConfigEntry
+	nil,                         // 79: dorisgo.metapb.CommitHistory.VersionsEntry
+	(*Repository)(nil),          // 80: dorisgo.metapb.Repository
+	(*DropRepository)(nil),      // 81: dorisgo.metapb.DropRepository
+	(*BackupJob)(nil),           // 82: dorisgo.metapb.BackupJob
+	(*EndBackupJob)(nil),        // 83: dorisgo.metapb.EndBackupJob
+	(*StageRestore)(nil),        // 84: dorisgo.metapb.StageRestore
+	(*CommitRestore)(nil),       // 85: dorisgo.metapb.CommitRestore
+	(*PutRoutineLoad)(nil),      // 86: dorisgo.metapb.PutRoutineLoad
+	(*SetRoutineState)(nil),     // 87: dorisgo.metapb.SetRoutineState
+	(*Table)(nil),               // 88: dorisgo.metapb.Table
+	(*History)(nil),             // 89: dorisgo.metapb.History
+	(*Partition)(nil),           // 90: dorisgo.metapb.Partition
+	(*Properties)(nil),          // 91: dorisgo.metapb.Properties
+	(*Claim)(nil),               // 92: dorisgo.metapb.Claim
+	(*Index)(nil),               // 93: dorisgo.metapb.Index
+	(*User)(nil),                // 94: dorisgo.metapb.User
+	(*BackendDir)(nil),          // 95: dorisgo.metapb.BackendDir
+	(*Tag)(nil),                 // 96: dorisgo.metapb.Tag
+	(*Frontend)(nil),            // 97: dorisgo.metapb.Frontend
+	(*Owner)(nil),               // 98: dorisgo.metapb.Owner
+	(*GroupRecord)(nil),         // 99: dorisgo.metapb.GroupRecord
+	(*Use)(nil),                 // 100: dorisgo.metapb.Use
+	(*PartitionCommit)(nil),     // 101: dorisgo.metapb.PartitionCommit
+	(*Base)(nil),                // 102: dorisgo.metapb.Base
+	(*Progress)(nil),            // 103: dorisgo.metapb.Progress
+	(*Txn)(nil),                 // 104: dorisgo.metapb.Txn
 }
 var file_metapb_command_proto_depIdxs = []int32{
 	1,   // 0: dorisgo.metapb.Command.request:type_name -> dorisgo.metapb.Request
@@ -6830,48 +7071,48 @@ var file_metapb_command_proto_depIdxs = []int32{
 	7,   // 9: dorisgo.metapb.Command.drop_table:type_name -> dorisgo.metapb.DropTable
 	18,  // 10: dorisgo.metapb.Command.recover_table:type_name -> dorisgo.metapb.RecoverTable
 	19,  // 11: dorisgo.metapb.Command.alter_table_props:type_name -> dorisgo.metapb.AlterTableProps
-	34,  // 12: dorisgo.metapb.Command.raise_table_epoch:type_name -> dorisgo.metapb.RaiseTableEpoch
-	35,  // 13: dorisgo.metapb.Command.truncate_table:type_name -> dorisgo.metapb.TruncateTable
+	37,  // 12: dorisgo.metapb.Command.raise_table_epoch:type_name -> dorisgo.metapb.RaiseTableEpoch
+	38,  // 13: dorisgo.metapb.Command.truncate_table:type_name -> dorisgo.metapb.TruncateTable
 	13,  // 14: dorisgo.metapb.Command.add_partitions:type_name -> dorisgo.metapb.AddPartitions
 	14,  // 15: dorisgo.metapb.Command.drop_partitions:type_name -> dorisgo.metapb.DropPartitions
 	15,  // 16: dorisgo.metapb.Command.recover_partition:type_name -> dorisgo.metapb.RecoverPartition
 	16,  // 17: dorisgo.metapb.Command.recover_database:type_name -> dorisgo.metapb.RecoverDatabase
 	17,  // 18: dorisgo.metapb.Command.erase_recycled:type_name -> dorisgo.metapb.EraseRecycled
-	36,  // 19: dorisgo.metapb.Command.set_global_var:type_name -> dorisgo.metapb.SetGlobalVar
-	37,  // 20: dorisgo.metapb.Command.set_config:type_name -> dorisgo.metapb.SetConfig
-	38,  // 21: dorisgo.metapb.Command.create_user:type_name -> dorisgo.metapb.CreateUser
-	39,  // 22: dorisgo.metapb.Command.drop_user:type_name -> dorisgo.metapb.DropUser
-	40,  // 23: dorisgo.metapb.Command.set_password:type_name -> dorisgo.metapb.SetPassword
-	41,  // 24: dorisgo.metapb.Command.set_grants:type_name -> dorisgo.metapb.SetGrants
-	45,  // 25: dorisgo.metapb.Command.register_backend:type_name -> dorisgo.metapb.RegisterBackend
-	46,  // 26: dorisgo.metapb.Command.set_backend_alive:type_name -> dorisgo.metapb.SetBackendAlive
-	47,  // 27: dorisgo.metapb.Command.decommission_backend:type_name -> dorisgo.metapb.DecommissionBackend
-	49,  // 28: dorisgo.metapb.Command.drop_backend:type_name -> dorisgo.metapb.DropBackend
-	50,  // 29: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
-	54,  // 30: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
-	55,  // 31: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
-	57,  // 32: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
-	58,  // 33: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
-	60,  // 34: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
-	61,  // 35: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
-	62,  // 36: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
-	63,  // 37: dorisgo.metapb.Command.bury_group:type_name -> dorisgo.metapb.BuryGroup
-	64,  // 38: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
-	65,  // 39: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
-	66,  // 40: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
-	68,  // 41: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
-	69,  // 42: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
-	72,  // 43: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
-	73,  // 44: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
-	48,  // 45: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
-	70,  // 46: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
-	71,  // 47: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
-	42,  // 48: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
-	43,  // 49: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
-	44,  // 50: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
-	51,  // 51: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
-	56,  // 52: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
-	52,  // 53: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
+	39,  // 19: dorisgo.metapb.Command.set_global_var:type_name -> dorisgo.metapb.SetGlobalVar
+	40,  // 20: dorisgo.metapb.Command.set_config:type_name -> dorisgo.metapb.SetConfig
+	41,  // 21: dorisgo.metapb.Command.create_user:type_name -> dorisgo.metapb.CreateUser
+	42,  // 22: dorisgo.metapb.Command.drop_user:type_name -> dorisgo.metapb.DropUser
+	43,  // 23: dorisgo.metapb.Command.set_password:type_name -> dorisgo.metapb.SetPassword
+	44,  // 24: dorisgo.metapb.Command.set_grants:type_name -> dorisgo.metapb.SetGrants
+	48,  // 25: dorisgo.metapb.Command.register_backend:type_name -> dorisgo.metapb.RegisterBackend
+	49,  // 26: dorisgo.metapb.Command.set_backend_alive:type_name -> dorisgo.metapb.SetBackendAlive
+	50,  // 27: dorisgo.metapb.Command.decommission_backend:type_name -> dorisgo.metapb.DecommissionBackend
+	52,  // 28: dorisgo.metapb.Command.drop_backend:type_name -> dorisgo.metapb.DropBackend
+	53,  // 29: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
+	57,  // 30: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
+	58,  // 31: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
+	60,  // 32: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
+	61,  // 33: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
+	63,  // 34: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
+	64,  // 35: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
+	65,  // 36: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
+	66,  // 37: dorisgo.metapb.Command.bury_group:type_name -> dorisgo.metapb.BuryGroup
+	67,  // 38: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
+	68,  // 39: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
+	69,  // 40: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
+	71,  // 41: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
+	72,  // 42: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
+	75,  // 43: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
+	76,  // 44: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
+	51,  // 45: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
+	73,  // 46: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
+	74,  // 47: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
+	45,  // 48: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
+	46,  // 49: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
+	47,  // 50: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
+	54,  // 51: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
+	59,  // 52: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
+	55,  // 53: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
 	8,   // 54: dorisgo.metapb.Command.put_view:type_name -> dorisgo.metapb.PutView
 	12,  // 55: dorisgo.metapb.Command.drop_view:type_name -> dorisgo.metapb.DropView
 	20,  // 56: dorisgo.metapb.Command.alter_table:type_name -> dorisgo.metapb.AlterTable
@@ -6882,54 +7123,57 @@ var file_metapb_command_proto_depIdxs = []int32{
 	25,  // 61: dorisgo.metapb.Command.drop_temporary:type_name -> dorisgo.metapb.DropTemporary
 	26,  // 62: dorisgo.metapb.Command.replace_partitions:type_name -> dorisgo.metapb.ReplacePartitions
 	27,  // 63: dorisgo.metapb.Command.stage_overwrite:type_name -> dorisgo.metapb.StageOverwrite
-	29,  // 64: dorisgo.metapb.Command.build_index:type_name -> dorisgo.metapb.BuildIndex
-	30,  // 65: dorisgo.metapb.Command.end_index_build:type_name -> dorisgo.metapb.EndIndexBuild
-	31,  // 66: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
-	33,  // 67: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
-	77,  // 68: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
-	78,  // 69: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
-	79,  // 70: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
-	80,  // 71: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
-	81,  // 72: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
-	82,  // 73: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
-	83,  // 74: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
-	84,  // 75: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
-	28,  // 76: dorisgo.metapb.Command.claim_names:type_name -> dorisgo.metapb.ClaimNames
-	75,  // 77: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
-	85,  // 78: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
-	85,  // 79: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
-	86,  // 80: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
-	76,  // 81: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
-	87,  // 82: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
-	88,  // 83: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
-	85,  // 84: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
-	87,  // 85: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
-	87,  // 86: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
-	89,  // 87: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
-	90,  // 88: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
-	32,  // 89: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
-	91,  // 90: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
-	92,  // 91: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
-	67,  // 92: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
-	93,  // 93: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
-	94,  // 94: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
-	53,  // 95: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
-	95,  // 96: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
-	96,  // 97: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
-	97,  // 98: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
-	95,  // 99: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
-	98,  // 100: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
-	99,  // 101: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
-	59,  // 102: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
-	100, // 103: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
-	95,  // 104: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
-	67,  // 105: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
-	101, // 106: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
-	107, // [107:107] is the sub-list for method output_type
-	107, // [107:107] is the sub-list for method input_type
-	107, // [107:107] is the sub-list for extension type_name
-	107, // [107:107] is the sub-list for extension extendee
-	0,   // [0:107] is the sub-list for field type_name
+	32,  // 64: dorisgo.metapb.Command.build_index:type_name -> dorisgo.metapb.BuildIndex
+	33,  // 65: dorisgo.metapb.Command.end_index_build:type_name -> dorisgo.metapb.EndIndexBuild
+	34,  // 66: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
+	36,  // 67: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
+	80,  // 68: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
+	81,  // 69: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
+	82,  // 70: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
+	83,  // 71: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
+	84,  // 72: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
+	85,  // 73: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
+	86,  // 74: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
+	87,  // 75: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
+	31,  // 76: dorisgo.metapb.Command.claim_names:type_name -> dorisgo.metapb.ClaimNames
+	29,  // 77: dorisgo.metapb.Command.set_locks:type_name -> dorisgo.metapb.SetLocks
+	30,  // 78: dorisgo.metapb.Command.expire_locks:type_name -> dorisgo.metapb.ExpireLocks
+	78,  // 79: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
+	88,  // 80: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
+	88,  // 81: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
+	89,  // 82: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
+	79,  // 83: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
+	90,  // 84: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
+	91,  // 85: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
+	88,  // 86: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
+	90,  // 87: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
+	90,  // 88: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
+	28,  // 89: dorisgo.metapb.SetLocks.add:type_name -> dorisgo.metapb.LockRequest
+	92,  // 90: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
+	93,  // 91: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
+	35,  // 92: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
+	94,  // 93: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
+	95,  // 94: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
+	70,  // 95: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
+	96,  // 96: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
+	97,  // 97: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
+	56,  // 98: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
+	98,  // 99: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
+	99,  // 100: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
+	100, // 101: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
+	98,  // 102: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
+	101, // 103: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
+	102, // 104: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
+	62,  // 105: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
+	103, // 106: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
+	98,  // 107: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
+	70,  // 108: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
+	104, // 109: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
+	110, // [110:110] is the sub-list for method output_type
+	110, // [110:110] is the sub-list for method input_type
+	110, // [110:110] is the sub-list for extension type_name
+	110, // [110:110] is the sub-list for extension extendee
+	0,   // [0:110] is the sub-list for field type_name
 }
 
 func init() { file_metapb_command_proto_init() }
@@ -7018,6 +7262,8 @@ func file_metapb_command_proto_init() {
 		(*Command_PutRoutineLoad)(nil),
 		(*Command_SetRoutineState)(nil),
 		(*Command_ClaimNames)(nil),
+		(*Command_SetLocks)(nil),
+		(*Command_ExpireLocks)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -7025,7 +7271,7 @@ func file_metapb_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_command_proto_rawDesc), len(file_metapb_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   77,
+			NumMessages:   80,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

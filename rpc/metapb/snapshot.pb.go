@@ -50,6 +50,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_Repository
 	//	*SnapshotRecord_BackupJob
 	//	*SnapshotRecord_RoutineLoad
+	//	*SnapshotRecord_NamedLocks
 	Body          isSnapshotRecord_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -290,6 +291,15 @@ func (x *SnapshotRecord) GetRoutineLoad() *RoutineLoad {
 	return nil
 }
 
+func (x *SnapshotRecord) GetNamedLocks() *NamedLocks {
+	if x != nil {
+		if x, ok := x.Body.(*SnapshotRecord_NamedLocks); ok {
+			return x.NamedLocks
+		}
+	}
+	return nil
+}
+
 type isSnapshotRecord_Body interface {
 	isSnapshotRecord_Body()
 }
@@ -382,6 +392,10 @@ type SnapshotRecord_RoutineLoad struct {
 	RoutineLoad *RoutineLoad `protobuf:"bytes,190,opt,name=routine_load,json=routineLoad,proto3,oneof"`
 }
 
+type SnapshotRecord_NamedLocks struct {
+	NamedLocks *NamedLocks `protobuf:"bytes,210,opt,name=named_locks,json=namedLocks,proto3,oneof"`
+}
+
 func (*SnapshotRecord_Head) isSnapshotRecord_Body() {}
 
 func (*SnapshotRecord_Database) isSnapshotRecord_Body() {}
@@ -426,6 +440,124 @@ func (*SnapshotRecord_BackupJob) isSnapshotRecord_Body() {}
 
 func (*SnapshotRecord_RoutineLoad) isSnapshotRecord_Body() {}
 
+func (*SnapshotRecord_NamedLocks) isSnapshotRecord_Body() {}
+
+// NamedLocks are the locks of GET_LOCK.
+type NamedLocks struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// In order of arrival.
+	Requests      []*LockRequest `protobuf:"bytes,1,rep,name=requests,proto3" json:"requests,omitempty"`
+	Leases        []*LockLease   `protobuf:"bytes,2,rep,name=leases,proto3" json:"leases,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NamedLocks) Reset() {
+	*x = NamedLocks{}
+	mi := &file_metapb_snapshot_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NamedLocks) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NamedLocks) ProtoMessage() {}
+
+func (x *NamedLocks) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_snapshot_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NamedLocks.ProtoReflect.Descriptor instead.
+func (*NamedLocks) Descriptor() ([]byte, []int) {
+	return file_metapb_snapshot_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *NamedLocks) GetRequests() []*LockRequest {
+	if x != nil {
+		return x.Requests
+	}
+	return nil
+}
+
+func (x *NamedLocks) GetLeases() []*LockLease {
+	if x != nil {
+		return x.Leases
+	}
+	return nil
+}
+
+type LockLease struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Frontend string                 `protobuf:"bytes,1,opt,name=frontend,proto3" json:"frontend,omitempty"`
+	// The highest id that the frontend has given to a request.
+	Last uint64 `protobuf:"varint,2,opt,name=last,proto3" json:"last,omitempty"`
+	// The index of the frontend's latest set_locks.
+	Renewed       uint64 `protobuf:"varint,3,opt,name=renewed,proto3" json:"renewed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LockLease) Reset() {
+	*x = LockLease{}
+	mi := &file_metapb_snapshot_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LockLease) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LockLease) ProtoMessage() {}
+
+func (x *LockLease) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_snapshot_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LockLease.ProtoReflect.Descriptor instead.
+func (*LockLease) Descriptor() ([]byte, []int) {
+	return file_metapb_snapshot_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *LockLease) GetFrontend() string {
+	if x != nil {
+		return x.Frontend
+	}
+	return ""
+}
+
+func (x *LockLease) GetLast() uint64 {
+	if x != nil {
+		return x.Last
+	}
+	return 0
+}
+
+func (x *LockLease) GetRenewed() uint64 {
+	if x != nil {
+		return x.Renewed
+	}
+	return 0
+}
+
 // SnapshotHead is the first record.
 type SnapshotHead struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
@@ -448,7 +580,7 @@ type SnapshotHead struct {
 
 func (x *SnapshotHead) Reset() {
 	*x = SnapshotHead{}
-	mi := &file_metapb_snapshot_proto_msgTypes[1]
+	mi := &file_metapb_snapshot_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -460,7 +592,7 @@ func (x *SnapshotHead) String() string {
 func (*SnapshotHead) ProtoMessage() {}
 
 func (x *SnapshotHead) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_snapshot_proto_msgTypes[1]
+	mi := &file_metapb_snapshot_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -473,7 +605,7 @@ func (x *SnapshotHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHead.ProtoReflect.Descriptor instead.
 func (*SnapshotHead) Descriptor() ([]byte, []int) {
-	return file_metapb_snapshot_proto_rawDescGZIP(), []int{1}
+	return file_metapb_snapshot_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SnapshotHead) GetIndex() uint64 {
@@ -573,7 +705,7 @@ type FoundGroups struct {
 
 func (x *FoundGroups) Reset() {
 	*x = FoundGroups{}
-	mi := &file_metapb_snapshot_proto_msgTypes[2]
+	mi := &file_metapb_snapshot_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -585,7 +717,7 @@ func (x *FoundGroups) String() string {
 func (*FoundGroups) ProtoMessage() {}
 
 func (x *FoundGroups) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_snapshot_proto_msgTypes[2]
+	mi := &file_metapb_snapshot_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -598,7 +730,7 @@ func (x *FoundGroups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundGroups.ProtoReflect.Descriptor instead.
 func (*FoundGroups) Descriptor() ([]byte, []int) {
-	return file_metapb_snapshot_proto_rawDescGZIP(), []int{2}
+	return file_metapb_snapshot_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *FoundGroups) GetTableId() int64 {
@@ -628,7 +760,7 @@ type Leap struct {
 
 func (x *Leap) Reset() {
 	*x = Leap{}
-	mi := &file_metapb_snapshot_proto_msgTypes[3]
+	mi := &file_metapb_snapshot_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -640,7 +772,7 @@ func (x *Leap) String() string {
 func (*Leap) ProtoMessage() {}
 
 func (x *Leap) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_snapshot_proto_msgTypes[3]
+	mi := &file_metapb_snapshot_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -653,7 +785,7 @@ func (x *Leap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leap.ProtoReflect.Descriptor instead.
 func (*Leap) Descriptor() ([]byte, []int) {
-	return file_metapb_snapshot_proto_rawDescGZIP(), []int{3}
+	return file_metapb_snapshot_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Leap) GetId() int64 {
@@ -687,7 +819,7 @@ type Setting struct {
 
 func (x *Setting) Reset() {
 	*x = Setting{}
-	mi := &file_metapb_snapshot_proto_msgTypes[4]
+	mi := &file_metapb_snapshot_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -699,7 +831,7 @@ func (x *Setting) String() string {
 func (*Setting) ProtoMessage() {}
 
 func (x *Setting) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_snapshot_proto_msgTypes[4]
+	mi := &file_metapb_snapshot_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -712,7 +844,7 @@ func (x *Setting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Setting.ProtoReflect.Descriptor instead.
 func (*Setting) Descriptor() ([]byte, []int) {
-	return file_metapb_snapshot_proto_rawDescGZIP(), []int{4}
+	return file_metapb_snapshot_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Setting) GetName() string {
@@ -745,7 +877,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_metapb_snapshot_proto_msgTypes[5]
+	mi := &file_metapb_snapshot_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -757,7 +889,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_snapshot_proto_msgTypes[5]
+	mi := &file_metapb_snapshot_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -770,7 +902,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_metapb_snapshot_proto_rawDescGZIP(), []int{5}
+	return file_metapb_snapshot_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Answer) GetRequestId() []byte {
@@ -828,7 +960,7 @@ type Requests struct {
 
 func (x *Requests) Reset() {
 	*x = Requests{}
-	mi := &file_metapb_snapshot_proto_msgTypes[6]
+	mi := &file_metapb_snapshot_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -840,7 +972,7 @@ func (x *Requests) String() string {
 func (*Requests) ProtoMessage() {}
 
 func (x *Requests) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_snapshot_proto_msgTypes[6]
+	mi := &file_metapb_snapshot_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -853,7 +985,7 @@ func (x *Requests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Requests.ProtoReflect.Descriptor instead.
 func (*Requests) Descriptor() ([]byte, []int) {
-	return file_metapb_snapshot_proto_rawDescGZIP(), []int{6}
+	return file_metapb_snapshot_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Requests) GetFrontend() string {
@@ -888,7 +1020,7 @@ type FinishedTxn struct {
 
 func (x *FinishedTxn) Reset() {
 	*x = FinishedTxn{}
-	mi := &file_metapb_snapshot_proto_msgTypes[7]
+	mi := &file_metapb_snapshot_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -900,7 +1032,7 @@ func (x *FinishedTxn) String() string {
 func (*FinishedTxn) ProtoMessage() {}
 
 func (x *FinishedTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_snapshot_proto_msgTypes[7]
+	mi := &file_metapb_snapshot_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -913,7 +1045,7 @@ func (x *FinishedTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishedTxn.ProtoReflect.Descriptor instead.
 func (*FinishedTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_snapshot_proto_rawDescGZIP(), []int{7}
+	return file_metapb_snapshot_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *FinishedTxn) GetDbId() int64 {
@@ -961,7 +1093,7 @@ type PartitionState struct {
 
 func (x *PartitionState) Reset() {
 	*x = PartitionState{}
-	mi := &file_metapb_snapshot_proto_msgTypes[8]
+	mi := &file_metapb_snapshot_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -973,7 +1105,7 @@ func (x *PartitionState) String() string {
 func (*PartitionState) ProtoMessage() {}
 
 func (x *PartitionState) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_snapshot_proto_msgTypes[8]
+	mi := &file_metapb_snapshot_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -986,7 +1118,7 @@ func (x *PartitionState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionState.ProtoReflect.Descriptor instead.
 func (*PartitionState) Descriptor() ([]byte, []int) {
-	return file_metapb_snapshot_proto_rawDescGZIP(), []int{8}
+	return file_metapb_snapshot_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PartitionState) GetId() int64 {
@@ -1090,7 +1222,7 @@ type DurableState struct {
 
 func (x *DurableState) Reset() {
 	*x = DurableState{}
-	mi := &file_metapb_snapshot_proto_msgTypes[9]
+	mi := &file_metapb_snapshot_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1102,7 +1234,7 @@ func (x *DurableState) String() string {
 func (*DurableState) ProtoMessage() {}
 
 func (x *DurableState) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_snapshot_proto_msgTypes[9]
+	mi := &file_metapb_snapshot_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1115,7 +1247,7 @@ func (x *DurableState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DurableState.ProtoReflect.Descriptor instead.
 func (*DurableState) Descriptor() ([]byte, []int) {
-	return file_metapb_snapshot_proto_rawDescGZIP(), []int{9}
+	return file_metapb_snapshot_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *DurableState) GetBackendId() int64 {
@@ -1143,7 +1275,7 @@ type MissingState struct {
 
 func (x *MissingState) Reset() {
 	*x = MissingState{}
-	mi := &file_metapb_snapshot_proto_msgTypes[10]
+	mi := &file_metapb_snapshot_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1155,7 +1287,7 @@ func (x *MissingState) String() string {
 func (*MissingState) ProtoMessage() {}
 
 func (x *MissingState) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_snapshot_proto_msgTypes[10]
+	mi := &file_metapb_snapshot_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1168,7 +1300,7 @@ func (x *MissingState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissingState.ProtoReflect.Descriptor instead.
 func (*MissingState) Descriptor() ([]byte, []int) {
-	return file_metapb_snapshot_proto_rawDescGZIP(), []int{10}
+	return file_metapb_snapshot_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *MissingState) GetTabletId() int64 {
@@ -1209,7 +1341,7 @@ type HeldTokens struct {
 
 func (x *HeldTokens) Reset() {
 	*x = HeldTokens{}
-	mi := &file_metapb_snapshot_proto_msgTypes[11]
+	mi := &file_metapb_snapshot_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1221,7 +1353,7 @@ func (x *HeldTokens) String() string {
 func (*HeldTokens) ProtoMessage() {}
 
 func (x *HeldTokens) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_snapshot_proto_msgTypes[11]
+	mi := &file_metapb_snapshot_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1234,7 +1366,7 @@ func (x *HeldTokens) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeldTokens.ProtoReflect.Descriptor instead.
 func (*HeldTokens) Descriptor() ([]byte, []int) {
-	return file_metapb_snapshot_proto_rawDescGZIP(), []int{11}
+	return file_metapb_snapshot_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *HeldTokens) GetTableId() int64 {
@@ -1296,7 +1428,7 @@ type SnapshotEnd struct {
 
 func (x *SnapshotEnd) Reset() {
 	*x = SnapshotEnd{}
-	mi := &file_metapb_snapshot_proto_msgTypes[12]
+	mi := &file_metapb_snapshot_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1308,7 +1440,7 @@ func (x *SnapshotEnd) String() string {
 func (*SnapshotEnd) ProtoMessage() {}
 
 func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_snapshot_proto_msgTypes[12]
+	mi := &file_metapb_snapshot_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1321,7 +1453,7 @@ func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotEnd.ProtoReflect.Descriptor instead.
 func (*SnapshotEnd) Descriptor() ([]byte, []int) {
-	return file_metapb_snapshot_proto_rawDescGZIP(), []int{12}
+	return file_metapb_snapshot_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SnapshotEnd) GetRecords() uint64 {
@@ -1335,7 +1467,8 @@ var File_metapb_snapshot_proto protoreflect.FileDescriptor
 
 const file_metapb_snapshot_proto_rawDesc = "" +
 	"\n" +
-	"\x15metapb/snapshot.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x14metapb/command.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xd2\t\n" +
+	"\x15metapb/snapshot.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x14metapb/command.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\x92\n" +
+	"\n" +
 	"\x0eSnapshotRecord\x122\n" +
 	"\x04head\x18\x01 \x01(\v2\x1c.dorisgo.metapb.SnapshotHeadH\x00R\x04head\x126\n" +
 	"\bdatabase\x18\x02 \x01(\v2\x18.dorisgo.metapb.DatabaseH\x00R\bdatabase\x12-\n" +
@@ -1363,8 +1496,18 @@ const file_metapb_snapshot_proto_rawDesc = "" +
 	"repository\x12:\n" +
 	"\n" +
 	"backup_job\x18o \x01(\v2\x19.dorisgo.metapb.BackupJobH\x00R\tbackupJob\x12A\n" +
-	"\froutine_load\x18\xbe\x01 \x01(\v2\x1b.dorisgo.metapb.RoutineLoadH\x00R\vroutineLoadB\x06\n" +
-	"\x04body\"\x87\x03\n" +
+	"\froutine_load\x18\xbe\x01 \x01(\v2\x1b.dorisgo.metapb.RoutineLoadH\x00R\vroutineLoad\x12>\n" +
+	"\vnamed_locks\x18\xd2\x01 \x01(\v2\x1a.dorisgo.metapb.NamedLocksH\x00R\n" +
+	"namedLocksB\x06\n" +
+	"\x04body\"x\n" +
+	"\n" +
+	"NamedLocks\x127\n" +
+	"\brequests\x18\x01 \x03(\v2\x1b.dorisgo.metapb.LockRequestR\brequests\x121\n" +
+	"\x06leases\x18\x02 \x03(\v2\x19.dorisgo.metapb.LockLeaseR\x06leases\"U\n" +
+	"\tLockLease\x12\x1a\n" +
+	"\bfrontend\x18\x01 \x01(\tR\bfrontend\x12\x12\n" +
+	"\x04last\x18\x02 \x01(\x04R\x04last\x12\x18\n" +
+	"\arenewed\x18\x03 \x01(\x04R\arenewed\"\x87\x03\n" +
 	"\fSnapshotHead\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12#\n" +
 	"\rcatalog_index\x18\x02 \x01(\x04R\fcatalogIndex\x12\x1d\n" +
@@ -1458,69 +1601,75 @@ func file_metapb_snapshot_proto_rawDescGZIP() []byte {
 	return file_metapb_snapshot_proto_rawDescData
 }
 
-var file_metapb_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_metapb_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_metapb_snapshot_proto_goTypes = []any{
 	(*SnapshotRecord)(nil),   // 0: dorisgo.metapb.SnapshotRecord
-	(*SnapshotHead)(nil),     // 1: dorisgo.metapb.SnapshotHead
-	(*FoundGroups)(nil),      // 2: dorisgo.metapb.FoundGroups
-	(*Leap)(nil),             // 3: dorisgo.metapb.Leap
-	(*Setting)(nil),          // 4: dorisgo.metapb.Setting
-	(*Answer)(nil),           // 5: dorisgo.metapb.Answer
-	(*Requests)(nil),         // 6: dorisgo.metapb.Requests
-	(*FinishedTxn)(nil),      // 7: dorisgo.metapb.FinishedTxn
-	(*PartitionState)(nil),   // 8: dorisgo.metapb.PartitionState
-	(*DurableState)(nil),     // 9: dorisgo.metapb.DurableState
-	(*MissingState)(nil),     // 10: dorisgo.metapb.MissingState
-	(*HeldTokens)(nil),       // 11: dorisgo.metapb.HeldTokens
-	(*SnapshotEnd)(nil),      // 12: dorisgo.metapb.SnapshotEnd
-	(*Database)(nil),         // 13: dorisgo.metapb.Database
-	(*Table)(nil),            // 14: dorisgo.metapb.Table
-	(*RecycledTable)(nil),    // 15: dorisgo.metapb.RecycledTable
-	(*RecycledDatabase)(nil), // 16: dorisgo.metapb.RecycledDatabase
-	(*Backend)(nil),          // 17: dorisgo.metapb.Backend
-	(*Frontend)(nil),         // 18: dorisgo.metapb.Frontend
-	(*User)(nil),             // 19: dorisgo.metapb.User
-	(*Txn)(nil),              // 20: dorisgo.metapb.Txn
-	(*Role)(nil),             // 21: dorisgo.metapb.Role
-	(*Repository)(nil),       // 22: dorisgo.metapb.Repository
-	(*BackupJob)(nil),        // 23: dorisgo.metapb.BackupJob
-	(*RoutineLoad)(nil),      // 24: dorisgo.metapb.RoutineLoad
-	(*Result)(nil),           // 25: dorisgo.metapb.Result
+	(*NamedLocks)(nil),       // 1: dorisgo.metapb.NamedLocks
+	(*LockLease)(nil),        // 2: dorisgo.metapb.LockLease
+	(*SnapshotHead)(nil),     // 3: dorisgo.metapb.SnapshotHead
+	(*FoundGroups)(nil),      // 4: dorisgo.metapb.FoundGroups
+	(*Leap)(nil),             // 5: dorisgo.metapb.Leap
+	(*Setting)(nil),          // 6: dorisgo.metapb.Setting
+	(*Answer)(nil),           // 7: dorisgo.metapb.Answer
+	(*Requests)(nil),         // 8: dorisgo.metapb.Requests
+	(*FinishedTxn)(nil),      // 9: dorisgo.metapb.FinishedTxn
+	(*PartitionState)(nil),   // 10: dorisgo.metapb.PartitionState
+	(*DurableState)(nil),     // 11: dorisgo.metapb.DurableState
+	(*MissingState)(nil),     // 12: dorisgo.metapb.MissingState
+	(*HeldTokens)(nil),       // 13: dorisgo.metapb.HeldTokens
+	(*SnapshotEnd)(nil),      // 14: dorisgo.metapb.SnapshotEnd
+	(*Database)(nil),         // 15: dorisgo.metapb.Database
+	(*Table)(nil),            // 16: dorisgo.metapb.Table
+	(*RecycledTable)(nil),    // 17: dorisgo.metapb.RecycledTable
+	(*RecycledDatabase)(nil), // 18: dorisgo.metapb.RecycledDatabase
+	(*Backend)(nil),          // 19: dorisgo.metapb.Backend
+	(*Frontend)(nil),         // 20: dorisgo.metapb.Frontend
+	(*User)(nil),             // 21: dorisgo.metapb.User
+	(*Txn)(nil),              // 22: dorisgo.metapb.Txn
+	(*Role)(nil),             // 23: dorisgo.metapb.Role
+	(*Repository)(nil),       // 24: dorisgo.metapb.Repository
+	(*BackupJob)(nil),        // 25: dorisgo.metapb.BackupJob
+	(*RoutineLoad)(nil),      // 26: dorisgo.metapb.RoutineLoad
+	(*LockRequest)(nil),      // 27: dorisgo.metapb.LockRequest
+	(*Result)(nil),           // 28: dorisgo.metapb.Result
 }
 var file_metapb_snapshot_proto_depIdxs = []int32{
-	1,  // 0: dorisgo.metapb.SnapshotRecord.head:type_name -> dorisgo.metapb.SnapshotHead
-	13, // 1: dorisgo.metapb.SnapshotRecord.database:type_name -> dorisgo.metapb.Database
-	14, // 2: dorisgo.metapb.SnapshotRecord.table:type_name -> dorisgo.metapb.Table
-	15, // 3: dorisgo.metapb.SnapshotRecord.recycled:type_name -> dorisgo.metapb.RecycledTable
-	16, // 4: dorisgo.metapb.SnapshotRecord.recycled_database:type_name -> dorisgo.metapb.RecycledDatabase
-	17, // 5: dorisgo.metapb.SnapshotRecord.backend:type_name -> dorisgo.metapb.Backend
-	18, // 6: dorisgo.metapb.SnapshotRecord.frontend:type_name -> dorisgo.metapb.Frontend
-	19, // 7: dorisgo.metapb.SnapshotRecord.user:type_name -> dorisgo.metapb.User
-	4,  // 8: dorisgo.metapb.SnapshotRecord.global_var:type_name -> dorisgo.metapb.Setting
-	4,  // 9: dorisgo.metapb.SnapshotRecord.config:type_name -> dorisgo.metapb.Setting
-	5,  // 10: dorisgo.metapb.SnapshotRecord.answer:type_name -> dorisgo.metapb.Answer
-	20, // 11: dorisgo.metapb.SnapshotRecord.txn:type_name -> dorisgo.metapb.Txn
-	7,  // 12: dorisgo.metapb.SnapshotRecord.finished:type_name -> dorisgo.metapb.FinishedTxn
-	8,  // 13: dorisgo.metapb.SnapshotRecord.partition:type_name -> dorisgo.metapb.PartitionState
-	12, // 14: dorisgo.metapb.SnapshotRecord.end:type_name -> dorisgo.metapb.SnapshotEnd
-	6,  // 15: dorisgo.metapb.SnapshotRecord.requests:type_name -> dorisgo.metapb.Requests
-	21, // 16: dorisgo.metapb.SnapshotRecord.role:type_name -> dorisgo.metapb.Role
-	14, // 17: dorisgo.metapb.SnapshotRecord.view:type_name -> dorisgo.metapb.Table
-	11, // 18: dorisgo.metapb.SnapshotRecord.tokens:type_name -> dorisgo.metapb.HeldTokens
-	22, // 19: dorisgo.metapb.SnapshotRecord.repository:type_name -> dorisgo.metapb.Repository
-	23, // 20: dorisgo.metapb.SnapshotRecord.backup_job:type_name -> dorisgo.metapb.BackupJob
-	24, // 21: dorisgo.metapb.SnapshotRecord.routine_load:type_name -> dorisgo.metapb.RoutineLoad
-	3,  // 22: dorisgo.metapb.SnapshotHead.leaps:type_name -> dorisgo.metapb.Leap
-	2,  // 23: dorisgo.metapb.SnapshotHead.found:type_name -> dorisgo.metapb.FoundGroups
-	25, // 24: dorisgo.metapb.Answer.result:type_name -> dorisgo.metapb.Result
-	5,  // 25: dorisgo.metapb.Requests.answers:type_name -> dorisgo.metapb.Answer
-	9,  // 26: dorisgo.metapb.PartitionState.durable:type_name -> dorisgo.metapb.DurableState
-	10, // 27: dorisgo.metapb.PartitionState.missing:type_name -> dorisgo.metapb.MissingState
-	28, // [28:28] is the sub-list for method output_type
-	28, // [28:28] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	3,  // 0: dorisgo.metapb.SnapshotRecord.head:type_name -> dorisgo.metapb.SnapshotHead
+	15, // 1: dorisgo.metapb.SnapshotRecord.database:type_name -> dorisgo.metapb.Database
+	16, // 2: dorisgo.metapb.SnapshotRecord.table:type_name -> dorisgo.metapb.Table
+	17, // 3: dorisgo.metapb.SnapshotRecord.recycled:type_name -> dorisgo.metapb.RecycledTable
+	18, // 4: dorisgo.metapb.SnapshotRecord.recycled_database:type_name -> dorisgo.metapb.RecycledDatabase
+	19, // 5: dorisgo.metapb.SnapshotRecord.backend:type_name -> dorisgo.metapb.Backend
+	20, // 6: dorisgo.metapb.SnapshotRecord.frontend:type_name -> dorisgo.metapb.Frontend
+	21, // 7: dorisgo.metapb.SnapshotRecord.user:type_name -> dorisgo.metapb.User
+	6,  // 8: dorisgo.metapb.SnapshotRecord.global_var:type_name -> dorisgo.metapb.Setting
+	6,  // 9: dorisgo.metapb.SnapshotRecord.config:type_name -> dorisgo.metapb.Setting
+	7,  // 10: dorisgo.metapb.SnapshotRecord.answer:type_name -> dorisgo.metapb.Answer
+	22, // 11: dorisgo.metapb.SnapshotRecord.txn:type_name -> dorisgo.metapb.Txn
+	9,  // 12: dorisgo.metapb.SnapshotRecord.finished:type_name -> dorisgo.metapb.FinishedTxn
+	10, // 13: dorisgo.metapb.SnapshotRecord.partition:type_name -> dorisgo.metapb.PartitionState
+	14, // 14: dorisgo.metapb.SnapshotRecord.end:type_name -> dorisgo.metapb.SnapshotEnd
+	8,  // 15: dorisgo.metapb.SnapshotRecord.requests:type_name -> dorisgo.metapb.Requests
+	23, // 16: dorisgo.metapb.SnapshotRecord.role:type_name -> dorisgo.metapb.Role
+	16, // 17: dorisgo.metapb.SnapshotRecord.view:type_name -> dorisgo.metapb.Table
+	13, // 18: dorisgo.metapb.SnapshotRecord.tokens:type_name -> dorisgo.metapb.HeldTokens
+	24, // 19: dorisgo.metapb.SnapshotRecord.repository:type_name -> dorisgo.metapb.Repository
+	25, // 20: dorisgo.metapb.SnapshotRecord.backup_job:type_name -> dorisgo.metapb.BackupJob
+	26, // 21: dorisgo.metapb.SnapshotRecord.routine_load:type_name -> dorisgo.metapb.RoutineLoad
+	1,  // 22: dorisgo.metapb.SnapshotRecord.named_locks:type_name -> dorisgo.metapb.NamedLocks
+	27, // 23: dorisgo.metapb.NamedLocks.requests:type_name -> dorisgo.metapb.LockRequest
+	2,  // 24: dorisgo.metapb.NamedLocks.leases:type_name -> dorisgo.metapb.LockLease
+	5,  // 25: dorisgo.metapb.SnapshotHead.leaps:type_name -> dorisgo.metapb.Leap
+	4,  // 26: dorisgo.metapb.SnapshotHead.found:type_name -> dorisgo.metapb.FoundGroups
+	28, // 27: dorisgo.metapb.Answer.result:type_name -> dorisgo.metapb.Result
+	7,  // 28: dorisgo.metapb.Requests.answers:type_name -> dorisgo.metapb.Answer
+	11, // 29: dorisgo.metapb.PartitionState.durable:type_name -> dorisgo.metapb.DurableState
+	12, // 30: dorisgo.metapb.PartitionState.missing:type_name -> dorisgo.metapb.MissingState
+	31, // [31:31] is the sub-list for method output_type
+	31, // [31:31] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_metapb_snapshot_proto_init() }
@@ -1556,6 +1705,7 @@ func file_metapb_snapshot_proto_init() {
 		(*SnapshotRecord_Repository)(nil),
 		(*SnapshotRecord_BackupJob)(nil),
 		(*SnapshotRecord_RoutineLoad)(nil),
+		(*SnapshotRecord_NamedLocks)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -1563,7 +1713,7 @@ func file_metapb_snapshot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_snapshot_proto_rawDesc), len(file_metapb_snapshot_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -21,7 +21,7 @@ var kindsByCode = map[codes.Code][]doriserr.Kind{
 	codes.InvalidArgument: {
 		doriserr.Parse, doriserr.Analysis, doriserr.UnknownColumn, doriserr.NoDatabase, doriserr.UnknownVariable, doriserr.WrongVariableValue,
 		doriserr.ColumnCount, doriserr.DataQuality, doriserr.OutOfRange, doriserr.NullViolation, doriserr.MalformedPacket, doriserr.TooManyParameters,
-		doriserr.BadProperty, doriserr.LabelFormat, doriserr.GroupCommitInsert, doriserr.WrongObject, doriserr.InvalidView, doriserr.UnsafeUpdate,
+		doriserr.BadProperty, doriserr.LabelFormat, doriserr.GroupCommitInsert, doriserr.WrongObject, doriserr.InvalidView, doriserr.UnsafeUpdate, doriserr.LockName,
 	},
 	codes.NotFound:           {doriserr.UnknownDatabase, doriserr.UnknownTable, doriserr.UnknownStatement, doriserr.TxnNotFound, doriserr.NoDatabaseToDrop},
 	codes.AlreadyExists:      {doriserr.DatabaseExists, doriserr.TableExists, doriserr.LabelExists, doriserr.UserExists, doriserr.DuplicateEntry, doriserr.TokenUsed},
@@ -30,7 +30,7 @@ var kindsByCode = map[codes.Code][]doriserr.Kind{
 	codes.ResourceExhausted:  {doriserr.PacketTooLarge, doriserr.TooManyStatements, doriserr.ExceededLimit, doriserr.TooManyVersions},
 	codes.Unimplemented:      {doriserr.Unsupported, doriserr.UnknownCommand},
 	codes.FailedPrecondition: {doriserr.TxnState, doriserr.Blocked, doriserr.ReadOnlyTxn, doriserr.StoredNull},
-	codes.Aborted:            {doriserr.SchemaChanged, doriserr.Conflict, doriserr.Deadlock, doriserr.VersionGone},
+	codes.Aborted:            {doriserr.SchemaChanged, doriserr.Conflict, doriserr.Deadlock, doriserr.LockDeadlock, doriserr.VersionGone},
 	codes.Unavailable: {
 		doriserr.NoBackend, doriserr.SourceUnavailable, doriserr.NotLeader, doriserr.Stopping, doriserr.NotAdmitted, doriserr.NotPublished, doriserr.FewReplicas, doriserr.NotCurrent,
 	},

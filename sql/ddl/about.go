@@ -126,7 +126,7 @@ func others(s Statement) string {
 		return "DROP CATALOG RECYCLE BIN"
 	case *Explain:
 		return "EXPLAIN"
-	case *Set:
+	case *Set, *Do:
 		return "SET"
 	case *Begin:
 		return "BEGIN"

@@ -82,12 +82,13 @@ var firstWords = map[string]func(*parser) Statement{
 	"LOCK":      (*parser).lock,
 	"UNLOCK":    (*parser).unlock,
 	"SWITCH":    func(p *parser) Statement { p.internal(p.name()); return &Switch{} },
+	"DO":        (*parser).do,
 	"SYNC":      func(*parser) Statement { return &Sync{} },
 }
 
 // refusedWords start statements of Doris and MySQL that dorisgo has not.
 var refusedWords = []string{
-	"ANALYZE", "CALL", "CHECK", "COPY", "DO", "EXPORT", "FLUSH", "IMPORT", "INSTALL",
+	"ANALYZE", "CALL", "CHECK", "COPY", "EXPORT", "FLUSH", "IMPORT", "INSTALL",
 	"OPTIMIZE", "REPLACE", "UNINSTALL", "UNSET", "WARM",
 }
 

@@ -10,6 +10,9 @@ import (
 // Set is SET a = 1, @@global.b = 'x', @c = 3, NAMES utf8, ...
 type Set struct{ Items []SetItem }
 
+// Do is DO a, b, with the texts of the expressions.
+type Do struct{ Exprs []string }
+
 // SetScope says which variable a SetItem sets.
 type SetScope uint8
 
@@ -81,6 +84,17 @@ func (p *parser) set() Statement {
 			return s
 		}
 	}
+}
+
+// do reads what follows DO.
+func (p *parser) do() Statement {
+	d := &Do{}
+	for more := true; more; more = p.acceptSign(',') {
+		start := p.peek().Pos
+		p.value()
+		d.Exprs = append(d.Exprs, string(p.lex.Src[start:p.lex.Pos]))
+	}
+	return d
 }
 
 // setItem reads one assignment or one of the special forms.

@@ -28,6 +28,8 @@ func (b *binder) call(e *syntax.Call, sc *scope) function.Value {
 		return b.lambdaCall(e, e.Args[0].(*syntax.Lambda), sc)
 	case aggregate.Is(e.Name):
 		return b.aggregateCall(e, nil, sc)
+	case callsLock(e):
+		return b.lockCall(e)
 	case e.Name == "values", e.Name == "default":
 		panic(unsupported("%s", nodeName(e)))
 	case function.Is(e.Name, function.NamesKeys):

@@ -44,6 +44,8 @@ type Env struct {
 	LastInsertID int64
 	// Client is nil unless the rows go to the client. INTO OUTFILE overrides it.
 	Client *Client
+	// Locks is nil unless the caller answers the functions of named locks.
+	Locks *Locks
 	// Version is the answer of version().
 	Version string
 	// Now is the time of the statement, in the session's time zone: the zone of
@@ -180,6 +182,9 @@ func Query(stmt syntax.Query, env *Env) (*Translated, error) {
 		return nil, err
 	}
 	env.Client.limit(q)
+	if err := env.Locks.check(stmt, q); err != nil {
+		return nil, err
+	}
 	env.Client.localize(q)
 	nameAsWritten(q, stmt)
 	out := &Translated{Columns: make([]Column, len(q.Items)), NoTable: len(b.tree.Tables) == 0, Locks: tail.Lock, Outfile: tail.Outfile, tree: b.tree, query: q}
