@@ -105,10 +105,9 @@ func (b *binder) withRows(e *syntax.Binary, word string, sc *scope) function.Val
 	s, rows := expr.Join(parts, ", "), b.tree.Refer(q)
 	if len(parts) > 1 {
 		s = expr.SQL("($1)", s)
-		// The engine refuses a correlated subquery here, and DuckDB 1.5.6 gives NULL for rows that differ.
 		filters := word == "IN" && isConjunct(e, sc.filter)
-		if correlated || !filters && !b.rules.HasDuckDB2() {
-			in := rowInQuery{parts, columns, rows}.node(filters, sc)
+		in := b.rowIn(rowInQuery{left: parts, right: columns, query: rows, correlated: correlated, volatile: q.Volatile, filters: filters}, sc)
+		if in != nil {
 			return function.Typed(function.BoolType, "($1$2)", strings.TrimSuffix(word, "IN"), in).Meaning(n)
 		}
 	}

@@ -120,28 +120,42 @@ func (b *binder) rowInList(l operand, list []syntax.Expr, not bool, sc *scope) f
 	return function.Value{Node: expr.New(*or, expr.SQL("($1)", or.Body())), Type: function.BoolType}
 }
 
-// rowInQuery is IN of a row and a subquery, for where the engine's own IN does not serve. It is true
-// if a row of the subquery is equal, and else NULL if one differs only where either side is NULL.
+// rowInQuery is IN of a row and a subquery. It is true if a row of the subquery is equal, and else NULL
+// if one differs only where either side is NULL.
 type rowInQuery struct {
 	// left are the values of the row, and right the columns of query, which is called "__in".
-	left, right []*expr.Node
-	query       *expr.Node
+	left, right          []*expr.Node
+	query                *expr.Node
+	correlated, volatile bool
+	// filters says that the result may be false in place of NULL.
+	filters bool
 }
 
-// node is the condition. With filters, it may be false in place of NULL.
-func (in rowInQuery) node(filters bool, sc *scope) *expr.Node {
+// rowIn is the condition, or nil where the engine's own IN is best. The engine refuses a correlated subquery.
+// To tell NULL from false it compares each row with each, and DuckDB 1.5.6 gets that wrong.
+func (b *binder) rowIn(in rowInQuery, sc *scope) *expr.Node {
 	grouped := sc.Grouped && sc.inAggregate == 0
 	staysOutside := func(x *expr.Node) bool {
 		return !x.IsScalar() || x.Has(expr.Draws) || x.Lambdas() > 0 || grouped && x.Kind != expr.Column && !x.IsConstant()
 	}
-	if slices.ContainsFunc(in.left, staysOutside) {
-		return in.byList()
+	switch {
+	case in.filters && !in.correlated:
+		return nil
+	case (in.filters || !in.volatile) && !slices.ContainsFunc(in.left, staysOutside):
+		return in.byExists()
+	case !in.correlated && b.rules.HasDuckDB2():
+		return nil
 	}
+	return in.byList()
+}
+
+// byExists moves the row into the subquery, which runs three times unless the condition only filters.
+func (in rowInQuery) byExists() *expr.Node {
 	equal := in.equal(func(i int) *expr.Node { return expr.SQL("$1 = $2", in.left[i], in.right[i]) })
 	exists := func(cond *expr.Node) *expr.Node {
 		return expr.SQL(`EXISTS (SELECT 1 FROM ($1) AS "__in" WHERE $2)`, in.query, cond)
 	}
-	if filters {
+	if in.filters {
 		return exists(equal)
 	}
 	// No join can look up these pairs of rows, so each search begins with the NULLs of one side.
