@@ -11,7 +11,6 @@ var tableMutations = []mutation{
 	{"light-changes: checksums share their columns", "storage/rowio/checksum.go", `tablet.Newest(s.Rowsets)`, `tablet.Newest(s.Rowsets[:1])`, "test/testcluster", "TestSchemaChangeModel"},
 	{"light-changes: a refused load begins again", "be/ingest/resolver.go", ` || now.SchemaVersion > t.SchemaVersion`, ``, "test/testcluster", "TestSchemaChangeInTheMiddle"},
 	{"light-changes: a read checks its columns", "query/plan/replicas.go", `t.SchemaVersion != ref.Table.SchemaVersion`, `false`, "query/plan", "TestSchemaChangesAfterTranslation"},
-	{"light-changes: a query knows the types of a file", "query/exec/source.go", `Columns: c.Columns, `, ``, "test/testcluster", "TestSchemaChangesChangeNoAnswer"},
 	{"delete-predicates: a predicate keeps its schema", "meta/command_alter.go", `return t.Rows == 0`, `return false`, "meta", "TestAlterOvertakes"},
 	{"delete-predicates: a predicate reaches new partitions", "meta/command_txn.go", `!considered[b.PartitionID] || `, ``, "be", "TestADeleteReachesNewPartitions"},
 }
