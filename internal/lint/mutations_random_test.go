@@ -15,11 +15,11 @@ func init() {
 		{"windows need all their rows", "sql/logical/cut.go", `return !covers(partition, ref)`, `return false`},
 		{"grouping sets are made last", "sql/logical/query.go", `if q.Sets {`, `if false {`},
 		{"distinct values are counted once", "sql/logical/leaf.go", `!slices.ContainsFunc(l.q.calls, scattered)`, `scattered != nil`},
-		{"nothing passes a LIMIT", "sql/logical/query.go", ` && q.Limit == nil && !q.Volatile`, ` && !q.Volatile`},
+		{"nothing passes a LIMIT", "sql/logical/query.go", `!q.Volatile && q.Limit == nil`, `!q.Volatile`},
 		{"DISTINCT uses all columns", "sql/logical/tree.go", ` || q.Distinct || q.SortsOutside`, ` || q.SortsOutside`},
 		{"an OR filters by all its branches", "sql/logical/push.go", `expr.AnyOf(parts)`, `parts[0]`},
 		{"local groups need all distribution columns", "sql/logical/cut.go", `ref.Table.DistCols, missing`, `ref.Table.DistCols[:1], missing`},
-		{"a CTE with two readers takes no filter", "sql/logical/query.go", `q.Readers < 2 && `, ``},
+		{"a CTE is filtered only if each reader has a filter", "sql/logical/push.go", `len(needs) == q.Readers && `, ``},
 	} {
 		mutations = append(mutations, mutation{"random: " + m.rule, m.file, m.old, m.new, "test/randtest", "TestRandomQueries"})
 	}

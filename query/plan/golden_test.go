@@ -48,8 +48,11 @@ func TestGolden(t *testing.T) {
 	rows := map[string]int64{"small": 1e4, "everywhere": 1e4}
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
-			if d.Cmd == "shortcuts" {
-				return shortcutsOf(t, r, d.Input)
+			switch d.Cmd {
+			case "shortcuts":
+				return describeEach(t, r, d.Input, shortcutsOf)
+			case "sql":
+				return describeEach(t, r, d.Input, func(tr *translate.Translated) string { return strings.ReplaceAll(tr.SQL, `"`, "") })
 			}
 			tr, err := translate.Select(d.Input, &translate.Env{Catalog: r, DB: "d", Shortcuts: d.HasArg("shortcuts")})
 			if err != nil {
@@ -91,20 +94,24 @@ func (p *Plan) scans() (text string) {
 	return text
 }
 
-// shortcutsOf has a line for each line of statements.
-func shortcutsOf(t *testing.T, catalog translate.Catalog, statements string) (text string) {
+// describeEach has a line for each line of statements.
+func describeEach(t *testing.T, catalog translate.Catalog, statements string, describe func(*translate.Translated) string) (text string) {
 	for sql := range strings.Lines(statements) {
 		tr, err := translate.Select(sql, &translate.Env{Catalog: catalog, DB: "d", Shortcuts: true})
 		if err != nil {
 			t.Fatal(sql, err)
 		}
-		var found []string
-		for i, ref := range tr.Tables {
-			if ref.Shortcut != nil {
-				found = append(found, describeShortcut((&reader{Query: &Query{Statement: tr}}).relation(i, nil, 0)))
-			}
-		}
-		text += cmp.Or(strings.Join(found, "; "), "none") + "\n"
+		text += describe(tr) + "\n"
 	}
 	return text
+}
+
+func shortcutsOf(tr *translate.Translated) string {
+	var found []string
+	for i, ref := range tr.Tables {
+		if ref.Shortcut != nil {
+			found = append(found, describeShortcut((&reader{Query: &Query{Statement: tr}}).relation(i, nil, 0)))
+		}
+	}
+	return cmp.Or(strings.Join(found, "; "), "none")
 }

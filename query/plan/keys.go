@@ -38,8 +38,8 @@ func (r *reader) keysFor(i int) (best *logical.Match) {
 		if from.Pushed == "" || !r.stored(m.From) || listed {
 			continue
 		}
-		// A second scan of the first rows might choose other ones.
-		if from.Shortcut.GetFirst() != nil || from.Shortcut.GetSummary().GetWholeRows() {
+		// A second scan of the first rows might choose other ones among ties.
+		if first := from.Shortcut.GetFirst(); first != nil && !first.Ties || from.Shortcut.GetSummary().GetWholeRows() {
 			continue
 		}
 		keys, t := r.rows(m.From), from.Table.Columns[m.FromColumn].Type

@@ -84,12 +84,34 @@ func IgnoresRepeats(a *expr.Node) bool {
 	return a.Distinct || slices.Contains([]string{"min", "max", "arg_min", "arg_max", "any_value", "bit_and", "bit_or"}, a.Name)
 }
 
-// WeightedCount is an expr.Accumulator of count for rows that each stand for weight rows.
+// CountsRows reports whether an expr.Accumulator adds 1 for each row: count(*), count(1), or Tableau's sum(1).
+func CountsRows(a *expr.Node) bool {
+	if a.Distinct || a.Name != "count" && a.Name != "sum" {
+		return false
+	}
+	x := a.Args[0]
+	if x.Kind == expr.Cast && x.Type == x.Args[0].Type {
+		x = x.Args[0]
+	}
+	l := x.Literal()
+	return a.Equal(CountRows) || l != nil && (a.Name == "count" || l.Text == "1" && !l.Hex && function.ClassOf(x.Type) == function.IntegerClass)
+}
+
+// WeightedCount is an expr.Accumulator of count, or one that CountsRows, for rows that each stand for weight rows.
 func WeightedCount(a, weight *expr.Node) *expr.Node {
-	if !a.Args[0].Equal(expr.Raw("*")) {
+	if a.Name == "sum" {
+		return new(translator).agg("sum", weight)
+	}
+	if !CountsRows(a) {
 		weight = expr.New(expr.Node{Kind: expr.Part, Type: function.BigType}, expr.SQL("CASE WHEN $1 IS NOT NULL THEN $2 END", a.Args[0], weight))
 	}
 	return expr.SQL("CAST(COALESCE($1, 0) AS BIGINT)", new(translator).agg("sum", weight))
+}
+
+// ShowsOrder reports whether an expr.Accumulator may show the order of its rows, other than by ties and rounding.
+func ShowsOrder(a *expr.Node) bool {
+	_, splits := combined[a.Name]
+	return a.Name == "any_value" || a.Name == "string_agg" || !splits && !slices.Contains([]string{"arg_min", "arg_max", "median", "quantile_cont", "approx_quantile"}, a.Name)
 }
 
 // DependsOnOrder reports whether the result of an expr.Accumulator may change with the order of its rows.

@@ -18,6 +18,20 @@ func (n *Node) Walk(visit func(*Node) bool) {
 	}
 }
 
+// Height is how many templates nest at most in the SQL of a node.
+func (n *Node) Height() (height int) {
+	if n == nil {
+		return 0
+	}
+	for _, p := range n.parts {
+		height = max(height, p.Height())
+	}
+	if n.Kind == Form {
+		height++
+	}
+	return height
+}
+
 // Find lists each mention of the outermost nodes that match, outside of aggregate functions.
 func (n *Node) Find(match func(*Node) bool) (found []*Node) {
 	n.Walk(func(m *Node) bool {

@@ -97,6 +97,20 @@ func (t *Translator) Compare(l Value, op syntax.Op, r Value) (Value, error) {
 	return Value{Node: comparisonOf(op, expr.SQL(form, a.Node, b.Node), Coerced(l, a), Coerced(r, b)), Type: BoolType}, nil
 }
 
+// Recompare gives a comparison whose operands were replaced the form that Compare has for the new ones. It returns other nodes as they are.
+func Recompare(n *expr.Node) *expr.Node {
+	byOrder, ok := equalityByOrder[syntax.Op(n.Name)]
+	if !ok || n.Kind != expr.Compare {
+		return n
+	}
+	for i, x := range n.Args {
+		if n.Args[1-i].IsConstant() && truncated(Value{Node: x, Type: x.Type}) {
+			return expr.New(*n, byOrder.Fill(n.Args))
+		}
+	}
+	return n
+}
+
 // The engine's optimizer makes date_trunc(x) = c false if c is not the start of a period, even where x is NULL.
 // It gets the other comparisons right.
 var equalityByOrder = map[syntax.Op]expr.Template{syntax.Equal: "($1 >= $2 AND $1 <= $2)", syntax.NotEqual: "($1 < $2 OR $1 > $2)"}

@@ -30,15 +30,26 @@ func (t *Tree) push(c *condition) {
 
 // implied is a condition on src alone that holds wherever sql does, nil if none is known.
 func (t *Tree) implied(cond *expr.Node, src *Source) *expr.Node {
-	if t.owner(cond) == src {
-		return cond
+	return weakened(cond, func(part *expr.Node) *expr.Node {
+		if t.owner(part) != src {
+			return nil
+		}
+		return part
+	})
+}
+
+// weakened is a condition that holds wherever cond does, or nil. It is made of the largest parts of cond that
+// have an equivalent, which is nil for the others.
+func weakened(cond *expr.Node, equivalent func(*expr.Node) *expr.Node) *expr.Node {
+	if whole := equivalent(cond); whole != nil {
+		return whole
 	}
 	if cond.Kind != expr.And && !isShortOr(cond) {
 		return nil
 	}
 	var parts []*expr.Node
 	for _, c := range cond.Args {
-		if own := t.implied(c, src); own != nil {
+		if own := weakened(c, equivalent); own != nil {
 			parts = append(parts, own)
 		}
 	}
@@ -70,14 +81,29 @@ func (t *Tree) spend(n int) bool {
 func (t *Tree) descend(f *expr.Node, src *Source) {
 	if ref := src.table(); ref != nil {
 		ref.Filters = append(ref.Filters, f)
-	} else if q := src.query(); q != nil {
+	} else if q := src.query(); q != nil && q.Readers > 1 {
+		src.filters = append(src.filters, f)
+	} else if q != nil {
 		t.enterWith(f, q)
 	}
 }
 
-// enterWith restates a filter on the result of a query as one on a source of that query.
+// pushShared filters a CTE with several readers by the OR of their filters, if each has some.
+func (t *Tree) pushShared(q *Query) {
+	var needs []*expr.Node
+	for _, src := range t.readers[q] {
+		if src.filters != nil {
+			needs = append(needs, expr.AllOf(src.filters))
+		}
+	}
+	if len(needs) == q.Readers && len(needs) <= function.LongOr {
+		t.enterWith(expr.AnyOf(needs), q)
+	}
+}
+
+// enterWith restates a filter that all readers of a query have as filters on the sources of that query.
 func (t *Tree) enterWith(f *expr.Node, q *Query) {
-	if !q.transparent() || !t.spend(f.Size()) {
+	if !q.filterable() || !t.spend(f.Size()) {
 		return
 	}
 	if q.Arms != nil {
@@ -86,12 +112,14 @@ func (t *Tree) enterWith(f *expr.Node, q *Query) {
 		}
 		return
 	}
-	f = t.restate(f, q)
+	f = weakened(f, func(part *expr.Node) *expr.Node { return t.restate(part, q) })
 	if f == nil {
 		return
 	}
-	if src := t.owner(f); slices.Contains(Unpadded(q.Sources), src) {
-		t.descend(f, src)
+	for _, src := range Unpadded(q.Sources) {
+		if own := t.implied(f, src); own != nil {
+			t.descend(own, src)
+		}
 	}
 }
 
@@ -113,34 +141,43 @@ func (t *Tree) restate(f *expr.Node, q *Query) *expr.Node {
 	return f.Substitute(items)
 }
 
-// pushLimit gives a table the ORDER BY and LIMIT of its SELECT, for the case that the SELECT
-// cannot be a leaf. That takes a table whose filtered rows each give at least one row of the
-// result, such as the left side of LEFT JOINs, and an order by its columns alone.
-func (t *Tree) pushLimit(q *Query) {
-	kept, first := Unpadded(q.Sources), Query{Limit: q.firstRows()}
-	if first.Limit == nil || len(kept) != 1 || kept[0].table() == nil || q.Grouped || q.Distinct || q.Windows != nil || q.Qualify != nil {
-		return
+// driver is the source of a SELECT whose rows each give at least one row of FROM, such as the left side of
+// LEFT JOINs. Only WHERE drops any of them. It is nil if there is none.
+func (q *Query) driver() *Source {
+	kept := Unpadded(q.Sources)
+	if len(kept) != 1 {
+		return nil
 	}
-	src := kept[0]
 	var dropping []*expr.Node
 	for _, c := range q.conditions {
-		if slices.Contains(c.drops, src) {
+		if slices.Contains(c.drops, kept[0]) {
 			dropping = append(dropping, c.node)
 		}
 		// An anti join drops rows too, and hides its other side.
 		if slices.ContainsFunc(c.drops, func(s *Source) bool { return !slices.Contains(q.Sources, s) }) {
-			return
+			return nil
 		}
 	}
-	if !slices.EqualFunc(dropping, q.Where, (*expr.Node).Equal) || slices.ContainsFunc(q.children, func(c *Query) bool { return c.Volatile }) {
+	if !slices.EqualFunc(dropping, q.Where, (*expr.Node).Equal) {
+		return nil
+	}
+	return kept[0]
+}
+
+// pushLimit gives a table the ORDER BY and LIMIT of its SELECT, for the case that the SELECT
+// cannot be a leaf. That takes a driver, and a WHERE and an order of its columns alone.
+func (t *Tree) pushLimit(q *Query) {
+	src, first := q.driver(), Query{Limit: q.firstRows()}
+	if first.Limit == nil || src == nil || src.table() == nil || !q.rowByRow() || slices.ContainsFunc(q.children, func(c *Query) bool { return c.Volatile }) {
 		return
 	}
+	deciding := slices.Clone(q.Where)
 	for _, o := range q.Order {
 		o.Key = q.sortKey(o)
-		first.Order, dropping = append(first.Order, o), append(dropping, o.Key)
+		first.Order, deciding = append(first.Order, o), append(deciding, o.Key)
 	}
 	// owner also fails if push ran out of budget before it had moved all of WHERE.
-	if !slices.ContainsFunc(dropping, func(x *expr.Node) bool { return t.owner(x) != src }) {
+	if !slices.ContainsFunc(deciding, func(x *expr.Node) bool { return t.owner(x) != src }) {
 		src.table().First = printer.String(first.tail())
 	}
 }

@@ -46,6 +46,10 @@ type Query struct {
 	windowOrder []expr.Order
 	// derived says that the query stands in a FROM, Compared that it follows IN, ANY or ALL.
 	derived, Compared bool
+	// flattened says that it has taken over the clauses of a subquery, which is then absorbed.
+	flattened, absorbed bool
+	// unordered says that its reader ignores the order of its rows.
+	unordered bool
 	// Readers counts the mentions of a CTE.
 	Readers int
 	// Volatile says that the query must run as it is written, in one place.
@@ -147,7 +151,10 @@ func (q *Query) Require(cond *expr.Node, drops []*Source) {
 func (q *Query) correlated() bool { return len(q.outer) > 0 }
 
 // transparent reports whether a rule may reach into a query on behalf of one reader.
-func (q *Query) transparent() bool { return q.Readers < 2 && q.Limit == nil && !q.Volatile }
+func (q *Query) transparent() bool { return q.Readers < 2 && q.filterable() }
+
+// filterable reports whether a query's rows stay the same if it leaves out others that no reader needs.
+func (q *Query) filterable() bool { return !q.Volatile && q.Limit == nil }
 
 // separates reports whether rows with different values of an expression never meet in a
 // group or a window.

@@ -131,41 +131,85 @@ func (r *Rollup) decides(t *Tree, x *expr.Node) (grain ranges.Grain, ok bool) {
 		if !ok || !n.Has(expr.Columns) || slices.ContainsFunc(r.keys, n.Equal) || slices.ContainsFunc(r.where, n.Equal) {
 			return false
 		}
-		own := t.grainOf(n, r.time)
+		own := r.grainOf(t, n)
 		grain, ok = grain.With(own), n.Kind != expr.Column
 		return own == 0
 	})
 	return grain, ok
 }
 
-// grainOf is the grain of a node that puts a column, which may be nil, into buckets of time. For any other it is 0.
-func (t *Tree) grainOf(n *expr.Node, column *Column) ranges.Grain {
-	if column == nil || column.Type.Kind != value.DateTime && column.Type.Kind != value.Date {
+// grainOf is the grain of a node that puts the column r.time, which may be nil, into buckets. For any other it is 0.
+func (r *Rollup) grainOf(t *Tree, n *expr.Node) ranges.Grain {
+	if r.time == nil || r.time.Type.Kind != value.DateTime && r.time.Type.Kind != value.Date {
 		return 0
 	}
-	call := ranges.Call{Operand: column.Type, Position: slices.IndexFunc(n.Args, column.expr().Equal), Zone: cmp.Or(n.Zone, t.Zone)}
-	if operands := wholeQuotient(n); operands != nil {
+	operand, call := t.literalCall(n)
+	var grain ranges.Grain
+	switch operands := wholeQuotient(n); {
+	case operands != nil:
 		epoch, seconds := operands[0], operands[1]
-		if !isCall(epoch, "unix_timestamp") || !epoch.Args[0].Equal(column.expr()) || !isPlainLiteral(seconds) {
+		if !isCall(epoch, "unix_timestamp") || !isPlainLiteral(seconds) {
 			return 0
 		}
-		return ranges.EpochGrain(column.Type, ranges.Constant{Type: seconds.Type, Text: seconds.Literal().Text}, call.Zone)
+		operand = epoch.Args[0]
+		grain = ranges.EpochGrain(operand.Type, ranges.Constant{Type: seconds.Type, Text: seconds.Literal().Text}, call.Zone)
+	case operand == nil || len(call.Args) != len(n.Args)-1:
+	case n.Kind == expr.Cast && n.Type.Kind == value.Date:
+		grain = ranges.CalendarGrain("date", call)
+	case isCall(n, "extract"):
+		grain = ranges.CalendarGrain(n.Unit, call)
+	case n.Kind == expr.Call && n.Unit == "":
+		grain = ranges.CalendarGrain(n.Name, call)
+	}
+	if grain == 0 || operand.Equal(r.time.expr()) {
+		return grain
+	}
+	// A view's own moved bucket stays a key, since its slots might be far shorter than the bucket.
+	if move := r.moveGrain(t, operand); move != 0 && r.grain != 0 {
+		return grain.With(move)
+	}
+	return 0
+}
+
+// moveGrain is the grain of a node that moves the column r.time by an interval or into another zone, or else 0.
+func (r *Rollup) moveGrain(t *Tree, n *expr.Node) ranges.Grain {
+	operand, call := t.literalCall(n)
+	switch {
+	case operand == nil || !operand.Equal(r.time.expr()):
+		return 0
+	case len(call.Args) == len(n.Args)-1:
+		return call.MoveGrain()
+	case n.Unit != "day" || len(n.Args) != 2:
+		return 0
+	}
+	// Superset goes back to the start of a month by INTERVAL dayofmonth(t) - 1 DAY, and likewise for weeks and years.
+	days := n.Args[1]
+	if days.Kind == expr.Operator && days.Name == string(syntax.Sub) && len(days.Args) == 2 && factorOf(days.Args[1]) == 1 {
+		days = days.Args[0]
+	}
+	if !isCall(days, days.Name) || !strings.HasPrefix(days.Name, "dayof") && days.Name != "weekday" || !days.Args[0].Equal(operand) {
+		return 0
+	}
+	call.Args = []ranges.Constant{{Type: days.Type, Text: "1"}} // any whole number of days has the same grain
+	return call.MoveGrain()
+}
+
+// literalCall describes a node by its first argument that varies, which may be nil, and by those that are literals.
+func (t *Tree) literalCall(n *expr.Node) (operand *expr.Node, call ranges.Call) {
+	call.Position, call.Result, call.Zone = slices.IndexFunc(n.Args, varies), n.Type, cmp.Or(n.Zone, t.Zone)
+	if call.Position < 0 {
+		return nil, call
+	}
+	if f := function.Monotonic(n); f != nil {
+		call.Func = *f
 	}
 	for _, arg := range n.Args {
 		if isPlainLiteral(arg) {
 			call.Args = append(call.Args, ranges.Constant{Type: arg.Type, Text: arg.Literal().Text})
 		}
 	}
-	switch {
-	case call.Position < 0 || len(call.Args) != len(n.Args)-1:
-	case n.Kind == expr.Cast && n.Type.Kind == value.Date:
-		return ranges.CalendarGrain("date", call)
-	case isCall(n, "extract"):
-		return ranges.CalendarGrain(n.Unit, call)
-	case n.Kind == expr.Call && n.Unit == "":
-		return ranges.CalendarGrain(n.Name, call)
-	}
-	return 0
+	call.Operand = n.Args[call.Position].Type
+	return n.Args[call.Position], call
 }
 
 // wholeQuotient returns the operands of a DIV b or floor(a / b), or nil.

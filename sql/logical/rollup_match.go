@@ -176,6 +176,9 @@ func (m *viewMatch) fromPartials(a *expr.Node) *expr.Node {
 	complete := true
 	sql := aggregate.InTwoPhases(a, func(p *expr.Node) *expr.Node {
 		i := m.partialIndex(p)
+		if m.countsRows(p) {
+			i = 0
+		}
 		complete, m.used = complete && i >= 0, append(m.used, int32(i))
 		return expr.SQL("(CASE WHEN $1.$2 IS NULL THEN $3 ELSE $1.$4 END)", expr.Ident(m.ref.Name), PartialName(0), aggregate.OfOneRow(p), PartialName(i))
 	})
@@ -183,6 +186,12 @@ func (m *viewMatch) fromPartials(a *expr.Node) *expr.Node {
 		return nil
 	}
 	return sql
+}
+
+// countsRows reports whether a partial aggregate equals count(*).
+func (m *viewMatch) countsRows(p *expr.Node) bool {
+	column, ok := m.ref.ColumnIndex(p.Args[0])
+	return aggregate.CountsRows(p) || p.Name == "count" && !p.Distinct && ok && !m.ref.Table.Columns[column].Nullable
 }
 
 // mark gives an accumulator its alternative. m may be nil.

@@ -2,9 +2,7 @@ package logical
 
 import (
 	"slices"
-	"strings"
 
-	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/schema"
 	"dorisgo/sql/expr"
@@ -48,29 +46,37 @@ func equalToOne(conds ...*expr.Node) (found []*expr.Node) {
 	return found
 }
 
-// trail is what a query needs of its rows, on the way down through views and subqueries.
+// trail is what a query needs of its rows, on the way down through UNION ALL and the other subqueries that flatten has left.
 type trail struct {
 	// exprs are what the shortcut is about, and conds all conditions so far.
 	exprs, conds []*expr.Node
-	// mayGroup lets it pass GROUP BY and DISTINCT. grouped and united say that it has passed those, or a UNION ALL.
-	mayGroup, grouped, united bool
+	// ofFirstRows lets it pass GROUP BY, DISTINCT and LEFT JOINs, and says that exprs are sort keys.
+	ofFirstRows bool
+	// grouped, joined and nested say that it has passed groups, a join, or into any subquery.
+	grouped, joined, nested bool
 	// arrive is called for each table, with exprs and conds in terms of its columns.
 	arrive func(*TableRef, trail)
 }
 
-// follow takes a trail into the only source of a SELECT.
+// follow takes a trail into the only source of a SELECT, or into its driver.
 func (t *Tree) follow(q *Query, tr trail) {
-	if len(q.Joined) != 1 {
+	src := q.driver()
+	tr.joined = tr.joined || len(q.Joined) > 1
+	if src == nil || tr.joined && !tr.ofFirstRows {
 		return
 	}
-	src := q.Joined[0]
 	for _, cond := range q.Where {
-		tr.conds = slices.Concat(tr.conds, t.inlineConstants(cond).Conjuncts())
+		// A constant, such as 1 = 1, drops all rows or none.
+		tr.conds = slices.DeleteFunc(slices.Concat(tr.conds, t.inlineConstants(cond).Conjuncts()), (*expr.Node).IsConstant)
 	}
-	if slices.ContainsFunc(slices.Concat(tr.exprs, tr.conds), func(x *expr.Node) bool { return !x.IsConstant() && t.owner(x) != src }) {
+	foreign := func(x *expr.Node) bool { return !x.IsConstant() && t.owner(x) != src }
+	if i := slices.IndexFunc(tr.exprs, foreign); i > 0 && tr.ofFirstRows {
+		tr.exprs = tr.exprs[:i]
+	}
+	if slices.ContainsFunc(slices.Concat(tr.exprs, tr.conds), foreign) {
 		return
 	}
-	if ref := src.table(); ref != nil && ref.Files == nil && !ref.Uncommitted && !strings.EqualFold(ref.DB, meta.InformationSchema) {
+	if ref := src.table(); ref != nil && ref.stored() {
 		tr.arrive(ref, tr)
 	} else if in := src.query(); in != nil {
 		t.followInto(in, tr)
@@ -80,10 +86,10 @@ func (t *Tree) follow(q *Query, tr trail) {
 // followInto takes a trail from the result of a query to its sources.
 func (t *Tree) followInto(q *Query, tr trail) {
 	groups := q.Grouped || q.Distinct
-	if !q.transparent() || q.Order != nil || !q.keepsAll() || groups && !tr.mayGroup {
+	if !q.transparent() || q.Order != nil || !q.keepsAll() || groups && !tr.ofFirstRows {
 		return
 	}
-	tr.grouped, tr.united = tr.grouped || groups, tr.united || q.Arms != nil
+	tr.grouped, tr.nested = tr.grouped || groups, true
 	if q.Arms != nil {
 		for _, arm := range q.Arms {
 			t.followInto(arm, tr)
@@ -114,7 +120,7 @@ func (t *Tree) firstRows(q *Query) {
 	if limit == nil || limit.Count == 0 || !q.keepsAll() || q.SortsOutside || q.Limit.Count > maxFirst || q.Order != nil && limit.Count > maxFirst {
 		return
 	}
-	tr := trail{mayGroup: true, grouped: groups, united: q.Arms != nil}
+	tr := trail{ofFirstRows: true, grouped: groups}
 	for _, o := range q.Order {
 		key := q.sortKey(o)
 		if !key.IsScalar() || q.Distinct && o.Key != nil {
@@ -156,12 +162,13 @@ func (t *Tree) takeFirst(ref *TableRef, tr trail, order []expr.Order, count int6
 			return
 		}
 		first.Column, first.Descending, first.NullsFirst, first.Ties = new(ref.place(c)), order[0].Desc, order[0].NullsFirst, len(order) > 1
+		first.Ties = first.Ties || tr.joined // a second scan, for the keys of the join, must not choose other rows
 		if trend != nil {
 			first.Regular, first.Reach = schema.SetToPB(int(*first.Column), trend.Regular), trend.Reach
 			first.Descending = first.Descending != trend.Falling
 		}
 		s.PartitionedBy = ref.ifPartitionedBy(*first.Column)
-	case len(order) > 0, tr.grouped:
+	case len(order) > 0, tr.grouped, tr.joined:
 		return
 	}
 	if open := t.unproven(ref, tr.conds); len(open) > 0 {

@@ -29,6 +29,8 @@ type Source struct {
 	In *Query
 	// AnyCase says that clients write DB and Alias in any case.
 	AnyCase bool
+	// filters are the conditions on it, if it is a CTE with several readers.
+	filters []*expr.Node
 }
 
 // table is the one that the source reads, or nil.

@@ -54,6 +54,8 @@ func (t *Tree) summarize(q *Query) {
 		switch {
 		case a.Name == "min", a.Name == "max", a.Name == "arg_min", a.Name == "arg_max":
 			s.addExtreme(a.Args[0], a.Args[len(a.Args)-1], strings.HasSuffix(a.Name, "max"))
+		case aggregate.CountsRows(a):
+			s.counting = q
 		case a.Name != "count":
 			return
 		case a.Distinct:
@@ -88,21 +90,32 @@ func (t *Tree) followSummary(q *Query, s *summary) {
 		if ref.Shortcut != nil && !ref.Stored()[ref.Shortcut.First.GetColumn()].Type.IsVar() {
 			return
 		}
-		if placed := s.placed(ref, tr.exprs); placed != nil {
-			t.takeSummary(ref, tr, placed, s.counting)
+		placed := t.placed(s, ref, tr.exprs)
+		switch {
+		case placed != nil && t.isExact(ref, tr, placed):
+			takeSummary(ref, tr, placed, s.counting)
+		case s.isOneExtreme(tr.exprs):
+			tr.exprs = []*expr.Node{tr.exprs[s.Extremes[0].By]}
+			t.takeFirst(ref, tr, []expr.Order{{Desc: s.Extremes[0].Greatest}}, 1)
 		}
 	}})
 }
 
+// isOneExtreme reports whether the summary only needs the first of all rows in some order.
+func (s *summary) isOneExtreme(exprs []*expr.Node) bool {
+	return !slices.ContainsFunc(s.Keys, func(i int32) bool { return varies(exprs[i]) }) && s.counting == nil &&
+		len(s.Extremes) == 1 && exprs[s.Extremes[0].Result].Equal(exprs[s.Extremes[0].By])
+}
+
 // placed is the summary for a table, in whose terms its expressions are exprs. It is nil if they do not suit a scan.
-func (s *summary) placed(ref *TableRef, exprs []*expr.Node) *bepb.Summary {
+func (t *Tree) placed(s *summary, ref *TableRef, exprs []*expr.Node) *bepb.Summary {
 	out, ok := &bepb.Summary{WholeRows: s.WholeRows}, true
-	place := func(i int32) int32 {
-		if _, plain := ref.ColumnIndex(exprs[i]); !plain || !ranges.Supports(exprs[i].Type) {
+	place := func(x *expr.Node) int32 {
+		if _, plain := ref.ColumnIndex(x); !plain || !ranges.Supports(x.Type) {
 			ok = false
 			return 0
 		}
-		return ref.place(ColumnOf(exprs[i]))
+		return ref.place(ColumnOf(x))
 	}
 	for _, i := range s.Keys {
 		for _, c := range usesOf(exprs[i]).cols {
@@ -111,10 +124,11 @@ func (s *summary) placed(ref *TableRef, exprs []*expr.Node) *bepb.Summary {
 	}
 	out.Keys = unique(out.Keys)
 	for _, e := range s.Extremes {
-		out.Extremes = append(out.Extremes, &bepb.Extreme{Result: place(e.Result), By: place(e.By), Greatest: e.Greatest})
+		result, by := t.presentOperand(exprs[e.Result]), t.sortedOperand(exprs[e.By])
+		out.Extremes = append(out.Extremes, &bepb.Extreme{Result: place(result), By: place(by), Greatest: e.Greatest})
 	}
 	for _, i := range s.Counted {
-		out.Counted = append(out.Counted, place(i))
+		out.Counted = append(out.Counted, place(t.presentOperand(exprs[i])))
 	}
 	if !ok {
 		return nil
@@ -126,25 +140,21 @@ func mayHaveFewValues(t value.Type) bool {
 	return ranges.Supports(t) && (t.IsVar() || t.Kind <= value.BigInt || t.Kind == value.Date)
 }
 
-// takeSummary gives a table a summary, if the conditions on the trail allow it.
-func (t *Tree) takeSummary(ref *TableRef, tr trail, s *bepb.Summary, counting *Query) {
-	// A condition on keys alone drops whole groups.
+// isExact reports whether the conditions on a trail allow a summary. A condition on keys alone drops whole groups.
+func (t *Tree) isExact(ref *TableRef, tr trail, s *bepb.Summary) bool {
 	other := func(place int32) bool { return !slices.Contains(s.Keys, place) }
-	exact := !slices.ContainsFunc(ref.places(t.unproven(ref, tr.conds)...), other)
+	return !slices.ContainsFunc(ref.places(t.unproven(ref, tr.conds)...), other)
+}
+
+// takeSummary gives a table a summary, unless that has counts which the statistics of files cannot give.
+func takeSummary(ref *TableRef, tr trail, s *bepb.Summary, counting *Query) {
 	byBounds := s.Keys == nil && !slices.ContainsFunc(s.Extremes, func(e *bepb.Extreme) bool { return e.Result != e.By })
-	if !exact {
-		if byBounds && counting == nil && len(s.Extremes) == 1 {
-			tr.exprs = slices.DeleteFunc(slices.Clone(tr.exprs), (*expr.Node).IsConstant)[:1]
-			t.takeFirst(ref, tr, []expr.Order{{Desc: s.Extremes[0].Greatest}}, 1)
-		}
-		return
-	}
 	shortcut := &bepb.Shortcut{Summary: s}
 	switch {
 	case counting == nil && s.Extremes != nil:
 		shortcut.PartitionedBy = ref.ifPartitionedBy(s.Extremes[0].By)
 	case counting == nil:
-	case !byBounds, tr.united, ref.Table.Keys == meta.AggregateKeys, slices.ContainsFunc(ref.Stored(), isNamedAsWeight):
+	case !byBounds, tr.nested, ref.Table.Keys == meta.AggregateKeys, slices.ContainsFunc(ref.Stored(), isNamedAsWeight):
 		return
 	default:
 		s.Weight = new(int32(len(ref.Stored())))
@@ -161,9 +171,10 @@ func isNamedAsWeight(c value.Column) bool { return strings.EqualFold(c.Name, wei
 
 // countByWeight makes a query add up the weights of its rows where it counts them.
 func (q *Query) countByWeight() {
-	weight, sums := q.weight(), map[expr.ID]*expr.Node{}
+	weight := (&Column{Source: q.Joined[0], Ident: expr.Ident(weightColumn.Name), Type: weightColumn.Type}).expr()
+	sums := map[expr.ID]*expr.Node{}
 	for _, a := range q.calls {
-		if a.Name == "count" && !a.Distinct {
+		if a.Name == "count" && !a.Distinct || aggregate.CountsRows(a) {
 			sums[a.ID()] = aggregate.WeightedCount(a, weight)
 		}
 	}
@@ -190,15 +201,4 @@ func accumulators(with map[expr.ID]*expr.Node) func(*expr.Node) *expr.Node {
 		}
 		return with[n.ID()]
 	}
-}
-
-// weight is weightColumn in the only source of a SELECT. Subqueries are made to pass it on.
-func (q *Query) weight() *expr.Node {
-	c := &Column{Ident: expr.Ident(weightColumn.Name), Type: weightColumn.Type}
-	if in := q.Joined[0].query(); in != nil {
-		in.show(c.Type, (*Query).weight)
-		c = in.output(len(in.Items) - 1)
-	}
-	c.Source = q.Joined[0]
-	return c.expr()
 }

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"dorisgo/internal/fulltext"
 	"dorisgo/meta"
@@ -157,9 +158,15 @@ func narrowest(t *meta.Table) int {
 	return best
 }
 
-// ReadsRowByRow reports whether a query makes at most one row of each row of one table, in no order.
+// stored reports whether the rows come from tablets.
+func (r *TableRef) stored() bool {
+	return r.Files == nil && !r.Uncommitted && !strings.EqualFold(r.DB, meta.InformationSchema)
+}
+
+// ReadsRowByRow reports whether a query makes at most one row of each row of one table, in no order. The query
+// must name the table itself, so that the answer is the same before and after Analyze, and no view opens its table to a client.
 func (q *Query) ReadsRowByRow() bool {
-	return len(q.tables) == 1 && len(q.Sources) == 1 && q.children == nil && !q.Grouped && !q.Distinct && q.Windows == nil && q.Order == nil
+	return !q.flattened && len(q.tables) == 1 && len(q.Sources) == 1 && q.children == nil && !q.Grouped && !q.Distinct && q.Windows == nil && q.Order == nil
 }
 
 // limitFiles notes the LIMIT of a statement that only looks at the first rows of some files.

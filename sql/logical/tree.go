@@ -34,6 +34,12 @@ type Tree struct {
 	names, subqueries int
 	// linked are the queries that run.
 	linked map[*Query]bool
+	// outer has the results of outerSources. growth and copies are what flatten has added.
+	outer          map[*Query][]*Source
+	growth, copies int
+	// shared are the CTEs with several readers, each after all of those, and readers their mentions.
+	shared  []*Query
+	readers map[*Query][]*Source
 	// spent counts the bytes that rules have handled.
 	spent int
 	// unfolded are the constants that domains depend on. fold gives them values, and literals that are printed in their place.
@@ -57,6 +63,7 @@ func (t *Tree) Refer(q *Query) *expr.Node {
 // Analyze applies the rules that hold wherever the statement runs, and returns it as one fragment.
 func (t *Tree) Analyze(root *Query) (*Fragment, error) {
 	root.clientNames, t.root, t.linked = true, root, map[*Query]bool{}
+	t.outer, t.readers = map[*Query][]*Source{}, map[*Query][]*Source{}
 	t.link(root)
 	for _, ref := range t.Tables {
 		ref.settleColumns()
@@ -69,6 +76,9 @@ func (t *Tree) Analyze(root *Query) (*Fragment, error) {
 				q.match(&q.conditions[i])
 			}
 			t.pushLimit(q)
+		}
+		for _, q := range t.shared {
+			t.pushShared(q)
 		}
 		t.carry(root)
 		t.findDomains()
@@ -141,7 +151,17 @@ func (t *Tree) link(q *Query) {
 	}
 	t.linked[q] = true
 	q.prune()
+	t.flatten(q)
+	q.filterBeforeGrouping()
 	q.finishViews()
+	if q.Readers > 1 {
+		t.shared = append(t.shared, q)
+	}
+	for _, src := range q.Joined {
+		if in := src.query(); in != nil && in.Readers > 1 {
+			t.readers[in] = append(t.readers[in], src)
+		}
+	}
 	q.uses = usesOf(q.nodes()...)
 	q.children = append(q.children, q.Arms...)
 	for _, c := range q.cols {
@@ -160,8 +180,11 @@ func (t *Tree) link(q *Query) {
 		}
 	}
 	for _, c := range slices.Backward(q.With) {
-		t.link(c.Query)
+		if !c.Query.absorbed {
+			t.link(c.Query)
+		}
 	}
+	q.With = slices.DeleteFunc(q.With, func(c *CTE) bool { return c.Query.absorbed })
 }
 
 // survey sums up what a query contains, from the inside out.

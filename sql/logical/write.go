@@ -68,7 +68,7 @@ func (w *writer) union(q *Query) *expr.Node {
 			a.Items[c].Name = q.Items[c].Name
 		}
 		parts[i] = w.query(a)
-		if a.Order != nil || a.Limit != nil || a.With != nil || a.Arms != nil && (i > 0 || strings.HasPrefix(q.Op, "INTERSECT")) {
+		if a.Order != nil || a.Limit != nil || len(a.With) > 0 || a.Arms != nil && (i > 0 || strings.HasPrefix(q.Op, "INTERSECT")) {
 			parts[i] = expr.SQL("($1)", parts[i])
 		}
 	}

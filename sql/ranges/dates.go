@@ -95,7 +95,7 @@ var (
 		return s.dates(func(end int64, _ bool) int64 { return monthStart(end, 0) })
 	}}
 	// ConvertZone takes the names of two zones.
-	ConvertZone = &Func{ofDates: true, args: 2, band: convertZoneBand, invert: func(c Call, s span) span {
+	ConvertZone = &Func{ofDates: true, args: 2, band: convertZoneBand, move: convertZoneGrain, invert: func(c Call, s span) span {
 		from, err := value.ParseZone(c.Args[0].Text)
 		to, other := value.ParseZone(c.Args[1].Text)
 		if err != nil || other != nil || c.Position != 0 {
@@ -112,7 +112,8 @@ func Near(d time.Duration) *Func {
 
 // Shift adds a number of units to a date, or subtracts them.
 func Shift(unit string, subtract bool) *Func {
-	return &Func{ofDates: true, elapsed: units[unit].months == 0 && units[unit].micros < day, args: 1, band: func(c Call) band { return shiftBand(c, unit) }, invert: func(c Call, s span) span {
+	elapsed, move := units[unit].months == 0 && units[unit].micros < day, func(c Call) Grain { return shiftGrain(c, unit) }
+	return &Func{ofDates: true, elapsed: elapsed, args: 1, move: move, band: func(c Call) band { return shiftBand(c, unit) }, invert: func(c Call, s span) span {
 		back, ok := periodOf(c, unit)
 		if !ok {
 			return span{}

@@ -37,7 +37,7 @@ func CalendarGrain(function string, c Call) Grain {
 		g = periodGrain(Call{}, strings.ToLower(c.Args[0].Text))
 	case c.Position != 0:
 	case function == "date_format":
-		g = formatGrain(c.Args[0].Text)
+		g = formatGrain(c.Func.format(c))
 	default:
 		g = partGrains[function]
 	}
@@ -91,12 +91,48 @@ func EpochGrain(operand value.Type, seconds Constant, zone *time.Location) Grain
 	return Grain(n * second).inZone(zone)
 }
 
+// maxMove is the longest shift that has a grain.
+const maxMove = year + day
+
+// MoveGrain is the grain of a call that shifts a time, or converts it to another zone: the call moves each slot
+// as a whole, and by whole slots. It is 0 for any other call.
+func (c Call) MoveGrain() Grain {
+	if c.Func.move == nil || c.Position != 0 || len(c.Args) != c.Func.args || c.Operand.Kind != value.DateTime {
+		return 0
+	}
+	g := c.Func.move(c)
+	if g != 0 && (c.Operand.IsInstant() || c.Result.IsInstant()) {
+		return g.inZoneSince(grainsFrom-maxMove, c.Zone)
+	}
+	return g
+}
+
+func shiftGrain(c Call, unit string) Grain {
+	p, ok := periodOf(c, unit)
+	length := p.months*year/12 + p.micros
+	if !ok || length < -maxMove || length > maxMove {
+		return 0
+	}
+	return Grain(day).With(Grain(p.micros))
+}
+
+func convertZoneGrain(c Call) Grain {
+	from, err := value.ParseZone(c.Args[0].Text)
+	to, other := value.ParseZone(c.Args[1].Text)
+	if err != nil || other != nil {
+		return 0
+	}
+	return Grain(day).inZoneSince(grainsFrom-maxMove, from).inZoneSince(grainsFrom-maxMove, to)
+}
+
 // inZone refines a grain until a zone's offsets, and the times at which they change, are whole slots.
-func (g Grain) inZone(zone *time.Location) Grain {
-	_, offset := utc(grainsFrom - day).In(zone).Zone()
+func (g Grain) inZone(zone *time.Location) Grain { return g.inZoneSince(grainsFrom, zone) }
+
+func (g Grain) inZoneSince(start int64, zone *time.Location) Grain {
+	_, offset := utc(start - day).In(zone).Zone()
 	g = g.With(Grain(int64(offset) * second))
 	for at := range changes(zone) {
-		if _, next := at.Zone(); next != offset && at.UnixMicro() > grainsFrom-day {
+		if _, next := at.Zone(); next != offset && at.UnixMicro() > start-day {
 			// The changes of later years fall on other days.
 			g, offset = g.With(Grain(int64(next)*second)).With(Grain(at.UnixMicro())).With(Grain(day)), next
 		}

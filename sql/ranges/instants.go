@@ -79,3 +79,14 @@ func changesBetween(zone *time.Location, length, origin int64) bool {
 	}
 	return true
 }
+
+// DatesRise reports whether a zone's clocks were never set back to the day before.
+func DatesRise(zone *time.Location) bool {
+	for at := range changesSince(time.Time{}, zone) {
+		before := at.Add(-time.Second)
+		if at.Year() > 1 && before.Format(time.DateOnly) > at.Format(time.DateOnly) {
+			return false
+		}
+	}
+	return true
+}

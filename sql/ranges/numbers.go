@@ -24,6 +24,8 @@ type Func struct {
 	format func(Call) string
 	// band is nil for a function that has no Trend.
 	band func(Call) band
+	// move is nil for a function that has no MoveGrain.
+	move func(Call) Grain
 }
 
 // The functions of numbers.

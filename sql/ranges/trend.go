@@ -176,9 +176,11 @@ func spread(zone *time.Location) float64 {
 }
 
 // changes has the start of 1970, and of each later offset of a zone. Those that follow 2040 only repeat earlier ones.
-func changes(zone *time.Location) iter.Seq[time.Time] {
+func changes(zone *time.Location) iter.Seq[time.Time] { return changesSince(time.Unix(0, 0), zone) }
+
+func changesSince(start time.Time, zone *time.Location) iter.Seq[time.Time] {
 	return func(yield func(time.Time) bool) {
-		for at := time.Unix(0, 0).In(zone); at.Year() < 2040 && yield(at); {
+		for at := start.In(zone); at.Year() < 2040 && yield(at); {
 			_, end := at.ZoneBounds()
 			if end.IsZero() {
 				break

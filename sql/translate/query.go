@@ -87,6 +87,7 @@ func (b *binder) selectQuery(s *syntax.Select, parent *scope) *logical.Query {
 			q.Having = c
 		} else {
 			q.Where = append(q.Where, c)
+			sc.Require(c, sc.Sources)
 		}
 	}
 	sc.windowsHere = true
