@@ -5161,7 +5161,9 @@ type Summary struct {
 	Weight  *int32  `protobuf:"varint,3,opt,name=weight,proto3,oneof" json:"weight,omitempty"`
 	Counted []int32 `protobuf:"varint,4,rep,packed,name=counted,proto3" json:"counted,omitempty"`
 	// whole_rows says that the statement reads all columns of the rows with the extremes.
-	WholeRows     bool `protobuf:"varint,5,opt,name=whole_rows,json=wholeRows,proto3" json:"whole_rows,omitempty"`
+	WholeRows bool `protobuf:"varint,5,opt,name=whole_rows,json=wholeRows,proto3" json:"whole_rows,omitempty"`
+	// ties says that all rows which tie for the only extreme matter, also if its column is NULL in all rows of a group.
+	Ties          bool `protobuf:"varint,6,opt,name=ties,proto3" json:"ties,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5227,6 +5229,13 @@ func (x *Summary) GetCounted() []int32 {
 func (x *Summary) GetWholeRows() bool {
 	if x != nil {
 		return x.WholeRows
+	}
+	return false
+}
+
+func (x *Summary) GetTies() bool {
+	if x != nil {
+		return x.Ties
 	}
 	return false
 }
@@ -7653,14 +7662,15 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x04ties\x18\x06 \x01(\bR\x04ties\x124\n" +
 	"\aregular\x18\a \x01(\v2\x1a.dorisgo.bepb.ColumnDomainR\aregular\x12\x14\n" +
 	"\x05reach\x18\b \x01(\x03R\x05reachB\t\n" +
-	"\a_column\"\xb1\x01\n" +
+	"\a_column\"\xc5\x01\n" +
 	"\aSummary\x12\x12\n" +
 	"\x04keys\x18\x01 \x03(\x05R\x04keys\x121\n" +
 	"\bextremes\x18\x02 \x03(\v2\x15.dorisgo.bepb.ExtremeR\bextremes\x12\x1b\n" +
 	"\x06weight\x18\x03 \x01(\x05H\x00R\x06weight\x88\x01\x01\x12\x18\n" +
 	"\acounted\x18\x04 \x03(\x05R\acounted\x12\x1d\n" +
 	"\n" +
-	"whole_rows\x18\x05 \x01(\bR\twholeRowsB\t\n" +
+	"whole_rows\x18\x05 \x01(\bR\twholeRows\x12\x12\n" +
+	"\x04ties\x18\x06 \x01(\bR\x04tiesB\t\n" +
 	"\a_weight\"M\n" +
 	"\aExtreme\x12\x16\n" +
 	"\x06result\x18\x01 \x01(\x05R\x06result\x12\x0e\n" +

@@ -2,6 +2,7 @@ package logical
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -50,13 +51,13 @@ func (t *Tree) operandOf(x *expr.Node) (operand *expr.Node, rises bool) {
 	case slices.ContainsFunc(others, func(n *expr.Node) bool { return !isPlainLiteral(n) }):
 	case from == function.DateClass && t.roundsDate(x, operand.Type, others):
 		return operand, true
-	case !from.Numeric() || to != function.IntegerClass && to != function.FloatClass: // a DECIMAL that overflows may be NULL
+	case !from.Numeric() || !to.Numeric() || x.Type.Precision == value.MaxDecimalPrecision: // the widest DECIMAL may overflow
 	case x.Kind == expr.Call && x.Name == "round" && from == function.FloatClass && at == 0:
 		return operand, false
 	case x.Kind == expr.Operator && len(others) == 1 && !others[0].Literal().String:
 		n, err := strconv.ParseFloat(others[0].Literal().Text, 64)
 		switch op := syntax.Op(x.Name); {
-		case err != nil, op == syntax.IntDiv, op == syntax.Div && (n == 0 || at > 0):
+		case err != nil, op == syntax.IntDiv, op == syntax.Div && (math.Abs(n) < 1 || at > 0):
 		case op == syntax.Add, op == syntax.Sub:
 			return operand, op == syntax.Add || at == 0
 		default:

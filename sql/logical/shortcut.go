@@ -52,19 +52,21 @@ type trail struct {
 	exprs, conds []*expr.Node
 	// ofFirstRows lets it pass GROUP BY, DISTINCT and LEFT JOINs, and says that exprs are sort keys.
 	ofFirstRows bool
-	// grouped, joined and nested say that it has passed groups, a join, or into any subquery.
-	grouped, joined, nested bool
+	// grouped and nested say that it has passed groups, or into any subquery.
+	grouped, nested bool
+	// ties says that all rows which tie in exprs are needed.
+	ties bool
 	// arrive is called for each table, with exprs and conds in terms of its columns.
 	arrive func(*TableRef, trail)
 }
 
 // follow takes a trail into the only source of a SELECT, or into its driver.
 func (t *Tree) follow(q *Query, tr trail) {
-	src := q.driver()
-	tr.joined = tr.joined || len(q.Joined) > 1
-	if src == nil || tr.joined && !tr.ofFirstRows {
+	src, joins := q.driver(), len(q.Joined) > 1
+	if src == nil || joins && !tr.ofFirstRows {
 		return
 	}
+	tr.ties = tr.ties || joins // a second scan, for the keys of the join, must not choose other rows
 	for _, cond := range q.Where {
 		// A constant, such as 1 = 1, drops all rows or none.
 		tr.conds = slices.DeleteFunc(slices.Concat(tr.conds, t.inlineConstants(cond).Conjuncts()), (*expr.Node).IsConstant)
@@ -161,14 +163,13 @@ func (t *Tree) takeFirst(ref *TableRef, tr trail, order []expr.Order, count int6
 		if !ok {
 			return
 		}
-		first.Column, first.Descending, first.NullsFirst, first.Ties = new(ref.place(c)), order[0].Desc, order[0].NullsFirst, len(order) > 1
-		first.Ties = first.Ties || tr.joined // a second scan, for the keys of the join, must not choose other rows
+		first.Column, first.Descending, first.NullsFirst, first.Ties = new(ref.place(c)), order[0].Desc, order[0].NullsFirst, len(order) > 1 || tr.ties
 		if trend != nil {
 			first.Regular, first.Reach = schema.SetToPB(int(*first.Column), trend.Regular), trend.Reach
 			first.Descending = first.Descending != trend.Falling
 		}
 		s.PartitionedBy = ref.ifPartitionedBy(*first.Column)
-	case len(order) > 0, tr.grouped, tr.joined:
+	case len(order) > 0, tr.grouped, tr.ties:
 		return
 	}
 	if open := t.unproven(ref, tr.conds); len(open) > 0 {

@@ -70,12 +70,18 @@ func (t *Tree) summarize(q *Query) {
 	t.followSummary(q, s)
 }
 
+// tiesLevel is the feature level from which all backends obey bepb.Summary.Ties.
+const tiesLevel = 5
+
 // firstOfEach is the shortcut of a query whose rows matter only where x, perhaps a row_number(), is 1.
 func (t *Tree) firstOfEach(q *Query, x *expr.Node) {
-	if x.Kind != expr.Window || x.Name != "row_number" || len(q.Windows) != 1 || len(q.windowOrder) != 1 || q.Grouped {
+	if x.Kind != expr.Window || x.Name != "row_number" || len(q.Windows) != 1 || len(q.windowOrder) == 0 || q.Grouped {
 		return
 	}
-	s, o := &summary{Summary: &bepb.Summary{WholeRows: true}}, q.windowOrder[0]
+	s, o := &summary{Summary: &bepb.Summary{WholeRows: true, Ties: len(q.windowOrder) > 1}}, q.windowOrder[0]
+	if s.Ties && !t.HasLevel(tiesLevel) {
+		return
+	}
 	if c := origin(o.Key); o.NullsFirst && (c == nil || c.Table.Table.Columns[c.Index].Nullable) {
 		return
 	}
@@ -95,7 +101,7 @@ func (t *Tree) followSummary(q *Query, s *summary) {
 		case placed != nil && t.isExact(ref, tr, placed):
 			takeSummary(ref, tr, placed, s.counting)
 		case s.isOneExtreme(tr.exprs):
-			tr.exprs = []*expr.Node{tr.exprs[s.Extremes[0].By]}
+			tr.exprs, tr.ties = []*expr.Node{tr.exprs[s.Extremes[0].By]}, s.Ties
 			t.takeFirst(ref, tr, []expr.Order{{Desc: s.Extremes[0].Greatest}}, 1)
 		}
 	}})
@@ -109,7 +115,7 @@ func (s *summary) isOneExtreme(exprs []*expr.Node) bool {
 
 // placed is the summary for a table, in whose terms its expressions are exprs. It is nil if they do not suit a scan.
 func (t *Tree) placed(s *summary, ref *TableRef, exprs []*expr.Node) *bepb.Summary {
-	out, ok := &bepb.Summary{WholeRows: s.WholeRows}, true
+	out, ok := &bepb.Summary{WholeRows: s.WholeRows, Ties: s.Ties}, true
 	place := func(x *expr.Node) int32 {
 		if _, plain := ref.ColumnIndex(x); !plain || !ranges.Supports(x.Type) {
 			ok = false
@@ -125,6 +131,7 @@ func (t *Tree) placed(s *summary, ref *TableRef, exprs []*expr.Node) *bepb.Summa
 	out.Keys = unique(out.Keys)
 	for _, e := range s.Extremes {
 		result, by := t.presentOperand(exprs[e.Result]), t.sortedOperand(exprs[e.By])
+		ok = ok && (!s.Ties || by == exprs[e.By]) // a function may have more ties than its operand
 		out.Extremes = append(out.Extremes, &bepb.Extreme{Result: place(result), By: place(by), Greatest: e.Greatest})
 	}
 	for _, i := range s.Counted {

@@ -26,6 +26,8 @@ type Tree struct {
 	Zone      *time.Location
 	Shortcuts bool
 	Fold      func(sql string) (*block.Block, error)
+	// HasLevel reports whether all backends have what a feature level added.
+	HasLevel func(level uint32) bool
 	// RollupOf translates a materialized view of the table in a source. If it is nil, no view is matched.
 	RollupOf func(v *meta.Table, src *Source) (*Rollup, error)
 
@@ -151,7 +153,9 @@ func (t *Tree) link(q *Query) {
 	}
 	t.linked[q] = true
 	q.prune()
-	t.flatten(q)
+	if t.Shortcuts {
+		t.flatten(q)
+	}
 	q.filterBeforeGrouping()
 	q.finishViews()
 	if q.Readers > 1 {

@@ -69,6 +69,7 @@ func newBinder(env *Env, root syntax.Node) *binder {
 	if env.Shortcuts && env.MatchViews {
 		tree.RollupOf = b.cachedRollup
 	}
+	tree.HasLevel = func(level uint32) bool { return b.level == nil || b.level() >= level }
 	b.setEnv(env)
 	return b
 }

@@ -63,6 +63,15 @@ var shapes = []Query{
 		winners: "SELECT $g, $t, $x FROM $T $w ORDER BY 1", // so that choosing matches both
 	},
 	{sql: "{SELECT $t FROM $T $w UNION {ALL|ALL|} SELECT $t FROM $T WHERE $q|SELECT * FROM (SELECT $f o, count(*) k FROM $T $w GROUP BY 1) s {||WHERE k > 2}} ORDER BY 1 $o $l"},
+	{sql: "SELECT $g, {min($f), max($f)|max($n * {2|-2|1e0}), min($n {+|-|/} 3)|count($n + 1), sum(1)} FROM $S $w GROUP BY {$g|$g, $a}"},
+	{sql: "SELECT {min($f), max($f)|max($f)|max({5 -|-1 *|7 /} $n)|sum(1), count($f)} FROM $S $w"},
+	{sql: "SELECT $g, $t, $a FROM $S $w QUALIFY row_number() OVER (PARTITION BY $g ORDER BY $t $o, $a {ASC|DESC}) = 1"},
+	{sql: "SELECT $f, $a FROM $S $w QUALIFY row_number() OVER ({|PARTITION BY $g} ORDER BY $f $o, $a {ASC|DESC}) = 1"},
+	{sql: "SELECT * FROM (SELECT o, x FROM (SELECT $f AS o, $x AS x, 1 AS one FROM $S $w ORDER BY 1 $o {|LIMIT 1048575}) a {|WHERE one = 1}) b $l", fixed: 1, limited: true},
+	{sql: "SELECT {o|one, o|o IS NULL}, sum(one), max(a) FROM (SELECT $f o, $a a, 1 one, $p p FROM $S $w) s {|WHERE p|WHERE NOT p} GROUP BY {one, o|o, one, p|ROLLUP(o, one)}"},
+	{sql: "SELECT * FROM (SELECT $t, count(*) FROM $S $w GROUP BY $t, $g HAVING {$t IS NOT NULL|$g = $g|$t > $g} {|AND count(*) < 3} ORDER BY 1 $o, 2) s $l"},
+	{sql: "SELECT $t, k FROM $T LEFT JOIN (SELECT $g AS o, count(*) AS k FROM $T WHERE $q GROUP BY 1) r ON o = $g $w ORDER BY 1 $o, 2 $l"},
+	{sql: "WITH c AS (SELECT {*|DISTINCT $*} FROM $S $w) SELECT * FROM (SELECT count(*) FROM c WHERE $p) x, (SELECT count(*), $m($t) FROM c {WHERE $q|WHERE $q|}) y"},
 	{sql: "SELECT {count(*)|max($t)|$t} FROM $T LATERAL VIEW explode_numbers($n % 3) e AS e $w ORDER BY 1 $o $l"},
 	{sql: "SELECT count(*), min($a) FROM $T WHERE $t {= (SELECT $m($t) FROM $T $w)|IN (SELECT $t FROM $T $w ORDER BY 1 $o $l)}"},
 	{sql: "WITH c AS (SELECT * FROM $T $w) SELECT (SELECT max($t) FROM c), (SELECT count(*) FROM c {|WHERE $q}), (SELECT $t FROM c ORDER BY 1 $o LIMIT 1)"},
@@ -125,10 +134,11 @@ func (t *Table) comparison() string {
 		switch {
 		case c.is(moments):
 			pattern = "{date(@)|date_trunc(@, 'hour')|@} {=|<|>=|<>} {#|date(#)|# + INTERVAL 1 MICROSECOND}"
+			pattern = Pick(t.rng, pattern, "({year(@) = year(#) AND|@ >= # AND|} {month(@) = month(#)|day(@) {=|<} day(#)|hour(@) <> hour(#)})", "@ LIKE concat(left(#, {7|10|13}), '%')")
 		case c.is(numbers):
 			pattern = "{@|@|floor(@ / 1e0)|CAST(@ AS TINYINT)} {=|<|>=|<>} {# + 0e0|0.5|-0e0|1e30|'7'|300}"
 		case c.is(texts):
-			pattern = "{@ {|NOT} LIKE {'a%'|'%1'|'h 1_'}|@ {=|<|>} {concat(#, ' ')|left(#, 2)|5}|@ MATCH_{ANY|ALL} '{h 7|a|refused}'}"
+			pattern = "{@ {|NOT} LIKE {'a%'|'%1'|'h 1_'|concat(left(#, 3), '%')}|(@ = #) IS {|NOT} {TRUE|FALSE}|@ {=|<|>} {concat(#, ' ')|left(#, 2)|5}|@ MATCH_{ANY|ALL} '{h 7|a|refused}'}"
 		}
 	}
 	parts := strings.Split(strings.ReplaceAll(Expand(t.rng, pattern), "@", c.name), "#")
@@ -157,10 +167,11 @@ func (t *Table) Query(n int) Query {
 	}
 	group, order := t.column(Pick(r, texts, ordered)).name, Expand(r, "{ASC|DESC|DESC}{||| NULLS FIRST| NULLS LAST}")
 	filtered := "SELECT * FROM " + t.name + " WHERE " + t.condition()
+	wrapped := "(SELECT * FROM " + Pick(r, t.name, "("+filtered+") w") + Expand(r, " {|WHERE 1 = 1} {|ORDER BY 1 DESC}) s")
 	words := strings.NewReplacer(
 		// The table; it or a subquery with its columns; and its rows that pass $w.
 		"$T", t.name,
-		"$S", Pick(r, t.name, t.name, t.name, "("+filtered+Pick(r, "", " UNION ALL SELECT * FROM "+t.name)+") s"),
+		"$S", Pick(r, t.name, t.name, t.name, wrapped, "("+filtered+Pick(r, "", " UNION ALL SELECT * FROM "+t.name)+") s"),
 		"$V", "(SELECT * FROM "+t.name+" "+where+") s",
 		// A column to sort by and a function of it, one to group by, and one to add up.
 		"$t", by.name, "$f", t.function(by), "$g", group, "$n", number.name,

@@ -213,4 +213,16 @@ func (w *viewWorld) compare() {
 			w.t.Fatalf("v%d%s has\n%q, not\n%q", i, where, got, want)
 		}
 	}
+	w.compareMatch()
+}
+
+// compareMatch asks the table as tools do, with and without the help of its views. Its rows of 2200 never expire meanwhile.
+func (w *viewWorld) compareMatch() {
+	query := scantest.Expand(w.Rand, "{h, dev|dev, h}, count(1), sum({one|n}) FROM (SELECT *, 1 AS one, "+
+		"{date(at {+|-} INTERVAL {8 HOUR|30 MINUTE|1 MONTH})|date_format(at, 'yyyy-MM-dd')|date(date_sub(at, INTERVAL dayofweek(at) - 1 DAY))|hour(convert_tz(at, 'UTC', 'Asia/Tokyo'))} AS h "+
+		"FROM {t|(SELECT * FROM t ORDER BY at) a} WHERE at > '2100-01-01') b {||WHERE year(at) = 2200 AND month(at) = 1} GROUP BY 1, 2 {|HAVING dev > 0}")
+	got, want := w.answer("SELECT "+query), w.answer("SELECT /*+ SET_VAR(enable_scan_shortcuts = false) */ "+query)
+	if !slices.Equal(got, want) {
+		w.t.Fatalf("SELECT %s has\n%q, not\n%q", query, got, want)
+	}
 }

@@ -65,6 +65,9 @@ func (r *reducer) pick(ctx context.Context, u *tablescan.Unit) (picked []int32, 
 		} else if err := r.hold(ctx, u, &contests[i], winners); err != nil {
 			return nil, err
 		}
+		if r.s.Ties {
+			return r.tiedWith(ctx, u, winners)
+		}
 		for _, at := range winners {
 			if at >= 0 {
 				picked = append(picked, r.selected[at])
@@ -72,6 +75,25 @@ func (r *reducer) pick(ctx context.Context, u *tablescan.Unit) (picked []int32, 
 		}
 		r.effort += len(r.selected)
 	}
+	return picked, nil
+}
+
+// tiedWith returns the rows that tie with the winners of their groups, in the only order.
+func (r *reducer) tiedWith(ctx context.Context, u *tablescan.Unit, winners []int32) (picked []int32, _ error) {
+	if err := r.reader.ReadRows(ctx, u, &r.values, []int{r.s.orders[0].column}, r.selected); err != nil {
+		return nil, err
+	}
+	by := r.values.Col(0)
+	for at, group := range r.groups {
+		var best []byte
+		if winner := int(winners[group]); !by.IsNull(winner) {
+			best = notNil(by.Raw(winner))
+		}
+		if r.s.tiesWith(by, at, best) {
+			picked = append(picked, r.selected[at])
+		}
+	}
+	r.effort += 2 * len(r.selected)
 	return picked, nil
 }
 

@@ -91,8 +91,11 @@ func (s *summary) addsNothing(keys *block.Block, starts [][]byte) bool {
 	return true
 }
 
-// beats reports whether a has a value that comes before that of b in any of the orders.
+// beats reports whether a has a value that comes before that of b in any of the orders. With Ties, a tie counts too.
 func (s *summary) beats(a, b [][]byte) bool {
+	if s.Ties {
+		return b[0] == nil || a[0] != nil && s.orders[0].compare(a[0], b[0]) <= 0
+	}
 	for i, v := range a {
 		if v != nil && (b[i] == nil || s.orders[i].compare(v, b[i]) < 0) {
 			return true

@@ -135,7 +135,11 @@ func (s *summary) dropTablets() {
 		if best == nil || s.orders[i].column != s.orders[0].column {
 			return
 		}
-		wanted = append(wanted, s.orders[i].values(domain.Less, best))
+		matters := domain.Less
+		if s.Ties {
+			matters |= domain.Equal
+		}
+		wanted = append(wanted, s.orders[i].values(matters, best))
 	}
 	if wanted != nil {
 		s.keepTablets(s.orders[0].column, domain.Union(wanted...))
@@ -257,7 +261,15 @@ func (s *summary) reduce(ctx context.Context, units []*tablescan.Unit) error {
 	return nil
 }
 
-// merge keeps the rows that begin a group, or beat one of its extremes.
+// tiesWith reports whether a row has a value in the only order. nil stands for NULL.
+func (s *summary) tiesWith(by *block.Column, row int, v []byte) bool {
+	if by.IsNull(row) || v == nil {
+		return by.IsNull(row) && v == nil
+	}
+	return s.orders[0].compare(by.Raw(row), v) == 0
+}
+
+// merge keeps the rows that begin a group, or beat one of its extremes. With Ties it also keeps those that tie.
 func (s *summary) merge(b *block.Block) {
 	if len(s.groups) == 0 {
 		s.groups = make(map[string][][]byte, b.Rows())
@@ -280,7 +292,7 @@ func (s *summary) merge(b *block.Block) {
 			}
 			best[i] = copied
 		}
-		return !known || copied != nil
+		return !known || copied != nil || s.Ties && s.tiesWith(b.Col(s.orders[0].column), row, best[0])
 	})
 	s.Rows.AppendBlock(kept)
 	s.size += kept.Bytes()
