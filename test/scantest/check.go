@@ -187,7 +187,7 @@ func (c *Checker) difference(q Query, got, want rows) string {
 	if len(got) != len(want) {
 		return fmt.Sprintf("%d rows, want %d: %.80q, want %.80q", len(got), len(want), got[:min(len(got), 5)], want[:min(len(want), 5)])
 	}
-	if q.winners != "" || !strings.Contains(q.sql, "ORDER BY") {
+	if !q.sorted {
 		slices.SortFunc(got, slices.Compare)
 		slices.SortFunc(want, slices.Compare)
 	}

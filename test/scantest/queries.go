@@ -28,6 +28,8 @@ type Query struct {
 	fixed int
 	// limited says that its LIMIT may take any of the rows that agree in those columns.
 	limited bool
+	// sorted says that the order of its rows counts.
+	sorted bool
 	// winners lists, after the first fixed columns, the values that a tie allows in the next column.
 	winners string
 }
@@ -65,8 +67,8 @@ var shapes = []Query{
 	{sql: "{SELECT $t FROM $T $w UNION {ALL|ALL|} SELECT $t FROM $T WHERE $q|SELECT * FROM (SELECT $f o, count(*) k FROM $T $w GROUP BY 1) s {||WHERE k > 2}} ORDER BY 1 $o $l"},
 	{sql: "SELECT $g, {min($f), max($f)|max($n * {2|-2|1e0}), min($n {+|-|/} 3)|count($n + 1), sum(1)} FROM $S $w GROUP BY {$g|$g, $a}"},
 	{sql: "SELECT {min($f), max($f)|max($f)|max({5 -|-1 *|7 /} $n)|sum(1), count($f)} FROM $S $w"},
-	{sql: "SELECT $g, $t, $a FROM $S $w QUALIFY row_number() OVER (PARTITION BY $g ORDER BY $t $o, $a {ASC|DESC}) = 1"},
-	{sql: "SELECT $f, $a FROM $S $w QUALIFY row_number() OVER ({|PARTITION BY $g} ORDER BY $f $o, $a {ASC|DESC}) = 1"},
+	{sql: "SELECT $g, $t, $a FROM $S $w QUALIFY row_number() OVER (PARTITION BY $g ORDER BY $t $o, $a {ASC|DESC}) = 1 ORDER BY 1"},
+	{sql: "SELECT $f, $a FROM $S $w QUALIFY row_number() OVER ({|PARTITION BY $g} ORDER BY $f $o, $a {ASC|DESC}) = 1 ORDER BY 1, 2"},
 	{sql: "SELECT * FROM (SELECT o, x FROM (SELECT $f AS o, $x AS x, 1 AS one FROM $S $w ORDER BY 1 $o {|LIMIT 1048575}) a {|WHERE one = 1}) b $l", fixed: 1, limited: true},
 	{sql: "SELECT {o|one, o|o IS NULL}, sum(one), max(a) FROM (SELECT $f o, $a a, 1 one, $p p FROM $S $w) s {|WHERE p|WHERE NOT p} GROUP BY {one, o|o, one, p|ROLLUP(o, one)}"},
 	{sql: "SELECT * FROM (SELECT $t, count(*) FROM $S $w GROUP BY $t, $g HAVING {$t IS NOT NULL|$g = $g|$t > $g} {|AND count(*) < 3} ORDER BY 1 $o, 2) s $l"},
@@ -181,6 +183,7 @@ func (t *Table) Query(n int) Query {
 		"$R", "row_number() OVER (PARTITION BY "+group+" ORDER BY "+by.name+" "+order+")",
 		"$o", order, "$l", Expand(r, "LIMIT {1|1|2|5|10|{0|70|3000}}{||| OFFSET {1|40}}"),
 	)
+	q.sorted = q.winners == "" && strings.Contains(q.sql, "ORDER BY")
 	q.sql, q.winners = words.Replace(Expand(r, q.sql)), words.Replace(q.winners)
 	return q
 }
