@@ -36,7 +36,7 @@ func (p *partSum) add(x *expr.Node, factor int64, nested int) bool {
 		name = x.Unit
 	}
 	switch {
-	case function.ClassOf(x.Type) != function.IntegerClass, nested > maxTerms, len(p.Terms) == maxTerms:
+	case function.ClassOf(x.Type) != function.IntegerClass, nested > maxTerms, len(p.Terms) >= maxTerms:
 	case x.Kind == expr.Operator && op == syntax.Add && len(x.Args) == 2:
 		return p.add(x.Args[0], factor, nested+1) && p.add(x.Args[1], factor, nested+1)
 	case x.Kind == expr.Operator && op == syntax.Mul:
@@ -45,14 +45,23 @@ func (p *partSum) add(x *expr.Node, factor int64, nested int) bool {
 				return p.add(x.Args[1-i], n*factor, nested+1)
 			}
 		}
-	case isCall(x, x.Name) && ranges.Parts[name] != nil && function.ClassOf(x.Args[0].Type) == function.DateClass:
-		if p.date == nil {
-			p.date, p.Date, p.Zone = x.Args[0], x.Args[0].Type, x.Zone
-		}
-		p.Terms = append(p.Terms, ranges.Term{Part: ranges.Parts[name], Factor: factor})
-		return p.date.Equal(x.Args[0]) && p.Date == x.Args[0].Type && p.Zone == x.Zone
+	case !isCall(x, x.Name) || function.ClassOf(x.Args[0].Type) != function.DateClass:
+	case name == "year_month":
+		return p.addTerm(x, "year", 100*factor) && p.addTerm(x, "month", factor)
+	case ranges.Parts[name] != nil:
+		return p.addTerm(x, name, factor)
 	}
 	return false
+}
+
+// addTerm adds a part of a call's date, and reports whether that is the date of the other terms.
+func (p *partSum) addTerm(call *expr.Node, part string, factor int64) bool {
+	date := call.Args[0]
+	if p.date == nil {
+		p.date, p.Date, p.Zone = date, date.Type, call.Zone
+	}
+	p.Terms = append(p.Terms, ranges.Term{Part: ranges.Parts[part], Factor: factor})
+	return p.date.Equal(date) && p.Date == date.Type && p.Zone == call.Zone
 }
 
 // factorOf is the value of an integer literal up to maxFactor, or else 0.

@@ -40,7 +40,7 @@ var monotonicCalls = []struct {
 	{moment, integer, "{quarter|month|month|day|dayofyear|dayofweek|weekday|hour}($)"},
 	{moment, integer, "(year($) * {100|10000|12} + {month($)|quarter($)|100 * extract(MONTH FROM $) + dayofmonth($)})"},
 	{moment, integer, "{datediff|hours_diff|weeks_diff|milliseconds_diff}({$, now()|now(), $|$, '2024-03-01 01:00:00+09:00'|$, 20240301})"},
-	{moment, integer, "{timestampdiff(DAY, $, now())|timestampdiff(MONTH, now(), $)|extract(YEAR FROM $)|extract(DAY FROM $)}"},
+	{moment, integer, "{timestampdiff(DAY, $, now())|timestampdiff(MONTH, now(), $)|extract(YEAR FROM $)|extract(DAY FROM $)|extract(YEAR_MONTH FROM $)}"},
 	{moment, integer, "{($ + 0)|CAST($ AS BIGINT)|floor($)|unix_timestamp($, '%Y-%d-%m')}"},
 	{moment, moment, "{timestamp($, '10:00:00')|date(CAST($ AS BIGINT))|date_trunc('DAY', $)|add_months($, '1')|subdate($, 1)}"},
 	{integer, moment, "{days_add(now(), $)|minute_floor(now(), $)|date($)}"},
