@@ -107,7 +107,8 @@ func (q *Query) spread() (out []*TableRef) {
 			out = append(out, ref)
 		}
 		in := s.query()
-		if in == nil || !in.transparent() {
+		// The rows of several backends would lose the order of a subquery, which only a join need not keep.
+		if in == nil || !in.transparent() || in.Order != nil && len(q.Joined) == 1 {
 			continue
 		}
 		items := make([]*expr.Node, len(in.Items))
