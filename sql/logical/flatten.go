@@ -193,6 +193,8 @@ type shape struct {
 	height int
 	// lambdas compute their bodies for each element. The engine copies the operands of NULLIF and BETWEEN.
 	lambdas, nullIfs, betweens bool
+	// subqueries may take an operand in, as IN of a row does. The engine finds no outer column from within a lambda.
+	subqueries bool
 }
 
 // shapeOf looks into aggregate functions too. It also returns the column of each mention.
@@ -205,13 +207,14 @@ func shapeOf(x *expr.Node) (s shape, mentions []*Column) {
 		s.nullIfs, s.betweens = s.nullIfs || n.Has(expr.NullIfs), s.betweens || n.Has(expr.Betweens)
 		return true
 	})
-	s.height = x.Height()
+	s.height, s.subqueries = x.Height(), x.Has(expr.References)
 	return s, mentions
 }
 
 func (s shape) admits(x *expr.Node) bool {
 	inner, _ := shapeOf(x)
-	return s.height+inner.height <= maxHeight && !s.lambdas && !(s.nullIfs && inner.nullIfs) && !(s.betweens && inner.betweens)
+	return s.height+inner.height <= maxHeight && !s.lambdas && !(s.subqueries && inner.lambdas) &&
+		!(s.nullIfs && inner.nullIfs) && !(s.betweens && inner.betweens)
 }
 
 // outerSources are the sources of other queries that a query or its subqueries use. Merging does not change them.
