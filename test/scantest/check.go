@@ -1,6 +1,7 @@
 package scantest
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"fmt"
@@ -106,11 +107,14 @@ func (c column) literal(v string) string {
 	return "'" + escaped.Replace(v) + "'"
 }
 
+// repeats is how often a query with a reference runs.
+const repeats = 3
+
 // Check compares the answers to a query of a table whose rows do not change meanwhile.
 func (c *Checker) Check(q Query) {
 	c.t.Helper()
 	got, err := c.ask(c.fast, q.sql) // first, so that it meets cold caches
-	want, refusal := c.ask(c.plain, q.sql)
+	want, refusal := c.ask(c.plain, cmp.Or(q.reference, q.sql))
 	if refusal != nil { // such as an overflow, which a shortcut need not meet
 		c.t.Logf("%.300s: %.300s", q.sql, refusal)
 		c.seen[refused]++
@@ -118,6 +122,9 @@ func (c *Checker) Check(q Query) {
 	}
 	if err != nil {
 		c.t.Fatalf("%s: %v", q.sql, err)
+	}
+	for run := 1; run < repeats && q.reference != "" && c.difference(q, got, want) == ""; run++ {
+		got = c.must(c.fast, q.sql)
 	}
 	if d := c.difference(q, got, want); d != "" {
 		c.t.Fatalf("%s\n%s\n%s", q.sql, d, c.profile(c.fast, q))

@@ -32,6 +32,9 @@ type Query struct {
 	sorted bool
 	// winners lists, after the first fixed columns, the values that a tie allows in the next column.
 	winners string
+	// reference is what the plain scan answers in place of sql, where the engine's optimizer has changed
+	// answers: both sessions would share its fault. Such a query runs several times, since one fault was a race.
+	reference string
 }
 
 // shapes are the statements that have a shortcut, and others that only look like them. Table.Query explains the words with $.
@@ -78,6 +81,22 @@ var shapes = []Query{
 	{sql: "SELECT count(*), min($a) FROM $T WHERE $t {= (SELECT $m($t) FROM $T $w)|IN (SELECT $t FROM $T $w ORDER BY 1 $o $l)}"},
 	{sql: "WITH c AS (SELECT * FROM $T $w) SELECT (SELECT max($t) FROM c), (SELECT count(*) FROM c {|WHERE $q}), (SELECT $t FROM c ORDER BY 1 $o LIMIT 1)"},
 	{sql: "SELECT count(*), count(o), max($t) FROM (SELECT DISTINCT $g AS o FROM $T WHERE $q) l {|LEFT|RIGHT|FULL} JOIN $T ON o = $g {$w|AND $p}"},
+	{
+		sql:       "SELECT count(*), min(o) FROM (SELECT $g o, count(*) k FROM $T $w GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 3) s JOIN (SELECT DISTINCT $g p FROM $T WHERE $q) d ON o = p",
+		reference: "SELECT count(*), min(o) FROM (SELECT $g o, row_number() OVER (ORDER BY count(*) DESC, $g) r FROM $T $w GROUP BY 1) s JOIN (SELECT DISTINCT $g p FROM $T WHERE $q) d ON o = p WHERE r <= 3",
+	},
+	{
+		sql:       "SELECT $t, $g FROM $S WHERE ($t, $g) > ($1, $2) ORDER BY 1, 2 $l",
+		reference: "SELECT $t, $g FROM $S WHERE if($t = $1, $g > $2, $t > $1) ORDER BY 1, 2 $l",
+	},
+	{
+		sql:       "WITH c AS (SELECT * FROM $T $w) SELECT (SELECT count(*) FROM c WHERE ($q) IS TRUE), (SELECT count(*) FROM c WHERE ($q) IS NOT TRUE)",
+		reference: "SELECT count(if($q, 1, NULL)), count(if($q, NULL, 1)) FROM $T $w",
+	},
+	{
+		sql:       "SELECT count(if(EXISTS (SELECT 1 FROM (SELECT $g g, min($a) a FROM $T $w GROUP BY 1) m WHERE m.g = s.g AND m.a <> s.a), 1, NULL)) FROM (SELECT $g g, $a a FROM $T) s",
+		reference: "SELECT count(if(m.a <> s.a, 1, NULL)) FROM (SELECT $g g, $a a FROM $T) s JOIN (SELECT $g g, min($a) a FROM $T $w GROUP BY 1) m ON m.g = s.g",
+	},
 }
 
 type column struct {
@@ -140,7 +159,7 @@ func (t *Table) comparison() string {
 		case c.is(numbers):
 			pattern = "{@|@|floor(@ / 1e0)|CAST(@ AS TINYINT)} {=|<|>=|<>} {# + 0e0|0.5|-0e0|1e30|'7'|300}"
 		case c.is(texts):
-			pattern = "{@ {|NOT} LIKE {'a%'|'%1'|'h 1_'|concat(left(#, 3), '%')}|(@ = #) IS {|NOT} {TRUE|FALSE}|@ {=|<|>} {concat(#, ' ')|left(#, 2)|5}|@ MATCH_{ANY|ALL} '{h 7|a|refused}'}"
+			pattern = "{@ {|NOT} LIKE {'a%'|'%1'|'h 1_'|'线%5'|'Поп%'|concat(left(#, 1), '%', right(#, 1))|concat(left(#, 3), '%')}|(@ = #) IS {|NOT} {TRUE|FALSE}|@ {=|<|>} {concat(#, ' ')|left(#, 2)|5}|@ MATCH_{ANY|ALL} '{h 7|a|refused}'}"
 		}
 	}
 	parts := strings.Split(strings.ReplaceAll(Expand(t.rng, pattern), "@", c.name), "#")
@@ -167,7 +186,8 @@ func (t *Table) Query(n int) Query {
 	if !number.is(integers) {
 		number.name = "1"
 	}
-	group, order := t.column(Pick(r, texts, ordered)).name, Expand(r, "{ASC|DESC|DESC}{||| NULLS FIRST| NULLS LAST}")
+	key, order := t.column(Pick(r, texts, ordered)), Expand(r, "{ASC|DESC|DESC}{||| NULLS FIRST| NULLS LAST}")
+	group := key.name
 	filtered := "SELECT * FROM " + t.name + " WHERE " + t.condition()
 	wrapped := "(SELECT * FROM " + Pick(r, t.name, "("+filtered+") w") + Expand(r, " {|WHERE 1 = 1} {|ORDER BY 1 DESC}) s")
 	words := strings.NewReplacer(
@@ -177,6 +197,8 @@ func (t *Table) Query(n int) Query {
 		"$V", "(SELECT * FROM "+t.name+" "+where+") s",
 		// A column to sort by and a function of it, one to group by, and one to add up.
 		"$t", by.name, "$f", t.function(by), "$g", group, "$n", number.name,
+		// Values of $t and $g.
+		"$1", Pick(r, by.literals...), "$2", Pick(r, key.literals...),
 		// Other columns. Only $x and $* may be nested.
 		"$a", Pick(r, t.columns...).name, "$b", Pick(r, t.columns...).name, "$x", Pick(r, t.names...), "$*", strings.Join(t.names, ", "),
 		"$w", where, "$p", t.condition(), "$q", t.condition(), "$m", Pick(r, "max", "max", "min"),
@@ -185,5 +207,6 @@ func (t *Table) Query(n int) Query {
 	)
 	q.sorted = q.winners == "" && strings.Contains(q.sql, "ORDER BY")
 	q.sql, q.winners = words.Replace(Expand(r, q.sql)), words.Replace(q.winners)
+	q.reference = words.Replace(q.reference)
 	return q
 }

@@ -31,7 +31,7 @@ func timed(layout string, step time.Duration) func(int) string {
 // Files keep only the beginning of a long text as a bound.
 var (
 	longText     = strings.Repeat("é", 140)
-	oddScanTexts = "| |a|a |A|5|05|\U0010FFFF|" + longText + "a|" + longText + "b"
+	oddScanTexts = "| |a|a |A|5|05|线a5|Попа|\U0010FFFF|" + longText + "a|" + longText + "b"
 )
 
 const oddFloats = "NaN|NaN|-0|0|Infinity|-Infinity|0.1"
