@@ -385,6 +385,8 @@ func (g *generator) statistic(s *scope) *node {
 	switch f := g.word("avg", "avg", "avg", "var_pop", "var_samp", "stddev_pop", "stddev_samp", "median", "percentile"); f {
 	case "avg":
 		return form(inexact, g.word("avg($1)", "avg($1)", "avg(DISTINCT $1)"), a)
+	case "var_pop", "stddev_pop": // DuckDB gives 0 for a single NaN
+		return forms(inexact, f+"($1)", "CASE WHEN isnan(CAST(sum($1) AS DOUBLE)) THEN CAST('NaN' AS DOUBLE) ELSE "+f+"($1) END", a)
 	case "median":
 		return forms(inexact, "median($1)", "quantile_cont(CAST($1 AS DOUBLE), 0.5)", a).onlyDoris()
 	case "percentile":
