@@ -54,6 +54,8 @@ type binder struct {
 	pins *pins
 	// given is the table of another query, for which a materialized view is translated; nil for none.
 	given *logical.Source
+	// listedKeys refuses a column that only depends on the keys of GROUP BY: a materialized view stores the keys that its text lists.
+	listedKeys bool
 	// groupedColumns are the VARIANT columns that are keys of a GROUP BY.
 	groupedColumns []*logical.Column
 }

@@ -152,7 +152,7 @@ func (src keyedSource) identifiedBy(known map[*logical.Column]bool) bool {
 func (b *binder) groupDependents(s *syntax.Select, sc *scope) func(*logical.Column) bool {
 	var known map[*logical.Column]bool
 	return func(c *logical.Column) bool {
-		if s.GroupBy == nil || sc.Sets || c == nil {
+		if s.GroupBy == nil || sc.Sets || b.listedKeys || c == nil {
 			return false
 		}
 		if known == nil {

@@ -43,6 +43,7 @@ func bindAlone(v *meta.Table, text string) (*binder, *syntax.Select, *logical.Qu
 	s, _, err := syntax.ParseMaterialized(text)
 	check(err)
 	b := newBinder(new(Env).ofMaterialized("db", v), s)
+	b.listedKeys = true
 	return b, s, b.query(s, nil)
 }
 

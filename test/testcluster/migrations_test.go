@@ -176,6 +176,7 @@ func dependentColumns(t *testing.T, c *Cluster) {
 			t.Errorf("%s: %s, %v; want %s", query, got, err, want)
 		}
 	}
+	s.refused("CREATE MATERIALIZED VIEW m AS SELECT id, name, count(*) AS n FROM c GROUP BY id", refused)
 	s.exec("BEGIN")
 	s.exec("INSERT INTO c VALUES (3, 'Cy', NULL)")
 	s.want("SELECT name, count(*) FROM c GROUP BY id ORDER BY id DESC LIMIT 1", "Cy,1")

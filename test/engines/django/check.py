@@ -38,7 +38,7 @@ try:
     assert "Unable to inspect" not in found, found
     for line in (
         "city = models.CharField(max_length=40",
-        "visits = models.PositiveIntegerField()",
+        "visits = models.PositiveBigIntegerField()",  # INT UNSIGNED is stored as BIGINT
         "customer = models.ForeignKey(ShopCustomer, models.DO_NOTHING)",
         "unique_together = (('customer', 'day'),)",
     ):
