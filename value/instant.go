@@ -52,6 +52,13 @@ func IsUTC(zone *time.Location) bool {
 	return c.Offset(0) == 0 && c.from == -endless && c.to == endless
 }
 
+// IsFixed reports whether a zone's clocks never change.
+func IsFixed(zone *time.Location) bool {
+	c := Clock{Zone: zone}
+	c.seek(0)
+	return c.from == -endless && c.to == endless
+}
+
 // Offset is how far the zone is east of UTC at an instant.
 func (c *Clock) Offset(instant int64) int64 {
 	if instant < c.from || instant >= c.to {
@@ -98,6 +105,16 @@ func (c *Clock) Near(local, other int64) int64 {
 	offset := c.Offset(other)
 	if at := local - offset; c.Offset(at) == offset || at > other && c.Offset(at-1) == offset {
 		return at
+	}
+	return c.Instant(local)
+}
+
+// Like is Instant for a time that lies whole days from another instant. Of a repeated time it takes the one with
+// that instant's offset. Near would also take the moment at which the clocks leave that offset, the end of a period.
+func (c *Clock) Like(local, other int64) int64 {
+	offset := c.Offset(other)
+	if c.Offset(local-offset) == offset {
+		return local - offset
 	}
 	return c.Instant(local)
 }

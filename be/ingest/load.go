@@ -1,6 +1,7 @@
 package ingest
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -13,6 +14,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 	"dorisgo/meta/txn"
+	"dorisgo/sql/partition"
 )
 
 // Kind is the interface by which a client loads.
@@ -186,6 +188,9 @@ func (l *Load) run(ctx context.Context) (err error) {
 	o.Warnings = append(o.Warnings, l.feedWarnings(o.Counts)...)
 	if err == nil {
 		o.Warnings = append(o.Warnings, l.reloadWarnings(ctx)...)
+	}
+	if zone := cmp.Or(l.spec.location, l.plan.Location); l.spec.temporary && partition.Splits(l.plan.Table, l.spec.partitions, zone) != nil {
+		o.Warnings = append(o.Warnings, partition.ZoneWarning(l.plan.Table, zone))
 	}
 	o.Bytes, o.ReadTime, o.ErrorURL = l.body.bytes, l.body.spent, l.bad.errorURL()
 	return err

@@ -31,9 +31,9 @@ type shape struct {
 	list  witness
 	comma bool
 	cents int
-	// clock says that a date has a time, and seconds is the most digits of their fractions.
-	clock   bool
-	seconds int
+	// clock says that a date has a time, zoned that a time names its zone, and seconds is the most digits of their fractions.
+	clock, zoned bool
+	seconds      int
 	// noDate says that the server cannot read some value that begins as a date does.
 	noDate bool
 }
@@ -59,6 +59,7 @@ func (s *shape) add(v item, number, date [maxChoices]string) {
 	if d := slices.Max(date[:]); d != "" {
 		_, err := value.ParseDateTime([]byte(d), value.MaxDateTimeScale, time.UTC)
 		s.noDate, s.clock = s.noDate || err != nil, s.clock || len(d) > len(time.DateOnly)
+		s.zoned = s.zoned || value.NamesZone([]byte(d))
 		if i := strings.IndexAny(d, ".,"); i >= 0 {
 			s.seconds = max(s.seconds, len(d[i+1:])-len(strings.TrimLeft(d[i+1:], "0123456789")))
 		}
@@ -151,10 +152,8 @@ func (x *field) typeName() string {
 		return "BOOLEAN"
 	case x.kind == moment && !x.clock:
 		return "DATE"
-	case x.kind == moment && x.seconds == 0:
-		return "DATETIME"
 	case x.kind == moment:
-		return fmt.Sprintf("DATETIME(%d)", min(x.seconds, value.MaxDateTimeScale))
+		return x.timeType()
 	case x.values > 0 && x.nested == x.values:
 		return "JSON"
 	case x.kind == anyText:
@@ -172,6 +171,21 @@ func (x *field) typeName() string {
 	default:
 		return fmt.Sprintf("DECIMAL(%d,%d)", value.MaxDecimalPrecision, scale)
 	}
+}
+
+// withLocalZone makes a DATETIME keep instants.
+const withLocalZone = " WITH LOCAL TIME ZONE"
+
+// timeType is the type of dates with times.
+func (s *shape) timeType() string {
+	typ := "DATETIME"
+	if s.seconds > 0 {
+		typ += fmt.Sprintf("(%d)", min(s.seconds, value.MaxDateTimeScale))
+	}
+	if s.zoned {
+		typ += withLocalZone
+	}
+	return typ
 }
 
 // Quoted is a name in SQL.

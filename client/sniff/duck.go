@@ -100,6 +100,9 @@ func (f *File) parquetColumns(ctx context.Context) (columns []streamload.Column,
 			if c.Type.Kind == value.String {
 				typ = "STRING"
 			}
+			if c.Type.HasLocalZone() {
+				typ += withLocalZone
+			}
 			columns = append(columns, streamload.Column{Name: c.Name, Type: typ})
 		}
 		return nil

@@ -153,7 +153,9 @@ func TestInto(t *testing.T) {
 
 func TestColumns(t *testing.T) {
 	for text, want := range map[string]string{
-		"List\n\nid;zip;price;seen;ok\n1;01067;1.234,50;31.01.2024 14:05;TRUE\n": "[{id BIGINT} {zip STRING} {price DECIMAL(18,2)} {seen DATETIME} {ok BOOLEAN}]1|01067|1234.50|2024-01-31 14:05|TRUE|",
+		"List\n\nid;zip;price;seen;ok\n1;01067;1.234,50;31.01.2024 14:05;TRUE\n":        "[{id BIGINT} {zip STRING} {price DECIMAL(18,2)} {seen DATETIME} {ok BOOLEAN}]1|01067|1234.50|2024-01-31 14:05|TRUE|",
+		"a,b\n2025-10-26 02:30:00,2025-10-26T00:30:00.5Z\n2025-10-26 02:30:00+01:00,\n": "[{a DATETIME WITH LOCAL TIME ZONE} {b DATETIME(1) WITH LOCAL TIME ZONE}]",
+		`{"at":"Sun, 26 Oct 2025 02:30:00 +0100"}`:                                      "[{at DATETIME WITH LOCAL TIME ZONE}]",
 		"1|a\n2|b\n": "[{c1 BIGINT} {c2 STRING}]1|a|2|b|",
 		`{"a":1.5e3,"b":[1],"c":"2024-01-31","d":"7"}`: "[{a DOUBLE} {b JSON} {c DATE} {d STRING}]",
 	} {

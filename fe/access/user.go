@@ -9,6 +9,7 @@ import (
 	"dorisgo/fe/session"
 	"dorisgo/meta"
 	"dorisgo/sql/ddl"
+	"dorisgo/sql/expr"
 	"dorisgo/sql/translate"
 )
 
@@ -108,6 +109,9 @@ func plainValue(v session.Value) any {
 	case session.FloatValue:
 		return v.Float
 	case session.StringValue:
+		if v.Instant != "" {
+			return expr.Literal{Text: v.Str, String: true, Instant: v.Instant}
+		}
 		return v.Str
 	}
 	return nil

@@ -116,7 +116,8 @@ func (g *target) selectList(columns []int, set []assignment) (items []*syntax.It
 		items = append(items, &syntax.Item{Expr: g.column(i)})
 	}
 	for i, a := range set {
-		items = append(items, &syntax.Item{Expr: syntax.ForColumn(a.expr, g.Columns[a.column].Type), Alias: "__new" + strconv.Itoa(i), Assigns: g.Columns[a.column].Name})
+		c := &g.Columns[a.column]
+		items = append(items, &syntax.Item{Expr: a.expr, Alias: "__new" + strconv.Itoa(i), Assigns: c.Name, Instant: c.Type.IsInstant()})
 	}
 	return items
 }

@@ -149,7 +149,7 @@ func (s *Session) loadOnce(ctx context.Context, h *insert.Header, st *statement,
 		err = s.prepareAlone(ctx, c, st, w)
 	}
 	if err == nil {
-		err = s.checkPeriods(c, nil, rows)
+		err = s.checkRowPeriods(c, rows)
 	}
 	if err != nil {
 		return 0, err
@@ -341,7 +341,7 @@ func (s *Session) decode(ctx context.Context, h *insert.Header, st *statement, c
 	if _, ok := errors.AsType[*insert.ExpressionError](err); ok {
 		s.warnOfDivision(st.text)
 		s.decoder.LastInsertID = s.vars.Int("last_insert_id")
-		s.decoder.Compute = func(exprs [][]byte, now time.Time) ([]*block.Column, error) {
+		s.decoder.Compute = func(exprs []insert.Deferred, now time.Time) ([]*block.Column, error) {
 			values, err := s.compute(s.insertContext(ctx, st, meta.OffMode), exprs, now)
 			return values, dispatch.NotStored(err)
 		}

@@ -32,16 +32,13 @@ func (s *Session) insertSelect(ctx context.Context, c *cachedTarget, st *stateme
 		err = s.parseUpsert(c, st, end)
 	}
 	if err == nil {
-		err = s.adoptTableZone(c, q)
-	}
-	if err == nil {
 		err = s.prepareAlone(ctx, c, st, w)
 	}
 	if err != nil {
 		return 0, err
 	}
-	c.target.KeepInstants(q)
 	env := s.env()
+	env.Instants = c.target.Instants()
 	tr, err := s.translateTree(ctx, st.text, q, env)
 	if err != nil {
 		return 0, err
@@ -50,7 +47,7 @@ func (s *Session) insertSelect(ctx context.Context, c *cachedTarget, st *stateme
 		return 0, err
 	}
 	if _, looks := s.onDuplicate(c, st); !looks && !tr.NoTable && s.txn == nil && (s.vars.Autocommit() || c.commitsAlone()) {
-		if err := s.checkPeriods(c, tr.Tables, nil); err != nil {
+		if err := s.checkQueryPeriods(ctx, c, st.text, q, env, tr); err != nil {
 			return 0, err
 		}
 		stored, err := s.checkToken(c, st, meta.OffMode)
@@ -81,7 +78,7 @@ func (s *Session) insertSelect(ctx context.Context, c *cachedTarget, st *stateme
 	if err != nil {
 		return 0, dispatch.NotStored(err)
 	}
-	if err := s.checkPeriods(c, tr.Tables, out.rows); err != nil {
+	if err := s.checkRowPeriods(c, out.rows); err != nil {
 		return 0, err
 	}
 	return s.store(ctx, c, st, s.mode(c.table, c.header, !tr.NoTable), out.rows, out.conv.Result(), w)

@@ -8,6 +8,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/fe/change"
+	"dorisgo/sql/insert"
 	"dorisgo/sql/syntax"
 )
 
@@ -16,7 +17,7 @@ import (
 const computedAtOnce = 250
 
 // compute evaluates expressions of VALUES as a SELECT would.
-func (s *Session) compute(ctx context.Context, exprs [][]byte, now time.Time) (values []*block.Column, err error) {
+func (s *Session) compute(ctx context.Context, exprs []insert.Deferred, now time.Time) (values []*block.Column, err error) {
 	env, taken := s.env(), 0
 	env.Now = now.In(s.vars.Location())
 	defer func() { s.info.Budget.Give(taken) }()
@@ -24,6 +25,10 @@ func (s *Session) compute(ctx context.Context, exprs [][]byte, now time.Time) (v
 		text, some, err := s.parseValues(exprs[len(values):])
 		if err != nil {
 			return nil, err
+		}
+		env.Instants = make([]bool, len(some))
+		for i := range some {
+			env.Instants[i] = exprs[len(values)+i].Instant
 		}
 		tr, err := s.translateTree(ctx, text, selectOf(some...), env)
 		if err != nil {
@@ -51,13 +56,13 @@ func (s *Session) compute(ctx context.Context, exprs [][]byte, now time.Time) (v
 
 // parseValues parses the first expressions, as many as one SELECT takes, and returns them with
 // their text.
-func (s *Session) parseValues(exprs [][]byte) (text []byte, some []syntax.Expr, _ error) {
+func (s *Session) parseValues(exprs []insert.Deferred) (text []byte, some []syntax.Expr, _ error) {
 	for i := 0; i < min(len(exprs), computedAtOnce) && len(text) < syntax.MaxTokens; i++ {
-		e, err := syntax.ParseExpr(string(exprs[i]), s.vars.NoBackslashEscapes())
-		if err := cmp.Or(s.checkModes(exprs[i], nil), err); err != nil {
+		e, err := syntax.ParseExpr(string(exprs[i].SQL), s.vars.NoBackslashEscapes())
+		if err := cmp.Or(s.checkModes(exprs[i].SQL, nil), err); err != nil {
 			return nil, nil, err
 		}
-		text, some = append(text, exprs[i]...), append(some, e)
+		text, some = append(text, exprs[i].SQL...), append(some, e)
 	}
 	return text, some, nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/locks"
+	"dorisgo/sql/insert"
 	"dorisgo/sql/syntax"
 	"dorisgo/sql/translate"
 	"dorisgo/value"
@@ -64,7 +65,7 @@ func (s *Session) lockCallOf(ctx context.Context, e *syntax.Call) (call lockCall
 	call.function = e.Name
 	args := make([]string, len(e.Args)) // empty for NULL
 	for i, arg := range e.Args {
-		c, err := s.evaluate(ctx, arg.Source().Text)
+		c, err := s.evaluate(ctx, insert.Deferred{SQL: []byte(arg.Source().Text)}, time.Now())
 		if doriserr.Is(err, doriserr.UnknownColumn) {
 			err = doriserr.Wrap(doriserr.Unsupported, err, "the arguments of %s cannot depend on a row", e.Name)
 		}

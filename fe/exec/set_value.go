@@ -11,6 +11,7 @@ import (
 	"dorisgo/fe/change"
 	"dorisgo/fe/session"
 	"dorisgo/sql/ddl"
+	"dorisgo/sql/insert"
 	"dorisgo/sql/syntax"
 	"dorisgo/value"
 )
@@ -30,12 +31,16 @@ func (s *Session) setValue(ctx context.Context, item ddl.SetItem) (session.Value
 	case v.Kind == ddl.UserVariableValue:
 		return s.vars.UserVar(v.Text), nil
 	}
-	c, err := s.evaluate(ctx, v.Text)
+	now := time.Now()
+	c, err := s.evaluate(ctx, insert.Deferred{SQL: []byte(v.Text), Instant: user}, now)
 	if err != nil || c.IsNull(0) {
 		return session.Null, err
 	}
+	if c.madeInstant {
+		return s.localTime(ctx, v.Text, c, now)
+	}
 	if c.Type().IsInstant() {
-		return session.String(string((&value.Clock{Zone: s.vars.Location()}).AppendExactly(nil, c.Int64(0), c.Type()))), nil
+		return s.vars.Instant(c.Int64(0), c.Type()), nil
 	}
 	text := string(value.AppendText(nil, c.Type(), c.Raw(0)))
 	if c.Kind() > value.Decimal {
@@ -67,15 +72,38 @@ func (s *Session) number(text string, warn bool) (session.Value, error) {
 	return session.Float(f), nil
 }
 
-// evaluate gives a column with the value of an expression. A constant needs no backend.
-func (s *Session) evaluate(ctx context.Context, expr string) (_ *block.Column, err error) {
-	env := s.env()
-	tr, err := s.translateLocking(ctx, []byte("SELECT "+expr), nil, env)
-	if err != nil {
-		return nil, err
+// localTime is the value of an expression such as now(), whose instant has been evaluated.
+func (s *Session) localTime(ctx context.Context, expr string, instant evaluated, now time.Time) (session.Value, error) {
+	at, clock := instant.Int64(0), value.Clock{Zone: s.vars.Location()}
+	if !instant.repeatable {
+		return s.vars.LocalTime(string(value.AppendDateTime(nil, clock.Local(at), instant.Type().Scale)), at), nil
 	}
+	c, err := s.evaluate(ctx, insert.Deferred{SQL: []byte(expr)}, now)
+	if err != nil || c.IsNull(0) {
+		return session.Null, err
+	}
+	return s.vars.LocalTime(string(value.AppendText(nil, c.Type(), c.Raw(0))), at), nil
+}
+
+// evaluated is a column with the value of an expression.
+type evaluated struct {
+	*block.Column
+	// madeInstant is translate.Column.MadeInstant. repeatable says that a second evaluation has the same value and no effect.
+	madeInstant, repeatable bool
+}
+
+// evaluate computes an expression. A constant needs no backend.
+func (s *Session) evaluate(ctx context.Context, e insert.Deferred, now time.Time) (c evaluated, err error) {
+	env := s.env()
+	env.Now, env.Instants = now.In(s.vars.Location()), []bool{e.Instant}
+	tr, err := s.translateLocking(ctx, append([]byte("SELECT "), e.SQL...), nil, env)
+	if err != nil {
+		return c, err
+	}
+	c.madeInstant, c.repeatable = tr.Columns[0].MadeInstant, tr.NoTable && !tr.Volatile() && len(env.Locks.Calls) == 0
 	if tr.Constant != nil && tr.Constant.Rows() == 1 && tr.Constant.NumCols() == 1 {
-		return tr.Constant.Col(0), nil
+		c.Column = tr.Constant.Col(0)
+		return c, nil
 	}
 	ctx, finish := s.queryContext(ctx)
 	defer finish(&err)
@@ -84,24 +112,26 @@ func (s *Session) evaluate(ctx context.Context, expr string) (_ *block.Column, e
 		err = s.readForWrite(ctx, s.newID(), tr, out.sink())
 		s.info.Budget.Give(out.taken)
 		if err != nil {
-			return nil, err
+			return c, err
 		}
 		if out.rows.Rows() != 1 || out.rows.NumCols() != 1 {
-			return nil, doriserr.New(doriserr.Parse, "the expression is not a single value")
+			return c, doriserr.New(doriserr.Parse, "the expression is not a single value")
 		}
-		return out.rows.Col(0), nil
+		c.Column = out.rows.Col(0)
+		return c, nil
 	}
-	values, err := s.compute(ctx, [][]byte{[]byte(expr)}, time.Now())
+	values, err := s.compute(ctx, []insert.Deferred{e}, now)
 	if err != nil {
-		return nil, err
+		return c, err
 	}
-	return values[0], nil
+	c.Column = values[0]
+	return c, nil
 }
 
 // do runs DO, which evaluates expressions and drops their values.
 func (s *Session) do(ctx context.Context, st *ddl.Do) error {
 	for _, expr := range st.Exprs {
-		if _, err := s.evaluate(ctx, expr); err != nil {
+		if _, err := s.evaluate(ctx, insert.Deferred{SQL: []byte(expr)}, time.Now()); err != nil {
 			return err
 		}
 	}

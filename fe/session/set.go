@@ -5,6 +5,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/sql/eval"
+	"dorisgo/value"
 )
 
 // Get is the session's value of a variable; GLOBAL-only ones have the global.
@@ -126,7 +127,35 @@ func (s *Session) SetUserVar(name string, val Value) error {
 }
 
 // UserVar is @name, NULL if it was never set.
-func (s *Session) UserVar(name string) Value { return s.user[strings.ToLower(name)] }
+func (s *Session) UserVar(name string) Value {
+	v := s.user[strings.ToLower(name)]
+	switch {
+	case v.Instant == "", v.zone == s.Location().String():
+		return v
+	case v.typ.IsInstant():
+		at, _ := new(value.Clock).Parse([]byte(v.Instant), value.MaxDateTimeScale)
+		return s.Instant(at, v.typ)
+	}
+	return String(v.Str)
+}
+
+// Instant is the value of a variable that is set to an instant. Without an offset, its text follows the session's zone.
+func (s *Session) Instant(at int64, t value.Type) Value {
+	text := string((&value.Clock{Zone: s.Location()}).AppendExactly(nil, at, t))
+	if t.ShowsOffset() {
+		return String(text)
+	}
+	v := s.LocalTime(text, at)
+	v.typ = t
+	return v
+}
+
+// LocalTime is that of one that is set to a local time with a known instant, such as now(). As in MySQL, it keeps its text in any zone.
+func (s *Session) LocalTime(text string, at int64) Value {
+	v := String(text)
+	v.Instant, v.zone = string(new(value.Clock).Append(nil, at, value.MaxDateTimeScale)), s.Location().String()
+	return v
+}
 
 // Row is a row of SHOW VARIABLES.
 type Row struct {

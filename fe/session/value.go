@@ -1,6 +1,10 @@
 package session
 
-import "strconv"
+import (
+	"strconv"
+
+	"dorisgo/value"
+)
 
 // Value is the value of a variable or of a user variable.
 type Value struct {
@@ -9,6 +13,10 @@ type Value struct {
 	Int   int64
 	Float float64
 	Str   string
+	// Instant is set if Str shows one in a zone: a time with its offset. typ is the instant's type, unless Str was a local time.
+	Instant string
+	zone    string
+	typ     value.Type
 }
 
 // ValueKind is the kind of a Value.

@@ -3,6 +3,7 @@ package duck
 // void dorisgo_local_time(void *, void *, void *);
 // void dorisgo_instant_of(void *, void *, void *);
 // void dorisgo_instant_near(void *, void *, void *);
+// void dorisgo_instant_like(void *, void *, void *);
 // void dorisgo_floor_instant(void *, void *, void *);
 import "C"
 
@@ -29,6 +30,7 @@ func instantFunctions() []function {
 		define("local_time", C.dorisgo_local_time, plain, zone),
 		define("instant_of", C.dorisgo_instant_of, plain, zone),
 		define("instant_near", C.dorisgo_instant_near, plain, zone, plain),
+		define("instant_like", C.dorisgo_instant_like, plain, zone, plain),
 		define("floor_instant", C.dorisgo_floor_instant, plain, zone, mapping.TypeBigInt),
 	}
 }
@@ -94,6 +96,14 @@ func dorisgo_instant_near(info, input, output unsafe.Pointer) {
 	clock, times := clockOf(info, input), copyWords(input, output)
 	for i, other := range words(input, 2) {
 		times[i] = value.ClampDateTime(clock.Near(times[i], other))
+	}
+}
+
+//export dorisgo_instant_like
+func dorisgo_instant_like(info, input, output unsafe.Pointer) {
+	clock, times := clockOf(info, input), copyWords(input, output)
+	for i, other := range words(input, 2) {
+		times[i] = value.ClampDateTime(clock.Like(times[i], other))
 	}
 }
 

@@ -82,10 +82,14 @@ func (c Call) Translate(rules *function.Translator, args []function.Value) (func
 	switch {
 	case len(args) < f.min || len(args) > f.max:
 		return operand{}, function.WrongArity(c.Name, len(args))
-	case aggregates:
-		return f.build(t, args)
 	}
-	return t.inWindow(f, args)
+	o := c.origin(rules, args)
+	build := f.build
+	if !aggregates {
+		build = func(t *translator, a []operand) (operand, error) { return t.inWindow(f, a) }
+	}
+	x, err := build(t, args)
+	return x.WithOrigin(o), err
 }
 
 // agg calls one of DuckDB's aggregate functions.

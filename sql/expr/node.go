@@ -84,7 +84,7 @@ type Literal struct {
 	String, Hex bool
 	// Clock says that the string is the current time of day.
 	Clock bool
-	// Instant is a DATETIME as a text with a zone, if its zone is known.
+	// Instant is a local time as a text with a zone, if its zone is known.
 	Instant string
 }
 
@@ -103,6 +103,7 @@ const (
 	NullIfs  // the engine's NULLIF, which copies its argument
 	Betweens // the engine's BETWEEN, which does too
 	Draws    // a call of the engine that gives a new value each time, which Volatile also finds in subqueries
+	Origins  // the instant behind a local time: see function.Origin
 )
 
 var kindTraits = [...]Traits{Column: Columns, Accumulator: Aggregates, Failure: Failures, Reference: References}

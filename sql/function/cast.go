@@ -45,7 +45,10 @@ func (t *Translator) Cast(x Value, typ value.Type) (Value, error) {
 			s = expr.SQL("left($1, $2)", s, int(typ.Length))
 			typ = roomForCharacters(typ)
 		}
-		return Value{Node: s, Type: typ}, nil
+		if x.Class() == NestedClass || x.Type.ShowsOffset() {
+			return Value{Node: s, Type: typ}, nil
+		}
+		return t.localized(Value{Node: s, Type: typ}, Known(x)), nil
 	case target == NestedClass:
 		return t.castNested(x, typ)
 	case x.Class() == NestedClass:
@@ -55,7 +58,8 @@ func (t *Translator) Cast(x Value, typ value.Type) (Value, error) {
 	case typ.IsInstant():
 		return t.castInstant(x, typ)
 	case target == DateClass:
-		return t.castTemporal(x, typ)
+		local, err := t.castTemporal(x, typ)
+		return t.localized(local, t.known(x)), err
 	case target == BooleanClass:
 		return Value{Node: t.booleanOf(x), Type: BoolType}, nil
 	case x.Class() == TextClass && (x.Literal == nil || !x.Literal.Hex), x.Overlong():

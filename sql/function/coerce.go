@@ -139,6 +139,8 @@ func (t *Translator) Coerce(l, r Value) (Value, Value, error) {
 		return l, r, nil
 	case l.isInstant() != r.isInstant() && cl != BooleanClass && cr != BooleanClass && cl != NullClass && cr != NullClass:
 		return t.coerceInstants(l, r)
+	case !l.isInstant() && l.standsForInstant() && r.standsForInstant() && (cl == DateClass || cr == DateClass):
+		return t.coerceInstants(l, r)
 	case cl == cr, cl == NullClass, cr == NullClass, cl == UnknownClass, cr == UnknownClass:
 		return l, r, nil
 	case cl == BooleanClass && cr == TextClass, cl == TextClass && cr == BooleanClass:

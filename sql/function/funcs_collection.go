@@ -14,13 +14,16 @@ import (
 )
 
 var nestedFuncs = map[string]entry{
-	"array":        takes(0, many, makeArray),
+	"array": takes(0, many, func(t *Translator, a []Value) (Value, error) {
+		x, err := makeArray(t, a)
+		return x.WithOrigin(t.ElementsOrigin(a, makeArray)), err
+	}),
 	"map":          takes(0, many, makeMap),
 	"named_struct": takes(2, many, namedStruct),
 	"struct": takes(1, many, func(t *Translator, a []Value) (Value, error) {
 		return t.makeStruct(a, func(i int) string { return "col" + strconv.Itoa(i+1) })
 	}),
-	"element_at":     takes(2, 2, elementAt),
+	"element_at":     takes(2, 2, elementWithOrigin),
 	"struct_element": takes(2, 2, structElement),
 
 	"size": takes(1, 1, size), "array_size": takes(1, 1, size), "cardinality": takes(1, 1, size), "map_size": takes(1, 1, size),
@@ -71,6 +74,20 @@ func over(p part, least, most int, build func(*Translator, column, []Value) (Val
 		c.tokens = derivedList(c.tokens, a[0].Node)
 		return build(t, c, a[1:])
 	})
+}
+
+// elementWithOrigin is elementAt, which passes on the origin of an ARRAY.
+func elementWithOrigin(t *Translator, a []Value) (Value, error) {
+	o, index := a[0].Origin(), a[1]
+	x, err := elementAt(t, a)
+	if o == nil || err != nil || a[0].Class() != NestedClass {
+		return x, err
+	}
+	quiet := t.Quiet()
+	return x.WithOrigin(o.From(func() Value {
+		inUTC, _ := elementAt(quiet, []Value{o.Instant(), index})
+		return inUTC.marked(anInstant)
+	})), nil
 }
 
 func asArray(_ *Translator, c column, _ []Value) (Value, error) { return c.array() }
@@ -335,17 +352,32 @@ func arrayRange(t *Translator, a []Value) (Value, error) {
 		t.count(a[0]), t.count(a[1]), t.count(a[2]), t.tooLongRange(), maxRange), IntType}.arrayOnce()
 }
 
-// dateRange is array_range in steps of n units.
+// dateRange is array_range in steps of n units. Between instants, hours and shorter units are elapsed time.
 func (t *Translator) dateRange(from, to, n Value, unit string) (Value, error) {
 	f, ok := intervalFuncs[unit]
 	if !ok {
 		return Value{}, Unsupported("INTERVAL %s", unit)
 	}
-	from, to = t.temporal(from), t.temporal(to)
+	first, end := t.temporal(from), t.temporal(to)
+	if f.days || !t.tracksOrigins() || !from.standsForInstant() && !to.standsForInstant() {
+		return t.stepsBetween(first, end, n, unit, nil)
+	}
+	first, end = t.instantOf(from, first, anInstant).marked(datetimeType), t.instantOf(to, end, anInstant).marked(datetimeType)
+	inUTC, err := t.stepsBetween(first, end, n, unit, nil)
+	local, errLocal := t.stepsBetween(first, end, n, unit, t.zone())
+	return local.WithOrigin(Origin{}.From(func() Value { return inUTC })), cmp.Or(err, errLocal)
+}
+
+// stepsBetween is dateRange for local times. With a zone, they are in UTC and the elements are in that zone.
+func (t *Translator) stepsBetween(from, to, n Value, unit string, zone *expr.Node) (Value, error) {
+	f := intervalFuncs[unit]
 	step := f.fn + "(" + f.factor + "CAST(least($3, $6) AS INTEGER))"
 	m := Value{Node: expr.Raw("__e"), Type: datetime(max(scaleOf(from.Type), scaleOf(to.Type)))}
 	if unit == "microsecond" {
 		m.Type.Scale = value.MaxDateTimeScale
+	}
+	if zone != nil {
+		m.Node = expr.SQL("local_time($1, $2)", m.Node, zone)
 	}
 	dates := column{tokens: expr.SQL("range($1, CASE WHEN COALESCE($3, 0) <= 0 THEN NULL WHEN date_sub($7, $1, $2) > $5 * $3 THEN $4 ELSE $2 END, "+step+")",
 		timestampOf(from).Node, timestampOf(to).Node, t.count(n), t.tooLongRange(), maxRange, min(f.most, math.MaxInt32), expr.Quote(unit))}

@@ -43,11 +43,15 @@ var dateFuncs = map[string]entry{
 		if m.Type.Kind == value.Date {
 			return Value{Node: AsText(m), Type: StringType}, nil
 		}
-		return Typed(StringType, "strftime($1, '%Y-%m-%dT%H:%M:%S.%f')", m.Node), nil
+		text := Typed(StringType, "strftime($1, '%Y-%m-%dT%H:%M:%S.%f')", m.Node)
+		if a[0].Type.ShowsOffset() {
+			return Typed(StringType, "($1 || $2)", text.Node, offsetText(m, a[0])), nil
+		}
+		return t.localized(text, t.known(a[0])), nil
 	}),
 	"datediff": bare(BigType, "date_diff('day', $2, $1)", aDate, aDate).monotonic(ranges.DateDiff),
 	"date_format": orNull(StringType, takes(2, 2, func(t *Translator, a []Value) (Value, error) {
-		return Value{Node: t.formatArg(a[1], dateSpecs).write(t.temporal(a[0]).Node), Type: StringType}, nil
+		return t.formatted(t.temporal(a[0]).Node, t.known(a[0]), a[1]), nil
 	})).monotonic(ranges.Formatted(ranges.ToDate, javaFormats)),
 	"str_to_date": orNull(datetimeType, takes(2, 2, func(t *Translator, a []Value) (Value, error) {
 		f := t.formatArg(a[1], dateSpecs)
@@ -68,15 +72,7 @@ var dateFuncs = map[string]entry{
 		if unit.Literal == nil || !truncUnits[strings.ToLower(unit.Literal.Text)] {
 			return Value{}, doriserr.New(doriserr.Unsupported, "the unit of date_trunc must be one of the constants 'year', 'quarter', 'month', 'week', 'day', 'hour', 'minute' and 'second'")
 		}
-		m := t.temporal(when)
-		s := t.startOf(strings.ToLower(unit.Literal.Text), m)
-		if strings.EqualFold(unit.Literal.Text, "week") {
-			s = expr.SQL("in_calendar($1)", s) // the year 0 begins on a Saturday
-		}
-		if m.Type.Kind == value.Date {
-			return Typed(dateType, "CAST($1 AS DATE)", s), nil
-		}
-		return t.rounded(when, Value{Node: s, Type: datetimeType}, unit.Literal.Text, 1), nil
+		return t.withOrigins(expr.Node{Name: "date_trunc"}, dateUse{dates: 1}, truncate, []Value{when, unit})
 	})).monotonic(ranges.DateTrunc),
 	"curdate": takes(0, 0, currentDate), "current_date": takes(0, 0, currentDate),
 	"utc_date": takes(0, 0, func(t *Translator, _ []Value) (Value, error) { return dateLiteral(t.now().UTC()), nil }),
@@ -106,13 +102,29 @@ var dateFuncs = map[string]entry{
 		"THEN make_date($1, 1, 1) + CAST($2 - 1 AS INTEGER) END", aCount, aCount),
 }
 
+// truncate is date_trunc of a date and a valid unit.
+func truncate(t *Translator, a []Value) (Value, error) {
+	m, unit := t.temporal(a[0]), strings.ToLower(a[1].Literal.Text)
+	s := t.startOf(unit, m)
+	if unit == "week" {
+		s = expr.SQL("in_calendar($1)", s) // the year 0 begins on a Saturday
+	}
+	if m.Type.Kind == value.Date {
+		return Typed(dateType, "CAST($1 AS DATE)", s), nil
+	}
+	return t.rounded(a[0], Value{Node: s, Type: datetimeType}, unit, 1), nil
+}
+
 // timestamp is a date, and adds a time to it if there is one.
 func timestamp(t *Translator, a []Value) (Value, error) {
-	m := t.temporal(a[0])
-	if len(a) == 1 {
-		return timestampOf(m), nil
+	m := timestampOf(t.temporal(a[0]))
+	if t.tracksOrigins() {
+		m = m.WithOrigin(t.known(a[0]))
 	}
-	return t.Call("addtime", []Value{timestampOf(m), a[1]})
+	if len(a) == 1 {
+		return m, nil
+	}
+	return t.Call("addtime", []Value{m, a[1]})
 }
 
 func addMillis(sign expr.Template) entry {
@@ -224,6 +236,16 @@ func (f format) write(stamp *expr.Node) *expr.Node {
 		parts = append(parts, strftime(p.duck), expr.SQL(p.form, stamp))
 	}
 	return expr.SQL("($1 || $2)", expr.Join(parts, " || "), strftime(f.duck))
+}
+
+// formatted is the text of a timestamp that has an origin, or nil.
+func (t *Translator) formatted(stamp *expr.Node, o *Origin, layout Value) Value {
+	f := t.formatArg(layout, dateSpecs)
+	text := Value{Node: f.write(stamp), Type: StringType}
+	if f.date && f.time {
+		return t.localized(text, o)
+	}
+	return text
 }
 
 // maxPieces bounds how often a format repeats its timestamp's SQL.

@@ -26,15 +26,26 @@ var unitMonths = map[string]int64{"month": 1, "quarter": 3, "year": 12}
 
 // CallWithUnit translates the functions that name a unit of time.
 func (t *Translator) CallWithUnit(name, unit string, a []Value) (Value, error) {
+	call, elapsed := expr.Node{Name: name, Unit: unit}, !intervalFuncs[unit].days
 	switch name {
 	case "extract":
 		return t.extract(unit, a[0])
 	case "array_range":
 		return t.dateRange(a[0], a[1], a[2], unit)
 	case "timestampdiff":
-		return t.unitsBetween(unit, a[0], a[1])
+		return t.withOrigins(call, differenceUse(unit), func(t *Translator, a []Value) (Value, error) { return t.unitsBetween(unit, a[0], a[1]) }, a)
 	}
-	return t.addInterval(a[0], a[1], unit, name == "date_sub")
+	return t.withOrigins(call, dateUse{1, elapsed}, func(t *Translator, a []Value) (Value, error) {
+		return t.addInterval(a[0], a[1], unit, name == "date_sub")
+	}, a)
+}
+
+// differenceUse: days and longer units are counted in local time.
+func differenceUse(unit string) dateUse {
+	if intervalFuncs[unit].days {
+		return dateUse{}
+	}
+	return dateUse{2, true}
 }
 
 // addInterval keeps a DATE a DATE if the unit is a day or more.
@@ -124,6 +135,15 @@ func Interval(count float64, unit string) (*expr.Node, error) {
 	return expr.SQL(f.fn+"("+f.factor+"$1)", int64(min(count+0.5, float64(f.most)))), nil
 }
 
+// CountsDays reports whether a unit is a day or longer.
+func CountsDays(unit string) bool { return intervalFuncs[unit].days }
+
+// CalendarDistance is the engine's interval for the time that elapses in n days or longer units from an instant, or up to it.
+func (t *Translator) CalendarDistance(at, n Value, unit string, back bool) (*expr.Node, error) {
+	other, err := t.addInterval(at, n, unit, back)
+	return expr.SQL("to_microseconds(COALESCE(abs(epoch_us($1) - epoch_us($2)), $3))", other.Node, at.Node, value.MaxDateTime-value.MinDateTime), err
+}
+
 // compoundUnits are the units that EXTRACT answers with the digits of several fields.
 var compoundUnits = map[string]string{
 	"year_month": "%Y%m", "day_hour": "%d%H", "day_minute": "%d%H%i", "day_second": "%d%H%i%s",
@@ -145,13 +165,13 @@ func (t *Translator) extract(unit string, from Value) (Value, error) {
 // months_diff(a, b), ..., and date_add with a number of days.
 func unitFuncs() map[string]entry {
 	out := map[string]entry{}
-	for unit := range intervalFuncs {
-		out[unit+"s_add"] = takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.addInterval(a[0], a[1], unit, false) }).monotonic(ranges.Shift(unit, false))
-		out[unit+"s_sub"] = takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.addInterval(a[0], a[1], unit, true) }).monotonic(ranges.Shift(unit, true))
-		out[unit+"s_diff"] = takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.unitsBetween(unit, a[1], a[0]) }).monotonic(ranges.Difference(unit, false))
+	for unit, f := range intervalFuncs {
+		out[unit+"s_add"] = takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.addInterval(a[0], a[1], unit, false) }).monotonic(ranges.Shift(unit, false)).ofInstants(1, !f.days)
+		out[unit+"s_sub"] = takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.addInterval(a[0], a[1], unit, true) }).monotonic(ranges.Shift(unit, true)).ofInstants(1, !f.days)
+		out[unit+"s_diff"] = takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.unitsBetween(unit, a[1], a[0]) }).monotonic(ranges.Difference(unit, false)).ofInstants(differenceUse(unit).dates, true)
 	}
 	for name, sub := range map[string]bool{"date_add": false, "adddate": false, "date_sub": true, "subdate": true} {
-		out[name] = takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.addInterval(a[0], a[1], "day", sub) }).monotonic(ranges.Shift("day", sub))
+		out[name] = takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.addInterval(a[0], a[1], "day", sub) }).monotonic(ranges.Shift("day", sub)).ofInstants(1, false)
 	}
 	return out
 }
@@ -161,8 +181,8 @@ func unitFuncs() map[string]entry {
 func periodFuncs() map[string]entry {
 	out := map[string]entry{}
 	for _, unit := range []string{"year", "quarter", "month", "week", "day", "hour", "minute", "second"} {
-		out[unit+"_floor"] = takes(1, 3, func(t *Translator, a []Value) (Value, error) { return t.toPeriod(a, unit, false) }).monotonic(ranges.ToPeriod(unit, false))
-		out[unit+"_ceil"] = takes(1, 3, func(t *Translator, a []Value) (Value, error) { return t.toPeriod(a, unit, true) }).monotonic(ranges.ToPeriod(unit, true))
+		out[unit+"_floor"] = takes(1, 3, func(t *Translator, a []Value) (Value, error) { return t.toPeriod(a, unit, false) }).monotonic(ranges.ToPeriod(unit, false)).ofInstants(1, false)
+		out[unit+"_ceil"] = takes(1, 3, func(t *Translator, a []Value) (Value, error) { return t.toPeriod(a, unit, true) }).monotonic(ranges.ToPeriod(unit, true)).ofInstants(1, !intervalFuncs[unit].days)
 	}
 	return out
 }

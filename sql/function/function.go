@@ -20,6 +20,7 @@ type entry struct {
 	build    rule
 	traits   Traits
 	inverse  *ranges.Func
+	use      dateUse
 }
 
 // rule translates a call whose arguments are translated.
@@ -86,7 +87,7 @@ func (t *Translator) Call(name string, args []Value) (Value, error) {
 	case len(args) < f.min || len(args) > f.max:
 		return Value{}, WrongArity(name, len(args))
 	}
-	return f.build(t, args)
+	return t.withOrigins(expr.Node{Name: name}, f.use, f.build, args)
 }
 
 // WrongArity refuses a call for its number of arguments.

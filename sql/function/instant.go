@@ -42,19 +42,21 @@ func (e Value) instant(like value.Type) Value {
 	if e.isInstant() {
 		return e
 	}
-	out := timestampOf(e).marked(like)
-	if l := e.Node.Literal(); l != nil {
+	out, o := timestampOf(e).marked(like), e.Origin()
+	if l := e.Node.Literal(); l != nil && (o == nil || l.Instant != "") {
 		if x, ok := instantConstant(cmp.Or(l.Instant, l.Text), out.Type, e.Zone); ok {
+			x.Zone = e.Zone
 			return x
 		}
 	}
 	if value.IsUTC(e.Zone) {
 		return out
 	}
-	if x, ok := knownInstant(e.Node, e.Zone); ok {
-		return x.marked(like)
+	out = out.With(expr.SQL("instant_of($1, $2)", out.Node, e.zone()))
+	if o != nil {
+		return o.instantOr(out)
 	}
-	return out.With(expr.SQL("instant_of($1, $2)", out.Node, e.zone()))
+	return out
 }
 
 func instantConstant(text string, typ value.Type, zone *time.Location) (Value, bool) {
@@ -62,60 +64,25 @@ func instantConstant(text string, typ value.Type, zone *time.Location) (Value, b
 	return dateConstant(typ, string(value.AppendDateTime(nil, micros, typ.Scale))), err == nil
 }
 
-var (
-	anInstant  = value.Type{Kind: value.DateTime, Precision: value.WithLocalZone, Scale: value.MaxDateTimeScale}
-	fromEpochs = []string{"from_unixtime", "from_second", "from_millisecond", "from_microsecond"}
-)
-
-// knownInstant is the instant that a local time was made from, as in from_unixtime(n) or now() - INTERVAL 5 MINUTE.
-// Converting the local time back would be ambiguous when summer time ends and an hour occurs twice.
-func knownInstant(n *expr.Node, zone *time.Location) (x Value, ok bool) {
-	if l := n.Literal(); l != nil && l.Instant != "" {
-		return instantConstant(l.Instant, anInstant, nil)
-	}
-	ofEpoch := len(n.Args) == 1 && slices.Contains(fromEpochs, n.Name)
-	if n.Kind != expr.Call || !ofEpoch && (n.Type.Kind != value.DateTime || !n.IsConstant() || Monotonic(n) == nil) {
-		return x, false
-	}
-	args := make([]Value, len(n.Args))
-	for i, arg := range n.Args {
-		args[i] = Value{Node: arg, Type: arg.Type}
-		if known, found := knownInstant(arg, zone); found && !ofEpoch {
-			args[i], ok = known, true
-		} else if arg.Kind == expr.Constant {
-			args[i].Literal, args[i].Null = arg.Literal(), arg.Literal() == nil
-		}
-		args[i].Zone = zone
-	}
-	// The call has been translated before, so it does not fail.
-	t := &Translator{}
-	if ofEpoch {
-		x, _ = t.Call(n.Name, args)
-		return t.temporal(x).marked(anInstant), true
-	}
-	t.Now = t.Now.In(zone)
-	if n.Unit != "" {
-		x, _ = t.CallWithUnit(n.Name, n.Unit, args)
-	} else {
-		x, _ = t.Call(n.Name, args)
-	}
-	return x, ok && x.isInstant()
-}
+var anInstant = localInstant(value.MaxDateTimeScale)
 
 // instantOf converts any value, of which local is the date in the session's zone.
 func (t *Translator) instantOf(x, local Value, like value.Type) Value {
 	local.Zone = t.Now.Location()
-	out := local.instant(like)
-	switch {
-	case x.isInstant():
+	if x.isInstant() {
 		return x
-	case x.Class() != TextClass, x.Literal != nil, value.IsUTC(local.Zone):
-		return out
 	}
-	if known, ok := knownInstant(x.Node, local.Zone); ok {
-		return known.marked(like)
+	if x.Class() != TextClass || value.IsUTC(local.Zone) {
+		return local.instant(like)
 	}
-	return out.With(expr.SQL("COALESCE(parse_instant($1, $2), $3)", Unquoted(x).Node, t.zone(), out.Node))
+	out := local.WithOrigin(nil).instant(like)
+	if x.Literal == nil {
+		out = out.With(expr.SQL("COALESCE(parse_instant($1, $2), $3)", Unquoted(x).Node, t.zone(), out.Node))
+	}
+	if o := x.Origin(); o != nil {
+		return o.instantOr(out)
+	}
+	return out
 }
 
 // coerceInstants is Coerce for an instant and what can be read as a date.
@@ -130,7 +97,7 @@ func (t *Translator) coerceInstants(l, r Value) (_, _ Value, _ error) {
 
 func (t *Translator) castInstant(x Value, typ value.Type) (Value, error) {
 	if text, ok := constantString(x); ok {
-		if out, ok := instantConstant(text, typ, t.Now.Location()); ok {
+		if out, ok := instantConstant(cmp.Or(x.Literal.Instant, text), typ, t.Now.Location()); ok {
 			t.warnOfShortYear(text)
 			return out, nil
 		}
@@ -149,7 +116,12 @@ func instantText(x Value) *expr.Node {
 	if !x.Type.ShowsOffset() {
 		return AsText(local)
 	}
-	return expr.SQL("($1 || replace(regexp_replace('+' || CAST($2 - $3 AS VARCHAR), ':00$', ''), '+-', '-'))", AsText(local), local.Node, x.Node)
+	return expr.SQL("($1 || $2)", AsText(local), offsetText(local, x))
+}
+
+// offsetText is how far a local time is east of its instant, as in +08:00.
+func offsetText(local, instant Value) *expr.Node {
+	return expr.SQL("replace(regexp_replace('+' || CAST($1 - $2 AS VARCHAR), ':00$', ''), '+-', '-')", local.Node, instant.Node)
 }
 
 // adds makes a function add elapsed time to an instant, which is its first argument.
@@ -160,12 +132,12 @@ func (f entry) adds() entry {
 		}
 		x, err := f.build(t, []Value{a[0].marked(datetimeType), a[1]})
 		return x.marked(a[0].Type), err
-	})
+	}).ofInstants(1, true)
 }
 
 // subtracts makes a function of two dates count the elapsed time, if one is an instant.
 func (f entry) subtracts() entry {
-	return takes(f.min, f.max, func(t *Translator, a []Value) (Value, error) { return f.build(t, t.inUTC(a...)) })
+	return takes(f.min, f.max, func(t *Translator, a []Value) (Value, error) { return f.build(t, t.inUTC(a...)) }).ofInstants(2, true)
 }
 
 // inUTC gives dates as DATETIMEs in UTC, if one of them is an instant. But as in MySQL, a DATETIME WITH
@@ -174,10 +146,7 @@ func (t *Translator) inUTC(dates ...Value) []Value {
 	if !slices.ContainsFunc(dates, Value.isInstant) || slices.ContainsFunc(dates, func(x Value) bool { return x.Class() == TimeClass || SpellsTime(x) }) {
 		return dates
 	}
-	isLocal := func(x Value) bool {
-		_, known := knownInstant(x.Node, t.Now.Location())
-		return !known && !x.isInstant()
-	}
+	isLocal := func(x Value) bool { return !x.isInstant() }
 	if slices.ContainsFunc(dates, isLocal) && slices.ContainsFunc(dates, func(x Value) bool { return x.Type.HasLocalZone() }) {
 		return dates
 	}
@@ -195,10 +164,16 @@ func (t *Translator) shiftInstant(d, n Value, unit string, sub bool) (Value, err
 		return x.marked(d.Type), err
 	}
 	x, err := t.addInterval(t.temporal(d), n, unit, sub)
-	return t.near(x, d), err
+	if value.IsUTC(t.Now.Location()) || !t.hasLevel(instantLikeLevel) {
+		return t.near(x, d), err
+	}
+	return x.marked(d.Type).With(expr.SQL("instant_like($1, $2, $3)", x.Node, t.zone(), d.Node)), err
 }
 
-// near is the instant of a local time that was computed from another instant, with that one's offset if possible.
+// instantLikeLevel is the feature level from which all backends have the function instant_like.
+const instantLikeLevel = 5
+
+// near is the instant of a local time that was rounded from another instant, with that one's offset if possible.
 func (t *Translator) near(local, other Value) Value {
 	if !value.IsUTC(t.Now.Location()) {
 		local.Node = expr.SQL("instant_near($1, $2, $3)", local.Node, t.zone(), other.Node)

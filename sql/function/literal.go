@@ -159,6 +159,10 @@ func Constant(val any) (Value, error) {
 		return doubleLiteral(v), nil
 	case string:
 		return StringLiteral(v)
+	case expr.Literal: // a local time with its instant
+		x, err := StringLiteral(v.Text)
+		x.Literal = &v
+		return x, err
 	}
 	return Value{}, fmt.Errorf("translate: a constant of type %T", val)
 }

@@ -72,6 +72,10 @@ type Value struct {
 	Copies int
 	// Zone is the one in which it is converted to or from an instant; nil for UTC.
 	Zone *time.Location
+
+	// origin holds while the node is still the one of originOf.
+	origin   *Origin
+	originOf expr.ID
 }
 
 // LiteralText is the text of a literal, "" for anything else.
@@ -268,6 +272,7 @@ func (e Value) With(sql *expr.Node) Value {
 
 // Unify converts values to their common type and returns it, without SQL.
 func Unify(vals []Value) Value {
+	BesideInstants(vals)
 	typ, named := CommonType(vals), declared(vals...)
 	allNull := true
 	var dateOnly []*expr.Node

@@ -18,6 +18,8 @@ import (
 const (
 	// maxOffsets is more than any zone has that has given up summer time.
 	maxOffsets = 100
+	// fewOffsets are as many as the engine plans quickly.
+	fewOffsets = 32
 	// maxOffsetText bounds how much text the offsets of one call repeat.
 	maxOffsetText = 32 << 10
 	// zoneOffsetLevel is a feature level at which all backends have zone_offset.
@@ -53,7 +55,7 @@ func (t *Translator) offsetAt(when *expr.Node, local bool) *expr.Node {
 	case len(list) == 1:
 		return expr.Raw(strconv.Itoa(list[0].seconds))
 	case list == nil, len(list)*when.Size() > maxOffsetText,
-		when.IsConstant() && t.hasLevel(zoneOffsetLevel): // one call costs less than planning a long CASE
+		(when.IsConstant() || len(list) > fewOffsets) && t.hasLevel(zoneOffsetLevel): // one call costs less than planning a long CASE
 		return expr.SQL("zone_offset($1, $2, $3)", when, t.zone(), strconv.FormatBool(local))
 	}
 	var branches []*expr.Node
@@ -108,6 +110,10 @@ func unixTimestamp(t *Translator, a []Value) (Value, error) {
 		}
 		a = []Value{s}
 	}
+	return t.withOrigins(expr.Node{Name: "unix_timestamp"}, dateUse{1, true}, secondsSince1970, a)
+}
+
+func secondsSince1970(t *Translator, a []Value) (Value, error) {
 	m := a[0]
 	if !m.isInstant() {
 		m = t.temporal(m)
@@ -126,25 +132,31 @@ func unixTimestamp(t *Translator, a []Value) (Value, error) {
 // six for a DOUBLE or a text that has a fraction.
 func fromUnixtime(t *Translator, a []Value) (Value, error) {
 	n := t.Number(a[0])
-	var stamp *expr.Node
-	switch n.Class() {
-	case DecimalClass:
-		stamp = t.localTimestamp(expr.SQL("CAST(TRY_CAST($1 AS DECIMAL(18,6)) * CAST(1000000 AS DECIMAL(20,0)) AS BIGINT)", n.Node), value.MaxDateTimeScale)
-	case FloatClass:
-		stamp = t.localTimestamp(expr.SQL("TRY_CAST($1 * 1000000 AS BIGINT)", n.Node), value.MaxDateTimeScale)
-	default:
-		stamp = t.localTimestamp(expr.SQL("TRY_CAST($1 AS BIGINT)", n.Node), 0)
-	}
 	if len(a) == 2 && a[1].Null {
 		return NullOf(StringType), nil
 	}
+	stamp := t.unixTime(n)
+	o := Origin{}.From(func() Value { return new(Translator).unixTime(n).marked(anInstant) })
 	if len(a) == 2 {
-		return Value{Node: t.formatArg(a[1], dateSpecs).write(stamp), Type: StringType}, nil
+		return t.formatted(stamp.Node, o, a[1]), nil
 	}
+	text := Value{Node: AsText(stamp), Type: StringType}
 	if n.Class() == FloatClass {
-		return Typed(StringType, "replace($1, '.000000', '')", AsText(Value{Node: stamp, Type: datetime(value.MaxDateTimeScale)})), nil
+		text.Node = expr.SQL("replace($1, '.000000', '')", text.Node)
 	}
-	return Value{Node: AsText(Value{Node: stamp, Type: datetime(min(n.Type.Scale, value.MaxDateTimeScale))}), Type: StringType}, nil
+	return text.WithOrigin(o), nil
+}
+
+// unixTime is the DATETIME of a number of seconds since 1970.
+func (t *Translator) unixTime(n Value) Value {
+	switch n.Class() {
+	case DecimalClass:
+		micros := expr.SQL("CAST(TRY_CAST($1 AS DECIMAL(18,6)) * CAST(1000000 AS DECIMAL(20,0)) AS BIGINT)", n.Node)
+		return Value{Node: t.localTimestamp(micros, value.MaxDateTimeScale), Type: datetime(min(n.Type.Scale, value.MaxDateTimeScale))}
+	case FloatClass:
+		return Value{Node: t.localTimestamp(expr.SQL("TRY_CAST($1 * 1000000 AS BIGINT)", n.Node), value.MaxDateTimeScale), Type: datetime(value.MaxDateTimeScale)}
+	}
+	return Value{Node: t.localTimestamp(expr.SQL("TRY_CAST($1 AS BIGINT)", n.Node), 0), Type: datetimeType}
 }
 
 // lastSecond ends the year 9999.
@@ -157,7 +169,9 @@ func powerOfTen(n uint8) *expr.Node {
 // fromEpoch makes a DATETIME in the session's zone of a count of 10^-scale seconds since 1970.
 func fromEpoch(scale uint8) entry {
 	return takes(1, 1, func(t *Translator, a []Value) (Value, error) {
-		return Value{Node: t.localTimestamp(t.long(a[0]), scale), Type: datetime(scale)}, nil
+		n := t.long(a[0])
+		o := Origin{}.From(func() Value { return Value{Node: new(Translator).localTimestamp(n, scale), Type: localInstant(scale)} })
+		return Value{Node: t.localTimestamp(n, scale), Type: datetime(scale)}.WithOrigin(o), nil
 	}).monotonic(ranges.FromEpoch(scale))
 }
 
@@ -165,13 +179,28 @@ func fromEpoch(scale uint8) entry {
 func toEpoch(scale uint8) entry {
 	return takes(1, 1, func(t *Translator, a []Value) (Value, error) {
 		return Typed(BigType, "($1 // $2)", t.utcMicros(a[0]), powerOfTen(value.MaxDateTimeScale-scale)), nil
-	}).monotonic(ranges.ToEpoch(scale))
+	}).monotonic(ranges.ToEpoch(scale)).ofInstants(1, true)
 }
 
 // convertZone moves a date from one time zone to another; NULL if one is unknown.
 func convertZone(t *Translator, a []Value) (Value, error) {
-	m := t.temporal(a[0])
-	return Typed(datetime(scaleOf(m.Type)), "CAST(convert_zone(strftime($1, '%Y-%m-%d %H:%M:%S.%f'), $2, $3) AS TIMESTAMP)", timestampOf(m).Node, t.zoneName(a[1]), t.zoneName(a[2])), nil
+	m, from, to, utc := timestampOf(t.temporal(a[0])), t.zoneName(a[1]), t.zoneName(a[2]), expr.Quote("UTC")
+	convert := func(x, from, to *expr.Node) Value {
+		return Typed(m.Type, "CAST(convert_zone(strftime($1, '%Y-%m-%d %H:%M:%S.%f'), $2, $3) AS TIMESTAMP)", x, from, to)
+	}
+	out := convert(m.Node, from, to)
+	if o := t.known(a[0]); o != nil && !o.Weak && t.tracksOrigins() && t.isSessionZone(a[1]) {
+		return t.localized(o.From(func() Value { return convert(o.Instant().Node, utc, to) }).instantOr(out), o), nil
+	}
+	if t.isSessionZone(a[2]) {
+		return t.localized(out, Origin{}.From(func() Value { return convert(m.Node, from, utc).marked(anInstant) })), nil
+	}
+	return out, nil
+}
+
+func (t *Translator) isSessionZone(name Value) bool {
+	zone, err := value.ParseZone(LiteralText(name))
+	return err == nil && zone.String() == t.Now.Location().String()
 }
 
 // zoneName is SQL for the name of a zone. SYSTEM is the frontend's, as in SET time_zone, whichever backend computes.

@@ -26,7 +26,7 @@ type Decoder struct {
 	Expressions bool
 	// Compute, if it is set, gets all other expressions of a statement, with their
 	// parameters written in, and returns a column of one value for each.
-	Compute func(exprs [][]byte, now time.Time) ([]*block.Column, error)
+	Compute func(exprs []Deferred, now time.Time) ([]*block.Column, error)
 	// MaxBytes bounds the memory of one statement's rows, which defaults make
 	// many times larger than its text; 0 is 1 GiB.
 	MaxBytes int
@@ -53,7 +53,7 @@ type Decoder struct {
 	rowUnconverted int
 	scratch        []byte
 	// deferred are the expressions for Compute, computed their values that are yet to be used.
-	deferred [][]byte
+	deferred []Deferred
 	computed []*block.Column
 	// parsed has the last expression of each column.
 	parsed map[int]parsed

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
-	"slices"
 	"strconv"
 
 	"dorisgo/block"
@@ -37,7 +36,7 @@ func (d *Decoder) evaluate(c *block.Column) error {
 	v, err := env.Eval(e)
 	switch {
 	case errors.Is(err, eval.ErrDeclined):
-		return d.delegate(c, start, syntax.ForColumn(e, c.Type()) != e)
+		return d.delegate(c, start)
 	case doriserr.Is(err, doriserr.DataQuality): // a bad value like any other, which need not fail the statement
 		text, errText := d.spelled(start)
 		bad := value.NewConvError(value.Malformed, c.Type(), token.WithoutKeys(text))
@@ -114,12 +113,18 @@ func (d *Decoder) resolve(e syntax.Expr) (eval.Value, bool) {
 	}
 }
 
+// Deferred is an expression for Decoder.Compute. Instant says that its column holds instants.
+type Deferred struct {
+	SQL     []byte
+	Instant bool
+}
+
 // maxDeferred bounds the work that one statement gives to Compute.
 const maxDeferred = 100_000
 
 // delegate leaves the expression that was read from start on to Compute. The first pass over
 // the rows notes it, the second one has its value.
-func (d *Decoder) delegate(c *block.Column, start place, asInstant bool) error {
+func (d *Decoder) delegate(c *block.Column, start place) error {
 	expr, err := d.spelled(start)
 	switch {
 	case err != nil:
@@ -133,10 +138,7 @@ func (d *Decoder) delegate(c *block.Column, start place, asInstant bool) error {
 	case len(d.deferred) == maxDeferred:
 		return doriserr.New(doriserr.ExceededLimit, "VALUES has more than %d expressions: split the statement", maxDeferred)
 	}
-	if asInstant {
-		expr = slices.Concat([]byte("CAST("), expr, []byte("\nAS TIMESTAMPTZ(6))")) // it may end with a comment
-	}
-	d.deferred = append(d.deferred, expr)
+	d.deferred = append(d.deferred, Deferred{expr, c.Type().IsInstant()})
 	c.AppendNull()
 	return nil
 }

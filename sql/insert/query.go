@@ -8,7 +8,6 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
-	"dorisgo/sql/syntax"
 	"dorisgo/value"
 )
 
@@ -20,15 +19,13 @@ func (g *Target) CheckWidth(n int) error {
 	return doriserr.New(doriserr.ColumnCount, "Column count doesn't match value count: the query has %d columns, the INSERT takes %d", n, g.Width())
 }
 
-// KeepInstants applies syntax.ForColumn to the select list of an INSERT, unless that would change its groups.
-func (g *Target) KeepInstants(q syntax.Query) {
-	s, ok := q.(*syntax.Select)
-	if !ok || s.GroupBy != nil || s.Distinct || len(s.Items) != g.Width() {
-		return
+// Instants says which of the values of a row go to columns of instants.
+func (g *Target) Instants() []bool {
+	instants := make([]bool, g.Width())
+	for i := range instants {
+		instants[i] = g.Column(i).Type.IsInstant()
 	}
-	for i, it := range s.Items {
-		it.Expr = syntax.ForColumn(it.Expr, g.Column(i).Type)
-	}
+	return instants
 }
 
 // Converter turns the result of a query into rows of a table. Each value is treated

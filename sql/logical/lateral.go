@@ -207,7 +207,12 @@ func (t *Tree) HoistClauses(q *Query) {
 		rewrite = func(x *expr.Node) *expr.Node { return x.Replace(rewritten) }
 	}
 	for i := range q.Items {
-		q.Items[i].Node = rewrite(q.Items[i].Node)
+		it := &q.Items[i]
+		o := it.Origin()
+		it.Node = rewrite(it.Node)
+		if !q.Grouped { // or else the origin would name keys as they were
+			it.Value = it.WithOrigin(o)
+		}
 	}
 	for i := range q.Order {
 		q.Order[i].Key = rewrite(q.Order[i].Key)

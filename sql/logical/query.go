@@ -105,6 +105,8 @@ type Item struct {
 	Star *syntax.Star
 	// as is the type that a UNION wants; Invalid for the expression's own.
 	as value.Type
+	// originAt is the index of the column that has its origin, 0 for none yet.
+	originAt int
 	// Inherited is Column.Inherited, for the result of a recursion.
 	Inherited func() Analysis
 }
@@ -194,6 +196,9 @@ func (q *Query) Want(i int, typ value.Type) {
 	if it.Null {
 		it.Type = typ
 		return
+	}
+	if typ.IsInstant() && it.Origin() != nil { // at once, since later rules rewrite a node without its origin
+		it.Value, it.From, it.OrgName = function.Exactly(it.Value), nil, ""
 	}
 	if it.NeedsCast(typ) {
 		it.as = typ

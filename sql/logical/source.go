@@ -118,7 +118,7 @@ type Column struct {
 // Value is the column as an operand.
 func (c *Column) Value() function.Value {
 	if c.Sides == nil {
-		return function.Value{Node: c.expr(), Type: c.Type, Declared: !c.computed, Times: c.Times}
+		return function.Value{Node: c.expr(), Type: c.Type, Declared: !c.computed, Times: c.Times}.WithOrigin(c.origin())
 	}
 	l, r := c.Sides[0].Value(), c.Sides[1].Value()
 	l.Zone, r.Zone = c.Zone, c.Zone

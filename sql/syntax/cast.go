@@ -45,21 +45,6 @@ func (p *parser) convert(start int) Expr {
 var dorisTypes = setOf(`BOOLEAN BOOL TINYINT SMALLINT INT INTEGER BIGINT LARGEINT FLOAT DOUBLE DECIMAL DECIMALV3
 	STRING TEXT VARCHAR DATE DATEV2 DATETIME DATETIMEV2 TIMESTAMPTZ TIME TIMEV2 JSON JSONB VARIANT`)
 
-// instantCalls give a local time, but may know which instant it is.
-var instantCalls = setOf(`NOW CURRENT_TIMESTAMP LOCALTIME LOCALTIMESTAMP SYSDATE FROM_UNIXTIME FROM_SECOND FROM_MILLISECOND FROM_MICROSECOND
-	DATE_ADD DATE_SUB DATE_TRUNC HOURS_ADD HOURS_SUB MINUTES_ADD MINUTES_SUB SECONDS_ADD SECONDS_SUB`)
-
-// ForColumn is an expression whose value goes to a column of a type. If that holds instants, a cast
-// keeps the value from passing through a local time, which may stand for two.
-func ForColumn(e Expr, t value.Type) Expr {
-	call, _ := e.(*Call)
-	literal, _ := e.(*Literal)
-	if t.IsInstant() && (call != nil && lookup(instantCalls, call.Name) || literal != nil && literal.Kind == Timestamp) {
-		return InstantOf(e)
-	}
-	return e
-}
-
 // InstantOf casts an expression to TIMESTAMPTZ(6).
 func InstantOf(e Expr) Expr {
 	return &Cast{Span: *e.Source(), X: e, Type: value.Type{Kind: value.DateTime, Precision: value.WithZone, Scale: value.MaxDateTimeScale}}

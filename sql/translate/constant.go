@@ -3,6 +3,7 @@ package translate
 import (
 	"dorisgo/block"
 	"dorisgo/sql/eval"
+	"dorisgo/sql/expr"
 	"dorisgo/sql/function"
 	"dorisgo/sql/syntax"
 	"dorisgo/value"
@@ -31,6 +32,12 @@ func (b *binder) constant(stmt syntax.Query, out *Translated) {
 		var err error
 		if vals[i], err = env.Eval(it.Expr); err != nil {
 			return
+		}
+		if i < len(b.env.Instants) && b.env.Instants[i] {
+			vals[i] = vals[i].For(out.Columns[i].Type)
+			if it := out.query.Items[i]; !vals[i].Type.IsInstant() && (it.Type.IsInstant() || it.Node.Has(expr.Origins)) {
+				return
+			}
 		}
 		types[i] = vals[i].Type
 		if types[i].Kind == value.Invalid {

@@ -167,6 +167,7 @@ func (b *binder) groupDependents(s *syntax.Select, sc *scope) func(*logical.Colu
 			panic(bailout{expr.TooComplex("GROUP BY has more than %d keys, with the columns that depend on them", logical.MaxKeys)})
 		}
 		b.noteGrouped(key, sc.groups)
+		sc.noteOrigin(key)
 		sc.Keys, sc.Group = append(sc.Keys, key.Node), expr.Join([]*expr.Node{sc.Group, key.Node}, ", ")
 		return true
 	}

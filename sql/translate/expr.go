@@ -19,6 +19,7 @@ func (b *binder) expr(e syntax.Expr, sc *scope) function.Value {
 	args := b.args[first:]
 	b.args = b.args[:first]
 	check(b.rules.Refusal)
+	origin := out.Origin()
 	if len(args) > 0 {
 		out = bindRepeated(e, b.guarded(e, out, args), args, sc)
 	}
@@ -35,6 +36,7 @@ func (b *binder) expr(e syntax.Expr, sc *scope) function.Value {
 	if zone := b.env.Now.Location(); zone != b.tree.Zone {
 		out.Node.NoteZone(zone)
 	}
+	out = b.rules.Finished(out, origin)
 	b.args = append(b.args, out)
 	if sc.Grouped || len(b.assigned) > 0 {
 		b.nodes[e] = out.Node
@@ -152,7 +154,7 @@ func (b *binder) scalar(e *syntax.Subquery, sc *scope) function.Value {
 		panic(bailout{operandColumns(1)})
 	}
 	x := function.Value{Node: expr.SQL("($1)", b.tree.Refer(q)), Type: q.Items[0].Type, Declared: q.Items[0].Declared}
-	return x.Meaning(expr.Node{Kind: expr.Subquery, Ref: q})
+	return x.Meaning(expr.Node{Kind: expr.Subquery, Ref: q}).WithOrigin(b.scalarOrigin(e, q, sc))
 }
 
 func (b *binder) caseExpr(e *syntax.Case, sc *scope) function.Value {
@@ -236,7 +238,7 @@ func (b *binder) cast(e *syntax.Cast, sc *scope) function.Value {
 			given = expr.SQL("$1 <> 'null'", x.Node)
 		}
 		failure := b.rules.FailureAbout("cannot cast '", function.AsText(x), "' to "+e.Type.String()+": with enable_strict_cast, only TRY_CAST gives NULL")
-		out = out.With(expr.SQL("COALESCE($1, CASE WHEN $2 THEN $3 END)", out.Node, given, failure))
+		out = out.With(expr.SQL("COALESCE($1, CASE WHEN $2 THEN $3 END)", out.Node, given, failure)).WithOrigin(out.Origin())
 	}
 	out.Declared = true
 	return out

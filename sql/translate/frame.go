@@ -1,18 +1,21 @@
 package translate
 
 import (
+	"slices"
 	"strconv"
+	"strings"
 
 	"dorisgo/doriserr"
 	"dorisgo/sql/eval"
 	"dorisgo/sql/expr"
 	"dorisgo/sql/function"
+	"dorisgo/sql/logical"
 	"dorisgo/sql/syntax"
 	"dorisgo/value"
 )
 
 // frameOf translates a frame; nil is the default one.
-func frameOf(f *syntax.Frame, offset func(syntax.Expr) *expr.Node) *expr.Node {
+func frameOf(f *syntax.Frame, offset func(syntax.Bound) *expr.Node) *expr.Node {
 	if f == nil {
 		return nil
 	}
@@ -38,13 +41,13 @@ func frameOf(f *syntax.Frame, offset func(syntax.Expr) *expr.Node) *expr.Node {
 		if p.Offset == nil {
 			return expr.Raw(string(p.Kind))
 		}
-		return expr.SQL("$1 $2", offset(p.Offset), string(p.Kind))
+		return expr.SQL("$1 $2", offset(p), string(p.Kind))
 	}
 	return expr.SQL("$1 BETWEEN $2 AND $3", unit, point(f.Start), point(f.End))
 }
 
-func rowsOffset(e syntax.Expr) *expr.Node {
-	l, ok := e.(*syntax.Literal)
+func rowsOffset(p syntax.Bound) *expr.Node {
+	l, ok := p.Offset.(*syntax.Literal)
 	if !ok || l.Kind != syntax.Integer {
 		panic(refusal(doriserr.Analysis, "BoundOffset of ROWS WindowFrame must be an Integer"))
 	}
@@ -71,8 +74,40 @@ func rangeKey(key *expr.Node) *expr.Node {
 	return expr.SQL("CAST($1 AS $2)", key, typ)
 }
 
-// rangeOffset is a distance between sort keys of a type.
-func (b *binder) rangeOffset(e syntax.Expr, key value.Type, sc *scope) *expr.Node {
+// frameKey is what a RANGE frame measures its offsets in. Days are counted between the dates of instants
+// that begin days, since a day may begin at 01:00, or be skipped.
+func (b *binder) frameKey(key *expr.Node, f *syntax.Frame) *expr.Node {
+	inDays := func(p syntax.Bound) bool {
+		interval, ok := p.Offset.(*syntax.Call)
+		return p.Offset == nil || ok && function.CountsDays(interval.Unit)
+	}
+	if !key.Type.IsInstant() || !inDays(f.Start) || !inDays(f.End) || !beginsDay(key) {
+		return key
+	}
+	date := function.DateOf(function.Value{Node: key, Type: key.Type, Zone: b.env.Now.Location()})
+	return date.Meaning(expr.Node{Kind: expr.Cast, Args: []*expr.Node{key}}).Node
+}
+
+// beginsDay reports whether a node is a time that was rounded to a day or a longer period, here or in a derived table.
+func beginsDay(n *expr.Node) bool {
+	if c := logical.ColumnOf(n); c != nil {
+		return c.Query != nil && beginsDay(c.Query.Items[c.Index].Node)
+	}
+	if n.Kind != expr.Call || n.Zone != nil {
+		return false
+	}
+	if n.Name == "date_trunc" {
+		return slices.ContainsFunc(n.Args, func(unit *expr.Node) bool {
+			return unit.Literal() != nil && function.CountsDays(strings.ToLower(unit.Literal().Text))
+		})
+	}
+	unit, isFloor := strings.CutSuffix(n.Name, "_floor")
+	return isFloor && function.CountsDays(unit) && (len(n.Args) == 1 || len(n.Args) == 2 && function.ClassOf(n.Args[1].Type).Numeric())
+}
+
+// rangeOffset is the distance from a sort key to an end of its frame, which may lie back from it.
+func (b *binder) rangeOffset(e syntax.Expr, sortKey *expr.Node, back bool, sc *scope) *expr.Node {
+	key := sortKey.Type
 	class := function.ClassOf(key)
 	interval, isInterval := e.(*syntax.Call)
 	if isInterval != (class == function.DateClass || class == function.TimeClass) {
@@ -93,6 +128,9 @@ func (b *binder) rangeOffset(e syntax.Expr, key value.Type, sc *scope) *expr.Nod
 		return n.Node
 	case class == function.TimeClass:
 		return expr.SQL("epoch_us($1)", must(function.Interval(count, interval.Unit)))
+	}
+	if key.IsInstant() && function.CountsDays(interval.Unit) && !value.IsUTC(b.env.Now.Location()) {
+		return must(b.rules.CalendarDistance(function.Value{Node: sortKey, Type: key}, n, interval.Unit, back))
 	}
 	return must(function.Interval(count, interval.Unit))
 }

@@ -11,6 +11,7 @@ import (
 	"dorisgo/sql/function"
 	"dorisgo/sql/logical"
 	"dorisgo/sql/syntax"
+	"dorisgo/value"
 )
 
 // from translates FROM and fills the scope; nil if there is no table.
@@ -327,12 +328,19 @@ func (b *binder) lateralView(v *syntax.LateralView, sc *scope) *expr.Node {
 	first := len(sc.Joined)
 	left := b.tableExpr(v.Left, sc)
 	args := b.exprs(v.Call.Args, sc)
+	inUTC := len(args) == 1 && args[0].Class() == function.NestedClass && args[0].Origin() != nil && !args[0].Origin().Partial
+	if inUTC {
+		args[0] = args[0].Origin().Instant()
+	}
 	cols := must(b.rules.Explode(v.Call.Name, args, len(v.Columns)))
 	if len(cols) != len(v.Columns) {
 		panic(refusal(doriserr.Analysis, "%s needs %d column names after AS", strings.TrimSuffix(v.Call.Name, "_outer"), len(cols)))
 	}
 	src, inherited := &logical.Source{Alias: v.Alias}, func() logical.Analysis { return logical.SharedAnalysis(args[0].Node) }
 	for i, c := range cols {
+		if inUTC && c.Type.Kind == value.DateTime {
+			c.Type.Precision = value.WithLocalZone
+		}
 		src.Columns = append(src.Columns, &logical.Column{Name: v.Columns[i], Type: c.Type, Inherited: inherited})
 	}
 	return must(b.tree.AddLateral(sc.Query, left, first, severalTables(v.Left), src, function.NodesOf(cols)))

@@ -140,6 +140,7 @@ func (b *binder) groupItem(ge syntax.Expr, sc *scope, q *logical.Query, groups m
 			panic(bailout{aliasOfWindow(nodeName(ge))})
 		}
 		b.noteGrouped(e, groups)
+		sc.noteOrigin(e)
 		if e.Literal != nil || e.Null {
 			// A bare number would be a position.
 			e.Node = expr.SQL("CAST($1 AS VARCHAR)", e.Node)

@@ -88,6 +88,9 @@ func (b *binder) withRows(e *syntax.Binary, word string, sc *scope) function.Val
 	parts, columns, converted := make([]*expr.Node, len(ls)), make([]*expr.Node, len(ls)), false
 	n := expr.Node{Kind: expr.Subquery, Name: word, Ref: q}
 	for i, l := range ls {
+		if l.Type.IsInstant() {
+			q.Restate(i, function.Exactly)
+		}
 		column := comparedColumn(q, i)
 		l, r, err := b.rules.Coerce(l, column)
 		check(err)

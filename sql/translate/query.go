@@ -99,6 +99,7 @@ func (b *binder) selectQuery(s *syntax.Select, parent *scope) *logical.Query {
 	if q.Grouped {
 		b.checkGrouped(s, sc, q)
 	}
+	b.groupOrigins(sc, q)
 	b.tree.HoistClauses(q)
 	return q
 }
@@ -108,6 +109,9 @@ func (b *binder) item(se *syntax.Item, sc *scope) logical.Item {
 		b.assign(se.Expr, se.Assigns)
 	}
 	e := b.expr(se.Expr, sc)
+	if se.Instant {
+		e = function.Exactly(e)
+	}
 	e = b.groupedConstant(e, se, sc)
 	it := logical.Item{Value: e, Name: se.Alias, Named: se.Alias != ""}
 	if n, ok := se.Expr.(*syntax.Column); ok {

@@ -92,7 +92,10 @@ func NewScalar(text string, inputs []Input, o ScalarOptions, env *Env) (_ *Scala
 
 // scalarAs translates an expression whose value is to become a value of a type.
 func (b *binder) scalarAs(e syntax.Expr, sc *scope, want value.Type) (*expr.Node, value.Type) {
-	x := b.expr(syntax.ForColumn(e, want), sc)
+	x := b.expr(e, sc)
+	if want.IsInstant() {
+		x = function.Exactly(x)
+	}
 	if x.Class() == function.NestedClass && want.IsNested() {
 		x = must(b.rules.Cast(x, want))
 		return x.Node, function.StringType

@@ -39,6 +39,8 @@ type scope struct {
 	// groups are the expressions of GROUP BY, nil until they are known.
 	groups map[expr.ID]bool
 	deps   dependencies
+	// keysWithOrigins are those of the groups that have a function.Origin.
+	keysWithOrigins []function.Value
 	// lookups counts the names that have been looked up here.
 	lookups int
 }
@@ -112,6 +114,9 @@ func (b *binder) column(n *syntax.Column, s *scope) function.Value {
 		}
 		if c != nil {
 			e := c.Value()
+			if in != s && in.Query != nil && in.Grouped { // a subquery cannot aggregate the origin of a key
+				e = e.WithOrigin(nil)
+			}
 			// In HAVING a name is a column only if that is grouped.
 			if !bare || !isAlias || mode != aliasLast || in.groups == nil || in.groups[e.Node.ID()] {
 				b.pins.noteColumn(n, c, s, in)

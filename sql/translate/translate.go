@@ -54,7 +54,7 @@ type Env struct {
 	// Variable is the value of @@name: nil, bool, int64, float64 or string. Its
 	// error is the client's.
 	Variable func(name string, global bool) (any, error)
-	// UserVariable is the value of @name, nil if it was never set.
+	// UserVariable is the value of @name, nil if it was never set. An expr.Literal is a text that knows its instant.
 	UserVariable func(name string) any
 	// AnyGrouped lets a SELECT with GROUP BY show other columns than the groups: any of
 	// their values (sql_mode without ONLY_FULL_GROUP_BY).
@@ -62,6 +62,8 @@ type Env struct {
 	// Changes says that the statement updates or deletes the rows that it finds. A search that is
 	// not the one that was written is then refused.
 	Changes bool
+	// Instants says which columns of the result go to columns of instants, and so must not pass through a local time.
+	Instants []bool
 	// ShowHidden makes * include hidden columns.
 	ShowHidden bool
 	// NoIndexes makes scans read all row groups, whatever their word filters say.
@@ -128,6 +130,8 @@ type Column struct {
 	// Computed says that Type follows from an operator or a function, and is not that of a
 	// table's column, a CAST or a literal.
 	Computed bool
+	// MadeInstant says that it is an instant only because of Env.Instants.
+	MadeInstant bool
 }
 
 // Stored is what a table says of a column of a result.
@@ -171,7 +175,12 @@ func Query(stmt syntax.Query, env *Env) (*Translated, error) {
 		env.Client = nil
 	}
 	b := newBinder(env, stmt)
-	bind := func() *logical.Query { return b.query(stmt, nil) }
+	var madeInstants []bool
+	bind := func() *logical.Query {
+		q := b.query(stmt, nil)
+		madeInstants = b.keepInstants(q)
+		return q
+	}
 	q, err := attempt(bind)
 	if first := b; len(first.ungrouped) > 0 || first.groupsByDocument() {
 		b = newBinder(env, stmt)
@@ -191,7 +200,7 @@ func Query(stmt syntax.Query, env *Env) (*Translated, error) {
 	for i, typ := range b.keepVariants(q, stmt) {
 		it := &q.Items[i]
 		out.Columns[i] = Column{Name: it.Name, Type: typ, DB: it.DB, Table: it.Table, OrgName: it.OrgName, Computed: !it.Declared && it.Literal == nil}
-		out.Columns[i].Stored = storedOf(it.From, q)
+		out.Columns[i].Stored, out.Columns[i].MadeInstant = storedOf(it.From, q), madeInstants[i]
 	}
 	out.whole, err = b.tree.Analyze(q)
 	if err != nil {

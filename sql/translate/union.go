@@ -30,14 +30,14 @@ func (b *binder) union(u *syntax.SetOp, parent *scope) *logical.Query {
 	q.Items = make([]logical.Item, len(left.Items))
 	for i := range q.Items {
 		l, r := &left.Items[i], &right.Items[i]
-		it := logical.Item{Value: function.Value{Type: function.CommonType([]function.Value{l.Value, r.Value}), Declared: l.Declared && r.Declared}, Name: l.Name, Named: l.Named, Generated: l.Generated}
-		it.Node = logical.SetColumn(i)
-		it.Null = l.Null && r.Null
-		for _, arm := range q.Arms {
-			arm.Want(i, it.Type)
-			b.widenedArms = b.widenedArms || mayWiden(arm, i, it.Type)
+		q.Items[i] = logical.Item{
+			Value: function.Value{Node: logical.SetColumn(i), Null: l.Null && r.Null, Declared: l.Declared && r.Declared},
+			Name:  l.Name, Named: l.Named, Generated: l.Generated,
 		}
-		q.Items[i] = it
+		q.Unify(i)
+		for _, arm := range q.Arms {
+			b.widenedArms = b.widenedArms || mayWiden(arm, i, q.Items[i].Type)
+		}
 	}
 	sc.mode = noAlias
 	b.orderLimit(&u.Clauses, sc, q)

@@ -97,6 +97,11 @@ func (b *binder) viewColumns(v *meta.Table, q *logical.Query) []*logical.Column 
 		}
 		places[key], numbers[i] = append(places[key], i), strconv.Itoa(i)
 	}
+	if v.Base != nil { // the local times of a materialized view are those of its own zone
+		for i := range q.Items {
+			q.Items[i].Value = q.Items[i].WithOrigin(nil)
+		}
+	}
 	all := must(q.Derive(numbers))
 	cols := make([]*logical.Column, len(v.Columns))
 	missing := ""

@@ -44,9 +44,11 @@ func (b *binder) windowClauses(spec *syntax.Window, sc *scope) aggregate.Window 
 		if len(order) != 1 {
 			panic(refusal(doriserr.Analysis, "a RANGE frame with an offset needs exactly one ORDER BY expression"))
 		}
-		typ := order[0].Key.Type
-		offsets = func(e syntax.Expr) *expr.Node { return b.rangeOffset(e, typ, sc) }
-		order[0].Key = rangeKey(order[0].Key)
+		key := b.frameKey(order[0].Key, f)
+		offsets = func(p syntax.Bound) *expr.Node {
+			return b.rangeOffset(p.Offset, key, (p.Kind == syntax.Preceding) != order[0].Desc, sc)
+		}
+		order[0].Key = rangeKey(key)
 	}
 	order = slices.DeleteFunc(order, func(o expr.Order) bool { return o.Key.Kind == expr.Constant })
 	return aggregate.Window{Keys: sc.AddWindow(partition, order), Frame: frameOf(spec.Frame, offsets)}

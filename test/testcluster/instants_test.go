@@ -52,6 +52,26 @@ func TestRepeatedHour(t *testing.T) {
 	localTimesInKeys(s, w)
 	localTimesInMergingKeys(s, w)
 	instantsToOtherTypes(s)
+
+	s.exec("ALTER TABLE days ADD TEMPORARY PARTITION fixed VALUES [('2025-05-02'), ('2025-05-03'))")
+	if answer := w.streamLoad("days", "2025-05-02 12:00:00", "columns", "time", "temporary_partitions", "fixed", "timezone", "UTC"); !strings.Contains(answer, "periods of Europe/Berlin") {
+		t.Errorf("a load from another zone into a temporary partition: %s", answer)
+	}
+}
+
+// streamLoad loads into a table of database d, and returns the answer. headers are names and values in turns.
+func (w sender) streamLoad(table, body string, headers ...string) string {
+	w.t.Helper()
+	r, answer := httptest.NewRequest(http.MethodPut, "/api/d/"+table+"/_stream_load", strings.NewReader(body)), httptest.NewRecorder()
+	r.SetBasicAuth("root", "")
+	for ; len(headers) > 0; headers = headers[2:] {
+		r.Header.Set(headers[0], headers[1])
+	}
+	w.node.ServeHTTP(answer, r)
+	if !strings.Contains(answer.Body.String(), `"Success"`) {
+		w.t.Errorf("%v: %s", r.Header, answer.Body)
+	}
+	return answer.Body.String()
 }
 
 func instantsInFiles(s *session, w sender, dir string) {
@@ -76,15 +96,7 @@ func instantsInFiles(s *session, w sender, dir string) {
 		"format csv": exported("csv"), "format parquet": exported("parquet"), "format arrow": stream.Bytes(), "format json strip_outer_array true": []byte(rows),
 		"columns n,at=from_unixtime(n)": []byte(firstHalfPast + "\n" + secondHalfPast), "timezone -01:00": []byte("2025-10-25 23:30:00\n2025-10-26 00:30:00"),
 	} {
-		r, answer := httptest.NewRequest(http.MethodPut, "/api/d/z/_stream_load", bytes.NewReader(body)), httptest.NewRecorder()
-		r.SetBasicAuth("root", "")
-		for words := strings.Fields(headers); len(words) > 0; words = words[2:] {
-			r.Header.Set(words[0], words[1])
-		}
-		w.node.ServeHTTP(answer, r)
-		if !strings.Contains(answer.Body.String(), `"Success"`) {
-			w.t.Errorf("%s: %s", headers, answer.Body)
-		}
+		w.streamLoad("z", string(body), strings.Fields(headers)...)
 	}
 	s.exec("INSERT INTO z SELECT * FROM local('file_path' = 'parquet_*', 'format' = 'parquet')")
 	s.exec("CREATE REPOSITORY r WITH LOCAL ON LOCATION 'file://" + dir + "/vault'")
