@@ -35,7 +35,7 @@ func TestScalar(t *testing.T) {
 		{"n > 1 and a is not null", value.Invalid, true, "TRY(((c2 > 1) AND (s0 IS NOT NULL)))", value.Boolean, []int{0, 2}, false},
 		{"a", value.Invalid, true, "TRY(CAST(nested_token(upper(s0), 'boolean', '0') AS BOOLEAN))", value.Boolean, []int{0}, false},
 		{"unix_timestamp()", value.BigInt, false, "", value.BigInt, nil, true},
-		{"repeat(a, 9)", value.String, false, "TRY((CASE WHEN strlen(s0) * CAST(9 AS DOUBLE) > 1048576 THEN NULL ELSE repeat(s0, 9) END))", value.String, []int{0}, false},
+		{"repeat(a, 9)", value.String, false, "TRY(repeat(s0, CASE WHEN strlen(s0) * CAST(9 AS DOUBLE) > 1048576 THEN NULL ELSE 9 END))", value.String, []int{0}, false},
 		{"-- a comment\n 1", value.Int, false, "TRY(TRY_CAST(1 AS INTEGER))", value.Int, nil, false},
 		{"1 -- a comment", value.Int, false, "TRY(TRY_CAST(1 AS INTEGER))", value.Int, nil, false},
 	} {
