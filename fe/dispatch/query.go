@@ -63,6 +63,7 @@ func (d *Dispatcher) tryPlans(ctx context.Context, r *Query, run func(*plan.Plan
 	var f failover
 	tr := r.Statement
 	r.Avoid = &f.avoid
+	r.Run = func(p *plan.Plan) (*block.Block, []*bepb.FragmentProfile, error) { return d.fetch(ctx, p) }
 	for {
 		if err := d.Plan(r); err != nil {
 			return f.noPlan(err)
@@ -152,6 +153,22 @@ func (d *Dispatcher) runPlan(ctx context.Context, p *plan.Plan, r *Query, out Si
 			return at, err
 		}
 	}
+}
+
+// fetch implements plan.Runner.
+func (d *Dispatcher) fetch(ctx context.Context, p *plan.Plan) (rows *block.Block, _ []*bepb.FragmentProfile, err error) {
+	var r Query
+	_, err = d.runPlan(ctx, p, &r, Sink{
+		Columns: func(cols []value.Column) error {
+			rows = block.New(value.Types(cols))
+			return nil
+		},
+		Block: func(b *block.Block) error {
+			rows.AppendBlock(b)
+			return nil
+		},
+	})
+	return rows, r.profiles, err
 }
 
 // queryError is a failure of a query: nothing was changed, so that a broken

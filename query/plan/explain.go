@@ -86,7 +86,7 @@ func (p *Plan) Explain(profiles []*bepb.FragmentProfile) (lines []string) {
 			}
 		}
 	}
-	return lines
+	return append(lines, p.r.explainProbes()...)
 }
 
 // describeViews says which materialized view a relation may use, and why not the others.

@@ -24,6 +24,7 @@ func TestGolden(t *testing.T) {
 	r.create("apart", []int{1}, []int{0}, []int{1}, []int{0})
 	r.create("halves", []int{0}, []int{1})
 	r.create("small", []int{0})
+	r.create("list", []int{0})
 	r.create("everywhere", []int{0, 1}, []int{1, 0})
 	r.createWith("longs", func(t *meta.Table) { t.Columns[0].Type.Kind = value.BigInt }, even...)
 	r.createWith("texts", func(t *meta.Table) { t.Columns[0].Type = value.Type{Kind: value.VarChar, Length: 9} }, even...)
@@ -45,7 +46,8 @@ func TestGolden(t *testing.T) {
 	parted("parted", "", 1, 0)
 	parted("stacked", "g", 0, 1)
 	parted("moving", "g", 1, 0)
-	rows := map[string]int64{"small": 1e4, "everywhere": 1e4}
+	rows := map[string]int64{"small": 1e4, "everywhere": 1e4, "list": 100}
+	sizes := func(id int64) int64 { return cmp.Or(rows[r.st.Table(id).Name], 1e9) }
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			switch d.Cmd {
@@ -53,6 +55,8 @@ func TestGolden(t *testing.T) {
 				return describeEach(t, r, d.Input, shortcutsOf)
 			case "sql":
 				return describeEach(t, r, d.Input, func(tr *translate.Translated) string { return strings.ReplaceAll(tr.SQL, `"`, "") })
+			case "filters":
+				return describeEach(t, r, d.Input, func(tr *translate.Translated) string { return filtersOf(t, r, &Query{Statement: tr, Rows: sizes}) })
 			}
 			tr, err := translate.Select(d.Input, &translate.Env{Catalog: r, DB: "d", Shortcuts: d.HasArg("shortcuts")})
 			if err != nil {
@@ -64,7 +68,7 @@ func TestGolden(t *testing.T) {
 				q.Blocks = map[int][][]byte{0: {{}}}
 			}
 			if !d.HasArg("unsized") {
-				q.Rows = func(id int64) int64 { return cmp.Or(rows[r.st.Table(id).Name], 1e9) }
+				q.Rows = sizes
 			}
 			p, err := Make(r.view, q)
 			if err != nil {
@@ -112,6 +116,18 @@ func shortcutsOf(tr *translate.Translated) string {
 		if ref.Shortcut != nil {
 			found = append(found, describeShortcut((&reader{Query: &Query{Statement: tr}}).relation(i, nil, 0)))
 		}
+	}
+	return cmp.Or(strings.Join(found, "; "), "none")
+}
+
+func filtersOf(t *testing.T, r *room, q *Query) string {
+	p, err := Make(r.view, q)
+	if err != nil {
+		t.Fatal(q.Statement.SQL, err)
+	}
+	var found []string
+	for _, probe := range p.r.probes {
+		found = append(found, probe.effects...)
 	}
 	return cmp.Or(strings.Join(found, "; "), "none")
 }

@@ -33,7 +33,8 @@ func maxKeys(t value.Type) int {
 func (r *reader) keysFor(i int) (best *logical.Match) {
 	for _, m := range r.Statement.Tables[i].Matches {
 		from := &r.Statement.Tables[m.From]
-		_, listed := r.Statement.Tables[i].Domain.Discrete(m.Column)
+		// A list in the statement is in Pushed too. That of a runtime filter only lets a backend skip rows.
+		_, listed := r.written[i].Domain.Discrete(m.Column)
 		// Without a filter, the keys of most joins leave out nothing.
 		if from.Pushed == "" || !r.stored(m.From) || listed {
 			continue

@@ -41,6 +41,8 @@ type Query struct {
 	Avoid *Avoid
 	// Suspects are backends that are used only where nothing else is left.
 	Suspects []int64
+	// Run fetches the values of runtime filters, outside of the view. If it is nil, they are planned but not applied.
+	Run Runner
 }
 
 // Plan is a query ready to be sent.
@@ -69,28 +71,24 @@ func (p *Plan) TabletOn(backend int64) (table int64, t *bepb.ScanTablet) {
 // read on a live backend that has all of its versions. A tablet that no backend can read
 // fails the query with NoBackend and is named.
 func Make(view func(func(*meta.State)), q *Query) (_ *Plan, err error) {
-	r := &reader{Query: q, gathers: map[string]float64{}}
-	var at *meta.Backend
-	var level uint32
+	r := &reader{Query: q, written: q.Statement.Tables, gathers: map[string]float64{}}
 	view(func(st *meta.State) {
-		level = st.FeatureLevel()
-		at, err = r.read(st)
+		r.level = st.FeatureLevel()
+		r.coordinating, err = r.read(st)
 	})
 	if err != nil {
 		return nil, err
 	}
-	r.at = at.ID
+	r.at = r.coordinating.ID
+	r.filter()
 	root := q.Statement.Whole()
-	if !r.readsAll(at.ID) {
+	if !r.readsAll(r.at) {
 		root = q.Statement.Cut(r.deal)
 	}
-	p := &Plan{Coordinator: at, Request: r.request(root, at.ID, nil), r: r}
-	heavy, err := r.admit()
+	p, err := r.plan(root)
 	if err != nil {
 		return nil, err
 	}
-	p.Request.Part, p.Request.Shared, p.Request.User, p.Request.Heavy = false, r.shared, q.User, heavy
-	p.number()
 	p.Request.ResultTypes = resultTypes(q.Statement)
 	p.Request.Outfile = q.Outfile
 	if p.Request.Sql == "" {
@@ -98,11 +96,26 @@ func Make(view func(func(*meta.State)), q *Query) (_ *Plan, err error) {
 			part.Query.ResultTypes = p.Request.ResultTypes
 		}
 	}
-	if err := Added.Check(p.Request, q.Statement.Calls, level); err != nil {
+	if err := p.check(); err != nil {
 		return nil, err
 	}
 	return p, nil
 }
+
+// plan has the coordinator run a fragment as a statement.
+func (r *reader) plan(root *logical.Fragment) (*Plan, error) {
+	p := &Plan{Coordinator: r.coordinating, Request: r.request(root, r.at, nil), r: r}
+	heavy, err := r.admit()
+	if err != nil {
+		return nil, err
+	}
+	p.Request.Part, p.Request.Shared, p.Request.User, p.Request.Heavy = false, r.shared, r.User, heavy
+	p.number()
+	return p, nil
+}
+
+// check refuses a plan that a backend of an older release may not understand.
+func (p *Plan) check() error { return Added.Check(p.Request, p.r.Statement.Calls, p.r.level) }
 
 // resultTypes are what the translation knows of the result's types.
 func resultTypes(tr *translate.Translated) []*bepb.ColumnDesc {

@@ -8,7 +8,9 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
+	"dorisgo/sql/logical"
 	"dorisgo/sql/partition"
+	"dorisgo/value/domain"
 )
 
 // reader is the state of one Make: which backend reads each tablet, and what travels.
@@ -22,10 +24,15 @@ type reader struct {
 	apart map[int]bool
 	// load counts the tablets that each backend reads so far.
 	load map[int64]int
-	// at is the coordinator, gathers the bytes that it fetches of each table.
-	at      int64
-	gathers map[string]float64
-	shared  []*bepb.SharedQuery
+	// at is the id of the coordinating backend, gathers the bytes that it fetches of each table.
+	coordinating *meta.Backend
+	at           int64
+	gathers      map[string]float64
+	shared       []*bepb.SharedQuery
+	level        uint32
+	// written are the statement's tables before runtime filters narrow them. probes fetch the values of those filters.
+	written []logical.TableRef
+	probes  []*probe
 }
 
 // stored reports whether the rows of table i are in tablets.
@@ -110,20 +117,15 @@ func (r *reader) table(i int) error {
 	if err != nil {
 		return err
 	}
-	byCount := map[int][]int32{}
+	buckets := bucketsWithin(ref.Table, ref.Domain)
 	// The conditions name columns as the statement saw them.
 	for n, part := range partition.Prune(ref.Table, parts, ref.Domain) {
-		buckets, known := byCount[len(part.Tablets)]
-		if !known {
-			buckets = partition.Buckets(ref.Table, len(part.Tablets), ref.Domain)
-			byCount[len(part.Tablets)] = buckets
-		}
 		v, ok := r.st.PartitionVersion(part.ID)
 		if !ok {
 			return fmt.Errorf("BUG: partition %d of table %s has no version", part.ID, t.Name)
 		}
 		for _, tb := range part.Tablets {
-			if buckets != nil && !slices.Contains(buckets, int32(tb.Bucket)) || ref.Tablets != nil && !slices.Contains(ref.Tablets, tb.ID) {
+			if !buckets(part, tb.Bucket) || ref.Tablets != nil && !slices.Contains(ref.Tablets, tb.ID) {
 				continue
 			}
 			on, err := r.Holders(r.st, t, part, tb, v.Visible)
@@ -135,6 +137,19 @@ func (r *reader) table(i int) error {
 	}
 	r.apart[i] = t.Partitioned() && (t.Props.ColocateWith == "" || !gather(r.tables[i]))
 	return nil
+}
+
+// bucketsWithin returns a test for whether a bucket of a partition may have rows within a domain.
+func bucketsWithin(t *meta.Table, within domain.Columns) func(part *meta.Partition, bucket int) bool {
+	byCount := map[int][]int32{}
+	return func(part *meta.Partition, bucket int) bool {
+		buckets, known := byCount[len(part.Tablets)]
+		if !known {
+			buckets = partition.Buckets(t, len(part.Tablets), within)
+			byCount[len(part.Tablets)] = buckets
+		}
+		return buckets == nil || slices.Contains(buckets, int32(bucket))
+	}
 }
 
 // gather gives the tablets of each bucket one slot, if all buckets have a backend that can

@@ -25,12 +25,15 @@ func width(t value.Type) float64 {
 }
 
 // rows is about how many rows of table i pass its filters, 0 if that is not known.
-func (r *reader) rows(i int) float64 {
+func (r *reader) rows(i int) float64 { return r.storedRows(i) * r.Statement.Tables[i].Keeps }
+
+// storedRows is about how many rows the tablets have that are read of table i, 0 if that is not known.
+func (r *reader) storedRows(i int) float64 {
 	if len(r.tables[i]) == 0 || r.Rows == nil {
 		return 0
 	}
 	ref := &r.Statement.Tables[i]
-	return float64(r.Rows(ref.Table.ID)) * ref.Keeps * float64(len(r.tables[i])) / float64(max(TabletCount(ref.Table), 1))
+	return float64(r.Rows(ref.Table.ID)) * float64(len(r.tables[i])) / float64(max(TabletCount(ref.Table), 1))
 }
 
 // size is about how many bytes those rows take on the wire.

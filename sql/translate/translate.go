@@ -313,5 +313,8 @@ func (tr *Translated) Cut(deal func(*logical.Block) []int) *logical.Fragment {
 	return cmp.Or(tr.tree.Cut(deal), tr.whole)
 }
 
+// RuntimeFilters is logical.Tree.RuntimeFilters.
+func (tr *Translated) RuntimeFilters() []*logical.RuntimeFilter { return tr.tree.RuntimeFilters() }
+
 // Calls reports whether SQL calls a function of the engine.
 func (tr *Translated) Calls(name string) bool { return tr.tree.Calls(name) }

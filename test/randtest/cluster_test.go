@@ -48,7 +48,7 @@ func newCluster(t *testing.T, w *world, d dice) *cluster {
 
 // plan plans a statement with pretended sizes, so that each way to join gets its turn.
 func (c *cluster) plan(st *statement) (*plan.Plan, error) {
-	env := &translate.Env{Catalog: c, DB: database, Now: time.Unix(0, 0).UTC(), Fold: folder(c.t, c.db)}
+	env := &translate.Env{Catalog: c, DB: database, Now: time.Unix(0, 0).UTC(), Fold: folder(c.t, c.db), Shortcuts: st.seed%3 != 0}
 	if st.seed%4 == 0 { // as in an upgrade
 		env.FeatureLevel = func() uint32 { return meta.FeatureLevel - 1 }
 	}
@@ -58,18 +58,16 @@ func (c *cluster) plan(st *statement) (*plan.Plan, error) {
 	}
 	return plan.Make(func(f func(*meta.State)) { f(c.state) }, &plan.Query{ID: "q", Statement: tr, Seed: st.seed >> 1, Rows: func(table int64) int64 {
 		return pick[int64](newDice(st.seed, uint64(table)), 0, 1e2, 1e2, 1e2, 1e4, 1e4, 1e6, 1e6, 1e8, 1e9)
+	}, Run: func(p *plan.Plan) (*block.Block, []*bepb.FragmentProfile, error) {
+		rows, err := c.run(c.t.Context(), p)
+		return rows, nil, err
 	}})
 }
 
-func (c *cluster) query(ctx context.Context, st *statement) (rows []row, err error) {
-	p, err := c.plan(st)
-	if err != nil {
-		return nil, err
-	}
+func (c *cluster) run(ctx context.Context, p *plan.Plan) (b *block.Block, err error) {
 	ctx, cancel := context.WithTimeout(ctx, maxWait)
 	defer c.parts.Wait()
 	defer cancel()
-	var b *block.Block
 	err = c.executors[p.Coordinator.ID].Query(ctx, p.Request, func(chunk *bepb.QueryChunk) (err error) {
 		if b == nil {
 			b = block.New(value.Types(schema.FromPB(chunk.Columns)))
@@ -78,6 +76,15 @@ func (c *cluster) query(ctx context.Context, st *statement) (rows []row, err err
 		}
 		return err
 	})
+	return b, err
+}
+
+func (c *cluster) query(ctx context.Context, st *statement) (rows []row, err error) {
+	p, err := c.plan(st)
+	if err != nil {
+		return nil, err
+	}
+	b, err := c.run(ctx, p)
 	if err != nil {
 		return nil, err
 	}
@@ -112,6 +119,7 @@ func (c *cluster) strategies(p *plan.Plan) map[string]bool {
 	note := func(name string, does bool) { out[name] = out[name] || does }
 	keys := filter(p.Request.Shared, func(s *bepb.SharedQuery) bool { return strings.HasPrefix(s.Name, "__k") })
 	note("semi-join by keys", len(keys) > 0)
+	note("runtime filter", strings.Contains(p.String(), "RUNTIME FILTER"))
 	note("shared subquery", len(p.Request.Shared) > len(keys))
 	for _, t := range p.Request.Tables {
 		first, tablets := &bepb.QueryRequest{}, len(t.Tablets)

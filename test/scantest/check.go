@@ -245,6 +245,7 @@ var shortcuts = map[string]*regexp.Regexp{
 	"skipped row groups":        regexp.MustCompile(`RowGroupsSkipped=[1-9].*EngineFiles=0`),
 	"skipped inline rowsets":    regexp.MustCompile(`InlineRowsetsSkipped=[1-9]`),
 	"files read without DuckDB": regexp.MustCompile(`RowGroups=[1-9].*EngineFiles=0`),
+	"runtime filters":           regexp.MustCompile(`RUNTIME FILTER for \S+ in `),
 	"any rows":                  saving("any rows"),
 	"first rows":                saving("first rows"),
 	"first groups":              saving("first groups"),

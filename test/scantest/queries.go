@@ -79,6 +79,8 @@ var shapes = []Query{
 	{sql: "WITH c AS (SELECT {*|DISTINCT $*} FROM $S $w) SELECT * FROM (SELECT count(*) FROM c WHERE $p) x, (SELECT count(*), $m($t) FROM c {WHERE $q|WHERE $q|}) y"},
 	{sql: "SELECT {count(*)|max($t)|$t} FROM $T LATERAL VIEW explode_numbers($n % 3) e AS e $w ORDER BY 1 $o $l"},
 	{sql: "SELECT count(*), min($a) FROM $T WHERE $t {= (SELECT $m($t) FROM $T $w)|IN (SELECT $t FROM $T $w ORDER BY 1 $o $l)}"},
+	{sql: "SELECT count(*), min($a) FROM $T WHERE {$t|$f} {=|<|>=} {(SELECT $m($t) FROM $T $w)|(SELECT $t FROM $T WHERE $q ORDER BY 1 $o LIMIT 1)}"},
+	{sql: "SELECT count(*), count(o), max($a) FROM (SELECT $f AS o FROM $T $w ORDER BY 1 $o $l) l {||LEFT|RIGHT|FULL} JOIN $T ON o {=|=|<|>=} $f {|WHERE $p}"},
 	{sql: "WITH c AS (SELECT * FROM $T $w) SELECT (SELECT max($t) FROM c), (SELECT count(*) FROM c {|WHERE $q}), (SELECT $t FROM c ORDER BY 1 $o LIMIT 1)"},
 	{sql: "SELECT count(*), count(o), max($t) FROM (SELECT DISTINCT $g AS o FROM $T WHERE $q) l {|LEFT|RIGHT|FULL} JOIN $T ON o = $g {$w|AND $p}"},
 	{
