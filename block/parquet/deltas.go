@@ -2,8 +2,10 @@ package parquet
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/parquet-go/bitpack"
+	"github.com/parquet-go/bitpack/unsafecast"
 )
 
 // A page in DELTA_BINARY_PACKED has its first value, and then blocks of differences. A block has
@@ -89,21 +91,31 @@ func (p *deltaPage) Pick(dst []int64, rows []int32) {
 	for shift := p.shift & 63; len(rows) > 0; {
 		block, n := rows[0]/deltaBlock, min(len(rows), deltaBlock)
 		if end := (block + 1) * deltaBlock; rows[n-1] >= end {
-			for n = 1; rows[n] < end; {
-				n++
+			n, _ = slices.BinarySearch(rows[:n], end)
+		}
+		if n == deltaBlock && shift == 0 {
+			p.decode(dst[:n], block)
+		} else {
+			p.decode(values[:rows[n-1]%deltaBlock+1], block)
+			for i, row := range rows[:n] {
+				dst[i] = values[uint32(row)%deltaBlock] << shift >> shift
 			}
 		}
-		last, rest := p.firsts[block], values[1:rows[n-1]%deltaBlock+1]
-		least, _ := p.unpack(rest, int(p.starts[block]))
-		values[0] = last
-		for i, excess := range rest {
-			last += least + excess
-			rest[i] = last
-		}
-		for i, row := range rows[:n] {
-			dst[i] = values[uint32(row)%deltaBlock] << shift >> shift
-		}
 		dst, rows = dst[n:], rows[n:]
+	}
+}
+
+// PickBytes implements vector.Packed.
+func (p *deltaPage) PickBytes(dst []byte, rows []int32) { p.Pick(unsafecast.Slice[int64](dst), rows) }
+
+// decode fills dst with the first values of a block.
+func (p *deltaPage) decode(dst []int64, block int32) {
+	last, rest := p.firsts[block], dst[1:]
+	least, _ := p.unpack(rest, int(p.starts[block]))
+	dst[0] = last
+	for i, excess := range rest {
+		last += least + excess
+		rest[i] = last
 	}
 }
 

@@ -17,6 +17,8 @@ type Filter struct {
 	// These are set if the set lists single texts.
 	texts  map[string]bool
 	hashes []int32
+	// test, if it is set, decides about the values of the set.
+	test func(text []byte) bool
 }
 
 // An index is used to find at most one code in rare, or one text in rareText. For more, testing each row is as fast.
@@ -36,6 +38,13 @@ func NewFilter(set domain.Set) *Filter {
 			f.texts[string(r.Low.Value)], f.hashes = true, append(f.hashes, hashText(r.Low.Value))
 		}
 	}
+	return f
+}
+
+// NewTextFilter is for the texts that pass a test. NULL fails.
+func NewTextFilter(t value.Type, test func(text []byte) bool) *Filter {
+	f := NewFilter(domain.NotNull(t))
+	f.test = test
 	return f
 }
 
@@ -78,7 +87,7 @@ func ordinal(t value.Type, v []byte) int64 {
 func (f *Filter) Excludes(s *Stats) bool { return disjoint(&f.set, s) }
 
 // Covers reports whether statistics prove that all rows pass.
-func (f *Filter) Covers(s *Stats) bool { return disjoint(&f.outside, s) }
+func (f *Filter) Covers(s *Stats) bool { return f.test == nil && disjoint(&f.outside, s) }
 
 func disjoint(set *domain.Set, s *Stats) bool {
 	if set.Null && s.Nulls != 0 {
@@ -118,6 +127,8 @@ func (f *Filter) passes(v *Vector, row int) bool {
 	switch raw := v.plain.Raw(row); {
 	case v.plain.IsNull(row):
 		return f.set.Null
+	case f.test != nil:
+		return f.test(raw)
 	case f.texts == nil:
 		return f.set.Overlaps(raw, raw)
 	default:
@@ -146,8 +157,11 @@ func (f *Filter) candidates(s *scratch, v *Vector, rows []int32) []int32 {
 }
 
 func (f *Filter) numbers(s *scratch, v *Vector, rows []int32) {
-	s.numbers = v.Int64s(s.numbers, rows)
 	nulls := v.plain != nil && v.plain.NullCount() > 0
+	if !nulls {
+		rows = f.inZones(s, v, rows)
+	}
+	s.numbers = v.Int64s(s.numbers, rows)
 	if len(f.lows) == 1 && !nulls {
 		out, n, low, width := resize(s.rows, len(rows)), 0, f.lows[0], uint64(f.highs[0]-f.lows[0])
 		for i, number := range s.numbers {
@@ -180,6 +194,10 @@ func oneIf(b bool) int {
 // coded tests each value of the dictionary once, and then looks only at codes.
 func (f *Filter) coded(s *scratch, v *Vector, rows []int32) {
 	s.codes = f.Apply(s.codes, v.dictionary, All(v.dictionary.rows))
+	if len(s.codes) == v.dictionary.rows {
+		s.rows = append(s.rows, rows...)
+		return
+	}
 	done := len(s.codes) == 0 || len(rows) == v.rows && s.searchCodes(v)
 	if done {
 		return
@@ -189,17 +207,24 @@ func (f *Filter) coded(s *scratch, v *Vector, rows []int32) {
 	for _, code := range s.codes {
 		s.passes[code] = 1
 	}
-	if v.ends != nil {
+	switch {
+	case v.ends != nil:
 		s.keepRuns(v, rows)
-		return
+	case v.wide != nil:
+		s.rows = keepCodes(resize(s.rows, len(rows)), v.wide, s.passes, rows)
+	default:
+		s.rows = keepCodes(resize(s.rows, len(rows)), v.narrow, s.passes, rows)
 	}
-	s.codes = v.Codes(s.codes, rows)
-	out, n, passes := resize(s.rows, len(rows)), 0, s.passes
-	for i, code := range s.codes {
-		out[n] = rows[i]
-		n += int(passes[code])
+}
+
+// keepCodes finds those of rows whose code is marked in passes. out is as long as rows.
+func keepCodes[T uint8 | uint16](out []int32, codes []T, passes []byte, rows []int32) []int32 {
+	n := 0
+	for _, row := range rows {
+		out[n] = row
+		n += int(passes[codes[row]])
 	}
-	s.rows = out[:n]
+	return out[:n]
 }
 
 // searchCodes finds all rows that have one of s.codes in the index. It reports false if that is of no use.

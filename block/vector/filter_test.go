@@ -41,3 +41,22 @@ func TestCodes(t *testing.T) {
 		}
 	}
 }
+
+func TestZones(t *testing.T) {
+	r, values := rand.New(rand.NewPCG(1, 0)), block.New([]value.Type{{Kind: value.Int}}).Col(0)
+	for n := int64(0); values.Len() < minZones*zoneRows+50; n += r.Int64N(7) - 3 {
+		values.AppendInt64(n)
+	}
+	v := Plain(values)
+	for i := range 100 {
+		set := blocktest.RandomSet(r, values)
+		rows := slices.DeleteFunc(slices.Clone(All(v.rows)), func(int32) bool { return r.IntN(4) < i%3 })
+		want := slices.DeleteFunc(slices.Clone(rows), func(row int32) bool { return !blocktest.InSet(set, values, int(row)) })
+		if got := NewFilter(set).Apply(rows, v, rows); !slices.Equal(got, want) {
+			t.Fatalf("%d rows are in %s, want %d", len(got), set, len(want))
+		}
+	}
+	if v.zones.Load() == nil {
+		t.Error("no search has used zones")
+	}
+}

@@ -32,12 +32,15 @@ type Vector struct {
 
 	searches atomic.Int32
 	index    atomic.Pointer[index]
+	zones    atomic.Pointer[[]zone]
 }
 
 // Packed is a list of integers, none of them NULL, in the encoding of a file.
 type Packed interface {
 	// Pick puts the values of rows into dst, which is as long.
 	Pick(dst []int64, rows []int32)
+	// PickBytes is Pick for the memory of a column with eight bytes for each value.
+	PickBytes(dst []byte, rows []int32)
 	MemSize() int
 }
 
@@ -112,10 +115,10 @@ func count(n int) []int32 {
 // Len is the number of rows.
 func (v *Vector) Len() int { return v.rows }
 
-// MemSize is about how much memory it takes, with its dictionary. Filter.Apply may add an index to that.
+// MemSize is about how much memory it takes, with its dictionary. Filter.Apply may add an index or zones to that.
 func (v *Vector) MemSize() int {
 	const structs = 384
-	size := structs + v.index.Load().memSize()
+	size := structs + v.index.Load().memSize() + v.zoneBytes()
 	switch {
 	case v.plain != nil:
 		return size + cap(v.plain.Data()) + 4*cap(v.plain.Offsets()) + v.rows/8
@@ -144,22 +147,33 @@ func (v *Vector) Codes(dst, rows []int32) []int32 {
 	dst = resize(dst, len(rows))
 	switch narrow, wide := v.narrow, v.wide; {
 	case wide != nil:
-		for i, row := range rows {
-			dst[i] = int32(wide[row])
-		}
+		pickCodes(dst, wide, rows)
 	case narrow != nil:
-		for i, row := range rows {
-			dst[i] = int32(narrow[row])
-		}
+		pickCodes(dst, narrow, rows)
 	default:
 		for i := 0; i < len(rows); {
 			run, _ := slices.BinarySearch(v.ends, rows[i]+1)
-			for end, code := v.ends[run], v.codes[run]; i < len(rows) && rows[i] < end; i++ {
-				dst[i] = code
-			}
+			n, _ := slices.BinarySearch(rows[i:min(len(rows), i+int(v.ends[run]-rows[i]))], v.ends[run])
+			fill(dst[i:i+n], v.codes[run])
+			i += n
 		}
 	}
 	return dst
+}
+
+func pickCodes[T uint8 | uint16](dst []int32, codes []T, rows []int32) {
+	dst = dst[:len(rows)]
+	for i, row := range rows {
+		dst[i] = int32(codes[row])
+	}
+}
+
+// fill doubles what it has written, since a copy is many times as fast as a loop.
+func fill(dst []int32, code int32) {
+	dst[0] = code
+	for n := 1; n < len(dst); n *= 2 {
+		copy(dst[n:], dst[:n])
+	}
 }
 
 // Text is a row's value in a vector of texts. NULL is empty.
@@ -188,6 +202,9 @@ func (v *Vector) Gather(c *block.Column, rows []int32) {
 	case v.dictionary != nil:
 		s.codes = v.Codes(s.codes, rows)
 		c.Gather(v.dictionary.plain, s.codes)
+	case v.packed != nil && c.Type().Width() == 8:
+		c.Allot(len(rows), 0, nil)
+		v.packed.PickBytes(c.Data(), rows)
 	case v.packed != nil:
 		s.numbers = v.Int64s(s.numbers, rows)
 		store(c, s.numbers)
@@ -200,12 +217,6 @@ func (v *Vector) Gather(c *block.Column, rows []int32) {
 
 func store(c *block.Column, numbers []int64) {
 	switch c.Type().Width() {
-	case 8:
-		c.Allot(len(numbers), 0, nil)
-		data := c.Data()
-		for i, n := range numbers {
-			binary.LittleEndian.PutUint64(data[8*i:], uint64(n))
-		}
 	case 4:
 		c.Allot(len(numbers), 0, nil)
 		data := c.Data()

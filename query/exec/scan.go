@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"math"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
@@ -136,7 +137,7 @@ func (c *copier) run(ctx context.Context) (err error) {
 }
 
 func (c *copier) copyUnits(ctx context.Context, scan *tablescan.Scan) error {
-	r := &batchReader{fragment: c.fragment, reader: scan.NewReader(), batches: batchesOf(scan.Units, len(scan.Units), pieceBytes)}
+	r := &batchReader{fragment: c.fragment, reader: scan.NewReader(), batches: batchesOf(scan.Units, math.MaxInt64, pieceBytes)}
 	for _, i := range c.request.Picks {
 		r.columns = append(r.columns, int(i))
 	}

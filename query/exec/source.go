@@ -9,6 +9,7 @@ import (
 	"dorisgo/query/duck"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/schema"
+	"dorisgo/sql/eval"
 	"dorisgo/storage"
 	"dorisgo/storage/rowfile"
 	"dorisgo/storage/tablescan"
@@ -34,9 +35,17 @@ func (f *fragment) addTablets(ctx context.Context, in *duck.TableInput, t *bepb.
 	return f.addRows(ctx, in, scan, t.View)
 }
 
+// maxMatchedBytes bounds the texts that a scan matches against a pattern. The engine is faster at longer ones.
+const maxMatchedBytes = 256
+
 func (f *fragment) openScan(ctx context.Context, t *bepb.QueryTable, tablets pins) (*tablescan.Scan, error) {
 	cols := schema.FromPB(t.Columns)
 	r := tablescan.Request{Columns: cols, Domain: schema.DomainFromPB(t.Domains, cols), Words: schema.WordsFromPB(t.Words)}
+	for _, p := range t.Patterns {
+		r.Tests = append(r.Tests, tablescan.TextTest{Column: int(p.Column), Passes: func(text []byte) bool {
+			return len(text) > maxMatchedBytes || eval.LikeExactly(p.Like, string(text))
+		}})
+	}
 	if f.request.Profile {
 		r.Counters = &f.profile.counters
 	}
@@ -46,8 +55,8 @@ func (f *fragment) openScan(ctx context.Context, t *bepb.QueryTable, tablets pin
 
 // addScan adds the rows of a scan to a relation.
 func (f *fragment) addScan(ctx context.Context, in *duck.TableInput, scan *tablescan.Scan) error {
-	joined := len(f.request.Tables) > 1
-	d, err := scan.Divide(ctx, joined)
+	q := tablescan.Query{Relations: len(f.request.Tables), Blocking: f.request.Blocking}
+	d, err := scan.Divide(ctx, q)
 	if err != nil {
 		return f.blame(f.pins, err)
 	}
@@ -66,7 +75,7 @@ func (f *fragment) addScan(ctx context.Context, in *duck.TableInput, scan *table
 	}
 	switch {
 	case len(d.Units) == 0:
-	case joined && len(in.Files) == 0:
+	case q.OrdersJoins() && len(in.Files) == 0:
 		// These become a table, which has the statistics by which joins are ordered.
 		in.Rows = then(in.Rows, f.feed(scan, d).Blocks(ctx, len(in.Columns)))
 	default:
@@ -145,13 +154,11 @@ const (
 
 // feed gives the engine the units that it does not read by itself.
 func (f *fragment) feed(scan *tablescan.Scan, d tablescan.Division) *duck.Feed {
-	batches, widest := batchesOf(d.Units, int(batchRows*int64(len(d.Units))/d.Rows), batchBytes), int64(0)
-	if d.Coded {
-		batches = batchesOf(d.Units, 1, 0) // each has its own dictionaries
-	}
+	var stored, widest int64
 	for _, u := range d.Units {
-		widest = max(widest, u.Bytes()/int64(u.Rows))
+		stored, widest = stored+int64(u.Rows), max(widest, u.Bytes()/int64(u.Rows))
 	}
+	batches := batchesOf(d.Units, batchRows*stored/d.Rows, batchBytes)
 	return &duck.Feed{
 		Units: len(batches), Rows: d.Rows, RowBytes: d.Rows * widest, Parallel: d.Work > parallelWork,
 		Open: func(columns []int) duck.UnitReader {
@@ -161,11 +168,11 @@ func (f *fragment) feed(scan *tablescan.Scan, d tablescan.Division) *duck.Feed {
 }
 
 // batchesOf cuts units into batches, each of which stays within both limits or has one unit.
-func batchesOf(units []*tablescan.Unit, maxUnits int, maxBytes int64) (batches [][]*tablescan.Unit) {
+func batchesOf(units []*tablescan.Unit, maxRows, maxBytes int64) (batches [][]*tablescan.Unit) {
 	for len(units) > 0 {
-		n, bytes := 1, units[0].Bytes()
-		for ; n < min(len(units), maxUnits) && bytes+units[n].Bytes() <= maxBytes; n++ {
-			bytes += units[n].Bytes()
+		n, rows, bytes := 1, int64(units[0].Rows), units[0].Bytes()
+		for ; n < len(units) && rows+int64(units[n].Rows) <= maxRows && bytes+units[n].Bytes() <= maxBytes; n++ {
+			rows, bytes = rows+int64(units[n].Rows), bytes+units[n].Bytes()
 		}
 		batches, units = append(batches, units[:n]), units[n:]
 	}
@@ -202,7 +209,7 @@ func (r *batchReader) Read(ctx context.Context, batch int) (*block.Block, error)
 
 // ReadCoded implements duck.CodedReader.
 func (r *batchReader) ReadCoded(ctx context.Context, batch int) (*block.Block, [][]int32, error) {
-	if !r.mayCode {
+	if !r.mayCode || len(r.batches[batch]) > 1 { // each unit has its own dictionaries
 		b, err := r.Read(ctx, batch)
 		return b, nil, err
 	}

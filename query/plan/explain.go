@@ -75,6 +75,9 @@ func (p *Plan) Explain(profiles []*bepb.FragmentProfile) (lines []string) {
 				ref := &p.r.Statement.Tables[at]
 				lines = append(lines, "    needs "+ref.Domain.Describe(ref.Table.Stored()))
 			}
+			for _, pattern := range t.Patterns {
+				lines = append(lines, fmt.Sprintf("    needs %s like %q", t.Columns[pattern.Column].Name, pattern.Like))
+			}
 			if t.Shortcut != nil {
 				lines = append(lines, "    shortcut: "+describeShortcut(t))
 			}

@@ -4650,8 +4650,10 @@ type QueryTable struct {
 	Domains  []*ColumnDomain `protobuf:"bytes,9,rep,name=domains,proto3" json:"domains,omitempty"`
 	Shortcut *Shortcut       `protobuf:"bytes,10,opt,name=shortcut,proto3" json:"shortcut,omitempty"`
 	// plain asks for a scan that reads all rows of the tablets in the simplest way.
-	Plain         bool       `protobuf:"varint,11,opt,name=plain,proto3" json:"plain,omitempty"`
-	View          *ViewMatch `protobuf:"bytes,12,opt,name=view,proto3" json:"view,omitempty"`
+	Plain bool       `protobuf:"varint,11,opt,name=plain,proto3" json:"plain,omitempty"`
+	View  *ViewMatch `protobuf:"bytes,12,opt,name=view,proto3" json:"view,omitempty"`
+	// Rows that fail one of these need not be read either.
+	Patterns      []*ColumnPattern `protobuf:"bytes,13,rep,name=patterns,proto3" json:"patterns,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4770,6 +4772,66 @@ func (x *QueryTable) GetView() *ViewMatch {
 	return nil
 }
 
+func (x *QueryTable) GetPatterns() []*ColumnPattern {
+	if x != nil {
+		return x.Patterns
+	}
+	return nil
+}
+
+// ColumnPattern is a LIKE on one of QueryTable.columns. Its escape is a backslash.
+type ColumnPattern struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Column        int32                  `protobuf:"varint,1,opt,name=column,proto3" json:"column,omitempty"`
+	Like          string                 `protobuf:"bytes,2,opt,name=like,proto3" json:"like,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ColumnPattern) Reset() {
+	*x = ColumnPattern{}
+	mi := &file_bepb_be_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ColumnPattern) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ColumnPattern) ProtoMessage() {}
+
+func (x *ColumnPattern) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ColumnPattern.ProtoReflect.Descriptor instead.
+func (*ColumnPattern) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *ColumnPattern) GetColumn() int32 {
+	if x != nil {
+		return x.Column
+	}
+	return 0
+}
+
+func (x *ColumnPattern) GetLike() string {
+	if x != nil {
+		return x.Like
+	}
+	return ""
+}
+
 // ViewMatch lets a scan read the summaries of a materialized view in place of their files.
 type ViewMatch struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4786,7 +4848,7 @@ type ViewMatch struct {
 
 func (x *ViewMatch) Reset() {
 	*x = ViewMatch{}
-	mi := &file_bepb_be_proto_msgTypes[61]
+	mi := &file_bepb_be_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4798,7 +4860,7 @@ func (x *ViewMatch) String() string {
 func (*ViewMatch) ProtoMessage() {}
 
 func (x *ViewMatch) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[61]
+	mi := &file_bepb_be_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4811,7 +4873,7 @@ func (x *ViewMatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewMatch.ProtoReflect.Descriptor instead.
 func (*ViewMatch) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{61}
+	return file_bepb_be_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ViewMatch) GetKey() string {
@@ -4854,7 +4916,7 @@ type SqlEdit struct {
 
 func (x *SqlEdit) Reset() {
 	*x = SqlEdit{}
-	mi := &file_bepb_be_proto_msgTypes[62]
+	mi := &file_bepb_be_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4866,7 +4928,7 @@ func (x *SqlEdit) String() string {
 func (*SqlEdit) ProtoMessage() {}
 
 func (x *SqlEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[62]
+	mi := &file_bepb_be_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4879,7 +4941,7 @@ func (x *SqlEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SqlEdit.ProtoReflect.Descriptor instead.
 func (*SqlEdit) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{62}
+	return file_bepb_be_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *SqlEdit) GetPos() int32 {
@@ -4916,7 +4978,7 @@ type ColumnDomain struct {
 
 func (x *ColumnDomain) Reset() {
 	*x = ColumnDomain{}
-	mi := &file_bepb_be_proto_msgTypes[63]
+	mi := &file_bepb_be_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4928,7 +4990,7 @@ func (x *ColumnDomain) String() string {
 func (*ColumnDomain) ProtoMessage() {}
 
 func (x *ColumnDomain) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[63]
+	mi := &file_bepb_be_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4941,7 +5003,7 @@ func (x *ColumnDomain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnDomain.ProtoReflect.Descriptor instead.
 func (*ColumnDomain) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{63}
+	return file_bepb_be_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ColumnDomain) GetColumn() int32 {
@@ -4983,7 +5045,7 @@ type Shortcut struct {
 
 func (x *Shortcut) Reset() {
 	*x = Shortcut{}
-	mi := &file_bepb_be_proto_msgTypes[64]
+	mi := &file_bepb_be_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4995,7 +5057,7 @@ func (x *Shortcut) String() string {
 func (*Shortcut) ProtoMessage() {}
 
 func (x *Shortcut) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[64]
+	mi := &file_bepb_be_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5008,7 +5070,7 @@ func (x *Shortcut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shortcut.ProtoReflect.Descriptor instead.
 func (*Shortcut) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{64}
+	return file_bepb_be_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Shortcut) GetFilter() string {
@@ -5067,7 +5129,7 @@ type FirstRows struct {
 
 func (x *FirstRows) Reset() {
 	*x = FirstRows{}
-	mi := &file_bepb_be_proto_msgTypes[65]
+	mi := &file_bepb_be_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5079,7 +5141,7 @@ func (x *FirstRows) String() string {
 func (*FirstRows) ProtoMessage() {}
 
 func (x *FirstRows) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[65]
+	mi := &file_bepb_be_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5092,7 +5154,7 @@ func (x *FirstRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FirstRows.ProtoReflect.Descriptor instead.
 func (*FirstRows) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{65}
+	return file_bepb_be_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *FirstRows) GetCount() int64 {
@@ -5170,7 +5232,7 @@ type Summary struct {
 
 func (x *Summary) Reset() {
 	*x = Summary{}
-	mi := &file_bepb_be_proto_msgTypes[66]
+	mi := &file_bepb_be_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5182,7 +5244,7 @@ func (x *Summary) String() string {
 func (*Summary) ProtoMessage() {}
 
 func (x *Summary) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[66]
+	mi := &file_bepb_be_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5195,7 +5257,7 @@ func (x *Summary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Summary.ProtoReflect.Descriptor instead.
 func (*Summary) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{66}
+	return file_bepb_be_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Summary) GetKeys() []int32 {
@@ -5253,7 +5315,7 @@ type Extreme struct {
 
 func (x *Extreme) Reset() {
 	*x = Extreme{}
-	mi := &file_bepb_be_proto_msgTypes[67]
+	mi := &file_bepb_be_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5265,7 +5327,7 @@ func (x *Extreme) String() string {
 func (*Extreme) ProtoMessage() {}
 
 func (x *Extreme) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[67]
+	mi := &file_bepb_be_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5278,7 +5340,7 @@ func (x *Extreme) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Extreme.ProtoReflect.Descriptor instead.
 func (*Extreme) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{67}
+	return file_bepb_be_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Extreme) GetResult() int32 {
@@ -5316,7 +5378,7 @@ type WordCondition struct {
 
 func (x *WordCondition) Reset() {
 	*x = WordCondition{}
-	mi := &file_bepb_be_proto_msgTypes[68]
+	mi := &file_bepb_be_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5328,7 +5390,7 @@ func (x *WordCondition) String() string {
 func (*WordCondition) ProtoMessage() {}
 
 func (x *WordCondition) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[68]
+	mi := &file_bepb_be_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5341,7 +5403,7 @@ func (x *WordCondition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WordCondition.ProtoReflect.Descriptor instead.
 func (*WordCondition) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{68}
+	return file_bepb_be_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *WordCondition) GetColumn() int32 {
@@ -5391,7 +5453,7 @@ type SharedQuery struct {
 
 func (x *SharedQuery) Reset() {
 	*x = SharedQuery{}
-	mi := &file_bepb_be_proto_msgTypes[69]
+	mi := &file_bepb_be_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5403,7 +5465,7 @@ func (x *SharedQuery) String() string {
 func (*SharedQuery) ProtoMessage() {}
 
 func (x *SharedQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[69]
+	mi := &file_bepb_be_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5416,7 +5478,7 @@ func (x *SharedQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedQuery.ProtoReflect.Descriptor instead.
 func (*SharedQuery) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{69}
+	return file_bepb_be_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *SharedQuery) GetName() string {
@@ -5443,7 +5505,7 @@ type QueryPart struct {
 
 func (x *QueryPart) Reset() {
 	*x = QueryPart{}
-	mi := &file_bepb_be_proto_msgTypes[70]
+	mi := &file_bepb_be_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5455,7 +5517,7 @@ func (x *QueryPart) String() string {
 func (*QueryPart) ProtoMessage() {}
 
 func (x *QueryPart) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[70]
+	mi := &file_bepb_be_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5468,7 +5530,7 @@ func (x *QueryPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryPart.ProtoReflect.Descriptor instead.
 func (*QueryPart) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{70}
+	return file_bepb_be_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *QueryPart) GetBackendId() int64 {
@@ -5514,15 +5576,17 @@ type QueryRequest struct {
 	TellShortYear bool `protobuf:"varint,17,opt,name=tell_short_year,json=tellShortYear,proto3" json:"tell_short_year,omitempty"`
 	// filtered says that sql has a WHERE, unjoined that it is one SELECT from one table, without
 	// windows. Both only make it faster.
-	Filtered      bool `protobuf:"varint,18,opt,name=filtered,proto3" json:"filtered,omitempty"`
-	Unjoined      bool `protobuf:"varint,19,opt,name=unjoined,proto3" json:"unjoined,omitempty"`
+	Filtered bool `protobuf:"varint,18,opt,name=filtered,proto3" json:"filtered,omitempty"`
+	Unjoined bool `protobuf:"varint,19,opt,name=unjoined,proto3" json:"unjoined,omitempty"`
+	// blocking says that sql groups or sorts its rows, so that several threads may take them in any order.
+	Blocking      bool `protobuf:"varint,20,opt,name=blocking,proto3" json:"blocking,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *QueryRequest) Reset() {
 	*x = QueryRequest{}
-	mi := &file_bepb_be_proto_msgTypes[71]
+	mi := &file_bepb_be_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5534,7 +5598,7 @@ func (x *QueryRequest) String() string {
 func (*QueryRequest) ProtoMessage() {}
 
 func (x *QueryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[71]
+	mi := &file_bepb_be_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5547,7 +5611,7 @@ func (x *QueryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryRequest.ProtoReflect.Descriptor instead.
 func (*QueryRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{71}
+	return file_bepb_be_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *QueryRequest) GetQueryId() string {
@@ -5662,6 +5726,13 @@ func (x *QueryRequest) GetUnjoined() bool {
 	return false
 }
 
+func (x *QueryRequest) GetBlocking() bool {
+	if x != nil {
+		return x.Blocking
+	}
+	return false
+}
+
 // FileScan is a call of local() or s3().
 type FileScan struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -5681,7 +5752,7 @@ type FileScan struct {
 
 func (x *FileScan) Reset() {
 	*x = FileScan{}
-	mi := &file_bepb_be_proto_msgTypes[72]
+	mi := &file_bepb_be_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5693,7 +5764,7 @@ func (x *FileScan) String() string {
 func (*FileScan) ProtoMessage() {}
 
 func (x *FileScan) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[72]
+	mi := &file_bepb_be_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5706,7 +5777,7 @@ func (x *FileScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileScan.ProtoReflect.Descriptor instead.
 func (*FileScan) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{72}
+	return file_bepb_be_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *FileScan) GetFunction() string {
@@ -5770,7 +5841,7 @@ type Outfile struct {
 
 func (x *Outfile) Reset() {
 	*x = Outfile{}
-	mi := &file_bepb_be_proto_msgTypes[73]
+	mi := &file_bepb_be_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5782,7 +5853,7 @@ func (x *Outfile) String() string {
 func (*Outfile) ProtoMessage() {}
 
 func (x *Outfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[73]
+	mi := &file_bepb_be_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5795,7 +5866,7 @@ func (x *Outfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outfile.ProtoReflect.Descriptor instead.
 func (*Outfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{73}
+	return file_bepb_be_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Outfile) GetUri() string {
@@ -5855,7 +5926,7 @@ type QueryChunk struct {
 
 func (x *QueryChunk) Reset() {
 	*x = QueryChunk{}
-	mi := &file_bepb_be_proto_msgTypes[74]
+	mi := &file_bepb_be_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5867,7 +5938,7 @@ func (x *QueryChunk) String() string {
 func (*QueryChunk) ProtoMessage() {}
 
 func (x *QueryChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[74]
+	mi := &file_bepb_be_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5880,7 +5951,7 @@ func (x *QueryChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryChunk.ProtoReflect.Descriptor instead.
 func (*QueryChunk) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{74}
+	return file_bepb_be_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *QueryChunk) GetColumns() []*ColumnDesc {
@@ -5945,7 +6016,7 @@ type FragmentProfile struct {
 
 func (x *FragmentProfile) Reset() {
 	*x = FragmentProfile{}
-	mi := &file_bepb_be_proto_msgTypes[75]
+	mi := &file_bepb_be_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5957,7 +6028,7 @@ func (x *FragmentProfile) String() string {
 func (*FragmentProfile) ProtoMessage() {}
 
 func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[75]
+	mi := &file_bepb_be_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5970,7 +6041,7 @@ func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FragmentProfile.ProtoReflect.Descriptor instead.
 func (*FragmentProfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{75}
+	return file_bepb_be_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *FragmentProfile) GetFragment() int32 {
@@ -6119,7 +6190,7 @@ type SealRequest struct {
 
 func (x *SealRequest) Reset() {
 	*x = SealRequest{}
-	mi := &file_bepb_be_proto_msgTypes[76]
+	mi := &file_bepb_be_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6131,7 +6202,7 @@ func (x *SealRequest) String() string {
 func (*SealRequest) ProtoMessage() {}
 
 func (x *SealRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[76]
+	mi := &file_bepb_be_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6144,7 +6215,7 @@ func (x *SealRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealRequest.ProtoReflect.Descriptor instead.
 func (*SealRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{76}
+	return file_bepb_be_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *SealRequest) GetTableId() int64 {
@@ -6176,7 +6247,7 @@ type SealReply struct {
 
 func (x *SealReply) Reset() {
 	*x = SealReply{}
-	mi := &file_bepb_be_proto_msgTypes[77]
+	mi := &file_bepb_be_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6188,7 +6259,7 @@ func (x *SealReply) String() string {
 func (*SealReply) ProtoMessage() {}
 
 func (x *SealReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[77]
+	mi := &file_bepb_be_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6201,7 +6272,7 @@ func (x *SealReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealReply.ProtoReflect.Descriptor instead.
 func (*SealReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{77}
+	return file_bepb_be_proto_rawDescGZIP(), []int{78}
 }
 
 type AwaitCatalogRequest struct {
@@ -6213,7 +6284,7 @@ type AwaitCatalogRequest struct {
 
 func (x *AwaitCatalogRequest) Reset() {
 	*x = AwaitCatalogRequest{}
-	mi := &file_bepb_be_proto_msgTypes[78]
+	mi := &file_bepb_be_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6225,7 +6296,7 @@ func (x *AwaitCatalogRequest) String() string {
 func (*AwaitCatalogRequest) ProtoMessage() {}
 
 func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[78]
+	mi := &file_bepb_be_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6238,7 +6309,7 @@ func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogRequest.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{78}
+	return file_bepb_be_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *AwaitCatalogRequest) GetIndex() uint64 {
@@ -6256,7 +6327,7 @@ type AwaitCatalogReply struct {
 
 func (x *AwaitCatalogReply) Reset() {
 	*x = AwaitCatalogReply{}
-	mi := &file_bepb_be_proto_msgTypes[79]
+	mi := &file_bepb_be_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6268,7 +6339,7 @@ func (x *AwaitCatalogReply) String() string {
 func (*AwaitCatalogReply) ProtoMessage() {}
 
 func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[79]
+	mi := &file_bepb_be_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6281,7 +6352,7 @@ func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogReply.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{79}
+	return file_bepb_be_proto_rawDescGZIP(), []int{80}
 }
 
 type StatusRequest struct {
@@ -6294,7 +6365,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_bepb_be_proto_msgTypes[80]
+	mi := &file_bepb_be_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6306,7 +6377,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[80]
+	mi := &file_bepb_be_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6319,7 +6390,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{80}
+	return file_bepb_be_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *StatusRequest) GetTableIds() []int64 {
@@ -6343,7 +6414,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_bepb_be_proto_msgTypes[81]
+	mi := &file_bepb_be_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6355,7 +6426,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[81]
+	mi := &file_bepb_be_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6368,7 +6439,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{81}
+	return file_bepb_be_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *StatusReply) GetWals() map[int64]int64 {
@@ -6407,7 +6478,7 @@ type TableActivity struct {
 
 func (x *TableActivity) Reset() {
 	*x = TableActivity{}
-	mi := &file_bepb_be_proto_msgTypes[82]
+	mi := &file_bepb_be_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6419,7 +6490,7 @@ func (x *TableActivity) String() string {
 func (*TableActivity) ProtoMessage() {}
 
 func (x *TableActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[82]
+	mi := &file_bepb_be_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6432,7 +6503,7 @@ func (x *TableActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableActivity.ProtoReflect.Descriptor instead.
 func (*TableActivity) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{82}
+	return file_bepb_be_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *TableActivity) GetTableId() int64 {
@@ -6486,7 +6557,7 @@ type OpenGroup struct {
 
 func (x *OpenGroup) Reset() {
 	*x = OpenGroup{}
-	mi := &file_bepb_be_proto_msgTypes[83]
+	mi := &file_bepb_be_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6498,7 +6569,7 @@ func (x *OpenGroup) String() string {
 func (*OpenGroup) ProtoMessage() {}
 
 func (x *OpenGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[83]
+	mi := &file_bepb_be_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6511,7 +6582,7 @@ func (x *OpenGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenGroup.ProtoReflect.Descriptor instead.
 func (*OpenGroup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{83}
+	return file_bepb_be_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *OpenGroup) GetAsync() bool {
@@ -6576,7 +6647,7 @@ type LoadSecond struct {
 
 func (x *LoadSecond) Reset() {
 	*x = LoadSecond{}
-	mi := &file_bepb_be_proto_msgTypes[84]
+	mi := &file_bepb_be_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6588,7 +6659,7 @@ func (x *LoadSecond) String() string {
 func (*LoadSecond) ProtoMessage() {}
 
 func (x *LoadSecond) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[84]
+	mi := &file_bepb_be_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6601,7 +6672,7 @@ func (x *LoadSecond) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadSecond.ProtoReflect.Descriptor instead.
 func (*LoadSecond) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{84}
+	return file_bepb_be_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *LoadSecond) GetLoads() int64 {
@@ -6641,7 +6712,7 @@ type TrashRequest struct {
 
 func (x *TrashRequest) Reset() {
 	*x = TrashRequest{}
-	mi := &file_bepb_be_proto_msgTypes[85]
+	mi := &file_bepb_be_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6653,7 +6724,7 @@ func (x *TrashRequest) String() string {
 func (*TrashRequest) ProtoMessage() {}
 
 func (x *TrashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[85]
+	mi := &file_bepb_be_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6666,7 +6737,7 @@ func (x *TrashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashRequest.ProtoReflect.Descriptor instead.
 func (*TrashRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{85}
+	return file_bepb_be_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *TrashRequest) GetClean() bool {
@@ -6685,7 +6756,7 @@ type TrashReply struct {
 
 func (x *TrashReply) Reset() {
 	*x = TrashReply{}
-	mi := &file_bepb_be_proto_msgTypes[86]
+	mi := &file_bepb_be_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6697,7 +6768,7 @@ func (x *TrashReply) String() string {
 func (*TrashReply) ProtoMessage() {}
 
 func (x *TrashReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[86]
+	mi := &file_bepb_be_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6710,7 +6781,7 @@ func (x *TrashReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashReply.ProtoReflect.Descriptor instead.
 func (*TrashReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{86}
+	return file_bepb_be_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *TrashReply) GetRoots() []*RootTrash {
@@ -6732,7 +6803,7 @@ type RootTrash struct {
 
 func (x *RootTrash) Reset() {
 	*x = RootTrash{}
-	mi := &file_bepb_be_proto_msgTypes[87]
+	mi := &file_bepb_be_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6744,7 +6815,7 @@ func (x *RootTrash) String() string {
 func (*RootTrash) ProtoMessage() {}
 
 func (x *RootTrash) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[87]
+	mi := &file_bepb_be_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6757,7 +6828,7 @@ func (x *RootTrash) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootTrash.ProtoReflect.Descriptor instead.
 func (*RootTrash) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{87}
+	return file_bepb_be_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *RootTrash) GetPath() string {
@@ -6795,7 +6866,7 @@ type StreamLoadsRequest struct {
 
 func (x *StreamLoadsRequest) Reset() {
 	*x = StreamLoadsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[88]
+	mi := &file_bepb_be_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6807,7 +6878,7 @@ func (x *StreamLoadsRequest) String() string {
 func (*StreamLoadsRequest) ProtoMessage() {}
 
 func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[88]
+	mi := &file_bepb_be_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6820,7 +6891,7 @@ func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsRequest.ProtoReflect.Descriptor instead.
 func (*StreamLoadsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{88}
+	return file_bepb_be_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *StreamLoadsRequest) GetDb() string {
@@ -6853,7 +6924,7 @@ type StreamLoadsReply struct {
 
 func (x *StreamLoadsReply) Reset() {
 	*x = StreamLoadsReply{}
-	mi := &file_bepb_be_proto_msgTypes[89]
+	mi := &file_bepb_be_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6865,7 +6936,7 @@ func (x *StreamLoadsReply) String() string {
 func (*StreamLoadsReply) ProtoMessage() {}
 
 func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[89]
+	mi := &file_bepb_be_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6878,7 +6949,7 @@ func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsReply.ProtoReflect.Descriptor instead.
 func (*StreamLoadsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{89}
+	return file_bepb_be_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *StreamLoadsReply) GetRecords() []*StreamLoadRecord {
@@ -6916,7 +6987,7 @@ type StreamLoadRecord struct {
 
 func (x *StreamLoadRecord) Reset() {
 	*x = StreamLoadRecord{}
-	mi := &file_bepb_be_proto_msgTypes[90]
+	mi := &file_bepb_be_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6928,7 +6999,7 @@ func (x *StreamLoadRecord) String() string {
 func (*StreamLoadRecord) ProtoMessage() {}
 
 func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[90]
+	mi := &file_bepb_be_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6941,7 +7012,7 @@ func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadRecord.ProtoReflect.Descriptor instead.
 func (*StreamLoadRecord) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{90}
+	return file_bepb_be_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *StreamLoadRecord) GetLabel() string {
@@ -7084,7 +7155,7 @@ type MeasureTabletRequest struct {
 
 func (x *MeasureTabletRequest) Reset() {
 	*x = MeasureTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[91]
+	mi := &file_bepb_be_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7096,7 +7167,7 @@ func (x *MeasureTabletRequest) String() string {
 func (*MeasureTabletRequest) ProtoMessage() {}
 
 func (x *MeasureTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[91]
+	mi := &file_bepb_be_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7109,7 +7180,7 @@ func (x *MeasureTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeasureTabletRequest.ProtoReflect.Descriptor instead.
 func (*MeasureTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{91}
+	return file_bepb_be_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *MeasureTabletRequest) GetPartitionId() int64 {
@@ -7153,7 +7224,7 @@ type MeasureTabletReply struct {
 
 func (x *MeasureTabletReply) Reset() {
 	*x = MeasureTabletReply{}
-	mi := &file_bepb_be_proto_msgTypes[92]
+	mi := &file_bepb_be_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7165,7 +7236,7 @@ func (x *MeasureTabletReply) String() string {
 func (*MeasureTabletReply) ProtoMessage() {}
 
 func (x *MeasureTabletReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[92]
+	mi := &file_bepb_be_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7178,7 +7249,7 @@ func (x *MeasureTabletReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeasureTabletReply.ProtoReflect.Descriptor instead.
 func (*MeasureTabletReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{92}
+	return file_bepb_be_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *MeasureTabletReply) GetBytes() int64 {
@@ -7614,7 +7685,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\n" +
 	"LookupRows\x12\x16\n" +
 	"\x06blocks\x18\x01 \x01(\fR\x06blocks\x12\x1b\n" +
-	"\ttoo_large\x18\x02 \x01(\bR\btooLarge\"\xfe\x03\n" +
+	"\ttoo_large\x18\x02 \x01(\bR\btooLarge\"\xb7\x04\n" +
 	"\n" +
 	"QueryTable\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
@@ -7629,7 +7700,11 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\bshortcut\x18\n" +
 	" \x01(\v2\x16.dorisgo.bepb.ShortcutR\bshortcut\x12\x14\n" +
 	"\x05plain\x18\v \x01(\bR\x05plain\x12+\n" +
-	"\x04view\x18\f \x01(\v2\x17.dorisgo.bepb.ViewMatchR\x04viewJ\x04\b\x05\x10\x06\"\x98\x01\n" +
+	"\x04view\x18\f \x01(\v2\x17.dorisgo.bepb.ViewMatchR\x04view\x127\n" +
+	"\bpatterns\x18\r \x03(\v2\x1b.dorisgo.bepb.ColumnPatternR\bpatternsJ\x04\b\x05\x10\x06\";\n" +
+	"\rColumnPattern\x12\x16\n" +
+	"\x06column\x18\x01 \x01(\x05R\x06column\x12\x12\n" +
+	"\x04like\x18\x02 \x01(\tR\x04like\"\x98\x01\n" +
 	"\tViewMatch\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x120\n" +
 	"\x05times\x18\x02 \x01(\v2\x1a.dorisgo.bepb.ColumnDomainR\x05times\x12\x1a\n" +
@@ -7688,7 +7763,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\tQueryPart\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x01 \x01(\x03R\tbackendId\x120\n" +
-	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\xa6\x04\n" +
+	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\xc2\x04\n" +
 	"\fQueryRequest\x12\x19\n" +
 	"\bquery_id\x18\x01 \x01(\tR\aqueryId\x121\n" +
 	"\x06shared\x18\v \x03(\v2\x19.dorisgo.bepb.SharedQueryR\x06shared\x12\x12\n" +
@@ -7705,7 +7780,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x05picks\x18\x10 \x03(\x05R\x05picks\x12&\n" +
 	"\x0ftell_short_year\x18\x11 \x01(\bR\rtellShortYear\x12\x1a\n" +
 	"\bfiltered\x18\x12 \x01(\bR\bfiltered\x12\x1a\n" +
-	"\bunjoined\x18\x13 \x01(\bR\bunjoined\"\xa8\x02\n" +
+	"\bunjoined\x18\x13 \x01(\bR\bunjoined\x12\x1a\n" +
+	"\bblocking\x18\x14 \x01(\bR\bblocking\"\xa8\x02\n" +
 	"\bFileScan\x12\x1a\n" +
 	"\bfunction\x18\x01 \x01(\tR\bfunction\x12F\n" +
 	"\n" +
@@ -7899,7 +7975,7 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 }
 
 var file_bepb_be_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 100)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 101)
 var file_bepb_be_proto_goTypes = []any{
 	(SalvageRequest_Step)(0),       // 0: dorisgo.bepb.SalvageRequest.Step
 	(*LoadItem)(nil),               // 1: dorisgo.bepb.LoadItem
@@ -7963,58 +8039,59 @@ var file_bepb_be_proto_goTypes = []any{
 	(*LookupReply)(nil),            // 59: dorisgo.bepb.LookupReply
 	(*LookupRows)(nil),             // 60: dorisgo.bepb.LookupRows
 	(*QueryTable)(nil),             // 61: dorisgo.bepb.QueryTable
-	(*ViewMatch)(nil),              // 62: dorisgo.bepb.ViewMatch
-	(*SqlEdit)(nil),                // 63: dorisgo.bepb.SqlEdit
-	(*ColumnDomain)(nil),           // 64: dorisgo.bepb.ColumnDomain
-	(*Shortcut)(nil),               // 65: dorisgo.bepb.Shortcut
-	(*FirstRows)(nil),              // 66: dorisgo.bepb.FirstRows
-	(*Summary)(nil),                // 67: dorisgo.bepb.Summary
-	(*Extreme)(nil),                // 68: dorisgo.bepb.Extreme
-	(*WordCondition)(nil),          // 69: dorisgo.bepb.WordCondition
-	(*SharedQuery)(nil),            // 70: dorisgo.bepb.SharedQuery
-	(*QueryPart)(nil),              // 71: dorisgo.bepb.QueryPart
-	(*QueryRequest)(nil),           // 72: dorisgo.bepb.QueryRequest
-	(*FileScan)(nil),               // 73: dorisgo.bepb.FileScan
-	(*Outfile)(nil),                // 74: dorisgo.bepb.Outfile
-	(*QueryChunk)(nil),             // 75: dorisgo.bepb.QueryChunk
-	(*FragmentProfile)(nil),        // 76: dorisgo.bepb.FragmentProfile
-	(*SealRequest)(nil),            // 77: dorisgo.bepb.SealRequest
-	(*SealReply)(nil),              // 78: dorisgo.bepb.SealReply
-	(*AwaitCatalogRequest)(nil),    // 79: dorisgo.bepb.AwaitCatalogRequest
-	(*AwaitCatalogReply)(nil),      // 80: dorisgo.bepb.AwaitCatalogReply
-	(*StatusRequest)(nil),          // 81: dorisgo.bepb.StatusRequest
-	(*StatusReply)(nil),            // 82: dorisgo.bepb.StatusReply
-	(*TableActivity)(nil),          // 83: dorisgo.bepb.TableActivity
-	(*OpenGroup)(nil),              // 84: dorisgo.bepb.OpenGroup
-	(*LoadSecond)(nil),             // 85: dorisgo.bepb.LoadSecond
-	(*TrashRequest)(nil),           // 86: dorisgo.bepb.TrashRequest
-	(*TrashReply)(nil),             // 87: dorisgo.bepb.TrashReply
-	(*RootTrash)(nil),              // 88: dorisgo.bepb.RootTrash
-	(*StreamLoadsRequest)(nil),     // 89: dorisgo.bepb.StreamLoadsRequest
-	(*StreamLoadsReply)(nil),       // 90: dorisgo.bepb.StreamLoadsReply
-	(*StreamLoadRecord)(nil),       // 91: dorisgo.bepb.StreamLoadRecord
-	(*MeasureTabletRequest)(nil),   // 92: dorisgo.bepb.MeasureTabletRequest
-	(*MeasureTabletReply)(nil),     // 93: dorisgo.bepb.MeasureTabletReply
-	nil,                            // 94: dorisgo.bepb.LoadDataHead.HeadersEntry
-	nil,                            // 95: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 96: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 97: dorisgo.bepb.PinFilesRequest.KnownEntry
-	nil,                            // 98: dorisgo.bepb.FileScan.PropertiesEntry
-	nil,                            // 99: dorisgo.bepb.Outfile.PropertiesEntry
-	nil,                            // 100: dorisgo.bepb.StatusReply.WalsEntry
-	(*RepositoryRequest)(nil),      // 101: dorisgo.bepb.RepositoryRequest
-	(*SaveTabletsRequest)(nil),     // 102: dorisgo.bepb.SaveTabletsRequest
-	(*RestoreTabletRequest)(nil),   // 103: dorisgo.bepb.RestoreTabletRequest
-	(*RenewFilesRequest)(nil),      // 104: dorisgo.bepb.RenewFilesRequest
-	(*CheckJobRequest)(nil),        // 105: dorisgo.bepb.CheckJobRequest
-	(*RoutineJob)(nil),             // 106: dorisgo.bepb.RoutineJob
-	(*RepositoryReply)(nil),        // 107: dorisgo.bepb.RepositoryReply
-	(*SavedTablet)(nil),            // 108: dorisgo.bepb.SavedTablet
-	(*RestoreTabletReply)(nil),     // 109: dorisgo.bepb.RestoreTabletReply
-	(*PinFilesReply)(nil),          // 110: dorisgo.bepb.PinFilesReply
-	(*RenewFilesReply)(nil),        // 111: dorisgo.bepb.RenewFilesReply
-	(*KafkaTopic)(nil),             // 112: dorisgo.bepb.KafkaTopic
-	(*TaskReport)(nil),             // 113: dorisgo.bepb.TaskReport
+	(*ColumnPattern)(nil),          // 62: dorisgo.bepb.ColumnPattern
+	(*ViewMatch)(nil),              // 63: dorisgo.bepb.ViewMatch
+	(*SqlEdit)(nil),                // 64: dorisgo.bepb.SqlEdit
+	(*ColumnDomain)(nil),           // 65: dorisgo.bepb.ColumnDomain
+	(*Shortcut)(nil),               // 66: dorisgo.bepb.Shortcut
+	(*FirstRows)(nil),              // 67: dorisgo.bepb.FirstRows
+	(*Summary)(nil),                // 68: dorisgo.bepb.Summary
+	(*Extreme)(nil),                // 69: dorisgo.bepb.Extreme
+	(*WordCondition)(nil),          // 70: dorisgo.bepb.WordCondition
+	(*SharedQuery)(nil),            // 71: dorisgo.bepb.SharedQuery
+	(*QueryPart)(nil),              // 72: dorisgo.bepb.QueryPart
+	(*QueryRequest)(nil),           // 73: dorisgo.bepb.QueryRequest
+	(*FileScan)(nil),               // 74: dorisgo.bepb.FileScan
+	(*Outfile)(nil),                // 75: dorisgo.bepb.Outfile
+	(*QueryChunk)(nil),             // 76: dorisgo.bepb.QueryChunk
+	(*FragmentProfile)(nil),        // 77: dorisgo.bepb.FragmentProfile
+	(*SealRequest)(nil),            // 78: dorisgo.bepb.SealRequest
+	(*SealReply)(nil),              // 79: dorisgo.bepb.SealReply
+	(*AwaitCatalogRequest)(nil),    // 80: dorisgo.bepb.AwaitCatalogRequest
+	(*AwaitCatalogReply)(nil),      // 81: dorisgo.bepb.AwaitCatalogReply
+	(*StatusRequest)(nil),          // 82: dorisgo.bepb.StatusRequest
+	(*StatusReply)(nil),            // 83: dorisgo.bepb.StatusReply
+	(*TableActivity)(nil),          // 84: dorisgo.bepb.TableActivity
+	(*OpenGroup)(nil),              // 85: dorisgo.bepb.OpenGroup
+	(*LoadSecond)(nil),             // 86: dorisgo.bepb.LoadSecond
+	(*TrashRequest)(nil),           // 87: dorisgo.bepb.TrashRequest
+	(*TrashReply)(nil),             // 88: dorisgo.bepb.TrashReply
+	(*RootTrash)(nil),              // 89: dorisgo.bepb.RootTrash
+	(*StreamLoadsRequest)(nil),     // 90: dorisgo.bepb.StreamLoadsRequest
+	(*StreamLoadsReply)(nil),       // 91: dorisgo.bepb.StreamLoadsReply
+	(*StreamLoadRecord)(nil),       // 92: dorisgo.bepb.StreamLoadRecord
+	(*MeasureTabletRequest)(nil),   // 93: dorisgo.bepb.MeasureTabletRequest
+	(*MeasureTabletReply)(nil),     // 94: dorisgo.bepb.MeasureTabletReply
+	nil,                            // 95: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 96: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 97: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 98: dorisgo.bepb.PinFilesRequest.KnownEntry
+	nil,                            // 99: dorisgo.bepb.FileScan.PropertiesEntry
+	nil,                            // 100: dorisgo.bepb.Outfile.PropertiesEntry
+	nil,                            // 101: dorisgo.bepb.StatusReply.WalsEntry
+	(*RepositoryRequest)(nil),      // 102: dorisgo.bepb.RepositoryRequest
+	(*SaveTabletsRequest)(nil),     // 103: dorisgo.bepb.SaveTabletsRequest
+	(*RestoreTabletRequest)(nil),   // 104: dorisgo.bepb.RestoreTabletRequest
+	(*RenewFilesRequest)(nil),      // 105: dorisgo.bepb.RenewFilesRequest
+	(*CheckJobRequest)(nil),        // 106: dorisgo.bepb.CheckJobRequest
+	(*RoutineJob)(nil),             // 107: dorisgo.bepb.RoutineJob
+	(*RepositoryReply)(nil),        // 108: dorisgo.bepb.RepositoryReply
+	(*SavedTablet)(nil),            // 109: dorisgo.bepb.SavedTablet
+	(*RestoreTabletReply)(nil),     // 110: dorisgo.bepb.RestoreTabletReply
+	(*PinFilesReply)(nil),          // 111: dorisgo.bepb.PinFilesReply
+	(*RenewFilesReply)(nil),        // 112: dorisgo.bepb.RenewFilesReply
+	(*KafkaTopic)(nil),             // 113: dorisgo.bepb.KafkaTopic
+	(*TaskReport)(nil),             // 114: dorisgo.bepb.TaskReport
 }
 var file_bepb_be_proto_depIdxs = []int32{
 	19,  // 0: dorisgo.bepb.LoadItem.partial:type_name -> dorisgo.bepb.PartialUpdate
@@ -8022,17 +8099,17 @@ var file_bepb_be_proto_depIdxs = []int32{
 	2,   // 2: dorisgo.bepb.LoadItem.overwrite:type_name -> dorisgo.bepb.Overwrite
 	7,   // 3: dorisgo.bepb.GroupsReply.groups:type_name -> dorisgo.bepb.GroupProgress
 	9,   // 4: dorisgo.bepb.InsertRequest.job:type_name -> dorisgo.bepb.InsertJob
-	72,  // 5: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
+	73,  // 5: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
 	1,   // 6: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
 	4,   // 7: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
 	12,  // 8: dorisgo.bepb.DirectWriteRequest.head:type_name -> dorisgo.bepb.DirectHead
 	15,  // 9: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
-	94,  // 10: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	95,  // 10: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
 	17,  // 11: dorisgo.bepb.HasKeysRequest.measure:type_name -> dorisgo.bepb.ColumnDesc
 	17,  // 12: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	18,  // 13: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
 	26,  // 14: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	95,  // 15: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	96,  // 15: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
 	29,  // 16: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
 	33,  // 17: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
 	31,  // 18: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
@@ -8042,7 +8119,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	27,  // 22: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
 	36,  // 23: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
 	34,  // 24: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	96,  // 25: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	97,  // 25: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
 	35,  // 26: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
 	26,  // 27: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
 	34,  // 28: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
@@ -8052,7 +8129,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	53,  // 32: dorisgo.bepb.SalvageReply.lost:type_name -> dorisgo.bepb.LostRowset
 	17,  // 33: dorisgo.bepb.PinFilesRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	54,  // 34: dorisgo.bepb.PinFilesRequest.tablets:type_name -> dorisgo.bepb.ScanTablet
-	97,  // 35: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
+	98,  // 35: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
 	57,  // 36: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
 	17,  // 37: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
 	58,  // 38: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
@@ -8060,98 +8137,99 @@ var file_bepb_be_proto_depIdxs = []int32{
 	60,  // 40: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
 	17,  // 41: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
 	54,  // 42: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
-	71,  // 43: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
+	72,  // 43: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
 	17,  // 44: dorisgo.bepb.QueryTable.keys:type_name -> dorisgo.bepb.ColumnDesc
-	69,  // 45: dorisgo.bepb.QueryTable.words:type_name -> dorisgo.bepb.WordCondition
-	64,  // 46: dorisgo.bepb.QueryTable.domains:type_name -> dorisgo.bepb.ColumnDomain
-	65,  // 47: dorisgo.bepb.QueryTable.shortcut:type_name -> dorisgo.bepb.Shortcut
-	62,  // 48: dorisgo.bepb.QueryTable.view:type_name -> dorisgo.bepb.ViewMatch
-	64,  // 49: dorisgo.bepb.ViewMatch.times:type_name -> dorisgo.bepb.ColumnDomain
-	63,  // 50: dorisgo.bepb.ViewMatch.edits:type_name -> dorisgo.bepb.SqlEdit
-	66,  // 51: dorisgo.bepb.Shortcut.first:type_name -> dorisgo.bepb.FirstRows
-	67,  // 52: dorisgo.bepb.Shortcut.summary:type_name -> dorisgo.bepb.Summary
-	64,  // 53: dorisgo.bepb.FirstRows.regular:type_name -> dorisgo.bepb.ColumnDomain
-	68,  // 54: dorisgo.bepb.Summary.extremes:type_name -> dorisgo.bepb.Extreme
-	69,  // 55: dorisgo.bepb.WordCondition.operands:type_name -> dorisgo.bepb.WordCondition
-	72,  // 56: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
-	72,  // 57: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
-	70,  // 58: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
-	61,  // 59: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
-	17,  // 60: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
-	73,  // 61: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
-	74,  // 62: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
-	98,  // 63: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
-	17,  // 64: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	99,  // 65: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
-	17,  // 66: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
-	76,  // 67: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	100, // 68: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	83,  // 69: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
-	85,  // 70: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
-	84,  // 71: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
-	88,  // 72: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
-	91,  // 73: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	24,  // 74: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	72,  // 75: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	81,  // 76: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	5,   // 77: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
-	79,  // 78: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
-	77,  // 79: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
-	39,  // 80: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	41,  // 81: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	45,  // 82: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	20,  // 83: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
-	22,  // 84: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
-	47,  // 85: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
-	92,  // 86: dorisgo.bepb.Backend.MeasureTablet:input_type -> dorisgo.bepb.MeasureTabletRequest
-	49,  // 87: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	51,  // 88: dorisgo.bepb.Backend.Salvage:input_type -> dorisgo.bepb.SalvageRequest
-	28,  // 89: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	101, // 90: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
-	102, // 91: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
-	103, // 92: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
-	86,  // 93: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
-	89,  // 94: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	8,   // 95: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	14,  // 96: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	11,  // 97: dorisgo.bepb.Backend.DirectWrite:input_type -> dorisgo.bepb.DirectWriteRequest
-	55,  // 98: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
-	104, // 99: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
-	105, // 100: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
-	106, // 101: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
-	25,  // 102: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	75,  // 103: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	82,  // 104: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	6,   // 105: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
-	80,  // 106: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
-	78,  // 107: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	40,  // 108: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	42,  // 109: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	46,  // 110: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	21,  // 111: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
-	23,  // 112: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
-	48,  // 113: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
-	93,  // 114: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
-	50,  // 115: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	52,  // 116: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
-	30,  // 117: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	107, // 118: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
-	108, // 119: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
-	109, // 120: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
-	87,  // 121: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
-	90,  // 122: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	10,  // 123: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	16,  // 124: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	13,  // 125: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
-	110, // 126: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
-	111, // 127: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
-	112, // 128: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
-	113, // 129: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
-	102, // [102:130] is the sub-list for method output_type
-	74,  // [74:102] is the sub-list for method input_type
-	74,  // [74:74] is the sub-list for extension type_name
-	74,  // [74:74] is the sub-list for extension extendee
-	0,   // [0:74] is the sub-list for field type_name
+	70,  // 45: dorisgo.bepb.QueryTable.words:type_name -> dorisgo.bepb.WordCondition
+	65,  // 46: dorisgo.bepb.QueryTable.domains:type_name -> dorisgo.bepb.ColumnDomain
+	66,  // 47: dorisgo.bepb.QueryTable.shortcut:type_name -> dorisgo.bepb.Shortcut
+	63,  // 48: dorisgo.bepb.QueryTable.view:type_name -> dorisgo.bepb.ViewMatch
+	62,  // 49: dorisgo.bepb.QueryTable.patterns:type_name -> dorisgo.bepb.ColumnPattern
+	65,  // 50: dorisgo.bepb.ViewMatch.times:type_name -> dorisgo.bepb.ColumnDomain
+	64,  // 51: dorisgo.bepb.ViewMatch.edits:type_name -> dorisgo.bepb.SqlEdit
+	67,  // 52: dorisgo.bepb.Shortcut.first:type_name -> dorisgo.bepb.FirstRows
+	68,  // 53: dorisgo.bepb.Shortcut.summary:type_name -> dorisgo.bepb.Summary
+	65,  // 54: dorisgo.bepb.FirstRows.regular:type_name -> dorisgo.bepb.ColumnDomain
+	69,  // 55: dorisgo.bepb.Summary.extremes:type_name -> dorisgo.bepb.Extreme
+	70,  // 56: dorisgo.bepb.WordCondition.operands:type_name -> dorisgo.bepb.WordCondition
+	73,  // 57: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
+	73,  // 58: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
+	71,  // 59: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
+	61,  // 60: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
+	17,  // 61: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
+	74,  // 62: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
+	75,  // 63: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
+	99,  // 64: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	17,  // 65: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
+	100, // 66: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	17,  // 67: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
+	77,  // 68: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
+	101, // 69: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	84,  // 70: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
+	86,  // 71: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
+	85,  // 72: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
+	89,  // 73: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
+	92,  // 74: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	24,  // 75: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
+	73,  // 76: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	82,  // 77: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	5,   // 78: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
+	80,  // 79: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
+	78,  // 80: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
+	39,  // 81: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	41,  // 82: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	45,  // 83: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	20,  // 84: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
+	22,  // 85: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
+	47,  // 86: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
+	93,  // 87: dorisgo.bepb.Backend.MeasureTablet:input_type -> dorisgo.bepb.MeasureTabletRequest
+	49,  // 88: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	51,  // 89: dorisgo.bepb.Backend.Salvage:input_type -> dorisgo.bepb.SalvageRequest
+	28,  // 90: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	102, // 91: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
+	103, // 92: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
+	104, // 93: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
+	87,  // 94: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
+	90,  // 95: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	8,   // 96: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	14,  // 97: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	11,  // 98: dorisgo.bepb.Backend.DirectWrite:input_type -> dorisgo.bepb.DirectWriteRequest
+	55,  // 99: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
+	105, // 100: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
+	106, // 101: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
+	107, // 102: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
+	25,  // 103: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	76,  // 104: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	83,  // 105: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	6,   // 106: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
+	81,  // 107: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	79,  // 108: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	40,  // 109: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	42,  // 110: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	46,  // 111: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	21,  // 112: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
+	23,  // 113: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
+	48,  // 114: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
+	94,  // 115: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
+	50,  // 116: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	52,  // 117: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
+	30,  // 118: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	108, // 119: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
+	109, // 120: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
+	110, // 121: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
+	88,  // 122: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
+	91,  // 123: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	10,  // 124: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	16,  // 125: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	13,  // 126: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
+	111, // 127: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
+	112, // 128: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
+	113, // 129: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
+	114, // 130: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
+	103, // [103:131] is the sub-list for method output_type
+	75,  // [75:103] is the sub-list for method input_type
+	75,  // [75:75] is the sub-list for extension type_name
+	75,  // [75:75] is the sub-list for extension extendee
+	0,   // [0:75] is the sub-list for field type_name
 }
 
 func init() { file_bepb_be_proto_init() }
@@ -8163,16 +8241,16 @@ func file_bepb_be_proto_init() {
 	file_bepb_files_proto_init()
 	file_bepb_routine_proto_init()
 	file_bepb_be_proto_msgTypes[16].OneofWrappers = []any{}
-	file_bepb_be_proto_msgTypes[64].OneofWrappers = []any{}
 	file_bepb_be_proto_msgTypes[65].OneofWrappers = []any{}
 	file_bepb_be_proto_msgTypes[66].OneofWrappers = []any{}
+	file_bepb_be_proto_msgTypes[67].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   100,
+			NumMessages:   101,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -28,6 +28,8 @@ type Fragment struct {
 	Bulky bool
 	// Filtered says that SQL has a WHERE, Unjoined that it is one SELECT from one table, without windows.
 	Filtered, Unjoined bool
+	// Blocking says that one of its SELECTs groups or sorts, unless the fragment is Bulky.
+	Blocking bool
 	// Inputs are the leaves and shared fragments that SQL names.
 	Inputs []*Fragment
 	// Views are for those of Tables whose rows SQL groups as a materialized view does.

@@ -56,6 +56,8 @@ type TableRef struct {
 	Plain bool
 	// Words is what those rows have in their indexed texts, nil if nothing is known.
 	Words *fulltext.Condition
+	// Patterns are conditions with LIKE that those rows meet.
+	Patterns []*bepb.ColumnPattern
 	// Keeps is a guess at the share of the rows that Pushed leaves.
 	Keeps float64
 	// Matches say which rows of other tables its rows need to have an effect.
@@ -140,6 +142,7 @@ func (r *TableRef) finish(t *Tree) {
 		r.Keeps *= selectivity(f)
 	}
 	r.Plain = !t.Shortcuts
+	r.Patterns = r.patterns(t)
 	if !t.NoIndexes {
 		r.Words = r.words()
 	}

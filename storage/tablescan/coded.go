@@ -9,20 +9,21 @@ import (
 	"dorisgo/value"
 )
 
-// Dropping dead rows costs the engine as much as reading a few narrow columns. A Reader drops them at little
-// cost, and keeps up with the engine as long as it has such columns cached and need not expand their texts.
+// The engine decompresses and decodes each row that it reads of a file. A Reader that has the columns cached is
+// several times as fast, as long as it need not expand their texts or convert their numbers.
+
 const (
-	narrowColumns = 4
-	// These are the largest dictionaries by which the engine groups.
-	maxDictionary, maxDictionaryWithNull = 19_999, 1023
+	// maxDictionary is the largest dictionary by which the engine groups.
+	maxDictionary = 19_999
+	fewColumns    = 4
 )
 
 func worthKeeping(dictionary *block.Column) bool {
-	return dictionary != nil && dictionary.Len() <= maxDictionary && (dictionary.NullCount() == 0 || dictionary.Len() <= maxDictionaryWithNull)
+	return dictionary != nil && dictionary.Len() <= maxDictionary
 }
 
-// narrowWithDead reports whether most rows of some row groups lie among dead ones, and suit ReadCoded.
-func (s *Scan) narrowWithDead(ctx context.Context, groups []*Unit) (bool, error) {
+// suitsCoded reports whether ReadCoded gives the rows of some row groups as they are cached, and the cache has room for them.
+func (s *Scan) suitsCoded(ctx context.Context, groups []*Unit, q Query) (bool, error) {
 	var rows, amongDead int64
 	for _, u := range groups {
 		rows += int64(u.Rows)
@@ -31,7 +32,10 @@ func (s *Scan) narrowWithDead(ctx context.Context, groups []*Unit) (bool, error)
 		}
 	}
 	slow := func(u *Unit) bool { return slices.ContainsFunc(u.source.layout.columns, column.slow) }
-	if 2*amongDead <= rows || len(s.Columns) > narrowColumns || s.Words != nil || slices.ContainsFunc(groups, slow) {
+	wide := slices.ContainsFunc(s.Columns, func(c value.Column) bool { return c.Type.Width() > 8 })
+	// Dropping dead rows costs the engine as much as reading a few columns of any kind.
+	pays := q.Blocking && !wide || 2*amongDead > rows && len(s.Columns) <= fewColumns
+	if !pays || s.Words != nil || slices.ContainsFunc(groups, slow) {
 		return false, nil
 	}
 	u, bytes := slices.MaxFunc(groups, func(a, b *Unit) int { return a.Rows - b.Rows }), int64(0)
@@ -42,6 +46,8 @@ func (s *Scan) narrowWithDead(ctx context.Context, groups []*Unit) (bool, error)
 				return false, err
 			}
 		}
+	}
+	for i := range s.Columns {
 		v, err := u.Vector(ctx, i)
 		if err != nil {
 			return false, err

@@ -15,7 +15,7 @@ func TestUpdatedRowsAreReadCoded(t *testing.T) {
 	for _, step := range []int{1, 7, 11} {
 		r.load(cols, r.rowsOf(cols, 3000/step, func(i int) []any { return []any{i * step, i % 5, -i, 0} }))
 		s := r.open(r.pin(), Request{Columns: cols[:3]})
-		d, err := s.Divide(t.Context(), false)
+		d, err := s.Divide(t.Context(), Query{Relations: 1})
 		r.must(err)
 		want, err := r.read(s)
 		r.must(err)
@@ -36,6 +36,33 @@ func TestUpdatedRowsAreReadCoded(t *testing.T) {
 		}
 		if d.Coded != (step > 1) || dictionaries == 0 || got.Rows() != 3000 || !slices.Equal(sortedRows(got), sortedRows(want)) {
 			t.Errorf("step %d: %d rows with %d dictionaries, and Coded is %t", step, got.Rows(), dictionaries, d.Coded)
+		}
+	}
+}
+
+func TestOnlyWhatStaysCachedIsReadCoded(t *testing.T) {
+	r, cols := newRig(t, 16<<10), blocktest.Columns(bigint, text, text, value.Type{Kind: value.Decimal, Precision: 9})
+	r.load(cols, r.rowsOf(cols, 3000, func(i int) []any { return []any{i, i % 5, i, i} }))
+	grouping := Query{Relations: 1, Blocking: true}
+	for _, tc := range []struct {
+		name   string
+		column int
+		query  Query
+		limit  int64
+		want   bool
+	}{
+		{"numbers", 0, grouping, 0, true},
+		{"a dictionary", 1, grouping, 0, true},
+		{"distinct texts", 2, grouping, 0, false},
+		{"wide numbers", 3, grouping, 0, false},
+		{"a join", 0, Query{Relations: 2, Blocking: true}, 0, false},
+		{"rows in order", 0, Query{Relations: 1}, 0, false},
+		{"a small cache", 0, grouping, 1 << 10, false},
+	} {
+		r.cache = Cache{Limit: tc.limit}
+		d, err := r.open(r.pin(), Request{Columns: cols[tc.column : tc.column+1]}).Divide(t.Context(), tc.query)
+		if err != nil || d.Coded != tc.want {
+			t.Errorf("%s: Coded is %t: %v", tc.name, d.Coded, err)
 		}
 	}
 }

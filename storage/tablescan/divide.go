@@ -8,8 +8,8 @@ import (
 	"dorisgo/block/parquet"
 )
 
-// Division says who reads the Units of a scan. A Reader is fast at finding few rows, and pays little
-// for each file. The engine is faster at many rows, and applies the filters of joins while it reads.
+// Division says who reads the Units of a scan. A Reader is fast at finding few rows and at columns that stay cached, and pays
+// little for each file. The engine is faster at many rows of other columns, and applies the filters of joins while it reads.
 type Division struct {
 	// Units are for a Reader. Rows and Work estimate how many rows they give, and how long that takes.
 	Units []*Unit
@@ -39,7 +39,7 @@ func (f File) Unwanted() (ranges []parquet.RowRange) {
 
 const (
 	// A scan is selective if it needs at most this share of the rows in its row groups. A Reader finds
-	// the values of a list faster than a range, but not faster than the engine applies a join's filters.
+	// the values of a list, or of a dictionary, faster than a range of numbers.
 	selective       = 1.0 / 512
 	selectiveByList = 1.0 / 16
 	// The engine spends as long on opening a file as a Reader does on fileRows rows. Each row that it
@@ -52,8 +52,18 @@ const (
 	sampleUnits = 3
 )
 
-// Divide chooses between a Reader and the engine. joined says that the query has other relations too.
-func (s *Scan) Divide(ctx context.Context, joined bool) (d Division, _ error) {
+// Query is what Divide needs to know of the statement that reads a scan.
+type Query struct {
+	Relations int
+	// Blocking says that it groups or sorts. Otherwise the engine keeps the order of a Reader's rows, and so uses one thread.
+	Blocking bool
+}
+
+// OrdersJoins reports whether the engine needs statistics to plan the query. For two relations, their sizes are enough.
+func (q Query) OrdersJoins() bool { return q.Relations > 2 }
+
+// Divide chooses between a Reader and the engine.
+func (s *Scan) Divide(ctx context.Context, q Query) (d Division, _ error) {
 	var inline, groups []*Unit
 	files := map[*source][]*Unit{}
 	for _, u := range s.Units {
@@ -71,9 +81,9 @@ func (s *Scan) Divide(ctx context.Context, joined bool) (d Division, _ error) {
 	if err != nil {
 		return d, err
 	}
-	ours := s.readerIsFaster(files, ofGroups, joined)
-	if !joined && ofGroups.share > selectiveByList {
-		d.Coded, err = s.narrowWithDead(ctx, groups)
+	ours := s.readerIsFaster(files, ofGroups, q)
+	if q.Relations == 1 && groups != nil && (ofGroups.share > selectiveByList || !ours) {
+		d.Coded, err = s.suitsCoded(ctx, groups, q)
 	}
 	if err != nil {
 		return d, err
@@ -91,7 +101,7 @@ func (s *Scan) Divide(ctx context.Context, joined bool) (d Division, _ error) {
 	return d, nil
 }
 
-func (s *Scan) readerIsFaster(files map[*source][]*Unit, e estimate, joined bool) bool {
+func (s *Scan) readerIsFaster(files map[*source][]*Unit, e estimate, q Query) bool {
 	var rows, converted, allowance int64
 	// fileRows holds for up to two values of each row.
 	slow, effort := false, min(max(e.share*float64(len(s.Columns))/2, 1), 4)
@@ -106,13 +116,13 @@ func (s *Scan) readerIsFaster(files map[*source][]*Unit, e estimate, joined bool
 		}
 	}
 	most := selective
-	if !joined && len(s.filters) > 0 && s.filters[0].discrete {
+	if len(s.filters) > 0 && s.filters[0].listed {
 		most = selectiveByList
 	}
 	if e.share <= most && converted <= rows/convertCost && e.testedBytes*float64(rows) <= float64(s.cache.limit()) {
 		return true
 	}
-	return rows <= allowance && !slow && (!joined || s.Words != nil)
+	return rows <= allowance && !slow && (!q.OrdersJoins() || s.Words != nil)
 }
 
 // slow reports whether a Reader takes far more time or memory than the engine for each value.

@@ -41,7 +41,7 @@ func (s *Scan) NewReader() *Reader {
 	return r
 }
 
-// Select returns the unit's live rows that are in the domain, less most of those that lack the words.
+// Select returns the unit's live rows that are in the domain, less most of those that lack the words or fail a test.
 // The list is ascending, must not be changed, and is valid until the next Select.
 func (r *Reader) Select(ctx context.Context, u *Unit) ([]int32, error) {
 	if ctx.Err() != nil {
@@ -72,7 +72,7 @@ func (r *Reader) keep(test func(i int, row int32) bool) {
 // consultDictionaries rules out a unit before any of its data pages is read.
 func (r *Reader) consultDictionaries(u *Unit) error {
 	for i, f := range r.scan.filters {
-		if !f.discrete || u.covered>>i&1 != 0 {
+		if !f.listed || u.covered>>i&1 != 0 {
 			continue
 		}
 		dictionary, err := u.dictionary(&r.file, &u.source.layout.columns[f.column])
@@ -96,7 +96,17 @@ func (r *Reader) applyFilters(u *Unit) error {
 		if u.covered>>i&1 != 0 || len(r.rows) == 0 {
 			continue
 		}
-		v, err := u.vector(&r.file, &u.source.layout.columns[f.column])
+		c := &u.source.layout.columns[f.column]
+		if f.codedOnly {
+			dictionary, err := u.dictionary(&r.file, c)
+			if err != nil {
+				return err
+			}
+			if dictionary == nil {
+				continue
+			}
+		}
+		v, err := u.vector(&r.file, c)
 		if err != nil {
 			return err
 		}
@@ -106,7 +116,7 @@ func (r *Reader) applyFilters(u *Unit) error {
 	return nil
 }
 
-// apply is Filter.Apply for a vector or a dictionary of the unit. If that builds an index, it updates the cache entry's size.
+// apply is Filter.Apply for a vector or a dictionary of the unit. If that builds an index or zones, it updates the cache entry's size.
 func (u *Unit) apply(f filter, of kind, dst []int32, v *vector.Vector, rows []int32) []int32 {
 	before := v.MemSize()
 	dst = f.Apply(dst, v, rows)

@@ -29,8 +29,16 @@ type Request struct {
 	Domain  domain.Columns
 	// Words, if it is set, is a condition without which rows may be left out.
 	Words *fulltext.Condition
+	// Tests are further conditions of that kind. Only the values in dictionaries are tested.
+	Tests []TextTest
 	// Counters, if it is set, notes what is read.
 	Counters *Counters
+}
+
+// TextTest is a condition on a column of texts, which NULL fails. Passes is called from several goroutines.
+type TextTest struct {
+	Column int
+	Passes func(text []byte) bool
 }
 
 // Rowset is a rowset of a pinned tablet.
@@ -63,7 +71,7 @@ type Scan struct {
 	Unfolded []Rowset
 
 	cache *Cache
-	// filters are those of Domain, in the order in which they are applied.
+	// filters are those of Domain and Tests, in the order in which they are applied.
 	filters []filter
 	// narrowed says that Domain rules out more than the query's own conditions do.
 	narrowed bool
@@ -75,8 +83,11 @@ type Scan struct {
 
 type filter struct {
 	*vector.Filter
-	column   int
-	discrete bool
+	column int
+	// listed says that the filter is a list of values, or is of texts, which a dictionary usually lists.
+	listed bool
+	// codedOnly says that the filter is not applied to a unit without a dictionary.
+	codedOnly bool
 }
 
 // Open lists the units of some tablets.
@@ -86,17 +97,23 @@ func Open(ctx context.Context, cache *Cache, tablets []*storage.Snapshot, r Requ
 	return s, s.Add(ctx, tablets)
 }
 
-// compile puts lists of values before ranges, since they usually leave fewer rows.
+// compile puts the listed filters first, since they are the fastest and usually leave the fewest rows.
 func (s *Scan) compile() {
-	var lists, ranges []filter
+	var lists, texts, ranges []filter
 	for _, column := range slices.Sorted(maps.Keys(s.Domain)) {
-		if set := s.Domain[column]; set.Discrete() {
-			lists = append(lists, filter{vector.NewFilter(set), column, true})
-		} else {
-			ranges = append(ranges, filter{vector.NewFilter(set), column, false})
+		switch set := s.Domain[column]; {
+		case set.Discrete():
+			lists = append(lists, filter{Filter: vector.NewFilter(set), column: column, listed: true})
+		case set.Type.IsVar():
+			texts = append(texts, filter{Filter: vector.NewFilter(set), column: column, listed: true})
+		default:
+			ranges = append(ranges, filter{Filter: vector.NewFilter(set), column: column})
 		}
 	}
-	s.filters = append(lists, ranges...)
+	for _, t := range s.Tests {
+		texts = append(texts, filter{Filter: vector.NewTextFilter(s.Columns[t.Column].Type, t.Passes), column: t.Column, listed: true, codedOnly: true})
+	}
+	s.filters = slices.Concat(lists, texts, ranges)
 }
 
 // Add lists the units of more tablets.

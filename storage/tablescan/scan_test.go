@@ -153,30 +153,30 @@ func TestSkipping(t *testing.T) {
 func TestDivide(t *testing.T) {
 	r := withMetrics(t)
 	for _, tc := range []struct {
-		domain                domain.Columns
-		joined                bool
-		dropped, units, files int
+		domain                           domain.Columns
+		relations, dropped, units, files int
 	}{
-		{nil, false, 0, 10, 0},
-		{nil, true, 0, 2, 2},
-		{nil, true, 1, 5, 1},
-		{host("m"), true, 0, 10, 0},
+		{nil, 1, 0, 10, 0},
+		{nil, 2, 0, 10, 0},
+		{nil, 3, 0, 2, 2},
+		{nil, 3, 1, 5, 1},
+		{host("m"), 3, 0, 10, 0},
 	} {
 		s := r.open(r.pin(), Request{Columns: metrics, Domain: tc.domain})
 		s.Units = s.Units[tc.dropped:]
-		d, err := s.Divide(t.Context(), tc.joined)
+		d, err := s.Divide(t.Context(), Query{Relations: tc.relations})
 		if err != nil || len(d.Units) != tc.units || len(d.Files) != tc.files {
 			t.Errorf("%+v: %d units and %d files: %v", tc, len(d.Units), len(d.Files), err)
 		}
 	}
 	widened := slices.Clone(metrics)
 	widened[0].Type = text
-	d, err := r.open(r.pin(), Request{Columns: widened, Domain: domain.Columns{0: host("none")[1]}}).Divide(t.Context(), false)
+	d, err := r.open(r.pin(), Request{Columns: widened, Domain: domain.Columns{0: host("none")[1]}}).Divide(t.Context(), Query{Relations: 1})
 	if err != nil || len(d.Files) != 2 {
 		t.Errorf("a condition on a widened column leaves %d files to the engine: %v", len(d.Files), err)
 	}
 	r.cache = Cache{Limit: 1}
-	d, err = r.open(r.pin(), Request{Columns: metrics, Domain: domain.Columns{0: number(domain.Equal, 600), 1: host("a")[1]}}).Divide(t.Context(), true)
+	d, err = r.open(r.pin(), Request{Columns: metrics, Domain: domain.Columns{0: number(domain.Equal, 600), 1: host("a")[1]}}).Divide(t.Context(), Query{Relations: 3})
 	if err != nil || len(d.Files) != 1 || len(d.Files[0].Unwanted()) != 2 {
 		t.Errorf("a scan that does not fit into the cache leaves %d files to the engine: %v", len(d.Files), err)
 	}

@@ -34,6 +34,9 @@ const (
 var optional = map[string]string{
 	"DuckDB": "both versions read the SQL of both releases, and below level 5 the translation avoids the faults of 1.5.6",
 
+	"dorisgo.bepb.QueryRequest.blocking":      "a backend without it leaves more files to the engine",
+	"dorisgo.bepb.QueryTable.patterns":        "a backend without it reads more rows, which the statement leaves out",
+	"dorisgo.bepb.ColumnPattern":              "only QueryTable.patterns has it",
 	"dorisgo.bepb.CloneTabletRequest.alone":   "a backend without it finds nothing to copy from itself, and rebuilds the key index of an only replica unasked",
 	"dorisgo.bepb.SalvageRequest.from_clone":  "a backend without it refuses to salvage a replica of which it has nothing",
 	"dorisgo.bepb.SalvageRequest.max_missing": "a backend without it gives up no missing version",
