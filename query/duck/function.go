@@ -25,6 +25,9 @@ func registerFunctions(c *conn) error {
 			return err
 		}
 	}
+	if err := registerDigest(c); err != nil {
+		return err
+	}
 	return registerFeed(c)
 }
 

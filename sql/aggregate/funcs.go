@@ -24,7 +24,7 @@ var aggregateFuncs = map[string]entry{
 	}),
 
 	"percentile":        takes(2, 2, percentile("quantile_cont")),
-	"percentile_approx": takes(2, 3, percentile("approx_quantile")), // the third argument says how exact the answer is to be
+	"percentile_approx": takes(2, 3, approximatePercentile), // the third argument says how exact the answer is to be
 	"percentile_array":  takes(2, 2, percentileArray),
 	"median": takes(1, 1, func(t *translator, a []operand) (operand, error) {
 		return operand{Node: t.agg("median", t.Double(a[0])), Type: doubleType}, nil
@@ -102,6 +102,14 @@ func percentile(duck string) rule {
 func (t *translator) sortedDoubles(x operand) (sorted, count *expr.Node) {
 	v := t.Double(x)
 	return expr.SQL("list_sort($1, 'ASC', 'NULLS LAST')", t.agg("list", v)), t.agg("count", v)
+}
+
+// approximatePercentile takes digest_quantile for the rows of a group, since that is faster where values repeat.
+func approximatePercentile(t *translator, a []operand) (operand, error) {
+	if t.call.Over == nil && t.rows == nil && t.HasDigest() {
+		return percentile("digest_quantile")(t, a)
+	}
+	return percentile("approx_quantile")(t, a)
 }
 
 // atLevel is percentile for a level that is computed, which DuckDB's does not take.

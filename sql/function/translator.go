@@ -73,6 +73,12 @@ func (t *Translator) now() time.Time {
 	return t.Now
 }
 
+// digestLevel is the feature level from which all backends have the function digest_quantile.
+const digestLevel = 5
+
+// HasDigest reports whether a statement may call that function.
+func (s *Session) HasDigest() bool { return s.hasLevel(digestLevel) }
+
 // hasLevel reports whether all backends know what a feature level brings.
 func (s *Session) hasLevel(level uint32) bool {
 	return s.FeatureLevel == nil || s.FeatureLevel() >= level
