@@ -101,6 +101,9 @@ func (f *Filter) Apply(dst []int32, v *Vector, rows []int32) []int32 {
 	s := scratches.Get().(*scratch)
 	defer scratches.Put(s)
 	s.rows = s.rows[:0]
+	if Ordinal(f.set.Type) && !f.set.Null {
+		rows = f.inZones(s, v, rows)
+	}
 	switch {
 	case v.dictionary != nil:
 		f.coded(s, v, rows)
@@ -157,11 +160,8 @@ func (f *Filter) candidates(s *scratch, v *Vector, rows []int32) []int32 {
 }
 
 func (f *Filter) numbers(s *scratch, v *Vector, rows []int32) {
-	nulls := v.plain != nil && v.plain.NullCount() > 0
-	if !nulls {
-		rows = f.inZones(s, v, rows)
-	}
 	s.numbers = v.Int64s(s.numbers, rows)
+	nulls := v.plain != nil && v.plain.NullCount() > 0
 	if len(f.lows) == 1 && !nulls {
 		out, n, low, width := resize(s.rows, len(rows)), 0, f.lows[0], uint64(f.highs[0]-f.lows[0])
 		for i, number := range s.numbers {

@@ -47,8 +47,10 @@ func TestZones(t *testing.T) {
 	for n := int64(0); values.Len() < minZones*zoneRows+50; n += r.Int64N(7) - 3 {
 		values.AppendInt64(n)
 	}
-	v := Plain(values)
-	for i := range 100 {
+	values.AppendNull()
+	vectors := []*Vector{Plain(values), Coded(Plain(values), All(values.Len()))}
+	for i := range 200 {
+		v := vectors[i%2]
 		set := blocktest.RandomSet(r, values)
 		rows := slices.DeleteFunc(slices.Clone(All(v.rows)), func(int32) bool { return r.IntN(4) < i%3 })
 		want := slices.DeleteFunc(slices.Clone(rows), func(row int32) bool { return !blocktest.InSet(set, values, int(row)) })
@@ -56,7 +58,7 @@ func TestZones(t *testing.T) {
 			t.Fatalf("%d rows are in %s, want %d", len(got), set, len(want))
 		}
 	}
-	if v.zones.Load() == nil {
+	if vectors[0].zones.Load() == nil || vectors[1].zones.Load() == nil {
 		t.Error("no search has used zones")
 	}
 }

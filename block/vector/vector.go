@@ -30,9 +30,9 @@ type Vector struct {
 	narrow      []uint8
 	wide        []uint16
 
-	searches atomic.Int32
-	index    atomic.Pointer[index]
-	zones    atomic.Pointer[[]zone]
+	searches, zoneSearches atomic.Int32
+	index                  atomic.Pointer[index]
+	zones                  atomic.Pointer[[]zone]
 }
 
 // Packed is a list of integers, none of them NULL, in the encoding of a file.
@@ -187,9 +187,9 @@ func (v *Vector) Text(row int32) []byte {
 
 // scratch is the memory of one call.
 type scratch struct {
-	numbers     []int64
-	codes, rows []int32
-	passes      []byte
+	numbers            []int64
+	codes, rows, zoned []int32
+	passes             []byte
 }
 
 var scratches = sync.Pool{New: func() any { return new(scratch) }}

@@ -21,7 +21,7 @@ func (v *Vector) searchZones(s *scratch) []zone {
 	if v.rows < minZones*zoneRows {
 		return nil
 	}
-	searches := v.searches.Add(1)
+	searches := v.zoneSearches.Add(1)
 	if searches != indexAt {
 		return nil
 	}
@@ -41,25 +41,28 @@ func (v *Vector) zoneBytes() int {
 	return 0
 }
 
-// inZones narrows the rows of a vector without NULLs to those whose zones may have a number of the filter.
+// inZones narrows rows to those whose zones may have a number of a filter without NULL. A NULL only widens its zone.
 func (f *Filter) inZones(s *scratch, v *Vector, rows []int32) []int32 {
-	if len(rows) < v.rows/rare {
+	if v.dictionary != nil && f.set.Discrete() { // an index finds those faster
+		return rows
+	}
+	if len(rows) < v.rows/rare || v.ends != nil {
 		return rows
 	}
 	zones := v.searchZones(s)
 	if zones == nil {
 		return rows
 	}
-	s.codes = s.codes[:0]
+	s.zoned = s.zoned[:0]
 	for len(rows) > 0 {
 		z, n := rows[0]/zoneRows, min(len(rows), zoneRows)
 		if end := (z + 1) * zoneRows; rows[n-1] >= end {
 			n, _ = slices.BinarySearch(rows[:n], end)
 		}
 		if at, _ := slices.BinarySearch(f.highs, zones[z].least); at < len(f.lows) && f.lows[at] <= zones[z].most {
-			s.codes = append(s.codes, rows[:n]...)
+			s.zoned = append(s.zoned, rows[:n]...)
 		}
 		rows = rows[n:]
 	}
-	return s.codes
+	return s.zoned
 }

@@ -158,7 +158,11 @@ func (f *fragment) feed(scan *tablescan.Scan, d tablescan.Division) *duck.Feed {
 	for _, u := range d.Units {
 		stored, widest = stored+int64(u.Rows), max(widest, u.Bytes()/int64(u.Rows))
 	}
-	batches := batchesOf(d.Units, batchRows*stored/d.Rows, batchBytes)
+	rows := int64(batchRows)
+	if d.Coded { // a unit that is not joined keeps its dictionaries
+		rows /= 4
+	}
+	batches := batchesOf(d.Units, rows*stored/d.Rows, batchBytes)
 	return &duck.Feed{
 		Units: len(batches), Rows: d.Rows, RowBytes: d.Rows * widest, Parallel: d.Work > parallelWork,
 		Open: func(columns []int) duck.UnitReader {

@@ -42,6 +42,8 @@ const (
 	// the values of a list, or of a dictionary, faster than a range of numbers.
 	selective       = 1.0 / 512
 	selectiveByList = 1.0 / 16
+	// From the share worthCoding on, a row group gives enough rows to pay for handing over its dictionaries.
+	worthCoding = 1.0 / 32
 	// The engine spends as long on opening a file as a Reader does on fileRows rows. Each row that it
 	// skips costs it time too, for the footer.
 	fileRows     = 32 << 10
@@ -82,7 +84,7 @@ func (s *Scan) Divide(ctx context.Context, q Query) (d Division, _ error) {
 		return d, err
 	}
 	ours := s.readerIsFaster(files, ofGroups, q)
-	if q.Relations == 1 && groups != nil && (ofGroups.share > selectiveByList || !ours) {
+	if q.Relations == 1 && groups != nil && (ofGroups.share > worthCoding || !ours) {
 		d.Coded, err = s.suitsCoded(ctx, groups, q)
 	}
 	if err != nil {

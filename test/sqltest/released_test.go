@@ -36,7 +36,6 @@ var optional = map[string]string{
 
 	"dorisgo.bepb.QueryRequest.blocking":      "a backend without it leaves more files to the engine",
 	"dorisgo.bepb.QueryTable.patterns":        "a backend without it reads more rows, which the statement leaves out",
-	"dorisgo.bepb.ColumnPattern":              "only QueryTable.patterns has it",
 	"dorisgo.bepb.CloneTabletRequest.alone":   "a backend without it finds nothing to copy from itself, and rebuilds the key index of an only replica unasked",
 	"dorisgo.bepb.SalvageRequest.from_clone":  "a backend without it refuses to salvage a replica of which it has nothing",
 	"dorisgo.bepb.SalvageRequest.max_missing": "a backend without it gives up no missing version",
