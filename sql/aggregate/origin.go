@@ -5,6 +5,7 @@ import (
 
 	"dorisgo/sql/expr"
 	"dorisgo/sql/function"
+	"dorisgo/value"
 )
 
 // origin is the function.Origin of a call that gives values of its first argument, or nil.
@@ -18,9 +19,7 @@ func (c Call) origin(rules *function.Translator, args []operand) *function.Origi
 		return nil
 	}
 	o := args[0].Origin()
-	skipsNull := c.Name != "lag" && c.Name != "lead" && c.Name != "nth_value"
-	// The NULLs of a partial origin would make the call choose another row.
-	if o == nil || o.Partial && skipsNull || args[0].Class() == function.NestedClass {
+	if o == nil || args[0].Class() == function.NestedClass {
 		return nil
 	}
 	sort, quiet, args := *o, rules.Quiet(), slices.Clone(args)
@@ -32,6 +31,10 @@ func (c Call) origin(rules *function.Translator, args []operand) *function.Origi
 	return sort.From(func() operand {
 		shown := args[0]
 		args[0] = o.Instant()
+		none := expr.SQL("make_timestamp($1)", value.MinDateTime-1)
+		if o.Partial { // a call that skips NULLs must skip the same rows
+			args[0].Node = expr.SQL("COALESCE($1, CASE WHEN $2 IS NOT NULL THEN $3 END)", args[0].Node, shown.Node, none)
+		}
 		switch {
 		case c.Name == "min" || c.Name == "max": // the instant of the value that is shown
 			key := function.Typed(function.StringType, "($1 || CAST($2 AS VARCHAR))", function.AsText(shown), args[0].Node)
@@ -42,6 +45,9 @@ func (c Call) origin(rules *function.Translator, args []operand) *function.Origi
 			args[2] = function.Null
 		}
 		x, _ := c.Translate(quiet, args) // it has accepted the local times
+		if o.Partial {
+			x.Node = expr.SQL("(CASE WHEN $1 <> $2 THEN $1 END)", x.Node, none)
+		}
 		return x
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"sync"
+	"time"
 
 	"dorisgo/sql/expr"
 	"dorisgo/value"
@@ -41,6 +42,12 @@ func (o Origin) From(instant func() Value) *Origin {
 
 // Instant computes the origin.
 func (o *Origin) Instant() Value { return o.instant() }
+
+// IfRepeated is the instant if it lies in the second of two repeated hours of a zone, and else NULL.
+func (o *Origin) IfRepeated(zone *time.Location) *expr.Node {
+	at := Value{Node: expr.Raw("__i"), Type: anInstant, Zone: zone}
+	return expr.Let("__i", o.Instant().Node, expr.SQL("CASE WHEN instant_of($1, $2) <> __i THEN __i END", at.Local().Node, at.zone()))
+}
 
 // Origin is nil for most values.
 func (e Value) Origin() *Origin {

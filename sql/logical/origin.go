@@ -24,11 +24,18 @@ func (c *Column) origin() *function.Origin {
 // showOrigin is the index of the column that has the origin of another.
 func (q *Query) showOrigin(i int) int {
 	if q.Items[i].originAt == 0 {
+		// Where arms' rows are compared, a partial origin must not keep a plain local time from its equal.
+		sparse := q.Items[i].Origin().Partial && len(q.selects()) != len(q.leaves())
 		q.show(q.Items[i].Origin().Instant().Type, func(s *Query) *expr.Node {
-			if o := cmp.Or(s.Items[i].Origin(), function.Possible(s.Items[i].Value)); o != nil {
+			it := &s.Items[i]
+			switch o := cmp.Or(it.Origin(), function.Possible(it.Value)); {
+			case o == nil:
+				return function.NullOf(value.Type{Kind: value.DateTime}).Node
+			case sparse:
+				return o.IfRepeated(it.Zone)
+			default:
 				return o.Instant().Node
 			}
-			return function.NullOf(value.Type{Kind: value.DateTime}).Node
 		})
 		q.Items[i].originAt = len(q.Items) - 1
 	}
@@ -58,8 +65,7 @@ func (q *Query) widen(i int) {
 	it := &q.Items[i]
 	it.Type = function.CommonType(arms)
 	o := function.ChosenOrigin(arms, func([]*expr.Node) *expr.Node { return SetColumn(i) }) // showOrigin asks the arms
-	// Where rows are compared, a partial origin would keep equal ones apart.
-	if o != nil && o.Partial && q.Op != "UNION ALL" || it.Class() == function.NestedClass {
+	if it.Class() == function.NestedClass {
 		o = nil
 	}
 	it.Value = it.WithOrigin(o)

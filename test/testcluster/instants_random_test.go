@@ -191,7 +191,11 @@ func (w *clockWorld) each(line func(id int) any) (lines []string) {
 
 func (w *clockWorld) selects() {
 	x, y := w.moment(2, allLeaves...), w.moment(1, allLeaves...)
-	w.want(fmt.Sprintf("SELECT second_timestamp(%s), date_format(%[1]s, '%%H:%%i'), timestampdiff(SECOND, %[1]s, %s), at < %[2]s FROM src ORDER BY id", x.sql, y.sql),
+	shown := x.sql
+	if strings.Contains(strings.ToLower(shown), "day") { // in days, a local time may come to show one that the clocks skip
+		shown = "CAST(" + shown + " AS TIMESTAMPTZ)"
+	}
+	w.want(fmt.Sprintf("SELECT second_timestamp(%s), date_format(%[3]s, '%%H:%%i'), timestampdiff(SECOND, %[1]s, %[2]s), at < %[2]s FROM src ORDER BY id", x.sql, y.sql, shown),
 		w.each(func(id int) any {
 			return fmt.Sprint(x.in(id).Unix(), ",", x.in(id).Format("15:04"), ",", y.in(id).Unix()-x.in(id).Unix(), ",", map[bool]int{true: 1}[w.rows[id].Before(y.in(id))])
 		})...)
