@@ -72,7 +72,7 @@ func BenchmarkSmallQuery(b *testing.B) {
 		"chart":  "SELECT k // 6 AS b, max(k) FROM t WHERE s IN ('host') AND k >= 0 AND k < 1000 GROUP BY b ORDER BY b",
 		"newest": "SELECT k FROM t WHERE s IN ('host') ORDER BY k DESC LIMIT 1",
 	} {
-		q := &Query{SQL: sql, Filtered: true, Unjoined: true, Tables: []TableInput{{Name: "t", Columns: keyed, Blocks: []*block.Block{rows}, Prefiltered: true}}}
+		q := &Query{SQL: sql, Unjoined: true, Tables: []TableInput{{Name: "t", Columns: keyed, Blocks: []*block.Block{rows}, Prefiltered: true}}}
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
 				mustAll(b, d, q)

@@ -100,11 +100,8 @@ func (o Options) settings() []string {
 		"SET default_null_order='NULLS_FIRST_ON_ASC_LAST_ON_DESC'",
 		// No result may depend on the time zone of the machine.
 		"SET GLOBAL TimeZone='UTC'",
-		// In 1.5.6 the first fails with an internal error, which costs the instance, on some
-		// correlated subqueries with ORDER BY and LIMIT. The second drops all rows of an anti
-		// join whose condition always holds, even if the other side turns out to be empty.
-		// The third drops a LEFT JOIN below DISTINCT, even if a LIMIT or a window between them counts its rows.
-		"SET disabled_optimizers='top_n_window_elimination,statistics_propagation,join_elimination'",
+		// In 2.0.0 this optimizer drops a LEFT JOIN below DISTINCT, even if a LIMIT or a window between them counts its rows.
+		"SET disabled_optimizers='join_elimination'",
 		"SET preserve_insertion_order=true",
 		// Files are immutable and the page cache has them already.
 		"SET enable_external_file_cache=false",

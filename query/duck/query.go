@@ -23,9 +23,9 @@ type Query struct {
 	Types []value.Type
 	// Wide says that rows may be of any width, whatever Tables say.
 	Wide bool
-	// Filtered says that SQL has a WHERE, Unjoined that it is one SELECT from one relation, without a
-	// window, which the engine may turn into a join. It is always safe to leave them false.
-	Filtered, Unjoined bool
+	// Unjoined says that SQL is one SELECT from one relation, without a window, which the engine may turn
+	// into a join. It is always safe to leave it false.
+	Unjoined bool
 }
 
 // Query starts q. The whole query, fetching included, is interrupted when ctx

@@ -71,7 +71,7 @@ func TestWidenedColumns(t *testing.T) {
 			} {
 				for _, hinted := range []bool{true, false} {
 					q := &Query{SQL: "SELECT p FROM t " + rest, Tables: []TableInput{in}, Types: value.Types(cols)}
-					q.Filtered, q.Unjoined = strings.Contains(rest, "WHERE"), hinted
+					q.Unjoined = hinted
 					if strings.Contains(rest, " u ") {
 						q.Tables, q.Unjoined = append(q.Tables, other), false
 					}
@@ -117,10 +117,10 @@ func TestLookupOfAWidenedKeySkipsGroups(t *testing.T) {
 		t.Fatal(err)
 	}
 	in := []TableInput{{Name: "t", Columns: []value.Column{{UniqueID: 1, Name: "n", Type: bigT}}, Files: []File{f}}}
-	if n := single(t, d, &Query{SQL: `SELECT n FROM "t" WHERE n = 4000`, Tables: in, Filtered: true, Unjoined: true}); n != 4000 {
+	if n := single(t, d, &Query{SQL: `SELECT n FROM "t" WHERE n = 4000`, Tables: in, Unjoined: true}); n != 4000 {
 		t.Errorf("found %d", n)
 	}
-	if _, _, err := all(t, d, &Query{SQL: `SELECT n FROM "t" WHERE n = 4`, Tables: in, Filtered: true, Unjoined: true}); err == nil {
+	if _, _, err := all(t, d, &Query{SQL: `SELECT n FROM "t" WHERE n = 4`, Tables: in, Unjoined: true}); err == nil {
 		t.Error("the destroyed row group was read")
 	}
 }

@@ -212,7 +212,7 @@ func (f *fragment) rows(ctx context.Context, as role, send sender) error {
 	if r.Sql == "" && r.Tables[0].Parts != nil {
 		return f.forward(ctx, r.Tables[0].Parts, send)
 	}
-	q := &duck.Query{SQL: r.Sql, Filtered: r.Filtered, Unjoined: r.Unjoined, Types: value.Types(schema.FromPB(r.ResultTypes))}
+	q := &duck.Query{SQL: r.Sql, Unjoined: r.Unjoined, Types: value.Types(schema.FromPB(r.ResultTypes))}
 	for _, t := range r.Tables {
 		in, err := f.input(ctx, t)
 		if err != nil {

@@ -131,7 +131,7 @@ func (c *copier) run(ctx context.Context) (err error) {
 		if err := c.inTurn(ctx, func() error { return c.addScan(ctx, &in, scan) }); err != nil {
 			return err
 		}
-		q := &duck.Query{SQL: c.request.Sql, Filtered: c.request.Filtered, Unjoined: c.request.Unjoined, Tables: []duck.TableInput{in}, Types: value.Types(c.cols)}
+		q := &duck.Query{SQL: c.request.Sql, Unjoined: c.request.Unjoined, Tables: []duck.TableInput{in}, Types: value.Types(c.cols)}
 		return c.inTurn(ctx, func() error { return c.compute(ctx, q, c.pins, send) })
 	})
 }

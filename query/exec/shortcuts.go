@@ -50,7 +50,7 @@ func (f *fragment) addByShortcut(ctx context.Context, in *duck.TableInput, t *be
 
 // filter returns the result of a SELECT * of a few rows.
 func (e *Executor) filter(ctx context.Context, sql string, in duck.TableInput) (*block.Block, error) {
-	q := &duck.Query{SQL: sql, Tables: []duck.TableInput{in}, Types: value.Types(in.Columns), Filtered: true, Unjoined: true}
+	q := &duck.Query{SQL: sql, Tables: []duck.TableInput{in}, Types: value.Types(in.Columns), Unjoined: true}
 	passed := block.New(q.Types)
 	return passed, e.compute(ctx, q, nil, func(c *bepb.QueryChunk) (err error) {
 		if c.Block != nil {

@@ -58,7 +58,7 @@ func (r *reader) scan(i int) *logical.Fragment {
 	if m := r.keysFor(i); m != nil {
 		from := &r.Statement.Tables[m.From]
 		name, most := fmt.Sprintf("__k%d_%d", m.From, m.FromColumn), maxKeys(from.Table.Columns[m.FromColumn].Type)
-		leaf := &logical.Fragment{Name: name + "_all", Tables: []int{m.From}, Distributed: []int{m.From}, Filtered: true, Unjoined: true}
+		leaf := &logical.Fragment{Name: name + "_all", Tables: []int{m.From}, Distributed: []int{m.From}, Unjoined: true}
 		leaf.SQL = fmt.Sprintf("SELECT DISTINCT %s AS c0 FROM %q%s LIMIT %d", from.Quoted(m.FromColumn), from.Name, from.Pushed, most)
 		keys := &logical.Fragment{Name: name, Inputs: []*logical.Fragment{leaf}}
 		keys.SQL = fmt.Sprintf("SELECT DISTINCT c0 FROM %q LIMIT %d", leaf.Name, most)
@@ -70,7 +70,7 @@ func (r *reader) scan(i int) *logical.Fragment {
 		// A full list may lack keys, and then filters nothing.
 		where += word + fmt.Sprintf("(%s IN (SELECT c0 FROM %q) OR (SELECT count(*) FROM %[2]q) = %d)", ref.Quoted(m.Column), name, most)
 	}
-	f.Filtered, f.Unjoined = where != "", f.Inputs == nil
+	f.Unjoined = f.Inputs == nil
 	where += ref.First
 	if where != "" {
 		f.SQL = fmt.Sprintf("SELECT * FROM %q%s", ref.Name, where)

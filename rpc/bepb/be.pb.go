@@ -5574,9 +5574,9 @@ type QueryRequest struct {
 	Picks []int32 `protobuf:"varint,16,rep,packed,name=picks,proto3" json:"picks,omitempty"`
 	// tell_short_year allows a chunk with short_year.
 	TellShortYear bool `protobuf:"varint,17,opt,name=tell_short_year,json=tellShortYear,proto3" json:"tell_short_year,omitempty"`
-	// filtered says that sql has a WHERE, unjoined that it is one SELECT from one table, without
-	// windows. Both only make it faster.
+	// filtered is a hint of releases up to 0.5.0, and is ignored.
 	Filtered bool `protobuf:"varint,18,opt,name=filtered,proto3" json:"filtered,omitempty"`
+	// unjoined says that sql is one SELECT from one table, without windows. That only makes it faster.
 	Unjoined bool `protobuf:"varint,19,opt,name=unjoined,proto3" json:"unjoined,omitempty"`
 	// blocking says that sql groups or sorts its rows, so that several threads may take them in any order.
 	Blocking      bool `protobuf:"varint,20,opt,name=blocking,proto3" json:"blocking,omitempty"`

@@ -26,8 +26,8 @@ type Fragment struct {
 	Distributed []int
 	// Bulky says that a leaf neither groups nor limits its rows, and that its reader keeps them.
 	Bulky bool
-	// Filtered says that SQL has a WHERE, Unjoined that it is one SELECT from one table, without windows.
-	Filtered, Unjoined bool
+	// Unjoined says that SQL is one SELECT from one table, without windows.
+	Unjoined bool
 	// Blocking says that one of its SELECTs groups or sorts, unless the fragment is Bulky.
 	Blocking bool
 	// Inputs are the leaves and shared fragments that SQL names.

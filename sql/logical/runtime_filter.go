@@ -182,7 +182,7 @@ func (f *RuntimeFilter) Values() *Fragment {
 	if err != nil {
 		return nil
 	}
-	out.Filtered, out.Unjoined = out.Filtered || f.Direct, f.Direct
+	out.Unjoined = f.Direct
 	return out
 }
 

@@ -123,7 +123,6 @@ func (w *writer) fragment(n *expr.Node) (*Fragment, error) {
 	f.Tables, f.Inputs = slices.Compact(f.Tables), unique(f.Inputs)
 	for _, q := range w.selects {
 		f.Blocking = f.Blocking || q.Grouped || q.Distinct || q.Order != nil
-		f.Filtered = f.Filtered || q.Where != nil
 		f.Unjoined = len(w.selects) == 1 && f.Inputs == nil && len(q.Joined) == 1 && len(q.tables) == 1 && q.Windows == nil
 	}
 	return f, p.Check()

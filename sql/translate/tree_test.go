@@ -157,20 +157,20 @@ func TestKeywordsInLiterals(t *testing.T) {
 
 func TestWhatIsKnownOfTheSQL(t *testing.T) {
 	for _, tt := range []struct {
-		sql                     string
-		filtered, unjoined, md5 bool
+		sql           string
+		unjoined, md5 bool
 	}{
-		{"SELECT 'md5(', ' WHERE ' AS `md5(x)` FROM t", false, true, false},
-		{"SELECT max(md5(s)) FROM t WHERE s = 'SELECT 1 OVER ()'", true, true, true},
-		{"SELECT rank() OVER () FROM t WHERE n = 1", true, false, false},
-		{"SELECT 1 FROM t WHERE s IN (SELECT md5('a'))", true, false, true},
-		{`SELECT 1 FROM t JOIN numbers("number" = "2") ON n = number WHERE n > 0`, true, false, false},
-		{"SELECT 1 FROM t LATERAL VIEW explode([md5(s)]) v AS e", false, false, true},
-		{"WITH w AS (SELECT n FROM t WHERE n = 1) SELECT 1 FROM w a JOIN w b USING (n)", true, false, false},
+		{"SELECT 'md5(', ' WHERE ' AS `md5(x)` FROM t", true, false},
+		{"SELECT max(md5(s)) FROM t WHERE s = 'SELECT 1 OVER ()'", true, true},
+		{"SELECT rank() OVER () FROM t WHERE n = 1", false, false},
+		{"SELECT 1 FROM t WHERE s IN (SELECT md5('a'))", false, true},
+		{`SELECT 1 FROM t JOIN numbers("number" = "2") ON n = number WHERE n > 0`, false, false},
+		{"SELECT 1 FROM t LATERAL VIEW explode([md5(s)]) v AS e", false, true},
+		{"WITH w AS (SELECT n FROM t WHERE n = 1) SELECT 1 FROM w a JOIN w b USING (n)", false, false},
 	} {
 		tr := mustSelect(t, tt.sql)
-		if f := tr.Whole(); f.Filtered != tt.filtered || f.Unjoined != tt.unjoined || tr.Calls("md5") != tt.md5 {
-			t.Errorf("%s: filtered %v, unjoined %v, calls md5 %v", tt.sql, f.Filtered, f.Unjoined, tr.Calls("md5"))
+		if f := tr.Whole(); f.Unjoined != tt.unjoined || tr.Calls("md5") != tt.md5 {
+			t.Errorf("%s: unjoined %v, calls md5 %v", tt.sql, f.Unjoined, tr.Calls("md5"))
 		}
 	}
 }
