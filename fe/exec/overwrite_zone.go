@@ -83,6 +83,24 @@ func (s *Session) checkQueryPeriods(ctx context.Context, c *cachedTarget, text [
 	if !s.mayFollowSessionDays(ctx, c, text, q, env, tr) {
 		return nil
 	}
+	given, err := s.givenSides(ctx, c, text, q, env, splits)
+	if err != nil {
+		return err
+	}
+	refusal := s.checkSides(ctx, c, splits, slices.Clone(given))
+	if refusal == nil || readsOtherInstants(c, tr) || !readsTarget(c, tr) {
+		return refusal
+	}
+	// If the table's own zone leaves out the same sides, the query means to remove their rows.
+	meant, err := s.givenSides(ctx, c, text, q, inTableZone(c, env), splits)
+	if err == nil && slices.Equal(given, meant) {
+		return nil
+	}
+	return refusal
+}
+
+// givenSides runs the query of an INSERT to find the sides that it has rows for.
+func (s *Session) givenSides(ctx context.Context, c *cachedTarget, text []byte, q syntax.Query, env *translate.Env, splits []partition.Split) ([]sides, error) {
 	names, at := make([]string, c.target.Width()), -1
 	for i := range names {
 		names[i] = fmt.Sprint("c", i)
@@ -91,18 +109,30 @@ func (s *Session) checkQueryPeriods(ctx context.Context, c *cachedTarget, text [
 		}
 	}
 	if at < 0 {
-		return errForeignPeriods(c.table, mayLoseEdges)
+		return nil, errForeignPeriods(c.table, mayLoseEdges)
 	}
 	spans := spansOf(&syntax.Derived{Query: q, Alias: "q", Columns: names}, names[at])
 	spanned, err := s.translateTree(ctx, text, spans, withoutInstants(env))
 	if err != nil {
-		return err
+		return nil, err
 	}
-	given, err := s.readSides(ctx, spanned, splits)
-	if err != nil {
-		return err
-	}
-	return s.checkSides(ctx, c, splits, given)
+	return s.readSides(ctx, spanned, splits)
+}
+
+func inTableZone(c *cachedTarget, env *translate.Env) *translate.Env {
+	env = new(*env)
+	env.Now = env.Now.In(partition.Zone(c.table))
+	return env
+}
+
+func readsTarget(c *cachedTarget, tr *translate.Translated) bool {
+	return slices.ContainsFunc(tr.Tables, func(ref logical.TableRef) bool { return ref.Table.ID == c.table.ID })
+}
+
+func readsOtherInstants(c *cachedTarget, tr *translate.Translated) bool {
+	return slices.ContainsFunc(tr.Tables, func(ref logical.TableRef) bool {
+		return ref.Table.ID != c.table.ID && slices.ContainsFunc(ref.Table.Columns, func(c meta.Column) bool { return c.Type.IsInstant() })
+	})
 }
 
 func withoutInstants(env *translate.Env) *translate.Env {
@@ -113,24 +143,16 @@ func withoutInstants(env *translate.Env) *translate.Env {
 
 // mayFollowSessionDays reports whether the rows of a query may be those of a period of the session's zone.
 func (s *Session) mayFollowSessionDays(ctx context.Context, c *cachedTarget, text []byte, q syntax.Query, env *translate.Env, tr *translate.Translated) bool {
-	hasInstants := func(ref logical.TableRef) bool {
-		return slices.ContainsFunc(ref.Table.Columns, func(c meta.Column) bool { return c.Type.IsInstant() })
-	}
-	isTarget := func(ref logical.TableRef) bool { return ref.Table.ID == c.table.ID }
-	readsTarget := slices.ContainsFunc(tr.Tables, isTarget)
-	otherInstants := slices.ContainsFunc(tr.Tables, func(ref logical.TableRef) bool { return !isTarget(ref) && hasInstants(ref) })
 	switch {
-	case partitionColumn(c.table).Type.ShowsOffset() && !(readsTarget && c.header.Detect): // as in Doris
+	case partitionColumn(c.table).Type.ShowsOffset() && !(readsTarget(c, tr) && c.header.Detect): // as in Doris
 		return false
-	case otherInstants:
+	case readsOtherInstants(c, tr):
 		return true
-	case !readsTarget:
+	case !readsTarget(c, tr):
 		return !s.confined(c)
 	}
 	// A query of the table itself is harmless if it means the same in both zones.
-	env = new(*env)
-	env.Now = env.Now.In(partition.Zone(c.table))
-	other, err := s.translateTree(ctx, text, q, env)
+	other, err := s.translateTree(ctx, text, q, inTableZone(c, env))
 	return err != nil || other.SQL != tr.SQL
 }
 

@@ -10,7 +10,8 @@ import (
 )
 
 // Split is a partition of instants in which a period of another zone begins. A client in that zone who
-// selects one such period gets only the rows on one side. All times are microseconds since 1970.
+// selects one such period gets only the rows on one side. At is From if the partition is a whole period there
+// too, but another one, as an hour is in most zones. All times are microseconds since 1970.
 type Split struct {
 	Name         string
 	From, At, To int64
@@ -29,8 +30,11 @@ func Splits(t *meta.Table, names []string, zone *time.Location) (splits []Split)
 			if bound <= value.MinDateTime || bound > value.MaxDateTime || from == to {
 				continue
 			}
-			at := bound + (other.Instant(own.Local(bound))-bound)%(to-from)
-			if from < at && at < to {
+			shift := other.Instant(own.Local(bound)) - bound
+			at := bound + shift%(to-from)
+			// A statement that names such a partition and selects its local times finds none of its rows.
+			mistaken := bound == from && at == from && shift != 0 && len(names) > 0 && firstType(t).HasLocalZone()
+			if mistaken || from < at && at < to {
 				splits = append(splits, Split{p.Name, from, at, to})
 			}
 		}
