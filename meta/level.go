@@ -69,7 +69,7 @@ import (
 //   - a table that is partitioned by local times may have a partition.time_zone;
 //   - a schema change may make a column NOT NULL;
 //   - an inverted index may be spelled as a KEY;
-//   - named locks;
+//   - named locks.
 var FeatureLevel = 5 + uint32(len(trial))
 
 // SeriesLevel is the feature level from which a table may have Properties.SeriesKey.

@@ -260,7 +260,9 @@ func TestLongListsChangeNoAnswer(t *testing.T) {
 		{"city NOT IN ('', 'Paris'%s)", ", 'x'", true},
 		{"name IN ('Ann\x1fbob'%s)", ", 'x'", false},
 	} {
-		ask := func(more string) string { return "SELECT " + fmt.Sprintf(tt.cond, more) + " AS x FROM users ORDER BY id" }
+		ask := func(more string) string {
+			return "SELECT " + fmt.Sprintf(tt.cond, more) + " AS x FROM users ORDER BY id"
+		}
 		want, _, _ := r.run(ask(""), hot)
 		got, tr, err := r.run(ask(strings.Repeat(tt.more, 4096)), hot)
 		if err != nil || !slices.Equal(got, want) || strings.Contains(tr.SQL, "string_split") != tt.packed {
