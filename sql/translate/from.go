@@ -166,24 +166,25 @@ var joinKinds = map[syntax.JoinKind]joinKind{
 	syntax.RightAntiJoin: {word: "ANTI JOIN", only: rightSide, keepRight: true},
 }
 
-// joinCondition translates ON. After the alias asof, its writer may have meant another system's ASOF JOIN.
-func (b *binder) joinCondition(j *syntax.Join, sc *scope) *expr.Node {
-	if !j.AfterAsof {
-		return b.filter(j.On, sc)
+// checkAsofAlias keeps another system's ASOF JOIN from silently becoming a plain join. A stored view keeps its meaning.
+func (b *binder) checkAsofAlias(j *syntax.Join) {
+	if !j.AfterAsof || len(b.views.open) > 0 || b.pins != nil {
+		return
 	}
-	on, err := attempt(func() *expr.Node { return b.filter(j.On, sc) })
-	if doriserr.Is(err, doriserr.UnknownColumn) {
-		err = doriserr.New(doriserr.UnknownColumn, "%s: asof is read as a table alias, since an ASOF JOIN must specify MATCH_CONDITION: write %s", err, syntax.AsofForm)
+	ordersColumns := func(e *syntax.Binary) bool {
+		return slices.Contains([]syntax.Op{syntax.Less, syntax.LessEqual, syntax.Greater, syntax.GreaterEqual}, e.Op) &&
+			syntax.Contains[*syntax.Column](e.Left, nil) && syntax.Contains[*syntax.Column](e.Right, nil)
 	}
-	return must(on, err)
+	if syntax.Contains(j.On, ordersColumns) {
+		panic(refusal(doriserr.Parse, "ASOF JOIN must specify MATCH_CONDITION: write %s. If asof is an alias, put AS before it", syntax.AsofForm))
+	}
+	b.rules.Warn("asof is read as a table alias, so this is a plain join: for the nearest row, write " + syntax.AsofForm)
 }
 
 // join translates a join. USING and NATURAL become conditions, so that a column
 // name never stands for two columns in the SQL.
 func (b *binder) join(j *syntax.Join, sc *scope) *expr.Node {
-	if j.AfterAsof && len(b.views.open) == 0 && b.pins == nil { // a stored view keeps its meaning
-		b.rules.Warn("asof is read as a table alias, so this is a plain join: for the nearest row, write " + syntax.AsofForm)
-	}
+	b.checkAsofAlias(j)
 	kind := joinKinds[j.Kind]
 	start := len(sc.Sources)
 	left := b.tableExpr(j.Left, sc)
@@ -205,7 +206,7 @@ func (b *binder) join(j *syntax.Join, sc *scope) *expr.Node {
 		conds = append(conds, c)
 	}
 	if j.On != nil {
-		conds = append(conds, b.joinCondition(j, sc))
+		conds = append(conds, b.filter(j.On, sc))
 	}
 	on := expr.Join(conds, " AND ")
 	if len(conds) > 1 {
