@@ -172,6 +172,8 @@ func (t *Tree) canInline(q, in *Query) bool {
 			case it.Node.Kind == expr.Column, x.Kind == expr.Column:
 			case it.Type.Kind == value.Boolean && slices.Contains(keys, c): // the engine's parser regroups NOT, AND and OR, and would miss the key
 				return false
+			case outer.subqueries && slices.Contains(keys, c): // from within a subquery, the engine finds only the keys that are columns
+				return false
 			case !outer.admits(it.Node):
 				return false
 			}
