@@ -150,17 +150,20 @@ FAULT_SWEEPS = APrecommittedLoadLosesAReplica|RowsOutliveTheirOriginAtEveryStep|
 # These compare thousands of answers with a reference. make race runs them, but CI has no time for them.
 COMPARISONS = (Doris)?Answers|(Eval|Predicate|Constants|Folds)Agree.*|EveryFunctionHasItsType|.*MultiplyNothing|(BindingChanges|HiddenConditionsChange)NoAnswer|Zones|RandomQueries
 SWEEPS = ^Test($(INPUT_SWEEPS)|$(STORAGE_SWEEPS)|$(FAULT_SWEEPS)|$(COMPARISONS))$$
+# CI has time for the detector only on the simulation's random faults, which mix all kinds. make race runs all its tests.
+RACED_SIMULATIONS = TestRandomFaults
 RACE_TEST = $(GO_TEST) -race -short -skip '$(SWEEPS)' -timeout 2h
-RACY_PACKAGES = $$(for dir in $(filter-out ./internal/lint,$(UNIT_PACKAGES:dorisgo/%=./%)); do ! grep -qE '$(RACY)' $$dir/*.go || echo $$dir; done)
+RACY_PACKAGES = $$(for dir in $(filter-out ./internal/lint ./test/sim,$(UNIT_PACKAGES:dorisgo/%=./%)); do ! grep -qE '$(RACY)' $$dir/*.go || echo $$dir; done)
 
 .PHONY: race-unit race-cluster
 ## race: race-unit and race-cluster. SWEEPS= includes the long sweeps.
 race:
-	@$(MAKE) --no-print-directory --keep-going --jobs=1 race-unit race-cluster COMPARISONS=
+	@$(MAKE) --no-print-directory --keep-going --jobs=1 race-unit race-cluster COMPARISONS= RACED_SIMULATIONS=.
 
 ## race-unit: test-unit under the race detector, without its longest tests.
 race-unit: compiler
-	@$(RACE_TEST) ./test/sim ./storage $(RACY_PACKAGES)
+	@$(RACE_TEST) ./storage $(RACY_PACKAGES)
+	@$(RACE_TEST) -run '$(RACED_SIMULATIONS)' ./test/sim
 
 ## race-cluster: test-cluster under the race detector.
 race-cluster: compiler

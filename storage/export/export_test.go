@@ -689,7 +689,7 @@ func TestFilesOfReleases(t *testing.T) {
 
 // readOld is a backend's reader of such files, for whole files.
 func (r *plainReader) readOld(ctx context.Context, f storage.File, cols []value.Column) rowfile.Blocks {
-	in := duck.TableInput{Name: "t", Columns: cols, Files: []duck.File{{Path: f.Path, Columns: f.Columns, Without: f.Without}}}
+	in := duck.TableInput{Name: "t", Columns: cols, Files: []duck.File{{Path: f.Path, Without: f.Without}}}
 	return r.db.Blocks(ctx, &duck.Query{SQL: "FROM t", Tables: []duck.TableInput{in}, Types: value.Types(cols)})
 }
 
