@@ -22,7 +22,7 @@ func (g *generator) compareRows(left []*node, right func(kind) *node) *node {
 	}
 	op := g.rowOperator()
 	n.forms = [2]string{mySQL: fmt.Sprintf("(ROW(%s) %s (%s))", strings.Join(sides[0], ", "), op, strings.Join(sides[1], ", ")), duckDB: spelledOut(sides[0], op, sides[1])}
-	n.doris = op == "<>" // MariaDB drops the padded rows of an outer join
+	n.doris = op != "=" && op != "<=>" // MariaDB drops the padded rows of an outer join
 	return n
 }
 
@@ -52,7 +52,7 @@ func (g *generator) rowAndQuery(s *scope) *node {
 	q := g.block(request{kinds: []kind{a.kind, b.kind}, outer: outer, single: true})
 	columns := []string{"(SELECT x FROM ($3) q(x, y))", "(SELECT y FROM ($3) q(x, y))"}
 	n := forms(boolean, "(ROW($1, $2) "+op+" ($3))", spelledOut([]string{"$1", "$2"}, op, columns), a, b, q.node)
-	n.doris = outer != nil || op == "<>" // MariaDB keeps values of an earlier row
+	n.doris = outer != nil || op != "=" && op != "<=>" // MariaDB also keeps values of an earlier row
 	return n
 }
 
