@@ -31,8 +31,8 @@ type Options struct {
 	Lazy bool
 	// Logger hears of replaced instances; nil discards.
 	Logger *slog.Logger
-	// callersOnly counts all Threads as those of callers, so that DuckDB starts none.
-	callersOnly bool
+	// small is for queries over a few rows of one feed (small.go). All Threads count as those of callers, so DuckDB starts none.
+	small bool
 }
 
 func (o Options) withDefaults() Options {
@@ -74,9 +74,10 @@ func (o Options) settings() []string {
 	if o.SpillLimitBytes > 0 {
 		spill = fmt.Sprintf("%dB", o.SpillLimitBytes)
 	}
-	callers := 1
-	if o.callersOnly {
-		callers = o.Threads
+	// In 2.0.0 this optimizer drops a LEFT JOIN below DISTINCT, even if a LIMIT or a window between them counts its rows.
+	callers, disabled := 1, "join_elimination"
+	if o.small {
+		callers, disabled = o.Threads, disabled+","+idleOptimizers
 	}
 	if o.Reserved {
 		o.MemoryLimitBytes = 1 << 50
@@ -100,8 +101,7 @@ func (o Options) settings() []string {
 		"SET default_null_order='NULLS_FIRST_ON_ASC_LAST_ON_DESC'",
 		// No result may depend on the time zone of the machine.
 		"SET GLOBAL TimeZone='UTC'",
-		// In 2.0.0 this optimizer drops a LEFT JOIN below DISTINCT, even if a LIMIT or a window between them counts its rows.
-		"SET disabled_optimizers='join_elimination'",
+		"SET disabled_optimizers=" + quoteString(disabled),
 		"SET preserve_insertion_order=true",
 		// Files are immutable and the page cache has them already.
 		"SET enable_external_file_cache=false",

@@ -14,13 +14,20 @@ const (
 	smallAfter = 16
 )
 
+// idleOptimizers only help joins, subqueries, windows, files or many rows. Each would still walk a small query's plan.
+const idleOptimizers = "filter_pullup,cte_filter_pusher,regex_range,join_order,deliminator,statistics_propagation,row_group_pruner," +
+	"top_n_window_elimination,build_side_probe_side,compressed_materialization,sampling_pushdown,join_filter_pushdown," +
+	"late_materialization,cte_inlining,common_subplan,window_self_join,projection_pullup,outer_join_simplification,window_rewriter," +
+	"partitioned_execution,partial_aggregate_pushdown,remote_pushdown,type_pushdown,scalar_fn_pushdown,aggregate_reuse," +
+	"projection_placement,column_lifetime"
+
 // openSmall returns nil if a DB with these options has no use or no memory for a second instance.
 // The two share their slots.
 func openSmall(o Options, slots chan struct{}) (*DB, error) {
 	if o.Threads == 1 || o.MemoryLimitBytes < 4*smallMemory {
 		return nil, nil
 	}
-	small, err := Open(Options{MemoryLimitBytes: smallMemory, Threads: smallThreads, callersOnly: true, Lazy: true, Logger: o.Logger})
+	small, err := Open(Options{MemoryLimitBytes: smallMemory, Threads: smallThreads, small: true, Lazy: true, Logger: o.Logger})
 	if err == nil {
 		small.slots = slots
 	}
