@@ -25,12 +25,3 @@ func selectStored(cols []value.Column) string {
 	sb.WriteString(` FROM "rows"`)
 	return sb.String()
 }
-
-// fieldIDs is the argument of COPY that stores the columns' unique ids in a file.
-func fieldIDs(cols []value.Column) string {
-	ids := make([]string, len(cols))
-	for i, col := range cols {
-		ids[i] = fmt.Sprintf("%s: %d", quoteIdent(col.Name), col.UniqueID)
-	}
-	return "{" + strings.Join(ids, ", ") + "}"
-}

@@ -60,16 +60,16 @@ func TestRepeatedHour(t *testing.T) {
 }
 
 // streamLoad loads into a table of database d, and returns the answer. headers are names and values in turns.
-func (w sender) streamLoad(table, body string, headers ...string) string {
-	w.t.Helper()
+func (s sender) streamLoad(table, body string, headers ...string) string {
+	s.t.Helper()
 	r, answer := httptest.NewRequest(http.MethodPut, "/api/d/"+table+"/_stream_load", strings.NewReader(body)), httptest.NewRecorder()
 	r.SetBasicAuth("root", "")
 	for ; len(headers) > 0; headers = headers[2:] {
 		r.Header.Set(headers[0], headers[1])
 	}
-	w.node.ServeHTTP(answer, r)
+	s.node.ServeHTTP(answer, r)
 	if !strings.Contains(answer.Body.String(), `"Success"`) {
-		w.t.Errorf("%v: %s", r.Header, answer.Body)
+		s.t.Errorf("%v: %s", r.Header, answer.Body)
 	}
 	return answer.Body.String()
 }

@@ -64,7 +64,7 @@ lint_java() {
   added $release_0_3 java
   echo "javac -Xlint: ${files[*]:-no new Java}"
   for file in "${files[@]}"; do
-    ! grep -qE '^import (org|com)\.' "$file" || continue
+    ! grep -qE '^import (org|com|liquibase)\.' "$file" || continue
     root=$(dirname "$file") package=$(sed -n 's/^package \(.*\);.*/\1/p' "$file")
     rm -rf $classes
     # The first pass compiles the files that this one uses, which may be older.
