@@ -5,11 +5,14 @@ export CGO_ENABLED = 1
 
 VERSION := $(shell sed -n 's/^var Version = "\(.*\)"$$/\1/p' internal/version/version.go)
 ARCH := $(shell go env GOHOSTARCH 2>/dev/null)
-# On arm64, DuckDB has more GOT entries than a static glibc can address, unless mold links them.
 MOLD := $(dir $(firstword $(wildcard /usr/libexec/mold/ld /usr/lib/mold/ld /usr/local/libexec/mold/ld)))
-LINKER_arm64 = $(if $(MOLD), -B$(MOLD),$(warning if the linker reports too many GOT entries, install mold))
+# On arm64, a static glibc can address only the first 4,096 GOT entries, and DuckDB has more. The linker lld
+# hands them out in the order in which it meets the symbols, so the system's libraries come first.
+LLD := $(dir $(realpath $(shell command -v ld.lld)))
+LINKER_arm64 = $(if $(LLD), -B$(LLD) -fuse-ld=lld -Xlinker -z -Xlinker nostart-stop-gc,$(warning if the linker reports too many GOT entries, install lld))
+DRIVER_arm64 = $(if $(LLD), -extld "$(if $(filter $(ARCH),$(shell go env GOHOSTARCH)),,$(GNU_arm64)-)g++ -l:libm.a -l:libc.a -lgcc_eh -lgcc")
 # macOS has no static binaries.
-STATIC = $(if $(filter Linux,$(shell uname -s)),-linkmode external -extldflags "-static$(LINKER_$(ARCH))")
+STATIC = $(if $(filter Linux,$(shell uname -s)),-linkmode external$(DRIVER_$(ARCH)) -extldflags "-static$(LINKER_$(ARCH))")
 LDFLAGS = -s -w $(STATIC) -X dorisgo/internal/version.Version=$(VERSION)
 # The analyzer cgocall opens sources by the path in cgo's cached output. With -trimpath that may be the
 # path of another checkout, which is gone. The runtime checks the same rule at each call.
@@ -48,10 +51,10 @@ uninstall:
 
 .PHONY: dist nfpm cross-amd64 cross-arm64 install-test
 ## dist: tarballs, .deb, .rpm, the chart and checksums in dist/. ARCHS is this machine's processor, and
-## the other one if Debian's cross compiler is there: g++-aarch64-linux-gnu with mold, or g++-x86-64-linux-gnu.
+## the other one if Debian's cross compiler is there: g++-aarch64-linux-gnu with lld, or g++-x86-64-linux-gnu.
 GNU_amd64 = x86_64-linux-gnu
 GNU_arm64 = aarch64-linux-gnu
-ARCHS := $(sort $(ARCH) $(foreach a,amd64 $(if $(MOLD),arm64),$(if $(shell command -v $(GNU_$(a))-g++),$(a))))
+ARCHS := $(sort $(ARCH) $(foreach a,amd64 $(if $(LLD),arm64),$(if $(shell command -v $(GNU_$(a))-g++),$(a))))
 dist: build nfpm $(addprefix cross-,$(filter-out $(ARCH),$(ARCHS)))
 	./packaging/dist $(VERSION) $(ARCHS)
 
