@@ -179,7 +179,7 @@ func (s *request) warnOfRecoveredHistory(history *meta.Table, st *ddl.Recover) {
 	}
 }
 
-// WarnOfExpiringHistory tells the user if a new ttl gives up a part of the history that a view has now.
+// WarnOfExpiringHistory tells the user if a new ttl will drop rows that the history of a view has now.
 func (s *Server) WarnOfExpiringHistory(user *access.User, v *meta.Table, ttl string) {
 	age := prop.TTLDuration(ttl)
 	history, _ := s.Catalog.TableByID(v.History().TableID)

@@ -64,7 +64,7 @@ func choose(job *meta.BackupJob, all []*meta.Table) (chosen []*meta.Table, err e
 	return chosen, nil
 }
 
-// errUnknown is the error for a name that is no table or ordinary view among all.
+// errUnknown is the error for a name that matches no table or ordinary view in the list.
 func errUnknown(name string, all []*meta.Table) error {
 	for _, t := range all {
 		for _, v := range t.Views {

@@ -62,7 +62,7 @@ func (a *AlterTable) Build(t *meta.Table, now time.Time) (def *meta.Table, warni
 // Programs that are written for MySQL make such tables, and know nothing of sort keys or jobs.
 func HasPlainLayout(t *meta.Table) bool { return t.Keys == meta.DuplicateKeys && len(t.DistCols) == 0 }
 
-// shortenKey ends the key before the first column that is no part of it, and warns of the columns
+// shortenKey ends the key before the first column that is not part of it, and warns of the columns
 // that leave the key of was.
 func (b *builder) shortenKey(was *meta.Table) {
 	leading := true

@@ -19,7 +19,7 @@ type partSum struct {
 	date *expr.Node
 }
 
-// partSumOf returns nil if x is no such sum.
+// partSumOf returns nil if x is not such a sum.
 func (t *Tree) partSumOf(x *expr.Node) *partSum {
 	p := &partSum{}
 	if !p.add(x, 1, 0) {

@@ -151,7 +151,7 @@ func (f Filter) Refuses(b *block.Block, first, rows int) string {
 }
 
 // Skips reports whether the row that Refuses has just refused is a delete of a key that the table cannot have, as
-// after its partition has expired. Such a row is no error: it would stop a change feed whose source purges old rows.
+// after its partition has expired. Such a row is not an error, which would stop a change feed whose source purges old rows.
 func (f Filter) Skips(b *block.Block, row int) bool {
 	sign := slices.IndexFunc(f.l.table.Columns, func(c meta.Column) bool { return c.Name == meta.DeleteSignColumn })
 	deletes := f.l.table.Keys == meta.UniqueKeys && sign >= 0 && !b.Col(sign).IsNull(row) && b.Col(sign).Int64(row) != 0
