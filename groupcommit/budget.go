@@ -103,9 +103,10 @@ func (b *budget) leave(w *budgetWaiter, err error) error {
 // serve lets the waiters in from the front as far as there is room.
 func (b *budget) serve() {
 	for len(b.queue) > 0 && b.try(b.queue[0].n) {
+		// The count falls first, or the woken load could see itself still waiting and seal its group early.
+		b.queued.Add(-1)
 		close(b.queue[0].ready)
 		b.queue, b.overtaken = b.queue[1:], 0
-		b.queued.Add(-1)
 	}
 }
 

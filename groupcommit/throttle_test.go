@@ -329,7 +329,9 @@ func TestFullMemoryMakesNoTinyGroups(t *testing.T) {
 		n.mem.limit.Store(9 << 18)
 		for i := range int64(16) {
 			groups[n.mustAdd(heavyLoad(tb, i, 1)).TxnID] = true
-			time.Sleep(10 * time.Millisecond)
+			// With equal pauses, a load would come at the very instant at which a group frees its memory,
+			// and the scheduler would decide which is first.
+			time.Sleep(time.Duration(20-i) * time.Millisecond)
 		}
 		if len(groups) != 4 {
 			t.Errorf("16 loads made %d groups", len(groups))
