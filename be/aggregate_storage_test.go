@@ -19,6 +19,7 @@ import (
 	"dorisgo/rpc/schema"
 	"dorisgo/storage"
 	"dorisgo/storage/clone"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/value"
 )
@@ -74,7 +75,7 @@ func (m *aggregateModel) addColumn(how value.Aggregation, initial *string) {
 func (m *aggregateModel) publish(schemaVersion int, b *block.Block, countsAs int64, del block.Predicate) {
 	m.version++
 	data := block.AppendEncoded(nil, b.Gather(b.SortPermutation([]int{0})))
-	rs := storage.PendingRowset{Data: data, RowsetMeta: storage.RowsetMeta{
+	rs := storage.PendingRowset{Data: data, Meta: rowset.Meta{
 		TabletID: 1, PartitionID: 1, TxnID: m.version, SchemaVersion: int32(schemaVersion), Columns: m.schemas[schemaVersion],
 		Rows: int64(b.Rows()), Bytes: int64(len(data)), Checksum: rowset.Checksum(data), Delete: del,
 	}}
@@ -303,7 +304,7 @@ func runAggregateModel(t *testing.T, seed uint64, steps int) {
 	s, err := e.Snapshot(t.Context(), 1, 1, m.version)
 	m.must(err)
 	defer s.Close()
-	if files := s.Files(); slices.ContainsFunc(files, func(f storage.File) bool { return f.Rows > modelKeys }) {
+	if files := s.Files(); slices.ContainsFunc(files, func(f rowfile.File) bool { return f.Rows > modelKeys }) {
 		t.Errorf("%d rows in %d files for %d keys", s.Rows(), len(files), modelKeys)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"dorisgo/rpc/peer"
 	"dorisgo/storage"
 	"dorisgo/storage/disk"
+	"dorisgo/storage/replica"
 )
 
 // StartsAgain reports whether an incarnation that failed is followed by another in the same process.
@@ -63,7 +64,7 @@ func (n *Node) reportLoss(ctx context.Context) error {
 		original := r.ID <= t.ID+int64(len(t.Replicas)) && !r.Cloned
 		// With several roots, the others may vouch for the very versions that brought this tablet's rows.
 		if !stored[t.ID] && !loss.Tablet(t.ID) && (original && len(n.cfg.Roots) == 1 || !loss.Behind) {
-			left = append(left, storage.ReplicaInfo{PartitionID: p.ID, TabletID: t.ID, ReplicaID: r.ID})
+			left = append(left, replica.Info{PartitionID: p.ID, TabletID: t.ID, ReplicaID: r.ID})
 		}
 	})
 	err := n.registerAs(ctx, func(r *fepb.RegisterRequest) {

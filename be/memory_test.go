@@ -12,6 +12,7 @@ import (
 	"dorisgo/conf"
 	"dorisgo/storage"
 	"dorisgo/storage/rowfile"
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablescan"
 	"dorisgo/value"
@@ -45,7 +46,7 @@ func TestDivideMemory(t *testing.T) {
 
 // measured is a codec that notes the size of blocks.
 type measured struct {
-	storage.Codec
+	rowio.Codec
 	// widest is the largest block that a publish has written.
 	widest int
 }
@@ -72,7 +73,7 @@ func TestPartialUpdateOfWideRows(t *testing.T) {
 	var err error
 	u.e, err = storage.Open(t.Context(), storage.Options{
 		Roots: []storage.Root{{Path: u.root}}, Files: rowfile.Sized(16 << 20), MinFreeBytes: -1, Fetch: new(tablescan.Cache).Fetch,
-		WrapCodec: func(c storage.Codec) storage.Codec {
+		WrapCodec: func(c rowio.Codec) rowio.Codec {
 			codec.Codec = c
 			return codec
 		},

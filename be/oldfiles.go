@@ -32,7 +32,7 @@ func openOldFiles(o duck.Options) (f oldFiles, err error) {
 }
 
 // read is rowfile.Codec.ReadOld.
-func (o oldFiles) read(ctx context.Context, f storage.File, cols []value.Column) rowfile.Blocks {
+func (o oldFiles) read(ctx context.Context, f rowfile.File, cols []value.Column) rowfile.Blocks {
 	db := o.others
 	if storage.ForPublish(ctx) {
 		db = o.publishes
@@ -47,7 +47,7 @@ func (o oldFiles) read(ctx context.Context, f storage.File, cols []value.Column)
 
 // onlyListed narrows the query of a file, which reads its key columns, to the listed rows.
 // The join with their keys drops none of them, but lets DuckDB skip row groups.
-func onlyListed(q *duck.Query, f storage.File) {
+func onlyListed(q *duck.Query, f rowfile.File) {
 	t := &q.Tables[0]
 	d := &t.Files[0]
 	d.Inverted, d.Deleted, d.Except, d.ExceptBy = true, f.Deleted, f.Dead, rowfile.AddressColumns

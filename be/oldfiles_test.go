@@ -15,7 +15,6 @@ import (
 	"dorisgo/block"
 	"dorisgo/block/blocktest"
 	"dorisgo/query/duck"
-	"dorisgo/storage"
 	"dorisgo/storage/rowfile"
 	"dorisgo/storage/storagetest"
 	"dorisgo/value"
@@ -42,22 +41,22 @@ func newTestFiles(t *testing.T) *testFiles {
 	return &testFiles{T: t, codec: codec, dir: dir}
 }
 
-func (t *testFiles) write(spec *rowfile.Spec) storage.File {
+func (t *testFiles) write(spec *rowfile.Spec) rowfile.File {
 	t.n++
 	path := filepath.Join(t.dir, fmt.Sprint(t.n, ".tmp"))
 	info, err := t.codec.Write(t.Context(), path, spec)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return storage.File{Path: path, Rows: info.Rows, Bytes: info.Bytes, Columns: spec.Columns}
+	return rowfile.File{Path: path, Rows: info.Rows, Bytes: info.Bytes, Columns: spec.Columns}
 }
 
-func (t *testFiles) of(cols []value.Column, b *block.Block) storage.File {
+func (t *testFiles) of(cols []value.Column, b *block.Block) rowfile.File {
 	return t.write(&rowfile.Spec{Columns: cols, SortKey: []int{0}, Blocks: func(yield func(*block.Block, error) bool) { yield(b, nil) }})
 }
 
 // disown makes a file one of another program, which only DuckDB reads.
-func (t *testFiles) disown(f storage.File) {
+func (t *testFiles) disown(f rowfile.File) {
 	data, err := os.ReadFile(f.Path)
 	if err == nil {
 		err = os.WriteFile(f.Path, bytes.Replace(data, []byte("dorisgo version"), []byte("another version"), 1), 0o600)
@@ -140,15 +139,15 @@ func TestBothReadersAgree(t *testing.T) {
 	bound := keys.Slice(2, 3)
 	cols := append(slices.Clone(stored[:2]), value.Column{UniqueID: 9, Name: "added", Type: stored[0].Type, Default: new("7")})
 	for name, tt := range map[string]struct {
-		storage.File
+		rowfile.File
 		rows int
 	}{
-		"all":          {storage.File{}, 3000},
-		"by positions": {storage.File{Keys: keys, Deleted: []uint32{0, uint32(listed[1]), uint32(listed[2]), 2999}}, 4},
-		"by addresses": {storage.File{Keys: keys, Dead: addresses}, 4},
-		"not deleted":  {storage.File{Without: []block.Predicate{{{Column: stored[0], Op: block.GreaterEqual, Values: bound}}}}, int(listed[2])},
+		"all":          {rowfile.File{}, 3000},
+		"by positions": {rowfile.File{Keys: keys, Deleted: []uint32{0, uint32(listed[1]), uint32(listed[2]), 2999}}, 4},
+		"by addresses": {rowfile.File{Keys: keys, Dead: addresses}, 4},
+		"not deleted":  {rowfile.File{Without: []block.Predicate{{{Column: stored[0], Op: block.GreaterEqual, Values: bound}}}}, int(listed[2])},
 	} {
-		read := func(of storage.File) *block.Block {
+		read := func(of rowfile.File) *block.Block {
 			tt.Path, tt.Rows, tt.Bytes, tt.Columns = of.Path, of.Rows, of.Bytes, of.Columns
 			b := tf.all(cols, tf.codec.Read(t.Context(), tt.File, cols))
 			return b.Gather(b.SortPermutation([]int{0}))
@@ -165,11 +164,11 @@ func TestOldFoldedFilesKeepTheirRanks(t *testing.T) {
 	tf, cols := newTestFiles(t), keyedColumns(value.BigInt)
 	cols[0].Aggregation, cols[1].Aggregation = value.Group, value.ReplaceIfNotNull
 	newer := wideRows(cols, 3, 0, 1)
-	old := tf.write(&rowfile.Spec{Columns: cols, Runs: []storage.Run{{Rows: newer, Columns: cols, Rank: 9}}})
+	old := tf.write(&rowfile.Spec{Columns: cols, Runs: []rowfile.Run{{Rows: newer, Columns: cols, Rank: 9}}})
 	tf.disown(old)
 	late := wideRows(cols, 3, 0, 1)
 	clear(late.Col(1).Data())
-	runs := []storage.Run{{File: old, Columns: cols}, {Rows: late, Columns: cols, Rank: 5}}
+	runs := []rowfile.Run{{File: old, Columns: cols}, {Rows: late, Columns: cols, Rank: 5}}
 	if diff := blocktest.Diff(tf.all(cols, tf.codec.Fold(t.Context(), runs, cols)), newer); diff != "" {
 		t.Error(diff)
 	}

@@ -14,7 +14,7 @@ import (
 	"dorisgo/internal/orphan"
 	"dorisgo/load"
 	"dorisgo/rpc/fepb"
-	"dorisgo/storage"
+	"dorisgo/storage/replica"
 	"dorisgo/value"
 )
 
@@ -41,7 +41,7 @@ func (o *orphans) List() ([]*fepb.OrphanPartition, error) {
 	if len(*forgotten) == 0 {
 		return nil, nil
 	}
-	held := map[int64][]storage.ReplicaInfo{}
+	held := map[int64][]replica.Info{}
 	for _, r := range o.n.Engine.Replicas() {
 		if slices.ContainsFunc(*forgotten, func(ids *fepb.IDRange) bool { return ids.First <= r.PartitionID && r.PartitionID < ids.End }) {
 			held[r.PartitionID] = append(held[r.PartitionID], r)

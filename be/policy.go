@@ -10,7 +10,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/meta/prop"
 	"dorisgo/sql/inverted"
-	"dorisgo/storage"
+	"dorisgo/storage/compaction"
 )
 
 // policies provides the settings for writing and merging each partition's files. It reads this BE's
@@ -28,7 +28,7 @@ type policies struct {
 // policy is what a table asks of its files.
 type policy struct {
 	// timeSeries is set for the compaction_policy time_series.
-	timeSeries *storage.TimeSeries
+	timeSeries *compaction.TimeSeries
 	fields     []fulltext.Field
 	key        parquet.SeriesKey
 }
@@ -38,11 +38,11 @@ func newPolicies(c *catalog.Catalog) *policies {
 }
 
 // of is storage.Options.TimeSeries.
-func (p *policies) of(partitionID int64) (storage.TimeSeries, bool) {
+func (p *policies) of(partitionID int64) (compaction.TimeSeries, bool) {
 	if s := p.find(partitionID).timeSeries; s != nil {
 		return *s, true
 	}
-	return storage.TimeSeries{}, false
+	return compaction.TimeSeries{}, false
 }
 
 func (p *policies) fieldsOf(partitionID int64) []fulltext.Field { return p.find(partitionID).fields }
@@ -89,7 +89,7 @@ func (p *policies) refresh() {
 func policyOf(t *meta.Table) *policy {
 	p := &policy{fields: inverted.Fields(t)}
 	if t.Props.CompactionPolicy == "time_series" {
-		p.timeSeries = &storage.TimeSeries{
+		p.timeSeries = &compaction.TimeSeries{
 			GoalBytes: t.Props.TimeSeriesGoalSizeMB << 20, FileCount: int(t.Props.TimeSeriesFileCount),
 			After: time.Duration(t.Props.TimeSeriesTimeThresholdS) * time.Second,
 		}

@@ -7,7 +7,7 @@ import (
 	"dorisgo/be/catalog"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
-	"dorisgo/storage"
+	"dorisgo/storage/compaction"
 )
 
 // TestPolicies: the storage follows the table's properties, also after a change.
@@ -28,7 +28,7 @@ func TestPolicies(t *testing.T) {
 			}
 		}
 		got, ok := p.of(11)
-		if ok != (s == "time_series") || ok && got != (storage.TimeSeries{GoalBytes: 512 << 20, FileCount: 20, After: time.Minute}) {
+		if ok != (s == "time_series") || ok && got != (compaction.TimeSeries{GoalBytes: 512 << 20, FileCount: 20, After: time.Minute}) {
 			t.Errorf("%q: %+v, %v", s, got, ok)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
-	"dorisgo/storage"
+	"dorisgo/storage/replica"
 )
 
 const (
@@ -36,13 +36,13 @@ type replicaReports struct {
 }
 
 type reportedReplica struct {
-	storage.ReplicaInfo
+	replica.Info
 	at time.Time
 }
 
 // next are the replicas that are worth a report.
-func (reports *replicaReports) next(now []storage.ReplicaInfo, at time.Time, heartbeat time.Duration) []storage.ReplicaInfo {
-	var out []storage.ReplicaInfo
+func (reports *replicaReports) next(now []replica.Info, at time.Time, heartbeat time.Duration) []replica.Info {
+	var out []replica.Info
 	reports.waiting = nil
 	for _, r := range now {
 		if len(out) == replicasPerReport {
@@ -62,7 +62,7 @@ func (reports *replicaReports) next(now []storage.ReplicaInfo, at time.Time, hea
 }
 
 // acknowledged notes what the leader has answered. A new one gets everything again.
-func (reports *replicaReports) acknowledged(list []storage.ReplicaInfo, at time.Time, term uint64) {
+func (reports *replicaReports) acknowledged(list []replica.Info, at time.Time, term uint64) {
 	if term != reports.term {
 		reports.term = term
 		clear(reports.tablets)
@@ -74,7 +74,7 @@ func (reports *replicaReports) acknowledged(list []storage.ReplicaInfo, at time.
 	}
 }
 
-func replicaStates(list []storage.ReplicaInfo) []*fepb.ReplicaState {
+func replicaStates(list []replica.Info) []*fepb.ReplicaState {
 	out := make([]*fepb.ReplicaState, len(list))
 	for i, r := range list {
 		out[i] = &fepb.ReplicaState{
@@ -88,20 +88,20 @@ func replicaStates(list []storage.ReplicaInfo) []*fepb.ReplicaState {
 // placement has the replicas that the catalog places here while it has some tables.
 type placement struct {
 	tables   []*meta.Table
-	byTablet map[int64]storage.ReplicaInfo
+	byTablet map[int64]replica.Info
 }
 
 // assigned returns the ids of the replicas that the catalog places here, by tablet. The caller must not change the map.
-func (n *Node) assigned() map[int64]storage.ReplicaInfo { return n.placement().byTablet }
+func (n *Node) assigned() map[int64]replica.Info { return n.placement().byTablet }
 
 func (n *Node) placement() *placement {
 	tables := n.Catalog.Tables()
 	if known := n.placed.Load(); known != nil && slices.Equal(known.tables, tables) {
 		return known
 	}
-	mine := map[int64]storage.ReplicaInfo{}
+	mine := map[int64]replica.Info{}
 	n.eachReplica(func(p *meta.Partition, t *meta.Tablet, r meta.Replica) {
-		mine[t.ID] = storage.ReplicaInfo{PartitionID: p.ID, TabletID: t.ID, ReplicaID: r.ID}
+		mine[t.ID] = replica.Info{PartitionID: p.ID, TabletID: t.ID, ReplicaID: r.ID}
 	})
 	now := &placement{tables, mine}
 	n.placed.Store(now)
@@ -119,7 +119,7 @@ type replicaWatch struct {
 }
 
 // look returns the stored replicas that the task has to visit, and whether it has to visit all.
-func (w *replicaWatch) look(n *Node, also []int64) (stored []storage.ReplicaInfo, all bool) {
+func (w *replicaWatch) look(n *Node, also []int64) (stored []replica.Info, all bool) {
 	placed := n.placement()
 	all = !w.done || placed != w.placed || time.Since(w.checked) >= checkAllEvery
 	if all {
@@ -132,11 +132,11 @@ func (w *replicaWatch) look(n *Node, also []int64) (stored []storage.ReplicaInfo
 
 // toReport are the replicas that may be due for a report. They include those that storage does not know because they
 // never got a row: without them their table has no size. Their Through is 0, so they vouch for no version.
-func (n *Node) toReport(reports *replicaReports) []storage.ReplicaInfo {
+func (n *Node) toReport(reports *replicaReports) []replica.Info {
 	stored, all := reports.watch.look(n, reports.waiting)
 	mine := reports.watch.placed.byTablet
 	// One that is being restored has a hole and is not in the catalog, which is therefore read first.
-	stored = slices.DeleteFunc(stored, func(r storage.ReplicaInfo) bool {
+	stored = slices.DeleteFunc(stored, func(r replica.Info) bool {
 		return r.Hole != 0 && r.Versions == 0 && mine[r.TabletID].TabletID == 0
 	})
 	if !all {
@@ -161,8 +161,8 @@ func (n *Node) removeGoneSince(ctx context.Context, watch *replicaWatch) error {
 	}
 	stored, _ := watch.look(n, nil)
 	mine := watch.placed.byTablet
-	byID := map[int64]storage.ReplicaInfo{}
-	var ask []storage.ReplicaInfo
+	byID := map[int64]replica.Info{}
+	var ask []replica.Info
 	for _, r := range stored {
 		if r.ReplicaID != 0 && mine[r.TabletID].ReplicaID != r.ReplicaID && len(ask) < replicasPerReport {
 			ask = append(ask, r)

@@ -6,7 +6,6 @@ import (
 
 	"dorisgo/block/parquet"
 	"dorisgo/rpc/bepb"
-	"dorisgo/storage"
 	"dorisgo/storage/rowfile"
 )
 
@@ -19,7 +18,7 @@ func (n *Node) buildIndex(ctx context.Context, r *bepb.BuildIndexRequest) error 
 	if fields == nil {
 		return nil
 	}
-	return n.Engine.RewriteFiles(ctx, r.TabletId, func(f storage.File) (bool, error) {
+	return n.Engine.RewriteFiles(ctx, r.TabletId, func(f rowfile.File) (bool, error) {
 		file, reader, err := rowfile.Open(ctx, f)
 		if errors.Is(err, parquet.ErrForeign) {
 			return true, nil

@@ -147,8 +147,8 @@ func TestFilesAreForEveryEngine(t *testing.T) {
 	const part, tablet = 7, 11
 	load := func(e *storage.Engine, n byte) {
 		t.Helper()
-		rs := storage.PendingRowset{Data: data, RowsetMeta: storage.RowsetMeta{
-			ID: storage.RowsetID{n}, TabletID: tablet, PartitionID: part, TxnID: int64(n), SchemaVersion: 1, Columns: cols,
+		rs := storage.PendingRowset{Data: data, Meta: rowset.Meta{
+			ID: rowset.ID{n}, TabletID: tablet, PartitionID: part, TxnID: int64(n), SchemaVersion: 1, Columns: cols,
 			Rows: int64(rows.Rows()), Bytes: int64(len(data)), Checksum: rowset.Checksum(data),
 		}}
 		err := e.WritePending(t.Context(), int64(n), 1, []storage.PendingRowset{rs})

@@ -87,7 +87,7 @@ func (u *upsertTablet) commit(rows int, keys int64) {
 func (u *upsertTablet) publish(b *block.Block) {
 	u.version++
 	data := block.AppendEncoded(nil, b.Gather(b.SortPermutation(rowset.KeyColumns(u.columns))))
-	rs := storage.PendingRowset{Data: data, RowsetMeta: storage.RowsetMeta{
+	rs := storage.PendingRowset{Data: data, Meta: rowset.Meta{
 		TabletID: 1, PartitionID: 1, TxnID: u.version, Columns: u.columns, Rows: int64(b.Rows()), Bytes: int64(len(data)), Checksum: rowset.Checksum(data),
 	}}
 	binary.BigEndian.PutUint64(rs.ID[:], uint64(u.version))
@@ -119,7 +119,7 @@ func (u *upsertTablet) check() int64 {
 	for _, f := range s.Files() {
 		in.Files = append(in.Files, duck.File{Path: f.Path, Rows: f.Rows, Deleted: f.Deleted, Except: f.Dead, ExceptBy: rowfile.AddressColumns})
 	}
-	path := filepath.Join(u.root, storage.RowsetID{}.Part(uint32(u.version)).String())
+	path := filepath.Join(u.root, rowset.ID{}.Part(uint32(u.version)).String())
 	scan := u.db.Blocks(u.Context(), &duck.Query{SQL: "FROM t", Tables: []duck.TableInput{in}, Types: value.Types(upsertColumns)})
 	codec := rowfile.Sized(1 << 30)
 	codec.FS = vfs.Default
@@ -129,7 +129,7 @@ func (u *upsertTablet) check() int64 {
 	if err != nil || info.Rows != int64(len(u.want)) || sum.Rows != info.Rows {
 		u.Fatalf("%d rows scanned and %d summed, want %d: %v", info.Rows, sum.Rows, len(u.want), err)
 	}
-	for b, err := range codec.Read(u.Context(), storage.File{Path: path, Bytes: info.Bytes, Columns: upsertColumns}, upsertColumns[:2]) {
+	for b, err := range codec.Read(u.Context(), rowfile.File{Path: path, Bytes: info.Bytes, Columns: upsertColumns}, upsertColumns[:2]) {
 		u.must(err)
 		for i := range b.Rows() {
 			if k, v := b.Col(0).Int64(i), b.Col(1).Int64(i); u.want[k] != v {

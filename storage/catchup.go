@@ -22,7 +22,7 @@ const (
 // AwaitCatchUp waits while a replica of a UNIQUE tablet makes progress, since its clone would copy all of it. It returns
 // the replica once it has no hole and has reached a version. It returns nil if a clone is needed: no version has arrived
 // for about as long as that would take. doriserr.Blocked says that the replica is still making progress.
-func (e *Engine) AwaitCatchUp(ctx context.Context, r TabletReplica, version int64) (*ReplicaInfo, error) {
+func (e *Engine) AwaitCatchUp(ctx context.Context, r TabletReplica, version int64) (*replica.Info, error) {
 	t := e.tablets.get(r.TabletID)
 	if t == nil || r.FromClone || !t.Unique() || !t.Record().Is(r.ReplicaID) {
 		return nil, nil

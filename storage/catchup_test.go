@@ -13,6 +13,8 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/storage"
 	"dorisgo/storage/clone"
+	"dorisgo/storage/replica"
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/storagetest"
 	"dorisgo/value"
@@ -38,7 +40,7 @@ func upsertsOf(version, tablet, keys int64) storage.PendingRowset {
 func withSlowPublishes(t *testing.T, d time.Duration) *storage.Engine {
 	o := options(vfs.NewMem())
 	o.InlineLimitBytes = 1
-	o.WrapCodec = func(c storage.Codec) storage.Codec { return readHook{c, func() { time.Sleep(d) }} }
+	o.WrapCodec = func(c rowio.Codec) rowio.Codec { return readHook{c, func() { time.Sleep(d) }} }
 	e := opened(t, o)
 	e.AllowKeyRuns()
 	return e
@@ -238,7 +240,7 @@ func TestAReplicaOnALostRootHasNotCaughtUp(t *testing.T) {
 		defer e.Close()
 		e.AllowKeyRuns()
 		load(t, e, 2, 2, asReplica(upsertsOf(2, 11, 2*manyKeys), 111), asReplica(upsertsOf(2, 12, 10), 112))
-		var now *storage.ReplicaInfo
+		var now *replica.Info
 		var wg sync.WaitGroup
 		wg.Go(func() { now, _ = e.AwaitCatchUp(t.Context(), storage.TabletReplica{TabletID: 11, ReplicaID: 111}, 3) })
 		synctest.Wait()

@@ -8,7 +8,7 @@ import (
 
 // ViewForClone is replica.Replica.ViewForClone. doriserr.VersionGone also says that the tablet cannot be
 // told apart from one whose rows are lost, so that another source is needed.
-func (e *Engine) ViewForClone(ctx context.Context, partitionID, tabletID int64, ends []int64, least int64) (_ *View, keep int64, _ error) {
+func (e *Engine) ViewForClone(ctx context.Context, partitionID, tabletID int64, ends []int64, least int64) (_ *replica.View, keep int64, _ error) {
 	part := e.partition(partitionID)
 	part.indexMu.Lock()
 	defer part.indexMu.Unlock()
@@ -99,7 +99,7 @@ func (c *Clone) switchIn(keep, through int64) (bool, error) {
 
 // RepairAlone is for a replica that no other one can fill. It rebuilds a lost key index, and returns the replica
 // if that is gap-free through a version. Unlike a clone it creates no replica, so one on a failed disk can still come back.
-func (e *Engine) RepairAlone(ctx context.Context, partitionID int64, r TabletReplica, version int64) (info ReplicaInfo, _ error) {
+func (e *Engine) RepairAlone(ctx context.Context, partitionID int64, r TabletReplica, version int64) (info replica.Info, _ error) {
 	info.Through, info.Sequence = e.PublishedVersion(partitionID), e.env.Sequence.Add(1)
 	t := e.tablets.get(r.TabletID)
 	switch {

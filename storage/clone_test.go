@@ -13,6 +13,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/storage"
 	"dorisgo/storage/clone"
+	"dorisgo/storage/rowset"
 )
 
 // cloneFrom clones what a replica lacks from another engine, as two BEs do.
@@ -450,7 +451,7 @@ func TestWritten(t *testing.T) {
 		write(t, e, 4, rows(42, 4, 12, 4), rows(41, 4, 12, 4))
 		for range 2 {
 			got, err := e.Written(part, 2, []int64{3, 4, 5})
-			want := []storage.Written{{TxnID: 3, TabletID: 11, Rowsets: []storage.RowsetID{id(31)}}, {TxnID: 4, TabletID: 12, Rowsets: []storage.RowsetID{id(41), id(42)}, OwnerEpoch: 1}}
+			want := []storage.Written{{TxnID: 3, TabletID: 11, Rowsets: []rowset.ID{id(31)}}, {TxnID: 4, TabletID: 12, Rowsets: []rowset.ID{id(41), id(42)}, OwnerEpoch: 1}}
 			if err != nil || !reflect.DeepEqual(got, want) {
 				t.Errorf("%v, %v, want %v", got, err, want)
 			}

@@ -13,9 +13,10 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/storage"
+	"dorisgo/storage/rowfile"
 )
 
-func files(t testing.TB, e *storage.Engine, tablet, version int64) []storage.File {
+func files(t testing.TB, e *storage.Engine, tablet, version int64) []rowfile.File {
 	t.Helper()
 	s, err := e.Snapshot(t.Context(), part, tablet, version)
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/storage"
 	"dorisgo/storage/rowfile"
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/storagetest"
 )
@@ -52,12 +53,12 @@ func TestFinishedFileIsStoredAsItIs(t *testing.T) {
 
 // largeMerges fails each merge of large files with err, and never ends it by itself if that is nil.
 type largeMerges struct {
-	storage.Codec
+	rowio.Codec
 	err error
 }
 
-func failLargeMerges(err error) func(storage.Codec) storage.Codec {
-	return func(c storage.Codec) storage.Codec { return largeMerges{c, err} }
+func failLargeMerges(err error) func(rowio.Codec) rowio.Codec {
+	return func(c rowio.Codec) rowio.Codec { return largeMerges{c, err} }
 }
 
 func (c largeMerges) Write(ctx context.Context, path string, spec *rowfile.Spec) (parquet.Info, error) {

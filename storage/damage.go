@@ -18,7 +18,7 @@ import (
 // then a *BehindError too. No lock is held.
 func (e *Engine) noteDamage(t *replica.Replica, err error) error {
 	d, ok := errors.AsType[*rowio.DamageError](err)
-	if _, noted := errors.AsType[*BehindError](err); !ok || noted {
+	if _, noted := errors.AsType[*replica.BehindError](err); !ok || noted {
 		return err
 	}
 	part := e.partition(t.PartitionID)
@@ -35,7 +35,7 @@ func (e *Engine) noteDamage(t *replica.Replica, err error) error {
 		err = errors.Join(err, t.Root.WriteSync(func(b *record.Batch) { t.Save(b, true) }))
 		logDamage(t, d.Rowset, "err", err)
 	}
-	return fmt.Errorf("%w: %w", &BehindError{TabletID: t.TabletID, Version: d.Rowset.End, Hole: d.Rowset.Start}, err)
+	return fmt.Errorf("%w: %w", &replica.BehindError{TabletID: t.TabletID, Version: d.Rowset.End, Hole: d.Rowset.Start}, err)
 }
 
 func logDamage(t *replica.Replica, rs *tablet.Rowset, args ...any) {

@@ -15,6 +15,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/storage"
 	"dorisgo/storage/rowfile"
+	"dorisgo/storage/rowio"
 )
 
 // breaker fails the operations that match while it is on.
@@ -144,7 +145,7 @@ func TestCodecErrors(t *testing.T) {
 	fs := vfs.NewMem()
 	o := options(fs)
 	codec := &badCodec{}
-	o.WrapCodec = func(c storage.Codec) storage.Codec {
+	o.WrapCodec = func(c rowio.Codec) rowio.Codec {
 		codec.Codec = c
 		return codec
 	}
@@ -173,7 +174,7 @@ func TestCodecErrors(t *testing.T) {
 }
 
 type badCodec struct {
-	storage.Codec
+	rowio.Codec
 	how string
 }
 

@@ -181,7 +181,7 @@ func TestSalvageUnpublished(t *testing.T) {
 }
 
 type watchedCodec struct {
-	storage.Codec
+	rowio.Codec
 	onWrite func()
 }
 
@@ -196,7 +196,7 @@ func TestASalvageWritesItsFileWithoutLocks(t *testing.T) {
 	o := options(fs)
 	var e *storage.Engine
 	var locked []bool
-	o.WrapCodec = func(c storage.Codec) storage.Codec {
+	o.WrapCodec = func(c rowio.Codec) rowio.Codec {
 		return watchedCodec{c, func() { locked = append(locked, storage.PartitionLocked(e, part)) }}
 	}
 	e = opened(t, o)

@@ -19,6 +19,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/storage"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/storagetest"
 	"dorisgo/value"
@@ -104,7 +105,7 @@ const part = int64(100)
 
 var cols = []value.Column{{UniqueID: 1, Name: "k", Type: value.Type{Kind: value.BigInt}, Key: true}}
 
-func id(n int64) (id storage.RowsetID) {
+func id(n int64) (id rowset.ID) {
 	binary.BigEndian.PutUint64(id[:], uint64(n))
 	id[15] = 1
 	return id
@@ -119,7 +120,7 @@ func rows(n, txn, tablet int64, values ...int64) storage.PendingRowset {
 	}
 	data := block.AppendEncoded(nil, b)
 	return storage.PendingRowset{
-		RowsetMeta: storage.RowsetMeta{
+		Meta: rowset.Meta{
 			ID: id(n), TabletID: tablet, PartitionID: part, TxnID: txn, SchemaVersion: 1, Columns: cols,
 			Rows: int64(len(values)), Bytes: int64(len(data)), Checksum: rowset.Checksum(data),
 		},
@@ -205,7 +206,7 @@ func snapshotRows(ctx context.Context, fs vfs.FS, s *storage.Snapshot) ([]int64,
 }
 
 // liveRows leaves out the dead ones of a file's rows.
-func liveRows(f storage.File, b *block.Block) *block.Block {
+func liveRows(f rowfile.File, b *block.Block) *block.Block {
 	var live []int32
 	for i := range b.Rows() {
 		dead, n := slices.Contains(f.Deleted, uint32(i)), b.NumCols()

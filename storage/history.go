@@ -3,6 +3,8 @@ package storage
 import (
 	"math"
 	"slices"
+
+	"dorisgo/storage/rowset"
 )
 
 // PublishedTxn is the transaction of a version.
@@ -54,7 +56,7 @@ func (e *Engine) PublishedTxns(partitionID, after int64) (from int64, txns []Pub
 // Written are rowsets that a transaction brought to a tablet here.
 type Written struct {
 	TxnID, TabletID int64
-	Rowsets         []RowsetID
+	Rowsets         []rowset.ID
 	// OwnerEpoch is that in which they were written, 0 if a published version names them.
 	OwnerEpoch uint64
 }
@@ -68,14 +70,14 @@ func (e *Engine) Written(partitionID, after int64, txns []int64) ([]Written, err
 	var out []Written
 	for i, id := range txns {
 		version, first := after+1+int64(i), len(out)
-		add := func(tablet int64, rowset RowsetID, epoch uint64) {
+		add := func(tablet int64, set rowset.ID, epoch uint64) {
 			for j := range out[first:] {
 				if w := &out[first+j]; w.TabletID == tablet && w.OwnerEpoch == epoch {
-					w.Rowsets = append(w.Rowsets, rowset)
+					w.Rowsets = append(w.Rowsets, set)
 					return
 				}
 			}
-			out = append(out, Written{id, tablet, []RowsetID{rowset}, epoch})
+			out = append(out, Written{id, tablet, []rowset.ID{set}, epoch})
 		}
 		for _, h := range part.homes {
 			if !h.has(version) {
@@ -101,7 +103,7 @@ func (e *Engine) Written(partitionID, after int64, txns []int64) ([]Written, err
 		tx.unlock()
 	}
 	for i := range out {
-		slices.SortFunc(out[i].Rowsets, func(a, b RowsetID) int { return slices.Compare(a[:], b[:]) })
+		slices.SortFunc(out[i].Rowsets, func(a, b rowset.ID) int { return slices.Compare(a[:], b[:]) })
 	}
 	return out, nil
 }

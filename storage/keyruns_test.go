@@ -16,6 +16,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/storage"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/replica"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/storagetest"
 	"dorisgo/value"
@@ -114,7 +115,7 @@ func TestKeyRunDamage(t *testing.T) {
 					defer r.start().stop()
 					_, err := r.RowsInRange(t.Context(), lookupAt(12, 1), pk.Range{}, 1000)
 					r.inBackground(func() {})
-					if _, behind := errors.AsType[*storage.BehindError](err); !behind || len(r.LostIndexes()) != 1 {
+					if _, behind := errors.AsType[*replica.BehindError](err); !behind || len(r.LostIndexes()) != 1 {
 						t.Fatalf("read: %v; lost: %v", err, r.LostIndexes())
 					}
 					noError(t, r.RebuildIndex(t.Context(), uniqueTablet))

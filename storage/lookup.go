@@ -11,6 +11,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/storage/keyrun"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/replica"
 	"dorisgo/storage/rowio"
 	"dorisgo/value"
 )
@@ -61,7 +62,7 @@ func (e *Engine) lookup(ctx context.Context, l Lookup, search func(*pk.View, *ro
 		return e.lookupOnce(ctx, l, search) // see disk.Root.checkTable
 	}
 	if errors.Is(err, keyrun.ErrDamaged) { // the tablet is about to go out of service, and another replica can answer
-		err = fmt.Errorf("%w: %w", &BehindError{TabletID: l.TabletID, Version: l.Version, Hole: 2}, err)
+		err = fmt.Errorf("%w: %w", &replica.BehindError{TabletID: l.TabletID, Version: l.Version, Hole: 2}, err)
 	}
 	return rows, err
 }
@@ -102,7 +103,7 @@ func (e *Engine) lookupOnce(ctx context.Context, l Lookup, search func(*pk.View,
 }
 
 // fetching returns a view's reader, with Options.Fetch.
-func (e *Engine) fetching(v *View) *rowio.Reader {
+func (e *Engine) fetching(v *replica.View) *rowio.Reader {
 	if e.opts.Fetch != nil {
 		v.Fetch = func(ctx context.Context, f rowio.Fetch) (bool, error) {
 			return e.opts.Fetch(ctx, &Snapshot{Live: &rowio.Live{Reader: &v.Reader}, TabletID: v.Store.TabletID, view: v}, f)

@@ -15,6 +15,9 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/storage"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/replica"
+	"dorisgo/storage/rowfile"
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/storagetest"
 	"dorisgo/value"
 )
@@ -73,12 +76,12 @@ func (r *uniqueReplica) checkLookups(v, visible int64) {
 
 // pausing runs a function after each block of a file that is read whole, and fails if that does.
 type pausing struct {
-	storage.Codec
+	rowio.Codec
 	run *func() error
 }
 
-// Read implements storage.Codec.
-func (p pausing) Read(ctx context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
+// Read implements rowio.Codec.
+func (p pausing) Read(ctx context.Context, f rowfile.File, cols []value.Column) iter.Seq2[*block.Block, error] {
 	return func(yield func(*block.Block, error) bool) {
 		for b, err := range p.Codec.Read(ctx, f, cols) {
 			if !yield(b, err) {
@@ -98,7 +101,7 @@ func (p pausing) Read(ctx context.Context, f storage.File, cols []value.Column) 
 func startPausing(t *testing.T, seed uint64, run *func() error) *uniqueReplica {
 	r := newUnique(t, vfs.NewMem(), seed, 12)
 	r.o.InlineLimitBytes, r.o.Files.GroupBytes = 1, 200 // a few rows
-	r.o.WrapCodec = func(c storage.Codec) storage.Codec { return pausing{c, run} }
+	r.o.WrapCodec = func(c rowio.Codec) rowio.Codec { return pausing{c, run} }
 	return r.start()
 }
 
@@ -173,7 +176,7 @@ func TestLookupsWithoutFiles(t *testing.T) {
 		sizes = append(sizes, r.Replicas()[0].Bytes)
 		noError(t, r.o.FS.RemoveAll("/r1/data/11"))
 		_, err := r.RowsInRange(t.Context(), lookupAt(40, 4), pk.Range{}, 100)
-		if _, behind := errors.AsType[*storage.BehindError](err); stored > 0 && err != nil || stored == 0 && !behind {
+		if _, behind := errors.AsType[*replica.BehindError](err); stored > 0 && err != nil || stored == 0 && !behind {
 			t.Errorf("%d columns in the row store: %v", stored, err)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/storage/disk"
 	"dorisgo/storage/record"
+	"dorisgo/storage/rowset"
 )
 
 // rootFailed is told once of each root that goes out of service. The engine
@@ -75,7 +76,7 @@ func (e *Engine) abandonRoot(ctx context.Context, r *disk.Root) error {
 	}
 	for _, id := range e.PendingTxns() {
 		tx := e.lockTxn(id)
-		maps.DeleteFunc(tx.rowsets, func(_ RowsetID, rs *pendingRowset) bool { return rs.tablet.Root == r })
+		maps.DeleteFunc(tx.rowsets, func(_ rowset.ID, rs *pendingRowset) bool { return rs.tablet.Root == r })
 		delete(tx.fenced, r)
 		tx.unlock()
 	}

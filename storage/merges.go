@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dorisgo/internal/retry"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/tablet"
 )
 
@@ -25,7 +26,7 @@ func (e *Engine) Compact(ctx context.Context, tabletID int64) (did bool, err err
 }
 
 // RewriteFiles is replica.Replica.RewriteFiles.
-func (e *Engine) RewriteFiles(ctx context.Context, tabletID int64, outdated func(File) (bool, error)) error {
+func (e *Engine) RewriteFiles(ctx context.Context, tabletID int64, outdated func(rowfile.File) (bool, error)) error {
 	if t := e.tablets.get(tabletID); t != nil {
 		return t.RewriteFiles(ctx, outdated)
 	}

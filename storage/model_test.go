@@ -11,6 +11,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/storage"
+	"dorisgo/storage/rowset"
 )
 
 // model is what a BE must hold after a sequence of calls, kept as plainly as
@@ -25,7 +26,7 @@ type model struct {
 	// pending are the transactions that are written and not decided.
 	pending map[int64][]storage.PendingRowset
 	// values are the rows of every rowset.
-	values map[storage.RowsetID][]int64
+	values map[rowset.ID][]int64
 	// versions[v-2] are the rows of version v, by tablet.
 	versions []map[int64][]int64
 	txns     []storage.Publish
@@ -272,7 +273,7 @@ func (m *model) check() {
 // before the slowest root has it durably.
 func TestModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		m := &model{t: t, c: newClock(), holes: newHoleModel(), pending: map[int64][]storage.PendingRowset{}, values: map[storage.RowsetID][]int64{}, dropped: map[int64]bool{}}
+		m := &model{t: t, c: newClock(), holes: newHoleModel(), pending: map[int64][]storage.PendingRowset{}, values: map[rowset.ID][]int64{}, dropped: map[int64]bool{}}
 		m.o.Roots = []storage.Root{{Path: "/r1"}, {Path: "/r2"}}[:rapid.IntRange(1, 2).Draw(t, "roots")]
 		m.start(vfs.NewCrashableMem())
 		o := options(vfs.NewMem())

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"dorisgo/storage"
+	"dorisgo/storage/replica"
 )
 
 // holeModel is what the BE under test must lack.
@@ -170,7 +171,7 @@ func (m *model) remove() {
 		return
 	}
 	tablet := rapid.SampledFrom(modelTablets).Draw(m.t, "tablet")
-	was := slices.ContainsFunc(m.e.Replicas(), func(r storage.ReplicaInfo) bool { return r.TabletID == tablet })
+	was := slices.ContainsFunc(m.e.Replicas(), func(r replica.Info) bool { return r.TabletID == tablet })
 	m.must(m.e.RemoveReplica(m.t.Context(), tablet, 0))
 	if !was {
 		return

@@ -15,6 +15,7 @@ import (
 
 	"dorisgo/block/parquet"
 	"dorisgo/internal/fulltext"
+	"dorisgo/storage/compaction"
 	"dorisgo/storage/disk"
 	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowio"
@@ -36,7 +37,7 @@ type Options struct {
 	// Files writes and reads the Parquet files, on FS. It has the sizes for 1 GiB of memory by default.
 	Files rowfile.Codec
 	// WrapCodec lets a test hold up or fail the calls of Files; nil for none.
-	WrapCodec func(Codec) Codec
+	WrapCodec func(rowio.Codec) rowio.Codec
 	// Fetch is rowio.Reader.Fetch for lookups and partial updates; nil for none. Its snapshot knows of no dead rows.
 	Fetch func(context.Context, *Snapshot, rowio.Fetch) (done bool, err error)
 	// FieldsOf names the word filters of a partition's files; nil for none.
@@ -99,7 +100,7 @@ type Options struct {
 	// TimeSeries tells a partition's time-series policy, false if it is compacted
 	// by size as the two options above say; nil for never. It may be asked often and
 	// change its answers.
-	TimeSeries func(partitionID int64) (TimeSeries, bool)
+	TimeSeries func(partitionID int64) (compaction.TimeSeries, bool)
 	// OnlyReplica reports whether a tablet has no replica elsewhere; nil for never. It is asked
 	// only of damaged ones.
 	OnlyReplica func(tabletID int64) bool

@@ -18,7 +18,7 @@ import (
 
 // PendingRowset is a rowset to be written.
 type PendingRowset struct {
-	RowsetMeta
+	rowset.Meta
 	// ReplicaID and FromClone are those of TabletReplica.
 	ReplicaID int64
 	FromClone bool
@@ -102,7 +102,7 @@ func (e *Engine) storePending(ctx context.Context, txnID int64, ownerEpoch uint6
 
 func checkRowset(txnID int64, rs *PendingRowset) error {
 	switch {
-	case rs.ID == RowsetID{} || rs.TxnID != txnID || rs.TabletID == 0 || rs.PartitionID == 0:
+	case rs.ID == rowset.ID{} || rs.TxnID != txnID || rs.TabletID == 0 || rs.PartitionID == 0:
 		return doriserr.New(doriserr.Internal, "rowset %s of transaction %d names tablet %d, partition %d, transaction %d",
 			rs.ID, txnID, rs.TabletID, rs.PartitionID, rs.TxnID)
 	case !rs.File && rs.Bytes != int64(len(rs.Data)) || rs.Checksum != rowset.Checksum(rs.Data):
@@ -189,7 +189,7 @@ func (w *pendingWrite) add(rs *PendingRowset) error {
 		return conflict("rowset %s of transaction %d appears twice", rs.ID, rs.TxnID)
 	}
 	encoded, id := w.encodeColumns(rs.Columns)
-	rec := rowset.Record{Meta: rs.RowsetMeta, ColumnsID: id, Kind: rowset.Inline, OwnerEpoch: w.epoch}
+	rec := rowset.Record{Meta: rs.Meta, ColumnsID: id, Kind: rowset.Inline, OwnerEpoch: w.epoch}
 	if rs.File {
 		rec.Kind, rec.FileBytes, rec.FileChecksum = rowset.File, int64(len(rs.Data)), rs.Checksum
 	}

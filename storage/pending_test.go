@@ -12,6 +12,8 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/storage"
+	"dorisgo/storage/replica"
+	"dorisgo/storage/rowset"
 )
 
 // wantHoles publishes and compares the holes that the answer has, by tablet.
@@ -38,7 +40,7 @@ func byTablet(holes []storage.Hole) map[int64]int64 {
 func isGone(err error) bool { return doriserr.Is(err, doriserr.VersionGone) }
 
 func isBehind(err error) bool {
-	_, ok := errors.AsType[*storage.BehindError](err)
+	_, ok := errors.AsType[*replica.BehindError](err)
 	return ok && doriserr.Is(err, doriserr.VersionGone)
 }
 
@@ -160,7 +162,7 @@ func TestWriteRefuses(t *testing.T) {
 	short := rows(1, 5, 11, 3)
 	short.Data = short.Data[1:]
 	noID := rows(1, 5, 11, 3)
-	noID.ID = storage.RowsetID{}
+	noID.ID = rowset.ID{}
 	elsewhere := rows(1, 5, 11, 3)
 	elsewhere.PartitionID++
 	for _, c := range []struct {

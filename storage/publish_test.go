@@ -225,7 +225,7 @@ func TestParallelHoles(t *testing.T) {
 		for range 200 {
 			v := e.PublishedVersion(part)
 			got, err := read(t.Context(), fs, e, 11, v)
-			if r := replica(e, 11); isGone(err) || r.TabletID == 0 {
+			if r := replicaInfo(e, 11); isGone(err) || r.TabletID == 0 {
 				continue
 			}
 			if err != nil || int64(len(got)) != v-1 {

@@ -17,6 +17,7 @@ import (
 	"dorisgo/block/parquet"
 	"dorisgo/storage"
 	"dorisgo/storage/rowfile"
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/storagetest"
 	"dorisgo/value"
@@ -24,18 +25,18 @@ import (
 
 // gatedReads is a codec whose reads wait for open. It counts them by the rows of their files.
 type gatedReads struct {
-	storage.Codec
+	rowio.Codec
 	open  chan struct{}
 	mu    sync.Mutex
 	reads map[int64]int
 }
 
-func (g *gatedReads) wrap(c storage.Codec) storage.Codec {
+func (g *gatedReads) wrap(c rowio.Codec) rowio.Codec {
 	g.Codec = c
 	return g
 }
 
-func (g *gatedReads) Read(ctx context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
+func (g *gatedReads) Read(ctx context.Context, f rowfile.File, cols []value.Column) iter.Seq2[*block.Block, error] {
 	g.mu.Lock()
 	g.reads[f.Rows]++
 	g.mu.Unlock()
@@ -45,12 +46,12 @@ func (g *gatedReads) Read(ctx context.Context, f storage.File, cols []value.Colu
 
 // gatedWrites is a codec whose writes for publishes wait for open, and are counted.
 type gatedWrites struct {
-	storage.Codec
+	rowio.Codec
 	open   chan struct{}
 	writes atomic.Int32
 }
 
-func (g *gatedWrites) wrap(c storage.Codec) storage.Codec {
+func (g *gatedWrites) wrap(c rowio.Codec) rowio.Codec {
 	g.Codec = c
 	return g
 }

@@ -59,4 +59,4 @@ func (e *Engine) markRemoved(t *replica.Replica, replicaID int64) (bool, error) 
 
 // Removed reports the tablets whose replicas were removed from here and that did not come
 // again.
-func (e *Engine) Removed() []ReplicaInfo { return e.tablets.removedReplicas() }
+func (e *Engine) Removed() []replica.Info { return e.tablets.removedReplicas() }

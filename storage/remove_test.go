@@ -12,6 +12,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/storage"
 	"dorisgo/storage/clone"
+	"dorisgo/storage/replica"
 )
 
 func removeReplica(t testing.TB, e *storage.Engine, tablet, replica int64) {
@@ -128,7 +129,7 @@ func TestRemoveWithPartition(t *testing.T) {
 	e := open(t, o)
 	load(t, e, 2, 2, ofReplica(700, false, rows(21, 2, 11, 1))...)
 	removeReplica(t, e, 11, 700)
-	if got := e.Removed(); len(got) != 1 || got[0] != (storage.ReplicaInfo{PartitionID: part, TabletID: 11, ReplicaID: 700, Hole: 2, Through: 1}) {
+	if got := e.Removed(); len(got) != 1 || got[0] != (replica.Info{PartitionID: part, TabletID: 11, ReplicaID: 700, Hole: 2, Through: 1}) {
 		t.Errorf("removed: %+v", got)
 	}
 	if err := e.DropPartition(t.Context(), part); err != nil {

@@ -10,6 +10,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/storage"
 	"dorisgo/storage/clone"
+	"dorisgo/storage/replica"
 )
 
 // ofReplica makes rowsets those of a replica.
@@ -27,19 +28,19 @@ func wantBehind(t testing.TB, fs vfs.FS, e *storage.Engine, tablet, version int6
 	}
 }
 
-// replica is what the engine reports of a tablet.
-func replica(e *storage.Engine, tablet int64) storage.ReplicaInfo {
+// replicaInfo returns what the engine reports of a tablet.
+func replicaInfo(e *storage.Engine, tablet int64) replica.Info {
 	for _, r := range e.Replicas() {
 		if r.TabletID == tablet {
 			return r
 		}
 	}
-	return storage.ReplicaInfo{}
+	return replica.Info{}
 }
 
 func wantReplica(t testing.TB, e *storage.Engine, tablet, id, hole, through int64) {
 	t.Helper()
-	if r := replica(e, tablet); r.ReplicaID != id || r.Hole != hole || r.Through != through {
+	if r := replicaInfo(e, tablet); r.ReplicaID != id || r.Hole != hole || r.Through != through {
 		t.Errorf("tablet %d: %+v, want replica %d with a hole at %d, through %d", tablet, r, id, hole, through)
 	}
 }

@@ -52,11 +52,11 @@ func (e *Engine) Stats() Stats {
 
 // Replicas reports all tablets that are here and not dropped, and those that were
 // lost with their roots, in order of ids.
-func (e *Engine) Replicas() []ReplicaInfo { return e.report(e.tablets.sorted()) }
+func (e *Engine) Replicas() []replica.Info { return e.report(e.tablets.sorted()) }
 
 // ChangedReplicas is Replicas, but may leave out those whose record and rowsets are as they were at the
 // call that returned mark, unless they are among also. The mark 0 asks for all.
-func (e *Engine) ChangedReplicas(mark int64, also []int64) (_ []ReplicaInfo, next int64) {
+func (e *Engine) ChangedReplicas(mark int64, also []int64) (_ []replica.Info, next int64) {
 	ids, next, known := e.env.Changes.Since(mark)
 	if !known {
 		return e.Replicas(), next
@@ -70,7 +70,7 @@ func (e *Engine) ChangedReplicas(mark int64, also []int64) (_ []ReplicaInfo, nex
 	return e.report(changed), next
 }
 
-func (e *Engine) report(tablets []*replica.Replica) (out []ReplicaInfo) {
+func (e *Engine) report(tablets []*replica.Replica) (out []replica.Info) {
 	out = slices.Grow(out, len(tablets))
 	for _, t := range tablets {
 		if info, ok := t.Info(); ok {
@@ -79,7 +79,7 @@ func (e *Engine) report(tablets []*replica.Replica) (out []ReplicaInfo) {
 	}
 	if lost := e.tablets.lostReplicas(); len(lost) > 0 {
 		out = append(out, lost...)
-		slices.SortFunc(out, func(a, b ReplicaInfo) int { return cmp.Compare(a.TabletID, b.TabletID) })
+		slices.SortFunc(out, func(a, b replica.Info) int { return cmp.Compare(a.TabletID, b.TabletID) })
 	}
 	return out
 }

@@ -113,7 +113,7 @@ func (s salvageEngine) copyVersion(version int64, entry *record.Entry) (list []*
 	return list, true
 }
 
-func (s salvageEngine) copyPending(txnID int64, id RowsetID) *tablet.Rowset {
+func (s salvageEngine) copyPending(txnID int64, id rowset.ID) *tablet.Rowset {
 	tx := s.e.lockTxn(txnID)
 	defer tx.unlock()
 	if rs := tx.rowsets[id]; rs != nil {

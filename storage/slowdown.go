@@ -5,6 +5,7 @@ import (
 
 	"dorisgo/internal/pace"
 	"dorisgo/storage/pk"
+	"dorisgo/storage/rowset"
 )
 
 // keptRowsetBytes is about what the record of a replaced rowset takes in memory.
@@ -33,7 +34,7 @@ func (e *Engine) catchUpWait(rowsets []PendingRowset) (wait time.Duration) {
 	var work int64
 	for i := range rowsets {
 		rs := &rowsets[i]
-		work += publishWork(&rs.RowsetMeta)
+		work += publishWork(&rs.Meta)
 		if i+1 == len(rowsets) || rowsets[i+1].PartitionID != rs.PartitionID {
 			wait, work = max(wait, e.partition(rs.PartitionID).backpressure.Take(work)), 0
 		}
@@ -42,7 +43,7 @@ func (e *Engine) catchUpWait(rowsets []PendingRowset) (wait time.Duration) {
 }
 
 // publishWork measures, in bytes, what it takes to enter a rowset into a key index.
-func publishWork(rs *RowsetMeta) int64 { return rs.Bytes + changeBytes*rs.Rows }
+func publishWork(rs *rowset.Meta) int64 { return rs.Bytes + changeBytes*rs.Rows }
 
 // noteSpeed tells p.backpressure of a version whose publish began at start.
 func (p *partition) noteSpeed(version int64, u upserts, start time.Time) {

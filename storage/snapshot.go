@@ -18,7 +18,7 @@ type Snapshot struct {
 	TabletID, PartitionID int64
 	// replica is nil for a tablet that never had rows here.
 	replica *replica.Replica
-	view    *View
+	view    *replica.View
 }
 
 // Snapshot pins a tablet at a version. A *NotYetError says that the version is
@@ -35,7 +35,7 @@ func (e *Engine) Peek(ctx context.Context, partitionID, tabletID int64) (*Snapsh
 }
 
 // pinner is Replica.View or Replica.Peek.
-type pinner func(*replica.Replica, int64) (*View, error)
+type pinner func(*replica.Replica, int64) (*replica.View, error)
 
 // uncachedSnapshot is Snapshot for checks, which have to read the stored delete marks.
 func (e *Engine) uncachedSnapshot(ctx context.Context, partitionID, tabletID, version int64) (*Snapshot, error) {
@@ -55,12 +55,12 @@ func (e *Engine) snapshot(ctx context.Context, partitionID, tabletID, version in
 }
 
 // View is Snapshot for those who copy a tablet: it has the dead rows too, and reads no marks.
-func (e *Engine) View(ctx context.Context, partitionID, tabletID, version int64) (*View, error) {
+func (e *Engine) View(ctx context.Context, partitionID, tabletID, version int64) (*replica.View, error) {
 	_, v, err := e.view(ctx, partitionID, tabletID, version, (*replica.Replica).View)
 	return v, err
 }
 
-func (e *Engine) view(ctx context.Context, partitionID, tabletID, version int64, pin pinner) (*replica.Replica, *View, error) {
+func (e *Engine) view(ctx context.Context, partitionID, tabletID, version int64, pin pinner) (*replica.Replica, *replica.View, error) {
 	t, err := e.forRead(ctx, partitionID, tabletID, version)
 	if err != nil {
 		return nil, nil, err
@@ -83,11 +83,11 @@ func (e *Engine) forRead(ctx context.Context, partitionID, tabletID, version int
 	switch t := e.tablets.get(tabletID); {
 	case t == nil && e.tablets.wasRemoved(tabletID, 0):
 		l, _ := e.tablets.lostOf(tabletID)
-		return nil, &BehindError{TabletID: tabletID, Version: version, Hole: 2, Root: l.root}
+		return nil, &replica.BehindError{TabletID: tabletID, Version: version, Hole: 2, Root: l.root}
 	case t == nil:
 		return nil, nil // no version brought it rows
 	case t.Root.Err() != nil:
-		return nil, &BehindError{TabletID: tabletID, Version: version, Hole: 2, Root: t.Root.Path}
+		return nil, &replica.BehindError{TabletID: tabletID, Version: version, Hole: 2, Root: t.Root.Path}
 	case t.PartitionID != partitionID && !t.Dropped():
 		return nil, errOtherPartition(t, partitionID)
 	default:

@@ -8,6 +8,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/storage"
 	"dorisgo/storage/clone"
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/salvage"
 )
 
@@ -133,7 +134,7 @@ func TestARebuiltIndexLeavesAReplicaSuperseded(t *testing.T) {
 func TestASalvageStopsWhenAnotherMarksItsReplica(t *testing.T) {
 	fs, meanwhile := vfs.NewMem(), func() {}
 	o := options(fs)
-	o.WrapCodec = func(c storage.Codec) storage.Codec { return watchedCodec{c, func() { meanwhile() }} }
+	o.WrapCodec = func(c rowio.Codec) rowio.Codec { return watchedCodec{c, func() { meanwhile() }} }
 	e := opened(t, o)
 	load(t, e, 2, 2, many(2, 2, 11, 0))
 	path := files(t, e, 11, 2)[0].Path

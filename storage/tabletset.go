@@ -125,14 +125,14 @@ func (s *tabletSet) addRemoved(tabletID, replicaID, partitionID int64) {
 	s.removed[tabletID][replicaID] = partitionID
 }
 
-func (s *tabletSet) removedReplicas() []ReplicaInfo {
+func (s *tabletSet) removedReplicas() []replica.Info {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var out []ReplicaInfo
+	var out []replica.Info
 	for tablet, replicas := range s.removed {
 		for id, partition := range replicas {
 			if _, lost := s.lost[tablet]; s.byID.get(tablet) == nil && !lost {
-				out = append(out, ReplicaInfo{PartitionID: partition, TabletID: tablet, ReplicaID: id, Hole: 2, Through: 1})
+				out = append(out, replica.Info{PartitionID: partition, TabletID: tablet, ReplicaID: id, Hole: 2, Through: 1})
 			}
 		}
 	}
@@ -183,12 +183,12 @@ func (s *tabletSet) lostOf(tabletID int64) (lostTablet, bool) {
 }
 
 // lostReplicas reports the replicas that are lost with their roots.
-func (s *tabletSet) lostReplicas() []ReplicaInfo {
+func (s *tabletSet) lostReplicas() []replica.Info {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	out := make([]ReplicaInfo, 0, len(s.lost))
+	out := make([]replica.Info, 0, len(s.lost))
 	for id, l := range s.lost {
-		out = append(out, ReplicaInfo{PartitionID: l.partitionID, TabletID: id, ReplicaID: l.replica, Hole: 2, Through: 1, Sequence: s.env.Sequence.Add(1)})
+		out = append(out, replica.Info{PartitionID: l.partitionID, TabletID: id, ReplicaID: l.replica, Hole: 2, Through: 1, Sequence: s.env.Sequence.Add(1)})
 	}
 	return out
 }

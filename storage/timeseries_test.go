@@ -6,7 +6,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"dorisgo/storage"
+	"dorisgo/storage/compaction"
 )
 
 // TestTimeSeries: files of a time-series partition are merged once there are
@@ -17,8 +17,8 @@ func TestTimeSeries(t *testing.T) {
 	o := options(fs)
 	o.Now, o.CompactMinFiles, o.StaleSweep = c.Now, 2, -1
 	series := true
-	o.TimeSeries = func(partitionID int64) (storage.TimeSeries, bool) {
-		return storage.TimeSeries{GoalBytes: 1 << 30, FileCount: 4, After: time.Hour}, series && partitionID == part
+	o.TimeSeries = func(partitionID int64) (compaction.TimeSeries, bool) {
+		return compaction.TimeSeries{GoalBytes: 1 << 30, FileCount: 4, After: time.Hour}, series && partitionID == part
 	}
 	e := open(t, o)
 	version := int64(1)
@@ -88,8 +88,8 @@ func TestTimeSeriesIsBounded(t *testing.T) {
 	o := options(vfs.NewMem())
 	c := newClock()
 	o.Now, o.CompactMinFiles, o.StaleSweep, o.MaxVersions = c.Now, 4, -1, 40
-	o.TimeSeries = func(int64) (storage.TimeSeries, bool) {
-		return storage.TimeSeries{GoalBytes: 1 << 30, FileCount: 1000, After: time.Minute}, true
+	o.TimeSeries = func(int64) (compaction.TimeSeries, bool) {
+		return compaction.TimeSeries{GoalBytes: 1 << 30, FileCount: 1000, After: time.Minute}, true
 	}
 	e := opened(t, o)
 	for v := int64(2); v < 122; v++ {

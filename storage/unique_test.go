@@ -18,6 +18,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/storage"
 	"dorisgo/storage/rowfile"
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/storagetest"
 	"dorisgo/storage/tablescan"
@@ -309,17 +310,17 @@ func TestUniqueLeavesNothing(t *testing.T) {
 
 // readHook runs a function whenever a file is read, by a merge too.
 type readHook struct {
-	storage.Codec
+	rowio.Codec
 	run func()
 }
 
-// Read implements storage.Codec.
-func (h readHook) Read(ctx context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
+// Read implements rowio.Codec.
+func (h readHook) Read(ctx context.Context, f rowfile.File, cols []value.Column) iter.Seq2[*block.Block, error] {
 	h.run()
 	return h.Codec.Read(ctx, f, cols)
 }
 
-// Write implements storage.Codec.
+// Write implements rowio.Codec.
 func (h readHook) Write(ctx context.Context, path string, spec *rowfile.Spec) (parquet.Info, error) {
 	if spec.Inputs != nil {
 		h.run()
@@ -338,7 +339,7 @@ func TestUniqueMeanwhile(t *testing.T) {
 			f()
 		}
 	}
-	r.o.WrapCodec = func(c storage.Codec) storage.Codec { return readHook{c, once} }
+	r.o.WrapCodec = func(c rowio.Codec) rowio.Codec { return readHook{c, once} }
 	defer r.start().stop()
 	meanwhile = func() { r.write(3) }
 	r.load(2, 2)

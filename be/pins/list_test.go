@@ -12,6 +12,7 @@ import (
 	"dorisgo/rpc/bepb"
 	"dorisgo/storage"
 	"dorisgo/storage/export"
+	"dorisgo/storage/replica"
 )
 
 func TestWhatAFileSays(t *testing.T) {
@@ -87,7 +88,7 @@ func TestFailuresOfATablet(t *testing.T) {
 		// goesOn says that the other tablets are asked too.
 		goesOn bool
 	}{
-		{&storage.BehindError{TabletID: 1}, doriserr.VersionGone, true, "tablet 1 on backend 7", false},
+		{&replica.BehindError{TabletID: 1}, doriserr.VersionGone, true, "tablet 1 on backend 7", false},
 		{&storage.NotYetError{}, doriserr.NotPublished, true, "timed out after 1s", false},
 		{&export.PreparingError{TabletID: 1, Work: "a copy"}, doriserr.Blocked, false, "a copy", true},
 		{&export.PreparingError{TabletID: 1, Work: "a step", Recurring: true}, doriserr.Blocked, false, "a step", false},

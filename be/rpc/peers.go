@@ -162,7 +162,7 @@ func write(ctx context.Context, e *storage.Engine, removeGone func(context.Conte
 			return nil, err
 		}
 		pending[i] = storage.PendingRowset{
-			RowsetMeta: storage.RowsetMeta{
+			Meta: rowset.Meta{
 				ID: rowset.ID(rs.Id), TabletID: rs.TabletId, PartitionID: rs.PartitionId, TxnID: r.TxnId, SchemaVersion: r.SchemaVersion,
 				Columns: cols, Rows: rs.Rows, Bytes: cmp.Or(rs.RowBytes, int64(len(rs.Data))), Checksum: rs.Checksum, Delete: predicate,
 			},

@@ -8,7 +8,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/rpc/bepb"
-	"dorisgo/storage"
+	"dorisgo/storage/replica"
 )
 
 // A file that was damaged behind our back fails the queries that need it as that
@@ -66,7 +66,7 @@ func TestStatementErrorsBlameNoFile(t *testing.T) {
 }
 
 func isBehind(err error) bool {
-	_, behind := errors.AsType[*storage.BehindError](err)
+	_, behind := errors.AsType[*replica.BehindError](err)
 	return behind
 }
 

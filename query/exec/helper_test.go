@@ -20,6 +20,7 @@ import (
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/schema"
 	"dorisgo/storage"
+	"dorisgo/storage/rowset"
 	"dorisgo/value"
 )
 
@@ -166,7 +167,7 @@ func (b *box) write(tablet int64, cols []value.Column, rows *block.Block) storag
 	b.txn++
 	data := block.AppendEncoded(nil, rows)
 	rs := storage.PendingRowset{
-		RowsetMeta: storage.RowsetMeta{
+		Meta: rowset.Meta{
 			TabletID: tablet, PartitionID: part, TxnID: b.txn, SchemaVersion: 1, Columns: cols, Rows: int64(rows.Rows()), Bytes: int64(len(data)),
 			Checksum: crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli)),
 		},

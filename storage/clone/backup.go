@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"dorisgo/storage"
+	"dorisgo/storage/replica"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 )
@@ -21,7 +22,7 @@ type Piece struct {
 }
 
 // Pinned is a tablet at the moment of a backup.
-type Pinned struct{ view *storage.View }
+type Pinned struct{ view *replica.View }
 
 // Pin pins a tablet for Export, which may come much later. Its errors are those of storage.Engine.View.
 func Pin(ctx context.Context, e *storage.Engine, partitionID, tabletID, version int64) (*Pinned, error) {
@@ -72,7 +73,7 @@ func (p *Pinned) Export() (rowsets []Rowset, pieces []Piece, err error) {
 	return append(rowsets, Rowset{Bytes: index.Bytes}), append(pieces, index), err
 }
 
-func writeAll(ctx context.Context, w io.Writer, v *storage.View, rowsets []*tablet.Rowset) error {
+func writeAll(ctx context.Context, w io.Writer, v *replica.View, rowsets []*tablet.Rowset) error {
 	for _, rs := range rowsets {
 		r, err := read(ctx, v, rs)
 		if err != nil {

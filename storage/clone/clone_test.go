@@ -39,8 +39,8 @@ func filled(t *testing.T, fs vfs.FS) (e *storage.Engine, version int64) {
 	for _, u := range storagetest.History(rand.New(rand.NewPCG(1, 1)), 12, false) {
 		version = u.Number
 		data := block.AppendEncoded(nil, u.Parts[0])
-		rs := storage.PendingRowset{Data: data, RowsetMeta: storage.RowsetMeta{
-			ID: storage.RowsetID{byte(version)}, TabletID: 1, PartitionID: 1, TxnID: version, Columns: storagetest.UniqueColumns(false),
+		rs := storage.PendingRowset{Data: data, Meta: rowset.Meta{
+			ID: rowset.ID{byte(version)}, TabletID: 1, PartitionID: 1, TxnID: version, Columns: storagetest.UniqueColumns(false),
 			Rows: int64(u.Parts[0].Rows()), Bytes: int64(len(data)), Checksum: rowset.Checksum(data),
 		}}
 		must(t, e.WritePending(t.Context(), version, 1, []storage.PendingRowset{rs}))

@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/storage"
+	"dorisgo/storage/replica"
 	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
@@ -37,7 +38,7 @@ type Source struct {
 	Keep, Through int64
 	Rowsets       []Rowset
 
-	view *storage.View
+	view *replica.View
 }
 
 // Open pins a Source. Its arguments and errors are those of storage.Engine.ViewForClone.
@@ -62,7 +63,7 @@ func Open(ctx context.Context, e *storage.Engine, partitionID, tabletID int64, e
 }
 
 // describe gives the same bytes for a rowset whenever it was replaced.
-func describe(v *storage.View, rs *tablet.Rowset) Rowset {
+func describe(v *replica.View, rs *tablet.Rowset) Rowset {
 	rec := v.Record(rs)
 	rec.ReplacedAtMs = 0
 	return Rowset{Record: rowset.AppendRecord(nil, &rec), Columns: rowset.AppendColumns(nil, rec.Columns), Bytes: rec.DiskBytes()}
@@ -104,7 +105,7 @@ func (r indexReader) Close() error {
 	return err
 }
 
-func read(ctx context.Context, v *storage.View, rs *tablet.Rowset) (io.ReadCloser, error) {
+func read(ctx context.Context, v *replica.View, rs *tablet.Rowset) (io.ReadCloser, error) {
 	if rs.Kind != rowset.File {
 		data, err := v.InlineData(ctx, rs)
 		if err != nil {

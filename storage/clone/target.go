@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/storage"
+	"dorisgo/storage/replica"
 	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
@@ -45,7 +46,7 @@ func (c *Target) Least(version int64) int64 { return max(version, c.into.Least) 
 func (c *Target) Ends() []int64 { return c.into.Ends }
 
 // Replica is the replica as it is now.
-func (c *Target) Replica() storage.ReplicaInfo {
+func (c *Target) Replica() replica.Info {
 	info, _ := c.into.Replica.Info() // the report of a dropped one is ignored
 	return info
 }

@@ -12,8 +12,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"dorisgo/storage"
 	"dorisgo/storage/export"
+	"dorisgo/storage/replica"
 )
 
 // flipBit changes the middle of a file in place, so that its links change too.
@@ -28,7 +28,7 @@ func flipBit(path string) error {
 
 func (p *plainTablet) wantOutOfService() {
 	p.Helper()
-	if _, err := p.x.Files(p.Context(), p.request()); !errors.As(err, new(*storage.BehindError)) {
+	if _, err := p.x.Files(p.Context(), p.request()); !errors.As(err, new(*replica.BehindError)) {
 		p.Errorf("%s: got %v, which does not send the caller to another replica", p.model, err)
 	}
 	if r := p.e.Replicas()[0]; r.Through == p.version {

@@ -26,7 +26,9 @@ import (
 	"dorisgo/query/duck"
 	"dorisgo/storage"
 	"dorisgo/storage/export"
+	"dorisgo/storage/replica"
 	"dorisgo/storage/rowfile"
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
 	"dorisgo/value"
 )
@@ -147,7 +149,7 @@ func (p *plainTablet) load(n int, key func(i int) int) {
 func (p *plainTablet) publish(schemaVersion int, cols []value.Column, b *block.Block, countsAs int64, del block.Predicate) {
 	p.version++
 	data := block.AppendEncoded(nil, b.Gather(b.SortPermutation([]int{0})))
-	rs := storage.PendingRowset{Data: data, RowsetMeta: storage.RowsetMeta{
+	rs := storage.PendingRowset{Data: data, Meta: rowset.Meta{
 		TabletID: 1, PartitionID: 1, TxnID: p.version, SchemaVersion: int32(schemaVersion), Columns: cols,
 		Rows: int64(b.Rows()), Bytes: int64(len(data)), Checksum: rowset.Checksum(data), Delete: del,
 	}}
@@ -469,11 +471,11 @@ func TestDerivedFilesGoWithARestart(t *testing.T) {
 
 // gatedCodec reads a file only when it is let through.
 type gatedCodec struct {
-	storage.Codec
+	rowio.Codec
 	gate chan error
 }
 
-func (c gatedCodec) Read(ctx context.Context, f storage.File, cols []value.Column) iter.Seq2[*block.Block, error] {
+func (c gatedCodec) Read(ctx context.Context, f rowfile.File, cols []value.Column) iter.Seq2[*block.Block, error] {
 	var err error
 	select {
 	case err = <-c.gate:
@@ -489,7 +491,7 @@ func (c gatedCodec) Read(ctx context.Context, f storage.File, cols []value.Colum
 func TestLargeWorkContinuesWithoutItsCaller(t *testing.T) {
 	gate, broken := make(chan error), errors.New("broken")
 	p := newPlainTablet(t, "duplicate", 0, func(o *options) {
-		o.WrapCodec, o.LargeWorkBytes = func(c storage.Codec) storage.Codec { return gatedCodec{c, gate} }, 500
+		o.WrapCodec, o.LargeWorkBytes = func(c rowio.Codec) rowio.Codec { return gatedCodec{c, gate} }, 500
 	})
 	p.load(200, func(i int) int { return i })
 	p.must(p.e.Flush(t.Context(), 1))
@@ -559,7 +561,7 @@ func TestFilesNoticeDamage(t *testing.T) {
 		p.compact()
 		p.load(3, func(i int) int { return i })
 		p.must(os.Truncate(p.filesIn("data/1")[0], 20))
-		if _, err := p.x.Files(t.Context(), p.request()); !errors.As(err, new(*storage.BehindError)) {
+		if _, err := p.x.Files(t.Context(), p.request()); !errors.As(err, new(*replica.BehindError)) {
 			t.Errorf("%s: got %v, which does not send the caller to another replica", model, err)
 		}
 	}
@@ -688,21 +690,21 @@ func TestFilesOfReleases(t *testing.T) {
 }
 
 // readOld is a backend's reader of such files, for whole files.
-func (r *plainReader) readOld(ctx context.Context, f storage.File, cols []value.Column) rowfile.Blocks {
+func (r *plainReader) readOld(ctx context.Context, f rowfile.File, cols []value.Column) rowfile.Blocks {
 	in := duck.TableInput{Name: "t", Columns: cols, Files: []duck.File{{Path: f.Path, Without: f.Without}}}
 	return r.db.Blocks(ctx, &duck.Query{SQL: "FROM t", Tables: []duck.TableInput{in}, Types: value.Types(cols)})
 }
 
-type panickingCodec struct{ storage.Codec }
+type panickingCodec struct{ rowio.Codec }
 
-func (panickingCodec) Read(context.Context, storage.File, []value.Column) iter.Seq2[*block.Block, error] {
+func (panickingCodec) Read(context.Context, rowfile.File, []value.Column) iter.Seq2[*block.Block, error] {
 	panic("a bug")
 }
 
 // The frontend would take the same request to each replica, and so end all backends.
 func TestFilesSurviveAPanic(t *testing.T) {
 	p := newPlainTablet(t, "duplicate", 0, func(o *options) {
-		o.WrapCodec = func(c storage.Codec) storage.Codec { return panickingCodec{c} }
+		o.WrapCodec = func(c rowio.Codec) rowio.Codec { return panickingCodec{c} }
 	})
 	p.load(200, func(i int) int { return i })
 	p.must(p.e.Flush(t.Context(), 1))

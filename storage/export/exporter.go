@@ -23,7 +23,6 @@ import (
 
 	"dorisgo/block/parquet"
 	"dorisgo/doriserr"
-	"dorisgo/storage"
 	"dorisgo/storage/disk"
 	"dorisgo/storage/replica"
 	"dorisgo/storage/tablet"
@@ -93,7 +92,7 @@ const (
 
 // Storage is the part of a storage.Engine that an Exporter needs.
 type Storage interface {
-	View(ctx context.Context, partitionID, tabletID, version int64) (*storage.View, error)
+	View(ctx context.Context, partitionID, tabletID, version int64) (*replica.View, error)
 }
 
 // Options configure an Exporter. A zero field takes the default.
@@ -183,7 +182,7 @@ func (e *Exporter) Files(ctx context.Context, req Request) ([]File, error) {
 }
 
 // start starts a job, which closes s, or returns the one that runs.
-func (e *Exporter) start(ctx context.Context, s *storage.View, req Request) (_ *job, started bool, err error) {
+func (e *Exporter) start(ctx context.Context, s *replica.View, req Request) (_ *job, started bool, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	c := e.caches[s.Handle]

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
-	"dorisgo/storage"
+	"dorisgo/storage/replica"
 )
 
 // work is a kind of work that may be large.
@@ -31,7 +31,7 @@ var (
 
 // job is the work of one call. A tablet has one at a time.
 type job struct {
-	*storage.View
+	*replica.View
 	*cache
 	e      *Exporter
 	req    Request

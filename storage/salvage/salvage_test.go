@@ -36,8 +36,8 @@ func filled(t *testing.T, fs vfs.FS) (*storage.Engine, string) {
 			rows.EndRow()
 		}
 		data := block.AppendEncoded(nil, rows)
-		rs := storage.PendingRowset{Data: data, RowsetMeta: storage.RowsetMeta{
-			ID: storage.RowsetID{byte(version)}, TabletID: 1, PartitionID: 1, TxnID: version, Columns: columns,
+		rs := storage.PendingRowset{Data: data, Meta: rowset.Meta{
+			ID: rowset.ID{byte(version)}, TabletID: 1, PartitionID: 1, TxnID: version, Columns: columns,
 			Rows: version, Bytes: int64(len(data)), Checksum: rowset.Checksum(data),
 		}}
 		must(t, e.WritePending(t.Context(), version, 1, []storage.PendingRowset{rs}))

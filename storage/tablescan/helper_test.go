@@ -50,7 +50,7 @@ func (r *rig) must(err error) {
 func (r *rig) load(cols []value.Column, rows *block.Block, deletes ...block.Term) {
 	r.version++
 	data := block.AppendEncoded(nil, rows.Gather(rows.SortPermutation(rowset.KeyColumns(cols))))
-	rs := storage.PendingRowset{Data: data, RowsetMeta: storage.RowsetMeta{
+	rs := storage.PendingRowset{Data: data, Meta: rowset.Meta{
 		TabletID: tabletID, PartitionID: partitionID, TxnID: r.version, SchemaVersion: int32(len(cols)), Columns: cols,
 		Rows: int64(rows.Rows()), Bytes: int64(len(data)), Checksum: rowset.Checksum(data), Delete: deletes,
 	}}

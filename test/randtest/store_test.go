@@ -13,6 +13,7 @@ import (
 	"dorisgo/meta/txn"
 	"dorisgo/sql/partition"
 	"dorisgo/storage"
+	"dorisgo/storage/rowset"
 )
 
 const database = "d"
@@ -152,7 +153,7 @@ func (s *store) commit(t *meta.Table, part *meta.Partition, b *block.Block, shar
 			continue
 		}
 		tablet, data := part.Tablets[i].ID, block.AppendEncoded(nil, b.Gather(share))
-		rs := storage.PendingRowset{Data: data, RowsetMeta: storage.RowsetMeta{
+		rs := storage.PendingRowset{Data: data, Meta: rowset.Meta{
 			TabletID: tablet, PartitionID: part.ID, TxnID: id, SchemaVersion: 1, Columns: t.Stored(), Rows: int64(len(share)), Bytes: int64(len(data)),
 			Checksum: crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli)),
 		}}

@@ -12,11 +12,12 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/meta/txn"
 	"dorisgo/storage"
+	"dorisgo/storage/replica"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/storagetest"
 )
 
-type replicaInfo = storage.ReplicaInfo
+type replicaInfo = replica.Info
 
 // rowsOf reads a snapshot, sorted.
 func rowsOf(c *cluster, fs vfs.FS, s *storage.Snapshot) ([]int64, error) {
@@ -175,7 +176,7 @@ func (c *cluster) holds(b *backend, p place, version int64) bool {
 }
 
 func isBehind(err error) bool {
-	_, ok := errors.AsType[*storage.BehindError](err)
+	_, ok := errors.AsType[*replica.BehindError](err)
 	return ok
 }
 

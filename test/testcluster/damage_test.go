@@ -13,7 +13,7 @@ import (
 
 	"dorisgo/fe"
 	"dorisgo/fe/tabletsched"
-	"dorisgo/storage"
+	"dorisgo/storage/replica"
 )
 
 // TestDamagedFilesAreReplaced: the files of one backend are damaged inside, as a
@@ -56,7 +56,7 @@ func TestDamagedFilesAreReplaced(t *testing.T) {
 	const query, want = "SELECT COUNT(*), SUM(n), MIN(name) FROM t", "1000,1000,row 0 of statement 0"
 	noticed := poll(t, time.Minute, func() bool {
 		s.want(query, want)
-		return slices.ContainsFunc(bad.Engine.Replicas(), func(r storage.ReplicaInfo) bool { return r.Hole != 0 })
+		return slices.ContainsFunc(bad.Engine.Replicas(), func(r replica.Info) bool { return r.Hole != 0 })
 	})
 	if !noticed {
 		t.Fatal("no query noticed the damage")

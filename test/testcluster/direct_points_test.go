@@ -14,7 +14,7 @@ import (
 	"dorisgo/be"
 	"dorisgo/be/ingest"
 	"dorisgo/rpc/bepb"
-	"dorisgo/storage"
+	"dorisgo/storage/rowfile"
 )
 
 func TestDirectPoints(t *testing.T) {
@@ -74,7 +74,7 @@ func pointSeries(s *session, w sender, backend *be.Node) {
 		table, _ := backend.Catalog.Table(db.ID, "m")
 		p := table.Partitions[0]
 		backend.Engine.Visible(map[int64]int64{p.ID: backend.Engine.PublishedVersion(p.ID)})
-		all := func(storage.File) (bool, error) { return true, nil }
+		all := func(rowfile.File) (bool, error) { return true, nil }
 		if err := errors.Join(err, backend.Engine.Flush(ctx, p.Tablets[0].ID), backend.Engine.RewriteFiles(ctx, p.Tablets[0].ID, all)); err != nil {
 			w.t.Fatal(err)
 		}

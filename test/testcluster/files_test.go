@@ -19,7 +19,7 @@ import (
 	"dorisgo/fe/dispatch"
 	"dorisgo/internal/s3serve"
 	"dorisgo/meta"
-	"dorisgo/storage"
+	"dorisgo/storage/replica"
 )
 
 // pinFiles pins table d.t through a frontend.
@@ -208,7 +208,7 @@ func TestPinnedFilesAvoidADamagedReplica(t *testing.T) {
 	o, err := c.openPinned(t, files.Table.ID, f.BackendID, f.Name)
 	must(t, err)
 	defer o.Close()
-	if _, err := o.ReadAt(make([]byte, 4), 0); !errors.As(err, new(*storage.BehindError)) {
+	if _, err := o.ReadAt(make([]byte, 4), 0); !errors.As(err, new(*replica.BehindError)) {
 		t.Errorf("reading the damaged file: %v", err)
 	}
 	if got := c.pinnedValues(t, c.pinFiles(t, 0)); len(got) != 500 || !slices.Equal(got, want) {

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"dorisgo/storage"
+	"dorisgo/storage/rowfile"
 )
 
 // TestCopiesOfSeries relies on the order in which a scan of one small file returns its rows.
@@ -17,7 +17,7 @@ func TestCopiesOfSeries(t *testing.T) {
 	s.exec("CREATE TABLE d.m (at INT, host STRING) DUPLICATE KEY(at) DISTRIBUTED BY RANDOM BUCKETS 1 PROPERTIES ('series_key' = 'host,at', 'replication_num' = '1')")
 	s.exec("INSERT INTO d.m VALUES (1, 'b'), (2, " + long + "), (3, 'b'), (4, " + long + "), (5, 'b')")
 	p := c.table(t, "d", "m").Partitions[0]
-	tablet, all := p.Tablets[0], func(storage.File) (bool, error) { return true, nil }
+	tablet, all := p.Tablets[0], func(rowfile.File) (bool, error) { return true, nil }
 	for _, b := range c.BEs {
 		if e := b.Node.Engine; b.Node.ID == tablet.Replicas[0].BackendID {
 			e.Visible(map[int64]int64{p.ID: e.PublishedVersion(p.ID)})

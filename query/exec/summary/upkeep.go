@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"dorisgo/internal/retry"
-	"dorisgo/storage"
 	"dorisgo/storage/disk"
+	"dorisgo/storage/replica"
 	"dorisgo/storage/tablescan"
 )
 
@@ -46,7 +46,7 @@ type upkeep struct {
 
 // surveyed is a tablet as it was when its entries were listed.
 type surveyed struct {
-	info    storage.ReplicaInfo
+	info    replica.Info
 	views   []*definition
 	entries []*entry
 	// changedAt is zero until info changes.
@@ -125,7 +125,7 @@ func (u *upkeep) viewsByPartition() map[int64][]*definition {
 
 // survey works out which summaries each tablet should have. An unchanged tablet keeps its list from the last round.
 func (u *upkeep) survey(ctx context.Context) {
-	var replicas []storage.ReplicaInfo
+	var replicas []replica.Info
 	views, tablets, versions := u.viewsByPartition(), map[int64]surveyed{}, int64(0)
 	if len(views) > 0 {
 		replicas = u.Engine.Replicas()
