@@ -22,7 +22,7 @@ import (
 
 // The partitions of instants are periods of the table's zone. A session in another zone has other days, so a statement
 // that replaces partitions with the rows of its own day could lose the rows at their edges. It always runs in the
-// session's zone: with a warning, or not at all.
+// session's zone: with a warning, or not at all. A TIMESTAMPTZ shows its offset, and gets only the warning.
 
 // foreignPeriods are the splits of the partitions that the rows of an INSERT may replace, now or by REPLACE PARTITION.
 func (s *Session) foreignPeriods(c *cachedTarget) []partition.Split {
@@ -49,7 +49,6 @@ func errForeignPeriods(t *meta.Table, loss string) error {
 const mayLoseEdges = "could lose the rows at their edges"
 
 // checkRowPeriods refuses constant rows that would replace another day than the one that the session sees.
-// A TIMESTAMPTZ shows its offset, and gets only the warning.
 func (s *Session) checkRowPeriods(c *cachedTarget, rows *block.Block) error {
 	if s.foreignPeriods(c) == nil {
 		return nil
@@ -80,7 +79,7 @@ func (s *Session) checkQueryPeriods(ctx context.Context, c *cachedTarget, text [
 		return nil
 	}
 	s.user.WarnOnce(partition.ZoneWarning(c.table, s.vars.Location()))
-	if !s.mayFollowSessionDays(ctx, c, text, q, env, tr) {
+	if !partitionColumn(c.table).Type.HasLocalZone() || !s.mayFollowSessionDays(ctx, c, text, q, env, tr) {
 		return nil
 	}
 	given, err := s.givenSides(ctx, c, text, q, env, splits)
@@ -144,8 +143,6 @@ func withoutInstants(env *translate.Env) *translate.Env {
 // mayFollowSessionDays reports whether the rows of a query may be those of a period of the session's zone.
 func (s *Session) mayFollowSessionDays(ctx context.Context, c *cachedTarget, text []byte, q syntax.Query, env *translate.Env, tr *translate.Translated) bool {
 	switch {
-	case partitionColumn(c.table).Type.ShowsOffset() && !(readsTarget(c, tr) && c.header.Detect): // as in Doris
-		return false
 	case readsOtherInstants(c, tr):
 		return true
 	case !readsTarget(c, tr):
