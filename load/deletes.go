@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"dorisgo/block"
+	"dorisgo/sql/partition"
 	"dorisgo/value"
 )
 
@@ -46,7 +47,7 @@ func (r *Rows) expiredWarnings() []string {
 	if r.counts.Expired == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("%d of the deletes were skipped, since their partitions have expired or do not exist. The history of a materialized view keeps such rows.", r.counts.Expired)}
+	return []string{partition.SkipWarning(r.counts.Expired)}
 }
 
 // appendToDelete appends a column of a row of Delete if that is the sign, or needs a value that

@@ -17,6 +17,7 @@ import (
 	"dorisgo/sql/badrows"
 	"dorisgo/sql/function"
 	"dorisgo/sql/insert"
+	"dorisgo/sql/partition"
 )
 
 // rejectedOf is the table that keeps the bad rows of t, or nil.
@@ -68,6 +69,9 @@ func (s *Session) warnOfLosses(res *insert.Result) {
 	s.warnShortYear(res.ShortYear)
 	for _, m := range res.Mended {
 		s.user.WarnOnce(m.String())
+	}
+	if res.SkippedDeletes > 0 {
+		s.user.WarnOnce(partition.SkipWarning(int64(res.SkippedDeletes)))
 	}
 	if res.Unconverted > 0 {
 		s.srv.Unconverted.Add(int64(res.Unconverted))

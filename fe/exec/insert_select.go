@@ -207,6 +207,7 @@ func (in *backendInsert) attempt(ctx context.Context, query *bepb.QueryRequest) 
 	in.result = insert.Result{
 		Loaded: int(reply.Loaded), Filtered: int(reply.Filtered), FirstError: string(reply.FirstError), FirstID: reply.FirstId,
 		Unconverted: int(reply.Unconverted), FirstUnconverted: string(reply.FirstUnconverted), ShortYear: reply.ShortYear,
+		SkippedDeletes: int(reply.SkippedDeletes),
 	}
 	return nil
 }

@@ -841,9 +841,11 @@ type InsertReply struct {
 	Unconverted      int64  `protobuf:"varint,31,opt,name=unconverted,proto3" json:"unconverted,omitempty"`
 	FirstUnconverted []byte `protobuf:"bytes,32,opt,name=first_unconverted,json=firstUnconverted,proto3" json:"first_unconverted,omitempty"`
 	// The first date such as 03/09/24.
-	ShortYear     string `protobuf:"bytes,33,opt,name=short_year,json=shortYear,proto3" json:"short_year,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ShortYear string `protobuf:"bytes,33,opt,name=short_year,json=shortYear,proto3" json:"short_year,omitempty"`
+	// The deletes that were left out because their keys have no partition.
+	SkippedDeletes int64 `protobuf:"varint,34,opt,name=skipped_deletes,json=skippedDeletes,proto3" json:"skipped_deletes,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *InsertReply) Reset() {
@@ -930,6 +932,13 @@ func (x *InsertReply) GetShortYear() string {
 		return x.ShortYear
 	}
 	return ""
+}
+
+func (x *InsertReply) GetSkippedDeletes() int64 {
+	if x != nil {
+		return x.SkippedDeletes
+	}
+	return 0
 }
 
 type DirectWriteRequest struct {
@@ -7342,7 +7351,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\acolumns\x18\x03 \x03(\tR\acolumns\x12\x15\n" +
 	"\x06now_us\x18\x04 \x01(\x03R\x05nowUs\x12\x12\n" +
 	"\x04zone\x18\x05 \x01(\tR\x04zone\x12\x16\n" +
-	"\x06strict\x18\x06 \x01(\bR\x06strict\"\x9e\x02\n" +
+	"\x06strict\x18\x06 \x01(\bR\x06strict\"\xc7\x02\n" +
 	"\vInsertReply\x12\x16\n" +
 	"\x06loaded\x18\x01 \x01(\x03R\x06loaded\x12\x1a\n" +
 	"\bfiltered\x18\x02 \x01(\x03R\bfiltered\x12\x1f\n" +
@@ -7353,7 +7362,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\vunconverted\x18\x1f \x01(\x03R\vunconverted\x12+\n" +
 	"\x11first_unconverted\x18  \x01(\fR\x10firstUnconverted\x12\x1d\n" +
 	"\n" +
-	"short_year\x18! \x01(\tR\tshortYear\"h\n" +
+	"short_year\x18! \x01(\tR\tshortYear\x12'\n" +
+	"\x0fskipped_deletes\x18\" \x01(\x03R\x0eskippedDeletes\"h\n" +
 	"\x12DirectWriteRequest\x12,\n" +
 	"\x04head\x18\x01 \x01(\v2\x18.dorisgo.bepb.DirectHeadR\x04head\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x10\n" +

@@ -71,6 +71,8 @@ type Result struct {
 	// value, which happens only if the target is not strict or they are kept;
 	// whether there are too many of them is the caller's decision.
 	Loaded, Filtered int
+	// SkippedDeletes counts the rows with a delete sign that were left out because their keys have no partition.
+	SkippedDeletes int
 	// FirstError is the text of the first bad value, of a filtered row or one
 	// that became NULL.
 	FirstError string
@@ -249,6 +251,7 @@ func (d *Decoder) admit(b *block.Block) error {
 		b.EndRow()
 		d.res.Unconverted += d.rowUnconverted
 	case d.target.filter.Skips(b, b.Rows()):
+		d.res.SkippedDeletes++
 		b.Truncate(b.Rows())
 	case d.target.strict && d.Rejected == nil:
 		return d.noPartition(reason)

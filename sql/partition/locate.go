@@ -157,3 +157,8 @@ func (f Filter) Skips(b *block.Block, row int) bool {
 	deletes := f.l.table.Keys == meta.UniqueKeys && sign >= 0 && !b.Col(sign).IsNull(row) && b.Col(sign).Int64(row) != 0
 	return deletes && (!f.partial || f.l.closed())
 }
+
+// SkipWarning tells a client how many of its deletes Skips has left out.
+func SkipWarning(deletes int64) string {
+	return fmt.Sprintf("%d of the deletes were skipped, since their partitions have expired or do not exist. The history of a materialized view keeps such rows.", deletes)
+}

@@ -131,8 +131,15 @@ func historyOfLateDeletes(w *historyWorld) {
 	for i, l := range loads {
 		must(w.t, loadOver(w.t, w.c.BEs[0], nil, fmt.Sprintf(l[0], i+2), l[1:]...))
 	}
-	w.run("INSERT INTO t (at, dev, n, __DORIS_DELETE_SIGN__) VALUES ('2020-01-01', 1, 1, 1), ('2200-01-01', 9, 8, 0)",
-		"INSERT INTO t (at, dev, n, __DORIS_DELETE_SIGN__) SELECT '2020-01-01', dev, n, 1 FROM t")
+	for _, rows := range []string{
+		"VALUES ('2020-01-01', 1, 1, 1), ('2200-01-01', 9, 8, 0)",
+		"VALUES ('2020-01-01', 1, 1, 1)",
+		"VALUES ('2020-01-01', 1, 1, 1), ('2200-01-01', 9, 4 + 4, 0)",
+		"SELECT '2020-01-01', 1, 1, 1",
+		"SELECT '2020-01-01', dev, n, 1 FROM t WHERE dev = 9",
+	} {
+		w.warns("INSERT INTO t (at, dev, n, __DORIS_DELETE_SIGN__) "+rows, "1 of the deletes were skipped")
+	}
 	w.warns("DELETE FROM t WHERE at = '2020-01-01' AND dev = 1", "keeps the expired rows")
 	w.warns("DELETE FROM t WHERE at = '2200-01-01' AND dev = 1", "")
 	w.want(totals, fmt.Sprint(3+8*(len(loads)+1)))
