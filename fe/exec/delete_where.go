@@ -57,10 +57,14 @@ func (s *Session) deleteWhere(ctx context.Context, u *boundUpdate, w *output) er
 	if len(item.Delete) > maxPredicateBytes {
 		return doriserr.New(doriserr.ExceededLimit, "the values of the condition take more than %d KiB: split the DELETE", maxPredicateBytes>>10)
 	}
-	if err := s.leaveTransaction(ctx, "a DELETE from "+modelName(t), w); err != nil {
+	// A DELETE that is refused must leave the transaction open, so all checks come before the commit.
+	if _, err := t.Named(item.Partitions); err != nil {
 		return err
 	}
 	if err := s.srv.Admin.AwaitHistory(ctx, t); err != nil {
+		return err
+	}
+	if err := s.commitAndLeave(ctx, "a DELETE from "+modelName(t), w); err != nil {
 		return err
 	}
 	if t.IsHistory && len(item.Partitions) == 0 {

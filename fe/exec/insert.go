@@ -146,7 +146,7 @@ func (s *Session) loadOnce(ctx context.Context, h *insert.Header, st *statement,
 		err = s.parseUpsert(c, st, res.Upsert)
 	}
 	if err == nil {
-		err = s.prepareAlone(ctx, c, st, w)
+		err = s.prepareAlone(c, st)
 	}
 	if err == nil {
 		err = s.checkRowPeriods(c, rows)

@@ -32,7 +32,7 @@ func (s *Session) insertSelect(ctx context.Context, c *cachedTarget, st *stateme
 		err = s.parseUpsert(c, st, end)
 	}
 	if err == nil {
-		err = s.prepareAlone(ctx, c, st, w)
+		err = s.prepareAlone(c, st)
 	}
 	if err != nil {
 		return 0, err

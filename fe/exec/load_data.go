@@ -43,7 +43,7 @@ func (s *Session) loadData(ctx context.Context, id [16]byte, st *ddl.LoadData, w
 	if head.Headers["partial_columns"] != nil {
 		head.Headers["partial_update_new_key_behavior"] = []byte(s.vars.Text("partial_update_new_key_behavior"))
 	}
-	if err := s.leaveTransaction(ctx, "LOAD DATA", w); err != nil {
+	if err := s.leaveTransaction("LOAD DATA"); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.vars.InsertTimeout())

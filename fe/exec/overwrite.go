@@ -20,7 +20,7 @@ func standsAlone(h *insert.Header) bool { return h.Overwrite || h.Temporary }
 func (c *cachedTarget) commitsAlone() bool { return standsAlone(c.header) || len(c.target.Kept()) > 0 }
 
 // prepareAlone refuses what an INSERT that commitsAlone cannot do, and takes it out of the transaction.
-func (s *Session) prepareAlone(ctx context.Context, c *cachedTarget, st *statement, w *output) error {
+func (s *Session) prepareAlone(c *cachedTarget, st *statement) error {
 	if !c.commitsAlone() {
 		return nil
 	}
@@ -33,7 +33,7 @@ func (s *Session) prepareAlone(ctx context.Context, c *cachedTarget, st *stateme
 	case !standsAlone(h) && looks:
 		return doriserr.New(doriserr.Unsupported, "REPLACE, IGNORE and ON DUPLICATE KEY UPDATE are not supported in a partial update: turn enable_unique_key_partial_update off")
 	case !standsAlone(h):
-		return s.leaveTransaction(ctx, "an INSERT of some columns with enable_unique_key_partial_update", w)
+		return s.leaveTransaction("an INSERT of some columns with enable_unique_key_partial_update")
 	case looks:
 		return doriserr.New(doriserr.Unsupported, "%s takes no REPLACE, IGNORE or ON DUPLICATE KEY UPDATE", what)
 	case h.Overwrite && st.token.Key != 0:
@@ -44,7 +44,7 @@ func (s *Session) prepareAlone(ctx context.Context, c *cachedTarget, st *stateme
 	if err := s.srv.Admin.CheckReplacing(); err != nil {
 		return err
 	}
-	return s.leaveTransaction(ctx, what, w)
+	return s.leaveTransaction(what)
 }
 
 // overwriteOf says what an INSERT replaces, nil if nothing.

@@ -186,20 +186,29 @@ func (s *Session) commitOpen(ctx context.Context, w *output) error {
 	return nil
 }
 
-// leaveTransaction comes before a write that can only be committed by itself. Many drivers turn
-// autocommit off unasked, so only a transaction that the client has begun refuses the write. Any other
-// is committed first, since the write may rely on it, as a DELETE relies on a copy of its rows.
-func (s *Session) leaveTransaction(ctx context.Context, what string, w *output) error {
-	if s.txn != nil && s.txn.begun {
+// leaveTransaction comes before a write that can only be committed by itself. Many drivers turn autocommit off unasked,
+// so the write may end a transaction that has neither a BEGIN nor changes. Any other transaction refuses the write.
+func (s *Session) leaveTransaction(what string) error {
+	if s.txn != nil && (s.txn.begun || !s.txn.Empty()) {
 		return doriserr.New(doriserr.Unsupported, "%s cannot be part of a transaction: COMMIT or ROLLBACK first", what)
-	}
-	if s.txn != nil && !s.txn.Empty() {
-		s.user.WarnOnce(what + " commits the open transaction first: ROLLBACK does not undo the earlier statements")
 	}
 	if !s.vars.Autocommit() {
 		s.user.WarnOnce(what + " is committed at once although autocommit is off: ROLLBACK does not undo it")
 	}
-	return s.commitOpen(ctx, w)
+	s.endTransaction()
+	return nil
+}
+
+// commitAndLeave is leaveTransaction for a DELETE, which tools made for MySQL send in the middle of their changes.
+// Without BEGIN it commits those changes first, since the DELETE may rely on them, as on a copy of its rows.
+func (s *Session) commitAndLeave(ctx context.Context, what string, w *output) error {
+	if s.txn != nil && !s.txn.begun && !s.txn.Empty() {
+		s.user.WarnOnce(what + " commits the open transaction first: ROLLBACK does not undo the earlier statements")
+		if err := s.commitOpen(ctx, w); err != nil {
+			return err
+		}
+	}
+	return s.leaveTransaction(what)
 }
 
 // savepoint sets a savepoint, forgets it, or drops the changes that came after it. Without a

@@ -62,6 +62,9 @@ func TestLoadData(t *testing.T) {
 	s.run("SET group_commit_token = ''")
 
 	s.run("SET autocommit = 0")
+	s.run("INSERT INTO db.t VALUES (6, 'undone', 1)")
+	s.refused(load("", "bad\n"), 1235, "COMMIT or ROLLBACK first")
+	s.run("ROLLBACK")
 	s.run(load("", many))
 	want("SHOW WARNINGS", "ROLLBACK does not undo it")
 	want("SELECT count(*) FROM db.t", "[[100004]]")
