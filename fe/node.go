@@ -306,7 +306,7 @@ func (n *Node) wire(members *member.Members) {
 	n.show = &show.Server{Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Backups: backups, Routines: routines, LastID: ids.Last, Settings: cfg.Settings}
 	n.Admin = &admin.Server{
 		Catalog: n.catalog, Cluster: n.facts, Changer: n.changer, Backends: n.Backends, Backups: backups, Routines: routines, Settings: cfg.Settings,
-		Limits: cfg.Limits, Full: n.router.Full, AwaitAcknowledged: n.dispatch.AwaitAcknowledged, Logger: n.log,
+		Limits: cfg.Limits, Full: n.router.Full, AwaitAcknowledged: n.dispatch.AwaitAcknowledged, HasRows: n.dispatch.HasRows, Logger: n.log,
 		Abort: func(ctx context.Context, c *meta.FinishTwoPhase) error {
 			_, err := n.txns.Finish(ctx, c, 0)
 			return err

@@ -182,7 +182,7 @@ func (c *ReplacePartitions) apply(s *State) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	if err := cmp.Or(s.checkColocation(next), t.checkEpoch(c.Epoch), s.CheckOpenGroups(t, c.Epoch), s.checkVisible(added), s.checkNotClosed(t, added)); err != nil {
+	if err := cmp.Or(s.checkColocation(next), t.checkEpoch(c.Epoch), s.CheckOpenGroups(t, c.Epoch), s.checkVisible(added)); err != nil {
 		return Result{}, err
 	}
 	for _, p := range added {

@@ -254,45 +254,16 @@ func (s *State) dropHistory(t *Table, h *History) {
 }
 
 // checkNotReloaded refuses to recover a partition whose period a history has from another load. If the history
-// still has all of the partition's own rows, the others are late rows, and the view already counts both.
+// still has the partition's own copy, the others are late rows, and the view already counts both.
 func (s *State) checkNotReloaded(t *Table, d *DroppedPartition) error {
 	for v, h := range t.Histories {
-		whole := func(c HistoryCopy) bool { return c.TableID == h.TableID && s.isWhole(c) }
-		other := func(p *Partition) bool {
-			return p.Overlaps(d.Partition) && !slices.Contains(d.Copies, HistoryCopy{h.TableID, p.ID})
+		own := func(c HistoryCopy) bool {
+			return c.TableID == h.TableID && (c.PartitionID == 0 || c.PartitionID == emptyCopy || s.tables[c.TableID].PartitionByID(c.PartitionID) != nil)
 		}
-		if !slices.ContainsFunc(d.Copies, whole) && slices.ContainsFunc(s.HeldByHistory(t, h), other) {
+		if !slices.ContainsFunc(d.Copies, own) && slices.ContainsFunc(covered(s.HeldByHistory(t, h)), d.Meets) {
 			return doriserr.New(doriserr.Analysis, "cannot recover partition %s of table %s: the history of %s has that period from another load, "+
 				"so the view could count its rows twice. RECOVER the partition of that load instead (see SHOW CATALOG RECYCLE BIN), or first TRUNCATE the period's partitions of the view's history",
 				d.Name, t.Name, v.Mention())
-		}
-	}
-	return nil
-}
-
-// isWhole reports whether a copy has lost none of its rows. One load fills a copy, so any later version is a DELETE.
-func (s *State) isWhole(c HistoryCopy) bool {
-	if c.PartitionID == 0 || c.PartitionID == emptyCopy {
-		return true
-	}
-	v, _ := s.PartitionVersion(c.PartitionID)
-	return s.tables[c.TableID].PartitionByID(c.PartitionID) != nil && (s.featureLevel < 5 || v.Committed <= txn.FirstVersion+1)
-}
-
-// checkNotClosed refuses temporary partitions that may have got rows for a period before a history closed it.
-// Ids grow, so a partition with a higher id than the period's copy has refused such rows from the start.
-func (s *State) checkNotClosed(t *Table, temporary []*Partition) error {
-	if s.featureLevel < 5 || !t.ClosesPeriods() {
-		return nil
-	}
-	for v, h := range t.Histories {
-		held := s.HeldByHistory(t, h)
-		for _, p := range temporary {
-			closedLater := func(o *Partition) bool { return o.Overlaps(p) && (o.ID > p.ID || t.PartitionByID(o.ID) != nil) }
-			if version, _ := s.PartitionVersion(p.ID); version.Committed > txn.FirstVersion && slices.ContainsFunc(held, closedLater) {
-				return doriserr.New(doriserr.Analysis, "nothing was replaced: the period of partition %s of table %s has expired, and %s could count its keys twice. "+
-					"First RECOVER the expired partition, or TRUNCATE that period of the view's history", p.Name, t.Name, v.Mention())
-			}
 		}
 	}
 	return nil

@@ -64,7 +64,6 @@ import (
 //
 //   - a replica records that a clone has filled it;
 //   - a partition in the recycle bin says whether retention dropped it;
-//   - RECOVER PARTITION after a DELETE from a history, and REPLACE PARTITION in a closed period, cannot count rows twice;
 //   - views can be renamed;
 //   - a table that is partitioned by local times may have a partition.time_zone;
 //   - a schema change may make a column NOT NULL;

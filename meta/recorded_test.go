@@ -163,7 +163,7 @@ func recordLogs(t *testing.T) {
 	logs = append(logs, walkInstants(t))
 	logs = append(logs, walkLocks(t))
 	logs = append(logs, walkExpired(t))
-	logs = append(logs, walkHistoryGuards(t)...)
+	logs = append(logs, walkRenamedViews(t))
 	logs = append(logs, walkRequired(t))
 	for _, log := range append(logs, level3Logs(t)...) {
 		b := binary.AppendUvarint(nil, uint64(len(log)))

@@ -68,6 +68,9 @@ func (s *request) replacePartitions(ctx context.Context, st *ddl.ReplacePartitio
 	}
 	c := meta.ReplacePartitions{TableID: t.ID, Names: st.Partitions, Temporary: st.Temporary, StrictRange: st.StrictRange, TemporaryNames: st.TemporaryNames}
 	_, _, added, err := c.Replaced(t)
+	if err == nil {
+		err = s.checkReplacedOnce(ctx, t, added)
+	}
 	if err != nil {
 		return err
 	}
@@ -80,7 +83,8 @@ func (s *request) replacePartitions(ctx context.Context, st *ddl.ReplacePartitio
 	if err != nil {
 		return err
 	}
-	s.WarnOfKeptHistory(s.user, t, Overlapping(added))
+	now, _ := s.Catalog.TableByID(t.ID) // a period may have expired since the check
+	s.WarnOfKeptHistory(s.user, cmp.Or(now, t), Overlapping(added))
 	if open := s.awaitOlderGroups(wait, t, res.Epoch); open != nil {
 		s.user.Warn(fmt.Sprintf("the partitions are replaced, and rows that a backend still takes for values without a partition will be left out: %s", open))
 	}

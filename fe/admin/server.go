@@ -17,6 +17,7 @@ import (
 	"dorisgo/meta/placement"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/ddl"
+	"dorisgo/sql/translate"
 )
 
 // Changer changes the state, on this FE or through the leader, and returns when
@@ -50,7 +51,9 @@ type Server struct {
 	Abort func(ctx context.Context, c *meta.FinishTwoPhase) error
 	// AwaitAcknowledged waits until the acknowledged rows of tables are visible.
 	AwaitAcknowledged func(ctx context.Context, limit time.Duration, tables ...*meta.Table) error
-	Logger            *slog.Logger
+	// HasRows runs a query, and reports whether its result has a row.
+	HasRows func(context.Context, *translate.Translated) (bool, error)
+	Logger  *slog.Logger
 
 	// adding has the one slot of AddAutomatic, which makes it.
 	adding     chan struct{}
@@ -105,6 +108,9 @@ func (s *request) run(ctx context.Context, stmt ddl.Statement, sql string) error
 		return s.onLeader(ctx, run, sql)
 	}
 	c, err := s.catalogCommand(stmt)
+	if back, ok := c.(*meta.RecoverPartition); ok && err == nil {
+		err = s.checkRecoveredOnce(ctx, back)
+	}
 	if err != nil {
 		return err
 	}

@@ -31,6 +31,15 @@ func historyRows(h *meta.History) string {
 	return "SELECT " + strings.Join(names, ", ") + " FROM " + backquoted(historyName)
 }
 
+// historyRowsIn is historyRows for some partitions of the history table.
+func historyRowsIn(h *meta.History, parts []*meta.Partition) string {
+	names := make([]string, len(parts))
+	for i, p := range parts {
+		names[i] = backquoted(p.Name)
+	}
+	return historyRows(h) + " PARTITION (" + strings.Join(names, ", ") + ")"
+}
+
 // withHistory is viewQuery for a materialized view that has a history.
 func (b *binder) withHistory(db string, v *meta.Table) *logical.Query {
 	h, env := v.History(), b.env.ofMaterialized(db, v)
@@ -57,13 +66,25 @@ func HistoryCopy(v, history *meta.Table, number int64, from []*meta.Partition) (
 	env, c, rows := new(Env).ofMaterialized("db", v), historyCatalog{new(*v.Base), history}, v.History().Partial
 	c.base.WithHistory, env.Catalog = meta.HistoryRead{HistoryID: history.ID, Only: from[0].ID}, c
 	if len(from) > 1 {
-		names := make([]string, len(from))
-		for i, p := range from {
-			names[i] = backquoted(p.Name)
-		}
-		rows = historyRows(v.History()) + " PARTITION (" + strings.Join(names, ", ") + ")"
+		rows = historyRowsIn(v.History(), from)
 	}
 	return Select(fmt.Sprintf("SELECT %d, partials.* FROM (%s) AS partials", number, rows), env)
+}
+
+// HistoryDuplicate is a query that has a row if a partition of a view's table gives the same partial aggregates for some
+// group as the copies in others. The partition is temporary or in the recycle bin. A group that own still has does not count.
+func HistoryDuplicate(v, history *meta.Table, p *meta.Partition, others, own []*meta.Partition) (_ *Translated, err error) {
+	defer catch(&err)
+	env, c, h := new(Env).ofMaterialized("db", v), historyCatalog{new(*v.Base), history}, v.History()
+	if c.base.PartitionByID(p.ID) == nil {
+		c.base = c.base.Temporaries()
+	}
+	c.base.WithHistory, env.Catalog = meta.HistoryRead{HistoryID: history.ID, Only: p.ID}, c
+	rows := "(" + h.Partial + ") INTERSECT " + historyRowsIn(h, others)
+	if len(own) > 0 {
+		rows += " EXCEPT " + historyRowsIn(h, own)
+	}
+	return Select("SELECT 1 FROM ("+rows+") AS duplicates LIMIT 1", env)
 }
 
 // NewHistory returns the History for a materialized view, and the query that has its Columns.

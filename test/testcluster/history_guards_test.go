@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/textproto"
 	"strings"
+	"sync"
 
 	"dorisgo/be/ingest"
 )
@@ -88,32 +89,91 @@ func historyWarnsALoad(w *historyWorld) {
 	}
 }
 
+// Each day loses rows in the history, gets other rows, and expires again.
 func historyRecoveredAfterDelete(w *historyWorld) {
+	days := []struct {
+		deleted, loaded, deletedAgain string
+		refusal, warning, total       string
+	}{
+		{deleted: "1, 2", loaded: "(@, 1, 1), (@, 2, 2)", refusal: "would count twice", total: "3"},
+		{deleted: "2", loaded: "(@, 2, 2)", refusal: "would count twice", total: "3"},
+		{deleted: "1, 2", loaded: "(@, 1, 1), (@, 2, 2)", deletedAgain: "1, 2", warning: mayDouble, total: "3"},
+		{deleted: "1, 2", loaded: "(@, 1, 8), (@, 3, 1)", warning: mayDouble, total: "12"},
+		{deleted: "2", loaded: "(@, 1, 1)", warning: mayDouble, total: "4"},
+		{deleted: "9", loaded: "(@, 1, 1)", total: "4"},
+	}
 	w.fill()
+	w.exec("TRUNCATE TABLE t")
+	for i := range days {
+		w.exec(onDay(i, "INSERT INTO t VALUES (@, 1, 1), (@, 2, 2)"))
+	}
 	old := w.table("t").Partitions
-	back := func(i int) string { return fmt.Sprintf("RECOVER PARTITION %s %d FROM t", old[i].Name, old[i].ID) }
 	w.expire()
 	w.copyAll()
-	w.run("DELETE FROM v$history WHERE dev = 9", "DELETE FROM v$history WHERE day = '2020-01-01'", "INSERT INTO t VALUES ('2020-01-01', 1, 1), ('2020-01-02', 2, 8)")
+	for i, d := range days {
+		w.run(onDay(i, "DELETE FROM v$history WHERE day = @ AND dev IN ("+d.deleted+")"), onDay(i, "INSERT INTO t VALUES "+d.loaded))
+	}
 	w.expire()
 	w.copyAll()
-	w.refused(back(0), "could count its rows twice")
-	w.exec(back(1)) // no DELETE has found rows in its copy, so the other row is a late one
-	w.want(totals, "15")
+	for i, d := range days {
+		if d.deletedAgain != "" {
+			w.exec(onDay(i, "DELETE FROM v$history WHERE day = @ AND dev IN ("+d.deletedAgain+")"))
+		}
+		w.refusedOrWarns(fmt.Sprintf("RECOVER PARTITION %s %d FROM t", old[i].Name, old[i].ID), d.refusal, d.warning)
+		w.want(onDay(i, totals+" WHERE day = @"), d.total)
+	}
 }
 
+const mayDouble = "may have another load of its rows"
+
+// onDay puts a day of January 2020, counted from 0, in the place of each @.
+func onDay(i int, statement string) string {
+	return strings.ReplaceAll(statement, "@", fmt.Sprintf("'2020-01-%02d'", i+1))
+}
+
+func (w *historyWorld) refusedOrWarns(statement, refusal, warning string) {
+	w.t.Helper()
+	if refusal != "" {
+		w.refused(statement, refusal)
+	} else {
+		w.warns(statement, warning)
+	}
+}
+
+// Each day gets a temporary partition, expires, and is then replaced.
 func historyReplaced(w *historyWorld) {
-	const replace = "ALTER TABLE t REPLACE PARTITION (again) WITH TEMPORARY PARTITION (fixed)"
-	const days = " VALUES [('2020-01-02'), ('2020-01-04'))"
+	days := []struct{ loaded, then, refusal, warning, total string }{
+		{loaded: "(@, 1, 1)", refusal: "would count twice", total: "1"},
+		{loaded: "(@, 1, 1), (@, 2, 2)", refusal: "would count twice", total: "1"},
+		{loaded: "(@, 1, 1)", then: "DELETE FROM v$history WHERE day = @", warning: mayDouble, total: "1"},
+		{loaded: "(@, 2, 2)", warning: mayDouble, total: "3"},
+		{warning: "keeps the expired rows", total: "1"},
+	}
 	w.fillWith("UNIQUE KEY(at, dev)")
-	w.run("ALTER TABLE t ADD TEMPORARY PARTITION fixed"+days, "INSERT INTO t TEMPORARY PARTITION (fixed) VALUES ('2020-01-02', 2, 2)")
+	w.exec("TRUNCATE TABLE t")
+	bounds := func(i int) string { return onDay(i, " VALUES [(@), ") + onDay(i+1, "(@))") }
+	for i, d := range days {
+		w.run(onDay(i, "INSERT INTO t VALUES (@, 1, 1)"), fmt.Sprint("ALTER TABLE t ADD TEMPORARY PARTITION fixed", i, bounds(i)))
+		if d.loaded != "" {
+			w.exec(onDay(i, fmt.Sprintf("INSERT INTO t TEMPORARY PARTITION (fixed%d) VALUES %s", i, d.loaded)))
+		}
+	}
 	w.expire()
-	w.exec("ALTER TABLE t ADD PARTITION again" + days)
-	w.refused(replace, "could count its keys twice")
-	w.copyAll()
-	w.refused(replace, "could count its keys twice")
-	w.run("ALTER TABLE t DROP TEMPORARY PARTITION fixed", "ALTER TABLE t ADD TEMPORARY PARTITION fixed"+days, "INSERT INTO t TEMPORARY PARTITION (fixed) VALUES ('2020-01-03', 2, 8)", replace)
-	w.want(totals, "15")
+	var copier sync.WaitGroup
+	defer copier.Wait()
+	for i, d := range days {
+		w.exec(fmt.Sprint("ALTER TABLE t ADD PARTITION again", i, bounds(i)))
+		if i == 0 { // the first statement has to wait for its copy
+			copier.Go(w.copyAll)
+		}
+		if d.then != "" {
+			w.exec(onDay(i, d.then))
+		}
+		w.refusedOrWarns(fmt.Sprintf("ALTER TABLE t REPLACE PARTITION (again%d) WITH TEMPORARY PARTITION (fixed%[1]d)", i), d.refusal, d.warning)
+		w.want(onDay(i, totals+" WHERE day = @"), d.total)
+	}
+	w.exec("DROP MATERIALIZED VIEW v FORCE")
+	w.warns("ALTER TABLE t REPLACE PARTITION (again0) WITH TEMPORARY PARTITION (fixed0)", "")
 }
 
 func historyOfLateDeletes(w *historyWorld) {
