@@ -101,7 +101,7 @@ func (s *Session) answerLock(ctx context.Context, call lockCall) (any, error) {
 	const no, yes = int64(0), int64(1)
 	switch call.function {
 	case translate.GetLock:
-		got, err := s.locks.Get(ctx, call.name, call.wait)
+		got, err := s.locks.Get(ctx, s.vars.User, call.name, call.wait)
 		if got {
 			return yes, nil
 		}

@@ -112,7 +112,7 @@ func (c *cluster) frontend(id string) *Table {
 
 func get(t *testing.T, o *Owner, name Name, wait time.Duration, want bool) {
 	t.Helper()
-	if got, err := o.Get(t.Context(), name, wait); got != want || err != nil {
+	if got, err := o.Get(t.Context(), "u", name, wait); got != want || err != nil {
 		t.Errorf("connection %d asks for %s: %v, %v; want %v", o.connection, name, got, err, want)
 	}
 }
@@ -163,7 +163,7 @@ func TestADeadlockHasOneVictim(t *testing.T) {
 			})
 		}
 		synctest.Wait()
-		if _, err := owners[2].Get(t.Context(), "x", time.Minute); !doriserr.Is(err, doriserr.LockDeadlock) {
+		if _, err := owners[2].Get(t.Context(), "u", "x", time.Minute); !doriserr.Is(err, doriserr.LockDeadlock) {
 			t.Errorf("the request that closes the cycle: %v", err)
 		}
 		owners[2].ReleaseAll()
@@ -200,12 +200,24 @@ func TestLimits(t *testing.T) {
 		for i := range maxHeld {
 			get(t, &o, Name(fmt.Sprint(i)), 0, true)
 		}
-		if _, err := o.Get(t.Context(), "x", 0); !doriserr.Is(err, doriserr.ExceededLimit) {
+		if _, err := o.Get(t.Context(), "u", "x", 0); !doriserr.Is(err, doriserr.ExceededLimit) {
 			t.Errorf("too many locks of a connection: %v", err)
 		}
+		second, third := a.NewOwner(2), a.NewOwner(3)
+		for i := maxHeld; i < maxUserRequests; i++ {
+			get(t, &second, Name(fmt.Sprint(i)), 0, true)
+		}
+		if _, err := third.Get(t.Context(), "u", "x", 0); !doriserr.Is(err, doriserr.ExceededLimit) {
+			t.Errorf("too many locks of a user: %v", err)
+		}
+		if got, err := third.Get(t.Context(), "other", "x", 0); !got {
+			t.Errorf("another user gets no lock: %v", err)
+		}
+		o.Release("0")
+		get(t, &third, "y", 0, true)
 		b := c.table("b")
 		for i := range maxRequests + 1 {
-			if _, err := b.add(uint32(i), "x", time.Now()); doriserr.Is(err, doriserr.ExceededLimit) != (i == maxRequests) {
+			if _, err := b.add(uint32(i), fmt.Sprint(i/maxUserRequests), "x", time.Now()); doriserr.Is(err, doriserr.ExceededLimit) != (i == maxRequests) {
 				t.Fatalf("request %d of a frontend: %v", i, err)
 			}
 		}
@@ -232,7 +244,7 @@ func compete(t *testing.T, c *cluster, seed uint64) {
 			for connection := uint32(i+1) << 24; time.Now().Before(end); connection++ {
 				o := table.NewOwner(connection)
 				ctx, cancel := context.WithTimeout(t.Context(), time.Duration(1+r.IntN(60))*time.Second)
-				got, err := o.Get(ctx, "x", time.Duration(1+r.IntN(40))*time.Second)
+				got, err := o.Get(ctx, "u", "x", time.Duration(1+r.IntN(40))*time.Second)
 				cancel()
 				if err != nil && !errors.Is(err, errLost) && !errors.Is(err, context.DeadlineExceeded) {
 					t.Error(err)

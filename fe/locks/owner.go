@@ -44,8 +44,8 @@ type hold struct {
 // NewOwner returns the Owner for a connection, which must call ReleaseAll when it ends.
 func (t *Table) NewOwner(connection uint32) Owner { return Owner{table: t, connection: connection} }
 
-// Get takes a lock, or reports false if other connections hold it for longer than wait.
-func (o *Owner) Get(ctx context.Context, name Name, wait time.Duration) (bool, error) {
+// Get takes a lock for the connection's user, or reports false if other connections hold it for longer than wait.
+func (o *Owner) Get(ctx context.Context, user string, name Name, wait time.Duration) (bool, error) {
 	if h := o.held[name]; h != nil {
 		h.count++
 		return true, nil
@@ -58,7 +58,7 @@ func (o *Owner) Get(ctx context.Context, name Name, wait time.Duration) (bool, e
 	if err != nil || taken && wait == 0 { // a client that polls writes nothing to the log
 		return false, err
 	}
-	r, err := o.table.add(o.connection, string(name), deadline)
+	r, err := o.table.add(o.connection, user, string(name), deadline)
 	if err != nil {
 		return false, err
 	}

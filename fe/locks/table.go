@@ -24,8 +24,10 @@ const (
 	retryAfter = 250 * time.Millisecond
 	// releaseWait bounds the wait until other frontends can see a release. The release itself is retried for longer.
 	releaseWait = 3 * time.Second
-	// maxRequests bounds the locks that the connections of one frontend hold or wait for.
-	maxRequests = 4096
+	// maxRequests bounds the locks that the connections of one frontend hold or wait for. One user
+	// gets at most maxUserRequests of them, so that a runaway program leaves room for other users.
+	maxRequests     = 4096
+	maxUserRequests = 512
 )
 
 var (
@@ -67,6 +69,7 @@ type Table struct {
 // request is a lock that a connection holds or waits for. Table.mu guards held.
 type request struct {
 	meta.LockRequest
+	user     string
 	deadline time.Time
 	held     bool
 	// answer gets nil with the lock, or the reason why the wait has ended.
@@ -184,9 +187,12 @@ func (t *Table) wake() {
 }
 
 // add queues a request that waits until a deadline.
-func (t *Table) add(connection uint32, name string, deadline time.Time) (*request, error) {
+func (t *Table) add(connection uint32, user, name string, deadline time.Time) (*request, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if t.countOf(user) >= maxUserRequests {
+		return nil, doriserr.New(doriserr.ExceededLimit, "user '%s' can hold or wait for at most %d named locks on one frontend: release some first", user, maxUserRequests)
+	}
 	switch len(t.requests) {
 	case maxRequests:
 		return nil, doriserr.New(doriserr.ExceededLimit, "the connections of a frontend can hold or wait for at most %d named locks: release some, or connect to another frontend", maxRequests)
@@ -196,11 +202,21 @@ func (t *Table) add(connection uint32, name string, deadline time.Time) (*reques
 	t.last++
 	r := &request{
 		LockRequest: meta.LockRequest{Frontend: t.cfg.Frontend, ID: t.last, Connection: connection, Name: name},
-		deadline:    deadline, answer: make(chan error, 1),
+		user:        user, deadline: deadline, answer: make(chan error, 1),
 	}
 	t.requests[r.ID] = r
 	t.wake()
 	return r, nil
+}
+
+// countOf counts the requests of a user. t.mu is held.
+func (t *Table) countOf(user string) (count int) {
+	for _, r := range t.requests {
+		if r.user == user {
+			count++
+		}
+	}
+	return count
 }
 
 // release removes requests, and waits until the metadata shows that or releaseWait has passed.
