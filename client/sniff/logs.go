@@ -10,6 +10,7 @@ import (
 
 	"dorisgo/client/streamload"
 	"dorisgo/load/csv"
+	"dorisgo/value/jsonscan"
 )
 
 // linesFormat is what the header format says for one row of each line. It is not sent.
@@ -71,7 +72,7 @@ func (f *File) isLog() bool {
 	named := logName.MatchString(name)
 	// Stack traces are indented.
 	all := slices.DeleteFunc(f.firstLines(), func(line string) bool { return line[0] == '#' || strings.Trim(line, "=-*") == "" })
-	lines := slices.DeleteFunc(slices.Clone(all), func(line string) bool { return isSpace(line[0]) })
+	lines := slices.DeleteFunc(slices.Clone(all), func(line string) bool { return jsonscan.IsSpace(line[0]) })
 	most := func(test func(string) bool) bool { return 2*count(lines, test) > len(lines) }
 	if objects := count(lines, func(line string) bool { return strings.HasPrefix(line, `{"`) }); f.looksLikeJSON(&table{}) {
 		return named && objects > 0 && slices.ContainsFunc(lines, func(line string) bool { return !strings.ContainsAny(line[:1], "{}[]/`") || isLogLine(line) })

@@ -3,7 +3,6 @@ package duck
 import "C"
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -87,12 +86,12 @@ func (e jsonEdit) apply(doc string, path []jsonscan.Step) string {
 	case step.Member && doc[0] != '{', !step.Member && doc[0] != '[':
 		return doc
 	}
-	parts, i, name := splitJSON(doc[1:len(doc)-1], ','), step.Index, ""
+	parts, i, name := jsonParts(doc), step.Index, ""
 	if step.Member {
 		name = string(value.AppendQuoted(nil, []byte(step.Key))) + ":"
 		i = slices.IndexFunc(parts, func(part string) bool {
-			var key string
-			return json.Unmarshal([]byte(splitJSON(part, ':')[0]), &key) == nil && key == step.Key
+			key, _ := jsonscan.Unescape(nil, []byte(part[:keyEnd(part)]))
+			return string(key) == step.Key
 		})
 	}
 	switch found := i >= 0 && i < len(parts); {
@@ -102,34 +101,24 @@ func (e jsonEdit) apply(doc string, path []jsonscan.Step) string {
 	case len(rest) == 0 && e.verb == "remove":
 		parts = slices.Delete(parts, i, i+1)
 	case step.Member:
-		pair := splitJSON(parts[i], ':')
-		parts[i] = pair[0] + ":" + e.apply(pair[1], rest)
+		start := keyEnd(parts[i]) + len(":")
+		parts[i] = parts[i][:start] + e.apply(parts[i][start:], rest)
 	default:
 		parts[i] = e.apply(parts[i], rest)
 	}
 	return doc[:1] + strings.Join(parts, ",") + doc[len(doc)-1:]
 }
 
-// splitJSON cuts valid, compact text at a separator outside of strings, arrays and objects.
-func splitJSON(s string, separator byte) (parts []string) {
-	if s == "" {
-		return nil
-	}
-	depth, start, inString := 0, 0, false
-	for i := 0; i < len(s); i++ {
-		switch c := s[i]; {
-		case c == '\\':
-			i++
-		case c == '"':
-			inString = !inString
-		case inString:
-		case c == '[' || c == '{':
-			depth++
-		case c == ']' || c == '}':
-			depth--
-		case c == separator && depth == 0:
-			parts, start = append(parts, s[start:i]), i+1
+// jsonParts returns the members of a compact object, or the elements of a compact array.
+func jsonParts(doc string) (parts []string) {
+	for b, i := []byte(doc), 1; i < len(b)-1; {
+		end := jsonscan.Skip(b, i)
+		if b[end] == ':' {
+			end = jsonscan.Skip(b, end+1)
 		}
+		parts, i = append(parts, doc[i:end]), end+1
 	}
-	return append(parts, s[start:])
+	return parts
 }
+
+func keyEnd(member string) int { return jsonscan.Skip([]byte(member), 0) }

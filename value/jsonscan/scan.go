@@ -53,6 +53,35 @@ func Value(b []byte, i, depth int) (end int, escaped bool) {
 	return -1, false
 }
 
+// Skip finds the end of the value at start by its quotes and brackets alone, and so accepts much that is not JSON.
+// It returns start if the value does not end within b.
+func Skip(b []byte, start int) int {
+	depth := 0
+	for i := start; i < len(b); i++ {
+		switch c := b[i]; {
+		case c == '"':
+			for i++; i < len(b) && b[i] != '"'; i++ {
+				if b[i] == '\\' {
+					i++
+				}
+			}
+			if depth == 0 && i < len(b) {
+				return i + 1
+			}
+		case c == '{' || c == '[':
+			depth++
+		case depth == 0 && (c == ',' || c == '}' || c == ']' || IsSpace(c)):
+			return i
+		case c == '}' || c == ']':
+			depth--
+			if depth == 0 {
+				return i + 1
+			}
+		}
+	}
+	return start
+}
+
 func word(b []byte, i int, w string) int {
 	if len(b)-i < len(w) || string(b[i:i+len(w)]) != w {
 		return -1
