@@ -216,20 +216,14 @@ pages: build
 bench: build
 	go test -run '^$$' -bench . -benchtime 1s ./value/... ./block/... ./sql/insert/... ./load/... ./groupcommit/... ./storage/... ./fe/mysql/... ./bench/
 	$(MAKE) bench-peers
-	$(MAKE) bench-figures
 	$(MAKE) bench-queries
 
-.PHONY: bench-peers bench-figures bench-small
+.PHONY: bench-peers bench-small
 ## bench-peers: ours beside pinned peers, as Markdown. DURATION=10s is that of each measurement, and ONLY='^inserts|MySQL'
 ## chooses some of those that ARGS=-list names. ONLY=^dashboards ARGS='-hosts 400 -hours 2' runs the dashboard queries on a small table.
 ## Needs micromamba, Maven, Java, Python, and Debian's mariadb-server, rocksdb-tools and influxdb.
 bench-peers: build
 	@go run ./bench/peers -duration $(or $(DURATION),30s) -only '$(ONLY)' $(ARGS)
-
-## bench-figures: ours beside published figures, as Markdown; PART=kv measures one part.
-## Needs Debian's mariadb-server and sysbench.
-bench-figures: build
-	@go run ./bench/figures $(PART)
 
 ## bench-small: every `dorisgo bench` at a small scale, as a test. Needs sysbench.
 bench-small: build
