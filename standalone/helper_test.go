@@ -33,7 +33,7 @@ const noFaults = "max_backend_heartbeat_failure_tolerance_count=1000"
 func serve(t testing.TB, columns int, keys, properties string) (*Standalone, *bench.Table) {
 	cfg := Config{DataDir: t.TempDir(), FE: conf.DefaultFE(), BE: conf.DefaultBE(), Host: "127.0.0.1", Logger: slog.New(slog.DiscardHandler)}
 	for _, load := range []func(conf.Source) ([]string, error){cfg.FE.Load, cfg.BE.Load} {
-		_, err := load(conf.Source{Sets: append(Dirs(cfg.DataDir), noFaults), Shared: true})
+		_, err := load(conf.Source{Sets: append(Dirs(cfg.DataDir), noFaults, "default_replication_num=1"), Shared: true})
 		must(t, err)
 	}
 	s, err := Start(t.Context(), cfg)
@@ -70,6 +70,17 @@ func (c *client) load(request []byte) error {
 	for line := []byte(nil); err == nil && string(line) != "}\n"; line, err = c.r.ReadSlice('\n') {
 		if bytes.Contains(line, []byte(`"Message"`)) && !bytes.Contains(line, []byte(`"OK"`)) {
 			return fmt.Errorf("the load failed: %s", line)
+		}
+	}
+	return err
+}
+
+// writeLines sends an Influx request and reads its answer, which has no body.
+func (c *client) writeLines(request []byte) error {
+	_, err := c.w.Write(request)
+	for line := []byte(nil); err == nil && string(line) != "\r\n"; line, err = c.r.ReadSlice('\n') {
+		if bytes.HasPrefix(line, []byte("HTTP/")) && !bytes.Contains(line, []byte(" 204 ")) {
+			return fmt.Errorf("the write failed: %s", line)
 		}
 	}
 	return err

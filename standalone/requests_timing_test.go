@@ -58,6 +58,19 @@ func BenchmarkStreamLoad(b *testing.B) {
 	}
 }
 
+// BenchmarkInflux sends one Influx line in each request.
+func BenchmarkInflux(b *testing.B) {
+	s, _ := serve(b, 3, "DUPLICATE", "")
+	const line = "cpu,host=a,region=eu usage=0.5,cores=8i"
+	request := fmt.Appendf(nil, "POST /write?db=d HTTP/1.1\r\nHost: localhost\r\nAuthorization: Basic cm9vdDo=\r\n"+
+		"Content-Length: %d\r\n\r\n%s", len(line), line)
+	must(b, dial(b, s.Ports.BEHTTP).writeLines(request)) // creates the table
+	measure(b, 1, func() func(int) error {
+		c := dial(b, s.Ports.BEHTTP)
+		return func(int) error { return c.writeLines(request) }
+	})
+}
+
 // BenchmarkChunkedLoad sends one row after the other in async_mode and in chunks, as Flink does.
 // Its time is how long a writer waits, though the table's interval is 10 s.
 func BenchmarkChunkedLoad(b *testing.B) {
