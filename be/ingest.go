@@ -12,6 +12,7 @@ import (
 	"dorisgo/be/ingest"
 	"dorisgo/be/kafka"
 	berpc "dorisgo/be/rpc"
+	"dorisgo/be/write"
 	"dorisgo/internal/tcp"
 	"dorisgo/load/errlog"
 	"dorisgo/rpc/bepb"
@@ -35,8 +36,8 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 		}
 		n.wg.Go(func() { o.ErrorLogs.Run(n.ctx, time.Hour) })
 	}
-	n.Resolver = &ingest.Resolver{Catalog: n.Catalog, Sink: n.Sink, Self: cfg.Pool.Self()}
-	n.Writer = ingest.NewWriter(ingest.WriterOptions{
+	n.Resolver = &write.Resolver{Catalog: n.Catalog, Sink: n.Sink, Self: cfg.Pool.Self()}
+	n.Writer = write.NewWriter(write.Options{
 		BackendID: n.ID, Tables: n.Resolver, Groups: n.Groups, Sink: n.Sink, HasKeys: peers.HasKeys, MaxRowBytes: cfg.MaxRowBytes,
 		PublishWait: cmp.Or(cfg.Groups.CommitTimeout, 180*time.Second) / 2, ForceSync: cfg.WaitGroups, Logger: n.log,
 		Lookup: func(ctx context.Context, id int64, r *bepb.LookupRequest) (*bepb.LookupReply, error) {
@@ -46,13 +47,13 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 			return peers.Lookup(ctx, id, r)
 		},
 	})
-	n.loads = ingest.NewService(n.Writer, &n.inflight)
+	n.loads = write.NewService(n.Writer, &n.inflight)
 	n.History = &ingest.History{Size: cfg.LoadRecords, ErrorLogs: o.ErrorLogs}
 	o.Tables, o.Store, o.Registerer, o.Logger = n.Resolver, n.Writer, n.Metrics.Registry(), n.log
 	o.Compile, o.OpenParquet = n.Expressions.Compile, n.Expressions.OpenParquet
 	o.ErrorURL = behttp.ErrorURL(net.JoinHostPort(cfg.Host, strconv.Itoa(tcp.Port(cfg.HTTP))), cfg.HTTPS)
 	o.Finished = func(r *ingest.Result) {
-		n.loads.Count(r)
+		n.loads.Count(r.DB, r.Table, r.Start, r.Counts.Loaded, r.Stored())
 		// SHOW LOAD WARNINGS finds a batch's error log by its record.
 		if (cfg.RecordLoads == nil || cfg.RecordLoads()) && (!r.Routine || r.ErrorURL != "") {
 			n.History.Add(r)

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"dorisgo/be/ingest"
+	"dorisgo/be/write"
 	"dorisgo/block"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
@@ -58,7 +58,7 @@ func TestInsertCommitsOnlyOnOrder(t *testing.T) {
 				defer kill(n)
 				var table *meta.Table
 				f.View(func(s *meta.State) { table = s.Tables(0)[0] })
-				in := ingest.NewInserter(n.loads, rowByRow(table, blocks, tc.query), 1)
+				in := write.NewInserter(n.loads, rowByRow(table, blocks, tc.query), 1)
 				job := &bepb.InsertJob{Query: &bepb.QueryRequest{}, Zone: "UTC", Load: &bepb.LoadItem{
 					RequestId: []byte("0123456789abcdef"), TableId: table.ID, SchemaVersion: table.SchemaVersion, Label: "l", TimeoutMs: 60_000,
 				}}
@@ -80,7 +80,7 @@ func TestInsertCommitsOnlyOnOrder(t *testing.T) {
 }
 
 // rowByRow is a query that sends n blocks of one row and ends with end.
-func rowByRow(t *meta.Table, n int, end error) ingest.QueryFunc {
+func rowByRow(t *meta.Table, n int, end error) write.QueryFunc {
 	return func(_ context.Context, _ *bepb.QueryRequest, send func(*bepb.QueryChunk) error) error {
 		err := send(&bepb.QueryChunk{Columns: schema.ToPB(t.Stored())})
 		b := block.New(t.Types())

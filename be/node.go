@@ -29,6 +29,7 @@ import (
 	"dorisgo/be/pins"
 	berpc "dorisgo/be/rpc"
 	"dorisgo/be/sink"
+	"dorisgo/be/write"
 	"dorisgo/conf"
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
@@ -128,11 +129,11 @@ type Node struct {
 	Pins    *pins.Registry
 
 	// The stages of loads (ingest.go).
-	Resolver *ingest.Resolver
-	Writer   *ingest.Writer
+	Resolver *write.Resolver
+	Writer   *write.Writer
 	Pipeline *ingest.Pipeline
 	History  *ingest.History
-	loads    *ingest.Service
+	loads    *write.Service
 
 	// Expressions evaluates the expressions of loads.
 	Expressions *exec.Expressions
@@ -492,10 +493,10 @@ func (n *Node) serve() error {
 		Exec: n.executor,
 	}
 	server.FenceBefore(n.identity.MetaEpoch, n.term)
-	server.ServeInsert = ingest.NewInserter(n.loads, n.executor.Query, int(cfg.BlockBytes/2)).Serve
-	server.ServeLoadData = ingest.Relay{Service: n.loads, Pipeline: n.Pipeline, AppendAnswer: behttp.AppendAnswer}.Serve
+	server.ServeInsert = write.NewInserter(n.loads, n.executor.Query, int(cfg.BlockBytes/2)).Serve
+	server.ServeLoadData = ingest.Relay{Writer: n.Writer, Running: &n.inflight, Pipeline: n.Pipeline, AppendAnswer: behttp.AppendAnswer}.Serve
 	server.ServeDirect = n.serveDirect
-	server.Copy = ingest.NewCopier(n.Writer, &n.inflight, n.Engine).CopyTablet
+	server.Copy = write.NewCopier(n.Writer, &n.inflight, n.Engine).CopyTablet
 	n.s3 = n.offerObjects(n.Pins)
 	server.Register(n.rpc)
 	n.catchUp.since = time.Now()

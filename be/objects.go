@@ -6,7 +6,7 @@ import (
 	"net/http"
 
 	"dorisgo/be/catalog"
-	"dorisgo/be/ingest"
+	"dorisgo/be/write"
 	"dorisgo/internal/s3serve"
 	"dorisgo/meta"
 )
@@ -37,7 +37,7 @@ func (o ownObjects) Open(ctx context.Context, p s3serve.Path) (s3serve.Object, e
 // keyCatalog is the copy of the catalog as S3 keys are checked against it.
 type keyCatalog struct {
 	*catalog.Catalog
-	resolver *ingest.Resolver
+	resolver *write.Resolver
 }
 
 // TableName implements s3serve.Catalog.

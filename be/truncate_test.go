@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"dorisgo/be/catalog"
-	"dorisgo/be/ingest"
+	"dorisgo/be/write"
 	"dorisgo/meta"
 )
 
@@ -25,15 +25,15 @@ func TestALoadRightAfterTruncate(t *testing.T) {
 			load := normalLoad(f, string(rune('a'+i)), i, 3, io.EOF)
 			raised, _ := f.Propose(ctx, &meta.RaiseTableEpoch{TableID: theTable(f).ID})
 			if i%2 == 1 {
-				load.Plan.Table = theTable(f)
+				load.Table = theTable(f)
 			}
 			_, err := f.Propose(ctx, &meta.TruncateTable{TableID: raised.ID, Epoch: raised.Epoch})
 			if err != nil {
 				t.Fatal(err)
 			}
-			tables, o := *n.Resolver, n.Writer.WriterOptions
+			tables, o := *n.Resolver, n.Writer.Options
 			o.Tables = &tables
-			l := ingest.NewWriter(o)
+			l := write.NewWriter(o)
 			switch way {
 			case "late catalog":
 				tables.Catalog = catalog.New()
@@ -42,9 +42,9 @@ func TestALoadRightAfterTruncate(t *testing.T) {
 			case "alone":
 				_, err = l.Normal(ctx, load)
 			case "grouped":
-				_, err = l.GroupCommit(ctx, &ingest.GroupLoad{Plan: load.Plan, RequestID: load.RequestID, Block: load.Blocks.(*blocks).list[0]})
+				_, err = l.GroupCommit(ctx, &write.GroupLoad{Table: load.Table, RequestID: load.RequestID, Block: load.Blocks.(*blocks).list[0]})
 			case "large":
-				_, err = l.GroupCommit(ctx, &ingest.GroupLoad{Plan: load.Plan, RequestID: load.RequestID, Own: load.Blocks})
+				_, err = l.GroupCommit(ctx, &write.GroupLoad{Table: load.Table, RequestID: load.RequestID, Own: load.Blocks})
 			}
 			if err != nil {
 				t.Errorf("%s, %d steps known: %v", way, i%2, err)

@@ -13,8 +13,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"dorisgo/be/ingest"
 	"dorisgo/be/sink"
+	"dorisgo/be/write"
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
@@ -38,7 +38,7 @@ func (b *blocks) Next(context.Context) (*block.Block, error) {
 
 // normalLoad is a load of rows with ids from i*1000, under a label, that ends
 // with io.EOF or another error.
-func normalLoad(f *frontend, label string, i, rows int, end error) *ingest.NormalLoad {
+func normalLoad(f *frontend, label string, i, rows int, end error) *write.NormalLoad {
 	b := block.New(testTypes)
 	for r := range rows {
 		b.Col(0).AppendInt64(int64(i*1000 + r))
@@ -46,8 +46,8 @@ func normalLoad(f *frontend, label string, i, rows int, end error) *ingest.Norma
 		b.EndRow()
 	}
 	t := theTable(f)
-	return &ingest.NormalLoad{
-		Plan: &ingest.Plan{Table: t}, Label: label, RequestID: [16]byte{byte(i), 1}, Timeout: time.Hour,
+	return &write.NormalLoad{
+		Table: t, Label: label, RequestID: [16]byte{byte(i), 1}, Timeout: time.Hour,
 		Blocks: &blocks{[]*block.Block{b}, end},
 	}
 }
@@ -142,7 +142,7 @@ func TestPrecommittedOutlivesNodes(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l := startFirstIncarnation(t)
-				res, err := l.n.Writer.Normal(t.Context(), func() *ingest.NormalLoad {
+				res, err := l.n.Writer.Normal(t.Context(), func() *write.NormalLoad {
 					n := normalLoad(l.f, "mine", 1, 2, io.EOF)
 					n.TwoPhase = true
 					return n
@@ -192,18 +192,18 @@ func TestLabelIsFreeAfterAFailedLoad(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		// break makes the first load fail.
-		load func(l *rig, n *ingest.NormalLoad) error
+		load func(l *rig, n *write.NormalLoad) error
 		end  error
 	}{
 		{"bad rows", nil, doriserr.New(doriserr.DataQuality, "too many filtered rows")},
-		{"the client went away within the body", func(l *rig, n *ingest.NormalLoad) error {
+		{"the client went away within the body", func(l *rig, n *write.NormalLoad) error {
 			ctx, cancel := context.WithCancel(l.Context())
 			n.Blocks.(*blocks).end = errors.New("sender is gone")
 			cancel()
 			_, err := l.n.Writer.Normal(ctx, n)
 			return err
 		}, nil},
-		{"the client went away before the begin was answered", func(l *rig, n *ingest.NormalLoad) error {
+		{"the client went away before the begin was answered", func(l *rig, n *write.NormalLoad) error {
 			ctx, cancel := context.WithCancel(l.Context())
 			l.f.setGate(func(gate context.Context, c meta.Command) error {
 				if _, ok := c.(*meta.BeginTxn); ok {
@@ -217,14 +217,14 @@ func TestLabelIsFreeAfterAFailedLoad(t *testing.T) {
 			_, err := l.n.Writer.Normal(ctx, n)
 			return err
 		}, nil},
-		{"the time was up", func(l *rig, n *ingest.NormalLoad) error {
+		{"the time was up", func(l *rig, n *write.NormalLoad) error {
 			ctx, cancel := context.WithTimeout(l.Context(), time.Second)
 			defer cancel()
 			time.Sleep(2 * time.Second)
 			_, err := l.n.Writer.Normal(ctx, n)
 			return err
 		}, nil},
-		{"the backend lost its power", func(l *rig, n *ingest.NormalLoad) error {
+		{"the backend lost its power", func(l *rig, n *write.NormalLoad) error {
 			failed := make(chan error, 1)
 			reached := make(chan struct{})
 			n.Blocks = stuck(reached)
@@ -250,7 +250,7 @@ func TestLabelIsFreeAfterAFailedLoad(t *testing.T) {
 				load := normalLoad(l.f, "mine", 1, 1, end)
 				run := tt.load
 				if run == nil {
-					run = func(l *rig, n *ingest.NormalLoad) error {
+					run = func(l *rig, n *write.NormalLoad) error {
 						_, err := l.n.Writer.Normal(l.Context(), n)
 						return err
 					}
@@ -321,7 +321,7 @@ func TestForgottenLeavesNothing(t *testing.T) {
 		if _, err := l.n.Sink.FinishTwoPhase(t.Context(), sink.TwoPhase{DB: "d", Label: "mine"}); err != nil {
 			t.Fatal(err)
 		}
-		if res, err := l.f.Propose(t.Context(), &meta.CleanLabel{DBID: load.Plan.Table.DBID}); err != nil || res.Count != 1 {
+		if res, err := l.f.Propose(t.Context(), &meta.CleanLabel{DBID: load.Table.DBID}); err != nil || res.Count != 1 {
 			t.Fatalf("%+v, %v", res, err)
 		}
 		if pending := l.n.Engine.PendingTxns(); len(pending) != 1 {

@@ -13,7 +13,7 @@ import (
 	"dorisgo/meta/priv"
 )
 
-// Accounts know who may do what. ingest.Resolver implements it.
+// Accounts know who may do what. write.Resolver implements it.
 type Accounts interface {
 	// Authenticate checks a password or a ticket for the purpose, or the cluster token if that is not empty.
 	Authenticate(ctx context.Context, user, password, token string, p priv.Purpose) error

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"dorisgo/be/ingest"
+	"dorisgo/be/write"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/sql/badrows"
@@ -14,7 +15,7 @@ import (
 func keepingRig(t *testing.T) (*rig, *meta.Table) {
 	r, rejected := newRig(t), meta.NewRejected()
 	rejected.Name = "t3" + meta.RejectedSuffix
-	r.f.plan = func(p *ingest.Plan) { p.Rejected = rejected }
+	r.f.plan = func(p *write.Plan) { p.Rejected = rejected }
 	r.f.tables["db.t3"].Props.GroupCommitDataBytes = 4096
 	return r, rejected
 }

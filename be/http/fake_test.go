@@ -16,6 +16,7 @@ import (
 
 	"dorisgo/be/ingest"
 	"dorisgo/be/sink"
+	"dorisgo/be/write"
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
@@ -31,7 +32,7 @@ import (
 type fakeBackend struct {
 	t      testing.TB
 	tables map[string]*meta.Table
-	plan   func(*ingest.Plan)
+	plan   func(*write.Plan)
 
 	mu     sync.Mutex
 	rows   []string
@@ -45,15 +46,15 @@ type fakeBackend struct {
 	groupResult groupcommit.Ack
 	groupErr    error
 	rejectedErr error
-	normal      func(context.Context, *ingest.NormalLoad) (ingest.NormalResult, error)
+	normal      func(context.Context, *write.NormalLoad) (write.NormalResult, error)
 	// finish answers the next second phases; finished are those that came.
 	finish   func(*sink.TwoPhase) error
 	finished []sink.TwoPhase
 	// sawToken is called with the token of each load into a group.
-	sawToken func(ingest.Token)
+	sawToken func(write.Token)
 	// hold keeps GroupCommit waiting; started hears of every call that waits.
 	hold    chan struct{}
-	started chan *ingest.GroupLoad
+	started chan *write.GroupLoad
 }
 
 func (f *fakeBackend) Authenticate(_ context.Context, user, password, token string, _ priv.Purpose) error {
@@ -81,12 +82,12 @@ func (f *fakeBackend) Authorize(_ context.Context, who priv.Who, rule *priv.Rule
 // Serves knows every backend on this machine.
 func (f *fakeBackend) Serves(host string, _ int) bool { return host == "127.0.0.1" }
 
-func (f *fakeBackend) Plan(_ context.Context, db, table string) (*ingest.Plan, error) {
+func (f *fakeBackend) Plan(_ context.Context, db, table string) (*write.Plan, error) {
 	t := f.tables[db+"."+table]
 	if t == nil {
 		return nil, doriserr.New(doriserr.UnknownTable, "unknown table, table=%s", table)
 	}
-	p := &ingest.Plan{Table: t}
+	p := &write.Plan{Table: t}
 	if f.plan != nil {
 		f.plan(p)
 	}
@@ -99,7 +100,7 @@ func (f *fakeBackend) called(format string, args ...any) {
 	f.calls = append(f.calls, fmt.Sprintf(format, args...))
 }
 
-func (f *fakeBackend) GroupCommit(ctx context.Context, l *ingest.GroupLoad) (groupcommit.Ack, error) {
+func (f *fakeBackend) GroupCommit(ctx context.Context, l *write.GroupLoad) (groupcommit.Ack, error) {
 	f.called("group async=%v own=%v%s", l.Async, l.Own != nil, map[bool]string{true: " switched"}[l.Switched != ""])
 	if f.hold != nil {
 		f.started <- l
@@ -109,7 +110,7 @@ func (f *fakeBackend) GroupCommit(ctx context.Context, l *ingest.GroupLoad) (gro
 			return groupcommit.Ack{}, ctx.Err()
 		}
 	}
-	if l.Plan.Table.IsRejected() && f.rejectedErr != nil {
+	if l.Table.IsRejected() && f.rejectedErr != nil {
 		return groupcommit.Ack{}, f.rejectedErr
 	}
 	f.mu.Lock()
@@ -148,7 +149,7 @@ func (f *fakeBackend) GroupCommit(ctx context.Context, l *ingest.GroupLoad) (gro
 	return groupcommit.Ack{Label: "group_commit_0a1b2c3d4e5f6071_8293a4b5c6d7e8f9", TxnID: 81, Async: l.Async, Switched: l.Switched, Visible: !l.Async}, nil
 }
 
-func (f *fakeBackend) Normal(ctx context.Context, l *ingest.NormalLoad) (ingest.NormalResult, error) {
+func (f *fakeBackend) Normal(ctx context.Context, l *write.NormalLoad) (write.NormalResult, error) {
 	f.called("normal %s two phases=%v", l.Label, l.TwoPhase)
 	if f.normal != nil {
 		return f.normal(ctx, l)
@@ -156,7 +157,7 @@ func (f *fakeBackend) Normal(ctx context.Context, l *ingest.NormalLoad) (ingest.
 	f.mu.Lock()
 	if id, used := f.labels[l.Label]; used {
 		f.mu.Unlock()
-		return ingest.NormalResult{}, &txn.LabelUsed{Label: l.Label, TxnID: id, State: txn.Visible}
+		return write.NormalResult{}, &txn.LabelUsed{Label: l.Label, TxnID: id, State: txn.Visible}
 	}
 	f.lastTx++
 	id := f.lastTx
@@ -170,10 +171,10 @@ func (f *fakeBackend) Normal(ctx context.Context, l *ingest.NormalLoad) (ingest.
 	defer f.mu.Unlock()
 	if err != nil {
 		delete(f.labels, l.Label)
-		return ingest.NormalResult{TxnID: id}, err
+		return write.NormalResult{TxnID: id}, err
 	}
 	f.rows = append(f.rows, rows...)
-	return ingest.NormalResult{TxnID: id, Visible: !l.TwoPhase}, nil
+	return write.NormalResult{TxnID: id, Visible: !l.TwoPhase}, nil
 }
 
 func (f *fakeBackend) FinishTwoPhase(_ context.Context, p sink.TwoPhase) (txn.State, error) {
@@ -189,7 +190,7 @@ func (f *fakeBackend) FinishTwoPhase(_ context.Context, p sink.TwoPhase) (txn.St
 	return 0, nil
 }
 
-func (f *fakeBackend) drain(ctx context.Context, s ingest.Blocks) (rows []string, err error) {
+func (f *fakeBackend) drain(ctx context.Context, s write.Blocks) (rows []string, err error) {
 	for {
 		var b *block.Block
 		b, err = s.Next(ctx)
@@ -254,7 +255,7 @@ func newRig(t *testing.T, change ...func(*options)) *rig {
 	t3 := loadtest.Table(t, loadtest.T3)
 	t3.Props = meta.Properties{LightSchemaChange: true, GroupCommitMode: "off_mode", GroupCommitDataBytes: 64 << 20}
 	t3.Partitions = []*meta.Partition{{ID: 1, Name: "t3"}}
-	f := &fakeBackend{t: t, started: make(chan *ingest.GroupLoad, 8), labels: map[string]int64{}, tables: map[string]*meta.Table{"db.t3": t3, "db.t x": t3, "db.secret": t3}}
+	f := &fakeBackend{t: t, started: make(chan *write.GroupLoad, 8), labels: map[string]int64{}, tables: map[string]*meta.Table{"db.t3": t3, "db.t x": t3, "db.secret": t3}}
 	quiet := slog.New(slog.DiscardHandler)
 	logs, err := errlog.Open(errlog.Options{Dir: t.TempDir(), Retention: time.Hour, Logger: quiet})
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"dorisgo/be/ingest"
+	"dorisgo/be/write"
 	"dorisgo/load/loadtest"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
@@ -44,7 +45,7 @@ func TestAKeptSetupChangesNoAnswer(t *testing.T) {
 	var keepsBad bool
 	rejected := meta.NewRejected()
 	rejected.Name = "t3" + meta.RejectedSuffix
-	r.f.plan = func(p *ingest.Plan) {
+	r.f.plan = func(p *write.Plan) {
 		if p.Table, p.Location = table, zone; keepsBad {
 			p.Rejected = rejected
 		}
@@ -79,7 +80,7 @@ func TestAKeptSetupChangesNoAnswer(t *testing.T) {
 		change()
 	}
 	var token txn.Token
-	r.f.sawToken = func(t ingest.Token) { token = t.Final() }
+	r.f.sawToken = func(t write.Token) { token = t.Final() }
 	send := func(w *wire, body string) (seen string, ends bool) {
 		clear(r.f.labels)
 		token = txn.Token{}

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"dorisgo/be/ingest"
+	"dorisgo/be/write"
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
 )
@@ -96,9 +97,9 @@ func TestGoldenReplies(t *testing.T) {
 	r.f.groupResult = groupcommit.Ack{Label: "group_commit_0_1", TxnID: 5}
 	golden(t, "publish_timeout.json", r.put(body, "group_commit", "sync_mode").text)
 	golden(t, "two_phase.json", r.put(body, "label", "l3", "two_phase_commit", "true").text)
-	r.f.normal = func(ctx context.Context, l *ingest.NormalLoad) (ingest.NormalResult, error) {
+	r.f.normal = func(ctx context.Context, l *write.NormalLoad) (write.NormalResult, error) {
 		_, err := r.f.drain(ctx, l.Blocks)
-		return ingest.NormalResult{TxnID: 9}, err
+		return write.NormalResult{TxnID: 9}, err
 	}
 	golden(t, "publish_timeout_normal.json", r.put(body, "label", "l4").text)
 	golden(t, "unauthorized.json", r.put(body, "Authorization", "Basic eDp5").text)
@@ -109,7 +110,7 @@ func TestGoldenReplies(t *testing.T) {
 // TestPanicIsAnswered: a load that panics has an answer, and its place is free again.
 func TestPanicIsAnswered(t *testing.T) {
 	r := newRig(t)
-	r.f.normal = func(context.Context, *ingest.NormalLoad) (ingest.NormalResult, error) { panic("index out of range") }
+	r.f.normal = func(context.Context, *write.NormalLoad) (write.NormalResult, error) { panic("index out of range") }
 	for range 3 {
 		if got := r.put("1,a,1\n", "label", "l").text; !strings.Contains(got, `"Status": "Fail"`) || !strings.Contains(got, "BUG") {
 			t.Errorf("%s", got)
@@ -508,7 +509,7 @@ func TestWaitingBodiesShareMemory(t *testing.T) {
 	r.f.hold = make(chan struct{})
 	body := rows(10000, 0)
 	held := make(chan reply, 3)
-	var loads []*ingest.GroupLoad
+	var loads []*write.GroupLoad
 	for range 3 {
 		go func() { held <- r.put(body, "group_commit", "sync_mode") }()
 		loads = append(loads, <-r.f.started)

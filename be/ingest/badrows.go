@@ -8,6 +8,7 @@ import (
 	"io"
 	"time"
 
+	"dorisgo/be/write"
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/load"
@@ -85,18 +86,16 @@ func (b *badRows) checkSoFar() error {
 	return b.list.CheckComplete()
 }
 
-const tooManyFiltered = "too many filtered rows"
-
 // check fails a load that has been read to its end and has too many bad rows. As in Doris, the
 // ratio does not count for a group commit of many rows.
 func (b *badRows) check(rows *load.Rows) error {
 	c := rows.Counts()
 	if c.TooMany(b.ratio) {
 		if !b.l.out.GroupCommit {
-			return doriserr.New(doriserr.DataQuality, tooManyFiltered)
+			return doriserr.New(doriserr.DataQuality, write.TooManyFiltered)
 		}
 		if c.Total <= b.l.limits.MemoryRows {
-			return doriserr.New(doriserr.DataQuality, tooManyFiltered+", %s", rows.FirstError())
+			return doriserr.New(doriserr.DataQuality, write.TooManyFiltered+", %s", rows.FirstError())
 		}
 	}
 	if !b.lossless {
@@ -121,8 +120,8 @@ func (b *badRows) keep(ctx context.Context, async bool) error {
 		from.Label = l.label()
 	}
 	err := b.list.Keep(from, cmp.Or(l.source.token.Final(), b.token), func(rows *block.Block, t txn.Token) error {
-		token := Token{t.Key, func() uint32 { return t.Sum }}
-		_, err := l.p.o.Store.GroupCommit(ctx, &GroupLoad{Plan: &Plan{Table: b.list.Into()}, RequestID: l.id, Token: token, Async: async, Block: rows})
+		token := write.Token{Key: t.Key, Sum: func() uint32 { return t.Sum }}
+		_, err := l.p.o.Store.GroupCommit(ctx, &write.GroupLoad{Table: b.list.Into(), RequestID: l.id, Token: token, Async: async, Block: rows})
 		return err
 	})
 	if err == nil {

@@ -8,11 +8,11 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"dorisgo/be/write"
 	"dorisgo/doriserr"
 	"dorisgo/load/bulk"
 	"dorisgo/load/record"
 	"dorisgo/meta"
-	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
 )
 
@@ -34,19 +34,19 @@ type BatchWrite struct {
 // concurrent use.
 type Batches struct {
 	p *Pipeline
-	w *Writer
+	w *write.Writer
 	// setups holds *Cache. Most loads have the same headers, and many the same table.
 	setups sync.Pool
 	// recent are the keys of rows, and points those of record.Series. In one set they would push each other out.
 	recent, points record.RecentKeys
-	leases         leases
+	leases         write.Leases
 	// warned are the tables that the log has a warning for.
 	warned hourlyTables
 }
 
 // NewBatches returns Batches for a pipeline that stores its rows with w.
-func NewBatches(p *Pipeline, w *Writer) *Batches {
-	return &Batches{p: p, w: w, setups: sync.Pool{New: func() any { return &Cache{} }}, leases: leases{w: w, queues: map[txn.Use]*changeQueue{}}}
+func NewBatches(p *Pipeline, w *write.Writer) *Batches {
+	return &Batches{p: p, w: w, setups: sync.Pool{New: func() any { return &Cache{} }}, leases: write.Leases{Writer: w}}
 }
 
 // Write either calls w.Done, or fails without having stored a row.
@@ -64,7 +64,7 @@ func (bs *Batches) Write(ctx context.Context, w *BatchWrite) (err error) {
 	}
 	db := w.Head.Db
 	b, err := body.decode(ctx, func(b *record.Batch) error {
-		b.Find = func(table string) *meta.Table { return bs.find(db, table) }
+		b.Find = func(table string) *meta.Table { return bs.w.Tables.Find(db, table) }
 		b.Stored = func() []*meta.Table { return bs.tablesOf(db) }
 		return w.Decode(b)
 	})
@@ -129,7 +129,7 @@ type tablePart struct {
 	// rows are those of table.Rows that are neither stored nor kept as bad rows.
 	rows []int32
 	// plan is nil if there is no such table, or the user may not write to it.
-	plan *Plan
+	plan *write.Plan
 	// Binding and key are for stored.
 	record.Binding
 	stored *meta.Table
@@ -148,7 +148,7 @@ type tablePart struct {
 	begun, badKept bool
 	// checker is set once a load has failed for its rows: each is then checked by itself.
 	// noPartitions is the reason to filter those that need a new partition, if there is one.
-	checker      *Writer
+	checker      *write.Writer
 	noPartitions string
 }
 

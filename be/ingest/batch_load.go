@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"dorisgo/be/sink"
+	"dorisgo/be/write"
 	"dorisgo/doriserr"
 	"dorisgo/load"
 	"dorisgo/load/record"
@@ -40,7 +41,7 @@ func (bs *Batches) load(ctx context.Context, h *bepb.DirectHead, p *tablePart) {
 	d.Cache = bs.setups.Get().(*Cache)
 	defer bs.setups.Put(d.Cache)
 	err := bs.p.Run(ctx, d, User{Name: h.User}, nil).Err
-	if errors.Is(err, errLateSchema) {
+	if errors.Is(err, write.ErrLateSchema) {
 		_ = bs.w.Tables.CatchUp(ctx) // if not, the load fails again
 		err = bs.p.Run(ctx, d, User{Name: h.User}, nil).Err
 	}
@@ -103,7 +104,7 @@ func (p *tablePart) forgetOutcomes() {
 }
 
 // narrow makes the retry filter out the rows that may have caused err. It reports false if nothing is left to try.
-func (p *tablePart) narrow(w *Writer, err error) bool {
+func (p *tablePart) narrow(w *write.Writer, err error) bool {
 	switch {
 	case !p.begun || p.noPartitions != "":
 		return false
@@ -145,7 +146,7 @@ func (bs *Batches) report(ctx context.Context, h *bepb.DirectHead, p *tablePart,
 	}
 	l, err := bs.p.Open(p.description(h, mode))
 	if l.user, l.plan = (User{Name: h.User}), p.plan; l.plan == nil {
-		l.plan = &Plan{}
+		l.plan = &write.Plan{}
 		bs.p.m.badRows.WithLabelValues("no_table").Add(float64(len(p.rows)))
 	}
 	if err != nil {

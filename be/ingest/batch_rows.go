@@ -122,7 +122,7 @@ func (d *partDecoder) check(b *block.Block, n int) (reason string) {
 	switch {
 	case d.change != nil && d.collisions != nil:
 		c := d.change
-		if reason := d.collisions.CheckAgainst(c.latest(string(b.AppendKey(nil, d.key.Columns, n))).live, row, d.fields, b, n); reason != "" {
+		if reason := d.collisions.CheckAgainst(c.latest(string(b.AppendKey(nil, d.key.Columns, n))).Live, row, d.fields, b, n); reason != "" {
 			return reason
 		}
 		return c.add(row, b, n)
@@ -212,7 +212,7 @@ func (d *partDecoder) checkAlone() (reason string) {
 	b.Reset()
 	d.trial.Append(d.fields, nil)
 	needed, err := partition.Needed(t, t.Epoch, b)
-	if err := cmp.Or(err, d.checker.checkSize(t, b), checkRowsFit(t, b)); err != nil {
+	if err := cmp.Or(err, d.checker.CheckRows(t, b)); err != nil {
 		return err.Error()
 	}
 	if len(needed) > 0 {

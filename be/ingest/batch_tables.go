@@ -18,14 +18,6 @@ import (
 // again if another request was first to take a name or a period.
 const leaderTries = 8
 
-// find looks in the backend's copy of the catalog, which may be late. It returns nil if the table is not there.
-func (bs *Batches) find(db, name string) (t *meta.Table) {
-	if d, ok := bs.w.Tables.Catalog.Database(db); ok {
-		t, _ = bs.w.Tables.Catalog.Table(d.ID, name)
-	}
-	return t
-}
-
 // tablesOf is like find for all tables of a database.
 func (bs *Batches) tablesOf(db string) []*meta.Table {
 	d, ok := bs.w.Tables.Catalog.Database(db)
@@ -69,7 +61,7 @@ func (bs *Batches) prepare(ctx context.Context, h *bepb.DirectHead, p *tablePart
 // bind finds the part's table and columns as they are now.
 func (bs *Batches) bind(ctx context.Context, h *bepb.DirectHead, p *tablePart) (err error) {
 	tables, t := bs.p.o.Tables, p.table
-	t.Resolve(func(name string) *meta.Table { return bs.find(h.Db, name) })
+	t.Resolve(func(name string) *meta.Table { return bs.w.Tables.Find(h.Db, name) })
 	host, _, _ := net.SplitHostPort(h.Client)
 	p.plan = nil
 	if err := tables.Authorize(ctx, priv.Who{User: h.User, Host: host}, loadRules[StreamLoad], meta.Scope{DB: h.Db, Table: t.Name}); err != nil {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"dorisgo/be/write"
 	"dorisgo/block"
 	"dorisgo/load/loadtest"
 )
@@ -22,14 +23,14 @@ type lateStore struct {
 	uses map[*block.Block]int
 }
 
-func (s *lateStore) Normal(ctx context.Context, l *NormalLoad) (NormalResult, error) {
+func (s *lateStore) Normal(ctx context.Context, l *write.NormalLoad) (write.NormalResult, error) {
 	var blocks []*block.Block
 	for {
 		b, err := l.Blocks.Next(ctx)
 		if errors.Is(err, io.EOF) {
 			break
 		} else if err != nil {
-			return NormalResult{}, err
+			return write.NormalResult{}, err
 		}
 		blocks = append(blocks, b)
 		s.uses[b]++
@@ -42,7 +43,7 @@ func (s *lateStore) Normal(ctx context.Context, l *NormalLoad) (NormalResult, er
 	for _, b := range blocks {
 		s.rows = append(s.rows, loadtest.Dump(s.t, b)...)
 	}
-	return NormalResult{TxnID: 1, Visible: true}, nil
+	return write.NormalResult{TxnID: 1, Visible: true}, nil
 }
 
 // TestLoadsShareBlocksButNoRows: a block serves a later load, which finds none of its rows, NULLs

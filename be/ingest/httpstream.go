@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 
+	"dorisgo/be/write"
 	"dorisgo/doriserr"
 	"dorisgo/load"
 	"dorisgo/meta"
@@ -97,7 +98,7 @@ func (h *spec) applyHints(sql string, l Limits) {
 		switch name := strings.ToLower(hint.Name); name {
 		case "time_zone":
 			zone = hint.Value
-		case insert.PartialVariable, newKeysVariable: // they depend on the table: see applyVariables
+		case insert.PartialVariable, write.NewKeysVariable: // they depend on the table: see applyVariables
 		default:
 			ignored = append(ignored, name)
 		}

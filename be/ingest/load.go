@@ -10,6 +10,7 @@ import (
 	"net/textproto"
 	"time"
 
+	"dorisgo/be/write"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
@@ -75,14 +76,14 @@ type Load struct {
 
 	setup *setup
 	spec  *spec
-	plan  *Plan
+	plan  *write.Plan
 	body  body
 	// input is the body, behind the decompressor and the bytes that peekNames has read, if it did.
 	input        io.Reader
 	decompressor io.Closer
 	source       source
 	bad          badRows
-	group        GroupLoad
+	group        write.GroupLoad
 	out          Result
 }
 

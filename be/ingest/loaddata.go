@@ -7,6 +7,8 @@ import (
 	"net/textproto"
 	"strings"
 
+	"dorisgo/be/inflight"
+	"dorisgo/be/write"
 	"dorisgo/doriserr"
 	"dorisgo/rpc/bepb"
 )
@@ -14,7 +16,9 @@ import (
 // Relay runs the loads whose bytes a frontend passes on for a user whom it has authenticated:
 // LOAD DATA LOCAL INFILE, and Stream Loads from the web page.
 type Relay struct {
-	Service  *Service
+	Writer *write.Writer
+	// Running counts the loads, and refuses new ones once the node stops.
+	Running  *inflight.Counter
 	Pipeline *Pipeline
 	// AppendAnswer encodes the answer to a Stream Load.
 	AppendAnswer func([]byte, *Result) []byte
@@ -23,11 +27,10 @@ type Relay struct {
 // Serve runs one load. Only the frontend's explicit mark ends the body: a stream that just breaks
 // must not commit half a file.
 func (r Relay) Serve(stream bepb.Backend_LoadDataServer) error {
-	s := r.Service
-	if !s.inflight.Enter() {
-		return doriserr.New(doriserr.NotAdmitted, "backend %d is starting or stopping", s.w.BackendID)
+	if !r.Running.Enter() {
+		return doriserr.New(doriserr.NotAdmitted, "backend %d is starting or stopping", r.Writer.BackendID)
 	}
-	defer s.inflight.Leave()
+	defer r.Running.Leave()
 	first, err := stream.Recv()
 	if err != nil {
 		return doriserr.FromStatus(err)
@@ -41,7 +44,7 @@ func (r Relay) Serve(stream bepb.Backend_LoadDataServer) error {
 		d.Kind = StreamLoad
 	}
 	// The statement often follows a TRUNCATE. If the copy stays behind, the load reports it.
-	_ = s.w.Tables.CatchUp(ctx)
+	_ = r.Writer.Tables.CatchUp(ctx)
 	res := r.Pipeline.Run(ctx, d, User{Name: head.GetUser()}, &relayedBody{stream: stream, streamLoad: head.GetStreamLoad()})
 	if head.GetStreamLoad() {
 		return stream.Send(&bepb.LoadDataReply{Answer: r.AppendAnswer(nil, res)})

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"dorisgo/be/write"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/sql/insert"
@@ -15,9 +16,6 @@ import (
 
 // A load that is meant as a partial update and runs as an ordinary one erases columns. This file
 // finds that intent where the headers do not state it plainly.
-
-// newKeysVariable says what a partial update does with a key that the table lacks.
-const newKeysVariable = "partial_update_new_key_behavior"
 
 // resolvePartial completes the spec of a load into a UNIQUE KEY table.
 func (l *Load) resolvePartial() {
@@ -40,7 +38,7 @@ func (l *Load) applyVariables() {
 		switch strings.ToLower(hint.Name) {
 		case insert.PartialVariable:
 			partial = hint.Value
-		case newKeysVariable:
+		case write.NewKeysVariable:
 			newKeys = hint.Value
 		}
 	}
@@ -56,7 +54,7 @@ func (l *Load) applyVariables() {
 		newKeys = cmp.Or(newKeys, "APPEND")
 	}
 	if h.newKeyBehavior == "" && newKeys != "" {
-		h.obeyHint(setNewKeyBehavior, newKeysVariable, newKeys, l.limits)
+		h.obeyHint(setNewKeyBehavior, write.NewKeysVariable, newKeys, l.limits)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"dorisgo/be/write"
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
 	"dorisgo/load/loadtest"
@@ -34,21 +35,21 @@ func (o *oneTable) Authorize(_ context.Context, who priv.Who, rule *priv.Rule, _
 	return nil
 }
 
-func (o *oneTable) Plan(context.Context, string, string) (*Plan, error) {
-	return &Plan{Table: o.table}, nil
+func (o *oneTable) Plan(context.Context, string, string) (*write.Plan, error) {
+	return &write.Plan{Table: o.table}, nil
 }
 
-func (o *oneTable) GroupCommit(context.Context, *GroupLoad) (groupcommit.Ack, error) {
+func (o *oneTable) GroupCommit(context.Context, *write.GroupLoad) (groupcommit.Ack, error) {
 	return groupcommit.Ack{}, errors.New("no groups")
 }
 
-func (o *oneTable) Normal(ctx context.Context, l *NormalLoad) (NormalResult, error) {
+func (o *oneTable) Normal(ctx context.Context, l *write.NormalLoad) (write.NormalResult, error) {
 	for {
 		b, err := l.Blocks.Next(ctx)
 		if errors.Is(err, io.EOF) {
-			return NormalResult{TxnID: 1, Visible: true}, nil
+			return write.NormalResult{TxnID: 1, Visible: true}, nil
 		} else if err != nil {
-			return NormalResult{TxnID: 1}, err
+			return write.NormalResult{TxnID: 1}, err
 		}
 		o.rows = append(o.rows, loadtest.Dump(o.t, b)...)
 	}
@@ -99,9 +100,9 @@ func TestRun(t *testing.T) {
 // stuckStore takes no rows until the load ends.
 type stuckStore struct{ *oneTable }
 
-func (stuckStore) Normal(ctx context.Context, _ *NormalLoad) (NormalResult, error) {
+func (stuckStore) Normal(ctx context.Context, _ *write.NormalLoad) (write.NormalResult, error) {
 	<-ctx.Done()
-	return NormalResult{}, ctx.Err()
+	return write.NormalResult{}, ctx.Err()
 }
 
 func TestATimeoutNamesTheLimitThatEndedTheLoad(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 
+	"dorisgo/be/write"
 	"dorisgo/block"
 	"dorisgo/load"
 	"dorisgo/load/arrow"
@@ -20,7 +21,7 @@ type source struct {
 	rows *load.Rows
 	// closer is the decompressor or the Parquet file, if there is one.
 	closer io.Closer
-	token  Token
+	token  write.Token
 	// size is the largest block of a stream, least the one that is made however
 	// short the memory is, in bytes.
 	size, least int

@@ -5,31 +5,17 @@ import (
 	"io"
 	"strconv"
 
+	"dorisgo/be/write"
 	"dorisgo/meta/txn"
 )
 
-// Token is a load's group_commit_token, zero if it has none.
-type Token struct {
-	Key uint64
-	// Sum covers the uncompressed body, and the headers that give it its meaning. It is valid once all rows have been read.
-	Sum func() uint32
-}
-
-// Final is the token of a load whose rows have all been read.
-func (t Token) Final() txn.Token {
-	if t.Key == 0 {
-		return txn.Token{}
-	}
-	return txn.Token{Key: t.Key, Sum: t.Sum()}
-}
-
 // withToken returns the load's token, and the reader through which its body must pass.
-func (h *spec) withToken(body io.Reader) (Token, io.Reader) {
+func (h *spec) withToken(body io.Reader) (write.Token, io.Reader) {
 	if h.token == "" {
-		return Token{}, body
+		return write.Token{}, body
 	}
 	r := &checksumReader{r: body, sum: h.headerSum}
-	return Token{txn.TokenKey(h.token, cmp.Or(h.tokenNumber, 1)), func() uint32 { return r.sum }}, r
+	return write.Token{Key: txn.TokenKey(h.token, cmp.Or(h.tokenNumber, 1)), Sum: func() uint32 { return r.sum }}, r
 }
 
 // addToSum adds a header to what makes a repeat the same load.

@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"time"
 
+	"dorisgo/be/write"
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
 	"dorisgo/meta"
+	"dorisgo/meta/txn"
 )
 
 // write decides between group commit and a normal load (docs/group-commit.md), and stores the
@@ -38,13 +40,13 @@ func (l *Load) writeNormal(ctx context.Context, src *source) error {
 	o.GroupCommit, o.Label = false, l.label()
 	src.rows.StopEarly(l.bad.ratio == 0)
 	start := time.Now()
-	n := &NormalLoad{
-		Plan: l.plan, Label: l.label(), RequestID: l.id, Token: src.token, TwoPhase: l.spec.twoPhase, Timeout: l.spec.timeout,
+	n := &write.NormalLoad{
+		Table: l.plan.Table, Label: l.label(), RequestID: l.id, Token: src.token, TwoPhase: l.spec.twoPhase, Timeout: l.spec.timeout,
 		Blocks: src, Partial: src.rows.Partial(l.spec.newKeys()),
 		Written: func() (int64, error) { return src.rows.Counts().Filtered, l.bad.keep(ctx, false) },
 	}
 	if l.d.Messages != nil {
-		n.Progress = l.progress
+		n.Job = write.Job{Progress: l.progress, Source: txn.RoutineLoadTask, Failure: errBatchFailed}
 	}
 	res, err := l.p.o.Store.Normal(ctx, n)
 	o.TxnID, o.BeginTime, o.CommitTime = res.TxnID, res.BeginTime, res.CommitTime
@@ -87,7 +89,7 @@ func (l *Load) writeGrouped(ctx context.Context, src *source, async bool, whySyn
 		return err
 	}
 	g := &l.group
-	*g = GroupLoad{Plan: l.plan, RequestID: l.id, Token: src.token, Switched: whySync}
+	*g = write.GroupLoad{Table: l.plan.Table, RequestID: l.id, Token: src.token, Switched: whySync}
 	// Shippers give up before the default interval ends, and send their rows again.
 	g.Urgent = l.d.part != nil && l.plan.Table.Props.GroupCommitIntervalMs == meta.DefaultIntervalMs
 	if complete {

@@ -16,6 +16,7 @@ import (
 
 	"dorisgo/be/inflight"
 	"dorisgo/be/ingest"
+	"dorisgo/be/write"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/meta/routine"
@@ -25,7 +26,7 @@ import (
 // Service is safe for concurrent use, once its exported fields are set.
 type Service struct {
 	Pipeline *ingest.Pipeline
-	Tables   *ingest.Resolver
+	Tables   *write.Resolver
 	// Running counts tasks, and refuses them once the node stops. Stopping is closed then.
 	Running  *inflight.Counter
 	Stopping <-chan struct{}
@@ -114,7 +115,7 @@ func (s *Service) checkMapping(ctx context.Context, j *job) error {
 // RunTask answers the call of that name. It always returns an error.
 func (s *Service) RunTask(ctx context.Context, r *bepb.RoutineJob, send func(*bepb.TaskReport) error) error {
 	if !s.Running.Enter() {
-		return ingest.ErrStopping
+		return write.ErrStopping
 	}
 	defer s.Running.Leave()
 	s.tasks.Add(1)

@@ -12,6 +12,7 @@ import (
 
 	"dorisgo/be/ingest"
 	"dorisgo/be/sink"
+	"dorisgo/be/write"
 	"dorisgo/doriserr"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
@@ -55,7 +56,7 @@ func (t *task) run(ctx context.Context) (err error) {
 	g.Go(func() error {
 		select {
 		case <-t.s.Stopping:
-			return ingest.ErrStopping
+			return write.ErrStopping
 		case <-ctx.Done():
 			return ctx.Err()
 		}

@@ -57,7 +57,7 @@ func (p *Peers) client(id int64) (bepb.BackendClient, error) {
 // WriteRowsets stores rowsets on a backend, durably.
 func (p *Peers) WriteRowsets(ctx context.Context, id int64, r *bepb.WriteRowsetsRequest) (*bepb.WriteRowsetsReply, error) {
 	if id == p.Self {
-		return write(ctx, p.Engine, p.RemoveGone, r)
+		return storeRowsets(ctx, p.Engine, p.RemoveGone, r)
 	}
 	if b, ok := p.Catalog.Backend(id); ok && !b.Alive {
 		return nil, doriserr.New(doriserr.NoBackend, "it is not alive")
@@ -140,8 +140,8 @@ func (p *Peers) Query(ctx context.Context, id int64, r *bepb.QueryRequest) (bepb
 	return c.Query(ctx, r)
 }
 
-// write stores one request's rowsets in one batch for each root.
-func write(ctx context.Context, e *storage.Engine, removeGone func(context.Context) error, r *bepb.WriteRowsetsRequest) (*bepb.WriteRowsetsReply, error) {
+// storeRowsets stores one request's rowsets in one batch for each root.
+func storeRowsets(ctx context.Context, e *storage.Engine, removeGone func(context.Context) error, r *bepb.WriteRowsetsRequest) (*bepb.WriteRowsetsReply, error) {
 	cols := schema.FromPB(r.Columns)
 	replicas := map[int64]*bepb.TabletReplica{}
 	for _, replica := range r.Replicas {

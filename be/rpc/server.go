@@ -15,6 +15,7 @@ import (
 	"dorisgo/be/ingest"
 	"dorisgo/be/kafka"
 	"dorisgo/be/pins"
+	"dorisgo/be/write"
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
 	"dorisgo/groupcommit/wal"
@@ -50,7 +51,7 @@ type Server struct {
 	Catalog     *catalog.Catalog
 	WALs        *wal.Manager
 	GroupCommit *groupcommit.Manager
-	Loads       *ingest.Service
+	Loads       *write.Service
 	History     *ingest.History
 	// ServeInsert, ServeLoadData and ServeDirect run the loads that FEs stream.
 	ServeInsert   func(bepb.Backend_InsertServer) error
@@ -108,7 +109,7 @@ func (s *Server) BuildIndex(ctx context.Context, r *bepb.BuildIndexRequest) (*be
 func (s *Server) Register(srv *peer.Server) {
 	bepb.RegisterBackendServer(srv, s)
 	peer.HandleCalls(srv, writeService, func(ctx context.Context, r *bepb.WriteRowsetsRequest) (proto.Message, error) {
-		return write(ctx, s.Engine, s.RemoveGone, r)
+		return storeRowsets(ctx, s.Engine, s.RemoveGone, r)
 	})
 	peer.HandleCalls(srv, peer.LookupService, func(ctx context.Context, r *bepb.LookupRequest) (proto.Message, error) {
 		return s.Exec.Lookup(ctx, r)
@@ -129,7 +130,7 @@ func (s *Server) WriteRowsets(stream bepb.Backend_WriteRowsetsServer) error {
 		if err != nil {
 			return err
 		}
-		reply, err := write(stream.Context(), s.Engine, s.RemoveGone, r)
+		reply, err := storeRowsets(stream.Context(), s.Engine, s.RemoveGone, r)
 		if err != nil {
 			return doriserr.ToStatus(err)
 		}

@@ -139,7 +139,7 @@ var mutations = []mutation{
 	{"write-order: a delete outlives older WALs", "meta/txn/order.go", `min(lowest, v)`, `max(lowest, v)`, "meta", "TestALoadPassesOnlyAnExpiredGroup"},
 	{"write-order: also with a sequence value", "meta/txn/order.go", `now-d.Since`, `max(now, b.clock)-d.Since`, "meta", "TestDeletesWithASequenceAge"},
 
-	{"bad-rows-first: no commit without the bad rows", "be/ingest/writer.go", `filtered, err = n.Written()`, `_ = n.Written`, "test/testcluster", "TestNoCommitWithoutBadRows"},
+	{"bad-rows-first: no commit without the bad rows", "be/write/txn.go", `filtered, err = n.Written()`, `_ = n.Written`, "test/testcluster", "TestNoCommitWithoutBadRows"},
 	{"bad-rows-first: nor a place in a group", "sql/badrows/badrows.go", `err == nil || doriserr.Is(err, doriserr.TokenUsed)`, `true`, "be/http", "TestBadRowsGoFirst"},
 	{"bad-rows-first: nor for an INSERT", "sql/badrows/badrows.go", `err == nil || doriserr.Is(err, doriserr.TokenUsed)`, `true`, "fe/exec", "TestBadRowsGoFirst"},
 	{"bad-rows-first: a statement keeps its bad rows once", "fe/exec/badrows.go", `st.kept = numbers`, ``, "fe/exec", "TestPlanningAgainKeepsBadRowsOnce"},

@@ -2,7 +2,7 @@ package lint
 
 // partitionMutations break the rules of partitions.
 var partitionMutations = []mutation{
-	{"rows-follow-partitions: the partition comes before the answer", "be/ingest/group.go", `w.Sink.Cover(ctx, load.Table, 0, rows)`, `w.Sink.Cover(ctx, load.Table, 0, rows.Gather(nil))`, "test/testcluster", "TestWALsFollowTheirPartitions"},
+	{"rows-follow-partitions: the partition comes before the answer", "be/write/group.go", `w.Sink.Cover(ctx, load.Table, 0, rows)`, `w.Sink.Cover(ctx, load.Table, 0, rows.Gather(nil))`, "test/testcluster", "TestWALsFollowTheirPartitions"},
 	{"rows-follow-partitions: a new partition takes older groups", "meta/command_partition.go", `s.newPartitions(parts, 0)`, `s.newPartitions(parts, t.Epoch)`, "test/testcluster", "TestAStreamOutlastsADrop"},
 	{"rows-follow-partitions: a dropped one keeps its rows", "sql/partition/locate.go", `t.Dropped[i].Until > epoch`, `false`, "sql/partition", "TestModel"},
 	{"rows-follow-partitions: and gets no later ones", "sql/partition/locate.go", `.Until > epoch`, `.Until >= epoch`, "sql/partition", "TestModel"},

@@ -9,7 +9,7 @@ var tableMutations = []mutation{
 	{"light-changes: old rows keep their default", "sql/ddl/alter_build.go", `was.Name, was.Initial,`, `was.Name, nil,`, "sql/ddl", "TestDefinitions"},
 	{"light-changes: the newest columns, not the last", "storage/tablet/schema.go", `if rs.SchemaVersion >= newest.SchemaVersion {`, `if true {`, "test/testcluster", "TestSchemaChangeModel"},
 	{"light-changes: checksums share their columns", "storage/rowio/checksum.go", `tablet.Newest(s.Rowsets)`, `tablet.Newest(s.Rowsets[:1])`, "test/testcluster", "TestSchemaChangeModel"},
-	{"light-changes: a refused load begins again", "be/ingest/resolver.go", ` || now.SchemaVersion > t.SchemaVersion`, ``, "test/testcluster", "TestSchemaChangeInTheMiddle"},
+	{"light-changes: a refused load begins again", "be/write/resolver.go", ` || now.SchemaVersion > t.SchemaVersion`, ``, "test/testcluster", "TestSchemaChangeInTheMiddle"},
 	{"light-changes: a read checks its columns", "query/plan/replicas.go", `t.SchemaVersion != ref.Table.SchemaVersion`, `false`, "query/plan", "TestSchemaChangesAfterTranslation"},
 	{"delete-predicates: a predicate keeps its schema", "meta/command_alter.go", `return t.Rows == 0`, `return false`, "meta", "TestAlterOvertakes"},
 	{"delete-predicates: a predicate reaches new partitions", "meta/command_txn.go", `!considered[b.PartitionID] || `, ``, "be", "TestADeleteReachesNewPartitions"},

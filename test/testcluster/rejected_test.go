@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"dorisgo/be/ingest"
+	"dorisgo/be/write"
 	"dorisgo/block"
 	"dorisgo/meta"
 	"dorisgo/sql/badrows"
@@ -57,8 +57,8 @@ func TestNoCommitWithoutBadRows(t *testing.T) {
 	good, notKept := block.New(plan.Table.Types()), errors.New("not kept")
 	good.Col(0).AppendInt64(1)
 	good.EndRow()
-	_, err = node.Writer.Normal(t.Context(), &ingest.NormalLoad{
-		Plan: plan, Label: "l", RequestID: [16]byte{1}, Timeout: time.Minute, Blocks: &onlyBlock{good},
+	_, err = node.Writer.Normal(t.Context(), &write.NormalLoad{
+		Table: plan.Table, Label: "l", RequestID: [16]byte{1}, Timeout: time.Minute, Blocks: &onlyBlock{good},
 		Written: func() (int64, error) { return 1, notKept },
 	})
 	if !errors.Is(err, notKept) {
@@ -88,9 +88,9 @@ func TestBadRowsOnALeavingBackend(t *testing.T) {
 	bad.Add(1, "bad", []byte("y"))
 	good.Col(0).AppendInt64(2)
 	good.EndRow()
-	for _, l := range []*ingest.GroupLoad{
-		{Plan: &ingest.Plan{Table: plan.Rejected}, Block: bad.Block(badrows.Origin{At: time.Now()})},
-		{Plan: plan, Block: good},
+	for _, l := range []*write.GroupLoad{
+		{Table: plan.Rejected, Block: bad.Block(badrows.Origin{At: time.Now()})},
+		{Table: plan.Table, Block: good},
 	} {
 		l.RequestID = [16]byte{1}
 		if _, err := leaving.Writer.GroupCommit(t.Context(), l); err != nil {

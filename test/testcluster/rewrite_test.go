@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"dorisgo/be/ingest"
 	"dorisgo/be/sink"
+	"dorisgo/be/write"
 	"dorisgo/block"
 	"dorisgo/fe"
 	"dorisgo/meta"
@@ -350,8 +350,8 @@ func (r *rewriting) streams() {
 			b.EndRow()
 			return b, nil
 		}
-		_, err := node.Writer.Normal(r.t.Context(), &ingest.NormalLoad{
-			Plan: &ingest.Plan{Table: t}, Label: "stream", Timeout: time.Minute, Blocks: blocksOf(next),
+		_, err := node.Writer.Normal(r.t.Context(), &write.NormalLoad{
+			Table: t, Label: "stream", Timeout: time.Minute, Blocks: blocksOf(next),
 		})
 		r.must(err)
 		r.want(allRows, "1,1", "1,2", "1,3", "1,4")

@@ -1,4 +1,4 @@
-package ingest
+package write
 
 import (
 	"cmp"
@@ -19,14 +19,14 @@ import (
 	"dorisgo/value"
 )
 
-// A statement gathers insertBlockBytes of rows for each write, and insertsAtOnce
-// statements do so at a time. The sink bounds the blocks that are being written.
+// A statement gathers insertBlockBytes of rows for each write, and at most insertsAtOnce
+// statements gather at a time. The sink bounds the blocks that are being written.
 const (
 	insertBlockBytes = 16 << 20
 	insertsAtOnce    = 16
 )
 
-// QueryFunc is exec.Executor.Query.
+// QueryFunc runs a query and passes on the chunks of its result, as exec.Executor.Query does.
 type QueryFunc func(context.Context, *bepb.QueryRequest, func(*bepb.QueryChunk) error) error
 
 // Inserter runs INSERT ... SELECT (docs/internals/protocol/changes.md#commit-on-order). It is safe for
@@ -43,8 +43,7 @@ func NewInserter(s *Service, query QueryFunc, blockBytes int) *Inserter {
 	return &Inserter{s: s, query: query, blockBytes: min(blockBytes, insertBlockBytes), slots: make(chan struct{}, insertsAtOnce)}
 }
 
-// Serve runs one statement as one transaction, which it commits only when the FE
-// orders it.
+// Serve runs one statement as one transaction, and commits only when the frontend orders the commit.
 func (in *Inserter) Serve(stream bepb.Backend_InsertServer) (err error) {
 	w := in.s.w
 	if !in.s.inflight.Enter() {
@@ -59,7 +58,7 @@ func (in *Inserter) Serve(stream bepb.Backend_InsertServer) (err error) {
 		if conv != nil {
 			rows = conv.Result().Loaded
 		}
-		in.s.done(item.GetTableId(), start, int64(rows), err)
+		in.s.finish(item.GetTableId(), start, int64(rows), err)
 	}(time.Now())
 	first, err := stream.Recv()
 	if err != nil {
@@ -88,7 +87,7 @@ func (in *Inserter) Serve(stream bepb.Backend_InsertServer) (err error) {
 	}
 	out, err := w.commit(ctx, tx, txn.TokenOf(item.Token), written, int64(conv.Result().Filtered), w.visibleWait(item))
 	if doriserr.Decided(err) {
-		return w.abort(ctx, tx, err) // before the answer, since the FE may try again under this label
+		return w.abort(ctx, tx, err) // before the answer, since the frontend may try again under this label
 	}
 	if err != nil {
 		return err
@@ -121,7 +120,7 @@ func (in *Inserter) target(ctx context.Context, job *bepb.InsertJob) (*insert.Ta
 	if len(job.GetLoad().GetRequestId()) != 16 || job.Query == nil {
 		return nil, doriserr.New(doriserr.Internal, "an INSERT came without a request id or a query")
 	}
-	t, err := in.s.plannedTable(ctx, job.Load)
+	t, err := in.s.w.findTable(ctx, job.Load)
 	if err != nil {
 		return nil, err
 	}
@@ -143,7 +142,7 @@ func (in *Inserter) target(ctx context.Context, job *bepb.InsertJob) (*insert.Ta
 	return target, target.Into(job.Load.Partitions)
 }
 
-// awaitCommitOrder reports what was written, and returns nil if the FE wants it committed.
+// awaitCommitOrder reports what was written, and returns nil if the frontend orders the commit.
 func awaitCommitOrder(stream bepb.Backend_InsertServer, res insert.Result) error {
 	if err := stream.Send(insertReply(res)); err != nil {
 		return doriserr.FromStatus(err)
@@ -167,12 +166,12 @@ func (in *Inserter) write(ctx context.Context, tx sink.Txn, t *meta.Table, job *
 	defer stopReading()
 	next, stop := iter.Pull2(in.blocks(reading, t, job.Query, conv))
 	defer stop()
-	t, err := w.prepared(ctx, t, tx, job.Load)
+	t, err := w.prepareTable(ctx, t, tx, job.Load)
 	if err != nil {
 		return nil, err
 	}
-	defer w.growing.end(tx.ID)
-	written, err := w.Sink.WriteStream(ctx, tx, t, w.partial(tx, t, partialOf(job.Load), w.visibleWait(job.Load), func(ctx context.Context) (*block.Block, error) {
+	defer w.underWay.end(tx.ID)
+	written, err := w.Sink.WriteStream(ctx, tx, t, w.prepareRows(tx, t, partialOf(job.Load), w.visibleWait(job.Load), func(ctx context.Context) (*block.Block, error) {
 		defer context.AfterFunc(ctx, stopReading)() // a failed write ends the query
 		b, err, ok := next()
 		if !ok {
@@ -186,7 +185,7 @@ func (in *Inserter) write(ctx context.Context, tx sink.Txn, t *meta.Table, job *
 		return b, err
 	}))
 	if _, read := doriserr.PlaceOf(err); !read && doriserr.Is(err, doriserr.NoBackend) {
-		// The FE would blame this backend and run the query again on another one, in vain.
+		// The frontend would blame this backend and run the query again on another one, in vain.
 		err = doriserr.New(doriserr.FewReplicas, "%s", err)
 	}
 	return written, err

@@ -1,4 +1,4 @@
-package ingest
+package write
 
 import (
 	"context"
@@ -20,8 +20,8 @@ import (
 	"dorisgo/storage"
 )
 
-// A copy writes blocks of insertBlockBytes. With a UNIQUE KEY each is a transaction of about
-// copyKeys rows at most, since the table's loads become visible only after its publish.
+// A copy writes blocks of insertBlockBytes. With a UNIQUE KEY, each block is a transaction of about
+// copyKeys rows at most, since the table's loads become visible only after that transaction is published.
 const copyKeys = 1 << 14
 
 // Copier brings the older rows of tablets into the shadows of a heavy schema change, one tablet
@@ -52,7 +52,7 @@ func (c *Copier) CopyTablet(ctx context.Context, r *bepb.CopyTabletRequest) (err
 	if !ok || t.Rewrite.Shadow(r.ShadowId) == nil {
 		return errNoShadow
 	}
-	// Before the wait for the slot, during which merges would take the version away.
+	// The snapshot comes before the wait for the slot, during which merges could remove the version.
 	snapshot, err := storage.WhenPublished(ctx, c.engine, storage.PublishWait(false), func() (*storage.Snapshot, error) {
 		return c.engine.Snapshot(ctx, r.PartitionId, r.TabletId, r.Version)
 	})
@@ -76,21 +76,21 @@ func (c *Copier) CopyTablet(ctx context.Context, r *bepb.CopyTabletRequest) (err
 
 var errNoShadow = doriserr.New(doriserr.Conflict, "the schema change has given this copy up")
 
-// commitSome is one transaction of a copy.
+// commitSome copies as many of the remaining rows as one transaction takes.
 func (c *Copier) commitSome(ctx context.Context, r *bepb.CopyTabletRequest, rows *oldRows) error {
 	var id [16]byte
 	_, _ = rand.Read(id[:]) // never fails
 	job := rows.table.Rewrite
-	// Any other label would count as a client's, and push theirs out.
+	// Any other label would count as a client's, and push the labels of clients out.
 	tx, err := c.w.begin(ctx, rows.table, beginRequest(rows.table, id, txn.StreamLabel(id), time.Duration(job.TimeoutMs)*time.Millisecond, txn.BackendStreaming))
 	if err != nil {
 		return err
 	}
-	shadow := c.w.placed(ctx, rows.table, tx).Rewrite.Shadow(r.ShadowId)
+	shadow := c.w.withReplicas(ctx, rows.table, tx).Rewrite.Shadow(r.ShadowId)
 	if shadow == nil {
 		return c.w.abort(ctx, tx, errNoShadow)
 	}
-	w, err := c.w.Sink.WriteStream(ctx, tx, sink.ShadowTable(job, shadow), rows.transaction())
+	w, err := c.w.Sink.WriteStream(ctx, tx, sink.ShadowTable(job, shadow), rows.nextTransaction())
 	if err != nil {
 		return c.w.abort(ctx, tx, err)
 	}
@@ -99,17 +99,17 @@ func (c *Copier) commitSome(ctx context.Context, r *bepb.CopyTabletRequest, rows
 	return err
 }
 
-// oldRows are those of a tablet that are still to be copied.
+// oldRows yields the rows of a tablet that are still to be copied.
 type oldRows struct {
 	table *meta.Table
 	next  func() (*block.Block, error, bool) //nolint:staticcheck // as iter.Pull2 returns it
 	more  bool
-	// stopping ends the copy, for which no stop of the backend should wait.
+	// stopping reports that the backend stops, which must not wait for the copy.
 	stopping func() bool
 }
 
-// transaction is the converted blocks of the next one.
-func (o *oldRows) transaction() groupcommit.Stream {
+// nextTransaction returns the blocks of the next transaction, converted to the new schema.
+func (o *oldRows) nextTransaction() groupcommit.Stream {
 	unique, full := o.table.Keys == meta.UniqueKeys, false
 	return func(context.Context) (*block.Block, error) {
 		rows := block.New(o.table.Types())

@@ -1,4 +1,4 @@
-package ingest
+package write
 
 import (
 	"context"
@@ -85,10 +85,10 @@ func (a *fakeFrontend) WriteRowsets(context.Context, int64, *bepb.WriteRowsetsRe
 	return nil, nil
 }
 
-func serviceOn(fe *fakeFrontend) *Service {
+func writerOn(fe *fakeFrontend) *Writer {
 	log := slog.New(slog.DiscardHandler)
 	s := sink.New(sink.Identity{BackendID: 1, BootEpoch: 1}, fe, fe, log)
-	return NewService(NewWriter(WriterOptions{Tables: &Resolver{Catalog: catalog.New(), Sink: s}, Sink: s, Logger: log}), nil)
+	return NewWriter(Options{Tables: &Resolver{Catalog: catalog.New(), Sink: s}, Sink: s, Logger: log})
 }
 
 // TestUndecidedLoadsAreAborted: a plain load that ends without a decision leaves no transaction
@@ -130,13 +130,13 @@ func TestUndecidedLoadsAreAborted(t *testing.T) {
 					}
 					return nil
 				}
-				l := serviceOn(fe)
+				w := writerOn(fe)
 				ctx, stop := context.WithCancel(t.Context())
 				var wg sync.WaitGroup
-				wg.Go(func() { l.w.Run(ctx) })
+				wg.Go(func() { w.Run(ctx) })
 				load, cancel := context.WithTimeout(t.Context(), time.Second)
 				defer cancel()
-				if _, err := l.normal(load, plainTable(), plainLoad(t)); err == nil {
+				if _, err := w.commitItem(load, plainTable(), plainLoad(t)); err == nil {
 					t.Error("the load succeeded")
 				}
 				time.Sleep(time.Hour)
@@ -156,13 +156,13 @@ func TestUndecidedLoadsAreAborted(t *testing.T) {
 func TestNoFrontendBegins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fe := &fakeFrontend{begun: map[[16]byte]int64{}, begin: func(context.Context) error { return doriserr.New(doriserr.Unknown, "connection refused") }}
-		l := serviceOn(fe)
+		w := writerOn(fe)
 		start := time.Now()
-		_, err := l.normal(t.Context(), plainTable(), plainLoad(t))
+		_, err := w.commitItem(t.Context(), plainTable(), plainLoad(t))
 		if took := time.Since(start); !doriserr.Is(err, doriserr.Timeout) || took != beginWait {
 			t.Errorf("%v after %v", err, took)
 		}
-		if len(l.w.aborter.queue) != 1 {
+		if len(w.aborter.queue) != 1 {
 			t.Error("nobody looks after what may have begun")
 		}
 	})

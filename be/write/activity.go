@@ -1,4 +1,4 @@
-package ingest
+package write
 
 import (
 	"time"
@@ -8,21 +8,18 @@ import (
 	"dorisgo/rpc/peer"
 )
 
-// tableSeconds is for how many seconds each table's loads are told apart.
+// tableSeconds is for how many seconds Activity reports the loads of each table separately.
 const tableSeconds = 30
 
-// Count adds a load of the Pipeline to what Activity reports.
-func (s *Service) Count(r *Result) {
-	catalog := s.w.Tables.Catalog
-	if db, ok := catalog.Database(r.DB); ok {
-		if t, ok := catalog.Table(db.ID, r.Table); ok {
-			s.pulse.Add(t.ID, r.Start, r.Counts.Loaded, r.Stored())
-		}
+// Count adds a load that has not passed through the Service to what Activity reports.
+func (s *Service) Count(db, table string, start time.Time, rows int64, stored bool) {
+	if t := s.w.Tables.Find(db, table); t != nil {
+		s.pulse.Add(t.ID, start, rows, stored)
 	}
 }
 
-// Activity is what the web page shows of some tables. Times are relative to now, so that
-// the clocks of nodes need not agree.
+// Activity returns what the web page shows of some tables. Times are relative to now, so that the clocks of the nodes
+// need not agree.
 func (s *Service) Activity(tableIDs []int64) (tables []*bepb.TableActivity, seconds []*bepb.LoadSecond) {
 	loads := make(map[int64][]int64, len(tableIDs))
 	for _, id := range tableIDs {

@@ -1,8 +1,7 @@
-package ingest
+package write
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"fmt"
 	"hash/maphash"
@@ -15,16 +14,15 @@ import (
 	"dorisgo/groupcommit"
 	"dorisgo/load"
 	"dorisgo/meta"
-	"dorisgo/rpc/bepb"
 	"dorisgo/storage/rowset"
 	"dorisgo/value"
 )
 
-// maxInserted bounds the keys that a flexible update remembers as its own.
+// maxInserted bounds the number of inserted keys that a flexible update remembers.
 const maxInserted = 1 << 20
 
-// partialUpdate prepares the rows of one partial update for the replicas, which complete
-// them when they publish. Only here can a client still be told that a key is missing.
+// partialUpdate prepares the rows of one partial update for the replicas, which complete the rows when they publish. It
+// checks for missing keys, because the client can no longer be told of them after the commit.
 type partialUpdate struct {
 	load.Partial
 	w     *Writer
@@ -33,40 +31,20 @@ type partialUpdate struct {
 	epoch uint64
 	cols  []value.Column
 	keys  []int
-	// versions hold all that was acknowledged before the load.
+	// versions has for each partition a version with all rows that were acknowledged before the load.
 	versions map[int64]int64
-	// inserted are hashes of the keys for which the load had a row that can stand alone.
+	// inserted has the hashes of the keys for which the load had a row with all required values.
 	inserted map[uint64]bool
 	seed     maphash.Seed
 	// remembers says that inserted is needed: some rows may be able to insert their keys, and others not.
 	remembers bool
 }
 
-// partialOf is the partial update that an INSERT asks for, nil for none.
-func partialOf(item *bepb.LoadItem) *load.Partial {
-	if item.Partial == nil {
-		return nil
-	}
-	p := &load.Partial{}
-	for _, i := range item.Partial.Omitted {
-		p.Omitted = append(p.Omitted, int(i))
-	}
-	if item.Partial.RefuseNewKeys {
-		p.NewKeys = load.RefuseNewKeys
-	}
-	return p
-}
-
-// visibleWait is an INSERT's insert_visible_timeout_ms.
-func (w *Writer) visibleWait(item *bepb.LoadItem) time.Duration {
-	return cmp.Or(time.Duration(item.VisibleMs)*time.Millisecond, w.Sink.VisibleWait)
-}
-
-// partial turns the blocks of a load into those of the partial update p, unless p is nil, and checks the size
-// of their rows. Before the first one it waits for earlier async rows, at most for wait. The caller calls
-// w.growing.end once the transaction is decided.
-func (w *Writer) partial(tx sink.Txn, t *meta.Table, p *load.Partial, wait time.Duration, next groupcommit.Stream) groupcommit.Stream {
-	next = w.sized(t, next)
+// prepareRows checks the size of a stream's rows and, unless p is nil, turns them into the partial update p. A partial
+// update first waits for earlier async rows, at most for wait. The caller calls w.underWay.end once the transaction is
+// decided.
+func (w *Writer) prepareRows(tx sink.Txn, t *meta.Table, p *load.Partial, wait time.Duration, next groupcommit.Stream) groupcommit.Stream {
+	next = w.withSizeCheck(t, next)
 	if p == nil {
 		return next
 	}
@@ -167,8 +145,8 @@ func (u *partialUpdate) borrow(b *block.Block) {
 	}
 }
 
-// successors has for each row the next one of its key, or the row itself if there is none,
-// or if that one deletes the key or has a lower sequence value.
+// successors returns for each row the next row with the same key. It returns the row itself if there is no next row, or
+// if the next row deletes the key or has a lower sequence value.
 func (u *partialUpdate) successors(b *block.Block) []int32 {
 	sign := b.Col(slices.IndexFunc(u.cols, func(c value.Column) bool { return c.DeleteSign }))
 	seq := slices.IndexFunc(u.cols, func(c value.Column) bool { return c.Sequence })
@@ -198,7 +176,7 @@ func (u *partialUpdate) missingColumn(b *block.Block, row int) string {
 	return ""
 }
 
-// check filters or refuses those rows of toCheck whose keys are new.
+// check filters or refuses the rows in toCheck whose keys the table lacks.
 func (u *partialUpdate) check(ctx context.Context, b *block.Block, toCheck []int32) (*block.Block, error) {
 	if len(toCheck) == 0 {
 		return b, nil
@@ -209,9 +187,7 @@ func (u *partialUpdate) check(ctx context.Context, b *block.Block, toCheck []int
 		return nil, err
 	}
 	err = keysByTablet(table, u.epoch, asked, func(t sink.TabletRows, keys [][]byte) error {
-		reply, err := askReplicas(ctx, u.w.BackendID, t.Tablet, u.w.HasKeys, &bepb.HasKeysRequest{
-			PartitionId: t.PartitionID, TabletId: t.Tablet.ID, LeastVersion: u.versions[t.PartitionID], Keys: keys,
-		})
+		reply, err := u.w.hasKeys(ctx, t, u.versions, keys, nil)
 		for i, ok := range reply.GetFound() {
 			isNew[toCheck[t.Rows[i]]] = !ok
 		}
@@ -253,5 +229,71 @@ func (u *partialUpdate) refuse(b *block.Block, row int) error {
 		return doriserr.New(doriserr.DataQuality, "%s. Row with %s is not in table.", reason, key)
 	}
 	u.Filter(reason, key)
+	return nil
+}
+
+// checkGrowth refuses rows that would be too large together with the stored values that they keep. It checks only rows
+// with a large value, since all smaller values together add a quarter of the limit at most.
+func (u *partialUpdate) checkGrowth(ctx context.Context, b *block.Block) error {
+	var long []int
+	for i := range u.cols {
+		if isLong(u.cols[i].Type) {
+			long = append(long, i)
+		}
+	}
+	if len(long) < 2 {
+		return nil // the row's own size was checked
+	}
+	large := u.w.MaxRowBytes() / 4 / len(long)
+	if b.Bytes() <= large {
+		return nil
+	}
+	for row := range b.Rows() {
+		if slices.ContainsFunc(long, func(i int) bool { return len(b.Col(i).Raw(row)) > large }) {
+			if err := u.checkRowGrowth(ctx, b.Slice(row, row+1)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// checkRowGrowth does the check of checkGrowth for a block of one row.
+func (u *partialUpdate) checkRowGrowth(ctx context.Context, row *block.Block) error {
+	table, err := u.w.Sink.Cover(ctx, u.table, u.epoch, row)
+	if err != nil {
+		return err
+	}
+	tablets, err := sink.Distribute(table, u.epoch, row)
+	if err != nil {
+		return err
+	}
+	t, key := tablets[0], row.AppendKey(nil, u.keys, 0)
+	given, sizes := row.Col(len(u.cols)).Raw(0), valueSizes{}
+	for i := range u.cols {
+		if given[i] != rowset.Omitted {
+			sizes[u.cols[i].UniqueID] = len(row.Col(i).Raw(0))
+		}
+	}
+	// The running loads are read before the stored row, so that a load which ends in between is not missed.
+	coming := u.w.underWay.add(u.txnID, updatedRow{t.Tablet.ID, string(key)}, sizes)
+	reply, err := u.w.hasKeys(ctx, t, u.versions, [][]byte{key}, u.cols)
+	if err != nil {
+		return err
+	}
+	size := 0
+	for i := range u.cols {
+		n, ok := sizes[u.cols[i].UniqueID]
+		if !ok {
+			n = coming[u.cols[i].UniqueID]
+			if i < len(reply.Sizes) {
+				n = max(n, int(reply.Sizes[i]))
+			}
+		}
+		size += n
+	}
+	if limit := u.w.MaxRowBytes(); size > limit {
+		return rowTooLarge(u.table, size, limit)
+	}
 	return nil
 }

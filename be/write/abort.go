@@ -1,4 +1,4 @@
-package ingest
+package write
 
 import (
 	"context"
@@ -10,12 +10,10 @@ import (
 	"dorisgo/rpc/fepb"
 )
 
-// aborter ends transactions outside groups whose load ended without a decision: the
-// client or its FE went away, or the time was up, while the FE was asked. Left
-// alone they stay open for their time-out, hours, with their label and their
-// place in the quota. Whoever waited for such a load was told that its outcome
-// is not known, so an abort is as true as a commit that came first.
-// It is safe for concurrent use.
+// aborter ends the transactions of loads that got no decision, because the client or the frontend went away or the time
+// was up. Such a transaction would stay open for hours, and hold its label and its place in the quota. The client was
+// told that the outcome is not known, so both an abort and an earlier commit are correct. The aborter is safe for
+// concurrent use.
 type aborter struct {
 	sink *sink.Sink
 	log  *slog.Logger
@@ -27,8 +25,7 @@ type aborter struct {
 
 // undecided is a transaction that may be open.
 type undecided struct {
-	// begin is set if it is not known whether the transaction exists; asking
-	// again gives the same one.
+	// begin is set if the transaction may not exist. Repeating the request returns the same transaction.
 	begin  *fepb.BeginRequest
 	tx     sink.Txn
 	reason string
@@ -38,7 +35,7 @@ func newAborter(s *sink.Sink, log *slog.Logger) *aborter {
 	return &aborter{sink: s, log: log, wake: make(chan struct{}, 1)}
 }
 
-// add hands a transaction over and does not wait.
+// add queues a transaction for its abort, and does not wait.
 func (a *aborter) add(u undecided) {
 	a.mu.Lock()
 	a.queue = append(a.queue, u)
@@ -49,10 +46,10 @@ func (a *aborter) add(u undecided) {
 	}
 }
 
-// abortsAtOnce bounds the requests to the FE after it was away.
+// abortsAtOnce bounds the concurrent requests to a frontend that has come back.
 const abortsAtOnce = 16
 
-// run works until ctx ends. The frontend aborts what is left then, at the latest when this
+// run aborts the queued transactions until ctx ends. The frontend aborts the remaining ones, at the latest when this
 // backend registers again.
 func (a *aborter) run(ctx context.Context) {
 	var wg sync.WaitGroup
@@ -82,7 +79,7 @@ func (a *aborter) run(ctx context.Context) {
 	}
 }
 
-// abort asks until the FE has decided: sink asks again as long as ctx lives.
+// abort aborts one transaction. The sink repeats its requests until the leader decides or ctx ends.
 func (a *aborter) abort(ctx context.Context, u undecided) {
 	if u.begin != nil {
 		var err error

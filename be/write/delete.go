@@ -1,4 +1,4 @@
-package ingest
+package write
 
 import (
 	"context"
@@ -18,7 +18,7 @@ import (
 // deleteTries is how often a DELETE asks for its commit while loads fill new partitions.
 const deleteTries = 10
 
-// deleteWhere is writeAndCommit for a DELETE in a table without a UNIQUE KEY.
+// deleteWhere writes and commits the predicate of a DELETE in a table without a UNIQUE KEY.
 func (w *Writer) deleteWhere(ctx context.Context, tx sink.Txn, item *bepb.LoadItem, wait time.Duration) (sink.Outcome, error) {
 	if _, err := w.Sink.AwaitEarlier(ctx, tx, wait); err != nil {
 		return sink.Outcome{}, w.abort(ctx, tx, err)
@@ -41,8 +41,8 @@ func (w *Writer) deleteWhere(ctx context.Context, tx sink.Txn, item *bepb.LoadIt
 	}
 }
 
-// writeDelete adds to written the partitions that it has not considered yet: a load may have made some
-// since the DELETE began, and must not be deleted by half.
+// writeDelete writes the predicate to the partitions that written does not cover yet. A load may have made partitions
+// since the DELETE began, and the DELETE must reach all rows of that load or none.
 func (w *Writer) writeDelete(ctx context.Context, tx sink.Txn, item *bepb.LoadItem, written *sink.Written) error {
 	if err := w.Tables.CatchUp(ctx); err != nil {
 		return doriserr.New(doriserr.Timeout, "nothing was deleted: the catalog of backend %d is late: %s", w.BackendID, err)

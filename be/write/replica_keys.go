@@ -1,4 +1,4 @@
-package ingest
+package write
 
 import (
 	"context"
@@ -8,6 +8,9 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/schema"
+	"dorisgo/value"
 )
 
 const (
@@ -16,7 +19,7 @@ const (
 	keysWait  = 30 * time.Second
 )
 
-// keysByTablet calls do with the keys of b's rows, for as many rows of one tablet as fit a request.
+// keysByTablet calls do with the keys of b's rows, each time for as many rows of one tablet as fit into a request.
 func keysByTablet(t *meta.Table, epoch uint64, b *block.Block, do func(part sink.TabletRows, keys [][]byte) error) error {
 	tablets, err := sink.Distribute(t, epoch, b)
 	if err != nil {
@@ -38,7 +41,7 @@ func keysByTablet(t *meta.Table, epoch uint64, b *block.Block, do func(part sink
 	return nil
 }
 
-// askReplicas tries a tablet's replicas, that of the backend self first.
+// askReplicas sends a request to the replicas of a tablet until one answers. It tries the backend self first.
 func askReplicas[Q, R any](ctx context.Context, self int64, t *meta.Tablet, ask func(context.Context, int64, *Q) (*R, error), request *Q) (reply *R, err error) {
 	for _, local := range []bool{true, false} {
 		for _, replica := range t.Replicas {
@@ -54,4 +57,14 @@ func askReplicas[Q, R any](ctx context.Context, self int64, t *meta.Tablet, ask 
 		}
 	}
 	return nil, doriserr.New(doriserr.FewReplicas, "no replica of tablet %d can look up the keys of the load: %v", t.ID, err)
+}
+
+// hasKeys asks a replica of a tablet which keys it has, in the version of its partition or a later one. The reply
+// also has the sizes of the stored values of the columns in measure.
+func (w *Writer) hasKeys(ctx context.Context, t sink.TabletRows, versions map[int64]int64, keys [][]byte, measure []value.Column) (*bepb.HasKeysReply, error) {
+	r := &bepb.HasKeysRequest{PartitionId: t.PartitionID, TabletId: t.Tablet.ID, LeastVersion: versions[t.PartitionID], Keys: keys}
+	if measure != nil {
+		r.Measure = schema.ToPB(measure)
+	}
+	return askReplicas(ctx, w.BackendID, t.Tablet, w.HasKeys, r)
 }

@@ -1,4 +1,4 @@
-package ingest
+package write
 
 import (
 	"context"
@@ -16,6 +16,22 @@ import (
 
 // catalogWait is how long a load waits for the copy of the catalog to catch up.
 const catalogWait = 5 * time.Second
+
+// NewKeysVariable names the variable that says what a partial update does with a key that the table lacks.
+const NewKeysVariable = "partial_update_new_key_behavior"
+
+// Plan describes a table as it was when a load looked the table up. Nobody changes a Plan.
+type Plan struct {
+	Table *meta.Table
+	// Rejected takes the rows that the load filters. It is nil if the table keeps no bad rows.
+	Rejected *meta.Table
+	// Histories are the history tables of the table's materialized views.
+	Histories []*meta.Table
+	// Location is the cluster's time_zone. Nil means UTC.
+	Location *time.Location
+	// PartialInserts and NewKeys are the global variables for partial updates, or "" if they are not set.
+	PartialInserts, NewKeys string
+}
 
 // Resolver looks up users and tables in the backend's copy of the catalog, and lets the copy
 // catch up with the leader where it may be stale. It is safe for concurrent use.
@@ -35,7 +51,7 @@ func (r *Resolver) Authenticate(ctx context.Context, user, password, token strin
 		}
 		return nil
 	}
-	return r.upToDate(ctx, func() error {
+	return r.askCatalog(ctx, func() error {
 		u := r.Catalog.User(user)
 		if priv.CheckPassword(u, password) {
 			return nil
@@ -51,14 +67,14 @@ func (r *Resolver) Authenticate(ctx context.Context, user, password, token strin
 	})
 }
 
-// Authorize implements Tables.
+// Authorize checks what an authenticated user may do with a database or table.
 func (r *Resolver) Authorize(ctx context.Context, who priv.Who, rule *priv.Rule, on meta.Scope) error {
-	return r.upToDate(ctx, func() error { return rule.Check(r.Catalog, who, on) })
+	return r.askCatalog(ctx, func() error { return rule.Check(r.Catalog, who, on) })
 }
 
-// Plan implements Tables.
+// Plan looks up a table for a load.
 func (r *Resolver) Plan(ctx context.Context, db, table string) (p *Plan, err error) {
-	err = r.upToDate(ctx, func() error {
+	err = r.askCatalog(ctx, func() error {
 		p, err = r.plan(db, table)
 		return err
 	})
@@ -91,7 +107,7 @@ func (r *Resolver) plan(db, table string) (*Plan, error) {
 	}
 	if t.Keys == meta.UniqueKeys {
 		p.PartialInserts, _ = r.Catalog.Global(insert.PartialVariable)
-		p.NewKeys, _ = r.Catalog.Global(newKeysVariable)
+		p.NewKeys, _ = r.Catalog.Global(NewKeysVariable)
 	}
 	if zone, ok := r.Catalog.Global("time_zone"); ok {
 		if loc, err := value.ParseZone(zone); err == nil {
@@ -101,7 +117,7 @@ func (r *Resolver) plan(db, table string) (*Plan, error) {
 	return p, nil
 }
 
-// CatchUp waits until the copy has what the leader has now.
+// CatchUp waits until the copy of the catalog has all that the leader has now.
 func (r *Resolver) CatchUp(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, catalogWait)
 	defer cancel()
@@ -112,10 +128,9 @@ func (r *Resolver) CatchUp(ctx context.Context) error {
 	return r.Catalog.Wait(ctx, index)
 }
 
-// upToDate asks the copy of the catalog. The copy may be behind a CREATE TABLE or GRANT
-// that the client just saw succeed: what it refuses is asked again once it has reached
-// the leader's index.
-func (r *Resolver) upToDate(ctx context.Context, ask func() error) error {
+// askCatalog calls ask, and after an error calls it again once the copy of the catalog has caught up. The copy may lack
+// a CREATE TABLE or GRANT that the client has just seen succeed.
+func (r *Resolver) askCatalog(ctx context.Context, ask func() error) error {
 	err := ask()
 	if err == nil || r.CatchUp(ctx) != nil {
 		return err
@@ -126,7 +141,7 @@ func (r *Resolver) upToDate(ctx context.Context, ask func() error) error {
 // table finds a table at the schema version that a frontend has planned a load on.
 func (r *Resolver) table(ctx context.Context, id int64, schema int32) (*meta.Table, error) {
 	t, ok := r.Catalog.TableByID(id)
-	if !ok && r.CatchUp(ctx) == nil { // one that was replaced is not worth waiting for
+	if !ok && r.CatchUp(ctx) == nil { // a table that was replaced is not worth waiting for
 		if t, ok = r.Catalog.TableByID(id); !ok {
 			return nil, doriserr.New(doriserr.SchemaChanged, "table %d was dropped or replaced", id)
 		}
@@ -148,13 +163,21 @@ func (r *Resolver) table(ctx context.Context, id int64, schema int32) (*meta.Tab
 	return t, nil
 }
 
-// newer is t as it is now, if err refused a load only because of a TRUNCATE or a schema
-// change since it was planned. Otherwise it is nil.
-func (r *Resolver) newer(ctx context.Context, t *meta.Table, err error) *meta.Table {
+// replan returns the current version of t, if err has refused a load only because of a TRUNCATE or a schema change
+// since the load was planned. Otherwise it returns nil.
+func (r *Resolver) replan(ctx context.Context, t *meta.Table, err error) *meta.Table {
 	if doriserr.Is(err, doriserr.SchemaChanged) && r.CatchUp(ctx) == nil {
 		if now, ok := r.Catalog.TableByID(t.ID); ok && (now.Epoch > t.Epoch || now.SchemaVersion > t.SchemaVersion) {
 			return now
 		}
 	}
 	return nil
+}
+
+// Find looks a table up without waiting for the catalog. It returns nil if the table is not there.
+func (r *Resolver) Find(db, name string) (t *meta.Table) {
+	if d, ok := r.Catalog.Database(db); ok {
+		t, _ = r.Catalog.Table(d.ID, name)
+	}
+	return t
 }

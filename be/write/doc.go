@@ -1,0 +1,11 @@
+// Package write takes blocks of rows and returns their commit. It does not know how the rows reached the backend.
+//
+// A Writer stores rows in one of three ways: in a group (group.go), in a transaction of their own (txn.go), or under
+// a table lease, if they depend on the stored rows (lease.go). Package groupcommit keeps the groups, and be/sink
+// talks to the replicas and the leader. A Service takes the blocks that frontends send (service.go), an Inserter
+// those of INSERT … SELECT (insert.go), and a Copier those of a schema change (copy.go).
+//
+// Invariants:
+//   - A load joins a group completely or not at all, since a group cannot take half of a load back.
+//   - A load whose outcome is not known leaves no transaction open (abort.go).
+package write

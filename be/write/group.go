@@ -1,0 +1,193 @@
+package write
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/binary"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"dorisgo/be/sink"
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/groupcommit"
+	"dorisgo/internal/buffer"
+	"dorisgo/meta"
+	"dorisgo/meta/txn"
+	"dorisgo/sql/partition"
+)
+
+// GroupLoad is a load for group commit, whose bad rows have been filtered.
+type GroupLoad struct {
+	Table *meta.Table
+	// RequestID is the same on every hop and retry of a request.
+	RequestID [16]byte
+	Token     Token
+	// Async, Switched and Urgent mean the same as in groupcommit.Load. The Ack tells whether the load ran as async.
+	Async    bool
+	Switched groupcommit.SyncReason
+	Urgent   bool
+	// Block holds all rows, at least one. It is nil if Own is set.
+	Block *block.Block
+	// Own yields the rows of a load that has outgrown group_commit_data_bytes. Such a load runs as sync in a group
+	// of its own, which an error of Own aborts.
+	Own Blocks
+	// Admitted, unless it is nil, may be called once, when the group has a copy of the rows. The caller then owns
+	// Block again, and need not hold its memory until the commit.
+	Admitted func()
+}
+
+// errMustWait says that a load cannot join its group at once.
+var errMustWait = errors.New("the load must wait for its place in a group")
+
+// enterGroup is the one way into a group for a load whose rows have all arrived. It checks the rows, has their
+// partitions made, adds the load, and waits for the acknowledgement.
+//
+// If place is not nil, enterGroup waits for nothing: it stores there the place of the load, on which the caller
+// waits. After an error no group has any of the rows then, so the caller may try again with a nil place.
+func (w *Writer) enterGroup(ctx context.Context, load *groupcommit.Load, place *groupcommit.Joined) (ack groupcommit.Ack, err error) {
+	t, rows := load.Table, load.Block
+	// Encoded rows go into the WAL as they came, unless a check needs their values.
+	if _, share := w.rowLimits(t); rows == nil && (len(load.Encoded) > share || t.Rewrite != nil || t.Partitioned()) {
+		if rows, err = decode(t, load.Encoded); err != nil {
+			return ack, err
+		}
+		if err := w.checkSize(t, rows); err != nil {
+			return ack, err
+		}
+	}
+	if err := checkRowsFit(t, rows); err != nil {
+		return ack, err
+	}
+	if place == nil {
+		if load.Table, err = w.Sink.Cover(ctx, load.Table, 0, rows); err != nil {
+			return ack, err
+		}
+	} else if t.Partitioned() {
+		if needed, err := partition.Needed(t, t.Epoch, rows); err != nil || len(needed) > 0 {
+			return ack, errMustWait
+		}
+	}
+	if load.Async && w.ForceSync() {
+		load.Async, load.Switched = false, groupcommit.SyncForced
+	}
+	if load.Async && load.Block != nil {
+		encodeForWAL(load)
+	}
+	if place == nil {
+		return w.Groups.Add(ctx, load)
+	}
+	joined, ok := w.Groups.TryAdd(load)
+	if !ok {
+		return ack, errMustWait
+	}
+	*place = joined
+	return ack, nil
+}
+
+// GroupCommit adds a load to a group, and returns when the load may be acknowledged: an async load once its WAL record
+// is on disk, a sync load once the group is visible. The Writer owns the blocks until it calls Admitted.
+func (w *Writer) GroupCommit(ctx context.Context, g *GroupLoad) (groupcommit.Ack, error) {
+	var beginBy int64
+	if g.Block != nil && g.Token.Key != 0 {
+		stored, by, err := w.Sink.CheckToken(ctx, g.Table.ID, g.Token.Final())
+		if err != nil {
+			return groupcommit.Ack{}, err
+		}
+		beginBy = by
+		if stored != nil {
+			return groupcommit.Ack{Label: stored.Label, TxnID: stored.TxnID, Async: g.Async, Visible: true, Duplicate: true}, nil
+		}
+	}
+	if g.Block != nil {
+		if err := w.checkSize(g.Table, g.Block); err != nil {
+			return groupcommit.Ack{}, err
+		}
+		if _, err := w.ids.Fill(ctx, g.Table, g.Block, false); err != nil {
+			return groupcommit.Ack{}, err
+		}
+	}
+	ack, taken, err := w.addToGroup(ctx, g.Table, g, beginBy)
+	for now := w.Tables.replan(ctx, g.Table, err); now != nil && !taken; now = w.Tables.replan(ctx, now, err) {
+		ack, taken, err = w.addToGroup(ctx, now, g, beginBy)
+	}
+	if doriserr.Is(err, doriserr.NotAdmitted) && g.Block != nil && w.Tables.CatchUp(ctx) == nil && w.Tables.Catalog.Decommissioned(w.BackendID) {
+		return w.commitAlone(ctx, g) // a decommissioned backend opens no groups
+	}
+	if err != nil {
+		return groupcommit.Ack{}, err
+	}
+	return ack, nil
+}
+
+// addToGroup gives a load to a group of t. If taken is false, no row was used, and the caller may try again.
+func (w *Writer) addToGroup(ctx context.Context, t *meta.Table, g *GroupLoad, beginBy int64) (ack groupcommit.Ack, taken bool, err error) {
+	load := &groupcommit.Load{Table: t, RequestID: g.RequestID, BeginBy: beginBy, Switched: g.Switched, Urgent: g.Urgent}
+	if g.Own != nil {
+		var used atomic.Bool
+		load.Token.Key, load.Sum = g.Token.Key, g.Token.Sum
+		ack, err = w.Groups.AddAlone(ctx, load, func(ctx context.Context) (*block.Block, error) {
+			used.Store(true)
+			rows, err := w.withIDs(g.Table, w.withSizeCheck(g.Table, g.Own.Next))(ctx)
+			if err != nil {
+				return nil, err
+			}
+			return reshape(rows, g.Table, t)
+		})
+		return ack, used.Load(), err
+	}
+	rows, err := reshape(g.Block, g.Table, t)
+	if err != nil {
+		return ack, false, err
+	}
+	load.Async, load.Token = g.Async, g.Token.Final()
+	load.Block, load.Rows, load.Bytes = rows, rows.Rows(), int64(rows.Bytes())
+	load.Joined = func() {
+		// No memory budget counts these copies, so they must not wait for the commit.
+		load.Encoded, load.Block, g.Block = nil, nil, nil
+		if g.Admitted != nil {
+			g.Admitted()
+		}
+	}
+	ack, err = w.enterGroup(ctx, load, nil)
+	return ack, g.Block == nil, err
+}
+
+// encodeForWAL encodes the block of a load into a pooled buffer, which is released when the load has joined its group.
+func encodeForWAL(load *groupcommit.Load) {
+	record, joined := buffer.Get(int(load.Bytes)+2*load.Block.NumCols()+binary.MaxVarintLen64), load.Joined
+	load.Encoded = block.AppendEncoded(record.B, load.Block)
+	load.Joined = func() {
+		record.Release()
+		joined()
+	}
+}
+
+// reshape converts rows from the columns that a load was planned with to the table's current columns.
+func reshape(rows *block.Block, planned, now *meta.Table) (*block.Block, error) {
+	if now == planned {
+		return rows, nil
+	}
+	return sink.Convert(rows, planned.Stored(), now)
+}
+
+// commitAlone commits a group load in a transaction of its own. The load's client was sent here before the frontend
+// heard that this backend is leaving.
+func (w *Writer) commitAlone(ctx context.Context, g *GroupLoad) (groupcommit.Ack, error) {
+	timeout := time.Hour
+	if deadline, ok := ctx.Deadline(); ok {
+		timeout = time.Until(deadline)
+	}
+	id := g.RequestID
+	if g.Table.IsRejected() {
+		rand.Read(id[:]) // the load of the good rows begins its transaction under the same id
+	}
+	tx, err := w.begin(ctx, g.Table, beginRequest(g.Table, id, txn.StreamLabel(id), timeout, txn.BackendStreaming))
+	if err != nil {
+		return groupcommit.Ack{}, err
+	}
+	out, err := w.writeAndCommit(ctx, tx, g.Token.Final(), g.Table, g.Block, 0, w.Sink.VisibleWait)
+	r := ownReply(&tx, &out)
+	return groupcommit.Ack{Label: r.Label, TxnID: r.TxnId, Visible: out.State == txn.Visible, Duplicate: r.Duplicate}, err
+}

@@ -1,0 +1,179 @@
+package write
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"dorisgo/be/sink"
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/groupcommit"
+	"dorisgo/load"
+	"dorisgo/meta"
+	"dorisgo/meta/txn"
+	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/fepb"
+)
+
+// An item is a load that a frontend sends: the encoded rows of a statement, or the predicate of a DELETE.
+
+// itemBegin builds the request that begins the transaction of an item.
+func itemBegin(t *meta.Table, item *bepb.LoadItem) *fepb.BeginRequest {
+	return beginRequest(t, [16]byte(item.RequestId), item.Label, time.Duration(item.TimeoutMs)*time.Millisecond, txn.InsertStreaming)
+}
+
+// seriesOf returns the series from which an item may take a transaction that was begun ahead. The series is zero if the
+// item needs its own begin: the time of the begin decides what the item reads, replaces or repeats, or the client has
+// chosen a label and may look the label up while the load runs.
+func seriesOf(t *meta.Table, item *bepb.LoadItem) groupcommit.Series {
+	if item.Overwrite != nil || item.Delete != nil || len(item.Token) > 0 || partialOf(item) != nil || item.Label != txn.InsertLabel([16]byte(item.RequestId)) {
+		return groupcommit.Series{}
+	}
+	return groupcommit.SeriesOf(t, false)
+}
+
+// partialOf returns the partial update that an INSERT asks for, or nil.
+func partialOf(item *bepb.LoadItem) *load.Partial {
+	if item.Partial == nil {
+		return nil
+	}
+	p := &load.Partial{}
+	for _, i := range item.Partial.Omitted {
+		p.Omitted = append(p.Omitted, int(i))
+	}
+	if item.Partial.RefuseNewKeys {
+		p.NewKeys = load.RefuseNewKeys
+	}
+	return p
+}
+
+// visibleWait returns how long an item waits for VISIBLE, by its insert_visible_timeout_ms.
+func (w *Writer) visibleWait(item *bepb.LoadItem) time.Duration {
+	return cmp.Or(time.Duration(item.VisibleMs)*time.Millisecond, w.Sink.VisibleWait)
+}
+
+// prepareTable returns the table with its current replicas, and starts an overwrite if the item asks for one.
+func (w *Writer) prepareTable(ctx context.Context, t *meta.Table, tx sink.Txn, item *bepb.LoadItem) (*meta.Table, error) {
+	if t = w.withReplicas(ctx, t, tx); item.Overwrite == nil {
+		return t, nil
+	}
+	return w.Sink.Overwrite(ctx, tx, t, item.Overwrite.Whole, item.Partitions)
+}
+
+// commitAhead stores an item under a transaction that was begun ahead. If ended is false, the caller continues with the
+// begin r, which finds the same transaction if the commit has given it the item's label.
+func (w *Writer) commitAhead(ctx context.Context, tx sink.Txn, r *fepb.BeginRequest, t *meta.Table, rows *block.Block, item *bepb.LoadItem) (_ *bepb.LoadReply, ended bool, _ error) {
+	tx.Label = r.Label
+	written, err := w.Sink.Write(ctx, tx, w.withReplicas(ctx, t, tx), rows, false)
+	if err != nil {
+		return nil, ctx.Err() != nil, err
+	}
+	written.Name(r)
+	out, err := w.Sink.Commit(ctx, tx, written, item.Filtered, w.visibleWait(item))
+	if doriserr.Is(err, doriserr.Unknown) {
+		w.abortLater(tx, "the load was not committed", err)
+		return nil, true, err
+	}
+	return ownReply(&tx, &out), err == nil, err
+}
+
+// commitItem runs an item as a transaction of its own, or writes its rows under a statement's table lease.
+func (w *Writer) commitItem(ctx context.Context, t *meta.Table, item *bepb.LoadItem) (*bepb.LoadReply, error) {
+	rows, err := decode(t, item.Block)
+	if err != nil {
+		return nil, err
+	}
+	if item.Turn != nil {
+		return w.writeUnderLease(ctx, item.Turn, t, rows)
+	}
+	r := itemBegin(t, item)
+	series := seriesOf(t, item)
+	ahead, _, ok := w.Sink.TakeAhead(series)
+	if ok && ahead.Admits(item.BeginBy) == nil {
+		reply, ended, err := w.commitAhead(ctx, ahead, r, t, rows, item)
+		if ended {
+			return reply, err
+		}
+	}
+	tx, err := w.begin(ctx, t, r)
+	if err != nil {
+		return nil, err
+	}
+	tx.Series = series
+	out, err := w.writeItem(ctx, tx, t, rows, item)
+	if doriserr.Is(err, doriserr.NotAdmitted) {
+		// The frontend would try another backend, but the request has its transaction here.
+		return nil, doriserr.New(doriserr.Blocked, "the load was not stored: %s", err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return ownReply(&tx, &out), nil
+}
+
+// writeItem does what an item asks for in the transaction tx, and commits.
+func (w *Writer) writeItem(ctx context.Context, tx sink.Txn, t *meta.Table, rows *block.Block, item *bepb.LoadItem) (sink.Outcome, error) {
+	if err := tx.Admits(item.BeginBy); err != nil {
+		return sink.Outcome{}, w.abort(ctx, tx, err)
+	}
+	t, err := w.prepareTable(ctx, t, tx, item)
+	if err != nil {
+		return sink.Outcome{}, w.abort(ctx, tx, err)
+	}
+	wait := w.visibleWait(item)
+	if item.Delete != nil {
+		return w.deleteWhere(ctx, tx, item, wait)
+	}
+	defer w.underWay.end(tx.ID)
+	rows, err = w.prepareRows(tx, t, partialOf(item), wait, func(context.Context) (*block.Block, error) { return rows, nil })(ctx)
+	if err != nil {
+		return sink.Outcome{}, w.abort(ctx, tx, err)
+	}
+	return w.writeAndCommit(ctx, tx, txn.TokenOf(item.Token), t, rows, item.Filtered, wait)
+}
+
+// leaseTxn returns the transaction of a statement's table lease. The frontend begins and decides that transaction.
+func leaseTxn(t *bepb.Turn) sink.Txn { return sink.Txn{ID: t.TxnId, OwnerEpoch: t.Attempt} }
+
+// findTable returns the table of an item, once the catalog is as new as the item needs.
+func (w *Writer) findTable(ctx context.Context, item *bepb.LoadItem) (*meta.Table, error) {
+	if item.Turn != nil {
+		wait, cancel := context.WithTimeout(ctx, catalogWait)
+		defer cancel()
+		if err := w.Tables.Catalog.Wait(wait, item.Turn.CatalogIndex); err != nil {
+			return nil, doriserr.Wrap(doriserr.NoBackend, err, "the catalog of backend %d is late", w.BackendID)
+		}
+	}
+	if item.Temporary || item.Overwrite != nil { // the previous statement may have made the partitions
+		if err := w.Tables.CatchUp(ctx); err != nil {
+			return nil, doriserr.New(doriserr.Timeout, "the load was not stored: the catalog of backend %d is late: %s", w.BackendID, err)
+		}
+	}
+	t, err := w.Tables.table(ctx, item.TableId, item.SchemaVersion)
+	if err != nil || !item.Temporary {
+		return t, err
+	}
+	t = t.Temporaries()
+	_, err = t.Named(item.Partitions)
+	return t, err
+}
+
+// writeUnderLease sends rows to the replicas, and leaves their commit to the frontend.
+func (w *Writer) writeUnderLease(ctx context.Context, lease *bepb.Turn, t *meta.Table, rows *block.Block) (*bepb.LoadReply, error) {
+	if err := w.checkSize(t, rows); err != nil {
+		return nil, err
+	}
+	written, err := w.Sink.Write(ctx, leaseTxn(lease), t, rows, false)
+	if err != nil {
+		return nil, err
+	}
+	return writtenReply(written)
+}
+
+func writtenReply(w *sink.Written) (*bepb.LoadReply, error) {
+	b, err := proto.Marshal(&fepb.CommitRequest{Partitions: w.Partitions, LoadedRows: w.Rows})
+	return &bepb.LoadReply{Written: b}, err
+}

@@ -1,0 +1,319 @@
+package write
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"dorisgo/be/sink"
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/internal/retry"
+	"dorisgo/meta"
+	"dorisgo/meta/txn"
+	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/fepb"
+	"dorisgo/rpc/schema"
+	"dorisgo/sql/partition"
+)
+
+const (
+	// LeaseLevel is the feature level from which the leader serves the leases of backends.
+	LeaseLevel = 4
+	// leaseTime is how long the writers of a table wait for a backend that died with its lease.
+	leaseTime, leaseRenewal = 5 * time.Second, time.Second
+	// roundTime bounds a round, and roundWait bounds its waits for earlier async rows and for VISIBLE.
+	roundTime, roundWait = 45 * time.Second, 15 * time.Second
+	// roundBytes is the size from which a round takes no more changes.
+	roundBytes = 4 << 20
+)
+
+// ErrLateSchema fails a change that has not run, because its table was altered a moment ago.
+var ErrLateSchema = errors.New("the table's columns have just changed")
+
+// RowsByKey maps keys, as block.Block.AppendKey encodes them, to rows.
+type RowsByKey map[string]KeyedRow
+
+// KeyedRow is row N of Block, which is nil if the values were not read. Live is false for a deleted row.
+type KeyedRow struct {
+	Block *block.Block
+	N     int
+	Live  bool
+}
+
+// Round is one table lease. The changes that wait for the lease run one after the other, and share its commit.
+type Round struct {
+	// Written has the last row of each key that the round's earlier changes have written.
+	Written RowsByKey
+	w       *Writer
+	table   *meta.Table
+	// versions has the version of each partition, which nobody else raises during the lease.
+	versions map[int64]int64
+}
+
+// eachStored calls do for the keys whose partitions exist and have ever had rows.
+func (r *Round) eachStored(keys *block.Block, do func(sink.TabletRows, [][]byte) error) error {
+	if r.table.Partitioned() {
+		var located []int32
+		l := partition.NewLocator(r.table, r.table.Epoch)
+		for n := range keys.Rows() {
+			if l.Find(keys, n) != nil {
+				located = append(located, int32(n))
+			}
+		}
+		keys = keys.Gather(located)
+	}
+	if keys.Rows() == 0 {
+		return nil
+	}
+	return keysByTablet(r.table, 0, keys, func(t sink.TabletRows, keys [][]byte) error {
+		if r.versions[t.PartitionID] <= txn.FirstVersion {
+			return nil
+		}
+		return do(t, keys)
+	})
+}
+
+// FindKeys adds to found those of the keys that the table has. It reads no values.
+func (r *Round) FindKeys(ctx context.Context, keys *block.Block, found RowsByKey) error {
+	return r.eachStored(keys, func(t sink.TabletRows, keys [][]byte) error {
+		reply, err := r.w.hasKeys(ctx, t, r.versions, keys, nil)
+		for i, ok := range reply.GetFound() {
+			if ok {
+				found[string(keys[i])] = KeyedRow{Live: true}
+			}
+		}
+		return err
+	})
+}
+
+// ErrTooLarge says that the rows which ReadRows was asked for exceed its limit.
+var ErrTooLarge = errors.New("the stored rows exceed the limit")
+
+// ReadRows returns the stored rows of the keys, up to limit bytes. It tells reserve the size of the rows as they grow.
+func (r *Round) ReadRows(ctx context.Context, keys *block.Block, limit int, reserve func(context.Context, int64) error) (*block.Block, error) {
+	rows := block.New(r.table.Types())
+	return rows, r.eachStored(keys, func(t sink.TabletRows, keys [][]byte) error {
+		room := int64(limit - rows.Bytes())
+		at := &bepb.ScanTablet{PartitionId: t.PartitionID, TabletId: t.Tablet.ID, Version: r.versions[t.PartitionID]}
+		reply, err := askReplicas(ctx, r.w.BackendID, t.Tablet, r.w.Lookup, &bepb.LookupRequest{MostBytes: room, Reads: []*bepb.TableLookup{{
+			Columns: schema.ToPB(r.table.Stored()), MostRows: int64(len(keys)), MostBytes: room,
+			Tablets: []*bepb.TabletLookup{{Tablet: at, Keys: slices.CompactFunc(keys, slices.Equal)}},
+		}}})
+		if err != nil {
+			return err
+		}
+		if reply.Reads[0].TooLarge {
+			return ErrTooLarge
+		}
+		for rest := reply.Reads[0].Blocks; len(rest) > 0; {
+			if rest, err = block.DecodeAppend(rows, rest); err != nil {
+				return err
+			}
+		}
+		return reserve(ctx, int64(rows.Bytes()))
+	})
+}
+
+// Admit checks and numbers the rows of one change, and has their partitions made. A change calls Admit before its
+// rows join those of others, so that a failure stays its own.
+func (r *Round) Admit(ctx context.Context, rows *block.Block) error {
+	if err := r.w.CheckRows(r.table, rows); err != nil {
+		return err
+	}
+	if _, err := r.w.ids.Fill(ctx, r.table, rows, false); err != nil {
+		return err
+	}
+	covered, err := r.w.Sink.Cover(ctx, r.table, 0, rows)
+	if err == nil {
+		r.table = covered
+	}
+	return err
+}
+
+// Compute makes the rows of a change from the rows that its table has. It runs under the lease, maybe on the
+// goroutine of another change, and also returns the last row of each key.
+type Compute func(context.Context, *Round) (*block.Block, RowsByKey, error)
+
+// change is one call of Leases.Run. Its tx and err are set before done is closed.
+type change struct {
+	compute Compute
+	tx      sink.Txn
+	err     error
+	done    chan struct{}
+}
+
+// Leases runs changes under table leases. It is safe for concurrent use, once Writer is set.
+type Leases struct {
+	Writer *Writer
+	mu     sync.Mutex
+	queues map[txn.Use]*changeQueue
+}
+
+// changeQueue has the changes for one schema of a table. Leases.mu guards it.
+type changeQueue struct {
+	waiting []*change
+	// users counts the calls of Run. The call that has sent to turn leads a round.
+	users int
+	turn  chan struct{}
+}
+
+// Run returns once the rows that compute makes for t are committed, or have failed.
+func (ls *Leases) Run(ctx context.Context, t *meta.Table, compute Compute) (sink.Txn, error) {
+	use, c := txn.Use{TableID: t.ID, SchemaVersion: t.SchemaVersion}, &change{compute: compute, done: make(chan struct{})}
+	q := ls.join(use, c)
+	defer ls.leave(use)
+	for {
+		select {
+		case <-c.done:
+			return c.tx, c.err
+		case <-ctx.Done():
+			waited := ls.take(q, c)
+			if waited {
+				return sink.Txn{}, ctx.Err()
+			}
+			<-c.done
+			return c.tx, c.err
+		case q.turn <- struct{}{}:
+			ls.lead(ctx, t, q, c)
+		}
+	}
+}
+
+func (ls *Leases) join(use txn.Use, c *change) *changeQueue {
+	ls.mu.Lock()
+	defer ls.mu.Unlock()
+	if ls.queues == nil {
+		ls.queues = map[txn.Use]*changeQueue{}
+	}
+	q := ls.queues[use]
+	if q == nil {
+		q = &changeQueue{turn: make(chan struct{}, 1)}
+		ls.queues[use] = q
+	}
+	q.waiting, q.users = append(q.waiting, c), q.users+1
+	return q
+}
+
+func (ls *Leases) leave(use txn.Use) {
+	ls.mu.Lock()
+	defer ls.mu.Unlock()
+	ls.queues[use].users--
+	if ls.queues[use].users == 0 {
+		delete(ls.queues, use)
+	}
+}
+
+// take removes a change from the queue, and reports whether the change was there.
+func (ls *Leases) take(q *changeQueue, c *change) bool {
+	ls.mu.Lock()
+	defer ls.mu.Unlock()
+	before := len(q.waiting)
+	q.waiting = slices.DeleteFunc(q.waiting, func(other *change) bool { return other == c })
+	return len(q.waiting) < before
+}
+
+// lead runs a round, unless another round has taken the caller's own change, and then gives up the turn.
+func (ls *Leases) lead(ctx context.Context, t *meta.Table, q *changeQueue, own *change) {
+	defer func() { <-q.turn }()
+	waited := ls.take(q, own)
+	if !waited {
+		return
+	}
+	// A change that comes after the lease was asked for could miss async rows that were acknowledged in between.
+	ls.mu.Lock()
+	others := slices.Clone(q.waiting)
+	ls.mu.Unlock()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), roundTime) // the clients of the other changes still wait
+	defer cancel()
+	r, changes := &Round{Written: RowsByKey{}, w: ls.Writer, table: t}, []*change{own}
+	tx, err := ls.Writer.commitRound(ctx, r, func(ctx context.Context) *block.Block {
+		rows := block.New(t.Types())
+		r.apply(ctx, own, rows)
+		for i := 0; i < len(others) && rows.Bytes() < roundBytes; i++ {
+			waited := ls.take(q, others[i])
+			if waited {
+				changes = append(changes, others[i])
+				r.apply(ctx, others[i], rows)
+			}
+		}
+		return rows
+	})
+	if tx.ID == 0 && doriserr.Is(err, doriserr.SchemaChanged) {
+		err = ErrLateSchema
+	} else if err != nil && !doriserr.Is(err, doriserr.Unknown) {
+		err = errors.New(err.Error()) // without a kind, no caller blames its own rows for the round's failure
+	}
+	for _, c := range changes {
+		if c.err == nil {
+			c.tx, c.err = tx, err
+		}
+		close(c.done)
+	}
+}
+
+// apply computes a change, and appends all of its rows or none.
+func (r *Round) apply(ctx context.Context, c *change, all *block.Block) {
+	rows, written, err := c.compute(ctx, r)
+	c.err = err
+	if err == nil {
+		all.AppendBlock(rows)
+		maps.Copy(r.Written, written)
+	}
+}
+
+// commitRound commits the rows that compute makes, under a lease that keeps other commits out of the table.
+func (w *Writer) commitRound(ctx context.Context, r *Round, compute func(context.Context) *block.Block) (tx sink.Txn, err error) {
+	defer doriserr.Catch(w.Logger, &err)
+	var id [16]byte
+	rand.Read(id[:])
+	begin := beginRequest(r.table, id, txn.StreamLabel(id), leaseTime, txn.BackendStreaming)
+	begin.Uses, begin.WaitMs = []*fepb.Use{{TableId: r.table.ID, SchemaVersion: r.table.SchemaVersion, Read: true}}, roundWait.Milliseconds()
+	begin.TableEpoch = 0 // a lease writes into the partitions as they are at its commit
+	if tx, err = w.Sink.Begin(ctx, begin); err != nil {
+		return tx, err // a transaction that was begun nevertheless expires
+	}
+	written, err := w.writeRound(ctx, begin, tx, r, compute)
+	if err != nil {
+		return tx, w.abort(ctx, tx, err)
+	}
+	_, err = w.commit(ctx, tx, txn.Token{}, written, 0, roundWait)
+	return tx, err
+}
+
+// writeRound brings the rows to the replicas, and renews the lease meanwhile.
+func (w *Writer) writeRound(ctx context.Context, begin *fepb.BeginRequest, tx sink.Txn, r *Round, compute func(context.Context) *block.Block) (_ *sink.Written, err error) {
+	held, release := context.WithCancel(ctx)
+	var renewing sync.WaitGroup
+	defer renewing.Wait()
+	defer release()
+	renewing.Go(func() {
+		for retry.Sleep(held, leaseRenewal) {
+			_, _ = w.Sink.Begin(held, begin) // the commit is refused if the lease was lost
+		}
+	})
+	if r.versions, err = w.Sink.AwaitEarlier(ctx, tx, roundWait); err != nil {
+		return nil, err
+	}
+	r.table = w.withReplicas(ctx, r.table, tx)
+	// The bases come first: a partition that the table gains after a change has read it must fail the commit.
+	var bases []*fepb.Base
+	for _, p := range r.table.Partitions {
+		if v := r.versions[p.ID]; v > txn.FirstVersion {
+			bases = append(bases, &fepb.Base{PartitionId: p.ID, Version: v})
+		}
+	}
+	written := &sink.Written{}
+	rows := compute(ctx)
+	if rows.Rows() > 0 {
+		if written, err = w.Sink.Write(ctx, tx, r.table, rows, false); err != nil {
+			return nil, err
+		}
+	}
+	written.Bases = bases
+	return written, nil
+}

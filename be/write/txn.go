@@ -1,0 +1,209 @@
+package write
+
+import (
+	"cmp"
+	"context"
+	"strings"
+	"time"
+
+	"dorisgo/be/sink"
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/internal/retry"
+	"dorisgo/load"
+	"dorisgo/meta"
+	"dorisgo/meta/txn"
+	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/fepb"
+)
+
+const (
+	// beginWait is how long a load waits for its transaction, whatever its deadline.
+	beginWait = 30 * time.Second
+	// abortWait is how long a load waits for an abort, before it leaves the abort to the aborter.
+	abortWait = 10 * time.Second
+	// writeTries is how often rows are written while their replicas keep moving.
+	writeTries = 5
+)
+
+// TooManyFiltered begins the error of a load that has more bad rows than it may have.
+const TooManyFiltered = "too many filtered rows"
+
+// NormalLoad is a load with a transaction and a label of its own.
+type NormalLoad struct {
+	Table *meta.Table
+	Label string
+	// RequestID lets a repeated begin find the same transaction.
+	RequestID [16]byte
+	Token     Token
+	// TwoPhase ends the load with a pre-commit, and leaves the decision to the client.
+	TwoPhase bool
+	// Timeout limits the transaction, to one second at least.
+	Timeout time.Duration
+	Blocks  Blocks
+	// Partial is nil unless the rows are a partial update.
+	Partial *load.Partial
+	// Written, unless it is nil, is called when the replicas have all rows. It returns the number of filtered rows
+	// for the transaction's record. Its error aborts the load.
+	Written func() (filtered int64, err error)
+	Job     Job
+}
+
+// Job describes a load that is one step of a long job. It is zero for any other load.
+type Job struct {
+	// Progress is called after Written. It returns an encoded meta.Progress, which is committed with the rows.
+	Progress func() ([]byte, error)
+	// Source is shown by the transaction. If the load fails, so is Failure, in place of the load's error.
+	Source  txn.Source
+	Failure error
+}
+
+// NormalResult is the outcome of a NormalLoad.
+type NormalResult struct {
+	// TxnID is set whenever a transaction was begun, even if the load has failed.
+	TxnID int64
+	// Visible is false if the transaction was only pre-committed, or was not published in time.
+	Visible bool
+	// Repeats is the transaction that has the rows, if the load is a duplicate.
+	Repeats *txn.Holder
+	// CommitTime includes the wait for the publish.
+	BeginTime, CommitTime time.Duration
+}
+
+// Normal runs a load as a transaction of its own, and commits even if there is no row. It begins the transaction
+// before it asks for the first block, so that a used label (*txn.LabelUsed) is refused before any row is read.
+// An error of Blocks aborts the transaction, and is returned unchanged.
+func (w *Writer) Normal(ctx context.Context, n *NormalLoad) (NormalResult, error) {
+	start, source := time.Now(), cmp.Or(n.Job.Source, txn.BackendStreaming)
+	tx, err := w.begin(ctx, n.Table, beginRequest(n.Table, n.RequestID, n.Label, n.Timeout, source))
+	if err != nil {
+		return NormalResult{}, err
+	}
+	defer w.underWay.end(tx.ID)
+	res := NormalResult{TxnID: tx.ID, BeginTime: time.Since(start)}
+	t := w.withReplicas(ctx, n.Table, tx)
+	written, err := w.Sink.WriteStream(ctx, tx, t, w.prepareRows(tx, t, n.Partial, w.Sink.VisibleWait, w.withIDs(t, n.Blocks.Next)))
+	var filtered int64
+	if err == nil && n.Written != nil {
+		filtered, err = n.Written()
+	}
+	if err == nil && n.Job.Progress != nil {
+		written.Progress, err = n.Job.Progress()
+	}
+	if err != nil {
+		_ = w.abort(ctx, tx, cmp.Or(n.Job.Failure, err)) // abort returns its argument
+		return res, err
+	}
+	start = time.Now()
+	if n.TwoPhase {
+		// If the answer is lost, the aborter asks for an abort, which is refused after a pre-commit.
+		err := w.Sink.Precommit(ctx, tx, written, filtered)
+		w.abortLater(tx, "the load was not pre-committed", err)
+		res.CommitTime = time.Since(start)
+		return res, err
+	}
+	out, err := w.commit(ctx, tx, n.Token.Final(), written, filtered, w.PublishWait)
+	res.CommitTime = time.Since(start)
+	res.Visible, res.Repeats = out.State == txn.Visible, out.Repeats
+	return res, err
+}
+
+// beginRequest builds the request that begins the transaction of a load outside any group.
+func beginRequest(t *meta.Table, id [16]byte, label string, timeout time.Duration, source txn.Source) *fepb.BeginRequest {
+	return &fepb.BeginRequest{
+		RequestId: id[:], DbId: t.DBID, TableId: t.ID, TableEpoch: t.Epoch, SchemaVersion: t.SchemaVersion,
+		Label: label, TimeoutMs: max(timeout.Milliseconds(), 1000), Source: int32(source),
+	}
+}
+
+// begin opens the transaction that r asks for.
+func (w *Writer) begin(ctx context.Context, t *meta.Table, r *fepb.BeginRequest) (sink.Txn, error) {
+	wait, cancel := context.WithTimeout(ctx, beginWait)
+	defer cancel()
+	tx, err := w.Sink.Begin(wait, r)
+	// The rows keep the planned columns, as they do if the schema changes a moment later.
+	for now := w.Tables.replan(wait, t, err); now != nil; now = w.Tables.replan(wait, now, err) {
+		r.TableEpoch, r.SchemaVersion = now.Epoch, now.SchemaVersion
+		tx, err = w.Sink.Begin(wait, r)
+	}
+	if err != nil && (wait.Err() != nil || doriserr.Is(err, doriserr.Unknown)) {
+		w.aborter.add(undecided{begin: r, reason: "the load ended while its transaction began: " + err.Error()})
+		if wait.Err() != nil && ctx.Err() == nil {
+			err = doriserr.Wrap(doriserr.Timeout, err, "timeout: no frontend began a transaction for the load in %s, it was not stored", beginWait)
+		}
+	}
+	return tx, err
+}
+
+// writeAndCommit stores one block, and waits for VISIBLE for at most wait. A write that fails
+// aborts the transaction: no commit was asked for, so nothing of it can become visible.
+//
+// Replicas may move between the write and the commit; then the rows are written again to those
+// that are there now.
+func (w *Writer) writeAndCommit(ctx context.Context, tx sink.Txn, token txn.Token, t *meta.Table, rows *block.Block, filtered int64, wait time.Duration) (sink.Outcome, error) {
+	backoff := retry.Backoff{Min: 100 * time.Millisecond, Max: time.Second}
+	for try := 1; ; try++ {
+		t = w.withReplicas(ctx, t, tx)
+		written, err := w.Sink.Write(ctx, tx, t, rows, false)
+		if err != nil {
+			return sink.Outcome{}, w.abort(ctx, tx, err)
+		}
+		out, err := w.Sink.CommitLoad(ctx, tx, token, written, filtered, wait)
+		if !doriserr.Is(err, doriserr.FewReplicas) || try == writeTries || !backoff.Wait(ctx) {
+			w.abortLater(tx, "the load was not committed", err)
+			return out, err
+		}
+	}
+}
+
+// withReplicas returns t with its replicas where they were when tx began, or later.
+func (w *Writer) withReplicas(ctx context.Context, t *meta.Table, tx sink.Txn) *meta.Table {
+	return w.Tables.Catalog.Placed(ctx, t, tx.TableIndex)
+}
+
+// commit asks for the commit, and waits for VISIBLE for at most wait. After an error the aborter ends tx.
+func (w *Writer) commit(ctx context.Context, tx sink.Txn, token txn.Token, written *sink.Written, filtered int64, wait time.Duration) (sink.Outcome, error) {
+	out, err := w.Sink.CommitLoad(ctx, tx, token, written, filtered, wait)
+	w.abortLater(tx, "the load was not committed", err)
+	return out, err
+}
+
+// abort aborts a transaction, even if ctx has ended, and returns the error why.
+func (w *Writer) abort(ctx context.Context, tx sink.Txn, why error) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortWait)
+	defer cancel()
+	if err := w.Sink.Abort(ctx, tx, abortReason(why)); err != nil {
+		w.aborter.add(undecided{tx: tx, reason: abortReason(why)})
+	}
+	return why
+}
+
+// abortReason words why for the transaction's record. It leaves out an error that may quote a row, since every user who
+// may load into a table sees the table's transactions.
+func abortReason(why error) string {
+	switch doriserr.KindOf(why) {
+	case doriserr.DataQuality, doriserr.OutOfRange, doriserr.NullViolation, doriserr.DuplicateEntry, doriserr.Analysis:
+		if strings.HasPrefix(why.Error(), TooManyFiltered) {
+			return TooManyFiltered
+		}
+		return "the load's rows were refused: see its reply, or SHOW STREAM LOAD"
+	default:
+		return why.Error()
+	}
+}
+
+// abortLater hands tx to the aborter if asking for its decision has failed with err.
+func (w *Writer) abortLater(tx sink.Txn, what string, err error) {
+	if err != nil {
+		w.aborter.add(undecided{tx: tx, reason: what + ": " + err.Error()})
+	}
+}
+
+// ownReply builds the answer to a load that had a transaction of its own.
+func ownReply(tx *sink.Txn, out *sink.Outcome) *bepb.LoadReply {
+	r := &bepb.LoadReply{Label: tx.Label, TxnId: tx.ID, State: int32(out.State), Index: out.Index}
+	if h := out.Repeats; h != nil {
+		r.Label, r.TxnId, r.Duplicate = h.Label, h.TxnID, true
+	}
+	return r
+}

@@ -1,0 +1,98 @@
+package write
+
+import (
+	"context"
+	"log/slog"
+	"math"
+	"time"
+
+	"dorisgo/be/sink"
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/groupcommit"
+	"dorisgo/internal/autoid"
+	"dorisgo/meta"
+	"dorisgo/meta/txn"
+	"dorisgo/rpc/bepb"
+)
+
+// Options are the parts of a Writer.
+type Options struct {
+	BackendID int64
+	Tables    *Resolver
+	Groups    *groupcommit.Manager
+	Sink      *sink.Sink
+	// HasKeys asks a replica which of some keys it has.
+	HasKeys func(ctx context.Context, backendID int64, r *bepb.HasKeysRequest) (*bepb.HasKeysReply, error)
+	// Lookup reads rows by key from a replica.
+	Lookup func(ctx context.Context, backendID int64, r *bepb.LookupRequest) (*bepb.LookupReply, error)
+	// MaxRowBytes returns the current max_row_bytes. Nil means no limit.
+	MaxRowBytes func() int
+	// PublishWait is how long Normal waits for VISIBLE: half of txn_commit_rpc_timeout_ms, as in Doris.
+	PublishWait time.Duration
+	// ForceSync returns wait_internal_group_commit_finish, which makes async loads run as sync.
+	ForceSync func() bool
+	Logger    *slog.Logger
+}
+
+// Writer stores blocks, in a group or in a transaction of their own. It is safe for concurrent use.
+type Writer struct {
+	Options
+	aborter  *aborter
+	ids      autoid.Filler
+	underWay updatesUnderWay
+}
+
+// NewWriter returns a writer, whose Run the caller must start.
+func NewWriter(o Options) *Writer {
+	if o.MaxRowBytes == nil {
+		o.MaxRowBytes = func() int { return math.MaxInt }
+	}
+	return &Writer{Options: o, aborter: newAborter(o.Sink, o.Logger), ids: autoid.Filler{Take: o.Sink.TakeIDs}}
+}
+
+// Run aborts the transactions that loads leave undecided, until ctx ends.
+func (w *Writer) Run(ctx context.Context) { w.aborter.run(ctx) }
+
+// withIDs fills the AUTO_INCREMENT column in each block of a stream.
+func (w *Writer) withIDs(t *meta.Table, next groupcommit.Stream) groupcommit.Stream {
+	return func(ctx context.Context) (*block.Block, error) {
+		b, err := next(ctx)
+		if err == nil {
+			_, err = w.ids.Fill(ctx, t, b, false)
+		}
+		return b, err
+	}
+}
+
+// Blocks yields the rows of a load in their order, to one goroutine at a time.
+type Blocks interface {
+	// Next returns io.EOF after the last block, and any other error if the load must fail. The caller owns the
+	// block, which has at least one row, and all columns of the table in their order, with defaults filled in.
+	Next(ctx context.Context) (*block.Block, error)
+}
+
+// Token identifies the repeats of a load, by its group_commit_token. It is zero if the load has no token.
+type Token struct {
+	Key uint64
+	// Sum returns the checksum of what the client sent. It is valid once all rows have been read.
+	Sum func() uint32
+}
+
+// Final returns the token with its checksum. The caller must have read all rows.
+func (t Token) Final() txn.Token {
+	if t.Key == 0 {
+		return txn.Token{}
+	}
+	return txn.Token{Key: t.Key, Sum: t.Sum()}
+}
+
+// ErrStopping refuses work that arrives while the backend stops.
+var ErrStopping = doriserr.New(doriserr.NotAdmitted, "be is stopping")
+
+// decode makes a block of the encoded rows of t.
+func decode(t *meta.Table, encoded []byte) (*block.Block, error) {
+	rows := block.New(t.Types())
+	_, err := block.DecodeAppend(rows, encoded)
+	return rows, err
+}
