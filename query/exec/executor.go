@@ -228,10 +228,18 @@ func (f *fragment) rows(ctx context.Context, as role, send sender) error {
 	if r.Sql == "" {
 		return f.sendRelation(ctx, &q.Tables[0], f.pins, send)
 	}
-	if f.edits != nil {
+	switch {
+	case f.edits != nil:
 		q.SQL = string(syntax.Edited(q.SQL, f.edits))
+	case r.SqlWithinDomains != "" && withinDomains(r.Tables[0], &q.Tables[0]):
+		q.SQL = r.SqlWithinDomains
 	}
 	return f.compute(ctx, q, f.pins, send)
+}
+
+// withinDomains reports whether all rows of a relation come from a tablescan.Reader, which applies the domains exactly.
+func withinDomains(t *bepb.QueryTable, in *duck.TableInput) bool {
+	return !t.Plain && t.Blocks == nil && t.Parts == nil && in.Files == nil && in.Runs == nil
 }
 
 // compute runs a statement in the engine.

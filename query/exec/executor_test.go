@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -13,7 +14,9 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/schema"
 	"dorisgo/value"
+	"dorisgo/value/domain"
 )
 
 // TestInlineAndFiles reads rows of both kinds, of several tablets, together.
@@ -36,6 +39,38 @@ func TestInlineAndFiles(t *testing.T) {
 	}
 	b.want(`SELECT count(*), count(name), sum(id), min(n), max(n) FROM t`, all, "604,603,695303,10,30010")
 	b.want(`SELECT n FROM t WHERE id > 3000`, []*bepb.QueryTable{table("t", columnsPB(n1, id1), b.on(103))}, "30010")
+}
+
+func TestConditionsStayForRowsOutsideTheDomain(t *testing.T) {
+	boxes := newBoxes(t, 2, 4)
+	b := boxes[0]
+	b.load(101, schema1, numbered(t, 1, 3))
+	b.load(102, schema1, numbered(t, 2, 100_000)) // a file so large that the engine reads it
+	boxes[1].load(103, schema1, numbered(t, 1, 3))
+	fromTwo := domain.Compared(id1.Type, domain.Equal|domain.Greater, numbered(t, 2, 1).Col(0).Raw(0))
+	for name, tt := range map[string]struct {
+		change func(*bepb.QueryTable)
+		want   string
+	}{
+		"read by the scan": {func(*bepb.QueryTable) {}, "short,2"},
+		"a file":           {func(in *bepb.QueryTable) { in.Tablets = b.on(101, 102) }, "whole,2"},
+		"another backend":  {func(in *bepb.QueryTable) { in.Tablets = boxes[1].on(103) }, "whole,2"},
+		"a plain scan":     {func(in *bepb.QueryTable) { in.Plain = true }, "whole,2"},
+		"rows of the frontend": {func(in *bepb.QueryTable) {
+			in.Blocks = [][]byte{block.AppendEncoded(nil, numbered(t, 1, 1))}
+		}, "whole,2"},
+	} {
+		in := table("t", columnsPB(schema1...), b.on(101))
+		in.Domains = append(in.Domains, schema.SetToPB(0, fromTwo))
+		tt.change(in)
+		got, err := b.ask(t.Context(), &bepb.QueryRequest{
+			QueryId: "q", Tables: []*bepb.QueryTable{in},
+			Sql: `SELECT 'whole', min(id) FROM t WHERE id >= 2`, SqlWithinDomains: `SELECT 'short', min(id) FROM t`,
+		})
+		if err != nil || !slices.Equal(got, []string{tt.want}) {
+			t.Errorf("%s: %v, %v, want %s", name, got, err, tt.want)
+		}
+	}
 }
 
 // TestVersions reads a tablet as it was.

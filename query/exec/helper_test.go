@@ -206,7 +206,7 @@ func table(relation string, cols []*bepb.ColumnDesc, tablets ...[]*bepb.ScanTabl
 // away makes parts of a relation's tablets that are on other boxes, whose rows are filtered
 // there.
 func (b *box) away(t *bepb.QueryTable, pushed string) *bepb.QueryTable {
-	out := &bepb.QueryTable{Name: t.Name, TableId: t.TableId, Columns: t.Columns, Parts: t.Parts, View: t.View}
+	out := &bepb.QueryTable{Name: t.Name, TableId: t.TableId, Columns: t.Columns, Parts: t.Parts, View: t.View, Domains: t.Domains, Plain: t.Plain, Blocks: t.Blocks}
 	remote := map[int64]*bepb.QueryTable{}
 	for _, tablet := range t.Tablets {
 		if tablet.BackendId == b.Self {
@@ -229,13 +229,16 @@ func (b *box) away(t *bepb.QueryTable, pushed string) *bepb.QueryTable {
 }
 
 // query runs a statement and returns its rows as texts.
-func (b *box) query(ctx context.Context, sql string, tables ...*bepb.QueryTable) (rows []string, err error) {
+func (b *box) query(ctx context.Context, sql string, tables ...*bepb.QueryTable) ([]string, error) {
+	return b.ask(ctx, &bepb.QueryRequest{QueryId: "q", Sql: sql, Tables: slices.Clone(tables)})
+}
+
+func (b *box) ask(ctx context.Context, r *bepb.QueryRequest) (rows []string, err error) {
 	var out *block.Block
-	tables = slices.Clone(tables)
-	for i, t := range tables {
-		tables[i] = b.away(t, "")
+	for i, t := range r.Tables {
+		r.Tables[i] = b.away(t, "")
 	}
-	err = b.Query(ctx, &bepb.QueryRequest{QueryId: "q", Sql: sql, Tables: tables}, func(c *bepb.QueryChunk) error {
+	err = b.Query(ctx, r, func(c *bepb.QueryChunk) error {
 		if out == nil {
 			out = block.New(value.Types(schema.FromPB(c.Columns)))
 			return nil

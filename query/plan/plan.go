@@ -132,7 +132,10 @@ type share map[int][]*tablet
 // request builds a fragment for the backend at. Of the tables in own it reads only those
 // tablets, of the others all rows.
 func (r *reader) request(f *logical.Fragment, at int64, own share) *bepb.QueryRequest {
-	out := &bepb.QueryRequest{QueryId: r.ID, Sql: f.SQL, Unjoined: f.Unjoined, Blocking: f.Blocking && !f.Bulky, Part: true, Profile: r.Profile}
+	out := &bepb.QueryRequest{
+		QueryId: r.ID, Sql: f.SQL, SqlWithinDomains: f.WithinDomain,
+		Unjoined: f.Unjoined, Blocking: f.Blocking && !f.Bulky, Part: true, Profile: r.Profile,
+	}
 	for _, i := range f.Tables {
 		if tablets, dealt := own[i]; dealt {
 			out.Tables = append(out.Tables, r.relation(i, tablets, at))

@@ -5588,9 +5588,12 @@ type QueryRequest struct {
 	// unjoined says that sql is one SELECT from one table, without windows. That only makes it faster.
 	Unjoined bool `protobuf:"varint,19,opt,name=unjoined,proto3" json:"unjoined,omitempty"`
 	// blocking says that sql groups or sorts its rows, so that several threads may take them in any order.
-	Blocking      bool `protobuf:"varint,20,opt,name=blocking,proto3" json:"blocking,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Blocking bool `protobuf:"varint,20,opt,name=blocking,proto3" json:"blocking,omitempty"`
+	// sql_within_domains is sql without the conditions that the domains of its only table imply. A backend
+	// may run it in place of sql if it gives the engine no row outside those domains.
+	SqlWithinDomains string `protobuf:"bytes,21,opt,name=sql_within_domains,json=sqlWithinDomains,proto3" json:"sql_within_domains,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *QueryRequest) Reset() {
@@ -5740,6 +5743,13 @@ func (x *QueryRequest) GetBlocking() bool {
 		return x.Blocking
 	}
 	return false
+}
+
+func (x *QueryRequest) GetSqlWithinDomains() string {
+	if x != nil {
+		return x.SqlWithinDomains
+	}
+	return ""
 }
 
 // FileScan is a call of local() or s3().
@@ -7773,7 +7783,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\tQueryPart\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x01 \x01(\x03R\tbackendId\x120\n" +
-	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\xc2\x04\n" +
+	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\xf0\x04\n" +
 	"\fQueryRequest\x12\x19\n" +
 	"\bquery_id\x18\x01 \x01(\tR\aqueryId\x121\n" +
 	"\x06shared\x18\v \x03(\v2\x19.dorisgo.bepb.SharedQueryR\x06shared\x12\x12\n" +
@@ -7791,7 +7801,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x0ftell_short_year\x18\x11 \x01(\bR\rtellShortYear\x12\x1a\n" +
 	"\bfiltered\x18\x12 \x01(\bR\bfiltered\x12\x1a\n" +
 	"\bunjoined\x18\x13 \x01(\bR\bunjoined\x12\x1a\n" +
-	"\bblocking\x18\x14 \x01(\bR\bblocking\"\xa8\x02\n" +
+	"\bblocking\x18\x14 \x01(\bR\bblocking\x12,\n" +
+	"\x12sql_within_domains\x18\x15 \x01(\tR\x10sqlWithinDomains\"\xa8\x02\n" +
 	"\bFileScan\x12\x1a\n" +
 	"\bfunction\x18\x01 \x01(\tR\bfunction\x12F\n" +
 	"\n" +

@@ -19,6 +19,8 @@ type Fragment struct {
 	Name string
 	// SQL is empty in a root whose only leaf gives the result of the statement.
 	SQL string
+	// WithinDomain is SQL without the conditions that the Domain of its only table implies; empty if there are none.
+	WithinDomain string
 	// Tables are those that SQL names, by their indexes in Translated.Tables.
 	Tables []int
 	// Distributed makes the fragment a leaf: it runs on several backends, and their rows together

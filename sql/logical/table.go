@@ -147,7 +147,7 @@ func (r *TableRef) finish(t *Tree) {
 		r.Words = r.words()
 	}
 	p := printer.Printer{Limit: math.MaxInt, Folded: t.literals}
-	r.Pushed = p.Print(expr.Optional(" WHERE $1", expr.Join(r.Filters, " AND ")))
+	r.Pushed = p.Print(whereClause(r.Filters))
 }
 
 // narrowest is the column that costs least to read.

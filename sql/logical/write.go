@@ -1,6 +1,8 @@
 package logical
 
 import (
+	"cmp"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -95,7 +97,11 @@ func (w *writer) with(q *Query, body *expr.Node) *expr.Node {
 func (q *Query) clauses() *expr.Node { return expr.Concat(q.rows(), q.after()) }
 
 func (q *Query) rows() *expr.Node {
-	return expr.Concat(expr.Optional(" FROM $1", q.From), expr.Optional(" WHERE $1", expr.Join(q.Where, " AND ")))
+	return expr.Concat(expr.Optional(" FROM $1", q.From), whereClause(q.Where))
+}
+
+func whereClause(conds []*expr.Node) *expr.Node {
+	return expr.Optional(" WHERE $1", expr.Join(conds, " AND "))
 }
 
 func (q *Query) after() *expr.Node {
@@ -119,13 +125,38 @@ func (w *writer) fragment(n *expr.Node) (*Fragment, error) {
 	f.Views, p.Mark = w.viewMatches()
 	f.SQL = p.Print(n)
 	w.cut.budget -= len(f.SQL)
-	slices.Sort(f.Tables)
-	f.Tables, f.Inputs = slices.Compact(f.Tables), unique(f.Inputs)
 	for _, q := range w.selects {
 		f.Blocking = f.Blocking || q.Grouped || q.Distinct || q.Order != nil
 		f.Unjoined = len(w.selects) == 1 && f.Inputs == nil && len(q.Joined) == 1 && len(q.tables) == 1 && q.Windows == nil
 	}
+	if f.Unjoined {
+		f.WithinDomain = w.printWithinDomain(n, w.selects[0], p.Resolve)
+	}
+	slices.Sort(f.Tables)
+	f.Tables, f.Inputs = slices.Compact(f.Tables), unique(f.Inputs)
 	return f, p.Check()
+}
+
+// printWithinDomain prints n, a SELECT from one table, without the conditions that the table's domain implies.
+// The engine spends more time on planning such conditions than a small scan does on applying the domain.
+func (w *writer) printWithinDomain(n *expr.Node, q *Query, resolve func(any) *expr.Node) string {
+	ref := q.tables[0]
+	if ref.Domain == nil || !ref.stored() {
+		return ""
+	}
+	all := conjunctsOf(q.Where)
+	rest := slices.DeleteFunc(slices.Clone(all), (&solver{t: w.cut.t, ref: ref}).guarantees)
+	if len(rest) == len(all) {
+		return ""
+	}
+	where := whereClause(q.Where)
+	p := printer.Printer{Limit: math.MaxInt, Folded: w.cut.t.literals, Resolve: resolve}
+	return p.Print(n.Rewrite(func(m *expr.Node) *expr.Node {
+		if m.Equal(where) {
+			return cmp.Or(whereClause(rest), expr.Raw(""))
+		}
+		return nil
+	}))
 }
 
 // resolve arranges the queries that a node refers to, and returns the node.

@@ -174,3 +174,26 @@ func TestWhatIsKnownOfTheSQL(t *testing.T) {
 		}
 	}
 }
+
+func TestSQLWithinDomain(t *testing.T) {
+	// The values are the conditions that are left, or "same" if none can be left out.
+	for where, want := range map[string]string{
+		"n = 1":                                 "",
+		"n BETWEEN 1 AND 5 AND s IN ('a', 'b')": "",
+		"n IS NULL OR n > 3":                    "same",
+		"n > 1 AND md5(s) = 'a'":                " WHERE md5(s) = 'a'",
+		"n > 1 AND s LIKE 'a%b'":                " WHERE s LIKE 'a%b'",
+		"n = 1 OR s = 'a'":                      "same",
+		"n % 2 = 1":                             "same",
+		"n = 1 AND s IN (SELECT s FROM t)":      "same",
+	} {
+		const head, tail = "SELECT s, max(n) FROM t", " GROUP BY s HAVING max(n) > 1"
+		wanted := ""
+		if want != "same" {
+			wanted = mustSelect(t, head+want+tail).Whole().SQL
+		}
+		if got := mustSelect(t, head+" WHERE "+where+tail).Whole().WithinDomain; got != wanted {
+			t.Errorf("%s:\n%s\nwant\n%s", where, got, wanted)
+		}
+	}
+}

@@ -270,6 +270,9 @@ func (p *pruner) count(sql string, prune bool) (count int64, skipped int, err er
 		return 0, 0, err
 	}
 	q := &duck.Query{SQL: tr.SQL}
+	if prune && tr.Tables[0].Shortcut == nil { // with a shortcut, the whole SQL must show that the domain is exact
+		q.SQL = cmp.Or(tr.Whole().WithinDomain, tr.SQL)
+	}
 	for _, ref := range slices.Backward(tr.Tables) {
 		rows := p.rows
 		if prune {
