@@ -15,6 +15,8 @@ import (
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/runtime"
 	dp "github.com/chromedp/chromedp"
+
+	"dorisgo/test/nodes"
 )
 
 type browser struct {
@@ -26,7 +28,7 @@ type browser struct {
 // another host fails the test.
 func open(t *testing.T, url string) *browser {
 	check(t, os.MkdirAll("screenshots", 0o755))
-	ctx, cancel := dp.NewExecAllocator(context.Background(), append(dp.DefaultExecAllocatorOptions[:], dp.NoSandbox, dp.DisableGPU, dp.StartTimeout(maxWait))...)
+	ctx, cancel := dp.NewExecAllocator(context.Background(), append(dp.DefaultExecAllocatorOptions[:], dp.NoSandbox, dp.DisableGPU, dp.StartTimeout(nodes.MaxWait))...)
 	t.Cleanup(cancel)
 	ctx, cancel = dp.NewContext(ctx, dp.WithListener(func(event any) {
 		switch e := event.(type) {
@@ -50,7 +52,7 @@ func open(t *testing.T, url string) *browser {
 
 func run[T any](b *browser, a dp.Action[T]) T {
 	b.t.Helper()
-	ctx, cancel := context.WithTimeout(b.ctx, maxWait)
+	ctx, cancel := context.WithTimeout(b.ctx, nodes.MaxWait)
 	defer cancel()
 	v, err := dp.Run(ctx, a)
 	check(b.t, err)
@@ -61,7 +63,7 @@ func run[T any](b *browser, a dp.Action[T]) T {
 func (b *browser) until(format string, args ...any) {
 	b.t.Helper()
 	js := fmt.Sprintf(format, args...)
-	eventually(b.t, func() error {
+	nodes.Eventually(b.t, func() error {
 		text, err := dp.Run(b.ctx, dp.Evaluate[string]("("+js+") ? '' : 'the page says:\\n' + document.body.innerText"))
 		if text != "" {
 			err = fmt.Errorf("%s is false; %s", js, text)
@@ -137,7 +139,7 @@ func (b *browser) download(button, name string) string {
 	check(b.t, err)
 	b.choose(button)
 	var text []byte
-	eventually(b.t, func() (err error) {
+	nodes.Eventually(b.t, func() (err error) {
 		if text, err = os.ReadFile(filepath.Join(dir, name)); err == nil && len(text) == 0 {
 			err = fmt.Errorf("%s is empty", name)
 		}

@@ -3,6 +3,7 @@ module dorisgo/test/browser
 go 1.26.8
 
 require (
+	dorisgo/test/nodes v0.0.0
 	github.com/chromedp/cdproto v0.161.4
 	github.com/chromedp/chromedp v0.24.8
 	github.com/go-sql-driver/mysql v1.11.0
@@ -17,3 +18,5 @@ require (
 	github.com/pierrec/lz4/v4 v4.1.33 // indirect
 	github.com/twmb/franz-go/pkg/kmsg v1.15.1 // indirect
 )
+
+replace dorisgo/test/nodes => ../nodes

@@ -29,7 +29,7 @@ func weather() string {
 
 func enter(t *testing.T) (*cluster, *browser) {
 	c := startStandalone(t)
-	b := open(t, c.leader.url)
+	b := open(t, c.leader.URL)
 	b.keys("#user", "root\r")
 	b.see("No loads in the last")
 	return c, b

@@ -13,7 +13,7 @@ import (
 func (c *cluster) ship(documents ...string) {
 	c.t.Helper()
 	const action = `{"create":{}}` + "\n"
-	_, err := ask(c.t.Context(), "POST", c.leader.url+"/elasticsearch/shop/app/_bulk", action+strings.Join(documents, "\n"+action), "group_commit:sync_mode")
+	_, err := ask(c.t.Context(), "POST", c.leader.URL+"/elasticsearch/shop/app/_bulk", action+strings.Join(documents, "\n"+action), "group_commit:sync_mode")
 	check(c.t, err)
 }
 

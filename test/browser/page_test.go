@@ -23,7 +23,7 @@ func TestPage(t *testing.T) {
 			PROPERTIES ("replication_num" = "3", "group_commit_interval_ms" = "%d", "group_commit_data_bytes" = "524288")`, table, interval))
 	}
 	c.exec("CREATE USER ann IDENTIFIED BY 'secret'; GRANT SELECT_PRIV, LOAD_PRIV ON shop.clicks TO ann")
-	b := open(t, c.follower.url)
+	b := open(t, c.follower.URL)
 
 	b.keys("#user", "root\twrong\r")
 	b.see("Access denied")
@@ -195,11 +195,11 @@ func findMetrics(c *cluster) {
 		}
 		return all
 	}
-	exported := get(c.leader.url + "/metrics")
+	exported := get(c.leader.URL + "/metrics")
 	for _, n := range c.backends {
-		exported += get(n.url + "/metrics")
+		exported += get(n.URL + "/metrics")
 	}
-	read := regexp.MustCompile(`(\w+_\w+)\{job=`).FindAllStringSubmatch(get(c.follower.url+"/monitoring/alerts.yml", c.follower.url+"/monitoring/dashboard.json"), -1)
+	read := regexp.MustCompile(`(\w+_\w+)\{job=`).FindAllStringSubmatch(get(c.follower.URL+"/monitoring/alerts.yml", c.follower.URL+"/monitoring/dashboard.json"), -1)
 	if len(read) == 0 {
 		c.t.Error("the downloads read no metric")
 	}

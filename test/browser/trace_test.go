@@ -58,7 +58,7 @@ func (c *cluster) export(db string, trace int, began time.Time, spans []span) {
 			resource, shared, start, level, strings.TrimSpace(s.name+" "+s.failure)))
 	}
 	for signal, body := range map[string]string{"traces": `{"resourceSpans":[` + strings.Join(traces, ","), "logs": `{"resourceLogs":[` + strings.Join(logs, ",")} {
-		_, err := ask(c.t.Context(), "POST", c.leader.url+"/otlp/"+db+"/v1/"+signal, body+"]}", "group_commit:sync_mode", "Content-Type:application/json")
+		_, err := ask(c.t.Context(), "POST", c.leader.URL+"/otlp/"+db+"/v1/"+signal, body+"]}", "group_commit:sync_mode", "Content-Type:application/json")
 		check(c.t, err)
 	}
 }

@@ -16,6 +16,8 @@ import (
 	"github.com/apache/iceberg-go/catalog"
 	"github.com/apache/iceberg-go/catalog/rest"
 	"github.com/apache/iceberg-go/table"
+
+	"dorisgo/test/nodes"
 )
 
 // exchange is a request to the catalog, and its reply.
@@ -35,7 +37,7 @@ func balance(t *testing.T, watch func(exchange), frontends ...node) node {
 		if toCatalog {
 			turn = &catalogTurn
 		}
-		to, _ := url.Parse(frontends[int(turn.Add(1))%len(frontends)].url)
+		to, _ := url.Parse(frontends[int(turn.Add(1))%len(frontends)].URL)
 		request, _ := io.ReadAll(r.Body)
 		r.Body = io.NopCloser(bytes.NewReader(request))
 		proxy := httputil.NewSingleHostReverseProxy(to)
@@ -52,7 +54,7 @@ func balance(t *testing.T, watch func(exchange), frontends ...node) node {
 		proxy.ServeHTTP(w, r)
 	}))
 	t.Cleanup(s.Close)
-	return node{url: s.URL}
+	return node{URL: s.URL}
 }
 
 func TestCatalogBehindBalancer(t *testing.T) {
@@ -62,8 +64,8 @@ func TestCatalogBehindBalancer(t *testing.T) {
 
 // useCatalog has iceberg-go use all of a catalog whose frontends take turns.
 func useCatalog(t *testing.T, watch func(exchange)) {
-	c := startCluster(t, noFaults)
-	eventually(t, func() error {
+	c := startCluster(t, nodes.NoFaults)
+	nodes.Eventually(t, func() error {
 		_, err := c.db.Exec("CREATE DATABASE IF NOT EXISTS `Läden`; CREATE TABLE `Läden`.t (k INT, v DECIMAL(9, 2), s STRING COMMENT 'any') UNIQUE KEY(k)" +
 			` DISTRIBUTED BY HASH(k) BUCKETS 3 PROPERTIES ("replication_num" = "3")`)
 		return err // until all backends have reported

@@ -18,6 +18,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
+
+	"dorisgo/test/nodes"
 )
 
 // scanClient reads as ADBC's drivers do: all endpoints at once, each at its location, where it
@@ -88,7 +90,7 @@ func (c *scanClient) fetch(e *flight.FlightEndpoint, take func(arrow.RecordBatch
 // ask sends a request to a frontend's HTTP port, and reads the data of the reply, whose code it returns.
 func (n node) ask(t *testing.T, user, method, path, body string, data any) int {
 	t.Helper()
-	r, err := http.NewRequestWithContext(t.Context(), method, n.url+path, strings.NewReader(body))
+	r, err := http.NewRequestWithContext(t.Context(), method, n.URL+path, strings.NewReader(body))
 	check(t, err)
 	r.SetBasicAuth(user, "")
 	reply, err := http.DefaultClient.Do(r)
@@ -112,7 +114,7 @@ var connectorTypes = map[string]arrow.Type{
 
 // TestConnectorsRead sends what Doris' connectors for Flink and Spark send in their Flight mode.
 func TestConnectorsRead(t *testing.T) {
-	c := startCluster(t, noFaults)
+	c := startCluster(t, nodes.NoFaults)
 	c.exec(t, `CREATE DATABASE shop; CREATE TABLE shop.t (id INT, day DATE, b BOOLEAN, i1 TINYINT, i2 SMALLINT, i8 BIGINT, i16 LARGEINT, f FLOAT, d DOUBLE,
 		d9 DECIMAL(9,2), d18 DECIMAL(18,2), d38 DECIMAL(38,2), at DATETIME(3), ch CHAR(2), name VARCHAR(9), s STRING, j JSON, v VARIANT,
 		a ARRAY<INT>, m MAP<STRING,INT>, st STRUCT<x:INT>) UNIQUE KEY(id, day)
@@ -126,7 +128,7 @@ func TestConnectorsRead(t *testing.T) {
 	t.Run("refusals", func(t *testing.T) { testPlanRefusals(t, fe) })
 	var schema struct{ Properties []struct{ Name, Type string } }
 	fe.ask(t, "reader", "GET", "/api/shop/t/_schema", "", &schema)
-	client := dialScans(t, fe.flight, "reader")
+	client := dialScans(t, fe.Flight, "reader")
 	const flink, spark = "/* ApplicationName=Flink ArrowFlightSQL Query */ SELECT %s FROM `shop`.`t`  TABLET(%s) %s", "/* ApplicationName=Spark ArrowFlightSQL Query */SELECT %s FROM shop.t TABLET(%s)%s"
 	for _, r := range []struct {
 		form, fields, where, limit string
@@ -177,7 +179,7 @@ func TestConnectorsRead(t *testing.T) {
 		}
 	}
 	// A frontend that does not lead learns the backends' ports too.
-	eventually(t, func() error {
+	nodes.Eventually(t, func() error {
 		info := client.scan("SELECT id FROM shop.t", func(arrow.RecordBatch) {})
 		if len(info.Endpoint) != 3 || slices.ContainsFunc(info.Endpoint, func(e *flight.FlightEndpoint) bool { return len(e.Location) != 1 }) {
 			return fmt.Errorf("the endpoints are %v", info.Endpoint)
@@ -238,7 +240,7 @@ func testPlanRefusals(t *testing.T, fe node) {
 // TestScanOfRelease reads the files of 0.2.0, which DuckDB wrote.
 func TestScanOfRelease(t *testing.T) {
 	c := startRelease(t, "0.2.0")
-	client := dialScans(t, c.leader.flight, "root")
+	client := dialScans(t, c.leader.Flight, "root")
 	read := func(query string) (r result) {
 		client.scan(query, func(b arrow.RecordBatch) {
 			for i := range int(b.NumRows()) {

@@ -34,7 +34,7 @@ func BenchmarkFlightScan(b *testing.B) {
 				b.Run(q[0]+"/mysql", func(b *testing.B) { mysql = measureScan(b, c, func() int64 { return sumByMySQL(b, c.db, q[1]) }) })
 				for _, policy := range layout.policies {
 					b.Run(q[0]+"/flight-"+policy, func(b *testing.B) {
-						client := dialScans(b, c.leader.flight, "root", "redirect-policy", policy)
+						client := dialScans(b, c.leader.Flight, "root", "redirect-policy", policy)
 						took := measureScan(b, c, func() (sum int64) {
 							client.scan(q[1], func(batch arrow.RecordBatch) {
 								for _, id := range batch.Column(0).(*array.Int64).Int64Values() {

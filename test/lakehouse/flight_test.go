@@ -22,6 +22,8 @@ import (
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
+
+	"dorisgo/test/nodes"
 )
 
 // flightReader runs a query with one of the clients.
@@ -30,7 +32,7 @@ type flightReader func(ctx context.Context, query string) (result, error)
 // adbc connects with the driver that Python's package wraps.
 func (n node) adbc(t testing.TB, user, password string) (adbc.Connection, error) {
 	db, err := adbcflight.NewDriver(memory.DefaultAllocator).NewDatabase(map[string]string{
-		adbc.OptionKeyURI: "grpc://" + n.flight, adbc.OptionKeyUsername: user, adbc.OptionKeyPassword: password,
+		adbc.OptionKeyURI: "grpc://" + n.Flight, adbc.OptionKeyUsername: user, adbc.OptionKeyPassword: password,
 	})
 	check(t, err)
 	t.Cleanup(func() { db.Close() })
@@ -136,7 +138,7 @@ func nestedText(column arrow.Array, i int) string {
 func (n node) flightReaders(t testing.TB) map[string]flightReader {
 	conn, err := n.adbc(t, "root", "")
 	check(t, err)
-	client, err := flightsql.NewClient(n.flight, nil, nil, grpc.WithTransportCredentials(insecure.NewCredentials()))
+	client, err := flightsql.NewClient(n.Flight, nil, nil, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	check(t, err)
 	t.Cleanup(func() { client.Close() })
 	login, err := client.Client.AuthenticateBasicToken(t.Context(), "root", "")
@@ -298,12 +300,12 @@ func adbcStatus(err error) adbc.Status {
 func TestFlightCluster(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, "compaction_min_files=2", "tablet_flush_rowsets=4")
-	eventually(t, func() error {
+	nodes.Eventually(t, func() error {
 		_, err := c.db.Exec(`CREATE DATABASE IF NOT EXISTS d; CREATE TABLE d.events (part INT, batch INT) UNIQUE KEY(part, batch)
 			DISTRIBUTED BY HASH(part) BUCKETS 6 PROPERTIES ("replication_num" = "3")`)
 		return err // until all backends have reported
 	})
-	pool, err := sql.Open("flightsql", "flightsql://root:@"+c.follower.flight+"?database=d")
+	pool, err := sql.Open("flightsql", "flightsql://root:@"+c.follower.Flight+"?database=d")
 	check(t, err)
 	defer pool.Close()
 	readers := c.follower.flightReaders(t)
@@ -312,9 +314,9 @@ func TestFlightCluster(t *testing.T) {
 	t.Run("under load", func(t *testing.T) { testFlightMoments(t, pool, readers) })
 	t.Run("at rest", func(t *testing.T) { flightAgrees(t, c.db, readers, "d.events") })
 	t.Run("the ports of all frontends", func(t *testing.T) {
-		eventually(t, func() error {
+		nodes.Eventually(t, func() error {
 			shown := fmt.Sprint(selected(t, c.db, "SHOW FRONTENDS").rows)
-			if slices.ContainsFunc([]node{c.leader, c.follower}, func(n node) bool { return !strings.Contains(shown, strings.TrimPrefix(n.flight, "127.0.0.1:")) }) {
+			if slices.ContainsFunc([]node{c.leader, c.follower}, func(n node) bool { return !strings.Contains(shown, strings.TrimPrefix(n.Flight, "127.0.0.1:")) }) {
 				return errors.New(shown)
 			}
 			return nil
@@ -325,7 +327,7 @@ func TestFlightCluster(t *testing.T) {
 		// A frontend relays from other replicas at once. A client that goes to the backends is
 		// sent to the dead one until that is known to be missing.
 		flightAgrees(t, c.db, map[string]flightReader{"arrow-go": readers["arrow-go"], "database/sql": readers["database/sql"]}, "d.events")
-		eventually(t, func() error {
+		nodes.Eventually(t, func() error {
 			if alive := selected(t, c.db, "SHOW BACKENDS").rows; !slices.ContainsFunc(alive, func(row string) bool { return strings.Contains(row, `"false" "false"`) }) {
 				return fmt.Errorf("all backends are alive: %q", alive)
 			}
@@ -333,7 +335,7 @@ func TestFlightCluster(t *testing.T) {
 			return err
 		})
 		flightAgrees(t, c.db, readers, "d.events")
-		eventually(t, func() error {
+		nodes.Eventually(t, func() error {
 			_, err := pool.Exec("DELETE FROM events WHERE part = ?", 1)
 			return err
 		})

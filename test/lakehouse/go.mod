@@ -3,6 +3,7 @@ module dorisgo/test/lakehouse
 go 1.26.8
 
 require (
+	dorisgo/test/nodes v0.0.0
 	github.com/apache/arrow-adbc/go/adbc v1.12.0
 	github.com/apache/arrow-go/v18 v18.8.0
 	github.com/apache/iceberg-go v0.7.0
@@ -105,3 +106,5 @@ require (
 	google.golang.org/protobuf v1.36.12 // indirect
 	gopkg.in/yaml.v3 v3.0.1 // indirect
 )
+
+replace dorisgo/test/nodes => ../nodes

@@ -19,6 +19,8 @@ import (
 	"github.com/apache/iceberg-go/table"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"golang.org/x/sync/errgroup"
+
+	"dorisgo/test/nodes"
 )
 
 func TestIcebergCluster(t *testing.T) {
@@ -42,7 +44,7 @@ func TestIcebergCluster(t *testing.T) {
 	t.Run("after a backend's death", func(t *testing.T) {
 		check(t, c.backends[0].Process.Kill())
 		both(t)
-		eventually(t, func() error {
+		nodes.Eventually(t, func() error {
 			_, err := c.db.Exec("DELETE FROM d.accounts WHERE k < 10; DELETE FROM d.events WHERE part = 1")
 			return err
 		})
@@ -120,14 +122,14 @@ type loaded struct {
 }
 
 func (n node) load(t *testing.T, user, password, name string) (l loaded) {
-	r, err := http.NewRequest("GET", n.url+"/iceberg/v1/namespaces/d/tables/"+name, nil)
+	r, err := http.NewRequest("GET", n.URL+"/iceberg/v1/namespaces/d/tables/"+name, nil)
 	check(t, err)
 	r.SetBasicAuth(user, password)
 	reply, err := http.DefaultClient.Do(r)
 	check(t, err)
 	defer reply.Body.Close()
 	check(t, json.NewDecoder(reply.Body).Decode(&l))
-	if l.Config["s3.endpoint"] != n.url || l.Config["s3.access-key-id"] == "" {
+	if l.Config["s3.endpoint"] != n.URL || l.Config["s3.access-key-id"] == "" {
 		t.Fatalf("%s: the table's config is %v", reply.Status, l.Config)
 	}
 	return l
@@ -160,7 +162,7 @@ func testAccess(t *testing.T, c *cluster) {
 		for _, frontend := range []node{c.leader, c.follower} {
 			for _, location := range []string{root.Location, tasks[0].File.FilePath()} {
 				if err := read(t.Context(), frontend, config, location); (err == nil) != (refusal == "") || !strings.Contains(fmt.Sprint(err), refusal) {
-					t.Errorf("%s at %s: got %v, want %q", location, frontend.url, err, refusal)
+					t.Errorf("%s at %s: got %v, want %q", location, frontend.URL, err, refusal)
 				}
 			}
 		}
@@ -174,7 +176,7 @@ func testAccess(t *testing.T, c *cluster) {
 	expect(prolonged, "SignatureDoesNotMatch")
 
 	c.exec(t, "REVOKE SELECT_PRIV ON d.events FROM ann")
-	eventually(t, func() error {
+	nodes.Eventually(t, func() error {
 		if _, err := cat.LoadTable(t.Context(), table.Identifier{"d", "events"}); err == nil {
 			return errors.New("the follower still offers the table")
 		}
@@ -187,7 +189,7 @@ func testAccess(t *testing.T, c *cluster) {
 // refusal whose text has "301" in it, as a port or a table's id may.
 func read(ctx context.Context, from node, config map[string]string, location string) error {
 	config = maps.Clone(config)
-	config["s3.endpoint"] = from.url
+	config["s3.endpoint"] = from.URL
 	bucket, key, _ := strings.Cut(strings.TrimPrefix(location, "s3://"), "/")
 	got, err := s3Client(config).GetObject(ctx, &s3.GetObjectInput{Bucket: &bucket, Key: &key})
 	if err != nil {
@@ -202,7 +204,7 @@ func read(ctx context.Context, from node, config map[string]string, location str
 func keyUntil(t *testing.T, c *cluster, config map[string]string, until time.Time) map[string]string {
 	frontends := selected(t, c.db, "SHOW FRONTENDS")
 	clusterID := strings.Split(frontends.rows[0], `" "`)[9]
-	secret := sha256.Sum256([]byte("dorisgo tickets " + clusterID + " " + clusterToken))
+	secret := sha256.Sum256([]byte("dorisgo tickets " + clusterID + " " + nodes.ClusterToken))
 	parts := strings.Split(config["s3.access-key-id"], ".")
 	parts[2] = fmt.Sprint(until.Unix())
 	id, mac := strings.Join(parts, "."), hmac.New(sha256.New, secret[:])

@@ -14,6 +14,8 @@ import (
 
 	"github.com/apache/iceberg-go"
 	"github.com/apache/iceberg-go/table"
+
+	"dorisgo/test/nodes"
 )
 
 // TestIcebergHistories runs each script of testdata in a database of its own. A script is
@@ -61,7 +63,7 @@ func play(t *testing.T, db *sql.DB, path string, read func(*testing.T) int) {
 				return
 			}
 		} else if line == "-- wait" {
-			eventually(t, func() error {
+			nodes.Eventually(t, func() error {
 				jobs := selected(t, db, "SHOW ALTER TABLE COLUMN").rows
 				if i := slices.IndexFunc(jobs, func(job string) bool { return !strings.Contains(job, `"FINISHED"`) }); i >= 0 {
 					return errors.New(jobs[i])
@@ -163,7 +165,7 @@ func TestIcebergOfReleases(t *testing.T) {
 			cat, rows := c.leader.catalog(t, "root:"), 0
 			for id, err := range cat.ListTables(t.Context(), table.Identifier{"db"}) {
 				check(t, err)
-				eventually(t, func() error { // until its WALs are committed
+				nodes.Eventually(t, func() error { // until its WALs are committed
 					got, err := loadAndScan(t.Context(), cat, "db", id[1])
 					if err = cmp.Or(err, got.differs(selected(t, c.db, "SELECT * FROM db.`"+id[1]+"`"))); err != nil {
 						return fmt.Errorf("%s: %w", id[1], err)

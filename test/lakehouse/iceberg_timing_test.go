@@ -18,6 +18,8 @@ import (
 	"github.com/apache/iceberg-go/catalog/rest"
 	"github.com/apache/iceberg-go/table"
 	"golang.org/x/sync/errgroup"
+
+	"dorisgo/test/nodes"
 )
 
 // eachModel runs a benchmark on a standalone's table d.t of each table model.
@@ -93,7 +95,7 @@ func BenchmarkIcebergWriters(b *testing.B) {
 // cpuWhenIdle is the CPU time that a node has used once its background work has ended.
 func (n node) cpuWhenIdle(b *testing.B) (used time.Duration) {
 	const tick = 10 * time.Millisecond // the unit of /proc
-	eventually(b, func() error {
+	nodes.Eventually(b, func() error {
 		time.Sleep(30 * tick)
 		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", n.Process.Pid))
 		check(b, err)

@@ -25,8 +25,8 @@ var plannings = []table.ScanPlanningMode{table.ScanPlanningLocal, table.ScanPlan
 func (n node) catalog(t testing.TB, credential string) *rest.Catalog {
 	t.Helper()
 	// These keep the AWS SDK on this machine even if the catalog fails to name an endpoint or a key.
-	fallback := iceberg.Properties{"s3.endpoint": n.url, "s3.region": "us-east-1", "s3.access-key-id": "none", "s3.secret-access-key": "none"}
-	cat, err := rest.NewCatalog(t.Context(), "dorisgo", n.url+"/iceberg", rest.WithCredential(credential), rest.WithAdditionalProps(fallback))
+	fallback := iceberg.Properties{"s3.endpoint": n.URL, "s3.region": "us-east-1", "s3.access-key-id": "none", "s3.secret-access-key": "none"}
+	cat, err := rest.NewCatalog(t.Context(), "dorisgo", n.URL+"/iceberg", rest.WithCredential(credential), rest.WithAdditionalProps(fallback))
 	check(t, err)
 	return cat
 }

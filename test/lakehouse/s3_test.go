@@ -15,6 +15,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/aws/smithy-go"
+
+	"dorisgo/test/nodes"
 )
 
 func s3Client(config map[string]string) *s3.Client {
@@ -82,7 +84,7 @@ func testS3(t *testing.T, c *cluster) {
 	} {
 		c.exec(t, step.statement)
 		for _, client := range clients {
-			eventually(t, func() error {
+			nodes.Eventually(t, func() error {
 				if got := outcome(client); got != step.want {
 					return fmt.Errorf("after %s, %s answers %s, want %s", step.statement, *client.Options().BaseEndpoint, got, step.want)
 				}

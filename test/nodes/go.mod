@@ -1,0 +1,3 @@
+module dorisgo/test/nodes
+
+go 1.26.8
