@@ -9,8 +9,7 @@ import (
 
 // Nothing interrupts the engine while it plans. So what it would plan slowly is written in a form
 // that its optimizer leaves alone, and a statement that would still take more than a few seconds
-// is refused. The numbers were measured with DuckDB 1.5.6. Those of 2.0 are within a factor of
-// six, except for hundreds of scalar subqueries in one SELECT, which take up to 20 seconds.
+// is refused. The numbers were measured with DuckDB 1.5.6. Those of 2.0 are within a factor of six.
 
 const (
 	// MaxConjuncts bounds the conditions that AND joins, and MaxKeys those of a GROUP BY: the
@@ -28,6 +27,9 @@ const (
 	plainLists = 32
 	// JoinedList is the length from which a list of constants becomes a join.
 	JoinedList = 5
+	// maxProducts is how many scalar subqueries of one SELECT the planner may order together. It makes a
+	// cross product of each, and orders those in a time that grows with the cube of their number.
+	maxProducts = 64
 )
 
 // planning is what the clauses of one SELECT ask of the planner.
@@ -37,6 +39,8 @@ type planning struct {
 	pairs int
 	// lists are the plain IN lists, orders the windows without their frames.
 	lists, orders []*expr.Node
+	// products counts the scalar subqueries and those after EXISTS.
+	products int
 }
 
 // equalClass is expressions that are all equal, and the sources of those that have one.
@@ -179,6 +183,16 @@ func (q *Query) InList(left *expr.Node, values []*expr.Node) *expr.Node {
 		return expr.Let("__v", left, expr.SQL("__v IN ($1)", list)).With(expr.Scopes)
 	}
 	return in
+}
+
+// AddSubquery notes a scalar subquery or an EXISTS. It puts every maxProducts-th one behind an IN that
+// always holds, because the planner reorders nothing across the join that it makes of that IN.
+func (q *Query) AddSubquery(x *expr.Node) *expr.Node {
+	q.products++
+	if q.products%maxProducts != 0 {
+		return x
+	}
+	return expr.SQL("(CASE WHEN 1 IN (SELECT 1) THEN $1 END)", x)
 }
 
 // AddWindow notes a window function, and returns its PARTITION BY and ORDER BY, if it has them.

@@ -145,7 +145,8 @@ func (b *binder) scalar(e *syntax.Subquery, sc *scope) function.Value {
 	q := b.subquery(withoutGroupedStar(e), sc)
 	if e.Exists {
 		q.Wanted = map[int]bool{}
-		return function.Typed(function.BoolType, "EXISTS ($1)", b.tree.Refer(q)).Meaning(expr.Node{Kind: expr.Subquery, Name: "EXISTS", Ref: q})
+		exists := sc.AddSubquery(expr.SQL("EXISTS ($1)", b.tree.Refer(q)))
+		return function.Value{Node: exists, Type: function.BoolType}.Meaning(expr.Node{Kind: expr.Subquery, Name: "EXISTS", Ref: q})
 	}
 	if len(q.Items) > 1 && mayBeRow {
 		return b.rowOf(q)
@@ -153,7 +154,7 @@ func (b *binder) scalar(e *syntax.Subquery, sc *scope) function.Value {
 	if len(q.Items) != 1 {
 		panic(bailout{operandColumns(1)})
 	}
-	x := function.Value{Node: expr.SQL("($1)", b.tree.Refer(q)), Type: q.Items[0].Type, Declared: q.Items[0].Declared}
+	x := function.Value{Node: sc.AddSubquery(expr.SQL("($1)", b.tree.Refer(q))), Type: q.Items[0].Type, Declared: q.Items[0].Declared}
 	return x.Meaning(expr.Node{Kind: expr.Subquery, Ref: q}).WithOrigin(b.scalarOrigin(e, q, sc))
 }
 

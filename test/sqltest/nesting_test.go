@@ -227,6 +227,8 @@ func TestHiddenConditionsChangeNoAnswer(t *testing.T) {
 		{"SELECT " + lists + " AND id IN (1, 2, 3, 7, 8) FROM users GROUP BY " + lists + " AND id IN (1, 2, 3, 7, 8) ORDER BY 1", "lambda", "0 1"},
 		{"SELECT o.id FROM users u JOIN orders o ON " + many("u.id + # - # = user_id", " AND ") + " AND score - 89 = user_id ORDER BY 1", "COALESCE", "100 101"},
 		{"SELECT id FROM users WHERE " + many("id + # - # = id", " AND ") + " AND score - 73 = id", "COALESCE", "2"},
+		{"SELECT " + many("(SELECT # + 1) - (SELECT #)", " + ") + " FROM users WHERE id = 2", "IN (SELECT 1)", "40"},
+		{"SELECT id FROM users WHERE " + many("id < (SELECT #) AND EXISTS (SELECT #)", " AND ") + " AND id = 2", "IN (SELECT 1)", "2"},
 	} {
 		got, tr, err := r.run(tt.sql, away)
 		if err != nil || !strings.Contains(tr.SQL, tt.form) || strings.Join(got[1:], " ") != tt.want {
