@@ -92,7 +92,7 @@ func (u *User) Env() *translate.Env {
 			}
 			return plainValue(v), nil
 		},
-		UserVariable: func(name string) any { return plainValue(u.Vars.UserVar(name)) },
+		UserVariable: u.userVariable,
 		FeatureLevel: u.Catalog.featureLevel,
 		ViewCatalog:  u.Catalog,
 		ShowHidden:   u.Vars.Bool("show_hidden_columns"),
@@ -100,6 +100,14 @@ func (u *User) Env() *translate.Env {
 		Shortcuts:    u.Vars.Bool("enable_scan_shortcuts"),
 		MatchViews:   u.Vars.Bool("enable_materialized_view_rewrite"),
 	}
+}
+
+func (u *User) userVariable(name string) any {
+	v := u.Vars.UserVar(name)
+	if zone := u.Vars.Moved(v); zone != "" {
+		u.WarnOnce("@" + name + " keeps the local time that it got in time zone " + zone + ", which is another instant here: to keep the instant, set it to CAST(... AS TIMESTAMPTZ)")
+	}
+	return plainValue(v)
 }
 
 func plainValue(v session.Value) any {

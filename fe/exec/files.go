@@ -17,6 +17,7 @@ import (
 	"dorisgo/sql/logical"
 	"dorisgo/sql/syntax"
 	"dorisgo/sql/translate"
+	"dorisgo/value"
 )
 
 // export runs a query with INTO OUTFILE. It returns the rows sent.
@@ -59,6 +60,9 @@ func (s *Session) outfile(ctx context.Context, into *syntax.Outfile, tr *transla
 		out.Columns = append(out.Columns, c.Name)
 		if c.Type.IsInstant() {
 			out.TimeZone = s.vars.Location().String()
+		}
+		if c.Type.HasLocalZone() && into.Format == "parquet" && !value.IsFixed(s.vars.Location()) {
+			s.user.Warn("column '" + c.Name + "' is written as local times, so an hour that the clocks repeat will load back as the first of the two: cast it to TIMESTAMPTZ")
 		}
 	}
 	for _, r := range s.repositories() {

@@ -44,7 +44,7 @@ func (s *Session) setValue(ctx context.Context, item ddl.SetItem) (session.Value
 	}
 	text := string(value.AppendText(nil, c.Type(), c.Raw(0)))
 	if c.Kind() > value.Decimal {
-		return session.String(text), nil
+		return s.vars.Computed(text), nil
 	}
 	return s.number(text, user)
 }

@@ -2,6 +2,7 @@ package session
 
 import (
 	"strings"
+	"time"
 
 	"dorisgo/doriserr"
 	"dorisgo/sql/eval"
@@ -130,13 +131,35 @@ func (s *Session) SetUserVar(name string, val Value) error {
 func (s *Session) UserVar(name string) Value {
 	v := s.user[strings.ToLower(name)]
 	switch {
-	case v.Instant == "", v.zone == s.Location().String():
+	case v.zone == nil, v.zone.String() == s.Location().String():
 		return v
 	case v.typ.IsInstant():
 		at, _ := new(value.Clock).Parse([]byte(v.Instant), value.MaxDateTimeScale)
 		return s.Instant(at, v.typ)
 	}
-	return String(v.Str)
+	v.Instant = ""
+	return v
+}
+
+// Moved names the zone in which a variable got its local time, if that is another instant in the session's zone. Else it is "".
+func (s *Session) Moved(v Value) string {
+	if v.zone == nil {
+		return ""
+	}
+	then, _ := (&value.Clock{Zone: v.zone}).Parse([]byte(v.Str), value.MaxDateTimeScale)
+	if now, _ := (&value.Clock{Zone: s.Location()}).Parse([]byte(v.Str), value.MaxDateTimeScale); now == then {
+		return ""
+	}
+	return v.zone.String()
+}
+
+// Computed is the value of a variable that is set to the text of an expression, which may be a local time.
+func (s *Session) Computed(text string) Value {
+	v := String(text)
+	if _, err := time.Parse(time.DateTime, text); err == nil {
+		v.zone = s.Location()
+	}
+	return v
 }
 
 // Instant is the value of a variable that is set to an instant. Without an offset, its text follows the session's zone.
@@ -153,7 +176,7 @@ func (s *Session) Instant(at int64, t value.Type) Value {
 // LocalTime is that of one that is set to a local time with a known instant, such as now(). As in MySQL, it keeps its text in any zone.
 func (s *Session) LocalTime(text string, at int64) Value {
 	v := String(text)
-	v.Instant, v.zone = string(new(value.Clock).Append(nil, at, value.MaxDateTimeScale)), s.Location().String()
+	v.Instant, v.zone = string(new(value.Clock).Append(nil, at, value.MaxDateTimeScale)), s.Location()
 	return v
 }
 

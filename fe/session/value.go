@@ -2,6 +2,7 @@ package session
 
 import (
 	"strconv"
+	"time"
 
 	"dorisgo/value"
 )
@@ -15,7 +16,7 @@ type Value struct {
 	Str   string
 	// Instant is set if Str shows one in a zone: a time with its offset. typ is the instant's type, unless Str was a local time.
 	Instant string
-	zone    string
+	zone    *time.Location
 	typ     value.Type
 }
 

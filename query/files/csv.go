@@ -25,15 +25,19 @@ func (e *export) writeCSV(ctx context.Context) error {
 	if err := w.header(headerLines[e.format], e.received.Types()); err != nil {
 		return err
 	}
+	clock := value.Clock{Zone: e.zone}
 	field := func(dst []byte, i int) ([]byte, bool) {
 		c := e.block.Col(i)
 		if c.IsNull(e.at) {
 			return append(dst, null...), true
 		}
 		var out []byte
-		if c.Type().Kind == value.Variant {
+		switch given := e.received.Col(i); {
+		case c.Type().Kind == value.Variant:
 			out = append(dst, value.VariantText(c.Raw(e.at))...)
-		} else {
+		case given.Type().HasLocalZone():
+			out = clock.AppendExactly(dst, given.Int64(e.at), given.Type())
+		default:
 			out = value.AppendText(dst, c.Type(), c.Raw(e.at))
 		}
 		if w.escapeFormulas && c.Type().IsVar() { // a negative number stays a number

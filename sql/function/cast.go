@@ -59,7 +59,7 @@ func (t *Translator) Cast(x Value, typ value.Type) (Value, error) {
 		return t.castInstant(x, typ)
 	case target == DateClass:
 		local, err := t.castTemporal(x, typ)
-		return t.localized(local, t.known(x)), err
+		return t.localized(local, Possible(x)), err
 	case target == BooleanClass:
 		return Value{Node: t.booleanOf(x), Type: BoolType}, nil
 	case x.Class() == TextClass && (x.Literal == nil || !x.Literal.Hex), x.Overlong():

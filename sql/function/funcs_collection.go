@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"dorisgo/doriserr"
-	"dorisgo/sql/eval"
 	"dorisgo/sql/expr"
 	"dorisgo/value"
 )
@@ -86,7 +85,7 @@ func elementWithOrigin(t *Translator, a []Value) (Value, error) {
 	quiet := t.Quiet()
 	return x.WithOrigin(o.From(func() Value {
 		inUTC, _ := elementAt(quiet, []Value{o.Instant(), index})
-		return inUTC.marked(anInstant)
+		return inUTC.marked(AnInstant)
 	})), nil
 }
 
@@ -312,14 +311,8 @@ func arrayAvg(t *Translator, c column, _ []Value) (Value, error) {
 	if n.Class() != DecimalClass {
 		return Typed(doubleType, "CAST(list_avg($1) AS DOUBLE)", c.each(n.Node)), nil
 	}
-	sum, err := arraySum(t, c, nil)
-	count := Typed(BigType, "list_count($1)", c.each(n.Node))
-	return ExactMean(sum, count), err
-}
-
-// ExactMean is the average of DECIMALs.
-func ExactMean(sum, count Value) Value {
-	return exactCall("decimal_divide", sum, count, DecimalType(value.MaxDecimalPrecision, max(int(sum.Type.Scale), eval.DivisionDigits)))
+	sum := func(x *expr.Node) *expr.Node { return expr.SQL("list_sum($1)", c.each(x)) }
+	return t.ExactMean(n, sum, Typed(BigType, "list_count($1)", c.each(n.Node))), nil
 }
 
 func arrayEnumerate(_ *Translator, c column, _ []Value) (Value, error) {
@@ -362,7 +355,7 @@ func (t *Translator) dateRange(from, to, n Value, unit string) (Value, error) {
 	if f.days || !t.tracksOrigins() || !from.standsForInstant() && !to.standsForInstant() {
 		return t.stepsBetween(first, end, n, unit, nil)
 	}
-	first, end = t.instantOf(from, first, anInstant).marked(datetimeType), t.instantOf(to, end, anInstant).marked(datetimeType)
+	first, end = t.instantOf(from, first, AnInstant).marked(datetimeType), t.instantOf(to, end, AnInstant).marked(datetimeType)
 	inUTC, err := t.stepsBetween(first, end, n, unit, nil)
 	local, errLocal := t.stepsBetween(first, end, n, unit, t.zone())
 	return local.WithOrigin(Origin{}.From(func() Value { return inUTC })), cmp.Or(err, errLocal)

@@ -69,7 +69,7 @@ func (t *Translator) extremeInstant(name string, vals, unified []Value, out Valu
 	quiet := t.Quiet()
 	instants, branches := make([]Value, len(vals)), make([]*expr.Node, len(vals))
 	for i, x := range vals {
-		instants[i] = quiet.instantOf(x, quiet.temporal(x), anInstant)
+		instants[i] = quiet.instantOf(x, quiet.temporal(x), AnInstant)
 		branches[i] = expr.SQL("WHEN $1 THEN $2", instants[i].Node, unified[i].Node)
 	}
 	found := Typed(localInstant(CommonType(instants).Scale), "(CASE WHEN $1 THEN $2($3) END)", joinEach(instants, "$1 IS NOT NULL", " AND "), name, NodesOf(instants))
@@ -99,6 +99,9 @@ func Coalesce(a []Value) Value {
 // conditions is the ELSE.
 func (t *Translator) Case(conds []*expr.Node, vals []Value) Value {
 	o := ChosenOrigin(vals, func(instants []*expr.Node) *expr.Node { return caseOf(conds, instants) })
+	if expr.Concat(conds...).Has(expr.Volatile) { // see Finished
+		BesideInstants(vals)
+	}
 	typ := Unify(vals)
 	return typ.With(caseOf(conds, NodesOf(vals))).WithOrigin(o)
 }

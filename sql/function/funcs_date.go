@@ -72,7 +72,7 @@ var dateFuncs = map[string]entry{
 		if unit.Literal == nil || !truncUnits[strings.ToLower(unit.Literal.Text)] {
 			return Value{}, doriserr.New(doriserr.Unsupported, "the unit of date_trunc must be one of the constants 'year', 'quarter', 'month', 'week', 'day', 'hour', 'minute' and 'second'")
 		}
-		return t.withOrigins(expr.Node{Name: "date_trunc"}, dateUse{dates: 1}, truncate, []Value{when, unit})
+		return t.withOrigins(expr.Node{Name: "date_trunc"}, dateUse{1, byPeriod}, truncate, []Value{when, unit})
 	})).monotonic(ranges.DateTrunc),
 	"curdate": takes(0, 0, currentDate), "current_date": takes(0, 0, currentDate),
 	"utc_date": takes(0, 0, func(t *Translator, _ []Value) (Value, error) { return dateLiteral(t.now().UTC()), nil }),

@@ -26,7 +26,7 @@ var unitMonths = map[string]int64{"month": 1, "quarter": 3, "year": 12}
 
 // CallWithUnit translates the functions that name a unit of time.
 func (t *Translator) CallWithUnit(name, unit string, a []Value) (Value, error) {
-	call, elapsed := expr.Node{Name: name, Unit: unit}, !intervalFuncs[unit].days
+	call := expr.Node{Name: name, Unit: unit}
 	switch name {
 	case "extract":
 		return t.extract(unit, a[0])
@@ -35,7 +35,7 @@ func (t *Translator) CallWithUnit(name, unit string, a []Value) (Value, error) {
 	case "timestampdiff":
 		return t.withOrigins(call, differenceUse(unit), func(t *Translator, a []Value) (Value, error) { return t.unitsBetween(unit, a[0], a[1]) }, a)
 	}
-	return t.withOrigins(call, dateUse{1, elapsed}, func(t *Translator, a []Value) (Value, error) {
+	return t.withOrigins(call, dateUse{1, adding(unit)}, func(t *Translator, a []Value) (Value, error) {
 		return t.addInterval(a[0], a[1], unit, name == "date_sub")
 	}, a)
 }
@@ -45,7 +45,7 @@ func differenceUse(unit string) dateUse {
 	if intervalFuncs[unit].days {
 		return dateUse{}
 	}
-	return dateUse{2, true}
+	return dateUse{2, byElapsed}
 }
 
 // addInterval keeps a DATE a DATE if the unit is a day or more.
@@ -165,13 +165,13 @@ func (t *Translator) extract(unit string, from Value) (Value, error) {
 // months_diff(a, b), ..., and date_add with a number of days.
 func unitFuncs() map[string]entry {
 	out := map[string]entry{}
-	for unit, f := range intervalFuncs {
-		out[unit+"s_add"] = takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.addInterval(a[0], a[1], unit, false) }).monotonic(ranges.Shift(unit, false)).ofInstants(1, !f.days)
-		out[unit+"s_sub"] = takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.addInterval(a[0], a[1], unit, true) }).monotonic(ranges.Shift(unit, true)).ofInstants(1, !f.days)
-		out[unit+"s_diff"] = takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.unitsBetween(unit, a[1], a[0]) }).monotonic(ranges.Difference(unit, false)).ofInstants(differenceUse(unit).dates, true)
+	for unit := range intervalFuncs {
+		out[unit+"s_add"] = takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.addInterval(a[0], a[1], unit, false) }).monotonic(ranges.Shift(unit, false)).ofInstants(1, adding(unit))
+		out[unit+"s_sub"] = takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.addInterval(a[0], a[1], unit, true) }).monotonic(ranges.Shift(unit, true)).ofInstants(1, adding(unit))
+		out[unit+"s_diff"] = takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.unitsBetween(unit, a[1], a[0]) }).monotonic(ranges.Difference(unit, false)).ofInstants(differenceUse(unit).dates, byElapsed)
 	}
 	for name, sub := range map[string]bool{"date_add": false, "adddate": false, "date_sub": true, "subdate": true} {
-		out[name] = takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.addInterval(a[0], a[1], "day", sub) }).monotonic(ranges.Shift("day", sub)).ofInstants(1, false)
+		out[name] = takes(2, 2, func(t *Translator, a []Value) (Value, error) { return t.addInterval(a[0], a[1], "day", sub) }).monotonic(ranges.Shift("day", sub)).ofInstants(1, byCalendar)
 	}
 	return out
 }
@@ -181,8 +181,12 @@ func unitFuncs() map[string]entry {
 func periodFuncs() map[string]entry {
 	out := map[string]entry{}
 	for _, unit := range []string{"year", "quarter", "month", "week", "day", "hour", "minute", "second"} {
-		out[unit+"_floor"] = takes(1, 3, func(t *Translator, a []Value) (Value, error) { return t.toPeriod(a, unit, false) }).monotonic(ranges.ToPeriod(unit, false)).ofInstants(1, false)
-		out[unit+"_ceil"] = takes(1, 3, func(t *Translator, a []Value) (Value, error) { return t.toPeriod(a, unit, true) }).monotonic(ranges.ToPeriod(unit, true)).ofInstants(1, !intervalFuncs[unit].days)
+		up := byElapsed
+		if CountsDays(unit) {
+			up = byPeriod
+		}
+		out[unit+"_floor"] = takes(1, 3, func(t *Translator, a []Value) (Value, error) { return t.toPeriod(a, unit, false) }).monotonic(ranges.ToPeriod(unit, false)).ofInstants(1, byPeriod)
+		out[unit+"_ceil"] = takes(1, 3, func(t *Translator, a []Value) (Value, error) { return t.toPeriod(a, unit, true) }).monotonic(ranges.ToPeriod(unit, true)).ofInstants(1, up)
 	}
 	return out
 }

@@ -64,7 +64,8 @@ func instantConstant(text string, typ value.Type, zone *time.Location) (Value, b
 	return dateConstant(typ, string(value.AppendDateTime(nil, micros, typ.Scale))), err == nil
 }
 
-var anInstant = localInstant(value.MaxDateTimeScale)
+// AnInstant is the type of instants with all fraction digits.
+var AnInstant = localInstant(value.MaxDateTimeScale)
 
 // instantOf converts any value, of which local is the date in the session's zone.
 func (t *Translator) instantOf(x, local Value, like value.Type) Value {
@@ -92,7 +93,7 @@ func (t *Translator) coerceInstants(l, r Value) (_, _ Value, _ error) {
 	if err := cmp.Or(errLeft, errRight); err != nil {
 		return l, r, err
 	}
-	return t.instantOf(l, a, anInstant), t.instantOf(r, b, anInstant), nil
+	return t.instantOf(l, a, AnInstant), t.instantOf(r, b, AnInstant), nil
 }
 
 func (t *Translator) castInstant(x Value, typ value.Type) (Value, error) {
@@ -103,7 +104,7 @@ func (t *Translator) castInstant(x Value, typ value.Type) (Value, error) {
 		}
 		return NullOf(typ), nil
 	}
-	local, err := t.castTemporal(x, anInstant.Local())
+	local, err := t.castTemporal(x, AnInstant.Local())
 	if err != nil {
 		return local, err
 	}
@@ -132,12 +133,12 @@ func (f entry) adds() entry {
 		}
 		x, err := f.build(t, []Value{a[0].marked(datetimeType), a[1]})
 		return x.marked(a[0].Type), err
-	}).ofInstants(1, true)
+	}).ofInstants(1, byElapsed)
 }
 
 // subtracts makes a function of two dates count the elapsed time, if one is an instant.
 func (f entry) subtracts() entry {
-	return takes(f.min, f.max, func(t *Translator, a []Value) (Value, error) { return f.build(t, t.inUTC(a...)) }).ofInstants(2, true)
+	return takes(f.min, f.max, func(t *Translator, a []Value) (Value, error) { return f.build(t, t.inUTC(a...)) }).ofInstants(2, byElapsed)
 }
 
 // inUTC gives dates as DATETIMEs in UTC, if one of them is an instant. But as in MySQL, a DATETIME WITH
@@ -152,7 +153,7 @@ func (t *Translator) inUTC(dates ...Value) []Value {
 	}
 	out := make([]Value, len(dates))
 	for i, x := range dates {
-		out[i] = t.instantOf(x, t.temporal(x), anInstant).marked(datetimeType)
+		out[i] = t.instantOf(x, t.temporal(x), AnInstant).marked(datetimeType)
 	}
 	return out
 }
@@ -164,10 +165,15 @@ func (t *Translator) shiftInstant(d, n Value, unit string, sub bool) (Value, err
 		return x.marked(d.Type), err
 	}
 	x, err := t.addInterval(t.temporal(d), n, unit, sub)
+	return t.like(x, d), err
+}
+
+// like is the instant of a local time. Of a repeated one it takes that with the offset of another instant.
+func (t *Translator) like(local, other Value) Value {
 	if value.IsUTC(t.Now.Location()) || !t.hasLevel(instantLikeLevel) {
-		return t.near(x, d), err
+		return t.near(local, other)
 	}
-	return x.marked(d.Type).With(expr.SQL("instant_like($1, $2, $3)", x.Node, t.zone(), d.Node)), err
+	return local.marked(other.Type).With(expr.SQL("instant_like($1, $2, $3)", local.Node, t.zone(), other.Node))
 }
 
 // instantLikeLevel is the feature level from which all backends have the function instant_like.

@@ -3,8 +3,8 @@ package function
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"sync"
-	"time"
 
 	"dorisgo/sql/expr"
 	"dorisgo/value"
@@ -13,6 +13,9 @@ import (
 // Some local times are made from an instant: now(), from_unixtime(n), a text with a zone. They keep the type
 // that they have in Doris, but converting them back would be ambiguous when summer time ends and an hour occurs
 // twice. So such a value carries its Origin, which rules pass on, and use wherever they need an instant.
+//
+// An origin never changes the rows of a result. And a column of instants gets the time that the value shows: on the
+// way there, the origin only chooses between the two repeated hours (Translator.Stored).
 
 // instantsLevel is the feature level from which all backends have the functions of instants.
 const instantsLevel = 4
@@ -24,8 +27,8 @@ type Origin struct {
 	// Weak says that the statement asked for a local time, as by a cast. The instant then only tells
 	// the repeated hours apart, and arithmetic stays that of local times.
 	Weak bool
-	// Present says that the value comes from now(). Hours that are added to it move the instant by elapsed time, but
-	// the value by local time: a deadline in a plain DATETIME must not lie before the present.
+	// Present says that the value comes from now(). Added hours move it by local time, as in Doris, since a deadline in a
+	// plain DATETIME must not lie before the present. But its instant moves by elapsed time, so that "the last hour" lasts an hour.
 	Present bool
 
 	instant func() Value
@@ -43,12 +46,6 @@ func (o Origin) From(instant func() Value) *Origin {
 // Instant computes the origin.
 func (o *Origin) Instant() Value { return o.instant() }
 
-// IfRepeated is the instant if it lies in the second of two repeated hours of a zone, and else NULL.
-func (o *Origin) IfRepeated(zone *time.Location) *expr.Node {
-	at := Value{Node: expr.Raw("__i"), Type: anInstant, Zone: zone}
-	return expr.Let("__i", o.Instant().Node, expr.SQL("CASE WHEN instant_of($1, $2) <> __i THEN __i END", at.Local().Node, at.zone()))
-}
-
 // Origin is nil for most values.
 func (e Value) Origin() *Origin {
 	if e.originOf != e.Node.ID() { // a rule has changed the value since
@@ -59,11 +56,22 @@ func (e Value) Origin() *Origin {
 
 // WithOrigin is the value with another origin, which may be nil.
 func (e Value) WithOrigin(o *Origin) Value {
-	if e.Type.Kind != value.DateTime && e.Class() != TextClass && e.Type.Kind != value.Array || e.isInstant() || e.Type.IsJSON() {
+	if !showsTimes(e.Type) && e.Type.Kind != value.Array {
 		o = nil
 	}
 	e.origin, e.originOf = o, e.Node.ID()
 	return e
+}
+
+// showsTimes reports whether the values of a type can be local times.
+func showsTimes(typ value.Type) bool {
+	return typ.Kind == value.DateTime && !typ.IsInstant() || ClassOf(typ) == TextClass && !typ.IsJSON()
+}
+
+// LosesInstant reports whether x needs its origin in a column of a type.
+func (t *Translator) LosesInstant(x Value, typ value.Type) bool {
+	has := Known(x) != nil || typ.Kind == value.DateTime && Possible(x) != nil // a text keeps the zone that it names
+	return has && showsTimes(typ) && x.Class() != NestedClass && t.tracksOrigins()
 }
 
 // tracksOrigins is false in a zone with one offset, where each local time is one instant.
@@ -110,7 +118,7 @@ func localInstant(scale uint8) value.Type {
 // Known is the origin of a value, or one that stands for the value if that is an instant. It may be nil.
 func Known(x Value) *Origin {
 	if x.isInstant() {
-		return Origin{}.From(func() Value { return x.marked(anInstant) })
+		return Origin{}.From(func() Value { return x.marked(AnInstant) })
 	}
 	return x.Origin()
 }
@@ -126,7 +134,7 @@ func Possible(x Value) *Origin {
 	}
 	return Origin{Partial: true}.From(func() Value {
 		// Only a text with a zone is the same instant in any two zones. The usual spelling is not parsed.
-		return Typed(anInstant, "(CASE WHEN $1 NOT LIKE '____-__-__ __:__:__' THEN CASE WHEN parse_instant($1, '0') = parse_instant($1, '1') THEN parse_instant($1, '0') END END)", Unquoted(x).Node)
+		return Typed(AnInstant, "(CASE WHEN $1 NOT LIKE '____-__-__ __:__:__' THEN CASE WHEN parse_instant($1, '0') = parse_instant($1, '1') THEN parse_instant($1, '0') END END)", Unquoted(x).Node)
 	})
 }
 
@@ -136,10 +144,10 @@ func (e Value) standsForInstant() bool {
 	return e.isInstant() || o != nil && !o.Partial && !o.Weak && e.Class() != NestedClass
 }
 
-// known is Possible, except in a step of WITH RECURSIVE, which writes a text back in the form that it read.
+// known is Possible, but only Known in a step of WITH RECURSIVE, which writes a text back in the form that it read.
 func (t *Translator) known(x Value) *Origin {
-	if t.InStep {
-		return nil
+	if t.InStep && x.Class() != NestedClass {
+		return Known(x)
 	}
 	return Possible(x)
 }
@@ -179,13 +187,39 @@ func ChosenOrigin(vals []Value, choose func(instants []*expr.Node) *expr.Node) *
 	})
 }
 
-// Exactly is a value on its way to a column of instants, in a form that has no need of its origin.
+// Stored is a value on its way to a column of instants.
+func (t *Translator) Stored(x Value) Value {
+	o := x.Origin()
+	// A volatile value would draw other numbers beside its origin. Literals and from_unixtime and the like show theirs.
+	if o != nil && x.Literal == nil && !x.Node.Has(expr.Volatile) && (x.Node.Kind != expr.Call || !strings.HasPrefix(x.Node.Name, "from_")) && x.Class() != NestedClass {
+		x = x.WithOrigin(t.agreeing(x, *o))
+	}
+	return Exactly(x)
+}
+
+// agreeing is the origin that a local time shows. Of a repeated time, it is the one with the offset of o.
+func (t *Translator) agreeing(local Value, o Origin) *Origin {
+	quiet := t.Quiet()
+	return o.From(func() Value {
+		other, date := o.Instant(), timestampOf(quiet.temporal(local))
+		if local.Class() == TextClass {
+			date.Type.Scale = other.Type.Scale
+		}
+		at := quiet.like(date, other)
+		if o.Partial {
+			at.Node = expr.SQL("(CASE WHEN $1 IS NOT NULL THEN $2 END)", other.Node, at.Node)
+		}
+		return at.castFrom(local)
+	})
+}
+
+// Exactly is a value in a form that has no need of its origin.
 func Exactly(x Value) Value {
 	switch o := x.Origin(); {
 	case o == nil, x.Class() == NestedClass:
 		return x
 	case x.Class() == DateClass:
-		return x.instant(anInstant).castFrom(x)
+		return x.instant(AnInstant).castFrom(x)
 	case x.Literal != nil && x.Literal.Instant == "": // it names its zone
 		return x
 	case x.Literal != nil, !o.Partial && x.Node.Name == "from_unixtime":
@@ -224,51 +258,41 @@ func exactText(x Value) Value {
 	return text.WithOrigin(o)
 }
 
-// BesideInstants prepares values for their common type, if that would make texts of instants. Literals that
-// spell dates become instants instead. Beside other texts, an instant of the repeated hour keeps its offset.
+// BesideInstants prepares values that cannot keep their origins for their common type. If that makes texts of
+// instants, those of the second repeated hour get their offset.
 func BesideInstants(vals []Value) {
-	first := slices.IndexFunc(vals, Value.isInstant)
-	if first < 0 || CommonType(vals) != StringType {
-		return
-	}
-	dates := slices.Clone(vals)
-	for i, x := range dates {
-		if x.Literal != nil && x.Literal.String {
-			dates[i] = spelledInstant(x, vals[first].Type)
+	if slices.ContainsFunc(vals, Value.isInstant) && CommonType(vals) == StringType {
+		for i, x := range vals {
+			vals[i] = exactText(x)
 		}
 	}
-	if CommonType(dates).IsInstant() {
-		copy(vals, dates)
-		return
-	}
-	for i, x := range vals {
-		vals[i] = exactText(x)
-	}
 }
 
-// spelledInstant is the instant that a string literal spells. Without one, as at the end of the calendar, it is the literal.
-func spelledInstant(x Value, like value.Type) Value {
-	text := cmp.Or(x.Literal.Instant, x.Literal.Text)
-	date, isDate := new(Translator).parseDateLiteral(text)
-	like.Scale = max(like.Scale, scaleOf(date.Type))
-	instant, ok := instantConstant(text, like, x.Zone)
-	if !isDate || !ok || len(text) < len("2024-1-1") {
-		return x
-	}
-	instant.Zone = x.Zone
-	return instant
-}
-
-// dateUse says what a function does with the instants of its first arguments.
+// dateUse says what a function does with the instants of its first arguments, which dates counts.
 type dateUse struct {
-	// dates counts those arguments.
 	dates int
-	// elapsed says that the result is another than for their local times. Otherwise only its origin depends on them.
-	elapsed bool
+	how   timeRule
 }
 
-func (f entry) ofInstants(dates int, elapsed bool) entry {
-	f.use = dateUse{dates, elapsed}
+// timeRule is what a function of dates goes by.
+type timeRule uint8
+
+const (
+	byPeriod   timeRule = iota // it rounds the local time, and likewise the origin
+	byCalendar                 // it keeps the time of day that the value shows
+	byElapsed                  // the result is another than for local times
+)
+
+// adding is the rule of functions that add a unit.
+func adding(unit string) timeRule {
+	if CountsDays(unit) {
+		return byCalendar
+	}
+	return byElapsed
+}
+
+func (f entry) ofInstants(dates int, how timeRule) entry {
+	f.use = dateUse{dates, how}
 	return f
 }
 
@@ -282,7 +306,7 @@ func (t *Translator) withOrigins(call expr.Node, use dateUse, build rule, a []Va
 	origins, all := make([]*Origin, use.dates), Origin{}
 	for i := range origins {
 		o := t.known(a[i])
-		if o == nil || o.Weak && use.elapsed {
+		if o == nil || o.Weak && use.dates > 1 {
 			return out, err
 		}
 		origins[i], all.Partial, all.Weak, all.Present = o, all.Partial || o.Partial, o.Weak, o.Present
@@ -290,17 +314,25 @@ func (t *Translator) withOrigins(call expr.Node, use dateUse, build rule, a []Va
 	if err != nil || out.isInstant() || !slices.ContainsFunc(a[:use.dates], func(x Value) bool { return !x.isInstant() }) {
 		return out, err
 	}
+	call.Kind = expr.Call
+	if out.Class() == DateClass && (use.how == byCalendar || use.how == byElapsed && all.Weak) {
+		call.Args = NodesOf(a)
+		return out.WithOrigin(t.agreeing(out.Meaning(call), *origins[0])), nil
+	}
+	if all.Present && use.dates == 1 && out.Class() != DateClass && a[0].Literal == nil { // unix_timestamp is that of what would be stored
+		origins[0] = t.agreeing(a[0], *origins[0])
+	}
 	quiet := t.Quiet()
 	exact := all.From(func() Value {
 		for i, o := range origins {
 			a[i] = quiet.inPlaceOf(a[i], o)
 		}
 		x, _ := build(quiet, a) // it has accepted the local times
-		call.Kind, call.Args = expr.Call, NodesOf(a)
+		call.Args = NodesOf(a)
 		x.Zone = quiet.Now.Location()
 		return x.Meaning(call)
 	})
-	if !use.elapsed || all.Present && out.Class() == DateClass {
+	if use.how != byElapsed || all.Present && out.Class() == DateClass {
 		return out.WithOrigin(exact), nil
 	}
 	shown := exact.Instant()
@@ -331,15 +363,9 @@ func (t *Translator) localized(local Value, from *Origin) Value {
 	if from == nil || !t.tracksOrigins() {
 		return local
 	}
-	quiet := t.Quiet()
-	return local.WithOrigin(Origin{Partial: from.Partial || local.Class() == TextClass, Weak: true}.From(func() Value {
-		near := from.Instant()
-		date := quiet.temporal(local)
-		if local.Class() == TextClass {
-			date.Type.Scale = near.Type.Scale
-		}
-		return quiet.near(timestampOf(date), near)
-	}))
+	o := t.agreeing(local, *from)
+	o.Partial, o.Weak, o.Present = from.Partial || local.Class() == TextClass, true, false
+	return local.WithOrigin(o)
 }
 
 // ElementsOrigin is that of an ARRAY of some values, nil unless all of them are instants or always have one.

@@ -272,7 +272,9 @@ func (e Value) With(sql *expr.Node) Value {
 
 // Unify converts values to their common type and returns it, without SQL.
 func Unify(vals []Value) Value {
-	BesideInstants(vals)
+	if slices.ContainsFunc(vals, func(x Value) bool { return x.Node.Has(expr.Volatile) }) { // see Finished
+		BesideInstants(vals)
+	}
 	typ, named := CommonType(vals), declared(vals...)
 	allNull := true
 	var dateOnly []*expr.Node

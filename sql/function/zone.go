@@ -110,7 +110,7 @@ func unixTimestamp(t *Translator, a []Value) (Value, error) {
 		}
 		a = []Value{s}
 	}
-	return t.withOrigins(expr.Node{Name: "unix_timestamp"}, dateUse{1, true}, secondsSince1970, a)
+	return t.withOrigins(expr.Node{Name: "unix_timestamp"}, dateUse{1, byElapsed}, secondsSince1970, a)
 }
 
 func secondsSince1970(t *Translator, a []Value) (Value, error) {
@@ -136,7 +136,7 @@ func fromUnixtime(t *Translator, a []Value) (Value, error) {
 		return NullOf(StringType), nil
 	}
 	stamp := t.unixTime(n)
-	o := Origin{}.From(func() Value { return new(Translator).unixTime(n).marked(anInstant) })
+	o := Origin{}.From(func() Value { return new(Translator).unixTime(n).marked(AnInstant) })
 	if len(a) == 2 {
 		return t.formatted(stamp.Node, o, a[1]), nil
 	}
@@ -179,7 +179,7 @@ func fromEpoch(scale uint8) entry {
 func toEpoch(scale uint8) entry {
 	return takes(1, 1, func(t *Translator, a []Value) (Value, error) {
 		return Typed(BigType, "($1 // $2)", t.utcMicros(a[0]), powerOfTen(value.MaxDateTimeScale-scale)), nil
-	}).monotonic(ranges.ToEpoch(scale)).ofInstants(1, true)
+	}).monotonic(ranges.ToEpoch(scale)).ofInstants(1, byElapsed)
 }
 
 // convertZone moves a date from one time zone to another; NULL if one is unknown.
@@ -193,7 +193,7 @@ func convertZone(t *Translator, a []Value) (Value, error) {
 		return t.localized(o.From(func() Value { return convert(o.Instant().Node, utc, to) }).instantOr(out), o), nil
 	}
 	if t.isSessionZone(a[2]) {
-		return t.localized(out, Origin{}.From(func() Value { return convert(m.Node, from, utc).marked(anInstant) })), nil
+		return t.localized(out, Origin{}.From(func() Value { return convert(m.Node, from, utc).marked(AnInstant) })), nil
 	}
 	return out, nil
 }

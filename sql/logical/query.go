@@ -21,9 +21,10 @@ type Query struct {
 	From, Group     *expr.Node
 	Where           []*expr.Node
 	Having, Qualify *expr.Node
-	// A set operation has two arms, with an Op such as UNION ALL between them.
+	// A set operation has two arms, with an Op such as UNION ALL between them. Width counts the columns that it compares.
 	Arms  []*Query
 	Op    string
+	Width int
 	Order []expr.Order
 	Limit *Limit
 	// HidesFirstKey keeps the engine's top-N operator from giving its bound to scans. The bound drops rows
@@ -156,7 +157,7 @@ func (q *Query) correlated() bool { return len(q.outer) > 0 }
 func (q *Query) transparent() bool { return q.Readers < 2 && q.filterable() }
 
 // filterable reports whether a query's rows stay the same if it leaves out others that no reader needs.
-func (q *Query) filterable() bool { return !q.Volatile && q.Limit == nil }
+func (q *Query) filterable() bool { return !q.Volatile && q.Limit == nil && !q.mergesOrigins() }
 
 // separates reports whether rows with different values of an expression never meet in a
 // group or a window.

@@ -103,6 +103,8 @@ type Column struct {
 	Times bool
 	// Inherited finds the analysis of a column that has neither Table nor Query; nil for the default.
 	Inherited func() Analysis
+	// Origin finds the origin of such a column in a source; nil for none.
+	Origin func(*Source) *function.Origin
 	// Hidden keeps the column out of * and NATURAL JOIN.
 	Hidden bool
 	// Members are the columns that were made of a VARIANT's, by key. One of a table has a Path, and

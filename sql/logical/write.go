@@ -74,6 +74,9 @@ func (w *writer) union(q *Query) *expr.Node {
 			parts[i] = expr.SQL("($1)", parts[i])
 		}
 	}
+	if q.mergesOrigins() {
+		return q.mergeByShown(parts[0], parts[1])
+	}
 	return expr.Join(parts, " "+q.Op+" ")
 }
 

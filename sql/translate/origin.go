@@ -1,7 +1,7 @@
 package translate
 
 import (
-	"slices"
+	"strconv"
 	"sync"
 
 	"dorisgo/sql/aggregate"
@@ -40,7 +40,7 @@ func (b *binder) groupOrigins(sc *scope, q *logical.Query) {
 		if o == nil || !q.Grouped && !q.Distinct {
 			continue
 		}
-		if q.Distinct && slices.ContainsFunc(q.Items, func(it logical.Item) bool { return it.Node.Has(expr.Windows | expr.Volatile) }) {
+		if q.Distinct && it.Node.Has(expr.Windows|expr.Volatile) {
 			it.Value = it.WithOrigin(nil) // no window can have such rows as its partitions
 			continue
 		}
@@ -55,9 +55,10 @@ func (b *binder) groupOrigins(sc *scope, q *logical.Query) {
 	}
 }
 
+// varyingItems are those by which a window can tell rows apart.
 func varyingItems(items []logical.Item) (nodes []*expr.Node) {
 	for _, it := range items {
-		if !it.Node.IsConstant() {
+		if !it.Node.IsConstant() && !it.Node.Has(expr.Windows|expr.Volatile) {
 			nodes = append(nodes, it.Node)
 		}
 	}
@@ -105,7 +106,7 @@ func (b *binder) scalarOrigin(e *syntax.Subquery, q *logical.Query, sc *scope) *
 	return function.Origin{Weak: o.Weak || o.Partial, Partial: o.Partial, Present: o.Present}.From(func() function.Value {
 		defer func(args int, p *pins) { b.args, b.pins = b.args[:args], p }(len(b.args), b.pins)
 		b.pins = nil
-		again := b.subquery(e, &then)
+		again := b.finished(b.subquery(e, &then))
 		again.Restate(0, function.Exactly)
 		x := function.Value{Node: expr.SQL("($1)", b.tree.Refer(again)), Type: again.Items[0].Type}.Meaning(expr.Node{Kind: expr.Subquery, Ref: again})
 		if x.Type.IsInstant() {
@@ -115,15 +116,34 @@ func (b *binder) scalarOrigin(e *syntax.Subquery, q *logical.Query, sc *scope) *
 	})
 }
 
-// keepInstants applies Env.Instants to the statement. It reports which columns have become instants.
-func (b *binder) keepInstants(q *logical.Query) (converted []bool) {
+// finished is a query whose columns can be converted without an effect on its rows: q, or a SELECT around it.
+func (b *binder) finished(q *logical.Query) *logical.Query {
+	if q.Arms == nil && !q.Distinct {
+		return q
+	}
+	sc, numbers := newScope(nil), make([]string, len(q.Items)) // the query's own names may repeat
+	for i := range numbers {
+		numbers[i] = strconv.Itoa(i)
+	}
+	cols, around := must(q.Derive(numbers)), sc.Query
+	around.From, around.Volatile = b.derivedTable(q, &logical.Source{Columns: cols}, sc), q.Volatile
+	for i, c := range cols {
+		x := c.Value()
+		x.Null, x.Zone = q.Items[i].Null, q.Items[i].Zone
+		around.Items = append(around.Items, logical.Item{Value: x, Name: q.Items[i].Name, Named: q.Items[i].Named})
+	}
+	return around
+}
+
+// keepInstants applies Env.Instants to the statement. It also reports which columns have become instants.
+func (b *binder) keepInstants(q *logical.Query) (_ *logical.Query, converted []bool) {
 	converted = make([]bool, len(q.Items))
 	for i, wanted := range b.env.Instants[:min(len(b.env.Instants), len(q.Items))] {
-		if wanted {
-			before := q.Items[i].Type
-			q.Restate(i, function.Exactly)
-			converted[i] = !before.IsInstant() && q.Items[i].Type.IsInstant()
+		if wanted && q.Items[i].Origin() != nil {
+			q = b.finished(q)
+			q.Restate(i, b.rules.Stored)
+			converted[i] = q.Items[i].Type.IsInstant()
 		}
 	}
-	return converted
+	return q, converted
 }

@@ -110,7 +110,7 @@ func (b *binder) item(se *syntax.Item, sc *scope) logical.Item {
 	}
 	e := b.expr(se.Expr, sc)
 	if se.Instant {
-		e = function.Exactly(e)
+		e = b.rules.Stored(e)
 	}
 	e = b.groupedConstant(e, se, sc)
 	it := logical.Item{Value: e, Name: se.Alias, Named: se.Alias != ""}

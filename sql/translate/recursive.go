@@ -29,6 +29,8 @@ type recursion struct {
 	sql *expr.Node
 	// cols is nil until the anchor is translated.
 	cols []*logical.Column
+	// timed are the indexes of the columns that have origins. These follow cols, before depth.
+	timed []int
 	// reads are the mentions of those rows in the current step.
 	reads []*logical.Source
 	// starts are the literals that the columns begin with, "" for other values.
@@ -55,17 +57,49 @@ func (b *binder) recursive(c *syntax.CTE, parent *scope) *logical.Query {
 	sc := newScope(withCTEs(parent, map[string]*namedQuery{c.Name: {recursion: r}}))
 	q := &logical.Query{Volatile: true}
 	q.With = b.withs(u.With, sc)
-	first := b.anchor(r, anchor, c.Columns, sc)
+	start := b.anchor(r, anchor, c.Columns, sc)
 	next := make([]*expr.Node, len(steps))
-	for i, s := range steps {
-		next[i] = b.step(r, s, sc)
+	for known := -1; known != len(r.timed); { // a step may give an origin to a column that it has read as having none
+		known = len(r.timed)
+		for i, s := range steps {
+			next[i] = b.step(r, s, sc)
+		}
 	}
+	first := b.firstRows(r, start)
 	q.From = expr.SQL("($1) AS $2", b.iterate(r, first, expr.Join(next, " UNION ALL "), !u.All), r.sql)
-	for _, col := range r.cols {
+	for i, col := range r.cols {
 		x := function.Value{Node: expr.SQL("$1.$2", r.sql, col.Ident), Type: col.Type, Declared: true, Times: col.Times}
+		if slices.Contains(r.timed, i) {
+			x = x.WithOrigin(ofSeries.From(func() function.Value { return function.Typed(function.AnInstant, "$1.$2", r.sql, originIdent(i)) }))
+		}
 		q.Items = append(q.Items, logical.Item{Value: x, Name: col.Name, Named: !col.Generated, Inherited: col.Inherited})
 	}
 	return q
+}
+
+// ofSeries is the sort of origin that the columns of a recursion have. Steps count in local time, since with
+// elapsed hours a UNION would take the repeated hour for a known row, and end there.
+var ofSeries = function.Origin{Partial: true, Weak: true}
+
+func originIdent(i int) *expr.Node { return expr.Ident("o" + strconv.Itoa(i)) }
+
+// noteOrigin gives column i an origin if one of its values needs that.
+func (r *recursion) noteOrigin(i int, x function.Value, rules *function.Translator) {
+	if slices.Contains(r.timed, i) || !rules.LosesInstant(x, r.cols[i].Type) {
+		return
+	}
+	r.timed = append(r.timed, i)
+	r.cols[i].Origin = func(src *logical.Source) *function.Origin {
+		return ofSeries.From((&logical.Column{Source: src, Ident: originIdent(i), Type: function.AnInstant}).Value)
+	}
+}
+
+// instants are the origins of the timed columns in the anchor or a step, which is called s.
+func (r *recursion) instants(q *logical.Query) (list []*expr.Node) {
+	for _, i := range r.timed {
+		list = append(list, expr.SQL("CAST(s.c$1 AS TIMESTAMP) AS $2", q.ShowOrigin(i), originIdent(i)))
+	}
+	return list
 }
 
 func (r *recursion) invalid(why string) error {
@@ -98,24 +132,33 @@ func (r *recursion) split(u *syntax.SetOp) (anchor syntax.Query, steps []syntax.
 	return anchor, steps
 }
 
-// anchor sets the columns, and returns the list and the FROM of a SELECT of the first rows.
-func (b *binder) anchor(r *recursion, stmt syntax.Query, names []string, sc *scope) *expr.Node {
+// anchor translates the query of the first rows, and sets the columns.
+func (b *binder) anchor(r *recursion, stmt syntax.Query, names []string, sc *scope) *logical.Query {
 	q := b.query(stmt, sc)
 	r.cols = must(q.Derive(names))
 	q.Wanted = nil // the steps may need any column
-	list := make([]*expr.Node, len(r.cols))
 	for i, c := range r.cols {
 		if q.Items[i].Null && c.Type.Kind == value.Invalid {
 			panic(bailout{r.invalid("takes the type of column '" + c.Name + "' from a NULL: write CAST(NULL AS type)")})
 		}
 		r.starts = append(r.starts, function.LiteralText(q.Items[i].Value))
 		c.Inherited = func() logical.Analysis { return q.ItemAnalysis(i).PassedOn() }
-		c.Query, c.Type, list[i] = nil, growingType(q.Items[i].Value), expr.SQL("s.$1", c.Ident)
+		c.Query, c.Type = nil, growingType(q.Items[i].Value)
+		r.noteOrigin(i, q.Items[i].Value, b.rules)
+	}
+	return q
+}
+
+// firstRows is the list and the FROM of a SELECT of the anchor's rows.
+func (b *binder) firstRows(r *recursion, q *logical.Query) *expr.Node {
+	list := make([]*expr.Node, len(r.cols))
+	for i, c := range r.cols {
+		list[i] = expr.SQL("s.$1", c.Ident)
 		if c.Type.Kind != value.Invalid {
 			list[i] = expr.SQL("CAST($1 AS $2)", list[i], c.Type)
 		}
 	}
-	return expr.SQL("$1, CAST(0 AS BIGINT) FROM ($2) AS s", list, b.tree.Refer(q))
+	return expr.SQL("$1, CAST(0 AS BIGINT) FROM ($2) AS s", append(list, r.instants(q)...), b.tree.Refer(q))
 }
 
 // growingType is the type of a column that starts with x. An integer literal is a BIGINT, as in
@@ -171,6 +214,10 @@ func (b *binder) step(r *recursion, stmt syntax.Query, sc *scope) *expr.Node {
 	list := make([]*expr.Node, len(r.cols))
 	for i, c := range r.cols {
 		x := function.Value{Node: expr.SQL("s.$1", c.Ident), Type: q.Items[i].Type, Null: q.Items[i].Null, Zone: q.Items[i].Zone}
+		r.noteOrigin(i, q.Items[i].Value, b.rules)
+		if o := q.Items[i].Origin(); o != nil && c.Type.IsInstant() {
+			x = b.rules.Stored(x.WithOrigin(o.From(func() function.Value { return function.Typed(o.Instant().Type, "s.c$1", q.ShowOrigin(i)) })))
+		}
 		if c.Type == function.StringType && x.Type.Kind == value.DateTime {
 			if changesForm(r.starts[i], stmt) {
 				b.rules.Warn("column '" + c.Name + "' is a text, and is compared as one, but its later values are not written like '" + r.starts[i] +
@@ -192,7 +239,7 @@ func (b *binder) step(r *recursion, stmt syntax.Query, sc *scope) *expr.Node {
 		list[i] = expr.SQL("$1 AS $2", sql, c.Ident)
 	}
 	depth := carry(expr.SQL("$1.depth", r.reads[0].Ident), function.BigType)
-	return expr.SQL("SELECT $1, $2 AS depth FROM ($3) AS s", list, depth, b.tree.Refer(q))
+	return expr.SQL("SELECT $1, $2 AS depth FROM ($3) AS s", append(list, r.instants(q)...), depth, b.tree.Refer(q))
 }
 
 // changesForm reports whether a step writes its dates in another form than the literal that they start from.
@@ -263,10 +310,13 @@ func (b *binder) iterate(r *recursion, first, next *expr.Node, distinct bool) *e
 	for i, c := range r.cols {
 		names[i], same[i] = c.Ident, expr.SQL("known.$1 IS NOT DISTINCT FROM n.$1", c.Ident)
 	}
+	for _, i := range r.timed {
+		names = append(names, originIdent(i))
+	}
 	var key, unknown *expr.Node
 	cols := expr.Join(names, ", ")
 	if distinct {
-		key = expr.SQL(" USING KEY ($1)", cols)
+		key = expr.SQL(" USING KEY ($1)", expr.Join(names[:len(r.cols)], ", "))
 		unknown = expr.SQL(" WHERE NOT EXISTS (SELECT 1 FROM recurring.$1 AS known WHERE $2)", r.sql, expr.Join(same, " AND "))
 	}
 	most := cmp.Or(b.env.RecursionDepth, DefaultRecursionDepth)

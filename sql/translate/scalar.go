@@ -94,7 +94,7 @@ func NewScalar(text string, inputs []Input, o ScalarOptions, env *Env) (_ *Scala
 func (b *binder) scalarAs(e syntax.Expr, sc *scope, want value.Type) (*expr.Node, value.Type) {
 	x := b.expr(e, sc)
 	if want.IsInstant() {
-		x = function.Exactly(x)
+		x = b.rules.Stored(x)
 	}
 	if x.Class() == function.NestedClass && want.IsNested() {
 		x = must(b.rules.Cast(x, want))

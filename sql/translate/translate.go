@@ -176,9 +176,8 @@ func Query(stmt syntax.Query, env *Env) (*Translated, error) {
 	}
 	b := newBinder(env, stmt)
 	var madeInstants []bool
-	bind := func() *logical.Query {
-		q := b.query(stmt, nil)
-		madeInstants = b.keepInstants(q)
+	bind := func() (q *logical.Query) {
+		q, madeInstants = b.keepInstants(b.query(stmt, nil))
 		return q
 	}
 	q, err := attempt(bind)

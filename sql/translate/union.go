@@ -27,7 +27,7 @@ func (b *binder) union(u *syntax.SetOp, parent *scope) *logical.Query {
 		q.Op += " ALL"
 	}
 	q.Arms, q.Exploded = []*logical.Query{left, right}, left.Exploded || right.Exploded
-	q.Items = make([]logical.Item, len(left.Items))
+	q.Items, q.Width = make([]logical.Item, len(left.Items)), len(left.Items)
 	for i := range q.Items {
 		l, r := &left.Items[i], &right.Items[i]
 		q.Items[i] = logical.Item{
@@ -85,24 +85,39 @@ func (b *binder) values(v *syntax.Values, parent *scope) *logical.Query {
 		b.args = b.args[:len(b.args)-len(row)] // they are arguments of nothing
 	}
 	src := &logical.Source{Ident: expr.Ident(b.tree.NewName("__d"))}
-	names := make([]*expr.Node, len(cols))
-	for c := range cols {
-		names[c] = expr.Ident("c" + strconv.Itoa(c))
-		src.Columns = append(src.Columns, &logical.Column{Name: "column_" + strconv.Itoa(c), Ident: names[c], Type: function.Unify(cols[c]).Type})
+	var nodes [][]*expr.Node
+	for c, vals := range cols {
+		// An origin gets a column only if the statement needs it.
+		o := function.ChosenOrigin(vals, func(instants []*expr.Node) *expr.Node {
+			nodes = append(nodes, instants)
+			q.From = valuesTable(nodes, src)
+			return (&logical.Column{Source: src, Ident: columnIdent(len(nodes) - 1), Type: function.AnInstant}).Value().Node
+		})
+		col := &logical.Column{Source: src, Name: "column_" + strconv.Itoa(c), Ident: columnIdent(c), Type: function.Unify(vals).Type}
+		nodes, src.Columns = append(nodes, function.NodesOf(vals)), append(src.Columns, col)
+		q.Items = append(q.Items, logical.Item{Value: col.Value().WithOrigin(o), Name: col.Name, Named: true})
 	}
 	check(sc.Add(src))
-	for _, c := range src.Columns {
-		q.Items = append(q.Items, logical.Item{Value: c.Value(), Name: c.Name, Named: true})
-	}
+	q.From = valuesTable(nodes, src)
 	b.orderLimit(&v.Clauses, sc, q)
-	rows := make([]*expr.Node, len(v.Rows))
+	return q
+}
+
+// valuesTable is the engine's VALUES for some columns.
+func valuesTable(cols [][]*expr.Node, src *logical.Source) *expr.Node {
+	rows, names := make([]*expr.Node, len(cols[0])), make([]*expr.Node, len(cols))
 	for i := range rows {
 		row := make([]*expr.Node, len(cols))
 		for c := range cols {
-			row[c] = cols[c][i].Node
+			row[c] = cols[c][i]
 		}
 		rows[i] = expr.SQL("($1)", row)
 	}
-	q.From = expr.SQL("(VALUES $1) AS $2($3)", rows, src.Ident, names)
-	return q
+	for c := range names {
+		names[c] = columnIdent(c)
+	}
+	return expr.SQL("(VALUES $1) AS $2($3)", rows, src.Ident, names)
 }
+
+// columnIdent is what the engine calls a column of a subquery.
+func columnIdent(i int) *expr.Node { return expr.Ident("c" + strconv.Itoa(i)) }

@@ -71,6 +71,7 @@ func newClockWorld(t *testing.T, c *Cluster, seed uint64) *clockWorld {
 		"DROP DATABASE IF EXISTS d FORCE", "CREATE DATABASE d", "USE d", "SET time_zone = '" + known[0] + "'",
 		"CREATE TABLE src (id INT, n BIGINT, text STRING, at DATETIME WITH LOCAL TIME ZONE, z TIMESTAMPTZ) DISTRIBUTED BY HASH(id) BUCKETS 1",
 		"CREATE TABLE dst (id INT, got " + scantest.Pick(w.Rand, "TIMESTAMPTZ", "DATETIME WITH LOCAL TIME ZONE") + ") UNIQUE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 1",
+		"CREATE TABLE bag (got DATETIME WITH LOCAL TIME ZONE) DISTRIBUTED BY RANDOM BUCKETS 1",
 		"INSERT INTO src VALUES " + strings.Join(values, ", "), "INSERT INTO dst (id) SELECT id FROM src",
 	} {
 		w.exec(sql)
@@ -96,6 +97,7 @@ func (w *clockWorld) run(long bool) {
 	for range rounds {
 		w.selects()
 		w.stores()
+		w.merges()
 		w.loads()
 		w.frames()
 	}
@@ -154,6 +156,9 @@ func (w *clockWorld) moment(depth int, leaves ...string) moment {
 		return of(func(id int) time.Time { return x.in(id).Add(time.Duration(n) * time.Hour) },
 			"($x + INTERVAL $n HOUR)", "minutes_sub($x, -60 * $n)", "timestampadd(SECOND, 3600 * $n, $x)", "addtime($x, '$n:00:00')")
 	case 2:
+		if strings.Contains(strings.ToLower(x.sql), "day") && slices.Contains(w.each(func(id int) any { return x.in(id).Equal(w.change) }), "true") {
+			x.sql = "CAST(" + x.sql + " AS TIMESTAMPTZ)" // days count from the time that is shown, which the clocks may have skipped
+		}
 		return of(func(id int) time.Time { return w.addDays(x.in(id), n) }, "($x + INTERVAL $n DAY)", "days_add($x, $n)")
 	case 3:
 		return of(func(id int) time.Time { return w.dayOf(x.in(id)) }, "date_trunc($x, 'day')", "day_floor($x)")
@@ -222,12 +227,73 @@ func (w *clockWorld) stores() {
 			"INSERT INTO dst SELECT id, $ FROM src WHERE id < 9 UNION SELECT id, $ FROM src UNION SELECT 0, 'never' FROM src WHERE id < 0",
 			"INSERT INTO dst SELECT * FROM (SELECT id, $ FROM src WHERE id < 9 UNION ALL SELECT id, $ FROM src WHERE id >= 9) a",
 			"INSERT INTO dst SELECT * FROM (SELECT id, $ FROM src WHERE id < 9 UNION SELECT id, $ FROM src) a",
+			"INSERT INTO dst SELECT id, $ FROM src INTERSECT SELECT id, $ FROM src EXCEPT SELECT -1, NULL",
+			"INSERT INTO dst SELECT id, t FROM (SELECT DISTINCT id, $ AS t, count(*) OVER () FROM src) a",
+			"INSERT INTO dst WITH RECURSIVE r AS (SELECT id, $ AS t, 0 AS i FROM src UNION SELECT id, t, i + 1 FROM r WHERE i < 2) SELECT id, t FROM r WHERE i = 2",
+			"INSERT INTO dst WITH RECURSIVE r AS (SELECT id AS k, CAST(NULL AS DATETIME) AS t, 0 AS i FROM src UNION ALL SELECT k, if(i = 0, $, t), i + 1 FROM r JOIN src ON id = k WHERE i < 2) SELECT k, t FROM r WHERE i = 2",
 			"UPDATE dst SET got = (SELECT $ FROM src WHERE id = dst.id) WHERE id >= 0",
 			"UPDATE dst SET got = t FROM (SELECT id, $ AS t FROM src) a WHERE a.id = dst.id",
 		), "$", x.sql)
 		w.exec(sql)
 		w.stored(sql, x)
 	}
+}
+
+// merges checks that a write stores the rows that its SELECT shows, also where rows that show the same time are merged.
+// A time that the clocks skip is the moment of the jump, and a time that was made from an instant is that instant.
+func (w *clockWorld) merges() {
+	for range 2 {
+		x, y := w.moment(w.IntN(3), allLeaves...), w.moment(w.IntN(2), allLeaves...)
+		if w.IntN(2) == 0 { // the first and the third row may show the same time
+			x = moment{scantest.Pick(w.Rand, unixLeaves[:3]...), func(id int) time.Time { return w.rows[id] }}
+			y = x
+		}
+		list := w.each(func(id int) any {
+			return strings.NewReplacer("$n", fmt.Sprint(w.rows[id].Unix()), "$s", w.spelled(w.rows[id])).Replace(scantest.Pick(w.Rand, "(from_unixtime($n))", "(from_second($n))", "('$s')"))
+		})
+		form := scantest.Pick(w.Rand,
+			"SELECT $x FROM src WHERE id < 2 $op SELECT $y FROM src WHERE id >= 2",
+			"SELECT $x FROM src WHERE id % 3 = 2 $op SELECT $y FROM src WHERE id % 3 = 0 ORDER BY 1 LIMIT 5",
+			"SELECT * FROM (SELECT $x FROM src $op (SELECT $y FROM src WHERE id < 2 UNION SELECT $x FROM src WHERE id > 15)) a",
+			"SELECT (SELECT $x FROM src WHERE id = 0 UNION SELECT $x FROM src WHERE id = 2 ORDER BY 1 LIMIT 1)",
+			"SELECT DISTINCT $x FROM src ORDER BY 1 LIMIT 12",
+			"SELECT $x FROM src GROUP BY 1",
+			"SELECT * FROM (VALUES $list) v",
+			"SELECT date_trunc($x, 'day') + INTERVAL 1 DAY FROM src",
+			"WITH RECURSIVE r AS (SELECT $x AS t, 0 AS i FROM src UNION ALL SELECT t + INTERVAL 40 MINUTE, i + 1 FROM r WHERE i < 2) SELECT t FROM r")
+		query := strings.NewReplacer("$x", x.sql, "$y", y.sql, "$list", strings.Join(list, ", "),
+			"$op", scantest.Pick(w.Rand, "UNION", "UNION ALL", "INTERSECT", "EXCEPT", "INTERSECT ALL", "EXCEPT ALL")).Replace(form)
+		shown, err := w.session.rows(query)
+		must(w.t, err)
+		for i, text := range shown {
+			shown[i] = w.read(text).Format(time.DateTime)
+		}
+		slices.Sort(shown)
+		w.exec("TRUNCATE TABLE bag")
+		w.exec("INSERT INTO bag " + query)
+		from := " /* " + query + " */ FROM bag"
+		w.want("SELECT CAST(got AS DATETIME)"+from+" ORDER BY 1", shown...)
+		if strings.Contains(form, "INTERVAL") {
+			continue
+		}
+		if strings.Contains(form, "$list") {
+			w.want("SELECT count(*)"+from+" WHERE got IN (SELECT at FROM src)", fmt.Sprint(len(w.rows)))
+			continue
+		}
+		sources := slices.Concat(w.each(func(id int) any { return x.in(id).Unix() }), w.each(func(id int) any { return y.in(id).Unix() }))
+		w.want("SELECT got" + from + " WHERE second_timestamp(got) NOT IN (" + strings.Join(sources, ", ") + ")")
+	}
+}
+
+// read is the time that a text of a result stands for.
+func (w *clockWorld) read(text string) time.Time {
+	text = strings.Replace(text, "T", " ", 1)
+	if at, err := time.Parse(time.DateTime+"Z07:00", text); err == nil {
+		return at.In(w.zone)
+	}
+	clock, err := time.Parse(time.DateTime, text)
+	must(w.t, err)
+	return w.showing(clock)
 }
 
 func (w *clockWorld) loads() {

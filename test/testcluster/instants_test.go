@@ -75,13 +75,18 @@ func (s sender) streamLoad(table, body string, headers ...string) string {
 }
 
 func instantsInFiles(s *session, w sender, dir string) {
-	exported := func(format string) []byte {
-		s.exec("SELECT CAST(time AS TIMESTAMPTZ) at FROM m INTO OUTFILE 'file://" + dir + "/" + format + "_' FORMAT AS " + format)
-		names, _ := filepath.Glob(dir + "/" + format + "_*")
+	exported := func(column, prefix, format string) []byte {
+		s.exec("SELECT " + column + " AS at FROM m INTO OUTFILE 'file://" + dir + "/" + prefix + "_' FORMAT AS " + format)
+		names, _ := filepath.Glob(dir + "/" + prefix + "_*")
 		data, err := os.ReadFile(names[0])
 		must(w.t, err)
 		return data
 	}
+	exported("time", "lossy", "parquet")
+	if warning, err := s.column("SHOW WARNINGS", "Message"); !strings.Contains(warning, "cast it to TIMESTAMPTZ") {
+		w.t.Errorf("an export of local times to Parquet warns %q, %v", warning, err)
+	}
+	const withZone = "CAST(time AS TIMESTAMPTZ)"
 	const rows = `[{"at":"2025-10-26T00:30:00Z"},{"at":"2025-10-26T01:30:00Z"}]`
 	schema := arrow.NewSchema([]arrow.Field{{Name: "at", Type: arrow.FixedWidthTypes.Timestamp_s}}, nil)
 	batch, _, err := array.RecordFromJSON(memory.DefaultAllocator, schema, strings.NewReader(rows))
@@ -93,7 +98,8 @@ func instantsInFiles(s *session, w sender, dir string) {
 
 	s.exec("CREATE TABLE z (at TIMESTAMPTZ) DISTRIBUTED BY HASH(at) BUCKETS 1")
 	for headers, body := range map[string][]byte{
-		"format csv": exported("csv"), "format parquet": exported("parquet"), "format arrow": stream.Bytes(), "format json strip_outer_array true": []byte(rows),
+		"format csv": exported(withZone, "csv", "csv"), "format parquet": exported(withZone, "parquet", "parquet"), "columns at": exported("time", "local", "csv"),
+		"format arrow": stream.Bytes(), "format json strip_outer_array true": []byte(rows),
 		"columns n,at=from_unixtime(n)": []byte(firstHalfPast + "\n" + secondHalfPast), "timezone -01:00": []byte("2025-10-25 23:30:00\n2025-10-26 00:30:00"),
 	} {
 		w.streamLoad("z", string(body), strings.Fields(headers)...)
@@ -102,7 +108,7 @@ func instantsInFiles(s *session, w sender, dir string) {
 	s.exec("CREATE REPOSITORY r WITH LOCAL ON LOCATION 'file://" + dir + "/vault'")
 	s.job("BACKUP SNAPSHOT d.saved TO r ON (z)")
 	s.job("RESTORE SNAPSHOT d.saved FROM r ON (z AS restored)")
-	s.want("SELECT at, count(*) FROM restored GROUP BY at ORDER BY at", "2025-10-26 02:30:00+02:00,7", "2025-10-26 02:30:00+01:00,7")
+	s.want("SELECT at, count(*) FROM restored GROUP BY at ORDER BY at", "2025-10-26 02:30:00+02:00,8", "2025-10-26 02:30:00+01:00,8")
 
 	var zoned, local string // the binary protocol
 	must(w.t, s.conn.QueryRowContext(w.t.Context(), "SELECT at, time FROM z JOIN m ON at = time WHERE at > ?", "2025-10-26 02:45:00").Scan(&zoned, &local))
