@@ -83,11 +83,11 @@ func TestOwnWritesOutliveAReset(t *testing.T) {
 	}
 	s := conn.(*Session)
 	defer s.Close()
-	s.written.Add(&bepb.LoadReply{TxnId: 7, Group: true, State: int32(txn.Prepare)})
+	s.txns.loader.written.Add(&bepb.LoadReply{TxnId: 7, Group: true, State: int32(txn.Prepare)})
 	if err := s.Reset(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if got := s.written.Unseen(&session.Reads{Own: true}, &meta.Table{}); !slices.Equal(got, []int64{7}) {
+	if got := s.txns.loader.written.Unseen(&session.Reads{Own: true}, &meta.Table{}); !slices.Equal(got, []int64{7}) {
 		t.Errorf("the session waits for %v", got)
 	}
 }

@@ -1,23 +1,30 @@
 package exec
 
 import (
+	"cmp"
 	"context"
+	"fmt"
+	"io"
 	"math"
 	"slices"
+	"strings"
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
 	"dorisgo/fe/admin"
 	"dorisgo/fe/cluster"
-	"dorisgo/fe/result"
-	"dorisgo/fe/session"
+	"dorisgo/fe/mysql"
 	"dorisgo/fe/show"
 	"dorisgo/meta"
+	"dorisgo/meta/txn"
+	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
 	"dorisgo/sql/ddl"
+	"dorisgo/sql/insert"
+	"dorisgo/sql/token"
 )
 
-// command runs what sql/ddl reads.
+// command runs a statement that sql/ddl parses: any but a query, INSERT, UPDATE and DELETE.
 func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *output) error {
 	stmt, err := ddl.ParseIn(string(sql), s.vars.NoBackslashEscapes(), s.vars.LoadsDump())
 	if st, ok := stmt.(*ddl.LoadData); ok && err == nil {
@@ -28,7 +35,7 @@ func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *outpu
 	}
 	if st, ok := stmt.(*ddl.Show); ok {
 		r, err := s.srv.Show.Run(ctx, s.user, st, string(sql))
-		return s.sendShown(w, r, err)
+		return w.sendShown(r, err)
 	}
 	if err := authorize(ctx, s.user, stmt); err != nil {
 		return err
@@ -37,64 +44,64 @@ func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *outpu
 	case *ddl.Set:
 		return s.set(ctx, st, w)
 	case *ddl.Do:
-		return s.acknowledge(w, s.do(ctx, st))
+		return w.acknowledge(s.do(ctx, st))
 	case *ddl.Use:
-		return s.acknowledge(w, s.use(st.Database))
+		return w.acknowledge(s.use(st.Database))
 	case *ddl.Describe:
 		r, err := s.srv.Show.Describe(s.user, st)
-		return s.sendShown(w, r, err)
+		return w.sendShown(r, err)
 	case *ddl.LoadData:
 		return s.loadData(ctx, id, st, w)
 	case *ddl.DescribeFunction:
 		return s.describeFunction(ctx, st, w)
 	case *ddl.Begin:
-		return s.begin(ctx, id, st, w)
+		return s.txns.begin(ctx, id, st, w)
 	case *ddl.Commit:
-		return s.commit(ctx, id, w)
+		return s.txns.commit(ctx, id, w)
 	case *ddl.Rollback:
-		s.endTransaction()
+		s.txns.end()
 		return w.OK(0, 0, "")
 	case *ddl.Savepoint:
-		return s.savepoint(st, w)
+		return s.txns.savepoint(st, w)
 	case *ddl.LockTables:
-		return s.acknowledge(w, s.commitOpen(ctx, w))
+		return w.acknowledge(s.txns.commitOpen(ctx, w))
 	case *ddl.UnlockTables, *ddl.Sync, *ddl.Switch:
 		return w.OK(0, 0, "")
 	case *ddl.LeftOut:
 		if st.Warning != "" {
 			s.user.Warn(st.Warning)
 		}
-		return s.acknowledge(w, nil)
+		return w.acknowledge(nil)
 	case *ddl.Kill:
 		return s.kill(ctx, st, w)
 	case *ddl.Explain:
 		return s.explain(ctx, id, st, w)
 	}
-	if err := s.checkWritable(); err != nil {
+	if err := s.txns.checkWritable(); err != nil {
 		return err
 	}
-	if err := s.commitOpen(ctx, w); err != nil {
+	if err := s.txns.commitOpen(ctx, w); err != nil {
 		return err
 	}
 	switch st := stmt.(type) {
 	case *ddl.CreateTableAs:
 		s.warnOfTimeLimit()
-		s.warnOfDivision(sql)
-		return s.createTableAs(ctx, id, st, w)
+		s.translator.warnOfDivision(sql)
+		return s.inserts.createTableAs(ctx, id, st, w)
 	case *ddl.AdminSalvageTablet:
 		rows, err := s.srv.Admin.Salvage(ctx, s.user, st)
-		return s.sendShown(w, &show.Result{Columns: admin.SalvageColumns, Rows: rows}, err)
+		return w.sendShown(&show.Result{Columns: admin.SalvageColumns, Rows: rows}, err)
 	case *ddl.PutView:
 		s.warnOfViewHints()
-		err = s.putView(ctx, st)
+		err = s.views.put(ctx, st)
 	case *ddl.SetViewTTL:
-		err = s.setViewTTL(ctx, st)
+		err = s.views.setTTL(ctx, st)
 	case *ddl.RefreshView:
-		err = s.refreshView(st)
+		err = s.views.refresh(st)
 	default:
 		err = s.srv.Admin.Run(ctx, s.user, st, string(sql))
 	}
-	return s.acknowledge(w, err)
+	return w.acknowledge(err)
 }
 
 // authorize makes the catalog as current as a statement other than SHOW needs it, and checks the
@@ -111,22 +118,6 @@ func authorize(ctx context.Context, user *access.User, stmt ddl.Statement) (err 
 		return err
 	}
 	return user.CheckStatement(stmt)
-}
-
-// acknowledge ends a statement that affects no rows, unless it has failed with err.
-func (s *Session) acknowledge(w *output, err error) error {
-	if err != nil {
-		return err
-	}
-	return w.OK(0, uint64(len(s.user.Warnings)), "")
-}
-
-// sendShown writes what a statement shows, unless it has failed with err.
-func (s *Session) sendShown(w *output, r *show.Result, err error) error {
-	if err != nil {
-		return err
-	}
-	return result.WriteTexts(w.to, r.Columns, r.Rows, uint64(len(s.user.Warnings)))
 }
 
 // kill ends a connection, or what it runs, on whatever frontend it is.
@@ -150,72 +141,83 @@ func (s *Session) kill(ctx context.Context, k *ddl.Kill, w *output) error {
 	if err == nil && !found {
 		err = doriserr.New(doriserr.Analysis, "Unknown thread id: %d", k.ID)
 	}
-	return s.acknowledge(w, err)
+	return w.acknowledge(err)
 }
 
-// set runs SET: session variables here, global ones through the log. The items
-// before a bad one stay set, as in MySQL.
-func (s *Session) set(ctx context.Context, st *ddl.Set, w *output) error {
-	for _, item := range st.Items {
-		off := !s.vars.Autocommit()
-		if err := s.setItem(ctx, item); err != nil && !s.isAuthorsCharset(st) {
+// explain shows the plan of a statement. With ANALYZE it runs the query, drops the rows and adds what each fragment did.
+func (s *Session) explain(ctx context.Context, id [16]byte, st *ddl.Explain, w *output) (err error) {
+	ctx, finish := s.queryContext(ctx)
+	defer finish(&err)
+	ctx, end := w.UntilGone(ctx)
+	defer end()
+	var lines []string
+	sql, analyze := []byte(st.SQL), st.Level == "ANALYZE"
+	switch class := token.ClassifyMode(sql, s.vars.NoBackslashEscapes()); {
+	case class == token.Query:
+		lines, err = s.selects.explain(ctx, id, sql, analyze)
+	case class == token.Insert && !analyze:
+		lines, err = s.inserts.explain(ctx, id, sql)
+	case (class == token.Update || class == token.Delete) && !analyze:
+		lines, err = s.updates.explain(ctx, id, sql)
+	default:
+		err = doriserr.New(doriserr.Unsupported, "EXPLAIN takes a query, INSERT, UPDATE or DELETE, and EXPLAIN ANALYZE a query")
+	}
+	if err != nil {
+		return err
+	}
+	return w.sendShown(show.Lines("Explain String", lines), nil)
+}
+
+// loadData passes a client's file to a backend as the body of a Stream Load.
+func (s *Session) loadData(ctx context.Context, id [16]byte, st *ddl.LoadData, w *output) error {
+	db, t, err := s.srv.Catalog.BaseTable(cmp.Or(st.Name.DB, s.vars.DB), st.Name.Table)
+	if err != nil {
+		return err
+	}
+	if w.conn == nil {
+		return mysql.ErrNoLocalFiles
+	}
+	head := &bepb.LoadDataHead{
+		Db: db.Name, Table: t.Name, User: s.vars.User, Client: s.addr.String(),
+		Headers: map[string][]byte{"label": []byte(txn.StreamLabel(id)), "timezone": []byte(s.vars.Location().String())},
+	}
+	if t.Keys == meta.UniqueKeys && st.Headers["columns"] != "" && st.Headers["partial_columns"] == "" {
+		if s.vars.Bool("enable_unique_key_partial_update") {
+			head.Headers["partial_columns"] = []byte("true")
+		} else if err := insert.RefuseMisnamedPartial(s.hints); err != nil && omitsColumn(t, st.Headers["columns"]) {
 			return err
 		}
-		s.warnUnobeyed(st, item)
-		if off && s.vars.Autocommit() {
-			if err := s.commitOpen(ctx, w); err != nil {
-				return err
-			}
-		}
 	}
-	return w.OK(0, uint64(len(s.user.Warnings)), "")
-}
-
-// isAuthorsCharset reports whether a dump sets the character set of the client that once wrote
-// a view or a trigger, such as a console's cp850. A text that is not UTF-8 is refused anyway.
-func (s *Session) isAuthorsCharset(st *ddl.Set) bool {
-	return len(st.Items) == 1 && st.Items[0].Scope == ddl.SessionScope && s.vars.LoadsDump() &&
-		slices.Contains([]string{"character_set_client", "character_set_results", "collation_connection"}, st.Items[0].Name)
-}
-
-func (s *Session) setItem(ctx context.Context, item ddl.SetItem) error {
-	if item.Scope != ddl.UserScope && item.Value.Kind == ddl.DefaultValue {
-		if item.Scope == ddl.GlobalScope {
-			v, err := session.Lookup(item.Name)
-			if err != nil {
-				return err
-			}
-			return s.setGlobal(ctx, item.Name, v.Default)
-		}
-		return s.vars.SetDefault(item.Name)
+	for name, v := range st.Headers {
+		head.Headers[name] = []byte(v)
 	}
-	val, err := s.setValue(ctx, item)
+	if head.Headers["partial_columns"] != nil {
+		head.Headers["partial_update_new_key_behavior"] = []byte(s.vars.Text("partial_update_new_key_behavior"))
+	}
+	if err := s.txns.leave("LOAD DATA"); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.vars.InsertTimeout())
+	defer cancel()
+	reply, err := s.srv.Dispatch.LoadData(ctx, head, func(send func(io.Reader) error) error { return w.conn.LocalFile(ctx, st.File, send) })
 	if err != nil {
 		return err
 	}
-	switch item.Scope {
-	case ddl.UserScope:
-		return s.vars.SetUserVar(item.Name, val)
-	case ddl.GlobalScope:
-		return s.setGlobal(ctx, item.Name, val)
-	}
-	return s.vars.Set(item.Name, val)
+	s.user.Warnings = append(s.user.Warnings, reply.Warnings...)
+	info := fmt.Sprintf("Records: %d  Deleted: 0  Skipped: %d  Warnings: %d", reply.Loaded+reply.Filtered, reply.Filtered, len(s.user.Warnings))
+	return w.OK(uint64(reply.Loaded), w.warnings(), info)
 }
 
-// setGlobal sets a variable for sessions to come and, as Doris does, for this one.
-func (s *Session) setGlobal(ctx context.Context, name string, val session.Value) error {
-	stored, err := session.CheckGlobal(name, val)
-	if err != nil {
-		return err
+// omitsColumn reports whether the header columns lacks the name of one of a table's columns.
+func omitsColumn(t *meta.Table, header string) bool {
+	named := map[string]bool{}
+	l := token.Lexer{Src: []byte(header)}
+	for k := l.Next(); k.Kind != token.EOF; k = l.Next() {
+		named[strings.ToLower(token.Name(l.Src[k.Pos:k.End]))] = true
+		if l.Next().Is(l.Src, '=') {
+			l.Expression()
+			l.Next() // the comma
+		}
 	}
-	if err := s.user.Check("SET GLOBAL", meta.Scope{}); err != nil {
-		return err
-	}
-	if _, err := s.srv.Admin.Change(ctx, &meta.SetGlobalVar{Name: name, Value: stored}); err != nil {
-		return err
-	}
-	if v, err := session.Lookup(name); err != nil || v.Scope == session.GlobalOnly {
-		return err
-	}
-	return s.vars.Set(name, val)
+	return slices.ContainsFunc(t.Visible(), func(c meta.Column) bool { return !named[strings.ToLower(c.Name)] })
 }

@@ -7,7 +7,6 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/dispatch"
-	"dorisgo/fe/result"
 	"dorisgo/fe/show"
 	"dorisgo/meta"
 	"dorisgo/query/files"
@@ -15,57 +14,53 @@ import (
 	"dorisgo/rpc/schema"
 	"dorisgo/sql/ddl"
 	"dorisgo/sql/logical"
-	"dorisgo/sql/syntax"
 	"dorisgo/sql/translate"
 	"dorisgo/value"
 )
 
-// export runs a query with INTO OUTFILE. It returns the rows sent.
-func (s *Session) export(ctx context.Context, id [16]byte, tr *translate.Translated, w *output) (int64, error) {
-	outfile, err := s.outfile(ctx, tr.Outfile, tr)
+// export runs a query with INTO OUTFILE. It returns the number of rows sent.
+func (sel *selector) export(ctx context.Context, id [16]byte, tr *translate.Translated, w *output) (int64, error) {
+	outfile, err := sel.outfile(ctx, tr)
 	if err != nil {
 		return 0, err
 	}
 	ctx, end := w.UntilGone(ctx)
 	defer end()
-	if err := s.awaitAcknowledged(ctx, storedTables(tr)...); err != nil {
-		return 0, err
-	}
-	return s.sendRows(w, &translate.Translated{}, func(out dispatch.Sink) error { // the backend names the columns
-		return s.withQuery(ctx, id, tr, func(r *dispatch.Query) error {
+	return w.sendRows(&translate.Translated{}, func(out dispatch.Sink) error { // the backend names the columns
+		return sel.reader.withQueryForWrite(ctx, id, tr, func(r *dispatch.Query) error {
 			r.Outfile = outfile
-			return s.srv.Dispatch.Read(ctx, r, out)
+			return sel.srv.Dispatch.Read(ctx, r, out)
 		})
 	})
 }
 
 // outfile checks an INTO OUTFILE clause and returns it for the coordinator.
-func (s *Session) outfile(ctx context.Context, into *syntax.Outfile, tr *translate.Translated) (*bepb.Outfile, error) {
-	if err := s.user.CatchUp(ctx); err != nil {
+func (sel *selector) outfile(ctx context.Context, tr *translate.Translated) (*bepb.Outfile, error) {
+	if err := sel.user.CatchUp(ctx); err != nil {
 		return nil, err
 	}
-	target, err := files.ParseTarget(into.URI, into.Format, into.Properties)
+	target, err := files.ParseTarget(tr.Outfile.URI, tr.Outfile.Format, tr.Outfile.Properties)
 	switch {
 	case err != nil:
 	case target.S3 != nil:
-		err = cmp.Or(s.user.CheckEndpoint(s.srv.Limits().S3Endpoints, target.S3.Endpoint), s.avoidRepositories(target.Avoid))
-	case !s.srv.Limits().OutfileToLocal:
+		err = cmp.Or(sel.user.CheckEndpoint(sel.srv.Limits().S3Endpoints, target.S3.Endpoint), sel.srv.avoidRepositories(target.Avoid))
+	case !sel.srv.Limits().OutfileToLocal:
 		err = doriserr.New(doriserr.Analysis, "Exporting results to local disk is not allowed: set enable_outfile_to_local in fe.conf and user_files_secure_path in be.conf, or start a standalone with --set enable_outfile_to_local=true")
 	}
 	if err != nil {
 		return nil, err
 	}
-	out := &bepb.Outfile{Uri: into.URI, Format: into.Format, Properties: into.Properties}
+	out := &bepb.Outfile{Uri: tr.Outfile.URI, Format: tr.Outfile.Format, Properties: tr.Outfile.Properties}
 	for _, c := range tr.Columns {
 		out.Columns = append(out.Columns, c.Name)
 		if c.Type.IsInstant() {
-			out.TimeZone = s.vars.Location().String()
+			out.TimeZone = sel.vars.Location().String()
 		}
 		if c.Type.HasLocalZone() && into.Format == "parquet" && !value.IsFixed(s.vars.Location()) {
 			s.user.Warn("column '" + c.Name + "' is written as local times, so an hour that the clocks repeat will load back as the first of the two: cast it to TIMESTAMPTZ")
 		}
 	}
-	for _, r := range s.repositories() {
+	for _, r := range sel.srv.repositories() {
 		if strings.HasPrefix(r.Location, "file://") {
 			out.Repositories = append(out.Repositories, r.Location)
 		}
@@ -73,13 +68,13 @@ func (s *Session) outfile(ctx context.Context, into *syntax.Outfile, tr *transla
 	return out, nil
 }
 
-func (s *Session) repositories() (all []*meta.Repository) {
-	s.srv.Catalog.View(func(st *meta.State) { all = st.Repositories() })
+func (s *Server) repositories() (all []*meta.Repository) {
+	s.Catalog.View(func(st *meta.State) { all = st.Repositories() })
 	return all
 }
 
 // avoidRepositories asks avoid about each repository for backups.
-func (s *Session) avoidRepositories(avoid func(*files.Location) error) error {
+func (s *Server) avoidRepositories(avoid func(*files.Location) error) error {
 	for _, r := range s.repositories() {
 		l, err := files.ParseRepository(r.Location, r.Properties)
 		if err == nil {
@@ -93,10 +88,10 @@ func (s *Session) avoidRepositories(avoid func(*files.Location) error) error {
 }
 
 // bindFiles checks a table function and finds its columns.
-func (s *Session) bindFiles(ctx context.Context, call *logical.FileCall) error {
-	ctx, cancel := context.WithTimeout(ctx, s.vars.QueryTimeout())
+func (tl *translator) bindFiles(ctx context.Context, call *logical.FileCall) error {
+	ctx, cancel := context.WithTimeout(ctx, tl.vars.QueryTimeout())
 	defer cancel()
-	if err := s.user.CatchUp(ctx); err != nil {
+	if err := tl.user.CatchUp(ctx); err != nil {
 		return err
 	}
 	source, err := files.ParseSource(call.Function, call.Properties)
@@ -104,12 +99,13 @@ func (s *Session) bindFiles(ctx context.Context, call *logical.FileCall) error {
 	case err != nil:
 	case source.S3 != nil:
 		// Whoever may restore a snapshot may read its files.
-		if err = s.user.CheckEndpoint(s.srv.Limits().S3Endpoints, source.S3.Endpoint); err == nil && s.user.Check("ANY S3 ENDPOINT", meta.Scope{}) != nil {
-			err = s.avoidRepositories(source.Avoid)
+		err = tl.user.CheckEndpoint(tl.srv.Limits().S3Endpoints, source.S3.Endpoint)
+		if err == nil && tl.user.Check("ANY S3 ENDPOINT", meta.Scope{}) != nil {
+			err = tl.srv.avoidRepositories(source.Avoid)
 		}
 	default:
-		err = s.user.Check("READ LOCAL FILES", meta.Scope{})
-		if err == nil && source.Backend == 0 && !source.Shared && len(s.srv.Catalog.Snapshot().Backends) > 1 {
+		err = tl.user.Check("READ LOCAL FILES", meta.Scope{})
+		if err == nil && source.Backend == 0 && !source.Shared && len(tl.srv.Catalog.Snapshot().Backends) > 1 {
 			err = doriserr.New(doriserr.Analysis, "'backend_id' is required when 'shared_storage' is false: see SHOW BACKENDS")
 		}
 	}
@@ -117,11 +113,11 @@ func (s *Session) bindFiles(ctx context.Context, call *logical.FileCall) error {
 		return err
 	}
 	call.Backend = source.Backend
-	zone := s.vars.Location().String()
-	if s.env().FeatureLevel() >= meta.InstantLevel { // see bepb.FileScan.TimeZone
+	zone := tl.vars.Location().String()
+	if tl.env().FeatureLevel() >= meta.InstantLevel { // see bepb.FileScan.TimeZone
 		call.TimeZone = zone
 	}
-	cols, err := s.srv.Dispatch.FileColumns(ctx, queryID(s.newID()), call)
+	cols, err := tl.srv.Dispatch.FileColumns(ctx, queryID(tl.newID()), call)
 	if err != nil {
 		return err
 	}
@@ -139,13 +135,12 @@ func refuseFilesInView(call *logical.FileCall) error {
 
 // describeFunction runs DESC FUNCTION.
 func (s *Session) describeFunction(ctx context.Context, st *ddl.DescribeFunction, w *output) error {
-	tr, err := s.translate(ctx, []byte("SELECT * FROM "+st.Call), s.env())
+	tr, err := s.translator.translate(ctx, []byte("SELECT * FROM "+st.Call), nil, s.translator.env())
 	if err != nil {
 		return err
 	}
 	if len(tr.Tables) != 1 || tr.Tables[0].Files == nil {
 		return doriserr.New(doriserr.Parse, "DESC FUNCTION takes one call of local() or s3()")
 	}
-	r := show.Columns(s.user, tr.Tables[0].Table, false)
-	return result.WriteTexts(w.to, r.Columns, r.Rows, uint64(len(s.user.Warnings)))
+	return w.sendShown(show.Columns(s.user, tr.Tables[0].Table, false), nil)
 }

@@ -5,14 +5,21 @@ import (
 	"time"
 
 	"dorisgo/block"
+	"dorisgo/fe/access"
+	"dorisgo/fe/dispatch"
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/result"
+	"dorisgo/fe/session"
+	"dorisgo/fe/show"
+	"dorisgo/sql/translate"
+	"dorisgo/value"
 )
 
 // output is where the present statement writes. A session reuses its one, so that a statement
 // allocates nothing for it.
 type output struct {
-	to result.Writer
+	user *access.User
+	to   result.Writer
 	// conn is to if that is a MySQL connection, which offers more than results; otherwise nil.
 	conn *mysql.ResultWriter
 	// ok is filled while the statement runs. affected is ok.Affected once that is sent, and else -1.
@@ -22,7 +29,7 @@ type output struct {
 
 func (o *output) reset(to result.Writer) *output {
 	conn, _ := to.(*mysql.ResultWriter)
-	*o = output{to: to, conn: conn, ok: result.OK{Info: o.ok.Info[:0]}, affected: -1}
+	*o = output{user: o.user, to: to, conn: conn, ok: result.OK{Info: o.ok.Info[:0]}, affected: -1}
 	return o
 }
 
@@ -30,6 +37,25 @@ func (o *output) reset(to result.Writer) *output {
 func (o *output) OK(affected, warnings uint64, info string) error {
 	o.affected, o.ok.Affected, o.ok.Warnings, o.ok.Info = int64(affected), affected, warnings, append(o.ok.Info, info...)
 	return o.to.OK(o.ok)
+}
+
+// acknowledge ends a statement that affects no rows, unless the statement has failed with err.
+func (o *output) acknowledge(err error) error {
+	if err != nil {
+		return err
+	}
+	return o.OK(0, o.warnings(), "")
+}
+
+func (o *output) warnings() uint64 { return uint64(len(o.user.Warnings)) }
+
+// setFirstID reports the first automatic id that a statement gave out. 0 means that it gave out none.
+func (o *output) setFirstID(first int64) error {
+	if first == 0 {
+		return nil
+	}
+	o.ok.InsertID = uint64(first)
+	return o.user.Vars.Set("last_insert_id", session.Int(first))
 }
 
 // UntilGone returns a context that also ends when the client disconnects. Callers other than
@@ -41,31 +67,92 @@ func (o *output) UntilGone(ctx context.Context) (context.Context, context.Cancel
 	return o.conn.UntilGone(ctx)
 }
 
-// beginRows starts a result with rows, which the client must read within net_write_timeout.
-func (s *Session) beginRows(w *output, cols []result.Column) error {
-	if w.conn != nil {
-		w.conn.SetWriteTimeout(time.Duration(s.vars.Int("net_write_timeout")) * time.Second)
-	}
-	return w.to.Columns(cols)
-}
-
 // isFlight reports whether the client takes Arrow, and may fetch rows from backends.
 func (o *output) isFlight() bool {
 	_, ok := o.to.(result.Splitter)
 	return ok
 }
 
-func (s *Session) writeBlock(w *output, rows *block.Block) error {
-	return w.to.Block(rows.InZone(s.vars.Location(), w.isFlight()))
+// beginRows starts a result with rows, which the client must read within net_write_timeout.
+func (o *output) beginRows(cols []result.Column) error {
+	if o.conn != nil {
+		o.conn.SetWriteTimeout(time.Duration(o.user.Vars.Int("net_write_timeout")) * time.Second)
+	}
+	return o.to.Columns(cols)
+}
+
+func (o *output) writeBlock(rows *block.Block) error {
+	return o.to.Block(rows.InZone(o.user.Vars.Location(), o.isFlight()))
 }
 
 // sendBlock writes a whole result.
-func (s *Session) sendBlock(w *output, cols []result.Column, rows *block.Block) error {
-	if err := s.beginRows(w, cols); err != nil {
+func (o *output) sendBlock(cols []result.Column, rows *block.Block) error {
+	if err := o.beginRows(cols); err != nil {
 		return err
 	}
-	if err := s.writeBlock(w, rows); err != nil {
+	if err := o.writeBlock(rows); err != nil {
 		return err
 	}
-	return w.to.End(uint64(len(s.user.Warnings)))
+	return o.to.End(o.warnings())
+}
+
+// sendRows writes the result that read gives its sink, and returns the number of rows.
+func (o *output) sendRows(tr *translate.Translated, read func(dispatch.Sink) error) (rows int64, err error) {
+	err = read(dispatch.Sink{
+		Columns: func(given []value.Column) error { return o.beginRows(resultColumns(tr, given)) },
+		Block: func(b *block.Block) error {
+			rows += int64(b.Rows())
+			return o.writeBlock(b)
+		},
+	})
+	if err == nil {
+		err = o.to.End(o.warnings())
+	}
+	return rows, err
+}
+
+// sendShown writes a result of texts, unless the statement has failed with err.
+func (o *output) sendShown(r *show.Result, err error) error {
+	if err != nil {
+		return err
+	}
+	return result.WriteTexts(o.to, r.Columns, r.Rows, o.warnings())
+}
+
+// plannedColumns returns the columns of a result. Those beyond the known types get the types of the translation.
+func plannedColumns(tr *translate.Translated, known []value.Type) []result.Column {
+	cols := make([]result.Column, len(tr.Columns))
+	for i := range cols {
+		typ := tr.Columns[i].Type
+		if i < len(known) {
+			typ = known[i]
+		}
+		cols[i] = column(&tr.Columns[i], typ)
+	}
+	return cols
+}
+
+// resultColumns returns the columns of a result with the types that the engine gave, and the names that the translation knows.
+func resultColumns(tr *translate.Translated, given []value.Column) []result.Column {
+	cols := make([]result.Column, len(given))
+	for i, c := range given {
+		cols[i] = result.Column{Name: c.Name, Type: c.Type}
+		if i < len(tr.Columns) {
+			cols[i] = column(&tr.Columns[i], c.Type)
+		}
+	}
+	return cols
+}
+
+// column describes a column of a result to the client.
+func column(c *translate.Column, typ value.Type) result.Column {
+	if typ.Kind == value.LargeInt && c.Computed {
+		// A LARGEINT travels as a string, which clients do not take for a number. Its digits
+		// are those of a DECIMAL, as which MySQL sends a sum.
+		typ = value.Type{Kind: value.Decimal, Precision: value.MaxDecimalPrecision + 1}
+	}
+	return result.Column{
+		Name: c.Name, Type: typ, Schema: c.DB, Table: c.Table, OrgName: c.OrgName,
+		OrgTable: c.Stored.Table, NotNull: c.Stored.NotNull, Key: c.Stored.Key, AutoIncrement: c.Stored.AutoIncrement,
+	}
 }

@@ -25,30 +25,36 @@ const (
 	keptRowBytes = 32 << 10
 )
 
-// points is a session's state for SELECTs that package point answers.
-type points struct {
-	// statement is the memory for splitting one.
+// pointReader answers SELECTs by key with package point, which needs no query engine.
+type pointReader struct {
+	*caller
+	translator *translator
+	reader     *reader
+	txns       *transactions
+
+	// statement is reused to split each statement into its shape and its literals.
 	statement point.Statement
-	// plans are by shape, for statements in database db.
+	// plans are keyed by shape, and hold for statements in database db. bytes is about their memory.
 	plans map[string]*pointPlan
 	db    string
 	bytes int
-	// ahead are statements that were read before their turn, in order. The client had sent
+	// ahead are the statements that were read before their turn, in order. The client had sent
 	// them by then, and only SELECTs stand before them, so their rows are recent enough.
 	ahead []pointQuery
-	// alone is how many statements do not look ahead, because as many were read in vain.
+	// alone counts the next statements that do not read ahead, because as many were read ahead in vain.
 	alone int
 	// answered is the plan of the last statement that was answered by key.
 	answered *pointPlan
-	// read and result are the memory of the present statement's rows.
+	// read and result are reused for the rows of each statement.
 	read, result block.Block
+	// deadline bounds prepared reads.
+	deadline sharedDeadline
 }
 
 type pointPlan struct {
 	*point.Plan
 	columns []result.Column
-	// current is the index of a catalog in which the table was the planned one, allowed that of one
-	// in which user could read it.
+	// current and allowed are indexes of the catalog: where the table was last found unchanged, and readable by user.
 	current, allowed uint64
 	user             string
 }
@@ -63,65 +69,66 @@ type pointQuery struct {
 	tree syntax.Query
 }
 
-// shortCircuit answers a SELECT by key. Unless it is done, nothing has happened, and tree is
-// the statement's if it had to be parsed.
-func (s *Session) shortCircuit(ctx context.Context, sql []byte, w *output) (rows int64, tree syntax.Query, done bool, err error) {
-	q, ok := s.points.takeAhead(w.conn, sql)
+// shortCircuit answers a SELECT by key. If done is false, nothing was sent, and tree is the statement if it had to be parsed.
+func (pr *pointReader) shortCircuit(ctx context.Context, sql []byte, w *output) (rows int64, tree syntax.Query, done bool, err error) {
+	q, ok := pr.takeAhead(w.conn, sql)
 	if !ok {
-		if q, ok = s.pointQuery(ctx, sql); !ok {
+		q, ok = pr.recognize(ctx, sql)
+		if !ok {
 			return 0, q.tree, false, nil
 		}
-		if lock := q.plan.Lock && s.joinTransaction(); lock || s.hasWritten(q.plan.Table) {
-			ok, err = s.readOwnPoints(ctx, q, lock)
+		lock := q.plan.Lock && pr.txns.join()
+		if lock || pr.txns.hasWritten(q.plan.Table) {
+			ok, err = pr.readOwnPoints(ctx, q, lock)
 		} else {
-			ok, err = s.readPoints(ctx, q, s.followingPoints(ctx, w.conn))
+			ok, err = pr.readPoints(ctx, q, pr.followingPoints(ctx, w.conn))
 		}
 		if !ok {
 			return 0, nil, err != nil, err
 		}
 	}
-	rows, err = s.sendPoints(q, w)
+	rows, err = pr.sendPoints(q, w)
 	return rows, nil, true, err
 }
 
 // sendPoints answers a query whose rows were read.
-func (s *Session) sendPoints(q pointQuery, w *output) (rows int64, err error) {
-	defer s.points.trim()
-	q.Spare, s.points.answered = &s.points.result, q.plan
+func (pr *pointReader) sendPoints(q pointQuery, w *output) (rows int64, err error) {
+	defer pr.trim()
+	q.Spare, pr.answered = &pr.result, q.plan
 	found := q.Result()
-	s.srv.shortCircuits.Add(1)
-	return int64(found.Rows()), s.sendBlock(w, q.plan.columns, found)
+	pr.srv.shortCircuits.Add(1)
+	return int64(found.Rows()), w.sendBlock(q.plan.columns, found)
 }
 
 // trim lets go of the memory of a large answer.
-func (p *points) trim() {
-	if p.read.MemSize()+p.result.MemSize() > keptRowBytes {
-		p.read, p.result = block.Block{}, block.Block{}
+func (pr *pointReader) trim() {
+	if pr.read.MemSize()+pr.result.MemSize() > keptRowBytes {
+		pr.read, pr.result = block.Block{}, block.Block{}
 	}
 }
 
 // ShortCircuits is how many SELECTs were answered by key.
 func (s *Server) ShortCircuits() uint64 { return s.shortCircuits.Load() }
 
-func (p *points) takeAhead(conn *mysql.ResultWriter, sql []byte) (q pointQuery, ok bool) {
+func (pr *pointReader) takeAhead(conn *mysql.ResultWriter, sql []byte) (q pointQuery, ok bool) {
 	// A statement may have failed before it reached the session.
-	if len(p.ahead) == 0 || p.ahead[0].at != conn.Position() || !bytes.Equal(p.ahead[0].sql, sql) {
-		p.ahead = nil
+	if len(pr.ahead) == 0 || pr.ahead[0].at != conn.Position() || !bytes.Equal(pr.ahead[0].sql, sql) {
+		pr.ahead = nil
 		return q, false
 	}
-	q, p.ahead[0] = p.ahead[0], q
-	p.ahead = p.ahead[1:]
+	q, pr.ahead[0] = pr.ahead[0], q
+	pr.ahead = pr.ahead[1:]
 	return q, true
 }
 
-// followingPoints are the SELECTs by key that wait right behind the present statement. They are
-// read with its variables, so none may have hints.
-func (s *Session) followingPoints(ctx context.Context, conn *mysql.ResultWriter) (following []pointQuery) {
-	if conn == nil || s.hints != nil {
+// followingPoints returns the SELECTs by key that wait right behind the current statement. They are
+// read with the current variables, so none of the statements may have hints.
+func (pr *pointReader) followingPoints(ctx context.Context, conn *mysql.ResultWriter) (following []pointQuery) {
+	if conn == nil || pr.hints != nil {
 		return nil
 	}
-	if s.points.alone > 0 {
-		s.points.alone--
+	if pr.alone > 0 {
+		pr.alone--
 		return nil
 	}
 	for f := range conn.Following {
@@ -129,8 +136,8 @@ func (s *Session) followingPoints(ctx context.Context, conn *mysql.ResultWriter)
 		if token.MayHaveHint(sql) {
 			break
 		}
-		q, ok := s.pointQuery(ctx, sql)
-		if !ok || q.plan.Lock || s.hasWritten(q.plan.Table) || len(following) == maxAhead {
+		q, ok := pr.recognize(ctx, sql)
+		if !ok || q.plan.Lock || pr.txns.hasWritten(q.plan.Table) || len(following) == maxAhead {
 			break
 		}
 		q.at, q.sql, q.Read.MostBytes = f.At, bytes.Clone(sql), aheadBytes
@@ -139,34 +146,55 @@ func (s *Session) followingPoints(ctx context.Context, conn *mysql.ResultWriter)
 	return following
 }
 
-// readPoints reads the rows of q, and keeps those of the following statements for their
-// turn. Without an error, false leaves q to the general path.
-func (s *Session) readPoints(ctx context.Context, q pointQuery, following []pointQuery) (bool, error) {
-	if err := s.user.CatchUp(ctx); err != nil || s.barred(q) {
+// readPoints reads the rows of q, and keeps the rows of the following statements for their
+// turn. False without an error leaves q to the general path.
+func (pr *pointReader) readPoints(ctx context.Context, q pointQuery, following []pointQuery) (bool, error) {
+	if err := pr.user.CatchUp(ctx); err != nil || pr.barred(q) {
 		return false, err
 	}
-	if err := s.awaitWrites(ctx, q.plan.Table); err != nil {
+	if err := pr.reader.awaitWrites(ctx, q.plan.Table); err != nil {
 		return false, err
 	}
-	following = before(before(following, s.barred), s.mayWait)
-	q.Read.Spare = &s.points.read
+	following = before(before(following, pr.barred), pr.mayWait)
+	q.Read.Spare = &pr.read
 	reads := []*point.Read{&q.Read}
 	for _, f := range following {
 		reads = append(reads, &f.Read)
 	}
-	s.points.alone += len(following)
-	err := s.srv.Dispatch.Lookup(ctx, nil, reads...)
+	pr.alone += len(following)
+	err := pr.srv.Dispatch.Lookup(ctx, nil, reads...)
 	if err != nil && len(following) > 0 {
-		return s.readPoints(ctx, q, nil) // the failure may be another statement's
+		return pr.readPoints(ctx, q, nil) // the failure may be another statement's
 	}
 	if err != nil || q.Read.TooLarge {
-		s.points.trim()
+		pr.trim()
 		return false, err
 	}
-	// What is read again sees a later moment, and nothing behind it may see an earlier one.
-	s.points.ahead = before(following, func(f pointQuery) bool { return f.Read.TooLarge })
-	s.points.alone -= len(s.points.ahead)
+	// A statement that is read again sees a later moment, so the statements behind it must be read again too.
+	pr.ahead = before(following, func(f pointQuery) bool { return f.Read.TooLarge })
+	pr.alone -= len(pr.ahead)
 	return true, nil
+}
+
+// readOwnPoints reads the rows of q through the open transaction. Its results are those of readPoints.
+func (pr *pointReader) readOwnPoints(ctx context.Context, q pointQuery, lock bool) (ok bool, err error) {
+	if err := pr.user.CatchUp(ctx); err != nil || pr.barred(q) || q.Read.Keys == nil {
+		return false, err
+	}
+	t := q.plan.Table
+	if err := pr.reader.awaitWrites(ctx, t); err != nil {
+		return false, err
+	}
+	if lock {
+		if err := pr.txns.mayLock(ctx, q.plan.DB, t); err != nil {
+			return false, err
+		}
+	}
+	rows, err := pr.txns.open.Read(ctx, t, q.Read.Keys, lock)
+	if err == nil {
+		q.Read.Rows, err = rows.Project(t.Stored(), q.Read.Columns)
+	}
+	return err == nil, err
 }
 
 func before(queries []pointQuery, stop func(pointQuery) bool) []pointQuery {
@@ -176,22 +204,28 @@ func before(queries []pointQuery, stop func(pointQuery) bool) []pointQuery {
 	return queries
 }
 
+// mayWait reports whether a read by key may have to wait for writes first.
+func (pr *pointReader) mayWait(q pointQuery) bool {
+	r := pr.vars.Reads()
+	return len(pr.reader.written.Unseen(&r, q.plan.Table)) > 0
+}
+
 // barred reports whether the table has changed since q was planned, or may not be read.
-func (s *Session) barred(q pointQuery) bool {
-	p, at := q.plan, s.srv.Catalog.Snapshot().Index
-	if p.allowed == at && p.user == s.vars.User {
+func (pr *pointReader) barred(q pointQuery) bool {
+	p, at := q.plan, pr.srv.Catalog.Snapshot().Index
+	if p.allowed == at && p.user == pr.vars.User {
 		return false
 	}
-	if s.outdated(p) || s.user.Check("SELECT", meta.Scope{DB: p.DB, Table: p.Table.Name}) != nil {
+	if pr.outdated(p) || pr.user.Check("SELECT", meta.Scope{DB: p.DB, Table: p.Table.Name}) != nil {
 		return true
 	}
-	p.allowed, p.user = at, s.vars.User
+	p.allowed, p.user = at, pr.vars.User
 	return false
 }
 
-func (s *Session) outdated(p *pointPlan) bool {
-	if at := s.srv.Catalog.Snapshot().Index; p.current != at {
-		if t, _ := s.srv.Catalog.Table(p.DB, p.Table.Name); t != p.Table {
+func (pr *pointReader) outdated(p *pointPlan) bool {
+	if at := pr.srv.Catalog.Snapshot().Index; p.current != at {
+		if t, _ := pr.srv.Catalog.Table(p.DB, p.Table.Name); t != p.Table {
 			return true
 		}
 		p.current = at
@@ -199,73 +233,56 @@ func (s *Session) outdated(p *pointPlan) bool {
 	return false
 }
 
-func (s *Session) mayShortCircuit() bool {
-	return s.vars.Bool("enable_short_circuit_query") && !s.vars.Bool("enable_profile") && !s.vars.Bool("show_hidden_columns")
+func (pr *pointReader) mayShortCircuit() bool {
+	return pr.vars.Bool("enable_short_circuit_query") && !pr.vars.Bool("enable_profile") && !pr.vars.Bool("show_hidden_columns")
 }
 
-// pointQuery recognizes a SELECT by key, by metadata that may be behind.
-func (s *Session) pointQuery(ctx context.Context, sql []byte) (q pointQuery, ok bool) {
-	st := &s.points.statement
-	if !s.mayShortCircuit() || !st.Split(sql, s.vars.NoBackslashEscapes()) {
+// recognize returns the query of a SELECT by key. It does not catch up, so the plan may be outdated.
+func (pr *pointReader) recognize(ctx context.Context, sql []byte) (q pointQuery, ok bool) {
+	st := &pr.statement
+	if !pr.mayShortCircuit() || !st.Split(sql, pr.vars.NoBackslashEscapes()) {
 		return q, false
 	}
-	q.plan = s.points.plans[string(st.Shape)]
-	if q.plan == nil || s.points.db != s.vars.DB || s.outdated(q.plan) {
-		return s.planPoint(ctx, sql, st)
+	q.plan = pr.plans[string(st.Shape)]
+	if q.plan == nil || pr.db != pr.vars.DB || pr.outdated(q.plan) {
+		return pr.planPoint(ctx, sql, st)
 	}
-	q.Query = q.plan.Bind(st, s.vars.Location(), s.vars.Int("sql_select_limit"))
+	q.Query = q.plan.Bind(st, pr.vars.Location(), pr.vars.Int("sql_select_limit"))
 	return q, q.Query != nil
 }
 
-// planPoint is pointQuery for the first statement of a shape. The translator has the last
-// word, and is asked last: other queries would pay for it twice.
-func (s *Session) planPoint(ctx context.Context, sql []byte, st *point.Statement) (q pointQuery, ok bool) {
-	tree := point.Parse(string(sql), s.vars.NoBackslashEscapes())
+// planPoint plans the first statement of a shape. The translator must agree with the plan. It is
+// asked last, since a query that is not by key would be translated twice.
+func (pr *pointReader) planPoint(ctx context.Context, sql []byte, st *point.Statement) (q pointQuery, ok bool) {
+	tree := point.Parse(string(sql), pr.vars.NoBackslashEscapes())
 	declined := pointQuery{tree: tree}
-	plan := point.Compile(tree, st, s.vars.DB, s.srv.Catalog)
+	plan := point.Compile(tree, st, pr.vars.DB, pr.srv.Catalog)
 	if plan == nil {
 		return declined, false
 	}
-	if q.Query = plan.Bind(st, s.vars.Location(), s.vars.Int("sql_select_limit")); q.Query == nil {
+	q.Query = plan.Bind(st, pr.vars.Location(), pr.vars.Int("sql_select_limit"))
+	if q.Query == nil {
 		return declined, false
 	}
 	q.plan = &pointPlan{Plan: plan}
-	env := s.clientEnv()
+	env := pr.translator.clientEnv()
 	env.Changed = nil // the plan serves with and without a transaction
-	tr, err := s.translateTree(ctx, sql, tree, env)
+	tr, err := pr.translator.translate(ctx, sql, tree, env)
 	if err != nil || !q.plan.Agrees(tr) {
 		return declined, false
 	}
-	q.plan.columns = plannedColumns(tr)
-	s.points.keep(s.vars.DB, string(st.Shape), len(sql), q.plan)
+	q.plan.columns = plannedColumns(tr, nil)
+	pr.keep(string(st.Shape), len(sql), q.plan)
 	return q, true
 }
 
-// keep forgets all plans if there is no room, or they are for another database. The names
-// in a plan keep alive the text that it was made from, which has textBytes.
-func (p *points) keep(db, shape string, textBytes int, plan *pointPlan) {
+// keep stores a plan. It first forgets the other plans if there is no room, or if they are for another database.
+// textBytes is the size of the statement, which the names in the plan keep in memory.
+func (pr *pointReader) keep(shape string, textBytes int, plan *pointPlan) {
 	size := len(shape) + textBytes + columnBytes*(len(plan.columns)+len(plan.Table.KeyColumns()))
-	if p.bytes += size; p.plans == nil || p.db != db || p.bytes > planBytes {
-		p.plans, p.db, p.bytes = map[string]*pointPlan{}, db, size
+	pr.bytes += size
+	if pr.plans == nil || pr.db != pr.vars.DB || pr.bytes > planBytes {
+		pr.plans, pr.db, pr.bytes = map[string]*pointPlan{}, pr.vars.DB, size
 	}
-	p.plans[shape] = plan
-}
-
-// explainSelect is explainQuery for a SELECT whose rows would go to the client.
-func (s *Session) explainSelect(ctx context.Context, id [16]byte, sql []byte, analyze bool) ([]string, error) {
-	var err error
-	q, ok := s.pointQuery(ctx, sql)
-	if ok && analyze {
-		ok, err = s.readPoints(ctx, q, nil)
-	} else if ok {
-		err = s.user.CatchUp(ctx)
-		ok = !s.barred(q)
-	}
-	switch {
-	case err != nil:
-		return nil, err
-	case ok:
-		return q.Explain(), nil
-	}
-	return s.explainQuery(ctx, id, sql, q.tree, analyze)
+	pr.plans[shape] = plan
 }

@@ -2,12 +2,14 @@ package exec
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
+	"dorisgo/doriserr"
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/result"
-	"dorisgo/meta/txn"
+	"dorisgo/query/point"
 	"dorisgo/sql/insert"
 	"dorisgo/sql/token"
 )
@@ -29,7 +31,7 @@ func (s *Session) Prepare(ctx context.Context, sql []byte) (mysql.Statement, err
 		if err != nil {
 			return nil, err
 		}
-		c, err := s.plan(ctx, p.Header)
+		c, err := s.inserts.plan(ctx, p.Header)
 		if err != nil {
 			return nil, err
 		}
@@ -45,22 +47,27 @@ func (s *Session) Prepare(ctx context.Context, sql []byte) (mysql.Statement, err
 	if err != nil {
 		return nil, err
 	}
-	return &preparedText{session: s, sql: slices.Clone(sql), params: n, hints: s.hints, columns: s.resultOf(ctx, sql)}, nil
+	p := &preparedText{session: s, sql: slices.Clone(sql), params: n, hints: s.hints}
+	if token.Classify(sql) == token.Query {
+		p.columns, _ = s.selects.describe(ctx, sql, false) // an error may depend on the parameters, so EXECUTE reports it
+	}
+	return p, nil
 }
 
-// resultOf gives the columns of a SELECT that is to be prepared, or nil: they may
-// depend on the parameters, and errors are EXECUTE's.
-func (s *Session) resultOf(ctx context.Context, sql []byte) []result.Column {
-	if token.Classify(sql) != token.Query {
-		return nil
+// Describe gives the columns of a query without running it. Parameters count as NULL. It gives none for INTO OUTFILE.
+func (s *Session) Describe(ctx context.Context, sql []byte) (_ []result.Column, err error) {
+	defer s.endHints()
+	sql, err = s.preview(sql)
+	if err != nil {
+		return nil, err
 	}
-	env := s.clientEnv()
-	env.Params = true
-	tr, err := s.translate(ctx, sql, env)
-	if err != nil || tr.Outfile != nil {
-		return nil
+	ctx, finish := s.queryContext(ctx)
+	defer finish(&err)
+	cols, err := s.selects.describe(ctx, sql, true)
+	if cols == nil {
+		return nil, err
 	}
-	return plannedColumns(tr)
+	return cols, ctx.Err()
 }
 
 // preparedInsert is an INSERT INTO … VALUES whose parameters go straight from
@@ -69,11 +76,11 @@ type preparedInsert struct {
 	session *Session
 	*insert.Prepared
 	binding
-	// running is the present execution.
+	// running is the current execution.
 	running statement
-	target  cachedTarget
+	plan    insertPlan
 	ran     bool
-	// token is the key of the one in its comment, or 0.
+	// token is the key of the token in the statement's comment, or 0.
 	token uint64
 	hints []token.Hint
 }
@@ -84,8 +91,7 @@ func (p *preparedInsert) Params() int { return p.Prepared.Params }
 // Columns implements mysql.Statement: an INSERT has no result.
 func (p *preparedInsert) Columns() []result.Column { return nil }
 
-// Execute implements mysql.Statement. The plan (target) follows the table and
-// the session: a cached one is used while both are as they were.
+// Execute implements mysql.Statement.
 func (p *preparedInsert) Execute(ctx context.Context, args *mysql.ExecuteArgs, to *mysql.ResultWriter) error {
 	s, w, start := p.session, p.session.out.reset(to), time.Now()
 	p.bind(args)
@@ -94,15 +100,9 @@ func (p *preparedInsert) Execute(ctx context.Context, args *mysql.ExecuteArgs, t
 		return err
 	}
 	s.warnOfTimeLimit()
-	st := &p.running
-	*st = statement{id: s.newID(), text: p.SQL, prepared: p, params: &p.params, token: txn.Token{Key: s.tokenKey(p.token)}}
-	s.target, p.target = p.target, s.target
-	st.reused = p.ran && s.target.target != nil
-	rows, err := s.load(ctx, p.Header, st, w)
-	s.target, p.target = p.target, s.target
-	p.ran, s.rowCount = err == nil, w.affected
-	s.audit(start, st.id, p.SQL, rows, true, err)
-	return s.answerRiders(ctx, start, err)
+	rows, err := s.inserts.runPrepared(ctx, p, w)
+	s.audit(start, p.running.id, p.SQL, rows, true, err)
+	return s.endStatement(start, err)
 }
 
 // ChecksValues implements mysql.CheckingStatement: no row is stored before all were decoded.
@@ -163,16 +163,18 @@ func (p *preparedText) Execute(ctx context.Context, args *mysql.ExecuteArgs, w *
 	if err := s.beginStatement(p.hints); err != nil {
 		return err
 	}
-	if q, ok := p.bind(args, w); ok {
+	points := s.selects.points
+	q, ok := points.bind(&p.keyed, args, w)
+	if ok {
 		return p.read(ctx, q, args, s.out.reset(w))
 	}
 	text, err := p.Text(args)
 	if err != nil {
 		return err
 	}
-	s.points.answered = nil
+	points.answered = nil
 	err = s.run(ctx, text, w)
-	p.learn(s.points.answered)
+	p.learn(points.answered)
 	return err
 }
 
@@ -183,3 +185,64 @@ func (p *preparedText) Text(args *mysql.ExecuteArgs) ([]byte, error) {
 
 // Close implements mysql.Statement.
 func (p *preparedText) Close() {}
+
+// keyedRead keeps the plan that last answered a prepared SELECT by key.
+type keyedRead struct {
+	plan *pointPlan
+	// db was the session's database.
+	db string
+	// Keyed is nil unless the statement reads exactly one key.
+	*point.Keyed
+}
+
+// learn notes the plan that has just answered the statement's text, if there was one.
+func (p *preparedText) learn(plan *pointPlan) {
+	if db := p.session.vars.DB; plan != nil && (plan != p.keyed.plan || db != p.keyed.db) {
+		p.keyed = keyedRead{plan, db, plan.Keyed(p.sql, p.params)}
+	}
+}
+
+var errInexact = errors.New("a parameter is not a value of its column")
+
+// bind makes the query of an execution from its parameters, without a text. It declines
+// statements that arrive together, since reading them together needs their texts.
+func (pr *pointReader) bind(k *keyedRead, args *mysql.ExecuteArgs, w *mysql.ResultWriter) (q pointQuery, ok bool) {
+	if k.Keyed == nil || k.db != pr.vars.DB || len(pr.ahead) > 0 || w.Followed() ||
+		!pr.mayShortCircuit() || pr.outdated(k.plan) || pr.txns.hasWritten(k.plan.Table) {
+		return q, false
+	}
+	err := args.Literals(false, func(i int, literal []byte) error {
+		if !k.Set(i, literal, pr.vars.Location()) {
+			return errInexact
+		}
+		return nil
+	})
+	if err != nil {
+		return q, false
+	}
+	return pointQuery{Query: k.Bind(pr.vars.Int("sql_select_limit")), plan: k.plan}, true
+}
+
+// read runs a query that bind has made, in place of Session.run.
+func (p *preparedText) read(ctx context.Context, q pointQuery, args *mysql.ExecuteArgs, w *output) error {
+	s, start, id, sql := p.session, time.Now(), p.session.newID(), p.sql
+	limit, _ := s.vars.SelectTimeout()
+	points, rows := s.selects.points, int64(0)
+	found, err := points.readPoints(points.deadline.of(ctx, limit, start), q, nil)
+	if found {
+		rows, err = points.sendPoints(q, w)
+	}
+	again := !found && (err == nil || doriserr.Is(err, doriserr.SchemaChanged))
+	if again || s.srv.Audit != nil {
+		sql, _ = p.Text(args) // bind has already read the parameters without an error
+	}
+	if again {
+		rows, err = s.selects.run(ctx, id, sql, w)
+	} else {
+		err = s.timedOut(err, start.Add(limit))
+	}
+	s.translator.foundRows, s.translator.rowCount = rows, w.affected
+	s.noteSlow(start, id, sql, rows, err)
+	s.audit(start, id, sql, rows, false, err)
+	return err
+}

@@ -26,15 +26,14 @@ const (
 // takes effect without those before it.
 type riders struct {
 	list []rider
-	// target is that of the statement that took them along.
-	target cachedTarget
-	reply  *bepb.LoadReply
+	// plan is that of the statement that took the riders along.
+	plan  insertPlan
+	reply *bepb.LoadReply
 	// refused is how many statements the last load had, if it had riders and was refused.
 	refused int
 
-	// rows and binding are the memory for reading one.
-	rows    *block.Block
-	rowsOf  *meta.Table
+	// rows and binding are reused to read each rider.
+	rows    spareBlock
 	binding binding
 }
 
@@ -46,80 +45,74 @@ type rider struct {
 	insertID uint64
 }
 
-// takeRiders appends to rows those of the statements that wait right behind st, as far as they
-// go the same way.
-func (s *Session) takeRiders(ctx context.Context, c *cachedTarget, st *statement, mode meta.CommitMode, rows *block.Block, conn *mysql.ResultWriter) {
-	if conn == nil || !conn.Followed() || mode == meta.OffMode || st.token.Key != 0 || c.header.Select {
+// takeRiders appends to rows the rows of the statements that wait right behind st, as far as they can join its load.
+func (in *inserter) takeRiders(ctx context.Context, p *insertPlan, st *statement, mode meta.CommitMode, rows *block.Block, conn *mysql.ResultWriter) {
+	if conn == nil || !conn.Followed() || mode == meta.OffMode || st.token.Key != 0 || p.header.Select {
 		return
 	}
-	if s.hints != nil && len(s.user.Warnings) > 0 { // riders would miss the warnings about their hints
+	if in.hints != nil && len(in.user.Warnings) > 0 { // riders would miss the warnings about their hints
 		return
 	}
-	r := &s.riders
-	most, room := maxRiders, min(maxRideBytes, int(c.table.Props.GroupCommitDataBytes)/2)
+	r := &in.riders
+	most, room := maxRiders, min(maxRideBytes, int(p.table.Props.GroupCommitDataBytes)/2)
 	if r.refused > 0 { // halving finds the statement that is to blame in a few tries
 		most, r.refused = r.refused/2-1, 0
 	}
-	r.target = *c
+	r.plan = *p
 	for f := range conn.Following {
 		next := rider{Follower: *f}
-		if len(r.list) == most || !s.readRider(ctx, &next, mode, room-rows.Bytes()) {
+		if len(r.list) == most || !in.readRider(ctx, &next, mode, room-rows.Bytes()) {
 			break
 		}
-		rows.AppendBlock(r.rows)
+		rows.AppendBlock(r.rows.Block)
 		r.list = append(r.list, next)
 	}
-	*c = r.target
-	if r.rows != nil && r.rows.MemSize() > maxRideBytes {
-		r.rows, r.rowsOf = nil, nil
+	*p = r.plan
+	if r.rows.Block != nil && r.rows.MemSize() > keptBytes {
+		r.rows = spareBlock{}
 	}
 }
 
-// readRider decodes a statement into riders.rows. False leaves it to its own turn: it is for another
-// table, is more than plain rows, has an error, or needs more than room bytes.
-func (s *Session) readRider(ctx context.Context, next *rider, mode meta.CommitMode, room int) bool {
+// readRider decodes a statement into riders.rows. It returns false, and leaves the statement to its own turn, if the
+// statement is for another table, is more than plain rows, has an error, or needs more than room bytes.
+func (in *inserter) readRider(ctx context.Context, next *rider, mode meta.CommitMode, room int) bool {
 	if len(next.SQL)+len(next.Args.Values) > room {
 		return false
 	}
-	r, h := &s.riders, s.riderHeader(next)
-	table := r.target.table
-	if h == nil || next.st.token.Key != 0 || h.Table != r.target.header.Table || h.Select || h.Replace || h.Ignore || s.mode(table, h, false) != mode {
+	r, h := &in.riders, in.riderHeader(next)
+	table := r.plan.table
+	if h == nil || next.st.token.Key != 0 || h.Table != r.plan.header.Table || h.Select || h.Replace || h.Ignore || in.commitMode(table, h, false) != mode {
 		return false
 	}
-	c, err := s.plan(ctx, h)
-	if err != nil || c.table != table || s.checkUpsert(c) != nil {
+	p, err := in.plan(ctx, h)
+	if err != nil || p.table != table || in.checkOmitted(p) != nil {
 		return false
 	}
-	if r.rowsOf != table {
-		r.rows, r.rowsOf = block.New(table.Types()), table
-	}
-	r.rows.Reset()
-	next.res, err = s.decodeValues(h, &next.st, c, r.rows, false)
+	next.res, err = in.decodeValues(p, &next.st, r.rows.empty(table), false)
 	if err != nil || next.res.Filtered > 0 || next.res.Upsert > 0 || r.rows.Bytes() > room {
 		return false
 	}
-	var w output
-	next.res.FirstID, err = s.fillAutoIncrement(ctx, table, r.rows, &w)
-	next.st.id, next.insertID = s.newID(), w.ok.InsertID
+	next.res.FirstID, next.insertID, err = in.fillAutoIncrement(ctx, table, r.rows.Block)
+	next.st.id = in.newID()
 	return err == nil
 }
 
-// riderHeader fills in next.st. The result is nil unless it is an INSERT with the hints that are in force.
-func (s *Session) riderHeader(next *rider) *insert.Header {
+// riderHeader fills in next.st and returns its header, or nil unless the statement is an INSERT with the hints that are in force.
+func (in *inserter) riderHeader(next *rider) *insert.Header {
 	if p, ok := next.Statement.(*preparedInsert); ok {
-		if !slices.Equal(p.hints, s.hints) {
+		if !slices.Equal(p.hints, in.hints) {
 			return nil
 		}
-		s.riders.binding.bind(&next.Args)
-		next.st = statement{text: p.SQL, prepared: p, params: &s.riders.binding.params}
+		in.riders.binding.bind(&next.Args)
+		next.st = statement{text: p.SQL, prepared: p, params: &in.riders.binding.params}
 		next.st.token.Key = p.token
 		return p.Header
 	}
-	noBackslash := s.vars.NoBackslashEscapes()
-	if token.ClassifyMode(next.SQL, noBackslash) != token.Insert || !slices.Equal(hintsOf(next.SQL, noBackslash), s.hints) {
+	noBackslash := in.vars.NoBackslashEscapes()
+	if token.ClassifyMode(next.SQL, noBackslash) != token.Insert || !slices.Equal(hintsOf(next.SQL, noBackslash), in.hints) {
 		return nil
 	}
-	h, err := s.parseInsert(next.SQL, &next.st)
+	h, err := in.parse(next.SQL, &next.st)
 	if err != nil {
 		return nil
 	}
@@ -143,15 +136,15 @@ func (r *riders) drop() {
 	r.list = r.list[:0]
 }
 
-// answerRiders follows a statement that ended with failure, or nil. It gives its riders the same
-// outcome, and returns the error of the last statement that is answered.
-func (s *Session) answerRiders(ctx context.Context, start time.Time, failure error) error {
-	r := &s.riders
+// answerRiders gives the riders the outcome of the statement that took them along: failure, or success if
+// failure is nil. It returns the error of the last statement that it answers.
+func (in *inserter) answerRiders(start time.Time, failure error, w *output) error {
+	r := &in.riders
 	if len(r.list) == 0 {
 		return failure
 	}
 	defer r.drop()
-	conn, err := s.out.conn, r.sharedBy(0, failure)
+	conn, err := w.conn, r.sharedBy(0, failure)
 	for i := range r.list {
 		next := &r.list[i]
 		rows, sql := int64(0), next.SQL
@@ -162,22 +155,22 @@ func (s *Session) answerRiders(ctx context.Context, start time.Time, failure err
 			if err := conn.Advance(&next.Follower, err); err != nil {
 				return err
 			}
-			s.user.NextStatement()
-			w := s.out.reset(conn)
-			if err = r.sharedBy(i+1, failure); err == nil {
-				s.warnOfLosses(&next.res)
+			in.user.NextStatement()
+			w.reset(conn)
+			err = r.sharedBy(i+1, failure)
+			if err == nil {
+				in.warnOfLosses(&next.res)
 				rows, w.ok.InsertID = int64(next.res.Loaded), next.insertID
-				err = s.answer(&r.target, &next.st, &next.res, r.reply, w)
+				err = in.answer(&r.plan, &next.st, &next.res, r.reply, w)
 			}
-			s.rowCount = w.affected
 		}
-		s.audit(start, next.st.id, sql, rows, next.st.prepared != nil, err)
+		in.audit(start, next.st.id, sql, rows, next.st.prepared != nil, err)
 	}
 	return err
 }
 
-// sharedBy words the failure of the statement before list[i]. Those behind it in its packet get
-// no answer, which the client would take for "not run".
+// sharedBy returns the error of the statement before list[i]. The error names the later statements of the same
+// packet, since they get no answer, which the client would take for "not run".
 func (r *riders) sharedBy(i int, failure error) error {
 	if failure == nil {
 		return nil

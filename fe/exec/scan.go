@@ -25,27 +25,28 @@ const maxTicketBytes = 2 << 20
 
 // split gives a client tickets in place of rows, if it takes them and the query is a plain scan.
 // ctx has the query's deadline.
-func (s *Session) split(ctx context.Context, id [16]byte, tr *translate.Translated, w *output) (done bool, err error) {
+func (sel *selector) split(ctx context.Context, id [16]byte, tr *translate.Translated, w *output) (done bool, err error) {
 	to, ok := w.to.(result.Splitter)
 	// A profile follows the rows, which would bypass this frontend.
-	if !ok || !tr.PlainScan() || tr.Volatile() || overSchema(tr) > 0 || !s.seesPlan(tr) || s.vars.Bool("enable_profile") {
+	if !ok || !tr.PlainScan() || tr.Volatile() || overSchema(tr) > 0 || !sel.translator.seesPlan(tr) || sel.vars.Bool("enable_profile") {
 		return false, nil
 	}
 	// Doris' connectors name tablets, and have split the table already. Spark's fails on the
 	// empty batch that its driver makes up between two endpoints, if no row follows.
-	apart := tr.Tables[0].Tablets == nil && s.vars.Bool("enable_parallel_result_sink")
-	err = s.withQuery(ctx, id, tr, func(r *dispatch.Query) error {
-		plans, given, err := s.srv.Dispatch.Split(ctx, r, apart)
-		if done = len(plans) > 0; !done || err != nil {
+	apart := tr.Tables[0].Tablets == nil && sel.vars.Bool("enable_parallel_result_sink")
+	err = sel.reader.withQuery(ctx, id, tr, func(r *dispatch.Query) error {
+		plans, given, err := sel.srv.Dispatch.Split(ctx, r, apart)
+		if len(plans) == 0 || err != nil {
 			return err
 		}
 		cols := resultColumns(tr, given)
-		parts, err := s.tickets(ctx, &tr.Tables[0], cols, plans)
+		parts, err := sel.tickets(ctx, &tr.Tables[0], cols, plans)
 		size := 0
 		for _, p := range parts {
 			size += len(p.Ticket)
 		}
-		if done = size <= maxTicketBytes; !done || err != nil {
+		done = size <= maxTicketBytes
+		if !done || err != nil {
 			return err
 		}
 		return to.Parts(cols, parts)
@@ -53,10 +54,10 @@ func (s *Session) split(ctx context.Context, id [16]byte, tr *translate.Translat
 	return done || err != nil, err
 }
 
-func (s *Session) tickets(ctx context.Context, ref *logical.TableRef, cols []result.Column, plans []*plan.Plan) ([]result.Part, error) {
-	user := s.srv.Catalog.Snapshot().User(s.vars.User)
+func (sel *selector) tickets(ctx context.Context, ref *logical.TableRef, cols []result.Column, plans []*plan.Plan) ([]result.Part, error) {
+	user := sel.srv.Catalog.Snapshot().User(sel.vars.User)
 	if user == nil {
-		return nil, doriserr.New(doriserr.AccessDenied, "Access denied for user '%s': it was dropped", s.vars.User)
+		return nil, doriserr.New(doriserr.AccessDenied, "Access denied for user '%s': it was dropped", sel.vars.User)
 	}
 	deadline, _ := ctx.Deadline()
 	expires := scan.Expires(time.Now(), deadline)
@@ -68,13 +69,13 @@ func (s *Session) tickets(ctx context.Context, ref *logical.TableRef, cols []res
 	parts := make([]result.Part, len(plans))
 	for i, p := range plans {
 		t.Query = p.Request
-		ticket, err := scan.Seal(s.srv.Dispatch.Self.ScanKeys(), t, user)
+		ticket, err := scan.Seal(sel.srv.Dispatch.Self.ScanKeys(), t, user)
 		if err != nil {
 			return nil, err
 		}
 		parts[i] = result.Part{Ticket: ticket, Expires: expires, Backend: p.Coordinator}
-		if s.srv.Dispatch.Self.HasToken() { // or else backends lack the key
-			parts[i].Port = s.srv.Dispatch.Router.Flight(p.Coordinator.ID)
+		if sel.srv.Dispatch.Self.HasToken() { // or else backends lack the key
+			parts[i].Port = sel.srv.Dispatch.Router.Flight(p.Coordinator.ID)
 		}
 	}
 	return parts, nil
@@ -82,15 +83,15 @@ func (s *Session) tickets(ctx context.Context, ref *logical.TableRef, cols []res
 
 // Tablets are those that a user's plain scan of a table would read. Nothing is run.
 func (s *Server) Tablets(ctx context.Context, user, remoteHost string, table meta.Scope, sql []byte) ([]plan.Tablet, error) {
-	u := s.Catalog.NewUser(user, remoteHost)
-	u.Vars.DB = table.DB
-	if token.ClassifyMode(sql, u.Vars.NoBackslashEscapes()) != token.Query {
+	tl := &translator{caller: s.newCaller(user, remoteHost)}
+	tl.vars.DB = table.DB
+	if token.ClassifyMode(sql, tl.vars.NoBackslashEscapes()) != token.Query {
 		return nil, doriserr.New(doriserr.Analysis, "Select statement needed, but found [%.1000s ]", sql)
 	}
 	notPlain := doriserr.New(doriserr.Analysis, "only support single table filter-prune-scan, but found [ %.1000s]", sql)
-	env := u.Env()
+	env := tl.user.Env()
 	env.Files = func(*logical.FileCall) error { return notPlain }
-	tr, err := (&Session{srv: s, user: u, vars: u.Vars}).translate(ctx, sql, env)
+	tr, err := tl.translate(ctx, sql, nil, env)
 	switch {
 	case err != nil:
 		return nil, err

@@ -1,94 +1,60 @@
 package exec
 
 import (
+	"bytes"
 	"context"
-	crand "crypto/rand"
-	"encoding/hex"
-	"math/rand/v2"
 	"net"
+	"slices"
 	"strings"
 	"time"
 
-	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
-	"dorisgo/fe/dispatch"
 	"dorisgo/fe/locks"
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/result"
 	"dorisgo/fe/session"
 	"dorisgo/meta"
-	"dorisgo/rpc/fepb"
-	"dorisgo/sql/insert"
+	"dorisgo/sql/syntax"
 	"dorisgo/sql/token"
 )
 
-// Session is one connection's executor. It belongs to the connection's
-// goroutine.
+// Session serves one connection. It puts each statement's hints in force, and passes the statement to the
+// type that runs its kind. It belongs to the connection's goroutine.
 type Session struct {
-	srv  *Server
-	info *mysql.ConnInfo
-	user *access.User
-	// vars is user.Vars.
-	vars  *session.Session
-	rand  *rand.ChaCha8
-	txn   *transaction
+	*caller
+	addr  net.Addr
+	out   output
 	locks locks.Owner
 
-	headers insert.Headers
-	decoder insert.Decoder
-	target  cachedTarget
-	rows    *block.Block
-	rowsOf  *meta.Table
-	out     output
-	spare   *spareItem
-	points  points
-	riders  riders
-	// written outlives a reset: the next user of a pooled connection may be the same.
-	written *dispatch.OwnWrites
-	// hints are those of the current statement, and in force in vars.
-	hints []token.Hint
-	// foundRows is how many rows the last SELECT returned.
-	foundRows int64
-	// rowCount is how many the last statement affected.
-	rowCount int64
-	// insertDeadline bounds INSERTs into groups, readDeadline prepared reads by key.
-	insertDeadline, readDeadline sharedDeadline
-	// waitingViews are those of a dump that could not be created yet.
-	waitingViews []waitingView
+	translator *translator
+	evaluator  *evaluator
+	txns       *transactions
+	inserts    *inserter
+	selects    *selector
+	updates    *updater
+	views      *viewEditor
 }
 
 // Connect implements mysql.Handler.
 func (s *Server) Connect(_ context.Context, info *mysql.ConnInfo) (mysql.Session, error) {
-	return s.newSession(info), nil
-}
-
-func (s *Server) newSession(info *mysql.ConnInfo) *Session {
-	var seed [32]byte
-	_, _ = crand.Read(seed[:])                                // never fails
 	host, _, _ := net.SplitHostPort(info.RemoteAddr.String()) // a pipe has none
-	user := s.Catalog.NewUser("", host)
-	user.Vars.ConnID = info.ID
-	user.Vars.SetLoginCollation(info.Charset)
-	return &Session{srv: s, info: info, user: user, vars: user.Vars, written: s.Dispatch.NewOwnWrites(user), rand: rand.NewChaCha8(seed), locks: s.Locks.NewOwner(info.ID)}
-}
-
-// newID is a new request or query id.
-func (s *Session) newID() (id [16]byte) {
-	for i := 0; i < len(id); i += 8 {
-		v := s.rand.Uint64()
-		for j := range 8 {
-			id[i+j] = byte(v >> (8 * j))
-		}
-	}
-	return id
-}
-
-// queryID is an id as Doris prints it.
-func queryID(id [16]byte) string { return string(appendQueryID(make([]byte, 0, 33), id)) }
-
-func appendQueryID(dst []byte, id [16]byte) []byte {
-	return hex.AppendEncode(append(hex.AppendEncode(dst, id[:8]), '-'), id[8:])
+	cl := s.newCaller("", host)
+	cl.vars.ConnID = info.ID
+	cl.vars.SetLoginCollation(info.Charset)
+	se := &Session{caller: cl, addr: info.RemoteAddr, out: output{user: cl.user}, locks: s.Locks.NewOwner(info.ID)}
+	ld := &loader{caller: cl, written: s.Dispatch.NewOwnWrites(cl.user)}
+	tx := &transactions{caller: cl, loader: ld, budget: info.Budget}
+	tl := &translator{caller: cl, hasWritten: tx.hasWritten}
+	rd := &reader{caller: cl, translator: tl, txns: tx, written: ld.written, budget: info.Budget}
+	ev := &evaluator{caller: cl, translator: tl, reader: rd, locks: &se.locks, untilGone: se.out.UntilGone}
+	points := &pointReader{caller: cl, translator: tl, reader: rd, txns: tx}
+	se.translator, se.evaluator, se.txns, se.views = tl, ev, tx, &viewEditor{caller: cl, translator: tl}
+	se.selects = &selector{caller: cl, translator: tl, reader: rd, evaluator: ev, txns: tx, points: points}
+	se.updates = &updater{caller: cl, translator: tl, reader: rd, loader: ld, txns: tx, countsMatched: info.FoundRows()}
+	se.inserts = &inserter{caller: cl, translator: tl, reader: rd, loader: ld, txns: tx, steps: se.updates, compute: ev.compute, addr: info.RemoteAddr}
+	se.inserts.decoder.Dump = cl.vars.LoadsDump
+	return se, nil
 }
 
 // SetUser implements mysql.Session.
@@ -127,9 +93,9 @@ func (s *Session) FieldList(ctx context.Context, table string) ([]result.Column,
 
 // Reset implements mysql.Session.
 func (s *Session) Reset(context.Context) error {
-	s.endTransaction()
+	s.txns.end()
 	s.locks.ReleaseAll()
-	s.foundRows, s.rowCount, s.waitingViews = 0, 0, nil
+	s.translator.foundRows, s.translator.rowCount, s.views.waiting = 0, 0, nil
 	s.vars.Reset(s.srv.Catalog.Globals())
 	return nil
 }
@@ -137,7 +103,7 @@ func (s *Session) Reset(context.Context) error {
 // Status implements mysql.Session.
 func (s *Session) Status() mysql.Status {
 	return mysql.Status{
-		Autocommit: s.vars.Autocommit(), InTransaction: s.txn != nil, NoBackslashEscapes: s.vars.NoBackslashEscapes(),
+		Autocommit: s.vars.Autocommit(), InTransaction: s.txns.open != nil, NoBackslashEscapes: s.vars.NoBackslashEscapes(),
 		ForeignCharset: s.vars.ForeignCharset(),
 	}
 }
@@ -156,10 +122,10 @@ func (s *Session) WaitTimeout() time.Duration { return s.vars.WaitTimeout() }
 
 // Close implements mysql.Session.
 func (s *Session) Close() {
-	s.endTransaction()
+	s.txns.end()
 	s.locks.ReleaseAll()
-	s.insertDeadline.drop()
-	s.readDeadline.drop()
+	s.inserts.deadline.drop()
+	s.selects.points.deadline.drop()
 }
 
 // Query implements mysql.Session.
@@ -181,12 +147,12 @@ func (s *Session) refuse(sql []byte, err error) error {
 	if token.ClassifyMode(sql, s.vars.NoBackslashEscapes()) == token.Insert && !s.hasTokenComment(sql) {
 		s.vars.NextToken() // the INSERTs behind it keep their numbers when it is corrected
 	}
-	s.rowCount = -1
+	s.translator.rowCount = -1
 	s.audit(time.Now(), s.newID(), token.WithoutSecrets(sql), 0, false, err)
 	return err
 }
 
-// run runs the plainText of a statement that has begun.
+// run runs a statement after beginStatement and plainText.
 func (s *Session) run(ctx context.Context, sql []byte, to result.Writer) (err error) {
 	start, w := time.Now(), s.out.reset(to)
 	id := s.newID()
@@ -198,15 +164,16 @@ func (s *Session) run(ctx context.Context, sql []byte, to result.Writer) (err er
 		return doriserr.New(doriserr.Parse, "Query was empty")
 	case token.Insert:
 		s.warnOfTimeLimit()
-		rows, err = s.insert(ctx, id, sql, w)
+		rows, err = s.inserts.run(ctx, id, sql, w)
 	case token.Query:
-		rows, err = s.replanningQuery(ctx, id, sql, w)
-		s.foundRows = rows
+		rows, err = s.selects.run(ctx, id, sql, w)
+		s.translator.foundRows = rows
 	case token.Update, token.Delete:
 		s.warnOfTimeLimit()
-		s.warnOfDivision(sql)
-		if err = s.refuseToken(sql); err == nil {
-			rows, err = s.update(ctx, id, sql, w)
+		s.translator.warnOfDivision(sql)
+		err = s.refuseToken(sql)
+		if err == nil {
+			rows, err = s.updates.run(ctx, id, sql, w)
 		}
 	default:
 		err = s.command(ctx, id, sql, w)
@@ -215,32 +182,96 @@ func (s *Session) run(ctx context.Context, sql []byte, to result.Writer) (err er
 	if class != token.Insert { // one with VALUES waits for its group on purpose, and insertSelect notes the others
 		s.noteSlow(start, id, sql, rows, err)
 	}
-	s.rowCount = w.affected
 	s.audit(start, id, sql, rows, false, err)
-	return s.answerRiders(ctx, start, err)
+	return s.endStatement(start, err)
 }
 
-// noteSlow keeps a statement that has just ended, if it took long.
-func (s *Session) noteSlow(start time.Time, id [16]byte, sql []byte, rows int64, err error) {
-	took := time.Since(start)
-	if took < s.vars.LongQueryTime() {
-		return
-	}
-	s.srv.Cluster.Slow.Add(&fepb.SlowQuery{
-		Id: queryID(id), User: s.vars.User, Host: s.vars.RemoteHost, Db: s.vars.DB, Frontend: s.srv.Cluster.Host,
-		StartMs: start.UnixMilli(), Ms: took.Milliseconds(), Rows: rows,
-	}, sql, err)
+// endStatement answers the riders of a statement that has ended with err, and notes the result for row_count().
+func (s *Session) endStatement(start time.Time, err error) error {
+	err = s.inserts.answerRiders(start, err, &s.out)
+	s.translator.rowCount = s.out.affected
+	return err
 }
 
-func (s *Session) audit(start time.Time, id [16]byte, sql []byte, rows int64, prepared bool, err error) {
-	if s.srv.Queried != nil && token.Classify(sql) == token.Query {
-		s.srv.Queried(time.Since(start), err)
+// noticeDbt gives a session of dbt the autocommit of Doris. dbt's adapter turns autocommit off and never
+// commits, so it would lose its rows without an error. dbt puts this comment before its statements.
+func (s *Session) noticeDbt(sql []byte) {
+	if !s.vars.Autocommit() && s.txns.open == nil && bytes.HasPrefix(sql, []byte(`/* {"app": "dbt"`)) {
+		_ = s.vars.Set(session.ImplicitTransactions, session.Int(0)) // the variable takes this value
 	}
-	if s.srv.Audit == nil || prepared && !s.vars.Bool("enable_prepared_stmt_audit_log") {
-		return
+}
+
+// maxHints bounds the hints of a statement. Each variable of a SET_VAR counts as one.
+const maxHints = 1024
+
+// hintsOf reads the hints of a statement, but no more than it takes to see that there are too many.
+func hintsOf(sql []byte, noBackslash bool) []token.Hint {
+	return token.Hints(sql, noBackslash, maxHints+1)
+}
+
+func applyHints(vars *session.Session, hints []token.Hint) (warnings []string, err error) {
+	if len(hints) > maxHints {
+		return nil, doriserr.New(doriserr.ExceededLimit, "a statement can have at most %d hints", maxHints)
 	}
-	s.srv.Audit.Statement(&AuditEntry{
-		Time: start, ConnID: s.info.ID, User: s.vars.User, DB: s.vars.DB, RemoteHost: s.vars.RemoteHost, QueryID: queryID(id),
-		Statement: sql, Elapsed: time.Since(start), Rows: rows, Prepared: prepared, Err: err,
-	})
+	for _, h := range hints {
+		more, err := vars.Hint(h)
+		if err != nil {
+			return nil, err
+		}
+		warnings = append(warnings, more...)
+	}
+	return warnings, nil
+}
+
+// beginStatement puts the hints of the next statement in force. Call endHints even if it fails.
+func (s *Session) beginStatement(hints []token.Hint) (err error) {
+	s.user.NextStatement()
+	if err := s.locks.Check(); err != nil {
+		return err
+	}
+	s.hints = hints
+	if hints != nil {
+		s.user.Warnings, err = applyHints(s.vars, hints)
+	}
+	return err
+}
+
+// preview puts the hints of a statement in force and returns its plainText. It gives no warnings, since the statement does not run yet.
+func (s *Session) preview(sql []byte) ([]byte, error) {
+	s.hints = hintsOf(sql, s.vars.NoBackslashEscapes())
+	if _, err := applyHints(s.vars, s.hints); err != nil {
+		return nil, err
+	}
+	return s.plainText(sql)
+}
+
+func (s *Session) endHints() {
+	if s.hints != nil {
+		s.hints = nil
+		s.vars.EndHints()
+	}
+}
+
+// plainText rewrites || under PIPES_AS_CONCAT, since the parsers always read it as OR.
+func (s *Session) plainText(sql []byte) ([]byte, error) {
+	if !s.vars.HasMode(session.PipesAsConcat) {
+		return sql, nil
+	}
+	return syntax.PipesAsConcat(sql, s.vars.NoBackslashEscapes())
+}
+
+// warnOfTimeLimit warns that the hint max_execution_time does not limit a write.
+func (s *Session) warnOfTimeLimit() {
+	for _, h := range s.hints {
+		if strings.EqualFold(h.Name, session.MaxExecutionTime) {
+			s.user.WarnOnce("max_execution_time limits only queries: use SET_VAR(insert_timeout = seconds) for a write")
+		}
+	}
+}
+
+// warnOfViewHints warns that a view is stored without its hints.
+func (s *Session) warnOfViewHints() {
+	if slices.ContainsFunc(s.hints, func(h token.Hint) bool { return h.Variable || strings.EqualFold(h.Name, session.MaxExecutionTime) }) {
+		s.user.Warn("a view does not keep its hints: put them in the statements that read it")
+	}
 }

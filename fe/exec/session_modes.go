@@ -19,13 +19,13 @@ import (
 // checkModes refuses a change that relies on ANSI_QUOTES, which has no effect. Read without it, WHERE "name" <> 'x' would match
 // every row. A mode such as ORACLE may be set for its other flags, so there a text stays a string unless it could be a name.
 // target is a table that sql need not name, or nil.
-func (s *Session) checkModes(sql []byte, target *meta.Table) error {
-	if !s.vars.HasMode(session.ANSIQuotes) || !bytes.ContainsRune(sql, '"') {
+func (tl *translator) checkModes(sql []byte, target *meta.Table) error {
+	if !tl.vars.HasMode(session.ANSIQuotes) || !bytes.ContainsRune(sql, '"') {
 		return nil
 	}
-	explicit := strings.Contains(s.vars.Text("sql_mode"), "ANSI")
-	names := sync.OnceValue(func() map[string]bool { return s.columnNames(sql, target) })
-	l := token.Lexer{Src: sql, NoBackslash: s.vars.NoBackslashEscapes()}
+	explicit := strings.Contains(tl.vars.Text("sql_mode"), "ANSI")
+	names := sync.OnceValue(func() map[string]bool { return tl.columnNames(sql, target) })
+	l := token.Lexer{Src: sql, NoBackslash: tl.vars.NoBackslashEscapes()}
 	for t := l.Next(); t.Kind != token.EOF; t = l.Next() {
 		if sql[t.Pos] != '"' {
 			continue
@@ -33,7 +33,7 @@ func (s *Session) checkModes(sql []byte, target *meta.Table) error {
 		if explicit || names()[strings.ToLower(strings.Trim(string(sql[t.Pos:t.End]), `"`))] || comparesWithConstant(l) {
 			return doriserr.New(doriserr.Unsupported, "sql_mode ANSI_QUOTES is not supported: put names in backticks")
 		}
-		s.user.WarnOnce(`sql_mode ANSI_QUOTES has no effect: "x" is a string, so put texts in single quotes`)
+		tl.user.WarnOnce(`sql_mode ANSI_QUOTES has no effect: "x" is a string, so put texts in single quotes`)
 	}
 	return nil
 }
@@ -55,11 +55,11 @@ func comparesWithConstant(l token.Lexer) bool {
 	}
 }
 
-// columnNames are, in lower case, the possible aliases of a statement and the columns of the tables that it may name and read.
-func (s *Session) columnNames(sql []byte, target *meta.Table) map[string]bool {
+// columnNames returns, in lower case, the possible aliases of a statement and the columns of the tables that it may name and read.
+func (tl *translator) columnNames(sql []byte, target *meta.Table) map[string]bool {
 	names, tables := map[string]bool{}, map[*meta.Table]bool{target: true}
-	l := token.Lexer{Src: sql, NoBackslash: s.vars.NoBackslashEscapes()}
-	db, before := s.vars.DB, token.Token{}
+	l := token.Lexer{Src: sql, NoBackslash: tl.vars.NoBackslashEscapes()}
+	db, before := tl.vars.DB, token.Token{}
 	for k := l.Next(); k.Kind != token.EOF; before, k = k, l.Next() {
 		if k.Kind == token.String || k.Kind == token.Unterminated || k.Is(sql, '.') {
 			continue
@@ -70,10 +70,11 @@ func (s *Session) columnNames(sql []byte, target *meta.Table) map[string]bool {
 		if before.IsWord(sql, "AS") || endsItem && (k.Kind == token.Word || k.Kind == token.Quoted) {
 			names[strings.ToLower(name)] = true
 		}
-		if t, _ := s.srv.Catalog.Table(db, name); t != nil && s.user.Rights().Allow(priv.Select, meta.Scope{DB: db, Table: name}) {
+		if t, _ := tl.srv.Catalog.Table(db, name); t != nil && tl.user.Rights().Allow(priv.Select, meta.Scope{DB: db, Table: name}) {
 			tables[t] = true
 		}
-		if db = s.vars.DB; next.Is(sql, '.') {
+		db = tl.vars.DB
+		if next.Is(sql, '.') {
 			db = name
 		}
 	}
@@ -87,18 +88,18 @@ func (s *Session) columnNames(sql []byte, target *meta.Table) map[string]bool {
 }
 
 // warnOfDivision warns a write that relies on ERROR_FOR_DIVISION_BY_ZERO: it has a divisor that may be 0.
-func (s *Session) warnOfDivision(sql []byte) {
-	if !s.vars.HasMode(session.ErrorForDivisionByZero) {
+func (tl *translator) warnOfDivision(sql []byte) {
+	if !tl.vars.HasMode(session.ErrorForDivisionByZero) {
 		return
 	}
-	l := token.Lexer{Src: sql, NoBackslash: s.vars.NoBackslashEscapes()}
+	l := token.Lexer{Src: sql, NoBackslash: tl.vars.NoBackslashEscapes()}
 	for t := l.Next(); t.Kind != token.EOF; t = l.Next() {
 		if !t.Is(sql, '/') && !t.Is(sql, '%') && !t.IsWord(sql, "DIV") && !t.IsWord(sql, "MOD") {
 			continue
 		}
 		divisor := l.Peek()
 		if n, err := strconv.ParseFloat(string(sql[divisor.Pos:divisor.End]), 64); err != nil || n == 0 {
-			s.user.WarnOnce("sql_mode ERROR_FOR_DIVISION_BY_ZERO has no effect: a division by zero gives NULL")
+			tl.user.WarnOnce("sql_mode ERROR_FOR_DIVISION_BY_ZERO has no effect: a division by zero gives NULL")
 			return
 		}
 	}

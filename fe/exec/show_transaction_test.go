@@ -26,8 +26,8 @@ func cells(r *client.Result) (out [][]string) {
 	return out
 }
 
-// transactions makes db.t3 and one transaction in each state.
-func transactions(t *testing.T, w *world, run func(string) (*client.Result, error)) {
+// makeTransactions makes db.t3 and one transaction in each state.
+func makeTransactions(t *testing.T, w *world, run func(string) (*client.Result, error)) {
 	t.Helper()
 	must(t, run, "CREATE DATABASE db", "USE db", createT3)
 	var table *meta.Table
@@ -58,7 +58,7 @@ func transactions(t *testing.T, w *world, run func(string) (*client.Result, erro
 func TestShowTransaction(t *testing.T) {
 	w, session := start(t)
 	run := session("root")
-	transactions(t, w, run)
+	makeTransactions(t, w, run)
 	for _, tt := range []struct{ where, want string }{
 		{"id = 1", "prepared"},
 		{"id = '02' AND status != 'visible'", "precommitted"},
@@ -121,7 +121,7 @@ func TestShowTransaction(t *testing.T) {
 func TestShowLost(t *testing.T) {
 	w, session := start(t)
 	run := session("root")
-	transactions(t, w, run)
+	makeTransactions(t, w, run)
 	var be *meta.Backend
 	var table *meta.Table
 	w.View(func(st *meta.State) { be, table = st.Backends()[0], st.Tables(0)[0] })
@@ -152,7 +152,7 @@ func TestShowLost(t *testing.T) {
 func TestCleanLabel(t *testing.T) {
 	w, session := start(t)
 	run := session("root")
-	transactions(t, w, run)
+	makeTransactions(t, w, run)
 	left := func() string {
 		var labels []string
 		w.View(func(st *meta.State) {
@@ -182,7 +182,7 @@ func TestCleanLabel(t *testing.T) {
 func TestCancelLoad(t *testing.T) {
 	w, session := start(t)
 	run := session("root")
-	transactions(t, w, run)
+	makeTransactions(t, w, run)
 	w.server.Admin.Abort = func(ctx context.Context, c *meta.FinishTwoPhase) error {
 		_, err := w.Change(ctx, c)
 		return err

@@ -12,38 +12,36 @@ import (
 	"dorisgo/sql/insert"
 )
 
-// tokenKey is the key of a comment's token, or else that of the session's next one.
-func (s *Session) tokenKey(comment uint64) uint64 {
+// tokenKey returns the key of the token in a statement's comment, or else the key of the session's next token.
+func (in *inserter) tokenKey(comment uint64) uint64 {
 	if comment != 0 {
 		return comment
 	}
-	return s.vars.NextToken()
+	return in.vars.NextToken()
 }
 
-// checkToken makes the first check of a statement's token. It returns the answer to
-// a repeat whose rows are visible, and otherwise nil.
-func (s *Session) checkToken(c *cachedTarget, st *statement, mode meta.CommitMode) (*bepb.LoadReply, error) {
+// checkToken looks up a statement's token. It returns the answer to a repeat whose rows are visible, and otherwise nil.
+func (in *inserter) checkToken(p *insertPlan, st *statement, mode meta.CommitMode) (*bepb.LoadReply, error) {
 	if st.token.Key == 0 {
 		return nil, nil
 	}
-	if _, looks := s.onDuplicate(c, st); looks {
+	if _, looks := in.onDuplicate(p, st); looks {
 		return nil, noToken("an INSERT that looks for existing keys")
 	}
-	if s.txn != nil || !s.vars.Autocommit() && !c.commitsAlone() {
+	if in.txns.open != nil || !in.vars.Autocommit() && !p.commitsAlone() {
 		return nil, noToken("an INSERT within a transaction")
 	}
-	st.token.Sum = insert.Sum(st.text, c.header, st.params, s.vars.NoBackslashEscapes())
+	st.token.Sum = insert.Sum(st.text, p.header, st.params, in.vars.NoBackslashEscapes())
 	var stored *txn.Holder
 	var err error
-	s.srv.Catalog.View(func(state *meta.State) { stored, st.beginBy, err = state.CheckToken(c.table.ID, st.token) })
+	in.srv.Catalog.View(func(state *meta.State) { stored, st.beginBy, err = state.CheckToken(p.table.ID, st.token) })
 	if stored == nil {
 		return nil, err
 	}
 	return &bepb.LoadReply{Label: stored.Label, TxnId: stored.TxnID, State: int32(txn.Visible), Group: mode != meta.OffMode, Duplicate: true}, nil
 }
 
-// refuseToken keeps the client of an UPDATE or DELETE from relying on a token: a batch that
-// is repeated would run it again.
+// refuseToken refuses an UPDATE or DELETE with a token, since a repeated batch would run the statement again.
 func (s *Session) refuseToken(sql []byte) error {
 	if s.vars.Text("group_commit_token") != "" || s.hasTokenComment(sql) {
 		return noToken("UPDATE and DELETE")

@@ -1,7 +1,6 @@
 package exec
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -11,7 +10,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/fe/change"
-	"dorisgo/fe/session"
+	"dorisgo/fe/mysql"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
@@ -19,12 +18,21 @@ import (
 	"dorisgo/sql/insert"
 )
 
+// transactions runs BEGIN, COMMIT and savepoints, and holds the open transaction of a session.
+type transactions struct {
+	*caller
+	loader *loader
+	budget *mysql.Budget
+	// open is nil outside a transaction.
+	open *transaction
+}
+
 // transaction holds the changes between BEGIN and COMMIT, or since the last COMMIT with
 // autocommit off. Nothing of it leaves the FE before COMMIT.
 type transaction struct {
 	change.Txn
 	terms
-	// id is the request of its first try as a load. It makes the label, unless the client names one.
+	// id identifies the first try to send the transaction as a load, and makes its label unless the client names one.
 	id [16]byte
 	// savepoints are in the order in which they were set.
 	savepoints []savepoint
@@ -39,10 +47,10 @@ type terms struct {
 	// mode and plan serve a transaction that only inserts into one table, and so is a load.
 	// Without BEGIN its mode is that of a single INSERT.
 	mode meta.CommitMode
-	plan cachedTarget
+	plan insertPlan
 }
 
-// savepoint is what a transaction was when it was set.
+// savepoint records the state of a transaction at a SAVEPOINT.
 type savepoint struct {
 	name  string
 	terms terms
@@ -52,8 +60,8 @@ type savepoint struct {
 // savepointBytes is about the memory of a savepoint.
 const savepointBytes = 256
 
-func (s *Session) openTransaction(id [16]byte, how terms) {
-	s.txn = &transaction{Txn: change.Txn{Reader: changeStore{s.srv}, Budget: s.info.Budget}, terms: how, id: id}
+func (tx *transactions) start(id [16]byte, how terms) {
+	tx.open = &transaction{Txn: change.Txn{Reader: changeStore{tx.srv}, Budget: tx.budget}, terms: how, id: id}
 }
 
 func (t *transaction) label() string { return cmp.Or(t.named, txn.InsertLabel(t.id)) }
@@ -74,67 +82,74 @@ func (t *transaction) labeled(label string, run func() error) error {
 	return nil
 }
 
-func (s *Session) begin(ctx context.Context, id [16]byte, st *ddl.Begin, w *output) error {
-	if err := s.commitOpen(ctx, w); err != nil {
+func (tx *transactions) begin(ctx context.Context, id [16]byte, st *ddl.Begin, w *output) error {
+	if err := tx.commitOpen(ctx, w); err != nil {
 		return err
 	}
-	s.openTransaction(id, terms{named: st.Label})
-	s.txn.begun, s.txn.readOnly = true, st.ReadOnly
-	return w.OK(0, 0, s.txn.info())
+	tx.start(id, terms{named: st.Label})
+	tx.open.begun, tx.open.readOnly = true, st.ReadOnly
+	return w.OK(0, 0, tx.open.info())
 }
 
-// joinTransaction reports whether a statement becomes part of a transaction, which it opens
-// if autocommit is off.
-func (s *Session) joinTransaction() bool {
-	if s.txn == nil && !s.vars.Autocommit() {
-		s.openTransaction(s.newID(), terms{mode: meta.AsyncMode})
+// join reports whether a statement becomes part of a transaction. If autocommit is off, join opens one.
+func (tx *transactions) join() bool {
+	if tx.open == nil && !tx.vars.Autocommit() {
+		tx.start(tx.newID(), terms{mode: meta.AsyncMode})
 	}
-	return s.txn != nil
+	return tx.open != nil
 }
 
-// noticeDbt gives a session of dbt the autocommit of Doris. Its adapter turns autocommit off and
-// never commits, so it would lose its rows without an error. dbt puts this comment before its statements.
-func (s *Session) noticeDbt(sql []byte) {
-	if !s.vars.Autocommit() && s.txn == nil && bytes.HasPrefix(sql, []byte(`/* {"app": "dbt"`)) {
-		_ = s.vars.Set(session.ImplicitTransactions, session.Int(0)) // the variable takes this value
-	}
-}
+// hasWritten reports whether the open transaction has written to a table.
+func (tx *transactions) hasWritten(t *meta.Table) bool { return tx.open != nil && tx.open.Changed(t) }
 
-func (s *Session) addToTransaction(c *cachedTarget, label string, mode meta.CommitMode, rows *block.Block, res *insert.Result, w *output) error {
-	t := s.txn
-	if err := t.labeled(label, func() error { return t.Insert(c.table, rows) }); err != nil {
+// mayLock checks the privilege for SELECT ... FOR UPDATE, whose commit holds up the table's writers, and waits for their rows.
+func (tx *transactions) mayLock(ctx context.Context, db string, t *meta.Table) error {
+	if err := tx.user.Check("UPDATE", meta.Scope{DB: db, Table: t.Name}); err != nil {
 		return err
 	}
-	if t.mode = min(t.mode, mode); rows.Rows() > 0 {
-		t.plan = *c
-	}
-	return w.OK(uint64(res.Loaded), uint64(max(res.Filtered, len(s.user.Warnings))), t.info())
+	return tx.awaitAcknowledged(ctx, t)
 }
 
-// sendTransaction ends the open transaction by committing it. An empty one has no reply;
-// loaded is the rows of one that was a load.
-func (s *Session) sendTransaction(ctx context.Context, w *output) (reply *bepb.LoadReply, loaded int, err error) {
-	t := s.txn
-	defer s.endTransaction()
+func (tx *transactions) addRows(p *insertPlan, mode meta.CommitMode, rows *block.Block, res *insert.Result, w *output) error {
+	t := tx.open
+	if err := t.labeled(p.header.Label, func() error { return t.Insert(p.table, rows) }); err != nil {
+		return err
+	}
+	t.mode = min(t.mode, mode)
+	if rows.Rows() > 0 {
+		t.plan = *p
+	}
+	return w.OK(uint64(res.Loaded), uint64(max(res.Filtered, len(tx.user.Warnings))), t.info())
+}
+
+// send commits the open transaction and ends it. An empty transaction has no reply. loaded counts the rows of one that was a load.
+func (tx *transactions) send(ctx context.Context, w *output) (reply *bepb.LoadReply, loaded int, err error) {
+	t := tx.open
+	defer tx.end()
 	if t == nil || t.Empty() {
 		return nil, 0, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.vars.InsertTimeout())
+	ctx, cancel := context.WithTimeout(ctx, tx.vars.InsertTimeout())
 	defer cancel()
 	table, rows := t.Load()
 	if table == nil {
 		ctx, end := w.UntilGone(ctx)
 		defer end()
 		r := t.Request()
-		r.Label, r.Visible = t.named, s.visibleWait()
-		if _, reply, err = s.srv.changes.Commit(ctx, r); doriserr.Is(err, doriserr.SchemaChanged) {
+		r.Label, r.Visible = t.named, tx.visibleWait()
+		_, reply, err = tx.srv.changes.Commit(ctx, r)
+		if doriserr.Is(err, doriserr.SchemaChanged) {
 			err = change.Lost("%s", err)
 		}
 		return reply, 0, err
 	}
-	for id := t.id; ; id = s.newID() {
-		reply, err = s.sendAsLoad(ctx, id, table, rows)
-		now := s.altered(ctx, table, err)
+	for id := t.id; ; id = tx.newID() {
+		item := newLoad(id, table, rows, t.mode)
+		if t.mode == meta.OffMode {
+			item.Label = t.label()
+		}
+		reply, err = tx.loader.send(ctx, table, item)
+		now := tx.loader.altered(ctx, table, err)
 		if now == nil {
 			return reply, rows.Rows(), err
 		}
@@ -145,81 +160,66 @@ func (s *Session) sendTransaction(ctx context.Context, w *output) (reply *bepb.L
 	}
 }
 
-// sendAsLoad sends the rows of a transaction that only inserts into one table.
-func (s *Session) sendAsLoad(ctx context.Context, id [16]byte, table *meta.Table, rows *block.Block) (*bepb.LoadReply, error) {
-	t := s.txn
-	item := &bepb.LoadItem{
-		RequestId: id[:], TableId: table.ID, SchemaVersion: table.SchemaVersion, Mode: int32(t.mode),
-		Rows: int64(rows.Rows()), Bytes: int64(rows.Bytes()), Block: block.AppendEncoded(nil, rows),
-	}
-	if t.mode == meta.OffMode {
-		item.Label = t.label()
-	}
-	return s.send(ctx, table, item)
-}
-
-func (s *Session) commit(ctx context.Context, id [16]byte, w *output) error {
-	t := s.txn
-	reply, loaded, err := s.sendTransaction(ctx, w)
+func (tx *transactions) commit(ctx context.Context, id [16]byte, w *output) error {
+	t := tx.open
+	reply, loaded, err := tx.send(ctx, w)
 	switch {
 	case err != nil:
 		return err
 	case reply == nil:
 		return w.OK(0, 0, "")
 	case loaded == 0:
-		s.written.Add(reply)
+		tx.loader.written.Add(reply)
 		return w.OK(0, 0, fmt.Sprintf("{'label':'%s', 'status':'%s', 'txnId':'%d'}", reply.Label, txn.State(reply.State).String(), reply.TxnId))
 	}
-	return s.answer(&t.plan, &statement{id: id}, &insert.Result{Loaded: loaded}, reply, w)
+	tx.loader.warnOfReloadedHistory(t.plan.header, t.plan.table)
+	return tx.loader.answer(&receipt{id: id, db: t.plan.db, table: t.plan.table.Name, rows: insert.Result{Loaded: loaded}}, reply, w)
 }
 
-// commitOpen commits the open transaction before a statement that ends it, as in
-// MySQL: BEGIN, SET autocommit=1, and whatever changes the catalog.
-func (s *Session) commitOpen(ctx context.Context, w *output) error {
-	reply, _, err := s.sendTransaction(ctx, w)
+// commitOpen commits the open transaction before BEGIN, SET autocommit = 1 and changes of the catalog, as MySQL does.
+func (tx *transactions) commitOpen(ctx context.Context, w *output) error {
+	reply, _, err := tx.send(ctx, w)
 	if err != nil {
 		return fmt.Errorf("this statement commits the open transaction first, which failed: %w", err)
 	}
-	if reply != nil {
-		s.written.Add(reply)
-	}
+	tx.loader.written.Add(reply)
 	return nil
 }
 
-// leaveTransaction comes before a write that can only be committed by itself. Many drivers turn autocommit off unasked,
-// so the write may end a transaction that has neither a BEGIN nor changes. Any other transaction refuses the write.
-func (s *Session) leaveTransaction(what string) error {
-	if s.txn != nil && (s.txn.begun || !s.txn.Empty()) {
+// leave prepares a write that can only be committed by itself. Many drivers turn autocommit off unasked, so
+// the write may end a transaction that has neither a BEGIN nor changes. Any other transaction refuses the write.
+func (tx *transactions) leave(what string) error {
+	if tx.open != nil && (tx.open.begun || !tx.open.Empty()) {
 		return doriserr.New(doriserr.Unsupported, "%s cannot be part of a transaction: COMMIT or ROLLBACK first", what)
 	}
-	if !s.vars.Autocommit() {
-		s.user.WarnOnce(what + " is committed at once although autocommit is off: ROLLBACK does not undo it")
+	if !tx.vars.Autocommit() {
+		tx.user.WarnOnce(what + " is committed at once although autocommit is off: ROLLBACK does not undo it")
 	}
-	s.endTransaction()
+	tx.end()
 	return nil
 }
 
-// commitAndLeave is leaveTransaction for a DELETE, which tools made for MySQL send in the middle of their changes.
+// commitAndLeave prepares a DELETE by predicate, which tools made for MySQL send in the middle of their changes.
 // Without BEGIN it commits those changes first, since the DELETE may rely on them, as on a copy of its rows.
-func (s *Session) commitAndLeave(ctx context.Context, what string, w *output) error {
-	if s.txn != nil && !s.txn.begun && !s.txn.Empty() {
-		s.user.WarnOnce(what + " commits the open transaction first: ROLLBACK does not undo the earlier statements")
-		if err := s.commitOpen(ctx, w); err != nil {
+func (tx *transactions) commitAndLeave(ctx context.Context, what string, w *output) error {
+	if tx.open != nil && !tx.open.begun && !tx.open.Empty() {
+		tx.user.WarnOnce(what + " commits the open transaction first: ROLLBACK does not undo the earlier statements")
+		if err := tx.commitOpen(ctx, w); err != nil {
 			return err
 		}
 	}
-	return s.leaveTransaction(what)
+	return tx.leave(what)
 }
 
 // savepoint sets a savepoint, forgets it, or drops the changes that came after it. Without a
 // transaction there is nothing to keep, as in MySQL.
-func (s *Session) savepoint(st *ddl.Savepoint, w *output) error {
+func (tx *transactions) savepoint(st *ddl.Savepoint, w *output) error {
 	set := !st.Back && !st.Forget
-	at := -1
-	if s.joinTransaction() {
-		at = slices.IndexFunc(s.txn.savepoints, func(p savepoint) bool { return strings.EqualFold(p.name, st.Name) })
+	at, joined := -1, tx.join()
+	if joined {
+		at = slices.IndexFunc(tx.open.savepoints, func(p savepoint) bool { return strings.EqualFold(p.name, st.Name) })
 	}
-	t := s.txn
+	t := tx.open
 	switch {
 	case t == nil && set:
 	case set:
@@ -242,17 +242,17 @@ func (s *Session) savepoint(st *ddl.Savepoint, w *output) error {
 	return w.OK(0, 0, "")
 }
 
-// endTransaction forgets the open transaction.
-func (s *Session) endTransaction() {
-	if s.txn != nil {
-		s.txn.Rewind(change.Mark{})
-		s.txn = nil
+// end forgets the open transaction.
+func (tx *transactions) end() {
+	if tx.open != nil {
+		tx.open.Rewind(change.Mark{})
+		tx.open = nil
 	}
 }
 
 // checkWritable refuses a change after START TRANSACTION READ ONLY.
-func (s *Session) checkWritable() error {
-	if s.txn != nil && s.txn.readOnly {
+func (tx *transactions) checkWritable() error {
+	if tx.open != nil && tx.open.readOnly {
 		return doriserr.New(doriserr.ReadOnlyTxn, "Cannot execute statement in a READ ONLY transaction")
 	}
 	return nil

@@ -6,16 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
+	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/fe/change"
 	"dorisgo/fe/dispatch"
 	"dorisgo/meta"
-	"dorisgo/meta/txn"
 	"dorisgo/query/duck"
+	"dorisgo/query/point"
 	"dorisgo/rpc/bepb"
-	"dorisgo/sql/insert"
 	"dorisgo/sql/logical"
 	"dorisgo/sql/syntax"
 	"dorisgo/sql/translate"
@@ -30,6 +29,17 @@ const (
 // foundBytes bounds the rows that a statement may find if no backend can write them.
 const foundBytes = change.MaxBytes / 2
 
+// updater runs UPDATE and DELETE.
+type updater struct {
+	*caller
+	translator *translator
+	reader     *reader
+	loader     *loader
+	txns       *transactions
+	// countsMatched says that the client wants matched rows, not changed rows, reported as affected.
+	countsMatched bool
+}
+
 // boundUpdate is an UPDATE or DELETE that the user may run.
 type boundUpdate struct {
 	// Update is nil for a DELETE from a table without a UNIQUE KEY.
@@ -41,30 +51,67 @@ type boundUpdate struct {
 	env   *translate.Env
 }
 
-func (s *Session) bindUpdate(ctx context.Context, sql []byte) (*boundUpdate, error) {
+// run runs an UPDATE or a DELETE, and returns the number of affected rows.
+func (up *updater) run(ctx context.Context, id [16]byte, sql []byte, w *output) (int64, error) {
+	ctx, cancel := context.WithTimeout(ctx, up.vars.InsertTimeout())
+	defer cancel()
+	ctx, end := w.UntilGone(ctx)
+	defer end()
+	return replanning(func() (int64, error) { return up.runOnce(ctx, id, sql, w) })
+}
+
+func (up *updater) runOnce(ctx context.Context, id [16]byte, sql []byte, w *output) (int64, error) {
+	u, err := up.bind(ctx, sql)
+	if err == nil {
+		err = up.txns.checkWritable()
+	}
+	if err == nil {
+		err = up.reader.awaitWrites(ctx, u.table)
+	}
+	if err != nil {
+		return 0, err
+	}
+	if u.Update == nil {
+		return 0, up.deleteWhere(ctx, u, w)
+	}
+	n, err := up.runUpdate(ctx, id, u)
+	if err != nil {
+		return 0, err
+	}
+	up.warnOfUndeletedHistory(ctx, u)
+	info := ""
+	if !u.stmt.Delete {
+		info = fmt.Sprintf("Rows matched: %d  Changed: %d  Warnings: %d", n.Matched, n.Changed, w.warnings())
+	}
+	return int64(n.Affected), w.OK(uint64(n.Affected), w.warnings(), info)
+}
+
+// bind parses a statement, finds its table, and checks that the user may run it.
+func (up *updater) bind(ctx context.Context, sql []byte) (*boundUpdate, error) {
 	var stmt *syntax.Change
-	err := s.translating(ctx, sql, func() (err error) {
-		stmt, err = change.Parse(string(sql), s.vars.DB, s.vars.NoBackslashEscapes())
+	err := up.translator.withRoom(ctx, sql, func() (err error) {
+		stmt, err = change.Parse(string(sql), up.vars.DB, up.vars.NoBackslashEscapes())
 		return err
 	})
 	if err == nil {
-		err = s.user.CatchUp(ctx)
+		err = up.user.CatchUp(ctx)
 	}
-	if err := cmp.Or(s.checkModes(sql, nil), err); err != nil {
+	if err := cmp.Or(up.translator.checkModes(sql, nil), err); err != nil {
 		return nil, err
 	}
-	env := s.changeEnv()
+	env := up.changeEnv()
 	u := &boundUpdate{sql: sql, stmt: stmt, db: stmt.Target.DB, env: env.SQL}
 	scope := meta.Scope{DB: u.db, Table: stmt.Target.Name}
-	if err := cmp.Or(s.user.Check(stmt.Verb(), scope), s.user.Check("SELECT", scope)); err != nil {
+	if err := cmp.Or(up.user.Check(stmt.Verb(), scope), up.user.Check("SELECT", scope)); err != nil {
 		return nil, err
 	}
-	switch _, u.table, err = s.srv.Catalog.BaseTable(u.db, stmt.Target.Name); {
+	_, u.table, err = up.srv.Catalog.BaseTable(u.db, stmt.Target.Name)
+	switch {
 	case err != nil:
-	case s.vars.Bool("sql_safe_updates") && stmt.Limit == nil && !namesKey(u.table, stmt.Where):
+	case up.vars.Bool("sql_safe_updates") && stmt.Limit == nil && !namesKey(u.table, stmt.Where):
 		err = doriserr.New(doriserr.UnsafeUpdate, "You are using safe update mode: name a key column in WHERE, add a LIMIT, or SET sql_safe_updates = 0")
 	case u.table.Keys == meta.UniqueKeys:
-		err = s.translating(ctx, sql, func() (err error) {
+		err = up.translator.withRoom(ctx, sql, func() (err error) {
 			u.Update, err = change.NewUpdate(env, u.table, stmt)
 			return err
 		})
@@ -79,10 +126,10 @@ func (s *Session) bindUpdate(ctx context.Context, sql []byte) (*boundUpdate, err
 	return u, err
 }
 
-// translateFor translates a query of u. That names its table, and after a RENAME the name
-// may belong to another one, whose rows must not be written into u's.
-func (s *Session) translateFor(ctx context.Context, u *boundUpdate, query syntax.Query) (*translate.Translated, error) {
-	tr, err := s.translateTree(ctx, u.sql, query, u.env)
+// translateFor translates a query that finds the rows of u. The query names the table, and after a RENAME
+// the name may belong to another table, whose rows must not be written into the table of u.
+func (up *updater) translateFor(ctx context.Context, u *boundUpdate, query syntax.Query) (*translate.Translated, error) {
+	tr, err := up.translator.translate(ctx, u.sql, query, u.env)
 	if err == nil && !slices.ContainsFunc(tr.Tables, func(r logical.TableRef) bool {
 		return r.Table.ID == u.table.ID && r.Table.Name == u.table.Name && r.Table.SchemaVersion == u.table.SchemaVersion
 	}) {
@@ -91,58 +138,20 @@ func (s *Session) translateFor(ctx context.Context, u *boundUpdate, query syntax
 	return tr, err
 }
 
-func (s *Session) changeEnv() change.Env {
-	env := s.env()
+func (up *updater) changeEnv() change.Env {
+	env := up.translator.env()
 	env.AnyGrouped, env.Changes = false, true
 	return change.Env{
-		SQL: env, FoundRows: s.info.FoundRows(),
-		Engine: func() (*duck.DB, error) { return s.srv.formulas.open(s.srv) },
-		Warn:   func(text string) { s.user.WarnOnce(text) },
+		SQL: env, FoundRows: up.countsMatched,
+		Engine: func() (*duck.DB, error) { return up.srv.formulas.open(up.srv) },
+		Warn:   up.user.WarnOnce,
 	}
 }
 
-// update runs an UPDATE or a DELETE, and returns the affected rows.
-func (s *Session) update(ctx context.Context, id [16]byte, sql []byte, w *output) (int64, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.vars.InsertTimeout())
-	defer cancel()
-	ctx, end := w.UntilGone(ctx)
-	defer end()
-	for try := 1; ; try++ {
-		u, err := s.bindUpdate(ctx, sql)
-		if err == nil {
-			err = s.checkWritable()
-		}
-		if err == nil {
-			err = s.awaitWrites(ctx, u.table)
-		}
-		if err != nil {
-			return 0, err
-		}
-		if u.Update == nil {
-			if err := s.deleteWhere(ctx, u, w); !doriserr.Is(err, doriserr.SchemaChanged) || try == planTries {
-				return 0, err
-			}
-			continue
-		}
-		n, err := s.runUpdate(ctx, id, u)
-		if doriserr.Is(err, doriserr.SchemaChanged) && try < planTries {
-			continue
-		}
-		if err != nil {
-			return 0, err
-		}
-		s.warnOfUndeletedHistory(ctx, u)
-		info := ""
-		if !u.stmt.Delete {
-			info = fmt.Sprintf("Rows matched: %d  Changed: %d  Warnings: %d", n.Matched, n.Changed, len(s.user.Warnings))
-		}
-		return int64(n.Affected), w.OK(uint64(n.Affected), uint64(len(s.user.Warnings)), info)
-	}
-}
-
-func (s *Session) runUpdate(ctx context.Context, id [16]byte, u *boundUpdate) (n change.Counts, err error) {
+// runUpdate changes a UNIQUE KEY table: by key if the condition names whole keys, and otherwise by a query.
+func (up *updater) runUpdate(ctx context.Context, id [16]byte, u *boundUpdate) (n change.Counts, err error) {
 	if step := u.ByKey(); step != nil {
-		n, err = s.runStep(ctx, u.table, step, "")
+		n, err = up.runStep(ctx, u.table, step, "")
 		switch {
 		case !u.Moves(err):
 			return n, err
@@ -150,68 +159,70 @@ func (s *Session) runUpdate(ctx context.Context, id [16]byte, u *boundUpdate) (n
 			return n, syntax.ErrTooLong
 		}
 	}
-	if !s.joinTransaction() {
-		return s.updateUnderLease(ctx, id, u)
+	joined := up.txns.join()
+	if !joined {
+		return up.updateUnderLease(ctx, id, u)
 	}
-	tr, err := s.translateFor(ctx, u, u.Query(0))
+	tr, err := up.translateFor(ctx, u, u.Query(0))
 	if err == nil {
-		err = s.awaitAcknowledged(ctx, storedTables(tr)...)
+		err = up.awaitAcknowledged(ctx, storedTables(tr)...)
 	}
 	if err != nil {
 		return n, err
 	}
-	step, err := s.findRows(ctx, id, u, tr, rowBuffer{maxRows: change.MaxRows, maxBytes: foundBytes}, s.txn)
+	step, err := up.findRows(ctx, id, u, tr, up.reader.newBuffer(change.MaxRows, foundBytes), up.txns.open)
 	if err != nil {
 		return n, err
 	}
-	return s.txn.Do(ctx, step)
+	return up.txns.open.Do(ctx, step)
 }
 
-// runStep adds a step to the open transaction, or commits it.
-func (s *Session) runStep(ctx context.Context, t *meta.Table, step *change.Step, label string) (n change.Counts, err error) {
+// runStep adds a change by key to the open transaction, or else commits the change.
+func (up *updater) runStep(ctx context.Context, t *meta.Table, step *change.Step, label string) (n change.Counts, err error) {
 	defer func() {
 		if err == nil { // or else a batch may still be running the step
-			s.warnShortYear(step.ShortYear())
+			up.warnShortYear(step.ShortYear())
 		}
 	}()
-	if !s.joinTransaction() {
-		n, reply, err := s.srv.changes.Commit(ctx, change.Request{Steps: []*change.Step{step}, Label: label, Visible: s.visibleWait()})
-		s.warnInvisible(reply)
+	joined := up.txns.join()
+	if !joined {
+		n, reply, err := up.srv.changes.Commit(ctx, change.Request{Steps: []*change.Step{step}, Label: label, Visible: up.visibleWait()})
+		up.loader.noteCommit(reply)
 		return n, err
 	}
-	if err := s.awaitAcknowledged(ctx, t); err != nil {
+	if err := up.awaitAcknowledged(ctx, t); err != nil {
 		return n, err
 	}
-	err = s.txn.labeled(label, func() (err error) {
-		n, err = s.txn.Do(ctx, step)
+	err = up.txns.open.labeled(label, func() (err error) {
+		n, err = up.txns.open.Do(ctx, step)
 		return err
 	})
 	return n, err
 }
 
 // updateUnderLease finds and changes rows while no other statement writes to their table.
-func (s *Session) updateUnderLease(ctx context.Context, id [16]byte, u *boundUpdate) (n change.Counts, err error) {
-	limit, room := bulkRows, rowBuffer{maxRows: bulkRows - 1, maxBytes: bulkBytes}
+func (up *updater) updateUnderLease(ctx context.Context, id [16]byte, u *boundUpdate) (n change.Counts, err error) {
+	limit, room := bulkRows, up.reader.newBuffer(bulkRows-1, bulkBytes)
 	if u.MayMove() {
-		limit, room = 0, rowBuffer{maxRows: change.MaxRows, maxBytes: foundBytes}
+		limit, room = 0, up.reader.newBuffer(change.MaxRows, foundBytes)
 	}
-	tr, err := s.translateFor(ctx, u, u.Query(limit))
+	tr, err := up.translateFor(ctx, u, u.Query(limit))
 	// These waits come before the lease, under which the table's writers would wait as well. The lease
 	// itself follows the acknowledged rows of its table.
 	if err == nil {
 		others := slices.DeleteFunc(storedTables(tr), func(t *meta.Table) bool { return t.ID == u.table.ID })
-		err = dispatch.NotStored(s.awaitAcknowledged(ctx, others...))
+		err = dispatch.NotStored(up.awaitAcknowledged(ctx, others...))
 	}
 	if err == nil {
-		err = s.awaitWritesFor(ctx, tr)
+		err = up.reader.awaitWrites(ctx, storedTables(tr)...)
 	}
 	if err != nil {
 		return n, err
 	}
-	reply, err := s.srv.Dispatch.WithLease(ctx, dispatch.LeaseRequest{Read: []*meta.Table{u.table}, Visible: s.visibleWait()}, func(ctx context.Context, t *dispatch.Lease) error {
-		step, err := s.findRows(ctx, id, u, tr, room, changeStore{s.srv})
+	reply, err := up.srv.Dispatch.WithLease(ctx, dispatch.LeaseRequest{Read: []*meta.Table{u.table}, Visible: up.visibleWait()}, func(ctx context.Context, t *dispatch.Lease) error {
+		step, err := up.findRows(ctx, id, u, tr, room, changeStore{up.srv})
 		if errors.Is(err, change.ErrTooLarge) && !u.MayMove() {
-			n, err = s.updateInBulk(ctx, t, u)
+			n, err = up.updateInBulk(ctx, t, u)
 		} else if err == nil {
 			rows, counts := step.Found()
 			t.Write(u.table, rows)
@@ -219,56 +230,79 @@ func (s *Session) updateUnderLease(ctx context.Context, id [16]byte, u *boundUpd
 		}
 		return err
 	})
-	s.warnInvisible(reply)
+	up.loader.noteCommit(reply)
 	return n, err
 }
 
-// findRows runs the translation of u.Query.
-func (s *Session) findRows(ctx context.Context, id [16]byte, u *boundUpdate, tr *translate.Translated, out rowBuffer, from change.Reader) (*change.Step, error) {
-	out.budget = s.info.Budget
-	defer func() { out.budget.Give(out.taken) }()
-	if err := s.withQuery(ctx, id, tr, func(r *dispatch.Query) error { return s.srv.Dispatch.Read(ctx, r, out.sink()) }); err != nil {
+// findRows runs tr, the translation of u.Query, and returns the change of the rows that it finds.
+func (up *updater) findRows(ctx context.Context, id [16]byte, u *boundUpdate, tr *translate.Translated, out *rowBuffer, from change.Reader) (*change.Step, error) {
+	out.share = share{budget: out.budget} // a lease may run its work again
+	defer out.release()
+	if err := up.reader.read(ctx, id, tr, out.sink()); err != nil {
 		return nil, err
 	}
 	step, err := u.Found(ctx, out.rows, from)
 	if err == nil {
-		s.warnShortYear(step.ShortYear())
+		up.warnShortYear(step.ShortYear())
 	}
 	return step, err
 }
 
-// updateInBulk writes every row that matches, and so counts all as changed.
-func (s *Session) updateInBulk(ctx context.Context, t *dispatch.Lease, u *boundUpdate) (n change.Counts, err error) {
+// updateInBulk has a backend write every row that matches, and so counts all of them as changed.
+func (up *updater) updateInBulk(ctx context.Context, lease *dispatch.Lease, u *boundUpdate) (n change.Counts, err error) {
 	columns, query, err := u.Bulk()
 	if err != nil {
 		return n, err
 	}
-	tr, err := s.translateFor(ctx, u, query)
+	tr, err := up.translateFor(ctx, u, query)
 	if err != nil {
 		return n, err
 	}
-	c := &cachedTarget{header: &insert.Header{Columns: columns}, db: u.db, table: u.table}
-	if c.target, err = insert.NewTarget(u.table, columns, u.env.Now, s.vars.Location(), true); err != nil {
+	b := newBackendInsert(up.caller, u.db, u.table, columns, u.env.Now)
+	b.lease = lease
+	if err := up.reader.withQuery(ctx, up.newID(), tr, func(r *dispatch.Query) error { return b.write(ctx, r) }); err != nil {
 		return n, err
 	}
-	res, err := s.insertInLease(ctx, t, c, s.newID(), u.env.Now, tr)
-	s.warnShortYear(res.ShortYear)
-	return change.Counts{Matched: res.Loaded, Changed: res.Loaded, Affected: res.Loaded}, err
+	up.warnShortYear(b.result.ShortYear)
+	return change.Counts{Matched: b.result.Loaded, Changed: b.result.Loaded, Affected: b.result.Loaded}, lease.Wrote(b.outcome, b.result.Filtered)
 }
 
-func (s *Session) visibleWait() time.Duration {
-	return time.Duration(s.vars.Int("insert_visible_timeout_ms")) * time.Millisecond
-}
+// changeStore implements change.Store: it reads rows by key, and writes them under a lease.
+type changeStore struct{ srv *Server }
 
-func (s *Session) warnInvisible(reply *bepb.LoadReply) {
-	s.written.Add(reply)
-	if reply != nil && txn.State(reply.State) != txn.Visible {
-		s.user.Warn(fmt.Sprintf("transaction %d is committed, and its rows will be visible later", reply.TxnId))
+func (c changeStore) Rows(ctx context.Context, t *meta.Table, keys *block.Block) (*block.Block, error) {
+	n := keys.Rows()
+	if n <= point.MaxRows {
+		read := &point.Read{Table: t, Columns: t.Stored(), Selection: point.Selection{Keys: keys}}
+		if err := c.srv.Dispatch.Lookup(ctx, nil, read); err != nil || !read.TooLarge {
+			return read.Rows, err
+		}
 	}
+	if n <= 1 {
+		return nil, change.ErrTooLarge
+	}
+	rows := block.New(t.Types())
+	for _, half := range []*block.Block{keys.Slice(0, n/2), keys.Slice(n/2, n)} {
+		part, err := c.Rows(ctx, t, half)
+		if err != nil {
+			return nil, err
+		}
+		if rows.Bytes()+part.Bytes() > change.MaxBytes {
+			return nil, change.ErrTooLarge
+		}
+		rows.AppendBlock(part)
+	}
+	return rows, nil
 }
 
-func (s *Session) explainUpdate(ctx context.Context, id [16]byte, sql []byte) ([]string, error) {
-	u, err := s.bindUpdate(ctx, sql)
+func (c changeStore) UnderLease(ctx context.Context, r change.Lease, compute func(context.Context, func(*meta.Table, *block.Block)) error) (*bepb.LoadReply, error) {
+	request := dispatch.LeaseRequest{Read: r.Read, Blind: r.Blind, Label: r.Label, Visible: r.Visible, Earlier: r.Earlier}
+	return c.srv.Dispatch.WithLease(ctx, request, func(ctx context.Context, t *dispatch.Lease) error { return compute(ctx, t.Write) })
+}
+
+// explain shows how an UPDATE or DELETE finds its rows.
+func (up *updater) explain(ctx context.Context, id [16]byte, sql []byte) ([]string, error) {
+	u, err := up.bind(ctx, sql)
 	if err != nil {
 		return nil, err
 	}
@@ -283,6 +317,6 @@ func (s *Session) explainUpdate(ctx context.Context, id [16]byte, sql []byte) ([
 	case u.ByKey() != nil:
 		return []string{head + " BY KEY"}, nil
 	}
-	lines, err := s.explainQuery(ctx, id, sql, u.Query(0), false)
+	lines, err := up.reader.explain(ctx, id, sql, u.Query(0), false)
 	return append([]string{head + " BY QUERY"}, lines...), err
 }

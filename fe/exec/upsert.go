@@ -4,80 +4,125 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/fe/change"
 	"dorisgo/meta"
 	"dorisgo/sql/insert"
+	"dorisgo/sql/syntax"
 	"dorisgo/sql/token"
 )
 
-// parseUpsert reads what follows the rows of an INSERT, from pos on.
-func (s *Session) parseUpsert(c *cachedTarget, st *statement, pos int) (err error) {
-	columns := make([]string, c.target.Width())
-	for i := range columns {
-		columns[i] = c.target.Column(i).Name
-	}
-	st.assign, err = change.ParseUpsert(&token.Lexer{Src: st.text, Pos: pos, NoBackslash: s.vars.NoBackslashEscapes()}, c.table.Name, columns)
-	s.warnOfDivision(st.text)
-	return cmp.Or(s.checkModes(st.text[pos:], c.table), err)
+// stepRunner changes rows by their keys, as an UPDATE does.
+type stepRunner interface {
+	changeEnv() change.Env
+	runStep(ctx context.Context, t *meta.Table, step *change.Step, label string) (change.Counts, error)
 }
 
-// onDuplicate is what an INSERT does with keys that exist, if it has to look for them.
-func (s *Session) onDuplicate(c *cachedTarget, st *statement) (_ change.OnDuplicate, looks bool) {
+// parseUpsert reads the row alias and ON DUPLICATE KEY UPDATE that may follow the rows of an INSERT, from pos on.
+func (in *inserter) parseUpsert(p *insertPlan, st *statement, pos int) (err error) {
+	columns := make([]string, p.target.Width())
+	for i := range columns {
+		columns[i] = p.target.Column(i).Name
+	}
+	st.assign, err = change.ParseUpsert(&token.Lexer{Src: st.text, Pos: pos, NoBackslash: in.vars.NoBackslashEscapes()}, p.table.Name, columns)
+	in.translator.warnOfDivision(st.text)
+	return cmp.Or(in.translator.checkModes(st.text[pos:], p.table), err)
+}
+
+// onDuplicate returns what an INSERT does with keys that exist, and whether the INSERT has to look for them.
+func (in *inserter) onDuplicate(p *insertPlan, st *statement) (_ change.OnDuplicate, looks bool) {
 	switch {
-	case standsAlone(c.header):
+	case standsAlone(p.header):
 		return change.Refuse, false
 	case st.assign != nil:
 		return change.Assign, true
-	case c.header.Replace:
-		// mysqldump --replace writes it for tables without a key too, where it is an INSERT.
-		return change.Replace, c.table.Keys != meta.DuplicateKeys || !s.vars.LoadsDump()
-	case c.header.Ignore:
-		return change.Ignore, c.table.Keys == meta.UniqueKeys
+	case p.header.Replace:
+		// mysqldump --replace writes REPLACE for tables without a key too, where REPLACE is a plain INSERT.
+		return change.Replace, p.table.Keys != meta.DuplicateKeys || !in.vars.LoadsDump()
+	case p.header.Ignore:
+		return change.Ignore, p.table.Keys == meta.UniqueKeys
 	}
-	return change.Refuse, c.table.Props.RefuseDuplicates && len(c.target.Kept()) == 0
+	return change.Refuse, p.table.Props.RefuseDuplicates && len(p.target.Kept()) == 0
 }
 
 // upsert stores the rows of an INSERT that looks for their keys, and returns the affected rows.
-func (s *Session) upsert(ctx context.Context, c *cachedTarget, st *statement, on change.OnDuplicate, rows *block.Block, res *insert.Result, w *output) (int64, error) {
+func (in *inserter) upsert(ctx context.Context, p *insertPlan, st *statement, on change.OnDuplicate, rows *block.Block, res *insert.Result, w *output) (int64, error) {
 	switch {
-	case c.table.Keys != meta.UniqueKeys:
-		return 0, doriserr.New(doriserr.Analysis, "REPLACE and ON DUPLICATE KEY UPDATE need a UNIQUE KEY table, and %s is %s: use a plain INSERT", c.table.Name, modelName(c.table))
-	case on == change.Assign && c.header.Replace:
+	case p.table.Keys != meta.UniqueKeys:
+		return 0, doriserr.New(doriserr.Analysis, "REPLACE and ON DUPLICATE KEY UPDATE need a UNIQUE KEY table, and %s is %s: use a plain INSERT", p.table.Name, modelName(p.table))
+	case on == change.Assign && p.header.Replace:
 		return 0, doriserr.New(doriserr.Parse, "REPLACE takes no ON DUPLICATE KEY UPDATE")
 	case on == change.Assign:
-		if err := s.user.Check("SELECT", meta.Scope{DB: c.db, Table: c.table.Name}); err != nil {
+		if err := in.user.Check("SELECT", meta.Scope{DB: p.db, Table: p.table.Name}); err != nil {
 			return 0, err
 		}
 	}
-	ctx, end := w.UntilGone(s.insertContext(ctx, st, meta.OffMode))
+	ctx, end := w.UntilGone(in.withDeadline(ctx, st, meta.OffMode))
 	defer end()
-	env := s.changeEnv()
+	env := in.steps.changeEnv()
 	env.FirstID = res.FirstID
 	var step *change.Step
-	err := s.translating(ctx, st.text, func() (err error) {
-		step, err = change.NewInsert(env, c.db, c.table, rows, on, st.assign)
+	err := in.translator.withRoom(ctx, st.text, func() (err error) {
+		step, err = change.NewInsert(env, p.db, p.table, rows, on, st.assign)
 		return err
 	})
 	if err != nil {
 		return 0, err
 	}
-	n, err := s.runStep(ctx, c.table, step, c.header.Label)
+	n, err := in.steps.runStep(ctx, p.table, step, p.header.Label)
 	if err == nil {
-		err = s.generated(n.FirstID, w)
+		err = w.setFirstID(n.FirstID)
 	}
 	if err != nil {
 		return 0, err
 	}
 	duplicates := n.Matched
-	if on == change.Assign && !s.info.FoundRows() {
+	if on == change.Assign && !env.FoundRows {
 		duplicates = n.Changed
 	}
-	info, records, warnings := "", res.Loaded+res.Filtered, res.Filtered+len(s.user.Warnings)
-	if records > 1 || c.header.Select {
+	info, records, warnings := "", res.Loaded+res.Filtered, res.Filtered+len(in.user.Warnings)
+	if records > 1 || p.header.Select {
 		info = fmt.Sprintf("Records: %d  Duplicates: %d  Warnings: %d", records, duplicates, warnings)
 	}
 	return int64(n.Affected), w.OK(uint64(n.Affected), uint64(warnings), info)
+}
+
+// checkUniqueIndexes warns that an upsert ignores UNIQUE indexes, in which MySQL would look for duplicates too. It refuses an upsert
+// whose keys are all automatic, since that relies on such an index and would add a row each time. Call it before rows get their ids.
+func (in *inserter) checkUniqueIndexes(p *insertPlan, st *statement, rows *block.Block) error {
+	if st.assign == nil && !p.header.Replace && !p.header.Ignore {
+		return nil
+	}
+	t := p.table
+	at := slices.IndexFunc(t.Indexes, func(x meta.Index) bool {
+		return x.Kind == meta.UniqueIndex && slices.ContainsFunc(t.Columns, func(c meta.Column) bool { return c.Key && !inIndex(x, c.Name) })
+	})
+	if at < 0 {
+		return nil
+	}
+	text := fmt.Sprintf("duplicates are found by the PRIMARY KEY only, not by UNIQUE KEY '%s'", t.Indexes[at].Name)
+	auto := t.AutoColumn()
+	allNew := auto >= 0 && t.Columns[auto].Key && rows.Rows() > 0 && rows.Col(auto).NullCount() == rows.Rows()
+	// ORMs insert each associated row with an upsert that assigns only keys.
+	onlyLinks := st.assign != nil && !slices.ContainsFunc(st.assign, func(a syntax.Assignment) bool { return !isLink(t, a.Column.Name) })
+	if allNew && !onlyLinks {
+		return doriserr.New(doriserr.Unsupported, "%s: give column %s a value, use a plain INSERT, or create the table with PRIMARY KEY (%s)",
+			text, t.Columns[auto].Name, strings.Join(t.Indexes[at].Columns, ", "))
+	}
+	in.user.Warn(text)
+	return nil
+}
+
+// isLink reports whether a column is in the table's key or in a foreign key.
+func isLink(t *meta.Table, column string) bool {
+	return slices.ContainsFunc(t.Columns, func(c meta.Column) bool { return c.Key && strings.EqualFold(c.Name, column) }) ||
+		slices.ContainsFunc(t.Indexes, func(x meta.Index) bool { return x.Kind == meta.ForeignKey && inIndex(x, column) })
+}
+
+func inIndex(x meta.Index, column string) bool {
+	return slices.ContainsFunc(x.Columns, func(name string) bool { return strings.EqualFold(name, column) })
 }

@@ -14,11 +14,10 @@ import (
 // only some are translated at a time. Short ones pass them.
 func TestLongQueriesWait(t *testing.T) {
 	w, _ := start(t)
-	user := w.server.Catalog.NewUser("root", "")
-	s := &Session{srv: w.server, user: user, vars: user.Vars}
+	tl := &translator{caller: w.server.newCaller("root", "")}
 	env := &translate.Env{Now: time.Now()}
 	long := []byte("SELECT '" + strings.Repeat("x", longQuery) + "'")
-	if _, err := s.translate(t.Context(), long, env); err != nil {
+	if _, err := tl.translate(t.Context(), long, nil, env); err != nil {
 		t.Fatal(err)
 	}
 	for range cap(w.server.long) {
@@ -26,10 +25,10 @@ func TestLongQueriesWait(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := s.translate(ctx, long, env); !errors.Is(err, context.Canceled) {
+	if _, err := tl.translate(ctx, long, nil, env); !errors.Is(err, context.Canceled) {
 		t.Errorf("a long query among others: %v", err)
 	}
-	if _, err := s.translate(t.Context(), []byte("SELECT 1"), env); err != nil {
+	if _, err := tl.translate(t.Context(), []byte("SELECT 1"), nil, env); err != nil {
 		t.Errorf("a short query: %v", err)
 	}
 }

@@ -1,0 +1,113 @@
+package exec
+
+import (
+	"context"
+	crand "crypto/rand"
+	"encoding/binary"
+	"encoding/hex"
+	"math/rand/v2"
+	"time"
+
+	"dorisgo/doriserr"
+	"dorisgo/fe/access"
+	"dorisgo/fe/session"
+	"dorisgo/meta"
+	"dorisgo/rpc/fepb"
+	"dorisgo/sql/function"
+	"dorisgo/sql/token"
+)
+
+// caller is the user for whom statements run: a session's, or the frontend itself for a background job.
+// All kinds of statements share it. It belongs to one goroutine.
+type caller struct {
+	srv  *Server
+	user *access.User
+	// vars is user.Vars.
+	vars *session.Session
+	// hints are those of the current statement, and in force in vars.
+	hints []token.Hint
+	rand  *rand.ChaCha8
+}
+
+func (s *Server) newCaller(name, host string) *caller {
+	var seed [32]byte
+	_, _ = crand.Read(seed[:]) // never fails
+	user := s.Catalog.NewUser(name, host)
+	return &caller{srv: s, user: user, vars: user.Vars, rand: rand.NewChaCha8(seed)}
+}
+
+// newID draws the id of a request or query.
+func (cl *caller) newID() (id [16]byte) {
+	binary.LittleEndian.PutUint64(id[:8], cl.rand.Uint64())
+	binary.LittleEndian.PutUint64(id[8:], cl.rand.Uint64())
+	return id
+}
+
+// queryID formats an id as Doris prints it.
+func queryID(id [16]byte) string { return string(appendQueryID(make([]byte, 0, 33), id)) }
+
+func appendQueryID(dst []byte, id [16]byte) []byte {
+	return hex.AppendEncode(append(hex.AppendEncode(dst, id[:8]), '-'), id[8:])
+}
+
+// queryContext returns a context that ends at a query's time limit. finish releases the context, and applies timedOut.
+func (cl *caller) queryContext(ctx context.Context) (_ context.Context, finish func(*error)) {
+	limit, _ := cl.vars.SelectTimeout()
+	deadline := time.Now().Add(limit)
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	return ctx, func(err *error) {
+		cancel()
+		*err = cl.timedOut(*err, deadline)
+	}
+}
+
+// timedOut replaces an error that came after the deadline with one that names the time limit.
+func (cl *caller) timedOut(err error, deadline time.Time) error {
+	if err != nil && doriserr.KindOf(err) != doriserr.Unknown && !time.Now().Before(deadline) {
+		limit, variable := cl.vars.SelectTimeout()
+		return doriserr.New(doriserr.Timeout, "query timeout after %s: see %s", limit, variable)
+	}
+	return err
+}
+
+func (cl *caller) visibleWait() time.Duration {
+	return time.Duration(cl.vars.Int("insert_visible_timeout_ms")) * time.Millisecond
+}
+
+// awaitAcknowledged waits until the acknowledged rows of all clients are visible in the tables. A statement
+// that stores what it reads calls it after catching up, whatever read_own_writes says.
+func (cl *caller) awaitAcknowledged(ctx context.Context, tables ...*meta.Table) error {
+	return cl.srv.Dispatch.AwaitAcknowledged(ctx, cl.visibleWait(), tables...)
+}
+
+// warnShortYear tells the user how a date such as 03/09/24 was read. An empty date gives no warning.
+func (cl *caller) warnShortYear(date string) {
+	if date != "" {
+		cl.user.WarnOnce(function.ShortYearWarning(date))
+	}
+}
+
+// noteSlow adds a statement that has just ended to the slow queries, if it took long.
+func (cl *caller) noteSlow(start time.Time, id [16]byte, sql []byte, rows int64, err error) {
+	took := time.Since(start)
+	if took < cl.vars.LongQueryTime() {
+		return
+	}
+	cl.srv.Cluster.Slow.Add(&fepb.SlowQuery{
+		Id: queryID(id), User: cl.vars.User, Host: cl.vars.RemoteHost, Db: cl.vars.DB, Frontend: cl.srv.Cluster.Host,
+		StartMs: start.UnixMilli(), Ms: took.Milliseconds(), Rows: rows,
+	}, sql, err)
+}
+
+func (cl *caller) audit(start time.Time, id [16]byte, sql []byte, rows int64, prepared bool, err error) {
+	if cl.srv.Queried != nil && token.Classify(sql) == token.Query {
+		cl.srv.Queried(time.Since(start), err)
+	}
+	if cl.srv.Audit == nil || prepared && !cl.vars.Bool("enable_prepared_stmt_audit_log") {
+		return
+	}
+	cl.srv.Audit.Statement(&AuditEntry{
+		Time: start, ConnID: cl.vars.ConnID, User: cl.vars.User, DB: cl.vars.DB, RemoteHost: cl.vars.RemoteHost, QueryID: queryID(id),
+		Statement: sql, Elapsed: time.Since(start), Rows: rows, Prepared: prepared, Err: err,
+	})
+}
