@@ -2,10 +2,10 @@ package be
 
 import (
 	"context"
-	"errors"
 	"io"
 
-	"dorisgo/be/ingest"
+	"dorisgo/be/directwrite"
+	"dorisgo/be/streamload"
 	"dorisgo/direct"
 	"dorisgo/doriserr"
 	"dorisgo/load/record"
@@ -32,7 +32,7 @@ func (n *Node) WriteDirect(ctx context.Context, h *bepb.DirectHead, body io.Read
 		return nil, doriserr.New(doriserr.NotAdmitted, "backend %d does not know the protocol %s: finish the upgrade", n.ID, h.GetProtocol())
 	}
 	var reply *bepb.DirectReply
-	err := n.batches.Write(ctx, &ingest.BatchWrite{
+	err := n.directWrites.Write(ctx, &directwrite.Request{
 		Head: h, Body: body,
 		Decode: func(b *record.Batch) error { return p.Decode(h, b) },
 		Done:   func(b *record.Batch) { reply = p.Answer(h, b) },
@@ -49,34 +49,12 @@ func (n *Node) serveDirect(stream bepb.Backend_DirectWriteServer) error {
 	if err != nil {
 		return doriserr.FromStatus(err)
 	}
-	reply, err := n.WriteDirect(stream.Context(), first.Head, &passedBody{stream, first})
+	reply, err := n.WriteDirect(stream.Context(), first.Head, &streamload.RelayedBody{Data: first.Data, End: first.End, Next: func() ([]byte, bool, error) {
+		chunk, err := stream.Recv()
+		return chunk.GetData(), chunk.GetEnd(), err
+	}})
 	if err != nil {
 		return err
 	}
 	return stream.Send(reply)
-}
-
-// passedBody ends only at the frontend's mark: a stream that just breaks must not store half a line.
-type passedBody struct {
-	stream bepb.Backend_DirectWriteServer
-	last   *bepb.DirectWriteRequest
-}
-
-func (b *passedBody) Read(p []byte) (int, error) {
-	for len(b.last.Data) == 0 {
-		if b.last.End {
-			return 0, io.EOF
-		}
-		next, err := b.stream.Recv()
-		if errors.Is(err, io.EOF) {
-			err = io.ErrUnexpectedEOF
-		}
-		if err != nil {
-			return 0, err
-		}
-		b.last = next
-	}
-	n := copy(p, b.last.Data)
-	b.last.Data = b.last.Data[n:]
-	return n, nil
 }

@@ -1,5 +1,5 @@
 // Package be is a backend process: Node (node.go) wires its parts together, sends its heartbeats
-// and stops it. Loads are in be/ingest, the interfaces in be/http and be/rpc, tablets in storage,
+// and stops it. Loads are in be/ingest and be/write, the interfaces in be/http and be/rpc, tablets in storage,
 // groups and their write-ahead log in groupcommit, query fragments in query/exec, and the files
 // that outside readers keep in be/pins.
 //

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"dorisgo/be/directwrite"
 	behttp "dorisgo/be/http"
 	"dorisgo/be/ingest"
 	"dorisgo/be/kafka"
@@ -54,13 +55,12 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 	o.ErrorURL = behttp.ErrorURL(net.JoinHostPort(cfg.Host, strconv.Itoa(tcp.Port(cfg.HTTP))), cfg.HTTPS)
 	o.Finished = func(r *ingest.Result) {
 		n.loads.Count(r.DB, r.Table, r.Start, r.Counts.Loaded, r.Stored())
-		// SHOW LOAD WARNINGS finds a batch's error log by its record.
-		if (cfg.RecordLoads == nil || cfg.RecordLoads()) && (!r.Routine || r.ErrorURL != "") {
+		if (cfg.RecordLoads == nil || cfg.RecordLoads()) && (!r.Quiet || r.ErrorURL != "") {
 			n.History.Add(r)
 		}
 	}
 	n.Pipeline = ingest.NewPipeline(o)
-	n.batches = ingest.NewBatches(n.Pipeline, n.Writer)
+	n.directWrites = directwrite.NewService(n.Pipeline, n.Writer)
 	n.kafka = &kafka.Service{
 		Pipeline: n.Pipeline, Tables: n.Resolver, Running: &n.inflight, Stopping: n.stopping, Dial: cfg.DialKafka,
 		Memory: cmp.Or(o.MemoryBytes, 512<<20), BatchMemory: cfg.KafkaBatchBytes, MaxRowBytes: n.Writer.MaxRowBytes, Logger: n.log,

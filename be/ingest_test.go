@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 
 	"dorisgo/be/ingest"
+	"dorisgo/be/streamload"
 	"dorisgo/rpc/bepb"
 )
 
@@ -18,8 +19,8 @@ func TestLoadsAreRecordedWhileTurnedOn(t *testing.T) {
 		n.History.Size = 4
 		for _, label := range []string{"on", "off"} {
 			n.cfg.RecordLoads = func() bool { return label == "on" }
-			d := ingest.Description{DB: "d", Table: "t", Header: map[string][]string{"Label": {label}}, Length: -1}
-			if r := n.Pipeline.Run(t.Context(), d, ingest.User{Name: "root"}, strings.NewReader("1\ta\n")); !r.Stored() {
+			d := streamload.Request{DB: "d", Table: "t", Header: map[string][]string{"Label": {label}}, Length: -1}
+			if r := streamload.Run(t.Context(), n.Pipeline, d, ingest.User{Name: "root"}, strings.NewReader("1\ta\n")); !r.Stored() {
 				t.Fatal(r.Message)
 			}
 		}

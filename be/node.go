@@ -20,6 +20,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/be/catalog"
+	"dorisgo/be/directwrite"
 	"dorisgo/be/flight"
 	behttp "dorisgo/be/http"
 	"dorisgo/be/inflight"
@@ -29,6 +30,7 @@ import (
 	"dorisgo/be/pins"
 	berpc "dorisgo/be/rpc"
 	"dorisgo/be/sink"
+	"dorisgo/be/streamload"
 	"dorisgo/be/write"
 	"dorisgo/conf"
 	"dorisgo/doriserr"
@@ -90,7 +92,7 @@ type Config struct {
 	// UserFiles is user_files_secure_path.
 	UserFiles string
 	// Loads has the limits and the memory of the load pipeline; the node fills in the rest.
-	Loads ingest.Options
+	Loads ingest.Config
 	// ErrorLogRetention is how long filtered rows are kept for ErrorURL, SpoolLimit bounds the
 	// bodies that wait in files. Both need the real file system: without them there are no
 	// error logs and no loads of Parquet.
@@ -138,20 +140,20 @@ type Node struct {
 	// Expressions evaluates the expressions of loads.
 	Expressions *exec.Expressions
 
-	queries  *duck.DB
-	oldFiles oldFiles
-	exporter *export.Exporter
-	policies *policies
-	files    *files.Service
-	executor *exec.Executor
-	rpc      *peer.Server
-	http     *http.Server
-	batches  *ingest.Batches
-	kafka    *kafka.Service
-	s3       http.Handler
-	flight   *flight.Server
-	front    *health.Front
-	identity identity
+	queries      *duck.DB
+	oldFiles     oldFiles
+	exporter     *export.Exporter
+	policies     *policies
+	files        *files.Service
+	executor     *exec.Executor
+	rpc          *peer.Server
+	http         *http.Server
+	directWrites *directwrite.Service
+	kafka        *kafka.Service
+	s3           http.Handler
+	flight       *flight.Server
+	front        *health.Front
+	identity     identity
 	// term is that of the leader that registered this incarnation.
 	term uint64
 	// level is the cluster's feature level at that time.
@@ -494,7 +496,7 @@ func (n *Node) serve() error {
 	}
 	server.FenceBefore(n.identity.MetaEpoch, n.term)
 	server.ServeInsert = write.NewInserter(n.loads, n.executor.Query, int(cfg.BlockBytes/2)).Serve
-	server.ServeLoadData = ingest.Relay{Writer: n.Writer, Running: &n.inflight, Pipeline: n.Pipeline, AppendAnswer: behttp.AppendAnswer}.Serve
+	server.ServeLoadData = streamload.Relay{Writer: n.Writer, Running: &n.inflight, Pipeline: n.Pipeline, AppendAnswer: behttp.AppendAnswer}.Serve
 	server.ServeDirect = n.serveDirect
 	server.Copy = write.NewCopier(n.Writer, &n.inflight, n.Engine).CopyTablet
 	n.s3 = n.offerObjects(n.Pins)

@@ -1,6 +1,6 @@
 // Package direct is the HTTP side of direct writes: requests in the protocols of other products,
 // whose tables and columns appear with the first write. It has their routes, logins and answers,
-// the same on frontends and backends. The decoders are in package load, and be/ingest stores the rows.
+// the same on frontends and backends. The decoders are in package load, and be/directwrite stores the rows.
 //
 // Invariants:
 //   - Success is answered only for rows that are durable.

@@ -14,6 +14,7 @@ import (
 	behttp "dorisgo/be/http"
 	"dorisgo/be/ingest"
 	"dorisgo/be/metrics"
+	"dorisgo/be/streamload"
 	"dorisgo/direct"
 	"dorisgo/fe"
 	fehttp "dorisgo/fe/http"
@@ -143,7 +144,7 @@ Frontends and backends answer these health probes without a login, even while th
 		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", strings.TrimSuffix(r.Pattern, "{$}"), r.Does, r.Rule().Needs())
 	}
 	b.WriteString("\n## Headers of a Stream Load\n\n| header | meaning |\n|---|---|\n")
-	for name, does := range ingest.Headers {
+	for name, does := range streamload.Headers {
 		if does == "" {
 			continue
 		}

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// ErrorURL returns ingest.Options.ErrorURL for a server that is advertised at a host:port.
+// ErrorURL returns ingest.Config.ErrorURL for a server that is advertised at a host:port.
 func ErrorURL(advertised string, https bool) func(host, file string) string {
 	scheme := "http"
 	if https {

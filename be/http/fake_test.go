@@ -246,7 +246,7 @@ type rig struct {
 
 // options are those of a rig's pipeline and server.
 type options struct {
-	ingest.Options
+	ingest.Config
 	http Options
 }
 
@@ -264,7 +264,7 @@ func newRig(t *testing.T, change ...func(*options)) *rig {
 	r := &rig{t: t, f: f, server: httptest.NewUnstartedServer(nil), registry: prometheus.NewRegistry(), limits: ingest.DefaultLimits(), errorLogBytes: 1 << 30}
 	r.addr = r.server.Listener.Addr().String()
 	o := options{
-		ingest.Options{
+		ingest.Config{
 			Tables: f, Store: f, ErrorLogs: logs, ErrorURL: ErrorURL(r.addr, false), Registerer: r.registry, Logger: quiet,
 			Limits: func() ingest.Limits { return r.limits },
 			Compile: func(context.Context, *load.ProgramSpec) (*load.Program, error) {
@@ -280,7 +280,7 @@ func newRig(t *testing.T, change ...func(*options)) *rig {
 	for _, c := range change {
 		c(&o)
 	}
-	o.http.Pipeline = ingest.NewPipeline(o.Options)
+	o.http.Pipeline = ingest.NewPipeline(o.Config)
 	o.http.Logger = o.Logger
 	r.s = New(o.http)
 	r.s.drainIdle = time.Minute // a test may stall between the head and the body of a request

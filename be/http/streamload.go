@@ -7,6 +7,7 @@ import (
 	"net/textproto"
 
 	"dorisgo/be/ingest"
+	"dorisgo/be/streamload"
 	"dorisgo/doriserr"
 	"dorisgo/internal/buffer"
 	"dorisgo/internal/route"
@@ -17,29 +18,29 @@ type cacheKey struct{}
 // ConnContext is for the field of that name of an http.Server that serves a Server. It lets each
 // connection keep the setup of its loads.
 func ConnContext(ctx context.Context, _ net.Conn) context.Context {
-	return context.WithValue(ctx, cacheKey{}, &ingest.Cache{})
+	return context.WithValue(ctx, cacheKey{}, &streamload.Cache{})
 }
 
 // streamLoad answers PUT /api/{db}/{table}/_stream_load.
 func (s *Server) streamLoad(w http.ResponseWriter, r *http.Request) {
-	cache, _ := r.Context().Value(cacheKey{}).(*ingest.Cache)
-	s.serveLoad(w, r, ingest.Description{DB: r.PathValue("db"), Table: r.PathValue("table"), Cache: cache})
+	cache, _ := r.Context().Value(cacheKey{}).(*streamload.Cache)
+	s.serveLoad(w, r, streamload.Request{DB: r.PathValue("db"), Table: r.PathValue("table"), Cache: cache})
 }
 
 // httpStream answers PUT /api/_http_stream.
 func (s *Server) httpStream(w http.ResponseWriter, r *http.Request) {
-	s.serveLoad(w, r, ingest.Description{Kind: ingest.HTTPStream})
+	s.serveLoad(w, r, streamload.Request{Kind: streamload.HTTPStream})
 }
 
 // serveLoad completes d from the request, runs the load and answers it. A bad header is
 // reported before a bad login.
-func (s *Server) serveLoad(w http.ResponseWriter, r *http.Request, d ingest.Description) {
+func (s *Server) serveLoad(w http.ResponseWriter, r *http.Request, d streamload.Request) {
 	d.Header, d.Length, d.ClientAddr, d.Host = textproto.MIMEHeader(r.Header), r.ContentLength, r.RemoteAddr, r.Host
 	if len(r.TransferEncoding) > 0 {
 		d.Length = -1
 	}
 	body, status := &upload{w: w, r: r, length: d.Length}, http.StatusOK
-	load, err := s.o.Pipeline.Open(d)
+	load, err := streamload.Open(s.o.Pipeline, d)
 	body.purpose = load.Purpose()
 	if err == nil && route.Unframed(r) {
 		w.Header().Set("Connection", "close") // what follows is not a request

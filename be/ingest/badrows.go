@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"io"
 	"time"
 
 	"dorisgo/be/write"
@@ -17,11 +16,14 @@ import (
 	"dorisgo/sql/badrows"
 )
 
-// badRows decides whether the rows that a load filters fail it, and puts them where the client
+// badRows decides whether the rows that a load filters fail the load, and puts the rows where the client
 // finds them: into the error log, and into t$rejected if the table has one. The rule for that
 // table is in package badrows, since INSERTs follow it too.
 type badRows struct {
-	l *Load
+	p *Pipeline
+	r *Request
+	// out tells whether the load is a group commit.
+	out *Result
 	// ratio is the max_filter_ratio in force.
 	ratio float64
 	// log is nil until a row is filtered, list unless the table keeps bad rows.
@@ -31,19 +33,17 @@ type badRows struct {
 	lossless bool
 	// keptAlone says that the load has failed for its only row, which is kept nevertheless.
 	keptAlone bool
-	// lastReason is that of the row that was filtered last.
-	lastReason string
-	// token stands in for that of a load which has none.
-	token txn.Token
+	// kept says that the list has been stored.
+	kept bool
 }
 
-func (b *badRows) open(l *Load) {
-	b.l, b.ratio = l, l.spec.ratio
-	if l.plan.Rejected == nil {
+func (b *badRows) open(p *Pipeline, r *Request, plan *write.Plan, out *Result) {
+	b.p, b.r, b.out, b.ratio = p, r, out, r.Ratio
+	if plan.Rejected == nil {
 		return
 	}
-	b.list = badrows.New(l.plan.Table, l.plan.Rejected)
-	if !l.spec.ratioSet {
+	b.list = badrows.New(plan.Table, plan.Rejected)
+	if !r.RatioSet {
 		b.ratio, b.lossless = 1, true
 	}
 }
@@ -56,8 +56,7 @@ func (b *badRows) close() {
 
 // RowError implements load.ErrorSink.
 func (b *badRows) RowError(reason string, line []byte) {
-	b.lastReason = reason
-	logs := b.l.p.o.ErrorLogs
+	logs := b.p.ErrorLogs
 	if logs == nil {
 		return
 	}
@@ -65,7 +64,7 @@ func (b *badRows) RowError(reason string, line []byte) {
 		// The name is all that protects the log. The load's id would not do: others see it in the label.
 		var secret [16]byte
 		rand.Read(secret[:])
-		b.log = logs.New(b.l.d.DB, b.l.label(), secret)
+		b.log = logs.New(b.r.DB, b.r.label(), secret)
 	}
 	b.log.RowError(reason, line)
 }
@@ -75,7 +74,7 @@ func (b *badRows) errorURL() string {
 	if b.log == nil || b.log.Name() == "" {
 		return ""
 	}
-	return b.l.p.o.ErrorURL(b.l.d.Host, b.log.Name())
+	return b.p.ErrorURL(b.r.Host, b.log.Name())
 }
 
 // checkSoFar fails a lossless load as soon as one of its rows would be lost.
@@ -91,10 +90,10 @@ func (b *badRows) checkSoFar() error {
 func (b *badRows) check(rows *load.Rows) error {
 	c := rows.Counts()
 	if c.TooMany(b.ratio) {
-		if !b.l.out.GroupCommit {
+		if !b.out.GroupCommit {
 			return doriserr.New(doriserr.DataQuality, write.TooManyFiltered)
 		}
-		if c.Total <= b.l.limits.MemoryRows {
+		if c.Total <= b.r.Limits.MemoryRows {
 			return doriserr.New(doriserr.DataQuality, write.TooManyFiltered+", %s", rows.FirstError())
 		}
 	}
@@ -111,40 +110,22 @@ func (b *badRows) check(rows *load.Rows) error {
 
 // keep stores the list in t$rejected, under the load's own request id.
 func (b *badRows) keep(ctx context.Context, async bool) error {
-	l := b.l
 	if b.list == nil || b.list.Len() == 0 && b.list.Omitted() == 0 {
 		return nil
 	}
-	from := badrows.Origin{At: time.Now(), User: l.user.Name, Client: l.d.ClientAddr}
-	if !l.out.GroupCommit {
-		from.Label = l.label()
+	from := badrows.Origin{At: time.Now(), User: b.r.User.Name, Client: b.r.ClientAddr}
+	if !b.out.GroupCommit {
+		from.Label = b.r.label()
 	}
-	err := b.list.Keep(from, cmp.Or(l.source.token.Final(), b.token), func(rows *block.Block, t txn.Token) error {
+	err := b.list.Keep(from, cmp.Or(b.r.Token.Final(), b.r.BadRowsToken), func(rows *block.Block, t txn.Token) error {
 		token := write.Token{Key: t.Key, Sum: func() uint32 { return t.Sum }}
-		_, err := l.p.o.Store.GroupCommit(ctx, &write.GroupLoad{Table: b.list.Into(), RequestID: l.id, Token: token, Async: async, Block: rows})
+		_, err := b.p.Store.GroupCommit(ctx, &write.GroupLoad{Table: b.list.Into(), RequestID: b.r.id, Token: token, Async: async, Block: rows})
 		return err
 	})
 	if err == nil {
-		if l.d.part != nil {
-			l.d.part.badKept = true
-		}
-		l.p.m.badRows.WithLabelValues("kept").Add(float64(b.list.Len()))
-		l.p.m.badRows.WithLabelValues("omitted").Add(float64(b.list.Omitted()))
+		b.kept = true
+		b.p.m.badRows.WithLabelValues("kept").Add(float64(b.list.Len()))
+		b.p.m.badRows.WithLabelValues("omitted").Add(float64(b.list.Omitted()))
 	}
 	return err
-}
-
-// keepAtEnd is the stream of a load in a group of its own. That group commits when the stream
-// ends, so the bad rows are stored just before.
-type keepAtEnd struct{ src *source }
-
-// Next implements Blocks.
-func (k keepAtEnd) Next(ctx context.Context) (*block.Block, error) {
-	b, err := k.src.Next(ctx)
-	if errors.Is(err, io.EOF) {
-		if err := k.src.bad.keep(ctx, false); err != nil {
-			return nil, err
-		}
-	}
-	return b, err
 }

@@ -3,6 +3,7 @@ package ingest
 import (
 	"context"
 	"runtime"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -14,152 +15,164 @@ import (
 // smallShare is how much a load may hold, in bytes, and count as a small one.
 const smallShare = 64 << 10
 
-// budget is the memory that the bodies of all loads of this node may take while
-// they wait to become complete, in bytes. A quarter of it is for small loads alone:
-// however many senders of large bodies take their time, small loads find room.
-type budget struct {
-	small, bulk pool
-	total       int64
+// Budget limits the memory, in bytes, that all loads of a node hold while their rows arrive. A quarter is reserved for
+// small loads, so that they find room however slow the senders of large bodies are.
+type Budget struct {
+	small, bulk Pool
+	Total       int64
 	wait        time.Duration
 	// decoders bounds the large loads that are decoded at the same time: one
 	// processor is left for everybody else, whose work would wait behind theirs.
 	decoders *semaphore.Weighted
 }
 
-// pool is one part of the budget.
-type pool struct {
+// Pool is an amount of memory from which loads take bytes.
+type Pool struct {
 	sem   *semaphore.Weighted
 	total int64
 	held  atomic.Int64
 }
 
-func (p *pool) init(total int64) { p.sem, p.total = semaphore.NewWeighted(total), total }
+func (p *Pool) init(total int64) { p.sem, p.total = semaphore.NewWeighted(total), total }
 
-func newBudget(total int64, wait time.Duration) *budget {
-	b := &budget{total: total, wait: wait, decoders: semaphore.NewWeighted(int64(max(1, runtime.GOMAXPROCS(0)-1)))}
+// Held returns how many bytes are taken.
+func (p *Pool) Held() int64 { return p.held.Load() }
+
+// TryTake takes n bytes if they are free, and reports whether they were.
+func (p *Pool) TryTake(n int64) bool { return p.count(n, p.sem.TryAcquire(n)) }
+
+// count adds n bytes to what the pool holds if they were acquired, and returns acquired.
+func (p *Pool) count(n int64, acquired bool) bool {
+	if acquired {
+		p.held.Add(n)
+	}
+	return acquired
+}
+
+// Give gives n bytes back. If n is 0, the pool may be nil.
+func (p *Pool) Give(n int64) {
+	if n > 0 {
+		p.held.Add(-n)
+		p.sem.Release(n)
+	}
+}
+
+func newBudget(total int64, wait time.Duration) *Budget {
+	b := &Budget{Total: total, wait: wait, decoders: semaphore.NewWeighted(int64(max(1, runtime.GOMAXPROCS(0)-1)))}
 	b.small.init(total / 4)
 	b.bulk.init(total - b.small.total)
 	return b
 }
 
-// held is what all loads hold, in bytes.
-func (b *budget) held() int64 { return b.small.held.Load() + b.bulk.held.Load() }
+// Held returns the bytes that all loads hold.
+func (b *Budget) Held() int64 { return b.small.held.Load() + b.bulk.held.Load() }
 
-// room is how much one large load may hold, in bytes: a part of what the others
-// leave, so that each newcomer finds something.
-func (b *budget) room(part int64, own *share) int64 {
-	return (b.bulk.total - b.bulk.held.Load() + own.bulk()) / part
+// Large returns the bytes that all large loads together may hold.
+func (b *Budget) Large() int64 { return b.bulk.total }
+
+// room returns how many bytes one large load may hold: a part of what the other loads leave, so that each newcomer
+// finds some.
+func (b *Budget) room(part int64, own *Share) int64 {
+	return (b.bulk.total - b.bulk.held.Load() + own.Large()) / part
 }
 
-// share is one load's part of the budget. It is used by one goroutine, but for
-// release, which may come from any and more than once.
-type share struct {
-	b     *budget
-	state atomic.Pointer[holding]
+// Share is one load's part of a Budget. One goroutine uses it, but any goroutine may call Release, also repeatedly.
+type Share struct {
+	b    *Budget
+	mu   sync.Mutex
+	have holding
 }
 
 // holding is what a share has: n bytes of one pool.
 type holding struct {
-	of *pool
+	of *Pool
 	n  int64
 }
 
-var nothing = &holding{}
-
-// of makes s an empty share of a budget.
-func (s *share) of(b *budget) *share {
+// Init ties a zero Share to a budget, and returns the share.
+func (s *Share) Init(b *Budget) *Share {
 	s.b = b
-	s.state.Store(nothing)
 	return s
 }
 
-func (s *share) bulk() int64 {
-	if h := s.state.Load(); h.of == &s.b.bulk {
+func (s *Share) holding() holding {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.have
+}
+
+// Large returns the bytes of a large share, and 0 for a small share.
+func (s *Share) Large() int64 {
+	if h := s.holding(); h.of == &s.b.bulk {
 		return h.n
 	}
 	return 0
 }
 
-// poolOf is the pool for a share of n bytes. One that became large stays so.
-func (s *share) poolOf(n int64, have *holding) *pool {
-	if n <= min(smallShare, s.b.small.total) && have.of != &s.b.bulk {
-		return &s.b.small
-	}
-	return &s.b.bulk
-}
-
-// grow makes the share at least n bytes. While there is no room it waits, which
-// slows the sender, as nothing is read meanwhile; after the budget's wait the
-// load is refused.
-func (s *share) grow(ctx context.Context, n int64) error {
-	if s.tryGrow(n) {
+// Grow makes the share at least n bytes. It waits for room, which slows the sender, and refuses the load after the
+// budget's wait.
+func (s *Share) Grow(ctx context.Context, n int64) error {
+	granted := s.TryGrow(n)
+	if granted {
 		return nil
 	}
 	waiting, cancel := context.WithTimeout(ctx, s.b.wait)
 	defer cancel()
-	if s.change(n, func(p *pool, more int64) bool { return p.sem.Acquire(waiting, more) == nil }) {
+	granted = s.change(n, func(p *Pool, more int64) bool { return p.count(more, p.sem.Acquire(waiting, more) == nil) })
+	if granted {
 		return nil
 	}
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	return doriserr.New(doriserr.ExceededLimit, "other loads use all of this backend's memory for loads (%d bytes); try again later", s.b.total)
+	return doriserr.New(doriserr.ExceededLimit, "other loads use all of this backend's memory for loads (%d bytes); try again later", s.b.Total)
 }
 
-// tryGrow is grow without waiting; it reports whether there was room.
-func (s *share) tryGrow(n int64) bool {
-	return s.change(n, func(p *pool, more int64) bool { return p.sem.TryAcquire(more) })
-}
+// TryGrow does what Grow does without waiting, and reports whether there was room.
+func (s *Share) TryGrow(n int64) bool { return s.change(n, (*Pool).TryTake) }
 
-func (s *share) change(n int64, acquire func(p *pool, more int64) bool) bool {
-	have := s.state.Load()
-	p := s.poolOf(n, have)
+// change makes the share at least n bytes, with the bytes that take gets. A share that has become large stays large.
+func (s *Share) change(n int64, take func(p *Pool, more int64) bool) bool {
+	have, p := s.holding(), &s.b.bulk
+	if n <= min(smallShare, s.b.small.total) && have.of != p {
+		p = &s.b.small
+	}
 	n = min(n, p.total)
 	more := n
 	if have.of == p {
-		if more -= have.n; more <= 0 {
-			return true
-		}
+		more -= have.n
 	}
-	if !acquire(p, more) {
-		return false
-	}
-	p.held.Add(more)
-	next := &holding{p, n}
-	if s.state.CompareAndSwap(have, next) {
-		if have.of != p {
-			have.free()
-		}
+	if more <= 0 {
 		return true
 	}
-	// It was released meanwhile: nothing may be held any more.
-	(&holding{p, more}).free()
-	return true
+	taken := take(p, more)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case !taken:
+	case s.have != have: // the share was released meanwhile, so it must hold nothing
+		p.Give(more)
+	case have.of != p:
+		have.of.Give(have.n)
+		fallthrough
+	default:
+		s.have = holding{p, n}
+	}
+	return taken
 }
 
-// shrink gives back what is above n bytes.
-func (s *share) shrink(n int64) {
-	for {
-		have := s.state.Load()
-		if have.n <= n {
-			return
-		}
-		next := nothing
-		if n > 0 {
-			next = &holding{have.of, n}
-		}
-		if s.state.CompareAndSwap(have, next) {
-			(&holding{have.of, have.n - n}).free()
-			return
-		}
+// Shrink gives back the bytes above n.
+func (s *Share) Shrink(n int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.have.n > n {
+		s.have.of.Give(s.have.n - n)
+		s.have.n = n
+	}
+	if s.have.n == 0 {
+		s.have.of = nil
 	}
 }
 
-func (s *share) release() { s.shrink(0) }
-
-func (h *holding) free() {
-	if h.n > 0 {
-		h.of.held.Add(-h.n)
-		h.of.sem.Release(h.n)
-	}
-}
+// Release gives back all bytes.
+func (s *Share) Release() { s.Shrink(0) }

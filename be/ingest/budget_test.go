@@ -14,45 +14,45 @@ import (
 func TestBudgetKeepsAPartForSmallLoads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBudget(4<<20, time.Second)
-		large := new(share).of(b)
-		if !large.tryGrow(1000) || b.small.held.Load() != 1000 {
+		large := new(Share).Init(b)
+		if !large.TryGrow(1000) || b.small.held.Load() != 1000 {
 			t.Error("a load that holds little is not among the small ones")
 		}
 		// It takes what it can: all of the bulk, and leaves the small part.
-		if !large.tryGrow(100<<20) || b.small.held.Load() != 0 || b.bulk.held.Load() != 3<<20 || large.size() != 3<<20 {
+		if !large.TryGrow(100<<20) || b.small.held.Load() != 0 || b.bulk.held.Load() != 3<<20 || large.size() != 3<<20 {
 			t.Errorf("held %d of the small, %d of the bulk", b.small.held.Load(), b.bulk.held.Load())
 		}
-		other := new(share).of(b)
-		if other.tryGrow(smallShare + 1) {
+		other := new(Share).Init(b)
+		if other.TryGrow(smallShare + 1) {
 			t.Error("two large loads got the same memory")
 		}
 		start := time.Now()
-		if err := other.grow(t.Context(), smallShare+1); !doriserr.Is(err, doriserr.ExceededLimit) || time.Since(start) != time.Second {
+		if err := other.Grow(t.Context(), smallShare+1); !doriserr.Is(err, doriserr.ExceededLimit) || time.Since(start) != time.Second {
 			t.Errorf("%v after %s", err, time.Since(start))
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		if err := other.grow(ctx, smallShare+1); !errors.Is(err, context.Canceled) {
+		if err := other.Grow(ctx, smallShare+1); !errors.Is(err, context.Canceled) {
 			t.Errorf("error %v", err)
 		}
-		small := new(share).of(b)
-		if err := small.grow(t.Context(), smallShare); err != nil {
+		small := new(Share).Init(b)
+		if err := small.Grow(t.Context(), smallShare); err != nil {
 			t.Errorf("a small load beside a large one: %v", err)
 		}
 		// It stays among the large ones when it shrinks, and waits for room.
 		waited := make(chan error)
-		go func() { waited <- other.grow(t.Context(), 2<<20) }()
+		go func() { waited <- other.Grow(t.Context(), 2<<20) }()
 		synctest.Wait()
-		large.shrink(10)
+		large.Shrink(10)
 		if err := <-waited; err != nil || b.bulk.held.Load() != 2<<20+10 {
 			t.Errorf("%v, %d held", err, b.bulk.held.Load())
 		}
-		for _, s := range []*share{large, other, small} {
-			s.release()
-			s.release()
+		for _, s := range []*Share{large, other, small} {
+			s.Release()
+			s.Release()
 		}
-		if b.held() != 0 || !b.bulk.sem.TryAcquire(3<<20) || !b.small.sem.TryAcquire(1<<20) {
-			t.Errorf("%d bytes are still held", b.held())
+		if b.Held() != 0 || !b.bulk.sem.TryAcquire(3<<20) || !b.small.sem.TryAcquire(1<<20) {
+			t.Errorf("%d bytes are still held", b.Held())
 		}
 	})
 }
@@ -61,9 +61,9 @@ func TestBudgetRoomIsShared(t *testing.T) {
 	b := newBudget(64<<20, time.Second)
 	var taken []int64
 	for range 5 {
-		s := new(share).of(b)
+		s := new(Share).Init(b)
 		n := b.room(4, s)
-		if !s.tryGrow(n) || b.room(4, s) != n {
+		if !s.TryGrow(n) || b.room(4, s) != n {
 			t.Errorf("a load that holds its part, %d, has room for %d", n, b.room(4, s))
 		}
 		taken = append(taken, n>>10)
@@ -73,4 +73,4 @@ func TestBudgetRoomIsShared(t *testing.T) {
 	}
 }
 
-func (s *share) size() int64 { return s.state.Load().n }
+func (s *Share) size() int64 { return s.holding().n }

@@ -12,8 +12,7 @@ import (
 	"dorisgo/rpc/peer"
 )
 
-// TestRecords keeps the newest loads, in order, of the database that is asked
-// for.
+// TestRecords keeps the newest loads, in order, of the database that is asked for.
 func TestRecords(t *testing.T) {
 	h := &History{Size: 4}
 	labels := func(db string) string {

@@ -2,6 +2,7 @@ package ingest
 
 import (
 	"errors"
+	"strings"
 	"time"
 
 	"dorisgo/doriserr"
@@ -15,8 +16,8 @@ const (
 	StatusPublishTimeout = "Publish Timeout"
 	StatusLabelExists    = "Label Already Exists"
 	StatusFail           = "Fail"
-	// StatusUnknown is that of a load that may have been stored. It is none of Doris': no client
-	// takes it for success, and after Fail the client would load its rows again.
+	// StatusUnknown marks a load that may have been stored. Doris has no such status, so no client takes it for success.
+	// After Fail, a client would load its rows again.
 	StatusUnknown = "Unknown"
 )
 
@@ -30,8 +31,8 @@ type Result struct {
 	TxnID                 int64
 	Label, Comment        string
 	GroupCommit, TwoPhase bool
-	// Routine says that it is a batch of a Routine Load.
-	Routine bool
+	// Quiet says that the load is worth a record only if it has an error log.
+	Quiet bool
 	// Duplicate says that the load repeats the one of TxnID and Label.
 	Duplicate bool
 
@@ -76,4 +77,28 @@ func (r *Result) fail(err error) {
 			r.ExistingStatus = "FINISHED"
 		}
 	}
+}
+
+// CodedError is an error whose code, which a Message shows in brackets, is not the code of a doriserr.Kind.
+type CodedError struct{ Code, Text string }
+
+func (e *CodedError) Error() string { return e.Text }
+
+// DetailPrefix starts the text of an error of Doris' frontend.
+const DetailPrefix = "TStatus: errCode = 2, detailMessage = "
+
+// message words an error as the Message of a Result.
+func message(err error) string {
+	if c, ok := errors.AsType[*CodedError](err); ok {
+		return "[" + c.Code + "]" + c.Text
+	}
+	if l, ok := errors.AsType[*txn.LabelUsed](err); ok {
+		return "[LABEL_ALREADY_EXISTS]" + DetailPrefix + l.Error()
+	}
+	kind := doriserr.KindOf(err)
+	text := err.Error()
+	if kind.LoadCode() == "ANALYSIS_ERROR" && !strings.HasPrefix(text, "TStatus") {
+		text = DetailPrefix + text
+	}
+	return "[" + kind.LoadCode() + "]" + text
 }

@@ -10,9 +10,8 @@ import (
 	"dorisgo/doriserr"
 )
 
-// Spool keeps bodies that can only be read from a file or find no room in memory, each for as
-// long as its load takes. It is safe for concurrent use. Files are not fsynced: nothing of
-// them outlives the process.
+// Spool keeps bodies that can only be read from a file or find no room in memory, each for as long as its load takes.
+// It is safe for concurrent use. Files are not fsynced: nothing of them outlives the process.
 type Spool struct {
 	dir   string
 	limit func() int64
@@ -36,32 +35,31 @@ func OpenSpool(dir string, limit func() int64) (*Spool, error) {
 // spoolStep is how many bytes are reserved at a time.
 const spoolStep = 1 << 20
 
-// spooled is a body in a file.
-type spooled struct {
+// Spooled is a body in a file.
+type Spooled struct {
 	s        *Spool
-	path     string
+	Path     string
 	reserved int64
 }
 
-// take writes a body to a file. The errors of reading are returned as they are.
-// The caller removes the file with drop; after an error there is none.
-func (s *Spool) take(body io.Reader) (*spooled, error) {
+// Take writes a body to a file, which the caller removes with Drop. An error of reading is returned unchanged.
+func (s *Spool) Take(body io.Reader) (*Spooled, error) {
 	f, err := os.CreateTemp(s.dir, "body-*.spool")
 	if err != nil {
 		return nil, fmt.Errorf("cannot make a spool file: %w", err)
 	}
-	sp := &spooled{s: s, path: f.Name()}
+	sp := &Spooled{s: s, Path: f.Name()}
 	err = sp.fill(f, body)
 	if closed := f.Close(); err == nil && closed != nil {
 		err = fmt.Errorf("cannot write a spool file: %w", closed)
 	}
 	if err != nil {
-		return nil, errors.Join(err, sp.drop())
+		return nil, errors.Join(err, sp.Drop())
 	}
 	return sp, nil
 }
 
-func (sp *spooled) fill(f *os.File, body io.Reader) error {
+func (sp *Spooled) fill(f *os.File, body io.Reader) error {
 	buf := make([]byte, 64<<10)
 	for written := int64(0); ; {
 		n, err := body.Read(buf)
@@ -85,7 +83,7 @@ func (sp *spooled) fill(f *os.File, body io.Reader) error {
 }
 
 // reserve takes a part of the limit.
-func (sp *spooled) reserve(n int64) error {
+func (sp *Spooled) reserve(n int64) error {
 	s := sp.s
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -97,13 +95,13 @@ func (sp *spooled) reserve(n int64) error {
 	return nil
 }
 
-// drop removes the file.
-func (sp *spooled) drop() error {
+// Drop removes the file.
+func (sp *Spooled) Drop() error {
 	sp.s.mu.Lock()
 	sp.s.used -= sp.reserved
 	sp.reserved = 0
 	sp.s.mu.Unlock()
-	if err := os.Remove(sp.path); err != nil && !errors.Is(err, os.ErrNotExist) {
+	if err := os.Remove(sp.Path); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("cannot remove a spool file: %w", err)
 	}
 	return nil

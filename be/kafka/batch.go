@@ -6,7 +6,7 @@ import (
 	"math"
 	"time"
 
-	"dorisgo/be/ingest"
+	"dorisgo/load"
 	"dorisgo/meta"
 	"dorisgo/rpc/peer"
 )
@@ -29,8 +29,8 @@ type batch struct {
 	began, due, ended time.Time
 	// most bounds messages.
 	bytes, messages, most int64
-	chunk                 []ingest.Message
-	last                  ingest.Message
+	chunk                 []message
+	last                  message
 	// outdated reports whether the table has changed since the batch began.
 	outdated func() bool
 	// unread says that the reader has failed.
@@ -41,8 +41,9 @@ func newBatch(j *job, r *reader, turn *turn, due time.Time) *batch {
 	return &batch{job: j, reader: r, turn: turn, began: time.Now(), due: due, most: math.MaxInt64}
 }
 
-// next is ingest.Messages.Next.
-func (b *batch) next(ctx context.Context, t ingest.Tally) ([]ingest.Message, error) {
+// next waits for more messages, which stay valid until the next call. The caller must load all of them. io.EOF ends the
+// batch, but the batch may also end without it.
+func (b *batch) next(ctx context.Context, t tally) ([]message, error) {
 	s := &b.job.settings
 	// A job with a wrong format must not run through its topic before it pauses.
 	if t.Total >= s.Rows || b.bytes >= s.Bytes || b.messages >= b.most || b.limit(t).Exceeded(t.Filtered, t.Total) != "" {
@@ -86,7 +87,7 @@ func (b *batch) next(ctx context.Context, t ingest.Tally) ([]ingest.Message, err
 }
 
 // limit allows no bad row by default, except those that the table keeps.
-func (b *batch) limit(t ingest.Tally) meta.ErrorLimit {
+func (b *batch) limit(t tally) meta.ErrorLimit {
 	s := &b.job.settings
 	l := meta.ErrorLimit{Window: errorWindow * s.Rows, Errors: s.Errors, Ratio: s.Ratio}
 	if l.Errors < 0 && t.Filtered > t.Kept {
@@ -95,14 +96,21 @@ func (b *batch) limit(t ingest.Tally) meta.ErrorLimit {
 	return l
 }
 
-// progress is ingest.Messages.Progress.
-func (b *batch) progress(t ingest.Tally) ([]byte, error) {
+// progress encodes the offsets and counts that are committed with the batch's rows.
+func (b *batch) progress(t tally, firstError, errorURL string) ([]byte, error) {
 	b.ended = time.Now()
 	return meta.EncodeProgress(&meta.Progress{
-		JobID: b.job.ID, Epoch: b.job.Epoch, Ranges: b.reader.ranges(), Limit: b.limit(t), FirstError: peer.Clip(t.FirstError), ErrorURL: t.ErrorURL,
+		JobID: b.job.ID, Epoch: b.job.Epoch, Ranges: b.reader.ranges(), Limit: b.limit(t), FirstError: peer.Clip(firstError), ErrorURL: errorURL,
 		Counts: meta.RoutineCounts{
 			Batches: 1, Bytes: b.bytes, Ms: b.ended.Sub(b.began).Milliseconds(), Empty: b.reader.empty, Missed: b.reader.missed,
 			Loaded: t.Loaded, Errors: t.Filtered, Unselected: t.Unselected, Unconverted: t.Unconverted,
 		},
 	})
+}
+
+// tally says what has become of a batch's rows so far.
+type tally struct {
+	load.Counts
+	// Kept counts the filtered rows that the table keeps.
+	Kept int64
 }

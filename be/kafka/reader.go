@@ -8,7 +8,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dorisgo/be/ingest"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/meta/routine"
@@ -230,8 +229,17 @@ func (r *reader) explain(ctx context.Context, at *position, err error) error {
 	return r.truncated(at.Partition, topic.Partitions[at.Partition].End, at.expected)
 }
 
+// message is one message of a topic. Value is not empty, unless the message is a tombstone.
+type message struct {
+	Partition int32
+	// Tombstone says that the message has no value. Value then holds its key.
+	Tombstone bool
+	Offset    int64
+	Value     []byte
+}
+
 // take appends fetched messages to a list until it has mostMessages or mostBytes. It returns the bytes.
-func (r *reader) take(list []ingest.Message, mostMessages, mostBytes int64) (_ []ingest.Message, size int64) {
+func (r *reader) take(list []message, mostMessages, mostBytes int64) (_ []message, size int64) {
 	for len(r.fetched) > 0 && int64(len(list)) < mostMessages && size < mostBytes {
 		f := &r.fetched[0]
 		record := f.records[0]
@@ -242,11 +250,11 @@ func (r *reader) take(list []ingest.Message, mostMessages, mostBytes int64) (_ [
 		switch {
 		case record.Attrs.IsControl():
 		case record.Value == nil && r.tombstones:
-			list, size = append(list, ingest.Message{Partition: record.Partition, Offset: record.Offset, Value: record.Key, Tombstone: true}), size+int64(len(record.Key))
+			list, size = append(list, message{Partition: record.Partition, Offset: record.Offset, Value: record.Key, Tombstone: true}), size+int64(len(record.Key))
 		case len(record.Value) == 0:
 			r.empty++
 		default:
-			list, size = append(list, ingest.Message{Partition: record.Partition, Offset: record.Offset, Value: record.Value}), size+int64(len(record.Value))
+			list, size = append(list, message{Partition: record.Partition, Offset: record.Offset, Value: record.Value}), size+int64(len(record.Value))
 		}
 	}
 	return list, size

@@ -1,7 +1,7 @@
 // Package kafka runs the tasks of Routine Load on a backend (docs/internals/protocol/routine-load.md).
 //
 // A task (task.go) reads some partitions of a topic (reader.go), and gives one batch after another
-// to the load pipeline (batch.go). It keeps nothing that must survive it, and ends at its first
+// to the load pipeline (batch.go, messages.go). It keeps nothing that must survive it, and ends at its first
 // error: the leader then starts another at the offsets that the metadata have.
 package kafka
 
@@ -65,19 +65,15 @@ func (j *job) missesDeletes(t *meta.Table) bool {
 	return t.Keys == meta.UniqueKeys && t.Sequence() == "" && !j.settings.Feed && j.Clauses["delete"] == "" && j.Properties[routine.DeleteOnTombstone] == ""
 }
 
-// describeLoad is the load of a batch, into the job's table under the name that it has now.
-func (s *Service) describeLoad(j *job) (ingest.Description, *meta.Table, error) {
+// newLoad returns the request and the source for a batch of a job, and the job's table as it is now.
+func (s *Service) newLoad(j *job) (ingest.Request, *batchSource, *meta.Table, error) {
 	if t, ok := s.Tables.Catalog.TableByID(j.TableID); ok {
 		if db, ok := s.Tables.Catalog.DatabaseByID(t.DBID); ok {
-			return ingest.Description{
-				DB: db.Name, Table: t.Name, Header: ingest.BatchHeader(j.Clauses, j.Properties), Length: -1,
-				Messages: &ingest.Messages{
-					JobID: j.ID, Topic: j.Source[routine.Topic], Filter: j.Clauses[routine.PrecedingFilter], MaxBytes: s.MaxRowBytes(), Tombstones: j.settings.Tombstones,
-				},
-			}, t, nil
+			src := &batchSource{job: j, maxBytes: s.MaxRowBytes()}
+			return ingest.Request{DB: db.Name, Table: t.Name, User: ingest.User{Name: j.User}, Length: -1, Options: &src.settings.Options}, src, t, nil
 		}
 	}
-	return ingest.Description{}, nil, doriserr.New(doriserr.SchemaChanged, "table %d was dropped or replaced", j.TableID)
+	return ingest.Request{}, nil, nil, doriserr.New(doriserr.SchemaChanged, "table %d was dropped or replaced", j.TableID)
 }
 
 // CheckJob answers the call of that name.
@@ -105,11 +101,14 @@ func (s *Service) checkMapping(ctx context.Context, j *job) error {
 	if err := s.Tables.CatchUp(ctx); err != nil {
 		return err
 	}
-	d, _, err := s.describeLoad(j)
+	r, src, _, err := s.newLoad(j)
+	if err == nil {
+		err = src.parse(s.Pipeline.Limits())
+	}
 	if err != nil {
 		return err
 	}
-	return s.Pipeline.Check(ctx, d, ingest.User{Name: j.User})
+	return s.Pipeline.Check(ctx, r, src)
 }
 
 // RunTask answers the call of that name. It always returns an error.

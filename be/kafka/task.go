@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -33,7 +34,7 @@ type task struct {
 	job    *job
 	reader *reader
 	send   func(*bepb.TaskReport) error
-	cache  ingest.Cache
+	kept   ingest.KeptMapping
 	turn   turn
 	// suspects is how many of the next messages are left of a batch that one of them has failed.
 	suspects int64
@@ -125,7 +126,7 @@ func (t *task) load(ctx context.Context) error {
 				return err
 			}
 		}
-		d, table, err := t.s.describeLoad(t.job)
+		r, src, table, err := t.s.newLoad(t.job)
 		if err != nil {
 			return err
 		}
@@ -137,8 +138,8 @@ func (t *task) load(ctx context.Context) error {
 		if t.suspects > 0 {
 			b.most = (t.suspects + 1) / 2
 		}
-		d.Cache, d.Messages.Next, d.Messages.Progress, d.Messages.LoadedBefore = &t.cache, b.next, b.progress, t.rows > 0
-		res := t.s.Pipeline.Run(ctx, d, ingest.User{Name: t.job.User}, nil)
+		src.batch, src.kept = b, &t.kept
+		res := t.loadBatch(ctx, r, src)
 		if res.Err != nil {
 			return t.narrow(b, res.Err)
 		}
@@ -157,6 +158,19 @@ func (t *task) load(ctx context.Context) error {
 			}
 		}
 	}
+}
+
+// loadBatch runs the load of one batch.
+func (t *task) loadBatch(ctx context.Context, r ingest.Request, src *batchSource) *ingest.Result {
+	var l ingest.Load
+	err := cmp.Or(t.s.Pipeline.Open(&l, r), src.parse(t.s.Pipeline.Limits()))
+	if t.rows > 0 {
+		l.NoneSelected = "" // source_table has matched before, so a batch about other tables is no sign of a typo
+	}
+	if err == nil {
+		err = l.Run(ctx, src)
+	}
+	return l.Finish(err)
 }
 
 // awaitFetch gives up the turn if nothing comes, as from a partition that has no leader.

@@ -100,30 +100,17 @@ func TestUndecidedLoadsAreAborted(t *testing.T) {
 		return doriserr.Wrap(doriserr.Unknown, ctx.Err(), "no answer")
 	}
 	lost := doriserr.New(doriserr.Unknown, "the connection broke")
+	refuse := func(context.Context) error { return doriserr.New(doriserr.NoBackend, "no") }
 	for name, c := range map[string]struct {
-		begin, commit func(int) func(context.Context) error
-		away          int
+		firstBegin, commit func(context.Context) error
+		away               int
 	}{
-		"during begin":        {func(i int) func(context.Context) error { return []func(context.Context) error{hang, ok}[min(i, 1)] }, nil, 0},
-		"during commit":       {nil, func(int) func(context.Context) error { return hang }, 0},
-		"FE away for minutes": {nil, func(int) func(context.Context) error { return hang }, 300},
-		"commit refused": {nil, func(int) func(context.Context) error {
-			return func(context.Context) error { return doriserr.New(doriserr.NoBackend, "no") }
-		}, 0},
+		"during begin": {hang, ok, 0}, "during commit": {ok, hang, 0}, "FE away for minutes": {ok, hang, 300}, "commit refused": {ok, refuse, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				always := func(int) func(context.Context) error { return ok }
-				if c.begin == nil {
-					c.begin = always
-				}
-				if c.commit == nil {
-					c.commit = always
-				}
-				begins, commits, aborts := 0, 0, 0
-				fe := &fakeFrontend{begun: map[[16]byte]int64{}}
-				fe.begin = func(ctx context.Context) error { begins++; return c.begin(begins - 1)(ctx) }
-				fe.commit = func(ctx context.Context) error { commits++; return c.commit(commits - 1)(ctx) }
+				fe, aborts := &fakeFrontend{begun: map[[16]byte]int64{}, commit: c.commit}, 0
+				fe.begin = func(ctx context.Context) error { fe.begin = ok; return c.firstBegin(ctx) }
 				fe.abort = func(context.Context) error {
 					if aborts++; aborts <= c.away {
 						return lost
@@ -151,8 +138,7 @@ func TestUndecidedLoadsAreAborted(t *testing.T) {
 	}
 }
 
-// TestNoFrontendBegins: a load with a deadline in days does not wait for a frontend
-// until then.
+// TestNoFrontendBegins: a load with a deadline in days does not wait for a frontend until then.
 func TestNoFrontendBegins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fe := &fakeFrontend{begun: map[[16]byte]int64{}, begin: func(context.Context) error { return doriserr.New(doriserr.Unknown, "connection refused") }}

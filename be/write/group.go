@@ -44,8 +44,8 @@ var errMustWait = errors.New("the load must wait for its place in a group")
 // enterGroup is the one way into a group for a load whose rows have all arrived. It checks the rows, has their
 // partitions made, adds the load, and waits for the acknowledgement.
 //
-// If place is not nil, enterGroup waits for nothing: it stores there the place of the load, on which the caller
-// waits. After an error no group has any of the rows then, so the caller may try again with a nil place.
+// If place is not nil, enterGroup waits for nothing: it fills place, and the caller waits on that. If that fails,
+// no group has any of the rows, so the caller may try again with a nil place.
 func (w *Writer) enterGroup(ctx context.Context, load *groupcommit.Load, place *groupcommit.Joined) (ack groupcommit.Ack, err error) {
 	t, rows := load.Table, load.Block
 	// Encoded rows go into the WAL as they came, unless a check needs their values.
@@ -101,10 +101,7 @@ func (w *Writer) GroupCommit(ctx context.Context, g *GroupLoad) (groupcommit.Ack
 		}
 	}
 	if g.Block != nil {
-		if err := w.checkSize(g.Table, g.Block); err != nil {
-			return groupcommit.Ack{}, err
-		}
-		if _, err := w.ids.Fill(ctx, g.Table, g.Block, false); err != nil {
+		if err := w.checkAndNumber(ctx, g.Table, g.Block); err != nil {
 			return groupcommit.Ack{}, err
 		}
 	}
@@ -129,7 +126,10 @@ func (w *Writer) addToGroup(ctx context.Context, t *meta.Table, g *GroupLoad, be
 		load.Token.Key, load.Sum = g.Token.Key, g.Token.Sum
 		ack, err = w.Groups.AddAlone(ctx, load, func(ctx context.Context) (*block.Block, error) {
 			used.Store(true)
-			rows, err := w.withIDs(g.Table, w.withSizeCheck(g.Table, g.Own.Next))(ctx)
+			rows, err := g.Own.Next(ctx)
+			if err == nil {
+				err = w.checkAndNumber(ctx, g.Table, rows)
+			}
 			if err != nil {
 				return nil, err
 			}

@@ -29,8 +29,7 @@ const (
 // QueryFunc runs a query and passes on the chunks of its result, as exec.Executor.Query does.
 type QueryFunc func(context.Context, *bepb.QueryRequest, func(*bepb.QueryChunk) error) error
 
-// Inserter runs INSERT ... SELECT (docs/internals/protocol/changes.md#commit-on-order). It is safe for
-// concurrent use.
+// Inserter runs INSERT ... SELECT (docs/internals/protocol/changes.md#commit-on-order). It is safe for concurrent use.
 type Inserter struct {
 	s          *Service
 	query      QueryFunc

@@ -3,6 +3,7 @@ package write
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -11,11 +12,13 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
+	"dorisgo/internal/retry"
 	"dorisgo/load"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
+	"dorisgo/sql/partition"
 )
 
 // An item is a load that a frontend sends: the encoded rows of a statement, or the predicate of a DELETE.
@@ -57,7 +60,8 @@ func (w *Writer) visibleWait(item *bepb.LoadItem) time.Duration {
 
 // prepareTable returns the table with its current replicas, and starts an overwrite if the item asks for one.
 func (w *Writer) prepareTable(ctx context.Context, t *meta.Table, tx sink.Txn, item *bepb.LoadItem) (*meta.Table, error) {
-	if t = w.withReplicas(ctx, t, tx); item.Overwrite == nil {
+	t = w.withReplicas(ctx, t, tx)
+	if item.Overwrite == nil {
 		return t, nil
 	}
 	return w.Sink.Overwrite(ctx, tx, t, item.Overwrite.Whole, item.Partitions)
@@ -89,8 +93,7 @@ func (w *Writer) commitItem(ctx context.Context, t *meta.Table, item *bepb.LoadI
 	if item.Turn != nil {
 		return w.writeUnderLease(ctx, item.Turn, t, rows)
 	}
-	r := itemBegin(t, item)
-	series := seriesOf(t, item)
+	r, series := itemBegin(t, item), seriesOf(t, item)
 	ahead, _, ok := w.Sink.TakeAhead(series)
 	if ok && ahead.Admits(item.BeginBy) == nil {
 		reply, ended, err := w.commitAhead(ctx, ahead, r, t, rows, item)
@@ -116,10 +119,10 @@ func (w *Writer) commitItem(ctx context.Context, t *meta.Table, item *bepb.LoadI
 
 // writeItem does what an item asks for in the transaction tx, and commits.
 func (w *Writer) writeItem(ctx context.Context, tx sink.Txn, t *meta.Table, rows *block.Block, item *bepb.LoadItem) (sink.Outcome, error) {
-	if err := tx.Admits(item.BeginBy); err != nil {
-		return sink.Outcome{}, w.abort(ctx, tx, err)
+	err := tx.Admits(item.BeginBy)
+	if err == nil {
+		t, err = w.prepareTable(ctx, t, tx, item)
 	}
-	t, err := w.prepareTable(ctx, t, tx, item)
 	if err != nil {
 		return sink.Outcome{}, w.abort(ctx, tx, err)
 	}
@@ -176,4 +179,66 @@ func (w *Writer) writeUnderLease(ctx context.Context, lease *bepb.Turn, t *meta.
 func writtenReply(w *sink.Written) (*bepb.LoadReply, error) {
 	b, err := proto.Marshal(&fepb.CommitRequest{Partitions: w.Partitions, LoadedRows: w.Rows})
 	return &bepb.LoadReply{Written: b}, err
+}
+
+// deleteTries is how often a DELETE asks for its commit while loads fill new partitions.
+const deleteTries = 10
+
+// deleteWhere writes and commits the predicate of a DELETE in a table without a UNIQUE KEY.
+func (w *Writer) deleteWhere(ctx context.Context, tx sink.Txn, item *bepb.LoadItem, wait time.Duration) (sink.Outcome, error) {
+	if _, err := w.Sink.AwaitEarlier(ctx, tx, wait); err != nil {
+		return sink.Outcome{}, w.abort(ctx, tx, err)
+	}
+	written, backoff := &sink.Written{}, retry.Backoff{Min: 100 * time.Millisecond, Max: time.Second}
+	for try := 1; ; try++ {
+		if err := w.writeDelete(ctx, tx, item, written); err != nil {
+			return sink.Outcome{}, w.abort(ctx, tx, err)
+		}
+		out, err := w.Sink.Commit(ctx, tx, written, 0, wait)
+		if doriserr.Is(err, doriserr.Conflict) && try < deleteTries {
+			continue
+		}
+		if doriserr.Is(err, doriserr.FewReplicas) && try < writeTries && backoff.Wait(ctx) {
+			written = &sink.Written{} // the replicas that are there now get the whole predicate
+			continue
+		}
+		w.abortLater(tx, "the DELETE was not committed", err)
+		return out, err
+	}
+}
+
+// writeDelete writes the predicate to the partitions that written does not cover yet. A load may have made partitions
+// since the DELETE began, and the DELETE must reach all rows of that load or none.
+func (w *Writer) writeDelete(ctx context.Context, tx sink.Txn, item *bepb.LoadItem, written *sink.Written) error {
+	if err := w.Tables.CatchUp(ctx); err != nil {
+		return doriserr.New(doriserr.Timeout, "nothing was deleted: the catalog of backend %d is late: %s", w.BackendID, err)
+	}
+	t, err := w.Tables.table(ctx, item.TableId, item.SchemaVersion)
+	if err != nil {
+		return err
+	}
+	parts, err := t.Named(item.Partitions)
+	if err != nil {
+		return err
+	}
+	predicate, err := block.DecodePredicate(item.Delete)
+	if err != nil {
+		return err
+	}
+	considered := map[int64]bool{}
+	for _, b := range written.Bases {
+		considered[b.PartitionId] = true
+	}
+	parts = slices.DeleteFunc(slices.Clone(parts), func(p *meta.Partition) bool { return considered[p.ID] })
+	more, err := w.Sink.WriteDelete(ctx, tx, t, partition.Matching(t, parts, predicate), item.Delete)
+	if err != nil {
+		return err
+	}
+	written.Partitions = append(written.Partitions, more.Partitions...)
+	for _, p := range t.Partitions {
+		if !considered[p.ID] {
+			written.Bases = append(written.Bases, &fepb.Base{PartitionId: p.ID})
+		}
+	}
+	return nil
 }

@@ -78,7 +78,7 @@ func (r *Round) eachStored(keys *block.Block, do func(sink.TabletRows, [][]byte)
 	})
 }
 
-// FindKeys adds to found those of the keys that the table has. It reads no values.
+// FindKeys adds to found the keys that the table has. It reads no values.
 func (r *Round) FindKeys(ctx context.Context, keys *block.Block, found RowsByKey) error {
 	return r.eachStored(keys, func(t sink.TabletRows, keys [][]byte) error {
 		reply, err := r.w.hasKeys(ctx, t, r.versions, keys, nil)

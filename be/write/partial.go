@@ -43,8 +43,14 @@ type partialUpdate struct {
 // prepareRows checks the size of a stream's rows and, unless p is nil, turns them into the partial update p. A partial
 // update first waits for earlier async rows, at most for wait. The caller calls w.underWay.end once the transaction is
 // decided.
-func (w *Writer) prepareRows(tx sink.Txn, t *meta.Table, p *load.Partial, wait time.Duration, next groupcommit.Stream) groupcommit.Stream {
-	next = w.withSizeCheck(t, next)
+func (w *Writer) prepareRows(tx sink.Txn, t *meta.Table, p *load.Partial, wait time.Duration, rows groupcommit.Stream) groupcommit.Stream {
+	next := func(ctx context.Context) (*block.Block, error) {
+		b, err := rows(ctx)
+		if err == nil {
+			err = w.checkSize(t, b)
+		}
+		return b, err
+	}
 	if p == nil {
 		return next
 	}

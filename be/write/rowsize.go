@@ -7,7 +7,6 @@ import (
 	"dorisgo/be/sink"
 	"dorisgo/block"
 	"dorisgo/doriserr"
-	"dorisgo/groupcommit"
 	"dorisgo/meta"
 	"dorisgo/value"
 )
@@ -68,17 +67,6 @@ func rowTooLarge(t *meta.Table, size, limit int) error {
 	return doriserr.New(doriserr.DataQuality, "a row of table %s would have %d bytes, more than %d: shorten it, %s", t.Name, size, limit, raiseRowLimit)
 }
 
-// withSizeCheck applies checkSize to each block of a stream.
-func (w *Writer) withSizeCheck(t *meta.Table, next groupcommit.Stream) groupcommit.Stream {
-	return func(ctx context.Context) (*block.Block, error) {
-		b, err := next(ctx)
-		if err == nil {
-			err = w.checkSize(t, b)
-		}
-		return b, err
-	}
-}
-
 // checkRowsFit refuses rows that the table's schema change could not convert, and that would later fail a whole group.
 func checkRowsFit(t *meta.Table, rows *block.Block) (err error) {
 	if t.Rewrite != nil {
@@ -90,4 +78,13 @@ func checkRowsFit(t *meta.Table, rows *block.Block) (err error) {
 // CheckRows refuses rows that are too large, or that the table's schema change could not convert.
 func (w *Writer) CheckRows(t *meta.Table, rows *block.Block) error {
 	return cmp.Or(w.checkSize(t, rows), checkRowsFit(t, rows))
+}
+
+// checkAndNumber refuses a block with a row that is too large, or else fills its AUTO_INCREMENT column.
+func (w *Writer) checkAndNumber(ctx context.Context, t *meta.Table, rows *block.Block) error {
+	err := w.checkSize(t, rows)
+	if err == nil {
+		_, err = w.ids.Fill(ctx, t, rows, false)
+	}
+	return err
 }

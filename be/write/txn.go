@@ -53,7 +53,7 @@ type NormalLoad struct {
 type Job struct {
 	// Progress is called after Written. It returns an encoded meta.Progress, which is committed with the rows.
 	Progress func() ([]byte, error)
-	// Source is shown by the transaction. If the load fails, so is Failure, in place of the load's error.
+	// The transaction shows Source as its source, and Failure in place of the load's error.
 	Source  txn.Source
 	Failure error
 }
@@ -94,17 +94,15 @@ func (w *Writer) Normal(ctx context.Context, n *NormalLoad) (NormalResult, error
 		_ = w.abort(ctx, tx, cmp.Or(n.Job.Failure, err)) // abort returns its argument
 		return res, err
 	}
-	start = time.Now()
+	start, out := time.Now(), sink.Outcome{}
 	if n.TwoPhase {
 		// If the answer is lost, the aborter asks for an abort, which is refused after a pre-commit.
-		err := w.Sink.Precommit(ctx, tx, written, filtered)
+		err = w.Sink.Precommit(ctx, tx, written, filtered)
 		w.abortLater(tx, "the load was not pre-committed", err)
-		res.CommitTime = time.Since(start)
-		return res, err
+	} else {
+		out, err = w.commit(ctx, tx, n.Token.Final(), written, filtered, w.PublishWait)
 	}
-	out, err := w.commit(ctx, tx, n.Token.Final(), written, filtered, w.PublishWait)
-	res.CommitTime = time.Since(start)
-	res.Visible, res.Repeats = out.State == txn.Visible, out.Repeats
+	res.CommitTime, res.Visible, res.Repeats = time.Since(start), out.State == txn.Visible, out.Repeats
 	return res, err
 }
 
@@ -135,11 +133,8 @@ func (w *Writer) begin(ctx context.Context, t *meta.Table, r *fepb.BeginRequest)
 	return tx, err
 }
 
-// writeAndCommit stores one block, and waits for VISIBLE for at most wait. A write that fails
-// aborts the transaction: no commit was asked for, so nothing of it can become visible.
-//
-// Replicas may move between the write and the commit; then the rows are written again to those
-// that are there now.
+// writeAndCommit stores one block, and waits for VISIBLE for at most wait. A failed write aborts the transaction.
+// If replicas move between the write and the commit, the rows are written again to the new replicas.
 func (w *Writer) writeAndCommit(ctx context.Context, tx sink.Txn, token txn.Token, t *meta.Table, rows *block.Block, filtered int64, wait time.Duration) (sink.Outcome, error) {
 	backoff := retry.Backoff{Min: 100 * time.Millisecond, Max: time.Second}
 	for try := 1; ; try++ {

@@ -23,29 +23,29 @@ func (s valueSizes) raise(to valueSizes) {
 }
 
 // add records an update of a row, and returns the size of each column's largest value under way.
-func (g *updatesUnderWay) add(txnID int64, row updatedRow, sizes valueSizes) valueSizes {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.loads == nil {
-		g.loads = map[int64]map[updatedRow]valueSizes{}
+func (u *updatesUnderWay) add(txnID int64, row updatedRow, sizes valueSizes) valueSizes {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.loads == nil {
+		u.loads = map[int64]map[updatedRow]valueSizes{}
 	}
-	if g.loads[txnID] == nil {
-		g.loads[txnID] = map[updatedRow]valueSizes{}
+	if u.loads[txnID] == nil {
+		u.loads[txnID] = map[updatedRow]valueSizes{}
 	}
-	if g.loads[txnID][row] == nil {
-		g.loads[txnID][row] = valueSizes{}
+	if u.loads[txnID][row] == nil {
+		u.loads[txnID][row] = valueSizes{}
 	}
-	g.loads[txnID][row].raise(sizes)
+	u.loads[txnID][row].raise(sizes)
 	largest := valueSizes{}
-	for _, rows := range g.loads {
+	for _, rows := range u.loads {
 		largest.raise(rows[row])
 	}
 	return largest
 }
 
 // end forgets the updates of a load that has ended.
-func (g *updatesUnderWay) end(txnID int64) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	delete(g.loads, txnID)
+func (u *updatesUnderWay) end(txnID int64) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	delete(u.loads, txnID)
 }

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"dorisgo/be/ingest"
+	bestreamload "dorisgo/be/streamload"
 	"dorisgo/client/bulkload"
 	"dorisgo/client/sniff"
 	"dorisgo/client/streamload"
@@ -144,7 +144,7 @@ func (l *loadFiles) prepare(ctx context.Context, s *bulkload.Source) (*bulkload.
 // another server may.
 func unknownHeaders(headers map[string]string) (warnings []string) {
 	var known []string
-	for name := range ingest.Headers {
+	for name := range bestreamload.Headers {
 		known = append(known, name)
 	}
 	for _, name := range slices.Sorted(maps.Keys(headers)) {

@@ -4,8 +4,13 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"go/ast"
+	"go/parser"
+	"go/token"
 	"io"
 	"os/exec"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -133,5 +138,35 @@ func TestDucktestIsNotShipped(t *testing.T) {
 	}
 	if bytes.Contains(out, []byte(module+"query/duck/ducktest")) {
 		t.Error("cmd/dorisgo depends on query/duck/ducktest, which is for tests only")
+	}
+}
+
+// A new protocol must need no change in the packages that store rows, so they may neither import nor name one.
+func TestStoringRowsKnowsNoProtocol(t *testing.T) {
+	const fronts = `dorisgo/(direct|fe|client|sql/httpstream|load/(record|influx|otlp|bulk)|be/(http|flight|kafka|streamload|directwrite))\b|franz-go`
+	const words = `(?i)http|header|kafka|topic|^routine|influx|otlp|direct`
+	for pkg, banned := range map[string]struct{ imports, names string }{
+		"be/ingest": {fronts, words},
+		"be/write":  {fronts + `|dorisgo/(be/ingest|load/)`, words + `|streamload|csv|json`},
+	} {
+		// gRPC and Prometheus use net/http, so that is banned only as a direct import.
+		const format = `{{range .Imports}}import:{{.}} {{end}}{{range .Deps}}{{.}} {{end}}`
+		out, err := exec.CommandContext(t.Context(), "go", "list", "-f", format, module+pkg).Output()
+		if found := regexp.MustCompile(`import:net/(http|textproto)|` + banned.imports).Find(out); err != nil || found != nil {
+			t.Errorf("%s depends on %s, %v: give it a typed option, and leave the protocol to its callers", pkg, found, err)
+		}
+		files, _ := filepath.Glob(filepath.Join("..", "..", pkg, "*.go"))
+		names := regexp.MustCompile(banned.names)
+		for _, path := range files {
+			file, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for n := range ast.Preorder(file) {
+				if id, ok := n.(*ast.Ident); ok && names.MatchString(id.Name) {
+					t.Errorf("%s has the name %s: say what the code does, not for which protocol", path, id.Name)
+				}
+			}
+		}
 	}
 }

@@ -1,5 +1,5 @@
 // Package record holds the rows of a body that names its own tables and columns, as Influx
-// lines, OTLP and _bulk do. A protocol's decoder fills a Batch. Package be/ingest then finds or makes the tables,
+// lines, OTLP and _bulk do. A protocol's decoder fills a Batch. Package be/directwrite then finds or makes the tables,
 // and loads each one's rows.
 //
 // Invariants:

@@ -2,11 +2,11 @@ package testcluster
 
 import (
 	"fmt"
-	"net/textproto"
 	"strings"
 	"sync"
 
 	"dorisgo/be/ingest"
+	"dorisgo/be/streamload"
 )
 
 // warned wants a text among the warnings of the last statement, or no warning if the text is empty.
@@ -81,9 +81,8 @@ func historyWarnsALoad(w *historyWorld) {
 	must(w.t, be.Catalog.Wait(w.t.Context(), w.table("v$history").ModIndex))
 	for day, want := range map[string]int{"2020-01-01": 1, "2020-01-02": 0, "2020-01-03": 0} {
 		body := day + "\t1\t8"
-		l, err := be.Pipeline.Open(ingest.Description{DB: "d", Table: "t", Header: textproto.MIMEHeader{}, Length: int64(len(body))})
-		must(w.t, err)
-		if r := l.Finish(l.Run(w.t.Context(), ingest.User{Cluster: true}, strings.NewReader(body))); r.Err != nil || len(r.Warnings) != want {
+		r := streamload.Run(w.t.Context(), be.Pipeline, streamload.Request{DB: "d", Table: "t", Length: int64(len(body))}, ingest.User{Cluster: true}, strings.NewReader(body))
+		if r.Err != nil || len(r.Warnings) != want {
 			w.t.Errorf("a load of %s: %v, %q, want %d warnings", day, r.Err, r.Warnings, want)
 		}
 	}

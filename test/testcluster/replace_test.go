@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"dorisgo/be/ingest"
+	"dorisgo/be/streamload"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 )
@@ -22,23 +23,18 @@ func TestReplacing(t *testing.T) {
 }
 
 // loadOver is a Stream Load into d.t over the connection that has a cache.
-func loadOver(t *testing.T, be *Backend, cache *ingest.Cache, body string, headers ...string) error {
-	d := ingest.Description{DB: "d", Table: "t", Header: textproto.MIMEHeader{}, Length: int64(len(body)), Cache: cache}
+func loadOver(t *testing.T, be *Backend, cache *streamload.Cache, body string, headers ...string) error {
+	d := streamload.Request{DB: "d", Table: "t", Header: textproto.MIMEHeader{}, Length: int64(len(body)), Cache: cache}
 	for pair := range slices.Chunk(headers, 2) {
 		d.Header.Set(pair[0], pair[1])
 	}
-	l, err := be.Node.Pipeline.Open(d)
-	if err == nil {
-		err = l.Run(t.Context(), ingest.User{Cluster: true}, strings.NewReader(body))
-	}
-	l.Finish(err)
-	return err
+	return streamload.Run(t.Context(), be.Node.Pipeline, d, ingest.User{Cluster: true}, strings.NewReader(body)).Err
 }
 
 // TestClientsThatRememberATable: prepared statements and kept set-ups go by the name.
 func TestClientsThatRememberATable(t *testing.T) {
 	c := start(t, 1, 1)
-	s, cache := connect(t, c, 0), &ingest.Cache{}
+	s, cache := connect(t, c, 0), &streamload.Cache{}
 	const layout = `UNIQUE KEY(k) PARTITION BY RANGE(k) (PARTITION p VALUES LESS THAN (10)) DISTRIBUTED BY HASH(k) BUCKETS 1 PROPERTIES ("group_commit_interval_ms" = "5")`
 	created(s, "d", "k INT, a INT, b INT", layout)
 	s.exec("CREATE TABLE u (k INT, b INT, a INT) " + layout)

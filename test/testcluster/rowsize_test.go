@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"dorisgo/be"
-	"dorisgo/be/ingest"
+	"dorisgo/be/streamload"
 )
 
 func TestARowHasALargestSize(t *testing.T) {
@@ -22,7 +22,7 @@ func TestARowHasALargestSize(t *testing.T) {
 	sql := strings.NewReplacer("$", "'"+x+"'").Replace
 	refusedLoad := func(body string, headers ...string) {
 		t.Helper()
-		if err := loadOver(t, c.BEs[0], &ingest.Cache{}, body, headers...); err == nil || !strings.Contains(err.Error(), tooLarge) {
+		if err := loadOver(t, c.BEs[0], &streamload.Cache{}, body, headers...); err == nil || !strings.Contains(err.Error(), tooLarge) {
 			t.Errorf("a load with %q: %v", headers, err)
 		}
 	}

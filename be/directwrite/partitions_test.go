@@ -1,4 +1,4 @@
-package ingest
+package directwrite
 
 import (
 	"math/rand/v2"
@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"dorisgo/be/ingest"
 	"dorisgo/load/loadtest"
 	"dorisgo/meta"
 	"dorisgo/sql/partition"
@@ -18,7 +19,7 @@ func guardOfDailyTable(t *testing.T) *partitionGuard {
 	if table.Partitions, err = partition.Series(table, partition.Literal{Text: "2040-01-01"}, partition.Literal{Text: "2040-01-03"}, 1, meta.Day); err != nil {
 		t.Fatal(err)
 	}
-	return &partitionGuard{table: table, zone: time.FixedZone("", 5*3600+45*60), now: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC).UnixMicro(), limits: DefaultLimits}
+	return &partitionGuard{table: table, zone: time.FixedZone("", 5*3600+45*60), now: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC).UnixMicro(), limits: ingest.DefaultLimits}
 }
 
 func TestTenYearsFitInAnyOrder(t *testing.T) {
@@ -42,7 +43,7 @@ func TestTenYearsFitInAnyOrder(t *testing.T) {
 
 func TestWrongClocksLeaveRoomForThePresent(t *testing.T) {
 	g := guardOfDailyTable(t)
-	g.limits = func() Limits { return Limits{PartitionDaysAhead: 30, HistoryPartitions: 20} }
+	g.limits = func() ingest.Limits { return ingest.Limits{PartitionDaysAhead: 30, HistoryPartitions: 20} }
 	for year := range int64(18) {
 		if reason := g.refuses(year * 365 * oneDay); reason != "" {
 			t.Fatal(reason)

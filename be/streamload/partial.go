@@ -1,4 +1,4 @@
-package ingest
+package streamload
 
 import (
 	"cmp"
@@ -17,22 +17,21 @@ import (
 // A load that is meant as a partial update and runs as an ordinary one erases columns. This file
 // finds that intent where the headers do not state it plainly.
 
-// resolvePartial completes the spec of a load into a UNIQUE KEY table.
-func (l *Load) resolvePartial() {
-	h := l.spec
+// resolvePartial decides whether a load into a UNIQUE KEY table is a partial update.
+func (h *Settings) resolvePartial(header textproto.MIMEHeader, plan *write.Plan) {
+	h.Partial = h.Partial || h.starRocksPartial
 	if h.statement != nil {
-		l.applyVariables()
+		h.applyVariables(header, plan)
 	}
-	if h.update == "" && h.merge != "DELETE" && len(h.warnings) > 0 { // a misnamed header has left a warning
-		h.onOmission = cmp.Or(h.onOmission, refuseMisnamedPartial(l.d.Header))
+	if !h.Partial && h.merge != "DELETE" && len(h.Warnings) > 0 { // a misnamed header has left a warning
+		h.onOmission = cmp.Or(h.onOmission, refuseMisnamedPartial(header))
 	}
 }
 
-// applyVariables treats the statement of an HTTP stream like any INSERT. Headers override its hints,
-// and those the global variables.
-func (l *Load) applyVariables() {
-	h, header := l.spec, l.d.Header
-	partial, newKeys := l.plan.PartialInserts, l.plan.NewKeys
+// applyVariables gives the statement of an HTTP stream the variables of any INSERT. Headers override the statement's
+// hints, and hints override the global variables.
+func (h *Settings) applyVariables(header textproto.MIMEHeader, plan *write.Plan) {
+	partial, newKeys := plan.PartialInserts, plan.NewKeys
 	hints := statementHints(header.Get("sql"))
 	for _, hint := range hints {
 		switch strings.ToLower(hint.Name) {
@@ -44,9 +43,9 @@ func (l *Load) applyVariables() {
 	}
 	stated := cmp.Or(header.Get("partial_columns"), header.Get("unique_key_update_mode")) != ""
 	switch {
-	case stated, h.update != "", h.statement.Columns == nil:
+	case stated, h.Partial, h.statement.Columns == nil:
 	case !insert.DeclinesPartial(partial):
-		h.update = updateFixed
+		h.Partial = true
 	default:
 		h.onOmission = insert.RefuseMisnamedPartial(hints)
 	}
@@ -54,16 +53,16 @@ func (l *Load) applyVariables() {
 		newKeys = cmp.Or(newKeys, "APPEND")
 	}
 	if h.newKeyBehavior == "" && newKeys != "" {
-		h.obeyHint(setNewKeyBehavior, write.NewKeysVariable, newKeys, l.limits)
+		h.obeyHint(setNewKeyBehavior, write.NewKeysVariable, newKeys)
 	}
 }
 
-// refuseMisnamedPartial is the error for a load whose unknown header seems to ask for a partial update.
+// refuseMisnamedPartial returns an error if an unknown header seems to ask for a partial update.
 func refuseMisnamedPartial(header textproto.MIMEHeader) error {
-	for key, values := range header {
+	for key := range header {
 		switch meant := meantBy(header, key); meant {
 		case "partial_columns", partialUpdateHeader, "unique_key_update_mode":
-			if !insert.DeclinesPartial(first(values)) {
+			if !insert.DeclinesPartial(header.Get(key)) {
 				return invalid("header %s is unknown, and without it the load would replace whole rows: use %s", strings.ToLower(key), meant)
 			}
 		}
@@ -72,16 +71,15 @@ func refuseMisnamedPartial(header textproto.MIMEHeader) error {
 }
 
 // namesFromBody reports whether the first line of a CSV may say which columns a partial update gives.
-func (h *spec) namesFromBody() bool {
-	return h.update != "" && h.namesLines > 0 && h.columns == nil && h.statement == nil
+func (h *Settings) namesFromBody() bool {
+	return h.Partial && h.namesLines > 0 && h.columns == nil && h.statement == nil
 }
 
-// readColumns lets the first line stand in for the header columns, unless it has all columns in the
-// table's order and only calls some by other names.
-func (l *Load) readColumns(ctx context.Context) error {
-	h, t := l.spec, l.plan.Table
-	names, err := l.peekNames(ctx)
-	if err != nil && (l.body.bytes > 0 || !doriserr.Is(err, doriserr.DataQuality)) { // an empty body needs no names
+// readColumns takes the first line of the body in place of the header columns. It does not if the line has all columns
+// in the table's order, and only calls some by other names.
+func (h *Settings) readColumns(ctx context.Context, t *meta.Table, b *body) error {
+	names, err := b.peekNames(ctx, h)
+	if err != nil && (b.load.Received > 0 || !doriserr.Is(err, doriserr.DataQuality)) { // an empty body needs no names
 		return err
 	}
 	var unknown []string
@@ -97,7 +95,7 @@ func (l *Load) readColumns(ctx context.Context) error {
 		h.columns = names
 	}
 	if unknown != nil && !inPlace {
-		h.warnings = append(h.warnings, fmt.Sprintf("The table has no column for these names of the first line: %.1000s.", strings.Join(unknown, ", ")))
+		h.Warnings = append(h.Warnings, fmt.Sprintf("The table has no column for these names of the first line: %.1000s.", strings.Join(unknown, ", ")))
 	}
 	return nil
 }

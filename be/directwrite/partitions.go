@@ -1,4 +1,4 @@
-package ingest
+package directwrite
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"dorisgo/be/ingest"
 	"dorisgo/be/sink"
 	"dorisgo/block"
 	"dorisgo/load/record"
@@ -19,7 +20,7 @@ import (
 
 // Durations in microseconds.
 const (
-	// quarterHour: in no time zone does a partition begin within one.
+	// quarterHour is the unit of all time zones' offsets, so no partition begins within a quarter of an hour.
 	quarterHour = int64(15 * time.Minute / time.Microsecond)
 	oneDay      = 24 * 4 * quarterHour
 	// present is how far from now rows count as neither history nor forecast.
@@ -28,27 +29,27 @@ const (
 	lastMonth = 32 * oneDay
 )
 
-// addDistantPartitions makes the partitions of history and forecasts, and rejects the rows that
-// get none. Those of the present are left to the load.
-func (bs *Batches) addDistantPartitions(ctx context.Context, p *tablePart) (err error) {
+// addDistantPartitions makes the partitions for rows of the distant past and future, and rejects the rows that get no
+// partition. The load itself makes the partitions of the present.
+func (s *Service) addDistantPartitions(ctx context.Context, p *tablePart) (err error) {
 	t, full := p.plan.Table, ""
 	if by := &t.Partitioning; !by.Auto || by.Kind == meta.ByList || !strings.EqualFold(t.Columns[by.Columns[0]].Name, p.table.Layout.Time) {
 		return nil
 	}
 	for range leaderTries {
-		g := partitionGuard{table: t, zone: cmp.Or(p.plan.Location, time.UTC), now: time.Now().UnixMicro(), limits: bs.p.o.Limits, full: full}
+		g := partitionGuard{table: t, zone: cmp.Or(p.plan.Location, time.UTC), now: time.Now().UnixMicro(), limits: s.pipeline.Limits, full: full}
 		if t.Columns[t.Partitioning.Columns[0]].Type.IsInstant() {
 			g.zone = partition.Zone(t)
 		}
 		for _, i := range p.rows {
-			if row := &p.batch.Rows[i]; row.Reason == "" {
+			if row := &p.records.Rows[i]; row.Reason == "" {
 				row.Reason = g.refuses(row.Micros)
 			}
 		}
 		if len(g.added) == 0 {
 			break
 		}
-		t, err = bs.w.Sink.AddPartitions(ctx, t, g.added)
+		t, err = s.writer.Sink.AddPartitions(ctx, t, g.added)
 		if errors.As(err, &sink.PartitionLimitError{}) {
 			full = err.Error()
 		} else if err != nil {
@@ -58,18 +59,17 @@ func (bs *Batches) addDistantPartitions(ctx context.Context, p *tablePart) (err 
 	return nil
 }
 
-// partitionGuard plans partitions so that neither years of history nor a wrong clock use up
-// max_auto_partition_num.
+// partitionGuard plans partitions so that neither years of history nor a wrong clock use up max_auto_partition_num.
 type partitionGuard struct {
 	// table becomes a copy that has the added partitions.
 	table  *meta.Table
 	added  []*meta.Partition
 	zone   *time.Location
 	now    int64
-	limits func() Limits
+	limits func() ingest.Limits
 	// full is why the leader makes no more partitions, if it has said so.
 	full string
-	// probe is a row with nothing but a time. verdict is that for the quarter of an hour that it was last in.
+	// probe is a row with nothing but a time. verdict is the result of judge for the last quarter of an hour.
 	probe   *block.Block
 	quarter int64
 	verdict string
@@ -115,12 +115,12 @@ func (g *partitionGuard) judge(micros int64) (reason string) {
 	case g.full != "":
 		return g.full
 	}
-	// Days that came in no order leave as many gaps, each of which needs a partition. So a quarter may grow to a half.
+	// Days that came in no order leave as many gaps, each of which needs a partition. So the count may double.
 	crowded := len(t.Partitions) >= l.HistoryPartitions/4
 	return g.add(at, crowded && micros < g.now-lastMonth && slices.Contains([]meta.TimeUnit{meta.Hour, meta.Day, meta.Week}, t.Partitioning.Unit))
 }
 
-// add plans the probe's partition. A monthly one takes what its neighbors leave of the month.
+// add plans the probe's partition. A monthly partition takes what its neighbors leave of the month.
 func (g *partitionGuard) add(at time.Time, monthly bool) (reason string) {
 	next := *g.table
 	if monthly {

@@ -1,4 +1,4 @@
-package ingest
+package streamload
 
 import (
 	"net/textproto"
@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"dorisgo/be/ingest"
 	"dorisgo/meta/routine"
 )
 
@@ -22,16 +23,16 @@ var harmlessOptions = map[string]string{
 
 var optionValues = strings.Fields(`true false 1 0.5 sync_mode json gz gzip UTC $.a ["$.a"] UPDATE_FIXED_COLUMNS ERROR MERGE`)
 
-func changesSpec(r headerRule) bool {
+func changesSettings(r headerRule) bool {
 	return slices.ContainsFunc(optionValues, func(v string) bool {
-		h := &spec{token: "t"}
-		return r.check(h, r.name, v, Limits{MaxTimeout: time.Hour}) == nil && !reflect.DeepEqual(h, &spec{token: "t"})
+		h := &Settings{token: "t", maxTimeout: time.Hour}
+		return r.check(h, r.name, v) == nil && !reflect.DeepEqual(h, &Settings{token: "t", maxTimeout: time.Hour})
 	})
 }
 
 func TestEachHeaderIsReadOrHarmless(t *testing.T) {
 	for _, r := range headerRules {
-		if read := changesSpec(r); read == (harmlessOptions[r.name] != "") {
+		if read := changesSettings(r); read == (harmlessOptions[r.name] != "") {
 			t.Errorf("%s: read: %v. Add a value that it takes to optionValues, or correct harmlessOptions", r.name, read)
 		}
 	}
@@ -43,8 +44,8 @@ func TestEachJobPropertyIsReadOrHarmless(t *testing.T) {
 		read := slices.ContainsFunc(optionValues, func(v string) bool {
 			given := map[string]string{name: v}
 			s, err := routine.ParseSettings(given)
-			at, isHeader := headerPlaces[textproto.CanonicalMIMEHeaderKey(name)]
-			return err == nil && (s != usual || isHeader && BatchHeader(nil, given).Get(name) == v && changesSpec(headerRules[at]))
+			r := rulesByKey[textproto.CanonicalMIMEHeaderKey(name)]
+			return err == nil && (s != usual || r != nil && changesSettings(*r))
 		})
 		if read == (harmlessOptions[name] != "") {
 			t.Errorf("%s: read: %v. Add a value that it takes to optionValues, or correct harmlessOptions", name, read)
@@ -55,9 +56,10 @@ func TestEachJobPropertyIsReadOrHarmless(t *testing.T) {
 func TestHintsOfAnHTTPStream(t *testing.T) {
 	const sql = `INSERT /*+ SET_VAR(time_zone = '+08:00', enable_insert_strict = false) */ INTO d.t SELECT * FROM http_stream("format" = "csv")`
 	for header, want := range map[string]string{"": "+08:00", "+01:00": "+01:00"} {
-		h, err := parseStatement(textproto.MIMEHeader{"Sql": {sql}, "Timezone": {header}}, Limits{})
-		if err != nil || h.location.String() != want || len(h.warnings) != 1 || !strings.Contains(h.warnings[0], ": enable_insert_strict.") {
-			t.Errorf("with header %q: zone %v, warnings %q, %v", header, h.location, h.warnings, err)
+		var h Settings
+		err := h.parseStatement(textproto.MIMEHeader{"Sql": {sql}, "Timezone": {header}}, ingest.Limits{})
+		if err != nil || h.Location.String() != want || len(h.Warnings) != 1 || !strings.Contains(h.Warnings[0], ": enable_insert_strict.") {
+			t.Errorf("with header %q: zone %v, warnings %q, %v", header, h.Location, h.Warnings, err)
 		}
 	}
 }

@@ -1,10 +1,11 @@
-package ingest
+package directwrite
 
 import (
 	"context"
 	"errors"
 	"slices"
 
+	"dorisgo/be/ingest"
 	"dorisgo/be/write"
 	"dorisgo/block"
 	"dorisgo/doriserr"
@@ -15,15 +16,15 @@ import (
 	"dorisgo/value"
 )
 
-// What the actions create and update of _bulk store depends on the row that has their key. So
-// their load reads those rows, and is decoded and committed, under a table lease. So is one
-// with points of a repeated hour, whose keys may be those of the other hour.
+// The result of the _bulk actions create and update depends on the stored row with the same key. So a load with such
+// actions reads the stored rows, decodes and commits under a table lease. A load with points in the hour that repeats
+// when clocks go back does the same, because its keys may belong to points of the other hour.
 
-// maxChangeBytes bounds both the rows that such a load reads and those that it writes.
+// maxChangeBytes bounds both the rows that such a load reads and the rows that it writes.
 const maxChangeBytes = 64 << 20
 
-// fields are the texts of the first columns of a row, as a load reads them. They are nil unless it is live.
-func fieldsOf(r write.KeyedRow, columns int) [][]byte {
+// fieldTexts returns the texts of a row's first columns, as a load reads them, or nil if the row is not live.
+func fieldTexts(r write.KeyedRow, columns int) [][]byte {
 	if !r.Live {
 		return nil
 	}
@@ -40,50 +41,44 @@ func fieldsOf(r write.KeyedRow, columns int) [][]byte {
 	return fields
 }
 
-// documentChange is the state of one such load.
+// documentChange holds the state of a load that runs under a table lease.
 type documentChange struct {
-	l *Load
-	d *partDecoder
-	// creates and updates have the keys of the rows with those actions. keyOf finds that of an update.
+	d *partSource
+	// creates and updates have the keys of the rows with those actions. keyOf has the encoded key of each update.
 	creates, updates *block.Block
 	keyOf            map[*record.Row]string
-	// These are the rows of this load, of those before it in its round, and of the table.
+	// own has the rows of this load, earlier those of the round's earlier loads, and stored those of the table.
 	own, earlier, stored write.RowsByKey
 	// limit is maxChangeBytes, or less if the backend has little memory. merged counts the bytes that updates have started from.
 	limit, merged int
 }
 
-// readsTable reports whether a part's load must be a documentChange.
-func (p *tablePart) readsTable() bool {
-	return p.key.HasID && p.stored.Keys == meta.UniqueKeys && p.mayLease() && (p.table.Has(record.Create) || p.table.Has(record.Update))
+// checksRepeats reports whether the load has points in a repeated hour, and is small enough to check them under a table
+// lease.
+func (d *partSource) checksRepeats() bool {
+	return d.collisions != nil && d.stored.Keys == meta.UniqueKeys && d.mayLease() && int(d.table.Bytes)+widest*len(d.fields)*len(d.rows) < d.changeLimit() &&
+		slices.ContainsFunc(d.rows, func(i int32) bool { return d.collisions.InRepeatedHour(&d.records.Rows[i]) })
 }
 
-// checksRepeats reports whether it must be one for its points of a repeated hour, and is small enough.
-func (d *partDecoder) checksRepeats(limit int) bool {
-	return d.collisions != nil && d.stored.Keys == meta.UniqueKeys && d.mayLease() && int(d.table.Bytes)+widest*len(d.fields)*len(d.rows) < limit &&
-		slices.ContainsFunc(d.rows, func(i int32) bool { return d.collisions.InRepeatedHour(&d.batch.Rows[i]) })
-}
+func (d *partSource) changeLimit() int { return int(min(maxChangeBytes, d.s.pipeline.Memory.Total/4)) }
 
-func (l *Load) changeLimit() int { return int(min(maxChangeBytes, l.p.budget.total/4)) }
-
-func (p *tablePart) mayLease() bool { return p.bs.w.Sink.FeatureLevel() >= write.LeaseLevel }
-
-// writeChange is Load.write for a part that readsTable.
-func (l *Load) writeChange(ctx context.Context, d *partDecoder) error {
+// storeChange stores the rows under a table lease.
+func (d *partSource) storeChange(ctx context.Context) error {
 	d.change = &documentChange{
-		l: l, d: d, keyOf: map[*record.Row]string{}, own: make(write.RowsByKey, len(d.rows)), stored: write.RowsByKey{}, limit: l.changeLimit(),
+		d: d, keyOf: map[*record.Row]string{}, own: make(write.RowsByKey, len(d.rows)), stored: write.RowsByKey{}, limit: d.changeLimit(),
 	}
 	if err := d.change.findKeys(); err != nil {
 		return err
 	}
-	tx, err := d.bs.leases.Run(ctx, d.stored, d.change.compute)
-	l.out.Label, l.out.TxnID = tx.Label, tx.ID
+	tx, err := d.s.leases.Run(ctx, d.stored, d.change.compute)
+	d.load.Result.Label, d.load.Result.TxnID = tx.Label, tx.ID
 	return err
 }
 
-// findKeys converts the keys to look up, as those of deletes: an update may lack all other values.
+// findKeys converts the keys that must be looked up. It converts them as deletes, since an update may lack all other
+// values.
 func (c *documentChange) findKeys() error {
-	d, m := c.d, c.l.source.rows.Mapping()
+	d, m := c.d, c.d.load.Rows().Mapping()
 	filter, err := partition.NewFilter(d.stored, nil)
 	if err != nil {
 		return err
@@ -91,7 +86,7 @@ func (c *documentChange) findKeys() error {
 	c.creates, c.updates = block.New(m.Types()), block.New(m.Types())
 	keys := load.NewRows(m, load.RowOptions{Partitions: filter})
 	for _, i := range d.rows {
-		row, into := &d.batch.Rows[i], c.creates
+		row, into := &d.records.Rows[i], c.creates
 		if row.Action == record.Update {
 			into = c.updates
 		} else if row.Action != record.Create && d.collisions == nil {
@@ -118,16 +113,16 @@ func (c *documentChange) findKeys() error {
 	return nil
 }
 
-// compute is that of a change.
+// compute reads the stored rows and decodes the load. It is a write.Compute.
 func (c *documentChange) compute(ctx context.Context, r *write.Round) (*block.Block, write.RowsByKey, error) {
-	var memory share
-	defer memory.of(c.l.p.budget).release()
+	var memory ingest.Share
+	defer memory.Init(c.d.s.pipeline.Memory).Release()
 	defer func() { c.stored = nil }()
 	c.earlier = r.Written
 	if err := c.readStored(ctx, r, &memory); err != nil {
 		return nil, nil, err
 	}
-	rows, complete, err := c.l.source.collect(ctx, c.limit)
+	rows, complete, err := c.d.load.Collect(ctx, c.limit)
 	switch {
 	case err != nil:
 		return nil, nil, err
@@ -139,7 +134,7 @@ func (c *documentChange) compute(ctx context.Context, r *write.Round) (*block.Bl
 	if err := r.Admit(ctx, rows); err != nil {
 		return nil, nil, err
 	}
-	return rows, c.own, c.l.bad.keep(ctx, true) // the lease must not wait for another table's group
+	return rows, c.own, c.d.load.KeepBadRows(ctx, true) // the lease must not wait for another table's group
 }
 
 func (c *documentChange) tooLarge() error {
@@ -147,11 +142,11 @@ func (c *documentChange) tooLarge() error {
 }
 
 // readStored finds out which keys of the creates exist, and reads the rows that the updates start from.
-func (c *documentChange) readStored(ctx context.Context, r *write.Round, memory *share) error {
+func (c *documentChange) readStored(ctx context.Context, r *write.Round, memory *ingest.Share) error {
 	if err := r.FindKeys(ctx, c.creates, c.stored); err != nil {
 		return err
 	}
-	rows, err := r.ReadRows(ctx, c.updates, c.limit, memory.grow)
+	rows, err := r.ReadRows(ctx, c.updates, c.limit, memory.Grow)
 	if errors.Is(err, write.ErrTooLarge) {
 		return c.tooLarge()
 	}
@@ -161,7 +156,7 @@ func (c *documentChange) readStored(ctx context.Context, r *write.Round, memory 
 	return err
 }
 
-// latest is what a key has at this point of the load.
+// latest returns the row that a key has at this point of the load.
 func (c *documentChange) latest(key string) write.KeyedRow {
 	if row, ok := c.own[key]; ok {
 		return row
@@ -177,12 +172,12 @@ func (c *documentChange) update(row *record.Row) (reason string) {
 	if c.merged > c.limit {
 		return c.tooLarge().Error()
 	}
-	old := fieldsOf(c.latest(c.keyOf[row]), len(c.d.fields))
+	old := fieldTexts(c.latest(c.keyOf[row]), len(c.d.fields))
 	for _, field := range old {
 		c.merged += len(field)
 		c.d.size += len(field)
 	}
-	return c.d.documents.Update(c.d.batch, row, old, c.d.fields)
+	return c.d.documents.Update(c.d.records, row, old, c.d.fields)
 }
 
 // add notes that a row was converted to row n of b, or gives the reason to filter it.

@@ -1,16 +1,15 @@
-package ingest
+package streamload
 
 import (
 	"fmt"
 	"net/textproto"
 	"slices"
 	"strings"
-	"sync"
 
 	"dorisgo/sql/insert"
 )
 
-// otherNames are what StarRocks and common tools call our headers.
+// otherNames maps the names that StarRocks and common tools use to the names of Stream Load's headers.
 var otherNames = map[string]string{
 	"row_delimiter": "line_delimiter", "skip_header": "skip_lines", "compression": "compress_type", "merge_condition": "function_column.sequence_col",
 	"separator": "column_separator", "delimiter": "column_separator", "field_delimiter": "column_separator", "column_delimiter": "column_separator",
@@ -18,20 +17,11 @@ var otherNames = map[string]string{
 	"update_mode": "unique_key_update_mode", "unique_key_partial_mode": "unique_key_update_mode",
 }
 
-// usualHeaders are ours and those that most clients send, by their canonical names.
-var usualHeaders = sync.OnceValue(func() map[string]bool {
-	usual := map[string]bool{}
-	for _, name := range []string{"Accept", "Accept-Encoding", "Authorization", "Connection", "Content-Length", "Content-Type", "Expect", "User-Agent"} {
-		usual[name] = true
-	}
-	for _, key := range headerKeys {
-		usual[key] = true
-	}
-	return usual
-})
+// usualHeaders are the headers that most clients send, by their canonical names.
+var usualHeaders = []string{"Accept", "Accept-Encoding", "Authorization", "Connection", "Content-Length", "Content-Type", "Expect", "User-Agent"}
 
-// misnamed warns of unknown headers whose senders seem to mean one of ours. Most unknown ones
-// are none of a load's business, so they cannot be refused.
+// misnamed warns of unknown headers whose senders seem to mean a known header. It cannot refuse them, since most
+// unknown headers have nothing to do with a load.
 func misnamed(header textproto.MIMEHeader) (warnings []string) {
 	for key := range header {
 		if meant := meantBy(header, key); meant != "" {
@@ -42,9 +32,9 @@ func misnamed(header textproto.MIMEHeader) (warnings []string) {
 	return warnings[:min(len(warnings), len(headerRules))]
 }
 
-// meantBy is the header that the sender of an unknown one seems to mean and has not sent, or "".
+// meantBy returns the known header that the sender of an unknown header seems to mean and has not sent, or "".
 func meantBy(header textproto.MIMEHeader, key string) string {
-	if usualHeaders()[key] {
+	if slices.Contains(usualHeaders, key) || rulesByKey[key] != nil {
 		return ""
 	}
 	if meant := meantHeader(strings.ReplaceAll(strings.ToLower(key), "-", "_")); header.Get(meant) == "" {

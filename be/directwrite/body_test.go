@@ -1,4 +1,4 @@
-package ingest
+package directwrite
 
 import (
 	"bytes"
@@ -14,27 +14,33 @@ import (
 
 	"github.com/klauspost/compress/snappy"
 
+	"dorisgo/be/ingest"
 	"dorisgo/doriserr"
 	"dorisgo/load/record"
 	"dorisgo/rpc/bepb"
 )
 
+func smallPipeline(t *testing.T, spoolDir string) *ingest.Pipeline {
+	spool, err := ingest.OpenSpool(spoolDir, func() int64 { return 1 << 30 })
+	if err != nil {
+		t.Fatal(err)
+	}
+	return ingest.NewPipeline(ingest.Config{Tables: &fakeStore{}, Spool: spool, MemoryBytes: 2 << 20})
+}
+
 // Senders stall one byte before the ends of bodies that together have several times the memory.
 func TestSlowUploadsHoldUpNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		spool, err := OpenSpool(t.TempDir(), func() int64 { return 1 << 30 })
-		if err != nil {
-			t.Fatal(err)
-		}
-		p := NewPipeline(Options{Tables: &oneTable{}, Spool: spool, MemoryBytes: 2 << 20})
+		dir := t.TempDir()
+		p := smallPipeline(t, dir)
 		text := make([]byte, 500_000)
 		rand.NewChaCha8([32]byte{}).Read(text)
 		write := func(r io.Reader, length int64, want []byte) {
-			var b batchBody
+			var b requestBody
 			defer b.release()
-			err := b.receive(t.Context(), p, &BatchWrite{Head: &bepb.DirectHead{User: "root", Length: length}, Body: r})
+			err := b.receive(t.Context(), p, &Request{Head: &bepb.DirectHead{User: "root", Length: length}, Body: r})
 			if err == nil {
-				_, err = b.decode(t.Context(), func(batch *record.Batch) error { return batch.Reserve(0) })
+				_, err = b.decode(t.Context(), func(records *record.Batch) error { return records.Reserve(0) })
 			}
 			if (err != nil) != (want == nil) || err == nil && !bytes.Equal(b.buffer.B, want) {
 				t.Errorf("a body of length %d: %v", length, err)
@@ -60,11 +66,11 @@ func TestSlowUploadsHoldUpNobody(t *testing.T) {
 		for _, n := range []int{0, 1, firstPiece - 1, firstPiece, 40_000, len(text)} {
 			write(bytes.NewReader(text[:n]), int64(n), text[:n])
 		}
-		if waited, held := time.Since(start), p.uploads.held.Load(); waited > 0 || held > 256<<10 {
+		if waited, held := time.Since(start), p.Uploads.Held(); waited > 0 || held > 256<<10 {
 			t.Errorf("the others waited for %s, and the uploads hold %d bytes", waited, held)
 		}
 		senders.Wait()
-		if files, _ := os.ReadDir(spool.dir); len(files) > 0 || spool.used+p.uploads.held.Load()+p.batchBudget.held() != 0 {
+		if files, _ := os.ReadDir(dir); len(files) > 0 || p.Uploads.Held()+p.Bodies.Held() != 0 {
 			t.Errorf("memory or files are still held: %v", files)
 		}
 	})
@@ -73,27 +79,23 @@ func TestSlowUploadsHoldUpNobody(t *testing.T) {
 // Each request needs most of the memory, and finds that out while the others hold some.
 func TestGrowingRequestsTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		spool, err := OpenSpool(t.TempDir(), func() int64 { return 1 << 30 })
-		if err != nil {
-			t.Fatal(err)
-		}
-		p := NewPipeline(Options{Tables: &oneTable{}, Spool: spool, MemoryBytes: 2 << 20})
+		p := smallPipeline(t, t.TempDir())
 		var senders sync.WaitGroup
 		for i := range 20 {
 			senders.Go(func() {
-				var b batchBody
+				var b requestBody
 				defer b.release()
 				text := bytes.Repeat([]byte{byte(i)}, 3000*i)
-				if err := b.receive(t.Context(), p, &BatchWrite{Head: &bepb.DirectHead{User: "root", Length: -1}, Body: bytes.NewReader(text)}); err != nil {
+				if err := b.receive(t.Context(), p, &Request{Head: &bepb.DirectHead{User: "root", Length: -1}, Body: bytes.NewReader(text)}); err != nil {
 					t.Error(err)
 					return
 				}
-				batch, err := b.decode(t.Context(), func(batch *record.Batch) error {
+				records, err := b.decode(t.Context(), func(records *record.Batch) error {
 					time.Sleep(time.Millisecond)
-					return batch.Reserve(500_000)
+					return records.Reserve(500_000)
 				})
-				if err != nil || !bytes.Equal(batch.Body(), text) || b.share.bulk() < 500_000 {
-					t.Errorf("request %d holds %d bytes: %v", i, b.share.bulk(), err)
+				if err != nil || !bytes.Equal(records.Body(), text) || b.share.Large() < 500_000 {
+					t.Errorf("request %d holds %d bytes: %v", i, b.share.Large(), err)
 				}
 			})
 		}
@@ -102,31 +104,31 @@ func TestGrowingRequestsTakeTurns(t *testing.T) {
 }
 
 func TestUnprivilegedUploadsAreNotRead(t *testing.T) {
-	p, _ := newPipeline(t, nil)
+	p := smallPipeline(t, t.TempDir())
 	for _, h := range []*bepb.DirectHead{{Length: 34e6}, {Length: -1}, {Length: 100, Encoding: "gzip"}} {
-		var b batchBody
-		if err := b.receive(t.Context(), p, &BatchWrite{Head: h, Body: iotest.ErrReader(context.Canceled)}); !doriserr.Is(err, doriserr.NoPrivilege) {
+		var b requestBody
+		if err := b.receive(t.Context(), p, &Request{Head: h, Body: iotest.ErrReader(context.Canceled)}); !doriserr.Is(err, doriserr.NoPrivilege) {
 			t.Errorf("%v: %v", h, err)
 		}
 	}
 }
 
 func TestSnappyBodiesStayWithinTheirMemory(t *testing.T) {
-	p := NewPipeline(Options{Tables: &oneTable{}, MemoryBytes: 2 << 20})
+	p := smallPipeline(t, t.TempDir())
 	text := bytes.Repeat([]byte("m v=1\n"), 50_000)
 	var framed bytes.Buffer
 	w := snappy.NewBufferedWriter(&framed)
 	w.Write(text)
 	w.Close()
 	unpack := func(body string) error {
-		var b batchBody
+		var b requestBody
 		defer b.release()
-		if err := b.receive(t.Context(), p, &BatchWrite{Head: &bepb.DirectHead{User: "root", Length: -1, Encoding: "snappy"}, Body: bytes.NewBufferString(body)}); err != nil {
+		if err := b.receive(t.Context(), p, &Request{Head: &bepb.DirectHead{User: "root", Length: -1, Encoding: "snappy"}, Body: bytes.NewBufferString(body)}); err != nil {
 			return err
 		}
-		batch, err := b.decode(t.Context(), func(*record.Batch) error { return nil })
-		if err == nil && !bytes.Equal(batch.Body(), text) {
-			t.Errorf("%.20q gives %.20q", body, batch.Body())
+		records, err := b.decode(t.Context(), func(*record.Batch) error { return nil })
+		if err == nil && !bytes.Equal(records.Body(), text) {
+			t.Errorf("%.20q gives %.20q", body, records.Body())
 		}
 		return err
 	}

@@ -1,53 +1,54 @@
-package ingest
+package directwrite
 
 import (
 	"context"
 	"net"
 	"slices"
 
+	"dorisgo/be/ingest"
 	"dorisgo/doriserr"
 	"dorisgo/load/bulk"
 	"dorisgo/load/record"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
-	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
 )
 
-// leaderTries bounds how often a part asks the leader for its table, or for partitions. It asks
-// again if another request was first to take a name or a period.
+// leaderTries bounds how often a part asks the leader for its table, or for partitions. A part asks again if another
+// request was first to take a name or a period.
 const leaderTries = 8
 
-// tablesOf is like find for all tables of a database.
-func (bs *Batches) tablesOf(db string) []*meta.Table {
-	d, ok := bs.w.Tables.Catalog.Database(db)
+// tablesOf returns the tables of a database, without waiting for the catalog.
+func (s *Service) tablesOf(db string) []*meta.Table {
+	d, ok := s.writer.Tables.Catalog.Database(db)
 	if !ok {
 		return nil
 	}
-	return slices.DeleteFunc(bs.w.Tables.Catalog.Tables(), func(t *meta.Table) bool { return t.DBID != d.ID })
+	return slices.DeleteFunc(s.writer.Tables.Catalog.Tables(), func(t *meta.Table) bool { return t.DBID != d.ID })
 }
 
-// prepare checks the privilege, and finds the table and its columns or has them made. Bad rows alone make nothing.
-func (bs *Batches) prepare(ctx context.Context, h *bepb.DirectHead, p *tablePart) error {
-	mostColumns, refused, claims := 0, false, bs.w.Sink.FeatureLevel() >= meta.ClaimLevel
-	var asked *meta.Table // as it was before the last request
+// prepare checks the privilege, and finds the table and its columns or has them made. Nothing is made for bad rows.
+func (s *Service) prepare(ctx context.Context, p *tablePart) error {
+	mostColumns, refused, claims := 0, false, s.writer.Sink.FeatureLevel() >= meta.ClaimLevel
+	var asked *meta.Table // the table as it was before the last request
 	for range leaderTries {
-		if err := bs.bind(ctx, h, p); err != nil || p.table.Good == 0 || refused {
+		err := s.bind(ctx, p)
+		if err != nil || p.table.Good == 0 || refused {
 			return err
 		}
-		if p.settled(claims) {
+		if p.isComplete(claims) {
 			return nil
 		}
-		r := p.request(h, mostColumns, claims)
+		r := p.request(mostColumns, claims)
 		if r == nil && asked != nil && asked.ID == p.stored.ID && asked.SchemaVersion == p.stored.SchemaVersion {
 			return nil
 		} else if r == nil {
 			// Rows conflict with a table or column that the leader may have just made for another
-			// name. It answers this empty request once it has recorded the claim.
-			r = &fepb.EnsureTableRequest{User: h.User, Client: h.Client, Db: h.Db, Table: p.table.Name}
+			// name. The leader answers this empty request once it has recorded the claim.
+			r = &fepb.EnsureTableRequest{User: p.head.User, Client: p.head.Client, Db: p.head.Db, Table: p.table.Name}
 		}
 		asked = p.stored
-		reply, err := bs.w.Sink.EnsureTable(ctx, r)
+		reply, err := s.writer.Sink.EnsureTable(ctx, r)
 		if err != nil {
 			return err
 		}
@@ -59,15 +60,16 @@ func (bs *Batches) prepare(ctx context.Context, h *bepb.DirectHead, p *tablePart
 }
 
 // bind finds the part's table and columns as they are now.
-func (bs *Batches) bind(ctx context.Context, h *bepb.DirectHead, p *tablePart) (err error) {
-	tables, t := bs.p.o.Tables, p.table
-	t.Resolve(func(name string) *meta.Table { return bs.w.Tables.Find(h.Db, name) })
+func (s *Service) bind(ctx context.Context, p *tablePart) (err error) {
+	tables, h, t := s.pipeline.Tables, p.head, p.table
+	t.Resolve(func(name string) *meta.Table { return s.writer.Tables.Find(h.Db, name) })
 	host, _, _ := net.SplitHostPort(h.Client)
 	p.plan = nil
-	if err := tables.Authorize(ctx, priv.Who{User: h.User, Host: host}, loadRules[StreamLoad], meta.Scope{DB: h.Db, Table: t.Name}); err != nil {
+	if err := tables.Authorize(ctx, priv.Who{User: h.User, Host: host}, ingest.LoadRule, meta.Scope{DB: h.Db, Table: t.Name}); err != nil {
 		return err
 	}
-	switch p.plan, err = tables.Plan(ctx, h.Db, t.Name); {
+	p.plan, err = tables.Plan(ctx, h.Db, t.Name)
+	switch {
 	case err == nil:
 		p.bindTo(p.plan.Table)
 	case doriserr.Is(err, doriserr.UnknownTable), doriserr.Is(err, doriserr.UnknownDatabase):
@@ -81,7 +83,7 @@ func (bs *Batches) bind(ctx context.Context, h *bepb.DirectHead, p *tablePart) (
 func (p *tablePart) bindTo(t *meta.Table) {
 	if t != p.stored {
 		p.stored, p.Binding, p.key = t, p.table.Bind(t), record.KeyOf(t, p.table.Layout)
-		p.documents = bulk.ColumnsOf(p.table, t, p.option)
+		p.documents = bulk.ColumnsOf(p.table, t, p.head.Option)
 		p.rejectActions()
 	}
 }
@@ -91,7 +93,7 @@ func (p *tablePart) getsKeyedTable() bool {
 	return p.stored.ID == 0 && p.table.Has(record.Update) && p.mayLease()
 }
 
-// rejectActions makes bad rows of the deletes and updates that cannot find their rows.
+// rejectActions marks the deletes and updates that cannot find their rows as bad.
 func (p *tablePart) rejectActions() {
 	for _, action := range []record.Action{record.Delete, record.Update} {
 		if !p.table.Has(action) || p.getsKeyedTable() {
@@ -102,7 +104,7 @@ func (p *tablePart) rejectActions() {
 			reason = "the action update needs feature level 4: finish the cluster's upgrade"
 		}
 		for _, i := range p.rows {
-			if row := &p.batch.Rows[i]; row.Action == action && row.Reason == "" && reason != "" {
+			if row := &p.records.Rows[i]; row.Action == action && row.Reason == "" && reason != "" {
 				row.Reason = reason
 				p.table.Good--
 			}
@@ -110,18 +112,18 @@ func (p *tablePart) rejectActions() {
 	}
 }
 
-// settled reports whether the part has its table and all its columns. claims says that the cluster keeps claims.
-func (p *tablePart) settled(claims bool) bool {
+// isComplete reports whether the part has its table and all its columns. claims says that the cluster keeps claims.
+func (p *tablePart) isComplete(claims bool) bool {
 	if !claims {
 		return !slices.Contains(p.Places, -1)
 	}
 	return p.Names == nil && p.stored.ClaimedBy() == p.table.Sent
 }
 
-// request is what the leader has to do for the part, nil if nothing. mostColumns is 0 unless the
-// leader has refused for that limit.
-func (p *tablePart) request(h *bepb.DirectHead, mostColumns int, claims bool) *fepb.EnsureTableRequest {
-	t := p.table
+// request returns what the leader has to do for the part, or nil. mostColumns is 0 unless the leader has refused an
+// earlier request for that limit.
+func (p *tablePart) request(mostColumns int, claims bool) *fepb.EnsureTableRequest {
+	h, t := p.head, p.table
 	due := claims && p.stored.ClaimedBy() != t.Sent
 	used := p.usedColumns(mostColumns)
 	if used == nil {
@@ -152,19 +154,20 @@ func (p *tablePart) request(h *bepb.DirectHead, mostColumns int, claims bool) *f
 	return r
 }
 
-// usedColumns marks the layout's columns, and those of the rows that suit the table and leave it
-// within most columns, unless that is 0. It is nil if there is no such row.
+// usedColumns marks the layout's columns, and the columns of the rows that suit the table and keep it within most
+// columns, unless most is 0. It returns nil if there is no such row.
 func (p *tablePart) usedColumns(most int) []bool {
 	used, total, some := make([]bool, len(p.Places)), len(p.stored.Visible()), false
 	for i := range p.table.Layout.Columns {
-		if used[i] = true; p.Places[i] < 0 {
+		used[i] = true
+		if p.Places[i] < 0 {
 			total++
 		}
 	}
 	series := p.key.Series(p.table, &p.Binding)
 	for _, i := range p.rows {
-		row, more := &p.batch.Rows[i], 0
-		values := p.batch.Values(row)
+		row, more := &p.records.Rows[i], 0
+		values := p.records.Values(row)
 		for _, v := range values {
 			if !used[v.Column] && p.Places[v.Column] < 0 {
 				more++

@@ -1,0 +1,185 @@
+package directwrite
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"dorisgo/be/ingest"
+	"dorisgo/be/sink"
+	"dorisgo/be/write"
+	"dorisgo/doriserr"
+	"dorisgo/load/record"
+	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
+)
+
+// store loads the part, and tries again without the rows that fail the load. The load joins a group unless the request
+// itself asks for off_mode, since off_mode is merely the default of tables.
+func (p *tablePart) store(ctx context.Context) {
+	mode := p.plan.Table.Props.CommitModeOf(p.head.Mode, false)
+	if mode == meta.OffMode && p.head.Mode == "" {
+		mode = meta.AsyncMode
+	}
+	err := p.runLoad(ctx, mode)
+	if errors.Is(err, write.ErrLateSchema) {
+		_ = p.s.writer.Tables.CatchUp(ctx) // if this fails, so does the load
+		err = p.runLoad(ctx, mode)
+	}
+	for err != nil && p.isPermanent(err) {
+		if !p.badKept {
+			p.forgetOutcomes()
+		} else {
+			p.rows, p.badKept = slices.DeleteFunc(slices.Clone(p.rows), func(i int32) bool { return p.records.Rows[i].Reason != "" }), false
+		}
+		retry := p.narrow(err)
+		if !retry {
+			p.rejectAll(err.Error())
+			err = p.report(ctx, mode)
+			break
+		}
+		err = p.runLoad(ctx, mode)
+	}
+	if err != nil && p.table.Good > 0 {
+		p.table.Err = asRetryable(p, err)
+	}
+}
+
+// open opens a load of the part. The load never fails for its bad rows, since the client hears of them in its own
+// protocol. It is urgent, because shippers give up before a table's default interval ends, and send their rows again.
+func (p *tablePart) open(mode meta.CommitMode) (*partSource, error) {
+	d := &partSource{tablePart: p, options: ingest.Options{Mode: mode.String(), Ratio: 1, RatioSet: true, Urgent: true, SkipEmpty: true}}
+	err := p.s.pipeline.Open(&d.load, ingest.Request{
+		DB: p.head.Db, Table: p.table.Name, User: ingest.User{Name: p.head.User}, ClientAddr: p.head.Client,
+		Authorized: true, Length: max(p.table.Bytes, 1), Options: &d.options, // bind has checked the privilege
+	})
+	return d, cmp.Or(err, d.load.Limits.CheckBody(d.load.Length, false))
+}
+
+// runLoad makes one attempt to store the part's rows.
+func (p *tablePart) runLoad(ctx context.Context, mode meta.CommitMode) error {
+	d, err := p.open(mode)
+	if err == nil {
+		d.kept = p.s.mappings.Get().(*ingest.KeptMapping)
+		defer p.s.mappings.Put(d.kept)
+		err = d.load.Run(ctx, d)
+	}
+	p.badKept = p.badKept || d.load.KeptBadRows()
+	if err == nil {
+		d.warn()
+	} else if d.collisions != nil {
+		d.collisions.Undo()
+	}
+	return d.load.Finish(err).Err
+}
+
+// isPermanent reports whether a load has stored nothing, and would fail in the same way each time.
+func (p *tablePart) isPermanent(err error) bool {
+	switch doriserr.KindOf(err) {
+	case doriserr.DataQuality, doriserr.OutOfRange:
+		return true
+	case doriserr.Analysis, doriserr.BadProperty, doriserr.Unsupported:
+		return !p.begun // once the load has begun, these kinds may stand for a lack of backends
+	}
+	return errors.As(err, &sink.PartitionLimitError{})
+}
+
+// forgetOutcomes lets a retry decide again: a create may have conflicted with a row that was never stored.
+func (p *tablePart) forgetOutcomes() {
+	for _, i := range p.rows {
+		if row := &p.records.Rows[i]; row.Outcome != 0 {
+			row.Outcome, row.Reason = 0, ""
+		}
+	}
+}
+
+// narrow makes the retry filter out the rows that may have caused err. It reports false if nothing is left to try.
+func (p *tablePart) narrow(err error) bool {
+	switch {
+	case !p.begun || p.noPartitions != "":
+		return false
+	case p.checksAlone, errors.As(err, &sink.PartitionLimitError{}):
+		p.noPartitions = err.Error()
+	}
+	p.checksAlone = true
+	return true
+}
+
+// reportedTables is how many missing tables of a request are reported one by one. Each report takes a file, and in a
+// body of the wrong format each line may seem to name a table.
+const reportedTables = 16
+
+// reportTableless reports the rows that have no table to go to.
+func (s *Service) reportTableless(ctx context.Context, h *bepb.DirectHead, b *record.Batch, parts []tablePart) {
+	rest, reported := b.Nameless, 0
+	for i := range parts {
+		switch p := &parts[i]; {
+		case p.plan != nil:
+		case reported < reportedTables:
+			reported++
+			_ = p.report(ctx, meta.AsyncMode) // the answer has the reasons even if this fails
+		default:
+			rest = append(rest, p.rows...)
+		}
+	}
+	if len(rest) > 0 {
+		_ = (&tablePart{s: s, head: h, records: b, table: &record.Table{}, rows: rest}).report(ctx, meta.AsyncMode) // likewise
+	}
+}
+
+// report records bad rows that no load can take in the places where the bad rows of a load are found: the metrics,
+// SHOW STREAM LOAD, an error log, and t$rejected if there is one.
+func (p *tablePart) report(ctx context.Context, mode meta.CommitMode) error {
+	if len(p.rows) == 0 {
+		return nil
+	}
+	if p.plan == nil {
+		p.s.pipeline.CountTableless(len(p.rows))
+	}
+	d, err := p.open(mode)
+	if err != nil {
+		return d.load.Finish(err).Err
+	}
+	return d.load.Reject(ctx, cmp.Or(p.plan, &write.Plan{}), mode == meta.AsyncMode, len(p.rows), func(i int) (string, []byte) {
+		row := &p.records.Rows[p.rows[i]]
+		return row.Reason, p.records.Line(row, &d.line)
+	})
+}
+
+// overwriteWarning says how the rows of a stored load may have overwritten different rows, or returns "".
+func (d *partSource) overwriteWarning() string {
+	switch {
+	case d.collisions != nil && d.collisions.Warning != "":
+		return d.collisions.Warning
+	case d.key.Warning != "":
+		return d.key.Warning
+	case d.key.HasID && d.table.Has(record.Create) && !d.readsTable():
+		return "the action create may overwrite a document: to keep the first, it needs a UNIQUE KEY table and a cluster whose upgrade is finished"
+	case d.key.HasID && d.table.Versioned && d.stored.Sequence() == "":
+		return "version and if_seq_no are ignored, so a document may overwrite a newer one: give the table a sequence column"
+	}
+	return ""
+}
+
+// warn adds the warnings of a stored load to its Message, which an operator finds in SHOW STREAM LOAD. No protocol of
+// direct writes could tell the sender.
+func (d *partSource) warn() {
+	result := &d.load.Result
+	if d.rounded {
+		result.Message += ", but integers were rounded to a DOUBLE, since the column " + d.table.Layout.Exact + " cannot be added: " + d.refusal
+	}
+	if d.documents != nil && d.documents.Unsuited != "" {
+		result.Message += ", but some fields are only in doc, since they do not suit the column " + d.documents.Unsuited
+	}
+	text := d.overwriteWarning()
+	if text == "" {
+		return
+	}
+	result.Message += ", but " + text
+	d.s.pipeline.CountOverwrite()
+	isNew := d.s.warned.add(d.stored.ID)
+	if isNew {
+		d.s.pipeline.Logger.Warn("direct writes may overwrite different rows", "db", d.load.DB, "table", d.load.Table, "reason", text)
+	}
+}

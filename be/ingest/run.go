@@ -1,0 +1,202 @@
+package ingest
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"time"
+
+	"dorisgo/be/write"
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/load"
+	"dorisgo/meta"
+	"dorisgo/meta/priv"
+	"dorisgo/sql/partition"
+	"dorisgo/value"
+)
+
+// Open starts the load l, which must be zero. The caller must call Finish, also after an error.
+func (p *Pipeline) Open(l *Load, r Request) error {
+	l.p, l.Request = p, r
+	l.Limits, l.Result = p.Limits(), Result{Status: StatusSuccess, Message: "OK", Start: time.Now()}
+	rand.Read(l.id[:])
+	p.m.requests.Inc()
+	open := p.open.Add(1)
+	if open > p.MaxOpenLoads {
+		p.open.Add(-1)
+		return doriserr.New(doriserr.ExceededLimit, "too many open loads on this backend, try again later")
+	}
+	l.admitted = true
+	p.m.current.Inc()
+	return nil
+}
+
+// Run stores the rows of src, within the load's timeout.
+func (l *Load) Run(ctx context.Context, src Source) error {
+	l.Timeout = cmp.Or(l.Timeout, l.Limits.Timeout)
+	deadline, bounded := ctx.Deadline()
+	callerEnds := bounded && time.Until(deadline) <= l.Timeout
+	if !callerEnds {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, l.Timeout)
+		defer cancel()
+		deadline, _ = ctx.Deadline()
+	}
+	err := l.run(ctx, src)
+	if err != nil && !doriserr.Is(err, doriserr.Unknown) && !time.Now().Before(deadline) &&
+		(errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)) {
+		if callerEnds {
+			return doriserr.New(doriserr.Timeout, "load timeout: the request reached its time limit, which is a minute for a direct write")
+		}
+		return doriserr.New(doriserr.Timeout, "load timeout: the load took longer than %s, see header timeout", l.Timeout)
+	}
+	return err
+}
+
+// Check refuses a load that would fail before its first row. It reads and stores nothing.
+func (p *Pipeline) Check(ctx context.Context, r Request, src Source) error {
+	r.Limits = p.Limits()
+	_, err := (&Load{p: p, Request: r}).prepare(ctx, src)
+	return err
+}
+
+// prepare checks the privilege, finds the table, and has src map its fields to the columns.
+func (l *Load) prepare(ctx context.Context, src Source) (_ *load.Mapping, err error) {
+	l.started = time.Now()
+	if !l.User.Cluster && !l.Authorized {
+		host, _, _ := net.SplitHostPort(l.ClientAddr)
+		who, on := priv.Who{User: l.User.Name, Host: host}, meta.Scope{DB: l.DB, Table: l.Table}
+		if err := l.p.Tables.Authorize(ctx, who, cmp.Or(l.Rule, LoadRule), on); err != nil {
+			return nil, err
+		}
+	}
+	l.Plan, err = l.p.Tables.Plan(ctx, l.DB, l.Table)
+	l.Result.PlanTime = time.Since(l.started)
+	if err != nil {
+		return nil, err
+	}
+	if l.Temporary {
+		l.Plan = new(*l.Plan)
+		l.Plan.Table = l.Plan.Table.Temporaries()
+	}
+	return src.Map(ctx, l)
+}
+
+func (l *Load) run(ctx context.Context, src Source) (err error) {
+	defer doriserr.Catch(l.p.Logger, &err)
+	m, err := l.prepare(ctx, src)
+	if err != nil {
+		return err
+	}
+	filter, err := partition.NewFilter(l.Plan.Table, l.Partitions)
+	if err != nil {
+		return err
+	}
+	l.bad.open(l.p, &l.Request, l.Plan, &l.Result)
+	defer l.bad.close()
+	dec, o, err := src.Open(ctx, m, load.RowOptions{
+		Partitions: filter, Sink: &l.bad, Keep: l.bad.list, Canceled: ctx.Err,
+		Evaluate: func(p *load.Program, in *block.Block) (*block.Block, error) { return p.Eval(ctx, in) },
+	})
+	if err != nil {
+		return err
+	}
+	r, size := &l.reader, l.Limits.BlockBytes
+	*r = reader{Request: &l.Request, dec: dec, rows: load.NewRows(m, o), bad: &l.bad, size: size, least: min(firstStep(l.Length), size)}
+	defer r.share.Init(l.p.Memory).Release()
+	err = l.write(ctx)
+	l.report(ctx, err == nil)
+	return err
+}
+
+// report fills the Result with the counts and warnings of a load that has come as far as its rows.
+func (l *Load) report(ctx context.Context, stored bool) {
+	o, rows := &l.Result, l.reader.rows
+	o.Counts, o.Warnings, o.FirstError = rows.Counts(), append(l.Warnings, rows.Warnings()...), rows.FirstError()
+	if c := o.Counts; l.NoneSelected != "" && c.Total > 0 && c.Unselected-c.Expired >= c.Total {
+		o.Warnings = append(o.Warnings, l.NoneSelected)
+	}
+	if stored {
+		o.Warnings = append(o.Warnings, l.reloadWarnings(ctx)...)
+	}
+	if zone := cmp.Or(l.Location, l.Plan.Location); l.Temporary && partition.Splits(l.Plan.Table, l.Partitions, zone) != nil {
+		o.Warnings = append(o.Warnings, partition.ZoneWarning(l.Plan.Table, zone))
+	}
+	o.Bytes, o.ReadTime, o.ErrorURL = l.Received, l.Waited, l.ErrorURL()
+}
+
+// reloadWarnings warns if the table has gained a partition during the load, in a period that the history of a view
+// already holds. A UNIQUE KEY table refuses such rows.
+func (l *Load) reloadWarnings(ctx context.Context) []string {
+	before := l.Plan.Table
+	if len(l.Plan.Histories) == 0 || before.ClosesPeriods() {
+		return nil
+	}
+	now, _ := l.p.Tables.Plan(ctx, l.DB, l.Table) // the table may be gone by now
+	if now == nil || now.Table == before || now.Table.ID != before.ID {
+		return nil
+	}
+	var expired []*meta.Partition
+	for _, history := range l.Plan.Histories {
+		// Only TRUNCATE gives a history's partition an epoch.
+		expired = append(expired, slices.DeleteFunc(meta.AsExpired(history.Partitions), func(p *meta.Partition) bool { return p.Epoch != 0 })...)
+		for _, d := range before.PendingFor(history.ID) {
+			expired = append(expired, d.Partition)
+		}
+	}
+	for _, p := range now.Table.GainedSince(before) {
+		if slices.ContainsFunc(expired, p.Overlaps) {
+			return []string{fmt.Sprintf("The new partition %s is in a period that has expired into the history of a materialized view, "+
+				"which counts rows twice if they were loaded before: DELETE that period from the history before you load it again.", p.Name)}
+		}
+	}
+	return nil
+}
+
+// Reject takes the place of Run and Finish for a load of n > 0 rows that are all bad. It puts the rows into the error
+// log, and into t$rejected if plan has one. It returns an error only if the rows could not be stored there.
+func (l *Load) Reject(ctx context.Context, plan *write.Plan, async bool, n int, row func(i int) (reason string, line []byte)) error {
+	const shownBytes = 4096
+	o, firstReason := &l.Result, ""
+	l.bad.open(l.p, &l.Request, plan, o)
+	for i := range n {
+		reason, line := row(i)
+		if l.bad.list != nil {
+			l.bad.list.Add(int64(i+1), reason, line)
+		}
+		line = value.TruncateUTF8(line, shownBytes)
+		l.bad.RowError(reason, line)
+		if i == 0 {
+			firstReason, o.FirstError = reason, fmt.Sprintf("%s. Src line: %s", reason, line)
+		}
+	}
+	o.Label, o.ErrorURL, o.Counts = l.label(), l.ErrorURL(), load.Counts{Total: int64(n), Filtered: int64(n)}
+	l.bad.close()
+	err := l.bad.keep(ctx, async)
+	l.Finish(doriserr.New(doriserr.DataQuality, "all rows are bad, the first because: %s", firstReason))
+	return err
+}
+
+// Finish ends a load. err is the error of Open or Run, or the caller's reason not to run the load.
+func (l *Load) Finish(err error) *Result {
+	p, o := l.p, &l.Result
+	if l.admitted {
+		p.m.current.Dec()
+		p.open.Add(-1)
+	}
+	if err != nil {
+		o.fail(err)
+	}
+	o.Label, o.Comment, o.TwoPhase, o.Quiet = cmp.Or(o.Label, l.Label), l.Comment, l.TwoPhase, l.Quiet
+	o.DB, o.Table, o.User, o.ClientAddr, o.LoadTime = l.DB, l.Table, l.User.Name, l.ClientAddr, time.Since(o.Start)
+	p.m.count(o)
+	if p.Finished != nil && l.User != (User{}) {
+		p.Finished(o)
+	}
+	return o
+}
