@@ -56,8 +56,8 @@ func (sel *selector) outfile(ctx context.Context, tr *translate.Translated) (*be
 		if c.Type.IsInstant() {
 			out.TimeZone = sel.vars.Location().String()
 		}
-		if c.Type.HasLocalZone() && into.Format == "parquet" && !value.IsFixed(s.vars.Location()) {
-			s.user.Warn("column '" + c.Name + "' is written as local times, so an hour that the clocks repeat will load back as the first of the two: cast it to TIMESTAMPTZ")
+		if c.Type.HasLocalZone() && tr.Outfile.Format == "parquet" && !value.IsFixed(sel.vars.Location()) {
+			sel.user.Warn("column '" + c.Name + "' is written as local times, so an hour that the clocks repeat will load back as the first of the two: cast it to TIMESTAMPTZ")
 		}
 	}
 	for _, r := range sel.srv.repositories() {
