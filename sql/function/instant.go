@@ -104,6 +104,9 @@ func (t *Translator) castInstant(x Value, typ value.Type) (Value, error) {
 		}
 		return NullOf(typ), nil
 	}
+	if x.Class() == DateClass {
+		x = t.Stored(x)
+	}
 	local, err := t.castTemporal(x, AnInstant.Local())
 	if err != nil {
 		return local, err

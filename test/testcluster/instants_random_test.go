@@ -166,7 +166,7 @@ func (w *clockWorld) moment(depth int, leaves ...string) moment {
 		return of(func(id int) time.Time { return []moment{y, x}[id%2].in(id) },
 			"if(id % 2, $x, $y)", "CASE id % 2 WHEN 0 THEN $y ELSE $x END", "coalesce(if(id % 2, $x, NULL), $y)")
 	}
-	return of(x.in, "coalesce($x, '2000-01-01')", "ifnull($x, now())", "nvl($x, 'never')", "nullif($x, '2000-01-01')", "timestamp($x)", "from_unixtime(unix_timestamp($x))")
+	return of(x.in, "coalesce($x, '2000-01-01')", "ifnull($x, now())", "nvl($x, 'never')", "nullif($x, '2000-01-01')", "timestamp($x)", "CAST($x AS TIMESTAMPTZ)", "from_unixtime(unix_timestamp($x))")
 }
 
 var (
