@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"iter"
+	"strings"
 
 	"github.com/duckdb/duckdb-go/v2/mapping"
 
@@ -78,6 +79,10 @@ func (d *DB) start(ctx context.Context, q *Query) (*Rows, error) {
 	return r, nil
 }
 
+// manySelects is the most SELECTs of a query whose correlated subqueries the planner may rewrite as CTEs. That step cannot
+// be interrupted, and its time grows with the fifth power of their number: 0.4 s for 30, and 25 s for 70.
+const manySelects = 32
+
 func (r *Rows) start(q *Query) error {
 	for _, in := range q.Tables {
 		if err := r.conn.create(r.ctx, in, q); err != nil {
@@ -85,6 +90,9 @@ func (r *Rows) start(q *Query) error {
 		}
 	}
 	err := r.conn.fitBuffers(r.ctx, q)
+	if err == nil && strings.Count(q.SQL, "SELECT ") > manySelects {
+		err = r.conn.exec(r.ctx, "SET delim_join_as_cte=false")
+	}
 	if err != nil {
 		return err
 	}

@@ -380,3 +380,13 @@ func TestRowsBeyondMemory(t *testing.T) {
 		t.Errorf("%s: %v", doriserr.KindOf(err), err)
 	}
 }
+
+func TestManySubqueriesAreNotRewrittenAsCTEs(t *testing.T) {
+	d, _ := open(t)
+	for _, c := range []struct{ subqueries, want int64 }{{manySelects, 0}, {manySelects - 1, 1}} {
+		sql := "SELECT current_setting('delim_join_as_cte')::BIGINT" + strings.Repeat(" + (SELECT 0)", int(c.subqueries))
+		if got := single(t, d, &Query{SQL: sql}); got != c.want {
+			t.Errorf("with %d subqueries, delim_join_as_cte is %d", c.subqueries, got)
+		}
+	}
+}
