@@ -30,7 +30,11 @@ func Splits(t *meta.Table, names []string, zone *time.Location) (splits []Split)
 			if bound <= value.MinDateTime || bound > value.MaxDateTime || from == to {
 				continue
 			}
-			shift := other.Instant(own.Local(bound)) - bound
+			local := own.Local(bound)
+			if bound == to { // the clocks may jump ahead at the end, even by a day
+				local = min(local, own.Local(bound-1)+1)
+			}
+			shift := other.Instant(local) - bound
 			at := bound + shift%(to-from)
 			// A statement that names such a partition and selects its local times finds none of its rows.
 			mistaken := bound == from && at == from && shift != 0 && len(names) > 0 && firstType(t).HasLocalZone()
