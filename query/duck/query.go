@@ -33,9 +33,14 @@ type Query struct {
 // ends. The caller closes the Rows. Errors are worded for clients; those of a
 // context are its cause.
 func (d *DB) Query(ctx context.Context, q *Query) (*Rows, error) {
-	first := d.engineFor(q)
-	r, err := first.start(ctx, q)
-	if wasInvalid(err) || first != d && doriserr.Is(clientError(err), doriserr.ExceededLimit) {
+	if d.suitsSmall(q) {
+		r, err := d.small.complete(ctx, q)
+		if !wasInvalid(err) && !doriserr.Is(clientError(err), doriserr.ExceededLimit) {
+			return r, clientError(err)
+		}
+	}
+	r, err := d.start(ctx, q)
+	if wasInvalid(err) {
 		r, err = d.start(ctx, q)
 	}
 	if err != nil {

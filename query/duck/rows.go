@@ -31,6 +31,8 @@ type Rows struct {
 	// chunk is read from row at on.
 	chunk mapping.DataChunk
 	at    int
+	// computed are the blocks of a finished query that Next has not returned yet.
+	computed []*block.Block
 }
 
 // Columns are the result's columns.
@@ -41,6 +43,11 @@ func (r *Rows) Columns() []value.Column { return r.cols }
 // interrupted when ctx or the context of Query ends. After an error only Close
 // is left to call.
 func (r *Rows) Next(ctx context.Context) (*block.Block, error) {
+	if len(r.computed) > 0 {
+		b := r.computed[0]
+		r.computed = r.computed[1:]
+		return b, nil
+	}
 	for !r.done {
 		if r.chunk.Ptr == nil {
 			chunk, err := r.fetch(ctx)
@@ -126,7 +133,7 @@ func (r *Rows) Close() error {
 	if r.closed {
 		return nil
 	}
-	r.closed, r.done = true, true
+	r.closed, r.done, r.computed = true, true, nil
 	r.cancel()
 	r.dropChunk()
 	mapping.DestroyResult(&r.res)

@@ -1,5 +1,14 @@
 package duck
 
+import (
+	"context"
+	"errors"
+	"io"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+)
+
 // A query over a few rows spends a third of its time on waking the engine's threads and dividing
 // its work among them. DuckDB has one number of threads for a whole instance, so such queries go to
 // a second instance, which works on its callers' threads alone.
@@ -34,8 +43,7 @@ func openSmall(o Options, slots chan struct{}) (*DB, error) {
 	return small, err
 }
 
-// small reports whether the query has few rows to work on, and can read them again. Without a
-// join, it has gathered all that it needs before its first row, so it runs out of memory in time to start over.
+// small reports whether the query has few rows to work on, and can read them again.
 func (q *Query) small() bool {
 	if !q.Unjoined || q.Wide || len(q.Tables) != 1 {
 		return false
@@ -50,13 +58,33 @@ func (q *Query) small() bool {
 	return in.Rows == nil && len(in.Files)+len(in.Runs) == 0 && !in.fedInParallel() && in.fedRows() <= smallRows && bytes <= smallBytes
 }
 
-// engineFor chooses the DB in which a query starts.
-func (d *DB) engineFor(q *Query) *DB {
-	if d.small == nil || !q.small() {
-		return d
+// suitsSmall reports whether a query should start in the second instance.
+func (d *DB) suitsSmall(q *Query) bool {
+	return d.small != nil && q.small() && d.smallQueries.Add(1) > smallAfter
+}
+
+var errLargeResult = doriserr.New(doriserr.ExceededLimit, "the result of a small query is too large")
+
+// complete runs a query to its end. The instance may run out of memory at any row, and a query
+// can start over only as long as its caller has seen none.
+func (d *DB) complete(ctx context.Context, q *Query) (*Rows, error) {
+	r, err := d.start(ctx, q)
+	if err != nil {
+		return nil, err
 	}
-	if seen := d.smallQueries.Add(1); seen <= smallAfter {
-		return d
+	var blocks []*block.Block
+	for bytes := 0; bytes <= smallBytes; {
+		b, err := r.Next(ctx)
+		if errors.Is(err, io.EOF) {
+			r.computed = blocks
+			return r, nil
+		}
+		if err != nil {
+			r.Close()
+			return nil, err
+		}
+		blocks, bytes = append(blocks, b), bytes+b.Bytes()
 	}
-	return d.small
+	r.Close()
+	return nil, errLargeResult
 }
