@@ -67,7 +67,7 @@ func (p *tablePart) runLoad(ctx context.Context, mode meta.CommitMode) error {
 	}
 	p.badKept = p.badKept || d.load.KeptBadRows()
 	if err == nil {
-		d.warn()
+		d.warn(ctx)
 	} else if d.collisions != nil {
 		d.collisions.Undo()
 	}
@@ -164,7 +164,7 @@ func (d *partSource) overwriteWarning() string {
 
 // warn adds the warnings of a stored load to its Message, which an operator finds in SHOW STREAM LOAD. No protocol of
 // direct writes could tell the sender.
-func (d *partSource) warn() {
+func (d *partSource) warn(ctx context.Context) {
 	result := &d.load.Result
 	if d.rounded {
 		result.Message += ", but integers were rounded to a DOUBLE, since the column " + d.table.Layout.Exact + " cannot be added: " + d.refusal
@@ -172,14 +172,19 @@ func (d *partSource) warn() {
 	if d.documents != nil && d.documents.Unsuited != "" {
 		result.Message += ", but some fields are only in doc, since they do not suit the column " + d.documents.Unsuited
 	}
-	text := d.overwriteWarning()
-	if text == "" {
-		return
+	add := func(event, text string) {
+		result.Message += ", but " + text
+		isNew := d.s.warned.add(d.stored.ID, event)
+		if isNew {
+			d.s.pipeline.Logger.Warn(event, "db", d.load.DB, "table", d.load.Table, "reason", text)
+		}
 	}
-	result.Message += ", but " + text
-	d.s.pipeline.CountOverwrite()
-	isNew := d.s.warned.add(d.stored.ID)
-	if isNew {
-		d.s.pipeline.Logger.Warn("direct writes may overwrite different rows", "db", d.load.DB, "table", d.load.Table, "reason", text)
+	if text := d.overwriteWarning(); text != "" {
+		d.s.pipeline.CountOverwrite()
+		add("direct writes may overwrite different rows", text)
+	}
+	// The part's plan is older than the load's, and lacks the partitions that addDistantPartitions has made.
+	if text := d.load.ReloadWarning(ctx, d.plan.Table); text != "" {
+		add("direct writes may count twice in a materialized view", "the "+text)
 	}
 }

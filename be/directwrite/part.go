@@ -22,26 +22,32 @@ type Service struct {
 	// recent has the latest keys of rows, and points those of record.Series. In one set they would push each other out.
 	recent, points record.RecentKeys
 	leases         write.Leases
-	// warned has the tables for which the log has a warning.
-	warned hourlyTables
+	// warned has the warnings that the log has got.
+	warned hourlyWarnings
 }
 
-// hourlyTables is a set of table ids that empties every hour. It is safe for concurrent use.
-type hourlyTables struct {
+// hourlyWarnings is a set of warnings about tables that empties every hour. It is safe for concurrent use.
+type hourlyWarnings struct {
 	mu    sync.Mutex
 	since time.Time
-	ids   map[int64]bool
+	seen  map[warningKey]bool
 }
 
-// add adds an id, and reports whether the id was new.
-func (h *hourlyTables) add(id int64) bool {
+type warningKey struct {
+	tableID int64
+	event   string
+}
+
+// add adds a warning about a table, and reports whether the warning was new.
+func (h *hourlyWarnings) add(tableID int64, event string) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if time.Since(h.since) > time.Hour {
-		h.since, h.ids = time.Now(), map[int64]bool{}
+		h.since, h.seen = time.Now(), map[warningKey]bool{}
 	}
-	known := h.ids[id]
-	h.ids[id] = true
+	key := warningKey{tableID, event}
+	known := h.seen[key]
+	h.seen[key] = true
 	return !known
 }
 

@@ -122,7 +122,9 @@ func (l *Load) report(ctx context.Context, stored bool) {
 		o.Warnings = append(o.Warnings, l.NoneSelected)
 	}
 	if stored {
-		o.Warnings = append(o.Warnings, l.reloadWarnings(ctx)...)
+		if text := l.ReloadWarning(ctx, l.Plan.Table); text != "" {
+			o.Warnings = append(o.Warnings, "The "+text)
+		}
 	}
 	if zone := cmp.Or(l.Location, l.Plan.Location); l.Temporary && partition.Splits(l.Plan.Table, l.Partitions, zone) != nil {
 		o.Warnings = append(o.Warnings, partition.ZoneWarning(l.Plan.Table, zone))
@@ -130,16 +132,15 @@ func (l *Load) report(ctx context.Context, stored bool) {
 	o.Bytes, o.ReadTime, o.ErrorURL = l.Received, l.Waited, l.ErrorURL()
 }
 
-// reloadWarnings warns if the table has gained a partition during the load, in a period that the history of a view
-// already holds. A UNIQUE KEY table refuses such rows.
-func (l *Load) reloadWarnings(ctx context.Context) []string {
-	before := l.Plan.Table
+// ReloadWarning returns a sentence without its first word "the", if the table has gained a partition since before, in a
+// period that the history of a view already holds. A UNIQUE KEY table refuses such rows, and needs no warning.
+func (l *Load) ReloadWarning(ctx context.Context, before *meta.Table) string {
 	if len(l.Plan.Histories) == 0 || before.ClosesPeriods() {
-		return nil
+		return ""
 	}
 	now, _ := l.p.Tables.Plan(ctx, l.DB, l.Table) // the table may be gone by now
 	if now == nil || now.Table == before || now.Table.ID != before.ID {
-		return nil
+		return ""
 	}
 	var expired []*meta.Partition
 	for _, history := range l.Plan.Histories {
@@ -151,11 +152,11 @@ func (l *Load) reloadWarnings(ctx context.Context) []string {
 	}
 	for _, p := range now.Table.GainedSince(before) {
 		if slices.ContainsFunc(expired, p.Overlaps) {
-			return []string{fmt.Sprintf("The new partition %s is in a period that has expired into the history of a materialized view, "+
-				"which counts rows twice if they were loaded before: DELETE that period from the history before you load it again.", p.Name)}
+			return fmt.Sprintf("new partition %s is in a period that has expired into the history of a materialized view, "+
+				"which counts rows twice if they were loaded before: DELETE that period from the history before you load it again.", p.Name)
 		}
 	}
-	return nil
+	return ""
 }
 
 // Reject takes the place of Run and Finish for a load of n > 0 rows that are all bad. It puts the rows into the error

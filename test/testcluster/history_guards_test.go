@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"time"
 
 	"dorisgo/be/ingest"
 	"dorisgo/be/streamload"
+	"dorisgo/rpc/bepb"
 )
 
 // warned wants a text among the warnings of the last statement, or no warning if the text is empty.
@@ -89,6 +91,23 @@ func historyWarnsALoad(w *historyWorld) {
 }
 
 // Each day loses rows in the history, gets other rows, and expires again.
+// A direct write makes the partition of a distant period before its load, and that of a recent period during the load.
+func historyWarnsADirectWrite(w *historyWorld) {
+	const distant, day = 1600000000, 86400
+	recent, be := time.Now().Unix()-4*day, w.c.BEs[0].Node
+	w.run("CREATE TABLE t (time DATETIME NOT NULL, dev VARCHAR(9), n BIGINT)"+strings.Replace(byDay, "(at", "(time", 1)+`1 PROPERTIES ("ttl" = "1d")`,
+		fmt.Sprintf("INSERT INTO t VALUES (from_unixtime(%d), 'a', 1), (from_unixtime(%d), 'a', 1)", distant, recent))
+	w.outlive("SELECT dev, sum(n) AS total FROM t GROUP BY 1")
+	must(w.t, be.Catalog.Wait(w.t.Context(), w.table("t").ModIndex))
+	for at, want := range map[int64]bool{distant: true, recent: true, distant - 9*day: false, recent + 4*day: false} {
+		toBackend(w.t, w.c, 0).want("/write?db=d&precision=s", fmt.Sprint("t,dev=a n=2i ", at), 204, "", "group_commit", "off_mode")
+		loads, _ := be.History.Find(&bepb.StreamLoadsRequest{Db: "d"})
+		if got := loads[len(loads)-1].Message; strings.Contains(got, ", but the new partition p") != want {
+			w.t.Errorf("a point at %d: the message is %q", at, got)
+		}
+	}
+}
+
 func historyRecoveredAfterDelete(w *historyWorld) {
 	days := []struct {
 		deleted, loaded, deletedAgain string

@@ -36,7 +36,7 @@ func newHistoryWorld(t *testing.T, o Options, replicas int32) *historyWorld {
 		c.Raft.HeartbeatTimeout, c.Raft.ElectionTimeout, c.Raft.LeaderLease = time.Hour, time.Hour, time.Hour
 	}
 	o.TuneBackend = func(c *be.Config) {
-		c.UserFiles, c.EagerSummaries, c.Storage.InlineLimitBytes, c.Storage.CompactMinFiles = dir, true, 500, 2
+		c.UserFiles, c.EagerSummaries, c.Storage.InlineLimitBytes, c.Storage.CompactMinFiles, c.LoadRecords = dir, true, 500, 2, 10
 	}
 	c := startWith(t, o)
 	w := &historyWorld{connect(t, c, 0), t, c}
@@ -140,7 +140,7 @@ func TestHistory(t *testing.T) {
 		"keys": historyOfKeys, "backfill": historyOfABackfill, "points": historyOfPoints, "drop": historyDropped,
 		"full disk": historyOnAFullDisk, "turns": historiesTakeTurns,
 		"reload": historyReloaded, "recover beside late rows": historyRecoveredBesideLateRows,
-		"warnings": historyWarns, "warning of a load": historyWarnsALoad, "recover after a delete": historyRecoveredAfterDelete, "replace": historyReplaced, "late deletes": historyOfLateDeletes,
+		"warnings": historyWarns, "warning of a load": historyWarnsALoad, "warning of a direct write": historyWarnsADirectWrite, "recover after a delete": historyRecoveredAfterDelete, "replace": historyReplaced, "late deletes": historyOfLateDeletes,
 		"privileges": historyOfAnotherUser, "rename": historyRenamed, "not a number": historyOfNaN, "overflow": historyOverflows,
 	} {
 		t.Run(name, func(t *testing.T) {
