@@ -65,22 +65,17 @@ func dial(t testing.TB, port int) *client {
 }
 
 // load sends a Stream Load and reads its answer, which ends with a line of a brace.
-func (c *client) load(request []byte) error {
-	_, err := c.w.Write(request)
-	for line := []byte(nil); err == nil && string(line) != "}\n"; line, err = c.r.ReadSlice('\n') {
-		if bytes.Contains(line, []byte(`"Message"`)) && !bytes.Contains(line, []byte(`"OK"`)) {
-			return fmt.Errorf("the load failed: %s", line)
-		}
-	}
-	return err
-}
+func (c *client) load(request []byte) error { return c.send(request, "}\n", `"Message"`, `"OK"`) }
 
 // writeLines sends an Influx request and reads its answer, which has no body.
-func (c *client) writeLines(request []byte) error {
+func (c *client) writeLines(request []byte) error { return c.send(request, "\r\n", "HTTP/", " 204 ") }
+
+// send reads the answer to a request up to the line last. The line that has key must also have want.
+func (c *client) send(request []byte, last, key, want string) error {
 	_, err := c.w.Write(request)
-	for line := []byte(nil); err == nil && string(line) != "\r\n"; line, err = c.r.ReadSlice('\n') {
-		if bytes.HasPrefix(line, []byte("HTTP/")) && !bytes.Contains(line, []byte(" 204 ")) {
-			return fmt.Errorf("the write failed: %s", line)
+	for line := []byte(nil); err == nil && string(line) != last; line, err = c.r.ReadSlice('\n') {
+		if bytes.Contains(line, []byte(key)) && !bytes.Contains(line, []byte(want)) {
+			return fmt.Errorf("the load failed: %s", line)
 		}
 	}
 	return err

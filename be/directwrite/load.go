@@ -172,19 +172,19 @@ func (d *partSource) warn(ctx context.Context) {
 	if d.documents != nil && d.documents.Unsuited != "" {
 		result.Message += ", but some fields are only in doc, since they do not suit the column " + d.documents.Unsuited
 	}
-	add := func(event, text string) {
+	add := func(logged *hourlyTables, event, text string) {
 		result.Message += ", but " + text
-		isNew := d.s.warned.add(d.stored.ID, event)
+		isNew := logged.add(d.stored.ID)
 		if isNew {
 			d.s.pipeline.Logger.Warn(event, "db", d.load.DB, "table", d.load.Table, "reason", text)
 		}
 	}
 	if text := d.overwriteWarning(); text != "" {
 		d.s.pipeline.CountOverwrite()
-		add("direct writes may overwrite different rows", text)
+		add(&d.s.overwrites, "direct writes may overwrite different rows", text)
 	}
 	// The part's plan is older than the load's, and lacks the partitions that addDistantPartitions has made.
 	if text := d.load.ReloadWarning(ctx, d.plan.Table); text != "" {
-		add("direct writes may count twice in a materialized view", "the "+text)
+		add(&d.s.reloads, "direct writes may count twice in a materialized view", "the "+text)
 	}
 }

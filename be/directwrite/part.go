@@ -1,16 +1,22 @@
 package directwrite
 
 import (
+	"context"
 	"errors"
+	"net"
+	"slices"
 	"sync"
 	"time"
 
 	"dorisgo/be/ingest"
 	"dorisgo/be/write"
+	"dorisgo/doriserr"
 	"dorisgo/load/bulk"
 	"dorisgo/load/record"
 	"dorisgo/meta"
+	"dorisgo/meta/priv"
 	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/fepb"
 )
 
 // Service turns each table's part of a direct write into a load of the pipeline. It is safe for concurrent use.
@@ -22,32 +28,26 @@ type Service struct {
 	// recent has the latest keys of rows, and points those of record.Series. In one set they would push each other out.
 	recent, points record.RecentKeys
 	leases         write.Leases
-	// warned has the warnings that the log has got.
-	warned hourlyWarnings
+	// overwrites and reloads have the tables for which the log has a warning of that kind.
+	overwrites, reloads hourlyTables
 }
 
-// hourlyWarnings is a set of warnings about tables that empties every hour. It is safe for concurrent use.
-type hourlyWarnings struct {
+// hourlyTables is a set of table ids that empties every hour. It is safe for concurrent use.
+type hourlyTables struct {
 	mu    sync.Mutex
 	since time.Time
-	seen  map[warningKey]bool
+	seen  map[int64]bool
 }
 
-type warningKey struct {
-	tableID int64
-	event   string
-}
-
-// add adds a warning about a table, and reports whether the warning was new.
-func (h *hourlyWarnings) add(tableID int64, event string) bool {
+// add adds an id, and reports whether the id was new.
+func (h *hourlyTables) add(id int64) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if time.Since(h.since) > time.Hour {
-		h.since, h.seen = time.Now(), map[warningKey]bool{}
+		h.since, h.seen = time.Now(), map[int64]bool{}
 	}
-	key := warningKey{tableID, event}
-	known := h.seen[key]
-	h.seen[key] = true
+	known := h.seen[id]
+	h.seen[id] = true
 	return !known
 }
 
@@ -99,4 +99,174 @@ func (p *tablePart) mayLease() bool { return p.s.writer.Sink.FeatureLevel() >= w
 // asRetryable strips err of its kind, so that the client is told to retry.
 func asRetryable(p *tablePart, err error) error {
 	return errors.New("cannot write to table " + p.table.Name + ": " + err.Error())
+}
+
+// leaderTries bounds how often a part asks the leader for its table, or for partitions. A part asks again if another
+// request was first to take a name or a period.
+const leaderTries = 8
+
+// prepare checks the privilege, and finds the table and its columns or has them made. Nothing is made for bad rows.
+func (s *Service) prepare(ctx context.Context, p *tablePart) error {
+	mostColumns, refused, claims := 0, false, s.writer.Sink.FeatureLevel() >= meta.ClaimLevel
+	var asked *meta.Table // the table as it was before the last request
+	for range leaderTries {
+		err := s.bind(ctx, p)
+		if err != nil || p.table.Good == 0 || refused {
+			return err
+		}
+		if p.isComplete(claims) {
+			return nil
+		}
+		r := p.request(mostColumns, claims)
+		if r == nil && asked != nil && asked.ID == p.stored.ID && asked.SchemaVersion == p.stored.SchemaVersion {
+			return nil
+		} else if r == nil {
+			// Rows conflict with a table or column that the leader may have just made for another
+			// name. The leader answers this empty request once it has recorded the claim.
+			r = &fepb.EnsureTableRequest{User: p.head.User, Client: p.head.Client, Db: p.head.Db, Table: p.table.Name}
+		}
+		asked = p.stored
+		reply, err := s.writer.Sink.EnsureTable(ctx, r)
+		if err != nil {
+			return err
+		}
+		if reply.Refusal != "" {
+			p.refusal, refused, mostColumns = reply.Refusal, reply.MaxColumns == 0, int(reply.MaxColumns)
+		}
+	}
+	return doriserr.New(doriserr.NotAdmitted, "the columns of table %s keep changing: send the request again", p.table.Name)
+}
+
+// bind finds the part's table and columns as they are now.
+func (s *Service) bind(ctx context.Context, p *tablePart) (err error) {
+	tables, h, t := s.pipeline.Tables, p.head, p.table
+	t.Resolve(func(name string) *meta.Table { return s.writer.Tables.Find(h.Db, name) })
+	host, _, _ := net.SplitHostPort(h.Client)
+	p.plan = nil
+	if err := tables.Authorize(ctx, priv.Who{User: h.User, Host: host}, ingest.LoadRule, meta.Scope{DB: h.Db, Table: t.Name}); err != nil {
+		return err
+	}
+	p.plan, err = tables.Plan(ctx, h.Db, t.Name)
+	switch {
+	case err == nil:
+		p.bindTo(p.plan.Table)
+	case doriserr.Is(err, doriserr.UnknownTable), doriserr.Is(err, doriserr.UnknownDatabase):
+		p.bindTo(&meta.Table{})
+	default:
+		return err
+	}
+	return nil
+}
+
+func (p *tablePart) bindTo(t *meta.Table) {
+	if t != p.stored {
+		p.stored, p.Binding, p.key = t, p.table.Bind(t), record.KeyOf(t, p.table.Layout)
+		p.documents = bulk.ColumnsOf(p.table, t, p.head.Option)
+		p.rejectActions()
+	}
+}
+
+// getsKeyedTable reports whether the part's table is still to be made, and needs a key for updates.
+func (p *tablePart) getsKeyedTable() bool {
+	return p.stored.ID == 0 && p.table.Has(record.Update) && p.mayLease()
+}
+
+// rejectActions marks the deletes and updates that cannot find their rows as bad.
+func (p *tablePart) rejectActions() {
+	for _, action := range []record.Action{record.Delete, record.Update} {
+		if !p.table.Has(action) || p.getsKeyedTable() {
+			continue
+		}
+		reason := p.key.RefusesAction(action)
+		if action == record.Update && !p.mayLease() {
+			reason = "the action update needs feature level 4: finish the cluster's upgrade"
+		}
+		for _, i := range p.rows {
+			if row := &p.records.Rows[i]; row.Action == action && row.Reason == "" && reason != "" {
+				row.Reason = reason
+				p.table.Good--
+			}
+		}
+	}
+}
+
+// isComplete reports whether the part has its table and all its columns. claims says that the cluster keeps claims.
+func (p *tablePart) isComplete(claims bool) bool {
+	if !claims {
+		return !slices.Contains(p.Places, -1)
+	}
+	return p.Names == nil && p.stored.ClaimedBy() == p.table.Sent
+}
+
+// request returns what the leader has to do for the part, or nil. mostColumns is 0 unless the leader has refused an
+// earlier request for that limit.
+func (p *tablePart) request(mostColumns int, claims bool) *fepb.EnsureTableRequest {
+	h, t := p.head, p.table
+	due := claims && p.stored.ClaimedBy() != t.Sent
+	used := p.usedColumns(mostColumns)
+	if used == nil {
+		return nil
+	}
+	r := &fepb.EnsureTableRequest{
+		User: h.User, Client: h.Client, Db: h.Db, Table: t.Name, Sent: t.Sent,
+		KeyColumns: int32(t.Layout.Key), Time: t.Layout.Time, Searched: t.Layout.Searched, Indexed: t.Layout.Indexed, Series: t.Layout.Series,
+	}
+	for i, c := range t.Columns {
+		if !used[i] {
+			continue
+		}
+		wanted := &fepb.WantedColumn{Name: p.Name(p.stored, i), Type: c.Type, Tag: c.Role == record.Tag || slices.Contains(t.Layout.Tags, c.Name)}
+		if p.Unclaimed != nil {
+			wanted.Sent = p.Unclaimed[i]
+		}
+		r.Columns, due = append(r.Columns, wanted), due || p.Places[i] < 0 || claims && wanted.Sent != ""
+	}
+	if !due {
+		return nil
+	}
+	if p.getsKeyedTable() {
+		key := []*fepb.WantedColumn{{Name: record.IDColumn, Type: "VARCHAR(512)"}, {Name: record.IndexColumn, Type: "VARCHAR(255)"}}
+		rest := slices.DeleteFunc(r.Columns, func(c *fepb.WantedColumn) bool { return c.Name == record.IDColumn })
+		r.Columns, r.KeyColumns, r.Time = append(key, rest...), int32(len(key)), ""
+	}
+	return r
+}
+
+// usedColumns marks the layout's columns, and the columns of the rows that suit the table and keep it within most
+// columns, unless most is 0. It returns nil if there is no such row.
+func (p *tablePart) usedColumns(most int) []bool {
+	used, total, some := make([]bool, len(p.Places)), len(p.stored.Visible()), false
+	for i := range p.table.Layout.Columns {
+		used[i] = true
+		if p.Places[i] < 0 {
+			total++
+		}
+	}
+	series := p.key.Series(p.table, &p.Binding)
+	for _, i := range p.rows {
+		row, more := &p.records.Rows[i], 0
+		values := p.records.Values(row)
+		for _, v := range values {
+			if !used[v.Column] && p.Places[v.Column] < 0 {
+				more++
+			}
+		}
+		if row.Reason != "" || most > 0 && total+more > most || slices.ContainsFunc(values, p.conflicts) || series.CheckTags(values) != "" {
+			continue
+		}
+		for _, v := range values {
+			used[v.Column] = true
+		}
+		total, some = total+more, true
+	}
+	if !some {
+		return nil
+	}
+	return used
+}
+
+// conflicts reports whether a value has a column of another type.
+func (p *tablePart) conflicts(v record.Value) bool {
+	at := p.Places[v.Column]
+	return at >= 0 && !v.Kind.Fits(p.stored.Columns[at].Type) && !p.documents.Spares(at)
 }

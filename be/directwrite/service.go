@@ -2,7 +2,7 @@
 // bodies name their tables and columns. The protocols are in package direct, and their decoders in package load.
 //
 // Service.Write (service.go) receives and decodes the whole body (body.go), and has the leader add missing
-// tables, columns and partitions (tables.go, partitions.go). Each table's part (part.go) then becomes one load
+// tables, columns and partitions (part.go, partitions.go). Each table's part then becomes one load
 // (load.go, rows.go). A load that creates or updates documents by their ids runs under a table lease (change.go).
 package directwrite
 
@@ -32,10 +32,8 @@ func NewService(p *ingest.Pipeline, w *write.Writer) *Service {
 // Write either calls r.Done, or fails without having stored a row.
 func (s *Service) Write(ctx context.Context, r *Request) (err error) {
 	defer doriserr.Catch(s.pipeline.Logger, &err)
-	if r.Head.Mode != "" {
-		if err := ingest.CheckMode(r.Head.Mode); err != nil {
-			return err
-		}
+	if err := ingest.CheckMode(r.Head.Mode); err != nil {
+		return err
 	}
 	var body requestBody
 	defer body.release()
@@ -45,7 +43,10 @@ func (s *Service) Write(ctx context.Context, r *Request) (err error) {
 	db := r.Head.Db
 	b, err := body.decode(ctx, func(b *record.Batch) error {
 		b.Find = func(table string) *meta.Table { return s.writer.Tables.Find(db, table) }
-		b.Stored = func() []*meta.Table { return s.tablesOf(db) }
+		b.Stored = func() []*meta.Table {
+			d, ok := s.writer.Tables.Catalog.Database(db)
+			return slices.DeleteFunc(s.writer.Tables.Catalog.Tables(), func(t *meta.Table) bool { return !ok || t.DBID != d.ID })
+		}
 		return r.Decode(b)
 	})
 	if err != nil {

@@ -120,19 +120,11 @@ func (f *fakeBackend) GroupCommit(ctx context.Context, l *write.GroupLoad) (grou
 		return groupcommit.Ack{}, f.groupErr
 	}
 	var rows []string
-	for b := l.Block; ; {
-		if l.Own != nil {
-			var err error
-			if b, err = l.Own.Next(ctx); errors.Is(err, io.EOF) {
-				break
-			} else if err != nil {
-				return groupcommit.Ack{}, err
-			}
-		}
-		rows = append(rows, loadtest.Dump(f.t, b)...)
-		if l.Own == nil {
-			break
-		}
+	var err error
+	if l.Own == nil {
+		rows = loadtest.Dump(f.t, l.Block)
+	} else if rows, err = f.drain(ctx, l.Own); err != nil {
+		return groupcommit.Ack{}, err
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()

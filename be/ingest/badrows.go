@@ -69,22 +69,6 @@ func (b *badRows) RowError(reason string, line []byte) {
 	b.log.RowError(reason, line)
 }
 
-// errorURL is empty if the error log has no row.
-func (b *badRows) errorURL() string {
-	if b.log == nil || b.log.Name() == "" {
-		return ""
-	}
-	return b.p.ErrorURL(b.r.Host, b.log.Name())
-}
-
-// checkSoFar fails a lossless load as soon as one of its rows would be lost.
-func (b *badRows) checkSoFar() error {
-	if !b.lossless {
-		return nil
-	}
-	return b.list.CheckComplete()
-}
-
 // check fails a load that has been read to its end and has too many bad rows. As in Doris, the
 // ratio does not count for a group commit of many rows.
 func (b *badRows) check(rows *load.Rows) error {

@@ -7,7 +7,7 @@
 //  1. Open admits the load.
 //  2. Run checks the privilege and finds the table. The Source maps its fields to the columns.
 //  3. The Source's decoder fills blocks (reader.go) within the memory budget (budget.go). Bad rows go to badrows.go.
-//  4. The blocks go to a group all at once, or as a stream to a transaction of their own (write.go).
+//  4. The blocks go to a group all at once, or as a stream to a transaction of their own (load.go).
 //  5. Finish counts and records the Result (metrics.go, history.go). The caller words the answer.
 //
 // Invariants:

@@ -57,8 +57,8 @@ func (s *reader) fill(b *block.Block, n int) error {
 		b.Col(i).Negate(first)
 	}
 	s.done = err != nil
-	if !s.done {
-		return s.bad.checkSoFar()
+	if !s.done && s.bad.lossless {
+		return s.bad.list.CheckComplete() // the load fails as soon as one of its rows would be lost
 	}
 	return err
 }

@@ -142,7 +142,7 @@ type Options struct {
 
 // CheckMode refuses a name that is no value for Options.Mode.
 func CheckMode(name string) error {
-	if _, ok := meta.ParseCommitMode(name); !ok {
+	if _, ok := meta.ParseCommitMode(name); !ok && name != "" {
 		return doriserr.New(doriserr.BadProperty, "group_commit can only be [async_mode, sync_mode, off_mode], found: %s", name)
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 	"dorisgo/load"
 	"dorisgo/meta"
 	"dorisgo/rpc/peer"
+	"dorisgo/sql/badrows"
 )
 
 const (
@@ -33,6 +34,8 @@ type batch struct {
 	last                  message
 	// outdated reports whether the table has changed since the batch began.
 	outdated func() bool
+	// badRows is nil unless the table keeps its bad rows.
+	badRows *badrows.List
 	// unread says that the reader has failed.
 	unread bool
 }
@@ -43,7 +46,7 @@ func newBatch(j *job, r *reader, turn *turn, due time.Time) *batch {
 
 // next waits for more messages, which stay valid until the next call. The caller must load all of them. io.EOF ends the
 // batch, but the batch may also end without it.
-func (b *batch) next(ctx context.Context, t tally) ([]message, error) {
+func (b *batch) next(ctx context.Context, t load.Counts) ([]message, error) {
 	s := &b.job.settings
 	// A job with a wrong format must not run through its topic before it pauses.
 	if t.Total >= s.Rows || b.bytes >= s.Bytes || b.messages >= b.most || b.limit(t).Exceeded(t.Filtered, t.Total) != "" {
@@ -87,17 +90,17 @@ func (b *batch) next(ctx context.Context, t tally) ([]message, error) {
 }
 
 // limit allows no bad row by default, except those that the table keeps.
-func (b *batch) limit(t tally) meta.ErrorLimit {
+func (b *batch) limit(t load.Counts) meta.ErrorLimit {
 	s := &b.job.settings
 	l := meta.ErrorLimit{Window: errorWindow * s.Rows, Errors: s.Errors, Ratio: s.Ratio}
-	if l.Errors < 0 && t.Filtered > t.Kept {
+	if l.Errors < 0 && t.Filtered > 0 && (b.badRows == nil || t.Filtered > int64(b.badRows.Len())) {
 		l.Errors = 0
 	}
 	return l
 }
 
 // progress encodes the offsets and counts that are committed with the batch's rows.
-func (b *batch) progress(t tally, firstError, errorURL string) ([]byte, error) {
+func (b *batch) progress(t load.Counts, firstError, errorURL string) ([]byte, error) {
 	b.ended = time.Now()
 	return meta.EncodeProgress(&meta.Progress{
 		JobID: b.job.ID, Epoch: b.job.Epoch, Ranges: b.reader.ranges(), Limit: b.limit(t), FirstError: peer.Clip(firstError), ErrorURL: errorURL,
@@ -106,11 +109,4 @@ func (b *batch) progress(t tally, firstError, errorURL string) ([]byte, error) {
 			Loaded: t.Loaded, Errors: t.Filtered, Unselected: t.Unselected, Unconverted: t.Unconverted,
 		},
 	})
-}
-
-// tally says what has become of a batch's rows so far.
-type tally struct {
-	load.Counts
-	// Kept counts the filtered rows that the table keeps.
-	Kept int64
 }

@@ -19,7 +19,6 @@ import (
 	"dorisgo/meta"
 	"dorisgo/meta/routine"
 	"dorisgo/meta/txn"
-	"dorisgo/sql/badrows"
 )
 
 // errBatchFailed is the reason that a failed batch's transaction shows. The real error may quote a message, and every
@@ -62,8 +61,6 @@ type batchSource struct {
 	l   *ingest.Load
 	ctx context.Context //nolint:containedctx // the load's, which Decode does not get
 	m   *load.Mapping
-	// badRows is nil unless the table keeps its bad rows.
-	badRows *badrows.List
 
 	// messages are those that the batch has returned last. lines has the number of the first line of each message
 	// that was opened, counted through the whole batch, and nextLine has that of the next message.
@@ -87,7 +84,7 @@ func (d *batchSource) parse(limits ingest.Limits) error {
 	h.Mode, h.Ratio, h.RatioSet = meta.OffMode.String(), 1, true
 	h.Quiet = true // SHOW LOAD WARNINGS needs a record only to find a batch's error log
 	h.Job = write.Job{Source: txn.RoutineLoadTask, Failure: errBatchFailed, Progress: func() ([]byte, error) {
-		return d.batch.progress(d.tally(), d.l.Rows().FirstError(), d.l.ErrorURL())
+		return d.batch.progress(d.l.Rows().Counts(), d.l.Rows().FirstError(), d.l.ErrorURL())
 	}}
 	// The next attempt at a failed batch mostly finds the same bad rows, and must not keep them again. Some bad
 	// rows of a partial update have no offsets, so they cannot be told from the bad rows of other batches.
@@ -120,17 +117,9 @@ func (d *batchSource) Map(ctx context.Context, l *ingest.Load) (*load.Mapping, e
 
 // Open implements ingest.Source.
 func (d *batchSource) Open(ctx context.Context, m *load.Mapping, o load.RowOptions) (load.Decoder, load.RowOptions, error) {
-	d.ctx, d.m, d.badRows, d.nextLine = ctx, m, o.Keep, 1
+	d.ctx, d.m, d.batch.badRows, d.nextLine = ctx, m, o.Keep, 1
 	o.Setting, o.Locate = propertyOf, d.locate
 	return d, o, nil
-}
-
-func (d *batchSource) tally() tally {
-	t := tally{Counts: d.l.Rows().Counts()}
-	if d.badRows != nil {
-		t.Kept = int64(d.badRows.Len())
-	}
-	return t
 }
 
 // locate returns the partition and the offset of the message that has a line.
@@ -215,11 +204,11 @@ func (d *batchSource) fetch(rows *load.Rows) error {
 	if err != nil {
 		return err
 	}
-	if d.badRows != nil && d.badRows.HalfFull() {
+	if d.batch.badRows != nil && d.batch.badRows.HalfFull() {
 		return io.EOF
 	}
 	d.lines = d.lines[:0]
-	d.l.Idle(func() { d.messages, err = d.batch.next(d.ctx, d.tally()) })
+	d.l.Idle(func() { d.messages, err = d.batch.next(d.ctx, d.l.Rows().Counts()) })
 	return err
 }
 

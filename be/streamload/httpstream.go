@@ -1,6 +1,7 @@
 package streamload
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -190,4 +191,33 @@ func pathNames(list string) ([]string, error) {
 		names = append(names, name)
 	}
 	return names, nil
+}
+
+// applyVariables gives the statement of an HTTP stream the variables of any INSERT. Headers override the statement's
+// hints, and hints override the global variables.
+func (h *Settings) applyVariables(header textproto.MIMEHeader, plan *write.Plan) {
+	partial, newKeys := plan.PartialInserts, plan.NewKeys
+	hints := statementHints(header.Get("sql"))
+	for _, hint := range hints {
+		switch strings.ToLower(hint.Name) {
+		case insert.PartialVariable:
+			partial = hint.Value
+		case write.NewKeysVariable:
+			newKeys = hint.Value
+		}
+	}
+	stated := cmp.Or(header.Get("partial_columns"), header.Get("unique_key_update_mode")) != ""
+	switch {
+	case stated, h.Partial, h.statement.Columns == nil:
+	case !insert.DeclinesPartial(partial):
+		h.Partial = true
+	default:
+		h.onOmission = insert.RefuseMisnamedPartial(hints)
+	}
+	if header.Get("strict_mode") == "" { // an INSERT is strict about values, not about new keys
+		newKeys = cmp.Or(newKeys, "APPEND")
+	}
+	if h.newKeyBehavior == "" && newKeys != "" {
+		h.obeyHint(setNewKeyBehavior, write.NewKeysVariable, newKeys)
+	}
 }

@@ -10,10 +10,12 @@ import (
 	"fmt"
 	"io"
 	"net/textproto"
+	"slices"
 	"strings"
 
 	"dorisgo/be/ingest"
 	"dorisgo/be/write"
+	"dorisgo/doriserr"
 	"dorisgo/load"
 	"dorisgo/load/arrow"
 	"dorisgo/load/csv"
@@ -53,7 +55,9 @@ type Request struct {
 // Load is one load from Open to Finish. It implements ingest.Source.
 type Load struct {
 	p        *ingest.Pipeline
-	request  Request
+	kind     Kind
+	header   textproto.MIMEHeader
+	cache    *Cache
 	load     ingest.Load
 	settings Settings
 	setup    *setup
@@ -65,11 +69,11 @@ type Load struct {
 
 // Open starts a load, and checks all that needs neither user nor table. The caller must call Finish, also after an error.
 func Open(p *ingest.Pipeline, r Request) (*Load, error) {
-	l := &Load{p: p, request: r, setup: r.Cache.take()}
+	l := &Load{p: p, kind: r.Kind, header: r.Header, cache: r.Cache, setup: r.Cache.take()}
 	h := &l.settings
 	err := p.Open(&l.load, ingest.Request{DB: r.DB, Table: r.Table, Length: r.Length, ClientAddr: r.ClientAddr, Host: r.Host, Options: &h.Options})
 	if err == nil {
-		err = l.parse()
+		err = l.parse(&r)
 	}
 	if err != nil {
 		return l, err
@@ -79,8 +83,8 @@ func Open(p *ingest.Pipeline, r Request) (*Load, error) {
 }
 
 // parse fills the settings. After an error they have what was understood until then.
-func (l *Load) parse() (err error) {
-	h, r, limits := &l.settings, &l.request, l.load.Limits
+func (l *Load) parse(r *Request) (err error) {
+	h, limits := &l.settings, l.load.Limits
 	switch r.Kind {
 	case HTTPStream:
 		err = h.parseStatement(r.Header, limits)
@@ -115,7 +119,7 @@ func (l *Load) Map(ctx context.Context, _ *ingest.Load) (*load.Mapping, error) {
 	l.body.setDeadline(deadline.Add(deadlineSlack))
 	h, t := &l.settings, l.load.Plan.Table
 	if t.Keys == meta.UniqueKeys {
-		h.resolvePartial(l.request.Header, l.load.Plan)
+		h.resolvePartial(l.header, l.load.Plan)
 	}
 	if err := h.CheckTable(t); err != nil {
 		return nil, err
@@ -124,7 +128,7 @@ func (l *Load) Map(ctx context.Context, _ *ingest.Load) (*load.Mapping, error) {
 		return nil, unsupported("format parquet is not supported by this backend")
 	}
 	var kept *ingest.KeptMapping
-	l.keeps = l.request.Kind == StreamLoad && l.setup.given != nil && !h.namesFromBody()
+	l.keeps = l.setup.given != nil && !h.namesFromBody()
 	if l.keeps {
 		kept = &l.setup.mapping
 	}
@@ -143,8 +147,8 @@ func (l *Load) Map(ctx context.Context, _ *ingest.Load) (*load.Mapping, error) {
 
 // Open implements ingest.Source.
 func (l *Load) Open(ctx context.Context, m *load.Mapping, o load.RowOptions) (load.Decoder, load.RowOptions, error) {
-	h, b, hint := &l.settings, &l.body, l.request.Length
-	if l.request.Kind == LoadData {
+	h, b, hint := &l.settings, &l.body, l.load.Length
+	if l.kind == LoadData {
 		o.Setting = clauseOf
 	}
 	if h.compress != "" {
@@ -185,7 +189,7 @@ func (l *Load) Finish(err error) *ingest.Result {
 	if l.body.closer != nil {
 		_ = l.body.closer.Close() // reading has reported its errors
 	}
-	l.request.Cache.put(l.setup)
+	l.cache.put(l.setup)
 	return l.load.Finish(err)
 }
 
@@ -216,4 +220,46 @@ func clauseOf(header, value string) string {
 		return fmt.Sprintf("the column list (%s)", value)
 	}
 	return fmt.Sprintf("a Stream Load with the header `%s:%s`", header, value)
+}
+
+// resolvePartial decides whether a load into a UNIQUE KEY table is a partial update, where the headers do not say
+// so plainly. A load that is meant as a partial update and runs as an ordinary one erases columns.
+func (h *Settings) resolvePartial(header textproto.MIMEHeader, plan *write.Plan) {
+	h.Partial = h.Partial || h.starRocksPartial
+	if h.statement != nil {
+		h.applyVariables(header, plan)
+	}
+	if !h.Partial && h.merge != "DELETE" && len(h.Warnings) > 0 { // a misnamed header has left a warning
+		h.onOmission = cmp.Or(h.onOmission, refuseMisnamedPartial(header))
+	}
+}
+
+// namesFromBody reports whether the first line of a CSV may say which columns a partial update gives.
+func (h *Settings) namesFromBody() bool {
+	return h.Partial && h.namesLines > 0 && h.columns == nil && h.statement == nil
+}
+
+// readColumns takes the first line of the body in place of the header columns. It does not if the line has all columns
+// in the table's order, and only calls some by other names.
+func (h *Settings) readColumns(ctx context.Context, t *meta.Table, b *body) error {
+	names, err := b.peekNames(ctx, h)
+	if err != nil && (b.load.Received > 0 || !doriserr.Is(err, doriserr.DataQuality)) { // an empty body needs no names
+		return err
+	}
+	var unknown []string
+	inPlace := len(names) >= len(t.Visible())
+	for i, name := range names {
+		at := slices.IndexFunc(t.Columns, func(c meta.Column) bool { return strings.EqualFold(c.Name, name) })
+		if at < 0 {
+			unknown = append(unknown, name)
+		}
+		inPlace = inPlace && (at < 0 || at == i)
+	}
+	if unknown == nil || !inPlace {
+		h.columns = names
+	}
+	if unknown != nil && !inPlace {
+		h.Warnings = append(h.Warnings, fmt.Sprintf("The table has no column for these names of the first line: %.1000s.", strings.Join(unknown, ", ")))
+	}
+	return nil
 }

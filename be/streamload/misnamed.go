@@ -66,3 +66,16 @@ func oneTypoApart(a, b string) bool {
 	}
 	return max(len(a), len(b)) <= 1 || len(a) == 2 && len(b) == 2 && a[0] == b[1] && a[1] == b[0]
 }
+
+// refuseMisnamedPartial returns an error if an unknown header seems to ask for a partial update.
+func refuseMisnamedPartial(header textproto.MIMEHeader) error {
+	for key := range header {
+		switch meant := meantBy(header, key); meant {
+		case "partial_columns", partialUpdateHeader, "unique_key_update_mode":
+			if !insert.DeclinesPartial(header.Get(key)) {
+				return invalid("header %s is unknown, and without it the load would replace whole rows: use %s", strings.ToLower(key), meant)
+			}
+		}
+	}
+	return nil
+}

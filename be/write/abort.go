@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"sync"
 
+	"golang.org/x/sync/errgroup"
+
 	"dorisgo/be/sink"
 	"dorisgo/doriserr"
 	"dorisgo/rpc/fepb"
@@ -31,10 +33,6 @@ type undecided struct {
 	reason string
 }
 
-func newAborter(s *sink.Sink, log *slog.Logger) *aborter {
-	return &aborter{sink: s, log: log, wake: make(chan struct{}, 1)}
-}
-
 // add queues a transaction for its abort, and does not wait.
 func (a *aborter) add(u undecided) {
 	a.mu.Lock()
@@ -52,31 +50,22 @@ const abortsAtOnce = 16
 // run aborts the queued transactions until ctx ends. The frontend aborts the remaining ones, at the latest when this
 // backend registers again.
 func (a *aborter) run(ctx context.Context) {
-	var wg sync.WaitGroup
-	defer wg.Wait()
-	slots := make(chan struct{}, abortsAtOnce)
-	for {
+	var aborts errgroup.Group
+	aborts.SetLimit(abortsAtOnce)
+	for ctx.Err() == nil {
 		a.mu.Lock()
 		queue := a.queue
 		a.queue = nil
 		a.mu.Unlock()
-		for _, u := range queue {
-			select {
-			case <-ctx.Done():
-				return
-			case slots <- struct{}{}:
-			}
-			wg.Go(func() {
-				defer func() { <-slots }()
-				a.abort(ctx, u)
-			})
+		for i := 0; i < len(queue) && ctx.Err() == nil; i++ {
+			aborts.Go(func() error { a.abort(ctx, queue[i]); return nil })
 		}
 		select {
 		case <-ctx.Done():
-			return
 		case <-a.wake:
 		}
 	}
+	_ = aborts.Wait() // abort logs its errors
 }
 
 // abort aborts one transaction. The sink repeats its requests until the leader decides or ctx ends.

@@ -158,8 +158,7 @@ func TestNoFrontendBegins(t *testing.T) {
 func TestAbortComesTooLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fe := &fakeFrontend{begun: map[[16]byte]int64{}, abort: func(context.Context) error { return doriserr.New(doriserr.TxnState, "visible") }}
-		log := slog.New(slog.DiscardHandler)
-		s := newAborter(sink.New(sink.Identity{}, fe, fe, log), log)
+		s := writerOn(fe).aborter
 		ctx, stop := context.WithCancelCause(t.Context())
 		var wg sync.WaitGroup
 		wg.Go(func() { s.run(ctx) })

@@ -60,7 +60,7 @@ func (w *Writer) enterGroup(ctx context.Context, load *groupcommit.Load, place *
 	if err := checkRowsFit(t, rows); err != nil {
 		return ack, err
 	}
-	if place == nil {
+	if t.Partitioned() && place == nil {
 		if load.Table, err = w.Sink.Cover(ctx, load.Table, 0, rows); err != nil {
 			return ack, err
 		}

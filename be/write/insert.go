@@ -48,10 +48,8 @@ func (in *Inserter) Serve(stream bepb.Backend_InsertServer) (err error) {
 	if !in.s.inflight.Enter() {
 		return doriserr.New(doriserr.Stopping, "backend %d is stopping", w.BackendID)
 	}
-	var (
-		item *bepb.LoadItem
-		conv *insert.Converter
-	)
+	var item *bepb.LoadItem
+	var conv *insert.Converter
 	defer func(start time.Time) {
 		rows := 0
 		if conv != nil {
@@ -78,7 +76,8 @@ func (in *Inserter) Serve(stream bepb.Backend_InsertServer) (err error) {
 		return err
 	}
 	written, err := in.write(ctx, tx, target.Table(), first.Job, conv)
-	if err = cmp.Or(err, tx.Admits(item.BeginBy)); err == nil {
+	err = cmp.Or(err, tx.Admits(item.BeginBy))
+	if err == nil {
 		err = awaitCommitOrder(stream, conv.Result())
 	}
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"dorisgo/groupcommit"
 	"dorisgo/load"
 	"dorisgo/meta"
+	"dorisgo/rpc/schema"
 	"dorisgo/storage/rowset"
 	"dorisgo/value"
 )
@@ -283,7 +284,7 @@ func (u *partialUpdate) checkRowGrowth(ctx context.Context, row *block.Block) er
 	}
 	// The running loads are read before the stored row, so that a load which ends in between is not missed.
 	coming := u.w.underWay.add(u.txnID, updatedRow{t.Tablet.ID, string(key)}, sizes)
-	reply, err := u.w.hasKeys(ctx, t, u.versions, [][]byte{key}, u.cols)
+	reply, err := u.w.hasKeys(ctx, t, u.versions, [][]byte{key}, schema.ToPB(u.cols))
 	if err != nil {
 		return err
 	}

@@ -9,8 +9,6 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
-	"dorisgo/rpc/schema"
-	"dorisgo/value"
 )
 
 const (
@@ -61,10 +59,7 @@ func askReplicas[Q, R any](ctx context.Context, self int64, t *meta.Tablet, ask 
 
 // hasKeys asks a replica of a tablet which keys it has, in the version of its partition or a later one. The reply
 // also has the sizes of the stored values of the columns in measure.
-func (w *Writer) hasKeys(ctx context.Context, t sink.TabletRows, versions map[int64]int64, keys [][]byte, measure []value.Column) (*bepb.HasKeysReply, error) {
-	r := &bepb.HasKeysRequest{PartitionId: t.PartitionID, TabletId: t.Tablet.ID, LeastVersion: versions[t.PartitionID], Keys: keys}
-	if measure != nil {
-		r.Measure = schema.ToPB(measure)
-	}
+func (w *Writer) hasKeys(ctx context.Context, t sink.TabletRows, versions map[int64]int64, keys [][]byte, measure []*bepb.ColumnDesc) (*bepb.HasKeysReply, error) {
+	r := &bepb.HasKeysRequest{PartitionId: t.PartitionID, TabletId: t.Tablet.ID, LeastVersion: versions[t.PartitionID], Keys: keys, Measure: measure}
 	return askReplicas(ctx, w.BackendID, t.Tablet, w.HasKeys, r)
 }

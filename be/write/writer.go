@@ -48,7 +48,8 @@ func NewWriter(o Options) *Writer {
 	if o.MaxRowBytes == nil {
 		o.MaxRowBytes = func() int { return math.MaxInt }
 	}
-	return &Writer{Options: o, aborter: newAborter(o.Sink, o.Logger), ids: autoid.Filler{Take: o.Sink.TakeIDs}}
+	a := &aborter{sink: o.Sink, log: o.Logger, wake: make(chan struct{}, 1)}
+	return &Writer{Options: o, aborter: a, ids: autoid.Filler{Take: o.Sink.TakeIDs}}
 }
 
 // Run aborts the transactions that loads leave undecided, until ctx ends.
