@@ -31,7 +31,7 @@ func TestSmallQueryWithALargeResult(t *testing.T) {
 	d, _ := open(t)
 	d.smallQueries.Store(smallAfter)
 	const rows = 20_000
-	q := &Query{SQL: "SELECT length(repeat('x', CASE WHEN n > 17000 THEN 2 * n ELSE 1 END)) FROM t", Unjoined: true}
+	q := &Query{SQL: "SELECT repeat('x', 1000 + n)[:1000] FROM t", Unjoined: true}
 	q.Tables = []TableInput{{Name: "t", Columns: numberCols, Blocks: []*block.Block{numbers(0, rows)}, Prefiltered: true}}
 	got, _, err := all(t, d, q)
 	if err != nil {
