@@ -231,15 +231,13 @@ func (f *fragment) rows(ctx context.Context, as role, send sender) error {
 	switch {
 	case f.edits != nil:
 		q.SQL = string(syntax.Edited(q.SQL, f.edits))
-	case r.SqlWithinDomains != "" && withinDomains(r.Tables[0], &q.Tables[0]):
-		q.SQL = r.SqlWithinDomains
+	case len(r.Tables) == 1 && withinDomains(r.Tables[0], &q.Tables[0]):
+		if result := pickWithoutEngine(q, r.PicksWithinDomains); result != nil {
+			return f.sendRelation(ctx, result, f.pins, send)
+		}
+		q.SQL = cmp.Or(r.SqlWithinDomains, q.SQL)
 	}
 	return f.compute(ctx, q, f.pins, send)
-}
-
-// withinDomains reports whether all rows of a relation come from a tablescan.Reader, which applies the domains exactly.
-func withinDomains(t *bepb.QueryTable, in *duck.TableInput) bool {
-	return !t.Plain && t.Blocks == nil && t.Parts == nil && in.Files == nil && in.Runs == nil
 }
 
 // compute runs a statement in the engine.

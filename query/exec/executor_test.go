@@ -73,6 +73,24 @@ func TestConditionsStayForRowsOutsideTheDomain(t *testing.T) {
 	}
 }
 
+func TestPickedRowsNeedNoEngine(t *testing.T) {
+	b := newBoxes(t, 1, 4)[0]
+	b.load(101, schema1, numbered(t, 1, 300)) // a file
+	b.load(101, schema1, numbered(t, 7, 1))
+	b.Duck = nil
+	for id, want := range map[int][]string{7: {"70,7,70", "70,7,70"}, 1000: nil} {
+		in := table("t", columnsPB(schema1...), b.on(101))
+		in.Domains = append(in.Domains, schema.SetToPB(0, domain.Compared(id1.Type, domain.Equal, numbered(t, id, 1).Col(0).Raw(0))))
+		got, err := b.ask(t.Context(), &bepb.QueryRequest{
+			QueryId: "q", Tables: []*bepb.QueryTable{in}, ResultTypes: columnsPB(n1, id1, n1),
+			Sql: fmt.Sprint("SELECT n, id, n FROM t WHERE id = ", id), PicksWithinDomains: []int32{2, 0, 2},
+		})
+		if err != nil || !slices.Equal(got, want) {
+			t.Errorf("id %d: %v, %v, want %v", id, got, err, want)
+		}
+	}
+}
+
 // TestVersions reads a tablet as it was.
 func TestVersions(t *testing.T) {
 	b := newBoxes(t, 1, 4)[0]

@@ -91,6 +91,9 @@ func Make(view func(func(*meta.State)), q *Query) (_ *Plan, err error) {
 	}
 	p.Request.ResultTypes = resultTypes(q.Statement)
 	p.Request.Outfile = q.Outfile
+	if root == q.Statement.Whole() {
+		p.Request.PicksWithinDomains = q.Statement.PicksWithinDomain()
+	}
 	if p.Request.Sql == "" {
 		for _, part := range p.Request.Tables[0].Parts {
 			part.Query.ResultTypes = p.Request.ResultTypes

@@ -5592,8 +5592,10 @@ type QueryRequest struct {
 	// sql_within_domains is sql without the conditions that the domains of its only table imply. A backend
 	// may run it in place of sql if it gives the engine no row outside those domains.
 	SqlWithinDomains string `protobuf:"bytes,21,opt,name=sql_within_domains,json=sqlWithinDomains,proto3" json:"sql_within_domains,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// picks_within_domains says that for rows within those domains, sql only picks the columns at these places.
+	PicksWithinDomains []int32 `protobuf:"varint,22,rep,packed,name=picks_within_domains,json=picksWithinDomains,proto3" json:"picks_within_domains,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *QueryRequest) Reset() {
@@ -5750,6 +5752,13 @@ func (x *QueryRequest) GetSqlWithinDomains() string {
 		return x.SqlWithinDomains
 	}
 	return ""
+}
+
+func (x *QueryRequest) GetPicksWithinDomains() []int32 {
+	if x != nil {
+		return x.PicksWithinDomains
+	}
+	return nil
 }
 
 // FileScan is a call of local() or s3().
@@ -7783,7 +7792,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\tQueryPart\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x01 \x01(\x03R\tbackendId\x120\n" +
-	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\xf0\x04\n" +
+	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\xa2\x05\n" +
 	"\fQueryRequest\x12\x19\n" +
 	"\bquery_id\x18\x01 \x01(\tR\aqueryId\x121\n" +
 	"\x06shared\x18\v \x03(\v2\x19.dorisgo.bepb.SharedQueryR\x06shared\x12\x12\n" +
@@ -7802,7 +7811,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\bfiltered\x18\x12 \x01(\bR\bfiltered\x12\x1a\n" +
 	"\bunjoined\x18\x13 \x01(\bR\bunjoined\x12\x1a\n" +
 	"\bblocking\x18\x14 \x01(\bR\bblocking\x12,\n" +
-	"\x12sql_within_domains\x18\x15 \x01(\tR\x10sqlWithinDomains\"\xa8\x02\n" +
+	"\x12sql_within_domains\x18\x15 \x01(\tR\x10sqlWithinDomains\x120\n" +
+	"\x14picks_within_domains\x18\x16 \x03(\x05R\x12picksWithinDomains\"\xa8\x02\n" +
 	"\bFileScan\x12\x1a\n" +
 	"\bfunction\x18\x01 \x01(\tR\bfunction\x12F\n" +
 	"\n" +

@@ -21,6 +21,8 @@ type Fragment struct {
 	SQL string
 	// WithinDomain is SQL without the conditions that the Domain of its only table implies; empty if there are none.
 	WithinDomain string
+	// DomainDecides says that SQL reads one stored table, and that its Domain implies all conditions of the WHERE.
+	DomainDecides bool
 	// Tables are those that SQL names, by their indexes in Translated.Tables.
 	Tables []int
 	// Distributed makes the fragment a leaf: it runs on several backends, and their rows together

@@ -132,25 +132,24 @@ func (w *writer) fragment(n *expr.Node) (*Fragment, error) {
 		f.Blocking = f.Blocking || q.Grouped || q.Distinct || q.Order != nil
 		f.Unjoined = len(w.selects) == 1 && f.Inputs == nil && len(q.Joined) == 1 && len(q.tables) == 1 && q.Windows == nil
 	}
-	if f.Unjoined {
-		f.WithinDomain = w.printWithinDomain(n, w.selects[0], p.Resolve)
+	if f.Unjoined && w.selects[0].tables[0].stored() {
+		f.WithinDomain, f.DomainDecides = w.printWithinDomain(n, w.selects[0], p.Resolve)
 	}
 	slices.Sort(f.Tables)
 	f.Tables, f.Inputs = slices.Compact(f.Tables), unique(f.Inputs)
 	return f, p.Check()
 }
 
-// printWithinDomain prints n, a SELECT from one table, without the conditions that the table's domain implies.
-// The engine spends more time on planning such conditions than a small scan does on applying the domain.
-func (w *writer) printWithinDomain(n *expr.Node, q *Query, resolve func(any) *expr.Node) string {
-	ref := q.tables[0]
-	if ref.Domain == nil || !ref.stored() {
-		return ""
-	}
+// printWithinDomain prints n, a SELECT from one table, without the conditions that the table's domain implies,
+// and reports whether those are all. The engine spends more time on planning them than a small scan does on its rows.
+func (w *writer) printWithinDomain(n *expr.Node, q *Query, resolve func(any) *expr.Node) (sql string, implied bool) {
 	all := conjunctsOf(q.Where)
-	rest := slices.DeleteFunc(slices.Clone(all), (&solver{t: w.cut.t, ref: ref}).guarantees)
+	if q.tables[0].Domain == nil {
+		return "", len(all) == 0
+	}
+	rest := slices.DeleteFunc(slices.Clone(all), (&solver{t: w.cut.t, ref: q.tables[0]}).guarantees)
 	if len(rest) == len(all) {
-		return ""
+		return "", len(all) == 0
 	}
 	where := whereClause(q.Where)
 	p := printer.Printer{Limit: math.MaxInt, Folded: w.cut.t.literals, Resolve: resolve}
@@ -159,7 +158,7 @@ func (w *writer) printWithinDomain(n *expr.Node, q *Query, resolve func(any) *ex
 			return cmp.Or(whereClause(rest), expr.Raw(""))
 		}
 		return nil
-	}))
+	})), len(rest) == 0
 }
 
 // resolve arranges the queries that a node refers to, and returns the node.

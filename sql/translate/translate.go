@@ -241,9 +241,24 @@ func (tr *Translated) Volatile() bool { return tr.query.Volatile }
 
 // Picks are the places of a plain scan's columns in Tables[0].Stored, if it gives all rows as
 // they are stored. Otherwise it is nil.
-func (tr *Translated) Picks() (picks []int32) {
+func (tr *Translated) Picks() []int32 {
+	if len(tr.query.Where) > 0 {
+		return nil
+	}
+	return tr.pickedColumns()
+}
+
+// PicksWithinDomain is Picks for any statement, and for those rows that are in the domain of its table.
+func (tr *Translated) PicksWithinDomain() []int32 {
+	if !tr.PlainScan() || !tr.whole.DomainDecides {
+		return nil
+	}
+	return tr.pickedColumns()
+}
+
+func (tr *Translated) pickedColumns() (picks []int32) {
 	q := tr.query
-	if len(q.Where) > 0 || q.Grouped || q.Qualify != nil {
+	if q.Grouped || q.Having != nil || q.Qualify != nil {
 		return nil
 	}
 	for i := range q.Items {

@@ -175,6 +175,25 @@ func TestWhatIsKnownOfTheSQL(t *testing.T) {
 	}
 }
 
+func TestPicksWithinDomain(t *testing.T) {
+	for sql, want := range map[string]int{
+		"SELECT s, n, s FROM t WHERE n IN (1, 2)":        3,
+		"SELECT s FROM t":                                1,
+		"SELECT s FROM t WHERE n = 1 AND md5(s) = ''":    0,
+		"SELECT s FROM t WHERE n % 2 = 1":                0,
+		"SELECT s FROM t WHERE FALSE":                    0,
+		"SELECT s, n + 1 FROM t WHERE n = 1":             0,
+		"SELECT DISTINCT s FROM t WHERE n = 1":           0,
+		"SELECT s FROM t WHERE n = 1 ORDER BY s":         0,
+		"SELECT s FROM t WHERE n = 1 LIMIT 1":            0,
+		"SELECT s FROM t WHERE n = 1 HAVING md5(s) > ''": 0,
+	} {
+		if got := mustSelect(t, sql).PicksWithinDomain(); len(got) != want {
+			t.Errorf("%s picks %v, want %d columns", sql, got, want)
+		}
+	}
+}
+
 func TestSQLWithinDomain(t *testing.T) {
 	// The values are the conditions that are left, or "same" if none can be left out.
 	for where, want := range map[string]string{

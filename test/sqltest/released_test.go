@@ -34,12 +34,13 @@ const (
 var optional = map[string]string{
 	"DuckDB": "both versions read the SQL of both releases, and below level 5 the translation avoids the faults of 1.5.6",
 
-	"dorisgo.bepb.QueryRequest.blocking":           "a backend without it leaves more files to the engine",
-	"dorisgo.bepb.QueryRequest.sql_within_domains": "a backend without it tests some conditions twice",
-	"dorisgo.bepb.QueryTable.patterns":             "a backend without it reads more rows, which the statement leaves out",
-	"dorisgo.bepb.CloneTabletRequest.alone":        "a backend without it finds nothing to copy from itself, and rebuilds the key index of an only replica unasked",
-	"dorisgo.bepb.SalvageRequest.from_clone":       "a backend without it refuses to salvage a replica of which it has nothing",
-	"dorisgo.bepb.SalvageRequest.max_missing":      "a backend without it gives up no missing version",
+	"dorisgo.bepb.QueryRequest.blocking":             "a backend without it leaves more files to the engine",
+	"dorisgo.bepb.QueryRequest.sql_within_domains":   "a backend without it tests some conditions twice",
+	"dorisgo.bepb.QueryRequest.picks_within_domains": "a backend without it has its engine pick the columns",
+	"dorisgo.bepb.QueryTable.patterns":               "a backend without it reads more rows, which the statement leaves out",
+	"dorisgo.bepb.CloneTabletRequest.alone":          "a backend without it finds nothing to copy from itself, and rebuilds the key index of an only replica unasked",
+	"dorisgo.bepb.SalvageRequest.from_clone":         "a backend without it refuses to salvage a replica of which it has nothing",
+	"dorisgo.bepb.SalvageRequest.max_missing":        "a backend without it gives up no missing version",
 }
 
 // vocabulary is what a backend of this build can be sent: a name on each line, and after a space
