@@ -7,7 +7,6 @@ package kafka
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -42,27 +41,6 @@ type Service struct {
 	tasks atomic.Int64
 	turns *semaphore.Weighted
 	once  sync.Once
-}
-
-// job is a meta.RoutineLoad whose texts have been read.
-type job struct {
-	*meta.RoutineLoad
-	settings  routine.Settings
-	whiteList string
-}
-
-func jobOf(r *bepb.RoutineJob) (*job, error) {
-	stored, err := meta.DecodeRoutineLoad(r.GetJob())
-	if err != nil {
-		return nil, err
-	}
-	settings, err := routine.ParseSettings(stored.Properties)
-	return &job{stored, settings, r.GetWhiteList()}, err
-}
-
-// missesDeletes reports whether tombstones may be the only deletes of the job's topic, and its user has not decided about them.
-func (j *job) missesDeletes(t *meta.Table) bool {
-	return t.Keys == meta.UniqueKeys && t.Sequence() == "" && !j.settings.Feed && j.Clauses["delete"] == "" && j.Properties[routine.DeleteOnTombstone] == ""
 }
 
 // newLoad returns the request and the source for a batch of a job, and the job's table as it is now.
@@ -109,27 +87,4 @@ func (s *Service) checkMapping(ctx context.Context, j *job) error {
 		return err
 	}
 	return s.Pipeline.Check(ctx, r, src)
-}
-
-// RunTask answers the call of that name. It always returns an error.
-func (s *Service) RunTask(ctx context.Context, r *bepb.RoutineJob, send func(*bepb.TaskReport) error) error {
-	if !s.Running.Enter() {
-		return write.ErrStopping
-	}
-	defer s.Running.Leave()
-	s.tasks.Add(1)
-	defer s.tasks.Add(-1)
-	j, err := jobOf(r)
-	if err != nil {
-		return err
-	}
-	if err := s.Tables.CatchUp(ctx); err != nil {
-		return err
-	}
-	s.once.Do(func() { s.turns = semaphore.NewWeighted(max(leastTurns, s.Memory/memoryPerTurn)) })
-	t := &task{s: s, job: j, send: send, turn: turn{all: s.turns}}
-	for err = errAgain; errors.Is(err, errAgain); {
-		err = t.run(ctx)
-	}
-	return err
 }

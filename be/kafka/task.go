@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
 
 	"dorisgo/be/ingest"
 	"dorisgo/be/sink"
@@ -44,6 +45,29 @@ type task struct {
 	// warning is about rows, and not reported yet. loaded are cursors that the consumer group has not got yet.
 	warning atomic.Pointer[string]
 	loaded  atomic.Pointer[[]meta.Cursor]
+}
+
+// RunTask runs one task of a job for the leader. It always returns an error.
+func (s *Service) RunTask(ctx context.Context, r *bepb.RoutineJob, send func(*bepb.TaskReport) error) error {
+	if !s.Running.Enter() {
+		return write.ErrStopping
+	}
+	defer s.Running.Leave()
+	s.tasks.Add(1)
+	defer s.tasks.Add(-1)
+	j, err := jobOf(r)
+	if err != nil {
+		return err
+	}
+	if err := s.Tables.CatchUp(ctx); err != nil {
+		return err
+	}
+	s.once.Do(func() { s.turns = semaphore.NewWeighted(max(leastTurns, s.Memory/memoryPerTurn)) })
+	t := &task{s: s, job: j, send: send, turn: turn{all: s.turns}}
+	for err = errAgain; errors.Is(err, errAgain); {
+		err = t.run(ctx)
+	}
+	return err
 }
 
 // run reads from the job's cursors.
