@@ -47,11 +47,11 @@ var dateFuncs = map[string]entry{
 		if a[0].Type.ShowsOffset() {
 			return Typed(StringType, "($1 || $2)", text.Node, offsetText(m, a[0])), nil
 		}
-		return t.localized(text, t.known(a[0])), nil
+		return t.localized(text, Possible(a[0])), nil
 	}),
 	"datediff": bare(BigType, "date_diff('day', $2, $1)", aDate, aDate).monotonic(ranges.DateDiff),
 	"date_format": orNull(StringType, takes(2, 2, func(t *Translator, a []Value) (Value, error) {
-		return t.formatted(t.temporal(a[0]).Node, t.known(a[0]), a[1]), nil
+		return t.formatted(t.temporal(a[0]).Node, Possible(a[0]), a[1]), nil
 	})).monotonic(ranges.Formatted(ranges.ToDate, javaFormats)),
 	"str_to_date": orNull(datetimeType, takes(2, 2, func(t *Translator, a []Value) (Value, error) {
 		f := t.formatArg(a[1], dateSpecs)
@@ -119,7 +119,7 @@ func truncate(t *Translator, a []Value) (Value, error) {
 func timestamp(t *Translator, a []Value) (Value, error) {
 	m := timestampOf(t.temporal(a[0]))
 	if t.tracksOrigins() {
-		m = m.WithOrigin(t.known(a[0]))
+		m = m.WithOrigin(Possible(a[0]))
 	}
 	if len(a) == 1 {
 		return m, nil

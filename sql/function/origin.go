@@ -144,14 +144,6 @@ func (e Value) standsForInstant() bool {
 	return e.isInstant() || o != nil && !o.Partial && !o.Weak && e.Class() != NestedClass
 }
 
-// known is Possible, but only Known in a step of WITH RECURSIVE, which writes a text back in the form that it read.
-func (t *Translator) known(x Value) *Origin {
-	if t.InStep && x.Class() != NestedClass {
-		return Known(x)
-	}
-	return Possible(x)
-}
-
 // instantOr is the instant of an origin, and else that of the local time.
 func (o *Origin) instantOr(local Value) Value {
 	if o.Partial {
@@ -305,7 +297,7 @@ func (t *Translator) withOrigins(call expr.Node, use dateUse, build rule, a []Va
 	out, err := build(t, slices.Clone(a))
 	origins, all := make([]*Origin, use.dates), Origin{}
 	for i := range origins {
-		o := t.known(a[i])
+		o := Possible(a[i])
 		if o == nil || o.Weak && use.dates > 1 {
 			return out, err
 		}

@@ -189,7 +189,7 @@ func convertZone(t *Translator, a []Value) (Value, error) {
 		return Typed(m.Type, "CAST(convert_zone(strftime($1, '%Y-%m-%d %H:%M:%S.%f'), $2, $3) AS TIMESTAMP)", x, from, to)
 	}
 	out := convert(m.Node, from, to)
-	if o := t.known(a[0]); o != nil && !o.Weak && t.tracksOrigins() && t.isSessionZone(a[1]) {
+	if o := Possible(a[0]); o != nil && !o.Weak && t.tracksOrigins() && t.isSessionZone(a[1]) {
 		return t.localized(o.From(func() Value { return convert(o.Instant().Node, utc, to) }).instantOr(out), o), nil
 	}
 	if t.isSessionZone(a[2]) {
