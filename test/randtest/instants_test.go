@@ -61,11 +61,7 @@ func TestRandomCallsOnInstants(t *testing.T) {
 		for range 40 {
 			name := pick(p.dice, names...)
 			sql := "SELECT " + name + p.expand("({$|$|$|$, 2|$, $|$, t|$, 'day'|$, '2024-07-02'|'k', $|array(t), $|$, 1, $|1, $, t}) FROM p")
-			plain := strings.ReplaceAll(sql, "$", "t")
-			if rules.Is(name, rules.Branches) { // beside an instant, the literal is a date
-				plain = strings.ReplaceAll(plain, "'2024", "DATE '2024")
-			}
-			want, err := p.answerOf(plain, now)
+			want, err := p.answerOf(strings.ReplaceAll(sql, "$", "t"), now)
 			if err != nil || strings.Contains(name, "rand") || strings.Contains(name, "shuffle") {
 				continue
 			}
