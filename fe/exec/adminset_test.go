@@ -10,8 +10,7 @@ import (
 // What the rules of the metadata read is the same on every frontend, and as the
 // configuration spells it.
 func TestAdminSetSharesWhatMetadataReads(t *testing.T) {
-	w, session := start(t)
-	root := session("root")
+	w, root := startAsRoot(t)
 	for _, key := range meta.ConfigKeys {
 		must(t, root, fmt.Sprintf(`ADMIN SET FRONTEND CONFIG ("%s" = "TRUE")`, key))
 		w.View(func(st *meta.State) {

@@ -8,8 +8,7 @@ import (
 
 // A backend that still knows a dropped table gives it the Stream Loads for the next one of its name.
 func TestBackendsKnowOfADropBeforeItsClient(t *testing.T) {
-	w, session := start(t)
-	run := session("root")
+	w, run := startAsRoot(t)
 	must(t, run, "CREATE DATABASE db", "USE db")
 	for _, drop := range []string{"DROP TABLE t3", "DROP DATABASE db"} {
 		must(t, run, createT3, drop)

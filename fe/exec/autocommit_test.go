@@ -37,8 +37,7 @@ func TestAutocommitOff(t *testing.T) {
 		{"one without a transaction", []string{"SET autocommit=1:", "SAVEPOINT a:", "!ROLLBACK TO a:", "!RELEASE SAVEPOINT a:"}},
 		{"one label", []string{one + ":", "INSERT INTO t3 WITH LABEL mine VALUES (1,'a',1):", "!INSERT INTO t3 WITH LABEL yours VALUES (1,'a',1):", "COMMIT:2"}},
 	} {
-		w, session := start(t)
-		run := session("root")
+		w, run := startAsRoot(t)
 		must(t, run, "CREATE DATABASE db", "USE db", createT3, strings.Replace(createT3, "t3", "t4", 1), "SET autocommit=0")
 		for _, s := range tt.stmts {
 			at := strings.LastIndexByte(s, ':')
@@ -63,8 +62,7 @@ func TestAutocommitOff(t *testing.T) {
 
 // TestAutocommitOffKeepsTheMode: what one INSERT would do, COMMIT does.
 func TestAutocommitOffKeepsTheMode(t *testing.T) {
-	w, session := start(t)
-	run := session("root")
+	w, run := startAsRoot(t)
 	must(t, run, "CREATE DATABASE db", "USE db", createT3, "SET autocommit=0, group_commit=async_mode",
 		"INSERT INTO t3 VALUES (1,'a',1)", "COMMIT", "INSERT INTO t3 VALUES (1,'a',1)", "INSERT INTO t3 VALUES (1+1,'a',1)", "COMMIT",
 		"BEGIN", "INSERT INTO t3 VALUES (1,'a',1)", "COMMIT", "BEGIN WITH LABEL mine", "INSERT INTO t3 VALUES (1,'a',1)", "COMMIT")

@@ -10,14 +10,18 @@ import (
 	"dorisgo/rpc/fepb"
 )
 
-func TestShowBackendsHasTheDisks(t *testing.T) {
-	w, _, run := replicated(t)
-	var be []int64
+func (w *world) backendIDs() (ids []int64) {
 	w.View(func(st *meta.State) {
 		for _, b := range st.Backends() {
-			be = append(be, b.ID)
+			ids = append(ids, b.ID)
 		}
 	})
+	return ids
+}
+
+func TestShowBackendsHasTheDisks(t *testing.T) {
+	w, _, run := replicated(t)
+	be := w.backendIDs()
 	w.View(func(st *meta.State) { // nothing was reported of one replica
 		tablet := st.Tables(0)[0].Partitions[0].Tablets[1]
 		for _, r := range tablet.Replicas {
@@ -27,10 +31,7 @@ func TestShowBackendsHasTheDisks(t *testing.T) {
 		}
 	})
 	w.beats = map[int64]cluster.Beat{be[0]: {AvailBytes: 3 << 30, TotalBytes: 4 << 30}}
-	r, err := run("SHOW BACKENDS")
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := must(t, run, "SHOW BACKENDS")
 	for _, tt := range []struct {
 		row          int
 		column, want string
@@ -59,14 +60,9 @@ func TestDecommissionNeedsAnotherBackend(t *testing.T) {
 			t.Fatalf("got %v", err)
 		}
 	}
-	if _, err := w.Change(t.Context(), &meta.RegisterBackend{UUID: "b4", Host: "be4", HTTPPort: 1, RPCPort: 2, HeartbeatPort: 3}); err != nil {
-		t.Fatal(err)
-	}
+	w.do(t, &meta.RegisterBackend{UUID: "b4", Host: "be4", HTTPPort: 1, RPCPort: 2, HeartbeatPort: 3})
 	must(t, run, stmt, stmt)
-	r, err := run("SHOW BACKENDS")
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := must(t, run, "SHOW BACKENDS")
 	for i, c := range r.Columns {
 		if c == "ErrMsg" && *r.Rows[2][i] != "still has 2 replicas and 0 unfinished WALs" {
 			t.Errorf("a backend that leaves shows %q", *r.Rows[2][i])
@@ -75,15 +71,9 @@ func TestDecommissionNeedsAnotherBackend(t *testing.T) {
 }
 
 func TestNewTablesAvoidFullDisks(t *testing.T) {
-	w, session := start(t)
-	run := session("root")
+	w, run := startAsRoot(t)
 	must(t, run, "CREATE DATABASE db")
-	var be []int64
-	w.View(func(st *meta.State) {
-		for _, b := range st.Backends() {
-			be = append(be, b.ID)
-		}
-	})
+	be := w.backendIDs()
 	w.server.Dispatch.Router.Hint(&fepb.Hints{Full: be[:1]})
 	for _, tt := range []struct {
 		name     string
@@ -114,14 +104,9 @@ func TestNewTablesAvoidFullDisks(t *testing.T) {
 func TestWhatIsLostWithABackend(t *testing.T) {
 	w, _, run := replicated(t)
 	must(t, run, `CREATE TABLE db.single (id INT) DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 3 PROPERTIES ("replication_num" = "1")`)
-	if _, err := run(`ALTER SYSTEM DROP BACKEND "be3:3"`); err == nil || !strings.Contains(err.Error(), "instead of DROP\nwould be lost: rows of table db.single:") {
-		t.Errorf("DROP: %v", err)
-	}
+	mustFail(t, run, `ALTER SYSTEM DROP BACKEND "be3:3"`, "instead of DROP\nwould be lost: rows of table db.single:")
 	must(t, run, `ALTER SYSTEM DROPP BACKEND "be3:3"`)
-	r, err := run("SHOW WARNINGS")
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := must(t, run, "SHOW WARNINGS")
 	if len(r.Rows) != 1 || !strings.Contains(*r.Rows[0][2], "rows of table db.single") {
 		t.Errorf("%d warnings", len(r.Rows))
 	}

@@ -22,8 +22,7 @@ import (
 const oneBadRow = "INSERT INTO t3 (id) VALUES (1), ('x')"
 
 func startKeeping(t *testing.T) (*world, func(string) (*client.Result, error)) {
-	w, session := start(t)
-	run := session("root")
+	w, run := startAsRoot(t)
 	must(t, run, "CREATE DATABASE db", "USE db", createT3+` PROPERTIES ("bad_rows_table" = "true", "bad_rows_keep_days" = "3", "bad_rows_max_bytes" = "25")`)
 	return w, run
 }

@@ -8,8 +8,7 @@ import (
 // TestTheLargestStatements: a packet full of operators is refused, or done, and the
 // process lives on. Go ends it when a stack outgrows its limit.
 func TestTheLargestStatements(t *testing.T) {
-	_, session := start(t)
-	run := session("root")
+	_, run := startAsRoot(t)
 	must(t, run, "CREATE DATABASE db", "USE db", createT3)
 	const packet = 16<<20 - 1000
 	full := func(before, again, after string) string {

@@ -29,8 +29,7 @@ UNLOCK TABLES
 /*!40101 SET SQL_MODE=@OLD_SQL_MODE */`
 
 func TestADumpLoads(t *testing.T) {
-	w, session := start(t)
-	run := session("root")
+	w, run := startAsRoot(t)
 	must(t, run, strings.Split(dump, "\n")...)
 	if len(w.loads) != 1 || !strings.Contains(string(w.loads[0].Block), "/*!40101 a */") {
 		t.Errorf("loads: %v", w.loads)
@@ -42,8 +41,7 @@ func TestADumpLoads(t *testing.T) {
 }
 
 func TestFloatWithBits(t *testing.T) {
-	_, session := start(t)
-	run := session("root")
+	_, run := startAsRoot(t)
 	r := must(t, run, "CREATE DATABASE db", "CREATE TABLE db.t (id BIGINT, a FLOAT(24), b FLOAT(53))", "DESC db.t")
 	if a, b := *r.Rows[1][1], *r.Rows[2][1]; a != "float" || b != "double" {
 		t.Errorf("FLOAT(24) is %s and FLOAT(53) is %s", a, b)
@@ -54,8 +52,7 @@ func TestFloatWithBits(t *testing.T) {
 }
 
 func TestCreateIndexOnlyWarns(t *testing.T) {
-	_, session := start(t)
-	run := session("root")
+	_, run := startAsRoot(t)
 	if r := must(t, run, "CREATE DATABASE db", "USE db", createT3, "CREATE INDEX i ON t3 (n)", "SHOW WARNINGS"); len(r.Rows) != 1 {
 		t.Errorf("%d warnings, want 1", len(r.Rows))
 	}

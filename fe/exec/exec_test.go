@@ -187,9 +187,7 @@ func start(t *testing.T) (*world, func(user string) func(stmt string) (*client.R
 		&meta.CreateUser{User: meta.User{Name: "loader", NativeHash: native, SHA2Hash: sha2, Grants: []meta.Grant{{Privileges: []string{string(priv.Load)}}}}},
 		&meta.CreateUser{User: meta.User{Name: "nobody"}},
 	} {
-		if _, err := w.Change(t.Context(), c); err != nil {
-			t.Fatal(err)
-		}
+		w.do(t, c)
 	}
 	w.limits = admin.Limits{ReplicationNum: 1, IntervalMs: 10000, DataBytes: 64 << 20, MaxBuckets: 16}
 	log, limits, routes := slog.New(slog.DiscardHandler), func() admin.Limits { return w.limits }, &router.Router{}
@@ -240,6 +238,12 @@ func start(t *testing.T) (*world, func(user string) func(stmt string) (*client.R
 	}
 }
 
+func startAsRoot(t *testing.T) (*world, func(string) (*client.Result, error)) {
+	t.Helper()
+	w, session := start(t)
+	return w, session("root")
+}
+
 // must runs statements that have to succeed.
 func must(t *testing.T, run func(string) (*client.Result, error), stmts ...string) *client.Result {
 	t.Helper()
@@ -252,6 +256,24 @@ func must(t *testing.T, run func(string) (*client.Result, error), stmts ...strin
 		last = r
 	}
 	return last
+}
+
+// mustFail runs a statement whose error has to contain want.
+func mustFail(t *testing.T, run func(string) (*client.Result, error), stmt, want string) {
+	t.Helper()
+	if _, err := run(stmt); err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("%s: %v, want %q", stmt, err, want)
+	}
+}
+
+// do applies a command that has to succeed.
+func (w *world) do(t *testing.T, c meta.Command) meta.Result {
+	t.Helper()
+	res, err := w.Change(t.Context(), c)
+	if err != nil {
+		t.Fatalf("%T: %v", c, err)
+	}
+	return res
 }
 
 const createT3 = "CREATE TABLE t3 (id INT NOT NULL, s VARCHAR(64) NULL, n INT NULL) DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 2"
@@ -273,8 +295,7 @@ func TestWhichStatementsJoinAGroup(t *testing.T) {
 		{"empty commit", []string{"BEGIN", "COMMIT"}, ""},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			w, session := start(t)
-			run := session("root")
+			w, run := startAsRoot(t)
 			must(t, run, "CREATE DATABASE db", "USE db", createT3)
 			must(t, run, tc.stmts...)
 			if got := w.modes(); got != tc.want {
@@ -293,8 +314,7 @@ func TestFilterRatioOfInserts(t *testing.T) {
 		ok    bool
 	}{{"0.29", 29, true}, {"0.29", 30, false}, {"0.05", 6, false}, {"1", 100, true}, {"0", 1, false}} {
 		for _, mode := range []string{"off_mode", "sync_mode", "async_mode"} {
-			w, session := start(t)
-			run := session("root")
+			w, run := startAsRoot(t)
 			must(t, run, "CREATE DATABASE db", "USE db", createT3, "SET group_commit = "+mode, "SET enable_insert_strict = false", "SET insert_max_filter_ratio = "+tc.ratio)
 			stmt := "INSERT INTO t3 VALUES "
 			for i := range 100 {
@@ -320,8 +340,7 @@ func TestFilterRatioOfInserts(t *testing.T) {
 }
 
 func TestATransactionIsOneLoad(t *testing.T) {
-	w, session := start(t)
-	run := session("root")
+	w, run := startAsRoot(t)
 	must(t, run, "CREATE DATABASE db", "USE db", createT3, "BEGIN", "INSERT INTO t3 VALUES (1,'a',1)", "INSERT INTO t3(id) VALUES (2),(3)")
 	if _, err := run("INSERT INTO t3 VALUES (1,2)"); err == nil {
 		t.Error("a bad INSERT was taken")
@@ -338,8 +357,7 @@ func TestATransactionIsOneLoad(t *testing.T) {
 // TestHowLongAnInsertWaitsForVisible: insert_visible_timeout_ms counts where the
 // transaction is the statement's own.
 func TestHowLongAnInsertWaitsForVisible(t *testing.T) {
-	w, session := start(t)
-	run := session("root")
+	w, run := startAsRoot(t)
 	must(t, run, "CREATE DATABASE db", "USE db", createT3, "SET insert_visible_timeout_ms = 2000",
 		"SET group_commit = off_mode", "INSERT INTO t3 VALUES (1,'a',1)",
 		"SET group_commit = sync_mode", "INSERT INTO t3 VALUES (2,'a',1)",
@@ -364,8 +382,7 @@ func TestALoadGoesElsewhereOnlyWhenNobodyHasIt(t *testing.T) {
 		{doriserr.DataQuality, 1, true},
 	} {
 		t.Run(tc.kind.String(), func(t *testing.T) {
-			w, session := start(t)
-			run := session("root")
+			w, run := startAsRoot(t)
 			must(t, run, "CREATE DATABASE db", "USE db", createT3, "SET group_commit=async_mode")
 			w.load = func(n int, item *bepb.LoadItem) (*bepb.LoadReply, error) {
 				if n == 1 {
@@ -397,8 +414,7 @@ func (noLeader) Call(context.Context, func(context.Context, fepb.FrontendClient)
 
 // TestAnUnknownOutcomeNamesItsLabel. Without a leader the load may still begin, so a look-up would mislead.
 func TestAnUnknownOutcomeNamesItsLabel(t *testing.T) {
-	w, session := start(t)
-	run := session("root")
+	w, run := startAsRoot(t)
 	must(t, run, "CREATE DATABASE db", "USE db", createT3, "SET group_commit=off_mode")
 	for i, stmt := range []string{"INSERT INTO t3 VALUES (1,'a',1)", "INSERT INTO t3 WITH LABEL mine VALUES (1,'a',1)"} {
 		w.load = func(int, *bepb.LoadItem) (*bepb.LoadReply, error) {
@@ -412,8 +428,7 @@ func TestAnUnknownOutcomeNamesItsLabel(t *testing.T) {
 }
 
 func TestAStoppingBackendGetsNoLoads(t *testing.T) {
-	w, session := start(t)
-	run := session("root")
+	w, run := startAsRoot(t)
 	must(t, run, "CREATE DATABASE db", "USE db", createT3, "SET group_commit=async_mode", "INSERT INTO t3 VALUES (1,'a',1)")
 	first := w.targets[0]
 	w.server.Dispatch.Router.Hint(&fepb.Hints{Stopping: []int64{first}})
@@ -433,8 +448,7 @@ func TestAStoppingBackendGetsNoLoads(t *testing.T) {
 // TestNobodyIsRedirectedToTheDead: a backend counts as alive for five seconds after it died.
 // Stream Loads, and their retries, must not be sent there for so long.
 func TestNobodyIsRedirectedToTheDead(t *testing.T) {
-	w, session := start(t)
-	run := session("root")
+	w, run := startAsRoot(t)
 	must(t, run, "CREATE DATABASE db", "USE db", createT3)
 	var table *meta.Table
 	w.View(func(st *meta.State) { table = st.Tables(0)[0] })
@@ -474,9 +488,7 @@ func TestPrivileges(t *testing.T) {
 		{nobody, "SET PASSWORD FOR root = PASSWORD('x')", "(GRANT) privilege"},
 		{nobody, "SHOW BACKENDS", "(ADMIN, NODE) privilege"},
 	} {
-		if _, err := tc.run(tc.stmt); err == nil || !strings.Contains(err.Error(), tc.want) {
-			t.Errorf("%s: %v, want %q", tc.stmt, err, tc.want)
-		}
+		mustFail(t, tc.run, tc.stmt, tc.want)
 	}
 	must(t, root, "GRANT SELECT_PRIV, CREATE_PRIV ON *.*.* TO loader")
 	must(t, loader, "CREATE DATABASE d2")
@@ -506,8 +518,7 @@ func TestSetGlobal(t *testing.T) {
 }
 
 func TestTabletsSpreadOverBackends(t *testing.T) {
-	w, session := start(t)
-	run := session("root")
+	w, run := startAsRoot(t)
 	must(t, run, "CREATE DATABASE db", "USE db")
 	for i := range 4 {
 		must(t, run, fmt.Sprintf("CREATE TABLE t%d (id INT) DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 3", i))
@@ -545,8 +556,7 @@ func TestTabletsSpreadOverBackends(t *testing.T) {
 // TestAQueryNamesWhatCannotBeRead: the BE that runs a query died and is not yet
 // known to be dead.
 func TestAQueryNamesWhatCannotBeRead(t *testing.T) {
-	w, session := start(t)
-	run := session("root")
+	w, run := startAsRoot(t)
 	must(t, run, "CREATE DATABASE db", "CREATE TABLE db.t (a INT) DUPLICATE KEY(a) DISTRIBUTED BY HASH(a) BUCKETS 1")
 	var tablet *meta.Tablet
 	w.View(func(st *meta.State) { tablet = st.Tables(0)[0].Partitions[0].Tablets[0] })
@@ -559,8 +569,7 @@ func TestAQueryNamesWhatCannotBeRead(t *testing.T) {
 }
 
 func TestShowForms(t *testing.T) {
-	_, session := start(t)
-	run := session("root")
+	_, run := startAsRoot(t)
 	must(t, run, "CREATE DATABASE db", "USE db", createT3, "CREATE TABLE other (id INT) DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 1")
 	for _, tc := range []struct{ stmt, want string }{
 		{"SHOW TABLES", "other|t3"},
@@ -591,9 +600,7 @@ func TestShowForms(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", tc.stmt, got, tc.want)
 		}
 	}
-	if _, err := run("SHOW TABLES WHERE nosuch = 1"); err == nil || !strings.Contains(err.Error(), "Unknown column 'nosuch'") {
-		t.Errorf("an unknown column in SHOW: %v", err)
-	}
+	mustFail(t, run, "SHOW TABLES WHERE nosuch = 1", "Unknown column 'nosuch'")
 }
 
 func (*world) Salvage(context.Context, *meta.Backend, *bepb.SalvageRequest) (*bepb.SalvageReply, error) {

@@ -63,9 +63,7 @@ func TestRepositoriesAreKeptFromUsers(t *testing.T) {
 		{Name: "bucket", Location: "s3://lake/vault", Properties: map[string]string{"s3.endpoint": "minio:9000"}},
 		{Name: "directory", Location: "file:///vault"},
 	} {
-		if _, err := w.Change(t.Context(), &meta.CreateRepository{Repository: r}); err != nil {
-			t.Fatal(err)
-		}
+		w.do(t, &meta.CreateRepository{Repository: r})
 	}
 	inVault := strings.NewReplacer("lake/f", "lake/vault/objects/f")
 	read, write := "SELECT * FROM "+inVault.Replace(fromLake), inVault.Replace(intoLake)

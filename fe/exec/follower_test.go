@@ -2,10 +2,10 @@ package exec
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 
-	"dorisgo/client"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
@@ -30,29 +30,12 @@ func (away) Kill(context.Context, *meta.Frontend, *fepb.KillRequest) (bool, erro
 	return false, doriserr.New(doriserr.Unknown, "connection refused")
 }
 
-// text is all cells of a result.
-func text(r *client.Result) string {
-	out := ""
-	if r != nil {
-		for _, row := range r.Rows {
-			for _, cell := range row {
-				if cell != nil {
-					out += *cell + "|"
-				}
-			}
-		}
-	}
-	return out
-}
-
 // TestWithoutTheOthers: a frontend that is alone answers what it can, and says what
 // is missing.
 func TestWithoutTheOthers(t *testing.T) {
 	w, session := start(t)
 	for _, f := range []meta.Frontend{{ID: w.server.Cluster.ID, BootEpoch: 1}, {ID: "other", Host: "fe2", MySQL: 9030, BootEpoch: 1}} {
-		if _, err := w.Change(t.Context(), &meta.RegisterFrontend{Frontend: f}); err != nil {
-			t.Fatal(err)
-		}
+		w.do(t, &meta.RegisterFrontend{Frontend: f})
 	}
 	w.follows, w.server.Cluster.Frontends = true, away{}
 	run := session("root")
@@ -62,16 +45,11 @@ func TestWithoutTheOthers(t *testing.T) {
 		{"SHOW BACKENDS", "be1", "the cluster has no leader"},
 		{"SHOW PROCESSLIST", "root", "fe2:9030"},
 	} {
-		r, err := run(tt.query)
-		if err != nil {
-			t.Errorf("%s: %v", tt.query, err)
-			continue
+		if got := fmt.Sprint(cells(must(t, run, tt.query))); !strings.Contains(got, tt.rows) {
+			t.Errorf("%s: %s", tt.query, got)
 		}
-		if !strings.Contains(text(r), tt.rows) {
-			t.Errorf("%s: %s", tt.query, text(r))
-		}
-		if r, err := run("SHOW WARNINGS"); err != nil || !strings.Contains(text(r), tt.warning) {
-			t.Errorf("%s: warnings %s, %v", tt.query, text(r), err)
+		if got := fmt.Sprint(cells(must(t, run, "SHOW WARNINGS"))); !strings.Contains(got, tt.warning) {
+			t.Errorf("%s: warnings %s", tt.query, got)
 		}
 	}
 	for query, want := range map[string]string{
@@ -80,8 +58,6 @@ func TestWithoutTheOthers(t *testing.T) {
 		`ADMIN CHECK TABLET (1) PROPERTIES ("type" = "consistency")`: "the cluster has no leader",
 		`ALTER SYSTEM TRANSFER MASTER TO "fe2:9010"`:                 "the cluster has no leader",
 	} {
-		if _, err := run(query); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, want %q", query, err, want)
-		}
+		mustFail(t, run, query, want)
 	}
 }

@@ -40,15 +40,10 @@ func TestFrontends(t *testing.T) {
 	started := time.UnixMilli(5000).Format(time.DateTime)
 	w, _, run := replicated(t)
 	for _, id := range []string{"a", "gone", "needed"} {
-		if _, err := w.Change(t.Context(), &meta.RegisterFrontend{Frontend: meta.Frontend{ID: id, Host: id, RaftAddr: id + ":9010"}}); err != nil {
-			t.Fatal(err)
-		}
+		w.do(t, &meta.RegisterFrontend{Frontend: meta.Frontend{ID: id, Host: id, RaftAddr: id + ":9010"}})
 	}
 	list := func() string {
-		r, err := run("SHOW FRONTENDS")
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := must(t, run, "SHOW FRONTENDS")
 		var out []string
 		for _, row := range r.Rows {
 			var of []string

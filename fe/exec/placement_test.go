@@ -8,8 +8,7 @@ import (
 )
 
 func TestANewTableJoinsItsGroup(t *testing.T) {
-	w, session := start(t)
-	run := session("root")
+	w, run := startAsRoot(t)
 	must(t, run, "CREATE DATABASE db")
 	create := func(name, group string) (backends []int64) {
 		must(t, run, "CREATE TABLE db."+name+" (k INT) DISTRIBUTED BY HASH(k) BUCKETS 3 PROPERTIES ('colocate_with' = '"+group+"')")
@@ -26,9 +25,7 @@ func TestANewTableJoinsItsGroup(t *testing.T) {
 	if !slices.Equal(a, b) || slices.Equal(a, other) {
 		t.Errorf("group g is on %v and %v, group h on %v", a, b, other)
 	}
-	if _, err := w.Change(t.Context(), &meta.DecommissionBackend{ID: a[0]}); err != nil {
-		t.Fatal(err)
-	}
+	w.do(t, &meta.DecommissionBackend{ID: a[0]})
 	if c := create("c", "g"); slices.Contains(c, a[0]) {
 		t.Errorf("placed on %v although %d is leaving", c, a[0])
 	}

@@ -62,14 +62,6 @@ func TestFindingsAreProblems(t *testing.T) {
 
 func TestProblemsOfTheLog(t *testing.T) {
 	w, tb, run := replicatedThrough(t, 3)
-	do := func(c meta.Command) meta.Result {
-		t.Helper()
-		res, err := w.Change(t.Context(), c)
-		if err != nil {
-			t.Fatalf("%T: %v", c, err)
-		}
-		return res
-	}
 	want := func(when, kinds string) {
 		t.Helper()
 		if got := shown(tb, must(t, run, showProblemsSQL), "Kind", "TableName"); got != kinds {
@@ -82,17 +74,17 @@ func TestProblemsOfTheLog(t *testing.T) {
 		bes = append(bes, r.BackendID)
 	}
 	for age, kinds := range map[time.Duration]string{-time.Hour: "", time.Hour: "invisible|t\n"} {
-		id := do(&meta.BeginTxn{DBID: tb.DBID, TableID: tb.ID, TableEpoch: tb.Epoch, SchemaVersion: tb.SchemaVersion, Label: "l" + age.String(), TimeoutMs: 1000}).ID
-		do(&meta.CommitTxn{TxnID: id, WallMs: time.Now().Add(-age).UnixMilli(), Partitions: []txn.PartitionCommit{{PartitionID: p.ID, Tablets: []txn.TabletCommit{
+		id := w.do(t, &meta.BeginTxn{DBID: tb.DBID, TableID: tb.ID, TableEpoch: tb.Epoch, SchemaVersion: tb.SchemaVersion, Label: "l" + age.String(), TimeoutMs: 1000}).ID
+		w.do(t, &meta.CommitTxn{TxnID: id, WallMs: time.Now().Add(-age).UnixMilli(), Partitions: []txn.PartitionCommit{{PartitionID: p.ID, Tablets: []txn.TabletCommit{
 			{TabletID: tablet.ID, RowsetID: [16]byte{byte(id)}, Rows: 1, Backends: bes},
 		}}}})
 		want("committed "+age.String()+" ago", kinds)
-		do(&meta.PublishDone{TxnID: id, BackendIDs: bes})
+		w.do(t, &meta.PublishDone{TxnID: id, BackendIDs: bes})
 		want("published", "")
 	}
 	for _, r := range tablet.Replicas {
 		want("with a sound replica", "")
-		do(&meta.ReportReplica{TabletID: tablet.ID, BackendID: r.BackendID, BootEpoch: 1, ReplicaID: r.ID, Event: meta.ReplicaMissing, Version: 2})
+		w.do(t, &meta.ReportReplica{TabletID: tablet.ID, BackendID: r.BackendID, BootEpoch: 1, ReplicaID: r.ID, Event: meta.ReplicaMissing, Version: 2})
 	}
 	want("without a sound replica", "damaged_tablet|t\n")
 	must(t, run, "TRUNCATE TABLE t")

@@ -89,8 +89,7 @@ func (l *leaderShow) Show(_ context.Context, r *fepb.ShowRequest) (*fepb.ShowRep
 }
 
 func TestAnUnreportedNewTableHasASize(t *testing.T) {
-	_, session := start(t)
-	run := session("root")
+	_, run := startAsRoot(t)
 	must(t, run, "CREATE DATABASE db", "USE db", createT3)
 	if got := line(must(t, run, "SELECT table_rows, data_length FROM information_schema.tables WHERE table_name = 't3'").Rows[0]); got != "0|0" {
 		t.Errorf("sizes are %s", got)
@@ -99,8 +98,7 @@ func TestAnUnreportedNewTableHasASize(t *testing.T) {
 
 // TestSizesComeFromTheLeader: a frontend that does not lead has no sizes.
 func TestSizesComeFromTheLeader(t *testing.T) {
-	w, session := start(t)
-	run := session("root")
+	w, run := startAsRoot(t)
 	must(t, run, "CREATE DATABASE db", "USE db", createT3)
 	w.follows = true
 	asked := &leaderShow{rows: [][]string{{"t3", "Doris", "", "", "20", "10", "200"}}}

@@ -2,6 +2,7 @@ package exec
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -24,31 +25,22 @@ func replicated(t *testing.T) (*world, *meta.Table, func(string) (*client.Result
 // tablet.
 func replicatedThrough(t *testing.T, holders int) (*world, *meta.Table, func(string) (*client.Result, error)) {
 	t.Helper()
-	w, session := start(t)
-	run := session("root")
-	do := func(c meta.Command) meta.Result {
-		t.Helper()
-		res, err := w.Change(t.Context(), c)
-		if err != nil {
-			t.Fatalf("%T: %v", c, err)
-		}
-		return res
-	}
-	do(&meta.RegisterBackend{UUID: "b3", Host: "be3", HTTPPort: 1, RPCPort: 2, HeartbeatPort: 3})
+	w, run := startAsRoot(t)
+	w.do(t, &meta.RegisterBackend{UUID: "b3", Host: "be3", HTTPPort: 1, RPCPort: 2, HeartbeatPort: 3})
 	must(t, run, "CREATE DATABASE db", "USE db", `CREATE TABLE t (id INT) DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 2 PROPERTIES("replication_num"="3")`)
 	var tb *meta.Table
 	w.View(func(st *meta.State) { tb = st.Tables(0)[0] })
 	p := tb.Partitions[0]
 	for v := range 2 {
-		id := do(&meta.BeginTxn{DBID: tb.DBID, TableID: tb.ID, TableEpoch: tb.Epoch, SchemaVersion: tb.SchemaVersion, Label: fmt.Sprint("l", v), TimeoutMs: 1000}).ID
+		id := w.do(t, &meta.BeginTxn{DBID: tb.DBID, TableID: tb.ID, TableEpoch: tb.Epoch, SchemaVersion: tb.SchemaVersion, Label: fmt.Sprint("l", v), TimeoutMs: 1000}).ID
 		var bes []int64
 		for _, r := range p.Tablets[0].Replicas[:[]int{3, holders}[v]] {
 			bes = append(bes, r.BackendID)
 		}
-		do(&meta.CommitTxn{TxnID: id, Partitions: []txn.PartitionCommit{{PartitionID: p.ID, Tablets: []txn.TabletCommit{
+		w.do(t, &meta.CommitTxn{TxnID: id, Partitions: []txn.PartitionCommit{{PartitionID: p.ID, Tablets: []txn.TabletCommit{
 			{TabletID: p.Tablets[0].ID, RowsetID: [16]byte{byte(v)}, Rows: 1, Backends: bes},
 		}}}})
-		do(&meta.PublishDone{TxnID: id, BackendIDs: bes})
+		w.do(t, &meta.PublishDone{TxnID: id, BackendIDs: bes})
 	}
 	w.reports = map[int64]cluster.ReplicaReport{}
 	for i, tablet := range p.Tablets {
@@ -77,12 +69,7 @@ func shown(tb *meta.Table, r *client.Result, columns ...string) string {
 	for _, row := range r.Rows {
 		var cells []string
 		for i, c := range r.Columns {
-			for _, want := range columns {
-				if c == want {
-					cells = append(cells, replace.Replace(line(row[i:i+1])))
-				}
-			}
-			if len(columns) == 0 {
+			if len(columns) == 0 || slices.Contains(columns, c) {
 				cells = append(cells, replace.Replace(line(row[i:i+1])))
 			}
 		}
@@ -100,9 +87,7 @@ func TestShowReplicas(t *testing.T) {
 	w.server.Cluster.Repairs = func() []tabletsched.Clone {
 		return []tabletsched.Clone{{Tablet: tb.Partitions[0].Tablets[0].ID, Source: replicas[0].BackendID, Replica: replicas[2]}}
 	}
-	if _, err := w.Change(t.Context(), &meta.SetBackendAlive{ID: dead, BootEpoch: 1}); err != nil {
-		t.Fatal(err)
-	}
+	w.do(t, &meta.SetBackendAlive{ID: dead, BootEpoch: 1})
 	for _, tc := range []struct {
 		stmt, header string
 		columns      []string
@@ -158,15 +143,10 @@ tablet1|replica1.2|be0|-1|3|3|-1|NULL|1000|0|11|NORMAL|NULL|-1|1|1|0|-1||||-1|
 // reported is not made up.
 func TestShowMissingReplicas(t *testing.T) {
 	w, tb, run := replicated(t)
-	if _, err := w.Change(t.Context(), &meta.RegisterBackend{UUID: "b4", Host: "be4", RPCPort: 2}); err != nil {
-		t.Fatal(err)
-	}
+	w.do(t, &meta.RegisterBackend{UUID: "b4", Host: "be4", RPCPort: 2})
 	w.reports = nil
 	must(t, run, `ALTER TABLE t SET ("replication_num" = "4")`)
-	r, err := run(`SHOW REPLICA STATUS FROM t WHERE status = 'MISSING'`)
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := must(t, run, `SHOW REPLICA STATUS FROM t WHERE status = 'MISSING'`)
 	if want := "tablet0|-1|-1|-1|-1|-1|-1|-1|-1|NULL|NULL|NULL|MISSING\ntablet1|-1|-1|-1|-1|-1|-1|-1|-1|NULL|NULL|NULL|MISSING\n"; shown(tb, r) != want {
 		t.Errorf("missing:\n%s, want\n%s", shown(tb, r), want)
 	}
@@ -176,7 +156,7 @@ func TestShowMissingReplicas(t *testing.T) {
 			t.Errorf("%s: %v, %v", stmt, r, err)
 		}
 	}
-	r, err = run("SHOW CREATE TABLE t")
+	r, err := run("SHOW CREATE TABLE t")
 	if err != nil || !strings.Contains(*r.Rows[0][1], `"replication_allocation" = "tag.location.default: 4"`) {
 		t.Errorf("SHOW CREATE TABLE: %v, %v", r, err)
 	}
@@ -190,8 +170,6 @@ func TestShowMissingReplicas(t *testing.T) {
 		`ALTER TABLE t SET ("default.replication_num" = "5")`:      "replication num is 5, available backend num is 4",
 		`ALTER TABLE t SET ("replication_allocation" = "default")`: "Invalid replication allocation property: default",
 	} {
-		if _, err := run(stmt); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, want %q", stmt, err, want)
-		}
+		mustFail(t, run, stmt, want)
 	}
 }

@@ -36,16 +36,7 @@ func TestShowStreamLoad(t *testing.T) {
 		{" ORDER BY FinishTime LIMIT 2 OFFSET 1", "load_2015_01 load_2014_02"},
 		{" WHERE label = 'none'", ""},
 	} {
-		r, err := run("SHOW STREAM LOAD" + tt.rest)
-		if err != nil {
-			t.Errorf("%s: %v", tt.rest, err)
-			continue
-		}
-		var labels []string
-		for _, row := range cells(r) {
-			labels = append(labels, row[0])
-		}
-		if got := strings.Join(labels, " "); got != tt.want {
+		if got := joinColumn(must(t, run, "SHOW STREAM LOAD"+tt.rest), 0); got != tt.want {
 			t.Errorf("%s: %q, want %q", tt.rest, got, tt.want)
 		}
 	}
@@ -63,24 +54,14 @@ func TestShowStreamLoad(t *testing.T) {
 		"SHOW STREAM LOAD WHERE foo = 1":    "Unknown column 'foo'",
 		"SHOW STREAM LOAD ORDER BY nothing": "Unknown column 'nothing'",
 	} {
-		if _, err := run(stmt); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, want %q", stmt, err, want)
-		}
+		mustFail(t, run, stmt, want)
 	}
-	if _, err := session("root")("SHOW STREAM LOAD"); err == nil || !strings.Contains(err.Error(), "No database selected") {
-		t.Errorf("without a database: %v", err)
-	}
-	if _, err := session("nobody")("SHOW STREAM LOAD FROM db"); err == nil || !strings.Contains(err.Error(), "Access denied for user 'nobody' to database 'db'") {
-		t.Errorf("without the privilege: %v", err)
-	}
+	mustFail(t, session("root"), "SHOW STREAM LOAD", "No database selected")
+	mustFail(t, session("nobody"), "SHOW STREAM LOAD FROM db", "Access denied for user 'nobody' to database 'db'")
 	// An alive BE that does not answer is named; a dead one has nothing to tell.
 	w.silent = bes[1].ID
-	if _, err := run("SHOW STREAM LOAD"); err == nil || !strings.Contains(err.Error(), "cannot list its Stream Loads") {
-		t.Errorf("a silent backend: %v", err)
-	}
-	if _, err := w.Change(t.Context(), &meta.SetBackendAlive{ID: bes[1].ID, BootEpoch: 1}); err != nil {
-		t.Fatal(err)
-	}
+	mustFail(t, run, "SHOW STREAM LOAD", "cannot list its Stream Loads")
+	w.do(t, &meta.SetBackendAlive{ID: bes[1].ID, BootEpoch: 1})
 	if got := must(t, run, "SHOW STREAM LOAD"); len(got.Rows) != 2 {
 		t.Errorf("%d loads of the backend that is left", len(got.Rows))
 	}

@@ -26,33 +26,33 @@ func cells(r *client.Result) (out [][]string) {
 	return out
 }
 
+// joinColumn joins the values of a result's column i with spaces.
+func joinColumn(r *client.Result, i int) string {
+	var values []string
+	for _, row := range cells(r) {
+		values = append(values, row[i])
+	}
+	return strings.Join(values, " ")
+}
+
 // makeTransactions makes db.t3 and one transaction in each state.
-func makeTransactions(t *testing.T, w *world, run func(string) (*client.Result, error)) {
+func makeTransactions(t *testing.T, w *world, run func(string) (*client.Result, error)) (table *meta.Table, be *meta.Backend) {
 	t.Helper()
 	must(t, run, "CREATE DATABASE db", "USE db", createT3)
-	var table *meta.Table
-	var be *meta.Backend
 	w.View(func(st *meta.State) { table, be = st.Tables(0)[0], st.Backends()[0] })
-	do := func(c meta.Command) *txn.Txn {
-		t.Helper()
-		res, err := w.Change(t.Context(), c)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return res.Txn
-	}
 	owner := txn.Owner{BackendID: be.ID, BootEpoch: 1, OwnerEpoch: 1}
 	begin := func(label string, ms int64) *txn.Txn {
-		return do(&meta.BeginTxn{
+		return w.do(t, &meta.BeginTxn{
 			DBID: table.DBID, TableID: table.ID, TableEpoch: table.Epoch, SchemaVersion: table.SchemaVersion, Label: label,
 			Owner: owner, TimeoutMs: 5000, Source: txn.BackendStreaming, Coordinator: "BE: be1", WallMs: ms,
-		})
+		}).Txn
 	}
 	begin("prepared", 1000)
-	do(&meta.CommitTxn{TxnID: begin("precommitted", 1000).ID, Owner: owner, TwoPhase: true, WallMs: 2000})
-	do(&meta.CommitTxn{TxnID: begin("visible", 1000).ID, Owner: owner, WallMs: 3000})
-	do(&meta.AbortTxn{TxnID: begin("aborted", 1000).ID, Owner: owner, Reason: "bad rows", WallMs: 4000})
-	do(&meta.CommitTxn{TxnID: begin("Visible", 1000).ID, Owner: owner, WallMs: 3000})
+	w.do(t, &meta.CommitTxn{TxnID: begin("precommitted", 1000).ID, Owner: owner, TwoPhase: true, WallMs: 2000})
+	w.do(t, &meta.CommitTxn{TxnID: begin("visible", 1000).ID, Owner: owner, WallMs: 3000})
+	w.do(t, &meta.AbortTxn{TxnID: begin("aborted", 1000).ID, Owner: owner, Reason: "bad rows", WallMs: 4000})
+	w.do(t, &meta.CommitTxn{TxnID: begin("Visible", 1000).ID, Owner: owner, WallMs: 3000})
+	return table, be
 }
 
 func TestShowTransaction(t *testing.T) {
@@ -73,16 +73,7 @@ func TestShowTransaction(t *testing.T) {
 		{"status = 'committed'", ""},
 		{"id IN (1, 4)", "prepared aborted"},
 	} {
-		r, err := run("SHOW TRANSACTION FROM db WHERE " + tt.where)
-		if err != nil {
-			t.Errorf("%s: %v", tt.where, err)
-			continue
-		}
-		var labels []string
-		for _, row := range cells(r) {
-			labels = append(labels, row[1])
-		}
-		if got := strings.Join(labels, " "); got != tt.want {
+		if got := joinColumn(must(t, run, "SHOW TRANSACTION FROM db WHERE "+tt.where), 1); got != tt.want {
 			t.Errorf("%s: %q, want %q", tt.where, got, tt.want)
 		}
 	}
@@ -95,13 +86,9 @@ func TestShowTransaction(t *testing.T) {
 		"SHOW TRANSACTION FROM none WHERE id = 1":                          "Unknown database 'none'",
 		"SHOW TRANSACTION FROM information_schema WHERE id = 1":            "transaction with id 1 does not exist",
 	} {
-		if _, err := run(stmt); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, want %q", stmt, err, want)
-		}
+		mustFail(t, run, stmt, want)
 	}
-	if _, err := session("nobody")("SHOW TRANSACTION FROM db WHERE id = 1"); err == nil || !strings.Contains(err.Error(), "Access denied for user 'nobody' to database 'db'") {
-		t.Errorf("without the privilege: %v", err)
-	}
+	mustFail(t, session("nobody"), "SHOW TRANSACTION FROM db WHERE id = 1", "Access denied for user 'nobody' to database 'db'")
 	// The columns of a load that was aborted, and of one that is visible.
 	r := must(t, run, "SHOW TRANSACTION WHERE id = 4")
 	if got := cells(r)[0]; got[2] != "BE: be1" || got[4] != "BACKEND_STREAMING" || got[5] == `\N` || got[6] != `\N` || got[7] != `\N` || got[8] != `\N` || got[9] == `\N` ||
@@ -119,12 +106,8 @@ func TestShowTransaction(t *testing.T) {
 
 // TestShowLost: a group that lost rows says so until its label is cleaned.
 func TestShowLost(t *testing.T) {
-	w, session := start(t)
-	run := session("root")
-	makeTransactions(t, w, run)
-	var be *meta.Backend
-	var table *meta.Table
-	w.View(func(st *meta.State) { be, table = st.Backends()[0], st.Tables(0)[0] })
+	w, run := startAsRoot(t)
+	table, be := makeTransactions(t, w, run)
 	for _, c := range []meta.Command{
 		&meta.BeginTxn{
 			DBID: table.DBID, TableID: table.ID, TableEpoch: table.Epoch, SchemaVersion: table.SchemaVersion, Label: "group_commit_1",
@@ -132,9 +115,7 @@ func TestShowLost(t *testing.T) {
 		},
 		&meta.RegisterBackend{UUID: be.UUID, Host: be.Host, HeartbeatPort: be.HeartbeatPort, LastBootEpoch: 1, WALsReported: true, WALFirst: true, WallMs: 2000},
 	} {
-		if _, err := w.Change(t.Context(), c); err != nil {
-			t.Fatal(err)
-		}
+		w.do(t, c)
 	}
 	got := cells(must(t, run, "SHOW TRANSACTION WHERE status = 'lost'"))
 	if len(got) != 1 || got[0][1] != "group_commit_1" || got[0][3] != "LOST" || !strings.Contains(got[0][14], "table t3 are lost, backend ") || !strings.Contains(got[0][14], be.Host) {
@@ -173,9 +154,7 @@ func TestCleanLabel(t *testing.T) {
 			t.Errorf("%s leaves %s, want %s", tt.stmt, got, tt.left)
 		}
 	}
-	if _, err := session("nobody")("CLEAN LABEL FROM db"); err == nil || !strings.Contains(err.Error(), "Access denied for user 'nobody' to database 'db'") {
-		t.Errorf("without the privilege: %v", err)
-	}
+	mustFail(t, session("nobody"), "CLEAN LABEL FROM db", "Access denied for user 'nobody' to database 'db'")
 }
 
 // TestCancelLoad ends loads that are not decided.

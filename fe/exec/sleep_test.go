@@ -22,14 +22,11 @@ func TestSleepEndsWithItsStatement(t *testing.T) {
 		t.Errorf("after KILL: %v", err)
 	}
 	must(t, run, "SET query_timeout = 1")
-	if _, err := run("SELECT sleep(3600)"); err == nil || !strings.Contains(err.Error(), "query_timeout") {
-		t.Errorf("after query_timeout: %v", err)
-	}
+	mustFail(t, run, "SELECT sleep(3600)", "query_timeout")
 }
 
 func TestSelectLimitAndFoundRows(t *testing.T) {
-	_, session := start(t)
-	run := session("root")
+	_, run := startAsRoot(t)
 	const tables = "SELECT table_name FROM information_schema.tables"
 	for _, tt := range []struct {
 		limit, query string

@@ -41,9 +41,7 @@ func TestAnUpdateReadsTheTableThatItWrites(t *testing.T) {
 	run := as("root")
 	must(t, run, "CREATE DATABASE d", "USE d", "CREATE TABLE t (k INT PRIMARY KEY, n INT)", "CREATE TABLE next (k INT PRIMARY KEY, n INT, extra INT)", "BEGIN")
 	countdown.Store(2)
-	if _, err := run("UPDATE t SET n = 1"); err == nil || !strings.Contains(err.Error(), "whole rows: true") {
-		t.Error(err)
-	}
+	mustFail(t, run, "UPDATE t SET n = 1", "whole rows: true")
 }
 
 func TestGuaranteesThatAreNotGivenCauseAWarning(t *testing.T) {

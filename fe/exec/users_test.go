@@ -13,8 +13,7 @@ import (
 )
 
 func TestAPasswordIsNotOpenedByWhatIsNoHash(t *testing.T) {
-	w, session := start(t)
-	root := session("root")
+	w, root := startAsRoot(t)
 	must(t, root, "CREATE USER u IDENTIFIED BY 'secret'")
 	hash := func() (text string) {
 		w.View(func(st *meta.State) { text = string(st.User("u").NativeHash) })
@@ -27,9 +26,7 @@ func TestAPasswordIsNotOpenedByWhatIsNoHash(t *testing.T) {
 		"ALTER USER u IDENTIFIED WITH caching_sha2_password AS '$A$005$0123456789'",
 		"CREATE USER v IDENTIFIED BY PASSWORD 'nonsense'",
 	} {
-		if _, err := root(stmt); err == nil || !strings.Contains(err.Error(), "Password hash should be a 41-digit hexadecimal number") {
-			t.Errorf("%s: %v", stmt, err)
-		}
+		mustFail(t, root, stmt, "Password hash should be a 41-digit hexadecimal number")
 		if hash() != before {
 			t.Fatalf("%s changed the password", stmt)
 		}
@@ -58,9 +55,7 @@ func TestNobodyGrantsWhatHeLacks(t *testing.T) {
 		{"SET PASSWORD FOR chief = PASSWORD('mine')", "user 'chief' has privileges that you do not have"},
 		{"DROP USER chief", "user 'chief' has privileges that you do not have"},
 	} {
-		if _, err := keeper(tc.stmt); err == nil || !strings.Contains(err.Error(), tc.want) {
-			t.Errorf("%s: %v, want %q", tc.stmt, err, tc.want)
-		}
+		mustFail(t, keeper, tc.stmt, tc.want)
 	}
 	must(t, keeper, "REVOKE LOAD_PRIV ON *.*.* FROM plain", "GRANT LOAD_PRIV ON *.*.* TO plain", "SET PASSWORD FOR plain = PASSWORD('x')",
 		"SET PASSWORD = PASSWORD('')", "DROP USER plain")
@@ -305,16 +300,12 @@ func TestGrantsAndRoles(t *testing.T) {
 		{root, "CREATE ROLE 'a b'", "Incorrect role name 'a b'"},
 		{root, "GRANT SELECT ON d.* TO ROLE admin", "Can not grant to or revoke from role admin"},
 	} {
-		if _, err := tt.run(tt.stmt); err == nil || !strings.Contains(err.Error(), tt.want) {
-			t.Errorf("%s: %v, want %q", tt.stmt, err, tt.want)
-		}
+		mustFail(t, tt.run, tt.stmt, tt.want)
 	}
 	must(t, root, "GRANT USAGE ON *.* TO x", "REVOKE USAGE ON *.* FROM x", "DROP USER IF EXISTS x@localhost", "ALTER USER IF EXISTS x@localhost IDENTIFIED BY 'x'")
 	must(t, owner, "SHOW GRANTS FOR CURRENT_USER()", "SET PASSWORD FOR CURRENT_USER() = PASSWORD('')")
 	must(t, root, "CREATE USER keeper", "GRANT GRANT_PRIV ON *.* TO keeper")
 	for _, stmt := range []string{"GRANT 'admin' TO keeper", "CREATE USER y DEFAULT ROLE admin", "DROP ROLE r", "REVOKE r FROM u"} {
-		if _, err := session("keeper")(stmt); err == nil || !strings.Contains(err.Error(), "has privileges that you do not have") {
-			t.Errorf("%s: %v", stmt, err)
-		}
+		mustFail(t, session("keeper"), stmt, "has privileges that you do not have")
 	}
 }

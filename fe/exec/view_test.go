@@ -20,8 +20,7 @@ func TestViewsHaveLimits(t *testing.T) {
 		{"SELECT a FROM $ UNION ALL SELECT a FROM $", 7, "more than 256 uses"},
 		{"SELECT a" + strings.Repeat(" ", 400<<10) + "FROM $", 2, "1024 KB"},
 	} {
-		_, session := start(t)
-		run := session("root")
+		_, run := startAsRoot(t)
 		must(t, run, "CREATE DATABASE db", "USE db", "CREATE VIEW v0 AS SELECT 1 a")
 		over := func(i int) string {
 			return fmt.Sprintf("CREATE VIEW v%d AS %s", i+1, strings.ReplaceAll(c.query, "$", fmt.Sprint("v", i)))
@@ -29,24 +28,17 @@ func TestViewsHaveLimits(t *testing.T) {
 		for i := range c.fit {
 			must(t, run, over(i))
 		}
-		if _, err := run(over(c.fit)); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("error %v, want %q", err, c.want)
-		}
+		mustFail(t, run, over(c.fit), c.want)
 	}
 }
 
 // TestACycleMadeByARaceIsAnError: each of two changes is fine when it is checked.
 func TestACycleMadeByARaceIsAnError(t *testing.T) {
-	w, session := start(t)
-	run := session("root")
+	w, run := startAsRoot(t)
 	must(t, run, "CREATE DATABASE db", "USE db", "CREATE VIEW a AS SELECT 1 k", "CREATE VIEW b AS SELECT k FROM a")
 	late := &meta.Table{Name: "a", Columns: []meta.Column{{Name: "k"}}, View: &meta.View{Query: "SELECT k FROM b", Outputs: []string{"k"}}}
-	if _, err := w.Change(t.Context(), &meta.PutView{DB: "db", View: late, Mode: meta.AlterView}); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := run("SELECT * FROM a"); err == nil || !strings.Contains(err.Error(), "db.a -> db.b -> db.a") {
-		t.Errorf("error %v", err)
-	}
+	w.do(t, &meta.PutView{DB: "db", View: late, Mode: meta.AlterView})
+	mustFail(t, run, "SELECT * FROM a", "db.a -> db.b -> db.a")
 }
 
 // TestViewsOfEarlierReleasesArePinned: they were stored as they were written.
@@ -61,21 +53,15 @@ func TestViewsOfEarlierReleasesArePinned(t *testing.T) {
 		{"SELECT *, 1 one FROM t", "k one", "SELECT 1", "SELECT `k`, 1 AS `one` FROM t"},
 		{"SELECT DISTINCT * FROM t", "k", "SELECT 1", "SELECT c0 AS `k` FROM (SELECT DISTINCT `k`, `n` FROM t) AS q (c0, c1)"},
 	} {
-		w, session := start(t)
-		run := session("root")
+		w, run := startAsRoot(t)
 		must(t, run, "CREATE DATABASE db", "USE db", "CREATE TABLE t (k INT PRIMARY KEY, n INT)", "CREATE TABLE u (j INT PRIMARY KEY, m INT)", "CREATE VIEW base AS SELECT 1 b")
 		old := &meta.Table{Name: "v", View: &meta.View{Query: c.query, Outputs: strings.Fields(c.outputs)}}
 		for _, name := range old.View.Outputs {
 			old.Columns = append(old.Columns, meta.Column{Name: name})
 		}
-		if _, err := w.Change(t.Context(), &meta.PutView{DB: "db", View: old}); err != nil {
-			t.Fatal(err)
-		}
+		w.do(t, &meta.PutView{DB: "db", View: old})
 		must(t, run, c.change)
-		shown, err := run("SHOW CREATE VIEW v")
-		if err != nil {
-			t.Fatal(err)
-		}
+		shown := must(t, run, "SHOW CREATE VIEW v")
 		if got := *shown.Rows[0][1]; got != "CREATE VIEW `v` AS "+c.want {
 			t.Errorf("%s, after %s: %s", c.query, c.change, got)
 		}
