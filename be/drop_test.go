@@ -39,7 +39,7 @@ func TestADroppedPartitionGoesOnce(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			log := &lines{text: text}
 			l := startLogged(t, slog.New(slog.NewTextHandler(log, nil)))
-			if _, err := l.n.Writer.Normal(t.Context(), normalLoad(l.f, "mine", 1, 1, io.EOF)); err != nil {
+			if _, err := l.n.Writer.TxnCommit(t.Context(), normalLoad(l.f, "mine", 1, 1, io.EOF)); err != nil {
 				t.Fatal(err)
 			}
 			if away {
@@ -79,7 +79,7 @@ func TestADroppedReplicaMakesWayForItsSuccessor(t *testing.T) {
 		if _, err := l.n.Engine.Jump(t.Context(), p.ID, 0, dropped); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := l.n.Writer.Normal(t.Context(), normalLoad(l.f, "mine", 1, 1, io.EOF)); err != nil {
+		if _, err := l.n.Writer.TxnCommit(t.Context(), normalLoad(l.f, "mine", 1, 1, io.EOF)); err != nil {
 			t.Fatal(err)
 		}
 	})

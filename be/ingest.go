@@ -13,6 +13,7 @@ import (
 	"dorisgo/be/ingest"
 	"dorisgo/be/kafka"
 	berpc "dorisgo/be/rpc"
+	"dorisgo/be/streamload"
 	"dorisgo/be/write"
 	"dorisgo/internal/tcp"
 	"dorisgo/load/errlog"
@@ -53,9 +54,10 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 	o.Tables, o.Store, o.Registerer, o.Logger = n.Resolver, n.Writer, n.Metrics.Registry(), n.log
 	o.Compile, o.OpenParquet = n.Expressions.Compile, n.Expressions.OpenParquet
 	o.ErrorURL = behttp.ErrorURL(net.JoinHostPort(cfg.Host, strconv.Itoa(tcp.Port(cfg.HTTP))), cfg.HTTPS)
+	o.TimeoutHint, o.DeadlineHint = streamload.TimeoutHint, directwrite.DeadlineHint
 	o.Finished = func(r *ingest.Result) {
 		n.loads.Count(r.DB, r.Table, r.Start, r.Counts.Loaded, r.Stored())
-		if (cfg.RecordLoads == nil || cfg.RecordLoads()) && (!r.Quiet || r.ErrorURL != "") {
+		if (cfg.RecordLoads == nil || cfg.RecordLoads()) && (!r.OnlyForErrorLog || r.ErrorURL != "") {
 			n.History.Add(r)
 		}
 	}
@@ -63,7 +65,7 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 	n.directWrites = directwrite.NewService(n.Pipeline, n.Writer)
 	n.kafka = &kafka.Service{
 		Pipeline: n.Pipeline, Tables: n.Resolver, Running: &n.inflight, Stopping: n.stopping, Dial: cfg.DialKafka,
-		Memory: cmp.Or(o.MemoryBytes, 512<<20), BatchMemory: cfg.KafkaBatchBytes, MaxRowBytes: n.Writer.MaxRowBytes, Logger: n.log,
+		BatchMemory: cfg.KafkaBatchBytes, MaxRowBytes: n.Writer.MaxRowBytes, Logger: n.log,
 	}
 	return nil
 }

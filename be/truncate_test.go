@@ -40,7 +40,7 @@ func TestALoadRightAfterTruncate(t *testing.T) {
 				time.AfterFunc(time.Second, func() { tables.Catalog.Follow(ctx, n.cfg.Leader, n.ID, f.logger) })
 				fallthrough
 			case "alone":
-				_, err = l.Normal(ctx, load)
+				_, err = l.TxnCommit(ctx, load)
 			case "grouped":
 				_, err = l.GroupCommit(ctx, &write.GroupLoad{Table: load.Table, RequestID: load.RequestID, Block: load.Blocks.(*blocks).list[0]})
 			case "large":

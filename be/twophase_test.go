@@ -38,7 +38,7 @@ func (b *blocks) Next(context.Context) (*block.Block, error) {
 
 // normalLoad is a load of rows with ids from i*1000, under a label, that ends
 // with io.EOF or another error.
-func normalLoad(f *frontend, label string, i, rows int, end error) *write.NormalLoad {
+func normalLoad(f *frontend, label string, i, rows int, end error) *write.TxnLoad {
 	b := block.New(testTypes)
 	for r := range rows {
 		b.Col(0).AppendInt64(int64(i*1000 + r))
@@ -46,7 +46,7 @@ func normalLoad(f *frontend, label string, i, rows int, end error) *write.Normal
 		b.EndRow()
 	}
 	t := theTable(f)
-	return &write.NormalLoad{
+	return &write.TxnLoad{
 		Table: t, Label: label, RequestID: [16]byte{byte(i), 1}, Timeout: time.Hour,
 		Blocks: &blocks{[]*block.Block{b}, end},
 	}
@@ -142,7 +142,7 @@ func TestPrecommittedOutlivesNodes(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l := startFirstIncarnation(t)
-				res, err := l.n.Writer.Normal(t.Context(), func() *write.NormalLoad {
+				res, err := l.n.Writer.TxnCommit(t.Context(), func() *write.TxnLoad {
 					n := normalLoad(l.f, "mine", 1, 2, io.EOF)
 					n.TwoPhase = true
 					return n
@@ -162,7 +162,7 @@ func TestPrecommittedOutlivesNodes(t *testing.T) {
 					}
 				}
 				// The label stays taken, and tells by whom.
-				_, err = l.n.Writer.Normal(t.Context(), normalLoad(l.f, "mine", 2, 1, io.EOF))
+				_, err = l.n.Writer.TxnCommit(t.Context(), normalLoad(l.f, "mine", 2, 1, io.EOF))
 				var used *txn.LabelUsed
 				if !errors.As(err, &used) || *used != (txn.LabelUsed{Label: "mine", TxnID: res.TxnID, State: txn.Precommitted}) {
 					t.Fatalf("%v", err)
@@ -192,18 +192,18 @@ func TestLabelIsFreeAfterAFailedLoad(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		// break makes the first load fail.
-		load func(l *rig, n *write.NormalLoad) error
+		load func(l *rig, n *write.TxnLoad) error
 		end  error
 	}{
 		{"bad rows", nil, doriserr.New(doriserr.DataQuality, "too many filtered rows")},
-		{"the client went away within the body", func(l *rig, n *write.NormalLoad) error {
+		{"the client went away within the body", func(l *rig, n *write.TxnLoad) error {
 			ctx, cancel := context.WithCancel(l.Context())
 			n.Blocks.(*blocks).end = errors.New("sender is gone")
 			cancel()
-			_, err := l.n.Writer.Normal(ctx, n)
+			_, err := l.n.Writer.TxnCommit(ctx, n)
 			return err
 		}, nil},
-		{"the client went away before the begin was answered", func(l *rig, n *write.NormalLoad) error {
+		{"the client went away before the begin was answered", func(l *rig, n *write.TxnLoad) error {
 			ctx, cancel := context.WithCancel(l.Context())
 			l.f.setGate(func(gate context.Context, c meta.Command) error {
 				if _, ok := c.(*meta.BeginTxn); ok {
@@ -214,17 +214,17 @@ func TestLabelIsFreeAfterAFailedLoad(t *testing.T) {
 				return nil
 			})
 			defer l.f.setGate(nil)
-			_, err := l.n.Writer.Normal(ctx, n)
+			_, err := l.n.Writer.TxnCommit(ctx, n)
 			return err
 		}, nil},
-		{"the time was up", func(l *rig, n *write.NormalLoad) error {
+		{"the time was up", func(l *rig, n *write.TxnLoad) error {
 			ctx, cancel := context.WithTimeout(l.Context(), time.Second)
 			defer cancel()
 			time.Sleep(2 * time.Second)
-			_, err := l.n.Writer.Normal(ctx, n)
+			_, err := l.n.Writer.TxnCommit(ctx, n)
 			return err
 		}, nil},
-		{"the backend lost its power", func(l *rig, n *write.NormalLoad) error {
+		{"the backend lost its power", func(l *rig, n *write.TxnLoad) error {
 			failed := make(chan error, 1)
 			reached := make(chan struct{})
 			n.Blocks = stuck(reached)
@@ -232,7 +232,7 @@ func TestLabelIsFreeAfterAFailedLoad(t *testing.T) {
 			go func() {
 				ctx, cancel := context.WithTimeout(l.Context(), time.Minute)
 				defer cancel()
-				_, err := loader.Normal(ctx, n)
+				_, err := loader.TxnCommit(ctx, n)
 				failed <- err
 			}()
 			<-reached
@@ -250,8 +250,8 @@ func TestLabelIsFreeAfterAFailedLoad(t *testing.T) {
 				load := normalLoad(l.f, "mine", 1, 1, end)
 				run := tt.load
 				if run == nil {
-					run = func(l *rig, n *write.NormalLoad) error {
-						_, err := l.n.Writer.Normal(l.Context(), n)
+					run = func(l *rig, n *write.TxnLoad) error {
+						_, err := l.n.Writer.TxnCommit(l.Context(), n)
 						return err
 					}
 				}
@@ -259,7 +259,7 @@ func TestLabelIsFreeAfterAFailedLoad(t *testing.T) {
 					t.Fatal("the load succeeded")
 				}
 				synctest.Wait() // what resolves open transactions is done
-				res, err := l.n.Writer.Normal(t.Context(), normalLoad(l.f, "mine", 2, 1, io.EOF))
+				res, err := l.n.Writer.TxnCommit(t.Context(), normalLoad(l.f, "mine", 2, 1, io.EOF))
 				if err != nil || !res.Visible {
 					t.Fatalf("the retry: %+v, %v", res, err)
 				}
@@ -291,7 +291,7 @@ func TestPublishTimeout(t *testing.T) {
 			return nil
 		})
 		start := time.Now()
-		res, err := l.n.Writer.Normal(t.Context(), normalLoad(l.f, "late", 1, 1, io.EOF))
+		res, err := l.n.Writer.TxnCommit(t.Context(), normalLoad(l.f, "late", 1, 1, io.EOF))
 		if took := time.Since(start); err != nil || res.Visible || took < 90*time.Second || took > 91*time.Second {
 			t.Errorf("%+v, %v after %s", res, err, took)
 		}
@@ -315,7 +315,7 @@ func TestForgottenLeavesNothing(t *testing.T) {
 		load := normalLoad(l.f, "mine", 1, 1, io.EOF)
 		load.TwoPhase = true
 		loader := l.n.Writer
-		if _, err := loader.Normal(t.Context(), load); err != nil {
+		if _, err := loader.TxnCommit(t.Context(), load); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := l.n.Sink.FinishTwoPhase(t.Context(), sink.TwoPhase{DB: "d", Label: "mine"}); err != nil {

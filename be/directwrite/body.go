@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"os"
 
 	"github.com/klauspost/compress/s2"
 
@@ -46,10 +45,10 @@ type Request struct {
 type requestBody struct {
 	p    *ingest.Pipeline
 	sent upload
-	// packed is the compression of sent, and limit is the most bytes before and after unpacking.
+	// packed names the compression of sent. limit bounds the bytes of the body, both packed and unpacked.
 	packed string
 	limit  int64
-	// buffer has the unpacked body. It is nil while the head of sent serves as that.
+	// buffer has the unpacked body. It is nil while sent.head holds the whole body in plain text.
 	buffer *buffer.Buffer
 	share  ingest.Share
 	// needed is the memory that was last asked for.
@@ -93,7 +92,7 @@ func (b *requestBody) receive(ctx context.Context, p *ingest.Pipeline, r *Reques
 func (b *requestBody) decode(ctx context.Context, fill func(*record.Batch) error) (*record.Batch, error) {
 	guess := b.sent.size
 	if b.packed != "" {
-		guess = min(guess*unpackedGuess, b.limit, b.p.Bodies.Large()/4)
+		guess = min(guess*unpackedGuess, b.limit, b.p.Bodies.LargeLimit()/4)
 	}
 	// The decoded rows mostly take less than three times their body.
 	for want := 4*guess + 8192; ; want = 2 * b.needed {
@@ -130,13 +129,13 @@ func (b *requestBody) tryDecode(guess int, fill func(*record.Batch) error) (*rec
 	return records, fill(records)
 }
 
-// trim gives back what the request does not need while its loads run.
+// trim gives back the memory that the request does not need while its loads run.
 func (b *requestBody) trim() {
 	if b.buffer == nil {
 		b.buffer, b.sent.head = b.sent.head, nil
 	}
 	b.sent.release(b.p)
-	if b.share.Large() > 0 {
+	if b.share.LargeBytes() > 0 {
 		b.share.Shrink(b.needed)
 	}
 }
@@ -208,12 +207,11 @@ func (b *requestBody) unpackBlock() error {
 
 // reserve makes room for n bytes in all.
 func (b *requestBody) reserve(n int) error {
-	if most := min(b.p.Bodies.Large(), 2*mostBodyBytes); int64(n) > most {
+	if most := min(b.p.Bodies.LargeLimit(), 2*mostBodyBytes); int64(n) > most {
 		return doriserr.New(doriserr.PacketTooLarge, "the request needs more than the %d bytes of memory that direct writes have (group_commit_body_mem_limit): send smaller batches", most)
 	}
 	b.needed = int64(n)
-	granted := b.share.TryGrow(b.needed)
-	if !granted {
+	if granted := b.share.TryGrow(b.needed); !granted {
 		return errOutgrown
 	}
 	return nil
@@ -230,81 +228,4 @@ func (b *requestBody) releaseDecoded() {
 func (b *requestBody) release() {
 	b.sent.release(b.p)
 	b.releaseDecoded()
-}
-
-const (
-	// firstPiece is the memory that an upload takes without asking, as its connection's buffers do.
-	firstPiece = 16 << 10
-	// uploadGrowth is the factor by which an upload's memory grows when it is full.
-	uploadGrowth = 8
-)
-
-// upload holds the body of a direct write as it was sent. It takes memory as its bytes arrive, from a pool that nobody
-// waits for, and writes to the spool what finds no room there. So slow senders hold up nobody.
-type upload struct {
-	size int64
-	// head is the start of the body, and tail the rest if there is one.
-	head *buffer.Buffer
-	tail *ingest.Spooled
-	file *os.File
-	// held is the bytes that head has taken from the pool.
-	held int64
-}
-
-// receive reads a body, but no more than most bytes of it.
-func (u *upload) receive(p *ingest.Pipeline, body io.Reader, most int64) error {
-	u.head = buffer.Get(int(min(most, firstPiece)))
-	for u.size < most {
-		if len(u.head.B) == cap(u.head.B) {
-			room := min(most, uploadGrowth*u.size)
-			granted := p.Uploads.TryTake(room - u.held)
-			if !granted {
-				return u.spool(p.Spool, &io.LimitedReader{R: body, N: most - u.size})
-			}
-			u.held = room
-			u.head.Grow(int(room - u.size))
-		}
-		n, err := body.Read(u.head.B[u.size:cap(u.head.B)])
-		u.size += int64(n)
-		u.head.B = u.head.B[:u.size]
-		if errors.Is(err, io.EOF) {
-			break
-		} else if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (u *upload) spool(s *ingest.Spool, rest *io.LimitedReader) (err error) {
-	if s == nil {
-		return errors.New("other requests use all of this backend's memory for direct writes; try again later")
-	}
-	before := rest.N
-	if u.tail, err = s.Take(rest); err != nil {
-		return err
-	}
-	u.size += before - rest.N
-	u.file, err = os.Open(u.tail.Path)
-	return err
-}
-
-func (u *upload) reader() io.Reader {
-	if u.file == nil {
-		return bytes.NewReader(u.head.B)
-	}
-	return io.MultiReader(bytes.NewReader(u.head.B), io.NewSectionReader(u.file, 0, u.size))
-}
-
-func (u *upload) release(p *ingest.Pipeline) {
-	if u.head != nil {
-		u.head.Release()
-	}
-	p.Uploads.Give(u.held)
-	if u.tail != nil {
-		if err := errors.Join(u.file.Close(), u.tail.Drop()); err != nil {
-			p.Logger.Warn("cannot remove the body of a direct write from the spool", "error", err)
-		}
-	}
-	*u = upload{}
 }

@@ -33,8 +33,7 @@ func (p *tablePart) store(ctx context.Context) {
 		} else {
 			p.rows, p.badKept = slices.DeleteFunc(slices.Clone(p.rows), func(i int32) bool { return p.records.Rows[i].Reason != "" }), false
 		}
-		retry := p.narrow(err)
-		if !retry {
+		if retry := p.narrow(err); !retry {
 			p.rejectAll(err.Error())
 			err = p.report(ctx, mode)
 			break
@@ -46,10 +45,10 @@ func (p *tablePart) store(ctx context.Context) {
 	}
 }
 
-// open opens a load of the part. The load never fails for its bad rows, since the client hears of them in its own
-// protocol. It is urgent, because shippers give up before a table's default interval ends, and send their rows again.
+// open opens a load of the part. The load never fails for its bad rows, since the protocol's answer reports them.
+// The load is urgent, because shippers give up before a table's default interval ends, and send their rows again.
 func (p *tablePart) open(mode meta.CommitMode) (*partSource, error) {
-	d := &partSource{tablePart: p, options: ingest.Options{Mode: mode.String(), Ratio: 1, RatioSet: true, Urgent: true, SkipEmpty: true}}
+	d := &partSource{fieldFiller: fieldFiller{tablePart: p}, options: ingest.Options{Mode: mode.String(), Ratio: 1, RatioSet: true, Urgent: true, SkipEmpty: true}}
 	err := p.s.pipeline.Open(&d.load, ingest.Request{
 		DB: p.head.Db, Table: p.table.Name, User: ingest.User{Name: p.head.User}, ClientAddr: p.head.Client,
 		Authorized: true, Length: max(p.table.Bytes, 1), Options: &d.options, // bind has checked the privilege
@@ -128,8 +127,8 @@ func (s *Service) reportTableless(ctx context.Context, h *bepb.DirectHead, b *re
 	}
 }
 
-// report records bad rows that no load can take in the places where the bad rows of a load are found: the metrics,
-// SHOW STREAM LOAD, an error log, and t$rejected if there is one.
+// report records bad rows that no load can take. They go where the bad rows of any load go: to the metrics, SHOW
+// STREAM LOAD, an error log, and t$rejected if the table has one.
 func (p *tablePart) report(ctx context.Context, mode meta.CommitMode) error {
 	if len(p.rows) == 0 {
 		return nil
@@ -174,8 +173,7 @@ func (d *partSource) warn(ctx context.Context) {
 	}
 	add := func(logged *hourlyTables, event, text string) {
 		result.Message += ", but " + text
-		isNew := logged.add(d.stored.ID)
-		if isNew {
+		if isNew := logged.add(d.stored.ID); isNew {
 			d.s.pipeline.Logger.Warn(event, "db", d.load.DB, "table", d.load.Table, "reason", text)
 		}
 	}

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"net"
 	"slices"
-	"sync"
-	"time"
 
 	"dorisgo/be/ingest"
 	"dorisgo/be/write"
@@ -19,49 +17,17 @@ import (
 	"dorisgo/rpc/fepb"
 )
 
-// Service turns each table's part of a direct write into a load of the pipeline. It is safe for concurrent use.
-type Service struct {
-	pipeline *ingest.Pipeline
-	writer   *write.Writer
-	// mappings holds *ingest.KeptMapping, since many loads have the same table.
-	mappings sync.Pool
-	// recent has the latest keys of rows, and points those of record.Series. In one set they would push each other out.
-	recent, points record.RecentKeys
-	leases         write.Leases
-	// overwrites and reloads have the tables for which the log has a warning of that kind.
-	overwrites, reloads hourlyTables
-}
-
-// hourlyTables is a set of table ids that empties every hour. It is safe for concurrent use.
-type hourlyTables struct {
-	mu    sync.Mutex
-	since time.Time
-	seen  map[int64]bool
-}
-
-// add adds an id, and reports whether the id was new.
-func (h *hourlyTables) add(id int64) bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if time.Since(h.since) > time.Hour {
-		h.since, h.seen = time.Now(), map[int64]bool{}
-	}
-	known := h.seen[id]
-	h.seen[id] = true
-	return !known
-}
-
 // tablePart holds the rows that a request has for one table, through all attempts to load them.
 type tablePart struct {
 	s       *Service
 	head    *bepb.DirectHead
 	records *record.Batch
 	table   *record.Table
-	// rows are those of table.Rows that are neither stored nor kept as bad rows.
+	// rows lists the entries of table.Rows that are neither stored nor kept as bad rows.
 	rows []int32
 	// plan is nil if there is no such table, or the user may not write to it.
 	plan *write.Plan
-	// Binding and key relate the rows to stored, the table as it was last seen.
+	// stored is the table as it was last seen. Binding and key relate the rows to that table.
 	record.Binding
 	stored *meta.Table
 	key    record.Key
@@ -69,7 +35,7 @@ type tablePart struct {
 	documents *bulk.Columns
 	// rounded says that a row went without the column Layout.Exact.
 	rounded bool
-	// refusal is why the table, or some of its columns, could not be added.
+	// refusal says why the table, or some of its columns, could not be added.
 	refusal string
 
 	// begun says that a load has come as far as the rows, and badKept that a load has stored the bad rows.
@@ -105,17 +71,14 @@ func asRetryable(p *tablePart, err error) error {
 // request was first to take a name or a period.
 const leaderTries = 8
 
-// prepare checks the privilege, and finds the table and its columns or has them made. Nothing is made for bad rows.
+// prepare checks the privilege, finds the table and its columns, and has the leader add those that good rows lack.
 func (s *Service) prepare(ctx context.Context, p *tablePart) error {
 	mostColumns, refused, claims := 0, false, s.writer.Sink.FeatureLevel() >= meta.ClaimLevel
 	var asked *meta.Table // the table as it was before the last request
 	for range leaderTries {
 		err := s.bind(ctx, p)
-		if err != nil || p.table.Good == 0 || refused {
+		if err != nil || p.table.Good == 0 || refused || p.isComplete(claims) {
 			return err
-		}
-		if p.isComplete(claims) {
-			return nil
 		}
 		r := p.request(mostColumns, claims)
 		if r == nil && asked != nil && asked.ID == p.stored.ID && asked.SchemaVersion == p.stored.SchemaVersion {

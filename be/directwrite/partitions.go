@@ -23,9 +23,9 @@ const (
 	// quarterHour is the unit of all time zones' offsets, so no partition begins within a quarter of an hour.
 	quarterHour = int64(15 * time.Minute / time.Microsecond)
 	oneDay      = 24 * 4 * quarterHour
-	// present is how far from now rows count as neither history nor forecast.
+	// present is the distance from now within which a row counts as neither history nor forecast.
 	present = 7 * oneDay
-	// lastMonth is an age from which the month of a row is over.
+	// lastMonth is the age from which the month of a row has certainly ended.
 	lastMonth = 32 * oneDay
 )
 
@@ -67,7 +67,7 @@ type partitionGuard struct {
 	zone   *time.Location
 	now    int64
 	limits func() ingest.Limits
-	// full is why the leader makes no more partitions, if it has said so.
+	// full says why the leader makes no more partitions. It is empty until the leader has refused one.
 	full string
 	// probe is a row with nothing but a time. verdict is the result of judge for the last quarter of an hour.
 	probe   *block.Block
@@ -75,7 +75,7 @@ type partitionGuard struct {
 	verdict string
 }
 
-// refuses gives the reason to filter a row of some time, or "".
+// refuses returns the reason to filter a row of some time, or "".
 func (g *partitionGuard) refuses(micros int64) (reason string) {
 	if g.now-present <= micros && micros <= g.now+oneDay {
 		return ""

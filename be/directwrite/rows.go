@@ -3,13 +3,13 @@ package directwrite
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
 	"time"
 
 	"dorisgo/be/ingest"
+	"dorisgo/be/write"
 	"dorisgo/block"
 	"dorisgo/load"
 	"dorisgo/load/record"
@@ -21,7 +21,7 @@ import (
 // partSource gives a table's part to one load, and notes in the records which rows are filtered. It implements
 // ingest.Source and load.Decoder.
 type partSource struct {
-	*tablePart
+	fieldFiller
 	load    ingest.Load
 	options ingest.Options
 	kept    *ingest.KeptMapping
@@ -29,23 +29,17 @@ type partSource struct {
 	errorLog   load.ErrorSink
 	lastReason string
 
-	columns []meta.Column
-	fields  [][]byte
-	line    []byte
-	// collisions and series may be nil.
+	// line is the buffer of sourceLine.
+	line []byte
+	// collisions may be nil.
 	collisions *record.Collisions
-	series     *record.Series
 	arrivals   record.Arrivals
 	// change is nil unless the load runs under a table lease.
 	change *documentChange
 	// trial converts single rows for checkAlone.
 	trial *load.Rows
-	// done counts the rows that were begun, and size is about the bytes of the last row.
-	done, size int
-	// timeAt is the column that gets localTime, or -1.
-	timeAt int
-	zone   *time.Location
-	local  [len("2006-01-02 15:04:05.000000")]byte
+	// done counts the rows that were begun.
+	done int
 }
 
 // Map implements ingest.Source. The fields are the table's columns.
@@ -62,7 +56,7 @@ func (d *partSource) Open(_ context.Context, m *load.Mapping, o load.RowOptions)
 	l.Received, d.begun = d.table.Bytes, true
 	d.bindTo(t)
 	d.collisions, d.series = d.key.Collisions(&d.s.recent, l.Plan.Location), d.key.Series(d.table, &d.Binding)
-	d.columns, d.fields = t.Visible(), make([][]byte, m.Fields())
+	d.columns, d.fields, d.maxRowBytes = t.Visible(), make([][]byte, m.Fields()), l.Limits.MaxRowBytes
 	d.timeAt, d.zone = -1, cmp.Or(l.Plan.Location, time.UTC)
 	if d.collisions == nil || !d.table.Layout.Documents { // else the collisions need the zone in the text
 		d.timeAt = slices.IndexFunc(d.columns, func(c meta.Column) bool {
@@ -74,13 +68,36 @@ func (d *partSource) Open(_ context.Context, m *load.Mapping, o load.RowOptions)
 		d.trial.Start(block.New(m.Types()))
 	}
 	if d.readsTable() || d.checksRepeats() {
-		l.Store = d.storeChange
+		l.StoreRows = d.storeChange
 	}
 	d.errorLog, o.Sink, o.Line, o.Omit = o.Sink, d, d.sourceLine, d.documents.Omit
 	if d.key.Replaces || d.collisions != nil {
 		o.Check, o.Redact = d.check, d.redact
 	}
 	return d, o, nil
+}
+
+// checksRepeats reports whether the load has points in a repeated hour, and is small enough to check them under a table
+// lease.
+func (d *partSource) checksRepeats() bool {
+	return d.collisions != nil && d.stored.Keys == meta.UniqueKeys && d.mayLease() && int(d.table.Bytes)+maxFixedBytes*len(d.fields)*len(d.rows) < d.changeLimit() &&
+		slices.ContainsFunc(d.rows, func(i int32) bool { return d.collisions.InRepeatedHour(&d.records.Rows[i]) })
+}
+
+func (d *partSource) changeLimit() int { return int(min(maxChangeBytes, d.s.pipeline.Memory.Total/4)) }
+
+// storeChange stores the rows under a table lease.
+func (d *partSource) storeChange(ctx context.Context) error {
+	d.change = &documentChange{
+		fieldFiller: &d.fieldFiller, load: &d.load, limit: d.changeLimit(),
+		keyOf: map[*record.Row]string{}, own: make(write.RowsByKey, len(d.rows)), existing: write.RowsByKey{},
+	}
+	if err := d.change.findKeys(d.collisions != nil); err != nil {
+		return err
+	}
+	tx, err := d.s.leases.Run(ctx, d.stored, d.change.compute)
+	d.load.Result.Label, d.load.Result.TxnID = tx.Label, tx.ID
+	return err
 }
 
 // RowError implements load.ErrorSink. It notes why the pipeline has filtered the current row.
@@ -115,30 +132,21 @@ func (d *partSource) Decode(rows *load.Rows, maxBytes int) error {
 			rows.Append(d.fields, nil)
 			row.Reason = d.lastReason
 		}
-		if full.Add(rows, 1, d.size) && d.done < len(d.rows) {
+		if isFull := full.Add(rows, 1, d.size); isFull && d.done < len(d.rows) {
 			return nil
 		}
 	}
 	return io.EOF
 }
 
-func (d *partSource) current() *record.Row { return &d.records.Rows[d.rows[d.done-1]] }
+func (d *partSource) currentRow() *record.Row { return &d.records.Rows[d.rows[d.done-1]] }
 
 // sourceLine returns the current row as the client sent it.
-func (d *partSource) sourceLine() []byte { return d.records.Line(d.current(), &d.line) }
+func (d *partSource) sourceLine() []byte { return d.records.Line(d.currentRow(), &d.line) }
 
-// localTime returns the text of a row's time without a zone, which converts several times faster.
-func (d *partSource) localTime(row *record.Row, inUTC []byte) []byte {
-	_, offset := time.UnixMicro(row.Micros).In(d.zone).Zone()
-	if offset == 0 {
-		return inUTC[:len(inUTC)-len("Z")]
-	}
-	return value.AppendDateTime(d.local[:0], row.Micros+int64(offset)*1e6, value.MaxDateTimeScale)
-}
-
-// check gives the reason to filter the current row for its key, or "". The row has been converted to row n of b.
+// check returns the reason to filter the current row for its key, or "". The row has been converted to row n of b.
 func (d *partSource) check(b *block.Block, n int) (reason string) {
-	row := d.current()
+	row := d.currentRow()
 	if reason := d.series.Check(&d.s.points, d.records, row, b, n); reason != "" {
 		return reason
 	}
@@ -149,7 +157,7 @@ func (d *partSource) check(b *block.Block, n int) (reason string) {
 	}
 	switch {
 	case d.change != nil && d.collisions != nil:
-		taken := d.change.latest(string(b.AppendKey(nil, d.key.Columns, n))).Live
+		taken := d.change.latestRow(string(b.AppendKey(nil, d.key.Columns, n))).Live
 		if reason := d.collisions.CheckAgainst(taken, row, d.fields, b, n); reason != "" {
 			return reason
 		}
@@ -168,74 +176,14 @@ func (d *partSource) check(b *block.Block, n int) (reason string) {
 // redact removes the value from the reason why an updated row cannot be converted. Such a row has stored values, which
 // the sender may have no right to read.
 func (d *partSource) redact(reason string) string {
-	if d.current().Outcome != record.Updated {
+	if d.currentRow().Outcome != record.Updated {
 		return reason
 	}
 	column, _, _ := strings.Cut(reason, "], ")
 	return column + "], the updated value does not fit the column: check its type, its length and whether it may be NULL"
 }
 
-// widest is the most bytes of a value that is not a text.
-const widest = 16
-
-// fill sets the fields of a row, or gives the reason to filter it.
-func (d *partSource) fill(row *record.Row) (reason string) {
-	for i := range d.fields {
-		d.fields[i] = load.Missing
-	}
-	size := widest * len(d.fields)
-	values := d.records.Values(row)
-	if reason := d.series.CheckTags(values); reason != "" {
-		return reason
-	}
-	if d.documents != nil {
-		if reason := d.documents.Fill(d.records, row, d.fields); reason != "" {
-			return reason
-		}
-		for _, field := range d.fields {
-			size += len(field)
-		}
-	}
-	for _, v := range values {
-		at := d.Places[v.Column]
-		if d.documents.Spares(at) {
-			continue
-		}
-		if at < 0 && d.table.Columns[v.Column].Name == d.table.Layout.Exact && d.table.Layout.Exact != "" {
-			d.rounded = true
-			continue
-		}
-		if at < 0 || !v.Kind.Fits(d.columns[at].Type) {
-			return d.explainMisfit(values, v)
-		}
-		d.fields[at] = d.records.Bytes(v.Text)
-		if at == d.timeAt {
-			d.fields[at] = d.localTime(row, d.fields[at])
-		}
-		size += len(d.fields[at])
-		if len(d.fields[at]) > record.ExactDigits && d.table.Columns[v.Column].Role == record.Field && v.Kind.Rounds(d.fields[at], d.columns[at].Type) {
-			return fmt.Sprintf("column_name[%s], field type conflict: the column is DOUBLE, which would round the integer %.40s", d.columns[at].Name, d.fields[at])
-		}
-	}
-	d.size = size
-	if most := d.load.Limits.MaxRowBytes; size > most { // the row would fail the whole load
-		return fmt.Sprintf("the row exceeds the limit of %d bytes (%s)", most, load.RowLimit)
-	}
-	return d.key.Complete(row, d.fields)
-}
-
-// explainMisfit gives the reason to filter a row whose value v has no column of its type. It prefers to name a type
-// conflict, since a conflict keeps the row's new columns from being added.
-func (d *partSource) explainMisfit(values []record.Value, v record.Value) string {
-	i := slices.IndexFunc(values, d.conflicts)
-	if i < 0 {
-		return fmt.Sprintf("cannot add column %s: %s", d.Name(d.stored, int(v.Column)), cmp.Or(d.refusal, "it was dropped meanwhile"))
-	}
-	c := &d.columns[d.Places[values[i].Column]]
-	return fmt.Sprintf("column_name[%s], field type conflict: the value is %s, and the column is %s", c.Name, values[i].Kind, strings.ToUpper(c.Type.String()))
-}
-
-// checkAlone puts the fields of one row through the checks that fail a whole load. It gives the reason to filter the row, or "".
+// checkAlone puts the fields of one row through the checks that fail a whole load. It returns the reason to filter the row, or "".
 func (d *partSource) checkAlone() (reason string) {
 	t, b := d.stored, d.trial.Block()
 	b.Reset()

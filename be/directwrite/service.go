@@ -1,103 +1,53 @@
 // Package directwrite gives the pipeline (be/ingest) the rows of direct writes: requests, such as Influx lines, whose
 // bodies name their tables and columns. The protocols are in package direct, and their decoders in package load.
 //
-// Service.Write (service.go) receives and decodes the whole body (body.go), and has the leader add missing
-// tables, columns and partitions (part.go, partitions.go). Each table's part then becomes one load
-// (load.go, rows.go). A load that creates or updates documents by their ids runs under a table lease (change.go).
+// Service.Write (write.go) receives and decodes the whole body (upload.go, body.go), and has the leader add missing
+// tables, columns and partitions (part.go, partitions.go). Each table's part then becomes one load (load.go, rows.go,
+// fields.go). A load that creates or updates documents by their ids runs under a table lease (change.go).
 package directwrite
 
 import (
-	"context"
-	"slices"
 	"sync"
-
-	"golang.org/x/sync/errgroup"
+	"time"
 
 	"dorisgo/be/ingest"
 	"dorisgo/be/write"
-	"dorisgo/doriserr"
 	"dorisgo/load/record"
-	"dorisgo/meta"
-	"dorisgo/rpc/bepb"
 )
 
-// tablesAtOnce is how many of a request's tables wait for their groups at the same time.
-const tablesAtOnce = 16
+// Service turns each table's part of a direct write into a load of the pipeline. It is safe for concurrent use.
+type Service struct {
+	pipeline *ingest.Pipeline
+	writer   *write.Writer
+	// mappings holds *ingest.KeptMapping, since many loads have the same table.
+	mappings sync.Pool
+	// recent has the latest keys of rows, and points has the keys of record.Series, which would crowd out the others.
+	recent, points record.RecentKeys
+	leases         write.Leases
+	// overwrites and reloads have the tables for which the log has a warning of that kind.
+	overwrites, reloads hourlyTables
+}
 
 // NewService returns a Service for a pipeline that stores its rows with w.
 func NewService(p *ingest.Pipeline, w *write.Writer) *Service {
 	return &Service{pipeline: p, writer: w, mappings: sync.Pool{New: func() any { return &ingest.KeptMapping{} }}, leases: write.Leases{Writer: w}}
 }
 
-// Write either calls r.Done, or fails without having stored a row.
-func (s *Service) Write(ctx context.Context, r *Request) (err error) {
-	defer doriserr.Catch(s.pipeline.Logger, &err)
-	if err := ingest.CheckMode(r.Head.Mode); err != nil {
-		return err
-	}
-	var body requestBody
-	defer body.release()
-	if err := body.receive(ctx, s.pipeline, r); err != nil {
-		return err
-	}
-	db := r.Head.Db
-	b, err := body.decode(ctx, func(b *record.Batch) error {
-		b.Find = func(table string) *meta.Table { return s.writer.Tables.Find(db, table) }
-		b.Stored = func() []*meta.Table {
-			d, ok := s.writer.Tables.Catalog.Database(db)
-			return slices.DeleteFunc(s.writer.Tables.Catalog.Tables(), func(t *meta.Table) bool { return !ok || t.DBID != d.ID })
-		}
-		return r.Decode(b)
-	})
-	if err != nil {
-		return err
-	}
-	defer b.Release()
-	parts, err := s.prepareAll(ctx, r.Head, b)
-	if err != nil {
-		return err
-	}
-	s.reportTableless(ctx, r.Head, b, parts)
-	parts = slices.DeleteFunc(parts, func(p tablePart) bool { return p.plan == nil })
-	if len(parts) == 1 {
-		parts[0].store(ctx)
-	} else {
-		var loads errgroup.Group
-		loads.SetLimit(tablesAtOnce)
-		for i := range parts {
-			loads.Go(func() error { parts[i].store(ctx); return nil })
-		}
-		_ = loads.Wait() // each table has its own error
-	}
-	r.Done(b)
-	return nil
+// hourlyTables is a set of table ids that empties every hour. It is safe for concurrent use.
+type hourlyTables struct {
+	mu    sync.Mutex
+	since time.Time
+	seen  map[int64]bool
 }
 
-// prepareAll makes all tables ready before any table gets a row. Otherwise a client that retries after an error would
-// repeat the rows of the earlier tables.
-func (s *Service) prepareAll(ctx context.Context, h *bepb.DirectHead, b *record.Batch) ([]tablePart, error) {
-	parts, denied := make([]tablePart, len(b.Tables)), 0
-	b.Qualify(string(h.SentDb))
-	for i, t := range b.Tables {
-		p := &parts[i]
-		*p = tablePart{s: s, head: h, records: b, table: t, rows: t.Rows}
-		err := s.prepare(ctx, p)
-		switch {
-		case doriserr.Is(err, doriserr.NoPrivilege), doriserr.Is(err, doriserr.NoDatabasePrivilege):
-			denied++
-			if denied == len(parts) {
-				return nil, err
-			}
-			p.rejectAll(err.Error())
-		case err != nil:
-			return nil, err
-		case p.plan == nil:
-			p.rejectAll(p.refusal)
-		default:
-			if err := s.addDistantPartitions(ctx, p); err != nil {
-				return nil, asRetryable(p, err)
-			}
-		}
+// add adds an id, and reports whether the id was new.
+func (h *hourlyTables) add(id int64) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if time.Since(h.since) > time.Hour {
+		h.since, h.seen = time.Now(), map[int64]bool{}
 	}
-	return parts, nil
+	known := h.seen[id]
+	h.seen[id] = true
+	return !known
 }

@@ -105,8 +105,8 @@ func TestGrowingRequestsTakeTurns(t *testing.T) {
 					time.Sleep(time.Millisecond)
 					return records.Reserve(500_000)
 				})
-				if err != nil || !bytes.Equal(records.Body(), text) || b.share.Large() < 500_000 {
-					t.Errorf("request %d holds %d bytes: %v", i, b.share.Large(), err)
+				if err != nil || !bytes.Equal(records.Body(), text) || b.share.LargeBytes() < 500_000 {
+					t.Errorf("request %d holds %d bytes: %v", i, b.share.LargeBytes(), err)
 				}
 			})
 		}

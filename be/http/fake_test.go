@@ -46,7 +46,7 @@ type fakeBackend struct {
 	groupResult groupcommit.Ack
 	groupErr    error
 	rejectedErr error
-	normal      func(context.Context, *write.NormalLoad) (write.NormalResult, error)
+	normal      func(context.Context, *write.TxnLoad) (write.TxnResult, error)
 	// finish answers the next second phases; finished are those that came.
 	finish   func(*sink.TwoPhase) error
 	finished []sink.TwoPhase
@@ -141,7 +141,7 @@ func (f *fakeBackend) GroupCommit(ctx context.Context, l *write.GroupLoad) (grou
 	return groupcommit.Ack{Label: "group_commit_0a1b2c3d4e5f6071_8293a4b5c6d7e8f9", TxnID: 81, Async: l.Async, Switched: l.Switched, Visible: !l.Async}, nil
 }
 
-func (f *fakeBackend) Normal(ctx context.Context, l *write.NormalLoad) (write.NormalResult, error) {
+func (f *fakeBackend) TxnCommit(ctx context.Context, l *write.TxnLoad) (write.TxnResult, error) {
 	f.called("normal %s two phases=%v", l.Label, l.TwoPhase)
 	if f.normal != nil {
 		return f.normal(ctx, l)
@@ -149,7 +149,7 @@ func (f *fakeBackend) Normal(ctx context.Context, l *write.NormalLoad) (write.No
 	f.mu.Lock()
 	if id, used := f.labels[l.Label]; used {
 		f.mu.Unlock()
-		return write.NormalResult{}, &txn.LabelUsed{Label: l.Label, TxnID: id, State: txn.Visible}
+		return write.TxnResult{}, &txn.LabelUsed{Label: l.Label, TxnID: id, State: txn.Visible}
 	}
 	f.lastTx++
 	id := f.lastTx
@@ -163,10 +163,10 @@ func (f *fakeBackend) Normal(ctx context.Context, l *write.NormalLoad) (write.No
 	defer f.mu.Unlock()
 	if err != nil {
 		delete(f.labels, l.Label)
-		return write.NormalResult{TxnID: id}, err
+		return write.TxnResult{TxnID: id}, err
 	}
 	f.rows = append(f.rows, rows...)
-	return write.NormalResult{TxnID: id, Visible: !l.TwoPhase}, nil
+	return write.TxnResult{TxnID: id, Visible: !l.TwoPhase}, nil
 }
 
 func (f *fakeBackend) FinishTwoPhase(_ context.Context, p sink.TwoPhase) (txn.State, error) {

@@ -80,7 +80,7 @@ func TestAKeptSetupChangesNoAnswer(t *testing.T) {
 		change()
 	}
 	var token txn.Token
-	r.f.sawToken = func(t write.Token) { token = t.Final() }
+	r.f.sawToken = func(t write.Token) { token = t.WithSum() }
 	send := func(w *wire, body string) (seen string, ends bool) {
 		clear(r.f.labels)
 		token = txn.Token{}

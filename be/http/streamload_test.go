@@ -97,9 +97,9 @@ func TestGoldenReplies(t *testing.T) {
 	r.f.groupResult = groupcommit.Ack{Label: "group_commit_0_1", TxnID: 5}
 	golden(t, "publish_timeout.json", r.put(body, "group_commit", "sync_mode").text)
 	golden(t, "two_phase.json", r.put(body, "label", "l3", "two_phase_commit", "true").text)
-	r.f.normal = func(ctx context.Context, l *write.NormalLoad) (write.NormalResult, error) {
+	r.f.normal = func(ctx context.Context, l *write.TxnLoad) (write.TxnResult, error) {
 		_, err := r.f.drain(ctx, l.Blocks)
-		return write.NormalResult{TxnID: 9}, err
+		return write.TxnResult{TxnID: 9}, err
 	}
 	golden(t, "publish_timeout_normal.json", r.put(body, "label", "l4").text)
 	golden(t, "unauthorized.json", r.put(body, "Authorization", "Basic eDp5").text)
@@ -110,7 +110,7 @@ func TestGoldenReplies(t *testing.T) {
 // TestPanicIsAnswered: a load that panics has an answer, and its place is free again.
 func TestPanicIsAnswered(t *testing.T) {
 	r := newRig(t)
-	r.f.normal = func(context.Context, *write.NormalLoad) (write.NormalResult, error) { panic("index out of range") }
+	r.f.normal = func(context.Context, *write.TxnLoad) (write.TxnResult, error) { panic("index out of range") }
 	for range 3 {
 		if got := r.put("1,a,1\n", "label", "l").text; !strings.Contains(got, `"Status": "Fail"`) || !strings.Contains(got, "BUG") {
 			t.Errorf("%s", got)

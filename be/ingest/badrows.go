@@ -16,9 +16,8 @@ import (
 	"dorisgo/sql/badrows"
 )
 
-// badRows decides whether the rows that a load filters fail the load, and puts the rows where the client
-// finds them: into the error log, and into t$rejected if the table has one. The rule for that
-// table is in package badrows, since INSERTs follow it too.
+// badRows decides whether a load has too many bad rows. It writes the bad rows to the error log, and to t$rejected
+// if the table has one. Package badrows has the rules for t$rejected, since INSERTs follow them too.
 type badRows struct {
 	p *Pipeline
 	r *Request
@@ -26,12 +25,12 @@ type badRows struct {
 	out *Result
 	// ratio is the max_filter_ratio in force.
 	ratio float64
-	// log is nil until a row is filtered, list unless the table keeps bad rows.
+	// log is nil until a row is filtered. list is nil unless the table keeps its bad rows.
 	log  *errlog.Log
 	list *badrows.List
 	// lossless says that the load has no ratio of its own, and passes only if list has all its bad rows.
 	lossless bool
-	// keptAlone says that the load has failed for its only row, which is kept nevertheless.
+	// keptAlone says that the load has failed because its only row is bad. That row is still kept.
 	keptAlone bool
 	// kept says that the list has been stored.
 	kept bool
@@ -101,7 +100,7 @@ func (b *badRows) keep(ctx context.Context, async bool) error {
 	if !b.out.GroupCommit {
 		from.Label = b.r.label()
 	}
-	err := b.list.Keep(from, cmp.Or(b.r.Token.Final(), b.r.BadRowsToken), func(rows *block.Block, t txn.Token) error {
+	err := b.list.Keep(from, cmp.Or(b.r.Token.WithSum(), b.r.BadRowsToken), func(rows *block.Block, t txn.Token) error {
 		token := write.Token{Key: t.Key, Sum: func() uint32 { return t.Sum }}
 		_, err := b.p.Store.GroupCommit(ctx, &write.GroupLoad{Table: b.list.Into(), RequestID: b.r.id, Token: token, Async: async, Block: rows})
 		return err

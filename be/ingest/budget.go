@@ -21,8 +21,7 @@ type Budget struct {
 	small, bulk Pool
 	Total       int64
 	wait        time.Duration
-	// decoders bounds the large loads that are decoded at the same time: one
-	// processor is left for everybody else, whose work would wait behind theirs.
+	// decoders bounds the large loads that decode at the same time, so that one processor stays free for other work.
 	decoders *semaphore.Weighted
 }
 
@@ -41,7 +40,7 @@ func (p *Pool) Held() int64 { return p.held.Load() }
 // TryTake takes n bytes if they are free, and reports whether they were.
 func (p *Pool) TryTake(n int64) bool { return p.count(n, p.sem.TryAcquire(n)) }
 
-// count adds n bytes to what the pool holds if they were acquired, and returns acquired.
+// count adds n bytes to Held if the caller has acquired them, and returns acquired.
 func (p *Pool) count(n int64, acquired bool) bool {
 	if acquired {
 		p.held.Add(n)
@@ -67,13 +66,13 @@ func newBudget(total int64, wait time.Duration) *Budget {
 // Held returns the bytes that all loads hold.
 func (b *Budget) Held() int64 { return b.small.held.Load() + b.bulk.held.Load() }
 
-// Large returns the bytes that all large loads together may hold.
-func (b *Budget) Large() int64 { return b.bulk.total }
+// LargeLimit returns the bytes that all large loads together may hold.
+func (b *Budget) LargeLimit() int64 { return b.bulk.total }
 
-// room returns how many bytes one large load may hold: a part of what the other loads leave, so that each newcomer
-// finds some.
+// room returns how many bytes one large load may hold: 1/part of what the other loads leave, so that the next
+// load still finds memory.
 func (b *Budget) room(part int64, own *Share) int64 {
-	return (b.bulk.total - b.bulk.held.Load() + own.Large()) / part
+	return (b.bulk.total - b.bulk.held.Load() + own.LargeBytes()) / part
 }
 
 // Share is one load's part of a Budget. One goroutine uses it, but any goroutine may call Release, also repeatedly.
@@ -83,7 +82,7 @@ type Share struct {
 	have holding
 }
 
-// holding is what a share has: n bytes of one pool.
+// holding records that a share has n bytes of one pool.
 type holding struct {
 	of *Pool
 	n  int64
@@ -101,8 +100,8 @@ func (s *Share) holding() holding {
 	return s.have
 }
 
-// Large returns the bytes of a large share, and 0 for a small share.
-func (s *Share) Large() int64 {
+// LargeBytes returns the bytes of a large share, and 0 for a small share.
+func (s *Share) LargeBytes() int64 {
 	if h := s.holding(); h.of == &s.b.bulk {
 		return h.n
 	}
@@ -112,14 +111,13 @@ func (s *Share) Large() int64 {
 // Grow makes the share at least n bytes. It waits for room, which slows the sender, and refuses the load after the
 // budget's wait.
 func (s *Share) Grow(ctx context.Context, n int64) error {
-	granted := s.TryGrow(n)
-	if granted {
+	if granted := s.TryGrow(n); granted {
 		return nil
 	}
 	waiting, cancel := context.WithTimeout(ctx, s.b.wait)
 	defer cancel()
-	granted = s.change(n, func(p *Pool, more int64) bool { return p.count(more, p.sem.Acquire(waiting, more) == nil) })
-	if granted {
+	await := func(p *Pool, more int64) bool { return p.count(more, p.sem.Acquire(waiting, more) == nil) }
+	if granted := s.change(n, await); granted {
 		return nil
 	}
 	if err := ctx.Err(); err != nil {
@@ -131,7 +129,7 @@ func (s *Share) Grow(ctx context.Context, n int64) error {
 // TryGrow does what Grow does without waiting, and reports whether there was room.
 func (s *Share) TryGrow(n int64) bool { return s.change(n, (*Pool).TryTake) }
 
-// change makes the share at least n bytes, with the bytes that take gets. A share that has become large stays large.
+// change makes the share at least n bytes, and calls take for the missing bytes. A large share stays large.
 func (s *Share) change(n int64, take func(p *Pool, more int64) bool) bool {
 	have, p := s.holding(), &s.b.bulk
 	if n <= min(smallShare, s.b.small.total) && have.of != p {

@@ -17,20 +17,20 @@ import (
 )
 
 const (
-	// flawedRecords is how many loads with errors are remembered apart from the others.
+	// flawedRecords bounds the separate list of loads that failed or filtered rows.
 	flawedRecords = 100
-	// errorRowsBytes bounds what a record has of its error log.
+	// errorRowsBytes bounds the part of an error log that a record carries.
 	errorRowsBytes = 512 << 10
 )
 
-// History remembers the newest finished loads for SHOW STREAM LOAD. It is a help for people and
-// in memory only: a load's transaction has its outcome. It is safe for concurrent use.
+// History remembers the newest finished loads for SHOW STREAM LOAD. It lives only in memory, since the transaction
+// of a load keeps the outcome. It is safe for concurrent use.
 type History struct {
-	// Size is how many loads it remembers, ErrorLogs where their filtered rows are.
+	// Size is how many loads are remembered. ErrorLogs has their filtered rows.
 	Size      int
 	ErrorLogs *errlog.Store
 
-	// flawed are the loads that failed or filtered rows: good ones do not push them out.
+	// flawed has the loads that failed or filtered rows, so that good loads do not push them out.
 	all, flawed ring
 }
 
@@ -59,7 +59,7 @@ func (h *History) Find(q *bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, er
 	return nil, nil
 }
 
-// withErrorRows adds the beginning of a record's error log, or returns nothing if that has expired.
+// withErrorRows adds the beginning of a record's error log. It returns no record if the log has expired.
 func (h *History) withErrorRows(rec *bepb.StreamLoadRecord) ([]*bepb.StreamLoadRecord, error) {
 	_, name, _ := strings.Cut(rec.ErrorUrl, "?file=")
 	f, size, err := h.ErrorLogs.Open(name)
@@ -90,7 +90,7 @@ func recordOf(r *Result) *bepb.StreamLoadRecord {
 	}
 }
 
-// ring has the newest records.
+// ring keeps the newest records.
 type ring struct {
 	mu      sync.Mutex
 	records []*bepb.StreamLoadRecord

@@ -14,7 +14,7 @@ import (
 	"dorisgo/meta"
 )
 
-// Source is where the rows of one load come from.
+// Source supplies the rows of one load.
 type Source interface {
 	// Map checks the load against its table, l.Plan, and says how fields become columns. See Load.NewMapping.
 	Map(ctx context.Context, l *Load) (*load.Mapping, error)
@@ -22,8 +22,8 @@ type Source interface {
 	Open(ctx context.Context, m *load.Mapping, o load.RowOptions) (load.Decoder, load.RowOptions, error)
 }
 
-// Load is one load from Open to Finish. One goroutine at a time uses it. It holds its parts by value, so that a
-// Source which contains its Load needs a single allocation.
+// Load holds the state of one load from Open to Finish. One goroutine at a time uses it. Its parts are values and
+// not pointers, so that a Source which contains its Load needs a single allocation.
 type Load struct {
 	Request
 	// Plan is set before the Source is called.
@@ -49,7 +49,7 @@ type KeptMapping struct {
 	key     mappingKey
 }
 
-// mappingKey has all that decides a mapping, besides the options. A table that has changed is another *meta.Table.
+// mappingKey holds the inputs of a mapping other than the options. A table gets a new *meta.Table when it changes.
 type mappingKey struct {
 	table    *meta.Table
 	location *time.Location
@@ -57,11 +57,11 @@ type mappingKey struct {
 	limits   Limits
 }
 
-// NewMapping returns the mapping in kept, if that is still valid. Otherwise it calls build with the options that all
-// loads share, and keeps the result. kept may be nil.
+// NewMapping returns the mapping in kept, if that mapping is still valid. Otherwise NewMapping calls build with the
+// options that all loads share, and stores the result in kept. kept may be nil.
 func (l *Load) NewMapping(ctx context.Context, kept *KeptMapping, build func(load.MappingOptions) (*load.Mapping, error)) (*load.Mapping, error) {
 	key, now := mappingKey{l.Plan.Table, l.Plan.Location, l.Plan.Rejected != nil, l.Limits}, l.started
-	if kept != nil && kept.mapping != nil && kept.key == key && kept.mapping.Renew(now) {
+	if renewed := kept != nil && kept.mapping != nil && kept.key == key && kept.mapping.Renew(now); renewed {
 		return kept.mapping, nil
 	}
 	p := l.p // a kept mapping must not pin the load
@@ -96,12 +96,12 @@ func (l *Load) ErrorURL() string {
 	return l.p.ErrorURL(l.Host, l.bad.log.Name())
 }
 
-// Collect decodes all rows into one block. complete is false if they outgrow limit bytes or the free memory.
+// Collect decodes all rows into one block. complete is false if the rows outgrow limit bytes or the free memory.
 func (l *Load) Collect(ctx context.Context, limit int) (b *block.Block, complete bool, err error) {
 	return l.reader.collect(ctx, limit)
 }
 
-// KeepBadRows stores the bad rows, if the table keeps them. Options.Store must call it before the good rows commit.
+// KeepBadRows stores the bad rows, if the table keeps them. Options.StoreRows must call it before the good rows commit.
 func (l *Load) KeepBadRows(ctx context.Context, async bool) error { return l.bad.keep(ctx, async) }
 
 // KeptBadRows reports whether bad rows were stored, even if the load has failed afterwards.
@@ -109,14 +109,14 @@ func (l *Load) KeptBadRows() bool { return l.bad.kept }
 
 // write chooses between a group and a transaction of the load's own (docs/group-commit.md), and stores the rows.
 func (l *Load) write(ctx context.Context) (err error) {
-	if l.Store != nil {
-		return l.Store(ctx)
+	if l.StoreRows != nil {
+		return l.StoreRows(ctx)
 	}
 	mode := l.Plan.Table.Props.CommitModeOf(l.Mode, l.Length == 0 || l.Label != "" || l.TwoPhase || l.Partitions != nil || l.Partial)
 	async := mode == meta.AsyncMode && l.Length >= 0
 	switch {
 	case mode == meta.OffMode:
-		err = l.writeNormal(ctx)
+		err = l.writeInTxn(ctx)
 	case mode == meta.AsyncMode && !async:
 		err = l.writeGrouped(ctx, false, groupcommit.SyncChunked)
 	default:
@@ -128,18 +128,18 @@ func (l *Load) write(ctx context.Context) (err error) {
 	return err
 }
 
-// writeNormal runs the load as a transaction of its own.
-func (l *Load) writeNormal(ctx context.Context) error {
+// writeInTxn runs the load as a transaction of its own.
+func (l *Load) writeInTxn(ctx context.Context) error {
 	o, src := &l.Result, &l.reader
 	o.GroupCommit, o.Label = false, l.label()
 	src.rows.StopEarly(l.bad.ratio == 0)
 	start := time.Now()
-	n := &write.NormalLoad{
+	n := &write.TxnLoad{
 		Table: l.Plan.Table, Label: o.Label, RequestID: l.id, Token: l.Token, TwoPhase: l.TwoPhase, Timeout: l.Timeout,
 		Blocks: src, Partial: src.rows.Partial(l.NewKeys), Job: l.Job,
 		Written: func() (int64, error) { return src.rows.Counts().Filtered, l.bad.keep(ctx, false) },
 	}
-	res, err := l.p.Store.Normal(ctx, n)
+	res, err := l.p.Store.TxnCommit(ctx, n)
 	o.TxnID, o.BeginTime, o.CommitTime = res.TxnID, res.BeginTime, res.CommitTime
 	o.WriteTime = max(0, time.Since(start)-l.Waited-res.BeginTime-res.CommitTime)
 	if err != nil {
@@ -158,8 +158,8 @@ func (l *Load) writeNormal(ctx context.Context) error {
 	return nil
 }
 
-// groupLimit returns the bytes up to which the load may join a group. No load takes more than half of the budget, and
-// no block more than its vectors can hold.
+// groupLimit returns the most bytes with which the load may share a group. No load may take more than half of the
+// budget, and no block more than its vectors can hold.
 func (l *Load) groupLimit() int {
 	property := cmp.Or(max(0, int64(l.Plan.Table.Props.GroupCommitDataBytes)), 64<<20)
 	return int(min(property, l.p.Memory.Total/2, 1<<30))
@@ -185,7 +185,7 @@ func (l *Load) writeGrouped(ctx context.Context, async bool, whySync groupcommit
 			return l.bad.keep(ctx, async)
 		}
 		if b.Rows() == 0 {
-			return l.writeNormal(ctx)
+			return l.writeInTxn(ctx)
 		}
 		if err := l.bad.keep(ctx, async); err != nil {
 			return err

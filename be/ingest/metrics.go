@@ -6,8 +6,7 @@ import (
 	"dorisgo/internal/metric"
 )
 
-// Metrics are what docs/metrics.md says of loads: Doris' names where
-// dashboards read them, ours beside.
+// Metrics lists the metrics of loads for docs/metrics.md. Those that dashboards read have Doris' names.
 var Metrics metric.List
 
 var (
@@ -23,7 +22,7 @@ var (
 	memory      = Metrics.Gauge("dorisgo_stream_load_memory_bytes", "bytes", "Memory used by bodies that are still arriving. `group_commit_body_mem_limit` limits it.")
 )
 
-// metrics are the values of one Pipeline.
+// metrics holds the values of one Pipeline.
 type metrics struct {
 	requests    prometheus.Counter
 	current     prometheus.Gauge

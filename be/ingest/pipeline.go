@@ -27,34 +27,35 @@ type Tables interface {
 // Store takes the blocks of a Pipeline. write.Writer implements it.
 type Store interface {
 	GroupCommit(ctx context.Context, l *write.GroupLoad) (groupcommit.Ack, error)
-	Normal(ctx context.Context, l *write.NormalLoad) (write.NormalResult, error)
+	TxnCommit(ctx context.Context, l *write.TxnLoad) (write.TxnResult, error)
 }
 
 // Config has the parts of a Pipeline.
 type Config struct {
 	Tables Tables
 	Store  Store
-	// Compile makes programs of the expressions in a mapping.
+	// Compile compiles the expressions of a mapping.
 	Compile func(ctx context.Context, s *load.ProgramSpec) (*load.Program, error)
-	// Spool keeps Parquet bodies, OpenParquet opens one; a nil Spool refuses them.
+	// Spool keeps bodies in files, and OpenParquet opens such a file. Without a Spool, Parquet is refused.
 	Spool       *Spool
 	OpenParquet func(ctx context.Context, path string) (parquet.File, error)
-	// ErrorLogs takes filtered rows; nil drops them. ErrorURL is where a client that came by
-	// Request.Host finds one of its files.
+	// ErrorLogs takes the filtered rows, and may be nil. ErrorURL returns the address of an error log for a client
+	// that came by Request.Host.
 	ErrorLogs *errlog.Store
 	ErrorURL  func(host, file string) string
-	// Limits is asked at the start of every load; nil is DefaultLimits.
+	// Limits is called at the start of every load. Nil means DefaultLimits.
 	Limits func() Limits
-	// MemoryBytes is the memory of all bodies that wait to become complete, and
-	// MemoryWait how long a load waits for a part of it.
+	// MemoryBytes is the size of Pipeline.Memory, and MemoryWait is how long a load waits for its share.
 	MemoryBytes int64
 	MemoryWait  time.Duration
 	// MaxOpenLoads bounds the loads that run at a time.
 	MaxOpenLoads int64
-	// Registerer takes the metrics; nil drops them.
+	// TimeoutHint ends the error of a load that reaches Options.Timeout, and DeadlineHint that of a load that
+	// reaches its caller's deadline. Only the protocols know how these limits are set.
+	TimeoutHint, DeadlineHint string
+	// Registerer takes the metrics, and may be nil.
 	Registerer prometheus.Registerer
-	// Finished is called for each load of a known user when it ends, on the load's
-	// goroutine. It must not block, and may be nil.
+	// Finished, unless it is nil, is called on the goroutine of each known user's load that ends. It must not block.
 	Finished func(*Result)
 	Logger   *slog.Logger
 }

@@ -19,7 +19,7 @@ type reader struct {
 	dec  load.Decoder
 	rows *load.Rows
 	bad  *badRows
-	// size is the bytes of the largest block of a stream. A block grows to least bytes however short the memory is.
+	// A block of a stream has at most about size bytes, and may have least bytes however short the memory is.
 	size, least int
 	share       Share
 	// decoding says that the reader holds one of the budget's decoder slots.
@@ -37,7 +37,7 @@ func (s *reader) fill(b *block.Block, n int) error {
 		return io.EOF
 	}
 	s.rows.Start(b)
-	if s.share.Large() > 0 {
+	if s.share.LargeBytes() > 0 {
 		_ = s.share.b.decoders.Acquire(context.Background(), 1) // see Load.Idle
 		s.decoding = true
 		defer func() {
@@ -107,8 +107,8 @@ func (s *reader) nextBlock(ctx context.Context) (*block.Block, error) {
 	}
 }
 
-// collectStep is how many bytes a block grows by before more of the budget is asked for. A small body starts with less,
-// since thousands of them may wait for their groups.
+// collectStep is how many bytes a block grows by before the load asks for more memory. The block of a small body
+// starts with less, since thousands of such loads may wait for their groups.
 const collectStep = 256 << 10
 
 // A streamed load takes at most a fourth of the memory that other loads leave, and a collected load at most half.
@@ -152,8 +152,8 @@ func (s *reader) collect(ctx context.Context, limit int) (b *block.Block, comple
 // recycledBits says that blocks of bodies below 16 MiB are recycled.
 const recycledBits = 24
 
-// blockPools has the blocks of loads that have joined their groups or committed, by the bits of their bodies' lengths,
-// so that a load gets about the memory that it needs. The garbage collector frees those that lie unused.
+// blockPools keeps the blocks of finished loads for reuse. The index is the bit length of the body's size, so that
+// a load gets about the memory that it needs. The garbage collector frees unused blocks.
 var blockPools [recycledBits + 1]sync.Pool
 
 // blockFor returns an empty block for a body of some length, -1 if that is not known.

@@ -36,7 +36,7 @@ type Limits struct {
 	HistoryPartitions  int
 }
 
-// DefaultLimits are Doris' defaults.
+// DefaultLimits returns Doris' defaults.
 func DefaultLimits() Limits {
 	return Limits{
 		StreamingLoadMaxMB: 102400, StreamingLoadJSONMaxMB: 100, MaxRowBytes: 64 << 20, MaxDecodedBytes: 100 << 20, StringLimit: 10485760,
@@ -68,7 +68,7 @@ type User struct {
 	Cluster bool
 }
 
-// LoadRule says who may load into a table.
+// LoadRule says who may load into a table. All protocols share the rule that package priv lists for this route.
 var LoadRule = priv.For("BE PUT /api/{db}/{table}/_stream_load")
 
 // Request says who loads into which table, and how.
@@ -89,7 +89,7 @@ type Request struct {
 	id     [16]byte
 }
 
-// label returns the label of the load's own transaction. A load in a group mostly needs none.
+// label returns the label for a transaction of the load's own: the client's label, or else one made from the id.
 func (r *Request) label() string {
 	if r.Label != "" {
 		return r.Label
@@ -122,22 +122,23 @@ type Options struct {
 	// Token identifies repeats of the load. In a load without one, BadRowsToken identifies repeats of its bad rows.
 	Token        write.Token
 	BadRowsToken txn.Token
-	// Urgent has a sync load's group sealed early, unless the table sets an interval of its own.
+	// Urgent asks that a sync load's group be sealed early. It is ignored if the table sets an interval of its own.
 	Urgent bool
-	// SkipEmpty lets a group load without good rows end without a transaction.
+	// SkipEmpty lets a group load without good rows succeed at once. Otherwise that load commits an empty transaction.
 	SkipEmpty bool
-	// Job is passed on to the load's transaction. Quiet is passed on to the Result.
-	Job   write.Job
-	Quiet bool
-	// Warnings become the first warnings of the Result. NoneSelected is added if the decoder has unselected every row.
+	// Job describes the long job that the load is a step of, if there is one.
+	Job write.Job
+	// OnlyForErrorLog keeps the load out of the History, unless the load has an error log.
+	OnlyForErrorLog bool
+	// Warnings become the first warnings of the Result. NoRowWarning is added if the decoder has unselected every row.
 	Warnings     []string
-	NoneSelected string
+	NoRowWarning string
 	// Watcher, unless it is nil, lets a context interrupt the Source's reads, until stop is called.
 	Watcher interface {
 		Watch(context.Context) (stop func())
 	}
-	// Store, unless it is nil, stores the rows in place of the pipeline. It gets them from Load.Collect.
-	Store func(context.Context) error
+	// StoreRows, unless it is nil, commits the rows in place of the pipeline. It gets the rows from Load.Collect.
+	StoreRows func(context.Context) error
 }
 
 // CheckMode refuses a name that is no value for Options.Mode.

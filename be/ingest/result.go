@@ -21,7 +21,7 @@ const (
 	StatusUnknown = "Unknown"
 )
 
-// Result is everything that a client is told of its load.
+// Result holds all that a client is told about its load.
 type Result struct {
 	DB, Table string
 	// User is empty for the cluster token.
@@ -31,19 +31,19 @@ type Result struct {
 	TxnID                 int64
 	Label, Comment        string
 	GroupCommit, TwoPhase bool
-	// Quiet says that the load is worth a record only if it has an error log.
-	Quiet bool
-	// Duplicate says that the load repeats the one of TxnID and Label.
+	// OnlyForErrorLog is copied from the Options.
+	OnlyForErrorLog bool
+	// Duplicate says that the load repeats an earlier load, which TxnID and Label then name.
 	Duplicate bool
 
 	Status, Message string
-	// ExistingStatus is that of the load which has the label, with StatusLabelExists.
+	// ExistingStatus is set with StatusLabelExists, to the status of the load that holds the label.
 	ExistingStatus string
-	// Err is what Message was made of, nil for a success.
+	// Err is the error behind Message. It is nil after a success.
 	Err error
 
 	Counts load.Counts
-	// Bytes are those of the body that arrived.
+	// Bytes counts the bytes of the body that have arrived.
 	Bytes                int64
 	ErrorURL, FirstError string
 	Warnings             []string
@@ -60,7 +60,7 @@ func (r *Result) publishTimedOut() {
 	r.Status, r.Message = StatusPublishTimeout, "[PUBLISH_TIMEOUT]TStatus: transaction commit successfully, BUT data will be visible later"
 }
 
-// fail fills in an error. No row counts as loaded then.
+// fail records an error. A failed load reports no loaded row.
 func (r *Result) fail(err error) {
 	r.Err, r.Status, r.Message = err, StatusFail, message(err)
 	r.Counts.Loaded, r.Duplicate = 0, false
@@ -79,7 +79,7 @@ func (r *Result) fail(err error) {
 	}
 }
 
-// CodedError is an error whose code, which a Message shows in brackets, is not the code of a doriserr.Kind.
+// CodedError carries a code that no doriserr.Kind has. Result.Message shows the code in brackets.
 type CodedError struct{ Code, Text string }
 
 func (e *CodedError) Error() string { return e.Text }
@@ -87,7 +87,7 @@ func (e *CodedError) Error() string { return e.Text }
 // DetailPrefix starts the text of an error of Doris' frontend.
 const DetailPrefix = "TStatus: errCode = 2, detailMessage = "
 
-// message words an error as the Message of a Result.
+// message formats an error for Result.Message.
 func message(err error) string {
 	if c, ok := errors.AsType[*CodedError](err); ok {
 		return "[" + c.Code + "]" + c.Text

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"slices"
 	"time"
 
 	"dorisgo/be/write"
@@ -51,9 +50,9 @@ func (l *Load) Run(ctx context.Context, src Source) error {
 	if err != nil && !doriserr.Is(err, doriserr.Unknown) && !time.Now().Before(deadline) &&
 		(errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)) {
 		if callerEnds {
-			return doriserr.New(doriserr.Timeout, "load timeout: the request reached its time limit, which is a minute for a direct write")
+			return doriserr.New(doriserr.Timeout, "load timeout: the request reached its time limit%s", l.p.DeadlineHint)
 		}
-		return doriserr.New(doriserr.Timeout, "load timeout: the load took longer than %s, see header timeout", l.Timeout)
+		return doriserr.New(doriserr.Timeout, "load timeout: the load took longer than %s%s", l.Timeout, l.p.TimeoutHint)
 	}
 	return err
 }
@@ -118,8 +117,8 @@ func (l *Load) run(ctx context.Context, src Source) (err error) {
 func (l *Load) report(ctx context.Context, stored bool) {
 	o, rows := &l.Result, l.reader.rows
 	o.Counts, o.Warnings, o.FirstError = rows.Counts(), append(l.Warnings, rows.Warnings()...), rows.FirstError()
-	if c := o.Counts; l.NoneSelected != "" && c.Total > 0 && c.Unselected-c.Expired >= c.Total {
-		o.Warnings = append(o.Warnings, l.NoneSelected)
+	if c := o.Counts; l.NoRowWarning != "" && c.Total > 0 && c.Unselected-c.Expired >= c.Total {
+		o.Warnings = append(o.Warnings, l.NoRowWarning)
 	}
 	if stored {
 		if text := l.ReloadWarning(ctx, l.Plan.Table); text != "" {
@@ -130,33 +129,6 @@ func (l *Load) report(ctx context.Context, stored bool) {
 		o.Warnings = append(o.Warnings, partition.ZoneWarning(l.Plan.Table, zone))
 	}
 	o.Bytes, o.ReadTime, o.ErrorURL = l.Received, l.Waited, l.ErrorURL()
-}
-
-// ReloadWarning returns a sentence without its first word "the", if the table has gained a partition since before, in a
-// period that the history of a view already holds. A UNIQUE KEY table refuses such rows, and needs no warning.
-func (l *Load) ReloadWarning(ctx context.Context, before *meta.Table) string {
-	if len(l.Plan.Histories) == 0 || before.ClosesPeriods() {
-		return ""
-	}
-	now, _ := l.p.Tables.Plan(ctx, l.DB, l.Table) // the table may be gone by now
-	if now == nil || now.Table == before || now.Table.ID != before.ID {
-		return ""
-	}
-	var expired []*meta.Partition
-	for _, history := range l.Plan.Histories {
-		// Only TRUNCATE gives a history's partition an epoch.
-		expired = append(expired, slices.DeleteFunc(meta.AsExpired(history.Partitions), func(p *meta.Partition) bool { return p.Epoch != 0 })...)
-		for _, d := range before.PendingFor(history.ID) {
-			expired = append(expired, d.Partition)
-		}
-	}
-	for _, p := range now.Table.GainedSince(before) {
-		if slices.ContainsFunc(expired, p.Overlaps) {
-			return fmt.Sprintf("new partition %s is in a period that has expired into the history of a materialized view, "+
-				"which counts rows twice if they were loaded before: DELETE that period from the history before you load it again.", p.Name)
-		}
-	}
-	return ""
 }
 
 // Reject takes the place of Run and Finish for a load of n > 0 rows that are all bad. It puts the rows into the error
@@ -193,7 +165,7 @@ func (l *Load) Finish(err error) *Result {
 	if err != nil {
 		o.fail(err)
 	}
-	o.Label, o.Comment, o.TwoPhase, o.Quiet = cmp.Or(o.Label, l.Label), l.Comment, l.TwoPhase, l.Quiet
+	o.Label, o.Comment, o.TwoPhase, o.OnlyForErrorLog = cmp.Or(o.Label, l.Label), l.Comment, l.TwoPhase, l.OnlyForErrorLog
 	o.DB, o.Table, o.User, o.ClientAddr, o.LoadTime = l.DB, l.Table, l.User.Name, l.ClientAddr, time.Since(o.Start)
 	p.m.count(o)
 	if p.Finished != nil && l.User != (User{}) {

@@ -10,8 +10,8 @@ import (
 	"dorisgo/doriserr"
 )
 
-// Spool keeps bodies that can only be read from a file or find no room in memory, each for as long as its load takes.
-// It is safe for concurrent use. Files are not fsynced: nothing of them outlives the process.
+// Spool keeps bodies in files while their loads run: bodies that can only be read from a file, or that find no room
+// in memory. The files are not fsynced, since they need not survive a restart. It is safe for concurrent use.
 type Spool struct {
 	dir   string
 	limit func() int64
@@ -20,8 +20,7 @@ type Spool struct {
 	used int64
 }
 
-// OpenSpool takes a directory of its own and removes what an earlier process left
-// there. The limit bounds the bytes of all bodies together.
+// OpenSpool empties dir, which nobody else may use, and returns a spool there. limit bounds the bytes of all bodies.
 func OpenSpool(dir string, limit func() int64) (*Spool, error) {
 	if err := os.RemoveAll(dir); err != nil {
 		return nil, fmt.Errorf("cannot empty the spool directory: %w", err)
@@ -63,12 +62,13 @@ func (sp *Spooled) fill(f *os.File, body io.Reader) error {
 	buf := make([]byte, 64<<10)
 	for written := int64(0); ; {
 		n, err := body.Read(buf)
-		if n > 0 {
-			if written += int64(n); written > sp.reserved {
-				if err := sp.reserve(max(spoolStep, written-sp.reserved)); err != nil {
-					return err
-				}
+		written += int64(n)
+		if written > sp.reserved {
+			if err := sp.reserve(max(spoolStep, written-sp.reserved)); err != nil {
+				return err
 			}
+		}
+		if n > 0 {
 			if _, err := f.Write(buf[:n]); err != nil {
 				return fmt.Errorf("cannot write a spool file: %w", err)
 			}
@@ -82,7 +82,7 @@ func (sp *Spooled) fill(f *os.File, body io.Reader) error {
 	}
 }
 
-// reserve takes a part of the limit.
+// reserve counts n more bytes against the spool's limit, or refuses them.
 func (sp *Spooled) reserve(n int64) error {
 	s := sp.s
 	s.mu.Lock()

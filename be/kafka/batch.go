@@ -13,11 +13,11 @@ import (
 )
 
 const (
-	// The pipeline gets so much at a time. In between, the batch looks at its limits.
+	// A batch gives the pipeline one chunk of this size at a time, and checks its limits in between.
 	chunkMessages, chunkBytes = 1024, 256 << 10
 	// fetchWait is how long a batch that is due waits for messages which the brokers are known to have.
 	fetchWait = 500 * time.Millisecond
-	// errorWindow is in how many batches of max_batch_rows the bad rows are counted, as in Doris.
+	// errorWindow times max_batch_rows is the number of rows over which bad rows are counted, as in Doris.
 	errorWindow = 10
 )
 
@@ -28,7 +28,7 @@ type batch struct {
 	reader            *reader
 	turn              *turn
 	began, due, ended time.Time
-	// most bounds messages.
+	// bytes and messages count what the batch has taken, and most bounds messages.
 	bytes, messages, most int64
 	chunk                 []message
 	last                  message
@@ -57,11 +57,11 @@ func (b *batch) next(ctx context.Context, t load.Counts) ([]message, error) {
 		return nil, io.EOF
 	}
 	if len(b.reader.fetched) == 0 {
-		if mayFetch := b.turn.renew(b.reader.behind()); !mayFetch {
+		if mayFetch := b.turn.renew(b.reader.isBehind()); !mayFetch {
 			return nil, io.EOF
 		}
 		until := b.due
-		if soon := time.Now().Add(fetchWait); b.reader.behind() && until.Before(soon) {
+		if soon := time.Now().Add(fetchWait); b.reader.isBehind() && until.Before(soon) {
 			until = soon
 		}
 		wait, cancel := context.WithTimeout(ctx, min(time.Until(until), time.Until(latest)))
@@ -89,7 +89,7 @@ func (b *batch) next(ctx context.Context, t load.Counts) ([]message, error) {
 	return b.chunk, nil
 }
 
-// limit allows no bad row by default, except those that the table keeps.
+// limit returns the job's limit on bad rows. By default it allows only the bad rows that the table keeps.
 func (b *batch) limit(t load.Counts) meta.ErrorLimit {
 	s := &b.job.settings
 	l := meta.ErrorLimit{Window: errorWindow * s.Rows, Errors: s.Errors, Ratio: s.Ratio}

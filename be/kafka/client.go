@@ -33,13 +33,13 @@ type client struct {
 	source *routine.Source
 }
 
-// DialFunc is that of a net.Dialer.
+// DialFunc opens a connection, as net.Dialer.DialContext does.
 type DialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
 
-// connect dials nothing yet.
+// connect returns a client for the brokers of a source. The client dials at its first request.
 func connect(source *routine.Source, whiteList string, dial DialFunc, more ...kgo.Opt) (*client, error) {
 	options := append([]kgo.Opt{
-		kgo.SeedBrokers(source.Brokers...), kgo.Dialer(guarded(source, whiteList, dial)), kgo.ClientID(source.ClientID),
+		kgo.SeedBrokers(source.Brokers...), kgo.Dialer(guardDial(source, whiteList, dial)), kgo.ClientID(source.ClientID),
 		kgo.DisableClientMetrics(), kgo.RequestRetries(max(2, len(source.Brokers)-1)),
 		// A partition that has got another leader is not read until the next request for metadata.
 		kgo.MetadataMinAge(time.Second),
@@ -59,8 +59,8 @@ func connect(source *routine.Source, whiteList string, dial DialFunc, more ...kg
 	return &client{c, source}, nil
 }
 
-// guarded checks each address, since brokers advertise others than those that the job names.
-func guarded(source *routine.Source, whiteList string, dial DialFunc) DialFunc {
+// guardDial checks each address before it is dialed, since brokers advertise addresses that the job does not name.
+func guardDial(source *routine.Source, whiteList string, dial DialFunc) DialFunc {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		if err := routine.CheckListed(whiteList, address); err != nil {
 			return nil, err
@@ -81,7 +81,7 @@ func guarded(source *routine.Source, whiteList string, dial DialFunc) DialFunc {
 	}
 }
 
-func (c *client) unavailable(err error) error {
+func (c *client) unavailableError(err error) error {
 	return doriserr.New(doriserr.SourceUnavailable, "cannot read topic %s: %s", c.source.Topic, err)
 }
 
@@ -91,7 +91,8 @@ const (
 	earliest = -2
 )
 
-// describe fails only if it learns nothing: other partitions are read while one has no leader.
+// describe returns the partitions of the topic. It fails only if it learns nothing, since one partition without a
+// leader must not stop the others.
 func (c *client) describe(ctx context.Context, times []int64) (*bepb.KafkaTopic, error) {
 	ctx, cancel := context.WithTimeout(ctx, answerWait)
 	defer cancel()
@@ -110,7 +111,7 @@ func (c *client) describe(ctx context.Context, times []int64) (*bepb.KafkaTopic,
 		err = errors.New("it has no partitions")
 	}
 	if err != nil {
-		return nil, c.unavailable(err)
+		return nil, c.unavailableError(err)
 	}
 	topic := &bepb.KafkaTopic{}
 	if id := reply.Topics[0].TopicID; id != [16]byte{} {
@@ -122,7 +123,7 @@ func (c *client) describe(ctx context.Context, times []int64) (*bepb.KafkaTopic,
 	for _, at := range append([]int64{earliest, latest}, times...) {
 		offsets, err := c.offsetsAt(ctx, len(topic.Partitions), at)
 		if err != nil && topic.Problem == "" {
-			topic.Problem = c.unavailable(err).Error()
+			topic.Problem = c.unavailableError(err).Error()
 		}
 		for i, p := range topic.Partitions {
 			switch {
@@ -153,7 +154,7 @@ func (c *client) checksEpochs(ctx context.Context) (bool, error) {
 		err = kerr.ErrorForCode(reply.ErrorCode)
 	}
 	if err != nil {
-		return false, c.unavailable(err)
+		return false, c.unavailableError(err)
 	}
 	return slices.ContainsFunc(reply.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool {
 		return k.ApiKey == kmsg.OffsetForLeaderEpoch.Int16() && k.MaxVersion >= 3
@@ -183,7 +184,7 @@ func firstAnswer[Reply any](ask func() (Reply, error)) (Reply, error) {
 	}
 }
 
-// offsetsAt has an offset or -1 for each partition, also after an error.
+// offsetsAt returns an offset or -1 for each partition, also with an error.
 func (c *client) offsetsAt(ctx context.Context, partitions int, at int64) (offsets []int64, err error) {
 	asked := kmsg.ListOffsetsRequestTopic{Topic: c.source.Topic}
 	for i := range int32(partitions) {

@@ -20,7 +20,7 @@ type inflater struct {
 	kgo.Decompressor
 	// room is in bytes, and is renewed for each fetch.
 	room atomic.Int64
-	// mostRecords bounds those of a producer's packed batch.
+	// mostRecords bounds the records of a producer's packed batch.
 	mostRecords int
 }
 
@@ -70,7 +70,7 @@ func countOldMessages(set []byte) (messages int) {
 	return messages
 }
 
-// cutNumber leaves no rest after damage.
+// cutNumber reads a varint. If the varint is damaged, the rest is empty.
 func cutNumber(b []byte) (n int64, rest []byte) {
 	n, size := binary.Varint(b)
 	if size <= 0 {

@@ -6,7 +6,7 @@ import (
 	"dorisgo/rpc/bepb"
 )
 
-// job is a meta.RoutineLoad whose texts have been read.
+// job holds a meta.RoutineLoad together with its parsed properties.
 type job struct {
 	*meta.RoutineLoad
 	settings  routine.Settings

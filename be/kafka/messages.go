@@ -25,9 +25,9 @@ import (
 // user who may load into the table sees the table's transactions.
 var errBatchFailed = errors.New("a batch of a routine load has failed: see SHOW ROUTINE LOAD")
 
-// propertyOf words a setting as a clause or property of CREATE ROUTINE LOAD.
-func propertyOf(header, value string) string {
-	switch header {
+// describeAsProperty says how CREATE ROUTINE LOAD spells a setting, for the advice in warnings and errors.
+func describeAsProperty(name, value string) string {
+	switch name {
 	case "column_separator":
 		return fmt.Sprintf("COLUMNS TERMINATED BY %q", value)
 	case "columns":
@@ -39,10 +39,10 @@ func propertyOf(header, value string) string {
 	case "delete":
 		return "DELETE ON " + value
 	}
-	if _, ours := routine.Defaults[header]; !ours || header == "format" && value == "parquet" {
-		return fmt.Sprintf("a Stream Load with the header `%s:%s` (jobs have no such setting)", header, value)
+	if _, isProperty := routine.Defaults[name]; !isProperty || name == "format" && value == "parquet" {
+		return fmt.Sprintf("a Stream Load with the header `%s:%s` (jobs have no such setting)", name, value)
 	}
-	return fmt.Sprintf("the property %q = %q", header, value)
+	return fmt.Sprintf("the property %q = %q", name, value)
 }
 
 // batchSource gives the messages of a batch to the pipeline. It implements ingest.Source and load.Decoder.
@@ -62,13 +62,13 @@ type batchSource struct {
 	ctx context.Context //nolint:containedctx // the load's, which Decode does not get
 	m   *load.Mapping
 
-	// messages are those that the batch has returned last. lines has the number of the first line of each message
-	// that was opened, counted through the whole batch, and nextLine has that of the next message.
+	// messages is the batch's current chunk. lines has the number of the first line of each message that was taken
+	// from the chunk, counted through the whole batch. nextLine is that number for the next message.
 	messages []message
 	lines    []int64
 	nextLine int64
 
-	// body reads in, which holds joined or one message. It is nil between two bodies.
+	// body decodes the input in, which reads either joined or a single message. body is nil between two inputs.
 	body   load.Decoder
 	in     *load.Input
 	joined []byte
@@ -76,20 +76,21 @@ type batchSource struct {
 	byLine, whole, keys *json.Decoder
 }
 
-// parse fills the settings from the job's clauses and properties. A batch is a transaction of its own, and never
-// fails for its bad rows, since the job counts them.
+// parse fills the settings. A job stores the clauses and properties that say how to read messages under the names of
+// streamload.Settings, and Parse ignores the other properties. parse then overrides what is the same for every batch:
+// a batch is a transaction of its own, and never fails for its bad rows, since the job counts those itself.
 func (d *batchSource) parse(limits ingest.Limits) error {
-	h := &d.settings
-	err := h.Parse(routine.Merged(d.job.Clauses, d.job.Properties), limits)
-	h.Mode, h.Ratio, h.RatioSet = meta.OffMode.String(), 1, true
-	h.Quiet = true // SHOW LOAD WARNINGS needs a record only to find a batch's error log
-	h.Job = write.Job{Source: txn.RoutineLoadTask, Failure: errBatchFailed, Progress: func() ([]byte, error) {
+	s := &d.settings
+	err := s.Parse(routine.Merged(d.job.Clauses, d.job.Properties), limits)
+	s.Mode, s.Ratio, s.RatioSet = meta.OffMode.String(), 1, true
+	s.OnlyForErrorLog = true // SHOW LOAD WARNINGS needs a record only to find a batch's error log
+	s.Job = write.Job{Source: txn.RoutineLoadTask, Failure: errBatchFailed, Progress: func() ([]byte, error) {
 		return d.batch.progress(d.l.Rows().Counts(), d.l.Rows().FirstError(), d.l.ErrorURL())
 	}}
 	// The next attempt at a failed batch mostly finds the same bad rows, and must not keep them again. Some bad
 	// rows of a partial update have no offsets, so they cannot be told from the bad rows of other batches.
-	if !h.Partial {
-		h.BadRowsToken = txn.Token{Key: txn.TokenKey("routine load", d.job.ID)}
+	if !s.Partial {
+		s.BadRowsToken = txn.Token{Key: txn.TokenKey("routine load", d.job.ID)}
 	}
 	return err
 }
@@ -97,32 +98,32 @@ func (d *batchSource) parse(limits ingest.Limits) error {
 // Map implements ingest.Source.
 func (d *batchSource) Map(ctx context.Context, l *ingest.Load) (*load.Mapping, error) {
 	d.l = l
-	h, t := &d.settings, l.Plan.Table
-	if err := h.CheckTable(t); err != nil {
+	s, t := &d.settings, l.Plan.Table
+	if err := s.CheckTable(t); err != nil {
 		return nil, err
 	}
 	if d.job.settings.Tombstones {
 		if err := streamload.CheckDeletes(t, routine.DeleteOnTombstone); err != nil {
 			return nil, err
 		}
-		if h.JSONForm.Feed != "" && h.JSONForm.SourceTable != "" {
+		if s.JSONForm.Feed != "" && s.JSONForm.SourceTable != "" {
 			return nil, doriserr.New(doriserr.BadProperty, "%s cannot be combined with source_table, since a tombstone names no table", routine.DeleteOnTombstone)
 		}
 	}
 	return l.NewMapping(ctx, d.kept, func(o load.MappingOptions) (*load.Mapping, error) {
 		o.Filter, o.Origin = d.job.Clauses[routine.PrecedingFilter], "COLUMNS or PRECEDING FILTER"
-		return h.NewMapping(t, o)
+		return s.NewMapping(t, o)
 	})
 }
 
 // Open implements ingest.Source.
 func (d *batchSource) Open(ctx context.Context, m *load.Mapping, o load.RowOptions) (load.Decoder, load.RowOptions, error) {
 	d.ctx, d.m, d.batch.badRows, d.nextLine = ctx, m, o.Keep, 1
-	o.Setting, o.Locate = propertyOf, d.locate
+	o.Setting, o.Locate = describeAsProperty, d.locate
 	return d, o, nil
 }
 
-// locate returns the partition and the offset of the message that has a line.
+// locate returns the partition and the offset of the message that contains a line.
 func (d *batchSource) locate(line int64) (source string, offset int64) {
 	i, first := slices.BinarySearch(d.lines, line)
 	if !first {
@@ -161,16 +162,16 @@ func (d *batchSource) rejectRest(rows *load.Rows, damage error) {
 	}
 }
 
-// openBody sets body to a decoder of the next messages, unless they have no rows.
+// openBody sets body to a decoder of the next messages. It leaves body nil after a fetch, a tombstone or a refusal.
 func (d *batchSource) openBody(rows *load.Rows) error {
 	if len(d.lines) == len(d.messages) {
 		return d.fetch(rows)
 	}
-	first, h := d.nextLine, &d.settings
+	first, s := d.nextLine, &d.settings
 	if d.messages[len(d.lines)].Tombstone {
 		separator := ""
-		if !h.JSON {
-			separator = cmp.Or(h.CSV.Separator, "\t")
+		if !s.JSON {
+			separator = cmp.Or(s.CSV.Separator, "\t")
 		}
 		d.in = load.InputOf(d.take(), first)
 		return d.jsonDecoder(&d.keys, false).DecodeKey(rows, separator)
@@ -187,8 +188,8 @@ func (d *batchSource) openBody(rows *load.Rows) error {
 	switch {
 	case alone && len(text) > d.maxBytes:
 		rows.RejectBody(d.in, fmt.Sprintf("the message has %d bytes, more than max_row_bytes (%d)", len(text), d.maxBytes))
-	case !h.JSON:
-		d.body = csv.NewDecoder(d.in, d.m.Fields(), h.CSV)
+	case !s.JSON:
+		d.body = csv.NewDecoder(d.in, d.m.Fields(), s.CSV)
 	case alone:
 		d.body = d.jsonDecoder(&d.whole, false)
 	default:
@@ -198,10 +199,9 @@ func (d *batchSource) openBody(rows *load.Rows) error {
 }
 
 // fetch gets more messages, once all earlier messages have been read.
-func (d *batchSource) fetch(rows *load.Rows) error {
+func (d *batchSource) fetch(rows *load.Rows) (err error) {
 	// Rows that wait for their expressions may yet need their messages' offsets.
-	err := rows.Flush()
-	if err != nil {
+	if err := rows.Flush(); err != nil {
 		return err
 	}
 	if d.batch.badRows != nil && d.batch.badRows.HalfFull() {
@@ -226,13 +226,13 @@ var newline = []byte{'\n'}
 // joins reports whether a message keeps its meaning as a part of a longer body.
 func (d *batchSource) joins(value []byte) bool {
 	const byteOrderMark = 0xEF
-	switch h := &d.settings; {
+	switch s := &d.settings; {
 	case len(value) > d.maxBytes || value[0] == byteOrderMark:
 		return false
-	case h.JSON:
+	case s.JSON:
 		return bytes.IndexByte(value[:len(value)-1], '\n') < 0
 	default:
-		return h.CSV.Enclose == 0 || bytes.IndexByte(value, h.CSV.Enclose) < 0
+		return s.CSV.Enclose == 0 || bytes.IndexByte(value, s.CSV.Enclose) < 0
 	}
 }
 

@@ -29,16 +29,16 @@ const (
 type reader struct {
 	*client
 	topicID [16]byte
-	// memory is the task's share in bytes.
+	// memory returns the task's share of the memory, in bytes.
 	memory   func() int64
 	inflater inflater
 	// epochs says that the brokers can tell whether a log was truncated.
 	epochs bool
-	// tombstones says that they are handed out.
+	// tombstones says that the reader hands out tombstones too.
 	tombstones bool
 
 	partitions map[int32]*position
-	// fetched have not been handed out.
+	// fetched has the records that have not been handed out yet.
 	fetched []fetched
 	// empty counts the messages without a value, and missed the offsets that a reset has skipped.
 	empty, missed int64
@@ -98,11 +98,11 @@ func (r *reader) start(ctx context.Context, topic *bepb.KafkaTopic) (err error) 
 	offsets := map[int32]kgo.Offset{}
 	for n, at := range r.partitions {
 		if int(n) >= len(topic.Partitions) {
-			return r.unavailable(kerr.UnknownTopicOrPartition)
+			return r.unavailableError(kerr.UnknownTopicOrPartition)
 		}
 		if p := topic.Partitions[n]; at.From < p.Start {
 			if r.source.Reset == routine.NoReset {
-				return r.expired(at, p.Start)
+				return r.expiredError(at, p.Start)
 			}
 			at.To, at.LeaderEpoch = p.Start, meta.NoLeaderEpoch
 			if r.source.Reset == routine.ResetToEnd {
@@ -120,22 +120,22 @@ func (r *reader) start(ctx context.Context, topic *bepb.KafkaTopic) (err error) 
 	return nil
 }
 
-// unsafe is the error where messages may be missing or repeated. Its kind pauses the job.
-func (r *reader) unsafe(format string, args ...any) error {
+// gapError returns the error for messages that may be missing or repeated. The kind of the error pauses the job.
+func (r *reader) gapError(format string, args ...any) error {
 	return doriserr.New(doriserr.DataQuality, "topic %s: "+format+". Say where to continue with ALTER ROUTINE LOAD, then RESUME", append([]any{r.source.Topic}, args...)...)
 }
 
-func (r *reader) expired(at *position, start int64) error {
-	return r.unsafe("the messages from offset %d to %d of partition %d were deleted before the job could load them", at.From, start-1, at.Partition)
+func (r *reader) expiredError(at *position, start int64) error {
+	return r.gapError("the messages from offset %d to %d of partition %d were deleted before the job could load them", at.From, start-1, at.Partition)
 }
 
-// checkID takes no id for any.
+// checkID fails if the topic's id differs from the id that the job has stored. A missing id matches every id.
 func (r *reader) checkID(id []byte) error {
 	var none [16]byte
 	if r.topicID == none || len(id) == 0 || bytes.Equal(id, none[:]) || bytes.Equal(id, r.topicID[:]) {
 		return nil
 	}
-	return r.unsafe("it was deleted and created again, or the brokers are those of another cluster, so the job's offsets mean nothing in it")
+	return r.gapError("it was deleted and created again, or the brokers are those of another cluster, so the job's offsets mean nothing in it")
 }
 
 // resize fits the next fetch into the task's memory.
@@ -173,7 +173,7 @@ func (r *reader) accept(ctx context.Context, topicID [16]byte, p *kgo.FetchParti
 	}
 	at := r.partitions[p.Partition]
 	if large, ok := errors.AsType[*kgo.ErrDecompressTooLarge](p.Err); ok {
-		r.oversized = r.unsafe("the messages from offset %d to %d of partition %d take more than %d bytes unpacked, or are more than %d in one record batch",
+		r.oversized = r.gapError("the messages from offset %d to %d of partition %d take more than %d bytes unpacked, or are more than %d in one record batch",
 			large.Offset, large.NextOffset-1, large.Partition, mostBatch, r.inflater.mostRecords)
 	} else if p.Err != nil && !errors.Is(p.Err, errNoRoom) {
 		return r.explain(ctx, at, p.Err)
@@ -183,7 +183,7 @@ func (r *reader) accept(ctx context.Context, topicID [16]byte, p *kgo.FetchParti
 	}
 	switch first := p.Records[0].Offset; {
 	case first < at.expected:
-		return r.truncated(at.Partition, first, at.expected)
+		return r.truncatedError(at.Partition, first, at.expected)
 	case first > at.expected && p.LogStartOffset > at.expected:
 		return doriserr.New(doriserr.Conflict, "retention has passed the job in partition %d", at.Partition) // see start
 	}
@@ -195,24 +195,24 @@ func (r *reader) accept(ctx context.Context, topicID [16]byte, p *kgo.FetchParti
 	return nil
 }
 
-func (r *reader) truncated(partition int32, end, read int64) error {
+func (r *reader) truncatedError(partition int32, end, read int64) error {
 	if at := r.partitions[partition]; at.From <= end && at.From < read { // nothing that is loaded was cut
 		return doriserr.New(doriserr.Conflict, "the log of partition %d was truncated during a batch, which is read again", partition)
 	}
-	return r.unsafe("the log of partition %d was truncated to offset %d, and the job has read up to %d: other messages may have taken the offsets in between", partition, end, read)
+	return r.gapError("the log of partition %d was truncated to offset %d, and the job has read up to %d: other messages may have taken the offsets in between", partition, end, read)
 }
 
-// explain words the error of a fetch. at is nil if that is not one partition's.
+// explain turns the error of a fetch into the error of the task. at is nil unless the error is about one partition.
 func (r *reader) explain(ctx context.Context, at *position, err error) error {
 	if loss, ok := errors.AsType[*kgo.ErrDataLoss](err); ok {
 		if !r.epochs { // the client asks by itself when a partition gets another leader
 			return doriserr.New(doriserr.Conflict, "partition %d has another leader", loss.Partition)
 		}
-		err = r.truncated(loss.Partition, loss.ResetTo, loss.ConsumedTo)
+		err = r.truncatedError(loss.Partition, loss.ResetTo, loss.ConsumedTo)
 		return doriserr.New(doriserr.KindOf(err), "%s. If the brokers are wrong about this, set %s to false", err, routine.CheckTruncation)
 	}
 	if at == nil || !errors.Is(err, kerr.OffsetOutOfRange) && !errors.Is(err, kerr.UnknownTopicID) {
-		return r.unavailable(err)
+		return r.unavailableError(err)
 	}
 	topic, failed := r.describe(ctx, nil)
 	if failed == nil {
@@ -222,11 +222,11 @@ func (r *reader) explain(ctx context.Context, at *position, err error) error {
 	case failed != nil:
 		return failed
 	case !errors.Is(err, kerr.OffsetOutOfRange) || topic.Problem != "" || int(at.Partition) >= len(topic.Partitions):
-		return r.unavailable(err)
+		return r.unavailableError(err)
 	case at.expected < topic.Partitions[at.Partition].Start:
 		return doriserr.New(doriserr.Conflict, "retention has passed the job in partition %d", at.Partition) // see start
 	}
-	return r.truncated(at.Partition, topic.Partitions[at.Partition].End, at.expected)
+	return r.truncatedError(at.Partition, topic.Partitions[at.Partition].End, at.expected)
 }
 
 // message is one message of a topic. Value is not empty, unless the message is a tombstone.
@@ -244,7 +244,8 @@ func (r *reader) take(list []message, mostMessages, mostBytes int64) (_ []messag
 		f := &r.fetched[0]
 		record := f.records[0]
 		f.at.To, f.at.LeaderEpoch = record.Offset+1, record.LeaderEpoch
-		if f.records = f.records[1:]; len(f.records) == 0 {
+		f.records = f.records[1:]
+		if len(f.records) == 0 {
 			r.fetched[0], r.fetched = fetched{}, r.fetched[1:]
 		}
 		switch {
@@ -260,8 +261,8 @@ func (r *reader) take(list []message, mostMessages, mostBytes int64) (_ []messag
 	return list, size
 }
 
-// behind reports whether the brokers had more than they sent.
-func (r *reader) behind() bool {
+// isBehind reports whether the brokers had more than they sent.
+func (r *reader) isBehind() bool {
 	for _, at := range r.partitions {
 		if at.expected < at.end {
 			return true
@@ -270,7 +271,7 @@ func (r *reader) behind() bool {
 	return false
 }
 
-// ranges are what was handed out since the last commit.
+// ranges returns the offsets that were handed out since the last commit.
 func (r *reader) ranges() (moved []meta.OffsetRange) {
 	for _, at := range r.partitions {
 		if at.To != at.From {
@@ -280,8 +281,8 @@ func (r *reader) ranges() (moved []meta.OffsetRange) {
 	return moved
 }
 
-// committed notes that the ranges are loaded, and returns the cursors.
-func (r *reader) committed() (cursors []meta.Cursor) {
+// markCommitted notes that the ranges are loaded, and returns the cursors.
+func (r *reader) markCommitted() (cursors []meta.Cursor) {
 	r.empty, r.missed = 0, 0
 	for _, at := range r.partitions {
 		at.From = at.To

@@ -22,19 +22,18 @@ import (
 	"dorisgo/rpc/bepb"
 )
 
-// Service is safe for concurrent use, once its exported fields are set.
+// Service runs tasks, and checks jobs for the leader. It is safe for concurrent use, once its exported fields are set.
 type Service struct {
+	// Pipeline loads the batches. All tasks together hold about as many bytes of messages as its Memory has.
 	Pipeline *ingest.Pipeline
 	Tables   *write.Resolver
-	// Running counts tasks, and refuses them once the node stops. Stopping is closed then.
+	// Running counts the tasks, and refuses new tasks once the node stops. Stopping is closed then.
 	Running  *inflight.Counter
 	Stopping <-chan struct{}
 	Dial     DialFunc
-	// Memory is about what all tasks together may hold of messages, in bytes.
-	Memory int64
-	// BatchMemory is what the records of one producer's batch may take once they are decoded, if that allows more than leastRecords.
+	// BatchMemory bounds the decoded records of one producer's batch, but leastRecords are always allowed.
 	BatchMemory int64
-	// MaxRowBytes is max_row_bytes as it is now.
+	// MaxRowBytes returns the current max_row_bytes.
 	MaxRowBytes func() int
 	Logger      *slog.Logger
 
@@ -54,7 +53,7 @@ func (s *Service) newLoad(j *job) (ingest.Request, *batchSource, *meta.Table, er
 	return ingest.Request{}, nil, nil, doriserr.New(doriserr.SchemaChanged, "table %d was dropped or replaced", j.TableID)
 }
 
-// CheckJob answers the call of that name.
+// CheckJob checks a job's mapping against its table, describes its topic, or does both, as the request says.
 func (s *Service) CheckJob(ctx context.Context, r *bepb.CheckJobRequest) (*bepb.KafkaTopic, error) {
 	j, err := jobOf(r.Job)
 	if err == nil && r.Mapping {

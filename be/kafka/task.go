@@ -29,7 +29,7 @@ const (
 	autoInterval = 100 * time.Millisecond
 )
 
-// task loads in one goroutine, and reports in another.
+// task loads the partitions of a job in one goroutine, and reports to the leader in another.
 type task struct {
 	s      *Service
 	job    *job
@@ -37,19 +37,19 @@ type task struct {
 	send   func(*bepb.TaskReport) error
 	kept   ingest.KeptMapping
 	turn   turn
-	// suspects is how many of the next messages are left of a batch that one of them has failed.
+	// suspects counts the next messages that were in a failed batch. One of them has caused the failure.
 	suspects int64
-	// rows counts those that the task has loaded.
+	// rows counts the rows that the task has loaded.
 	rows int64
 
-	// warning is about rows, and not reported yet. loaded are cursors that the consumer group has not got yet.
+	// warning waits for the next report. loaded has the cursors that still have to be copied to the consumer group.
 	warning atomic.Pointer[string]
 	loaded  atomic.Pointer[[]meta.Cursor]
 }
 
 // RunTask runs one task of a job for the leader. It always returns an error.
 func (s *Service) RunTask(ctx context.Context, r *bepb.RoutineJob, send func(*bepb.TaskReport) error) error {
-	if !s.Running.Enter() {
+	if entered := s.Running.Enter(); !entered {
 		return write.ErrStopping
 	}
 	defer s.Running.Leave()
@@ -62,7 +62,7 @@ func (s *Service) RunTask(ctx context.Context, r *bepb.RoutineJob, send func(*be
 	if err := s.Tables.CatchUp(ctx); err != nil {
 		return err
 	}
-	s.once.Do(func() { s.turns = semaphore.NewWeighted(max(leastTurns, s.Memory/memoryPerTurn)) })
+	s.once.Do(func() { s.turns = semaphore.NewWeighted(max(leastTurns, s.Pipeline.Memory.Total/memoryPerTurn)) })
 	t := &task{s: s, job: j, send: send, turn: turn{all: s.turns}}
 	for err = errAgain; errors.Is(err, errAgain); {
 		err = t.run(ctx)
@@ -70,9 +70,9 @@ func (s *Service) RunTask(ctx context.Context, r *bepb.RoutineJob, send func(*be
 	return err
 }
 
-// run reads from the job's cursors.
+// run loads messages from the job's cursors on, until an error ends the task.
 func (t *task) run(ctx context.Context) (err error) {
-	if t.reader, err = openReader(t.job, t.s.Dial, func() int64 { return t.s.Memory / t.s.tasks.Load() }, t.s.BatchMemory); err != nil {
+	if t.reader, err = openReader(t.job, t.s.Dial, func() int64 { return t.s.Pipeline.Memory.Total / t.s.tasks.Load() }, t.s.BatchMemory); err != nil {
 		return err
 	}
 	defer t.turn.release()
@@ -118,7 +118,7 @@ func (t *task) isBehind(topic *bepb.KafkaTopic) bool {
 	})
 }
 
-// report ends the task if no broker answers, since the client would try on in silence.
+// report describes the topic to the leader. It fails if no broker answers, since the client would retry in silence.
 func (t *task) report(ctx context.Context) (*bepb.KafkaTopic, error) {
 	topic, err := t.reader.describe(ctx, nil)
 	if err == nil {
@@ -171,13 +171,13 @@ func (t *task) load(ctx context.Context) error {
 		if t.reader.empty > 0 && t.job.missesDeletes(table) {
 			res.Warnings = append(res.Warnings, `Messages without a value were skipped. To delete the rows of their keys, set the property "delete_on_tombstone" = "true".`)
 		}
-		last, t.suspects, t.job.Cursors = b.ended, t.suspects-b.messages, t.reader.committed()
+		last, t.suspects, t.job.Cursors = b.ended, t.suspects-b.messages, t.reader.markCommitted()
 		t.loaded.Store(new(t.job.Cursors))
 		if len(res.Warnings) > 0 {
 			t.warning.Store(new(strings.Join(res.Warnings[:min(len(res.Warnings), 2)], " ")))
 		}
 		if len(t.reader.fetched) == 0 {
-			if mayFetch := t.turn.renew(t.reader.behind()); !mayFetch {
+			if mayFetch := t.turn.renew(t.reader.isBehind()); !mayFetch {
 				return errAgain
 			}
 		}
@@ -189,7 +189,7 @@ func (t *task) loadBatch(ctx context.Context, r ingest.Request, src *batchSource
 	var l ingest.Load
 	err := cmp.Or(t.s.Pipeline.Open(&l, r), src.parse(t.s.Pipeline.Limits()))
 	if t.rows > 0 {
-		l.NoneSelected = "" // source_table has matched before, so a batch about other tables is no sign of a typo
+		l.NoRowWarning = "" // source_table has matched before, so a batch about other tables is no sign of a typo
 	}
 	if err == nil {
 		err = l.Run(ctx, src)
@@ -197,7 +197,7 @@ func (t *task) loadBatch(ctx context.Context, r ingest.Request, src *batchSource
 	return l.Finish(err)
 }
 
-// awaitFetch gives up the turn if nothing comes, as from a partition that has no leader.
+// awaitFetch waits for messages. It gives up the turn if none come, as from a partition that has no leader.
 func (t *task) awaitFetch(ctx context.Context) error {
 	if !t.turn.held() {
 		return t.reader.poll(ctx, ctx)
@@ -211,7 +211,7 @@ func (t *task) awaitFetch(ctx context.Context) error {
 	return err
 }
 
-// errAgain has a task drop what it has fetched: to read a failed batch in halves, or to wait for its turn.
+// errAgain makes a task drop what it has fetched, in order to read a failed batch in halves or to wait for its turn.
 var errAgain = errors.New("the task starts again at its cursors")
 
 // narrow looks for the message behind a batch's error. A few rows are not filtered but fail their load,
@@ -229,7 +229,7 @@ func (t *task) narrow(b *batch, err error) error {
 		b.last.Offset, t.reader.source.Topic, b.last.Partition, strings.TrimSuffix(err.Error(), "."))
 }
 
-// interval is the least time between two commits of a task that keeps up.
+// interval returns the least time between two commits of a task that keeps up.
 func interval(t *meta.Table) time.Duration {
 	if t.AutoInterval() {
 		return autoInterval

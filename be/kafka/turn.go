@@ -19,7 +19,7 @@ const (
 // turn is a task's right to catch up. It is used by one goroutine at a time.
 type turn struct {
 	all *semaphore.Weighted
-	// since is zero unless the task has it.
+	// since is when the task got the turn, or zero if the task does not have the turn.
 	since time.Time
 }
 

@@ -23,10 +23,12 @@ const (
 	deadlineSlack = 200 * time.Millisecond
 	// failedIdle is how long a load that has failed waits for a sender who pauses.
 	failedIdle = time.Second
+	// TimeoutHint is the value for ingest.Config.TimeoutHint.
+	TimeoutHint = ", see header timeout"
 )
 
-// body reads a load's bytes as the transport delivers them. It counts, times and limits the bytes, and words the
-// transport's errors for the client.
+// body reads a load's bytes as the transport delivers them. It counts, times and limits the bytes, and turns the
+// transport's errors into errors for the client.
 type body struct {
 	r    io.Reader
 	load *ingest.Load
@@ -34,7 +36,7 @@ type body struct {
 	wholeJSON bool
 	// ctx, unless it is nil, ends the reading.
 	ctx context.Context
-	// input is what a decoder reads: the body, behind any decompressor and the bytes that peekNames has read.
+	// input is the reader for the decoder. It wraps the body in any decompressor, and repeats what peekNames has read.
 	input io.Reader
 	// closer is nil, the decompressor or the Parquet decoder.
 	closer io.Closer
@@ -75,7 +77,7 @@ func (b *body) Read(p []byte) (n int, err error) {
 	case err == nil, errors.Is(err, io.EOF):
 		return n, err
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return n, doriserr.New(doriserr.Timeout, "load timeout: the body did not arrive in time, see header timeout")
+		return n, doriserr.New(doriserr.Timeout, "load timeout: the body did not arrive in time"+TimeoutHint)
 	case b.load.Length >= 0 && errors.Is(err, io.ErrUnexpectedEOF):
 		return n, &ingest.CodedError{Code: "NETWORK_ERROR", Text: "receive body don't equal with body bytes"}
 	}
@@ -88,14 +90,14 @@ func (b *body) limit() int64 {
 	return most
 }
 
-// decompress puts the decompressor that h asks for in front of the input. A second call does nothing.
-func (b *body) decompress(h *Settings) error {
-	if h.compress == "" {
+// decompress puts the decompressor that s asks for in front of the input. A second call does nothing.
+func (b *body) decompress(s *Settings) error {
+	if s.compress == "" {
 		return nil
 	}
-	r, err := load.Decompress(h.compress, b.input, b.limit())
+	r, err := load.Decompress(s.compress, b.input, b.limit())
 	if err == nil {
-		b.input, b.closer, h.compress = r, r, ""
+		b.input, b.closer, s.compress = r, r, ""
 	}
 	return err
 }
@@ -104,12 +106,12 @@ func (b *body) decompress(h *Settings) error {
 const maxNamesLine = 1 << 20
 
 // peekNames returns the names in the first line of the body, and leaves that line for the decoder to read.
-func (b *body) peekNames(ctx context.Context, h *Settings) ([]string, error) {
+func (b *body) peekNames(ctx context.Context, s *Settings) ([]string, error) {
 	defer b.Watch(ctx)()
-	if err := b.decompress(h); err != nil {
+	if err := b.decompress(s); err != nil {
 		return nil, err
 	}
-	delimiter, separator := []byte(cmp.Or(h.CSV.Delimiter, "\n")), cmp.Or(h.CSV.Separator, "\t")
+	delimiter, separator := []byte(cmp.Or(s.CSV.Delimiter, "\n")), cmp.Or(s.CSV.Separator, "\t")
 	var seen []byte
 	end := -1
 	for buf := make([]byte, 4096); end < 0 && len(seen) < maxNamesLine; {
@@ -130,7 +132,7 @@ func (b *body) peekNames(ctx context.Context, h *Settings) ([]string, error) {
 	names := strings.Split(line, separator)
 	known := map[string]bool{}
 	for i, name := range names {
-		if len(name) > 1 && (name[0] == '"' && h.CSV.TrimDoubleQuotes || name[0] == h.CSV.Enclose) && name[len(name)-1] == name[0] {
+		if len(name) > 1 && (name[0] == '"' && s.CSV.TrimDoubleQuotes || name[0] == s.CSV.Enclose) && name[len(name)-1] == name[0] {
 			name = name[1 : len(name)-1]
 		}
 		name = strings.TrimSpace(name)

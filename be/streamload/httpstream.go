@@ -20,7 +20,7 @@ import (
 	"dorisgo/sql/token"
 )
 
-// streamProperties are the properties of http_stream: each means what the header of that name means to a Stream Load.
+// streamProperties lists the properties of http_stream. Each property means the same as the header of its name.
 var streamProperties = func() (names []string) {
 	for _, r := range headerRules {
 		if r.use&asProperty != 0 {
@@ -30,8 +30,8 @@ var streamProperties = func() (names []string) {
 	return names
 }()
 
-// parseStatement fills h for an HTTP stream, whose table and mapping are given by the INSERT statement in header sql.
-func (h *Settings) parseStatement(header textproto.MIMEHeader, l ingest.Limits) error {
+// parseStatement fills s for an HTTP stream, whose table and mapping are given by the INSERT statement in header sql.
+func (s *Settings) parseStatement(header textproto.MIMEHeader, l ingest.Limits) error {
 	sql := header.Get("sql")
 	if strings.TrimSpace(sql) == "" {
 		return invalid("http_stream needs the statement in header sql")
@@ -69,15 +69,15 @@ func (h *Settings) parseStatement(header textproto.MIMEHeader, l ingest.Limits) 
 		// An HTTP stream is an INSERT, and enable_insert_strict is on by default.
 		merged["strict_mode"] = "true"
 	}
-	err = h.Parse(merged, l)
-	if err == nil && (h.parquet || h.arrow) {
+	err = s.Parse(merged, l)
+	if err == nil && (s.parquet || s.arrow) {
 		err = unsupported("format %s is not supported by _http_stream, send it by _stream_load", strings.ToLower(merged["format"]))
 	}
-	h.addToSum("sql", sql)
-	h.Warnings = misnamed(header)
-	h.statement, h.Partitions, h.Temporary = st, st.Partitions, st.Temporary
-	h.CSV.AnyWidth = !st.Star && h.namesLines == 0
-	h.applyHints(sql)
+	s.addToSum("sql", sql)
+	s.Warnings = warnOfMisnamed(header)
+	s.statement, s.Partitions, s.Temporary = st, st.Partitions, st.Temporary
+	s.CSV.AnyWidth = !st.Star && s.namesLines == 0
+	s.applyHints(sql)
 	return err
 }
 
@@ -86,7 +86,7 @@ func statementHints(sql string) []token.Hint { return token.Hints([]byte(sql), f
 
 // applyHints takes the time zone from a hint unless a header gives it, and warns of the hints
 // that only a session obeys.
-func (h *Settings) applyHints(sql string) {
+func (s *Settings) applyHints(sql string) {
 	var zone string
 	var ignored []string
 	for _, hint := range statementHints(sql) {
@@ -99,25 +99,25 @@ func (h *Settings) applyHints(sql string) {
 		}
 	}
 	if ignored != nil {
-		h.Warnings = append(h.Warnings, fmt.Sprintf("These hints were ignored: %.1000s. Use headers such as `strict_mode` and `group_commit`.", strings.Join(ignored, ", ")))
+		s.Warnings = append(s.Warnings, fmt.Sprintf("These hints were ignored: %.1000s. Use headers such as `strict_mode` and `group_commit`.", strings.Join(ignored, ", ")))
 	}
-	if zone != "" && h.Location == nil {
-		h.obeyHint(setZone, "time_zone", zone)
+	if zone != "" && s.Location == nil {
+		s.obeyHint(setZone, "time_zone", zone)
 	}
 }
 
 // obeyHint treats a hint like a header, except that a wrong value only gives a warning, as in a session.
-func (h *Settings) obeyHint(set func(*Settings, string, string) error, name, v string) {
-	before := *h
-	if err := set(h, name, v); err != nil {
-		*h = before
-		h.Warnings = append(h.Warnings, fmt.Sprintf("The hint %s was ignored: %.200s.", name, err))
+func (s *Settings) obeyHint(set func(*Settings, string, string) error, name, v string) {
+	before := *s
+	if err := set(s, name, v); err != nil {
+		*s = before
+		s.Warnings = append(s.Warnings, fmt.Sprintf("The hint %s was ignored: %.200s.", name, err))
 	}
 }
 
 // statementMapping maps each expression of the statement to its column.
-func (h *Settings) statementMapping(ctx context.Context, t *meta.Table, o load.MappingOptions, b *body) (*load.Mapping, error) {
-	st := h.statement
+func (s *Settings) statementMapping(ctx context.Context, t *meta.Table, o load.MappingOptions, b *body) (*load.Mapping, error) {
+	st := s.statement
 	columns := st.Columns
 	if columns == nil {
 		for i := range t.Visible() {
@@ -138,7 +138,7 @@ func (h *Settings) statementMapping(ctx context.Context, t *meta.Table, o load.M
 		return nil, doriserr.New(doriserr.Analysis, "insert into cols should be corresponding to the query output: %d columns, %d expressions", len(columns), len(st.Items))
 	}
 	var err error
-	if o.Columns, err = h.statementSources(ctx, b); err != nil {
+	if o.Columns, err = s.statementSources(ctx, b); err != nil {
 		return nil, err
 	}
 	o.Explicit = true
@@ -150,13 +150,13 @@ func (h *Settings) statementMapping(ctx context.Context, t *meta.Table, o load.M
 
 // statementSources returns the names that the statement may use for fields: c1, c2, … for CSV, the names in the file's
 // first line, the last keys of jsonpaths, or the keys of JSON objects.
-func (h *Settings) statementSources(ctx context.Context, b *body) ([]string, error) {
+func (s *Settings) statementSources(ctx context.Context, b *body) ([]string, error) {
 	switch {
-	case h.namesLines > 0:
-		return b.peekNames(ctx, h)
-	case !h.JSON:
+	case s.namesLines > 0:
+		return b.peekNames(ctx, s)
+	case !s.JSON:
 		n := 1
-		for _, name := range h.statement.Names {
+		for _, name := range s.statement.Names {
 			if digits, ok := strings.CutPrefix(strings.ToLower(name), "c"); ok {
 				if i, err := strconv.Atoi(digits); err == nil && i <= maxSources {
 					n = max(n, i)
@@ -168,12 +168,12 @@ func (h *Settings) statementSources(ctx context.Context, b *body) ([]string, err
 			names[i] = fmt.Sprintf("c%d", i+1)
 		}
 		return names, nil
-	case h.JSONForm.Paths != nil:
-		return pathNames(h.statement.Properties["jsonpaths"])
-	case len(h.statement.Names) == 0:
+	case s.JSONForm.Paths != nil:
+		return pathNames(s.statement.Properties["jsonpaths"])
+	case len(s.statement.Names) == 0:
 		return []string{"c1"}, nil // constants alone: no key is used
 	}
-	return h.statement.Names, nil
+	return s.statement.Names, nil
 }
 
 // maxSources is how many fields a row may have.
@@ -195,7 +195,7 @@ func pathNames(list string) ([]string, error) {
 
 // applyVariables gives the statement of an HTTP stream the variables of any INSERT. Headers override the statement's
 // hints, and hints override the global variables.
-func (h *Settings) applyVariables(header textproto.MIMEHeader, plan *write.Plan) {
+func (s *Settings) applyVariables(header textproto.MIMEHeader, plan *write.Plan) {
 	partial, newKeys := plan.PartialInserts, plan.NewKeys
 	hints := statementHints(header.Get("sql"))
 	for _, hint := range hints {
@@ -208,16 +208,16 @@ func (h *Settings) applyVariables(header textproto.MIMEHeader, plan *write.Plan)
 	}
 	stated := cmp.Or(header.Get("partial_columns"), header.Get("unique_key_update_mode")) != ""
 	switch {
-	case stated, h.Partial, h.statement.Columns == nil:
+	case stated, s.Partial, s.statement.Columns == nil:
 	case !insert.DeclinesPartial(partial):
-		h.Partial = true
+		s.Partial = true
 	default:
-		h.onOmission = insert.RefuseMisnamedPartial(hints)
+		s.onOmission = insert.RefuseMisnamedPartial(hints)
 	}
 	if header.Get("strict_mode") == "" { // an INSERT is strict about values, not about new keys
 		newKeys = cmp.Or(newKeys, "APPEND")
 	}
-	if h.newKeyBehavior == "" && newKeys != "" {
-		h.obeyHint(setNewKeyBehavior, write.NewKeysVariable, newKeys)
+	if s.newKeyBehavior == "" && newKeys != "" {
+		s.obeyHint(setNewKeyBehavior, write.NewKeysVariable, newKeys)
 	}
 }

@@ -36,14 +36,14 @@ type oneTable struct {
 	uses map[*block.Block]int
 }
 
-func (s *oneTable) Normal(ctx context.Context, l *write.NormalLoad) (write.NormalResult, error) {
+func (s *oneTable) TxnCommit(ctx context.Context, l *write.TxnLoad) (write.TxnResult, error) {
 	var blocks []*block.Block
 	for {
 		b, err := l.Blocks.Next(ctx)
 		if errors.Is(err, io.EOF) {
 			break
 		} else if err != nil {
-			return write.NormalResult{}, err
+			return write.TxnResult{}, err
 		}
 		blocks = append(blocks, b)
 		s.uses[b]++
@@ -56,7 +56,7 @@ func (s *oneTable) Normal(ctx context.Context, l *write.NormalLoad) (write.Norma
 	for _, b := range blocks {
 		s.rows = append(s.rows, loadtest.Dump(s.t, b)...)
 	}
-	return write.NormalResult{TxnID: 1, Visible: true}, nil
+	return write.TxnResult{TxnID: 1, Visible: true}, nil
 }
 
 func (s *oneTable) Authorize(_ context.Context, who priv.Who, rule *priv.Rule, _ meta.Scope) error {
@@ -73,7 +73,7 @@ func (s *oneTable) Plan(context.Context, string, string) (*write.Plan, error) {
 func newPipeline(t *testing.T, finished func(*ingest.Result)) (*ingest.Pipeline, *oneTable) {
 	t.Helper()
 	store := &oneTable{t: t, table: loadtest.Table(t, loadtest.T3), uses: map[*block.Block]int{}}
-	p := ingest.NewPipeline(ingest.Config{Tables: store, Store: store, Finished: finished, Logger: slog.New(slog.DiscardHandler)})
+	p := ingest.NewPipeline(ingest.Config{Tables: store, Store: store, TimeoutHint: TimeoutHint, Finished: finished, Logger: slog.New(slog.DiscardHandler)})
 	return p, store
 }
 
@@ -103,7 +103,7 @@ func TestRun(t *testing.T) {
 			reported := false
 			p, store := newPipeline(t, func(*ingest.Result) { reported = true })
 			p.MaxOpenLoads = 1
-			r := Run(t.Context(), p, Request{Kind: tt.kind, Header: header, Clauses: tt.given, Length: -1}, tt.user, strings.NewReader("1\ta\\b\t2\n"))
+			r := Run(t.Context(), p, Request{Kind: tt.kind, Header: header, Settings: tt.given, Length: -1}, tt.user, strings.NewReader("1\ta\\b\t2\n"))
 			if !strings.HasSuffix(r.Message, tt.message) || !slices.Equal(store.rows, tt.rows) || reported != tt.reported {
 				t.Errorf("%s, rows %q, reported %v", r.Message, store.rows, reported)
 			}
@@ -117,9 +117,9 @@ func TestRun(t *testing.T) {
 // stuckStore takes no rows until the load ends.
 type stuckStore struct{ *oneTable }
 
-func (stuckStore) Normal(ctx context.Context, _ *write.NormalLoad) (write.NormalResult, error) {
+func (stuckStore) TxnCommit(ctx context.Context, _ *write.TxnLoad) (write.TxnResult, error) {
 	<-ctx.Done()
-	return write.NormalResult{}, ctx.Err()
+	return write.TxnResult{}, ctx.Err()
 }
 
 func TestATimeoutNamesTheLimitThatEndedTheLoad(t *testing.T) {
@@ -139,7 +139,7 @@ func TestATimeoutNamesTheLimitThatEndedTheLoad(t *testing.T) {
 
 func TestLoadDataWarnsInItsOwnWords(t *testing.T) {
 	p, _ := newPipeline(t, nil)
-	warnings, err := forMySQL(Run(t.Context(), p, Request{Kind: LoadData, Length: -1}, ingest.User{Name: "root"}, strings.NewReader("1\tC:\\dir\tx\n")))
+	warnings, err := answerLoadData(Run(t.Context(), p, Request{Kind: LoadData, Length: -1}, ingest.User{Name: "root"}, strings.NewReader("1\tC:\\dir\tx\n")))
 	if err != nil || len(warnings) != 2 || !strings.Contains(warnings[0], "ESCAPED BY ''") || !strings.Contains(warnings[1], "Column n") {
 		t.Errorf("%q, %v", warnings, err)
 	}

@@ -20,9 +20,9 @@ var otherNames = map[string]string{
 // usualHeaders are the headers that most clients send, by their canonical names.
 var usualHeaders = []string{"Accept", "Accept-Encoding", "Authorization", "Connection", "Content-Length", "Content-Type", "Expect", "User-Agent"}
 
-// misnamed warns of unknown headers whose senders seem to mean a known header. It cannot refuse them, since most
-// unknown headers have nothing to do with a load.
-func misnamed(header textproto.MIMEHeader) (warnings []string) {
+// warnOfMisnamed returns warnings for unknown headers that seem to stand for known headers. An unknown header is
+// never refused, since most unknown headers have nothing to do with a load.
+func warnOfMisnamed(header textproto.MIMEHeader) (warnings []string) {
 	for key := range header {
 		if meant := meantBy(header, key); meant != "" {
 			warnings = append(warnings, fmt.Sprintf("The header `%s` is unknown and was ignored: use `%s`.", strings.ToLower(key), meant))

@@ -28,7 +28,7 @@ type Relay struct {
 
 // Serve runs one load. It asks for the file at the first Read, so that a refused load costs no upload.
 func (r Relay) Serve(stream bepb.Backend_LoadDataServer) error {
-	if !r.Running.Enter() {
+	if entered := r.Running.Enter(); !entered {
 		return doriserr.New(doriserr.NotAdmitted, "backend %d is starting or stopping", r.Writer.BackendID)
 	}
 	defer r.Running.Leave()
@@ -37,7 +37,7 @@ func (r Relay) Serve(stream bepb.Backend_LoadDataServer) error {
 		return doriserr.FromStatus(err)
 	}
 	ctx, head := stream.Context(), first.Head
-	req := Request{Kind: LoadData, DB: head.GetDb(), Table: head.GetTable(), Length: -1, ClientAddr: head.GetClient(), Clauses: map[string]string{}}
+	req := Request{Kind: LoadData, DB: head.GetDb(), Table: head.GetTable(), Length: -1, ClientAddr: head.GetClient(), Settings: map[string]string{}}
 	if head.GetStreamLoad() {
 		req.Kind, req.Header = StreamLoad, textproto.MIMEHeader{}
 	}
@@ -45,7 +45,7 @@ func (r Relay) Serve(stream bepb.Backend_LoadDataServer) error {
 		if req.Kind == StreamLoad {
 			req.Header.Set(name, string(v))
 		} else {
-			req.Clauses[name] = string(v)
+			req.Settings[name] = string(v)
 		}
 	}
 	// The statement often follows a TRUNCATE. If the catalog stays behind, the load reports that.
@@ -61,15 +61,15 @@ func (r Relay) Serve(stream bepb.Backend_LoadDataServer) error {
 	if head.GetStreamLoad() {
 		return stream.Send(&bepb.LoadDataReply{Answer: r.AppendAnswer(nil, res)})
 	}
-	warnings, err := forMySQL(res)
+	warnings, err := answerLoadData(res)
 	if err != nil {
 		return err
 	}
 	return stream.Send(&bepb.LoadDataReply{Loaded: res.Counts.Loaded, Filtered: res.Counts.Filtered, Warnings: warnings})
 }
 
-// forMySQL words the result of a LOAD DATA, whose client gets either warnings or an error.
-func forMySQL(r *ingest.Result) (warnings []string, err error) {
+// answerLoadData turns the result of a LOAD DATA into what a MySQL client gets: either warnings or an error.
+func answerLoadData(r *ingest.Result) (warnings []string, err error) {
 	if r.FirstError != "" {
 		text := "first_error_msg: " + strings.ToValidUTF8(r.FirstError, "?")
 		if r.ErrorURL != "" {
@@ -95,7 +95,7 @@ func forMySQL(r *ingest.Result) (warnings []string, err error) {
 // RelayedBody reads a body that a frontend passes on in chunks. Only the frontend's mark ends the body, since a
 // stream that just breaks must not store half a file.
 type RelayedBody struct {
-	// Next receives a chunk, and End says that Data is the rest of the last chunk.
+	// Next receives the next chunk. Data has the unread bytes of the current chunk, and End marks the last chunk.
 	Next func() (data []byte, end bool, err error)
 	Data []byte
 	End  bool

@@ -17,8 +17,8 @@ import (
 	"dorisgo/value"
 )
 
-// Settings are what the headers of a Stream Load ask for: the pipeline's options, the format and the mapping. LOAD DATA
-// and Routine Load have the same settings, under the same names.
+// Settings hold what a client asks of a load: the pipeline's options, the format and the mapping. Each setting has
+// the name of its header in Stream Load. LOAD DATA and Routine Load give their clauses under those names too.
 type Settings struct {
 	ingest.Options
 	// minTimeout and maxTimeout bound Timeout.
@@ -26,8 +26,8 @@ type Settings struct {
 
 	token       string
 	tokenNumber int64 // 0 if it is not given
-	// headerSum is the start of the checksum of a load with a token.
-	headerSum uint32
+	// settingsSum is the start of the checksum of a load with a token.
+	settingsSum uint32
 
 	JSON, parquet, arrow bool
 	CSV                  csv.Options
@@ -48,7 +48,7 @@ type Settings struct {
 	// merge and newKeyBehavior are in upper case, or empty for the default.
 	merge, deleteOn, newKeyBehavior string
 	negative, flexible, fuzzy       bool
-	// starRocksPartial is the header partial_update, which counts only for UNIQUE KEY tables.
+	// starRocksPartial holds the header partial_update, which counts only for UNIQUE KEY tables.
 	starRocksPartial bool
 }
 
@@ -62,45 +62,45 @@ func unsupported(format string, args ...any) error {
 
 // newKeys returns what a partial update does with new keys. Without partial_update_new_key_behavior, strict_mode
 // decides, as it did in Doris 2.
-func (h *Settings) newKeys() load.NewKeys {
+func (s *Settings) newKeys() load.NewKeys {
 	switch {
-	case h.newKeyBehavior == "ERROR":
+	case s.newKeyBehavior == "ERROR":
 		return load.RefuseNewKeys
-	case h.newKeyBehavior == "" && h.strict:
+	case s.newKeyBehavior == "" && s.strict:
 		return load.FilterNewKeys
 	}
 	return load.AppendNewKeys
 }
 
 // checkMerge checks the settings of merges and partial updates against each other.
-func (h *Settings) checkMerge() error {
+func (s *Settings) checkMerge() error {
 	switch {
-	case h.merge == "MERGE" && h.deleteOn == "":
+	case s.merge == "MERGE" && s.deleteOn == "":
 		return invalid("Excepted DELETE ON clause when merge type is MERGE.")
-	case h.merge != "MERGE" && h.deleteOn != "":
+	case s.merge != "MERGE" && s.deleteOn != "":
 		return invalid("Not support DELETE ON clause when merge type is not MERGE.")
-	case h.negative && h.merge != "":
+	case s.negative && s.merge != "":
 		return doriserr.New(doriserr.Analysis, "Negative is only used when merge type is APPEND.")
-	case h.flexible:
-		return h.checkFlexible()
+	case s.flexible:
+		return s.checkFlexible()
 	}
 	return nil
 }
 
 // checkFlexible refuses the settings that map fields, since the rows of a flexible update name their own columns.
-func (h *Settings) checkFlexible() error {
-	if !h.JSON {
+func (s *Settings) checkFlexible() error {
+	if !s.JSON {
 		return invalid("flexible partial update only support json format as input file currently")
 	}
-	if h.fuzzy {
+	if s.fuzzy {
 		return invalid("Don't support flexible partial update when 'fuzzy_parse' is enabled")
 	}
 	for _, x := range []struct {
 		name  string
 		given bool
 	}{
-		{"columns", h.columns != nil || h.derived != nil}, {"jsonpaths", h.JSONForm.Paths != nil}, {"hidden_columns", h.hiddenColumns != ""},
-		{"function_column.sequence_col", h.sequenceCol != ""}, {"merge_type", h.merge != ""}, {"where", h.where != ""},
+		{"columns", s.columns != nil || s.derived != nil}, {"jsonpaths", s.JSONForm.Paths != nil}, {"hidden_columns", s.hiddenColumns != ""},
+		{"function_column.sequence_col", s.sequenceCol != ""}, {"merge_type", s.merge != ""}, {"where", s.where != ""},
 	} {
 		if x.given {
 			return invalid("Don't support flexible partial update when '%s' is specified", x.name)
@@ -109,51 +109,51 @@ func (h *Settings) checkFlexible() error {
 	return nil
 }
 
-// CheckTable refuses settings that the table does not take, and completes the options that depend on the table.
-func (h *Settings) CheckTable(t *meta.Table) error {
+// CheckTable refuses settings that do not suit the table, and completes the options that depend on the table.
+func (s *Settings) CheckTable(t *meta.Table) error {
 	unique := t.Keys == meta.UniqueKeys
 	if !unique {
-		h.hiddenColumns = "" // Flink sends this header to every table
+		s.hiddenColumns = "" // Flink sends this header to every table
 	}
-	if unique && h.ignoresOp(t) {
-		h.Warnings = append(h.Warnings, "The field __op was ignored and deletes no row: use the headers `merge_type:MERGE` and `delete:__op=1`, or in a job WITH MERGE and DELETE ON __op=1.")
+	if unique && s.ignoresOp(t) {
+		s.Warnings = append(s.Warnings, "The field __op was ignored and deletes no row: use the headers `merge_type:MERGE` and `delete:__op=1`, or in a job WITH MERGE and DELETE ON __op=1.")
 	}
-	if h.negative {
-		h.Negated = sumColumns(t)
+	if s.negative {
+		s.Negated = sumColumns(t)
 	}
-	h.NewKeys = h.newKeys()
+	s.NewKeys = s.newKeys()
 	switch seq := t.Props.SequenceCol; {
-	case h.merge != "" && !unique:
+	case s.merge != "" && !unique:
 		return doriserr.New(doriserr.Analysis, "load by MERGE or DELETE is only supported in unique tables.")
-	case h.Partial && !unique:
+	case s.Partial && !unique:
 		return doriserr.New(doriserr.Analysis, "Only unique key merge on write support partial update")
-	case h.negative && h.Negated == nil:
+	case s.negative && s.Negated == nil:
 		return doriserr.New(doriserr.Analysis, "header negative: true: table %s has no SUM columns, only aggregate tables have", t.Name)
-	case h.flexible && h.statement != nil:
+	case s.flexible && s.statement != nil:
 		return invalid("Don't support flexible partial update when 'sql' is specified")
-	case h.sequenceCol != "" && t.Sequence() == "":
+	case s.sequenceCol != "" && t.Sequence() == "":
 		return doriserr.New(doriserr.Analysis, "There is no sequence column in the table %s", t.Name)
-	case h.sequenceCol != "" && seq != "" && !strings.EqualFold(h.sequenceCol, seq):
-		return invalid("Invalid function_column.sequence_col: %s: the table's sequence column is %s", h.sequenceCol, seq)
+	case s.sequenceCol != "" && seq != "" && !strings.EqualFold(s.sequenceCol, seq):
+		return invalid("Invalid function_column.sequence_col: %s: the table's sequence column is %s", s.sequenceCol, seq)
 	}
-	for _, name := range h.Partitions {
+	for _, name := range s.Partitions {
 		switch {
 		case t.PartitionByName(name) != nil:
-		case h.Temporary:
+		case s.Temporary:
 			return t.NoPartition(name)
 		default:
 			return doriserr.New(doriserr.Analysis, "unknown partition %s in table %s", name, t.Name)
 		}
 	}
-	return h.checkFeed(t)
+	return s.checkFeed(t)
 }
 
 // checkFeed refuses a change feed whose deletes could miss their rows, or hit other rows.
-func (h *Settings) checkFeed(t *meta.Table) error {
-	form, what := &h.JSONForm, string(h.JSONForm.Feed)
+func (s *Settings) checkFeed(t *meta.Table) error {
+	form, what := &s.JSONForm, string(s.JSONForm.Feed)
 	if form.Feed == "" {
 		if form.SourceTable != "" {
-			h.Warnings = append(h.Warnings, "source_table was ignored: it needs the format debezium_json, canal_json or maxwell_json.")
+			s.Warnings = append(s.Warnings, "source_table was ignored: it needs the format debezium_json, canal_json or maxwell_json.")
 		}
 		return nil
 	}
@@ -161,9 +161,9 @@ func (h *Settings) checkFeed(t *meta.Table) error {
 	switch err := CheckDeletes(t, what); {
 	case err != nil:
 		return err
-	case h.statement != nil:
+	case s.statement != nil:
 		return unsupported("format %s is not supported by _http_stream, send it by _stream_load", what)
-	case form.Root != nil || form.StripOuterArray || h.merge != "":
+	case form.Root != nil || form.StripOuterArray || s.merge != "":
 		return invalid("format %s finds rows and deletes by itself: leave out json_root, strip_outer_array and the merge type", what)
 	case form.Feed == json.Debezium && form.SourceTable == "":
 	case badPattern != nil || !strings.Contains(form.SourceTable, "."):
@@ -183,11 +183,11 @@ func CheckDeletes(t *meta.Table, what string) error {
 	return nil
 }
 
-// ignoresOp reports whether the load has the field by which StarRocks deletes rows, and no use for it.
-func (h *Settings) ignoresOp(t *meta.Table) bool {
+// ignoresOp reports whether the load has the field by which StarRocks deletes rows, but does not use that field.
+func (s *Settings) ignoresOp(t *meta.Table) bool {
 	const op = "__op"
-	return slices.Contains(h.columns, op) && !strings.Contains(h.deleteOn+h.where, op) &&
-		!slices.ContainsFunc(h.derived, func(d load.Derived) bool { return strings.Contains(d.Expr, op) }) &&
+	return slices.Contains(s.columns, op) && !strings.Contains(s.deleteOn+s.where, op) &&
+		!slices.ContainsFunc(s.derived, func(d load.Derived) bool { return strings.Contains(d.Expr, op) }) &&
 		!slices.ContainsFunc(t.Columns, func(c meta.Column) bool { return c.Name == op })
 }
 
@@ -201,31 +201,31 @@ func sumColumns(t *meta.Table) (sums []int) {
 }
 
 // mappingOptions adds the settings to the options that the pipeline gives to every mapping.
-func (h *Settings) mappingOptions(t *meta.Table, o load.MappingOptions) load.MappingOptions {
-	o.Derived, o.Where, o.Strict, o.Flexible, o.OnOmission = h.computed(t), h.where, h.strict, h.flexible, h.onOmission
-	o.Lossless = o.Lossless && (h.strict || !h.strictSet)
-	o.JSONStrings, o.Sparse, o.CheckKeys = h.JSON, h.JSON || h.parquet || h.arrow || h.CSV.AnyWidth, true
+func (s *Settings) mappingOptions(t *meta.Table, o load.MappingOptions) load.MappingOptions {
+	o.Derived, o.Where, o.Strict, o.Flexible, o.OnOmission = s.derivedColumns(t), s.where, s.strict, s.flexible, s.onOmission
+	o.Lossless = o.Lossless && (s.strict || !s.strictSet)
+	o.JSONStrings, o.Sparse, o.CheckKeys = s.JSON, s.JSON || s.parquet || s.arrow || s.CSV.AnyWidth, true
 	return o
 }
 
 // NewMapping maps the fields that the settings name to the columns of t. o comes from ingest.Load.NewMapping.
-func (h *Settings) NewMapping(t *meta.Table, o load.MappingOptions) (_ *load.Mapping, err error) {
-	if o.Columns, err = h.fields(t); err != nil {
+func (s *Settings) NewMapping(t *meta.Table, o load.MappingOptions) (_ *load.Mapping, err error) {
+	if o.Columns, err = s.fields(t); err != nil {
 		return nil, err
 	}
-	return load.NewMapping(t, h.mappingOptions(t, o))
+	return load.NewMapping(t, s.mappingOptions(t, o))
 }
 
 // fields returns the names of a row's fields, or nil for the table's visible columns. The names in hidden_columns come
 // last.
-func (h *Settings) fields(t *meta.Table) ([]string, error) {
-	names, paths := slices.Clip(h.columns), len(h.JSONForm.Paths)
-	if names == nil && (paths > 0 || h.hiddenColumns != "") {
+func (s *Settings) fields(t *meta.Table) ([]string, error) {
+	names, paths := slices.Clip(s.columns), len(s.JSONForm.Paths)
+	if names == nil && (paths > 0 || s.hiddenColumns != "") {
 		for _, c := range t.Visible() {
 			names = append(names, c.Name)
 		}
 	}
-	for name := range strings.FieldsFuncSeq(h.hiddenColumns, func(r rune) bool { return r == ',' || r == ' ' }) {
+	for name := range strings.FieldsFuncSeq(s.hiddenColumns, func(r rune) bool { return r == ',' || r == ' ' }) {
 		same := func(other string) bool { return strings.EqualFold(name, other) }
 		if !slices.ContainsFunc(t.Columns[len(t.Visible()):], func(c meta.Column) bool { return same(c.Name) }) {
 			if same(meta.SequenceColumn) { // Doris skips this name too
@@ -240,24 +240,24 @@ func (h *Settings) fields(t *meta.Table) ([]string, error) {
 	switch {
 	case paths == 0:
 		return names, nil
-	case paths > len(names), paths < len(names) && h.hiddenColumns != "":
+	case paths > len(names), paths < len(names) && s.hiddenColumns != "":
 		return nil, invalid("Invalid jsonpaths: %d paths for the %d columns of the table", paths, len(names))
 	}
 	return names[:paths], nil
 }
 
-// computed returns the derived columns, and the hidden columns that settings fill.
-func (h *Settings) computed(t *meta.Table) []load.Derived {
-	all := slices.Clip(h.derived)
-	switch h.merge {
+// derivedColumns returns the derived columns, and the hidden columns that settings fill.
+func (s *Settings) derivedColumns(t *meta.Table) []load.Derived {
+	all := slices.Clip(s.derived)
+	switch s.merge {
 	case "DELETE":
 		all = append(all, load.Derived{Column: meta.DeleteSignColumn, Expr: "1"})
 	case "MERGE":
-		all = append(all, load.Derived{Column: meta.DeleteSignColumn, Expr: h.deleteOn, Condition: true})
+		all = append(all, load.Derived{Column: meta.DeleteSignColumn, Expr: s.deleteOn, Condition: true})
 	}
-	if h.sequenceCol != "" && t.Sequence() == meta.SequenceColumn {
-		expr := string(token.AppendName(nil, h.sequenceCol))
-		if i := slices.IndexFunc(all, func(d load.Derived) bool { return strings.EqualFold(d.Column, h.sequenceCol) }); i >= 0 {
+	if s.sequenceCol != "" && t.Sequence() == meta.SequenceColumn {
+		expr := string(token.AppendName(nil, s.sequenceCol))
+		if i := slices.IndexFunc(all, func(d load.Derived) bool { return strings.EqualFold(d.Column, s.sequenceCol) }); i >= 0 {
 			expr = all[i].Expr
 		}
 		all = append(all, load.Derived{Column: meta.SequenceColumn, Expr: expr})

@@ -21,12 +21,12 @@ type aborter struct {
 	log  *slog.Logger
 
 	mu    sync.Mutex
-	queue []undecided
+	queue []undecidedTxn
 	wake  chan struct{}
 }
 
-// undecided is a transaction that may be open.
-type undecided struct {
+// undecidedTxn is a transaction that may be open.
+type undecidedTxn struct {
 	// begin is set if the transaction may not exist. Repeating the request returns the same transaction.
 	begin  *fepb.BeginRequest
 	tx     sink.Txn
@@ -34,7 +34,7 @@ type undecided struct {
 }
 
 // add queues a transaction for its abort, and does not wait.
-func (a *aborter) add(u undecided) {
+func (a *aborter) add(u undecidedTxn) {
 	a.mu.Lock()
 	a.queue = append(a.queue, u)
 	a.mu.Unlock()
@@ -69,7 +69,7 @@ func (a *aborter) run(ctx context.Context) {
 }
 
 // abort aborts one transaction. The sink repeats its requests until the leader decides or ctx ends.
-func (a *aborter) abort(ctx context.Context, u undecided) {
+func (a *aborter) abort(ctx context.Context, u undecidedTxn) {
 	if u.begin != nil {
 		var err error
 		if u.tx, err = a.sink.Begin(ctx, u.begin); err != nil {

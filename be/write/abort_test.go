@@ -162,7 +162,7 @@ func TestAbortComesTooLate(t *testing.T) {
 		ctx, stop := context.WithCancelCause(t.Context())
 		var wg sync.WaitGroup
 		wg.Go(func() { s.run(ctx) })
-		s.add(undecided{tx: sink.Txn{ID: 7}})
+		s.add(undecidedTxn{tx: sink.Txn{ID: 7}})
 		synctest.Wait()
 		if len(s.queue) != 0 {
 			t.Errorf("%d left", len(s.queue))

@@ -24,8 +24,8 @@ import (
 // copyKeys rows at most, since the table's loads become visible only after that transaction is published.
 const copyKeys = 1 << 14
 
-// Copier brings the older rows of tablets into the shadows of a heavy schema change, one tablet
-// at a time. It is safe for concurrent use.
+// Copier copies the older rows of tablets into the shadows of a heavy schema change, one tablet at a time. It is
+// safe for concurrent use.
 type Copier struct {
 	w        *Writer
 	inflight *inflight.Counter
@@ -41,7 +41,7 @@ func NewCopier(w *Writer, running *inflight.Counter, e *storage.Engine) *Copier 
 // CopyTablet copies one tablet, in one or more transactions.
 func (c *Copier) CopyTablet(ctx context.Context, r *bepb.CopyTabletRequest) (err error) {
 	defer doriserr.Catch(c.w.Logger, &err)
-	if !c.inflight.Enter() {
+	if entered := c.inflight.Enter(); !entered {
 		return ErrStopping
 	}
 	defer c.inflight.Leave()
@@ -121,11 +121,13 @@ func (o *oldRows) nextTransaction() groupcommit.Stream {
 			if err != nil {
 				return nil, err
 			}
-			if o.more = ok; ok {
+			o.more = ok
+			if ok {
 				rows.AppendBlock(b)
 			}
 		}
-		if full = unique; rows.Rows() == 0 {
+		full = unique // with a UNIQUE KEY, a transaction takes one block
+		if rows.Rows() == 0 {
 			return nil, io.EOF
 		}
 		return sink.Convert(rows, o.table.Stored(), o.table.Rewrite.To)

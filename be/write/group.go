@@ -31,7 +31,7 @@ type GroupLoad struct {
 	// Block holds all rows, at least one. It is nil if Own is set.
 	Block *block.Block
 	// Own yields the rows of a load that has outgrown group_commit_data_bytes. Such a load runs as sync in a group
-	// of its own, which an error of Own aborts.
+	// of its own. An error from Own aborts that group.
 	Own Blocks
 	// Admitted, unless it is nil, may be called once, when the group has a copy of the rows. The caller then owns
 	// Block again, and need not hold its memory until the commit.
@@ -41,10 +41,10 @@ type GroupLoad struct {
 // errMustWait says that a load cannot join its group at once.
 var errMustWait = errors.New("the load must wait for its place in a group")
 
-// enterGroup is the one way into a group for a load whose rows have all arrived. It checks the rows, has their
-// partitions made, adds the load, and waits for the acknowledgement.
+// enterGroup checks a load's rows, has their partitions made, adds the load to a group, and waits for the
+// acknowledgement. Every load that shares a group with other loads comes this way.
 //
-// If place is not nil, enterGroup waits for nothing: it fills place, and the caller waits on that. If that fails,
+// If place is not nil, enterGroup waits for nothing: it fills place, and the caller waits on place. After an error,
 // no group has any of the rows, so the caller may try again with a nil place.
 func (w *Writer) enterGroup(ctx context.Context, load *groupcommit.Load, place *groupcommit.Joined) (ack groupcommit.Ack, err error) {
 	t, rows := load.Table, load.Block
@@ -91,7 +91,7 @@ func (w *Writer) enterGroup(ctx context.Context, load *groupcommit.Load, place *
 func (w *Writer) GroupCommit(ctx context.Context, g *GroupLoad) (groupcommit.Ack, error) {
 	var beginBy int64
 	if g.Block != nil && g.Token.Key != 0 {
-		stored, by, err := w.Sink.CheckToken(ctx, g.Table.ID, g.Token.Final())
+		stored, by, err := w.Sink.CheckToken(ctx, g.Table.ID, g.Token.WithSum())
 		if err != nil {
 			return groupcommit.Ack{}, err
 		}
@@ -109,8 +109,10 @@ func (w *Writer) GroupCommit(ctx context.Context, g *GroupLoad) (groupcommit.Ack
 	for now := w.Tables.replan(ctx, g.Table, err); now != nil && !taken; now = w.Tables.replan(ctx, now, err) {
 		ack, taken, err = w.addToGroup(ctx, now, g, beginBy)
 	}
-	if doriserr.Is(err, doriserr.NotAdmitted) && g.Block != nil && w.Tables.CatchUp(ctx) == nil && w.Tables.Catalog.Decommissioned(w.BackendID) {
-		return w.commitAlone(ctx, g) // a decommissioned backend opens no groups
+	if doriserr.Is(err, doriserr.NotAdmitted) && g.Block != nil {
+		if late := w.Tables.CatchUp(ctx); late == nil && w.Tables.Catalog.Decommissioned(w.BackendID) {
+			return w.commitAlone(ctx, g) // a decommissioned backend opens no groups
+		}
 	}
 	if err != nil {
 		return groupcommit.Ack{}, err
@@ -141,10 +143,10 @@ func (w *Writer) addToGroup(ctx context.Context, t *meta.Table, g *GroupLoad, be
 	if err != nil {
 		return ack, false, err
 	}
-	load.Async, load.Token = g.Async, g.Token.Final()
+	load.Async, load.Token = g.Async, g.Token.WithSum()
 	load.Block, load.Rows, load.Bytes = rows, rows.Rows(), int64(rows.Bytes())
 	load.Joined = func() {
-		// No memory budget counts these copies, so they must not wait for the commit.
+		// No memory budget counts these copies, so they are dropped before the wait for the commit.
 		load.Encoded, load.Block, g.Block = nil, nil, nil
 		if g.Admitted != nil {
 			g.Admitted()
@@ -187,7 +189,7 @@ func (w *Writer) commitAlone(ctx context.Context, g *GroupLoad) (groupcommit.Ack
 	if err != nil {
 		return groupcommit.Ack{}, err
 	}
-	out, err := w.writeAndCommit(ctx, tx, g.Token.Final(), g.Table, g.Block, 0, w.Sink.VisibleWait)
+	out, err := w.writeAndCommit(ctx, tx, g.Token.WithSum(), g.Table, g.Block, 0, w.Sink.VisibleWait)
 	r := ownReply(&tx, &out)
 	return groupcommit.Ack{Label: r.Label, TxnID: r.TxnId, Visible: out.State == txn.Visible, Duplicate: r.Duplicate}, err
 }

@@ -45,7 +45,7 @@ func NewInserter(s *Service, query QueryFunc, blockBytes int) *Inserter {
 // Serve runs one statement as one transaction, and commits only when the frontend orders the commit.
 func (in *Inserter) Serve(stream bepb.Backend_InsertServer) (err error) {
 	w := in.s.w
-	if !in.s.inflight.Enter() {
+	if entered := in.s.inflight.Enter(); !entered {
 		return doriserr.New(doriserr.Stopping, "backend %d is stopping", w.BackendID)
 	}
 	var item *bepb.LoadItem
@@ -209,7 +209,8 @@ func (in *Inserter) blocks(ctx context.Context, t *meta.Table, q *bepb.QueryRequ
 			if err := conv.Append(rows, result); err != nil || rows.Bytes() < in.blockBytes {
 				return err
 			}
-			if more = yield(rows, nil); !more {
+			more = yield(rows, nil)
+			if !more {
 				return context.Canceled
 			}
 			rows = block.New(t.Types())

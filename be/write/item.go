@@ -3,7 +3,6 @@ package write
 import (
 	"cmp"
 	"context"
-	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -12,13 +11,11 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
-	"dorisgo/internal/retry"
 	"dorisgo/load"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
-	"dorisgo/sql/partition"
 )
 
 // An item is a load that a frontend sends: the encoded rows of a statement, or the predicate of a DELETE.
@@ -67,8 +64,8 @@ func (w *Writer) prepareTable(ctx context.Context, t *meta.Table, tx sink.Txn, i
 	return w.Sink.Overwrite(ctx, tx, t, item.Overwrite.Whole, item.Partitions)
 }
 
-// commitAhead stores an item under a transaction that was begun ahead. If ended is false, the caller continues with the
-// begin r, which finds the same transaction if the commit has given it the item's label.
+// commitAhead stores an item under a transaction that was begun ahead. If ended is false, the caller must send the
+// begin request r. That request finds the same transaction if the failed commit has given it the item's label.
 func (w *Writer) commitAhead(ctx context.Context, tx sink.Txn, r *fepb.BeginRequest, t *meta.Table, rows *block.Block, item *bepb.LoadItem) (_ *bepb.LoadReply, ended bool, _ error) {
 	tx.Label = r.Label
 	written, err := w.Sink.Write(ctx, tx, w.withReplicas(ctx, t, tx), rows, false)
@@ -117,7 +114,7 @@ func (w *Writer) commitItem(ctx context.Context, t *meta.Table, item *bepb.LoadI
 	return ownReply(&tx, &out), nil
 }
 
-// writeItem does what an item asks for in the transaction tx, and commits.
+// writeItem writes the rows or the predicate of an item in the transaction tx, and commits.
 func (w *Writer) writeItem(ctx context.Context, tx sink.Txn, t *meta.Table, rows *block.Block, item *bepb.LoadItem) (sink.Outcome, error) {
 	err := tx.Admits(item.BeginBy)
 	if err == nil {
@@ -179,66 +176,4 @@ func (w *Writer) writeUnderLease(ctx context.Context, lease *bepb.Turn, t *meta.
 func writtenReply(w *sink.Written) (*bepb.LoadReply, error) {
 	b, err := proto.Marshal(&fepb.CommitRequest{Partitions: w.Partitions, LoadedRows: w.Rows})
 	return &bepb.LoadReply{Written: b}, err
-}
-
-// deleteTries is how often a DELETE asks for its commit while loads fill new partitions.
-const deleteTries = 10
-
-// deleteWhere writes and commits the predicate of a DELETE in a table without a UNIQUE KEY.
-func (w *Writer) deleteWhere(ctx context.Context, tx sink.Txn, item *bepb.LoadItem, wait time.Duration) (sink.Outcome, error) {
-	if _, err := w.Sink.AwaitEarlier(ctx, tx, wait); err != nil {
-		return sink.Outcome{}, w.abort(ctx, tx, err)
-	}
-	written, backoff := &sink.Written{}, retry.Backoff{Min: 100 * time.Millisecond, Max: time.Second}
-	for try := 1; ; try++ {
-		if err := w.writeDelete(ctx, tx, item, written); err != nil {
-			return sink.Outcome{}, w.abort(ctx, tx, err)
-		}
-		out, err := w.Sink.Commit(ctx, tx, written, 0, wait)
-		if doriserr.Is(err, doriserr.Conflict) && try < deleteTries {
-			continue
-		}
-		if doriserr.Is(err, doriserr.FewReplicas) && try < writeTries && backoff.Wait(ctx) {
-			written = &sink.Written{} // the replicas that are there now get the whole predicate
-			continue
-		}
-		w.abortLater(tx, "the DELETE was not committed", err)
-		return out, err
-	}
-}
-
-// writeDelete writes the predicate to the partitions that written does not cover yet. A load may have made partitions
-// since the DELETE began, and the DELETE must reach all rows of that load or none.
-func (w *Writer) writeDelete(ctx context.Context, tx sink.Txn, item *bepb.LoadItem, written *sink.Written) error {
-	if err := w.Tables.CatchUp(ctx); err != nil {
-		return doriserr.New(doriserr.Timeout, "nothing was deleted: the catalog of backend %d is late: %s", w.BackendID, err)
-	}
-	t, err := w.Tables.table(ctx, item.TableId, item.SchemaVersion)
-	if err != nil {
-		return err
-	}
-	parts, err := t.Named(item.Partitions)
-	if err != nil {
-		return err
-	}
-	predicate, err := block.DecodePredicate(item.Delete)
-	if err != nil {
-		return err
-	}
-	considered := map[int64]bool{}
-	for _, b := range written.Bases {
-		considered[b.PartitionId] = true
-	}
-	parts = slices.DeleteFunc(slices.Clone(parts), func(p *meta.Partition) bool { return considered[p.ID] })
-	more, err := w.Sink.WriteDelete(ctx, tx, t, partition.Matching(t, parts, predicate), item.Delete)
-	if err != nil {
-		return err
-	}
-	written.Partitions = append(written.Partitions, more.Partitions...)
-	for _, p := range t.Partitions {
-		if !considered[p.ID] {
-			written.Bases = append(written.Bases, &fepb.Base{PartitionId: p.ID})
-		}
-	}
-	return nil
 }

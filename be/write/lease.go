@@ -45,7 +45,7 @@ type KeyedRow struct {
 	Live  bool
 }
 
-// Round is one table lease. The changes that wait for the lease run one after the other, and share its commit.
+// Round holds one table lease. The changes that have waited for the lease run one after the other, and share a commit.
 type Round struct {
 	// Written has the last row of each key that the round's earlier changes have written.
 	Written RowsByKey
@@ -119,8 +119,8 @@ func (r *Round) ReadRows(ctx context.Context, keys *block.Block, limit int, rese
 	})
 }
 
-// Admit checks and numbers the rows of one change, and has their partitions made. A change calls Admit before its
-// rows join those of others, so that a failure stays its own.
+// Admit checks the rows of one change, fills their AUTO_INCREMENT column, and has their partitions made. A change
+// calls Admit before its rows join those of other changes, so that its failure fails no other change.
 func (r *Round) Admit(ctx context.Context, rows *block.Block) error {
 	if err := r.w.CheckRows(r.table, rows); err != nil {
 		return err
@@ -135,8 +135,8 @@ func (r *Round) Admit(ctx context.Context, rows *block.Block) error {
 	return err
 }
 
-// Compute makes the rows of a change from the rows that its table has. It runs under the lease, maybe on the
-// goroutine of another change, and also returns the last row of each key.
+// Compute makes the rows of a change from the table's stored rows, and also returns the last row of each key.
+// Compute runs under the lease, maybe on the goroutine of another change.
 type Compute func(context.Context, *Round) (*block.Block, RowsByKey, error)
 
 // change is one call of Leases.Run. Its tx and err are set before done is closed.
@@ -172,8 +172,7 @@ func (ls *Leases) Run(ctx context.Context, t *meta.Table, compute Compute) (sink
 		case <-c.done:
 			return c.tx, c.err
 		case <-ctx.Done():
-			waited := ls.take(q, c)
-			if waited {
+			if queued := ls.take(q, c); queued {
 				return sink.Txn{}, ctx.Err()
 			}
 			<-c.done
@@ -220,8 +219,7 @@ func (ls *Leases) take(q *changeQueue, c *change) bool {
 // lead runs a round, unless another round has taken the caller's own change, and then gives up the turn.
 func (ls *Leases) lead(ctx context.Context, t *meta.Table, q *changeQueue, own *change) {
 	defer func() { <-q.turn }()
-	waited := ls.take(q, own)
-	if !waited {
+	if queued := ls.take(q, own); !queued {
 		return
 	}
 	// A change that comes after the lease was asked for could miss async rows that were acknowledged in between.
@@ -235,8 +233,7 @@ func (ls *Leases) lead(ctx context.Context, t *meta.Table, q *changeQueue, own *
 		rows := block.New(t.Types())
 		r.apply(ctx, own, rows)
 		for i := 0; i < len(others) && rows.Bytes() < roundBytes; i++ {
-			waited := ls.take(q, others[i])
-			if waited {
+			if queued := ls.take(q, others[i]); queued {
 				changes = append(changes, others[i])
 				r.apply(ctx, others[i], rows)
 			}

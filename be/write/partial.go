@@ -37,7 +37,7 @@ type partialUpdate struct {
 	// inserted has the hashes of the keys for which the load had a row with all required values.
 	inserted map[uint64]bool
 	seed     maphash.Seed
-	// remembers says that inserted is needed: some rows may be able to insert their keys, and others not.
+	// remembers says that inserted is needed, because only some rows may have all values to insert their keys.
 	remembers bool
 }
 
@@ -101,10 +101,12 @@ func (u *partialUpdate) mark(b *block.Block) (out *block.Block, toCheck []int32)
 		if u.remembers {
 			hash = maphash.Bytes(u.seed, b.AppendKey(nil, u.keys, row))
 		}
-		switch given[n] = rowset.MayInsert; {
+		given[n] = rowset.MayInsert
+		switch {
 		case sign.Int64(row) != 0:
 		case u.NewKeys != load.AppendNewKeys || u.missingColumn(b, row) != "":
-			if given[n] = rowset.OnlyUpdate; !u.inserted[hash] {
+			given[n] = rowset.OnlyUpdate
+			if !u.inserted[hash] {
 				toCheck = append(toCheck, int32(row))
 			}
 		case u.remembers && len(u.inserted) < maxInserted:
@@ -116,9 +118,8 @@ func (u *partialUpdate) mark(b *block.Block) (out *block.Block, toCheck []int32)
 	return out, toCheck
 }
 
-// borrow lets a flexible update build a new key from several rows of a block. A row that
-// omits a NOT NULL column without a default gets, as that default, the value of its key's next
-// row. A key that exists keeps its own value, as for any omitted column.
+// borrow lets a flexible update build a new row from several rows of a block. If a row omits a NOT NULL column
+// that has no default, the value of the key's next row serves as the default. A stored row keeps its own value.
 func (u *partialUpdate) borrow(b *block.Block) {
 	var next []int32
 	for i, c := range u.cols {
@@ -173,7 +174,7 @@ func (u *partialUpdate) successors(b *block.Block) []int32 {
 	return next
 }
 
-// missingColumn names a column without which the row cannot be inserted, "" if there is none.
+// missingColumn names a column without which the row cannot be inserted, or returns "".
 func (u *partialUpdate) missingColumn(b *block.Block, row int) string {
 	for i := range u.cols {
 		if !u.cols[i].Nullable && b.Col(i).IsNull(row) {

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// keysBytes is how much one request to a replica holds, keysWait how long it may take.
+	// keysBytes bounds the keys in one request to a replica, and keysWait bounds the time of that request.
 	keysBytes = 1 << 20
 	keysWait  = 30 * time.Second
 )

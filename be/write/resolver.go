@@ -132,7 +132,7 @@ func (r *Resolver) CatchUp(ctx context.Context) error {
 // a CREATE TABLE or GRANT that the client has just seen succeed.
 func (r *Resolver) askCatalog(ctx context.Context, ask func() error) error {
 	err := ask()
-	if err == nil || r.CatchUp(ctx) != nil {
+	if caughtUp := err != nil && r.CatchUp(ctx) == nil; !caughtUp {
 		return err
 	}
 	return ask()
@@ -141,8 +141,8 @@ func (r *Resolver) askCatalog(ctx context.Context, ask func() error) error {
 // table finds a table at the schema version that a frontend has planned a load on.
 func (r *Resolver) table(ctx context.Context, id int64, schema int32) (*meta.Table, error) {
 	t, ok := r.Catalog.TableByID(id)
-	if !ok && r.CatchUp(ctx) == nil { // a table that was replaced is not worth waiting for
-		if t, ok = r.Catalog.TableByID(id); !ok {
+	if caughtUp := !ok && r.CatchUp(ctx) == nil; caughtUp {
+		if t, ok = r.Catalog.TableByID(id); !ok { // waiting would not bring the table back
 			return nil, doriserr.New(doriserr.SchemaChanged, "table %d was dropped or replaced", id)
 		}
 	}
@@ -166,7 +166,7 @@ func (r *Resolver) table(ctx context.Context, id int64, schema int32) (*meta.Tab
 // replan returns the current version of t, if err has refused a load only because of a TRUNCATE or a schema change
 // since the load was planned. Otherwise it returns nil.
 func (r *Resolver) replan(ctx context.Context, t *meta.Table, err error) *meta.Table {
-	if doriserr.Is(err, doriserr.SchemaChanged) && r.CatchUp(ctx) == nil {
+	if caughtUp := doriserr.Is(err, doriserr.SchemaChanged) && r.CatchUp(ctx) == nil; caughtUp {
 		if now, ok := r.Catalog.TableByID(t.ID); ok && (now.Epoch > t.Epoch || now.SchemaVersion > t.SchemaVersion) {
 			return now
 		}

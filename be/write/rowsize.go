@@ -19,8 +19,8 @@ const raiseRowLimit = "or raise max_row_bytes and mem_limit of the backends"
 // isLong reports whether a column takes values of megabytes.
 func isLong(t value.Type) bool { return t.IsVar() && t.Kind != value.Char && t.Kind != value.VarChar }
 
-// outlasts reports whether a long value may stay in its row while later loads fill other columns.
-func outlasts(c *value.Column) bool {
+// outlastsLoad reports whether a long value of the column may stay in its row while later loads fill other columns.
+func outlastsLoad(c *value.Column) bool {
 	return c.Aggregation != value.NoAggregation && c.Aggregation != value.Replace && isLong(c.Type)
 }
 
@@ -31,7 +31,7 @@ func (w *Writer) rowLimits(t *meta.Table) (row, share int) {
 	if t.Keys == meta.AggregateKeys {
 		cols := t.Stored()
 		for i := range cols {
-			if outlasts(&cols[i]) {
+			if outlastsLoad(&cols[i]) {
 				n++
 			}
 		}
@@ -51,7 +51,7 @@ func (w *Writer) checkSize(t *meta.Table, b *block.Block) error {
 		for i := range cols {
 			n := len(b.Col(i).Raw(row))
 			size += n
-			if n > share && outlasts(&cols[i]) {
+			if n > share && outlastsLoad(&cols[i]) {
 				return doriserr.New(doriserr.DataQuality, "a value of column `%s` has %d bytes, more than its share of %d in a row of table %s: shorten it, %s",
 					cols[i].Name, n, share, t.Name, raiseRowLimit)
 			}

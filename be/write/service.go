@@ -33,7 +33,7 @@ func NewService(w *Writer, running *inflight.Counter) *Service {
 
 // Load runs one load for a frontend in the same process, on the caller's goroutine. ctx carries the load's deadline.
 func (s *Service) Load(ctx context.Context, item *bepb.LoadItem) (*bepb.LoadReply, error) {
-	if !s.inflight.Enter() {
+	if entered := s.inflight.Enter(); !entered {
 		return nil, ErrStopping
 	}
 	start := time.Now()
@@ -42,7 +42,7 @@ func (s *Service) Load(ctx context.Context, item *bepb.LoadItem) (*bepb.LoadRepl
 	return reply, err
 }
 
-// finish counts a load that inflight has admitted, and ends it. Every such load must pass here.
+// finish counts a load for Activity, and takes the load out of inflight. Every admitted load must call finish.
 func (s *Service) finish(tableID int64, start time.Time, rows int64, err error) {
 	s.pulse.Add(tableID, start, rows, err == nil)
 	s.inflight.Leave()
@@ -54,12 +54,11 @@ func (s *Service) HandleBatch(requests []*peer.Request[*bepb.LoadItem]) {
 	var same [][]joinedLoad
 	start := time.Now()
 	for _, r := range requests {
-		if !s.inflight.Enter() {
+		if entered := s.inflight.Enter(); !entered {
 			r.Answer(nil, ErrStopping)
 			continue
 		}
-		place, joined := s.tryJoin(r.Message)
-		if joined {
+		if place, joined := s.tryJoin(r.Message); joined {
 			same = gather(same, joinedLoad{r, place})
 			continue
 		}
@@ -86,7 +85,7 @@ type joinedLoad struct {
 	groupcommit.Joined
 }
 
-// gather adds a load to the list of the loads in the same group, which are acknowledged at the same time.
+// gather adds a load to the list for its group. The loads of one list are acknowledged together.
 func gather(same [][]joinedLoad, j joinedLoad) [][]joinedLoad {
 	for i := range same {
 		if same[i][0].Together(&j.Joined) {
@@ -162,58 +161,4 @@ func groupReply(ack *groupcommit.Ack) *bepb.LoadReply {
 		r.State = int32(txn.Committed)
 	}
 	return r
-}
-
-// tableSeconds is for how many seconds Activity reports the loads of each table separately.
-const tableSeconds = 30
-
-// Count adds a load that has not passed through the Service to what Activity reports.
-func (s *Service) Count(db, table string, start time.Time, rows int64, stored bool) {
-	if t := s.w.Tables.Find(db, table); t != nil {
-		s.pulse.Add(t.ID, start, rows, stored)
-	}
-}
-
-// Activity returns what the web page shows of some tables. Times are relative to now, so that the clocks of the nodes
-// need not agree.
-func (s *Service) Activity(tableIDs []int64) (tables []*bepb.TableActivity, seconds []*bepb.LoadSecond) {
-	loads := make(map[int64][]int64, len(tableIDs))
-	for _, id := range tableIDs {
-		loads[id] = nil
-	}
-	sums := make([]pulse.Second, pulse.Window)
-	s.pulse.Each(func(id int64, age int, s *pulse.Second) {
-		if _, asked := loads[id]; !asked {
-			return
-		}
-		sums[age].Add(s)
-		if age < tableSeconds {
-			if loads[id] == nil {
-				loads[id] = make([]int64, tableSeconds)
-			}
-			loads[id][age] = s.Loads
-		}
-	})
-	for _, s := range sums {
-		seconds = append(seconds, &bepb.LoadSecond{Loads: s.Loads, Failed: s.Failed, Rows: s.Rows, Latencies: s.Latencies[:]})
-	}
-	groups := s.w.Groups.Stats()
-	for _, id := range tableIDs {
-		s := groups[id]
-		if loads[id] == nil && len(s.Open) == 0 && s.Waiting == 0 {
-			continue
-		}
-		t := &bepb.TableActivity{TableId: id, Loads: loads[id], WaitingWals: int64(s.Waiting)}
-		if s.Waiting > 0 && s.LastError != nil {
-			t.Problem = peer.Clip(s.LastError.Error())
-		}
-		for _, g := range s.Open {
-			t.Groups = append(t.Groups, &bepb.OpenGroup{
-				Async: g.Async, Loads: int64(g.Loads), Rows: g.Rows, Bytes: g.Bytes, MaxBytes: g.MaxBytes,
-				AgeMs: time.Since(g.First).Milliseconds(), SealInMs: max(time.Until(g.Due).Milliseconds(), 0),
-			})
-		}
-		tables = append(tables, t)
-	}
-	return tables, seconds
 }

@@ -29,8 +29,8 @@ const (
 // TooManyFiltered begins the error of a load that has more bad rows than it may have.
 const TooManyFiltered = "too many filtered rows"
 
-// NormalLoad is a load with a transaction and a label of its own.
-type NormalLoad struct {
+// TxnLoad is a load with a transaction and a label of its own.
+type TxnLoad struct {
 	Table *meta.Table
 	Label string
 	// RequestID lets a repeated begin find the same transaction.
@@ -58,8 +58,8 @@ type Job struct {
 	Failure error
 }
 
-// NormalResult is the outcome of a NormalLoad.
-type NormalResult struct {
+// TxnResult holds the outcome of a TxnLoad.
+type TxnResult struct {
 	// TxnID is set whenever a transaction was begun, even if the load has failed.
 	TxnID int64
 	// Visible is false if the transaction was only pre-committed, or was not published in time.
@@ -70,19 +70,25 @@ type NormalResult struct {
 	BeginTime, CommitTime time.Duration
 }
 
-// Normal runs a load as a transaction of its own, and commits even if there is no row. It begins the transaction
+// TxnCommit runs a load as a transaction of its own, and commits even if there is no row. It begins the transaction
 // before it asks for the first block, so that a used label (*txn.LabelUsed) is refused before any row is read.
 // An error of Blocks aborts the transaction, and is returned unchanged.
-func (w *Writer) Normal(ctx context.Context, n *NormalLoad) (NormalResult, error) {
+func (w *Writer) TxnCommit(ctx context.Context, n *TxnLoad) (TxnResult, error) {
 	start, source := time.Now(), cmp.Or(n.Job.Source, txn.BackendStreaming)
 	tx, err := w.begin(ctx, n.Table, beginRequest(n.Table, n.RequestID, n.Label, n.Timeout, source))
 	if err != nil {
-		return NormalResult{}, err
+		return TxnResult{}, err
 	}
 	defer w.underWay.end(tx.ID)
-	res := NormalResult{TxnID: tx.ID, BeginTime: time.Since(start)}
+	res := TxnResult{TxnID: tx.ID, BeginTime: time.Since(start)}
 	t := w.withReplicas(ctx, n.Table, tx)
-	written, err := w.Sink.WriteStream(ctx, tx, t, w.prepareRows(tx, t, n.Partial, w.Sink.VisibleWait, w.withIDs(t, n.Blocks.Next)))
+	written, err := w.Sink.WriteStream(ctx, tx, t, w.prepareRows(tx, t, n.Partial, w.Sink.VisibleWait, func(ctx context.Context) (*block.Block, error) {
+		b, err := n.Blocks.Next(ctx)
+		if err == nil {
+			_, err = w.ids.Fill(ctx, t, b, false)
+		}
+		return b, err
+	}))
 	var filtered int64
 	if err == nil && n.Written != nil {
 		filtered, err = n.Written()
@@ -100,7 +106,7 @@ func (w *Writer) Normal(ctx context.Context, n *NormalLoad) (NormalResult, error
 		err = w.Sink.Precommit(ctx, tx, written, filtered)
 		w.abortLater(tx, "the load was not pre-committed", err)
 	} else {
-		out, err = w.commit(ctx, tx, n.Token.Final(), written, filtered, w.PublishWait)
+		out, err = w.commit(ctx, tx, n.Token.WithSum(), written, filtered, w.PublishWait)
 	}
 	res.CommitTime, res.Visible, res.Repeats = time.Since(start), out.State == txn.Visible, out.Repeats
 	return res, err
@@ -125,7 +131,7 @@ func (w *Writer) begin(ctx context.Context, t *meta.Table, r *fepb.BeginRequest)
 		tx, err = w.Sink.Begin(wait, r)
 	}
 	if err != nil && (wait.Err() != nil || doriserr.Is(err, doriserr.Unknown)) {
-		w.aborter.add(undecided{begin: r, reason: "the load ended while its transaction began: " + err.Error()})
+		w.aborter.add(undecidedTxn{begin: r, reason: "the load ended while its transaction began: " + err.Error()})
 		if wait.Err() != nil && ctx.Err() == nil {
 			err = doriserr.Wrap(doriserr.Timeout, err, "timeout: no frontend began a transaction for the load in %s, it was not stored", beginWait)
 		}
@@ -144,14 +150,14 @@ func (w *Writer) writeAndCommit(ctx context.Context, tx sink.Txn, token txn.Toke
 			return sink.Outcome{}, w.abort(ctx, tx, err)
 		}
 		out, err := w.Sink.CommitLoad(ctx, tx, token, written, filtered, wait)
-		if !doriserr.Is(err, doriserr.FewReplicas) || try == writeTries || !backoff.Wait(ctx) {
+		if again := doriserr.Is(err, doriserr.FewReplicas) && try < writeTries && backoff.Wait(ctx); !again {
 			w.abortLater(tx, "the load was not committed", err)
 			return out, err
 		}
 	}
 }
 
-// withReplicas returns t with its replicas where they were when tx began, or later.
+// withReplicas returns t with a placement of its replicas that is at least as new as the begin of tx.
 func (w *Writer) withReplicas(ctx context.Context, t *meta.Table, tx sink.Txn) *meta.Table {
 	return w.Tables.Catalog.Placed(ctx, t, tx.TableIndex)
 }
@@ -163,18 +169,18 @@ func (w *Writer) commit(ctx context.Context, tx sink.Txn, token txn.Token, writt
 	return out, err
 }
 
-// abort aborts a transaction, even if ctx has ended, and returns the error why.
+// abort aborts a transaction, even if ctx has ended, and returns why unchanged.
 func (w *Writer) abort(ctx context.Context, tx sink.Txn, why error) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortWait)
 	defer cancel()
 	if err := w.Sink.Abort(ctx, tx, abortReason(why)); err != nil {
-		w.aborter.add(undecided{tx: tx, reason: abortReason(why)})
+		w.aborter.add(undecidedTxn{tx: tx, reason: abortReason(why)})
 	}
 	return why
 }
 
-// abortReason words why for the transaction's record. It leaves out an error that may quote a row, since every user who
-// may load into a table sees the table's transactions.
+// abortReason returns the text of an error for the transaction's record. It hides an error that may quote a row,
+// since every user who may load into a table sees the table's transactions.
 func abortReason(why error) string {
 	switch doriserr.KindOf(why) {
 	case doriserr.DataQuality, doriserr.OutOfRange, doriserr.NullViolation, doriserr.DuplicateEntry, doriserr.Analysis:
@@ -190,7 +196,7 @@ func abortReason(why error) string {
 // abortLater hands tx to the aborter if asking for its decision has failed with err.
 func (w *Writer) abortLater(tx sink.Txn, what string, err error) {
 	if err != nil {
-		w.aborter.add(undecided{tx: tx, reason: what + ": " + err.Error()})
+		w.aborter.add(undecidedTxn{tx: tx, reason: what + ": " + err.Error()})
 	}
 }
 

@@ -2,7 +2,7 @@ package write
 
 import "sync"
 
-// updatesUnderWay records the large values of this backend's running partial updates, which no stored row shows yet.
+// updatesUnderWay records the large values of this backend's running partial updates. No stored row shows them yet.
 type updatesUnderWay struct {
 	mu    sync.Mutex
 	loads map[int64]map[updatedRow]valueSizes // by transaction

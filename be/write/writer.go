@@ -28,7 +28,7 @@ type Options struct {
 	Lookup func(ctx context.Context, backendID int64, r *bepb.LookupRequest) (*bepb.LookupReply, error)
 	// MaxRowBytes returns the current max_row_bytes. Nil means no limit.
 	MaxRowBytes func() int
-	// PublishWait is how long Normal waits for VISIBLE: half of txn_commit_rpc_timeout_ms, as in Doris.
+	// PublishWait is how long TxnCommit waits for VISIBLE: half of txn_commit_rpc_timeout_ms, as in Doris.
 	PublishWait time.Duration
 	// ForceSync returns wait_internal_group_commit_finish, which makes async loads run as sync.
 	ForceSync func() bool
@@ -55,17 +55,6 @@ func NewWriter(o Options) *Writer {
 // Run aborts the transactions that loads leave undecided, until ctx ends.
 func (w *Writer) Run(ctx context.Context) { w.aborter.run(ctx) }
 
-// withIDs fills the AUTO_INCREMENT column in each block of a stream.
-func (w *Writer) withIDs(t *meta.Table, next groupcommit.Stream) groupcommit.Stream {
-	return func(ctx context.Context) (*block.Block, error) {
-		b, err := next(ctx)
-		if err == nil {
-			_, err = w.ids.Fill(ctx, t, b, false)
-		}
-		return b, err
-	}
-}
-
 // Blocks yields the rows of a load in their order, to one goroutine at a time.
 type Blocks interface {
 	// Next returns io.EOF after the last block, and any other error if the load must fail. The caller owns the
@@ -80,8 +69,8 @@ type Token struct {
 	Sum func() uint32
 }
 
-// Final returns the token with its checksum. The caller must have read all rows.
-func (t Token) Final() txn.Token {
+// WithSum returns the token with its checksum. The caller must have read all rows.
+func (t Token) WithSum() txn.Token {
 	if t.Key == 0 {
 		return txn.Token{}
 	}

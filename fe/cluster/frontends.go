@@ -2,7 +2,9 @@ package cluster
 
 import (
 	"context"
+	"math"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -94,6 +96,27 @@ func (f *Facts) Kill(r *fepb.KillRequest) (found bool, err error) {
 		return true, doriserr.New(doriserr.NoPrivilege, "Access denied; the connection %d is another user's", r.Id)
 	}
 	return found && f.Processes.Kill(r.Id, r.Query), nil
+}
+
+// KillAnywhere ends a connection, or only its query, on whichever frontend has the connection. Unless owner is
+// empty, the connection must be that user's.
+func (f *Facts) KillAnywhere(ctx context.Context, id int64, query bool, owner string) (err error) {
+	r, found := &fepb.KillRequest{Id: uint32(id), Query: query, User: owner}, false
+	if id > 0 && id <= math.MaxUint32 {
+		found, err = f.Kill(r)
+		others := f.OtherFrontends()
+		if i := slices.IndexFunc(others, func(fe *meta.Frontend) bool { return int64(fe.Number) == id>>24 }); !found && i >= 0 {
+			ctx, cancel := context.WithTimeout(ctx, PeerTimeout)
+			defer cancel()
+			if found, err = f.Frontends.Kill(ctx, others[i], r); err != nil {
+				return doriserr.Wrap(doriserr.KindOf(err), err, "cannot kill connection %d of frontend %s", id, HostPort(others[i].Host, others[i].MySQL))
+			}
+		}
+	}
+	if err == nil && !found {
+		return doriserr.New(doriserr.Analysis, "Unknown thread id: %d", id)
+	}
+	return err
 }
 
 // HostPort is a node's address as statements and messages spell it.

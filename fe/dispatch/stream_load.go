@@ -49,9 +49,13 @@ func (w bodyWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// LoadData has a backend load a client's file as the body of a Stream Load. Once the backend has
+// LoadData has a backend run a LOAD DATA, with settings that are named as in be/streamload. Once the backend has
 // accepted the load, withFile is called to fetch the file and pass it to send.
-func (d *Dispatcher) LoadData(ctx context.Context, head *bepb.LoadDataHead, withFile func(send func(io.Reader) error) error) (*bepb.LoadDataReply, error) {
+func (d *Dispatcher) LoadData(ctx context.Context, head *bepb.LoadDataHead, settings map[string]string, withFile func(send func(io.Reader) error) error) (*bepb.LoadDataReply, error) {
+	head.Headers = map[string][]byte{}
+	for name, v := range settings {
+		head.Headers[name] = []byte(v)
+	}
 	_, stream, _, err := d.openLoad(ctx, head)
 	if err != nil {
 		return nil, NotStored(err)
@@ -61,7 +65,7 @@ func (d *Dispatcher) LoadData(ctx context.Context, head *bepb.LoadDataHead, with
 	}
 	_ = stream.Send(&bepb.LoadDataRequest{End: true}) // Recv reports a failure
 	reply, err := stream.Recv()
-	return reply, CommitError(doriserr.FromStatus(err), head.Db, string(head.Headers["label"]))
+	return reply, CommitError(doriserr.FromStatus(err), head.Db, settings["label"])
 }
 
 // openLoad returns a backend's first answer to a load. Unless that refuses it, the backend waits for the body.

@@ -17,14 +17,14 @@ import (
 	"dorisgo/sql/token"
 )
 
-// caller is the user for whom statements run: a session's, or the frontend itself for a background job.
-// All kinds of statements share it. It belongs to one goroutine.
+// caller describes the user for whom statements run: the user of a session, or the frontend itself for a background
+// job. All kinds of statements share the caller, which belongs to one goroutine.
 type caller struct {
 	srv  *Server
 	user *access.User
 	// vars is user.Vars.
 	vars *session.Session
-	// hints are those of the current statement, and in force in vars.
+	// hints has the hints of the current statement, which are in force in vars.
 	hints []token.Hint
 	rand  *rand.ChaCha8
 }
@@ -50,19 +50,19 @@ func appendQueryID(dst []byte, id [16]byte) []byte {
 	return hex.AppendEncode(append(hex.AppendEncode(dst, id[:8]), '-'), id[8:])
 }
 
-// queryContext returns a context that ends at a query's time limit. finish releases the context, and applies timedOut.
+// queryContext returns a context that ends at a query's time limit. finish releases the context, and applies explainTimeout.
 func (cl *caller) queryContext(ctx context.Context) (_ context.Context, finish func(*error)) {
 	limit, _ := cl.vars.SelectTimeout()
 	deadline := time.Now().Add(limit)
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	return ctx, func(err *error) {
 		cancel()
-		*err = cl.timedOut(*err, deadline)
+		*err = cl.explainTimeout(*err, deadline)
 	}
 }
 
-// timedOut replaces an error that came after the deadline with one that names the time limit.
-func (cl *caller) timedOut(err error, deadline time.Time) error {
+// explainTimeout replaces an error that came after the deadline with one that names the time limit.
+func (cl *caller) explainTimeout(err error, deadline time.Time) error {
 	if err != nil && doriserr.KindOf(err) != doriserr.Unknown && !time.Now().Before(deadline) {
 		limit, variable := cl.vars.SelectTimeout()
 		return doriserr.New(doriserr.Timeout, "query timeout after %s: see %s", limit, variable)

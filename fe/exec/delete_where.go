@@ -90,11 +90,10 @@ func (up *updater) predicateOf(ctx context.Context, u *boundUpdate) block.Predic
 	return point.Predicate(from, u.stmt.Where, up.vars.Location(), func(e syntax.Expr) *block.Column { return up.valueOf(ctx, u, e) })
 }
 
-// perRow are the functions that have no one value in a statement.
+// perRow lists the functions whose value differs from row to row.
 var perRow = []string{"rand", "random", "uuid", "uuid_numeric", "sleep"}
 
-// valueOf evaluates an operand of u that depends on no row, such as curdate() or @v. It returns
-// nil for any other.
+// valueOf evaluates an operand that depends on no row, such as curdate() or @v. It returns nil for other operands.
 func (up *updater) valueOf(ctx context.Context, u *boundUpdate, e syntax.Expr) *block.Column {
 	if syntax.Contains(e, func(c *syntax.Call) bool { return slices.Contains(perRow, c.Name) }) {
 		return nil

@@ -73,7 +73,7 @@ func (s *Server) repositories() (all []*meta.Repository) {
 	return all
 }
 
-// avoidRepositories asks avoid about each repository for backups.
+// avoidRepositories calls avoid with the location of each backup repository, and returns the first error.
 func (s *Server) avoidRepositories(avoid func(*files.Location) error) error {
 	for _, r := range s.repositories() {
 		l, err := files.ParseRepository(r.Location, r.Properties)
@@ -128,7 +128,7 @@ func (tl *translator) bindFiles(ctx context.Context, call *logical.FileCall) err
 	return nil
 }
 
-// refuseFilesInView keeps keys out of the catalog.
+// refuseFilesInView refuses local() and s3() in a view, since the catalog would store their access keys.
 func refuseFilesInView(call *logical.FileCall) error {
 	return doriserr.New(doriserr.Unsupported, "%s() in a view is not supported: load the files with CREATE TABLE ... AS SELECT", call.Function)
 }

@@ -22,7 +22,7 @@ import (
 	"dorisgo/value"
 )
 
-// addHistory gives a materialized view, which is not in the catalog, a history.
+// addHistory gives a history to v, a materialized view that the caller may change.
 func (ve *viewEditor) addHistory(ctx context.Context, db string, v *meta.Table, ttl string) error {
 	h, partial, err := translate.NewHistory(v, ttl)
 	if err := cmp.Or(prop.CheckDated(v.Base), err); err != nil {

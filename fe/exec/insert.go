@@ -49,7 +49,7 @@ type statement struct {
 	reused bool
 	// assign is ON DUPLICATE KEY UPDATE.
 	assign []syntax.Assignment
-	// kept are the numbers of the bad rows that have been stored.
+	// kept has the numbers of the bad rows that have been stored.
 	kept []int64
 	// token is zero if the statement has none. checkToken sets token.Sum and beginBy.
 	token   txn.Token
@@ -121,13 +121,15 @@ func (in *inserter) load(ctx context.Context, h *insert.Header, st *statement, w
 	for tries := 0; tries < planTries; {
 		var rows int64
 		rows, err = in.loadOnce(ctx, h, st, w)
-		replaced := err != nil && in.replaced(ctx, h, err)
+		replaced := err != nil && in.wasReplaced(ctx, h, err)
 		if !replaced && !doriserr.Is(err, doriserr.SchemaChanged) {
 			return rows, err
 		}
-		// However many ALTERs a migration has, the load outlasts them, within insert_timeout.
-		if !replaced && in.loader.altered(ctx, in.cached.table, err) == nil {
-			tries++
+		// A try that met an ALTER does not count, since a migration may have many. insert_timeout bounds such tries.
+		if !replaced {
+			if now := in.loader.alteredTable(ctx, in.cached.table, err); now == nil {
+				tries++
+			}
 		}
 		// The refused load is in no group. It needs a new id, since the leader would refuse the old one again.
 		in.cached = insertPlan{}
@@ -136,9 +138,9 @@ func (in *inserter) load(ctx context.Context, h *insert.Header, st *statement, w
 	return 0, err
 }
 
-// replaced reports whether err refused an INSERT because another table has taken the name of its table. It reports false
+// wasReplaced reports whether err refused an INSERT because another table has taken the name of its table. It reports false
 // if the INSERT cannot be repeated: the refused try keeps a label, and a transaction keeps its tables.
-func (in *inserter) replaced(ctx context.Context, h *insert.Header, err error) bool {
+func (in *inserter) wasReplaced(ctx context.Context, h *insert.Header, err error) bool {
 	p, kind := &in.cached, doriserr.KindOf(err)
 	if kind != doriserr.UnknownTable && kind != doriserr.SchemaChanged ||
 		p.header != h || h.Label != "" || in.txns.open != nil || ctx.Err() != nil {
@@ -206,8 +208,7 @@ func (in *inserter) store(ctx context.Context, p *insertPlan, st *statement, mod
 	if on, looks := in.onDuplicate(p, st); looks {
 		return in.upsert(ctx, p, st, on, rows, &res, w)
 	}
-	joined := !p.commitsAlone() && in.txns.join()
-	if joined {
+	if joined := !p.commitsAlone() && in.txns.join(); joined {
 		if err := w.setFirstID(res.FirstID); err != nil {
 			return 0, err
 		}

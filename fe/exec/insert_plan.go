@@ -12,7 +12,7 @@ import (
 	"dorisgo/sql/insert"
 )
 
-// insertPlan is what the header of an INSERT means in the catalog: the table, and the columns that get the values.
+// insertPlan binds the header of an INSERT to the catalog: it has the table, and the columns that get the values.
 type insertPlan struct {
 	header *insert.Header
 	// at is the index of the catalog in which table and the privilege of user were looked up.
@@ -22,7 +22,7 @@ type insertPlan struct {
 	table  *meta.Table
 	dbID   int64
 	target *insert.Target
-	// partial is enable_unique_key_partial_update as it was for target.
+	// partial is the value that enable_unique_key_partial_update had when target was made.
 	partial bool
 }
 

@@ -15,7 +15,7 @@ import (
 
 // handOver sends rows to a backend as one load. If a load with riders is refused, handOver sends the statement's own rows alone.
 func (in *inserter) handOver(ctx context.Context, p *insertPlan, st *statement, mode meta.CommitMode, rows *block.Block, res *insert.Result, w *output) (*bepb.LoadReply, error) {
-	item := in.item(st.id, rows)
+	item := in.encodeItem(st.id, rows)
 	in.describeLoad(item, p, st)
 	item.Mode, item.Rows, item.Filtered = int32(mode), int64(rows.Rows()), int64(res.Filtered)
 	if item.Partial != nil { // a partial update waits for earlier async rows
@@ -49,8 +49,8 @@ func (in *inserter) describeLoad(item *bepb.LoadItem, p *insertPlan, st *stateme
 	putToken(item, st.token, st.beginBy)
 }
 
-// item encodes rows as a load. Nobody reads a load once it is answered, so the next call uses the same memory.
-func (in *inserter) item(id [16]byte, rows *block.Block) *bepb.LoadItem {
+// encodeItem encodes rows as a load. Nobody reads a load once it is answered, so the next call uses the same memory.
+func (in *inserter) encodeItem(id [16]byte, rows *block.Block) *bepb.LoadItem {
 	if in.spare == nil || cap(in.spare.Block) > keptBytes {
 		in.spare = &bepb.LoadItem{}
 	}

@@ -104,14 +104,16 @@ func (ld *loader) noteCommit(reply *bepb.LoadReply) {
 	}
 }
 
-// altered returns the current version of t if err refused rows because the columns of t have changed, and otherwise nil.
-func (ld *loader) altered(ctx context.Context, t *meta.Table, err error) (now *meta.Table) {
-	if t == nil || !doriserr.Is(err, doriserr.SchemaChanged) || ctx.Err() != nil || ld.user.TryCatchUp(ctx) != nil {
+// alteredTable returns the current version of t if err refused rows because the columns of t have changed, and otherwise nil.
+func (ld *loader) alteredTable(ctx context.Context, t *meta.Table, err error) *meta.Table {
+	if t == nil || !doriserr.Is(err, doriserr.SchemaChanged) || ctx.Err() != nil {
 		return nil
 	}
-	ld.srv.Catalog.View(func(st *meta.State) { now = st.Table(t.ID) })
-	if now == nil || now.SchemaVersion <= t.SchemaVersion {
+	if err := ld.user.TryCatchUp(ctx); err != nil {
 		return nil
 	}
-	return now
+	if now, _ := ld.srv.Catalog.TableByID(t.ID); now != nil && now.SchemaVersion > t.SchemaVersion {
+		return now
+	}
+	return nil
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"sync"
-	"time"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
@@ -18,7 +17,7 @@ import (
 	"dorisgo/value"
 )
 
-// The frontend computes constants and queries over information_schema itself, so they need no backend.
+// The frontend itself runs queries over information_schema, so that they need no backend.
 
 // maxSchemaResult bounds the bytes of a result. The whole result is buffered, so that a slow client holds no slot of the engine.
 const maxSchemaResult = 64 << 20
@@ -65,8 +64,8 @@ func localQuery(sql string, tr *translate.Translated) *duck.Query {
 	return q
 }
 
-// overSchema counts the tables of information_schema in a query.
-func overSchema(tr *translate.Translated) (n int) {
+// countSchemaTables counts the tables of information_schema in a query.
+func countSchemaTables(tr *translate.Translated) (n int) {
 	for _, t := range tr.Tables {
 		if show.SchemaTable(t.DB, t.Table.Name) != nil {
 			n++
@@ -77,7 +76,7 @@ func overSchema(tr *translate.Translated) (n int) {
 
 // schemaBlocks encodes the rows of a query's tables of information_schema, by their index, for backends, which have none.
 func (rd *reader) schemaBlocks(ctx context.Context, tr *translate.Translated, memory *share) (map[int][][]byte, error) {
-	if overSchema(tr) == 0 {
+	if countSchemaTables(tr) == 0 {
 		return nil, nil
 	}
 	out, schema := map[int][][]byte{}, rd.srv.Show.Schema(rd.user)
@@ -159,65 +158,4 @@ func collect(ctx context.Context, engine *duck.DB, q *duck.Query, memory *share)
 		}
 		blocks = append(blocks, b)
 	}
-}
-
-const (
-	// foldTimeout is how long a statement waits for its constants before it leaves them to the backends.
-	foldTimeout = 5 * time.Second
-	// recentFoldBytes bounds folder.recent.
-	recentFoldBytes = 256 << 10
-)
-
-// folder computes constants. It remembers recent ones, since all panels of a dashboard have the same time range.
-// The SQL of a constant decides its value, since the time, the zone and variables are literals in the SQL.
-type folder struct {
-	localEngine
-
-	recentMu sync.Mutex
-	recent   map[string]*block.Block
-	bytes    int
-}
-
-func (f *folder) recall(sql string) *block.Block {
-	f.recentMu.Lock()
-	defer f.recentMu.Unlock()
-	return f.recent[sql]
-}
-
-func (f *folder) remember(sql string, row *block.Block) {
-	f.recentMu.Lock()
-	defer f.recentMu.Unlock()
-	if f.recent == nil {
-		f.recent = map[string]*block.Block{}
-	}
-	f.recent[sql] = row
-	f.bytes += len(sql) + row.Bytes()
-	if f.bytes > recentFoldBytes {
-		f.recent, f.bytes = nil, 0
-	}
-}
-
-// fold implements translate.Env.Fold.
-func (tl *translator) fold(ctx context.Context, sql string) (*block.Block, error) {
-	if row := tl.srv.constants.recall(sql); row != nil {
-		return row, nil
-	}
-	engine, err := tl.srv.constants.open(tl.srv)
-	if err != nil {
-		return nil, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, foldTimeout)
-	defer cancel()
-	rows, err := engine.Query(ctx, &duck.Query{SQL: sql})
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	row, err := rows.Next(ctx)
-	if date := rows.ShortYear(); date != "" {
-		tl.warnShortYear(date) // the next statement must warn too, so the row is not remembered
-	} else if err == nil {
-		tl.srv.constants.remember(sql, row)
-	}
-	return row, err
 }

@@ -15,12 +15,11 @@ import (
 	"dorisgo/value"
 )
 
-// output is where the present statement writes. A session reuses its one, so that a statement
-// allocates nothing for it.
+// output takes the result of the current statement. A session reuses one output, to save an allocation.
 type output struct {
 	user *access.User
 	to   result.Writer
-	// conn is to if that is a MySQL connection, which offers more than results; otherwise nil.
+	// conn is the same writer as to if the client is a MySQL connection, and nil otherwise.
 	conn *mysql.ResultWriter
 	// ok is filled while the statement runs. affected is ok.Affected once that is sent, and else -1.
 	ok       result.OK
@@ -119,7 +118,7 @@ func (o *output) sendShown(r *show.Result, err error) error {
 	return result.WriteTexts(o.to, r.Columns, r.Rows, o.warnings())
 }
 
-// plannedColumns returns the columns of a result. Those beyond the known types get the types of the translation.
+// plannedColumns returns the columns of a result. A column without a known type gets the translation's type.
 func plannedColumns(tr *translate.Translated, known []value.Type) []result.Column {
 	cols := make([]result.Column, len(tr.Columns))
 	for i := range cols {

@@ -36,8 +36,8 @@ func (in *inserter) foreignPeriods(p *insertPlan) []partition.Split {
 	return partition.Splits(t, h.Partitions, in.vars.Location())
 }
 
-// confined reports whether a row beyond the named partitions fails an INSERT.
-func (in *inserter) confined(p *insertPlan) bool { return !p.header.Detect && in.vars.InsertStrict() }
+// isConfined reports whether a row beyond the named partitions fails an INSERT.
+func (in *inserter) isConfined(p *insertPlan) bool { return !p.header.Detect && in.vars.InsertStrict() }
 
 func partitionColumn(t *meta.Table) *meta.Column { return &t.Columns[t.Partitioning.Columns[0]] }
 
@@ -53,7 +53,7 @@ func (in *inserter) checkRowPeriods(p *insertPlan, rows *block.Block) error {
 	if in.foreignPeriods(p) == nil {
 		return nil
 	}
-	if partitionColumn(p.table).Type.HasLocalZone() && !in.confined(p) && !in.haveSameDates(p.table, rows) {
+	if partitionColumn(p.table).Type.HasLocalZone() && !in.isConfined(p) && !in.haveSameDates(p.table, rows) {
 		return errForeignPeriods(p.table, mayLoseEdges)
 	}
 	in.user.WarnOnce(partition.ZoneWarning(p.table, in.vars.Location()))
@@ -142,7 +142,7 @@ func (in *inserter) mayFollowSessionDays(ctx context.Context, p *insertPlan, tex
 	case readsOtherInstants(p, tr):
 		return true
 	case !readsTarget(p, tr):
-		return !in.confined(p)
+		return !in.isConfined(p)
 	}
 	// A query of the table itself is harmless if it means the same in both zones.
 	other, err := in.translator.translate(ctx, text, q, inTableZone(p, env))

@@ -19,7 +19,7 @@ const (
 	planBytes, columnBytes = 1 << 20, 512
 	// maxAhead is how many statements may be read together with the one before them.
 	maxAhead = 127
-	// aheadBytes bounds the rows of each of them.
+	// aheadBytes bounds the rows of each statement that is read ahead.
 	aheadBytes = 64 << 10
 	// keptRowBytes bounds the memory for rows that a session keeps between statements.
 	keptRowBytes = 32 << 10
@@ -54,7 +54,7 @@ type pointReader struct {
 type pointPlan struct {
 	*point.Plan
 	columns []result.Column
-	// current and allowed are indexes of the catalog: where the table was last found unchanged, and readable by user.
+	// current is the catalog index at which the table was last found unchanged, allowed the one at which user could read it.
 	current, allowed uint64
 	user             string
 }
@@ -100,14 +100,14 @@ func (pr *pointReader) sendPoints(q pointQuery, w *output) (rows int64, err erro
 	return int64(found.Rows()), w.sendBlock(q.plan.columns, found)
 }
 
-// trim lets go of the memory of a large answer.
+// trim frees the memory of a large answer.
 func (pr *pointReader) trim() {
 	if pr.read.MemSize()+pr.result.MemSize() > keptRowBytes {
 		pr.read, pr.result = block.Block{}, block.Block{}
 	}
 }
 
-// ShortCircuits is how many SELECTs were answered by key.
+// ShortCircuits returns how many SELECTs were answered by key.
 func (s *Server) ShortCircuits() uint64 { return s.shortCircuits.Load() }
 
 func (pr *pointReader) takeAhead(conn *mysql.ResultWriter, sql []byte) (q pointQuery, ok bool) {
@@ -149,13 +149,13 @@ func (pr *pointReader) followingPoints(ctx context.Context, conn *mysql.ResultWr
 // readPoints reads the rows of q, and keeps the rows of the following statements for their
 // turn. False without an error leaves q to the general path.
 func (pr *pointReader) readPoints(ctx context.Context, q pointQuery, following []pointQuery) (bool, error) {
-	if err := pr.user.CatchUp(ctx); err != nil || pr.barred(q) {
+	if err := pr.user.CatchUp(ctx); err != nil || pr.isBarred(q) {
 		return false, err
 	}
 	if err := pr.reader.awaitWrites(ctx, q.plan.Table); err != nil {
 		return false, err
 	}
-	following = before(before(following, pr.barred), pr.mayWait)
+	following = takeUntil(takeUntil(following, pr.isBarred), pr.mayWait)
 	q.Read.Spare = &pr.read
 	reads := []*point.Read{&q.Read}
 	for _, f := range following {
@@ -171,14 +171,14 @@ func (pr *pointReader) readPoints(ctx context.Context, q pointQuery, following [
 		return false, err
 	}
 	// A statement that is read again sees a later moment, so the statements behind it must be read again too.
-	pr.ahead = before(following, func(f pointQuery) bool { return f.Read.TooLarge })
+	pr.ahead = takeUntil(following, func(f pointQuery) bool { return f.Read.TooLarge })
 	pr.alone -= len(pr.ahead)
 	return true, nil
 }
 
 // readOwnPoints reads the rows of q through the open transaction. Its results are those of readPoints.
 func (pr *pointReader) readOwnPoints(ctx context.Context, q pointQuery, lock bool) (ok bool, err error) {
-	if err := pr.user.CatchUp(ctx); err != nil || pr.barred(q) || q.Read.Keys == nil {
+	if err := pr.user.CatchUp(ctx); err != nil || pr.isBarred(q) || q.Read.Keys == nil {
 		return false, err
 	}
 	t := q.plan.Table
@@ -197,7 +197,7 @@ func (pr *pointReader) readOwnPoints(ctx context.Context, q pointQuery, lock boo
 	return err == nil, err
 }
 
-func before(queries []pointQuery, stop func(pointQuery) bool) []pointQuery {
+func takeUntil(queries []pointQuery, stop func(pointQuery) bool) []pointQuery {
 	if i := slices.IndexFunc(queries, stop); i >= 0 {
 		return queries[:i]
 	}
@@ -210,20 +210,20 @@ func (pr *pointReader) mayWait(q pointQuery) bool {
 	return len(pr.reader.written.Unseen(&r, q.plan.Table)) > 0
 }
 
-// barred reports whether the table has changed since q was planned, or may not be read.
-func (pr *pointReader) barred(q pointQuery) bool {
+// isBarred reports whether the table has changed since q was planned, or may not be read.
+func (pr *pointReader) isBarred(q pointQuery) bool {
 	p, at := q.plan, pr.srv.Catalog.Snapshot().Index
 	if p.allowed == at && p.user == pr.vars.User {
 		return false
 	}
-	if pr.outdated(p) || pr.user.Check("SELECT", meta.Scope{DB: p.DB, Table: p.Table.Name}) != nil {
+	if pr.isOutdated(p) || pr.user.Check("SELECT", meta.Scope{DB: p.DB, Table: p.Table.Name}) != nil {
 		return true
 	}
 	p.allowed, p.user = at, pr.vars.User
 	return false
 }
 
-func (pr *pointReader) outdated(p *pointPlan) bool {
+func (pr *pointReader) isOutdated(p *pointPlan) bool {
 	if at := pr.srv.Catalog.Snapshot().Index; p.current != at {
 		if t, _ := pr.srv.Catalog.Table(p.DB, p.Table.Name); t != p.Table {
 			return true
@@ -240,11 +240,11 @@ func (pr *pointReader) mayShortCircuit() bool {
 // recognize returns the query of a SELECT by key. It does not catch up, so the plan may be outdated.
 func (pr *pointReader) recognize(ctx context.Context, sql []byte) (q pointQuery, ok bool) {
 	st := &pr.statement
-	if !pr.mayShortCircuit() || !st.Split(sql, pr.vars.NoBackslashEscapes()) {
+	if split := pr.mayShortCircuit() && st.Split(sql, pr.vars.NoBackslashEscapes()); !split {
 		return q, false
 	}
 	q.plan = pr.plans[string(st.Shape)]
-	if q.plan == nil || pr.db != pr.vars.DB || pr.outdated(q.plan) {
+	if q.plan == nil || pr.db != pr.vars.DB || pr.isOutdated(q.plan) {
 		return pr.planPoint(ctx, sql, st)
 	}
 	q.Query = q.plan.Bind(st, pr.vars.Location(), pr.vars.Int("sql_select_limit"))

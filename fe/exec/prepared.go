@@ -70,8 +70,7 @@ func (s *Session) Describe(ctx context.Context, sql []byte) (_ []result.Column, 
 	return cols, ctx.Err()
 }
 
-// preparedInsert is an INSERT INTO … VALUES whose parameters go straight from
-// the packet into block vectors.
+// preparedInsert runs an INSERT INTO … VALUES, whose parameters go straight from the packet into block vectors.
 type preparedInsert struct {
 	session *Session
 	*insert.Prepared
@@ -111,7 +110,7 @@ func (p *preparedInsert) ChecksValues() {}
 // binding has the parameters of an execution.
 type binding struct {
 	params insert.Params
-	// types are sent in package insert's terms.
+	// sent has the types as the client sent them, and types has the same in the terms of package insert.
 	sent  []mysql.ParamType
 	types []insert.ParamType
 }
@@ -139,8 +138,7 @@ func (p *binding) bind(args *mysql.ExecuteArgs) {
 // Close implements mysql.Statement.
 func (p *preparedInsert) Close() {}
 
-// preparedText is any other statement: the parameters are written into its
-// text, unless it is a read of one key.
+// preparedText runs any other prepared statement. It writes the parameters into the text, except for a read of one key.
 type preparedText struct {
 	session *Session
 	sql     []byte
@@ -189,7 +187,7 @@ func (p *preparedText) Close() {}
 // keyedRead keeps the plan that last answered a prepared SELECT by key.
 type keyedRead struct {
 	plan *pointPlan
-	// db was the session's database.
+	// db is the database that the session used when the plan answered.
 	db string
 	// Keyed is nil unless the statement reads exactly one key.
 	*point.Keyed
@@ -208,11 +206,11 @@ var errInexact = errors.New("a parameter is not a value of its column")
 // statements that arrive together, since reading them together needs their texts.
 func (pr *pointReader) bind(k *keyedRead, args *mysql.ExecuteArgs, w *mysql.ResultWriter) (q pointQuery, ok bool) {
 	if k.Keyed == nil || k.db != pr.vars.DB || len(pr.ahead) > 0 || w.Followed() ||
-		!pr.mayShortCircuit() || pr.outdated(k.plan) || pr.txns.hasWritten(k.plan.Table) {
+		!pr.mayShortCircuit() || pr.isOutdated(k.plan) || pr.txns.hasWritten(k.plan.Table) {
 		return q, false
 	}
 	err := args.Literals(false, func(i int, literal []byte) error {
-		if !k.Set(i, literal, pr.vars.Location()) {
+		if exact := k.Set(i, literal, pr.vars.Location()); !exact {
 			return errInexact
 		}
 		return nil
@@ -239,7 +237,7 @@ func (p *preparedText) read(ctx context.Context, q pointQuery, args *mysql.Execu
 	if again {
 		rows, err = s.selects.run(ctx, id, sql, w)
 	} else {
-		err = s.timedOut(err, start.Add(limit))
+		err = s.explainTimeout(err, start.Add(limit))
 	}
 	s.translator.foundRows, s.translator.rowCount = rows, w.affected
 	s.noteSlow(start, id, sql, rows, err)

@@ -5,14 +5,12 @@ import (
 	"sync"
 
 	"dorisgo/block"
-	"dorisgo/doriserr"
 	"dorisgo/fe/access"
 	"dorisgo/fe/change"
 	"dorisgo/fe/dispatch"
 	"dorisgo/fe/mysql"
 	"dorisgo/meta"
 	"dorisgo/query/plan"
-	"dorisgo/sql/syntax"
 	"dorisgo/sql/translate"
 	"dorisgo/value"
 )
@@ -163,38 +161,4 @@ func (k *rowBuffer) block(b *block.Block) error {
 	}
 	k.rows.AppendBlock(b)
 	return nil
-}
-
-// explain shows the plan of the query q, which was parsed from sql. If q is nil, explain parses sql itself.
-func (rd *reader) explain(ctx context.Context, id [16]byte, sql []byte, q syntax.Query, analyze bool) (lines []string, err error) {
-	env := rd.translator.env()
-	env.TopLevel = true
-	tr, err := rd.translator.translate(ctx, sql, q, env)
-	if err != nil {
-		return nil, err
-	}
-	if !rd.translator.seesPlan(tr) {
-		return nil, doriserr.New(doriserr.NoPrivilege, "Access denied; EXPLAIN of a view needs the SELECT privilege on the tables behind it")
-	}
-	if tr.Constant != nil || !tr.NoTable && overSchema(tr) == len(tr.Tables) {
-		return []string{"PLAN FRAGMENT 0, on the frontend", "  " + tr.SQL}, nil
-	}
-	with := rd.withQueryNow
-	if analyze {
-		with = rd.withQuery
-	}
-	err = with(ctx, id, tr, func(r *dispatch.Query) (err error) {
-		r.Profile, r.Sees = analyze, rd.user.Sees
-		if analyze {
-			err = rd.srv.Dispatch.Read(ctx, r, dispatch.Sink{})
-		} else {
-			r.GatherLimit = 0 // the plan shows why a query is refused
-			err = rd.srv.Dispatch.Plan(r)
-		}
-		if err == nil {
-			lines = r.Explain()
-		}
-		return err
-	})
-	return lines, err
 }

@@ -26,7 +26,7 @@ const (
 // takes effect without those before it.
 type riders struct {
 	list []rider
-	// plan is that of the statement that took the riders along.
+	// plan belongs to the statement that took the riders along.
 	plan  insertPlan
 	reply *bepb.LoadReply
 	// refused is how many statements the last load had, if it had riders and was refused.
@@ -37,7 +37,7 @@ type riders struct {
 	binding binding
 }
 
-// rider is a statement that has been run up to its answer.
+// rider holds a statement that has run, and only waits for its answer.
 type rider struct {
 	mysql.Follower
 	st       statement
@@ -61,7 +61,7 @@ func (in *inserter) takeRiders(ctx context.Context, p *insertPlan, st *statement
 	r.plan = *p
 	for f := range conn.Following {
 		next := rider{Follower: *f}
-		if len(r.list) == most || !in.readRider(ctx, &next, mode, room-rows.Bytes()) {
+		if rides := len(r.list) != most && in.readRider(ctx, &next, mode, room-rows.Bytes()); !rides {
 			break
 		}
 		rows.AppendBlock(r.rows.Block)
@@ -144,7 +144,7 @@ func (in *inserter) answerRiders(start time.Time, failure error, w *output) erro
 		return failure
 	}
 	defer r.drop()
-	conn, err := w.conn, r.sharedBy(0, failure)
+	conn, err := w.conn, r.errorBefore(0, failure)
 	for i := range r.list {
 		next := &r.list[i]
 		rows, sql := int64(0), next.SQL
@@ -157,7 +157,7 @@ func (in *inserter) answerRiders(start time.Time, failure error, w *output) erro
 			}
 			in.user.NextStatement()
 			w.reset(conn)
-			err = r.sharedBy(i+1, failure)
+			err = r.errorBefore(i+1, failure)
 			if err == nil {
 				in.warnOfLosses(&next.res)
 				rows, w.ok.InsertID = int64(next.res.Loaded), next.insertID
@@ -169,9 +169,9 @@ func (in *inserter) answerRiders(start time.Time, failure error, w *output) erro
 	return err
 }
 
-// sharedBy returns the error of the statement before list[i]. The error names the later statements of the same
-// packet, since they get no answer, which the client would take for "not run".
-func (r *riders) sharedBy(i int, failure error) error {
+// errorBefore returns the error for the statement before list[i]. The error mentions the later statements of the same
+// packet, since those get no answer, and the client would take them for not run.
+func (r *riders) errorBefore(i int, failure error) error {
 	if failure == nil {
 		return nil
 	}

@@ -19,16 +19,15 @@ import (
 	"dorisgo/value"
 )
 
-// maxTicketBytes is for all tickets of a scan, each of which has the statement. They go out in
-// one message, of which gRPC clients take 4 MiB by default. A larger scan is an ordinary query.
+// maxTicketBytes bounds all tickets of a scan together, each of which contains the statement. The tickets go out in
+// one message, and gRPC clients take 4 MiB by default. A larger scan runs as an ordinary query.
 const maxTicketBytes = 2 << 20
 
-// split gives a client tickets in place of rows, if it takes them and the query is a plain scan.
-// ctx has the query's deadline.
+// split answers a plain scan with tickets in place of rows, if the client takes tickets. ctx has the deadline.
 func (sel *selector) split(ctx context.Context, id [16]byte, tr *translate.Translated, w *output) (done bool, err error) {
 	to, ok := w.to.(result.Splitter)
 	// A profile follows the rows, which would bypass this frontend.
-	if !ok || !tr.PlainScan() || tr.Volatile() || overSchema(tr) > 0 || !sel.translator.seesPlan(tr) || sel.vars.Bool("enable_profile") {
+	if !ok || !tr.PlainScan() || tr.Volatile() || countSchemaTables(tr) > 0 || !sel.translator.seesPlan(tr) || sel.vars.Bool("enable_profile") {
 		return false, nil
 	}
 	// Doris' connectors name tablets, and have split the table already. Spark's fails on the
@@ -81,7 +80,7 @@ func (sel *selector) tickets(ctx context.Context, ref *logical.TableRef, cols []
 	return parts, nil
 }
 
-// Tablets are those that a user's plain scan of a table would read. Nothing is run.
+// Tablets returns the tablets that a user's plain scan of a table would read. It runs nothing.
 func (s *Server) Tablets(ctx context.Context, user, remoteHost string, table meta.Scope, sql []byte) ([]plan.Tablet, error) {
 	tl := &translator{caller: s.newCaller(user, remoteHost)}
 	tl.vars.DB = table.DB
@@ -97,7 +96,7 @@ func (s *Server) Tablets(ctx context.Context, user, remoteHost string, table met
 		return nil, err
 	case len(tr.Tables) != 1:
 		return nil, doriserr.New(doriserr.Analysis, "Select statement must have only one table")
-	case !tr.PlainScan() || overSchema(tr) > 0:
+	case !tr.PlainScan() || countSchemaTables(tr) > 0:
 		return nil, notPlain
 	case tr.Tables[0].DB != table.DB || tr.Tables[0].Table.Name != table.Table:
 		return nil, doriserr.New(doriserr.Analysis, "requested database and table must consistent with sql: request [ %s.%s]and sql [%s.%s]",

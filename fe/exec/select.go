@@ -30,14 +30,14 @@ type selector struct {
 // run runs a SELECT, and returns the number of rows sent. A change of a table's schema
 // fails the query before any part of its result is sent, so the query can run again.
 func (sel *selector) run(ctx context.Context, id [16]byte, sql []byte, w *output) (int64, error) {
-	return replanning(func() (int64, error) { return sel.runOnce(ctx, id, sql, w) })
+	return retryOnSchemaChange(func() (int64, error) { return sel.runOnce(ctx, id, sql, w) })
 }
 
 // planTries is how often a statement is planned at most, if the schema of its table keeps changing.
 const planTries = 3
 
-// replanning runs a statement, and runs it again if the schema of a table has changed meanwhile.
-func replanning(run func() (int64, error)) (int64, error) {
+// retryOnSchemaChange runs a statement, and runs it again if the schema of a table has changed meanwhile.
+func retryOnSchemaChange(run func() (int64, error)) (int64, error) {
 	for try := 1; ; try++ {
 		rows, err := run()
 		if !doriserr.Is(err, doriserr.SchemaChanged) || try == planTries {
@@ -80,7 +80,7 @@ func (sel *selector) runOnce(ctx context.Context, id [16]byte, sql []byte, w *ou
 	ctx, end := w.UntilGone(ctx)
 	defer end()
 	return w.sendRows(tr, func(out dispatch.Sink) error {
-		if overSchema(tr) == len(tr.Tables) && !tr.NoTable {
+		if countSchemaTables(tr) == len(tr.Tables) && !tr.NoTable {
 			return sel.reader.querySchema(ctx, tr, out)
 		}
 		return sel.reader.withQuery(ctx, id, tr, func(r *dispatch.Query) error {
@@ -203,7 +203,7 @@ func (sel *selector) explain(ctx context.Context, id [16]byte, sql []byte, analy
 		ok, err = sel.points.readPoints(ctx, q, nil)
 	} else if ok {
 		err = sel.user.CatchUp(ctx)
-		ok = !sel.points.barred(q)
+		ok = !sel.points.isBarred(q)
 	}
 	switch {
 	case err != nil:

@@ -31,7 +31,7 @@ type (
 	AuditEntry = audit.Entry
 )
 
-// Config is what a Server works with.
+// Config has the parts of a Server.
 type Config struct {
 	Catalog  *access.Catalog
 	Cluster  *cluster.Facts
@@ -51,19 +51,19 @@ type Config struct {
 // Server makes the sessions. It is safe for concurrent use.
 type Server struct {
 	Config
-	// BadRows counts those of INSERTs.
+	// BadRows counts the bad rows of INSERTs.
 	BadRows badrows.Counters
 	// Unconverted counts the values that INSERTs made NULL or cut.
 	Unconverted atomic.Int64
 	// shortCircuits counts the SELECTs that were answered by key.
 	shortCircuits atomic.Uint64
-	// long has room for the long queries that are translated at the same time.
+	// long bounds how many long queries are translated at the same time.
 	long    chan struct{}
 	schema  localEngine
 	changes *change.Batcher
-	// formulas computes changes by key. Their table waits, so they do not queue behind queries.
+	// formulas computes changes by key. Such a change holds up its table, so it must not queue behind queries.
 	formulas localEngine
-	// constants folds those of queries, which must neither delay changes nor queue behind information_schema.
+	// constants folds the constants of queries, which must neither delay changes nor queue behind information_schema.
 	constants folder
 }
 
@@ -81,8 +81,7 @@ func (s *Server) Close() error {
 	return errors.Join(s.schema.close(), s.formulas.close(), s.constants.close())
 }
 
-// Credential implements mysql.Handler. Without a leader users log in as before, to see
-// what is wrong.
+// Credential implements mysql.Handler. It also works without a leader, so that users can log in to see what is wrong.
 func (s *Server) Credential(ctx context.Context, user string, _ net.Addr) (c mysql.Credential, found bool, err error) {
 	if err := s.Catalog.TryCatchUp(ctx); err != nil {
 		return c, false, err

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"net"
-	"slices"
 	"strings"
 	"time"
 
@@ -15,7 +14,6 @@ import (
 	"dorisgo/fe/result"
 	"dorisgo/fe/session"
 	"dorisgo/meta"
-	"dorisgo/sql/syntax"
 	"dorisgo/sql/token"
 )
 
@@ -108,7 +106,7 @@ func (s *Session) Status() mysql.Status {
 	}
 }
 
-// User is the session's user, with its variables.
+// User returns the session's user, with the user's variables.
 func (s *Session) User() *access.User { return s.user }
 
 // DB implements mysql.Session.
@@ -142,7 +140,7 @@ func (s *Session) Query(ctx context.Context, sql []byte, to result.Writer) error
 	return s.run(ctx, plain, to)
 }
 
-// refuse ends a statement that cannot run under its settings, like any other that fails.
+// refuse ends a statement whose hints or SQL mode keep it from running, as run ends a statement that fails.
 func (s *Session) refuse(sql []byte, err error) error {
 	if token.ClassifyMode(sql, s.vars.NoBackslashEscapes()) == token.Insert && !s.hasTokenComment(sql) {
 		s.vars.NextToken() // the INSERTs behind it keep their numbers when it is corrected
@@ -179,7 +177,7 @@ func (s *Session) run(ctx context.Context, sql []byte, to result.Writer) (err er
 		err = s.command(ctx, id, sql, w)
 		sql = token.WithoutSecrets(sql)
 	}
-	if class != token.Insert { // one with VALUES waits for its group on purpose, and insertSelect notes the others
+	if class != token.Insert { // an INSERT of VALUES waits for its group on purpose, and insertSelect calls noteSlow itself
 		s.noteSlow(start, id, sql, rows, err)
 	}
 	s.audit(start, id, sql, rows, false, err)
@@ -198,80 +196,5 @@ func (s *Session) endStatement(start time.Time, err error) error {
 func (s *Session) noticeDbt(sql []byte) {
 	if !s.vars.Autocommit() && s.txns.open == nil && bytes.HasPrefix(sql, []byte(`/* {"app": "dbt"`)) {
 		_ = s.vars.Set(session.ImplicitTransactions, session.Int(0)) // the variable takes this value
-	}
-}
-
-// maxHints bounds the hints of a statement. Each variable of a SET_VAR counts as one.
-const maxHints = 1024
-
-// hintsOf reads the hints of a statement, but no more than it takes to see that there are too many.
-func hintsOf(sql []byte, noBackslash bool) []token.Hint {
-	return token.Hints(sql, noBackslash, maxHints+1)
-}
-
-func applyHints(vars *session.Session, hints []token.Hint) (warnings []string, err error) {
-	if len(hints) > maxHints {
-		return nil, doriserr.New(doriserr.ExceededLimit, "a statement can have at most %d hints", maxHints)
-	}
-	for _, h := range hints {
-		more, err := vars.Hint(h)
-		if err != nil {
-			return nil, err
-		}
-		warnings = append(warnings, more...)
-	}
-	return warnings, nil
-}
-
-// beginStatement puts the hints of the next statement in force. Call endHints even if it fails.
-func (s *Session) beginStatement(hints []token.Hint) (err error) {
-	s.user.NextStatement()
-	if err := s.locks.Check(); err != nil {
-		return err
-	}
-	s.hints = hints
-	if hints != nil {
-		s.user.Warnings, err = applyHints(s.vars, hints)
-	}
-	return err
-}
-
-// preview puts the hints of a statement in force and returns its plainText. It gives no warnings, since the statement does not run yet.
-func (s *Session) preview(sql []byte) ([]byte, error) {
-	s.hints = hintsOf(sql, s.vars.NoBackslashEscapes())
-	if _, err := applyHints(s.vars, s.hints); err != nil {
-		return nil, err
-	}
-	return s.plainText(sql)
-}
-
-func (s *Session) endHints() {
-	if s.hints != nil {
-		s.hints = nil
-		s.vars.EndHints()
-	}
-}
-
-// plainText rewrites || under PIPES_AS_CONCAT, since the parsers always read it as OR.
-func (s *Session) plainText(sql []byte) ([]byte, error) {
-	if !s.vars.HasMode(session.PipesAsConcat) {
-		return sql, nil
-	}
-	return syntax.PipesAsConcat(sql, s.vars.NoBackslashEscapes())
-}
-
-// warnOfTimeLimit warns that the hint max_execution_time does not limit a write.
-func (s *Session) warnOfTimeLimit() {
-	for _, h := range s.hints {
-		if strings.EqualFold(h.Name, session.MaxExecutionTime) {
-			s.user.WarnOnce("max_execution_time limits only queries: use SET_VAR(insert_timeout = seconds) for a write")
-		}
-	}
-}
-
-// warnOfViewHints warns that a view is stored without its hints.
-func (s *Session) warnOfViewHints() {
-	if slices.ContainsFunc(s.hints, func(h token.Hint) bool { return h.Variable || strings.EqualFold(h.Name, session.MaxExecutionTime) }) {
-		s.user.Warn("a view does not keep its hints: put them in the statements that read it")
 	}
 }

@@ -91,7 +91,7 @@ func (s *Session) setValue(ctx context.Context, item ddl.SetItem) (session.Value
 	case v.Kind == ddl.StringValue, v.Kind == ddl.WordValue && (!user || !hasValue(v.Text)):
 		return session.String(v.Text), nil
 	case v.Kind == ddl.NumberValue:
-		return s.number(v.Text, user)
+		return s.parseNumber(v.Text, user)
 	case v.Kind == ddl.VariableValue:
 		return s.vars.Get(v.Text)
 	case v.Kind == ddl.UserVariableValue:
@@ -112,7 +112,7 @@ func (s *Session) setValue(ctx context.Context, item ddl.SetItem) (session.Value
 	if c.Kind() > value.Decimal {
 		return s.vars.Computed(text), nil
 	}
-	return s.number(text, user)
+	return s.parseNumber(text, user)
 }
 
 // hasValue reports whether a word is an expression, such as TRUE or CURRENT_DATE, and not a name.
@@ -122,8 +122,8 @@ func hasValue(word string) bool {
 	return err == nil && !name
 }
 
-// number converts a number to a variable's value. With warn, it warns if the conversion changes digits.
-func (s *Session) number(text string, warn bool) (session.Value, error) {
+// parseNumber converts a number to a variable's value. With warn, it warns if the conversion changes digits.
+func (s *Session) parseNumber(text string, warn bool) (session.Value, error) {
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil {
 		return session.Int(n), nil
 	}
@@ -139,7 +139,7 @@ func (s *Session) number(text string, warn bool) (session.Value, error) {
 }
 
 // localTime returns the value of an expression such as now(), whose instant has been evaluated.
-func (s *Session) localTime(ctx context.Context, expr string, instant evaluated, now time.Time) (session.Value, error) {
+func (s *Session) localTime(ctx context.Context, expr string, instant evaluation, now time.Time) (session.Value, error) {
 	at, clock := instant.Int64(0), value.Clock{Zone: s.vars.Location()}
 	if !instant.repeatable {
 		return s.vars.LocalTime(string(value.AppendDateTime(nil, clock.Local(at), instant.Type().Scale)), at), nil

@@ -5,17 +5,13 @@ import (
 	"time"
 )
 
-// sharedDeadline is the context of a session's INSERTs into groups: it ends with the
-// connection's, and when insert_timeout has passed. To arm a timer for each
-// statement and take it back costs as much as to decode a row, so one context
-// serves the statements of a while: it lives a tenth longer than insert_timeout,
-// and the next one is made when less than insert_timeout is left. A statement
-// waits for insert_timeout at least and for a tenth more at most.
+// sharedDeadline gives one context to many of a session's INSERTs into groups, because a timer for each statement
+// costs as much as decoding a row. The context ends with the connection, or a tenth later than insert_timeout, and is
+// replaced when less than insert_timeout is left. So a statement may wait for insert_timeout, and at most a tenth more.
+// Prepared reads by key have a sharedDeadline too, for query_timeout.
 //
-// Prepared reads by key have one too, for query_timeout.
-//
-// What is started under it must end by itself and not with the statement. It
-// belongs to the session's goroutine.
+// The context outlives each statement, so work that is started under it must end by itself. A sharedDeadline belongs
+// to the session's goroutine.
 type sharedDeadline struct {
 	parent  context.Context
 	timeout time.Duration

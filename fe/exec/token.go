@@ -1,7 +1,6 @@
 package exec
 
 import (
-	"maps"
 	"strconv"
 
 	"dorisgo/doriserr"
@@ -54,16 +53,15 @@ func (s *Session) hasTokenComment(sql []byte) bool {
 	return key != 0 || err != nil
 }
 
-// giveToken gives a LOAD DATA the session's next token. It comes before all else that can
-// fail, or the statements behind it would have other numbers when the batch is repeated.
+// giveToken gives a LOAD DATA the session's next token. Call it before anything else can fail, or later
+// statements would get other token numbers when their batch is repeated.
 func (s *Session) giveToken(st *ddl.LoadData, sql []byte) error {
 	if s.hasTokenComment(sql) {
 		return doriserr.New(doriserr.Unsupported, "LOAD DATA takes no token from a comment: run SET group_commit_token = 'text' before it")
 	}
 	if token := s.vars.Text("group_commit_token"); token != "" {
-		headers := map[string]string{"group_commit_token": token, "group_commit_token_number": strconv.FormatInt(s.vars.Int("group_commit_token_number"), 10)}
-		maps.Copy(headers, st.Headers)
-		st.Headers = headers
+		st.Settings["group_commit_token"] = token
+		st.Settings["group_commit_token_number"] = strconv.FormatInt(s.vars.Int("group_commit_token_number"), 10)
 		s.vars.NextToken()
 	}
 	return nil
@@ -75,7 +73,8 @@ func noToken(what string) error {
 
 // putToken gives a load a token, or none if t is zero.
 func putToken(item *bepb.LoadItem, t txn.Token, beginBy int64) {
-	if item.Token, item.BeginBy = item.Token[:0], beginBy; t.Key != 0 {
+	item.Token, item.BeginBy = item.Token[:0], beginBy
+	if t.Key != 0 {
 		id := t.RequestID()
 		item.Token = append(item.Token, id[:]...)
 	}

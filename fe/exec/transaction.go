@@ -42,10 +42,10 @@ type transaction struct {
 
 // terms say how a transaction is committed.
 type terms struct {
-	// named is the label that the client chose, if any.
+	// named holds the label that the client chose, or "".
 	named string
-	// mode and plan serve a transaction that only inserts into one table, and so is a load.
-	// Without BEGIN its mode is that of a single INSERT.
+	// mode and plan are for a transaction that only inserts into one table, and so commits as a load.
+	// Without BEGIN, the mode is that of a single INSERT.
 	mode meta.CommitMode
 	plan insertPlan
 }
@@ -70,8 +70,8 @@ func (t *transaction) info() string {
 	return "{'label':'" + t.label() + "', 'status':'PREPARE', 'txnId':''}"
 }
 
-// labeled runs a statement that may bring a label for the transaction.
-func (t *transaction) labeled(label string, run func() error) error {
+// runWithLabel runs a statement that may bring a label for the transaction.
+func (t *transaction) runWithLabel(label string, run func() error) error {
 	if label != "" && t.named != "" {
 		return doriserr.New(doriserr.Analysis, "the transaction already has label [%s]", t.named)
 	}
@@ -112,7 +112,7 @@ func (tx *transactions) mayLock(ctx context.Context, db string, t *meta.Table) e
 
 func (tx *transactions) addRows(p *insertPlan, mode meta.CommitMode, rows *block.Block, res *insert.Result, w *output) error {
 	t := tx.open
-	if err := t.labeled(p.header.Label, func() error { return t.Insert(p.table, rows) }); err != nil {
+	if err := t.runWithLabel(p.header.Label, func() error { return t.Insert(p.table, rows) }); err != nil {
 		return err
 	}
 	t.mode = min(t.mode, mode)
@@ -122,7 +122,8 @@ func (tx *transactions) addRows(p *insertPlan, mode meta.CommitMode, rows *block
 	return w.OK(uint64(res.Loaded), uint64(max(res.Filtered, len(tx.user.Warnings))), t.info())
 }
 
-// send commits the open transaction and ends it. An empty transaction has no reply. loaded counts the rows of one that was a load.
+// send commits the open transaction and ends it. reply is nil if the transaction is empty. loaded counts the rows
+// if the transaction commits as a load.
 func (tx *transactions) send(ctx context.Context, w *output) (reply *bepb.LoadReply, loaded int, err error) {
 	t := tx.open
 	defer tx.end()
@@ -149,7 +150,7 @@ func (tx *transactions) send(ctx context.Context, w *output) (reply *bepb.LoadRe
 			item.Label = t.label()
 		}
 		reply, err = tx.loader.send(ctx, table, item)
-		now := tx.loader.altered(ctx, table, err)
+		now := tx.loader.alteredTable(ctx, table, err)
 		if now == nil {
 			return reply, rows.Rows(), err
 		}
@@ -215,8 +216,8 @@ func (tx *transactions) commitAndLeave(ctx context.Context, what string, w *outp
 // transaction there is nothing to keep, as in MySQL.
 func (tx *transactions) savepoint(st *ddl.Savepoint, w *output) error {
 	set := !st.Back && !st.Forget
-	at, joined := -1, tx.join()
-	if joined {
+	at := -1
+	if joined := tx.join(); joined {
 		at = slices.IndexFunc(tx.open.savepoints, func(p savepoint) bool { return strings.EqualFold(p.name, st.Name) })
 	}
 	t := tx.open

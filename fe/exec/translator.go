@@ -60,7 +60,7 @@ func (tl *translator) withRoom(ctx context.Context, sql []byte, f func() error) 
 
 // translate translates the query q, which was parsed from sql. If q is nil, translate parses sql itself.
 func (tl *translator) translate(ctx context.Context, sql []byte, q syntax.Query, env *translate.Env) (tr *translate.Translated, err error) {
-	tables := &readable{user: tl.user, catchUp: sync.OnceValue(func() error { return tl.user.CatchUp(ctx) })}
+	tables := &readableCatalog{user: tl.user, catchUp: sync.OnceValue(func() error { return tl.user.CatchUp(ctx) })}
 	env.Catalog = tables
 	if env.Files == nil {
 		env.Files = func(call *logical.FileCall) error { return tl.bindFiles(ctx, call) }
@@ -120,17 +120,17 @@ func (tl *translator) seesPlan(tr *translate.Translated) bool {
 	return true
 }
 
-// readable shows a query only the tables that the user may read, so that no error names the columns of other tables.
-type readable struct {
+// readableCatalog shows a query only the tables that the user may read, so that no error names the columns of other tables.
+type readableCatalog struct {
 	user *access.User
 	// catchUp waits for the catalog at the first table, so that a query without tables does not wait.
 	catchUp func() error
-	// refused is why the first table that was refused cannot be read.
+	// refused holds the error for the first table that the user may not read.
 	refused error
 }
 
 // Table implements translate.Catalog.
-func (r *readable) Table(db, name string) (t *meta.Table, database bool) {
+func (r *readableCatalog) Table(db, name string) (t *meta.Table, database bool) {
 	if !show.NeedsCatalog(db, name) {
 		return show.SchemaTable(db, name), true
 	}

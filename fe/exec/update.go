@@ -7,14 +7,11 @@ import (
 	"fmt"
 	"slices"
 
-	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/fe/change"
 	"dorisgo/fe/dispatch"
 	"dorisgo/meta"
 	"dorisgo/query/duck"
-	"dorisgo/query/point"
-	"dorisgo/rpc/bepb"
 	"dorisgo/sql/logical"
 	"dorisgo/sql/syntax"
 	"dorisgo/sql/translate"
@@ -57,7 +54,7 @@ func (up *updater) run(ctx context.Context, id [16]byte, sql []byte, w *output) 
 	defer cancel()
 	ctx, end := w.UntilGone(ctx)
 	defer end()
-	return replanning(func() (int64, error) { return up.runOnce(ctx, id, sql, w) })
+	return retryOnSchemaChange(func() (int64, error) { return up.runOnce(ctx, id, sql, w) })
 }
 
 func (up *updater) runOnce(ctx context.Context, id [16]byte, sql []byte, w *output) (int64, error) {
@@ -159,8 +156,7 @@ func (up *updater) runUpdate(ctx context.Context, id [16]byte, u *boundUpdate) (
 			return n, syntax.ErrTooLong
 		}
 	}
-	joined := up.txns.join()
-	if !joined {
+	if joined := up.txns.join(); !joined {
 		return up.updateUnderLease(ctx, id, u)
 	}
 	tr, err := up.translateFor(ctx, u, u.Query(0))
@@ -184,8 +180,7 @@ func (up *updater) runStep(ctx context.Context, t *meta.Table, step *change.Step
 			up.warnShortYear(step.ShortYear())
 		}
 	}()
-	joined := up.txns.join()
-	if !joined {
+	if joined := up.txns.join(); !joined {
 		n, reply, err := up.srv.changes.Commit(ctx, change.Request{Steps: []*change.Step{step}, Label: label, Visible: up.visibleWait()})
 		up.loader.noteCommit(reply)
 		return n, err
@@ -193,7 +188,7 @@ func (up *updater) runStep(ctx context.Context, t *meta.Table, step *change.Step
 	if err := up.awaitAcknowledged(ctx, t); err != nil {
 		return n, err
 	}
-	err = up.txns.open.labeled(label, func() (err error) {
+	err = up.txns.open.runWithLabel(label, func() (err error) {
 		n, err = up.txns.open.Do(ctx, step)
 		return err
 	})
@@ -265,39 +260,6 @@ func (up *updater) updateInBulk(ctx context.Context, lease *dispatch.Lease, u *b
 	}
 	up.warnShortYear(b.result.ShortYear)
 	return change.Counts{Matched: b.result.Loaded, Changed: b.result.Loaded, Affected: b.result.Loaded}, lease.Wrote(b.outcome, b.result.Filtered)
-}
-
-// changeStore implements change.Store: it reads rows by key, and writes them under a lease.
-type changeStore struct{ srv *Server }
-
-func (c changeStore) Rows(ctx context.Context, t *meta.Table, keys *block.Block) (*block.Block, error) {
-	n := keys.Rows()
-	if n <= point.MaxRows {
-		read := &point.Read{Table: t, Columns: t.Stored(), Selection: point.Selection{Keys: keys}}
-		if err := c.srv.Dispatch.Lookup(ctx, nil, read); err != nil || !read.TooLarge {
-			return read.Rows, err
-		}
-	}
-	if n <= 1 {
-		return nil, change.ErrTooLarge
-	}
-	rows := block.New(t.Types())
-	for _, half := range []*block.Block{keys.Slice(0, n/2), keys.Slice(n/2, n)} {
-		part, err := c.Rows(ctx, t, half)
-		if err != nil {
-			return nil, err
-		}
-		if rows.Bytes()+part.Bytes() > change.MaxBytes {
-			return nil, change.ErrTooLarge
-		}
-		rows.AppendBlock(part)
-	}
-	return rows, nil
-}
-
-func (c changeStore) UnderLease(ctx context.Context, r change.Lease, compute func(context.Context, func(*meta.Table, *block.Block)) error) (*bepb.LoadReply, error) {
-	request := dispatch.LeaseRequest{Read: r.Read, Blind: r.Blind, Label: r.Label, Visible: r.Visible, Earlier: r.Earlier}
-	return c.srv.Dispatch.WithLease(ctx, request, func(ctx context.Context, t *dispatch.Lease) error { return compute(ctx, t.Write) })
 }
 
 // explain shows how an UPDATE or DELETE finds its rows.

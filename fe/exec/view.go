@@ -79,11 +79,11 @@ func (ve *viewEditor) store(ctx context.Context, st *ddl.PutView, v *meta.Table)
 
 // build checks a view's query with the user's privileges, and finds its columns.
 func (ve *viewEditor) build(ctx context.Context, db string, st *ddl.PutView) (*meta.Table, error) {
+	ctx, cancel := context.WithTimeout(ctx, admin.ChangeTimeout)
+	defer cancel()
 	if st.On != "" {
 		return ve.buildMaterialized(ctx, db, st)
 	}
-	ctx, cancel := context.WithTimeout(ctx, admin.ChangeTimeout)
-	defer cancel()
 	text, env := st.Query, ve.translator.env()
 	env.AnyGrouped, env.ShowHidden, env.Files = false, false, refuseFilesInView
 	tr, err := ve.translateStored(ctx, text, env)
@@ -149,13 +149,13 @@ const (
 	maxWaitingViewBytes = 4 << 20
 )
 
-// waitingView is a statement of a dump, with the database that was the session's.
+// waitingView holds a statement of a dump, and the session's database at the time of the statement.
 type waitingView struct {
 	*ddl.PutView
 	sessionDB string
 }
 
-// unfitQuery are the errors for which a dump goes on without a view.
+// unfitQuery lists the kinds of errors after which a dump goes on without the view.
 var unfitQuery = []doriserr.Kind{doriserr.Unsupported, doriserr.Parse, doriserr.Analysis, doriserr.UnknownTable, doriserr.UnknownColumn, doriserr.InvalidView}
 
 // leaveOut warns of a view that cannot be created now, and keeps it for another try.
@@ -170,7 +170,7 @@ func (ve *viewEditor) leaveOut(st *ddl.PutView, why error) {
 	}
 }
 
-// createWaiting follows each view that a dump creates.
+// createWaiting tries again to create the waiting views. It runs after each view that a dump creates.
 func (ve *viewEditor) createWaiting(ctx context.Context) {
 	defer func(db string) { ve.vars.DB = db }(ve.vars.DB)
 	for before := 0; len(ve.waiting) != before; {
@@ -178,7 +178,7 @@ func (ve *viewEditor) createWaiting(ctx context.Context) {
 		ve.waiting = slices.DeleteFunc(ve.waiting, func(w waitingView) bool {
 			ve.vars.DB = w.sessionDB
 			v, err := ve.build(ctx, w.Name.DB, w.PutView)
-			if err != nil || ve.user.CheckStatement(w.PutView) != nil || ve.store(ctx, w.PutView, v) != nil {
+			if stored := err == nil && ve.user.CheckStatement(w.PutView) == nil && ve.store(ctx, w.PutView, v) == nil; !stored {
 				return false // the warning that it is left out still holds
 			}
 			ve.user.Warn("view '" + w.Name.Table + "' was left out, and has been created now")
@@ -189,8 +189,6 @@ func (ve *viewEditor) createWaiting(ctx context.Context) {
 
 // buildMaterialized checks the query of a materialized view, and finds its columns. The result has its Base.
 func (ve *viewEditor) buildMaterialized(ctx context.Context, db string, st *ddl.PutView) (*meta.Table, error) {
-	ctx, cancel := context.WithTimeout(ctx, admin.ChangeTimeout)
-	defer cancel()
 	on := meta.Scope{DB: db, Table: st.On}
 	if err := cmp.Or(ve.user.CatchUp(ctx), ve.user.Check("SELECT", on), ve.user.Check("ALTER TABLE", on), meta.CheckNotRejected(st.On)); err != nil {
 		return nil, err

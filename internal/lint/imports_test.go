@@ -156,7 +156,7 @@ func TestStoringRowsKnowsNoProtocol(t *testing.T) {
 			t.Errorf("%s depends on %s, %v: give it a typed option, and leave the protocol to its callers", pkg, found, err)
 		}
 		files, _ := filepath.Glob(filepath.Join("..", "..", pkg, "*.go"))
-		names := regexp.MustCompile(banned.names)
+		names, texts := regexp.MustCompile(banned.names), regexp.MustCompile(`(?i)header|direct write|kafka|routine load`)
 		for _, path := range files {
 			file, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
 			if err != nil {
@@ -165,6 +165,9 @@ func TestStoringRowsKnowsNoProtocol(t *testing.T) {
 			for n := range ast.Preorder(file) {
 				if id, ok := n.(*ast.Ident); ok && names.MatchString(id.Name) {
 					t.Errorf("%s has the name %s: say what the code does, not for which protocol", path, id.Name)
+				}
+				if text, ok := n.(*ast.BasicLit); ok && texts.MatchString(text.Value) && filepath.Base(path) != "metrics.go" {
+					t.Errorf("%s has the text %s: leave that to the protocol's package", path, text.Value)
 				}
 			}
 		}

@@ -8,7 +8,7 @@ func init() {
 		{"point: a shape hides no operand", "query/point/plan.go", `!= e.Source().Text`, `+e.Source().Text == ""`, "query/point", "TestOnlyLiteralOperandsArePlanned"},
 		{"point: NULL is in no range", "query/point/selection.go", `slices.Concat(prefix, afterNull)`, `prefix`, "query/point", "TestWhere"},
 		{"point: held versions are read", "query/point/read.go", `cmp.Or(at[p.ID], v.Visible)`, `v.Visible`, "test/testcluster", "TestShortCircuit"},
-		{"point: a kept plan is checked", "fe/exec/point.go", `err != nil || pr.barred(q) {`, `err != nil {`, "test/testcluster", "TestShortCircuit"},
+		{"point: a kept plan is checked", "fe/exec/point.go", `err != nil || pr.isBarred(q) {`, `err != nil {`, "test/testcluster", "TestShortCircuit"},
 		{"point: a prepared read stays in its database", "fe/exec/prepared.go", `k.db != pr.vars.DB || `, ``, "test/testcluster", "TestPreparedReadByKey"},
 		{"queries obey NO_BACKSLASH_ESCAPES", "fe/exec/translator.go", `ParseQuery(string(sql), tl.vars.NoBackslashEscapes())`, `ParseQuery(string(sql), false)`, "test/testcluster", "TestShortCircuit"},
 		{"riders have the same hints", "fe/exec/riders.go", ` || !slices.Equal(hintsOf(next.SQL, noBackslash), in.hints)`, ``, "fe/exec", "TestRiders"},

@@ -1247,9 +1247,9 @@ type LoadDataHead struct {
 	// The user, whose privilege the FE has checked, and the client's host:port.
 	User   string `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`
 	Client string `protobuf:"bytes,4,opt,name=client,proto3" json:"client,omitempty"`
-	// Headers of a Stream Load.
+	// The settings of a LOAD DATA, or with stream_load the client's HTTP headers. The field's name is frozen.
 	Headers map[string][]byte `protobuf:"bytes,5,rep,name=headers,proto3" json:"headers,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// stream_load asks for a Stream Load in every respect, without the manners of LOAD DATA.
+	// stream_load says that the load is a Stream Load, and not a LOAD DATA.
 	StreamLoad    bool `protobuf:"varint,6,opt,name=stream_load,json=streamLoad,proto3" json:"stream_load,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -101,7 +101,7 @@ type BackendClient interface {
 	// reports what it wrote, the FE orders the commit, the BE reports the outcome. A
 	// stream that ends before the order aborts the transaction.
 	Insert(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[InsertRequest, InsertReply], error)
-	// LoadData is a Stream Load whose body an FE passes on. The FE sends the head, the
+	// LoadData runs a load whose file an FE passes on. The FE sends the head, the
 	// BE asks for the body with an empty reply, and its second reply is the outcome.
 	LoadData(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[LoadDataRequest, LoadDataReply], error)
 	// DirectWrite is a request in another product's protocol that an FE passes on. There is one reply,
@@ -522,7 +522,7 @@ type BackendServer interface {
 	// reports what it wrote, the FE orders the commit, the BE reports the outcome. A
 	// stream that ends before the order aborts the transaction.
 	Insert(grpc.BidiStreamingServer[InsertRequest, InsertReply]) error
-	// LoadData is a Stream Load whose body an FE passes on. The FE sends the head, the
+	// LoadData runs a load whose file an FE passes on. The FE sends the head, the
 	// BE asks for the body with an empty reply, and its second reply is the outcome.
 	LoadData(grpc.BidiStreamingServer[LoadDataRequest, LoadDataReply]) error
 	// DirectWrite is a request in another product's protocol that an FE passes on. There is one reply,

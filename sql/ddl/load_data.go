@@ -13,11 +13,11 @@ import (
 type LoadData struct {
 	Name TableName
 	File string
-	// Headers are the clauses and properties as headers of a Stream Load.
-	Headers map[string]string
+	// Settings has the clauses and properties, by the names under which be/streamload parses them.
+	Settings map[string]string
 }
 
-// loadProperties are the headers that PROPERTIES may set.
+// loadProperties are the settings that PROPERTIES may set.
 var loadProperties = []string{"enclose", "escape", "exec_mem_limit", "max_filter_ratio", "partial_columns", "strict_mode", "timeout", "timezone", "trim_double_quotes"}
 
 // loadData reads what follows LOAD.
@@ -29,56 +29,56 @@ func (p *parser) loadData() Statement {
 		p.fail(doriserr.New(doriserr.Unsupported, "LOAD DATA from a file on the server is not supported: use LOAD DATA LOCAL INFILE"))
 	}
 	p.expect("LOCAL", "INFILE")
-	s := &LoadData{File: p.str(), Headers: map[string]string{}}
+	s := &LoadData{File: p.str(), Settings: map[string]string{}}
 	if word := p.acceptOne("REPLACE", "IGNORE"); word != "" {
 		p.unsupported("LOAD DATA with " + word)
 	}
 	p.expect("INTO", "TABLE")
 	s.Name = p.table()
 	if p.acceptOne("PARTITION", "PARTITIONS") != "" {
-		s.Headers["partitions"] = strings.Join(p.names(), ",")
+		s.Settings["partitions"] = strings.Join(p.names(), ",")
 	} else if p.accept("TEMPORARY", "PARTITION") || p.accept("TEMPORARY", "PARTITIONS") {
-		s.Headers["temporary_partitions"] = strings.Join(p.names(), ",")
+		s.Settings["temporary_partitions"] = strings.Join(p.names(), ",")
 	}
 	if p.accept("CHARACTER", "SET") {
 		if name := p.nameOrString(); !strings.HasPrefix(strings.ToLower(name), "utf8") {
 			p.unsupported("LOAD DATA in CHARACTER SET " + name)
 		}
 	}
-	p.fileFormat(s.Headers)
+	p.fileFormat(s.Settings)
 	if columns := slices.Concat(p.loadFields(), p.loadAssignments()); len(columns) > 0 {
-		s.Headers["columns"] = strings.Join(columns, ", ")
+		s.Settings["columns"] = strings.Join(columns, ", ")
 	}
 	for _, prop := range p.optionalProperties() {
 		key := strings.ToLower(prop.Key)
 		if !slices.Contains(loadProperties, key) {
 			p.fail(doriserr.New(doriserr.BadProperty, "unknown property %s: LOAD DATA takes %s", prop.Key, strings.Join(loadProperties, ", ")))
 		}
-		s.Headers[key] = prop.Value
+		s.Settings[key] = prop.Value
 	}
 	return s
 }
 
 // fileFormat reads the clauses FIELDS, LINES and IGNORE.
-func (p *parser) fileFormat(headers map[string]string) {
+func (p *parser) fileFormat(settings map[string]string) {
 	for more := p.acceptOne("FIELDS", "COLUMNS") != ""; more; more = p.isWord("TERMINATED", "OPTIONALLY", "ENCLOSED", "ESCAPED") {
 		switch {
 		case p.accept("OPTIONALLY", "ENCLOSED", "BY"), p.accept("ENCLOSED", "BY"):
-			headers["enclose"] = p.str()
+			settings["enclose"] = p.str()
 		case p.accept("ESCAPED", "BY"):
-			headers["escape"] = p.str()
+			settings["escape"] = p.str()
 		default:
-			headers["column_separator"] = p.terminator()
+			settings["column_separator"] = p.terminator()
 		}
 	}
 	if p.accept("LINES") {
 		if p.isWord("STARTING") {
 			p.unsupported("LINES STARTING BY")
 		}
-		headers["line_delimiter"] = p.terminator()
+		settings["line_delimiter"] = p.terminator()
 	}
 	if p.accept("IGNORE") {
-		headers["skip_lines"] = strconv.FormatInt(p.integer(), 10)
+		settings["skip_lines"] = strconv.FormatInt(p.integer(), 10)
 		if !p.accept("ROWS") {
 			p.expect("LINES")
 		}
@@ -136,7 +136,7 @@ func (p *parser) loadAssignments() (list []string) {
 	return list
 }
 
-// variablesAsFields writes an expression as the columns header takes it: @x is `@x`,
+// variablesAsFields writes an expression as the setting "columns" takes it: @x is `@x`,
 // comments are gone, and strings do not depend on the SQL mode.
 func (p *parser) variablesAsFields(expr []byte) string {
 	var out []byte

@@ -8,7 +8,7 @@ import (
 
 func TestLoadData(t *testing.T) {
 	const head = "load data local infile 'f' into table d.t "
-	for clauses, headers := range map[string]map[string]string{
+	for clauses, settings := range map[string]map[string]string{
 		"": {},
 		`partition (p, q) columns terminated by '\t' lines terminated by '\\x01' ignore 2 lines`: {
 			"partitions": "p,q", "column_separator": "\t", "line_delimiter": `\x01`, "skip_lines": "2",
@@ -17,7 +17,7 @@ func TestLoadData(t *testing.T) {
 		"(a, b) set (c = f(a, b), d = a >= 1)":                                                  {"columns": "`a`, `b`, `c` = f(a, b), `d` = a >= 1"},
 		"(@x, @x) set c = @x/* , */+'@x' properties ('Strict_Mode' = 'true')":                   {"columns": "`@ 0`, `@x`, `c` = `@x` +'@x'", "strict_mode": "true"},
 	} {
-		if got, err := Parse(head + clauses); err != nil || !reflect.DeepEqual(got, &LoadData{TableName{"d", "t"}, "f", headers}) {
+		if got, err := Parse(head + clauses); err != nil || !reflect.DeepEqual(got, &LoadData{TableName{"d", "t"}, "f", settings}) {
 			t.Errorf("%s: %+v, %v", clauses, got, err)
 		}
 	}

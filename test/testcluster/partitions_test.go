@@ -167,7 +167,7 @@ func TestAStreamOutlastsADrop(t *testing.T) {
 	created(s, "d", "k INT", "DUPLICATE KEY(k) AUTO PARTITION BY LIST(k) (PARTITION a VALUES IN (1), PARTITION b VALUES IN (2))")
 	load := func(id byte, steps ...any) error {
 		table := c.table(t, "d", "t")
-		_, err := c.BEs[0].Node.Writer.Normal(t.Context(), &write.NormalLoad{
+		_, err := c.BEs[0].Node.Writer.TxnCommit(t.Context(), &write.TxnLoad{
 			Table: table, Label: fmt.Sprint(id), RequestID: [16]byte{id}, Timeout: time.Minute,
 			Blocks: &streamOf{s, table, steps},
 		})

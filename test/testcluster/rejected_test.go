@@ -57,7 +57,7 @@ func TestNoCommitWithoutBadRows(t *testing.T) {
 	good, notKept := block.New(plan.Table.Types()), errors.New("not kept")
 	good.Col(0).AppendInt64(1)
 	good.EndRow()
-	_, err = node.Writer.Normal(t.Context(), &write.NormalLoad{
+	_, err = node.Writer.TxnCommit(t.Context(), &write.TxnLoad{
 		Table: plan.Table, Label: "l", RequestID: [16]byte{1}, Timeout: time.Minute, Blocks: &onlyBlock{good},
 		Written: func() (int64, error) { return 1, notKept },
 	})

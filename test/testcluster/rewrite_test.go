@@ -350,7 +350,7 @@ func (r *rewriting) streams() {
 			b.EndRow()
 			return b, nil
 		}
-		_, err := node.Writer.Normal(r.t.Context(), &write.NormalLoad{
+		_, err := node.Writer.TxnCommit(r.t.Context(), &write.TxnLoad{
 			Table: t, Label: "stream", Timeout: time.Minute, Blocks: blocksOf(next),
 		})
 		r.must(err)

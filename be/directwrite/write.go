@@ -1,0 +1,93 @@
+package directwrite
+
+import (
+	"context"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"dorisgo/be/ingest"
+	"dorisgo/doriserr"
+	"dorisgo/load/record"
+	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
+)
+
+// tablesAtOnce is how many of a request's tables wait for their groups at the same time.
+const tablesAtOnce = 16
+
+// DeadlineHint is the value for ingest.Config.DeadlineHint. Package direct sets that deadline.
+const DeadlineHint = ", which is a minute for a direct write"
+
+// Write stores the rows of a request. It either calls r.Done, or fails without having stored a row.
+func (s *Service) Write(ctx context.Context, r *Request) (err error) {
+	defer doriserr.Catch(s.pipeline.Logger, &err)
+	if err := ingest.CheckMode(r.Head.Mode); err != nil {
+		return err
+	}
+	var body requestBody
+	defer body.release()
+	if err := body.receive(ctx, s.pipeline, r); err != nil {
+		return err
+	}
+	db := r.Head.Db
+	b, err := body.decode(ctx, func(b *record.Batch) error {
+		b.Find = func(table string) *meta.Table { return s.writer.Tables.Find(db, table) }
+		b.Stored = func() []*meta.Table {
+			d, ok := s.writer.Tables.Catalog.Database(db)
+			return slices.DeleteFunc(s.writer.Tables.Catalog.Tables(), func(t *meta.Table) bool { return !ok || t.DBID != d.ID })
+		}
+		return r.Decode(b)
+	})
+	if err != nil {
+		return err
+	}
+	defer b.Release()
+	parts, err := s.prepareAll(ctx, r.Head, b)
+	if err != nil {
+		return err
+	}
+	s.reportTableless(ctx, r.Head, b, parts)
+	parts = slices.DeleteFunc(parts, func(p tablePart) bool { return p.plan == nil })
+	if len(parts) == 1 {
+		parts[0].store(ctx)
+	} else {
+		var loads errgroup.Group
+		loads.SetLimit(tablesAtOnce)
+		for i := range parts {
+			loads.Go(func() error { parts[i].store(ctx); return nil })
+		}
+		_ = loads.Wait() // each table has its own error
+	}
+	r.Done(b)
+	return nil
+}
+
+// prepareAll makes all tables ready before any table gets a row. Otherwise a client that retries after an error would
+// repeat the rows of the earlier tables.
+func (s *Service) prepareAll(ctx context.Context, h *bepb.DirectHead, b *record.Batch) ([]tablePart, error) {
+	parts, denied := make([]tablePart, len(b.Tables)), 0
+	b.Qualify(string(h.SentDb))
+	for i, t := range b.Tables {
+		p := &parts[i]
+		*p = tablePart{s: s, head: h, records: b, table: t, rows: t.Rows}
+		err := s.prepare(ctx, p)
+		switch {
+		case doriserr.Is(err, doriserr.NoPrivilege), doriserr.Is(err, doriserr.NoDatabasePrivilege):
+			denied++
+			if denied == len(parts) {
+				return nil, err
+			}
+			p.rejectAll(err.Error())
+		case err != nil:
+			return nil, err
+		case p.plan == nil:
+			p.rejectAll(p.refusal)
+		default:
+			if err := s.addDistantPartitions(ctx, p); err != nil {
+				return nil, asRetryable(p, err)
+			}
+		}
+	}
+	return parts, nil
+}
