@@ -13,7 +13,6 @@ import (
 	"dorisgo/be/ingest"
 	"dorisgo/be/kafka"
 	berpc "dorisgo/be/rpc"
-	"dorisgo/be/streamload"
 	"dorisgo/be/write"
 	"dorisgo/internal/tcp"
 	"dorisgo/load/errlog"
@@ -54,7 +53,6 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 	o.Tables, o.Store, o.Registerer, o.Logger = n.Resolver, n.Writer, n.Metrics.Registry(), n.log
 	o.Compile, o.OpenParquet = n.Expressions.Compile, n.Expressions.OpenParquet
 	o.ErrorURL = behttp.ErrorURL(net.JoinHostPort(cfg.Host, strconv.Itoa(tcp.Port(cfg.HTTP))), cfg.HTTPS)
-	o.TimeoutHint, o.DeadlineHint = streamload.TimeoutHint, directwrite.DeadlineHint
 	o.Finished = func(r *ingest.Result) {
 		n.loads.Count(r.DB, r.Table, r.Start, r.Counts.Loaded, r.Stored())
 		if (cfg.RecordLoads == nil || cfg.RecordLoads()) && (!r.OnlyForErrorLog || r.ErrorURL != "") {

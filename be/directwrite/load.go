@@ -52,6 +52,7 @@ func (p *tablePart) open(mode meta.CommitMode) (*partSource, error) {
 	err := p.s.pipeline.Open(&d.load, ingest.Request{
 		DB: p.head.Db, Table: p.table.Name, User: ingest.User{Name: p.head.User}, ClientAddr: p.head.Client,
 		Authorized: true, Length: max(p.table.Bytes, 1), Options: &d.options, // bind has checked the privilege
+		DeadlineHint: ", which is a minute for a direct write", // package direct sets that deadline
 	})
 	return d, cmp.Or(err, d.load.Limits.CheckBody(d.load.Length, false))
 }

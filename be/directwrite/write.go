@@ -16,9 +16,6 @@ import (
 // tablesAtOnce is how many of a request's tables wait for their groups at the same time.
 const tablesAtOnce = 16
 
-// DeadlineHint is the value for ingest.Config.DeadlineHint. Package direct sets that deadline.
-const DeadlineHint = ", which is a minute for a direct write"
-
 // Write stores the rows of a request. It either calls r.Done, or fails without having stored a row.
 func (s *Service) Write(ctx context.Context, r *Request) (err error) {
 	defer doriserr.Catch(s.pipeline.Logger, &err)

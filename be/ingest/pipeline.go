@@ -50,9 +50,6 @@ type Config struct {
 	MemoryWait  time.Duration
 	// MaxOpenLoads bounds the loads that run at a time.
 	MaxOpenLoads int64
-	// TimeoutHint ends the error of a load that reaches Options.Timeout, and DeadlineHint that of a load that
-	// reaches its caller's deadline. Only the protocols know how these limits are set.
-	TimeoutHint, DeadlineHint string
 	// Registerer takes the metrics, and may be nil.
 	Registerer prometheus.Registerer
 	// Finished, unless it is nil, is called on the goroutine of each known user's load that ends. It must not block.

@@ -82,6 +82,9 @@ type Request struct {
 	Length int64
 	// ClientAddr is the client's host:port. Host is the address by which the client reached this backend, if it did.
 	ClientAddr, Host string
+	// TimeoutHint ends the error of a load that reaches Options.Timeout, and DeadlineHint that of a load that
+	// reaches its caller's deadline. Only the protocols know how these limits are set.
+	TimeoutHint, DeadlineHint string
 	*Options
 
 	// Limits and id are set by Open.

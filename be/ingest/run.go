@@ -50,9 +50,9 @@ func (l *Load) Run(ctx context.Context, src Source) error {
 	if err != nil && !doriserr.Is(err, doriserr.Unknown) && !time.Now().Before(deadline) &&
 		(errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)) {
 		if callerEnds {
-			return doriserr.New(doriserr.Timeout, "load timeout: the request reached its time limit%s", l.p.DeadlineHint)
+			return doriserr.New(doriserr.Timeout, "load timeout: the request reached its time limit%s", l.DeadlineHint)
 		}
-		return doriserr.New(doriserr.Timeout, "load timeout: the load took longer than %s%s", l.Timeout, l.p.TimeoutHint)
+		return doriserr.New(doriserr.Timeout, "load timeout: the load took longer than %s%s", l.Timeout, l.TimeoutHint)
 	}
 	return err
 }

@@ -23,8 +23,6 @@ const (
 	deadlineSlack = 200 * time.Millisecond
 	// failedIdle is how long a load that has failed waits for a sender who pauses.
 	failedIdle = time.Second
-	// TimeoutHint is the value for ingest.Config.TimeoutHint.
-	TimeoutHint = ", see header timeout"
 )
 
 // body reads a load's bytes as the transport delivers them. It counts, times and limits the bytes, and turns the
@@ -77,7 +75,7 @@ func (b *body) Read(p []byte) (n int, err error) {
 	case err == nil, errors.Is(err, io.EOF):
 		return n, err
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return n, doriserr.New(doriserr.Timeout, "load timeout: the body did not arrive in time"+TimeoutHint)
+		return n, doriserr.New(doriserr.Timeout, "load timeout: the body did not arrive in time%s", b.load.TimeoutHint)
 	case b.load.Length >= 0 && errors.Is(err, io.ErrUnexpectedEOF):
 		return n, &ingest.CodedError{Code: "NETWORK_ERROR", Text: "receive body don't equal with body bytes"}
 	}

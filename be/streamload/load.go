@@ -70,6 +70,9 @@ func Open(p *ingest.Pipeline, r Request) (*Load, error) {
 	l := &Load{p: p, kind: r.Kind, header: r.Header, cache: r.Cache, setup: r.Cache.take()}
 	s := &l.settings
 	err := p.Open(&l.load, ingest.Request{DB: r.DB, Table: r.Table, Length: r.Length, ClientAddr: r.ClientAddr, Host: r.Host, Options: &s.Options})
+	if r.Kind != LoadData {
+		l.load.TimeoutHint = ", see header timeout"
+	}
 	if err == nil {
 		err = l.parse(&r)
 	}

@@ -73,7 +73,7 @@ func (s *oneTable) Plan(context.Context, string, string) (*write.Plan, error) {
 func newPipeline(t *testing.T, finished func(*ingest.Result)) (*ingest.Pipeline, *oneTable) {
 	t.Helper()
 	store := &oneTable{t: t, table: loadtest.Table(t, loadtest.T3), uses: map[*block.Block]int{}}
-	p := ingest.NewPipeline(ingest.Config{Tables: store, Store: store, TimeoutHint: TimeoutHint, Finished: finished, Logger: slog.New(slog.DiscardHandler)})
+	p := ingest.NewPipeline(ingest.Config{Tables: store, Store: store, Finished: finished, Logger: slog.New(slog.DiscardHandler)})
 	return p, store
 }
 
