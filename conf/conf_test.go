@@ -272,6 +272,31 @@ func TestSet(t *testing.T) {
 	}
 }
 
+func TestAuto(t *testing.T) {
+	const key = "group_commit_interval_ms_default_value"
+	c := DefaultFE()
+	for _, tt := range []struct {
+		val, shown string
+		want       error
+	}{
+		{"AUTO", "auto", nil},
+		{"-1", "auto", ErrBadValue},
+		{"soon", "auto", ErrBadValue},
+		{"200", "200", nil},
+	} {
+		err := c.Set(key, tt.val)
+		if e, _ := c.Lookup(key); !errors.Is(err, tt.want) || e.Value != tt.shown || c.IntervalMs.IsAuto() != (tt.shown == "auto") {
+			t.Errorf("%s gives %q and %v, want %q and %v", tt.val, e.Value, err, tt.shown, tt.want)
+		}
+	}
+	if _, err := c.Load(Source{Sets: []string{key + "=auto"}}); err != nil || !c.IntervalMs.IsAuto() {
+		t.Errorf("--set gives %s and %v", &c.IntervalMs, err)
+	}
+	if err := c.Set("group_commit_data_bytes_default_value", "auto"); !errors.Is(err, ErrBadValue) {
+		t.Errorf("another key takes auto: %v", err)
+	}
+}
+
 func TestParseSize(t *testing.T) {
 	for _, tt := range []struct {
 		text string

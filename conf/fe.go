@@ -69,7 +69,7 @@ type FE struct {
 
 	_ struct{} `section:"Group commit"`
 
-	IntervalMs   Int  `key:"group_commit_interval_ms_default_value" default:"10000" range:"1..2147483647" mutable:"true" doc:"group_commit_interval_ms of new tables that do not set it"`
+	IntervalMs   Int  `key:"group_commit_interval_ms_default_value" default:"10000" range:"1..2147483647" auto:"true" mutable:"true" doc:"group_commit_interval_ms of new tables that do not set it: a number of milliseconds, or [auto](group-commit.md#choose-an-interval). Set the same value on every frontend"`
 	DataBytes    Int  `key:"group_commit_data_bytes_default_value" default:"67108864" range:"1..2147483647" mutable:"true" doc:"group_commit_data_bytes of new tables that do not set it"`
 	BEForward    Bool `key:"enable_group_commit_streamload_be_forward" default:"false" mutable:"true" doc:"set this if clients reach the backends through a load balancer (a public or private endpoint). The backend that receives a group commit Stream Load then forwards it to the backend that collects the table's groups. Set this key on the backends too"`
 	ToFollowers  Bool `key:"enable_forward_group_commit_stream_load_to_follower" default:"false" mutable:"true" doc:"have the followers take turns to check and redirect group commit Stream Loads, whichever frontend receives them. This takes work off the leader"`

@@ -127,10 +127,17 @@ func (f *field) limits(tag reflect.StructTag) {
 	if c := tag.Get("choices"); c != "" {
 		f.choices = strings.Split(c, ",")
 	}
+	if i, ok := f.at.(*Int); ok {
+		i.takesAuto = tag.Get("auto") != ""
+	}
 }
 
 func (f *field) set(text string) error {
 	text = strings.TrimSpace(text)
+	if i, ok := f.at.(*Int); ok && i.takesAuto && strings.EqualFold(text, autoWord) {
+		i.v.Store(autoNumber)
+		return nil
+	}
 	if f.choices != nil {
 		i := slices.IndexFunc(f.choices, func(c string) bool { return strings.EqualFold(c, text) })
 		if i < 0 {

@@ -11,10 +11,23 @@ import (
 )
 
 // Int is an integer key.
-type Int struct{ v atomic.Int64 }
+type Int struct {
+	v atomic.Int64
+	// takesAuto says that the key also takes the word auto.
+	takesAuto bool
+}
 
-// Get is the present value.
+// The word auto, and the number that stands for it.
+const (
+	autoWord   = "auto"
+	autoNumber = -1
+)
+
+// Get is the present value, or -1 for auto.
 func (i *Int) Get() int64 { return i.v.Load() }
+
+// IsAuto reports whether the key is set to the word auto.
+func (i *Int) IsAuto() bool { return i.takesAuto && i.v.Load() == autoNumber }
 
 // Int is the value as an int.
 func (i *Int) Int() int { return int(i.v.Load()) }
@@ -25,10 +38,18 @@ func (i *Int) Seconds() time.Duration { return time.Duration(i.v.Load()) * time.
 // Millis is the value of a key that counts milliseconds.
 func (i *Int) Millis() time.Duration { return time.Duration(i.v.Load()) * time.Millisecond }
 
-func (i *Int) String() string { return strconv.FormatInt(i.v.Load(), 10) }
+func (i *Int) String() string {
+	if i.IsAuto() {
+		return autoWord
+	}
+	return strconv.FormatInt(i.v.Load(), 10)
+}
 
 func (i *Int) parse(text string) (func(), float64, error) {
 	n, err := strconv.ParseInt(text, 10, 64)
+	if err != nil && i.takesAuto {
+		return nil, 0, fmt.Errorf("%q is neither an integer nor %s", text, autoWord)
+	}
 	if err != nil {
 		return nil, 0, fmt.Errorf("%q is not an integer", text)
 	}

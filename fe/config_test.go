@@ -27,3 +27,13 @@ func TestSetInVain(t *testing.T) {
 		t.Errorf("these differ: %q", got)
 	}
 }
+
+func TestDefaultInterval(t *testing.T) {
+	c := conf.DefaultFE()
+	for text, want := range map[string]int32{"auto": meta.AutoIntervalMs, "200": 200} {
+		err := c.Set("group_commit_interval_ms_default_value", text)
+		if got := limits(c)().IntervalMs; err != nil || got != want {
+			t.Errorf("%s gives the interval %d and %v, want %d", text, got, err, want)
+		}
+	}
+}

@@ -23,6 +23,7 @@ import (
 	"dorisgo/internal/s3serve"
 	"dorisgo/internal/tcp"
 	"dorisgo/internal/trust"
+	"dorisgo/meta"
 	"dorisgo/meta/priv"
 	"dorisgo/query/duck"
 	"dorisgo/raftfsm"
@@ -116,8 +117,12 @@ func expected(c *conf.FE) int {
 // limits reads the keys that statements depend on.
 func limits(c *conf.FE) func() admin.Limits {
 	return func() admin.Limits {
+		intervalMs := int32(c.IntervalMs.Get())
+		if c.IntervalMs.IsAuto() {
+			intervalMs = meta.AutoIntervalMs
+		}
 		return admin.Limits{
-			ReplicationNum: int32(c.Replicas.Get()), IntervalMs: int32(c.IntervalMs.Get()), DataBytes: int32(c.DataBytes.Get()),
+			ReplicationNum: int32(c.Replicas.Get()), IntervalMs: intervalMs, DataBytes: int32(c.DataBytes.Get()),
 			MaxBuckets: c.MaxBuckets.Int(), WaitGroups: c.WaitInternal.Get(),
 			MaxAutoPartitions: c.MaxAutoPartitions.Int(), KeepPartitions: c.DynamicPartitions.Get(), KeepPartitionsEvery: time.Duration(c.DynamicSeconds.Get()) * time.Second,
 			Auto:           autotable.Limits{MaxDatabases: c.MaxAutoDatabases.Int(), MaxTables: c.MaxAutoTables.Int(), MaxColumns: c.MaxAutoColumns.Int()},

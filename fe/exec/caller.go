@@ -27,6 +27,8 @@ type caller struct {
 	// hints has the hints of the current statement, which are in force in vars.
 	hints []token.Hint
 	rand  *rand.ChaCha8
+	// toldNoGroup has the reasons that warnOfNoGroup has given. It outlives a reset, which a pool may send before each statement.
+	toldNoGroup []noGroup
 }
 
 func (s *Server) newCaller(name, host string) *caller {

@@ -58,7 +58,7 @@ func (ev *evaluator) evaluate(ctx context.Context, e insert.Deferred, now time.T
 		c.Column = out.rows.Col(0)
 		return c, nil
 	}
-	values, err := ev.compute(ctx, []insert.Deferred{e}, now)
+	values, _, err := ev.compute(ctx, []insert.Deferred{e}, now)
 	if err == nil {
 		c.Column = values[0]
 	}
@@ -68,15 +68,16 @@ func (ev *evaluator) evaluate(ctx context.Context, e insert.Deferred, now time.T
 // computedAtOnce is the number of expressions in one SELECT. In a wider SELECT, each expression takes longer to plan.
 const computedAtOnce = 250
 
-// compute evaluates expressions of VALUES as a SELECT would.
-func (ev *evaluator) compute(ctx context.Context, exprs []insert.Deferred, now time.Time) (values []*block.Column, err error) {
+// compute evaluates expressions of VALUES as a SELECT would. from tells whether they read tables.
+func (ev *evaluator) compute(ctx context.Context, exprs []insert.Deferred, now time.Time) (values []*block.Column, from rowSource, err error) {
+	from = fromExpressions
 	env, out := ev.translator.env(), ev.reader.newBuffer(1, change.MaxBytes)
 	env.Now = now.In(ev.vars.Location())
 	defer out.release()
 	for len(values) < len(exprs) {
 		text, some, err := ev.parseValues(exprs[len(values):])
 		if err != nil {
-			return nil, err
+			return nil, from, err
 		}
 		env.Instants = make([]bool, len(some))
 		for i := range some {
@@ -84,7 +85,10 @@ func (ev *evaluator) compute(ctx context.Context, exprs []insert.Deferred, now t
 		}
 		tr, err := ev.translator.translate(ctx, text, selectOf(some...), env)
 		if err != nil {
-			return nil, err
+			return nil, from, err
+		}
+		if !tr.NoTable {
+			from = fromTables
 		}
 		if tr.Constant != nil {
 			out.rows = block.New(tr.Constant.Types())
@@ -93,16 +97,16 @@ func (ev *evaluator) compute(ctx context.Context, exprs []insert.Deferred, now t
 			err = ev.reader.readForWrite(ctx, ev.newID(), tr, out.sink())
 		}
 		if err != nil {
-			return nil, err
+			return nil, from, err
 		}
 		if out.rows.Rows() != 1 {
-			return nil, doriserr.New(doriserr.Parse, "an expression in VALUES is not a single value")
+			return nil, from, doriserr.New(doriserr.Parse, "an expression in VALUES is not a single value")
 		}
 		for i := range some {
 			values = append(values, out.rows.Col(i))
 		}
 	}
-	return values, nil
+	return values, from, nil
 }
 
 // parseValues parses as many of the first expressions as one SELECT takes, and returns them with their text.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -278,28 +279,57 @@ func (w *world) do(t *testing.T, c meta.Command) meta.Result {
 
 const createT3 = "CREATE TABLE t3 (id INT NOT NULL, s VARCHAR(64) NULL, n INT NULL) DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 2"
 
+// TestWhichStatementsJoinAGroup runs each case twice in one session. Only the first round may get a warning.
 func TestWhichStatementsJoinAGroup(t *testing.T) {
+	const (
+		async, sync  = "SET group_commit=async_mode", "SET group_commit=sync_mode"
+		plain, clock = "INSERT INTO t3 VALUES (1,'a',1)", "INSERT INTO t3 VALUES (1+1,now(),1)"
+		auto         = `ALTER TABLE t3 SET ("group_commit_interval_ms"="auto")`
+		asyncTable   = `ALTER TABLE t3 SET ("group_commit_mode"="async_mode")`
+		syncTable    = `ALTER TABLE t3 SET ("group_commit_mode"="sync_mode")`
+		partial      = "SET enable_unique_key_partial_update=true"
+	)
 	for _, tc := range []struct {
 		name  string
 		stmts []string
 		want  string
+		why   []noGroup
 	}{
-		{"nothing set", []string{"INSERT INTO t3 VALUES (1,'a',1)"}, "o"},
-		{"session modes, without case", []string{"SET group_commit=ASYNC_MODE", "INSERT INTO t3 VALUES (1,'a',1)", "SET group_commit=sync_mode", "INSERT INTO t3 VALUES (1,'a',1)", "SET group_commit=off_mode", "INSERT INTO t3 VALUES (1,'a',1)"}, "aso"},
-		{"table property below the session", []string{`ALTER TABLE db.t3 SET ("group_commit_mode"="async_mode")`, "INSERT INTO t3 VALUES (1,'a',1)", "SET group_commit=off_mode", "INSERT INTO t3 VALUES (1,'a',1)"}, "ao"},
-		{"an expression", []string{"SET group_commit=sync_mode", "INSERT INTO t3 VALUES (1+1,'a',1)", "INSERT INTO t3 VALUES (2,'a',1)"}, "os"},
-		{"a label", []string{"SET group_commit=sync_mode", "INSERT INTO t3 WITH LABEL mine VALUES (1,'a',1)"}, "o"},
-		{"partial update", []string{"SET group_commit=sync_mode", "SET enable_unique_key_partial_update=true", "INSERT INTO t3 VALUES (1,'a',1)"}, "o"},
-		{"rolled back", []string{"SET group_commit=sync_mode", "BEGIN", "INSERT INTO t3 VALUES (1,'a',1)", "ROLLBACK"}, ""},
-		{"committed", []string{"SET group_commit=sync_mode", "BEGIN", "INSERT INTO t3 VALUES (1,'a',1)", "INSERT INTO t3 VALUES (2,'a',1)", "COMMIT"}, "o"},
-		{"empty commit", []string{"BEGIN", "COMMIT"}, ""},
+		{"nothing set", []string{plain, clock}, "oo", nil},
+		{"session modes, without case", []string{"SET group_commit=ASYNC_MODE", plain, sync, plain, "SET group_commit=off_mode", plain}, "aso", nil},
+		{"table property below the session", []string{asyncTable, "SET group_commit=DEFAULT", plain, "SET group_commit=off_mode", plain}, "ao", nil},
+		{"expressions in async_mode", []string{async, clock, "INSERT INTO t3 VALUES (1,current_timestamp,last_insert_id())"}, "aa", nil},
+		{"expressions with a hint", []string{"INSERT /*+ SET_VAR(group_commit=async_mode) */ INTO t3 VALUES (1,now(),1)", clock}, "ao", nil},
+		{"expressions wait for no interval", []string{sync, clock, plain}, "os", []noGroup{hasExpressions}},
+		{"expressions in sync_mode", []string{auto, sync, clock}, "s", nil},
+		{"expressions in a sync table", []string{auto, syncTable, clock}, "s", nil},
+		{"expressions stay visible in an async table", []string{auto, asyncTable, clock}, "o", nil},
+		{"a table's mode gives no warning", []string{syncTable, "INSERT INTO t3 WITH LABEL mine VALUES (1,'a',1)", "BEGIN", plain, "COMMIT"}, "oo", nil},
+		{"a label", []string{sync, "INSERT INTO t3 WITH LABEL mine VALUES (1,'a',1)"}, "o", []noGroup{hasLabel}},
+		{"a label and a hint", []string{"INSERT /*+ SET_VAR(group_commit=sync_mode) */ INTO t3 WITH LABEL mine VALUES (1,'a',1)"}, "o", []noGroup{hasLabel}},
+		{"two reasons", []string{sync, "INSERT INTO t3 PARTITION (t3) VALUES (1,'a',1)", clock}, "oo", []noGroup{namesPartitions, hasExpressions}},
+		{"partial update", []string{sync, partial, plain}, "o", []noGroup{updatesInPart}},
+		{"no light schema change", []string{async, `CREATE TABLE IF NOT EXISTS heavy (id INT) PROPERTIES ("light_schema_change"="false")`, "INSERT INTO heavy VALUES (1)"}, "o", []noGroup{heavySchemaChange}},
+		{"rolled back", []string{sync, "BEGIN", plain, "ROLLBACK"}, "", []noGroup{followsBegin}},
+		{"committed", []string{sync, "BEGIN", plain, clock, "COMMIT"}, "o", []noGroup{followsBegin}},
+		{"autocommit off", []string{async, "SET autocommit=0", plain, clock, "COMMIT"}, "a", nil},
+		{"a label with autocommit off", []string{async, "SET autocommit=0", plain, "INSERT INTO t3 WITH LABEL mine VALUES (1,'a',1)", "COMMIT"}, "o", []noGroup{hasLabel}},
+		{"empty commit", []string{sync, "BEGIN", "COMMIT"}, "", nil},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w, run := startAsRoot(t)
 			must(t, run, "CREATE DATABASE db", "USE db", createT3)
-			must(t, run, tc.stmts...)
-			if got := w.modes(); got != tc.want {
-				t.Errorf("loads went out as %q, want %q", got, tc.want)
+			var got, want []string
+			for _, stmt := range slices.Repeat(tc.stmts, 2) {
+				for _, row := range must(t, run, stmt, "SHOW WARNINGS").Rows {
+					got = append(got, *row[2])
+				}
+			}
+			for _, why := range tc.why {
+				want = append(want, why.warning())
+			}
+			if modes := w.modes(); modes != tc.want+tc.want || !slices.Equal(got, want) {
+				t.Errorf("loads went out as %q with the warnings %q, want twice %q with %q", modes, got, tc.want, want)
 			}
 		})
 	}

@@ -24,7 +24,7 @@ type inserter struct {
 	txns       *transactions
 	steps      stepRunner
 	// compute evaluates the expressions of VALUES.
-	compute func(context.Context, []insert.Deferred, time.Time) ([]*block.Column, error)
+	compute func(context.Context, []insert.Deferred, time.Time) ([]*block.Column, rowSource, error)
 	// addr is the client's address, which is stored with bad rows.
 	addr net.Addr
 
@@ -49,6 +49,8 @@ type statement struct {
 	reused bool
 	// assign is ON DUPLICATE KEY UPDATE.
 	assign []syntax.Assignment
+	// noGroup is the reason that commitMode gave.
+	noGroup noGroup
 	// kept has the numbers of the bad rows that have been stored.
 	kept []int64
 	// token is zero if the statement has none. checkToken sets token.Sum and beginBy.
@@ -167,7 +169,7 @@ func (in *inserter) loadOnce(ctx context.Context, h *insert.Header, st *statemen
 		return in.insertSelect(ctx, p, st, w)
 	}
 	rows := in.rows.empty(p.table)
-	res, expressions, err := in.decode(ctx, p, st, rows)
+	res, from, err := in.decode(ctx, p, st, rows)
 	if err == nil && res.Upsert > 0 {
 		err = in.parseUpsert(p, st, res.Upsert)
 	}
@@ -180,11 +182,13 @@ func (in *inserter) loadOnce(ctx context.Context, h *insert.Header, st *statemen
 	if err != nil {
 		return 0, err
 	}
-	return in.store(ctx, p, st, in.commitMode(p.table, h, expressions), rows, res, w)
+	return in.store(ctx, p, st, from, rows, res, w)
 }
 
 // store checks the rows of a statement. Then it applies them by key, adds them to the open transaction, or sends them to a backend.
-func (in *inserter) store(ctx context.Context, p *insertPlan, st *statement, mode meta.CommitMode, rows *block.Block, res insert.Result, w *output) (int64, error) {
+func (in *inserter) store(ctx context.Context, p *insertPlan, st *statement, from rowSource, rows *block.Block, res insert.Result, w *output) (int64, error) {
+	mode, why := in.commitMode(p.table, p.header, from)
+	st.noGroup = why
 	if err := in.checkFiltered(&res); err != nil {
 		return 0, in.keepOnlyRow(ctx, p, st, mode, &res, err)
 	}
@@ -212,7 +216,7 @@ func (in *inserter) store(ctx context.Context, p *insertPlan, st *statement, mod
 		if err := w.setFirstID(res.FirstID); err != nil {
 			return 0, err
 		}
-		return int64(res.Loaded), in.txns.addRows(p, mode, rows, &res, w)
+		return int64(res.Loaded), in.txns.addRows(p, mode, why, rows, &res, w)
 	}
 	if res.Loaded == 0 && !p.header.Overwrite {
 		return 0, w.OK(0, uint64(max(res.Filtered, len(in.user.Warnings))), "")

@@ -94,16 +94,6 @@ func (in *inserter) checkOmitted(p *insertPlan) error {
 	return nil
 }
 
-// commitMode returns how a statement is committed. A statement that cannot join a group gets off_mode, without a warning.
-func (in *inserter) commitMode(t *meta.Table, h *insert.Header, expressions bool) meta.CommitMode {
-	alone := h.Label != "" || len(h.Partitions) > 0 || h.Overwrite || expressions || in.vars.Bool("enable_unique_key_partial_update")
-	m := t.Props.CommitModeOf(in.vars.GroupCommit(), alone)
-	if m == meta.AsyncMode && in.srv.Limits().WaitGroups {
-		return meta.SyncMode
-	}
-	return m
-}
-
 // partialUpdate returns the options of an INSERT that updates rows in part, or nil if the INSERT writes whole rows.
 func (in *inserter) partialUpdate(p *insertPlan) *bepb.PartialUpdate {
 	if len(p.target.Kept()) == 0 {

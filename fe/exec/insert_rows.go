@@ -34,21 +34,23 @@ func (b *spareBlock) empty(t *meta.Table) *block.Block {
 	return b.Block
 }
 
-// decode reads the VALUES of a statement into rows. It reports whether they have expressions, which rule out group commit.
-func (in *inserter) decode(ctx context.Context, p *insertPlan, st *statement, rows *block.Block) (insert.Result, bool, error) {
+// decode reads the VALUES of a statement into rows. It also returns where the values come from.
+func (in *inserter) decode(ctx context.Context, p *insertPlan, st *statement, rows *block.Block) (insert.Result, rowSource, error) {
 	res, err := in.decodeValues(p, st, rows, false)
 	if _, ok := errors.AsType[*insert.ExpressionError](err); !ok {
-		return res, false, err
+		return res, fromLiterals, err
 	}
+	from := fromExpressions
 	in.translator.warnOfDivision(st.text)
 	in.decoder.LastInsertID = in.vars.Int("last_insert_id")
 	in.decoder.Compute = func(exprs []insert.Deferred, now time.Time) ([]*block.Column, error) {
-		values, err := in.compute(in.withDeadline(ctx, st, meta.OffMode), exprs, now)
+		values, source, err := in.compute(in.withDeadline(ctx, st, meta.OffMode), exprs, now)
+		from = source
 		return values, dispatch.NotStored(err)
 	}
 	res, err = in.decodeValues(p, st, rows, true)
 	in.decoder.Compute = nil
-	return res, true, err
+	return res, from, err
 }
 
 // decodeValues reads the VALUES once. Unless expressions is set, it fails at the first expression.

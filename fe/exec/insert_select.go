@@ -39,7 +39,12 @@ func (in *inserter) insertSelect(ctx context.Context, p *insertPlan, st *stateme
 	if err != nil {
 		return 0, err
 	}
+	from := fromTables
+	if tr.NoTable {
+		from = fromLiterals
+	}
 	if _, looks := in.onDuplicate(p, st); !looks && !tr.NoTable && in.txns.open == nil && (in.vars.Autocommit() || p.commitsAlone()) {
+		_, st.noGroup = in.commitMode(p.table, p.header, from)
 		if err := in.checkQueryPeriods(ctx, p, st.text, q, env, tr); err != nil {
 			return 0, err
 		}
@@ -74,7 +79,7 @@ func (in *inserter) insertSelect(ctx context.Context, p *insertPlan, st *stateme
 	if err := in.checkRowPeriods(p, out.rows); err != nil {
 		return 0, err
 	}
-	return in.store(ctx, p, st, in.commitMode(p.table, p.header, !tr.NoTable), out.rows, out.conv.Result(), w)
+	return in.store(ctx, p, st, from, out.rows, out.conv.Result(), w)
 }
 
 // storeOnBackend has a backend write the result of a query, and orders the commit if the rows pass the checks.

@@ -86,6 +86,7 @@ func (in *inserter) answer(p *insertPlan, st *statement, res *insert.Result, rep
 		in.user.Warn(fmt.Sprintf("the old rows stay until transaction %d is visible, and it will replace those that are loaded until then too", reply.TxnId))
 	}
 	in.loader.warnOfReloadedHistory(p.header, p.table)
+	in.warnOfNoGroup(st.noGroup)
 	r := receipt{id: st.id, db: p.db, table: p.table.Name, rows: *res, prepared: st.prepared != nil, reused: st.reused, hasToken: st.token.Key != 0}
 	return in.loader.answer(&r, reply, w)
 }

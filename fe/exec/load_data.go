@@ -51,6 +51,7 @@ func (s *Session) loadData(ctx context.Context, id [16]byte, st *ddl.LoadData, w
 		return err
 	}
 	s.user.Warnings = append(s.user.Warnings, reply.Warnings...)
+	s.warnOfNoGroup(loadsFile)
 	info := fmt.Sprintf("Records: %d  Deleted: 0  Skipped: %d  Warnings: %d", reply.Loaded+reply.Filtered, reply.Filtered, len(s.user.Warnings))
 	return w.OK(uint64(reply.Loaded), w.warnings(), info)
 }

@@ -81,7 +81,10 @@ func (in *inserter) readRider(ctx context.Context, next *rider, mode meta.Commit
 	}
 	r, h := &in.riders, in.riderHeader(next)
 	table := r.plan.table
-	if h == nil || next.st.token.Key != 0 || h.Table != r.plan.header.Table || h.Select || h.Replace || h.Ignore || in.commitMode(table, h, false) != mode {
+	if h == nil || next.st.token.Key != 0 || h.Table != r.plan.header.Table || h.Select || h.Replace || h.Ignore {
+		return false
+	}
+	if own, _ := in.commitMode(table, h, fromLiterals); own != mode {
 		return false
 	}
 	p, err := in.plan(ctx, h)

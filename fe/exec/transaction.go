@@ -110,7 +110,7 @@ func (tx *transactions) mayLock(ctx context.Context, db string, t *meta.Table) e
 	return tx.awaitAcknowledged(ctx, t)
 }
 
-func (tx *transactions) addRows(p *insertPlan, mode meta.CommitMode, rows *block.Block, res *insert.Result, w *output) error {
+func (tx *transactions) addRows(p *insertPlan, mode meta.CommitMode, why noGroup, rows *block.Block, res *insert.Result, w *output) error {
 	t := tx.open
 	if err := t.runWithLabel(p.header.Label, func() error { return t.Insert(p.table, rows) }); err != nil {
 		return err
@@ -119,6 +119,10 @@ func (tx *transactions) addRows(p *insertPlan, mode meta.CommitMode, rows *block
 	if rows.Rows() > 0 {
 		t.plan = *p
 	}
+	if t.begun {
+		why = followsBegin
+	}
+	tx.warnOfNoGroup(why)
 	return w.OK(uint64(res.Loaded), uint64(max(res.Filtered, len(tx.user.Warnings))), t.info())
 }
 
@@ -171,7 +175,10 @@ func (tx *transactions) commit(ctx context.Context, id [16]byte, w *output) erro
 		return w.OK(0, 0, "")
 	case loaded == 0:
 		tx.loader.written.Add(reply)
-		return w.OK(0, 0, fmt.Sprintf("{'label':'%s', 'status':'%s', 'txnId':'%d'}", reply.Label, txn.State(reply.State).String(), reply.TxnId))
+		if t.plan.table != nil && t.mode != meta.OffMode { // the INSERTs alone would have joined a group
+			tx.warnOfNoGroup(mixedTransaction)
+		}
+		return w.OK(0, w.warnings(), fmt.Sprintf("{'label':'%s', 'status':'%s', 'txnId':'%d'}", reply.Label, txn.State(reply.State).String(), reply.TxnId))
 	}
 	tx.loader.warnOfReloadedHistory(t.plan.header, t.plan.table)
 	return tx.loader.answer(&receipt{id: id, db: t.plan.db, table: t.plan.table.Name, rows: insert.Result{Loaded: loaded}}, reply, w)

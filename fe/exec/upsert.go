@@ -80,6 +80,7 @@ func (in *inserter) upsert(ctx context.Context, p *insertPlan, st *statement, on
 	if err != nil {
 		return 0, err
 	}
+	in.warnOfNoGroup(looksForKeys)
 	duplicates := n.Matched
 	if on == change.Assign && !env.FoundRows {
 		duplicates = n.Changed

@@ -27,7 +27,7 @@ type Target struct {
 	// ReplicationNum is the default of replication_num, 0 for Doris' own.
 	ReplicationNum int32
 	// IntervalMs and DataBytes are the defaults of group_commit_interval_ms and
-	// group_commit_data_bytes, 0 for Doris' own.
+	// group_commit_data_bytes, 0 for Doris' own. IntervalMs may be meta.AutoIntervalMs.
 	IntervalMs, DataBytes int32
 	// Warn, if set, hears of properties that are accepted and dropped.
 	Warn func(text string)
@@ -65,7 +65,7 @@ func Defaults(t *Target) meta.Properties {
 	if p.ReplicationNum == 0 {
 		p.ReplicationNum = DefaultReplicationNum
 	}
-	if t.IntervalMs > 0 {
+	if t.IntervalMs != 0 {
 		p.GroupCommitIntervalMs = t.IntervalMs
 	}
 	if t.DataBytes > 0 {

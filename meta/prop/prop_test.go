@@ -26,6 +26,9 @@ func TestDefaults(t *testing.T) {
 	if p.ReplicationNum != 3 || p.GroupCommitIntervalMs != 10000 || p.GroupCommitDataBytes != 67108864 || p.GroupCommitMode != meta.OffMode.String() || !p.LightSchemaChange {
 		t.Errorf("defaults %+v", p)
 	}
+	if p := Defaults(&Target{IntervalMs: meta.AutoIntervalMs}); p.GroupCommitIntervalMs != meta.AutoIntervalMs {
+		t.Errorf("the default auto gives the interval %d", p.GroupCommitIntervalMs)
+	}
 }
 
 func TestWALReplicas(t *testing.T) {

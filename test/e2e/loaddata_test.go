@@ -34,7 +34,10 @@ func TestLoadData(t *testing.T) {
 			t.Errorf("%s: %s, want %s", query, got, rows)
 		}
 	}
+	s.run("SET group_commit = async_mode")
 	s.run(load("", ""))
+	want("SHOW WARNINGS", "group commit is not used, because the statement is a LOAD DATA")
+	s.run("SET group_commit = off_mode")
 	s.run(load("", "1\ta\t1\n"))
 	s.run(load(`FIELDS TERMINATED BY ',' ENCLOSED BY '"' LINES TERMINATED BY '|' IGNORE 1 LINES (@x, s, @x) SET id = @x * 2`, `x,s,id|9,"b,c",1`))
 	s.run(load("(id, s) PROPERTIES ('max_filter_ratio' = '0.5')", "3\td\nbad\te\n"))
