@@ -116,7 +116,7 @@ func approximatePercentile(t *translator, a []operand) (operand, error) {
 func atLevel(sorted, count, level *expr.Node) *expr.Node {
 	at := expr.SQL("(($1 - 1) * $2)", count, level)
 	return expr.SQL("(CASE WHEN $3 < 0 OR $3 > 1 THEN error('the second parameter of percentile must be between 0 and 1') ELSE "+
-		"$1[CAST(floor($2) AS BIGINT) + 1] + ($1[CAST(ceil($2) AS BIGINT) + 1] - $1[CAST(floor($2) AS BIGINT) + 1]) * ($2 - floor($2)) END)", sorted, at, level)
+		"$1[CAST(floor($2) AS BIGINT) + 1] + ($1[CAST(ceil($2) AS BIGINT) + 1] - $1[CAST(floor($2) AS BIGINT) + 1]) * ($2 - floor($2)) END)", sorted, at, level).With(expr.Failures)
 }
 
 // percentileArray has a percentile for each level in an ARRAY.
