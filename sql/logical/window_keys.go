@@ -12,9 +12,12 @@ func (q *Query) hasVolatileWindowKeys() bool {
 	return slices.ContainsFunc(q.orders, func(keys *expr.Node) bool { return keys.Has(expr.Volatile | expr.Failures | expr.References) })
 }
 
-// selectAboveOperands writes a SELECT as two. The inner one computes all that needs no window, so
-// that the keys of the windows in the outer one are plain columns.
+// selectAboveOperands writes a SELECT with such keys as two. The inner one computes all that needs no window, so that the
+// keys are plain columns. It returns nil if q has no such keys, or if a correlated subquery would remain in the outer SELECT.
 func (q *Query) selectAboveOperands() *expr.Node {
+	if !q.hasVolatileWindowKeys() {
+		return nil
+	}
 	inner := &leaf{q: q}
 	// Windows with equal keys share their draws, as does a window that QUALIFY repeats.
 	inWindow := func(n *expr.Node) *expr.Node {
@@ -37,6 +40,9 @@ func (q *Query) selectAboveOperands() *expr.Node {
 		values[i] = x.Rewrite(outside)
 	}
 	qualify, tail := expr.Optional(" QUALIFY $1", q.Qualify.Rewrite(outside)), q.tail().Rewrite(outside)
+	if slices.ContainsFunc(usesOf(append(values, qualify, tail)...).children, (*Query).correlated) {
+		return nil
+	}
 	if inner.list == nil {
 		inner.put(expr.Raw("TRUE"))
 	}

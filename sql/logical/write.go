@@ -59,8 +59,8 @@ func (w *writer) uncut(q *Query) *expr.Node {
 		return expr.Concat(w.union(q), q.tail())
 	}
 	w.selects = append(w.selects, q)
-	if q.hasVolatileWindowKeys() {
-		return w.resolve(q.selectAboveOperands())
+	if two := q.selectAboveOperands(); two != nil {
+		return w.resolve(two)
 	}
 	return w.resolve(q.selectOf(q.sortedValues(), q.clauses(), q.tail()))
 }
