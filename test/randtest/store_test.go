@@ -41,8 +41,9 @@ func newStore(t *testing.T, w *world, d dice, dir string) *store {
 	s := &store{t: t, state: meta.New(), engine: engine, holders: map[int64][]int64{}}
 	s.apply(&meta.InitCluster{ClusterID: "c"})
 	for i := range w.backends {
-		s.backends = append(s.backends, s.apply(&meta.RegisterBackend{UUID: fmt.Sprint(i), Host: fmt.Sprint("be", i), RPCPort: 9060}).ID)
+		s.backends = append(s.backends, s.apply(&meta.RegisterBackend{UUID: fmt.Sprint(i), Host: fmt.Sprint("be", i), RPCPort: 9060, FeatureLevel: meta.FeatureLevel}).ID)
 	}
+	s.apply(&meta.RaiseFeatureLevel{Level: meta.FeatureLevel})
 	s.apply(&meta.CreateDatabase{Name: database})
 	for _, tb := range w.tables {
 		def := s.create(tb)
