@@ -155,13 +155,15 @@ COMPARISONS = (Doris)?Answers|(Eval|Predicate|Constants|Folds)Agree.*|EveryFunct
 SWEEPS = ^Test($(INPUT_SWEEPS)|$(STORAGE_SWEEPS)|$(FAULT_SWEEPS)|$(COMPARISONS))$$
 # CI has time for the detector only on the simulation's random faults, which mix all kinds. make race runs all its tests.
 RACED_SIMULATIONS = TestRandomFaults
+# The tests of these packages mostly decode or translate inputs in one goroutine, so they too are left to make race.
+RACED_LATER = ./block/parquet ./client/sniff ./sql/translate ./test/randtest ./test/sqltest
 RACE_TEST = $(GO_TEST) -race -short -skip '$(SWEEPS)' -timeout 2h
-RACY_PACKAGES = $$(for dir in $(filter-out ./internal/lint ./test/sim,$(UNIT_PACKAGES:dorisgo/%=./%)); do ! grep -qE '$(RACY)' $$dir/*.go || echo $$dir; done)
+RACY_PACKAGES = $$(for dir in $(filter-out ./internal/lint ./test/sim $(RACED_LATER),$(UNIT_PACKAGES:dorisgo/%=./%)); do ! grep -qE '$(RACY)' $$dir/*.go || echo $$dir; done)
 
 .PHONY: race-unit race-cluster
 ## race: race-unit and race-cluster. SWEEPS= includes the long sweeps.
 race:
-	@$(MAKE) --no-print-directory --keep-going --jobs=1 race-unit race-cluster COMPARISONS= RACED_SIMULATIONS=.
+	@$(MAKE) --no-print-directory --keep-going --jobs=1 race-unit race-cluster COMPARISONS= RACED_LATER= RACED_SIMULATIONS=.
 
 ## race-unit: test-unit under the race detector, without its longest tests.
 race-unit: compiler
