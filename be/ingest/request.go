@@ -144,7 +144,7 @@ type Options struct {
 	StoreRows func(context.Context) error
 }
 
-// CheckMode refuses a name that is no value for Options.Mode.
+// CheckMode returns an error unless name is a valid Options.Mode.
 func CheckMode(name string) error {
 	if _, ok := meta.ParseCommitMode(name); !ok && name != "" {
 		return doriserr.New(doriserr.BadProperty, "group_commit can only be [async_mode, sync_mode, off_mode], found: %s", name)

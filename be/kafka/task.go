@@ -189,7 +189,7 @@ func (t *task) loadBatch(ctx context.Context, r ingest.Request, src *batchSource
 	var l ingest.Load
 	err := cmp.Or(t.s.Pipeline.Open(&l, r), src.parse(t.s.Pipeline.Limits()))
 	if t.rows > 0 {
-		l.NoRowWarning = "" // source_table has matched before, so a batch about other tables is no sign of a typo
+		l.NoRowWarning = "" // source_table has matched before, so a batch about other tables does not suggest a typo
 	}
 	if err == nil {
 		err = l.Run(ctx, src)

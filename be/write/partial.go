@@ -153,7 +153,7 @@ func (u *partialUpdate) borrow(b *block.Block) {
 	}
 }
 
-// successors returns for each row the next row with the same key. It returns the row itself if there is no next row, or
+// successors maps each row to the next row with the same key. It returns the row itself if there is no next row, or
 // if the next row deletes the key or has a lower sequence value.
 func (u *partialUpdate) successors(b *block.Block) []int32 {
 	sign := b.Col(slices.IndexFunc(u.cols, func(c value.Column) bool { return c.DeleteSign }))

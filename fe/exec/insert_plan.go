@@ -141,7 +141,7 @@ func (in *inserter) prepareAlone(p *insertPlan, st *statement) error {
 	return in.txns.leave(what)
 }
 
-// overwriteOf returns what an INSERT replaces, or nil if the INSERT is no overwrite.
+// overwriteOf returns what an INSERT replaces, or nil if it is not an INSERT OVERWRITE.
 func (in *inserter) overwriteOf(h *insert.Header, t *meta.Table) *bepb.Overwrite {
 	if !h.Overwrite {
 		return nil
