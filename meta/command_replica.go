@@ -304,6 +304,24 @@ func (s *State) HasReplica(partitionID, tabletID, backendID int64) bool {
 	return p != nil && p.ids[tabletBackend{tabletID, backendID}] != 0
 }
 
+// ReplicaOn returns the id of a tablet's replica on a BE, 0 if there is none, and whether the replica is Cloning.
+func (s *State) ReplicaOn(partitionID, tabletID, backendID int64) (id int64, cloning bool) {
+	p := s.places[partitionID]
+	if p == nil {
+		return 0, false
+	}
+	return p.ids[tabletBackend{tabletID, backendID}], slices.Contains(p.cloning[tabletID], backendID)
+}
+
+// PartitionBackends is txn.Book.Backends.
+func (s *State) PartitionBackends(partitionID int64) []int64 { return s.book.Backends(partitionID) }
+
+// TabletBackends are the BEs whose replicas count for a tablet's majority. The caller must not change the slice.
+func (s *State) TabletBackends(partitionID, tabletID int64) []int64 {
+	holders, _ := placement{s}.Holders(partitionID, tabletID)
+	return holders
+}
+
 // tabletsOn are the tablets of a partition that have a replica on a BE.
 func (s *State) tabletsOn(partitionID, backendID int64) []int64 {
 	p := s.places[partitionID]

@@ -67,15 +67,16 @@ func TestTablesBecomeVisibleTogether(t *testing.T) {
 		id := c.do(&meta.BeginTxn{DBID: a.DBID, TableID: a.ID, Label: "both", Uses: []txn.Use{{TableID: a.ID, SchemaVersion: 1}, {TableID: b.ID, SchemaVersion: 1}}}).ID
 		c.do(&meta.CommitTxn{TxnID: id, Partitions: parts})
 		m := c.manager()
-		p := newPublisher(m, parts[0].Tablets[0].Backends[0], 1, newReports(m))
+		p := newPublisher(t.Context(), m, parts[0].Tablets[0].Backends[0], 1, newReports(m), nil)
 		p.all = false
 		for i, want := range []txn.State{txn.Committed, txn.Visible} {
 			if p.dirty(parts[i : i+1]); i == 1 && truncated {
 				c.do(&meta.TruncateTable{TableID: b.ID})
 				p.rescan()
 			}
-			for _, o := range p.next() {
-				p.execute(t.Context(), o)
+			_, orders := p.next()
+			for _, o := range orders {
+				p.execute(o)
 			}
 			if c.state(id) != want {
 				t.Fatalf("truncated %t: %s after order %d, want %s", truncated, c.state(id), i, want)

@@ -3,7 +3,6 @@ package txnmgr
 import (
 	"context"
 	"log/slog"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -57,9 +56,10 @@ type Manager struct {
 	// rescan asks the present term to look for new BEs.
 	rescan chan struct{}
 	clock  clock
-	// moved is closed and replaced whenever a transaction may have become
-	// VISIBLE, or a waiter may be due.
+	// moved is closed and replaced whenever a waiter for a lease or for groups may be due.
 	moved chan struct{}
+	// watchers wait for transactions to become visible.
+	watchers watchers
 	// line is in the order of arrival.
 	line []*waiter
 	// ended is closed and replaced when a term ends.
@@ -150,9 +150,7 @@ func (m *Manager) decide(ctx context.Context, c meta.Command, small bool, wait t
 		return out, nil
 	}
 	m.publish(res.Txn)
-	if res.Txn.IsLease() || len(res.Txn.Partitions) == 0 {
-		m.notify()
-	}
+	m.move()
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	defer m.observe("visible", time.Now())
@@ -169,8 +167,9 @@ func (m *Manager) observe(step string, start time.Time) {
 // visibility is not an error. When the term ends, which ended says, somebody else
 // publishes: the caller is sent there to ask again.
 func (m *Manager) waitVisible(ctx context.Context, out Outcome, small bool, ended <-chan struct{}) (Outcome, error) {
+	woken, stop := m.watchers.watch(out.Txn.ID)
+	defer stop()
 	for {
-		moved := m.nextChange()
 		gone := false
 		var published func(int64, *txn.PartitionCommit) bool
 		if small {
@@ -192,7 +191,7 @@ func (m *Manager) waitVisible(ctx context.Context, out Outcome, small bool, ende
 			return out, nil
 		case <-ended:
 			return Outcome{}, doriserr.New(doriserr.Unknown, "this frontend is no longer the leader, ask the new one whether transaction %d is visible", out.Txn.ID)
-		case <-moved:
+		case <-woken:
 		}
 	}
 }
@@ -201,10 +200,13 @@ func (m *Manager) waitVisible(ctx context.Context, out Outcome, small bool, ende
 // may be asked under that of the state.
 func (m *Manager) published(t *txn.Txn) func(backendID int64, pc *txn.PartitionCommit) bool {
 	var confirmed [][2]int64
-	m.mu.Lock()
-	publishers := slices.Collect(maps.Values(m.publishers))
-	m.mu.Unlock()
-	for _, p := range publishers {
+	holders := func(s *meta.State, pc *txn.PartitionCommit) (ids []int64) {
+		for i := range pc.Tablets {
+			ids = append(ids, s.TabletBackends(pc.PartitionID, pc.Tablets[i].TabletID)...)
+		}
+		return ids
+	}
+	for _, p := range m.publishersOf(t, holders) {
 		p.mu.Lock()
 		for i := range t.Partitions {
 			if pc := &t.Partitions[i]; p.through[pc.PartitionID] >= pc.Version {
@@ -232,19 +234,45 @@ func (m *Manager) nextChange() <-chan struct{} {
 
 // notify wakes everybody who waits for VISIBLE or for other transactions.
 func (m *Manager) notify() {
+	m.move()
+	m.watchers.wakeAll()
+}
+
+// move wakes those who wait for a lease or for groups.
+func (m *Manager) move() {
 	m.mu.Lock()
 	close(m.moved)
 	m.moved = make(chan struct{})
 	m.mu.Unlock()
 }
 
-// publish hands a committed transaction's partitions to the publishers.
+// publish hands a committed transaction's partitions to the publishers of their backends.
 func (m *Manager) publish(t *txn.Txn) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for _, p := range m.publishers {
+	holders := func(s *meta.State, pc *txn.PartitionCommit) []int64 { return s.PartitionBackends(pc.PartitionID) }
+	for _, p := range m.publishersOf(t, holders) {
 		p.dirty(t.Partitions)
 	}
+}
+
+// publishersOf returns the publishers of the backends that a function names for t's partitions, each once.
+func (m *Manager) publishersOf(t *txn.Txn, backends func(*meta.State, *txn.PartitionCommit) []int64) []*publisher {
+	var ids []int64
+	m.cfg.Node.View(func(s *meta.State) {
+		for i := range t.Partitions {
+			ids = append(ids, backends(s, &t.Partitions[i])...)
+		}
+	})
+	slices.Sort(ids)
+	ids = slices.Compact(ids)
+	publishers := make([]*publisher, 0, len(ids))
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, id := range ids {
+		if p := m.publishers[id]; p != nil {
+			publishers = append(publishers, p)
+		}
+	}
+	return publishers
 }
 
 // Lead runs the leader's duties until ctx, which lives as long as the term,
@@ -328,9 +356,9 @@ func (m *Manager) startPublishers(ctx context.Context, term uint64, r *reports, 
 	defer m.mu.Unlock()
 	for _, id := range ids {
 		if m.publishers[id] == nil {
-			p := newPublisher(m, id, term, r)
+			p := newPublisher(ctx, m, id, term, r, wg)
 			m.publishers[id] = p
-			wg.Go(func() { p.run(ctx) })
+			wg.Go(p.run)
 		}
 	}
 }

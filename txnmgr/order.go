@@ -19,6 +19,9 @@ type Order struct {
 	Request   *bepb.PublishRequest
 	// Last is the highest version of each partition in it.
 	Last map[int64]int64
+	// large says that the order may take long, or that the log may have to hear of the reply. An order
+	// is not large if it has only small commits whose rows the BE holds, and VISIBLE versions without rows for the BE.
+	large bool
 }
 
 // NewOrder is an order without versions.
@@ -52,36 +55,31 @@ func (o *Order) join(more *Order) bool {
 	o.Request.Versions = append(o.Request.Versions, more.Request.Versions...)
 	o.Request.Bases = append(o.Request.Bases, more.Request.Bases...)
 	maps.Copy(o.Last, more.Last)
+	o.large = o.large || more.large
 	return true
+}
+
+// reset empties the order, and keeps its memory.
+func (o *Order) reset() {
+	o.Request.Versions, o.Request.Bases, o.large = o.Request.Versions[:0], nil, false
+	clear(o.Last)
 }
 
 // Collect adds a partition's versions above what the BE confirmed in this term
 // and incarnation, by partition; complete says that none is left.
 func (o *Order) Collect(s *meta.State, partition int64, through map[int64]int64) (complete bool) {
-	part := s.Partition(partition)
-	if part == nil {
-		return true
-	}
-	mine := map[int64]meta.Replica{}
-	for _, tablet := range part.Tablets {
-		for _, r := range tablet.Replicas {
-			if r.BackendID == o.BackendID {
-				mine[tablet.ID] = r
-			}
-		}
-	}
-	if len(mine) == 0 {
+	if _, holds := slices.BinarySearch(s.PartitionBackends(partition), o.BackendID); !holds {
 		return true
 	}
 	if have, ok := through[partition]; ok && have < s.LogBase(partition) || !ok && s.BehindLog(partition, o.BackendID) {
 		base := &bepb.PartitionBase{PartitionId: partition, Base: s.LogBase(partition)}
-		for _, tablet := range part.Tablets {
-			if r, ok := mine[tablet.ID]; ok {
-				base.Replicas = append(base.Replicas, &bepb.TabletReplica{TabletId: tablet.ID, ReplicaId: r.ID, FromClone: r.Cloning})
+		for _, tablet := range s.Partition(partition).Tablets {
+			if id, cloning := s.ReplicaOn(partition, tablet.ID, o.BackendID); id != 0 {
+				base.Replicas = append(base.Replicas, &bepb.TabletReplica{TabletId: tablet.ID, ReplicaId: id, FromClone: cloning})
 			}
 		}
 		o.Request.Bases = append(o.Request.Bases, base)
-		o.Last[partition] = base.Base
+		o.Last[partition], o.large = base.Base, true
 	}
 	after := s.DurableThrough(partition, o.BackendID)
 	now, ok := s.PartitionVersion(partition)
@@ -104,10 +102,13 @@ func (o *Order) Collect(s *meta.State, partition int64, through map[int64]int64)
 			v := &bepb.PublishVersion{TxnId: tx.ID, PartitionId: partition, Version: pc.Version, Visible: now.Visible, CountsAs: pc.CountsAs, Forget: pc.Forget}
 			for k := range pc.Tablets {
 				tc := &pc.Tablets[k]
-				if r, ok := mine[tc.TabletID]; ok {
-					v.Tablets = append(v.Tablets, &bepb.PublishTablet{TabletId: tc.TabletID, RowsetId: tc.RowsetID[:], Parts: tc.Parts, ReplicaId: r.ID, FromClone: r.Cloning})
+				if id, cloning := s.ReplicaOn(partition, tc.TabletID, o.BackendID); id != 0 {
+					v.Tablets = append(v.Tablets, &bepb.PublishTablet{TabletId: tc.TabletID, RowsetId: tc.RowsetID[:], Parts: tc.Parts, ReplicaId: id, FromClone: cloning})
+					o.large = o.large || !slices.Contains(tc.Backends, o.BackendID)
 				}
 			}
+			// A small commit counts its holders as having published it.
+			o.large = o.large || !slices.Contains(tx.Published, o.BackendID) && (len(v.Tablets) > 0 || tx.State != txn.Visible)
 			o.Request.Versions = append(o.Request.Versions, v)
 			o.Last[partition] = max(o.Last[partition], pc.Version)
 		}

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// maxOrders is how many orders to one BE may be under way.
+	// maxOrders is how many orders to one BE may be under way beside its round.
 	maxOrders = 256
 	// orderTime bounds an order. The BE finishes the version that it has begun, and a later
 	// order finds it published.
@@ -28,12 +28,16 @@ const (
 // committed versions in order, starting above what the BE reported durable.
 //
 // A partition is in one order at a time; what is committed meanwhile goes with its next one,
-// so that orders grow with the load. Partitions share an order only if they wait for the same
-// transactions, so one that is slow or fails holds up no other.
+// so that orders grow with the load. Small versions of all tables share one order, the round. Other
+// partitions share an order only if they wait for the same transactions, so one that is slow or
+// fails holds up no other.
 type publisher struct {
 	m         *Manager
 	backendID int64
 	term      uint64
+	// leading ends with the term, which then waits for tasks.
+	leading context.Context //nolint:containedctx // a signal, and no call's
+	tasks   *sync.WaitGroup
 	// reports are those of all BEs of the term.
 	reports *reports
 	wake    chan struct{}
@@ -48,8 +52,13 @@ type publisher struct {
 	// those that pause after a failure.
 	busy     map[int64]bool
 	underWay int
-	// pauses are the last ones of partitions whose last order failed.
-	pauses map[int64]time.Duration
+	// apart are the partitions that join no round, because their last order failed or was late.
+	// Each has the pause that followed that order.
+	apart map[int64]time.Duration
+	// patience is the time after which a round is late. Only rounds change it, so a round reads it without mu.
+	patience time.Duration
+	// spare are orders of this incarnation that can be used again, two at most.
+	spare []*order
 	// silent says that an order got no answer: none follows until the BE gives one.
 	silent bool
 	// through is what the BE confirmed in this term and incarnation.
@@ -65,25 +74,16 @@ type incarnation struct {
 	end             context.CancelFunc
 }
 
-func newIncarnation() *incarnation {
-	ctx, end := context.WithCancel(context.Background())
+func newIncarnation(leading context.Context) *incarnation {
+	ctx, end := context.WithCancel(leading)
 	return &incarnation{ctx, end}
 }
 
-// within is ctx, and also ends with the incarnation.
-func (l *incarnation) within(ctx context.Context) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancel(ctx)
-	stop := context.AfterFunc(l, cancel)
-	return ctx, func() {
-		stop()
-		cancel()
-	}
-}
-
-func newPublisher(m *Manager, backendID int64, term uint64, r *reports) *publisher {
+func newPublisher(leading context.Context, m *Manager, backendID int64, term uint64, r *reports, tasks *sync.WaitGroup) *publisher {
 	return &publisher{
-		m: m, backendID: backendID, term: term, reports: r, wake: make(chan struct{}, 1), todo: map[int64]bool{}, all: true,
-		busy: map[int64]bool{}, pauses: map[int64]time.Duration{}, through: map[int64]int64{}, incarnation: newIncarnation(), partly: map[int64]bool{},
+		m: m, backendID: backendID, term: term, leading: leading, tasks: tasks, reports: r, wake: make(chan struct{}, 1), todo: map[int64]bool{}, all: true,
+		busy: map[int64]bool{}, apart: map[int64]time.Duration{}, patience: minPatience,
+		through: map[int64]int64{}, incarnation: newIncarnation(leading), partly: map[int64]bool{},
 	}
 }
 
@@ -108,53 +108,47 @@ func (p *publisher) rescan() {
 // restart forgets what the BE confirmed in its former incarnation.
 func (p *publisher) restart() {
 	p.mu.Lock()
-	p.all, p.silent = true, false
+	p.all, p.silent, p.spare = true, false, nil
 	clear(p.through)
-	clear(p.pauses)
+	clear(p.apart)
 	clear(p.partly)
 	p.incarnation.end()
-	p.incarnation = newIncarnation()
+	p.incarnation = newIncarnation(p.leading)
 	p.mu.Unlock()
 	p.signal()
 }
 
-func (p *publisher) signal() {
-	select {
-	case p.wake <- struct{}{}:
-	default:
-	}
-}
+func (p *publisher) signal() { signal(p.wake) }
 
-func (p *publisher) run(ctx context.Context) {
-	var orders sync.WaitGroup
-	defer orders.Wait()
-	for {
-		p.awaitAnswer(ctx)
-		for _, o := range p.next() {
-			orders.Go(func() { p.execute(ctx, o) })
+// run sends orders until the term ends, or until a round is late and another call of run takes over.
+func (p *publisher) run() {
+	// Hundreds of publishers that all select on the term's context would contend for its channel.
+	defer context.AfterFunc(p.leading, p.signal)()
+	for p.leading.Err() == nil {
+		p.awaitAnswer()
+		round, others := p.next()
+		for _, o := range others {
+			p.tasks.Go(func() { p.execute(o) })
 		}
-		select {
-		case <-ctx.Done():
+		if round != nil && !p.sendRound(round) {
 			return
-		case <-p.wake:
 		}
+		<-p.wake
 	}
 }
 
 // awaitAnswer asks a silent BE with empty orders, so that one that is away costs a call for each
 // pause, however many partitions wait for it.
-func (p *publisher) awaitAnswer(ctx context.Context) {
+func (p *publisher) awaitAnswer() {
 	p.mu.Lock()
-	silent, l := p.silent, p.incarnation
+	silent, ctx := p.silent, p.incarnation
 	p.mu.Unlock()
 	if !silent {
 		return
 	}
-	ctx, cancel := l.within(ctx)
-	defer cancel()
 	for b := (retry.Backoff{Min: firstPublishPause, Max: lastPublishPause}); ctx.Err() == nil; b.Wait(ctx) {
 		var o *order
-		p.m.cfg.Node.View(func(s *meta.State) { o = p.newOrder(s, l) })
+		p.m.cfg.Node.View(func(s *meta.State) { o = p.newOrder(s, ctx) })
 		if o.backend == nil {
 			break
 		}
@@ -177,20 +171,22 @@ type order struct {
 	incarnation *incarnation
 	// again are transactions whose report may be due by now. Such an order has no versions.
 	again []int64
-	// unanswered says that the call itself failed.
-	unanswered bool
+	// reply is the BE's answer, unless the call itself failed with err.
+	reply *bepb.PublishReply
+	err   error
+	took  time.Duration
 }
 
 func (p *publisher) newOrder(s *meta.State, l *incarnation) *order {
 	return &order{Order: NewOrder(s, p.backendID, p.term), backend: s.Backend(p.backendID), incarnation: l}
 }
 
-// next takes the orders that are due. Each must be carried out.
-func (p *publisher) next() (orders []*order) {
+// next takes the orders that are due: a round, which may be nil, and others. Each must be carried out.
+func (p *publisher) next() (round *order, others []*order) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.all && len(p.todo) == 0 || p.underWay >= maxOrders {
-		return nil
+	if !p.all && len(p.todo) == 0 {
+		return nil, nil
 	}
 	p.m.cfg.Node.View(func(s *meta.State) {
 		if s.Backend(p.backendID) == nil {
@@ -199,12 +195,12 @@ func (p *publisher) next() (orders []*order) {
 			return
 		}
 		if p.all {
-			orders = p.scanAll(s)
+			others = p.scanAll(s)
 		}
-		orders = p.collect(s, orders)
+		round, others = p.collect(s, others)
 	})
-	p.underWay += len(orders)
-	return orders
+	p.underWay += len(others)
+	return round, others
 }
 
 // scanAll takes up every partition, and the reports that wait: their partition may be gone.
@@ -220,7 +216,7 @@ func (p *publisher) scanAll(s *meta.State) []*order {
 			p.todo[part.ID] = true
 		}
 	}
-	maps.DeleteFunc(p.pauses, func(id int64, _ time.Duration) bool { return s.Partition(id) == nil })
+	maps.DeleteFunc(p.apart, func(id int64, _ time.Duration) bool { return s.Partition(id) == nil })
 	if len(p.partly) == 0 {
 		return nil
 	}
@@ -229,66 +225,120 @@ func (p *publisher) scanAll(s *meta.State) []*order {
 	return []*order{o}
 }
 
-// collect adds to orders those for the partitions that are not busy. p.mu is held.
-func (p *publisher) collect(s *meta.State, orders []*order) []*order {
+// collect makes the orders for the partitions that are not busy. p.mu is held.
+func (p *publisher) collect(s *meta.State, others []*order) (round *order, _ []*order) {
 	shared := map[span]*order{}
 	var o *order
-	for id := range p.todo {
-		if p.underWay+len(orders) >= maxOrders {
-			break
+	defer func() {
+		if o != nil {
+			p.spare = append(p.spare, o)
 		}
-		if p.busy[id] {
+	}()
+	for id := range p.todo {
+		_, apart := p.apart[id]
+		full := p.underWay+len(others) >= maxOrders
+		if p.busy[id] || apart && full {
 			continue
 		}
 		if o == nil {
-			o = p.newOrder(s, p.incarnation)
+			o = p.spareOrder(s)
 		}
-		if o.Collect(s, id, p.through) {
+		o.reset()
+		complete := o.Collect(s, id, p.through)
+		switch small := !apart && !o.large; {
+		case o.Empty():
 			delete(p.todo, id)
-		}
-		if o.Empty() {
 			continue
+		case small && round == nil:
+			round, o = o, nil
+		case small:
+			if !round.join(&o.Order) {
+				return round, others // the end of the round brings the rest
+			}
+		case full:
+			continue
+		case shared[o.span()] == nil || !shared[o.span()].join(&o.Order):
+			shared[o.span()], others, o = o, append(others, o), nil
 		}
 		p.busy[id] = true
-		if with := shared[o.span()]; with == nil || !with.join(&o.Order) {
-			shared[o.span()], orders = o, append(orders, o)
+		if complete {
+			delete(p.todo, id)
 		}
-		o = nil
 	}
-	return orders
+	return round, others
 }
 
-// execute sends an order and frees its partitions, after a pause if it failed.
-func (p *publisher) execute(ctx context.Context, o *order) {
-	ctx, cancel := o.incarnation.within(ctx)
-	defer cancel()
-	err := p.send(ctx, o)
+// spareOrder returns an order to reset and fill. Making one for each round would cost a large cluster's
+// leader a seventh more CPU time. p.mu is held.
+func (p *publisher) spareOrder(s *meta.State) (o *order) {
+	n := len(p.spare)
+	if n == 0 {
+		return p.newOrder(s, p.incarnation)
+	}
+	o, p.spare = p.spare[n-1], p.spare[:n-1]
+	o.backend, o.Request.MetaEpoch, o.Request.Index = s.Backend(p.backendID), s.MetaEpoch(), s.Index()
+	return o
+}
+
+// execute carries out an order other than a round.
+func (p *publisher) execute(o *order) {
+	ctx, cancel := context.WithTimeout(o.incarnation, orderTime)
+	p.call(ctx, o)
+	cancel()
+	p.finish(o)
+}
+
+// call gives the BE an order, and notes its answer there.
+func (p *publisher) call(ctx context.Context, o *order) {
+	if o.Empty() {
+		o.reply = &bepb.PublishReply{DoneTxnIds: o.again}
+		return
+	}
+	start := time.Now()
+	o.reply, o.err = p.m.cfg.Orders.Publish(ctx, o.backend, o.Request)
+	if o.took = time.Since(start); o.err == nil {
+		p.m.observe("publish", start)
+	}
+}
+
+// finish gives the log the answer to an order that counts as under way, and frees the order's
+// partitions, after a pause if it failed.
+func (p *publisher) finish(o *order) {
+	err := p.record(o)
 	p.mu.Lock()
 	p.underWay--
-	if err != nil && o.incarnation == p.incarnation && ctx.Err() == nil {
-		pause, known := p.failed(o), o.unanswered && p.silent
-		p.silent = p.silent || o.unanswered
+	if err != nil && o.incarnation.Err() == nil {
+		pause, known := p.failed(o), o.err != nil && p.silent
+		p.silent = p.silent || o.err != nil
 		p.mu.Unlock()
 		p.signal()
 		if !known {
 			p.m.cfg.Logger.Warn("publish failed, will retry", "backend_id", p.backendID, "versions", len(o.Request.Versions), "err", err)
 		}
-		retry.Sleep(ctx, pause)
+		retry.Sleep(o.incarnation, pause)
 		p.mu.Lock()
 		for _, id := range o.again {
 			p.partly[id], p.all = true, true
 		}
 	}
+	p.free(o, err == nil)
+	p.mu.Unlock()
+}
+
+// free lets the partitions of an order into the next ones, which repeat it unless it is done. p.mu is held.
+func (p *publisher) free(o *order, done bool) {
 	for partition := range o.Last {
-		if delete(p.busy, partition); err == nil {
-			delete(p.pauses, partition)
-		} else {
+		delete(p.busy, partition)
+		switch {
+		case !done:
 			p.todo[partition] = true
+		case o.took < p.patience:
+			delete(p.apart, partition)
+		default:
+			p.apart[partition] = 0
 		}
 	}
-	due := p.all || len(p.todo) > 0
-	p.mu.Unlock()
-	if due {
+	if p.all || len(p.todo) > 0 {
 		p.signal()
 	}
 }
@@ -298,28 +348,23 @@ func (p *publisher) execute(ctx context.Context, o *order) {
 func (p *publisher) failed(o *order) time.Duration {
 	pause := firstPublishPause
 	for partition := range o.Last {
-		pause = min(max(pause, 2*p.pauses[partition]), lastPublishPause)
+		pause = min(max(pause, 2*p.apart[partition]), lastPublishPause)
 	}
 	for partition := range o.Last {
-		p.pauses[partition] = pause
+		p.apart[partition] = pause
 		delete(p.through, partition)
 	}
 	return pause
 }
 
-// send gives the order, and the log the BE's answer.
-func (p *publisher) send(ctx context.Context, o *order) error {
-	ctx, cancel := context.WithTimeout(ctx, orderTime)
+// record gives the log the BE's answer.
+func (p *publisher) record(o *order) error {
+	if o.err != nil {
+		return o.err
+	}
+	ctx, cancel := context.WithTimeout(o.incarnation, orderTime)
 	defer cancel()
-	if o.Empty() {
-		return p.report(ctx, o, &bepb.PublishReply{DoneTxnIds: o.again})
-	}
-	start := time.Now()
-	reply, err := p.m.cfg.Orders.Publish(ctx, o.backend, o.Request)
-	if o.unanswered = err != nil; o.unanswered {
-		return err
-	}
-	p.m.observe("publish", start)
+	reply := o.reply
 	// Holes are committed first, or a replica that lacks the version could count towards VISIBLE.
 	if err := p.m.publishedReplicas(ctx, o, reply); err != nil {
 		return err
@@ -337,7 +382,6 @@ func (p *publisher) send(ctx context.Context, o *order) error {
 // published completely, those of which it has rows: no other counts for a majority. The log must
 // know of the holes by now, since any order may report a transaction that this one confirms.
 func (p *publisher) report(ctx context.Context, o *order, reply *bepb.PublishReply) error {
-	defer p.m.notify()
 	var waiting []int64
 	p.mu.Lock()
 	if o.incarnation != p.incarnation {
@@ -358,6 +402,7 @@ func (p *publisher) report(ctx context.Context, o *order, reply *bepb.PublishRep
 		}
 	})
 	p.mu.Unlock()
+	p.m.watchers.wake(o.Request.Versions)
 	return p.reports.addAll(ctx, waiting, p.backendID)
 }
 

@@ -87,6 +87,9 @@ func (m *Manager) inTurn(ctx context.Context, be *meta.Backend, events func(*met
 func (m *Manager) proposeEvents(ctx context.Context, of func(*meta.State) []*meta.ReportReplica) error {
 	var events []*meta.ReportReplica
 	m.cfg.Node.View(func(s *meta.State) { events = of(s) })
+	if len(events) > 0 {
+		defer m.notify() // a repaired replica may complete a majority
+	}
 	for _, e := range events {
 		// Conflict says that the replica was dropped, which its BE finds out by itself.
 		if _, err := m.cfg.Node.Propose(ctx, e); err != nil && !doriserr.Is(err, doriserr.Conflict) {

@@ -131,4 +131,5 @@ func (r *reports) propose(ctx context.Context, txnID int64, mine *report) {
 	}
 	r.mu.Unlock()
 	close(mine.done)
+	r.m.notify()
 }

@@ -96,6 +96,14 @@ func (b *Book) Versions(partitionID int64) (visible, committed, visibleMs int64,
 	return p.visible, p.committed, p.visibleMs, true
 }
 
+// Backends are those with a replica of a partition, sorted. The caller must not change the slice.
+func (b *Book) Backends(partitionID int64) []int64 {
+	if p := b.parts[partitionID]; p != nil {
+		return p.holders
+	}
+	return nil
+}
+
 // GapFree is the version through which a replica holds every committed version
 // of its tablet; 0 if the partition is unknown.
 func (b *Book) GapFree(partitionID, tabletID, backendID int64) int64 {
