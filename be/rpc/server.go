@@ -67,6 +67,8 @@ type Server struct {
 	// Fetch reads a tablet of another BE.
 	Fetch  func(ctx context.Context, backendID int64, r *bepb.FetchTabletRequest) (bepb.Backend_FetchTabletClient, error)
 	Logger *slog.Logger
+	// PublishHelpers is how many more goroutines may publish the partitions of a slow order.
+	PublishHelpers int
 
 	fence fence
 }
@@ -139,51 +141,6 @@ func (s *Server) WriteRowsets(stream bepb.Backend_WriteRowsetsServer) error {
 		}
 		all.IncompleteTablets = append(all.IncompleteTablets, reply.IncompleteTablets...)
 	}
-}
-
-// Publish answers a call to peer.PublishService. A transaction is done when all of
-// its versions in the request are published here; after a failure in a partition
-// the later versions of that partition are not tried.
-func (s *Server) Publish(ctx context.Context, r *bepb.PublishRequest) (*bepb.PublishReply, error) {
-	if err := s.fence.check(r.MetaEpoch, r.Term); err != nil {
-		return nil, err
-	}
-	reply := &bepb.PublishReply{Failed: map[int64]string{}}
-	stuck := map[int64]error{}
-	seen := map[int64]bool{}
-	for _, b := range r.Bases {
-		holes, err := s.Engine.Jump(ctx, b.PartitionId, b.Base, tabletReplicas(b.Replicas))
-		if err != nil {
-			// Its versions fail as well and name it.
-			stuck[b.PartitionId] = err
-		}
-		reply.Holes = appendHoles(reply.Holes, holes)
-	}
-	for _, v := range r.Versions {
-		err := stuck[v.PartitionId]
-		if err == nil {
-			var holes []storage.Hole
-			holes, err = s.publish(ctx, v)
-			reply.Holes = appendHoles(reply.Holes, holes)
-		}
-		if err != nil {
-			stuck[v.PartitionId] = err
-			reply.Failed[v.TxnId] = err.Error()
-		}
-		seen[v.TxnId] = true
-	}
-	for _, b := range r.Bases {
-		s.Engine.NotePublish(ctx, b.PartitionId, stuck[b.PartitionId])
-	}
-	for _, v := range r.Versions {
-		s.Engine.NotePublish(ctx, v.PartitionId, stuck[v.PartitionId])
-	}
-	for id := range seen {
-		if _, failed := reply.Failed[id]; !failed {
-			reply.DoneTxnIds = append(reply.DoneTxnIds, id)
-		}
-	}
-	return reply, nil
 }
 
 func tabletReplicas(list []*bepb.TabletReplica) []storage.TabletReplica {
