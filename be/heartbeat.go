@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
 	"dorisgo/be/catalog"
 	berpc "dorisgo/be/rpc"
 	"dorisgo/doriserr"
 	"dorisgo/internal/retry"
+	"dorisgo/meta/txn"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
 	"dorisgo/storage/tablescan"
@@ -85,6 +87,7 @@ func (n *Node) beat(ctx context.Context, reported map[int64]int64, reports *repl
 	if err == nil {
 		n.leaving.observe(reply, n.log)
 		n.setFeatureLevel(reply.FeatureLevel)
+		n.Sink.NoteClock(reply.ClockFsm)
 		n.Engine.Visible(reply.Visible)
 		n.orphans.forgotten.Store(&reply.Forgotten)
 		n.catchUp.to.CompareAndSwap(nil, &reply.Visible)
@@ -180,7 +183,7 @@ const resolveEvery = 30 * time.Second
 // aborted, and what attempts of a visible one left behind, forgotten ones too.
 // Nothing else ever removes them.
 func (n *Node) resolvePending() func(ctx context.Context) error {
-	seen := map[int64]bool{}
+	seen, existed := map[int64]bool{}, map[int64]int64{}
 	return func(ctx context.Context) error {
 		var old []int64
 		now := map[int64]bool{}
@@ -191,21 +194,27 @@ func (n *Node) resolvePending() func(ctx context.Context) error {
 			}
 		}
 		seen = now
+		maps.DeleteFunc(existed, func(id, _ int64) bool { return !now[id] })
 		if len(old) == 0 {
 			return nil
 		}
-		return n.resolve(ctx, old)
+		return n.resolve(ctx, old, existed)
 	}
 }
 
-func (n *Node) resolve(ctx context.Context, ids []int64) error {
+// resolve asks for outcomes and acts on them. It notes in existed when it has first asked about each draft, by the FSM's clock,
+// since the leader knows nothing of a draft that was never committed.
+func (n *Node) resolve(ctx context.Context, ids []int64, existed map[int64]int64) error {
 	ctx, cancel := context.WithTimeout(ctx, resolveEvery)
 	defer cancel()
-	reply, err := peer.Ask(ctx, n.cfg.Leader, fepb.FrontendClient.Outcomes, &fepb.OutcomesRequest{TxnIds: ids})
+	reply, err := peer.Ask(ctx, n.cfg.Leader, fepb.FrontendClient.Outcomes, &fepb.OutcomesRequest{TxnIds: ids, ExistedFsm: maps.Clone(existed)})
 	if err != nil {
 		return err
 	}
 	for _, o := range reply.Outcomes {
+		if _, asked := existed[o.TxnId]; !asked && txn.IsDraftID(o.TxnId) {
+			existed[o.TxnId] = reply.ClockFsm
+		}
 		if err := berpc.Resolve(ctx, n.Engine, o); err != nil {
 			return err
 		}

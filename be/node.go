@@ -468,11 +468,12 @@ func (n *Node) serve() error {
 	n.Metrics = bemetrics.New(n.Engine, n.WALs, n.Pins)
 	n.Sink.Observe = n.Metrics.Step
 	g := cfg.Groups
-	g.WAL, g.Sink, g.Logger = n.WALs, sink.Groups{Sink: n.Sink, OldWALs: n.identity.OldWALs}, n.log
+	groups := sink.Groups{Sink: n.Sink, OldWALs: n.identity.OldWALs}
+	g.WAL, g.Sink, g.Drafts, g.Logger = n.WALs, groups, groups, n.log
 	g.ClusterID, g.MetaEpoch, g.BackendUUID, g.BackendID = n.identity.ClusterID, n.identity.MetaEpoch, n.identity.UUID, n.ID
 	g.Cluster, g.BootEpoch = witnesses{n}, n.Epoch
 	g.Committed = n.Metrics.Committed
-	g.Present, g.Pace, g.Ahead = n.currentTable, n.Sink.Pace, n.Sink.TakeAhead
+	g.Present, g.Pace = n.currentTable, n.Sink.Pace
 	var err error
 	if n.Groups, err = groupcommit.New(g); err != nil {
 		return err
@@ -509,7 +510,7 @@ func (n *Node) serve() error {
 	n.run("storage background work", func() error { return n.Engine.Run(n.ctx) })
 	n.startPeriodicTasks()
 	n.wg.Go(func() { n.advanceBootEpoch(n.ctx) })
-	n.wg.Go(func() { n.Catalog.OnChange(n.ctx, newSealer(n.Catalog, n.seal).poll) })
+	n.wg.Go(func() { n.Catalog.OnChange(n.ctx, newSealer(n.Catalog, n.Groups.Seal).poll) })
 	n.wg.Go(func() { retryWALs(n.ctx, n.Catalog, n.Groups.Retry) })
 	n.wg.Go(func() { n.Catalog.OnChange(n.ctx, n.Groups.Review) })
 	n.wg.Go(func() { n.Writer.Run(n.ctx) })

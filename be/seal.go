@@ -44,9 +44,3 @@ func (s *sealer) poll() {
 	}
 	s.seen = now
 }
-
-// seal ends a table's groups, also those that have no loads yet.
-func (n *Node) seal(tableID int64) {
-	n.Sink.DropAhead(tableID)
-	n.Groups.Seal(tableID)
-}

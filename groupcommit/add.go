@@ -131,7 +131,7 @@ func (t *table) place(l *Load, async bool) (j joined, wait *opening, err error) 
 		return joined{}, nil, t.whyNoWAL
 	}
 	now := time.Now()
-	q, wait := t.queueFor(l.Table, async, now)
+	q, wait := t.queueFor(l, async, now)
 	if q == nil {
 		wait.waiters++
 		return joined{}, wait, nil
@@ -205,7 +205,7 @@ func (j *joined) wait(ctx context.Context) (Ack, error) {
 		if g.async {
 			return Ack{}, unknownAsync()
 		}
-		return Ack{}, unknownSync(g.label)
+		return Ack{}, g.unknown()
 	}
 	if g.err != nil {
 		return Ack{}, g.err

@@ -84,6 +84,9 @@ func (b *batch) run() {
 	if b.log != nil {
 		b.log.Seal()
 	}
+	if ended := b.draft != nil && b.commitDraft(); ended {
+		return
+	}
 	b.commit(b.t.m.ctx, func(ctx context.Context) (Written, error) {
 		tx := b.txn
 		tx.Throttled = b.async
@@ -97,6 +100,10 @@ func (b *batch) discard() {
 	b.free(b.t)
 	b.resolve(Outcome{}, errStopping)
 	b.closeLog()
+	if b.draft != nil {
+		b.t.forget(b.group)
+		return
+	}
 	switch err := b.abort(b.txn, string(b.reason)); {
 	case errors.Is(err, errStopping):
 	case err != nil && b.mirror != nil:

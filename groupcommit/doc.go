@@ -10,7 +10,7 @@
 // takes loads (queue.go), then a batch that is committed (commit.go). An async one that
 // cannot be committed is parked until its replay (replay.go), and so are those whose
 // WALs a start finds (recover.go). What its loads wait for stays the same group
-// (group.go).
+// (group.go). A sync group with an automatic interval needs no opening (draft.go).
 //
 // The WAL of an async group may have a second copy on another backend. mirror.go is the side
 // of the origin, copies.go that of the witness, and holder.go what both do with a closed file.

@@ -23,6 +23,8 @@ const (
 	maxReturnWait = 5 * time.Millisecond
 	// splitBytes is the size from which a sync group's rows cost more than its commit.
 	splitBytes = 128 << 10
+	// busyFor is how soon a table's sync groups must follow each other for the next one to begin in advance.
+	busyFor = 250 * time.Millisecond
 	// pauseCheck is how often a long pause is computed again.
 	pauseCheck = 100 * time.Millisecond
 )
@@ -99,7 +101,7 @@ func (q *queue) hasHalf() bool {
 
 // started is called after the queue's first load. t.mu is held.
 func (q *queue) started() {
-	if q.t.lane(q.async).read && q.t.open[q.key] == q {
+	if q.t.lane(q.async).read && q.t.open[q.key] == q && q.draft == nil {
 		q.follow() // a reader is likely to come again, and would wait for this begin
 	}
 	q.sealEarly()
@@ -113,6 +115,17 @@ func (q *queue) follow() {
 	q.followed = true
 }
 
+// followIfBusy begins the next sync group of a busy table while q is committed, unless that group can be a draft. t.mu is held.
+func (q *queue) followIfBusy() {
+	regular := q.reason == SealAuto || q.reason == SealInterval
+	if q.async || q.draft != nil || !regular || q.sealedAt.Sub(q.t.syncLane.sealed) >= busyFor {
+		return
+	}
+	if _, may := q.t.mayDraft(q.tbl); !may || len(q.tokens.loads) > 0 {
+		q.follow()
+	}
+}
+
 // sealEarly seals q if it is time, and otherwise arranges to be called again.
 // t.mu is held.
 func (q *queue) sealEarly() {
@@ -121,7 +134,7 @@ func (q *queue) sealEarly() {
 		return
 	}
 	// Writers must not wait for the next group's begin. If that fails, waiting helps nobody.
-	if q.async || !q.auto { // the others get their transactions from commits
+	if q.async || !q.auto { // for the others, see followIfBusy
 		q.follow()
 		if t.opening[q.key] != nil {
 			return
@@ -179,6 +192,7 @@ func (q *queue) enterLane() {
 		q.retry.Stop()
 	}
 	if lane := q.t.lane(q.async); q.loads > 0 {
+		q.followIfBusy()
 		lane.committing++
 		lane.waiting += q.loads
 		lane.sealed, lane.read, q.inLane = q.sealedAt, q.wanted, q.loads

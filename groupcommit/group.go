@@ -23,6 +23,8 @@ type group struct {
 	label  string
 	txnID  atomic.Int64 // 0 until it is known
 	ticket *ticket
+	// draft is nil if the group began before it took loads.
+	draft *draft
 	// log is its WAL, nil if it has none or an earlier incarnation wrote it.
 	log *wal.Writer
 	// mirror writes the second copy of log on witness; nil without one.

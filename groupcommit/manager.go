@@ -59,9 +59,8 @@ type Options struct {
 	Present func(*meta.Table) *meta.Table
 	// Pace (may be nil) is the least time between two groups of a table that are not full.
 	Pace func(tableID int64) time.Duration
-	// Ahead (may be nil) takes a transaction that an earlier commit began, and says when that was
-	// asked for. It must not wait.
-	Ahead func(Series) (_ Txn, asked time.Time, ok bool)
+	// Drafts is nil if every group begins before it takes loads.
+	Drafts Drafts
 	// Rand draws request ids of begins, concurrently, and never fails; nil means
 	// crypto/rand.
 	Rand io.Reader
@@ -82,9 +81,6 @@ func (o *Options) setDefaults() {
 	}
 	if o.Pace == nil {
 		o.Pace = func(int64) time.Duration { return 0 }
-	}
-	if o.Ahead == nil {
-		o.Ahead = func(Series) (Txn, time.Time, bool) { return Txn{}, time.Time{}, false }
 	}
 	o.MemLimit = cmp.Or(o.MemLimit, 64<<20)
 	o.MaxWALsPerTable = cmp.Or(o.MaxWALsPerTable, 10)

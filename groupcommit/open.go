@@ -55,37 +55,12 @@ func (t *table) newOpening(tb *meta.Table, async bool) *opening {
 	return o
 }
 
-// series is that of a table's groups, zero if they cannot be begun ahead: an async group needs its
-// WAL first, and a long interval more than the least lifetime.
-func series(tb *meta.Table, async bool) Series {
-	if async || !tb.AutoInterval() && 2*tb.GroupInterval() > minLifetime {
-		return Series{}
-	}
-	return SeriesOf(tb, true)
-}
-
-// takeAhead makes a transaction that an earlier commit began the spare group. t.mu is held.
-func (t *table) takeAhead(tb *meta.Table, k key) bool {
-	tx, asked, ok := t.m.opts.Ahead(series(tb, k.async))
-	if ok {
-		b := &batch{group: t.newGroup(tb, false, tx.Label), txn: tx}
-		b.txnID.Store(tx.ID)
-		t.addSpare(k, b, asked.Add(minLifetime))
-	}
-	return ok
-}
-
-// launch begins the group that takes loads after those that are open. It is the spare one at once
-// if its transaction was begun ahead. t.mu is held.
+// launch begins the group that takes loads after those that are open. t.mu is held.
 func (t *table) launch(tb *meta.Table, k key) {
-	if t.takeAhead(tb, k) {
-		return
-	}
 	o := t.newOpening(tb, k.async)
 	t.opening[k] = o
 	t.m.wg.Go(func() {
 		o.err = o.begin()
-		o.txn.Series = series(tb, k.async)
 		t.mu.Lock()
 		wanted := t.opening[k] == o
 		if wanted {

@@ -71,14 +71,18 @@ func (m *Manager) releaseFirst(ctx context.Context, n int) error {
 	if len(batch) == 0 {
 		return nil
 	}
-	ids := make([]int64, len(batch))
-	for i, f := range batch {
-		ids[i] = f.txnID
+	var ids []int64
+	for _, f := range batch {
+		if f.group == nil || f.group.draft == nil { // a quiet table's draft should take one entry of the log
+			ids = append(ids, f.txnID)
+		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	if err := m.sink.Release(ctx, ids); err != nil {
-		return err
+	if len(ids) > 0 {
+		ctx, cancel := context.WithTimeout(ctx, callTimeout)
+		defer cancel()
+		if err := m.sink.Release(ctx, ids); err != nil {
+			return err
+		}
 	}
 	r.mu.Lock()
 	r.groups = r.groups[len(batch):]

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dorisgo/groupcommit/wal"
-	"dorisgo/meta"
 )
 
 // key tells groups of one table apart: loads of one group have all of it in
@@ -74,17 +73,22 @@ func newTable(m *Manager, dbID, id int64, name string) *table {
 	}
 }
 
-// queueFor is the open queue for loads planned on tb, or the group that they have to
-// wait for. t.mu is held.
-func (t *table) queueFor(tb *meta.Table, async bool, now time.Time) (*queue, *opening) {
+// queueFor is the open queue for a load, or the group that the load has to wait for. t.mu is held.
+func (t *table) queueFor(l *Load, async bool, now time.Time) (*queue, *opening) {
+	tb := l.Table
 	k := key{tb.Epoch, tb.SchemaVersion, async}
+	if q := t.open[k]; q != nil && q.draft != nil && l.Token.Key != 0 {
+		q.seal(SealTokens)
+	}
 	if q := t.open[k]; q != nil && q.alive(now) {
 		return q, nil
 	}
 	t.dbID, t.name = tb.DBID, tb.Name
 	t.sealOthers(k, tb.Ordered())
 	if q := t.spare[k]; (q == nil || !q.alive(now)) && t.opening[k] == nil {
-		t.launch(tb, k)
+		if added := t.addDraft(l, k, now); !added {
+			t.launch(tb, k)
+		}
 	}
 	q := t.spare[k]
 	if q == nil {

@@ -125,21 +125,11 @@ type Txn struct {
 	BeginFSM int64
 	// Claim names the tokens of its commit; nil without any.
 	Claim *txn.Claim
-	// Series, unless it is zero, lets its commit begin a transaction for a later load.
-	Series Series
+	// Committed says that the transaction is that of a draft, and so is committed already.
+	Committed bool
+	// ForgottenBefore is txn.Book.ForgottenBefore after the begin.
+	ForgottenBefore int64
 }
-
-// Series names the transactions that can take each other's place, and so can be begun ahead.
-type Series struct {
-	TableID       int64
-	TableEpoch    uint64
-	SchemaVersion int32
-	// Group is set for sync groups, and not for single loads.
-	Group bool
-}
-
-// SeriesOf is the series of loads that were planned on t.
-func SeriesOf(t *meta.Table, group bool) Series { return Series{t.ID, t.Epoch, t.SchemaVersion, group} }
 
 // BeginRequest asks for a group's transaction.
 type BeginRequest struct {

@@ -50,6 +50,26 @@ func namingFromPB(p *metapb.Naming) *txn.Naming {
 	return &txn.Naming{RequestID: idFromPB(p.RequestId), Label: p.Label, TimeoutMs: p.TimeoutMs}
 }
 
+func draftToPB(d *txn.Draft) *metapb.Draft {
+	if d == nil {
+		return nil
+	}
+	return &metapb.Draft{
+		Id: d.ID, MadeFsm: d.MadeFSM, TableId: d.TableID, TableIndex: d.TableIndex,
+		Members: d.Members, GroupId: idToPB(d.GroupID), TimeoutMs: d.TimeoutMs, Coordinator: d.Coordinator,
+	}
+}
+
+func draftFromPB(p *metapb.Draft) *txn.Draft {
+	if p == nil {
+		return nil
+	}
+	return &txn.Draft{
+		ID: p.Id, MadeFSM: p.MadeFsm, TableID: p.TableId, TableIndex: p.TableIndex,
+		Members: p.Members, GroupID: idFromPB(p.GroupId), TimeoutMs: p.TimeoutMs, Coordinator: p.Coordinator,
+	}
+}
+
 func groupToPB(g *txn.GroupRecord) *metapb.GroupRecord {
 	if g == nil {
 		return nil
@@ -129,6 +149,7 @@ func txnToPB(t *txn.Txn) *metapb.Txn {
 		LoadedRows: t.LoadedRows, FilteredRows: t.FilteredRows, DroppedRows: t.DroppedRows,
 		CoordinatorText: t.CoordinatorText, Forgotten: t.Forgotten, Barrier: t.Barrier, Uses: each(t.Uses, useToPB),
 		Versions: each(t.Versions, baseToPB), Repeats: t.Repeats, Reused: t.Reused, Awaits: t.Awaits,
+		DraftId: t.DraftID, Members: t.Members,
 	}
 }
 
@@ -145,6 +166,7 @@ func txnFromPB(p *metapb.Txn) *txn.Txn {
 		LoadedRows: p.GetLoadedRows(), FilteredRows: p.GetFilteredRows(), DroppedRows: p.GetDroppedRows(),
 		CoordinatorText: p.GetCoordinatorText(), Forgotten: p.GetForgotten(), Barrier: p.GetBarrier(), Uses: each(p.GetUses(), useFromPB),
 		Versions: each(p.GetVersions(), baseFromPB), Repeats: p.GetRepeats(), Reused: p.GetReused(), Awaits: p.GetAwaits(),
+		DraftID: p.GetDraftId(), Members: p.GetMembers(),
 	}
 }
 

@@ -37,7 +37,7 @@ func (c *InitCluster) apply(s *State) (Result, error) {
 	for k, v := range c.Config {
 		s.config = with(s.config, k, v)
 	}
-	s.limits = limitsOf(s.config)
+	s.readLimits()
 	for _, name := range []string{"root", "admin"} {
 		s.users[name] = &User{Name: name, NativeHash: slices.Clone(c.NativeHash), SHA2Hash: slices.Clone(c.SHA2Hash), Grants: []Grant{{Privileges: []string{"ADMIN"}}}}
 	}
@@ -64,7 +64,7 @@ type SetConfig struct {
 
 func (c *SetConfig) apply(s *State) (Result, error) {
 	s.config = with(s.config, c.Key, c.Value)
-	s.limits = limitsOf(s.config)
+	s.readLimits()
 	return Result{}, nil
 }
 
@@ -83,6 +83,7 @@ func (c *RaiseFeatureLevel) apply(s *State) (Result, error) {
 			return Result{}, err
 		}
 		s.featureLevel = c.Level
+		s.readLimits()
 	}
 	return Result{}, nil
 }

@@ -43,7 +43,7 @@ var txnCommands = []*commandType{
 				PrecommitTimeoutMs: c.PrecommitTimeoutMs, Lost: c.Lost, Bases: each(c.Bases, baseToPB),
 				CopiedShadow: c.Copied.ShadowID, CopiedTablet: c.Copied.TabletID, CopiedMore: c.Copied.More,
 				Tokens: c.Claim.Tokens, Repeats: c.Claim.Repeats, Holders: c.Claim.Holders,
-				Small: c.Small, Name: namingToPB(c.Name), Next: idToPB(c.Next),
+				Small: c.Small, Name: namingToPB(c.Name), Next: idToPB(c.Next), Draft: draftToPB(c.Draft),
 			}
 			if c.Progress != nil {
 				p.Progress = progressToPB(c.Progress)
@@ -57,7 +57,7 @@ var txnCommands = []*commandType{
 				PrecommitTimeoutMs: p.PrecommitTimeoutMs, Lost: p.Lost, Bases: each(p.Bases, baseFromPB),
 				Copied: Copied{p.CopiedShadow, p.CopiedTablet, p.CopiedMore},
 				Claim:  txn.Claim{Tokens: p.Tokens, Repeats: p.Repeats, Holders: p.Holders},
-				Small:  p.Small, Name: namingFromPB(p.Name), Next: idFromPB(p.Next),
+				Small:  p.Small, Name: namingFromPB(p.Name), Next: idFromPB(p.Next), Draft: draftFromPB(p.Draft),
 			}
 			if p.Progress != nil {
 				c.Progress = progressFromPB(p.Progress)
@@ -205,6 +205,8 @@ type CommitTxn struct {
 	Next [16]byte
 	// Progress is nil unless the load is a batch of a Routine Load.
 	Progress *Progress
+	// Draft takes the place of TxnID, from DraftLevel on.
+	Draft *txn.Draft
 }
 
 func (c *CommitTxn) apply(s *State) (Result, error) {
@@ -212,6 +214,9 @@ func (c *CommitTxn) apply(s *State) (Result, error) {
 		if err := s.checkBoot(c.Owner.BackendID, c.Owner.BootEpoch); err != nil {
 			return Result{Txn: s.book.Get(c.TxnID)}, err
 		}
+	}
+	if c.Draft != nil {
+		return s.commitDraft(c)
 	}
 	if err := s.name(c); err != nil {
 		return Result{}, err
@@ -465,5 +470,5 @@ type CleanLabel struct {
 }
 
 func (c *CleanLabel) apply(s *State) (Result, error) {
-	return Result{Count: s.book.CleanLabel(c.DBID, c.Label)}, nil
+	return Result{Count: s.book.CleanLabel(c.DBID, c.Label, &s.limits)}, nil
 }

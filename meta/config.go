@@ -40,15 +40,17 @@ const (
 	defaultPrecommitS = 3600
 )
 
-func limitsOf(config map[string]string) txn.Limits {
-	l := txn.DefaultLimits()
+// readLimits follows each change of the configuration or the feature level.
+func (s *State) readLimits() {
+	l, config := txn.DefaultLimits(), s.config
+	l.Drafts = s.featureLevel >= DraftLevel
 	l.MaxRunningPerDB = int(configInt(config, ConfigMaxRunningTxns, int64(l.MaxRunningPerDB)))
 	l.LabelKeepMs = configInt(config, ConfigLabelKeepS, l.LabelKeepMs/1000) * 1000
 	l.LabelMax = int(configInt(config, ConfigLabelMax, int64(l.LabelMax)))
 	l.PublishLogMax = int(configInt(config, ConfigPublishLogMax, int64(l.PublishLogMax)))
 	l.TokenKeepMs = configInt(config, ConfigTokenKeepS, l.TokenKeepMs/1000) * 1000
 	l.TokenMax = int(configInt(config, ConfigTokenMax, int64(l.TokenMax)))
-	return l
+	s.limits = l
 }
 
 func configInt(config map[string]string, key string, def int64) int64 {

@@ -85,7 +85,7 @@ func (s *State) Reconciling() []txn.Reconciling { return s.book.Reconciling() }
 // metadata went back. Nobody may act on what they say of it until the partitions of its
 // table are reconciled, all partitions if it is unknown.
 func (s *State) Unreconciled(txnID int64) bool {
-	if len(s.leaps) == 0 || txnID >= s.leaps[len(s.leaps)-1].nextTxn {
+	if len(s.leaps) == 0 || txnID >= s.leaps[len(s.leaps)-1].nextTxn && !txn.IsDraftID(txnID) {
 		return false
 	}
 	if t := s.book.Get(txnID); t != nil {

@@ -68,7 +68,8 @@ import (
 //   - a table that is partitioned by local times may have a partition.time_zone;
 //   - a schema change may make a column NOT NULL;
 //   - an inverted index may be spelled as a KEY;
-//   - named locks.
+//   - named locks;
+//   - a draft is begun and committed by one command, and may have several members.
 var FeatureLevel = 5 + uint32(len(trial))
 
 // SeriesLevel is the feature level from which a table may have Properties.SeriesKey.
@@ -146,6 +147,9 @@ func (s *State) MayPropose(c Command) error {
 	case *CommitTxn:
 		if !s.SmallCommits() && (c.Small || c.Name != nil || c.Next != [16]byte{}) {
 			return doriserr.New(doriserr.Unsupported, "a commit in one step needs feature level %d, and this cluster is at %d", smallCommitLevel, s.featureLevel)
+		}
+		if c.Draft != nil && s.featureLevel < DraftLevel {
+			return doriserr.New(doriserr.Unsupported, "a commit without a begin needs feature level %d, and this cluster is at %d", DraftLevel, s.featureLevel)
 		}
 		if c.Progress != nil {
 			return s.CheckRoutineLoads()

@@ -161,7 +161,7 @@ func recordLogs(t *testing.T) {
 	logs = append(logs, walkClaims(t), walkSeriesKey(t), walkMaterializedViews(t))
 	logs = append(logs, walkRetention(t), walkViewRace(t))
 	logs = append(logs, walkInstants(t))
-	logs = append(logs, walkLocks(t))
+	logs = append(logs, walkLocks(t), walkDrafts(t))
 	logs = append(logs, walkExpired(t))
 	logs = append(logs, walkRenamedViews(t))
 	logs = append(logs, walkRequired(t))

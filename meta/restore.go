@@ -47,7 +47,7 @@ func Restore(in io.Reader) (*State, error) {
 		return nil, fmt.Errorf("cannot read snapshot: %w", err)
 	}
 	s.book = book
-	s.limits = limitsOf(s.config)
+	s.readLimits()
 	return s, nil
 }
 
@@ -74,6 +74,7 @@ func (s *State) restoreRecord(rec *metapb.SnapshotRecord, img *txn.Image, first 
 			s.found[f.GetTableId()] = f.GetGroups()
 		}
 		img.NextID, img.Clock, img.Term, img.TermMs = h.GetNextTxnId(), h.GetClock(), h.GetTerm(), h.GetTermMs()
+		img.ForgottenBefore = h.GetForgottenBefore()
 	case *metapb.SnapshotRecord_Database:
 		d := databaseFromPB(v.Database)
 		s.dbs[d.ID], s.dbNames[d.Name] = d, d.ID

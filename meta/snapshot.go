@@ -64,7 +64,7 @@ func (s *State) Snapshot() *Snapshot {
 		head: &metapb.SnapshotHead{
 			Index: s.index, CatalogIndex: s.catalogIndex, ClusterId: s.clusterID, MetaEpoch: s.metaEpoch,
 			FeatureLevel: s.featureLevel, NextId: s.nextID, NextTxnId: img.NextID,
-			Clock: img.Clock, Term: img.Term, TermMs: img.TermMs,
+			Clock: img.Clock, Term: img.Term, TermMs: img.TermMs, ForgottenBefore: img.ForgottenBefore,
 			Leaps: each(s.leaps, func(l leap) *metapb.Leap {
 				return &metapb.Leap{Id: l.id, NextId: l.nextID, NextTxnId: l.nextTxn}
 			}),

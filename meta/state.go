@@ -85,7 +85,7 @@ func New() *State {
 		views: map[tableName]*Table{}, found: map[int64][]uint64{}, answers: newAnswers(), requests: map[string]*requests{}, book: txn.NewBook(),
 		routineLoads: map[int64]*RoutineLoad{},
 	}
-	s.limits = limitsOf(s.config)
+	s.readLimits()
 	return s
 }
 

@@ -32,7 +32,7 @@ func (s *State) doubtful(t *txn.Txn) *txn.Txn {
 	return &open
 }
 
-// Txns are the known transactions of a database (0: of all) by id; for SHOW.
+// Txns are the records of a database (0: of all) by id, for SHOW: see txn.Txn.Loads.
 func (s *State) Txns(dbID int64) []*txn.Txn { return s.book.All(dbID) }
 
 // TxnScope names a transaction's table, a dropped one too. What is forgotten has no
@@ -51,7 +51,12 @@ func (s *State) TxnScope(t *txn.Txn) Scope {
 }
 
 // CommittedTxns are those that wait to become VISIBLE, by id.
-func (s *State) CommittedTxns() []*txn.Txn { return s.book.Committed() }
+func (s *State) CommittedTxns() (list []*txn.Txn) {
+	for _, t := range s.book.Committed() {
+		list = slices.AppendSeq(list, t.Loads())
+	}
+	return list
+}
 
 // UndecidedTxns are those in PREPARE and PRECOMMITTED, by id, without the unnamed ones.
 func (s *State) UndecidedTxns() []*txn.Txn {

@@ -3,6 +3,7 @@ package txnmgr
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"dorisgo/doriserr"
@@ -18,6 +19,8 @@ const maxTickPause = time.Minute
 type clock struct {
 	// ticking has room for the one goroutine that proposes a tick.
 	ticking chan struct{}
+	// wanted asks for a tick soon. A draft has no deadline, so its commit need not wait for the tick.
+	wanted atomic.Bool
 
 	mu sync.Mutex
 	// term is the term that this node leads, 0 if it does not.
@@ -51,6 +54,9 @@ func (m *Manager) tick(ctx context.Context) {
 		pause := min(left, maxTickPause)
 		if !due {
 			pause = maxTickPause
+		}
+		if wanted := m.clock.wanted.Swap(false); wanted {
+			pause = 0
 		}
 		if err := m.advance(ctx, pause); err != nil && ctx.Err() == nil {
 			m.cfg.Logger.Warn("cannot advance the metadata's clock", "err", err)

@@ -20,6 +20,8 @@ const (
 	// maxLeaseTime is how long a lease may last if others wait. It is half the time after which
 	// their transactions expire by default.
 	maxLeaseTime = 5 * time.Minute
+	// draftLeaseWait is how long a draft waits for the leases of its table.
+	draftLeaseWait = time.Second
 )
 
 // waiter is a place in the line of those whom a lease keeps out. The log knows only who has
@@ -46,7 +48,7 @@ func (m *Manager) BeginLease(ctx context.Context, c *meta.BeginTxn, timeout time
 			return meta.Result{}, err
 		}
 		timeout = max(timeout-time.Since(start), min(timeout, lastSealPause))
-		if res, err := m.proposeInLine(ctx, c, c.Uses, c.RequestID, ended); !doriserr.Is(err, doriserr.Blocked) {
+		if res, err := m.proposeInLine(ctx, c, c.Uses, c.RequestID, ended, time.Time{}); !doriserr.Is(err, doriserr.Blocked) {
 			return res, err
 		}
 	}
@@ -103,8 +105,11 @@ func (m *Manager) Abort(ctx context.Context, c *meta.AbortTxn) error {
 func (m *Manager) proposeInOrder(ctx context.Context, c meta.Command, ended <-chan struct{}) (meta.Result, error) {
 	for {
 		res, err := m.cfg.Node.Propose(ctx, c)
+		if commit, ok := c.(*meta.CommitTxn); ok && commit.Draft != nil && errors.Is(err, txn.ErrLeaseHeld) {
+			return m.proposeDraftInLine(ctx, commit, ended)
+		}
 		if errors.Is(err, txn.ErrLeaseHeld) {
-			res, err = m.proposeInLine(ctx, c, res.Txn.Tables(), [16]byte{}, ended)
+			res, err = m.proposeInLine(ctx, c, res.Txn.Tables(), [16]byte{}, ended, time.Time{})
 		}
 		if !doriserr.Is(err, doriserr.Blocked) || res.Txn == nil || res.Txn.Barrier == 0 {
 			return res, err
@@ -123,20 +128,33 @@ func (m *Manager) proposeInOrder(ctx context.Context, c meta.Command, ended <-ch
 	}
 }
 
+// proposeDraftInLine refuses a draft that would wait long for a lease. Its loads then begin transactions,
+// which their clients can look up and cancel.
+func (m *Manager) proposeDraftInLine(ctx context.Context, c *meta.CommitTxn, ended <-chan struct{}) (meta.Result, error) {
+	return m.proposeInLine(ctx, c, []txn.Use{{TableID: c.Draft.TableID}}, [16]byte{}, ended, time.Now().Add(draftLeaseWait))
+}
+
 // proposeInLine proposes c once no lease and no earlier waiter clashes with uses. request is
-// that of a begin, which must not wait for the lease that another attempt of it got.
-func (m *Manager) proposeInLine(ctx context.Context, c meta.Command, uses []txn.Use, request [16]byte, ended <-chan struct{}) (meta.Result, error) {
+// that of a begin, which must not wait for the lease that another attempt of it got. The wait ends at until, unless that is zero.
+func (m *Manager) proposeInLine(ctx context.Context, c meta.Command, uses []txn.Use, request [16]byte, ended <-chan struct{}, until time.Time) (meta.Result, error) {
 	w := &waiter{uses}
 	m.mu.Lock()
 	m.line = append(m.line, w)
 	m.mu.Unlock()
 	defer m.leave(w)
+	var late <-chan time.Time
+	if !until.IsZero() {
+		late = time.After(time.Until(until))
+	}
 	for {
+		if late != nil && !time.Now().Before(until) {
+			return meta.Result{}, txn.ErrLeaseHeld
+		}
 		moved := m.nextChange()
 		due := !m.behindOthers(w)
 		m.cfg.Node.View(func(s *meta.State) { due = due && !s.LeaseHeld(uses) || s.TxnByRequest(request) != nil })
 		if !due {
-			if err := pause(ctx, ended, moved, nil); err != nil {
+			if err := pause(ctx, ended, moved, late); err != nil {
 				return meta.Result{}, err
 			}
 		} else if res, err := m.ProposeTimed(ctx, c); !errors.Is(err, txn.ErrLeaseHeld) {

@@ -66,13 +66,14 @@ type Manager struct {
 	ended chan struct{}
 	// newest is by backend.
 	newest map[int64]*newestReports
-	// unanswered are transactions that may commit with nobody waiting, and newUnanswered signals one more.
-	unanswered    map[int64]bool
+	// unanswered are transactions and drafts that may commit with nobody waiting, with the MadeFSM of a draft.
+	// newUnanswered signals one more.
+	unanswered    map[int64]int64
 	newUnanswered chan struct{}
 }
 
-// keptTxnBytes is about what a transaction that has ended takes in memory.
-const keptTxnBytes = 700
+// A transaction that has ended takes about keptTxnItems times keptItemBytes of memory, and each member of a shared commit one more item.
+const keptItemBytes, keptTxnItems = 88, 8
 
 // New returns a Manager without duties.
 func New(cfg Config) *Manager {
@@ -81,8 +82,8 @@ func New(cfg Config) *Manager {
 	}
 	return &Manager{
 		cfg: cfg, moved: make(chan struct{}), ended: make(chan struct{}), rescan: make(chan struct{}, 1), clock: clock{ticking: make(chan struct{}, 1)},
-		newest: map[int64]*newestReports{}, kept: pace.New(cfg.Memory/keptTxnBytes, time.Duration(txn.DefaultLimits().LabelGraceMs)*time.Millisecond),
-		unanswered: map[int64]bool{}, newUnanswered: make(chan struct{}, 1),
+		newest: map[int64]*newestReports{}, kept: pace.New(cfg.Memory/keptItemBytes, time.Duration(txn.DefaultLimits().LabelGraceMs)*time.Millisecond),
+		unanswered: map[int64]int64{}, newUnanswered: make(chan struct{}, 1),
 	}
 }
 
@@ -101,14 +102,11 @@ type Outcome struct {
 // decision of the FSM, NotLeader, or Unknown. A commit of two phases ends
 // PRECOMMITTED: nothing is published.
 func (m *Manager) Commit(ctx context.Context, c *meta.CommitTxn, wait time.Duration) (Outcome, error) {
-	var tableID int64
-	m.cfg.Node.View(func(s *meta.State) {
-		if t := s.Txn(c.TxnID); t != nil {
-			tableID = t.TableID
-		}
-	})
-	if wait := m.kept.Take(tableID, 1); wait > 0 {
+	if wait := m.kept.Take(m.keptBy(c)); wait > 0 {
 		retry.Sleep(ctx, wait) // if ctx has ended, the proposal finds out
+	}
+	if c.Draft != nil {
+		m.clock.wanted.Store(true)
 	}
 	if c.TwoPhase || len(c.Claim.Tokens) > 0 || c.Name != nil || c.Next != [16]byte{} {
 		// The time until it, its tokens or the next one expire counts from now and not from the last tick.
@@ -117,6 +115,19 @@ func (m *Manager) Commit(ctx context.Context, c *meta.CommitTxn, wait time.Durat
 		}
 	}
 	return m.decide(ctx, c, c.Small, wait)
+}
+
+// keptBy returns the table of a commit, and how many items of memory the commit leaves.
+func (m *Manager) keptBy(c *meta.CommitTxn) (tableID int64, items int) {
+	if d := c.Draft; d != nil {
+		return d.TableID, keptTxnItems + d.Members.Len()
+	}
+	m.cfg.Node.View(func(s *meta.State) {
+		if t := s.Txn(c.TxnID); t != nil {
+			tableID = t.TableID
+		}
+	})
+	return tableID, keptTxnItems
 }
 
 // Finish is the second phase of a PRECOMMITTED transaction: a commit continues as

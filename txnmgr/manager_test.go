@@ -40,7 +40,7 @@ func TestCommitIsPublished(t *testing.T) {
 func TestCommitsArePacedToFitIntoMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 1)
-		m := New(Config{Node: c, Orders: c, Memory: 240 * keptTxnBytes, Logger: slog.New(slog.DiscardHandler)})
+		m := New(Config{Node: c, Orders: c, Memory: 240 * keptTxnItems * keptItemBytes, Logger: slog.New(slog.DiscardHandler)})
 		defer lead(m, 1)()
 		start := time.Now()
 		for range 71 {

@@ -99,7 +99,7 @@ func (o *Order) Collect(s *meta.State, partition int64, through map[int64]int64)
 			if pc.PartitionID != partition {
 				continue
 			}
-			v := &bepb.PublishVersion{TxnId: tx.ID, PartitionId: partition, Version: pc.Version, Visible: now.Visible, CountsAs: pc.CountsAs, Forget: pc.Forget}
+			v := &bepb.PublishVersion{TxnId: tx.WrittenAs(), PartitionId: partition, Version: pc.Version, Visible: now.Visible, CountsAs: pc.CountsAs, Forget: pc.Forget}
 			for k := range pc.Tablets {
 				tc := &pc.Tablets[k]
 				if id, cloning := s.ReplicaOn(partition, tc.TabletID, o.BackendID); id != 0 {

@@ -3,7 +3,6 @@ package txnmgr
 import (
 	"context"
 	"maps"
-	"slices"
 	"time"
 
 	"dorisgo/internal/retry"
@@ -17,6 +16,10 @@ const firstOutcomePoll = 5 * time.Millisecond
 // noteUnanswered remembers the transaction of a command whose outcome is unknown. The log may still
 // commit it, and a caller that has left does not ask again.
 func (m *Manager) noteUnanswered(c meta.Command) {
+	if c, ok := c.(*meta.CommitTxn); ok && c.Draft != nil {
+		m.addUnanswered(c.Draft.ID, c.Draft.MadeFSM)
+		return
+	}
 	var t *txn.Txn
 	m.cfg.Node.View(func(s *meta.State) {
 		switch c := c.(type) {
@@ -28,11 +31,14 @@ func (m *Manager) noteUnanswered(c meta.Command) {
 			}
 		}
 	})
-	if t == nil {
-		return
+	if t != nil {
+		m.addUnanswered(t.ID, 0)
 	}
+}
+
+func (m *Manager) addUnanswered(id, madeFSM int64) {
 	m.mu.Lock()
-	m.unanswered[t.ID] = true
+	m.unanswered[id] = madeFSM
 	m.mu.Unlock()
 	select {
 	case m.newUnanswered <- struct{}{}:
@@ -61,12 +67,16 @@ func (m *Manager) watchUnanswered(ctx context.Context) {
 // publishUnanswered hands those that have been decided to the publishers, and counts the others.
 func (m *Manager) publishUnanswered() (undecided int) {
 	m.mu.Lock()
-	ids := slices.Collect(maps.Keys(m.unanswered))
+	all := maps.Clone(m.unanswered)
 	m.mu.Unlock()
-	for _, id := range ids {
+	for id, madeFSM := range all {
 		var t *txn.Txn
-		m.cfg.Node.View(func(s *meta.State) { t = s.Txn(id) })
-		if t != nil && t.State.Undecided() {
+		open := false
+		m.cfg.Node.View(func(s *meta.State) {
+			t = s.Txn(id)
+			open = t != nil && t.State.Undecided() || t == nil && txn.IsDraftID(id) && !s.DraftGone(id, madeFSM)
+		})
+		if open {
 			undecided++
 			continue
 		}

@@ -128,6 +128,9 @@ func (l *Load) write(ctx context.Context) (err error) {
 	return err
 }
 
+// smallBody is the size up to which a load outside groups may be read before its transaction begins.
+const smallBody = 64 << 10
+
 // writeInTxn runs the load as a transaction of its own.
 func (l *Load) writeInTxn(ctx context.Context) error {
 	o, src := &l.Result, &l.reader
@@ -136,7 +139,7 @@ func (l *Load) writeInTxn(ctx context.Context) error {
 	start := time.Now()
 	n := &write.TxnLoad{
 		Table: l.Plan.Table, Label: o.Label, RequestID: l.id, Token: l.Token, TwoPhase: l.TwoPhase, Timeout: l.Timeout,
-		Blocks: src, Partial: src.rows.Partial(l.NewKeys), Job: l.Job,
+		Blocks: src, Partial: src.rows.Partial(l.NewKeys), Job: l.Job, Small: l.Length > 0 && l.Length <= smallBody,
 		Written: func() (int64, error) { return src.rows.Counts().Filtered, l.bad.keep(ctx, false) },
 	}
 	res, err := l.p.Store.TxnCommit(ctx, n)

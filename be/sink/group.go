@@ -32,12 +32,30 @@ var _ groupcommit.Sink = Groups{}
 
 // Begin implements groupcommit.Sink.
 func (g Groups) Begin(ctx context.Context, r groupcommit.BeginRequest) (groupcommit.Txn, error) {
-	timeout := max(groupTimeout, timeoutIntervals*r.Table.GroupInterval())
-	return g.Sink.Begin(ctx, &fepb.BeginRequest{
+	return g.Sink.Begin(ctx, groupBegin(&r))
+}
+
+// BeginLate implements groupcommit.Drafts.
+func (g Groups) BeginLate(ctx context.Context, r groupcommit.BeginRequest) (groupcommit.Txn, error) {
+	return g.BeginPlanned(ctx, groupBegin(&r))
+}
+
+// CommitGroup implements groupcommit.Drafts.
+func (g Groups) CommitGroup(ctx context.Context, d txn.Draft, t *meta.Table, rows *block.Block) (groupcommit.Txn, groupcommit.Outcome, error) {
+	d.TimeoutMs = timeoutOf(t).Milliseconds()
+	return g.CommitDraft(ctx, d, t, rows, g.VisibleWait)
+}
+
+func timeoutOf(t *meta.Table) time.Duration {
+	return max(groupTimeout, timeoutIntervals*t.GroupInterval())
+}
+
+func groupBegin(r *groupcommit.BeginRequest) *fepb.BeginRequest {
+	return &fepb.BeginRequest{
 		RequestId: r.RequestID[:], DbId: r.Table.DBID, TableId: r.Table.ID, TableEpoch: r.Table.Epoch, SchemaVersion: r.Table.SchemaVersion,
-		Label: r.Label, Group: true, Async: r.Async, TimeoutMs: timeout.Milliseconds(), Source: int32(txn.InsertStreaming),
+		Label: r.Label, Group: true, Async: r.Async, TimeoutMs: timeoutOf(r.Table).Milliseconds(), Source: int32(txn.InsertStreaming),
 		LifeMs: r.Lifetime.Milliseconds(), WitnessId: r.Witness.ID, WitnessBootEpoch: r.Witness.BootEpoch,
-	})
+	}
 }
 
 // Write implements groupcommit.Sink.

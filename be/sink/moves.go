@@ -30,7 +30,7 @@ func (w *write) deliver(ctx context.Context, built []builtRowset) (slowDown time
 	for requests := w.requests(built); len(requests) > 0; {
 		slowDown = max(slowDown, w.send(ctx, built, requests))
 		refusals := w.refusals(requests)
-		if len(refusals) == 0 && w.stored(built, nil, hasMajority) || !w.catchUp(ctx) {
+		if len(refusals) == 0 && w.stored(built, nil, hasMajority) || !w.s.catchUp(ctx) {
 			break
 		}
 		w.forgetDropped(built)
@@ -65,14 +65,14 @@ func (w *write) refusals(sent map[int64]*bepb.WriteRowsetsRequest) (errs map[int
 }
 
 // catchUp reports whether the copy of the catalog has what the leader has now.
-func (w *write) catchUp(ctx context.Context) bool {
-	if w.s.Catalog == nil {
+func (s *Sink) catchUp(ctx context.Context) bool {
+	if s.Catalog == nil {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, placementWait)
 	defer cancel()
-	index, err := w.s.CatalogIndex(ctx)
-	return err == nil && w.s.Catalog.Wait(ctx, index) == nil
+	index, err := s.CatalogIndex(ctx)
+	return err == nil && s.Catalog.Wait(ctx, index) == nil
 }
 
 // forgetDropped leaves each rowset the replicas that got its tablet's earlier ones and are

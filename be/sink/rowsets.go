@@ -32,8 +32,6 @@ type Written struct {
 	streamed bool
 	// backlog becomes groupcommit.Outcome.Backlog.
 	backlog time.Duration
-	// name is the load of a transaction that was begun ahead.
-	name *fepb.BeginRequest
 }
 
 // builtRowset is a tablet's part of a block: the same bytes for all of its

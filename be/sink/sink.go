@@ -67,7 +67,7 @@ type Sink struct {
 	// NoteMark is given the mark in the answer to each commit. It may be nil.
 	NoteMark func(*fepb.LogMark)
 	late     *lateWrites
-	ahead    ahead
+	drafts   drafts
 	// paces maps a table's id to its Pace, unless that is 0.
 	paces       sync.Map
 	lastColumns atomic.Pointer[tableColumns]
@@ -75,16 +75,14 @@ type Sink struct {
 
 // New returns the sink of one incarnation of a BE.
 func New(id Identity, leader peer.Caller, writer Writer, log *slog.Logger) *Sink {
-	return &Sink{id: id, leader: leader, writer: writer, log: log, streams: semaphore.NewWeighted(streamBytes), streamBytes: streamBytes,
+	s := &Sink{id: id, leader: leader, writer: writer, log: log, streams: semaphore.NewWeighted(streamBytes), streamBytes: streamBytes,
 		builds: semaphore.NewWeighted(int64(max(1, runtime.GOMAXPROCS(0)-1))), VisibleWait: 60 * time.Second, late: newLateWrites()}
+	s.drafts.lastID.Store(txn.RandomDraftID())
+	return s
 }
 
-// Close ends the writes that continue although their loads do not wait for them, and the
-// transactions that were begun ahead. Every Write fails then.
-func (s *Sink) Close() {
-	s.closeAhead()
-	s.late.close()
-}
+// Close ends the writes that continue although their loads do not wait for them. Every Write fails then.
+func (s *Sink) Close() { s.late.close() }
 
 func (s *Sink) observe(step string, start time.Time) {
 	if s.Observe != nil {
@@ -118,11 +116,26 @@ func (s *Sink) Begin(ctx context.Context, r *fepb.BeginRequest) (Txn, error) {
 	if reply.ExistingState != 0 {
 		return Txn{}, &txn.LabelUsed{Label: reply.Label, TxnID: reply.TxnId, State: txn.State(reply.ExistingState)}
 	}
-	return begun(reply, r.TableEpoch), nil
+	return Txn{
+		ID: reply.TxnId, Label: reply.Label, OwnerEpoch: reply.OwnerEpoch, TableIndex: reply.TableIndex, TableEpoch: r.TableEpoch, BeginFSM: reply.BeginFsm,
+		Committed: reply.Committed, ForgottenBefore: reply.ForgottenBefore,
+	}, nil
 }
 
-func begun(reply *fepb.BeginReply, tableEpoch uint64) Txn {
-	return Txn{ID: reply.TxnId, Label: reply.Label, OwnerEpoch: reply.OwnerEpoch, TableIndex: reply.TableIndex, TableEpoch: tableEpoch, BeginFSM: reply.BeginFsm}
+// BeginPlanned is Begin for rows that are decoded already. If the table has changed since they were planned, it updates r
+// and begins again. The rows keep their columns, as they do if the schema changes a moment later.
+func (s *Sink) BeginPlanned(ctx context.Context, r *fepb.BeginRequest) (Txn, error) {
+	for {
+		tx, err := s.Begin(ctx, r)
+		if caughtUp := doriserr.Is(err, doriserr.SchemaChanged) && s.catchUp(ctx); !caughtUp {
+			return tx, err
+		}
+		now, ok := s.Catalog.TableByID(r.TableId)
+		if !ok || now.Epoch <= r.TableEpoch && now.SchemaVersion <= r.SchemaVersion {
+			return tx, err
+		}
+		r.TableEpoch, r.SchemaVersion = now.Epoch, now.SchemaVersion
+	}
 }
 
 func mayTakeEffect(err error) bool {
@@ -141,15 +154,11 @@ func (s *Sink) Commit(ctx context.Context, tx Txn, w *Written, filtered int64, w
 	if c := tx.Claim; c != nil {
 		r.Tokens, r.Repeats, r.Holders = c.Tokens, c.Repeats, c.Holders
 	}
-	r.Name, r.Next, r.Progress = w.name, s.askAhead(tx.Series), w.Progress
-	start := time.Now()
-	defer s.observe("commit", start)
+	r.Progress = w.Progress
+	defer s.observe("commit", time.Now())
 	reply, err := s.decide(ctx, r, w)
 	if err != nil {
 		return Outcome{}, undecided(ctx, err, "the outcome of transaction %d is unknown", tx.ID)
-	}
-	if reply.Next != nil {
-		s.keepAhead(tx.Series, begun(reply.Next, tx.Series.TableEpoch), start)
 	}
 	if len(reply.Taken) > 0 {
 		taken := &groupcommit.TokensTaken{}

@@ -82,7 +82,7 @@ func (c *Copier) commitSome(ctx context.Context, r *bepb.CopyTabletRequest, rows
 	_, _ = rand.Read(id[:]) // never fails
 	job := rows.table.Rewrite
 	// Any other label would count as a client's, and push the labels of clients out.
-	tx, err := c.w.begin(ctx, rows.table, beginRequest(rows.table, id, txn.StreamLabel(id), time.Duration(job.TimeoutMs)*time.Millisecond, txn.BackendStreaming))
+	tx, err := c.w.begin(ctx, beginRequest(rows.table, id, txn.StreamLabel(id), time.Duration(job.TimeoutMs)*time.Millisecond, txn.BackendStreaming))
 	if err != nil {
 		return err
 	}

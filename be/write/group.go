@@ -185,7 +185,7 @@ func (w *Writer) commitAlone(ctx context.Context, g *GroupLoad) (groupcommit.Ack
 	if g.Table.IsRejected() {
 		rand.Read(id[:]) // the load of the good rows begins its transaction under the same id
 	}
-	tx, err := w.begin(ctx, g.Table, beginRequest(g.Table, id, txn.StreamLabel(id), timeout, txn.BackendStreaming))
+	tx, err := w.begin(ctx, beginRequest(g.Table, id, txn.StreamLabel(id), timeout, txn.BackendStreaming))
 	if err != nil {
 		return groupcommit.Ack{}, err
 	}

@@ -71,7 +71,7 @@ func (in *Inserter) Serve(stream bepb.Backend_InsertServer) (err error) {
 	if item.Turn != nil {
 		return in.serveUnderLease(stream, first.Job, target.Table(), conv)
 	}
-	tx, err := w.begin(ctx, target.Table(), itemBegin(target.Table(), item))
+	tx, err := w.begin(ctx, itemBegin(target.Table(), item))
 	if err != nil {
 		return err
 	}

@@ -10,7 +10,6 @@ import (
 	"dorisgo/be/sink"
 	"dorisgo/block"
 	"dorisgo/doriserr"
-	"dorisgo/groupcommit"
 	"dorisgo/load"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
@@ -23,16 +22,6 @@ import (
 // itemBegin builds the request that begins the transaction of an item.
 func itemBegin(t *meta.Table, item *bepb.LoadItem) *fepb.BeginRequest {
 	return beginRequest(t, [16]byte(item.RequestId), item.Label, time.Duration(item.TimeoutMs)*time.Millisecond, txn.InsertStreaming)
-}
-
-// seriesOf returns the series from which an item may take a transaction that was begun ahead. The series is zero if the
-// item needs its own begin: the time of the begin decides what the item reads, replaces or repeats, or the client has
-// chosen a label and may look the label up while the load runs.
-func seriesOf(t *meta.Table, item *bepb.LoadItem) groupcommit.Series {
-	if item.Overwrite != nil || item.Delete != nil || len(item.Token) > 0 || partialOf(item) != nil || item.Label != txn.InsertLabel([16]byte(item.RequestId)) {
-		return groupcommit.Series{}
-	}
-	return groupcommit.SeriesOf(t, false)
 }
 
 // partialOf returns the partial update that an INSERT asks for, or nil.
@@ -64,23 +53,6 @@ func (w *Writer) prepareTable(ctx context.Context, t *meta.Table, tx sink.Txn, i
 	return w.Sink.Overwrite(ctx, tx, t, item.Overwrite.Whole, item.Partitions)
 }
 
-// commitAhead stores an item under a transaction that was begun ahead. If ended is false, the caller must send the
-// begin request r. That request finds the same transaction if the failed commit has given it the item's label.
-func (w *Writer) commitAhead(ctx context.Context, tx sink.Txn, r *fepb.BeginRequest, t *meta.Table, rows *block.Block, item *bepb.LoadItem) (_ *bepb.LoadReply, ended bool, _ error) {
-	tx.Label = r.Label
-	written, err := w.Sink.Write(ctx, tx, w.withReplicas(ctx, t, tx), rows, false)
-	if err != nil {
-		return nil, ctx.Err() != nil, err
-	}
-	written.Name(r)
-	out, err := w.Sink.Commit(ctx, tx, written, item.Filtered, w.visibleWait(item))
-	if doriserr.Is(err, doriserr.Unknown) {
-		w.abortLater(tx, "the load was not committed", err)
-		return nil, true, err
-	}
-	return ownReply(&tx, &out), err == nil, err
-}
-
 // commitItem runs an item as a transaction of its own, or writes its rows under a statement's table lease.
 func (w *Writer) commitItem(ctx context.Context, t *meta.Table, item *bepb.LoadItem) (*bepb.LoadReply, error) {
 	rows, err := decode(t, item.Block)
@@ -90,20 +62,17 @@ func (w *Writer) commitItem(ctx context.Context, t *meta.Table, item *bepb.LoadI
 	if item.Turn != nil {
 		return w.writeUnderLease(ctx, item.Turn, t, rows)
 	}
-	r, series := itemBegin(t, item), seriesOf(t, item)
-	ahead, _, ok := w.Sink.TakeAhead(series)
-	if ok && ahead.Admits(item.BeginBy) == nil {
-		reply, ended, err := w.commitAhead(ctx, ahead, r, t, rows, item)
-		if ended {
-			return reply, err
-		}
+	var m *member
+	if item.Shares {
+		m = &member{Member: txn.Member{FilteredRows: uint32(item.Filtered)}, rows: rows, madeFSM: item.BeginBy - txn.DraftLifeMs, wait: w.visibleWait(item)}
 	}
-	tx, err := w.begin(ctx, t, r)
+	tx, out, err := w.shareOrBegin(ctx, t, itemBegin(t, item), m)
 	if err != nil {
 		return nil, err
 	}
-	tx.Series = series
-	out, err := w.writeItem(ctx, tx, t, rows, item)
+	if !tx.Committed {
+		out, err = w.writeItem(ctx, tx, t, rows, item)
+	}
 	if doriserr.Is(err, doriserr.NotAdmitted) {
 		// The frontend would try another backend, but the request has its transaction here.
 		return nil, doriserr.New(doriserr.Blocked, "the load was not stored: %s", err)

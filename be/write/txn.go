@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"strings"
+	"sync"
 	"time"
 
 	"dorisgo/be/sink"
@@ -41,6 +42,8 @@ type TxnLoad struct {
 	// Timeout limits the transaction, to one second at least.
 	Timeout time.Duration
 	Blocks  Blocks
+	// Small says that the load has few rows, which come at once.
+	Small bool
 	// Partial is nil unless the rows are a partial update.
 	Partial *load.Partial
 	// Written, unless it is nil, is called when the replicas have all rows. It returns the number of filtered rows
@@ -70,28 +73,42 @@ type TxnResult struct {
 	BeginTime, CommitTime time.Duration
 }
 
-// TxnCommit runs a load as a transaction of its own, and commits even if there is no row. It begins the transaction
-// before it asks for the first block, so that a used label (*txn.LabelUsed) is refused before any row is read.
+// mayShare reports whether the load may share its commit: nothing depends on the time of its begin, and the server has made its label.
+func (n *TxnLoad) mayShare() bool {
+	return n.Small && !n.TwoPhase && n.Partial == nil && n.Token.Key == 0 && n.Job.Progress == nil && n.Label == txn.StreamLabel(n.RequestID)
+}
+
+// TxnCommit runs a load as a transaction of its own, and commits even if there is no row. If the client has chosen the label,
+// TxnCommit begins before it asks for the first block, so that a used label (*txn.LabelUsed) is refused before any row is read.
 // An error of Blocks aborts the transaction, and is returned unchanged.
 func (w *Writer) TxnCommit(ctx context.Context, n *TxnLoad) (TxnResult, error) {
-	start, source := time.Now(), cmp.Or(n.Job.Source, txn.BackendStreaming)
-	tx, err := w.begin(ctx, n.Table, beginRequest(n.Table, n.RequestID, n.Label, n.Timeout, source))
+	blocks := &readAhead{rest: func(ctx context.Context) (*block.Block, error) {
+		b, err := n.Blocks.Next(ctx)
+		if err == nil {
+			_, err = w.ids.Fill(ctx, n.Table, b, false)
+		}
+		return b, err
+	}}
+	countFiltered := func() (int64, error) { return 0, nil }
+	if n.Written != nil {
+		countFiltered = sync.OnceValues(n.Written)
+	}
+	m := w.memberOf(ctx, n, blocks, countFiltered)
+	start := time.Now()
+	tx, out, err := w.shareOrBegin(ctx, n.Table, beginRequest(n.Table, n.RequestID, n.Label, n.Timeout, cmp.Or(n.Job.Source, txn.BackendStreaming)), m)
 	if err != nil {
 		return TxnResult{}, err
+	}
+	if tx.Committed {
+		return TxnResult{TxnID: tx.ID, Visible: out.State == txn.Visible, CommitTime: time.Since(start)}, nil
 	}
 	defer w.underWay.end(tx.ID)
 	res := TxnResult{TxnID: tx.ID, BeginTime: time.Since(start)}
 	t := w.withReplicas(ctx, n.Table, tx)
-	written, err := w.Sink.WriteStream(ctx, tx, t, w.prepareRows(tx, t, n.Partial, w.Sink.VisibleWait, func(ctx context.Context) (*block.Block, error) {
-		b, err := n.Blocks.Next(ctx)
-		if err == nil {
-			_, err = w.ids.Fill(ctx, t, b, false)
-		}
-		return b, err
-	}))
+	written, err := w.Sink.WriteStream(ctx, tx, t, w.prepareRows(tx, t, n.Partial, w.Sink.VisibleWait, blocks.next))
 	var filtered int64
-	if err == nil && n.Written != nil {
-		filtered, err = n.Written()
+	if err == nil {
+		filtered, err = countFiltered()
 	}
 	if err == nil && n.Job.Progress != nil {
 		written.Progress, err = n.Job.Progress()
@@ -100,7 +117,7 @@ func (w *Writer) TxnCommit(ctx context.Context, n *TxnLoad) (TxnResult, error) {
 		_ = w.abort(ctx, tx, cmp.Or(n.Job.Failure, err)) // abort returns its argument
 		return res, err
 	}
-	start, out := time.Now(), sink.Outcome{}
+	start = time.Now()
 	if n.TwoPhase {
 		// If the answer is lost, the aborter asks for an abort, which is refused after a pre-commit.
 		err = w.Sink.Precommit(ctx, tx, written, filtered)
@@ -121,15 +138,10 @@ func beginRequest(t *meta.Table, id [16]byte, label string, timeout time.Duratio
 }
 
 // begin opens the transaction that r asks for.
-func (w *Writer) begin(ctx context.Context, t *meta.Table, r *fepb.BeginRequest) (sink.Txn, error) {
+func (w *Writer) begin(ctx context.Context, r *fepb.BeginRequest) (sink.Txn, error) {
 	wait, cancel := context.WithTimeout(ctx, beginWait)
 	defer cancel()
-	tx, err := w.Sink.Begin(wait, r)
-	// The rows keep the planned columns, as they do if the schema changes a moment later.
-	for now := w.Tables.replan(wait, t, err); now != nil; now = w.Tables.replan(wait, now, err) {
-		r.TableEpoch, r.SchemaVersion = now.Epoch, now.SchemaVersion
-		tx, err = w.Sink.Begin(wait, r)
-	}
+	tx, err := w.Sink.BeginPlanned(wait, r)
 	if err != nil && (wait.Err() != nil || doriserr.Is(err, doriserr.Unknown)) {
 		w.aborter.add(undecidedTxn{begin: r, reason: "the load ended while its transaction began: " + err.Error()})
 		if wait.Err() != nil && ctx.Err() == nil {

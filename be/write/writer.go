@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"math"
+	"sync"
 	"time"
 
 	"dorisgo/be/sink"
@@ -39,6 +40,7 @@ type Options struct {
 type Writer struct {
 	Options
 	aborter  *aborter
+	sharer   *sharer
 	ids      autoid.Filler
 	underWay updatesUnderWay
 }
@@ -49,11 +51,16 @@ func NewWriter(o Options) *Writer {
 		o.MaxRowBytes = func() int { return math.MaxInt }
 	}
 	a := &aborter{sink: o.Sink, log: o.Logger, wake: make(chan struct{}, 1)}
-	return &Writer{Options: o, aborter: a, ids: autoid.Filler{Take: o.Sink.TakeIDs}}
+	return &Writer{Options: o, aborter: a, sharer: newSharer(o.Sink), ids: autoid.Filler{Take: o.Sink.TakeIDs}}
 }
 
-// Run aborts the transactions that loads leave undecided, until ctx ends.
-func (w *Writer) Run(ctx context.Context) { w.aborter.run(ctx) }
+// Run aborts the transactions that loads leave undecided. When ctx ends, it ends the drafts and returns.
+func (w *Writer) Run(ctx context.Context) {
+	var aborts sync.WaitGroup
+	aborts.Go(func() { w.aborter.run(ctx) })
+	w.sharer.run(ctx)
+	aborts.Wait()
+}
 
 // Blocks yields the rows of a load in their order, to one goroutine at a time.
 type Blocks interface {

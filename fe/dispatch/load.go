@@ -24,14 +24,18 @@ func (d *Dispatcher) Load(ctx context.Context, t *meta.Table, item *bepb.LoadIte
 		item.TimeoutMs = max(time.Until(deadline).Milliseconds(), 1)
 	}
 	alone := meta.CommitMode(item.Mode) == meta.OffMode
-	if alone && item.BeginBy == 0 { // or it could begin after the record of its abandonment is forgotten
-		d.Catalog.View(func(st *meta.State) { item.BeginBy = st.Clock() + txn.TokenDelayMs })
+	item.Shares = false
+	if alone && item.BeginBy == 0 {
+		d.Catalog.View(func(st *meta.State) {
+			item.BeginBy = st.Clock() + txn.TokenDelayMs // or it could begin after the record of its abandonment is forgotten
+			item.Shares = st.FeatureLevel() >= meta.DraftLevel && mayShare(item)
+		})
 	}
 	backoff := retry.Backoff{Min: 10 * time.Millisecond, Max: time.Second}
 	tried := map[int64]bool{}
 	var refused error
 	for range loadTries {
-		be, err := d.route(t, !alone, tried)
+		be, err := d.route(t, !alone || item.Shares, tried)
 		if err != nil {
 			return nil, err
 		}
@@ -51,7 +55,14 @@ func (d *Dispatcher) Load(ctx context.Context, t *meta.Table, item *bepb.LoadIte
 	return nil, refused
 }
 
-// route is the BE of a load: the table's for group commit, any other one in turn, t
+// mayShare reports whether a load outside groups may share its commit. It may not if the time of its begin decides
+// what it reads, replaces or repeats, or if its client has chosen a label, and may look that up while the load runs.
+func mayShare(item *bepb.LoadItem) bool {
+	plain := item.Overwrite == nil && item.Delete == nil && item.Partial == nil && item.Turn == nil && len(item.Token) == 0 && !item.Temporary
+	return plain && item.Bytes <= txn.MaxMemberBytes && item.Label == txn.InsertLabel([16]byte(item.RequestId))
+}
+
+// route is the BE of a load: the table's if the load shares a commit, any other one in turn, t
 // may then be nil. Those that refused it are taken only if there is no other.
 func (d *Dispatcher) route(t *meta.Table, group bool, tried map[int64]bool) (*meta.Backend, error) {
 	set := d.Catalog.Snapshot()

@@ -53,9 +53,9 @@ func (s *Server) hint() {
 	s.hints.changed = make(chan struct{})
 }
 
-// notePressure counts what a committed group brought.
+// notePressure counts what a committed group or draft brought.
 func (s *Server) notePressure(t *txn.Txn, bytes int64) {
-	if t == nil || t.Group == nil || bytes <= 0 {
+	if t == nil || t.Group == nil && t.DraftID == 0 || bytes <= 0 {
 		return
 	}
 	var table *meta.Table

@@ -343,6 +343,7 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 		}
 	}
 	reply := &fepb.HeartbeatReply{CatalogIndex: index, Visible: map[int64]int64{}, Term: s.node.Term(), FeatureLevel: level, RoomReturns: s.roomReturns.Load()}
+	s.node.View(func(st *meta.State) { reply.ClockFsm = st.Clock() })
 	// An earlier leader may have had newer reports. The backend repeats them all for a new term.
 	if r.Term == reply.Term || r.Term == 0 {
 		if err := s.txns.ReportReplicas(ctx, be, r.Replicas); err != nil {
@@ -420,11 +421,15 @@ func (s *Server) Outcomes(ctx context.Context, r *fepb.OutcomesRequest) (*fepb.O
 	}
 	reply := &fepb.OutcomesReply{}
 	s.node.View(func(st *meta.State) {
+		reply.ClockFsm = st.Clock()
 		for _, id := range r.TxnIds {
 			if st.Unreconciled(id) {
 				continue // what the backend has of it may be all that proves its commit
 			}
 			o := &fepb.Outcome{TxnId: id, Gone: st.TxnGone(id)}
+			if existed, ok := r.ExistedFsm[id]; ok {
+				o.Gone = st.DraftGone(id, existed)
+			}
 			if t := st.Txn(id); t != nil {
 				o.State = int32(t.State)
 				for i := range t.Partitions {

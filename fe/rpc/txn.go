@@ -44,11 +44,12 @@ func (s *Server) Begin(ctx context.Context, r *fepb.BeginRequest) (*fepb.BeginRe
 }
 
 func (s *Server) begun(t *txn.Txn) *fepb.BeginReply {
-	reply := &fepb.BeginReply{TxnId: t.ID, Label: t.Label, OwnerEpoch: t.Owner.OwnerEpoch, BeginFsm: t.BeginFSM()}
+	reply := &fepb.BeginReply{TxnId: t.ID, Label: t.Label, OwnerEpoch: t.Owner.OwnerEpoch, BeginFsm: t.BeginFSM(), Committed: t.DraftID != 0}
 	s.node.View(func(st *meta.State) {
 		if table := st.Table(t.TableID); table != nil {
 			reply.TableIndex = table.ModIndex
 		}
+		reply.ForgottenBefore = st.ForgottenBefore()
 	})
 	return reply
 }
@@ -72,6 +73,9 @@ func (s *Server) Commit(ctx context.Context, r *fepb.CommitRequest) (*fepb.Commi
 			return nil, s.fail(err)
 		}
 	}
+	if c.Draft != nil && s.NoteWriter != nil {
+		s.NoteWriter(c.Draft.TableID)
+	}
 	out, err := s.txns.Commit(ctx, c, time.Duration(r.WaitVisibleMs)*time.Millisecond)
 	if errors.Is(err, txn.ErrTokensTaken) {
 		return s.taken(r)
@@ -87,6 +91,9 @@ func (s *Server) Commit(ctx context.Context, r *fepb.CommitRequest) (*fepb.Commi
 	}
 	s.notePressure(out.Txn, r.Bytes)
 	reply := &fepb.CommitReply{State: int32(out.State), Index: out.Index, LogMark: s.mark()}
+	if c.Draft != nil {
+		reply.TxnId = out.Txn.ID
+	}
 	if out.Next != nil && out.Next.State == txn.Prepare {
 		reply.Next = s.begun(out.Next)
 	}
@@ -104,6 +111,12 @@ func (s *Server) commitCommand(r *fepb.CommitRequest) *meta.CommitTxn {
 	}
 	if n := r.Name; n != nil {
 		c.Name = &txn.Naming{RequestID: requestID(n.RequestId), Label: n.Label, TimeoutMs: n.TimeoutMs}
+	}
+	if d := r.Draft; d != nil {
+		c.Draft = &txn.Draft{
+			ID: d.Id, MadeFSM: d.MadeFsm, TableID: d.TableId, TableIndex: d.TableIndex,
+			Members: d.Members, GroupID: requestID(d.GroupId), TimeoutMs: d.TimeoutMs, Coordinator: d.Coordinator,
+		}
 	}
 	s.node.View(func(st *meta.State) {
 		if st.SmallCommits() {

@@ -47,7 +47,7 @@ func showTransaction(_ context.Context, s *request, st *ddl.Show) (*Result, erro
 	if db != nil { // a virtual one has no transactions
 		mine := s.user.Rights()
 		s.Catalog.View(func(state *meta.State) {
-			all = slices.DeleteFunc(candidates(state, db.ID, id), func(t *txn.Txn) bool { return !mine.Allow(priv.Load, state.TxnScope(t)) })
+			all = slices.DeleteFunc(candidates(state, db.ID, id, label), func(t *txn.Txn) bool { return !mine.Allow(priv.Load, state.TxnScope(t)) })
 			for _, t := range all {
 				if t.Group != nil && t.Group.Lost {
 					losses[t.ID] = lossText(state, t)
@@ -55,11 +55,16 @@ func showTransaction(_ context.Context, s *request, st *ddl.Show) (*Result, erro
 			}
 		})
 	}
-	for _, t := range all {
-		if byLabel && t.Label != label || !st.Where.Match(transactionColumn(t)) {
-			continue
+	byStatus := !slices.ContainsFunc(st.Where.Columns(nil), func(c string) bool { return !strings.EqualFold(c, "status") })
+	for _, record := range all {
+		if byStatus && !st.Where.Match(transactionColumn(record)) {
+			continue // a record may have a thousand members, and they have one status
 		}
-		r.Rows = append(r.Rows, transactionRow(t, losses[t.ID]))
+		for t := range record.Loads() {
+			if (!byLabel || t.Label == label) && st.Where.Match(transactionColumn(t)) {
+				r.Rows = append(r.Rows, transactionRow(t, losses[t.ID]))
+			}
+		}
 	}
 	switch {
 	case len(r.Rows) == 0 && byLabel:
@@ -72,13 +77,19 @@ func showTransaction(_ context.Context, s *request, st *ddl.Show) (*Result, erro
 }
 
 // candidates are the transactions of a database, or only the one with an id if that is a number. Clients poll
-// for one until it is visible, and a walk through all would hold up the commits.
-func candidates(state *meta.State, dbID int64, id string) []*txn.Txn {
+// for one until it is visible, and a walk through all would hold up the commits. A label narrows them too.
+func candidates(state *meta.State, dbID int64, id, label string) []*txn.Txn {
 	n, err := strconv.ParseInt(id, 10, 64)
+	if t := state.TxnByLabel(dbID, label); err != nil && t != nil && t.DraftID != 0 {
+		return []*txn.Txn{t} // a draft takes only labels that are new
+	}
+	if err != nil && label != "" {
+		return slices.DeleteFunc(state.Txns(dbID), func(t *txn.Txn) bool { return t.Label != label })
+	}
 	if err != nil {
 		return state.Txns(dbID)
 	}
-	if t := state.Txn(n); t != nil && t.DBID == dbID && !t.Unnamed() {
+	if t := state.Txn(n); t != nil && t.ID == n && t.DBID == dbID && !t.Unnamed() {
 		return []*txn.Txn{t}
 	}
 	return nil

@@ -80,10 +80,7 @@ func (b *Book) finish(old, t *Txn) {
 	}
 }
 
-func (b *Book) enqueue(t *Txn) {
-	q := b.db(t.DBID).queue(t)
-	*q = append(*q, finished{t.ID, b.clock})
-}
+func (b *Book) enqueue(t *Txn) { b.db(t.DBID).queue(t).push(t, b.clock) }
 
 // The reasons of aborts that no one asked for.
 const (

@@ -2,15 +2,15 @@ package txn
 
 import "dorisgo/doriserr"
 
-// A commit may begin the next transaction of its table, so that a small load takes one entry of
-// the log (docs/internals/protocol/commit.md#begun-ahead).
+// The commits of 0.4.0 and 0.5.0 may begin the next transaction of their table. These rules serve such
+// backends and their logs (docs/internals/protocol/commit.md#begun-ahead).
 
 // UnnamedTimeoutMs is how long an unnamed transaction waits for a load. That load's write and commit may
 // each be paced for seconds.
 const UnnamedTimeoutMs = 10_000
 
 // Unnamed reports whether t was begun ahead and no load has claimed it. Clients never see it.
-func (t *Txn) Unnamed() bool { return t.Label == "" }
+func (t *Txn) Unnamed() bool { return t.Label == "" && t.DraftID == 0 }
 
 // Next is the begin of a transaction like t: a sync group after a group, and otherwise an
 // unnamed one.

@@ -60,6 +60,14 @@ func (b *Book) mayBegin(r *Begin, lim *Limits) (hasLabel *Txn, _ error) {
 }
 
 func (b *Book) start(r *Begin) *Txn {
+	t := b.newTxn(r)
+	b.nextID++
+	b.insert(t)
+	return t
+}
+
+// newTxn is the next transaction, which is not in the Book yet.
+func (b *Book) newTxn(r *Begin) *Txn {
 	t := &Txn{
 		ID: b.nextID, DBID: r.DBID, TableID: r.TableID, Label: r.Label, RequestID: r.RequestID,
 		State: Prepare, Source: r.Source, Owner: r.Owner,
@@ -73,8 +81,6 @@ func (b *Book) start(r *Begin) *Txn {
 			Async: r.Group.Async, LifeMs: r.Group.LifeMs, IntervalMs: r.Group.IntervalMs, Restored: r.Group.Restored, Copies: slices.Clone(r.Group.Copies),
 		}
 	}
-	b.nextID++
-	b.insert(t)
 	return t
 }
 

@@ -16,10 +16,14 @@ type Book struct {
 	term   uint64
 	termMs int64
 	nextID int64
+	// forgottenBefore is 0 below the feature level of drafts.
+	forgottenBefore int64
 
 	txns     map[int64]*Txn
 	requests map[[16]byte]int64
-	dbs      map[int64]*dbBook
+	// drafts maps a DraftID to its transaction, for as long as txns has that.
+	drafts map[int64]int64
+	dbs    map[int64]*dbBook
 	// undecided are PREPARE and PRECOMMITTED, committed are COMMITTED.
 	undecided, committed map[int64]struct{}
 	// leases are the undecided leases.
@@ -54,14 +58,26 @@ type dbBook struct {
 	// those whose label a client chose, and those whose label a server made.
 	// Each has the limits for itself, so that the thousands of a busy group
 	// commit push out no label that a client may come back with.
-	chosen, made []finished
+	chosen, made queue
+}
+
+// queue has finished transactions, oldest first.
+type queue struct {
+	entries []finished
+	// labels counts each member of a shared commit.
+	labels int
+}
+
+func (q *queue) push(t *Txn, since int64) {
+	q.entries = append(q.entries, finished{t.ID, since})
+	q.labels += t.size()
 }
 
 // queues are both queues of finished transactions.
-func (d *dbBook) queues() [2]*[]finished { return [2]*[]finished{&d.chosen, &d.made} }
+func (d *dbBook) queues() [2]*queue { return [2]*queue{&d.chosen, &d.made} }
 
 // queue is the one that a transaction belongs in.
-func (d *dbBook) queue(t *Txn) *[]finished {
+func (d *dbBook) queue(t *Txn) *queue {
 	if t.labelMade() {
 		return &d.made
 	}
@@ -98,6 +114,8 @@ type Limits struct {
 	// TokenMax bounds the tokens of all tables, see TokensFull.
 	TokenKeepMs int64
 	TokenMax    int
+	// Drafts says that the cluster's feature level allows drafts.
+	Drafts bool
 }
 
 // DefaultLimits are Doris' defaults.
@@ -114,7 +132,7 @@ func NewBook() *Book {
 		nextID: 1, txns: map[int64]*Txn{}, requests: map[[16]byte]int64{}, dbs: map[int64]*dbBook{},
 		undecided: map[int64]struct{}{}, committed: map[int64]struct{}{}, groups: map[int64]map[int64]struct{}{},
 		open: map[tableBackend][]int64{}, pins: map[int64]int{}, parts: map[int64]*partition{}, leases: map[int64]struct{}{},
-		windows: map[int64]*window{}, inWAL: map[int64]map[int64]struct{}{},
+		windows: map[int64]*window{}, inWAL: map[int64]map[int64]struct{}{}, drafts: map[int64]int64{},
 	}
 }
 
@@ -124,12 +142,26 @@ func (b *Book) Clock() int64 { return b.clock }
 // NextID is the id of the next transaction.
 func (b *Book) NextID() int64 { return b.nextID }
 
-// Get is a transaction by id, nil if it is unknown or forgotten.
+// Get is a transaction by id, nil if it is unknown or forgotten. The id of a draft finds the record of its commit.
 func (b *Book) Get(id int64) *Txn {
-	if t := b.txns[id]; t != nil && !t.Forgotten {
-		return t
+	t := b.record(id)
+	if !IsDraftID(id) && (t == nil || len(t.Members) > 0) {
+		if t = b.recordOf(id); t != nil {
+			t = t.member(int(id - t.ID))
+		}
 	}
-	return nil
+	if t == nil || t.Forgotten {
+		return nil
+	}
+	return t
+}
+
+// record is what the Book keeps under the id of a transaction or of a draft, or nil.
+func (b *Book) record(id int64) *Txn {
+	if IsDraftID(id) {
+		id = b.drafts[id]
+	}
+	return b.txns[id]
 }
 
 // Gone reports whether a transaction was decided, is forgotten, and no replica
@@ -138,16 +170,16 @@ func (b *Book) Gone(id int64) bool { return id > 0 && id < b.nextID && b.txns[id
 
 // ByLabel is the newest transaction with a label, nil if there is none.
 func (b *Book) ByLabel(dbID int64, label string) *Txn {
-	if d := b.dbs[dbID]; d != nil {
+	if d := b.dbs[dbID]; d != nil && d.labels[label] != 0 {
 		return b.txns[d.labels[label]]
 	}
-	return nil
+	return b.memberByLabel(dbID, label)
 }
 
 // ByRequest is the transaction that a request began, nil if there is none.
-func (b *Book) ByRequest(id [16]byte) *Txn { return b.txns[b.requests[id]] }
+func (b *Book) ByRequest(id [16]byte) *Txn { return b.Get(b.requests[id]) }
 
-// All are the known transactions of a database (0: of all) in id order. It
+// All are the records of a database (0: of all) in id order: see Txn.Loads. It
 // walks and sorts everything: for SHOW only.
 func (b *Book) All(dbID int64) []*Txn {
 	var out []*Txn
@@ -160,7 +192,7 @@ func (b *Book) All(dbID int64) []*Txn {
 	return out
 }
 
-// Committed are the transactions that wait to become VISIBLE, in id order.
+// Committed are the records that wait to become VISIBLE, in id order.
 func (b *Book) Committed() []*Txn { return b.sorted(maps.Keys(b.committed)) }
 
 // Undecided are the PREPARE and PRECOMMITTED transactions, in id order.
@@ -242,16 +274,39 @@ func (b *Book) db(id int64) *dbBook {
 // insert adds a transaction to the maps. Its label must be free.
 func (b *Book) insert(t *Txn) {
 	b.txns[t.ID] = t
+	if t.DraftID != 0 {
+		b.drafts[t.DraftID] = t.ID
+	}
 	if t.Forgotten {
 		return
 	}
-	if !t.Unnamed() {
+	for i, m := range t.Members.known() {
+		b.requests[m.RequestID] = t.ID + int64(i)
+	}
+	if t.Label != "" {
 		b.db(t.DBID).labels[t.Label] = t.ID
 	}
 	if t.RequestID != [16]byte{} {
 		b.requests[t.RequestID] = t.ID
 	}
 	b.index(t, 1)
+}
+
+// unname removes a transaction's labels and request ids from the maps.
+func (b *Book) unname(t *Txn) {
+	if labels := b.db(t.DBID).labels; labels[t.Label] == t.ID {
+		delete(labels, t.Label)
+	}
+	delete(b.requests, t.RequestID)
+	for _, m := range t.Members.known() {
+		delete(b.requests, m.RequestID)
+	}
+}
+
+// remove drops the record of a transaction that no index names any more.
+func (b *Book) remove(t *Txn) {
+	delete(b.txns, t.ID)
+	delete(b.drafts, t.DraftID)
 }
 
 // replace puts a new object in a transaction's place and keeps the indexes.
@@ -268,7 +323,7 @@ func (b *Book) index(t *Txn, sign int) {
 	set(b.leases, t.ID, sign > 0 && t.State.Undecided() && t.IsLease())
 	set(b.committed, t.ID, sign > 0 && t.State == Committed)
 	if !t.State.Final() && !t.HasWAL() && !t.Unnamed() {
-		b.db(t.DBID).quota += sign
+		b.db(t.DBID).quota += sign * t.size()
 	}
 	if t.Group == nil {
 		return

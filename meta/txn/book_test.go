@@ -207,7 +207,7 @@ func TestAGroupLabelLivesUntilItsWALIsGone(t *testing.T) {
 		d.commit(d.begin(l, nil), nil)
 	}
 	d.tick(100 * 3600 * 1000)
-	if n := d.CleanLabel(1, ""); n != 0 {
+	if n := d.CleanLabel(1, "", &d.lim); n != 0 {
 		t.Errorf("CLEAN LABEL found %d after everything expired", n)
 	}
 	if d.Get(g.ID) == nil || d.ByLabel(1, "group_commit_1") == nil {
@@ -283,7 +283,7 @@ func restored(t *testing.T, b *Book) *Book {
 func TestThePublishListOutlivesTheLabel(t *testing.T) {
 	d := newDesk(t, 1, 2, 3)
 	x := d.publish(d.commit(d.begin("x", nil), rows(100, 1, 2, 3)), 1, 2)
-	if d.CleanLabel(1, "x") != 1 || d.Get(x.ID) != nil || d.ByLabel(1, "x") != nil {
+	if d.CleanLabel(1, "x", &d.lim) != 1 || d.Get(x.ID) != nil || d.ByLabel(1, "x") != nil {
 		t.Fatal("CLEAN LABEL does not forget a visible transaction")
 	}
 	list, complete := d.PublishList(100, 1)
@@ -365,7 +365,7 @@ func TestAbortedLabelsAreFreeAtOnce(t *testing.T) {
 	if d.ByLabel(1, "l").ID != again.ID {
 		t.Error("the label finds the aborted transaction")
 	}
-	d.CleanLabel(1, "l")
+	d.CleanLabel(1, "l", &d.lim)
 	if d.ByLabel(1, "l") == nil || d.Get(x.ID) != nil {
 		t.Error("CLEAN LABEL took the running transaction's label, or left the aborted one")
 	}
@@ -463,7 +463,7 @@ func TestGone(t *testing.T) {
 	if d.Gone(x.ID) || d.Gone(y.ID) {
 		t.Error("a known transaction is gone")
 	}
-	d.CleanLabel(x.DBID, "")
+	d.CleanLabel(x.DBID, "", &d.lim)
 	if d.Gone(x.ID) || !d.Gone(y.ID) {
 		t.Errorf("visible, not durable: %v; aborted: %v", d.Gone(x.ID), d.Gone(y.ID))
 	}

@@ -128,7 +128,7 @@ func TestCopies(t *testing.T) {
 				t.Errorf("%s, want %s", got, tt.want)
 			}
 			d.Book = restored(t, d.Book)
-			if got, forgotten := d.describe(id), d.CleanLabel(1, "") > 0; got != tt.want || forgotten != strings.Contains(tt.want, "released") {
+			if got, forgotten := d.describe(id), d.CleanLabel(1, "", &d.lim) > 0; got != tt.want || forgotten != strings.Contains(tt.want, "released") {
 				t.Errorf("after a snapshot: %s, and CLEAN LABEL forgets it: %v", got, forgotten)
 			}
 		})

@@ -55,7 +55,7 @@ func TestUnknownTransactions(t *testing.T) {
 		d.wantError(err, doriserr.TxnNotFound, "[9] not found")
 	}
 	d.is("released", d.Release(1, []int64{9}), 0)
-	d.is("labels of an unknown database", d.CleanLabel(9, ""), 0)
+	d.is("labels of an unknown database", d.CleanLabel(9, "", &d.lim), 0)
 	d.is("enough have published it", d.Enough(9, nil, d.place), true)
 }
 
@@ -116,8 +116,8 @@ func TestAGroupIsReleasedOnce(t *testing.T) {
 	g, load := d.commit(d.async(), nil), d.commit(d.begin("load", nil), nil)
 	d.is("released", d.Release(1, []int64{g.ID, g.ID, load.ID}), 1)
 	d.must(d.ReleaseLost(g.ID, 0))
-	d.is("forgotten with one label", d.CleanLabel(1, "load"), 1)
-	d.is("forgotten then", d.CleanLabel(1, ""), 1)
+	d.is("forgotten with one label", d.CleanLabel(1, "load", &d.lim), 1)
+	d.is("forgotten then", d.CleanLabel(1, "", &d.lim), 1)
 }
 
 func TestOpenGroups(t *testing.T) {

@@ -13,6 +13,8 @@ type Image struct {
 	Term   uint64
 	TermMs int64
 	NextID int64
+	// ForgottenBefore is Book.ForgottenBefore.
+	ForgottenBefore int64
 	// Txns are all transactions, forgotten ones included.
 	Txns []*Txn
 	// Finished is the queue of labels that may be given up, oldest first
@@ -49,7 +51,7 @@ type MissingImage struct {
 // Image is the Book now. Sort it before it is written.
 func (b *Book) Image() *Image {
 	img := &Image{
-		Clock: b.clock, Term: b.term, TermMs: b.termMs, NextID: b.nextID,
+		Clock: b.clock, Term: b.term, TermMs: b.termMs, NextID: b.nextID, ForgottenBefore: b.forgottenBefore,
 		Txns: make([]*Txn, 0, len(b.txns)), Partitions: make([]PartitionImage, 0, len(b.parts)),
 	}
 	for _, t := range b.txns {
@@ -57,7 +59,7 @@ func (b *Book) Image() *Image {
 	}
 	for id, d := range b.dbs {
 		for _, q := range d.queues() {
-			for _, f := range *q {
+			for _, f := range q.entries {
 				img.Finished = append(img.Finished, FinishedImage{id, f.txnID, f.since})
 			}
 		}
@@ -110,8 +112,9 @@ func (img *Image) Sort() {
 func FromImage(img *Image) (*Book, error) {
 	b := NewBook()
 	b.clock, b.term, b.termMs, b.nextID = img.Clock, img.Term, img.TermMs, img.NextID
+	b.forgottenBefore = img.ForgottenBefore
 	for _, t := range img.Txns {
-		if t.ID <= 0 || t.ID >= b.nextID || b.txns[t.ID] != nil {
+		if t.ID <= 0 || t.ID > b.nextID-int64(t.size()) || b.txns[t.ID] != nil {
 			return nil, fmt.Errorf("transaction id %d is repeated or not below the next id %d", t.ID, b.nextID)
 		}
 		b.insert(t)
@@ -121,8 +124,7 @@ func FromImage(img *Image) (*Book, error) {
 		if t == nil || !t.State.Final() || t.DBID != f.DBID {
 			return nil, fmt.Errorf("finished transaction %d of database %d is unknown or not final", f.TxnID, f.DBID)
 		}
-		q := b.db(f.DBID).queue(t)
-		*q = append(*q, finished{f.TxnID, f.Since})
+		b.db(f.DBID).queue(t).push(t, f.Since)
 	}
 	for i := range img.Partitions {
 		if err := b.restorePartition(&img.Partitions[i]); err != nil {

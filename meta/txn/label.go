@@ -30,8 +30,11 @@ func GroupLabel(id [16]byte) string {
 // InsertLabel is the label of an INSERT for which the client chose none, made of
 // its request's id.
 func InsertLabel(request [16]byte) string {
-	return "label_" + hex.EncodeToString(request[:8]) + "_" + hex.EncodeToString(request[8:])
+	label := hex.AppendEncode(append(make([]byte, 0, 40), insertLabelPrefix...), request[:8])
+	return string(hex.AppendEncode(append(label, '_'), request[8:]))
 }
+
+const insertLabelPrefix = "label_"
 
 // StreamLabel is the label of a Stream Load for which the client chose none: its
 // request's id as a UUID.
@@ -42,7 +45,7 @@ func StreamLabel(id [16]byte) string {
 // labelMade reports whether a server made the transaction's label. No client
 // begins anything under it again.
 func (t *Txn) labelMade() bool {
-	return t.Group != nil || t.Label == InsertLabel(t.RequestID) || t.Label == StreamLabel(t.RequestID)
+	return t.Group != nil || t.DraftID != 0 || t.Label == InsertLabel(t.RequestID) || t.Label == StreamLabel(t.RequestID)
 }
 
 // LabelRegex is how Doris' errors state the rule of CheckLabel.

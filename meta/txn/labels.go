@@ -8,58 +8,73 @@ import "slices"
 func (b *Book) expireLabels(d *dbBook, lim *Limits) {
 	for _, q := range d.queues() {
 		n := 0
-		for _, f := range *q {
-			age := b.clock - f.since
-			tooMany := len(*q)-n > lim.LabelMax && age >= lim.LabelGraceMs
+		for _, f := range q.entries {
+			t, age := b.txns[f.txnID], b.clock-f.since
+			tooMany := q.canSpare(t, lim) && age >= lim.LabelGraceMs
 			if age < lim.LabelKeepMs && !tooMany {
 				break
 			}
-			b.forget(d, f.txnID)
+			b.forget(q, t, lim)
 			n++
 		}
 		if n > 0 {
-			*q = slices.Clone((*q)[n:])
+			q.entries = slices.Clone(q.entries[n:])
 		}
 	}
 }
 
+// canSpare reports whether the queue keeps Limits.LabelMax labels without those of t.
+func (q *queue) canSpare(t *Txn, lim *Limits) bool { return q.labels-t.size() >= lim.LabelMax }
+
 // CleanLabel gives up the finished transactions of a database with a label, or
 // all if the label is empty, and returns their number. Undecided and committed
 // transactions and groups whose WAL is not released keep theirs.
-func (b *Book) CleanLabel(dbID int64, label string) int {
+func (b *Book) CleanLabel(dbID int64, label string, lim *Limits) int {
 	d := b.dbs[dbID]
 	if d == nil {
 		return 0
 	}
 	n := 0
 	for _, q := range d.queues() {
-		var kept []finished
-		for _, f := range *q {
-			if label != "" && b.txns[f.txnID].Label != label {
-				kept = append(kept, f)
-				continue
+		q.entries = slices.DeleteFunc(q.entries, func(f finished) bool {
+			t := b.txns[f.txnID]
+			if label != "" && t.Label != label {
+				return false
 			}
-			b.forget(d, f.txnID)
-			n++
-		}
-		*q = kept
+			n += t.labelCount()
+			b.forget(q, t, lim)
+			return true
+		})
+	}
+	if member := b.memberByLabel(dbID, label); member != nil && member.State.Final() {
+		b.cleanMember(member, lim)
+		n++
 	}
 	return n
 }
 
-// forget drops a finished transaction. While a replica may need its publish
-// list, the object stays, found by no label, id or request.
-func (b *Book) forget(d *dbBook, id int64) {
-	t := b.txns[id]
-	if d.labels[t.Label] == id {
-		delete(d.labels, t.Label)
+// labelCount is how many labels find a record.
+func (t *Txn) labelCount() (n int) {
+	if len(t.Members) == 0 {
+		return 1
 	}
-	delete(b.requests, t.RequestID)
-	if b.pins[id] == 0 {
-		delete(b.txns, id)
+	for range t.Members.known() {
+		n++
+	}
+	return n
+}
+
+// forget drops a finished transaction, which the caller takes out of its queue. While a replica may
+// need its publish list, the object stays, found by no label, id or request.
+func (b *Book) forget(q *queue, t *Txn, lim *Limits) {
+	q.labels -= t.size()
+	b.unname(t)
+	b.noteForgotten(t, lim)
+	if b.pins[t.ID] == 0 {
+		b.remove(t)
 		return
 	}
 	next := *t
-	next.Forgotten = true
-	b.txns[id] = &next
+	next.Forgotten, next.Members = true, nil
+	b.txns[t.ID] = &next
 }

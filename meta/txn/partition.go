@@ -293,7 +293,7 @@ func (b *Book) unpin(id int64) {
 	delete(b.pins, id)
 	t := b.txns[id]
 	if t.Forgotten {
-		delete(b.txns, id)
+		b.remove(t)
 		return
 	}
 	next := *t

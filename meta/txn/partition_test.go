@@ -87,7 +87,7 @@ func TestReportsThatChangeNothing(t *testing.T) {
 func TestAForgottenLabelStaysSoInASnapshot(t *testing.T) {
 	d := newDesk(t, 1)
 	d.publish(d.commit(d.begin("x", nil), rows(100, 1)), 1)
-	d.CleanLabel(1, "x")
+	d.CleanLabel(1, "x", &d.lim)
 	d.is("the label is known", restored(t, d.Book).ByLabel(1, "x") != nil, false)
 }
 

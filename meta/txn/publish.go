@@ -10,7 +10,7 @@ import (
 // it VISIBLE, and those that waited behind it, when a majority of true holders
 // of each tablet did. wallMs is for SHOW.
 func (b *Book) Publish(txnID int64, backends []int64, wallMs int64, place Placement) (*Txn, error) {
-	t := b.txns[txnID]
+	t := b.record(txnID)
 	if t == nil {
 		return nil, notFound(txnID)
 	}
@@ -24,8 +24,8 @@ func (b *Book) Publish(txnID int64, backends []int64, wallMs int64, place Placem
 	next := *t
 	next.Published = slices.Compact(slices.Sorted(slices.Values(slices.Concat(t.Published, backends))))
 	b.replace(t, &next)
-	b.advance(txnID, wallMs, place)
-	return b.txns[txnID], nil
+	b.advance(t.ID, wallMs, place)
+	return b.txns[t.ID], nil
 }
 
 // advance makes a committed transaction VISIBLE if it is ready, and then whatever waited
@@ -69,7 +69,7 @@ func (b *Book) ready(t *Txn, place Placement) bool {
 // become VISIBLE than those that it has and the given ones; what it waits for
 // behind earlier versions is not looked at.
 func (b *Book) Enough(txnID int64, backends []int64, place Placement) bool {
-	t := b.txns[txnID]
+	t := b.record(txnID)
 	if t == nil || t.State != Committed {
 		return true
 	}
@@ -153,7 +153,7 @@ func (b *Book) ReportDurable(backendID, partitionID, version int64, place Placem
 // transaction after the majority did: the hole that its replica had closes.
 // Only the rowset that the commit named counts.
 func (b *Book) ReportWritten(txnID, partitionID, tabletID, backendID int64, rowset [16]byte, wallMs int64, place Placement) error {
-	t := b.txns[txnID]
+	t := b.record(txnID)
 	if t == nil {
 		return notFound(txnID)
 	}

@@ -52,12 +52,13 @@ func (b *Book) NextDeadline(lim *Limits) (ms int64, ok bool) {
 	}
 	for _, d := range b.dbs {
 		for _, q := range d.queues() {
-			if len(*q) == 0 {
+			if len(q.entries) == 0 {
 				continue
 			}
-			take((*q)[0].since + lim.LabelKeepMs)
-			if len(*q) > lim.LabelMax {
-				take((*q)[0].since + lim.LabelGraceMs)
+			oldest := q.entries[0]
+			take(oldest.since + lim.LabelKeepMs)
+			if q.canSpare(b.txns[oldest.txnID], lim) {
+				take(oldest.since + lim.LabelGraceMs)
 			}
 		}
 	}

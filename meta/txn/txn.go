@@ -54,7 +54,14 @@ type Txn struct {
 	// stored although their tokens had come with other rows.
 	Repeats, Reused int64
 	Awaits          []int64
+	// DraftID is set if the rows were written as a draft.
+	DraftID int64
+	// Members are set in the record of a shared commit, which has no label or request id of its own.
+	Members Members
 }
+
+// size is how many transaction ids the record has.
+func (t *Txn) size() int { return max(t.Members.Len(), 1) }
 
 // Owner is which incarnation of which BE owns a transaction. A zero BackendID means
 // that no BE does.

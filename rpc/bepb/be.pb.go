@@ -107,7 +107,9 @@ type LoadItem struct {
 	Partitions []string `protobuf:"bytes,100,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	Temporary  bool     `protobuf:"varint,101,opt,name=temporary,proto3" json:"temporary,omitempty"`
 	// Without group commit: the rows replace those of the partitions that are named or get some.
-	Overwrite     *Overwrite `protobuf:"bytes,102,opt,name=overwrite,proto3" json:"overwrite,omitempty"`
+	Overwrite *Overwrite `protobuf:"bytes,102,opt,name=overwrite,proto3" json:"overwrite,omitempty"`
+	// Without group commit: the load may share its commit with others. From feature level 5 on.
+	Shares        bool `protobuf:"varint,14,opt,name=shares,proto3" json:"shares,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -273,6 +275,13 @@ func (x *LoadItem) GetOverwrite() *Overwrite {
 		return x.Overwrite
 	}
 	return nil
+}
+
+func (x *LoadItem) GetShares() bool {
+	if x != nil {
+		return x.Shares
+	}
+	return false
 }
 
 type Overwrite struct {
@@ -7305,7 +7314,7 @@ var File_bepb_be_proto protoreflect.FileDescriptor
 
 const file_bepb_be_proto_rawDesc = "" +
 	"\n" +
-	"\rbepb/be.proto\x12\fdorisgo.bepb\x1a\x11bepb/backup.proto\x1a\x10bepb/files.proto\x1a\x12bepb/routine.proto\"\xcc\x04\n" +
+	"\rbepb/be.proto\x12\fdorisgo.bepb\x1a\x11bepb/backup.proto\x1a\x10bepb/files.proto\x1a\x12bepb/routine.proto\"\xe4\x04\n" +
 	"\bLoadItem\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12\x19\n" +
@@ -7331,7 +7340,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"partitions\x18d \x03(\tR\n" +
 	"partitions\x12\x1c\n" +
 	"\ttemporary\x18e \x01(\bR\ttemporary\x125\n" +
-	"\toverwrite\x18f \x01(\v2\x17.dorisgo.bepb.OverwriteR\toverwrite\"H\n" +
+	"\toverwrite\x18f \x01(\v2\x17.dorisgo.bepb.OverwriteR\toverwrite\x12\x16\n" +
+	"\x06shares\x18\x0e \x01(\bR\x06shares\"H\n" +
 	"\tOverwrite\x12\x14\n" +
 	"\x05whole\x18\x01 \x01(\bR\x05whole\x12%\n" +
 	"\x0enew_partitions\x18\x02 \x01(\bR\rnewPartitions\"\\\n" +

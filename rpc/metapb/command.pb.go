@@ -5214,10 +5214,12 @@ type CommitTxn struct {
 	Repeats int64   `protobuf:"varint,10,opt,name=repeats,proto3" json:"repeats,omitempty"`
 	Holders []int64 `protobuf:"varint,11,rep,packed,name=holders,proto3" json:"holders,omitempty"`
 	// From feature level 3 on.
-	Small         bool      `protobuf:"varint,12,opt,name=small,proto3" json:"small,omitempty"`
-	Name          *Naming   `protobuf:"bytes,13,opt,name=name,proto3" json:"name,omitempty"`
-	Next          []byte    `protobuf:"bytes,14,opt,name=next,proto3" json:"next,omitempty"`
-	Progress      *Progress `protobuf:"bytes,15,opt,name=progress,proto3" json:"progress,omitempty"`
+	Small    bool      `protobuf:"varint,12,opt,name=small,proto3" json:"small,omitempty"`
+	Name     *Naming   `protobuf:"bytes,13,opt,name=name,proto3" json:"name,omitempty"`
+	Next     []byte    `protobuf:"bytes,14,opt,name=next,proto3" json:"next,omitempty"`
+	Progress *Progress `protobuf:"bytes,15,opt,name=progress,proto3" json:"progress,omitempty"`
+	// From feature level 5 on.
+	Draft         *Draft `protobuf:"bytes,16,opt,name=draft,proto3" json:"draft,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5385,6 +5387,115 @@ func (x *CommitTxn) GetProgress() *Progress {
 	return nil
 }
 
+func (x *CommitTxn) GetDraft() *Draft {
+	if x != nil {
+		return x.Draft
+	}
+	return nil
+}
+
+// txn.Draft.
+type Draft struct {
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Id         int64                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	MadeFsm    int64                  `protobuf:"varint,2,opt,name=made_fsm,json=madeFsm,proto3" json:"made_fsm,omitempty"`
+	TableId    int64                  `protobuf:"varint,3,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	TableIndex uint64                 `protobuf:"varint,4,opt,name=table_index,json=tableIndex,proto3" json:"table_index,omitempty"`
+	// txn.Members; a member takes 33 bytes.
+	Members       []byte `protobuf:"bytes,5,opt,name=members,proto3" json:"members,omitempty"`
+	GroupId       []byte `protobuf:"bytes,6,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
+	TimeoutMs     int64  `protobuf:"varint,7,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
+	Coordinator   string `protobuf:"bytes,8,opt,name=coordinator,proto3" json:"coordinator,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Draft) Reset() {
+	*x = Draft{}
+	mi := &file_metapb_command_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Draft) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Draft) ProtoMessage() {}
+
+func (x *Draft) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Draft.ProtoReflect.Descriptor instead.
+func (*Draft) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *Draft) GetId() int64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *Draft) GetMadeFsm() int64 {
+	if x != nil {
+		return x.MadeFsm
+	}
+	return 0
+}
+
+func (x *Draft) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *Draft) GetTableIndex() uint64 {
+	if x != nil {
+		return x.TableIndex
+	}
+	return 0
+}
+
+func (x *Draft) GetMembers() []byte {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
+func (x *Draft) GetGroupId() []byte {
+	if x != nil {
+		return x.GroupId
+	}
+	return nil
+}
+
+func (x *Draft) GetTimeoutMs() int64 {
+	if x != nil {
+		return x.TimeoutMs
+	}
+	return 0
+}
+
+func (x *Draft) GetCoordinator() string {
+	if x != nil {
+		return x.Coordinator
+	}
+	return ""
+}
+
 type Naming struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     []byte                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -5396,7 +5507,7 @@ type Naming struct {
 
 func (x *Naming) Reset() {
 	*x = Naming{}
-	mi := &file_metapb_command_proto_msgTypes[62]
+	mi := &file_metapb_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5408,7 +5519,7 @@ func (x *Naming) String() string {
 func (*Naming) ProtoMessage() {}
 
 func (x *Naming) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[62]
+	mi := &file_metapb_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5421,7 +5532,7 @@ func (x *Naming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Naming.ProtoReflect.Descriptor instead.
 func (*Naming) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{62}
+	return file_metapb_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Naming) GetRequestId() []byte {
@@ -5457,7 +5568,7 @@ type FinishTwoPhase struct {
 
 func (x *FinishTwoPhase) Reset() {
 	*x = FinishTwoPhase{}
-	mi := &file_metapb_command_proto_msgTypes[63]
+	mi := &file_metapb_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5469,7 +5580,7 @@ func (x *FinishTwoPhase) String() string {
 func (*FinishTwoPhase) ProtoMessage() {}
 
 func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[63]
+	mi := &file_metapb_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5482,7 +5593,7 @@ func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhase.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhase) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{63}
+	return file_metapb_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *FinishTwoPhase) GetDbId() int64 {
@@ -5525,7 +5636,7 @@ type AbortTxn struct {
 
 func (x *AbortTxn) Reset() {
 	*x = AbortTxn{}
-	mi := &file_metapb_command_proto_msgTypes[64]
+	mi := &file_metapb_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5537,7 +5648,7 @@ func (x *AbortTxn) String() string {
 func (*AbortTxn) ProtoMessage() {}
 
 func (x *AbortTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[64]
+	mi := &file_metapb_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5550,7 +5661,7 @@ func (x *AbortTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortTxn.ProtoReflect.Descriptor instead.
 func (*AbortTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{64}
+	return file_metapb_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *AbortTxn) GetTxnId() int64 {
@@ -5595,7 +5706,7 @@ type TakeOver struct {
 
 func (x *TakeOver) Reset() {
 	*x = TakeOver{}
-	mi := &file_metapb_command_proto_msgTypes[65]
+	mi := &file_metapb_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5607,7 +5718,7 @@ func (x *TakeOver) String() string {
 func (*TakeOver) ProtoMessage() {}
 
 func (x *TakeOver) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[65]
+	mi := &file_metapb_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5620,7 +5731,7 @@ func (x *TakeOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOver.ProtoReflect.Descriptor instead.
 func (*TakeOver) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{65}
+	return file_metapb_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *TakeOver) GetTxnId() int64 {
@@ -5671,7 +5782,7 @@ type BuryGroup struct {
 
 func (x *BuryGroup) Reset() {
 	*x = BuryGroup{}
-	mi := &file_metapb_command_proto_msgTypes[66]
+	mi := &file_metapb_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5683,7 +5794,7 @@ func (x *BuryGroup) String() string {
 func (*BuryGroup) ProtoMessage() {}
 
 func (x *BuryGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[66]
+	mi := &file_metapb_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5696,7 +5807,7 @@ func (x *BuryGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BuryGroup.ProtoReflect.Descriptor instead.
 func (*BuryGroup) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{66}
+	return file_metapb_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *BuryGroup) GetDbId() int64 {
@@ -5744,7 +5855,7 @@ type PublishDone struct {
 
 func (x *PublishDone) Reset() {
 	*x = PublishDone{}
-	mi := &file_metapb_command_proto_msgTypes[67]
+	mi := &file_metapb_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5756,7 +5867,7 @@ func (x *PublishDone) String() string {
 func (*PublishDone) ProtoMessage() {}
 
 func (x *PublishDone) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[67]
+	mi := &file_metapb_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5769,7 +5880,7 @@ func (x *PublishDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishDone.ProtoReflect.Descriptor instead.
 func (*PublishDone) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{67}
+	return file_metapb_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *PublishDone) GetTxnId() int64 {
@@ -5797,7 +5908,7 @@ type ReleaseGroups struct {
 
 func (x *ReleaseGroups) Reset() {
 	*x = ReleaseGroups{}
-	mi := &file_metapb_command_proto_msgTypes[68]
+	mi := &file_metapb_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5809,7 +5920,7 @@ func (x *ReleaseGroups) String() string {
 func (*ReleaseGroups) ProtoMessage() {}
 
 func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[68]
+	mi := &file_metapb_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5822,7 +5933,7 @@ func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseGroups.ProtoReflect.Descriptor instead.
 func (*ReleaseGroups) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{68}
+	return file_metapb_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ReleaseGroups) GetBackendId() int64 {
@@ -5855,7 +5966,7 @@ type ReleaseLost struct {
 
 func (x *ReleaseLost) Reset() {
 	*x = ReleaseLost{}
-	mi := &file_metapb_command_proto_msgTypes[69]
+	mi := &file_metapb_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5867,7 +5978,7 @@ func (x *ReleaseLost) String() string {
 func (*ReleaseLost) ProtoMessage() {}
 
 func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[69]
+	mi := &file_metapb_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5880,7 +5991,7 @@ func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLost.ProtoReflect.Descriptor instead.
 func (*ReleaseLost) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{69}
+	return file_metapb_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ReleaseLost) GetTxnId() int64 {
@@ -5900,7 +6011,7 @@ type DurableVersion struct {
 
 func (x *DurableVersion) Reset() {
 	*x = DurableVersion{}
-	mi := &file_metapb_command_proto_msgTypes[70]
+	mi := &file_metapb_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5912,7 +6023,7 @@ func (x *DurableVersion) String() string {
 func (*DurableVersion) ProtoMessage() {}
 
 func (x *DurableVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[70]
+	mi := &file_metapb_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5925,7 +6036,7 @@ func (x *DurableVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DurableVersion.ProtoReflect.Descriptor instead.
 func (*DurableVersion) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{70}
+	return file_metapb_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *DurableVersion) GetPartitionId() int64 {
@@ -5954,7 +6065,7 @@ type ReportDurable struct {
 
 func (x *ReportDurable) Reset() {
 	*x = ReportDurable{}
-	mi := &file_metapb_command_proto_msgTypes[71]
+	mi := &file_metapb_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5966,7 +6077,7 @@ func (x *ReportDurable) String() string {
 func (*ReportDurable) ProtoMessage() {}
 
 func (x *ReportDurable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[71]
+	mi := &file_metapb_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5979,7 +6090,7 @@ func (x *ReportDurable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportDurable.ProtoReflect.Descriptor instead.
 func (*ReportDurable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{71}
+	return file_metapb_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ReportDurable) GetBackendId() int64 {
@@ -6026,7 +6137,7 @@ type ReportReplica struct {
 
 func (x *ReportReplica) Reset() {
 	*x = ReportReplica{}
-	mi := &file_metapb_command_proto_msgTypes[72]
+	mi := &file_metapb_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6038,7 +6149,7 @@ func (x *ReportReplica) String() string {
 func (*ReportReplica) ProtoMessage() {}
 
 func (x *ReportReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[72]
+	mi := &file_metapb_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6051,7 +6162,7 @@ func (x *ReportReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportReplica.ProtoReflect.Descriptor instead.
 func (*ReportReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{72}
+	return file_metapb_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ReportReplica) GetEvent() uint32 {
@@ -6120,7 +6231,7 @@ type AddReplica struct {
 
 func (x *AddReplica) Reset() {
 	*x = AddReplica{}
-	mi := &file_metapb_command_proto_msgTypes[73]
+	mi := &file_metapb_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6132,7 +6243,7 @@ func (x *AddReplica) String() string {
 func (*AddReplica) ProtoMessage() {}
 
 func (x *AddReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[73]
+	mi := &file_metapb_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6145,7 +6256,7 @@ func (x *AddReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddReplica.ProtoReflect.Descriptor instead.
 func (*AddReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{73}
+	return file_metapb_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *AddReplica) GetTabletId() int64 {
@@ -6172,7 +6283,7 @@ type DropReplica struct {
 
 func (x *DropReplica) Reset() {
 	*x = DropReplica{}
-	mi := &file_metapb_command_proto_msgTypes[74]
+	mi := &file_metapb_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6184,7 +6295,7 @@ func (x *DropReplica) String() string {
 func (*DropReplica) ProtoMessage() {}
 
 func (x *DropReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[74]
+	mi := &file_metapb_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6197,7 +6308,7 @@ func (x *DropReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropReplica.ProtoReflect.Descriptor instead.
 func (*DropReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{74}
+	return file_metapb_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *DropReplica) GetTabletId() int64 {
@@ -6224,7 +6335,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_metapb_command_proto_msgTypes[75]
+	mi := &file_metapb_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6236,7 +6347,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[75]
+	mi := &file_metapb_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6249,7 +6360,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{75}
+	return file_metapb_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Tick) GetDeltaMs() int64 {
@@ -6276,7 +6387,7 @@ type CleanLabel struct {
 
 func (x *CleanLabel) Reset() {
 	*x = CleanLabel{}
-	mi := &file_metapb_command_proto_msgTypes[76]
+	mi := &file_metapb_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6288,7 +6399,7 @@ func (x *CleanLabel) String() string {
 func (*CleanLabel) ProtoMessage() {}
 
 func (x *CleanLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[76]
+	mi := &file_metapb_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6301,7 +6412,7 @@ func (x *CleanLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CleanLabel.ProtoReflect.Descriptor instead.
 func (*CleanLabel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{76}
+	return file_metapb_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *CleanLabel) GetDbId() int64 {
@@ -6334,7 +6445,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_metapb_command_proto_msgTypes[77]
+	mi := &file_metapb_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6346,7 +6457,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[77]
+	mi := &file_metapb_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6359,7 +6470,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{77}
+	return file_metapb_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Result) GetIndex() uint64 {
@@ -6820,7 +6931,7 @@ const file_metapb_command_proto_rawDesc = "" +
 	" \x01(\tR\vcoordinator\x12'\n" +
 	"\x04uses\x18( \x03(\v2\x13.dorisgo.metapb.UseR\x04uses\x12\x18\n" +
 	"\abarrier\x18) \x01(\x03R\abarrier\x12-\n" +
-	"\x12witness_boot_epoch\x18\xa0\x01 \x01(\x04R\x10witnessBootEpoch\"\xa8\x05\n" +
+	"\x12witness_boot_epoch\x18\xa0\x01 \x01(\x04R\x10witnessBootEpoch\"\xd5\x05\n" +
 	"\tCommitTxn\x12\x15\n" +
 	"\x06txn_id\x18\x01 \x01(\x03R\x05txnId\x12+\n" +
 	"\x05owner\x18\x02 \x01(\v2\x15.dorisgo.metapb.OwnerR\x05owner\x12?\n" +
@@ -6845,7 +6956,19 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x05small\x18\f \x01(\bR\x05small\x12*\n" +
 	"\x04name\x18\r \x01(\v2\x16.dorisgo.metapb.NamingR\x04name\x12\x12\n" +
 	"\x04next\x18\x0e \x01(\fR\x04next\x124\n" +
-	"\bprogress\x18\x0f \x01(\v2\x18.dorisgo.metapb.ProgressR\bprogress\"\\\n" +
+	"\bprogress\x18\x0f \x01(\v2\x18.dorisgo.metapb.ProgressR\bprogress\x12+\n" +
+	"\x05draft\x18\x10 \x01(\v2\x15.dorisgo.metapb.DraftR\x05draft\"\xe4\x01\n" +
+	"\x05Draft\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x19\n" +
+	"\bmade_fsm\x18\x02 \x01(\x03R\amadeFsm\x12\x19\n" +
+	"\btable_id\x18\x03 \x01(\x03R\atableId\x12\x1f\n" +
+	"\vtable_index\x18\x04 \x01(\x04R\n" +
+	"tableIndex\x12\x18\n" +
+	"\amembers\x18\x05 \x01(\fR\amembers\x12\x19\n" +
+	"\bgroup_id\x18\x06 \x01(\fR\agroupId\x12\x1d\n" +
+	"\n" +
+	"timeout_ms\x18\a \x01(\x03R\ttimeoutMs\x12 \n" +
+	"\vcoordinator\x18\b \x01(\tR\vcoordinator\"\\\n" +
 	"\x06Naming\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12\x14\n" +
@@ -6950,7 +7073,7 @@ func file_metapb_command_proto_rawDescGZIP() []byte {
 	return file_metapb_command_proto_rawDescData
 }
 
-var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 80)
+var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 81)
 var file_metapb_command_proto_goTypes = []any{
 	(*Command)(nil),             // 0: dorisgo.metapb.Command
 	(*Request)(nil),             // 1: dorisgo.metapb.Request
@@ -7014,49 +7137,50 @@ var file_metapb_command_proto_goTypes = []any{
 	(*CompareState)(nil),        // 59: dorisgo.metapb.CompareState
 	(*BeginTxn)(nil),            // 60: dorisgo.metapb.BeginTxn
 	(*CommitTxn)(nil),           // 61: dorisgo.metapb.CommitTxn
-	(*Naming)(nil),              // 62: dorisgo.metapb.Naming
-	(*FinishTwoPhase)(nil),      // 63: dorisgo.metapb.FinishTwoPhase
-	(*AbortTxn)(nil),            // 64: dorisgo.metapb.AbortTxn
-	(*TakeOver)(nil),            // 65: dorisgo.metapb.TakeOver
-	(*BuryGroup)(nil),           // 66: dorisgo.metapb.BuryGroup
-	(*PublishDone)(nil),         // 67: dorisgo.metapb.PublishDone
-	(*ReleaseGroups)(nil),       // 68: dorisgo.metapb.ReleaseGroups
-	(*ReleaseLost)(nil),         // 69: dorisgo.metapb.ReleaseLost
-	(*DurableVersion)(nil),      // 70: dorisgo.metapb.DurableVersion
-	(*ReportDurable)(nil),       // 71: dorisgo.metapb.ReportDurable
-	(*ReportReplica)(nil),       // 72: dorisgo.metapb.ReportReplica
-	(*AddReplica)(nil),          // 73: dorisgo.metapb.AddReplica
-	(*DropReplica)(nil),         // 74: dorisgo.metapb.DropReplica
-	(*Tick)(nil),                // 75: dorisgo.metapb.Tick
-	(*CleanLabel)(nil),          // 76: dorisgo.metapb.CleanLabel
-	(*Result)(nil),              // 77: dorisgo.metapb.Result
-	nil,                         // 78: dorisgo.metapb.InitCluster.ConfigEntry
-	nil,                         // 79: dorisgo.metapb.CommitHistory.VersionsEntry
-	(*Repository)(nil),          // 80: dorisgo.metapb.Repository
-	(*DropRepository)(nil),      // 81: dorisgo.metapb.DropRepository
-	(*BackupJob)(nil),           // 82: dorisgo.metapb.BackupJob
-	(*EndBackupJob)(nil),        // 83: dorisgo.metapb.EndBackupJob
-	(*StageRestore)(nil),        // 84: dorisgo.metapb.StageRestore
-	(*CommitRestore)(nil),       // 85: dorisgo.metapb.CommitRestore
-	(*PutRoutineLoad)(nil),      // 86: dorisgo.metapb.PutRoutineLoad
-	(*SetRoutineState)(nil),     // 87: dorisgo.metapb.SetRoutineState
-	(*Table)(nil),               // 88: dorisgo.metapb.Table
-	(*History)(nil),             // 89: dorisgo.metapb.History
-	(*Partition)(nil),           // 90: dorisgo.metapb.Partition
-	(*Properties)(nil),          // 91: dorisgo.metapb.Properties
-	(*Claim)(nil),               // 92: dorisgo.metapb.Claim
-	(*Index)(nil),               // 93: dorisgo.metapb.Index
-	(*User)(nil),                // 94: dorisgo.metapb.User
-	(*BackendDir)(nil),          // 95: dorisgo.metapb.BackendDir
-	(*Tag)(nil),                 // 96: dorisgo.metapb.Tag
-	(*Frontend)(nil),            // 97: dorisgo.metapb.Frontend
-	(*Owner)(nil),               // 98: dorisgo.metapb.Owner
-	(*GroupRecord)(nil),         // 99: dorisgo.metapb.GroupRecord
-	(*Use)(nil),                 // 100: dorisgo.metapb.Use
-	(*PartitionCommit)(nil),     // 101: dorisgo.metapb.PartitionCommit
-	(*Base)(nil),                // 102: dorisgo.metapb.Base
-	(*Progress)(nil),            // 103: dorisgo.metapb.Progress
-	(*Txn)(nil),                 // 104: dorisgo.metapb.Txn
+	(*Draft)(nil),               // 62: dorisgo.metapb.Draft
+	(*Naming)(nil),              // 63: dorisgo.metapb.Naming
+	(*FinishTwoPhase)(nil),      // 64: dorisgo.metapb.FinishTwoPhase
+	(*AbortTxn)(nil),            // 65: dorisgo.metapb.AbortTxn
+	(*TakeOver)(nil),            // 66: dorisgo.metapb.TakeOver
+	(*BuryGroup)(nil),           // 67: dorisgo.metapb.BuryGroup
+	(*PublishDone)(nil),         // 68: dorisgo.metapb.PublishDone
+	(*ReleaseGroups)(nil),       // 69: dorisgo.metapb.ReleaseGroups
+	(*ReleaseLost)(nil),         // 70: dorisgo.metapb.ReleaseLost
+	(*DurableVersion)(nil),      // 71: dorisgo.metapb.DurableVersion
+	(*ReportDurable)(nil),       // 72: dorisgo.metapb.ReportDurable
+	(*ReportReplica)(nil),       // 73: dorisgo.metapb.ReportReplica
+	(*AddReplica)(nil),          // 74: dorisgo.metapb.AddReplica
+	(*DropReplica)(nil),         // 75: dorisgo.metapb.DropReplica
+	(*Tick)(nil),                // 76: dorisgo.metapb.Tick
+	(*CleanLabel)(nil),          // 77: dorisgo.metapb.CleanLabel
+	(*Result)(nil),              // 78: dorisgo.metapb.Result
+	nil,                         // 79: dorisgo.metapb.InitCluster.ConfigEntry
+	nil,                         // 80: dorisgo.metapb.CommitHistory.VersionsEntry
+	(*Repository)(nil),          // 81: dorisgo.metapb.Repository
+	(*DropRepository)(nil),      // 82: dorisgo.metapb.DropRepository
+	(*BackupJob)(nil),           // 83: dorisgo.metapb.BackupJob
+	(*EndBackupJob)(nil),        // 84: dorisgo.metapb.EndBackupJob
+	(*StageRestore)(nil),        // 85: dorisgo.metapb.StageRestore
+	(*CommitRestore)(nil),       // 86: dorisgo.metapb.CommitRestore
+	(*PutRoutineLoad)(nil),      // 87: dorisgo.metapb.PutRoutineLoad
+	(*SetRoutineState)(nil),     // 88: dorisgo.metapb.SetRoutineState
+	(*Table)(nil),               // 89: dorisgo.metapb.Table
+	(*History)(nil),             // 90: dorisgo.metapb.History
+	(*Partition)(nil),           // 91: dorisgo.metapb.Partition
+	(*Properties)(nil),          // 92: dorisgo.metapb.Properties
+	(*Claim)(nil),               // 93: dorisgo.metapb.Claim
+	(*Index)(nil),               // 94: dorisgo.metapb.Index
+	(*User)(nil),                // 95: dorisgo.metapb.User
+	(*BackendDir)(nil),          // 96: dorisgo.metapb.BackendDir
+	(*Tag)(nil),                 // 97: dorisgo.metapb.Tag
+	(*Frontend)(nil),            // 98: dorisgo.metapb.Frontend
+	(*Owner)(nil),               // 99: dorisgo.metapb.Owner
+	(*GroupRecord)(nil),         // 100: dorisgo.metapb.GroupRecord
+	(*Use)(nil),                 // 101: dorisgo.metapb.Use
+	(*PartitionCommit)(nil),     // 102: dorisgo.metapb.PartitionCommit
+	(*Base)(nil),                // 103: dorisgo.metapb.Base
+	(*Progress)(nil),            // 104: dorisgo.metapb.Progress
+	(*Txn)(nil),                 // 105: dorisgo.metapb.Txn
 }
 var file_metapb_command_proto_depIdxs = []int32{
 	1,   // 0: dorisgo.metapb.Command.request:type_name -> dorisgo.metapb.Request
@@ -7093,20 +7217,20 @@ var file_metapb_command_proto_depIdxs = []int32{
 	58,  // 31: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
 	60,  // 32: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
 	61,  // 33: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
-	63,  // 34: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
-	64,  // 35: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
-	65,  // 36: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
-	66,  // 37: dorisgo.metapb.Command.bury_group:type_name -> dorisgo.metapb.BuryGroup
-	67,  // 38: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
-	68,  // 39: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
-	69,  // 40: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
-	71,  // 41: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
-	72,  // 42: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
-	75,  // 43: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
-	76,  // 44: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
+	64,  // 34: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
+	65,  // 35: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
+	66,  // 36: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
+	67,  // 37: dorisgo.metapb.Command.bury_group:type_name -> dorisgo.metapb.BuryGroup
+	68,  // 38: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
+	69,  // 39: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
+	70,  // 40: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
+	72,  // 41: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
+	73,  // 42: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
+	76,  // 43: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
+	77,  // 44: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
 	51,  // 45: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
-	73,  // 46: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
-	74,  // 47: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
+	74,  // 46: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
+	75,  // 47: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
 	45,  // 48: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
 	46,  // 49: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
 	47,  // 50: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
@@ -7127,53 +7251,54 @@ var file_metapb_command_proto_depIdxs = []int32{
 	33,  // 65: dorisgo.metapb.Command.end_index_build:type_name -> dorisgo.metapb.EndIndexBuild
 	34,  // 66: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
 	36,  // 67: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
-	80,  // 68: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
-	81,  // 69: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
-	82,  // 70: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
-	83,  // 71: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
-	84,  // 72: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
-	85,  // 73: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
-	86,  // 74: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
-	87,  // 75: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
+	81,  // 68: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
+	82,  // 69: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
+	83,  // 70: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
+	84,  // 71: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
+	85,  // 72: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
+	86,  // 73: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
+	87,  // 74: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
+	88,  // 75: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
 	31,  // 76: dorisgo.metapb.Command.claim_names:type_name -> dorisgo.metapb.ClaimNames
 	29,  // 77: dorisgo.metapb.Command.set_locks:type_name -> dorisgo.metapb.SetLocks
 	30,  // 78: dorisgo.metapb.Command.expire_locks:type_name -> dorisgo.metapb.ExpireLocks
-	78,  // 79: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
-	88,  // 80: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
-	88,  // 81: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
-	89,  // 82: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
-	79,  // 83: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
-	90,  // 84: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
-	91,  // 85: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
-	88,  // 86: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
-	90,  // 87: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
-	90,  // 88: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
+	79,  // 79: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
+	89,  // 80: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
+	89,  // 81: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
+	90,  // 82: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
+	80,  // 83: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
+	91,  // 84: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
+	92,  // 85: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
+	89,  // 86: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
+	91,  // 87: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
+	91,  // 88: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
 	28,  // 89: dorisgo.metapb.SetLocks.add:type_name -> dorisgo.metapb.LockRequest
-	92,  // 90: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
-	93,  // 91: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
+	93,  // 90: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
+	94,  // 91: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
 	35,  // 92: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
-	94,  // 93: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
-	95,  // 94: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
-	70,  // 95: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
-	96,  // 96: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
-	97,  // 97: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
+	95,  // 93: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
+	96,  // 94: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
+	71,  // 95: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
+	97,  // 96: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
+	98,  // 97: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
 	56,  // 98: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
-	98,  // 99: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
-	99,  // 100: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
-	100, // 101: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
-	98,  // 102: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
-	101, // 103: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
-	102, // 104: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
-	62,  // 105: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
-	103, // 106: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
-	98,  // 107: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
-	70,  // 108: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
-	104, // 109: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
-	110, // [110:110] is the sub-list for method output_type
-	110, // [110:110] is the sub-list for method input_type
-	110, // [110:110] is the sub-list for extension type_name
-	110, // [110:110] is the sub-list for extension extendee
-	0,   // [0:110] is the sub-list for field type_name
+	99,  // 99: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
+	100, // 100: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
+	101, // 101: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
+	99,  // 102: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
+	102, // 103: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
+	103, // 104: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
+	63,  // 105: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
+	104, // 106: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
+	62,  // 107: dorisgo.metapb.CommitTxn.draft:type_name -> dorisgo.metapb.Draft
+	99,  // 108: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
+	71,  // 109: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
+	105, // 110: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
+	111, // [111:111] is the sub-list for method output_type
+	111, // [111:111] is the sub-list for method input_type
+	111, // [111:111] is the sub-list for extension type_name
+	111, // [111:111] is the sub-list for extension extendee
+	0,   // [0:111] is the sub-list for field type_name
 }
 
 func init() { file_metapb_command_proto_init() }
@@ -7271,7 +7396,7 @@ func file_metapb_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_command_proto_rawDesc), len(file_metapb_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   80,
+			NumMessages:   81,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -572,10 +572,12 @@ type SnapshotHead struct {
 	Term         uint64                 `protobuf:"varint,9,opt,name=term,proto3" json:"term,omitempty"`
 	TermMs       int64                  `protobuf:"varint,10,opt,name=term_ms,json=termMs,proto3" json:"term_ms,omitempty"`
 	// Where ids leaped since the metadata had gone back.
-	Leaps         []*Leap        `protobuf:"bytes,11,rep,name=leaps,proto3" json:"leaps,omitempty"`
-	Found         []*FoundGroups `protobuf:"bytes,12,rep,name=found,proto3" json:"found,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Leaps []*Leap        `protobuf:"bytes,11,rep,name=leaps,proto3" json:"leaps,omitempty"`
+	Found []*FoundGroups `protobuf:"bytes,12,rep,name=found,proto3" json:"found,omitempty"`
+	// txn.Book.ForgottenBefore, from feature level 5 on.
+	ForgottenBefore int64 `protobuf:"varint,13,opt,name=forgotten_before,json=forgottenBefore,proto3" json:"forgotten_before,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *SnapshotHead) Reset() {
@@ -690,6 +692,13 @@ func (x *SnapshotHead) GetFound() []*FoundGroups {
 		return x.Found
 	}
 	return nil
+}
+
+func (x *SnapshotHead) GetForgottenBefore() int64 {
+	if x != nil {
+		return x.ForgottenBefore
+	}
+	return 0
 }
 
 // FoundGroups are the groups of a table that the metadata had forgotten and replicas had
@@ -1507,7 +1516,7 @@ const file_metapb_snapshot_proto_rawDesc = "" +
 	"\tLockLease\x12\x1a\n" +
 	"\bfrontend\x18\x01 \x01(\tR\bfrontend\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\x04R\x04last\x12\x18\n" +
-	"\arenewed\x18\x03 \x01(\x04R\arenewed\"\x87\x03\n" +
+	"\arenewed\x18\x03 \x01(\x04R\arenewed\"\xb2\x03\n" +
 	"\fSnapshotHead\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12#\n" +
 	"\rcatalog_index\x18\x02 \x01(\x04R\fcatalogIndex\x12\x1d\n" +
@@ -1523,7 +1532,8 @@ const file_metapb_snapshot_proto_rawDesc = "" +
 	"\aterm_ms\x18\n" +
 	" \x01(\x03R\x06termMs\x12*\n" +
 	"\x05leaps\x18\v \x03(\v2\x14.dorisgo.metapb.LeapR\x05leaps\x121\n" +
-	"\x05found\x18\f \x03(\v2\x1b.dorisgo.metapb.FoundGroupsR\x05found\"@\n" +
+	"\x05found\x18\f \x03(\v2\x1b.dorisgo.metapb.FoundGroupsR\x05found\x12)\n" +
+	"\x10forgotten_before\x18\r \x01(\x03R\x0fforgottenBefore\"@\n" +
 	"\vFoundGroups\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x16\n" +
 	"\x06groups\x18\x02 \x03(\x06R\x06groups\"O\n" +

@@ -528,8 +528,11 @@ type Txn struct {
 	Repeats         int64                  `protobuf:"varint,29,opt,name=repeats,proto3" json:"repeats,omitempty"`
 	Reused          int64                  `protobuf:"varint,30,opt,name=reused,proto3" json:"reused,omitempty"`
 	Awaits          []int64                `protobuf:"varint,31,rep,packed,name=awaits,proto3" json:"awaits,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// From feature level 5 on.
+	DraftId       int64  `protobuf:"varint,32,opt,name=draft_id,json=draftId,proto3" json:"draft_id,omitempty"`
+	Members       []byte `protobuf:"bytes,33,opt,name=members,proto3" json:"members,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Txn) Reset() {
@@ -786,6 +789,20 @@ func (x *Txn) GetAwaits() []int64 {
 	return nil
 }
 
+func (x *Txn) GetDraftId() int64 {
+	if x != nil {
+		return x.DraftId
+	}
+	return 0
+}
+
+func (x *Txn) GetMembers() []byte {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
 // Use is a table of a turn.
 type Use struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -947,7 +964,7 @@ const file_metapb_txn_proto_rawDesc = "" +
 	"\atablets\x18\x03 \x03(\v2\x1c.dorisgo.metapb.TabletCommitR\atablets\x12\x1b\n" +
 	"\tcounts_as\x18\x04 \x01(\x03R\bcountsAs\x12\x16\n" +
 	"\x06forget\x18\x05 \x01(\x03R\x06forget\x12\x18\n" +
-	"\amirrors\x18x \x01(\x03R\amirrors\"\x95\b\n" +
+	"\amirrors\x18x \x01(\x03R\amirrors\"\xca\b\n" +
 	"\x03Txn\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x13\n" +
 	"\x05db_id\x18\x02 \x01(\x03R\x04dbId\x12\x19\n" +
@@ -989,7 +1006,9 @@ const file_metapb_txn_proto_rawDesc = "" +
 	"\bversions\x18\x1c \x03(\v2\x14.dorisgo.metapb.BaseR\bversions\x12\x18\n" +
 	"\arepeats\x18\x1d \x01(\x03R\arepeats\x12\x16\n" +
 	"\x06reused\x18\x1e \x01(\x03R\x06reused\x12\x16\n" +
-	"\x06awaits\x18\x1f \x03(\x03R\x06awaits\"[\n" +
+	"\x06awaits\x18\x1f \x03(\x03R\x06awaits\x12\x19\n" +
+	"\bdraft_id\x18  \x01(\x03R\adraftId\x12\x18\n" +
+	"\amembers\x18! \x01(\fR\amembers\"[\n" +
 	"\x03Use\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12%\n" +
 	"\x0eschema_version\x18\x02 \x01(\x05R\rschemaVersion\x12\x12\n" +

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dorisgo/meta"
+	"dorisgo/meta/txn"
 )
 
 // calm is how long a cluster has to recover from all faults.
@@ -92,8 +93,16 @@ func (c *cluster) checkLeftovers(report reporter) {
 			}
 		}
 		// A late write is removed at the second sweep that sees it, up to a minute after it came.
-		for end := time.Now().Add(time.Minute); len(b.Engine.PendingTxns()) > 0 && time.Now().Before(end); {
-			time.Sleep(time.Second)
+		awaitSweeps := func() {
+			for end := time.Now().Add(time.Minute); len(b.Engine.PendingTxns()) > 0 && time.Now().Before(end); {
+				time.Sleep(time.Second)
+			}
+		}
+		awaitSweeps()
+		// A failed draft stays until it has expired. The tick spares the simulation that time.
+		if slices.ContainsFunc(b.Engine.PendingTxns(), txn.IsDraftID) {
+			c.propose(&meta.Tick{DeltaMs: txn.DraftLifeMs + 1, Term: c.term()})
+			awaitSweeps()
 		}
 		if ids := b.Engine.PendingTxns(); len(ids) > 0 {
 			report("%s still has pending rowsets of the transactions %v", n.name, ids)

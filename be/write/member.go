@@ -1,0 +1,125 @@
+package write
+
+import (
+	"context"
+	"errors"
+	"io"
+	"time"
+
+	"dorisgo/be/sink"
+	"dorisgo/block"
+	"dorisgo/groupcommit"
+	"dorisgo/meta"
+	"dorisgo/meta/txn"
+	"dorisgo/rpc/fepb"
+)
+
+// A load tries to be the member of a draft, and begins a transaction of its own if anything goes wrong.
+
+// shareOrBegin commits a load as the member m of a draft, or else opens the transaction that r asks for. It fills in
+// what r and t say of m, which is nil if the load shares nothing. The outcome counts if the transaction is Committed.
+func (w *Writer) shareOrBegin(ctx context.Context, t *meta.Table, r *fepb.BeginRequest, m *member) (sink.Txn, sink.Outcome, error) {
+	if m == nil {
+		tx, err := w.begin(ctx, r)
+		return tx, sink.Outcome{}, err
+	}
+	var res shared
+	start := time.Now()
+	if ready := w.prepareMember(ctx, t, r, m); ready {
+		res = w.sharer.commit(ctx, m)
+	}
+	if !res.tx.Committed {
+		var err error
+		if res.tx, err = w.beginAfter(ctx, r, res.failed); err != nil || !res.tx.Committed {
+			return res.tx, sink.Outcome{}, err
+		}
+		res.out.State = txn.Committed
+	}
+	res.tx.Label = r.Label
+	if left := m.wait - time.Since(start); res.out.State != txn.Visible && left > 0 {
+		// A repeated commit only waits. The rows are safe whatever it answers.
+		if out, err := w.Sink.Commit(ctx, res.tx, &sink.Written{}, 0, left); err == nil {
+			res.out = out
+		}
+	}
+	return res.tx, res.out, nil
+}
+
+// prepareMember reports whether a load may join a draft. A load whose rows would fail the draft gets its error in a transaction of its own.
+func (w *Writer) prepareMember(ctx context.Context, t *meta.Table, r *fepb.BeginRequest, m *member) bool {
+	if _, ok := w.Sink.MayDraft(t); !ok || m.rows.Rows() == 0 || m.rows.Bytes() > txn.MaxMemberBytes || w.checkSize(t, m.rows) != nil {
+		return false
+	}
+	m.RequestID, m.LoadedRows, m.TimeoutMs, m.Source = [16]byte(r.RequestId), uint32(m.rows.Rows()), r.TimeoutMs, txn.Source(r.Source)
+	var err error
+	m.table, err = w.Sink.Cover(ctx, t, 0, m.rows)
+	return err == nil
+}
+
+// beginAfter is begin for a load that may have been in a draft. Only the begin shows what became of that draft,
+// so a load whose time is up gets a little more.
+func (w *Writer) beginAfter(ctx context.Context, r *fepb.BeginRequest, draft groupcommit.FailedDraft) (sink.Txn, error) {
+	if draft.Unanswered && ctx.Err() != nil {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), groupcommit.LateBeginWait)
+		defer cancel()
+	}
+	tx, err := w.begin(ctx, r)
+	if doubt := draft.Doubt(tx, err); doubt != nil {
+		if err == nil {
+			w.abortLater(tx, "the load was not committed", doubt)
+		}
+		return sink.Txn{}, doubt
+	}
+	return tx, err
+}
+
+// memberOf reads a load that may share its commit. It returns nil for any other load, and for one that has failed.
+func (w *Writer) memberOf(ctx context.Context, n *TxnLoad, blocks *readAhead, countFiltered func() (int64, error)) *member {
+	madeFSM, ok := w.Sink.MayDraft(n.Table)
+	if !ok || !n.mayShare() {
+		return nil
+	}
+	rows := blocks.whole(ctx)
+	if rows == nil {
+		return nil
+	}
+	filtered, err := countFiltered()
+	if err != nil {
+		return nil
+	}
+	return &member{Member: txn.Member{FilteredRows: uint32(filtered)}, rows: rows, madeFSM: madeFSM, wait: w.PublishWait}
+}
+
+// readAhead takes a load's first blocks before its transaction begins, and hands them on in their order.
+type readAhead struct {
+	rest   groupcommit.Stream
+	blocks []*block.Block
+	err    error
+}
+
+// whole returns the rows of the load if they are one block, and otherwise nil.
+func (r *readAhead) whole(ctx context.Context) *block.Block {
+	for len(r.blocks) < 2 && r.err == nil {
+		var b *block.Block
+		if b, r.err = r.rest(ctx); r.err == nil {
+			r.blocks = append(r.blocks, b)
+		}
+	}
+	if len(r.blocks) != 1 || !errors.Is(r.err, io.EOF) {
+		return nil
+	}
+	return r.blocks[0]
+}
+
+func (r *readAhead) next(ctx context.Context) (*block.Block, error) {
+	if len(r.blocks) > 0 {
+		b := r.blocks[0]
+		r.blocks[0], r.blocks = nil, r.blocks[1:]
+		return b, nil
+	}
+	if r.err != nil {
+		return nil, r.err
+	}
+	return r.rest(ctx)
+}
