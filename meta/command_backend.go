@@ -80,7 +80,7 @@ func (c *RegisterBackend) apply(s *State) (Result, error) {
 	if old != nil {
 		b = *old
 		var err error
-		if lost, err = checkIdentity(old, c); err != nil {
+		if lost, err = s.checkIdentity(old, c); err != nil {
 			return Result{ID: old.ID}, err
 		}
 		// Its directories may have counted on from its last epoch.
@@ -150,7 +150,7 @@ type dirLosses struct {
 
 // checkIdentity refuses a BE whose directories are not all those it had, or
 // older than they were, unless that is accepted.
-func checkIdentity(old *Backend, c *RegisterBackend) (lost dirLosses, err error) {
+func (s *State) checkIdentity(old *Backend, c *RegisterBackend) (lost dirLosses, err error) {
 	// Its own UUID stands for all its directories.
 	accepted := func(uuid string) bool {
 		return slices.Contains(c.AcceptLoss, uuid) || slices.Contains(c.AcceptLoss, old.UUID)
@@ -162,8 +162,10 @@ func checkIdentity(old *Backend, c *RegisterBackend) (lost dirLosses, err error)
 		if i >= 0 && c.Dirs[i].BootEpoch > 0 {
 			epoch = c.Dirs[i].BootEpoch
 		}
+		// A backend that has only kept replicas has no UsedEpoch in its first minute, and may still find that it has lost writes.
+		confessed := s.featureLevel >= 5 && epoch == 0 && slices.Contains(c.AcceptLoss, d.UUID)
 		switch {
-		case i >= 0 && epoch >= old.UsedEpoch:
+		case i >= 0 && epoch >= old.UsedEpoch && !confessed:
 		case i < 0 && !accepted(d.UUID):
 			refused = append(refused, fmt.Sprintf(
 				"backend %d lacks its directory %s (UUID %s): mount it, or give up what it holds with --accept-loss=%s", old.ID, d.Path, d.UUID, d.UUID))

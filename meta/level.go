@@ -69,6 +69,7 @@ import (
 //   - a schema change may make a column NOT NULL;
 //   - an inverted index may be spelled as a KEY;
 //   - named locks;
+//   - a backend's report of lost writes counts even if it has never begun a transaction;
 //   - a draft is begun and committed by one command, and may have several members.
 var FeatureLevel = 5 + uint32(len(trial))
 

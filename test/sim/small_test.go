@@ -22,7 +22,7 @@ var looping = func() settings {
 	return s
 }()
 
-// warmUp sends loads until the next one finds its transaction begun, on whichever backend it lands.
+// warmUp sends loads until all backends have their connections.
 func (cl *client) warmUp(m mode) {
 	for range 9 {
 		cl.mustSend(&load{mode: m})
@@ -48,6 +48,7 @@ func TestASmallLoadTakesOneEntry(t *testing.T) {
 				}
 			}
 			c.finishUpgrade()
+			time.Sleep(3 * time.Second) // the backends hear of the level
 		}
 	})
 }
