@@ -178,7 +178,7 @@ func (m *Manager) observe(step string, start time.Time) {
 // visibility is not an error. When the term ends, which ended says, somebody else
 // publishes: the caller is sent there to ask again.
 func (m *Manager) waitVisible(ctx context.Context, out Outcome, small bool, ended <-chan struct{}) (Outcome, error) {
-	woken, stop := m.watchers.watch(out.Txn.ID)
+	woken, stop := m.watchers.watch(out.Txn.WrittenAs())
 	defer stop()
 	for {
 		gone := false
@@ -187,7 +187,7 @@ func (m *Manager) waitVisible(ctx context.Context, out Outcome, small bool, ende
 			published = m.published(out.Txn)
 		}
 		m.cfg.Node.View(func(s *meta.State) {
-			t := s.Txn(out.Txn.ID)
+			t := s.Txn(out.Txn.WrittenAs())
 			gone = t == nil
 			if t != nil && s.Unshown(t) == nil && (!small || s.Readable(t, published)) {
 				out.State, out.Txn = t.State, t

@@ -14,6 +14,7 @@ type watchers struct {
 }
 
 // watch returns a channel that receives when a transaction may have become visible, until stop is called.
+// txnID is the id in publish orders: txn.Txn.WrittenAs.
 func (w *watchers) watch(txnID int64) (woken <-chan struct{}, stop func()) {
 	c := make(chan struct{}, 1)
 	w.mu.Lock()

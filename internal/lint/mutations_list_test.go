@@ -26,7 +26,7 @@ var mutations = []mutation{
 	{"odd-voters: who lost its place has no vote", "fe/member/lead.go", `f.RaftAddr == "" && r.Voter && `, `false && `, "fe/member", "TestASecondLoss"},
 	{"odd-voters: a voter that is needed stays", "fe/member/lead.go", `if !r.Voter || m.spare(members, r.ID) {`, `if true {`, "fe/member", "TestAVoterThatIsNeededStays"},
 
-	{"backend-identity: an older copy of a backend is refused", "meta/command_backend.go", `case i >= 0 && epoch >= old.UsedEpoch:`, `case i >= 0:`, "meta", "TestAnOlderCopyOfThisIncarnationIsRefused"},
+	{"backend-identity: an older copy of a backend is refused", "meta/command_backend.go", `case i >= 0 && epoch >= old.UsedEpoch && !confessed:`, `case i >= 0 && !confessed:`, "meta", "TestAnOlderCopyOfThisIncarnationIsRefused"},
 	{"frontend-identity: an older copy is refused", "fe/member/members.go", `s.BootEpoch >= m.cfg.Node.BootEpoch()`, `false`, "fe/member", "TestAnOlderCopy"},
 	{"frontend-identity: nor one of its present incarnation", "fe/member/members.go", `s.CallerApplied > m.cfg.Node.LastIndex() || s.CallerTerm > m.cfg.Node.Term()`, `false`, "fe/member", "TestACopyOfThisIncarnation"},
 	{"frontend-identity: nor beside its owner", "fe/member/members.go", `is.Member && addr != ""`, `false && addr != ""`, "fe/member", "TestATwin"},
@@ -84,6 +84,9 @@ var mutations = []mutation{
 
 	{"small-commits: the answer waits for the publish", "txnmgr/manager.go", `(!small || s.Readable(t, published))`, `(!small || published != nil)`, "test/sim", "TestASmallLoadWaitsForItsPublish"},
 	{"small-commits: a full disk publishes what is visible", "storage/publish.go", ` && !p.readersAwait()`, ``, "storage", "TestAVisibleVersionIsPublishedOnAFullDisk"},
+	{"drafts: a request has one transaction", "meta/txn/draft.go", `b.requests[request] == 0 && labels[label] == 0`, `len(labels) >= 0`, "meta", "TestARefusedDraftChangesNothing"},
+	{"drafts: a forgotten request is not stored again", "meta/txn/draft.go", `max(b.forgottenBefore, b.clock-DraftLifeMs)`, `b.clock-DraftLifeMs`, "meta", "TestARefusedDraftChangesNothing"},
+	{"drafts: a changed table refuses a draft", "meta/commit_draft.go", `table.ModIndex != d.TableIndex`, `false`, "meta", "TestARefusedDraftChangesNothing"},
 	{"begun-ahead: a refused name ends the transaction", "meta/commit_ahead.go", `s.book.Discard(t)`, ``, "meta", "TestARefusedNameEndsTheTransaction"},
 	{"begun-ahead: a request has one transaction", "meta/txn/ahead.go", `b.ByRequest(n.RequestID) != nil`, `false`, "meta", "TestARefusedNameEndsTheTransaction"},
 	{"shared-entries: older builds get none", "meta/codec.go", `s.SmallCommits() && `, ``, "raftfsm", "TestCommandsShareEntries"},
@@ -139,7 +142,7 @@ var mutations = []mutation{
 	{"write-order: a delete outlives older WALs", "meta/txn/order.go", `min(lowest, v)`, `max(lowest, v)`, "meta", "TestALoadPassesOnlyAnExpiredGroup"},
 	{"write-order: also with a sequence value", "meta/txn/order.go", `now-d.Since`, `max(now, b.clock)-d.Since`, "meta", "TestDeletesWithASequenceAge"},
 
-	{"bad-rows-first: no commit without the bad rows", "be/write/txn.go", `filtered, err = n.Written()`, `_ = n.Written`, "test/testcluster", "TestNoCommitWithoutBadRows"},
+	{"bad-rows-first: no commit without the bad rows", "be/write/txn.go", `countFiltered = sync.OnceValues(n.Written)`, `_ = sync.OnceValues(n.Written)`, "test/testcluster", "TestNoCommitWithoutBadRows"},
 	{"bad-rows-first: nor a place in a group", "sql/badrows/badrows.go", `err == nil || doriserr.Is(err, doriserr.TokenUsed)`, `true`, "be/http", "TestBadRowsGoFirst"},
 	{"bad-rows-first: nor for an INSERT", "sql/badrows/badrows.go", `err == nil || doriserr.Is(err, doriserr.TokenUsed)`, `true`, "fe/exec", "TestBadRowsGoFirst"},
 	{"bad-rows-first: a statement keeps its bad rows once", "fe/exec/badrows.go", `st.kept = numbers`, ``, "fe/exec", "TestPlanningAgainKeepsBadRowsOnce"},
