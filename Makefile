@@ -216,7 +216,7 @@ pages: build
 
 ## bench: the benchmarks behind docs/benchmarks.md.
 bench: build
-	go test -run '^$$' -bench . -benchtime 1s ./value/... ./block/... ./sql/insert/... ./load/... ./groupcommit/... ./storage/... ./fe/mysql/... ./bench/
+	go test -run '^$$' -bench . -benchtime 1s ./value/... ./block/... ./sql/insert/... ./load/... ./groupcommit/... ./storage/... ./txnmgr/ ./fe/mysql/... ./bench/
 	$(MAKE) bench-peers
 	$(MAKE) bench-queries
 

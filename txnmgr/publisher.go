@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// maxOrders is how many orders to one BE may be under way beside its round.
+	// maxOrders is how many orders to one BE may be under way before only rounds follow.
 	maxOrders = 256
 	// orderTime bounds an order. The BE finishes the version that it has begun, and a later
 	// order finds it published.
@@ -45,6 +45,8 @@ type publisher struct {
 	mu sync.Mutex
 	// todo are partitions that may have unpublished versions.
 	todo map[int64]bool
+	// todoPeak is the most partitions that this map has held.
+	todoPeak int
 	// all asks for a scan of every partition: at the start and in each new
 	// incarnation of the BE.
 	all bool
@@ -197,8 +199,13 @@ func (p *publisher) next() (round *order, others []*order) {
 		if p.all {
 			others = p.scanAll(s)
 		}
+		p.todoPeak = max(p.todoPeak, len(p.todo))
 		round, others = p.collect(s, others)
 	})
+	// A map never shrinks, so after a scan each round would pass over the room of all partitions.
+	if p.todoPeak > maxPublish && len(p.todo) < p.todoPeak/8 {
+		p.todo, p.todoPeak = maps.Collect(maps.All(p.todo)), 0
+	}
 	p.underWay += len(others)
 	return round, others
 }

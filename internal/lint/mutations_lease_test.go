@@ -18,4 +18,6 @@ var leaseMutations = []mutation{
 	{"fair-leases: a lease expires without grace", "meta/txn/tick.go", `b.expireLeases(wallMs)`, ``, "meta", "TestModelOfLeases"},
 	{"abort-before-retry: only an abort proves a failure", "fe/dispatch/lease.go", `case failed != nil:`, `case false:`, "fe/dispatch", "TestAChangeIsStoredOnceOrNotAtAll"},
 	{"ordered-publish: all partitions are published", "txnmgr/publisher.go", `if p.confirmedAll(s, s.Txn(id)) {`, `if true {`, "txnmgr", "TestTablesBecomeVisibleTogether"},
+	{"rounds: a hole reaches the log", "txnmgr/round.go", `len(o.reply.Holes) > 0 || `, ``, "txnmgr", "TestTroubleInARound"},
+	{"rounds: a late partition travels alone", "txnmgr/round.go", `p.apart[partition] = 0`, `_ = partition`, "txnmgr", "TestTroubleInARound"},
 }
