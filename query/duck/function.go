@@ -20,7 +20,7 @@ type function struct {
 }
 
 func registerFunctions(c *conn) error {
-	for _, f := range slices.Concat(decimalFunctions(), textFunctions(), searchFunctions(), momentFunctions(), instantFunctions(), variantNumberFunctions(), []function{zoneFunction(), calendarFunction(), randomFunction(), wrapSumFunction(), deadFunction(), floorFunction()}) {
+	for _, f := range slices.Concat(decimalFunctions(), textFunctions(), searchFunctions(), momentFunctions(), instantFunctions(), variantNumberFunctions(), stableFunctions(), []function{zoneFunction(), calendarFunction(), randomFunction(), wrapSumFunction(), deadFunction(), floorFunction()}) {
 		if err := f.register(c); err != nil {
 			return err
 		}

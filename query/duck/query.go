@@ -101,7 +101,7 @@ func (r *Rows) start(q *Query) error {
 	if err != nil {
 		return err
 	}
-	if r.res, err = r.conn.query(r.ctx, q.SQL); err != nil {
+	if r.res, err = r.conn.queryWithAnyKeys(r.ctx, q.SQL); err != nil {
 		r.res = mapping.Result{}
 		return err
 	}

@@ -21,12 +21,17 @@ import (
 // the same statement gets the same sequence again.
 
 func randomFunction() function {
+	f := drawFunction("seeded_random")
+	f.options = append(f.options, mapping.ScalarFunctionSetVolatile)
+	return f
+}
+
+func drawFunction(name string) function {
 	return function{
-		name: "seeded_random", call: C.dorisgo_random,
+		name: name, call: C.dorisgo_random,
 		args:   []mapping.LogicalType{mapping.CreateLogicalType(mapping.TypeBigInt)},
 		result: mapping.CreateLogicalType(mapping.TypeDouble),
 		options: []func(mapping.ScalarFunction){
-			mapping.ScalarFunctionSetVolatile,
 			func(f mapping.ScalarFunction) { mapping.ScalarFunctionSetBind(f, C.dorisgo_random_bind) },
 		},
 	}

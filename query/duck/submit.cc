@@ -22,9 +22,18 @@ struct PendingStatementWrapper {
 };
 }
 
+static thread_local bool planning;
+
+// dorisgo_is_planning reports whether the calling thread is within dorisgo_submit.
+extern "C" bool dorisgo_is_planning() { return planning; }
+
 // dorisgo_submit starts a SELECT on a duckdb_connection. It returns a duckdb_pending_result, which
 // may hold an error, or NULL if there is no memory.
 extern "C" void *dorisgo_submit(void *connection, const char *sql, size_t size) {
+	struct Planning {
+		Planning() { planning = true; }
+		~Planning() { planning = false; }
+	} scope;
 	try {
 		auto pending = std::make_unique<duckdb::PendingStatementWrapper>();
 		*pending = {static_cast<duckdb::Connection *>(connection)->Submit(std::string(sql, size), {}).pointer, true};

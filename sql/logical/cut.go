@@ -174,7 +174,7 @@ func blockOf(queries []*Query, spread []*TableRef) *Block {
 // divide makes a leaf of a SELECT, and returns what is left to do with its rows.
 func (c *cutter) divide(q *Query) (rest *expr.Node, ok bool) {
 	spread := q.spread()
-	if spread == nil || q.hasVolatileWindowKeys() || q.Volatile || q.correlated() {
+	if spread == nil || q.Volatile || q.correlated() {
 		return nil, false
 	}
 	queries := q.unshared()

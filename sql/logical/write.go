@@ -59,9 +59,6 @@ func (w *writer) uncut(q *Query) *expr.Node {
 		return expr.Concat(w.union(q), q.tail())
 	}
 	w.selects = append(w.selects, q)
-	if two := q.selectAboveOperands(); two != nil {
-		return w.resolve(two)
-	}
 	return w.resolve(q.selectOf(q.sortedValues(), q.clauses(), q.tail()))
 }
 
@@ -111,11 +108,7 @@ func whereClause(conds []*expr.Node) *expr.Node {
 }
 
 func (q *Query) after() *expr.Node {
-	return expr.Concat(q.groups(), expr.Optional(" QUALIFY $1", q.Qualify))
-}
-
-func (q *Query) groups() *expr.Node {
-	return expr.Concat(expr.Optional(" GROUP BY $1", q.Group), expr.Optional(" HAVING $1", q.Having))
+	return expr.Concat(expr.Optional(" GROUP BY $1", q.Group), expr.Optional(" HAVING $1", q.Having), expr.Optional(" QUALIFY $1", q.Qualify))
 }
 
 // fragment prints a query that the writer has arranged. The error says that it is too much for the engine.

@@ -34,6 +34,10 @@ const (
 var optional = map[string]string{
 	"DuckDB": "both versions read the SQL of both releases, and below level 5 the translation avoids the faults of 1.5.6",
 
+	"stable_random": "only a backend writes it, into its own statement",
+	"late_zero":     "only a backend writes it, into its own statement",
+	"stable_error":  "only a backend writes it, into its own statement",
+
 	"dorisgo.bepb.QueryRequest.blocking":             "a backend without it leaves more files to the engine",
 	"dorisgo.bepb.QueryRequest.sql_within_domains":   "a backend without it tests some conditions twice",
 	"dorisgo.bepb.QueryRequest.picks_within_domains": "a backend without it has its engine pick the columns",
