@@ -3,7 +3,6 @@ package duck
 /*
 void dorisgo_decimal_multiply(void *, void *, void *);
 void dorisgo_decimal_divide(void *, void *, void *);
-void dorisgo_decimal_digits(void *, void *, void *);
 */
 import "C"
 
@@ -20,14 +19,10 @@ import (
 // DuckDB divides DECIMALs as DOUBLEs and refuses products of more than 38 digits,
 // so every instance has exact functions: decimal_multiply_<scale>(a, b) and
 // decimal_divide_<scale>(a, b) take DECIMALs of any type and give a
-// DECIMAL(38, scale), because a function's type is fixed when it is registered. A HUGEINT
-// counts as a DECIMAL without a fraction, and decimal_digits makes one of a DECIMAL(38, scale).
+// DECIMAL(38, scale), because a function's type is fixed when it is registered.
 
 func decimalFunctions() []function {
-	out := []function{{
-		name: "decimal_digits", call: C.dorisgo_decimal_digits,
-		args: []mapping.LogicalType{mapping.CreateLogicalType(mapping.TypeAny)}, result: mapping.CreateLogicalType(mapping.TypeHugeInt),
-	}}
+	var out []function
 	for name, call := range map[string]unsafe.Pointer{
 		"decimal_multiply": C.dorisgo_decimal_multiply, "decimal_divide": C.dorisgo_decimal_divide,
 	} {
@@ -99,17 +94,6 @@ func dorisgo_decimal_divide(info, input, output unsafe.Pointer) {
 	})
 }
 
-//export dorisgo_decimal_digits
-func dorisgo_decimal_digits(_, input, output unsafe.Pointer) {
-	chunk, out := mapping.DataChunk{Ptr: input}, mapping.Vector{Ptr: output}
-	in, n := vectorOf(chunk, 0), int(mapping.DataChunkGetSize(chunk))
-	copy(unsafe.Slice((*[2]uint64)(mapping.VectorGetData(out)), n), unsafe.Slice((*[2]uint64)(in.data), n))
-	if in.valid != nil {
-		mapping.VectorEnsureValidityWritable(out)
-		copy(unsafe.Slice((*uint64)(mapping.VectorGetValidity(out)), (n+63)/64), unsafe.Slice((*uint64)(in.valid), (n+63)/64))
-	}
-}
-
 // eachDecimal calls op for the unscaled values of each row. scales are those of
 // the two arguments and of the result.
 func eachDecimal(info, input, output unsafe.Pointer, op func(a, b value.Int128, scales [3]int) (v value.Int128, null, ok bool)) {
@@ -145,11 +129,10 @@ type decimals struct {
 func decimalsOf(vec mapping.Vector) decimals {
 	t := mapping.VectorGetColumnType(vec)
 	defer mapping.DestroyLogicalType(&t)
-	d := decimals{data: mapping.VectorGetData(vec), valid: mapping.VectorGetValidity(vec), width: 16}
-	if mapping.GetTypeId(t) != mapping.TypeHugeInt {
-		d.scale, d.width = int(mapping.DecimalScale(t)), decimalWidth(mapping.DecimalWidth(t))
+	return decimals{
+		data: mapping.VectorGetData(vec), valid: mapping.VectorGetValidity(vec),
+		scale: int(mapping.DecimalScale(t)), width: decimalWidth(mapping.DecimalWidth(t)),
 	}
-	return d
 }
 
 // small returns value i and whether it fits into 64 bits. It avoids calls to stay inlinable.

@@ -51,7 +51,7 @@ func clientError(err error) error {
 		text = "the bytes are not UTF-8 text: put hex() or to_base64() around the function that returns them"
 	}
 	if strings.HasPrefix(text, "Overflow in SUM of DECIMAL") {
-		text = "Arithmetic overflow: a DECIMAL has more than 38 digits"
+		text = decimalOverflow
 	}
 	if strings.HasPrefix(text, "Max expression depth limit") {
 		return doriserr.New(doriserr.Analysis, "the statement nests deeper than 1000 levels once it is translated. Each subquery of WITH is a level: "+

@@ -12,6 +12,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/block/extsort"
+	"dorisgo/doriserr"
 	"dorisgo/value"
 )
 
@@ -63,6 +64,9 @@ func (r *Rows) Next(ctx context.Context) (*block.Block, error) {
 			r.chunk, r.at = chunk, 0
 		}
 		b := r.piece()
+		if overflows(b) {
+			return nil, doriserr.New(doriserr.Analysis, decimalOverflow)
+		}
 		if b.Rows() > 0 {
 			return b, nil
 		}
@@ -99,6 +103,23 @@ func (r *Rows) dropChunk() {
 		mapping.DestroyDataChunk(&r.chunk)
 		r.chunk = mapping.DataChunk{}
 	}
+}
+
+const decimalOverflow = "Arithmetic overflow: a DECIMAL has more than 38 digits"
+
+// overflows finds the 39 digits that a sum of DECIMALs can reach.
+func overflows(b *block.Block) bool {
+	for n, t := range b.Types() {
+		if t.Kind != value.Decimal || t.Precision < value.MaxDecimalPrecision {
+			continue
+		}
+		for i := range b.Rows() {
+			if !b.Col(n).Int128(i).FitsDecimal(t.Precision) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func (r *Rows) fetch(ctx context.Context) (chunk mapping.DataChunk, err error) {

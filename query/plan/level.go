@@ -20,7 +20,7 @@ var Added = Additions{
 	"nested_by_name": 3, "floor_time": 4, "dorisgo.bepb.Outfile.time_zone": 4,
 	"array_cum_sum": 4, "histogram_buckets": 4, "window_funnel": 4,
 	"local_time": 4, "instant_of": 4, "instant_near": 4, "floor_instant": 4, "parse_instant": 4,
-	"dorisgo.bepb.Summary.ties": 5, "instant_like": 5, "digest_quantile": 5, "decimal_digits": 5,
+	"dorisgo.bepb.Summary.ties": 5, "instant_like": 5, "digest_quantile": 5,
 }
 
 // Check refuses a request with something that a backend of a cluster at this level may not know.

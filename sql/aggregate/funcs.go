@@ -219,7 +219,7 @@ func (t *translator) avg(a operand, distinct bool) operand {
 	}
 	n := t.Number(a)
 	if n.Class() == function.DecimalClass {
-		return t.ExactMean(n, func(x *expr.Node) *expr.Node { return t.aggOf("sum", distinct, x) }, t.countOf([]operand{n}, distinct))
+		return function.ExactMean(t.sum(n, distinct), t.countOf([]operand{n}, distinct))
 	}
 	return operand{Node: t.aggOf("avg", distinct, n.Node), Type: doubleType}
 }

@@ -59,15 +59,6 @@ func InTwoPhases(a *expr.Node, send func(*expr.Node) *expr.Node) *expr.Node {
 	return phases.whole.Fill(results)
 }
 
-// FromStored is InTwoPhases for the partial aggregates of a materialized view, where an average shares the sum of its DECIMALs.
-func FromStored(a *expr.Node, send func(*expr.Node) *expr.Node) *expr.Node {
-	if a.Name != "sum" || a.Args[0].Kind != expr.Call || a.Args[0].Name != function.UnscaledName {
-		return InTwoPhases(a, send)
-	}
-	x := a.Args[0].Args[0]
-	return expr.SQL("sum($1)", function.Unscaled(send(partial("sum", a.Distinct, x)), x.Type))
-}
-
 func partial(name string, distinct bool, args ...*expr.Node) *expr.Node {
 	return expr.New(expr.Node{Kind: expr.Accumulator, Name: name, Distinct: distinct, Args: args}, aggCall(name, distinct, args))
 }

@@ -244,29 +244,9 @@ func decimalOperation(op syntax.Op, l, r Value) Value {
 	return Typed(typ, "($1 $2 $3)", l.Node, string(op), r.Node)
 }
 
-// summableDigits are those of the widest DECIMAL of which ten billion values add up to 38 digits.
-const summableDigits = 28
-
-// ExactMean is the average of the DECIMALs x, given the engine's sum of an expression and their count.
-func (t *Translator) ExactMean(x Value, sum func(*expr.Node) *expr.Node, count Value) Value {
-	scale := int(x.Type.Scale)
-	typ := DecimalType(value.MaxDecimalPrecision, max(scale, eval.DivisionDigits))
-	if x.Type.Precision <= summableDigits || !t.HasDuckDB2() {
-		return exactCall("decimal_divide", Value{Node: sum(x.Node), Type: DecimalType(value.MaxDecimalPrecision, scale)}, count, typ)
-	}
-	// DuckDB 2 fails a sum of DECIMALs at 39 digits, but lets one of integers use all 128 bits.
-	total := Value{Node: sum(Unscaled(x.Node, x.Type)), Type: DecimalType(value.MaxDecimalPrecision, 0)}
-	unit := decimalLiteral(string(value.AppendDecimal(nil, value.Int128FromInt64(1), x.Type.Scale)))
-	return exactCall("decimal_multiply", exactCall("decimal_divide", total, count, DecimalType(value.MaxDecimalPrecision, int(typ.Scale)-scale)), unit, typ)
-}
-
-// UnscaledName is the name of the calls that Unscaled makes.
-const UnscaledName = "decimal_digits"
-
-// Unscaled is the digits of a DECIMAL of a type, as a LARGEINT.
-func Unscaled(x *expr.Node, typ value.Type) *expr.Node {
-	body := expr.SQL(UnscaledName+"(CAST($1 AS $2))", x, DecimalType(value.MaxDecimalPrecision, int(typ.Scale)))
-	return expr.New(expr.Node{Kind: expr.Call, Type: largeType, Name: UnscaledName, Args: []*expr.Node{x}}, body)
+// ExactMean is the average of DECIMALs.
+func ExactMean(sum, count Value) Value {
+	return exactCall("decimal_divide", sum, count, DecimalType(value.MaxDecimalPrecision, max(int(sum.Type.Scale), eval.DivisionDigits)))
 }
 
 // exactCall calls a function of package duck, which gives a DECIMAL(38, scale).

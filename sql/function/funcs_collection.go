@@ -311,8 +311,9 @@ func arrayAvg(t *Translator, c column, _ []Value) (Value, error) {
 	if n.Class() != DecimalClass {
 		return Typed(doubleType, "CAST(list_avg($1) AS DOUBLE)", c.each(n.Node)), nil
 	}
-	sum := func(x *expr.Node) *expr.Node { return expr.SQL("list_sum($1)", c.each(x)) }
-	return t.ExactMean(n, sum, Typed(BigType, "list_count($1)", c.each(n.Node))), nil
+	sum, err := arraySum(t, c, nil)
+	count := Typed(BigType, "list_count($1)", c.each(n.Node))
+	return ExactMean(sum, count), err
 }
 
 func arrayEnumerate(_ *Translator, c column, _ []Value) (Value, error) {

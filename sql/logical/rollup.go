@@ -101,7 +101,7 @@ func conjunctsOf(conds []*expr.Node) (out []*expr.Node) {
 // AddPartials adds what the aggregates of a query need.
 func (r *Rollup) AddPartials(q *Query) error {
 	for _, a := range usesOf(q.values()...).calls {
-		if aggregate.FromStored(a, r.addPartial) == nil {
+		if aggregate.InTwoPhases(a, r.addPartial) == nil {
 			return syntax.NotMaterialized("an aggregate of NULL, or one that sorts by JSON or a VARIANT,", "CAST the argument to another type")
 		}
 	}

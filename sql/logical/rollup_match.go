@@ -174,7 +174,7 @@ func (m *viewMatch) needsOneRow(a *expr.Node) bool {
 // fromPartials rewrites an accumulator for a mix of table rows and summary rows. It is nil if the view lacks a partial aggregate.
 func (m *viewMatch) fromPartials(a *expr.Node) *expr.Node {
 	complete := true
-	sql := aggregate.FromStored(a, func(p *expr.Node) *expr.Node {
+	sql := aggregate.InTwoPhases(a, func(p *expr.Node) *expr.Node {
 		i := m.partialIndex(p)
 		if m.countsRows(p) {
 			i = 0
