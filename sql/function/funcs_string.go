@@ -94,7 +94,7 @@ var stringFuncs = map[string]entry{
 	"ltrim":          takes(1, 2, trimChars("ltrim")).with(EditsText),
 	"rtrim":          takes(1, 2, trimChars("rtrim")).with(EditsText),
 	"regexp":         takes(2, 3, regexpLike),
-	"regexp_replace": bare(StringType, "regexp_replace($1, $2, $3, 'g')", aText, aRegexp, aText).with(EditsText),
+	"regexp_replace": takes(3, 3, regexpReplace("regexp_replace($1, $2, $3, 'g')", "regexp_extract($1, "+validEscapes+")")).with(EditsText),
 	"regexp_extract": takes(3, 3, func(t *Translator, a []Value) (Value, error) {
 		if n, ok := digitsArg(a[2]); !ok || n < 0 || n > 9 {
 			e, err := t.Call("regexp_extract_or_null", a)
@@ -107,7 +107,7 @@ var stringFuncs = map[string]entry{
 	"regexp_extract_all":     takes(2, 3, allMatches),
 	"regexp_substr":          formula(StringType, "regexp_extract_all($1, $2)[1]", aText, aRegexp),
 	"regexp_count":           formula(IntType, "len(list_filter(regexp_extract_all($1, $2), lambda __e: __e <> ''))", aText, aRegexp),
-	"regexp_replace_one":     formula(StringType, "regexp_replace($1, $2, $3)", aText, aRegexp, aText),
+	"regexp_replace_one":     takes(3, 3, regexpReplace("CAST(regexp_replace($1, $2, $3) AS VARCHAR)", "CASE WHEN regexp_full_match($1, "+validEscapes+`) THEN $1 ELSE '\0' END`)),
 
 	"initcap":   formula(StringType, "initcap($1)", aText),
 	"translate": formula(StringType, "translate($1, $2, $3)", aText, aText, aText),
@@ -274,8 +274,30 @@ const occurrences = "(strlen($1) - strlen(replace($1, $2, ''))) // greatest(strl
 // subReplace puts $2 in the place of $4 characters of $1, from position $3 on, counted from 0.
 const subReplace = "CASE WHEN $3 >= 0 AND $4 >= 0 AND $3 < length($1) THEN left($1, $3) || $2 || substring($1, least($3 + $4, length($1)) + 1) END"
 
-// hasGroup says whether the pattern $2 has a group: a parenthesis that is not quoted, escaped or in a class, and captures.
-const hasGroup = `regexp_matches(regexp_replace($2, '(?s)\\Q.*?(\\E|$)|\\.|\[\^?\]?(\[:\w+:\]|\\.|[^\]])*\]', 'x', 'g'), '\(([^?]|\?P?<)')`
+// unquotedPattern is the pattern $2 without what is quoted, escaped or in a class.
+const unquotedPattern = `regexp_replace($2, '(?s)\\Q.*?(\\E|$)|\\.|\[\^?\]?(\[:\w+:\]|\\.|[^\]])*\]', 'x', 'g')`
+
+// hasGroup says whether the pattern $2 has a group: a parenthesis that captures.
+const hasGroup = `regexp_matches(` + unquotedPattern + `, '\(([^?]|\?P?<)')`
+
+// lacksGroup says whether the replacement $1 names a group that the pattern $2 does not have.
+const lacksGroup = `TRY_CAST(list_max(regexp_extract_all($1, '(?s)\\(?:([0-9])|.)', 1)) AS INTEGER) > ` +
+	`len(regexp_extract_all(regexp_replace(` + unquotedPattern + `, '\(\?[^P<]', '', 'g'), '\('))`
+
+// validEscapes matches a replacement up to the first backslash that precedes neither a digit nor a backslash.
+const validEscapes = `'^(?:[^\\]|\\[0-9\\])*'`
+
+// regexpReplace is a call that takes any replacement, as in Doris, where DuckDB 2 would fail. One that names
+// a missing group changes nothing, and valid says what becomes of any other replacement $1.
+func regexpReplace(call, valid expr.Template) rule {
+	return func(t *Translator, a []Value) (Value, error) {
+		pattern, replacement := aRegexp(t, a[1]), AsText(a[2])
+		if text, constant := constantString(a[2]); !constant || strings.Contains(text, `\`) {
+			replacement = expr.SQL(`CASE WHEN NOT contains($1, '\') OR $1 IS NULL THEN $1 WHEN `+lacksGroup+` THEN '\0' ELSE `+valid+` END`, replacement, pattern)
+		}
+		return Typed(StringType, call, AsText(a[0]), pattern, replacement), nil
+	}
+}
 
 // regexpLike is REGEXP, and MySQL's REGEXP_LIKE with its match type. Given a match type, a dot matches a line feed only with n.
 func regexpLike(t *Translator, a []Value) (Value, error) {
