@@ -177,7 +177,7 @@ func (in *inserter) loadOnce(ctx context.Context, h *insert.Header, st *statemen
 		err = in.prepareAlone(p, st)
 	}
 	if err == nil {
-		err = in.checkRowPeriods(p, rows)
+		err = in.checkRowPeriods(ctx, p, rows)
 	}
 	if err != nil {
 		return 0, err

@@ -76,7 +76,7 @@ func (in *inserter) insertSelect(ctx context.Context, p *insertPlan, st *stateme
 	if err != nil {
 		return 0, dispatch.NotStored(err)
 	}
-	if err := in.checkRowPeriods(p, out.rows); err != nil {
+	if err := in.checkRowPeriods(ctx, p, out.rows); err != nil {
 		return 0, err
 	}
 	return in.store(ctx, p, st, from, out.rows, out.conv.Result(), w)

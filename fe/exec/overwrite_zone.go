@@ -41,23 +41,19 @@ func (in *inserter) isConfined(p *insertPlan) bool { return !p.header.Detect && 
 
 func partitionColumn(t *meta.Table) *meta.Column { return &t.Columns[t.Partitioning.Columns[0]] }
 
-func errForeignPeriods(t *meta.Table, loss string) error {
-	return doriserr.New(doriserr.Unsupported, "the partitions of table %s are periods of %s, so replacing them in this session's time zone %s: "+
-		"run SET time_zone = '%[2]s' first", t.Name, partition.Zone(t), loss)
-}
-
-const mayLoseEdges = "could lose the rows at their edges"
-
-// checkRowPeriods refuses constant rows that would replace another day than the one that the session sees.
-func (in *inserter) checkRowPeriods(p *insertPlan, rows *block.Block) error {
-	if in.foreignPeriods(p) == nil {
+// checkRowPeriods is checkQueryPeriods for constant rows. Those that replace the days that the session sees always pass.
+func (in *inserter) checkRowPeriods(ctx context.Context, p *insertPlan, rows *block.Block) error {
+	splits := in.foreignPeriods(p)
+	if splits == nil {
 		return nil
 	}
-	if partitionColumn(p.table).Type.HasLocalZone() && !in.isConfined(p) && !in.haveSameDates(p.table, rows) {
-		return errForeignPeriods(p.table, mayLoseEdges)
-	}
 	in.user.WarnOnce(partition.ZoneWarning(p.table, in.vars.Location()))
-	return nil
+	if !partitionColumn(p.table).Type.HasLocalZone() || in.isConfined(p) || in.haveSameDates(p.table, rows) {
+		return nil
+	}
+	given := make([]sides, len(splits))
+	noteSides(given, splits, rows.Col(p.table.Partitioning.Columns[0]))
+	return in.checkSides(ctx, p, splits, given)
 }
 
 // haveSameDates reports whether each row has the same date in the session as in the table's zone.
@@ -107,8 +103,8 @@ func (in *inserter) givenSides(ctx context.Context, p *insertPlan, text []byte, 
 			at = i
 		}
 	}
-	if at < 0 {
-		return nil, errForeignPeriods(p.table, mayLoseEdges)
+	if at < 0 { // a default time selects no period
+		return make([]sides, len(splits)), nil
 	}
 	spans := spansOf(&syntax.Derived{Query: q, Alias: "q", Columns: names}, names[at])
 	plain := *env
@@ -176,7 +172,8 @@ func (in *inserter) checkSides(ctx context.Context, p *insertPlan, splits []part
 	for i, sp := range doubted {
 		if lost := stored[i] &^ given[i]; lost != 0 {
 			at := new(value.Clock{Zone: in.vars.Location()}).AppendExactly(nil, sp.At, value.Type{})
-			return errForeignPeriods(p.table, fmt.Sprintf("would lose all rows of partition %s %s %s", sp.Name, sideNames[lost], at))
+			return doriserr.New(doriserr.Unsupported, "the partitions of table %s are periods of %s, so replacing them in this session's time zone "+
+				"would lose all rows of partition %s %s %s: run SET time_zone = '%[2]s' first", p.table.Name, partition.Zone(p.table), sp.Name, sideNames[lost], at)
 		}
 	}
 	return nil
@@ -210,7 +207,21 @@ func spansOf(from syntax.Table, column string) *syntax.Select {
 // readSides runs a query of spansOf.
 func (in *inserter) readSides(ctx context.Context, tr *translate.Translated, splits []partition.Split) ([]sides, error) {
 	found := make([]sides, len(splits))
-	note := func(at int64) {
+	err := in.reader.readForWrite(ctx, in.newID(), tr, dispatch.Sink{Block: func(b *block.Block) error {
+		noteSides(found, splits, b.Col(0))
+		noteSides(found, splits, b.Col(1))
+		return nil
+	}})
+	return found, dispatch.NotStored(err)
+}
+
+// noteSides adds the sides on which some instants lie to found, which has an element for each split.
+func noteSides(found []sides, splits []partition.Split, times *block.Column) {
+	for row := range times.Len() {
+		if times.IsNull(row) {
+			continue
+		}
+		at := times.Int64(row)
 		first := sort.Search(len(splits), func(i int) bool { return splits[i].To > at })
 		for i := first; i < len(splits) && splits[i].From <= at; i++ {
 			if at < splits[i].At {
@@ -220,14 +231,4 @@ func (in *inserter) readSides(ctx context.Context, tr *translate.Translated, spl
 			}
 		}
 	}
-	err := in.reader.readForWrite(ctx, in.newID(), tr, dispatch.Sink{Block: func(b *block.Block) error {
-		for row := range b.Rows() {
-			if !b.Col(0).IsNull(row) {
-				note(b.Col(0).Int64(row))
-				note(b.Col(1).Int64(row))
-			}
-		}
-		return nil
-	}})
-	return found, dispatch.NotStored(err)
 }
