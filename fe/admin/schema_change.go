@@ -21,7 +21,9 @@ func (s *request) alterDefinition(ctx context.Context, st *ddl.AlterTable) error
 			return err
 		}
 	}
-	s.Catalog.View(func(state *meta.State) { st.SpellsKeys = state.FeatureLevel() >= meta.KeySpellingLevel })
+	s.Catalog.View(func(state *meta.State) {
+		st.SpellsKeys = s.mayBeMigrationTool() && state.FeatureLevel() >= meta.KeySpellingLevel
+	})
 	var t, def *meta.Table
 	var warnings []string
 	res, err := s.changeNewest(ctx, func() (_ meta.Command, err error) {
@@ -116,16 +118,26 @@ func (s *request) awaitRewrite(ctx context.Context, tableID, jobID int64) error 
 // its next change at once, or one of Doris, which expects no long wait.
 const shortRewrite = 10 * time.Second
 
-// awaitShortRewrite is awaitRewrite, but leaves a longer job to the background.
+// mayBeMigrationTool reports whether the session has autocommit off, as those of Alembic, Flyway and Liquibase do.
+// Other clients get Doris' replies about a plain table.
+func (s *request) mayBeMigrationTool() bool { return !s.user.Vars.Autocommit() }
+
+// awaitShortRewrite is awaitRewrite, but leaves a longer job to the background. Doris' clients
+// learn of a job's failure from SHOW ALTER TABLE, so they only get a warning.
 func (s *request) awaitShortRewrite(ctx context.Context, tableID, jobID int64) error {
 	short, cancel := context.WithTimeout(ctx, shortRewrite)
 	defer cancel()
-	err := s.awaitRewrite(short, tableID, jobID)
-	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
+	switch err := s.awaitRewrite(short, tableID, jobID); {
+	case err == nil, ctx.Err() != nil:
+		return err
+	case errors.Is(err, context.DeadlineExceeded):
 		s.user.Warn(fmt.Sprintf("job %d continues in the background: see SHOW ALTER TABLE COLUMN", jobID))
-		return nil
+	case s.mayBeMigrationTool():
+		return err
+	default:
+		s.user.Warn(err.Error())
 	}
-	return err
+	return nil
 }
 
 func (s *request) cancelAlter(st *ddl.CancelAlter) (meta.Command, error) {
