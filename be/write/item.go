@@ -55,23 +55,22 @@ func (w *Writer) prepareTable(ctx context.Context, t *meta.Table, tx sink.Txn, i
 
 // commitItem runs an item as a transaction of its own, or writes its rows under a statement's table lease.
 func (w *Writer) commitItem(ctx context.Context, t *meta.Table, item *bepb.LoadItem) (*bepb.LoadReply, error) {
-	rows, err := decode(t, item.Block)
-	if err != nil {
-		return nil, err
-	}
 	if item.Turn != nil {
-		return w.writeUnderLease(ctx, item.Turn, t, rows)
+		return w.writeUnderLease(ctx, t, item)
 	}
 	var m *member
 	if item.Shares {
-		m = &member{Member: txn.Member{FilteredRows: uint32(item.Filtered)}, rows: rows, madeFSM: item.BeginBy - txn.DraftLifeMs, wait: w.visibleWait(item)}
+		m = &member{
+			Member:  txn.Member{LoadedRows: uint32(item.Rows), FilteredRows: uint32(item.Filtered)},
+			encoded: item.Block, madeFSM: item.BeginBy - txn.DraftLifeMs, wait: w.visibleWait(item),
+		}
 	}
 	tx, out, err := w.shareOrBegin(ctx, t, itemBegin(t, item), m)
 	if err != nil {
 		return nil, err
 	}
 	if !tx.Committed {
-		out, err = w.writeItem(ctx, tx, t, rows, item)
+		out, err = w.writeItem(ctx, tx, t, item)
 	}
 	if doriserr.Is(err, doriserr.NotAdmitted) {
 		// The frontend would try another backend, but the request has its transaction here.
@@ -84,9 +83,9 @@ func (w *Writer) commitItem(ctx context.Context, t *meta.Table, item *bepb.LoadI
 }
 
 // writeItem writes the rows or the predicate of an item in the transaction tx, and commits.
-func (w *Writer) writeItem(ctx context.Context, tx sink.Txn, t *meta.Table, rows *block.Block, item *bepb.LoadItem) (sink.Outcome, error) {
-	err := tx.Admits(item.BeginBy)
-	if err == nil {
+func (w *Writer) writeItem(ctx context.Context, tx sink.Txn, t *meta.Table, item *bepb.LoadItem) (sink.Outcome, error) {
+	rows, err := decode(t, item.Block)
+	if err = cmp.Or(err, tx.Admits(item.BeginBy)); err == nil {
 		t, err = w.prepareTable(ctx, t, tx, item)
 	}
 	if err != nil {
@@ -131,11 +130,15 @@ func (w *Writer) findTable(ctx context.Context, item *bepb.LoadItem) (*meta.Tabl
 }
 
 // writeUnderLease sends rows to the replicas, and leaves their commit to the frontend.
-func (w *Writer) writeUnderLease(ctx context.Context, lease *bepb.Turn, t *meta.Table, rows *block.Block) (*bepb.LoadReply, error) {
-	if err := w.checkSize(t, rows); err != nil {
+func (w *Writer) writeUnderLease(ctx context.Context, t *meta.Table, item *bepb.LoadItem) (*bepb.LoadReply, error) {
+	rows, err := decode(t, item.Block)
+	if err == nil {
+		err = w.checkSize(t, rows)
+	}
+	if err != nil {
 		return nil, err
 	}
-	written, err := w.Sink.Write(ctx, leaseTxn(lease), t, rows, false)
+	written, err := w.Sink.Write(ctx, leaseTxn(item.Turn), t, rows, false)
 	if err != nil {
 		return nil, err
 	}

@@ -23,35 +23,47 @@ func (w *Writer) shareOrBegin(ctx context.Context, t *meta.Table, r *fepb.BeginR
 		tx, err := w.begin(ctx, r)
 		return tx, sink.Outcome{}, err
 	}
-	var res shared
+	var tx sink.Txn
+	var out sink.Outcome
+	var failed groupcommit.FailedDraft
 	start := time.Now()
 	if ready := w.prepareMember(ctx, t, r, m); ready {
-		res = w.sharer.commit(ctx, m)
+		tx, out, failed = w.sharer.commit(ctx, m)
 	}
-	if !res.tx.Committed {
+	if !tx.Committed {
 		var err error
-		if res.tx, err = w.beginAfter(ctx, r, res.failed); err != nil || !res.tx.Committed {
-			return res.tx, sink.Outcome{}, err
+		if tx, err = w.beginAfter(ctx, r, failed); err != nil || !tx.Committed {
+			return tx, sink.Outcome{}, err
 		}
-		res.out.State = txn.Committed
+		out.State = txn.Committed
 	}
-	res.tx.Label = r.Label
-	if left := m.wait - time.Since(start); res.out.State != txn.Visible && left > 0 {
+	tx.Label = r.Label
+	if left := m.wait - time.Since(start); out.State != txn.Visible && left > 0 {
 		// A repeated commit only waits. The rows are safe whatever it answers.
-		if out, err := w.Sink.Commit(ctx, res.tx, &sink.Written{}, 0, left); err == nil {
-			res.out = out
+		if later, err := w.Sink.Commit(ctx, tx, &sink.Written{}, 0, left); err == nil {
+			out = later
 		}
 	}
-	return res.tx, res.out, nil
+	return tx, out, nil
 }
 
 // prepareMember reports whether a load may join a draft. A load whose rows would fail the draft gets its error in a transaction of its own.
 func (w *Writer) prepareMember(ctx context.Context, t *meta.Table, r *fepb.BeginRequest, m *member) bool {
-	if _, ok := w.Sink.MayDraft(t); !ok || m.rows.Rows() == 0 || m.rows.Bytes() > txn.MaxMemberBytes || w.checkSize(t, m.rows) != nil {
+	if _, ok := w.Sink.MayDraft(t); !ok || m.LoadedRows == 0 {
 		return false
 	}
-	m.RequestID, m.LoadedRows, m.TimeoutMs, m.Source = [16]byte(r.RequestId), uint32(m.rows.Rows()), r.TimeoutMs, txn.Source(r.Source)
+	m.table, m.RequestID, m.TimeoutMs, m.Source = t, [16]byte(r.RequestId), r.TimeoutMs, txn.Source(r.Source)
 	var err error
+	// Encoded rows are decoded straight into the draft, unless a check needs their values.
+	if _, share := w.rowLimits(t); m.rows == nil && (len(m.encoded) > share || t.Partitioned()) {
+		m.rows, err = decode(t, m.encoded)
+	}
+	if err != nil || m.rows == nil {
+		return err == nil
+	}
+	if m.rows.Bytes() > txn.MaxMemberBytes || w.checkSize(t, m.rows) != nil {
+		return false
+	}
 	m.table, err = w.Sink.Cover(ctx, t, 0, m.rows)
 	return err == nil
 }
@@ -88,7 +100,7 @@ func (w *Writer) memberOf(ctx context.Context, n *TxnLoad, blocks *readAhead, co
 	if err != nil {
 		return nil
 	}
-	return &member{Member: txn.Member{FilteredRows: uint32(filtered)}, rows: rows, madeFSM: madeFSM, wait: w.PublishWait}
+	return &member{Member: txn.Member{LoadedRows: uint32(rows.Rows()), FilteredRows: uint32(filtered)}, rows: rows, madeFSM: madeFSM, wait: w.PublishWait}
 }
 
 // readAhead takes a load's first blocks before its transaction begins, and hands them on in their order.

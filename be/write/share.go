@@ -2,8 +2,9 @@ package write
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"dorisgo/be/sink"
@@ -22,7 +23,7 @@ const (
 	// maxDraftBytes bounds the rows of the members of a draft.
 	maxDraftBytes = 4 * txn.MaxMemberBytes
 	// idleLineLife is how often the lines without members are removed.
-	idleLineLife = time.Minute
+	idleLineLife = 10 * time.Second
 )
 
 // sharer gathers members and commits their drafts. It is safe for concurrent use.
@@ -46,34 +47,43 @@ type lineKey struct {
 
 // line has one draft under way at a time, so the size of the next draft follows the load. A lone client never waits.
 type line struct {
+	table    *meta.Table
 	gatherer pace.Gatherer
-	// sharer.mu guards waiting, and busy, which says that a goroutine serves the line.
-	waiting []*member
-	busy    bool
+
+	mu sync.Mutex
+	// waiting are the drafts that are not under way yet. The last one takes members.
+	waiting []*draft
+	// busy says that a goroutine serves the line.
+	busy bool
+	// spare is an empty block, or nil.
+	spare *block.Block
 }
 
-// member is a load on its way through a line.
+// draft has the rows of its members in their order. So of two rows with one key, that of the later transaction wins.
+type draft struct {
+	txn.Draft
+	rows *block.Block
+	// wait is the shortest time that a member would wait for VISIBLE.
+	wait time.Duration
+
+	// done is closed when the rest is known.
+	done chan struct{}
+	tx   sink.Txn
+	out  sink.Outcome
+	err  error
+}
+
+// member is a load that asks for a place in a draft.
 type member struct {
 	txn.Member
 	table *meta.Table
-	rows  *block.Block
+	// The rows are in rows, or else in encoded.
+	rows    *block.Block
+	encoded []byte
 	// madeFSM is a time of the FSM's clock before the load's request existed.
 	madeFSM int64
 	// wait is how long the load would wait for VISIBLE.
 	wait time.Duration
-	// claimed is set by a draft that takes the member, or by a load that leaves before.
-	claimed atomic.Bool
-
-	// done is closed when result is known.
-	done   chan struct{}
-	result shared
-}
-
-// shared is what has become of a member. Unless tx is committed, the load must begin a transaction.
-type shared struct {
-	tx     sink.Txn
-	out    sink.Outcome
-	failed groupcommit.FailedDraft
 }
 
 func newSharer(s *sink.Sink) *sharer {
@@ -85,11 +95,7 @@ func newSharer(s *sink.Sink) *sharer {
 func (s *sharer) run(ctx context.Context) {
 	for range retry.Every(ctx, idleLineLife) {
 		s.mu.Lock()
-		for key, l := range s.lines {
-			if !l.busy {
-				delete(s.lines, key)
-			}
-		}
+		maps.DeleteFunc(s.lines, func(_ lineKey, l *line) bool { return l.idle() })
 		s.mu.Unlock()
 	}
 	s.mu.Lock()
@@ -98,100 +104,137 @@ func (s *sharer) run(ctx context.Context) {
 	s.running.Wait()
 }
 
-// commit puts a load in line, and waits for the outcome of its draft or the end of ctx. In the second
-// case, the draft may still read the rows.
-func (s *sharer) commit(ctx context.Context, m *member) shared {
-	m.done = make(chan struct{})
-	if joined := s.join(m); !joined {
-		return shared{}
+// commit adds a load to a draft, and waits for the outcome or the end of ctx. Unless the transaction is
+// Committed, the load must begin one of its own.
+func (s *sharer) commit(ctx context.Context, m *member) (sink.Txn, sink.Outcome, groupcommit.FailedDraft) {
+	l := s.lineOf(m.table)
+	d, place, first := l.add(m)
+	if first {
+		s.start(l)
+	}
+	if d == nil {
+		return sink.Txn{}, sink.Outcome{}, groupcommit.FailedDraft{}
 	}
 	select {
-	case <-m.done:
-		return m.result
+	case <-d.done:
 	case <-ctx.Done():
-		inDraft := m.claimed.Swap(true)
-		return shared{failed: groupcommit.FailedDraft{Unanswered: inDraft, MadeFSM: m.madeFSM}}
+		return sink.Txn{}, sink.Outcome{}, groupcommit.FailedDraft{Unanswered: true, MadeFSM: m.madeFSM}
 	}
+	if d.err != nil {
+		return sink.Txn{}, sink.Outcome{}, groupcommit.DraftFailure(d.err, m.madeFSM)
+	}
+	tx := d.tx
+	tx.ID += int64(place)
+	return tx, d.out, groupcommit.FailedDraft{}
 }
 
-func (s *sharer) join(m *member) bool {
+func (s *sharer) lineOf(t *meta.Table) *line {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.ctx.Err() != nil {
-		return false
-	}
-	key := lineKey{m.table.ID, m.table.Epoch, m.table.SchemaVersion}
+	key := lineKey{t.ID, t.Epoch, t.SchemaVersion}
 	l := s.lines[key]
 	if l == nil {
-		l = &line{gatherer: pace.Gatherer{Enough: txn.MaxMembers}}
+		l = &line{table: t, gatherer: pace.Gatherer{Enough: txn.MaxMembers}}
 		s.lines[key] = l
 	}
-	l.waiting = append(l.waiting, m)
-	l.gatherer.Arrive()
-	if !l.busy {
-		l.busy = true
-		s.running.Go(func() { s.serve(l) })
-	}
-	return true
+	return l
 }
 
-// serve commits the drafts of a line until no member waits.
+// start has a line served. Once the backend has stopped, drafts fail at once and need no goroutine.
+func (s *sharer) start(l *line) {
+	s.mu.Lock()
+	stopped := s.ctx.Err() != nil
+	if !stopped {
+		s.running.Go(func() { s.serve(l) })
+	}
+	s.mu.Unlock()
+	if stopped {
+		s.serve(l)
+	}
+}
+
+// serve commits the drafts of a line until none waits.
 func (s *sharer) serve(l *line) {
 	for more := true; more; {
 		l.gatherer.Await()
-		members, passed := s.take(l)
-		s.commitDraft(members)
-		l.gatherer.Done(passed)
-		for _, m := range members {
-			close(m.done)
-		}
-		s.mu.Lock()
-		more = len(l.waiting) > 0
-		l.busy = more
-		s.mu.Unlock()
+		d := l.next()
+		d.tx, d.out, d.err = s.sink.CommitDraft(s.ctx, d.Draft, l.table, d.rows, d.wait)
+		l.gatherer.Done(d.Members.Len())
+		more = l.finish(d)
+		close(d.done)
 	}
 }
 
-// take removes the members of the next draft from a line. passed also counts the loads that have left.
-func (s *sharer) take(l *line) (members []*member, passed int) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	members = make([]*member, 0, min(len(l.waiting), txn.MaxMembers))
-	for size := 0; passed < len(l.waiting) && len(members) < txn.MaxMembers && size < maxDraftBytes; passed++ {
-		m := l.waiting[passed]
-		if left := m.claimed.Swap(true); !left {
-			members, size = append(members, m), size+m.rows.Bytes()
-		}
+// add copies the rows of a member into the line's last draft. The draft is nil if the rows cannot be read.
+// If first is true, the caller must have the line served.
+func (l *line) add(m *member) (_ *draft, place int, first bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	d, isNew := l.open(m)
+	if ok := m.appendTo(d.rows); !ok {
+		return nil, 0, false
 	}
-	clear(l.waiting[:passed])
-	l.waiting = l.waiting[passed:]
-	return members, passed
+	if isNew {
+		l.waiting = append(l.waiting, d)
+	}
+	d.Members, d.MadeFSM, d.wait = d.Members.Append(m.Member), min(d.MadeFSM, m.madeFSM), min(d.wait, m.wait)
+	l.gatherer.Arrive()
+	first, l.busy = !l.busy, true
+	return d, d.Members.Len() - 1, first
 }
 
-// commitDraft gives each member its result. The rows keep the order of the members, so of two rows with one key,
-// the row of the later transaction wins.
-func (s *sharer) commitDraft(members []*member) {
-	if len(members) == 0 {
-		return
-	}
-	first := members[0]
-	d, rows, wait := txn.Draft{MadeFSM: first.madeFSM}, first.rows, first.wait
-	if len(members) > 1 {
-		rows = block.New(first.table.Types())
-	}
-	for _, m := range members {
-		d.Members, d.MadeFSM, wait = d.Members.Append(m.Member), min(d.MadeFSM, m.madeFSM), min(wait, m.wait)
-		if len(members) > 1 {
-			rows.AppendBlock(m.rows)
+// open returns the draft that has room for m, or a new one that is not in line yet. l.mu is held.
+func (l *line) open(m *member) (_ *draft, isNew bool) {
+	if n := len(l.waiting); n > 0 {
+		if d := l.waiting[n-1]; d.Members.Len() < txn.MaxMembers && d.rows.Bytes() < maxDraftBytes {
+			return d, false
 		}
 	}
-	tx, out, err := s.sink.CommitDraft(s.ctx, d, first.table, rows, wait)
-	for _, m := range members {
-		if err != nil {
-			m.result.failed = groupcommit.DraftFailure(err, m.madeFSM)
-			continue
-		}
-		m.result.tx, m.result.out = tx, out
-		tx.ID++
+	d := &draft{Draft: txn.Draft{MadeFSM: m.madeFSM}, rows: l.spare, wait: m.wait, done: make(chan struct{})}
+	if l.spare = nil; d.rows == nil {
+		d.rows = block.New(l.table.Types())
 	}
+	return d, true
+}
+
+// appendTo adds all rows of the member to a block, or none.
+func (m *member) appendTo(b *block.Block) bool {
+	if m.rows != nil {
+		b.AppendBlock(m.rows)
+		return true
+	}
+	before := b.Rows()
+	rest, err := block.DecodeAppend(b, m.encoded)
+	ok := err == nil && len(rest) == 0 && b.Rows()-before == int(m.LoadedRows)
+	if !ok {
+		b.Truncate(before)
+	}
+	return ok
+}
+
+func (l *line) next() *draft {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	d := l.waiting[0]
+	l.waiting = slices.Delete(l.waiting, 0, 1)
+	return d
+}
+
+// finish keeps the block of a draft for a later one, and reports whether another draft waits.
+func (l *line) finish(d *draft) (more bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	// A quiet table keeps no block, since there may be thousands of such tables.
+	if d.Members.Len() > 1 {
+		d.rows.Reset()
+		l.spare = d.rows
+	}
+	d.rows, l.busy = nil, len(l.waiting) > 0
+	return l.busy
+}
+
+func (l *line) idle() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return !l.busy
 }
