@@ -57,6 +57,7 @@ func Headlines() []Headline {
 		{"sync-100", "sync INSERT, 100 rows", inserts, visible(Sync, 100, 32)},
 		{"off-1-alone", "INSERT without group commit, 1 row", inserts, visible(Off, 1, 1)},
 		{"off-1", "INSERT without group commit, 1 row", inserts, visible(Off, 1, 32)},
+		{"off-100", "INSERT without group commit, 100 rows", inserts, visible(Off, 100, 32)},
 		{"tables-300", "sync INSERT, a row a second into each of 300 tables", manyTables, many},
 		{"lines-1", "Influx lines, 1 line", lineWrites, lines(1, 500)},
 		{"lines-1-fewer", "Influx lines, 1 line", lineWrites, lines(1, 100)},
