@@ -64,7 +64,7 @@ func TestAutocommitOff(t *testing.T) {
 func TestAutocommitOffKeepsTheMode(t *testing.T) {
 	w, run := startAsRoot(t)
 	must(t, run, "CREATE DATABASE db", "USE db", createT3, "SET autocommit=0, group_commit=async_mode",
-		"INSERT INTO t3 VALUES (1,'a',1)", "COMMIT", "INSERT INTO t3 VALUES (1,'a',1)", "INSERT /*+ SET_VAR(group_commit=off_mode) */ INTO t3 VALUES (1,'a',1)", "COMMIT",
+		"INSERT INTO t3 VALUES (1,'a',1)", "COMMIT", "INSERT INTO t3 VALUES (1,'a',1)", "INSERT INTO t3 VALUES (1+1,'a',1)", "COMMIT",
 		"BEGIN", "INSERT INTO t3 VALUES (1,'a',1)", "COMMIT", "BEGIN WITH LABEL mine", "INSERT INTO t3 VALUES (1,'a',1)", "COMMIT")
 	if got := w.modes(); got != "aooo" {
 		t.Errorf("modes %s", got)

@@ -18,7 +18,7 @@ const (
 	namesPartitions   noGroup = "the statement names partitions"
 	updatesInPart     noGroup = "enable_unique_key_partial_update is on"
 	readsTables       noGroup = "the statement reads tables"
-	hasExpressions    noGroup = `VALUES has expressions, which need the table property "group_commit_interval_ms" = "auto" in sync_mode`
+	hasExpressions    noGroup = `VALUES has expressions, which need sync_mode and the table property "group_commit_interval_ms" = "auto"`
 	looksForKeys      noGroup = `the statement looks for existing keys (REPLACE, IGNORE, ON DUPLICATE KEY UPDATE, or the table property "on_duplicate_key" = "error")`
 	followsBegin      noGroup = "the statement follows BEGIN"
 	mixedTransaction  noGroup = "the transaction has more than INSERTs into one table"
@@ -53,14 +53,12 @@ const (
 
 // commitMode returns how an INSERT is committed. An INSERT that cannot join a group gets off_mode and the reason.
 func (in *inserter) commitMode(t *meta.Table, h *insert.Header, from rowSource) (meta.CommitMode, noGroup) {
-	asked := in.vars.GroupCommit()
-	mode := t.Props.CommitModeOf(asked, false)
+	mode := t.Props.CommitModeOf(in.vars.GroupCommit(), false)
 	if mode == meta.AsyncMode && in.srv.Limits().WaitGroups {
 		mode = meta.SyncMode
 	}
 	// Programs may rely on a quick answer to an INSERT with expressions, and on seeing its rows then.
-	// Only a session that asks for async_mode gives that up.
-	delays := mode == meta.SyncMode && !t.AutoInterval() || mode == meta.AsyncMode && asked == ""
+	delays := mode == meta.SyncMode && !t.AutoInterval() || mode == meta.AsyncMode
 	switch {
 	case !t.Props.LightSchemaChange:
 		return meta.OffMode, heavySchemaChange

@@ -151,7 +151,7 @@ func TestRiders(t *testing.T) {
 		"refused binary": {[]string{execution(1, tiny, "\x01"), execution(1, "", "\x0d"), execution(1, "", "\x03")}, "1|3"},
 		"warnings":       {[]string{"SET enable_insert_strict = false", "1", "INSERT INTO t VALUES (2, 'long')", "SHOW WARNINGS", "INSERT INTO t VALUES (3, 'long')", "4", "SHOW WARNINGS"}, "1 2|3 4"},
 		"filtered":       {[]string{"SET enable_insert_strict = false", "1", "INSERT INTO t VALUES (2, 'x'), (NULL, 'x')", "3"}, "1|2 3"},
-		"not plain":      {[]string{"1", "INSERT INTO t WITH LABEL l VALUES (2, 'x')", "3", "INSERT INTO t VALUES (2 + 2, 'x')", "5", "REPLACE INTO t VALUES (0, 'x')", "6", "INSERT INTO t VALUES (0, 'x') ON DUPLICATE KEY UPDATE s = 'y'"}, "1|2|3|4 5|6"},
+		"not plain":      {[]string{"1", "INSERT INTO t WITH LABEL l VALUES (2, 'x')", "3", "INSERT INTO t VALUES (2 + 2, 'x')", "5", "REPLACE INTO t VALUES (0, 'x')", "6", "INSERT INTO t VALUES (0, 'x') ON DUPLICATE KEY UPDATE s = 'y'"}, "1|2|3|4|5|6"},
 		"tokens":         {[]string{"1", "2 /* group_commit_token='a' */", "3", "SET group_commit_token = 'b'", "4", "5"}, "1|2|3|4|5"},
 		"hints":          {[]string{"1", "2 /*+ SET_VAR(group_commit = off_mode) */", "3" + lax, "INSERT INTO t VALUES (4, 'long')" + lax, "INSERT INTO t VALUES (5, 'long')", "6", "7"}, "1|2|3 4|6 7"},
 		"unknown hints":  {[]string{"1 /*+ x */", "2 /*+ x */", "SHOW WARNINGS"}, "1|2"},

@@ -25,7 +25,7 @@ func TestWhenGroupCommitIsUsed(t *testing.T) {
 		{"SET group_commit = sync_mode", "INSERT INTO t VALUES (1, 'a', 1)", true},
 		{"SET group_commit = SYNC_MODE", "INSERT INTO t (n, id) VALUES (2, 2)", true},
 		{"SET group_commit = Async_Mode", "INSERT INTO t VALUES (3, 'a', 1), (4, 'b', 2)", true},
-		{"SET group_commit = async_mode", "INSERT INTO t VALUES (1 + 4, 'a', 1)", true},
+		{"SET group_commit = async_mode", "INSERT INTO t VALUES (1 + 4, 'a', 1)", false},
 		{"SET group_commit = async_mode", "INSERT INTO t WITH LABEL mine VALUES (6, 'a', 1)", false},
 		{"SET group_commit = async_mode", "INSERT INTO t PARTITION (t) VALUES (7, 'a', 1)", false},
 		{"SET group_commit = off_mode", "INSERT INTO t VALUES (8, 'a', 1)", false},
