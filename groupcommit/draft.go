@@ -5,7 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"dorisgo/block"
@@ -61,8 +61,10 @@ func (f FailedDraft) Doubt(tx Txn, beginErr error) error {
 // draft is the part of a group that has taken loads without a transaction.
 type draft struct {
 	txn.Draft
-	// beginForLookUp reports whether clients can look the group up by its label.
-	beginForLookUp func() bool
+	// The first load whose time is up sets beginning, begins the group, sets findable and closes begun.
+	beginning atomic.Bool
+	begun     chan struct{}
+	findable  bool
 }
 
 // addDraft makes a draft the spare group, if the table and the load allow it. A token needs a transaction
@@ -75,14 +77,10 @@ func (t *table) addDraft(l *Load, k key, now time.Time) bool {
 	if !ok {
 		return false
 	}
-	d := &draft{Draft: txn.Draft{MadeFSM: madeFSM}}
+	d := &draft{Draft: txn.Draft{MadeFSM: madeFSM}, begun: make(chan struct{})}
 	_, _ = io.ReadFull(t.m.opts.Rand, d.GroupID[:]) // does not fail, see Options
 	g := t.newGroup(l.Table, false, txn.GroupLabel(d.GroupID))
 	g.draft = d
-	d.beginForLookUp = sync.OnceValue(func() bool {
-		_, err := g.beginLate(LateBeginWait)
-		return err == nil
-	})
 	t.addSpare(k, &batch{group: g}, now.Add(minLifetime))
 	return true
 }
@@ -100,9 +98,20 @@ func (g *group) beginLate(timeout time.Duration) (Txn, error) {
 	return g.t.m.opts.Drafts.BeginLate(ctx, BeginRequest{Table: g.tbl, RequestID: g.draft.GroupID, Label: g.label, Lifetime: minLifetime})
 }
 
+// beginForLookUp reports whether a look-up by the label of a draft's group tells the truth.
+func (g *group) beginForLookUp() bool {
+	d := g.draft
+	if first := !d.beginning.Swap(true); first {
+		d.findable = FailedDraft{Unanswered: true, MadeFSM: d.MadeFSM}.Doubt(g.beginLate(LateBeginWait)) == nil
+		close(d.begun)
+	}
+	<-d.begun
+	return d.findable
+}
+
 // unknown is the answer to a sync load whose time is up. It names a label only if a look-up will find that.
 func (g *group) unknown() error {
-	if found := g.txnID.Load() != 0 || g.draft == nil || g.draft.beginForLookUp(); !found {
+	if found := g.txnID.Load() != 0 || g.draft == nil || g.beginForLookUp(); !found {
 		return unknownAsync()
 	}
 	return unknownSync(g.label)

@@ -24,22 +24,26 @@ func (d *Dispatcher) abandon(ctx context.Context, item *bepb.LoadItem, why error
 	d.preempt(ctx, item)
 	var t *txn.Txn
 	var db string
+	var forgotten bool
 	d.Catalog.View(func(st *meta.State) {
 		if t = st.TxnByRequest([16]byte(item.RequestId)); t != nil {
 			db = st.TxnScope(t).DB
 		}
+		// The load's draft may be committed and forgotten, and then the label would show a later transaction.
+		forgotten = item.Shares && item.BeginBy-txn.DraftLifeMs < st.ForgottenBefore() && (t == nil || t.State == txn.Prepare || t.State == txn.Aborted)
 	})
 	if item.Delete != nil {
 		why = doriserr.New(doriserr.Unknown, "the outcome of the load is unknown: %s", why)
 	}
+	if t != nil && t.State == txn.Prepare {
+		// This frees the label for a retry. The look-up shows whether the commit came first.
+		_, _ = peer.Ask(ctx, d.Leader(), fepb.FrontendClient.Abort, &fepb.AbortRequest{TxnId: t.ID, Reason: "the frontend stopped waiting for the load"})
+	}
 	switch {
-	case t == nil && item.Delete != nil: // a DELETE takes no label
+	case forgotten, t == nil && item.Delete != nil: // a DELETE takes no label
 		return why
 	case t == nil:
 		return doriserr.New(doriserr.KindOf(why), "%s. To store its rows only once, send them again WITH LABEL `%s`", why, item.Label)
-	case t.State == txn.Prepare:
-		// This frees the label for a retry. The look-up shows whether the commit came first.
-		_, _ = peer.Ask(ctx, d.Leader(), fepb.FrontendClient.Abort, &fepb.AbortRequest{TxnId: t.ID, Reason: "the frontend stopped waiting for the load"})
 	}
 	return WithLookup(why, db, item.Label)
 }
