@@ -261,10 +261,10 @@ func (m *model) tick(t *rapid.T) {
 	}
 	// Labels: too old, or too many of clients or of servers and not too young.
 	for _, made := range []bool{false, true} {
-		kept := slices.DeleteFunc(m.finished(), func(x *modelTxn) bool { return x.group != made })
+		kept := slices.DeleteFunc(m.finished(), func(x *modelTxn) bool { return x.made != made })
 		for len(kept) > 0 {
 			age := m.clock - kept[0].since
-			if age < lim.LabelKeepMs && (len(kept) <= modelLabelMax || age < lim.LabelGraceMs) {
+			if age < lim.LabelKeepMs && (labelsOf(kept[1:]) < modelLabelMax || age < lim.LabelGraceMs) {
 				break
 			}
 			kept[0].forgotten = true
@@ -278,6 +278,13 @@ func (m *model) tick(t *rapid.T) {
 			}
 		}
 	}
+}
+
+func labelsOf(txns []*modelTxn) (n int) {
+	for _, x := range txns {
+		n += x.size()
+	}
+	return n
 }
 
 // finished are the transactions whose labels may be given up, oldest first.
@@ -298,7 +305,7 @@ func (m *model) cleanLabel(t *rapid.T) {
 	for _, x := range m.finished() {
 		if label == "" || x.label == label {
 			x.forgotten = true
-			want++
+			want += x.size()
 		}
 	}
 	if res := m.applyWant(t, &CleanLabel{DBID: m.db, Label: label}, 0, true); res.Count != want {

@@ -42,7 +42,15 @@ type modelTxn struct {
 	closes int64
 	behind []*modelTxn
 	passed map[int64]int64
+	// made says that a server has made the label. members is 0 unless the record is that of a draft with members.
+	made    bool
+	members int
+	// finishedAt is one more than the time at which the state became final.
+	finishedAt int64
 }
+
+// size is how many transactions clients see in the record.
+func (t *modelTxn) size() int { return max(t.members, 1) }
 
 // hasWAL is whether the record must outlive everything.
 func (t *modelTxn) hasWAL() bool { return t.wal && !t.released }
@@ -89,6 +97,7 @@ type model struct {
 	parts    map[int64]*modelPartition
 	replicas map[int64][]*modelReplica // by tablet
 	begins   []*BeginTxn
+	drafts   []*modelDraft
 	nextReq  byte
 	finishes []finished
 	fes      []*modelFrontend
@@ -98,7 +107,7 @@ type model struct {
 	ends int
 }
 
-const modelLabelMax = 6
+const modelLabelMax, modelQuota = 6, 12
 
 // modelOwners of the modelBackends coordinate loads.
 const modelOwners, modelBackends = 3, 5
@@ -107,7 +116,7 @@ func newModel(t *rapid.T) *model {
 	m := &model{s: New(), views: map[string]string{}, parts: map[int64]*modelPartition{}, replicas: map[int64][]*modelReplica{}}
 	m.apply(t, &InitCluster{ClusterID: "c", MetaEpoch: 1})
 	m.apply(t, &RaiseFeatureLevel{Level: FeatureLevel})
-	m.apply(t, &SetConfig{Key: ConfigMaxRunningTxns, Value: "12"})
+	m.apply(t, &SetConfig{Key: ConfigMaxRunningTxns, Value: fmt.Sprint(modelQuota)})
 	m.apply(t, &SetConfig{Key: ConfigLabelMax, Value: fmt.Sprint(modelLabelMax)})
 	m.db = m.apply(t, &CreateDatabase{Name: "d"}).ID
 	m.other = m.apply(t, &CreateDatabase{Name: "other"}).ID
@@ -210,12 +219,8 @@ func (m *model) begin(t *rapid.T) {
 	if stale {
 		c.Owner.BootEpoch--
 	}
-	quota := 0
 	taken := false
 	for _, x := range m.txns {
-		if !x.state.Final() && !x.hasWAL() {
-			quota++
-		}
 		taken = taken || x.label == c.Label && x.state != txn.Aborted && !x.forgotten
 	}
 	switch {
@@ -231,7 +236,7 @@ func (m *model) begin(t *rapid.T) {
 	case taken:
 		m.applyWant(t, c, doriserr.LabelExists, false)
 		return
-	case quota >= 12 && kind != "async":
+	case m.running() >= modelQuota && kind != "async":
 		m.applyWant(t, c, doriserr.ExceededLimit, false)
 		return
 	}
@@ -240,10 +245,20 @@ func (m *model) begin(t *rapid.T) {
 	m.begins = append(m.begins, c)
 	m.txns = append(m.txns, &modelTxn{
 		id: res.ID, table: table.ID, label: c.Label, req: c.RequestID, state: txn.Prepare, backend: b, boot: be.boot, owner: 1,
-		group: c.Group != nil, wal: kind == "async", file: kind == "async" && rapid.Bool().Draw(t, "WAL file"),
+		group: c.Group != nil, made: c.Group != nil, wal: kind == "async", file: kind == "async" && rapid.Bool().Draw(t, "WAL file"),
 		deadline: m.clock + c.TimeoutMs, published: map[int64]bool{}, since: -1,
 		closes: m.clock + c.TimeoutMs - 1000, passed: map[int64]int64{},
 	})
+}
+
+// running is how much of the database's quota is used.
+func (m *model) running() (n int) {
+	for _, x := range m.txns {
+		if !x.state.Final() && !x.hasWAL() {
+			n += x.size()
+		}
+	}
+	return n
 }
 
 // repeatBegin sends an earlier begin again: it gets its transaction, unless
@@ -290,19 +305,7 @@ func (m *model) commitOrPrecommit(t *rapid.T, twoPhase bool) {
 		c.Small = rapid.IntRange(0, 2).Draw(t, "small") == 0
 	}
 	table := m.s.Table(x.table)
-	for _, p := range table.Partitions {
-		if rapid.Bool().Draw(t, "partition") {
-			pc := txn.PartitionCommit{PartitionID: p.ID}
-			for _, tab := range p.Tablets {
-				if rapid.Bool().Draw(t, "tablet") {
-					pc.Tablets = append(pc.Tablets, txn.TabletCommit{TabletID: tab.ID, RowsetID: [16]byte{byte(x.id), byte(tab.ID)}, Rows: 1, Backends: m.someBackends(t)})
-				}
-			}
-			if len(pc.Tablets) > 0 {
-				c.Partitions = append(c.Partitions, pc)
-			}
-		}
-	}
+	c.Partitions = m.someRowsets(t, table, x.id)
 	switch {
 	case o.BootEpoch != m.bootOf(o.BackendID):
 		m.applyWant(t, c, doriserr.StaleEpoch, false)
@@ -328,17 +331,39 @@ func (m *model) commitOrPrecommit(t *rapid.T, twoPhase bool) {
 		x.state, x.twoPhase, x.parts, x.deadline = txn.Precommitted, true, c.Partitions, m.clock+c.PrecommitTimeoutMs
 		m.sameVersions(t, x, res.Txn)
 	default:
-		res := m.applyWant(t, c, 0, true)
-		for _, pc := range c.Partitions {
-			for _, tc := range pc.Tablets {
-				for _, b := range tc.Backends {
-					x.published[b] = c.Small
-				}
+		m.commitWell(t, x, c)
+	}
+}
+
+// commitWell applies a commit that must succeed.
+func (m *model) commitWell(t *rapid.T, x *modelTxn, c *CommitTxn) {
+	res := m.applyWant(t, c, 0, true)
+	for _, pc := range c.Partitions {
+		for _, tc := range pc.Tablets {
+			for _, b := range tc.Backends {
+				x.published[b] = c.Small
 			}
 		}
-		m.committed(x, c.Partitions)
-		m.sameVersions(t, x, res.Txn)
 	}
+	m.committed(x, c.Partitions)
+	m.sameVersions(t, x, res.Txn)
+}
+
+func (m *model) someRowsets(t *rapid.T, table *Table, id int64) (parts []txn.PartitionCommit) {
+	for _, p := range table.Partitions {
+		if rapid.Bool().Draw(t, "partition") {
+			pc := txn.PartitionCommit{PartitionID: p.ID}
+			for _, tab := range p.Tablets {
+				if rapid.Bool().Draw(t, "tablet") {
+					pc.Tablets = append(pc.Tablets, txn.TabletCommit{TabletID: tab.ID, RowsetID: [16]byte{byte(id), byte(tab.ID)}, Rows: 1, Backends: m.someBackends(t)})
+				}
+			}
+			if len(pc.Tablets) > 0 {
+				parts = append(parts, pc)
+			}
+		}
+	}
+	return parts
 }
 
 func (m *model) bootOf(backend int64) uint64 {
@@ -529,6 +554,9 @@ func (m *model) ready(x *modelTxn) bool {
 
 // ended starts the time after which a label may be given up.
 func (m *model) ended(x *modelTxn) {
+	if x.state.Final() && x.finishedAt == 0 {
+		x.finishedAt = m.clock + 1
+	}
 	if x.group && !x.wal {
 		x.released = true
 	}
@@ -561,6 +589,7 @@ func (m *model) sameVersions(t *rapid.T, x *modelTxn, got *txn.Txn) {
 // check compares the whole state and the invariants of package txn.
 func (m *model) check(t *rapid.T) {
 	m.checkViews(t)
+	m.checkDrafts(t)
 	groups := map[int64]bool{}
 	owners := map[string]int64{}
 	for _, x := range m.txns {
@@ -661,6 +690,9 @@ func runModel(t *rapid.T) *model {
 		"begin again":   m.begin,
 		"commit":        m.commit,
 		"commit again":  m.commit,
+		"draft":         m.draft,
+		"commit draft":  m.commitDraft,
+		"give up draft": m.giveUpDraft,
 		"precommit":     m.precommit,
 		"publish":       m.publish,
 		"publish again": m.publish,

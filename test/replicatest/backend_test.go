@@ -41,6 +41,8 @@ type backend struct {
 	damaged map[int64]bool
 	// acked are the rowsets that it said it stored, with the replica they were for.
 	acked map[[16]byte]int64
+	// existed is when this incarnation first asked about each draft, by the log's clock.
+	existed map[int64]int64
 	// away counts the steps until it may come back.
 	away int
 	// copied is an older copy of its disk, nil if there is none.
@@ -108,6 +110,7 @@ func (b *backend) register(acceptLoss ...string) {
 	b.id, b.boot, b.down = res.ID, res.BootEpoch, false
 	b.c.must(b.e.SetBootEpoch(b.c.ctx, b.boot), "boot epoch")
 	clear(b.through)
+	b.existed = map[int64]int64{}
 	if len(acceptLoss) > 0 {
 		b.c.beat(b)
 	}

@@ -25,6 +25,8 @@ type cluster struct {
 	calm bool
 	// sound says that disks lose nothing.
 	sound bool
+	// drafts says that some loads are drafts.
+	drafts bool
 
 	st    *meta.State
 	index uint64
@@ -42,7 +44,9 @@ type cluster struct {
 	loads   []*load
 	late    []*lateWrite
 	stale   []*staleOrder
-	values  int64
+	// spent are the commands of drafts that were committed or given up. The network may still deliver them.
+	spent  []*meta.CommitTxn
+	values int64
 	// tries counts the failed clones of replicas.
 	tries  map[int64]int
 	counts map[string]int

@@ -163,7 +163,7 @@ func TestFaults(t *testing.T) {
 		t.Run(fault.name, func(t *testing.T) {
 			seed := fault.seed
 			for range most {
-				if err := run(t.Context(), seed, fault.name, nil); err != nil {
+				if err := run(t.Context(), seed, fault.name, false, nil); err != nil {
 					t.Logf("seed %d: %s", seed, first(err))
 					return
 				}

@@ -151,7 +151,7 @@ func (c *cluster) damage() {
 	}
 	p := pick(c, places)
 	if !c.spare(b, p.partition, p.tablet) || slices.ContainsFunc(c.undecided(), func(l *load) bool {
-		return l.tablets[p.tablet] != nil && c.st.Txn(l.id).State == txn.Precommitted // nobody scrubs what is pending
+		return l.tablets[p.tablet] != nil && l.draft == nil && c.st.Txn(l.id).State == txn.Precommitted // nobody scrubs what is pending
 	}) {
 		return
 	}

@@ -25,6 +25,9 @@ type load struct {
 	planned map[int64][]meta.Replica
 	// failed are the backends that lack some of it.
 	failed map[int64]bool
+	// draft is nil unless id is that of a draft, which is over once its owner asks for the commit no more.
+	draft *txn.Draft
+	over  bool
 }
 
 // lateWrite is a write that nobody waits for any more.
@@ -37,15 +40,16 @@ type lateWrite struct {
 func (c *cluster) begin() {
 	t := pick(c, c.tables())
 	l := &load{tablets: map[int64]*written{}, planned: map[int64][]meta.Replica{}, failed: map[int64]bool{}}
-	begin := &meta.BeginTxn{
-		DBID: c.db, TableID: t.ID, TableEpoch: t.Epoch, SchemaVersion: t.SchemaVersion,
-		Label: fmt.Sprint("l", c.index), TimeoutMs: 1 << 40,
+	if b := c.pickUp(); b != nil && c.drafts && c.rng.IntN(2) == 0 {
+		c.makeDraft(l, t, b)
+	} else {
+		begin := c.beginOf(t, fmt.Sprint("l", c.index))
+		if b != nil && c.rng.IntN(3) == 0 {
+			begin.Owner = txn.Owner{BackendID: b.id, BootEpoch: b.boot}
+		}
+		res := c.do(begin)
+		l.id, l.owner = res.ID, res.Txn.Owner
 	}
-	if b := c.pickUp(); b != nil && c.rng.IntN(3) == 0 {
-		begin.Owner = txn.Owner{BackendID: b.id, BootEpoch: b.boot}
-	}
-	res := c.do(begin)
-	l.id, l.owner = res.ID, res.Txn.Owner
 	c.loads = append(c.loads, l)
 	part := t.Partitions[0]
 	chosen := slices.DeleteFunc(slices.Clone(part.Tablets), func(*meta.Tablet) bool { return c.rng.IntN(3) == 0 })
@@ -53,9 +57,13 @@ func (c *cluster) begin() {
 		c.write(l, part.ID, chosen)
 	}
 	c.count("load")
-	if t := c.st.Txn(l.id); l.short() && t != nil && t.State == txn.Prepare && c.fault != noMajority {
+	if t := c.st.Txn(l.id); l.short() && (l.draft != nil || t != nil && t.State == txn.Prepare) && c.fault != noMajority {
 		c.abort(l) // as a coordinator does that has no majority
 	}
+}
+
+func (c *cluster) beginOf(t *meta.Table, label string) *meta.BeginTxn {
+	return &meta.BeginTxn{DBID: c.db, TableID: t.ID, TableEpoch: t.Epoch, SchemaVersion: t.SchemaVersion, Label: label, TimeoutMs: 1 << 40}
 }
 
 // short reports whether a tablet has fewer than a majority of what was planned.
@@ -199,6 +207,9 @@ func (c *cluster) rowset(w *written) *bepb.Rowset {
 // undecided are the loads that may still be committed.
 func (c *cluster) undecided() []*load {
 	c.loads = slices.DeleteFunc(c.loads, func(l *load) bool {
+		if l.draft != nil {
+			return l.over
+		}
 		t := c.st.Txn(l.id)
 		return t == nil || !t.State.Undecided()
 	})
@@ -207,6 +218,9 @@ func (c *cluster) undecided() []*load {
 
 // commit asks for the decision about a load, in one phase or two.
 func (c *cluster) commit(l *load) bool {
+	if l.draft != nil {
+		return c.commitDraft(l)
+	}
 	t := c.st.Txn(l.id)
 	var res meta.Result
 	var err error
@@ -226,9 +240,15 @@ func (c *cluster) commit(l *load) bool {
 		c.count("precommit")
 		return true
 	}
+	c.noteCommit(l, res.Txn, t.State == txn.Precommitted)
+	return true
+}
+
+// noteCommit gives the model the versions of a load.
+func (c *cluster) noteCommit(l *load, t *txn.Txn, secondPhase bool) {
 	c.count("commit")
-	for i := range res.Txn.Partitions {
-		pc := &res.Txn.Partitions[i]
+	for i := range t.Partitions {
+		pc := &t.Partitions[i]
 		v := &committed{txn: l.id, tablets: map[int64]*written{}}
 		for j := range pc.Tablets {
 			v.tablets[pc.Tablets[j].TabletID] = l.tablets[pc.Tablets[j].TabletID]
@@ -238,11 +258,10 @@ func (c *cluster) commit(l *load) bool {
 			c.fail("version %d of partition %d does not follow %d", pc.Version, pc.PartitionID, c.model.last(pc.PartitionID))
 		}
 		if c.rng.IntN(4) == 0 {
-			c.checkCommit(pc, t.State == txn.Precommitted)
+			c.checkCommit(pc, secondPhase)
 		}
 	}
 	c.checkVisible("its commit")
-	return true
 }
 
 func holders(pc *txn.PartitionCommit) string {
@@ -274,6 +293,10 @@ func (c *cluster) named(l *load) []txn.PartitionCommit {
 
 // abort gives a load up.
 func (c *cluster) abort(l *load) {
+	if l.draft != nil {
+		c.giveUpDraft(l)
+		return
+	}
 	c.do(&meta.AbortTxn{TxnID: l.id, Reason: "test"})
 	c.count("abort")
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
@@ -33,6 +34,8 @@ func (c *cluster) recover(copied *meta.Snapshot) bool {
 	st, err := meta.Restore(&b)
 	c.must(err, "read the copy")
 	c.undecided() // what was decided since belongs to no coordinator
+	// No command of a draft crosses into the new epoch.
+	c.loads, c.spent = slices.DeleteFunc(c.loads, func(l *load) bool { return l.draft != nil }), nil
 	c.note("recover: the metadata go back from entry %d to %d", c.index, st.Index())
 	c.count("recovery")
 	st.StartEpoch("fe")

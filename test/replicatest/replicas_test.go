@@ -64,7 +64,7 @@ func (c *cluster) resolve(b *backend) {
 		if c.st.Unreconciled(id) {
 			continue
 		}
-		o := &fepb.Outcome{TxnId: id, Gone: c.st.TxnGone(id)}
+		o := &fepb.Outcome{TxnId: id, Gone: c.st.TxnGone(id) || b.draftGone(id)}
 		if t := c.st.Txn(id); t != nil {
 			o.State = int32(t.State)
 			for _, pc := range t.Partitions {

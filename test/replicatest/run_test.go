@@ -45,7 +45,7 @@ var steps = []struct {
 		}
 	}},
 	{4, (*cluster).deliverStale},
-	{8, (*cluster).deliverLate},
+	{8, func(c *cluster) { c.deliverLate(); c.deliverSpent() }},
 	{14, func(c *cluster) { c.beat(pick(c, c.bes)) }},
 	{12, func(c *cluster) {
 		if b := c.pickUp(); b != nil {
@@ -73,9 +73,11 @@ var steps = []struct {
 // length is how many steps a run has.
 const length = 350
 
-// run takes one seed's steps, resolves everything and looks at what there is.
-func run(ctx context.Context, seed uint64, fault string, counts map[string]int) (err error) {
+// run takes one seed's steps, resolves everything and looks at what there is. The seeds that were chosen
+// for what happens in them run without drafts, which would change their steps.
+func run(ctx context.Context, seed uint64, fault string, drafts bool, counts map[string]int) (err error) {
 	c := newCluster(ctx, seed, fault)
+	c.drafts = drafts
 	defer func() {
 		if r := recover(); r != nil {
 			f, checked := r.(failure)
@@ -190,8 +192,13 @@ func (c *cluster) come() {
 			c.resolve(b)
 			c.removeGone(b)
 		}
-		c.do(&meta.Tick{DeltaMs: 6000, Term: c.term})
-		if c.schedule() == 0 && c.restless() == "" {
+		tick := &meta.Tick{DeltaMs: 6000, Term: c.term}
+		left := slices.ContainsFunc(c.bes, func(b *backend) bool { return slices.ContainsFunc(b.e.PendingTxns(), txn.IsDraftID) })
+		if left {
+			tick.DeltaMs += txn.DraftLifeMs
+		}
+		c.do(tick)
+		if c.schedule() == 0 && c.restless() == "" && !left {
 			return
 		}
 	}
@@ -294,7 +301,7 @@ func TestReplication(t *testing.T) {
 	counts := map[string]int{}
 	runs := 0
 	for end := time.Now().Add(limit); ; runs++ {
-		if err := run(t.Context(), seed, "", counts); err != nil {
+		if err := run(t.Context(), seed, "", true, counts); err != nil {
 			t.Fatalf("%v\nagain with REPLICATEST_SEED=%d", err, seed)
 		}
 		if runs+1 >= least && !time.Now().Before(end) {
@@ -311,7 +318,7 @@ func TestReplication(t *testing.T) {
 // After the metadata went back, a tablet has a new replica that its backend has not heard of. It
 // must not count as the complete one.
 func TestANewReplicaAfterTheMetadataWentBack(t *testing.T) {
-	if err := run(t.Context(), 9193643899506717242, "", map[string]int{}); err != nil {
+	if err := run(t.Context(), 9193643899506717242, "", false, map[string]int{}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -319,7 +326,7 @@ func TestANewReplicaAfterTheMetadataWentBack(t *testing.T) {
 // A clone completes a replica whose backend has reported nothing durable, and the old one is dropped.
 // The publish log must not move on without the new one, which would be left with a hole for good.
 func TestTheOnlyReplicaIsANewClone(t *testing.T) {
-	if err := run(t.Context(), 13791523439876303196, "", map[string]int{}); err != nil {
+	if err := run(t.Context(), 13791523439876303196, "", false, map[string]int{}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -327,7 +334,7 @@ func TestTheOnlyReplicaIsANewClone(t *testing.T) {
 // A replica has lost two versions, and the log knows of the first. A clone from a source that has
 // published only that one must not make the replica count as complete.
 func TestACloneLeavesAHole(t *testing.T) {
-	if err := run(t.Context(), 139702366528201399, "", map[string]int{}); err != nil {
+	if err := run(t.Context(), 139702366528201399, "", false, map[string]int{}); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -29,6 +29,8 @@ type client struct {
 	// mode is the session's.
 	mode mode
 	http *http.Client
+	// streamed is the answer to the last Stream Load.
+	streamed loadReply
 }
 
 func (c *cluster) client() *client {
@@ -219,7 +221,11 @@ func (cl *client) insert(l *load) (visible bool, err error) {
 	if l.token {
 		comment = fmt.Sprintf("/* group_commit_token='load-%d' */ ", l.id)
 	}
-	if err := cl.exec(fmt.Sprintf("INSERT %sINTO d.%s VALUES %s", comment, l.table(), strings.Join(values, ", "))); err != nil {
+	target := l.table()
+	if l.label != "" {
+		target += " WITH LABEL " + l.label
+	}
+	if err := cl.exec(fmt.Sprintf("INSERT %sINTO d.%s VALUES %s", comment, target, strings.Join(values, ", "))); err != nil {
 		return false, err
 	}
 	if l.mode == async || l.keys == nil {

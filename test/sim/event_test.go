@@ -113,8 +113,12 @@ func (t *trigger) within(d time.Duration) bool {
 	if t.disarm() {
 		return false
 	}
-	<-t.fired
-	return true
+	select {
+	case <-t.fired: // its action was running
+		return true
+	case <-time.After(time.Second): // it was never armed
+		return false
+	}
 }
 
 // disarm reports whether the trigger was still armed.

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -35,6 +36,10 @@ type load struct {
 	// table events, one at least.
 	keys []int64
 	rows int
+	// label is the client's, for an INSERT.
+	label string
+	// into names another table, whose rows the ledger does not judge.
+	into string
 	// lost is set by a scenario that has destroyed each copy of an acknowledged load, and
 	// truncated by one that has emptied the table after its answer.
 	lost, truncated bool
@@ -49,9 +54,9 @@ type load struct {
 
 func (l *load) table() string {
 	if l.keys != nil {
-		return "latest"
+		return cmp.Or(l.into, "latest")
 	}
-	return "events"
+	return cmp.Or(l.into, "events")
 }
 
 // values are the load's rows. Among those of a load with keys is one that nobody overwrites,
@@ -194,7 +199,9 @@ func (g *ledger) check(tables map[string][]row) []string {
 		}
 	}
 	for _, l := range g.loads {
-		a.load(l, found)
+		if l.into == "" {
+			a.load(l, found)
+		}
 	}
 	for r := range found {
 		a.report("nobody has sent the row %v", r)

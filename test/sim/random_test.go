@@ -190,7 +190,6 @@ func (c *cluster) work(modes []mode) (stop func()) {
 		l.keys = []int64{n, n + 1 + rng.Int64N(3)}
 		deliver(cl, l)
 	}
-	// The commits of a loop begin each other's transactions.
 	loop := func(cl *client, rng *rand.Rand) {
 		m, byKey := oneOf(rng, synced, ungroup), rng.IntN(2) == 0
 		for range 6 {
@@ -204,6 +203,26 @@ func (c *cluster) work(modes []mode) (stop func()) {
 		}
 		retry.Sleep(ctx, upTo(rng, 2*time.Second))
 	}
+	// The loads of a burst become the members of drafts. Some Stream Loads go to one backend, to meet there too.
+	crowd := c.squad(5).clients
+	burst := func(cl *client, rng *rand.Rand) {
+		byKey, at := rng.IntN(2) == 0, oneOf(rng, backends...)
+		var sent sync.WaitGroup
+		for _, member := range crowd {
+			member.maxWait = oneOf(rng, cl.maxWait, time.Second, 20*time.Second)
+			l := &load{mode: ungroup, stream: rng.IntN(4) == 0, at: at, rows: oneOf(rng, 1, 5)}
+			if !l.stream {
+				l.at = nil
+			}
+			if byKey {
+				n := writes.Add(1)
+				l.keys = []int64{n, n + 1}
+			}
+			sent.Go(func() { _ = member.send(l) })
+		}
+		sent.Wait()
+		retry.Sleep(ctx, upTo(rng, 4*time.Second))
+	}
 	long := func(cl *client, rng *rand.Rand) {
 		deliver(cl, &load{mode: ungroup, stream: true, rows: 40, lasts: upTo(rng, 15*time.Second), secondPhase: oneOf(rng, 0, upTo(rng, 15*time.Second))})
 	}
@@ -213,7 +232,7 @@ func (c *cluster) work(modes []mode) (stop func()) {
 		_ = cl.increment(rng.Int64N(2))
 		retry.Sleep(ctx, upTo(rng, 2*time.Second))
 	}
-	steps := []func(*client, *rand.Rand){add, add, add, upsert, upsert, upsert, read, count, count, long, loop}
+	steps := []func(*client, *rand.Rand){add, add, add, upsert, upsert, upsert, read, count, count, long, loop, burst}
 	if c.oldLevel == 0 || c.oldLevel >= 3 { // Routine Load needs level 3
 		k := c.feed(4, "")
 		steps = append(steps, func(_ *client, rng *rand.Rand) { k.produce(rng.Int32N(4), oneOf(rng, 1, 1, 3, 40)) })

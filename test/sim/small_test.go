@@ -110,7 +110,7 @@ func TestASmallLoadWaitsForItsPublish(t *testing.T) {
 	})
 }
 
-// Transactions that were begun ahead end soon without a load, and no load after a TRUNCATE gets one from before.
+// A loop of loads holds up no TRUNCATE, loses no row after it, and leaves no transaction open.
 func TestUnusedTransactionsEnd(t *testing.T) {
 	simulate(t, looping, func(c *cluster) {
 		cl := c.client()

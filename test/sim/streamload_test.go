@@ -31,6 +31,7 @@ func (cl *client) streamLoad(l *load) (visible bool, err error) {
 	if err != nil {
 		return false, err
 	}
+	cl.streamed = reply
 	switch err := errors.New(reply.Status + " " + reply.Message); {
 	case reply.Status == "Unknown":
 		return false, err
@@ -78,8 +79,8 @@ func (c *cluster) abortForgotten() {
 
 // loadReply is the answer to either phase.
 type loadReply struct {
-	Status, Message, Msg string
-	TxnID                int64
+	Status, Message, Msg, Label string
+	TxnID                       int64
 }
 
 // put sends a request to a backend, or to the frontend if that is nil. The body ends after lasts.
