@@ -61,9 +61,10 @@ func (f FailedDraft) Doubt(tx Txn, beginErr error) error {
 // draft is the part of a group that has taken loads without a transaction.
 type draft struct {
 	txn.Draft
-	// The first load whose time is up sets beginning, begins the group, sets findable and closes begun.
+	// The first load whose time is up sets beginning, begins the group, sets late and findable, and closes begun.
 	beginning atomic.Bool
 	begun     chan struct{}
+	late      Txn
 	findable  bool
 }
 
@@ -102,11 +103,26 @@ func (g *group) beginLate(timeout time.Duration) (Txn, error) {
 func (g *group) beginForLookUp() bool {
 	d := g.draft
 	if first := !d.beginning.Swap(true); first {
-		d.findable = FailedDraft{Unanswered: true, MadeFSM: d.MadeFSM}.Doubt(g.beginLate(LateBeginWait)) == nil
+		tx, err := g.beginLate(LateBeginWait)
+		d.late, d.findable = tx, FailedDraft{Unanswered: true, MadeFSM: d.MadeFSM}.Doubt(tx, err) == nil
 		close(d.begun)
 	}
 	<-d.begun
 	return d.findable
+}
+
+// endDraft ends a group that needs no transaction any more. It aborts one that was begun for a look-up, which the FSM
+// grants if it has refused or forgotten the draft.
+func (b *batch) endDraft() {
+	d := b.draft
+	if first := !d.beginning.Swap(true); first {
+		close(d.begun)
+	}
+	<-d.begun
+	if d.late.ID != 0 && !d.late.Committed {
+		_ = b.abort(d.late, "the group has ended without this transaction") // else it ends with this incarnation
+	}
+	b.t.m.release(b.group)
 }
 
 // unknown is the answer to a sync load whose time is up. It names a label only if a look-up will find that.
@@ -126,7 +142,7 @@ func (b *batch) commitDraft() (ended bool) {
 		out.State = txn.Committed
 		if tx, err = b.beginAfter(DraftFailure(err, b.draft.MadeFSM)); err != nil {
 			b.giveUp(err)
-			m.release(b.group)
+			b.endDraft()
 			return true
 		}
 	}
@@ -144,7 +160,7 @@ func (b *batch) commitDraft() (ended bool) {
 		}
 	}
 	b.committed(out, b.rows, b.reason, b.sealedAt)
-	m.release(b.group)
+	b.endDraft()
 	return true
 }
 
