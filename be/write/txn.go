@@ -73,9 +73,11 @@ type TxnResult struct {
 	BeginTime, CommitTime time.Duration
 }
 
-// mayShare reports whether the load may share its commit: nothing depends on the time of its begin, and the server has made its label.
+// mayShare reports whether the load may share its commit: nothing depends on the time of its begin, its rows
+// are for the table's own partitions, and the server has made its label.
 func (n *TxnLoad) mayShare() bool {
-	return n.Small && !n.TwoPhase && n.Partial == nil && n.Token.Key == 0 && n.Job.Progress == nil && n.Label == txn.StreamLabel(n.RequestID)
+	plain := !n.TwoPhase && n.Partial == nil && n.Token.Key == 0 && n.Job.Progress == nil && !n.Table.OfTemporary
+	return plain && n.Small && n.Label == txn.StreamLabel(n.RequestID)
 }
 
 // TxnCommit runs a load as a transaction of its own, and commits even if there is no row. If the client has chosen the label,

@@ -38,6 +38,8 @@ type load struct {
 	rows int
 	// label is the client's, for an INSERT.
 	label string
+	// headers are more of a Stream Load's.
+	headers map[string]string
 	// into names another table, whose rows the ledger does not judge.
 	into string
 	// lost is set by a scenario that has destroyed each copy of an acknowledged load, and

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,7 +18,7 @@ import (
 func TestMembersAreSeparateTransactions(t *testing.T) {
 	simulate(t, looping, func(c *cluster) {
 		s := c.squad(6)
-		for _, scenario := range []func(*squad){lookUpMembers, writeOneKey, failOneMember, exceedTheQuota, abandonOneMember, retryWithLabel} {
+		for _, scenario := range []func(*squad){lookUpMembers, writeOneKey, failOneMember, loadATemporaryPartition, exceedTheQuota, abandonOneMember, timeOutInAGroup, retryWithLabel} {
 			scenario(s)
 		}
 	})
@@ -99,6 +100,30 @@ func failOneMember(s *squad) {
 	}
 }
 
+// A draft is written to the table's own partitions, so a load for a temporary one is no member.
+func loadATemporaryPartition(s *squad) {
+	s.pilot.mustExec(`CREATE TABLE d.staged (k BIGINT NOT NULL, n BIGINT) DUPLICATE KEY(k) PARTITION BY RANGE(k) (PARTITION p VALUES [("0"), ("1000000")))
+		DISTRIBUTED BY HASH(k) BUCKETS 1`)
+	s.pilot.mustExec(`ALTER TABLE d.staged ADD TEMPORARY PARTITION tp VALUES [("0"), ("1000000"))`)
+	f := s.launch("a temporary partition", load{mode: ungroup, into: "staged"}, withHeader("temporary_partitions", "tp"))
+	f.wantShared()
+	for _, replaced := range []bool{false, true} {
+		if replaced {
+			s.pilot.mustExec("ALTER TABLE d.staged REPLACE PARTITION (p) WITH TEMPORARY PARTITION (tp)")
+		}
+		for _, l := range f.loads {
+			if want := l.stream == replaced; s.c.visible(l) != want {
+				f.problem("%s should be visible: %t, with the partition replaced: %t", l, want, replaced)
+			}
+		}
+	}
+}
+
+// withHeader changes the Stream Loads of a flight.
+func withHeader(name, value string) func(int, *load) {
+	return func(_ int, l *load) { l.headers = map[string]string{name: value} }
+}
+
 // Each member counts as a running transaction, so only as many loads fail as would without a draft.
 func exceedTheQuota(s *squad) {
 	const quota = 4
@@ -165,6 +190,33 @@ func abandonOneMember(s *squad) {
 	}
 	victim.mustExec("SET insert_timeout = 600")
 }
+
+// The Stream Loads of a sync group time out. Their errors name the group's label only if its look-up tells the truth.
+func timeOutInAGroup(s *squad) {
+	for _, late := range []event{commitRequest, commitReply} {
+		f := s.launch(fmt.Sprint("a timeout when ", late), load{mode: synced}, withHeader("timeout", "2"))
+		f.delay(late, 3*time.Second)
+		cleaned := late == commitReply
+		if cleaned {
+			s.c.cleanLabels()
+		}
+		f.sent.Wait()
+		for i, l := range f.loads {
+			label := groupLabel.FindString(describe(f.errs[i]))
+			if l.stream == (f.errs[i] == nil) || refused(f.errs[i]) || l.stream && cleaned != (label == "") || !s.c.visible(l) {
+				f.problem("%s is %s, and is visible: %t", l, describe(f.errs[i]), s.c.visible(l))
+			}
+			if label == "" {
+				continue
+			}
+			if row, err := s.pilot.query(fmt.Sprintf("SHOW TRANSACTION FROM d WHERE label = %q", label)); row["TransactionStatus"] != "VISIBLE" {
+				f.problem("the look-up of %s gives %v, %v", label, row, err)
+			}
+		}
+	}
+}
+
+var groupLabel = regexp.MustCompile(`group_commit_[0-9a-f]{16}_[0-9a-f]{16}`)
 
 // A frontend can record nothing of a load that it gives up, and advises a retry under the load's label. The retry comes first.
 func retryWithLabel(s *squad) {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"strings"
 	"time"
@@ -24,6 +25,7 @@ func (cl *client) streamLoad(l *load) (visible bool, err error) {
 	if l.token {
 		headers["group_commit_token"] = fmt.Sprint("load-", l.id)
 	}
+	maps.Copy(headers, l.headers)
 	if l.secondPhase > 0 {
 		headers["two_phase_commit"] = "true"
 	}
