@@ -245,7 +245,7 @@ func processTime(tb testing.TB) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// BenchmarkLeader measures what a one-row commit costs the leader (docs/internals/resources.md#beyond-two-cores).
+// BenchmarkLeader measures what a one-row commit costs the leader (docs/internals/resources.md#the-leader).
 func BenchmarkLeader(b *testing.B) {
 	for _, size := range []struct{ backends, buckets, tables int }{
 		{3, 10, 100}, {30, 10, 100}, {300, 10, 100}, {3, 100, 100}, {30, 100, 100}, {300, 100, 100}, {3, 10, 1}, {300, 10, 1},
