@@ -46,14 +46,14 @@ func TestRandomFaults(t *testing.T) {
 		sum.runs++
 	}
 	cpu = cpuTime(t) - cpu
-	t.Logf("%d runs, %s of faults, %d loads of which %d were acknowledged; %d backends destroyed, %d new leaders and %d ends of a backend in %s of CPU time: %.0f failovers a minute and core",
-		sum.runs, sum.time.Round(time.Second), sum.loads, sum.acked, sum.destroyed, sum.leaders, sum.backends, cpu.Round(time.Millisecond), float64(sum.leaders+sum.backends)/cpu.Minutes())
+	t.Logf("%d runs, %s of faults, %d loads of which %d were acknowledged and %d shared a draft; %d backends destroyed, %d new leaders and %d ends of a backend in %s of CPU time: %.0f failovers a minute and core",
+		sum.runs, sum.time.Round(time.Second), sum.loads, sum.acked, sum.shared, sum.destroyed, sum.leaders, sum.backends, cpu.Round(time.Millisecond), float64(sum.leaders+sum.backends)/cpu.Minutes())
 }
 
 // tally is what runs have done.
 type tally struct {
-	runs, loads, acked, leaders, backends, destroyed int
-	time                                             time.Duration
+	runs, loads, acked, shared, leaders, backends, destroyed int
+	time                                                     time.Duration
 }
 
 func cpuTime(t *testing.T) time.Duration {
@@ -138,6 +138,13 @@ func (c *cluster) storm(rounds int, sum *tally) {
 		c.heal()
 	}
 	sum.time += time.Since(began)
+	c.view(func(st *meta.State) {
+		for _, t := range st.Txns(0) {
+			if n := t.Members.Len(); n > 1 {
+				sum.shared += n
+			}
+		}
+	})
 	c.ledger.mu.Lock()
 	defer c.ledger.mu.Unlock()
 	for _, l := range c.ledger.loads {
