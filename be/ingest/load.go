@@ -139,7 +139,9 @@ func (l *Load) writeInTxn(ctx context.Context) error {
 	start := time.Now()
 	n := &write.TxnLoad{
 		Table: l.Plan.Table, Label: o.Label, RequestID: l.id, Token: l.Token, TwoPhase: l.TwoPhase, Timeout: l.Timeout,
-		Blocks: src, Partial: src.rows.Partial(l.NewKeys), Job: l.Job, Small: l.Length > 0 && l.Length <= smallBody,
+		Blocks: src, Partial: src.rows.Partial(l.NewKeys), Job: l.Job,
+		// Only a begin keeps the rows from a partition that has taken the place of a named one.
+		Small:   l.Length > 0 && l.Length <= smallBody && l.Partitions == nil,
 		Written: func() (int64, error) { return src.rows.Counts().Filtered, l.bad.keep(ctx, false) },
 	}
 	res, err := l.p.Store.TxnCommit(ctx, n)

@@ -118,10 +118,21 @@ func (r *readAhead) whole(ctx context.Context) *block.Block {
 			r.blocks = append(r.blocks, b)
 		}
 	}
-	if len(r.blocks) != 1 || !errors.Is(r.err, io.EOF) {
+	if r.failure() != nil {
+		r.blocks = nil // their write would hide the error
+	}
+	if len(r.blocks) != 1 || r.err == nil {
 		return nil
 	}
 	return r.blocks[0]
+}
+
+// failure is the error with which the load has ended before its begin, or nil.
+func (r *readAhead) failure() error {
+	if errors.Is(r.err, io.EOF) {
+		return nil
+	}
+	return r.err
 }
 
 func (r *readAhead) next(ctx context.Context) (*block.Block, error) {

@@ -10,6 +10,7 @@ import (
 	"dorisgo/be/sink"
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/groupcommit"
 	"dorisgo/internal/retry"
 	"dorisgo/load"
 	"dorisgo/meta"
@@ -42,7 +43,7 @@ type TxnLoad struct {
 	// Timeout limits the transaction, to one second at least.
 	Timeout time.Duration
 	Blocks  Blocks
-	// Small says that the load has few rows, which come at once.
+	// Small says that the load has few rows, which may be read before its transaction begins.
 	Small bool
 	// Partial is nil unless the rows are a partial update.
 	Partial *load.Partial
@@ -96,10 +97,16 @@ func (w *Writer) TxnCommit(ctx context.Context, n *TxnLoad) (TxnResult, error) {
 		countFiltered = sync.OnceValues(n.Written)
 	}
 	m := w.memberOf(ctx, n, blocks, countFiltered)
+	if blocks.failure() != nil {
+		// A body that is late or broken ends ctx, and the load must still be recorded as aborted.
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), groupcommit.LateBeginWait)
+		defer cancel()
+	}
 	start := time.Now()
 	tx, out, err := w.shareOrBegin(ctx, n.Table, beginRequest(n.Table, n.RequestID, n.Label, n.Timeout, cmp.Or(n.Job.Source, txn.BackendStreaming)), m)
 	if err != nil {
-		return TxnResult{}, err
+		return TxnResult{}, cmp.Or(blocks.failure(), err)
 	}
 	if tx.Committed {
 		return TxnResult{TxnID: tx.ID, Visible: out.State == txn.Visible, CommitTime: time.Since(start)}, nil

@@ -18,7 +18,9 @@ import (
 func TestMembersAreSeparateTransactions(t *testing.T) {
 	simulate(t, looping, func(c *cluster) {
 		s := c.squad(6)
-		for _, scenario := range []func(*squad){lookUpMembers, writeOneKey, failOneMember, loadATemporaryPartition, exceedTheQuota, abandonOneMember, timeOutInAGroup, retryWithLabel} {
+		for _, scenario := range []func(*squad){
+			lookUpMembers, writeOneKey, failOneMember, loadATemporaryPartition, stallSmallBodies, exceedTheQuota, abandonOneMember, timeOutInAGroup, retryWithLabel,
+		} {
 			scenario(s)
 		}
 	})
@@ -116,6 +118,30 @@ func loadATemporaryPartition(s *squad) {
 				f.problem("%s should be visible: %t, with the partition replaced: %t", l, want, replaced)
 			}
 		}
+	}
+}
+
+// A small body is read before the begin, which must change neither the load's error nor its partitions.
+func stallSmallBodies(s *squad) {
+	s.pilot.mustExec(`CREATE TABLE d.named (k BIGINT NOT NULL, n BIGINT) DUPLICATE KEY(k) PARTITION BY RANGE(k) (PARTITION p VALUES [("0"), ("10")))
+		DISTRIBUTED BY HASH(k) BUCKETS 1`)
+	sender := s.c.client()
+	stall := func(name, value string) (loadReply, error) {
+		return sender.put(nil, "named/_stream_load", map[string]string{"Content-Length": "4", name: value}, "1\t1\n", 3*time.Second)
+	}
+	reply, err := stall("timeout", "1")
+	row, _ := s.pilot.query(fmt.Sprint("SHOW TRANSACTION FROM d WHERE id = ", reply.TxnID)) // an error leaves no status
+	if !strings.Contains(reply.Message, "the body did not arrive in time") || row["TransactionStatus"] != "ABORTED" {
+		s.c.problem("a load whose body is late gets %+v, %v, and its transaction is %v", reply, err, row)
+	}
+	var sent sync.WaitGroup
+	sent.Go(func() { reply, err = stall("partitions", "p") })
+	time.Sleep(time.Second)
+	s.pilot.mustExec("ALTER TABLE d.named DROP PARTITION p FORCE")
+	s.pilot.mustExec(`ALTER TABLE d.named ADD PARTITION other VALUES [("0"), ("10"))`)
+	sent.Wait()
+	if reply.Status != "Fail" {
+		s.c.problem("a load for a dropped partition gets %+v, %v", reply, err)
 	}
 }
 

@@ -85,7 +85,8 @@ type loadReply struct {
 	TxnID                       int64
 }
 
-// put sends a request to a backend, or to the frontend if that is nil. The body ends after lasts.
+// put sends a request to a backend, or to the frontend if that is nil. The body ends after lasts,
+// and is then chunked unless the headers give its length.
 func (cl *client) put(at *node, path string, headers map[string]string, body string, lasts time.Duration) (reply loadReply, err error) {
 	cl.maxWait += lasts
 	defer func() { cl.maxWait -= lasts }()
@@ -99,11 +100,14 @@ func (cl *client) put(at *node, path string, headers map[string]string, body str
 			return err
 		}
 		if lasts > 0 {
+			early := len(body) - 1 // a body of known length ends with its last byte
+			if headers["Content-Length"] == "" {
+				early, r.ContentLength = len(body), -1
+			}
 			r.GetBody = func() (io.ReadCloser, error) {
-				return io.NopCloser(io.MultiReader(strings.NewReader(body), pause(lasts))), nil
+				return io.NopCloser(io.MultiReader(strings.NewReader(body[:early]), pause(lasts), strings.NewReader(body[early:]))), nil
 			}
 			r.Body, _ = r.GetBody()
-			r.ContentLength = -1
 		}
 		r.SetBasicAuth("root", "")
 		r.Header.Set("Expect", "100-continue")
