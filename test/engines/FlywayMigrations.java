@@ -24,6 +24,7 @@ public final class FlywayMigrations {
             migrations(c);
             failure(c);
             cleanAndRace(c);
+            failedJob(c);
         }
         Checks.exit();
     }
@@ -94,5 +95,12 @@ public final class FlywayMigrations {
         Checks.run(c, "DROP TABLE flyway_schema_history");
         Checks.expect("baseline", "true", () -> configured().baselineVersion("4").load().baseline().successfullyBaselined);
         Checks.expect("migrate after baseline", "1", () -> flyway().migrate().migrationsExecuted);
+    }
+
+    /** Only a session with autocommit off gets the error of a plain table's job. */
+    private static void failedJob(Connection c) throws Exception {
+        Checks.run(c, "CREATE TABLE words (k INT, w TEXT)", "INSERT INTO words VALUES (1, 'one')");
+        script("V5__numbers", "ALTER TABLE words MODIFY w INT");
+        Checks.expect("a change that the rows do not allow", "error: the schema change was cancelled", () -> flyway().migrate());
     }
 }

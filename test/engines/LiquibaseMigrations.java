@@ -36,6 +36,9 @@ public final class LiquibaseMigrations {
             command("clearChecksums").execute();
             command("update").execute();
             Checks.expect("the lock", "[0]", () -> Checks.ask(c, "SELECT count(*) FROM DATABASECHANGELOGLOCK WHERE locked"));
+            // Only a session with autocommit off gets the error of a plain table's job.
+            Checks.expect("a change that the rows do not allow", "error: the schema change was cancelled",
+                () -> command("update").addArgumentValue("contextFilter", "failing").execute());
             command("dropAll").execute();
             Checks.expect("dropAll", "[]", () -> Checks.ask(c, OBJECTS));
         }

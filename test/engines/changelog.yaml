@@ -58,3 +58,10 @@ databaseChangeLog:
       runAlways: true
       changes:
         - createView: {viewName: labels, replaceIfExists: true, selectQuery: "SELECT concat(title, '@', place) AS label FROM device"}
+  - changeSet:
+      id: numbers
+      author: test
+      contextFilter: "@failing"
+      changes:
+        - insert: {tableName: measurement, columns: [column: {name: note, value: one}]}
+        - modifyDataType: {tableName: measurement, columnName: note, newDataType: int}
