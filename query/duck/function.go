@@ -1,6 +1,7 @@
 package duck
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"unsafe"
@@ -24,6 +25,9 @@ func registerFunctions(c *conn) error {
 		if err := f.register(c); err != nil {
 			return err
 		}
+	}
+	if err := c.exec(context.Background(), lenientReplace); err != nil {
+		return err
 	}
 	if err := registerDigest(c); err != nil {
 		return err

@@ -94,7 +94,7 @@ var stringFuncs = map[string]entry{
 	"ltrim":          takes(1, 2, trimChars("ltrim")).with(EditsText),
 	"rtrim":          takes(1, 2, trimChars("rtrim")).with(EditsText),
 	"regexp":         takes(2, 3, regexpLike),
-	"regexp_replace": takes(3, 3, regexpReplace("regexp_replace($1, $2, $3, 'g')", "regexp_extract($1, "+validEscapes+")")).with(EditsText),
+	"regexp_replace": takes(3, 3, regexpReplace(engineReplace+"($1, $2, $3, 'g')", "regexp_extract($1, "+validEscapes+")")).with(EditsText),
 	"regexp_extract": takes(3, 3, func(t *Translator, a []Value) (Value, error) {
 		if n, ok := digitsArg(a[2]); !ok || n < 0 || n > 9 {
 			e, err := t.Call("regexp_extract_or_null", a)
@@ -107,7 +107,7 @@ var stringFuncs = map[string]entry{
 	"regexp_extract_all":     takes(2, 3, allMatches),
 	"regexp_substr":          formula(StringType, "regexp_extract_all($1, $2)[1]", aText, aRegexp),
 	"regexp_count":           formula(IntType, "len(list_filter(regexp_extract_all($1, $2), lambda __e: __e <> ''))", aText, aRegexp),
-	"regexp_replace_one":     takes(3, 3, regexpReplace("CAST(regexp_replace($1, $2, $3) AS VARCHAR)", "CASE WHEN regexp_full_match($1, "+validEscapes+`) THEN $1 ELSE '\0' END`)),
+	"regexp_replace_one":     takes(3, 3, regexpReplace("CAST("+engineReplace+"($1, $2, $3) AS VARCHAR)", "CASE WHEN regexp_full_match($1, "+validEscapes+`) THEN $1 ELSE '\0' END`)),
 
 	"initcap":   formula(StringType, "initcap($1)", aText),
 	"translate": formula(StringType, "translate($1, $2, $3)", aText, aText, aText),
@@ -287,6 +287,9 @@ const lacksGroup = `TRY_CAST(list_max(regexp_extract_all($1, '(?s)\\(?:([0-9])|.
 // validEscapes matches a replacement up to the first backslash that precedes neither a digit nor a backslash.
 const validEscapes = `'^(?:[^\\]|\\[0-9\\])*'`
 
+// engineReplace is for patterns of any size: under its plain name, a backend's macro would repeat them outside of the budget.
+const engineReplace = "system.main.regexp_replace"
+
 // regexpReplace is a call that takes any replacement, as in Doris, where DuckDB 2 would fail. One that names
 // a missing group changes nothing, and valid says what becomes of any other replacement $1.
 func regexpReplace(call, valid expr.Template) rule {
@@ -442,10 +445,10 @@ func trimChars(name string) rule {
 		}
 		re := expr.SQL("'(?:' || regexp_escape($1) || ')+'", AsText(what))
 		if name != "rtrim" {
-			s = expr.SQL("regexp_replace($1, '^' || $2, '')", s, re)
+			s = expr.SQL(engineReplace+"($1, '^' || $2, '')", s, re)
 		}
 		if name != "ltrim" {
-			s = expr.SQL("regexp_replace($1, $2 || '$', '')", s, re)
+			s = expr.SQL(engineReplace+"($1, $2 || '$', '')", s, re)
 		}
 		return Value{Node: s, Type: StringType}, nil
 	}

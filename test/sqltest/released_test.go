@@ -38,6 +38,9 @@ var optional = map[string]string{
 	"late_zero":     "only a backend writes it, into its own statement",
 	"stable_error":  "only a backend writes it, into its own statement",
 
+	"regexp_replace":    "the macro does what the function of DuckDB 1.5.6 did",
+	"valid_replacement": "only that macro calls it",
+
 	"dorisgo.bepb.QueryRequest.blocking":             "a backend without it leaves more files to the engine",
 	"dorisgo.bepb.QueryRequest.sql_within_domains":   "a backend without it tests some conditions twice",
 	"dorisgo.bepb.QueryRequest.picks_within_domains": "a backend without it has its engine pick the columns",
