@@ -22,6 +22,8 @@ import (
 const (
 	// maxDraftBytes bounds the rows of the members of a draft.
 	maxDraftBytes = 4 * txn.MaxMemberBytes
+	// draftPatience is how long a draft may hold up the next one, whose rows may be for other tablets.
+	draftPatience = 100 * time.Millisecond
 	// idleLineLife is how often the lines without members are removed.
 	idleLineLife = 10 * time.Second
 )
@@ -45,7 +47,7 @@ type lineKey struct {
 	schema  int32
 }
 
-// line has one draft under way at a time, so the size of the next draft follows the load. A lone client never waits.
+// line sends one draft after the other, so the size of the next draft follows the load. A lone client never waits.
 type line struct {
 	table    *meta.Table
 	gatherer pace.Gatherer
@@ -153,14 +155,19 @@ func (s *sharer) start(l *line) {
 	}
 }
 
-// serve commits the drafts of a line until none waits.
+// serve commits the drafts of a line until none waits. If a draft is slow, another goroutine takes over the line.
 func (s *sharer) serve(l *line) {
 	for more := true; more; {
 		l.gatherer.Await()
 		d := l.next()
+		slow := time.AfterFunc(draftPatience, func() {
+			if waiting := l.pass(d); waiting {
+				s.start(l)
+			}
+		})
 		d.tx, d.out, d.err = s.sink.CommitDraft(s.ctx, d.Draft, l.table, d.rows, d.wait)
-		l.gatherer.Done(d.Members.Len())
-		more = l.finish(d)
+		l.recycle(d)
+		more = slow.Stop() && l.pass(d)
 		close(d.done)
 	}
 }
@@ -220,17 +227,23 @@ func (l *line) next() *draft {
 	return d
 }
 
-// finish keeps the block of a draft for a later one, and reports whether another draft waits.
-func (l *line) finish(d *draft) (more bool) {
+// pass ends the turn of a draft. If another draft waits, the caller must have the line served.
+func (l *line) pass(d *draft) (waiting bool) {
+	l.gatherer.Done(d.Members.Len())
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	// A quiet table keeps no block, since there may be thousands of such tables.
+	l.busy = len(l.waiting) > 0
+	return l.busy
+}
+
+// recycle keeps the block of a draft for a later one. A quiet table keeps none, since there may be thousands of such tables.
+func (l *line) recycle(d *draft) {
 	if d.Members.Len() > 1 {
 		d.rows.Reset()
+		l.mu.Lock()
+		defer l.mu.Unlock()
 		l.spare = d.rows
 	}
-	d.rows, l.busy = nil, len(l.waiting) > 0
-	return l.busy
 }
 
 func (l *line) idle() bool {

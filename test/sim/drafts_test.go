@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -227,7 +228,7 @@ func holdALease(s *squad, m mode) {
 	c := s.c
 	follower := c.fe[slices.IndexFunc(c.fe, func(n *node) bool { return n != c.leader() })]
 	updater, admin := c.clientOf(follower), c.client()
-	for _, lasts := range []time.Duration{time.Second, 4 * time.Second} {
+	for _, lasts := range []time.Duration{time.Second / 2, 4 * time.Second} {
 		f := s.launch(fmt.Sprint("a lease of ", lasts), load{mode: m, keys: []int64{1}})
 		f.sent.Go(func() {
 			if err := updater.exec("UPDATE d.latest SET load_id = load_id + 0 WHERE k = 1"); err != nil {
@@ -235,7 +236,7 @@ func holdALease(s *squad, m mode) {
 			}
 		})
 		f.delay(event{kind: request, node: follower, name: commitService}, lasts)
-		if lasts == time.Second {
+		if lasts < time.Second {
 			f.wantShared()
 			continue
 		}
@@ -295,4 +296,33 @@ func moveAReplica(s *squad) {
 	f.wantBegun()
 	defer c.keepLoading(load{mode: ungroup}, load{mode: ungroup}, load{mode: synced})()
 	c.until(2*time.Minute, "the backend is dropped", func() bool { return c.dropped(f.owner) })
+}
+
+// Each backend has the only replica of one tablet, and the writes between backends hang.
+func TestASlowDraftHoldsUpNoOtherTablet(t *testing.T) {
+	simulate(t, looping, func(c *cluster) {
+		const keys, late = 12, 4 * time.Second
+		c.keyTable("t", "DUPLICATE", 3, 1)
+		c.insertKeys("t", 0, keys)
+		slow := c.whenever(event{kind: request, name: writeService}, func(o *op) { o.delay = late })
+		var sent sync.WaitGroup
+		took := make([]time.Duration, keys)
+		for k := range took {
+			cl := c.client()
+			sent.Go(func() {
+				start := time.Now()
+				if err := cl.exec(fmt.Sprintf("INSERT INTO d.t VALUES (%d, 1)", k)); err != nil {
+					c.problem("key %d: %v", k, err)
+				}
+				took[k] = time.Since(start)
+			})
+			time.Sleep(200 * time.Millisecond)
+		}
+		sent.Wait()
+		slow.disarm()
+		first := slices.IndexFunc(took, func(d time.Duration) bool { return d >= late })
+		if first < 0 || slices.Min(took[first:]) > 200*time.Millisecond {
+			c.problem("the INSERTs took %v, and those for the tablet of the table's own backend should be quick", took)
+		}
+	})
 }

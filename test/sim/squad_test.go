@@ -11,7 +11,8 @@ import (
 )
 
 // hold is how long the loads of a flight wait in line. They are all there after a third of that time.
-const hold = time.Second
+// A longer hold would let them pass the pilot.
+const hold = 90 * time.Millisecond
 
 // squad is clients that load at the same time.
 type squad struct {

@@ -535,9 +535,11 @@ func TestRewriteUsesNoClientLabels(t *testing.T) {
 		"INSERT INTO t VALUES (1)", "ALTER TABLE t DISTRIBUTED BY HASH(k) BUCKETS 2")
 	db := r.c.table(t, "d", "t").DBID
 	r.c.FEs[0].Node.Raft.View(func(st *meta.State) {
-		for _, x := range st.Txns(db) {
-			if x.Label != txn.InsertLabel(x.RequestID) && x.Label != txn.StreamLabel(x.RequestID) {
-				t.Errorf("%s counts as a client's label", x.Label)
+		for _, record := range st.Txns(db) {
+			for x := range record.Loads() {
+				if x.Label != txn.InsertLabel(x.RequestID) && x.Label != txn.StreamLabel(x.RequestID) {
+					t.Errorf("%s counts as a client's label", x.Label)
+				}
 			}
 		}
 	})
