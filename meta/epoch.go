@@ -81,6 +81,9 @@ func (s *State) NeverCommitted(partitionID, version int64) bool {
 // Reconciling are the partitions that take no rows until ReconcilePartition, by id.
 func (s *State) Reconciling() []txn.Reconciling { return s.book.Reconciling() }
 
+// IsReconciling reports whether a partition is among those of Reconciling.
+func (s *State) IsReconciling(partitionID int64) bool { return s.book.IsReconciling(partitionID) }
+
 // Unreconciled reports whether only replicas may know what became of a transaction, since the
 // metadata went back. Nobody may act on what they say of it until the partitions of its
 // table are reconciled, all partitions if it is unknown.

@@ -25,6 +25,9 @@ type Publish struct {
 	// versions that count as more than CountsAs; 0 means Version. Deletes of versions
 	// through Forget no longer keep a row out; it never falls from version to version.
 	CountsAs, Forget int64
+	// Recovered says that the version was committed before the state to which the metadata went back.
+	// A replica that is further has published the same transaction, even if it no longer keeps the entry.
+	Recovered bool
 	// Tablets are the rowsets that this BE must hold: none is as definite as
 	// some. Several rowsets of one tablet are in the order of their rows.
 	Tablets []PublishTablet

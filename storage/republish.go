@@ -21,9 +21,12 @@ func (p *publisher) verify(h *home) error {
 		}
 		return nil
 	}
+	if p.Version <= h.Floor && p.Recovered {
+		return nil
+	}
 	if p.Version <= h.Floor {
 		// Nothing asks for it again but an order that is long out of date, or
-		// metadata that went back: neither may be told that it is done.
+		// metadata that went back unnoticed: neither may be told that it is done.
 		return doriserr.New(doriserr.StaleEpoch, "version %d of partition %d was published too long ago to compare it",
 			p.Version, p.PartitionID)
 	}

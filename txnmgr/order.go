@@ -100,6 +100,7 @@ func (o *Order) Collect(s *meta.State, partition int64, through map[int64]int64)
 				continue
 			}
 			v := &bepb.PublishVersion{TxnId: tx.WrittenAs(), PartitionId: partition, Version: pc.Version, Visible: now.Visible, CountsAs: pc.CountsAs, Forget: pc.Forget}
+			v.Recovered = s.IsReconciling(partition)
 			for k := range pc.Tablets {
 				tc := &pc.Tablets[k]
 				if id, cloning := s.ReplicaOn(partition, tc.TabletID, o.BackendID); id != 0 {

@@ -161,7 +161,7 @@ func appendHoles(list []*bepb.TabletHole, holes []storage.Hole) []*bepb.TabletHo
 }
 
 func (s *Server) publish(ctx context.Context, v *bepb.PublishVersion) ([]storage.Hole, error) {
-	p := storage.Publish{PartitionID: v.PartitionId, Version: v.Version, TxnID: v.TxnId, Visible: v.Visible, CountsAs: v.CountsAs, Forget: v.Forget}
+	p := storage.Publish{PartitionID: v.PartitionId, Version: v.Version, TxnID: v.TxnId, Visible: v.Visible, CountsAs: v.CountsAs, Forget: v.Forget, Recovered: v.Recovered}
 	for _, t := range v.Tablets {
 		if len(t.RowsetId) != len(rowset.ID{}) {
 			return nil, doriserr.New(doriserr.Corrupt, "a rowset id has %d bytes", len(t.RowsetId))

@@ -54,6 +54,11 @@ func (b *Book) Reconciling() (out []Reconciling) {
 	return out
 }
 
+// IsReconciling reports whether a partition waits for Reconcile.
+func (b *Book) IsReconciling(partitionID int64) bool {
+	return b.unreconciled > 0 && b.parts[partitionID] != nil && b.parts[partitionID].reconciling > 0
+}
+
 // Unreconciled reports whether one of the partitions for which of says so waits for Reconcile.
 func (b *Book) Unreconciled(of func(partitionID int64) bool) bool {
 	if b.unreconciled == 0 {

@@ -2871,8 +2871,10 @@ type PublishVersion struct {
 	// The partition's visible version: what is above it is merged with nothing.
 	Visible int64 `protobuf:"varint,5,opt,name=visible,proto3" json:"visible,omitempty"`
 	// What decides between rows of one key (storage.Publish).
-	CountsAs      int64 `protobuf:"varint,6,opt,name=counts_as,json=countsAs,proto3" json:"counts_as,omitempty"`
-	Forget        int64 `protobuf:"varint,7,opt,name=forget,proto3" json:"forget,omitempty"`
+	CountsAs int64 `protobuf:"varint,6,opt,name=counts_as,json=countsAs,proto3" json:"counts_as,omitempty"`
+	Forget   int64 `protobuf:"varint,7,opt,name=forget,proto3" json:"forget,omitempty"`
+	// The version is older than a recovery of the metadata (storage.Publish).
+	Recovered     bool `protobuf:"varint,8,opt,name=recovered,proto3" json:"recovered,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2954,6 +2956,13 @@ func (x *PublishVersion) GetForget() int64 {
 		return x.Forget
 	}
 	return 0
+}
+
+func (x *PublishVersion) GetRecovered() bool {
+	if x != nil {
+		return x.Recovered
+	}
+	return false
 }
 
 type PublishRequest struct {
@@ -7563,7 +7572,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\aversion\x18\x03 \x01(\x03R\aversion\x12\x1d\n" +
 	"\n" +
 	"replica_id\x18\x04 \x01(\x03R\treplicaId\x12\x1a\n" +
-	"\bsequence\x18\x05 \x01(\x04R\bsequence\"\xea\x01\n" +
+	"\bsequence\x18\x05 \x01(\x04R\bsequence\"\x88\x02\n" +
 	"\x0ePublishVersion\x12\x15\n" +
 	"\x06txn_id\x18\x01 \x01(\x03R\x05txnId\x12!\n" +
 	"\fpartition_id\x18\x02 \x01(\x03R\vpartitionId\x12\x18\n" +
@@ -7571,7 +7580,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\atablets\x18\x04 \x03(\v2\x1b.dorisgo.bepb.PublishTabletR\atablets\x12\x18\n" +
 	"\avisible\x18\x05 \x01(\x03R\avisible\x12\x1b\n" +
 	"\tcounts_as\x18\x06 \x01(\x03R\bcountsAs\x12\x16\n" +
-	"\x06forget\x18\a \x01(\x03R\x06forget\"\xc6\x01\n" +
+	"\x06forget\x18\a \x01(\x03R\x06forget\x12\x1c\n" +
+	"\trecovered\x18\b \x01(\bR\trecovered\"\xc6\x01\n" +
 	"\x0ePublishRequest\x12\x1d\n" +
 	"\n" +
 	"meta_epoch\x18\x01 \x01(\x04R\tmetaEpoch\x12\x12\n" +

@@ -277,6 +277,13 @@ func (c *cluster) describe(ids []int64) string {
 	return strings.Join(out, ", ")
 }
 
+// In this seed the recovered metadata has a committed version whose entry a needed replica no longer keeps.
+func TestARecoveryReachesBehindThePublishEntries(t *testing.T) {
+	if err := run(t.Context(), 9361329948694734896, "", true, map[string]int{}); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // TestReplication runs fixed seeds, so that a change fails it and no rare draw does, or random
 // ones for REPLICATEST_FOR.
 func TestReplication(t *testing.T) {

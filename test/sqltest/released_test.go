@@ -46,6 +46,7 @@ var optional = map[string]string{
 	"dorisgo.bepb.QueryRequest.picks_within_domains": "a backend without it has its engine pick the columns",
 	"dorisgo.bepb.QueryTable.patterns":               "a backend without it reads more rows, which the statement leaves out",
 	"dorisgo.bepb.LoadItem.shares":                   "a frontend sets it only from feature level 5 on",
+	"dorisgo.bepb.PublishVersion.recovered":          "a backend without it does not confirm a version that it published long ago",
 	"dorisgo.bepb.CloneTabletRequest.alone":          "a backend without it finds nothing to copy from itself, and rebuilds the key index of an only replica unasked",
 	"dorisgo.bepb.SalvageRequest.from_clone":         "a backend without it refuses to salvage a replica of which it has nothing",
 	"dorisgo.bepb.SalvageRequest.max_missing":        "a backend without it gives up no missing version",
