@@ -74,7 +74,6 @@ func (s *State) restoreRecord(rec *metapb.SnapshotRecord, img *txn.Image, first 
 			s.found[f.GetTableId()] = f.GetGroups()
 		}
 		img.NextID, img.Clock, img.Term, img.TermMs = h.GetNextTxnId(), h.GetClock(), h.GetTerm(), h.GetTermMs()
-		img.ForgottenBefore = h.GetForgottenBefore()
 	case *metapb.SnapshotRecord_Database:
 		d := databaseFromPB(v.Database)
 		s.dbs[d.ID], s.dbNames[d.Name] = d, d.ID
@@ -130,6 +129,8 @@ func (s *State) restoreRecord(rec *metapb.SnapshotRecord, img *txn.Image, first 
 		img.Partitions = append(img.Partitions, versionsFromPB(v.Partition))
 	case *metapb.SnapshotRecord_Tokens:
 		img.Held = append(img.Held, heldFromPB(v.Tokens))
+	case *metapb.SnapshotRecord_ForgottenBefore:
+		img.ForgottenBefore = v.ForgottenBefore
 	default:
 		return fmt.Errorf("%w: a record of unknown kind", ErrNewerSnapshot)
 	}

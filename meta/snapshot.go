@@ -64,7 +64,7 @@ func (s *State) Snapshot() *Snapshot {
 		head: &metapb.SnapshotHead{
 			Index: s.index, CatalogIndex: s.catalogIndex, ClusterId: s.clusterID, MetaEpoch: s.metaEpoch,
 			FeatureLevel: s.featureLevel, NextId: s.nextID, NextTxnId: img.NextID,
-			Clock: img.Clock, Term: img.Term, TermMs: img.TermMs, ForgottenBefore: img.ForgottenBefore,
+			Clock: img.Clock, Term: img.Term, TermMs: img.TermMs,
 			Leaps: each(s.leaps, func(l leap) *metapb.Leap {
 				return &metapb.Leap{Id: l.id, NextId: l.nextID, NextTxnId: l.nextTxn}
 			}),
@@ -173,6 +173,9 @@ func (s *Snapshot) writeTxns(w *recordWriter) {
 	}
 	for _, h := range s.txns.Held {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Tokens{Tokens: heldToPB(h)}})
+	}
+	if ms := s.txns.ForgottenBefore; ms != 0 {
+		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_ForgottenBefore{ForgottenBefore: ms}})
 	}
 }
 

@@ -51,6 +51,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_BackupJob
 	//	*SnapshotRecord_RoutineLoad
 	//	*SnapshotRecord_NamedLocks
+	//	*SnapshotRecord_ForgottenBefore
 	Body          isSnapshotRecord_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -300,6 +301,15 @@ func (x *SnapshotRecord) GetNamedLocks() *NamedLocks {
 	return nil
 }
 
+func (x *SnapshotRecord) GetForgottenBefore() int64 {
+	if x != nil {
+		if x, ok := x.Body.(*SnapshotRecord_ForgottenBefore); ok {
+			return x.ForgottenBefore
+		}
+	}
+	return 0
+}
+
 type isSnapshotRecord_Body interface {
 	isSnapshotRecord_Body()
 }
@@ -396,6 +406,11 @@ type SnapshotRecord_NamedLocks struct {
 	NamedLocks *NamedLocks `protobuf:"bytes,210,opt,name=named_locks,json=namedLocks,proto3,oneof"`
 }
 
+type SnapshotRecord_ForgottenBefore struct {
+	// txn.Book.ForgottenBefore, from feature level 5 on.
+	ForgottenBefore int64 `protobuf:"varint,211,opt,name=forgotten_before,json=forgottenBefore,proto3,oneof"`
+}
+
 func (*SnapshotRecord_Head) isSnapshotRecord_Body() {}
 
 func (*SnapshotRecord_Database) isSnapshotRecord_Body() {}
@@ -441,6 +456,8 @@ func (*SnapshotRecord_BackupJob) isSnapshotRecord_Body() {}
 func (*SnapshotRecord_RoutineLoad) isSnapshotRecord_Body() {}
 
 func (*SnapshotRecord_NamedLocks) isSnapshotRecord_Body() {}
+
+func (*SnapshotRecord_ForgottenBefore) isSnapshotRecord_Body() {}
 
 // NamedLocks are the locks of GET_LOCK.
 type NamedLocks struct {
@@ -558,7 +575,7 @@ func (x *LockLease) GetRenewed() uint64 {
 	return 0
 }
 
-// SnapshotHead is the first record.
+// SnapshotHead is the first record. It gets no new fields, so that an older build can read which feature level it lacks.
 type SnapshotHead struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Index        uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
@@ -572,12 +589,10 @@ type SnapshotHead struct {
 	Term         uint64                 `protobuf:"varint,9,opt,name=term,proto3" json:"term,omitempty"`
 	TermMs       int64                  `protobuf:"varint,10,opt,name=term_ms,json=termMs,proto3" json:"term_ms,omitempty"`
 	// Where ids leaped since the metadata had gone back.
-	Leaps []*Leap        `protobuf:"bytes,11,rep,name=leaps,proto3" json:"leaps,omitempty"`
-	Found []*FoundGroups `protobuf:"bytes,12,rep,name=found,proto3" json:"found,omitempty"`
-	// txn.Book.ForgottenBefore, from feature level 5 on.
-	ForgottenBefore int64 `protobuf:"varint,13,opt,name=forgotten_before,json=forgottenBefore,proto3" json:"forgotten_before,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	Leaps         []*Leap        `protobuf:"bytes,11,rep,name=leaps,proto3" json:"leaps,omitempty"`
+	Found         []*FoundGroups `protobuf:"bytes,12,rep,name=found,proto3" json:"found,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SnapshotHead) Reset() {
@@ -692,13 +707,6 @@ func (x *SnapshotHead) GetFound() []*FoundGroups {
 		return x.Found
 	}
 	return nil
-}
-
-func (x *SnapshotHead) GetForgottenBefore() int64 {
-	if x != nil {
-		return x.ForgottenBefore
-	}
-	return 0
 }
 
 // FoundGroups are the groups of a table that the metadata had forgotten and replicas had
@@ -1476,7 +1484,7 @@ var File_metapb_snapshot_proto protoreflect.FileDescriptor
 
 const file_metapb_snapshot_proto_rawDesc = "" +
 	"\n" +
-	"\x15metapb/snapshot.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x14metapb/command.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\x92\n" +
+	"\x15metapb/snapshot.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x14metapb/command.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xc0\n" +
 	"\n" +
 	"\x0eSnapshotRecord\x122\n" +
 	"\x04head\x18\x01 \x01(\v2\x1c.dorisgo.metapb.SnapshotHeadH\x00R\x04head\x126\n" +
@@ -1507,7 +1515,8 @@ const file_metapb_snapshot_proto_rawDesc = "" +
 	"backup_job\x18o \x01(\v2\x19.dorisgo.metapb.BackupJobH\x00R\tbackupJob\x12A\n" +
 	"\froutine_load\x18\xbe\x01 \x01(\v2\x1b.dorisgo.metapb.RoutineLoadH\x00R\vroutineLoad\x12>\n" +
 	"\vnamed_locks\x18\xd2\x01 \x01(\v2\x1a.dorisgo.metapb.NamedLocksH\x00R\n" +
-	"namedLocksB\x06\n" +
+	"namedLocks\x12,\n" +
+	"\x10forgotten_before\x18\xd3\x01 \x01(\x03H\x00R\x0fforgottenBeforeB\x06\n" +
 	"\x04body\"x\n" +
 	"\n" +
 	"NamedLocks\x127\n" +
@@ -1516,7 +1525,7 @@ const file_metapb_snapshot_proto_rawDesc = "" +
 	"\tLockLease\x12\x1a\n" +
 	"\bfrontend\x18\x01 \x01(\tR\bfrontend\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\x04R\x04last\x12\x18\n" +
-	"\arenewed\x18\x03 \x01(\x04R\arenewed\"\xb2\x03\n" +
+	"\arenewed\x18\x03 \x01(\x04R\arenewed\"\x87\x03\n" +
 	"\fSnapshotHead\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12#\n" +
 	"\rcatalog_index\x18\x02 \x01(\x04R\fcatalogIndex\x12\x1d\n" +
@@ -1532,8 +1541,7 @@ const file_metapb_snapshot_proto_rawDesc = "" +
 	"\aterm_ms\x18\n" +
 	" \x01(\x03R\x06termMs\x12*\n" +
 	"\x05leaps\x18\v \x03(\v2\x14.dorisgo.metapb.LeapR\x05leaps\x121\n" +
-	"\x05found\x18\f \x03(\v2\x1b.dorisgo.metapb.FoundGroupsR\x05found\x12)\n" +
-	"\x10forgotten_before\x18\r \x01(\x03R\x0fforgottenBefore\"@\n" +
+	"\x05found\x18\f \x03(\v2\x1b.dorisgo.metapb.FoundGroupsR\x05found\"@\n" +
 	"\vFoundGroups\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x16\n" +
 	"\x06groups\x18\x02 \x03(\x06R\x06groups\"O\n" +
@@ -1716,6 +1724,7 @@ func file_metapb_snapshot_proto_init() {
 		(*SnapshotRecord_BackupJob)(nil),
 		(*SnapshotRecord_RoutineLoad)(nil),
 		(*SnapshotRecord_NamedLocks)(nil),
+		(*SnapshotRecord_ForgottenBefore)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
