@@ -21,6 +21,8 @@ const (
 	parkedPause = time.Second
 	// maxReturnWait bounds the wait for the clients of the last sync group.
 	maxReturnWait = 5 * time.Millisecond
+	// From manyClients on, that wait may last returnCommits commits instead of one.
+	manyClients, returnCommits = 16, 4
 	// splitBytes is the size from which a sync group's rows cost more than its commit.
 	splitBytes = 128 << 10
 	// busyFor is how soon a table's sync groups must follow each other for the next one to begin in advance.
@@ -217,6 +219,9 @@ func (g *group) expectReturns(took time.Duration) {
 		if !q.async {
 			open += q.loads
 		}
+	}
+	if g.inLane >= manyClients { // their way back may take longer than a commit
+		took *= returnCommits
 	}
 	lane.expected, lane.expectedBy = g.inLane+open, time.Now().Add(min(took, maxReturnWait))
 	lane.clients = max(lane.waiting+open, lane.clients*15/16) // some are always on their way back

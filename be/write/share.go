@@ -22,6 +22,8 @@ import (
 const (
 	// maxDraftBytes bounds the rows of the members of a draft.
 	maxDraftBytes = 4 * txn.MaxMemberBytes
+	// maxReturnWait bounds the wait for the clients of the last draft, who come back through a frontend.
+	maxReturnWait = 5 * time.Millisecond
 	// draftPatience is how long a draft may hold up the next one, whose rows may be for other tablets.
 	draftPatience = 100 * time.Millisecond
 	// idleLineLife is how often the lines without members are removed.
@@ -136,7 +138,7 @@ func (s *sharer) lineOf(t *meta.Table) *line {
 	key := lineKey{t.ID, t.Epoch, t.SchemaVersion}
 	l := s.lines[key]
 	if l == nil {
-		l = &line{table: t, gatherer: pace.Gatherer{Enough: txn.MaxMembers}}
+		l = &line{table: t, gatherer: pace.Gatherer{Enough: txn.MaxMembers, MaxWait: maxReturnWait}}
 		s.lines[key] = l
 	}
 	return l

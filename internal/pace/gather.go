@@ -1,6 +1,7 @@
 package pace
 
 import (
+	"cmp"
 	"sync"
 	"time"
 )
@@ -19,6 +20,8 @@ const (
 type Gatherer struct {
 	// Enough is the number of writers at which a round waits for no more.
 	Enough int
+	// MaxWait takes the place of maxPatience, unless it is 0.
+	MaxWait time.Duration
 
 	mu sync.Mutex
 	// writers have arrived, and their round is not done.
@@ -53,7 +56,7 @@ func (g *Gatherer) Await() {
 	if complete != nil {
 		select {
 		case <-complete:
-		case <-time.After(min(patienceRounds*g.took, maxPatience)):
+		case <-time.After(min(patienceRounds*g.took, cmp.Or(g.MaxWait, maxPatience))):
 		}
 	}
 	g.began = time.Now()
