@@ -202,14 +202,16 @@ func TestWhenADraftIsGone(t *testing.T) {
 	if !r.s.DraftGone(committed.Draft.ID, 0) {
 		t.Error("a draft is needed although it is forgotten and durable")
 	}
-	if r.s.StartEpoch("fe"); r.s.DraftGone(late.Draft.ID, 0) {
+	r.s.StartEpoch("fe")
+	if r.s.DraftGone(late.Draft.ID, 0) {
 		t.Error("a draft is gone although replicas may prove its commit")
 	}
 }
 
 func TestDraftsWaitForTheirLevel(t *testing.T) {
 	r := draftRoom(t)
-	if r.s.featureLevel--; r.s.MayPropose(r.draft(1)) == nil {
+	r.s.featureLevel--
+	if r.s.MayPropose(r.draft(1)) == nil {
 		t.Error("a draft may be proposed")
 	}
 }

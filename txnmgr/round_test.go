@@ -194,7 +194,8 @@ func TestWhatARoundCarries(t *testing.T) {
 		for _, o := range c.be(onlyID(c)).orders {
 			sizes = append(sizes, len(o))
 		}
-		if slices.Sort(sizes); !slices.Equal(sizes, []int{1, maxPublish / 2, maxPublish}) {
+		slices.Sort(sizes)
+		if !slices.Equal(sizes, []int{1, maxPublish / 2, maxPublish}) {
 			t.Errorf("orders of %v versions", sizes)
 		}
 	})

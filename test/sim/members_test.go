@@ -61,7 +61,8 @@ func lookUpMembers(s *squad) {
 			f.problem("a load with the label of %s is %s", l, describe(err))
 		}
 	}
-	if slices.Sort(ids); len(slices.Compact(ids)) != len(f.loads) {
+	slices.Sort(ids)
+	if len(slices.Compact(ids)) != len(f.loads) {
 		f.problem("the loads share ids: %v", ids)
 	}
 }
