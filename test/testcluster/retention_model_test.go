@@ -147,10 +147,11 @@ func (m *retentionModel) finish(commit bool) {
 	m.precommitted = nil
 }
 
-// fail sends a load whose last line is bad.
+// fail sends a load whose last line is bad. A load with a label writes its rows as they come, and so creates their partition.
 func (m *retentionModel) fail(year int) {
 	r := httptest.NewRequestWithContext(m.t.Context(), http.MethodPut, "/api/d/t/_stream_load", strings.NewReader(m.row("%d-01-01\t%d\t%s\nbad\n", year, 0)))
 	r.SetBasicAuth("root", "")
+	r.Header.Set("label", "bad")
 	m.cluster.BEs[0].Node.Handler(behttp.Options{}).ServeHTTP(httptest.NewRecorder(), r)
 	if m.cluster.table(m.t, "d", "t").PartitionByName(fmt.Sprintf("p%d0101000000", modelYears[year])) == nil {
 		m.t.Errorf("the failed load has left no partition for %d", modelYears[year])
