@@ -22,6 +22,8 @@ type BE struct {
 
 	Frontends    Text `key:"frontends" default:"" doc:"host:rpc_port of the cluster's frontends, separated by commas; one of them is enough to find the others. If empty, the backend finds them by gossip"`
 	StatefulSet  Bool `key:"in_stateful_set" default:"false" doc:"set this if the node runs in a Kubernetes StatefulSet. When a scale-in removes its pod, the node then leaves the cluster and empties its directories. The pod's service account needs permission to get the StatefulSet"`
+	Zone         Text `key:"zone" default:"" doc:"zone of the backend, such as an availability zone or a rack. A tablet's replicas go to different zones. If empty, the backend is in no zone"`
+	Machine      Text `key:"machine" default:"" doc:"name of the physical host or Kubernetes node, for backends with different addresses that share one. A tablet's replicas go to different machines. If empty, the backend's own address is used"`
 	GossipSeeds  Text `key:"gossip_seeds" default:"" doc:"host:gossip_port of some nodes, separated by commas, through which this node finds the others"`
 	ClusterToken Text `key:"cluster_token" default:"" secret:"true" file:"file to use instead of cluster_token, with one token per line. The node accepts all of them, and uses the first for its own connections" doc:"secret shared by all nodes of the cluster, 20 characters or more. Without it, the ports between nodes listen on 127.0.0.1 only"`
 	PeerTLS      Text `key:"peer_tls" default:"off" choices:"off,prefer,require" doc:"TLS between nodes: off, prefer (encrypt, but also accept unencrypted connections) or require"`

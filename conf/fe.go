@@ -25,6 +25,8 @@ type FE struct {
 	Role         Text `key:"fe_role" default:"follower" choices:"follower,observer" doc:"follower or observer. An observer serves clients, but does not vote"`
 	MetaDir      Text `key:"meta_dir" default:"doris-meta" doc:"directory for the metadata: the Raft log, its snapshots and the frontend's identity"`
 	StatefulSet  Bool `key:"in_stateful_set" default:"false" doc:"set this if the node runs in a Kubernetes StatefulSet. When a scale-in removes its pod, the node then leaves the cluster and empties its directories. The pod's service account needs permission to get the StatefulSet"`
+	Zone         Text `key:"zone" default:"" doc:"zone of the frontend, such as an availability zone or a rack. The status warns if the loss of one zone would leave the frontends without a majority. If empty, the frontend is in no zone"`
+	Machine      Text `key:"machine" default:"" doc:"name of the physical host or Kubernetes node, for frontends with different addresses that share one. If empty, the frontend's own address is used"`
 	GossipSeeds  Text `key:"gossip_seeds" default:"" doc:"host:gossip_port of some nodes, separated by commas, through which this node finds the others"`
 	ClusterToken Text `key:"cluster_token" default:"" secret:"true" file:"file to use instead of cluster_token, with one token per line. The node accepts all of them, and uses the first for its own connections" doc:"secret shared by all nodes of the cluster, 20 characters or more. Without it, the ports between nodes listen on 127.0.0.1 only"`
 	RootPassword Text `key:"initial_root_password" default:"" secret:"true" doc:"password of root and admin in a new cluster, as text or as a hash for IDENTIFIED BY PASSWORD. Once the cluster exists, change passwords with SQL"`
