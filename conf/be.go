@@ -117,6 +117,10 @@ type BE struct {
 	LogFile   Text `key:"sys_log_file" default:"" doc:"log file. If empty, the node logs to standard error"`
 	LogSizeMB Int  `key:"log_roll_size_mb" default:"1024" range:"1..1048576" doc:"size at which log files are rotated, in MB"`
 	LogNum    Int  `key:"sys_log_roll_num" default:"10" range:"1..10000" doc:"number of rotated log files to keep"`
+	AuditFile Text `key:"audit_log_file" default:"" doc:"file for the audit log. Each node needs a file of its own; empty writes no file"`
+	AuditNum  Int  `key:"audit_log_roll_num" default:"10" range:"1..10000" doc:"number of rotated audit log files to keep"`
+	AuditOut  Bool `key:"audit_log_to_stdout" default:"false" doc:"write the audit log to standard output, with or without audit_log_file"`
+	AuditRate Int  `key:"audit_log_lines_per_second" default:"100" range:"1..1000000" doc:"how many of one user's loads get a line of their own in the audit log each second. Further loads are counted in one line for each table and outcome"`
 }
 
 // DefaultBE is the configuration of a backend without a file.
