@@ -5612,8 +5612,10 @@ type QueryRequest struct {
 	SqlWithinDomains string `protobuf:"bytes,21,opt,name=sql_within_domains,json=sqlWithinDomains,proto3" json:"sql_within_domains,omitempty"`
 	// picks_within_domains says that for rows within those domains, sql only picks the columns at these places.
 	PicksWithinDomains []int32 `protobuf:"varint,22,rep,packed,name=picks_within_domains,json=picksWithinDomains,proto3" json:"picks_within_domains,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// background says that no client waits for the query, so that it leaves the processors to others.
+	Background    bool `protobuf:"varint,30,opt,name=background,proto3" json:"background,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *QueryRequest) Reset() {
@@ -5777,6 +5779,13 @@ func (x *QueryRequest) GetPicksWithinDomains() []int32 {
 		return x.PicksWithinDomains
 	}
 	return nil
+}
+
+func (x *QueryRequest) GetBackground() bool {
+	if x != nil {
+		return x.Background
+	}
+	return false
 }
 
 // FileScan is a call of local() or s3().
@@ -7812,7 +7821,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\tQueryPart\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x01 \x01(\x03R\tbackendId\x120\n" +
-	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\xa2\x05\n" +
+	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\xc2\x05\n" +
 	"\fQueryRequest\x12\x19\n" +
 	"\bquery_id\x18\x01 \x01(\tR\aqueryId\x121\n" +
 	"\x06shared\x18\v \x03(\v2\x19.dorisgo.bepb.SharedQueryR\x06shared\x12\x12\n" +
@@ -7832,7 +7841,10 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\bunjoined\x18\x13 \x01(\bR\bunjoined\x12\x1a\n" +
 	"\bblocking\x18\x14 \x01(\bR\bblocking\x12,\n" +
 	"\x12sql_within_domains\x18\x15 \x01(\tR\x10sqlWithinDomains\x120\n" +
-	"\x14picks_within_domains\x18\x16 \x03(\x05R\x12picksWithinDomains\"\xa8\x02\n" +
+	"\x14picks_within_domains\x18\x16 \x03(\x05R\x12picksWithinDomains\x12\x1e\n" +
+	"\n" +
+	"background\x18\x1e \x01(\bR\n" +
+	"background\"\xa8\x02\n" +
 	"\bFileScan\x12\x1a\n" +
 	"\bfunction\x18\x01 \x01(\tR\bfunction\x12F\n" +
 	"\n" +

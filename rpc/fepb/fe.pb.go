@@ -201,7 +201,7 @@ func (x Failure_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Kind.Descriptor instead.
 func (Failure_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{21, 0}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{22, 0}
 }
 
 type TakeIDsRequest struct {
@@ -1847,7 +1847,8 @@ type Findings struct {
 	Failures []*Failure             `protobuf:"bytes,1,rep,name=failures,proto3" json:"failures,omitempty"`
 	Orphans  []*OrphanPartition     `protobuf:"bytes,2,rep,name=orphans,proto3" json:"orphans,omitempty"`
 	// The age of the oldest async row that the BE has acknowledged, and that is not visible.
-	OldestInvisibleMs int64 `protobuf:"varint,3,opt,name=oldest_invisible_ms,json=oldestInvisibleMs,proto3" json:"oldest_invisible_ms,omitempty"`
+	OldestInvisibleMs int64            `protobuf:"varint,3,opt,name=oldest_invisible_ms,json=oldestInvisibleMs,proto3" json:"oldest_invisible_ms,omitempty"`
+	Jobs              []*BackgroundJob `protobuf:"bytes,4,rep,name=jobs,proto3" json:"jobs,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -1903,6 +1904,100 @@ func (x *Findings) GetOldestInvisibleMs() int64 {
 	return 0
 }
 
+func (x *Findings) GetJobs() []*BackgroundJob {
+	if x != nil {
+		return x.Jobs
+	}
+	return nil
+}
+
+// BackgroundJob is a row of SHOW BACKGROUND JOBS.
+type BackgroundJob struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	// One of the two is set.
+	TableId     int64 `protobuf:"varint,2,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	PartitionId int64 `protobuf:"varint,3,opt,name=partition_id,json=partitionId,proto3" json:"partition_id,omitempty"`
+	// The table's materialized view, or 0.
+	ViewId        int64 `protobuf:"varint,4,opt,name=view_id,json=viewId,proto3" json:"view_id,omitempty"`
+	AgeMs         int64 `protobuf:"varint,5,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`
+	Waiting       bool  `protobuf:"varint,6,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BackgroundJob) Reset() {
+	*x = BackgroundJob{}
+	mi := &file_fepb_fe_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BackgroundJob) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BackgroundJob) ProtoMessage() {}
+
+func (x *BackgroundJob) ProtoReflect() protoreflect.Message {
+	mi := &file_fepb_fe_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BackgroundJob.ProtoReflect.Descriptor instead.
+func (*BackgroundJob) Descriptor() ([]byte, []int) {
+	return file_fepb_fe_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *BackgroundJob) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *BackgroundJob) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *BackgroundJob) GetPartitionId() int64 {
+	if x != nil {
+		return x.PartitionId
+	}
+	return 0
+}
+
+func (x *BackgroundJob) GetViewId() int64 {
+	if x != nil {
+		return x.ViewId
+	}
+	return 0
+}
+
+func (x *BackgroundJob) GetAgeMs() int64 {
+	if x != nil {
+		return x.AgeMs
+	}
+	return 0
+}
+
+func (x *BackgroundJob) GetWaiting() bool {
+	if x != nil {
+		return x.Waiting
+	}
+	return false
+}
+
 // Failure is work that keeps failing, or a WAL file that was set aside.
 type Failure struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1919,7 +2014,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_fepb_fe_proto_msgTypes[21]
+	mi := &file_fepb_fe_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1931,7 +2026,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[21]
+	mi := &file_fepb_fe_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1944,7 +2039,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{21}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Failure) GetKind() Failure_Kind {
@@ -2005,7 +2100,7 @@ type OrphanPartition struct {
 
 func (x *OrphanPartition) Reset() {
 	*x = OrphanPartition{}
-	mi := &file_fepb_fe_proto_msgTypes[22]
+	mi := &file_fepb_fe_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2017,7 +2112,7 @@ func (x *OrphanPartition) String() string {
 func (*OrphanPartition) ProtoMessage() {}
 
 func (x *OrphanPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[22]
+	mi := &file_fepb_fe_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2030,7 +2125,7 @@ func (x *OrphanPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrphanPartition.ProtoReflect.Descriptor instead.
 func (*OrphanPartition) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{22}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *OrphanPartition) GetId() int64 {
@@ -2121,7 +2216,7 @@ type IDRange struct {
 
 func (x *IDRange) Reset() {
 	*x = IDRange{}
-	mi := &file_fepb_fe_proto_msgTypes[23]
+	mi := &file_fepb_fe_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2133,7 +2228,7 @@ func (x *IDRange) String() string {
 func (*IDRange) ProtoMessage() {}
 
 func (x *IDRange) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[23]
+	mi := &file_fepb_fe_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2146,7 +2241,7 @@ func (x *IDRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IDRange.ProtoReflect.Descriptor instead.
 func (*IDRange) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{23}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *IDRange) GetFirst() int64 {
@@ -2189,7 +2284,7 @@ type ReplicaState struct {
 
 func (x *ReplicaState) Reset() {
 	*x = ReplicaState{}
-	mi := &file_fepb_fe_proto_msgTypes[24]
+	mi := &file_fepb_fe_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2201,7 +2296,7 @@ func (x *ReplicaState) String() string {
 func (*ReplicaState) ProtoMessage() {}
 
 func (x *ReplicaState) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[24]
+	mi := &file_fepb_fe_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2214,7 +2309,7 @@ func (x *ReplicaState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaState.ProtoReflect.Descriptor instead.
 func (*ReplicaState) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{24}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ReplicaState) GetPartitionId() int64 {
@@ -2321,7 +2416,7 @@ type HeartbeatReply struct {
 
 func (x *HeartbeatReply) Reset() {
 	*x = HeartbeatReply{}
-	mi := &file_fepb_fe_proto_msgTypes[25]
+	mi := &file_fepb_fe_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2333,7 +2428,7 @@ func (x *HeartbeatReply) String() string {
 func (*HeartbeatReply) ProtoMessage() {}
 
 func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[25]
+	mi := &file_fepb_fe_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2346,7 +2441,7 @@ func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatReply.ProtoReflect.Descriptor instead.
 func (*HeartbeatReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{25}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *HeartbeatReply) GetCatalogIndex() uint64 {
@@ -2449,7 +2544,7 @@ type BeginRequest struct {
 
 func (x *BeginRequest) Reset() {
 	*x = BeginRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[26]
+	mi := &file_fepb_fe_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2461,7 +2556,7 @@ func (x *BeginRequest) String() string {
 func (*BeginRequest) ProtoMessage() {}
 
 func (x *BeginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[26]
+	mi := &file_fepb_fe_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2474,7 +2569,7 @@ func (x *BeginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginRequest.ProtoReflect.Descriptor instead.
 func (*BeginRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{26}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *BeginRequest) GetRequestId() []byte {
@@ -2608,7 +2703,7 @@ type Use struct {
 
 func (x *Use) Reset() {
 	*x = Use{}
-	mi := &file_fepb_fe_proto_msgTypes[27]
+	mi := &file_fepb_fe_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2620,7 +2715,7 @@ func (x *Use) String() string {
 func (*Use) ProtoMessage() {}
 
 func (x *Use) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[27]
+	mi := &file_fepb_fe_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2633,7 +2728,7 @@ func (x *Use) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Use.ProtoReflect.Descriptor instead.
 func (*Use) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{27}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Use) GetTableId() int64 {
@@ -2668,7 +2763,7 @@ type Base struct {
 
 func (x *Base) Reset() {
 	*x = Base{}
-	mi := &file_fepb_fe_proto_msgTypes[28]
+	mi := &file_fepb_fe_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2680,7 +2775,7 @@ func (x *Base) String() string {
 func (*Base) ProtoMessage() {}
 
 func (x *Base) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[28]
+	mi := &file_fepb_fe_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2693,7 +2788,7 @@ func (x *Base) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Base.ProtoReflect.Descriptor instead.
 func (*Base) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{28}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Base) GetPartitionId() int64 {
@@ -2732,7 +2827,7 @@ type BeginReply struct {
 
 func (x *BeginReply) Reset() {
 	*x = BeginReply{}
-	mi := &file_fepb_fe_proto_msgTypes[29]
+	mi := &file_fepb_fe_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2744,7 +2839,7 @@ func (x *BeginReply) String() string {
 func (*BeginReply) ProtoMessage() {}
 
 func (x *BeginReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[29]
+	mi := &file_fepb_fe_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2757,7 +2852,7 @@ func (x *BeginReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginReply.ProtoReflect.Descriptor instead.
 func (*BeginReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{29}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *BeginReply) GetTxnId() int64 {
@@ -2826,7 +2921,7 @@ type AwaitEarlierRequest struct {
 
 func (x *AwaitEarlierRequest) Reset() {
 	*x = AwaitEarlierRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[30]
+	mi := &file_fepb_fe_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2838,7 +2933,7 @@ func (x *AwaitEarlierRequest) String() string {
 func (*AwaitEarlierRequest) ProtoMessage() {}
 
 func (x *AwaitEarlierRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[30]
+	mi := &file_fepb_fe_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2851,7 +2946,7 @@ func (x *AwaitEarlierRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitEarlierRequest.ProtoReflect.Descriptor instead.
 func (*AwaitEarlierRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{30}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *AwaitEarlierRequest) GetTxnId() int64 {
@@ -2878,7 +2973,7 @@ type AwaitEarlierReply struct {
 
 func (x *AwaitEarlierReply) Reset() {
 	*x = AwaitEarlierReply{}
-	mi := &file_fepb_fe_proto_msgTypes[31]
+	mi := &file_fepb_fe_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2890,7 +2985,7 @@ func (x *AwaitEarlierReply) String() string {
 func (*AwaitEarlierReply) ProtoMessage() {}
 
 func (x *AwaitEarlierReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[31]
+	mi := &file_fepb_fe_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2903,7 +2998,7 @@ func (x *AwaitEarlierReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitEarlierReply.ProtoReflect.Descriptor instead.
 func (*AwaitEarlierReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{31}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *AwaitEarlierReply) GetCommitted() map[int64]int64 {
@@ -2931,7 +3026,7 @@ type TabletWrite struct {
 
 func (x *TabletWrite) Reset() {
 	*x = TabletWrite{}
-	mi := &file_fepb_fe_proto_msgTypes[32]
+	mi := &file_fepb_fe_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2943,7 +3038,7 @@ func (x *TabletWrite) String() string {
 func (*TabletWrite) ProtoMessage() {}
 
 func (x *TabletWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[32]
+	mi := &file_fepb_fe_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2956,7 +3051,7 @@ func (x *TabletWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TabletWrite.ProtoReflect.Descriptor instead.
 func (*TabletWrite) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{32}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *TabletWrite) GetTabletId() int64 {
@@ -3020,7 +3115,7 @@ type Copied struct {
 
 func (x *Copied) Reset() {
 	*x = Copied{}
-	mi := &file_fepb_fe_proto_msgTypes[33]
+	mi := &file_fepb_fe_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3032,7 +3127,7 @@ func (x *Copied) String() string {
 func (*Copied) ProtoMessage() {}
 
 func (x *Copied) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[33]
+	mi := &file_fepb_fe_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3045,7 +3140,7 @@ func (x *Copied) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Copied.ProtoReflect.Descriptor instead.
 func (*Copied) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{33}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Copied) GetShadowId() int64 {
@@ -3084,7 +3179,7 @@ type PartitionWrite struct {
 
 func (x *PartitionWrite) Reset() {
 	*x = PartitionWrite{}
-	mi := &file_fepb_fe_proto_msgTypes[34]
+	mi := &file_fepb_fe_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3096,7 +3191,7 @@ func (x *PartitionWrite) String() string {
 func (*PartitionWrite) ProtoMessage() {}
 
 func (x *PartitionWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[34]
+	mi := &file_fepb_fe_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3109,7 +3204,7 @@ func (x *PartitionWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionWrite.ProtoReflect.Descriptor instead.
 func (*PartitionWrite) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{34}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *PartitionWrite) GetPartitionId() int64 {
@@ -3185,7 +3280,7 @@ type CommitRequest struct {
 
 func (x *CommitRequest) Reset() {
 	*x = CommitRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[35]
+	mi := &file_fepb_fe_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3197,7 +3292,7 @@ func (x *CommitRequest) String() string {
 func (*CommitRequest) ProtoMessage() {}
 
 func (x *CommitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[35]
+	mi := &file_fepb_fe_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3210,7 +3305,7 @@ func (x *CommitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitRequest.ProtoReflect.Descriptor instead.
 func (*CommitRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{35}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *CommitRequest) GetRequestId() []byte {
@@ -3363,7 +3458,7 @@ type Draft struct {
 
 func (x *Draft) Reset() {
 	*x = Draft{}
-	mi := &file_fepb_fe_proto_msgTypes[36]
+	mi := &file_fepb_fe_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3375,7 +3470,7 @@ func (x *Draft) String() string {
 func (*Draft) ProtoMessage() {}
 
 func (x *Draft) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[36]
+	mi := &file_fepb_fe_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3388,7 +3483,7 @@ func (x *Draft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draft.ProtoReflect.Descriptor instead.
 func (*Draft) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{36}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Draft) GetId() int64 {
@@ -3467,7 +3562,7 @@ type CommitReply struct {
 
 func (x *CommitReply) Reset() {
 	*x = CommitReply{}
-	mi := &file_fepb_fe_proto_msgTypes[37]
+	mi := &file_fepb_fe_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3479,7 +3574,7 @@ func (x *CommitReply) String() string {
 func (*CommitReply) ProtoMessage() {}
 
 func (x *CommitReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[37]
+	mi := &file_fepb_fe_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3492,7 +3587,7 @@ func (x *CommitReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitReply.ProtoReflect.Descriptor instead.
 func (*CommitReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{37}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CommitReply) GetState() int32 {
@@ -3550,7 +3645,7 @@ type TokenHolder struct {
 
 func (x *TokenHolder) Reset() {
 	*x = TokenHolder{}
-	mi := &file_fepb_fe_proto_msgTypes[38]
+	mi := &file_fepb_fe_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3562,7 +3657,7 @@ func (x *TokenHolder) String() string {
 func (*TokenHolder) ProtoMessage() {}
 
 func (x *TokenHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[38]
+	mi := &file_fepb_fe_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3575,7 +3670,7 @@ func (x *TokenHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenHolder.ProtoReflect.Descriptor instead.
 func (*TokenHolder) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{38}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *TokenHolder) GetKey() uint64 {
@@ -3617,7 +3712,7 @@ type CheckTokenRequest struct {
 
 func (x *CheckTokenRequest) Reset() {
 	*x = CheckTokenRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[39]
+	mi := &file_fepb_fe_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3629,7 +3724,7 @@ func (x *CheckTokenRequest) String() string {
 func (*CheckTokenRequest) ProtoMessage() {}
 
 func (x *CheckTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[39]
+	mi := &file_fepb_fe_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3642,7 +3737,7 @@ func (x *CheckTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckTokenRequest.ProtoReflect.Descriptor instead.
 func (*CheckTokenRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{39}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *CheckTokenRequest) GetTableId() int64 {
@@ -3677,7 +3772,7 @@ type CheckTokenReply struct {
 
 func (x *CheckTokenReply) Reset() {
 	*x = CheckTokenReply{}
-	mi := &file_fepb_fe_proto_msgTypes[40]
+	mi := &file_fepb_fe_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3689,7 +3784,7 @@ func (x *CheckTokenReply) String() string {
 func (*CheckTokenReply) ProtoMessage() {}
 
 func (x *CheckTokenReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[40]
+	mi := &file_fepb_fe_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3702,7 +3797,7 @@ func (x *CheckTokenReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckTokenReply.ProtoReflect.Descriptor instead.
 func (*CheckTokenReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{40}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *CheckTokenReply) GetStored() *TokenHolder {
@@ -3731,7 +3826,7 @@ type AbortRequest struct {
 
 func (x *AbortRequest) Reset() {
 	*x = AbortRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[41]
+	mi := &file_fepb_fe_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3743,7 +3838,7 @@ func (x *AbortRequest) String() string {
 func (*AbortRequest) ProtoMessage() {}
 
 func (x *AbortRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[41]
+	mi := &file_fepb_fe_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3756,7 +3851,7 @@ func (x *AbortRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortRequest.ProtoReflect.Descriptor instead.
 func (*AbortRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{41}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *AbortRequest) GetRequestId() []byte {
@@ -3795,7 +3890,7 @@ type AbortReply struct {
 
 func (x *AbortReply) Reset() {
 	*x = AbortReply{}
-	mi := &file_fepb_fe_proto_msgTypes[42]
+	mi := &file_fepb_fe_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3807,7 +3902,7 @@ func (x *AbortReply) String() string {
 func (*AbortReply) ProtoMessage() {}
 
 func (x *AbortReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[42]
+	mi := &file_fepb_fe_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3820,7 +3915,7 @@ func (x *AbortReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortReply.ProtoReflect.Descriptor instead.
 func (*AbortReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{42}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{43}
 }
 
 type FinishTwoPhaseRequest struct {
@@ -3843,7 +3938,7 @@ type FinishTwoPhaseRequest struct {
 
 func (x *FinishTwoPhaseRequest) Reset() {
 	*x = FinishTwoPhaseRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[43]
+	mi := &file_fepb_fe_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3855,7 +3950,7 @@ func (x *FinishTwoPhaseRequest) String() string {
 func (*FinishTwoPhaseRequest) ProtoMessage() {}
 
 func (x *FinishTwoPhaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[43]
+	mi := &file_fepb_fe_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3868,7 +3963,7 @@ func (x *FinishTwoPhaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhaseRequest.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhaseRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{43}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *FinishTwoPhaseRequest) GetRequestId() []byte {
@@ -3936,7 +4031,7 @@ type FinishTwoPhaseReply struct {
 
 func (x *FinishTwoPhaseReply) Reset() {
 	*x = FinishTwoPhaseReply{}
-	mi := &file_fepb_fe_proto_msgTypes[44]
+	mi := &file_fepb_fe_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3948,7 +4043,7 @@ func (x *FinishTwoPhaseReply) String() string {
 func (*FinishTwoPhaseReply) ProtoMessage() {}
 
 func (x *FinishTwoPhaseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[44]
+	mi := &file_fepb_fe_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3961,7 +4056,7 @@ func (x *FinishTwoPhaseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhaseReply.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhaseReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{44}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *FinishTwoPhaseReply) GetState() int32 {
@@ -3994,7 +4089,7 @@ type TakeOverRequest struct {
 
 func (x *TakeOverRequest) Reset() {
 	*x = TakeOverRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[45]
+	mi := &file_fepb_fe_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4006,7 +4101,7 @@ func (x *TakeOverRequest) String() string {
 func (*TakeOverRequest) ProtoMessage() {}
 
 func (x *TakeOverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[45]
+	mi := &file_fepb_fe_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4019,7 +4114,7 @@ func (x *TakeOverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOverRequest.ProtoReflect.Descriptor instead.
 func (*TakeOverRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{45}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *TakeOverRequest) GetBackendId() int64 {
@@ -4111,7 +4206,7 @@ type TakeOverReply struct {
 
 func (x *TakeOverReply) Reset() {
 	*x = TakeOverReply{}
-	mi := &file_fepb_fe_proto_msgTypes[46]
+	mi := &file_fepb_fe_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4123,7 +4218,7 @@ func (x *TakeOverReply) String() string {
 func (*TakeOverReply) ProtoMessage() {}
 
 func (x *TakeOverReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[46]
+	mi := &file_fepb_fe_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4136,7 +4231,7 @@ func (x *TakeOverReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOverReply.ProtoReflect.Descriptor instead.
 func (*TakeOverReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{46}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *TakeOverReply) GetState() int32 {
@@ -4206,7 +4301,7 @@ type ReleaseRequest struct {
 
 func (x *ReleaseRequest) Reset() {
 	*x = ReleaseRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[47]
+	mi := &file_fepb_fe_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4218,7 +4313,7 @@ func (x *ReleaseRequest) String() string {
 func (*ReleaseRequest) ProtoMessage() {}
 
 func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[47]
+	mi := &file_fepb_fe_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4231,7 +4326,7 @@ func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{47}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ReleaseRequest) GetBackendId() int64 {
@@ -4263,7 +4358,7 @@ type ReleaseReply struct {
 
 func (x *ReleaseReply) Reset() {
 	*x = ReleaseReply{}
-	mi := &file_fepb_fe_proto_msgTypes[48]
+	mi := &file_fepb_fe_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4275,7 +4370,7 @@ func (x *ReleaseReply) String() string {
 func (*ReleaseReply) ProtoMessage() {}
 
 func (x *ReleaseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[48]
+	mi := &file_fepb_fe_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4288,7 +4383,7 @@ func (x *ReleaseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseReply.ProtoReflect.Descriptor instead.
 func (*ReleaseReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{48}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{49}
 }
 
 type OutcomesRequest struct {
@@ -4303,7 +4398,7 @@ type OutcomesRequest struct {
 
 func (x *OutcomesRequest) Reset() {
 	*x = OutcomesRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[49]
+	mi := &file_fepb_fe_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4315,7 +4410,7 @@ func (x *OutcomesRequest) String() string {
 func (*OutcomesRequest) ProtoMessage() {}
 
 func (x *OutcomesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[49]
+	mi := &file_fepb_fe_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4328,7 +4423,7 @@ func (x *OutcomesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomesRequest.ProtoReflect.Descriptor instead.
 func (*OutcomesRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{49}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *OutcomesRequest) GetTxnIds() []int64 {
@@ -4360,7 +4455,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_fepb_fe_proto_msgTypes[50]
+	mi := &file_fepb_fe_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4372,7 +4467,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[50]
+	mi := &file_fepb_fe_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4385,7 +4480,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{50}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Outcome) GetTxnId() int64 {
@@ -4427,7 +4522,7 @@ type OutcomesReply struct {
 
 func (x *OutcomesReply) Reset() {
 	*x = OutcomesReply{}
-	mi := &file_fepb_fe_proto_msgTypes[51]
+	mi := &file_fepb_fe_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4439,7 +4534,7 @@ func (x *OutcomesReply) String() string {
 func (*OutcomesReply) ProtoMessage() {}
 
 func (x *OutcomesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[51]
+	mi := &file_fepb_fe_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4452,7 +4547,7 @@ func (x *OutcomesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomesReply.ProtoReflect.Descriptor instead.
 func (*OutcomesReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{51}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *OutcomesReply) GetOutcomes() []*Outcome {
@@ -4480,7 +4575,7 @@ type WatchCatalogRequest struct {
 
 func (x *WatchCatalogRequest) Reset() {
 	*x = WatchCatalogRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[52]
+	mi := &file_fepb_fe_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4492,7 +4587,7 @@ func (x *WatchCatalogRequest) String() string {
 func (*WatchCatalogRequest) ProtoMessage() {}
 
 func (x *WatchCatalogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[52]
+	mi := &file_fepb_fe_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4505,7 +4600,7 @@ func (x *WatchCatalogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchCatalogRequest.ProtoReflect.Descriptor instead.
 func (*WatchCatalogRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{52}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *WatchCatalogRequest) GetBackendId() int64 {
@@ -4547,7 +4642,7 @@ type CatalogEvent struct {
 
 func (x *CatalogEvent) Reset() {
 	*x = CatalogEvent{}
-	mi := &file_fepb_fe_proto_msgTypes[53]
+	mi := &file_fepb_fe_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4559,7 +4654,7 @@ func (x *CatalogEvent) String() string {
 func (*CatalogEvent) ProtoMessage() {}
 
 func (x *CatalogEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[53]
+	mi := &file_fepb_fe_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4572,7 +4667,7 @@ func (x *CatalogEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatalogEvent.ProtoReflect.Descriptor instead.
 func (*CatalogEvent) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{53}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *CatalogEvent) GetIndex() uint64 {
@@ -4681,7 +4776,7 @@ type CatalogIndexRequest struct {
 
 func (x *CatalogIndexRequest) Reset() {
 	*x = CatalogIndexRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[54]
+	mi := &file_fepb_fe_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4693,7 +4788,7 @@ func (x *CatalogIndexRequest) String() string {
 func (*CatalogIndexRequest) ProtoMessage() {}
 
 func (x *CatalogIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[54]
+	mi := &file_fepb_fe_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4706,7 +4801,7 @@ func (x *CatalogIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatalogIndexRequest.ProtoReflect.Descriptor instead.
 func (*CatalogIndexRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{54}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{55}
 }
 
 type CatalogIndexReply struct {
@@ -4718,7 +4813,7 @@ type CatalogIndexReply struct {
 
 func (x *CatalogIndexReply) Reset() {
 	*x = CatalogIndexReply{}
-	mi := &file_fepb_fe_proto_msgTypes[55]
+	mi := &file_fepb_fe_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4730,7 +4825,7 @@ func (x *CatalogIndexReply) String() string {
 func (*CatalogIndexReply) ProtoMessage() {}
 
 func (x *CatalogIndexReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[55]
+	mi := &file_fepb_fe_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4743,7 +4838,7 @@ func (x *CatalogIndexReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatalogIndexReply.ProtoReflect.Descriptor instead.
 func (*CatalogIndexReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{55}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *CatalogIndexReply) GetIndex() uint64 {
@@ -4763,7 +4858,7 @@ type ReadIndexRequest struct {
 
 func (x *ReadIndexRequest) Reset() {
 	*x = ReadIndexRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[56]
+	mi := &file_fepb_fe_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4775,7 +4870,7 @@ func (x *ReadIndexRequest) String() string {
 func (*ReadIndexRequest) ProtoMessage() {}
 
 func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[56]
+	mi := &file_fepb_fe_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4788,7 +4883,7 @@ func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexRequest.ProtoReflect.Descriptor instead.
 func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{56}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ReadIndexRequest) GetStrong() bool {
@@ -4809,7 +4904,7 @@ type ReadIndexReply struct {
 
 func (x *ReadIndexReply) Reset() {
 	*x = ReadIndexReply{}
-	mi := &file_fepb_fe_proto_msgTypes[57]
+	mi := &file_fepb_fe_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4821,7 +4916,7 @@ func (x *ReadIndexReply) String() string {
 func (*ReadIndexReply) ProtoMessage() {}
 
 func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[57]
+	mi := &file_fepb_fe_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4834,7 +4929,7 @@ func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexReply.ProtoReflect.Descriptor instead.
 func (*ReadIndexReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{57}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ReadIndexReply) GetIndex() uint64 {
@@ -4861,7 +4956,7 @@ type ChangeRequest struct {
 
 func (x *ChangeRequest) Reset() {
 	*x = ChangeRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[58]
+	mi := &file_fepb_fe_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4873,7 +4968,7 @@ func (x *ChangeRequest) String() string {
 func (*ChangeRequest) ProtoMessage() {}
 
 func (x *ChangeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[58]
+	mi := &file_fepb_fe_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4886,7 +4981,7 @@ func (x *ChangeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeRequest.ProtoReflect.Descriptor instead.
 func (*ChangeRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{58}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ChangeRequest) GetCommand() []byte {
@@ -4906,7 +5001,7 @@ type ChangeReply struct {
 
 func (x *ChangeReply) Reset() {
 	*x = ChangeReply{}
-	mi := &file_fepb_fe_proto_msgTypes[59]
+	mi := &file_fepb_fe_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4918,7 +5013,7 @@ func (x *ChangeReply) String() string {
 func (*ChangeReply) ProtoMessage() {}
 
 func (x *ChangeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[59]
+	mi := &file_fepb_fe_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4931,7 +5026,7 @@ func (x *ChangeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeReply.ProtoReflect.Descriptor instead.
 func (*ChangeReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{59}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ChangeReply) GetResult() []byte {
@@ -4953,7 +5048,7 @@ type StateHashRequest struct {
 
 func (x *StateHashRequest) Reset() {
 	*x = StateHashRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[60]
+	mi := &file_fepb_fe_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4965,7 +5060,7 @@ func (x *StateHashRequest) String() string {
 func (*StateHashRequest) ProtoMessage() {}
 
 func (x *StateHashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[60]
+	mi := &file_fepb_fe_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4978,7 +5073,7 @@ func (x *StateHashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateHashRequest.ProtoReflect.Descriptor instead.
 func (*StateHashRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{60}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *StateHashRequest) GetIndex() uint64 {
@@ -5005,7 +5100,7 @@ type StateHashReply struct {
 
 func (x *StateHashReply) Reset() {
 	*x = StateHashReply{}
-	mi := &file_fepb_fe_proto_msgTypes[61]
+	mi := &file_fepb_fe_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5017,7 +5112,7 @@ func (x *StateHashReply) String() string {
 func (*StateHashReply) ProtoMessage() {}
 
 func (x *StateHashReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[61]
+	mi := &file_fepb_fe_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5030,7 +5125,7 @@ func (x *StateHashReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateHashReply.ProtoReflect.Descriptor instead.
 func (*StateHashReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{61}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *StateHashReply) GetIndex() uint64 {
@@ -5057,7 +5152,7 @@ type GonePartitionsRequest struct {
 
 func (x *GonePartitionsRequest) Reset() {
 	*x = GonePartitionsRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[62]
+	mi := &file_fepb_fe_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5069,7 +5164,7 @@ func (x *GonePartitionsRequest) String() string {
 func (*GonePartitionsRequest) ProtoMessage() {}
 
 func (x *GonePartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[62]
+	mi := &file_fepb_fe_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5082,7 +5177,7 @@ func (x *GonePartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GonePartitionsRequest.ProtoReflect.Descriptor instead.
 func (*GonePartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{62}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *GonePartitionsRequest) GetPartitionIds() []int64 {
@@ -5109,7 +5204,7 @@ type GonePartitionsReply struct {
 
 func (x *GonePartitionsReply) Reset() {
 	*x = GonePartitionsReply{}
-	mi := &file_fepb_fe_proto_msgTypes[63]
+	mi := &file_fepb_fe_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5121,7 +5216,7 @@ func (x *GonePartitionsReply) String() string {
 func (*GonePartitionsReply) ProtoMessage() {}
 
 func (x *GonePartitionsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[63]
+	mi := &file_fepb_fe_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5134,7 +5229,7 @@ func (x *GonePartitionsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GonePartitionsReply.ProtoReflect.Descriptor instead.
 func (*GonePartitionsReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{63}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *GonePartitionsReply) GetPartitionIds() []int64 {
@@ -5160,7 +5255,7 @@ type GroupTableRequest struct {
 
 func (x *GroupTableRequest) Reset() {
 	*x = GroupTableRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[64]
+	mi := &file_fepb_fe_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5172,7 +5267,7 @@ func (x *GroupTableRequest) String() string {
 func (*GroupTableRequest) ProtoMessage() {}
 
 func (x *GroupTableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[64]
+	mi := &file_fepb_fe_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5185,7 +5280,7 @@ func (x *GroupTableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupTableRequest.ProtoReflect.Descriptor instead.
 func (*GroupTableRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{64}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *GroupTableRequest) GetTableId() int64 {
@@ -5205,7 +5300,7 @@ type GroupTableReply struct {
 
 func (x *GroupTableReply) Reset() {
 	*x = GroupTableReply{}
-	mi := &file_fepb_fe_proto_msgTypes[65]
+	mi := &file_fepb_fe_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5217,7 +5312,7 @@ func (x *GroupTableReply) String() string {
 func (*GroupTableReply) ProtoMessage() {}
 
 func (x *GroupTableReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[65]
+	mi := &file_fepb_fe_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5230,7 +5325,7 @@ func (x *GroupTableReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupTableReply.ProtoReflect.Descriptor instead.
 func (*GroupTableReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{65}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *GroupTableReply) GetTable() []byte {
@@ -5251,7 +5346,7 @@ type GoneReplicasRequest struct {
 
 func (x *GoneReplicasRequest) Reset() {
 	*x = GoneReplicasRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[66]
+	mi := &file_fepb_fe_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5263,7 +5358,7 @@ func (x *GoneReplicasRequest) String() string {
 func (*GoneReplicasRequest) ProtoMessage() {}
 
 func (x *GoneReplicasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[66]
+	mi := &file_fepb_fe_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5276,7 +5371,7 @@ func (x *GoneReplicasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GoneReplicasRequest.ProtoReflect.Descriptor instead.
 func (*GoneReplicasRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{66}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *GoneReplicasRequest) GetBackendId() int64 {
@@ -5310,7 +5405,7 @@ type GoneReplicasReply struct {
 
 func (x *GoneReplicasReply) Reset() {
 	*x = GoneReplicasReply{}
-	mi := &file_fepb_fe_proto_msgTypes[67]
+	mi := &file_fepb_fe_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5322,7 +5417,7 @@ func (x *GoneReplicasReply) String() string {
 func (*GoneReplicasReply) ProtoMessage() {}
 
 func (x *GoneReplicasReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[67]
+	mi := &file_fepb_fe_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5335,7 +5430,7 @@ func (x *GoneReplicasReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GoneReplicasReply.ProtoReflect.Descriptor instead.
 func (*GoneReplicasReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{67}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *GoneReplicasReply) GetReplicaIds() []int64 {
@@ -5353,7 +5448,7 @@ type WatchHintsRequest struct {
 
 func (x *WatchHintsRequest) Reset() {
 	*x = WatchHintsRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[68]
+	mi := &file_fepb_fe_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5365,7 +5460,7 @@ func (x *WatchHintsRequest) String() string {
 func (*WatchHintsRequest) ProtoMessage() {}
 
 func (x *WatchHintsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[68]
+	mi := &file_fepb_fe_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5378,7 +5473,7 @@ func (x *WatchHintsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchHintsRequest.ProtoReflect.Descriptor instead.
 func (*WatchHintsRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{68}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{69}
 }
 
 // Hints help to route loads and scans, and decide nothing.
@@ -5397,7 +5492,7 @@ type Hints struct {
 
 func (x *Hints) Reset() {
 	*x = Hints{}
-	mi := &file_fepb_fe_proto_msgTypes[69]
+	mi := &file_fepb_fe_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5409,7 +5504,7 @@ func (x *Hints) String() string {
 func (*Hints) ProtoMessage() {}
 
 func (x *Hints) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[69]
+	mi := &file_fepb_fe_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5422,7 +5517,7 @@ func (x *Hints) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hints.ProtoReflect.Descriptor instead.
 func (*Hints) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{69}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Hints) GetStopping() []int64 {
@@ -5469,7 +5564,7 @@ type ShowRequest struct {
 
 func (x *ShowRequest) Reset() {
 	*x = ShowRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[70]
+	mi := &file_fepb_fe_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5481,7 +5576,7 @@ func (x *ShowRequest) String() string {
 func (*ShowRequest) ProtoMessage() {}
 
 func (x *ShowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[70]
+	mi := &file_fepb_fe_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5494,7 +5589,7 @@ func (x *ShowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowRequest.ProtoReflect.Descriptor instead.
 func (*ShowRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{70}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ShowRequest) GetUser() string {
@@ -5542,7 +5637,7 @@ type ShowReply struct {
 
 func (x *ShowReply) Reset() {
 	*x = ShowReply{}
-	mi := &file_fepb_fe_proto_msgTypes[71]
+	mi := &file_fepb_fe_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5554,7 +5649,7 @@ func (x *ShowReply) String() string {
 func (*ShowReply) ProtoMessage() {}
 
 func (x *ShowReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[71]
+	mi := &file_fepb_fe_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5567,7 +5662,7 @@ func (x *ShowReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowReply.ProtoReflect.Descriptor instead.
 func (*ShowReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{71}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ShowReply) GetColumns() []string {
@@ -5593,7 +5688,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_fepb_fe_proto_msgTypes[72]
+	mi := &file_fepb_fe_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5605,7 +5700,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[72]
+	mi := &file_fepb_fe_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5618,7 +5713,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{72}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *Row) GetCells() []string {
@@ -5636,7 +5731,7 @@ type ProcessesRequest struct {
 
 func (x *ProcessesRequest) Reset() {
 	*x = ProcessesRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[73]
+	mi := &file_fepb_fe_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5648,7 +5743,7 @@ func (x *ProcessesRequest) String() string {
 func (*ProcessesRequest) ProtoMessage() {}
 
 func (x *ProcessesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[73]
+	mi := &file_fepb_fe_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5661,7 +5756,7 @@ func (x *ProcessesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessesRequest.ProtoReflect.Descriptor instead.
 func (*ProcessesRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{73}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{74}
 }
 
 type ProcessesReply struct {
@@ -5673,7 +5768,7 @@ type ProcessesReply struct {
 
 func (x *ProcessesReply) Reset() {
 	*x = ProcessesReply{}
-	mi := &file_fepb_fe_proto_msgTypes[74]
+	mi := &file_fepb_fe_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5685,7 +5780,7 @@ func (x *ProcessesReply) String() string {
 func (*ProcessesReply) ProtoMessage() {}
 
 func (x *ProcessesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[74]
+	mi := &file_fepb_fe_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5698,7 +5793,7 @@ func (x *ProcessesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessesReply.ProtoReflect.Descriptor instead.
 func (*ProcessesReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{74}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ProcessesReply) GetProcesses() []*Process {
@@ -5724,7 +5819,7 @@ type Process struct {
 
 func (x *Process) Reset() {
 	*x = Process{}
-	mi := &file_fepb_fe_proto_msgTypes[75]
+	mi := &file_fepb_fe_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5736,7 +5831,7 @@ func (x *Process) String() string {
 func (*Process) ProtoMessage() {}
 
 func (x *Process) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[75]
+	mi := &file_fepb_fe_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5749,7 +5844,7 @@ func (x *Process) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Process.ProtoReflect.Descriptor instead.
 func (*Process) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{75}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Process) GetId() uint32 {
@@ -5812,7 +5907,7 @@ type SlowQueriesRequest struct {
 
 func (x *SlowQueriesRequest) Reset() {
 	*x = SlowQueriesRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[76]
+	mi := &file_fepb_fe_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5824,7 +5919,7 @@ func (x *SlowQueriesRequest) String() string {
 func (*SlowQueriesRequest) ProtoMessage() {}
 
 func (x *SlowQueriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[76]
+	mi := &file_fepb_fe_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5837,7 +5932,7 @@ func (x *SlowQueriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowQueriesRequest.ProtoReflect.Descriptor instead.
 func (*SlowQueriesRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{76}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *SlowQueriesRequest) GetUser() string {
@@ -5864,7 +5959,7 @@ type SlowQueriesReply struct {
 
 func (x *SlowQueriesReply) Reset() {
 	*x = SlowQueriesReply{}
-	mi := &file_fepb_fe_proto_msgTypes[77]
+	mi := &file_fepb_fe_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5876,7 +5971,7 @@ func (x *SlowQueriesReply) String() string {
 func (*SlowQueriesReply) ProtoMessage() {}
 
 func (x *SlowQueriesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[77]
+	mi := &file_fepb_fe_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5889,7 +5984,7 @@ func (x *SlowQueriesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowQueriesReply.ProtoReflect.Descriptor instead.
 func (*SlowQueriesReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{77}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *SlowQueriesReply) GetQueries() []*SlowQuery {
@@ -5919,7 +6014,7 @@ type SlowQuery struct {
 
 func (x *SlowQuery) Reset() {
 	*x = SlowQuery{}
-	mi := &file_fepb_fe_proto_msgTypes[78]
+	mi := &file_fepb_fe_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5931,7 +6026,7 @@ func (x *SlowQuery) String() string {
 func (*SlowQuery) ProtoMessage() {}
 
 func (x *SlowQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[78]
+	mi := &file_fepb_fe_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5944,7 +6039,7 @@ func (x *SlowQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowQuery.ProtoReflect.Descriptor instead.
 func (*SlowQuery) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{78}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *SlowQuery) GetId() string {
@@ -6030,7 +6125,7 @@ type KillRequest struct {
 
 func (x *KillRequest) Reset() {
 	*x = KillRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[79]
+	mi := &file_fepb_fe_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6042,7 +6137,7 @@ func (x *KillRequest) String() string {
 func (*KillRequest) ProtoMessage() {}
 
 func (x *KillRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[79]
+	mi := &file_fepb_fe_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6055,7 +6150,7 @@ func (x *KillRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillRequest.ProtoReflect.Descriptor instead.
 func (*KillRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{79}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *KillRequest) GetId() uint32 {
@@ -6089,7 +6184,7 @@ type KillReply struct {
 
 func (x *KillReply) Reset() {
 	*x = KillReply{}
-	mi := &file_fepb_fe_proto_msgTypes[80]
+	mi := &file_fepb_fe_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6101,7 +6196,7 @@ func (x *KillReply) String() string {
 func (*KillReply) ProtoMessage() {}
 
 func (x *KillReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[80]
+	mi := &file_fepb_fe_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6114,7 +6209,7 @@ func (x *KillReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillReply.ProtoReflect.Descriptor instead.
 func (*KillReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{80}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *KillReply) GetFound() bool {
@@ -6141,7 +6236,7 @@ type RedirectRequest struct {
 
 func (x *RedirectRequest) Reset() {
 	*x = RedirectRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[81]
+	mi := &file_fepb_fe_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6153,7 +6248,7 @@ func (x *RedirectRequest) String() string {
 func (*RedirectRequest) ProtoMessage() {}
 
 func (x *RedirectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[81]
+	mi := &file_fepb_fe_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6166,7 +6261,7 @@ func (x *RedirectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedirectRequest.ProtoReflect.Descriptor instead.
 func (*RedirectRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{81}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *RedirectRequest) GetMethod() string {
@@ -6228,7 +6323,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_fepb_fe_proto_msgTypes[82]
+	mi := &file_fepb_fe_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6240,7 +6335,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[82]
+	mi := &file_fepb_fe_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6253,7 +6348,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{82}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Header) GetName() string {
@@ -6281,7 +6376,7 @@ type RedirectReply struct {
 
 func (x *RedirectReply) Reset() {
 	*x = RedirectReply{}
-	mi := &file_fepb_fe_proto_msgTypes[83]
+	mi := &file_fepb_fe_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6293,7 +6388,7 @@ func (x *RedirectReply) String() string {
 func (*RedirectReply) ProtoMessage() {}
 
 func (x *RedirectReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[83]
+	mi := &file_fepb_fe_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6306,7 +6401,7 @@ func (x *RedirectReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedirectReply.ProtoReflect.Descriptor instead.
 func (*RedirectReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{83}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *RedirectReply) GetStatus() int32 {
@@ -6514,11 +6609,19 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\vpublic_host\x18\x03 \x01(\tR\n" +
 	"publicHost\x12\x1d\n" +
 	"\n" +
-	"proxy_port\x18\x04 \x01(\x05R\tproxyPort\"\xa6\x01\n" +
+	"proxy_port\x18\x04 \x01(\x05R\tproxyPort\"\xd7\x01\n" +
 	"\bFindings\x121\n" +
 	"\bfailures\x18\x01 \x03(\v2\x15.dorisgo.fepb.FailureR\bfailures\x127\n" +
 	"\aorphans\x18\x02 \x03(\v2\x1d.dorisgo.fepb.OrphanPartitionR\aorphans\x12.\n" +
-	"\x13oldest_invisible_ms\x18\x03 \x01(\x03R\x11oldestInvisibleMs\"\xad\x02\n" +
+	"\x13oldest_invisible_ms\x18\x03 \x01(\x03R\x11oldestInvisibleMs\x12/\n" +
+	"\x04jobs\x18\x04 \x03(\v2\x1b.dorisgo.fepb.BackgroundJobR\x04jobs\"\xab\x01\n" +
+	"\rBackgroundJob\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x19\n" +
+	"\btable_id\x18\x02 \x01(\x03R\atableId\x12!\n" +
+	"\fpartition_id\x18\x03 \x01(\x03R\vpartitionId\x12\x17\n" +
+	"\aview_id\x18\x04 \x01(\x03R\x06viewId\x12\x15\n" +
+	"\x06age_ms\x18\x05 \x01(\x03R\x05ageMs\x12\x18\n" +
+	"\awaiting\x18\x06 \x01(\bR\awaiting\"\xad\x02\n" +
 	"\aFailure\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.dorisgo.fepb.Failure.KindR\x04kind\x12\x19\n" +
 	"\btable_id\x18\x02 \x01(\x03R\atableId\x12!\n" +
@@ -6975,7 +7078,7 @@ func file_fepb_fe_proto_rawDescGZIP() []byte {
 }
 
 var file_fepb_fe_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_fepb_fe_proto_msgTypes = make([]protoimpl.MessageInfo, 95)
+var file_fepb_fe_proto_msgTypes = make([]protoimpl.MessageInfo, 96)
 var file_fepb_fe_proto_goTypes = []any{
 	(WalCopy)(0),                  // 0: dorisgo.fepb.WalCopy
 	(TableFate)(0),                // 1: dorisgo.fepb.TableFate
@@ -7001,197 +7104,199 @@ var file_fepb_fe_proto_goTypes = []any{
 	(*HeartbeatRequest)(nil),      // 21: dorisgo.fepb.HeartbeatRequest
 	(*FlightPort)(nil),            // 22: dorisgo.fepb.FlightPort
 	(*Findings)(nil),              // 23: dorisgo.fepb.Findings
-	(*Failure)(nil),               // 24: dorisgo.fepb.Failure
-	(*OrphanPartition)(nil),       // 25: dorisgo.fepb.OrphanPartition
-	(*IDRange)(nil),               // 26: dorisgo.fepb.IDRange
-	(*ReplicaState)(nil),          // 27: dorisgo.fepb.ReplicaState
-	(*HeartbeatReply)(nil),        // 28: dorisgo.fepb.HeartbeatReply
-	(*BeginRequest)(nil),          // 29: dorisgo.fepb.BeginRequest
-	(*Use)(nil),                   // 30: dorisgo.fepb.Use
-	(*Base)(nil),                  // 31: dorisgo.fepb.Base
-	(*BeginReply)(nil),            // 32: dorisgo.fepb.BeginReply
-	(*AwaitEarlierRequest)(nil),   // 33: dorisgo.fepb.AwaitEarlierRequest
-	(*AwaitEarlierReply)(nil),     // 34: dorisgo.fepb.AwaitEarlierReply
-	(*TabletWrite)(nil),           // 35: dorisgo.fepb.TabletWrite
-	(*Copied)(nil),                // 36: dorisgo.fepb.Copied
-	(*PartitionWrite)(nil),        // 37: dorisgo.fepb.PartitionWrite
-	(*CommitRequest)(nil),         // 38: dorisgo.fepb.CommitRequest
-	(*Draft)(nil),                 // 39: dorisgo.fepb.Draft
-	(*CommitReply)(nil),           // 40: dorisgo.fepb.CommitReply
-	(*TokenHolder)(nil),           // 41: dorisgo.fepb.TokenHolder
-	(*CheckTokenRequest)(nil),     // 42: dorisgo.fepb.CheckTokenRequest
-	(*CheckTokenReply)(nil),       // 43: dorisgo.fepb.CheckTokenReply
-	(*AbortRequest)(nil),          // 44: dorisgo.fepb.AbortRequest
-	(*AbortReply)(nil),            // 45: dorisgo.fepb.AbortReply
-	(*FinishTwoPhaseRequest)(nil), // 46: dorisgo.fepb.FinishTwoPhaseRequest
-	(*FinishTwoPhaseReply)(nil),   // 47: dorisgo.fepb.FinishTwoPhaseReply
-	(*TakeOverRequest)(nil),       // 48: dorisgo.fepb.TakeOverRequest
-	(*TakeOverReply)(nil),         // 49: dorisgo.fepb.TakeOverReply
-	(*ReleaseRequest)(nil),        // 50: dorisgo.fepb.ReleaseRequest
-	(*ReleaseReply)(nil),          // 51: dorisgo.fepb.ReleaseReply
-	(*OutcomesRequest)(nil),       // 52: dorisgo.fepb.OutcomesRequest
-	(*Outcome)(nil),               // 53: dorisgo.fepb.Outcome
-	(*OutcomesReply)(nil),         // 54: dorisgo.fepb.OutcomesReply
-	(*WatchCatalogRequest)(nil),   // 55: dorisgo.fepb.WatchCatalogRequest
-	(*CatalogEvent)(nil),          // 56: dorisgo.fepb.CatalogEvent
-	(*CatalogIndexRequest)(nil),   // 57: dorisgo.fepb.CatalogIndexRequest
-	(*CatalogIndexReply)(nil),     // 58: dorisgo.fepb.CatalogIndexReply
-	(*ReadIndexRequest)(nil),      // 59: dorisgo.fepb.ReadIndexRequest
-	(*ReadIndexReply)(nil),        // 60: dorisgo.fepb.ReadIndexReply
-	(*ChangeRequest)(nil),         // 61: dorisgo.fepb.ChangeRequest
-	(*ChangeReply)(nil),           // 62: dorisgo.fepb.ChangeReply
-	(*StateHashRequest)(nil),      // 63: dorisgo.fepb.StateHashRequest
-	(*StateHashReply)(nil),        // 64: dorisgo.fepb.StateHashReply
-	(*GonePartitionsRequest)(nil), // 65: dorisgo.fepb.GonePartitionsRequest
-	(*GonePartitionsReply)(nil),   // 66: dorisgo.fepb.GonePartitionsReply
-	(*GroupTableRequest)(nil),     // 67: dorisgo.fepb.GroupTableRequest
-	(*GroupTableReply)(nil),       // 68: dorisgo.fepb.GroupTableReply
-	(*GoneReplicasRequest)(nil),   // 69: dorisgo.fepb.GoneReplicasRequest
-	(*GoneReplicasReply)(nil),     // 70: dorisgo.fepb.GoneReplicasReply
-	(*WatchHintsRequest)(nil),     // 71: dorisgo.fepb.WatchHintsRequest
-	(*Hints)(nil),                 // 72: dorisgo.fepb.Hints
-	(*ShowRequest)(nil),           // 73: dorisgo.fepb.ShowRequest
-	(*ShowReply)(nil),             // 74: dorisgo.fepb.ShowReply
-	(*Row)(nil),                   // 75: dorisgo.fepb.Row
-	(*ProcessesRequest)(nil),      // 76: dorisgo.fepb.ProcessesRequest
-	(*ProcessesReply)(nil),        // 77: dorisgo.fepb.ProcessesReply
-	(*Process)(nil),               // 78: dorisgo.fepb.Process
-	(*SlowQueriesRequest)(nil),    // 79: dorisgo.fepb.SlowQueriesRequest
-	(*SlowQueriesReply)(nil),      // 80: dorisgo.fepb.SlowQueriesReply
-	(*SlowQuery)(nil),             // 81: dorisgo.fepb.SlowQuery
-	(*KillRequest)(nil),           // 82: dorisgo.fepb.KillRequest
-	(*KillReply)(nil),             // 83: dorisgo.fepb.KillReply
-	(*RedirectRequest)(nil),       // 84: dorisgo.fepb.RedirectRequest
-	(*Header)(nil),                // 85: dorisgo.fepb.Header
-	(*RedirectReply)(nil),         // 86: dorisgo.fepb.RedirectReply
-	nil,                           // 87: dorisgo.fepb.RegisterRequest.DurableEntry
-	nil,                           // 88: dorisgo.fepb.RegisterRequest.PublishedEntry
-	nil,                           // 89: dorisgo.fepb.RegisterReply.ReportedDurableEntry
-	nil,                           // 90: dorisgo.fepb.RegisterReply.ClonedReplicasEntry
-	nil,                           // 91: dorisgo.fepb.HeartbeatRequest.DurableEntry
-	nil,                           // 92: dorisgo.fepb.HeartbeatReply.VisibleEntry
-	nil,                           // 93: dorisgo.fepb.AwaitEarlierReply.CommittedEntry
-	nil,                           // 94: dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
-	nil,                           // 95: dorisgo.fepb.CatalogEvent.GlobalsEntry
-	nil,                           // 96: dorisgo.fepb.Hints.SpreadEntry
-	nil,                           // 97: dorisgo.fepb.Hints.FlightEntry
+	(*BackgroundJob)(nil),         // 24: dorisgo.fepb.BackgroundJob
+	(*Failure)(nil),               // 25: dorisgo.fepb.Failure
+	(*OrphanPartition)(nil),       // 26: dorisgo.fepb.OrphanPartition
+	(*IDRange)(nil),               // 27: dorisgo.fepb.IDRange
+	(*ReplicaState)(nil),          // 28: dorisgo.fepb.ReplicaState
+	(*HeartbeatReply)(nil),        // 29: dorisgo.fepb.HeartbeatReply
+	(*BeginRequest)(nil),          // 30: dorisgo.fepb.BeginRequest
+	(*Use)(nil),                   // 31: dorisgo.fepb.Use
+	(*Base)(nil),                  // 32: dorisgo.fepb.Base
+	(*BeginReply)(nil),            // 33: dorisgo.fepb.BeginReply
+	(*AwaitEarlierRequest)(nil),   // 34: dorisgo.fepb.AwaitEarlierRequest
+	(*AwaitEarlierReply)(nil),     // 35: dorisgo.fepb.AwaitEarlierReply
+	(*TabletWrite)(nil),           // 36: dorisgo.fepb.TabletWrite
+	(*Copied)(nil),                // 37: dorisgo.fepb.Copied
+	(*PartitionWrite)(nil),        // 38: dorisgo.fepb.PartitionWrite
+	(*CommitRequest)(nil),         // 39: dorisgo.fepb.CommitRequest
+	(*Draft)(nil),                 // 40: dorisgo.fepb.Draft
+	(*CommitReply)(nil),           // 41: dorisgo.fepb.CommitReply
+	(*TokenHolder)(nil),           // 42: dorisgo.fepb.TokenHolder
+	(*CheckTokenRequest)(nil),     // 43: dorisgo.fepb.CheckTokenRequest
+	(*CheckTokenReply)(nil),       // 44: dorisgo.fepb.CheckTokenReply
+	(*AbortRequest)(nil),          // 45: dorisgo.fepb.AbortRequest
+	(*AbortReply)(nil),            // 46: dorisgo.fepb.AbortReply
+	(*FinishTwoPhaseRequest)(nil), // 47: dorisgo.fepb.FinishTwoPhaseRequest
+	(*FinishTwoPhaseReply)(nil),   // 48: dorisgo.fepb.FinishTwoPhaseReply
+	(*TakeOverRequest)(nil),       // 49: dorisgo.fepb.TakeOverRequest
+	(*TakeOverReply)(nil),         // 50: dorisgo.fepb.TakeOverReply
+	(*ReleaseRequest)(nil),        // 51: dorisgo.fepb.ReleaseRequest
+	(*ReleaseReply)(nil),          // 52: dorisgo.fepb.ReleaseReply
+	(*OutcomesRequest)(nil),       // 53: dorisgo.fepb.OutcomesRequest
+	(*Outcome)(nil),               // 54: dorisgo.fepb.Outcome
+	(*OutcomesReply)(nil),         // 55: dorisgo.fepb.OutcomesReply
+	(*WatchCatalogRequest)(nil),   // 56: dorisgo.fepb.WatchCatalogRequest
+	(*CatalogEvent)(nil),          // 57: dorisgo.fepb.CatalogEvent
+	(*CatalogIndexRequest)(nil),   // 58: dorisgo.fepb.CatalogIndexRequest
+	(*CatalogIndexReply)(nil),     // 59: dorisgo.fepb.CatalogIndexReply
+	(*ReadIndexRequest)(nil),      // 60: dorisgo.fepb.ReadIndexRequest
+	(*ReadIndexReply)(nil),        // 61: dorisgo.fepb.ReadIndexReply
+	(*ChangeRequest)(nil),         // 62: dorisgo.fepb.ChangeRequest
+	(*ChangeReply)(nil),           // 63: dorisgo.fepb.ChangeReply
+	(*StateHashRequest)(nil),      // 64: dorisgo.fepb.StateHashRequest
+	(*StateHashReply)(nil),        // 65: dorisgo.fepb.StateHashReply
+	(*GonePartitionsRequest)(nil), // 66: dorisgo.fepb.GonePartitionsRequest
+	(*GonePartitionsReply)(nil),   // 67: dorisgo.fepb.GonePartitionsReply
+	(*GroupTableRequest)(nil),     // 68: dorisgo.fepb.GroupTableRequest
+	(*GroupTableReply)(nil),       // 69: dorisgo.fepb.GroupTableReply
+	(*GoneReplicasRequest)(nil),   // 70: dorisgo.fepb.GoneReplicasRequest
+	(*GoneReplicasReply)(nil),     // 71: dorisgo.fepb.GoneReplicasReply
+	(*WatchHintsRequest)(nil),     // 72: dorisgo.fepb.WatchHintsRequest
+	(*Hints)(nil),                 // 73: dorisgo.fepb.Hints
+	(*ShowRequest)(nil),           // 74: dorisgo.fepb.ShowRequest
+	(*ShowReply)(nil),             // 75: dorisgo.fepb.ShowReply
+	(*Row)(nil),                   // 76: dorisgo.fepb.Row
+	(*ProcessesRequest)(nil),      // 77: dorisgo.fepb.ProcessesRequest
+	(*ProcessesReply)(nil),        // 78: dorisgo.fepb.ProcessesReply
+	(*Process)(nil),               // 79: dorisgo.fepb.Process
+	(*SlowQueriesRequest)(nil),    // 80: dorisgo.fepb.SlowQueriesRequest
+	(*SlowQueriesReply)(nil),      // 81: dorisgo.fepb.SlowQueriesReply
+	(*SlowQuery)(nil),             // 82: dorisgo.fepb.SlowQuery
+	(*KillRequest)(nil),           // 83: dorisgo.fepb.KillRequest
+	(*KillReply)(nil),             // 84: dorisgo.fepb.KillReply
+	(*RedirectRequest)(nil),       // 85: dorisgo.fepb.RedirectRequest
+	(*Header)(nil),                // 86: dorisgo.fepb.Header
+	(*RedirectReply)(nil),         // 87: dorisgo.fepb.RedirectReply
+	nil,                           // 88: dorisgo.fepb.RegisterRequest.DurableEntry
+	nil,                           // 89: dorisgo.fepb.RegisterRequest.PublishedEntry
+	nil,                           // 90: dorisgo.fepb.RegisterReply.ReportedDurableEntry
+	nil,                           // 91: dorisgo.fepb.RegisterReply.ClonedReplicasEntry
+	nil,                           // 92: dorisgo.fepb.HeartbeatRequest.DurableEntry
+	nil,                           // 93: dorisgo.fepb.HeartbeatReply.VisibleEntry
+	nil,                           // 94: dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	nil,                           // 95: dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
+	nil,                           // 96: dorisgo.fepb.CatalogEvent.GlobalsEntry
+	nil,                           // 97: dorisgo.fepb.Hints.SpreadEntry
+	nil,                           // 98: dorisgo.fepb.Hints.FlightEntry
 }
 var file_fepb_fe_proto_depIdxs = []int32{
 	8,  // 0: dorisgo.fepb.EnsureTableRequest.columns:type_name -> dorisgo.fepb.WantedColumn
 	17, // 1: dorisgo.fepb.RegisterRequest.dirs:type_name -> dorisgo.fepb.Dir
-	27, // 2: dorisgo.fepb.RegisterRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	87, // 3: dorisgo.fepb.RegisterRequest.durable:type_name -> dorisgo.fepb.RegisterRequest.DurableEntry
+	28, // 2: dorisgo.fepb.RegisterRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
+	88, // 3: dorisgo.fepb.RegisterRequest.durable:type_name -> dorisgo.fepb.RegisterRequest.DurableEntry
 	19, // 4: dorisgo.fepb.RegisterRequest.log_mark:type_name -> dorisgo.fepb.LogMark
-	88, // 5: dorisgo.fepb.RegisterRequest.published:type_name -> dorisgo.fepb.RegisterRequest.PublishedEntry
-	89, // 6: dorisgo.fepb.RegisterReply.reported_durable:type_name -> dorisgo.fepb.RegisterReply.ReportedDurableEntry
-	90, // 7: dorisgo.fepb.RegisterReply.cloned_replicas:type_name -> dorisgo.fepb.RegisterReply.ClonedReplicasEntry
-	91, // 8: dorisgo.fepb.HeartbeatRequest.durable:type_name -> dorisgo.fepb.HeartbeatRequest.DurableEntry
-	27, // 9: dorisgo.fepb.HeartbeatRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
+	89, // 5: dorisgo.fepb.RegisterRequest.published:type_name -> dorisgo.fepb.RegisterRequest.PublishedEntry
+	90, // 6: dorisgo.fepb.RegisterReply.reported_durable:type_name -> dorisgo.fepb.RegisterReply.ReportedDurableEntry
+	91, // 7: dorisgo.fepb.RegisterReply.cloned_replicas:type_name -> dorisgo.fepb.RegisterReply.ClonedReplicasEntry
+	92, // 8: dorisgo.fepb.HeartbeatRequest.durable:type_name -> dorisgo.fepb.HeartbeatRequest.DurableEntry
+	28, // 9: dorisgo.fepb.HeartbeatRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
 	23, // 10: dorisgo.fepb.HeartbeatRequest.findings:type_name -> dorisgo.fepb.Findings
 	22, // 11: dorisgo.fepb.HeartbeatRequest.flight:type_name -> dorisgo.fepb.FlightPort
 	19, // 12: dorisgo.fepb.HeartbeatRequest.log_mark:type_name -> dorisgo.fepb.LogMark
-	24, // 13: dorisgo.fepb.Findings.failures:type_name -> dorisgo.fepb.Failure
-	25, // 14: dorisgo.fepb.Findings.orphans:type_name -> dorisgo.fepb.OrphanPartition
-	2,  // 15: dorisgo.fepb.Failure.kind:type_name -> dorisgo.fepb.Failure.Kind
-	27, // 16: dorisgo.fepb.OrphanPartition.replicas:type_name -> dorisgo.fepb.ReplicaState
-	92, // 17: dorisgo.fepb.HeartbeatReply.visible:type_name -> dorisgo.fepb.HeartbeatReply.VisibleEntry
-	26, // 18: dorisgo.fepb.HeartbeatReply.forgotten:type_name -> dorisgo.fepb.IDRange
-	16, // 19: dorisgo.fepb.BeginRequest.owner:type_name -> dorisgo.fepb.Owner
-	30, // 20: dorisgo.fepb.BeginRequest.uses:type_name -> dorisgo.fepb.Use
-	93, // 21: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
-	35, // 22: dorisgo.fepb.PartitionWrite.tablets:type_name -> dorisgo.fepb.TabletWrite
-	16, // 23: dorisgo.fepb.CommitRequest.owner:type_name -> dorisgo.fepb.Owner
-	37, // 24: dorisgo.fepb.CommitRequest.partitions:type_name -> dorisgo.fepb.PartitionWrite
-	31, // 25: dorisgo.fepb.CommitRequest.bases:type_name -> dorisgo.fepb.Base
-	36, // 26: dorisgo.fepb.CommitRequest.copied:type_name -> dorisgo.fepb.Copied
-	29, // 27: dorisgo.fepb.CommitRequest.name:type_name -> dorisgo.fepb.BeginRequest
-	39, // 28: dorisgo.fepb.CommitRequest.draft:type_name -> dorisgo.fepb.Draft
-	41, // 29: dorisgo.fepb.CommitReply.taken:type_name -> dorisgo.fepb.TokenHolder
-	32, // 30: dorisgo.fepb.CommitReply.next:type_name -> dorisgo.fepb.BeginReply
-	19, // 31: dorisgo.fepb.CommitReply.log_mark:type_name -> dorisgo.fepb.LogMark
-	41, // 32: dorisgo.fepb.CheckTokenReply.stored:type_name -> dorisgo.fepb.TokenHolder
-	16, // 33: dorisgo.fepb.AbortRequest.owner:type_name -> dorisgo.fepb.Owner
-	0,  // 34: dorisgo.fepb.TakeOverRequest.copy:type_name -> dorisgo.fepb.WalCopy
-	1,  // 35: dorisgo.fepb.TakeOverReply.table:type_name -> dorisgo.fepb.TableFate
-	94, // 36: dorisgo.fepb.OutcomesRequest.existed_fsm:type_name -> dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
-	37, // 37: dorisgo.fepb.Outcome.partitions:type_name -> dorisgo.fepb.PartitionWrite
-	53, // 38: dorisgo.fepb.OutcomesReply.outcomes:type_name -> dorisgo.fepb.Outcome
-	95, // 39: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
-	19, // 40: dorisgo.fepb.CatalogEvent.log_mark:type_name -> dorisgo.fepb.LogMark
-	27, // 41: dorisgo.fepb.GoneReplicasRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	96, // 42: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
-	97, // 43: dorisgo.fepb.Hints.flight:type_name -> dorisgo.fepb.Hints.FlightEntry
-	75, // 44: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
-	78, // 45: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
-	81, // 46: dorisgo.fepb.SlowQueriesReply.queries:type_name -> dorisgo.fepb.SlowQuery
-	85, // 47: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
-	85, // 48: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
-	22, // 49: dorisgo.fepb.Hints.FlightEntry.value:type_name -> dorisgo.fepb.FlightPort
-	21, // 50: dorisgo.fepb.Frontend.Heartbeat:input_type -> dorisgo.fepb.HeartbeatRequest
-	29, // 51: dorisgo.fepb.Frontend.Begin:input_type -> dorisgo.fepb.BeginRequest
-	38, // 52: dorisgo.fepb.Frontend.Commit:input_type -> dorisgo.fepb.CommitRequest
-	44, // 53: dorisgo.fepb.Frontend.Abort:input_type -> dorisgo.fepb.AbortRequest
-	46, // 54: dorisgo.fepb.Frontend.FinishTwoPhase:input_type -> dorisgo.fepb.FinishTwoPhaseRequest
-	48, // 55: dorisgo.fepb.Frontend.TakeOver:input_type -> dorisgo.fepb.TakeOverRequest
-	50, // 56: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
-	52, // 57: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
-	65, // 58: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
-	67, // 59: dorisgo.fepb.Frontend.GroupTable:input_type -> dorisgo.fepb.GroupTableRequest
-	69, // 60: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
-	55, // 61: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
-	61, // 62: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
-	57, // 63: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
-	33, // 64: dorisgo.fepb.Frontend.AwaitEarlier:input_type -> dorisgo.fepb.AwaitEarlierRequest
-	59, // 65: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
-	5,  // 66: dorisgo.fepb.Frontend.AddPartitions:input_type -> dorisgo.fepb.AddPartitionsRequest
-	7,  // 67: dorisgo.fepb.Frontend.EnsureTable:input_type -> dorisgo.fepb.EnsureTableRequest
-	3,  // 68: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
-	42, // 69: dorisgo.fepb.Frontend.CheckToken:input_type -> dorisgo.fepb.CheckTokenRequest
-	63, // 70: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
-	71, // 71: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
-	73, // 72: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
-	76, // 73: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
-	82, // 74: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
-	79, // 75: dorisgo.fepb.Frontend.SlowQueries:input_type -> dorisgo.fepb.SlowQueriesRequest
-	84, // 76: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
-	10, // 77: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
-	12, // 78: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
-	14, // 79: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
-	28, // 80: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
-	32, // 81: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
-	40, // 82: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
-	45, // 83: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
-	47, // 84: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
-	49, // 85: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
-	51, // 86: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
-	54, // 87: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
-	66, // 88: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
-	68, // 89: dorisgo.fepb.Frontend.GroupTable:output_type -> dorisgo.fepb.GroupTableReply
-	70, // 90: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
-	56, // 91: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
-	62, // 92: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
-	58, // 93: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
-	34, // 94: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
-	60, // 95: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
-	6,  // 96: dorisgo.fepb.Frontend.AddPartitions:output_type -> dorisgo.fepb.AddPartitionsReply
-	9,  // 97: dorisgo.fepb.Frontend.EnsureTable:output_type -> dorisgo.fepb.EnsureTableReply
-	4,  // 98: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
-	43, // 99: dorisgo.fepb.Frontend.CheckToken:output_type -> dorisgo.fepb.CheckTokenReply
-	64, // 100: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
-	72, // 101: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
-	74, // 102: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
-	77, // 103: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
-	83, // 104: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
-	80, // 105: dorisgo.fepb.Frontend.SlowQueries:output_type -> dorisgo.fepb.SlowQueriesReply
-	86, // 106: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
-	11, // 107: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
-	13, // 108: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
-	15, // 109: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
-	80, // [80:110] is the sub-list for method output_type
-	50, // [50:80] is the sub-list for method input_type
-	50, // [50:50] is the sub-list for extension type_name
-	50, // [50:50] is the sub-list for extension extendee
-	0,  // [0:50] is the sub-list for field type_name
+	25, // 13: dorisgo.fepb.Findings.failures:type_name -> dorisgo.fepb.Failure
+	26, // 14: dorisgo.fepb.Findings.orphans:type_name -> dorisgo.fepb.OrphanPartition
+	24, // 15: dorisgo.fepb.Findings.jobs:type_name -> dorisgo.fepb.BackgroundJob
+	2,  // 16: dorisgo.fepb.Failure.kind:type_name -> dorisgo.fepb.Failure.Kind
+	28, // 17: dorisgo.fepb.OrphanPartition.replicas:type_name -> dorisgo.fepb.ReplicaState
+	93, // 18: dorisgo.fepb.HeartbeatReply.visible:type_name -> dorisgo.fepb.HeartbeatReply.VisibleEntry
+	27, // 19: dorisgo.fepb.HeartbeatReply.forgotten:type_name -> dorisgo.fepb.IDRange
+	16, // 20: dorisgo.fepb.BeginRequest.owner:type_name -> dorisgo.fepb.Owner
+	31, // 21: dorisgo.fepb.BeginRequest.uses:type_name -> dorisgo.fepb.Use
+	94, // 22: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	36, // 23: dorisgo.fepb.PartitionWrite.tablets:type_name -> dorisgo.fepb.TabletWrite
+	16, // 24: dorisgo.fepb.CommitRequest.owner:type_name -> dorisgo.fepb.Owner
+	38, // 25: dorisgo.fepb.CommitRequest.partitions:type_name -> dorisgo.fepb.PartitionWrite
+	32, // 26: dorisgo.fepb.CommitRequest.bases:type_name -> dorisgo.fepb.Base
+	37, // 27: dorisgo.fepb.CommitRequest.copied:type_name -> dorisgo.fepb.Copied
+	30, // 28: dorisgo.fepb.CommitRequest.name:type_name -> dorisgo.fepb.BeginRequest
+	40, // 29: dorisgo.fepb.CommitRequest.draft:type_name -> dorisgo.fepb.Draft
+	42, // 30: dorisgo.fepb.CommitReply.taken:type_name -> dorisgo.fepb.TokenHolder
+	33, // 31: dorisgo.fepb.CommitReply.next:type_name -> dorisgo.fepb.BeginReply
+	19, // 32: dorisgo.fepb.CommitReply.log_mark:type_name -> dorisgo.fepb.LogMark
+	42, // 33: dorisgo.fepb.CheckTokenReply.stored:type_name -> dorisgo.fepb.TokenHolder
+	16, // 34: dorisgo.fepb.AbortRequest.owner:type_name -> dorisgo.fepb.Owner
+	0,  // 35: dorisgo.fepb.TakeOverRequest.copy:type_name -> dorisgo.fepb.WalCopy
+	1,  // 36: dorisgo.fepb.TakeOverReply.table:type_name -> dorisgo.fepb.TableFate
+	95, // 37: dorisgo.fepb.OutcomesRequest.existed_fsm:type_name -> dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
+	38, // 38: dorisgo.fepb.Outcome.partitions:type_name -> dorisgo.fepb.PartitionWrite
+	54, // 39: dorisgo.fepb.OutcomesReply.outcomes:type_name -> dorisgo.fepb.Outcome
+	96, // 40: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
+	19, // 41: dorisgo.fepb.CatalogEvent.log_mark:type_name -> dorisgo.fepb.LogMark
+	28, // 42: dorisgo.fepb.GoneReplicasRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
+	97, // 43: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
+	98, // 44: dorisgo.fepb.Hints.flight:type_name -> dorisgo.fepb.Hints.FlightEntry
+	76, // 45: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
+	79, // 46: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
+	82, // 47: dorisgo.fepb.SlowQueriesReply.queries:type_name -> dorisgo.fepb.SlowQuery
+	86, // 48: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
+	86, // 49: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
+	22, // 50: dorisgo.fepb.Hints.FlightEntry.value:type_name -> dorisgo.fepb.FlightPort
+	21, // 51: dorisgo.fepb.Frontend.Heartbeat:input_type -> dorisgo.fepb.HeartbeatRequest
+	30, // 52: dorisgo.fepb.Frontend.Begin:input_type -> dorisgo.fepb.BeginRequest
+	39, // 53: dorisgo.fepb.Frontend.Commit:input_type -> dorisgo.fepb.CommitRequest
+	45, // 54: dorisgo.fepb.Frontend.Abort:input_type -> dorisgo.fepb.AbortRequest
+	47, // 55: dorisgo.fepb.Frontend.FinishTwoPhase:input_type -> dorisgo.fepb.FinishTwoPhaseRequest
+	49, // 56: dorisgo.fepb.Frontend.TakeOver:input_type -> dorisgo.fepb.TakeOverRequest
+	51, // 57: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
+	53, // 58: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
+	66, // 59: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
+	68, // 60: dorisgo.fepb.Frontend.GroupTable:input_type -> dorisgo.fepb.GroupTableRequest
+	70, // 61: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
+	56, // 62: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
+	62, // 63: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
+	58, // 64: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
+	34, // 65: dorisgo.fepb.Frontend.AwaitEarlier:input_type -> dorisgo.fepb.AwaitEarlierRequest
+	60, // 66: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
+	5,  // 67: dorisgo.fepb.Frontend.AddPartitions:input_type -> dorisgo.fepb.AddPartitionsRequest
+	7,  // 68: dorisgo.fepb.Frontend.EnsureTable:input_type -> dorisgo.fepb.EnsureTableRequest
+	3,  // 69: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
+	43, // 70: dorisgo.fepb.Frontend.CheckToken:input_type -> dorisgo.fepb.CheckTokenRequest
+	64, // 71: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
+	72, // 72: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
+	74, // 73: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
+	77, // 74: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
+	83, // 75: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
+	80, // 76: dorisgo.fepb.Frontend.SlowQueries:input_type -> dorisgo.fepb.SlowQueriesRequest
+	85, // 77: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
+	10, // 78: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
+	12, // 79: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
+	14, // 80: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
+	29, // 81: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
+	33, // 82: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
+	41, // 83: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
+	46, // 84: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
+	48, // 85: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
+	50, // 86: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
+	52, // 87: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
+	55, // 88: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
+	67, // 89: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
+	69, // 90: dorisgo.fepb.Frontend.GroupTable:output_type -> dorisgo.fepb.GroupTableReply
+	71, // 91: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
+	57, // 92: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
+	63, // 93: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
+	59, // 94: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
+	35, // 95: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
+	61, // 96: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
+	6,  // 97: dorisgo.fepb.Frontend.AddPartitions:output_type -> dorisgo.fepb.AddPartitionsReply
+	9,  // 98: dorisgo.fepb.Frontend.EnsureTable:output_type -> dorisgo.fepb.EnsureTableReply
+	4,  // 99: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
+	44, // 100: dorisgo.fepb.Frontend.CheckToken:output_type -> dorisgo.fepb.CheckTokenReply
+	65, // 101: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
+	73, // 102: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
+	75, // 103: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
+	78, // 104: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
+	84, // 105: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
+	81, // 106: dorisgo.fepb.Frontend.SlowQueries:output_type -> dorisgo.fepb.SlowQueriesReply
+	87, // 107: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
+	11, // 108: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
+	13, // 109: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
+	15, // 110: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
+	81, // [81:111] is the sub-list for method output_type
+	51, // [51:81] is the sub-list for method input_type
+	51, // [51:51] is the sub-list for extension type_name
+	51, // [51:51] is the sub-list for extension extendee
+	0,  // [0:51] is the sub-list for field type_name
 }
 
 func init() { file_fepb_fe_proto_init() }
@@ -7206,7 +7311,7 @@ func file_fepb_fe_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fepb_fe_proto_rawDesc), len(file_fepb_fe_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   95,
+			NumMessages:   96,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

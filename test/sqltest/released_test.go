@@ -42,6 +42,7 @@ var optional = map[string]string{
 	"valid_replacement": "only that macro calls it",
 
 	"dorisgo.bepb.QueryRequest.blocking":             "a backend without it leaves more files to the engine",
+	"dorisgo.bepb.QueryRequest.background":           "a backend without it copies into a history at full speed",
 	"dorisgo.bepb.QueryRequest.sql_within_domains":   "a backend without it tests some conditions twice",
 	"dorisgo.bepb.QueryRequest.picks_within_domains": "a backend without it has its engine pick the columns",
 	"dorisgo.bepb.QueryTable.patterns":               "a backend without it reads more rows, which the statement leaves out",
