@@ -97,7 +97,7 @@ type BE struct {
 	PageCache     Size `key:"storage_page_cache_limit" default:"5%" doc:"memory that caches key indexes, row stores and small rowsets, in bytes or as a percentage of the machine's memory"`
 	FlushMemory   Size `key:"flush_memory_limit" default:"15%" doc:"memory of flushes and compactions, in bytes or as a percentage of the machine's memory"`
 	QueryThreads  Int  `key:"query_threads" default:"0" range:"0..1024" doc:"number of threads for one query; 0 means the number of processors, or the CPU quota of the container"`
-	QueryNum      Int  `key:"query_max_concurrency" default:"16" range:"1..1024" doc:"maximum number of queries that run at the same time; further queries wait"`
+	QueryNum      Int  `key:"query_max_concurrency" default:"16" range:"1..1024" doc:"maximum number of queries that run at the same time; further queries wait. A quarter more may run for users who have few or no queries running"`
 	QueueTimeout  Int  `key:"query_queue_timeout_second" default:"300" range:"1..86400" mutable:"true" doc:"how long a query may wait because of query_max_concurrency before it fails, in seconds"`
 	SpillBytes    Int  `key:"query_spill_limit" default:"107374182400" range:"1048576..1099511627776000" doc:"disk space for what queries cannot keep in memory, in bytes. It is capped at the space that is free when the backend starts"`
 	ResultBytes   Int  `key:"query_spool_limit" default:"10737418240" range:"0..1099511627776000" mutable:"true" doc:"disk space for results that clients have not read yet, in bytes; above it, a query runs only as fast as its client reads"`

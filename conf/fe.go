@@ -99,6 +99,8 @@ type FE struct {
 	MaxBuckets   Int `key:"max_bucket_num_per_partition" default:"768" range:"1..65536" mutable:"true" doc:"maximum number of buckets in a partition"`
 	TrashSeconds Int `key:"catalog_trash_expire_second" default:"86400" range:"0..2147483647" mutable:"cluster" doc:"how long the data of dropped databases, tables and partitions is kept for RECOVER, in seconds"`
 
+	MetadataMemory Size `key:"metadata_memory_limit" default:"40%" mutable:"true" doc:"memory that tables, tablets and other [metadata](operations.md#the-size-of-the-metadata) may take on a node, in bytes or as a percentage of the smallest node's memory (a backend's mem_limit). Statements that would add more are refused. 0 means no limit"`
+
 	MaxAutoPartitions Int  `key:"max_auto_partition_num" default:"2000" range:"1..131072" mutable:"true" doc:"loads create no more automatic partitions once a table has this many partitions"`
 	DynamicPartitions Bool `key:"dynamic_partition_enable" default:"true" mutable:"true" doc:"whether the leader adds and drops partitions by time"`
 	DynamicSeconds    Int  `key:"dynamic_partition_check_interval_seconds" default:"60" range:"1..86400" mutable:"true" doc:"how often the leader checks for partitions to add or drop by time, in seconds"`

@@ -1596,7 +1596,9 @@ type HeartbeatRequest struct {
 	// The newest term that the backend had heard of when it looked at its replicas.
 	Term uint64 `protobuf:"varint,15,opt,name=term,proto3" json:"term,omitempty"`
 	// The newest one that the backend has been sent.
-	LogMark       *LogMark `protobuf:"bytes,42,opt,name=log_mark,json=logMark,proto3" json:"log_mark,omitempty"`
+	LogMark *LogMark `protobuf:"bytes,42,opt,name=log_mark,json=logMark,proto3" json:"log_mark,omitempty"`
+	// The backend's mem_limit in bytes; 0 if the backend is of 0.5.0 or older.
+	MemoryLimit   int64 `protobuf:"varint,43,opt,name=memory_limit,json=memoryLimit,proto3" json:"memory_limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1769,6 +1771,13 @@ func (x *HeartbeatRequest) GetLogMark() *LogMark {
 		return x.LogMark
 	}
 	return nil
+}
+
+func (x *HeartbeatRequest) GetMemoryLimit() int64 {
+	if x != nil {
+		return x.MemoryLimit
+	}
+	return 0
 }
 
 // FlightPort is where a backend serves Arrow Flight.
@@ -6569,7 +6578,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1aA\n" +
 	"\x13ClonedReplicasEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xad\x06\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xd0\x06\n" +
 	"\x10HeartbeatRequest\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x01 \x01(\x03R\tbackendId\x12\x1d\n" +
@@ -6597,7 +6606,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"trashBytes\x88\x01\x01\x12\x1a\n" +
 	"\bshortage\x18) \x01(\x05R\bshortage\x12\x12\n" +
 	"\x04term\x18\x0f \x01(\x04R\x04term\x120\n" +
-	"\blog_mark\x18* \x01(\v2\x15.dorisgo.fepb.LogMarkR\alogMark\x1a:\n" +
+	"\blog_mark\x18* \x01(\v2\x15.dorisgo.fepb.LogMarkR\alogMark\x12!\n" +
+	"\fmemory_limit\x18+ \x01(\x03R\vmemoryLimit\x1a:\n" +
 	"\fDurableEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01B\x0e\n" +
