@@ -57,6 +57,7 @@ func runBE(cmd *cobra.Command, src conf.Source, accept []string) error {
 		return err
 	}
 	defer closeLog()
+	fillZone(cmd.Context(), &c.Keys, kubernetesZone, log)
 	peers, err := openPeers(peersOfBE(c), log)
 	if err != nil {
 		return err

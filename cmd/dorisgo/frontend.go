@@ -50,6 +50,7 @@ func runFE(cmd *cobra.Command, src conf.Source, newCluster bool) (err error) {
 		return err
 	}
 	defer closeLog()
+	fillZone(cmd.Context(), &c.Keys, kubernetesZone, log)
 	peers, err := openPeers(peersOfFE(c), log)
 	if err != nil {
 		return err

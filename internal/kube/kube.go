@@ -1,5 +1,6 @@
-// Package kube tells a node in a pod of Kubernetes whether the pod will be back. It asks the
-// API server for one StatefulSet, which the pod's service account has to be allowed.
+// Package kube tells a node in a pod of Kubernetes which zone the pod is in, and whether the pod will
+// be back. It asks the API server only for objects of the pod's namespace, so the pod's service
+// account needs no cluster-wide permission.
 package kube
 
 import (
@@ -41,7 +42,7 @@ func Here() (Pod, error) {
 
 // ErrRefused is the answer to a service account without the right to ask, or one that is gone:
 // an uninstalled release takes its accounts along.
-var ErrRefused = errors.New("the service account of this pod may not get its StatefulSet")
+var ErrRefused = errors.New("the service account of this pod lacks the permission")
 
 // askTime bounds a question to the API server.
 const askTime = 5 * time.Second
@@ -62,7 +63,7 @@ func (p Pod) ScaledIn(ctx context.Context) (bool, error) {
 			Ordinals struct{ Start int }
 		}
 	}
-	found, err := p.get(ctx, "statefulsets/"+p.Name[:dash], &set)
+	found, err := p.get(ctx, "apps/v1", "statefulsets/"+p.Name[:dash], &set)
 	if err != nil {
 		return false, fmt.Errorf("cannot ask Kubernetes for the StatefulSet of pod %s: %w", p.Name, err)
 	}
@@ -70,9 +71,9 @@ func (p Pod) ScaledIn(ctx context.Context) (bool, error) {
 	return found && set.Metadata.DeletionTimestamp == "" && s.Replicas > 0 && number >= s.Ordinals.Start+s.Replicas, nil
 }
 
-// get reads an object of the group apps in the pod's namespace. The files of the account
+// get reads an object or a list of an API group in the pod's namespace. The files of the account
 // change while the pod runs.
-func (p Pod) get(ctx context.Context, path string, into any) (found bool, err error) {
+func (p Pod) get(ctx context.Context, group, path string, into any) (found bool, err error) {
 	var token, ca, namespace string
 	for file, text := range map[string]*string{"token": &token, "ca.crt": &ca, "namespace": &namespace} {
 		b, err := os.ReadFile(filepath.Join(p.Account, file))
@@ -87,7 +88,7 @@ func (p Pod) get(ctx context.Context, path string, into any) (found bool, err er
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, p.Server+"/apis/apps/v1/namespaces/"+namespace+"/"+path, http.NoBody)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, p.Server+"/apis/"+group+"/namespaces/"+namespace+"/"+path, http.NoBody)
 	if err != nil {
 		return false, err
 	}
