@@ -24,7 +24,11 @@ extraCA:
 flight:
   enabled: false
 
+auditLog:
+  enabled: false
+
 onePerHost: true
+discoverZones: true
 
 fe:
   replicas: 3

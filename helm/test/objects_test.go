@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
 	"sigs.k8s.io/yaml"
@@ -163,11 +164,12 @@ func clusterOf(t *testing.T, o *objects) cluster {
 	t.Helper()
 	c := cluster{}
 	for _, x := range o.all {
-		u := &unstructured.Unstructured{}
-		if err := u.UnmarshalJSON(x.text); err != nil {
+		// The typed object has its quantities in the form in which Kubernetes stores them.
+		stored, err := runtime.DefaultUnstructuredConverter.ToUnstructured(x.Object)
+		if err != nil {
 			t.Fatal(err)
 		}
-		c[x.kind+"/"+x.GetName()] = u
+		c[x.kind+"/"+x.GetName()] = &unstructured.Unstructured{Object: stored}
 	}
 	return c
 }

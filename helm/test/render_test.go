@@ -1,8 +1,10 @@
 package helmtest
 
 import (
+	"fmt"
 	"os"
 	"path"
+	"reflect"
 	"regexp"
 	"strings"
 	"testing"
@@ -12,6 +14,7 @@ import (
 	chart "helm.sh/helm/v4/pkg/chart/v2"
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	"helm.sh/helm/v4/pkg/engine"
+	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 )
 
@@ -84,6 +87,7 @@ var matrix = map[string]struct {
 	"clients from outside": {db, `{fe: {service: {type: LoadBalancer, annotations: {a/b: c}}}, be: {service: {type: NodePort}}, networkPolicy: {clients: [{ipBlock: {cidr: 10.0.0.0/8}}]}}`},
 	"a command":            {db, `{command: {node: be-2, args: [wal, inspect, /disks/0/storage/wal/x]}, be: {disks: [{size: 1Gi}, {size: 1Gi}]}}`},
 	"Flight SQL":           {db, `{flight: {enabled: true}, tls: {enabled: true}}`},
+	"no zones":             {db, `{discoverZones: false, auditLog: {enabled: true}}`},
 	"extras":               {db, extras},
 	"scheduling": {db, `{image: {repository: registry.example/dorisgo, tag: v1, pullPolicy: Always, pullSecrets: [{name: pull}]}, fullnameOverride: other,
 		fe: {scheduling: {nodeSelector: {disk: ssd}, tolerations: [{operator: Exists}]}, podAnnotations: {x: z}},
@@ -116,9 +120,81 @@ func TestExtras(t *testing.T) {
 		}
 	}
 	// With --reuse-values the defaults are those of the chart before.
-	delete(c.Values, "extraCA")
-	delete(c.Values, "flight")
-	db.objects(t, c, ``)
+	before := db.objects(t, c, ``).configs
+	for _, value := range []string{"extraCA", "flight", "auditLog", "discoverZones"} {
+		delete(c.Values, value)
+	}
+	if after := db.objects(t, c, ``).configs; !reflect.DeepEqual(before, after) {
+		t.Errorf("without the newer values the configuration is\n%v, not\n%v", after, before)
+	}
+}
+
+func TestValuesThatSetKeys(t *testing.T) {
+	c := loadChart(t)
+	for _, tt := range []struct {
+		values, text string
+		want         bool
+	}{
+		{``, "zone_service = ", true},
+		{`{discoverZones: false}`, "zone", false},
+		{``, "audit", false},
+		{`{auditLog: {enabled: true}}`, "audit_log_to_stdout = true", true},
+	} {
+		for _, config := range db.objects(t, c, tt.values).configs {
+			if got := strings.Contains(fmt.Sprint(config.Data), tt.text); got != tt.want {
+				t.Errorf("with %q, %s has %q: %v", tt.values, config.Name, tt.text, got)
+			}
+		}
+	}
+}
+
+func TestOnePerHost(t *testing.T) {
+	c := loadChart(t)
+	for _, tt := range []struct {
+		name, values string
+		// installed is the rule of the running release, machines are where the pods of each role run.
+		installed, machines string
+		strict, warned      bool
+	}{
+		{name: "a new release", strict: true},
+		{name: "a new release without the rule", values: `{onePerHost: false}`},
+		{name: "a strict release with a pending pod", installed: "strict", machines: "a b", strict: true},
+		{name: "an old release on three machines", installed: "old", machines: "a b c", strict: true},
+		{name: "an old release on two", installed: "old", machines: "a b a", warned: true},
+		{name: "an old release on one", installed: "old", machines: "a a a", warned: true},
+		{name: "an old release that has no pods now", installed: "old"},
+		{name: "an old release that gives up the rule", values: `{onePerHost: false}`, installed: "old", machines: "a b a"},
+	} {
+		r := db
+		if tt.installed != "" {
+			running := db.objects(t, c, ``)
+			for _, set := range running.sets {
+				if tt.installed == "old" {
+					set.Spec.Template.Spec.TopologySpreadConstraints[0].MinDomains = nil
+				}
+				for i, machine := range strings.Fields(tt.machines) {
+					p := &corev1.Pod{Spec: corev1.PodSpec{NodeName: machine}}
+					p.Name = fmt.Sprint(set.Name, "-", i)
+					running.all = append(running.all, object{kind: "Pod", Object: p})
+				}
+			}
+			r.cluster = clusterOf(t, running)
+		}
+		for _, set := range r.objects(t, c, tt.values).sets {
+			host, zone := set.Spec.Template.Spec.TopologySpreadConstraints[0], set.Spec.Template.Spec.TopologySpreadConstraints[1]
+			// Without minDomains, nodeTaintsPolicy would let a drain move a pod to its peer's machine.
+			if (host.MinDomains != nil) != tt.strict || (host.NodeTaintsPolicy != nil) != tt.strict || (host.WhenUnsatisfiable == corev1.DoNotSchedule) != (tt.values == "") {
+				t.Errorf("%s: %s has %v", tt.name, set.Name, &host)
+			}
+			if zone.TopologyKey != corev1.LabelTopologyZone || zone.WhenUnsatisfiable != corev1.ScheduleAnyway {
+				t.Errorf("%s: %s has %v", tt.name, set.Name, &zone)
+			}
+		}
+		files, err := r.render(t, c, tt.values)
+		if notes := files["dorisgo/templates/NOTES.txt"]; err != nil || strings.Contains(notes, "WARNING") != tt.warned {
+			t.Errorf("%s: %v\n%s", tt.name, err, notes)
+		}
+	}
 }
 
 func TestFlight(t *testing.T) {
@@ -251,6 +327,26 @@ func TestDisksDoNotChangeInPlace(t *testing.T) {
 	for _, values := range []string{`{fe: {disk: {size: 11Gi}}}`, `{be: {disks: [{size: 50Gi}, {size: 50Gi}]}}`, `{be: {disks: [{size: 50Gi, storageClass: fast}]}}`} {
 		if _, err := there.render(t, c, values); err == nil || !strings.Contains(err.Error(), "cannot change in place") {
 			t.Errorf("%s: %v", values, err)
+		}
+	}
+}
+
+func TestDisksAreComparedByAmount(t *testing.T) {
+	c := loadChart(t)
+	values := func(size string) string {
+		return fmt.Sprintf(`{fe: {disk: {size: %s}}, be: {disks: [{size: %[1]s}]}}`, size)
+	}
+	for _, tt := range []struct {
+		installed, given string
+		same             bool
+	}{
+		{"1024Gi", "1024Gi", true}, {"1.5Ti", "1.5Ti", true}, {"1000G", "1000G", true}, {"1.1Gi", "1.1Gi", true}, {"0.5G", "0.5G", true},
+		{"1.3Ti", "1.3Ti", true}, {"1024Pi", "1024Pi", true}, {"1Ti", "1048576Mi", true}, {"1000G", "1Ti", false}, {"1Ti", "1048577Mi", false},
+	} {
+		there := release{name: db.name, namespace: db.namespace, cluster: clusterOf(t, db.objects(t, c, values(tt.installed)))}
+		_, err := there.render(t, c, values(tt.given))
+		if (err == nil) != tt.same {
+			t.Errorf("from %s to %s: %v", tt.installed, tt.given, err)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package helmtest
 import (
 	"maps"
 	"path"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -20,7 +22,7 @@ import (
 // rules are what makes a set of valid objects a working whole.
 var rules = []func(t *testing.T, o *objects, namespace string){
 	namesAreValid, selectorsMatch, servicesLeadToPorts, nodesFindEachOther, referencesExist, budgetsKeepAMajority,
-	podsAreRestricted, rolesAllowOneThing, configurationFitsThePod, monitoringFindsItsServices, stopsWaitForTheStart,
+	podsAreRestricted, rolesAllowWhatNodesAsk, configurationFitsThePod, monitoringFindsItsServices, stopsWaitForTheStart,
 }
 
 func selects(t *testing.T, s *metav1.LabelSelector, l map[string]string) bool {
@@ -257,14 +259,18 @@ func podsAreRestricted(t *testing.T, o *objects, _ string) {
 	}
 }
 
-func rolesAllowOneThing(t *testing.T, o *objects, namespace string) {
+func rolesAllowWhatNodesAsk(t *testing.T, o *objects, namespace string) {
 	var sets []string
 	for _, s := range o.sets {
 		sets = append(sets, s.Name)
 	}
 	for _, r := range o.roles {
-		if len(r.Rules) != 1 || !slices.Equal(r.Rules[0].Verbs, []string{"get"}) || !slices.Equal(r.Rules[0].Resources, []string{"statefulsets"}) ||
-			!slices.Equal(slices.Sorted(slices.Values(r.Rules[0].ResourceNames)), sets) {
+		want := []rbacv1.PolicyRule{{APIGroups: []string{"apps"}, Resources: []string{"statefulsets"}, ResourceNames: sets, Verbs: []string{"get"}}}
+		if strings.Contains(o.configs[0].Data["be.conf"], "zone_service") {
+			want = append(want, rbacv1.PolicyRule{APIGroups: []string{"discovery.k8s.io"}, Resources: []string{"endpointslices"}, Verbs: []string{"list"}})
+		}
+		slices.Sort(r.Rules[0].ResourceNames)
+		if !reflect.DeepEqual(r.Rules, want) {
 			t.Errorf("Role %s allows %+v", r.Name, r.Rules)
 		}
 	}
@@ -296,7 +302,15 @@ func configurationFitsThePod(t *testing.T, o *objects, namespace string) {
 		if !slices.ContainsFunc(o.services, func(x *corev1.Service) bool { return x.Name == host }) {
 			t.Errorf("%s looks for frontends at %s", s.Name, conf["frontends"])
 		}
-		disks := 0
+		if service := conf["zone_service"]; service != "" && service != s.Spec.ServiceName {
+			t.Errorf("%s looks for its zone in the service %s", s.Name, service)
+		}
+		if !slices.ContainsFunc(p.spec.Containers[0].Env, func(e corev1.EnvVar) bool {
+			return conf["machine"] == "${"+e.Name+"}" && e.ValueFrom.FieldRef.FieldPath == "spec.nodeName"
+		}) {
+			t.Errorf("%s calls its machine %q", s.Name, conf["machine"])
+		}
+		disks := map[string]bool{}
 		for key, value := range conf {
 			if port, err := strconv.Atoi(value); strings.HasSuffix(key, "_port") && key != "heartbeat_service_port" && (err != nil || !p.port(intstr.FromInt(port))) && key != "https_port" {
 				t.Errorf("%s has no port for %s = %s", s.Name, key, value)
@@ -309,12 +323,12 @@ func configurationFitsThePod(t *testing.T, o *objects, namespace string) {
 				if at < 0 {
 					t.Errorf("%s mounts nothing for %s = %s", s.Name, key, file)
 				} else if strings.HasPrefix(p.spec.Containers[0].VolumeMounts[at].Name, "disk") {
-					disks++
+					disks[path.Dir(file)] = true
 				}
 			}
 		}
-		if disks != len(p.claims) {
-			t.Errorf("%s uses %d of %d disks", s.Name, disks, len(p.claims))
+		if len(disks) != len(p.claims) {
+			t.Errorf("%s uses %d of %d disks", s.Name, len(disks), len(p.claims))
 		}
 	}
 }

@@ -36,6 +36,38 @@ helm.sh/chart: dorisgo-{{ .Chart.Version }}
 {{- if (.root.Values.flight).enabled }}{{ ternary 8070 8050 (eq .role "fe") }}{{ end }}
 {{- end }}
 
+{{/* Not empty if the nodes ask Kubernetes for their zones. helm upgrade --reuse-values may bring no value discoverZones. */}}
+{{- define "dorisgo.discoverZones" -}}
+{{- if ne (toString .Values.discoverZones) "false" }}true{{ end }}
+{{- end }}
+
+{{/*
+For a role that was installed without minDomains and runs on fewer than three machines: the number of those machines.
+Otherwise nothing. Such a role keeps its old rule, because with minDomains a restarted pod might find no machine.
+*/}}
+{{- define "dorisgo.fewMachines" -}}
+{{- $namespace := .root.Release.Namespace }}
+{{- $name := printf "%s-%s" (include "dorisgo.name" .root) .role }}
+{{- $set := lookup "apps/v1" "StatefulSet" $namespace $name }}
+{{- range dig "spec" "template" "spec" "topologySpreadConstraints" list $set }}
+{{- if and $.root.Values.onePerHost (eq .whenUnsatisfiable "DoNotSchedule") (not .minDomains) }}
+{{- $machines := list }}
+{{- range until (int $set.spec.replicas) }}
+{{- $machines = append $machines (lookup "v1" "Pod" $namespace (printf "%s-%d" $name .) | dig "spec" "nodeName" "") }}
+{{- end }}
+{{- $count := $machines | compact | uniq | len }}
+{{- if lt $count 3 }}{{ $count }}{{ end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The bytes of a quantity. Kubernetes stores 1024Gi as 1Ti, and 0.1Gi as 107374182400m. */}}
+{{- define "dorisgo.bytes" -}}
+{{- $units := dict "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "E" 1e18 "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50 "Ei" 0x1p60 }}
+{{- $unit := regexFind "[A-Za-z]*$" (toString .) }}
+{{- mulf (toString . | trimSuffix $unit) (get $units $unit | default 1) | ceil | printf "%.15g" }}
+{{- end }}
+
 {{/* What every container may do: nothing but run. */}}
 {{- define "dorisgo.restricted" -}}
 allowPrivilegeEscalation: false
@@ -59,6 +91,14 @@ advertise_host: {{ printf "${POD_NAME}.%s-%s-nodes.%s.svc" $name .role .root.Rel
 frontends: {{ printf "%s-fe-nodes.%s.svc:9020" $name .root.Release.Namespace }}
 cluster_token_file: /etc/dorisgo/secret/cluster-token
 in_stateful_set: true
+machine: ${NODE_NAME}
+{{- if include "dorisgo.discoverZones" .root }}
+zone_service: {{ $name }}-{{ .role }}-nodes
+zone_cache_file: /disks/0/zone
+{{- end }}
+{{- if (.root.Values.auditLog).enabled }}
+audit_log_to_stdout: true
+{{- end }}
 {{- if eq .role "fe" }}
 frontends_expected: {{ max 1 .root.Values.fe.replicas }}
 initial_root_password_file: /etc/dorisgo/secret/root-password

@@ -5,17 +5,23 @@ metadata:
   name: {{ $name }}
   labels: {{- include "dorisgo.labels" . | nindent 4 }}
 ---
-# A node that is told to stop looks whether it is wanted back.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ $name }}
   labels: {{- include "dorisgo.labels" . | nindent 4 }}
 rules:
+  # A node that is told to stop looks whether it is wanted back.
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames: [{{ $name }}-fe, {{ $name }}-be]
     verbs: [get]
+  {{- if include "dorisgo.discoverZones" . }}
+  # A node that starts finds its zone here, so the release needs no ClusterRole to read Nodes.
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [list]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

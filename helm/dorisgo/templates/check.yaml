@@ -3,15 +3,19 @@
 {{- $set := printf "%s-%s" (include "dorisgo.name" $) $role }}
 {{- $v := index $.Values $role }}
 {{- with lookup "apps/v1" "StatefulSet" $.Release.Namespace $set }}
-{{- $old := list }}
+{{- $old := list }}{{ $oldAmounts := list }}
 {{- range .spec.volumeClaimTemplates }}
-{{- $old = append $old (printf "%s %s" (dig "spec" "storageClassName" "" .) .spec.resources.requests.storage) }}
+{{- $class := dig "spec" "storageClassName" "" . }}
+{{- $old = append $old (printf "%s %s" $class .spec.resources.requests.storage) }}
+{{- $oldAmounts = append $oldAmounts (list $class (include "dorisgo.bytes" .spec.resources.requests.storage)) }}
 {{- end }}
-{{- $new := list }}
+{{- $new := list }}{{ $newAmounts := list }}
 {{- range ternary (list $v.disk) $v.disks (eq $role "fe") }}
-{{- $new = append $new (printf "%s %s" (default "" .storageClass) .size) }}
+{{- $class := default "" .storageClass }}
+{{- $new = append $new (printf "%s %s" $class .size) }}
+{{- $newAmounts = append $newAmounts (list $class (include "dorisgo.bytes" .size)) }}
 {{- end }}
-{{- if ne (toJson $old) (toJson $new) }}
+{{- if not (deepEqual $oldAmounts $newAmounts) }}
 {{- fail (printf "the disks of %s cannot change in place, from %s to %s. docs/kubernetes.md, section \"Larger or more disks\", says how" $set (toJson $old) (toJson $new)) }}
 {{- end }}
 {{- end }}

@@ -24,6 +24,8 @@ spec:
       args: {{ toJson .args }}
       env:
         - {name: POD_NAME, value: {{ $name }}-{{ .node }}}
+        - name: NODE_NAME
+          valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
         {{- with $v.extraEnv }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

@@ -59,6 +59,11 @@ spec:
         - topologyKey: {{ $key }}
           maxSkew: 1
           whenUnsatisfiable: {{ ternary "DoNotSchedule" "ScheduleAnyway" $must }}
+          {{- if and $must (not (include "dorisgo.fewMachines" (dict "root" $ "role" $role))) }}
+          # Pods share a machine only if there are three, not counting those with taints that keep the pods away.
+          minDomains: 3
+          nodeTaintsPolicy: Honor
+          {{- end }}
           labelSelector:
             matchLabels:
               {{- include "dorisgo.selector" $ | nindent 14 }}
@@ -75,6 +80,8 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: NODE_NAME
+              valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
             # For commands of the tool that are run in this pod.
             - {name: TMPDIR, value: /disks/0}
             {{- if $tls }}
