@@ -16,7 +16,7 @@ import (
 // direct is what the node does for the direct writes that come to its own port.
 func (n *Node) direct() *direct.Node {
 	databases := func(user string) []string { return priv.Of(n.Catalog, user).Seen(n.Catalog.Databases()) }
-	return &direct.Node{Host: n.cfg.Host, Ready: n.ready, Databases: databases, Write: n.WriteDirect, LogIn: func(ctx context.Context, user, password string) error {
+	return &direct.Node{Host: n.cfg.Host, Audit: n.audit, Ready: n.ready, Databases: databases, Write: n.WriteDirect, LogIn: func(ctx context.Context, user, password string) error {
 		return n.Resolver.Authenticate(ctx, user, password, "", priv.Purpose{})
 	}}
 }
@@ -38,6 +38,7 @@ func (n *Node) WriteDirect(ctx context.Context, h *bepb.DirectHead, body io.Read
 		Done:   func(b *record.Batch) { reply = p.Answer(h, b) },
 	})
 	if err != nil {
+		n.audit.Load(direct.Refused(h, err))
 		reply = p.Refuse(h, err)
 	}
 	return reply, nil

@@ -22,7 +22,7 @@ func (n *Node) serveFlight() {
 		return
 	}
 	n.flight = flight.New(flight.Config{
-		Exec: n.executor, Keys: n.cfg.Pool.Self().ScanKeys, Catalog: n.catalogForTickets, TLS: n.cfg.FlightTLS, Logger: n.log,
+		Exec: n.executor, Keys: n.cfg.Pool.Self().ScanKeys, Catalog: n.catalogForTickets, TLS: n.cfg.FlightTLS, Audit: n.audit, Logger: n.log,
 	})
 	n.run("Arrow Flight", func() error { return n.flight.Serve(n.cfg.Flight) })
 }

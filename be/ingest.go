@@ -14,6 +14,7 @@ import (
 	"dorisgo/be/kafka"
 	berpc "dorisgo/be/rpc"
 	"dorisgo/be/write"
+	"dorisgo/internal/audit"
 	"dorisgo/internal/tcp"
 	"dorisgo/load/errlog"
 	"dorisgo/rpc/bepb"
@@ -37,6 +38,7 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 		}
 		n.wg.Go(func() { o.ErrorLogs.Run(n.ctx, time.Hour) })
 	}
+	n.audit = audit.EventsOf(cfg.Audit, func(user string) bool { return n.Catalog.User(user) != nil })
 	n.Resolver = &write.Resolver{Catalog: n.Catalog, Sink: n.Sink, Self: cfg.Pool.Self()}
 	n.Writer = write.NewWriter(write.Options{
 		BackendID: n.ID, Tables: n.Resolver, Groups: n.Groups, Sink: n.Sink, HasKeys: peers.HasKeys, MaxRowBytes: cfg.MaxRowBytes,
@@ -54,6 +56,7 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 	o.Compile, o.OpenParquet = n.Expressions.Compile, n.Expressions.OpenParquet
 	o.ErrorURL = behttp.ErrorURL(net.JoinHostPort(cfg.Host, strconv.Itoa(tcp.Port(cfg.HTTP))), cfg.HTTPS)
 	o.Finished = func(r *ingest.Result) {
+		n.audit.Load(r.Audited())
 		n.loads.Count(r.DB, r.Table, r.Start, r.Counts.Loaded, r.Stored())
 		if (cfg.RecordLoads == nil || cfg.RecordLoads()) && (!r.OnlyForErrorLog || r.ErrorURL != "") {
 			n.History.Add(r)
@@ -72,7 +75,7 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 func (n *Node) Handler(o behttp.Options) http.Handler {
 	o.Pipeline, o.ErrorLogs, o.Accounts, o.FinishTwoPhase = n.Pipeline, n.History.ErrorLogs, n.Resolver, n.Sink.FinishTwoPhase
 	o.IsBackend, o.Orphans, o.Health, o.Metrics, o.Logger = n.Catalog.Serves, &n.orphans, n.Health, n.Metrics.Handler(), n.log
-	o.Host, o.S3, o.Direct = n.cfg.Host, n.s3, n.direct()
+	o.Host, o.S3, o.Direct, o.Audit = n.cfg.Host, n.s3, n.direct(), n.audit
 	server := behttp.New(o)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		n.requests.Enter() // never closed

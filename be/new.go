@@ -22,6 +22,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
 	"dorisgo/groupcommit/wal"
+	"dorisgo/internal/audit"
 	"dorisgo/internal/machine"
 	"dorisgo/internal/profiles"
 	"dorisgo/internal/trust"
@@ -49,8 +50,10 @@ type Place struct {
 	Pool   *peer.Pool
 	// AcceptLoss are UUIDs of directories whose loss is accepted.
 	AcceptLoss []string
-	Version    string
-	Logger     *slog.Logger
+	// Audit takes loads and failed logins, if it is an audit.Log; it may be nil.
+	Audit   audit.Recorder
+	Version string
+	Logger  *slog.Logger
 }
 
 // New starts a backend by its configuration; see Start.

@@ -37,6 +37,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
 	"dorisgo/groupcommit/wal"
+	"dorisgo/internal/audit"
 	"dorisgo/internal/egress"
 	"dorisgo/internal/health"
 	"dorisgo/internal/retry"
@@ -141,6 +142,7 @@ type Node struct {
 	// Expressions evaluates the expressions of loads.
 	Expressions *exec.Expressions
 
+	audit        *audit.Events
 	queries      *duck.DB
 	oldFiles     oldFiles
 	exporter     *export.Exporter

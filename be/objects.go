@@ -15,7 +15,7 @@ import (
 func (n *Node) offerObjects(pinned s3serve.Store) http.Handler {
 	own := ownObjects{s3serve.BackendNode(n.ID), pinned}
 	s3serve.Offer(n.rpc, own)
-	server := s3serve.New(s3serve.Options{Store: own, Catalog: keyCatalog{n.Catalog, n.Resolver}, Secrets: n.cfg.Pool.Self().TicketKeys, Logger: n.log})
+	server := s3serve.New(s3serve.Options{Store: own, Catalog: keyCatalog{n.Catalog, n.Resolver}, Secrets: n.cfg.Pool.Self().TicketKeys, Refused: n.audit.Login, Logger: n.log})
 	n.Metrics.Registry().MustRegister(server)
 	return server
 }

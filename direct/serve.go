@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/audit"
 	"dorisgo/internal/route"
 	"dorisgo/load/record"
 	"dorisgo/meta/priv"
@@ -29,6 +30,8 @@ const (
 type Node struct {
 	// Host is the name that it advertises.
 	Host string
+	// Audit may be nil.
+	Audit *audit.Events
 	// LogIn checks a password.
 	LogIn func(ctx context.Context, user, password string) error
 	// Ready says why it should get no requests, if so.
@@ -62,10 +65,15 @@ func (rt *Route) Handler(n *Node) http.HandlerFunc {
 		}
 		if !open {
 			h.User, err = n.logIn(ctx, r)
+			n.Audit.HTTPLogin("http", r, h.User, err)
 		}
+		writes := err == nil && rt.describe != nil
 		err = cmp.Or(err, wrong)
 		if err == nil {
 			reply, err = rt.serve(ctx, n, r, h, body)
+		}
+		if err != nil && writes {
+			n.Audit.Load(Refused(h, err))
 		}
 		if err != nil {
 			reply = rt.protocol.Refuse(h, err)
@@ -102,11 +110,11 @@ func (n *Node) logIn(ctx context.Context, r *http.Request) (user string, err err
 	switch {
 	case r.Header.Get("Origin") != "":
 		// Any web site could have its visitors' browsers post to 127.0.0.1, where root often has no password.
-		return "", doriserr.New(doriserr.NoPrivilege, "browsers may not write to this path: leave out the header Origin")
+		return user, doriserr.New(doriserr.NoPrivilege, "browsers may not write to this path: leave out the header Origin")
 	case user == "":
 		return "", doriserr.New(doriserr.AccessDenied, "log in with Basic authentication, or with the token user:password")
 	case route.Rebound(r, password, n.Host):
-		return "", doriserr.New(doriserr.AccessDenied, route.ForeignName)
+		return user, doriserr.New(doriserr.AccessDenied, route.ForeignName)
 	}
 	return user, n.LogIn(ctx, user, password)
 }
@@ -132,6 +140,11 @@ func credentials(r *http.Request) (user, password string) {
 // Refuse answers a request that has failed as a whole.
 func (p *Protocol) Refuse(h *bepb.DirectHead, err error) *bepb.DirectReply {
 	return p.failure(h, statusOf(err), valid(err.Error()))
+}
+
+// Refused describes such a request for the audit log.
+func Refused(h *bepb.DirectHead, err error) audit.Load {
+	return audit.Load{Module: audit.StreamLoad, Via: h.Protocol, Client: h.Client, User: h.User, DB: h.Db, Status: "Fail", Err: err}
 }
 
 // statusOf is 503, which makes the clients of every protocol retry, unless the fault is surely the request's.

@@ -15,7 +15,7 @@ func (n *Node) newFlight() *flight.Server {
 		Sessions: n.MySQL, MaxConnections: n.cfg.Protocol.MaxConnections, TLS: n.cfg.Protocol.TLS,
 		Authenticate: n.logIn, User: n.currentUser,
 		Relay: n.dispatch.Relay, RedirectPolicy: n.cfg.RedirectPolicy,
-		Show: n.show, Version: n.cfg.Version, Logger: n.log,
+		Show: n.show, Version: n.cfg.Version, Audit: n.audit, Logger: n.log,
 	})
 }
 

@@ -56,7 +56,7 @@ type Place struct {
 	NewCluster  bool
 	// ConfFile is the file that the configuration came from, for the commands that errors name; it may be empty.
 	ConfFile string
-	// Audit takes the statements of clients; it may be nil.
+	// Audit takes the statements of clients and, if it is an audit.Log, their failed logins; it may be nil.
 	Audit   exec.Auditor
 	Version string
 	Logger  *slog.Logger
@@ -181,7 +181,7 @@ func newHTTP(c *conf.FE, log *slog.Logger) func(*Node) (http.Handler, error) {
 	return func(n *Node) (http.Handler, error) {
 		o := fehttp.Options{
 			Frontend: n.HTTPFrontend(), Sessions: n.MySQL, Host: n.cfg.Host, HTTPSPort: tcp.Port(n.cfg.HTTPS),
-			Direct: n.Direct(), Metrics: n.Metrics(), Profiles: profiles.Handler(c.Profiles.Get()), Logger: log,
+			Direct: n.Direct(), Audit: n.audit, Metrics: n.Metrics(), Profiles: profiles.Handler(c.Profiles.Get()), Logger: log,
 		}
 		// Where every MySQL client needs a certificate, SQL on this port would be a way around it.
 		needsCert := c.RequireTLS.Get() && c.ForceCert.Get()

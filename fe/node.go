@@ -34,6 +34,7 @@ import (
 	"dorisgo/fe/show"
 	"dorisgo/fe/tabletsched"
 	"dorisgo/fe/wallclock"
+	"dorisgo/internal/audit"
 	"dorisgo/internal/autoid"
 	"dorisgo/internal/health"
 	"dorisgo/internal/machine"
@@ -104,6 +105,7 @@ type Node struct {
 	Flight   *flight.Server
 	Backends *backends.Backends
 
+	audit        *audit.Events
 	catalog      *access.Catalog
 	facts        *cluster.Facts
 	dispatch     *dispatch.Dispatcher
@@ -154,6 +156,7 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 		cfg.DeadAfter = 5 * time.Second
 	}
 	n := &Node{cfg: cfg, log: cfg.Logger, failed: make(chan error, 1), front: health.New()}
+	n.audit = audit.EventsOf(cfg.Audit, func(user string) bool { return keyCatalog{n.Raft}.User(user) != nil })
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	ctx, n.abortStart = context.WithCancelCause(ctx)
 	defer n.abortStart(nil)
@@ -323,6 +326,7 @@ func (n *Node) wire(members *member.Members) {
 	})
 	cfg.Protocol.Number, cfg.Protocol.Version = n.number, n.catalog.Version
 	n.readiness = &readiness{leaderless: n.Raft.Leaderless, waits: n.waits}
+	cfg.Protocol.Audit = n.audit
 	n.MySQL = mysql.New(loginGate{n.Exec, n.readiness}, cfg.Protocol)
 	n.facts.Processes = n.MySQL
 	n.autoTables = autotable.New(n.Raft.View, n.changer.Change, n.MySQL, func() autotable.Limits { return cfg.Limits().Auto })

@@ -21,7 +21,7 @@ type objects struct {
 
 func newObjects(n *Node) *objects {
 	o := &objects{n: n}
-	o.server = s3serve.New(s3serve.Options{Store: o, Catalog: keyCatalog{n.Raft}, Secrets: n.cfg.Pool.Self().TicketKeys, Logger: n.log})
+	o.server = s3serve.New(s3serve.Options{Store: o, Catalog: keyCatalog{n.Raft}, Secrets: n.cfg.Pool.Self().TicketKeys, Refused: n.audit.Login, Logger: n.log})
 	s3serve.Offer(n.grpc, &o.own)
 	return o
 }

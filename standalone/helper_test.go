@@ -30,11 +30,14 @@ const noFaults = "max_backend_heartbeat_failure_tolerance_count=1000"
 
 // serve starts a server with the table d.t, whose key is its first column. Its groups are
 // sealed by size, so that a slow machine makes the same ones.
-func serve(t testing.TB, columns int, keys, properties string) (*Standalone, *bench.Table) {
+func serve(t testing.TB, columns int, keys, properties string, tunes ...func(*Config)) (*Standalone, *bench.Table) {
 	cfg := Config{DataDir: t.TempDir(), FE: conf.DefaultFE(), BE: conf.DefaultBE(), Host: "127.0.0.1", Logger: slog.New(slog.DiscardHandler)}
 	for _, load := range []func(conf.Source) ([]string, error){cfg.FE.Load, cfg.BE.Load} {
 		_, err := load(conf.Source{Sets: append(Dirs(cfg.DataDir), noFaults, "default_replication_num=1"), Shared: true})
 		must(t, err)
+	}
+	for _, tune := range tunes {
+		tune(&cfg)
 	}
 	s, err := Start(t.Context(), cfg)
 	must(t, err)

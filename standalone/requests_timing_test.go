@@ -46,14 +46,34 @@ func BenchmarkStreamLoad(b *testing.B) {
 	for _, rows := range []int{1, 85, 8500} {
 		b.Run(fmt.Sprintf("rows=%d", rows), func(b *testing.B) {
 			s, table := serve(b, 5, "DUPLICATE", "")
-			var body bytes.Buffer
-			must(b, bench.NewGenerator(table, 1).WriteJSON(&body, rows))
-			request := fmt.Appendf(nil, "PUT /api/d/t/_stream_load HTTP/1.1\r\nHost: localhost\r\nAuthorization: Basic cm9vdDo=\r\n"+
-				"group_commit: async_mode\r\nformat: json\r\nread_json_by_line: true\r\nContent-Length: %d\r\n\r\n%s", body.Len(), &body)
-			measure(b, rows, func() func(int) error {
-				c := dial(b, s.Ports.BEHTTP)
-				return func(int) error { return c.load(request) }
+			measureStreamLoads(b, s, table, rows)
+		})
+	}
+}
+
+func measureStreamLoads(b *testing.B, s *Standalone, table *bench.Table, rows int) {
+	var body bytes.Buffer
+	must(b, bench.NewGenerator(table, 1).WriteJSON(&body, rows))
+	request := fmt.Appendf(nil, "PUT /api/d/t/_stream_load HTTP/1.1\r\nHost: localhost\r\nAuthorization: Basic cm9vdDo=\r\n"+
+		"group_commit: async_mode\r\nformat: json\r\nread_json_by_line: true\r\nContent-Length: %d\r\n\r\n%s", body.Len(), &body)
+	measure(b, rows, func() func(int) error {
+		c := dial(b, s.Ports.BEHTTP)
+		return func(int) error { return c.load(request) }
+	})
+}
+
+// BenchmarkAudit sends Stream Loads of one row in async_mode: without an audit log, with the default rate of lines, and with a line for each load.
+func BenchmarkAudit(b *testing.B) {
+	for _, rate := range []int{0, 100, 1_000_000} {
+		b.Run(fmt.Sprintf("lines_per_second=%d", rate), func(b *testing.B) {
+			s, table := serve(b, 5, "DUPLICATE", "", func(c *Config) {
+				if rate > 0 {
+					log, _ := auditFile(b, rate)
+					b.Cleanup(func() { must(b, log.Close()) })
+					c.Audit = log
+				}
 			})
+			measureStreamLoads(b, s, table, 1)
 		})
 	}
 }

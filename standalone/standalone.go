@@ -144,7 +144,7 @@ func Start(ctx context.Context, cfg Config) (_ *Standalone, err error) {
 	beStart, started := s.whileFERuns(ctx)
 	s.BE, err = be.New(beStart, cfg.BE, be.Place{
 		Host: cfg.Host, HeartbeatPort: beBeat, RPC: beListener, RPCPort: beRPC, HTTP: beHTTP,
-		Leader: peer.NewLeader(bePool, []string{addr(feRPC)}), Pool: bePool, AcceptLoss: cfg.AcceptLoss, Version: cfg.Version, Logger: cfg.Logger.With("node", "be"),
+		Leader: peer.NewLeader(bePool, []string{addr(feRPC)}), Pool: bePool, AcceptLoss: cfg.AcceptLoss, Audit: cfg.Audit, Version: cfg.Version, Logger: cfg.Logger.With("node", "be"),
 	})
 	if failed := started(); failed != nil {
 		return nil, failed

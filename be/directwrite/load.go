@@ -10,6 +10,7 @@ import (
 	"dorisgo/be/sink"
 	"dorisgo/be/write"
 	"dorisgo/doriserr"
+	"dorisgo/internal/audit"
 	"dorisgo/load/record"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
@@ -51,6 +52,7 @@ func (p *tablePart) open(mode meta.CommitMode) (*partSource, error) {
 	d := &partSource{fieldFiller: fieldFiller{tablePart: p}, options: ingest.Options{Mode: mode.String(), Ratio: 1, RatioSet: true, Urgent: true, SkipEmpty: true}}
 	err := p.s.pipeline.Open(&d.load, ingest.Request{
 		DB: p.head.Db, Table: p.table.Name, User: ingest.User{Name: p.head.User}, ClientAddr: p.head.Client,
+		Protocol:   ingest.Protocol{Module: audit.StreamLoad, Via: p.head.Protocol},
 		Authorized: true, Length: max(p.table.Bytes, 1), Options: &d.options, // bind has checked the privilege
 		DeadlineHint: ", which is a minute for a direct write", // package direct sets that deadline
 	})

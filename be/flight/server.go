@@ -30,6 +30,7 @@ import (
 
 	"dorisgo/block/arrow"
 	"dorisgo/doriserr"
+	"dorisgo/internal/audit"
 	"dorisgo/internal/share"
 	"dorisgo/query/exec"
 	"dorisgo/query/plan"
@@ -54,7 +55,9 @@ type Config struct {
 	// Catalog returns the catalog, as current as possible.
 	Catalog func(context.Context) scan.Catalog
 	// TLS is nil for none.
-	TLS    *tls.Config
+	TLS *tls.Config
+	// Audit may be nil.
+	Audit  *audit.Events
 	Logger *slog.Logger
 }
 
@@ -131,7 +134,9 @@ var errNoStatements = status.Error(codes.Unimplemented, "this is a backend, whic
 func (s *service) DoGet(ticket *flight.Ticket, stream flight.FlightService_DoGetServer) error {
 	statement, err := flightsql.GetStatementQueryTicket(ticket)
 	if err != nil {
-		return status.Error(codes.InvalidArgument, "Malformed ticket: not a Flight SQL statement ticket")
+		const malformed = "Malformed ticket: not a Flight SQL statement ticket"
+		s.cfg.Audit.Login("flight", remoteHost(stream.Context()), "", errors.New(malformed))
+		return status.Error(codes.InvalidArgument, malformed)
 	}
 	if err := s.send(stream, statement.GetStatementHandle()); err != nil {
 		return outside.Status(outside.Code(err), err.Error())
@@ -144,9 +149,11 @@ func (s *service) send(stream flight.FlightService_DoGetServer, handle []byte) (
 	ctx := stream.Context()
 	t, err := scan.Open(s.cfg.Keys(), handle, time.Now())
 	if err != nil {
+		s.cfg.Audit.Login("flight", remoteHost(ctx), "", err)
 		return err
 	}
 	if err := t.Check(s.cfg.Catalog(ctx), remoteHost(ctx)); err != nil {
+		s.cfg.Audit.Login("flight", remoteHost(ctx), t.Query.User, err)
 		return err
 	}
 	return t.Send(ctx, s.slots, stream, func(ctx context.Context, w *arrow.Writer) error {

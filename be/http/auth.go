@@ -24,7 +24,9 @@ type Accounts interface {
 var errNoLogin error = doriserr.New(doriserr.AccessDenied, "no valid Basic authorization; curl sends it to a backend only with --location-trusted")
 
 // authenticate checks the token header, or else Basic authentication. A user's "@cluster" is dropped.
-func (s *Server) authenticate(r *http.Request, p priv.Purpose) (ingest.User, error) {
+func (s *Server) authenticate(r *http.Request, p priv.Purpose) (_ ingest.User, err error) {
+	var name string
+	defer func() { s.o.Audit.HTTPLogin("http", r, name, err) }()
 	if token := r.Header.Get("Token"); token != "" {
 		return ingest.User{Cluster: true}, s.o.Accounts.Authenticate(r.Context(), "", "", token, p)
 	}

@@ -6,8 +6,6 @@ import (
 	"net/http"
 	"sync"
 	"time"
-
-	"dorisgo/meta/priv"
 )
 
 const (
@@ -27,8 +25,6 @@ type upload struct {
 	// length is -1 for a chunked body.
 	length                   int64
 	loggedIn, started, ended bool
-	// purpose is what the request's ticket, if it has one, must be good for.
-	purpose priv.Purpose
 }
 
 func (u *upload) Read(p []byte) (int, error) {
@@ -62,9 +58,7 @@ func (s *Server) answer(u *upload, status int, reply []byte) {
 	writeJSON(u.w, status, reply)
 	most := int64(drainBytes)
 	if !u.loggedIn {
-		if _, err := s.authenticate(u.r, u.purpose); err != nil {
-			most = anonymousDrain
-		}
+		most = anonymousDrain
 	}
 	if duplex && rc.Flush() == nil {
 		u.drain(most, drainTime, s.drainIdle)

@@ -9,6 +9,7 @@ import (
 	"dorisgo/be/ingest"
 	"dorisgo/be/sink"
 	"dorisgo/direct"
+	"dorisgo/internal/audit"
 	"dorisgo/load/errlog"
 	"dorisgo/meta/txn"
 )
@@ -30,7 +31,9 @@ type Options struct {
 	Health func() (ready, stopping bool)
 	// ErrorLogBytes is load_error_log_limit_bytes.
 	ErrorLogBytes func() int64
-	Logger        *slog.Logger
+	// Audit may be nil.
+	Audit  *audit.Events
+	Logger *slog.Logger
 
 	// Each of these may be nil: then its routes are Not Found.
 	ErrorLogs         *errlog.Store
@@ -64,4 +67,10 @@ func New(o Options) *Server {
 }
 
 // ServeHTTP implements http.Handler.
-func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.mux.ServeHTTP(w, r) }
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if h := direct.Unsupported(r); h != nil {
+		h.ServeHTTP(w, r)
+		return
+	}
+	s.mux.ServeHTTP(w, r)
+}

@@ -1,12 +1,12 @@
 package behttp
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"net/http"
 	"net/textproto"
 
-	"dorisgo/be/ingest"
 	"dorisgo/be/streamload"
 	"dorisgo/doriserr"
 	"dorisgo/internal/buffer"
@@ -41,23 +41,27 @@ func (s *Server) serveLoad(w http.ResponseWriter, r *http.Request, d streamload.
 	}
 	body, status := &upload{w: w, r: r, length: d.Length}, http.StatusOK
 	load, err := streamload.Open(s.o.Pipeline, d)
-	body.purpose = load.Purpose()
 	if err == nil && route.Unframed(r) {
 		w.Header().Set("Connection", "close") // what follows is not a request
 		err = invalid("%s, please set content_length or transfer-encoding=chunked", route.NoLength)
 	}
-	if err == nil {
-		var user ingest.User
-		if user, err = s.authenticate(r, body.purpose); err == nil {
-			body.loggedIn = true
-			err = load.Run(r.Context(), user, body)
-		} else if doriserr.Is(err, doriserr.AccessDenied) {
-			status = challenge(w)
-		}
+	user, loginErr := s.authenticate(r, load.Purpose())
+	body.loggedIn = loginErr == nil
+	refused := err != nil && body.loggedIn
+	if err == nil && body.loggedIn {
+		err = load.Run(r.Context(), user, body)
+	} else if err == nil && doriserr.Is(loginErr, doriserr.AccessDenied) {
+		status = challenge(w)
+	}
+	result := load.Finish(cmp.Or(err, loginErr))
+	if refused { // the pipeline reports only the loads whose user it knows
+		line := result.Audited()
+		line.User = user.Name
+		s.o.Audit.Load(line)
 	}
 	reply := buffer.Get(replyBytes)
 	defer reply.Release()
-	s.answer(body, status, AppendAnswer(reply.B, load.Finish(err)))
+	s.answer(body, status, AppendAnswer(reply.B, result))
 }
 
 func invalid(format string, args ...any) error {

@@ -12,6 +12,7 @@ import (
 	"dorisgo/be/ingest"
 	"dorisgo/be/sink"
 	"dorisgo/doriserr"
+	"dorisgo/internal/audit"
 	"dorisgo/meta/priv"
 )
 
@@ -32,12 +33,17 @@ func (s *Server) twoPhase(w http.ResponseWriter, r *http.Request) {
 		twoPhaseReply(w, http.StatusOK, doriserr.KindOf(err).LoadCode(), err.Error())
 		return
 	}
+	start := time.Now()
 	ctx, cancel := context.WithTimeout(r.Context(), twoPhaseTime)
 	defer cancel()
 	if err = s.authorize(r, user, f.DB); err == nil {
 		f.Who = who(r, user)
 		_, err = s.o.FinishTwoPhase(ctx, *f)
 	}
+	s.o.Audit.Load(audit.Load{
+		Module: audit.StreamLoad, Via: "stream_load_2pc", Client: r.RemoteAddr, User: user.Name, DB: f.DB, Table: r.PathValue("table"),
+		Label: f.Label, TxnID: f.TxnID, Status: operation(f), Elapsed: time.Since(start), Err: err,
+	})
 	if err != nil {
 		status, msg := twoPhaseError(err, f)
 		twoPhaseReply(w, http.StatusOK, status, msg)

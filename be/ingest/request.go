@@ -71,10 +71,15 @@ type User struct {
 // LoadRule says who may load into a table. All protocols share the rule that package priv lists for this route.
 var LoadRule = priv.For("BE PUT /api/{db}/{table}/_stream_load")
 
+// Protocol has the names of a way to load, as audit.Load takes them.
+type Protocol struct{ Module, Via string }
+
 // Request says who loads into which table, and how.
 type Request struct {
 	DB, Table string
 	User      User
+	// Protocol says how the load came.
+	Protocol Protocol
 	// Rule, unless it is nil, replaces LoadRule. Authorized says that the caller has checked the privilege.
 	Rule       *priv.Rule
 	Authorized bool

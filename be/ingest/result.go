@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/audit"
 	"dorisgo/load"
 	"dorisgo/meta/txn"
 )
@@ -26,6 +27,7 @@ type Result struct {
 	DB, Table string
 	// User is empty for the cluster token.
 	User, ClientAddr string
+	Protocol         Protocol
 
 	// TxnID and Label are the load's, or its group's. TxnID is 0 if no transaction was begun.
 	TxnID                 int64
@@ -54,6 +56,18 @@ type Result struct {
 
 // Stored reports whether the client is told that its rows are stored.
 func (r *Result) Stored() bool { return r.Status == StatusSuccess || r.Status == StatusPublishTimeout }
+
+// Audited describes the load for the audit log.
+func (r *Result) Audited() audit.Load {
+	status := r.Status
+	if r.TwoPhase && r.Stored() {
+		status = "Precommitted"
+	}
+	return audit.Load{
+		Module: r.Protocol.Module, Via: r.Protocol.Via, Client: r.ClientAddr, User: r.User, DB: r.DB, Table: r.Table, Label: r.Label, Status: status,
+		TxnID: r.TxnID, Rows: r.Counts.Loaded, Filtered: r.Counts.Filtered, Elapsed: r.LoadTime, Err: r.Err,
+	}
+}
 
 // publishTimedOut marks a load that is committed and not yet visible.
 func (r *Result) publishTimedOut() {

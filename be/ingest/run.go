@@ -22,7 +22,7 @@ import (
 // Open starts the load l, which must be zero. The caller must call Finish, also after an error.
 func (p *Pipeline) Open(l *Load, r Request) error {
 	l.p, l.Request = p, r
-	l.Limits, l.Result = p.Limits(), Result{Status: StatusSuccess, Message: "OK", Start: time.Now()}
+	l.Limits, l.Result = p.Limits(), Result{Protocol: r.Protocol, Status: StatusSuccess, Message: "OK", Start: time.Now()}
 	rand.Read(l.id[:])
 	p.m.requests.Inc()
 	open := p.open.Add(1)

@@ -16,6 +16,7 @@ import (
 	"dorisgo/be/sink"
 	"dorisgo/be/write"
 	"dorisgo/doriserr"
+	"dorisgo/internal/audit"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
@@ -187,6 +188,7 @@ func (t *task) load(ctx context.Context) error {
 // loadBatch runs the load of one batch.
 func (t *task) loadBatch(ctx context.Context, r ingest.Request, src *batchSource) *ingest.Result {
 	var l ingest.Load
+	r.Protocol = ingest.Protocol{Module: audit.OtherLoad, Via: "routine_load"}
 	err := cmp.Or(t.s.Pipeline.Open(&l, r), src.parse(t.s.Pipeline.Limits()))
 	if t.rows > 0 {
 		l.NoRowWarning = "" // source_table has matched before, so a batch about other tables does not suggest a typo

@@ -14,6 +14,7 @@ import (
 
 	"dorisgo/be/ingest"
 	"dorisgo/be/write"
+	"dorisgo/internal/audit"
 	"dorisgo/load"
 	"dorisgo/load/arrow"
 	"dorisgo/load/csv"
@@ -34,6 +35,12 @@ const (
 	// LoadData comes from a LOAD DATA statement, and reads CSV by MySQL's rules.
 	LoadData
 )
+
+var protocols = [...]ingest.Protocol{
+	StreamLoad: {Module: audit.StreamLoad, Via: "stream_load"},
+	HTTPStream: {Module: audit.StreamLoad, Via: "http_stream"},
+	LoadData:   {Module: audit.OtherLoad, Via: "load_data"},
+}
 
 var httpStreamRule = priv.For("BE PUT /api/_http_stream")
 
@@ -69,7 +76,9 @@ type Load struct {
 func Open(p *ingest.Pipeline, r Request) (*Load, error) {
 	l := &Load{p: p, kind: r.Kind, header: r.Header, cache: r.Cache, setup: r.Cache.take()}
 	s := &l.settings
-	err := p.Open(&l.load, ingest.Request{DB: r.DB, Table: r.Table, Length: r.Length, ClientAddr: r.ClientAddr, Host: r.Host, Options: &s.Options})
+	err := p.Open(&l.load, ingest.Request{
+		DB: r.DB, Table: r.Table, Protocol: protocols[r.Kind], Length: r.Length, ClientAddr: r.ClientAddr, Host: r.Host, Options: &s.Options,
+	})
 	if r.Kind != LoadData {
 		l.load.TimeoutHint = ", see header timeout"
 	}

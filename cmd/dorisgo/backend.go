@@ -84,9 +84,14 @@ func runBE(cmd *cobra.Command, src conf.Source, accept []string) error {
 	if c.Frontends.Get() == "" {
 		leader.Find = finder(g.Members, pool.Self(), log)
 	}
+	auditor, closeAudit, err := openAudit(beLogKeys(c), log)
+	if err != nil {
+		return err
+	}
+	defer logClose(log, "the audit log", closeAudit)
 	n, err := be.New(ctx, c, be.Place{
 		Host: peers.host, HeartbeatPort: c.HeartbeatPort.Int(), RPC: rpc, RPCPort: tcp.Port(rpc), HTTP: limited(web), Flight: limited(flight),
-		Leader: leader, Pool: pool, AcceptLoss: accept, Version: version.Version, Logger: log,
+		Leader: leader, Pool: pool, AcceptLoss: accept, Audit: auditor, Version: version.Version, Logger: log,
 	})
 	if err != nil {
 		return startError(ctx, log, err)

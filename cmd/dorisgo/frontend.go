@@ -83,7 +83,7 @@ func runFE(cmd *cobra.Command, src conf.Source, newCluster bool) (err error) {
 	if len(seeds) > 0 {
 		listenFirst = listenToGossip
 	}
-	auditor, closeAudit, err := openAudit(c)
+	auditor, closeAudit, err := openAudit(feLogKeys(c), log)
 	if err != nil {
 		return err
 	}

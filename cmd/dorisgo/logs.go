@@ -13,8 +13,7 @@ import (
 	"gopkg.in/natefinch/lumberjack.v2"
 
 	"dorisgo/conf"
-	"dorisgo/fe/audit"
-	"dorisgo/fe/exec"
+	"dorisgo/internal/audit"
 )
 
 // logFile is a log that begins again at a size, and that a tool such as
@@ -70,14 +69,18 @@ func (l *logFile) Close() error {
 type logKeys struct {
 	level, format, file *conf.Text
 	sizeMB, keep        *conf.Int
+
+	auditFile            *conf.Text
+	auditOut             *conf.Bool
+	auditKeep, auditRate *conf.Int
 }
 
 func feLogKeys(c *conf.FE) logKeys {
-	return logKeys{&c.LogLevel, &c.LogFormat, &c.LogFile, &c.LogSizeMB, &c.LogNum}
+	return logKeys{&c.LogLevel, &c.LogFormat, &c.LogFile, &c.LogSizeMB, &c.LogNum, &c.AuditFile, &c.AuditOut, &c.AuditNum, &c.AuditRate}
 }
 
 func beLogKeys(c *conf.BE) logKeys {
-	return logKeys{&c.LogLevel, &c.LogFormat, &c.LogFile, &c.LogSizeMB, &c.LogNum}
+	return logKeys{&c.LogLevel, &c.LogFormat, &c.LogFile, &c.LogSizeMB, &c.LogNum, &c.AuditFile, &c.AuditOut, &c.AuditNum, &c.AuditRate}
 }
 
 // newLogger makes a node's logger.
@@ -100,17 +103,49 @@ func newLogger(k logKeys) (*slog.Logger, func() error, error) {
 }
 
 // openAudit opens the audit log, nil if there is none.
-func openAudit(c *conf.FE) (exec.Auditor, func() error, error) {
-	path := c.AuditFile.Get()
-	if path == "" {
+func openAudit(k logKeys, log *slog.Logger) (audit.Recorder, func() error, error) {
+	var out auditOutput
+	if path := k.auditFile.Get(); path != "" {
+		f, err := openLogFile(path, 0o640, k.sizeMB.Int(), k.auditKeep.Int())
+		if err != nil {
+			return nil, nil, err
+		}
+		out.file = f
+	}
+	if k.auditOut.Get() {
+		signal.Ignore(syscall.SIGPIPE) // or else the node would end with the reader of its output
+		out.stdout = true
+	}
+	if out == (auditOutput{}) {
 		return nil, func() error { return nil }, nil
 	}
-	f, err := openLogFile(path, 0o640, c.LogSizeMB.Int(), c.AuditNum.Int())
-	if err != nil {
-		return nil, nil, err
-	}
-	l := audit.New(f)
+	l := audit.New(out, k.auditRate.Int(), log)
 	return l, l.Close, nil
+}
+
+// auditOutput writes to a file, to standard output, or to both. If one of the two fails, the other still gets the lines.
+type auditOutput struct {
+	file   *logFile
+	stdout bool
+}
+
+func (o auditOutput) Write(lines []byte) (n int, err error) {
+	n = len(lines)
+	if o.file != nil {
+		n, err = o.file.Write(lines)
+	}
+	if o.stdout {
+		printed, printErr := os.Stdout.Write(lines)
+		n, err = min(n, printed), errors.Join(err, printErr)
+	}
+	return n, err
+}
+
+func (o auditOutput) Close() error {
+	if o.file == nil {
+		return nil
+	}
+	return o.file.Close()
 }
 
 // logLevel follows sys_log_level, which may change at run time.

@@ -112,7 +112,7 @@ func runStandalone(cmd *cobra.Command, f *standaloneFlags) error {
 		return err
 	}
 	defer closeLog()
-	auditor, closeAudit, err := openAudit(fc)
+	auditor, closeAudit, err := openAudit(feLogKeys(fc), log)
 	if err != nil {
 		return err
 	}

@@ -68,8 +68,14 @@ func header(ctx context.Context, name string) string {
 }
 
 // identify checks the transport and the credentials of a call.
-func (s *Server) identify(ctx context.Context) (*caller, error) {
+func (s *Server) identify(ctx context.Context) (_ *caller, err error) {
 	from, _ := peer.FromContext(ctx)
+	var claimed string
+	defer func() {
+		if err != nil && header(ctx, "authorization") != "" {
+			s.opt.Audit.Login("flight", from.Addr.String(), claimed, err)
+		}
+	}()
 	who := &caller{srv: s, remote: from.Addr, link: ctx.Value(linkKey{}).(*link)}
 	_, who.encrypted = from.AuthInfo.(credentials.TLSInfo)
 	if err := s.opt.Sessions.CheckTransport(who.encrypted); err != nil {
@@ -81,6 +87,7 @@ func (s *Server) identify(ctx context.Context) (*caller, error) {
 		if who.bearer = s.find(secret, who.link); who.bearer == nil {
 			return nil, errEnded
 		}
+		claimed = who.bearer.user
 		u, err := s.opt.User(ctx, who.bearer.user)
 		if err != nil {
 			return nil, err
@@ -98,6 +105,7 @@ func (s *Server) identify(ctx context.Context) (*caller, error) {
 		if err != nil || !found {
 			return nil, errNoLogin
 		}
+		claimed = user
 		u, err := s.opt.Authenticate(ctx, user, password)
 		if err != nil {
 			if doriserr.Is(err, doriserr.AccessDenied) {

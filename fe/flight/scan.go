@@ -11,6 +11,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/flight/flightsql"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"dorisgo/doriserr"
 	"dorisgo/fe/result"
 	"dorisgo/meta"
 )
@@ -101,5 +102,9 @@ func (s *Server) relay(handle []byte, stream flight.FlightService_DoGetServer) e
 		ctx, done = n.local.Beside(ctx, "sending a part of a scan")
 		defer done()
 	}
-	return s.opt.Relay(ctx, handle, hostOf(who.remote.String()), s.relays, stream)
+	err := s.opt.Relay(ctx, handle, hostOf(who.remote.String()), s.relays, stream)
+	if doriserr.Is(err, doriserr.NoPrivilege) {
+		s.opt.Audit.Login("flight", who.remote.String(), who.user, err)
+	}
+	return err
 }

@@ -23,6 +23,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/show"
+	"dorisgo/internal/audit"
 	"dorisgo/internal/retry"
 	"dorisgo/internal/share"
 	"dorisgo/meta"
@@ -61,7 +62,9 @@ type Options struct {
 	// Show lists what a user sees of the catalog.
 	Show    *show.Server
 	Version string
-	Logger  *slog.Logger
+	// Audit may be nil.
+	Audit  *audit.Events
+	Logger *slog.Logger
 }
 
 // Server serves Arrow Flight SQL. It is safe for concurrent use.

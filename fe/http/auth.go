@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/audit"
 	"dorisgo/internal/route"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
@@ -15,6 +16,8 @@ import (
 
 // needLogin is the data of a reply to a request without a login.
 const needLogin = "Need auth information."
+
+var errBadToken = doriserr.New(doriserr.AccessDenied, "Invalid token: it is not this cluster's")
 
 // loggedIn is the key of the user whom AnswerFor vouches for.
 type loggedIn struct{}
@@ -30,6 +33,15 @@ func (s *Server) AnswerFor(user string, r *http.Request) *http.Response {
 // login authenticates a request and returns its user, empty for the cluster
 // token, which may do everything. No secret is ever logged.
 func (s *Server) login(r *http.Request) (user string, err error) {
+	user, err = s.checkLogin(r)
+	if err != nil {
+		s.o.Audit.HTTPLogin("http", r, credentials(r).User, err)
+	}
+	return user, err
+}
+
+// checkLogin is login without a line in the audit log.
+func (s *Server) checkLogin(r *http.Request) (user string, err error) {
 	if user, ok := r.Context().Value(loggedIn{}).(string); ok && user != "" {
 		return user, nil
 	}
@@ -37,7 +49,7 @@ func (s *Server) login(r *http.Request) (user string, err error) {
 	if c.Token != "" {
 		if err := s.o.Frontend.Authenticate(r.Context(), c); err != nil {
 			if doriserr.Is(err, doriserr.AccessDenied) {
-				return "", doriserr.New(doriserr.AccessDenied, "Invalid token: it is not this cluster's")
+				return "", errBadToken
 			}
 			return "", err
 		}
@@ -71,7 +83,13 @@ func (s *Server) allowed(r *http.Request, user, db, table string) error {
 		return nil
 	}
 	host, _, _ := net.SplitHostPort(r.RemoteAddr)
-	return s.o.Frontend.Authorize(r.Context(), priv.Who{User: user, Host: host}, ruleOf(r), meta.Scope{DB: db, Table: table})
+	err := s.o.Frontend.Authorize(r.Context(), priv.Who{User: user, Host: host}, ruleOf(r), meta.Scope{DB: db, Table: table})
+	if _, via, isLoad := strings.Cut(r.Pattern, "/_"); err != nil && isLoad && r.Method == http.MethodPut { // no backend will see this load
+		s.o.Audit.Load(audit.Load{
+			Module: audit.StreamLoad, Via: via, Client: host, User: user, DB: db, Table: table, Label: r.Header.Get("label"), Status: "Fail", Err: err,
+		})
+	}
+	return err
 }
 
 // admit lets a request in, or answers it.

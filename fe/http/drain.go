@@ -27,7 +27,7 @@ const anonymousDrain = 64 << 20
 func (s *Server) drainLimits(r *http.Request) Limits {
 	l := s.o.Limits()
 	if l.DrainBytes > anonymousDrain {
-		if _, err := s.login(r); err != nil {
+		if _, err := s.checkLogin(r); err != nil {
 			l.DrainBytes = anonymousDrain
 		}
 	}

@@ -82,6 +82,7 @@ func (s *Server) bootstrap(w http.ResponseWriter, r *http.Request) {
 			writeJSON(w, http.StatusOK, common{Msg: "invalid cluster id: " + id, Code: codeError})
 			return
 		case !b.Accepts(token):
+			s.o.Audit.Login("http", r.RemoteAddr, "", errBadToken)
 			writeJSON(w, http.StatusOK, common{Msg: "invalid token", Code: codeError})
 			return
 		}

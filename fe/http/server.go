@@ -7,6 +7,7 @@ import (
 
 	"dorisgo/direct"
 	"dorisgo/fe/mysql"
+	"dorisgo/internal/audit"
 	"dorisgo/internal/s3serve"
 )
 
@@ -38,6 +39,8 @@ type Options struct {
 	Direct *direct.Node
 	// Limits is asked at every load; nil is DefaultLimits.
 	Limits func() Limits
+	// Audit may be nil.
+	Audit  *audit.Events
 	Logger *slog.Logger
 }
 
@@ -78,4 +81,10 @@ func New(o Options) *Server {
 }
 
 // ServeHTTP implements http.Handler.
-func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.mux.ServeHTTP(w, r) }
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if h := direct.Unsupported(r); h != nil {
+		h.ServeHTTP(w, r)
+		return
+	}
+	s.mux.ServeHTTP(w, r)
+}

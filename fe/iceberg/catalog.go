@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"dorisgo/fe/access"
-	"dorisgo/fe/audit"
 	"dorisgo/fe/dispatch"
+	"dorisgo/internal/audit"
 	"dorisgo/internal/retry"
 	"dorisgo/internal/s3serve"
 	"dorisgo/rpc/fepb"
@@ -41,7 +41,9 @@ type Config struct {
 	// FromOther recognizes such a request, which goes no further and is audited where it came in.
 	FromOther func(context.Context) bool
 	// Audit is called for each request that gives access to rows; it may be nil.
-	Audit  audit.Recorder
+	Audit audit.Recorder
+	// Logins takes failed logins; it may be nil.
+	Logins *audit.Events
 	Logger *slog.Logger
 }
 

@@ -58,6 +58,19 @@ func (c *Catalog) byPassword(r *http.Request, name, password string) (*meta.User
 	return nil, notAuthorized.because("Access denied: wrong user or password. The catalog's credential is user:password")
 }
 
+// claimedUser is the name in a refused login. A name without an account or a password is left out, since it may be a password.
+func (c *Catalog) claimedUser(r *http.Request) string {
+	name, password, basic := r.BasicAuth()
+	if !basic {
+		name, password = r.PostForm.Get("client_id"), r.PostForm.Get("client_secret")
+	}
+	name, _, _ = strings.Cut(name, "@")
+	if password == "" && c.cfg.Catalog.Snapshot().User(name) == nil {
+		return ""
+	}
+	return name
+}
+
 // issueToken is OAuth2's token endpoint, which has errors of its own form.
 func (c *Catalog) issueToken(r *http.Request) reply {
 	refuse := func(status int, code, why string) reply {
@@ -78,10 +91,12 @@ func (c *Catalog) issueToken(r *http.Request) reply {
 	switch r.PostForm.Get("grant_type") {
 	case "client_credentials":
 		if u, err = c.client(r); err != nil {
+			c.cfg.Logins.Login("iceberg", r.RemoteAddr, c.claimedUser(r), err)
 			return refuse(http.StatusUnauthorized, "invalid_client", err.Error())
 		}
 	case exchangeGrant:
 		if u, err = c.subject(r); err != nil {
+			c.cfg.Logins.Login("iceberg", r.RemoteAddr, c.claimedUser(r), err)
 			return refuse(http.StatusBadRequest, "invalid_grant", err.Error())
 		}
 	case "":

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"dorisgo/fe/audit"
+	"dorisgo/internal/audit"
 	"dorisgo/internal/iceberg"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
@@ -96,6 +96,7 @@ func (c *Catalog) serve(w http.ResponseWriter, r *http.Request, e endpoint) {
 	start := time.Now()
 	user, err := c.login(r)
 	if err != nil {
+		c.cfg.Logins.HTTPLogin("iceberg", r, c.claimedUser(r), err)
 		c.send(w, c.failure(r, err))
 		return
 	}

@@ -17,8 +17,8 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
-	"dorisgo/fe/audit"
 	"dorisgo/fe/dispatch"
+	"dorisgo/internal/audit"
 	"dorisgo/internal/s3serve"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"

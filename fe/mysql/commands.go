@@ -79,6 +79,7 @@ func (c *conn) commandSetOption(body []byte) error {
 // new. A failure ends the connection.
 func (c *conn) commandChangeUser(ctx context.Context, body []byte) (quit bool, err error) {
 	r, ok := parseChangeUser(body, c.caps)
+	defer func() { c.auditLogin(r, err) }()
 	if !ok {
 		return true, c.finalError(errHandshake)
 	}
@@ -105,12 +106,17 @@ func (c *conn) finalError(err error) error {
 	if c.w.werr != nil {
 		return c.w.werr
 	}
-	if _, network := errors.AsType[net.Error](err); network || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+	if isNetwork(err) {
 		return err
 	}
 	_ = c.writeError(err)
 	_ = c.w.flush()
 	return err
+}
+
+func isNetwork(err error) bool {
+	_, network := errors.AsType[net.Error](err)
+	return network || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 }
 
 func accessDenied(user, host string, password bool) error {

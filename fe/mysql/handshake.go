@@ -68,11 +68,13 @@ type login struct {
 }
 
 // handshake takes a client from the greeting to its session.
-func (c *conn) handshake(ctx context.Context) error {
+func (c *conn) handshake(ctx context.Context) (err error) {
+	var r *login
+	defer func() { c.auditLogin(r, err) }()
 	if err := c.greet(); err != nil {
 		return err
 	}
-	r, err := c.readLogin(ctx)
+	r, err = c.readLogin(ctx)
 	if err != nil {
 		return c.finalError(err)
 	}
@@ -98,6 +100,18 @@ func (c *conn) handshake(ctx context.Context) error {
 		return err
 	}
 	return c.w.flush()
+}
+
+// auditLogin records a login that was refused. A client that only leaves, such as a health check, has not failed.
+func (c *conn) auditLogin(r *login, err error) {
+	if err == nil || isNetwork(err) {
+		return
+	}
+	user := ""
+	if r != nil {
+		user = r.user
+	}
+	c.server.opt.Audit.Login("mysql", c.remote, user, err)
 }
 
 // readLogin reads the client's answer to the greeting, through TLS if it asks

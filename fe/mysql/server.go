@@ -18,6 +18,7 @@ import (
 	proto "github.com/go-mysql-org/go-mysql/mysql"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/audit"
 	"dorisgo/internal/retry"
 )
 
@@ -25,6 +26,8 @@ import (
 type Options struct {
 	// Logger takes what the server has to say. Default: nothing is said.
 	Logger *slog.Logger
+	// Audit takes failed logins; it may be nil.
+	Audit *audit.Events
 	// Version is what the greeting tells, asked at each connection. Default "5.7.99".
 	Version func() string
 	// AuthPlugin is mysql_native_password (default) or caching_sha2_password.

@@ -19,6 +19,7 @@ import (
 	fehttp "dorisgo/fe/http"
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/show"
+	"dorisgo/internal/audit"
 )
 
 //go:embed ui
@@ -51,7 +52,9 @@ type Config struct {
 	// Open says why this frontend may not serve clients now.
 	Open func() error
 	// Sign authenticates a message in a way that only the cluster's nodes can.
-	Sign   func(message []byte) []byte
+	Sign func(message []byte) []byte
+	// Audit may be nil.
+	Audit  *audit.Events
 	Logger *slog.Logger
 }
 

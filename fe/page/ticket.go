@@ -46,7 +46,9 @@ func (p *Page) ticket(a account, until int64) string {
 }
 
 // bearer is the user whose valid ticket a request has.
-func (p *Page) bearer(r *http.Request) (user string, err error) {
+func (p *Page) bearer(r *http.Request) (_ string, err error) {
+	var user string
+	defer func() { p.cfg.Audit.HTTPLogin("page", r, user, err) }()
 	ticket := strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")
 	var until int64
 	if _, err := fmt.Sscanf(ticket, "%x.%d.", &user, &until); err != nil || time.Now().Unix() >= until {
@@ -62,11 +64,12 @@ func (p *Page) bearer(r *http.Request) (user string, err error) {
 	return user, nil
 }
 
-func (p *Page) logIn(w http.ResponseWriter, r *http.Request) error {
+func (p *Page) logIn(w http.ResponseWriter, r *http.Request) (err error) {
 	var q struct{ User, Password string }
 	if err := readJSON(w, r, loginBytes, &q); err != nil {
 		return err
 	}
+	defer func() { p.cfg.Audit.Login("page", r.RemoteAddr, q.User, err) }()
 	if route.Rebound(r, q.Password, p.cfg.Host) {
 		return doriserr.New(doriserr.AccessDenied, route.ForeignName)
 	}

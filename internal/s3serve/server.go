@@ -2,6 +2,7 @@ package s3serve
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"net"
 	"net/http"
@@ -50,6 +51,8 @@ type Options struct {
 	Catalog Catalog
 	// Secrets is peer.Self.TicketKeys.
 	Secrets func() [][]byte
+	// Refused, unless it is nil, hears of each key that is not accepted. It is audit.Events.Login.
+	Refused func(via, client, user string, err error)
 	Logger  *slog.Logger
 }
 
@@ -119,6 +122,9 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) (cut bool, no *re
 	}
 	c, no := s.admit(r, query)
 	if no != nil {
+		if s.o.Refused != nil && no.code != noSuchKey {
+			s.o.Refused("s3", r.RemoteAddr, c.user, errors.New(no.name+": "+no.message))
+		}
 		return false, no
 	}
 	key := strings.TrimPrefix(strings.TrimPrefix(r.URL.Path, "/"+Bucket), "/")

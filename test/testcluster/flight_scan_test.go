@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -19,6 +20,7 @@ import (
 
 	"dorisgo/be"
 	"dorisgo/fe"
+	"dorisgo/internal/audit"
 	"dorisgo/internal/trust"
 	"dorisgo/internal/trust/trusttest"
 	"dorisgo/meta"
@@ -56,6 +58,9 @@ func startScans(t *testing.T, o Options, encrypted bool) *scans {
 		TuneFrontend: func(c *fe.Config) {
 			if c.Flight = l; encrypted {
 				c.Protocol.TLS = certs.Server()
+			}
+			if o.TuneFrontend != nil {
+				o.TuneFrontend(c)
 			}
 		},
 		TuneBackend: func(c *be.Config) {
@@ -212,7 +217,19 @@ func TestScansAgree(t *testing.T) {
 
 func TestScanTickets(t *testing.T) {
 	t.Parallel()
-	s := startScans(t, Options{Backends: 1}, true)
+	file, err := os.Create(filepath.Join(t.TempDir(), "audit.log"))
+	must(t, err)
+	log := audit.New(file, 1, slog.New(slog.DiscardHandler))
+	defer func() {
+		must(t, log.Close())
+		text, _ := os.ReadFile(file.Name())
+		for _, reason := range []string{"SELECT command denied", "not issued by this cluster"} {
+			if n := len(regexp.MustCompile(`msg=login client=127.0.0.1 .* via=flight .*`+reason).FindAll(text, -1)); n != 2 {
+				t.Errorf("%d lines of the audit log say %q, want one of each node", n, reason)
+			}
+		}
+	}()
+	s := startScans(t, Options{Backends: 1, TuneFrontend: func(c *fe.Config) { c.Audit = log }, TuneBackend: func(c *be.Config) { c.Audit = log }}, true)
 	created(s.sql, "db", "id INT, n INT, s STRING", "UNIQUE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 1")
 	s.sql.exec(numbered(0, 200))
 	void := func(info *flight.FlightInfo, code codes.Code, text string) {
@@ -249,7 +266,7 @@ func TestScanTickets(t *testing.T) {
 	ticket := changed.Endpoint[0].Ticket.Ticket
 	ticket[len(ticket)-1] ^= 1
 	void(changed, codes.PermissionDenied, "not issued by this cluster")
-	_, err := flightDial(t, s.backends[0], nil, s.dial...).rows("SELECT 1")
+	_, err = flightDial(t, s.backends[0], nil, s.dial...).rows("SELECT 1")
 	wantStatus(t, err, codes.Unimplemented, "this is a backend")
 
 	before := s.engine(all)
