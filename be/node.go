@@ -41,6 +41,7 @@ import (
 	"dorisgo/internal/egress"
 	"dorisgo/internal/health"
 	"dorisgo/internal/retry"
+	"dorisgo/internal/share"
 	"dorisgo/internal/tcp"
 	"dorisgo/meta"
 	"dorisgo/query/duck"
@@ -71,6 +72,8 @@ type Config struct {
 	LoadMemory  int64
 	// ScanCache is the size of the cache of scans in bytes; 0 is its default.
 	ScanCache int64
+	// MemoryLimit is mem_limit in bytes, which bounds the metadata; 0 if it is not known.
+	MemoryLimit int64
 	// EagerSummaries is summary.Store.Eager.
 	EagerSummaries bool
 	// NoQueries leaves DuckDB out, which cannot read a simulated FS. The node still takes loads and reads by key.
@@ -287,9 +290,9 @@ func (n *Node) openEngines() (err error) {
 	}
 	queries := n.cfg.Duck
 	// As many scans for other BEs run beside the statements that are coordinated here.
-	queries.MaxConcurrent = 2 * statements(n.cfg.Duck)
+	queries.MaxConcurrent = 2*statements(n.cfg.Duck) + share.Spare(statements(n.cfg.Duck))
 	scratch := filepath.Join(queries.TempDir, "files-of-queries")
-	queries.MaxConcurrent, queries.Dirs = queries.MaxConcurrent+files.MaxExports, append([]string{scratch}, queries.Dirs...)
+	queries.MaxConcurrent, queries.Dirs = queries.MaxConcurrent+files.MaxExports+share.Spare(files.MaxExports), append([]string{scratch}, queries.Dirs...)
 	if queries.SpillLimitBytes = n.cfg.SpillLimit; queries.SpillLimitBytes > 0 {
 		queries.SpillLimitBytes = max(1, min(queries.SpillLimitBytes, n.tempSpace()))
 	}

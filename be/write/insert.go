@@ -11,6 +11,7 @@ import (
 	"dorisgo/be/sink"
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/internal/share"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
@@ -34,12 +35,12 @@ type Inserter struct {
 	s          *Service
 	query      QueryFunc
 	blockBytes int
-	slots      chan struct{}
+	slots      *share.Queue
 }
 
 // NewInserter returns an inserter that writes at most about blockBytes at a time.
 func NewInserter(s *Service, query QueryFunc, blockBytes int) *Inserter {
-	return &Inserter{s: s, query: query, blockBytes: min(blockBytes, insertBlockBytes), slots: make(chan struct{}, insertsAtOnce)}
+	return &Inserter{s: s, query: query, blockBytes: min(blockBytes, insertBlockBytes), slots: share.NewQueue(insertsAtOnce)}
 }
 
 // Serve runs one statement as one transaction, and commits only when the frontend orders the commit.
@@ -153,18 +154,17 @@ func awaitCommitOrder(stream bepb.Backend_InsertServer, res insert.Result) error
 
 // write streams the result of a query to the replicas of t.
 func (in *Inserter) write(ctx context.Context, tx sink.Txn, t *meta.Table, job *bepb.InsertJob, conv *insert.Converter) (*sink.Written, error) {
-	select {
-	case in.slots <- struct{}{}:
-		defer func() { <-in.slots }()
-	case <-ctx.Done():
+	leave, err := in.slots.Enter(share.WithUser(ctx, job.Query.User))
+	if err != nil {
 		return nil, fmt.Errorf("the statement waited for %d other INSERTs with a query: %w", insertsAtOnce, ctx.Err())
 	}
+	defer leave()
 	w := in.s.w
 	reading, stopReading := context.WithCancel(ctx)
 	defer stopReading()
 	next, stop := iter.Pull2(in.blocks(reading, t, job.Query, conv))
 	defer stop()
-	t, err := w.prepareTable(ctx, t, tx, job.Load)
+	t, err = w.prepareTable(ctx, t, tx, job.Load)
 	if err != nil {
 		return nil, err
 	}

@@ -20,6 +20,8 @@ type Env struct {
 	SQL *translate.Env
 	// Engine is called, by any goroutine, for expressions that need it.
 	Engine func() (*duck.DB, error)
+	// User is in whose name the statement takes the engine's slots.
+	User string
 	// Warn, if set, gets the statement's warnings while steps are made.
 	Warn func(text string)
 	// FoundRows counts rows as affected that keep their values (CLIENT_FOUND_ROWS).

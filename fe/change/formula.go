@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"dorisgo/block"
+	"dorisgo/internal/share"
 	"dorisgo/meta"
 	"dorisgo/query/duck"
 	"dorisgo/query/point"
@@ -136,7 +137,7 @@ func (f *formula) evaluate(ctx context.Context, input *block.Block) (*block.Bloc
 	for _, c := range f.query.Columns {
 		q.Types = append(q.Types, c.Type)
 	}
-	rows, err := engine.Query(ctx, q)
+	rows, err := engine.Query(share.WithUser(ctx, f.User), q)
 	if err != nil {
 		return nil, err
 	}

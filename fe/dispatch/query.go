@@ -12,6 +12,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/internal/share"
 	"dorisgo/meta"
 	"dorisgo/query/plan"
 	"dorisgo/rpc/bepb"
@@ -229,7 +230,7 @@ func (d *Dispatcher) FileColumns(ctx context.Context, id string, call *logical.F
 	if call.Backend != 0 {
 		last = doriserr.New(doriserr.NoBackend, "backend %d does not exist or is not alive: see SHOW BACKENDS", call.Backend)
 	}
-	r := &bepb.QueryRequest{QueryId: id, Part: true, Files: &bepb.FileScan{Function: call.Function, Properties: call.Properties, TimeZone: call.TimeZone}}
+	r := &bepb.QueryRequest{QueryId: id, User: share.User(ctx), Part: true, Files: &bepb.FileScan{Function: call.Function, Properties: call.Properties, TimeZone: call.TimeZone}}
 	all := slices.Concat(good, doubtful)
 	for _, be := range all[:min(len(all), maxLost)] {
 		stream, err := d.Backends.Query(ctx, be, r)

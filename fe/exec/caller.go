@@ -11,6 +11,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
 	"dorisgo/fe/session"
+	slots "dorisgo/internal/share"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 	"dorisgo/sql/function"
@@ -61,6 +62,11 @@ func (cl *caller) queryContext(ctx context.Context) (_ context.Context, finish f
 		cancel()
 		*err = cl.explainTimeout(*err, deadline)
 	}
+}
+
+// asUser returns a context whose work takes the frontend's slots in the user's name.
+func (cl *caller) asUser(ctx context.Context) context.Context {
+	return slots.WithUser(ctx, cl.vars.User)
 }
 
 // explainTimeout replaces an error that came after the deadline with one that names the time limit.

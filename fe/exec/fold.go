@@ -56,7 +56,7 @@ func (tl *translator) fold(ctx context.Context, sql string) (*block.Block, error
 	}
 	ctx, cancel := context.WithTimeout(ctx, foldTimeout)
 	defer cancel()
-	rows, err := engine.Query(ctx, &duck.Query{SQL: sql})
+	rows, err := engine.Query(tl.asUser(ctx), &duck.Query{SQL: sql})
 	if err != nil {
 		return nil, err
 	}

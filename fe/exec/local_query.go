@@ -122,7 +122,7 @@ func (rd *reader) querySchema(ctx context.Context, tr *translate.Translated, out
 	}
 	memory := &share{budget: rd.budget}
 	defer memory.release()
-	columns, blocks, err := collect(ctx, engine, q, memory)
+	columns, blocks, err := collect(rd.asUser(ctx), engine, q, memory)
 	if err != nil {
 		return err
 	}

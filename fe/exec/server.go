@@ -18,6 +18,7 @@ import (
 	"dorisgo/fe/show"
 	"dorisgo/internal/audit"
 	"dorisgo/internal/autoid"
+	slots "dorisgo/internal/share"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 	"dorisgo/rpc/fepb"
@@ -58,7 +59,7 @@ type Server struct {
 	// shortCircuits counts the SELECTs that were answered by key.
 	shortCircuits atomic.Uint64
 	// long bounds how many long queries are translated at the same time.
-	long    chan struct{}
+	long    *slots.Queue
 	schema  localEngine
 	changes *change.Batcher
 	// formulas computes changes by key. Such a change holds up its table, so it must not queue behind queries.
@@ -69,7 +70,7 @@ type Server struct {
 
 // New returns a Server.
 func New(cfg Config) *Server {
-	s := &Server{Config: cfg, long: make(chan struct{}, 2)}
+	s := &Server{Config: cfg, long: slots.NewQueue(maxLongQueries)}
 	s.changes = change.NewBatcher(changeStore{s})
 	return s
 }

@@ -45,15 +45,17 @@ func (tl *translator) clientEnv() *translate.Env {
 // takes up to a hundred times the memory of the text.
 const longQuery = 16 << 10
 
+// maxLongQueries is the number of those slots.
+const maxLongQueries = 2
+
 // withRoom calls f when the frontend has room to translate sql.
 func (tl *translator) withRoom(ctx context.Context, sql []byte, f func() error) error {
 	if len(sql) >= longQuery {
-		select {
-		case tl.srv.long <- struct{}{}:
-			defer func() { <-tl.srv.long }()
-		case <-ctx.Done():
+		leave, err := tl.srv.long.Enter(tl.asUser(ctx))
+		if err != nil {
 			return fmt.Errorf("the query waited for long ones to be translated: %w", ctx.Err())
 		}
+		defer leave()
 	}
 	return f()
 }
@@ -63,7 +65,7 @@ func (tl *translator) translate(ctx context.Context, sql []byte, q syntax.Query,
 	tables := &readableCatalog{user: tl.user, catchUp: sync.OnceValue(func() error { return tl.user.CatchUp(ctx) })}
 	env.Catalog = tables
 	if env.Files == nil {
-		env.Files = func(call *logical.FileCall) error { return tl.bindFiles(ctx, call) }
+		env.Files = func(call *logical.FileCall) error { return tl.bindFiles(tl.asUser(ctx), call) }
 	}
 	err = tl.withRoom(ctx, sql, func() (err error) {
 		env := *env // a transaction keeps the original beyond this statement
@@ -102,7 +104,7 @@ func (tl *translator) resultTypes(ctx context.Context, tr *translate.Translated)
 	if err != nil {
 		return q.Types, err
 	}
-	rows, err := engine.Query(ctx, q)
+	rows, err := engine.Query(tl.asUser(ctx), q)
 	if err != nil {
 		return q.Types, err
 	}

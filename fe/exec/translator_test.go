@@ -20,8 +20,10 @@ func TestLongQueriesWait(t *testing.T) {
 	if _, err := tl.translate(t.Context(), long, nil, env); err != nil {
 		t.Fatal(err)
 	}
-	for range cap(w.server.long) {
-		w.server.long <- struct{}{}
+	for range maxLongQueries {
+		if _, err := w.server.long.Enter(tl.asUser(t.Context())); err != nil {
+			t.Fatal(err)
+		}
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -30,5 +32,9 @@ func TestLongQueriesWait(t *testing.T) {
 	}
 	if _, err := tl.translate(t.Context(), []byte("SELECT 1"), nil, env); err != nil {
 		t.Errorf("a short query: %v", err)
+	}
+	other := &translator{caller: w.server.newCaller("admin", "")}
+	if _, err := other.translate(t.Context(), long, nil, env); err != nil {
+		t.Errorf("another user's long query: %v", err)
 	}
 }

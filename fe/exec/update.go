@@ -139,7 +139,7 @@ func (up *updater) changeEnv() change.Env {
 	env := up.translator.env()
 	env.AnyGrouped, env.Changes = false, true
 	return change.Env{
-		SQL: env, FoundRows: up.countsMatched,
+		SQL: env, User: up.vars.User, FoundRows: up.countsMatched,
 		Engine: func() (*duck.DB, error) { return up.srv.formulas.open(up.srv) },
 		Warn:   up.user.WarnOnce,
 	}

@@ -61,7 +61,7 @@ type cursor struct {
 // startCursor calls run in a goroutine, whose context ends when the cursor is closed.
 func (s *session) startCursor(run func(context.Context, *cursor) error) (*cursor, error) {
 	srv := s.srv
-	if err := srv.opt.Sessions.Budget().Take(cursorBytes); err != nil {
+	if err := s.budget().Take(cursorBytes); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(s.ctx)
@@ -123,7 +123,7 @@ func (c *cursor) add(m *flight.FlightData) error {
 	if c.closed {
 		return context.Canceled
 	}
-	if err := c.session.srv.opt.Sessions.Budget().Take(sizeOf(m)); err != nil {
+	if err := c.session.budget().Take(sizeOf(m)); err != nil {
 		return err
 	}
 	c.queue, c.bytes = append(c.queue, m), c.bytes+sizeOf(m)
@@ -167,7 +167,7 @@ func (c *cursor) finish(err error) {
 func (c *cursor) drop(n int) {
 	for _, m := range c.queue[:n] {
 		c.bytes -= sizeOf(m)
-		c.session.srv.opt.Sessions.Budget().Give(sizeOf(m))
+		c.session.budget().Give(sizeOf(m))
 	}
 	clear(c.queue[:n])
 	c.queue = c.queue[n:]
@@ -266,7 +266,7 @@ func (c *cursor) close() {
 	}
 	c.cancel()
 	s := c.session
-	s.srv.opt.Sessions.Budget().Give(cursorBytes)
+	s.budget().Give(cursorBytes)
 	s.srv.mu.Lock()
 	defer s.srv.mu.Unlock()
 	delete(s.srv.cursors, c.handle)

@@ -179,7 +179,7 @@ func (b *binder) binding() *binding {
 
 // readParameters reads a stream to its end. What it has made of it so far counts against the budget.
 func (s *session) readParameters(p *prepared, m *flight.FlightData, stream flight.DataStreamReader) (_ *binding, err error) {
-	b, budget, held := newBinder(&p.template, s.state.Load()), s.srv.opt.Sessions.Budget(), 0
+	b, budget, held := newBinder(&p.template, s.state.Load()), s.budget(), 0
 	defer func() { budget.Give(held) }()
 	for ; err == nil; m, err = stream.Recv() {
 		if err := b.add(m); err != nil {

@@ -94,7 +94,7 @@ func (s *session) addPrepared(handle []byte, p *prepared) error {
 	if s.prepared == nil {
 		return errEnded
 	}
-	if err := s.srv.opt.Sessions.Budget().Take(p.size()); err != nil {
+	if err := s.budget().Take(p.size()); err != nil {
 		return err
 	}
 	s.prepared[string(handle)] = p
@@ -122,7 +122,7 @@ func (s *session) bind(handle []byte, first *flight.FlightData, stream flight.Da
 	if s.prepared[string(handle)] != p {
 		return errNoStatement
 	}
-	budget := s.srv.opt.Sessions.Budget()
+	budget := s.budget()
 	if p.bound != nil {
 		budget.Give(p.bound.bytes)
 		p.bound = nil
@@ -170,7 +170,7 @@ func (*commands) ClosePreparedStatement(ctx context.Context, r flightsql.ActionC
 	defer s.mu.Unlock()
 	handle := string(r.GetPreparedStatementHandle())
 	if p := s.prepared[handle]; p != nil {
-		s.srv.opt.Sessions.Budget().Give(p.size())
+		s.budget().Give(p.size())
 		delete(s.prepared, handle)
 	}
 	return nil
@@ -181,7 +181,7 @@ func (s *session) closePrepared() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, p := range s.prepared {
-		s.srv.opt.Sessions.Budget().Give(p.size())
+		s.budget().Give(p.size())
 	}
 	s.prepared = nil
 }

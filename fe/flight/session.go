@@ -152,3 +152,6 @@ func (s *session) checkSize(text string) error {
 	}
 	return nil
 }
+
+// budget is the user's part of the memory for statements.
+func (s *session) budget() *mysql.Budget { return s.srv.opt.Sessions.BudgetOf(s.user) }

@@ -41,7 +41,7 @@ func (s *session) run(r request, each func(stmt []byte) error) error {
 	if err := s.checkTied(); err != nil {
 		return err
 	}
-	budget := s.srv.opt.Sessions.Budget()
+	budget := s.budget()
 	if err := budget.Take(r.size()); err != nil {
 		return err
 	}

@@ -12,6 +12,15 @@ import (
 type Budget struct {
 	limit func() int64
 	used  atomic.Int64
+	// whole is set in a user's part of the budget.
+	whole *Budget
+}
+
+// BudgetOf returns a user's part of the Budget. When the Budget is used up, a user who holds less than a
+// sixteenth of it may still take memory, until all users together exceed it by a quarter.
+func (s *Server) BudgetOf(user string) *Budget {
+	b, _ := s.userBudgets.LoadOrStore(user, &Budget{limit: s.budget.limit, whole: &s.budget})
+	return b.(*Budget)
 }
 
 // StatementBytes is what the statements of all connections take now.
@@ -24,7 +33,12 @@ func (b *Budget) Take(n int) error {
 	if b.limit != nil {
 		limit = b.limit()
 	}
-	if b.used.Add(int64(n)) <= limit {
+	own := b.used.Add(int64(n))
+	all := own
+	if b.whole != nil {
+		all = b.whole.used.Add(int64(n))
+	}
+	if all <= limit || own <= limit/16 && all-limit <= limit/4 {
 		return nil
 	}
 	b.Give(n)
@@ -33,4 +47,9 @@ func (b *Budget) Take(n int) error {
 }
 
 // Give returns what Take reserved.
-func (b *Budget) Give(n int) { b.used.Add(-int64(n)) }
+func (b *Budget) Give(n int) {
+	b.used.Add(-int64(n))
+	if b.whole != nil {
+		b.whole.Give(n)
+	}
+}

@@ -76,3 +76,21 @@ func TestUnauthenticatedClientsTakeNoSlots(t *testing.T) {
 		}
 	})
 }
+
+func TestBudgetLeavesRoomForOtherUsers(t *testing.T) {
+	s := &Server{budget: Budget{limit: func() int64 { return 1600 }}}
+	for i, step := range []struct {
+		user  string
+		bytes int
+		taken bool
+	}{
+		{"a", 1600, true}, {"a", 1, false}, {"b", 100, true}, {"b", 1, false}, {"c", 100, true}, {"d", 100, true}, {"e", 100, true}, {"f", 1, false},
+	} {
+		if err := s.BudgetOf(step.user).Take(step.bytes); (err == nil) != step.taken {
+			t.Errorf("step %d: %v", i, err)
+		}
+	}
+	if s.StatementBytes() != 2000 {
+		t.Errorf("%d bytes are taken", s.StatementBytes())
+	}
+}

@@ -50,7 +50,7 @@ func (a *answerBytes) Write(p []byte) (int, error) {
 // the rows for commandFetch.
 func (c *conn) executeForCursor(ctx context.Context, p *prepared) error {
 	client := c.w
-	answer := &answerBytes{limit: heldPackets*c.session.MaxAllowedPacket() - c.heldBytes, budget: &c.server.budget}
+	answer := &answerBytes{limit: heldPackets*c.session.MaxAllowedPacket() - c.heldBytes, budget: c.w.budget}
 	c.w = &wire{conn: answer, seq: client.seq}
 	err := p.Execute(ctx, &p.args, &c.rw)
 	if err == nil {
@@ -62,13 +62,13 @@ func (c *conn) executeForCursor(ctx context.Context, p *prepared) error {
 	end, columns := c.w.seq, len(c.rw.cols)
 	c.w = client
 	if err != nil {
-		c.server.budget.Give(len(answer.b))
+		c.w.budget.Give(len(answer.b))
 		c.rw.reset(true, false) // the client got nothing
 		return err
 	}
 	if columns == 0 {
 		client.out, client.seq = append(client.out, answer.b...), end
-		c.server.budget.Give(len(answer.b))
+		c.w.budget.Give(len(answer.b))
 		return nil
 	}
 	rows := answer.b
@@ -122,6 +122,6 @@ func (c *conn) commandFetch(payload []byte) error {
 
 func (p *prepared) closeCursor(c *conn) {
 	c.heldBytes -= p.held
-	c.server.budget.Give(p.held)
+	c.w.budget.Give(p.held)
 	p.held, p.rows, p.empty = 0, nil, false
 }

@@ -85,9 +85,11 @@ func (c *conn) handshake(ctx context.Context) (err error) {
 	if err := c.server.count(c, r.admin); err != nil {
 		return c.finalError(err)
 	}
+	c.w.budget.Give(c.w.held)
+	c.w.budget, c.w.held = c.server.BudgetOf(r.user), 0
 	c.session, err = c.server.handler.Connect(ctx, &ConnInfo{
 		ID: c.id, RemoteAddr: c.w.conn.RemoteAddr(), Attrs: c.attrs,
-		Capabilities: c.caps, Charset: c.charset, TLS: c.tls, Budget: &c.server.budget,
+		Capabilities: c.caps, Charset: c.charset, TLS: c.tls, Budget: c.w.budget,
 	})
 	if err != nil {
 		return c.finalError(err)

@@ -60,7 +60,7 @@ func (s *Server) Run(ctx context.Context, who Login, sql string, w result.Writer
 
 // Open opens a session whose statements end with ctx. The caller closes it.
 func (s *Server) Open(ctx context.Context, who Login) (*Local, error) {
-	c := &conn{server: s, w: &wire{budget: &s.budget}, remote: who.Remote.String(), running: true, doing: proto.COM_QUERY, since: time.Now()}
+	c := &conn{server: s, w: &wire{budget: s.BudgetOf(who.User)}, remote: who.Remote.String(), running: true, doing: proto.COM_QUERY, since: time.Now()}
 	c.ending = make(chan struct{}, 1)
 	c.ctx, c.cancel = context.WithCancel(s.ctx)
 	c.loggedIn(&login{user: who.User, db: who.DB})
@@ -96,7 +96,7 @@ func (l *Local) logIn(ctx context.Context, who Login) (err error) {
 	if err := s.count(c, false); err != nil { // the spare ones are kept for the MySQL port
 		return err
 	}
-	session, err := s.handler.Connect(ctx, &ConnInfo{ID: c.id, RemoteAddr: who.Remote, Charset: charset, Budget: &s.budget})
+	session, err := s.handler.Connect(ctx, &ConnInfo{ID: c.id, RemoteAddr: who.Remote, Charset: charset, Budget: c.w.budget})
 	if err != nil {
 		return err
 	}
@@ -216,7 +216,7 @@ func (okOnly) OK(result.OK) error { return nil }
 
 // Hold counts n bytes against the memory of all statements, until Close.
 func (l *Local) Hold(n int) error {
-	err := l.c.server.budget.Take(n)
+	err := l.c.w.budget.Take(n)
 	if err == nil {
 		l.held += n
 	}
@@ -250,7 +250,7 @@ func (l *Local) InTransaction() bool { return l.c.session.Status().InTransaction
 // Close ends the session.
 func (l *Local) Close() {
 	l.stop()
-	l.c.server.budget.Give(l.held)
+	l.c.w.budget.Give(l.held)
 	l.c.server.remove(l.c)
 	l.c.server.wg.Done()
 }

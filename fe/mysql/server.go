@@ -67,6 +67,8 @@ type Server struct {
 
 	stmts  atomic.Int64
 	budget Budget
+	// userBudgets has a *Budget for each user who has logged in.
+	userBudgets sync.Map
 
 	mu        sync.Mutex
 	lastID    uint32 // without the upper byte

@@ -48,7 +48,7 @@ type prepared struct {
 
 func (p *prepared) clearLong(c *conn) {
 	c.heldBytes -= p.longBytes
-	c.server.budget.Give(p.longBytes)
+	c.w.budget.Give(p.longBytes)
 	p.long, p.longBytes, p.longErr = nil, 0, nil
 }
 
@@ -67,17 +67,17 @@ func (c *conn) commandPrepare(ctx context.Context, sql []byte) error {
 		return c.writeError(err)
 	}
 	size := len(sql) + statementBytes
-	if err := c.server.budget.Take(size); err != nil {
+	if err := c.w.budget.Take(size); err != nil {
 		return c.writeError(err)
 	}
 	st, err := c.session.Prepare(ctx, sql)
 	if err != nil {
-		c.server.budget.Give(size)
+		c.w.budget.Give(size)
 		return c.writeError(err)
 	}
 	if n := st.Params(); n > maxParameters {
 		st.Close()
-		c.server.budget.Give(size)
+		c.w.budget.Give(size)
 		return c.writeError(doriserr.New(doriserr.TooManyParameters,
 			"Prepared statement contains too many placeholders"))
 	}
@@ -274,7 +274,7 @@ func (c *conn) commandLongData(payload []byte) {
 		p.longErr = doriserr.New(doriserr.PacketTooLarge,
 			"Parameter of prepared statement which is set through mysql_send_long_data() is longer than 'max_allowed_packet' bytes")
 	default:
-		if err := c.server.budget.Take(n); err != nil {
+		if err := c.w.budget.Take(n); err != nil {
 			p.clearLong(c)
 			p.longErr = err
 			return
@@ -320,7 +320,7 @@ func (c *conn) closeStatement(p *prepared) {
 	p.clearLong(c)
 	p.closeCursor(c)
 	p.Close()
-	c.server.budget.Give(p.size)
+	c.w.budget.Give(p.size)
 	c.server.stmts.Add(-1)
 }
 

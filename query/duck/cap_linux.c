@@ -31,7 +31,7 @@ int duckdb_je_mallctl(const char *name, void *old, size_t *oldlen, void *new, si
 
 static _Atomic int64_t cap;
 static int statm = -1;
-static _Thread_local int passes;
+static _Thread_local int passes, raises;
 
 void duck_cap(int64_t bytes) {
 	if (statm < 0)
@@ -40,6 +40,8 @@ void duck_cap(int64_t bytes) {
 }
 
 void duck_pass_cap(int more) { passes += more; }
+
+void duck_raise_cap(int more) { raises += more; }
 
 // Pages that were freed stay resident for a while. All arenas (4096) give them back.
 void duck_release(void) {
@@ -70,6 +72,8 @@ int duck_over_cap(size_t n) {
 	if (limit == 0 || n < SMALL || since < STEP || passes)
 		return 0;
 	since = 0;
+	if (raises)
+		limit += limit / 16;
 	if (n <= INT64_MAX / 2 && resident() + (int64_t)n <= limit)
 		return 0;
 	duck_release();

@@ -5,6 +5,7 @@ package duck
 void duck_cap(int64_t bytes);
 int duck_cap_allocators(void *client);
 void duck_pass_cap(int more);
+void duck_raise_cap(int more);
 void duck_release(void);
 */
 import "C"
@@ -41,6 +42,16 @@ func passCap() (done func()) {
 	C.duck_pass_cap(1)
 	return func() {
 		C.duck_pass_cap(-1)
+		runtime.UnlockOSThread()
+	}
+}
+
+// raiseCap lets the calls of this goroutine go a sixteenth beyond CapProcess, until it calls done.
+func raiseCap() (done func()) {
+	runtime.LockOSThread()
+	C.duck_raise_cap(1)
+	return func() {
+		C.duck_raise_cap(-1)
 		runtime.UnlockOSThread()
 	}
 }

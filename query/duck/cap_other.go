@@ -10,4 +10,6 @@ func ReleaseMemory() {}
 
 func passCap() (done func()) { return func() {} }
 
+func raiseCap() (done func()) { return func() {} }
+
 func (*conn) capAllocators() error { return nil }

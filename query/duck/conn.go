@@ -15,6 +15,8 @@ import (
 type conn struct {
 	in  *instance
 	raw mapping.Connection
+	// turns may be nil.
+	turns *turns
 	// watched are the files that its query may read.
 	watched []watchedFile
 	// offers are the names that it has offered.
@@ -50,6 +52,9 @@ func (c *conn) call(ctx context.Context, fn func() error) error {
 	}
 	if c.in.reserved {
 		defer passCap()() // with one thread, DuckDB works on its caller's
+	}
+	if c.in.spare {
+		defer raiseCap()()
 	}
 	if ctx.Done() == nil {
 		return fn()
@@ -105,7 +110,7 @@ func (c *conn) query(ctx context.Context, sql string) (res mapping.Result, err e
 			return errNoMemory
 		}
 		defer mapping.DestroyPending(&pending)
-		if err := runTasks(pending); err != nil {
+		if err := runTasks(ctx, pending, &turn{turns: c.turns}); err != nil {
 			return err
 		}
 		if mapping.ExecutePending(pending, &res) == mapping.StateError {

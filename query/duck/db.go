@@ -2,12 +2,14 @@ package duck
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"sync"
 	"sync/atomic"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/share"
 )
 
 // DB runs queries on an instance, which it replaces if a fatal error hit it.
@@ -15,13 +17,16 @@ import (
 // so that none takes another's slots, memory or lifetime.
 type DB struct {
 	opts  Options
-	slots chan struct{}
+	slots *share.Queue
+	turns *turns
 	// lifetime ends with Close and interrupts whatever still runs.
 	lifetime context.Context
 	end      context.CancelCauseFunc
 	// small runs the queries over few rows, which smallQueries counts. It may be nil.
 	small        *DB
 	smallQueries atomic.Int64
+	// spare runs the queries for which another user has left no memory. It is nil in small and spare.
+	spare *DB
 
 	mu     sync.Mutex
 	in     *instance // nil once closed, and before the first use if it is lazy
@@ -39,19 +44,24 @@ func Open(o Options) (*DB, error) {
 			return nil, fmt.Errorf("duck: %w", err)
 		}
 	}
-	slots := make(chan struct{}, o.MaxConcurrent)
-	small, err := openSmall(o, slots)
-	if err != nil {
-		return nil, err
-	}
-	d := &DB{opts: o, small: small, slots: slots}
+	d := &DB{opts: o, slots: share.NewQueue(o.MaxConcurrent), turns: &turns{}}
 	if !o.Lazy {
+		var err error
 		if d.in, err = openInstance(o); err != nil {
 			return nil, err
 		}
 	}
+	d.small, d.spare = d.newSmall(), d.newSpare()
 	d.lifetime, d.end = context.WithCancelCause(context.Background())
 	return d, nil
+}
+
+// sibling returns a DB that shares the slots and turns of d, and opens its own instance at its first query.
+func (d *DB) sibling(o Options) *DB {
+	o.Logger = d.opts.Logger
+	s := &DB{opts: o, slots: d.slots, turns: d.turns}
+	s.lifetime, s.end = context.WithCancelCause(context.Background())
+	return s
 }
 
 // Close interrupts what runs and waits until it has ended and every Rows is
@@ -62,8 +72,10 @@ func (d *DB) Close() (err error) {
 	d.in = nil
 	d.end(doriserr.New(doriserr.Stopping, "the query engine is stopping"))
 	d.mu.Unlock()
-	if d.small != nil {
-		err = d.small.Close()
+	for _, sibling := range []*DB{d.small, d.spare} {
+		if sibling != nil {
+			err = errors.Join(err, sibling.Close())
+		}
 	}
 	d.active.Wait()
 	if in != nil {
@@ -72,32 +84,20 @@ func (d *DB) Close() (err error) {
 	return err
 }
 
-// enter waits for a slot and opens a connection on the instance in service.
+// enter waits for a slot and opens a connection on the instance in service. ctx comes from bound.
 // The caller calls leave once it has closed the connection.
-func (d *DB) enter(ctx context.Context) (*conn, error) {
-	if err := d.slot(ctx); err != nil {
-		return nil, err
-	}
-	c, err := d.connect()
+func (d *DB) enter(ctx context.Context) (c *conn, leave func(), err error) {
+	free, err := d.slots.Enter(ctx)
 	if err != nil {
-		d.freeSlot()
+		return nil, nil, err
 	}
-	return c, err
-}
-
-// slot waits for one of the places for threads in calls.
-func (d *DB) slot(ctx context.Context) error {
-	select {
-	case d.slots <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-d.lifetime.Done():
-		return context.Cause(d.lifetime)
+	if c, err = d.connect(); err != nil {
+		free()
+		return nil, nil, err
 	}
+	c.turns = d.turns
+	return c, func() { d.active.Done(); free() }, nil
 }
-
-func (d *DB) freeSlot() { <-d.slots }
 
 func (d *DB) connect() (_ *conn, err error) {
 	d.mu.Lock()
@@ -121,11 +121,6 @@ func (d *DB) connect() (_ *conn, err error) {
 	}
 	d.active.Add(1)
 	return c, nil
-}
-
-func (d *DB) leave() {
-	d.active.Done()
-	d.freeSlot()
 }
 
 // inspect looks at an error of a connection on in and takes the instance out of
@@ -162,7 +157,7 @@ func (d *DB) run(ctx context.Context, work func(context.Context, *conn) error) e
 	ctx, cancel := d.bound(ctx)
 	defer cancel()
 	for attempt := 0; ; attempt++ {
-		c, err := d.enter(ctx)
+		c, leave, err := d.enter(ctx)
 		if err != nil {
 			return clientError(err)
 		}
@@ -171,7 +166,7 @@ func (d *DB) run(ctx context.Context, work func(context.Context, *conn) error) e
 		d.inspect(in, err)
 		err = c.blame(ctx, err)
 		c.close()
-		d.leave()
+		leave()
 		if err == nil || attempt > 0 || !wasInvalid(err) {
 			return clientError(err)
 		}

@@ -23,9 +23,9 @@ type instance struct {
 	// tempDir is its own directory in Options.TempDir, made on first use: all instances
 	// give their spill files the same names. It is empty if Options.TempDir is.
 	tempDir string
-	// memory is Options.MemoryLimitBytes, reserved Options.Reserved.
-	memory   int64
-	reserved bool
+	// memory is Options.MemoryLimitBytes, reserved Options.Reserved, and spare Options.spare.
+	memory          int64
+	reserved, spare bool
 
 	mu     sync.Mutex
 	refs   int
@@ -46,7 +46,7 @@ func RemoveLeftovers(tempDir string) error {
 }
 
 func openInstance(o Options) (*instance, error) {
-	if o.Reserved {
+	if o.Reserved || o.spare {
 		defer passCap()()
 	}
 	if o.TempDir != "" {
@@ -62,7 +62,7 @@ func openInstance(o Options) (*instance, error) {
 	if mapping.OpenExt("", &db, cfg, &msg) == mapping.StateError {
 		return nil, fmt.Errorf("duck: cannot open an instance: %s", msg)
 	}
-	in := &instance{db: db, tempDir: o.TempDir, memory: o.MemoryLimitBytes, reserved: o.Reserved, refs: 1, closed: make(chan struct{})}
+	in := &instance{db: db, tempDir: o.TempDir, memory: o.MemoryLimitBytes, reserved: o.Reserved, spare: o.spare, refs: 1, closed: make(chan struct{})}
 	c, err := in.connect()
 	if err != nil {
 		in.release()

@@ -33,6 +33,8 @@ type Options struct {
 	Logger *slog.Logger
 	// small is for queries over a few rows of one feed (small.go). All Threads count as those of callers, so DuckDB starts none.
 	small bool
+	// spare is for queries that found no memory (spare.go), and may go a little beyond CapProcess. Threads must be 1.
+	spare bool
 }
 
 func (o Options) withDefaults() Options {

@@ -73,11 +73,12 @@ func (p *Prepared) Check(ctx context.Context) error {
 	defer p.mu.Unlock()
 	ctx, cancel := p.db.bound(ctx)
 	defer cancel()
-	if err := p.db.slot(ctx); err != nil {
+	leave, err := p.db.slots.Enter(ctx)
+	if err != nil {
 		return clientError(err)
 	}
-	defer p.db.freeSlot()
-	err := p.open(ctx)
+	defer leave()
+	err = p.open(ctx)
 	if wasInvalid(err) {
 		err = p.open(ctx)
 	}
@@ -87,10 +88,11 @@ func (p *Prepared) Check(ctx context.Context) error {
 func (p *Prepared) run(ctx context.Context, in *block.Block) (out *block.Block, err error) {
 	ctx, cancel := p.db.bound(ctx)
 	defer cancel()
-	if err := p.db.slot(ctx); err != nil {
+	leave, err := p.db.slots.Enter(ctx)
+	if err != nil {
 		return nil, err
 	}
-	defer p.db.freeSlot()
+	defer leave()
 	if err := p.open(ctx); err != nil {
 		return nil, err
 	}

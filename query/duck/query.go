@@ -44,6 +44,9 @@ func (d *DB) Query(ctx context.Context, q *Query) (*Rows, error) {
 		r, err = d.start(ctx, q)
 	}
 	if err != nil {
+		r, err = d.startSpare(ctx, q, err)
+	}
+	if err != nil {
 		return nil, clientError(err)
 	}
 	return r, nil
@@ -69,12 +72,12 @@ func (d *DB) Blocks(ctx context.Context, q *Query) iter.Seq2[*block.Block, error
 
 func (d *DB) start(ctx context.Context, q *Query) (*Rows, error) {
 	ctx, cancel := d.bound(ctx)
-	c, err := d.enter(ctx)
+	c, leave, err := d.enter(ctx)
 	if err != nil {
 		cancel()
 		return nil, err
 	}
-	r := &Rows{db: d, conn: c, cancel: cancel, ctx: ctx}
+	r := &Rows{db: d, conn: c, leave: leave, cancel: cancel, ctx: ctx}
 	if err := r.start(q); err != nil {
 		d.inspect(c.in, err)
 		err = c.blame(ctx, err)

@@ -21,6 +21,7 @@ import (
 type Rows struct {
 	db     *DB
 	conn   *conn
+	leave  func()
 	res    mapping.Result
 	cols   []value.Column
 	raw    []mapping.Type
@@ -159,7 +160,7 @@ func (r *Rows) Close() error {
 	r.dropChunk()
 	mapping.DestroyResult(&r.res)
 	r.conn.close()
-	r.db.leave()
+	r.leave()
 	return nil
 }
 

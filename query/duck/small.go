@@ -30,17 +30,12 @@ const idleOptimizers = "filter_pullup,cte_filter_pusher,regex_range,join_order,d
 	"partitioned_execution,partial_aggregate_pushdown,remote_pushdown,type_pushdown,scalar_fn_pushdown,aggregate_reuse," +
 	"projection_placement,column_lifetime"
 
-// openSmall returns nil if a DB with these options has no use or no memory for a second instance.
-// The two share their slots.
-func openSmall(o Options, slots chan struct{}) (*DB, error) {
-	if o.Threads == 1 || o.MemoryLimitBytes < 4*smallMemory {
-		return nil, nil
+// newSmall returns nil if d has no use or no memory for a second instance.
+func (d *DB) newSmall() *DB {
+	if d.opts.Threads == 1 || d.opts.MemoryLimitBytes < 4*smallMemory {
+		return nil
 	}
-	small, err := Open(Options{MemoryLimitBytes: smallMemory, Threads: smallThreads, small: true, Lazy: true, Logger: o.Logger})
-	if err == nil {
-		small.slots = slots
-	}
-	return small, err
+	return d.sibling(Options{MemoryLimitBytes: smallMemory, Threads: smallThreads, small: true})
 }
 
 // small reports whether the query has few rows to work on, and can read them again.

@@ -11,6 +11,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/internal/share"
 	"dorisgo/query/duck"
 	"dorisgo/query/exec/summary"
 	"dorisgo/rpc/bepb"
@@ -65,6 +66,7 @@ type sender = func(*bepb.QueryChunk) error
 // holds up no other query: the statement runs ahead of it. Query may change r. If r has picks,
 // a chunk is valid only during its call.
 func (e *Executor) Query(ctx context.Context, r *bepb.QueryRequest, send sender) error {
+	ctx = share.WithUser(ctx, r.User)
 	if len(r.Picks) > 0 {
 		if copied, err := e.sendCopy(ctx, r, send); copied {
 			return err
@@ -84,7 +86,7 @@ func (e *Executor) query(ctx context.Context, r *bepb.QueryRequest, send sender)
 // spooled sends a result while produce runs ahead.
 func (e *Executor) spooled(ctx context.Context, send sender, produce func(context.Context, sender) error) error {
 	ctx, cancel := context.WithCancel(ctx)
-	rows, done := e.Spool.result(), make(chan struct{})
+	rows, done := e.Spool.result(ctx), make(chan struct{})
 	var head *bepb.QueryChunk   // set before the first block
 	var tail []*bepb.QueryChunk // set before the end
 	go func() {
@@ -219,7 +221,7 @@ func (f *fragment) rows(ctx context.Context, as role, send sender) error {
 			return err
 		}
 		if as == asPart && t.Parts != nil {
-			if in.Rows, err = f.ahead(in.Rows); err != nil {
+			if in.Rows, err = f.ahead(ctx, in.Rows); err != nil {
 				return err
 			}
 		}

@@ -12,10 +12,14 @@ import (
 // TestQueue: statements are named by their user's letter, heavy ones with a star. They
 // arrive in order, and end in the order in which they began.
 func TestQueue(t *testing.T) {
-	for _, tc := range []struct{ name, arrive, begin string }{
-		{"one user keeps the order", "a1 a2 a3 a4 a5", "a1 a2 a3 a4 a5"},
-		{"other users overtake", "a1 a2 a3 a4 a5 b1 b2 c1", "a1 a2 a3 b1 c1 a4 b2 a5"},
-		{"heavy ones leave room", "a1* a2* a3* a4* a5", "a1* a2* a5 a3* a4*"},
+	for _, tc := range []struct {
+		name, arrive, begin string
+		atOnce              int
+	}{
+		{"one user keeps the order", "a1 a2 a3 a4 a5", "a1 a2 a3 a4 a5", 3},
+		{"other users overtake", "a1 a2 a3 a4 a5 b1 b2 c1", "a1 a2 a3 b1 c1 a4 b2 a5", 4},
+		{"heavy ones leave room", "a1* a2* a3* a4* a5", "a1* a2* a5 a3* a4*", 3},
+		{"another user's heavy one has a spare slot", "a1* a2* a3* b1*", "a1* a2* b1* a3*", 3},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			type running struct {
@@ -34,7 +38,7 @@ func TestQueue(t *testing.T) {
 				}()
 				synctest.Wait()
 			}
-			if len(begun) != q.Slots {
+			if len(begun) != tc.atOnce {
 				t.Errorf("%s: %d run", tc.name, len(begun))
 			}
 			var order []string
@@ -60,7 +64,7 @@ func TestQueueTimeout(t *testing.T) {
 				t.Fatal(err)
 			}
 			start := time.Now()
-			if _, err := q.enter(t.Context(), "b", false); !doriserr.Is(err, doriserr.ExceededLimit) || time.Since(start) != time.Minute {
+			if _, err := q.enter(t.Context(), "a", false); !doriserr.Is(err, doriserr.ExceededLimit) || time.Since(start) != time.Minute {
 				t.Errorf("%v after %s", err, time.Since(start))
 			}
 			leave()

@@ -12,6 +12,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/internal/share"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/peer"
 	"dorisgo/rpc/schema"
@@ -75,6 +76,7 @@ func (f *fragment) parts(ctx context.Context, list []*bepb.QueryPart) iter.Seq2[
 // part runs a query on its backend.
 func (f *fragment) part(ctx context.Context, p *bepb.QueryPart, take sender) error {
 	p.Query.TellShortYear = f.request.TellShortYear // not by the planner: a backend of an older release would pass it on
+	p.Query.User = share.User(ctx)
 	take = f.doubt.keeping(f.profile.receiving(p.Query, p.BackendId != f.Self, take))
 	if p.BackendId == f.Self {
 		return f.run(ctx, p.Query, asPart, take)
@@ -122,7 +124,7 @@ func (f *fragment) partRows(ctx context.Context, list []*bepb.QueryPart) iter.Se
 // rows wait in the spool, while it has room, until every part has begun. Making the parts
 // wait instead could deadlock: each holds a slot that another query's last part may need.
 func (f *fragment) forward(ctx context.Context, list []*bepb.QueryPart, send sender) error {
-	held, begun, holding := f.Spool.result(), 0, true
+	held, begun, holding := f.Spool.result(ctx), 0, true
 	defer held.close()
 	for c, err := range f.parts(ctx, list) {
 		switch {
@@ -203,8 +205,8 @@ func fillShared(r *bepb.QueryRequest, results map[string]*bepb.QueryTable) {
 }
 
 // ahead takes all rows out of a stream before they are needed.
-func (f *fragment) ahead(rows iter.Seq2[*block.Block, error]) (iter.Seq2[*block.Block, error], error) {
-	kept := f.Spool.result()
+func (f *fragment) ahead(ctx context.Context, rows iter.Seq2[*block.Block, error]) (iter.Seq2[*block.Block, error], error) {
+	kept := f.Spool.result(ctx)
 	f.results = append(f.results, kept)
 	var types []value.Type
 	for b, err := range rows {

@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/internal/share"
 	"dorisgo/query/duck"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/schema"
@@ -26,6 +27,7 @@ const pieceBytes = 480 << 10
 // Scan is Query for a caller in this process, whose request may have picks. Each block is valid
 // during its call.
 func (e *Executor) Scan(ctx context.Context, r *bepb.QueryRequest, take func(*block.Block) error) error {
+	ctx = share.WithUser(ctx, r.User)
 	if copied, err := e.copyRows(ctx, r, take); copied {
 		return err
 	}

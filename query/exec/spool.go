@@ -8,6 +8,8 @@ import (
 	"os"
 	"sync"
 	"sync/atomic"
+
+	"dorisgo/internal/share"
 )
 
 // Spool takes results out of the engine, so that a client that reads slowly keeps no
@@ -21,14 +23,20 @@ type Spool struct {
 	Files func() int64
 
 	memory, disk atomic.Int64
+	// byUser has each user's part of memory, as an *atomic.Int64.
+	byUser sync.Map
 }
 
-// spoolMemory is what all results may have in memory.
-const spoolMemory = 64 << 20
+const (
+	// spoolMemory is what all results may have in memory.
+	spoolMemory = 64 << 20
+	// userMemory is what the results of one user may have in memory even if other users have taken all room.
+	userMemory = 4 << 20
+)
 
-// share takes n bytes for a result that has own, unless that left less to the others
+// reserve takes n bytes for a result that has own, unless that left less to the others
 // than the result has: so there is always some left, however many there are.
-func share(used *atomic.Int64, limit, own, n int64) bool {
+func reserve(used *atomic.Int64, limit, own, n int64) bool {
 	if own+n > limit-used.Load()-n {
 		return false
 	}
@@ -40,6 +48,8 @@ func share(used *atomic.Int64, limit, own, n int64) bool {
 // client's stream, which takes them.
 type result struct {
 	s *Spool
+	// ofUser is the entry in s.byUser.
+	ofUser *atomic.Int64
 	// more and room have a token when a block or the end came, or one was taken.
 	more, room chan struct{}
 
@@ -55,8 +65,9 @@ type result struct {
 	err error
 }
 
-func (s *Spool) result() *result {
-	return &result{s: s, more: make(chan struct{}, 1), room: make(chan struct{}, 1)}
+func (s *Spool) result(ctx context.Context) *result {
+	ofUser, _ := s.byUser.LoadOrStore(share.User(ctx), new(atomic.Int64))
+	return &result{s: s, ofUser: ofUser.(*atomic.Int64), more: make(chan struct{}, 1), room: make(chan struct{}, 1)}
 }
 
 func signal(c chan struct{}) {
@@ -89,16 +100,17 @@ func (r *result) keep(p []byte) (bool, error) {
 	defer r.mu.Unlock()
 	n := int64(len(p))
 	if r.written == 0 {
-		empty := len(r.blocks) == 0
-		if empty {
-			r.s.memory.Add(n) // one always has a place
+		assured := len(r.blocks) == 0 || r.ofUser.Load()+n <= userMemory // one block always has a place
+		if assured {
+			r.s.memory.Add(n)
 		}
-		if empty || share(&r.s.memory, spoolMemory, r.inMemory, n) {
+		if assured || reserve(&r.s.memory, spoolMemory, r.inMemory, n) {
+			r.ofUser.Add(n)
 			r.blocks, r.inMemory = append(r.blocks, p), r.inMemory+n
 			return true, nil
 		}
 	}
-	if r.s.Files == nil || !share(&r.s.disk, r.s.Files(), r.written, n) {
+	if r.s.Files == nil || !reserve(&r.s.disk, r.s.Files(), r.written, n) {
 		return false, nil
 	}
 	r.written += n
@@ -157,6 +169,7 @@ func (r *result) take() ([]byte, error) {
 		r.blocks[0] = nil
 		r.blocks, r.inMemory = r.blocks[1:], r.inMemory-int64(len(p))
 		r.s.memory.Add(-int64(len(p)))
+		r.ofUser.Add(-int64(len(p)))
 		return p, nil
 	case r.read < r.written:
 		return r.load()
@@ -185,6 +198,7 @@ func (r *result) load() ([]byte, error) {
 // close gives everything back. No one adds or takes any more.
 func (r *result) close() {
 	r.s.memory.Add(-r.inMemory)
+	r.ofUser.Add(-r.inMemory)
 	r.s.disk.Add(-r.written)
 	if r.file != nil {
 		_ = r.file.Close() // no one needs what it had

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"dorisgo/block"
+	"dorisgo/internal/share"
 	"dorisgo/rpc/bepb"
 )
 
@@ -25,7 +26,8 @@ func TestSpool(t *testing.T) {
 		s := &Spool{Dir: t.TempDir(), Files: func() int64 { return room }}
 		taken := spoolMemory - rnd.Int64N(50_000) // by others
 		s.memory.Add(taken)
-		r := s.result()
+		r := s.result(t.Context())
+		r.ofUser.Add(userMemory)
 		sizes := make([]int, rnd.IntN(200))
 		for i := range sizes {
 			sizes[i] = 8 + rnd.IntN(5000)
@@ -66,7 +68,8 @@ func block8(i, size int) []byte {
 func TestSpoolIsShared(t *testing.T) {
 	s := &Spool{Dir: t.TempDir(), Files: func() int64 { return 1000 }}
 	s.memory.Add(spoolMemory)
-	greedy := s.result()
+	greedy := s.result(t.Context())
+	greedy.ofUser.Add(userMemory)
 	ctx, cancel := context.WithCancelCause(t.Context())
 	full := errors.New("full")
 	for range 6 { // one in memory, five of up to 500 bytes in the file
@@ -78,12 +81,19 @@ func TestSpoolIsShared(t *testing.T) {
 	if err := greedy.add(ctx, make([]byte, 100)); !errors.Is(err, full) {
 		t.Errorf("the seventh block: %v", err)
 	}
-	other := s.result()
+	other := s.result(t.Context())
 	for range 3 {
 		if err := other.add(t.Context(), make([]byte, 100)); err != nil {
 			t.Fatal(err)
 		}
 	}
+	stranger := s.result(share.WithUser(t.Context(), "stranger"))
+	for range 4 {
+		if kept, err := stranger.keep(make([]byte, userMemory/4)); !kept || err != nil {
+			t.Fatalf("another user's result has no room: %v", err)
+		}
+	}
+	stranger.close()
 	greedy.end(full)
 	if p, err := greedy.next(); !errors.Is(err, full) {
 		t.Errorf("a failure comes behind %d bytes: %v", len(p), err)

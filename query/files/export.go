@@ -13,6 +13,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/internal/filestore"
+	"dorisgo/internal/share"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/schema"
 	"dorisgo/value"
@@ -56,6 +57,7 @@ func (s *Service) Export(ctx context.Context, r *bepb.QueryRequest, query func(c
 		}
 		e.prefix, url = rel+"/"+start, "file:///"+s.Host+t.path
 	}
+	ctx = share.WithUser(ctx, r.User)
 	leave, err := enter(ctx, s.exports)
 	if err != nil {
 		return err

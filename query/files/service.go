@@ -16,6 +16,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/internal/filestore"
+	"dorisgo/internal/share"
 	"dorisgo/query/duck"
 )
 
@@ -43,7 +44,7 @@ type Config struct {
 // Service reads and writes files on a backend. It is safe for concurrent use.
 type Service struct {
 	Config
-	exports, reads chan struct{}
+	exports, reads *share.Queue
 	scratchBytes   atomic.Int64
 }
 
@@ -52,16 +53,14 @@ func New(c Config) (*Service, error) {
 	if err := os.RemoveAll(c.Scratch); err != nil {
 		return nil, fmt.Errorf("cannot remove temporary files: %w", err)
 	}
-	return &Service{Config: c, exports: make(chan struct{}, MaxExports), reads: make(chan struct{}, maxReads)}, nil
+	return &Service{Config: c, exports: share.NewQueue(MaxExports), reads: share.NewQueue(maxReads)}, nil
 }
 
-func enter(ctx context.Context, slots chan struct{}) (leave func(), err error) {
-	select {
-	case slots <- struct{}{}:
-		return func() { <-slots }, nil
-	case <-ctx.Done():
-		return nil, fmt.Errorf("the query waited for others that use files: %w", context.Cause(ctx))
+func enter(ctx context.Context, slots *share.Queue) (leave func(), err error) {
+	if leave, err = slots.Enter(ctx); err != nil {
+		return nil, fmt.Errorf("the query waited for others that use files: %w", err)
 	}
+	return leave, nil
 }
 
 func (s *Service) open(l *Location) (filestore.Store, error) {

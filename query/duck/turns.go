@@ -1,0 +1,91 @@
+package duck
+
+import (
+	"context"
+	"runtime"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"dorisgo/internal/share"
+)
+
+// Each query works on its caller's thread, beside DuckDB's own threads. The system shares the processors by
+// thread, so a user with many long queries would get nearly all of them. Such queries therefore take turns.
+const (
+	// longAfter is how long a query runs before it needs turns.
+	longAfter = 50 * time.Millisecond
+	// A turn ends with the first step after turnLength, and at the latest after longestTurn: a step may wait for a disk.
+	turnLength  = 10 * time.Millisecond
+	longestTurn = 200 * time.Millisecond
+	// activeFor is how long a user counts as active after a step.
+	activeFor = time.Second
+)
+
+// turns lets as many long queries of a user work at a time as there are processors, and half as many while another
+// user is active. It is safe for concurrent use; the zero value is ready.
+type turns struct {
+	mu     sync.Mutex
+	byUser map[string]*semaphore.Weighted
+	// last was active at lastAt, and some other user at otherAt.
+	last            string
+	lastAt, otherAt time.Time
+}
+
+// note records that a user is active, and returns the user's processors and how many of them a turn takes.
+func (t *turns) note(user string) (processors *semaphore.Weighted, weight int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.byUser == nil {
+		t.byUser = map[string]*semaphore.Weighted{}
+	}
+	if t.byUser[user] == nil {
+		t.byUser[user] = semaphore.NewWeighted(int64(max(2, runtime.GOMAXPROCS(0))))
+	}
+	if user != t.last {
+		t.last, t.otherAt = user, t.lastAt
+	}
+	t.lastAt = time.Now()
+	if t.lastAt.Sub(t.otherAt) < activeFor {
+		return t.byUser[user], 2
+	}
+	return t.byUser[user], 1
+}
+
+// turn paces the steps of one query. A nil turns, or a context without a user, never waits.
+type turn struct {
+	turns *turns
+	// until is when the query needs its next turn.
+	until time.Time
+	// release is nil between turns.
+	release func()
+}
+
+// await returns when the query may take its next step, or when ctx ends.
+func (t *turn) await(ctx context.Context) {
+	user := share.User(ctx)
+	if t.turns == nil || user == "" || time.Now().Before(t.until) {
+		return
+	}
+	t.end()
+	processors, weight := t.turns.note(user)
+	if t.until.IsZero() {
+		t.until = time.Now().Add(longAfter)
+		return
+	}
+	if err := processors.Acquire(ctx, weight); err != nil {
+		return // the next step sees the interruption
+	}
+	release := sync.OnceFunc(func() { processors.Release(weight) })
+	late := time.AfterFunc(longestTurn, release)
+	t.until, t.release = time.Now().Add(turnLength), func() { late.Stop(); release() }
+}
+
+// end gives the processor to the user's next query.
+func (t *turn) end() {
+	if t.release != nil {
+		t.release()
+		t.release = nil
+	}
+}
