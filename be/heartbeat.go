@@ -156,9 +156,9 @@ func (n *Node) reportStopping(ctx context.Context) {
 }
 
 // addUsage fills in the disks: those of the storage roots, each file system as
-// it is. It also adds the Flight port.
+// it is. It also adds the Flight port and mem_limit.
 func (n *Node) addUsage(r *fepb.HeartbeatRequest) {
-	r.Flight = n.flightPort()
+	r.Flight, r.MemoryLimit = n.flightPort(), n.cfg.MemoryLimit
 	var trash int64
 	for _, d := range n.Engine.Disks() {
 		if !d.InService {

@@ -97,7 +97,7 @@ func Configure(c *conf.FE, at Place) (Config, error) {
 	rc.SnapshotEntries = uint64(c.Snapshot.Get())
 	rc.NativeHash, rc.SHA2Hash = priv.HashesOf(c.RootPassword.Get())
 	return Config{
-		Place: at, Raft: rc, Seeds: c.Frontends.List(","), Expected: expected(c), Observer: c.Role.Get() == "observer", Protocol: mysqlOptions, Settings: settings{c}, Limits: limits(c),
+		Place: at, Raft: rc, Seeds: c.Frontends.List(","), Expected: expected(c), Observer: c.Role.Get() == "observer", Protocol: mysqlOptions, Settings: settings{c}, Limits: limits(c), MetadataLimit: c.MetadataMemory.Bytes,
 		ClusterConfig: clusterConfig(c), Scheduler: schedulerLimits(c),
 		CheckHours:   func() (start, end int) { return c.CheckStart.Int(), c.CheckEnd.Int() },
 		CompareEvery: c.Compare.Seconds(), LevelAfter: c.LevelAfter.Seconds(),

@@ -21,6 +21,7 @@ import (
 	"dorisgo/fe/autotable"
 	"dorisgo/fe/backends"
 	"dorisgo/fe/backup"
+	"dorisgo/fe/capacity"
 	"dorisgo/fe/cluster"
 	"dorisgo/fe/dispatch"
 	"dorisgo/fe/exec"
@@ -62,6 +63,8 @@ type Config struct {
 	Protocol mysql.Options
 	Settings admin.Settings
 	Limits   func() admin.Limits
+	// MetadataLimit is capacity.Guard.Limit; nil is no limit.
+	MetadataLimit func(memory int64) int64
 	// ClusterConfig are the keys of this node's configuration that the whole cluster
 	// shares. They count when the cluster is founded; later the log has them.
 	ClusterConfig map[string]string
@@ -116,6 +119,7 @@ type Node struct {
 	steps        steps
 	doris        *dorisMetrics
 	autoTables   *autotable.Maker
+	capacity     *capacity.Guard
 	checker      *tabletsched.Checker
 	rpc          *ferpc.Server
 	grpc         *peer.Server
@@ -184,6 +188,8 @@ func (n *Node) start(ctx context.Context) (err error) {
 	}
 	rc.Find, rc.AskLeader, rc.Missing, rc.Self, rc.Logger, rc.Fatal = n.find, n.askLeader, n.missing, n.cfg.Pool.Self(), n.log, n.fail
 	rc.ClusterConfig, rc.FeatureLevel, rc.ConfFile, rc.AwaitBackend = n.cfg.ClusterConfig, meta.FeatureLevel, n.cfg.ConfFile, true
+	n.capacity = n.newGuard()
+	rc.Reserve = n.capacity.Reserve
 	if n.Raft, err = raftfsm.Open(rc); err != nil {
 		return fmt.Errorf("cannot open the metadata: %w", err)
 	}
@@ -294,13 +300,13 @@ func (n *Node) wire(members *member.Members) {
 	if cfg.Protocol.TLS != nil {
 		variables = map[string]string{"have_ssl": "YES", "have_openssl": "YES"}
 	}
-	ids, backups := &autoid.Filler{Take: n.takeIDs}, &backup.Jobs{Node: n.Raft, Dial: n.Backends.Dial, Logger: n.log, Every: cfg.Heartbeat}
+	ids, backups := &autoid.Filler{Take: n.takeIDs}, &backup.Jobs{Node: n.Raft, Reserve: n.capacity.Reserve, Dial: n.Backends.Dial, Logger: n.log, Every: cfg.Heartbeat}
 	routines := &routineload.Jobs{Node: n.Raft, Dial: n.Backends.Dial, WhiteList: cfg.KafkaBrokers, Logger: n.log}
 	n.catalog = &access.Catalog{Node: n.Raft, SchemaTable: show.SchemaTable, Variables: variables, Logger: n.log}
 	n.facts = &cluster.Facts{
 		Catalog: n.catalog, ID: n.Raft.ID(), Host: cfg.Host, Members: members, Frontends: otherFrontends{n},
 		Beats: n.newestBeats, Replica: n.replica, Repairs: n.sched.Running, RepairFirst: n.sched.RepairFirst, Checks: checks{n}, LowOnSpace: n.Raft.LowOnSpace,
-		PartitionLimits: n.partitionLimits, Clock: wallclock.Clock{Node: n.Raft, Logger: n.log},
+		PartitionLimits: n.partitionLimits, Metadata: n.capacity.Usage, Clock: wallclock.Clock{Node: n.Raft, Logger: n.log},
 	}
 	n.dispatch = &dispatch.Dispatcher{
 		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Pins: n.Backends, Router: &n.router, IDs: ids, Logger: n.log,

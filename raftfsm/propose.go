@@ -49,6 +49,13 @@ func (n *Node) Propose(ctx context.Context, c meta.Command) (meta.Result, error)
 	if early != nil {
 		return meta.Result{}, early
 	}
+	if n.cfg.Reserve != nil {
+		done, err := n.cfg.Reserve(c)
+		if err != nil {
+			return meta.Result{}, err
+		}
+		defer done()
+	}
 	data, err := meta.EncodeCommand(c, level)
 	if err != nil {
 		return meta.Result{}, doriserr.Wrap(doriserr.Internal, err, "cannot propose")

@@ -9,6 +9,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -28,12 +29,10 @@ func must(t testing.TB, err error) {
 // noFaults keeps the backend from counting as dead on a busy machine.
 const noFaults = "max_backend_heartbeat_failure_tolerance_count=1000"
 
-// serve starts a server with the table d.t, whose key is its first column. Its groups are
-// sealed by size, so that a slow machine makes the same ones.
-func serve(t testing.TB, columns int, keys, properties string, tunes ...func(*Config)) (*Standalone, *bench.Table) {
+func start(t testing.TB, settings []string, tunes ...func(*Config)) *Standalone {
 	cfg := Config{DataDir: t.TempDir(), FE: conf.DefaultFE(), BE: conf.DefaultBE(), Host: "127.0.0.1", Logger: slog.New(slog.DiscardHandler)}
 	for _, load := range []func(conf.Source) ([]string, error){cfg.FE.Load, cfg.BE.Load} {
-		_, err := load(conf.Source{Sets: append(Dirs(cfg.DataDir), noFaults, "default_replication_num=1"), Shared: true})
+		_, err := load(conf.Source{Sets: slices.Concat(Dirs(cfg.DataDir), []string{noFaults, "default_replication_num=1"}, settings), Shared: true})
 		must(t, err)
 	}
 	for _, tune := range tunes {
@@ -42,6 +41,13 @@ func serve(t testing.TB, columns int, keys, properties string, tunes ...func(*Co
 	s, err := Start(t.Context(), cfg)
 	must(t, err)
 	t.Cleanup(func() { must(t, s.Stop(context.Background())) })
+	return s
+}
+
+// serve starts a server with the table d.t, whose key is its first column. Its groups are
+// sealed by size, so that a slow machine makes the same ones.
+func serve(t testing.TB, columns int, keys, properties string, tunes ...func(*Config)) (*Standalone, *bench.Table) {
+	s := start(t, nil, tunes...)
 	table, err := bench.TableByColumns(columns)
 	must(t, err)
 	key, _, _ := strings.Cut(table.Definitions(), " ")
@@ -85,14 +91,21 @@ func (c *client) send(request []byte, last, key, want string) error {
 }
 
 func dialMySQL(t testing.TB, s *Standalone) *client {
+	c, err := logIn(t, s, "root")
+	must(t, err)
+	return c
+}
+
+// logIn connects a user who has no password.
+func logIn(t testing.TB, s *Standalone, user string) (*client, error) {
 	const protocol41, secureConnection, utf8mb4 = 0x200, 0x8000, 45
 	c := dial(t, s.Ports.MySQL)
-	_, err := c.read()
-	must(t, err)
+	if _, err := c.read(); err != nil {
+		return nil, err
+	}
 	login := binary.LittleEndian.AppendUint32(nil, protocol41|secureConnection)
-	login = append(append(append(login, 0, 0, 0, 1, utf8mb4), make([]byte, 23)...), "root\x00\x00"...)
-	must(t, c.exchange(packet(1, login), 0))
-	return c
+	login = append(append(append(login, 0, 0, 0, 1, utf8mb4), make([]byte, 23)...), user+"\x00\x00"...)
+	return c, c.exchange(packet(1, login), 0)
 }
 
 func packet(sequence int, payload []byte) []byte {
@@ -108,10 +121,10 @@ func (c *client) read() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	_, err = c.r.Discard(len(p))
 	if p[4] == 0xff {
 		return nil, fmt.Errorf("the server refused: %s", p[7:])
 	}
-	_, err = c.r.Discard(len(p))
 	return p[4:], err
 }
 
@@ -131,7 +144,9 @@ func (c *client) exchange(packet []byte, eofs int) error {
 	}
 }
 
-func (c *client) query(sql string) { must(c.t, c.exchange(packet(0, []byte("\x03"+sql)), 0)) }
+func statement(sql string) []byte { return packet(0, []byte("\x03"+sql)) }
+
+func (c *client) query(sql string) { must(c.t, c.exchange(statement(sql), 0)) }
 
 // prepare prepares the connection's first statement and executes it once, with its types. It
 // returns the packet of later executions. eofs is 2 for a statement with a result, or else 0.

@@ -104,5 +104,14 @@ func (s *Server) addDue(ctx context.Context, table int64, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	return s.addFree(ctx, t, parts)
+	err = s.addFree(ctx, t, parts)
+	if len(parts) < 2 || !doriserr.Is(err, doriserr.ExceededLimit) {
+		return err
+	}
+	for i := range parts { // a full cluster still has room for a day's partitions
+		if err := s.addFree(ctx, t, parts[i:i+1]); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -40,6 +40,8 @@ type Jobs struct {
 	Node   Node
 	Dial   func(*meta.Backend) (bepb.BackendClient, error)
 	Logger *slog.Logger
+	// Reserve is capacity.Guard.Reserve; it may be nil.
+	Reserve func(meta.Command) (done func(), err error)
 	// Every is the pause between polls of the jobs, and the first one between attempts.
 	Every time.Duration
 

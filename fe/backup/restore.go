@@ -191,6 +191,12 @@ func (r *run) restore(ctx context.Context) error {
 		return err
 	}
 	work, commit := p.number(r.job.ID, staged.ID)
+	release := func() {}
+	if r.Reserve != nil { // before the backends take memory for the replicas
+		if release, err = r.Reserve(commit); err != nil {
+			return err
+		}
+	}
 	g, filling := errgroup.WithContext(ctx)
 	for id, orders := range work {
 		r.note(func(p *Progress) { p.Total += len(orders) })
@@ -203,7 +209,9 @@ func (r *run) restore(ctx context.Context) error {
 			})
 		}
 	}
-	if err := g.Wait(); err != nil {
+	err = g.Wait()
+	release()
+	if err != nil {
 		return err
 	}
 	_, err = r.Node.Propose(ctx, commit)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dorisgo/fe/access"
+	"dorisgo/fe/capacity"
 	"dorisgo/fe/member"
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/tabletsched"
@@ -34,6 +35,8 @@ type Facts struct {
 
 	// Beats are the backends' newest heartbeats.
 	Beats func() map[int64]Beat
+	// Metadata is the memory that the catalog takes; it may be nil.
+	Metadata func() capacity.Usage
 	// Replica is what a backend reported of a replica.
 	Replica func(backendID, tabletID, replicaID int64) (r ReplicaReport, ok bool)
 	// Repairs are the replicas that are being filled.

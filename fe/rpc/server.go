@@ -90,6 +90,8 @@ type Beat struct {
 	// TrashBytes is nil if the BE does not tell.
 	TrashBytes *int64
 	Shortage   int32
+	// MemoryLimit is the BE's mem_limit, 0 if the BE does not tell.
+	MemoryLimit int64
 	// FailedRoots are the storage roots that the BE continues without.
 	FailedRoots int64
 	// Stopping: the BE takes no more loads in this incarnation.
@@ -322,7 +324,7 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 	s.beats[r.BackendId] = Beat{
 		At: time.Now(), BootEpoch: r.BootEpoch, AvailBytes: r.AvailBytes, TotalBytes: r.TotalBytes,
 		FailedRoots: r.FailedRoots, Stopping: r.Stopping, Wall: time.UnixMilli(r.WallMs),
-		Findings: findings, Flight: r.Flight, TrashBytes: r.TrashBytes, Shortage: r.Shortage,
+		Findings: findings, Flight: r.Flight, TrashBytes: r.TrashBytes, Shortage: r.Shortage, MemoryLimit: r.MemoryLimit,
 	}
 	s.mu.Unlock()
 	s.hint()

@@ -37,12 +37,13 @@ const (
 	problemRetention      = "retention"
 	problemExpiredEarly   = "expired_early"
 	problemPartitionLimit = "partition_limit"
+	problemMetadataLimit  = "metadata_limit"
 )
 
 // ProblemKinds are all values of Problem.Kind.
 var ProblemKinds = []string{
 	problemInvisible, problemLag, problemPublish, problemFlush, problemCompaction, problemReplay, problemWALQuarantined, problemDamaged, problemUnreconciled, problemErased, problemOrphans, problemHistory,
-	problemDiskFull, problemOpenFiles, problemRoutineLoad, problemRetention, problemExpiredEarly, problemPartitionLimit,
+	problemDiskFull, problemOpenFiles, problemRoutineLoad, problemRetention, problemExpiredEarly, problemPartitionLimit, problemMetadataLimit,
 }
 
 // Problem is something that needs an operator, and that no client may hear of.
@@ -72,7 +73,7 @@ func (s *Server) problems(user *access.User) (list []Problem) {
 		}
 	})
 	retention, _ := s.reportRetention(time.Now())
-	list = slices.Concat(list, retention, s.stalledRoutineLoads(user))
+	list = slices.Concat(list, retention, s.stalledRoutineLoads(user), s.metadataNearLimit())
 	if low := s.Cluster.LowOnSpace; low != nil {
 		if err := low(); err != nil {
 			list = append(list, Problem{Kind: problemDiskFull, What: fmt.Sprintf("frontend %s refuses loads and changes: %s", s.Cluster.Host, err), Cure: "free space on that disk"})
@@ -124,6 +125,28 @@ func invisibleCommits(st *meta.State, now time.Time) (list []Problem) {
 		})
 	}
 	return list
+}
+
+// metadataNearLimit has a problem once the metadata takes four fifths of its limit.
+func (s *Server) metadataNearLimit() []Problem {
+	if s.Cluster.Metadata == nil {
+		return nil
+	}
+	u := s.Cluster.Metadata()
+	if u.Limit == 0 || u.Used < u.Limit/5*4 {
+		return nil
+	}
+	largest := "a database in the recycle bin"
+	s.Catalog.View(func(st *meta.State) {
+		if db := st.Database(u.LargestDB); db != nil {
+			largest = "database " + db.Name
+		}
+	})
+	return []Problem{{
+		Kind: problemMetadataLimit,
+		What: fmt.Sprintf("tablets and other metadata take about %d MB on each node, and new ones are refused above %d MB (metadata_memory_limit); %s takes the most", u.Used>>20, u.Limit>>20, largest),
+		Cure: "drop tables or partitions with FORCE, empty the recycle bin, or give the nodes more memory",
+	}}
 }
 
 // historyAfter is how long an expired partition may wait for its copy before that is a problem.

@@ -103,6 +103,11 @@
   for: 10m
   labels: {severity: warning}
   annotations: {summary: "{{ $value }} tables are near their limit of partitions", runbook: "docs/alerts.md#dorisgopartitionlimitnear"}
+- alert: DorisgoMetadataLimitNear
+  expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind="metadata_limit"}[2m])) > 0
+  for: 10m
+  labels: {severity: warning}
+  annotations: {summary: Tablets and other metadata are near their limit of memory, runbook: "docs/alerts.md#dorisgometadatalimitnear"}
 - alert: DorisgoRoutineLoadBehind
   expr: min_over_time(dorisgo_fe_routine_load_lag{CLUSTER}[10m]) > 10000 and deriv(dorisgo_fe_routine_load_lag{CLUSTER}[10m]) > 0
   for: 10m
