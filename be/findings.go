@@ -20,6 +20,8 @@ import (
 const (
 	// maxFailures bounds the failures of one kind in a heartbeat.
 	maxFailures = 100
+	// maxWaitingJobs bounds the background jobs in a heartbeat that wait for their turn.
+	maxWaitingJobs = 1000
 	// Publishes and replays also fail for a moment when another node restarts.
 	publishGrace, replayGrace = 5 * time.Second, time.Minute
 	// lagGrace outlasts an election and the take-over of a WAL.
@@ -33,7 +35,20 @@ var failureKinds = map[storage.Work]fepb.Failure_Kind{
 // findings are what a heartbeat tells of what needs an operator.
 func (n *Node) findings() *fepb.Findings {
 	found := n.failures.Load()
-	return &fepb.Findings{Orphans: n.orphans.report(), Failures: found.GetFailures(), OldestInvisibleMs: found.GetOldestInvisibleMs()}
+	return &fepb.Findings{Orphans: n.orphans.report(), Failures: found.GetFailures(), OldestInvisibleMs: found.GetOldestInvisibleMs(), Jobs: n.backgroundJobs()}
+}
+
+// backgroundJobs lists the jobs that run, and at most maxWaitingJobs of those that wait.
+func (n *Node) backgroundJobs() (list []*fepb.BackgroundJob) {
+	for i, j := range n.executor.Summaries.Turns.Jobs() {
+		if j.Running || i < maxWaitingJobs {
+			list = append(list, &fepb.BackgroundJob{Kind: "SUMMARY", TableId: j.Table, ViewId: j.View, AgeMs: time.Since(j.Since).Milliseconds(), Waiting: !j.Running})
+		}
+	}
+	for partition, since := range n.exporter.LargeWork() {
+		list = append(list, &fepb.BackgroundJob{Kind: "ICEBERG FILES", PartitionId: partition, AgeMs: time.Since(since).Milliseconds()})
+	}
+	return list
 }
 
 // findFailures keeps Node.failures up to date. It reads directories, for which no heartbeat

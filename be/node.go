@@ -494,7 +494,7 @@ func (n *Node) serve() error {
 	x.Self, x.Storage, x.Peers, x.Duck, x.ReadFiles = n.ID, n.Engine, peers, n.queries, n.files.Read
 	x.Queue = exec.Queue{Slots: statements(n.cfg.Duck), Timeout: n.cfg.QueueTimeout}
 	x.Spool = exec.Spool{Dir: n.cfg.Duck.TempDir, Files: n.resultFiles}
-	x.Summaries = &summary.Store{Engine: n.Engine, Duck: n.queries, Logger: n.log, Tables: n.Catalog.Tables, Eager: cfg.EagerSummaries}
+	x.Summaries = &summary.Store{Engine: n.Engine, Duck: n.queries, Logger: n.log, Catalog: n.Catalog, Eager: cfg.EagerSummaries}
 	n.Metrics.Summaries = x.Summaries.Stats
 	server := &berpc.Server{
 		Engine: n.Engine, Logger: n.log, WALs: n.WALs, Loads: n.loads, History: n.History, Fetch: peers.Fetch, Files: n.files,

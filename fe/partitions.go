@@ -38,7 +38,9 @@ func (n *Node) partitionLimits() cluster.PartitionLimits {
 }
 
 func (n *Node) keepHistories(ctx context.Context, _ uint64) {
+	var rounds sync.WaitGroup
+	defer rounds.Wait()
 	for retry.Sleep(ctx, cmp.Or(n.cfg.HistoryEvery, time.Second)) {
-		n.Admin.KeepHistories(ctx, time.Now(), n.Exec.LoadHistory)
+		rounds.Go(func() { n.Admin.KeepHistories(ctx, time.Now(), n.Exec.LoadHistory) })
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
+	"dorisgo/internal/turns"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
@@ -24,18 +25,18 @@ import (
 // copyKeys rows at most, since the table's loads become visible only after that transaction is published.
 const copyKeys = 1 << 14
 
-// Copier copies the older rows of tablets into the shadows of a heavy schema change, one tablet at a time. It is
-// safe for concurrent use.
+// Copier copies the older rows of tablets into the shadows of a heavy schema change, one tablet at a time. Tables
+// take turns. It is safe for concurrent use.
 type Copier struct {
 	w        *Writer
 	inflight *inflight.Counter
 	engine   *storage.Engine
-	slot     chan struct{}
+	turns    turns.Queue
 }
 
 // NewCopier returns a copier of the tablets in e, which stops when running is closed.
 func NewCopier(w *Writer, running *inflight.Counter, e *storage.Engine) *Copier {
-	return &Copier{w, running, e, make(chan struct{}, 1)}
+	return &Copier{w: w, inflight: running, engine: e}
 }
 
 // CopyTablet copies one tablet, in one or more transactions.
@@ -52,7 +53,7 @@ func (c *Copier) CopyTablet(ctx context.Context, r *bepb.CopyTabletRequest) (err
 	if !ok || t.Rewrite.Shadow(r.ShadowId) == nil {
 		return errNoShadow
 	}
-	// The snapshot comes before the wait for the slot, during which merges could remove the version.
+	// The snapshot comes before the wait for a turn, during which merges could remove the version.
 	snapshot, err := storage.WhenPublished(ctx, c.engine, storage.PublishWait(false), func() (*storage.Snapshot, error) {
 		return c.engine.Snapshot(ctx, r.PartitionId, r.TabletId, r.Version)
 	})
@@ -60,18 +61,14 @@ func (c *Copier) CopyTablet(ctx context.Context, r *bepb.CopyTabletRequest) (err
 		return err
 	}
 	defer func() { err = errors.Join(err, snapshot.Close()) }()
-	select {
-	case c.slot <- struct{}{}:
-		defer func() { <-c.slot }()
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-	next, stop := iter.Pull2(snapshot.Contents(ctx, t.Stored(), r.Forgotten))
-	defer stop()
-	for rows := (&oldRows{table: t, next: next, more: true, stopping: c.inflight.Closed}); rows.more && err == nil; {
-		err = c.commitSome(ctx, r, rows)
-	}
-	return err
+	return c.turns.Do(ctx, turns.Job{DB: t.DBID, Table: t.ID}, func(ctx context.Context) (err error) {
+		next, stop := iter.Pull2(snapshot.Contents(ctx, t.Stored(), r.Forgotten))
+		defer stop()
+		for rows := (&oldRows{table: t, next: next, more: true, stopping: c.inflight.Closed}); rows.more && err == nil; {
+			err = c.commitSome(ctx, r, rows)
+		}
+		return err
+	})
 }
 
 var errNoShadow = doriserr.New(doriserr.Conflict, "the schema change has given this copy up")

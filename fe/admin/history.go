@@ -10,19 +10,22 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/cluster"
 	"dorisgo/internal/retry"
+	"dorisgo/internal/turns"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 	"dorisgo/sql/partition"
 )
 
 const (
-	// historyTimeout bounds one attempt at a HistoryJob, and maxHistoryPause the time until the next.
-	historyTimeout  = time.Hour
+	// historyTimeout bounds the first attempt at a HistoryJob. Later ones get as much more as the job has been failing, up to maxHistoryTimeout.
+	historyTimeout, maxHistoryTimeout = time.Hour, 24 * time.Hour
+	// maxHistoryPause bounds the time between attempts.
 	maxHistoryPause = 5 * time.Minute
 	// abandonAfter is for how long the copy of a partition that is to be erased may fail while that keeps a disk full.
 	abandonAfter = 10 * time.Minute
@@ -40,15 +43,26 @@ type HistoryJob struct {
 // HistoryLoader loads the rows of a job.
 type HistoryLoader func(context.Context, *HistoryJob) error
 
-// KeepHistories runs the jobs that are due, one at a time. The leader calls it. Views take turns, and each
-// turn looks for new jobs, so that none waits for another view's backlog.
+// KeepHistories runs the jobs that are due, one at a time for each view. The leader calls it. A job can
+// take hours, so calls may overlap: each passes over the views that an earlier one still works on.
 func (s *Server) KeepHistories(ctx context.Context, now time.Time, load HistoryLoader) {
-	s.keepingHistories.Lock()
-	defer s.keepingHistories.Unlock()
-	r := &historyRound{Server: s, now: now, load: load, started: map[meta.HistoryCopy]bool{}}
-	for count := -1; count < len(r.started) && ctx.Err() == nil; { // until a turn finds nothing new
-		count = len(r.started)
-		r.turn(ctx)
+	var tables []*meta.Table
+	s.Catalog.View(func(st *meta.State) { tables = st.Tables(0) })
+	r, known := &historyRound{Server: s, now: now, load: load}, map[any]bool{}
+	var views sync.WaitGroup
+	defer views.Wait()
+	for _, jobs := range s.historyQueues(tables...) {
+		for _, j := range jobs {
+			known[j.key()] = true
+		}
+		if len(jobs) > 0 {
+			views.Go(func() { r.alone(jobs[0], func() { r.runDue(ctx, jobs[0].TableID, jobs[0].HistoryID) }) })
+		}
+	}
+	for key := range s.Cluster.HistoryFailures.Range {
+		if !known[key] {
+			s.Cluster.HistoryFailures.Delete(key)
+		}
 	}
 }
 
@@ -57,50 +71,47 @@ type historyRound struct {
 	*Server
 	now  time.Time
 	load HistoryLoader
-	// started are the jobs that have run in this round, and failures those that the present turn leaves failing.
-	started  map[meta.HistoryCopy]bool
-	failures map[meta.HistoryCopy]cluster.HistoryFailure
 }
 
 func (j *HistoryJob) key() meta.HistoryCopy {
 	return meta.HistoryCopy{TableID: j.HistoryID, PartitionID: j.From[0].ID}
 }
 
-// turn runs one job of each view.
-func (r *historyRound) turn(ctx context.Context) {
-	var tables []*meta.Table
-	r.Catalog.View(func(st *meta.State) { tables = st.Tables(0) })
-	r.failures = map[meta.HistoryCopy]cluster.HistoryFailure{}
-	queues := r.historyQueues(tables...)
-	for _, j := range slices.Concat(queues...) {
-		if f := r.Cluster.HistoryFailure(j.key()); f.Err != nil {
-			r.failures[j.key()] = f
-		}
+// alone calls f unless another goroutine writes the job's history, whose temporary partition a second attempt would drop.
+func (s *Server) alone(j *HistoryJob, f func()) {
+	_, taken := s.copying.LoadOrStore(j.HistoryID, true)
+	if !taken {
+		defer s.copying.Delete(j.HistoryID)
+		f()
 	}
-	for _, jobs := range queues {
-		for _, j := range jobs {
-			if ctx.Err() != nil || !r.due(j) {
+}
+
+// runDue runs each job of a history once, also those that arise meanwhile.
+func (r *historyRound) runDue(ctx context.Context, tableID, historyID int64) {
+	tried := map[meta.HistoryCopy]bool{}
+	for ran := true; ran; {
+		t, err := r.Catalog.TableByID(tableID)
+		if err != nil {
+			return
+		}
+		ran = false
+		for _, j := range slices.Concat(r.historyQueues(t)...) {
+			if ran || ctx.Err() != nil || j.HistoryID != historyID || tried[j.key()] || !r.due(j) {
 				continue
 			}
-			ran, err := r.attempt(ctx, j)
+			ran, err = r.attempt(ctx, j)
+			tried[j.key()] = ran
 			if ran && r.hopeless(ctx, j, err) {
 				r.abandonIfFull(ctx, j)
 			}
-			if ran {
-				break
-			}
 		}
 	}
-	r.Cluster.HistoryFailures.Store(new(r.failures))
 }
 
 // due reports whether the pause after a job's last failure is over.
 func (r *historyRound) due(j *HistoryJob) bool {
-	now := r.now
-	if r.started[j.key()] || time.Now().After(now) {
-		now = time.Now()
-	}
-	return !now.Before(r.failures[j.key()].RetryAt)
+	at := r.Cluster.HistoryFailure(j.key()).RetryAt
+	return !r.now.Before(at) || !time.Now().Before(at)
 }
 
 // historyQueues has the jobs of each view of some tables.
@@ -144,36 +155,53 @@ func historyJobs(v, history *meta.Table) (jobs []*HistoryJob) {
 // attempt doubles the pause if the job runs and fails. One that cannot start yet costs nothing.
 func (r *historyRound) attempt(ctx context.Context, j *HistoryJob) (ran bool, err error) {
 	r.Catalog.View(func(st *meta.State) {
-		j.History, j.Versions = st.Table(j.HistoryID), map[int64]int64{}
+		j.Versions = map[int64]int64{}
 		for _, p := range j.From {
 			v, _ := st.PartitionVersion(p.ID)
 			j.Versions[p.ID] = v.Visible
 		}
 		err = j.Check(st)
 	})
-	last := r.failures[j.key()]
+	last, failures := r.Cluster.HistoryFailure(j.key()), &r.Cluster.HistoryFailures
 	if err != nil {
-		r.failures[j.key()] = cluster.HistoryFailure{Err: err, Pause: last.Pause}
+		failures.Store(j.key(), cluster.HistoryFailure{Err: err, Pause: last.Pause})
 		return false, err
 	}
-	r.started[j.key()] = true
+	commit := j.CommitHistory // a copy, since each attempt changes the job
+	turn := turns.Job{DB: j.View.DBID, Table: j.TableID, View: j.View.ID, Preemptible: true, Wanted: func() (wanted bool) {
+		r.Catalog.View(func(st *meta.State) { wanted = !doriserr.Is(commit.Check(st), doriserr.Conflict) })
+		return wanted
+	}}
+	timeout := min(historyTimeout+time.Since(cmp.Or(last.Since, time.Now())), maxHistoryTimeout)
+	err = r.Cluster.HistoryTurns.Do(ctx, turn, func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		return r.runHistoryJob(ctx, j, r.load)
+	})
 	log := r.Logger.With("view", j.View.Name, "table_id", j.TableID, "partition", j.From[0].Name, "merge", j.Expired == 0)
-	if err := r.runHistoryJob(ctx, j, r.load); err != nil {
+	switch {
+	case err == nil:
+		log.Info("the history of a materialized view has a new partition")
+	case !errors.Is(err, turns.ErrUnwanted):
 		log.Warn("cannot write the history of a materialized view", "err", err)
 		pause := min(2*last.Pause+time.Second, maxHistoryPause)
-		r.failures[j.key()] = cluster.HistoryFailure{Err: err, Pause: pause, RetryAt: time.Now().Add(pause), Since: cmp.Or(last.Since, time.Now())}
+		failures.Store(j.key(), cluster.HistoryFailure{Err: err, Pause: pause, RetryAt: time.Now().Add(pause), Since: cmp.Or(last.Since, time.Now())})
 		return true, err
 	}
-	log.Info("the history of a materialized view has a new partition")
-	delete(r.failures, j.key())
+	failures.Delete(j.key())
 	return true, nil
 }
 
 // runHistoryJob fills a new partition each time, because the load of an earlier attempt may still commit.
 func (s *Server) runHistoryJob(ctx context.Context, j *HistoryJob, load HistoryLoader) (err error) {
 	defer doriserr.Catch(s.Logger, &err)
-	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
-	defer cancel()
+	// The wait for a turn may have been long.
+	view := s.viewOf(j.History)
+	history, err := s.Catalog.TableByID(j.HistoryID)
+	if view == nil || err != nil {
+		return turns.ErrUnwanted
+	}
+	j.View, j.History = view, history
 	for _, left := range j.History.Temporary {
 		if err := s.change(ctx, &meta.DropTemporary{TableID: j.HistoryID, Names: []string{left.Name}, IfExists: true}); err != nil {
 			return err
@@ -206,7 +234,7 @@ func (s *Server) runHistoryJob(ctx context.Context, j *HistoryJob, load HistoryL
 // hopeless reports whether a copy that has just run keeps failing. An error that only says to wait or to try again does not count.
 func (r *historyRound) hopeless(ctx context.Context, j *HistoryJob, err error) bool {
 	passing := slices.Contains([]doriserr.Kind{doriserr.Conflict, doriserr.Blocked, doriserr.NotLeader, doriserr.Unknown}, doriserr.KindOf(err))
-	return err != nil && !passing && ctx.Err() == nil && r.now.Sub(r.failures[j.key()].Since) >= abandonAfter
+	return err != nil && !passing && ctx.Err() == nil && r.now.Sub(r.Cluster.HistoryFailure(j.key()).Since) >= abandonAfter
 }
 
 // abandonIfFull gives up the partition of a hopeless job, if it is to be erased and a backend that has it refuses
@@ -224,7 +252,12 @@ func (r *historyRound) abandonIfFull(ctx context.Context, failed *HistoryJob) {
 		if j.Expired != failed.Expired || j.HistoryID == failed.HistoryID {
 			continue
 		}
-		if ran, err := r.attempt(ctx, j); !ran || err != nil && !r.hopeless(ctx, j, err) {
+		settled := false
+		r.alone(j, func() {
+			ran, err := r.attempt(ctx, j)
+			settled = ran && (err == nil || r.hopeless(ctx, j, err))
+		})
+		if !settled {
 			return
 		}
 	}

@@ -62,8 +62,8 @@ type Server struct {
 	// measuring has the ids of the tables that retention is asking backends about.
 	measuring sync.Map
 	census    placement.Census
-	// keepingHistories is held during KeepHistories.
-	keepingHistories sync.Mutex
+	// copying has the ids of the history tables that a goroutine writes.
+	copying sync.Map
 }
 
 // request is one statement of a user.

@@ -86,6 +86,13 @@ func (j *Jobs) Progress(id int64) Progress {
 	return Progress{}
 }
 
+// Running reports whether this frontend runs a job.
+func (j *Jobs) Running(id int64) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.running[id] != nil
+}
+
 func (r *run) note(change func(*Progress)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

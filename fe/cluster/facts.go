@@ -1,7 +1,7 @@
 package cluster
 
 import (
-	"sync/atomic"
+	"sync"
 	"time"
 
 	"dorisgo/fe/access"
@@ -10,6 +10,7 @@ import (
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/tabletsched"
 	"dorisgo/fe/wallclock"
+	"dorisgo/internal/turns"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 )
@@ -49,8 +50,10 @@ type Facts struct {
 	Upkeep Upkeeps
 	// Clock judges the wall clock for retention.
 	Clock wallclock.Clock
-	// HistoryFailures are by the history table and the partition that is to be read.
-	HistoryFailures atomic.Pointer[map[meta.HistoryCopy]HistoryFailure]
+	// HistoryTurns has the copies into histories that wait or run.
+	HistoryTurns turns.Queue
+	// HistoryFailures has a HistoryFailure for a meta.HistoryCopy of the history table and the partition that is to be read.
+	HistoryFailures sync.Map
 }
 
 // PartitionLimits are the configuration keys that can keep a table's rules from working.
@@ -73,10 +76,9 @@ type HistoryFailure struct {
 
 // HistoryFailure is one of the HistoryFailures, or zero.
 func (f *Facts) HistoryFailure(key meta.HistoryCopy) HistoryFailure {
-	if all := f.HistoryFailures.Load(); all != nil {
-		return (*all)[key]
-	}
-	return HistoryFailure{}
+	stored, _ := f.HistoryFailures.Load(key)
+	failure, _ := stored.(HistoryFailure)
+	return failure
 }
 
 // Members are the frontends, as member.Members knows them.

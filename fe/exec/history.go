@@ -82,7 +82,9 @@ func (s *Server) LoadHistory(ctx context.Context, j *admin.HistoryJob) error {
 	b.job.Load.Partitions, b.job.Load.Temporary = []string{j.Temporary}, true
 	ctx, cancel := context.WithCancel(ctx) // ends the stream, which aborts a load that is not committed
 	defer cancel()
-	if err := b.write(ctx, b.newQuery(ctx, b.newID(), tr)); err != nil {
+	query := b.newQuery(ctx, b.newID(), tr)
+	query.Background = true
+	if err := b.write(ctx, query); err != nil {
 		return err
 	}
 	if b.result.Filtered+b.result.Unconverted > 0 {

@@ -152,20 +152,24 @@ func (s *Server) metadataNearLimit() []Problem {
 // historyAfter is how long an expired partition may wait for its copy before that is a problem.
 const historyAfter = 5 * time.Minute
 
-// lateHistories has a problem for each materialized view whose history cannot take an expired partition.
+// lateHistories has a problem for each materialized view whose history has long lacked an expired partition.
 func (s *Server) lateHistories(st *meta.State, now time.Time) (list []Problem) {
 	for _, t := range st.Tables(0) {
 		for v, h := range t.Histories {
 			for _, d := range t.PendingFor(h.TableID) {
-				f := s.Cluster.HistoryFailure(meta.HistoryCopy{TableID: h.TableID, PartitionID: d.ID})
-				if f.Err == nil || now.Sub(time.UnixMilli(d.DroppedMs)).Abs() < historyAfter { // the clock may have gone back
+				if now.Sub(time.UnixMilli(d.DroppedMs)).Abs() < historyAfter { // the clock may have gone back
 					continue
+				}
+				f := s.Cluster.HistoryFailure(meta.HistoryCopy{TableID: h.TableID, PartitionID: d.ID})
+				reason, cure := "the copy is slow, or waits for its turn", "see SHOW BACKGROUND JOBS, and wait, or drop the views that take too long"
+				if f.Err != nil {
+					reason, cure = f.Err.Error(), "remove the reason, mostly a backend that is down"
 				}
 				on, table := namedTable(st, t.ID)
 				list = append(list, Problem{
 					Kind: problemHistory, On: on,
-					What: fmt.Sprintf("partition %s of %s has expired, and stays in the recycle bin until it is copied into the history of view %s: %s", d.Name, table, v.Name, f.Err),
-					Cure: "remove the reason, mostly a backend that is down. To correct the rows, RECOVER the partition; to give them up, then drop it with FORCE",
+					What: fmt.Sprintf("partition %s of %s has expired, and stays in the recycle bin until it is copied into the history of view %s: %s", d.Name, table, v.Name, reason),
+					Cure: cure + ". To correct the rows, RECOVER the partition; to give them up, then drop it with FORCE",
 				})
 				break
 			}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dorisgo/internal/retry"
+	"dorisgo/internal/turns"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 )
@@ -21,63 +22,71 @@ const (
 	indexTimeout = 6 * time.Hour
 )
 
-// Indexer runs the jobs of BUILD INDEX, one at a time, each backend on one tablet at a time. A new
-// leader starts a job again, which costs little: backends pass over the files that are done.
+// Indexer runs the jobs of BUILD INDEX, one for each table. A backend works on one tablet at a time, and the tables take
+// turns. A new leader starts a job again, which costs little: backends pass over the files that are done.
 type Indexer struct {
 	Node   Node
 	Build  func(ctx context.Context, be *meta.Backend, r *bepb.BuildIndexRequest) error
 	Logger *slog.Logger
+
+	// turns has a *turns.Queue for each backend's id.
+	turns sync.Map
 }
 
 // indexJob is a job with the requests for each backend.
 type indexJob struct {
-	tableID, id int64
-	requests    map[*meta.Backend][]*bepb.BuildIndexRequest
+	dbID, tableID, id int64
+	requests          map[*meta.Backend][]*bepb.BuildIndexRequest
 }
 
 // Lead runs jobs until ctx, which lives as long as the term, ends.
 func (x *Indexer) Lead(ctx context.Context, _ uint64) {
+	var jobs sync.WaitGroup
+	defer jobs.Wait()
+	var busy sync.Map // by the table's id
 	for idleAt := uint64(0); retry.Sleep(ctx, indexPoll); {
-		var j *indexJob
 		x.Node.View(func(st *meta.State) {
 			if st.CatalogIndex() == idleAt {
 				return
 			}
-			if j = oldestIndexJob(st); j == nil {
-				idleAt = st.CatalogIndex()
+			idleAt = st.CatalogIndex()
+			for _, t := range st.Tables(0) {
+				i := slices.IndexFunc(t.IndexBuilds, func(b meta.IndexBuild) bool { return !b.Ended })
+				if i < 0 {
+					continue
+				}
+				idleAt = 0
+				_, started := busy.LoadOrStore(t.ID, true)
+				if !started {
+					j := newIndexJob(st, t, &t.IndexBuilds[i])
+					jobs.Go(func() {
+						defer busy.Delete(t.ID)
+						x.toEnd(ctx, j)
+					})
+				}
 			}
 		})
-		if j == nil {
-			continue
-		}
-		end := &meta.EndIndexBuild{TableID: j.tableID, JobIDs: []int64{j.id}}
-		if err := x.run(ctx, j); err != nil {
-			end.Failure = fmt.Sprintf("%v: run BUILD INDEX again", err)
-		}
-		if ctx.Err() != nil || !x.running(j) {
-			continue
-		}
-		if _, err := x.Node.Propose(ctx, end); err != nil && ctx.Err() == nil {
-			x.Logger.Warn("cannot end a job of BUILD INDEX, will run it again", "job_id", j.id, "err", err)
-		}
 	}
 }
 
-// oldestIndexJob is nil if all have ended.
-func oldestIndexJob(st *meta.State) *indexJob {
-	var table *meta.Table
-	var oldest *meta.IndexBuild
-	for _, t := range st.Tables(0) {
-		if i := slices.IndexFunc(t.IndexBuilds, func(b meta.IndexBuild) bool { return !b.Ended }); i >= 0 && (oldest == nil || t.IndexBuilds[i].ID < oldest.ID) {
-			table, oldest = t, &t.IndexBuilds[i]
-		}
+// toEnd runs a job and records its outcome. If that fails, Lead starts the job again.
+func (x *Indexer) toEnd(ctx context.Context, j *indexJob) {
+	end := &meta.EndIndexBuild{TableID: j.tableID, JobIDs: []int64{j.id}}
+	if err := x.run(ctx, j); err != nil {
+		end.Failure = fmt.Sprintf("%v: run BUILD INDEX again", err)
 	}
-	if oldest == nil {
-		return nil
+	if ctx.Err() != nil || !x.running(j) {
+		return
 	}
-	j := &indexJob{table.ID, oldest.ID, map[*meta.Backend][]*bepb.BuildIndexRequest{}}
+	if _, err := x.Node.Propose(ctx, end); err != nil && ctx.Err() == nil {
+		x.Logger.Warn("cannot end a job of BUILD INDEX, will run it again", "job_id", j.id, "err", err)
+	}
+}
+
+func newIndexJob(st *meta.State, table *meta.Table, build *meta.IndexBuild) *indexJob {
+	j := &indexJob{table.DBID, table.ID, build.ID, map[*meta.Backend][]*bepb.BuildIndexRequest{}}
 	for _, p := range table.Partitions {
-		if _, found := slices.BinarySearch(oldest.PartitionIDs, p.ID); !found {
+		if _, found := slices.BinarySearch(build.PartitionIDs, p.ID); !found {
 			continue
 		}
 		for _, tablet := range p.Tablets {
@@ -114,7 +123,7 @@ func (x *Indexer) run(ctx context.Context, j *indexJob) (failed error) {
 	})
 	results := make(chan error)
 	for be, requests := range j.requests {
-		go func() { results <- x.runOn(ctx, be, requests) }()
+		go func() { results <- x.runOn(ctx, j, be, requests) }()
 	}
 	for range len(j.requests) {
 		failed = cmp.Or(failed, <-results)
@@ -122,18 +131,22 @@ func (x *Indexer) run(ctx context.Context, j *indexJob) (failed error) {
 	return failed
 }
 
-func (x *Indexer) runOn(ctx context.Context, be *meta.Backend, requests []*bepb.BuildIndexRequest) (failed error) {
+func (x *Indexer) runOn(ctx context.Context, j *indexJob, be *meta.Backend, requests []*bepb.BuildIndexRequest) (failed error) {
+	queue, _ := x.turns.LoadOrStore(be.ID, &turns.Queue{})
 	for i := 0; i < len(requests) && ctx.Err() == nil; i++ {
 		alive := false
 		x.Node.View(func(st *meta.State) { alive = st.Backend(be.ID) != nil && st.Backend(be.ID).Alive })
 		if !alive {
 			return fmt.Errorf("backend %d is not alive", be.ID)
 		}
-		call, cancel := context.WithTimeout(ctx, indexTimeout)
-		if err := x.Build(call, be, requests[i]); err != nil && failed == nil {
+		err := queue.(*turns.Queue).Do(ctx, turns.Job{DB: j.dbID, Table: j.tableID}, func(ctx context.Context) error {
+			ctx, cancel := context.WithTimeout(ctx, indexTimeout)
+			defer cancel()
+			return x.Build(ctx, be, requests[i])
+		})
+		if err != nil && failed == nil {
 			failed = fmt.Errorf("backend %d: %w", be.ID, err)
 		}
-		cancel()
 	}
 	return failed
 }

@@ -58,3 +58,34 @@ func TestIndexer(t *testing.T) {
 		}
 	})
 }
+
+func TestIndexBuildsTakeTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3)
+		be := c.backends()
+		large, small := c.table("large", be, be, be, be, be, be), c.table("small", be)
+		var building atomic.Int64
+		x := &Indexer{Node: c, Logger: slog.New(slog.DiscardHandler), Build: func(ctx context.Context, _ *meta.Backend, _ *bepb.BuildIndexRequest) error {
+			defer building.Add(-1)
+			if building.Add(1) > int64(len(be)) {
+				t.Error("a backend works on two tablets at once")
+			}
+			retry.Sleep(ctx, time.Minute)
+			return nil
+		}}
+		go x.Lead(t.Context(), 1)
+		for _, table := range []*meta.Table{large, small} {
+			c.do(&meta.BuildIndex{TableID: table.ID, PartitionIDs: []int64{table.Partitions[0].ID}})
+			time.Sleep(time.Second)
+		}
+		ended := func(table *meta.Table) bool { return c.tableByID(table.ID).IndexBuilds[0].Ended }
+		time.Sleep(2 * time.Minute)
+		if ended(large) || !ended(small) {
+			t.Errorf("after two tablets, the large table has ended: %t, and the small one: %t", ended(large), ended(small))
+		}
+		time.Sleep(5 * time.Minute)
+		if !ended(large) {
+			t.Error("the large table has not ended")
+		}
+	})
+}

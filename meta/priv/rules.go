@@ -175,6 +175,7 @@ var rules = []Rule{
 	{"SHOW ALTER TABLE COLUMN", login, nil},
 	{"SHOW ALTER TABLE ROLLUP", login, nil},
 	{"SHOW BUILD INDEX", login, nil},
+	{"SHOW BACKGROUND JOBS", login, nil}, // on the objects that the user sees
 
 	{"FE PUT /api/{db}/{table}/_stream_load", table, []Privilege{Load}},
 	{"FE PUT /api/{db}/_stream_load_2pc", within, []Privilege{Load}},

@@ -15,6 +15,8 @@ type Feed struct {
 	Rows, RowBytes int64
 	// Parallel says that there is enough work for more than one thread.
 	Parallel bool
+	// Background says that no client waits for the query, so that its scans leave most of the processors to others.
+	Background bool
 	// Open is called once for each thread of a scan. columns are indexes in TableInput.Columns, at least one.
 	Open func(columns []int) UnitReader
 }
@@ -79,7 +81,7 @@ func (f *Feed) Then(next *Feed) *Feed {
 		return next
 	}
 	return &Feed{
-		Units: f.Units + next.Units, Rows: f.Rows + next.Rows, RowBytes: f.RowBytes + next.RowBytes, Parallel: f.Parallel || next.Parallel,
+		Units: f.Units + next.Units, Rows: f.Rows + next.Rows, RowBytes: f.RowBytes + next.RowBytes, Parallel: f.Parallel || next.Parallel, Background: f.Background,
 		Open: func(columns []int) UnitReader { return chained{f.Open(columns), next.Open(columns), f.Units} },
 	}
 }

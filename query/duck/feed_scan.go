@@ -67,7 +67,8 @@ type feedThread struct {
 	codes  [][]int32
 	shared dictionaries
 	// pins hold the texts of the unit.
-	pins runtime.Pinner
+	pins     runtime.Pinner
+	throttle throttle
 }
 
 // fill leaves the chunk empty at the end.
@@ -79,6 +80,10 @@ func (t *feedThread) fill(s *feedScan, chunk mapping.DataChunk) (err error) {
 	}()
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	most := vectorSize
+	if s.Feed.Background {
+		most = t.throttle.next()
+	}
 	for t.rows == nil || t.at == t.rows.Rows() {
 		switch err := t.takeUnit(s); {
 		case errors.Is(err, errLastUnit):
@@ -87,7 +92,7 @@ func (t *feedThread) fill(s *feedScan, chunk mapping.DataChunk) (err error) {
 			return err
 		}
 	}
-	n := min(t.rows.Rows()-t.at, vectorSize)
+	n := min(t.rows.Rows()-t.at, most)
 	if t.codes == nil && t.rows.Bytes() > s.chunkBytes {
 		width := extsort.RowWidths(t.rows)
 		n = extsort.Fitting(n, s.chunkBytes, func(i int) int { return width(t.at + i) })
@@ -141,6 +146,7 @@ func (t *feedThread) takeUnit(s *feedScan) (err error) {
 func (t *feedThread) close() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.throttle.stop()
 	t.pins.Unpin()
 	t.shared.free()
 	if t.reader != nil {

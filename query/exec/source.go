@@ -55,7 +55,7 @@ func (f *fragment) openScan(ctx context.Context, t *bepb.QueryTable, tablets pin
 
 // addScan adds the rows of a scan to a relation.
 func (f *fragment) addScan(ctx context.Context, in *duck.TableInput, scan *tablescan.Scan) error {
-	q := tablescan.Query{Relations: len(f.request.Tables), Blocking: f.request.Blocking}
+	q := tablescan.Query{Relations: len(f.request.Tables), Blocking: f.request.Blocking, Background: f.request.Background}
 	d, err := scan.Divide(ctx, q)
 	if err != nil {
 		return f.blame(f.pins, err)
@@ -164,7 +164,7 @@ func (f *fragment) feed(scan *tablescan.Scan, d tablescan.Division) *duck.Feed {
 	}
 	batches := batchesOf(d.Units, rows*stored/d.Rows, batchBytes)
 	return &duck.Feed{
-		Units: len(batches), Rows: d.Rows, RowBytes: d.Rows * widest, Parallel: d.Work > parallelWork,
+		Units: len(batches), Rows: d.Rows, RowBytes: d.Rows * widest, Parallel: d.Work > parallelWork, Background: f.request.Background,
 		Open: func(columns []int) duck.UnitReader {
 			return &batchReader{fragment: f, reader: scan.NewReader(), batches: batches, columns: columns, mayCode: d.Coded}
 		},

@@ -4,10 +4,12 @@ import (
 	"context"
 	"log/slog"
 	"strconv"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"dorisgo/internal/turns"
 	"dorisgo/meta"
 	"dorisgo/query/exec/summary"
 	"dorisgo/rpc/bepb"
@@ -36,13 +38,26 @@ func viewed(t *testing.T, query string) (*meta.Table, string) {
 // summaryBox keeps summaries with the default thresholds. It needs a synctest bubble.
 type summaryBox struct {
 	*box
-	key string
+	key     string
+	catalog *oneTable
+}
+
+// oneTable is a summary.Catalog.
+type oneTable struct{ atomic.Pointer[meta.Table] }
+
+func (c *oneTable) Tables() []*meta.Table { return []*meta.Table{c.Load()} }
+
+func (c *oneTable) TableByID(id int64) (*meta.Table, bool) {
+	t := c.Load()
+	return t, t.ID == id
 }
 
 func newSummaryBox(t *testing.T) summaryBox {
 	b := newBoxes(t, 1, 2)[0]
 	base, key := viewed(t, "SELECT n, min(id), max(id) FROM t GROUP BY n")
-	b.Summaries = &summary.Store{Engine: b.engine, Duck: b.Duck, Logger: slog.New(slog.DiscardHandler), Tables: func() []*meta.Table { return []*meta.Table{base} }}
+	catalog := &oneTable{}
+	catalog.Store(base)
+	b.Summaries = &summary.Store{Engine: b.engine, Duck: b.Duck, Logger: slog.New(slog.DiscardHandler), Catalog: catalog}
 	ctx, cancel := context.WithCancel(t.Context())
 	go b.Summaries.Run(ctx)
 	t.Cleanup(func() {
@@ -50,7 +65,7 @@ func newSummaryBox(t *testing.T) summaryBox {
 		synctest.Wait()
 	})
 	time.Sleep(time.Second) // so that the test acts between the rounds
-	return summaryBox{b, key}
+	return summaryBox{b, key, catalog}
 }
 
 func (b summaryBox) loadGroups(tablet int64, count, groups int) {
@@ -118,5 +133,42 @@ func TestSummariesWaitWhileATabletIsLoaded(t *testing.T) {
 			b.loadGroups(1, 1, 1)
 		}
 		pendingAfter(4*time.Second, 0)
+	})
+}
+
+func TestTheWorkOnASummaryEndsWithItsObject(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newSummaryBox(t)
+		base, queue, free := b.catalog.Load(), &b.Summaries.Turns, make(chan struct{})
+		go queue.Do(t.Context(), turns.Job{}, func(context.Context) error { <-free; return nil })
+		b.loadGroups(1, 1024, 2)
+		for name, change := range map[string]func(*meta.Table){
+			"the table is dropped":   func(t *meta.Table) { *t = meta.Table{ID: t.ID + 1} },
+			"the view is dropped":    func(t *meta.Table) { t.Views = nil },
+			"the table is truncated": func(t *meta.Table) { t.Partitions = []*meta.Partition{{ID: part + 1}} },
+		} {
+			time.Sleep(2 * time.Second)
+			before, changed := len(queue.Jobs()), *base
+			change(&changed)
+			b.catalog.Store(&changed)
+			time.Sleep(time.Second / 2) // less than the time until the next round
+			if after := len(queue.Jobs()); before != 2 || after != 1 {
+				t.Errorf("%s: the queue had %d jobs, and has %d", name, before, after)
+			}
+			time.Sleep(3 * time.Second / 2)
+			b.catalog.Store(base)
+		}
+
+		// An equal view takes over the work of one that is dropped.
+		time.Sleep(2 * time.Second)
+		changed := *base
+		changed.Views = []*meta.Table{{ID: 10, View: base.Views[0].View}}
+		b.catalog.Store(&changed)
+		time.Sleep(time.Second / 2)
+		close(free)
+		time.Sleep(2 * time.Second)
+		if bytes, pending := b.Summaries.Stats(); bytes == 0 || pending != 0 {
+			t.Errorf("the summaries have %d bytes, and %d are pending", bytes, pending)
+		}
 	})
 }

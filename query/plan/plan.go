@@ -31,6 +31,8 @@ type Query struct {
 	GatherLimit int64
 	// User is who takes a slot in the coordinator's queue.
 	User string
+	// Background says that no client waits for the result.
+	Background bool
 	// Profile has the result end with the profiles of all fragments.
 	Profile bool
 	// Sees reports whether Explain may name a materialized view. If it is nil, all are named.
@@ -137,7 +139,7 @@ type share map[int][]*tablet
 func (r *reader) request(f *logical.Fragment, at int64, own share) *bepb.QueryRequest {
 	out := &bepb.QueryRequest{
 		QueryId: r.ID, Sql: f.SQL, SqlWithinDomains: f.WithinDomain,
-		Unjoined: f.Unjoined, Blocking: f.Blocking && !f.Bulky, Part: true, Profile: r.Profile,
+		Unjoined: f.Unjoined, Blocking: f.Blocking && !f.Bulky, Part: true, Profile: r.Profile, Background: r.Background,
 	}
 	for _, i := range f.Tables {
 		if tablets, dealt := own[i]; dealt {

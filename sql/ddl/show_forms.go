@@ -67,6 +67,7 @@ const (
 	ShowRoutineLoad     ShowKind = "ROUTINE LOAD"
 	ShowRoutineTasks    ShowKind = "ROUTINE LOAD TASK"
 	ShowCreateRoutine   ShowKind = "CREATE ROUTINE LOAD"
+	ShowBackgroundJobs  ShowKind = "BACKGROUND JOBS"
 	ShowBuildIndex      ShowKind = "BUILD INDEX"
 	ShowAlterColumn     ShowKind = "ALTER TABLE COLUMN"
 	ShowAlterRollup     ShowKind = "ALTER TABLE ROLLUP"
@@ -192,6 +193,7 @@ var showForms = []showForm{
 	form(ShowRoutineLoad, forJob, "ALL", "ROUTINE", "LOAD"),
 	form(ShowCreateRoutine, forJob, "CREATE", "ROUTINE", "LOAD"),
 	form(ShowCreateRoutine, forJob, "ALL", "CREATE", "ROUTINE", "LOAD"),
+	form(ShowBackgroundJobs, onNothing, "BACKGROUND", "JOBS"),
 	form(ShowBuildIndex, onDatabase, "BUILD", "INDEX"),
 	form(ShowAlterColumn, onDatabase, "ALTER", "TABLE", "COLUMN"),
 	form(ShowAlterRollup, onDatabase, "ALTER", "TABLE", "ROLLUP"),

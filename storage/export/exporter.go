@@ -198,7 +198,7 @@ func (e *Exporter) start(ctx context.Context, s *replica.View, req Request) (_ *
 		return c.running, false, err
 	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	j := &job{View: s, cache: c, e: e, req: req, cancel: cancel, large: make(chan struct{}), done: make(chan struct{})}
+	j := &job{View: s, cache: c, e: e, req: req, began: time.Now(), cancel: cancel, large: make(chan struct{}), done: make(chan struct{})}
 	c.running = j
 	e.jobs.Go(func() { j.run(ctx) })
 	return j, true, nil
@@ -228,6 +228,19 @@ func (c *cache) prune(e *Exporter) {
 		c.indexBytes += d.index.Bytes()
 	}
 	e.indexBytes.Add(c.indexBytes - before)
+}
+
+// LargeWork returns, for each partition whose tablets need large work, when the oldest of it began.
+func (e *Exporter) LargeWork() map[int64]time.Time {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	since := map[int64]time.Time{}
+	for _, c := range e.caches {
+		if j := c.running; j != nil && j.isLarge() && j.began.Before(cmp.Or(since[j.req.PartitionID], time.Now())) {
+			since[j.req.PartitionID] = j.began
+		}
+	}
+	return since
 }
 
 // Sweep forgets the tablets that are gone or were not asked for, and all on a root that is

@@ -35,6 +35,7 @@ type job struct {
 	*cache
 	e      *Exporter
 	req    Request
+	began  time.Time
 	cancel context.CancelFunc
 	// worked counts the bytes of rows. large is closed when they become too many, and kind says for what.
 	worked int64
@@ -123,6 +124,15 @@ func (j *job) spend(ctx context.Context, bytes int64, kind work) error {
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
+	}
+}
+
+func (j *job) isLarge() bool {
+	select {
+	case <-j.large:
+		return true
+	default:
+		return false
 	}
 }
 

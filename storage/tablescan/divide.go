@@ -59,6 +59,8 @@ type Query struct {
 	Relations int
 	// Blocking says that it groups or sorts. Otherwise the engine keeps the order of a Reader's rows, and so uses one thread.
 	Blocking bool
+	// Background leaves no file to the engine, whose own scans cannot be throttled.
+	Background bool
 }
 
 // OrdersJoins reports whether the engine needs statistics to plan the query. For two relations, their sizes are enough.
@@ -83,7 +85,7 @@ func (s *Scan) Divide(ctx context.Context, q Query) (d Division, _ error) {
 	if err != nil {
 		return d, err
 	}
-	ours := s.readerIsFaster(files, ofGroups, q)
+	ours := q.Background || s.readerIsFaster(files, ofGroups, q)
 	if q.Relations == 1 && groups != nil && (ofGroups.share > worthCoding || !ours) {
 		d.Coded, err = s.suitsCoded(ctx, groups, q)
 	}

@@ -376,6 +376,9 @@ func TestCancelledBackupJobsLeaveNothing(t *testing.T) {
 		s.exec(statement)
 		poll(t, time.Minute, stalled.Load)
 		s.refused("DROP SNAPSHOT s ON r", "uses repository")
+		if got := s.text("SHOW BACKGROUND JOBS"); !strings.Contains(got, strings.Fields(statement)[0]+",d,NULL,NULL,RUNNING") {
+			t.Errorf("%s is not listed: %s", statement, got)
+		}
 		s.exec("CANCEL " + strings.Fields(statement)[0])
 		s.jobEnds(showJobs(statement), "user cancelled")
 		if !poll(t, 25*time.Second, func() bool { return waiting.Load() == 0 }) {

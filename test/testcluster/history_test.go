@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -56,8 +58,12 @@ func (w *historyWorld) table(name string) *meta.Table { return w.c.table(w.t, "d
 func (w *historyWorld) await(what string, ok func() bool) {
 	w.t.Helper()
 	if !poll(w.t, time.Minute, ok) {
-		w.t.Fatalf("it is not so that %s; failures: %v", what, w.c.FEs[0].Node.Admin.Cluster.HistoryFailures.Load())
+		w.t.Fatalf("it is not so that %s; failures: %v", what, w.failures())
 	}
+}
+
+func (w *historyWorld) failures() map[any]any {
+	return maps.Collect(w.c.FEs[0].Node.Admin.Cluster.HistoryFailures.Range)
 }
 
 // expire has retention take all partitions of the past.
@@ -72,10 +78,13 @@ func (w *historyWorld) expire() {
 // round runs all jobs once, as if an hour had passed. after runs between each load and its commit.
 func (w *historyWorld) round(frontend int, after func() error) {
 	n := w.c.FEs[frontend].Node
+	var alone sync.Mutex // the copies of different views may overlap
 	n.Admin.KeepHistories(w.t.Context(), time.Now().Add(time.Hour), func(ctx context.Context, j *admin.HistoryJob) error {
 		if err := n.Exec.LoadHistory(ctx, j); err != nil || after == nil {
 			return err
 		}
+		alone.Lock()
+		defer alone.Unlock()
 		return after()
 	})
 }
@@ -84,7 +93,7 @@ func (w *historyWorld) copyAll() {
 	w.t.Helper()
 	w.await("all is copied", func() bool {
 		w.round(0, nil)
-		return len(*w.c.FEs[0].Node.Admin.Cluster.HistoryFailures.Load()) == 0
+		return len(w.failures()) == 0
 	})
 }
 
@@ -138,7 +147,7 @@ func TestHistory(t *testing.T) {
 		"by hand": historyByHand, "late rows": historyOfLateRows, "recover": historyRecovered, "own ttl": historyExpires, "failing copy": historyFails,
 		"delete": historyDeleted, "backup": historyBackedUp, "statements": historyStatements, "types": historyOfTypes, "instants": historyOfInstants,
 		"keys": historyOfKeys, "backfill": historyOfABackfill, "points": historyOfPoints, "drop": historyDropped,
-		"full disk": historyOnAFullDisk, "turns": historiesTakeTurns,
+		"full disk": historyOnAFullDisk, "turns": slowViewsTakeTurns,
 		"reload": historyReloaded, "recover beside late rows": historyRecoveredBesideLateRows,
 		"warnings": historyWarns, "warning of a load": historyWarnsALoad, "warning of a direct write": historyWarnsADirectWrite, "recover after a delete": historyRecoveredAfterDelete, "replace": historyReplaced, "late deletes": historyOfLateDeletes,
 		"privileges": historyOfAnotherUser, "rename": historyRenamed, "not a number": historyOfNaN, "overflow": historyOverflows,
@@ -314,7 +323,9 @@ func (w *historyWorld) roundOnFullDisk(later time.Duration, fail func(*admin.His
 	facts := &cluster.Facts{Replica: a.Cluster.Replica, Beats: func() map[int64]cluster.Beat {
 		return map[int64]cluster.Beat{w.c.BEs[0].Node.ID: {Findings: &fepb.Findings{Failures: []*fepb.Failure{{Kind: fepb.Failure_DISK_FULL}}}}}
 	}}
-	facts.HistoryFailures.Store(a.Cluster.HistoryFailures.Load())
+	for key, failure := range a.Cluster.HistoryFailures.Range {
+		facts.HistoryFailures.Store(key, failure)
+	}
 	full := &admin.Server{Catalog: a.Catalog, Cluster: facts, Changer: a.Changer, Limits: a.Limits, Logger: a.Logger, Full: func(int64) bool { return true }}
 	full.KeepHistories(w.t.Context(), time.Now().Add(later), func(ctx context.Context, j *admin.HistoryJob) error {
 		if err := fail(j); err != nil {
@@ -340,32 +351,63 @@ func historyOnAFullDisk(w *historyWorld) {
 	_, err = leader.Propose(w.t.Context(), &meta.AbortTxn{TxnID: slow.Txn.ID, Owner: slow.Txn.Owner})
 	must(w.t, err)
 	w.round(0, func() error { return errors.New("out of luck") })
-	w.roundOnFullDisk(time.Hour, func(j *admin.HistoryJob) error {
-		if j.View.Name == "v" {
-			return errors.New("out of luck")
-		}
-		return nil
-	})
+	for range 2 { // the first time, the other view may still be at work
+		w.roundOnFullDisk(time.Hour, func(j *admin.HistoryJob) error {
+			if j.View.Name == "v" {
+				return errors.New("out of luck")
+			}
+			return nil
+		})
+	}
 	w.want(totals, "6")
 	w.want("SELECT sum(total) FROM other", "7")
 }
 
-// A partition that expires during another table's backlog is copied next.
-func historiesTakeTurns(w *historyWorld) {
-	w.fill()
-	w.run("INSERT INTO t VALUES ('2020-01-03', 1, 8), ('2020-01-04', 1, 16), ('2020-01-05', 1, 32)", "CREATE TABLE u (at DATETIME NOT NULL, dev INT, n INT)"+byDay+"1",
-		`CREATE MATERIALIZED VIEW w PROPERTIES ("ttl" = "199y") AS SELECT dev FROM u GROUP BY dev`)
-	w.expire()
-	w.exec("INSERT INTO u VALUES ('2020-01-01', 1, 1)")
-	var order string
-	w.leader().KeepHistories(w.t.Context(), time.Now(), func(ctx context.Context, j *admin.HistoryJob) error {
-		if order += j.View.Name; len(order) == 1 {
-			w.dropAt("u", time.Now())
+// A slow view delays neither the summaries nor the history of another, is listed and reported, and ends with its table.
+func slowViewsTakeTurns(w *historyWorld) {
+	const jobs = "SHOW BACKGROUND JOBS WHERE State = 'RUNNING' AND ViewName = 'slow' ORDER BY Kind"
+	listed := func(s *session) (list []string) {
+		rows, err := s.rows(jobs)
+		must(w.t, err)
+		for _, row := range rows {
+			list = append(list, strings.Join(strings.Split(row, ",")[:4], ","))
 		}
-		return w.c.FEs[0].Node.Exec.LoadHistory(ctx, j)
+		return list
+	}
+	w.run("CREATE TABLE u (at DATETIME NOT NULL, dev INT, n INT)"+byDay+"1",
+		"INSERT INTO u SELECT if(number % 2 = 0, '2020-01-01', '2200-01-01'), 1, number FROM numbers('number' = '200000')",
+		`CREATE MATERIALIZED VIEW slow PROPERTIES ("ttl" = "199y") AS SELECT dev, max(md5(repeat(concat(n, 'x'), 200000))) AS m FROM u GROUP BY dev`)
+	u := w.table("u")
+	_, err := w.leader().Change(w.t.Context(), &meta.DropPartitions{TableID: u.ID, Names: []string{u.Partitions[0].Name}, Force: true, ExpectModIndex: u.ModIndex, WallMs: 1})
+	must(w.t, err)
+	var copying sync.WaitGroup
+	copying.Go(func() { w.round(0, nil) })
+	w.await("the work of the slow view is listed", func() bool { return slices.Equal(listed(w.session), []string{"HISTORY,d,u,slow", "SUMMARY,d,u,slow"}) })
+	w.mentions("SHOW PROC '/cluster_health/problems'", "view slow: the copy is slow, or waits for its turn")
+
+	w.run("CREATE USER watcher", "GRANT SELECT_PRIV ON d.u TO watcher")
+	connectAs(w.t, w.c, 0, "watcher").want(jobs)
+	w.run("REVOKE SELECT_PRIV ON d.u FROM watcher", "GRANT SELECT_PRIV ON d.slow TO watcher")
+	if got := listed(connectAs(w.t, w.c, 0, "watcher")); !slices.Contains(got, "HISTORY,d,NULL,slow") {
+		w.t.Errorf("a reader of the view alone sees %q", got)
+	}
+
+	w.fill()
+	w.exec("INSERT INTO t SELECT '2200-01-01', 1, 0 FROM numbers('number' = '2000')")
+	w.expire()
+	w.copyAll()
+	w.want("SELECT count(*) FROM v$history", "2")
+	w.await("the other view has a summary", func() bool {
+		plan, _ := w.rows("EXPLAIN ANALYZE SELECT * FROM v")
+		return regexp.MustCompile("Summaries=[1-9]").MatchString(strings.Join(plan, "\n"))
 	})
-	if order != "vvwvvv" {
-		w.t.Errorf("the views were copied in the order %s", order)
+
+	w.exec("DROP TABLE u")
+	copying.Wait()
+	w.await("the backend has stopped the work", func() bool { return w.leader().Cluster.Beats()[w.c.BEs[0].Node.ID].Findings.GetJobs() == nil })
+	w.want("SHOW BACKGROUND JOBS")
+	if failures := w.failures(); len(failures) > 0 {
+		w.t.Errorf("the end of a copy counts as a failure: %v", failures)
 	}
 }
 

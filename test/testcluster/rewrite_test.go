@@ -427,6 +427,9 @@ func (r *rewriting) statements() {
 	r.refused("ALTER TABLE t DISTRIBUTED BY RANDOM BUCKETS 9999", "at most")
 	r.runTo(meta.SwitchShadows, "ALTER TABLE t ADD w INT DEFAULT '3'")
 	r.await("Progress", "1/1")
+	if got := r.text("SHOW BACKGROUND JOBS"); !strings.Contains(got, "SCHEMA CHANGE,d,t,NULL,RUNNING") {
+		r.t.Errorf("the job is not listed: %s", got)
+	}
 	r.refused("ALTER TABLE t DROP v", "not NORMAL")
 	r.refused(`ALTER TABLE t SET ("group_commit_interval_ms" = "5")`, "not NORMAL")
 	r.refused("CANCEL ALTER TABLE COLUMN FROM t (1, 2)", "does not name")

@@ -29,8 +29,8 @@ func (d *definition) stem(rs *tablet.Rowset) string {
 	return fmt.Sprintf("%d-%d-%s", d.view.ID, rs.TabletID, rs.ID)
 }
 
-// provide finds an entry's summary on disk or builds it, unless its rowset has changed since the survey.
-func (u *upkeep) provide(ctx context.Context, e *entry) (err error) {
+// provide finds an entry's summary among the stored files or builds it, unless its rowset has changed since the survey.
+func (u *upkeep) provide(ctx context.Context, e *entry, stored []string) (err error) {
 	defer doriserr.Catch(u.Logger, &err)
 	if err := e.def.prepare(ctx, u.Duck); err != nil {
 		return err
@@ -51,7 +51,7 @@ func (u *upkeep) provide(ctx context.Context, e *entry) (err error) {
 	hash, root := sha256.New(), e.replica.Root()
 	fmt.Fprintln(hash, e.view, e.def.SQL, rs.FileChecksum, hex.EncodeToString(deletesOf(rs)), dead)
 	prefix := root.FS.PathJoin(dirOf(root), fmt.Sprintf("%s.%x.", e.stem, hash.Sum(nil)[:16]))
-	for _, path := range u.stored[e.stem] {
+	for _, path := range stored {
 		if u.adopt(ctx, e, prefix, path) == nil {
 			return nil
 		}

@@ -109,7 +109,7 @@ func (s *Store) summarize(ctx context.Context, d *definition, rs tablescan.Rowse
 
 // nextPiece takes the first units out of a scan. The feed does not estimate its rows, and so gets one thread.
 func nextPiece(scan *tablescan.Scan) *duck.Feed {
-	units, feed := scan.Units, &duck.Feed{}
+	units, feed := scan.Units, &duck.Feed{Background: true}
 	for rows, bytes := 0, int64(0); feed.Units < len(units) && rows < pieceRows && bytes < pieceBytes; feed.Units++ {
 		rows, bytes = rows+units[feed.Units].Rows, bytes+units[feed.Units].Bytes()
 	}

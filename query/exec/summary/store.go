@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"dorisgo/block"
+	"dorisgo/internal/turns"
 	"dorisgo/meta"
 	"dorisgo/query/duck"
 	"dorisgo/storage"
@@ -22,20 +23,27 @@ import (
 	"dorisgo/value"
 )
 
+// Catalog is a backend's copy of the tables.
+type Catalog interface {
+	Tables() []*meta.Table
+	TableByID(id int64) (*meta.Table, bool)
+}
+
 // Store has the summaries of a backend. It is safe for concurrent use.
 type Store struct {
-	Engine *storage.Engine
-	Duck   *duck.DB
-	Logger *slog.Logger
-	// Tables returns those of the catalog.
-	Tables func() []*meta.Table
+	Engine  *storage.Engine
+	Duck    *duck.DB
+	Logger  *slog.Logger
+	Catalog Catalog
+	// Turns has a job for each view that lacks summaries.
+	Turns turns.Queue
 	// Eager builds and reads summaries even where they do not pay, for tests.
 	Eager bool
 
 	// damaged keeps queries from all summaries until Run has checked their files again.
 	damaged atomic.Bool
 
-	// Only Run changes entries, and so it reads them without mu.
+	// mu guards entries, and the path, summary and failedAt of each. Only Run replaces entries, and so it reads the map without mu.
 	mu      sync.Mutex
 	entries map[key]*entry
 	// readers counts the queries that use each file.

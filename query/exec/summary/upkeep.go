@@ -3,21 +3,26 @@ package summary
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"dorisgo/internal/retry"
+	"dorisgo/internal/turns"
+	"dorisgo/meta"
 	"dorisgo/storage/disk"
 	"dorisgo/storage/replica"
 	"dorisgo/storage/tablescan"
 )
 
 const (
-	// A round looks for work, and then builds summaries for up to roundTime.
-	roundEvery, eagerEvery, roundTime = 2 * time.Second, 20 * time.Millisecond, 10 * time.Second
+	// A round looks for work, and starts a builder for each view that has some.
+	roundEvery, eagerEvery = 2 * time.Second, 20 * time.Millisecond
 	// In a tablet that is being loaded, a file waits for settleTime, since it may soon be merged or lose more
 	// rows. One that has lost none stops waiting when the tablet has not changed for quietTime.
 	settleTime, quietTime = time.Minute, 5 * time.Second
@@ -42,6 +47,11 @@ type upkeep struct {
 	// versions adds up those of all replicas, and loadedAt is when that last changed.
 	versions int64
 	loadedAt time.Time
+	// loading tells the builders that loadedAt is recent.
+	loading atomic.Bool
+	// building has the ids of the views that have a builder. Store.mu guards it.
+	building map[int64]bool
+	builders sync.WaitGroup
 }
 
 // surveyed is a tablet as it was when its entries were listed.
@@ -58,7 +68,8 @@ func (s *Store) Run(ctx context.Context) {
 	s.mu.Lock()
 	s.readers = map[string]int{}
 	s.mu.Unlock()
-	u, pause := &upkeep{Store: s, untidy: true, short: map[*disk.Root]time.Time{}}, roundEvery
+	u, pause := &upkeep{Store: s, untidy: true, short: map[*disk.Root]time.Time{}, building: map[int64]bool{}}, roundEvery
+	defer u.builders.Wait()
 	if s.Eager {
 		pause = eagerEvery
 	}
@@ -103,7 +114,7 @@ type revision struct {
 // viewsByPartition returns the views that want summaries of each partition.
 func (u *upkeep) viewsByPartition() map[int64][]*definition {
 	views, byPartition := map[revision]*definition{}, map[int64][]*definition{}
-	for _, t := range u.Tables() {
+	for _, t := range u.Catalog.Tables() {
 		for _, v := range t.MaterializedViews() {
 			rev := revision{v.ID, t.SchemaVersion, v.History() != nil}
 			def := u.views[rev]
@@ -145,6 +156,7 @@ func (u *upkeep) survey(ctx context.Context) {
 	if u.versions != 0 && versions != u.versions {
 		u.loadedAt = time.Now()
 	}
+	u.loading.Store(time.Since(u.loadedAt) < quietTime && !u.Eager)
 	u.tablets, u.versions, u.untidy = tablets, versions, u.untidy || len(tablets) != len(u.tablets)
 }
 
@@ -167,7 +179,12 @@ func (u *upkeep) withEntries(ctx context.Context, now, was surveyed) surveyed {
 		}
 		for _, def := range now.views {
 			k := keyOf(rs, def.Key)
-			now.entries = append(now.entries, cmp.Or(u.entries[k], &entry{key: k, def: def, replica: t.Handle(), stem: def.stem(stored), since: now.changedAt}))
+			e := u.entries[k]
+			// Equal views share an entry, but the work on it ends with the view that it names.
+			if e == nil || !slices.ContainsFunc(now.views, func(d *definition) bool { return d.view.ID == e.def.view.ID }) {
+				e = &entry{key: k, def: def, replica: t.Handle(), stem: def.stem(stored), since: now.changedAt}
+			}
+			now.entries = append(now.entries, e)
 		}
 	}
 	return now
@@ -181,17 +198,17 @@ func (u *upkeep) isDue(e *entry) bool {
 // tidy publishes the surveyed entries to queries, and removes the files that no entry and no running query needs.
 func (u *upkeep) tidy() {
 	entries, wanted := map[key]*entry{}, map[string]bool{}
+	u.mu.Lock()
 	for _, t := range u.tablets {
 		for _, e := range t.entries {
 			entries[e.key], wanted[cmp.Or(e.path, e.stem)] = e, !u.lacksSpace(e.replica.Root())
 		}
 	}
-	u.mu.Lock()
-	u.entries = entries
+	u.entries, u.untidy = entries, len(u.building) > 0 // a builder may leave a file behind
 	readers := maps.Clone(u.readers)
 	u.mu.Unlock()
 
-	u.stored, u.untidy = map[string][]string{}, false
+	u.stored = map[string][]string{}
 	for _, root := range u.Engine.DiskRoots() {
 		if root.Err() != nil {
 			continue
@@ -212,33 +229,68 @@ func (u *upkeep) tidy() {
 	}
 }
 
-// buildDue starts with the summaries that may be on disk. Large files come next, since they save the most and last the longest.
+// buildDue starts a builder for each view that has none, and lacks summaries.
 func (u *upkeep) buildDue(ctx context.Context) {
-	var due []*entry
-	start := time.Now()
+	due, stored := map[int64][]*entry{}, u.stored
+	u.mu.Lock()
+	defer u.mu.Unlock()
 	for _, e := range u.entries {
 		u.untidy = u.untidy || e.path == ""
-		if e.path == "" && u.isDue(e) && !u.lacksSpace(e.replica.Root()) {
-			due = append(due, e)
+		if id := e.def.view.ID; e.path == "" && !u.building[id] && u.isDue(e) && !u.lacksSpace(e.replica.Root()) {
+			due[id] = append(due[id], e)
 		}
 	}
+	for id, entries := range due {
+		u.building[id] = true
+		u.builders.Go(func() {
+			u.build(ctx, entries, stored)
+			u.mu.Lock()
+			defer u.mu.Unlock()
+			delete(u.building, id)
+		})
+	}
+}
+
+// build provides the summaries of one view, each in a turn of its own. It starts with those that may be on disk.
+// Large files come next, since they save the most and last the longest.
+func (u *upkeep) build(ctx context.Context, due []*entry, stored map[string][]string) {
 	slices.SortFunc(due, func(a, b *entry) int {
-		return cmp.Or(len(u.stored[b.stem])-len(u.stored[a.stem]), cmp.Compare(b.rowset.Rows, a.rowset.Rows))
+		return cmp.Or(len(stored[b.stem])-len(stored[a.stem]), cmp.Compare(b.rowset.Rows, a.rowset.Rows))
 	})
 	for _, e := range due {
-		began := time.Now()
-		if ctx.Err() != nil || began.Sub(start) > roundTime || e.replica.Root().Short() {
-			return
+		if !u.wanted(e) || e.replica.Root().Short() {
+			continue
 		}
-		if err := u.provide(ctx, e); err != nil && ctx.Err() == nil && !e.retired() {
-			e.failedAt = began
+		v := e.def.view
+		job := turns.Job{DB: v.DBID, Table: v.Base.ID, View: v.ID, Preemptible: true, Wanted: func() bool { return u.wanted(e) }}
+		err := u.Turns.Do(ctx, job, func(ctx context.Context) error {
+			began := time.Now()
+			err := u.provide(ctx, e, stored[e.stem])
+			if err == nil && u.loading.Load() {
+				rest := time.Since(began) * time.Duration(max(0, loadedShare/runtime.GOMAXPROCS(0)-1))
+				retry.Sleep(ctx, min(rest, time.Minute))
+			}
+			return err
+		})
+		if err != nil && !errors.Is(err, turns.ErrUnwanted) && ctx.Err() == nil && u.wanted(e) {
 			u.warn(e, err)
-		}
-		if start.Sub(u.loadedAt) < quietTime && !u.Eager {
-			rest := time.Since(began) * time.Duration(max(0, loadedShare/runtime.GOMAXPROCS(0)-1))
-			retry.Sleep(ctx, min(rest, time.Minute))
+			u.mu.Lock()
+			e.failedAt = time.Now()
+			u.mu.Unlock()
 		}
 	}
+}
+
+// wanted reports whether a summary is still of use. It asks the catalog, since the next survey may be seconds away.
+func (u *upkeep) wanted(e *entry) bool {
+	t, ok := u.Catalog.TableByID(e.def.view.Base.ID)
+	if !ok || e.retired() || !slices.ContainsFunc(t.Views, func(v *meta.Table) bool { return v.ID == e.def.view.ID }) ||
+		!slices.ContainsFunc(t.Partitions, func(p *meta.Partition) bool { return p.ID == e.rowset.PartitionID }) {
+		return false
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.entries[e.key] == e
 }
 
 // warn logs at most one line for a view in retryDelay, since all of its files may fail alike.
