@@ -122,8 +122,11 @@ func tokenIn(x Value, typ value.Type, zone *expr.Node) *expr.Node {
 // TokenOf is tokenIn for a type that is x's own or a wider one, where no zone matters.
 func TokenOf(x Value, typ value.Type) *expr.Node { return tokenIn(x, typ, expr.SQL("'0'")) }
 
-// MemberOf is TokenOf with null for NULL.
+// MemberOf is TokenOf with null for NULL. A DECIMAL that has too many digits, as a sum can, fails the statement.
 func MemberOf(x Value, typ value.Type) *expr.Node {
+	if !x.Null && x.Type.Kind == value.Decimal && typ.Kind == value.Decimal && typ.Precision == value.MaxDecimalPrecision {
+		return expr.SQL("(CASE WHEN $2 IS NULL THEN 'null' ELSE COALESCE($1, error('Arithmetic overflow: a DECIMAL has more than 38 digits')) END)", TokenOf(x, typ), x.Node)
+	}
 	return expr.SQL("COALESCE($1, 'null')", TokenOf(x, typ))
 }
 
