@@ -45,7 +45,7 @@ func (s *request) alterDefinition(ctx context.Context, st *ddl.AlterTable) error
 	case err != nil, res.Count == 0:
 	case t.MySQL, t.AddsNotNull(def):
 		err = s.awaitRewrite(ctx, t.ID, res.ID)
-	case ddl.HasPlainLayout(t):
+	case ddl.HasPlainLayout(t) && s.mayBeMigrationTool():
 		err = s.awaitShortRewrite(ctx, t.ID, res.ID)
 	}
 	if err != nil {
@@ -114,30 +114,24 @@ func (s *request) awaitRewrite(ctx context.Context, tableID, jobID int64) error 
 	}
 }
 
-// shortRewrite is how long ALTER TABLE waits for a job if the client may be one of MySQL, which sends
-// its next change at once, or one of Doris, which expects no long wait.
+// shortRewrite is how long ALTER TABLE waits for a job if the client may be a migration tool, which sends
+// its next change at once, or a program of Doris, which expects no long wait.
 const shortRewrite = 10 * time.Second
 
 // mayBeMigrationTool reports whether the session has autocommit off, as those of Alembic, Flyway and Liquibase do.
 // Other clients get Doris' replies about a plain table.
 func (s *request) mayBeMigrationTool() bool { return !s.user.Vars.Autocommit() }
 
-// awaitShortRewrite is awaitRewrite, but leaves a longer job to the background. Doris' clients
-// learn of a job's failure from SHOW ALTER TABLE, so they only get a warning.
+// awaitShortRewrite is awaitRewrite, but leaves a longer job to the background.
 func (s *request) awaitShortRewrite(ctx context.Context, tableID, jobID int64) error {
 	short, cancel := context.WithTimeout(ctx, shortRewrite)
 	defer cancel()
-	switch err := s.awaitRewrite(short, tableID, jobID); {
-	case err == nil, ctx.Err() != nil:
-		return err
-	case errors.Is(err, context.DeadlineExceeded):
+	err := s.awaitRewrite(short, tableID, jobID)
+	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 		s.user.Warn(fmt.Sprintf("job %d continues in the background: see SHOW ALTER TABLE COLUMN", jobID))
-	case s.mayBeMigrationTool():
-		return err
-	default:
-		s.user.Warn(err.Error())
+		return nil
 	}
-	return nil
+	return err
 }
 
 func (s *request) cancelAlter(st *ddl.CancelAlter) (meta.Command, error) {
