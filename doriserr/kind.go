@@ -98,6 +98,8 @@ const (
 	LockName
 	// LockDeadlock: connections wait for each other's named locks. Unlike Deadlock, it rolls nothing back.
 	LockDeadlock
+	// OverQuota: a database is at a quota. Unlike after ExceededLimit, no other backend would take the rows, and no row is to blame.
+	OverQuota
 )
 
 type row struct {
@@ -178,6 +180,7 @@ var table = map[Kind]row{
 	StoredNull:          {"stored_null", 1138, "22004", "DATA_QUALITY_ERROR", false},
 	LockName:            {"lock_name", 3057, "42000", "INVALID_ARGUMENT", false},
 	LockDeadlock:        {"lock_deadlock", 3058, "HY000", "INTERNAL_ERROR", false},
+	OverQuota:           {"over_quota", 1105, "HY000", "EXCEEDED_LIMIT", true},
 }
 
 // String is the kind's name in logs and metrics.

@@ -28,6 +28,7 @@ func (n *Node) duties() []duty {
 		{"transactions", n.txns.Lead},
 		{"backend liveness", n.watchBackends},
 		{"dynamic partitions", n.keepPartitions},
+		{"quotas", n.keepQuotas},
 		{"histories of views", n.keepHistories},
 		{"tablet scheduler", n.sched.Lead},
 		{"consistency checks", n.checker.Lead},

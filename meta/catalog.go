@@ -22,6 +22,10 @@ type Database struct {
 	Name string
 	// TTL is the Dynamic.TTL of the tables that direct writes create in it.
 	TTL string
+	// DataQuota bounds the bytes of all replicas, and ReplicaQuota their number. 0 is no bound.
+	DataQuota, ReplicaQuota int64
+	// Full says that the leader has last seen the database at its DataQuota.
+	Full bool
 }
 
 // KeysType is the table model.

@@ -27,7 +27,7 @@ type Command interface {
 
 var commandTypes = slices.Concat(
 	clusterCommands, frontendCommands, backendCommands, userCommands,
-	databaseCommands, tableCommands, viewCommands, partitionCommands, alterCommands, rewriteCommands, replaceCommands,
+	databaseCommands, quotaCommands, tableCommands, viewCommands, partitionCommands, alterCommands, rewriteCommands, replaceCommands,
 	indexCommands, replicaCommands, backupCommands, txnCommands, twoPhaseCommands, routineCommands, claimCommands, historyCommands,
 	lockCommands,
 )

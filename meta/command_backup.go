@@ -1,6 +1,7 @@
 package meta
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -200,6 +201,7 @@ func (c *StageRestore) apply(s *State) (Result, error) {
 // exist.
 func (s *State) CheckRestore(db string, tables []*Table) error {
 	names := map[string]bool{}
+	var replicas int64
 	for _, given := range tables {
 		t := *given
 		t.ID, t.DBID = 0, s.dbNames[db]
@@ -216,8 +218,9 @@ func (s *State) CheckRestore(db string, tables []*Table) error {
 		if err := s.checkColocation(&t); err != nil {
 			return err
 		}
+		replicas += t.chargedReplicas()
 	}
-	return nil
+	return cmp.Or(s.DatabaseByName(db).CheckNotFull(), s.checkReplicaQuota(s.dbNames[db], replicas))
 }
 
 // CommitRestore adds the tables and views of an attempt, whose replicas are filled.

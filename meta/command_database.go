@@ -115,7 +115,9 @@ func (c *RecoverDatabase) apply(s *State) (Result, error) {
 			}
 		}
 		s.recycledDBs = slices.Delete(s.recycledDBs, i, i+1)
-		s.dbs[d.ID], s.dbNames[name] = &Database{ID: d.ID, Name: name, TTL: d.TTL}, d.ID
+		back := d.Database
+		back.Name = name
+		s.dbs[d.ID], s.dbNames[name] = &back, d.ID
 		for _, t := range tables {
 			delete(s.recycled, t.ID)
 			s.putAs(t, t.Name)

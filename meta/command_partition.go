@@ -46,7 +46,7 @@ func (c *AddPartitions) apply(s *State) (Result, error) {
 	parts := c.Missing(t)
 	next, err := t.WithPartitions(parts...)
 	if err == nil {
-		err = cmp.Or(s.checkPlaced(t, parts), s.checkColocation(next))
+		err = cmp.Or(s.checkPlaced(t, parts), s.checkColocation(next), s.checkPartitionQuota(t, parts))
 	}
 	if err == nil && !c.IfFree { // a load must get its partition, whatever the temporary ones are called
 		err = t.checkNamesFree(parts)
@@ -175,7 +175,7 @@ func (c *RecoverPartition) apply(s *State) (Result, error) {
 		p.Name, p.Kept = cmp.Or(c.As, p.Name), true
 		next, err := t.WithPartitions(&p)
 		if err == nil {
-			err = cmp.Or(s.checkColocation(next), s.checkNotReloaded(t, d))
+			err = cmp.Or(s.checkColocation(next), s.checkNotReloaded(t, d), s.checkPartitionQuota(t, []*Partition{&p}))
 		}
 		if err != nil {
 			return Result{}, err

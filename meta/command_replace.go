@@ -93,7 +93,7 @@ func (c *AddTemporary) apply(s *State) (Result, error) {
 	parts := (&AddPartitions{Partitions: c.Partitions, IfNotExists: c.IfNotExists}).Missing(t.Temporaries())
 	grown, err := t.Temporaries().WithPartitions(parts...)
 	if err == nil {
-		err = cmp.Or(t.checkNoRewrite(), t.checkNamesFree(parts), s.checkPlaced(t, parts), s.checkColocation(grown))
+		err = cmp.Or(t.checkNoRewrite(), t.checkNamesFree(parts), s.checkPlaced(t, parts), s.checkColocation(grown), s.checkPartitionQuota(t, parts))
 	}
 	if err != nil || len(parts) == 0 {
 		return Result{}, err

@@ -48,7 +48,7 @@ func (c *CreateTable) apply(s *State) (Result, error) {
 	}
 	t := *c.Table
 	t.ID, t.DBID, t.RejectedID, t.Emptied, t.Temporary, t.Overwrites = 0, d.ID, 0, 0, nil, nil
-	if err := s.checkColocation(&t); err != nil {
+	if err := cmp.Or(s.checkColocation(&t), s.checkReplicaQuota(d.ID, t.chargedReplicas())); err != nil {
 		return Result{}, err
 	}
 	t.ID, t.Epoch, t.ModIndex, t.CreatedMs = s.newID(), 1, s.index, c.WallMs
@@ -267,7 +267,7 @@ func (c *RecoverTable) apply(s *State) (Result, error) {
 	if found == nil {
 		return Result{}, doriserr.New(doriserr.UnknownTable, "Unknown table '%s': see SHOW CATALOG RECYCLE BIN", c.Name)
 	}
-	if err := s.checkColocation(found.Table); err != nil {
+	if err := cmp.Or(s.checkColocation(found.Table), s.checkReplicaQuota(d.ID, found.Table.chargedReplicas())); err != nil {
 		return Result{}, err
 	}
 	delete(s.recycled, found.Table.ID)
@@ -313,7 +313,7 @@ func (c *AlterTableProps) apply(s *State) (Result, error) {
 	if next.Props.ReplicationNum < 1 {
 		next.Props.ReplicationNum = t.Props.ReplicationNum
 	}
-	if err := s.checkColocation(&next); err != nil {
+	if err := cmp.Or(s.checkColocation(&next), s.checkReplicaQuota(t.DBID, next.chargedReplicas()-t.chargedReplicas())); err != nil {
 		return Result{}, err
 	}
 	s.tendRejected(&next)

@@ -69,6 +69,7 @@ import (
 //   - a schema change may make a column NOT NULL;
 //   - an inverted index may be spelled as a KEY;
 //   - named locks;
+//   - a database may have quotas;
 //   - a backend's report of lost writes counts even if it has never begun a transaction;
 //   - a draft is begun and committed by one command, and may have several members.
 var FeatureLevel = 5 + uint32(len(trial))
@@ -165,6 +166,10 @@ func (s *State) MayPropose(c Command) error {
 		return s.CheckRoutineLoads()
 	case *SetLocks, *ExpireLocks:
 		return s.CheckNamedLocks()
+	case *SetQuota, *MarkFull:
+		if s.featureLevel < quotaLevel {
+			return doriserr.New(doriserr.Unsupported, "quotas need feature level %d, and this cluster is at %d: finish its upgrade", quotaLevel, s.featureLevel)
+		}
 	case *ClaimNames:
 		if s.featureLevel < ClaimLevel {
 			return doriserr.New(doriserr.Unsupported, "claims on names need feature level %d, and this cluster is at %d", ClaimLevel, s.featureLevel)

@@ -1,6 +1,7 @@
 package write
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/binary"
@@ -57,7 +58,7 @@ func (w *Writer) enterGroup(ctx context.Context, load *groupcommit.Load, place *
 			return ack, err
 		}
 	}
-	if err := checkRowsFit(t, rows); err != nil {
+	if err := cmp.Or(w.checkQuota(t, rows), checkRowsFit(t, rows)); err != nil {
 		return ack, err
 	}
 	if t.Partitioned() && place == nil {

@@ -133,7 +133,7 @@ func (w *Writer) findTable(ctx context.Context, item *bepb.LoadItem) (*meta.Tabl
 func (w *Writer) writeUnderLease(ctx context.Context, t *meta.Table, item *bepb.LoadItem) (*bepb.LoadReply, error) {
 	rows, err := decode(t, item.Block)
 	if err == nil {
-		err = w.checkSize(t, rows)
+		err = cmp.Or(w.checkQuota(t, rows), w.checkSize(t, rows))
 	}
 	if err != nil {
 		return nil, err

@@ -1,6 +1,7 @@
 package write
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -122,7 +123,7 @@ func (r *Round) ReadRows(ctx context.Context, keys *block.Block, limit int, rese
 // Admit checks the rows of one change, fills their AUTO_INCREMENT column, and has their partitions made. A change
 // calls Admit before its rows join those of other changes, so that its failure fails no other change.
 func (r *Round) Admit(ctx context.Context, rows *block.Block) error {
-	if err := r.w.CheckRows(r.table, rows); err != nil {
+	if err := cmp.Or(r.w.checkQuota(r.table, rows), r.w.CheckRows(r.table, rows)); err != nil {
 		return err
 	}
 	if _, err := r.w.ids.Fill(ctx, r.table, rows, false); err != nil {

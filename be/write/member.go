@@ -49,7 +49,7 @@ func (w *Writer) shareOrBegin(ctx context.Context, t *meta.Table, r *fepb.BeginR
 
 // prepareMember reports whether a load may join a draft. A load whose rows would fail the draft gets its error in a transaction of its own.
 func (w *Writer) prepareMember(ctx context.Context, t *meta.Table, r *fepb.BeginRequest, m *member) bool {
-	if _, ok := w.Sink.MayDraft(t); !ok || m.LoadedRows == 0 {
+	if _, ok := w.Sink.MayDraft(t); !ok || m.LoadedRows == 0 || w.checkQuota(t, m.rows) != nil {
 		return false
 	}
 	m.table, m.RequestID, m.TimeoutMs, m.Source = t, [16]byte(r.RequestId), r.TimeoutMs, txn.Source(r.Source)

@@ -2,6 +2,7 @@ package write
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"hash/maphash"
@@ -41,14 +42,14 @@ type partialUpdate struct {
 	remembers bool
 }
 
-// prepareRows checks the size of a stream's rows and, unless p is nil, turns them into the partial update p. A partial
+// prepareRows checks the quota and size of a stream's rows and, unless p is nil, turns them into the partial update p. A partial
 // update first waits for earlier async rows, at most for wait. The caller calls w.underWay.end once the transaction is
 // decided.
 func (w *Writer) prepareRows(tx sink.Txn, t *meta.Table, p *load.Partial, wait time.Duration, rows groupcommit.Stream) groupcommit.Stream {
 	next := func(ctx context.Context) (*block.Block, error) {
 		b, err := rows(ctx)
 		if err == nil {
-			err = w.checkSize(t, b)
+			err = cmp.Or(w.checkQuota(t, b), w.checkSize(t, b))
 		}
 		return b, err
 	}

@@ -80,9 +80,9 @@ func (w *Writer) CheckRows(t *meta.Table, rows *block.Block) error {
 	return cmp.Or(w.checkSize(t, rows), checkRowsFit(t, rows))
 }
 
-// checkAndNumber refuses a block with a row that is too large, or else fills its AUTO_INCREMENT column.
+// checkAndNumber refuses a block that has too large a row or is beyond its quota, or else fills its AUTO_INCREMENT column.
 func (w *Writer) checkAndNumber(ctx context.Context, t *meta.Table, rows *block.Block) error {
-	err := w.checkSize(t, rows)
+	err := cmp.Or(w.checkQuota(t, rows), w.checkSize(t, rows))
 	if err == nil {
 		_, err = w.ids.Fill(ctx, t, rows, false)
 	}

@@ -44,6 +44,8 @@ func (s *request) leaderOnly(stmt ddl.Statement) func(ctx context.Context) error
 		return func(ctx context.Context) error { return s.Cluster.Clock.Confirm(ctx, time.Now()) }
 	case *ddl.AdminRepairTable:
 		return func(context.Context) error { return s.repairTable(st) }
+	case *ddl.SetQuota:
+		return func(ctx context.Context) error { return s.setQuota(ctx, st) }
 	case *ddl.CancelLoad:
 		return func(ctx context.Context) error { return s.cancelLoad(ctx, st) }
 	case *ddl.AlterSystem:

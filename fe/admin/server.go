@@ -143,7 +143,7 @@ func (s *request) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 		return s.alterDatabase(st)
 	case *ddl.DropDatabase:
 		s.warnOfDroppedDatabase(st)
-		return &meta.DropDatabase{Name: st.Name, IfExists: st.IfExists, Force: st.Force}, nil
+		return &meta.DropDatabase{Name: st.Name, IfExists: st.IfExists, Force: st.Force}, s.checkDropOfQuota(st.Name)
 	case *ddl.CreateTableLike:
 		return s.createTableLike(st)
 	case *ddl.CreateTable:

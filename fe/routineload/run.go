@@ -244,7 +244,7 @@ var (
 	// outdated are those of a task that has fallen behind the metadata, through no fault of its backend.
 	outdated = []doriserr.Kind{doriserr.Conflict, doriserr.SchemaChanged, doriserr.Blocked, doriserr.FewReplicas, doriserr.TxnState}
 	// worthAPause are those that users must see if all backends have them.
-	worthAPause = []doriserr.Kind{doriserr.SourceUnavailable, doriserr.ExceededLimit}
+	worthAPause = []doriserr.Kind{doriserr.SourceUnavailable, doriserr.ExceededLimit, doriserr.OverQuota}
 )
 
 // afterFailure pauses the job, or waits before its next round.

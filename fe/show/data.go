@@ -29,7 +29,7 @@ func showData(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
 	if st.Table.Table != "" {
 		return s.showTableData(st.Table)
 	}
-	_, tables, err := s.allTablesOf("")
+	db, tables, err := s.allTablesOf("")
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +43,7 @@ func showData(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
 			r.Rows, all = append(r.Rows, row(t.Name, s.Cluster.Size(t.Partitions...))), append(all, t.Partitions...)
 		}
 	}
-	r.totals = [][]string{row("Total", s.Cluster.Size(all...))}
+	r.totals = append([][]string{row("Total", s.Cluster.Size(all...))}, s.quotaRows(db)...)
 	return r, nil
 }
 

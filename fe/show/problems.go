@@ -38,12 +38,13 @@ const (
 	problemExpiredEarly   = "expired_early"
 	problemPartitionLimit = "partition_limit"
 	problemMetadataLimit  = "metadata_limit"
+	problemQuota          = "quota"
 )
 
 // ProblemKinds are all values of Problem.Kind.
 var ProblemKinds = []string{
 	problemInvisible, problemLag, problemPublish, problemFlush, problemCompaction, problemReplay, problemWALQuarantined, problemDamaged, problemUnreconciled, problemErased, problemOrphans, problemHistory,
-	problemDiskFull, problemOpenFiles, problemRoutineLoad, problemRetention, problemExpiredEarly, problemPartitionLimit, problemMetadataLimit,
+	problemDiskFull, problemOpenFiles, problemRoutineLoad, problemRetention, problemExpiredEarly, problemPartitionLimit, problemMetadataLimit, problemQuota,
 }
 
 // Problem is something that needs an operator, and that no client may hear of.
@@ -66,7 +67,7 @@ func (s *Server) Problems() []Problem { return s.problems(nil) }
 func (s *Server) problems(user *access.User) (list []Problem) {
 	beats := s.Cluster.Beats()
 	s.Catalog.View(func(st *meta.State) {
-		list = slices.Concat(damagedTablets(st), invisibleCommits(st, time.Now()), unreconciledTables(st), forgottenRows(st, beats))
+		list = slices.Concat(damagedTablets(st), invisibleCommits(st, time.Now()), unreconciledTables(st), forgottenRows(st, beats), reachedQuotas(st))
 		list = append(list, s.lateHistories(st, time.Now())...)
 		for _, b := range st.Backends() {
 			list = append(list, backendFailures(st, b, beats[b.ID].Findings.GetFailures())...)

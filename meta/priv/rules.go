@@ -43,7 +43,10 @@ var rules = []Rule{
 	{"DELETE", table, []Privilege{Load}},
 	{"CREATE DATABASE", database, []Privilege{Create}},
 	{"ALTER DATABASE", database, []Privilege{Alter}},
+	{"SET QUOTA", cluster, []Privilege{Admin}},
+	{"SHOW QUOTA", database, []Privilege{Select, Load, Alter, Create, Drop}},
 	{"DROP DATABASE", database, []Privilege{Drop}},
+	{"DROP DATABASE WITH QUOTA", cluster, []Privilege{Admin}},
 	{"CREATE TABLE", table, []Privilege{Create}},
 	{"DROP TABLE", table, []Privilege{Drop}},
 	{"RECOVER DATABASE", database, []Privilege{Alter, Create}}, // and CREATE on a new name

@@ -29,6 +29,9 @@ type Database struct {
 	Id            int64                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Ttl           string                 `protobuf:"bytes,3,opt,name=ttl,proto3" json:"ttl,omitempty"`
+	DataQuota     int64                  `protobuf:"varint,4,opt,name=data_quota,json=dataQuota,proto3" json:"data_quota,omitempty"`
+	ReplicaQuota  int64                  `protobuf:"varint,5,opt,name=replica_quota,json=replicaQuota,proto3" json:"replica_quota,omitempty"`
+	Full          bool                   `protobuf:"varint,6,opt,name=full,proto3" json:"full,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -82,6 +85,27 @@ func (x *Database) GetTtl() string {
 		return x.Ttl
 	}
 	return ""
+}
+
+func (x *Database) GetDataQuota() int64 {
+	if x != nil {
+		return x.DataQuota
+	}
+	return 0
+}
+
+func (x *Database) GetReplicaQuota() int64 {
+	if x != nil {
+		return x.ReplicaQuota
+	}
+	return 0
+}
+
+func (x *Database) GetFull() bool {
+	if x != nil {
+		return x.Full
+	}
+	return false
 }
 
 type Type struct {
@@ -3397,11 +3421,15 @@ var File_metapb_catalog_proto protoreflect.FileDescriptor
 
 const file_metapb_catalog_proto_rawDesc = "" +
 	"\n" +
-	"\x14metapb/catalog.proto\x12\x0edorisgo.metapb\"@\n" +
+	"\x14metapb/catalog.proto\x12\x0edorisgo.metapb\"\x98\x01\n" +
 	"\bDatabase\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
-	"\x03ttl\x18\x03 \x01(\tR\x03ttl\"v\n" +
+	"\x03ttl\x18\x03 \x01(\tR\x03ttl\x12\x1d\n" +
+	"\n" +
+	"data_quota\x18\x04 \x01(\x03R\tdataQuota\x12#\n" +
+	"\rreplica_quota\x18\x05 \x01(\x03R\freplicaQuota\x12\x12\n" +
+	"\x04full\x18\x06 \x01(\bR\x04full\"v\n" +
 	"\x04Type\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x1c\n" +
 	"\tprecision\x18\x02 \x01(\rR\tprecision\x12\x14\n" +

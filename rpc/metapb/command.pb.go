@@ -115,6 +115,8 @@ type Command struct {
 	//	*Command_ClaimNames
 	//	*Command_SetLocks
 	//	*Command_ExpireLocks
+	//	*Command_SetQuota
+	//	*Command_MarkFull
 	Body          isCommand_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -894,6 +896,24 @@ func (x *Command) GetExpireLocks() *ExpireLocks {
 	return nil
 }
 
+func (x *Command) GetSetQuota() *SetQuota {
+	if x != nil {
+		if x, ok := x.Body.(*Command_SetQuota); ok {
+			return x.SetQuota
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetMarkFull() *MarkFull {
+	if x != nil {
+		if x, ok := x.Body.(*Command_MarkFull); ok {
+			return x.MarkFull
+		}
+	}
+	return nil
+}
+
 type isCommand_Body interface {
 	isCommand_Body()
 }
@@ -1210,6 +1230,14 @@ type Command_ExpireLocks struct {
 	ExpireLocks *ExpireLocks `protobuf:"bytes,211,opt,name=expire_locks,json=expireLocks,proto3,oneof"`
 }
 
+type Command_SetQuota struct {
+	SetQuota *SetQuota `protobuf:"bytes,240,opt,name=set_quota,json=setQuota,proto3,oneof"`
+}
+
+type Command_MarkFull struct {
+	MarkFull *MarkFull `protobuf:"bytes,241,opt,name=mark_full,json=markFull,proto3,oneof"`
+}
+
 func (*Command_InitCluster) isCommand_Body() {}
 
 func (*Command_CreateDatabase) isCommand_Body() {}
@@ -1365,6 +1393,10 @@ func (*Command_ClaimNames) isCommand_Body() {}
 func (*Command_SetLocks) isCommand_Body() {}
 
 func (*Command_ExpireLocks) isCommand_Body() {}
+
+func (*Command_SetQuota) isCommand_Body() {}
+
+func (*Command_MarkFull) isCommand_Body() {}
 
 // Request names a frontend's attempt to have a statement's command decided.
 type Request struct {
@@ -1628,6 +1660,134 @@ func (x *AlterDatabase) GetTtl() string {
 	return ""
 }
 
+type SetQuota struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Replicas      bool                   `protobuf:"varint,2,opt,name=replicas,proto3" json:"replicas,omitempty"`
+	Limit         int64                  `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
+	Full          bool                   `protobuf:"varint,4,opt,name=full,proto3" json:"full,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetQuota) Reset() {
+	*x = SetQuota{}
+	mi := &file_metapb_command_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetQuota) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetQuota) ProtoMessage() {}
+
+func (x *SetQuota) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetQuota.ProtoReflect.Descriptor instead.
+func (*SetQuota) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *SetQuota) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *SetQuota) GetReplicas() bool {
+	if x != nil {
+		return x.Replicas
+	}
+	return false
+}
+
+func (x *SetQuota) GetLimit() int64 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+func (x *SetQuota) GetFull() bool {
+	if x != nil {
+		return x.Full
+	}
+	return false
+}
+
+type MarkFull struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	DatabaseId    int64                  `protobuf:"varint,1,opt,name=database_id,json=databaseId,proto3" json:"database_id,omitempty"`
+	DataQuota     int64                  `protobuf:"varint,2,opt,name=data_quota,json=dataQuota,proto3" json:"data_quota,omitempty"`
+	Full          bool                   `protobuf:"varint,3,opt,name=full,proto3" json:"full,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MarkFull) Reset() {
+	*x = MarkFull{}
+	mi := &file_metapb_command_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MarkFull) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MarkFull) ProtoMessage() {}
+
+func (x *MarkFull) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MarkFull.ProtoReflect.Descriptor instead.
+func (*MarkFull) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *MarkFull) GetDatabaseId() int64 {
+	if x != nil {
+		return x.DatabaseId
+	}
+	return 0
+}
+
+func (x *MarkFull) GetDataQuota() int64 {
+	if x != nil {
+		return x.DataQuota
+	}
+	return 0
+}
+
+func (x *MarkFull) GetFull() bool {
+	if x != nil {
+		return x.Full
+	}
+	return false
+}
+
 type DropDatabase struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -1639,7 +1799,7 @@ type DropDatabase struct {
 
 func (x *DropDatabase) Reset() {
 	*x = DropDatabase{}
-	mi := &file_metapb_command_proto_msgTypes[5]
+	mi := &file_metapb_command_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1651,7 +1811,7 @@ func (x *DropDatabase) String() string {
 func (*DropDatabase) ProtoMessage() {}
 
 func (x *DropDatabase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[5]
+	mi := &file_metapb_command_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1664,7 +1824,7 @@ func (x *DropDatabase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDatabase.ProtoReflect.Descriptor instead.
 func (*DropDatabase) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{5}
+	return file_metapb_command_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *DropDatabase) GetName() string {
@@ -1699,7 +1859,7 @@ type CreateTable struct {
 
 func (x *CreateTable) Reset() {
 	*x = CreateTable{}
-	mi := &file_metapb_command_proto_msgTypes[6]
+	mi := &file_metapb_command_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1711,7 +1871,7 @@ func (x *CreateTable) String() string {
 func (*CreateTable) ProtoMessage() {}
 
 func (x *CreateTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[6]
+	mi := &file_metapb_command_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1724,7 +1884,7 @@ func (x *CreateTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTable.ProtoReflect.Descriptor instead.
 func (*CreateTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{6}
+	return file_metapb_command_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CreateTable) GetDb() string {
@@ -1761,7 +1921,7 @@ type DropTable struct {
 
 func (x *DropTable) Reset() {
 	*x = DropTable{}
-	mi := &file_metapb_command_proto_msgTypes[7]
+	mi := &file_metapb_command_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1773,7 +1933,7 @@ func (x *DropTable) String() string {
 func (*DropTable) ProtoMessage() {}
 
 func (x *DropTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[7]
+	mi := &file_metapb_command_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1786,7 +1946,7 @@ func (x *DropTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropTable.ProtoReflect.Descriptor instead.
 func (*DropTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{7}
+	return file_metapb_command_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *DropTable) GetDb() string {
@@ -1837,7 +1997,7 @@ type PutView struct {
 
 func (x *PutView) Reset() {
 	*x = PutView{}
-	mi := &file_metapb_command_proto_msgTypes[8]
+	mi := &file_metapb_command_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1849,7 +2009,7 @@ func (x *PutView) String() string {
 func (*PutView) ProtoMessage() {}
 
 func (x *PutView) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[8]
+	mi := &file_metapb_command_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1862,7 +2022,7 @@ func (x *PutView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutView.ProtoReflect.Descriptor instead.
 func (*PutView) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{8}
+	return file_metapb_command_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PutView) GetDb() string {
@@ -1912,7 +2072,7 @@ type SetHistory struct {
 
 func (x *SetHistory) Reset() {
 	*x = SetHistory{}
-	mi := &file_metapb_command_proto_msgTypes[9]
+	mi := &file_metapb_command_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1924,7 +2084,7 @@ func (x *SetHistory) String() string {
 func (*SetHistory) ProtoMessage() {}
 
 func (x *SetHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[9]
+	mi := &file_metapb_command_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1937,7 +2097,7 @@ func (x *SetHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHistory.ProtoReflect.Descriptor instead.
 func (*SetHistory) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{9}
+	return file_metapb_command_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SetHistory) GetTableId() int64 {
@@ -1981,7 +2141,7 @@ type CommitHistory struct {
 
 func (x *CommitHistory) Reset() {
 	*x = CommitHistory{}
-	mi := &file_metapb_command_proto_msgTypes[10]
+	mi := &file_metapb_command_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1993,7 +2153,7 @@ func (x *CommitHistory) String() string {
 func (*CommitHistory) ProtoMessage() {}
 
 func (x *CommitHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[10]
+	mi := &file_metapb_command_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2006,7 +2166,7 @@ func (x *CommitHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitHistory.ProtoReflect.Descriptor instead.
 func (*CommitHistory) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{10}
+	return file_metapb_command_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *CommitHistory) GetTableId() int64 {
@@ -2054,7 +2214,7 @@ type AbandonHistory struct {
 
 func (x *AbandonHistory) Reset() {
 	*x = AbandonHistory{}
-	mi := &file_metapb_command_proto_msgTypes[11]
+	mi := &file_metapb_command_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2066,7 +2226,7 @@ func (x *AbandonHistory) String() string {
 func (*AbandonHistory) ProtoMessage() {}
 
 func (x *AbandonHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[11]
+	mi := &file_metapb_command_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2079,7 +2239,7 @@ func (x *AbandonHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonHistory.ProtoReflect.Descriptor instead.
 func (*AbandonHistory) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{11}
+	return file_metapb_command_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AbandonHistory) GetTableId() int64 {
@@ -2107,7 +2267,7 @@ type DropView struct {
 
 func (x *DropView) Reset() {
 	*x = DropView{}
-	mi := &file_metapb_command_proto_msgTypes[12]
+	mi := &file_metapb_command_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2119,7 +2279,7 @@ func (x *DropView) String() string {
 func (*DropView) ProtoMessage() {}
 
 func (x *DropView) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[12]
+	mi := &file_metapb_command_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2132,7 +2292,7 @@ func (x *DropView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropView.ProtoReflect.Descriptor instead.
 func (*DropView) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{12}
+	return file_metapb_command_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DropView) GetDb() string {
@@ -2168,7 +2328,7 @@ type AddPartitions struct {
 
 func (x *AddPartitions) Reset() {
 	*x = AddPartitions{}
-	mi := &file_metapb_command_proto_msgTypes[13]
+	mi := &file_metapb_command_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2180,7 +2340,7 @@ func (x *AddPartitions) String() string {
 func (*AddPartitions) ProtoMessage() {}
 
 func (x *AddPartitions) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[13]
+	mi := &file_metapb_command_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2193,7 +2353,7 @@ func (x *AddPartitions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddPartitions.ProtoReflect.Descriptor instead.
 func (*AddPartitions) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{13}
+	return file_metapb_command_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *AddPartitions) GetTableId() int64 {
@@ -2237,7 +2397,7 @@ type DropPartitions struct {
 
 func (x *DropPartitions) Reset() {
 	*x = DropPartitions{}
-	mi := &file_metapb_command_proto_msgTypes[14]
+	mi := &file_metapb_command_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2249,7 +2409,7 @@ func (x *DropPartitions) String() string {
 func (*DropPartitions) ProtoMessage() {}
 
 func (x *DropPartitions) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[14]
+	mi := &file_metapb_command_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2262,7 +2422,7 @@ func (x *DropPartitions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropPartitions.ProtoReflect.Descriptor instead.
 func (*DropPartitions) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{14}
+	return file_metapb_command_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DropPartitions) GetTableId() int64 {
@@ -2312,7 +2472,7 @@ type RecoverPartition struct {
 
 func (x *RecoverPartition) Reset() {
 	*x = RecoverPartition{}
-	mi := &file_metapb_command_proto_msgTypes[15]
+	mi := &file_metapb_command_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2324,7 +2484,7 @@ func (x *RecoverPartition) String() string {
 func (*RecoverPartition) ProtoMessage() {}
 
 func (x *RecoverPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[15]
+	mi := &file_metapb_command_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2337,7 +2497,7 @@ func (x *RecoverPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverPartition.ProtoReflect.Descriptor instead.
 func (*RecoverPartition) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{15}
+	return file_metapb_command_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RecoverPartition) GetTableId() int64 {
@@ -2379,7 +2539,7 @@ type RecoverDatabase struct {
 
 func (x *RecoverDatabase) Reset() {
 	*x = RecoverDatabase{}
-	mi := &file_metapb_command_proto_msgTypes[16]
+	mi := &file_metapb_command_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2391,7 +2551,7 @@ func (x *RecoverDatabase) String() string {
 func (*RecoverDatabase) ProtoMessage() {}
 
 func (x *RecoverDatabase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[16]
+	mi := &file_metapb_command_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2404,7 +2564,7 @@ func (x *RecoverDatabase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverDatabase.ProtoReflect.Descriptor instead.
 func (*RecoverDatabase) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{16}
+	return file_metapb_command_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RecoverDatabase) GetId() int64 {
@@ -2437,7 +2597,7 @@ type EraseRecycled struct {
 
 func (x *EraseRecycled) Reset() {
 	*x = EraseRecycled{}
-	mi := &file_metapb_command_proto_msgTypes[17]
+	mi := &file_metapb_command_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2449,7 +2609,7 @@ func (x *EraseRecycled) String() string {
 func (*EraseRecycled) ProtoMessage() {}
 
 func (x *EraseRecycled) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[17]
+	mi := &file_metapb_command_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2462,7 +2622,7 @@ func (x *EraseRecycled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRecycled.ProtoReflect.Descriptor instead.
 func (*EraseRecycled) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{17}
+	return file_metapb_command_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *EraseRecycled) GetId() int64 {
@@ -2484,7 +2644,7 @@ type RecoverTable struct {
 
 func (x *RecoverTable) Reset() {
 	*x = RecoverTable{}
-	mi := &file_metapb_command_proto_msgTypes[18]
+	mi := &file_metapb_command_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2496,7 +2656,7 @@ func (x *RecoverTable) String() string {
 func (*RecoverTable) ProtoMessage() {}
 
 func (x *RecoverTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[18]
+	mi := &file_metapb_command_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2509,7 +2669,7 @@ func (x *RecoverTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverTable.ProtoReflect.Descriptor instead.
 func (*RecoverTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{18}
+	return file_metapb_command_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RecoverTable) GetDb() string {
@@ -2551,7 +2711,7 @@ type AlterTableProps struct {
 
 func (x *AlterTableProps) Reset() {
 	*x = AlterTableProps{}
-	mi := &file_metapb_command_proto_msgTypes[19]
+	mi := &file_metapb_command_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2563,7 +2723,7 @@ func (x *AlterTableProps) String() string {
 func (*AlterTableProps) ProtoMessage() {}
 
 func (x *AlterTableProps) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[19]
+	mi := &file_metapb_command_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2576,7 +2736,7 @@ func (x *AlterTableProps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterTableProps.ProtoReflect.Descriptor instead.
 func (*AlterTableProps) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{19}
+	return file_metapb_command_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *AlterTableProps) GetTableId() int64 {
@@ -2612,7 +2772,7 @@ type AlterTable struct {
 
 func (x *AlterTable) Reset() {
 	*x = AlterTable{}
-	mi := &file_metapb_command_proto_msgTypes[20]
+	mi := &file_metapb_command_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2624,7 +2784,7 @@ func (x *AlterTable) String() string {
 func (*AlterTable) ProtoMessage() {}
 
 func (x *AlterTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[20]
+	mi := &file_metapb_command_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2637,7 +2797,7 @@ func (x *AlterTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterTable.ProtoReflect.Descriptor instead.
 func (*AlterTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{20}
+	return file_metapb_command_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *AlterTable) GetTable() *Table {
@@ -2681,7 +2841,7 @@ type AdvanceRewrite struct {
 
 func (x *AdvanceRewrite) Reset() {
 	*x = AdvanceRewrite{}
-	mi := &file_metapb_command_proto_msgTypes[21]
+	mi := &file_metapb_command_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2693,7 +2853,7 @@ func (x *AdvanceRewrite) String() string {
 func (*AdvanceRewrite) ProtoMessage() {}
 
 func (x *AdvanceRewrite) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[21]
+	mi := &file_metapb_command_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2706,7 +2866,7 @@ func (x *AdvanceRewrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRewrite.ProtoReflect.Descriptor instead.
 func (*AdvanceRewrite) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{21}
+	return file_metapb_command_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *AdvanceRewrite) GetTableId() int64 {
@@ -2755,7 +2915,7 @@ type CancelRewrite struct {
 
 func (x *CancelRewrite) Reset() {
 	*x = CancelRewrite{}
-	mi := &file_metapb_command_proto_msgTypes[22]
+	mi := &file_metapb_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2767,7 +2927,7 @@ func (x *CancelRewrite) String() string {
 func (*CancelRewrite) ProtoMessage() {}
 
 func (x *CancelRewrite) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[22]
+	mi := &file_metapb_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2780,7 +2940,7 @@ func (x *CancelRewrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRewrite.ProtoReflect.Descriptor instead.
 func (*CancelRewrite) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{22}
+	return file_metapb_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CancelRewrite) GetTableId() int64 {
@@ -2817,7 +2977,7 @@ type ReplaceTable struct {
 
 func (x *ReplaceTable) Reset() {
 	*x = ReplaceTable{}
-	mi := &file_metapb_command_proto_msgTypes[23]
+	mi := &file_metapb_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2829,7 +2989,7 @@ func (x *ReplaceTable) String() string {
 func (*ReplaceTable) ProtoMessage() {}
 
 func (x *ReplaceTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[23]
+	mi := &file_metapb_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2842,7 +3002,7 @@ func (x *ReplaceTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceTable.ProtoReflect.Descriptor instead.
 func (*ReplaceTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{23}
+	return file_metapb_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ReplaceTable) GetDb() string {
@@ -2891,7 +3051,7 @@ type AddTemporary struct {
 
 func (x *AddTemporary) Reset() {
 	*x = AddTemporary{}
-	mi := &file_metapb_command_proto_msgTypes[24]
+	mi := &file_metapb_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2903,7 +3063,7 @@ func (x *AddTemporary) String() string {
 func (*AddTemporary) ProtoMessage() {}
 
 func (x *AddTemporary) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[24]
+	mi := &file_metapb_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2916,7 +3076,7 @@ func (x *AddTemporary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTemporary.ProtoReflect.Descriptor instead.
 func (*AddTemporary) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{24}
+	return file_metapb_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *AddTemporary) GetTableId() int64 {
@@ -2951,7 +3111,7 @@ type DropTemporary struct {
 
 func (x *DropTemporary) Reset() {
 	*x = DropTemporary{}
-	mi := &file_metapb_command_proto_msgTypes[25]
+	mi := &file_metapb_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2963,7 +3123,7 @@ func (x *DropTemporary) String() string {
 func (*DropTemporary) ProtoMessage() {}
 
 func (x *DropTemporary) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[25]
+	mi := &file_metapb_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2976,7 +3136,7 @@ func (x *DropTemporary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropTemporary.ProtoReflect.Descriptor instead.
 func (*DropTemporary) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{25}
+	return file_metapb_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DropTemporary) GetTableId() int64 {
@@ -3014,7 +3174,7 @@ type ReplacePartitions struct {
 
 func (x *ReplacePartitions) Reset() {
 	*x = ReplacePartitions{}
-	mi := &file_metapb_command_proto_msgTypes[26]
+	mi := &file_metapb_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3026,7 +3186,7 @@ func (x *ReplacePartitions) String() string {
 func (*ReplacePartitions) ProtoMessage() {}
 
 func (x *ReplacePartitions) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[26]
+	mi := &file_metapb_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3039,7 +3199,7 @@ func (x *ReplacePartitions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplacePartitions.ProtoReflect.Descriptor instead.
 func (*ReplacePartitions) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{26}
+	return file_metapb_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ReplacePartitions) GetTableId() int64 {
@@ -3096,7 +3256,7 @@ type StageOverwrite struct {
 
 func (x *StageOverwrite) Reset() {
 	*x = StageOverwrite{}
-	mi := &file_metapb_command_proto_msgTypes[27]
+	mi := &file_metapb_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3108,7 +3268,7 @@ func (x *StageOverwrite) String() string {
 func (*StageOverwrite) ProtoMessage() {}
 
 func (x *StageOverwrite) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[27]
+	mi := &file_metapb_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3121,7 +3281,7 @@ func (x *StageOverwrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StageOverwrite.ProtoReflect.Descriptor instead.
 func (*StageOverwrite) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{27}
+	return file_metapb_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *StageOverwrite) GetTableId() int64 {
@@ -3165,7 +3325,7 @@ type LockRequest struct {
 
 func (x *LockRequest) Reset() {
 	*x = LockRequest{}
-	mi := &file_metapb_command_proto_msgTypes[28]
+	mi := &file_metapb_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3177,7 +3337,7 @@ func (x *LockRequest) String() string {
 func (*LockRequest) ProtoMessage() {}
 
 func (x *LockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[28]
+	mi := &file_metapb_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3190,7 +3350,7 @@ func (x *LockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LockRequest.ProtoReflect.Descriptor instead.
 func (*LockRequest) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{28}
+	return file_metapb_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *LockRequest) GetFrontend() string {
@@ -3233,7 +3393,7 @@ type SetLocks struct {
 
 func (x *SetLocks) Reset() {
 	*x = SetLocks{}
-	mi := &file_metapb_command_proto_msgTypes[29]
+	mi := &file_metapb_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3245,7 +3405,7 @@ func (x *SetLocks) String() string {
 func (*SetLocks) ProtoMessage() {}
 
 func (x *SetLocks) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[29]
+	mi := &file_metapb_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3258,7 +3418,7 @@ func (x *SetLocks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLocks.ProtoReflect.Descriptor instead.
 func (*SetLocks) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{29}
+	return file_metapb_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *SetLocks) GetFrontend() string {
@@ -3299,7 +3459,7 @@ type ExpireLocks struct {
 
 func (x *ExpireLocks) Reset() {
 	*x = ExpireLocks{}
-	mi := &file_metapb_command_proto_msgTypes[30]
+	mi := &file_metapb_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3311,7 +3471,7 @@ func (x *ExpireLocks) String() string {
 func (*ExpireLocks) ProtoMessage() {}
 
 func (x *ExpireLocks) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[30]
+	mi := &file_metapb_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3324,7 +3484,7 @@ func (x *ExpireLocks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireLocks.ProtoReflect.Descriptor instead.
 func (*ExpireLocks) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{30}
+	return file_metapb_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ExpireLocks) GetFrontend() string {
@@ -3352,7 +3512,7 @@ type ClaimNames struct {
 
 func (x *ClaimNames) Reset() {
 	*x = ClaimNames{}
-	mi := &file_metapb_command_proto_msgTypes[31]
+	mi := &file_metapb_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3364,7 +3524,7 @@ func (x *ClaimNames) String() string {
 func (*ClaimNames) ProtoMessage() {}
 
 func (x *ClaimNames) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[31]
+	mi := &file_metapb_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3377,7 +3537,7 @@ func (x *ClaimNames) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNames.ProtoReflect.Descriptor instead.
 func (*ClaimNames) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{31}
+	return file_metapb_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ClaimNames) GetTableId() int64 {
@@ -3412,7 +3572,7 @@ type BuildIndex struct {
 
 func (x *BuildIndex) Reset() {
 	*x = BuildIndex{}
-	mi := &file_metapb_command_proto_msgTypes[32]
+	mi := &file_metapb_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3424,7 +3584,7 @@ func (x *BuildIndex) String() string {
 func (*BuildIndex) ProtoMessage() {}
 
 func (x *BuildIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[32]
+	mi := &file_metapb_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3437,7 +3597,7 @@ func (x *BuildIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BuildIndex.ProtoReflect.Descriptor instead.
 func (*BuildIndex) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{32}
+	return file_metapb_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *BuildIndex) GetTableId() int64 {
@@ -3472,7 +3632,7 @@ type EndIndexBuild struct {
 
 func (x *EndIndexBuild) Reset() {
 	*x = EndIndexBuild{}
-	mi := &file_metapb_command_proto_msgTypes[33]
+	mi := &file_metapb_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3484,7 +3644,7 @@ func (x *EndIndexBuild) String() string {
 func (*EndIndexBuild) ProtoMessage() {}
 
 func (x *EndIndexBuild) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[33]
+	mi := &file_metapb_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3497,7 +3657,7 @@ func (x *EndIndexBuild) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndIndexBuild.ProtoReflect.Descriptor instead.
 func (*EndIndexBuild) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{33}
+	return file_metapb_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *EndIndexBuild) GetTableId() int64 {
@@ -3530,7 +3690,7 @@ type RenameTables struct {
 
 func (x *RenameTables) Reset() {
 	*x = RenameTables{}
-	mi := &file_metapb_command_proto_msgTypes[34]
+	mi := &file_metapb_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3542,7 +3702,7 @@ func (x *RenameTables) String() string {
 func (*RenameTables) ProtoMessage() {}
 
 func (x *RenameTables) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[34]
+	mi := &file_metapb_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3555,7 +3715,7 @@ func (x *RenameTables) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenameTables.ProtoReflect.Descriptor instead.
 func (*RenameTables) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{34}
+	return file_metapb_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RenameTables) GetRenames() []*Rename {
@@ -3576,7 +3736,7 @@ type Rename struct {
 
 func (x *Rename) Reset() {
 	*x = Rename{}
-	mi := &file_metapb_command_proto_msgTypes[35]
+	mi := &file_metapb_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3588,7 +3748,7 @@ func (x *Rename) String() string {
 func (*Rename) ProtoMessage() {}
 
 func (x *Rename) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[35]
+	mi := &file_metapb_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3601,7 +3761,7 @@ func (x *Rename) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rename.ProtoReflect.Descriptor instead.
 func (*Rename) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{35}
+	return file_metapb_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Rename) GetDb() string {
@@ -3635,7 +3795,7 @@ type ReserveIDs struct {
 
 func (x *ReserveIDs) Reset() {
 	*x = ReserveIDs{}
-	mi := &file_metapb_command_proto_msgTypes[36]
+	mi := &file_metapb_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3647,7 +3807,7 @@ func (x *ReserveIDs) String() string {
 func (*ReserveIDs) ProtoMessage() {}
 
 func (x *ReserveIDs) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[36]
+	mi := &file_metapb_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3660,7 +3820,7 @@ func (x *ReserveIDs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveIDs.ProtoReflect.Descriptor instead.
 func (*ReserveIDs) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{36}
+	return file_metapb_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ReserveIDs) GetTableId() int64 {
@@ -3686,7 +3846,7 @@ type RaiseTableEpoch struct {
 
 func (x *RaiseTableEpoch) Reset() {
 	*x = RaiseTableEpoch{}
-	mi := &file_metapb_command_proto_msgTypes[37]
+	mi := &file_metapb_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3698,7 +3858,7 @@ func (x *RaiseTableEpoch) String() string {
 func (*RaiseTableEpoch) ProtoMessage() {}
 
 func (x *RaiseTableEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[37]
+	mi := &file_metapb_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3711,7 +3871,7 @@ func (x *RaiseTableEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseTableEpoch.ProtoReflect.Descriptor instead.
 func (*RaiseTableEpoch) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{37}
+	return file_metapb_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RaiseTableEpoch) GetTableId() int64 {
@@ -3732,7 +3892,7 @@ type TruncateTable struct {
 
 func (x *TruncateTable) Reset() {
 	*x = TruncateTable{}
-	mi := &file_metapb_command_proto_msgTypes[38]
+	mi := &file_metapb_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3744,7 +3904,7 @@ func (x *TruncateTable) String() string {
 func (*TruncateTable) ProtoMessage() {}
 
 func (x *TruncateTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[38]
+	mi := &file_metapb_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3757,7 +3917,7 @@ func (x *TruncateTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TruncateTable.ProtoReflect.Descriptor instead.
 func (*TruncateTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{38}
+	return file_metapb_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *TruncateTable) GetTableId() int64 {
@@ -3791,7 +3951,7 @@ type SetGlobalVar struct {
 
 func (x *SetGlobalVar) Reset() {
 	*x = SetGlobalVar{}
-	mi := &file_metapb_command_proto_msgTypes[39]
+	mi := &file_metapb_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3803,7 +3963,7 @@ func (x *SetGlobalVar) String() string {
 func (*SetGlobalVar) ProtoMessage() {}
 
 func (x *SetGlobalVar) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[39]
+	mi := &file_metapb_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3816,7 +3976,7 @@ func (x *SetGlobalVar) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGlobalVar.ProtoReflect.Descriptor instead.
 func (*SetGlobalVar) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{39}
+	return file_metapb_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *SetGlobalVar) GetName() string {
@@ -3843,7 +4003,7 @@ type SetConfig struct {
 
 func (x *SetConfig) Reset() {
 	*x = SetConfig{}
-	mi := &file_metapb_command_proto_msgTypes[40]
+	mi := &file_metapb_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3855,7 +4015,7 @@ func (x *SetConfig) String() string {
 func (*SetConfig) ProtoMessage() {}
 
 func (x *SetConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[40]
+	mi := &file_metapb_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3868,7 +4028,7 @@ func (x *SetConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetConfig.ProtoReflect.Descriptor instead.
 func (*SetConfig) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{40}
+	return file_metapb_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *SetConfig) GetKey() string {
@@ -3895,7 +4055,7 @@ type CreateUser struct {
 
 func (x *CreateUser) Reset() {
 	*x = CreateUser{}
-	mi := &file_metapb_command_proto_msgTypes[41]
+	mi := &file_metapb_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3907,7 +4067,7 @@ func (x *CreateUser) String() string {
 func (*CreateUser) ProtoMessage() {}
 
 func (x *CreateUser) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[41]
+	mi := &file_metapb_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3920,7 +4080,7 @@ func (x *CreateUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateUser.ProtoReflect.Descriptor instead.
 func (*CreateUser) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{41}
+	return file_metapb_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *CreateUser) GetUser() *User {
@@ -3947,7 +4107,7 @@ type DropUser struct {
 
 func (x *DropUser) Reset() {
 	*x = DropUser{}
-	mi := &file_metapb_command_proto_msgTypes[42]
+	mi := &file_metapb_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3959,7 +4119,7 @@ func (x *DropUser) String() string {
 func (*DropUser) ProtoMessage() {}
 
 func (x *DropUser) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[42]
+	mi := &file_metapb_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3972,7 +4132,7 @@ func (x *DropUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropUser.ProtoReflect.Descriptor instead.
 func (*DropUser) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{42}
+	return file_metapb_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *DropUser) GetName() string {
@@ -4000,7 +4160,7 @@ type SetPassword struct {
 
 func (x *SetPassword) Reset() {
 	*x = SetPassword{}
-	mi := &file_metapb_command_proto_msgTypes[43]
+	mi := &file_metapb_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4012,7 +4172,7 @@ func (x *SetPassword) String() string {
 func (*SetPassword) ProtoMessage() {}
 
 func (x *SetPassword) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[43]
+	mi := &file_metapb_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4025,7 +4185,7 @@ func (x *SetPassword) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPassword.ProtoReflect.Descriptor instead.
 func (*SetPassword) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{43}
+	return file_metapb_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SetPassword) GetName() string {
@@ -4066,7 +4226,7 @@ type SetGrants struct {
 
 func (x *SetGrants) Reset() {
 	*x = SetGrants{}
-	mi := &file_metapb_command_proto_msgTypes[44]
+	mi := &file_metapb_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4078,7 +4238,7 @@ func (x *SetGrants) String() string {
 func (*SetGrants) ProtoMessage() {}
 
 func (x *SetGrants) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[44]
+	mi := &file_metapb_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4091,7 +4251,7 @@ func (x *SetGrants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGrants.ProtoReflect.Descriptor instead.
 func (*SetGrants) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{44}
+	return file_metapb_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *SetGrants) GetName() string {
@@ -4146,7 +4306,7 @@ type CreateRole struct {
 
 func (x *CreateRole) Reset() {
 	*x = CreateRole{}
-	mi := &file_metapb_command_proto_msgTypes[45]
+	mi := &file_metapb_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4158,7 +4318,7 @@ func (x *CreateRole) String() string {
 func (*CreateRole) ProtoMessage() {}
 
 func (x *CreateRole) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[45]
+	mi := &file_metapb_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4171,7 +4331,7 @@ func (x *CreateRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRole.ProtoReflect.Descriptor instead.
 func (*CreateRole) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{45}
+	return file_metapb_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *CreateRole) GetName() string {
@@ -4198,7 +4358,7 @@ type DropRole struct {
 
 func (x *DropRole) Reset() {
 	*x = DropRole{}
-	mi := &file_metapb_command_proto_msgTypes[46]
+	mi := &file_metapb_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4210,7 +4370,7 @@ func (x *DropRole) String() string {
 func (*DropRole) ProtoMessage() {}
 
 func (x *DropRole) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[46]
+	mi := &file_metapb_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4223,7 +4383,7 @@ func (x *DropRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRole.ProtoReflect.Descriptor instead.
 func (*DropRole) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{46}
+	return file_metapb_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *DropRole) GetName() string {
@@ -4252,7 +4412,7 @@ type SetRoles struct {
 
 func (x *SetRoles) Reset() {
 	*x = SetRoles{}
-	mi := &file_metapb_command_proto_msgTypes[47]
+	mi := &file_metapb_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4264,7 +4424,7 @@ func (x *SetRoles) String() string {
 func (*SetRoles) ProtoMessage() {}
 
 func (x *SetRoles) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[47]
+	mi := &file_metapb_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4277,7 +4437,7 @@ func (x *SetRoles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoles.ProtoReflect.Descriptor instead.
 func (*SetRoles) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{47}
+	return file_metapb_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SetRoles) GetUser() string {
@@ -4331,7 +4491,7 @@ type RegisterBackend struct {
 
 func (x *RegisterBackend) Reset() {
 	*x = RegisterBackend{}
-	mi := &file_metapb_command_proto_msgTypes[48]
+	mi := &file_metapb_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4343,7 +4503,7 @@ func (x *RegisterBackend) String() string {
 func (*RegisterBackend) ProtoMessage() {}
 
 func (x *RegisterBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[48]
+	mi := &file_metapb_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4356,7 +4516,7 @@ func (x *RegisterBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterBackend.ProtoReflect.Descriptor instead.
 func (*RegisterBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{48}
+	return file_metapb_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RegisterBackend) GetUuid() string {
@@ -4483,7 +4643,7 @@ type SetBackendAlive struct {
 
 func (x *SetBackendAlive) Reset() {
 	*x = SetBackendAlive{}
-	mi := &file_metapb_command_proto_msgTypes[49]
+	mi := &file_metapb_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4495,7 +4655,7 @@ func (x *SetBackendAlive) String() string {
 func (*SetBackendAlive) ProtoMessage() {}
 
 func (x *SetBackendAlive) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[49]
+	mi := &file_metapb_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4508,7 +4668,7 @@ func (x *SetBackendAlive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackendAlive.ProtoReflect.Descriptor instead.
 func (*SetBackendAlive) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{49}
+	return file_metapb_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SetBackendAlive) GetId() int64 {
@@ -4549,7 +4709,7 @@ type DecommissionBackend struct {
 
 func (x *DecommissionBackend) Reset() {
 	*x = DecommissionBackend{}
-	mi := &file_metapb_command_proto_msgTypes[50]
+	mi := &file_metapb_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4561,7 +4721,7 @@ func (x *DecommissionBackend) String() string {
 func (*DecommissionBackend) ProtoMessage() {}
 
 func (x *DecommissionBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[50]
+	mi := &file_metapb_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4574,7 +4734,7 @@ func (x *DecommissionBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionBackend.ProtoReflect.Descriptor instead.
 func (*DecommissionBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{50}
+	return file_metapb_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *DecommissionBackend) GetId() int64 {
@@ -4602,7 +4762,7 @@ type ModifyBackend struct {
 
 func (x *ModifyBackend) Reset() {
 	*x = ModifyBackend{}
-	mi := &file_metapb_command_proto_msgTypes[51]
+	mi := &file_metapb_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4614,7 +4774,7 @@ func (x *ModifyBackend) String() string {
 func (*ModifyBackend) ProtoMessage() {}
 
 func (x *ModifyBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[51]
+	mi := &file_metapb_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4627,7 +4787,7 @@ func (x *ModifyBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModifyBackend.ProtoReflect.Descriptor instead.
 func (*ModifyBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{51}
+	return file_metapb_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ModifyBackend) GetId() int64 {
@@ -4654,7 +4814,7 @@ type DropBackend struct {
 
 func (x *DropBackend) Reset() {
 	*x = DropBackend{}
-	mi := &file_metapb_command_proto_msgTypes[52]
+	mi := &file_metapb_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4666,7 +4826,7 @@ func (x *DropBackend) String() string {
 func (*DropBackend) ProtoMessage() {}
 
 func (x *DropBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[52]
+	mi := &file_metapb_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4679,7 +4839,7 @@ func (x *DropBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropBackend.ProtoReflect.Descriptor instead.
 func (*DropBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{52}
+	return file_metapb_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *DropBackend) GetId() int64 {
@@ -4705,7 +4865,7 @@ type RegisterFrontend struct {
 
 func (x *RegisterFrontend) Reset() {
 	*x = RegisterFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[53]
+	mi := &file_metapb_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4717,7 +4877,7 @@ func (x *RegisterFrontend) String() string {
 func (*RegisterFrontend) ProtoMessage() {}
 
 func (x *RegisterFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[53]
+	mi := &file_metapb_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4730,7 +4890,7 @@ func (x *RegisterFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterFrontend.ProtoReflect.Descriptor instead.
 func (*RegisterFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{53}
+	return file_metapb_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RegisterFrontend) GetFrontend() *Frontend {
@@ -4750,7 +4910,7 @@ type AddFrontend struct {
 
 func (x *AddFrontend) Reset() {
 	*x = AddFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[54]
+	mi := &file_metapb_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4762,7 +4922,7 @@ func (x *AddFrontend) String() string {
 func (*AddFrontend) ProtoMessage() {}
 
 func (x *AddFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[54]
+	mi := &file_metapb_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4775,7 +4935,7 @@ func (x *AddFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddFrontend.ProtoReflect.Descriptor instead.
 func (*AddFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{54}
+	return file_metapb_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *AddFrontend) GetRaftAddr() string {
@@ -4808,7 +4968,7 @@ type SettlePartition struct {
 
 func (x *SettlePartition) Reset() {
 	*x = SettlePartition{}
-	mi := &file_metapb_command_proto_msgTypes[55]
+	mi := &file_metapb_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4820,7 +4980,7 @@ func (x *SettlePartition) String() string {
 func (*SettlePartition) ProtoMessage() {}
 
 func (x *SettlePartition) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[55]
+	mi := &file_metapb_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4833,7 +4993,7 @@ func (x *SettlePartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlePartition.ProtoReflect.Descriptor instead.
 func (*SettlePartition) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{55}
+	return file_metapb_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *SettlePartition) GetPartitionId() int64 {
@@ -4888,7 +5048,7 @@ type WholeTablet struct {
 
 func (x *WholeTablet) Reset() {
 	*x = WholeTablet{}
-	mi := &file_metapb_command_proto_msgTypes[56]
+	mi := &file_metapb_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4900,7 +5060,7 @@ func (x *WholeTablet) String() string {
 func (*WholeTablet) ProtoMessage() {}
 
 func (x *WholeTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[56]
+	mi := &file_metapb_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4913,7 +5073,7 @@ func (x *WholeTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WholeTablet.ProtoReflect.Descriptor instead.
 func (*WholeTablet) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{56}
+	return file_metapb_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *WholeTablet) GetTabletId() int64 {
@@ -4939,7 +5099,7 @@ type DropFrontend struct {
 
 func (x *DropFrontend) Reset() {
 	*x = DropFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[57]
+	mi := &file_metapb_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4951,7 +5111,7 @@ func (x *DropFrontend) String() string {
 func (*DropFrontend) ProtoMessage() {}
 
 func (x *DropFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[57]
+	mi := &file_metapb_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4964,7 +5124,7 @@ func (x *DropFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropFrontend.ProtoReflect.Descriptor instead.
 func (*DropFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{57}
+	return file_metapb_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *DropFrontend) GetId() string {
@@ -4983,7 +5143,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_metapb_command_proto_msgTypes[58]
+	mi := &file_metapb_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4995,7 +5155,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[58]
+	mi := &file_metapb_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5008,7 +5168,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{58}
+	return file_metapb_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -5027,7 +5187,7 @@ type CompareState struct {
 
 func (x *CompareState) Reset() {
 	*x = CompareState{}
-	mi := &file_metapb_command_proto_msgTypes[59]
+	mi := &file_metapb_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5039,7 +5199,7 @@ func (x *CompareState) String() string {
 func (*CompareState) ProtoMessage() {}
 
 func (x *CompareState) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[59]
+	mi := &file_metapb_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5052,7 +5212,7 @@ func (x *CompareState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareState.ProtoReflect.Descriptor instead.
 func (*CompareState) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{59}
+	return file_metapb_command_proto_rawDescGZIP(), []int{61}
 }
 
 type BeginTxn struct {
@@ -5076,7 +5236,7 @@ type BeginTxn struct {
 
 func (x *BeginTxn) Reset() {
 	*x = BeginTxn{}
-	mi := &file_metapb_command_proto_msgTypes[60]
+	mi := &file_metapb_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5088,7 +5248,7 @@ func (x *BeginTxn) String() string {
 func (*BeginTxn) ProtoMessage() {}
 
 func (x *BeginTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[60]
+	mi := &file_metapb_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5101,7 +5261,7 @@ func (x *BeginTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTxn.ProtoReflect.Descriptor instead.
 func (*BeginTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{60}
+	return file_metapb_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *BeginTxn) GetDbId() int64 {
@@ -5226,7 +5386,7 @@ type CommitTxn struct {
 
 func (x *CommitTxn) Reset() {
 	*x = CommitTxn{}
-	mi := &file_metapb_command_proto_msgTypes[61]
+	mi := &file_metapb_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5238,7 +5398,7 @@ func (x *CommitTxn) String() string {
 func (*CommitTxn) ProtoMessage() {}
 
 func (x *CommitTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[61]
+	mi := &file_metapb_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5251,7 +5411,7 @@ func (x *CommitTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitTxn.ProtoReflect.Descriptor instead.
 func (*CommitTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{61}
+	return file_metapb_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *CommitTxn) GetTxnId() int64 {
@@ -5412,7 +5572,7 @@ type Draft struct {
 
 func (x *Draft) Reset() {
 	*x = Draft{}
-	mi := &file_metapb_command_proto_msgTypes[62]
+	mi := &file_metapb_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5424,7 +5584,7 @@ func (x *Draft) String() string {
 func (*Draft) ProtoMessage() {}
 
 func (x *Draft) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[62]
+	mi := &file_metapb_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5437,7 +5597,7 @@ func (x *Draft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draft.ProtoReflect.Descriptor instead.
 func (*Draft) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{62}
+	return file_metapb_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Draft) GetId() int64 {
@@ -5507,7 +5667,7 @@ type Naming struct {
 
 func (x *Naming) Reset() {
 	*x = Naming{}
-	mi := &file_metapb_command_proto_msgTypes[63]
+	mi := &file_metapb_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5519,7 +5679,7 @@ func (x *Naming) String() string {
 func (*Naming) ProtoMessage() {}
 
 func (x *Naming) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[63]
+	mi := &file_metapb_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5532,7 +5692,7 @@ func (x *Naming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Naming.ProtoReflect.Descriptor instead.
 func (*Naming) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{63}
+	return file_metapb_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Naming) GetRequestId() []byte {
@@ -5568,7 +5728,7 @@ type FinishTwoPhase struct {
 
 func (x *FinishTwoPhase) Reset() {
 	*x = FinishTwoPhase{}
-	mi := &file_metapb_command_proto_msgTypes[64]
+	mi := &file_metapb_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5580,7 +5740,7 @@ func (x *FinishTwoPhase) String() string {
 func (*FinishTwoPhase) ProtoMessage() {}
 
 func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[64]
+	mi := &file_metapb_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5593,7 +5753,7 @@ func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhase.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhase) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{64}
+	return file_metapb_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *FinishTwoPhase) GetDbId() int64 {
@@ -5636,7 +5796,7 @@ type AbortTxn struct {
 
 func (x *AbortTxn) Reset() {
 	*x = AbortTxn{}
-	mi := &file_metapb_command_proto_msgTypes[65]
+	mi := &file_metapb_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5648,7 +5808,7 @@ func (x *AbortTxn) String() string {
 func (*AbortTxn) ProtoMessage() {}
 
 func (x *AbortTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[65]
+	mi := &file_metapb_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5661,7 +5821,7 @@ func (x *AbortTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortTxn.ProtoReflect.Descriptor instead.
 func (*AbortTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{65}
+	return file_metapb_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *AbortTxn) GetTxnId() int64 {
@@ -5706,7 +5866,7 @@ type TakeOver struct {
 
 func (x *TakeOver) Reset() {
 	*x = TakeOver{}
-	mi := &file_metapb_command_proto_msgTypes[66]
+	mi := &file_metapb_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5718,7 +5878,7 @@ func (x *TakeOver) String() string {
 func (*TakeOver) ProtoMessage() {}
 
 func (x *TakeOver) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[66]
+	mi := &file_metapb_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5731,7 +5891,7 @@ func (x *TakeOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOver.ProtoReflect.Descriptor instead.
 func (*TakeOver) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{66}
+	return file_metapb_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *TakeOver) GetTxnId() int64 {
@@ -5782,7 +5942,7 @@ type BuryGroup struct {
 
 func (x *BuryGroup) Reset() {
 	*x = BuryGroup{}
-	mi := &file_metapb_command_proto_msgTypes[67]
+	mi := &file_metapb_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5794,7 +5954,7 @@ func (x *BuryGroup) String() string {
 func (*BuryGroup) ProtoMessage() {}
 
 func (x *BuryGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[67]
+	mi := &file_metapb_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5807,7 +5967,7 @@ func (x *BuryGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BuryGroup.ProtoReflect.Descriptor instead.
 func (*BuryGroup) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{67}
+	return file_metapb_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *BuryGroup) GetDbId() int64 {
@@ -5855,7 +6015,7 @@ type PublishDone struct {
 
 func (x *PublishDone) Reset() {
 	*x = PublishDone{}
-	mi := &file_metapb_command_proto_msgTypes[68]
+	mi := &file_metapb_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5867,7 +6027,7 @@ func (x *PublishDone) String() string {
 func (*PublishDone) ProtoMessage() {}
 
 func (x *PublishDone) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[68]
+	mi := &file_metapb_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5880,7 +6040,7 @@ func (x *PublishDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishDone.ProtoReflect.Descriptor instead.
 func (*PublishDone) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{68}
+	return file_metapb_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *PublishDone) GetTxnId() int64 {
@@ -5908,7 +6068,7 @@ type ReleaseGroups struct {
 
 func (x *ReleaseGroups) Reset() {
 	*x = ReleaseGroups{}
-	mi := &file_metapb_command_proto_msgTypes[69]
+	mi := &file_metapb_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5920,7 +6080,7 @@ func (x *ReleaseGroups) String() string {
 func (*ReleaseGroups) ProtoMessage() {}
 
 func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[69]
+	mi := &file_metapb_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5933,7 +6093,7 @@ func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseGroups.ProtoReflect.Descriptor instead.
 func (*ReleaseGroups) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{69}
+	return file_metapb_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ReleaseGroups) GetBackendId() int64 {
@@ -5966,7 +6126,7 @@ type ReleaseLost struct {
 
 func (x *ReleaseLost) Reset() {
 	*x = ReleaseLost{}
-	mi := &file_metapb_command_proto_msgTypes[70]
+	mi := &file_metapb_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5978,7 +6138,7 @@ func (x *ReleaseLost) String() string {
 func (*ReleaseLost) ProtoMessage() {}
 
 func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[70]
+	mi := &file_metapb_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5991,7 +6151,7 @@ func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLost.ProtoReflect.Descriptor instead.
 func (*ReleaseLost) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{70}
+	return file_metapb_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ReleaseLost) GetTxnId() int64 {
@@ -6011,7 +6171,7 @@ type DurableVersion struct {
 
 func (x *DurableVersion) Reset() {
 	*x = DurableVersion{}
-	mi := &file_metapb_command_proto_msgTypes[71]
+	mi := &file_metapb_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6023,7 +6183,7 @@ func (x *DurableVersion) String() string {
 func (*DurableVersion) ProtoMessage() {}
 
 func (x *DurableVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[71]
+	mi := &file_metapb_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6036,7 +6196,7 @@ func (x *DurableVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DurableVersion.ProtoReflect.Descriptor instead.
 func (*DurableVersion) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{71}
+	return file_metapb_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *DurableVersion) GetPartitionId() int64 {
@@ -6065,7 +6225,7 @@ type ReportDurable struct {
 
 func (x *ReportDurable) Reset() {
 	*x = ReportDurable{}
-	mi := &file_metapb_command_proto_msgTypes[72]
+	mi := &file_metapb_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6077,7 +6237,7 @@ func (x *ReportDurable) String() string {
 func (*ReportDurable) ProtoMessage() {}
 
 func (x *ReportDurable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[72]
+	mi := &file_metapb_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6090,7 +6250,7 @@ func (x *ReportDurable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportDurable.ProtoReflect.Descriptor instead.
 func (*ReportDurable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{72}
+	return file_metapb_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ReportDurable) GetBackendId() int64 {
@@ -6137,7 +6297,7 @@ type ReportReplica struct {
 
 func (x *ReportReplica) Reset() {
 	*x = ReportReplica{}
-	mi := &file_metapb_command_proto_msgTypes[73]
+	mi := &file_metapb_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6149,7 +6309,7 @@ func (x *ReportReplica) String() string {
 func (*ReportReplica) ProtoMessage() {}
 
 func (x *ReportReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[73]
+	mi := &file_metapb_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6162,7 +6322,7 @@ func (x *ReportReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportReplica.ProtoReflect.Descriptor instead.
 func (*ReportReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{73}
+	return file_metapb_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ReportReplica) GetEvent() uint32 {
@@ -6231,7 +6391,7 @@ type AddReplica struct {
 
 func (x *AddReplica) Reset() {
 	*x = AddReplica{}
-	mi := &file_metapb_command_proto_msgTypes[74]
+	mi := &file_metapb_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6243,7 +6403,7 @@ func (x *AddReplica) String() string {
 func (*AddReplica) ProtoMessage() {}
 
 func (x *AddReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[74]
+	mi := &file_metapb_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6256,7 +6416,7 @@ func (x *AddReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddReplica.ProtoReflect.Descriptor instead.
 func (*AddReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{74}
+	return file_metapb_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *AddReplica) GetTabletId() int64 {
@@ -6283,7 +6443,7 @@ type DropReplica struct {
 
 func (x *DropReplica) Reset() {
 	*x = DropReplica{}
-	mi := &file_metapb_command_proto_msgTypes[75]
+	mi := &file_metapb_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6295,7 +6455,7 @@ func (x *DropReplica) String() string {
 func (*DropReplica) ProtoMessage() {}
 
 func (x *DropReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[75]
+	mi := &file_metapb_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6308,7 +6468,7 @@ func (x *DropReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropReplica.ProtoReflect.Descriptor instead.
 func (*DropReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{75}
+	return file_metapb_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *DropReplica) GetTabletId() int64 {
@@ -6335,7 +6495,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_metapb_command_proto_msgTypes[76]
+	mi := &file_metapb_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6347,7 +6507,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[76]
+	mi := &file_metapb_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6360,7 +6520,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{76}
+	return file_metapb_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Tick) GetDeltaMs() int64 {
@@ -6387,7 +6547,7 @@ type CleanLabel struct {
 
 func (x *CleanLabel) Reset() {
 	*x = CleanLabel{}
-	mi := &file_metapb_command_proto_msgTypes[77]
+	mi := &file_metapb_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6399,7 +6559,7 @@ func (x *CleanLabel) String() string {
 func (*CleanLabel) ProtoMessage() {}
 
 func (x *CleanLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[77]
+	mi := &file_metapb_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6412,7 +6572,7 @@ func (x *CleanLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CleanLabel.ProtoReflect.Descriptor instead.
 func (*CleanLabel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{77}
+	return file_metapb_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *CleanLabel) GetDbId() int64 {
@@ -6445,7 +6605,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_metapb_command_proto_msgTypes[78]
+	mi := &file_metapb_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6457,7 +6617,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[78]
+	mi := &file_metapb_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6470,7 +6630,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{78}
+	return file_metapb_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Result) GetIndex() uint64 {
@@ -6526,7 +6686,7 @@ var File_metapb_command_proto protoreflect.FileDescriptor
 
 const file_metapb_command_proto_rawDesc = "" +
 	"\n" +
-	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xb2+\n" +
+	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xa6,\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1d\n" +
 	"\n" +
@@ -6626,7 +6786,9 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\vclaim_names\x18\xc8\x01 \x01(\v2\x1a.dorisgo.metapb.ClaimNamesH\x00R\n" +
 	"claimNames\x128\n" +
 	"\tset_locks\x18\xd2\x01 \x01(\v2\x18.dorisgo.metapb.SetLocksH\x00R\bsetLocks\x12A\n" +
-	"\fexpire_locks\x18\xd3\x01 \x01(\v2\x1b.dorisgo.metapb.ExpireLocksH\x00R\vexpireLocksB\x06\n" +
+	"\fexpire_locks\x18\xd3\x01 \x01(\v2\x1b.dorisgo.metapb.ExpireLocksH\x00R\vexpireLocks\x128\n" +
+	"\tset_quota\x18\xf0\x01 \x01(\v2\x18.dorisgo.metapb.SetQuotaH\x00R\bsetQuota\x128\n" +
+	"\tmark_full\x18\xf1\x01 \x01(\v2\x18.dorisgo.metapb.MarkFullH\x00R\bmarkFullB\x06\n" +
 	"\x04body\"j\n" +
 	"\aRequest\x12\x1a\n" +
 	"\bfrontend\x18\x01 \x01(\tR\bfrontend\x12\x1d\n" +
@@ -6652,7 +6814,18 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x03ttl\x18\x03 \x01(\tR\x03ttl\"5\n" +
 	"\rAlterDatabase\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
-	"\x03ttl\x18\x02 \x01(\tR\x03ttl\"U\n" +
+	"\x03ttl\x18\x02 \x01(\tR\x03ttl\"d\n" +
+	"\bSetQuota\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
+	"\breplicas\x18\x02 \x01(\bR\breplicas\x12\x14\n" +
+	"\x05limit\x18\x03 \x01(\x03R\x05limit\x12\x12\n" +
+	"\x04full\x18\x04 \x01(\bR\x04full\"^\n" +
+	"\bMarkFull\x12\x1f\n" +
+	"\vdatabase_id\x18\x01 \x01(\x03R\n" +
+	"databaseId\x12\x1d\n" +
+	"\n" +
+	"data_quota\x18\x02 \x01(\x03R\tdataQuota\x12\x12\n" +
+	"\x04full\x18\x03 \x01(\bR\x04full\"U\n" +
 	"\fDropDatabase\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1b\n" +
 	"\tif_exists\x18\x02 \x01(\bR\bifExists\x12\x14\n" +
@@ -7073,232 +7246,236 @@ func file_metapb_command_proto_rawDescGZIP() []byte {
 	return file_metapb_command_proto_rawDescData
 }
 
-var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 81)
+var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 83)
 var file_metapb_command_proto_goTypes = []any{
 	(*Command)(nil),             // 0: dorisgo.metapb.Command
 	(*Request)(nil),             // 1: dorisgo.metapb.Request
 	(*InitCluster)(nil),         // 2: dorisgo.metapb.InitCluster
 	(*CreateDatabase)(nil),      // 3: dorisgo.metapb.CreateDatabase
 	(*AlterDatabase)(nil),       // 4: dorisgo.metapb.AlterDatabase
-	(*DropDatabase)(nil),        // 5: dorisgo.metapb.DropDatabase
-	(*CreateTable)(nil),         // 6: dorisgo.metapb.CreateTable
-	(*DropTable)(nil),           // 7: dorisgo.metapb.DropTable
-	(*PutView)(nil),             // 8: dorisgo.metapb.PutView
-	(*SetHistory)(nil),          // 9: dorisgo.metapb.SetHistory
-	(*CommitHistory)(nil),       // 10: dorisgo.metapb.CommitHistory
-	(*AbandonHistory)(nil),      // 11: dorisgo.metapb.AbandonHistory
-	(*DropView)(nil),            // 12: dorisgo.metapb.DropView
-	(*AddPartitions)(nil),       // 13: dorisgo.metapb.AddPartitions
-	(*DropPartitions)(nil),      // 14: dorisgo.metapb.DropPartitions
-	(*RecoverPartition)(nil),    // 15: dorisgo.metapb.RecoverPartition
-	(*RecoverDatabase)(nil),     // 16: dorisgo.metapb.RecoverDatabase
-	(*EraseRecycled)(nil),       // 17: dorisgo.metapb.EraseRecycled
-	(*RecoverTable)(nil),        // 18: dorisgo.metapb.RecoverTable
-	(*AlterTableProps)(nil),     // 19: dorisgo.metapb.AlterTableProps
-	(*AlterTable)(nil),          // 20: dorisgo.metapb.AlterTable
-	(*AdvanceRewrite)(nil),      // 21: dorisgo.metapb.AdvanceRewrite
-	(*CancelRewrite)(nil),       // 22: dorisgo.metapb.CancelRewrite
-	(*ReplaceTable)(nil),        // 23: dorisgo.metapb.ReplaceTable
-	(*AddTemporary)(nil),        // 24: dorisgo.metapb.AddTemporary
-	(*DropTemporary)(nil),       // 25: dorisgo.metapb.DropTemporary
-	(*ReplacePartitions)(nil),   // 26: dorisgo.metapb.ReplacePartitions
-	(*StageOverwrite)(nil),      // 27: dorisgo.metapb.StageOverwrite
-	(*LockRequest)(nil),         // 28: dorisgo.metapb.LockRequest
-	(*SetLocks)(nil),            // 29: dorisgo.metapb.SetLocks
-	(*ExpireLocks)(nil),         // 30: dorisgo.metapb.ExpireLocks
-	(*ClaimNames)(nil),          // 31: dorisgo.metapb.ClaimNames
-	(*BuildIndex)(nil),          // 32: dorisgo.metapb.BuildIndex
-	(*EndIndexBuild)(nil),       // 33: dorisgo.metapb.EndIndexBuild
-	(*RenameTables)(nil),        // 34: dorisgo.metapb.RenameTables
-	(*Rename)(nil),              // 35: dorisgo.metapb.Rename
-	(*ReserveIDs)(nil),          // 36: dorisgo.metapb.ReserveIDs
-	(*RaiseTableEpoch)(nil),     // 37: dorisgo.metapb.RaiseTableEpoch
-	(*TruncateTable)(nil),       // 38: dorisgo.metapb.TruncateTable
-	(*SetGlobalVar)(nil),        // 39: dorisgo.metapb.SetGlobalVar
-	(*SetConfig)(nil),           // 40: dorisgo.metapb.SetConfig
-	(*CreateUser)(nil),          // 41: dorisgo.metapb.CreateUser
-	(*DropUser)(nil),            // 42: dorisgo.metapb.DropUser
-	(*SetPassword)(nil),         // 43: dorisgo.metapb.SetPassword
-	(*SetGrants)(nil),           // 44: dorisgo.metapb.SetGrants
-	(*CreateRole)(nil),          // 45: dorisgo.metapb.CreateRole
-	(*DropRole)(nil),            // 46: dorisgo.metapb.DropRole
-	(*SetRoles)(nil),            // 47: dorisgo.metapb.SetRoles
-	(*RegisterBackend)(nil),     // 48: dorisgo.metapb.RegisterBackend
-	(*SetBackendAlive)(nil),     // 49: dorisgo.metapb.SetBackendAlive
-	(*DecommissionBackend)(nil), // 50: dorisgo.metapb.DecommissionBackend
-	(*ModifyBackend)(nil),       // 51: dorisgo.metapb.ModifyBackend
-	(*DropBackend)(nil),         // 52: dorisgo.metapb.DropBackend
-	(*RegisterFrontend)(nil),    // 53: dorisgo.metapb.RegisterFrontend
-	(*AddFrontend)(nil),         // 54: dorisgo.metapb.AddFrontend
-	(*SettlePartition)(nil),     // 55: dorisgo.metapb.SettlePartition
-	(*WholeTablet)(nil),         // 56: dorisgo.metapb.WholeTablet
-	(*DropFrontend)(nil),        // 57: dorisgo.metapb.DropFrontend
-	(*RaiseFeatureLevel)(nil),   // 58: dorisgo.metapb.RaiseFeatureLevel
-	(*CompareState)(nil),        // 59: dorisgo.metapb.CompareState
-	(*BeginTxn)(nil),            // 60: dorisgo.metapb.BeginTxn
-	(*CommitTxn)(nil),           // 61: dorisgo.metapb.CommitTxn
-	(*Draft)(nil),               // 62: dorisgo.metapb.Draft
-	(*Naming)(nil),              // 63: dorisgo.metapb.Naming
-	(*FinishTwoPhase)(nil),      // 64: dorisgo.metapb.FinishTwoPhase
-	(*AbortTxn)(nil),            // 65: dorisgo.metapb.AbortTxn
-	(*TakeOver)(nil),            // 66: dorisgo.metapb.TakeOver
-	(*BuryGroup)(nil),           // 67: dorisgo.metapb.BuryGroup
-	(*PublishDone)(nil),         // 68: dorisgo.metapb.PublishDone
-	(*ReleaseGroups)(nil),       // 69: dorisgo.metapb.ReleaseGroups
-	(*ReleaseLost)(nil),         // 70: dorisgo.metapb.ReleaseLost
-	(*DurableVersion)(nil),      // 71: dorisgo.metapb.DurableVersion
-	(*ReportDurable)(nil),       // 72: dorisgo.metapb.ReportDurable
-	(*ReportReplica)(nil),       // 73: dorisgo.metapb.ReportReplica
-	(*AddReplica)(nil),          // 74: dorisgo.metapb.AddReplica
-	(*DropReplica)(nil),         // 75: dorisgo.metapb.DropReplica
-	(*Tick)(nil),                // 76: dorisgo.metapb.Tick
-	(*CleanLabel)(nil),          // 77: dorisgo.metapb.CleanLabel
-	(*Result)(nil),              // 78: dorisgo.metapb.Result
-	nil,                         // 79: dorisgo.metapb.InitCluster.ConfigEntry
-	nil,                         // 80: dorisgo.metapb.CommitHistory.VersionsEntry
-	(*Repository)(nil),          // 81: dorisgo.metapb.Repository
-	(*DropRepository)(nil),      // 82: dorisgo.metapb.DropRepository
-	(*BackupJob)(nil),           // 83: dorisgo.metapb.BackupJob
-	(*EndBackupJob)(nil),        // 84: dorisgo.metapb.EndBackupJob
-	(*StageRestore)(nil),        // 85: dorisgo.metapb.StageRestore
-	(*CommitRestore)(nil),       // 86: dorisgo.metapb.CommitRestore
-	(*PutRoutineLoad)(nil),      // 87: dorisgo.metapb.PutRoutineLoad
-	(*SetRoutineState)(nil),     // 88: dorisgo.metapb.SetRoutineState
-	(*Table)(nil),               // 89: dorisgo.metapb.Table
-	(*History)(nil),             // 90: dorisgo.metapb.History
-	(*Partition)(nil),           // 91: dorisgo.metapb.Partition
-	(*Properties)(nil),          // 92: dorisgo.metapb.Properties
-	(*Claim)(nil),               // 93: dorisgo.metapb.Claim
-	(*Index)(nil),               // 94: dorisgo.metapb.Index
-	(*User)(nil),                // 95: dorisgo.metapb.User
-	(*BackendDir)(nil),          // 96: dorisgo.metapb.BackendDir
-	(*Tag)(nil),                 // 97: dorisgo.metapb.Tag
-	(*Frontend)(nil),            // 98: dorisgo.metapb.Frontend
-	(*Owner)(nil),               // 99: dorisgo.metapb.Owner
-	(*GroupRecord)(nil),         // 100: dorisgo.metapb.GroupRecord
-	(*Use)(nil),                 // 101: dorisgo.metapb.Use
-	(*PartitionCommit)(nil),     // 102: dorisgo.metapb.PartitionCommit
-	(*Base)(nil),                // 103: dorisgo.metapb.Base
-	(*Progress)(nil),            // 104: dorisgo.metapb.Progress
-	(*Txn)(nil),                 // 105: dorisgo.metapb.Txn
+	(*SetQuota)(nil),            // 5: dorisgo.metapb.SetQuota
+	(*MarkFull)(nil),            // 6: dorisgo.metapb.MarkFull
+	(*DropDatabase)(nil),        // 7: dorisgo.metapb.DropDatabase
+	(*CreateTable)(nil),         // 8: dorisgo.metapb.CreateTable
+	(*DropTable)(nil),           // 9: dorisgo.metapb.DropTable
+	(*PutView)(nil),             // 10: dorisgo.metapb.PutView
+	(*SetHistory)(nil),          // 11: dorisgo.metapb.SetHistory
+	(*CommitHistory)(nil),       // 12: dorisgo.metapb.CommitHistory
+	(*AbandonHistory)(nil),      // 13: dorisgo.metapb.AbandonHistory
+	(*DropView)(nil),            // 14: dorisgo.metapb.DropView
+	(*AddPartitions)(nil),       // 15: dorisgo.metapb.AddPartitions
+	(*DropPartitions)(nil),      // 16: dorisgo.metapb.DropPartitions
+	(*RecoverPartition)(nil),    // 17: dorisgo.metapb.RecoverPartition
+	(*RecoverDatabase)(nil),     // 18: dorisgo.metapb.RecoverDatabase
+	(*EraseRecycled)(nil),       // 19: dorisgo.metapb.EraseRecycled
+	(*RecoverTable)(nil),        // 20: dorisgo.metapb.RecoverTable
+	(*AlterTableProps)(nil),     // 21: dorisgo.metapb.AlterTableProps
+	(*AlterTable)(nil),          // 22: dorisgo.metapb.AlterTable
+	(*AdvanceRewrite)(nil),      // 23: dorisgo.metapb.AdvanceRewrite
+	(*CancelRewrite)(nil),       // 24: dorisgo.metapb.CancelRewrite
+	(*ReplaceTable)(nil),        // 25: dorisgo.metapb.ReplaceTable
+	(*AddTemporary)(nil),        // 26: dorisgo.metapb.AddTemporary
+	(*DropTemporary)(nil),       // 27: dorisgo.metapb.DropTemporary
+	(*ReplacePartitions)(nil),   // 28: dorisgo.metapb.ReplacePartitions
+	(*StageOverwrite)(nil),      // 29: dorisgo.metapb.StageOverwrite
+	(*LockRequest)(nil),         // 30: dorisgo.metapb.LockRequest
+	(*SetLocks)(nil),            // 31: dorisgo.metapb.SetLocks
+	(*ExpireLocks)(nil),         // 32: dorisgo.metapb.ExpireLocks
+	(*ClaimNames)(nil),          // 33: dorisgo.metapb.ClaimNames
+	(*BuildIndex)(nil),          // 34: dorisgo.metapb.BuildIndex
+	(*EndIndexBuild)(nil),       // 35: dorisgo.metapb.EndIndexBuild
+	(*RenameTables)(nil),        // 36: dorisgo.metapb.RenameTables
+	(*Rename)(nil),              // 37: dorisgo.metapb.Rename
+	(*ReserveIDs)(nil),          // 38: dorisgo.metapb.ReserveIDs
+	(*RaiseTableEpoch)(nil),     // 39: dorisgo.metapb.RaiseTableEpoch
+	(*TruncateTable)(nil),       // 40: dorisgo.metapb.TruncateTable
+	(*SetGlobalVar)(nil),        // 41: dorisgo.metapb.SetGlobalVar
+	(*SetConfig)(nil),           // 42: dorisgo.metapb.SetConfig
+	(*CreateUser)(nil),          // 43: dorisgo.metapb.CreateUser
+	(*DropUser)(nil),            // 44: dorisgo.metapb.DropUser
+	(*SetPassword)(nil),         // 45: dorisgo.metapb.SetPassword
+	(*SetGrants)(nil),           // 46: dorisgo.metapb.SetGrants
+	(*CreateRole)(nil),          // 47: dorisgo.metapb.CreateRole
+	(*DropRole)(nil),            // 48: dorisgo.metapb.DropRole
+	(*SetRoles)(nil),            // 49: dorisgo.metapb.SetRoles
+	(*RegisterBackend)(nil),     // 50: dorisgo.metapb.RegisterBackend
+	(*SetBackendAlive)(nil),     // 51: dorisgo.metapb.SetBackendAlive
+	(*DecommissionBackend)(nil), // 52: dorisgo.metapb.DecommissionBackend
+	(*ModifyBackend)(nil),       // 53: dorisgo.metapb.ModifyBackend
+	(*DropBackend)(nil),         // 54: dorisgo.metapb.DropBackend
+	(*RegisterFrontend)(nil),    // 55: dorisgo.metapb.RegisterFrontend
+	(*AddFrontend)(nil),         // 56: dorisgo.metapb.AddFrontend
+	(*SettlePartition)(nil),     // 57: dorisgo.metapb.SettlePartition
+	(*WholeTablet)(nil),         // 58: dorisgo.metapb.WholeTablet
+	(*DropFrontend)(nil),        // 59: dorisgo.metapb.DropFrontend
+	(*RaiseFeatureLevel)(nil),   // 60: dorisgo.metapb.RaiseFeatureLevel
+	(*CompareState)(nil),        // 61: dorisgo.metapb.CompareState
+	(*BeginTxn)(nil),            // 62: dorisgo.metapb.BeginTxn
+	(*CommitTxn)(nil),           // 63: dorisgo.metapb.CommitTxn
+	(*Draft)(nil),               // 64: dorisgo.metapb.Draft
+	(*Naming)(nil),              // 65: dorisgo.metapb.Naming
+	(*FinishTwoPhase)(nil),      // 66: dorisgo.metapb.FinishTwoPhase
+	(*AbortTxn)(nil),            // 67: dorisgo.metapb.AbortTxn
+	(*TakeOver)(nil),            // 68: dorisgo.metapb.TakeOver
+	(*BuryGroup)(nil),           // 69: dorisgo.metapb.BuryGroup
+	(*PublishDone)(nil),         // 70: dorisgo.metapb.PublishDone
+	(*ReleaseGroups)(nil),       // 71: dorisgo.metapb.ReleaseGroups
+	(*ReleaseLost)(nil),         // 72: dorisgo.metapb.ReleaseLost
+	(*DurableVersion)(nil),      // 73: dorisgo.metapb.DurableVersion
+	(*ReportDurable)(nil),       // 74: dorisgo.metapb.ReportDurable
+	(*ReportReplica)(nil),       // 75: dorisgo.metapb.ReportReplica
+	(*AddReplica)(nil),          // 76: dorisgo.metapb.AddReplica
+	(*DropReplica)(nil),         // 77: dorisgo.metapb.DropReplica
+	(*Tick)(nil),                // 78: dorisgo.metapb.Tick
+	(*CleanLabel)(nil),          // 79: dorisgo.metapb.CleanLabel
+	(*Result)(nil),              // 80: dorisgo.metapb.Result
+	nil,                         // 81: dorisgo.metapb.InitCluster.ConfigEntry
+	nil,                         // 82: dorisgo.metapb.CommitHistory.VersionsEntry
+	(*Repository)(nil),          // 83: dorisgo.metapb.Repository
+	(*DropRepository)(nil),      // 84: dorisgo.metapb.DropRepository
+	(*BackupJob)(nil),           // 85: dorisgo.metapb.BackupJob
+	(*EndBackupJob)(nil),        // 86: dorisgo.metapb.EndBackupJob
+	(*StageRestore)(nil),        // 87: dorisgo.metapb.StageRestore
+	(*CommitRestore)(nil),       // 88: dorisgo.metapb.CommitRestore
+	(*PutRoutineLoad)(nil),      // 89: dorisgo.metapb.PutRoutineLoad
+	(*SetRoutineState)(nil),     // 90: dorisgo.metapb.SetRoutineState
+	(*Table)(nil),               // 91: dorisgo.metapb.Table
+	(*History)(nil),             // 92: dorisgo.metapb.History
+	(*Partition)(nil),           // 93: dorisgo.metapb.Partition
+	(*Properties)(nil),          // 94: dorisgo.metapb.Properties
+	(*Claim)(nil),               // 95: dorisgo.metapb.Claim
+	(*Index)(nil),               // 96: dorisgo.metapb.Index
+	(*User)(nil),                // 97: dorisgo.metapb.User
+	(*BackendDir)(nil),          // 98: dorisgo.metapb.BackendDir
+	(*Tag)(nil),                 // 99: dorisgo.metapb.Tag
+	(*Frontend)(nil),            // 100: dorisgo.metapb.Frontend
+	(*Owner)(nil),               // 101: dorisgo.metapb.Owner
+	(*GroupRecord)(nil),         // 102: dorisgo.metapb.GroupRecord
+	(*Use)(nil),                 // 103: dorisgo.metapb.Use
+	(*PartitionCommit)(nil),     // 104: dorisgo.metapb.PartitionCommit
+	(*Base)(nil),                // 105: dorisgo.metapb.Base
+	(*Progress)(nil),            // 106: dorisgo.metapb.Progress
+	(*Txn)(nil),                 // 107: dorisgo.metapb.Txn
 }
 var file_metapb_command_proto_depIdxs = []int32{
 	1,   // 0: dorisgo.metapb.Command.request:type_name -> dorisgo.metapb.Request
 	2,   // 1: dorisgo.metapb.Command.init_cluster:type_name -> dorisgo.metapb.InitCluster
 	3,   // 2: dorisgo.metapb.Command.create_database:type_name -> dorisgo.metapb.CreateDatabase
 	4,   // 3: dorisgo.metapb.Command.alter_database:type_name -> dorisgo.metapb.AlterDatabase
-	9,   // 4: dorisgo.metapb.Command.set_history:type_name -> dorisgo.metapb.SetHistory
-	10,  // 5: dorisgo.metapb.Command.commit_history:type_name -> dorisgo.metapb.CommitHistory
-	11,  // 6: dorisgo.metapb.Command.abandon_history:type_name -> dorisgo.metapb.AbandonHistory
-	5,   // 7: dorisgo.metapb.Command.drop_database:type_name -> dorisgo.metapb.DropDatabase
-	6,   // 8: dorisgo.metapb.Command.create_table:type_name -> dorisgo.metapb.CreateTable
-	7,   // 9: dorisgo.metapb.Command.drop_table:type_name -> dorisgo.metapb.DropTable
-	18,  // 10: dorisgo.metapb.Command.recover_table:type_name -> dorisgo.metapb.RecoverTable
-	19,  // 11: dorisgo.metapb.Command.alter_table_props:type_name -> dorisgo.metapb.AlterTableProps
-	37,  // 12: dorisgo.metapb.Command.raise_table_epoch:type_name -> dorisgo.metapb.RaiseTableEpoch
-	38,  // 13: dorisgo.metapb.Command.truncate_table:type_name -> dorisgo.metapb.TruncateTable
-	13,  // 14: dorisgo.metapb.Command.add_partitions:type_name -> dorisgo.metapb.AddPartitions
-	14,  // 15: dorisgo.metapb.Command.drop_partitions:type_name -> dorisgo.metapb.DropPartitions
-	15,  // 16: dorisgo.metapb.Command.recover_partition:type_name -> dorisgo.metapb.RecoverPartition
-	16,  // 17: dorisgo.metapb.Command.recover_database:type_name -> dorisgo.metapb.RecoverDatabase
-	17,  // 18: dorisgo.metapb.Command.erase_recycled:type_name -> dorisgo.metapb.EraseRecycled
-	39,  // 19: dorisgo.metapb.Command.set_global_var:type_name -> dorisgo.metapb.SetGlobalVar
-	40,  // 20: dorisgo.metapb.Command.set_config:type_name -> dorisgo.metapb.SetConfig
-	41,  // 21: dorisgo.metapb.Command.create_user:type_name -> dorisgo.metapb.CreateUser
-	42,  // 22: dorisgo.metapb.Command.drop_user:type_name -> dorisgo.metapb.DropUser
-	43,  // 23: dorisgo.metapb.Command.set_password:type_name -> dorisgo.metapb.SetPassword
-	44,  // 24: dorisgo.metapb.Command.set_grants:type_name -> dorisgo.metapb.SetGrants
-	48,  // 25: dorisgo.metapb.Command.register_backend:type_name -> dorisgo.metapb.RegisterBackend
-	49,  // 26: dorisgo.metapb.Command.set_backend_alive:type_name -> dorisgo.metapb.SetBackendAlive
-	50,  // 27: dorisgo.metapb.Command.decommission_backend:type_name -> dorisgo.metapb.DecommissionBackend
-	52,  // 28: dorisgo.metapb.Command.drop_backend:type_name -> dorisgo.metapb.DropBackend
-	53,  // 29: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
-	57,  // 30: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
-	58,  // 31: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
-	60,  // 32: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
-	61,  // 33: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
-	64,  // 34: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
-	65,  // 35: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
-	66,  // 36: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
-	67,  // 37: dorisgo.metapb.Command.bury_group:type_name -> dorisgo.metapb.BuryGroup
-	68,  // 38: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
-	69,  // 39: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
-	70,  // 40: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
-	72,  // 41: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
-	73,  // 42: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
-	76,  // 43: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
-	77,  // 44: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
-	51,  // 45: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
-	74,  // 46: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
-	75,  // 47: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
-	45,  // 48: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
-	46,  // 49: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
-	47,  // 50: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
-	54,  // 51: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
-	59,  // 52: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
-	55,  // 53: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
-	8,   // 54: dorisgo.metapb.Command.put_view:type_name -> dorisgo.metapb.PutView
-	12,  // 55: dorisgo.metapb.Command.drop_view:type_name -> dorisgo.metapb.DropView
-	20,  // 56: dorisgo.metapb.Command.alter_table:type_name -> dorisgo.metapb.AlterTable
-	21,  // 57: dorisgo.metapb.Command.advance_rewrite:type_name -> dorisgo.metapb.AdvanceRewrite
-	22,  // 58: dorisgo.metapb.Command.cancel_rewrite:type_name -> dorisgo.metapb.CancelRewrite
-	23,  // 59: dorisgo.metapb.Command.replace_table:type_name -> dorisgo.metapb.ReplaceTable
-	24,  // 60: dorisgo.metapb.Command.add_temporary:type_name -> dorisgo.metapb.AddTemporary
-	25,  // 61: dorisgo.metapb.Command.drop_temporary:type_name -> dorisgo.metapb.DropTemporary
-	26,  // 62: dorisgo.metapb.Command.replace_partitions:type_name -> dorisgo.metapb.ReplacePartitions
-	27,  // 63: dorisgo.metapb.Command.stage_overwrite:type_name -> dorisgo.metapb.StageOverwrite
-	32,  // 64: dorisgo.metapb.Command.build_index:type_name -> dorisgo.metapb.BuildIndex
-	33,  // 65: dorisgo.metapb.Command.end_index_build:type_name -> dorisgo.metapb.EndIndexBuild
-	34,  // 66: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
-	36,  // 67: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
-	81,  // 68: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
-	82,  // 69: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
-	83,  // 70: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
-	84,  // 71: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
-	85,  // 72: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
-	86,  // 73: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
-	87,  // 74: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
-	88,  // 75: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
-	31,  // 76: dorisgo.metapb.Command.claim_names:type_name -> dorisgo.metapb.ClaimNames
-	29,  // 77: dorisgo.metapb.Command.set_locks:type_name -> dorisgo.metapb.SetLocks
-	30,  // 78: dorisgo.metapb.Command.expire_locks:type_name -> dorisgo.metapb.ExpireLocks
-	79,  // 79: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
-	89,  // 80: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
-	89,  // 81: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
-	90,  // 82: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
-	80,  // 83: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
-	91,  // 84: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
-	92,  // 85: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
-	89,  // 86: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
-	91,  // 87: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
-	91,  // 88: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
-	28,  // 89: dorisgo.metapb.SetLocks.add:type_name -> dorisgo.metapb.LockRequest
-	93,  // 90: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
-	94,  // 91: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
-	35,  // 92: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
-	95,  // 93: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
-	96,  // 94: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
-	71,  // 95: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
-	97,  // 96: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
-	98,  // 97: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
-	56,  // 98: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
-	99,  // 99: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
-	100, // 100: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
-	101, // 101: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
-	99,  // 102: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
-	102, // 103: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
-	103, // 104: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
-	63,  // 105: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
-	104, // 106: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
-	62,  // 107: dorisgo.metapb.CommitTxn.draft:type_name -> dorisgo.metapb.Draft
-	99,  // 108: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
-	71,  // 109: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
-	105, // 110: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
-	111, // [111:111] is the sub-list for method output_type
-	111, // [111:111] is the sub-list for method input_type
-	111, // [111:111] is the sub-list for extension type_name
-	111, // [111:111] is the sub-list for extension extendee
-	0,   // [0:111] is the sub-list for field type_name
+	11,  // 4: dorisgo.metapb.Command.set_history:type_name -> dorisgo.metapb.SetHistory
+	12,  // 5: dorisgo.metapb.Command.commit_history:type_name -> dorisgo.metapb.CommitHistory
+	13,  // 6: dorisgo.metapb.Command.abandon_history:type_name -> dorisgo.metapb.AbandonHistory
+	7,   // 7: dorisgo.metapb.Command.drop_database:type_name -> dorisgo.metapb.DropDatabase
+	8,   // 8: dorisgo.metapb.Command.create_table:type_name -> dorisgo.metapb.CreateTable
+	9,   // 9: dorisgo.metapb.Command.drop_table:type_name -> dorisgo.metapb.DropTable
+	20,  // 10: dorisgo.metapb.Command.recover_table:type_name -> dorisgo.metapb.RecoverTable
+	21,  // 11: dorisgo.metapb.Command.alter_table_props:type_name -> dorisgo.metapb.AlterTableProps
+	39,  // 12: dorisgo.metapb.Command.raise_table_epoch:type_name -> dorisgo.metapb.RaiseTableEpoch
+	40,  // 13: dorisgo.metapb.Command.truncate_table:type_name -> dorisgo.metapb.TruncateTable
+	15,  // 14: dorisgo.metapb.Command.add_partitions:type_name -> dorisgo.metapb.AddPartitions
+	16,  // 15: dorisgo.metapb.Command.drop_partitions:type_name -> dorisgo.metapb.DropPartitions
+	17,  // 16: dorisgo.metapb.Command.recover_partition:type_name -> dorisgo.metapb.RecoverPartition
+	18,  // 17: dorisgo.metapb.Command.recover_database:type_name -> dorisgo.metapb.RecoverDatabase
+	19,  // 18: dorisgo.metapb.Command.erase_recycled:type_name -> dorisgo.metapb.EraseRecycled
+	41,  // 19: dorisgo.metapb.Command.set_global_var:type_name -> dorisgo.metapb.SetGlobalVar
+	42,  // 20: dorisgo.metapb.Command.set_config:type_name -> dorisgo.metapb.SetConfig
+	43,  // 21: dorisgo.metapb.Command.create_user:type_name -> dorisgo.metapb.CreateUser
+	44,  // 22: dorisgo.metapb.Command.drop_user:type_name -> dorisgo.metapb.DropUser
+	45,  // 23: dorisgo.metapb.Command.set_password:type_name -> dorisgo.metapb.SetPassword
+	46,  // 24: dorisgo.metapb.Command.set_grants:type_name -> dorisgo.metapb.SetGrants
+	50,  // 25: dorisgo.metapb.Command.register_backend:type_name -> dorisgo.metapb.RegisterBackend
+	51,  // 26: dorisgo.metapb.Command.set_backend_alive:type_name -> dorisgo.metapb.SetBackendAlive
+	52,  // 27: dorisgo.metapb.Command.decommission_backend:type_name -> dorisgo.metapb.DecommissionBackend
+	54,  // 28: dorisgo.metapb.Command.drop_backend:type_name -> dorisgo.metapb.DropBackend
+	55,  // 29: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
+	59,  // 30: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
+	60,  // 31: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
+	62,  // 32: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
+	63,  // 33: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
+	66,  // 34: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
+	67,  // 35: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
+	68,  // 36: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
+	69,  // 37: dorisgo.metapb.Command.bury_group:type_name -> dorisgo.metapb.BuryGroup
+	70,  // 38: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
+	71,  // 39: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
+	72,  // 40: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
+	74,  // 41: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
+	75,  // 42: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
+	78,  // 43: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
+	79,  // 44: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
+	53,  // 45: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
+	76,  // 46: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
+	77,  // 47: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
+	47,  // 48: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
+	48,  // 49: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
+	49,  // 50: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
+	56,  // 51: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
+	61,  // 52: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
+	57,  // 53: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
+	10,  // 54: dorisgo.metapb.Command.put_view:type_name -> dorisgo.metapb.PutView
+	14,  // 55: dorisgo.metapb.Command.drop_view:type_name -> dorisgo.metapb.DropView
+	22,  // 56: dorisgo.metapb.Command.alter_table:type_name -> dorisgo.metapb.AlterTable
+	23,  // 57: dorisgo.metapb.Command.advance_rewrite:type_name -> dorisgo.metapb.AdvanceRewrite
+	24,  // 58: dorisgo.metapb.Command.cancel_rewrite:type_name -> dorisgo.metapb.CancelRewrite
+	25,  // 59: dorisgo.metapb.Command.replace_table:type_name -> dorisgo.metapb.ReplaceTable
+	26,  // 60: dorisgo.metapb.Command.add_temporary:type_name -> dorisgo.metapb.AddTemporary
+	27,  // 61: dorisgo.metapb.Command.drop_temporary:type_name -> dorisgo.metapb.DropTemporary
+	28,  // 62: dorisgo.metapb.Command.replace_partitions:type_name -> dorisgo.metapb.ReplacePartitions
+	29,  // 63: dorisgo.metapb.Command.stage_overwrite:type_name -> dorisgo.metapb.StageOverwrite
+	34,  // 64: dorisgo.metapb.Command.build_index:type_name -> dorisgo.metapb.BuildIndex
+	35,  // 65: dorisgo.metapb.Command.end_index_build:type_name -> dorisgo.metapb.EndIndexBuild
+	36,  // 66: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
+	38,  // 67: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
+	83,  // 68: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
+	84,  // 69: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
+	85,  // 70: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
+	86,  // 71: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
+	87,  // 72: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
+	88,  // 73: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
+	89,  // 74: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
+	90,  // 75: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
+	33,  // 76: dorisgo.metapb.Command.claim_names:type_name -> dorisgo.metapb.ClaimNames
+	31,  // 77: dorisgo.metapb.Command.set_locks:type_name -> dorisgo.metapb.SetLocks
+	32,  // 78: dorisgo.metapb.Command.expire_locks:type_name -> dorisgo.metapb.ExpireLocks
+	5,   // 79: dorisgo.metapb.Command.set_quota:type_name -> dorisgo.metapb.SetQuota
+	6,   // 80: dorisgo.metapb.Command.mark_full:type_name -> dorisgo.metapb.MarkFull
+	81,  // 81: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
+	91,  // 82: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
+	91,  // 83: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
+	92,  // 84: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
+	82,  // 85: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
+	93,  // 86: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
+	94,  // 87: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
+	91,  // 88: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
+	93,  // 89: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
+	93,  // 90: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
+	30,  // 91: dorisgo.metapb.SetLocks.add:type_name -> dorisgo.metapb.LockRequest
+	95,  // 92: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
+	96,  // 93: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
+	37,  // 94: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
+	97,  // 95: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
+	98,  // 96: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
+	73,  // 97: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
+	99,  // 98: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
+	100, // 99: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
+	58,  // 100: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
+	101, // 101: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
+	102, // 102: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
+	103, // 103: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
+	101, // 104: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
+	104, // 105: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
+	105, // 106: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
+	65,  // 107: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
+	106, // 108: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
+	64,  // 109: dorisgo.metapb.CommitTxn.draft:type_name -> dorisgo.metapb.Draft
+	101, // 110: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
+	73,  // 111: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
+	107, // 112: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
+	113, // [113:113] is the sub-list for method output_type
+	113, // [113:113] is the sub-list for method input_type
+	113, // [113:113] is the sub-list for extension type_name
+	113, // [113:113] is the sub-list for extension extendee
+	0,   // [0:113] is the sub-list for field type_name
 }
 
 func init() { file_metapb_command_proto_init() }
@@ -7389,6 +7566,8 @@ func file_metapb_command_proto_init() {
 		(*Command_ClaimNames)(nil),
 		(*Command_SetLocks)(nil),
 		(*Command_ExpireLocks)(nil),
+		(*Command_SetQuota)(nil),
+		(*Command_MarkFull)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -7396,7 +7575,7 @@ func file_metapb_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_command_proto_rawDesc), len(file_metapb_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   81,
+			NumMessages:   83,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -27,7 +27,7 @@ var kindsByCode = map[codes.Code][]doriserr.Kind{
 	codes.AlreadyExists:      {doriserr.DatabaseExists, doriserr.TableExists, doriserr.LabelExists, doriserr.UserExists, doriserr.DuplicateEntry, doriserr.TokenUsed},
 	codes.Unauthenticated:    {doriserr.AccessDenied},
 	codes.PermissionDenied:   {doriserr.NoPrivilege, doriserr.NoDatabasePrivilege, doriserr.NoGlobalPrivilege},
-	codes.ResourceExhausted:  {doriserr.PacketTooLarge, doriserr.TooManyStatements, doriserr.ExceededLimit, doriserr.TooManyVersions},
+	codes.ResourceExhausted:  {doriserr.PacketTooLarge, doriserr.TooManyStatements, doriserr.ExceededLimit, doriserr.TooManyVersions, doriserr.OverQuota},
 	codes.Unimplemented:      {doriserr.Unsupported, doriserr.UnknownCommand},
 	codes.FailedPrecondition: {doriserr.TxnState, doriserr.Blocked, doriserr.ReadOnlyTxn, doriserr.StoredNull},
 	codes.Aborted:            {doriserr.SchemaChanged, doriserr.Conflict, doriserr.Deadlock, doriserr.LockDeadlock, doriserr.VersionGone},

@@ -124,6 +124,8 @@ func others(s Statement) string {
 	switch s := s.(type) {
 	case *EraseRecycled:
 		return "DROP CATALOG RECYCLE BIN"
+	case *SetQuota:
+		return "SET QUOTA"
 	case *Explain:
 		return "EXPLAIN"
 	case *Set, *Do:

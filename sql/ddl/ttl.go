@@ -30,7 +30,11 @@ func IgnoredTTL(why error) string {
 }
 
 func (p *parser) alterDatabase() Statement {
-	return &AlterDatabase{Name: p.database(), TTL: p.setTTL("DATABASE")}
+	name := p.database()
+	if s := p.quota(name); s != nil {
+		return s
+	}
+	return &AlterDatabase{Name: name, TTL: p.setTTL("DATABASE", "SET DATA QUOTA, SET REPLICA QUOTA or ")}
 }
 
 // SetViewTTL is ALTER MATERIALIZED VIEW … SET. TTL is that of meta.History.
@@ -45,11 +49,11 @@ func (p *parser) alterMaterialized() Statement {
 		p.accept("TO")
 		return &RenameTables{From: []TableName{name}, To: []TableName{p.table()}, Materialized: true}
 	}
-	return &SetViewTTL{Name: name, TTL: p.setTTL("MATERIALIZED VIEW")}
+	return &SetViewTTL{Name: name, TTL: p.setTTL("MATERIALIZED VIEW", "")}
 }
 
-// setTTL reads the rest of an ALTER that can change nothing else.
-func (p *parser) setTTL(object string) string {
+// setTTL reads the rest of an ALTER that can set no other property. others names its other forms.
+func (p *parser) setTTL(object, others string) string {
 	var props []Property
 	set := p.accept("SET")
 	p.accept("PROPERTIES")
@@ -57,7 +61,7 @@ func (p *parser) setTTL(object string) string {
 		props = p.properties()
 	}
 	if len(props) != 1 || !prop.IsTTL(props[0]) {
-		p.fail(doriserr.New(doriserr.Unsupported, `ALTER %s is not supported, except with SET PROPERTIES ("ttl" = "30d")`, object))
+		p.fail(doriserr.New(doriserr.Unsupported, `ALTER %s is not supported, except with %sSET PROPERTIES ("ttl" = "30d")`, object, others))
 	}
 	return p.ttl(props[0])
 }

@@ -202,6 +202,7 @@ func TestRoutineLoad(t *testing.T) {
 	run("tables", plainTable, func(t *testing.T, f *feed) { routineTables(t, f, c) })
 	run("offsets", plainTable, routineOffsets)
 	run("topics", plainTable, routineOtherTopics)
+	run("quota", plainTable, routineQuota)
 	run("codecs", plainTable, routineCodecs)
 	run("inflation", plainTable, routineInflation)
 	run("backups", plainTable, func(t *testing.T, f *feed) { routineBackup(t, f, backups) })

@@ -108,6 +108,10 @@
   for: 10m
   labels: {severity: warning}
   annotations: {summary: Tablets and other metadata are near their limit of memory, runbook: "docs/alerts.md#dorisgometadatalimitnear"}
+- alert: DorisgoQuotaReached
+  expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind="quota"}[2m])) > 0
+  labels: {severity: warning}
+  annotations: {summary: A database is at its quota, runbook: "docs/alerts.md#dorisgoquotareached"}
 - alert: DorisgoRoutineLoadBehind
   expr: min_over_time(dorisgo_fe_routine_load_lag{CLUSTER}[10m]) > 10000 and deriv(dorisgo_fe_routine_load_lag{CLUSTER}[10m]) > 0
   for: 10m

@@ -1,0 +1,21 @@
+package fe
+
+import (
+	"context"
+	"time"
+
+	"dorisgo/internal/retry"
+)
+
+const (
+	// quotasEvery is how often the leader compares the sizes of databases with their quotas.
+	quotasEvery = time.Second
+	// sizesWait is how long a new leader waits for the size of every tablet.
+	sizesWait = 2 * time.Minute
+)
+
+func (n *Node) keepQuotas(ctx context.Context, _ uint64) {
+	for start := time.Now(); retry.Sleep(ctx, quotasEvery); {
+		n.Admin.KeepQuotas(ctx, time.Since(start) > sizesWait)
+	}
+}
