@@ -118,7 +118,7 @@ func (n *Node) beatTimeout() time.Duration { return max(5*n.cfg.Heartbeat, 5*tim
 func (n *Node) status() *fepb.HeartbeatRequest {
 	r := &fepb.HeartbeatRequest{
 		BackendId: n.ID, BootEpoch: n.Epoch, WallMs: time.Now().UnixMilli(), Counted: n.counted.Load(), Findings: n.findings(),
-		Stopping: n.inflight.Closed(), Leaving: n.leaving.asked.Load(), LogMark: n.logMarks.get().Proto(),
+		Stopping: n.inflight.Closed(), Leaving: n.leaving.asked.Load(), LogMark: n.logMarks.get().Proto(), Site: n.cfg.Site,
 	}
 	for _, c := range n.WALs.Counts() {
 		r.WalFiles += int64(c)

@@ -27,6 +27,7 @@ import (
 	"dorisgo/internal/profiles"
 	"dorisgo/internal/trust"
 	"dorisgo/query/duck"
+	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
 	"dorisgo/storage"
 )
@@ -87,6 +88,7 @@ func Configure(c *conf.BE, at Place) (Config, error) {
 	cfg := config(c, mem, roots, wals)
 	cfg.Place, cfg.FlightTLS = at, flightTLS
 	cfg.PublicHost, cfg.FlightProxyPort = c.PublicHost.Get(), max(0, c.FlightProxyPort.Int())
+	cfg.Site = &fepb.Site{Zone: c.Zone.Get(), Machine: c.Machine.Get()}
 	return cfg, nil
 }
 

@@ -115,6 +115,8 @@ type Config struct {
 	FlightTLS       *tls.Config
 	PublicHost      string
 	FlightProxyPort int
+	// Site has the keys zone and machine.
+	Site *fepb.Site
 	// DialKafka reaches the brokers of Routine Load; nil is the network.
 	DialKafka kafka.DialFunc
 	// NewHTTP makes what answers on Place.HTTP, by Node.Handler.
@@ -369,7 +371,7 @@ func (n *Node) registerAs(ctx context.Context, change func(*fepb.RegisterRequest
 	r := &fepb.RegisterRequest{
 		RequestId: id, Uuid: n.identity.UUID, Host: n.cfg.Host, HttpPort: int32(tcp.Port(n.cfg.HTTP)), RpcPort: int32(n.cfg.RPCPort),
 		HeartbeatPort: int32(n.cfg.HeartbeatPort), Version: n.cfg.Version, AcceptLoss: n.cfg.AcceptLoss, ClusterId: n.identity.ClusterID, Wals: wals,
-		FeatureLevel: meta.FeatureLevel, MetaEpoch: n.identity.MetaEpoch, LogMark: n.logMarks.get().Proto(), Published: n.durable(),
+		FeatureLevel: meta.FeatureLevel, MetaEpoch: n.identity.MetaEpoch, LogMark: n.logMarks.get().Proto(), Published: n.durable(), Site: n.cfg.Site,
 	}
 	for _, d := range n.Engine.Roots() {
 		r.Dirs = append(r.Dirs, &fepb.Dir{Uuid: d.UUID.String(), Path: d.Path, BootEpoch: d.BootEpoch})

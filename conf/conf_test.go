@@ -217,7 +217,7 @@ func TestAllProblemsAtOnce(t *testing.T) {
 	if c.Port.Get() != 9060 {
 		t.Error("a bad value changed the key")
 	}
-	for _, s := range []string{"be_port=8040", "storage_root_path=a;b;a/", "group_commit_wal_path=rel", "priority_networks=10.0.0.0/8;x", "frontends=db1:9020, db2", "group_commit_replay_wal_retry_interval_seconds=3600"} {
+	for _, s := range []string{"be_port=8040", "storage_root_path=a;b;a/", "group_commit_wal_path=rel", "priority_networks=10.0.0.0/8;x", "zone=a\tb", "machine=" + strings.Repeat("m", 254), "frontends=db1:9020, db2", "group_commit_replay_wal_retry_interval_seconds=3600"} {
 		if _, err := c.Load(Source{Sets: []string{s}}); err != nil {
 			t.Fatal(err)
 		}
@@ -225,6 +225,7 @@ func TestAllProblemsAtOnce(t *testing.T) {
 	err = c.Validate()
 	for _, want := range []string{
 		"webserver_port and be_port are both 8040", `storage_root_path has "a" twice`, `absolute path, not "rel"`,
+		"zone has to be printable text", "machine has to be printable text of at most 253 bytes",
 		`"x" is not a network`, `frontends: "db2" is not of the form host:rpc_port`, "group_commit_replay_wal_retry_interval_seconds (3600) is larger",
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {

@@ -118,11 +118,12 @@ type FE struct {
 	_ struct{} `section:"Replicas"`
 
 	RepairDelay      Int  `key:"tablet_repair_delay_factor_second" default:"60" range:"1..86400" mutable:"true" doc:"how long a backend may be away before its replicas are rebuilt on others, in seconds"`
+	ZoneDelay        Int  `key:"zone_repair_delay_second" default:"1800" range:"0..604800" mutable:"true" doc:"how long all backends of a zone may be away before their replicas are rebuilt in other zones, in seconds. Tablets without a majority wait only for tablet_repair_delay_factor_second"`
 	CloneSlots       Int  `key:"schedule_slot_num_per_hdd_path" default:"4" range:"1..100" mutable:"true" doc:"maximum number of replicas that are copied to or from one backend at the same time"`
 	MaxBalancing     Int  `key:"max_balancing_tablets" default:"100" range:"1..100000" mutable:"true" doc:"maximum number of tablets that are moved at the same time to balance the backends"`
 	HighWatermark    Int  `key:"storage_high_watermark_usage_percent" default:"85" range:"1..100" mutable:"true" doc:"disk usage above which a backend gets no more replicas, in percent"`
 	DisableScheduler Bool `key:"disable_tablet_scheduler" default:"false" mutable:"true" doc:"neither repair nor move replicas"`
-	DisableBalance   Bool `key:"disable_balance" default:"false" mutable:"true" doc:"do not move replicas to balance the backends"`
+	DisableBalance   Bool `key:"disable_balance" default:"false" mutable:"true" doc:"do not move replicas to balance the backends, or to spread them over zones and machines"`
 	CheckStart       Int  `key:"consistency_check_start_time" default:"23" range:"0..23" mutable:"true" doc:"hour of the day, by the frontend's clock, from which the replicas of tablets are compared with each other"`
 	CheckEnd         Int  `key:"consistency_check_end_time" default:"4" range:"0..23" mutable:"true" doc:"hour of the day until which replicas are compared. To turn the comparison off, set it to consistency_check_start_time"`
 	PublishLog       Int  `key:"publish_log_max_versions_per_partition" default:"10000" range:"100..10000000" mutable:"cluster" doc:"how many commits to a partition the frontends remember for a backend that is down, so that it can catch up. If the backend misses more, its replicas are copied from other backends"`

@@ -6,6 +6,9 @@ import (
 	"net"
 	"net/netip"
 	"path/filepath"
+	"strings"
+	"unicode"
+	"unicode/utf8"
 )
 
 // Validate checks what spans several keys, or a key and its form. All problems
@@ -23,6 +26,8 @@ func (c *FE) Validate() error {
 	}, order...)
 	v.networks(&c.Priority)
 	v.frontends(&c.Frontends)
+	v.name("zone", &c.Zone)
+	v.name("machine", &c.Machine)
 	if c.PeerCA.Get() != "" {
 		v.notEmpty("peer_tls_ca is set, but peer_tls_cert", &c.PeerCert)
 	}
@@ -48,6 +53,8 @@ func (c *BE) Validate() error {
 	}, "webserver_port", "be_port", "be_gossip_port", "arrow_flight_sql_port")
 	v.networks(&c.Priority)
 	v.frontends(&c.Frontends)
+	v.name("zone", &c.Zone)
+	v.name("machine", &c.Machine)
 	if c.PeerCA.Get() != "" {
 		v.notEmpty("peer_tls_ca is set, but peer_tls_cert", &c.PeerCert)
 	}
@@ -106,6 +113,15 @@ func (v *checker) frontends(t *Text) {
 		if host, port, err := net.SplitHostPort(a); err != nil || host == "" || port == "" {
 			v.add("frontends: %q is not of the form host:rpc_port", a)
 		}
+	}
+}
+
+// maxName is the longest name of a zone or a machine, as of a Kubernetes node.
+const maxName = 253
+
+func (v *checker) name(key string, t *Text) {
+	if s := t.Get(); len(s) > maxName || !utf8.ValidString(s) || strings.ContainsFunc(s, unicode.IsControl) {
+		v.add("%s has to be printable text of at most %d bytes, not %q", key, maxName, s)
 	}
 }
 

@@ -27,6 +27,7 @@ import (
 	"dorisgo/meta/priv"
 	"dorisgo/query/duck"
 	"dorisgo/raftfsm"
+	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
 )
 
@@ -98,7 +99,7 @@ func Configure(c *conf.FE, at Place) (Config, error) {
 	rc.NativeHash, rc.SHA2Hash = priv.HashesOf(c.RootPassword.Get())
 	return Config{
 		Place: at, Raft: rc, Seeds: c.Frontends.List(","), Expected: expected(c), Observer: c.Role.Get() == "observer", Protocol: mysqlOptions, Settings: settings{c}, Limits: limits(c), MetadataLimit: c.MetadataMemory.Bytes,
-		ClusterConfig: clusterConfig(c), Scheduler: schedulerLimits(c),
+		ClusterConfig: clusterConfig(c), Scheduler: schedulerLimits(c), Site: &fepb.Site{Zone: c.Zone.Get(), Machine: c.Machine.Get()},
 		CheckHours:   func() (start, end int) { return c.CheckStart.Int(), c.CheckEnd.Int() },
 		CompareEvery: c.Compare.Seconds(), LevelAfter: c.LevelAfter.Seconds(),
 		Heartbeat: c.Heartbeat.Seconds(), DeadAfter: time.Duration(c.Heartbeat.Get()*c.HeartbeatTry.Get())*time.Second + 2*time.Second,
@@ -135,6 +136,7 @@ func schedulerLimits(c *conf.FE) func() tabletsched.Limits {
 	return func() tabletsched.Limits {
 		l := tabletsched.DefaultLimits()
 		l.RepairDelayMs, l.SlotsPerBackend, l.MaxBalancing = c.RepairDelay.Get()*1000, c.CloneSlots.Int(), c.MaxBalancing.Int()
+		l.ZoneDelayMs = c.ZoneDelay.Get() * 1000
 		l.HighWatermark, l.DisableRepair, l.DisableBalance = c.HighWatermark.Int(), c.DisableScheduler.Get(), c.DisableBalance.Get()
 		return l
 	}

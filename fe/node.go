@@ -59,6 +59,8 @@ type Config struct {
 	Seeds    []string
 	Expected int
 	Observer bool
+	// Site has the keys zone and machine.
+	Site *fepb.Site
 
 	Protocol mysql.Options
 	Settings admin.Settings
@@ -196,7 +198,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	rc.Self.OnNewerEpoch(n.seenNewerEpoch)
 	members := member.New(member.Config{
 		Node: n.Raft, Dial: n.cfg.Pool.Membership, Self: n.self(), Seeds: n.cfg.Seeds, Expected: max(n.cfg.Expected, 1),
-		Heard: n.cfg.Heard, ListenFirst: n.cfg.ListenFirst, NewCluster: n.cfg.NewCluster, FlightPort: tcp.Port(n.cfg.Flight), Logger: n.log,
+		Heard: n.cfg.Heard, ListenFirst: n.cfg.ListenFirst, NewCluster: n.cfg.NewCluster, FlightPort: tcp.Port(n.cfg.Flight), Site: n.cfg.Site, Logger: n.log,
 	})
 	n.members.Store(members)
 	close(known)

@@ -12,6 +12,7 @@ import (
 	"dorisgo/groupcommit/wal"
 	"dorisgo/groupcommit/witness"
 	"dorisgo/meta"
+	"dorisgo/meta/placement"
 )
 
 // This file is the origin's side of a WAL with two copies; copies.go is the witness's
@@ -56,7 +57,7 @@ func holder(b *meta.Backend) witness.Holder { return witness.Holder{ID: b.ID, Bo
 
 func (m *Manager) hasWitnesses() bool { return m.opts.Cluster != nil && m.opts.Cluster.HasWitnesses() }
 
-// chooseWitness prefers another host, then the last choice, then the next id after this
+// chooseWitness prefers another zone, then another machine, then the last choice, then the next id after this
 // backend's, which spreads the copies. It returns nil if nobody is left.
 func (m *Manager) chooseWitness() (best *meta.Backend) {
 	all := m.opts.Cluster.Backends()
@@ -67,10 +68,8 @@ func (m *Manager) chooseWitness() (best *meta.Backend) {
 	w := &m.witnesses
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	rank := func(b *meta.Backend) (r int) {
-		if b.Host != all[self].Host {
-			r += 2
-		}
+	rank := func(b *meta.Backend) placement.Crowding {
+		r := -2 * placement.NodeOf(b).Beside(placement.NodeOf(all[self]))
 		if b.ID == w.current {
 			r++
 		}

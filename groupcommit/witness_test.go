@@ -223,6 +223,9 @@ func TestTheChoiceOfAWitness(t *testing.T) {
 		c := newCluster(t, "h1", "h1", "h2", "h3")
 		defer c.end()
 		a, near, second, third := c.holders[0], c.holders[1], c.holders[2], c.holders[3]
+		locate := func(m *machine, zone, name string) {
+			c.do(&meta.SetSite{BackendID: m.id, BootEpoch: m.sink.incarnation, Site: meta.Site{Zone: zone, Machine: name}})
+		}
 		for _, step := range []struct {
 			why    string
 			change func()
@@ -234,6 +237,10 @@ func TestTheChoiceOfAWitness(t *testing.T) {
 			{"none that leaves", func() { c.do(&meta.DecommissionBackend{ID: third.id}) }, second},
 			{"this host at need", func() { a.avoid(witness.Holder{ID: second.id, BootEpoch: second.sink.incarnation}, errBroken) }, near},
 			{"a restart is a new chance", func() { second.crash(); second.start() }, second},
+			{"another machine", func() { locate(a, "", "m"); locate(second, "", "m") }, near},
+			{"another zone", func() { locate(a, "x", "m"); locate(near, "x", ""); locate(second, "y", "m") }, second},
+			{"this zone at need", func() { second.countAs(false) }, near},
+			{"the other zone again", func() { second.countAs(true) }, second},
 		} {
 			step.change()
 			if got := a.chooseWitness(); got == nil || got.ID != step.want.id {

@@ -328,6 +328,7 @@ type Backend struct {
 	Tags []Tag
 	// FeatureLevel is the newest one that its build knows; 0 is 1.
 	FeatureLevel uint32
+	Site         Site `wire:",omitzero"`
 }
 
 // Tag is a property of a BE that operators set.
@@ -394,6 +395,7 @@ type Frontend struct {
 	Dropped bool
 	// FeatureLevel is the newest one that its build knows; 0 is 1.
 	FeatureLevel uint32
+	Site         Site `wire:",omitzero"`
 }
 
 // Expected reports whether an operator announced the FE and it has not started yet.

@@ -13,6 +13,7 @@ import (
 var backendCommands = []*commandType{
 	define[*RegisterBackend]("register_backend", changesCatalog),
 	define[*SetBackendAlive]("set_backend_alive", changesCatalog),
+	define[*SetSite]("set_site", changesCatalog),
 	define[*DecommissionBackend]("decommission_backend", inStatement|changesCatalog),
 	define[*ModifyBackend]("modify_backend", inStatement|changesCatalog),
 	define[*DropBackend]("drop_backend", inStatement|changesCatalog),

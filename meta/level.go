@@ -70,6 +70,7 @@ import (
 //   - an inverted index may be spelled as a KEY;
 //   - named locks;
 //   - a database may have quotas;
+//   - nodes have a zone and a machine;
 //   - a backend's report of lost writes counts even if it has never begun a transaction;
 //   - a draft is begun and committed by one command, and may have several members.
 var FeatureLevel = 5 + uint32(len(trial))
@@ -169,6 +170,10 @@ func (s *State) MayPropose(c Command) error {
 	case *SetQuota, *MarkFull:
 		if s.featureLevel < quotaLevel {
 			return doriserr.New(doriserr.Unsupported, "quotas need feature level %d, and this cluster is at %d: finish its upgrade", quotaLevel, s.featureLevel)
+		}
+	case *SetSite:
+		if s.featureLevel < SiteLevel {
+			return doriserr.New(doriserr.Unsupported, "zones need feature level %d, and this cluster is at %d", SiteLevel, s.featureLevel)
 		}
 	case *ClaimNames:
 		if s.featureLevel < ClaimLevel {

@@ -162,7 +162,7 @@ func recordLogs(t *testing.T) {
 	logs = append(logs, walkRetention(t), walkViewRace(t))
 	logs = append(logs, walkInstants(t))
 	logs = append(logs, walkLocks(t), walkDrafts(t))
-	logs = append(logs, walkExpired(t))
+	logs = append(logs, walkExpired(t), walkSites(t))
 	logs = append(logs, walkRenamedViews(t))
 	logs = append(logs, walkRequired(t), walkQuotas(t))
 	for _, log := range append(logs, level3Logs(t)...) {

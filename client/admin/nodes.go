@@ -28,6 +28,8 @@ type Frontend struct {
 	Applied   *int64 `json:"applied_index"`
 	Version   string `json:"version"`
 	Problem   string `json:"problem"`
+	Zone      string `json:"zone,omitempty" table:"-"`
+	Machine   string `json:"machine,omitempty" table:"-"`
 	// replaced: another one has its address, and it leaves by itself.
 	replaced bool
 }
@@ -41,7 +43,7 @@ func Frontends(ctx context.Context, c Runner) ([]Frontend, error) {
 			Address: r.address("EditLogPort"), Leads: r.is("IsMaster"), Role: strings.ToLower(r["Role"]), Alive: r.is("Alive"),
 			QueryPort: Port(r.number("QueryPort")), HTTPPort: Port(r.number("HttpPort")), RPCPort: Port(r.number("RpcPort")), ID: r["Name"],
 			Applied: r.known("ReplayedJournalId"), Version: build(r["Version"]), Problem: r["ErrMsg"],
-			replaced: r["EditLogPort"] == "",
+			replaced: r["EditLogPort"] == "", Zone: r["Zone"], Machine: r["Machine"],
 		})
 	}
 	slices.SortFunc(out, func(a, b Frontend) int { return strings.Compare(a.Address, b.Address) })
@@ -128,7 +130,9 @@ type Backend struct {
 	RecycleBin *Bytes `json:"recycle_bin_bytes" table:"-"`
 	Trash      *Bytes `json:"trash_bytes" table:"-"`
 	// OldestInvisibleRowMs is the age of the oldest row that it has acknowledged and that is not visible, if there is one.
-	OldestInvisibleRowMs int64 `json:"oldest_invisible_row_ms,omitempty" table:"-"`
+	OldestInvisibleRowMs int64  `json:"oldest_invisible_row_ms,omitempty" table:"-"`
+	Zone                 string `json:"zone,omitempty" table:"-"`
+	Machine              string `json:"machine,omitempty" table:"-"`
 }
 
 // contents says what takes the space of the disks, as far as that is known. The rest is the
@@ -164,6 +168,7 @@ func Backends(ctx context.Context, c Runner) ([]Backend, error) {
 			ID: r.number("BackendId"), Address: r.address("HeartbeatPort"), Alive: r.is("Alive"), Leaving: r.is("SystemDecommissioned"),
 			Replicas: r.number("TabletNum"), Data: r.size("DataUsedCapacity"), Free: r.size("AvailCapacity"), Total: r.size("TotalCapacity"),
 			HTTPPort: Port(r.number("HttpPort")), Version: build(r["Version"]), Problem: r["ErrMsg"], Trash: r.size("TrashUsedCapacity"),
+			Zone: r["Zone"], Machine: r["Machine"],
 		}
 		var status struct {
 			RecycleBinBytes      *Bytes

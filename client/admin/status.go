@@ -191,7 +191,7 @@ func (s *Status) WriteText(w io.Writer) error {
 		if f.Leads {
 			role = "leads"
 		}
-		fmt.Fprintf(t, "  %s\t%s\t%s\t%s\n", f.Address, up(f.Alive), role, f.Version)
+		fmt.Fprintf(t, "  %s\t%s\t%s\t%s%s\n", f.Address, up(f.Alive), role, f.Version, siteCells(f.Zone, f.Machine))
 	}
 	if err := t.Flush(); err != nil {
 		return err
@@ -206,7 +206,7 @@ func (s *Status) WriteText(w io.Writer) error {
 		if b.Leaving {
 			state = "leaves: " + b.Problem
 		}
-		fmt.Fprintf(t, "  %s\t%s\t%s\t%s\n", b.Address, up(b.Alive), disk, state)
+		fmt.Fprintf(t, "  %s\t%s\t%s\t%s%s\n", b.Address, up(b.Alive), disk, state, siteCells(b.Zone, b.Machine))
 	}
 	fmt.Fprintln(t, "DISK SPACE")
 	for _, b := range s.Backends {
@@ -273,6 +273,17 @@ func (s *Status) writeProblems(w io.Writer) error {
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
+}
+
+// siteCells ends a node's line with what is known of its zone and machine.
+func siteCells(zone, machine string) (cells string) {
+	if zone != "" {
+		cells = "\tzone " + zone
+	}
+	if machine != "" {
+		cells += "\tmachine " + machine
+	}
+	return cells
 }
 
 func up(alive bool) string {

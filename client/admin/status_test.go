@@ -56,6 +56,14 @@ func TestJudge(t *testing.T) {
 	}
 }
 
+func TestSitesInTheStatus(t *testing.T) {
+	var out strings.Builder
+	s := &Status{Frontends: []Frontend{{Version: "v", Zone: "a"}}, Backends: []Backend{{Zone: "b", Machine: "m"}}}
+	if err := s.WriteText(&out); err != nil || !strings.Contains(out.String(), "v  zone a\n") || !strings.Contains(out.String(), "replicas  zone b  machine m\n") {
+		t.Errorf("%v:\n%s", err, &out)
+	}
+}
+
 func TestWhatFillsADisk(t *testing.T) {
 	mb := func(n Bytes) *Bytes { return new(n << 20) }
 	for want, b := range map[string]Backend{

@@ -15,7 +15,7 @@ import (
 
 // placeTable gives a new table its first partitions.
 func (s *request) placeTable(t *meta.Table, st *ddl.CreateTable) (err error) {
-	if err := s.checkRaise(t.Props.ReplicationNum); err != nil {
+	if err := s.checkNew(t.Props.ReplicationNum); err != nil {
 		return err
 	}
 	if t.Props.AutoBucket {
@@ -77,7 +77,7 @@ func (s *Server) nodesFor(copies int) (nodes []placement.Node, _ error) {
 	}
 	for _, b := range backends {
 		if len(nodes) > copies/2 && len(nodes) < copies && !b.Alive && !b.Decommissioned {
-			nodes = append(nodes, placement.Node{ID: b.ID, Host: b.Host})
+			nodes = append(nodes, placement.NodeOf(b))
 		}
 	}
 	return nodes, checkReplicas(int32(copies), len(nodes))
@@ -97,6 +97,13 @@ func (s *Server) nextBuckets(t *meta.Table) int {
 		}
 	}
 	return min(prop.AutoBuckets(&t.Props, largest), cmp.Or(s.Limits().MaxBuckets, meta.MaxTablets))
+}
+
+// checkNew is checkRaise for a new table. Dead backends with a zone count, so that a cluster takes tables without one of its zones.
+func (s *Server) checkNew(num int32) error {
+	var backends []*meta.Backend
+	s.Catalog.View(func(st *meta.State) { backends = st.Backends() })
+	return checkReplicas(num, len(slices.DeleteFunc(backends, func(b *meta.Backend) bool { return b.Decommissioned || !b.Alive && b.Site.Zone == "" })))
 }
 
 // checkRaise refuses a replication_num that the present backends cannot give.

@@ -39,7 +39,29 @@ func (m *Members) Lead(ctx context.Context, _ uint64) {
 		if err := m.apply(ctx, m.plan(members, caughtUp)); err != nil && ctx.Err() == nil {
 			m.cfg.Logger.Warn("cannot change the members of the cluster yet", "err", err)
 		}
+		if err := m.apply(ctx, m.newSite(members)); err != nil && ctx.Err() == nil {
+			m.cfg.Logger.Warn("cannot record a frontend's site yet", "err", err)
+		}
 	}
+}
+
+// newSite records the site of a frontend that tells of another one than the metadata have. It is nil if none does.
+func (m *Members) newSite(members []raftfsm.Member) *change {
+	for _, r := range members {
+		seen, alive := m.Seen(r.ID)
+		site, due := meta.Site{Zone: seen.Site.GetZone(), Machine: seen.Site.GetMachine()}, false
+		m.cfg.Node.View(func(st *meta.State) {
+			f := st.Frontend(r.ID)
+			due = alive && f != nil && f.Site != site && st.FeatureLevel() >= meta.SiteLevel
+		})
+		if due {
+			return &change{"records the zone and machine of a frontend", r.ID, func(ctx context.Context, id string) error {
+				_, err := m.cfg.Node.Propose(ctx, &meta.SetSite{Frontend: id, Site: site})
+				return err
+			}}
+		}
+	}
+	return nil
 }
 
 // change is one of the members.

@@ -53,6 +53,8 @@ type Config struct {
 	Self meta.Frontend
 	// FlightPort is its port of Arrow Flight SQL, 0 if it has none.
 	FlightPort int
+	// Site has its keys zone and machine.
+	Site *fepb.Site
 	// Seeds are addresses (host:port) of frontends of the cluster; a name may have
 	// several addresses. This one's may be among them.
 	Seeds []string
@@ -187,7 +189,7 @@ func (m *Members) dropped(id string) (dropped bool) {
 func (m *Members) self() *fepb.StatusReply {
 	return &fepb.StatusReply{
 		ServerId: m.cfg.Node.ID(), RaftAddr: m.cfg.Self.RaftAddr, RpcAddr: m.cfg.Self.RPCAddr, Applied: m.cfg.Node.AppliedIndex(), StartedMs: m.begun.UnixMilli(),
-		FlightPort: int32(m.cfg.FlightPort),
+		FlightPort: int32(m.cfg.FlightPort), Site: m.cfg.Site,
 	}
 }
 

@@ -234,6 +234,7 @@ func (s *Server) Register(ctx context.Context, r *fepb.RegisterRequest) (*fepb.R
 	s.mu.Lock()
 	s.beats[res.ID] = Beat{At: time.Now(), BootEpoch: res.BootEpoch}
 	s.mu.Unlock()
+	s.recordSite(ctx, res.ID, res.BootEpoch, r.Site)
 	s.hint()
 	if len(r.Replicas) > 0 {
 		// Nobody writes to it before it hears the answer.
@@ -251,6 +252,22 @@ func (s *Server) Register(ctx context.Context, r *fepb.RegisterRequest) (*fepb.R
 		reply.ReportedDurable, reply.ClonedReplicas = st.StoredOn(res.ID)
 	})
 	return reply, nil
+}
+
+// recordSite brings a backend's site up to date, once the feature level allows. After a failure the next heartbeat tries again.
+func (s *Server) recordSite(ctx context.Context, id int64, bootEpoch uint64, told *fepb.Site) {
+	c := &meta.SetSite{BackendID: id, BootEpoch: bootEpoch, Site: meta.Site{Zone: told.GetZone(), Machine: told.GetMachine()}}
+	due := false
+	s.node.View(func(st *meta.State) {
+		be := st.Backend(id)
+		due = told != nil && be != nil && be.Site != c.Site && st.FeatureLevel() >= meta.SiteLevel
+	})
+	if !due {
+		return
+	}
+	if _, err := s.node.Propose(ctx, c); err != nil {
+		s.log.Warn("cannot record the zone and machine of a backend", "backend_id", id, "err", err)
+	}
 }
 
 // logLost names the groups whose acknowledged rows a backend has lost, at each of
@@ -338,6 +355,7 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 		}
 		s.log.Info("backend is back", "backend_id", be.ID)
 	}
+	s.recordSite(ctx, be.ID, be.BootEpoch, r.Site)
 	if len(r.Durable) > 0 || r.Counted > be.UsedEpoch {
 		report := &meta.ReportDurable{BackendID: be.ID, BootEpoch: be.BootEpoch, Versions: versions(r.Durable), Counted: r.Counted}
 		if _, err := s.node.Propose(ctx, report); err != nil {

@@ -70,7 +70,7 @@ func askOthers[T any](ctx context.Context, s *request, what string, ask func(clu
 func showBackends(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"BackendId", "Host", "HeartbeatPort", "BePort", "HttpPort", "BrpcPort", "ArrowFlightSqlPort", "LastStartTime", "LastHeartbeat",
 		"Alive", "SystemDecommissioned", "TabletNum", "DataUsedCapacity", "TrashUsedCapacity", "AvailCapacity", "TotalCapacity", "UsedPct", "MaxDiskUsedPct",
-		"RemoteUsedCapacity", "Tag", "ErrMsg", "Version", "Status", "HeartbeatFailureCounter", "NodeRole", "CpuCores", "Memory", "LiveSince", "RunningTasks"}}
+		"RemoteUsedCapacity", "Tag", "ErrMsg", "Version", "Status", "HeartbeatFailureCounter", "NodeRole", "CpuCores", "Memory", "LiveSince", "RunningTasks", "Zone", "Machine"}}
 	beats := s.Cluster.Beats()
 	s.Catalog.View(func(st *meta.State) {
 		stored := s.storedOn(st)
@@ -107,7 +107,7 @@ func showBackends(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 			}
 			r.Rows = append(r.Rows, []string{itoa(b.ID), b.Host, itoa(b.HeartbeatPort), itoa(b.RPCPort), itoa(b.HTTPPort), itoa(b.RPCPort), itoa(cmp.Or(told.FlightPort, -1)),
 				wallText(b.LastStartMs), beat, strconv.FormatBool(b.Alive), strconv.FormatBool(b.Decommissioned), itoa(has.tablets), used, trash, avail, total, percent, "", "",
-				backendTags(b), err, nodeVersion(b.Version), status + "}", "0", "mix", "", "", wallText(b.LastStartMs), "0"})
+				backendTags(b), err, nodeVersion(b.Version), status + "}", "0", "mix", "", "", wallText(b.LastStartMs), "0", b.Site.Zone, b.Site.Machine})
 		}
 	})
 	return r, nil
@@ -191,7 +191,7 @@ func nodeVersion(build string) string {
 
 func showFrontends(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"Name", "Host", "EditLogPort", "HttpPort", "QueryPort", "RpcPort", "ArrowFlightSqlPort", "Role", "IsMaster", "ClusterId", "Join",
-		"Alive", "ReplayedJournalId", "LastStartTime", "LastHeartbeat", "IsHelper", "ErrMsg", "Version", "CurrentConnected", "LiveSince"}}
+		"Alive", "ReplayedJournalId", "LastStartTime", "LastHeartbeat", "IsHelper", "ErrMsg", "Version", "CurrentConnected", "LiveSince", "Zone", "Machine"}}
 	leader := s.Catalog.Leader()
 	s.Catalog.View(func(st *meta.State) {
 		for _, f := range st.Frontends() {
@@ -219,7 +219,7 @@ func showFrontends(_ context.Context, s *request, _ *ddl.Show) (*Result, error) 
 			host, raftPort, _ := net.SplitHostPort(f.RaftAddr) // either address may be empty
 			_, rpcPort, _ := net.SplitHostPort(f.RPCAddr)
 			r.Rows = append(r.Rows, []string{f.ID, cmp.Or(f.Host, host), raftPort, itoa(f.HTTPPort), itoa(f.MySQL), rpcPort, itoa(cmp.Or(seen.FlightPort, -1)), role,
-				strconv.FormatBool(f.ID == leader), st.ClusterID(), strconv.FormatBool(!f.Expected()), strconv.FormatBool(alive), journal, start, beat, strconv.FormatBool(!f.Observer), problem, nodeVersion(f.Version), yesNo(f.ID == s.Cluster.ID), live})
+				strconv.FormatBool(f.ID == leader), st.ClusterID(), strconv.FormatBool(!f.Expected()), strconv.FormatBool(alive), journal, start, beat, strconv.FormatBool(!f.Observer), problem, nodeVersion(f.Version), yesNo(f.ID == s.Cluster.ID), live, f.Site.Zone, f.Site.Machine})
 		}
 	})
 	return r, nil

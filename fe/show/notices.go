@@ -18,6 +18,9 @@ import (
 func showNotices(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"DbName", "TableName", "Notice", "Cure"}}
 	_, notices := s.reportRetention(time.Now())
+	for _, risk := range s.Risks() {
+		notices = append(notices, risk.notices...)
+	}
 	for _, n := range notices {
 		r.Rows = append(r.Rows, []string{cmp.Or(n.On.DB, result.Null), cmp.Or(n.On.Table, result.Null), n.What, n.Cure})
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"dorisgo/meta"
+	"dorisgo/meta/placement"
 )
 
 // overwritten are the tablets that a staged partition is about to replace. They neither count nor
@@ -35,9 +36,9 @@ func (p *planner) weight(tablet *meta.Tablet) int {
 
 // balance plans moves from the backends with most replicas to those with
 // fewest. A move adds a replica; the one too many is dropped once it is complete.
-func (p *planner) balance(tables []*meta.Table) {
+func (p *planner) balance(tables []*meta.Table, backends []*meta.Backend) {
 	for p.moving < p.in.Limits.MaxBalancing {
-		high, low := p.extremes()
+		high, low := p.extremes(backends)
 		// Less than a tenth apart is as good as even: moves cost more than they bring.
 		if high == nil || p.count[high.ID]-p.count[low.ID] < max(2, p.count[high.ID]/10) {
 			return
@@ -51,9 +52,9 @@ func (p *planner) balance(tables []*meta.Table) {
 
 // extremes are the usable backends with most and with fewest replicas, nil if
 // there are not two.
-func (p *planner) extremes() (high, low *meta.Backend) {
+func (p *planner) extremes(backends []*meta.Backend) (high, low *meta.Backend) {
 	n := 0
-	for _, b := range p.s.Backends() {
+	for _, b := range backends {
 		if !b.Alive || b.Decommissioned {
 			continue
 		}
@@ -93,17 +94,21 @@ func (p *planner) movable(t *meta.Table, tablet *meta.Tablet, from int64, to *me
 	if w := p.weight(tablet); w == 0 || w >= p.count[from]-p.count[to.ID] {
 		return false
 	}
-	has := false
 	if len(tablet.Replicas) != int(t.Props.ReplicationNum) ||
 		slices.ContainsFunc(p.out.Adds, func(a Add) bool { return a.Tablet == tablet.ID }) {
 		return false
 	}
+	at := slices.IndexFunc(tablet.Replicas, func(r meta.Replica) bool { return r.BackendID == from })
+	if at < 0 {
+		return false
+	}
+	var set []placement.Node
 	for _, r := range tablet.Replicas {
 		b := p.s.Backend(r.BackendID)
-		if r.BackendID == to.ID || b == nil || b.ID != from && b.Host == to.Host && b.Host != p.s.Backend(from).Host {
+		if r.BackendID == to.ID || b == nil {
 			return false
 		}
-		has = has || r.BackendID == from
+		set = append(set, placement.NodeOf(b))
 	}
-	return has
+	return moveCost(set, at, to) <= 0
 }

@@ -1,6 +1,12 @@
 package tabletsched
 
-import "dorisgo/meta"
+import (
+	"cmp"
+	"slices"
+
+	"dorisgo/meta"
+	"dorisgo/meta/placement"
+)
 
 // colocation ties together the tablets of colocated tables. In each bucket the tablet of
 // the group's oldest table is the guide, which is repaired and balanced like any other
@@ -51,14 +57,15 @@ func (p *planner) home(tablet *meta.Tablet) (backends []int64) {
 	return backends
 }
 
-// besideGuide is a backend of the tablet's guide that can take a replica of it, or 0.
+// besideGuide is the least crowded backend of the tablet's guide that can take a replica of it, or 0.
 func (p *planner) besideGuide(tablet *meta.Tablet, replicas []replicaView) int64 {
-	for _, id := range p.home(tablet) {
-		if p.takes(p.s.Backend(id), replicas) {
-			return id
-		}
+	home := slices.DeleteFunc(p.home(tablet), func(id int64) bool { return !p.takes(p.s.Backend(id), replicas) })
+	if len(home) == 0 {
+		return 0
 	}
-	return 0
+	set := staying(replicas)
+	crowding := func(id int64) placement.Crowding { return placement.NodeOf(p.s.Backend(id)).Beside(set...) }
+	return slices.MinFunc(home, func(a, b int64) int { return cmp.Compare(crowding(a), crowding(b)) })
 }
 
 // follow moves a healthy tablet one replica closer to its guide. It waits while the guide

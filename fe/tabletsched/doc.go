@@ -1,8 +1,8 @@
 // Package tabletsched keeps every tablet healthy and well placed, on the
 // leader: it has replicas cloned that lack versions, adds replicas where too few
 // are left, drops those that are too many, empties backends that are
-// decommissioned, moves replicas to backends that have few, and keeps equal
-// buckets of colocated tables together.
+// decommissioned, spreads replicas over zones and machines, moves them to backends
+// that have few, and keeps equal buckets of colocated tables together.
 //
 // It decides nothing about data. A replica is added and dropped by a command
 // that the log may refuse, and a clone counts only as far as the BE

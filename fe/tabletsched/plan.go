@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"dorisgo/meta"
+	"dorisgo/meta/placement"
 	"dorisgo/meta/txn"
 )
 
@@ -14,13 +15,15 @@ type Limits struct {
 	// RepairDelayMs is how long a backend may be away before its replicas are
 	// rebuilt elsewhere; Doris calls it tablet_repair_delay_factor_second.
 	RepairDelayMs int64
+	// ZoneDelayMs is the same for the backends of a zone that is away as a whole.
+	ZoneDelayMs int64
 	// HoleDelayMs is how long a replica may lack a version that was seen to be
 	// missing: a write that is late closes the hole by itself.
 	HoleDelayMs int64
 	// SlotsPerBackend bounds the clones to one backend, and those from one
 	// (schedule_slot_num_per_hdd_path).
 	SlotsPerBackend int
-	// MaxBalancing bounds the tablets that are moved for balance at a time
+	// MaxBalancing bounds the tablets that are moved for balance or spread at a time
 	// (max_balancing_tablets).
 	MaxBalancing int
 	// HighWatermark is the share of a backend's disks, in percent, above which it
@@ -34,7 +37,7 @@ type Limits struct {
 // DefaultLimits are Doris' defaults, but for the delays, which suit clusters
 // whose backends answer within a second.
 func DefaultLimits() Limits {
-	return Limits{RepairDelayMs: 60_000, HoleDelayMs: 2_000, SlotsPerBackend: 4, MaxBalancing: 16, HighWatermark: 85}
+	return Limits{RepairDelayMs: 60_000, ZoneDelayMs: 1_800_000, HoleDelayMs: 2_000, SlotsPerBackend: 4, MaxBalancing: 16, HighWatermark: 85}
 }
 
 // Usage is what is known of a backend's disks, in bytes; zero if nothing is.
@@ -71,6 +74,8 @@ type Input struct {
 	// without anything, by NowMs. Make brings them up to date.
 	HoleSeen            map[int64]Hole
 	DownSeen, EmptySeen map[int64]int64
+	// OutageSeen is when a zone was last seen without a live backend. Make brings it up to date too.
+	OutageSeen map[string]int64
 }
 
 // Hole is the first version that a replica lacks, and when that was first seen.
@@ -126,6 +131,8 @@ type planner struct {
 	count map[int64]int
 	colocation
 	overwritten map[int64]bool
+	// sited says that some backend names its zone or machine.
+	sited bool
 	// to and from count the clones of each backend; to includes those that are about to start.
 	to, from map[int64]int
 	// alone has the tablets in which a replica is repairing itself.
@@ -148,6 +155,7 @@ func Make(s *meta.State, in *Input) Plan { return makePlan(s, in).out }
 func makePlan(s *meta.State, in *Input) *planner {
 	p := &planner{s: s, in: in, count: map[int64]int{}, to: map[int64]int{}, from: map[int64]int{}, seen: map[int64]Hole{}, down: map[int64]int64{}, bare: map[int64]int64{}}
 	p.alone, p.writers = map[int64]bool{}, map[int64]bool{}
+	p.sited, in.OutageSeen = s.HasSites(), outages(s, in)
 	maps.Copy(p.writers, in.Writers)
 	for _, t := range s.UndecidedTxns() {
 		p.writers[t.TableID] = true
@@ -186,6 +194,7 @@ func makePlan(s *meta.State, in *Input) *planner {
 	for _, t := range tables {
 		addTasks(t, true)
 	}
+	inUse := tasks
 	for _, r := range s.RecycledTables() {
 		if !r.Erased {
 			addTasks(r.Table, s.TendsRecycled())
@@ -195,8 +204,13 @@ func makePlan(s *meta.State, in *Input) *planner {
 		p.tablet(t)
 	}
 	p.startClones()
+	if p.sited && !in.Limits.DisableRepair && !in.Limits.DisableBalance {
+		p.spread(inUse)
+	}
 	if p.out.Unhealthy == 0 && len(p.out.Adds) == 0 && len(p.out.Drops) == 0 && !in.Limits.DisableBalance && s.MovesAwaitLoads() {
-		p.balance(tables)
+		for _, backends := range p.peers() {
+			p.balance(tables, backends)
+		}
 	}
 	p.empty()
 	in.HoleSeen, in.DownSeen, in.EmptySeen = p.seen, p.down, p.bare
@@ -233,16 +247,17 @@ func (p *planner) view(part *meta.Partition, tablet *meta.Tablet) []replicaView 
 		x.complete = !r.Cloning && p.s.GapFree(part.ID, tablet.ID, r.BackendID) >= v.Committed
 		out[i] = x
 	}
+	p.awaitZones(out)
 	return out
 }
 
 // tablet plans for one tablet.
 func (p *planner) tablet(t *task) {
 	tablet, replicas, want, good, complete := t.tablet, t.replicas, t.want(), t.good, t.complete
-	staying, cloning := 0, 0
+	stay, cloning := 0, 0
 	for _, r := range replicas {
 		if !r.gone {
-			staying++
+			stay++
 		}
 		if r.Cloning {
 			cloning++
@@ -261,8 +276,14 @@ func (p *planner) tablet(t *task) {
 		return
 	}
 	switch {
-	case staying < want && cloning == 0 && p.add(tablet, replicas):
+	case stay < want && cloning == 0 && p.add(tablet, replicas):
 	case (good >= want || complete > want) && len(replicas) > want && cloning == 0: // a clone is there to take another's place
+		// A good replica in a crowded place stays until the others are complete.
+		if r := p.surplus(tablet, replicas); good > want || r.gone || !r.alive || !r.complete {
+			p.drop(tablet, r)
+		}
+	case p.sited && len(replicas) > want && cloning == 0 && good > want/2 && good == len(replicas)/2 && !hasMajority(replicas):
+		// A zone has failed with both ends of a move. Without one of them, the good replicas are a majority again.
 		p.drop(tablet, p.surplus(tablet, replicas))
 	case len(replicas) > want:
 		if !p.dropUseless(tablet, replicas) && cloning > 0 {
@@ -285,13 +306,15 @@ func (p *planner) add(tablet *meta.Tablet, replicas []replicaView) bool {
 	return b != 0
 }
 
-// addOn plans a replica on a backend, if there is one and it has a free slot.
-func (p *planner) addOn(tablet *meta.Tablet, b int64) {
-	if b != 0 && p.to[b] < p.in.Limits.SlotsPerBackend {
-		p.out.Adds = append(p.out.Adds, Add{tablet.ID, b})
-		p.count[b] += p.weight(tablet)
-		p.to[b]++
+// addOn plans a replica on a backend, if there is one and it has a free slot. It reports whether it did.
+func (p *planner) addOn(tablet *meta.Tablet, b int64) bool {
+	if b == 0 || p.to[b] >= p.in.Limits.SlotsPerBackend {
+		return false
 	}
+	p.out.Adds = append(p.out.Adds, Add{tablet.ID, b})
+	p.count[b] += p.weight(tablet)
+	p.to[b]++
+	return true
 }
 
 // takes reports whether a backend can take one more replica of a tablet.
@@ -300,19 +323,19 @@ func (p *planner) takes(b *meta.Backend, replicas []replicaView) bool {
 		!slices.ContainsFunc(replicas, func(r replicaView) bool { return r.BackendID == b.ID })
 }
 
-// target is the backend with fewest replicas that could have one of the tablet,
-// one on a host of its own if there is any; 0 if none can.
+// target is the backend that could have a replica of the tablet with the least crowding,
+// and among those the one with fewest replicas; 0 if none can.
 func (p *planner) target(replicas []replicaView) int64 {
 	var best *meta.Backend
-	bestShares := false
+	var least placement.Crowding
+	set := staying(replicas)
 	for _, b := range p.s.Backends() {
 		if !p.takes(b, replicas) {
 			continue
 		}
-		shares := slices.ContainsFunc(replicas, func(r replicaView) bool { return !r.gone && r.backend.Host == b.Host })
-		better := best == nil || bestShares && !shares || shares == bestShares && p.count[b.ID] < p.count[best.ID]
-		if better {
-			best, bestShares = b, shares
+		crowding := placement.NodeOf(b).Beside(set...)
+		if best == nil || crowding < least || crowding == least && p.count[b.ID] < p.count[best.ID] {
+			best, least = b, crowding
 		}
 	}
 	if best == nil {
@@ -329,12 +352,13 @@ func (p *planner) drop(tablet *meta.Tablet, r *replicaView) {
 }
 
 // surplus is the replica that a tablet can best do without, and no clone: that of a backend that
-// is gone first, then one that is not complete, then one away from its guide, then that of the
+// is gone or dead first, then a misplaced one, then one that is not complete, then one away from its guide, then that of the
 // backend with most replicas.
 func (p *planner) surplus(tablet *meta.Tablet, replicas []replicaView) *replicaView {
 	order, home := slices.Clone(replicas), p.home(tablet)
+	misplaced := p.misplacedFirst(home, replicas)
 	slices.SortStableFunc(order, func(a, b replicaView) int {
-		return cmp.Or(bools(a.Cloning, b.Cloning), bools(b.gone, a.gone), bools(a.alive, b.alive), bools(a.complete, b.complete),
+		return cmp.Or(bools(a.Cloning, b.Cloning), bools(b.gone, a.gone), bools(a.alive, b.alive), misplaced(a, b), bools(a.complete, b.complete),
 			bools(slices.Contains(home, a.BackendID), slices.Contains(home, b.BackendID)),
 			cmp.Compare(p.count[b.BackendID], p.count[a.BackendID]), cmp.Compare(b.ID, a.ID))
 	})

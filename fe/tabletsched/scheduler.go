@@ -52,10 +52,11 @@ type Scheduler struct {
 	mu    sync.Mutex
 	busy  map[int64]Clone
 	fails map[int64]failure
-	// holes, down and bare are Input.HoleSeen, DownSeen and EmptySeen of the
+	// holes, down, bare and outages are Input.HoleSeen, DownSeen, EmptySeen and OutageSeen of the
 	// present term.
 	holes      map[int64]Hole
 	down, bare map[int64]int64
+	outages    map[string]int64
 	// writers have when tables last began a load, and asked when ADMIN REPAIR TABLE named partitions.
 	writers, asked map[int64]time.Time
 	stats          Stats
@@ -221,7 +222,7 @@ func (s *Scheduler) Lead(ctx context.Context, term uint64) {
 		clear(s.asked) // the next leader may be told otherwise
 	})
 	s.mu.Lock()
-	s.holes, s.down, s.bare, s.calm = nil, nil, nil, nil
+	s.holes, s.down, s.bare, s.outages, s.calm = nil, nil, nil, nil, nil
 	s.mu.Unlock()
 	ticker := time.NewTicker(s.cfg.Every)
 	defer ticker.Stop()
@@ -242,7 +243,7 @@ func (s *Scheduler) schedule(ctx context.Context, term uint64, wg *sync.WaitGrou
 	now := time.Now()
 	s.mu.Lock()
 	in.Busy, in.NowMs = maps.Clone(s.busy), now.Sub(s.start).Milliseconds()
-	in.HoleSeen, in.DownSeen, in.EmptySeen = s.holes, s.down, s.bare
+	in.HoleSeen, in.DownSeen, in.EmptySeen, in.OutageSeen = s.holes, s.down, s.bare, s.outages
 	in.Writers, in.Asked, in.Served = recent(s.writers, writersLast), recent(s.asked, askedLasts), s.served
 	fails := maps.Clone(s.fails)
 	s.mu.Unlock()
@@ -257,7 +258,7 @@ func (s *Scheduler) schedule(ctx context.Context, term uint64, wg *sync.WaitGrou
 		plan = s.plan(st, in)
 	})
 	s.mu.Lock()
-	s.holes, s.down, s.bare = in.HoleSeen, in.DownSeen, in.EmptySeen
+	s.holes, s.down, s.bare, s.outages = in.HoleSeen, in.DownSeen, in.EmptySeen, in.OutageSeen
 	s.served = in.Served
 	if plan.Unhealthy == 0 {
 		clear(s.writers) // only loads that come during an outage suffer from it

@@ -9,8 +9,9 @@ import (
 
 // Node is a backend that may take replicas, and what it has already.
 type Node struct {
-	ID   int64
-	Host string
+	ID int64
+	// Site always names a machine.
+	meta.Site
 	// Replicas is how many replicas it has of all tablets, Primaries of how
 	// many of them it is the first.
 	Replicas, Primaries int
@@ -30,7 +31,7 @@ type Census struct {
 func (c *Census) Nodes(st *meta.State) (out []Node) {
 	for _, b := range st.Backends() {
 		if b.Alive && !b.Decommissioned {
-			out = append(out, Node{ID: b.ID, Host: b.Host})
+			out = append(out, NodeOf(b))
 		}
 	}
 	c.mu.Lock()

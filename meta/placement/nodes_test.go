@@ -37,7 +37,7 @@ func TestNodes(t *testing.T) {
 	}})
 	apply(&meta.DecommissionBackend{ID: ids[2]})
 	apply(&meta.SetBackendAlive{ID: ids[3], BootEpoch: st.Backend(ids[3]).BootEpoch})
-	want := []Node{{ids[0], "a", 2, 1}, {ids[1], "b", 2, 1}}
+	want := []Node{{ids[0], meta.Site{Machine: "a"}, 2, 1}, {ids[1], meta.Site{Machine: "b"}, 2, 1}}
 	if got := Nodes(st); !slices.Equal(got, want) {
 		t.Errorf("nodes %v, want %v", got, want)
 	}

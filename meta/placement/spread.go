@@ -23,7 +23,7 @@ func Choose(nodes []Node, guide *meta.Partition, buckets, n int) (places [][]int
 // different ones, the primary first. It returns nil if there are fewer nodes
 // than n.
 //
-// A tablet's replicas are on as many hosts as possible. Among the backends that
+// A tablet's replicas are in as many zones as possible, and then on as many machines. Among the backends that
 // this leaves, those with fewest replicas are taken first, and the one of them
 // that is primary of fewest tablets is the primary. nodes is left as it is.
 func Spread(nodes []Node, buckets, n int) [][]int64 {
@@ -77,7 +77,7 @@ func Beside(nodes []Node, other *meta.Partition, n int) [][]int64 {
 }
 
 // pick is the node that suits a tablet best whose replicas are in set, nil if
-// there is none: on the host with fewest of them, then with fewest replicas,
+// there is none: the least crowded, then that with fewest replicas,
 // then the smallest id.
 func pick(nodes []Node, set []*Node) *Node {
 	var best *Node
@@ -88,9 +88,7 @@ func pick(nodes []Node, set []*Node) *Node {
 		taken := false
 		for _, s := range set {
 			taken = taken || s.ID == n.ID
-			if s.Host == n.Host {
-				rank[0]++
-			}
+			rank[0] += int64(n.Beside(*s))
 		}
 		if !taken && (best == nil || slices.Compare(rank[:], bestRank[:]) < 0) {
 			best, bestRank = n, rank

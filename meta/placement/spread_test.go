@@ -8,10 +8,12 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"dorisgo/meta"
 )
 
 func TestSpread(t *testing.T) {
-	three := []Node{{ID: 1, Host: "a"}, {ID: 2, Host: "b"}, {ID: 3, Host: "c"}}
+	three := []Node{{ID: 1, Site: meta.Site{Machine: "a"}}, {ID: 2, Site: meta.Site{Machine: "b"}}, {ID: 3, Site: meta.Site{Machine: "c"}}}
 	tests := []struct {
 		name       string
 		nodes      []Node
@@ -21,9 +23,9 @@ func TestSpread(t *testing.T) {
 		{"one replica", three, 4, 1, "[[1] [2] [3] [1]]"},
 		{"primaries rotate", three, 4, 3, "[[1 2 3] [2 3 1] [3 1 2] [1 2 3]]"},
 		{"two of three", three, 3, 2, "[[1 2] [3 1] [2 3]]"},
-		{"few replicas first", []Node{{ID: 1, Host: "a", Replicas: 9, Primaries: 9}, {ID: 2, Host: "b", Replicas: 7}, {ID: 3, Host: "c", Replicas: 8}}, 2, 1, "[[2] [2]]"},
-		{"hosts before load", []Node{{ID: 1, Host: "a"}, {ID: 2, Host: "a"}, {ID: 3, Host: "b", Replicas: 100}}, 2, 2, "[[1 3] [2 3]]"},
-		{"one host", []Node{{ID: 1, Host: "a"}, {ID: 2, Host: "a"}, {ID: 3, Host: "a"}}, 1, 3, "[[1 2 3]]"},
+		{"few replicas first", []Node{{ID: 1, Site: meta.Site{Machine: "a"}, Replicas: 9, Primaries: 9}, {ID: 2, Site: meta.Site{Machine: "b"}, Replicas: 7}, {ID: 3, Site: meta.Site{Machine: "c"}, Replicas: 8}}, 2, 1, "[[2] [2]]"},
+		{"hosts before load", []Node{{ID: 1, Site: meta.Site{Machine: "a"}}, {ID: 2, Site: meta.Site{Machine: "a"}}, {ID: 3, Site: meta.Site{Machine: "b"}, Replicas: 100}}, 2, 2, "[[1 3] [2 3]]"},
+		{"one host", []Node{{ID: 1, Site: meta.Site{Machine: "a"}}, {ID: 2, Site: meta.Site{Machine: "a"}}, {ID: 3, Site: meta.Site{Machine: "a"}}}, 1, 3, "[[1 2 3]]"},
 		{"too few", three, 1, 4, "[]"},
 	}
 	for _, tt := range tests {
@@ -44,13 +46,13 @@ func TestSpreadHolds(t *testing.T) {
 		hosts := map[string]int{}
 		even := rapid.Bool().Draw(t, "even")
 		for i := range rapid.IntRange(1, 9).Draw(t, "nodes") {
-			n := Node{ID: int64(10 + i), Host: fmt.Sprint("h", i)}
+			n := Node{ID: int64(10 + i), Site: meta.Site{Machine: fmt.Sprint("h", i)}}
 			if !even {
-				n.Host = fmt.Sprint("h", rapid.IntRange(0, 4).Draw(t, "host"))
+				n.Machine = fmt.Sprint("h", rapid.IntRange(0, 4).Draw(t, "host"))
 				n.Replicas = rapid.IntRange(0, 20).Draw(t, "replicas")
 				n.Primaries = rapid.IntRange(0, n.Replicas).Draw(t, "primaries")
 			}
-			hosts[n.Host]++
+			hosts[n.Machine]++
 			nodes = append(nodes, n)
 		}
 		n := rapid.IntRange(1, len(nodes)).Draw(t, "n")
@@ -88,7 +90,7 @@ func checkTablet(t *rapid.T, nodes []Node, tablet []int64, n, hosts int) {
 		if i < 0 {
 			t.Fatalf("%v names backend %d, which may take nothing", tablet, id)
 		}
-		ids[id], on[nodes[i].Host] = true, true
+		ids[id], on[nodes[i].Machine] = true, true
 	}
 	if len(ids) != n {
 		t.Fatalf("%v are not %d different backends", tablet, n)

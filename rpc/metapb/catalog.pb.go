@@ -2867,6 +2867,7 @@ type Backend struct {
 	Tags           []*Tag                 `protobuf:"bytes,16,rep,name=tags,proto3" json:"tags,omitempty"`
 	// The newest feature level that its build knows; 0 is 1.
 	FeatureLevel  uint32 `protobuf:"varint,17,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
+	Site          *Site  `protobuf:"bytes,18,opt,name=site,proto3" json:"site,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3020,6 +3021,66 @@ func (x *Backend) GetFeatureLevel() uint32 {
 	return 0
 }
 
+func (x *Backend) GetSite() *Site {
+	if x != nil {
+		return x.Site
+	}
+	return nil
+}
+
+// Site is where a node runs. From feature level 5 on.
+type Site struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Zone          string                 `protobuf:"bytes,1,opt,name=zone,proto3" json:"zone,omitempty"`
+	Machine       string                 `protobuf:"bytes,2,opt,name=machine,proto3" json:"machine,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Site) Reset() {
+	*x = Site{}
+	mi := &file_metapb_catalog_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Site) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Site) ProtoMessage() {}
+
+func (x *Site) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_catalog_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Site.ProtoReflect.Descriptor instead.
+func (*Site) Descriptor() ([]byte, []int) {
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *Site) GetZone() string {
+	if x != nil {
+		return x.Zone
+	}
+	return ""
+}
+
+func (x *Site) GetMachine() string {
+	if x != nil {
+		return x.Machine
+	}
+	return ""
+}
+
 type Tag struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
@@ -3030,7 +3091,7 @@ type Tag struct {
 
 func (x *Tag) Reset() {
 	*x = Tag{}
-	mi := &file_metapb_catalog_proto_msgTypes[31]
+	mi := &file_metapb_catalog_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3042,7 +3103,7 @@ func (x *Tag) String() string {
 func (*Tag) ProtoMessage() {}
 
 func (x *Tag) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[31]
+	mi := &file_metapb_catalog_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3055,7 +3116,7 @@ func (x *Tag) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tag.ProtoReflect.Descriptor instead.
 func (*Tag) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{31}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Tag) GetKey() string {
@@ -3091,13 +3152,14 @@ type Frontend struct {
 	Dropped bool `protobuf:"varint,13,opt,name=dropped,proto3" json:"dropped,omitempty"`
 	// The newest feature level that its build knows; 0 is 1.
 	FeatureLevel  uint32 `protobuf:"varint,10,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
+	Site          *Site  `protobuf:"bytes,14,opt,name=site,proto3" json:"site,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Frontend) Reset() {
 	*x = Frontend{}
-	mi := &file_metapb_catalog_proto_msgTypes[32]
+	mi := &file_metapb_catalog_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3109,7 +3171,7 @@ func (x *Frontend) String() string {
 func (*Frontend) ProtoMessage() {}
 
 func (x *Frontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[32]
+	mi := &file_metapb_catalog_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3122,7 +3184,7 @@ func (x *Frontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frontend.ProtoReflect.Descriptor instead.
 func (*Frontend) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{32}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Frontend) GetId() string {
@@ -3209,6 +3271,13 @@ func (x *Frontend) GetFeatureLevel() uint32 {
 	return 0
 }
 
+func (x *Frontend) GetSite() *Site {
+	if x != nil {
+		return x.Site
+	}
+	return nil
+}
+
 type User struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Name       string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -3227,7 +3296,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_metapb_catalog_proto_msgTypes[33]
+	mi := &file_metapb_catalog_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3239,7 +3308,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[33]
+	mi := &file_metapb_catalog_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3252,7 +3321,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{33}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *User) GetName() string {
@@ -3314,7 +3383,7 @@ type Role struct {
 
 func (x *Role) Reset() {
 	*x = Role{}
-	mi := &file_metapb_catalog_proto_msgTypes[34]
+	mi := &file_metapb_catalog_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3326,7 +3395,7 @@ func (x *Role) String() string {
 func (*Role) ProtoMessage() {}
 
 func (x *Role) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[34]
+	mi := &file_metapb_catalog_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3339,7 +3408,7 @@ func (x *Role) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Role.ProtoReflect.Descriptor instead.
 func (*Role) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{34}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Role) GetName() string {
@@ -3368,7 +3437,7 @@ type Grant struct {
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_metapb_catalog_proto_msgTypes[35]
+	mi := &file_metapb_catalog_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3380,7 +3449,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[35]
+	mi := &file_metapb_catalog_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3393,7 +3462,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{35}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Grant) GetDb() string {
@@ -3706,7 +3775,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x10\n" +
 	"\x03wal\x18\x03 \x01(\bR\x03wal\x12\x1d\n" +
 	"\n" +
-	"boot_epoch\x18\x04 \x01(\x04R\tbootEpoch\"\x97\x04\n" +
+	"boot_epoch\x18\x04 \x01(\x04R\tbootEpoch\"\xc1\x04\n" +
 	"\aBackend\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12\x12\n" +
@@ -3727,10 +3796,14 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"used_epoch\x18\x0e \x01(\x04R\tusedEpoch\x12$\n" +
 	"\x0edown_since_fsm\x18\x0f \x01(\x03R\fdownSinceFsm\x12'\n" +
 	"\x04tags\x18\x10 \x03(\v2\x13.dorisgo.metapb.TagR\x04tags\x12#\n" +
-	"\rfeature_level\x18\x11 \x01(\rR\ffeatureLevel\"-\n" +
+	"\rfeature_level\x18\x11 \x01(\rR\ffeatureLevel\x12(\n" +
+	"\x04site\x18\x12 \x01(\v2\x14.dorisgo.metapb.SiteR\x04site\"4\n" +
+	"\x04Site\x12\x12\n" +
+	"\x04zone\x18\x01 \x01(\tR\x04zone\x12\x18\n" +
+	"\amachine\x18\x02 \x01(\tR\amachine\"-\n" +
 	"\x03Tag\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value\"\xc5\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"\xef\x02\n" +
 	"\bFrontend\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04host\x18\x02 \x01(\tR\x04host\x12\x1b\n" +
@@ -3745,7 +3818,8 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\bobserver\x18\f \x01(\bR\bobserver\x12\x18\n" +
 	"\adropped\x18\r \x01(\bR\adropped\x12#\n" +
 	"\rfeature_level\x18\n" +
-	" \x01(\rR\ffeatureLevel\"\xe1\x01\n" +
+	" \x01(\rR\ffeatureLevel\x12(\n" +
+	"\x04site\x18\x0e \x01(\v2\x14.dorisgo.metapb.SiteR\x04site\"\xe1\x01\n" +
 	"\x04User\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1f\n" +
 	"\vnative_hash\x18\x02 \x01(\fR\n" +
@@ -3777,7 +3851,7 @@ func file_metapb_catalog_proto_rawDescGZIP() []byte {
 	return file_metapb_catalog_proto_rawDescData
 }
 
-var file_metapb_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
+var file_metapb_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_metapb_catalog_proto_goTypes = []any{
 	(*Database)(nil),         // 0: dorisgo.metapb.Database
 	(*Type)(nil),             // 1: dorisgo.metapb.Type
@@ -3810,11 +3884,12 @@ var file_metapb_catalog_proto_goTypes = []any{
 	(*RecycledTable)(nil),    // 28: dorisgo.metapb.RecycledTable
 	(*BackendDir)(nil),       // 29: dorisgo.metapb.BackendDir
 	(*Backend)(nil),          // 30: dorisgo.metapb.Backend
-	(*Tag)(nil),              // 31: dorisgo.metapb.Tag
-	(*Frontend)(nil),         // 32: dorisgo.metapb.Frontend
-	(*User)(nil),             // 33: dorisgo.metapb.User
-	(*Role)(nil),             // 34: dorisgo.metapb.Role
-	(*Grant)(nil),            // 35: dorisgo.metapb.Grant
+	(*Site)(nil),             // 31: dorisgo.metapb.Site
+	(*Tag)(nil),              // 32: dorisgo.metapb.Tag
+	(*Frontend)(nil),         // 33: dorisgo.metapb.Frontend
+	(*User)(nil),             // 34: dorisgo.metapb.User
+	(*Role)(nil),             // 35: dorisgo.metapb.Role
+	(*Grant)(nil),            // 36: dorisgo.metapb.Grant
 }
 var file_metapb_catalog_proto_depIdxs = []int32{
 	1,  // 0: dorisgo.metapb.Column.type:type_name -> dorisgo.metapb.Type
@@ -3857,14 +3932,16 @@ var file_metapb_catalog_proto_depIdxs = []int32{
 	19, // 37: dorisgo.metapb.RecycledDatabase.views:type_name -> dorisgo.metapb.Table
 	19, // 38: dorisgo.metapb.RecycledTable.table:type_name -> dorisgo.metapb.Table
 	29, // 39: dorisgo.metapb.Backend.dirs:type_name -> dorisgo.metapb.BackendDir
-	31, // 40: dorisgo.metapb.Backend.tags:type_name -> dorisgo.metapb.Tag
-	35, // 41: dorisgo.metapb.User.grants_on:type_name -> dorisgo.metapb.Grant
-	35, // 42: dorisgo.metapb.Role.grants:type_name -> dorisgo.metapb.Grant
-	43, // [43:43] is the sub-list for method output_type
-	43, // [43:43] is the sub-list for method input_type
-	43, // [43:43] is the sub-list for extension type_name
-	43, // [43:43] is the sub-list for extension extendee
-	0,  // [0:43] is the sub-list for field type_name
+	32, // 40: dorisgo.metapb.Backend.tags:type_name -> dorisgo.metapb.Tag
+	31, // 41: dorisgo.metapb.Backend.site:type_name -> dorisgo.metapb.Site
+	31, // 42: dorisgo.metapb.Frontend.site:type_name -> dorisgo.metapb.Site
+	36, // 43: dorisgo.metapb.User.grants_on:type_name -> dorisgo.metapb.Grant
+	36, // 44: dorisgo.metapb.Role.grants:type_name -> dorisgo.metapb.Grant
+	45, // [45:45] is the sub-list for method output_type
+	45, // [45:45] is the sub-list for method input_type
+	45, // [45:45] is the sub-list for extension type_name
+	45, // [45:45] is the sub-list for extension extendee
+	0,  // [0:45] is the sub-list for field type_name
 }
 
 func init() { file_metapb_catalog_proto_init() }
@@ -3879,7 +3956,7 @@ func file_metapb_catalog_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_catalog_proto_rawDesc), len(file_metapb_catalog_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   36,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

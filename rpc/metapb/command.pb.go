@@ -113,6 +113,7 @@ type Command struct {
 	//	*Command_PutRoutineLoad
 	//	*Command_SetRoutineState
 	//	*Command_ClaimNames
+	//	*Command_SetSite
 	//	*Command_SetLocks
 	//	*Command_ExpireLocks
 	//	*Command_SetQuota
@@ -878,6 +879,15 @@ func (x *Command) GetClaimNames() *ClaimNames {
 	return nil
 }
 
+func (x *Command) GetSetSite() *SetSite {
+	if x != nil {
+		if x, ok := x.Body.(*Command_SetSite); ok {
+			return x.SetSite
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetSetLocks() *SetLocks {
 	if x != nil {
 		if x, ok := x.Body.(*Command_SetLocks); ok {
@@ -1222,6 +1232,10 @@ type Command_ClaimNames struct {
 	ClaimNames *ClaimNames `protobuf:"bytes,200,opt,name=claim_names,json=claimNames,proto3,oneof"`
 }
 
+type Command_SetSite struct {
+	SetSite *SetSite `protobuf:"bytes,205,opt,name=set_site,json=setSite,proto3,oneof"`
+}
+
 type Command_SetLocks struct {
 	SetLocks *SetLocks `protobuf:"bytes,210,opt,name=set_locks,json=setLocks,proto3,oneof"`
 }
@@ -1389,6 +1403,8 @@ func (*Command_PutRoutineLoad) isCommand_Body() {}
 func (*Command_SetRoutineState) isCommand_Body() {}
 
 func (*Command_ClaimNames) isCommand_Body() {}
+
+func (*Command_SetSite) isCommand_Body() {}
 
 func (*Command_SetLocks) isCommand_Body() {}
 
@@ -4699,6 +4715,75 @@ func (x *SetBackendAlive) GetErrMsg() string {
 	return ""
 }
 
+type SetSite struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The server id of a frontend, or else a backend and its boot epoch.
+	Frontend      string `protobuf:"bytes,1,opt,name=frontend,proto3" json:"frontend,omitempty"`
+	BackendId     int64  `protobuf:"varint,2,opt,name=backend_id,json=backendId,proto3" json:"backend_id,omitempty"`
+	BootEpoch     uint64 `protobuf:"varint,3,opt,name=boot_epoch,json=bootEpoch,proto3" json:"boot_epoch,omitempty"`
+	Site          *Site  `protobuf:"bytes,4,opt,name=site,proto3" json:"site,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetSite) Reset() {
+	*x = SetSite{}
+	mi := &file_metapb_command_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetSite) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetSite) ProtoMessage() {}
+
+func (x *SetSite) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetSite.ProtoReflect.Descriptor instead.
+func (*SetSite) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *SetSite) GetFrontend() string {
+	if x != nil {
+		return x.Frontend
+	}
+	return ""
+}
+
+func (x *SetSite) GetBackendId() int64 {
+	if x != nil {
+		return x.BackendId
+	}
+	return 0
+}
+
+func (x *SetSite) GetBootEpoch() uint64 {
+	if x != nil {
+		return x.BootEpoch
+	}
+	return 0
+}
+
+func (x *SetSite) GetSite() *Site {
+	if x != nil {
+		return x.Site
+	}
+	return nil
+}
+
 type DecommissionBackend struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            int64                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -4709,7 +4794,7 @@ type DecommissionBackend struct {
 
 func (x *DecommissionBackend) Reset() {
 	*x = DecommissionBackend{}
-	mi := &file_metapb_command_proto_msgTypes[52]
+	mi := &file_metapb_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4721,7 +4806,7 @@ func (x *DecommissionBackend) String() string {
 func (*DecommissionBackend) ProtoMessage() {}
 
 func (x *DecommissionBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[52]
+	mi := &file_metapb_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4734,7 +4819,7 @@ func (x *DecommissionBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionBackend.ProtoReflect.Descriptor instead.
 func (*DecommissionBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{52}
+	return file_metapb_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *DecommissionBackend) GetId() int64 {
@@ -4762,7 +4847,7 @@ type ModifyBackend struct {
 
 func (x *ModifyBackend) Reset() {
 	*x = ModifyBackend{}
-	mi := &file_metapb_command_proto_msgTypes[53]
+	mi := &file_metapb_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4774,7 +4859,7 @@ func (x *ModifyBackend) String() string {
 func (*ModifyBackend) ProtoMessage() {}
 
 func (x *ModifyBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[53]
+	mi := &file_metapb_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4787,7 +4872,7 @@ func (x *ModifyBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModifyBackend.ProtoReflect.Descriptor instead.
 func (*ModifyBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{53}
+	return file_metapb_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ModifyBackend) GetId() int64 {
@@ -4814,7 +4899,7 @@ type DropBackend struct {
 
 func (x *DropBackend) Reset() {
 	*x = DropBackend{}
-	mi := &file_metapb_command_proto_msgTypes[54]
+	mi := &file_metapb_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4826,7 +4911,7 @@ func (x *DropBackend) String() string {
 func (*DropBackend) ProtoMessage() {}
 
 func (x *DropBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[54]
+	mi := &file_metapb_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4839,7 +4924,7 @@ func (x *DropBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropBackend.ProtoReflect.Descriptor instead.
 func (*DropBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{54}
+	return file_metapb_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *DropBackend) GetId() int64 {
@@ -4865,7 +4950,7 @@ type RegisterFrontend struct {
 
 func (x *RegisterFrontend) Reset() {
 	*x = RegisterFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[55]
+	mi := &file_metapb_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4877,7 +4962,7 @@ func (x *RegisterFrontend) String() string {
 func (*RegisterFrontend) ProtoMessage() {}
 
 func (x *RegisterFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[55]
+	mi := &file_metapb_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4890,7 +4975,7 @@ func (x *RegisterFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterFrontend.ProtoReflect.Descriptor instead.
 func (*RegisterFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{55}
+	return file_metapb_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RegisterFrontend) GetFrontend() *Frontend {
@@ -4910,7 +4995,7 @@ type AddFrontend struct {
 
 func (x *AddFrontend) Reset() {
 	*x = AddFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[56]
+	mi := &file_metapb_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4922,7 +5007,7 @@ func (x *AddFrontend) String() string {
 func (*AddFrontend) ProtoMessage() {}
 
 func (x *AddFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[56]
+	mi := &file_metapb_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4935,7 +5020,7 @@ func (x *AddFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddFrontend.ProtoReflect.Descriptor instead.
 func (*AddFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{56}
+	return file_metapb_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *AddFrontend) GetRaftAddr() string {
@@ -4968,7 +5053,7 @@ type SettlePartition struct {
 
 func (x *SettlePartition) Reset() {
 	*x = SettlePartition{}
-	mi := &file_metapb_command_proto_msgTypes[57]
+	mi := &file_metapb_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4980,7 +5065,7 @@ func (x *SettlePartition) String() string {
 func (*SettlePartition) ProtoMessage() {}
 
 func (x *SettlePartition) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[57]
+	mi := &file_metapb_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4993,7 +5078,7 @@ func (x *SettlePartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlePartition.ProtoReflect.Descriptor instead.
 func (*SettlePartition) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{57}
+	return file_metapb_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *SettlePartition) GetPartitionId() int64 {
@@ -5048,7 +5133,7 @@ type WholeTablet struct {
 
 func (x *WholeTablet) Reset() {
 	*x = WholeTablet{}
-	mi := &file_metapb_command_proto_msgTypes[58]
+	mi := &file_metapb_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5060,7 +5145,7 @@ func (x *WholeTablet) String() string {
 func (*WholeTablet) ProtoMessage() {}
 
 func (x *WholeTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[58]
+	mi := &file_metapb_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5073,7 +5158,7 @@ func (x *WholeTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WholeTablet.ProtoReflect.Descriptor instead.
 func (*WholeTablet) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{58}
+	return file_metapb_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *WholeTablet) GetTabletId() int64 {
@@ -5099,7 +5184,7 @@ type DropFrontend struct {
 
 func (x *DropFrontend) Reset() {
 	*x = DropFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[59]
+	mi := &file_metapb_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5111,7 +5196,7 @@ func (x *DropFrontend) String() string {
 func (*DropFrontend) ProtoMessage() {}
 
 func (x *DropFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[59]
+	mi := &file_metapb_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5124,7 +5209,7 @@ func (x *DropFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropFrontend.ProtoReflect.Descriptor instead.
 func (*DropFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{59}
+	return file_metapb_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *DropFrontend) GetId() string {
@@ -5143,7 +5228,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_metapb_command_proto_msgTypes[60]
+	mi := &file_metapb_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5155,7 +5240,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[60]
+	mi := &file_metapb_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5168,7 +5253,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{60}
+	return file_metapb_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -5187,7 +5272,7 @@ type CompareState struct {
 
 func (x *CompareState) Reset() {
 	*x = CompareState{}
-	mi := &file_metapb_command_proto_msgTypes[61]
+	mi := &file_metapb_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5199,7 +5284,7 @@ func (x *CompareState) String() string {
 func (*CompareState) ProtoMessage() {}
 
 func (x *CompareState) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[61]
+	mi := &file_metapb_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5212,7 +5297,7 @@ func (x *CompareState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareState.ProtoReflect.Descriptor instead.
 func (*CompareState) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{61}
+	return file_metapb_command_proto_rawDescGZIP(), []int{62}
 }
 
 type BeginTxn struct {
@@ -5236,7 +5321,7 @@ type BeginTxn struct {
 
 func (x *BeginTxn) Reset() {
 	*x = BeginTxn{}
-	mi := &file_metapb_command_proto_msgTypes[62]
+	mi := &file_metapb_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5248,7 +5333,7 @@ func (x *BeginTxn) String() string {
 func (*BeginTxn) ProtoMessage() {}
 
 func (x *BeginTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[62]
+	mi := &file_metapb_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5261,7 +5346,7 @@ func (x *BeginTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTxn.ProtoReflect.Descriptor instead.
 func (*BeginTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{62}
+	return file_metapb_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *BeginTxn) GetDbId() int64 {
@@ -5386,7 +5471,7 @@ type CommitTxn struct {
 
 func (x *CommitTxn) Reset() {
 	*x = CommitTxn{}
-	mi := &file_metapb_command_proto_msgTypes[63]
+	mi := &file_metapb_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5398,7 +5483,7 @@ func (x *CommitTxn) String() string {
 func (*CommitTxn) ProtoMessage() {}
 
 func (x *CommitTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[63]
+	mi := &file_metapb_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5411,7 +5496,7 @@ func (x *CommitTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitTxn.ProtoReflect.Descriptor instead.
 func (*CommitTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{63}
+	return file_metapb_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *CommitTxn) GetTxnId() int64 {
@@ -5572,7 +5657,7 @@ type Draft struct {
 
 func (x *Draft) Reset() {
 	*x = Draft{}
-	mi := &file_metapb_command_proto_msgTypes[64]
+	mi := &file_metapb_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5584,7 +5669,7 @@ func (x *Draft) String() string {
 func (*Draft) ProtoMessage() {}
 
 func (x *Draft) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[64]
+	mi := &file_metapb_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5597,7 +5682,7 @@ func (x *Draft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draft.ProtoReflect.Descriptor instead.
 func (*Draft) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{64}
+	return file_metapb_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Draft) GetId() int64 {
@@ -5667,7 +5752,7 @@ type Naming struct {
 
 func (x *Naming) Reset() {
 	*x = Naming{}
-	mi := &file_metapb_command_proto_msgTypes[65]
+	mi := &file_metapb_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5679,7 +5764,7 @@ func (x *Naming) String() string {
 func (*Naming) ProtoMessage() {}
 
 func (x *Naming) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[65]
+	mi := &file_metapb_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5692,7 +5777,7 @@ func (x *Naming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Naming.ProtoReflect.Descriptor instead.
 func (*Naming) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{65}
+	return file_metapb_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Naming) GetRequestId() []byte {
@@ -5728,7 +5813,7 @@ type FinishTwoPhase struct {
 
 func (x *FinishTwoPhase) Reset() {
 	*x = FinishTwoPhase{}
-	mi := &file_metapb_command_proto_msgTypes[66]
+	mi := &file_metapb_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5740,7 +5825,7 @@ func (x *FinishTwoPhase) String() string {
 func (*FinishTwoPhase) ProtoMessage() {}
 
 func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[66]
+	mi := &file_metapb_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5753,7 +5838,7 @@ func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhase.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhase) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{66}
+	return file_metapb_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *FinishTwoPhase) GetDbId() int64 {
@@ -5796,7 +5881,7 @@ type AbortTxn struct {
 
 func (x *AbortTxn) Reset() {
 	*x = AbortTxn{}
-	mi := &file_metapb_command_proto_msgTypes[67]
+	mi := &file_metapb_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5808,7 +5893,7 @@ func (x *AbortTxn) String() string {
 func (*AbortTxn) ProtoMessage() {}
 
 func (x *AbortTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[67]
+	mi := &file_metapb_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5821,7 +5906,7 @@ func (x *AbortTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortTxn.ProtoReflect.Descriptor instead.
 func (*AbortTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{67}
+	return file_metapb_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *AbortTxn) GetTxnId() int64 {
@@ -5866,7 +5951,7 @@ type TakeOver struct {
 
 func (x *TakeOver) Reset() {
 	*x = TakeOver{}
-	mi := &file_metapb_command_proto_msgTypes[68]
+	mi := &file_metapb_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5878,7 +5963,7 @@ func (x *TakeOver) String() string {
 func (*TakeOver) ProtoMessage() {}
 
 func (x *TakeOver) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[68]
+	mi := &file_metapb_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5891,7 +5976,7 @@ func (x *TakeOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOver.ProtoReflect.Descriptor instead.
 func (*TakeOver) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{68}
+	return file_metapb_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *TakeOver) GetTxnId() int64 {
@@ -5942,7 +6027,7 @@ type BuryGroup struct {
 
 func (x *BuryGroup) Reset() {
 	*x = BuryGroup{}
-	mi := &file_metapb_command_proto_msgTypes[69]
+	mi := &file_metapb_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5954,7 +6039,7 @@ func (x *BuryGroup) String() string {
 func (*BuryGroup) ProtoMessage() {}
 
 func (x *BuryGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[69]
+	mi := &file_metapb_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5967,7 +6052,7 @@ func (x *BuryGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BuryGroup.ProtoReflect.Descriptor instead.
 func (*BuryGroup) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{69}
+	return file_metapb_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *BuryGroup) GetDbId() int64 {
@@ -6015,7 +6100,7 @@ type PublishDone struct {
 
 func (x *PublishDone) Reset() {
 	*x = PublishDone{}
-	mi := &file_metapb_command_proto_msgTypes[70]
+	mi := &file_metapb_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6027,7 +6112,7 @@ func (x *PublishDone) String() string {
 func (*PublishDone) ProtoMessage() {}
 
 func (x *PublishDone) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[70]
+	mi := &file_metapb_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6040,7 +6125,7 @@ func (x *PublishDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishDone.ProtoReflect.Descriptor instead.
 func (*PublishDone) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{70}
+	return file_metapb_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *PublishDone) GetTxnId() int64 {
@@ -6068,7 +6153,7 @@ type ReleaseGroups struct {
 
 func (x *ReleaseGroups) Reset() {
 	*x = ReleaseGroups{}
-	mi := &file_metapb_command_proto_msgTypes[71]
+	mi := &file_metapb_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6080,7 +6165,7 @@ func (x *ReleaseGroups) String() string {
 func (*ReleaseGroups) ProtoMessage() {}
 
 func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[71]
+	mi := &file_metapb_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6093,7 +6178,7 @@ func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseGroups.ProtoReflect.Descriptor instead.
 func (*ReleaseGroups) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{71}
+	return file_metapb_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ReleaseGroups) GetBackendId() int64 {
@@ -6126,7 +6211,7 @@ type ReleaseLost struct {
 
 func (x *ReleaseLost) Reset() {
 	*x = ReleaseLost{}
-	mi := &file_metapb_command_proto_msgTypes[72]
+	mi := &file_metapb_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6138,7 +6223,7 @@ func (x *ReleaseLost) String() string {
 func (*ReleaseLost) ProtoMessage() {}
 
 func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[72]
+	mi := &file_metapb_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6151,7 +6236,7 @@ func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLost.ProtoReflect.Descriptor instead.
 func (*ReleaseLost) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{72}
+	return file_metapb_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ReleaseLost) GetTxnId() int64 {
@@ -6171,7 +6256,7 @@ type DurableVersion struct {
 
 func (x *DurableVersion) Reset() {
 	*x = DurableVersion{}
-	mi := &file_metapb_command_proto_msgTypes[73]
+	mi := &file_metapb_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6183,7 +6268,7 @@ func (x *DurableVersion) String() string {
 func (*DurableVersion) ProtoMessage() {}
 
 func (x *DurableVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[73]
+	mi := &file_metapb_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6196,7 +6281,7 @@ func (x *DurableVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DurableVersion.ProtoReflect.Descriptor instead.
 func (*DurableVersion) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{73}
+	return file_metapb_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *DurableVersion) GetPartitionId() int64 {
@@ -6225,7 +6310,7 @@ type ReportDurable struct {
 
 func (x *ReportDurable) Reset() {
 	*x = ReportDurable{}
-	mi := &file_metapb_command_proto_msgTypes[74]
+	mi := &file_metapb_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6237,7 +6322,7 @@ func (x *ReportDurable) String() string {
 func (*ReportDurable) ProtoMessage() {}
 
 func (x *ReportDurable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[74]
+	mi := &file_metapb_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6250,7 +6335,7 @@ func (x *ReportDurable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportDurable.ProtoReflect.Descriptor instead.
 func (*ReportDurable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{74}
+	return file_metapb_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ReportDurable) GetBackendId() int64 {
@@ -6297,7 +6382,7 @@ type ReportReplica struct {
 
 func (x *ReportReplica) Reset() {
 	*x = ReportReplica{}
-	mi := &file_metapb_command_proto_msgTypes[75]
+	mi := &file_metapb_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6309,7 +6394,7 @@ func (x *ReportReplica) String() string {
 func (*ReportReplica) ProtoMessage() {}
 
 func (x *ReportReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[75]
+	mi := &file_metapb_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6322,7 +6407,7 @@ func (x *ReportReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportReplica.ProtoReflect.Descriptor instead.
 func (*ReportReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{75}
+	return file_metapb_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ReportReplica) GetEvent() uint32 {
@@ -6391,7 +6476,7 @@ type AddReplica struct {
 
 func (x *AddReplica) Reset() {
 	*x = AddReplica{}
-	mi := &file_metapb_command_proto_msgTypes[76]
+	mi := &file_metapb_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6403,7 +6488,7 @@ func (x *AddReplica) String() string {
 func (*AddReplica) ProtoMessage() {}
 
 func (x *AddReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[76]
+	mi := &file_metapb_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6416,7 +6501,7 @@ func (x *AddReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddReplica.ProtoReflect.Descriptor instead.
 func (*AddReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{76}
+	return file_metapb_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *AddReplica) GetTabletId() int64 {
@@ -6443,7 +6528,7 @@ type DropReplica struct {
 
 func (x *DropReplica) Reset() {
 	*x = DropReplica{}
-	mi := &file_metapb_command_proto_msgTypes[77]
+	mi := &file_metapb_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6455,7 +6540,7 @@ func (x *DropReplica) String() string {
 func (*DropReplica) ProtoMessage() {}
 
 func (x *DropReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[77]
+	mi := &file_metapb_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6468,7 +6553,7 @@ func (x *DropReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropReplica.ProtoReflect.Descriptor instead.
 func (*DropReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{77}
+	return file_metapb_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *DropReplica) GetTabletId() int64 {
@@ -6495,7 +6580,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_metapb_command_proto_msgTypes[78]
+	mi := &file_metapb_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6507,7 +6592,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[78]
+	mi := &file_metapb_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6520,7 +6605,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{78}
+	return file_metapb_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Tick) GetDeltaMs() int64 {
@@ -6547,7 +6632,7 @@ type CleanLabel struct {
 
 func (x *CleanLabel) Reset() {
 	*x = CleanLabel{}
-	mi := &file_metapb_command_proto_msgTypes[79]
+	mi := &file_metapb_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6559,7 +6644,7 @@ func (x *CleanLabel) String() string {
 func (*CleanLabel) ProtoMessage() {}
 
 func (x *CleanLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[79]
+	mi := &file_metapb_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6572,7 +6657,7 @@ func (x *CleanLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CleanLabel.ProtoReflect.Descriptor instead.
 func (*CleanLabel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{79}
+	return file_metapb_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *CleanLabel) GetDbId() int64 {
@@ -6605,7 +6690,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_metapb_command_proto_msgTypes[80]
+	mi := &file_metapb_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6617,7 +6702,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[80]
+	mi := &file_metapb_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6630,7 +6715,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{80}
+	return file_metapb_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Result) GetIndex() uint64 {
@@ -6686,7 +6771,7 @@ var File_metapb_command_proto protoreflect.FileDescriptor
 
 const file_metapb_command_proto_rawDesc = "" +
 	"\n" +
-	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xa6,\n" +
+	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xdd,\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1d\n" +
 	"\n" +
@@ -6784,7 +6869,8 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x10put_routine_load\x18\xbe\x01 \x01(\v2\x1e.dorisgo.metapb.PutRoutineLoadH\x00R\x0eputRoutineLoad\x12N\n" +
 	"\x11set_routine_state\x18\xbf\x01 \x01(\v2\x1f.dorisgo.metapb.SetRoutineStateH\x00R\x0fsetRoutineState\x12>\n" +
 	"\vclaim_names\x18\xc8\x01 \x01(\v2\x1a.dorisgo.metapb.ClaimNamesH\x00R\n" +
-	"claimNames\x128\n" +
+	"claimNames\x125\n" +
+	"\bset_site\x18\xcd\x01 \x01(\v2\x17.dorisgo.metapb.SetSiteH\x00R\asetSite\x128\n" +
 	"\tset_locks\x18\xd2\x01 \x01(\v2\x18.dorisgo.metapb.SetLocksH\x00R\bsetLocks\x12A\n" +
 	"\fexpire_locks\x18\xd3\x01 \x01(\v2\x1b.dorisgo.metapb.ExpireLocksH\x00R\vexpireLocks\x128\n" +
 	"\tset_quota\x18\xf0\x01 \x01(\v2\x18.dorisgo.metapb.SetQuotaH\x00R\bsetQuota\x128\n" +
@@ -7058,7 +7144,14 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\n" +
 	"boot_epoch\x18\x02 \x01(\x04R\tbootEpoch\x12\x14\n" +
 	"\x05alive\x18\x03 \x01(\bR\x05alive\x12\x17\n" +
-	"\aerr_msg\x18\x04 \x01(\tR\x06errMsg\"=\n" +
+	"\aerr_msg\x18\x04 \x01(\tR\x06errMsg\"\x8d\x01\n" +
+	"\aSetSite\x12\x1a\n" +
+	"\bfrontend\x18\x01 \x01(\tR\bfrontend\x12\x1d\n" +
+	"\n" +
+	"backend_id\x18\x02 \x01(\x03R\tbackendId\x12\x1d\n" +
+	"\n" +
+	"boot_epoch\x18\x03 \x01(\x04R\tbootEpoch\x12(\n" +
+	"\x04site\x18\x04 \x01(\v2\x14.dorisgo.metapb.SiteR\x04site\"=\n" +
 	"\x13DecommissionBackend\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x16\n" +
 	"\x06cancel\x18\x02 \x01(\bR\x06cancel\"H\n" +
@@ -7246,7 +7339,7 @@ func file_metapb_command_proto_rawDescGZIP() []byte {
 	return file_metapb_command_proto_rawDescData
 }
 
-var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 83)
+var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 84)
 var file_metapb_command_proto_goTypes = []any{
 	(*Command)(nil),             // 0: dorisgo.metapb.Command
 	(*Request)(nil),             // 1: dorisgo.metapb.Request
@@ -7300,62 +7393,64 @@ var file_metapb_command_proto_goTypes = []any{
 	(*SetRoles)(nil),            // 49: dorisgo.metapb.SetRoles
 	(*RegisterBackend)(nil),     // 50: dorisgo.metapb.RegisterBackend
 	(*SetBackendAlive)(nil),     // 51: dorisgo.metapb.SetBackendAlive
-	(*DecommissionBackend)(nil), // 52: dorisgo.metapb.DecommissionBackend
-	(*ModifyBackend)(nil),       // 53: dorisgo.metapb.ModifyBackend
-	(*DropBackend)(nil),         // 54: dorisgo.metapb.DropBackend
-	(*RegisterFrontend)(nil),    // 55: dorisgo.metapb.RegisterFrontend
-	(*AddFrontend)(nil),         // 56: dorisgo.metapb.AddFrontend
-	(*SettlePartition)(nil),     // 57: dorisgo.metapb.SettlePartition
-	(*WholeTablet)(nil),         // 58: dorisgo.metapb.WholeTablet
-	(*DropFrontend)(nil),        // 59: dorisgo.metapb.DropFrontend
-	(*RaiseFeatureLevel)(nil),   // 60: dorisgo.metapb.RaiseFeatureLevel
-	(*CompareState)(nil),        // 61: dorisgo.metapb.CompareState
-	(*BeginTxn)(nil),            // 62: dorisgo.metapb.BeginTxn
-	(*CommitTxn)(nil),           // 63: dorisgo.metapb.CommitTxn
-	(*Draft)(nil),               // 64: dorisgo.metapb.Draft
-	(*Naming)(nil),              // 65: dorisgo.metapb.Naming
-	(*FinishTwoPhase)(nil),      // 66: dorisgo.metapb.FinishTwoPhase
-	(*AbortTxn)(nil),            // 67: dorisgo.metapb.AbortTxn
-	(*TakeOver)(nil),            // 68: dorisgo.metapb.TakeOver
-	(*BuryGroup)(nil),           // 69: dorisgo.metapb.BuryGroup
-	(*PublishDone)(nil),         // 70: dorisgo.metapb.PublishDone
-	(*ReleaseGroups)(nil),       // 71: dorisgo.metapb.ReleaseGroups
-	(*ReleaseLost)(nil),         // 72: dorisgo.metapb.ReleaseLost
-	(*DurableVersion)(nil),      // 73: dorisgo.metapb.DurableVersion
-	(*ReportDurable)(nil),       // 74: dorisgo.metapb.ReportDurable
-	(*ReportReplica)(nil),       // 75: dorisgo.metapb.ReportReplica
-	(*AddReplica)(nil),          // 76: dorisgo.metapb.AddReplica
-	(*DropReplica)(nil),         // 77: dorisgo.metapb.DropReplica
-	(*Tick)(nil),                // 78: dorisgo.metapb.Tick
-	(*CleanLabel)(nil),          // 79: dorisgo.metapb.CleanLabel
-	(*Result)(nil),              // 80: dorisgo.metapb.Result
-	nil,                         // 81: dorisgo.metapb.InitCluster.ConfigEntry
-	nil,                         // 82: dorisgo.metapb.CommitHistory.VersionsEntry
-	(*Repository)(nil),          // 83: dorisgo.metapb.Repository
-	(*DropRepository)(nil),      // 84: dorisgo.metapb.DropRepository
-	(*BackupJob)(nil),           // 85: dorisgo.metapb.BackupJob
-	(*EndBackupJob)(nil),        // 86: dorisgo.metapb.EndBackupJob
-	(*StageRestore)(nil),        // 87: dorisgo.metapb.StageRestore
-	(*CommitRestore)(nil),       // 88: dorisgo.metapb.CommitRestore
-	(*PutRoutineLoad)(nil),      // 89: dorisgo.metapb.PutRoutineLoad
-	(*SetRoutineState)(nil),     // 90: dorisgo.metapb.SetRoutineState
-	(*Table)(nil),               // 91: dorisgo.metapb.Table
-	(*History)(nil),             // 92: dorisgo.metapb.History
-	(*Partition)(nil),           // 93: dorisgo.metapb.Partition
-	(*Properties)(nil),          // 94: dorisgo.metapb.Properties
-	(*Claim)(nil),               // 95: dorisgo.metapb.Claim
-	(*Index)(nil),               // 96: dorisgo.metapb.Index
-	(*User)(nil),                // 97: dorisgo.metapb.User
-	(*BackendDir)(nil),          // 98: dorisgo.metapb.BackendDir
-	(*Tag)(nil),                 // 99: dorisgo.metapb.Tag
-	(*Frontend)(nil),            // 100: dorisgo.metapb.Frontend
-	(*Owner)(nil),               // 101: dorisgo.metapb.Owner
-	(*GroupRecord)(nil),         // 102: dorisgo.metapb.GroupRecord
-	(*Use)(nil),                 // 103: dorisgo.metapb.Use
-	(*PartitionCommit)(nil),     // 104: dorisgo.metapb.PartitionCommit
-	(*Base)(nil),                // 105: dorisgo.metapb.Base
-	(*Progress)(nil),            // 106: dorisgo.metapb.Progress
-	(*Txn)(nil),                 // 107: dorisgo.metapb.Txn
+	(*SetSite)(nil),             // 52: dorisgo.metapb.SetSite
+	(*DecommissionBackend)(nil), // 53: dorisgo.metapb.DecommissionBackend
+	(*ModifyBackend)(nil),       // 54: dorisgo.metapb.ModifyBackend
+	(*DropBackend)(nil),         // 55: dorisgo.metapb.DropBackend
+	(*RegisterFrontend)(nil),    // 56: dorisgo.metapb.RegisterFrontend
+	(*AddFrontend)(nil),         // 57: dorisgo.metapb.AddFrontend
+	(*SettlePartition)(nil),     // 58: dorisgo.metapb.SettlePartition
+	(*WholeTablet)(nil),         // 59: dorisgo.metapb.WholeTablet
+	(*DropFrontend)(nil),        // 60: dorisgo.metapb.DropFrontend
+	(*RaiseFeatureLevel)(nil),   // 61: dorisgo.metapb.RaiseFeatureLevel
+	(*CompareState)(nil),        // 62: dorisgo.metapb.CompareState
+	(*BeginTxn)(nil),            // 63: dorisgo.metapb.BeginTxn
+	(*CommitTxn)(nil),           // 64: dorisgo.metapb.CommitTxn
+	(*Draft)(nil),               // 65: dorisgo.metapb.Draft
+	(*Naming)(nil),              // 66: dorisgo.metapb.Naming
+	(*FinishTwoPhase)(nil),      // 67: dorisgo.metapb.FinishTwoPhase
+	(*AbortTxn)(nil),            // 68: dorisgo.metapb.AbortTxn
+	(*TakeOver)(nil),            // 69: dorisgo.metapb.TakeOver
+	(*BuryGroup)(nil),           // 70: dorisgo.metapb.BuryGroup
+	(*PublishDone)(nil),         // 71: dorisgo.metapb.PublishDone
+	(*ReleaseGroups)(nil),       // 72: dorisgo.metapb.ReleaseGroups
+	(*ReleaseLost)(nil),         // 73: dorisgo.metapb.ReleaseLost
+	(*DurableVersion)(nil),      // 74: dorisgo.metapb.DurableVersion
+	(*ReportDurable)(nil),       // 75: dorisgo.metapb.ReportDurable
+	(*ReportReplica)(nil),       // 76: dorisgo.metapb.ReportReplica
+	(*AddReplica)(nil),          // 77: dorisgo.metapb.AddReplica
+	(*DropReplica)(nil),         // 78: dorisgo.metapb.DropReplica
+	(*Tick)(nil),                // 79: dorisgo.metapb.Tick
+	(*CleanLabel)(nil),          // 80: dorisgo.metapb.CleanLabel
+	(*Result)(nil),              // 81: dorisgo.metapb.Result
+	nil,                         // 82: dorisgo.metapb.InitCluster.ConfigEntry
+	nil,                         // 83: dorisgo.metapb.CommitHistory.VersionsEntry
+	(*Repository)(nil),          // 84: dorisgo.metapb.Repository
+	(*DropRepository)(nil),      // 85: dorisgo.metapb.DropRepository
+	(*BackupJob)(nil),           // 86: dorisgo.metapb.BackupJob
+	(*EndBackupJob)(nil),        // 87: dorisgo.metapb.EndBackupJob
+	(*StageRestore)(nil),        // 88: dorisgo.metapb.StageRestore
+	(*CommitRestore)(nil),       // 89: dorisgo.metapb.CommitRestore
+	(*PutRoutineLoad)(nil),      // 90: dorisgo.metapb.PutRoutineLoad
+	(*SetRoutineState)(nil),     // 91: dorisgo.metapb.SetRoutineState
+	(*Table)(nil),               // 92: dorisgo.metapb.Table
+	(*History)(nil),             // 93: dorisgo.metapb.History
+	(*Partition)(nil),           // 94: dorisgo.metapb.Partition
+	(*Properties)(nil),          // 95: dorisgo.metapb.Properties
+	(*Claim)(nil),               // 96: dorisgo.metapb.Claim
+	(*Index)(nil),               // 97: dorisgo.metapb.Index
+	(*User)(nil),                // 98: dorisgo.metapb.User
+	(*BackendDir)(nil),          // 99: dorisgo.metapb.BackendDir
+	(*Site)(nil),                // 100: dorisgo.metapb.Site
+	(*Tag)(nil),                 // 101: dorisgo.metapb.Tag
+	(*Frontend)(nil),            // 102: dorisgo.metapb.Frontend
+	(*Owner)(nil),               // 103: dorisgo.metapb.Owner
+	(*GroupRecord)(nil),         // 104: dorisgo.metapb.GroupRecord
+	(*Use)(nil),                 // 105: dorisgo.metapb.Use
+	(*PartitionCommit)(nil),     // 106: dorisgo.metapb.PartitionCommit
+	(*Base)(nil),                // 107: dorisgo.metapb.Base
+	(*Progress)(nil),            // 108: dorisgo.metapb.Progress
+	(*Txn)(nil),                 // 109: dorisgo.metapb.Txn
 }
 var file_metapb_command_proto_depIdxs = []int32{
 	1,   // 0: dorisgo.metapb.Command.request:type_name -> dorisgo.metapb.Request
@@ -7385,33 +7480,33 @@ var file_metapb_command_proto_depIdxs = []int32{
 	46,  // 24: dorisgo.metapb.Command.set_grants:type_name -> dorisgo.metapb.SetGrants
 	50,  // 25: dorisgo.metapb.Command.register_backend:type_name -> dorisgo.metapb.RegisterBackend
 	51,  // 26: dorisgo.metapb.Command.set_backend_alive:type_name -> dorisgo.metapb.SetBackendAlive
-	52,  // 27: dorisgo.metapb.Command.decommission_backend:type_name -> dorisgo.metapb.DecommissionBackend
-	54,  // 28: dorisgo.metapb.Command.drop_backend:type_name -> dorisgo.metapb.DropBackend
-	55,  // 29: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
-	59,  // 30: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
-	60,  // 31: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
-	62,  // 32: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
-	63,  // 33: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
-	66,  // 34: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
-	67,  // 35: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
-	68,  // 36: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
-	69,  // 37: dorisgo.metapb.Command.bury_group:type_name -> dorisgo.metapb.BuryGroup
-	70,  // 38: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
-	71,  // 39: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
-	72,  // 40: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
-	74,  // 41: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
-	75,  // 42: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
-	78,  // 43: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
-	79,  // 44: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
-	53,  // 45: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
-	76,  // 46: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
-	77,  // 47: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
+	53,  // 27: dorisgo.metapb.Command.decommission_backend:type_name -> dorisgo.metapb.DecommissionBackend
+	55,  // 28: dorisgo.metapb.Command.drop_backend:type_name -> dorisgo.metapb.DropBackend
+	56,  // 29: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
+	60,  // 30: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
+	61,  // 31: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
+	63,  // 32: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
+	64,  // 33: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
+	67,  // 34: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
+	68,  // 35: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
+	69,  // 36: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
+	70,  // 37: dorisgo.metapb.Command.bury_group:type_name -> dorisgo.metapb.BuryGroup
+	71,  // 38: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
+	72,  // 39: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
+	73,  // 40: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
+	75,  // 41: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
+	76,  // 42: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
+	79,  // 43: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
+	80,  // 44: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
+	54,  // 45: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
+	77,  // 46: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
+	78,  // 47: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
 	47,  // 48: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
 	48,  // 49: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
 	49,  // 50: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
-	56,  // 51: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
-	61,  // 52: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
-	57,  // 53: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
+	57,  // 51: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
+	62,  // 52: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
+	58,  // 53: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
 	10,  // 54: dorisgo.metapb.Command.put_view:type_name -> dorisgo.metapb.PutView
 	14,  // 55: dorisgo.metapb.Command.drop_view:type_name -> dorisgo.metapb.DropView
 	22,  // 56: dorisgo.metapb.Command.alter_table:type_name -> dorisgo.metapb.AlterTable
@@ -7426,56 +7521,58 @@ var file_metapb_command_proto_depIdxs = []int32{
 	35,  // 65: dorisgo.metapb.Command.end_index_build:type_name -> dorisgo.metapb.EndIndexBuild
 	36,  // 66: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
 	38,  // 67: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
-	83,  // 68: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
-	84,  // 69: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
-	85,  // 70: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
-	86,  // 71: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
-	87,  // 72: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
-	88,  // 73: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
-	89,  // 74: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
-	90,  // 75: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
+	84,  // 68: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
+	85,  // 69: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
+	86,  // 70: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
+	87,  // 71: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
+	88,  // 72: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
+	89,  // 73: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
+	90,  // 74: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
+	91,  // 75: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
 	33,  // 76: dorisgo.metapb.Command.claim_names:type_name -> dorisgo.metapb.ClaimNames
-	31,  // 77: dorisgo.metapb.Command.set_locks:type_name -> dorisgo.metapb.SetLocks
-	32,  // 78: dorisgo.metapb.Command.expire_locks:type_name -> dorisgo.metapb.ExpireLocks
-	5,   // 79: dorisgo.metapb.Command.set_quota:type_name -> dorisgo.metapb.SetQuota
-	6,   // 80: dorisgo.metapb.Command.mark_full:type_name -> dorisgo.metapb.MarkFull
-	81,  // 81: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
-	91,  // 82: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
-	91,  // 83: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
-	92,  // 84: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
-	82,  // 85: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
-	93,  // 86: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
-	94,  // 87: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
-	91,  // 88: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
-	93,  // 89: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
-	93,  // 90: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
-	30,  // 91: dorisgo.metapb.SetLocks.add:type_name -> dorisgo.metapb.LockRequest
-	95,  // 92: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
-	96,  // 93: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
-	37,  // 94: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
-	97,  // 95: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
-	98,  // 96: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
-	73,  // 97: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
-	99,  // 98: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
-	100, // 99: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
-	58,  // 100: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
-	101, // 101: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
-	102, // 102: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
-	103, // 103: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
-	101, // 104: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
-	104, // 105: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
-	105, // 106: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
-	65,  // 107: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
-	106, // 108: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
-	64,  // 109: dorisgo.metapb.CommitTxn.draft:type_name -> dorisgo.metapb.Draft
-	101, // 110: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
-	73,  // 111: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
-	107, // 112: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
-	113, // [113:113] is the sub-list for method output_type
-	113, // [113:113] is the sub-list for method input_type
-	113, // [113:113] is the sub-list for extension type_name
-	113, // [113:113] is the sub-list for extension extendee
-	0,   // [0:113] is the sub-list for field type_name
+	52,  // 77: dorisgo.metapb.Command.set_site:type_name -> dorisgo.metapb.SetSite
+	31,  // 78: dorisgo.metapb.Command.set_locks:type_name -> dorisgo.metapb.SetLocks
+	32,  // 79: dorisgo.metapb.Command.expire_locks:type_name -> dorisgo.metapb.ExpireLocks
+	5,   // 80: dorisgo.metapb.Command.set_quota:type_name -> dorisgo.metapb.SetQuota
+	6,   // 81: dorisgo.metapb.Command.mark_full:type_name -> dorisgo.metapb.MarkFull
+	82,  // 82: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
+	92,  // 83: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
+	92,  // 84: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
+	93,  // 85: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
+	83,  // 86: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
+	94,  // 87: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
+	95,  // 88: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
+	92,  // 89: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
+	94,  // 90: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
+	94,  // 91: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
+	30,  // 92: dorisgo.metapb.SetLocks.add:type_name -> dorisgo.metapb.LockRequest
+	96,  // 93: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
+	97,  // 94: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
+	37,  // 95: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
+	98,  // 96: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
+	99,  // 97: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
+	74,  // 98: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
+	100, // 99: dorisgo.metapb.SetSite.site:type_name -> dorisgo.metapb.Site
+	101, // 100: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
+	102, // 101: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
+	59,  // 102: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
+	103, // 103: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
+	104, // 104: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
+	105, // 105: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
+	103, // 106: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
+	106, // 107: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
+	107, // 108: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
+	66,  // 109: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
+	108, // 110: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
+	65,  // 111: dorisgo.metapb.CommitTxn.draft:type_name -> dorisgo.metapb.Draft
+	103, // 112: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
+	74,  // 113: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
+	109, // 114: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
+	115, // [115:115] is the sub-list for method output_type
+	115, // [115:115] is the sub-list for method input_type
+	115, // [115:115] is the sub-list for extension type_name
+	115, // [115:115] is the sub-list for extension extendee
+	0,   // [0:115] is the sub-list for field type_name
 }
 
 func init() { file_metapb_command_proto_init() }
@@ -7564,6 +7661,7 @@ func file_metapb_command_proto_init() {
 		(*Command_PutRoutineLoad)(nil),
 		(*Command_SetRoutineState)(nil),
 		(*Command_ClaimNames)(nil),
+		(*Command_SetSite)(nil),
 		(*Command_SetLocks)(nil),
 		(*Command_ExpireLocks)(nil),
 		(*Command_SetQuota)(nil),
@@ -7575,7 +7673,7 @@ func file_metapb_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_command_proto_rawDesc), len(file_metapb_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   83,
+			NumMessages:   84,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -35,6 +35,7 @@ func (c *cluster) check() {
 	c.note("sim", "a calm minute has passed")
 	c.until(0, "all nodes are up", c.up)
 	c.checkLeftovers(c.problem)
+	c.checkSpread(c.problem)
 	c.checkMetadata()
 	c.checkRows(c.problem)
 	if !c.t.Failed() {
@@ -42,10 +43,10 @@ func (c *cluster) check() {
 	}
 }
 
-// recovered reports whether all nodes are up, nothing is left over, and all rows are right.
+// recovered reports whether all nodes are up, nothing is left over, the tablets are spread, and all rows are right.
 func (c *cluster) recovered() bool {
 	ok := c.up()
-	for _, check := range []func(reporter){c.checkLeftovers, c.checkRows} {
+	for _, check := range []func(reporter){c.checkLeftovers, c.checkSpread, c.checkRows} {
 		if ok {
 			check(func(string, ...any) { ok = false })
 		}

@@ -36,6 +36,9 @@ type settings struct {
 	feKeys, beKeys []string
 	// oldLevel, unless it is 0, is the cluster's feature level until finishUpgrade.
 	oldLevel uint32
+	// zones has a letter for each backend in the order of their joining, and repeats for later ones. If it
+	// is empty, there are three backends and no node has a zone.
+	zones string
 
 	// The rest is for the tables.
 	interval string
@@ -135,6 +138,7 @@ func (c *cluster) newNode(name string, host int) *node {
 func (c *cluster) addBackend() *node {
 	i := len(c.be) + 1
 	n := c.newNode(fmt.Sprint("be", i), 200+i)
+	n.zone = zoneOf(c.zones, i-1)
 	var err error
 	if n.files, err = newDisk(n.root()); err != nil {
 		c.t.Fatal(err)
@@ -199,13 +203,19 @@ func (c *cluster) found() {
 	for i := 1; i <= 3; i++ {
 		n := c.newNode(fmt.Sprint("fe", i), 100+i)
 		n.metaDir = newMetaDir(n)
+		if c.zones != "" {
+			n.zone = zoneOf(zoneNames, i-1)
+		}
 		c.fe = append(c.fe, n)
 	}
 	for _, n := range c.fe {
 		n.start()
 	}
-	for range 3 {
-		c.addBackend()
+	for range max(3, len(c.zones)) {
+		n := c.addBackend()
+		if c.zones != "" { // ids follow the order of the letters
+			c.until(time.Minute, n.name+" has joined", func() bool { return n.backend() != nil })
+		}
 	}
 	c.until(time.Minute, "all nodes are up", c.up)
 	if c.oldLevel != 0 {

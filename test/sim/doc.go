@@ -1,5 +1,5 @@
 // Package sim runs a whole cluster under a fake clock: three frontends with raft, three
-// backends, and their MySQL and Stream Load clients, in one testing/synctest bubble. The nodes
+// or more backends, and their MySQL and Stream Load clients, in one testing/synctest bubble. The nodes
 // are the real ones with their default timers. The network and the disks are in memory.
 //
 // It has tests only. TestRandomFaults takes configuration, workload and faults from a seed:
@@ -21,6 +21,7 @@
 //     read has missed a visible write;
 //   - each message of Kafka that a Routine Load should have loaded is there once;
 //   - all replicas of a tablet have the same rows, and all frontends the same metadata;
+//   - if the nodes have zones, each tablet is in as many of them as it can be;
 //   - no WAL file, group record, open transaction or pending rowset is left;
 //   - no node has ended by itself, and every kind of load succeeds.
 //

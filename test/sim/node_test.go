@@ -43,6 +43,8 @@ type node struct {
 	c    *cluster
 	name string
 	ip   netip.Addr
+	// zone may change while the process does not run.
+	zone string
 	// off says that it has no power; the network's mu guards it.
 	off bool
 	// metaDir is a frontend's, nil on a backend, and holder the incarnation that has it open.
@@ -61,6 +63,7 @@ type node struct {
 // incarnation is a process from its start to its end.
 type incarnation struct {
 	node *node
+	zone string
 	// ctx ends when the process does. What its goroutines do afterwards reaches nobody.
 	ctx    context.Context //nolint:containedctx // the lifetime of the process
 	cancel context.CancelFunc
@@ -73,7 +76,7 @@ type incarnation struct {
 }
 
 func newIncarnation(n *node) *incarnation {
-	l := &incarnation{node: n, term: make(chan struct{}, 1), ended: make(chan struct{})}
+	l := &incarnation{node: n, zone: n.zone, term: make(chan struct{}, 1), ended: make(chan struct{})}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	return l
 }
@@ -246,7 +249,7 @@ func (c *cluster) seeds() string {
 
 func (l *incarnation) startFrontend(pool *peer.Pool, log *slog.Logger) (process, error) {
 	n, c, keys := l.node, l.node.c, conf.DefaultFE()
-	sets := append([]string{"frontends=" + c.seeds(), "metadata_compare_interval_second=5"}, c.feKeys...)
+	sets := append([]string{"frontends=" + c.seeds(), "metadata_compare_interval_second=5", "zone=" + l.zone}, c.feKeys...)
 	if _, err := keys.Load(conf.Source{Sets: sets}); err != nil {
 		return nil, err
 	}
@@ -269,7 +272,7 @@ func (l *incarnation) startFrontend(pool *peer.Pool, log *slog.Logger) (process,
 
 func (l *incarnation) startBackend(pool *peer.Pool, log *slog.Logger) (process, error) {
 	n, c, keys := l.node, l.node.c, conf.DefaultBE()
-	sets := append([]string{"storage_root_path=" + n.root(), "group_commit_wal_path=" + walDir}, c.beKeys...)
+	sets := append([]string{"storage_root_path=" + n.root(), "group_commit_wal_path=" + walDir, "zone=" + l.zone}, c.beKeys...)
 	if _, err := keys.Load(conf.Source{Sets: sets}); err != nil {
 		return nil, err
 	}

@@ -90,6 +90,9 @@ func randomSettings(seed uint64) settings {
 	if rng.IntN(2) == 0 { // files, flushes and merges
 		s.beKeys = []string{"inline_rowset_max_bytes=300", "tablet_flush_rowsets=8", "compaction_min_files=3"}
 	}
+	if seed%2 == 0 {
+		s.zones = oneOf(rng, "abc", "aab", "aabc", "aabbcc", "abcabc")
+	}
 	return s
 }
 
@@ -313,7 +316,7 @@ var faults = []func(*cluster, *rand.Rand){
 	func(c *cluster, rng *rand.Rand) { c.victim(rng).powerOff() },
 	func(c *cluster, rng *rand.Rand) { c.victim(rng).stop() },
 	func(c *cluster, rng *rand.Rand) { c.isolate(c.victim(rng)) },
-	crashAtEvent, crashAtEvent, crashAtEvent, crashWithRows, crashWithRows,
+	crashAtEvent, crashAtEvent, crashAtEvent, crashWithRows, crashWithRows, loseZone,
 	func(c *cluster, rng *rand.Rand) { // one direction, or one link
 		n := c.victim(rng)
 		switch other := oneOf(rng, c.others(n)...); rng.IntN(4) {

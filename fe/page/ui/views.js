@@ -93,16 +93,17 @@ function curves(all, pointer) {
 
 function nodes(c) {
   const state = n => !n.alive ? tag('bad', 'down') : n.decommissioned ? tag('warn', 'leaving') : tag('ok', 'up');
+  const zone = n => n.zone ? ` · zone ${n.zone}` : '';
   const disk = used => used == null ? '–' : lines(`${Math.round(used)} %`, meter(used / 100, 'accent'));
   return h('div.columns',
     card('Frontends', '', list(c.frontends, '', [
-      ['Address', 'wide', f => lines(h('b', f.address), h('small', f.version))],
+      ['Address', 'wide', f => lines(h('b', f.address), h('small', f.version + zone(f)))],
       ['State', '', state],
       ['Role', '', f => f.leads ? 'leader' : f.role],
       ['Log index', 'number', f => count(f.applied_index)],
     ])),
     card('Backends', '', list(c.backends ?? [], 'No backend has joined yet.', [
-      ['Address', 'wide', b => lines(h('b', b.address), h('small', `id ${b.id} · ${b.version}`))],
+      ['Address', 'wide', b => lines(h('b', b.address), h('small', `id ${b.id} · ${b.version}${zone(b)}`))],
       ['State', '', state],
       ['Disk used', '', b => disk(b.disk_used_percent)],
       ['Replicas', 'number', b => count(b.replicas)],
