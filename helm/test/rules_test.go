@@ -344,6 +344,15 @@ func monitoringFindsItsServices(t *testing.T, o *objects, _ string) {
 		if n != 1 {
 			t.Errorf("ServiceMonitor %s finds %d services", m.Name, n)
 		}
+		// The probes ask the same port. Prometheus asks pods by address, which no certificate names.
+		e := m.Spec.Endpoints[0]
+		for _, s := range o.sets {
+			probe := s.Spec.Template.Spec.Containers[0].ReadinessProbe.HTTPGet
+			encrypted := probe.Scheme == corev1.URISchemeHTTPS
+			if s.Name == m.Name && (probe.Port.StrVal != e.Port || encrypted != (e.Scheme == "https") || encrypted != e.TLSConfig.InsecureSkipVerify) {
+				t.Errorf("ServiceMonitor %s asks %+v, but the probe asks %+v", m.Name, e, probe)
+			}
+		}
 	}
 }
 

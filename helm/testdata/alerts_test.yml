@@ -7,6 +7,19 @@ tests:
   interval: 1m
   promql_expr_test:
   - {expr: 'count(ALERTS{alertname="DorisgoBackendDown"})', eval_time: 10m, exp_samples: [{value: 1}]}
+# Of three backends one cannot be scraped, and one stops being a target.
+- input_series:
+  - {series: 'node_info{job="dorisgo",type="fe_node_num",state="total"}', values: 1x40}
+  - {series: 'node_info{job="dorisgo",type="be_node_num",state="alive"}', values: 3x40}
+  - {series: 'up{job="dorisgo",instance="fe",group="fe"}', values: 1x40}
+  - {series: 'up{job="dorisgo",instance="a",group="be"}', values: 1x40}
+  - {series: 'up{job="dorisgo",instance="b",group="be"}', values: 0x40}
+  - {series: 'up{job="dorisgo",instance="c",group="be"}', values: 1x20 stale}
+  interval: 1m
+  promql_expr_test:
+  - {expr: 'count(ALERTS{alertname="DorisgoBackendNotScraped",alertstate="firing"})', eval_time: 10m, exp_samples: [{value: 1}]}
+  - {expr: 'count(ALERTS{alertname="DorisgoNodeNotWatched"})', eval_time: 10m, exp_samples: []}
+  - {expr: 'count(ALERTS{alertname="DorisgoNodeNotWatched",alertstate="firing"})', eval_time: 30m, exp_samples: [{value: 1}]}
 # A WAL that is set aside for two hours, across an election.
 - input_series:
   - {series: 'dorisgo_fe_problems{job="dorisgo",instance="a",kind="wal_set_aside"}', values: 0x4 1x25 stale}

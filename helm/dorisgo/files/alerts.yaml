@@ -14,6 +14,18 @@
   for: 5m
   labels: {severity: warning}
   annotations: {summary: "Backend {{ $labels.backend_id }} on {{ $labels.host }} is missing", runbook: "docs/alerts.md#dorisgobackenddown"}
+- alert: DorisgoBackendNotScraped
+  # A target without the label group counts too, since no other rule would watch it.
+  expr: up{CLUSTER,group!="fe"} == 0
+  for: 5m
+  labels: {severity: warning}
+  annotations: {summary: "{{ $labels.pod }} cannot be scraped, so its alerts have no data", runbook: "docs/alerts.md#dorisgobackendnotscraped"}
+- alert: DorisgoNodeNotWatched
+  # A node that is no target has no series up.
+  expr: max(node_info{CLUSTER,type="fe_node_num"}) + max(node_info{CLUSTER,type="be_node_num",state="alive"}) - count(up{CLUSTER}) > 0
+  for: 5m
+  labels: {severity: warning}
+  annotations: {summary: "{{ $value }} nodes are no targets of Prometheus, so their alerts have no data", runbook: "docs/alerts.md#dorisgonodenotwatched"}
 - alert: DorisgoRowsLost
   expr: max(dorisgo_fe_lost_groups{CLUSTER}) > 0
   labels: {severity: critical}

@@ -1,0 +1,126 @@
+# shellcheck shell=bash disable=SC2154 # run sets scratch, and sender, of direct.sh, sets url
+# The rows of test/engines/run for Prometheus and for the relays. Their configurations are those of the manual.
+
+# manual PAGE TEXT prints the indented block of a page that has the text.
+manual() { awk -v RS= -v text="$2" '/^    / && index($0, text) { gsub(/\n    /, "\n"); print substr($0, 5); found = 1; exit } END { exit !found }' "docs/$1"; }
+
+# soon SECONDS COMMAND… waits until the command succeeds.
+soon() {
+  local end=$((SECONDS + $1))
+  until "${@:2}"; do
+    [ $SECONDS -lt $end ] || { echo "after $1 s, this still fails: ${*:2}" && tail -n 5 "$dir"/*.log && return 1; }
+    sleep 1
+  done
+}
+
+# workplace NAME sets dir, and has the row's processes stopped at its end.
+workplace() {
+  dir=$scratch/$1 pids=()
+  mkdir "$dir"
+  trap stop EXIT
+}
+
+# background NAME COMMAND…
+background() {
+  "${@:2}" >"$dir/$1.log" 2>&1 &
+  pids+=($!)
+}
+
+# prometheus_on PORT starts a Prometheus with the configuration on standard input.
+prometheus_on() {
+  { echo 'global: {scrape_interval: 5s, evaluation_interval: 5s}' && cat; } >"$dir/$1.yml"
+  background "$1" prometheus --config.file "$dir/$1.yml" --storage.tsdb.path "$dir/$1" --web.listen-address "127.0.0.1:$1"
+}
+
+# finds PORT QUERY succeeds if the query has a result.
+finds() { [[ $(curl -fs "http://127.0.0.1:$1/api/v1/query" --data-urlencode "query=$2") == *'"value"'* ]]; }
+
+# One Prometheus is set up as the manual says, one asks without TLS, and one knows only the frontend. The rules wait five minutes.
+alerts() {
+  # shellcheck disable=SC2034 # cluster_start reads bin
+  local bin=$DORISGO_BIN https right plain partial backends series
+  workplace "$1"
+  read -r https right plain partial < <(free_ports 4 | xargs)
+  manual security.md 'openssl req' | (cd "$dir" && sh -e 2>/dev/null)
+  DORISGO_ENABLE_HTTPS=true DORISGO_HTTPS_PORT=$https DORISGO_SSL_CERTIFICATE_PATH=$dir/cert.pem DORISGO_SSL_PRIVATE_KEY_PATH=$dir/key.pem \
+    DORISGO_STORAGE_BALLAST_BYTES=-1 cluster_start "$dir" 2
+  mapfile -t backends < <(sed -n 's/^webserver_port = /127.0.0.1:/p' "$dir"/be?/be.conf)
+  curl -fsS --cacert "$dir/ca.pem" -o "$dir/alerts.yml" "https://127.0.0.1:$https/monitoring/alerts.yml"
+  local nodes="s/\['db1:8050'[^]]*/['127.0.0.1:$https'/; s/\['db1:8030'[^]]*/['127.0.0.1:$CLUSTER_HTTP_PORT'/; s/\['db1:8040'[^]]*/['${backends[0]}', '${backends[1]}'/"
+  prometheus_on "$right" < <(manual alerts.md 'scheme: https' | sed "$nodes")
+  prometheus_on "$plain" < <(manual alerts.md "'db1:8030'" | sed "$nodes")
+  prometheus_on "$partial" < <(manual alerts.md "'db1:8030'" | sed "$nodes; /group: be/d")
+
+  soon 60 finds "$right" 'count(up == 1) == 3'
+  # A rule without data never fires. Only the lag of Routine Loads needs a job to exist.
+  while read -r series; do
+    soon 60 finds "$right" "$series"
+  done < <(grep -oE '\w+\{job=[^}]*\}' "$dir/alerts.yml" | grep -v routine_load_lag | sort -u)
+  soon 30 finds "$right" 'absent(ALERTS{alertname!="DorisgoDiskAlmostFull"})'
+
+  kill -KILL "${be_pids[1]}"
+  local firing='ALERTS{alertstate="firing",alertname='
+  soon 420 finds "$right" "count($firing'DorisgoBackendDown'}) == 1"
+  soon 60 finds "$right" "$firing'DorisgoBackendNotScraped',instance='${backends[1]}'}"
+  soon 60 finds "$plain" "$firing'DorisgoBackendNotScraped',instance='${backends[0]}'}"
+  soon 60 finds "$partial" "$firing'DorisgoNodeNotWatched'}"
+  finds "$right" "absent(ALERTS{alertname='DorisgoNodeNotWatched'} or ALERTS{instance='${backends[0]}',alertname='DorisgoBackendNotScraped'})"
+}
+row 'prometheus, alerts' "Debian's" alerts
+
+# relay TEXT DATABASE PORT prints a relay's configuration, with the addresses and the login of this test.
+relay() {
+  manual direct-writes.md "$1" | sed -E "s|http://db1:8030|$url|; s/(otlp\/|database = \")\w+/\1$2/; s/(0.0.0.0)?:(9201|3100)/127.0.0.1:$3/
+    s/user:password/sender:secret/; s/= \"user\"/= \"sender\"/; s/= \"password\"/= \"secret\"/"
+}
+
+remote_write() {
+  local own listener target
+  workplace "$1"
+  sender "$1"
+  read -r own listener < <(free_ports 2 | xargs)
+  relay http_listener_v2 "$1" "$listener" >"$dir/telegraf.conf"
+  background telegraf "$2/bin/telegraf" --config "$dir/telegraf.conf"
+  local refusing=("$url/api/v1/write" "http://127.0.0.1:$(port be_http)/write?db=$1")
+  prometheus_on "$own" < <(
+    echo "scrape_configs: [{job_name: shop, static_configs: [{targets: ['127.0.0.1:$(port fe_http)'], labels: {pod: cart}}]}]"
+    manual direct-writes.md remote_write: | sed "s/relay:9201/127.0.0.1:$listener/"
+    printf '  - url: %s\n' "${refusing[@]}"
+  )
+  for target in "${refusing[@]}"; do
+    soon 60 grep -q "$target.*400.*Send it to Telegraf.*direct-writes.md" "$dir/$own.log"
+  done
+  arrives "$1" "SELECT job, pod, min(value) FROM prometheus_remote_write WHERE metric = 'dorisgo_fe_is_leader' GROUP BY 1, 2" shop,cart,1
+  arrives "$1" "SELECT count(*) > 1 FROM prometheus_remote_write WHERE metric = 'dorisgo_fe_commit_step_seconds_bucket' AND le = '+Inf'" 1
+  arrives "$1" "SELECT count(*) FROM \`prometheus_remote_write\$rejected\`" 0
+}
+relay_plugins=custom,inputs.http_listener_v2,parsers.prometheusremotewrite,parsers.influx,processors.unpivot,outputs.influxdb
+row 'prometheus, remote write through telegraf' 1.37.2 remote_write "go github.com/influxdata/telegraf/cmd/telegraf@v1.37.2 -tags=$relay_plugins"
+
+# The Collector's makers publish no program for go install, so this builds one.
+build_collector() (
+  cp test/engines/testdata/collector.go "$dir"
+  cd "$dir" || exit
+  export GOFLAGS=-trimpath
+  go mod init collector
+  go get github.com/open-telemetry/opentelemetry-collector-contrib/receiver/lokireceiver@v0.146.0 \
+    go.opentelemetry.io/collector/{otelcol,exporter/otlphttpexporter}@v0.146.0 go.opentelemetry.io/collector/confmap/provider/fileprovider@v1.52.0
+  go build -mod=mod -o collector collector.go
+)
+
+loki_push() {
+  local listener form
+  workplace "$1"
+  sender "$1"
+  build_collector 2>"$dir/build.log" || { cat "$dir/build.log" && return 1; }
+  listener=$(free_ports 1)
+  relay 'loki:' "$1" "$listener" >"$dir/collector.yaml"
+  echo '  telemetry: {metrics: {level: none}}' >>"$dir/collector.yaml" # its fixed port may be taken
+  background collector "$dir/collector" --config "$dir/collector.yaml"
+  soon 60 grep -q 'Everything is ready' "$dir/collector.log"
+  for form in json protobuf; do
+    NODE_PATH=$2/node_modules timeout 1m node test/engines/loki.js "http://127.0.0.1:$listener" $form
+    arrives "$1" "SELECT count(*), count(DISTINCT body) FROM otel_logs WHERE body MATCH_ALL 'line zürich' AND log_attributes['form'] = '$form'" 100,100
+  done
+}
+row 'winston-loki 6.1.7 through the collector' 0.146.0 loki_push 'npm winston-loki@6.1.7 winston@3.19.0'
