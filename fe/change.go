@@ -126,7 +126,7 @@ func (c *changer) decide(ctx context.Context, cmd meta.Command) (meta.Result, er
 		case doriserr.Is(err, doriserr.Unknown):
 			maybe = true
 		case doriserr.Is(err, doriserr.NotLeader):
-		case maybe && (doriserr.Is(err, doriserr.StaleEpoch) || doriserr.Is(err, doriserr.NotAdmitted) || doriserr.Is(err, doriserr.ExceededLimit)):
+		case maybe && (doriserr.Is(err, doriserr.StaleEpoch) || doriserr.Is(err, doriserr.NotAdmitted) || doriserr.Is(err, doriserr.OverQuota)):
 			return res, doriserr.Wrap(doriserr.Unknown, err, "the outcome of %s is unknown", meta.CommandName(cmd))
 		default:
 			return res, err

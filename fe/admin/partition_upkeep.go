@@ -105,7 +105,7 @@ func (s *Server) addDue(ctx context.Context, table int64, now time.Time) error {
 		return err
 	}
 	err = s.addFree(ctx, t, parts)
-	if len(parts) < 2 || !doriserr.Is(err, doriserr.ExceededLimit) {
+	if len(parts) < 2 || !doriserr.Is(err, doriserr.OverQuota) {
 		return err
 	}
 	for i := range parts { // a full cluster still has room for a day's partitions

@@ -118,7 +118,7 @@ func (g *Guard) check(more growth) error {
 			return nil
 		}
 	}
-	return doriserr.New(doriserr.ExceededLimit, "this needs about %.1f MB of memory on each node, and tablets and other metadata already take %.1f of %.1f MB (metadata_memory_limit): "+
+	return doriserr.New(doriserr.OverQuota, "this needs about %.1f MB of memory on each node, and tablets and other metadata already take %.1f of %.1f MB (metadata_memory_limit): "+
 		"use fewer buckets or partitions, drop tables with FORCE, or give the nodes more memory", float64(need)/(1<<20), float64(used)/(1<<20), float64(limit)/(1<<20))
 }
 

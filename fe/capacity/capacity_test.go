@@ -55,7 +55,7 @@ func (w *world) accepts(commands ...meta.Command) {
 
 func (w *world) refuses(what string, c meta.Command) {
 	w.t.Helper()
-	if err := w.run(c); !doriserr.Is(err, doriserr.ExceededLimit) || !strings.Contains(err.Error(), "metadata_memory_limit") {
+	if err := w.run(c); !doriserr.Is(err, doriserr.OverQuota) || !strings.Contains(err.Error(), "metadata_memory_limit") {
 		w.t.Errorf("%s: %v", what, err)
 	}
 }
