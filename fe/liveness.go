@@ -94,6 +94,12 @@ func (n *Node) prober() *backends.Prober {
 			_, err := n.Backends.Status(ctx, be)
 			return err
 		},
+		Dead: func(be *meta.Backend) {
+			// Writes have to resume within 10 s of the loss of a zone, and a silent connection lasts for 15.
+			if be.Site.Zone != "" {
+				n.Backends.GiveUp(be)
+			}
+		},
 		Alive: n.alive, Tell: n.router.Avoid, Logger: n.log,
 	}
 }

@@ -164,6 +164,9 @@ func (s *Status) judge(lost []Txn, found ...row) {
 		}
 		if n := d.Missing + d.Behind; n > 0 {
 			cure := "start the backends that are down. After a minute their replicas are copied to others, if there are enough"
+			if slices.ContainsFunc(s.Backends, func(b Backend) bool { return !b.Alive && b.Zone != "" }) {
+				cure += ". If their whole zone is down, that waits for zone_repair_delay_second"
+			}
 			if d.Missing == 0 && !slices.ContainsFunc(s.Backends, func(b Backend) bool { return !b.Alive }) {
 				cure = "wait: replicas that lack rows are copied from the others. If that does not begin, see the other problems and the leader's log"
 			}

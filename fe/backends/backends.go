@@ -121,6 +121,11 @@ func (b *Backends) Lookup(ctx context.Context, be *meta.Backend, r *bepb.LookupR
 	return reply, nil
 }
 
+// GiveUp ends the wait of the loads that a dead BE has not answered. Their outcome is unknown.
+func (b *Backends) GiveUp(be *meta.Backend) {
+	b.pool.Calls(node(be), peer.LoadService).HangUp(errors.New("the backend counts as dead"))
+}
+
 // ScanLocally gives the rows of a plain scan to take if the BE is in this process, and otherwise
 // does nothing.
 func (b *Backends) ScanLocally(ctx context.Context, be *meta.Backend, r *bepb.QueryRequest, take func(*block.Block) error) (local bool, err error) {

@@ -3,6 +3,7 @@ package backends
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -30,7 +31,9 @@ type Prober struct {
 	// Alive are the backends that do not count as dead.
 	Alive func() []*meta.Backend
 	// Tell gets the silent backends after each poll, and may keep the slice.
-	Tell   func(silent []int64)
+	Tell func(silent []int64)
+	// Dead, unless it is nil, is told once of each silent backend that has come to count as dead.
+	Dead   func(*meta.Backend)
 	Logger *slog.Logger
 
 	asking sync.WaitGroup
@@ -46,6 +49,7 @@ type incarnation struct {
 // probe is what is heard of a backend. It counts polls and not time: a frontend that
 // was paused itself suspects nobody.
 type probe struct {
+	backend *meta.Backend
 	// answer is that to the question under way, nil without one.
 	answer chan error
 	// quiet counts the polls since the last answer, most those before it is silent:
@@ -69,6 +73,7 @@ func (s *Prober) Run(ctx context.Context) {
 
 func (s *Prober) poll(ctx context.Context, now time.Time) (silent []int64) {
 	alive := s.Alive()
+	s.findDead(alive)
 	if len(alive) < 2 {
 		alive = nil // nobody else could take the loads
 	}
@@ -80,7 +85,7 @@ func (s *Prober) poll(ctx context.Context, now time.Time) (silent []int64) {
 		if p == nil {
 			p = &probe{}
 		}
-		s.probes[at] = p
+		s.probes[at], p.backend = p, be
 		was := p.silent()
 		p.listen(now)
 		if p.answer == nil {
@@ -97,6 +102,14 @@ func (s *Prober) poll(ctx context.Context, now time.Time) (silent []int64) {
 		}
 	}
 	return silent
+}
+
+func (s *Prober) findDead(alive []*meta.Backend) {
+	for at, p := range s.probes {
+		if s.Dead != nil && p.silent() && !slices.ContainsFunc(alive, func(be *meta.Backend) bool { return be.ID == at.id }) {
+			s.Dead(p.backend)
+		}
+	}
 }
 
 // listen takes the answer if it is there.

@@ -101,7 +101,14 @@ func TestSilence(t *testing.T) {
 func TestWhoIsNotAsked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var alive []*meta.Backend
+		var dead []int64
+		defer func() {
+			if !slices.Equal(dead, []int64{2}) {
+				t.Errorf("%v were reported dead, want only the backend that did not restart", dead)
+			}
+		}()
 		w := Prober{
+			Dead:   func(be *meta.Backend) { dead = append(dead, be.ID) },
 			Logger: slog.New(slog.DiscardHandler), Alive: func() []*meta.Backend { return alive },
 			Ask: func(context.Context, *meta.Backend) error { return errors.New("gone") },
 		}

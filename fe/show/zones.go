@@ -131,7 +131,7 @@ func (r *Risk) addTablets(st *meta.State) {
 				if lost == "" || len(set) < n { // a missing replica is another problem
 					continue
 				}
-				cure := fmt.Sprintf("add backends in other %ss: it takes three, and none may have half of a tablet's replicas. The replicas then move by themselves", r.Loss)
+				cure := fmt.Sprintf("add backends until they span three %ss, none of which needs half of a tablet's replicas. The replicas then move by themselves", r.Loss)
 				switch {
 				case n < fewestToSurvive:
 					cure = "set replication_num to 3 for the tables that have to survive it"

@@ -25,11 +25,11 @@ func TestRisks(t *testing.T) {
 		{"-/1 -/1 -/1", 3, nil},
 		{"-/1 -/2 -/3", 1, nil},
 		{"a a b c", 3, []string{"!1 tablets, first of table d.t, would not survive the loss of zone a|move by themselves", "?frontends would not survive the loss of zone a|three zones"}},
-		{"a a b b", 3, []string{"?loss of zone a|add backends in other zones", "?frontends|"}},
-		{"a a a a", 3, []string{"?loss of zone a|add backends in other zones", "?frontends|"}},
+		{"a a b b", 3, []string{"?loss of zone a|span three zones", "?frontends|"}},
+		{"a a a a", 3, []string{"?loss of zone a|span three zones", "?frontends|"}},
 		{"a b c c c c", 5, []string{"?loss of zone c|add backends", "?frontends|"}},
 		{"a b c", 2, []string{"?loss of zone a|replication_num", "?frontends|"}},
-		{"-/1 -/1 -/2", 3, []string{"?loss of machine 1|add backends in other machines", "?frontends would not survive the loss of machine 1|"}},
+		{"-/1 -/1 -/2", 3, []string{"?loss of machine 1|span three machines", "?frontends would not survive the loss of machine 1|"}},
 		{"a/1 a/1 a/2 a/3", 3, []string{"?loss of zone a|add", "?frontends|", "!loss of machine 1 in zone a|move by themselves", "?frontends|"}},
 	} {
 		st, voters := riskyCluster(t, tt.sites, tt.n)

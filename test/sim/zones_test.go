@@ -31,28 +31,22 @@ func (c *cluster) inZone(zone string) []*node {
 	return slices.DeleteFunc(c.nodes(), func(n *node) bool { return n.zone != zone })
 }
 
-// outages are the ways to lose some nodes together.
-var outages = []func(c *cluster, n *node, lost []*node){
-	func(_ *cluster, n *node, _ []*node) { n.powerOff() },
-	func(_ *cluster, n *node, _ []*node) { n.kill() },
-	func(c *cluster, n *node, lost []*node) {
+// loseZone ends all nodes of a zone, or cuts them off from the others. Without zones it takes one node.
+func loseZone(c *cluster, rng *rand.Rand) {
+	lost := []*node{c.victim(rng)}
+	if c.zones != "" {
+		lost = c.inZone(lost[0].zone)
+	}
+	lose := oneOf(rng, (*node).kill, (*node).powerOff, func(n *node) {
 		for _, other := range c.nodes() {
 			if !slices.Contains(lost, other) {
 				c.cut(n, other)
 				c.cut(other, n)
 			}
 		}
-	},
-}
-
-// loseZone ends all nodes of a zone, or cuts them off from the others. Without zones it takes one node.
-func loseZone(c *cluster, rng *rand.Rand) {
-	lost, lose := []*node{c.victim(rng)}, oneOf(rng, outages...)
-	if c.zones != "" {
-		lost = c.inZone(lost[0].zone)
-	}
+	})
 	for _, n := range lost {
-		lose(c, n, lost)
+		lose(n)
 	}
 }
 
@@ -124,7 +118,7 @@ func TestZones(t *testing.T) {
 	simulate(t, s, func(c *cluster) {
 		c.upgradeToZones()
 		c.joinInEveryOrder()
-		c.failZone(c.be[0].zone, true, outages[0])
+		c.failZone()
 		c.heal()
 		c.awaitSpread()
 
@@ -173,23 +167,29 @@ func (c *cluster) joinInEveryOrder() {
 	}
 }
 
-// failZone takes a zone away under load. Writes resume within 10 s, no replica moves, and tables can be created.
-func (c *cluster) failZone(zone string, withLeader bool, lose func(*cluster, *node, []*node)) {
+// failZone cuts the power of the zone with the leader and with the backend that collects the groups.
+// Writes resume within 10 s, no replica moves, and tables can be created.
+func (c *cluster) failZone() {
+	time.Sleep(2 * time.Second) // for the frontends to find that all backends answer
+	c.client().mustSend(&load{mode: async})
+	var zone string
+	c.view(func(st *meta.State) {
+		for _, t := range st.UndecidedTxns() {
+			zone = st.Backend(t.Origin()).Site.Zone
+		}
+	})
 	at := strings.Index(zoneNames, zone)
 	leader, others := c.fe[at], slices.Delete(slices.Clone(c.fe), at, at+1)
-	if !withLeader {
-		leader = others[0]
-	}
 	if c.leader() != leader {
 		c.clientOf(c.leader()).mustExec(fmt.Sprintf("ALTER SYSTEM TRANSFER MASTER TO %q", leader.addr(raftPort)))
 		c.until(10*time.Second, leader.name+" leads", func() bool { return c.leader() == leader })
 	}
 	stop := c.keepWriting(others)
-	time.Sleep(2*time.Second + upTo(c.random("outage"), time.Second))
+	time.Sleep(2 * time.Second)
 	c.checkWitnesses()
-	before, lost := c.placement(), c.inZone(zone)
-	for _, n := range lost {
-		lose(c, n, lost)
+	before := c.placement()
+	for _, n := range c.inZone(zone) {
+		n.powerOff()
 	}
 	time.Sleep(15 * time.Second)
 	stop()
