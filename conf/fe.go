@@ -63,9 +63,11 @@ type FE struct {
 
 	AuthPlugin Text `key:"mysql_auth_plugin" default:"mysql_native_password" choices:"mysql_native_password,caching_sha2_password" doc:"authentication method that MySQL clients are offered first: mysql_native_password or caching_sha2_password"`
 
+	SkipRootLock Bool `key:"skip_root_lock_check" default:"false" mutable:"true" doc:"let root log in to this frontend's MySQL port with the right password even if the account is locked"`
+
 	_ struct{} `section:"MySQL connections and queries"`
 
-	MaxConnections Int `key:"qe_max_connection" default:"1024" range:"1..1000000" mutable:"true" doc:"maximum number of MySQL connections, not counting the four that are reserved for administrators"`
+	MaxConnections Int `key:"qe_max_connection" default:"1024" range:"1..1000000" mutable:"true" doc:"maximum number of connections of one user to this frontend; once all users together have as many, a quarter more is shared among them, and four more are for administrators"`
 	MaxPrepared    Int `key:"max_prepared_stmt_count" default:"1000000" range:"1..100000000" doc:"maximum number of prepared statements, over all connections"`
 	StatementMem   Int `key:"mysql_statement_mem_limit" default:"1073741824" range:"16777216..1099511627776" mutable:"true" doc:"memory that all MySQL connections together may use for packets over 16 KiB, prepared statements and open transactions, in bytes. Statements that need more are refused"`
 

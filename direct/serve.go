@@ -151,6 +151,9 @@ func Refused(h *bepb.DirectHead, err error) audit.Load {
 func statusOf(err error) int {
 	switch doriserr.KindOf(err) {
 	case doriserr.AccessDenied:
+		if priv.Passes(err) {
+			return http.StatusServiceUnavailable
+		}
 		return http.StatusUnauthorized
 	case doriserr.NoPrivilege, doriserr.NoDatabasePrivilege:
 		return http.StatusForbidden

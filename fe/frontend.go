@@ -53,10 +53,27 @@ func (n *Node) logIn(ctx context.Context, name, password string) (*meta.User, er
 	if err != nil {
 		return nil, err
 	}
-	if !priv.CheckPassword(u, password) {
+	right := priv.CheckPassword(u, password)
+	if err := n.guard.Decide(ctx, name, right); err != nil {
+		return nil, err
+	}
+	if !right {
 		return nil, doriserr.New(doriserr.AccessDenied, "Access denied for user '%s' (using password: %s)", name, map[bool]string{true: "YES", false: "NO"}[password != ""])
 	}
 	return u, nil
+}
+
+// reportLogin is priv.Guard.Report.
+func (n *Node) reportLogin(ctx context.Context, user string, failed bool) error {
+	r := &fepb.ReportLoginRequest{User: user, Failed: failed}
+	reply, err := n.rpc.ReportLogin(ctx, r)
+	if err != nil {
+		reply, err = peer.Ask(ctx, n.changer.toLeader(), fepb.FrontendClient.ReportLogin, r)
+	}
+	if err != nil {
+		return err
+	}
+	return n.Raft.WaitApplied(ctx, reply.CatalogIndex)
 }
 
 // currentUser sees what another frontend has just done to the user. It is nil if there is none.

@@ -126,8 +126,8 @@ func limits(c *conf.FE) func() admin.Limits {
 			ReplicationNum: int32(c.Replicas.Get()), IntervalMs: intervalMs, DataBytes: int32(c.DataBytes.Get()),
 			MaxBuckets: c.MaxBuckets.Int(), WaitGroups: c.WaitInternal.Get(),
 			MaxAutoPartitions: c.MaxAutoPartitions.Int(), KeepPartitions: c.DynamicPartitions.Get(), KeepPartitionsEvery: time.Duration(c.DynamicSeconds.Get()) * time.Second,
-			Auto:           autotable.Limits{MaxDatabases: c.MaxAutoDatabases.Int(), MaxTables: c.MaxAutoTables.Int(), MaxColumns: c.MaxAutoColumns.Int()},
-			OutfileToLocal: c.OutfileToLocal.Get(), S3Endpoints: c.S3Endpoints.Get(), MaxRoutineLoads: c.MaxRoutineLoads.Int(),
+			Auto:         autotable.Limits{MaxDatabases: c.MaxAutoDatabases.Int(), MaxTables: c.MaxAutoTables.Int(), MaxColumns: c.MaxAutoColumns.Int()},
+			SkipRootLock: c.SkipRootLock.Get(), OutfileToLocal: c.OutfileToLocal.Get(), S3Endpoints: c.S3Endpoints.Get(), MaxRoutineLoads: c.MaxRoutineLoads.Int(),
 		}
 	}
 }

@@ -41,6 +41,7 @@ import (
 	"dorisgo/internal/machine"
 	"dorisgo/internal/tcp"
 	"dorisgo/meta"
+	"dorisgo/meta/priv"
 	"dorisgo/raftfsm"
 	"dorisgo/router"
 	"dorisgo/rpc/fepb"
@@ -129,6 +130,7 @@ type Node struct {
 	front        *health.Front
 	changer      *changer
 	locks        *locks.Table
+	guard        *priv.Guard
 	router       router.Router
 	nextFollower atomic.Uint64 // of the followers that are handed Stream Loads
 	readiness    *readiness
@@ -328,11 +330,12 @@ func (n *Node) wire(members *member.Members) {
 		CatchUp: func(ctx context.Context) error { return n.Raft.CatchUp(ctx, true) },
 		Kill:    func(connection uint32) { n.MySQL.Kill(connection, false) },
 	})
+	n.guard = &priv.Guard{User: func(name string) *meta.User { return n.catalog.Snapshot().User(name) }, Report: n.reportLogin}
 	n.Exec = exec.New(exec.Config{
 		Catalog: n.catalog, Cluster: n.facts, Dispatch: n.dispatch, Show: n.show, Admin: n.Admin,
-		IDs: ids, Locks: n.locks, Limits: cfg.Limits, Audit: cfg.Audit, Queried: n.doris.queried, Logger: n.log,
+		IDs: ids, Locks: n.locks, Guard: n.guard, Limits: cfg.Limits, Audit: cfg.Audit, Queried: n.doris.queried, Logger: n.log,
 	})
-	cfg.Protocol.Number, cfg.Protocol.Version = n.number, n.catalog.Version
+	cfg.Protocol.Number, cfg.Protocol.Version, cfg.Protocol.Allowance = n.number, n.catalog.Version, n.Exec.Allowance
 	n.readiness = &readiness{leaderless: n.Raft.Leaderless, waits: n.waits}
 	cfg.Protocol.Audit = n.audit
 	n.MySQL = mysql.New(loginGate{n.Exec, n.readiness}, cfg.Protocol)

@@ -11,7 +11,7 @@ import (
 func (n *Node) Page() http.Handler {
 	api := fehttp.New(fehttp.Options{Frontend: n.HTTPFrontend(), Logger: n.log})
 	p := page.New(page.Config{
-		Catalog: n.catalog, Show: n.show, Dispatch: n.dispatch, Backends: n.Backends, Host: n.cfg.Host,
+		Catalog: n.catalog, Guard: n.guard, Show: n.show, Dispatch: n.dispatch, Backends: n.Backends, Host: n.cfg.Host,
 		Sessions: n.MySQL, API: api, Open: n.readiness.open, Sign: n.cfg.Pool.Self().Sign, Audit: n.audit, Logger: n.log,
 	})
 	n.http.RegisterOnShutdown(p.EndStreams)

@@ -413,6 +413,8 @@ type User struct {
 	Grants        []Grant
 	// Roles give the account their grants as well.
 	Roles []string
+	// Account is zero before feature level 5.
+	Account
 }
 
 // Stamp is what every ticket, token and key of the account is signed over. It ends them with the

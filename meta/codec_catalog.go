@@ -1,6 +1,8 @@
 package meta
 
 import (
+	"reflect"
+
 	"fmt"
 
 	"google.golang.org/protobuf/proto"
@@ -156,6 +158,9 @@ func tupleFromPB(p *metapb.Tuple) Tuple { return Tuple{string(p.GetKey()), p.Get
 
 func userToPB(u *User) *metapb.User {
 	p := &metapb.User{Name: u.Name, NativeHash: u.NativeHash, Sha2Hash: u.SHA2Hash, PasswordIndex: u.PasswordIndex, Roles: u.Roles}
+	if !reflect.ValueOf(u.Account).IsZero() {
+		p.Account = accountToPB(u.Account)
+	}
 	for _, g := range u.Grants {
 		if g.Scope == (Scope{}) { // where earlier builds have all
 			p.Grants = g.Privileges
@@ -168,6 +173,7 @@ func userToPB(u *User) *metapb.User {
 
 func userFromPB(p *metapb.User) *User {
 	u := &User{Name: p.GetName(), NativeHash: p.GetNativeHash(), SHA2Hash: p.GetSha2Hash(), PasswordIndex: p.GetPasswordIndex(), Roles: p.GetRoles()}
+	u.Account = accountFromPB(p.GetAccount())
 	if len(p.GetGrants()) > 0 {
 		u.Grants = append(u.Grants, Grant{Privileges: p.GetGrants()})
 	}

@@ -19,7 +19,7 @@ import (
 //     in a Statement, which has sequence numbers instead (logs of earlier builds have both). A
 //     command without one is a compare-and-set by its own rule.
 //   - WallMs int64 is the proposing leader's clock in Unix milliseconds. Stamp fills it in, and
-//     it serves SHOW only.
+//     it serves only SHOW, and the times from which passwords age and accounts are blocked.
 type Command interface {
 	// apply is the command's rule. It leaves the State as it was if it returns an error.
 	apply(*State) (Result, error)

@@ -46,12 +46,20 @@ func (c *InitCluster) apply(s *State) (Result, error) {
 
 // SetGlobalVar sets a global variable (SET GLOBAL).
 type SetGlobalVar struct {
-	Name  string
-	Value string
+	WallMs int64
+	Name   string
+	Value  string
 }
 
 func (c *SetGlobalVar) apply(s *State) (Result, error) {
 	s.vars = with(s.vars, c.Name, c.Value)
+	if s.featureLevel >= accountLevel && isPasswordVar(c.Name) {
+		for name, u := range s.users {
+			next := *u
+			s.applyPasswordRules(&next, c.WallMs)
+			s.users[name] = &next
+		}
+	}
 	return Result{}, nil
 }
 

@@ -11,6 +11,7 @@ import (
 var userCommands = []*commandType{
 	define[*DropUser]("drop_user", inStatement|changesCatalog),
 	define[*SetPassword]("set_password", inStatement|changesCatalog),
+	define[*AlterUser]("alter_user", inStatement|changesCatalog),
 	define[*CreateRole]("create_role", inStatement|changesCatalog),
 	define[*DropRole]("drop_role", inStatement|changesCatalog),
 	define[*SetRoles]("set_roles", inStatement|changesCatalog),
@@ -38,6 +39,7 @@ var userCommands = []*commandType{
 // CreateUser makes an account.
 type CreateUser struct {
 	RequestID   [16]byte
+	WallMs      int64
 	User        User
 	IfNotExists bool
 }
@@ -55,6 +57,10 @@ func (c *CreateUser) apply(s *State) (Result, error) {
 	u := c.User
 	u.Grants, u.Roles = slices.Clone(u.Grants), slices.Clone(u.Roles)
 	s.setPassword(&u, u.NativeHash, u.SHA2Hash)
+	if s.featureLevel >= accountLevel {
+		u.PasswordMs = c.WallMs
+		s.applyPasswordRules(&u, c.WallMs)
+	}
 	s.users[u.Name] = &u
 	return Result{}, nil
 }
@@ -82,12 +88,16 @@ func (c *DropUser) apply(s *State) (Result, error) {
 // SetPassword replaces an account's password hashes; both empty for no
 // password.
 type SetPassword struct {
+	WallMs     int64
 	Name       string
 	NativeHash []byte
 	SHA2Hash   []byte
 }
 
 func (c *SetPassword) apply(s *State) (Result, error) {
+	if s.featureLevel >= accountLevel {
+		return (&AlterUser{WallMs: c.WallMs, Name: c.Name, NewPassword: true, NativeHash: c.NativeHash, SHA2Hash: c.SHA2Hash}).apply(s)
+	}
 	return s.changeUser(c.Name, func(u *User) { s.setPassword(u, c.NativeHash, c.SHA2Hash) })
 }
 

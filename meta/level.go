@@ -71,6 +71,7 @@ import (
 //   - named locks;
 //   - a database may have quotas;
 //   - nodes have a zone and a machine;
+//   - users have limits, locks and rules for their passwords;
 //   - a backend's report of lost writes counts even if it has never begun a transaction;
 //   - a draft is begun and committed by one command, and may have several members.
 var FeatureLevel = 5 + uint32(len(trial))
@@ -174,6 +175,16 @@ func (s *State) MayPropose(c Command) error {
 	case *SetSite:
 		if s.featureLevel < SiteLevel {
 			return doriserr.New(doriserr.Unsupported, "zones need feature level %d, and this cluster is at %d", SiteLevel, s.featureLevel)
+		}
+	case *AlterUser:
+		return s.CheckAccounts()
+	case *CreateUser:
+		if userToPB(&c.User).Account != nil {
+			return s.CheckAccounts()
+		}
+	case *SetGlobalVar:
+		if isPasswordVar(c.Name) {
+			return s.CheckAccounts()
 		}
 	case *ClaimNames:
 		if s.featureLevel < ClaimLevel {

@@ -50,13 +50,13 @@ func (p *tablePart) store(ctx context.Context) {
 // The load is urgent, because shippers give up before a table's default interval ends, and send their rows again.
 func (p *tablePart) open(mode meta.CommitMode) (*partSource, error) {
 	d := &partSource{fieldFiller: fieldFiller{tablePart: p}, options: ingest.Options{Mode: mode.String(), Ratio: 1, RatioSet: true, Urgent: true, SkipEmpty: true}}
-	err := p.s.pipeline.Open(&d.load, ingest.Request{
+	p.s.pipeline.Open(&d.load, ingest.Request{
 		DB: p.head.Db, Table: p.table.Name, User: ingest.User{Name: p.head.User}, ClientAddr: p.head.Client,
 		Protocol:   ingest.Protocol{Module: audit.StreamLoad, Via: p.head.Protocol},
 		Authorized: true, Length: max(p.table.Bytes, 1), Options: &d.options, // bind has checked the privilege
 		DeadlineHint: ", which is a minute for a direct write", // package direct sets that deadline
 	})
-	return d, cmp.Or(err, d.load.Limits.CheckBody(d.load.Length, false))
+	return d, d.load.Limits.CheckBody(d.load.Length, false)
 }
 
 // runLoad makes one attempt to store the part's rows.

@@ -40,8 +40,17 @@ func (s *Server) authenticate(r *http.Request, p priv.Purpose) (_ ingest.User, e
 	return ingest.User{Name: name}, s.o.Accounts.Authenticate(r.Context(), name, password, "", p)
 }
 
-// challenge asks the client to log in, and returns the status for that.
-func challenge(w http.ResponseWriter) int {
+// retryLater returns the status for a limit that passes.
+func retryLater(w http.ResponseWriter) int {
+	w.Header().Set("Retry-After", "1")
+	return http.StatusTooManyRequests
+}
+
+// challenge asks the client to log in after err, or to wait for the end of a block, and returns the status for that.
+func challenge(w http.ResponseWriter, err error) int {
+	if priv.Passes(err) {
+		return retryLater(w)
+	}
 	w.Header().Set("WWW-Authenticate", `Basic realm="dorisgo"`)
 	return http.StatusUnauthorized
 }
@@ -68,7 +77,7 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request) bool {
 func (s *Server) admitFor(w http.ResponseWriter, r *http.Request, p priv.Purpose) bool {
 	user, err := s.authenticate(r, p)
 	if err != nil {
-		writeText(w, challenge(w), err.Error())
+		writeText(w, challenge(w, err), err.Error())
 	} else if err = s.authorize(r, user, ""); err != nil {
 		writeText(w, http.StatusForbidden, err.Error())
 	}

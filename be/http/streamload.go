@@ -3,10 +3,12 @@ package behttp
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net"
 	"net/http"
 	"net/textproto"
 
+	"dorisgo/be/ingest"
 	"dorisgo/be/streamload"
 	"dorisgo/doriserr"
 	"dorisgo/internal/buffer"
@@ -51,13 +53,16 @@ func (s *Server) serveLoad(w http.ResponseWriter, r *http.Request, d streamload.
 	if err == nil && body.loggedIn {
 		err = load.Run(r.Context(), user, body)
 	} else if err == nil && doriserr.Is(loginErr, doriserr.AccessDenied) {
-		status = challenge(w)
+		status = challenge(w, loginErr)
 	}
 	result := load.Finish(cmp.Or(err, loginErr))
 	if refused { // the pipeline reports only the loads whose user it knows
 		line := result.Audited()
 		line.User = user.Name
 		s.o.Audit.Load(line)
+	}
+	if errors.Is(err, ingest.ErrTooManyLoads) {
+		status = retryLater(w)
 	}
 	reply := buffer.Get(replyBytes)
 	defer reply.Release()

@@ -25,7 +25,7 @@ const twoPhaseTime = 180 * time.Second
 func (s *Server) twoPhase(w http.ResponseWriter, r *http.Request) {
 	user, err := s.authenticate(r, priv.ToFinish(r.PathValue("db"), r.Header.Get("txn_id"), r.Header.Get("label"), r.Header.Get("txn_operation")))
 	if err != nil {
-		twoPhaseReply(w, challenge(w), doriserr.KindOf(err).LoadCode(), err.Error())
+		twoPhaseReply(w, challenge(w, err), doriserr.KindOf(err).LoadCode(), err.Error())
 		return
 	}
 	f, err := parseTwoPhase(r)

@@ -10,10 +10,14 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/share"
 )
 
 // smallShare is how much a load may hold, in bytes, and count as a small one.
 const smallShare = 64 << 10
+
+// spareShare is how much a load may hold with a spare slot, in bytes: enough for its first block.
+const spareShare = 2 * collectStep
 
 // Budget limits the memory, in bytes, that all loads of a node hold while their rows arrive. A quarter is reserved for
 // small loads, so that they find room however slow the senders of large bodies are.
@@ -23,6 +27,9 @@ type Budget struct {
 	wait        time.Duration
 	// decoders bounds the large loads that decode at the same time, so that one processor stays free for other work.
 	decoders *semaphore.Weighted
+	// spare, unless it is nil, has slots beyond Total for loads that find no room. The slots are shared among users, so
+	// that the stalled uploads of one user stop no other.
+	spare *share.Slots
 }
 
 // Pool is an amount of memory from which loads take bytes.
@@ -80,6 +87,9 @@ type Share struct {
 	b    *Budget
 	mu   sync.Mutex
 	have holding
+	// user is whose load it is, and slot says that the share has one of the budget's spare slots.
+	user string
+	slot bool
 }
 
 // holding records that a share has n bytes of one pool.
@@ -117,7 +127,19 @@ func (s *Share) Grow(ctx context.Context, n int64) error {
 	waiting, cancel := context.WithTimeout(ctx, s.b.wait)
 	defer cancel()
 	await := func(p *Pool, more int64) bool { return p.count(more, p.sem.Acquire(waiting, more) == nil) }
-	if granted := s.change(n, await); granted {
+	var spare sync.WaitGroup
+	if s.b.spare != nil && n <= spareShare {
+		spare.Go(func() {
+			if taken := s.b.spare.Take(waiting, s.user); taken {
+				s.setSlot(true)
+				cancel()
+			}
+		})
+	}
+	granted := s.change(n, await)
+	cancel()
+	spare.Wait()
+	if granted || s.covers(n) {
 		return nil
 	}
 	if err := ctx.Err(); err != nil {
@@ -127,7 +149,24 @@ func (s *Share) Grow(ctx context.Context, n int64) error {
 }
 
 // TryGrow does what Grow does without waiting, and reports whether there was room.
-func (s *Share) TryGrow(n int64) bool { return s.change(n, (*Pool).TryTake) }
+func (s *Share) TryGrow(n int64) bool { return s.covers(n) || s.change(n, (*Pool).TryTake) }
+
+// covers reports whether the share has a spare slot that is enough for n bytes.
+func (s *Share) covers(n int64) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.slot && n <= spareShare
+}
+
+// setSlot notes that the share has taken a spare slot, or gives the slot back if there is one.
+func (s *Share) setSlot(taken bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.slot && !taken {
+		s.b.spare.Give(s.user)
+	}
+	s.slot = taken
+}
 
 // change makes the share at least n bytes, and calls take for the missing bytes. A large share stays large.
 func (s *Share) change(n int64, take func(p *Pool, more int64) bool) bool {
@@ -173,4 +212,7 @@ func (s *Share) Shrink(n int64) {
 }
 
 // Release gives back all bytes.
-func (s *Share) Release() { s.Shrink(0) }
+func (s *Share) Release() {
+	s.Shrink(0)
+	s.setSlot(false)
+}

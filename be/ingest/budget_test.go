@@ -74,3 +74,25 @@ func TestBudgetRoomIsShared(t *testing.T) {
 }
 
 func (s *Share) size() int64 { return s.holding().n }
+
+func TestStalledLoadsOfOneUserLeaveMemoryForOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := NewPipeline(Config{MemoryBytes: 16 << 20}).Memory
+		var stalled []*Share
+		for _, n := range []int64{collectStep, smallShare} {
+			for s := (&Share{b: b, user: "slow"}); s.Grow(t.Context(), n) == nil; s = (&Share{b: b, user: "slow"}) {
+				stalled = append(stalled, s)
+			}
+		}
+		for range 3 {
+			other, start := &Share{b: b, user: "other"}, time.Now()
+			if err := other.Grow(t.Context(), collectStep); err != nil || time.Since(start) > 0 || !other.TryGrow(spareShare) || other.TryGrow(spareShare+1) {
+				t.Errorf("%v after %s, or the spare slot has another size", err, time.Since(start))
+			}
+			other.Release()
+		}
+		if len(stalled) != 48+3+64 {
+			t.Errorf("one user has stalled %d loads", len(stalled))
+		}
+	})
+}

@@ -34,8 +34,6 @@ type Load struct {
 	Result   Result
 
 	p *Pipeline
-	// admitted says that the load counts against Config.MaxOpenLoads.
-	admitted bool
 	// started is the time of the load for defaults and expressions.
 	started time.Time
 	reader  reader

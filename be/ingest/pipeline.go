@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"dorisgo/be/write"
 	"dorisgo/groupcommit"
+	"dorisgo/internal/share"
 	"dorisgo/load"
 	"dorisgo/load/errlog"
 	"dorisgo/load/parquet"
@@ -48,7 +48,7 @@ type Config struct {
 	// MemoryBytes is the size of Pipeline.Memory, and MemoryWait is how long a load waits for its share.
 	MemoryBytes int64
 	MemoryWait  time.Duration
-	// MaxOpenLoads bounds the loads that run at a time.
+	// MaxOpenLoads bounds the loads that one user runs at a time. A third more are left for the others.
 	MaxOpenLoads int64
 	// Registerer takes the metrics, and may be nil.
 	Registerer prometheus.Registerer
@@ -65,8 +65,8 @@ type Pipeline struct {
 	Memory, Bodies *Budget
 	Uploads        Pool
 
-	m    *metrics
-	open atomic.Int64
+	m       *metrics
+	running *share.Slots
 }
 
 // NewPipeline returns a pipeline. It has no goroutine of its own.
@@ -76,6 +76,7 @@ func NewPipeline(o Config) *Pipeline {
 	}
 	o.MaxOpenLoads = cmp.Or(o.MaxOpenLoads, 8192)
 	p := &Pipeline{Config: o, Memory: newBudget(cmp.Or(o.MemoryBytes, 512<<20), cmp.Or(o.MemoryWait, 10*time.Second))}
+	p.running, p.Memory.spare = share.New(int(o.MaxOpenLoads*4/3)), share.New(int(p.Memory.Total/8/spareShare))
 	p.Bodies = newBudget(p.Memory.Total/2, p.Memory.wait)
 	p.Uploads.init(p.Memory.Total / 8)
 	p.m = newMetrics(o.Registerer, func() int64 { return p.Memory.Held() + p.Bodies.Held() + p.Uploads.Held() })

@@ -19,24 +19,24 @@ import (
 	"dorisgo/value"
 )
 
-// Open starts the load l, which must be zero. The caller must call Finish, also after an error.
-func (p *Pipeline) Open(l *Load, r Request) error {
+// ErrTooManyLoads refuses a load whose user has no share left of the open loads.
+var ErrTooManyLoads error = doriserr.New(doriserr.ExceededLimit, "too many open loads on this backend, try again later")
+
+// Open starts the load l, which must be zero. The caller must call Finish.
+func (p *Pipeline) Open(l *Load, r Request) {
 	l.p, l.Request = p, r
 	l.Limits, l.Result = p.Limits(), Result{Protocol: r.Protocol, Status: StatusSuccess, Message: "OK", Start: time.Now()}
 	rand.Read(l.id[:])
 	p.m.requests.Inc()
-	open := p.open.Add(1)
-	if open > p.MaxOpenLoads {
-		p.open.Add(-1)
-		return doriserr.New(doriserr.ExceededLimit, "too many open loads on this backend, try again later")
-	}
-	l.admitted = true
 	p.m.current.Inc()
-	return nil
 }
 
 // Run stores the rows of src, within the load's timeout.
 func (l *Load) Run(ctx context.Context, src Source) error {
+	if admitted := l.p.running.TryTake(l.User.Name); !admitted {
+		return ErrTooManyLoads
+	}
+	defer l.p.running.Give(l.User.Name)
 	l.Timeout = cmp.Or(l.Timeout, l.Limits.Timeout)
 	deadline, bounded := ctx.Deadline()
 	callerEnds := bounded && time.Until(deadline) <= l.Timeout
@@ -107,6 +107,7 @@ func (l *Load) run(ctx context.Context, src Source) (err error) {
 	}
 	r, size := &l.reader, l.Limits.BlockBytes
 	*r = reader{Request: &l.Request, dec: dec, rows: load.NewRows(m, o), bad: &l.bad, size: size, least: min(firstStep(l.Length), size)}
+	r.share.user = l.User.Name
 	defer r.share.Init(l.p.Memory).Release()
 	err = l.write(ctx)
 	l.report(ctx, err == nil)
@@ -155,13 +156,10 @@ func (l *Load) Reject(ctx context.Context, plan *write.Plan, async bool, n int, 
 	return err
 }
 
-// Finish ends a load. err is the error of Open or Run, or the caller's reason not to run the load.
+// Finish ends a load. err is the error of Run, or the caller's reason not to run the load.
 func (l *Load) Finish(err error) *Result {
 	p, o := l.p, &l.Result
-	if l.admitted {
-		p.m.current.Dec()
-		p.open.Add(-1)
-	}
+	p.m.current.Dec()
 	if err != nil {
 		o.fail(err)
 	}

@@ -1,7 +1,6 @@
 package kafka
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -189,7 +188,8 @@ func (t *task) load(ctx context.Context) error {
 func (t *task) loadBatch(ctx context.Context, r ingest.Request, src *batchSource) *ingest.Result {
 	var l ingest.Load
 	r.Protocol = ingest.Protocol{Module: audit.OtherLoad, Via: "routine_load"}
-	err := cmp.Or(t.s.Pipeline.Open(&l, r), src.parse(t.s.Pipeline.Limits()))
+	t.s.Pipeline.Open(&l, r)
+	err := src.parse(t.s.Pipeline.Limits())
 	if t.rows > 0 {
 		l.NoRowWarning = "" // source_table has matched before, so a batch about other tables does not suggest a typo
 	}

@@ -79,6 +79,12 @@ func (s *Sink) CatalogIndex(ctx context.Context) (uint64, error) {
 	return r.GetIndex(), err
 }
 
+// ReportLogin tells the leader of a login, and returns the index of the catalog afterwards.
+func (s *Sink) ReportLogin(ctx context.Context, user string, failed bool) (uint64, error) {
+	r, err := peer.Ask(ctx, s.leader, fepb.FrontendClient.ReportLogin, &fepb.ReportLoginRequest{User: user, Failed: failed})
+	return r.GetCatalogIndex(), err
+}
+
 // WriteStream implements groupcommit.Sink.
 func (g Groups) WriteStream(ctx context.Context, t groupcommit.Txn, table *meta.Table, next groupcommit.Stream) (groupcommit.Written, error) {
 	return g.Sink.WriteStream(ctx, t, g.Catalog.Placed(ctx, table, t.TableIndex), next)

@@ -76,16 +76,13 @@ type Load struct {
 func Open(p *ingest.Pipeline, r Request) (*Load, error) {
 	l := &Load{p: p, kind: r.Kind, header: r.Header, cache: r.Cache, setup: r.Cache.take()}
 	s := &l.settings
-	err := p.Open(&l.load, ingest.Request{
+	p.Open(&l.load, ingest.Request{
 		DB: r.DB, Table: r.Table, Protocol: protocols[r.Kind], Length: r.Length, ClientAddr: r.ClientAddr, Host: r.Host, Options: &s.Options,
 	})
 	if r.Kind != LoadData {
 		l.load.TimeoutHint = ", see header timeout"
 	}
-	if err == nil {
-		err = l.parse(&r)
-	}
-	if err != nil {
+	if err := l.parse(&r); err != nil {
 		return l, err
 	}
 	l.body = body{load: &l.load, wholeJSON: s.JSON && !s.JSONForm.ByLine, input: &l.body}

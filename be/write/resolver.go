@@ -1,6 +1,7 @@
 package write
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -40,7 +41,8 @@ type Resolver struct {
 	// Sink asks the leader for its index.
 	Sink *sink.Sink
 	// Self knows the cluster token.
-	Self *peer.Self
+	Self  *peer.Self
+	Guard *priv.Guard
 }
 
 // Authenticate checks a password or a ticket for the purpose, or the cluster token if that is not empty.
@@ -51,13 +53,17 @@ func (r *Resolver) Authenticate(ctx context.Context, user, password, token strin
 		}
 		return nil
 	}
-	return r.askCatalog(ctx, func() error {
+	// Only the last answer counts as a login: an old copy of the catalog may lack a new password, or an unlock.
+	var right bool
+	err := r.askCatalog(ctx, func() error {
 		u := r.Catalog.User(user)
-		if priv.CheckPassword(u, password) {
-			return nil
+		if right = priv.CheckPassword(u, password); right {
+			return priv.CheckAccount(u)
 		}
-		if ok, err := priv.CheckTicket(r.Self.TicketKeys(), u, p, password, time.Now()); ok || err != nil {
+		if ok, err := priv.CheckTicket(r.Self.TicketKeys(), u, p, password, time.Now()); err != nil {
 			return err
+		} else if ok {
+			return priv.CheckAccount(u)
 		}
 		using := "YES"
 		if password == "" {
@@ -65,6 +71,19 @@ func (r *Resolver) Authenticate(ctx context.Context, user, password, token strin
 		}
 		return doriserr.New(doriserr.AccessDenied, "Access denied for user '%s' (using password: %s)", user, using)
 	})
+	if !right && (err == nil || priv.LooksLikeTicket(password)) {
+		return err
+	}
+	return cmp.Or(r.Guard.Decide(ctx, user, right), err)
+}
+
+// ReportLogin is priv.Guard.Report.
+func (r *Resolver) ReportLogin(ctx context.Context, user string, failed bool) error {
+	index, err := r.Sink.ReportLogin(ctx, user, failed)
+	if err != nil || !failed {
+		return err
+	}
+	return r.Catalog.Wait(ctx, index)
 }
 
 // Authorize checks what an authenticated user may do with a database or table.

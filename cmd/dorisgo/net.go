@@ -7,7 +7,6 @@ import (
 	"net"
 	"strings"
 
-	"golang.org/x/net/netutil"
 	"golang.org/x/sys/unix"
 
 	"dorisgo/conf"
@@ -18,7 +17,7 @@ import (
 
 // limited leaves three quarters of the files that the process may open to others than the
 // clients of an HTTP port: who is not logged in could take all of them, and storage cannot
-// continue without. One more client waits until another one leaves.
+// continue without.
 func limited(l net.Listener) net.Listener {
 	if l == nil {
 		return nil
@@ -27,7 +26,7 @@ func limited(l net.Listener) net.Listener {
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &files); err != nil {
 		return l
 	}
-	return netutil.LimitListener(l, int(min(files.Cur, maxFiles)/4))
+	return tcp.Limit(l, int(min(files.Cur, maxFiles)/4))
 }
 
 // maxFiles is what counts as the limit where there is none.

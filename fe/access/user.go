@@ -30,6 +30,15 @@ func (c *Catalog) NewUser(name, remoteHost string) *User {
 	return &User{Catalog: c, Vars: vars}
 }
 
+// ApplyLimits puts the account's present timeouts in force, and returns the account; nil if it was dropped.
+func (u *User) ApplyLimits() *meta.User {
+	account := u.Catalog.Snapshot().User(u.Vars.User)
+	if account != nil {
+		u.Vars.Limit(account.QueryTimeout, account.InsertTimeout)
+	}
+	return account
+}
+
 // NextStatement starts a new list of warnings.
 func (u *User) NextStatement() { u.Earlier, u.Warnings = u.Warnings, nil }
 

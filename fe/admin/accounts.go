@@ -1,7 +1,10 @@
 package admin
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
@@ -25,10 +28,9 @@ func (s *request) createUser(st *ddl.CreateUser) (meta.Command, error) {
 		return nil, err
 	}
 	u := meta.User{Name: name, Roles: st.Roles}
-	if st.Password != nil {
-		if u.NativeHash, u.SHA2Hash, err = hashes(*st.Password); err != nil {
-			return nil, err
-		}
+	u.Account = u.With(s.fitOptions(&u, st.Options), 0)
+	if u.NativeHash, u.SHA2Hash, err = s.hashes(*cmp.Or(st.Password, &ddl.Password{})); err != nil {
+		return nil, err
 	}
 	return &meta.CreateUser{User: u, IfNotExists: st.IfNotExists}, s.mayGiveRoles(st.Roles)
 }
@@ -41,28 +43,73 @@ func (s *request) dropUser(st *ddl.DropUser) (meta.Command, error) {
 	return &meta.DropUser{Name: name, IfExists: st.IfExists}, s.mayActFor(name)
 }
 
-// setPassword sets the password of an account, which must not have more
+// alterUser changes the options or the password of an account, which must not have more
 // privileges than the user.
-func (s *request) setPassword(st *ddl.SetPassword) (meta.Command, error) {
-	name := s.user.Vars.User
-	if st.User != nil {
-		var err error
-		if name, err = access.AccountName(*st.User); err != nil {
-			return nil, missing(err, st.IfExists)
-		}
-	}
-	native, sha2, err := hashes(st.Password)
+func (s *request) alterUser(st *ddl.AlterUser) (meta.Command, error) {
+	name, err := access.AccountName(*cmp.Or(st.User, &ddl.UserName{Name: s.user.Vars.User, Host: "%"}))
 	if err != nil {
+		return nil, missing(err, st.IfExists)
+	}
+	u := s.Catalog.Snapshot().User(name)
+	if u == nil {
+		return nil, missing(doriserr.New(doriserr.Analysis, "user '%s'@'%%' does not exist", name), st.IfExists)
+	}
+	if err := s.mayActFor(name); err != nil { // first, since the history tells what a password is
 		return nil, err
 	}
-	if st.IfExists && s.Catalog.Snapshot().User(name) == nil {
+	c := &meta.AlterUser{Name: name, Options: s.fitOptions(u, st.Options), NewPassword: st.Password != nil}
+	switch {
+	case !c.NewPassword && len(c.Options) == 0:
 		return nil, nil
+	case !c.NewPassword:
+		return c, nil
 	}
-	return &meta.SetPassword{Name: name, NativeHash: native, SHA2Hash: sha2}, s.mayActFor(name)
+	if c.NativeHash, c.SHA2Hash, err = s.hashes(*st.Password); err != nil {
+		return nil, err
+	}
+	s.Catalog.View(func(state *meta.State) {
+		next := &meta.User{NativeHash: u.NativeHash, Account: u.With(c.Options, 0)}
+		err = priv.CheckHistory(name, state.RecentPasswords(next), c.NativeHash)
+	})
+	if len(c.Options) == 0 { // every feature level has this command
+		return &meta.SetPassword{Name: name, NativeHash: c.NativeHash, SHA2Hash: c.SHA2Hash}, err
+	}
+	return c, err
 }
 
-// hashes are what the catalog keeps of a password.
-func hashes(p ddl.Password) (native, sha2 []byte, err error) {
+// maxUserComment bounds the comment of a user, in bytes.
+const maxUserComment = 4096
+
+// fitOptions returns the options that can be stored, and warns of those that do less than they say.
+func (s *request) fitOptions(u *meta.User, given []meta.UserOption) (options []meta.UserOption) {
+	var early error
+	s.Catalog.View(func(state *meta.State) { early = state.CheckAccounts() })
+	for _, o := range given {
+		if o.Kind == meta.SetComment && early != nil { // earlier releases take a comment too
+			s.user.Warn("the comment is not stored: " + early.Error())
+			continue
+		}
+		if len(o.Text) > maxUserComment {
+			s.user.Warn(fmt.Sprintf("the comment was cut to %d bytes", maxUserComment))
+		}
+		o.Text = strings.ToValidUTF8(o.Text[:min(len(o.Text), maxUserComment)], "")
+		options = append(options, o)
+	}
+	next := u.With(options, 0)
+	if changed := next.Attempts != u.Attempts || next.LockSeconds != u.LockSeconds; changed && (next.Attempts == 0) != (next.LockSeconds == 0) {
+		s.user.Warn("failed logins block a user only if both FAILED_LOGIN_ATTEMPTS and PASSWORD_LOCK_TIME are set")
+	}
+	return options
+}
+
+// hashes are what the catalog keeps of a new password, which must meet validate_password_policy.
+func (s *request) hashes(p ddl.Password) (native, sha2 []byte, err error) {
+	policy, _ := s.Catalog.Globals().Get(meta.VarPasswordPolicy) // the variable exists
+	if policy.Str == priv.StrongPolicy {
+		if err := priv.CheckStrength(p.Text, p.Hashed); err != nil {
+			return nil, nil, err
+		}
+	}
 	if p.Text == "" {
 		return nil, nil, nil
 	}

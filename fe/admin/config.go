@@ -38,6 +38,8 @@ type Limits struct {
 	// OutfileToLocal is enable_outfile_to_local, S3Endpoints s3_load_endpoint_white_list.
 	OutfileToLocal bool
 	S3Endpoints    string
+	// SkipRootLock is skip_root_lock_check.
+	SkipRootLock bool
 }
 
 func (s *request) adminSet(st *ddl.AdminSetConfig) (meta.Command, error) {

@@ -173,7 +173,9 @@ func (s *request) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 	case *ddl.DropUser:
 		return s.dropUser(st)
 	case *ddl.SetPassword:
-		return s.setPassword(st)
+		return s.alterUser(&ddl.AlterUser{User: st.User, IfExists: st.IfExists, Password: &st.Password})
+	case *ddl.AlterUser:
+		return s.alterUser(st)
 	case *ddl.CreateRole:
 		return &meta.CreateRole{Name: st.Name, IfNotExists: st.IfNotExists}, ddl.CheckRoleName(st.Name)
 	case *ddl.DropRole:

@@ -171,7 +171,7 @@ func (m *Maker) run(ctx context.Context, r *fepb.EnsureTableRequest, statements 
 		return nil
 	}
 	remote, _ := netip.ParseAddrPort(r.Client) // package http made it
-	session, err := m.sessions.Open(ctx, mysql.Login{User: r.User, Remote: net.TCPAddrFromAddrPort(remote)})
+	session, err := m.sessions.Open(ctx, mysql.Login{User: r.User, Remote: net.TCPAddrFromAddrPort(remote), Unlimited: true})
 	if err != nil {
 		return err
 	}

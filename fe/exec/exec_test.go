@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -133,6 +134,9 @@ func (w *world) Change(_ context.Context, c meta.Command) (meta.Result, error) {
 		before()
 		w.mu.Lock()
 	}
+	if _, dated := c.(*meta.SetPassword); dated { // a lifetime counts from then
+		meta.Stamp(c, time.Now().UnixMilli())
+	}
 	w.index++
 	return w.state.Apply(w.index, c)
 }
@@ -203,6 +207,7 @@ func start(t *testing.T) (*world, func(user string) func(stmt string) (*client.R
 	}
 	s := New(Config{
 		Catalog: catalog, Cluster: facts, Limits: limits, Logger: log,
+		Logins:   &priv.Guard{User: func(name string) *meta.User { return catalog.Snapshot().User(name) }},
 		Dispatch: &dispatch.Dispatcher{Catalog: catalog, Cluster: facts, Backends: w, Router: routes, Leader: func() peer.Caller { return noLeader{} }, Logger: log},
 		Show:     &show.Server{Catalog: catalog, Cluster: facts, Backends: w, Settings: w},
 		Admin:    &admin.Server{Catalog: catalog, Cluster: facts, Changer: w, Backends: w, Settings: w, Limits: limits, Full: routes.Full, Logger: log},

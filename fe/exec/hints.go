@@ -35,6 +35,7 @@ func applyHints(vars *session.Session, hints []token.Hint) (warnings []string, e
 // beginStatement puts the hints of the next statement in force. Call endHints even if it fails.
 func (s *Session) beginStatement(hints []token.Hint) (err error) {
 	s.user.NextStatement()
+	s.user.ApplyLimits()
 	if err := s.locks.Check(); err != nil {
 		return err
 	}

@@ -16,6 +16,9 @@ import (
 
 // Prepare implements mysql.Session.
 func (s *Session) Prepare(ctx context.Context, sql []byte) (mysql.Statement, error) {
+	if err := s.checkExpired(nil); err != nil {
+		return nil, err
+	}
 	defer s.endHints()
 	sql, err := s.preview(sql) // as in MySQL, || keeps the meaning that it has now
 	if err != nil {

@@ -41,6 +41,7 @@ type Config struct {
 	Show     *show.Server
 	IDs      *autoid.Filler
 	Locks    *locks.Table
+	Guard    *priv.Guard
 	// Limits reads the configuration, which may change at any time.
 	Limits func() admin.Limits
 	// Audit hears of each finished statement and Queried of each finished query; both may be nil.
@@ -89,10 +90,29 @@ func (s *Server) Credential(ctx context.Context, user string, _ net.Addr) (c mys
 	}
 	s.Catalog.View(func(st *meta.State) {
 		if u := st.User(user); u != nil {
-			c, found = mysql.Credential{Native: u.NativeHash, SHA2: u.SHA2Hash, Admin: priv.Of(st, user).Allow(priv.Admin, meta.Scope{})}, true
+			c, found = mysql.Credential{Native: u.NativeHash, SHA2: u.SHA2Hash}, true
 		}
 	})
+	c.Decide = func(ctx context.Context, right, handlesExpired bool) error {
+		if right && user == priv.Root && s.Limits().SkipRootLock {
+			return nil
+		}
+		err := s.Guard.Decide(ctx, user, right)
+		if handlesExpired && errors.Is(err, priv.ErrExpired) {
+			return nil // see Session.checkExpired
+		}
+		return err
+	}
 	return c, found, nil
+}
+
+// Allowance is mysql.Options.Allowance.
+func (s *Server) Allowance(user string) (a mysql.Allowance) {
+	all := s.Catalog.Snapshot()
+	if u := all.User(user); u != nil {
+		a = mysql.Allowance{Most: int(u.MaxConnections), Admin: priv.Of(all, user).Allow(priv.Admin, meta.Scope{})}
+	}
+	return a
 }
 
 // RunForwarded runs, on the leader, a statement of another frontend's client.

@@ -14,6 +14,7 @@ import (
 	"dorisgo/fe/result"
 	"dorisgo/fe/session"
 	"dorisgo/meta"
+	"dorisgo/meta/priv"
 	"dorisgo/sql/token"
 )
 
@@ -24,6 +25,8 @@ type Session struct {
 	addr  net.Addr
 	out   output
 	locks locks.Owner
+	// expired says that the user has logged in with an expired password, and has no new one yet.
+	expired bool
 
 	translator *translator
 	evaluator  *evaluator
@@ -58,6 +61,8 @@ func (s *Server) Connect(_ context.Context, info *mysql.ConnInfo) (mysql.Session
 // SetUser implements mysql.Session.
 func (s *Session) SetUser(_ context.Context, user, db string) error {
 	s.vars.User, s.vars.DB = user, ""
+	u := s.user.ApplyLimits()
+	s.expired = u != nil && priv.Expired(u)
 	if db == "" {
 		return nil
 	}
@@ -86,6 +91,9 @@ func (s *Session) use(db string) error {
 
 // FieldList implements mysql.Session.
 func (s *Session) FieldList(ctx context.Context, table string) ([]result.Column, error) {
+	if err := s.checkExpired(nil); err != nil {
+		return nil, err
+	}
 	return s.srv.Show.FieldList(ctx, s.user, table)
 }
 
@@ -131,6 +139,9 @@ func (s *Session) Query(ctx context.Context, sql []byte, to result.Writer) error
 	defer s.endHints()
 	var plain []byte
 	err := s.beginStatement(hintsOf(sql, s.vars.NoBackslashEscapes()))
+	if err == nil {
+		err = s.checkExpired(sql)
+	}
 	if err == nil {
 		plain, err = s.plainText(sql)
 	}

@@ -130,7 +130,7 @@ func (s *Session) warnUnobeyed(st *ddl.Set, item ddl.SetItem) {
 		get = s.srv.Catalog.Globals().Get
 	}
 	val, _ := get(v.Name) // it exists
-	for _, text := range v.Warnings(val) {
+	for _, text := range append(v.Warnings(val), s.vars.AboveLimit(v)...) {
 		s.user.WarnOnce(text)
 	}
 }

@@ -20,6 +20,7 @@ var protocolCodes = map[uint16]codes.Code{
 	1041: codes.ResourceExhausted, // out of memory for statements
 	1065: codes.InvalidArgument,   // an empty query
 	1148: codes.Unimplemented,     // LOAD DATA LOCAL
+	1203: codes.ResourceExhausted, // too many connections of the user
 	3159: codes.Unauthenticated,   // require_secure_transport
 }
 

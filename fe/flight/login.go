@@ -17,6 +17,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/meta/priv"
 )
 
 const (
@@ -96,6 +97,9 @@ func (s *Server) identify(ctx context.Context) (_ *caller, err error) {
 		if who.login != who.bearer.login {
 			who.bearer.cancel()
 			return nil, errVoid
+		}
+		if err := priv.CheckAccount(u); err != nil {
+			return nil, err
 		}
 		return who, nil
 	case "basic":

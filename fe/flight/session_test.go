@@ -72,7 +72,8 @@ type rig struct {
 func withRig(t *testing.T, test func(*rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		limit := func() int { return 8 }
-		sessions := mysql.New(&fake{}, mysql.Options{MaxConnections: limit, StatementMem: func() int64 { return 100 << 20 }})
+		allowance := func(user string) mysql.Allowance { return map[string]mysql.Allowance{"single": {Most: 1}}[user] }
+		sessions := mysql.New(&fake{}, mysql.Options{MaxConnections: limit, Allowance: allowance, StatementMem: func() int64 { return 100 << 20 }})
 		r := &rig{New(Options{Sessions: sessions, MaxConnections: limit, Logger: slog.New(slog.DiscardHandler)}), t}
 		test(r)
 		r.Stop(t.Context())
@@ -151,6 +152,18 @@ func TestSessionsExpire(t *testing.T) {
 	})
 }
 
+func TestAnAbandonedSessionGivesWayToItsUser(t *testing.T) {
+	withRig(t, func(r *rig) {
+		first := r.login("single")
+		if _, err := r.tryLogin("single"); codeOf(err) != codes.ResourceExhausted {
+			t.Errorf("a second session: %v", err)
+		}
+		r.disconnected(first.usage.link)
+		r.login("single")
+		r.wantOpen(first, false)
+	})
+}
+
 func TestAbandonedSessionsGiveWay(t *testing.T) {
 	withRig(t, func(r *rig) {
 		// A job that never closes its sessions keeps a quarter of the connections, and displaces its own.
@@ -164,11 +177,11 @@ func TestAbandonedSessionsGiveWay(t *testing.T) {
 		time.Sleep(time.Second)
 		first := r.login("pool")
 		time.Sleep(time.Second)
-		for range 6 {
+		for range 7 { // the last one from the reserve
 			r.login("pool")
 		}
 		if _, err := r.tryLogin("pool"); codeOf(err) != codes.ResourceExhausted {
-			t.Errorf("the ninth login: %v", err)
+			t.Errorf("the ninth login of a user: %v", err)
 		}
 		time.Sleep(expendableAfter)
 		r.login("bob")

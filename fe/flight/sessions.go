@@ -3,6 +3,7 @@ package flight
 import (
 	"context"
 	"crypto/rand"
+	"slices"
 	"time"
 
 	"dorisgo/fe/mysql"
@@ -36,7 +37,13 @@ func (s *Server) open(ctx context.Context, who *caller, tied bool) (*session, er
 		return nil, err
 	}
 	life, cancel := context.WithCancel(s.ctx)
-	local, err := s.opt.Sessions.Open(life, mysql.Login{User: who.user, DB: header(ctx, databaseHeader), Remote: who.remote})
+	as := mysql.Login{User: who.user, DB: header(ctx, databaseHeader), Remote: who.remote}
+	local, err := s.opt.Sessions.Open(life, as)
+	if err != nil && mysql.NoRoom(err) {
+		if ended := s.endAbandoned(ctx, who.user); ended {
+			local, err = s.opt.Sessions.Open(life, as)
+		}
+	}
 	if err != nil {
 		cancel()
 		return nil, err
@@ -121,6 +128,17 @@ func (s *Server) makeRoom(ctx context.Context) error {
 		return nil
 	}
 	return victim.end(ctx)
+}
+
+// endAbandoned closes an abandoned session of a user who may have no further one, and reports whether there was one.
+func (s *Server) endAbandoned(ctx context.Context, user string) bool {
+	s.mu.Lock()
+	victim := mostExpendable(slices.DeleteFunc(s.liveSessions(), func(n *session) bool { return n.user != user }))
+	if victim != nil {
+		victim.cancel()
+	}
+	s.mu.Unlock()
+	return victim != nil && victim.end(ctx) == nil
 }
 
 // mostExpendable prefers sessions whose connection is gone, then those of the user who has

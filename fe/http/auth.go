@@ -22,6 +22,15 @@ var errBadToken = doriserr.New(doriserr.AccessDenied, "Invalid token: it is not 
 // loggedIn is the key of the user whom AnswerFor vouches for.
 type loggedIn struct{}
 
+// tried is the key of a request's attempt, so that a wrong password counts as one failed login.
+type tried struct{}
+
+// attempt is what checkLogin has returned.
+type attempt struct {
+	user string
+	err  error
+}
+
 // AnswerFor answers a request of this process on behalf of a user who has logged in
 // elsewhere. It takes the same privileges as over the network. The answer must be small.
 func (s *Server) AnswerFor(user string, r *http.Request) *http.Response {
@@ -44,6 +53,9 @@ func (s *Server) login(r *http.Request) (user string, err error) {
 func (s *Server) checkLogin(r *http.Request) (user string, err error) {
 	if user, ok := r.Context().Value(loggedIn{}).(string); ok && user != "" {
 		return user, nil
+	}
+	if a, ok := r.Context().Value(tried{}).(attempt); ok {
+		return a.user, a.err
 	}
 	c := credentials(r)
 	if c.Token != "" {
@@ -109,6 +121,10 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request) bool {
 // body with code 401, and by the HTTP status if it was the login
 // (docs/compatibility.md).
 func (s *Server) refuse(w http.ResponseWriter, err error) {
+	if priv.Passes(err) {
+		retryLater(w, err)
+		return
+	}
 	if !doriserr.Is(err, doriserr.AccessDenied) {
 		fail(w, err)
 		return

@@ -1,6 +1,7 @@
 package fehttp
 
 import (
+	"context"
 	"errors"
 	"io"
 	"net/http"
@@ -13,11 +14,16 @@ import (
 var drainBuffers = sync.Pool{New: func() any { b := make([]byte, 32<<10); return &b }}
 
 // beginDrain says before the answer whether the connection can live on: not if a
-// body may follow that no one will read to its end.
-func (s *Server) beginDrain(w http.ResponseWriter, r *http.Request) {
+// body may follow that no one will read to its end. It returns the request to go on with.
+func (s *Server) beginDrain(w http.ResponseWriter, r *http.Request) *http.Request {
+	if r.Body != http.NoBody && s.o.Limits().DrainBytes > anonymousDrain { // drainLimits needs the login too
+		user, err := s.checkLogin(r)
+		r = r.WithContext(context.WithValue(r.Context(), tried{}, attempt{user, err}))
+	}
 	if route.Unframed(r) || r.Body != http.NoBody && !drains(r, s.drainLimits(r)) {
 		w.Header().Set("Connection", "close")
 	}
+	return r
 }
 
 // anonymousDrain is what is drained at most of a client that has not logged in.

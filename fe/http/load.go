@@ -15,7 +15,7 @@ import (
 // streamLoad answers PUT /api/{db}/{table}/_stream_load with a redirect to a
 // backend.
 func (s *Server) streamLoad(w http.ResponseWriter, r *http.Request) {
-	s.beginDrain(w, r)
+	r = s.beginDrain(w, r)
 	refuse := s.redirectTo(w, r, r.PathValue("db"), r.PathValue("table"), false)
 	if refuse != nil {
 		refuse()
@@ -34,8 +34,10 @@ func (s *Server) redirectTo(w http.ResponseWriter, r *http.Request, db, table st
 	if header != "" && !ok {
 		return because("Header `group_commit` can only be `sync_mode`, `async_mode` or `off_mode`.")
 	}
-	if s.delegate(w, r, db, table) {
-		return nil
+	if a, _ := ctx.Value(tried{}).(attempt); a.err == nil { // a follower would count the failure again
+		if answered := s.delegate(w, r, db, table); answered {
+			return nil
+		}
 	}
 	user, err := s.login(r)
 	if err != nil {
@@ -128,7 +130,7 @@ func forwarded(uri string, be Endpoint) string {
 
 // toHTTPS sends a client to the port that it should have come by.
 func (s *Server) toHTTPS(w http.ResponseWriter, r *http.Request) {
-	s.beginDrain(w, r)
+	r = s.beginDrain(w, r)
 	redirect(w, "https", nil, Endpoint{hostOf(r.Host), s.o.HTTPSPort}, target(r.RequestURI))
 	s.drain(w, r)
 }
@@ -194,7 +196,7 @@ func (s *Server) twoPhase(w http.ResponseWriter, r *http.Request) {
 // httpStream answers PUT /api/_http_stream, whose table is in header sql, with a
 // redirect to a backend.
 func (s *Server) httpStream(w http.ResponseWriter, r *http.Request) {
-	s.beginDrain(w, r)
+	r = s.beginDrain(w, r)
 	sql := r.Header.Get("sql")
 	h, err := insert.ParseHeader([]byte(sql))
 	if err == nil && h.DB != "" {
@@ -210,7 +212,7 @@ func (s *Server) httpStream(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) miniLoad(w http.ResponseWriter, r *http.Request) {
-	s.beginDrain(w, r)
+	r = s.beginDrain(w, r)
 	failed(w, "The mini load operation has been disabled by default, if you need to add disable_mini_load=false in fe.conf.")
 	s.drain(w, r)
 }

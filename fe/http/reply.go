@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"dorisgo/doriserr"
+	"dorisgo/fe/mysql"
 )
 
 // Codes of the common reply. They are none of HTTP's: the HTTP status is nearly
@@ -51,6 +52,10 @@ func answer(w http.ResponseWriter, httpStatus, code int, data any) {
 
 // fail answers with an error; its kind chooses the code.
 func fail(w http.ResponseWriter, err error) {
+	if mysql.NoRoom(err) {
+		retryLater(w, err)
+		return
+	}
 	switch doriserr.KindOf(err) {
 	case doriserr.AccessDenied, doriserr.NoPrivilege, doriserr.NoDatabasePrivilege, doriserr.NoGlobalPrivilege:
 		answer(w, http.StatusOK, codeUnauthorized, err.Error())
@@ -63,6 +68,12 @@ func fail(w http.ResponseWriter, err error) {
 	default:
 		answer(w, http.StatusOK, codeError, err.Error())
 	}
+}
+
+// retryLater refuses a request because of a limit that passes.
+func retryLater(w http.ResponseWriter, err error) {
+	w.Header().Set("Retry-After", "1")
+	answer(w, http.StatusTooManyRequests, codeError, err.Error())
 }
 
 // failed refuses a load.

@@ -14,6 +14,7 @@ import (
 	"dorisgo/internal/audit"
 	"dorisgo/internal/retry"
 	"dorisgo/internal/s3serve"
+	"dorisgo/meta/priv"
 	"dorisgo/rpc/fepb"
 )
 
@@ -26,6 +27,7 @@ type Files interface {
 // Config is what a Catalog works with.
 type Config struct {
 	Catalog *access.Catalog
+	Guard   *priv.Guard
 	Files   Files
 	// Node is this frontend in the paths of objects, Host the name that it advertises.
 	Node, Host string

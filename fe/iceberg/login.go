@@ -52,7 +52,12 @@ func (c *Catalog) byPassword(r *http.Request, name, password string) (*meta.User
 		return nil, notAuthorized.because(route.ForeignName)
 	}
 	name, _, _ = strings.Cut(name, "@")
-	if u := c.cfg.Catalog.Snapshot().User(name); priv.CheckPassword(u, password) {
+	u := c.cfg.Catalog.Snapshot().User(name)
+	right := priv.CheckPassword(u, password)
+	if err := c.cfg.Guard.Decide(r.Context(), name, right); err != nil {
+		return nil, notAuthorized.because("%s", err)
+	}
+	if right {
 		return u, nil
 	}
 	return nil, notAuthorized.because("Access denied: wrong user or password. The catalog's credential is user:password")
@@ -119,15 +124,16 @@ func (c *Catalog) client(r *http.Request) (*meta.User, error) {
 	if id == "" { // Iceberg's clients send a credential without a colon as the secret
 		id, secret = secret, ""
 	}
-	u, err := c.byPassword(r, id, secret)
-	if err != nil && basic { // OAuth2 has both URL-encoded in this header, which most clients ignore
-		id, badID := url.QueryUnescape(id)
-		secret, badSecret := url.QueryUnescape(secret)
+	// OAuth2 has both URL-encoded in this header, which most clients ignore.
+	name, _, _ := strings.Cut(id, "@")
+	if u := c.cfg.Catalog.Snapshot().User(name); basic && !priv.CheckPassword(u, secret) {
+		plainID, badID := url.QueryUnescape(id)
+		plainSecret, badSecret := url.QueryUnescape(secret)
 		if badID == nil && badSecret == nil {
-			return c.byPassword(r, id, secret)
+			id, secret = plainID, plainSecret
 		}
 	}
-	return u, err
+	return c.byPassword(r, id, secret)
 }
 
 // subject returns the user who renews a token. Iceberg's Java client adds its credential once the

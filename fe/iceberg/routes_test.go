@@ -120,6 +120,19 @@ func TestTokens(t *testing.T) {
 		use("after that", second, 401)
 
 		third := issue("reader", "grant_type=client_credentials")
+		for _, step := range []struct {
+			meta.UserOption
+			status int
+		}{
+			{meta.UserOption{Kind: meta.SetLocked, Value: 1}, 401},
+			{meta.UserOption{Kind: meta.SetLocked}, 204},
+			{meta.UserOption{Kind: meta.SetLifetime, Value: 1}, 401},
+			{meta.UserOption{Kind: meta.SetLifetime}, 204},
+		} {
+			w.do(&meta.AlterUser{Name: "reader", Options: []meta.UserOption{step.UserOption}})
+			use("after a change of the account", third, step.status)
+			wantStatus(t, "with the password", ask(w.b, "reader", "HEAD", ordersT, ""), step.status)
+		}
 		w.do(&meta.SetGrants{Name: "reader", Grant: w.state.User("reader").Grants[0], Change: meta.GrantRemove})
 		use("without the privilege", third, 404)
 		w.do(&meta.SetPassword{Name: "reader"})
@@ -132,10 +145,13 @@ func TestBasicLoginMayBeEncoded(t *testing.T) {
 	defer delete(passwords, "encoded")
 	w := newWorld(t)
 	u := *w.state.User("reader")
-	u.Name = "encoded"
+	u.Name, u.Attempts, u.LockSeconds = "encoded", 3, 1
 	w.do(&meta.CreateUser{User: u})
 	wantStatus(t, "for a token", ask(w.a, "encoded", "POST", "/v1/oauth/tokens", "grant_type=client_credentials"), 200)
 	wantStatus(t, "elsewhere", ask(w.a, "encoded", "GET", "/v1/config", ""), 401)
+	if !slices.Equal(w.failedLogins, []bool{false, true}) {
+		t.Errorf("the logins were counted as failed: %v", w.failedLogins)
+	}
 }
 
 // The requests are for example.com, which is not the frontend's name.

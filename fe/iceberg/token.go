@@ -41,5 +41,8 @@ func holderOf(token string, secrets [][]byte, accounts priv.Accounts) (*meta.Use
 	if time.Now().Unix() >= until {
 		return nil, notAuthorized.because("the token has expired: get a new one from %s/v1/oauth/tokens", root)
 	}
+	if err := priv.CheckAccount(u); err != nil {
+		return nil, notAuthorized.because("%s", err)
+	}
 	return u, nil
 }

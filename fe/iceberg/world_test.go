@@ -37,6 +37,9 @@ var passwords = map[string]string{"root": "", "reader": "p+w%d:é", "loader": "l
 // world is a cluster of two frontends, whose backends it plays. Its table shop.orders has
 // three files, with the keys 0 to 9, 10 to 19 and 20 to 29.
 type world struct {
+	// failedLogins says of each login that was reported to the leader whether it has failed.
+	failedLogins []bool
+
 	access.Node
 	t       testing.TB
 	a, b    *Catalog
@@ -92,8 +95,13 @@ type fromOther struct{}
 
 func (w *world) frontend(name string, other **Catalog) *Catalog {
 	log := slog.New(slog.DiscardHandler)
+	catalog := &access.Catalog{Node: w, Logger: log}
+	guard := &priv.Guard{User: func(name string) *meta.User { return catalog.Snapshot().User(name) }, Report: func(_ context.Context, _ string, failed bool) error {
+		w.failedLogins = append(w.failedLogins, failed)
+		return nil
+	}}
 	return New(Config{
-		Catalog: &access.Catalog{Node: w, Logger: log}, Files: w, Node: s3serve.FrontendNode(name), Audit: w, Logger: log,
+		Catalog: catalog, Guard: guard, Files: w, Node: s3serve.FrontendNode(name), Audit: w, Logger: log,
 		Admit: func(*http.Request) error { return w.closed }, Secrets: func() [][]byte { return w.secrets },
 		Access: func(_ *http.Request, g s3serve.Grant) (s3serve.Access, error) {
 			backends := map[int64]string{}

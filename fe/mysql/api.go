@@ -29,8 +29,9 @@ type Credential struct {
 	// SHA2 is SHA256(SHA256(password)), 32 bytes, if it is known. It serves
 	// caching_sha2_password without asking for the password itself.
 	SHA2 []byte
-	// Admin says that the user may have a spare connection when all others are taken.
-	Admin bool
+	// Decide, unless it is nil, hears whether the password was right, and whether the client offers to replace
+	// an expired one. Its error ends the login.
+	Decide func(ctx context.Context, right, handlesExpired bool) error
 }
 
 // ConnInfo is what is known of a client when it has logged in.
@@ -58,8 +59,7 @@ type ConnInfo struct {
 // stays usable.
 type Session interface {
 	// SetUser is called after login and after COM_CHANGE_USER (which calls
-	// Reset before). An error (no such database, too many connections of the
-	// user) ends the connection.
+	// Reset before). An error (no such database) ends the connection.
 	SetUser(ctx context.Context, user, db string) error
 	// Query executes one statement. sql is valid until the return only. w is a
 	// *ResultWriter, unless the session is a Local one.

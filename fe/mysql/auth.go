@@ -49,13 +49,15 @@ func (c *conn) authenticate(ctx context.Context, r *login, fresh bool) error {
 	} else {
 		proved = proves(plugin, auth, c.salt[:], cred)
 	}
+	if err == nil && cred.Decide != nil {
+		err = cred.Decide(ctx, proved, r.caps&proto.CLIENT_CAN_HANDLE_EXPIRED_PASSWORDS != 0)
+	}
 	switch {
 	case err != nil:
 		return err
 	case !proved || !found:
 		return accessDenied(r.user, hostOf(c.w.conn.RemoteAddr()), !noPassword(auth))
 	}
-	r.admin = cred.Admin
 	if !inFull && plugin == proto.AUTH_CACHING_SHA2_PASSWORD && !noPassword(auth) {
 		c.w.begin()
 		c.w.out = append(c.w.out, 0x01, proto.CACHE_SHA2_FAST_AUTH)

@@ -86,8 +86,8 @@ func (c *conn) commandChangeUser(ctx context.Context, body []byte) (quit bool, e
 	if err := c.authenticate(ctx, r, true); err != nil {
 		return true, c.finalError(err)
 	}
-	if c.spare && !r.admin {
-		return true, c.finalError(errTooManyConnections)
+	if err := c.server.count(c, r.user, false); err != nil {
+		return true, c.finalError(err)
 	}
 	c.closeStatements()
 	if err := c.session.Reset(ctx); err != nil {

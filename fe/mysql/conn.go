@@ -28,8 +28,8 @@ type conn struct {
 	attrs   map[string]string
 	tls     bool
 	session Session
-	counted bool // in Server.loggedIn; Server.mu guards it
-	spare   bool // in Server.spares; set with counted
+	counted bool  // in Server.loggedIn; Server.mu guards it
+	place   place // set with counted
 
 	stmts     map[uint32]*prepared
 	lastStmt  uint32

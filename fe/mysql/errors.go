@@ -65,8 +65,20 @@ func (e *protocolError) Error() string { return e.text }
 
 func (e *protocolError) MySQLError() (code uint16, state string) { return e.code, e.state }
 
+// The codes of a login for which there is no room: on the frontend, and within the user's max_user_connections.
+const (
+	CodeConnections     = 1040
+	CodeUserConnections = 1203
+)
+
+// NoRoom reports whether err refuses a session because there are too many.
+func NoRoom(err error) bool {
+	code, _, _ := ErrorText(err)
+	return code == CodeConnections || code == CodeUserConnections
+}
+
 var (
-	errTooManyConnections = &protocolError{1040, "08004", "Too many connections: close some, or have an administrator raise qe_max_connection"}
+	errTooManyConnections = &protocolError{CodeConnections, "08004", "Too many connections: close some, or have an administrator raise qe_max_connection"}
 	errHandshake          = &protocolError{1043, "08S01", "Bad handshake"}
 	errNoCursor           = &protocolError{1421, "HY000", "The statement has no open cursor"}
 	errEmptyQuery         = &protocolError{1065, "42000", "Query was empty"}

@@ -63,8 +63,6 @@ type login struct {
 	plugin   string
 	auth     []byte
 	attrs    map[string]string
-	// admin is Credential.Admin, once the user is authenticated.
-	admin bool
 }
 
 // handshake takes a client from the greeting to its session.
@@ -82,7 +80,7 @@ func (c *conn) handshake(ctx context.Context) (err error) {
 	if err := c.authenticate(ctx, r, false); err != nil {
 		return c.finalError(err)
 	}
-	if err := c.server.count(c, r.admin); err != nil {
+	if err := c.server.count(c, r.user, false); err != nil {
 		return c.finalError(err)
 	}
 	c.w.budget.Give(c.w.held)

@@ -127,10 +127,10 @@ func TestSlowClients(t *testing.T) {
 
 func TestConnectionLimit(t *testing.T) {
 	f := newFake()
-	f.users["admin"] = Credential{Admin: true}
+	f.users["admin"] = Credential{}
 	var limit atomic.Int64
 	limit.Store(2)
-	inBubble(t, f, Options{MaxConnections: func() int { return int(limit.Load()) }}, func(t *testing.T, _ *Server, p *pipes) {
+	inBubble(t, f, Options{MaxConnections: func() int { return int(limit.Load()) }, Allowance: allowance}, func(t *testing.T, _ *Server, p *pipes) {
 		try := func(user string, want int) *raw {
 			t.Helper()
 			c := open(t, p.dial(t))

@@ -21,6 +21,8 @@ import (
 type Login struct {
 	User, DB string
 	Remote   net.Addr
+	// Unlimited is for the frontend's own work on the user's behalf, which no limit on connections may stop.
+	Unlimited bool
 }
 
 // Local is a session for a caller in this process. It has no socket, but is otherwise a
@@ -93,7 +95,7 @@ func (s *Server) adopt(c *conn) bool {
 func (l *Local) logIn(ctx context.Context, who Login) (err error) {
 	c, s := l.c, l.c.server
 	defer doriserr.Catch(s.opt.Logger, &err)
-	if err := s.count(c, false); err != nil { // the spare ones are kept for the MySQL port
+	if err := s.count(c, who.User, who.Unlimited); err != nil {
 		return err
 	}
 	session, err := s.handler.Connect(ctx, &ConnInfo{ID: c.id, RemoteAddr: who.Remote, Charset: charset, Budget: c.w.budget})

@@ -40,8 +40,10 @@ type Options struct {
 	// RequireTLS refuses the others, asked at each connection. Default: no one is.
 	RequireTLS func() bool
 	// MaxConnections is how many connections may be logged in, asked at each new
-	// one; more are refused with error 1040, but for spareConnections. Default: no limit.
+	// one; more are refused with error 1040, but for a reserve and spareConnections. Default: no limit.
 	MaxConnections func() int
+	// Allowance is what a user may have of them, asked at each login. Default: the zero value.
+	Allowance func(user string) Allowance
 	// StatementMem is the size of the Budget, in bytes. Default: no limit.
 	StatementMem func() int64
 	// MaxPreparedStmts bounds the prepared statements of all connections.
@@ -73,8 +75,9 @@ type Server struct {
 	mu        sync.Mutex
 	lastID    uint32 // without the upper byte
 	conns     map[uint32]*conn
-	loggedIn  int // of conns
-	spares    int // of those
+	loggedIn  int    // of conns
+	places    places // of those
+	placesOf  map[string]places
 	listeners map[net.Listener]struct{}
 	stopping  bool
 	// refused counts the connections that were refused since toldRefused, when the log
@@ -107,7 +110,7 @@ func New(h Handler, opt Options) *Server {
 	}
 	s := &Server{
 		opt: opt, handler: h, started: time.Now(),
-		conns: make(map[uint32]*conn), listeners: make(map[net.Listener]struct{}),
+		conns: make(map[uint32]*conn), placesOf: make(map[string]places), listeners: make(map[net.Listener]struct{}),
 		nobody: Credential{Native: make([]byte, 20), SHA2: make([]byte, 32)},
 	}
 	_, _ = rand.Read(s.nobody.Native)
@@ -232,26 +235,6 @@ func (s *Server) dropPending() {
 	}
 }
 
-// spareConnections are for administrators, beyond MaxConnections. MySQL has one, but a shell
-// needs a second one to cancel its statement, and a monitor may hold another.
-const spareConnections = 4
-
-// count makes a connection that has proved who it is one of the logged in.
-func (s *Server) count(c *conn, admin bool) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.opt.MaxConnections != nil && s.loggedIn-s.spares >= s.opt.MaxConnections() {
-		if !admin || s.spares == spareConnections {
-			return errTooManyConnections
-		}
-		c.spare = true
-		s.spares++
-	}
-	c.counted = true
-	s.loggedIn++
-	return nil
-}
-
 // serve runs a connection from its greeting to its end.
 func (s *Server) serve(c *conn) {
 	defer func() {
@@ -315,12 +298,7 @@ func (s *Server) remove(c *conn) {
 	c.close()
 	s.mu.Lock()
 	delete(s.conns, c.id)
-	if c.counted {
-		s.loggedIn--
-	}
-	if c.spare {
-		s.spares--
-	}
+	s.uncount(c)
 	s.past += c.count.Load()
 	s.mu.Unlock()
 }

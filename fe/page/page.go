@@ -20,6 +20,7 @@ import (
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/show"
 	"dorisgo/internal/audit"
+	"dorisgo/meta/priv"
 )
 
 //go:embed ui
@@ -40,6 +41,7 @@ const (
 // Config is what a Page works with.
 type Config struct {
 	Catalog  *access.Catalog
+	Guard    *priv.Guard
 	Show     *show.Server
 	Dispatch *dispatch.Dispatcher
 	Backends *backends.Backends

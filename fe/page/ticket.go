@@ -61,7 +61,7 @@ func (p *Page) bearer(r *http.Request) (_ string, err error) {
 	if a.User == nil || !signer.Equal(ticket, p.ticket(a, until)) {
 		return "", errLoggedOut
 	}
-	return user, nil
+	return user, priv.CheckAccount(a.User)
 }
 
 func (p *Page) logIn(w http.ResponseWriter, r *http.Request) (err error) {
@@ -78,7 +78,11 @@ func (p *Page) logIn(w http.ResponseWriter, r *http.Request) (err error) {
 		return err
 	}
 	accepted := a.User != nil && priv.CheckPassword(a.User, q.Password)
-	p.cfg.Logger.Info("login to the web page", "user", q.User, "remote", r.RemoteAddr, "accepted", accepted)
+	err = p.cfg.Guard.Decide(r.Context(), q.User, accepted)
+	p.cfg.Logger.Info("login to the web page", "user", q.User, "remote", r.RemoteAddr, "accepted", accepted && err == nil)
+	if err != nil {
+		return err
+	}
 	if !accepted {
 		return doriserr.New(doriserr.AccessDenied, "Access denied: wrong user or password.")
 	}

@@ -115,6 +115,9 @@ func (js *Jobs) setSource(job *meta.RoutineLoad, given *routine.Given, user stri
 // mayDial decides whether a job's user may have backends connect to its brokers: they reach hosts
 // that clients do not.
 func (js *Jobs) mayDial(st *meta.State, job *meta.RoutineLoad) error {
+	if u := st.User(job.User); u != nil && u.Locked { // failed logins and an expired password stop no job: it does not log in
+		return doriserr.New(doriserr.NoPrivilege, "%s", priv.CheckLock(u))
+	}
 	if routine.Items(js.WhiteList) == nil {
 		if err := priv.For("ANY KAFKA BROKER").Check(st, priv.Who{User: job.User}, meta.Scope{}); err != nil {
 			return doriserr.New(doriserr.KindOf(err), "%s: user %s may only name brokers that are in kafka_broker_white_list", err, job.User)

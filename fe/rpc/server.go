@@ -50,6 +50,9 @@ type Server struct {
 	node Node
 	txns *txnmgr.Manager
 	log  *slog.Logger
+
+	logins failedLogins
+
 	// Full says that a BE has little disk left; it is set before the first call, nil is
 	// never.
 	Full func(Beat) bool

@@ -4,10 +4,12 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"dorisgo/meta"
 	"dorisgo/sql/token"
 )
 
@@ -41,10 +43,11 @@ func readers(t *testing.T) string {
 
 func TestEachVariableIsInTheTableOfItsEffect(t *testing.T) {
 	code := readers(t)
+	passwordRules := []string{meta.VarPasswordPolicy, meta.VarPasswordHistory, meta.VarPasswordLifetime} // TestAccountStatements shows their effect
 	for _, v := range variables {
 		read, warns := false, false
 		for _, id := range twins(v.id) {
-			read = read || hot[id] != nil || strings.Contains(code, `("`+variables[id].Name+`"`)
+			read = read || hot[id] != nil || strings.Contains(code, `("`+variables[id].Name+`"`) || slices.Contains(passwordRules, v.Name)
 		}
 		for _, val := range otherValues(v) {
 			warns = warns || v.Warnings(val) != nil
@@ -119,6 +122,17 @@ func TestSelectTimeout(t *testing.T) {
 		}
 		if got, _ := s.SelectTimeout(); got != tc.want {
 			t.Errorf("%+v: %v", tc, got)
+		}
+	}
+}
+
+func TestNoHintExceedsTheUsersTimeouts(t *testing.T) {
+	for _, name := range []string{"query_timeout", "insert_timeout", MaxExecutionTime} {
+		s := newSession(t, nil)
+		s.Limit(2, 3)
+		s.Hint(token.Hint{Name: name, Value: "60000", Variable: true})
+		if got, _ := s.SelectTimeout(); got != 2*time.Second || s.QueryTimeout() != got || s.InsertTimeout() != 3*time.Second {
+			t.Errorf("with %s: %v and %v", name, got, s.InsertTimeout())
 		}
 	}
 }

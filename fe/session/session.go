@@ -14,6 +14,8 @@ type Session struct {
 	// hinted has the variables that the current statement has set by hints, as they were before.
 	hinted map[int]override
 	user   map[string]Value
+	// queryLimit and insertLimit are the user's properties query_timeout and insert_timeout, 0 for none.
+	queryLimit, insertLimit int64
 	// userBytes is the length of all texts in user.
 	userBytes int
 
@@ -105,7 +107,7 @@ var hot = map[int]func(s *Session, v Value){
 	maxExecutionID:                    func(s *Session, v Value) { s.maxExecution = milliseconds(v) },
 	queryTimeoutID:                    func(s *Session, v Value) { s.queryTimeout = seconds(v) },
 	mustID("long_query_time"):         func(s *Session, v Value) { s.longQueryTime = time.Duration(v.Float * float64(time.Second)) },
-	mustID("insert_timeout"):          func(s *Session, v Value) { s.insertTimeout = seconds(v) },
+	insertTimeoutID:                   func(s *Session, v Value) { s.insertTimeout = seconds(v) },
 
 	mustID(readOwnWrites): func(s *Session, v Value) { s.reads.Own, s.reads.Strict = v.Str != "off", v.Str == "strict" },
 	mustID(readTimeout):   func(s *Session, v Value) { s.reads.Timeout = milliseconds(v) },
@@ -124,7 +126,11 @@ func (s *Session) refresh(id int) {
 }
 
 func (s *Session) value(id int) Value {
-	if v, ok := s.over[id]; ok {
+	v, set := s.over[id]
+	if limit := s.limitOf(id); limit > 0 && (!set || v.Int > limit) {
+		return Int(limit)
+	}
+	if set {
 		return v
 	}
 	return s.globals.vals[id]
@@ -184,7 +190,8 @@ func (s *Session) QueryTimeout() time.Duration { return s.queryTimeout }
 // SelectTimeout is the time limit of a query, and the variable that gives it. Of query_timeout and
 // max_execution_time, the one that was set closer to the statement counts, or else the shorter.
 func (s *Session) SelectTimeout() (limit time.Duration, variable string) {
-	if s.maxExecution > 0 && cmp.Or(s.closeness(maxExecutionID)-s.closeness(queryTimeoutID), cmp.Compare(s.queryTimeout, s.maxExecution)) > 0 {
+	allowed := s.queryLimit == 0 || s.maxExecution <= seconds(Int(s.queryLimit))
+	if s.maxExecution > 0 && allowed && cmp.Or(s.closeness(maxExecutionID)-s.closeness(queryTimeoutID), cmp.Compare(s.queryTimeout, s.maxExecution)) > 0 {
 		return s.maxExecution, MaxExecutionTime
 	}
 	return s.queryTimeout, "query_timeout"

@@ -1,6 +1,11 @@
 package session
 
-import "dorisgo/meta"
+import (
+	"strings"
+
+	"dorisgo/meta"
+	"dorisgo/meta/priv"
+)
 
 const (
 	// ImplicitTransactions says whether autocommit = 0 opens transactions, as in MySQL. In Doris only BEGIN does.
@@ -49,6 +54,20 @@ var obeyedVars = []*Variable{
 	ranged(MaxExecutionTime, 0, 0, 1<<32-1),
 	integer("sql_select_limit", 1<<63-1),
 	onOff("sql_safe_updates", false),
+	scoped(GlobalOnly, checked(meta.VarPasswordPolicy, "NONE", checkPasswordPolicy)),
+	scoped(GlobalOnly, ranged(meta.VarPasswordHistory, 0, 0, meta.MaxPasswordHistory)),
+	scoped(GlobalOnly, ranged(meta.VarPasswordLifetime, 0, 0, 1<<16-1)),
 	scoped(SessionOnly, integer("last_insert_id", 0)),
 	scoped(SessionOnly, integer("identity", 0)),
+}
+
+// checkPasswordPolicy takes a policy's name, or the number that Doris has for it.
+func checkPasswordPolicy(name, text string) (string, error) {
+	switch strings.ToUpper(text) {
+	case "NONE", "0":
+		return "NONE", nil
+	case priv.StrongPolicy, "2":
+		return priv.StrongPolicy, nil
+	}
+	return "", errWrongValue(name, text)
 }

@@ -39,7 +39,7 @@ func showGrants(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
 				rights = slices.Insert(rights, 1, meta.Grant{Scope: meta.Scope{DB: priv.MySQLDatabase}, Privileges: []string{string(priv.Select)}})
 			}
 			cluster, databases, tables := shownGrants(rights)
-			r.Rows = append(r.Rows, []string{"'" + u.Name + "'@'%'", "", yesNo(len(u.NativeHash) > 0), strings.Join(u.Roles, ","), cluster, "", databases, tables, "", ""})
+			r.Rows = append(r.Rows, []string{"'" + u.Name + "'@'%'", u.Comment, yesNo(len(u.NativeHash) > 0), strings.Join(u.Roles, ","), cluster, "", databases, tables, "", ""})
 		}
 	})
 	if len(r.Rows) == 0 {

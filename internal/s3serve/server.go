@@ -186,6 +186,9 @@ func (s *Server) check(r *http.Request, sig *signature, c claim) *refusal {
 		return wrongSignature.because("The signature does not match. If the user's password or the cluster token has changed, load the table again. "+
 			"A proxy must pass on the path and the signed headers unchanged; Host arrived as %.300q.", r.Host)
 	}
+	if err := priv.CheckAccount(u); err != nil {
+		return accessDenied.because("%s", err)
+	}
 	name, ok := s.o.Catalog.TableName(c.table)
 	if !ok {
 		return noSuchKey.because("The table was dropped or replaced. Load it again.")

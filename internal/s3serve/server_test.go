@@ -242,6 +242,8 @@ func TestWhoGetsNothing(t *testing.T) {
 		{"a wrong secret for a dropped table", "SignatureDoesNotMatch", func(r *rig) { r.key.Secret += "x"; clear(r.tables) }},
 		{"a dropped user", "SignatureDoesNotMatch", func(r *rig) { clear(r.users) }},
 		{"a new password", "SignatureDoesNotMatch", func(r *rig) { u := r.users[reader]; u.NativeHash, u.SHA2Hash = priv.HashesOf("two") }},
+		{"a locked user", "AccessDenied", func(r *rig) { r.users[reader].Locked = true }},
+		{"an expired password", "AccessDenied", func(r *rig) { r.users[reader].ExpiresMs = 1 }},
 		{"a revoked privilege", "AccessDenied", func(r *rig) { r.roles["analyst"].Grants[0].Privileges = []string{string(priv.Load)} }},
 		{"a dropped table", "NoSuchKey", func(r *rig) { delete(r.tables, 7) }},
 		{"swapped tables", "AccessDenied", func(r *rig) { r.tables[7], r.tables[77] = r.tables[77], r.tables[7] }},

@@ -4,6 +4,6 @@
 //
 // Where to start: rules.go, the table of what each statement and each HTTP route needs.
 // Frontends ask Rule.Check with the replicated state, backends with their copy of the
-// accounts. password.go has the login.
+// accounts. password.go checks passwords, and login.go locks and their expiry.
 // Nothing here keeps a password: only double hashes that no login reveals.
 package priv

@@ -5,7 +5,10 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/hex"
+	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
@@ -58,4 +61,36 @@ func CheckPassword(u *meta.User, password string) bool {
 		return subtle.ConstantTimeCompare(u.SHA2Hash, sha2) == 1
 	}
 	return subtle.ConstantTimeCompare(u.NativeHash, native) == 1
+}
+
+// StrongPolicy is the value of validate_password_policy that demands strong passwords.
+const StrongPolicy = "STRONG"
+
+// CheckStrength refuses a password that StrongPolicy forbids. hashed says that only its hash is known.
+func CheckStrength(password string, hashed bool) error {
+	const violates = "Violate password validation policy: STRONG. "
+	special := func(r rune) bool { return !unicode.IsDigit(r) && !unicode.IsUpper(r) && !unicode.IsLower(r) }
+	kinds := 0
+	for _, is := range []func(rune) bool{unicode.IsDigit, unicode.IsUpper, unicode.IsLower, special} {
+		if strings.ContainsFunc(password, is) {
+			kinds++
+		}
+	}
+	switch {
+	case hashed:
+		return doriserr.New(doriserr.Analysis, violates+"A hash cannot be checked: give the password itself")
+	case utf8.RuneCountInString(password) < 8:
+		return doriserr.New(doriserr.Analysis, violates+"The password must be at least 8 characters")
+	case kinds < 3:
+		return doriserr.New(doriserr.Analysis, violates+"The password must contain at least 3 types of numbers, uppercase letters, lowercase letters and special characters.")
+	}
+	return nil
+}
+
+// CheckHistory refuses a user's new password if its native hash is among the recent ones.
+func CheckHistory(user string, recent [][]byte, native []byte) error {
+	if slices.ContainsFunc(recent, func(old []byte) bool { return subtle.ConstantTimeCompare(old, native) == 1 }) {
+		return &refusal{code: 3638, cause: doriserr.New(doriserr.Analysis, "Cannot use these credentials for '%s'@'%%' because they contradict the password history policy", user)}
+	}
+	return nil
 }

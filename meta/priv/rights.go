@@ -7,9 +7,9 @@ import (
 	"dorisgo/meta"
 )
 
-// root is the user that may do everything, whatever its grants say: nobody can
+// Root is the user that may do everything, whatever its grants say: nobody can
 // lock the operator out.
-const root = "root"
+const Root = "root"
 
 // everybody is the right that each user has.
 var everybody = meta.Grant{Scope: meta.Scope{DB: meta.InformationSchema}, Privileges: []string{string(Select)}}
@@ -35,7 +35,7 @@ func Of(a Accounts, user string) Rights {
 		return nil
 	}
 	rights, roles := append(Rights{everybody}, u.Grants...), u.Roles
-	if user == root {
+	if user == Root {
 		roles = append([]string{meta.OperatorRole}, roles...)
 	}
 	for _, name := range roles {

@@ -83,7 +83,8 @@ var rules = []Rule{
 	{"CREATE USER", cluster, []Privilege{Grant}},
 	{"DROP USER", cluster, []Privilege{Grant}},
 	{"ALTER USER", cluster, []Privilege{Grant}},
-	{"SET PASSWORD", login, nil}, // one's own
+	{"SET PASSWORD", login, nil},                  // one's own
+	{"SET PROPERTY", cluster, []Privilege{Admin}}, // also one's own
 	{"CREATE ROLE", cluster, []Privilege{Grant}},
 	{"DROP ROLE", cluster, []Privilege{Grant}},
 	{"GRANT ROLE", cluster, []Privilege{Grant}},
@@ -163,6 +164,9 @@ var rules = []Rule{
 	{"SHOW GRANTS", login, nil}, // one's own
 	{"SHOW GRANTS FOR", cluster, []Privilege{Grant}},
 	{"SHOW ALL GRANTS", cluster, []Privilege{Grant}},
+	{"SHOW PROPERTY", login, nil}, // one's own
+	{"SHOW PROPERTY FOR", cluster, []Privilege{Grant}},
+	{"SHOW ALL PROPERTIES", cluster, []Privilege{Grant}},
 	{"SHOW ROLES", cluster, []Privilege{Grant}},
 	{"SHOW PRIVILEGES", login, nil},
 	{"SHOW PLUGINS", login, nil},

@@ -2,6 +2,7 @@ package priv
 
 import (
 	"encoding/hex"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -43,6 +44,11 @@ func ticket(key []byte, u *meta.User, p Purpose, until int64) string {
 	signature := signer.Sign(key, "%d %q %s %q %q %q %q %q", until, u.Name, u.Stamp(), p.db, p.table, p.txnID, p.label, p.operation)
 	return ticketPrefix + strconv.FormatInt(until, 10) + "-" + hex.EncodeToString(signature[:16])
 }
+
+var ticketShape = regexp.MustCompile(`^` + ticketPrefix + `\d+-[0-9a-f]{32}$`)
+
+// LooksLikeTicket reports whether text has the shape of a ticket. A void ticket is no guess at a password.
+func LooksLikeTicket(text string) bool { return ticketShape.MatchString(text) }
 
 // CheckTicket reports whether text is a ticket that one of the keys has signed for this user and
 // purpose. The error is for such a ticket that has expired. A nil user never passes.

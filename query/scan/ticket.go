@@ -95,6 +95,9 @@ func (t *Ticket) Check(c Catalog, remoteHost string) error {
 	if u == nil || !signer.Equal(t.Login, login(t.key, u)) {
 		return doriserr.New(doriserr.NoPrivilege, "Access denied for user '%s': the user was dropped or its password changed after the query", t.Query.User)
 	}
+	if err := priv.CheckAccount(u); err != nil {
+		return doriserr.New(doriserr.NoPrivilege, "%s", err)
+	}
 	if err := priv.For("SELECT").Check(c, priv.Who{User: u.Name, Host: remoteHost}, meta.Scope{DB: t.Db, Table: t.Table}); err != nil {
 		return err
 	}

@@ -42,6 +42,7 @@ const (
 	Frontend_EnsureTable_FullMethodName    = "/dorisgo.fepb.Frontend/EnsureTable"
 	Frontend_TakeIDs_FullMethodName        = "/dorisgo.fepb.Frontend/TakeIDs"
 	Frontend_CheckToken_FullMethodName     = "/dorisgo.fepb.Frontend/CheckToken"
+	Frontend_ReportLogin_FullMethodName    = "/dorisgo.fepb.Frontend/ReportLogin"
 	Frontend_StateHash_FullMethodName      = "/dorisgo.fepb.Frontend/StateHash"
 	Frontend_WatchHints_FullMethodName     = "/dorisgo.fepb.Frontend/WatchHints"
 	Frontend_Show_FullMethodName           = "/dorisgo.fepb.Frontend/Show"
@@ -95,6 +96,8 @@ type FrontendClient interface {
 	TakeIDs(ctx context.Context, in *TakeIDsRequest, opts ...grpc.CallOption) (*TakeIDsReply, error)
 	// CheckToken is the first look at a load with a token. The leader answers.
 	CheckToken(ctx context.Context, in *CheckTokenRequest, opts ...grpc.CallOption) (*CheckTokenReply, error)
+	// ReportLogin has the leader count a failed login, or forget a user's failures after a success. From feature level 5 on.
+	ReportLogin(ctx context.Context, in *ReportLoginRequest, opts ...grpc.CallOption) (*ReportLoginReply, error)
 	// StateHash is the hash of any frontend's state after the newest compare_state
 	// command.
 	StateHash(ctx context.Context, in *StateHashRequest, opts ...grpc.CallOption) (*StateHashReply, error)
@@ -329,6 +332,16 @@ func (c *frontendClient) CheckToken(ctx context.Context, in *CheckTokenRequest, 
 	return out, nil
 }
 
+func (c *frontendClient) ReportLogin(ctx context.Context, in *ReportLoginRequest, opts ...grpc.CallOption) (*ReportLoginReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReportLoginReply)
+	err := c.cc.Invoke(ctx, Frontend_ReportLogin_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *frontendClient) StateHash(ctx context.Context, in *StateHashRequest, opts ...grpc.CallOption) (*StateHashReply, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(StateHashReply)
@@ -452,6 +465,8 @@ type FrontendServer interface {
 	TakeIDs(context.Context, *TakeIDsRequest) (*TakeIDsReply, error)
 	// CheckToken is the first look at a load with a token. The leader answers.
 	CheckToken(context.Context, *CheckTokenRequest) (*CheckTokenReply, error)
+	// ReportLogin has the leader count a failed login, or forget a user's failures after a success. From feature level 5 on.
+	ReportLogin(context.Context, *ReportLoginRequest) (*ReportLoginReply, error)
 	// StateHash is the hash of any frontend's state after the newest compare_state
 	// command.
 	StateHash(context.Context, *StateHashRequest) (*StateHashReply, error)
@@ -536,6 +551,9 @@ func (UnimplementedFrontendServer) TakeIDs(context.Context, *TakeIDsRequest) (*T
 }
 func (UnimplementedFrontendServer) CheckToken(context.Context, *CheckTokenRequest) (*CheckTokenReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method CheckToken not implemented")
+}
+func (UnimplementedFrontendServer) ReportLogin(context.Context, *ReportLoginRequest) (*ReportLoginReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReportLogin not implemented")
 }
 func (UnimplementedFrontendServer) StateHash(context.Context, *StateHashRequest) (*StateHashReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method StateHash not implemented")
@@ -932,6 +950,24 @@ func _Frontend_CheckToken_Handler(srv interface{}, ctx context.Context, dec func
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Frontend_ReportLogin_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReportLoginRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(FrontendServer).ReportLogin(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Frontend_ReportLogin_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(FrontendServer).ReportLogin(ctx, req.(*ReportLoginRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Frontend_StateHash_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(StateHashRequest)
 	if err := dec(in); err != nil {
@@ -1133,6 +1169,10 @@ var Frontend_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "CheckToken",
 			Handler:    _Frontend_CheckToken_Handler,
+		},
+		{
+			MethodName: "ReportLogin",
+			Handler:    _Frontend_ReportLogin_Handler,
 		},
 		{
 			MethodName: "StateHash",

@@ -3290,6 +3290,8 @@ type User struct {
 	Roles    []string `protobuf:"bytes,6,rep,name=roles,proto3" json:"roles,omitempty"`
 	// From feature level 3 on.
 	PasswordIndex uint64 `protobuf:"varint,7,opt,name=password_index,json=passwordIndex,proto3" json:"password_index,omitempty"`
+	// From feature level 5 on.
+	Account       *Account `protobuf:"bytes,8,opt,name=account,proto3" json:"account,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3373,6 +3375,154 @@ func (x *User) GetPasswordIndex() uint64 {
 	return 0
 }
 
+func (x *User) GetAccount() *Account {
+	if x != nil {
+		return x.Account
+	}
+	return nil
+}
+
+// Account has a user's limits, and the rules for the user's logins and passwords: see meta.Account.
+type Account struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Comment         string                 `protobuf:"bytes,1,opt,name=comment,proto3" json:"comment,omitempty"`
+	MaxConnections  int64                  `protobuf:"varint,2,opt,name=max_connections,json=maxConnections,proto3" json:"max_connections,omitempty"`
+	QueryTimeout    int64                  `protobuf:"varint,3,opt,name=query_timeout,json=queryTimeout,proto3" json:"query_timeout,omitempty"`
+	InsertTimeout   int64                  `protobuf:"varint,4,opt,name=insert_timeout,json=insertTimeout,proto3" json:"insert_timeout,omitempty"`
+	Attempts        int64                  `protobuf:"varint,5,opt,name=attempts,proto3" json:"attempts,omitempty"`
+	LockSeconds     int64                  `protobuf:"varint,6,opt,name=lock_seconds,json=lockSeconds,proto3" json:"lock_seconds,omitempty"`
+	History         int64                  `protobuf:"varint,7,opt,name=history,proto3" json:"history,omitempty"`
+	LifetimeSeconds int64                  `protobuf:"varint,8,opt,name=lifetime_seconds,json=lifetimeSeconds,proto3" json:"lifetime_seconds,omitempty"`
+	Locked          bool                   `protobuf:"varint,9,opt,name=locked,proto3" json:"locked,omitempty"`
+	BlockedMs       int64                  `protobuf:"varint,10,opt,name=blocked_ms,json=blockedMs,proto3" json:"blocked_ms,omitempty"`
+	PasswordMs      int64                  `protobuf:"varint,11,opt,name=password_ms,json=passwordMs,proto3" json:"password_ms,omitempty"`
+	ExpiresMs       int64                  `protobuf:"varint,12,opt,name=expires_ms,json=expiresMs,proto3" json:"expires_ms,omitempty"`
+	OldHashes       [][]byte               `protobuf:"bytes,13,rep,name=old_hashes,json=oldHashes,proto3" json:"old_hashes,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *Account) Reset() {
+	*x = Account{}
+	mi := &file_metapb_catalog_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Account) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Account) ProtoMessage() {}
+
+func (x *Account) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_catalog_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Account.ProtoReflect.Descriptor instead.
+func (*Account) Descriptor() ([]byte, []int) {
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *Account) GetComment() string {
+	if x != nil {
+		return x.Comment
+	}
+	return ""
+}
+
+func (x *Account) GetMaxConnections() int64 {
+	if x != nil {
+		return x.MaxConnections
+	}
+	return 0
+}
+
+func (x *Account) GetQueryTimeout() int64 {
+	if x != nil {
+		return x.QueryTimeout
+	}
+	return 0
+}
+
+func (x *Account) GetInsertTimeout() int64 {
+	if x != nil {
+		return x.InsertTimeout
+	}
+	return 0
+}
+
+func (x *Account) GetAttempts() int64 {
+	if x != nil {
+		return x.Attempts
+	}
+	return 0
+}
+
+func (x *Account) GetLockSeconds() int64 {
+	if x != nil {
+		return x.LockSeconds
+	}
+	return 0
+}
+
+func (x *Account) GetHistory() int64 {
+	if x != nil {
+		return x.History
+	}
+	return 0
+}
+
+func (x *Account) GetLifetimeSeconds() int64 {
+	if x != nil {
+		return x.LifetimeSeconds
+	}
+	return 0
+}
+
+func (x *Account) GetLocked() bool {
+	if x != nil {
+		return x.Locked
+	}
+	return false
+}
+
+func (x *Account) GetBlockedMs() int64 {
+	if x != nil {
+		return x.BlockedMs
+	}
+	return 0
+}
+
+func (x *Account) GetPasswordMs() int64 {
+	if x != nil {
+		return x.PasswordMs
+	}
+	return 0
+}
+
+func (x *Account) GetExpiresMs() int64 {
+	if x != nil {
+		return x.ExpiresMs
+	}
+	return 0
+}
+
+func (x *Account) GetOldHashes() [][]byte {
+	if x != nil {
+		return x.OldHashes
+	}
+	return nil
+}
+
 type Role struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -3383,7 +3533,7 @@ type Role struct {
 
 func (x *Role) Reset() {
 	*x = Role{}
-	mi := &file_metapb_catalog_proto_msgTypes[35]
+	mi := &file_metapb_catalog_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3395,7 +3545,7 @@ func (x *Role) String() string {
 func (*Role) ProtoMessage() {}
 
 func (x *Role) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[35]
+	mi := &file_metapb_catalog_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3408,7 +3558,7 @@ func (x *Role) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Role.ProtoReflect.Descriptor instead.
 func (*Role) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{35}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Role) GetName() string {
@@ -3437,7 +3587,7 @@ type Grant struct {
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_metapb_catalog_proto_msgTypes[36]
+	mi := &file_metapb_catalog_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3449,7 +3599,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_catalog_proto_msgTypes[36]
+	mi := &file_metapb_catalog_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3462,7 +3612,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_metapb_catalog_proto_rawDescGZIP(), []int{36}
+	return file_metapb_catalog_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Grant) GetDb() string {
@@ -3819,7 +3969,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\adropped\x18\r \x01(\bR\adropped\x12#\n" +
 	"\rfeature_level\x18\n" +
 	" \x01(\rR\ffeatureLevel\x12(\n" +
-	"\x04site\x18\x0e \x01(\v2\x14.dorisgo.metapb.SiteR\x04site\"\xe1\x01\n" +
+	"\x04site\x18\x0e \x01(\v2\x14.dorisgo.metapb.SiteR\x04site\"\x94\x02\n" +
 	"\x04User\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1f\n" +
 	"\vnative_hash\x18\x02 \x01(\fR\n" +
@@ -3828,7 +3978,27 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x06grants\x18\x04 \x03(\tR\x06grants\x122\n" +
 	"\tgrants_on\x18\x05 \x03(\v2\x15.dorisgo.metapb.GrantR\bgrantsOn\x12\x14\n" +
 	"\x05roles\x18\x06 \x03(\tR\x05roles\x12%\n" +
-	"\x0epassword_index\x18\a \x01(\x04R\rpasswordIndex\"I\n" +
+	"\x0epassword_index\x18\a \x01(\x04R\rpasswordIndex\x121\n" +
+	"\aaccount\x18\b \x01(\v2\x17.dorisgo.metapb.AccountR\aaccount\"\xb2\x03\n" +
+	"\aAccount\x12\x18\n" +
+	"\acomment\x18\x01 \x01(\tR\acomment\x12'\n" +
+	"\x0fmax_connections\x18\x02 \x01(\x03R\x0emaxConnections\x12#\n" +
+	"\rquery_timeout\x18\x03 \x01(\x03R\fqueryTimeout\x12%\n" +
+	"\x0einsert_timeout\x18\x04 \x01(\x03R\rinsertTimeout\x12\x1a\n" +
+	"\battempts\x18\x05 \x01(\x03R\battempts\x12!\n" +
+	"\flock_seconds\x18\x06 \x01(\x03R\vlockSeconds\x12\x18\n" +
+	"\ahistory\x18\a \x01(\x03R\ahistory\x12)\n" +
+	"\x10lifetime_seconds\x18\b \x01(\x03R\x0flifetimeSeconds\x12\x16\n" +
+	"\x06locked\x18\t \x01(\bR\x06locked\x12\x1d\n" +
+	"\n" +
+	"blocked_ms\x18\n" +
+	" \x01(\x03R\tblockedMs\x12\x1f\n" +
+	"\vpassword_ms\x18\v \x01(\x03R\n" +
+	"passwordMs\x12\x1d\n" +
+	"\n" +
+	"expires_ms\x18\f \x01(\x03R\texpiresMs\x12\x1d\n" +
+	"\n" +
+	"old_hashes\x18\r \x03(\fR\toldHashes\"I\n" +
 	"\x04Role\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12-\n" +
 	"\x06grants\x18\x02 \x03(\v2\x15.dorisgo.metapb.GrantR\x06grants\"M\n" +
@@ -3851,7 +4021,7 @@ func file_metapb_catalog_proto_rawDescGZIP() []byte {
 	return file_metapb_catalog_proto_rawDescData
 }
 
-var file_metapb_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_metapb_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
 var file_metapb_catalog_proto_goTypes = []any{
 	(*Database)(nil),         // 0: dorisgo.metapb.Database
 	(*Type)(nil),             // 1: dorisgo.metapb.Type
@@ -3888,8 +4058,9 @@ var file_metapb_catalog_proto_goTypes = []any{
 	(*Tag)(nil),              // 32: dorisgo.metapb.Tag
 	(*Frontend)(nil),         // 33: dorisgo.metapb.Frontend
 	(*User)(nil),             // 34: dorisgo.metapb.User
-	(*Role)(nil),             // 35: dorisgo.metapb.Role
-	(*Grant)(nil),            // 36: dorisgo.metapb.Grant
+	(*Account)(nil),          // 35: dorisgo.metapb.Account
+	(*Role)(nil),             // 36: dorisgo.metapb.Role
+	(*Grant)(nil),            // 37: dorisgo.metapb.Grant
 }
 var file_metapb_catalog_proto_depIdxs = []int32{
 	1,  // 0: dorisgo.metapb.Column.type:type_name -> dorisgo.metapb.Type
@@ -3935,13 +4106,14 @@ var file_metapb_catalog_proto_depIdxs = []int32{
 	32, // 40: dorisgo.metapb.Backend.tags:type_name -> dorisgo.metapb.Tag
 	31, // 41: dorisgo.metapb.Backend.site:type_name -> dorisgo.metapb.Site
 	31, // 42: dorisgo.metapb.Frontend.site:type_name -> dorisgo.metapb.Site
-	36, // 43: dorisgo.metapb.User.grants_on:type_name -> dorisgo.metapb.Grant
-	36, // 44: dorisgo.metapb.Role.grants:type_name -> dorisgo.metapb.Grant
-	45, // [45:45] is the sub-list for method output_type
-	45, // [45:45] is the sub-list for method input_type
-	45, // [45:45] is the sub-list for extension type_name
-	45, // [45:45] is the sub-list for extension extendee
-	0,  // [0:45] is the sub-list for field type_name
+	37, // 43: dorisgo.metapb.User.grants_on:type_name -> dorisgo.metapb.Grant
+	35, // 44: dorisgo.metapb.User.account:type_name -> dorisgo.metapb.Account
+	37, // 45: dorisgo.metapb.Role.grants:type_name -> dorisgo.metapb.Grant
+	46, // [46:46] is the sub-list for method output_type
+	46, // [46:46] is the sub-list for method input_type
+	46, // [46:46] is the sub-list for extension type_name
+	46, // [46:46] is the sub-list for extension extendee
+	0,  // [0:46] is the sub-list for field type_name
 }
 
 func init() { file_metapb_catalog_proto_init() }
@@ -3956,7 +4128,7 @@ func file_metapb_catalog_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_catalog_proto_rawDesc), len(file_metapb_catalog_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   37,
+			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -87,6 +87,7 @@ type Command struct {
 	//	*Command_CreateRole
 	//	*Command_DropRole
 	//	*Command_SetRoles
+	//	*Command_AlterUser
 	//	*Command_AddFrontend
 	//	*Command_CompareState
 	//	*Command_SettlePartition
@@ -645,6 +646,15 @@ func (x *Command) GetSetRoles() *SetRoles {
 	return nil
 }
 
+func (x *Command) GetAlterUser() *AlterUser {
+	if x != nil {
+		if x, ok := x.Body.(*Command_AlterUser); ok {
+			return x.AlterUser
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetAddFrontend() *AddFrontend {
 	if x != nil {
 		if x, ok := x.Body.(*Command_AddFrontend); ok {
@@ -1128,6 +1138,10 @@ type Command_SetRoles struct {
 	SetRoles *SetRoles `protobuf:"bytes,49,opt,name=set_roles,json=setRoles,proto3,oneof"`
 }
 
+type Command_AlterUser struct {
+	AlterUser *AlterUser `protobuf:"bytes,230,opt,name=alter_user,json=alterUser,proto3,oneof"`
+}
+
 type Command_AddFrontend struct {
 	AddFrontend *AddFrontend `protobuf:"bytes,50,opt,name=add_frontend,json=addFrontend,proto3,oneof"`
 }
@@ -1351,6 +1365,8 @@ func (*Command_CreateRole) isCommand_Body() {}
 func (*Command_DropRole) isCommand_Body() {}
 
 func (*Command_SetRoles) isCommand_Body() {}
+
+func (*Command_AlterUser) isCommand_Body() {}
 
 func (*Command_AddFrontend) isCommand_Body() {}
 
@@ -4113,6 +4129,143 @@ func (x *CreateUser) GetIfNotExists() bool {
 	return false
 }
 
+type AlterUser struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Options       []*UserOption          `protobuf:"bytes,2,rep,name=options,proto3" json:"options,omitempty"`
+	NewPassword   bool                   `protobuf:"varint,3,opt,name=new_password,json=newPassword,proto3" json:"new_password,omitempty"`
+	NativeHash    []byte                 `protobuf:"bytes,4,opt,name=native_hash,json=nativeHash,proto3" json:"native_hash,omitempty"`
+	Sha2Hash      []byte                 `protobuf:"bytes,5,opt,name=sha2_hash,json=sha2Hash,proto3" json:"sha2_hash,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AlterUser) Reset() {
+	*x = AlterUser{}
+	mi := &file_metapb_command_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AlterUser) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AlterUser) ProtoMessage() {}
+
+func (x *AlterUser) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AlterUser.ProtoReflect.Descriptor instead.
+func (*AlterUser) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{44}
+}
+
+func (x *AlterUser) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *AlterUser) GetOptions() []*UserOption {
+	if x != nil {
+		return x.Options
+	}
+	return nil
+}
+
+func (x *AlterUser) GetNewPassword() bool {
+	if x != nil {
+		return x.NewPassword
+	}
+	return false
+}
+
+func (x *AlterUser) GetNativeHash() []byte {
+	if x != nil {
+		return x.NativeHash
+	}
+	return nil
+}
+
+func (x *AlterUser) GetSha2Hash() []byte {
+	if x != nil {
+		return x.Sha2Hash
+	}
+	return nil
+}
+
+type UserOption struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A meta.OptionKind.
+	Kind          uint32 `protobuf:"varint,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Value         int64  `protobuf:"varint,2,opt,name=value,proto3" json:"value,omitempty"`
+	Text          string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UserOption) Reset() {
+	*x = UserOption{}
+	mi := &file_metapb_command_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UserOption) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UserOption) ProtoMessage() {}
+
+func (x *UserOption) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UserOption.ProtoReflect.Descriptor instead.
+func (*UserOption) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{45}
+}
+
+func (x *UserOption) GetKind() uint32 {
+	if x != nil {
+		return x.Kind
+	}
+	return 0
+}
+
+func (x *UserOption) GetValue() int64 {
+	if x != nil {
+		return x.Value
+	}
+	return 0
+}
+
+func (x *UserOption) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
 type DropUser struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -4123,7 +4276,7 @@ type DropUser struct {
 
 func (x *DropUser) Reset() {
 	*x = DropUser{}
-	mi := &file_metapb_command_proto_msgTypes[44]
+	mi := &file_metapb_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4135,7 +4288,7 @@ func (x *DropUser) String() string {
 func (*DropUser) ProtoMessage() {}
 
 func (x *DropUser) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[44]
+	mi := &file_metapb_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4148,7 +4301,7 @@ func (x *DropUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropUser.ProtoReflect.Descriptor instead.
 func (*DropUser) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{44}
+	return file_metapb_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *DropUser) GetName() string {
@@ -4176,7 +4329,7 @@ type SetPassword struct {
 
 func (x *SetPassword) Reset() {
 	*x = SetPassword{}
-	mi := &file_metapb_command_proto_msgTypes[45]
+	mi := &file_metapb_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4188,7 +4341,7 @@ func (x *SetPassword) String() string {
 func (*SetPassword) ProtoMessage() {}
 
 func (x *SetPassword) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[45]
+	mi := &file_metapb_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4201,7 +4354,7 @@ func (x *SetPassword) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPassword.ProtoReflect.Descriptor instead.
 func (*SetPassword) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{45}
+	return file_metapb_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *SetPassword) GetName() string {
@@ -4242,7 +4395,7 @@ type SetGrants struct {
 
 func (x *SetGrants) Reset() {
 	*x = SetGrants{}
-	mi := &file_metapb_command_proto_msgTypes[46]
+	mi := &file_metapb_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4254,7 +4407,7 @@ func (x *SetGrants) String() string {
 func (*SetGrants) ProtoMessage() {}
 
 func (x *SetGrants) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[46]
+	mi := &file_metapb_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4267,7 +4420,7 @@ func (x *SetGrants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGrants.ProtoReflect.Descriptor instead.
 func (*SetGrants) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{46}
+	return file_metapb_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SetGrants) GetName() string {
@@ -4322,7 +4475,7 @@ type CreateRole struct {
 
 func (x *CreateRole) Reset() {
 	*x = CreateRole{}
-	mi := &file_metapb_command_proto_msgTypes[47]
+	mi := &file_metapb_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4334,7 +4487,7 @@ func (x *CreateRole) String() string {
 func (*CreateRole) ProtoMessage() {}
 
 func (x *CreateRole) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[47]
+	mi := &file_metapb_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4347,7 +4500,7 @@ func (x *CreateRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRole.ProtoReflect.Descriptor instead.
 func (*CreateRole) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{47}
+	return file_metapb_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *CreateRole) GetName() string {
@@ -4374,7 +4527,7 @@ type DropRole struct {
 
 func (x *DropRole) Reset() {
 	*x = DropRole{}
-	mi := &file_metapb_command_proto_msgTypes[48]
+	mi := &file_metapb_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4386,7 +4539,7 @@ func (x *DropRole) String() string {
 func (*DropRole) ProtoMessage() {}
 
 func (x *DropRole) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[48]
+	mi := &file_metapb_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4399,7 +4552,7 @@ func (x *DropRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRole.ProtoReflect.Descriptor instead.
 func (*DropRole) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{48}
+	return file_metapb_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *DropRole) GetName() string {
@@ -4428,7 +4581,7 @@ type SetRoles struct {
 
 func (x *SetRoles) Reset() {
 	*x = SetRoles{}
-	mi := &file_metapb_command_proto_msgTypes[49]
+	mi := &file_metapb_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4440,7 +4593,7 @@ func (x *SetRoles) String() string {
 func (*SetRoles) ProtoMessage() {}
 
 func (x *SetRoles) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[49]
+	mi := &file_metapb_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4453,7 +4606,7 @@ func (x *SetRoles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoles.ProtoReflect.Descriptor instead.
 func (*SetRoles) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{49}
+	return file_metapb_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SetRoles) GetUser() string {
@@ -4507,7 +4660,7 @@ type RegisterBackend struct {
 
 func (x *RegisterBackend) Reset() {
 	*x = RegisterBackend{}
-	mi := &file_metapb_command_proto_msgTypes[50]
+	mi := &file_metapb_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4519,7 +4672,7 @@ func (x *RegisterBackend) String() string {
 func (*RegisterBackend) ProtoMessage() {}
 
 func (x *RegisterBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[50]
+	mi := &file_metapb_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4532,7 +4685,7 @@ func (x *RegisterBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterBackend.ProtoReflect.Descriptor instead.
 func (*RegisterBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{50}
+	return file_metapb_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RegisterBackend) GetUuid() string {
@@ -4659,7 +4812,7 @@ type SetBackendAlive struct {
 
 func (x *SetBackendAlive) Reset() {
 	*x = SetBackendAlive{}
-	mi := &file_metapb_command_proto_msgTypes[51]
+	mi := &file_metapb_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4671,7 +4824,7 @@ func (x *SetBackendAlive) String() string {
 func (*SetBackendAlive) ProtoMessage() {}
 
 func (x *SetBackendAlive) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[51]
+	mi := &file_metapb_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4684,7 +4837,7 @@ func (x *SetBackendAlive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackendAlive.ProtoReflect.Descriptor instead.
 func (*SetBackendAlive) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{51}
+	return file_metapb_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SetBackendAlive) GetId() int64 {
@@ -4728,7 +4881,7 @@ type SetSite struct {
 
 func (x *SetSite) Reset() {
 	*x = SetSite{}
-	mi := &file_metapb_command_proto_msgTypes[52]
+	mi := &file_metapb_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4740,7 +4893,7 @@ func (x *SetSite) String() string {
 func (*SetSite) ProtoMessage() {}
 
 func (x *SetSite) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[52]
+	mi := &file_metapb_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4753,7 +4906,7 @@ func (x *SetSite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSite.ProtoReflect.Descriptor instead.
 func (*SetSite) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{52}
+	return file_metapb_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SetSite) GetFrontend() string {
@@ -4794,7 +4947,7 @@ type DecommissionBackend struct {
 
 func (x *DecommissionBackend) Reset() {
 	*x = DecommissionBackend{}
-	mi := &file_metapb_command_proto_msgTypes[53]
+	mi := &file_metapb_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4806,7 +4959,7 @@ func (x *DecommissionBackend) String() string {
 func (*DecommissionBackend) ProtoMessage() {}
 
 func (x *DecommissionBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[53]
+	mi := &file_metapb_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4819,7 +4972,7 @@ func (x *DecommissionBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionBackend.ProtoReflect.Descriptor instead.
 func (*DecommissionBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{53}
+	return file_metapb_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *DecommissionBackend) GetId() int64 {
@@ -4847,7 +5000,7 @@ type ModifyBackend struct {
 
 func (x *ModifyBackend) Reset() {
 	*x = ModifyBackend{}
-	mi := &file_metapb_command_proto_msgTypes[54]
+	mi := &file_metapb_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4859,7 +5012,7 @@ func (x *ModifyBackend) String() string {
 func (*ModifyBackend) ProtoMessage() {}
 
 func (x *ModifyBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[54]
+	mi := &file_metapb_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4872,7 +5025,7 @@ func (x *ModifyBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModifyBackend.ProtoReflect.Descriptor instead.
 func (*ModifyBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{54}
+	return file_metapb_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ModifyBackend) GetId() int64 {
@@ -4899,7 +5052,7 @@ type DropBackend struct {
 
 func (x *DropBackend) Reset() {
 	*x = DropBackend{}
-	mi := &file_metapb_command_proto_msgTypes[55]
+	mi := &file_metapb_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4911,7 +5064,7 @@ func (x *DropBackend) String() string {
 func (*DropBackend) ProtoMessage() {}
 
 func (x *DropBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[55]
+	mi := &file_metapb_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4924,7 +5077,7 @@ func (x *DropBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropBackend.ProtoReflect.Descriptor instead.
 func (*DropBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{55}
+	return file_metapb_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *DropBackend) GetId() int64 {
@@ -4950,7 +5103,7 @@ type RegisterFrontend struct {
 
 func (x *RegisterFrontend) Reset() {
 	*x = RegisterFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[56]
+	mi := &file_metapb_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4962,7 +5115,7 @@ func (x *RegisterFrontend) String() string {
 func (*RegisterFrontend) ProtoMessage() {}
 
 func (x *RegisterFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[56]
+	mi := &file_metapb_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4975,7 +5128,7 @@ func (x *RegisterFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterFrontend.ProtoReflect.Descriptor instead.
 func (*RegisterFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{56}
+	return file_metapb_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RegisterFrontend) GetFrontend() *Frontend {
@@ -4995,7 +5148,7 @@ type AddFrontend struct {
 
 func (x *AddFrontend) Reset() {
 	*x = AddFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[57]
+	mi := &file_metapb_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5007,7 +5160,7 @@ func (x *AddFrontend) String() string {
 func (*AddFrontend) ProtoMessage() {}
 
 func (x *AddFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[57]
+	mi := &file_metapb_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5020,7 +5173,7 @@ func (x *AddFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddFrontend.ProtoReflect.Descriptor instead.
 func (*AddFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{57}
+	return file_metapb_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *AddFrontend) GetRaftAddr() string {
@@ -5053,7 +5206,7 @@ type SettlePartition struct {
 
 func (x *SettlePartition) Reset() {
 	*x = SettlePartition{}
-	mi := &file_metapb_command_proto_msgTypes[58]
+	mi := &file_metapb_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5065,7 +5218,7 @@ func (x *SettlePartition) String() string {
 func (*SettlePartition) ProtoMessage() {}
 
 func (x *SettlePartition) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[58]
+	mi := &file_metapb_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5078,7 +5231,7 @@ func (x *SettlePartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlePartition.ProtoReflect.Descriptor instead.
 func (*SettlePartition) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{58}
+	return file_metapb_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *SettlePartition) GetPartitionId() int64 {
@@ -5133,7 +5286,7 @@ type WholeTablet struct {
 
 func (x *WholeTablet) Reset() {
 	*x = WholeTablet{}
-	mi := &file_metapb_command_proto_msgTypes[59]
+	mi := &file_metapb_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5145,7 +5298,7 @@ func (x *WholeTablet) String() string {
 func (*WholeTablet) ProtoMessage() {}
 
 func (x *WholeTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[59]
+	mi := &file_metapb_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5158,7 +5311,7 @@ func (x *WholeTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WholeTablet.ProtoReflect.Descriptor instead.
 func (*WholeTablet) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{59}
+	return file_metapb_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *WholeTablet) GetTabletId() int64 {
@@ -5184,7 +5337,7 @@ type DropFrontend struct {
 
 func (x *DropFrontend) Reset() {
 	*x = DropFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[60]
+	mi := &file_metapb_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5196,7 +5349,7 @@ func (x *DropFrontend) String() string {
 func (*DropFrontend) ProtoMessage() {}
 
 func (x *DropFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[60]
+	mi := &file_metapb_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5209,7 +5362,7 @@ func (x *DropFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropFrontend.ProtoReflect.Descriptor instead.
 func (*DropFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{60}
+	return file_metapb_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *DropFrontend) GetId() string {
@@ -5228,7 +5381,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_metapb_command_proto_msgTypes[61]
+	mi := &file_metapb_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5240,7 +5393,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[61]
+	mi := &file_metapb_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5253,7 +5406,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{61}
+	return file_metapb_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -5272,7 +5425,7 @@ type CompareState struct {
 
 func (x *CompareState) Reset() {
 	*x = CompareState{}
-	mi := &file_metapb_command_proto_msgTypes[62]
+	mi := &file_metapb_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5284,7 +5437,7 @@ func (x *CompareState) String() string {
 func (*CompareState) ProtoMessage() {}
 
 func (x *CompareState) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[62]
+	mi := &file_metapb_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5297,7 +5450,7 @@ func (x *CompareState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareState.ProtoReflect.Descriptor instead.
 func (*CompareState) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{62}
+	return file_metapb_command_proto_rawDescGZIP(), []int{64}
 }
 
 type BeginTxn struct {
@@ -5321,7 +5474,7 @@ type BeginTxn struct {
 
 func (x *BeginTxn) Reset() {
 	*x = BeginTxn{}
-	mi := &file_metapb_command_proto_msgTypes[63]
+	mi := &file_metapb_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5333,7 +5486,7 @@ func (x *BeginTxn) String() string {
 func (*BeginTxn) ProtoMessage() {}
 
 func (x *BeginTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[63]
+	mi := &file_metapb_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5346,7 +5499,7 @@ func (x *BeginTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTxn.ProtoReflect.Descriptor instead.
 func (*BeginTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{63}
+	return file_metapb_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *BeginTxn) GetDbId() int64 {
@@ -5471,7 +5624,7 @@ type CommitTxn struct {
 
 func (x *CommitTxn) Reset() {
 	*x = CommitTxn{}
-	mi := &file_metapb_command_proto_msgTypes[64]
+	mi := &file_metapb_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5483,7 +5636,7 @@ func (x *CommitTxn) String() string {
 func (*CommitTxn) ProtoMessage() {}
 
 func (x *CommitTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[64]
+	mi := &file_metapb_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5496,7 +5649,7 @@ func (x *CommitTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitTxn.ProtoReflect.Descriptor instead.
 func (*CommitTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{64}
+	return file_metapb_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *CommitTxn) GetTxnId() int64 {
@@ -5657,7 +5810,7 @@ type Draft struct {
 
 func (x *Draft) Reset() {
 	*x = Draft{}
-	mi := &file_metapb_command_proto_msgTypes[65]
+	mi := &file_metapb_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5669,7 +5822,7 @@ func (x *Draft) String() string {
 func (*Draft) ProtoMessage() {}
 
 func (x *Draft) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[65]
+	mi := &file_metapb_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5682,7 +5835,7 @@ func (x *Draft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draft.ProtoReflect.Descriptor instead.
 func (*Draft) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{65}
+	return file_metapb_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Draft) GetId() int64 {
@@ -5752,7 +5905,7 @@ type Naming struct {
 
 func (x *Naming) Reset() {
 	*x = Naming{}
-	mi := &file_metapb_command_proto_msgTypes[66]
+	mi := &file_metapb_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5764,7 +5917,7 @@ func (x *Naming) String() string {
 func (*Naming) ProtoMessage() {}
 
 func (x *Naming) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[66]
+	mi := &file_metapb_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5777,7 +5930,7 @@ func (x *Naming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Naming.ProtoReflect.Descriptor instead.
 func (*Naming) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{66}
+	return file_metapb_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Naming) GetRequestId() []byte {
@@ -5813,7 +5966,7 @@ type FinishTwoPhase struct {
 
 func (x *FinishTwoPhase) Reset() {
 	*x = FinishTwoPhase{}
-	mi := &file_metapb_command_proto_msgTypes[67]
+	mi := &file_metapb_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5825,7 +5978,7 @@ func (x *FinishTwoPhase) String() string {
 func (*FinishTwoPhase) ProtoMessage() {}
 
 func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[67]
+	mi := &file_metapb_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5838,7 +5991,7 @@ func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhase.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhase) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{67}
+	return file_metapb_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *FinishTwoPhase) GetDbId() int64 {
@@ -5881,7 +6034,7 @@ type AbortTxn struct {
 
 func (x *AbortTxn) Reset() {
 	*x = AbortTxn{}
-	mi := &file_metapb_command_proto_msgTypes[68]
+	mi := &file_metapb_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5893,7 +6046,7 @@ func (x *AbortTxn) String() string {
 func (*AbortTxn) ProtoMessage() {}
 
 func (x *AbortTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[68]
+	mi := &file_metapb_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5906,7 +6059,7 @@ func (x *AbortTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortTxn.ProtoReflect.Descriptor instead.
 func (*AbortTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{68}
+	return file_metapb_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *AbortTxn) GetTxnId() int64 {
@@ -5951,7 +6104,7 @@ type TakeOver struct {
 
 func (x *TakeOver) Reset() {
 	*x = TakeOver{}
-	mi := &file_metapb_command_proto_msgTypes[69]
+	mi := &file_metapb_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5963,7 +6116,7 @@ func (x *TakeOver) String() string {
 func (*TakeOver) ProtoMessage() {}
 
 func (x *TakeOver) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[69]
+	mi := &file_metapb_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5976,7 +6129,7 @@ func (x *TakeOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOver.ProtoReflect.Descriptor instead.
 func (*TakeOver) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{69}
+	return file_metapb_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *TakeOver) GetTxnId() int64 {
@@ -6027,7 +6180,7 @@ type BuryGroup struct {
 
 func (x *BuryGroup) Reset() {
 	*x = BuryGroup{}
-	mi := &file_metapb_command_proto_msgTypes[70]
+	mi := &file_metapb_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6039,7 +6192,7 @@ func (x *BuryGroup) String() string {
 func (*BuryGroup) ProtoMessage() {}
 
 func (x *BuryGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[70]
+	mi := &file_metapb_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6052,7 +6205,7 @@ func (x *BuryGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BuryGroup.ProtoReflect.Descriptor instead.
 func (*BuryGroup) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{70}
+	return file_metapb_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *BuryGroup) GetDbId() int64 {
@@ -6100,7 +6253,7 @@ type PublishDone struct {
 
 func (x *PublishDone) Reset() {
 	*x = PublishDone{}
-	mi := &file_metapb_command_proto_msgTypes[71]
+	mi := &file_metapb_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6112,7 +6265,7 @@ func (x *PublishDone) String() string {
 func (*PublishDone) ProtoMessage() {}
 
 func (x *PublishDone) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[71]
+	mi := &file_metapb_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6125,7 +6278,7 @@ func (x *PublishDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishDone.ProtoReflect.Descriptor instead.
 func (*PublishDone) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{71}
+	return file_metapb_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *PublishDone) GetTxnId() int64 {
@@ -6153,7 +6306,7 @@ type ReleaseGroups struct {
 
 func (x *ReleaseGroups) Reset() {
 	*x = ReleaseGroups{}
-	mi := &file_metapb_command_proto_msgTypes[72]
+	mi := &file_metapb_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6165,7 +6318,7 @@ func (x *ReleaseGroups) String() string {
 func (*ReleaseGroups) ProtoMessage() {}
 
 func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[72]
+	mi := &file_metapb_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6178,7 +6331,7 @@ func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseGroups.ProtoReflect.Descriptor instead.
 func (*ReleaseGroups) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{72}
+	return file_metapb_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ReleaseGroups) GetBackendId() int64 {
@@ -6211,7 +6364,7 @@ type ReleaseLost struct {
 
 func (x *ReleaseLost) Reset() {
 	*x = ReleaseLost{}
-	mi := &file_metapb_command_proto_msgTypes[73]
+	mi := &file_metapb_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6223,7 +6376,7 @@ func (x *ReleaseLost) String() string {
 func (*ReleaseLost) ProtoMessage() {}
 
 func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[73]
+	mi := &file_metapb_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6236,7 +6389,7 @@ func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLost.ProtoReflect.Descriptor instead.
 func (*ReleaseLost) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{73}
+	return file_metapb_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ReleaseLost) GetTxnId() int64 {
@@ -6256,7 +6409,7 @@ type DurableVersion struct {
 
 func (x *DurableVersion) Reset() {
 	*x = DurableVersion{}
-	mi := &file_metapb_command_proto_msgTypes[74]
+	mi := &file_metapb_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6268,7 +6421,7 @@ func (x *DurableVersion) String() string {
 func (*DurableVersion) ProtoMessage() {}
 
 func (x *DurableVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[74]
+	mi := &file_metapb_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6281,7 +6434,7 @@ func (x *DurableVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DurableVersion.ProtoReflect.Descriptor instead.
 func (*DurableVersion) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{74}
+	return file_metapb_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *DurableVersion) GetPartitionId() int64 {
@@ -6310,7 +6463,7 @@ type ReportDurable struct {
 
 func (x *ReportDurable) Reset() {
 	*x = ReportDurable{}
-	mi := &file_metapb_command_proto_msgTypes[75]
+	mi := &file_metapb_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6322,7 +6475,7 @@ func (x *ReportDurable) String() string {
 func (*ReportDurable) ProtoMessage() {}
 
 func (x *ReportDurable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[75]
+	mi := &file_metapb_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6335,7 +6488,7 @@ func (x *ReportDurable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportDurable.ProtoReflect.Descriptor instead.
 func (*ReportDurable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{75}
+	return file_metapb_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ReportDurable) GetBackendId() int64 {
@@ -6382,7 +6535,7 @@ type ReportReplica struct {
 
 func (x *ReportReplica) Reset() {
 	*x = ReportReplica{}
-	mi := &file_metapb_command_proto_msgTypes[76]
+	mi := &file_metapb_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6394,7 +6547,7 @@ func (x *ReportReplica) String() string {
 func (*ReportReplica) ProtoMessage() {}
 
 func (x *ReportReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[76]
+	mi := &file_metapb_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6407,7 +6560,7 @@ func (x *ReportReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportReplica.ProtoReflect.Descriptor instead.
 func (*ReportReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{76}
+	return file_metapb_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ReportReplica) GetEvent() uint32 {
@@ -6476,7 +6629,7 @@ type AddReplica struct {
 
 func (x *AddReplica) Reset() {
 	*x = AddReplica{}
-	mi := &file_metapb_command_proto_msgTypes[77]
+	mi := &file_metapb_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6488,7 +6641,7 @@ func (x *AddReplica) String() string {
 func (*AddReplica) ProtoMessage() {}
 
 func (x *AddReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[77]
+	mi := &file_metapb_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6501,7 +6654,7 @@ func (x *AddReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddReplica.ProtoReflect.Descriptor instead.
 func (*AddReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{77}
+	return file_metapb_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *AddReplica) GetTabletId() int64 {
@@ -6528,7 +6681,7 @@ type DropReplica struct {
 
 func (x *DropReplica) Reset() {
 	*x = DropReplica{}
-	mi := &file_metapb_command_proto_msgTypes[78]
+	mi := &file_metapb_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6540,7 +6693,7 @@ func (x *DropReplica) String() string {
 func (*DropReplica) ProtoMessage() {}
 
 func (x *DropReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[78]
+	mi := &file_metapb_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6553,7 +6706,7 @@ func (x *DropReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropReplica.ProtoReflect.Descriptor instead.
 func (*DropReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{78}
+	return file_metapb_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *DropReplica) GetTabletId() int64 {
@@ -6580,7 +6733,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_metapb_command_proto_msgTypes[79]
+	mi := &file_metapb_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6592,7 +6745,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[79]
+	mi := &file_metapb_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6605,7 +6758,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{79}
+	return file_metapb_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Tick) GetDeltaMs() int64 {
@@ -6632,7 +6785,7 @@ type CleanLabel struct {
 
 func (x *CleanLabel) Reset() {
 	*x = CleanLabel{}
-	mi := &file_metapb_command_proto_msgTypes[80]
+	mi := &file_metapb_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6644,7 +6797,7 @@ func (x *CleanLabel) String() string {
 func (*CleanLabel) ProtoMessage() {}
 
 func (x *CleanLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[80]
+	mi := &file_metapb_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6657,7 +6810,7 @@ func (x *CleanLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CleanLabel.ProtoReflect.Descriptor instead.
 func (*CleanLabel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{80}
+	return file_metapb_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *CleanLabel) GetDbId() int64 {
@@ -6690,7 +6843,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_metapb_command_proto_msgTypes[81]
+	mi := &file_metapb_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6702,7 +6855,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[81]
+	mi := &file_metapb_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6715,7 +6868,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{81}
+	return file_metapb_command_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Result) GetIndex() uint64 {
@@ -6771,7 +6924,7 @@ var File_metapb_command_proto protoreflect.FileDescriptor
 
 const file_metapb_command_proto_rawDesc = "" +
 	"\n" +
-	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xdd,\n" +
+	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\x9a-\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1d\n" +
 	"\n" +
@@ -6839,7 +6992,9 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\vcreate_role\x18/ \x01(\v2\x1a.dorisgo.metapb.CreateRoleH\x00R\n" +
 	"createRole\x127\n" +
 	"\tdrop_role\x180 \x01(\v2\x18.dorisgo.metapb.DropRoleH\x00R\bdropRole\x127\n" +
-	"\tset_roles\x181 \x01(\v2\x18.dorisgo.metapb.SetRolesH\x00R\bsetRoles\x12@\n" +
+	"\tset_roles\x181 \x01(\v2\x18.dorisgo.metapb.SetRolesH\x00R\bsetRoles\x12;\n" +
+	"\n" +
+	"alter_user\x18\xe6\x01 \x01(\v2\x19.dorisgo.metapb.AlterUserH\x00R\talterUser\x12@\n" +
 	"\fadd_frontend\x182 \x01(\v2\x1b.dorisgo.metapb.AddFrontendH\x00R\vaddFrontend\x12C\n" +
 	"\rcompare_state\x183 \x01(\v2\x1c.dorisgo.metapb.CompareStateH\x00R\fcompareState\x12L\n" +
 	"\x10settle_partition\x187 \x01(\v2\x1f.dorisgo.metapb.SettlePartitionH\x00R\x0fsettlePartition\x124\n" +
@@ -7092,7 +7247,19 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\n" +
 	"CreateUser\x12(\n" +
 	"\x04user\x18\x01 \x01(\v2\x14.dorisgo.metapb.UserR\x04user\x12\"\n" +
-	"\rif_not_exists\x18\x02 \x01(\bR\vifNotExists\";\n" +
+	"\rif_not_exists\x18\x02 \x01(\bR\vifNotExists\"\xb6\x01\n" +
+	"\tAlterUser\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x124\n" +
+	"\aoptions\x18\x02 \x03(\v2\x1a.dorisgo.metapb.UserOptionR\aoptions\x12!\n" +
+	"\fnew_password\x18\x03 \x01(\bR\vnewPassword\x12\x1f\n" +
+	"\vnative_hash\x18\x04 \x01(\fR\n" +
+	"nativeHash\x12\x1b\n" +
+	"\tsha2_hash\x18\x05 \x01(\fR\bsha2Hash\"J\n" +
+	"\n" +
+	"UserOption\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value\x12\x12\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\";\n" +
 	"\bDropUser\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1b\n" +
 	"\tif_exists\x18\x02 \x01(\bR\bifExists\"_\n" +
@@ -7339,7 +7506,7 @@ func file_metapb_command_proto_rawDescGZIP() []byte {
 	return file_metapb_command_proto_rawDescData
 }
 
-var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 84)
+var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 86)
 var file_metapb_command_proto_goTypes = []any{
 	(*Command)(nil),             // 0: dorisgo.metapb.Command
 	(*Request)(nil),             // 1: dorisgo.metapb.Request
@@ -7385,72 +7552,74 @@ var file_metapb_command_proto_goTypes = []any{
 	(*SetGlobalVar)(nil),        // 41: dorisgo.metapb.SetGlobalVar
 	(*SetConfig)(nil),           // 42: dorisgo.metapb.SetConfig
 	(*CreateUser)(nil),          // 43: dorisgo.metapb.CreateUser
-	(*DropUser)(nil),            // 44: dorisgo.metapb.DropUser
-	(*SetPassword)(nil),         // 45: dorisgo.metapb.SetPassword
-	(*SetGrants)(nil),           // 46: dorisgo.metapb.SetGrants
-	(*CreateRole)(nil),          // 47: dorisgo.metapb.CreateRole
-	(*DropRole)(nil),            // 48: dorisgo.metapb.DropRole
-	(*SetRoles)(nil),            // 49: dorisgo.metapb.SetRoles
-	(*RegisterBackend)(nil),     // 50: dorisgo.metapb.RegisterBackend
-	(*SetBackendAlive)(nil),     // 51: dorisgo.metapb.SetBackendAlive
-	(*SetSite)(nil),             // 52: dorisgo.metapb.SetSite
-	(*DecommissionBackend)(nil), // 53: dorisgo.metapb.DecommissionBackend
-	(*ModifyBackend)(nil),       // 54: dorisgo.metapb.ModifyBackend
-	(*DropBackend)(nil),         // 55: dorisgo.metapb.DropBackend
-	(*RegisterFrontend)(nil),    // 56: dorisgo.metapb.RegisterFrontend
-	(*AddFrontend)(nil),         // 57: dorisgo.metapb.AddFrontend
-	(*SettlePartition)(nil),     // 58: dorisgo.metapb.SettlePartition
-	(*WholeTablet)(nil),         // 59: dorisgo.metapb.WholeTablet
-	(*DropFrontend)(nil),        // 60: dorisgo.metapb.DropFrontend
-	(*RaiseFeatureLevel)(nil),   // 61: dorisgo.metapb.RaiseFeatureLevel
-	(*CompareState)(nil),        // 62: dorisgo.metapb.CompareState
-	(*BeginTxn)(nil),            // 63: dorisgo.metapb.BeginTxn
-	(*CommitTxn)(nil),           // 64: dorisgo.metapb.CommitTxn
-	(*Draft)(nil),               // 65: dorisgo.metapb.Draft
-	(*Naming)(nil),              // 66: dorisgo.metapb.Naming
-	(*FinishTwoPhase)(nil),      // 67: dorisgo.metapb.FinishTwoPhase
-	(*AbortTxn)(nil),            // 68: dorisgo.metapb.AbortTxn
-	(*TakeOver)(nil),            // 69: dorisgo.metapb.TakeOver
-	(*BuryGroup)(nil),           // 70: dorisgo.metapb.BuryGroup
-	(*PublishDone)(nil),         // 71: dorisgo.metapb.PublishDone
-	(*ReleaseGroups)(nil),       // 72: dorisgo.metapb.ReleaseGroups
-	(*ReleaseLost)(nil),         // 73: dorisgo.metapb.ReleaseLost
-	(*DurableVersion)(nil),      // 74: dorisgo.metapb.DurableVersion
-	(*ReportDurable)(nil),       // 75: dorisgo.metapb.ReportDurable
-	(*ReportReplica)(nil),       // 76: dorisgo.metapb.ReportReplica
-	(*AddReplica)(nil),          // 77: dorisgo.metapb.AddReplica
-	(*DropReplica)(nil),         // 78: dorisgo.metapb.DropReplica
-	(*Tick)(nil),                // 79: dorisgo.metapb.Tick
-	(*CleanLabel)(nil),          // 80: dorisgo.metapb.CleanLabel
-	(*Result)(nil),              // 81: dorisgo.metapb.Result
-	nil,                         // 82: dorisgo.metapb.InitCluster.ConfigEntry
-	nil,                         // 83: dorisgo.metapb.CommitHistory.VersionsEntry
-	(*Repository)(nil),          // 84: dorisgo.metapb.Repository
-	(*DropRepository)(nil),      // 85: dorisgo.metapb.DropRepository
-	(*BackupJob)(nil),           // 86: dorisgo.metapb.BackupJob
-	(*EndBackupJob)(nil),        // 87: dorisgo.metapb.EndBackupJob
-	(*StageRestore)(nil),        // 88: dorisgo.metapb.StageRestore
-	(*CommitRestore)(nil),       // 89: dorisgo.metapb.CommitRestore
-	(*PutRoutineLoad)(nil),      // 90: dorisgo.metapb.PutRoutineLoad
-	(*SetRoutineState)(nil),     // 91: dorisgo.metapb.SetRoutineState
-	(*Table)(nil),               // 92: dorisgo.metapb.Table
-	(*History)(nil),             // 93: dorisgo.metapb.History
-	(*Partition)(nil),           // 94: dorisgo.metapb.Partition
-	(*Properties)(nil),          // 95: dorisgo.metapb.Properties
-	(*Claim)(nil),               // 96: dorisgo.metapb.Claim
-	(*Index)(nil),               // 97: dorisgo.metapb.Index
-	(*User)(nil),                // 98: dorisgo.metapb.User
-	(*BackendDir)(nil),          // 99: dorisgo.metapb.BackendDir
-	(*Site)(nil),                // 100: dorisgo.metapb.Site
-	(*Tag)(nil),                 // 101: dorisgo.metapb.Tag
-	(*Frontend)(nil),            // 102: dorisgo.metapb.Frontend
-	(*Owner)(nil),               // 103: dorisgo.metapb.Owner
-	(*GroupRecord)(nil),         // 104: dorisgo.metapb.GroupRecord
-	(*Use)(nil),                 // 105: dorisgo.metapb.Use
-	(*PartitionCommit)(nil),     // 106: dorisgo.metapb.PartitionCommit
-	(*Base)(nil),                // 107: dorisgo.metapb.Base
-	(*Progress)(nil),            // 108: dorisgo.metapb.Progress
-	(*Txn)(nil),                 // 109: dorisgo.metapb.Txn
+	(*AlterUser)(nil),           // 44: dorisgo.metapb.AlterUser
+	(*UserOption)(nil),          // 45: dorisgo.metapb.UserOption
+	(*DropUser)(nil),            // 46: dorisgo.metapb.DropUser
+	(*SetPassword)(nil),         // 47: dorisgo.metapb.SetPassword
+	(*SetGrants)(nil),           // 48: dorisgo.metapb.SetGrants
+	(*CreateRole)(nil),          // 49: dorisgo.metapb.CreateRole
+	(*DropRole)(nil),            // 50: dorisgo.metapb.DropRole
+	(*SetRoles)(nil),            // 51: dorisgo.metapb.SetRoles
+	(*RegisterBackend)(nil),     // 52: dorisgo.metapb.RegisterBackend
+	(*SetBackendAlive)(nil),     // 53: dorisgo.metapb.SetBackendAlive
+	(*SetSite)(nil),             // 54: dorisgo.metapb.SetSite
+	(*DecommissionBackend)(nil), // 55: dorisgo.metapb.DecommissionBackend
+	(*ModifyBackend)(nil),       // 56: dorisgo.metapb.ModifyBackend
+	(*DropBackend)(nil),         // 57: dorisgo.metapb.DropBackend
+	(*RegisterFrontend)(nil),    // 58: dorisgo.metapb.RegisterFrontend
+	(*AddFrontend)(nil),         // 59: dorisgo.metapb.AddFrontend
+	(*SettlePartition)(nil),     // 60: dorisgo.metapb.SettlePartition
+	(*WholeTablet)(nil),         // 61: dorisgo.metapb.WholeTablet
+	(*DropFrontend)(nil),        // 62: dorisgo.metapb.DropFrontend
+	(*RaiseFeatureLevel)(nil),   // 63: dorisgo.metapb.RaiseFeatureLevel
+	(*CompareState)(nil),        // 64: dorisgo.metapb.CompareState
+	(*BeginTxn)(nil),            // 65: dorisgo.metapb.BeginTxn
+	(*CommitTxn)(nil),           // 66: dorisgo.metapb.CommitTxn
+	(*Draft)(nil),               // 67: dorisgo.metapb.Draft
+	(*Naming)(nil),              // 68: dorisgo.metapb.Naming
+	(*FinishTwoPhase)(nil),      // 69: dorisgo.metapb.FinishTwoPhase
+	(*AbortTxn)(nil),            // 70: dorisgo.metapb.AbortTxn
+	(*TakeOver)(nil),            // 71: dorisgo.metapb.TakeOver
+	(*BuryGroup)(nil),           // 72: dorisgo.metapb.BuryGroup
+	(*PublishDone)(nil),         // 73: dorisgo.metapb.PublishDone
+	(*ReleaseGroups)(nil),       // 74: dorisgo.metapb.ReleaseGroups
+	(*ReleaseLost)(nil),         // 75: dorisgo.metapb.ReleaseLost
+	(*DurableVersion)(nil),      // 76: dorisgo.metapb.DurableVersion
+	(*ReportDurable)(nil),       // 77: dorisgo.metapb.ReportDurable
+	(*ReportReplica)(nil),       // 78: dorisgo.metapb.ReportReplica
+	(*AddReplica)(nil),          // 79: dorisgo.metapb.AddReplica
+	(*DropReplica)(nil),         // 80: dorisgo.metapb.DropReplica
+	(*Tick)(nil),                // 81: dorisgo.metapb.Tick
+	(*CleanLabel)(nil),          // 82: dorisgo.metapb.CleanLabel
+	(*Result)(nil),              // 83: dorisgo.metapb.Result
+	nil,                         // 84: dorisgo.metapb.InitCluster.ConfigEntry
+	nil,                         // 85: dorisgo.metapb.CommitHistory.VersionsEntry
+	(*Repository)(nil),          // 86: dorisgo.metapb.Repository
+	(*DropRepository)(nil),      // 87: dorisgo.metapb.DropRepository
+	(*BackupJob)(nil),           // 88: dorisgo.metapb.BackupJob
+	(*EndBackupJob)(nil),        // 89: dorisgo.metapb.EndBackupJob
+	(*StageRestore)(nil),        // 90: dorisgo.metapb.StageRestore
+	(*CommitRestore)(nil),       // 91: dorisgo.metapb.CommitRestore
+	(*PutRoutineLoad)(nil),      // 92: dorisgo.metapb.PutRoutineLoad
+	(*SetRoutineState)(nil),     // 93: dorisgo.metapb.SetRoutineState
+	(*Table)(nil),               // 94: dorisgo.metapb.Table
+	(*History)(nil),             // 95: dorisgo.metapb.History
+	(*Partition)(nil),           // 96: dorisgo.metapb.Partition
+	(*Properties)(nil),          // 97: dorisgo.metapb.Properties
+	(*Claim)(nil),               // 98: dorisgo.metapb.Claim
+	(*Index)(nil),               // 99: dorisgo.metapb.Index
+	(*User)(nil),                // 100: dorisgo.metapb.User
+	(*BackendDir)(nil),          // 101: dorisgo.metapb.BackendDir
+	(*Site)(nil),                // 102: dorisgo.metapb.Site
+	(*Tag)(nil),                 // 103: dorisgo.metapb.Tag
+	(*Frontend)(nil),            // 104: dorisgo.metapb.Frontend
+	(*Owner)(nil),               // 105: dorisgo.metapb.Owner
+	(*GroupRecord)(nil),         // 106: dorisgo.metapb.GroupRecord
+	(*Use)(nil),                 // 107: dorisgo.metapb.Use
+	(*PartitionCommit)(nil),     // 108: dorisgo.metapb.PartitionCommit
+	(*Base)(nil),                // 109: dorisgo.metapb.Base
+	(*Progress)(nil),            // 110: dorisgo.metapb.Progress
+	(*Txn)(nil),                 // 111: dorisgo.metapb.Txn
 }
 var file_metapb_command_proto_depIdxs = []int32{
 	1,   // 0: dorisgo.metapb.Command.request:type_name -> dorisgo.metapb.Request
@@ -7475,104 +7644,106 @@ var file_metapb_command_proto_depIdxs = []int32{
 	41,  // 19: dorisgo.metapb.Command.set_global_var:type_name -> dorisgo.metapb.SetGlobalVar
 	42,  // 20: dorisgo.metapb.Command.set_config:type_name -> dorisgo.metapb.SetConfig
 	43,  // 21: dorisgo.metapb.Command.create_user:type_name -> dorisgo.metapb.CreateUser
-	44,  // 22: dorisgo.metapb.Command.drop_user:type_name -> dorisgo.metapb.DropUser
-	45,  // 23: dorisgo.metapb.Command.set_password:type_name -> dorisgo.metapb.SetPassword
-	46,  // 24: dorisgo.metapb.Command.set_grants:type_name -> dorisgo.metapb.SetGrants
-	50,  // 25: dorisgo.metapb.Command.register_backend:type_name -> dorisgo.metapb.RegisterBackend
-	51,  // 26: dorisgo.metapb.Command.set_backend_alive:type_name -> dorisgo.metapb.SetBackendAlive
-	53,  // 27: dorisgo.metapb.Command.decommission_backend:type_name -> dorisgo.metapb.DecommissionBackend
-	55,  // 28: dorisgo.metapb.Command.drop_backend:type_name -> dorisgo.metapb.DropBackend
-	56,  // 29: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
-	60,  // 30: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
-	61,  // 31: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
-	63,  // 32: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
-	64,  // 33: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
-	67,  // 34: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
-	68,  // 35: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
-	69,  // 36: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
-	70,  // 37: dorisgo.metapb.Command.bury_group:type_name -> dorisgo.metapb.BuryGroup
-	71,  // 38: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
-	72,  // 39: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
-	73,  // 40: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
-	75,  // 41: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
-	76,  // 42: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
-	79,  // 43: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
-	80,  // 44: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
-	54,  // 45: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
-	77,  // 46: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
-	78,  // 47: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
-	47,  // 48: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
-	48,  // 49: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
-	49,  // 50: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
-	57,  // 51: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
-	62,  // 52: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
-	58,  // 53: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
-	10,  // 54: dorisgo.metapb.Command.put_view:type_name -> dorisgo.metapb.PutView
-	14,  // 55: dorisgo.metapb.Command.drop_view:type_name -> dorisgo.metapb.DropView
-	22,  // 56: dorisgo.metapb.Command.alter_table:type_name -> dorisgo.metapb.AlterTable
-	23,  // 57: dorisgo.metapb.Command.advance_rewrite:type_name -> dorisgo.metapb.AdvanceRewrite
-	24,  // 58: dorisgo.metapb.Command.cancel_rewrite:type_name -> dorisgo.metapb.CancelRewrite
-	25,  // 59: dorisgo.metapb.Command.replace_table:type_name -> dorisgo.metapb.ReplaceTable
-	26,  // 60: dorisgo.metapb.Command.add_temporary:type_name -> dorisgo.metapb.AddTemporary
-	27,  // 61: dorisgo.metapb.Command.drop_temporary:type_name -> dorisgo.metapb.DropTemporary
-	28,  // 62: dorisgo.metapb.Command.replace_partitions:type_name -> dorisgo.metapb.ReplacePartitions
-	29,  // 63: dorisgo.metapb.Command.stage_overwrite:type_name -> dorisgo.metapb.StageOverwrite
-	34,  // 64: dorisgo.metapb.Command.build_index:type_name -> dorisgo.metapb.BuildIndex
-	35,  // 65: dorisgo.metapb.Command.end_index_build:type_name -> dorisgo.metapb.EndIndexBuild
-	36,  // 66: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
-	38,  // 67: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
-	84,  // 68: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
-	85,  // 69: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
-	86,  // 70: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
-	87,  // 71: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
-	88,  // 72: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
-	89,  // 73: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
-	90,  // 74: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
-	91,  // 75: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
-	33,  // 76: dorisgo.metapb.Command.claim_names:type_name -> dorisgo.metapb.ClaimNames
-	52,  // 77: dorisgo.metapb.Command.set_site:type_name -> dorisgo.metapb.SetSite
-	31,  // 78: dorisgo.metapb.Command.set_locks:type_name -> dorisgo.metapb.SetLocks
-	32,  // 79: dorisgo.metapb.Command.expire_locks:type_name -> dorisgo.metapb.ExpireLocks
-	5,   // 80: dorisgo.metapb.Command.set_quota:type_name -> dorisgo.metapb.SetQuota
-	6,   // 81: dorisgo.metapb.Command.mark_full:type_name -> dorisgo.metapb.MarkFull
-	82,  // 82: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
-	92,  // 83: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
-	92,  // 84: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
-	93,  // 85: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
-	83,  // 86: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
-	94,  // 87: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
-	95,  // 88: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
-	92,  // 89: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
-	94,  // 90: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
-	94,  // 91: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
-	30,  // 92: dorisgo.metapb.SetLocks.add:type_name -> dorisgo.metapb.LockRequest
-	96,  // 93: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
-	97,  // 94: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
-	37,  // 95: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
-	98,  // 96: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
-	99,  // 97: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
-	74,  // 98: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
-	100, // 99: dorisgo.metapb.SetSite.site:type_name -> dorisgo.metapb.Site
-	101, // 100: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
-	102, // 101: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
-	59,  // 102: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
-	103, // 103: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
-	104, // 104: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
-	105, // 105: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
-	103, // 106: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
-	106, // 107: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
-	107, // 108: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
-	66,  // 109: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
-	108, // 110: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
-	65,  // 111: dorisgo.metapb.CommitTxn.draft:type_name -> dorisgo.metapb.Draft
-	103, // 112: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
-	74,  // 113: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
-	109, // 114: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
-	115, // [115:115] is the sub-list for method output_type
-	115, // [115:115] is the sub-list for method input_type
-	115, // [115:115] is the sub-list for extension type_name
-	115, // [115:115] is the sub-list for extension extendee
-	0,   // [0:115] is the sub-list for field type_name
+	46,  // 22: dorisgo.metapb.Command.drop_user:type_name -> dorisgo.metapb.DropUser
+	47,  // 23: dorisgo.metapb.Command.set_password:type_name -> dorisgo.metapb.SetPassword
+	48,  // 24: dorisgo.metapb.Command.set_grants:type_name -> dorisgo.metapb.SetGrants
+	52,  // 25: dorisgo.metapb.Command.register_backend:type_name -> dorisgo.metapb.RegisterBackend
+	53,  // 26: dorisgo.metapb.Command.set_backend_alive:type_name -> dorisgo.metapb.SetBackendAlive
+	55,  // 27: dorisgo.metapb.Command.decommission_backend:type_name -> dorisgo.metapb.DecommissionBackend
+	57,  // 28: dorisgo.metapb.Command.drop_backend:type_name -> dorisgo.metapb.DropBackend
+	58,  // 29: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
+	62,  // 30: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
+	63,  // 31: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
+	65,  // 32: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
+	66,  // 33: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
+	69,  // 34: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
+	70,  // 35: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
+	71,  // 36: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
+	72,  // 37: dorisgo.metapb.Command.bury_group:type_name -> dorisgo.metapb.BuryGroup
+	73,  // 38: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
+	74,  // 39: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
+	75,  // 40: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
+	77,  // 41: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
+	78,  // 42: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
+	81,  // 43: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
+	82,  // 44: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
+	56,  // 45: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
+	79,  // 46: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
+	80,  // 47: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
+	49,  // 48: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
+	50,  // 49: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
+	51,  // 50: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
+	44,  // 51: dorisgo.metapb.Command.alter_user:type_name -> dorisgo.metapb.AlterUser
+	59,  // 52: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
+	64,  // 53: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
+	60,  // 54: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
+	10,  // 55: dorisgo.metapb.Command.put_view:type_name -> dorisgo.metapb.PutView
+	14,  // 56: dorisgo.metapb.Command.drop_view:type_name -> dorisgo.metapb.DropView
+	22,  // 57: dorisgo.metapb.Command.alter_table:type_name -> dorisgo.metapb.AlterTable
+	23,  // 58: dorisgo.metapb.Command.advance_rewrite:type_name -> dorisgo.metapb.AdvanceRewrite
+	24,  // 59: dorisgo.metapb.Command.cancel_rewrite:type_name -> dorisgo.metapb.CancelRewrite
+	25,  // 60: dorisgo.metapb.Command.replace_table:type_name -> dorisgo.metapb.ReplaceTable
+	26,  // 61: dorisgo.metapb.Command.add_temporary:type_name -> dorisgo.metapb.AddTemporary
+	27,  // 62: dorisgo.metapb.Command.drop_temporary:type_name -> dorisgo.metapb.DropTemporary
+	28,  // 63: dorisgo.metapb.Command.replace_partitions:type_name -> dorisgo.metapb.ReplacePartitions
+	29,  // 64: dorisgo.metapb.Command.stage_overwrite:type_name -> dorisgo.metapb.StageOverwrite
+	34,  // 65: dorisgo.metapb.Command.build_index:type_name -> dorisgo.metapb.BuildIndex
+	35,  // 66: dorisgo.metapb.Command.end_index_build:type_name -> dorisgo.metapb.EndIndexBuild
+	36,  // 67: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
+	38,  // 68: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
+	86,  // 69: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
+	87,  // 70: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
+	88,  // 71: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
+	89,  // 72: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
+	90,  // 73: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
+	91,  // 74: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
+	92,  // 75: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
+	93,  // 76: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
+	33,  // 77: dorisgo.metapb.Command.claim_names:type_name -> dorisgo.metapb.ClaimNames
+	54,  // 78: dorisgo.metapb.Command.set_site:type_name -> dorisgo.metapb.SetSite
+	31,  // 79: dorisgo.metapb.Command.set_locks:type_name -> dorisgo.metapb.SetLocks
+	32,  // 80: dorisgo.metapb.Command.expire_locks:type_name -> dorisgo.metapb.ExpireLocks
+	5,   // 81: dorisgo.metapb.Command.set_quota:type_name -> dorisgo.metapb.SetQuota
+	6,   // 82: dorisgo.metapb.Command.mark_full:type_name -> dorisgo.metapb.MarkFull
+	84,  // 83: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
+	94,  // 84: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
+	94,  // 85: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
+	95,  // 86: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
+	85,  // 87: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
+	96,  // 88: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
+	97,  // 89: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
+	94,  // 90: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
+	96,  // 91: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
+	96,  // 92: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
+	30,  // 93: dorisgo.metapb.SetLocks.add:type_name -> dorisgo.metapb.LockRequest
+	98,  // 94: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
+	99,  // 95: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
+	37,  // 96: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
+	100, // 97: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
+	45,  // 98: dorisgo.metapb.AlterUser.options:type_name -> dorisgo.metapb.UserOption
+	101, // 99: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
+	76,  // 100: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
+	102, // 101: dorisgo.metapb.SetSite.site:type_name -> dorisgo.metapb.Site
+	103, // 102: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
+	104, // 103: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
+	61,  // 104: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
+	105, // 105: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
+	106, // 106: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
+	107, // 107: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
+	105, // 108: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
+	108, // 109: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
+	109, // 110: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
+	68,  // 111: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
+	110, // 112: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
+	67,  // 113: dorisgo.metapb.CommitTxn.draft:type_name -> dorisgo.metapb.Draft
+	105, // 114: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
+	76,  // 115: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
+	111, // 116: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
+	117, // [117:117] is the sub-list for method output_type
+	117, // [117:117] is the sub-list for method input_type
+	117, // [117:117] is the sub-list for extension type_name
+	117, // [117:117] is the sub-list for extension extendee
+	0,   // [0:117] is the sub-list for field type_name
 }
 
 func init() { file_metapb_command_proto_init() }
@@ -7635,6 +7806,7 @@ func file_metapb_command_proto_init() {
 		(*Command_CreateRole)(nil),
 		(*Command_DropRole)(nil),
 		(*Command_SetRoles)(nil),
+		(*Command_AlterUser)(nil),
 		(*Command_AddFrontend)(nil),
 		(*Command_CompareState)(nil),
 		(*Command_SettlePartition)(nil),
@@ -7673,7 +7845,7 @@ func file_metapb_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_command_proto_rawDesc), len(file_metapb_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   84,
+			NumMessages:   86,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -107,8 +107,8 @@ func backupKind(restore bool) string {
 
 func aboutShow(s *Show) (kind string, on TableName) {
 	switch {
-	case s.Kind == ShowGrants && s.User != nil:
-		return "SHOW GRANTS FOR", TableName{}
+	case (s.Kind == ShowGrants || s.Kind == ShowProperty) && s.User != nil:
+		return "SHOW " + string(s.Kind) + " FOR", TableName{}
 	case s.Kind == ShowCreateDatabase:
 		on.DB = s.Name
 	case s.Table.Table != "":
@@ -152,6 +152,11 @@ func others(s Statement) string {
 		return "CREATE USER"
 	case *DropUser:
 		return "DROP USER"
+	case *AlterUser:
+		if s.Properties {
+			return "SET PROPERTY"
+		}
+		return "ALTER USER"
 	case *SetPassword:
 		if s.User == nil {
 			return "SET PASSWORD"

@@ -70,6 +70,9 @@ func (p *parser) set() Statement {
 		pos := p.lex.Pos
 		t := p.next()
 		if !p.isSign('=') && !p.isSign(':') {
+			if upper(p.text(t)) == "PROPERTY" {
+				return p.setProperty()
+			}
 			p.unsupported("SET " + upper(p.text(t)))
 		}
 		p.lex.Pos = pos

@@ -44,6 +44,8 @@ const (
 	ShowTransaction     ShowKind = "TRANSACTION"
 	ShowLastInsert      ShowKind = "LAST INSERT"
 	ShowGrants          ShowKind = "GRANTS"
+	ShowProperty        ShowKind = "PROPERTY"
+	ShowAllProperties   ShowKind = "ALL PROPERTIES"
 	ShowAllGrants       ShowKind = "ALL GRANTS"
 	ShowRoles           ShowKind = "ROLES"
 	ShowPrivileges      ShowKind = "PRIVILEGES"
@@ -169,6 +171,8 @@ var showForms = []showForm{
 	form(ShowLastInsert, onNothing, "LAST", "INSERT"),
 	form(ShowAllGrants, onNothing, "ALL", "GRANTS"),
 	form(ShowGrants, forUser, "GRANTS"),
+	form(ShowProperty, forUser, "PROPERTY"),
+	form(ShowAllProperties, onNothing, "ALL", "PROPERTIES"),
 	form(ShowRoles, onNothing, "ROLES"),
 	form(ShowPrivileges, onNothing, "PRIVILEGES"),
 	form(ShowBackup, onDatabase, "BACKUP"),

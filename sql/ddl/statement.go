@@ -121,6 +121,7 @@ type CreateUser struct {
 	IfNotExists bool
 	Password    *Password
 	Roles       []string
+	Options     []meta.UserOption
 }
 
 // UserName is 'name'@'host'; Host is "%" if not given.
@@ -145,6 +146,17 @@ type SetPassword struct {
 	User     *UserName
 	IfExists bool
 	Password Password
+}
+
+// AlterUser is ALTER USER with options, or SET PROPERTY. User is nil for the session's own account, and
+// Password is nil if it stays.
+type AlterUser struct {
+	User     *UserName
+	IfExists bool
+	Password *Password
+	Options  []meta.UserOption
+	// Properties says that the statement is SET PROPERTY.
+	Properties bool
 }
 
 // CreateRole is CREATE ROLE.

@@ -56,20 +56,8 @@ func (p *parser) createUser() Statement {
 	if p.accept("DEFAULT", "ROLE") {
 		s.Roles = p.roles()
 	}
-	p.userOptions()
+	s.Options = p.userOptions()
 	return s
-}
-
-// userOptions refuses password policies and reads a comment.
-func (p *parser) userOptions() {
-	if p.accept("COMMENT") {
-		p.str()
-	}
-	// By name alone: what a password with a quote in it leaves behind is no option.
-	if w := p.acceptOne("PASSWORD_EXPIRE", "PASSWORD_HISTORY", "PASSWORD_REUSE", "PASSWORD_LOCK_TIME", "FAILED_LOGIN_ATTEMPTS",
-		"ACCOUNT_LOCK", "ACCOUNT_UNLOCK", "ACCOUNT", "PASSWORD", "REQUIRE", "WITH"); w != "" {
-		p.unsupported("user option " + w)
-	}
 }
 
 // identified reads what follows IDENTIFIED: BY [PASSWORD] 'text'.
@@ -88,13 +76,18 @@ func (p *parser) identified() Password {
 
 // alterUser reads what follows ALTER USER.
 func (p *parser) alterUser() Statement {
-	s := &SetPassword{IfExists: p.accept("IF", "EXISTS")}
-	s.User = p.userOrMe()
-	if !p.accept("IDENTIFIED") {
+	s := &AlterUser{IfExists: p.accept("IF", "EXISTS"), User: p.userOrMe()}
+	if p.accept("IDENTIFIED") {
+		s.Password = new(p.identified())
+	}
+	s.Options = p.userOptions()
+	switch {
+	case s.Options != nil:
+	case s.Password != nil:
+		return &SetPassword{User: s.User, IfExists: s.IfExists, Password: *s.Password}
+	default:
 		p.refuse("ALTER USER ...", "IDENTIFIED")
 	}
-	s.Password = p.identified()
-	p.userOptions()
 	return s
 }
 

@@ -243,6 +243,7 @@ func TestScanTickets(t *testing.T) {
 		{"REVOKE SELECT_PRIV ON db.t FROM %s", "SELECT command denied"},
 		{"SET PASSWORD FOR %s = PASSWORD('new')", "password changed"},
 		{"DROP USER %s", "was dropped"},
+		{"ALTER USER %s ACCOUNT_LOCK", "Account is locked"},
 	} {
 		user := fmt.Sprint("u", i)
 		s.sql.exec("CREATE USER " + user)

@@ -496,6 +496,11 @@ func routineOwners(t *testing.T, f *feed, c *Cluster) {
 	if lag := `dorisgo_fe_routine_load_lag{db="owners",name="j"} 0`; !strings.Contains(scrape.Body.String(), lag) {
 		t.Errorf("the metrics lack %s", lag)
 	}
+	f.exec("ALTER USER loader ACCOUNT_LOCK")
+	f.shows("ReasonOfStateChanged", "Account is locked")
+	f.exec("ALTER USER loader ACCOUNT_UNLOCK")
+	f.exec("RESUME ROUTINE LOAD FOR j")
+	f.shows("CurrentTaskNum", "2")
 	f.exec("REVOKE ADMIN_PRIV ON *.* FROM loader")
 	f.shows("ReasonOfStateChanged", "may only name brokers")
 }

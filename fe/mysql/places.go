@@ -1,0 +1,102 @@
+package mysql
+
+import "fmt"
+
+// Allowance says how many connections a user may have.
+type Allowance struct {
+	// Most is the user's max_user_connections, 0 for no limit.
+	Most int
+	// Admin says that the user may have a spare connection when all others are taken.
+	Admin bool
+}
+
+// spareConnections are for administrators, beyond MaxConnections and its reserve. MySQL has one, but a shell
+// needs a second one to cancel its statement, and a monitor may hold another. Half of them are for the MySQL port alone.
+const spareConnections = 4
+
+// reservePart divides MaxConnections into the number of further connections that no single user can use up.
+const reservePart = 4
+
+// tier is a kind of place. A connection takes one of the first tier that has room for its user.
+type tier uint8
+
+const (
+	regular tier = iota
+	reserved
+	spare
+	// exempt is for the frontend's own sessions, which their owners bound.
+	exempt
+	tiers
+)
+
+// places counts connections by their tier.
+type places [tiers]int
+
+// place is what a connection that has logged in holds.
+type place struct {
+	user string
+	tier tier
+}
+
+// count gives a place to a connection that has proved who it is, in exchange for the place that it had.
+func (s *Server) count(c *conn, user string, unlimited bool) (err error) {
+	var may Allowance
+	if s.opt.Allowance != nil {
+		may = s.opt.Allowance(user)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.uncount(c)
+	t := exempt
+	if !unlimited {
+		if t, err = s.freeTier(user, may, c.ending != nil); err != nil {
+			return err
+		}
+	}
+	c.counted, c.place = true, place{user, t}
+	s.addPlaces(c.place, 1)
+	return nil
+}
+
+// freeTier finds room for a user's next connection. A user gets at most half of the reserve that the others leave, and
+// none of it beyond MaxConnections in all. s.mu is held.
+func (s *Server) freeTier(user string, may Allowance, local bool) (tier, error) {
+	if s.opt.MaxConnections == nil {
+		return regular, nil
+	}
+	limit, own, spares := s.opt.MaxConnections(), s.placesOf[user], spareConnections
+	held := own[regular] + own[reserved] + own[spare]
+	if local {
+		spares /= 2
+	}
+	switch {
+	case may.Most > 0 && held >= may.Most:
+		return 0, &protocolError{CodeUserConnections, "42000", fmt.Sprintf("Reach limit of connections. Total: %d, User: %d, Current: %d", limit, may.Most, held)}
+	case s.places[regular] < limit:
+		return regular, nil
+	case held < limit && own[reserved] < limit/reservePart-s.places[reserved]:
+		return reserved, nil
+	case may.Admin && s.places[spare] < spares:
+		return spare, nil
+	}
+	return 0, errTooManyConnections
+}
+
+// uncount takes a connection's place, if it has one. s.mu is held.
+func (s *Server) uncount(c *conn) {
+	if c.counted {
+		c.counted = false
+		s.addPlaces(c.place, -1)
+	}
+}
+
+func (s *Server) addPlaces(p place, n int) {
+	own := s.placesOf[p.user]
+	own[p.tier] += n
+	s.placesOf[p.user] = own
+	if own == (places{}) {
+		delete(s.placesOf, p.user)
+	}
+	s.places[p.tier] += n
+	s.loggedIn += n
+}

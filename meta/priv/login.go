@@ -1,0 +1,179 @@
+package priv
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+)
+
+// refusal is an error for which MySQL has a code of its own.
+type refusal struct {
+	cause *doriserr.Error
+	code  uint16
+	// passes says that the same request may succeed later.
+	passes bool
+}
+
+func (r *refusal) Error() string { return r.cause.Msg }
+func (r *refusal) Unwrap() error { return r.cause }
+
+// MySQLError gives the MySQL port the code and SQLSTATE.
+func (r *refusal) MySQLError() (code uint16, state string) { return r.code, "HY000" }
+
+// The errors of an expired password: for a login, and for a statement of a session that was let in to change it.
+var (
+	ErrExpired error = &refusal{code: 1862, cause: doriserr.New(doriserr.AccessDenied,
+		"Your password has expired. To log in you must change it using a client that supports expired passwords.")}
+	ErrMustChange error = &refusal{code: 1820, cause: doriserr.New(doriserr.AccessDenied,
+		"You must reset your password using ALTER USER statement before executing this statement.")}
+)
+
+// Passes reports whether err refuses a login only for a time, so that HTTP clients should keep their rows and retry.
+func Passes(err error) bool {
+	r, ok := errors.AsType[*refusal](err)
+	return ok && r.passes
+}
+
+// CheckAccount refuses a user who is locked or whose password has expired. Every ticket, token and key of the user
+// is checked by it, too.
+func CheckAccount(u *meta.User) error {
+	if err := CheckLock(u); err != nil {
+		return err
+	}
+	if Expired(u) {
+		return ErrExpired
+	}
+	return nil
+}
+
+// Expired reports whether a user's password has expired.
+func Expired(u *meta.User) bool { return u.ExpiresMs != 0 && time.Now().UnixMilli() >= u.ExpiresMs }
+
+// CheckLock refuses a user whom an administrator has locked, or whom failed logins have blocked.
+func CheckLock(u *meta.User) error {
+	switch {
+	case u.Locked:
+		return &refusal{code: 3118, cause: doriserr.New(doriserr.AccessDenied, "Access denied for user '%s'@'%%'. Account is locked.", u.Name)}
+	case u.BlockedMs == 0:
+		return nil
+	}
+	left := u.LockSeconds - max(0, time.Now().UnixMilli()-u.BlockedMs)/1000
+	if left <= 0 && u.LockSeconds != meta.Unlimited {
+		return nil
+	}
+	return blocked(u, left)
+}
+
+func blocked(u *meta.User, secondsLeft int64) error {
+	period := "unlimited time"
+	if u.LockSeconds != meta.Unlimited {
+		period = fmt.Sprintf("%d second(s) (%d second(s) remaining)", u.LockSeconds, secondsLeft)
+	}
+	return &refusal{code: 3955, passes: u.LockSeconds != meta.Unlimited, cause: doriserr.New(doriserr.AccessDenied,
+		"Access denied for user '%s'@'%%'. Account is blocked for %s due to %d consecutive failed logins.", u.Name, period, u.Attempts)}
+}
+
+const (
+	// reportTime bounds a login's wait for the leader.
+	reportTime = 3 * time.Second
+	// successEvery is the least time between a node's reports of a user's successes, unless a failure came between.
+	successEvery = time.Second
+	// unreportedFor is how long a failure that the leader has not heard of counts on its own node.
+	unreportedFor = time.Minute
+)
+
+// Guard decides the logins of one node, whatever their port. The leader counts the failures of all nodes. A Guard
+// itself counts those that the leader has not confirmed, so that neither parallel guesses nor a lost leader lift the
+// limit. It is safe for concurrent use.
+type Guard struct {
+	// User looks an account up in the node's copy of the catalog.
+	User func(name string) *meta.User
+	// Report tells the leader of a login, and returns when User shows the block that a failure has caused.
+	Report func(ctx context.Context, user string, failed bool) error
+
+	mu      sync.Mutex
+	tallies map[string]*tally
+}
+
+// tally is what a Guard knows of one user's logins.
+type tally struct {
+	// user is replaced by each change of the account, which begins a new tally.
+	user                    *meta.User
+	unreported              int64
+	lastFailure, lastReport time.Time
+}
+
+// Decide takes note of a login whose password is right or not, and returns the error of CheckAccount. For a wrong
+// password it returns only that of a lock, which is the same for each password, so that guesses learn nothing.
+func (g *Guard) Decide(ctx context.Context, name string, right bool) error {
+	u := g.User(name)
+	if u == nil {
+		return nil
+	}
+	if err := CheckLock(u); err != nil {
+		return err
+	}
+	if u.CountsFailures() {
+		if err := g.count(ctx, name, right); err != nil {
+			return err
+		}
+	}
+	if right && Expired(u) {
+		return ErrExpired
+	}
+	return nil
+}
+
+func (g *Guard) count(ctx context.Context, name string, right bool) error {
+	t, err := g.note(name, right)
+	if t == nil {
+		return err
+	}
+	// A client that hangs up must not escape the count.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), reportTime)
+	defer cancel()
+	if reported := g.Report(ctx, name, !right) == nil; reported && !right {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		t.unreported = max(0, t.unreported-1)
+	}
+	return nil
+}
+
+// note adds a login to its user's tally, and returns the tally if the leader must hear of the login.
+func (g *Guard) note(name string, right bool) (*tally, error) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	// Under the lock, since the report of a parallel failure may just have blocked the user and left the tally.
+	u, t, now := g.User(name), g.tallies[name], time.Now()
+	if u == nil || !u.CountsFailures() {
+		return nil, nil
+	}
+	if err := CheckLock(u); err != nil {
+		return nil, err
+	}
+	if t == nil || t.user != u || t.unreported > 0 && now.Sub(t.lastFailure) >= unreportedFor {
+		if g.tallies == nil {
+			g.tallies = map[string]*tally{}
+		}
+		t = &tally{user: u}
+		g.tallies[name] = t
+	}
+	switch {
+	case t.unreported >= u.Attempts:
+		return nil, blocked(u, u.LockSeconds)
+	case !right:
+		t.unreported++
+		t.lastFailure, t.lastReport = now, time.Time{}
+	case now.Sub(t.lastReport) < successEvery:
+		return nil, nil
+	default:
+		t.unreported, t.lastReport = 0, now
+	}
+	return t, nil
+}
