@@ -58,6 +58,10 @@ func (e UnreachableError) Error() string {
 	return "no frontend answers: " + strings.Join(e.reasons, "; ")
 }
 
+// The error numbers of a frontend that has no connection left for a user, and of an account that is locked or whose
+// password has expired.
+var fullCodes, accountCodes = []uint16{1040, 1203}, []uint16{1862, 3118, 3955}
+
 // Connect opens a session of the first frontend that lets somebody in. A wrong password or
 // database is as wrong on the others.
 func Connect(ctx context.Context, frontends []Address) (*Conn, error) {
@@ -72,10 +76,12 @@ func Connect(ctx context.Context, frontends []Address) (*Conn, error) {
 			return nil, ctx.Err()
 		}
 		refused, ok := errors.AsType[*mysql.MySQLError](err)
-		if ok && slices.Contains([]string{"28", "42"}, string(refused.SQLState[:2])) {
-			return nil, err // the classes of wrong logins and names
+		full := ok && slices.Contains(fullCodes, refused.Number)
+		wrong := ok && slices.Contains([]string{"28", "42"}, string(refused.SQLState[:2])) // the classes of wrong logins and names
+		if wrong && !full || ok && slices.Contains(accountCodes, refused.Number) {
+			return nil, err
 		}
-		none.Full = none.Full || ok && refused.Number == 1040
+		none.Full = none.Full || full
 		none.reasons = append(none.reasons, fmt.Sprintf("%s: %v", net.JoinHostPort(a.Host, strconv.Itoa(a.Port)), err))
 	}
 	return nil, none

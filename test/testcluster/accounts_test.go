@@ -6,11 +6,13 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	behttp "dorisgo/be/http"
+	"dorisgo/client"
 	"dorisgo/fe"
 	fehttp "dorisgo/fe/http"
 	"dorisgo/meta"
@@ -171,6 +173,18 @@ func TestAccountsOnEveryWayIn(t *testing.T) {
 	for i, status := range map[int]string{0: "Error 1203", 1: "rpc error: code = ResourceExhausted", 3: "429"} {
 		if got := all[i].logIn("one", ""); !strings.HasPrefix(got, status) || !strings.Contains(got, "Reach limit of connections. Total: 1024, User: 1, Current: 1") {
 			t.Errorf("%s: %s", all[i].name, got)
+		}
+	}
+	as := func(user string) error {
+		_, port, _ := strings.Cut(c.FEs[0].MySQL, ":")
+		number, _ := strconv.Atoi(port)
+		_, err := client.Connect(t.Context(), []client.Address{{Host: host, Port: number, User: user}})
+		return err
+	}
+	root.exec("ALTER USER u ACCOUNT_LOCK")
+	for user, want := range map[string]string{"one": "no frontend has a connection left", "u": "Error 3118"} {
+		if err := as(user); !strings.HasPrefix(fmt.Sprint(err), want) {
+			t.Errorf("package client as %s: %v", user, err)
 		}
 	}
 	sender{t, w.be, "one"}.want("/write?db=db", "made_anyway v=1", http.StatusNoContent, "")
