@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -107,6 +108,10 @@ func TestAudit(t *testing.T) {
 	_ = run("bob:wrong-secret", "SELECT 1")
 	want = append(want, `login user=bob state=ERR via=mysql`+denied)
 
+	root.query("CREATE USER dee IDENTIFIED BY 'right-secret' FAILED_LOGIN_ATTEMPTS 1 PASSWORD_LOCK_TIME 1 DAY")
+	_, _ = run("dee:wrong-secret", "SELECT 1"), run("dee:right-secret", "SELECT 1")
+	want = append(want, `login user=dee state=ERR via=mysql .*using password.*`, `login user=dee state=ERR via=mysql .*Account is blocked.*`)
+
 	f, err := flight.NewClientWithMiddleware(fmt.Sprint("127.0.0.1:", s.Ports.Flight), nil, nil, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	must(t, err)
 	defer f.Close()
@@ -128,20 +133,32 @@ func TestAudit(t *testing.T) {
 		`"property.kafka_default_offsets" = "OFFSET_BEGINNING")`, broker.ListenAddrs()[0])))
 	want = append(want, `load client="" user=root db=d table=n state=OK rows=1 .* via=routine_load .*`)
 
-	var text []byte
-	for end := time.Now().Add(time.Minute); !strings.Contains(string(text), "via=routine_load") && time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
-		text, err = os.ReadFile(path)
-		must(t, err)
+	var lines []string
+	for end := time.Now().Add(time.Minute); len(lines) < len(want) && time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+		lines = eventLines(t, path)
 	}
 	must(t, log.Close())
-	if strings.Contains(string(text), "-secret") {
-		t.Errorf("the log has a secret:\n%s", text)
-	}
-	got := regexp.MustCompile(`(?m)^\S+ \S+ msg=statement .*\n|^\S+ \S+ msg=| client=127.0.0.1| time_ms=\d+`).ReplaceAllString(string(text), "")
-	lines := strings.Split(strings.TrimSpace(got), "\n")
-	for i, pattern := range want {
-		if len(lines) != len(want) || !regexp.MustCompile("^"+pattern+"$").MatchString(lines[i]) {
-			t.Fatalf("line %d of %d should be %s, of %d:\n%s", i+1, len(lines), pattern, len(want), got)
+	// A MySQL client has its answer before its line is written, so the order varies.
+	lines = eventLines(t, path)
+	for _, pattern := range want {
+		if i := slices.IndexFunc(lines, regexp.MustCompile("^"+pattern+"$").MatchString); i >= 0 {
+			lines = slices.Delete(lines, i, i+1)
+		} else {
+			t.Errorf("no line is %s", pattern)
 		}
 	}
+	if len(lines) > 0 {
+		t.Errorf("unexpected lines:\n%s", strings.Join(lines, "\n"))
+	}
+}
+
+// eventLines returns the lines of logins and loads, without their times and the local address.
+func eventLines(t *testing.T, path string) []string {
+	text, err := os.ReadFile(path)
+	must(t, err)
+	if strings.Contains(string(text), "-secret") {
+		t.Fatalf("the log has a secret:\n%s", text)
+	}
+	rest := regexp.MustCompile(`(?m)^\S+ \S+ msg=statement .*\n|^\S+ \S+ msg=| client=127.0.0.1| time_ms=\d+`).ReplaceAllString(string(text), "")
+	return strings.Split(strings.TrimSpace(rest), "\n")
 }
