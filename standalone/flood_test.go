@@ -72,10 +72,9 @@ func (c *client) rowsWith(sql, text string) (n int) {
 
 func TestOneUserCannotStopAnother(t *testing.T) {
 	s := startShared(t, "query_max_concurrency=2", "qe_max_connection=24", "metadata_memory_limit=32M")
-	root := dialMySQL(t, s)
+	flood(t, s, 4)
 	c, err := logIn(t, s, "other")
 	must(t, err)
-	flood(t, s, 4)
 	for day := 1; day <= 3; day++ {
 		c.query(fmt.Sprintf("INSERT INTO other.events VALUES ('2030-01-0%d', -1)", day))
 		if got := c.rowsWith("SELECT day, min(n) FROM other.events GROUP BY day", "\x02-1"); got != day {
@@ -87,7 +86,7 @@ func TestOneUserCannotStopAnother(t *testing.T) {
 	if got := c.rowsWith("SELECT table_name FROM information_schema.tables WHERE table_schema = 'other'", "small"); got != 1 {
 		t.Errorf("information_schema lists the new table %d times", got)
 	}
-	if got := root.rowsWith("SHOW PROC '/cluster_health/problems'", "database flooder takes the most"); got != 1 {
+	if got := dialMySQL(t, s).rowsWith("SHOW PROC '/cluster_health/problems'", "database flooder takes the most"); got != 1 {
 		t.Errorf("%d problems name the flooder's database", got)
 	}
 }

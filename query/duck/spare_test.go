@@ -1,16 +1,19 @@
 package duck
 
 import (
+	"fmt"
 	"testing"
 
 	"dorisgo/doriserr"
 	"dorisgo/internal/share"
 )
 
-// The setting threads tells in which instance a query ran.
 func TestSpareMemory(t *testing.T) {
-	d, _ := open(t, func(o *Options) { o.MemoryLimitBytes, o.TempDir = 32<<20, "" })
-	q := &Query{SQL: "SELECT current_setting('threads'), n FROM (SELECT unnest(list(i)) AS n FROM range(500000) AS t(i))"}
+	d, _ := open(t, func(o *Options) { o.MemoryLimitBytes, o.TempDir, o.Threads, o.MaxConcurrent = 64<<20, "", 1, 64 })
+	// The query holds a list until its rows are read.
+	holding := func(numbers int) *Query {
+		return &Query{SQL: fmt.Sprintf("SELECT unnest(list(i)) FROM range(%d) AS t(i)", numbers)}
+	}
 	greedy := share.WithUser(t.Context(), "greedy")
 	var err error
 	for open := 0; err == nil; open++ {
@@ -18,19 +21,19 @@ func TestSpareMemory(t *testing.T) {
 			t.Fatal("the queries take too little memory")
 		}
 		var r *Rows
-		if r, err = d.Query(greedy, q); err == nil {
+		if r, err = d.Query(greedy, holding(500_000)); err == nil {
 			t.Cleanup(func() { r.Close() })
 		}
 	}
 	if !doriserr.Is(err, doriserr.ExceededLimit) {
 		t.Fatal(err)
 	}
-	r, err := d.Query(share.WithUser(t.Context(), "other"), q)
+	r, err := d.Query(share.WithUser(t.Context(), "other"), holding(1_000_000))
 	if err != nil {
 		t.Fatalf("another user's query: %v", err)
 	}
 	defer r.Close()
-	if b, err := r.Next(t.Context()); err != nil || b.Col(0).Int64(0) != 1 {
+	if _, err := r.Next(t.Context()); err != nil || r.db != d.spare {
 		t.Errorf("another user's query did not run in the spare instance: %v", err)
 	}
 }
