@@ -10,7 +10,7 @@ const (
 	// One background scan gets 1/scanShare of the processors as threads, and all of them together 1/backgroundShare of the time.
 	scanShare, backgroundShare = 8, 2
 	// The engine cannot be interrupted within a chunk, so the chunks of a background scan take about chunkTime.
-	chunkTime, firstChunkRows = 20 * time.Millisecond, 64
+	chunkTime, firstChunkRows = 20 * time.Millisecond, 16
 	// A scan first pauses after burstTime, so that short work is not delayed. No pause is longer.
 	burstTime = 250 * time.Millisecond
 )

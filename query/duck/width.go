@@ -44,11 +44,13 @@ func (in *TableInput) textBytes() int64 {
 // The settings that a connection may change for itself, although all others are locked.
 const ownSettings = "['debug_enable_caching_operators', 'delim_join_as_cte', 'preserve_insertion_order']"
 
-// fitBuffers keeps the engine from gathering wide rows: after a filter or a join it fills small chunks up.
+// fitBuffers keeps the engine from gathering wide rows, or those of a throttled scan: after a filter or a join it fills small chunks up.
 func (c *conn) fitBuffers(ctx context.Context, q *Query) error {
 	const gathered = 4 * resultBytes
-	wide := func(in TableInput) bool { return in.textBytes()*int64(vectorSize) > gathered }
-	if !q.Wide && !slices.ContainsFunc(q.Tables, wide) {
+	needsSmallChunks := func(in TableInput) bool {
+		return in.textBytes()*int64(vectorSize) > gathered || in.Feed != nil && in.Feed.Background
+	}
+	if !q.Wide && !slices.ContainsFunc(q.Tables, needsSmallChunks) {
 		return nil
 	}
 	return c.exec(ctx, "SET debug_enable_caching_operators=false")

@@ -25,7 +25,7 @@ func (f *fragment) addTablets(ctx context.Context, in *duck.TableInput, t *bepb.
 	if err := f.pinAll(ctx, t); err != nil {
 		return err
 	}
-	if t.Plain {
+	if t.Plain && !f.request.Background { // only a feed can be throttled
 		return f.addPlain(ctx, in, f.pins[first:])
 	}
 	scan, err := f.openScan(ctx, t, f.pins[first:])
@@ -38,6 +38,9 @@ func (f *fragment) addTablets(ctx context.Context, in *duck.TableInput, t *bepb.
 // maxMatchedBytes bounds the texts that a scan matches against a pattern. The engine is faster at longer ones.
 const maxMatchedBytes = 256
 
+// backgroundCacheBytes is the size of a background scan's own cache, which displaces nothing that queries need.
+const backgroundCacheBytes = 4 << 20
+
 func (f *fragment) openScan(ctx context.Context, t *bepb.QueryTable, tablets pins) (*tablescan.Scan, error) {
 	cols := schema.FromPB(t.Columns)
 	r := tablescan.Request{Columns: cols, Domain: schema.DomainFromPB(t.Domains, cols), Words: schema.WordsFromPB(t.Words)}
@@ -49,7 +52,11 @@ func (f *fragment) openScan(ctx context.Context, t *bepb.QueryTable, tablets pin
 	if f.request.Profile {
 		r.Counters = &f.profile.counters
 	}
-	scan, err := tablescan.Open(ctx, &f.Cache, tablets, r)
+	cache := &f.Cache
+	if f.request.Background {
+		cache = &tablescan.Cache{Limit: backgroundCacheBytes}
+	}
+	scan, err := tablescan.Open(ctx, cache, tablets, r)
 	return scan, f.blame(f.pins, err)
 }
 

@@ -172,3 +172,19 @@ func TestTheWorkOnASummaryEndsWithItsObject(t *testing.T) {
 		}
 	})
 }
+
+// A copy into a history is a plain scan, whose files the engine would read at full speed.
+func TestABackgroundScanIsThrottled(t *testing.T) {
+	b := summaryBox{box: newBoxes(t, 1, 2)[0]}
+	b.loadGroups(1, 50_000, 2)
+	for _, plain := range []bool{false, true} {
+		rows := b.away(table("t", columnsPB(n1), b.on(1)), "")
+		rows.Plain = plain
+		f := &fragment{Executor: b.Executor, request: &bepb.QueryRequest{Background: true, Tables: []*bepb.QueryTable{rows}}}
+		in, err := f.input(t.Context(), rows)
+		if err != nil || in.Files != nil || in.Rows != nil || in.Feed == nil || !in.Feed.Background {
+			t.Errorf("plain=%t: the engine gets %+v: %v", plain, in, err)
+		}
+		f.close()
+	}
+}
