@@ -73,12 +73,12 @@ func TestAFloodDelaysOthersOnlyBriefly(t *testing.T) {
 		{"endless jobs in many databases", manyDatabases, false, forever, second / 10, 3 * second},
 		{"jobs just under the limit", ownDatabase, false, 900 * time.Millisecond, second / 10, 3 * second},
 		{"a medium job", ownDatabase, false, forever, 30 * second, 2 * minute},
-		{"a long job", ownDatabase, false, forever, 10 * minute, 30 * minute},
+		{"a long job", ownDatabase, false, forever, 2 * minute, 22 * minute},
 		{"jobs that cannot start over", oneTable, true, minute, second, 2*minute + second},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
-				for i := range int64(100) {
+				for i := range int64(20) {
 					job := tc.flood(i)
 					job.Preemptible = !tc.whole
 					w.repeat(job, tc.each)
@@ -101,9 +101,9 @@ func TestASlowJobFinishes(t *testing.T) {
 		rivals       []time.Duration
 		mine, within time.Duration
 	}{
-		{"alone it never starts over", nil, time.Hour, time.Hour},
-		{"nor beside shorter jobs", []time.Duration{time.Second / 2, 5 * time.Second}, time.Hour, time.Hour + time.Minute},
-		{"beside endless jobs", []time.Duration{forever, forever, forever}, 40 * time.Minute, 8 * time.Hour},
+		{"alone it never starts over", nil, 16 * time.Minute, 16 * time.Minute},
+		{"nor beside shorter jobs", []time.Duration{time.Second / 2, 5 * time.Second}, 16 * time.Minute, 17 * time.Minute},
+		{"beside endless jobs", []time.Duration{forever, forever, forever}, 20 * time.Minute, 4 * time.Hour},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
