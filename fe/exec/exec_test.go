@@ -207,7 +207,7 @@ func start(t *testing.T) (*world, func(user string) func(stmt string) (*client.R
 	}
 	s := New(Config{
 		Catalog: catalog, Cluster: facts, Limits: limits, Logger: log,
-		Logins:   &priv.Guard{User: func(name string) *meta.User { return catalog.Snapshot().User(name) }},
+		Guard:    &priv.Guard{User: func(name string) *meta.User { return catalog.Snapshot().User(name) }},
 		Dispatch: &dispatch.Dispatcher{Catalog: catalog, Cluster: facts, Backends: w, Router: routes, Leader: func() peer.Caller { return noLeader{} }, Logger: log},
 		Show:     &show.Server{Catalog: catalog, Cluster: facts, Backends: w, Settings: w},
 		Admin:    &admin.Server{Catalog: catalog, Cluster: facts, Changer: w, Backends: w, Settings: w, Limits: limits, Full: routes.Full, Logger: log},
