@@ -53,7 +53,7 @@ func (t *turns) note(user string) (processors *semaphore.Weighted, weight int64)
 	return t.byUser[user], 1
 }
 
-// turn paces the steps of one query. A nil turns, or a context without a user, never waits.
+// turn paces the steps of one query, and belongs to one goroutine. A nil turns, or a context without a user, never waits.
 type turn struct {
 	turns *turns
 	// until is when the query needs its next turn.
@@ -79,7 +79,8 @@ func (t *turn) await(ctx context.Context) {
 	}
 	release := sync.OnceFunc(func() { processors.Release(weight) })
 	late := time.AfterFunc(longestTurn, release)
-	t.until, t.release = time.Now().Add(turnLength), func() { late.Stop(); release() }
+	restore := useLongSlices()
+	t.until, t.release = time.Now().Add(turnLength), func() { restore(); late.Stop(); release() }
 }
 
 // end gives the processor to the user's next query.
