@@ -57,7 +57,6 @@ func runBE(cmd *cobra.Command, src conf.Source, accept []string) error {
 		return err
 	}
 	defer closeLog()
-	fillZone(cmd.Context(), &c.Keys, kubernetesZone, log)
 	peers, err := openPeers(peersOfBE(c), log)
 	if err != nil {
 		return err
@@ -75,6 +74,7 @@ func runBE(cmd *cobra.Command, src conf.Source, accept []string) error {
 	if ports.Err != nil {
 		return ports.Err
 	}
+	fillZone(ctx, &c.Keys, kubernetesZone, log)
 	leader := peer.NewLeader(pool, c.Frontends.List(","))
 	g, err := peers.gossip(gossip.BE, rpc, c.GossipPort.Int(), c.GossipSeeds.List(","), log)
 	if err != nil {

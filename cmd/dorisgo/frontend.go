@@ -50,7 +50,6 @@ func runFE(cmd *cobra.Command, src conf.Source, newCluster bool) (err error) {
 		return err
 	}
 	defer closeLog()
-	fillZone(cmd.Context(), &c.Keys, kubernetesZone, log)
 	peers, err := openPeers(peersOfFE(c), log)
 	if err != nil {
 		return err
@@ -73,6 +72,7 @@ func runFE(cmd *cobra.Command, src conf.Source, newCluster bool) (err error) {
 	if ports.Err != nil {
 		return ports.Err
 	}
+	fillZone(ctx, &c.Keys, kubernetesZone, log)
 	seeds := c.GossipSeeds.List(",")
 	g, err := peers.gossip(gossip.FE, rpcL, c.GossipPort.Int(), seeds, log)
 	if err != nil {

@@ -27,7 +27,8 @@ func kubernetesZone(ctx context.Context, service, node string) (string, error) {
 }
 
 // fillZone sets an empty key zone by zone_service. Failures are only warnings, since a node has to
-// start without the API server of Kubernetes.
+// start without the API server of Kubernetes. Call it once the ports are open: a pod that is deleted
+// gets its SIGTERM only then.
 func fillZone(ctx context.Context, keys *conf.Keys, find zoneFinder, log *slog.Logger) {
 	value := func(key string) string {
 		entry, _ := keys.Lookup(key)
@@ -44,6 +45,8 @@ func fillZone(ctx context.Context, keys *conf.Keys, find zoneFinder, log *slog.L
 	last := strings.TrimSpace(string(text))
 	zone, err := find(ctx, service, value("machine"))
 	switch {
+	case ctx.Err() != nil:
+		zone = last // the node stops
 	case err != nil && last == "":
 		log.Warn("cannot find out this node's zone, so the node starts without one: remove the cause and restart the node", "err", err)
 	case err != nil:
