@@ -49,7 +49,8 @@ func TestScaleBackends(t *testing.T) {
 		l.goesOn()
 		// These rows have one replica, and are in a write-ahead log until their backend leaves.
 		for range 20 {
-			if _, err := db.ExecContext(t.Context(), fmt.Sprintf("INSERT INTO d.single VALUES (%d)", stored)); err != nil {
+			err := execIn(t.Context(), db, "async_mode", fmt.Sprintf("INSERT INTO d.single VALUES (%d)", stored))
+			if err != nil {
 				t.Fatal(err)
 			}
 			stored++

@@ -47,12 +47,12 @@ func podOn(t *testing.T, role, node string) string {
 		"--field-selector", "spec.nodeName="+node, "-o", "jsonpath={.items[0].metadata.name}")
 }
 
-// connAwayFrom connects to a frontend on another machine. Kubernetes takes much longer to stop
+// connAwayFrom connects to a frontend on none of these machines. Kubernetes takes much longer to stop
 // sending clients to a dead one than the cluster takes to recover.
-func connAwayFrom(t *testing.T, db *sql.DB, node string) (conn *sql.Conn) {
+func connAwayFrom(t *testing.T, db *sql.DB, doomed ...string) (conn *sql.Conn) {
 	t.Helper()
-	doomed := podOn(t, "fe", node)
-	until(t, "no frontend but "+doomed+" takes a connection", func(ctx context.Context) (err error) {
+	machines := machinesOfPods(t)
+	until(t, "no frontend on another machine takes a connection", func(ctx context.Context) (err error) {
 		if conn, err = db.Conn(ctx); err != nil {
 			return err
 		}
@@ -60,7 +60,7 @@ func connAwayFrom(t *testing.T, db *sql.DB, node string) (conn *sql.Conn) {
 		t.Cleanup(func() { _ = held.Close() })
 		frontends, err := rows(ctx, conn, "SHOW FRONTENDS")
 		if err == nil && !slices.ContainsFunc(frontends, func(f map[string]string) bool {
-			return f["CurrentConnected"] == "Yes" && !strings.HasPrefix(f["Host"], doomed+".")
+			return f["CurrentConnected"] == "Yes" && !slices.Contains(doomed, machines[podOf(f)])
 		}) {
 			err = fmt.Errorf("%v", frontends)
 		}

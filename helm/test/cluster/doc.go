@@ -6,4 +6,5 @@
 // and removes the release, so that the next one starts afresh; KEEP=1 leaves it in place. helm and
 // kubectl have to be in PATH, and the addresses of the cluster's nodes have to be reachable.
 // NODE_KILL and NODE_START are the commands that kill a machine and start it again.
+// The cluster needs three nodes. If they have no zones, TestDeadZone labels them for its duration.
 package cluster

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math/rand/v2"
 	"net/http"
 	"strings"
@@ -43,6 +44,9 @@ type load struct {
 	back time.Time
 }
 
+// modes are those of group commit.
+var modes = []string{"off_mode", "sync_mode", "async_mode"}
+
 // refusal is a Stream Load's answer without success.
 type refusal string
 
@@ -54,7 +58,7 @@ func begin(t *testing.T, db *sql.DB) *load {
 	ctx, cancel := context.WithCancel(t.Context())
 	l.cancel = cancel
 	t.Cleanup(func() { cancel(); l.wg.Wait() })
-	for _, mode := range []string{"async_mode", "off_mode"} {
+	for _, mode := range modes {
 		for _, send := range []func(context.Context, string, int64) error{l.insert, l.insert, l.streamLoad} {
 			l.wg.Go(func() { l.client(ctx, mode, send) })
 		}
@@ -112,7 +116,12 @@ func (l *load) downUntil(back time.Time) {
 
 // insert sends one row on a connection that may be new.
 func (l *load) insert(ctx context.Context, mode string, id int64) error {
-	conn, err := l.db.Conn(ctx)
+	return execIn(ctx, l.db, mode, fmt.Sprintf("INSERT INTO d.t VALUES (%d)", id))
+}
+
+// execIn runs a statement in a mode. A connection from the pool still has the mode of its last user.
+func execIn(ctx context.Context, db *sql.DB, mode, stmt string) error {
+	conn, err := db.Conn(ctx)
 	if err != nil {
 		return err
 	}
@@ -120,7 +129,7 @@ func (l *load) insert(ctx context.Context, mode string, id int64) error {
 	if _, err := conn.ExecContext(ctx, "SET group_commit = "+mode); err != nil {
 		return err
 	}
-	_, err = conn.ExecContext(ctx, fmt.Sprintf("INSERT INTO d.t VALUES (%d)", id))
+	_, err = conn.ExecContext(ctx, stmt)
 	return err
 }
 
@@ -176,9 +185,12 @@ func (l *load) done() {
 	l.check()
 }
 
-// check wants each acknowledged row once, and no other one twice.
+// check wants each row that is acknowledged by now once, and no other one twice.
 func (l *load) check() {
 	l.t.Helper()
+	l.mu.Lock()
+	acked := maps.Clone(l.acked)
+	l.mu.Unlock()
 	until(l.t, "rows are not as they should be", func(ctx context.Context) error {
 		found, err := rows(ctx, l.db, "SELECT id, COUNT(*) AS n FROM d.t GROUP BY id")
 		if err != nil {
@@ -192,13 +204,13 @@ func (l *load) check() {
 			there[r["id"]] = r["n"]
 		}
 		missing := 0
-		for id := range l.acked {
+		for id := range acked {
 			if there[fmt.Sprint(id)] == "" {
 				missing++
 			}
 		}
 		if missing > 0 {
-			return fmt.Errorf("%d of %d acknowledged rows are missing", missing, len(l.acked))
+			return fmt.Errorf("%d of %d acknowledged rows are missing", missing, len(acked))
 		}
 		return nil
 	})

@@ -77,10 +77,10 @@ func ready(t testing.TB) {
 	}
 }
 
-// release is the running cluster: three frontends and three backends, which are ready. A test
-// keeps its tables in the database d, which ends with it. One that fails may leave the cluster in
-// any state, so the next one gets a new release.
-func release(t *testing.T) *sql.DB {
+// release is the running cluster: three frontends and three backends unless sets say otherwise, which
+// are ready. A test keeps its tables in the database d, which ends with it. One that fails may leave
+// the cluster in any state, so the next one gets a new release.
+func release(t *testing.T, sets ...string) *sql.DB {
 	t.Helper()
 	t.Cleanup(func() {
 		if !t.Failed() {
@@ -93,7 +93,7 @@ func release(t *testing.T) *sql.DB {
 			}
 		}
 	})
-	upgrade(t)
+	upgrade(t, sets...)
 	db := connect(t)
 	awaitHealthy(t, db)
 	return db
