@@ -22,32 +22,16 @@ func divideMemory(c *conf.BE, machine int64) memory {
 		m.limit, m.engines = limit, limit/8*7
 		whole = min(machine, limit*10/9) // of which it is the default 90 %
 	}
-	isSet := func(key string) bool {
-		e, _ := c.Lookup(key)
-		return e.Source != "" || e.Value != e.Default
-	}
 	share := func(key string, v *conf.Size) int64 {
-		if isSet(key) {
+		if c.IsSet(key) {
 			return v.Bytes(machine)
 		}
 		return v.Bytes(whole)
 	}
-	atMost := func(key string, v *conf.Int, part int64) func() int64 {
-		if isSet(key) {
-			return v.Get
-		}
-		unset := v.Get()
-		return func() int64 {
-			if n := v.Get(); n != unset {
-				return n
-			}
-			return min(unset, m.part(part))
-		}
-	}
 	m.query, m.flush = share("query_memory_limit", &c.QueryMemory), share("flush_memory_limit", &c.FlushMemory)
 	m.load, m.cache = share("load_memory_limit", &c.LoadMemory), share("storage_page_cache_limit", &c.PageCache)
-	m.queue, m.body = atMost("group_commit_queue_mem_limit", &c.QueueMem, 16), atMost("group_commit_body_mem_limit", &c.BodyMem, 6)
-	m.line, m.row = atMost("csv_max_line_bytes", &c.LineBytes, 16), atMost("max_row_bytes", &c.RowBytes, 16)
+	m.queue, m.body = c.Capped("group_commit_queue_mem_limit", &c.QueueMem, m.part(16)), c.Capped("group_commit_body_mem_limit", &c.BodyMem, m.part(6))
+	m.line, m.row = c.Capped("csv_max_line_bytes", &c.LineBytes, m.part(16)), c.Capped("max_row_bytes", &c.RowBytes, m.part(16))
 	return m
 }
 

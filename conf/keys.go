@@ -203,6 +203,27 @@ func (k *Keys) Lookup(key string) (Entry, bool) {
 	return f.now(), true
 }
 
+// IsSet reports whether a key was given a value.
+func (k *Keys) IsSet(key string) bool {
+	e, _ := k.Lookup(key)
+	return e.Source != "" || e.Value != e.Default
+}
+
+// Capped returns a function that reads v, which is the value of key. While the key is not set, the function returns
+// no more than most.
+func (k *Keys) Capped(key string, v *Int, most int64) func() int64 {
+	if k.IsSet(key) {
+		return v.Get
+	}
+	unset := v.Get()
+	return func() int64 {
+		if n := v.Get(); n != unset {
+			return n
+		}
+		return min(unset, most)
+	}
+}
+
 // Entries describes all keys in the order of the reference.
 func (k *Keys) Entries() []Entry {
 	list := make([]Entry, len(k.fields))

@@ -1,6 +1,7 @@
 package fe
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -57,6 +58,8 @@ type Place struct {
 	NewCluster  bool
 	// ConfFile is the file that the configuration came from, for the commands that errors name; it may be empty.
 	ConfFile string
+	// Memory is what the process may use, in bytes; 0 is the machine's memory.
+	Memory int64
 	// Audit takes the statements of clients and, if it is an audit.Log, their failed logins; it may be nil.
 	Audit   exec.Auditor
 	Version string
@@ -78,7 +81,7 @@ func Configure(c *conf.FE, at Place) (Config, error) {
 	if err != nil {
 		return Config{}, err
 	}
-	mysqlOptions, err := protocol(c, at.Logger)
+	mysqlOptions, err := protocol(c, at)
 	if err != nil {
 		return Config{}, err
 	}
@@ -153,10 +156,11 @@ func clusterConfig(c *conf.FE) map[string]string {
 	return out
 }
 
-func protocol(c *conf.FE, log *slog.Logger) (mysql.Options, error) {
+func protocol(c *conf.FE, at Place) (mysql.Options, error) {
+	log, memory := at.Logger, cmp.Or(at.Memory, machine.Memory())
 	o := mysql.Options{
 		Logger: log, AuthPlugin: c.AuthPlugin.Get(), MaxConnections: func() int { return c.MaxConnections.Int() }, MaxPreparedStmts: c.MaxPrepared.Int(),
-		StatementMem: c.StatementMem.Get, RequireTLS: c.RequireTLS.Get,
+		StatementMem: c.Capped("mysql_statement_mem_limit", &c.StatementMem, memory/3), RequireTLS: c.RequireTLS.Get,
 	}
 	if !c.SSL.Get() {
 		return o, nil

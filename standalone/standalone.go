@@ -17,6 +17,7 @@ import (
 	"dorisgo/conf"
 	"dorisgo/fe"
 	"dorisgo/fe/exec"
+	"dorisgo/internal/machine"
 	"dorisgo/internal/tcp"
 	"dorisgo/internal/trust"
 	"dorisgo/raftfsm"
@@ -135,7 +136,7 @@ func Start(ctx context.Context, cfg Config) (_ *Standalone, err error) {
 	listeners.All = append(listeners.All, feListener, beListener)
 	s.FE, err = fe.New(ctx, cfg.FE, fe.Place{
 		Host: cfg.Host, RaftAddr: raftName, RaftListener: pipes.Listen(raftName), RPC: feListener, RPCPort: feRPC, MySQL: my, HTTP: feHTTP, HTTPS: feHTTPS, Flight: flight,
-		Pool: pool(), Audit: cfg.Audit, Version: cfg.Version, Logger: cfg.Logger.With("node", "fe"),
+		Pool: pool(), Memory: cfg.BE.ProcessMemory.Bytes(machine.Memory()), Audit: cfg.Audit, Version: cfg.Version, Logger: cfg.Logger.With("node", "fe"),
 	})
 	if err != nil {
 		return nil, err

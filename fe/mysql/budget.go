@@ -12,12 +12,17 @@ import (
 type Budget struct {
 	limit func() int64
 	used  atomic.Int64
+	// stmts counts the prepared statements of a user's part.
+	stmts atomic.Int64
 	// whole is set in a user's part of the budget.
 	whole *Budget
 }
 
-// BudgetOf returns a user's part of the Budget. When the Budget is used up, a user who holds less than a
-// sixteenth of it may still take memory, until all users together exceed it by a quarter.
+// fits reports whether a user may hold own of a limit, while all users together hold all. When the limit is used up, a user
+// who holds less than a sixteenth of it may still take more, until all users together exceed it by a quarter.
+func fits(own, all, limit int64) bool { return all <= limit || own <= limit/16 && all-limit <= limit/4 }
+
+// BudgetOf returns a user's part of the Budget.
 func (s *Server) BudgetOf(user string) *Budget {
 	b, _ := s.userBudgets.LoadOrStore(user, &Budget{limit: s.budget.limit, whole: &s.budget})
 	return b.(*Budget)
@@ -38,7 +43,7 @@ func (b *Budget) Take(n int) error {
 	if b.whole != nil {
 		all = b.whole.used.Add(int64(n))
 	}
-	if all <= limit || own <= limit/16 && all-limit <= limit/4 {
+	if fits(own, all, limit) {
 		return nil
 	}
 	b.Give(n)

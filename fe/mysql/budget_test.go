@@ -94,3 +94,28 @@ func TestBudgetLeavesRoomForOtherUsers(t *testing.T) {
 		t.Errorf("%d bytes are taken", s.StatementBytes())
 	}
 }
+
+func TestPreparedStatementsLeaveRoomForOtherUsers(t *testing.T) {
+	const most = 16
+	f := newFake()
+	f.users["other"] = Credential{}
+	s, p := serve(t, f, Options{MaxPreparedStmts: most})
+	root, other := logIn(t, p.dial(t), proto.CLIENT_DEPRECATE_EOF), open(t, p.dial(t))
+	for range most {
+		root.prepare("a")
+	}
+	other.write(other.response(rawCaps|proto.CLIENT_DEPRECATE_EOF, "other", "", proto.AUTH_NATIVE_PASSWORD, nil))
+	if a := other.read(); a[0] != 0 {
+		t.Fatalf("login: %q", a)
+	}
+	before := s.StatementBytes()
+	other.prepare("SELECT")
+	if took := s.StatementBytes() - before; took < int64(statementBytes+len(allTypes)*columnBytes) {
+		t.Errorf("a statement with %d columns takes %d bytes", len(allTypes), took)
+	}
+	for _, c := range []*raw{root, other} {
+		if a := c.command(proto.COM_STMT_PREPARE, 'b'); code(a) != 1461 {
+			t.Errorf("one statement more: %q", a)
+		}
+	}
+}

@@ -15,8 +15,8 @@ import (
 // maxParameters is what the two-byte count of a prepare-OK can tell.
 const maxParameters = 1<<16 - 1
 
-// statementBytes is about what a prepared statement takes besides its text.
-const statementBytes = 1 << 10
+// statementBytes is about what a prepared statement takes besides its text, and columnBytes what each column of its result adds.
+const statementBytes, columnBytes = 1 << 10, 160
 
 // heldPackets is the greatest sum of long data and of cursors' rows that a
 // connection may hold, in units of max_allowed_packet.
@@ -26,7 +26,7 @@ const heldPackets = 4
 type prepared struct {
 	Statement
 	params int
-	// size is what is taken of the budget for the text.
+	// size is what is taken of the budget for the text and the columns.
 	size int
 	// types are those that the last whole execution bound, nil before.
 	types []ParamType
@@ -54,7 +54,7 @@ func (p *prepared) clearLong(c *conn) {
 
 // commandPrepare answers COM_STMT_PREPARE.
 func (c *conn) commandPrepare(ctx context.Context, sql []byte) error {
-	if n := c.server.opt.MaxPreparedStmts; n > 0 && c.server.stmts.Load() >= int64(n) {
+	if n := c.server.opt.MaxPreparedStmts; n > 0 && !fits(c.w.budget.stmts.Load()+1, c.server.stmts.Load()+1, int64(n)) {
 		return c.writeError(doriserr.New(doriserr.TooManyStatements,
 			"Can't create more than max_prepared_stmt_count statements (current value: %d)", n))
 	}
@@ -75,16 +75,22 @@ func (c *conn) commandPrepare(ctx context.Context, sql []byte) error {
 		c.w.budget.Give(size)
 		return c.writeError(err)
 	}
-	if n := st.Params(); n > maxParameters {
+	ofColumns := len(st.Columns()) * columnBytes
+	if st.Params() > maxParameters {
+		err = doriserr.New(doriserr.TooManyParameters, "Prepared statement contains too many placeholders")
+	} else {
+		err = c.w.budget.Take(ofColumns)
+	}
+	if err != nil {
 		st.Close()
 		c.w.budget.Give(size)
-		return c.writeError(doriserr.New(doriserr.TooManyParameters,
-			"Prepared statement contains too many placeholders"))
+		return c.writeError(err)
 	}
 	c.lastStmt++
-	p := &prepared{Statement: st, params: st.Params(), size: size, text: bytes.Clone(sql[:min(len(sql), infoSize)])}
+	p := &prepared{Statement: st, params: st.Params(), size: size + ofColumns, text: bytes.Clone(sql[:min(len(sql), infoSize)])}
 	c.stmts[c.lastStmt] = p
 	c.server.stmts.Add(1)
+	c.w.budget.stmts.Add(1)
 	return c.writePrepareOK(c.lastStmt, p.params, st.Columns())
 }
 
@@ -322,6 +328,7 @@ func (c *conn) closeStatement(p *prepared) {
 	p.Close()
 	c.w.budget.Give(p.size)
 	c.server.stmts.Add(-1)
+	c.w.budget.stmts.Add(-1)
 }
 
 func (c *conn) closeStatements() {
