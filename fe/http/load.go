@@ -104,8 +104,8 @@ func (s *Server) dispatch(w http.ResponseWriter, r *http.Request, to Endpoint, u
 		failed(w, err.Error())
 		return
 	}
-	if r.Body != http.NoBody { // the backend bounds how long it may take
-		if err := http.NewResponseController(w).SetReadDeadline(time.Time{}); err != nil {
+	if r.Body != http.NoBody { // the backend bounds how long it may take, but only a read with a deadline gives way on a full port
+		if err := http.NewResponseController(w).SetReadDeadline(time.Now().AddDate(1, 0, 0)); err != nil {
 			failed(w, err.Error())
 			return
 		}

@@ -1,14 +1,19 @@
 package fehttp
 
 import (
+	"context"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
+
+	"dorisgo/meta/priv"
 )
 
 // TestRedirectPolicies: which address a load is sent to.
@@ -111,5 +116,25 @@ func TestAProxyPassesLoads(t *testing.T) {
 	be.Close()
 	if _, got := ask(t, http.MethodPut, addr+"/api/db/t/_stream_load", "root", "", strings.NewReader("1,a")); !strings.Contains(got, "cannot pass the load on to backend") {
 		t.Errorf("without its backend: %s", got)
+	}
+}
+
+// deadlines notes the read deadline that a handler has left.
+type deadlines struct {
+	http.ResponseWriter
+	last time.Time
+}
+
+func (d *deadlines) SetReadDeadline(t time.Time) error { d.last = t; return nil }
+
+// A full port closes only connections whose reads have a deadline.
+func TestAProxiedUploadCanGiveWay(t *testing.T) {
+	s := New(Options{Limits: func() Limits { return Limits{RedirectPolicy: policyProxy} }, Logger: slog.New(slog.DiscardHandler)})
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel() // so that no backend is dialed
+	w := &deadlines{ResponseWriter: httptest.NewRecorder()}
+	s.dispatch(w, httptest.NewRequestWithContext(ctx, http.MethodPut, "/", strings.NewReader("1")), Endpoint{"127.0.0.1", 0}, "/", priv.ToLoad("db", "t"))
+	if time.Until(w.last) < 30*24*time.Hour {
+		t.Errorf("the upload's deadline is %s", w.last)
 	}
 }

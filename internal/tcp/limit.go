@@ -11,12 +11,14 @@ import (
 const (
 	// silentFor is how long a client must have kept its server waiting before it can lose its place.
 	silentFor = 2 * time.Second
+	// perByte is how much of that time each byte makes up for, so a client that trickles counts as silent.
+	perByte = time.Millisecond
 	// lookEvery is the pause between the searches for such a client.
 	lookEvery = 100 * time.Millisecond
 )
 
-// Limit returns a listener that has at most n connections open. A further client takes the place of one that is idle
-// or has stalled, or else waits.
+// Limit returns a listener that has at most n connections open. A further client takes the place of one that is idle,
+// has stalled or trickles, or else waits.
 //
 // A connection counts as such while a Read with a deadline waits for the client. Package http sets deadlines for what a
 // client owes, and none for the Read that watches a connection while its request is being served.
@@ -95,8 +97,10 @@ type limitedConn struct {
 	l           *limiter
 	host        string
 	hasDeadline atomic.Bool
-	// waitingSince is when the present Read with a deadline began, in Unix nanoseconds; 0 if there is none.
+	// waitingSince is when the present Read with a deadline began, less lag, in Unix nanoseconds; 0 if there is none.
 	waitingSince atomic.Int64
+	// lag is the time of earlier waits that the client's bytes have not made up for, in nanoseconds.
+	lag atomic.Int64
 }
 
 // SetReadDeadline implements net.Conn.
@@ -107,11 +111,19 @@ func (c *limitedConn) SetReadDeadline(t time.Time) error {
 
 // Read implements net.Conn.
 func (c *limitedConn) Read(p []byte) (int, error) {
-	if c.hasDeadline.Load() {
-		c.waitingSince.Store(time.Now().UnixNano())
-		defer c.waitingSince.Store(0)
+	if !c.hasDeadline.Load() {
+		return c.Conn.Read(p)
 	}
-	return c.Conn.Read(p)
+	start, lag := time.Now(), c.lag.Load()
+	c.waitingSince.Store(start.UnixNano() - lag)
+	n, err := c.Conn.Read(p)
+	c.waitingSince.Store(0)
+	if waited := time.Since(start); waited < silentFor {
+		c.lag.Store(max(0, lag+int64(waited-time.Duration(n)*perByte)))
+	} else { // nobody needed the place during the pause, and the next request should not suffer for it
+		c.lag.Store(0)
+	}
+	return n, err
 }
 
 // Close implements net.Conn.

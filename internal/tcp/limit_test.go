@@ -2,9 +2,11 @@ package tcp
 
 import (
 	"bufio"
+	"bytes"
 	"io"
 	"net"
 	"net/http"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -24,16 +26,21 @@ func (p pipes) Close() error   { close(p); return nil }
 func (p pipes) Addr() net.Addr { return &net.TCPAddr{} }
 
 func TestSilentClientsGiveWay(t *testing.T) {
-	const served = time.Minute
+	const served, upload = time.Minute, "PUT / HTTP/1.1\r\nHost: h\r\nContent-Length: 999999\r\n\r\nx"
 	for _, c := range []struct {
 		name, sent string
-		waits      time.Duration
+		// perSecond bytes follow, until the time of served.
+		perSecond int
+		waits     time.Duration
 	}{
-		{"says nothing", "", silentFor},
-		{"idle", "GET / HTTP/1.1\r\nHost: h\r\n\r\n", silentFor},
-		{"stalls in its headers", "GET / HTTP/1.1\r\nHo", silentFor},
-		{"stalls in its body", "PUT / HTTP/1.1\r\nHost: h\r\nContent-Length: 2\r\n\r\nx", silentFor},
-		{"is being served", "PUT /slow HTTP/1.1\r\nHost: h\r\nContent-Length: 1\r\n\r\nx", served + silentFor},
+		{"says nothing", "", 0, silentFor},
+		{"idle", "GET / HTTP/1.1\r\nHost: h\r\n\r\n", 0, silentFor},
+		{"stalls in its headers", "GET / HTTP/1.1\r\nHo", 0, silentFor},
+		{"stalls in its body", upload, 0, silentFor},
+		{"trickles its headers", "GET / HTTP/1.1\r\nHo", 1, silentFor},
+		{"trickles its body", upload, 1, silentFor},
+		{"sends its body steadily", upload, 2000, served + silentFor},
+		{"is being served", "PUT /slow HTTP/1.1\r\nHost: h\r\nContent-Length: 1\r\n\r\nx", 0, served + silentFor},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			l := make(pipes)
@@ -53,7 +60,17 @@ func TestSilentClientsGiveWay(t *testing.T) {
 				}
 				return near
 			}
-			go io.Copy(io.Discard, ask(c.sent))
+			first := ask(c.sent)
+			go io.Copy(io.Discard, first)
+			var sender sync.WaitGroup
+			defer time.Sleep(time.Second) // package http lingers after it has refused a request
+			defer sender.Wait()
+			sender.Go(func() {
+				for range min(c.perSecond, 1) * int(served/time.Second) {
+					time.Sleep(time.Second)
+					_, _ = first.Write(bytes.Repeat([]byte("x"), c.perSecond))
+				}
+			})
 			start := time.Now()
 			status, err := bufio.NewReader(ask("GET / HTTP/1.1\r\nHost: h\r\n\r\n")).ReadString('\n')
 			if waited := time.Since(start); err != nil || waited < c.waits || waited > c.waits+lookEvery {
