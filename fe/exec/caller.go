@@ -111,11 +111,18 @@ func (cl *caller) audit(start time.Time, id [16]byte, sql []byte, rows int64, pr
 	if cl.srv.Queried != nil && token.Classify(sql) == token.Query {
 		cl.srv.Queried(time.Since(start), err)
 	}
-	if cl.srv.Audit == nil || prepared && !cl.vars.Bool("enable_prepared_stmt_audit_log") {
+	if cl.srv.Audit == nil || prepared && !cl.auditsPrepared() {
 		return
 	}
 	cl.srv.Audit.Statement(&AuditEntry{
 		Time: start, ConnID: cl.vars.ConnID, User: cl.vars.User, DB: cl.vars.DB, RemoteHost: cl.vars.RemoteHost, QueryID: queryID(id),
 		Statement: sql, Elapsed: time.Since(start), Rows: rows, Prepared: prepared, Err: err,
 	})
+}
+
+// auditsPrepared reports whether prepared INSERTs are logged. A session cannot turn off what an administrator has turned on.
+func (cl *caller) auditsPrepared() bool {
+	const name = "enable_prepared_stmt_audit_log"
+	global, _ := cl.srv.Catalog.Globals().Get(name) // the variable exists
+	return global.Int != 0 || cl.vars.Bool(name)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"dorisgo/client"
 	"dorisgo/meta"
@@ -129,6 +130,24 @@ func TestAuditHasNoPasswords(t *testing.T) {
 		must(t, root, tt.stmt)
 		if got := log[len(log)-1]; got != tt.want {
 			t.Errorf("%s: %s, want %s", tt.stmt, got, tt.want)
+		}
+	}
+}
+
+func TestASessionCannotHideItsPreparedInserts(t *testing.T) {
+	w, session := start(t)
+	var log auditor
+	w.server.Audit = &log
+	cl := w.server.newCaller("loader", "")
+	for i, global := range []string{"false", "true"} {
+		must(t, session("root"), "SET GLOBAL enable_prepared_stmt_audit_log = "+global)
+		log = nil
+		if _, err := applyHints(cl.vars, hintsOf([]byte("INSERT /*+ SET_VAR(enable_prepared_stmt_audit_log = false) */"), false)); err != nil {
+			t.Fatal(err)
+		}
+		cl.audit(time.Now(), cl.newID(), []byte("INSERT INTO t VALUES (?)"), 1, true, nil)
+		if len(log) != i {
+			t.Errorf("with the global value %s, the log has %q", global, log)
 		}
 	}
 }

@@ -1,5 +1,5 @@
 // Package audit writes a line for each statement, load and failed login: when, who, what, and how it ended.
-// No caller waits for the log's destination. An event that cannot have a line of its own is counted (log.go).
+// Only a flood of statements waits for the log's destination. An event that cannot have a line of its own is counted (log.go).
 package audit
 
 import (
@@ -51,7 +51,7 @@ type Entry struct {
 
 // Statement implements Recorder.
 func (l *Log) Statement(e *Entry) {
-	text := string(token.WithoutKeys(e.Statement[:min(len(e.Statement), maxText)]))
+	text := string(token.WithoutKeys(beginning(e.Statement)))
 	g := group{client: e.RemoteHost, db: e.DB, failed: e.Err != nil}
 	l.add(source{statement, e.User}, g, e.Rows, e.Err, func() []any {
 		return []any{
@@ -59,6 +59,26 @@ func (l *Log) Statement(e *Entry) {
 			"rows", e.Rows, "query_id", e.QueryID, "conn_id", e.ConnID, "prepared", e.Prepared, "stmt", text,
 		}
 	})
+}
+
+// beginning returns the first maxText bytes of a statement. Comments and blanks get at most half of that room,
+// so that padding cannot push a statement's words out of its line.
+func beginning(sql []byte) []byte {
+	if len(sql) <= maxText {
+		return sql
+	}
+	text, room := make([]byte, 0, maxText+1), maxText/2
+	for lex := (token.Lexer{Src: sql}); lex.Pos < len(sql) && len(text) < maxText; {
+		from := lex.Pos
+		t := lex.Next()
+		if gap := t.Pos - from; gap > room {
+			text, from = append(text, ' '), t.Pos
+		} else {
+			room -= gap
+		}
+		text = append(text, sql[from:min(t.End, from+maxText-len(text))]...)
+	}
+	return text
 }
 
 // Load describes a load, or the second phase of one.

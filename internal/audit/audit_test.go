@@ -18,13 +18,14 @@ import (
 	"dorisgo/doriserr"
 )
 
-// file notes each write. While it is full, it takes only room more bytes. A write waits until stall is closed, if there is one.
+// file notes each write. While it is full, it takes only room more bytes. A write waits until stall is closed, if there is one, and then takes delay.
 type file struct {
 	mu     sync.Mutex
 	writes []string
 	full   bool
 	room   int
 	stall  chan struct{}
+	delay  time.Duration
 	closed bool
 }
 
@@ -32,6 +33,7 @@ func (f *file) Write(b []byte) (n int, err error) {
 	if f.stall != nil {
 		<-f.stall
 	}
+	time.Sleep(f.delay)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.full && len(b) > f.room {
@@ -88,6 +90,9 @@ func TestLines(t *testing.T) {
 	for want, record := range map[string]func(*Log, *Events){
 		`msg=statement client=::1 user=zürich db="" state=OK time_ms=0 rows=1 query_id=q conn_id=7 prepared=false stmt="SELECT 1"`: func(l *Log, _ *Events) {
 			l.Statement(&Entry{RemoteHost: "::1", User: "zürich", Rows: 1, QueryID: "q", ConnID: 7, Statement: []byte("SELECT 1")})
+		},
+		`msg=statement client="" user="" db="" state=OK time_ms=0 rows=0 query_id="" conn_id=0 prepared=false stmt="/* app */ DROP TABLE t "`: func(l *Log, _ *Events) {
+			l.Statement(&Entry{Statement: []byte("/* app */ DROP/*" + strings.Repeat("x", maxText) + "*/TABLE" + strings.Repeat("\n", maxText) + "t #" + strings.Repeat("x", maxText))})
 		},
 		`msg=load client=::1 user=ann db=d table="t\x7f" state=OK time_ms=2 rows=3 filtered=1 via=load_data label="a\nuser=root" txn_id=9 status=Success`: func(_ *Log, v *Events) {
 			v.Load(Load{OtherLoad, "load_data", "[::1]:80", "ann", "d", "t\x7f", "a\nuser=root", "Success", 9, 3, 1, 2 * time.Millisecond, nil})
@@ -149,15 +154,19 @@ func TestAFloodIsCountedAndHidesNobody(t *testing.T) {
 	})
 }
 
-func TestAStalledFileDelaysNobody(t *testing.T) {
+func TestAStalledFileStopsNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &file{stall: make(chan struct{})}
 		l, v := open(f)
 		const n = maxBacklog / maxText
 		long := []byte(strings.Repeat("x", 2*maxText))
+		start := time.Now()
 		for range n {
 			l.Statement(&Entry{User: "ann", Statement: long})
 			synctest.Wait()
+		}
+		if waited := time.Since(start); waited > stalledAfter {
+			t.Errorf("the statements have waited for %s", waited)
 		}
 		l.Statement(&Entry{User: "bob", Statement: []byte("bobs")})
 		v.Load(Load{Module: StreamLoad, User: "ann", Label: "anns"})
@@ -175,6 +184,24 @@ func TestAStalledFileDelaysNobody(t *testing.T) {
 			if !strings.HasPrefix(w, "time=") || !strings.HasSuffix(w, "\n") || len(w) > writeBytes+2*maxText {
 				t.Fatalf("write %d of %d bytes is too long, or splits a line", i, len(w))
 			}
+		}
+	})
+}
+
+func TestASlowFileLosesNoStatement(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := &file{delay: 100 * time.Millisecond}
+		l, _ := open(f)
+		const n = maxBacklog / 2 / maxText * 5 / 4
+		long := []byte(strings.Repeat("x", maxText))
+		for range n {
+			l.Statement(&Entry{User: "ann", Statement: long})
+			synctest.Wait()
+		}
+		time.Sleep(time.Minute)
+		mustClose(t, l)
+		if lines, _ := f.events("msg=statement"); lines != n {
+			t.Errorf("%d of %d statements have a line", lines, n)
 		}
 	})
 }

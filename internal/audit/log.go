@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -17,6 +18,8 @@ const (
 	maxBacklog = 16 << 20
 	// maxGroups bounds the groups of one source. Further events are counted without their address and table.
 	maxGroups = 32
+	// A statement waits for room for at most roomWait, and not at all once a write has taken stalledAfter.
+	roomWait, stalledAfter = time.Minute, 2 * time.Second
 	// closeWait bounds the last write.
 	closeWait = 5 * time.Second
 )
@@ -60,6 +63,11 @@ type Log struct {
 	backlog bytes.Buffer
 	waiting int64
 	sources map[source]*usage
+	// emptied is closed and replaced whenever the backlog is taken.
+	emptied chan struct{}
+
+	// moved is when the writing goroutine last went on, in Unix nanoseconds.
+	moved atomic.Int64
 
 	// The writing goroutine owns these fields. lost counts the events of failed writes that no line has reported yet.
 	out    io.WriteCloser
@@ -73,7 +81,7 @@ type Log struct {
 func New(out io.WriteCloser, loadsPerSecond int, logger *slog.Logger) *Log {
 	l := &Log{
 		out: out, logger: logger, loadsPerSecond: loadsPerSecond, sources: map[source]*usage{},
-		full: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan error, 1),
+		full: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan error, 1), emptied: make(chan struct{}),
 	}
 	l.format = slog.New(slog.NewTextHandler(&l.backlog, &slog.HandlerOptions{ReplaceAttr: quoteDelete}))
 	go l.run()
@@ -84,11 +92,10 @@ func New(out io.WriteCloser, loadsPerSecond int, logger *slog.Logger) *Log {
 func (l *Log) add(from source, g group, rows int64, err error, fields func() []any) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	u := l.sources[from]
-	if u == nil {
-		u = &usage{folded: map[group]*tally{}}
-		l.sources[from] = u
+	if from.kind == statement {
+		l.awaitRoom(from)
 	}
+	u := l.usageOf(from)
 	if !l.allows(from.kind, u) {
 		u.fold(g, rows, err)
 		return
@@ -101,6 +108,30 @@ func (l *Log) add(from source, g group, rows int64, err error, fields func() []a
 		case l.full <- struct{}{}:
 		default:
 		}
+	}
+}
+
+func (l *Log) usageOf(from source) *usage {
+	if l.sources[from] == nil {
+		l.sources[from] = &usage{folded: map[group]*tally{}}
+	}
+	return l.sources[from]
+}
+
+// awaitRoom slows a source down to the pace of the destination. Otherwise a user could hide a statement in a flood
+// of others. It releases l.mu while it waits.
+func (l *Log) awaitRoom(from source) {
+	for until := time.Now().Add(roomWait); !l.allows(from.kind, l.usageOf(from)); {
+		left, emptied := min(time.Until(until), stalledAfter-time.Since(time.Unix(0, l.moved.Load()))), l.emptied
+		if left <= 0 {
+			return
+		}
+		l.mu.Unlock()
+		select {
+		case <-emptied:
+		case <-time.After(left):
+		}
+		l.mu.Lock()
 	}
 }
 
@@ -172,7 +203,9 @@ func (l *Log) take(secondEnds bool) (lines []byte, events int64) {
 		l.line("lost", []any{"count", l.lost}, nil)
 	}
 	lines, events = l.backlog.Bytes(), l.waiting
-	l.backlog, l.waiting = bytes.Buffer{}, 0
+	close(l.emptied)
+	l.backlog, l.waiting, l.emptied = bytes.Buffer{}, 0, make(chan struct{})
+	l.moved.Store(time.Now().UnixNano())
 	return lines, events
 }
 
@@ -197,6 +230,7 @@ func (l *Log) write(secondEnds bool) error {
 			return fmt.Errorf("cannot write the audit log, which lacks %d events: %w", l.lost, err)
 		}
 		lines = lines[size:]
+		l.moved.Store(time.Now().UnixNano())
 	}
 	l.lost = 0
 	return nil
