@@ -83,6 +83,8 @@ const (
 	reportTime = 3 * time.Second
 	// successEvery is the least time between a node's reports of a user's successes, unless a failure came between.
 	successEvery = time.Second
+	// retryAfter takes the place of successEvery after a report that has failed.
+	retryAfter = 15 * time.Second
 	// unreportedFor is how long a failure that the leader has not heard of counts on its own node.
 	unreportedFor = time.Minute
 )
@@ -105,7 +107,7 @@ type tally struct {
 	// user is replaced by each change of the account, which begins a new tally.
 	user                    *meta.User
 	unreported              int64
-	lastFailure, lastReport time.Time
+	lastFailure, nextReport time.Time
 }
 
 // Decide takes note of a login whose password is right or not, and returns the error of CheckAccount. For a wrong
@@ -137,10 +139,14 @@ func (g *Guard) count(ctx context.Context, name string, right bool) error {
 	// A client that hangs up must not escape the count.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), reportTime)
 	defer cancel()
-	if reported := g.Report(ctx, name, !right) == nil; reported && !right {
-		g.mu.Lock()
-		defer g.mu.Unlock()
+	reported := g.Report(ctx, name, !right) == nil
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	switch {
+	case reported && !right:
 		t.unreported = max(0, t.unreported-1)
+	case !reported && right: // or else each load of a client would wait for a leader that is gone
+		t.nextReport = time.Now().Add(retryAfter)
 	}
 	return nil
 }
@@ -169,11 +175,11 @@ func (g *Guard) note(name string, right bool) (*tally, error) {
 		return nil, blocked(u, u.LockSeconds)
 	case !right:
 		t.unreported++
-		t.lastFailure, t.lastReport = now, time.Time{}
-	case now.Sub(t.lastReport) < successEvery:
+		t.lastFailure, t.nextReport = now, time.Time{}
+	case now.Before(t.nextReport):
 		return nil, nil
 	default:
-		t.unreported, t.lastReport = 0, now
+		t.unreported, t.nextReport = 0, now.Add(successEvery)
 	}
 	return t, nil
 }

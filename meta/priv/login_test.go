@@ -89,3 +89,22 @@ func TestGuardBoundsGuessesWithoutALeader(t *testing.T) {
 		}
 	})
 }
+
+func TestRightLoginsSeldomWaitForALostLeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		u := &meta.User{Account: meta.Account{Attempts: 3, LockSeconds: 3600}}
+		g := &Guard{User: func(string) *meta.User { return u }, Report: func(ctx context.Context, _ string, _ bool) error {
+			<-ctx.Done()
+			return errors.New("no leader")
+		}}
+		start := time.Now()
+		for range 100 {
+			if err := g.Decide(t.Context(), "u", true); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if took := time.Since(start); took > reportTime {
+			t.Errorf("100 logins in a row took %s", took)
+		}
+	})
+}
