@@ -74,6 +74,8 @@ keeper | ALTER USER root ACCOUNT_LOCK | has privileges that you do not have
 root | SET PROPERTY FOR nobody_here 'query_timeout' = '9' | does not exist
 root | SET PROPERTY FOR u 'colour' = '9' | Unknown user property(colour)
 root | SET PROPERTY FOR u 'resource_tags.location' = 'a' | 1235
+root | SET PROPERTY FOR u 'max_query_instances' = '100' | 1235
+root | SET PROPERTY FOR u 'max_query_instances' = '-1', 'sql_block_rules' = '', 'default_workload_group' = 'normal' | ok
 root | SET PROPERTY FOR u 'query_timeout' = 'soon' | query_timeout is not number
 root | SET PROPERTY FOR u 'query_timeout' = '9', 'max_user_connections' = '0' | max_user_connections is not valid
 u | SHOW VARIABLES LIKE 'query_timeout' | query_timeout 900 900

@@ -78,6 +78,8 @@ var (
 	otherUserProperties = strings.Fields(`cpu_resource_limit default_cloud_cluster default_compute_group default_init_catalog
 		default_load_cluster default_workload_group enable_prefer_cached_rowset exec_mem_limit load_cluster max_query_instances
 		parallel_fragment_exec_instance_num query_freshness_tolerance_ms quota resource resource_tags sql_block_rules`)
+	// userDefaults are their defaults, unless those are empty or -1.
+	userDefaults = map[string]string{"default_workload_group": "normal", "default_init_catalog": "internal", "enable_prefer_cached_rowset": "false"}
 )
 
 // setProperty reads what follows SET PROPERTY.
@@ -89,9 +91,12 @@ func (p *parser) setProperty() Statement {
 	for more := true; more; more = p.acceptSign(',') {
 		key := strings.ToLower(p.nameOrString())
 		p.expectSign('=')
-		n, err := strconv.ParseInt(p.propertyValue(), 10, 32)
+		text := p.propertyValue()
+		n, err := strconv.ParseInt(text, 10, 32)
 		kind, known := userProperties[key]
 		switch family, _, _ := strings.Cut(key, "."); {
+		case slices.Contains(otherUserProperties, family) && (text == "" || n == -1 || strings.EqualFold(text, userDefaults[key])):
+			continue // what scripts copy from Doris' SHOW PROPERTY, and what is true here
 		case slices.Contains(otherUserProperties, family):
 			p.fail(doriserr.New(doriserr.Unsupported, "user property %.64s is not supported: only max_user_connections, query_timeout and insert_timeout are", key))
 		case !known:
