@@ -40,16 +40,11 @@ func (s *Server) authenticate(r *http.Request, p priv.Purpose) (_ ingest.User, e
 	return ingest.User{Name: name}, s.o.Accounts.Authenticate(r.Context(), name, password, "", p)
 }
 
-// retryLater returns the status for a limit that passes.
-func retryLater(w http.ResponseWriter) int {
-	w.Header().Set("Retry-After", "1")
-	return http.StatusTooManyRequests
-}
-
 // challenge asks the client to log in after err, or to wait for the end of a block, and returns the status for that.
 func challenge(w http.ResponseWriter, err error) int {
 	if priv.Passes(err) {
-		return retryLater(w)
+		w.Header().Set("Retry-After", "1")
+		return http.StatusTooManyRequests
 	}
 	w.Header().Set("WWW-Authenticate", `Basic realm="dorisgo"`)
 	return http.StatusUnauthorized

@@ -3,12 +3,10 @@ package behttp
 import (
 	"cmp"
 	"context"
-	"errors"
 	"net"
 	"net/http"
 	"net/textproto"
 
-	"dorisgo/be/ingest"
 	"dorisgo/be/streamload"
 	"dorisgo/doriserr"
 	"dorisgo/internal/buffer"
@@ -60,9 +58,6 @@ func (s *Server) serveLoad(w http.ResponseWriter, r *http.Request, d streamload.
 		line := result.Audited()
 		line.User = user.Name
 		s.o.Audit.Load(line)
-	}
-	if errors.Is(err, ingest.ErrTooManyLoads) {
-		status = retryLater(w)
 	}
 	reply := buffer.Get(replyBytes)
 	defer reply.Release()

@@ -539,7 +539,7 @@ func TestOpenLoadsAreBounded(t *testing.T) {
 	first := make(chan reply, 1)
 	go func() { first <- r.put("1,a,2\n", "group_commit", "sync_mode") }()
 	<-r.f.started
-	if rep := r.put("1,a,2\n"); rep.load.Message != "[EXCEEDED_LIMIT]too many open loads on this backend, try again later" || rep.code != http.StatusTooManyRequests {
+	if rep := r.put("1,a,2\n"); rep.load.Message != "[EXCEEDED_LIMIT]too many open loads on this backend, try again later" || rep.code != http.StatusOK {
 		t.Errorf("%s", rep.text)
 	}
 	close(r.f.hold)

@@ -189,7 +189,7 @@ func TestQueryObeysTheMySQLPortsRules(t *testing.T) {
 		{name: "a browser", headers: []string{"Origin", "http://example.com"}, want: `"code":401,"data":"Browsers may not`},
 		{name: "the cluster token", headers: []string{"token", "secret-token"}, want: `"code":401,"data":"This request needs a user`},
 		{name: "no TLS", o: mysql.Options{RequireTLS: func() bool { return true }}, want: "require_secure_transport"},
-		{name: "no connection", o: mysql.Options{MaxConnections: func() int { return 0 }}, want: "HTTP 429"},
+		{name: "no connection", o: mysql.Options{MaxConnections: func() int { return 0 }}, want: `"code":1,"data":"Too many connections`},
 		{name: "no memory for the request", o: memory(5), want: "mysql_statement_mem_limit"},
 		{name: "no memory for the result", stmt: "ROWS 100", o: memory(100), want: "mysql_statement_mem_limit"},
 		{name: "autocommit is off globally", stmt: "INSERT", e: fakeEngine{manualCommit: true}, want: `"affected_rows":2`},

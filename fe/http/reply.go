@@ -52,7 +52,7 @@ func answer(w http.ResponseWriter, httpStatus, code int, data any) {
 
 // fail answers with an error; its kind chooses the code.
 func fail(w http.ResponseWriter, err error) {
-	if mysql.NoRoom(err) {
+	if code, _, _ := mysql.ErrorText(err); code == mysql.CodeUserConnections { // programs expect status 200 of a full frontend
 		retryLater(w, err)
 		return
 	}
