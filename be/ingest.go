@@ -55,7 +55,7 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 	n.loads = write.NewService(n.Writer, &n.inflight)
 	n.History = &ingest.History{Size: cfg.LoadRecords, ErrorLogs: o.ErrorLogs}
 	o.Tables, o.Store, o.Registerer, o.Logger = n.Resolver, n.Writer, n.Metrics.Registry(), n.log
-	o.Compile, o.OpenParquet = n.Expressions.Compile, n.Expressions.OpenParquet
+	o.Account, o.Compile, o.OpenParquet = n.Catalog.User, n.Expressions.Compile, n.Expressions.OpenParquet
 	o.ErrorURL = behttp.ErrorURL(net.JoinHostPort(cfg.Host, strconv.Itoa(tcp.Port(cfg.HTTP))), cfg.HTTPS)
 	o.Finished = func(r *ingest.Result) {
 		n.audit.Load(r.Audited())

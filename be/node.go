@@ -317,7 +317,7 @@ func (n *Node) openEngines() (err error) {
 // they do not wait for queries.
 func (n *Node) openLoadEngine() (*duck.DB, error) {
 	o := n.cfg.Duck
-	o.MaxConcurrent, o.Threads, o.Dirs = statements(n.cfg.Duck)+exec.ParquetReads, 1, []string{n.spoolDir()}
+	o.MaxConcurrent, o.Threads, o.Dirs = statements(n.cfg.Duck)+exec.ParquetReads+share.Spare(exec.ParquetReads), 1, []string{n.spoolDir()}
 	if n.cfg.LoadMemory > 0 {
 		o.MemoryLimitBytes = n.cfg.LoadMemory
 	}

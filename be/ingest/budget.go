@@ -26,7 +26,7 @@ type Budget struct {
 	Total       int64
 	wait        time.Duration
 	// decoders bounds the large loads that decode at the same time, so that one processor stays free for other work.
-	decoders *semaphore.Weighted
+	decoders *share.Queue
 	// spare, unless it is nil, has slots beyond Total for loads that find no room. The slots are shared among users, so
 	// that the stalled uploads of one user stop no other.
 	spare *share.Slots
@@ -64,7 +64,7 @@ func (p *Pool) Give(n int64) {
 }
 
 func newBudget(total int64, wait time.Duration) *Budget {
-	b := &Budget{Total: total, wait: wait, decoders: semaphore.NewWeighted(int64(max(1, runtime.GOMAXPROCS(0)-1)))}
+	b := &Budget{Total: total, wait: wait, decoders: share.NewQueue(max(1, runtime.GOMAXPROCS(0)-1))}
 	b.small.init(total / 4)
 	b.bulk.init(total - b.small.total)
 	return b

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -93,6 +95,18 @@ func TestStalledLoadsOfOneUserLeaveMemoryForOthers(t *testing.T) {
 		}
 		if len(stalled) != 48+3+64 {
 			t.Errorf("one user has stalled %d loads", len(stalled))
+		}
+	})
+}
+
+// A load keeps its decoder slot while the engine computes its expressions, however long that takes.
+func TestBusyDecodersStopNoOtherUser(t *testing.T) {
+	synctest.Test(t, func(*testing.T) {
+		b := newBudget(1<<20, time.Second)
+		for _, user := range append(slices.Repeat([]string{"busy"}, max(1, runtime.GOMAXPROCS(0)-1)), "other") {
+			r := &reader{share: Share{b: b, user: user}}
+			r.takeDecoder() // the bubble fails if this blocks
+			defer r.giveDecoder()
 		}
 	})
 }

@@ -73,12 +73,11 @@ func (l *Load) NewMapping(ctx context.Context, kept *KeptMapping, build func(loa
 	return m, err
 }
 
-// Idle lets another load decode while wait runs. Getting the decoder slot back needs no time limit, since every
-// load that has a slot soon ends or calls Idle.
+// Idle lets another load decode while wait runs.
 func (l *Load) Idle(wait func()) {
-	if l.reader.decoding {
-		l.p.Memory.decoders.Release(1)
-		defer func() { _ = l.p.Memory.decoders.Acquire(context.Background(), 1) }()
+	if l.reader.leave != nil {
+		l.reader.giveDecoder()
+		defer l.reader.takeDecoder()
 	}
 	wait()
 }

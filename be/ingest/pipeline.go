@@ -34,6 +34,8 @@ type Store interface {
 type Config struct {
 	Tables Tables
 	Store  Store
+	// Account, unless it is nil, looks a user up.
+	Account func(name string) *meta.User
 	// Compile compiles the expressions of a mapping.
 	Compile func(ctx context.Context, s *load.ProgramSpec) (*load.Program, error)
 	// Spool keeps bodies in files, and OpenParquet opens such a file. Without a Spool, Parquet is refused.

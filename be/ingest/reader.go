@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"dorisgo/block"
+	"dorisgo/internal/share"
 	"dorisgo/load"
 	"dorisgo/value"
 )
@@ -22,13 +23,24 @@ type reader struct {
 	// A block of a stream has at most about size bytes, and may have least bytes however short the memory is.
 	size, least int
 	share       Share
-	// decoding says that the reader holds one of the budget's decoder slots.
-	decoding bool
+	// leave is set while the reader holds one of the budget's decoder slots.
+	leave func()
 	// first is a block that was collected before the rest became a stream.
 	first *block.Block
 	done  bool
 	// ownGroup says that the load commits as soon as its blocks end, so that Next must store the bad rows.
 	ownGroup bool
+}
+
+// takeDecoder waits for a decoder slot. The wait needs no time limit: a user without a slot gets a spare one, and a load
+// that has a slot gives it back after a block, in Load.Idle, or at its own timeout.
+func (s *reader) takeDecoder() {
+	s.leave, _ = s.share.b.decoders.Enter(share.WithUser(context.Background(), s.share.user)) // the context never ends
+}
+
+func (s *reader) giveDecoder() {
+	s.leave()
+	s.leave = nil
 }
 
 // fill decodes rows into b until b has about n bytes. It returns io.EOF after the last row.
@@ -38,12 +50,8 @@ func (s *reader) fill(b *block.Block, n int) error {
 	}
 	s.rows.Start(b)
 	if s.share.LargeBytes() > 0 {
-		_ = s.share.b.decoders.Acquire(context.Background(), 1) // see Load.Idle
-		s.decoding = true
-		defer func() {
-			s.decoding = false
-			s.share.b.decoders.Release(1)
-		}()
+		s.takeDecoder()
+		defer s.giveDecoder()
 	}
 	first := b.Rows()
 	err := s.dec.Decode(s.rows, n)

@@ -12,15 +12,14 @@ import (
 	"dorisgo/be/write"
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/internal/audit"
+	"dorisgo/internal/share"
 	"dorisgo/load"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 	"dorisgo/sql/partition"
 	"dorisgo/value"
 )
-
-// ErrTooManyLoads refuses a load whose user has no share left of the open loads.
-var ErrTooManyLoads error = doriserr.New(doriserr.ExceededLimit, "too many open loads on this backend, try again later")
 
 // Open starts the load l, which must be zero. The caller must call Finish.
 func (p *Pipeline) Open(l *Load, r Request) {
@@ -34,15 +33,20 @@ func (p *Pipeline) Open(l *Load, r Request) {
 // Run stores the rows of src, within the load's timeout.
 func (l *Load) Run(ctx context.Context, src Source) error {
 	if admitted := l.p.running.TryTake(l.User.Name); !admitted {
-		return ErrTooManyLoads
+		return doriserr.New(doriserr.ExceededLimit, "too many open loads on this backend, try again later")
 	}
 	defer l.p.running.Give(l.User.Name)
+	ctx = share.WithUser(ctx, l.User.Name)
 	l.Timeout = cmp.Or(l.Timeout, l.Limits.Timeout)
+	timeout := l.Timeout // which stays the lifetime of a precommitted load
+	if own := l.userTimeout(); own > 0 && own < timeout {
+		timeout, l.TimeoutHint = own, ", see the user's insert_timeout in SHOW PROPERTY"
+	}
 	deadline, bounded := ctx.Deadline()
-	callerEnds := bounded && time.Until(deadline) <= l.Timeout
+	callerEnds := bounded && time.Until(deadline) <= timeout
 	if !callerEnds {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, l.Timeout)
+		ctx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 		deadline, _ = ctx.Deadline()
 	}
@@ -52,9 +56,21 @@ func (l *Load) Run(ctx context.Context, src Source) error {
 		if callerEnds {
 			return doriserr.New(doriserr.Timeout, "load timeout: the request reached its time limit%s", l.DeadlineHint)
 		}
-		return doriserr.New(doriserr.Timeout, "load timeout: the load took longer than %s%s", l.Timeout, l.TimeoutHint)
+		return doriserr.New(doriserr.Timeout, "load timeout: the load took longer than %s%s", timeout, l.TimeoutHint)
 	}
 	return err
+}
+
+// userTimeout is the user's property insert_timeout for a load over HTTP, or else 0. LOAD DATA has it from its session,
+// and a Routine Load's batch is as long as its job says.
+func (l *Load) userTimeout() time.Duration {
+	if l.p.Account == nil || l.Protocol.Module != audit.StreamLoad {
+		return 0
+	}
+	if u := l.p.Account(l.User.Name); u != nil {
+		return time.Duration(u.InsertTimeout) * time.Second
+	}
+	return 0
 }
 
 // Check refuses a load that would fail before its first row. It reads and stores nothing.

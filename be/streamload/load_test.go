@@ -77,6 +77,27 @@ func newPipeline(t *testing.T, finished func(*ingest.Result)) (*ingest.Pipeline,
 	return p, store
 }
 
+// endless sends a row each second.
+type endless struct{}
+
+func (endless) Read(p []byte) (int, error) {
+	time.Sleep(time.Second)
+	return copy(p, "1\ta\t2\n"), nil
+}
+
+func TestAUsersTimeoutEndsALoad(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, _ := newPipeline(t, nil)
+		p.Account = func(string) *meta.User { return &meta.User{Account: meta.Account{InsertTimeout: 7}} }
+		for header, want := range map[string]string{"600": "7s, see the user's insert_timeout in SHOW PROPERTY", "3": "3s, see header timeout"} {
+			r := Run(t.Context(), p, Request{Header: textproto.MIMEHeader{"Timeout": {header}}, Length: -1}, ingest.User{Name: "root"}, endless{})
+			if !strings.HasSuffix(r.Message, want) {
+				t.Errorf("with the timeout %s: %s", header, r.Message)
+			}
+		}
+	})
+}
+
 // Each kind reads the same body by its own rules. Loads of known users are reported, even refused ones.
 func TestRun(t *testing.T) {
 	root := ingest.User{Name: "root"}

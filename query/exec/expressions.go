@@ -10,6 +10,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/internal/share"
 	"dorisgo/load"
 	"dorisgo/query/duck"
 	"dorisgo/sql/translate"
@@ -25,7 +26,7 @@ const maxPrograms = 128
 type Expressions struct {
 	open func() (*duck.DB, error)
 	// reads has room for the Parquet files that are read at a time.
-	reads chan struct{}
+	reads *share.Queue
 
 	lifetime context.Context
 	end      context.CancelCauseFunc
@@ -41,7 +42,7 @@ type Expressions struct {
 // NewExpressions makes an Expressions whose engine is opened when the first
 // expression comes: most nodes never see one. It owns the engine.
 func NewExpressions(open func() (*duck.DB, error)) *Expressions {
-	e := &Expressions{open: open, reads: make(chan struct{}, ParquetReads), programs: map[string]*list.Element{}, recent: list.New()}
+	e := &Expressions{open: open, reads: share.NewQueue(ParquetReads), programs: map[string]*list.Element{}, recent: list.New()}
 	e.lifetime, e.end = context.WithCancelCause(context.Background())
 	return e
 }
@@ -403,7 +404,7 @@ func (p *program) evaluate(batch []*evaluation) {
 
 // attempt runs the engine until the last request of the batch has given up.
 func (p *program) attempt(batch []*evaluation, in *block.Block) (*block.Block, error) {
-	ctx, cancel := context.WithCancelCause(p.e.lifetime)
+	ctx, cancel := context.WithCancelCause(share.WithUser(p.e.lifetime, share.User(batch[0].ctx)))
 	defer cancel(nil)
 	left := make(chan struct{}, len(batch))
 	for _, v := range batch {

@@ -10,7 +10,7 @@ import (
 	"dorisgo/query/duck"
 )
 
-// ParquetReads is how many Parquet bodies are read at a time. The engine of loads
+// ParquetReads is how many Parquet bodies are read at a time, besides the spare slot for another user. The engine of loads
 // needs more slots than that: a load that reads a file may wait for expressions.
 const ParquetReads = 4
 
@@ -21,26 +21,26 @@ func (e *Expressions) OpenParquet(ctx context.Context, path string) (parquet.Fil
 	if err != nil {
 		return nil, err
 	}
-	select {
-	case e.reads <- struct{}{}:
-	case <-ctx.Done():
-		return nil, fmt.Errorf("the load waited for other Parquet loads: %w", context.Cause(ctx))
-	case <-e.lifetime.Done():
-		return nil, stopping()
+	waiting, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	defer context.AfterFunc(e.lifetime, func() { cancel(stopping()) })()
+	leave, err := e.reads.Enter(waiting)
+	if err != nil {
+		return nil, fmt.Errorf("the load waited for other Parquet loads: %w", err)
 	}
 	f, err := db.OpenForeign(ctx, path, "the body")
 	if err != nil {
-		<-e.reads
+		leave()
 		return nil, err
 	}
-	return &parquetFile{e: e, ctx: ctx, f: f}, nil
+	return &parquetFile{leave: leave, ctx: ctx, f: f}, nil
 }
 
 // parquetFile is used by one load alone, whose context it carries.
 type parquetFile struct {
-	e   *Expressions
-	ctx context.Context //nolint:containedctx // it lives as long as its load
-	f   *duck.ForeignFile
+	leave func()
+	ctx   context.Context //nolint:containedctx // it lives as long as its load
+	f     *duck.ForeignFile
 }
 
 func (p *parquetFile) Columns() []string { return p.f.Columns() }
@@ -54,7 +54,7 @@ func (p *parquetFile) Read(columns []int) (parquet.Rows, error) {
 }
 
 func (p *parquetFile) Close() error {
-	<-p.e.reads
+	p.leave()
 	return nil
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/internal/share"
 	"dorisgo/load"
 	"dorisgo/load/loadtest"
 	"dorisgo/load/parquet"
@@ -92,24 +93,26 @@ func TestParquetLoads(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if len(e.reads) != 0 {
-		t.Errorf("%d files are still counted", len(e.reads))
+	other := share.WithUser(t.Context(), "other")
+	if e.reads.Crowded(other) {
+		t.Error("files are still counted")
 	}
 	if err := os.WriteFile(path, []byte("no parquet"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if res := run("id INT", load.MappingOptions{}); !doriserr.Is(res.Err, doriserr.DataQuality) || len(e.reads) != 0 {
+	if res := run("id INT", load.MappingOptions{}); !doriserr.Is(res.Err, doriserr.DataQuality) || e.reads.Crowded(other) {
 		t.Errorf("a damaged file: %v", res.Err)
 	}
 	for range ParquetReads {
-		e.reads <- struct{}{}
+		leave, _ := e.reads.Enter(t.Context())
+		defer leave()
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := e.OpenParquet(ctx, path); !errors.Is(err, context.Canceled) {
 		t.Errorf("an ended load that waited: %v", err)
 	}
-	for range ParquetReads {
-		<-e.reads
+	if _, err := e.OpenParquet(other, path); !doriserr.Is(err, doriserr.DataQuality) {
+		t.Errorf("another user's load: %v", err)
 	}
 }
