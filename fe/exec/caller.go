@@ -122,7 +122,6 @@ func (cl *caller) audit(start time.Time, id [16]byte, sql []byte, rows int64, pr
 
 // auditsPrepared reports whether prepared INSERTs are logged. A session cannot turn off what an administrator has turned on.
 func (cl *caller) auditsPrepared() bool {
-	const name = "enable_prepared_stmt_audit_log"
-	global, _ := cl.srv.Catalog.Globals().Get(name) // the variable exists
-	return global.Int != 0 || cl.vars.Bool(name)
+	global, _ := cl.srv.Catalog.Globals().Get("enable_prepared_stmt_audit_log") // the variable exists
+	return global.Int != 0 || cl.vars.Bool("enable_prepared_stmt_audit_log")
 }
