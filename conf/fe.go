@@ -69,7 +69,7 @@ type FE struct {
 
 	MaxConnections Int `key:"qe_max_connection" default:"1024" range:"1..1000000" mutable:"true" doc:"maximum number of connections of one user to this frontend; once all users together have as many, a quarter more is shared among them, and four more are for administrators"`
 	MaxPrepared    Int `key:"max_prepared_stmt_count" default:"1000000" range:"1..100000000" doc:"maximum number of prepared statements, over all connections"`
-	StatementMem   Int `key:"mysql_statement_mem_limit" default:"1073741824" range:"16777216..1099511627776" mutable:"true" doc:"memory that all MySQL connections together may use for packets over 16 KiB, prepared statements and open transactions, in bytes. Statements that need more are refused. The default is capped at a third of the machine's memory, or of a standalone's mem_limit"`
+	StatementMem   Int `key:"mysql_statement_mem_limit" default:"1073741824" range:"16777216..1099511627776" mutable:"true" doc:"memory that all MySQL connections together may use for packets and variables over 16 KiB, prepared statements and open transactions, in bytes. Statements that need more are refused. The default is capped at a third of the machine's memory, or of a standalone's mem_limit"`
 
 	Pollers Int `key:"mysql_pollers" default:"0" range:"-1..1024" doc:"has no effect: each connection has a goroutine of its own"`
 

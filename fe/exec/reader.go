@@ -132,6 +132,18 @@ func (s *share) take(n int) error {
 	return err
 }
 
+// resize takes or gives back memory, so that the share has n bytes.
+func (s *share) resize(n int) error {
+	if n > s.taken {
+		return s.take(n - s.taken)
+	}
+	if n < s.taken {
+		s.budget.Give(s.taken - n)
+		s.taken = n
+	}
+	return nil
+}
+
 func (s *share) release() { s.budget.Give(s.taken) }
 
 // rowBuffer keeps a result in memory, or fails with change.ErrTooLarge.

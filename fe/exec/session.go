@@ -25,6 +25,8 @@ type Session struct {
 	addr  net.Addr
 	out   output
 	locks locks.Owner
+	// variables is the memory of the texts in vars.
+	variables share
 	// expired says that the user has logged in with an expired password, and has no new one yet.
 	expired bool
 
@@ -43,7 +45,7 @@ func (s *Server) Connect(_ context.Context, info *mysql.ConnInfo) (mysql.Session
 	cl := s.newCaller("", host)
 	cl.vars.ConnID = info.ID
 	cl.vars.SetLoginCollation(info.Charset)
-	se := &Session{caller: cl, addr: info.RemoteAddr, out: output{user: cl.user}, locks: s.Locks.NewOwner(info.ID)}
+	se := &Session{caller: cl, addr: info.RemoteAddr, out: output{user: cl.user}, locks: s.Locks.NewOwner(info.ID), variables: share{budget: info.Budget}}
 	ld := &loader{caller: cl, written: s.Dispatch.NewOwnWrites(cl.user)}
 	tx := &transactions{caller: cl, loader: ld, budget: info.Budget}
 	tl := &translator{caller: cl, hasWritten: tx.hasWritten}
@@ -103,7 +105,7 @@ func (s *Session) Reset(context.Context) error {
 	s.locks.ReleaseAll()
 	s.translator.foundRows, s.translator.rowCount, s.views.waiting = 0, 0, nil
 	s.vars.Reset(s.srv.Catalog.Globals())
-	return nil
+	return s.variables.resize(0)
 }
 
 // Status implements mysql.Session.
@@ -130,6 +132,7 @@ func (s *Session) WaitTimeout() time.Duration { return s.vars.WaitTimeout() }
 func (s *Session) Close() {
 	s.txns.end()
 	s.locks.ReleaseAll()
+	_ = s.variables.resize(0) // giving back never fails
 	s.inserts.deadline.drop()
 	s.selects.points.deadline.drop()
 }

@@ -40,7 +40,16 @@ func (s *Session) isAuthorsCharset(st *ddl.Set) bool {
 		slices.Contains([]string{"character_set_client", "character_set_results", "collation_connection"}, st.Items[0].Name)
 }
 
+// freeVariableBytes is what a session's variables may keep without counting against mysql_statement_mem_limit.
+const freeVariableBytes = 16 << 10
+
+// holdVariables makes the session's share of the memory for statements fit its variables, and more bytes.
+func (s *Session) holdVariables(more int) error {
+	return s.variables.resize(max(0, s.vars.TextBytes()+more-freeVariableBytes))
+}
+
 func (s *Session) setItem(ctx context.Context, item ddl.SetItem) error {
+	defer func() { _ = s.holdVariables(0) }() // gives back what is no longer needed
 	if item.Scope != ddl.UserScope && item.Value.Kind == ddl.DefaultValue {
 		if item.Scope == ddl.GlobalScope {
 			v, err := session.Lookup(item.Name)
@@ -53,6 +62,9 @@ func (s *Session) setItem(ctx context.Context, item ddl.SetItem) error {
 	}
 	val, err := s.setValue(ctx, item)
 	if err != nil {
+		return err
+	}
+	if err := s.holdVariables(len(item.Name) + len(val.Str)); err != nil {
 		return err
 	}
 	switch item.Scope {

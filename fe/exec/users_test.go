@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"fmt"
 	"log/slog"
+	"net"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"dorisgo/client"
+	"dorisgo/fe/mysql"
 	"dorisgo/meta"
 )
 
@@ -326,5 +328,38 @@ func TestGrantsAndRoles(t *testing.T) {
 	must(t, root, "CREATE USER keeper", "GRANT GRANT_PRIV ON *.* TO keeper")
 	for _, stmt := range []string{"GRANT 'admin' TO keeper", "CREATE USER y DEFAULT ROLE admin", "DROP ROLE r", "REVOKE r FROM u"} {
 		mustFail(t, session("keeper"), stmt, "has privileges that you do not have")
+	}
+}
+
+func TestVariablesCountAsStatementMemory(t *testing.T) {
+	w, _ := start(t)
+	srv := mysql.New(w.server, mysql.Options{StatementMem: func() int64 { return 1 << 20 }})
+	s, err := srv.Open(t.Context(), mysql.Login{User: "nobody", Remote: &net.TCPAddr{}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	long := strings.Repeat("x", 400_000)
+	for _, step := range []struct {
+		sql     string
+		refused bool
+	}{
+		{"SET @a = '*'", false},
+		{"SET @a = '*'", false},
+		{"SET lc_messages = '*'", false},
+		{"SET @b = '*'", true},
+		{"SET @`*` = 1", true},
+		{"SET lc_time_names = '*'", true},
+		{"SET autocommit = 1", false},
+		{"SET lc_messages = DEFAULT", false},
+		{"SET @b = '*'", false},
+	} {
+		err := s.Run([]byte(strings.Replace(step.sql, "*", long, 1)), onlyOK{})
+		if (err != nil) != step.refused || err != nil && !strings.Contains(err.Error(), "mysql_statement_mem_limit") {
+			t.Errorf("%s: %.200v", step.sql, err)
+		}
+	}
+	s.Close()
+	if n := srv.StatementBytes(); n != 0 {
+		t.Errorf("a closed session holds %d bytes", n)
 	}
 }

@@ -27,6 +27,7 @@ func (s *Session) Set(name string, val Value) error {
 	if val, err = v.Convert(val); err != nil {
 		return err
 	}
+	val.Str = strings.Clone(val.Str) // a part of a statement would keep all of it
 	s.forSession(v.id, override{val, true})
 	return nil
 }
@@ -123,8 +124,21 @@ func (s *Session) SetUserVar(name string, val Value) error {
 	if s.user == nil {
 		s.user = make(map[string]Value)
 	}
-	s.user[name] = val
+	val.Str = strings.Clone(val.Str) // as in Set
+	s.user[strings.Clone(name)] = val
 	return nil
+}
+
+// TextBytes is the length of all texts that the session's variables keep.
+func (s *Session) TextBytes() int {
+	n := s.userBytes
+	for name := range s.user {
+		n += len(name)
+	}
+	for _, v := range s.over {
+		n += len(v.Str)
+	}
+	return n
 }
 
 // UserVar is @name, NULL if it was never set.
