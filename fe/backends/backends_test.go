@@ -7,22 +7,25 @@ import (
 	"testing/synctest"
 	"time"
 
+	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
+	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/peer"
 )
 
+func being(uuid string) *peer.Self {
+	s := peer.NewSelf("")
+	s.Become(func() peer.Identity { return peer.Identity{UUID: uuid, Cluster: "c", MetaEpoch: 1} })
+	return s
+}
+
 // TestNobodyElseObeys: the address of a backend may be another one's by now, which must
 // not take its orders, loads and statements.
 func TestNobodyElseObeys(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		being := func(uuid string) *peer.Self {
-			s := peer.NewSelf("")
-			s.Become(func() peer.Identity { return peer.Identity{UUID: uuid, Cluster: "c", MetaEpoch: 1} })
-			return s
-		}
 		srv := peer.NewServer(being("be-2"))
 		bepb.RegisterBackendServer(srv, bepb.UnimplementedBackendServer{})
 		peer.HandleCalls(srv, peer.PublishService, func(context.Context, *bepb.PublishRequest) (proto.Message, error) { return nil, nil })
@@ -51,15 +54,59 @@ func TestNobodyElseObeys(t *testing.T) {
 	})
 }
 
+// silentBackend takes writes, and never answers.
+type silentBackend struct {
+	bepb.UnimplementedBackendServer
+}
+
+func hang(stream grpc.ServerStream) error { <-stream.Context().Done(); return nil }
+
+func (silentBackend) Insert(s bepb.Backend_InsertServer) error           { return hang(s) }
+func (silentBackend) LoadData(s bepb.Backend_LoadDataServer) error       { return hang(s) }
+func (silentBackend) DirectWrite(s bepb.Backend_DirectWriteServer) error { return hang(s) }
+
+// answerTo opens a stream, and returns the channel of its first answer.
+func answerTo[Q, R any](t *testing.T, be *meta.Backend, open func(context.Context, *meta.Backend) (grpc.BidiStreamingClient[Q, R], error)) chan error {
+	stream, err := open(t.Context(), be)
+	if err != nil {
+		t.Fatal(err)
+	}
+	answer := make(chan error, 1)
+	go func() { _, err := stream.Recv(); answer <- doriserr.FromStatus(err) }()
+	return answer
+}
+
+func TestGiveUpEndsTheStreamsOfWrites(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		srv, pipes := peer.NewServer(being("be")), &peer.Pipes{}
+		bepb.RegisterBackendServer(srv, silentBackend{})
+		go srv.Serve(pipes.Listen("be:9060"))
+		defer srv.Stop()
+		pool := peer.NewPool(being("fe"), pipes)
+		defer pool.Close()
+		b, be := New(pool), &meta.Backend{ID: 1, UUID: "be", Host: "be", RPCPort: 9060}
+		for range 2 { // the backend comes back
+			answers := []chan error{answerTo(t, be, b.Insert), answerTo(t, be, b.LoadData), answerTo(t, be, b.DirectWrite)}
+			b.GiveUp(&meta.Backend{ID: 2, UUID: "other"})
+			synctest.Wait()
+			if len(answers[0]) > 0 {
+				t.Fatalf("a live backend was given up: %v", <-answers[0])
+			}
+			b.GiveUp(be)
+			synctest.Wait()
+			for i, answer := range answers {
+				if len(answer) == 0 || !doriserr.Is(<-answer, doriserr.Unknown) {
+					t.Errorf("stream %d has not ended with an unknown outcome", i)
+				}
+			}
+		}
+	})
+}
+
 // TestARestartedBackendIsDialledAtOnce: a failed dial to its last incarnation does not fail the first
 // query of this one.
 func TestARestartedBackendIsDialledAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		being := func(uuid string) *peer.Self {
-			s := peer.NewSelf("")
-			s.Become(func() peer.Identity { return peer.Identity{UUID: uuid, Cluster: "c", MetaEpoch: 1} })
-			return s
-		}
 		pipes := &peer.Pipes{}
 		pipes.Listen("be:9060").Close()
 		pool := peer.NewPool(being("fe"), pipes)
