@@ -33,14 +33,11 @@ const (
 // partition. The load itself makes the partitions of the present.
 func (s *Service) addDistantPartitions(ctx context.Context, p *tablePart) (err error) {
 	t, full := p.plan.Table, ""
-	if by := &t.Partitioning; !by.Auto || by.Kind == meta.ByList || !strings.EqualFold(t.Columns[by.Columns[0]].Name, p.table.Layout.Time) {
+	if !t.Partitioning.Auto || !p.isPartitionedByTime() {
 		return nil
 	}
 	for range leaderTries {
-		g := partitionGuard{table: t, zone: cmp.Or(p.plan.Location, time.UTC), now: time.Now().UnixMicro(), limits: s.pipeline.Limits, full: full}
-		if t.Columns[t.Partitioning.Columns[0]].Type.IsInstant() {
-			g.zone = partition.Zone(t)
-		}
+		g := partitionGuard{table: t, zone: p.partitionZone(), now: time.Now().UnixMicro(), limits: s.pipeline.Limits, full: full}
 		for _, i := range p.rows {
 			if row := &p.records.Rows[i]; row.Reason == "" {
 				row.Reason = g.refuses(row.Micros)
@@ -57,6 +54,55 @@ func (s *Service) addDistantPartitions(ctx context.Context, p *tablePart) (err e
 		}
 	}
 	return nil
+}
+
+// reservePartitions fails if a quota of replicas refuses a partition that the part's rows need. Such a refusal lasts,
+// so each retry would store the rows of the request's other tables again.
+func (s *Service) reservePartitions(ctx context.Context, p *tablePart) error {
+	t := p.plan.Table
+	if db, ok := s.writer.Tables.Catalog.DatabaseByID(t.DBID); !ok || db.ReplicaQuota == 0 || !p.isPartitionedByTime() {
+		return nil
+	}
+	probe, zone, seen := newProbe(t), p.partitionZone(), map[int64]bool{}
+	for _, i := range p.rows {
+		row := &p.records.Rows[i]
+		if quarter := row.Micros / quarterHour; row.Reason == "" && !seen[quarter] {
+			seen[quarter] = true
+			_ = appendTime(probe, t, row.Micros, zone) // the load filters a time that does not fit
+		}
+	}
+	return s.writer.Reserve(ctx, t, probe)
+}
+
+// isPartitionedByTime reports whether the rows' times alone choose their partitions.
+func (p *tablePart) isPartitionedByTime() bool {
+	t := p.plan.Table
+	by := &t.Partitioning
+	return len(by.Columns) == 1 && by.Kind != meta.ByList && strings.EqualFold(t.Columns[by.Columns[0]].Name, p.table.Layout.Time)
+}
+
+func (p *tablePart) partitionZone() *time.Location {
+	if t := p.plan.Table; t.Columns[t.Partitioning.Columns[0]].Type.IsInstant() {
+		return partition.Zone(t)
+	}
+	return cmp.Or(p.plan.Location, time.UTC)
+}
+
+// newProbe returns a block for rows with nothing but a time.
+func newProbe(t *meta.Table) *block.Block {
+	types := make([]value.Type, t.Partitioning.Columns[0]+1)
+	for i := range types {
+		types[i] = t.Columns[i].Type
+	}
+	return block.New(types)
+}
+
+func appendTime(probe *block.Block, t *meta.Table, micros int64, zone *time.Location) error {
+	err := probe.Col(t.Partitioning.Columns[0]).AppendText(record.AppendTime(nil, micros), &block.ConvertOptions{Loc: zone})
+	if err == nil {
+		probe.EndRow()
+	}
+	return err
 }
 
 // partitionGuard plans partitions so that neither years of history nor a wrong clock use up max_auto_partition_num.
@@ -82,11 +128,7 @@ func (g *partitionGuard) refuses(micros int64) (reason string) {
 	}
 	quarter := time.UnixMicro(micros).Truncate(15 * time.Minute).UnixMicro()
 	if g.probe == nil {
-		types := make([]value.Type, g.table.Partitioning.Columns[0]+1)
-		for i := range types {
-			types[i] = g.table.Columns[i].Type
-		}
-		g.probe = block.New(types)
+		g.probe = newProbe(g.table)
 	} else if quarter == g.quarter {
 		return g.verdict
 	}
@@ -97,10 +139,9 @@ func (g *partitionGuard) refuses(micros int64) (reason string) {
 func (g *partitionGuard) judge(micros int64) (reason string) {
 	t := g.table
 	g.probe.Reset()
-	if err := g.probe.Col(t.Partitioning.Columns[0]).AppendText(record.AppendTime(nil, micros), &block.ConvertOptions{Loc: g.zone}); err != nil {
+	if err := appendTime(g.probe, t, micros, g.zone); err != nil {
 		return err.Error()
 	}
-	g.probe.EndRow()
 	if partition.NewLocator(t, t.Epoch).Find(g.probe, 0) != nil {
 		return ""
 	}

@@ -81,7 +81,11 @@ func (s *Service) prepareAll(ctx context.Context, h *bepb.DirectHead, b *record.
 		case p.plan == nil:
 			p.rejectAll(p.refusal)
 		default:
-			if err := s.addDistantPartitions(ctx, p); err != nil {
+			err := s.addDistantPartitions(ctx, p)
+			if err == nil && len(parts) > 1 {
+				err = s.reservePartitions(ctx, p)
+			}
+			if err != nil {
 				return nil, asRetryable(p, err)
 			}
 		}

@@ -112,6 +112,9 @@ func (l *Load) run(ctx context.Context, src Source) (err error) {
 	if err != nil {
 		return err
 	}
+	if !l.Temporary {
+		filter.Awaited = l.Plan.Awaited
+	}
 	l.bad.open(l.p, &l.Request, l.Plan, &l.Result)
 	defer l.bad.close()
 	dec, o, err := src.Open(ctx, m, load.RowOptions{

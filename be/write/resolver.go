@@ -28,6 +28,8 @@ type Plan struct {
 	Rejected *meta.Table
 	// Histories are the history tables of the table's materialized views.
 	Histories []*meta.Table
+	// Awaited spans the dynamic partitions that a quota may hold back. Rows for them are not bad, but fail their load.
+	Awaited *meta.Bounds
 	// Location is the cluster's time_zone. Nil means UTC.
 	Location *time.Location
 	// PartialInserts and NewKeys are the global variables for partial updates, or "" if they are not set.
@@ -115,7 +117,7 @@ func (r *Resolver) plan(db, table string) (*Plan, error) {
 	if err := t.CheckNotHistory(); err != nil {
 		return nil, err
 	}
-	p := &Plan{Table: t}
+	p := &Plan{Table: t, Awaited: awaited(d, t)}
 	if t.Props.BadRows.Keep {
 		p.Rejected, _ = r.Catalog.TableByID(t.RejectedID)
 	}

@@ -1,12 +1,15 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"dorisgo/fe/access"
 	"dorisgo/meta"
 	"dorisgo/sql/ddl"
+	"dorisgo/sql/partition"
 )
 
 // setQuota runs on the leader, which knows at once whether the database is above its new quota.
@@ -26,7 +29,31 @@ func (s *request) setQuota(ctx context.Context, st *ddl.SetQuota) error {
 	if c.Full = st.Limit > 0 && !st.Replicas && used.Bytes >= st.Limit; c.Full {
 		s.user.Warn("database " + st.Name + " is at its quota already, and takes no new rows")
 	}
+	if st.Replicas && db.ReplicaQuota > 0 {
+		if err := s.addAwaited(ctx, db, st.Limit); err != nil {
+			return err
+		}
+	}
 	return s.changeForLoads(ctx, c)
+}
+
+// addAwaited adds the dynamic partitions that a new quota of replicas allows. Meanwhile the database keeps a quota
+// even if limit is 0, since backends would otherwise filter the rows that wait for those partitions.
+func (s *request) addAwaited(ctx context.Context, db *meta.Database, limit int64) error {
+	if err := s.change(ctx, &meta.SetQuota{Name: db.Name, Replicas: true, Limit: cmp.Or(limit, ddl.NoReplicaQuota)}); err != nil {
+		return err
+	}
+	var tables []*meta.Table
+	s.Catalog.View(func(st *meta.State) { tables = st.Tables(db.ID) })
+	for _, t := range tables {
+		if t.Hidden() || partition.Awaited(t, time.Now()) == nil {
+			continue
+		}
+		if err := s.addDue(ctx, t.ID, time.Now()); err != nil {
+			s.user.Warn("table " + t.Name + " still lacks partitions: " + err.Error())
+		}
+	}
+	return nil
 }
 
 // checkDropOfQuota keeps the users of a database from shedding its quotas by creating it again.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 	"time"
@@ -204,6 +205,26 @@ func Due(t *meta.Table, now time.Time) (add []*meta.Partition, _ error) {
 		}
 	}
 	return add, nil
+}
+
+// Awaited spans the periods after a table's partitions that dynamic partitioning still has to add at a time. It is
+// nil if there are none, or if loads add their own partitions.
+func Awaited(t *meta.Table, now time.Time) *meta.Bounds {
+	if !t.Props.Dynamic.Enable || t.Partitioning.Auto {
+		return nil
+	}
+	c, begin, errNow := present(t, now)
+	bounds, err := between(t, begin, c.add(begin, int(t.Props.Dynamic.End)+1))
+	if errNow != nil || err != nil { // the upkeep reports them
+		return nil
+	}
+	if i := sort.Search(len(t.Partitions), func(i int) bool { return t.Partitions[i].Lower.Key >= bounds.Upper.Key }); i > 0 {
+		bounds.Lower = t.Partitions[i-1].Upper
+	}
+	if bounds.Lower.Key >= bounds.Upper.Key {
+		return nil
+	}
+	return &bounds
 }
 
 // Expired are the partitions that dynamic_partition.start gives up at a time, oldest first, and the

@@ -111,6 +111,18 @@ func (l *Locator) Reason(b *block.Block, row int) string {
 	return reason
 }
 
+// AnyWithin reports whether some bounds contain a row of t.
+func AnyWithin(t *meta.Table, bounds *meta.Bounds, b *block.Block) bool {
+	var key []byte
+	for row := range b.Rows() {
+		key = b.AppendKey(key[:0], t.Partitioning.Columns, row)
+		if bounds.Contains(key) {
+			return true
+		}
+	}
+	return false
+}
+
 // Filter keeps rows without a partition, or of a closed period, out of a load. The zero value passes all. It belongs
 // to one goroutine.
 type Filter struct {
@@ -121,6 +133,8 @@ type Filter struct {
 	partial bool
 	// Advice is appended to its reasons.
 	Advice string
+	// Awaited, unless it is nil, lets the rows within it pass. The caller has to refuse their load.
+	Awaited *meta.Bounds
 }
 
 // NewFilter returns the filter of a load into the named partitions, or into any.
@@ -143,7 +157,8 @@ func NewFilter(t *meta.Table, names []string) (Filter, error) {
 // Refuses gives the reason to filter the first of some rows that has no partition, or "".
 func (f Filter) Refuses(b *block.Block, first, rows int) string {
 	for row := first; f.l != nil && row < first+rows; row++ {
-		if found := f.l.Find(b, row) != nil; !found && !f.automatic || f.l.closed() {
+		passes := f.l.Find(b, row) != nil || f.automatic || !f.partial && f.Awaited != nil && f.Awaited.Contains(f.l.key)
+		if !passes || f.l.closed() {
 			return f.l.Reason(b, row) + f.Advice
 		}
 	}

@@ -1,6 +1,7 @@
 package testcluster
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -32,6 +33,7 @@ func TestDataQuota(t *testing.T) {
 	t.Parallel()
 	c := startWith(t, directOptions(1, 1))
 	s, w := connect(t, c, 0), toFrontend(t, c, 0)
+	replicaQuota(s, w)
 	created(s, "d", "k INT", `DUPLICATE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 1 PROPERTIES ("group_commit_interval_ms" = "3600000")`)
 	s.script(`CREATE TABLE u (k INT, v INT) UNIQUE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 1
 		INSERT INTO u VALUES (1, 1), (2, 2), (3, 3), (4, 4)
@@ -93,6 +95,33 @@ func TestDataQuota(t *testing.T) {
 			t.Fatalf("refused is never %v", refused)
 		}
 	}
+}
+
+// replicaQuota: the rows that wait for a partition are neither filtered, nor make a retry repeat those of other tables.
+func replicaQuota(s *session, w sender) {
+	const columns = "(time DATETIME(6), v BIGINT) DUPLICATE KEY(time) PARTITION BY RANGE(time) () DISTRIBUTED BY HASH(time) BUCKETS 1"
+	point := func(table string, days int) string {
+		return fmt.Sprintf("%s v=1i %d\n", table, time.Now().AddDate(0, 0, days).UnixNano())
+	}
+	write := func(body string, status int, answer string) {
+		s.t.Helper()
+		w.want("/write?db=replicas", body, status, answer, "group_commit", "sync_mode")
+	}
+	write(point("a", -2)+point("b", -4), 204, "")
+	s.script(`USE replicas
+		CREATE TABLE dyn ` + columns + ` PROPERTIES ("dynamic_partition.time_unit" = "DAY", "dynamic_partition.end" = "1", "dynamic_partition.prefix" = "p")
+		ALTER DATABASE replicas SET REPLICA QUOTA 1
+		ALTER TABLE dyn SET ("dynamic_partition.end" = "5")`)
+	write(point("dyn", 9), 400, "no partition")
+	write(point("dyn", -9), 400, "no partition")
+	write(point("dyn", 3), 503, "REPLICA QUOTA")
+	write(point("a", -2)+point("dyn", 3), 503, "REPLICA QUOTA")
+	write(point("a", -2)+point("b", -2), 503, "REPLICA QUOTA")
+	s.want("SELECT count(*) FROM a", "1")
+	write(point("dyn", 1), 204, "")
+	s.exec("INSERT OVERWRITE TABLE dyn PARTITION (*) SELECT * FROM dyn")
+	s.exec("ALTER DATABASE replicas SET REPLICA QUOTA 1073741824")
+	write(point("a", -2)+point("b", -2)+point("dyn", 3), 204, "")
 }
 
 // routineQuota: a job waits at the quota, and skips no message.
