@@ -39,13 +39,12 @@ const (
 	problemPartitionLimit = "partition_limit"
 	problemMetadataLimit  = "metadata_limit"
 	problemQuota          = "quota"
-	problemSpread         = "spread"
 )
 
 // ProblemKinds are all values of Problem.Kind.
 var ProblemKinds = []string{
 	problemInvisible, problemLag, problemPublish, problemFlush, problemCompaction, problemReplay, problemWALQuarantined, problemDamaged, problemUnreconciled, problemErased, problemOrphans, problemHistory,
-	problemDiskFull, problemOpenFiles, problemRoutineLoad, problemRetention, problemExpiredEarly, problemPartitionLimit, problemMetadataLimit, problemQuota, problemSpread,
+	problemDiskFull, problemOpenFiles, problemRoutineLoad, problemRetention, problemExpiredEarly, problemPartitionLimit, problemMetadataLimit, problemQuota,
 }
 
 // Problem is something that needs an operator, and that no client may hear of.
@@ -76,9 +75,6 @@ func (s *Server) problems(user *access.User) (list []Problem) {
 	})
 	retention, _ := s.reportRetention(time.Now())
 	list = slices.Concat(list, retention, s.stalledRoutineLoads(user), s.metadataNearLimit())
-	for _, r := range s.Risks() {
-		list = append(list, r.problems...)
-	}
 	if low := s.Cluster.LowOnSpace; low != nil {
 		if err := low(); err != nil {
 			list = append(list, Problem{Kind: problemDiskFull, What: fmt.Sprintf("frontend %s refuses loads and changes: %s", s.Cluster.Host, err), Cure: "free space on that disk"})

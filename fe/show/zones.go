@@ -16,8 +16,8 @@ type Risk struct {
 	Loss      string
 	Tablets   int
 	Frontends bool
-	// problems go away as replicas move. For notices, the operator has to change the cluster or its tables.
-	problems, notices []Problem
+	// notices leave the cluster healthy: replicas may move for days after an upgrade, or be told not to.
+	notices []Problem
 }
 
 const (
@@ -29,18 +29,33 @@ const (
 // Risks has an entry for zones and one for machines. Nodes that name neither are at no risk.
 func (s *Server) Risks() []Risk {
 	var frontends []*meta.Frontend
+	var all layout
+	s.Catalog.View(func(st *meta.State) { frontends, all = st.Frontends(), layoutOf(st) })
 	risks := []Risk{{Loss: lossOfZone}, {Loss: lossOfMachine}}
-	s.Catalog.View(func(st *meta.State) {
-		frontends = st.Frontends()
-		for i := range risks {
-			risks[i].addTablets(st)
-		}
-	})
 	frontends = slices.DeleteFunc(frontends, func(f *meta.Frontend) bool { return !s.Cluster.Members.Votes(f.ID) })
 	for i := range risks {
+		risks[i].addTablets(all)
 		risks[i].addVoters(frontends)
 	}
 	return risks
+}
+
+// layout is what the walk over all tablets needs, so that the walk holds no lock.
+type layout struct {
+	backends []*meta.Backend
+	tables   []*meta.Table
+	dbNames  map[int64]string
+}
+
+func layoutOf(st *meta.State) layout {
+	if !st.HasSites() {
+		return layout{}
+	}
+	l := layout{st.Backends(), st.Tables(0), map[int64]string{}}
+	for _, db := range st.Databases() {
+		l.dbNames[db.ID] = db.Name
+	}
+	return l
 }
 
 // parts names the zone or machine of each node, or has "" for a node that does not say. It is nil if there is nothing
@@ -101,37 +116,40 @@ type exposure struct {
 
 const cureMoves = "wait: their replicas move by themselves, if the other backends are up and have room, and disable_balance and disable_tablet_scheduler are false"
 
-func (r *Risk) addTablets(st *meta.State) {
-	backends := st.Backends()
-	partOf, nodes := map[int64]string{}, []placement.Node{}
-	for i, name := range parts(r.Loss, backends, func(b *meta.Backend) (meta.Site, string) { return b.Site, b.Host }) {
-		partOf[backends[i].ID] = name
-		if !backends[i].Decommissioned {
-			nodes = append(nodes, placement.NodeOf(backends[i]))
+func (r *Risk) addTablets(all layout) {
+	partOf, nodeOf, nodes := map[int64]string{}, map[int64]placement.Node{}, []placement.Node{}
+	for i, name := range parts(r.Loss, all.backends, func(b *meta.Backend) (meta.Site, string) { return b.Site, b.Host }) {
+		b := all.backends[i]
+		partOf[b.ID], nodeOf[b.ID] = name, placement.NodeOf(b)
+		if !b.Decommissioned {
+			nodes = append(nodes, nodeOf[b.ID])
 		}
 	}
 	if len(partOf) == 0 {
 		return
 	}
+	var set []placement.Node
+	var copies []string
 	fatal := func(set []placement.Node, n int) string {
-		copies := make([]string, len(set))
-		for i, node := range set {
-			copies[i] = partOf[node.ID]
+		copies = copies[:0]
+		for _, node := range set {
+			copies = append(copies, partOf[node.ID])
 		}
 		return r.fatal(copies, n)
 	}
 	byCure := map[string]*exposure{}
-	for _, t := range st.Tables(0) {
+	cureBackends := fmt.Sprintf("add backends until they span three %ss, none of which needs half of a tablet's replicas. The replicas then move by themselves", r.Loss)
+	for _, t := range all.tables {
 		n := int(t.Props.ReplicationNum)
 		widest := placement.Widest(nodes, n)
 		for _, p := range t.Partitions {
 			for _, tablet := range p.Tablets {
-				set := holders(st, tablet)
+				set = appendHolders(set[:0], nodeOf, tablet)
 				lost := fatal(set, n)
 				if lost == "" || len(set) < n { // a missing replica is another problem
 					continue
 				}
-				cure := fmt.Sprintf("add backends until they span three %ss, none of which needs half of a tablet's replicas. The replicas then move by themselves", r.Loss)
+				cure := cureBackends
 				switch {
 				case n < fewestToSurvive:
 					cure = "set replication_num to 3 for the tables that have to survive it"
@@ -139,8 +157,7 @@ func (r *Risk) addTablets(st *meta.State) {
 					cure = cureMoves
 				}
 				if byCure[cure] == nil {
-					_, table := namedTable(st, t.ID)
-					byCure[cure] = &exposure{first: table, lost: map[string]bool{}}
+					byCure[cure] = &exposure{first: "table " + all.dbNames[t.DBID] + "." + t.Name, lost: map[string]bool{}}
 				}
 				byCure[cure].tablets++
 				byCure[cure].lost[lost] = true
@@ -155,20 +172,15 @@ func (r *Risk) addTablets(st *meta.State) {
 func (r *Risk) report(e *exposure, cure string) {
 	r.Tablets += e.tablets
 	lost := strings.Join(slices.Sorted(maps.Keys(e.lost)), " or ")
-	p := Problem{Kind: problemSpread, Cure: cure, What: fmt.Sprintf(
-		"%d tablets, first of %s, would not survive the loss of %s %s: their other replicas are no majority", e.tablets, e.first, r.Loss, lost)}
-	if cure == cureMoves {
-		r.problems = append(r.problems, p)
-	} else {
-		r.notices = append(r.notices, p)
-	}
+	r.notices = append(r.notices, Problem{Cure: cure, What: fmt.Sprintf(
+		"%d tablets, first of %s, would not survive the loss of %s %s: their other replicas are no majority", e.tablets, e.first, r.Loss, lost)})
 }
 
-// holders are the backends of the replicas that count for a tablet's majority.
-func holders(st *meta.State, tablet *meta.Tablet) (set []placement.Node) {
+// appendHolders appends the backends of the replicas that count for a tablet's majority.
+func appendHolders(set []placement.Node, nodeOf map[int64]placement.Node, tablet *meta.Tablet) []placement.Node {
 	for _, r := range tablet.Replicas {
-		if b := st.Backend(r.BackendID); b != nil && !r.Cloning {
-			set = append(set, placement.NodeOf(b))
+		if node, ok := nodeOf[r.BackendID]; ok && !r.Cloning {
+			set = append(set, node)
 		}
 	}
 	return set

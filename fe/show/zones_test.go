@@ -14,7 +14,7 @@ func TestRisks(t *testing.T) {
 		// sites has a word for each node: its zone, or zone/machine. "-" is no zone. The first n have the tablet, and vote.
 		sites string
 		n     int
-		// want has a part of each line. ! marks a problem, which fails the health check, and ? a notice.
+		// want has a part of each line.
 		want []string
 	}{
 		{"- - -", 3, nil},
@@ -24,30 +24,30 @@ func TestRisks(t *testing.T) {
 		{"a a b b c", 5, nil},
 		{"-/1 -/1 -/1", 3, nil},
 		{"-/1 -/2 -/3", 1, nil},
-		{"a a b c", 3, []string{"!1 tablets, first of table d.t, would not survive the loss of zone a|move by themselves", "?frontends would not survive the loss of zone a|three zones"}},
-		{"a a b b", 3, []string{"?loss of zone a|span three zones", "?frontends|"}},
-		{"a a a a", 3, []string{"?loss of zone a|span three zones", "?frontends|"}},
-		{"a b c c c c", 5, []string{"?loss of zone c|add backends", "?frontends|"}},
-		{"a b c", 2, []string{"?loss of zone a|replication_num", "?frontends|"}},
-		{"-/1 -/1 -/2", 3, []string{"?loss of machine 1|span three machines", "?frontends would not survive the loss of machine 1|"}},
-		{"a/1 a/1 a/2 a/3", 3, []string{"?loss of zone a|add", "?frontends|", "!loss of machine 1 in zone a|move by themselves", "?frontends|"}},
+		{"a a b c", 3, []string{"1 tablets, first of table d.t, would not survive the loss of zone a|move by themselves", "frontends would not survive the loss of zone a|three zones"}},
+		{"a a b b", 3, []string{"loss of zone a|span three zones", "frontends|"}},
+		{"a a a a", 3, []string{"loss of zone a|span three zones", "frontends|"}},
+		{"a b c c c c", 5, []string{"loss of zone c|add backends", "frontends|"}},
+		{"a b c", 2, []string{"loss of zone a|replication_num", "frontends|"}},
+		{"-/1 -/1 -/2", 3, []string{"loss of machine 1|span three machines", "frontends would not survive the loss of machine 1|"}},
+		{"a/1 a/1 a/2 a/3", 3, []string{"loss of zone a|add", "frontends|", "loss of machine 1 in zone a|move by themselves", "frontends|"}},
 	} {
 		st, voters := riskyCluster(t, tt.sites, tt.n)
 		var got []string
 		for _, r := range []Risk{{Loss: lossOfZone}, {Loss: lossOfMachine}} {
-			r.addTablets(st)
+			r.addTablets(layoutOf(st))
 			r.addVoters(voters)
-			for i, p := range append(r.problems, r.notices...) {
-				got = append(got, map[bool]string{true: "!", false: "?"}[i < len(r.problems)]+p.What+"|"+p.Cure)
+			for _, p := range r.notices {
+				got = append(got, p.What+"|"+p.Cure)
 			}
-			if lines := len(r.problems) + len(r.notices); r.Frontends != (lines == 2) || r.Tablets != lines/2 {
+			if lines := len(r.notices); r.Frontends != (lines == 2) || r.Tablets != lines/2 {
 				t.Errorf("%s: the metrics are of %+v", tt.sites, r)
 			}
 		}
 		ok := len(got) == len(tt.want)
 		for i := 0; ok && i < len(got); i++ {
-			what, cure, _ := strings.Cut(tt.want[i][1:], "|")
-			ok = got[i][0] == tt.want[i][0] && strings.Contains(got[i], what) && strings.Contains(got[i], cure)
+			what, cure, _ := strings.Cut(tt.want[i], "|")
+			ok = strings.Contains(got[i], what) && strings.Contains(got[i], cure)
 		}
 		if !ok {
 			t.Errorf("%d copies on %s: got %q, want %q", tt.n, tt.sites, got, tt.want)

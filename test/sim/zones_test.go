@@ -141,7 +141,8 @@ func (c *cluster) upgradeToZones() {
 	time.Sleep(4 * time.Second)
 	c.shows("SHOW BACKENDS", "Zone", "a")
 	c.shows("SHOW FRONTENDS", "Zone", "a")
-	c.shows(showProblems, "Problem", "would not survive the loss of zone")
+	c.shows(showNotices, "Notice", "would not survive the loss of zone")
+	c.shows(showProblems, "Problem", "") // scripts wait for the cluster's health
 	admin.mustExec(`ADMIN SET FRONTEND CONFIG ("disable_balance" = "false")`)
 	c.awaitSpread()
 	c.shows(showProblems, "Problem", "")

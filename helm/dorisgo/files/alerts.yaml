@@ -74,6 +74,16 @@
   for: 15m
   labels: {severity: warning}
   annotations: {summary: "{{ $value }} tablets lack a whole replica", runbook: "docs/alerts.md#dorisgotabletsincomplete"}
+- alert: DorisgoTabletsAtRisk
+  expr: max by (loss) (dorisgo_fe_tablets_at_risk{CLUSTER}) > 0
+  for: 1h
+  labels: {severity: warning}
+  annotations: {summary: "{{ $value }} tablets would not survive the loss of one {{ $labels.loss }}", runbook: "docs/alerts.md#dorisgotabletsatrisk"}
+- alert: DorisgoFrontendsAtRisk
+  expr: max by (loss) (dorisgo_fe_majority_at_risk{CLUSTER}) > 0
+  for: 1h
+  labels: {severity: warning}
+  annotations: {summary: "The frontends would not survive the loss of one {{ $labels.loss }}", runbook: "docs/alerts.md#dorisgofrontendsatrisk"}
 - alert: DorisgoReplicasDiffer
   expr: increase(dorisgo_fe_consistency_checks_total{CLUSTER,result="different"}[1h]) > 0
   labels: {severity: critical}
