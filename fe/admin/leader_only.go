@@ -23,7 +23,10 @@ func (s *request) onLeader(ctx context.Context, run func(ctx context.Context) er
 			return err
 		}
 	}
-	_, err := s.Cluster.AskLeader(ctx, s.user, sql, ChangeTimeout)
+	reply, err := s.Cluster.AskLeader(ctx, s.user, sql, ChangeTimeout)
+	for _, row := range reply.GetRows() {
+		s.user.Warnings = append(s.user.Warnings, row.Cells...)
+	}
 	return err
 }
 

@@ -115,7 +115,7 @@ func (s *Server) Allowance(user string) (a mysql.Allowance) {
 	return a
 }
 
-// RunForwarded runs, on the leader, a statement of another frontend's client.
+// RunForwarded runs, on the leader, a statement of another frontend's client. Unless that is a SHOW, the reply's cells are its warnings.
 func (s *Server) RunForwarded(ctx context.Context, r *fepb.ShowRequest) (*fepb.ShowReply, error) {
 	user, reply := s.Catalog.NewUser(r.User, r.RemoteHost), &fepb.ShowReply{}
 	user.Vars.DB = r.Db
@@ -132,7 +132,9 @@ func (s *Server) RunForwarded(ctx context.Context, r *fepb.ShowRequest) (*fepb.S
 		if err := authorize(ctx, user, stmt); err != nil {
 			return nil, err
 		}
-		return reply, s.Admin.RunForwarded(ctx, user, stmt)
+		err := s.Admin.RunForwarded(ctx, user, stmt)
+		reply.Rows = []*fepb.Row{{Cells: user.Warnings}}
+		return reply, err
 	}
 	shown, err := s.Show.Run(ctx, user, st, "")
 	if err != nil {

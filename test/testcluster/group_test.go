@@ -118,6 +118,10 @@ func TestFollowerCarriesTheSession(t *testing.T) {
 	if n := c.version(t, "d", "t") - before; n != 1 {
 		t.Errorf("60 INSERTs made %d versions", n)
 	}
+	s.exec("ALTER DATABASE d SET REPLICA QUOTA 1") // the leader runs it
+	if got := s.outcome("SHOW WARNINGS"); !strings.Contains(got, "at its quota already") {
+		t.Errorf("the leader's warning is lost: %s", got)
+	}
 }
 
 // TestIntervalAndSize: rows are visible an interval after they came, or when
