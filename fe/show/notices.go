@@ -18,6 +18,7 @@ import (
 func showNotices(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"DbName", "TableName", "Notice", "Cure"}}
 	_, notices := s.reportRetention(time.Now())
+	notices = append(notices, s.reachedLimits()...)
 	for _, risk := range s.Risks() {
 		notices = append(notices, risk.notices...)
 	}

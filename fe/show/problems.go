@@ -60,21 +60,21 @@ type Problem struct {
 const invisibleAfter = time.Minute
 
 // Problems are those of this moment: nothing is remembered, so what is cured is gone. Only the
-// leader knows what backends have found.
-func (s *Server) Problems() []Problem { return s.problems(nil) }
+// leader knows what backends have found. The limits that users have reached are among them, for the sake of alerts.
+func (s *Server) Problems() []Problem { return append(s.problems(nil), s.reachedLimits()...) }
 
 // problems quotes only messages that the user may see, and none if that is nil.
 func (s *Server) problems(user *access.User) (list []Problem) {
 	beats := s.Cluster.Beats()
 	s.Catalog.View(func(st *meta.State) {
-		list = slices.Concat(damagedTablets(st), invisibleCommits(st, time.Now()), unreconciledTables(st), forgottenRows(st, beats), reachedQuotas(st))
+		list = slices.Concat(damagedTablets(st), invisibleCommits(st, time.Now()), unreconciledTables(st), forgottenRows(st, beats))
 		list = append(list, s.lateHistories(st, time.Now())...)
 		for _, b := range st.Backends() {
 			list = append(list, backendFailures(st, b, beats[b.ID].Findings.GetFailures())...)
 		}
 	})
 	retention, _ := s.reportRetention(time.Now())
-	list = slices.Concat(list, retention, s.stalledRoutineLoads(user), s.metadataNearLimit())
+	list = slices.Concat(list, retention, s.stalledRoutineLoads(user))
 	if low := s.Cluster.LowOnSpace; low != nil {
 		if err := low(); err != nil {
 			list = append(list, Problem{Kind: problemDiskFull, What: fmt.Sprintf("frontend %s refuses loads and changes: %s", s.Cluster.Host, err), Cure: "free space on that disk"})
@@ -126,28 +126,6 @@ func invisibleCommits(st *meta.State, now time.Time) (list []Problem) {
 		})
 	}
 	return list
-}
-
-// metadataNearLimit has a problem once the metadata takes four fifths of its limit.
-func (s *Server) metadataNearLimit() []Problem {
-	if s.Cluster.Metadata == nil {
-		return nil
-	}
-	u := s.Cluster.Metadata()
-	if u.Limit == 0 || u.Used < u.Limit/5*4 {
-		return nil
-	}
-	largest := "a database in the recycle bin"
-	s.Catalog.View(func(st *meta.State) {
-		if db := st.Database(u.LargestDB); db != nil {
-			largest = "database " + db.Name
-		}
-	})
-	return []Problem{{
-		Kind: problemMetadataLimit,
-		What: fmt.Sprintf("tablets and other metadata take about %d MB on each node, and new ones are refused above %d MB (metadata_memory_limit); %s takes the most", u.Used>>20, u.Limit>>20, largest),
-		Cure: "drop tables or partitions with FORCE, empty the recycle bin, or give the nodes more memory",
-	}}
 }
 
 // historyAfter is how long an expired partition may wait for its copy before that is a problem.

@@ -23,6 +23,34 @@ func (s *request) quotaRows(name string) [][]string {
 	}
 }
 
+// reachedLimits are shown as notices, so that no user can make the cluster count as unhealthy.
+func (s *Server) reachedLimits() (list []Problem) {
+	s.Catalog.View(func(st *meta.State) { list = reachedQuotas(st) })
+	return append(list, s.metadataNearLimit()...)
+}
+
+// metadataNearLimit has a problem once the metadata takes four fifths of its limit.
+func (s *Server) metadataNearLimit() []Problem {
+	if s.Cluster.Metadata == nil {
+		return nil
+	}
+	u := s.Cluster.Metadata()
+	if u.Limit == 0 || u.Used < u.Limit/5*4 {
+		return nil
+	}
+	largest := "a database in the recycle bin"
+	s.Catalog.View(func(st *meta.State) {
+		if db := st.Database(u.LargestDB); db != nil {
+			largest = "database " + db.Name
+		}
+	})
+	return []Problem{{
+		Kind: problemMetadataLimit,
+		What: fmt.Sprintf("tablets and other metadata take about %d MB on each node, and new ones are refused above %d MB (metadata_memory_limit); %s takes the most", u.Used>>20, u.Limit>>20, largest),
+		Cure: "drop tables or partitions with FORCE, empty the recycle bin, or give the nodes more memory",
+	}}
+}
+
 // reachedQuotas has a problem for each database that takes no more rows or partitions.
 func reachedQuotas(st *meta.State) (list []Problem) {
 	for _, db := range st.Databases() {

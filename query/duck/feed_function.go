@@ -107,7 +107,7 @@ func dorisgo_feed_init(info unsafe.Pointer) {
 	if s.fedInParallel() {
 		threads := s.units()
 		if s.Feed.Background {
-			threads = min(threads, runtime.GOMAXPROCS(0)/scanShare)
+			threads = min(threads, runtime.GOMAXPROCS(0)/backgroundShare)
 		}
 		mapping.InitSetMaxThreads(start, mapping.IdxT(max(threads, 1)))
 	}

@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// One background scan gets 1/scanShare of the processors as threads, and all of them together 1/backgroundShare of the time.
-	scanShare, backgroundShare = 8, 2
+	// Background scans get 1/backgroundShare of the processors: one of them as threads, and all together as time.
+	backgroundShare = 2
 	// The engine cannot be interrupted within a chunk, so the chunks of a background scan take about chunkTime.
 	chunkTime, firstChunkRows = 20 * time.Millisecond, 16
 	// A scan first pauses after burstTime, so that short work is not delayed. No pause is longer.
