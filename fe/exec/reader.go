@@ -144,7 +144,7 @@ func (s *share) resize(n int) error {
 	return nil
 }
 
-func (s *share) release() { s.budget.Give(s.taken) }
+func (s *share) release() { _ = s.resize(0) } // giving back never fails
 
 // rowBuffer keeps a result in memory, or fails with change.ErrTooLarge.
 type rowBuffer struct {

@@ -52,7 +52,7 @@ func (s *Server) Connect(_ context.Context, info *mysql.ConnInfo) (mysql.Session
 	rd := &reader{caller: cl, translator: tl, txns: tx, written: ld.written, budget: info.Budget}
 	ev := &evaluator{caller: cl, translator: tl, reader: rd, locks: &se.locks, untilGone: se.out.UntilGone}
 	points := &pointReader{caller: cl, translator: tl, reader: rd, txns: tx}
-	se.translator, se.evaluator, se.txns, se.views = tl, ev, tx, &viewEditor{caller: cl, translator: tl}
+	se.translator, se.evaluator, se.txns, se.views = tl, ev, tx, &viewEditor{caller: cl, translator: tl, memory: share{budget: info.Budget}}
 	se.selects = &selector{caller: cl, translator: tl, reader: rd, evaluator: ev, txns: tx, points: points}
 	se.updates = &updater{caller: cl, translator: tl, reader: rd, loader: ld, txns: tx, countsMatched: info.FoundRows()}
 	se.inserts = &inserter{caller: cl, translator: tl, reader: rd, loader: ld, txns: tx, steps: se.updates, compute: ev.compute, addr: info.RemoteAddr}
@@ -105,7 +105,9 @@ func (s *Session) Reset(context.Context) error {
 	s.locks.ReleaseAll()
 	s.translator.foundRows, s.translator.rowCount, s.views.waiting = 0, 0, nil
 	s.vars.Reset(s.srv.Catalog.Globals())
-	return s.variables.resize(0)
+	s.variables.release()
+	s.views.memory.release()
+	return nil
 }
 
 // Status implements mysql.Session.
@@ -132,7 +134,8 @@ func (s *Session) WaitTimeout() time.Duration { return s.vars.WaitTimeout() }
 func (s *Session) Close() {
 	s.txns.end()
 	s.locks.ReleaseAll()
-	_ = s.variables.resize(0) // giving back never fails
+	s.variables.release()
+	s.views.memory.release()
 	s.inserts.deadline.drop()
 	s.selects.points.deadline.drop()
 }

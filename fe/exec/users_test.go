@@ -3,6 +3,7 @@ package exec
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"dorisgo/client"
 	"dorisgo/fe/mysql"
 	"dorisgo/meta"
+	"dorisgo/sql/ddl"
 )
 
 func TestAPasswordIsNotOpenedByWhatIsNoHash(t *testing.T) {
@@ -352,11 +354,19 @@ func TestVariablesCountAsStatementMemory(t *testing.T) {
 		{"SET autocommit = 1", false},
 		{"SET lc_messages = DEFAULT", false},
 		{"SET @b = '*'", false},
+		{"SET @b = 1, @a = 1", false},
 	} {
 		err := s.Run([]byte(strings.Replace(step.sql, "*", long, 1)), onlyOK{})
 		if (err != nil) != step.refused || err != nil && !strings.Contains(err.Error(), "mysql_statement_mem_limit") {
 			t.Errorf("%s: %.200v", step.sql, err)
 		}
+	}
+	views := s.Session().(*Session).views
+	for range 3 {
+		views.leaveOut(&ddl.PutView{Mode: meta.CreateView, Query: long}, io.EOF)
+	}
+	if len(views.waiting) != 2 {
+		t.Errorf("%d views of a dump wait, where two have room", len(views.waiting))
 	}
 	s.Close()
 	if n := srv.StatementBytes(); n != 0 {

@@ -21,6 +21,8 @@ type viewEditor struct {
 	translator *translator
 	// waiting are the views of a dump that could not be created yet.
 	waiting []waitingView
+	// memory has room for the texts in waiting.
+	memory share
 }
 
 // put runs CREATE VIEW and ALTER VIEW.
@@ -165,7 +167,10 @@ func (ve *viewEditor) leaveOut(st *ddl.PutView, why error) {
 	for _, w := range ve.waiting {
 		size += len(w.Query)
 	}
-	if st.Mode == meta.CreateView && len(ve.waiting) < maxWaitingViews && size <= maxWaitingViewBytes {
+	if st.Mode != meta.CreateView || len(ve.waiting) >= maxWaitingViews || size > maxWaitingViewBytes {
+		return
+	}
+	if err := ve.memory.resize(size); err == nil {
 		ve.waiting = append(ve.waiting, waitingView{st, ve.vars.DB})
 	}
 }
