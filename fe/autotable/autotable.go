@@ -128,7 +128,7 @@ func planFor(st *meta.State, r *fepb.EnsureTableRequest, l Limits) (p plan) {
 	case len(r.Columns) > l.MaxColumns:
 		return tooWide(r.Table, 0, len(r.Columns), l)
 	}
-	p.statements = append(p.statements, createTable(r, db, r.Series && st.FeatureLevel() >= meta.SeriesLevel, st.FeatureLevel() >= meta.InstantLevel))
+	p.statements = append(p.statements, createTable(r, db, st.FeatureLevel()))
 	return p
 }
 

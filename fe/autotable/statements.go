@@ -8,12 +8,16 @@ import (
 	"dorisgo/meta"
 	"dorisgo/meta/prop"
 	"dorisgo/rpc/fepb"
+	"dorisgo/sql/inverted"
 	"dorisgo/sql/token"
 )
 
 // wordIndex also finds the words within java.lang.NullPointerException and level:error.
 const wordIndex = `, INDEX words (%s) USING INVERTED PROPERTIES ('parser' = 'unicode', 'stopwords' = 'none', ` +
-	`'char_filter_type' = 'char_replace', 'char_filter_pattern' = '.:')`
+	`'char_filter_type' = 'char_replace', 'char_filter_pattern' = '.:'%s)`
+
+// ignoreEscapes finds the words of colored lines, whose text is stored as it was sent.
+const ignoreEscapes = `, 'ansi_escapes' = 'ignore'`
 
 // idIndex has the parser of a column without an index, so it changes no answer of MATCH.
 const idIndex = `, INDEX ids (%s) USING INVERTED PROPERTIES ('parser' = 'english')`
@@ -47,11 +51,11 @@ func createDatabase(r *fepb.EnsureTableRequest) string {
 }
 
 // createTable makes a UNIQUE KEY table if the request names no column to partition by. db is nil if it is new.
-func createTable(r *fepb.EnsureTableRequest, db *meta.Database, series, instants bool) string {
+func createTable(r *fepb.EnsureTableRequest, db *meta.Database, level uint32) string {
 	var columns, key []string
 	for i, c := range r.Columns {
 		typ := c.Type
-		if instants && strings.HasPrefix(typ, "DATETIME") {
+		if level >= meta.InstantLevel && strings.HasPrefix(typ, "DATETIME") {
 			typ += " WITH LOCAL TIME ZONE"
 		}
 		columns = append(columns, quoted(c.Name)+" "+typ+comment(c.Name, c.Sent))
@@ -61,13 +65,17 @@ func createTable(r *fepb.EnsureTableRequest, db *meta.Database, series, instants
 	}
 	definition := strings.Join(columns, ", ")
 	if r.Searched != "" {
-		definition += fmt.Sprintf(wordIndex, quoted(r.Searched))
+		escapes := ""
+		if level >= inverted.EscapesLevel {
+			escapes = ignoreEscapes
+		}
+		definition += fmt.Sprintf(wordIndex, quoted(r.Searched), escapes)
 	}
 	if r.Indexed != "" {
 		definition += fmt.Sprintf(idIndex, quoted(r.Indexed))
 	}
 	properties := ""
-	if series {
+	if r.Series && level >= meta.SeriesLevel {
 		properties = ", " + seriesKey(append(tagsOf(r.Columns), r.Time))
 	}
 	model, by := byDay, quoted(r.Time)

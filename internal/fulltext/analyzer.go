@@ -33,6 +33,8 @@ type Analyzer struct {
 	KeepCase bool
 	// KeepStopWords is stopwords = none. Only Unicode has any.
 	KeepStopWords bool
+	// IgnoreEscapes is ansi_escapes = ignore: color codes are taken out before the text is split.
+	IgnoreEscapes bool
 	// Each byte of Replaced becomes Replacement before the text is split.
 	Replaced    string
 	Replacement byte
@@ -55,6 +57,7 @@ func NewAnalyzer(props map[string]string) (Analyzer, error) {
 		return a, fmt.Errorf("parser %q is not supported: use none, english or unicode", name)
 	}
 	a.KeepCase = strings.EqualFold(props["lower_case"], "false")
+	a.IgnoreEscapes = strings.EqualFold(props["ansi_escapes"], "ignore")
 	switch kind := props["char_filter_type"]; kind {
 	case "":
 	case "char_replace":
@@ -78,10 +81,12 @@ func Doubt(props map[string]string) string {
 	for _, key := range slices.Sorted(maps.Keys(props)) {
 		switch value := strings.ToLower(props[key]); {
 		case slices.Contains(inert, key), key == "parser", key == "analyzer", key == "normalizer", key == "built_in_analyzer":
-		case !slices.Contains([]string{"lower_case", "stopwords", "char_filter_type", "char_filter_pattern", "char_filter_replacement"}, key):
+		case !slices.Contains([]string{"lower_case", "stopwords", "ansi_escapes", "char_filter_type", "char_filter_pattern", "char_filter_replacement"}, key):
 			return fmt.Sprintf("property %q is not known, and has no effect: the parser is %s", key, a.Parser)
 		case key == "lower_case" && value != "true" && value != "false", key == "stopwords" && value != "none" && value != "":
 			return fmt.Sprintf(`property %q = %q has no effect: only "lower_case" = "false" and "stopwords" = "none" have one`, key, props[key])
+		case key == "ansi_escapes" && value != "ignore":
+			return fmt.Sprintf(`property %q = %q has no effect: only "ignore" has one`, key, props[key])
 		case a.Parser == None && key != "stopwords" && value != "false":
 			return fmt.Sprintf("property %q has no effect with the parser none, which takes the whole text as it is", key)
 		case strings.HasPrefix(key, "char_filter") && a.Replaced == "":
@@ -110,6 +115,9 @@ func (a Analyzer) String() string {
 	}
 	if a.KeepStopWords {
 		v.Set("stopwords", "none")
+	}
+	if a.IgnoreEscapes {
+		v.Set("ansi_escapes", "ignore")
 	}
 	if a.Replacement != 0 || a.Replaced != "" {
 		v.Set("char_filter_type", "char_replace")

@@ -29,6 +29,10 @@ func TestWords(t *testing.T) {
 		{"parser=English", "the café_au-LAIT 10.0.0.1", "the|caf|au|lait|10|0|0|1"},
 		{"parser=english&lower_case=false", "The End", "The|End"},
 		{"parser=unicode", "The CAFÉ_au-lait isn't ___ 1,000.5 a.1 Привет", "café_au|lait|isn't|1,000.5|1|привет"},
+		{"parser=unicode", "\x1b[32mINFO\x1b[0m up", "32minfo|0m|up"},
+		{"parser=unicode&ansi_escapes=ignore", "\x1b[1;32mINFO\x1b(B\x1b[m Ü\x1b[38:5:9m\x1b[Kber", "info|über"},
+		{"parser=english&ansi_escapes=ignore", "a\x1bb \x1b\x1b[m[1mc \x1b[3 d\x1b[31", "a|b|1mc|3|d|31"},
+		{"parser=none&ansi_escapes=ignore", "\x1b[mA", "\x1b[mA"},
 		{"parser=unicode&stopwords=none", "To be, or not", "to|be|or|not"},
 		{"parser=unicode&lower_case=false", "The the É", "The|É"},
 		{"parser=unicode", "a an and are as at be but by for if in into is it no not of on or such that the their then there these they this to was will with", ""},
@@ -276,6 +280,7 @@ func TestDoubt(t *testing.T) {
 		"":                       {"parser": "unicode", "support_phrase": "true", "lower_case": "TRUE", "stopwords": "none"},
 		`"praser" is not known`:  {"praser": "english"},
 		`"no" has no effect`:     {"parser": "english", "lower_case": "no"},
+		`only "ignore" has one`:  {"parser": "english", "ansi_escapes": "true"},
 		"with the parser none":   {"lower_case": "true"},
 		"no effect without both": {"parser": "english", "char_filter_pattern": "."},
 	} {
@@ -325,7 +330,7 @@ func TestRandomPatternsInTexts(t *testing.T) {
 		return s
 	}
 	analyzers := []Analyzer{
-		english, unicodes, {Parser: Unicode, KeepCase: true}, {Parser: English, KeepCase: true},
+		english, unicodes, {Parser: Unicode, KeepCase: true}, {Parser: English, KeepCase: true}, {Parser: Unicode, IgnoreEscapes: true},
 		{Parser: Unicode, Replaced: ".B", Replacement: ' '}, {Parser: Unicode, Replaced: "-", Replacement: 'B'}, {Parser: English, Replaced: " ", Replacement: 'a'},
 	}
 	for i := range 3000 {
@@ -341,7 +346,7 @@ func TestRandomPatternsInTexts(t *testing.T) {
 			continue
 		}
 		for range 20 {
-			line := text(9, "a", "a", "b", "B", "1", "Я", "中", "İ", "\u212a", "א", " ", " ", " ", ".", ",", "_", "-", `"`, "\n", "\xff", "\u0301", "\uff9e", "\u200dℹ")
+			line := text(9, "a", "a", "b", "B", "1", "Я", "中", "İ", "\u212a", "א", " ", " ", " ", ".", ",", "_", "-", `"`, "\n", "\xff", "\u0301", "\uff9e", "\u200dℹ", "\x1b[1m", "\x1b[", "\x1b")
 			if want := slices.ContainsFunc(a.Words(line), want.MatchString); q.Matches([]byte(line)) != want {
 				t.Fatalf("%s: %q in %q: want %t", a, pattern, line, want)
 			}

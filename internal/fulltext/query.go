@@ -187,6 +187,7 @@ func (q *Query) MatchesTogether(texts iter.Seq[[]byte]) bool {
 // hasPattern reports whether the pattern is found in a word. Splitting costs several times as much
 // as the scout's search, so only what lies between the blanks around its finds is split.
 func (q *Query) hasPattern(text []byte) bool {
+	text = q.splitter.visible(text)
 	from := 0 // no word that ends before it has all literals
 	// Outside ASCII, only the literals within it can rule a text out cheaply.
 	if q.literals != nil && (len(q.asciiLiterals) > 0 || len(text) == 0 || text[0] < utf8.RuneSelf) {

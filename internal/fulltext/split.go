@@ -26,6 +26,8 @@ type Splitter struct {
 	ascii bool
 	// edges are the start and the end of each word in text.
 	edges []int32
+	// shown is the buffer of visible.
+	shown []byte
 }
 
 // slack lets eight bytes be read at any place in a text, and just behind it.
@@ -100,6 +102,7 @@ func (s *Splitter) lower() {
 
 // normalizeASCII is the part of normalize that is fast. It reports whether that is all.
 func (s *Splitter) normalizeASCII(text []byte) bool {
+	text = s.visible(text)
 	s.set(text)
 	if s.Parser == None {
 		return true

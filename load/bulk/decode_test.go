@@ -38,6 +38,8 @@ var examples = []struct{ body, want string }{
 	{index + `{"message":"a\n\"b\"","x":1}`, "logs" + arrived + " message=a\n\"b\" doc={\"x\":1}"},
 	{index + `{"msg":"c", "log" : "b" , "message":{}}`, "logs" + arrived + ` message=b doc={"msg":"c" , "message":{}}`},
 	{index + `{"log":{"offset":1},"message":""}`, "logs" + arrived + ` message= doc={"log":{"offset":1}}`},
+	{index + `{"Log":"l","MESSAGE":"m"}`, "logs" + arrived + ` message=m doc={"Log":"l","MESSAGE":"m"}`},
+	{index + `{"Message":"a","msg":"m","LOG":"b"}`, "logs" + arrived + ` message=m doc={"Message":"a","LOG":"b"}`},
 	{index + `{ "msg":"m" }`, "logs" + arrived + " message=m doc={}"},
 
 	{index + `{"@timestamp":"2025-01-02T03:04:05.678+01:00"}`, `logs time=2025-01-02 02:04:05.678000Z doc={"@timestamp":"2025-01-02T03:04:05.678+01:00"}`},

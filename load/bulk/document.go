@@ -3,7 +3,7 @@ package bulk
 import (
 	"bytes"
 	"fmt"
-	"slices"
+	"math"
 	"unicode/utf8"
 
 	"dorisgo/value"
@@ -12,6 +12,23 @@ import (
 
 // messageKeys are where shippers put the text of a log line. The first that has a string counts.
 var messageKeys = []string{"message", "log", "msg"}
+
+// messageRank is lower for a better name. Names in another case, such as journald's MESSAGE, follow all
+// of messageKeys, and any other name has noMessage.
+func messageRank(name []byte) int {
+	for i, key := range messageKeys {
+		switch {
+		case len(name) != len(key):
+		case string(name) == key:
+			return i
+		case bytes.EqualFold(name, []byte(key)):
+			return len(messageKeys) + i
+		}
+	}
+	return noMessage
+}
+
+const noMessage = math.MaxInt
 
 // member is a part of a JSON object. key and value are tokens, and name is key without quotes and escapes.
 type member struct{ name, key, value []byte }
@@ -60,6 +77,8 @@ func sameToken(a, b []byte) bool { return len(a) > 0 && len(b) > 0 && &a[0] == &
 type document struct {
 	text    []byte
 	message member
+	// messageStays is for a name in another case. Programs read such a field from doc, where releases up to 0.5.0 left it.
+	messageStays bool
 	// stamp has no value if micros is the time of arrival. doubtful is a field named time that was not taken.
 	stamp    member
 	doubtful []byte
@@ -70,7 +89,7 @@ type document struct {
 // parse reads a text in one pass, and reports whether it is a JSON object. It shows the members to c, unless that is nil.
 func (d *document) parse(text []byte, now int64, c *Columns) bool {
 	*d = document{text: text, micros: now}
-	rank, best, explicit := len(messageKeys), likely, false
+	rank, best, explicit := noMessage, likely, false
 	ok := eachMember(text, func(m member) {
 		switch string(m.name) {
 		case "@timestamp":
@@ -87,8 +106,8 @@ func (d *document) parse(text []byte, now int64, c *Columns) bool {
 				d.doubtful = m.value
 			}
 		default:
-			if i := slices.Index(messageKeys[:rank], string(m.name)); i >= 0 && m.value[0] == '"' {
-				rank, d.message = i, m
+			if i := messageRank(m.name); i < rank && m.value[0] == '"' {
+				rank, d.message, d.messageStays = i, m, i >= len(messageKeys)
 			}
 		}
 		if c != nil {
@@ -102,8 +121,11 @@ func (d *document) parse(text []byte, now int64, c *Columns) bool {
 	return ok
 }
 
-// appendRest appends the document without its message and that member's comma.
+// appendRest appends the document without its message and that member's comma, unless the message stays.
 func (d *document) appendRest(dst []byte) []byte {
+	if d.messageStays {
+		return append(dst, d.text...)
+	}
 	m := &d.message
 	before, after := d.text[:cap(d.text)-cap(m.key)], d.text[cap(d.text)-cap(m.value)+len(m.value):]
 	before, cut := bytes.CutSuffix(bytes.TrimSpace(before), []byte(","))
