@@ -187,7 +187,7 @@ clients: build
 .PHONY: browser
 ## browser: the web page in a headless Chromium; pictures go to test/browser/screenshots.
 browser: build
-	cd test/browser && $(GO_TEST) -count=1 .
+	cd test/browser && $(GO_TEST) -exec ./isolated -count=1 .
 
 .PHONY: lakehouse iceberg-spec bench-lakehouse
 ## lakehouse: Apache's clients of Iceberg and Flight SQL against real processes.

@@ -81,6 +81,8 @@ func TestFilesWithFlaws(t *testing.T) {
 	b.see("3 columns")
 	b.keys("#into-table", "stock")
 	b.see(`exists: rows are added.* city VARCHAR\(20\) id INT amount DECIMAL\(9,2\)`)
+	b.keys("#into-db", "sho")
+	b.see("Create table and load")
 	b.keys("#into-db", "shop\r")
 	b.see("Nothing was loaded.*two.* Show bad rows")
 	b.shoot("import-failed")

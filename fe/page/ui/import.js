@@ -26,6 +26,9 @@ let file;
 let offered = false, exists = false, loading = false, typing = 0;
 /** What the preview on the page depends on: the file is sent again only when that changes. */
 let previewed = '';
+/** The names that exists tells about. */
+let described = '';
+const typedNames = () => JSON.stringify([db.value, table.value]);
 let request = new AbortController();
 /** @type {import('./sidebar.js').Relation[]} */
 let relations = [];
@@ -121,12 +124,13 @@ function begin() {
 /** refresh finds out whether the table exists, and how the file would go into it. */
 export async function refresh() {
   if (!file || loading || form.hidden || !offered) return;
-  const signal = begin(), first = !found.hasChildNodes();
+  const signal = begin(), first = !found.hasChildNodes(), names = typedNames();
   try {
     const target = await describe({db: db.value.trim(), table: table.value.trim(), file: file.name}, signal);
     table.placeholder = target.table;
     if (first) table.value ||= target.table;
     exists = !!target.columns;
+    described = names;
     submit.textContent = exists ? 'Load into this table' : 'Create table and load';
     part('standing', HTMLElement).replaceChildren(exists ? tag('second', 'exists: rows are added') : tag('accent', 'new'));
     const key = JSON.stringify([String(options()), target.columns]);
@@ -174,6 +178,8 @@ async function load(again) {
   setLoading(true);
   answer.replaceChildren();
   try {
+    // Enter may come before the refresh that follows typing.
+    if (described !== typedNames()) exists = !!(await describe({db: names.db, table: table.value.trim(), file: file.name}, signal)).columns;
     const r = await send('import', file, [...exists ? [] : [['create', '']], ...again ? [['again', '']] : []]);
     exists = true;
     answer.replaceChildren(receipt(r, names, {
