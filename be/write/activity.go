@@ -15,6 +15,8 @@ const tableSeconds = 30
 func (s *Service) Count(db, table string, start time.Time, rows int64, stored bool) {
 	if t := s.w.Tables.Find(db, table); t != nil {
 		s.pulse.Add(t.ID, start, rows, stored)
+	} else if !stored {
+		s.pulse.Add(pulse.NoTable, start, 0, false)
 	}
 }
 

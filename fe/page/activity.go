@@ -10,6 +10,7 @@ import (
 
 	"dorisgo/internal/pulse"
 	"dorisgo/meta"
+	"dorisgo/meta/priv"
 	"dorisgo/rpc/bepb"
 )
 
@@ -58,6 +59,10 @@ func pollActivity(ctx context.Context, v viewer) (any, error) {
 	defer cancel()
 	tables := v.tables()
 	ids := slices.Sorted(maps.Keys(tables))
+	asked := ids
+	if v.user.Rights().Allow(priv.Load, meta.Scope{}) { // such a user finds all failed loads under Errors
+		asked = append(slices.Clip(ids), pulse.NoTable)
+	}
 	var backends []*meta.Backend
 	v.Catalog.View(func(st *meta.State) { backends = st.Backends() })
 	replies := make([]*bepb.StatusReply, len(backends))
@@ -65,7 +70,7 @@ func pollActivity(ctx context.Context, v viewer) (any, error) {
 	for i, b := range backends {
 		if b.Alive {
 			// The error names addresses, which are not for every user.
-			wg.Go(func() { replies[i], _ = v.Backends.Status(ctx, b, ids...) })
+			wg.Go(func() { replies[i], _ = v.Backends.Status(ctx, b, asked...) })
 		}
 	}
 	wg.Wait()

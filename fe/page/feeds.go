@@ -26,6 +26,7 @@ var feeds = map[string]feed{
 	"tables":       {5 * time.Second, pollTables},
 	"relations":    {5 * time.Second, pollRelations},
 	"databases":    {5 * time.Second, pollDatabases},
+	"zone":         {5 * time.Second, pollZone},
 }
 
 // list is the beginning of a list of Total items.
@@ -45,6 +46,12 @@ const mostNames = 5000
 func pollDatabases(ctx context.Context, v viewer) (any, error) {
 	all, err := admin.Databases(ctx, v)
 	return first(mostNames, all), err
+}
+
+// pollZone names the global time zone, in which the page shows all times.
+func pollZone(_ context.Context, v viewer) (any, error) {
+	name, err := v.Catalog.Globals().Get("time_zone")
+	return name.Str, err
 }
 
 // pollRelations lists tables and views.

@@ -11,6 +11,9 @@ import (
 // Window is how many whole seconds are remembered.
 const Window = 120
 
+// NoTable stands for the id of a table that does not exist.
+const NoTable = 0
+
 // Latencies counts durations. Bucket i begins at shortest·2^(i/perDoubling); the first
 // and the last one also take what is beyond them. Nodes exchange the buckets.
 type Latencies [64]uint32

@@ -40,4 +40,8 @@ func TestGaps(t *testing.T) {
 		b.until(`['.curve', '.lone'].map(kind => [...results.querySelectorAll(kind)].flatMap(e => e.getAttribute('d').match(/M/g) ?? []).length).join() === '%d,%d'`, tt.stretches, tt.dots)
 	}
 	b.shoot("gaps")
+
+	b.query(`SELECT minutes_add('2025-01-01', number DIV 12) AS time, concat('pod-', lpad(number % 12, 2, '0')) AS pod, if(number % 12 = 9, 100, 20 - number % 12) AS cpu
+		FROM numbers('number' = '120')`)
+	b.see("pod-00 20 pod-01 19 pod-02 18 pod-03 17 pod-04 16 pod-09 100 .* 6 smaller lines not drawn")
 }

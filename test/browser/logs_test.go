@@ -44,7 +44,7 @@ func TestLogsView(t *testing.T) {
 	b.pick("log-range", "all")
 	b.see("601 lines")
 	b.press("[data-do=zoom]")
-	b.see("From To .* Add filter 1 line .* the first start")
+	b.see("From To .* Add filter .* 1 line .* the first start")
 	b.shoot("logs-zoomed")
 
 	b.keys("#log-follow", " ")
@@ -103,6 +103,8 @@ func searchWords(b *browser) {
 func sortTables(b *browser) {
 	b.view("tables")
 	b.see("All tables.* shop.app 602 .* archive.plain")
+	b.keys("#view [data-sql*=plain]", "")
 	b.pick("order", "name")
 	b.see("All tables.* archive.plain .* shop.app")
+	b.until("document.activeElement.textContent === 'archive.plain'")
 }

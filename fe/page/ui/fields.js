@@ -14,6 +14,15 @@ import {sqlText} from './format.js';
 
 // A document with more members is shown whole.
 const mostMembers = 500;
+// Deeper levels of JSON stay on one line, so that a text grows by a bounded factor.
+const mostIndents = 12;
+
+/** The pattern, for JavaScript and SQL, of the codes that an index with ansi_escapes ignores. */
+export const escapeCodes = String.raw`\x1b(?:\[[0-?]*[@-~]|\(B)`;
+const codes = new RegExp(escapeCodes, 'g');
+
+/** @param {string} text */
+export const uncolored = text => text.replace(codes, '');
 
 /** @param {string} type */
 export const isDocument = type => /^(variant|json|map|struct|array)/i.test(type);
@@ -57,10 +66,13 @@ function members(column, json) {
 const isNamed = (field, names) => !!field.value && !field.json && names.test(field.path.join('.') || field.column);
 
 /**
- * valueNamed prefers a column to a member of a document.
- * @type {(fields: Field[], names: RegExp) => string | null | undefined}
+ * fieldNamed prefers a column to a member of a document.
+ * @type {(fields: Field[], names: RegExp) => Field | undefined}
  */
-export const valueNamed = (fields, names) => fields.filter(f => isNamed(f, names)).sort((a, b) => a.path.length - b.path.length)[0]?.value;
+export const fieldNamed = (fields, names) => fields.filter(f => isNamed(f, names)).sort((a, b) => a.path.length - b.path.length)[0];
+
+/** @type {(fields: Field[], names: RegExp) => string | null | undefined} */
+export const valueNamed = (fields, names) => fieldNamed(fields, names)?.value;
 
 export const traceNames = /^trace[._]?id$/i;
 
@@ -75,7 +87,7 @@ export const traceLink = (id, text, db) => h('a', {href: `#trace?${new URLSearch
  */
 export const fieldList = (fields, db, buttons) => scroll('Values', h('dl.values', fields.map((field, i) => {
   const {column, path, value, json} = field;
-  const shown = value == null ? h('i.muted', 'NULL') : /^(\{"|\[[{"]).*[}\]]$/.test(value) ? indented(value) : isNamed(field, traceNames) ? traceLink(value, value, db) : value;
+  const shown = value == null ? h('i.muted', 'NULL') : /^(\{"|\[[{"]).*[}\]]$/.test(value) ? indented(value) : isNamed(field, traceNames) ? traceLink(value, value, db) : uncolored(value);
   return [
     path.length > 0 && column !== fields[i - 1]?.column && h('div', h('dt', column), h('dd')),
     h('div', h(path.length ? 'dt.member' : 'dt', path.length ? path.join('.') : column), h('dd', h('pre', shown), value != null && !json && buttons?.(field))),
@@ -88,8 +100,8 @@ export const fieldList = (fields, db, buttons) => scroll('Values', h('dl.values'
  */
 function indented(json) {
   let depth = 0;
-  const line = () => `\n${'  '.repeat(Math.max(depth, 0))}`;
-  return json.replace(/"(?:[^"\\]|\\.)*"|\{\}|\[\]|[{}[\]]|[,:] ?/g, token => {
+  const line = () => depth > mostIndents ? '' : `\n${'  '.repeat(Math.max(depth, 0))}`;
+  return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"?|\{\}|\[\]|[{}[\]]|[,:] ?/g, token => {
     if (token === '{' || token === '[') depth++;
     else if (token === '}' || token === ']') depth--;
     return {'{': `{${line()}`, '[': `[${line()}`, '}': `${line()}}`, ']': `${line()}]`, ',': `,${line()}`, ':': ': '}[token.trimEnd()] ?? token;

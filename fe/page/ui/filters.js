@@ -12,6 +12,7 @@ import {isNumeric, part} from './parts.js';
  */
 
 const mostOffers = 500;
+const signs = ['=', '≠', '>', '<'];
 const subscripts = /^(\['([^'\\]|''|\\\\)*'\])*$/, number = /^-?\d+(\.\d+)?(e[-+]?\d+)?$/i;
 
 /** @type {Map<string, Filter>} by their labels */
@@ -35,34 +36,58 @@ export function drop(labels = [...chosen.keys()]) {
   draw();
 }
 
-/** @param {Field} field */
-export const buttons = field => [['=', 'Show only'], ['≠', 'Hide']].map(([sign, verb]) => {
-  const title = `${verb} lines with this ${nameOf(field)}`;
-  return h('button.small', {'data-do': 'addFilter', 'data-field': nameOf(field), 'data-sign': sign, 'data-value': field.value, title, 'aria-label': title}, sign);
+export const all = () => [...chosen.values()];
+
+/** @type {(field: string, value: string | null) => HTMLElement[]} */
+export const buttonsFor = (field, value) => [['=', 'Show only'], ['≠', 'Hide']].map(([sign, verb]) => {
+  const title = `${verb} lines with this ${field}`;
+  return h('button.small', {'data-do': 'addFilter', 'data-field': field, 'data-sign': sign, 'data-value': value, title, 'aria-label': title}, sign);
 });
+
+/** @param {Field} field */
+export const buttons = field => buttonsFor(nameOf(field), field.value);
 
 /** @type {(list: string, texts: string[]) => void} */
 export const suggest = (list, texts) => patch(part(list, HTMLElement), [...new Set(texts)].slice(0, mostOffers).sort().map(value => h('option', {value})));
 
 /** @param {Column[]} columns */
-export const conditions = columns => [...chosen.values()].map(filter => condition(columns, filter));
+export const conditions = columns => all().map(filter => condition(columns, filter));
 
 /**
- * condition is a filter in SQL. It throws if the filter does not suit the table.
- * @type {(columns: Column[], filter: Filter) => string}
+ * resolve finds the column of a field, and spells the field in SQL. It throws if the table has no such field.
+ * @type {(columns: Column[], field: string) => {column: Column, sql: string}}
  */
-export function condition(columns, {field, sign, value}) {
+function resolve(columns, field) {
   const named = columns.filter(c => field.toLowerCase().startsWith(c.name.toLowerCase()));
   const column = named.find(c => c.name.length === field.length) ?? named.find(c => isDocument(c.type) && subscripts.test(field.slice(c.name.length)));
   if (!column) throw new Error(`The table has no field ${field}. Enter a column, or an attribute in the form column['key'].`);
-  let left = sqlName(column.name) + field.slice(column.name.length), right = sqlText(value);
+  return {column, sql: sqlName(column.name) + field.slice(column.name.length)};
+}
+
+/**
+ * valueOf is a field in SQL, as the filters = and ≠ compare it.
+ * @type {(columns: Column[], field: string) => string}
+ */
+export function valueOf(columns, field) {
+  const {column, sql} = resolve(columns, field);
+  return isDocument(column.type) ? `CAST(${sql} AS STRING)` : sql;
+}
+
+/**
+ * condition is a filter in SQL. It throws if the filter, which may come from a link, does not suit the table.
+ * @type {(columns: Column[], filter: Filter) => string}
+ */
+export function condition(columns, {field, sign, value}) {
+  if (!signs.includes(sign)) throw new Error(`The filter of ${field} must compare with one of ${signs.join(' ')}.`);
+  const {column, sql} = resolve(columns, field);
+  let left = sql, right = sqlText(value);
   if (isNumeric(column.type)) {
     if (!number.test(value)) throw new Error(`Enter a number to compare ${field} with.`);
     right = /^float/i.test(column.type) ? `CAST(${value} AS FLOAT)` : value;
   } else if (isDocument(column.type)) {
     // Members have no fixed type. Equality compares their texts, which keeps large ids exact.
     if ('<>'.includes(sign) && number.test(value)) right = value;
-    else left = `CAST(${left} AS STRING)`;
+    else left = valueOf(columns, field);
   }
   return sign === '≠' ? `NOT (${left} <=> ${right})` : `${left} ${sign} ${right}`;
 }

@@ -8,7 +8,23 @@ export const count = n => n == null ? unknown : whole.format(n);
 export const short = n => compact.format(n);
 export const counted = (n, noun) => `${count(n)} ${noun}${n === 1 ? '' : 's'}`;
 export const sum = (items, of = x => x) => items.reduce((total, item) => total + (of(item) ?? 0), 0);
-export const clock = ms => new Date(ms).toLocaleString('en', {month: 'short', day: 'numeric', hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23'});
+
+const clockParts = {month: 'short', day: 'numeric', hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23'};
+// Times name their own zone while the database's is not known, or if the browser does not know that zone.
+const utcClock = new Intl.DateTimeFormat('en', {...clockParts, timeZone: 'UTC', timeZoneName: 'short'});
+let zoneClock = utcClock;
+
+/** @param {number} ms */
+export const clock = ms => zoneClock.format(new Date(ms));
+
+/** @param {string} timeZone the database's */
+export function setZone(timeZone) {
+  try {
+    zoneClock = new Intl.DateTimeFormat('en', {...clockParts, timeZone});
+  } catch (_) {
+    zoneClock = utcClock;
+  }
+}
 
 export function bytes(n) {
   if (n == null) return unknown;

@@ -2,21 +2,36 @@
 
 import * as api from './api.js';
 import {timeMarks, timeUnits} from './axes.js';
-import {empty, h, notice, patch, tag} from './dom.js';
-import {fieldList, fieldsOf, isDocument, nameOf, traceLink, traceNames, valueNamed} from './fields.js';
+import {empty, h, notice, patch} from './dom.js';
+import {isDocument, nameOf} from './fields.js';
 import * as filters from './filters.js';
-import {count, counted, duration, elapsed, sqlName} from './format.js';
+import {count, counted, duration, sqlName} from './format.js';
+import * as inspect from './inspect.js';
+import {linesOf, list, offerFields, usualFields, without} from './lines.js';
 import {part, plain} from './parts.js';
 import {ask, describe} from './requests.js';
 import {failure} from './result.js';
-import {clocksChangeQuery, plan, stamp, termsOf, textColumns} from './search.js';
+import {clocksChangeQuery, colorsQuery, linesQuery, missedQuery, plan, stamp, textColumns} from './search.js';
 import {timeOf} from './series.js';
 import {fullName} from './suggest.js';
+import {loosened} from './words.js';
 
 /**
  * @typedef {import('./requests.js').Outcome} Outcome
  * @typedef {import('./search.js').Source} Source
- * @typedef {(string | null)[]} Row
+ * @typedef {import('./search.js').Range} Range
+ *
+ * @typedef {object} Shown a search and what it has found
+ * @property {Source} source
+ * @property {Range} range
+ * @property {string} typed
+ * @property {import('./lines.js').Line[]} lines
+ * @property {string[]} beside the fields that are shown beside each line
+ * @property {number} total
+ * @property {() => unknown[]} notices
+ * @property {() => unknown[]} head
+ * @property {string} [end] why no more lines are listed
+ * @property {boolean} [loading]
  */
 
 const form = part('log-search', HTMLFormElement), found = part('log-found', HTMLElement);
@@ -30,6 +45,8 @@ const fieldBox = part('log-field', HTMLInputElement), valueBox = part('log-value
 const followMs = 2e3;
 // A range that ends now includes the lines of senders whose clocks are this far ahead.
 const aheadMs = 5e3;
+const mostLines = 5000;
+const tooLong = 'The remaining lines are too long for this page, or too many have the same time. Read them with dorisgo sql.';
 
 /** @type {Map<string, {db: string, table: string}>} by their quoted names */
 let tables = new Map();
@@ -37,9 +54,17 @@ let tables = new Map();
 let running;
 /** @type {import('./requests.js').Column[]} those of the chosen table */
 let columns = [];
-/** @type {{db: string, lines: import('./fields.js').Field[][]}} */
-let shown = {db: '', lines: []};
-let begun = false, timer = 0;
+/** @type {Shown | undefined} */
+let shown;
+/** @type {{column?: string, beside?: string[]}} what the user has chosen in place of the defaults */
+let chosen = {};
+/** @type {URLSearchParams | undefined} the search of an address, until its table is listed */
+let awaited;
+/** The query of the address that holds the present search. */
+let address = '';
+/** The words of the present search. Their box may hold the beginning of the next. */
+let searched = '';
+let offered = false, begun = false, timer = 0;
 
 /**
  * offer lists the tables. The first time, it searches one that has an index of words.
@@ -47,18 +72,72 @@ let begun = false, timer = 0;
  */
 export async function offer(relations) {
   tables = new Map(relations.map(t => [fullName(t.database, t.table), {db: t.database, table: t.table}]));
-  const chosen = tableBox.value;
+  offered = true;
+  const table = tableBox.value;
   patch(tableBox, [...tables].map(([name, t]) => h('option', {value: name}, `${t.db}.${t.table}`)));
-  if (tables.has(chosen)) tableBox.value = chosen;
+  if (tables.has(table)) tableBox.value = table;
+  if (awaited) return restore(awaited);
   if (!tables.size) patch(found, h('div.card', empty('No tables yet. Logs that are sent by OTLP or by Elasticsearch\'s bulk API make their own.')));
   if (begun || !tables.size || form.offsetParent === null) return;
   begun = true;
   /** @type {{outcomes: Outcome[]}} */
   const {outcomes} = await api.run({sql: "SELECT table_schema, table_name FROM information_schema.statistics WHERE index_type = 'INVERTED' AND column_name != 'trace_id' ORDER BY 1, 2 LIMIT 1"});
-  const [db, table] = outcomes[0].rows?.[0] ?? [];
-  if (running) return; // the user was faster
-  if (db && table && tables.has(fullName(db, table))) tableBox.value = fullName(db, table);
-  await search();
+  const [db, indexed] = outcomes[0].rows?.[0] ?? [];
+  if (running || awaited) return; // the user was faster
+  if (db && indexed && tables.has(fullName(db, indexed))) tableBox.value = fullName(db, indexed);
+  await search('opened');
+}
+
+/**
+ * open shows the search of an address. An address without one gets the present search.
+ * @param {URLSearchParams} query
+ */
+export function open(query) {
+  awaited = undefined;
+  if (query.has('table') && String(query) !== address) restore(query);
+  else if (shown) remember(false);
+  else if (running) search('opened');
+  else begun = false;
+}
+
+/** @param {URLSearchParams} query */
+function restore(query) {
+  const get = (/** @type {string} */ name) => query.get(name) ?? '', table = fullName(get('db'), get('table'));
+  begun = true;
+  awaited = query;
+  if (!tables.has(table)) {
+    running?.abort();
+    clearTimeout(timer);
+    address = '';
+    show(undefined, offered ? failure({error: `There is no table ${get('db')}.${get('table')} that you may see.`}) : []);
+    return;
+  }
+  tableBox.value = table;
+  words.value = get('words');
+  fromBox.value = get('from');
+  toBox.value = get('to');
+  rangeBox.value = get('range');
+  rangeBox.value ||= query.has('from') ? 'between' : '60';
+  follow.checked = query.has('follow');
+  chosen = {column: get('column'), beside: query.has('show') ? query.getAll('show').filter(Boolean) : undefined};
+  filters.drop();
+  query.getAll('field').forEach((field, i) => filters.add({field, sign: query.getAll('sign')[i] ?? '=', value: query.getAll('value')[i] ?? ''}));
+  search('opened');
+}
+
+/** @param {boolean} step says that Back should lead to the search before this one */
+function remember(step) {
+  if (!/^#logs(\?|$)/.test(location.hash)) return;
+  if (location.hash !== `#logs?${address}`) history[step ? 'pushState' : 'replaceState'](null, '', `#logs?${address}`);
+}
+
+function addressOfForm() {
+  const query = new URLSearchParams(tables.get(tableBox.value));
+  const time = rangeBox.value === 'between' ? {from: fromBox.value, to: toBox.value} : {range: rangeBox.value};
+  for (const [name, value] of Object.entries({column: chosen.column, words: searched, ...time, follow: follow.checked && '1'})) if (value) query.append(name, value);
+  for (const {field, sign, value} of filters.all()) for (const pair of Object.entries({field, sign, value})) query.append(...pair);
+  for (const name of chosen.beside?.length === 0 ? [''] : chosen.beside ?? []) query.append('show', name);
+  return query;
 }
 
 /** @type {(from: number, to: number) => Promise<void>} */
@@ -70,25 +149,35 @@ export function zoom(from, to) {
   return search();
 }
 
-/** @param {boolean} again says that nobody has asked: the last result stays until the next is there */
-async function search(again = false) {
+/** @param {'asked' | 'opened' | 'followed'} why nobody has asked for a search that follows: the last result stays until the next is there */
+async function search(why = 'asked') {
+  const again = why === 'followed';
+  awaited = undefined;
+  if (!again) {
+    searched = words.value;
+    address = String(addressOfForm());
+    remember(why === 'asked');
+  }
   clearTimeout(timer);
   running?.abort();
   const {signal} = running = new AbortController(), began = performance.now();
   part('log-between', HTMLElement).hidden = rangeBox.value !== 'between';
   if (!again) refusal.textContent = '';
   found.ariaBusy = String(!again);
-  const drawn = await find(signal).catch(err => failure({error: plain(err)}));
+  try {
+    const result = await find(signal);
+    if (!signal.aborted) show(result);
+  } catch (err) {
+    if (!signal.aborted) show(undefined, failure({error: plain(err)}));
+  }
   if (signal.aborted) return;
-  found.ariaBusy = 'false';
-  patch(found, drawn);
   timer = setTimeout(followUp, Math.max(followMs, 4 * (performance.now() - began)));
 }
 
 function followUp() {
   if (!follow.checked) return;
   if (document.hidden || form.offsetParent === null) timer = setTimeout(followUp, followMs);
-  else search(true);
+  else search('followed');
 }
 
 /**
@@ -98,13 +187,13 @@ function followUp() {
 async function chosenSource(signal) {
   const table = tableBox.value, names = tables.get(table);
   columns = (names && (await describe(names, signal)).columns) ?? [];
-  const texts = textColumns(columns).map(c => c.name), chosen = columnBox.value;
+  const texts = textColumns(columns).map(c => c.name);
   patch(columnBox, texts.map(name => h('option', {value: name}, name)));
-  columnBox.value = texts.includes(chosen) ? chosen : texts[0];
+  columnBox.value = texts.find(name => name === chosen.column) ?? texts[0];
   const time = columns.find(c => /^(datetime|timestamp)/i.test(c.type)) ?? columns.find(c => /^date/i.test(c.type));
   if (!time) throw new Error('Choose a table that has a column of type DATETIME, TIMESTAMPTZ or DATE.');
   words.disabled = columnBox.disabled = !texts.length;
-  return {table, time: time.name, text: columnBox.value, conditions: filters.conditions(columns)};
+  return {db: names?.db ?? '', table, columns, time: time.name, text: columnBox.value, conditions: filters.conditions(columns)};
 }
 
 /**
@@ -124,27 +213,93 @@ async function chosenRange({table, time}, signal) {
   return {from: all ? first : fromBox.valueAsNumber, to: last + aheadMs};
 }
 
-/** @param {AbortSignal} signal */
+/** @type {(source: Source, range: Range, signal: AbortSignal) => Promise<Source['colors']>} */
+async function colorsOf(source, range, signal) {
+  if (!(await ask([colorsQuery(source, range)], signal))[0].rows) return undefined;
+  const [{columns: names = [], rows = []}] = await ask([`SHOW INDEX FROM ${source.table}`], signal);
+  const ignores = rows.some(row => row[names.indexOf('Column_name')] === source.text && /"ansi_escapes" = "ignore"/i.test(row[names.indexOf('Properties')] ?? ''));
+  return ignores ? 'indexed' : 'unindexed';
+}
+
+/**
+ * find looks for whole words, and for parts of words instead if those are all that there is.
+ * @type {(signal: AbortSignal) => Promise<Shown>}
+ */
 async function find(signal) {
-  const source = await chosenSource(signal), typed = words.value;
+  const source = await chosenSource(signal), typed = source.text ? searched.trim() : '', loose = loosened(typed);
   const {from, to} = await chosenRange(source, signal), clocksChange = (await ask([clocksChangeQuery({from, to})], signal))[0].rows?.[0][0] === '1';
   // Around a change of the clocks, the newest line need not have the latest local time.
-  const slack = clocksChange && rangeBox.value !== 'between' ? timeUnits.hour : 0;
-  const p = plan(source, {from: from - slack, to: to + slack, clocksChange}, typed);
-  const [bars, warned, lines] = await ask([p.counts, 'SHOW WARNINGS', p.lines], signal);
+  const slack = clocksChange && rangeBox.value !== 'between' ? timeUnits.hour : 0, range = {from: from - slack, to: to + slack, clocksChange};
+  if (typed) source.colors = await colorsOf(source, range, signal);
+  const whole = await read(source, range, typed, signal);
+  if (loose === typed) return whole;
+  const missed = (await ask([missedQuery(source, range, typed)], signal))[0].rows;
+  if (missed && !whole.total) {
+    const parts = await read(source, range, loose, signal);
+    return {...parts, notices: () => [notice('accent', 'No line has these as whole words. These lines match ', h('code', loose), '.'), parts.notices()]};
+  }
+  const hint = () => notice('accent', missed ? 'More lines have these words inside longer ones. ' : 'Only whole words were searched. ',
+    h('button.small', {'data-do': 'searchWords', 'data-words': loose}, 'Search parts of words'));
+  return {...whole, notices: () => [whole.notices(), (missed || !whole.total || whole.notices().length > 0) && hint()]};
+}
+
+/** @type {(source: Source, range: Range, typed: string, signal: AbortSignal) => Promise<Shown>} */
+async function read(source, range, typed, signal) {
+  const p = plan(source, range, typed);
+  const [bars, warned, newest] = await ask([p.counts, 'SHOW WARNINGS', linesQuery(source, range, typed)], signal);
   const counts = Array(p.bars).fill(0);
   for (const [bar, n] of bars.rows ?? []) counts[Number(bar)] = Number(n);
-  const {rows = []} = lines, total = counts.reduce((a, b) => a + b);
-  shown = {db: tables.get(source.table)?.db ?? '', lines: rows.map(row => fieldsOf(columns, row))};
-  return [
-    warned.rows?.map(row => notice('warn', row[2])),
-    h('section.card.result',
-      h('header', h('h2', counted(total, 'line')), h('small', `${duration(p.step)} a bar · ${duration((bars.ms ?? 0) + (lines.ms ?? 0))}`),
+  const lines = linesOf(source, newest), total = counts.reduce((a, b) => a + b);
+  return {
+    source, range, typed, lines, total, beside: [], end: newest.cut && !lines.length ? tooLong : undefined,
+    notices: () => (warned.rows ?? []).map(row => notice('warn', row[2]?.replace(/: use LIKE.*/, ': put * around the term'))),
+    head: () => [
+      h('header', h('h2', counted(total, 'line')), h('small', `${duration(p.step)} a bar · ${duration((bars.ms ?? 0) + (newest.ms ?? 0))}`),
         h('div.actions', h('button.small', {'data-do': 'browse', 'data-sql': p.lines}, 'Open in SQL'))),
       total > 0 && histogram(counts, p.start, p.step),
-      rows.length ? list(source, typed, rows) : empty('No line matches in this time range.'),
-      rows.length > 0 && total > rows.length && empty(`These are the newest ${count(rows.length)}. For earlier ones, choose a bar.`)),
-  ];
+    ],
+  };
+}
+
+/**
+ * @param {Shown | undefined} result
+ * @param {unknown} [instead] what is drawn without a result
+ */
+function show(result, instead) {
+  shown = result;
+  found.ariaBusy = 'false';
+  part('log-aside', HTMLElement).hidden = !result?.lines.length;
+  if (!result) return patch(found, instead);
+  const {source, typed, lines, total} = result, beside = result.beside = chosen.beside ?? usualFields(lines);
+  const end = result.end ?? (lines.length < mostLines ? undefined : `These are the newest ${count(lines.length)}. For earlier ones, choose a bar.`);
+  offerFields(source, lines, beside);
+  patch(found, result.notices(), h('section.card.result', {'data-key': 'lines'}, result.head(),
+    lines.length ? list(lines, {db: source.db, typed, beside, action: 'logLine'}) : !end && empty('No line matches in this time range.'),
+    total > lines.length && end !== '' && empty(end ?? [`These are the newest ${count(lines.length)}. `, h('button.small', {'data-do': 'moreLines'}, 'More lines')])));
+}
+
+/** more appends the next page of lines. It ends following, which would take them away again. */
+export async function more() {
+  const result = shown;
+  if (!result?.lines.length || result.loading || found.ariaBusy === 'true') return;
+  running?.abort();
+  const {signal} = running = new AbortController();
+  if (follow.checked) {
+    follow.checked = false;
+    address = String(addressOfForm());
+    remember(false);
+  }
+  result.loading = true;
+  const {source, range, typed, lines} = result, ties = lines.filter(line => line.at === lines[lines.length - 1].at);
+  try {
+    const [answer] = await ask([linesQuery(source, range, typed, ties)], signal), older = without(linesOf(source, answer), ties);
+    lines.push(...older.slice(0, mostLines - lines.length));
+    if (!older.length) result.end = answer.cut ? tooLong : '';
+  } catch (err) {
+    result.end = plain(err);
+  }
+  result.loading = false;
+  if (!signal.aborted) show(result);
 }
 
 /** @type {(counts: number[], start: number, step: number) => HTMLElement} */
@@ -161,32 +316,27 @@ function histogram(counts, start, step) {
     h('svg.times', {'aria-hidden': true}, marks.map(m => h('text', {x: `${100 * (m.at - start) / span}%`, y: 12}, m.label))));
 }
 
-/** @type {[RegExp, string][]} */
-const tones = [[/^(err|fatal|crit|emerg|alert|panic)/i, 'bad'], [/^warn/i, 'warn']];
+/** @param {number} row */
+export const detail = row => shown && inspect.values(shown, shown.lines[row]);
 
-/** @type {(source: Source, typed: string, rows: Row[]) => HTMLElement} */
-function list(source, typed, rows) {
-  const [time, text] = [source.time, source.text].map(name => columns.findIndex(c => c.name === name));
-  const wanted = termsOf(typed).filter(t => !t.excluded).map(t => t.text.replace(/[^\p{L}\p{N} ]/gu, c => `\\u{${c.codePointAt(0)?.toString(16)}}`));
-  const pattern = wanted.length ? new RegExp(`(${wanted.join('|')})`, 'iu') : null;
-  /** @param {string} line */
-  const marked = line => pattern ? line.split(pattern).map((piece, i) => i % 2 ? h('mark', piece) : piece) : line;
-  /** @param {Row} row */
-  const others = row => columns.flatMap(({name}, i) => i === time || !row[i] ? [] : `${name}=${row[i]}`).join(' ');
-  return h('div.log', rows.map((row, i) => {
-    const named = (/** @type {RegExp} */ names) => valueNamed(shown.lines[i], names);
-    const service = named(/^(service([._]?name)?|app(lication|[-_]?name)?)$/i), trace = named(traceNames), span = named(/^span_name$/), micros = span && named(/^duration$/);
-    const level = named(/^((log\.)?level|severity(_text)?)$/i) ?? named(/^status_code$/)?.match(/error/i)?.[0];
-    return h('div', h('button', {'data-do': 'logLine', 'data-row': i},
-      h('time', row[time]?.match(/^.{10}[ \d:.]{0,13}/)?.[0]), service && h('b', {title: service}, service),
-      h('code', level && tag(tones.find(([names]) => names.test(level))?.[1] ?? '', level), span && span !== row[text] && `${span} `,
-        marked((row[text] || others(row)).slice(0, 1000)), micros && h('small', ` ${elapsed(Number(micros) / 1e3)}`))),
-    trace && /[^0]/.test(trace) && traceLink(trace, 'Trace', shown.db));
-  }));
+/** @param {string} field */
+export const topValues = field => shown && inspect.topValues(shown, field);
+
+/** @param {string} field is shown beside each line, or no longer */
+export function toggleField(field) {
+  if (!shown) return;
+  chosen.beside = shown.beside.includes(field) ? shown.beside.filter(name => name !== field) : [...shown.beside, field];
+  address = String(addressOfForm());
+  remember(false);
+  if (found.ariaBusy !== 'true') show(shown);
 }
 
-/** @param {number} line */
-export const detail = line => fieldList(shown.lines[line], shown.db, filters.buttons);
+/** @param {string} typed */
+export function searchWords(typed) {
+  words.value = typed;
+  words.focus();
+  search();
+}
 
 /** @param {import('./filters.js').Filter} filter */
 export function addFilter(filter) {
@@ -201,12 +351,18 @@ export function dropFilter(label) {
   search();
 }
 
-fieldBox.onfocus = () => filters.suggest('log-fields', [...columns.filter(c => !isDocument(c.type)).map(c => c.name), ...shown.lines.flat().filter(f => !f.json).map(nameOf)]);
-valueBox.onfocus = () => filters.suggest('log-values', shown.lines.flat().flatMap(f => nameOf(f) === fieldBox.value && f.value || []));
+const listedFields = () => shown?.lines.flatMap(line => line.fields) ?? [];
+
+window.addEventListener('scroll', () => {
+  const next = found.querySelector('[data-do=moreLines]');
+  if (next && form.offsetParent !== null && next.getBoundingClientRect().top < 2 * innerHeight) more();
+});
+fieldBox.onfocus = () => filters.suggest('log-fields', [...columns.filter(c => !isDocument(c.type)).map(c => c.name), ...listedFields().filter(f => !f.json).map(nameOf)]);
+valueBox.onfocus = () => filters.suggest('log-values', listedFields().flatMap(f => nameOf(f) === fieldBox.value && f.value || []));
 filterForm.onsubmit = (/** @type {Event} */ e) => {
   e.preventDefault();
   // The bare name of an attribute will do, if a listed line has it.
-  const typed = fieldBox.value.trim(), member = !columns.some(c => c.name === typed) && shown.lines.flat().find(f => f.path.length && f.path.join('.') === typed);
+  const typed = fieldBox.value.trim(), member = !columns.some(c => c.name === typed) && listedFields().find(f => f.path.length && f.path.join('.') === typed);
   const filter = {field: member ? nameOf(member) : typed, sign: part('log-sign', HTMLSelectElement).value, value: valueBox.value};
   try {
     filters.condition(columns, filter);
@@ -223,9 +379,10 @@ form.onsubmit = (/** @type {Event} */ e) => {
 };
 form.onchange = (/** @type {Event} */ e) => {
   if (e.target === tableBox) {
-    columnBox.replaceChildren();
+    chosen = {};
     filters.drop();
   }
+  if (e.target === columnBox) chosen.column = columnBox.value;
   if (e.target === follow && follow.checked && rangeBox.value === 'between') rangeBox.value = '15';
   if (e.target !== words) search();
 };

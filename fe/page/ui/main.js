@@ -1,9 +1,10 @@
 // @ts-nocheck
 import * as api from './api.js';
 import {$, h, patch, scroll} from './dom.js';
-import {sqlText} from './format.js';
+import {setZone, sqlText} from './format.js';
 import {forget} from './history.js';
 import * as files from './import.js';
+import * as inspect from './inspect.js';
 import * as logs from './logs.js';
 import {dialog} from './parts.js';
 import {failure} from './result.js';
@@ -16,10 +17,15 @@ let view, stream, paused = false, pointer = null;
 let feeds = {}; // the last event of each
 let beforeTrace; // what gets the focus again when the user comes back from a trace
 
-const draw = () => patch($('view'), view.draw(feeds, {pointer, filter: $('filter').value, order: $('order').value}));
+// A row that moves, or a notice that appears above a list, makes patch replace the element with the focus.
+function draw() {
+  const focused = document.activeElement;
+  patch($('view'), view.draw(feeds, {pointer, filter: $('filter').value, order: $('order').value}));
+  if (focused && !focused.isConnected) [...$('view').querySelectorAll('a, button')].find(e => e.isEqualNode(focused))?.focus({preventScroll: true});
+}
 
 function navigate() {
-  const [asked, query] = location.hash.slice(1).split('?'), name = Object.hasOwn(views, asked) ? asked : 'overview';
+  const [asked, query] = location.hash.slice(1).split(/\?(.*)/s), name = Object.hasOwn(views, asked) ? asked : 'overview';
   $('dialog').close();
   const left = view, focused = document.activeElement;
   view = views[name];
@@ -29,8 +35,10 @@ function navigate() {
   $('title').textContent = view.title;
   for (const link of document.querySelectorAll('nav a')) link.ariaCurrent = link.hash === `#${name}` ? 'page' : null;
   for (const part of document.querySelectorAll('[data-view]')) part.hidden = part.dataset.view !== name;
+  $('zone').hidden = !view.feeds.includes('zone');
   draw();
   connect();
+  if (name === 'logs') logs.open(new URLSearchParams(query));
   if (name === 'import') files.refresh();
   if (name === 'sql') sidebar.draw();
   trace.leave();
@@ -41,6 +49,13 @@ function navigate() {
 
 // offers pass feeds on to the views that keep their own state.
 const offers = {
+  zone({value}) {
+    if (!value || $('zone').dataset.name === value) return;
+    $('zone').dataset.name = value;
+    $('zone').textContent = `Time zone: ${value}`;
+    setZone(value);
+    sidebar.draw();
+  },
   databases(event) {
     sql.offerDatabases(event.value?.items);
     files.offerDatabases(event.value?.items ?? []);
@@ -103,7 +118,12 @@ const actions = {
     $('tab-history').focus();
   },
   zoom: data => logs.zoom(Number(data.from), Number(data.to)),
-  logLine: data => dialog('Line', '', logs.detail(Number(data.row))),
+  logLine: data => logs.detail(Number(data.row)),
+  logNeighbor: data => inspect.neighbor(Number(data.row)),
+  moreLines: logs.more,
+  topValues: data => logs.topValues(data.field),
+  showField: data => logs.toggleField(data.field),
+  searchWords: data => logs.searchWords(data.words),
   addFilter(data) {
     $('dialog').close();
     logs.addFilter(data);

@@ -41,12 +41,22 @@ function bars({title, series: [{points}]}) {
 }
 
 /**
+ * largest are the series that reach farthest from zero, as many as there are colors, in their order.
+ * @param {Drawing['series']} all
+ */
+function largest(all) {
+  const peaks = all.map(series => ({series, peak: rangeOf(valuesOf(series.points).map(Math.abs))[1]}));
+  const kept = peaks.sort((a, b) => b.peak - a.peak).slice(0, tones.length).map(p => p.series);
+  return all.filter(series => kept.includes(series));
+}
+
+/**
  * lines has a legend that hides and shows each series, and reads out the values where the
  * pointer is or the arrow keys lead.
  * @param {Drawing} drawing
  */
 function lines({over, title, series: all}) {
-  const series = all.slice(0, tones.length).map((s, i) => ({...s, runs: runsOf(s.points, over), tone: tones[i], on: true, reading: h('b')}));
+  const series = largest(all).map((s, i) => ({...s, runs: runsOf(s.points, over), tone: tones[i], on: true, reading: h('b')}));
   const labels = new Map(series.flatMap(s => s.points.map(p => [p.at, p.label])));
   const stops = [...labels.keys()].sort((a, b) => a - b);
   const [first, last] = rangeOf(stops), x = percent(first, last);
@@ -114,6 +124,6 @@ function lines({over, title, series: all}) {
   point(stop);
   const left = all.length - series.length;
   return h('figure.chart',
-    h('figcaption', h('div.legend', legend), h('small', title, ' · ', place, left > 0 && ` · ${counted(left, 'more line')} not drawn`)),
+    h('figcaption', h('div.legend', legend), h('small', title, ' · ', place, left > 0 && ` · ${counted(left, 'smaller line')} not drawn`)),
     h('div.plot', yAxis, area, xAxis));
 }

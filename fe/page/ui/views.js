@@ -25,10 +25,10 @@ export const views = {
       card('All tables', 'Sizes as the backends last reported them', shown(f.tables, t => tables(t, f.activity?.value?.loads ?? {}, filter, order))),
     ],
   },
-  logs: {title: 'Logs', feeds: ['relations'], draw: () => []},
-  trace: {title: 'Trace', feeds: ['databases'], draw: () => []},
+  logs: {title: 'Logs', feeds: ['relations', 'zone'], draw: () => []},
+  trace: {title: 'Trace', feeds: ['databases', 'zone'], draw: () => []},
   activity: {
-    title: 'Activity', feeds: ['statements', 'slow', 'transactions', 'activity', 'cluster'],
+    title: 'Activity', feeds: ['statements', 'slow', 'transactions', 'activity', 'cluster', 'zone'],
     draw: f => [
       card('Running statements', 'On all frontends, longest first', shown(f.statements, statements)),
       card('Slow queries', 'The latest that took long_query_time or more', shown(f.slow, slowQueries)),
@@ -39,11 +39,11 @@ export const views = {
     ],
   },
   errors: {
-    title: 'Errors', feeds: ['errors'],
+    title: 'Errors', feeds: ['errors', 'zone'],
     draw: f => card('Loads that failed or filtered rows', 'Stream Load and LOAD DATA, newest first', shown(f.errors, errors)),
   },
   import: {title: 'Import a file', feeds: ['databases', 'relations'], draw: () => []},
-  sql: {title: 'SQL', feeds: ['databases', 'relations'], draw: () => []},
+  sql: {title: 'SQL', feeds: ['databases', 'relations', 'zone'], draw: () => []},
 };
 
 // shown draws a feed's value, or says why there is none, and what is missing from it.

@@ -1,0 +1,81 @@
+// The dialogs of the Logs view: the values of a line, the lines around it, and the top values of a field.
+
+import {meter} from './charts.js';
+import {empty, h, notice, scroll} from './dom.js';
+import {fieldList, nameOf, uncolored} from './fields.js';
+import * as filters from './filters.js';
+import {count, counted} from './format.js';
+import {linesOf, list, originOf, without} from './lines.js';
+import {button, dialog, part, plain} from './parts.js';
+import {ask} from './requests.js';
+import {failure} from './result.js';
+import {aroundQueries, linesAround, topQuery} from './search.js';
+
+/**
+ * @typedef {import('./lines.js').Line} Line
+ * @typedef {import('./logs.js').Shown} Shown
+ */
+
+const box = part('dialog', HTMLDialogElement);
+
+/** @type {AbortController | undefined} */
+let running;
+/** @type {(row: number) => void} */
+let openNeighbor = () => {};
+
+// The event comes late, when the next dialog may be open already.
+box.addEventListener('close', () => box.open || running?.abort());
+
+/**
+ * later opens a dialog at once, and fills it when its queries are answered.
+ * @type {(title: string, note: string, fill: (signal: AbortSignal) => Promise<unknown>) => Promise<void>}
+ */
+async function later(title, note, fill) {
+  running?.abort();
+  const {signal} = running = new AbortController(), waiting = empty('Loading…');
+  dialog(title, note, waiting);
+  waiting.replaceWith(h('div', await fill(signal).catch(err => failure({error: plain(err)}))));
+  if (!signal.aborted) box.querySelector('[aria-current=true]')?.scrollIntoView({block: 'center'});
+}
+
+/** @type {(shown: Shown, line: Line) => void} */
+export const values = (shown, line) => dialog('Line', '', h('div',
+  h('div.actions', button('.small', 'Surrounding lines', () => surround(shown, line, true))), fieldList(line.fields, shown.source.db, filters.buttons)));
+
+/** @param {number} row of the surrounding lines */
+export const neighbor = row => openNeighbor(row);
+
+/**
+ * surround shows the lines before and after one, whatever the words and filters are.
+ * @type {(shown: Shown, line: Line, sameOrigin: boolean) => Promise<void>}
+ */
+function surround(shown, line, sameOrigin) {
+  const {source, typed, beside} = shown, origin = originOf(line), scope = sameOrigin ? origin : [];
+  return later('Surrounding lines', scope.map(f => uncolored(f.value ?? '')).join(' · '), async signal => {
+    const conditions = scope.map(f => filters.condition(source.columns, {field: nameOf(f), sign: '=', value: f.value ?? ''}));
+    const [newer, older] = aroundQueries({...source, conditions}, line);
+    // Each answer has its own limit of bytes.
+    const [after] = await ask([newer], signal), [before] = await ask([older], signal);
+    const lines = [...linesOf(source, after).reverse(), line, ...without(linesOf(source, before), [line]).slice(0, linesAround)];
+    openNeighbor = row => values(shown, lines[row]);
+    return [
+      origin.length > 0 && h('div.actions', button('.small', sameOrigin ? 'From all sources' : 'From this source only', () => surround(shown, line, !sameOrigin))),
+      (after.cut || before.cut) && notice('warn', 'Some lines are too long for this page, so fewer are shown.'),
+      scroll('Lines', list(lines, {db: source.db, typed, beside: scope.length ? beside.filter(name => !scope.map(nameOf).includes(name)) : beside, action: 'logNeighbor', current: line})),
+    ];
+  });
+}
+
+/** @type {(shown: Shown, field: string) => Promise<void>} */
+export const topValues = ({source, range, typed}, field) => later('Top values', field, async signal => {
+  const [{rows = [], cut}] = await ask([topQuery(source, range, typed, filters.valueOf(source.columns, field))], signal);
+  if (!rows.length) return empty(cut ? 'The values are too long for this page.' : 'No line matches in this time range.');
+  const [, , total, distinct] = rows[0].map(Number), rest = total - rows.reduce((sum, row) => sum + Number(row[1]), 0);
+  return [
+    scroll('Top values', h('div.top', rows.map(([value, n]) => h('div',
+      value ? h('code', uncolored(value).slice(0, 300)) : h('i.muted', value == null ? 'no value' : 'empty'),
+      meter(Number(n) / total, 'accent'), h('span.number', count(Number(n))), h('small.number', `${(100 * Number(n) / total).toFixed(1)} %`),
+      h('span', value != null && filters.buttonsFor(field, value)))))),
+    rest > 0 && empty(`${counted(distinct - rows.length, 'more value')} in ${counted(rest, 'line')}`),
+  ];
+});
