@@ -86,7 +86,7 @@ func TestOneUserCannotStopAnother(t *testing.T) {
 	if got := c.rowsWith("SELECT table_name FROM information_schema.tables WHERE table_schema = 'other'", "small"); got != 1 {
 		t.Errorf("information_schema lists the new table %d times", got)
 	}
-	if got := dialMySQL(t, s).rowsWith("SHOW PROC '/cluster_health/problems'", "database flooder takes the most"); got != 1 {
-		t.Errorf("%d problems name the flooder's database", got)
+	if got := dialMySQL(t, s).rowsWith("SHOW PROC '/cluster_health/notices'", "database flooder takes the most"); got != 1 {
+		t.Errorf("%d notices name the flooder's database", got)
 	}
 }

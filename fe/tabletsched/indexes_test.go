@@ -67,7 +67,7 @@ func TestIndexBuildsTakeTurns(t *testing.T) {
 		var building atomic.Int64
 		x := &Indexer{Node: c, Logger: slog.New(slog.DiscardHandler), Build: func(ctx context.Context, _ *meta.Backend, _ *bepb.BuildIndexRequest) error {
 			defer building.Add(-1)
-			if building.Add(1) > int64(len(be)) {
+			if n := building.Add(1); n > int64(len(be)) {
 				t.Error("a backend works on two tablets at once")
 			}
 			retry.Sleep(ctx, time.Minute)

@@ -118,7 +118,7 @@ func (p *planner) widen(t *task, set []placement.Node, backends []*meta.Backend)
 			}
 		}
 	}
-	if p.addOn(t.tablet, to) {
+	if planned := p.addOn(t.tablet, to); planned {
 		p.count[from] -= p.weight(t.tablet)
 		p.moving++
 	}

@@ -79,7 +79,7 @@ func TestZone(t *testing.T) {
 	const listed = `{"items":[{"endpoints":null},{"endpoints":[{"nodeName":"n1","zone":"a"},{"nodeName":"n2","zone":"b"},{"nodeName":"n3"}]}]}`
 	var asked atomic.Int32
 	url, account := apiServer(t, "/apis/discovery.k8s.io/v1/namespaces/shop/endpointslices?labelSelector=kubernetes.io%2Fservice-name%3Ddb", func() string {
-		if asked.Add(1) == 1 {
+		if n := asked.Add(1); n == 1 {
 			return `{"items":[]}` // the pod is too new
 		}
 		return listed

@@ -21,10 +21,11 @@ func TestQuotaStatements(t *testing.T) {
 // fill gives a database that has rows the least quota, and returns when all backends refuse its loads.
 func (s *session) fill(db string) {
 	s.t.Helper()
-	if !poll(s.t, time.Minute, func() bool {
+	reported := poll(s.t, time.Minute, func() bool {
 		s.exec("ALTER DATABASE " + db + " SET DATA QUOTA 1")
 		return strings.Contains(s.outcome("SHOW WARNINGS"), "takes no new rows")
-	}) {
+	})
+	if !reported {
 		s.t.Fatal("no size is reported")
 	}
 }
@@ -88,10 +89,11 @@ func TestDataQuota(t *testing.T) {
 	s.exec("DROP TABLE t, u, m, docs")
 	s.exec("CREATE TABLE t (k INT) DISTRIBUTED BY HASH(k) BUCKETS 1")
 	for _, refused := range []bool{false, true} {
-		if !poll(t, time.Minute, func() bool {
+		followed := poll(t, time.Minute, func() bool {
 			c.FEs[0].Node.Admin.KeepQuotas(t.Context(), true)
 			return strings.Contains(s.outcome("INSERT INTO t VALUES (1)"), overQuota) == refused
-		}) {
+		})
+		if !followed {
 			t.Fatalf("refused is never %v", refused)
 		}
 	}
