@@ -97,12 +97,19 @@ func TestZone(t *testing.T) {
 	if err == nil {
 		t.Errorf("a node that is not listed has the zone %q", got)
 	}
-	err = os.WriteFile(filepath.Join(account, "token"), []byte("old"), 0o600)
+}
+
+func TestARefusedZoneIsNotAskedAgain(t *testing.T) {
+	var asked atomic.Int32
+	url, account := apiServer(t, "/", func() string {
+		asked.Add(1)
+		return ""
+	})
+	err := os.WriteFile(filepath.Join(account, "token"), []byte("old"), 0o600)
 	if err != nil {
 		t.Fatal(err)
 	}
-	asked.Store(0)
-	_, err = pod.Zone(t.Context(), "db", "n1")
+	_, err = Pod{"db-be-0", url, account}.Zone(t.Context(), "db", "n1")
 	if !errors.Is(err, ErrRefused) || asked.Load() != 1 {
 		t.Errorf("an account without the permission asked %d times: %v", asked.Load(), err)
 	}
