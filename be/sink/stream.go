@@ -79,7 +79,7 @@ func (s *Sink) CatalogIndex(ctx context.Context) (uint64, error) {
 	return r.GetIndex(), err
 }
 
-// ReportLogin tells the leader of a login, and returns the index of the catalog afterwards.
+// ReportLogin reports a login to the leader, and returns the catalog index that includes its effect.
 func (s *Sink) ReportLogin(ctx context.Context, user string, failed bool) (uint64, error) {
 	r, err := peer.Ask(ctx, s.leader, fepb.FrontendClient.ReportLogin, &fepb.ReportLoginRequest{User: user, Failed: failed})
 	return r.GetCatalogIndex(), err

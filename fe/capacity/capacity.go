@@ -18,7 +18,7 @@ const databaseReserve, wholeReserve = 32, 4
 // Guard is safe for concurrent use.
 type Guard struct {
 	View func(func(*meta.State))
-	// Limit returns metadata_memory_limit for a node with that much memory; 0 is no limit.
+	// Limit returns metadata_memory_limit for a node with that much memory; 0 means no limit.
 	Limit func(memory int64) int64
 	// Memory returns the memory of this frontend, and that of the smallest backend or 0 if no backend has reported it.
 	Memory func() (frontend, backend int64)
@@ -60,7 +60,7 @@ func (g *Guard) Usage() Usage {
 	return u
 }
 
-// Reserve refuses a command for which there is no room. Otherwise it holds the room until the caller
+// Reserve refuses a command that would exceed the limit. Otherwise it reserves the memory until the caller
 // calls done, once the command is decided.
 func (g *Guard) Reserve(c meta.Command) (done func(), err error) {
 	estimate := growthOf(c)

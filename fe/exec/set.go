@@ -49,7 +49,7 @@ func (s *Session) holdVariables(more int) error {
 }
 
 func (s *Session) setItem(ctx context.Context, item ddl.SetItem) error {
-	defer func() { _ = s.holdVariables(0) }() // gives back what is no longer needed
+	defer func() { _ = s.holdVariables(0) }() // releases the memory that the variables no longer use
 	if item.Scope != ddl.UserScope && item.Value.Kind == ddl.DefaultValue {
 		if item.Scope == ddl.GlobalScope {
 			v, err := session.Lookup(item.Name)

@@ -29,7 +29,7 @@ type Credential struct {
 	// SHA2 is SHA256(SHA256(password)), 32 bytes, if it is known. It serves
 	// caching_sha2_password without asking for the password itself.
 	SHA2 []byte
-	// Decide, unless it is nil, hears whether the password was right, and whether the client offers to replace
+	// Decide, unless it is nil, is told whether the password was right, and whether the client offers to replace
 	// an expired one. Its error ends the login.
 	Decide func(ctx context.Context, right, handlesExpired bool) error
 }

@@ -65,7 +65,7 @@ func (e *protocolError) Error() string { return e.text }
 
 func (e *protocolError) MySQLError() (code uint16, state string) { return e.code, e.state }
 
-// The codes of a login for which there is no room: on the frontend, and within the user's max_user_connections.
+// The error codes for too many connections: on the frontend, and beyond the user's max_user_connections.
 const (
 	CodeConnections     = 1040
 	CodeUserConnections = 1203

@@ -208,7 +208,8 @@ func TestUrgentRepairsDoNotWaitForAZone(t *testing.T) {
 		}
 		id := c.filled(1, pick(tt.on)...)
 		c.setAllAlive(false, pick(tt.down)...)
-		if c.adds(input(), 12); !c.canCommit(id) {
+		c.adds(input(), 12)
+		if !c.canCommit(id) {
 			t.Errorf("%s: the tablet is on %v, without a majority", name, c.on(id, 0))
 		}
 	}
@@ -233,7 +234,8 @@ func TestTheEndOfAMove(t *testing.T) {
 
 	c, be, id = moved()
 	c.setAllAlive(false, be[:2]...)
-	if c.adds(input(), 1); !c.canCommit(id) {
+	c.adds(input(), 1)
+	if !c.canCommit(id) {
 		t.Error("the tablet has no majority without the zone of two of its four replicas")
 	}
 }
