@@ -28,7 +28,8 @@ auditLog:
   enabled: false
 
 onePerHost: true
-discoverZones: true
+minMachines: 1
+discoverZones: auto
 
 fe:
   replicas: 3

@@ -193,3 +193,13 @@ func (f *found) Get(_ context.Context, name string, _ metav1.GetOptions, _ ...st
 	}
 	return nil, errors.NewNotFound(schema.GroupResource{Resource: f.kind}, name)
 }
+
+func (f *found) List(context.Context, metav1.ListOptions) (*unstructured.UnstructuredList, error) {
+	list := &unstructured.UnstructuredList{}
+	for key, u := range f.cluster {
+		if strings.HasPrefix(key, f.kind+"/") {
+			list.Items = append(list.Items, *u)
+		}
+	}
+	return list, nil
+}

@@ -15,6 +15,7 @@ import (
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	"helm.sh/helm/v4/pkg/engine"
 	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 	"sigs.k8s.io/yaml"
 )
 
@@ -76,7 +77,7 @@ var matrix = map[string]struct {
 	"release of its name":  {release{name: "dorisgo", namespace: "default"}, ``},
 	"long names":           {release{name: "a-release-whose-name-has-fifty-three-characters-in-it", namespace: strings.Repeat("n", 63)}, ``},
 	"smallest":             {db, `{fe: {replicas: 1}, be: {replicas: 1}, onePerHost: false, networkPolicy: {enabled: false}}`},
-	"five frontends":       {db, `{fe: {replicas: 5}, be: {replicas: 12}}`},
+	"five frontends":       {db, `{fe: {replicas: 5}, be: {replicas: 12}, minMachines: 3}`},
 	"stopped":              {db, `{fe: {replicas: 0}, be: {replicas: 0}}`},
 	"TLS of its own":       {db, `{tls: {enabled: true}, monitoring: {prometheusOperator: true}}`},
 	"secrets of the user":  {db, `{auth: {existingSecret: mine}, tls: {enabled: true, existingSecret: certificate}}`},
@@ -121,7 +122,7 @@ func TestExtras(t *testing.T) {
 	}
 	// With --reuse-values the defaults are those of the chart before.
 	before := db.objects(t, c, ``).configs
-	for _, value := range []string{"extraCA", "flight", "auditLog", "discoverZones"} {
+	for _, value := range []string{"extraCA", "flight", "auditLog", "discoverZones", "minMachines"} {
 		delete(c.Values, value)
 	}
 	if after := db.objects(t, c, ``).configs; !reflect.DeepEqual(before, after) {
@@ -151,48 +152,75 @@ func TestValuesThatSetKeys(t *testing.T) {
 func TestOnePerHost(t *testing.T) {
 	c := loadChart(t)
 	for _, tt := range []struct {
-		name, values string
-		// installed is the rule of the running release, machines are where the pods of each role run.
-		installed, machines string
-		strict, warned      bool
+		values, fe, be string
+		noted          bool
 	}{
-		{name: "a new release", strict: true},
-		{name: "a new release without the rule", values: `{onePerHost: false}`},
-		{name: "a strict release with a pending pod", installed: "strict", machines: "a b", strict: true},
-		{name: "an old release on three machines", installed: "old", machines: "a b c", strict: true},
-		{name: "an old release on two", installed: "old", machines: "a b a", warned: true},
-		{name: "an old release on one", installed: "old", machines: "a a a", warned: true},
-		{name: "an old release that has no pods now", installed: "old"},
-		{name: "an old release that gives up the rule", values: `{onePerHost: false}`, installed: "old", machines: "a b a"},
+		// minDomains would keep pods from starting on one or two machines.
+		{``, "DoNotSchedule", "DoNotSchedule Honor", true},
+		{`{minMachines: 3}`, "DoNotSchedule 3 Honor", "DoNotSchedule 3 Honor", false},
+		{`{minMachines: 3, onePerHost: false}`, "ScheduleAnyway", "ScheduleAnyway", false},
 	} {
-		r := db
-		if tt.installed != "" {
-			running := db.objects(t, c, ``)
-			for _, set := range running.sets {
-				if tt.installed == "old" {
-					set.Spec.Template.Spec.TopologySpreadConstraints[0].MinDomains = nil
-				}
-				for i, machine := range strings.Fields(tt.machines) {
-					p := &corev1.Pod{Spec: corev1.PodSpec{NodeName: machine}}
-					p.Name = fmt.Sprint(set.Name, "-", i)
-					running.all = append(running.all, object{kind: "Pod", Object: p})
-				}
-			}
-			r.cluster = clusterOf(t, running)
-		}
-		for _, set := range r.objects(t, c, tt.values).sets {
+		for _, set := range db.objects(t, c, tt.values).sets {
 			host, zone := set.Spec.Template.Spec.TopologySpreadConstraints[0], set.Spec.Template.Spec.TopologySpreadConstraints[1]
-			// Without minDomains, nodeTaintsPolicy would let a drain move a pod to its peer's machine.
-			if (host.MinDomains != nil) != tt.strict || (host.NodeTaintsPolicy != nil) != tt.strict || (host.WhenUnsatisfiable == corev1.DoNotSchedule) != (tt.values == "") {
-				t.Errorf("%s: %s has %v", tt.name, set.Name, &host)
+			rule := string(host.WhenUnsatisfiable)
+			if host.MinDomains != nil {
+				rule += fmt.Sprint(" ", *host.MinDomains)
+			}
+			if host.NodeTaintsPolicy != nil {
+				rule += " " + string(*host.NodeTaintsPolicy)
+			}
+			if want := map[string]string{"db-dorisgo-fe": tt.fe, "db-dorisgo-be": tt.be}[set.Name]; rule != want {
+				t.Errorf("with %q, %s has the rule %q, want %q", tt.values, set.Name, rule, want)
 			}
 			if zone.TopologyKey != corev1.LabelTopologyZone || zone.WhenUnsatisfiable != corev1.ScheduleAnyway {
-				t.Errorf("%s: %s has %v", tt.name, set.Name, &zone)
+				t.Errorf("with %q, %s has %v", tt.values, set.Name, &zone)
 			}
 		}
+		files, err := db.render(t, c, tt.values)
+		if notes := files["dorisgo/templates/NOTES.txt"]; err != nil || strings.Contains(notes, "minMachines=3") != tt.noted {
+			t.Errorf("with %q: %v\n%s", tt.values, err, notes)
+		}
+	}
+}
+
+// Kubernetes refuses a Role that grants what its creator lacks.
+func TestInstallersPermissions(t *testing.T) {
+	c := loadChart(t)
+	const (
+		installs = `{apiGroups: [rbac.authorization.k8s.io], resources: [roles, rolebindings], verbs: [get, list, create, patch]}`
+		lists    = `{apiGroups: [discovery.k8s.io], resources: ["*"], verbs: [list]}`
+	)
+	for _, tt := range []struct {
+		values, rules            string
+		running, granted, warned bool
+	}{
+		{granted: true},
+		{rules: installs, warned: true},
+		{rules: installs + `, {apiGroups: ["", apps], resources: ["*"], verbs: ["*"]}, {nonResourceURLs: [/]}`, warned: true},
+		{rules: installs + ", " + lists, granted: true},
+		{rules: `{apiGroups: [rbac.authorization.k8s.io], resources: [roles], verbs: ["*"]}`, granted: true},
+		{rules: `{apiGroups: [""], resources: [pods], verbs: [create]}`, granted: true},
+		{rules: installs, running: true, granted: true},
+		{rules: installs, values: `{discoverZones: true}`, granted: true},
+		{rules: installs, values: `{discoverZones: false}`},
+	} {
+		installer, existing := &rbacv1.Role{}, &objects{}
+		if err := yaml.Unmarshal([]byte(`{metadata: {name: deployer}, rules: [`+tt.rules+`]}`), installer); err != nil {
+			t.Fatal(err)
+		}
+		if tt.running {
+			existing = db.objects(t, c, ``)
+		}
+		existing.all = append(existing.all, object{kind: "Role", Object: installer})
+		r := db
+		r.cluster = clusterOf(t, existing)
 		files, err := r.render(t, c, tt.values)
-		if notes := files["dorisgo/templates/NOTES.txt"]; err != nil || strings.Contains(notes, "WARNING") != tt.warned {
-			t.Errorf("%s: %v\n%s", tt.name, err, notes)
+		if err != nil {
+			t.Fatal(err)
+		}
+		has := func(file, text string) bool { return strings.Contains(files["dorisgo/templates/"+file], text) }
+		if has("access.yaml", "endpointslices") != tt.granted || has("config.yaml", "zone_service") != tt.granted || has("NOTES.txt", "the Role deployer") != tt.warned {
+			t.Errorf("%+v:\n%s\n%s", tt, files["dorisgo/templates/access.yaml"], files["dorisgo/templates/NOTES.txt"])
 		}
 	}
 }

@@ -38,26 +38,33 @@ helm.sh/chart: dorisgo-{{ .Chart.Version }}
 
 {{/* Not empty if the nodes ask Kubernetes for their zones. helm upgrade --reuse-values may bring no value discoverZones. */}}
 {{- define "dorisgo.discoverZones" -}}
-{{- if ne (toString .Values.discoverZones) "false" }}true{{ end }}
+{{- if kindIs "bool" .Values.discoverZones }}{{ if .Values.discoverZones }}true{{ end }}
+{{- else if not (include "dorisgo.limitedInstaller" .) }}true{{ end }}
 {{- end }}
 
 {{/*
-For a role that was installed without minDomains and runs on fewer than three machines: the number of those machines.
-Otherwise nothing. Such a role keeps its old rule, because with minDomains a restarted pod might find no machine.
+The Role of an installer who could not grant the look-up of zones: one that may create Roles, but not list EndpointSlices.
+A chart cannot ask for its installer's permissions, so any such Role in the namespace counts, unless the release has the grant already.
 */}}
-{{- define "dorisgo.fewMachines" -}}
-{{- $namespace := .root.Release.Namespace }}
-{{- $name := printf "%s-%s" (include "dorisgo.name" .root) .role }}
-{{- $set := lookup "apps/v1" "StatefulSet" $namespace $name }}
-{{- range dig "spec" "template" "spec" "topologySpreadConstraints" list $set }}
-{{- if and $.root.Values.onePerHost (eq .whenUnsatisfiable "DoNotSchedule") (not .minDomains) }}
-{{- $machines := list }}
-{{- range until (int $set.spec.replicas) }}
-{{- $machines = append $machines (lookup "v1" "Pod" $namespace (printf "%s-%d" $name .) | dig "spec" "nodeName" "") }}
+{{- define "dorisgo.limitedInstaller" -}}
+{{- $limited := "" }}{{ $granted := false }}
+{{- range (lookup "rbac.authorization.k8s.io/v1" "Role" .Release.Namespace "").items }}
+{{- $installs := include "dorisgo.allows" (list . "rbac.authorization.k8s.io" "roles" "create") }}
+{{- $grants := or (include "dorisgo.allows" (list . "discovery.k8s.io" "endpointslices" "list")) (include "dorisgo.allows" (list . "rbac.authorization.k8s.io" "roles" "escalate")) }}
+{{- if and $installs (not $grants) }}{{ $limited = .metadata.name }}{{ end }}
+{{- if and $grants (eq .metadata.name (include "dorisgo.name" $)) }}{{ $granted = true }}{{ end }}
 {{- end }}
-{{- $count := $machines | compact | uniq | len }}
-{{- if lt $count 3 }}{{ $count }}{{ end }}
+{{- if not $granted }}{{ $limited }}{{ end }}
 {{- end }}
+
+{{/* Not empty if a Role allows something. The arguments are the Role, an API group, a resource and a verb. */}}
+{{- define "dorisgo.allows" -}}
+{{- range (first .).rules }}
+{{- $all := true }}
+{{- range $i, $names := list .apiGroups .resources .verbs }}
+{{- $all = and $all (or (has "*" $names) (has (index (rest $) $i) $names)) }}
+{{- end }}
+{{- if $all }}true{{ end }}
 {{- end }}
 {{- end }}
 

@@ -59,9 +59,13 @@ spec:
         - topologyKey: {{ $key }}
           maxSkew: 1
           whenUnsatisfiable: {{ ternary "DoNotSchedule" "ScheduleAnyway" $must }}
-          {{- if and $must (not (include "dorisgo.fewMachines" (dict "root" $ "role" $role))) }}
-          # Pods share a machine only if there are three, not counting those with taints that keep the pods away.
-          minDomains: 3
+          {{- $strict := gt (int $.Values.minMachines) 1 }}
+          {{- if and $must $strict }}
+          minDomains: {{ $.Values.minMachines }}
+          {{- end }}
+          {{- if and $must (or $strict (eq $role "be")) }}
+          # A tainted machine would count as empty, and keep a second pod off all others.
+          # Without minDomains the frontends need that, or a drain would move one to its peer's machine.
           nodeTaintsPolicy: Honor
           {{- end }}
           labelSelector:
