@@ -90,7 +90,8 @@ const (
 	UnsafeUpdate
 	// TokenUsed: another load has the group_commit_token, and this one is not its repeat.
 	TokenUsed
-	// SourceUnavailable: Kafka's brokers cannot be reached, refuse the login, or lack the topic.
+	// SourceUnavailable: Kafka's brokers cannot be reached, refuse the login, or lack the topic; or S3
+	// does not deliver the object of a cold file.
 	SourceUnavailable
 	// StoredNull: a column cannot become NOT NULL, since a row has NULL there.
 	StoredNull

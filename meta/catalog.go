@@ -22,6 +22,8 @@ type Database struct {
 	Name string
 	// TTL is the Dynamic.TTL of the tables that direct writes create in it.
 	TTL string
+	// StoragePolicy is that of the tables that direct writes create in it.
+	StoragePolicy string
 	// DataQuota bounds the bytes of all replicas, and ReplicaQuota their number. 0 is no bound.
 	DataQuota, ReplicaQuota int64
 	// Full says that the leader has last seen the database at its DataQuota.
@@ -249,7 +251,8 @@ type Properties struct {
 	TimeSeriesFileCount      int64
 	TimeSeriesTimeThresholdS int64
 	ColocateWith             string
-	SeriesKey                string  // the tags and then the time, as prop.JoinNames lists them
+	SeriesKey                string // the tags and then the time, as prop.JoinNames lists them
+	StoragePolicy            string
 	Dynamic                  Dynamic `wire:",omitzero"`
 	BadRows                  BadRows `wire:",omitzero"`
 }

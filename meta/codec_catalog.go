@@ -22,6 +22,8 @@ var (
 	backupJobToPB, backupJobFromPB               = converters[*BackupJob, *metapb.BackupJob]()
 	namedLocksToPB, namedLocksFromPB             = converters[*NamedLocks, *metapb.NamedLocks]()
 	routineLoadToPB, routineLoadFromPB           = converters[*RoutineLoad, *metapb.RoutineLoad]()
+	resourceToPB, resourceFromPB                 = converters[*Resource, *metapb.Resource]()
+	policyToPB, policyFromPB                     = converters[*StoragePolicy, *metapb.StoragePolicy]()
 	progressToPB, progressFromPB                 = converters[*Progress, *metapb.Progress]()
 )
 
@@ -65,7 +67,14 @@ func EncodeRole(r *Role) ([]byte, error) { return marshal(roleToPB(r)) }
 // DecodeRole reads EncodeRole's form.
 func DecodeRole(b []byte) (*Role, error) { return decode(b, &metapb.Role{}, roleFromPB) }
 
-// marshal is deterministic: maps are sorted.
+// EncodeResource is a resource in its wire form, with its secrets.
+func EncodeResource(r *Resource) ([]byte, error) { return marshal(resourceToPB(r)) }
+
+// DecodeResource reads EncodeResource's form.
+func DecodeResource(b []byte) (*Resource, error) {
+	return decode(b, &metapb.Resource{}, resourceFromPB)
+}
+
 // EncodeRoutineLoad is a job in its wire form, with its secrets.
 func EncodeRoutineLoad(j *RoutineLoad) ([]byte, error) { return marshal(routineLoadToPB(j)) }
 
@@ -82,6 +91,7 @@ func DecodeProgress(b []byte) (*Progress, error) {
 	return decode(b, &metapb.Progress{}, progressFromPB)
 }
 
+// marshal is deterministic: maps are sorted.
 func marshal(m proto.Message) ([]byte, error) {
 	return proto.MarshalOptions{Deterministic: true}.Marshal(m)
 }

@@ -60,6 +60,9 @@ func (c *AlterTable) apply(s *State) (Result, error) {
 	if def.Name != t.Name && s.Relation(t.DBID, def.Name) != nil {
 		return Result{}, errNameUsed(def.Name)
 	}
+	if err := s.checkPolicy(t.Props.StoragePolicy, def.Props.StoragePolicy); err != nil {
+		return Result{}, err
+	}
 	next, err := t.Altered(def, s.featureLevel)
 	if err != nil {
 		return Result{}, err

@@ -18,10 +18,11 @@ var databaseCommands = []*commandType{
 
 // CreateDatabase makes a database. Result.ID is its id.
 type CreateDatabase struct {
-	RequestID   [16]byte
-	Name        string
-	IfNotExists bool
-	TTL         string
+	RequestID     [16]byte
+	Name          string
+	IfNotExists   bool
+	TTL           string
+	StoragePolicy string
 }
 
 func (c *CreateDatabase) apply(s *State) (Result, error) {
@@ -31,7 +32,10 @@ func (c *CreateDatabase) apply(s *State) (Result, error) {
 		}
 		return Result{ID: d.ID}, doriserr.New(doriserr.DatabaseExists, "Can't create database '%s'; database exists", c.Name)
 	}
-	d := &Database{ID: s.newID(), Name: c.Name, TTL: c.TTL}
+	if err := s.checkPolicy("", c.StoragePolicy); err != nil {
+		return Result{}, err
+	}
+	d := &Database{ID: s.newID(), Name: c.Name, TTL: c.TTL, StoragePolicy: c.StoragePolicy}
 	s.dbs[d.ID], s.dbNames[d.Name] = d, d.ID
 	return Result{ID: d.ID}, nil
 }

@@ -79,7 +79,7 @@ func (s *State) checkTable(t *Table) error {
 			return doriserr.New(doriserr.Internal, "partition or distribution column %d is outside the table's %d columns", i, len(t.Columns))
 		}
 	}
-	return s.checkPlaced(t, t.Partitions)
+	return cmp.Or(s.checkPolicy("", t.Props.StoragePolicy), s.checkPlaced(t, t.Partitions))
 }
 
 // checkPlaced is checkTable for some new partitions.
@@ -302,7 +302,7 @@ func (c *AlterTableProps) apply(s *State) (Result, error) {
 	if c.ExpectModIndex != 0 && c.ExpectModIndex != t.ModIndex {
 		return Result{}, doriserr.New(doriserr.Conflict, "Table '%s' has changed in the meantime, try again", t.Name)
 	}
-	if err := t.checkNoRewrite(); err != nil {
+	if err := cmp.Or(t.checkNoRewrite(), s.checkPolicy(t.Props.StoragePolicy, c.Props.StoragePolicy)); err != nil {
 		return Result{}, err
 	}
 	next := *t

@@ -73,7 +73,8 @@ import (
 //   - nodes have a zone and a machine;
 //   - users have limits, locks and rules for their passwords;
 //   - a backend's report of lost writes counts even if it has never begun a transaction;
-//   - a draft is begun and committed by one command, and may have several members.
+//   - a draft is begun and committed by one command, and may have several members;
+//   - resources and storage policies.
 var FeatureLevel = 5 + uint32(len(trial))
 
 // SeriesLevel is the feature level from which a table may have Properties.SeriesKey.
@@ -158,7 +159,12 @@ func (s *State) MayPropose(c Command) error {
 		if c.Progress != nil {
 			return s.CheckRoutineLoads()
 		}
+	case *PutResource, *DropResource, *PutStoragePolicy, *DropStoragePolicy, *SetDatabasePolicy, *MarkErased:
+		return s.CheckColdLevel()
 	case *CreateDatabase:
+		if c.StoragePolicy != "" {
+			return s.CheckColdLevel()
+		}
 		if c.TTL != "" {
 			return s.checkTTLLevel()
 		}
@@ -204,6 +210,9 @@ func (s *State) MayPropose(c Command) error {
 		if stored := s.tables[c.TableID]; stored != nil {
 			t.Columns, t.Partitioning = stored.Columns, stored.Partitioning
 		}
+	}
+	if s.featureLevel < coldLevel && t != nil && t.Props.StoragePolicy != "" {
+		return s.CheckColdLevel()
 	}
 	if s.featureLevel < RetentionZoneLevel && t != nil && t.Props.Dynamic.PeriodZone != "" && t.ByLocalTimes() {
 		return doriserr.New(doriserr.Unsupported, "partition.time_zone on a column without a zone needs feature level %d, and this cluster is at %d: finish its upgrade", RetentionZoneLevel, s.featureLevel)

@@ -112,6 +112,10 @@ func (s *State) restoreRecord(rec *metapb.SnapshotRecord, img *txn.Image, first 
 		s.routineLoads[v.RoutineLoad.GetId()] = routineLoadFromPB(v.RoutineLoad)
 	case *metapb.SnapshotRecord_NamedLocks:
 		s.locks = *namedLocksFromPB(v.NamedLocks)
+	case *metapb.SnapshotRecord_Resource:
+		s.resources[v.Resource.GetName()] = resourceFromPB(v.Resource)
+	case *metapb.SnapshotRecord_StoragePolicy:
+		s.policies[v.StoragePolicy.GetName()] = policyFromPB(v.StoragePolicy)
 	case *metapb.SnapshotRecord_Answer:
 		s.answers.add(idFromPB(v.Answer.GetRequestId()), answerFromPB(v.Answer))
 	case *metapb.SnapshotRecord_Requests:

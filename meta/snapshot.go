@@ -46,6 +46,8 @@ type Snapshot struct {
 	backupJobs   []*BackupJob
 	routineLoads []*RoutineLoad
 	locks        NamedLocks
+	resources    []*Resource
+	policies     []*StoragePolicy
 }
 
 type frontendRequests struct {
@@ -79,6 +81,7 @@ func (s *State) Snapshot() *Snapshot {
 		roles: slices.Collect(maps.Values(s.roles)), views: slices.Collect(maps.Values(s.views)),
 		vars: s.vars, config: s.config, answers: s.answers.list(), requests: asked, txns: img,
 		repositories: s.Repositories(), backupJobs: s.BackupJobs(), routineLoads: s.RoutineLoads(), locks: s.locks,
+		resources: s.Resources(), policies: s.StoragePolicies(),
 	}
 }
 
@@ -149,6 +152,12 @@ func (s *Snapshot) writeCatalog(w *recordWriter) {
 	}
 	if len(s.locks.Leases) > 0 {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_NamedLocks{NamedLocks: namedLocksToPB(&s.locks)}})
+	}
+	for _, r := range s.resources {
+		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Resource{Resource: resourceToPB(r)}})
+	}
+	for _, p := range s.policies {
+		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_StoragePolicy{StoragePolicy: policyToPB(p)}})
 	}
 	for _, a := range s.answers {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Answer{Answer: a.toPB()}})

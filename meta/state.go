@@ -51,6 +51,8 @@ type State struct {
 	backupJobs   map[int64]*BackupJob
 	routineLoads map[int64]*RoutineLoad
 	locks        NamedLocks
+	resources    map[string]*Resource
+	policies     map[string]*StoragePolicy
 }
 
 type tableName struct {
@@ -83,7 +85,7 @@ func New() *State {
 		recycled: map[int64]*RecycledTable{}, places: map[int64]*partitionPlace{}, backends: map[int64]*Backend{},
 		frontends: map[string]*Frontend{}, users: map[string]*User{}, roles: systemRoles(), vars: map[string]string{}, config: map[string]string{},
 		views: map[tableName]*Table{}, found: map[int64][]uint64{}, answers: newAnswers(), requests: map[string]*requests{}, book: txn.NewBook(),
-		routineLoads: map[int64]*RoutineLoad{},
+		routineLoads: map[int64]*RoutineLoad{}, resources: map[string]*Resource{}, policies: map[string]*StoragePolicy{},
 	}
 	s.readLimits()
 	return s

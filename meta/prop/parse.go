@@ -7,7 +7,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"dorisgo/doriserr"
 	"dorisgo/meta"
 )
 
@@ -151,11 +150,21 @@ func parseLightDelete(c *context, name, v string) error {
 	return err
 }
 
-func parseStoragePolicy(_ *context, name, v string) error {
-	if v == "" {
-		return nil
+// StoragePolicy is the property that moves old partitions to S3.
+const StoragePolicy = "storage_policy"
+
+// parseStoragePolicy leaves it to the State to check the name.
+func parseStoragePolicy(c *context, _, v string) error {
+	c.p.StoragePolicy = v
+	return nil
+}
+
+// parsePartitionPolicy sets the policy of all partitions too. Doris prints an empty one beside the table's.
+func parsePartitionPolicy(c *context, _, v string) error {
+	if v != "" {
+		c.p.StoragePolicy = v
 	}
-	return doriserr.New(doriserr.Unsupported, "property %s is not supported: leave it out; BACKUP old partitions to S3, and let dynamic partitions drop them", name)
+	return nil
 }
 
 func parseLightSchemaChange(c *context, name, v string) error {

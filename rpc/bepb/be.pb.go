@@ -3620,8 +3620,10 @@ func (x *CheckTabletRequest) GetVersion() int64 {
 type CheckTabletReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The sum of the rows' hashes: it depends neither on order nor on layout.
-	Sum           uint64 `protobuf:"fixed64,1,opt,name=sum,proto3" json:"sum,omitempty"`
-	Rows          int64  `protobuf:"varint,2,opt,name=rows,proto3" json:"rows,omitempty"`
+	Sum  uint64 `protobuf:"fixed64,1,opt,name=sum,proto3" json:"sum,omitempty"`
+	Rows int64  `protobuf:"varint,2,opt,name=rows,proto3" json:"rows,omitempty"`
+	// The sum leaves out cold rows, so only replicas with the same objects can be compared.
+	ColdId        uint64 `protobuf:"fixed64,3,opt,name=cold_id,json=coldId,proto3" json:"cold_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3666,6 +3668,13 @@ func (x *CheckTabletReply) GetSum() uint64 {
 func (x *CheckTabletReply) GetRows() int64 {
 	if x != nil {
 		return x.Rows
+	}
+	return 0
+}
+
+func (x *CheckTabletReply) GetColdId() uint64 {
+	if x != nil {
+		return x.ColdId
 	}
 	return 0
 }
@@ -6064,7 +6073,10 @@ type FragmentProfile struct {
 	// The files that DuckDB has read by itself.
 	EngineFiles int64 `protobuf:"varint,18,opt,name=engine_files,json=engineFiles,proto3" json:"engine_files,omitempty"`
 	// The summaries of materialized views that were read in place of files.
-	Summaries     int64 `protobuf:"varint,19,opt,name=summaries,proto3" json:"summaries,omitempty"`
+	Summaries int64 `protobuf:"varint,19,opt,name=summaries,proto3" json:"summaries,omitempty"`
+	// What it has fetched of cold files.
+	S3Requests    int64 `protobuf:"varint,40,opt,name=s3_requests,json=s3Requests,proto3" json:"s3_requests,omitempty"`
+	S3Bytes       int64 `protobuf:"varint,41,opt,name=s3_bytes,json=s3Bytes,proto3" json:"s3_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6228,6 +6240,20 @@ func (x *FragmentProfile) GetEngineFiles() int64 {
 func (x *FragmentProfile) GetSummaries() int64 {
 	if x != nil {
 		return x.Summaries
+	}
+	return 0
+}
+
+func (x *FragmentProfile) GetS3Requests() int64 {
+	if x != nil {
+		return x.S3Requests
+	}
+	return 0
+}
+
+func (x *FragmentProfile) GetS3Bytes() int64 {
+	if x != nil {
+		return x.S3Bytes
 	}
 	return 0
 }
@@ -7332,7 +7358,7 @@ var File_bepb_be_proto protoreflect.FileDescriptor
 
 const file_bepb_be_proto_rawDesc = "" +
 	"\n" +
-	"\rbepb/be.proto\x12\fdorisgo.bepb\x1a\x11bepb/backup.proto\x1a\x10bepb/files.proto\x1a\x12bepb/routine.proto\"\xe4\x04\n" +
+	"\rbepb/be.proto\x12\fdorisgo.bepb\x1a\x11bepb/backup.proto\x1a\x0fbepb/cold.proto\x1a\x10bepb/files.proto\x1a\x12bepb/routine.proto\"\xe4\x04\n" +
 	"\bLoadItem\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12\x19\n" +
@@ -7644,10 +7670,11 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12\x1d\n" +
 	"\n" +
 	"replica_id\x18\x03 \x01(\x03R\treplicaId\x12\x18\n" +
-	"\aversion\x18\x04 \x01(\x03R\aversion\"8\n" +
+	"\aversion\x18\x04 \x01(\x03R\aversion\"Q\n" +
 	"\x10CheckTabletReply\x12\x10\n" +
 	"\x03sum\x18\x01 \x01(\x06R\x03sum\x12\x12\n" +
-	"\x04rows\x18\x02 \x01(\x03R\x04rows\"x\n" +
+	"\x04rows\x18\x02 \x01(\x03R\x04rows\x12\x17\n" +
+	"\acold_id\x18\x03 \x01(\x06R\x06coldId\"x\n" +
 	"\x11BuildIndexRequest\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x1b\n" +
 	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12#\n" +
@@ -7875,7 +7902,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x05block\x18\x02 \x01(\fR\x05block\x129\n" +
 	"\bprofiles\x18\x0f \x03(\v2\x1d.dorisgo.bepb.FragmentProfileR\bprofiles\x12\x1d\n" +
 	"\n" +
-	"short_year\x18\x10 \x01(\tR\tshortYear\"\xaa\x05\n" +
+	"short_year\x18\x10 \x01(\tR\tshortYear\"\xe6\x05\n" +
 	"\x0fFragmentProfile\x12\x1a\n" +
 	"\bfragment\x18\x01 \x01(\x05R\bfragment\x12\x1d\n" +
 	"\n" +
@@ -7902,7 +7929,10 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x0einline_rowsets\x18\x10 \x01(\x03R\rinlineRowsets\x124\n" +
 	"\x16inline_rowsets_skipped\x18\x11 \x01(\x03R\x14inlineRowsetsSkipped\x12!\n" +
 	"\fengine_files\x18\x12 \x01(\x03R\vengineFiles\x12\x1c\n" +
-	"\tsummaries\x18\x13 \x01(\x03R\tsummaries\"Z\n" +
+	"\tsummaries\x18\x13 \x01(\x03R\tsummaries\x12\x1f\n" +
+	"\vs3_requests\x18( \x01(\x03R\n" +
+	"s3Requests\x12\x19\n" +
+	"\bs3_bytes\x18) \x01(\x03R\as3Bytes\"Z\n" +
 	"\vSealRequest\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x03R\athrough\x12\x16\n" +
@@ -7990,7 +8020,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x12MeasureTabletReply\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\x12\x19\n" +
 	"\bhas_rows\x18\x02 \x01(\bR\ahasRows\x12\x14\n" +
-	"\x05empty\x18\x03 \x01(\bR\x05empty2\xd9\x10\n" +
+	"\x05empty\x18\x03 \x01(\bR\x05empty2\xf2\x11\n" +
 	"\aBackend\x12T\n" +
 	"\fWriteRowsets\x12!.dorisgo.bepb.WriteRowsetsRequest\x1a\x1f.dorisgo.bepb.WriteRowsetsReply(\x01\x12?\n" +
 	"\x05Query\x12\x1a.dorisgo.bepb.QueryRequest\x1a\x18.dorisgo.bepb.QueryChunk0\x01\x12@\n" +
@@ -8023,7 +8053,10 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\n" +
 	"RenewFiles\x12\x1f.dorisgo.bepb.RenewFilesRequest\x1a\x1d.dorisgo.bepb.RenewFilesReply\x12C\n" +
 	"\bCheckJob\x12\x1d.dorisgo.bepb.CheckJobRequest\x1a\x18.dorisgo.bepb.KafkaTopic\x12?\n" +
-	"\aRunTask\x12\x18.dorisgo.bepb.RoutineJob\x1a\x18.dorisgo.bepb.TaskReport0\x01B\x17Z\x15dorisgo/rpc/bepb;bepbb\x06proto3"
+	"\aRunTask\x12\x18.dorisgo.bepb.RoutineJob\x1a\x18.dorisgo.bepb.TaskReport0\x01\x12L\n" +
+	"\n" +
+	"CoolTablet\x12\x1f.dorisgo.bepb.CoolTabletRequest\x1a\x1d.dorisgo.bepb.CoolTabletReply\x12I\n" +
+	"\vUseResource\x12\x1d.dorisgo.bepb.ResourceRequest\x1a\x1b.dorisgo.bepb.ResourceReplyB\x17Z\x15dorisgo/rpc/bepb;bepbb\x06proto3"
 
 var (
 	file_bepb_be_proto_rawDescOnce sync.Once
@@ -8148,13 +8181,17 @@ var file_bepb_be_proto_goTypes = []any{
 	(*RenewFilesRequest)(nil),      // 105: dorisgo.bepb.RenewFilesRequest
 	(*CheckJobRequest)(nil),        // 106: dorisgo.bepb.CheckJobRequest
 	(*RoutineJob)(nil),             // 107: dorisgo.bepb.RoutineJob
-	(*RepositoryReply)(nil),        // 108: dorisgo.bepb.RepositoryReply
-	(*SavedTablet)(nil),            // 109: dorisgo.bepb.SavedTablet
-	(*RestoreTabletReply)(nil),     // 110: dorisgo.bepb.RestoreTabletReply
-	(*PinFilesReply)(nil),          // 111: dorisgo.bepb.PinFilesReply
-	(*RenewFilesReply)(nil),        // 112: dorisgo.bepb.RenewFilesReply
-	(*KafkaTopic)(nil),             // 113: dorisgo.bepb.KafkaTopic
-	(*TaskReport)(nil),             // 114: dorisgo.bepb.TaskReport
+	(*CoolTabletRequest)(nil),      // 108: dorisgo.bepb.CoolTabletRequest
+	(*ResourceRequest)(nil),        // 109: dorisgo.bepb.ResourceRequest
+	(*RepositoryReply)(nil),        // 110: dorisgo.bepb.RepositoryReply
+	(*SavedTablet)(nil),            // 111: dorisgo.bepb.SavedTablet
+	(*RestoreTabletReply)(nil),     // 112: dorisgo.bepb.RestoreTabletReply
+	(*PinFilesReply)(nil),          // 113: dorisgo.bepb.PinFilesReply
+	(*RenewFilesReply)(nil),        // 114: dorisgo.bepb.RenewFilesReply
+	(*KafkaTopic)(nil),             // 115: dorisgo.bepb.KafkaTopic
+	(*TaskReport)(nil),             // 116: dorisgo.bepb.TaskReport
+	(*CoolTabletReply)(nil),        // 117: dorisgo.bepb.CoolTabletReply
+	(*ResourceReply)(nil),          // 118: dorisgo.bepb.ResourceReply
 }
 var file_bepb_be_proto_depIdxs = []int32{
 	19,  // 0: dorisgo.bepb.LoadItem.partial:type_name -> dorisgo.bepb.PartialUpdate
@@ -8260,36 +8297,40 @@ var file_bepb_be_proto_depIdxs = []int32{
 	105, // 100: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
 	106, // 101: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
 	107, // 102: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
-	25,  // 103: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	76,  // 104: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	83,  // 105: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	6,   // 106: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
-	81,  // 107: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
-	79,  // 108: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	40,  // 109: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	42,  // 110: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	46,  // 111: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	21,  // 112: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
-	23,  // 113: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
-	48,  // 114: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
-	94,  // 115: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
-	50,  // 116: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	52,  // 117: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
-	30,  // 118: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	108, // 119: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
-	109, // 120: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
-	110, // 121: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
-	88,  // 122: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
-	91,  // 123: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	10,  // 124: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	16,  // 125: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	13,  // 126: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
-	111, // 127: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
-	112, // 128: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
-	113, // 129: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
-	114, // 130: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
-	103, // [103:131] is the sub-list for method output_type
-	75,  // [75:103] is the sub-list for method input_type
+	108, // 103: dorisgo.bepb.Backend.CoolTablet:input_type -> dorisgo.bepb.CoolTabletRequest
+	109, // 104: dorisgo.bepb.Backend.UseResource:input_type -> dorisgo.bepb.ResourceRequest
+	25,  // 105: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	76,  // 106: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	83,  // 107: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	6,   // 108: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
+	81,  // 109: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	79,  // 110: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	40,  // 111: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	42,  // 112: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	46,  // 113: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	21,  // 114: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
+	23,  // 115: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
+	48,  // 116: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
+	94,  // 117: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
+	50,  // 118: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	52,  // 119: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
+	30,  // 120: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	110, // 121: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
+	111, // 122: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
+	112, // 123: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
+	88,  // 124: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
+	91,  // 125: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	10,  // 126: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	16,  // 127: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	13,  // 128: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
+	113, // 129: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
+	114, // 130: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
+	115, // 131: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
+	116, // 132: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
+	117, // 133: dorisgo.bepb.Backend.CoolTablet:output_type -> dorisgo.bepb.CoolTabletReply
+	118, // 134: dorisgo.bepb.Backend.UseResource:output_type -> dorisgo.bepb.ResourceReply
+	105, // [105:135] is the sub-list for method output_type
+	75,  // [75:105] is the sub-list for method input_type
 	75,  // [75:75] is the sub-list for extension type_name
 	75,  // [75:75] is the sub-list for extension extendee
 	0,   // [0:75] is the sub-list for field type_name
@@ -8301,6 +8342,7 @@ func file_bepb_be_proto_init() {
 		return
 	}
 	file_bepb_backup_proto_init()
+	file_bepb_cold_proto_init()
 	file_bepb_files_proto_init()
 	file_bepb_routine_proto_init()
 	file_bepb_be_proto_msgTypes[16].OneofWrappers = []any{}

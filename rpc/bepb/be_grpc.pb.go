@@ -49,6 +49,8 @@ const (
 	Backend_RenewFiles_FullMethodName      = "/dorisgo.bepb.Backend/RenewFiles"
 	Backend_CheckJob_FullMethodName        = "/dorisgo.bepb.Backend/CheckJob"
 	Backend_RunTask_FullMethodName         = "/dorisgo.bepb.Backend/RunTask"
+	Backend_CoolTablet_FullMethodName      = "/dorisgo.bepb.Backend/CoolTablet"
+	Backend_UseResource_FullMethodName     = "/dorisgo.bepb.Backend/UseResource"
 )
 
 // BackendClient is the client API for Backend service.
@@ -116,6 +118,10 @@ type BackendClient interface {
 	CheckJob(ctx context.Context, in *CheckJobRequest, opts ...grpc.CallOption) (*KafkaTopic, error)
 	// RunTask loads some partitions of a job's topic for as long as the stream lasts. It ends at its first error.
 	RunTask(ctx context.Context, in *RoutineJob, opts ...grpc.CallOption) (grpc.ServerStreamingClient[TaskReport], error)
+	// CoolTablet moves the rows of a replica to S3. This call and the next need feature level 5.
+	CoolTablet(ctx context.Context, in *CoolTabletRequest, opts ...grpc.CallOption) (*CoolTabletReply, error)
+	// UseResource works on the objects of a resource, which FEs cannot reach.
+	UseResource(ctx context.Context, in *ResourceRequest, opts ...grpc.CallOption) (*ResourceReply, error)
 }
 
 type backendClient struct {
@@ -472,6 +478,26 @@ func (c *backendClient) RunTask(ctx context.Context, in *RoutineJob, opts ...grp
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Backend_RunTaskClient = grpc.ServerStreamingClient[TaskReport]
 
+func (c *backendClient) CoolTablet(ctx context.Context, in *CoolTabletRequest, opts ...grpc.CallOption) (*CoolTabletReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CoolTabletReply)
+	err := c.cc.Invoke(ctx, Backend_CoolTablet_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *backendClient) UseResource(ctx context.Context, in *ResourceRequest, opts ...grpc.CallOption) (*ResourceReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ResourceReply)
+	err := c.cc.Invoke(ctx, Backend_UseResource_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // BackendServer is the server API for Backend service.
 // All implementations must embed UnimplementedBackendServer
 // for forward compatibility.
@@ -537,6 +563,10 @@ type BackendServer interface {
 	CheckJob(context.Context, *CheckJobRequest) (*KafkaTopic, error)
 	// RunTask loads some partitions of a job's topic for as long as the stream lasts. It ends at its first error.
 	RunTask(*RoutineJob, grpc.ServerStreamingServer[TaskReport]) error
+	// CoolTablet moves the rows of a replica to S3. This call and the next need feature level 5.
+	CoolTablet(context.Context, *CoolTabletRequest) (*CoolTabletReply, error)
+	// UseResource works on the objects of a resource, which FEs cannot reach.
+	UseResource(context.Context, *ResourceRequest) (*ResourceReply, error)
 	mustEmbedUnimplementedBackendServer()
 }
 
@@ -630,6 +660,12 @@ func (UnimplementedBackendServer) CheckJob(context.Context, *CheckJobRequest) (*
 }
 func (UnimplementedBackendServer) RunTask(*RoutineJob, grpc.ServerStreamingServer[TaskReport]) error {
 	return status.Error(codes.Unimplemented, "method RunTask not implemented")
+}
+func (UnimplementedBackendServer) CoolTablet(context.Context, *CoolTabletRequest) (*CoolTabletReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method CoolTablet not implemented")
+}
+func (UnimplementedBackendServer) UseResource(context.Context, *ResourceRequest) (*ResourceReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method UseResource not implemented")
 }
 func (UnimplementedBackendServer) mustEmbedUnimplementedBackendServer() {}
 func (UnimplementedBackendServer) testEmbeddedByValue()                 {}
@@ -1070,6 +1106,42 @@ func _Backend_RunTask_Handler(srv interface{}, stream grpc.ServerStream) error {
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Backend_RunTaskServer = grpc.ServerStreamingServer[TaskReport]
 
+func _Backend_CoolTablet_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CoolTabletRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BackendServer).CoolTablet(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Backend_CoolTablet_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BackendServer).CoolTablet(ctx, req.(*CoolTabletRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Backend_UseResource_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ResourceRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BackendServer).UseResource(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Backend_UseResource_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BackendServer).UseResource(ctx, req.(*ResourceRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Backend_ServiceDesc is the grpc.ServiceDesc for Backend service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -1148,6 +1220,14 @@ var Backend_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "CheckJob",
 			Handler:    _Backend_CheckJob_Handler,
+		},
+		{
+			MethodName: "CoolTablet",
+			Handler:    _Backend_CoolTablet_Handler,
+		},
+		{
+			MethodName: "UseResource",
+			Handler:    _Backend_UseResource_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

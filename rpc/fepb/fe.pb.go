@@ -147,6 +147,10 @@ const (
 	Failure_DISK_FULL Failure_Kind = 20
 	// The process has run out of file descriptors or kernel memory.
 	Failure_STARVED Failure_Kind = 21
+	// Files cannot be moved to S3.
+	Failure_COOLING Failure_Kind = 22
+	// The object of a cold file is missing or damaged.
+	Failure_OBJECT_LOST Failure_Kind = 23
 )
 
 // Enum value maps for Failure_Kind.
@@ -162,18 +166,22 @@ var (
 		7:  "LAG",
 		20: "DISK_FULL",
 		21: "STARVED",
+		22: "COOLING",
+		23: "OBJECT_LOST",
 	}
 	Failure_Kind_value = map[string]int32{
-		"UNKNOWN":    0,
-		"PUBLISH":    1,
-		"FLUSH":      2,
-		"COMPACTION": 3,
-		"REPLAY":     4,
-		"WAL_ASIDE":  5,
-		"ERASED":     6,
-		"LAG":        7,
-		"DISK_FULL":  20,
-		"STARVED":    21,
+		"UNKNOWN":     0,
+		"PUBLISH":     1,
+		"FLUSH":       2,
+		"COMPACTION":  3,
+		"REPLAY":      4,
+		"WAL_ASIDE":   5,
+		"ERASED":      6,
+		"LAG":         7,
+		"DISK_FULL":   20,
+		"STARVED":     21,
+		"COOLING":     22,
+		"OBJECT_LOST": 23,
 	}
 )
 
@@ -2363,7 +2371,11 @@ type ReplicaState struct {
 	Checksum        uint64 `protobuf:"varint,9,opt,name=checksum,proto3" json:"checksum,omitempty"`
 	ChecksumVersion int64  `protobuf:"varint,10,opt,name=checksum_version,json=checksumVersion,proto3" json:"checksum_version,omitempty"`
 	// Orders what one run of a BE says of a replica, here and in bepb. 0.3.0 sends none.
-	Sequence      uint64 `protobuf:"varint,20,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	Sequence uint64 `protobuf:"varint,20,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	// See tablet.ColdState.
+	ColdId        uint64 `protobuf:"fixed64,21,opt,name=cold_id,json=coldId,proto3" json:"cold_id,omitempty"`
+	ColdBytes     int64  `protobuf:"varint,22,opt,name=cold_bytes,json=coldBytes,proto3" json:"cold_bytes,omitempty"`
+	Warm          bool   `protobuf:"varint,23,opt,name=warm,proto3" json:"warm,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2473,6 +2485,27 @@ func (x *ReplicaState) GetSequence() uint64 {
 		return x.Sequence
 	}
 	return 0
+}
+
+func (x *ReplicaState) GetColdId() uint64 {
+	if x != nil {
+		return x.ColdId
+	}
+	return 0
+}
+
+func (x *ReplicaState) GetColdBytes() int64 {
+	if x != nil {
+		return x.ColdBytes
+	}
+	return 0
+}
+
+func (x *ReplicaState) GetWarm() bool {
+	if x != nil {
+		return x.Warm
+	}
+	return false
 }
 
 type HeartbeatReply struct {
@@ -4818,9 +4851,12 @@ type CatalogEvent struct {
 	Roles            [][]byte          `protobuf:"bytes,12,rep,name=roles,proto3" json:"roles,omitempty"`
 	DroppedRoles     []string          `protobuf:"bytes,13,rep,name=dropped_roles,json=droppedRoles,proto3" json:"dropped_roles,omitempty"`
 	// The last change in the event, or a later entry. Missing in a keep-alive.
-	LogMark       *LogMark `protobuf:"bytes,14,opt,name=log_mark,json=logMark,proto3" json:"log_mark,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	LogMark *LogMark `protobuf:"bytes,14,opt,name=log_mark,json=logMark,proto3" json:"log_mark,omitempty"`
+	// From feature level 5 on.
+	Resources        [][]byte `protobuf:"bytes,15,rep,name=resources,proto3" json:"resources,omitempty"`
+	DroppedResources []int64  `protobuf:"varint,16,rep,packed,name=dropped_resources,json=droppedResources,proto3" json:"dropped_resources,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *CatalogEvent) Reset() {
@@ -4947,6 +4983,20 @@ func (x *CatalogEvent) GetDroppedRoles() []string {
 func (x *CatalogEvent) GetLogMark() *LogMark {
 	if x != nil {
 		return x.LogMark
+	}
+	return nil
+}
+
+func (x *CatalogEvent) GetResources() [][]byte {
+	if x != nil {
+		return x.Resources
+	}
+	return nil
+}
+
+func (x *CatalogEvent) GetDroppedResources() []int64 {
+	if x != nil {
+		return x.DroppedResources
 	}
 	return nil
 }
@@ -6811,13 +6861,13 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\fpartition_id\x18\x03 \x01(\x03R\vpartitionId\x12\x17\n" +
 	"\aview_id\x18\x04 \x01(\x03R\x06viewId\x12\x15\n" +
 	"\x06age_ms\x18\x05 \x01(\x03R\x05ageMs\x12\x18\n" +
-	"\awaiting\x18\x06 \x01(\bR\awaiting\"\xad\x02\n" +
+	"\awaiting\x18\x06 \x01(\bR\awaiting\"\xcb\x02\n" +
 	"\aFailure\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.dorisgo.fepb.Failure.KindR\x04kind\x12\x19\n" +
 	"\btable_id\x18\x02 \x01(\x03R\atableId\x12!\n" +
 	"\fpartition_id\x18\x03 \x01(\x03R\vpartitionId\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x12\n" +
-	"\x04path\x18\x05 \x01(\tR\x04path\"\x87\x01\n" +
+	"\x04path\x18\x05 \x01(\tR\x04path\"\xa5\x01\n" +
 	"\x04Kind\x12\v\n" +
 	"\aUNKNOWN\x10\x00\x12\v\n" +
 	"\aPUBLISH\x10\x01\x12\t\n" +
@@ -6831,7 +6881,9 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x06ERASED\x10\x06\x12\a\n" +
 	"\x03LAG\x10\a\x12\r\n" +
 	"\tDISK_FULL\x10\x14\x12\v\n" +
-	"\aSTARVED\x10\x15\"\xd1\x02\n" +
+	"\aSTARVED\x10\x15\x12\v\n" +
+	"\aCOOLING\x10\x16\x12\x0f\n" +
+	"\vOBJECT_LOST\x10\x17\"\xd1\x02\n" +
 	"\x0fOrphanPartition\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x0e\n" +
 	"\x02db\x18\x02 \x01(\tR\x02db\x12\x14\n" +
@@ -6850,7 +6902,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\breplicas\x18\v \x03(\v2\x1a.dorisgo.fepb.ReplicaStateR\breplicas\"1\n" +
 	"\aIDRange\x12\x14\n" +
 	"\x05first\x18\x01 \x01(\x03R\x05first\x12\x10\n" +
-	"\x03end\x18\x02 \x01(\x03R\x03end\"\xc4\x02\n" +
+	"\x03end\x18\x02 \x01(\x03R\x03end\"\x90\x03\n" +
 	"\fReplicaState\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x1b\n" +
 	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12\x1d\n" +
@@ -6864,7 +6916,11 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\bchecksum\x18\t \x01(\x04R\bchecksum\x12)\n" +
 	"\x10checksum_version\x18\n" +
 	" \x01(\x03R\x0fchecksumVersion\x12\x1a\n" +
-	"\bsequence\x18\x14 \x01(\x04R\bsequence\"\xac\x03\n" +
+	"\bsequence\x18\x14 \x01(\x04R\bsequence\x12\x17\n" +
+	"\acold_id\x18\x15 \x01(\x06R\x06coldId\x12\x1d\n" +
+	"\n" +
+	"cold_bytes\x18\x16 \x01(\x03R\tcoldBytes\x12\x12\n" +
+	"\x04warm\x18\x17 \x01(\bR\x04warm\"\xac\x03\n" +
 	"\x0eHeartbeatReply\x12#\n" +
 	"\rcatalog_index\x18\x01 \x01(\x04R\fcatalogIndex\x12C\n" +
 	"\avisible\x18\x02 \x03(\v2).dorisgo.fepb.HeartbeatReply.VisibleEntryR\avisible\x12\x1c\n" +
@@ -7082,7 +7138,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x13WatchCatalogRequest\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x01 \x01(\x03R\tbackendId\x12\x12\n" +
-	"\x04from\x18\x02 \x01(\x04R\x04from\"\xb8\x04\n" +
+	"\x04from\x18\x02 \x01(\x04R\x04from\"\x83\x05\n" +
 	"\fCatalogEvent\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x1a\n" +
 	"\bsnapshot\x18\x02 \x01(\bR\bsnapshot\x12\x1c\n" +
@@ -7098,7 +7154,9 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\aglobals\x18\v \x03(\v2'.dorisgo.fepb.CatalogEvent.GlobalsEntryR\aglobals\x12\x14\n" +
 	"\x05roles\x18\f \x03(\fR\x05roles\x12#\n" +
 	"\rdropped_roles\x18\r \x03(\tR\fdroppedRoles\x120\n" +
-	"\blog_mark\x18\x0e \x01(\v2\x15.dorisgo.fepb.LogMarkR\alogMark\x1a:\n" +
+	"\blog_mark\x18\x0e \x01(\v2\x15.dorisgo.fepb.LogMarkR\alogMark\x12\x1c\n" +
+	"\tresources\x18\x0f \x03(\fR\tresources\x12+\n" +
+	"\x11dropped_resources\x18\x10 \x03(\x03R\x10droppedResources\x1a:\n" +
 	"\fGlobalsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x15\n" +

@@ -32,6 +32,7 @@ type Database struct {
 	DataQuota     int64                  `protobuf:"varint,4,opt,name=data_quota,json=dataQuota,proto3" json:"data_quota,omitempty"`
 	ReplicaQuota  int64                  `protobuf:"varint,5,opt,name=replica_quota,json=replicaQuota,proto3" json:"replica_quota,omitempty"`
 	Full          bool                   `protobuf:"varint,6,opt,name=full,proto3" json:"full,omitempty"`
+	StoragePolicy string                 `protobuf:"bytes,7,opt,name=storage_policy,json=storagePolicy,proto3" json:"storage_policy,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -106,6 +107,13 @@ func (x *Database) GetFull() bool {
 		return x.Full
 	}
 	return false
+}
+
+func (x *Database) GetStoragePolicy() string {
+	if x != nil {
+		return x.StoragePolicy
+	}
+	return ""
 }
 
 type Type struct {
@@ -942,7 +950,9 @@ type Properties struct {
 	ColocateWith             string                 `protobuf:"bytes,21,opt,name=colocate_with,json=colocateWith,proto3" json:"colocate_with,omitempty"`
 	SequenceType             string                 `protobuf:"bytes,22,opt,name=sequence_type,json=sequenceType,proto3" json:"sequence_type,omitempty"`
 	// From feature level 4 on.
-	SeriesKey     string   `protobuf:"bytes,31,opt,name=series_key,json=seriesKey,proto3" json:"series_key,omitempty"`
+	SeriesKey string `protobuf:"bytes,31,opt,name=series_key,json=seriesKey,proto3" json:"series_key,omitempty"`
+	// From feature level 5 on.
+	StoragePolicy string   `protobuf:"bytes,32,opt,name=storage_policy,json=storagePolicy,proto3" json:"storage_policy,omitempty"`
 	Dynamic       *Dynamic `protobuf:"bytes,100,opt,name=dynamic,proto3" json:"dynamic,omitempty"`
 	BadRows       *BadRows `protobuf:"bytes,140,opt,name=bad_rows,json=badRows,proto3" json:"bad_rows,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1157,6 +1167,13 @@ func (x *Properties) GetSequenceType() string {
 func (x *Properties) GetSeriesKey() string {
 	if x != nil {
 		return x.SeriesKey
+	}
+	return ""
+}
+
+func (x *Properties) GetStoragePolicy() string {
+	if x != nil {
+		return x.StoragePolicy
 	}
 	return ""
 }
@@ -3640,7 +3657,7 @@ var File_metapb_catalog_proto protoreflect.FileDescriptor
 
 const file_metapb_catalog_proto_rawDesc = "" +
 	"\n" +
-	"\x14metapb/catalog.proto\x12\x0edorisgo.metapb\"\x98\x01\n" +
+	"\x14metapb/catalog.proto\x12\x0edorisgo.metapb\"\xbf\x01\n" +
 	"\bDatabase\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
@@ -3648,7 +3665,8 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\n" +
 	"data_quota\x18\x04 \x01(\x03R\tdataQuota\x12#\n" +
 	"\rreplica_quota\x18\x05 \x01(\x03R\freplicaQuota\x12\x12\n" +
-	"\x04full\x18\x06 \x01(\bR\x04full\"v\n" +
+	"\x04full\x18\x06 \x01(\bR\x04full\x12%\n" +
+	"\x0estorage_policy\x18\a \x01(\tR\rstoragePolicy\"v\n" +
 	"\x04Type\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x1c\n" +
 	"\tprecision\x18\x02 \x01(\rR\tprecision\x12\x14\n" +
@@ -3726,7 +3744,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\fDefaultValue\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x14\n" +
-	"\x05scale\x18\x03 \x01(\rR\x05scale\"\xad\n" +
+	"\x05scale\x18\x03 \x01(\rR\x05scale\"\xd4\n" +
 	"\n" +
 	"\n" +
 	"Properties\x12'\n" +
@@ -3758,7 +3776,8 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\rcolocate_with\x18\x15 \x01(\tR\fcolocateWith\x12#\n" +
 	"\rsequence_type\x18\x16 \x01(\tR\fsequenceType\x12\x1d\n" +
 	"\n" +
-	"series_key\x18\x1f \x01(\tR\tseriesKey\x121\n" +
+	"series_key\x18\x1f \x01(\tR\tseriesKey\x12%\n" +
+	"\x0estorage_policy\x18  \x01(\tR\rstoragePolicy\x121\n" +
 	"\adynamic\x18d \x01(\v2\x17.dorisgo.metapb.DynamicR\adynamic\x123\n" +
 	"\bbad_rows\x18\x8c\x01 \x01(\v2\x17.dorisgo.metapb.BadRowsR\abadRows\"k\n" +
 	"\aBadRows\x12\x12\n" +

@@ -119,6 +119,12 @@ type Command struct {
 	//	*Command_ExpireLocks
 	//	*Command_SetQuota
 	//	*Command_MarkFull
+	//	*Command_PutResource
+	//	*Command_DropResource
+	//	*Command_PutStoragePolicy
+	//	*Command_DropStoragePolicy
+	//	*Command_SetDatabasePolicy
+	//	*Command_MarkErased
 	Body          isCommand_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -934,6 +940,60 @@ func (x *Command) GetMarkFull() *MarkFull {
 	return nil
 }
 
+func (x *Command) GetPutResource() *PutResource {
+	if x != nil {
+		if x, ok := x.Body.(*Command_PutResource); ok {
+			return x.PutResource
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetDropResource() *DropResource {
+	if x != nil {
+		if x, ok := x.Body.(*Command_DropResource); ok {
+			return x.DropResource
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetPutStoragePolicy() *PutStoragePolicy {
+	if x != nil {
+		if x, ok := x.Body.(*Command_PutStoragePolicy); ok {
+			return x.PutStoragePolicy
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetDropStoragePolicy() *DropStoragePolicy {
+	if x != nil {
+		if x, ok := x.Body.(*Command_DropStoragePolicy); ok {
+			return x.DropStoragePolicy
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetSetDatabasePolicy() *SetDatabasePolicy {
+	if x != nil {
+		if x, ok := x.Body.(*Command_SetDatabasePolicy); ok {
+			return x.SetDatabasePolicy
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetMarkErased() *MarkErased {
+	if x != nil {
+		if x, ok := x.Body.(*Command_MarkErased); ok {
+			return x.MarkErased
+		}
+	}
+	return nil
+}
+
 type isCommand_Body interface {
 	isCommand_Body()
 }
@@ -1266,6 +1326,30 @@ type Command_MarkFull struct {
 	MarkFull *MarkFull `protobuf:"bytes,241,opt,name=mark_full,json=markFull,proto3,oneof"`
 }
 
+type Command_PutResource struct {
+	PutResource *PutResource `protobuf:"bytes,250,opt,name=put_resource,json=putResource,proto3,oneof"`
+}
+
+type Command_DropResource struct {
+	DropResource *DropResource `protobuf:"bytes,251,opt,name=drop_resource,json=dropResource,proto3,oneof"`
+}
+
+type Command_PutStoragePolicy struct {
+	PutStoragePolicy *PutStoragePolicy `protobuf:"bytes,252,opt,name=put_storage_policy,json=putStoragePolicy,proto3,oneof"`
+}
+
+type Command_DropStoragePolicy struct {
+	DropStoragePolicy *DropStoragePolicy `protobuf:"bytes,253,opt,name=drop_storage_policy,json=dropStoragePolicy,proto3,oneof"`
+}
+
+type Command_SetDatabasePolicy struct {
+	SetDatabasePolicy *SetDatabasePolicy `protobuf:"bytes,254,opt,name=set_database_policy,json=setDatabasePolicy,proto3,oneof"`
+}
+
+type Command_MarkErased struct {
+	MarkErased *MarkErased `protobuf:"bytes,255,opt,name=mark_erased,json=markErased,proto3,oneof"`
+}
+
 func (*Command_InitCluster) isCommand_Body() {}
 
 func (*Command_CreateDatabase) isCommand_Body() {}
@@ -1430,6 +1514,18 @@ func (*Command_SetQuota) isCommand_Body() {}
 
 func (*Command_MarkFull) isCommand_Body() {}
 
+func (*Command_PutResource) isCommand_Body() {}
+
+func (*Command_DropResource) isCommand_Body() {}
+
+func (*Command_PutStoragePolicy) isCommand_Body() {}
+
+func (*Command_DropStoragePolicy) isCommand_Body() {}
+
+func (*Command_SetDatabasePolicy) isCommand_Body() {}
+
+func (*Command_MarkErased) isCommand_Body() {}
+
 // Request names a frontend's attempt to have a statement's command decided.
 type Request struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1585,6 +1681,7 @@ type CreateDatabase struct {
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	IfNotExists   bool                   `protobuf:"varint,2,opt,name=if_not_exists,json=ifNotExists,proto3" json:"if_not_exists,omitempty"`
 	Ttl           string                 `protobuf:"bytes,3,opt,name=ttl,proto3" json:"ttl,omitempty"`
+	StoragePolicy string                 `protobuf:"bytes,4,opt,name=storage_policy,json=storagePolicy,proto3" json:"storage_policy,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1636,6 +1733,13 @@ func (x *CreateDatabase) GetIfNotExists() bool {
 func (x *CreateDatabase) GetTtl() string {
 	if x != nil {
 		return x.Ttl
+	}
+	return ""
+}
+
+func (x *CreateDatabase) GetStoragePolicy() string {
+	if x != nil {
+		return x.StoragePolicy
 	}
 	return ""
 }
@@ -6924,7 +7028,7 @@ var File_metapb_command_proto protoreflect.FileDescriptor
 
 const file_metapb_command_proto_rawDesc = "" +
 	"\n" +
-	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\x9a-\n" +
+	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x11metapb/cold.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xe20\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1d\n" +
 	"\n" +
@@ -7029,7 +7133,14 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\tset_locks\x18\xd2\x01 \x01(\v2\x18.dorisgo.metapb.SetLocksH\x00R\bsetLocks\x12A\n" +
 	"\fexpire_locks\x18\xd3\x01 \x01(\v2\x1b.dorisgo.metapb.ExpireLocksH\x00R\vexpireLocks\x128\n" +
 	"\tset_quota\x18\xf0\x01 \x01(\v2\x18.dorisgo.metapb.SetQuotaH\x00R\bsetQuota\x128\n" +
-	"\tmark_full\x18\xf1\x01 \x01(\v2\x18.dorisgo.metapb.MarkFullH\x00R\bmarkFullB\x06\n" +
+	"\tmark_full\x18\xf1\x01 \x01(\v2\x18.dorisgo.metapb.MarkFullH\x00R\bmarkFull\x12A\n" +
+	"\fput_resource\x18\xfa\x01 \x01(\v2\x1b.dorisgo.metapb.PutResourceH\x00R\vputResource\x12D\n" +
+	"\rdrop_resource\x18\xfb\x01 \x01(\v2\x1c.dorisgo.metapb.DropResourceH\x00R\fdropResource\x12Q\n" +
+	"\x12put_storage_policy\x18\xfc\x01 \x01(\v2 .dorisgo.metapb.PutStoragePolicyH\x00R\x10putStoragePolicy\x12T\n" +
+	"\x13drop_storage_policy\x18\xfd\x01 \x01(\v2!.dorisgo.metapb.DropStoragePolicyH\x00R\x11dropStoragePolicy\x12T\n" +
+	"\x13set_database_policy\x18\xfe\x01 \x01(\v2!.dorisgo.metapb.SetDatabasePolicyH\x00R\x11setDatabasePolicy\x12>\n" +
+	"\vmark_erased\x18\xff\x01 \x01(\v2\x1a.dorisgo.metapb.MarkErasedH\x00R\n" +
+	"markErasedB\x06\n" +
 	"\x04body\"j\n" +
 	"\aRequest\x12\x1a\n" +
 	"\bfrontend\x18\x01 \x01(\tR\bfrontend\x12\x1d\n" +
@@ -7048,11 +7159,12 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\tsha2_hash\x18\x05 \x01(\fR\bsha2Hash\x1a9\n" +
 	"\vConfigEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"Z\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x81\x01\n" +
 	"\x0eCreateDatabase\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\"\n" +
 	"\rif_not_exists\x18\x02 \x01(\bR\vifNotExists\x12\x10\n" +
-	"\x03ttl\x18\x03 \x01(\tR\x03ttl\"5\n" +
+	"\x03ttl\x18\x03 \x01(\tR\x03ttl\x12%\n" +
+	"\x0estorage_policy\x18\x04 \x01(\tR\rstoragePolicy\"5\n" +
 	"\rAlterDatabase\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03ttl\x18\x02 \x01(\tR\x03ttl\"d\n" +
@@ -7602,24 +7714,30 @@ var file_metapb_command_proto_goTypes = []any{
 	(*CommitRestore)(nil),       // 91: dorisgo.metapb.CommitRestore
 	(*PutRoutineLoad)(nil),      // 92: dorisgo.metapb.PutRoutineLoad
 	(*SetRoutineState)(nil),     // 93: dorisgo.metapb.SetRoutineState
-	(*Table)(nil),               // 94: dorisgo.metapb.Table
-	(*History)(nil),             // 95: dorisgo.metapb.History
-	(*Partition)(nil),           // 96: dorisgo.metapb.Partition
-	(*Properties)(nil),          // 97: dorisgo.metapb.Properties
-	(*Claim)(nil),               // 98: dorisgo.metapb.Claim
-	(*Index)(nil),               // 99: dorisgo.metapb.Index
-	(*User)(nil),                // 100: dorisgo.metapb.User
-	(*BackendDir)(nil),          // 101: dorisgo.metapb.BackendDir
-	(*Site)(nil),                // 102: dorisgo.metapb.Site
-	(*Tag)(nil),                 // 103: dorisgo.metapb.Tag
-	(*Frontend)(nil),            // 104: dorisgo.metapb.Frontend
-	(*Owner)(nil),               // 105: dorisgo.metapb.Owner
-	(*GroupRecord)(nil),         // 106: dorisgo.metapb.GroupRecord
-	(*Use)(nil),                 // 107: dorisgo.metapb.Use
-	(*PartitionCommit)(nil),     // 108: dorisgo.metapb.PartitionCommit
-	(*Base)(nil),                // 109: dorisgo.metapb.Base
-	(*Progress)(nil),            // 110: dorisgo.metapb.Progress
-	(*Txn)(nil),                 // 111: dorisgo.metapb.Txn
+	(*PutResource)(nil),         // 94: dorisgo.metapb.PutResource
+	(*DropResource)(nil),        // 95: dorisgo.metapb.DropResource
+	(*PutStoragePolicy)(nil),    // 96: dorisgo.metapb.PutStoragePolicy
+	(*DropStoragePolicy)(nil),   // 97: dorisgo.metapb.DropStoragePolicy
+	(*SetDatabasePolicy)(nil),   // 98: dorisgo.metapb.SetDatabasePolicy
+	(*MarkErased)(nil),          // 99: dorisgo.metapb.MarkErased
+	(*Table)(nil),               // 100: dorisgo.metapb.Table
+	(*History)(nil),             // 101: dorisgo.metapb.History
+	(*Partition)(nil),           // 102: dorisgo.metapb.Partition
+	(*Properties)(nil),          // 103: dorisgo.metapb.Properties
+	(*Claim)(nil),               // 104: dorisgo.metapb.Claim
+	(*Index)(nil),               // 105: dorisgo.metapb.Index
+	(*User)(nil),                // 106: dorisgo.metapb.User
+	(*BackendDir)(nil),          // 107: dorisgo.metapb.BackendDir
+	(*Site)(nil),                // 108: dorisgo.metapb.Site
+	(*Tag)(nil),                 // 109: dorisgo.metapb.Tag
+	(*Frontend)(nil),            // 110: dorisgo.metapb.Frontend
+	(*Owner)(nil),               // 111: dorisgo.metapb.Owner
+	(*GroupRecord)(nil),         // 112: dorisgo.metapb.GroupRecord
+	(*Use)(nil),                 // 113: dorisgo.metapb.Use
+	(*PartitionCommit)(nil),     // 114: dorisgo.metapb.PartitionCommit
+	(*Base)(nil),                // 115: dorisgo.metapb.Base
+	(*Progress)(nil),            // 116: dorisgo.metapb.Progress
+	(*Txn)(nil),                 // 117: dorisgo.metapb.Txn
 }
 var file_metapb_command_proto_depIdxs = []int32{
 	1,   // 0: dorisgo.metapb.Command.request:type_name -> dorisgo.metapb.Request
@@ -7705,45 +7823,51 @@ var file_metapb_command_proto_depIdxs = []int32{
 	32,  // 80: dorisgo.metapb.Command.expire_locks:type_name -> dorisgo.metapb.ExpireLocks
 	5,   // 81: dorisgo.metapb.Command.set_quota:type_name -> dorisgo.metapb.SetQuota
 	6,   // 82: dorisgo.metapb.Command.mark_full:type_name -> dorisgo.metapb.MarkFull
-	84,  // 83: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
-	94,  // 84: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
-	94,  // 85: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
-	95,  // 86: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
-	85,  // 87: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
-	96,  // 88: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
-	97,  // 89: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
-	94,  // 90: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
-	96,  // 91: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
-	96,  // 92: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
-	30,  // 93: dorisgo.metapb.SetLocks.add:type_name -> dorisgo.metapb.LockRequest
-	98,  // 94: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
-	99,  // 95: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
-	37,  // 96: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
-	100, // 97: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
-	45,  // 98: dorisgo.metapb.AlterUser.options:type_name -> dorisgo.metapb.UserOption
-	101, // 99: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
-	76,  // 100: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
-	102, // 101: dorisgo.metapb.SetSite.site:type_name -> dorisgo.metapb.Site
-	103, // 102: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
-	104, // 103: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
-	61,  // 104: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
-	105, // 105: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
-	106, // 106: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
-	107, // 107: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
-	105, // 108: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
-	108, // 109: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
-	109, // 110: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
-	68,  // 111: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
-	110, // 112: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
-	67,  // 113: dorisgo.metapb.CommitTxn.draft:type_name -> dorisgo.metapb.Draft
-	105, // 114: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
-	76,  // 115: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
-	111, // 116: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
-	117, // [117:117] is the sub-list for method output_type
-	117, // [117:117] is the sub-list for method input_type
-	117, // [117:117] is the sub-list for extension type_name
-	117, // [117:117] is the sub-list for extension extendee
-	0,   // [0:117] is the sub-list for field type_name
+	94,  // 83: dorisgo.metapb.Command.put_resource:type_name -> dorisgo.metapb.PutResource
+	95,  // 84: dorisgo.metapb.Command.drop_resource:type_name -> dorisgo.metapb.DropResource
+	96,  // 85: dorisgo.metapb.Command.put_storage_policy:type_name -> dorisgo.metapb.PutStoragePolicy
+	97,  // 86: dorisgo.metapb.Command.drop_storage_policy:type_name -> dorisgo.metapb.DropStoragePolicy
+	98,  // 87: dorisgo.metapb.Command.set_database_policy:type_name -> dorisgo.metapb.SetDatabasePolicy
+	99,  // 88: dorisgo.metapb.Command.mark_erased:type_name -> dorisgo.metapb.MarkErased
+	84,  // 89: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
+	100, // 90: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
+	100, // 91: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
+	101, // 92: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
+	85,  // 93: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
+	102, // 94: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
+	103, // 95: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
+	100, // 96: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
+	102, // 97: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
+	102, // 98: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
+	30,  // 99: dorisgo.metapb.SetLocks.add:type_name -> dorisgo.metapb.LockRequest
+	104, // 100: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
+	105, // 101: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
+	37,  // 102: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
+	106, // 103: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
+	45,  // 104: dorisgo.metapb.AlterUser.options:type_name -> dorisgo.metapb.UserOption
+	107, // 105: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
+	76,  // 106: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
+	108, // 107: dorisgo.metapb.SetSite.site:type_name -> dorisgo.metapb.Site
+	109, // 108: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
+	110, // 109: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
+	61,  // 110: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
+	111, // 111: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
+	112, // 112: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
+	113, // 113: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
+	111, // 114: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
+	114, // 115: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
+	115, // 116: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
+	68,  // 117: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
+	116, // 118: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
+	67,  // 119: dorisgo.metapb.CommitTxn.draft:type_name -> dorisgo.metapb.Draft
+	111, // 120: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
+	76,  // 121: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
+	117, // 122: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
+	123, // [123:123] is the sub-list for method output_type
+	123, // [123:123] is the sub-list for method input_type
+	123, // [123:123] is the sub-list for extension type_name
+	123, // [123:123] is the sub-list for extension extendee
+	0,   // [0:123] is the sub-list for field type_name
 }
 
 func init() { file_metapb_command_proto_init() }
@@ -7753,6 +7877,7 @@ func file_metapb_command_proto_init() {
 	}
 	file_metapb_backup_proto_init()
 	file_metapb_catalog_proto_init()
+	file_metapb_cold_proto_init()
 	file_metapb_routine_proto_init()
 	file_metapb_txn_proto_init()
 	file_metapb_command_proto_msgTypes[0].OneofWrappers = []any{
@@ -7838,6 +7963,12 @@ func file_metapb_command_proto_init() {
 		(*Command_ExpireLocks)(nil),
 		(*Command_SetQuota)(nil),
 		(*Command_MarkFull)(nil),
+		(*Command_PutResource)(nil),
+		(*Command_DropResource)(nil),
+		(*Command_PutStoragePolicy)(nil),
+		(*Command_DropStoragePolicy)(nil),
+		(*Command_SetDatabasePolicy)(nil),
+		(*Command_MarkErased)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -52,6 +52,8 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_RoutineLoad
 	//	*SnapshotRecord_NamedLocks
 	//	*SnapshotRecord_ForgottenBefore
+	//	*SnapshotRecord_Resource
+	//	*SnapshotRecord_StoragePolicy
 	Body          isSnapshotRecord_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -310,6 +312,24 @@ func (x *SnapshotRecord) GetForgottenBefore() int64 {
 	return 0
 }
 
+func (x *SnapshotRecord) GetResource() *Resource {
+	if x != nil {
+		if x, ok := x.Body.(*SnapshotRecord_Resource); ok {
+			return x.Resource
+		}
+	}
+	return nil
+}
+
+func (x *SnapshotRecord) GetStoragePolicy() *StoragePolicy {
+	if x != nil {
+		if x, ok := x.Body.(*SnapshotRecord_StoragePolicy); ok {
+			return x.StoragePolicy
+		}
+	}
+	return nil
+}
+
 type isSnapshotRecord_Body interface {
 	isSnapshotRecord_Body()
 }
@@ -411,6 +431,14 @@ type SnapshotRecord_ForgottenBefore struct {
 	ForgottenBefore int64 `protobuf:"varint,211,opt,name=forgotten_before,json=forgottenBefore,proto3,oneof"`
 }
 
+type SnapshotRecord_Resource struct {
+	Resource *Resource `protobuf:"bytes,250,opt,name=resource,proto3,oneof"`
+}
+
+type SnapshotRecord_StoragePolicy struct {
+	StoragePolicy *StoragePolicy `protobuf:"bytes,251,opt,name=storage_policy,json=storagePolicy,proto3,oneof"`
+}
+
 func (*SnapshotRecord_Head) isSnapshotRecord_Body() {}
 
 func (*SnapshotRecord_Database) isSnapshotRecord_Body() {}
@@ -458,6 +486,10 @@ func (*SnapshotRecord_RoutineLoad) isSnapshotRecord_Body() {}
 func (*SnapshotRecord_NamedLocks) isSnapshotRecord_Body() {}
 
 func (*SnapshotRecord_ForgottenBefore) isSnapshotRecord_Body() {}
+
+func (*SnapshotRecord_Resource) isSnapshotRecord_Body() {}
+
+func (*SnapshotRecord_StoragePolicy) isSnapshotRecord_Body() {}
 
 // NamedLocks are the locks of GET_LOCK.
 type NamedLocks struct {
@@ -1484,8 +1516,7 @@ var File_metapb_snapshot_proto protoreflect.FileDescriptor
 
 const file_metapb_snapshot_proto_rawDesc = "" +
 	"\n" +
-	"\x15metapb/snapshot.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x14metapb/command.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xc0\n" +
-	"\n" +
+	"\x15metapb/snapshot.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x11metapb/cold.proto\x1a\x14metapb/command.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xc2\v\n" +
 	"\x0eSnapshotRecord\x122\n" +
 	"\x04head\x18\x01 \x01(\v2\x1c.dorisgo.metapb.SnapshotHeadH\x00R\x04head\x126\n" +
 	"\bdatabase\x18\x02 \x01(\v2\x18.dorisgo.metapb.DatabaseH\x00R\bdatabase\x12-\n" +
@@ -1516,7 +1547,9 @@ const file_metapb_snapshot_proto_rawDesc = "" +
 	"\froutine_load\x18\xbe\x01 \x01(\v2\x1b.dorisgo.metapb.RoutineLoadH\x00R\vroutineLoad\x12>\n" +
 	"\vnamed_locks\x18\xd2\x01 \x01(\v2\x1a.dorisgo.metapb.NamedLocksH\x00R\n" +
 	"namedLocks\x12,\n" +
-	"\x10forgotten_before\x18\xd3\x01 \x01(\x03H\x00R\x0fforgottenBeforeB\x06\n" +
+	"\x10forgotten_before\x18\xd3\x01 \x01(\x03H\x00R\x0fforgottenBefore\x127\n" +
+	"\bresource\x18\xfa\x01 \x01(\v2\x18.dorisgo.metapb.ResourceH\x00R\bresource\x12G\n" +
+	"\x0estorage_policy\x18\xfb\x01 \x01(\v2\x1d.dorisgo.metapb.StoragePolicyH\x00R\rstoragePolicyB\x06\n" +
 	"\x04body\"x\n" +
 	"\n" +
 	"NamedLocks\x127\n" +
@@ -1648,8 +1681,10 @@ var file_metapb_snapshot_proto_goTypes = []any{
 	(*Repository)(nil),       // 24: dorisgo.metapb.Repository
 	(*BackupJob)(nil),        // 25: dorisgo.metapb.BackupJob
 	(*RoutineLoad)(nil),      // 26: dorisgo.metapb.RoutineLoad
-	(*LockRequest)(nil),      // 27: dorisgo.metapb.LockRequest
-	(*Result)(nil),           // 28: dorisgo.metapb.Result
+	(*Resource)(nil),         // 27: dorisgo.metapb.Resource
+	(*StoragePolicy)(nil),    // 28: dorisgo.metapb.StoragePolicy
+	(*LockRequest)(nil),      // 29: dorisgo.metapb.LockRequest
+	(*Result)(nil),           // 30: dorisgo.metapb.Result
 }
 var file_metapb_snapshot_proto_depIdxs = []int32{
 	3,  // 0: dorisgo.metapb.SnapshotRecord.head:type_name -> dorisgo.metapb.SnapshotHead
@@ -1675,19 +1710,21 @@ var file_metapb_snapshot_proto_depIdxs = []int32{
 	25, // 20: dorisgo.metapb.SnapshotRecord.backup_job:type_name -> dorisgo.metapb.BackupJob
 	26, // 21: dorisgo.metapb.SnapshotRecord.routine_load:type_name -> dorisgo.metapb.RoutineLoad
 	1,  // 22: dorisgo.metapb.SnapshotRecord.named_locks:type_name -> dorisgo.metapb.NamedLocks
-	27, // 23: dorisgo.metapb.NamedLocks.requests:type_name -> dorisgo.metapb.LockRequest
-	2,  // 24: dorisgo.metapb.NamedLocks.leases:type_name -> dorisgo.metapb.LockLease
-	5,  // 25: dorisgo.metapb.SnapshotHead.leaps:type_name -> dorisgo.metapb.Leap
-	4,  // 26: dorisgo.metapb.SnapshotHead.found:type_name -> dorisgo.metapb.FoundGroups
-	28, // 27: dorisgo.metapb.Answer.result:type_name -> dorisgo.metapb.Result
-	7,  // 28: dorisgo.metapb.Requests.answers:type_name -> dorisgo.metapb.Answer
-	11, // 29: dorisgo.metapb.PartitionState.durable:type_name -> dorisgo.metapb.DurableState
-	12, // 30: dorisgo.metapb.PartitionState.missing:type_name -> dorisgo.metapb.MissingState
-	31, // [31:31] is the sub-list for method output_type
-	31, // [31:31] is the sub-list for method input_type
-	31, // [31:31] is the sub-list for extension type_name
-	31, // [31:31] is the sub-list for extension extendee
-	0,  // [0:31] is the sub-list for field type_name
+	27, // 23: dorisgo.metapb.SnapshotRecord.resource:type_name -> dorisgo.metapb.Resource
+	28, // 24: dorisgo.metapb.SnapshotRecord.storage_policy:type_name -> dorisgo.metapb.StoragePolicy
+	29, // 25: dorisgo.metapb.NamedLocks.requests:type_name -> dorisgo.metapb.LockRequest
+	2,  // 26: dorisgo.metapb.NamedLocks.leases:type_name -> dorisgo.metapb.LockLease
+	5,  // 27: dorisgo.metapb.SnapshotHead.leaps:type_name -> dorisgo.metapb.Leap
+	4,  // 28: dorisgo.metapb.SnapshotHead.found:type_name -> dorisgo.metapb.FoundGroups
+	30, // 29: dorisgo.metapb.Answer.result:type_name -> dorisgo.metapb.Result
+	7,  // 30: dorisgo.metapb.Requests.answers:type_name -> dorisgo.metapb.Answer
+	11, // 31: dorisgo.metapb.PartitionState.durable:type_name -> dorisgo.metapb.DurableState
+	12, // 32: dorisgo.metapb.PartitionState.missing:type_name -> dorisgo.metapb.MissingState
+	33, // [33:33] is the sub-list for method output_type
+	33, // [33:33] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_metapb_snapshot_proto_init() }
@@ -1697,6 +1734,7 @@ func file_metapb_snapshot_proto_init() {
 	}
 	file_metapb_backup_proto_init()
 	file_metapb_catalog_proto_init()
+	file_metapb_cold_proto_init()
 	file_metapb_command_proto_init()
 	file_metapb_routine_proto_init()
 	file_metapb_txn_proto_init()
@@ -1725,6 +1763,8 @@ func file_metapb_snapshot_proto_init() {
 		(*SnapshotRecord_RoutineLoad)(nil),
 		(*SnapshotRecord_NamedLocks)(nil),
 		(*SnapshotRecord_ForgottenBefore)(nil),
+		(*SnapshotRecord_Resource)(nil),
+		(*SnapshotRecord_StoragePolicy)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

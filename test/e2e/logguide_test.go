@@ -28,7 +28,6 @@ func TestLogGuide(t *testing.T) {
 	for stmt, instead := range map[string]string{
 		`CREATE RESOURCE "cold" PROPERTIES ("type" = "s3", "s3.bucket" = "b")`:                          "CREATE REPOSITORY",
 		`CREATE STORAGE POLICY late PROPERTIES ("storage_resource" = "cold", "cooldown_ttl" = "86400")`: "BACKUP",
-		fmt.Sprintf(create, `, "storage_policy" = "late"`):                                              "BACKUP",
 	} {
 		s.refused(stmt, 1235, instead)
 	}

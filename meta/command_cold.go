@@ -1,0 +1,279 @@
+package meta
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"dorisgo/doriserr"
+)
+
+var coldCommands = []*commandType{
+	define[*PutResource]("put_resource", inStatement|changesCatalog),
+	define[*DropResource]("drop_resource", inStatement|changesCatalog),
+	define[*PutStoragePolicy]("put_storage_policy", inStatement|changesCatalog),
+	define[*DropStoragePolicy]("drop_storage_policy", inStatement|changesCatalog),
+	define[*SetDatabasePolicy]("set_database_policy", inStatement|changesCatalog),
+	define[*MarkErased]("mark_erased", 0),
+}
+
+const (
+	// coldLevel is the feature level from which partitions may move to S3.
+	coldLevel = 5
+	// maxColdObjects bounds the resources, and also the storage policies.
+	maxColdObjects = 1000
+	// ErasedGrace is how long the objects of an erased partition stay, by the FSM's clock.
+	ErasedGrace = 24 * time.Hour
+)
+
+// Resource is a folder in a bucket that takes cold partitions (docs/internals/protocol/cold.md).
+type Resource struct {
+	ID   int64
+	Name string
+	// Location is s3://bucket/root. It never changes, since the records of cold rowsets name it.
+	Location string
+	// Properties include secrets.
+	Properties map[string]string
+	// ErasedAt has the FSM's clock at which each erased partition was first found to have objects.
+	ErasedAt map[int64]int64
+}
+
+// StoragePolicy says when the partitions of a table move to a resource.
+type StoragePolicy struct {
+	ID             int64
+	Name, Resource string
+	// One of the two is set: AfterS is cooldown_ttl, and AtMs is cooldown_datetime.
+	AfterS, AtMs int64
+	// Version counts its changes.
+	Version int64
+}
+
+// CheckColdLevel refuses resources and storage policies until all nodes know them.
+func (s *State) CheckColdLevel() error {
+	if s.featureLevel < coldLevel {
+		return doriserr.New(doriserr.Unsupported, "resources and storage policies need feature level %d, and this cluster is at %d: finish its upgrade", coldLevel, s.featureLevel)
+	}
+	return nil
+}
+
+// Resource finds a resource by name.
+func (s *State) Resource(name string) (*Resource, error) {
+	if r := s.resources[name]; r != nil {
+		return r, nil
+	}
+	return nil, doriserr.New(doriserr.Analysis, "Resource(%s) does not exist: see SHOW RESOURCES", name)
+}
+
+// Resources are all resources, by name.
+func (s *State) Resources() []*Resource {
+	return sortedBy(maps.Values(s.resources), func(r *Resource) string { return r.Name })
+}
+
+// StoragePolicy finds a storage policy by name.
+func (s *State) StoragePolicy(name string) (*StoragePolicy, error) {
+	if p := s.policies[name]; p != nil {
+		return p, nil
+	}
+	return nil, doriserr.New(doriserr.Analysis, "Storage policy does not exist. name: %s. See SHOW STORAGE POLICY", name)
+}
+
+// StoragePolicies are all storage policies, by name.
+func (s *State) StoragePolicies() []*StoragePolicy {
+	return sortedBy(maps.Values(s.policies), func(p *StoragePolicy) string { return p.Name })
+}
+
+// checkPolicy refuses the change of a table from one policy to another. Either may be empty. A table keeps
+// its resource for good, so that DropResource knows which resources may have rows.
+func (s *State) checkPolicy(from, to string) error {
+	if from == to {
+		return nil
+	}
+	if to == "" {
+		return doriserr.New(doriserr.Analysis, "the storage policy of a table cannot be removed: to stop cooling, set a policy with a long cooldown_ttl")
+	}
+	next, err := s.StoragePolicy(to)
+	if old := s.policies[from]; err == nil && old != nil && old.Resource != next.Resource {
+		return doriserr.New(doriserr.Analysis, "storage policy %s uses resource %s, but the table's cold rows are in %s: choose a policy of that resource", to, next.Resource, old.Resource)
+	}
+	return err
+}
+
+func errTooManyCold(what string) error {
+	return doriserr.New(doriserr.ExceededLimit, "a cluster may have at most %d %s: drop one", maxColdObjects, what)
+}
+
+// PutResource creates a resource or, if Resource.ID is set, replaces its Properties.
+type PutResource struct {
+	Resource    Resource
+	IfNotExists bool
+}
+
+func (c *PutResource) apply(s *State) (Result, error) {
+	r := c.Resource
+	old, missing := s.Resource(r.Name)
+	switch {
+	case r.ID != 0 && (old == nil || old.ID != r.ID):
+		return Result{}, cmp.Or[error](missing, doriserr.New(doriserr.Conflict, "resource %s has changed in the meantime, try again", r.Name))
+	case r.ID != 0:
+		r.Location, r.ErasedAt = old.Location, old.ErasedAt
+	case old != nil && c.IfNotExists:
+		return Result{ID: old.ID, Existed: true}, nil
+	case old != nil:
+		return Result{}, doriserr.New(doriserr.Analysis, "Resource(%s) already exist", r.Name)
+	case len(s.resources) >= maxColdObjects:
+		return Result{}, errTooManyCold("resources")
+	default:
+		for _, other := range s.Resources() {
+			if other.Location == r.Location {
+				return Result{}, doriserr.New(doriserr.Analysis, "resource %s already has %s: use that resource, or another s3.root.path", other.Name, r.Location)
+			}
+		}
+		r.ID, r.ErasedAt = s.newID(), nil
+	}
+	s.resources[r.Name] = &r
+	return Result{ID: r.ID}, nil
+}
+
+// DropResource forgets a resource that no policy uses. Its objects stay.
+type DropResource struct {
+	Name     string
+	IfExists bool
+}
+
+func (c *DropResource) apply(s *State) (Result, error) {
+	if _, err := s.Resource(c.Name); err != nil && !c.IfExists {
+		return Result{}, err
+	}
+	for _, p := range s.StoragePolicies() {
+		if p.Resource == c.Name {
+			return Result{}, doriserr.New(doriserr.Analysis, "resource %s is used by storage policy %s: drop the policy first", c.Name, p.Name)
+		}
+	}
+	delete(s.resources, c.Name)
+	return Result{}, nil
+}
+
+// PutStoragePolicy creates a policy or, if Policy.ID is set, changes when it cools.
+type PutStoragePolicy struct {
+	Policy      StoragePolicy
+	IfNotExists bool
+}
+
+func (c *PutStoragePolicy) apply(s *State) (Result, error) {
+	p := c.Policy
+	old, missing := s.StoragePolicy(p.Name)
+	switch {
+	case p.ID != 0 && (old == nil || old.ID != p.ID):
+		return Result{}, cmp.Or[error](missing, doriserr.New(doriserr.Conflict, "storage policy %s has changed in the meantime, try again", p.Name))
+	case p.ID != 0:
+		p.Resource, p.Version = old.Resource, old.Version+1
+	case old != nil && c.IfNotExists:
+		return Result{ID: old.ID, Existed: true}, nil
+	case old != nil:
+		return Result{}, doriserr.New(doriserr.Analysis, "the policy %s already exists", p.Name)
+	case len(s.policies) >= maxColdObjects:
+		return Result{}, errTooManyCold("storage policies")
+	default:
+		if _, err := s.Resource(p.Resource); err != nil {
+			return Result{}, err
+		}
+		p.ID, p.Version = s.newID(), 0
+	}
+	s.policies[p.Name] = &p
+	return Result{ID: p.ID}, nil
+}
+
+// DropStoragePolicy removes a policy that no database or table has, not even in the recycle bin.
+type DropStoragePolicy struct {
+	Name     string
+	IfExists bool
+}
+
+func (c *DropStoragePolicy) apply(s *State) (Result, error) {
+	if _, err := s.StoragePolicy(c.Name); err != nil && !c.IfExists {
+		return Result{}, err
+	}
+	if user := s.userOfPolicy(c.Name); user != "" && s.policies[c.Name] != nil {
+		return Result{}, doriserr.New(doriserr.Analysis, "the policy %s is used by %s", c.Name, user)
+	}
+	delete(s.policies, c.Name)
+	return Result{}, nil
+}
+
+// userOfPolicy describes one database or table that has a policy. It is empty if none has.
+func (s *State) userOfPolicy(name string) string {
+	const inBin = " in the recycle bin: see SHOW CATALOG RECYCLE BIN"
+	for _, t := range s.Tables(0) {
+		if t.Props.StoragePolicy == name {
+			return "table " + t.Name + ": see SHOW STORAGE POLICY USING"
+		}
+	}
+	for _, r := range s.RecycledTables() {
+		if !r.Erased && r.Table.Props.StoragePolicy == name {
+			return "table " + r.Table.Name + inBin
+		}
+	}
+	for _, d := range s.Databases() {
+		if d.StoragePolicy == name {
+			return "database " + d.Name + ": set its storage_policy to ''"
+		}
+	}
+	for _, d := range s.recycledDBs {
+		if d.StoragePolicy == name {
+			return "database " + d.Name + inBin
+		}
+	}
+	return ""
+}
+
+// SetDatabasePolicy sets Database.StoragePolicy.
+type SetDatabasePolicy struct{ Name, Policy string }
+
+func (c *SetDatabasePolicy) apply(s *State) (Result, error) {
+	d, err := s.database(c.Name)
+	if err := cmp.Or(err, s.checkPolicy("", c.Policy)); err != nil {
+		return Result{}, err
+	}
+	next := *d
+	next.StoragePolicy = c.Policy
+	s.dbs[d.ID] = &next
+	return Result{ID: d.ID}, nil
+}
+
+// MarkErased replaces Resource.ErasedAt. Of the partitions that have objects, it keeps those that are erased.
+type MarkErased struct {
+	Resource     string
+	PartitionIDs []int64
+}
+
+func (c *MarkErased) apply(s *State) (Result, error) {
+	old, err := s.Resource(c.Resource)
+	if err != nil {
+		return Result{}, err
+	}
+	r := *old
+	r.ErasedAt = nil
+	for _, id := range c.PartitionIDs {
+		if !s.Erased(id) {
+			continue
+		}
+		if r.ErasedAt == nil {
+			r.ErasedAt = map[int64]int64{}
+		}
+		at, known := old.ErasedAt[id]
+		if !known {
+			at = s.Clock()
+		}
+		r.ErasedAt[id] = at
+	}
+	s.resources[r.Name] = &r
+	return Result{}, nil
+}
+
+// Deletable are the partitions whose objects may be deleted from a resource, in order.
+func (s *State) Deletable(r *Resource) []int64 {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.ErasedAt)), func(id int64) bool {
+		return !s.Erased(id) || s.Clock()-r.ErasedAt[id] < ErasedGrace.Milliseconds()
+	})
+}
