@@ -126,7 +126,7 @@ func config(c *conf.BE, mem memory, roots, wals []string) Config {
 		},
 		ScanCache: min(mem.part(16), 1<<30), MemoryLimit: mem.limit,
 		FlushMemory: mem.flush, LoadMemory: mem.load, BlockBytes: mem.block(), KafkaBatchBytes: mem.part(8), MaxRowBytes: func() int { return int(mem.row()) }, ResultFiles: c.ResultBytes.Get,
-		WaitGroups: c.WaitInternal.Get, UserFiles: c.UserFiles.Get(), QueueTimeout: c.QueueTimeout.Seconds, SpillLimit: c.SpillBytes.Get(),
+		WaitGroups: c.WaitInternal.Get, UserFiles: c.UserFiles.Get(), PodIdentity: c.PodIdentity.Get(), QueueTimeout: c.QueueTimeout.Seconds, SpillLimit: c.SpillBytes.Get(),
 		Loads:             ingest.Config{MemoryBytes: mem.body(), Limits: func() ingest.Limits { return loadLimits(c, mem) }},
 		ErrorLogRetention: time.Duration(c.ErrorLogHours.Get()) * time.Hour, SpoolLimit: c.SpoolBytes.Get,
 		LoadRecords: c.RecordNum.Int(), RecordLoads: c.RecordLoads.Get, HTTPS: c.HTTPS.Get(),

@@ -96,6 +96,8 @@ type Config struct {
 	WaitGroups func() bool
 	// UserFiles is user_files_secure_path.
 	UserFiles string
+	// PodIdentity is enable_s3_pod_identity.
+	PodIdentity bool
 	// Loads has the limits and the memory of the load pipeline; the node fills in the rest.
 	Loads ingest.Config
 	// ErrorLogRetention is how long filtered rows are kept for ErrorURL, SpoolLimit bounds the
@@ -301,7 +303,7 @@ func (n *Node) openEngines() (err error) {
 	if n.queries, err = duck.Open(queries); err != nil {
 		return fmt.Errorf("cannot open the query engine: %w", err)
 	}
-	n.files, err = files.New(files.Config{Host: n.cfg.Host, Directory: n.cfg.UserFiles, Duck: n.queries, Scratch: scratch, Room: n.resultFiles, Logger: n.log})
+	n.files, err = files.New(files.Config{Host: n.cfg.Host, Directory: n.cfg.UserFiles, PodIdentity: n.cfg.PodIdentity, Duck: n.queries, Scratch: scratch, Room: n.resultFiles, Logger: n.log})
 	if err != nil {
 		return err
 	}

@@ -103,6 +103,7 @@ type BE struct {
 	ResultBytes   Int  `key:"query_spool_limit" default:"10737418240" range:"0..1099511627776000" mutable:"true" doc:"disk space for results that clients have not read yet, in bytes; above it, a query runs only as fast as its client reads"`
 	SpillPath     Text `key:"spill_storage_root_path" default:"" doc:"directory for what does not fit into memory. If empty, the path of the first storage directory with .spill appended is used"`
 	UserFiles     Text `key:"user_files_secure_path" default:"" doc:"absolute path of the only directory that local(), INTO OUTFILE and backups may use. If empty, no local files are allowed. A standalone uses the folder files in its data directory"`
+	PodIdentity   Bool `key:"enable_s3_pod_identity" default:"false" doc:"let administrators reach S3 with the pod's identity (a web identity token, or EKS Pod Identity) in place of stored keys"`
 
 	_ struct{} `section:"Files for Iceberg readers"`
 

@@ -199,12 +199,16 @@ func (r Repository) sweep(ctx context.Context) error {
 		}
 	}
 	present, err := r.list(ctx, objects)
+	if err != nil {
+		return err
+	}
+	var unneeded []string
 	for _, name := range present {
-		if err == nil && !needed[name] && ours.MatchString(name) {
-			err = r.Store.Remove(ctx, r.path(objects, name))
+		if !needed[name] && ours.MatchString(name) {
+			unneeded = append(unneeded, r.path(objects, name))
 		}
 	}
-	return err
+	return r.Store.Remove(ctx, unneeded...)
 }
 
 func (r Repository) read(ctx context.Context, name string) ([]byte, error) {

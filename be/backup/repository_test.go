@@ -5,8 +5,11 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"io"
+	"net/http"
 	"os"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -14,7 +17,9 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/internal/filestore"
+	"dorisgo/internal/filestore/s3test"
 	"dorisgo/rpc/bepb"
+	"dorisgo/storage/clone"
 )
 
 func must(t testing.TB, err error) {
@@ -70,9 +75,9 @@ func (h hooked) Create(name string, size int64) (filestore.Draft, error) {
 	return h.Store.Create(name, size)
 }
 
-func (h hooked) Remove(ctx context.Context, name string) error {
+func (h hooked) Remove(ctx context.Context, names ...string) error {
 	h.before()
-	return h.Store.Remove(ctx, name)
+	return h.Store.Remove(ctx, names...)
 }
 
 // TestDropBesideCommit runs each at every step of the other.
@@ -117,6 +122,33 @@ func TestDropSparesWhatItDoesNotUnderstand(t *testing.T) {
 	must(t, r.try(t, &bepb.RepositoryRequest{Action: drop.Action, Snapshot: "torn"}))
 	if left, _ := r.list(t.Context(), objects); fmt.Sprint(left) != "[README]" {
 		t.Errorf("left: %v", left)
+	}
+}
+
+func TestArchivedObjectsAreWrittenAgain(t *testing.T) {
+	var archived atomic.Bool
+	lake := s3test.Start(t, func(w http.ResponseWriter, r *http.Request) bool {
+		if r.Method == http.MethodDelete {
+			t.Error("an object that older snapshots need is removed")
+		}
+		if archived.Load() {
+			w.Header().Set("X-Amz-Storage-Class", "GLACIER")
+		}
+		return false
+	})
+	store, err := filestore.OpenS3(&filestore.S3{Endpoint: lake.Endpoint, Plain: true, Bucket: s3test.Bucket, Region: "here"}, nil)
+	must(t, err)
+	defer store.Close()
+	for i, want := range []bool{true, false, true} {
+		archived.Store(i == 2)
+		written := false
+		must(t, Repository{Store: store}.put(t.Context(), "o", clone.Piece{Bytes: 1, Write: func(ctx context.Context, w io.Writer) error {
+			written = true
+			return content([]byte{1})(ctx, w)
+		}}))
+		if written != want {
+			t.Errorf("backup %d writes the object: %t", i, written)
+		}
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/filestore"
 	"dorisgo/rpc/bepb"
 	"dorisgo/storage"
 	"dorisgo/storage/clone"
@@ -89,15 +90,17 @@ func (r Repository) save(ctx context.Context, p *clone.Pinned, t *bepb.TabletToS
 	return saved, nil
 }
 
-// put writes an object unless it is there. One of the wrong size is replaced.
+// put writes an object unless it is there. One of the wrong size is replaced, and an archived one overwritten.
 func (r Repository) put(ctx context.Context, name string, piece clone.Piece) error {
 	if f, err := r.Store.Open(ctx, name); err == nil {
-		size := f.Size()
-		if f.Close(); size == piece.Bytes {
+		size, archived := f.Size(), filestore.Archived(f)
+		f.Close()
+		if size != piece.Bytes {
+			if err := r.Store.Remove(ctx, name); err != nil {
+				return err
+			}
+		} else if !archived {
 			return nil
-		}
-		if err := r.Store.Remove(ctx, name); err != nil {
-			return err
 		}
 	}
 	return r.write(ctx, name, piece.Bytes, piece.Write)

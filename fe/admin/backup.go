@@ -46,7 +46,7 @@ func (s *request) backupStatement(ctx context.Context, stmt ddl.Statement) error
 func (s *request) prepareRepository(ctx context.Context, r *meta.Repository) error {
 	l, err := files.ParseRepository(r.Location, r.Properties)
 	if err == nil && l.S3 != nil {
-		err = s.user.CheckEndpoint(s.Limits().S3Endpoints, l.S3.Endpoint)
+		err = s.user.CheckBucket(s.Limits().S3Endpoints, l.S3)
 	}
 	if err != nil {
 		return err

@@ -43,7 +43,7 @@ func (sel *selector) outfile(ctx context.Context, tr *translate.Translated) (*be
 	switch {
 	case err != nil:
 	case target.S3 != nil:
-		err = cmp.Or(sel.user.CheckEndpoint(sel.srv.Limits().S3Endpoints, target.S3.Endpoint), sel.srv.avoidRepositories(target.Avoid))
+		err = cmp.Or(sel.user.CheckBucket(sel.srv.Limits().S3Endpoints, target.S3), sel.srv.avoidRepositories(target.Avoid))
 	case !sel.srv.Limits().OutfileToLocal:
 		err = doriserr.New(doriserr.Analysis, "Exporting results to local disk is not allowed: set enable_outfile_to_local in fe.conf and user_files_secure_path in be.conf, or start a standalone with --set enable_outfile_to_local=true")
 	}
@@ -99,7 +99,7 @@ func (tl *translator) bindFiles(ctx context.Context, call *logical.FileCall) err
 	case err != nil:
 	case source.S3 != nil:
 		// Whoever may restore a snapshot may read its files.
-		err = tl.user.CheckEndpoint(tl.srv.Limits().S3Endpoints, source.S3.Endpoint)
+		err = tl.user.CheckBucket(tl.srv.Limits().S3Endpoints, source.S3)
 		if err == nil && tl.user.Check("ANY S3 ENDPOINT", meta.Scope{}) != nil {
 			err = tl.srv.avoidRepositories(source.Avoid)
 		}

@@ -11,13 +11,16 @@ import (
 )
 
 // Dialer refuses what Check refuses.
-func Dialer(timeout time.Duration) *net.Dialer {
+func Dialer(timeout time.Duration) *net.Dialer { return DialerWith(timeout, Check) }
+
+// DialerWith refuses what check refuses.
+func DialerWith(timeout time.Duration, check func(netip.Addr) error) *net.Dialer {
 	return &net.Dialer{Timeout: timeout, Control: func(_, address string, _ syscall.RawConn) error {
 		a, err := netip.ParseAddrPort(address) // a name is resolved by now
 		if err != nil {
 			return err
 		}
-		return Check(a.Addr())
+		return check(a.Addr())
 	}}
 }
 

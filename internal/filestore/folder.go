@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+
+	"github.com/minio/minio-go/v7"
 )
 
 // List returns the sorted base names of the files in a folder, those of local drafts included.
@@ -28,15 +30,23 @@ func (d directory) MakeFolder(name string) error {
 	return localError("create", name, err)
 }
 
-func (d directory) Remove(ctx context.Context, name string) error {
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
+func (d directory) Remove(ctx context.Context, names ...string) error {
+	for i, name := range names {
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		err := d.root.Remove(name)
+		if errors.Is(err, fs.ErrNotExist) {
+			err = nil
+		}
+		if err == nil && (i+1 == len(names) || path.Dir(names[i+1]) != path.Dir(name)) {
+			err = d.syncParent(name)
+		}
+		if err != nil {
+			return localError("remove", name, err)
+		}
 	}
-	err := d.root.Remove(name)
-	if err == nil || errors.Is(err, fs.ErrNotExist) {
-		err = d.syncParent(name)
-	}
-	return localError("remove", name, err)
+	return nil
 }
 
 func (d directory) syncParent(name string) error {
@@ -49,6 +59,47 @@ func (d directory) syncParent(name string) error {
 
 func (*bucket) MakeFolder(string) error { return nil }
 
-func (b *bucket) Remove(ctx context.Context, key string) error {
-	return b.failed(ctx, "remove", key, b.remove(ctx, key))
+// maxDeletes is how many keys one DeleteObjects request takes.
+const maxDeletes = 1000
+
+func (b *bucket) Remove(ctx context.Context, keys ...string) error {
+	for batch := range slices.Chunk(keys, maxDeletes) {
+		removed := map[string]bool{}
+		if len(batch) > 1 {
+			err := b.try(ctx, func() error { return b.removeBatch(ctx, batch, removed) })
+			if b.transient(err) {
+				return b.failed(ctx, "remove", batch[0], err)
+			}
+		}
+		// Some services lack DeleteObjects. With the others, this finds the key that is refused.
+		for _, key := range batch {
+			if removed[key] {
+				continue
+			}
+			if err := b.remove(ctx, key); err != nil {
+				return b.failed(ctx, "remove", key, err)
+			}
+		}
+	}
+	return nil
+}
+
+// removeBatch notes in removed the keys whose removal the service confirms.
+func (b *bucket) removeBatch(ctx context.Context, keys []string, removed map[string]bool) error {
+	objects := make([]minio.ObjectInfo, len(keys))
+	for i, key := range keys {
+		objects[i].Key = key
+	}
+	results, err := b.core.RemoveObjectsWithIter(ctx, b.name, slices.Values(objects), minio.RemoveObjectsOptions{})
+	if err != nil {
+		return err
+	}
+	for r := range results {
+		if r.Err != nil {
+			err = r.Err
+		} else {
+			removed[r.ObjectName] = true
+		}
+	}
+	return err
 }

@@ -31,8 +31,9 @@ type S3 struct {
 	Region, Bucket string
 	// PathStyle puts the bucket into the path of requests instead of the host name.
 	PathStyle bool
-	// Without keys, requests are anonymous.
+	// Without keys or PodIdentity, requests are anonymous.
 	AccessKey, SecretKey, SessionToken string
+	PodIdentity                        bool
 }
 
 const (
@@ -44,6 +45,8 @@ const (
 	// replyWait bounds the wait for a connection, any silence on it, and the requests that
 	// outlive their caller's context.
 	replyWait = 30 * time.Second
+	// completeWait bounds the request that joins an upload's parts. S3 may take minutes, and sends spaces meanwhile.
+	completeWait = 15 * time.Minute
 )
 
 type bucket struct {
@@ -55,13 +58,22 @@ type bucket struct {
 }
 
 // OpenS3 prepares requests to a bucket; it sends none. Redirects are never followed.
-func OpenS3(c *S3) (Store, error) { return openBucket(c, egress.Dialer(replyWait).DialContext) }
+// identity is nil on a node that may not use its pod's identity.
+func OpenS3(c *S3, identity *Identity) (Store, error) {
+	return openBucket(c, identity, egress.Dialer(replyWait).DialContext)
+}
 
-func openBucket(c *S3, dial dialFunc) (Store, error) {
+func openBucket(c *S3, identity *Identity, dial dialFunc) (Store, error) {
 	b := &bucket{name: c.Bucket, transport: newTransport(dial)}
 	o := &minio.Options{
 		Creds:  credentials.NewStaticV4(c.AccessKey, c.SecretKey, c.SessionToken),
 		Secure: !c.Plain, Region: c.Region, Transport: b.transport, MaxRetries: libraryAttempts, BucketLookup: minio.BucketLookupDNS,
+	}
+	if c.PodIdentity {
+		if identity == nil {
+			return nil, doriserr.New(doriserr.Analysis, "backends may not use their pod's identity: set enable_s3_pod_identity in each be.conf, or give s3.access_key and s3.secret_key")
+		}
+		o.Creds = credentials.New(identityProvider{identity})
 	}
 	address, err := netip.ParseAddr((&url.URL{Host: c.Endpoint}).Hostname())
 	// The wildcard of a certificate does not cover a bucket with dots.
@@ -75,6 +87,8 @@ func openBucket(c *S3, dial dialFunc) (Store, error) {
 	if err != nil {
 		return nil, doriserr.Wrap(doriserr.BadProperty, err, "invalid S3 endpoint")
 	}
+	// By default the library turns to AWS's dual-stack hosts, which private endpoints and firewall rules do not cover.
+	b.core.SetS3EnableDualstack(strings.Contains(c.Endpoint, ".dualstack."))
 	return b, nil
 }
 
@@ -93,6 +107,9 @@ func (b *bucket) failed(ctx context.Context, verb, key string, err error) error 
 		return context.Cause(ctx)
 	}
 	if e, ok := errors.AsType[minio.ErrorResponse](err); ok {
+		if e.Code == "InvalidObjectState" {
+			return doriserr.New(doriserr.Analysis, "cannot %s s3://%s/%s: %s (HTTP %d); the object is archived, so restore it in S3 first", verb, b.name, key, e.Code, e.StatusCode)
+		}
 		return doriserr.New(doriserr.Analysis, "cannot %s s3://%s/%s: %.64s (HTTP %d)", verb, b.name, key, e.Code, e.StatusCode)
 	}
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
@@ -140,6 +157,7 @@ type upload struct {
 	b        *bucket
 	key, id  string
 	partSize int
+	size     int64
 	buf      []byte
 	parts    []minio.CompletePart
 	// mayExist is set before the request that publishes, whose reply can be lost.
@@ -151,7 +169,18 @@ func detached(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), replyWait)
 }
 
+// lingering is for a long request whose outcome Discard has to know. It ends replyWait after ctx.
+func lingering(ctx context.Context) (context.Context, context.CancelFunc) {
+	request, cancel := context.WithTimeout(context.WithoutCancel(ctx), completeWait)
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(replyWait, cancel) })
+	return request, func() {
+		stop()
+		cancel()
+	}
+}
+
 func (u *upload) Write(ctx context.Context, p []byte) error {
+	u.size += int64(len(p))
 	for len(p) > 0 {
 		n := min(len(p), u.partSize-len(u.buf))
 		if u.buf, p = append(u.buf, p[:n]...), p[n:]; len(u.buf) == u.partSize {
@@ -203,7 +232,7 @@ func (u *upload) Publish(ctx context.Context) error {
 	u.mayExist = true
 	// Only the request under way outlives ctx: a backup must not publish after its lease.
 	err := u.b.try(ctx, func() (err error) {
-		request, cancel := detached(ctx)
+		request, cancel := lingering(ctx)
 		defer cancel()
 		if u.id == "" {
 			_, err = u.b.core.PutObject(request, u.b.name, u.key, bytes.NewReader(nil), 0, contentMD5(nil), "", minio.PutObjectOptions{DisableContentSha256: true})
@@ -212,8 +241,20 @@ func (u *upload) Publish(ctx context.Context) error {
 		}
 		return err
 	})
+	// If a reply is lost, the repeated request may find that the upload is over.
+	if code := minio.ToErrorResponse(err).Code; err != nil && (code == "" || code == minio.NoSuchUpload) && u.id != "" && u.arrived(ctx) {
+		err = nil
+	}
 	u.published = err == nil
 	return u.b.failed(ctx, "write", u.key, err)
+}
+
+// arrived reports whether the object exists with the upload's size. An archived object is older than the upload.
+func (u *upload) arrived(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, replyWait)
+	defer cancel()
+	f, err := u.b.Open(ctx, u.key)
+	return err == nil && f.Size() == u.size && !Archived(f)
 }
 
 func (u *upload) Discard(ctx context.Context) (err error) {

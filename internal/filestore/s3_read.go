@@ -32,13 +32,22 @@ func (b *bucket) Open(ctx context.Context, key string) (File, error) {
 	if err != nil {
 		return nil, b.failed(ctx, "read", key, err)
 	}
-	return &object{b, key, info.ETag, info.Size}, nil
+	class := info.Headers.Get("X-Amz-Storage-Class")
+	archived := class == "GLACIER" || class == "DEEP_ARCHIVE" || info.Headers.Get("X-Amz-Archive-Status") != ""
+	return &object{b: b, key: key, etag: info.ETag, size: info.Size, archived: archived}, nil
+}
+
+// Archived reports whether a file is in an archive tier of S3, where it can be read only for some days after a restore.
+func Archived(f File) bool {
+	o, ok := f.(*object)
+	return ok && o.archived
 }
 
 type object struct {
 	b         *bucket
 	key, etag string
 	size      int64
+	archived  bool
 }
 
 func (o *object) Size() int64  { return o.size }

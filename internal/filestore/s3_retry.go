@@ -58,6 +58,9 @@ var (
 // transient reports whether the outcome of a request is a failure that may pass. An endpoint
 // that has never answered is more likely misspelled than restarting.
 func (b *bucket) transient(err error) bool {
+	if e, ok := errors.AsType[identityError](err); ok {
+		return e.transient
+	}
 	if e, ok := errors.AsType[minio.ErrorResponse](err); ok || err == nil {
 		b.answered.Store(true)
 		return slices.Contains(busyStatuses, e.StatusCode) || slices.Contains(busyCodes, e.Code)

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"dorisgo/internal/retry"
 )
 
 // pipes is a listener for one's own dials, so that a service can run in a bubble.
@@ -27,21 +29,26 @@ func (p pipes) Accept() (net.Conn, error) {
 func (p pipes) Close() error   { close(p); return nil }
 func (p pipes) Addr() net.Addr { return &net.UnixAddr{} }
 
-// served is a bucket whose requests reach a handler without a network.
-func served(t *testing.T, handle http.HandlerFunc) Store {
+// serve returns a way to reach a handler without a network, at any address.
+func serve(t *testing.T, handle http.HandlerFunc) dialFunc {
 	l, srv := make(pipes), &http.Server{Handler: handle}
 	go srv.Serve(l)
-	s, err := openBucket(&S3{Endpoint: "s3.test", Plain: true, PathStyle: true, Bucket: "lake", Region: "here"}, func(context.Context, string, string) (net.Conn, error) {
-		ours, theirs := net.Pipe()
-		l <- theirs
-		return ours, nil
-	})
-	check(t, err)
 	t.Cleanup(func() {
-		s.Close()
 		srv.Close()
 		time.Sleep(time.Second) // the server lingers on a connection with an unread body
 	})
+	return func(context.Context, string, string) (net.Conn, error) {
+		ours, theirs := net.Pipe()
+		l <- theirs
+		return ours, nil
+	}
+}
+
+// served is a bucket whose requests reach a handler without a network.
+func served(t *testing.T, handle http.HandlerFunc) Store {
+	s, err := openBucket(&S3{Endpoint: "s3.test", Plain: true, PathStyle: true, Bucket: "lake", Region: "here"}, nil, serve(t, handle))
+	check(t, err)
+	t.Cleanup(func() { s.Close() })
 	return s
 }
 
@@ -207,13 +214,119 @@ func TestPartsFitTheObject(t *testing.T) {
 	}
 }
 
-func TestBucketsWithDotsGoIntoThePath(t *testing.T) {
-	for name, want := range map[string]string{"lake": "https://lake.s3.test/f", "my.lake": "https://s3.test/my.lake/f"} {
-		s, err := OpenS3(&S3{Endpoint: "s3.test", Bucket: name, Region: "here", AccessKey: "a", SecretKey: "s"})
+func TestUploadsComplete(t *testing.T) {
+	for _, tt := range []struct {
+		// The first reply is lost, or comes after five minutes. HEAD finds content of a storage class.
+		fault, content, class string
+		// giveUp is when the caller's context ends.
+		giveUp, within time.Duration
+		want           string
+	}{
+		{"lost", "row", "", time.Hour, time.Second, "<nil>"},
+		{"lost", "other", "", time.Hour, time.Second, "NoSuchUpload"},
+		{"lost", "row", "GLACIER", time.Hour, time.Second, "NoSuchUpload"},
+		{"slow", "", "", time.Hour, 5 * time.Minute, "<nil>"},
+		{"slow", "", "", time.Minute, time.Minute + replyWait, "deadline"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var over atomic.Bool
+			s := served(t, func(w http.ResponseWriter, r *http.Request) {
+				io.Copy(io.Discard, r.Body)
+				switch {
+				case r.URL.Query().Has("uploads"):
+					io.WriteString(w, "<InitiateMultipartUploadResult><UploadId>1</UploadId></InitiateMultipartUploadResult>")
+				case r.Method != http.MethodPost:
+					w.Header().Set("X-Amz-Storage-Class", tt.class)
+					http.ServeContent(w, r, "", time.Now(), strings.NewReader(tt.content))
+				case over.Swap(true):
+					http.Error(w, "<Error><Code>NoSuchUpload</Code></Error>", http.StatusNotFound)
+				case tt.fault == "lost":
+					panic(http.ErrAbortHandler)
+				default:
+					for i := 0; i < 30 && retry.Sleep(r.Context(), 10*time.Second); i++ {
+						io.WriteString(w, " ")
+						w.(http.Flusher).Flush()
+					}
+					io.WriteString(w, "<CompleteMultipartUploadResult><Bucket>lake</Bucket></CompleteMultipartUploadResult>")
+				}
+			})
+			ctx, cancel := context.WithTimeout(t.Context(), tt.giveUp)
+			defer cancel()
+			begun := time.Now()
+			if err := draft(t, s, "f", []byte("row")).Publish(ctx); !strings.Contains(fmt.Sprint(err), tt.want) || time.Since(begun) > tt.within {
+				t.Errorf("%+v: %v after %s", tt, err, time.Since(begun))
+			}
+		})
+	}
+}
+
+func TestArchivedObjects(t *testing.T) {
+	for header, want := range map[string]bool{
+		"Storage-Class GLACIER": true, "Storage-Class DEEP_ARCHIVE": true, "Archive-Status ARCHIVE_ACCESS": true,
+		"Storage-Class GLACIER_IR": false, "Storage-Class INTELLIGENT_TIERING": false,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f, err := served(t, func(w http.ResponseWriter, r *http.Request) {
+				name, value, _ := strings.Cut(header, " ")
+				w.Header().Set("X-Amz-"+name, value)
+				http.ServeContent(w, r, "", time.Now(), strings.NewReader("row"))
+			}).Open(t.Context(), "f")
+			if err != nil || Archived(f) != want {
+				t.Errorf("%s: %+v, %v", header, f, err)
+			}
+		})
+	}
+}
+
+func TestRemovalsComeInBatches(t *testing.T) {
+	for _, tt := range []struct {
+		service        string
+		keys, requests int
+		want           string
+	}{{"whole", 0, 0, "<nil>"}, {"whole", 2002, 3, "<nil>"}, {"no batches", 3, 4, "<nil>"}, {"locked", 3, 2, "s3://lake/1: AccessDenied"}} {
+		synctest.Test(t, func(t *testing.T) {
+			var requests atomic.Int64
+			s := served(t, func(w http.ResponseWriter, r *http.Request) {
+				requests.Add(1)
+				body, _ := io.ReadAll(r.Body)
+				switch {
+				case r.Method == http.MethodDelete && tt.service == "locked":
+					w.WriteHeader(http.StatusForbidden)
+				case r.Method == http.MethodDelete:
+					w.WriteHeader(http.StatusNoContent)
+				case tt.service == "no batches":
+					w.WriteHeader(http.StatusNotImplemented)
+				case tt.service == "locked":
+					io.WriteString(w, "<DeleteResult><Deleted><Key>0</Key></Deleted><Error><Key>1</Key><Code>AccessDenied</Code></Error></DeleteResult>")
+				default:
+					io.WriteString(w, strings.NewReplacer("Delete>", "DeleteResult>", "Object>", "Deleted>").Replace(string(body)))
+				}
+			})
+			var keys []string
+			for i := range tt.keys {
+				keys = append(keys, fmt.Sprint(i))
+			}
+			if err := s.Remove(t.Context(), keys...); !strings.Contains(fmt.Sprint(err), tt.want) || requests.Load() != int64(tt.requests) {
+				t.Errorf("%+v: %v after %d requests", tt, err, requests.Load())
+			}
+		})
+	}
+}
+
+func TestWhereRequestsGo(t *testing.T) {
+	for _, tt := range [][3]string{
+		{"s3.test", "lake", "https://lake.s3.test/f"},
+		{"s3.test", "my.lake", "https://s3.test/my.lake/f"},
+		{"s3.eu-west-1.amazonaws.com", "lake", "https://lake.s3.eu-west-1.amazonaws.com/f"},
+		{"s3.dualstack.eu-west-1.amazonaws.com", "lake", "https://lake.s3.dualstack.eu-west-1.amazonaws.com/f"},
+	} {
+		s, err := openBucket(&S3{Endpoint: tt[0], Bucket: tt[1], Region: "eu-west-1", AccessKey: "a", SecretKey: "s"}, nil, func(context.Context, string, string) (net.Conn, error) {
+			return nil, net.ErrClosed
+		})
 		check(t, err)
 		// This makes the URL of a request, and sends none.
-		if u, err := s.(*bucket).core.PresignedGetObject(t.Context(), name, "f", time.Hour, nil); !strings.HasPrefix(fmt.Sprint(u), want) {
-			t.Errorf("%s: %v, %v", name, u, err)
+		if u, err := s.(*bucket).core.PresignedGetObject(t.Context(), tt[1], "f", time.Hour, nil); !strings.HasPrefix(fmt.Sprint(u), tt[2]) {
+			t.Errorf("%s: %v, %v", tt, u, err)
 		}
 	}
 }

@@ -5,8 +5,9 @@
 //   - No name leads out of the directory, neither by ".." nor by a symbolic link.
 //   - A file has its name only once it is complete and published.
 //   - No wait for a service is without a bound, and a failure that passes within seconds fails nothing.
-//   - Requests are signed with the keys that the caller gave, or not at all; errors
-//     contain neither keys nor the text of a server's reply.
+//   - Requests are signed with the keys that the caller gave, with those of the pod's identity if
+//     the caller asks for that, or not at all. No instance metadata service is ever asked.
+//   - Errors contain neither keys nor the text of a server's reply.
 package filestore
 
 import (
@@ -23,8 +24,8 @@ type Store interface {
 	Create(name string, size int64) (Draft, error)
 	// MakeFolder lets files be created in a folder.
 	MakeFolder(name string) error
-	// Remove removes a file durably, if it exists.
-	Remove(ctx context.Context, name string) error
+	// Remove removes files durably, if they exist.
+	Remove(ctx context.Context, names ...string) error
 	Close() error
 	// list yields at least the files whose names start with prefix and have depth slashes.
 	list(ctx context.Context, prefix string, depth int) iter.Seq2[string, error]

@@ -66,6 +66,7 @@ var rules = []Rule{
 	{"DESCRIBE FUNCTION", login, nil}, // and what the function needs
 	{"READ LOCAL FILES", cluster, []Privilege{Admin}},
 	{"ANY S3 ENDPOINT", cluster, []Privilege{Admin}}, // while s3_load_endpoint_white_list is empty
+	{"S3 POD IDENTITY", cluster, []Privilege{Admin}},
 	{"EXPLAIN", login, nil},
 	{"SET", login, nil},
 	{"SET GLOBAL", cluster, []Privilege{Admin}},

@@ -15,7 +15,7 @@ func TestEachPropertyIsReadOrHarmless(t *testing.T) {
 		"provider":              "all that are accepted speak S3",
 		"delete_existing_files": "true is refused",
 	}
-	values := strings.Fields(`true 1 5MB zstd csv json a:int $.a ["$.a"] s3://other/f`)
+	values := strings.Fields(`true 1 5MB zstd csv json a:int $.a ["$.a"] s3://other/f container`)
 	for _, way := range []string{"s3 csv", "s3 json", "s3 parquet", "local csv", "outfile csv", "outfile parquet"} {
 		function, format, _ := strings.Cut(way, " ")
 		parse := func(more map[string]string) (any, error) {
@@ -25,6 +25,9 @@ func TestEachPropertyIsReadOrHarmless(t *testing.T) {
 				given["uri"], given["format"] = "s3://bucket/f", format
 			case "local":
 				given = map[string]string{"file_path": "f", "format": format}
+			}
+			if more["s3.credentials_provider_type"] != "" { // takes the place of the keys
+				given["s3.access_key"], given["s3.secret_key"] = "", ""
 			}
 			maps.Copy(given, more)
 			if function == "outfile" {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -278,6 +279,8 @@ func TestRefusals(t *testing.T) {
 		{"s3://evil.org#/", "s3.endpoint=good", "no valid bucket"},
 		{"s3://lake/", "s3.endpoint=a endpoint=b", "twice"},
 		{"s3://lake/", "s3.endpoint=a s3.access_key=k", "or neither"},
+		{"s3://lake/", "s3.endpoint=127.0.0.1:1 s3.credentials_provider_type=instance_profile", "never the machine's"},
+		{"s3://lake/", "s3.endpoint=127.0.0.1:1 s3.credentials_provider_type=default s3.access_key=k s3.secret_key=s", "not both"},
 		{"local", "format=orc file_path=x shared_storage=true", `"orc" is not supported`},
 		{"local", "format=csv file_path=x backend_id=1 csv_schema=a:blob", "invalid csv_schema"},
 		{"local", "format=csv backend_id=1 file_path=" + s.Directory + "/x", "file_path is relative to user_files_secure_path"},
@@ -294,6 +297,47 @@ func TestRefusals(t *testing.T) {
 	s.Directory = ""
 	if _, _, err := read(t, s, "local", "format=csv file_path=x backend_id=1"); !strings.Contains(fmt.Sprint(err), "allows no local files") {
 		t.Errorf("without a directory: %v", err)
+	}
+}
+
+func TestPodIdentity(t *testing.T) {
+	issuer := httptest.NewServer(http.HandlerFunc(s3test.IssueKeys))
+	defer issuer.Close()
+	s3test.SetIdentity(t, s3test.WebIdentity, issuer.URL)
+	var signed atomic.Value
+	lake := s3test.Start(t, func(_ http.ResponseWriter, r *http.Request) bool {
+		signed.Store("token " + r.Header.Get("X-Amz-Security-Token"))
+		return false
+	})
+	off := newService(t)
+	config := off.Config
+	config.PodIdentity = true
+	on, err := New(config)
+	check(t, err)
+	for _, tt := range []struct {
+		s                *Service
+		properties, want string
+	}{
+		{on, "s3.credentials_provider_type=WEB_IDENTITY", "token for-pod: <nil>"},
+		{on, "", "token : <nil>"},
+		{on, "s3.access_key=k s3.secret_key=s s3.session_token=mine", "token mine: <nil>"},
+		{off, "s3.credentials_provider_type=WEB_IDENTITY", "no request: backends may not use their pod's identity"},
+	} {
+		properties := "s3.endpoint=http://" + lake.Endpoint + " " + tt.properties
+		expect := func(what string, err error) {
+			if got := fmt.Sprintf("%s: %v", signed.Swap("no request"), err); !strings.HasPrefix(got, tt.want) {
+				t.Errorf("%s with %q: %s", what, tt.properties, got)
+			}
+		}
+		_, err := write(t.Context(), tt.s, "s3://lake/f", "csv", properties, 1, nil)
+		expect("an export", err)
+		_, _, err = read(t, tt.s, "s3", "format=csv uri=s3://lake/f* "+properties)
+		expect("s3()", err)
+		store, _, err := tt.s.OpenRepository("s3://lake/vault", props(properties))
+		if err == nil {
+			err = errors.Join(store.Remove(t.Context(), "a", "b"), store.Close())
+		}
+		expect("a repository", err)
 	}
 }
 

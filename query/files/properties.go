@@ -230,7 +230,7 @@ func (p *properties) bucket(uri string) Location {
 	c := &filestore.S3{
 		Region: p.text("s3.region", "region", "aws_region"), PathStyle: p.flag("use_path_style"),
 		AccessKey: p.text("s3.access_key", "access_key", "aws_access_key"), SecretKey: p.text("s3.secret_key", "secret_key", "aws_secret_key"),
-		SessionToken: p.text("s3.session_token", "session_token", "aws_token"),
+		SessionToken: p.text("s3.session_token", "session_token", "aws_token"), PodIdentity: p.podIdentity(),
 	}
 	if strings.EqualFold(p.text("provider"), "azure") { // the others speak S3
 		p.fail("the provider AZURE is not supported")
@@ -259,10 +259,21 @@ func (p *properties) bucket(uri string) Location {
 		p.fail("s3.endpoint is required, as [http://|https://]host[:port]")
 	case (c.AccessKey == "") != (c.SecretKey == ""):
 		p.fail("give both s3.access_key and s3.secret_key, or neither for a public bucket")
+	case c.PodIdentity && c.AccessKey+c.SessionToken != "":
+		p.fail("give either keys or s3.credentials_provider_type, not both")
 	default:
 		c.Endpoint, c.Plain = u.Host, u.Scheme == "http"
 	}
 	return Location{c, key}
+}
+
+// podIdentity reads Doris' choice of a credentials provider. A pod has one identity, so all three names mean that one.
+func (p *properties) podIdentity() bool {
+	provider := strings.ToUpper(p.text("s3.credentials_provider_type", "aws_credentials_provider_type"))
+	if !slices.Contains([]string{"", "DEFAULT", "WEB_IDENTITY", "CONTAINER"}, provider) {
+		p.fail("s3.credentials_provider_type must be DEFAULT, WEB_IDENTITY or CONTAINER: backends use only their pod's identity, never the machine's")
+	}
+	return provider != ""
 }
 
 func (p *properties) csv() csv.Options {

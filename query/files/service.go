@@ -33,6 +33,8 @@ type Config struct {
 	Host string
 	// Directory is user_files_secure_path; empty allows no local files.
 	Directory string
+	// PodIdentity is enable_s3_pod_identity.
+	PodIdentity bool
 	// Duck reads and writes Parquet in Scratch, which belongs to the Service alone and may
 	// take Room bytes.
 	Duck    *duck.DB
@@ -46,6 +48,8 @@ type Service struct {
 	Config
 	exports, reads *share.Queue
 	scratchBytes   atomic.Int64
+	// identity is nil unless PodIdentity is set.
+	identity *filestore.Identity
 }
 
 // New makes a Service, and removes what a crash left in Scratch.
@@ -53,7 +57,11 @@ func New(c Config) (*Service, error) {
 	if err := os.RemoveAll(c.Scratch); err != nil {
 		return nil, fmt.Errorf("cannot remove temporary files: %w", err)
 	}
-	return &Service{Config: c, exports: share.NewQueue(MaxExports), reads: share.NewQueue(maxReads)}, nil
+	s := &Service{Config: c, exports: share.NewQueue(MaxExports), reads: share.NewQueue(maxReads)}
+	if c.PodIdentity {
+		s.identity = filestore.NewIdentity()
+	}
+	return s, nil
 }
 
 func enter(ctx context.Context, slots *share.Queue) (leave func(), err error) {
@@ -66,7 +74,7 @@ func enter(ctx context.Context, slots *share.Queue) (leave func(), err error) {
 func (s *Service) open(l *Location) (filestore.Store, error) {
 	switch {
 	case l.S3 != nil:
-		return filestore.OpenS3(l.S3)
+		return filestore.OpenS3(l.S3, s.identity)
 	case s.Directory == "":
 		return nil, doriserr.New(doriserr.Analysis, "backend %s allows no local files: set user_files_secure_path in its be.conf", s.Host)
 	}
