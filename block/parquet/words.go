@@ -4,7 +4,6 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"hash/crc32"
-	"io"
 	"math"
 	"slices"
 	"sync"
@@ -17,7 +16,8 @@ import (
 	"dorisgo/value"
 )
 
-// A word filter is a Bloom filter of the words that a column has in a row group.
+// A word filter is a Bloom filter of the words that a column has in a row group. The filter of its grams and
+// the lists of its frequent words are stored and located in the same way, each under a name of its own.
 const (
 	// filtersEntry is the footer's entry that lists them.
 	filtersEntry = "dorisgo.word_filters"
@@ -25,10 +25,15 @@ const (
 	searchGroupRows = 16384
 	// wordBits for each word let about one lookup in 750 pass in vain.
 	wordBits = 16
+	// gramBits let one in 80 pass, and most parts of words have several grams.
+	gramBits = 10
+	// A text with more than a gram in gramSpacing bytes, such as an id or base64, is read nearly as fast as a filter of them.
+	gramSpacing = 10
 	// A filter is stored in pages of pageBlocks, each with a checksum: a search reads one page for a
 	// word, and damage must not make it skip rows.
 	pageBlocks = 16
-	pageBytes  = pageBlocks*bloom.BlockSize + crc32.Size
+	pageData   = pageBlocks * bloom.BlockSize
+	pageBytes  = pageData + crc32.Size
 )
 
 // WordFilters locates the word filters of a file. It does not change, and is safe for concurrent use.
@@ -47,9 +52,18 @@ type filterName struct {
 
 type filterPlace struct{ at, pages int64 }
 
-func nameOf(f fulltext.Field) filterName { return filterName{f.Column, f.Name()} }
+func namesOf(f fulltext.Field) (names []filterName) {
+	for _, name := range f.Names() {
+		names = append(names, filterName{f.Column, name})
+	}
+	return names
+}
 
-// place has no pages if the file lacks such filters.
+func (f *WordFilters) hasAll(names []filterName) bool {
+	return !slices.ContainsFunc(names, func(n filterName) bool { return !slices.Contains(f.names, n) })
+}
+
+// place has no pages if the row group lacks such a filter.
 func (f *WordFilters) place(group int, name filterName) filterPlace {
 	if i := slices.Index(f.names, name); i >= 0 {
 		return f.places[group*len(f.names)+i]
@@ -67,17 +81,17 @@ func textColumn(cols []value.Column, f fulltext.Field) int {
 func (w *Writer) FilterWords(fields []fulltext.Field) {
 	for _, f := range fields {
 		if textColumn(w.cols, f) >= 0 {
-			w.fields, w.filters.names = append(w.fields, f), append(w.filters.names, nameOf(f))
+			w.fields, w.filters.names = append(w.fields, f), append(w.filters.names, namesOf(f)...)
 			w.maxRows = min(w.maxRows, searchGroupRows)
 		}
 	}
 }
 
-// filterMaker is the memory that making a filter takes.
+// filterMaker is the memory that making filters takes.
 type filterMaker struct {
-	words  fulltext.Collector
-	filter bloom.SplitBlockFilter
-	stored []byte
+	words         fulltext.Collector
+	filter        bloom.SplitBlockFilter
+	lists, stored []byte
 }
 
 var filterMakers = sync.Pool{New: func() any { return new(filterMaker) }}
@@ -85,45 +99,76 @@ var filterMakers = sync.Pool{New: func() any { return new(filterMaker) }}
 // writeFilters writes those of a row group, after its chunks. The group has values, or
 // those of same, whose filters are then copied as far as it has them. Without values, same is set.
 func (w *Writer) writeFilters(values groupValues, same *part) {
-	for i, f := range w.fields {
-		m, column := filterMakers.Get().(*filterMaker), textColumn(w.cols, f)
-		var old filterPlace
-		if same.column(&w.cols[column]) >= 0 {
-			old = same.in.filters.place(same.group, w.filters.names[i])
-		}
+	for _, f := range w.fields {
+		m, column, names := filterMakers.Get().(*filterMaker), textColumn(w.cols, f), namesOf(f)
 		switch {
-		case old.pages > 0:
-			m.stored = resize(m.stored, int(old.pages*pageBytes))
-			w.fail(same.in.read(m.stored, old.at))
+		case same.column(&w.cols[column]) >= 0 && same.in.filters.hasAll(names):
+			for _, name := range names {
+				old := same.in.filters.place(same.group, name)
+				m.stored = resize(m.stored, int(old.pages*pageBytes))
+				w.fail(same.in.read(m.stored, old.at))
+				w.writeFilter(m.stored)
+			}
 		case values != nil:
 			c, rows := values(column)
-			m.make(f.Analyzer, c, rows)
+			m.write(w, f, c, rows)
 		default:
 			cols := w.cols[column : column+1]
 			texts := block.New(value.Types(cols))
 			w.fail(same.in.ReadGroup(texts, same.group, cols))
-			m.make(f.Analyzer, texts.Col(0), texts.SortPermutation(nil))
+			m.write(w, f, texts.Col(0), texts.SortPermutation(nil))
 		}
-		w.filters.places = append(w.filters.places, filterPlace{w.at, int64(len(m.stored) / pageBytes)})
-		w.write(m.stored)
 		filterMakers.Put(m)
 	}
 }
 
-// make puts the filter of some rows into m.stored.
-func (m *filterMaker) make(a fulltext.Analyzer, c *block.Column, rows []int32) {
-	m.words.Reset(a)
+func (w *Writer) writeFilter(pages []byte) {
+	w.filters.places = append(w.filters.places, filterPlace{w.at, int64(len(pages) / pageBytes)})
+	w.write(pages)
+}
+
+// write makes what a field has for some rows, in the order of its Names.
+func (m *filterMaker) write(w *Writer, f fulltext.Field, c *block.Column, rows []int32) {
+	m.words.Reset(f.Analyzer)
+	size := 0
 	for _, row := range rows {
-		m.words.Add(c.Raw(int(row))) // a NULL is empty
+		if c.IsNull(int(row)) {
+			m.words.AddNull()
+			continue
+		}
+		text := c.Raw(int(row))
+		m.words.Add(text)
+		size += len(text)
 	}
-	hashes, distinct := m.words.Finish()
-	m.filter = resize(m.filter, pageBlocks*ceil(max(bloom.NumSplitBlocksOf(int64(distinct), wordBits), 1), pageBlocks))
+	words := m.words.Words()
+	w.writeFilter(m.paged(m.bloom(words, len(words), wordBits)))
+	if len(f.Names()) == 1 {
+		return
+	}
+	var filter []byte
+	if grams, distinct := m.words.Grams(); distinct*gramSpacing <= size {
+		filter = m.bloom(grams, distinct, gramBits)
+	}
+	w.writeFilter(m.paged(filter))
+	m.lists = m.words.AppendLists(m.lists[:0])
+	w.writeFilter(m.paged(m.lists))
+}
+
+func (m *filterMaker) bloom(hashes []uint64, distinct int, bitsEach uint) []byte {
+	m.filter = resize(m.filter, pageBlocks*ceil(max(bloom.NumSplitBlocksOf(int64(distinct), bitsEach), 1), pageBlocks))
 	m.filter.Reset()
 	m.filter.InsertBulk(hashes)
+	return m.filter.Bytes()
+}
+
+// paged returns some bytes as they are stored. Zeros fill up the last page.
+func (m *filterMaker) paged(p []byte) []byte {
 	m.stored = m.stored[:0]
-	for page := range slices.Chunk(m.filter.Bytes(), pageBlocks*bloom.BlockSize) {
-		m.stored = binary.LittleEndian.AppendUint32(append(m.stored, page...), crc32.ChecksumIEEE(page))
+	for page := range slices.Chunk(p, pageData) {
+		m.stored = append(append(m.stored, page...), make([]byte, pageData-len(page))...)
+		m.stored = binary.LittleEndian.AppendUint32(m.stored, crc32.ChecksumIEEE(m.stored[len(m.stored)-pageData:]))
 	}
+	return m.stored
 }
 
 func (f *WordFilters) encode() string {
@@ -169,53 +214,8 @@ func (r *Reader) WordFilters() *WordFilters { return new(r.filters) }
 
 // LacksFilters reports whether a Writer that is told of fields would give the file filters that it has not.
 func (r *Reader) LacksFilters(fields []fulltext.Field) bool {
-	return slices.ContainsFunc(fields, func(f fulltext.Field) bool {
-		return textColumn(r.cols, f) >= 0 && !slices.Contains(r.filters.names, nameOf(f))
-	})
+	return slices.ContainsFunc(fields, func(f fulltext.Field) bool { return textColumn(r.cols, f) >= 0 && !r.filters.hasAll(namesOf(f)) })
 }
 
 // MemSize is about how much memory they take.
 func (f *WordFilters) MemSize() int { return 512 + 24*len(f.places) }
-
-// Serve reports whether the filters can rule out a condition.
-func (f *WordFilters) Serve(c *fulltext.Condition) bool {
-	return !c.Holds(func(c *fulltext.Condition) bool { return !slices.Contains(f.names, filterName{c.Column, c.Filter}) })
-}
-
-// RowRange is the rows of a file from one position up to another, which is not among them.
-type RowRange struct{ From, To int64 }
-
-// Excluded returns, in order, ranges of the file in which no row meets a condition. A filter that is
-// missing or cannot be read excludes nothing.
-func (f *WordFilters) Excluded(file io.ReaderAt, c *fulltext.Condition) (ranges []RowRange) {
-	page, from := make([]byte, pageBytes), int64(0)
-	for group, rows := range f.rows {
-		to := from + int64(rows)
-		switch last := len(ranges) - 1; {
-		case c.Holds(func(c *fulltext.Condition) bool {
-			return f.place(group, filterName{c.Column, c.Filter}).mayHave(file, fulltext.Hash(c.Word), page)
-		}):
-		case last >= 0 && ranges[last].To == from:
-			ranges[last].To = to
-		default:
-			ranges = append(ranges, RowRange{from, to})
-		}
-		from = to
-	}
-	return ranges
-}
-
-func (p filterPlace) mayHave(file io.ReaderAt, word uint64, page []byte) bool {
-	if p.pages == 0 {
-		return true
-	}
-	number := int64(word >> 32 * uint64(p.pages*pageBlocks) >> 32) // as Parquet's specification chooses a block
-	n, _ := file.ReadAt(page, p.at+number/pageBlocks*pageBytes)    // with an error it is short
-	const size = pageBytes - crc32.Size
-	if n < len(page) || crc32.ChecksumIEEE(page[:size]) != binary.LittleEndian.Uint32(page[size:]) {
-		return true
-	}
-	var b bloom.Block
-	copy(b.Bytes(), page[number%pageBlocks*bloom.BlockSize:])
-	return b.Check(uint32(word))
-}

@@ -25,7 +25,7 @@ func logFile(t *testing.T, fields []fulltext.Field, from, to, step, groupBytes i
 	b := block.New(value.Types(logColumns))
 	for id := from; id < to; id += step {
 		b.Col(0).AppendInt64(int64(id))
-		b.Col(1).AppendBytes(fmt.Appendf(nil, "Line W%d", id))
+		b.Col(1).AppendBytes(fmt.Appendf(nil, "%s W%d", []string{"Line of interest", "NullPointerException", "interest of line"}[id%3], id))
 		b.EndRow()
 	}
 	return file(t, logColumns, groupBytes, func(w *Writer) error {
@@ -44,8 +44,8 @@ func checkFilters(t *testing.T, data []byte) {
 	t.Helper()
 	r := open(t, data, logColumns)
 	rows, err := readAll(data, logColumns)
-	if err != nil || r.LacksFilters(logFields) {
-		t.Fatalf("the file lacks filters, or: %v", err)
+	if err != nil {
+		t.Fatal(err)
 	}
 	read := 0
 	for i := range rows.Rows() {
@@ -82,10 +82,44 @@ func TestMergesWriteWordFilters(t *testing.T) {
 	for i := range 4 {
 		inputs = append(inputs, Input{Reader: open(t, logFile(t, logFields, 10_000+i, 12_000, 4, groupBytes), logColumns)})
 	}
-	checkFilters(t, file(t, logColumns, groupBytes, func(w *Writer) error {
+	merged := file(t, logColumns, groupBytes, func(w *Writer) error {
 		w.FilterWords(logFields)
 		return w.Merge(t.Context(), inputs)
-	}))
+	})
+	checkFilters(t, merged)
+	checkLists(t, merged)
+}
+
+// decided counts the rows that are known to have a phrase, and those that may have it.
+func decided(t *testing.T, r *Reader, phrase string) (sure, possible int) {
+	q, _ := fulltext.NewQuery(fulltext.Default, fulltext.Phrase, phrase)
+	d, err := fulltext.NewDecider(q.Decided(2, fulltext.Outcome{}), []int32{2})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, g := range r.Groups() {
+		b := d.Bounds(r.WordFilters().Index(r.in, i), g.Rows)
+		sure, possible = sure+b.Sure.Count(), possible+b.Possible.Count()
+	}
+	return sure, possible
+}
+
+// checkLists wants the rows with a frequent phrase to be known, and a part that no row has to be ruled out.
+func checkLists(t *testing.T, data []byte) {
+	t.Helper()
+	r := open(t, data, logColumns)
+	rows, err := readAll(data, logColumns)
+	if err != nil || r.LacksFilters(logFields) {
+		t.Fatalf("the file lacks filters, or: %v", err)
+	}
+	want := bytes.Count(rows.Col(1).Data(), []byte("of interest"))
+	if sure, possible := decided(t, r, "line of interest"); sure != want || possible != want || want == 0 {
+		t.Errorf("%d to %d rows have the phrase, want %d", sure, possible, want)
+	}
+	has, lacks := r.WordFilters().Excluded(r.in, logFields[0].Like("%NullPointer%")), r.WordFilters().Excluded(r.in, logFields[0].Like("%OutOfMemoryError%"))
+	if has != nil || !slices.Equal(lacks, []RowRange{{0, int64(rows.Rows())}}) {
+		t.Errorf("a part of a word rules out %v, and an absent one %v", has, lacks)
+	}
 }
 
 func TestDamageSkipsNoRow(t *testing.T) {
@@ -104,10 +138,29 @@ func TestDamageSkipsNoRow(t *testing.T) {
 	}
 }
 
-func TestStoredWordFilters(t *testing.T) {
-	data, err := os.ReadFile("testdata/words1.parquet")
-	if err != nil {
-		t.Fatal(err)
+func TestDamagedListsDecideNothing(t *testing.T) {
+	data := logFile(t, logFields, 0, 30, 1, 1<<20)
+	lists := open(t, data, logColumns).filters.places[2]
+	for at := lists.at; at < lists.at+pageBytes; at++ {
+		damaged := bytes.Clone(data)
+		damaged[at] ^= 1
+		if sure, possible := decided(t, open(t, damaged, logColumns), "of interest"); sure != 0 || possible != 30 {
+			t.Fatalf("with damage at byte %d, %d to %d rows have the phrase", at, sure, possible)
+		}
 	}
-	checkFilters(t, data)
+}
+
+func TestStoredWordFilters(t *testing.T) {
+	for name, hasLists := range map[string]bool{"words1": false, "words2": true} {
+		data, err := os.ReadFile("testdata/" + name + ".parquet")
+		if err != nil {
+			t.Fatal(err)
+		}
+		checkFilters(t, data)
+		if hasLists {
+			checkLists(t, data)
+		} else if !open(t, data, logColumns).LacksFilters(logFields) {
+			t.Errorf("BUILD INDEX would pass over %s", name)
+		}
+	}
 }

@@ -12,6 +12,42 @@ type Bitmap []uint64
 // New returns an empty set with room for the numbers below n.
 func New(n int) Bitmap { return make(Bitmap, (n+63)/64) }
 
+// Full returns the set of all numbers below n.
+func Full(n int) Bitmap {
+	b := New(n)
+	for i := range b {
+		b[i] = ^uint64(0) >> max(64*(i+1)-n, 0)
+	}
+	return b
+}
+
+// And returns the intersection of two sets that have as many words, as a new one.
+func (b Bitmap) And(other Bitmap) Bitmap {
+	out := make(Bitmap, len(b))
+	for i := range out {
+		out[i] = b[i] & other[i]
+	}
+	return out
+}
+
+// Or is like And, for the union.
+func (b Bitmap) Or(other Bitmap) Bitmap {
+	out := make(Bitmap, len(b))
+	for i := range out {
+		out[i] = b[i] | other[i]
+	}
+	return out
+}
+
+// Without is like And, for the difference.
+func (b Bitmap) Without(other Bitmap) Bitmap {
+	out := make(Bitmap, len(b))
+	for i := range out {
+		out[i] = b[i] &^ other[i]
+	}
+	return out
+}
+
 // Has reports whether i is in the set.
 func (b Bitmap) Has(i int) bool { return uint(i>>6) < uint(len(b)) && b[i>>6]>>(i&63)&1 != 0 }
 

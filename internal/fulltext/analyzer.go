@@ -2,7 +2,7 @@
 // (docs/search.md). Scans and the word filters of files use the same Splitter, so a filter
 // has every word that a scan can find.
 //
-// Start with Analyzer and Splitter, then Query for scans, and Collector and Condition for filters.
+// Start with Analyzer and Splitter, then Query for single texts, Collector for what files store, and Condition and Decider for scans.
 package fulltext
 
 import (

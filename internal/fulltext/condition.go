@@ -1,8 +1,6 @@
 package fulltext
 
 import (
-	"bytes"
-	"cmp"
 	"slices"
 	"strings"
 )
@@ -11,12 +9,34 @@ import (
 // Word; without, it holds if all of its Operands do, or with Any if one does.
 type Condition struct {
 	Column int32
-	// Filter is the Name of a Field.
+	// Filter is one of the Names of a Field. For a filter of grams, Word is any part of the text, in lower case.
 	Filter string
 	Word   []byte
 
 	Any      bool
 	Operands []*Condition
+	// Search, if it is set, is the exact condition on Column. The Operands then only follow from it.
+	Search *Search
+}
+
+// Search is a MATCH with a literal, and the result that a row must have for it.
+type Search struct {
+	// Analyzer is the String of the index's.
+	Analyzer string
+	Mode     Mode
+	Text     string
+	Outcome
+}
+
+// Outcome is what a condition must be: true, or with Negated false. With OrNull it may be NULL as well.
+type Outcome struct{ Negated, OrNull bool }
+
+// Hashes are what its filter has for a condition about a word.
+func (c *Condition) Hashes() []uint64 {
+	if strings.HasPrefix(c.Filter, GramsPrefix) {
+		return gramsOf(c.Word)
+	}
+	return []uint64{Hash(c.Word)}
 }
 
 // Holds evaluates the condition. has answers for the conditions that are about a word.
@@ -60,23 +80,23 @@ func joined(conds []*Condition, or bool) *Condition {
 	}
 }
 
+// Decided is the condition that holds in exactly the rows for which the query has an outcome.
+func (q *Query) Decided(column int32, o Outcome) *Condition {
+	c := &Condition{Column: column, Search: &Search{q.indexed.String(), q.mode, q.text, o}}
+	// The parts are those of words, which may be written otherwise in the text. So only filters are asked for them.
+	parts := Field{column, q.indexed}.hasParts(append(slices.Clip(q.literals), q.prefix)...)
+	if implied := AllOf(q.Condition(column), parts); implied != nil && o == (Outcome{}) {
+		c.Operands = []*Condition{implied}
+	}
+	return c
+}
+
 // Condition is what a column has in the rows where it matches, nil if filters cannot tell.
 func (q *Query) Condition(column int32) *Condition {
-	name := Field{column, q.indexed}.Name()
+	f := Field{column, q.indexed}
 	var conds []*Condition
 	for _, w := range q.words {
-		if q.indexed.Parser == Unicode && !q.indexed.KeepStopWords && isStopWord(w) { // which a phrase has, and no filter
-			continue
-		}
-		written := [][]byte{w}
-		if q.splitter.folding {
-			written = spellings(w)
-		}
-		var either []*Condition
-		for _, word := range written {
-			either = append(either, &Condition{Column: column, Filter: name, Word: word})
-		}
-		conds = append(conds, joined(either, true))
+		conds = append(conds, q.hasWord(f, w))
 	}
 	if q.mode == Any {
 		return AnyOf(conds...)
@@ -84,54 +104,24 @@ func (q *Query) Condition(column int32) *Condition {
 	return AllOf(conds...)
 }
 
-// Mentions reports whether the condition asks for a word in a column.
-func (c *Condition) Mentions(column int32) bool {
-	return c.Filter != "" && c.Column == column || slices.ContainsFunc(c.Operands, func(o *Condition) bool { return o.Mentions(column) })
-}
-
-// Sieve rules out most single rows that fail a condition, by looking for its words as parts of their texts.
-// It belongs to one goroutine.
-type Sieve struct {
-	cond *Condition
-	// texts has one text for each word of the condition that it can look for, shared by those of a field.
-	texts map[*Condition]*sieveText
-	// row counts the rows.
-	row int
-}
-
-type sieveText struct {
-	column, row int
-	Splitter
-}
-
-// NewSieve makes one for rows that have the texts of some columns.
-func NewSieve(c *Condition, columns []int32) *Sieve {
-	s, byField := &Sieve{cond: c, texts: map[*Condition]*sieveText{}}, map[Field]*sieveText{}
-	var visit func(*Condition)
-	visit = func(c *Condition) {
-		for _, o := range c.Operands {
-			visit(o)
-		}
-		name, ours := strings.CutPrefix(c.Filter, revision+":")
-		a, err := ParseAnalyzer(name)
-		if at, f := slices.Index(columns, c.Column), (Field{c.Column, a}); ours && err == nil && at >= 0 {
-			byField[f] = cmp.Or(byField[f], &sieveText{column: at, Splitter: Splitter{Analyzer: a}})
-			s.texts[c] = byField[f]
-		}
+// hasWord is the condition for one of the query's words.
+func (q *Query) hasWord(f Field, w []byte) *Condition {
+	if f.Analyzer.Parser == Unicode && !f.Analyzer.KeepStopWords && isStopWord(w) { // which a phrase has, and older filters lack
+		return nil
 	}
-	visit(c)
-	return s
+	written := [][]byte{w}
+	if q.splitter.folding {
+		written = spellings(w)
+	}
+	var either []*Condition
+	name := f.Name()
+	for _, word := range written {
+		either = append(either, &Condition{Column: f.Column, Filter: name, Word: word})
+	}
+	return joined(either, true)
 }
 
-// Passes tests a row. text returns its value in one of the columns, by its place among them.
-func (s *Sieve) Passes(text func(column int) []byte) bool {
-	s.row++
-	return s.cond.Holds(func(c *Condition) bool {
-		t := s.texts[c]
-		if t != nil && t.row != s.row {
-			t.row = s.row
-			t.normalize(text(t.column))
-		}
-		return t == nil || bytes.Contains(t.text, c.Word)
-	})
+// Mentions reports whether the condition needs the texts of a column.
+func (c *Condition) Mentions(column int32) bool {
+	return (c.Filter != "" || c.Search != nil) && c.Column == column || slices.ContainsFunc(c.Operands, func(o *Condition) bool { return o.Mentions(column) })
 }

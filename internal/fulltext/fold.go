@@ -10,6 +10,9 @@ var folds = []struct{ from, to []byte }{
 	{[]byte("ς"), []byte("σ")}, {[]byte("ß"), []byte("ss")}, {[]byte("\u00b5"), []byte("\u03bc")},
 }
 
+// folds reports whether the analyzer's searches compare folded words.
+func (a Analyzer) folds() bool { return a.Parser == Unicode && !a.KeepCase }
+
 // fold changes a text in place. No word begins or ends elsewhere than before.
 func fold(text []byte) {
 	for _, f := range folds {

@@ -75,7 +75,7 @@ func checkSplit(t *testing.T, text string) {
 	var c Collector
 	c.Reset(unicodes)
 	c.Add([]byte(text))
-	hashes, _ := c.Finish()
+	hashes := c.Words()
 	for _, word := range want {
 		if !slices.Contains(hashes, Hash([]byte(word))) {
 			t.Fatalf("%q: the filter would lack %q", text, word)
@@ -210,7 +210,7 @@ func TestCaseIsFolded(t *testing.T) {
 					}
 					c := q.Condition(1)
 					if c != nil && !(c.Holds(func(c *Condition) bool { return slices.Contains(stored, string(c.Word)) }) &&
-						NewSieve(c, []int32{1}).Passes(func(int) []byte { return []byte(text) })) {
+						passes(t, c, &text)) {
 						t.Errorf("%q %s %q: the filter rules it out", text, mode, query)
 					}
 				}
@@ -432,23 +432,9 @@ func TestRandomPhrases(t *testing.T) {
 	}
 }
 
-func TestSieve(t *testing.T) {
-	word := func(column int32, text string) *Condition {
-		q, _ := NewQuery(english, All, text)
-		return q.Condition(column)
-	}
-	later := &Condition{Column: 1, Filter: "99:parser=english", Word: []byte("z")}
-	s := NewSieve(AllOf(AnyOf(word(1, "a b"), word(2, "c")), word(3, "absent"), later), []int32{2, 1})
-	for row, want := range map[[2]string]bool{{"", "B A"}: true, {"c", ""}: true, {"a b", "a c"}: false, {}: false} {
-		if s.Passes(func(column int) []byte { return []byte(row[column]) }) != want {
-			t.Errorf("%q: want %t", row, want)
-		}
-	}
-}
-
 func BenchmarkCollector(b *testing.B) {
 	r := rand.New(rand.NewPCG(3, 3))
-	lines := make([][]byte, 32768)
+	lines := make([][]byte, 16384)
 	for i := range lines {
 		lines[i] = fmt.Appendf(nil, "10.0.%d.%d GET /api/v2/orders/%d HTTP/1.1 status=200 took %d ms for the request=%016x", r.IntN(16), r.IntN(256), r.IntN(1e5), r.IntN(200), r.Uint64())
 	}
@@ -457,10 +443,14 @@ func BenchmarkCollector(b *testing.B) {
 			var c Collector
 			for i := 0; b.Loop(); i++ {
 				if i%len(lines) == 0 {
-					c.Finish()
 					c.Reset(a)
 				}
 				c.Add(lines[i%len(lines)])
+				if i%len(lines) == len(lines)-1 {
+					c.Words()
+					c.Grams()
+					c.AppendLists(nil)
+				}
 			}
 		})
 	}

@@ -169,7 +169,7 @@ func (p *pattern) step(s *state, r rune) *state {
 		if s.before != 'a' || kind != 'a' { // a word may begin or end here
 			context = ^syntax.EmptyOp(0)
 		}
-		inWord = kind == 'a' || a.Parser == Unicode && (r >= utf8.RuneSelf || strings.ContainsRune(`_.':,;"`, r))
+		inWord = kind == 'a' || a.Parser == Unicode && (r >= utf8.RuneSelf || strings.ContainsRune(joiningSigns, r))
 	}
 	for p.stack = append(append(p.stack[:0], s.waiting...), uint32(p.prog.Start)); len(p.stack) > 0; {
 		at := p.stack[len(p.stack)-1]
@@ -200,6 +200,9 @@ func (p *pattern) step(s *state, r rune) *state {
 	}
 	return p.state(waiting, kind)
 }
+
+// joiningSigns are the ASCII signs that the parser unicode keeps within some words.
+const joiningSigns = `_.':,;"`
 
 // mayJoinSigns are the characters that can make a word of any sign or blanks before them: the
 // zero-width joiner, and the two letters that the annex treats as accents.

@@ -33,6 +33,7 @@ const fewWords = 8
 // Query is the right side of a MATCH. It belongs to one goroutine.
 type Query struct {
 	mode     Mode
+	text     string
 	splitter Splitter
 	// words are the distinct ones, and ids their places there. sequence has them as they were
 	// written, but for the prefix.
@@ -74,7 +75,7 @@ var (
 
 // NewQuery reads a query.
 func NewQuery(a Analyzer, mode Mode, text string) (_ *Query, err error) {
-	q := &Query{mode: mode, splitter: Splitter{Analyzer: a.For(mode)}, indexed: a, ids: map[string]int{}}
+	q := &Query{mode: mode, text: text, splitter: Splitter{Analyzer: a.For(mode)}, indexed: a, ids: map[string]int{}}
 	switch mode {
 	case Any, All, PhrasePrefix:
 	case Phrase:
@@ -87,7 +88,7 @@ func NewQuery(a Analyzer, mode Mode, text string) (_ *Query, err error) {
 	default:
 		return nil, fmt.Errorf("%q is no operator of text search", mode)
 	}
-	q.splitter.folding = a.Parser == Unicode && !a.KeepCase
+	q.splitter.folding = a.folds()
 	var words []string
 	for word := range q.splitter.Words([]byte(text)) {
 		words = append(words, string(word))

@@ -75,7 +75,8 @@ func TestImportsRunDown(t *testing.T) {
 			}
 			to := strings.TrimPrefix(imp, module)
 			toTier, toEntry := place(to)
-			if toTier >= tier && toEntry != entry && !sameFolder(from, to) {
+			basic := slices.Contains(basics, to) && !slices.Contains(basics, from)
+			if toTier >= tier && toEntry != entry && !sameFolder(from, to) && !basic {
 				t.Errorf("%s (tier %d) imports %s (tier %d): imports run down only; take an interface on the side of %s, or move the code", from, tier, to, toTier, from)
 			}
 		}

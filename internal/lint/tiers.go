@@ -15,6 +15,9 @@ var tiers = [][]string{
 	7: {"cmd/dorisgo", "test", "internal/lint", "examples", "docs"},
 }
 
+// basics import nothing of this module, so the other packages of tier 0 may use them too.
+var basics = []string{"internal/bin", "internal/bitmap"}
+
 // door is a third-party module that one package alone may import.
 type door struct {
 	module  string

@@ -1,11 +1,15 @@
 package exec
 
 import (
+	"context"
+
+	"dorisgo/block"
 	"dorisgo/query/duck"
 	"dorisgo/rpc/bepb"
+	"dorisgo/value"
 )
 
-// withinDomains reports whether all rows of a relation come from a tablescan.Reader, which applies the domains exactly.
+// withinDomains reports whether all rows of a relation come from a tablescan.Reader, which applies the domains and the searches exactly.
 func withinDomains(t *bepb.QueryTable, in *duck.TableInput) bool {
 	return !t.Plain && t.Blocks == nil && t.Parts == nil && in.Files == nil && in.Runs == nil
 }
@@ -32,4 +36,34 @@ func pickWithoutEngine(q *duck.Query, picks []int32) *duck.TableInput {
 		result.Feed.Open = func([]int) duck.UnitReader { return in.Feed.Open(columns) }
 	}
 	return result
+}
+
+// leaveUnread gives a relation one column of zeros in place of its own. To count rows, the engine would read the first one.
+func leaveUnread(in *duck.TableInput) {
+	if in.Feed == nil || in.Blocks != nil || in.Rows != nil {
+		return
+	}
+	open := in.Feed.Open
+	in.Columns = []value.Column{{Name: "zero", Type: value.Type{Kind: value.TinyInt}}}
+	in.Feed.Open = func([]int) duck.UnitReader { return &zeros{UnitReader: open([]int{}), types: value.Types(in.Columns)} }
+}
+
+// zeros has a zero for each row that a reader of no columns finds.
+type zeros struct {
+	duck.UnitReader
+	types []value.Type
+	rows  block.Block
+}
+
+// Read implements duck.UnitReader.
+func (z *zeros) Read(ctx context.Context, unit int) (*block.Block, error) {
+	found, err := z.UnitReader.Read(ctx, unit)
+	if err != nil || found == nil {
+		return nil, err
+	}
+	z.rows.Reuse(z.types)
+	z.rows.Col(0).Allot(found.Rows(), 0, nil)
+	clear(z.rows.Col(0).Data())
+	z.rows.EndRows(found.Rows())
+	return &z.rows, nil
 }

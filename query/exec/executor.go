@@ -238,6 +238,9 @@ func (f *fragment) rows(ctx context.Context, as role, send sender) error {
 			return f.sendRelation(ctx, result, f.pins, send)
 		}
 		q.SQL = cmp.Or(r.SqlWithinDomains, q.SQL)
+		if r.CountsWithinDomains {
+			leaveUnread(&q.Tables[0])
+		}
 	}
 	return f.compute(ctx, q, f.pins, send)
 }

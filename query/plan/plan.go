@@ -138,7 +138,7 @@ type share map[int][]*tablet
 // tablets, of the others all rows.
 func (r *reader) request(f *logical.Fragment, at int64, own share) *bepb.QueryRequest {
 	out := &bepb.QueryRequest{
-		QueryId: r.ID, Sql: f.SQL, SqlWithinDomains: f.WithinDomain,
+		QueryId: r.ID, Sql: f.SQL, SqlWithinDomains: f.WithinDomain, CountsWithinDomains: f.CountsWithinDomain,
 		Unjoined: f.Unjoined, Blocking: f.Blocking && !f.Bulky, Part: true, Profile: r.Profile, Background: r.Background,
 	}
 	for _, i := range f.Tables {

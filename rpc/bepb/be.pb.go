@@ -5408,6 +5408,7 @@ type WordCondition struct {
 	Word          []byte                 `protobuf:"bytes,3,opt,name=word,proto3" json:"word,omitempty"`
 	Any           bool                   `protobuf:"varint,4,opt,name=any,proto3" json:"any,omitempty"`
 	Operands      []*WordCondition       `protobuf:"bytes,5,rep,name=operands,proto3" json:"operands,omitempty"`
+	Search        *TextSearch            `protobuf:"bytes,6,opt,name=search,proto3" json:"search,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5477,6 +5478,90 @@ func (x *WordCondition) GetOperands() []*WordCondition {
 	return nil
 }
 
+func (x *WordCondition) GetSearch() *TextSearch {
+	if x != nil {
+		return x.Search
+	}
+	return nil
+}
+
+// TextSearch is a fulltext.Search. From feature level 5 on, a statement may rely on the scan to leave out all rows that fail it.
+type TextSearch struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Analyzer      string                 `protobuf:"bytes,1,opt,name=analyzer,proto3" json:"analyzer,omitempty"`
+	Mode          string                 `protobuf:"bytes,2,opt,name=mode,proto3" json:"mode,omitempty"`
+	Text          []byte                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	Negated       bool                   `protobuf:"varint,4,opt,name=negated,proto3" json:"negated,omitempty"`
+	OrNull        bool                   `protobuf:"varint,5,opt,name=or_null,json=orNull,proto3" json:"or_null,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TextSearch) Reset() {
+	*x = TextSearch{}
+	mi := &file_bepb_be_proto_msgTypes[70]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TextSearch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TextSearch) ProtoMessage() {}
+
+func (x *TextSearch) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[70]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TextSearch.ProtoReflect.Descriptor instead.
+func (*TextSearch) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{70}
+}
+
+func (x *TextSearch) GetAnalyzer() string {
+	if x != nil {
+		return x.Analyzer
+	}
+	return ""
+}
+
+func (x *TextSearch) GetMode() string {
+	if x != nil {
+		return x.Mode
+	}
+	return ""
+}
+
+func (x *TextSearch) GetText() []byte {
+	if x != nil {
+		return x.Text
+	}
+	return nil
+}
+
+func (x *TextSearch) GetNegated() bool {
+	if x != nil {
+		return x.Negated
+	}
+	return false
+}
+
+func (x *TextSearch) GetOrNull() bool {
+	if x != nil {
+		return x.OrNull
+	}
+	return false
+}
+
 // SharedQuery has a small result, which is computed once for all fragments that read it.
 // The coordinator fills in the columns and blocks of each QueryTable of its name.
 type SharedQuery struct {
@@ -5489,7 +5574,7 @@ type SharedQuery struct {
 
 func (x *SharedQuery) Reset() {
 	*x = SharedQuery{}
-	mi := &file_bepb_be_proto_msgTypes[70]
+	mi := &file_bepb_be_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5501,7 +5586,7 @@ func (x *SharedQuery) String() string {
 func (*SharedQuery) ProtoMessage() {}
 
 func (x *SharedQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[70]
+	mi := &file_bepb_be_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5514,7 +5599,7 @@ func (x *SharedQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedQuery.ProtoReflect.Descriptor instead.
 func (*SharedQuery) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{70}
+	return file_bepb_be_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *SharedQuery) GetName() string {
@@ -5541,7 +5626,7 @@ type QueryPart struct {
 
 func (x *QueryPart) Reset() {
 	*x = QueryPart{}
-	mi := &file_bepb_be_proto_msgTypes[71]
+	mi := &file_bepb_be_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5553,7 +5638,7 @@ func (x *QueryPart) String() string {
 func (*QueryPart) ProtoMessage() {}
 
 func (x *QueryPart) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[71]
+	mi := &file_bepb_be_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5566,7 +5651,7 @@ func (x *QueryPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryPart.ProtoReflect.Descriptor instead.
 func (*QueryPart) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{71}
+	return file_bepb_be_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *QueryPart) GetBackendId() int64 {
@@ -5616,11 +5701,13 @@ type QueryRequest struct {
 	Unjoined bool `protobuf:"varint,19,opt,name=unjoined,proto3" json:"unjoined,omitempty"`
 	// blocking says that sql groups or sorts its rows, so that several threads may take them in any order.
 	Blocking bool `protobuf:"varint,20,opt,name=blocking,proto3" json:"blocking,omitempty"`
-	// sql_within_domains is sql without the conditions that the domains of its only table imply. A backend
-	// may run it in place of sql if it gives the engine no row outside those domains.
+	// sql_within_domains is sql without the conditions that the domains and the searches of its only table imply.
+	// A backend may run it in place of sql if it gives the engine no row that fails those.
 	SqlWithinDomains string `protobuf:"bytes,21,opt,name=sql_within_domains,json=sqlWithinDomains,proto3" json:"sql_within_domains,omitempty"`
 	// picks_within_domains says that for rows within those domains, sql only picks the columns at these places.
 	PicksWithinDomains []int32 `protobuf:"varint,22,rep,packed,name=picks_within_domains,json=picksWithinDomains,proto3" json:"picks_within_domains,omitempty"`
+	// counts_within_domains says that sql_within_domains names no column, and so needs only the number of rows.
+	CountsWithinDomains bool `protobuf:"varint,23,opt,name=counts_within_domains,json=countsWithinDomains,proto3" json:"counts_within_domains,omitempty"`
 	// background says that no client waits for the query, so that it leaves the processors to others.
 	Background    bool `protobuf:"varint,30,opt,name=background,proto3" json:"background,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -5629,7 +5716,7 @@ type QueryRequest struct {
 
 func (x *QueryRequest) Reset() {
 	*x = QueryRequest{}
-	mi := &file_bepb_be_proto_msgTypes[72]
+	mi := &file_bepb_be_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5641,7 +5728,7 @@ func (x *QueryRequest) String() string {
 func (*QueryRequest) ProtoMessage() {}
 
 func (x *QueryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[72]
+	mi := &file_bepb_be_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5654,7 +5741,7 @@ func (x *QueryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryRequest.ProtoReflect.Descriptor instead.
 func (*QueryRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{72}
+	return file_bepb_be_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *QueryRequest) GetQueryId() string {
@@ -5790,6 +5877,13 @@ func (x *QueryRequest) GetPicksWithinDomains() []int32 {
 	return nil
 }
 
+func (x *QueryRequest) GetCountsWithinDomains() bool {
+	if x != nil {
+		return x.CountsWithinDomains
+	}
+	return false
+}
+
 func (x *QueryRequest) GetBackground() bool {
 	if x != nil {
 		return x.Background
@@ -5816,7 +5910,7 @@ type FileScan struct {
 
 func (x *FileScan) Reset() {
 	*x = FileScan{}
-	mi := &file_bepb_be_proto_msgTypes[73]
+	mi := &file_bepb_be_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5828,7 +5922,7 @@ func (x *FileScan) String() string {
 func (*FileScan) ProtoMessage() {}
 
 func (x *FileScan) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[73]
+	mi := &file_bepb_be_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5841,7 +5935,7 @@ func (x *FileScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileScan.ProtoReflect.Descriptor instead.
 func (*FileScan) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{73}
+	return file_bepb_be_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *FileScan) GetFunction() string {
@@ -5905,7 +5999,7 @@ type Outfile struct {
 
 func (x *Outfile) Reset() {
 	*x = Outfile{}
-	mi := &file_bepb_be_proto_msgTypes[74]
+	mi := &file_bepb_be_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5917,7 +6011,7 @@ func (x *Outfile) String() string {
 func (*Outfile) ProtoMessage() {}
 
 func (x *Outfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[74]
+	mi := &file_bepb_be_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5930,7 +6024,7 @@ func (x *Outfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outfile.ProtoReflect.Descriptor instead.
 func (*Outfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{74}
+	return file_bepb_be_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Outfile) GetUri() string {
@@ -5990,7 +6084,7 @@ type QueryChunk struct {
 
 func (x *QueryChunk) Reset() {
 	*x = QueryChunk{}
-	mi := &file_bepb_be_proto_msgTypes[75]
+	mi := &file_bepb_be_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6002,7 +6096,7 @@ func (x *QueryChunk) String() string {
 func (*QueryChunk) ProtoMessage() {}
 
 func (x *QueryChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[75]
+	mi := &file_bepb_be_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6015,7 +6109,7 @@ func (x *QueryChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryChunk.ProtoReflect.Descriptor instead.
 func (*QueryChunk) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{75}
+	return file_bepb_be_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *QueryChunk) GetColumns() []*ColumnDesc {
@@ -6083,7 +6177,7 @@ type FragmentProfile struct {
 
 func (x *FragmentProfile) Reset() {
 	*x = FragmentProfile{}
-	mi := &file_bepb_be_proto_msgTypes[76]
+	mi := &file_bepb_be_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6095,7 +6189,7 @@ func (x *FragmentProfile) String() string {
 func (*FragmentProfile) ProtoMessage() {}
 
 func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[76]
+	mi := &file_bepb_be_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6108,7 +6202,7 @@ func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FragmentProfile.ProtoReflect.Descriptor instead.
 func (*FragmentProfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{76}
+	return file_bepb_be_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *FragmentProfile) GetFragment() int32 {
@@ -6271,7 +6365,7 @@ type SealRequest struct {
 
 func (x *SealRequest) Reset() {
 	*x = SealRequest{}
-	mi := &file_bepb_be_proto_msgTypes[77]
+	mi := &file_bepb_be_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6283,7 +6377,7 @@ func (x *SealRequest) String() string {
 func (*SealRequest) ProtoMessage() {}
 
 func (x *SealRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[77]
+	mi := &file_bepb_be_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6296,7 +6390,7 @@ func (x *SealRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealRequest.ProtoReflect.Descriptor instead.
 func (*SealRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{77}
+	return file_bepb_be_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *SealRequest) GetTableId() int64 {
@@ -6328,7 +6422,7 @@ type SealReply struct {
 
 func (x *SealReply) Reset() {
 	*x = SealReply{}
-	mi := &file_bepb_be_proto_msgTypes[78]
+	mi := &file_bepb_be_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6340,7 +6434,7 @@ func (x *SealReply) String() string {
 func (*SealReply) ProtoMessage() {}
 
 func (x *SealReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[78]
+	mi := &file_bepb_be_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6353,7 +6447,7 @@ func (x *SealReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealReply.ProtoReflect.Descriptor instead.
 func (*SealReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{78}
+	return file_bepb_be_proto_rawDescGZIP(), []int{79}
 }
 
 type AwaitCatalogRequest struct {
@@ -6365,7 +6459,7 @@ type AwaitCatalogRequest struct {
 
 func (x *AwaitCatalogRequest) Reset() {
 	*x = AwaitCatalogRequest{}
-	mi := &file_bepb_be_proto_msgTypes[79]
+	mi := &file_bepb_be_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6377,7 +6471,7 @@ func (x *AwaitCatalogRequest) String() string {
 func (*AwaitCatalogRequest) ProtoMessage() {}
 
 func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[79]
+	mi := &file_bepb_be_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6390,7 +6484,7 @@ func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogRequest.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{79}
+	return file_bepb_be_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *AwaitCatalogRequest) GetIndex() uint64 {
@@ -6408,7 +6502,7 @@ type AwaitCatalogReply struct {
 
 func (x *AwaitCatalogReply) Reset() {
 	*x = AwaitCatalogReply{}
-	mi := &file_bepb_be_proto_msgTypes[80]
+	mi := &file_bepb_be_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6420,7 +6514,7 @@ func (x *AwaitCatalogReply) String() string {
 func (*AwaitCatalogReply) ProtoMessage() {}
 
 func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[80]
+	mi := &file_bepb_be_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6433,7 +6527,7 @@ func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogReply.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{80}
+	return file_bepb_be_proto_rawDescGZIP(), []int{81}
 }
 
 type StatusRequest struct {
@@ -6446,7 +6540,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_bepb_be_proto_msgTypes[81]
+	mi := &file_bepb_be_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6458,7 +6552,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[81]
+	mi := &file_bepb_be_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6471,7 +6565,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{81}
+	return file_bepb_be_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *StatusRequest) GetTableIds() []int64 {
@@ -6495,7 +6589,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_bepb_be_proto_msgTypes[82]
+	mi := &file_bepb_be_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6507,7 +6601,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[82]
+	mi := &file_bepb_be_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6520,7 +6614,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{82}
+	return file_bepb_be_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *StatusReply) GetWals() map[int64]int64 {
@@ -6559,7 +6653,7 @@ type TableActivity struct {
 
 func (x *TableActivity) Reset() {
 	*x = TableActivity{}
-	mi := &file_bepb_be_proto_msgTypes[83]
+	mi := &file_bepb_be_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6571,7 +6665,7 @@ func (x *TableActivity) String() string {
 func (*TableActivity) ProtoMessage() {}
 
 func (x *TableActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[83]
+	mi := &file_bepb_be_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6584,7 +6678,7 @@ func (x *TableActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableActivity.ProtoReflect.Descriptor instead.
 func (*TableActivity) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{83}
+	return file_bepb_be_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *TableActivity) GetTableId() int64 {
@@ -6638,7 +6732,7 @@ type OpenGroup struct {
 
 func (x *OpenGroup) Reset() {
 	*x = OpenGroup{}
-	mi := &file_bepb_be_proto_msgTypes[84]
+	mi := &file_bepb_be_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6650,7 +6744,7 @@ func (x *OpenGroup) String() string {
 func (*OpenGroup) ProtoMessage() {}
 
 func (x *OpenGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[84]
+	mi := &file_bepb_be_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6663,7 +6757,7 @@ func (x *OpenGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenGroup.ProtoReflect.Descriptor instead.
 func (*OpenGroup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{84}
+	return file_bepb_be_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *OpenGroup) GetAsync() bool {
@@ -6728,7 +6822,7 @@ type LoadSecond struct {
 
 func (x *LoadSecond) Reset() {
 	*x = LoadSecond{}
-	mi := &file_bepb_be_proto_msgTypes[85]
+	mi := &file_bepb_be_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6740,7 +6834,7 @@ func (x *LoadSecond) String() string {
 func (*LoadSecond) ProtoMessage() {}
 
 func (x *LoadSecond) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[85]
+	mi := &file_bepb_be_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6753,7 +6847,7 @@ func (x *LoadSecond) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadSecond.ProtoReflect.Descriptor instead.
 func (*LoadSecond) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{85}
+	return file_bepb_be_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *LoadSecond) GetLoads() int64 {
@@ -6793,7 +6887,7 @@ type TrashRequest struct {
 
 func (x *TrashRequest) Reset() {
 	*x = TrashRequest{}
-	mi := &file_bepb_be_proto_msgTypes[86]
+	mi := &file_bepb_be_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6805,7 +6899,7 @@ func (x *TrashRequest) String() string {
 func (*TrashRequest) ProtoMessage() {}
 
 func (x *TrashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[86]
+	mi := &file_bepb_be_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6818,7 +6912,7 @@ func (x *TrashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashRequest.ProtoReflect.Descriptor instead.
 func (*TrashRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{86}
+	return file_bepb_be_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *TrashRequest) GetClean() bool {
@@ -6837,7 +6931,7 @@ type TrashReply struct {
 
 func (x *TrashReply) Reset() {
 	*x = TrashReply{}
-	mi := &file_bepb_be_proto_msgTypes[87]
+	mi := &file_bepb_be_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6849,7 +6943,7 @@ func (x *TrashReply) String() string {
 func (*TrashReply) ProtoMessage() {}
 
 func (x *TrashReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[87]
+	mi := &file_bepb_be_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6862,7 +6956,7 @@ func (x *TrashReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashReply.ProtoReflect.Descriptor instead.
 func (*TrashReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{87}
+	return file_bepb_be_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *TrashReply) GetRoots() []*RootTrash {
@@ -6884,7 +6978,7 @@ type RootTrash struct {
 
 func (x *RootTrash) Reset() {
 	*x = RootTrash{}
-	mi := &file_bepb_be_proto_msgTypes[88]
+	mi := &file_bepb_be_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6896,7 +6990,7 @@ func (x *RootTrash) String() string {
 func (*RootTrash) ProtoMessage() {}
 
 func (x *RootTrash) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[88]
+	mi := &file_bepb_be_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6909,7 +7003,7 @@ func (x *RootTrash) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootTrash.ProtoReflect.Descriptor instead.
 func (*RootTrash) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{88}
+	return file_bepb_be_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *RootTrash) GetPath() string {
@@ -6947,7 +7041,7 @@ type StreamLoadsRequest struct {
 
 func (x *StreamLoadsRequest) Reset() {
 	*x = StreamLoadsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[89]
+	mi := &file_bepb_be_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6959,7 +7053,7 @@ func (x *StreamLoadsRequest) String() string {
 func (*StreamLoadsRequest) ProtoMessage() {}
 
 func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[89]
+	mi := &file_bepb_be_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6972,7 +7066,7 @@ func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsRequest.ProtoReflect.Descriptor instead.
 func (*StreamLoadsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{89}
+	return file_bepb_be_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *StreamLoadsRequest) GetDb() string {
@@ -7005,7 +7099,7 @@ type StreamLoadsReply struct {
 
 func (x *StreamLoadsReply) Reset() {
 	*x = StreamLoadsReply{}
-	mi := &file_bepb_be_proto_msgTypes[90]
+	mi := &file_bepb_be_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7017,7 +7111,7 @@ func (x *StreamLoadsReply) String() string {
 func (*StreamLoadsReply) ProtoMessage() {}
 
 func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[90]
+	mi := &file_bepb_be_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7030,7 +7124,7 @@ func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsReply.ProtoReflect.Descriptor instead.
 func (*StreamLoadsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{90}
+	return file_bepb_be_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *StreamLoadsReply) GetRecords() []*StreamLoadRecord {
@@ -7068,7 +7162,7 @@ type StreamLoadRecord struct {
 
 func (x *StreamLoadRecord) Reset() {
 	*x = StreamLoadRecord{}
-	mi := &file_bepb_be_proto_msgTypes[91]
+	mi := &file_bepb_be_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7080,7 +7174,7 @@ func (x *StreamLoadRecord) String() string {
 func (*StreamLoadRecord) ProtoMessage() {}
 
 func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[91]
+	mi := &file_bepb_be_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7093,7 +7187,7 @@ func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadRecord.ProtoReflect.Descriptor instead.
 func (*StreamLoadRecord) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{91}
+	return file_bepb_be_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *StreamLoadRecord) GetLabel() string {
@@ -7236,7 +7330,7 @@ type MeasureTabletRequest struct {
 
 func (x *MeasureTabletRequest) Reset() {
 	*x = MeasureTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[92]
+	mi := &file_bepb_be_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7248,7 +7342,7 @@ func (x *MeasureTabletRequest) String() string {
 func (*MeasureTabletRequest) ProtoMessage() {}
 
 func (x *MeasureTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[92]
+	mi := &file_bepb_be_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7261,7 +7355,7 @@ func (x *MeasureTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeasureTabletRequest.ProtoReflect.Descriptor instead.
 func (*MeasureTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{92}
+	return file_bepb_be_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *MeasureTabletRequest) GetPartitionId() int64 {
@@ -7305,7 +7399,7 @@ type MeasureTabletReply struct {
 
 func (x *MeasureTabletReply) Reset() {
 	*x = MeasureTabletReply{}
-	mi := &file_bepb_be_proto_msgTypes[93]
+	mi := &file_bepb_be_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7317,7 +7411,7 @@ func (x *MeasureTabletReply) String() string {
 func (*MeasureTabletReply) ProtoMessage() {}
 
 func (x *MeasureTabletReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[93]
+	mi := &file_bepb_be_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7330,7 +7424,7 @@ func (x *MeasureTabletReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeasureTabletReply.ProtoReflect.Descriptor instead.
 func (*MeasureTabletReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{93}
+	return file_bepb_be_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *MeasureTabletReply) GetBytes() int64 {
@@ -7835,20 +7929,28 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\aExtreme\x12\x16\n" +
 	"\x06result\x18\x01 \x01(\x05R\x06result\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\x05R\x02by\x12\x1a\n" +
-	"\bgreatest\x18\x03 \x01(\bR\bgreatest\"\x9e\x01\n" +
+	"\bgreatest\x18\x03 \x01(\bR\bgreatest\"\xd0\x01\n" +
 	"\rWordCondition\x12\x16\n" +
 	"\x06column\x18\x01 \x01(\x05R\x06column\x12\x16\n" +
 	"\x06filter\x18\x02 \x01(\tR\x06filter\x12\x12\n" +
 	"\x04word\x18\x03 \x01(\fR\x04word\x12\x10\n" +
 	"\x03any\x18\x04 \x01(\bR\x03any\x127\n" +
-	"\boperands\x18\x05 \x03(\v2\x1b.dorisgo.bepb.WordConditionR\boperands\"S\n" +
+	"\boperands\x18\x05 \x03(\v2\x1b.dorisgo.bepb.WordConditionR\boperands\x120\n" +
+	"\x06search\x18\x06 \x01(\v2\x18.dorisgo.bepb.TextSearchR\x06search\"\x83\x01\n" +
+	"\n" +
+	"TextSearch\x12\x1a\n" +
+	"\banalyzer\x18\x01 \x01(\tR\banalyzer\x12\x12\n" +
+	"\x04mode\x18\x02 \x01(\tR\x04mode\x12\x12\n" +
+	"\x04text\x18\x03 \x01(\fR\x04text\x12\x18\n" +
+	"\anegated\x18\x04 \x01(\bR\anegated\x12\x17\n" +
+	"\aor_null\x18\x05 \x01(\bR\x06orNull\"S\n" +
 	"\vSharedQuery\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x120\n" +
 	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\\\n" +
 	"\tQueryPart\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x01 \x01(\x03R\tbackendId\x120\n" +
-	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\xc2\x05\n" +
+	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\xf6\x05\n" +
 	"\fQueryRequest\x12\x19\n" +
 	"\bquery_id\x18\x01 \x01(\tR\aqueryId\x121\n" +
 	"\x06shared\x18\v \x03(\v2\x19.dorisgo.bepb.SharedQueryR\x06shared\x12\x12\n" +
@@ -7868,7 +7970,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\bunjoined\x18\x13 \x01(\bR\bunjoined\x12\x1a\n" +
 	"\bblocking\x18\x14 \x01(\bR\bblocking\x12,\n" +
 	"\x12sql_within_domains\x18\x15 \x01(\tR\x10sqlWithinDomains\x120\n" +
-	"\x14picks_within_domains\x18\x16 \x03(\x05R\x12picksWithinDomains\x12\x1e\n" +
+	"\x14picks_within_domains\x18\x16 \x03(\x05R\x12picksWithinDomains\x122\n" +
+	"\x15counts_within_domains\x18\x17 \x01(\bR\x13countsWithinDomains\x12\x1e\n" +
 	"\n" +
 	"background\x18\x1e \x01(\bR\n" +
 	"background\"\xa8\x02\n" +
@@ -8071,7 +8174,7 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 }
 
 var file_bepb_be_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 101)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 102)
 var file_bepb_be_proto_goTypes = []any{
 	(SalvageRequest_Step)(0),       // 0: dorisgo.bepb.SalvageRequest.Step
 	(*LoadItem)(nil),               // 1: dorisgo.bepb.LoadItem
@@ -8144,54 +8247,55 @@ var file_bepb_be_proto_goTypes = []any{
 	(*Summary)(nil),                // 68: dorisgo.bepb.Summary
 	(*Extreme)(nil),                // 69: dorisgo.bepb.Extreme
 	(*WordCondition)(nil),          // 70: dorisgo.bepb.WordCondition
-	(*SharedQuery)(nil),            // 71: dorisgo.bepb.SharedQuery
-	(*QueryPart)(nil),              // 72: dorisgo.bepb.QueryPart
-	(*QueryRequest)(nil),           // 73: dorisgo.bepb.QueryRequest
-	(*FileScan)(nil),               // 74: dorisgo.bepb.FileScan
-	(*Outfile)(nil),                // 75: dorisgo.bepb.Outfile
-	(*QueryChunk)(nil),             // 76: dorisgo.bepb.QueryChunk
-	(*FragmentProfile)(nil),        // 77: dorisgo.bepb.FragmentProfile
-	(*SealRequest)(nil),            // 78: dorisgo.bepb.SealRequest
-	(*SealReply)(nil),              // 79: dorisgo.bepb.SealReply
-	(*AwaitCatalogRequest)(nil),    // 80: dorisgo.bepb.AwaitCatalogRequest
-	(*AwaitCatalogReply)(nil),      // 81: dorisgo.bepb.AwaitCatalogReply
-	(*StatusRequest)(nil),          // 82: dorisgo.bepb.StatusRequest
-	(*StatusReply)(nil),            // 83: dorisgo.bepb.StatusReply
-	(*TableActivity)(nil),          // 84: dorisgo.bepb.TableActivity
-	(*OpenGroup)(nil),              // 85: dorisgo.bepb.OpenGroup
-	(*LoadSecond)(nil),             // 86: dorisgo.bepb.LoadSecond
-	(*TrashRequest)(nil),           // 87: dorisgo.bepb.TrashRequest
-	(*TrashReply)(nil),             // 88: dorisgo.bepb.TrashReply
-	(*RootTrash)(nil),              // 89: dorisgo.bepb.RootTrash
-	(*StreamLoadsRequest)(nil),     // 90: dorisgo.bepb.StreamLoadsRequest
-	(*StreamLoadsReply)(nil),       // 91: dorisgo.bepb.StreamLoadsReply
-	(*StreamLoadRecord)(nil),       // 92: dorisgo.bepb.StreamLoadRecord
-	(*MeasureTabletRequest)(nil),   // 93: dorisgo.bepb.MeasureTabletRequest
-	(*MeasureTabletReply)(nil),     // 94: dorisgo.bepb.MeasureTabletReply
-	nil,                            // 95: dorisgo.bepb.LoadDataHead.HeadersEntry
-	nil,                            // 96: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 97: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 98: dorisgo.bepb.PinFilesRequest.KnownEntry
-	nil,                            // 99: dorisgo.bepb.FileScan.PropertiesEntry
-	nil,                            // 100: dorisgo.bepb.Outfile.PropertiesEntry
-	nil,                            // 101: dorisgo.bepb.StatusReply.WalsEntry
-	(*RepositoryRequest)(nil),      // 102: dorisgo.bepb.RepositoryRequest
-	(*SaveTabletsRequest)(nil),     // 103: dorisgo.bepb.SaveTabletsRequest
-	(*RestoreTabletRequest)(nil),   // 104: dorisgo.bepb.RestoreTabletRequest
-	(*RenewFilesRequest)(nil),      // 105: dorisgo.bepb.RenewFilesRequest
-	(*CheckJobRequest)(nil),        // 106: dorisgo.bepb.CheckJobRequest
-	(*RoutineJob)(nil),             // 107: dorisgo.bepb.RoutineJob
-	(*CoolTabletRequest)(nil),      // 108: dorisgo.bepb.CoolTabletRequest
-	(*ResourceRequest)(nil),        // 109: dorisgo.bepb.ResourceRequest
-	(*RepositoryReply)(nil),        // 110: dorisgo.bepb.RepositoryReply
-	(*SavedTablet)(nil),            // 111: dorisgo.bepb.SavedTablet
-	(*RestoreTabletReply)(nil),     // 112: dorisgo.bepb.RestoreTabletReply
-	(*PinFilesReply)(nil),          // 113: dorisgo.bepb.PinFilesReply
-	(*RenewFilesReply)(nil),        // 114: dorisgo.bepb.RenewFilesReply
-	(*KafkaTopic)(nil),             // 115: dorisgo.bepb.KafkaTopic
-	(*TaskReport)(nil),             // 116: dorisgo.bepb.TaskReport
-	(*CoolTabletReply)(nil),        // 117: dorisgo.bepb.CoolTabletReply
-	(*ResourceReply)(nil),          // 118: dorisgo.bepb.ResourceReply
+	(*TextSearch)(nil),             // 71: dorisgo.bepb.TextSearch
+	(*SharedQuery)(nil),            // 72: dorisgo.bepb.SharedQuery
+	(*QueryPart)(nil),              // 73: dorisgo.bepb.QueryPart
+	(*QueryRequest)(nil),           // 74: dorisgo.bepb.QueryRequest
+	(*FileScan)(nil),               // 75: dorisgo.bepb.FileScan
+	(*Outfile)(nil),                // 76: dorisgo.bepb.Outfile
+	(*QueryChunk)(nil),             // 77: dorisgo.bepb.QueryChunk
+	(*FragmentProfile)(nil),        // 78: dorisgo.bepb.FragmentProfile
+	(*SealRequest)(nil),            // 79: dorisgo.bepb.SealRequest
+	(*SealReply)(nil),              // 80: dorisgo.bepb.SealReply
+	(*AwaitCatalogRequest)(nil),    // 81: dorisgo.bepb.AwaitCatalogRequest
+	(*AwaitCatalogReply)(nil),      // 82: dorisgo.bepb.AwaitCatalogReply
+	(*StatusRequest)(nil),          // 83: dorisgo.bepb.StatusRequest
+	(*StatusReply)(nil),            // 84: dorisgo.bepb.StatusReply
+	(*TableActivity)(nil),          // 85: dorisgo.bepb.TableActivity
+	(*OpenGroup)(nil),              // 86: dorisgo.bepb.OpenGroup
+	(*LoadSecond)(nil),             // 87: dorisgo.bepb.LoadSecond
+	(*TrashRequest)(nil),           // 88: dorisgo.bepb.TrashRequest
+	(*TrashReply)(nil),             // 89: dorisgo.bepb.TrashReply
+	(*RootTrash)(nil),              // 90: dorisgo.bepb.RootTrash
+	(*StreamLoadsRequest)(nil),     // 91: dorisgo.bepb.StreamLoadsRequest
+	(*StreamLoadsReply)(nil),       // 92: dorisgo.bepb.StreamLoadsReply
+	(*StreamLoadRecord)(nil),       // 93: dorisgo.bepb.StreamLoadRecord
+	(*MeasureTabletRequest)(nil),   // 94: dorisgo.bepb.MeasureTabletRequest
+	(*MeasureTabletReply)(nil),     // 95: dorisgo.bepb.MeasureTabletReply
+	nil,                            // 96: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 97: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 98: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 99: dorisgo.bepb.PinFilesRequest.KnownEntry
+	nil,                            // 100: dorisgo.bepb.FileScan.PropertiesEntry
+	nil,                            // 101: dorisgo.bepb.Outfile.PropertiesEntry
+	nil,                            // 102: dorisgo.bepb.StatusReply.WalsEntry
+	(*RepositoryRequest)(nil),      // 103: dorisgo.bepb.RepositoryRequest
+	(*SaveTabletsRequest)(nil),     // 104: dorisgo.bepb.SaveTabletsRequest
+	(*RestoreTabletRequest)(nil),   // 105: dorisgo.bepb.RestoreTabletRequest
+	(*RenewFilesRequest)(nil),      // 106: dorisgo.bepb.RenewFilesRequest
+	(*CheckJobRequest)(nil),        // 107: dorisgo.bepb.CheckJobRequest
+	(*RoutineJob)(nil),             // 108: dorisgo.bepb.RoutineJob
+	(*CoolTabletRequest)(nil),      // 109: dorisgo.bepb.CoolTabletRequest
+	(*ResourceRequest)(nil),        // 110: dorisgo.bepb.ResourceRequest
+	(*RepositoryReply)(nil),        // 111: dorisgo.bepb.RepositoryReply
+	(*SavedTablet)(nil),            // 112: dorisgo.bepb.SavedTablet
+	(*RestoreTabletReply)(nil),     // 113: dorisgo.bepb.RestoreTabletReply
+	(*PinFilesReply)(nil),          // 114: dorisgo.bepb.PinFilesReply
+	(*RenewFilesReply)(nil),        // 115: dorisgo.bepb.RenewFilesReply
+	(*KafkaTopic)(nil),             // 116: dorisgo.bepb.KafkaTopic
+	(*TaskReport)(nil),             // 117: dorisgo.bepb.TaskReport
+	(*CoolTabletReply)(nil),        // 118: dorisgo.bepb.CoolTabletReply
+	(*ResourceReply)(nil),          // 119: dorisgo.bepb.ResourceReply
 }
 var file_bepb_be_proto_depIdxs = []int32{
 	19,  // 0: dorisgo.bepb.LoadItem.partial:type_name -> dorisgo.bepb.PartialUpdate
@@ -8199,17 +8303,17 @@ var file_bepb_be_proto_depIdxs = []int32{
 	2,   // 2: dorisgo.bepb.LoadItem.overwrite:type_name -> dorisgo.bepb.Overwrite
 	7,   // 3: dorisgo.bepb.GroupsReply.groups:type_name -> dorisgo.bepb.GroupProgress
 	9,   // 4: dorisgo.bepb.InsertRequest.job:type_name -> dorisgo.bepb.InsertJob
-	73,  // 5: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
+	74,  // 5: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
 	1,   // 6: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
 	4,   // 7: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
 	12,  // 8: dorisgo.bepb.DirectWriteRequest.head:type_name -> dorisgo.bepb.DirectHead
 	15,  // 9: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
-	95,  // 10: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	96,  // 10: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
 	17,  // 11: dorisgo.bepb.HasKeysRequest.measure:type_name -> dorisgo.bepb.ColumnDesc
 	17,  // 12: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	18,  // 13: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
 	26,  // 14: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	96,  // 15: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	97,  // 15: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
 	29,  // 16: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
 	33,  // 17: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
 	31,  // 18: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
@@ -8219,7 +8323,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	27,  // 22: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
 	36,  // 23: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
 	34,  // 24: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	97,  // 25: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	98,  // 25: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
 	35,  // 26: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
 	26,  // 27: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
 	34,  // 28: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
@@ -8229,7 +8333,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	53,  // 32: dorisgo.bepb.SalvageReply.lost:type_name -> dorisgo.bepb.LostRowset
 	17,  // 33: dorisgo.bepb.PinFilesRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	54,  // 34: dorisgo.bepb.PinFilesRequest.tablets:type_name -> dorisgo.bepb.ScanTablet
-	98,  // 35: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
+	99,  // 35: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
 	57,  // 36: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
 	17,  // 37: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
 	58,  // 38: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
@@ -8237,7 +8341,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	60,  // 40: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
 	17,  // 41: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
 	54,  // 42: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
-	72,  // 43: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
+	73,  // 43: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
 	17,  // 44: dorisgo.bepb.QueryTable.keys:type_name -> dorisgo.bepb.ColumnDesc
 	70,  // 45: dorisgo.bepb.QueryTable.words:type_name -> dorisgo.bepb.WordCondition
 	65,  // 46: dorisgo.bepb.QueryTable.domains:type_name -> dorisgo.bepb.ColumnDomain
@@ -8251,89 +8355,90 @@ var file_bepb_be_proto_depIdxs = []int32{
 	65,  // 54: dorisgo.bepb.FirstRows.regular:type_name -> dorisgo.bepb.ColumnDomain
 	69,  // 55: dorisgo.bepb.Summary.extremes:type_name -> dorisgo.bepb.Extreme
 	70,  // 56: dorisgo.bepb.WordCondition.operands:type_name -> dorisgo.bepb.WordCondition
-	73,  // 57: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
-	73,  // 58: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
-	71,  // 59: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
-	61,  // 60: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
-	17,  // 61: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
-	74,  // 62: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
-	75,  // 63: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
-	99,  // 64: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
-	17,  // 65: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	100, // 66: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
-	17,  // 67: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
-	77,  // 68: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	101, // 69: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	84,  // 70: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
-	86,  // 71: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
-	85,  // 72: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
-	89,  // 73: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
-	92,  // 74: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	24,  // 75: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	73,  // 76: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	82,  // 77: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	5,   // 78: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
-	80,  // 79: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
-	78,  // 80: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
-	39,  // 81: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	41,  // 82: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	45,  // 83: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	20,  // 84: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
-	22,  // 85: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
-	47,  // 86: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
-	93,  // 87: dorisgo.bepb.Backend.MeasureTablet:input_type -> dorisgo.bepb.MeasureTabletRequest
-	49,  // 88: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	51,  // 89: dorisgo.bepb.Backend.Salvage:input_type -> dorisgo.bepb.SalvageRequest
-	28,  // 90: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	102, // 91: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
-	103, // 92: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
-	104, // 93: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
-	87,  // 94: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
-	90,  // 95: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	8,   // 96: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	14,  // 97: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	11,  // 98: dorisgo.bepb.Backend.DirectWrite:input_type -> dorisgo.bepb.DirectWriteRequest
-	55,  // 99: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
-	105, // 100: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
-	106, // 101: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
-	107, // 102: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
-	108, // 103: dorisgo.bepb.Backend.CoolTablet:input_type -> dorisgo.bepb.CoolTabletRequest
-	109, // 104: dorisgo.bepb.Backend.UseResource:input_type -> dorisgo.bepb.ResourceRequest
-	25,  // 105: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	76,  // 106: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	83,  // 107: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	6,   // 108: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
-	81,  // 109: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
-	79,  // 110: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	40,  // 111: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	42,  // 112: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	46,  // 113: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	21,  // 114: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
-	23,  // 115: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
-	48,  // 116: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
-	94,  // 117: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
-	50,  // 118: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	52,  // 119: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
-	30,  // 120: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	110, // 121: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
-	111, // 122: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
-	112, // 123: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
-	88,  // 124: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
-	91,  // 125: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	10,  // 126: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	16,  // 127: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	13,  // 128: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
-	113, // 129: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
-	114, // 130: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
-	115, // 131: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
-	116, // 132: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
-	117, // 133: dorisgo.bepb.Backend.CoolTablet:output_type -> dorisgo.bepb.CoolTabletReply
-	118, // 134: dorisgo.bepb.Backend.UseResource:output_type -> dorisgo.bepb.ResourceReply
-	105, // [105:135] is the sub-list for method output_type
-	75,  // [75:105] is the sub-list for method input_type
-	75,  // [75:75] is the sub-list for extension type_name
-	75,  // [75:75] is the sub-list for extension extendee
-	0,   // [0:75] is the sub-list for field type_name
+	71,  // 57: dorisgo.bepb.WordCondition.search:type_name -> dorisgo.bepb.TextSearch
+	74,  // 58: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
+	74,  // 59: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
+	72,  // 60: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
+	61,  // 61: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
+	17,  // 62: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
+	75,  // 63: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
+	76,  // 64: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
+	100, // 65: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	17,  // 66: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
+	101, // 67: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	17,  // 68: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
+	78,  // 69: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
+	102, // 70: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	85,  // 71: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
+	87,  // 72: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
+	86,  // 73: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
+	90,  // 74: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
+	93,  // 75: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	24,  // 76: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
+	74,  // 77: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	83,  // 78: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	5,   // 79: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
+	81,  // 80: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
+	79,  // 81: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
+	39,  // 82: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	41,  // 83: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	45,  // 84: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	20,  // 85: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
+	22,  // 86: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
+	47,  // 87: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
+	94,  // 88: dorisgo.bepb.Backend.MeasureTablet:input_type -> dorisgo.bepb.MeasureTabletRequest
+	49,  // 89: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	51,  // 90: dorisgo.bepb.Backend.Salvage:input_type -> dorisgo.bepb.SalvageRequest
+	28,  // 91: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	103, // 92: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
+	104, // 93: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
+	105, // 94: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
+	88,  // 95: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
+	91,  // 96: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	8,   // 97: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	14,  // 98: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	11,  // 99: dorisgo.bepb.Backend.DirectWrite:input_type -> dorisgo.bepb.DirectWriteRequest
+	55,  // 100: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
+	106, // 101: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
+	107, // 102: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
+	108, // 103: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
+	109, // 104: dorisgo.bepb.Backend.CoolTablet:input_type -> dorisgo.bepb.CoolTabletRequest
+	110, // 105: dorisgo.bepb.Backend.UseResource:input_type -> dorisgo.bepb.ResourceRequest
+	25,  // 106: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	77,  // 107: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	84,  // 108: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	6,   // 109: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
+	82,  // 110: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	80,  // 111: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	40,  // 112: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	42,  // 113: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	46,  // 114: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	21,  // 115: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
+	23,  // 116: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
+	48,  // 117: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
+	95,  // 118: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
+	50,  // 119: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	52,  // 120: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
+	30,  // 121: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	111, // 122: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
+	112, // 123: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
+	113, // 124: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
+	89,  // 125: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
+	92,  // 126: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	10,  // 127: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	16,  // 128: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	13,  // 129: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
+	114, // 130: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
+	115, // 131: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
+	116, // 132: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
+	117, // 133: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
+	118, // 134: dorisgo.bepb.Backend.CoolTablet:output_type -> dorisgo.bepb.CoolTabletReply
+	119, // 135: dorisgo.bepb.Backend.UseResource:output_type -> dorisgo.bepb.ResourceReply
+	106, // [106:136] is the sub-list for method output_type
+	76,  // [76:106] is the sub-list for method input_type
+	76,  // [76:76] is the sub-list for extension type_name
+	76,  // [76:76] is the sub-list for extension extendee
+	0,   // [0:76] is the sub-list for field type_name
 }
 
 func init() { file_bepb_be_proto_init() }
@@ -8355,7 +8460,7 @@ func file_bepb_be_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   101,
+			NumMessages:   102,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

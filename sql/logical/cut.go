@@ -19,9 +19,11 @@ type Fragment struct {
 	Name string
 	// SQL is empty in a root whose only leaf gives the result of the statement.
 	SQL string
-	// WithinDomain is SQL without the conditions that the Domain of its only table implies; empty if there are none.
+	// WithinDomain is SQL without the conditions that the Domain and the Words of its only table imply; empty if there are none.
 	WithinDomain string
-	// DomainDecides says that SQL reads one stored table, and that its Domain implies all conditions of the WHERE.
+	// CountsWithinDomain says that WithinDomain names no column.
+	CountsWithinDomain bool
+	// DomainDecides says that SQL reads one stored table, whose scan decides all conditions of the WHERE.
 	DomainDecides bool
 	// Tables are those that SQL names, by their indexes in Translated.Tables.
 	Tables []int

@@ -23,6 +23,11 @@ func (s *solver) guarantees(cond *expr.Node) bool {
 	return false
 }
 
+// decides reports whether a condition is true for all rows that a scan selects, by the domain and by its searches.
+func (s *solver) decides(cond *expr.Node) bool {
+	return slices.ContainsFunc(s.ref.searched, cond.Equal) || s.guarantees(cond)
+}
+
 // neverNull reports whether an expression has a value for all rows in the table's domain.
 func (s *solver) neverNull(x *expr.Node) bool {
 	if x.IsConstant() {

@@ -172,7 +172,7 @@ func (t *Tree) takeFirst(ref *TableRef, tr trail, order []expr.Order, count int6
 	case len(order) > 0, tr.grouped, tr.ties:
 		return
 	}
-	if open := t.unproven(ref, tr.conds); len(open) > 0 {
+	if open := slices.DeleteFunc(slices.Clone(tr.conds), (&solver{t: t, ref: ref}).decides); len(open) > 0 {
 		p := printer.Printer{Limit: t.Budget.Bytes, Folded: t.literals}
 		s.Filter, s.Tested = p.Print(expr.SQL("SELECT * FROM $1 WHERE $2", expr.Ident(ref.Name), expr.Join(open, " AND "))), ref.places(open...)
 		if p.Check() != nil || s.Tested == nil || first.Column == nil { // without an order, the engine stops by itself
@@ -180,11 +180,6 @@ func (t *Tree) takeFirst(ref *TableRef, tr trail, order []expr.Order, count int6
 		}
 	}
 	ref.Shortcut = s
-}
-
-// unproven are the conditions that a row in the table's domain may fail.
-func (t *Tree) unproven(ref *TableRef, conds []*expr.Node) []*expr.Node {
-	return slices.DeleteFunc(slices.Clone(conds), (&solver{t: t, ref: ref}).guarantees)
 }
 
 // hasOneValue reports whether an expression is the same for all rows in the domain.

@@ -150,7 +150,8 @@ func mayHaveFewValues(t value.Type) bool {
 // isExact reports whether the conditions on a trail allow a summary. A condition on keys alone drops whole groups.
 func (t *Tree) isExact(ref *TableRef, tr trail, s *bepb.Summary) bool {
 	other := func(place int32) bool { return !slices.Contains(s.Keys, place) }
-	return !slices.ContainsFunc(ref.places(t.unproven(ref, tr.conds)...), other)
+	unproven := slices.DeleteFunc(slices.Clone(tr.conds), (&solver{t: t, ref: ref}).guarantees)
+	return !slices.ContainsFunc(ref.places(unproven...), other)
 }
 
 // takeSummary gives a table a summary, unless that has counts which the statistics of files cannot give.

@@ -66,6 +66,8 @@ type TableRef struct {
 	// number is its index in Tree.Tables.
 	number int
 	paths  []tablePath
+	// searched are the conditions that all rows meet which pass Words.
+	searched []*expr.Node
 	// paddedFilters are conditions on its columns that apply after an outer join has added rows of NULLs.
 	paddedFilters []*expr.Node
 }
@@ -143,9 +145,6 @@ func (r *TableRef) finish(t *Tree) {
 	}
 	r.Plain = !t.Shortcuts
 	r.Patterns = r.patterns(t)
-	if !t.NoIndexes {
-		r.Words = r.words()
-	}
 	p := printer.Printer{Limit: math.MaxInt, Folded: t.literals}
 	r.Pushed = p.Print(whereClause(r.Filters))
 }

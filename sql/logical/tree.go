@@ -85,6 +85,9 @@ func (t *Tree) Analyze(root *Query) (*Fragment, error) {
 		t.carry(root)
 		t.findDomains()
 	}
+	for _, ref := range t.Tables {
+		t.findWords(ref)
+	}
 	for _, q := range root.within {
 		t.findShortcuts(q)
 	}

@@ -133,32 +133,34 @@ func (w *writer) fragment(n *expr.Node) (*Fragment, error) {
 		f.Unjoined = len(w.selects) == 1 && f.Inputs == nil && len(q.Joined) == 1 && len(q.tables) == 1 && q.Windows == nil
 	}
 	if f.Unjoined && w.selects[0].tables[0].stored() {
-		f.WithinDomain, f.DomainDecides = w.printWithinDomain(n, w.selects[0], p.Resolve)
+		w.printWithinDomain(f, n, w.selects[0], p.Resolve)
 	}
 	slices.Sort(f.Tables)
 	f.Tables, f.Inputs = slices.Compact(f.Tables), unique(f.Inputs)
 	return f, p.Check()
 }
 
-// printWithinDomain prints n, a SELECT from one table, without the conditions that the table's domain implies,
-// and reports whether those are all. The engine spends more time on planning them than a small scan does on its rows.
-func (w *writer) printWithinDomain(n *expr.Node, q *Query, resolve func(any) *expr.Node) (sql string, implied bool) {
-	all := conjunctsOf(q.Where)
-	if q.tables[0].Domain == nil {
-		return "", len(all) == 0
+// printWithinDomain prints n, a SELECT from one table, without the conditions that its scan decides. The engine spends
+// more time on planning them than a small scan does on its rows, and a search would have it read the texts.
+func (w *writer) printWithinDomain(f *Fragment, n *expr.Node, q *Query, resolve func(any) *expr.Node) {
+	ref, all := q.tables[0], conjunctsOf(q.Where)
+	rest := all
+	if ref.Domain != nil || ref.searched != nil {
+		rest = slices.DeleteFunc(slices.Clone(all), (&solver{t: w.cut.t, ref: ref}).decides)
 	}
-	rest := slices.DeleteFunc(slices.Clone(all), (&solver{t: w.cut.t, ref: q.tables[0]}).guarantees)
+	f.DomainDecides = len(rest) == 0
 	if len(rest) == len(all) {
-		return "", len(all) == 0
+		return
 	}
 	where := whereClause(q.Where)
-	p := printer.Printer{Limit: math.MaxInt, Folded: w.cut.t.literals, Resolve: resolve}
-	return p.Print(n.Rewrite(func(m *expr.Node) *expr.Node {
+	n = n.Rewrite(func(m *expr.Node) *expr.Node {
 		if m.Equal(where) {
 			return cmp.Or(whereClause(rest), expr.Raw(""))
 		}
 		return nil
-	})), len(rest) == 0
+	})
+	p := printer.Printer{Limit: math.MaxInt, Folded: w.cut.t.literals, Resolve: resolve}
+	f.WithinDomain, f.CountsWithinDomain = p.Print(n), usesOf(n).cols == nil
 }
 
 // resolve arranges the queries that a node refers to, and returns the node.

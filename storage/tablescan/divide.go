@@ -119,6 +119,10 @@ func (s *Scan) readerIsFaster(files map[*source][]*Unit, e estimate, q Query) bo
 			}
 		}
 	}
+	// The engine would read each text, and hand it back to be searched. It wins only by its threads and its statistics.
+	if s.Words != nil && (e.searched == 0 || q.Blocking) && (!q.OrdersJoins() || e.share <= selectiveByList) {
+		return true
+	}
 	most := selective
 	if len(s.filters) > 0 && s.filters[0].listed {
 		most = selectiveByList
@@ -135,13 +139,15 @@ func (c column) slow() bool { return c.converted() }
 type estimate struct {
 	// share is that of the rows that pass, uncached that of the columns that are not cached.
 	share, uncached float64
+	// searched is the share of the rows whose texts must be searched. They count as passing.
+	searched float64
 	// testedBytes is what the filters need of the cache for each row.
 	testedBytes float64
 }
 
 func (s *Scan) sample(ctx context.Context, units []*Unit) (e estimate, _ error) {
-	// This Reader ignores the words, which take too long to be tested twice.
-	r, n := &Reader{scan: s}, min(sampleUnits, len(units))
+	// Texts take too long to be searched twice.
+	r, n := &Reader{scan: s, words: search{byIndex: true}}, min(sampleUnits, len(units))
 	var rows, passed int
 	for i := range n {
 		u := units[(2*i+1)*len(units)/(2*n)]
@@ -161,19 +167,20 @@ func (s *Scan) sample(ctx context.Context, units []*Unit) (e estimate, _ error) 
 		}
 	}
 	e.share, e.testedBytes = float64(passed)/float64(max(rows, 1)), float64(r.testedBytes)/float64(max(rows, 1))
+	e.searched = float64(r.words.unread) / float64(max(rows, 1))
 	return e, nil
 }
 
 func (d *Division) add(u *Unit, e estimate) {
 	// These are nanoseconds, and only their magnitude matters.
-	const perChunk, perLoad, perLoadedRow, perTestedRow, perSiftedRow, perValue = 1000, 20_000, 2, 0.05, 50, 10
+	const perChunk, perLoad, perLoadedRow, perTestedRow, perSearchedRow, perValue = 1000, 20_000, 2, 0.05, 200, 10
 	s, stored := u.source.scan, float64(u.Rows)
 	rows, work := stored*e.share, stored*perTestedRow
 	if u.Covered() {
 		rows = stored
 	}
 	if s.Words != nil {
-		work = stored * perSiftedRow
+		work += 2*perLoad + stored*e.searched*perSearchedRow
 	}
 	work += float64(len(s.Columns)) * (perChunk + e.uncached*(perLoad+stored*perLoadedRow) + rows*perValue)
 	d.Units, d.Rows, d.Work = append(d.Units, u), d.Rows+max(int64(rows), 1), d.Work+time.Duration(work)

@@ -6,7 +6,6 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/block/vector"
-	"dorisgo/internal/fulltext"
 	"dorisgo/value"
 )
 
@@ -20,28 +19,13 @@ type Reader struct {
 	types      []value.Type
 	// testedBytes sums up the vectors that filters were applied to.
 	testedBytes int
-	// sieve tests the words of the columns searched.
-	sieve    *fulltext.Sieve
-	searched []int
+	words       search
 }
 
 // NewReader returns a Reader for any of the scan's units.
-func (s *Scan) NewReader() *Reader {
-	r := &Reader{scan: s}
-	if s.Words == nil {
-		return r
-	}
-	var ids []int32
-	for i, c := range s.Columns {
-		if c.Type.IsVar() && c.Path == "" && s.Words.Mentions(c.UniqueID) {
-			r.searched, ids = append(r.searched, i), append(ids, c.UniqueID)
-		}
-	}
-	r.sieve = fulltext.NewSieve(s.Words, ids)
-	return r
-}
+func (s *Scan) NewReader() *Reader { return &Reader{scan: s} }
 
-// Select returns the unit's live rows that are in the domain, less most of those that lack the words or fail a test.
+// Select returns the unit's live rows that are in the domain and pass the searches, less most of those that lack other words or fail a test.
 // The list is ascending, must not be changed, and is valid until the next Select.
 func (r *Reader) Select(ctx context.Context, u *Unit) ([]int32, error) {
 	if ctx.Err() != nil {
@@ -49,7 +33,7 @@ func (r *Reader) Select(ctx context.Context, u *Unit) ([]int32, error) {
 	}
 	r.file, r.rows = file{ctx: ctx, source: u.source}, vector.All(u.Rows)
 	defer r.file.close()
-	for _, step := range [...]func(*Unit) error{r.consultDictionaries, r.applyFilters, r.sift, r.dropDead, r.dropDeleted} {
+	for _, step := range [...]func(*Unit) error{r.consultDictionaries, r.applyFilters, r.applyWords, r.dropDead, r.dropDeleted} {
 		if err := step(u); err != nil || len(r.rows) == 0 {
 			return nil, u.source.failed(err)
 		}
@@ -124,21 +108,6 @@ func (u *Unit) apply(f filter, of kind, dst []int32, v *vector.Vector, rows []in
 		s.scan.cache.put(u.key(of, &s.layout.columns[f.column]), s.Tablet.Handle(), v, size)
 	}
 	return dst
-}
-
-func (r *Reader) sift(u *Unit) (err error) {
-	if r.searched == nil {
-		return nil
-	}
-	texts := make([]*vector.Vector, len(r.searched))
-	for i, column := range r.searched {
-		texts[i], err = u.vector(&r.file, &u.source.layout.columns[column])
-		if err != nil {
-			return err
-		}
-	}
-	r.keep(func(_ int, row int32) bool { return r.sieve.Passes(func(i int) []byte { return texts[i].Text(row) }) })
-	return nil
 }
 
 // ReadRows puts some rows of a unit into b, in place of what b had. rows are strictly ascending, and

@@ -27,7 +27,7 @@ import (
 type Request struct {
 	Columns []value.Column
 	Domain  domain.Columns
-	// Words, if it is set, is a condition without which rows may be left out.
+	// Words, if it is set, is a condition without which rows may be left out. A Reader decides its searches exactly.
 	Words *fulltext.Condition
 	// Tests are further conditions of that kind. Only the values in dictionaries are tested.
 	Tests []TextTest

@@ -24,5 +24,22 @@ func (p *player) checkScans() {
 			}
 		}
 	}
+	p.root.run(`CREATE INDEX added ON db.filed (x) USING INVERTED PROPERTIES ("parser" = "unicode")`)
+	p.checkSearches(c, c.Table(rng, "filed"), "filed", "added", "x", queries)
+	if slices.Contains(slices.Concat(p.root.run("SHOW TABLES FROM db")...), "indexed") {
+		p.checkSearches(c, c.Table(rng, "indexed"), "indexed", "iu", "u", queries)
+	}
 	seen.RequireAnswers(p.t)
+}
+
+// checkSearches searches a column in the files of a release, and again after BUILD INDEX has rewritten them.
+func (p *player) checkSearches(c *scantest.Checker, table *scantest.Table, name, index, column string, queries int) {
+	for range queries {
+		c.Check(table.Search(column))
+	}
+	p.root.run("BUILD INDEX " + index + " ON db." + name)
+	p.play("until FINISHED SHOW BUILD INDEX FROM db WHERE TableName = '" + name + "'")
+	for range queries {
+		c.Check(table.Search(column))
+	}
 }

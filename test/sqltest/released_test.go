@@ -41,16 +41,18 @@ var optional = map[string]string{
 	"regexp_replace":    "the macro does what the function of DuckDB 1.5.6 did",
 	"valid_replacement": "only that macro calls it",
 
-	"dorisgo.bepb.QueryRequest.blocking":             "a backend without it leaves more files to the engine",
-	"dorisgo.bepb.QueryRequest.background":           "a backend without it copies into a history at full speed",
-	"dorisgo.bepb.QueryRequest.sql_within_domains":   "a backend without it tests some conditions twice",
-	"dorisgo.bepb.QueryRequest.picks_within_domains": "a backend without it has its engine pick the columns",
-	"dorisgo.bepb.QueryTable.patterns":               "a backend without it reads more rows, which the statement leaves out",
-	"dorisgo.bepb.LoadItem.shares":                   "a frontend sets it only from feature level 5 on",
-	"dorisgo.bepb.PublishVersion.recovered":          "a backend without it does not confirm a version that it published long ago",
-	"dorisgo.bepb.CloneTabletRequest.alone":          "a backend without it finds nothing to copy from itself, and rebuilds the key index of an only replica unasked",
-	"dorisgo.bepb.SalvageRequest.from_clone":         "a backend without it refuses to salvage a replica of which it has nothing",
-	"dorisgo.bepb.SalvageRequest.max_missing":        "a backend without it gives up no missing version",
+	"dorisgo.bepb.QueryRequest.blocking":              "a backend without it leaves more files to the engine",
+	"dorisgo.bepb.QueryRequest.background":            "a backend without it copies into a history at full speed",
+	"dorisgo.bepb.QueryRequest.sql_within_domains":    "a backend without it tests some conditions twice",
+	"dorisgo.bepb.QueryRequest.picks_within_domains":  "a backend without it has its engine pick the columns",
+	"dorisgo.bepb.QueryRequest.counts_within_domains": "a backend without it reads a column to count its rows",
+	"dorisgo.bepb.WordCondition.search":               "a backend without it reads more rows, which below level 5 the statement leaves out",
+	"dorisgo.bepb.QueryTable.patterns":                "a backend without it reads more rows, which the statement leaves out",
+	"dorisgo.bepb.LoadItem.shares":                    "a frontend sets it only from feature level 5 on",
+	"dorisgo.bepb.PublishVersion.recovered":           "a backend without it does not confirm a version that it published long ago",
+	"dorisgo.bepb.CloneTabletRequest.alone":           "a backend without it finds nothing to copy from itself, and rebuilds the key index of an only replica unasked",
+	"dorisgo.bepb.SalvageRequest.from_clone":          "a backend without it refuses to salvage a replica of which it has nothing",
+	"dorisgo.bepb.SalvageRequest.max_missing":         "a backend without it gives up no missing version",
 }
 
 // vocabulary is what a backend of this build can be sent: a name on each line, and after a space

@@ -2,8 +2,6 @@ package testcluster
 
 import (
 	"fmt"
-	"math/rand/v2"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -26,7 +24,7 @@ func TestSearch(t *testing.T) {
 	t.Run("build", func(t *testing.T) { searchBuild(t, connect(t, c, 0)) })
 	t.Run("dead rows", func(t *testing.T) { searchDeadRows(t, connect(t, c, 0)) })
 	for _, keys := range []string{"DUPLICATE", "UNIQUE"} {
-		t.Run(keys, func(t *testing.T) { searchRandom(t, connect(t, c, 0), keys) })
+		t.Run(keys, func(t *testing.T) { searchRandom(t, c, keys) })
 	}
 }
 
@@ -156,7 +154,9 @@ func searchBuild(t *testing.T, s *session) {
 	reads("msg MATCH 'w20000 w119999' AND id > 0", "2", 2, 2*group)
 	const many = "msg MATCH 'w20000 w50000 w70000 w70001 w119999'" // in too many groups to be sifted
 	reads(many, "5", 3*group, 4*group)
-	reads("NOT msg MATCH 'w5'", "119999", 120_000, 120_000)
+	reads("NOT msg MATCH 'w5'", "119999", 10_000, 10_000)
+	reads("msg MATCH_ALL 'line' AND NOT msg MATCH 'absent'", "120000", 0, 0)
+	reads("msg LIKE '% w70000'", "1", 1, group)
 	reads("msg MATCH 'w5' OR id = 70000", "2", 120_000, 120_000)
 	s.want("SELECT count(*), count(b.id) FROM t a LEFT JOIN t b ON a.id = b.id AND a.msg MATCH 'w5' AND b.msg MATCH 'w5 w6' WHERE a.id < 15000", "15000,1")
 	s.exec("DELETE FROM t WHERE id = 70000")
@@ -183,71 +183,4 @@ func searchDeadRows(t *testing.T, s *session) {
 	s.exec("ALTER TABLE t ADD COLUMN added INT DEFAULT '7'")
 	s.want("SELECT id, added FROM t WHERE msg MATCH 'w40000 w40001 w40002'", "40002,7")
 	s.want("SELECT id FROM t WHERE msg MATCH 'w40001 w1 new' ORDER BY id", "1", "40000", "40001")
-}
-
-// searchRandom: no answer depends on the filters, while rows are loaded, replaced, deleted and merged.
-func searchRandom(t *testing.T, s *session, keys string) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	r := rand.New(rand.NewPCG(seed, 0))
-	pick := func(from ...string) string { return from[r.IntN(len(from))] }
-	// Each load has words of its own, so that files differ.
-	text := func(load int) string {
-		var b strings.Builder
-		for range 1 + r.IntN(3) {
-			fmt.Fprintf(&b, "%s%s%d%s", pick("", "", "the "), pick("w", "W", "É", "1."), 3*load+r.IntN(4), pick(" ", " ", ".", "_", ", ", "中"))
-		}
-		return "'" + b.String() + "'"
-	}
-	var condition func(loads, depth int) string
-	condition = func(loads, depth int) string {
-		switch n := r.IntN(4 + 3*depth); {
-		case n < 4:
-			op := pick("MATCH_ANY", "MATCH_ANY", "MATCH_ALL", "MATCH_PHRASE", "MATCH_PHRASE_PREFIX", "MATCH_REGEXP", "NOT MATCH", "=")
-			return pick("a", "b", "c") + " " + op + " " + text(r.IntN(loads))
-		case n == 4:
-			return "NOT " + condition(loads, depth-1)
-		case n == 5:
-			return "(" + condition(loads, depth-1) + pick(" OR id < 9)", ") IS NOT TRUE")
-		default:
-			return "(" + condition(loads, depth-1) + pick(" OR ", " OR ", " AND ") + condition(loads, depth-1) + ")"
-		}
-	}
-	created(s, keys+"_keys", `id INT, a STRING, b VARCHAR(99), c STRING, INDEX c (c) USING INVERTED,
-		INDEX a (a) USING INVERTED PROPERTIES ("parser" = "english")`, keys+" KEY(id) "+fmt.Sprintf(twoReplicas, 2))
-	const loads = 12
-	skipped := false
-	for load := range loads {
-		rows := make([]string, []int{4, 120, 120}[r.IntN(3)])
-		for i := range rows {
-			rows[i] = fmt.Sprintf("(%d, %s, %s, %s)", r.IntN(1000), text(load), pick(text(load), text(load), "NULL"), text(load))
-		}
-		s.exec("INSERT INTO t VALUES " + strings.Join(rows, ", "))
-		switch from := r.IntN(1000); {
-		case load == loads/3:
-			s.exec(`CREATE INDEX b ON t (b) USING INVERTED PROPERTIES ("parser" = "unicode")`)
-		case load == loads/2:
-			s.exec("BUILD INDEX b ON t")
-		case load%2 == 0 && keys == "UNIQUE":
-			s.exec("DELETE FROM t WHERE a MATCH_ALL " + strings.NewReplacer("É", "", "中", " ").Replace(text(max(load-1, 0))))
-		default:
-			s.exec(fmt.Sprintf("DELETE FROM t WHERE id >= %d AND id < %d", from, from+40))
-		}
-		for range 5 {
-			where := condition(load+1, r.IntN(3))
-			got, err := s.rows("SELECT * FROM (SELECT * FROM t) d WHERE " + where + " ORDER BY id, a, b, c")
-			// No rule looks into the COALESCE.
-			want, errScan := s.rows("SELECT * FROM t WHERE COALESCE(" + where + ", FALSE) ORDER BY id, a, b, c")
-			if err != nil || errScan != nil || !slices.Equal(got, want) {
-				t.Fatalf("%s: got %q, %v; a scan finds %q, %v", where, got, err, want, errScan)
-			}
-		}
-		read := func(where string) int {
-			return total(s.text("EXPLAIN ANALYZE SELECT id FROM t WHERE "+where), "RowsRead")
-		}
-		skipped = skipped || read("a MATCH 'absent'") < read("a LIKE '%absent%'")
-	}
-	if !skipped {
-		t.Error("no row was ever skipped")
-	}
 }
