@@ -1,10 +1,12 @@
 package e2e
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"os"
 	"slices"
 
+	"dorisgo/meta"
 	"dorisgo/test/scantest"
 )
 
@@ -24,22 +26,33 @@ func (p *player) checkScans() {
 			}
 		}
 	}
-	p.root.run(`CREATE INDEX added ON db.filed (x) USING INVERTED PROPERTIES ("parser" = "unicode")`)
-	p.checkSearches(c, c.Table(rng, "filed"), "filed", "added", "x", queries)
-	if slices.Contains(slices.Concat(p.root.run("SHOW TABLES FROM db")...), "indexed") {
-		p.checkSearches(c, c.Table(rng, "indexed"), "indexed", "iu", "u", queries)
-	}
 	seen.RequireAnswers(p.t)
+	p.checkSearches(rng, queries)
 }
 
-// checkSearches searches a column in the files of a release, and again after BUILD INDEX has rewritten them.
-func (p *player) checkSearches(c *scantest.Checker, table *scantest.Table, name, index, column string, queries int) {
-	for range queries {
-		c.Check(table.Search(column))
-	}
-	p.root.run("BUILD INDEX " + index + " ON db." + name)
-	p.play("until FINISHED SHOW BUILD INDEX FROM db WHERE TableName = '" + name + "'")
-	for range queries {
-		c.Check(table.Search(column))
+// checkSearches searches the files of a release at this build's feature level, before and after BUILD INDEX rewrites them.
+func (p *player) checkSearches(rng *rand.Rand, queries int) {
+	p.stop()
+	p.env, p.root = append(p.env, "DORISGO_FEATURE_LEVEL_DELAY_SECOND=1"), nil
+	p.start()
+	eventually(p.t, statementTime, "the feature level rises", func() (bool, string) {
+		level := metric(p.t, p.feHTTP, "dorisgo_fe_feature_level")
+		return level == fmt.Sprint(meta.FeatureLevel), level
+	})
+	p.play(`CREATE INDEX added ON db.filed (x) USING INVERTED PROPERTIES ("parser" = "unicode")`)
+	c := scantest.NewChecker(p.t, connect(p.t, p.address("db")).conn, connect(p.t, p.address("db")).conn, scantest.Coverage{})
+	for _, name := range slices.Concat(p.root.run("SHOW TABLES FROM db")...) {
+		x, ok := map[string]struct{ index, column string }{"filed": {"added", "x"}, "indexed": {"iu", "u"}}[name]
+		if !ok {
+			continue
+		}
+		table := c.Table(rng, name)
+		for i := range 2 * queries {
+			if i == queries {
+				p.play("BUILD INDEX " + x.index + " ON db." + name)
+				p.play("until FINISHED SHOW BUILD INDEX FROM db WHERE TableName = '" + name + "'")
+			}
+			c.Check(table.Search(x.column))
+		}
 	}
 }
