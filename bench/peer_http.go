@@ -87,7 +87,7 @@ var victoriaLogs = &Peer{
 			return err
 		}
 		d := victoriaLogsDriver{addr: loopback(port)}
-		s.Target.driver = d
+		s.Target.driver, s.Target.HTTP = d, d.addr
 		return s.Serve(ctx, syscall.SIGTERM, answers(d), program,
 			"-storageDataPath="+filepath.Join(s.dir, "data"), "-httpListenAddr="+d.addr, "-retentionPeriod=100y", "-loggerLevel=WARN")
 	},

@@ -7,7 +7,6 @@ import (
 	"io"
 	"math"
 	"math/rand/v2"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,7 +31,8 @@ const (
 // dashboard is what was measured of one source. Times are medians in milliseconds.
 type dashboard struct {
 	name string
-	// times has one entry for each panel, and answers its first answers one after another.
+	// titles and times have one entry for each panel, and answers its first answers one after another.
+	titles  []string
 	times   []float64
 	answers [][][]string
 	// live is the time of the first panel beside writes, which reached liveRate rows a second.
@@ -40,15 +40,23 @@ type dashboard struct {
 	loadRate, rowBytes float64
 }
 
-// compareDashboards measures one source after another, and prints those that did not fail.
-func compareDashboards(ctx context.Context, todo []*source, out, log io.Writer) (failures error) {
-	var done []*dashboard
+// compareDashboards prints the measurements of the sources that did not fail.
+func compareDashboards(ctx context.Context, todo []*source, out, log io.Writer) error {
+	done, err := measureEach(ctx, todo, log, func(s *source) (*dashboard, error) { return s.measure(ctx) })
+	if len(done) > 0 {
+		fmt.Fprintln(out, dashboardTable(done))
+	}
+	return err
+}
+
+// measureEach measures one source after another. One whose answers differ from the first one's has failed.
+func measureEach[S fmt.Stringer](ctx context.Context, todo []S, log io.Writer, measure func(S) (*dashboard, error)) (done []*dashboard, failures error) {
 	for _, s := range todo {
 		if ctx.Err() != nil {
 			break
 		}
 		start := time.Now()
-		d, err := s.measure(ctx)
+		d, err := measure(s)
 		if err == nil && len(done) > 0 {
 			err = d.agrees(done[0])
 		}
@@ -59,31 +67,15 @@ func compareDashboards(ctx context.Context, todo []*source, out, log io.Writer) 
 		done = append(done, d)
 		fmt.Fprintf(log, "%s, measured in %s: %.1f ms\n", s, time.Since(start).Round(time.Second), d.times)
 	}
-	if len(done) > 0 {
-		fmt.Fprintln(out, dashboardTable(done))
-	}
-	return errors.Join(failures, ctx.Err())
+	return done, errors.Join(failures, ctx.Err())
 }
 
 func (s *source) measure(ctx context.Context) (_ *dashboard, err error) {
-	who, err := s.install(ctx)
+	c, err := s.connect(ctx)
 	if err != nil {
 		return nil, err
 	}
-	c := &connection{source: s, web: http.Client{Transport: &http.Transport{DisableCompression: true}, Timeout: patience}}
-	c.server, err = who.Start(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, c.server.Stop()) }()
-	defer c.web.CloseIdleConnections()
-	if c.server.Target.Doris {
-		c.mysql, err = bench.Dial(ctx, c.server.Target.Login)
-		if err != nil {
-			return nil, err
-		}
-		defer c.mysql.Close()
-	}
+	defer func() { err = errors.Join(err, c.close()) }()
 	d, f := &dashboard{name: s.name}, newFleet(*hosts, !s.csv)
 	if err := c.load(ctx, f, d); err != nil {
 		return nil, err
@@ -94,18 +86,13 @@ func (s *source) measure(ctx context.Context) (_ *dashboard, err error) {
 		if err != nil {
 			return nil, err
 		}
-		d.times, d.answers = append(d.times, median), append(d.answers, answers)
+		d.titles, d.times, d.answers = append(d.titles, p.title), append(d.times, median), append(d.answers, answers)
 	}
 	return d, c.watch(ctx, f, d)
 }
 
 // load fills the table, and leaves the server some time for its merges.
 func (c *connection) load(ctx context.Context, f *fleet, d *dashboard) error {
-	for _, sql := range c.setup {
-		if _, _, err := c.ask(ctx, c, sql); err != nil {
-			return err
-		}
-	}
 	var body []byte
 	start := time.Now()
 	for range *hours * hourlyReports {
@@ -118,7 +105,7 @@ func (c *connection) load(ctx context.Context, f *fleet, d *dashboard) error {
 		}
 		body = body[:0]
 	}
-	if err := c.awaitRows(ctx, f); err != nil {
+	if err := c.awaitRows(ctx, countReports, *hosts*f.reports); err != nil {
 		return err
 	}
 	rows := float64(*hosts * f.reports)
@@ -138,11 +125,13 @@ func (c *connection) sum(ctx context.Context, sql string, column int) (sum int, 
 	return sum, err
 }
 
-// awaitRows waits until queries see all that was written.
-func (c *connection) awaitRows(ctx context.Context, f *fleet) error {
-	want, deadline := *hosts*f.reports, time.Now().Add(patience)
+const countReports = "SELECT count(*) FROM cpu"
+
+// awaitRows waits until a query counts all that was written.
+func (c *connection) awaitRows(ctx context.Context, count string, want int) error {
+	deadline := time.Now().Add(patience)
 	for now := range retry.NowAndEvery(ctx, 100*time.Millisecond) {
-		got, err := c.sum(ctx, "SELECT count(*) FROM cpu", 0)
+		got, err := c.sum(ctx, count, 0)
 		if err != nil || got == want {
 			return err
 		}
@@ -201,7 +190,7 @@ func (c *connection) watch(ctx context.Context, f *fleet, d *dashboard) error {
 		return err
 	}
 	d.live = median
-	return c.awaitRows(ctx, f)
+	return c.awaitRows(ctx, countReports, *hosts*f.reports)
 }
 
 // agrees compares each value of the answers.
@@ -209,11 +198,11 @@ func (d *dashboard) agrees(other *dashboard) error {
 	for i, got := range d.answers {
 		want := other.answers[i]
 		if len(got) != len(want) {
-			return fmt.Errorf("%s: %d rows, but %s has %d", panels[i].title, len(got), other.name, len(want))
+			return fmt.Errorf("%s: %d rows, but %s has %d", d.titles[i], len(got), other.name, len(want))
 		}
 		for n := range got {
 			if !slices.EqualFunc(got[n], want[n], sameValue) {
-				return fmt.Errorf("%s: %q, but %s has %q", panels[i].title, got[n], other.name, want[n])
+				return fmt.Errorf("%s: %q, but %s has %q", d.titles[i], got[n], other.name, want[n])
 			}
 		}
 	}
@@ -239,27 +228,42 @@ func (d *dashboard) geometricMean() float64 {
 	return math.Exp(sum / float64(len(d.times)))
 }
 
-func dashboardTable(all []*dashboard) string {
-	head := []string{fmt.Sprintf("%s rows of %s hosts, median ms", bench.Figure(float64(*hosts**hours*hourlyReports)), bench.Figure(float64(*hosts)))}
+// timeTable is Markdown with a column for each source.
+type timeTable struct {
+	all  []*dashboard
+	text string
+}
+
+// newTimeTable begins with the times of the panels, and their means.
+func newTimeTable(corner string, all []*dashboard) *timeTable {
+	head := []string{corner}
 	for _, d := range all {
 		head = append(head, d.name)
 	}
-	text := row(head) + "|---|" + strings.Repeat("--:|", len(all)) + "\n"
-	add := func(title string, figure func(*dashboard) float64) {
-		cells := []string{title}
-		for _, d := range all {
-			cells = append(cells, bench.Figure(figure(d)))
-		}
-		text += row(cells)
+	t := &timeTable{all, row(head) + "|---|" + strings.Repeat("--:|", len(all)) + "\n"}
+	for i, title := range all[0].titles {
+		t.add(title, func(d *dashboard) float64 { return d.times[i] })
 	}
-	for i, p := range panels {
-		add(p.title, func(d *dashboard) float64 { return d.times[i] })
+	t.add("**geometric mean**", (*dashboard).geometricMean)
+	t.add(all[0].name+"'s mean divided by it", func(d *dashboard) float64 { return all[0].geometricMean() / d.geometricMean() })
+	return t
+}
+
+func (t *timeTable) add(title string, value func(*dashboard) float64) {
+	cells := []string{title}
+	for _, d := range t.all {
+		cells = append(cells, bench.Figure(value(d)))
 	}
-	add("**geometric mean**", (*dashboard).geometricMean)
-	add(all[0].name+"'s mean divided by it", func(d *dashboard) float64 { return all[0].geometricMean() / d.geometricMean() })
-	add("one host, newest hour, beside writes", func(d *dashboard) float64 { return d.live })
-	add("rows/s of those writes", func(d *dashboard) float64 { return d.liveRate })
-	add("rows/s of the load, one client", func(d *dashboard) float64 { return d.loadRate })
-	add("bytes a row", func(d *dashboard) float64 { return d.rowBytes })
-	return text
+	t.text += row(cells)
+}
+
+func figure(n int) string { return bench.Figure(float64(n)) }
+
+func dashboardTable(all []*dashboard) string {
+	t := newTimeTable(fmt.Sprintf("%s rows of %s hosts, median ms", figure(*hosts**hours*hourlyReports), figure(*hosts)), all)
+	t.add("one host, newest hour, beside writes", func(d *dashboard) float64 { return d.live })
+	t.add("rows/s of those writes", func(d *dashboard) float64 { return d.liveRate })
+	t.add("rows/s of the load, one client", func(d *dashboard) float64 { return d.loadRate })
+	t.add("bytes a row", func(d *dashboard) float64 { return d.rowBytes })
+	return t.text
 }

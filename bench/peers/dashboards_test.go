@@ -20,7 +20,7 @@ func TestAllSourcesGetTheSameRows(t *testing.T) {
 
 func TestAnswersMustAgree(t *testing.T) {
 	answering := func(rows string) *dashboard {
-		return &dashboard{answers: [][][]string{slices.Collect(slices.Chunk(strings.Split(rows, ","), 3))}}
+		return &dashboard{titles: []string{"chart"}, answers: [][][]string{slices.Collect(slices.Chunk(strings.Split(rows, ","), 3))}}
 	}
 	const want = "2026-01-01 00:01:00,host_1,50"
 	for got, same := range map[string]bool{

@@ -29,6 +29,7 @@ var (
 	resultDir  = flag.String("result-dir", "bin/peers", "where to write result.csv and result.svg")
 	hosts      = flag.Int("hosts", 4000, "how many hosts report to the table of the dashboards")
 	hours      = flag.Int("hours", 12, "how many hours of their reports it has")
+	logLines   = flag.Int("lines", 3_000_000, "how many lines of logs are searched")
 )
 
 func main() {
@@ -49,13 +50,17 @@ func run(ctx context.Context) error {
 	}
 	todo := slices.DeleteFunc(cells(tables), func(c cell) bool { return !wanted.MatchString(c.String()) })
 	viewed := slices.DeleteFunc(slices.Clone(sources), func(s *source) bool { return !wanted.MatchString(s.String()) })
+	searched := slices.DeleteFunc(slices.Clone(logSources), func(s *logSource) bool { return !wanted.MatchString(s.String()) })
+	compareQueries := func() error {
+		return errors.Join(compareDashboards(ctx, viewed, os.Stdout, os.Stderr), compareLogs(ctx, searched, os.Stdout, os.Stderr))
+	}
 	switch {
-	case len(todo)+len(viewed) == 0:
+	case len(todo)+len(viewed)+len(searched) == 0:
 		return fmt.Errorf("-only %s matches nothing: -list prints the names", *only)
 	case *duration <= 0:
 		return errors.New("-duration must be positive")
-	case *hosts < 8 || *hours < 1:
-		return errors.New("-hosts must be at least 8, and -hours at least 1")
+	case *hosts < 8 || *hours < 1 || *logLines < 1000 || *logLines > 1e9:
+		return errors.New("-hosts must be at least 8, -hours at least 1, and -lines between a thousand and a billion")
 	case *list:
 		for _, c := range todo {
 			fmt.Println(c)
@@ -63,15 +68,18 @@ func run(ctx context.Context) error {
 		for _, s := range viewed {
 			fmt.Println(s)
 		}
+		for _, s := range searched {
+			fmt.Println(s)
+		}
 		return nil
 	case len(todo) == 0:
-		return compareDashboards(ctx, viewed, os.Stdout, os.Stderr)
+		return compareQueries()
 	}
 	if err := os.MkdirAll(*resultDir, 0o755); err != nil {
 		return err
 	}
 	report, err := compare(ctx, tables, todo, os.Stdout, os.Stderr)
-	return errors.Join(err, report.Err(), report.Save(*resultDir), compareDashboards(ctx, viewed, os.Stdout, os.Stderr))
+	return errors.Join(err, report.Err(), report.Save(*resultDir), compareQueries())
 }
 
 // compare prints what it has measured, also if ctx ends early. A server that cannot be installed is

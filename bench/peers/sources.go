@@ -6,6 +6,7 @@ import (
 	_ "embed"
 	"encoding/csv"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -48,12 +49,14 @@ var sources = []*source{{
 	dialect: dialect{"timestamp", "timestamp_floor('m', timestamp)", "timestamp_floor('h', timestamp)", each("%s", fields) + " FROM (cpu LATEST ON timestamp PARTITION BY hostname)"},
 	size:    "SELECT diskSize FROM table_partitions('cpu')",
 }, {
-	name: "ClickHouse 26.11", install: added(startClickHouse, "pip", "chdb-core==26.11.1"), ask: askClickHouse, csv: true,
+	name: clickHouse.name, install: clickHouse.install, ask: askClickHouse, csv: true,
 	dialect: dialect{"time", "toStartOfMinute(time)", "toStartOfHour(time)", each("argMax(%s, time)", fields) + " FROM cpu GROUP BY hostname"},
 	setup: []string{"CREATE TABLE cpu (hostname LowCardinality(String), " + each("%s LowCardinality(String)", tags) + ", " +
 		each("%s Int64 CODEC(Delta, ZSTD)", fields) + ", time DateTime('UTC') CODEC(Delta, ZSTD)) ENGINE MergeTree ORDER BY (hostname, time)"},
 	size: "SELECT bytes_on_disk FROM system.parts WHERE active AND table = 'cpu'",
 }}
+
+var clickHouse = &server{name: "ClickHouse 26.11", install: added(startClickHouse, "pip", "chdb-core==26.11.1")}
 
 //go:embed clickhouse.py
 var clickHouseServer string
@@ -77,6 +80,38 @@ type connection struct {
 	server *bench.Server
 	web    http.Client
 	mysql  *bench.Conn
+}
+
+// connect starts the server, and runs its setup.
+func (s *source) connect(ctx context.Context) (*connection, error) {
+	who, err := s.install(ctx)
+	if err != nil {
+		return nil, err
+	}
+	c := &connection{source: s, web: http.Client{Transport: &http.Transport{DisableCompression: true, MaxIdleConnsPerHost: 8}, Timeout: patience}}
+	c.server, err = who.Start(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if c.server.Target.Doris {
+		c.mysql, err = bench.Dial(ctx, c.server.Target.Login)
+	}
+	for i := 0; i < len(s.setup) && err == nil; i++ {
+		_, _, err = c.ask(ctx, c, s.setup[i])
+	}
+	if err != nil {
+		return nil, errors.Join(err, c.close())
+	}
+	return c, nil
+}
+
+// close stops the server.
+func (c *connection) close() error {
+	if c.mysql != nil {
+		c.mysql.Close()
+	}
+	c.web.CloseIdleConnections()
+	return c.server.Stop()
 }
 
 func (c *connection) request(ctx context.Context, method, path string, body io.Reader) ([]byte, time.Duration, error) {
