@@ -45,6 +45,8 @@ var (
 	voterRisk    = MetricList.Gauge("dorisgo_fe_majority_at_risk", "0 or 1", "1 if the frontends would lose their majority with one `zone` or one `machine`. It is 0 if they name neither. Only the leader reports it.", "loss")
 	commitSteps  = MetricList.Histogram("dorisgo_fe_commit_step_seconds", "seconds", "Duration of each step of a commit, on the leader: `log` (replicating it to the other frontends), `publish` (one request to a backend to publish it), `report` (recording what backends have published), `visible` (everything after `log`).", "step")
 
+	backupFailure = MetricList.Gauge("dorisgo_fe_backup_failure_timestamp_seconds", "Unix time", "When the last backup of a database failed, or 0 if none has failed since the last one that finished. A BACKUP that fails before it becomes a job is reported only by the frontend that ran it, until that frontend restarts.", "db")
+
 	routineLag  = MetricList.Gauge("dorisgo_fe_routine_load_lag", "messages", "Messages in a Routine Load's topic that are not loaded yet. Only the leader reports it, and only once the brokers have answered.", "db", "name")
 	routineRows = MetricList.Counter("dorisgo_fe_routine_load_rows_total", "rows", "Rows that a Routine Load has read, by outcome: loaded, error (bad rows) or unselected (left out by the job's WHERE). Only the leader reports it.", "db", "name", "outcome")
 
@@ -111,6 +113,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 		}
 		c.collectRoutineLoads(ch)
 	}
+	backupFailures := c.n.Admin.Backups.Failures()
 	cloning.Send(ch, float64(s.Running))
 	for id, sent := range c.n.Raft.Snapshots() {
 		snapshots.Send(ch, float64(sent), id)
@@ -141,6 +144,9 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 		level.Send(ch, float64(st.FeatureLevel()))
 		for _, b := range st.Backends() {
 			alive.Send(ch, number(b.Alive), fmtID(b.ID), b.Host)
+		}
+		for _, db := range st.Databases() {
+			backupFailure.Send(ch, float64(backupFailures[db.Name]/1000), db.Name)
 		}
 		lostGroups.Send(ch, float64(st.LostCount()))
 		all, reused := st.TokenCount()

@@ -51,6 +51,11 @@ func TestAlertsFire(t *testing.T) {
 	if err := errors.Join(err, os.CopyFS(dir, os.DirFS("testdata")), os.WriteFile(filepath.Join(dir, "alerts.yml"), []byte(rules), 0o600)); err != nil {
 		t.Fatal(err)
 	}
+	backup, err := os.ReadFile("dorisgo/files/backup-alert.yaml")
+	group := "groups:\n- name: backup\n  rules:\n  " + strings.ReplaceAll(string(backup), "\n", "\n  ")
+	if err := errors.Join(err, os.WriteFile(filepath.Join(dir, "backup.yml"), []byte(group), 0o600)); err != nil {
+		t.Fatal(err)
+	}
 	if out, err := exec.CommandContext(t.Context(), *promtool, "test", "rules", filepath.Join(dir, "alerts_test.yml")).CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}

@@ -28,8 +28,29 @@ func backupCommand() *cobra.Command {
 		Example: "  dorisgo backup delete vault monday -H db1",
 	}, func(ctx context.Context, s *client.Conn, args []string) (any, error) {
 		return found(admin.DropSnapshot(ctx, s, args[0], args[1]))
-	}, admin.Repositories))
+	}, admin.Repositories), backupRotateCommand())
 	return c
+}
+
+func backupRotateCommand() *cobra.Command {
+	var r admin.Rotation
+	c := &cobra.Command{
+		Use: "rotate REPOSITORY [DATABASE…]", Short: "Back up some or all databases, and delete the oldest snapshots that this command has made of them",
+		Args: cobra.MinimumNArgs(1), Example: "  dorisgo backup rotate vault shop logs --keep 14 -H db1",
+		PreRunE: func(*cobra.Command, []string) error {
+			if err := r.Check(); err != nil {
+				return usageError{err}
+			}
+			return nil
+		},
+	}
+	c.Flags().IntVar(&r.Keep, "keep", 7, "how many snapshots of each database stay")
+	c.Flags().StringVar(&r.Prefix, "prefix", "scheduled", "the start of the snapshots' names; snapshots with another one are never deleted")
+	c.Flags().DurationVar(&r.Timeout, "timeout", 24*time.Hour, "how long each database's backup may take")
+	return askCluster(c, func(ctx context.Context, s *client.Conn, args []string) (any, error) {
+		r.Repository, r.Databases = args[0], args[1:]
+		return r.Run(ctx, s, c.ErrOrStderr())
+	}, admin.Repositories)
 }
 
 func backupJobCommand(c *cobra.Command, o admin.BackupOrder) *cobra.Command {

@@ -17,6 +17,8 @@ func TestUsage(t *testing.T) {
 		"cluster helth -H db1":                "did you mean health?",
 		"cluster nothing":                     "there is no command dorisgo cluster nothing",
 		"cluster health now":                  "dorisgo cluster health --help",
+		"backup rotate r --keep 0":            "give 1 or more",
+		"backup rotate r --prefix a.b":        "invalid prefix",
 		"fe drop":                             "accepts 1 arg",
 		"fe list --nothing":                   "unknown flag: --nothing",
 		"standalone --datadir d":              "unknown flag: --datadir: did you mean --data-dir?",

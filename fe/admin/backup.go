@@ -9,6 +9,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
+	"dorisgo/fe/backup"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/query/files"
@@ -125,7 +126,7 @@ func (s *request) cancelBackup(st *ddl.CancelBackup) (meta.Command, error) {
 	s.Catalog.View(func(state *meta.State) { jobs = state.BackupJobs() })
 	for _, j := range jobs {
 		if j.DB == db && j.Restore == st.Restore && !j.Ended {
-			return &meta.EndBackupJob{JobID: j.ID, Error: "user cancelled"}, nil
+			return &meta.EndBackupJob{JobID: j.ID, Error: backup.Cancelled}, nil
 		}
 	}
 	kind, _ := ddl.About(st)

@@ -106,6 +106,11 @@ func (j *Jobs) saved(ctx context.Context, job *meta.BackupJob) (repo *meta.Repos
 // PrepareBackup refuses a backup that is bound to fail. Otherwise it notes the partitions in the job,
 // and returns its tables and views.
 func (j *Jobs) PrepareBackup(ctx context.Context, job *meta.BackupJob) (tables []*meta.Table, err error) {
+	defer func() {
+		if err != nil {
+			j.noteRefusal(job.DB)
+		}
+	}()
 	if _, _, err = j.saved(ctx, job); err != nil {
 		return nil, err
 	}

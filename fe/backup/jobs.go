@@ -47,6 +47,8 @@ type Jobs struct {
 
 	mu      sync.Mutex
 	running map[int64]*run
+	// refusals are by database.
+	refusals map[string]refusal
 }
 
 // Progress is what the leader knows of a running job.

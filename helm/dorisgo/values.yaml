@@ -70,6 +70,23 @@ be:
   extraVolumeMounts: []
   drainSeconds: 86400
 
+serviceAccount:
+  annotations: {}
+
+backup:
+  schedule: ""
+  timeZone: Etc/UTC
+  repository: ""
+  databases: []
+  keep: 7
+  prefix: scheduled
+  timeoutSeconds: 86400
+  resources:
+    requests: {cpu: 10m, memory: 64Mi}
+    limits: {memory: 256Mi}
+  scheduling: {}
+  podAnnotations: {}
+
 command:
   node: ""
   args: []

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
@@ -26,6 +27,7 @@ import (
 type objects struct {
 	sets     []*appsv1.StatefulSet
 	pods     []*corev1.Pod
+	crons    []*batchv1.CronJob
 	services []*corev1.Service
 	configs  []*corev1.ConfigMap
 	secrets  []*corev1.Secret
@@ -100,6 +102,8 @@ func (o *objects) decode(t *testing.T, file, text string) {
 			add(t, o, file, doc, &o.sets)
 		case "v1 Pod":
 			add(t, o, file, doc, &o.pods)
+		case "batch/v1 CronJob":
+			add(t, o, file, doc, &o.crons)
 		case "v1 Service":
 			add(t, o, file, doc, &o.services)
 		case "v1 ConfigMap":

@@ -75,7 +75,7 @@ var matrix = map[string]struct {
 }{
 	"defaults":             {db, ``},
 	"release of its name":  {release{name: "dorisgo", namespace: "default"}, ``},
-	"long names":           {release{name: "a-release-whose-name-has-fifty-three-characters-in-it", namespace: strings.Repeat("n", 63)}, ``},
+	"long names":           {release{name: "a-release-whose-name-has-fifty-three-characters-in-it", namespace: strings.Repeat("n", 63)}, `{backup: {schedule: "@daily", repository: vault}}`},
 	"smallest":             {db, `{fe: {replicas: 1}, be: {replicas: 1}, onePerHost: false, networkPolicy: {enabled: false}}`},
 	"five frontends":       {db, `{fe: {replicas: 5}, be: {replicas: 12}, minMachines: 3}`},
 	"stopped":              {db, `{fe: {replicas: 0}, be: {replicas: 0}}`},
@@ -89,7 +89,9 @@ var matrix = map[string]struct {
 	"a command":            {db, `{command: {node: be-2, args: [wal, inspect, /disks/0/storage/wal/x]}, be: {disks: [{size: 1Gi}, {size: 1Gi}]}}`},
 	"Flight SQL":           {db, `{flight: {enabled: true}, tls: {enabled: true}}`},
 	"no zones":             {db, `{discoverZones: false, auditLog: {enabled: true}}`},
-	"extras":               {db, extras},
+	"backups": {db, `{backup: {schedule: "0 3 * * *", repository: vault, scheduling: {tolerations: [{operator: Exists}]}, podAnnotations: {a: b}},
+		tls: {enabled: true}, monitoring: {prometheusOperator: true}, serviceAccount: {annotations: {eks.amazonaws.com/role-arn: r}}, be: {config: {enable_s3_pod_identity: true}}}`},
+	"extras": {db, extras},
 	"scheduling": {db, `{image: {repository: registry.example/dorisgo, tag: v1, pullPolicy: Always, pullSecrets: [{name: pull}]}, fullnameOverride: other,
 		fe: {scheduling: {nodeSelector: {disk: ssd}, tolerations: [{operator: Exists}]}, podAnnotations: {x: z}},
 		be: {scheduling: {priorityClassName: high, affinity: {nodeAffinity: {}}}, drainSeconds: 600}}`},
@@ -122,7 +124,7 @@ func TestExtras(t *testing.T) {
 	}
 	// With --reuse-values the defaults are those of the chart before.
 	before := db.objects(t, c, ``).configs
-	for _, value := range []string{"extraCA", "flight", "auditLog", "discoverZones", "minMachines"} {
+	for _, value := range []string{"extraCA", "flight", "auditLog", "backup", "serviceAccount", "discoverZones", "minMachines"} {
 		delete(c.Values, value)
 	}
 	if after := db.objects(t, c, ``).configs; !reflect.DeepEqual(before, after) {
@@ -225,6 +227,37 @@ func TestInstallersPermissions(t *testing.T) {
 	}
 }
 
+func TestScheduledBackups(t *testing.T) {
+	c := loadChart(t)
+	if o := db.objects(t, c, `{monitoring: {prometheusOperator: true}}`); len(o.crons) > 0 || strings.Contains(fmt.Sprint(o.alerts[0]), "kube_job") {
+		t.Error("backups are scheduled or watched by default")
+	}
+	const start, usual, verified = "backup rotate -H db-dorisgo-fe --timeout 86400s ", "--keep=7 --prefix=scheduled ", "--ssl-ca=/etc/dorisgo/tls/ca.crt "
+	for _, tt := range []struct {
+		backup, values, want string
+		// reused drops the defaults, as helm upgrade --reuse-values does.
+		reused bool
+	}{
+		{want: usual + "-- vault"},
+		{backup: `keep: 1000000, prefix: p, databases: [a, "1"]`, want: "--keep=1000000 --prefix=p -- vault a 1"},
+		{values: `tls: {enabled: true}`, want: usual + verified + "-- vault"},
+		{values: `tls: {enabled: true, existingSecret: certificate}`, want: usual + "-- vault"},
+		{values: `tls: {enabled: true, existingSecret: certificate}, fe: {config: {require_secure_transport: true}}`, want: usual + verified + "-- vault"},
+		{reused: true, want: "-- vault"},
+	} {
+		if tt.reused {
+			delete(c.Values, "backup")
+		}
+		o := db.objects(t, c, `{backup: {schedule: "@daily", repository: vault, `+tt.backup+`}, monitoring: {prometheusOperator: true}, `+tt.values+`}`)
+		if got := strings.Join(o.crons[0].Spec.JobTemplate.Spec.Template.Spec.Containers[0].Args, " "); got != start+tt.want {
+			t.Errorf("%+v: %s", tt, got)
+		}
+		if want := "{namespace='shop',cronjob='" + o.crons[0].Name + "'}"; !strings.Contains(fmt.Sprint(o.alerts[0]), want) {
+			t.Errorf("no alert watches %s", want)
+		}
+	}
+}
+
 func TestFlight(t *testing.T) {
 	c := loadChart(t)
 	for _, x := range db.objects(t, c, ``).all {
@@ -297,6 +330,8 @@ func TestRefusals(t *testing.T) {
 		{`{be: {config: {be_port: 1}}}`, "be.config.be_port: the chart sets this key itself"},
 		{`{fe: {config: {arrow_flight_sql_port: 8070}}}`, "set flight.enabled instead"},
 		{`{extraCA: {pem: ca.crt}}`, "/extraCA/pem"},
+		{`{backup: {schedule: "@daily"}}`, "needs backup.repository"},
+		{`{backup: {keep: 0}}`, "/backup/keep"},
 		{`{be: {disks: []}}`, "/be/disks"},
 		{`{image: {tag: 1.10}}`, "/image/tag"},
 		{`{auth: {clusterToken: short}}`, "/auth/clusterToken"},

@@ -34,7 +34,7 @@ func selects(t *testing.T, s *metav1.LabelSelector, l map[string]string) bool {
 	return !x.Empty() && x.Matches(labels.Set(l))
 }
 
-// pod is a StatefulSet's pod, or one of the chart's tests.
+// pod is a StatefulSet's pod, a CronJob's, or one of the chart's tests.
 type pod struct {
 	name   string
 	labels map[string]string
@@ -48,6 +48,10 @@ func (o *objects) everyPod() (all []pod) {
 	}
 	for _, p := range o.pods {
 		all = append(all, pod{p.Name, p.Labels, &p.Spec, nil})
+	}
+	for _, c := range o.crons {
+		template := &c.Spec.JobTemplate.Spec.Template
+		all = append(all, pod{c.Name, template.Labels, &template.Spec, nil})
 	}
 	return all
 }
@@ -88,6 +92,11 @@ func namesAreValid(t *testing.T, o *objects, namespace string) {
 	for _, s := range o.sets {
 		if len(s.Name) > 52 { // a label of its pods appends a hash
 			t.Errorf("StatefulSet %s has more than 52 characters", s.Name)
+		}
+	}
+	for _, c := range o.crons {
+		if len(c.Name) > 52 { // its jobs append a time
+			t.Errorf("CronJob %s has more than 52 characters", c.Name)
 		}
 	}
 }

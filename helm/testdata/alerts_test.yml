@@ -1,5 +1,5 @@
 # For promtool: two backends on one host.
-rule_files: [alerts.yml]
+rule_files: [alerts.yml, backup.yml]
 tests:
 - input_series:
   - {series: 'doris_fe_backend_alive{job="dorisgo",host="a",backend_id="1"}', values: 1x200}
@@ -93,3 +93,25 @@ tests:
   promql_expr_test:
   - {expr: 'count(ALERTS{alertname="DorisgoRetentionStopped",alertstate="firing"})', eval_time: 16m, exp_samples: []}
   - {expr: 'count(ALERTS{alertname="DorisgoRetentionStopped",alertstate="firing"})', eval_time: 32m, exp_samples: [{value: 1}]}
+# The next backup of a finishes; nobody repeats that of b. The test's clock begins at 0, so -172800 stands for no failure.
+- input_series:
+  - {series: 'dorisgo_fe_backup_failure_timestamp_seconds{job="dorisgo",db="a"}', values: 0x9 -172800x20}
+  - {series: 'dorisgo_fe_backup_failure_timestamp_seconds{job="dorisgo",db="b"}', values: -171600x30}
+  interval: 1m
+  promql_expr_test:
+  - {expr: 'count(ALERTS{alertname="DorisgoBackupFailed",alertstate="firing"})', eval_time: 5m, exp_samples: [{value: 2}]}
+  - {expr: 'count(ALERTS{alertname="DorisgoBackupFailed",alertstate="firing"})', eval_time: 15m, exp_samples: [{value: 1}]}
+  - {expr: 'count(ALERTS{alertname="DorisgoBackupFailed"})', eval_time: 25m, exp_samples: []}
+# The first job runs and fails, the second succeeds, and the third fails.
+- input_series:
+  - {series: 'kube_job_status_start_time{namespace="NAMESPACE",job_name="CRONJOB-1"}', values: 1x40}
+  - {series: 'kube_job_failed{namespace="NAMESPACE",job_name="CRONJOB-1",condition="true"}', values: _x5 1x35}
+  - {series: 'kube_cronjob_status_last_successful_time{namespace="NAMESPACE",cronjob="CRONJOB"}', values: _x20 1200x20}
+  - {series: 'kube_job_status_start_time{namespace="NAMESPACE",job_name="CRONJOB-3"}', values: _x28 1680x12}
+  - {series: 'kube_job_failed{namespace="NAMESPACE",job_name="CRONJOB-3",condition="true"}', values: _x30 1x10}
+  interval: 1m
+  promql_expr_test:
+  - {expr: 'count(ALERTS{alertname="DorisgoScheduledBackupFailed"})', eval_time: 3m, exp_samples: []}
+  - {expr: 'count(ALERTS{alertname="DorisgoScheduledBackupFailed",alertstate="firing"})', eval_time: 15m, exp_samples: [{value: 1}]}
+  - {expr: 'count(ALERTS{alertname="DorisgoScheduledBackupFailed"})', eval_time: 29m, exp_samples: []}
+  - {expr: 'count(ALERTS{alertname="DorisgoScheduledBackupFailed",alertstate="firing"})', eval_time: 35m, exp_samples: [{value: 1}]}

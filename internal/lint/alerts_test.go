@@ -11,6 +11,9 @@ import (
 
 const alertRules, dashboard = "helm/dorisgo/files/alerts.yaml", "helm/dorisgo/files/dashboard.json"
 
+// backupRule is the alert that only the chart installs. Its section is the last of the page.
+const backupRule = "helm/dorisgo/files/backup-alert.yaml"
+
 func read(t *testing.T, path string) string {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join("..", "..", path))
@@ -30,7 +33,7 @@ func found(pattern, text string) (all []string) {
 
 // Whoever is paged by an alert finds its cure behind the rule's link.
 func TestEveryAlertHasACure(t *testing.T) {
-	rules, page := read(t, alertRules), read(t, "docs/alerts.md")
+	rules, page := read(t, alertRules)+read(t, backupRule), read(t, "docs/alerts.md")
 	alerts := found(`(?m)^- alert: (\w+)$`, rules)
 	if cures := found(`(?m)^## (Dorisgo\w+)$`, page); len(alerts) == 0 || !slices.Equal(alerts, cures) {
 		t.Errorf("the alerts of %s are not the sections of docs/alerts.md:\n%q\n%q", alertRules, alerts, cures)

@@ -52,10 +52,10 @@ alerts() {
   prometheus_on "$partial" < <(manual alerts.md "'db1:8030'" | sed "$nodes; /group: be/d")
 
   soon 60 finds "$right" 'count(up == 1) == 3'
-  # A rule without data never fires. Only the lag of Routine Loads needs a job to exist.
+  # A rule without data never fires. Only the lag of Routine Loads needs a job to exist, and the failure of backups a database.
   while read -r series; do
     soon 60 finds "$right" "$series"
-  done < <(grep -oE '\w+\{job=[^}]*\}' "$dir/alerts.yml" | grep -v routine_load_lag | sort -u)
+  done < <(grep -oE '\w+\{job=[^}]*\}' "$dir/alerts.yml" | grep -vE 'routine_load_lag|backup_failure' | sort -u)
   soon 30 finds "$right" 'absent(ALERTS{alertname!="DorisgoDiskAlmostFull"})'
 
   kill -KILL "${be_pids[1]}"

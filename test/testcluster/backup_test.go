@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -365,9 +366,19 @@ func TestCancelledBackupJobsLeaveNothing(t *testing.T) {
 		<-r.Context().Done()
 		return true
 	})
-	_, s := startForBackups(t, Options{Frontends: 1, Backends: 1}, "")
+	c, s := startForBackups(t, Options{Frontends: 1, Backends: 1}, "")
+	alerts := func(when string, want bool) {
+		t.Helper()
+		w := httptest.NewRecorder()
+		c.FEs[0].Node.Metrics().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+		if got := strings.Contains(w.Body.String(), `dorisgo_fe_backup_failure_timestamp_seconds{db="d"} 1`); got != want {
+			t.Errorf("%s, a failure is reported: %t", when, got)
+		}
+	}
 	created(s, "d", "k INT", "DISTRIBUTED BY HASH(k) BUCKETS 1")
 	s.exec("INSERT INTO t VALUES (1)")
+	s.refused("BACKUP SNAPSHOT d.s TO r", "does not exist")
+	alerts("after a refusal", true)
 	s.exec(`CREATE REPOSITORY r WITH S3 ON LOCATION "s3://lake" PROPERTIES ("s3.region" = "x", "s3.endpoint" = "http://` + bucket.Endpoint + `")`)
 	s.job("BACKUP SNAPSHOT d.s TO r")
 	stalling.Store(true)
@@ -385,8 +396,18 @@ func TestCancelledBackupJobsLeaveNothing(t *testing.T) {
 			t.Errorf("%s continues", statement)
 		}
 	}
+	alerts("after a backup and a cancelled one", false)
+	s.refused("BACKUP SNAPSHOT d.s TO r", "already exist")
+	alerts("after a later refusal", true)
+	stalling.Store(false)
+	s.job("BACKUP SNAPSHOT d.s2 TO r")
+	alerts("after the next backup", false)
+	stalling.Store(true)
 	s.exec("BACKUP SNAPSHOT x TO r PROPERTIES ('timeout' = '1')")
 	s.jobEnds("SHOW BACKUP", "timeout after 1 s")
 	s.want("SHOW SNAPSHOT ON r LIKE 'x'")
 	s.want("SHOW TABLES", "t")
+	alerts("after a failed job", true)
+	s.exec("DROP DATABASE d FORCE")
+	alerts("without the database", false)
 }

@@ -144,3 +144,8 @@
   for: 5m
   labels: {severity: warning}
   annotations: {summary: "{{ $value }} routine loads are paused by an error, or keep failing", runbook: "docs/alerts.md#dorisgoroutineloadpaused"}
+- alert: DorisgoBackupFailed
+  # A backup that nobody repeats stops counting after two days.
+  expr: time() - max by (db) (dorisgo_fe_backup_failure_timestamp_seconds{CLUSTER}) < 2 * 86400
+  labels: {severity: warning}
+  annotations: {summary: "The last backup of database {{ $labels.db }} has failed", runbook: "docs/alerts.md#dorisgobackupfailed"}

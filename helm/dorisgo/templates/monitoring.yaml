@@ -45,6 +45,9 @@ spec:
     - name: {{ $name }}
       rules:
         {{- .Files.Get "files/alerts.yaml" | replace "CLUSTER" $series | nindent 8 }}
+        {{- if (.Values.backup).schedule }}
+        {{- .Files.Get "files/backup-alert.yaml" | replace "NAMESPACE" .Release.Namespace | replace "CRONJOB" (printf "%s-backup" $name) | nindent 8 }}
+        {{- end }}
 {{- end }}
 {{- if .Values.monitoring.dashboard }}
 {{- $dashboard := .Files.Get "files/dashboard.json" | replace "CLUSTER" $series | replace "TITLE" $job | mustFromJson }}

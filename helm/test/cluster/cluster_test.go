@@ -25,6 +25,43 @@ func TestInstall(t *testing.T) {
 	run(t, "helm", "test", name)
 }
 
+// TestScheduledBackups starts the CronJob's job three times, and two snapshots stay. The backends share
+// no directory, so the database has only a view, which one backend saves alone.
+func TestScheduledBackups(t *testing.T) {
+	db := release(t, "backup.schedule=0 0 29 2 *,backup.repository=vault,backup.keep=2,backup.databases={views}")
+	execAll := func(statements ...string) {
+		for _, stmt := range statements {
+			if _, err := db.ExecContext(t.Context(), stmt); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	execAll("CREATE DATABASE views", "CREATE VIEW views.v AS SELECT 1 AS one", "CREATE REPOSITORY vault WITH LOCAL ON LOCATION 'file:///files/vault'")
+	var logs []string
+	for i := range 3 {
+		time.Sleep(time.Second) // a snapshot is named after its second
+		job := fmt.Sprint(name, "-backup-", i)
+		run(t, "kubectl", "create", "job", job, "--from=cronjob/"+name+"-backup")
+		until(t, job+" does not end", func(ctx context.Context) error {
+			ended, err := try(ctx, "kubectl", "get", "job", job, "-o", "jsonpath={.status.succeeded}{.status.failed}")
+			if err == nil && ended == "" {
+				err = fmt.Errorf("%s is still active", job)
+			}
+			return err
+		})
+		logs = append(logs, run(t, "kubectl", "logs", "job/"+job))
+		if run(t, "kubectl", "get", "job", job, "-o", "jsonpath={.status.succeeded}") != "1" {
+			t.Fatalf("%s has failed: %s", job, logs[i])
+		}
+		run(t, "kubectl", "delete", "job", job, "--cascade=foreground", "--ignore-not-found")
+	}
+	kept, err := rows(t.Context(), db, "SHOW SNAPSHOT ON vault ORDER BY Snapshot")
+	if err != nil || len(kept) != 2 || !strings.Contains(logs[1], kept[0]["Snapshot"]) || !strings.Contains(logs[2], kept[1]["Snapshot"]) {
+		t.Errorf("the repository has %v, %v, after %q", kept, err, logs)
+	}
+	execAll("DROP REPOSITORY vault", "DROP DATABASE views FORCE")
+}
+
 // TestScaleBackends: a new backend gets its share, one that goes leaves nothing behind, and its
 // volume serves the next one.
 func TestScaleBackends(t *testing.T) {

@@ -7,4 +7,6 @@ fe:
 be:
   disks: [{size: 1Gi}]
   resources: {requests: {cpu: 250m, memory: 500Mi}, limits: {memory: 2Gi}}
-  config: {storage_flood_stage_left_capacity_bytes: 104857600}
+  config: {storage_flood_stage_left_capacity_bytes: 104857600, user_files_secure_path: /files}
+  extraVolumes: [{name: files, emptyDir: {}}]
+  extraVolumeMounts: [{name: files, mountPath: /files}]

@@ -1,0 +1,127 @@
+package admin
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"dorisgo/client"
+)
+
+// Rotation backs up databases into snapshots named PREFIX-DATABASE-TIME, and deletes the oldest of these.
+type Rotation struct {
+	Repository, Prefix string
+	// Databases is empty for all that have tables or views.
+	Databases []string
+	// Keep is how many snapshots of each database stay, the new one included.
+	Keep int
+	// Timeout bounds each database's backup.
+	Timeout time.Duration
+}
+
+// Rotated is the outcome for one database.
+type Rotated struct {
+	DB       string `json:"database"`
+	Snapshot string `json:"snapshot"`
+	Deleted  string `json:"deleted"`
+}
+
+// rotationTime is the end of a snapshot's name, in UTC. Such names sort by time.
+const rotationTime = "20060102-150405"
+
+var (
+	rotationPrefix = regexp.MustCompile(`^[-\w]{1,40}$`)
+	notInSnapshot  = regexp.MustCompile(`[^-\w]`)
+)
+
+// Check refuses a prefix or a number that Run cannot use.
+func (r *Rotation) Check() error {
+	if r.Keep < 1 {
+		return fmt.Errorf("cannot keep %d snapshots: give 1 or more", r.Keep)
+	}
+	if !rotationPrefix.MatchString(r.Prefix) {
+		return fmt.Errorf("invalid prefix %q: use up to 40 ASCII letters, digits, _ and -", r.Prefix)
+	}
+	return nil
+}
+
+// stem begins the names of a database's snapshots. A hash tells apart the names that had to be changed.
+func (r *Rotation) stem(db string) string {
+	short := fmt.Sprintf("%.60s", notInSnapshot.ReplaceAllString(db, "_"))
+	if short != db {
+		short += fmt.Sprintf("_%.4x", sha256.Sum256([]byte(db)))
+	}
+	return r.Prefix + "-" + short + "-"
+}
+
+// Run goes on with the other databases if one fails. A database loses snapshots only after its new one is complete.
+func (r *Rotation) Run(ctx context.Context, c *client.Conn, progress io.Writer) (done []Rotated, err error) {
+	if err := r.Check(); err != nil {
+		return nil, err
+	}
+	databases := slices.Compact(slices.Sorted(slices.Values(r.Databases)))
+	if len(databases) == 0 {
+		databases, err = databasesWithTables(ctx, c)
+		if err != nil {
+			return nil, err
+		}
+	}
+	var failures []error
+	for _, db := range databases {
+		order := BackupOrder{Repository: r.Repository, Snapshot: r.stem(db) + time.Now().UTC().Format(rotationTime), DB: db, Timeout: r.Timeout}
+		if _, err := order.Run(ctx, c, progress); err != nil {
+			failures = append(failures, fmt.Errorf("cannot back up database %s: %w", db, err))
+			_ = c.Again(ctx) //nolint:errcheck // the session may be broken; the next statement reports if it still is
+			continue
+		}
+		done = append(done, Rotated{DB: db, Snapshot: order.Snapshot})
+	}
+	if len(done) > 0 {
+		failures = append(failures, r.prune(ctx, c, done))
+	}
+	return done, errors.Join(failures...)
+}
+
+// prune deletes the surplus snapshots, and notes them in done.
+func (r *Rotation) prune(ctx context.Context, c *client.Conn, done []Rotated) error {
+	all, err := Snapshots(ctx, c, r.Repository)
+	if err != nil {
+		return fmt.Errorf("cannot find the old snapshots: %w", err)
+	}
+	for i, made := range done {
+		for _, old := range r.surplus(all, made) {
+			if _, err := ask(ctx, c, "DROP SNAPSHOT IF EXISTS %s ON %s", name(old), name(r.Repository)); err != nil {
+				return fmt.Errorf("cannot delete the old snapshot %s: %w", old, err)
+			}
+			done[i].Deleted = strings.TrimPrefix(done[i].Deleted+", "+old, ", ")
+		}
+	}
+	return nil
+}
+
+// surplus never has the snapshot just made, even if a wrong clock has given others later names.
+func (r *Rotation) surplus(all []Snapshot, made Rotated) (names []string) {
+	stem := r.stem(made.DB)
+	for _, s := range all {
+		stamp, ours := strings.CutPrefix(s.Name, stem)
+		if _, err := time.Parse(rotationTime, stamp); ours && err == nil && s.DB == made.DB && s.Name != made.Snapshot {
+			names = append(names, s.Name)
+		}
+	}
+	slices.Sort(names)
+	return names[:max(0, len(names)+1-r.Keep)]
+}
+
+func databasesWithTables(ctx context.Context, c *client.Conn) (names []string, err error) {
+	rows, err := ask(ctx, c, "SELECT DISTINCT table_schema AS db FROM information_schema.tables WHERE table_schema NOT IN ('information_schema', 'mysql') ORDER BY 1")
+	for _, r := range rows {
+		names = append(names, r["db"])
+	}
+	return names, err
+}
