@@ -14,6 +14,9 @@ import (
 // zstdLevel gives files of the size that DuckDB writes. Its default, 3, is slower and gains at most 4 %.
 const zstdLevel = 1
 
+// Level 2 gains a tenth in a large page of texts, at the same speed. For a smaller page, zstd gives that level a slower method.
+const textLevel, largePageBytes = 2, 256 << 10
+
 // pages is the memory that compressing and decompressing take.
 type pages struct {
 	zstd                         zstd.Ctx
@@ -29,12 +32,16 @@ func (p *pages) context() zstd.Ctx {
 
 // compress returns the pages of a chunk as they are stored. If compression gains next to
 // nothing they stay as they are, and are read faster.
-func (p *pages) compress(dictionary, data []byte) (_, _ []byte, _ format.CompressionCodec, err error) {
+func (p *pages) compress(dictionary, data []byte, encoding format.Encoding) (_, _ []byte, _ format.CompressionCodec, err error) {
 	if p.packedDictionary = p.packedDictionary[:0]; len(dictionary) > 0 {
 		p.packedDictionary, err = p.context().CompressLevel(p.packedDictionary, dictionary, zstdLevel)
 	}
+	level := zstdLevel
+	if encoding == format.DeltaLengthByteArray && len(data) > largePageBytes {
+		level = textLevel
+	}
 	if err == nil {
-		p.packedData, err = p.context().CompressLevel(p.packedData, data, zstdLevel)
+		p.packedData, err = p.context().CompressLevel(p.packedData, data, level)
 	}
 	if err != nil {
 		return nil, nil, 0, fmt.Errorf("cannot compress a page: %w", err)
@@ -51,7 +58,7 @@ func (w *Writer) writeChunk(e *encoder, column, rows int) chunk {
 		Type: w.footer.Schema[column+1].Type.V, Path: w.paths[column], Values: int64(rows), Statistics: e.stats,
 		Encodings: []format.Encoding{format.RLE, e.encoding},
 	}
-	dictionary, data, codec, err := e.compress(e.dictionaryData, e.data)
+	dictionary, data, codec, err := e.compress(e.dictionaryData, e.data, e.encoding)
 	w.fail(err)
 	m.Codec = codec
 	if e.encoding == format.RLEDictionary {

@@ -45,9 +45,13 @@ func ReadSubset(p []byte, of Bitmap) Bitmap {
 	if size <= 0 || head>>1 > uint64(total/2) {
 		return nil
 	}
-	out, n := make(Bitmap, len(of)), int(head>>1)
-	if n > 0 && !out.addGaps(bitReader{p: p[size:]}, n, lowBits(n, total), of) {
+	places, n := make(Bitmap, len(of)), int(head>>1)
+	if n > 0 && !places.addGaps(p[size:], n, total) {
 		return nil
+	}
+	out := places
+	if last := len(of) - 1; last >= 0 && (total < 64*last || of[last] != 1<<(total-64*last)-1) { // or each number is its own place
+		out = of.at(places)
 	}
 	for i := 0; head&1 != 0 && i < len(of); i++ {
 		out[i] ^= of[i]
@@ -55,56 +59,36 @@ func ReadSubset(p []byte, of Bitmap) Bitmap {
 	return out
 }
 
-func (b Bitmap) addGaps(in bitReader, n, k int, of Bitmap) bool {
-	// rest has the members of word i that are not passed yet.
-	i, rest := 0, of[0]
-	for range n {
-		gap, ok := in.gap(k)
-		for ok && gap >= bits.OnesCount64(rest) && i+1 < len(of) {
-			gap -= bits.OnesCount64(rest)
-			i++
-			rest = of[i]
+// addGaps adds n numbers below total.
+func (b Bitmap) addGaps(code []byte, n, total int) bool {
+	// A load at any bit of the code gives at least loadBits.
+	const loadBits = 56
+	padded := append(append(make([]byte, 0, len(code)+8), code...), make([]byte, 8)...)
+	k, at, end, place := uint(lowBits(n, total)), uint(0), 8*uint(len(code)), uint(0)
+	for n > 0 && at < end {
+		w := binary.LittleEndian.Uint64(padded[at>>3:]) >> (at & 7)
+		zeros := uint(bits.TrailingZeros64(w))
+		if zeros+k >= loadBits {
+			place, at = place+(loadBits-k)<<k, at+loadBits-k
+			continue
 		}
-		if !ok || gap >= bits.OnesCount64(rest) {
+		place += zeros<<k | uint(w>>zeros>>1)&(1<<k-1)
+		if place >= uint(total) {
 			return false
 		}
-		if of[i] == ^uint64(0) {
-			rest, gap = rest<<gap, 0
-		}
-		for range gap {
-			rest &= rest - 1
-		}
-		b[i] |= rest & -rest
-		rest &= rest - 1
+		b[place>>6] |= 1 << (place & 63)
+		place, at, n = place+1, at+zeros+1+k, n-1
 	}
-	return true
+	return n == 0 && at <= end
 }
 
-// bitReader takes the bits of each byte from the lowest on.
-type bitReader struct {
-	p []byte
-	// pending has the next bits, of which there are held.
-	pending uint64
-	held    int
-}
-
-func (r *bitReader) fill() {
-	for ; r.held <= 56 && len(r.p) > 0; r.held += 8 {
-		r.pending, r.p = r.pending|uint64(r.p[0])<<r.held, r.p[1:]
-	}
-}
-
-func (r *bitReader) gap(k int) (gap int, ok bool) {
-	for r.fill(); r.pending == 0; r.fill() {
-		if r.held == 0 {
-			return 0, false
+// at returns the members of b at some places among them.
+func (b Bitmap) at(places Bitmap) Bitmap {
+	out, place := make(Bitmap, len(b)), 0
+	for i, w := range b {
+		for ; w != 0; w, place = w&(w-1), place+1 {
+			out[i] |= w & -w * (places[place>>6] >> (place & 63) & 1)
 		}
-		gap, r.held = gap+r.held, 0
 	}
-	zeros := bits.TrailingZeros64(r.pending)
-	r.pending, r.held = r.pending>>(zeros+1), r.held-zeros-1
-	r.fill()
-	gap = (gap+zeros)<<k | int(r.pending&(1<<k-1))
-	r.pending, r.held = r.pending>>k, r.held-k
-	return gap, r.held >= 0
+	return out
 }

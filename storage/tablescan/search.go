@@ -1,6 +1,7 @@
 package tablescan
 
 import (
+	"context"
 	"slices"
 
 	"dorisgo/block"
@@ -22,6 +23,16 @@ type search struct {
 	// byIndex lets those rows pass unread, for an estimate. unread counts them.
 	byIndex bool
 	unread  int
+	// remember has it fill in Unit.found.
+	remember bool
+}
+
+// Probe is Select for a unit that is likely to be read again, whose texts then need no second search.
+// No other goroutine may use the unit meanwhile.
+func (r *Reader) Probe(ctx context.Context, u *Unit) ([]int32, error) {
+	r.words.remember = true
+	defer func() { r.words.remember = false }()
+	return r.Select(ctx, u)
 }
 
 func (w *search) start(s *Scan) (err error) {
@@ -42,6 +53,10 @@ func (r *Reader) applyWords(u *Unit) error {
 	if r.scan.Words == nil {
 		return nil
 	}
+	if u.found != nil {
+		r.within(u, u.found)
+		return nil
+	}
 	if w.decider == nil {
 		if err := w.start(r.scan); err != nil {
 			return err
@@ -51,15 +66,7 @@ func (r *Reader) applyWords(u *Unit) error {
 	if err != nil {
 		return err
 	}
-	if len(r.rows) == u.Rows {
-		r.kept = r.kept[:0]
-		for row := range b.Possible.All {
-			r.kept = append(r.kept, int32(row))
-		}
-		r.rows = r.kept
-	} else {
-		r.keep(func(_ int, row int32) bool { return b.Possible.Has(int(row)) })
-	}
+	r.within(u, b.Possible)
 	if slices.Equal(b.Sure, b.Possible) {
 		return nil
 	}
@@ -68,7 +75,30 @@ func (r *Reader) applyWords(u *Unit) error {
 	if len(w.open) == 0 || w.byIndex {
 		return nil
 	}
-	return r.searchTexts(u, b.Sure)
+	if err := r.searchTexts(u, b.Sure); err != nil {
+		return err
+	}
+	if w.remember {
+		found := bitmap.New(u.Rows)
+		for _, row := range r.rows {
+			found.With(int(row))
+		}
+		u.found = found
+	}
+	return nil
+}
+
+// within keeps those of the selected rows that are in a set.
+func (r *Reader) within(u *Unit, set bitmap.Bitmap) {
+	if len(r.rows) < u.Rows {
+		r.keep(func(_ int, row int32) bool { return set.Has(int(row)) })
+		return
+	}
+	r.kept = r.kept[:0]
+	for row := range set.All {
+		r.kept = append(r.kept, int32(row))
+	}
+	r.rows = r.kept
 }
 
 func (r *Reader) bounds(u *Unit) (fulltext.Bounds, error) {

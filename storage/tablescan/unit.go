@@ -7,6 +7,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/block/parquet"
 	"dorisgo/block/vector"
+	"dorisgo/internal/bitmap"
 	"dorisgo/value"
 )
 
@@ -20,6 +21,8 @@ type Unit struct {
 	number int32
 	// covered has a bit for each of the scan's first 64 filters that all rows are known to pass.
 	covered uint64
+	// found has the rows that passed the scan's domain and words when a Probe searched their texts. A domain only narrows.
+	found bitmap.Bitmap
 }
 
 // Rowset is the one that the unit is a part of.

@@ -126,12 +126,12 @@ func (k *ranking) probe(ctx context.Context, units []*tablescan.Unit) (_ *block.
 }
 
 func (k *ranking) read(ctx context.Context, u *tablescan.Unit, b *block.Block) error {
-	rows, err := k.reader.Select(ctx, u)
+	rows, err := k.reader.Probe(ctx, u)
 	if err != nil {
 		return err
 	}
 	k.probed[u], k.credit = true, k.credit-len(rows)-u.Rows/8
-	if k.Scan.Words != nil { // no cache saves the scan from searching these texts again
+	if k.Scan.Words != nil { // the scan would search these texts with several threads
 		k.credit -= u.Rows / 2
 	}
 	if len(rows) > 0 && !k.typ.IsVar() { // have it cached, since the narrowed scan tests it again
