@@ -333,6 +333,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	so.FS, so.AcceptLoss = n.cfg.FS, acceptedRoots(n.cfg.AcceptLoss)
 	n.policies = newPolicies(n.Catalog)
 	so.TimeSeries, so.FieldsOf, so.SeriesOf, so.OnlyReplica = n.policies.of, n.policies.fieldsOf, n.policies.seriesOf, n.onlyReplica
+	so.Splits = n.policies.splits
 	so.Files, so.Fetch = n.cfg.files(), n.executor.Cache.Fetch
 	if !n.cfg.NoQueries {
 		so.Files.TempDir, so.Files.ReadOld = n.cfg.Duck.TempDir, n.oldFiles.read
@@ -470,7 +471,7 @@ func (n *Node) serve() error {
 	n.Sink = sink.New(sink.Identity{BackendID: n.ID, BootEpoch: n.Epoch, Name: "BE: " + cfg.Host}, cfg.Leader, peers, n.log)
 	n.Sink.Catalog, n.Sink.NoteMark = n.Catalog, n.logMarks.note
 	n.setFeatureLevel(n.level)
-	n.Sink.Files = sink.Files{From: n.Engine.InlineLimitBytes(), GroupBytes: cfg.files().GroupBytes, FieldsOf: n.policies.fieldsOf}
+	n.Sink.Files = sink.Files{From: n.Engine.InlineLimitBytes(), GroupBytes: cfg.files().GroupBytes, FieldsOf: n.policies.fieldsOf, Splits: n.policies.splits}
 	n.Sink.LimitStreams(2 * cfg.BlockBytes)
 	n.exporter = export.New(n.Engine, export.Options{Logger: n.log, IndexBytes: cfg.Storage.CacheBytes / 2})
 	n.Pins = pins.New(n.ID, n.Engine, n.exporter, cfg.Pins, n.log)

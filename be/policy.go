@@ -31,6 +31,7 @@ type policy struct {
 	timeSeries *compaction.TimeSeries
 	fields     []fulltext.Field
 	key        parquet.SeriesKey
+	splits     bool
 }
 
 func newPolicies(c *catalog.Catalog) *policies {
@@ -48,6 +49,8 @@ func (p *policies) of(partitionID int64) (compaction.TimeSeries, bool) {
 func (p *policies) fieldsOf(partitionID int64) []fulltext.Field { return p.find(partitionID).fields }
 
 func (p *policies) seriesOf(partitionID int64) parquet.SeriesKey { return p.find(partitionID).key }
+
+func (p *policies) splits(partitionID int64) bool { return p.find(partitionID).splits }
 
 func (p *policies) find(partitionID int64) policy {
 	p.mu.Lock()
@@ -87,7 +90,7 @@ func (p *policies) refresh() {
 }
 
 func policyOf(t *meta.Table) *policy {
-	p := &policy{fields: inverted.Fields(t)}
+	p := &policy{fields: inverted.Fields(t), splits: t.Props.SplitVariants}
 	if t.Props.CompactionPolicy == "time_series" {
 		p.timeSeries = &compaction.TimeSeries{
 			GoalBytes: t.Props.TimeSeriesGoalSizeMB << 20, FileCount: int(t.Props.TimeSeriesFileCount),

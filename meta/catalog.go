@@ -253,6 +253,7 @@ type Properties struct {
 	ColocateWith             string
 	SeriesKey                string // the tags and then the time, as prop.JoinNames lists them
 	StoragePolicy            string
+	SplitVariants            bool
 	Dynamic                  Dynamic `wire:",omitzero"`
 	BadRows                  BadRows `wire:",omitzero"`
 }

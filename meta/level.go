@@ -69,6 +69,7 @@ import (
 //   - a schema change may make a column NOT NULL;
 //   - an inverted index may be spelled as a KEY;
 //   - named locks;
+//   - a table may have split_variants, and so files that older builds cannot read;
 //   - a database may have quotas;
 //   - nodes have a zone and a machine;
 //   - users have limits, locks and rules for their passwords;
@@ -79,6 +80,9 @@ var FeatureLevel = 5 + uint32(len(trial))
 
 // SeriesLevel is the feature level from which a table may have Properties.SeriesKey.
 const SeriesLevel = 4
+
+// SplitLevel is the feature level from which a table may have Properties.SplitVariants.
+const SplitLevel = 5
 
 // InstantLevel is the feature level from which a column may hold instants.
 const InstantLevel = 4
@@ -219,6 +223,9 @@ func (s *State) MayPropose(c Command) error {
 	}
 	if s.featureLevel < 4 && t != nil && t.Props.Dynamic.Unit != "" && t.Props.Dynamic.End == 0 {
 		return doriserr.New(doriserr.Unsupported, "dynamic_partition.end = 0 needs feature level 4, and this cluster is at %d: finish its upgrade", s.featureLevel)
+	}
+	if s.featureLevel < SplitLevel && t != nil && t.Props.SplitVariants {
+		return doriserr.New(doriserr.Unsupported, "split_variants needs feature level %d, and this cluster is at %d: finish its upgrade", SplitLevel, s.featureLevel)
 	}
 	if s.featureLevel < SeriesLevel && t != nil && t.Props.SeriesKey != "" {
 		return doriserr.New(doriserr.Unsupported, "series_key needs feature level %d, and this cluster is at %d: finish its upgrade", SeriesLevel, s.featureLevel)

@@ -12,13 +12,15 @@ func walkSeriesKey(t *testing.T) [][]byte {
 	return w.log
 }
 
-func TestSeriesKeyWaitsForItsLevel(t *testing.T) {
+func TestLayoutsOfFilesWaitForTheirLevels(t *testing.T) {
 	walkSeriesKey(t)
-	s, table := New(), &Table{Props: Properties{SeriesKey: "time"}}
-	for s.featureLevel = SeriesLevel - 1; s.featureLevel <= SeriesLevel; s.featureLevel++ {
-		for _, c := range []Command{&CreateTable{Table: table}, &AlterTableProps{Props: table.Props}} {
-			if err := s.MayPropose(c); (err == nil) != (s.featureLevel == SeriesLevel) {
-				t.Errorf("%T at level %d: %v", c, s.featureLevel, err)
+	for level, props := range map[uint32]Properties{SeriesLevel: {SeriesKey: "time"}, SplitLevel: {SplitVariants: true}} {
+		s, table := New(), &Table{Props: props}
+		for s.featureLevel = level - 1; s.featureLevel <= level; s.featureLevel++ {
+			for _, c := range []Command{&CreateTable{Table: table}, &AlterTableProps{Props: props}} {
+				if err := s.MayPropose(c); (err == nil) != (s.featureLevel == level) {
+					t.Errorf("%T with %+v at level %d: %v", c, props, s.featureLevel, err)
+				}
 			}
 		}
 	}

@@ -44,7 +44,9 @@ type Options struct {
 	FieldsOf func(partitionID int64) []fulltext.Field
 	// SeriesOf returns the series key by which compactions group a partition's rows, or nil if it has none.
 	SeriesOf func(partitionID int64) parquet.SeriesKey
-	Logger   *slog.Logger
+	// Splits reports whether a partition's files get split VARIANT columns; nil for never.
+	Splits func(partitionID int64) bool
+	Logger *slog.Logger
 	// Rand gives UUIDs and rowset ids, by default crypto/rand. It is read by
 	// several goroutines at once.
 	Rand io.Reader

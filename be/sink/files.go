@@ -21,6 +21,8 @@ type Files struct {
 	GroupBytes int
 	// FieldsOf names the word filters of a partition's files; nil for none.
 	FieldsOf func(partitionID int64) []fulltext.Field
+	// Splits reports whether a partition's files get split VARIANT columns; nil for never.
+	Splits func(partitionID int64) bool
 }
 
 // filesLevel is the feature level from which all backends take finished files.
@@ -47,6 +49,9 @@ func (s *Sink) encoder(cols []*bepb.ColumnDesc) encoder {
 		w := parquet.NewWriter(file, schema.FromPB(cols), f.GroupBytes)
 		if f.FieldsOf != nil {
 			w.FilterWords(f.FieldsOf(r.PartitionId))
+		}
+		if f.Splits != nil && f.Splits(r.PartitionId) {
+			w.SplitDocuments()
 		}
 		_ = w.WriteRows(b, idx) // Close returns the first error
 		info, err := w.Close()

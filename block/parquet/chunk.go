@@ -20,10 +20,16 @@ import (
 type Chunk struct {
 	meta *chunkMeta
 	typ  value.Type
+	// split is set for a column that is put together from other chunks of group.
+	split *splitColumn
+	group *rowGroup
 }
 
 // Chunk finds one of the Reader's columns, or one of its Paths, in a row group.
 func (r *Reader) Chunk(group int, c *value.Column) (Chunk, error) {
+	if s := r.split[c.UniqueID]; s != nil {
+		return s.joined(&r.footer.Groups[group], c.Type), nil
+	}
 	at, ok := r.places[c.UniqueID]
 	if !ok {
 		at.number, ok = r.pathPlaces[c.Name]
@@ -31,10 +37,10 @@ func (r *Reader) Chunk(group int, c *value.Column) (Chunk, error) {
 	if !ok {
 		return Chunk{}, fmt.Errorf("BUG: column %q is not one of the file's", c.Name)
 	}
-	return Chunk{&r.footer.Groups[group].Chunks[at.number].Meta, c.Type}, nil
+	return Chunk{meta: &r.footer.Groups[group].Chunks[at.number].Meta, typ: c.Type}, nil
 }
 
-// Paths has the name of each PathColumn of the file.
+// Paths has the name of each PathColumn of the file, and of each column of shapes.
 func (r *Reader) Paths() []string { return slices.Collect(maps.Keys(r.pathPlaces)) }
 
 // PlainBytes is the size of its pages after decompression.
@@ -85,6 +91,9 @@ func (c Chunk) newColumn() *block.Column { return block.New([]value.Type{c.typ})
 
 // Read fills an empty column with some rows, which are as in Reader.ReadRows.
 func (c Chunk) Read(in io.ReaderAt, dst *block.Column, rows []int32) error {
+	if c.split != nil {
+		return c.readJoined(in, dst, rows)
+	}
 	d := decoders.Get().(*decoder)
 	defer decoders.Put(d)
 	if err := c.load(d, in, c.meta.start(), c.end()); err != nil {
@@ -156,6 +165,11 @@ func (c Chunk) Vector(in io.ReaderAt, dictionary *vector.Vector) (*vector.Vector
 	m := c.meta
 	if m.Statistics.Nulls == m.Values {
 		return vector.Repeat(dictionary, int(m.Values)), nil
+	}
+	if c.split != nil {
+		values := c.newColumn()
+		err := c.readJoined(in, values, nil)
+		return vector.Plain(values), err
 	}
 	d := decoders.Get().(*decoder)
 	defer decoders.Put(d)

@@ -174,7 +174,7 @@ func (m *merge) copy(p *part) {
 	if p.in.Keep == nil && w.hasPaths(p) {
 		chunks := make([]chunk, len(w.cols))
 		for i := range chunks {
-			chunks[i] = w.copyChunk(p, p.column(&w.cols[i]), i)
+			chunks[i] = w.copyChunk(p, w.copyable(p, i), i)
 		}
 		chunks = append(chunks, w.writePaths(nil, nil, p)...)
 		w.writeFilters(nil, p)

@@ -3,7 +3,6 @@ package parquet
 import (
 	"bytes"
 	"cmp"
-	"encoding/binary"
 	"fmt"
 	"hash/crc32"
 	"io"
@@ -20,8 +19,8 @@ import (
 )
 
 // A file has the frequent paths of its VARIANT columns as further columns, which hold what
-// value.Path.In finds in each row. The documents stay whole, so only the speed of a query depends
-// on which paths these are.
+// value.Path.In finds in each row. Only the speed of a query and the size of the file depend
+// on which paths these are. The documents stay whole unless they are split (split.go).
 
 const (
 	// maxPaths bounds the paths of one column, maxFilePaths those of a file.
@@ -61,23 +60,28 @@ func parsePathName(name string) (id int32, path value.Path, ok bool) {
 	return int32(n), value.Path(rest), ok && err == nil && strings.HasPrefix(rest, `"`)
 }
 
-// ColumnNames are those of a file of size bytes, nil if they cannot be read. It decodes only the start
-// of the footer, whose rest grows with the file.
-func ColumnNames(in io.ReaderAt, size int64) []string {
-	var tail [4]byte
-	if _, err := in.ReadAt(tail[:], size-8); err != nil {
-		return nil
+// ColumnNames are those of a file of size bytes. It decodes only the start of the footer, whose rest grows with the file.
+func ColumnNames(in io.ReaderAt, size int64) ([]string, error) {
+	r := &Reader{in: in}
+	length, err := r.footerLength(size)
+	if err != nil {
+		return nil, err
 	}
-	length := int64(binary.LittleEndian.Uint32(tail[:]))
-	p := make([]byte, min(length, maxSchemaBytes))
-	_, err := in.ReadAt(p, size-8-length)
-	if err != nil || len(p) < schemaAt {
-		return nil
+	for _, n := range []int64{min(length, usualSchemaBytes), length} {
+		p := make([]byte, n)
+		if err := r.read(p, size-8-length); err != nil {
+			return nil, err
+		}
+		var schema []field
+		p = p[min(schemaAt, n):]
+		if thrift.NewDecoder(boundedLists{compact.NewReaderFromBytes(p), len(p)}).Decode(&schema) == nil {
+			return fieldNames(schema), nil
+		}
 	}
-	var schema []field
-	if p = p[schemaAt:]; thrift.NewDecoder(boundedLists{compact.NewReaderFromBytes(p), len(p)}).Decode(&schema) != nil {
-		return nil
-	}
+	return nil, corrupt("its footer has no schema")
+}
+
+func fieldNames(schema []field) []string {
 	names := make([]string, len(schema))
 	for i := range schema {
 		names[i] = schema[i].Name
@@ -88,8 +92,8 @@ func ColumnNames(in io.ReaderAt, size int64) []string {
 // schemaAt is where the schema begins in a footer: after its version, and the header of its second field.
 const schemaAt = 3
 
-// maxSchemaBytes is enough for maxFilePaths of the longest paths, beside a thousand other columns.
-const maxSchemaBytes = 128 << 10
+// usualSchemaBytes is enough for maxFilePaths of the longest paths, beside a thousand other columns.
+const usualSchemaBytes = 128 << 10
 
 // shredder makes the path columns of one VARIANT column.
 type shredder struct {
@@ -97,6 +101,9 @@ type shredder struct {
 	source, first int
 	cols          []value.Column
 	root          pathNode
+	// values has cols and then the shapes, for the row group that is being written. places has each row's in it.
+	values *block.Block
+	places []int32
 }
 
 // pathNode is a key in the tree of a shredder's paths.
@@ -129,12 +136,18 @@ func (w *Writer) choosePaths(count func(column int) map[value.Path]int64) {
 			continue
 		}
 		s, counts := &shredder{source: i, first: len(w.paths)}, count(i)
+		var chosen []value.Path
 		for _, path := range slices.SortedFunc(maps.Keys(counts), func(a, b value.Path) int { return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b)) }) {
-			c := PathColumn(w.cols[i].UniqueID, path)
-			if len(s.cols) == maxPaths || len(taken) == maxFilePaths || taken[c.UniqueID] {
-				continue
+			if id := PathColumn(w.cols[i].UniqueID, path).UniqueID; len(chosen) < maxPaths && len(taken) < maxFilePaths && !taken[id] {
+				taken[id], chosen = true, append(chosen, path)
 			}
-			taken[c.UniqueID] = true
+		}
+		if w.splits {
+			slices.SortFunc(chosen, inDocumentOrder)
+			w.split(s)
+		}
+		for _, path := range chosen {
+			c := PathColumn(w.cols[i].UniqueID, path)
 			s.add(path, c)
 			w.addField(&c)
 		}
@@ -162,10 +175,13 @@ func (w *Writer) samplePaths(b *block.Block, rows []int32) {
 	w.choosePaths(func(column int) map[value.Path]int64 {
 		found, n := pathTally{}, min(len(rows), sampleRows)
 		r := rand.New(rand.NewPCG(0, 0)) // the same rows make the same file
+		var time timeText
 		for i := range n {
 			// A row of each stretch, at varying places: kinds of documents may take turns.
 			from, to := i*len(rows)/n, (i+1)*len(rows)/n
-			found.add(b.Col(column).Raw(int(rows[from+r.IntN(to-from)])), make([]byte, 0, maxPathBytes), maxPathKeys)
+			row := int(rows[from+r.IntN(to-from)])
+			time = time.of(w.timesOf(b), row)
+			found.add(b.Col(column).Raw(row), make([]byte, 0, maxPathBytes), maxPathKeys, time)
 		}
 		counts := map[value.Path]int64{}
 		for path, f := range found {
@@ -177,19 +193,19 @@ func (w *Writer) samplePaths(b *block.Block, rows []int32) {
 	})
 }
 
-// pathTally counts the values other than objects and null at each path.
+// pathTally counts the values at each path, other than objects, null and texts of the row's time.
 type pathTally map[string]*pathCount
 
 type pathCount struct{ rows, bytes int }
 
-func (t pathTally) add(doc, at []byte, keys int) {
+func (t pathTally) add(doc, at []byte, keys int, time timeText) {
 	for key, member := range value.VariantFields(doc) {
-		if len(member) == 0 || member[0] == 'n' || len(at)+len(key) > maxPathBytes || keys == 0 {
+		if n, _ := time.in(member); n > 0 || len(member) == 0 || member[0] == 'n' || len(at)+len(key) > maxPathBytes || keys == 0 {
 			continue
 		}
 		path := append(at, key...)
 		if member[0] == '{' {
-			t.add(member, path, keys-1)
+			t.add(member, path, keys-1, time)
 			continue
 		}
 		if t[string(path)] == nil && len(t) < maxCounted {
@@ -207,8 +223,8 @@ func (w *Writer) inheritPaths(inputs []Input) {
 		counts := map[value.Path]int64{}
 		for _, in := range inputs {
 			for name, at := range in.pathPlaces {
-				id, path, _ := parsePathName(name)
-				for i := 0; id == w.cols[column].UniqueID && i < len(in.footer.Groups); i++ {
+				id, path, ok := parsePathName(name)
+				for i := 0; ok && id == w.cols[column].UniqueID && i < len(in.footer.Groups); i++ {
 					m := &in.footer.Groups[i].Chunks[at].Meta
 					counts[path] += m.Values - m.Statistics.Nulls
 				}
@@ -219,11 +235,11 @@ func (w *Writer) inheritPaths(inputs []Input) {
 	})
 }
 
-// findPaths notes the places of the file's path columns.
+// findPaths notes the places of the file's columns of paths and of shapes.
 func (r *Reader) findPaths() {
 	r.pathPlaces = map[string]int{}
 	for i, f := range r.footer.Schema {
-		if id, path, ok := parsePathName(f.Name); ok && i > 0 && f.ID.V == PathColumn(id, path).UniqueID {
+		if id, path, ok := parsePathName(f.Name); i > 0 && (ok && f.ID.V == PathColumn(id, path).UniqueID || f.ID.V >= firstShapeID && strings.HasPrefix(f.Name, shapePrefix)) {
 			r.pathPlaces[f.Name] = i - 1
 		}
 	}
@@ -231,7 +247,7 @@ func (r *Reader) findPaths() {
 
 // pathColumn is the place of a shredder's column n in the part's file, like part.column.
 func (w *Writer) pathColumn(p *part, s *shredder, n int) int {
-	if p.column(&w.cols[s.source]) >= 0 {
+	if c := &w.cols[s.source]; p.column(c) >= 0 || p != nil && p.in.split[c.UniqueID] != nil {
 		if at, ok := p.in.pathPlaces[s.cols[n].Name]; ok {
 			return at
 		}
@@ -239,9 +255,12 @@ func (w *Writer) pathColumn(p *part, s *shredder, n int) int {
 	return -1
 }
 
-// hasPaths reports whether all path columns can be copied from a part.
+// hasPaths reports whether all documents and their path columns can be copied from a part.
 func (w *Writer) hasPaths(p *part) bool {
 	for _, s := range w.shredders {
+		if w.copyable(p, s.source) < 0 {
+			return false
+		}
 		for n := range s.cols {
 			if w.pathColumn(p, s, n) < 0 {
 				return false
@@ -255,54 +274,69 @@ func (w *Writer) hasPaths(p *part) bool {
 // if it hasPaths, no other argument is needed.
 func (w *Writer) writePaths(e *encoder, group groupValues, same *part) (chunks []chunk) {
 	for _, s := range w.shredders {
-		var values *block.Block
-		var all []int32
 		for n := range s.cols {
 			if at := w.pathColumn(same, s, n); at >= 0 {
 				chunks = append(chunks, w.copyChunk(same, at, s.first+n))
 				continue
 			}
-			if values == nil {
-				values, all = s.shred(group(s.source))
+			if s.values == nil {
+				docs, rows := group(s.source)
+				s.shred(docs, rows, nil, nil)
 			}
-			e.encode(values.Col(n), s.cols[n].Type, all)
-			chunks = append(chunks, w.writeChunk(e, s.first+n, len(all)))
+			e.encode(s.values.Col(n), s.cols[n].Type, s.places)
+			chunks = append(chunks, w.writeChunk(e, s.first+n, len(s.places)))
 		}
+		s.values, s.places = nil, nil
 	}
 	return chunks
 }
 
-// shred reads each document once, and neighbours that are equal as one. places has each row's in out.
-func (s *shredder) shred(docs *block.Column, rows []int32) (out *block.Block, places []int32) {
-	out, places = block.New(value.Types(s.cols)), make([]int32, len(rows))
+// shred sets values and places. It reads each document once, and neighbours that are equal as one. It makes
+// shapes only with a cutter, and times may be nil.
+func (s *shredder) shred(docs *block.Column, rows []int32, cut *cutter, times *block.Column) {
+	out := block.New(append(value.Types(s.cols), docs.Type()))
+	s.values, s.places = out, make([]int32, len(rows))
+	same := func(c *block.Column, a, b int32) bool {
+		return c == nil || bytes.Equal(c.Raw(int(a)), c.Raw(int(b))) && c.IsNull(int(a)) == c.IsNull(int(b))
+	}
 	for i, row := range rows {
-		if i > 0 && bytes.Equal(docs.Raw(int(row)), docs.Raw(int(rows[i-1]))) {
-			places[i] = places[i-1]
+		if i > 0 && same(times, row, rows[i-1]) && same(docs, row, rows[i-1]) {
+			s.places[i] = s.places[i-1]
 			continue
 		}
-		places[i] = int32(out.Rows())
-		s.root.shred(out, docs.Raw(int(row)))
-		for n := range s.cols {
+		s.places[i] = int32(out.Rows())
+		doc := docs.Raw(int(row))
+		if cut != nil {
+			cut.begin(doc, times, int(row))
+		}
+		s.root.shred(out, doc, cut)
+		if cut != nil && !docs.IsNull(int(row)) {
+			out.Col(len(s.cols)).AppendBytes(cut.end())
+		}
+		for n := range out.NumCols() {
 			if c := out.Col(n); c.Len() == out.Rows() {
 				c.AppendNull()
 			}
 		}
 		out.EndRow()
 	}
-	return out, places
 }
 
-func (n *pathNode) shred(out *block.Block, doc []byte) {
+func (n *pathNode) shred(out *block.Block, doc []byte, cut *cutter) {
 	for key, member := range value.VariantFields(doc) {
 		child := n.children[string(key)]
-		if child == nil {
-			continue
-		}
-		if member = value.Path("").In(member); child.number > 0 && member != nil && out.Col(child.number-1).Len() == out.Rows() {
+		member = value.Path("").In(member)
+		stored := child != nil && child.number > 0 && member != nil && out.Col(child.number-1).Len() == out.Rows()
+		if stored {
 			out.Col(child.number - 1).AppendBytes(member)
 		}
-		if child.children != nil {
-			child.shred(out, member)
+		switch {
+		case stored && member[0] != '{':
+			cut.cutValue(member, child.number)
+		case child != nil && child.children != nil && len(member) > 0 && member[0] == '{':
+			child.shred(out, member, cut)
+		default:
+			cut.cutTimes(member, maxPathKeys)
 		}
 	}
 }

@@ -34,7 +34,11 @@ func documents(t *testing.T, first, rows int, next func() []byte) *block.Block {
 func checkedPaths(t *testing.T, data []byte) (paths []value.Path) {
 	t.Helper()
 	stored, found := slices.Clone(documentColumns), slices.Clone(documentColumns)
-	for _, name := range ColumnNames(bytes.NewReader(data), int64(len(data))) {
+	names, err := ColumnNames(bytes.NewReader(data), int64(len(data)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range names {
 		if id, path, ok := parsePathName(name); ok {
 			paths, stored = append(paths, path), append(stored, PathColumn(id, path))
 			found = append(found, value.Column{UniqueID: id, Type: documentColumns[1].Type, Path: path})

@@ -32,9 +32,11 @@ type Reader struct {
 	footer  footer
 	groups  []Group
 	sortKey string
-	// pathPlaces has the numbers of the path columns by their names.
+	// pathPlaces has the numbers of the columns of paths and of shapes, by their names.
 	pathPlaces map[string]int
-	filters    WordFilters
+	// split has those of cols that places lacks.
+	split   map[int32]*splitColumn
+	filters WordFilters
 }
 
 // place is the number of a column in a file, and its type there.
@@ -77,19 +79,27 @@ func Open(in io.ReaderAt, size int64, cols []value.Column) (*Reader, error) {
 
 // readFooter returns the bytes of the footer, and where they begin.
 func (r *Reader) readFooter(size int64) (p []byte, at int64, _ error) {
-	var tail [8]byte
-	if size < int64(len(magic)+len(tail)) {
-		return nil, 0, corrupt("it has only %d bytes", size)
-	}
-	if err := r.read(tail[:], size-8); err != nil {
+	length, err := r.footerLength(size)
+	if err != nil {
 		return nil, 0, err
 	}
-	length := int64(binary.LittleEndian.Uint32(tail[:]))
-	if at = size - 8 - length; string(tail[4:]) != magic || at < int64(len(magic)) {
-		return nil, 0, corrupt("it has no footer")
-	}
-	p = make([]byte, length)
+	p, at = make([]byte, length), size-8-length
 	return p, at, r.read(p, at)
+}
+
+func (r *Reader) footerLength(size int64) (int64, error) {
+	var tail [8]byte
+	if size < int64(len(magic)+len(tail)) {
+		return 0, corrupt("it has only %d bytes", size)
+	}
+	if err := r.read(tail[:], size-8); err != nil {
+		return 0, err
+	}
+	length := int64(binary.LittleEndian.Uint32(tail[:]))
+	if string(tail[4:]) != magic || size-8-length < int64(len(magic)) {
+		return 0, corrupt("it has no footer")
+	}
+	return length, nil
 }
 
 // boundedLists keeps a damaged length from asking for memory out of proportion.
@@ -146,15 +156,20 @@ func (r *Reader) findColumns() error {
 			fields[f.ID.V] = i
 		}
 	}
-	r.places = make(map[int32]place, len(r.cols))
+	r.places, r.split = make(map[int32]place, len(r.cols)), map[int32]*splitColumn{}
 	for _, c := range r.cols {
 		at := fields[c.UniqueID] // the first field is the root
-		if at == 0 || r.footer.Schema[at].Type.V != physical(c.Type) {
-			return corrupt("it has no column %q of type %s", c.Name, c.Type)
+		if at > 0 && r.footer.Schema[at].Type.V == physical(c.Type) {
+			r.places[c.UniqueID] = place{at - 1, c.Type}
+		} else if err := r.findParts(&c, fields); err != nil {
+			return err
 		}
-		r.places[c.UniqueID] = place{at - 1, c.Type}
 	}
 	return nil
+}
+
+func errLacks(c *value.Column) error {
+	return corrupt("it has no column %q of type %s", c.Name, c.Type)
 }
 
 // From returns a Reader that reads the same file through in, without decoding the footer again.

@@ -68,6 +68,7 @@ func (r *Reader) BoundedBy(cols []value.Column) bool {
 // Regroup is Merge for a file of series, by a key that Fits. The inputs may have their rows in any order.
 func (w *Writer) Regroup(ctx context.Context, inputs []Input, key SeriesKey) error {
 	w.sortKey = seriesMark + sortKey(w.cols)
+	w.splits = false // a slice is written one column at a time
 	w.inheritPaths(inputs)
 	m, places := w.newMerge(), key.places(w.cols)
 	var open []*part

@@ -136,7 +136,7 @@ func Summarize(in io.ReaderAt, size int64, cols []value.Column) (Summary, error)
 	for _, c := range cols {
 		at := places[c.UniqueID] // the first field is the root
 		if at == 0 || f.Schema[at].Type.V != physical(c.Type) {
-			return Summary{}, corrupt("it has no column %q of type %s", c.Name, c.Type)
+			return Summary{}, errLacks(&c)
 		}
 		s.Columns = append(s.Columns, f.stats(&c, at-1))
 	}

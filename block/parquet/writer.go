@@ -67,6 +67,9 @@ type Writer struct {
 	// shredders make the columns that follow cols in the file.
 	shredders   []*shredder
 	pathsChosen bool
+	// splits is set by SplitDocuments. Then time is the place of the first DATETIME among cols, or -1.
+	splits bool
+	time   int
 }
 
 // NewWriter begins a file whose columns have their unique ids as field_id. A row group has rows
@@ -229,14 +232,13 @@ func (w *Writer) writeGroup(b *block.Block, rows []int32, same *part) {
 	g.Low, g.High = w.keyRange(b, w.outermost(e, b, rows))
 	chunks := make([]chunk, len(w.cols))
 	for i := range chunks {
-		if at := same.column(&w.cols[i]); at >= 0 {
+		if at := w.copyable(same, i); at >= 0 {
 			chunks[i] = w.copyChunk(same, at, i)
 			g.Bytes += len(b.Col(i).Data()) + 4*len(b.Col(i).Offsets())
 			continue
 		}
-		e.encode(b.Col(i), w.cols[i].Type, rows)
+		g.Bytes += w.encodeColumn(e, b, rows, i)
 		chunks[i] = w.writeChunk(e, i, len(rows))
-		g.Bytes += e.bytes
 	}
 	values := func(column int) (*block.Column, []int32) { return b.Col(column), rows }
 	chunks = append(chunks, w.writePaths(e, values, same)...)

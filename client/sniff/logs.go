@@ -19,8 +19,9 @@ const linesFormat = "lines"
 // logColumn is the only column of a table that is made for logs.
 var logColumn = streamload.Column{Name: "message", Type: "STRING"}
 
-// logIndex finds the words of any language, also those of java.lang.Error and level:error.
-const logIndex = `INDEX words (message) USING INVERTED PROPERTIES ("parser" = "unicode", "stopwords" = "none", "char_filter_type" = "char_replace", "char_filter_pattern" = ".:")`
+// logIndex finds the words of any language, also those of java.lang.Error and level:error, and those of colored lines.
+const logIndex = `INDEX words (message) USING INVERTED PROPERTIES ("parser" = "unicode", "stopwords" = "none", ` +
+	`"char_filter_type" = "char_replace", "char_filter_pattern" = ".:", "ansi_escapes" = "ignore")`
 
 const levels = `(TRACE|DEBUG|INFO|NOTICE|WARN|WARNING|ERROR|SEVERE|CRITICAL|FATAL)`
 

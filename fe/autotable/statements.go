@@ -78,6 +78,9 @@ func createTable(r *fepb.EnsureTableRequest, db *meta.Database, level uint32) st
 	if r.Series && level >= meta.SeriesLevel {
 		properties = ", " + seriesKey(append(tagsOf(r.Columns), r.Time))
 	}
+	if r.Searched != "" && level >= meta.SplitLevel {
+		properties += ", 'split_variants' = 'true'"
+	}
 	model, by := byDay, quoted(r.Time)
 	if r.Time == "" {
 		model, by = byKey, key[0]

@@ -223,6 +223,11 @@ func parseOnDuplicate(c *context, name, v string) error {
 	return oneOf("replace", "error")(c, name, v)
 }
 
+func parseSplitVariants(c *context, name, v string) (err error) {
+	c.p.SplitVariants, err = parseBool(name, v)
+	return err
+}
+
 func parseDisableCompaction(c *context, name, v string) (err error) {
 	c.p.DisableAutoCompaction, err = parseBool(name, v)
 	return err

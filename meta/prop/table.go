@@ -71,6 +71,7 @@ var table = []entry{
 	{name: "storage_page_size", parse: oneOf("65536")},
 	{name: "skip_write_index_on_load", parse: oneOf("false")},
 	{name: "series_key", mutable: true, parse: parseSeriesKey, show: nonEmpty(func(p *meta.Properties) string { return p.SeriesKey })},
+	{name: "split_variants", mutable: true, parse: parseSplitVariants, show: func(t *meta.Table) (string, bool) { return "true", t.Props.SplitVariants }},
 	{name: "compaction_policy", mutable: true, parse: parsePolicy, show: showPolicy},
 	{name: "time_series_compaction_goal_size_mbytes", mutable: true, parse: parseGoalSize, show: timeSeriesOnly(func(p *meta.Properties) int64 { return p.TimeSeriesGoalSizeMB })},
 	{name: "time_series_compaction_file_count_threshold", mutable: true, parse: parseFileCount, show: timeSeriesOnly(func(p *meta.Properties) int64 { return p.TimeSeriesFileCount })},

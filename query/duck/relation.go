@@ -40,6 +40,8 @@ type File struct {
 	skipped []parquet.RowRange
 	// trace is set by Trace.
 	trace trace
+	// split has the names of the file's columns, if the relation needs one that is split there.
+	split []string
 }
 
 // TableInput is one relation of a query: the rows of Blocks, Rows, Feed and Files
@@ -106,7 +108,11 @@ func (c *conn) create(ctx context.Context, in TableInput, q *Query) error {
 		}
 		parts = append(parts, folded)
 	}
-	for _, alike := range in.byStoredColumns(ctx) {
+	groups, err := in.byStoredColumns(ctx)
+	if err != nil {
+		return err
+	}
+	for _, alike := range groups {
 		scans, err := c.scans(ctx, alike)
 		if err != nil {
 			return err
@@ -153,18 +159,23 @@ func (c *conn) createFrom(ctx context.Context, in *TableInput, mayFeed bool) err
 }
 
 // byStoredColumns divides the files into relations whose files can share a scan: they store the
-// same of the paths.
-func (in *TableInput) byStoredColumns(ctx context.Context) (parts []*TableInput) {
+// same of the paths, and split the same documents alike.
+func (in *TableInput) byStoredColumns(ctx context.Context) (parts []*TableInput, _ error) {
 	for _, f := range in.Files {
-		cols := asStoredIn(ctx, f, in.Columns)
-		i := slices.IndexFunc(parts, func(o *TableInput) bool { return value.SameColumns(o.Columns, cols) })
+		cols, err := f.asStored(ctx, in.Columns)
+		if err != nil {
+			return nil, err
+		}
+		i := slices.IndexFunc(parts, func(o *TableInput) bool {
+			return value.SameColumns(o.Columns, cols) && slices.Equal(o.Files[0].split, f.split)
+		})
 		if i < 0 {
 			i = len(parts)
 			parts = append(parts, &TableInput{Name: fmt.Sprintf("%s:files:%d", in.Name, i), Columns: cols})
 		}
 		parts[i].Files = append(parts[i].Files, f)
 	}
-	return parts
+	return parts, nil
 }
 
 // scans are the SELECTs over files that can share a scan: those of scanLive,
@@ -209,21 +220,21 @@ func (c *conn) scans(ctx context.Context, in *TableInput) ([]string, error) {
 // the reader converts a column that was widened. virtual are further columns that DuckDB's reader has.
 func scanFiles(cols []value.Column, list []File, rowNumbers bool, virtual ...string) string {
 	var sel, schema strings.Builder
-	read := withDocuments(cols)
+	stored := newFileColumns(cols, list[0].split)
 	for i, col := range cols {
 		if i > 0 {
 			sel.WriteString(", ")
 		}
 		switch name := quoteIdent(col.Name); {
-		case hasPath(col):
-			fmt.Fprintf(&sel, "variant_at(f.%s, %s) AS %s", quoteIdent(read[withID(read, col.UniqueID)].Name), quoteString(string(col.Path)), name)
+		case isVariant(col):
+			fmt.Fprintf(&sel, "%s AS %s", stored.variant(col), name)
 		case fileType(col.Type) != col.Type.EngineName():
 			fmt.Fprintf(&sel, "CAST(f.%s AS %s) AS %s", name, col.Type.EngineName(), name)
 		default:
 			fmt.Fprintf(&sel, "f.%s", name)
 		}
 	}
-	for i, col := range read {
+	for i, col := range stored.read {
 		if i > 0 {
 			schema.WriteString(", ")
 		}

@@ -6,13 +6,17 @@ import "C"
 
 import (
 	"bytes"
+	"encoding/binary"
 	"math"
+	"slices"
 	"strconv"
 	"unsafe"
 
 	"github.com/duckdb/duckdb-go/v2/mapping"
 
+	"dorisgo/block/parquet"
 	"dorisgo/value"
+	"dorisgo/value/domain"
 )
 
 // The engine holds a VARIANT as its canonical JSON. These functions of texts (textFunctions)
@@ -51,6 +55,26 @@ func dorisgo_variant_at(info, input, output unsafe.Pointer) {
 	})
 }
 
+// variant_fill(shape, digits, values) is parquet.AppendFilled. The byte 1, which JSON cannot have, separates the values.
+//
+//export dorisgo_variant_fill
+func dorisgo_variant_fill(info, input, output unsafe.Pointer) {
+	var doc []byte
+	var values [][]byte
+	eachBytes(info, input, output, func(a [][]byte) (_ []byte, ok bool) {
+		var micros int64
+		if len(a[1]) > 0 {
+			micros, _ = strconv.ParseInt(string(a[1]), 10, 64) // the engine has printed it
+		}
+		values = slices.AppendSeq(values[:0], bytes.SplitSeq(a[2], []byte{1}))
+		doc, ok = parquet.AppendFilled(doc[:0], a[0], micros, values)
+		if !ok {
+			mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, "the shape of a document does not fit its values")
+		}
+		return doc, ok
+	})
+}
+
 // variant_element(v, digits) is an element of an array.
 //
 //export dorisgo_variant_element
@@ -76,18 +100,43 @@ func variantNumberFunctions() []function {
 
 //export dorisgo_variant_bigint
 func dorisgo_variant_bigint(_, input, output unsafe.Pointer) {
-	eachWord(input, output, func(v []byte) (int64, bool) {
-		n, err := value.ParseInteger(numeral(v), value.BigInt)
-		return n, err == nil
-	})
+	eachWord(input, output, variantInteger)
+}
+
+func variantInteger(v []byte) (int64, bool) {
+	n, err := value.ParseInteger(numeral(v), value.BigInt)
+	return n, err == nil
 }
 
 //export dorisgo_variant_double
 func dorisgo_variant_double(_, input, output unsafe.Pointer) {
-	eachWord(input, output, func(v []byte) (int64, bool) {
-		f, err := value.ParseFloat(numeral(v), value.Double)
-		return int64(math.Float64bits(f)), err == nil
-	})
+	eachWord(input, output, variantDoubleBits)
+}
+
+func variantDoubleBits(v []byte) (int64, bool) {
+	f, err := value.ParseFloat(numeral(v), value.Double)
+	return int64(math.Float64bits(f)), err == nil
+}
+
+// VariantTest returns a test for whether a VARIANT, as variant_text, variant_double or variant_bigint
+// converts it, is in a set. An integer that the set's type cannot hold may pass.
+func VariantTest(set domain.Set) func(v []byte) bool {
+	if set.Type.IsVar() {
+		return func(v []byte) bool {
+			text := value.Unquote(v)
+			return set.Overlaps(text, text)
+		}
+	}
+	convert := variantInteger
+	if set.Type.Kind == value.Double {
+		convert = variantDoubleBits
+	}
+	return func(v []byte) bool {
+		var word [8]byte
+		n, ok := convert(v)
+		raw := binary.LittleEndian.AppendUint64(word[:0], uint64(n))[:set.Type.Width()]
+		return ok && set.Overlaps(raw, raw)
+	}
 }
 
 // numeral is the text from which a VARIANT is read as a number.

@@ -1,26 +1,29 @@
 package duck
 
 import (
+	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"dorisgo/block"
 	"dorisgo/block/blocktest"
 	"dorisgo/block/parquet"
+	"dorisgo/storage/rowfile"
 	"dorisgo/value"
 )
 
-// TestPathsOfFiles reads paths from files that store some of them, or lack the whole column, beside
+// TestPathsOfFiles reads paths from files that store some of them, are split, or lack the whole column, beside
 // hot rows. The answer must be that of the documents.
 func TestPathsOfFiles(t *testing.T) {
 	d, dir := open(t)
-	cols := blocktest.Columns(bigT, value.Type{Kind: value.Variant})
+	cols := blocktest.Columns(bigT, value.Type{Kind: value.Variant}, value.Type{Kind: value.DateTime})
 	cols[1].Default = new(`{"a":{"b":1},"b":"old"}`)
 	for seed := range uint64(12) {
 		r := rand.New(rand.NewPCG(seed, 0))
-		in := TableInput{Name: "t", Columns: cols[:1+r.IntN(2)]}
+		in := TableInput{Name: "t", Columns: cols[:1+r.IntN(3)]}
 		in.Columns = append([]value.Column(nil), in.Columns...)
 		for paths := map[value.Path]bool{}; len(paths) < 6; {
 			c := cols[1]
@@ -33,11 +36,16 @@ func TestPathsOfFiles(t *testing.T) {
 		}
 		want, n := block.New(value.Types(in.Columns)), int64(0)
 		for part := range 5 {
-			stored, next := cols[:1+min(r.IntN(6), 1)], blocktest.Documents(r)
+			stored, next := cols[:1+min(r.IntN(6), 2)], blocktest.Documents(r)
 			b := block.New(value.Types(stored))
 			for range 100 {
-				if n++; len(stored) > 1 && b.Col(1).AppendText(next(), &block.ConvertOptions{}) != nil {
+				n++
+				doc := bytes.ReplaceAll(next(), []byte(`"x"`), []byte(time.Unix(n, 0).UTC().Format(`"2006-01-02T15:04:05Z"`)))
+				if len(stored) > 1 && b.Col(1).AppendText(doc, &block.ConvertOptions{}) != nil {
 					t.Fatal("not a document")
+				}
+				if len(stored) > 2 {
+					b.Col(2).AppendInt64(n * 1e6)
 				}
 				b.Col(0).AppendInt64(n)
 				b.EndRow()
@@ -52,14 +60,14 @@ func TestPathsOfFiles(t *testing.T) {
 				continue
 			}
 			f := File{Path: filepath.Join(dir, fmt.Sprint(seed, "-", part))}
-			if _, err := d.writeFile(t.Context(), f.Path, stored, sequence([]*block.Block{b}), nil); err != nil {
+			if _, err := d.codec().Write(t.Context(), f.Path, &rowfile.Spec{Columns: stored, Blocks: rowfile.One(b, nil), Split: r.IntN(2) == 0}); err != nil {
 				t.Fatal(err)
 			}
 			switch r.IntN(3) {
 			case 0:
 				f.Deleted, rows = []uint32{0}, rows.Slice(1, 100)
 			case 1:
-				f.Without = []block.Predicate{{{Column: cols[1], Op: block.IsNull, Values: block.New(value.Types(cols[1:]))}}}
+				f.Without = []block.Predicate{{{Column: cols[1], Op: block.IsNull, Values: block.New(value.Types(cols[1:2]))}}}
 			}
 			in.Files = append(in.Files, f)
 			want.AppendBlock(rows)

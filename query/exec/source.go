@@ -14,6 +14,7 @@ import (
 	"dorisgo/storage/rowfile"
 	"dorisgo/storage/tablescan"
 	"dorisgo/storage/tablet"
+	"dorisgo/value"
 )
 
 // addTablets pins a relation's tablets here, and adds the rows that the statement may need.
@@ -48,6 +49,10 @@ func (f *fragment) openScan(ctx context.Context, t *bepb.QueryTable, tablets pin
 		r.Tests = append(r.Tests, tablescan.TextTest{Column: int(p.Column), Passes: func(text []byte) bool {
 			return len(text) > maxMatchedBytes || eval.LikeExactly(p.Like, string(text))
 		}})
+	}
+	for _, p := range t.PathTests {
+		set := schema.SetOfType(p.Values, value.Type{Kind: value.Kind(p.Kind)})
+		r.Tests = append(r.Tests, tablescan.TextTest{Column: int(p.Values.Column), Passes: duck.VariantTest(set), Cheap: true})
 	}
 	if f.request.Profile {
 		r.Counters = &f.profile.counters

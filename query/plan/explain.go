@@ -72,8 +72,7 @@ func (p *Plan) Explain(profiles []*bepb.FragmentProfile) (lines []string) {
 		for i, t := range f.requests[0].Tables {
 			lines = append(lines, "  "+t.Name+": "+p.source(f, i))
 			if at := p.tableIndex(t.Name); at >= 0 && len(p.r.Statement.Tables[at].Domain) > 0 {
-				ref := &p.r.Statement.Tables[at]
-				lines = append(lines, "    needs "+ref.Domain.Describe(ref.Table.Stored()))
+				lines = append(lines, "    needs "+p.r.Statement.Tables[at].DescribeDomain())
 			}
 			for _, pattern := range t.Patterns {
 				lines = append(lines, fmt.Sprintf("    needs %s like %q", t.Columns[pattern.Column].Name, pattern.Like))

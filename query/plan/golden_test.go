@@ -28,6 +28,7 @@ func TestGolden(t *testing.T) {
 	r.create("everywhere", []int{0, 1}, []int{1, 0})
 	r.createWith("longs", func(t *meta.Table) { t.Columns[0].Type.Kind = value.BigInt }, even...)
 	r.createWith("texts", func(t *meta.Table) { t.Columns[0].Type = value.Type{Kind: value.VarChar, Length: 9} }, even...)
+	r.createWith("docs", func(t *meta.Table) { t.Columns[1].Type = value.Type{Kind: value.Variant} }, even...)
 	r.createWith("rehashed", func(t *meta.Table) { t.HashVersion++ }, even...)
 	r.createWith("pairs", func(t *meta.Table) { t.DistCols = []int{0, 1} }, even...)
 	r.createWith("scattered", func(t *meta.Table) { t.DistCols = nil }, even...)
@@ -53,6 +54,8 @@ func TestGolden(t *testing.T) {
 			switch d.Cmd {
 			case "shortcuts":
 				return describeEach(t, r, d.Input, shortcutsOf)
+			case "domains":
+				return describeEach(t, r, d.Input, domainOf)
 			case "sql":
 				return describeEach(t, r, d.Input, func(tr *translate.Translated) string { return strings.ReplaceAll(tr.SQL, `"`, "") })
 			case "filters":
@@ -108,6 +111,11 @@ func describeEach(t *testing.T, catalog translate.Catalog, statements string, de
 		text += describe(tr) + "\n"
 	}
 	return text
+}
+
+func domainOf(tr *translate.Translated) string {
+	_, tests := tr.Tables[0].PathDomains()
+	return fmt.Sprintf("%s; %d tests; %s", cmp.Or(tr.Tables[0].DescribeDomain(), "all rows"), len(tests), shortcutsOf(tr))
 }
 
 func shortcutsOf(tr *translate.Translated) string {

@@ -188,6 +188,7 @@ func (r *reader) relation(i int, tablets []*tablet, at int64) *bepb.QueryTable {
 		t.Keys = schema.ToPB(keys)
 	}
 	t.Plain, t.Shortcut, t.Patterns = ref.Plain, ref.Shortcut, ref.Patterns
+	t.Domains, t.PathTests = ref.PathDomains()
 	for n, c := range ref.Columns {
 		if s, ok := ref.Domain[c]; ok && !ref.Plain {
 			t.Domains = append(t.Domains, schema.SetToPB(n, s))

@@ -953,6 +953,7 @@ type Properties struct {
 	SeriesKey string `protobuf:"bytes,31,opt,name=series_key,json=seriesKey,proto3" json:"series_key,omitempty"`
 	// From feature level 5 on.
 	StoragePolicy string   `protobuf:"bytes,32,opt,name=storage_policy,json=storagePolicy,proto3" json:"storage_policy,omitempty"`
+	SplitVariants bool     `protobuf:"varint,35,opt,name=split_variants,json=splitVariants,proto3" json:"split_variants,omitempty"`
 	Dynamic       *Dynamic `protobuf:"bytes,100,opt,name=dynamic,proto3" json:"dynamic,omitempty"`
 	BadRows       *BadRows `protobuf:"bytes,140,opt,name=bad_rows,json=badRows,proto3" json:"bad_rows,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1176,6 +1177,13 @@ func (x *Properties) GetStoragePolicy() string {
 		return x.StoragePolicy
 	}
 	return ""
+}
+
+func (x *Properties) GetSplitVariants() bool {
+	if x != nil {
+		return x.SplitVariants
+	}
+	return false
 }
 
 func (x *Properties) GetDynamic() *Dynamic {
@@ -3744,7 +3752,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\fDefaultValue\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x14\n" +
-	"\x05scale\x18\x03 \x01(\rR\x05scale\"\xd4\n" +
+	"\x05scale\x18\x03 \x01(\rR\x05scale\"\xfb\n" +
 	"\n" +
 	"\n" +
 	"Properties\x12'\n" +
@@ -3777,7 +3785,8 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\rsequence_type\x18\x16 \x01(\tR\fsequenceType\x12\x1d\n" +
 	"\n" +
 	"series_key\x18\x1f \x01(\tR\tseriesKey\x12%\n" +
-	"\x0estorage_policy\x18  \x01(\tR\rstoragePolicy\x121\n" +
+	"\x0estorage_policy\x18  \x01(\tR\rstoragePolicy\x12%\n" +
+	"\x0esplit_variants\x18# \x01(\bR\rsplitVariants\x121\n" +
 	"\adynamic\x18d \x01(\v2\x17.dorisgo.metapb.DynamicR\adynamic\x123\n" +
 	"\bbad_rows\x18\x8c\x01 \x01(\v2\x17.dorisgo.metapb.BadRowsR\abadRows\"k\n" +
 	"\aBadRows\x12\x12\n" +

@@ -18,8 +18,13 @@ func SetToPB(column int, s domain.Set) *bepb.ColumnDomain {
 
 // SetFromPB is the inverse of SetToPB, for a relation with these columns.
 func SetFromPB(d *bepb.ColumnDomain, cols []value.Column) domain.Set {
+	return SetOfType(d, cols[d.Column].Type)
+}
+
+// SetOfType is SetFromPB for values that have another type than their column.
+func SetOfType(d *bepb.ColumnDomain, t value.Type) domain.Set {
 	bound := func(b []byte) domain.Bound { return domain.Bound{Side: domain.Side(b[0]), Value: b[1:]} }
-	s := domain.Set{Type: cols[d.Column].Type, Null: d.Null}
+	s := domain.Set{Type: t, Null: d.Null}
 	for i := 0; i+1 < len(d.Bounds); i += 2 {
 		s.Ranges = append(s.Ranges, domain.Range{Low: bound(d.Bounds[i]), High: bound(d.Bounds[i+1])})
 	}

@@ -137,6 +137,35 @@ func asStored(l, r Value) (_, _ Value) {
 	return l, r
 }
 
+// StoredConstant returns the text of a literal that asStored has restated.
+func StoredConstant(n *expr.Node) (text string, ok bool) {
+	text, ok = TextConstant(n.Uncoerced())
+	return text, ok && n.Kind == expr.Coerce && n.Equal(expr.Quote(string(value.AppendQuoted(nil, []byte(text)))))
+}
+
+// TextConstant returns the text of a string literal.
+func TextConstant(n *expr.Node) (text string, ok bool) {
+	l := n.Literal()
+	if l == nil || !l.String || l.Hex || ClassOf(n.Type) != TextClass || n.Type.IsJSON() {
+		return "", false
+	}
+	return l.Text, utf8.ValidString(l.Text)
+}
+
+// ConvertedVariant reports whether a node only converts its first argument, a VARIANT, to a text, a DOUBLE or an
+// integer, and to which. duck.VariantTest converts alike.
+func ConvertedVariant(n *expr.Node) (to value.Type, ok bool) {
+	if n.Kind != expr.Coerce && n.Kind != expr.Cast || len(n.Args) == 0 || n.Args[0].Type != VariantType {
+		return to, false
+	}
+	x, to := Value{Node: n.Args[0], Type: VariantType}, value.Type{Kind: n.Type.Kind}
+	switch to.Kind {
+	case value.Double, value.TinyInt, value.SmallInt, value.Int, value.BigInt:
+		return to, n.Equal(fromVariant(x, to).Node)
+	}
+	return StringType, n.Equal(AsText(x))
+}
+
 // SortKey is SQL that the engine sorts as x is to be sorted. JSON has the order of a VARIANT: as texts, 100 would come before 9.
 func SortKey(x Value) *expr.Node {
 	if x.Type.IsJSON() && !x.Null {

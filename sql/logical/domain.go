@@ -207,14 +207,14 @@ func (s *solver) nullSafeEqual(l, r *expr.Node, truth bool) domain.Columns {
 }
 
 func (s *solver) isNull(x *expr.Node, truth bool) domain.Columns {
-	column, ok := s.ref.ColumnIndex(x)
-	if !ok || x.Type.Kind == value.Variant {
+	column, typ, ok := s.domainKey(unquoted(x))
+	if !ok {
 		return nil
 	}
 	if truth {
-		return domain.Columns{column: {Type: x.Type, Null: true}}
+		return domain.Columns{column: {Type: typ, Null: true}}
 	}
-	return domain.Columns{column: domain.NotNull(x.Type)}
+	return domain.Columns{column: domain.NotNull(typ)}
 }
 
 // isTruthTest finds IS [NOT] TRUE and IS [NOT] FALSE of a condition.
@@ -264,6 +264,9 @@ func (s *solver) like(cond *expr.Node, matches bool) domain.Columns {
 
 // solve joins the solutions of "x o c" for some constants.
 func (s *solver) solve(x *expr.Node, o domain.Order, constants []*expr.Node, join func(...domain.Set) domain.Set) domain.Columns {
+	if d := s.solveStored(x, o, constants, join); d != nil {
+		return d
+	}
 	return s.invert(x, constants, func(column value.Type, calls []ranges.Call, values []ranges.Constant) domain.Set {
 		sets := make([]domain.Set, len(values))
 		for i, c := range values {
@@ -283,8 +286,8 @@ func (s *solver) invert(x *expr.Node, constants []*expr.Node, solve func(value.T
 		x, datePath = monotonicPath(sum.date)
 		cost += searchCost * (1 + len(datePath))
 	}
-	column, ok := s.ref.ColumnIndex(x)
-	if !ok || !ranges.Supports(x.Type) || len(constants) > maxOperands || s.inverted+cost > maxInverted || slices.ContainsFunc(constants, varies) {
+	column, typ, ok := s.domainKey(x)
+	if !ok || !ranges.Supports(typ) || len(constants) > maxOperands || s.inverted+cost > maxInverted || slices.ContainsFunc(constants, varies) {
 		return nil
 	}
 	s.inverted += cost
@@ -294,10 +297,10 @@ func (s *solver) invert(x *expr.Node, constants []*expr.Node, solve func(value.T
 	case !ok || !known:
 		return nil
 	case sum == nil:
-		return domain.Columns{column: solve(x.Type, calls, values)}
+		return domain.Columns{column: solve(typ, calls, values)}
 	}
 	near := s.ref.Domain[column]
-	near.Type, s.searched = x.Type, true
+	near.Type, s.searched = typ, true
 	return domain.Columns{column: sum.Solve(near, calls[len(path):], solve(ranges.SumType, calls[:len(path)], values))}
 }
 
@@ -305,7 +308,7 @@ func (s *solver) invert(x *expr.Node, constants []*expr.Node, solve func(value.T
 func monotonicPath(x *expr.Node) (operand *expr.Node, path []*expr.Node) {
 	for len(path) < maxNested && function.Monotonic(x) != nil {
 		at := slices.IndexFunc(x.Args, varies)
-		if at < 0 || slices.ContainsFunc(x.Args[at+1:], varies) {
+		if _, converted := function.ConvertedVariant(x); converted || at < 0 || slices.ContainsFunc(x.Args[at+1:], varies) {
 			break
 		}
 		path, x = append(path, x), x.Args[at]

@@ -4,8 +4,10 @@ import (
 	"slices"
 
 	"dorisgo/sql/expr"
+	"dorisgo/sql/function"
 	"dorisgo/sql/ranges"
 	"dorisgo/sql/syntax"
+	"dorisgo/value"
 	"dorisgo/value/domain"
 )
 
@@ -16,7 +18,7 @@ func (s *solver) guarantees(cond *expr.Node) bool {
 		return false
 	}
 	for column, failing := range s.where(cond, false) {
-		if own, ok := s.ref.Domain[column]; failing.Empty() || ok && domain.Intersection(own, failing).Empty() {
+		if own, ok := s.ref.Domain[column]; failing.Empty() || ok && !s.ref.isTest(column) && domain.Intersection(own, failing).Empty() {
 			return true
 		}
 	}
@@ -30,6 +32,9 @@ func (s *solver) decides(cond *expr.Node) bool {
 
 // neverNull reports whether an expression has a value for all rows in the table's domain.
 func (s *solver) neverNull(x *expr.Node) bool {
+	if _, stored := function.StoredConstant(x); stored {
+		return true
+	}
 	if x.IsConstant() {
 		c, known := s.t.valueOf(x)
 		return known && !c.Null
@@ -39,6 +44,10 @@ func (s *solver) neverNull(x *expr.Node) bool {
 		return true
 	case slices.Contains([]expr.Kind{expr.Not, expr.And, expr.Or, expr.In, expr.Between, expr.Compare}, x.Kind), isLike(x):
 		return !slices.ContainsFunc(x.Args, func(arg *expr.Node) bool { return !s.neverNull(arg) })
+	}
+	if key, typ, ok := s.domainKey(unquoted(x)); ok && typ.Kind == value.Variant {
+		own, ok := s.ref.Domain[key]
+		return ok && !own.Null
 	}
 	if sum := s.t.partSumOf(x); sum != nil {
 		return s.neverNull(sum.date)

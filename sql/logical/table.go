@@ -46,6 +46,7 @@ type TableRef struct {
 	First string
 	// Domain has the values that its columns may have in the rows that SQL needs. In a table with
 	// a UNIQUE or AGGREGATE KEY, it is about the rows as they are after replacement or aggregation.
+	// Indexes beyond Table.Columns are those of paths: see readingKey.
 	Domain domain.Columns
 	// Shortcut says which of those rows are enough, nil if all are needed.
 	Shortcut *bepb.Shortcut

@@ -119,12 +119,30 @@ func (p *piece) serves(cols []value.Column) bool {
 // filePiece is a rowset's file, or a copy of it with the columns that are asked for.
 func (j *job) filePiece(ctx context.Context, rs *tablet.Rowset) (p *piece, err error) {
 	p = &piece{sources: []*tablet.Rowset{rs}, columns: rs.Columns, rowBytes: rs.Bytes}
-	if p.serves(j.req.Columns) {
+	split, err := j.isSplit(p)
+	if err != nil {
+		return nil, err
+	}
+	if p.serves(j.req.Columns) && !split {
 		err = j.summarize(p)
 	} else if err = j.spend(ctx, rs.Bytes, copyWork); err == nil {
 		p, err = j.writePiece(ctx, p.sources, j.Read(ctx, rs, j.req.Columns))
 	}
 	return p, err
+}
+
+// isSplit reports whether other programs would miss the documents in a piece's file.
+func (j *job) isSplit(p *piece) (bool, error) {
+	if !slices.ContainsFunc(p.columns, func(c value.Column) bool { return c.Type.Kind == value.Variant }) {
+		return false, nil
+	}
+	f, size, err := j.open(p)
+	if err != nil {
+		return false, err
+	}
+	defer f.Close()
+	names, err := parquet.ColumnNames(f, size)
+	return parquet.IsSplit(names), err
 }
 
 // addInline writes one piece of inline rowsets, and of the pieces that it absorbs.

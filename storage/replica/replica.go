@@ -34,6 +34,7 @@ type Env struct {
 	Codec      rowio.Codec
 	FieldsOf   func(partitionID int64) []fulltext.Field
 	SeriesOf   func(partitionID int64) parquet.SeriesKey
+	Splits     func(partitionID int64) bool
 	TimeSeries func(partitionID int64) (compaction.TimeSeries, bool)
 	Now        func() time.Time
 	Rand       io.Reader
@@ -136,7 +137,7 @@ type Replica struct {
 // New returns a replica without rowsets, whose record is not stored yet.
 func New(env *Env, root *disk.Root, tabletID int64, rec record.Tablet) *Replica {
 	t := &Replica{TabletID: tabletID, PartitionID: rec.PartitionID, Root: root, env: env, rec: rec, writtenAt: env.Now()}
-	t.Store = &rowio.Store{Root: root, TabletID: tabletID, Codec: env.Codec, FieldsOf: env.FieldsOf, SeriesOf: env.SeriesOf, NoteDamage: t.NoteDamage, KeepSums: t.keepSums}
+	t.Store = &rowio.Store{Root: root, TabletID: tabletID, Codec: env.Codec, FieldsOf: env.FieldsOf, SeriesOf: env.SeriesOf, Splits: env.Splits, NoteDamage: t.NoteDamage, KeepSums: t.keepSums}
 	t.noteChange()
 	root.Tablets.Add(1)
 	return t

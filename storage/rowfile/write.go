@@ -27,6 +27,8 @@ type Spec struct {
 	Words []fulltext.Field
 	// OmitPaths leaves out the columns of VARIANT paths, for a file that only other programs read.
 	OmitPaths bool
+	// Split stores no value of a VARIANT twice (parquet.Writer.SplitDocuments).
+	Split bool
 
 	// Blocks are walked once. If they are sorted or folded, they must not change afterwards.
 	Blocks Blocks
@@ -60,6 +62,9 @@ func (c Codec) newWriter(out io.Writer, spec *Spec) *parquet.Writer {
 	w.FilterWords(spec.Words)
 	if spec.OmitPaths {
 		w.OmitPaths()
+	}
+	if spec.Split {
+		w.SplitDocuments()
 	}
 	return w
 }

@@ -47,6 +47,8 @@ type Store struct {
 	FieldsOf func(partitionID int64) []fulltext.Field
 	// SeriesOf returns the series key by which compactions group a partition's rows, or nil if it has none.
 	SeriesOf func(partitionID int64) parquet.SeriesKey
+	// Splits reports whether a partition's files get split VARIANT columns; nil for never.
+	Splits func(partitionID int64) bool
 	// NoteDamage gets the errors that Live returns to queries, and may wrap them.
 	NoteDamage func(error) error
 	// KeepSums stores the sums that were computed for a file without any.
@@ -103,6 +105,7 @@ func (s *Store) WriteFile(ctx context.Context, rec *rowset.Record, spec *rowfile
 	if s.SeriesOf != nil {
 		spec.Series = s.SeriesOf(rec.PartitionID)
 	}
+	spec.Split = s.Splits != nil && s.Splits(rec.PartitionID)
 	var sums filesum.Sums
 	err := s.makeFile(rec.ID, func(tmp string) error {
 		info, err := s.Codec.Write(ctx, tmp, spec)

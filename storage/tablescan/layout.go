@@ -23,6 +23,8 @@ type column struct {
 	initial *vector.Vector
 	// as is set if the stored values have to be widened, or are the documents that contain the wanted path.
 	as unique.Handle[conversion]
+	// parts is set if the stored documents are split.
+	parts *parquet.Parts
 }
 
 type conversion struct {
@@ -106,14 +108,27 @@ func (l *layout) withPaths(paths []string) *layout {
 	}
 	own := &layout{l.written, slices.Clone(l.columns)}
 	for i, c := range own.columns {
-		if c.wanted.Path == "" {
+		if c.wanted.Type.Kind != value.Variant {
 			continue
 		}
 		if stored := parquet.PathColumn(c.wanted.UniqueID, c.wanted.Path); slices.Contains(paths, stored.Name) {
 			own.columns[i] = column{wanted: c.wanted, stored: &stored}
+		} else {
+			own.columns[i].parts = l.partsOf(paths, c.wanted)
 		}
 	}
 	return own
+}
+
+// partsOf gives the time the type that it was written with, since its cached vectors serve other scans too.
+func (l *layout) partsOf(paths []string, c *value.Column) *parquet.Parts {
+	p := parquet.PartsOf(paths, c)
+	if p != nil && p.HasTime {
+		if at := placeOf(l.written, p.Columns[1].UniqueID); at >= 0 {
+			p.Columns[1] = l.written[at]
+		}
+	}
+	return p
 }
 
 // convert makes the wanted values of a block of stored ones.

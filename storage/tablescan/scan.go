@@ -29,7 +29,7 @@ type Request struct {
 	Domain  domain.Columns
 	// Words, if it is set, is a condition without which rows may be left out. A Reader decides its searches exactly.
 	Words *fulltext.Condition
-	// Tests are further conditions of that kind. Only the values in dictionaries are tested.
+	// Tests are further conditions of that kind.
 	Tests []TextTest
 	// Counters, if it is set, notes what is read.
 	Counters *Counters
@@ -39,6 +39,8 @@ type Request struct {
 type TextTest struct {
 	Column int
 	Passes func(text []byte) bool
+	// Cheap has all values tested, and not only those in dictionaries.
+	Cheap bool
 }
 
 // Rowset is a rowset of a pinned tablet.
@@ -75,6 +77,8 @@ type Scan struct {
 	filters []filter
 	// narrowed says that Domain rules out more than the query's own conditions do.
 	narrowed bool
+	// left counts the units that the last Narrow has left.
+	left int
 	// layouts has one for each list of columns that the rowsets were written with.
 	layouts []*layout
 	// footer is the last one that was used, in case the cache has no room for it.
@@ -111,7 +115,7 @@ func (s *Scan) compile() {
 		}
 	}
 	for _, t := range s.Tests {
-		texts = append(texts, filter{Filter: vector.NewTextFilter(s.Columns[t.Column].Type, t.Passes), column: t.Column, listed: true, codedOnly: true})
+		texts = append(texts, filter{Filter: vector.NewTextFilter(s.Columns[t.Column].Type, t.Passes), column: t.Column, listed: true, codedOnly: !t.Cheap})
 	}
 	s.filters = slices.Concat(lists, texts, ranges)
 }
@@ -236,6 +240,6 @@ func (s *Scan) Narrow(ctx context.Context, column int, set domain.Set) (err erro
 			u.covered, kept = covered, append(kept, u)
 		}
 	}
-	s.Units = kept
+	s.Units, s.left = kept, len(kept)
 	return nil
 }

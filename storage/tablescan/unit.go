@@ -122,9 +122,9 @@ func (u *Unit) vector(f *file, c *column) (v *vector.Vector, err error) {
 }
 
 func (u *Unit) load(f *file, c *column) (*vector.Vector, error) {
-	if c.converted() {
-		values, err := u.converted(f, c, vector.All(u.Rows))
-		if err != nil {
+	if c.converted() || c.parts != nil {
+		values := block.New([]value.Type{c.wanted.Type}).Col(0)
+		if err := u.gather(f, values, c, vector.All(u.Rows)); err != nil {
 			return nil, err
 		}
 		return vector.Plain(values), nil
@@ -145,13 +145,26 @@ func (u *Unit) load(f *file, c *column) (*vector.Vector, error) {
 
 // A chunk is worth caching for its values if at most one row in sparse is needed, and it has at most
 // maxCachedBytes. Otherwise decompressing it costs little beside the rest, or it would displace too much.
+// A scan of few units, such as that of the newest rows, may fill one part in cacheShare with a column's larger chunks.
 const (
 	sparse         = 4
 	maxCachedBytes = 1 << 20
+	cacheShare     = 4
 )
+
+func (s *Scan) mayCache(chunk parquet.Chunk) bool {
+	return chunk.PlainBytes() <= maxCachedBytes || s.left > 0 && chunk.PlainBytes()*int64(s.left) <= s.cache.limit()/cacheShare
+}
 
 // gather fills an empty column with the values of some rows.
 func (u *Unit) gather(f *file, dst *block.Column, c *column, rows []int32) error {
+	if c.parts != nil {
+		b, err := u.stored(f, c.parts.Columns, rows)
+		if err != nil {
+			return err
+		}
+		return c.parts.Join(dst, b)
+	}
 	if c.converted() {
 		values, err := u.converted(f, c, rows)
 		if err == nil {
@@ -164,7 +177,7 @@ func (u *Unit) gather(f *file, dst *block.Column, c *column, rows []int32) error
 		if err != nil {
 			return err
 		}
-		if len(rows)*sparse > u.Rows || chunk.PlainBytes() > maxCachedBytes {
+		if len(rows)*sparse > u.Rows || !u.source.scan.mayCache(chunk) {
 			u.count(c, nil)
 			return chunk.Read(f, dst, rows)
 		}

@@ -78,6 +78,7 @@ func (c *Checker) Table(rng *rand.Rand, name string) *Table {
 		col.typ, _, _ = strings.Cut(strings.ToLower(r[1]), "(")
 		t.names = append(t.names, col.name)
 		if col.is("variant") {
+			t.paths = append(t.paths, col.name+"['k']", col.name+"{['k']|['other']|['k']['a']|['at']}")
 			col.name, col.typ = "CAST("+col.name+"['k'] AS INT)", "int"
 		}
 		if col.is(ordered) {

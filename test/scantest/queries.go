@@ -125,6 +125,8 @@ type Table struct {
 	// columns are those whose values have an order, and names are those of all.
 	columns []column
 	names   []string
+	// paths are patterns of paths into its VARIANT columns.
+	paths []string
 }
 
 // column prefers one of some types, and the first columns, by which the rows are sorted.
@@ -150,7 +152,22 @@ func (t *Table) function(c column) string {
 	return strings.ReplaceAll(Expand(t.rng, pattern), "@", c.name)
 }
 
+// pathComparison compares a path, whose values may be of any type, with constants of any type.
+func (t *Table) pathComparison() string {
+	const (
+		word     = "{'h 1'|'h 3'|'a'|'a b'|'7'|'true'|'\"a'|''|'2024-10-26T18:00:00Z'}"
+		constant = "{" + word + "|" + word + "|0|1|7|2.5|300|TRUE|NULL}"
+		operand  = "{@|@|@|@|CAST(@ AS {STRING|TINYINT|BIGINT|DOUBLE})|floor(@ / 2)}"
+		list     = "(" + word + ", " + word + "{||, " + constant + "})"
+	)
+	pattern := "{@ {=|=|<>|<=>} " + word + "|" + operand + " {{=|<|>=|<>|<=>} " + constant + "|{|NOT} IN " + list + "|BETWEEN 1 AND 40|IS {|NOT} NULL|LIKE 'h%'}}"
+	return strings.ReplaceAll(Expand(t.rng, pattern), "@", Expand(t.rng, Pick(t.rng, t.paths...)))
+}
+
 func (t *Table) comparison() string {
+	if t.paths != nil && t.rng.IntN(4) == 0 {
+		return t.pathComparison()
+	}
 	c := t.column(Pick(t.rng, ordered, ordered, moments, texts))
 	pattern := "{@ {=|=|<|<=|>|>=|<>|<=>} #|@ {<|>=} #|@ {||NOT} {IN (#, #, #{||, NULL})|BETWEEN # AND #}|@ {= #|IS NULL|IS NOT NULL}}"
 	if t.rng.IntN(4) == 0 { // a domain that is wider than the condition, or none

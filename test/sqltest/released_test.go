@@ -35,6 +35,7 @@ var optional = map[string]string{
 	"DuckDB": "both versions read the SQL of both releases, and below level 5 the translation avoids the faults of 1.5.6",
 
 	"stable_random": "only a backend writes it, into its own statement",
+	"variant_fill":  "only a backend writes it, into its own statement",
 	"late_zero":     "only a backend writes it, into its own statement",
 	"stable_error":  "only a backend writes it, into its own statement",
 
@@ -48,6 +49,7 @@ var optional = map[string]string{
 	"dorisgo.bepb.QueryRequest.counts_within_domains": "a backend without it reads a column to count its rows",
 	"dorisgo.bepb.WordCondition.search":               "a backend without it reads more rows, which below level 5 the statement leaves out",
 	"dorisgo.bepb.QueryTable.patterns":                "a backend without it reads more rows, which the statement leaves out",
+	"dorisgo.bepb.QueryTable.path_tests":              "a frontend sets it only from feature level 5 on",
 	"dorisgo.bepb.LoadItem.shares":                    "a frontend sets it only from feature level 5 on",
 	"dorisgo.bepb.PublishVersion.recovered":           "a backend without it does not confirm a version that it published long ago",
 	"dorisgo.bepb.CloneTabletRequest.alone":           "a backend without it finds nothing to copy from itself, and rebuilds the key index of an only replica unasked",

@@ -36,6 +36,11 @@ var (
 
 const oddFloats = "NaN|NaN|-0|0|Infinity|-Infinity|0.1"
 
+// variantType has numbers and texts at one path, and may repeat the time of the first rows.
+var variantType = scanType{"VARIANT", "", func(n int) string {
+	return fmt.Sprintf([]string{`{"k":%d}`, `{"k":"h %d","at":"2024-10-26T18:00:00Z"}`}[n%5%2], n-3)
+}, `{"k":{"a":"a"}}|{"k":"a b"}|{"k":true}|{"k":2.5}|{"k":"\\"a"}|{"k":"7"}|{"k":""}|{"k":null}|{"other":1}|5|{"k":"a"}`}
+
 var scanTypes = []scanType{
 	{"BOOLEAN", "", func(n int) string { return fmt.Sprint(n % 2) }, "0"},
 	{"TINYINT", "{SMALLINT|BIGINT}", formatted("%d", 100), "-128|127"},
@@ -58,7 +63,7 @@ var scanTypes = []scanType{
 	{"VARCHAR(400)", "{VARCHAR(500)|STRING}", formatted("h %d", 1e6), oddScanTexts},
 	{"STRING", "", formatted("longer than twelve bytes %06d", 1e6), oddScanTexts},
 	{"JSON", "", formatted(`{"k":%d}`, 1e6), "null|[]"},
-	{"VARIANT", "", formatted(`{"k":%d}`, 1e6), `{"k":"7"}|{"k":null}|{"other":1}|5`},
+	variantType,
 	{"ARRAY<INT>", "", formatted("[%d]", 1e6), "[]|[null]"},
 	{"MAP<STRING,INT>", "", formatted(`{"k":%d}`, 1e6), "{}"},
 	{"STRUCT<k:INT>", "", formatted(`{"k":%d}`, 1e6), `{"k":null}`},
@@ -94,6 +99,7 @@ func newScanTable(r *rand.Rand, model string, batch int) *scanTable {
 	for _, i := range r.Perm(len(scanTypes))[:7] {
 		t.addValue(fmt.Sprint("c", len(t.values)), scanTypes[i])
 	}
+	t.addValue("doc", variantType)
 	return t
 }
 
@@ -127,9 +133,11 @@ func (t *scanTable) definition() string {
 		partitions += "|PARTITION BY LIST (host) (PARTITION a VALUES IN ('h 0', 'h 8'), PARTITION b VALUES IN (NULL, 'h 9'), PARTITION c VALUES IN ('h 1', 'h 2', 'h 3', 'h 4', 'h 6', 'h 7'))"
 	}
 	layout := "{" + partitions + "} DISTRIBUTED BY HASH({id|host}) BUCKETS {1|3}"
+	layout += ` PROPERTIES ("split_variants" = "{true|true|false}"`
 	if t.model == "DUPLICATE" {
-		layout += `{|| PROPERTIES ("series_key" = "{host|c1,host|c2,c3},{time|id}")}`
+		layout += `{||, "series_key" = "{host|c1,host|c2,c3},{time|id}"}`
 	}
+	layout += ")"
 	return scantest.Expand(t.rng, "CREATE TABLE d.t ("+columns+") "+t.model+" KEY("+key+") "+layout)
 }
 

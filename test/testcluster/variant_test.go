@@ -168,21 +168,25 @@ func TestVariant(t *testing.T) {
 	s.want(summary+"restored", want...)
 }
 
-// checkRandomDocuments asks a table whose files store other paths each, and one that stores none.
+// checkRandomDocuments asks a table whose files store other paths each and are split or whole, and one that stores none.
 func checkRandomDocuments(t *testing.T, c *Cluster, s *session) {
 	r := rand.New(rand.NewPCG(1, 0))
 	s.exec("DROP TABLE t")
-	s.exec("CREATE TABLE t (k INT, v VARIANT) UNIQUE KEY(k) " + variantTable + ")")
+	s.exec("CREATE TABLE t (k INT, v VARIANT, at DATETIME) UNIQUE KEY(k) " + variantTable + ")")
 	s.exec("CREATE TABLE whole (k INT, v VARIANT REPLACE) AGGREGATE KEY(k) " + variantTable + ")")
 	for n, rows := range []int{200, 200, 200, 200, 200, 200, 200, 200, 200, 3} {
 		var body bytes.Buffer
 		next := blocktest.Documents(r)
 		for i := range rows {
-			fmt.Fprintf(&body, `{"k":%d,"v":%s}`+"\n", 150*n+i, next())
+			at := fmt.Sprintf(`"2026-01-01T10:00:%02d"`, i%60)
+			fmt.Fprintf(&body, `{"k":%d,"v":%s,"at":%s}`+"\n", 150*n+i, bytes.ReplaceAll(next(), []byte(`"a string that is not short"`), []byte(at)), at)
+		}
+		if n == 3 {
+			s.exec("ALTER TABLE t SET ('split_variants' = 'true')")
 		}
 		c.streamLoader(t, 0)(&body, "format", "json")
 	}
-	s.exec("INSERT INTO whole SELECT * FROM t")
+	s.exec("INSERT INTO whole SELECT k, v FROM t")
 	path := func() (p string) {
 		for range 1 + r.IntN(3)/2 {
 			p += "['" + strings.ReplaceAll(blocktest.DocumentKeys[r.IntN(len(blocktest.DocumentKeys))], "'", "''") + "']"
@@ -191,7 +195,7 @@ func checkRandomDocuments(t *testing.T, c *Cluster, s *session) {
 	}
 	ask := func() {
 		for _, form := range []string{
-			"SELECT k, $1, $2 FROM $T ORDER BY k",
+			"SELECT k, $1, $2, v FROM $T ORDER BY k",
 			"SELECT $1, count(*), min($2), sum(CAST($2 AS INT)) FROM $T GROUP BY 1 ORDER BY 1",
 			"SELECT k FROM $T WHERE $1 = 'x' OR $2 > 2 ORDER BY $1 DESC, k LIMIT 50",
 			"SELECT count(*), count(b.$2) FROM (SELECT * FROM $T WHERE $1 IS NOT NULL) a LEFT JOIN $T b ON b.k = a.$2",
@@ -206,6 +210,8 @@ func checkRandomDocuments(t *testing.T, c *Cluster, s *session) {
 			}
 		}
 	}
+	ask()
+	s.exec("ALTER TABLE t DROP COLUMN at")
 	ask()
 	partition := c.table(t, "d", "t").Partitions[0]
 	for _, b := range c.BEs {

@@ -13,3 +13,7 @@ INSERT INTO t VALUES
 INSERT INTO t (id, v, msg) SELECT number, concat('{"method":"GET","took":{"ms":', number, '}}'), concat('request ', number, ' was served')
 FROM numbers("number" = "20000");
 -- read 20004
+-- Other programs cannot read split documents, and get a copy.
+ALTER TABLE t SET ("split_variants" = "true");
+INSERT INTO t (id, v) SELECT number, concat('{"method":"PUT","took":{"ms":', number, '}}') FROM numbers("number" = "2000");
+-- read 22004

@@ -1,0 +1,119 @@
+package parquet
+
+import (
+	"bytes"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"dorisgo/block"
+	"dorisgo/block/blocktest"
+	"dorisgo/value"
+)
+
+var timedColumns = append(slices.Clone(documentColumns), value.Column{UniqueID: 2, Name: "t", Type: value.Type{Kind: value.DateTime, Scale: 6}})
+
+const someTime = 1767263760_028836 // 2026-01-01 10:36:00.028836
+
+func splitFile(t *testing.T, b *block.Block) []byte {
+	return file(t, timedColumns, 16<<20, func(w *Writer) error {
+		w.SplitDocuments()
+		return w.Write(b)
+	})
+}
+
+// TestShapes pins the format, in which ^ stands for the byte 1.
+func TestShapes(t *testing.T) {
+	for doc, want := range map[string]string{
+		`{"a":1,"a b":"x","o":{"p":[{"q":1}],"z":null}}`:                         `{"a":^?,"a b":^?,"o":{"p":^?,"z":null}}`,
+		`{"a":"2026-01-01T10:36:00.028836Z","o":{"b":"2026-01-01T10:36:00Z"}}`:   `{"a":"^6Z","o":{"b":"^0Z"}}`,
+		`{"a":"2026-01-01T10:36:00.028+00:00","b":"2026-01-01T10:36:00.1"}`:      `{"a":"^3+00:00","b":"^0.1"}`,
+		`{"2026-01-01T10:36:00":"2026-01-01T10:36:00.028836789Z","b":"2026-01"}`: `{"2026-01-01T10:36:00":"^6789Z","b":^?}`,
+		`"text"`: `"text"`,
+		// These are not canonical.
+		`{"b":1,"a":2}`:   `{"b":1,"a":2}`,
+		`{"a":1,"a":2}`:   `{"a":^?,"a":2}`,
+		`{"a":"^?","b":1`: `{"a":"^^?","b":1`,
+	} {
+		b := block.New(value.Types(timedColumns))
+		b.Col(0).AppendInt64(0)
+		b.Col(1).AppendBytes([]byte(strings.ReplaceAll(doc, "^", "\x01")))
+		b.Col(2).AppendInt64(someTime)
+		b.EndRow()
+		data := splitFile(t, b)
+		shapes, err := readAll(data, []value.Column{shapeColumn(1, 2)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.ReplaceAll(string(shapes.Col(0).Raw(0)), "\x01", "^"); got != want {
+			t.Errorf("%s has the shape %s, want %s", doc, got, want)
+		}
+		if got, err := readAll(data, timedColumns); err != nil || blocktest.Diff(got, b) != "" {
+			t.Errorf("%s is not read back: %v", doc, err)
+		}
+	}
+}
+
+// timedDocuments has rows whose documents may repeat their times.
+func timedDocuments(t *testing.T, r *rand.Rand, first int) *block.Block {
+	b, next := block.New(value.Types(timedColumns)), blocktest.Documents(r)
+	var text []byte
+	for i := range r.IntN(200) {
+		micros := someTime + int64(i/2)*400_000
+		if r.IntN(4) > 0 || text == nil {
+			stamp := append(appendTime([]byte(`"`), micros, uint8(r.IntN(7))), 'Z', '"')
+			text = bytes.ReplaceAll(next(), []byte(`"x"`), stamp)
+		}
+		b.Col(0).AppendInt64(int64(first + i))
+		if err := b.Col(1).AppendText(text, &block.ConvertOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		if r.IntN(9) == 0 {
+			b.Col(2).AppendNull()
+		} else {
+			b.Col(2).AppendInt64(micros)
+		}
+		b.EndRow()
+	}
+	return b
+}
+
+// TestSplitDocumentsStayTheSame merges files that are split or whole into either kind, with or without their time.
+func TestSplitDocumentsStayTheSame(t *testing.T) {
+	for seed := range uint64(60) {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			r := rand.New(rand.NewPCG(seed, 0))
+			write := func(cols []value.Column, rows func(*Writer) error) []byte {
+				return file(t, cols, 1<<(11+seed%4), func(w *Writer) error {
+					if r.IntN(4) > 0 {
+						w.SplitDocuments()
+					}
+					return rows(w)
+				})
+			}
+			cols, inputs := timedColumns[:min(2+r.IntN(3), 3)], make([]Input, 1+r.IntN(3))
+			keep := func(b *block.Block, _ int) (*block.Block, error) { return b.Project(timedColumns, cols) }
+			want := block.New(value.Types(cols))
+			for i := range inputs {
+				b := timedDocuments(t, r, 1000*i)
+				inputs[i].Reader = open(t, write(timedColumns, func(w *Writer) error { return w.Write(b) }), timedColumns)
+				if len(cols) < len(timedColumns) || r.IntN(2) == 0 {
+					inputs[i].Keep = keep
+				}
+				kept, _ := keep(b, 0) // it converts nothing
+				want.AppendBlock(kept)
+			}
+			merged := write(cols, func(w *Writer) error { return w.Merge(t.Context(), inputs) })
+			got, err := readAll(merged, cols)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if diff := blocktest.Diff(got, want); diff != "" {
+				t.Error(diff)
+			}
+			checkedPaths(t, merged)
+		})
+	}
+}
