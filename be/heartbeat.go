@@ -35,6 +35,13 @@ func (n *Node) startPeriodicTasks() {
 		n.exporter.Sweep()
 		return nil
 	})
+	n.every(n.cfg.Heartbeat, "cannot end the work on derived files", func(context.Context) error {
+		n.exporter.EndDropped(func(id int64) bool {
+			_, exists := n.Catalog.TableByID(id)
+			return exists
+		})
+		return nil
+	})
 	n.every(tablescan.SweepEvery, "cannot release the cache of scans", func(context.Context) error {
 		n.executor.Cache.Sweep()
 		return nil

@@ -20,6 +20,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"dorisgo/be/backup"
 	"dorisgo/be/catalog"
 	"dorisgo/be/directwrite"
 	"dorisgo/be/flight"
@@ -293,6 +294,7 @@ func (n *Node) openEngines() (err error) {
 		return fmt.Errorf("cannot remove old spill files: %w", err)
 	}
 	queries := n.cfg.Duck
+	queries.Writes = func() int64 { return n.WALs.Counters().Frames + n.Engine.Writes() }
 	// As many scans for other BEs run beside the statements that are coordinated here.
 	queries.MaxConcurrent = 2*statements(n.cfg.Duck) + share.Spare(statements(n.cfg.Duck))
 	scratch := filepath.Join(queries.TempDir, "files-of-queries")
@@ -504,7 +506,7 @@ func (n *Node) serve() error {
 	server := &berpc.Server{
 		Engine: n.Engine, Logger: n.log, WALs: n.WALs, Loads: n.loads, History: n.History, Fetch: peers.Fetch, Files: n.files,
 		GroupCommit: n.Groups, Catalog: n.Catalog, RemoveGone: n.removeGone, Index: n.buildIndex, Pins: n.Pins, Kafka: n.kafka,
-		Exec: n.executor, PublishHelpers: runtime.GOMAXPROCS(0),
+		Exec: n.executor, Uploads: share.NewQueue(backup.AllUploads), PublishHelpers: runtime.GOMAXPROCS(0),
 	}
 	server.FenceBefore(n.identity.MetaEpoch, n.term)
 	server.ServeInsert = write.NewInserter(n.loads, n.executor.Query, int(cfg.BlockBytes/2)).Serve

@@ -50,7 +50,9 @@ type Engine struct {
 	keys  keyWork
 	// slowedDown is Stats.SlowedDown.
 	slowedDown atomic.Int64
-	failures   failures
+	// writes is what Writes returns.
+	writes   atomic.Int64
+	failures failures
 	// fileLookups has room for the lookups that read files.
 	fileLookups chan struct{}
 	// steps has room for the large steps of partial updates.

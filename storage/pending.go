@@ -48,6 +48,9 @@ func (e *Engine) WritePending(ctx context.Context, txnID int64, ownerEpoch uint6
 	return e.writePending(ctx, txnID, ownerEpoch, rowsets, false)
 }
 
+// Writes counts the calls that have brought pending rowsets.
+func (e *Engine) Writes() int64 { return e.writes.Load() }
+
 // InlineLimitBytes is the size from which a rowset becomes a file at once.
 func (e *Engine) InlineLimitBytes() int64 { return e.opts.InlineLimitBytes }
 
@@ -67,6 +70,7 @@ func (e *Engine) writePending(ctx context.Context, txnID int64, ownerEpoch uint6
 			return err
 		}
 	}
+	e.writes.Add(1)
 	if err := e.findTablets(rowsets); err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"crypto/rand"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -13,21 +14,23 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/internal/filestore"
+	"dorisgo/internal/share"
 	"dorisgo/rpc/bepb"
 	"dorisgo/storage"
 	"dorisgo/storage/clone"
 )
 
 const (
-	// uploads is how many tablets a backend saves at a time for one job.
-	uploads = 4
+	// uploads is how many tablets a backend saves at a time for one job, and AllUploads for all jobs, besides spare slots.
+	uploads, AllUploads = 4, 16
 	// publishWait is how long a version that is visible elsewhere may take to arrive here.
 	publishWait = 30 * time.Second
 )
 
 // Save copies what the repository lacks of some tablets, and reports each when it is done.
 // It pins all of them before it copies any, since old versions do not stay for long.
-func (r Repository) Save(ctx context.Context, e *storage.Engine, tablets []*bepb.TabletToSave, report func(*bepb.SavedTablet) error) (err error) {
+// Jobs take turns in slots, a tablet at a time.
+func (r Repository) Save(ctx context.Context, e *storage.Engine, slots *share.Queue, tablets []*bepb.TabletToSave, report func(*bepb.SavedTablet) error) (err error) {
 	var pins []*clone.Pinned
 	defer func() {
 		for _, p := range pins {
@@ -44,11 +47,17 @@ func (r Repository) Save(ctx context.Context, e *storage.Engine, tablets []*bepb
 		pins = append(pins, p)
 	}
 	var reporting sync.Mutex
+	job := rand.Text() // a job has one call on each backend
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(uploads)
 	for i, t := range tablets {
 		g.Go(func() error {
+			leave, err := slots.EnterAs(ctx, job)
+			if err != nil {
+				return err
+			}
 			saved, err := r.save(ctx, pins[i], t)
+			leave()
 			if err := errors.Join(err, pins[i].Close()); err != nil {
 				return fmt.Errorf("cannot save tablet %d: %w", t.TabletId, err)
 			}

@@ -63,7 +63,9 @@ func (r *Registry) Pin(ctx context.Context, q *bepb.PinFilesRequest, send func(*
 	l, now := r.limits(), time.Now()
 	c := &request{
 		Registry: r, PinFilesRequest: q, columns: maphash.Bytes(digests, columns), quota: l.quota(capacity), deadline: now.Add(prepareWait),
-		plain: export.Request{Columns: schema.FromPB(q.Columns), URLPrefix: s3serve.Path{Table: q.TableId, Node: s3serve.BackendNode(r.backendID)}.String()},
+		plain: export.Request{
+			TableID: q.TableId, Columns: schema.FromPB(q.Columns), URLPrefix: s3serve.Path{Table: q.TableId, Node: s3serve.BackendNode(r.backendID)}.String(),
+		},
 	}
 	same, changed, err := c.reuse(now)
 	if err != nil {

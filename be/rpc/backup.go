@@ -23,7 +23,7 @@ func (s *Server) UseRepository(ctx context.Context, q *bepb.RepositoryRequest) (
 // SaveTablets implements bepb.BackendServer.
 func (s *Server) SaveTablets(q *bepb.SaveTabletsRequest, stream bepb.Backend_SaveTabletsServer) error {
 	return doriserr.ToStatus(s.withRepository(q.Repository, func(r backup.Repository) error {
-		return r.Save(stream.Context(), s.Engine, q.Tablets, stream.Send)
+		return r.Save(stream.Context(), s.Engine, s.Uploads, q.Tablets, stream.Send)
 	}))
 }
 

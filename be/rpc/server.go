@@ -20,6 +20,7 @@ import (
 	"dorisgo/groupcommit"
 	"dorisgo/groupcommit/wal"
 	"dorisgo/internal/filestore"
+	"dorisgo/internal/share"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/peer"
 	"dorisgo/storage"
@@ -58,6 +59,8 @@ type Server struct {
 	ServeLoadData func(bepb.Backend_LoadDataServer) error
 	ServeDirect   func(bepb.Backend_DirectWriteServer) error
 	Files         Files
+	// Uploads has the slots of the tablets that backups save.
+	Uploads *share.Queue
 	// Copy runs CopyTablet.
 	Copy func(context.Context, *bepb.CopyTabletRequest) error
 	// Index runs BuildIndex.

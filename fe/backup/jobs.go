@@ -25,8 +25,10 @@ import (
 const (
 	// maxFailures is how many attempts may fail under one leader. Waiting does not count.
 	maxFailures = 6
-	// maxRunning is how many jobs run at a time; others are pending.
+	// maxRunning is how many jobs run at a time without taking turns; others are pending.
 	maxRunning = 4
+	// turnsLevel is the feature level from which backends let backups take turns. Restores, which need ADMIN_PRIV, take none.
+	turnsLevel = 5
 )
 
 // Node is the replicated state, as raftfsm.Node is.
@@ -88,13 +90,6 @@ func (j *Jobs) Progress(id int64) Progress {
 	return Progress{}
 }
 
-// Running reports whether this frontend runs a job.
-func (j *Jobs) Running(id int64) bool {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return j.running[id] != nil
-}
-
 func (r *run) note(change func(*Progress)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -110,8 +105,9 @@ func (j *Jobs) Lead(ctx context.Context, _ uint64) {
 	j.mu.Unlock()
 	for retry.Sleep(ctx, j.Every) {
 		var jobs []*meta.BackupJob
+		var level uint32
 		j.mu.Lock() // first, or a job that has just ended would start again
-		j.Node.View(func(st *meta.State) { jobs = st.BackupJobs() })
+		j.Node.View(func(st *meta.State) { jobs, level = st.BackupJobs(), st.FeatureLevel() })
 		jobs = slices.DeleteFunc(jobs, func(job *meta.BackupJob) bool { return job.Ended })
 		for id, r := range j.running {
 			if !slices.ContainsFunc(jobs, func(job *meta.BackupJob) bool { return job.ID == id }) {
@@ -119,7 +115,7 @@ func (j *Jobs) Lead(ctx context.Context, _ uint64) {
 			}
 		}
 		for _, job := range jobs {
-			if j.running[job.ID] == nil && len(j.running) < maxRunning {
+			if j.running[job.ID] == nil && j.hasRoom(job, level) {
 				ctx, cancel := context.WithCancel(ctx)
 				r := &run{Jobs: j, job: job, cancel: cancel, failed: map[int64]int{}}
 				j.running[job.ID] = r
@@ -128,6 +124,20 @@ func (j *Jobs) Lead(ctx context.Context, _ uint64) {
 		}
 		j.mu.Unlock()
 	}
+}
+
+// hasRoom reports whether a job may begin. The caller holds j.mu.
+func (j *Jobs) hasRoom(job *meta.BackupJob, level uint32) bool {
+	if level < turnsLevel {
+		return len(j.running) < maxRunning
+	}
+	restores := 0
+	for _, r := range j.running {
+		if r.job.Restore {
+			restores++
+		}
+	}
+	return !job.Restore || restores < maxRunning
 }
 
 // toEnd runs the job and records its outcome. If that fails, Lead starts it again.

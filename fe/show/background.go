@@ -88,7 +88,7 @@ func (s *Server) backgroundJobs() (jobs []backgroundJob) {
 		backups = st.BackupJobs()
 	})
 	for _, b := range backups {
-		j := &fepb.BackgroundJob{Kind: "BACKUP", AgeMs: now - b.CreatedMs, Waiting: !s.Backups.Running(b.ID)}
+		j := &fepb.BackgroundJob{Kind: "BACKUP", AgeMs: now - b.CreatedMs, Waiting: s.Backups.Progress(b.ID).Total == 0}
 		if b.Restore {
 			j.Kind = "RESTORE"
 		}

@@ -61,6 +61,6 @@ func init() {
 		{"scan: unfolded values rule out nothing", "storage/tablescan/stats.go", ` || !c.stored.Key`, ``, "storage/tablescan", "TestOnlyKeysRuleOutUnfoldedRowsets"},
 		{"scan: dead rows make no group", "query/exec/shortcut/count.go", `case rows > 0:`, `default:`, "test/testcluster", "TestQueriesStopEarly"},
 		{"scan: the bounds of texts may be cut", "block/parquet/chunk.go", `in.Min.V == in.Max.V`, `true`, "block/parquet", "TestVectors"},
-		{"plan: users take turns", "internal/share/queue.go", `q.held[w.owner] < q.held[q.waiters[next].owner]`, `w == nil`, "query/exec", "TestQueue"},
+		{"plan: users take turns", "internal/share/queue.go", `cmp.Compare(o.since, next.since)) < 0`, `cmp.Compare(o.since, next.since)) > 0`, "internal/share", "TestQueue"},
 	}...)
 }

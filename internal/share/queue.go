@@ -1,6 +1,7 @@
 package share
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -19,38 +20,59 @@ func User(ctx context.Context) string {
 	return user
 }
 
-// Queue is a semaphore for which one user cannot keep the others waiting. One user may hold all of its slots,
-// so a lone user loses nothing. Beyond those, the queue has Spare slots for users who hold fewer slots than there
-// are free spare ones. A free slot goes to the user who holds the fewest. It is safe for concurrent use.
+// Queue is a semaphore for which one owner, such as a user or a table, cannot keep the others waiting. One owner may hold
+// all of its slots, so a lone owner loses nothing. Beyond those, the queue has Spare slots for owners who hold fewer slots than
+// there are free spare ones. A free slot goes to the owner who holds the fewest, and equals take turns. It is safe for concurrent use.
 type Queue struct {
 	slots int
 
-	mu      sync.Mutex
-	taken   int
-	held    map[string]int
-	waiters []*waiter
+	mu    sync.Mutex
+	taken int
+	// owners has those who hold a slot or wait for one.
+	owners map[string]*owner
+	// clock counts the arrivals of owners, and the slots that were granted.
+	clock uint64
+}
+
+type owner struct {
+	held int
+	// waiting has a channel for each call that waits, oldest first.
+	waiting []chan struct{}
+	// since is the clock at the owner's last slot, or else at its arrival.
+	since uint64
 }
 
 // NewQueue returns a queue with that many slots, and Spare(slots) more.
-func NewQueue(slots int) *Queue { return &Queue{slots: slots, held: map[string]int{}} }
+func NewQueue(slots int) *Queue { return &Queue{slots: slots, owners: map[string]*owner{}} }
 
 // Spare is the number of spare slots of a queue: a quarter of its slots, rounded up.
 func Spare(slots int) int { return (slots + 3) / 4 }
 
-// Enter waits for a slot for the context's User, and returns the context's cause if that ends first.
+// Enter is EnterAs for the context's User.
 func (q *Queue) Enter(ctx context.Context) (leave func(), err error) {
-	w := &waiter{User(ctx), make(chan struct{})}
-	leave = func() { q.leave(w) }
+	return q.EnterAs(ctx, User(ctx))
+}
+
+// EnterAs waits for a slot for the named owner, and returns the context's cause if that ends first.
+func (q *Queue) EnterAs(ctx context.Context, name string) (leave func(), err error) {
+	granted := make(chan struct{})
+	leave = func() { q.leave(name, granted) }
 	q.mu.Lock()
-	q.waiters = append(q.waiters, w)
+	o := q.owners[name]
+	if o == nil {
+		q.clock++
+		o = &owner{since: q.clock}
+		q.owners[name] = o
+	}
+	o.waiting = append(o.waiting, granted)
 	q.admit()
-	admitted := len(q.waiters) == 0 || q.waiters[len(q.waiters)-1] != w
+	admitted := len(o.waiting) == 0
 	q.mu.Unlock()
 	if admitted {
 		return leave, nil
 	}
 	select {
-	case <-w.granted:
+	case <-granted:
 		return leave, nil
 	case <-ctx.Done():
 		leave()
@@ -60,48 +82,48 @@ func (q *Queue) Enter(ctx context.Context) (leave func(), err error) {
 
 // Crowded reports whether another user holds slots, and at least as many as the context's User.
 func (q *Queue) Crowded(ctx context.Context) bool {
-	user := User(ctx)
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for other, held := range q.held {
-		if other != user && held >= q.held[user] {
+	own := cmp.Or(q.owners[User(ctx)], &owner{})
+	for _, other := range q.owners {
+		if other != own && other.held >= max(own.held, 1) {
 			return true
 		}
 	}
 	return false
 }
 
-func (q *Queue) leave(w *waiter) {
+func (q *Queue) leave(name string, granted chan struct{}) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if i := slices.Index(q.waiters, w); i >= 0 {
-		q.waiters = slices.Delete(q.waiters, i, i+1)
-		return
+	o := q.owners[name]
+	if i := slices.Index(o.waiting, granted); i >= 0 {
+		o.waiting = slices.Delete(o.waiting, i, i+1)
+	} else {
+		q.taken--
+		o.held--
 	}
-	q.taken--
-	q.held[w.owner]--
-	if q.held[w.owner] == 0 {
-		delete(q.held, w.owner)
+	if o.held == 0 && len(o.waiting) == 0 {
+		delete(q.owners, name)
 	}
 	q.admit()
 }
 
 // admit fills the free slots. The caller holds q.mu.
 func (q *Queue) admit() {
-	for len(q.waiters) > 0 {
-		next := 0
-		for i, w := range q.waiters {
-			if q.held[w.owner] < q.held[q.waiters[next].owner] {
-				next = i
+	for {
+		var next *owner
+		for _, o := range q.owners {
+			if len(o.waiting) > 0 && (next == nil || cmp.Or(o.held-next.held, cmp.Compare(o.since, next.since)) < 0) {
+				next = o
 			}
 		}
-		w := q.waiters[next]
-		if q.taken >= q.slots && q.held[w.owner] >= q.slots+Spare(q.slots)-q.taken {
+		if next == nil || q.taken >= q.slots && next.held >= q.slots+Spare(q.slots)-q.taken {
 			return
 		}
 		q.taken++
-		q.held[w.owner]++
-		q.waiters = slices.Delete(q.waiters, next, next+1)
-		close(w.granted)
+		q.clock++
+		close(next.waiting[0])
+		next.held, next.waiting, next.since = next.held+1, next.waiting[1:], q.clock
 	}
 }

@@ -21,6 +21,7 @@ func TestQueue(t *testing.T) {
 		{"a second user leaves spare slots to a third", 8, "aaaaaaaaabbbc", "aaaaaaaabc"},
 		{"a slot that ends frees the spare one", 4, "aaaaab-c", "aaaabc"},
 		{"the user with the fewest goes next", 4, "aaaaabb--", "aaaabb"},
+		{"users who hold equally many take turns", 1, "aaabbbcc------", "ababcabc"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
@@ -50,8 +51,8 @@ func TestQueue(t *testing.T) {
 			for len(leaves) > 0 {
 				(<-leaves)()
 			}
-			if q.taken+len(q.held)+len(q.waiters) != 0 {
-				t.Errorf("%s: %d slots and %d waiters remain", tc.name, q.taken, len(q.waiters))
+			if q.taken+len(q.owners) != 0 {
+				t.Errorf("%s: %d slots and %d owners remain", tc.name, q.taken, len(q.owners))
 			}
 		})
 	}

@@ -44,7 +44,7 @@ func Open(o Options) (*DB, error) {
 			return nil, fmt.Errorf("duck: %w", err)
 		}
 	}
-	d := &DB{opts: o, slots: share.NewQueue(o.MaxConcurrent), turns: &turns{}}
+	d := &DB{opts: o, slots: share.NewQueue(o.MaxConcurrent), turns: &turns{demand: demand{writes: o.Writes}}}
 	if !o.Lazy {
 		var err error
 		if d.in, err = openInstance(o); err != nil {
@@ -96,7 +96,12 @@ func (d *DB) enter(ctx context.Context) (c *conn, leave func(), err error) {
 		return nil, nil, err
 	}
 	c.turns = d.turns
-	return c, func() { d.active.Done(); free() }, nil
+	if share.User(ctx) == "" {
+		return c, func() { d.active.Done(); free() }, nil
+	}
+	demand := &d.turns.demand
+	demand.running.Add(1)
+	return c, func() { demand.ended.Add(1); demand.running.Add(-1); d.active.Done(); free() }, nil
 }
 
 func (d *DB) connect() (_ *conn, err error) {

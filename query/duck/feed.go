@@ -15,7 +15,7 @@ type Feed struct {
 	Rows, RowBytes int64
 	// Parallel says that there is enough work for more than one thread.
 	Parallel bool
-	// Background says that no client waits for the query, so that its scans leave most of the processors to others.
+	// Background says that no client waits for the query, so that its scans make way for clients (throttle.go).
 	Background bool
 	// Open is called once for each thread of a scan. columns are indexes in TableInput.Columns, at least one.
 	Open func(columns []int) UnitReader

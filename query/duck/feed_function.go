@@ -15,7 +15,6 @@ import "C"
 import (
 	"errors"
 	"fmt"
-	"runtime"
 	"runtime/cgo"
 	"unsafe"
 
@@ -105,11 +104,7 @@ func dorisgo_feed_init(info unsafe.Pointer) {
 		s.picks, s.picked = append(s.picks, int(pick)), append(s.picked, s.Columns[pick])
 	}
 	if s.fedInParallel() {
-		threads := s.units()
-		if s.Feed.Background {
-			threads = min(threads, runtime.GOMAXPROCS(0)/backgroundShare)
-		}
-		mapping.InitSetMaxThreads(start, mapping.IdxT(max(threads, 1)))
+		mapping.InitSetMaxThreads(start, mapping.IdxT(max(s.units(), 1)))
 	}
 	mapping.InitSetInitData(start, hold(s), C.dorisgo_feed_release)
 }

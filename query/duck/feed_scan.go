@@ -50,8 +50,8 @@ type feedScan struct {
 	// picks are the indexes of the columns that it reads, and picked those columns.
 	picks  []int
 	picked []value.Column
-	// taken counts the units that threads have taken.
-	taken atomic.Int64
+	// taken counts the units that threads have taken, and threads those that read the Feed and have not yielded.
+	taken, threads atomic.Int64
 }
 
 // feedThread is one thread's part in a feedScan.
@@ -82,9 +82,12 @@ func (t *feedThread) fill(s *feedScan, chunk mapping.DataChunk) (err error) {
 	defer t.mu.Unlock()
 	most := vectorSize
 	if s.Feed.Background {
-		most = t.throttle.next()
+		most = t.throttle.next(&s.conn.turns.demand)
 	}
 	for t.rows == nil || t.at == t.rows.Rows() {
+		if yielded := t.reader != nil && t.throttle.yields(&s.threads); yielded {
+			return nil
+		}
 		switch err := t.takeUnit(s); {
 		case errors.Is(err, errLastUnit):
 			return nil
@@ -127,6 +130,7 @@ func (t *feedThread) takeUnit(s *feedScan) (err error) {
 		}
 		return nil
 	case t.reader == nil:
+		s.threads.Add(1)
 		t.reader = s.Feed.Open(s.picks)
 	}
 	if coded, ok := t.reader.(CodedReader); ok {

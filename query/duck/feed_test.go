@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"dorisgo/block"
 	"dorisgo/internal/bitmap"
@@ -79,6 +80,24 @@ func TestFeed(t *testing.T) {
 		if got != tc.want || f.read.Load() != tc.reads || f.open.Load() != 0 {
 			t.Errorf("%s: got %d from %d units, with %d readers left open", tc.sql, got, f.read.Load(), f.open.Load())
 		}
+	}
+}
+
+func TestThreadsLeaveABackgroundScanWhole(t *testing.T) {
+	t.Parallel() // it mostly sleeps
+	d, _ := open(t)
+	d.turns.demand.running.Add(1)
+	f := testFeed{before: func(unit int) error {
+		time.Sleep(chunkTime)
+		if unit < 2 {
+			time.Sleep(burstTime)
+		}
+		return nil
+	}}
+	in := f.input()
+	in.Feed.Units, in.Feed.Background = 24, true
+	if got := single(t, d, &Query{SQL: "SELECT count(DISTINCT s) FROM t", Tables: []TableInput{in}}); got != 36_000 || f.open.Load() != 0 {
+		t.Errorf("got %d rows, with %d readers left open", got, f.open.Load())
 	}
 }
 

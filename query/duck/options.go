@@ -29,6 +29,9 @@ type Options struct {
 	Reserved bool
 	// Lazy leaves DuckDB unopened until a call needs it.
 	Lazy bool
+	// Writes returns a count that grows with each write of rows on the node. Long queries and background
+	// scans make way for those writes. It may be nil.
+	Writes func() int64
 	// Logger hears of replaced instances; nil discards.
 	Logger *slog.Logger
 	// small is for queries over a few rows of one feed (small.go). All Threads count as those of callers, so DuckDB starts none.
@@ -38,6 +41,9 @@ type Options struct {
 }
 
 func (o Options) withDefaults() Options {
+	if o.Writes == nil {
+		o.Writes = func() int64 { return 0 }
+	}
 	if o.MemoryLimitBytes <= 0 {
 		o.MemoryLimitBytes = 1 << 30
 	}

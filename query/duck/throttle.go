@@ -7,12 +7,14 @@ import (
 )
 
 const (
-	// Background scans get 1/backgroundShare of the processors: one of them as threads, and all together as time.
+	// While clients need the node, background scans get 1/backgroundShare of the processors: one scan as threads, and all together as time.
 	backgroundShare = 2
 	// The engine cannot be interrupted within a chunk, so the chunks of a background scan take about chunkTime.
 	chunkTime, firstChunkRows = 20 * time.Millisecond, 16
 	// A scan first pauses after burstTime, so that short work is not delayed. No pause is longer.
 	burstTime = 250 * time.Millisecond
+	// A thread offers to leave its scan after manyPauses in a row. It cannot return, so a single short query is no reason.
+	manyPauses = 5
 )
 
 // backgroundThreads counts the threads in background scans. All instances share the processors, and so the count.
@@ -21,13 +23,17 @@ var backgroundThreads atomic.Int64
 // throttle paces one thread of a background scan. The zero value is ready; stop ends its use.
 type throttle struct {
 	rows int
-	// since is when the last chunk began, and unpaid the work that no pause has made up for.
+	// since is when the last chunk began, and unpaid the work since the last call of pause.
 	since  time.Time
 	unpaid time.Duration
+	// served is what demand.served returned at the end of that call.
+	served int64
+	// pauses counts the latest calls of pause that all found clients.
+	pauses int
 }
 
-// next pauses if background scans exceed their share, and returns the most rows for the next chunk.
-func (t *throttle) next() int {
+// next may pause, and returns the most rows for the next chunk.
+func (t *throttle) next(clients *demand) int {
 	took := time.Since(t.since)
 	switch {
 	case t.rows == 0:
@@ -40,12 +46,29 @@ func (t *throttle) next() int {
 	}
 	t.unpaid += took
 	if t.unpaid >= chunkTime {
-		stretched := t.unpaid * time.Duration(backgroundShare*backgroundThreads.Load()) / time.Duration(runtime.GOMAXPROCS(0))
-		time.Sleep(min(stretched-t.unpaid, burstTime))
-		t.unpaid = 0
+		t.pause(clients)
 	}
 	t.since = time.Now()
 	return t.rows
+}
+
+// pause sleeps if clients have needed the node during the unpaid work, and background scans exceed their share.
+func (t *throttle) pause(clients *demand) {
+	if clients.running.Load() > 0 || clients.served() != t.served {
+		stretched := t.unpaid * time.Duration(backgroundShare*backgroundThreads.Load()) / time.Duration(runtime.GOMAXPROCS(0))
+		time.Sleep(min(stretched-t.unpaid, burstTime))
+		t.pauses++
+	} else {
+		t.pauses = 0
+	}
+	t.unpaid, t.served = 0, clients.served()
+}
+
+// yields reports whether the thread is to leave its scan to the others, and if so takes it off the count of the scan's threads.
+// DuckDB cannot take a thread away from a task, so queries would otherwise lack the thread until the scan ends.
+func (t *throttle) yields(ofScan *atomic.Int64) bool {
+	threads := ofScan.Load()
+	return t.pauses >= manyPauses && threads > int64(max(1, runtime.GOMAXPROCS(0)/backgroundShare)) && ofScan.CompareAndSwap(threads, threads-1)
 }
 
 func (t *throttle) stop() {

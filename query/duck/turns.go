@@ -19,38 +19,19 @@ const (
 	// A turn ends with the first step after turnLength, and at the latest after longestTurn: a step may wait for a disk.
 	turnLength  = 10 * time.Millisecond
 	longestTurn = 200 * time.Millisecond
-	// activeFor is how long a user counts as active after a step.
-	activeFor = time.Second
 )
 
 // turns lets as many long queries of a user work at a time as there are processors, and half as many while another
-// user is active. It is safe for concurrent use; the zero value is ready.
+// user is active. A user who has the node alone needs no turns. It is safe for concurrent use.
 type turns struct {
-	mu     sync.Mutex
-	byUser map[string]*semaphore.Weighted
-	// last was active at lastAt, and some other user at otherAt.
-	last            string
-	lastAt, otherAt time.Time
+	demand demand
+	// byUser has each user's processors, as a *semaphore.Weighted.
+	byUser sync.Map
 }
 
-// note records that a user is active, and returns the user's processors and how many of them a turn takes.
-func (t *turns) note(user string) (processors *semaphore.Weighted, weight int64) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.byUser == nil {
-		t.byUser = map[string]*semaphore.Weighted{}
-	}
-	if t.byUser[user] == nil {
-		t.byUser[user] = semaphore.NewWeighted(int64(max(2, runtime.GOMAXPROCS(0))))
-	}
-	if user != t.last {
-		t.last, t.otherAt = user, t.lastAt
-	}
-	t.lastAt = time.Now()
-	if t.lastAt.Sub(t.otherAt) < activeFor {
-		return t.byUser[user], 2
-	}
-	return t.byUser[user], 1
+func (t *turns) processorsOf(user string) *semaphore.Weighted {
+	processors, _ := t.byUser.LoadOrStore(user, semaphore.NewWeighted(int64(max(2, runtime.GOMAXPROCS(0)))))
+	return processors.(*semaphore.Weighted)
 }
 
 // turn paces the steps of one query, and belongs to one goroutine. A nil turns, or a context without a user, never waits.
@@ -69,10 +50,18 @@ func (t *turn) await(ctx context.Context) {
 		return
 	}
 	t.end()
-	processors, weight := t.turns.note(user)
+	shared, contended := t.turns.demand.note(user)
 	if t.until.IsZero() {
 		t.until = time.Now().Add(longAfter)
 		return
+	}
+	if !shared {
+		t.until = time.Now().Add(turnLength)
+		return
+	}
+	processors, weight := t.turns.processorsOf(user), int64(1)
+	if contended {
+		weight = 2
 	}
 	if err := processors.Acquire(ctx, weight); err != nil {
 		return // the next step sees the interruption

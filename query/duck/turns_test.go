@@ -16,8 +16,9 @@ func TestTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(share.WithUser(t.Context(), "busy"))
 		defer cancel()
-		var all turns
-		var working atomic.Int64
+		var working, writes atomic.Int64
+		all := turns{demand: demand{writes: writes.Load}}
+		writes.Add(1) // before the queries
 		for range 2 * processors {
 			go func() {
 				own := &turn{turns: &all}
@@ -41,9 +42,13 @@ func TestTurns(t *testing.T) {
 			}
 		}
 		after(longAfter/2, "while they are short", 2*processors)
-		after(longAfter, "once they are long", processors)
+		after(longAfter, "while their user is alone", 2*processors)
+		writes.Add(1)
+		after(longAfter, "beside a load", processors)
+		after(sharedFor, "long after the load", 2*processors)
 		(&turn{turns: &all}).await(share.WithUser(ctx, "other"))
 		after(activeFor/2, "beside another user", processors/2)
-		after(activeFor, "alone again", processors)
+		after(activeFor, "soon after the other user", processors)
+		after(sharedFor, "alone again", 2*processors)
 	})
 }

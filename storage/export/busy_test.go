@@ -109,3 +109,39 @@ func TestTheWaitForABusyTabletEnds(t *testing.T) {
 		}
 	})
 }
+
+func TestTablesTakeTurnsAndEndWhenDropped(t *testing.T) {
+	const flooder, other, tablets, takes = 1, 2, 12, time.Minute
+	synctest.Test(t, func(t *testing.T) {
+		p := newPlainTablet(t, "duplicate", 0, func(o *options) { o.FS, o.LargeWorkBytes = slowDerivedDisk{vfs.Default, takes}, 500 })
+		for p.tablet = 1; p.tablet <= tablets; p.tablet++ {
+			p.version = 1
+			p.load(200, func(i int) int { return i })
+		}
+		ask := func(table, tablet int64) error {
+			req := plainRequest(tablet, tablet, p.version, p.columns())
+			req.TableID = table
+			files, err := p.x.Files(t.Context(), req)
+			release(files)
+			return err
+		}
+		for tablet := range int64(tablets - 1) {
+			go ask(flooder, tablet+1)
+		}
+		synctest.Wait()
+		began := time.Now()
+		if err := ask(other, tablets); err != nil || time.Since(began) > takes {
+			t.Errorf("the other table got %v after %s", err, time.Since(began))
+		}
+		time.Sleep(takes) // the flooder's callers have given up
+		p.x.EndDropped(func(id int64) bool { return id != flooder })
+		time.Sleep(takes) // for those that are at the disk
+		synctest.Wait()
+		if work := p.x.LargeWork(); len(work) != 0 {
+			t.Errorf("the work on a dropped table goes on: %v", work)
+		}
+		if err := ask(flooder, tablets-1); err != nil {
+			t.Errorf("a recovered table got %v", err)
+		}
+	})
+}

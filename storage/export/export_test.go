@@ -2,6 +2,7 @@ package export_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -49,6 +50,8 @@ type plainTablet struct {
 	// schemas are all column lists so far. The first column is the key.
 	schemas [][]value.Column
 	version int64
+	// tablet, unless it is 0, is the id of another tablet and its partition, to which loads go.
+	tablet int64
 }
 
 var plainModels = []string{"duplicate", "unique", "aggregate"}
@@ -148,16 +151,18 @@ func (p *plainTablet) load(n int, key func(i int) int) {
 
 func (p *plainTablet) publish(schemaVersion int, cols []value.Column, b *block.Block, countsAs int64, del block.Predicate) {
 	p.version++
+	id := cmp.Or(p.tablet, 1)
+	txn := (id-1)<<20 + p.version
 	data := block.AppendEncoded(nil, b.Gather(b.SortPermutation([]int{0})))
 	rs := storage.PendingRowset{Data: data, Meta: rowset.Meta{
-		TabletID: 1, PartitionID: 1, TxnID: p.version, SchemaVersion: int32(schemaVersion), Columns: cols,
+		TabletID: id, PartitionID: id, TxnID: txn, SchemaVersion: int32(schemaVersion), Columns: cols,
 		Rows: int64(b.Rows()), Bytes: int64(len(data)), Checksum: rowset.Checksum(data), Delete: del,
 	}}
-	binary.BigEndian.PutUint64(rs.ID[:], uint64(p.version))
-	p.must(p.e.WritePending(p.Context(), p.version, 1, []storage.PendingRowset{rs}))
+	binary.BigEndian.PutUint64(rs.ID[:], uint64(txn))
+	p.must(p.e.WritePending(p.Context(), txn, 1, []storage.PendingRowset{rs}))
 	_, err := p.e.Publish(p.Context(), storage.Publish{
-		PartitionID: 1, Version: p.version, TxnID: p.version, Visible: p.version, CountsAs: countsAs,
-		Tablets: []storage.PublishTablet{{TabletID: 1, RowsetID: rs.ID}},
+		PartitionID: id, Version: p.version, TxnID: txn, Visible: p.version, CountsAs: countsAs,
+		Tablets: []storage.PublishTablet{{TabletID: id, RowsetID: rs.ID}},
 	})
 	p.must(err)
 }

@@ -23,6 +23,7 @@ import (
 
 	"dorisgo/block/parquet"
 	"dorisgo/doriserr"
+	"dorisgo/internal/share"
 	"dorisgo/storage/disk"
 	"dorisgo/storage/replica"
 	"dorisgo/storage/tablet"
@@ -31,7 +32,7 @@ import (
 
 // Request asks for the files of a tablet at a version.
 type Request struct {
-	PartitionID, TabletID, Version int64
+	TableID, PartitionID, TabletID, Version int64
 	// Columns are all of the table's, as meta.Table.Stored gives them. They are not changed afterwards.
 	Columns []value.Column
 	// URLPrefix and a data file's name make the URL by which position deletes refer to it.
@@ -81,6 +82,7 @@ func (e *PreparingError) Unwrap() error { return doriserr.New(doriserr.Blocked, 
 
 const (
 	// maxLargeWork is how many jobs may do large work at a time, counted separately for long and short work.
+	// Tables take turns, and a second table has a spare slot (share.Queue).
 	maxLargeWork = 2
 	// What was derived from a tablet is kept this long after the last call, and longer after large work.
 	keepFiles          = 10 * time.Minute
@@ -111,7 +113,7 @@ type Options struct {
 type Exporter struct {
 	storage               Storage
 	opts                  Options
-	longTurns, shortTurns chan struct{}
+	longTurns, shortTurns *share.Queue
 	jobs                  sync.WaitGroup
 	// indexBytes is the size of all address indexes.
 	indexBytes atomic.Int64
@@ -129,7 +131,7 @@ func New(s Storage, o Options) *Exporter {
 		o.Now = time.Now
 	}
 	return &Exporter{
-		storage: s, opts: o, longTurns: make(chan struct{}, maxLargeWork), shortTurns: make(chan struct{}, maxLargeWork),
+		storage: s, opts: o, longTurns: share.NewQueue(maxLargeWork), shortTurns: share.NewQueue(maxLargeWork),
 		caches: map[replica.Handle]*cache{}, dirs: map[*disk.Root]*derivedDir{},
 	}
 }
@@ -241,6 +243,17 @@ func (e *Exporter) LargeWork() map[int64]time.Time {
 		}
 	}
 	return since
+}
+
+// EndDropped cancels the large work of the tables that no longer exist. A table in the recycle bin keeps its replicas.
+func (e *Exporter) EndDropped(exists func(tableID int64) bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, c := range e.caches {
+		if j := c.running; j != nil && j.isLarge() && !exists(j.req.TableID) {
+			j.cancel()
+		}
+	}
 }
 
 // Sweep forgets the tablets that are gone or were not asked for, and all on a root that is

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/share"
 	"dorisgo/storage/replica"
 )
 
@@ -41,8 +43,9 @@ type job struct {
 	worked int64
 	large  chan struct{}
 	kind   work
-	// turn is the semaphore that it holds, if any.
-	turn chan struct{}
+	// turn is the queue in which it holds a slot, if any, and leave frees that slot.
+	turn  *share.Queue
+	leave func()
 	// noRoom says that the disk was too full. That may pass, so the next call looks for itself.
 	noRoom bool
 
@@ -89,7 +92,7 @@ func (j *job) run(ctx context.Context) {
 	if j.kind.text != "" {
 		j.keep = keepAfterLargeWork
 	}
-	if j.abandoned && j.kind.text != "" && !j.noRoom {
+	if j.abandoned && j.kind.text != "" && !j.noRoom && ctx.Err() == nil {
 		j.failed = j.err
 	}
 	var unwanted []File
@@ -118,13 +121,11 @@ func (j *job) spend(ctx context.Context, bytes int64, kind work) error {
 		j.kind = kind
 		close(j.large)
 	}
-	select {
-	case turns <- struct{}{}:
-		j.turn = turns
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
+	leave, err := turns.EnterAs(ctx, strconv.FormatInt(j.req.TableID, 10))
+	if err == nil {
+		j.turn, j.leave = turns, leave
 	}
+	return err
 }
 
 func (j *job) isLarge() bool {
@@ -138,7 +139,7 @@ func (j *job) isLarge() bool {
 
 func (j *job) endTurn() {
 	if j.turn != nil {
-		<-j.turn
+		j.leave()
 		j.turn = nil
 	}
 }

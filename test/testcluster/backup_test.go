@@ -356,15 +356,20 @@ func TestCancelledBackupJobsLeaveNothing(t *testing.T) {
 	t.Parallel()
 	var stalling, stalled atomic.Bool
 	var waiting atomic.Int32
+	resumed := make(chan struct{})
 	bucket := s3test.Start(t, func(_ http.ResponseWriter, r *http.Request) bool {
-		if !stalling.Load() || r.Method != http.MethodHead || !strings.Contains(r.URL.Path, "/objects/") {
+		if !stalling.Load() || r.Method != http.MethodHead || !strings.HasPrefix(r.URL.Path, "/lake/objects/") {
 			return false
 		}
 		waiting.Add(1)
 		defer waiting.Add(-1)
 		stalled.Store(true)
-		<-r.Context().Done()
-		return true
+		select {
+		case <-r.Context().Done():
+			return true
+		case <-resumed:
+			return false
+		}
 	})
 	c, s := startForBackups(t, Options{Frontends: 1, Backends: 1}, "")
 	alerts := func(when string, want bool) {
@@ -408,6 +413,27 @@ func TestCancelledBackupJobsLeaveNothing(t *testing.T) {
 	s.want("SHOW SNAPSHOT ON r LIKE 'x'")
 	s.want("SHOW TABLES", "t")
 	alerts("after a failed job", true)
+
+	// Four backups take all of the backend's slots, and go on after their databases are dropped.
+	s.exec(`CREATE REPOSITORY quick WITH S3 ON LOCATION "s3://lake/quick" PROPERTIES ("s3.region" = "x", "s3.endpoint" = "http://` + bucket.Endpoint + `")`)
+	for _, db := range []string{"a", "b", "c", "e"} {
+		created(s, db, "k INT", "DISTRIBUTED BY HASH(k) BUCKETS 8")
+		s.exec("INSERT INTO t SELECT number FROM numbers('number' = '100')")
+		s.exec("BACKUP SNAPSHOT " + db + " TO r")
+	}
+	if !poll(t, time.Minute, func() bool { return waiting.Load() == 16 }) {
+		t.Fatalf("%d tablets are being saved, want 16", waiting.Load())
+	}
+	s.exec("DROP DATABASE a FORCE")
+	s.exec("DROP DATABASE b FORCE")
+	s.job("BACKUP SNAPSHOT d.s TO quick")
+	s.exec("CANCEL BACKUP FROM a")
+	s.jobEnds("SHOW BACKUP FROM a", "user cancelled")
+	close(resumed)
+	s.jobEnds("SHOW BACKUP FROM b", "[OK]")
+	s.job("RESTORE SNAPSHOT d.b FROM r ON (t AS dropped)")
+	s.want("SELECT count(*) FROM d.dropped", "100")
+
 	s.exec("DROP DATABASE d FORCE")
 	alerts("without the database", false)
 }
