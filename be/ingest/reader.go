@@ -9,7 +9,6 @@ import (
 	"sync"
 
 	"dorisgo/block"
-	"dorisgo/internal/share"
 	"dorisgo/load"
 	"dorisgo/value"
 )
@@ -35,7 +34,7 @@ type reader struct {
 // takeDecoder waits for a decoder slot. The wait needs no time limit: a user without a slot gets a spare one, and a load
 // that has a slot gives it back after a block, in Load.Idle, or at its own timeout.
 func (s *reader) takeDecoder() {
-	s.leave, _ = s.share.b.decoders.Enter(share.WithUser(context.Background(), s.share.user)) // the context never ends
+	s.leave, _ = s.share.b.decoders.EnterAs(context.Background(), s.share.user) // the context never ends
 }
 
 func (s *reader) giveDecoder() {

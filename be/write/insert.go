@@ -154,7 +154,7 @@ func awaitCommitOrder(stream bepb.Backend_InsertServer, res insert.Result) error
 
 // write streams the result of a query to the replicas of t.
 func (in *Inserter) write(ctx context.Context, tx sink.Txn, t *meta.Table, job *bepb.InsertJob, conv *insert.Converter) (*sink.Written, error) {
-	leave, err := in.slots.Enter(share.WithUser(ctx, job.Query.User))
+	leave, err := in.slots.EnterAs(ctx, job.Query.User)
 	if err != nil {
 		return nil, fmt.Errorf("the statement waited for %d other INSERTs with a query: %w", insertsAtOnce, ctx.Err())
 	}

@@ -28,8 +28,7 @@ type conn struct {
 	attrs   map[string]string
 	tls     bool
 	session Session
-	counted bool  // in Server.loggedIn; Server.mu guards it
-	place   place // set with counted
+	place   place // Server.mu guards it
 
 	stmts     map[uint32]*prepared
 	lastStmt  uint32

@@ -21,7 +21,9 @@ const reservePart = 4
 type tier uint8
 
 const (
-	regular tier = iota
+	// pending is that of a connection that has not logged in, and has no place.
+	pending tier = iota
+	regular
 	reserved
 	spare
 	// exempt is for the frontend's own sessions, which their owners bound.
@@ -31,6 +33,9 @@ const (
 
 // places counts connections by their tier.
 type places [tiers]int
+
+// limited counts the connections that a limit applies to.
+func (p places) limited() int { return p[regular] + p[reserved] + p[spare] }
 
 // place is what a connection that has logged in holds.
 type place struct {
@@ -53,7 +58,7 @@ func (s *Server) count(c *conn, user string, unlimited bool) (err error) {
 			return err
 		}
 	}
-	c.counted, c.place = true, place{user, t}
+	c.place = place{user, t}
 	s.addPlaces(c.place, 1)
 	return nil
 }
@@ -65,7 +70,7 @@ func (s *Server) freeTier(user string, may Allowance, local bool) (tier, error) 
 		return regular, nil
 	}
 	limit, own, spares := s.opt.MaxConnections(), s.placesOf[user], spareConnections
-	held := own[regular] + own[reserved] + own[spare]
+	held := own.limited()
 	if local {
 		spares /= 2
 	}
@@ -84,9 +89,9 @@ func (s *Server) freeTier(user string, may Allowance, local bool) (tier, error) 
 
 // uncount takes a connection's place, if it has one. s.mu is held.
 func (s *Server) uncount(c *conn) {
-	if c.counted {
-		c.counted = false
+	if c.place.tier != pending {
 		s.addPlaces(c.place, -1)
+		c.place = place{}
 	}
 }
 
@@ -98,5 +103,4 @@ func (s *Server) addPlaces(p place, n int) {
 		delete(s.placesOf, p.user)
 	}
 	s.places[p.tier] += n
-	s.loggedIn += n
 }

@@ -44,7 +44,7 @@ func TestNoUserTakesAllConnections(t *testing.T) {
 	for _, l := range append(open, own) {
 		l.Close()
 	}
-	if s.places != (places{}) || len(s.placesOf) != 0 || s.loggedIn != 0 {
+	if s.places != (places{}) || len(s.placesOf) != 0 {
 		t.Errorf("places are left: %v", s.placesOf)
 	}
 }

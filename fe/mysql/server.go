@@ -75,8 +75,7 @@ type Server struct {
 	mu        sync.Mutex
 	lastID    uint32 // without the upper byte
 	conns     map[uint32]*conn
-	loggedIn  int    // of conns
-	places    places // of those
+	places    places // of conns
 	placesOf  map[string]places
 	listeners map[net.Listener]struct{}
 	stopping  bool
@@ -221,12 +220,12 @@ const maxPending = 1024
 // dropPending makes room for a new connection by ending the one that takes
 // longest to log in: clients need milliseconds for it. s.mu is held.
 func (s *Server) dropPending() {
-	if len(s.conns)-s.loggedIn < maxPending {
+	if len(s.conns)-s.places.limited()-s.places[exempt] < maxPending {
 		return
 	}
 	var oldest *conn
 	for _, c := range s.conns {
-		if !c.counted && !c.closing.Load() && (oldest == nil || c.since.Before(oldest.since)) {
+		if c.place.tier == pending && !c.closing.Load() && (oldest == nil || c.since.Before(oldest.since)) {
 			oldest = c
 		}
 	}
@@ -349,7 +348,7 @@ func (s *Server) Dismiss(why error) (sessions int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, c := range s.conns {
-		if c.counted && !c.closing.Load() {
+		if c.place.tier != pending && !c.closing.Load() {
 			c.farewell.Store(&why)
 			c.finish()
 			sessions++

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// indexPoll is how often jobs are looked for, and whether the running one was cancelled.
+	// indexPoll is how often jobs are looked for.
 	indexPoll = 200 * time.Millisecond
 	// indexTimeout bounds the work on one replica.
 	indexTimeout = 6 * time.Hour
@@ -110,17 +110,6 @@ func (x *Indexer) running(j *indexJob) (ok bool) {
 
 // run does all that can be done, and returns one of the errors.
 func (x *Indexer) run(ctx context.Context, j *indexJob) (failed error) {
-	ctx, cancel := context.WithCancel(ctx)
-	var watcher sync.WaitGroup
-	defer watcher.Wait()
-	defer cancel()
-	watcher.Go(func() {
-		for retry.Sleep(ctx, indexPoll) {
-			if !x.running(j) {
-				cancel()
-			}
-		}
-	})
 	results := make(chan error)
 	for be, requests := range j.requests {
 		go func() { results <- x.runOn(ctx, j, be, requests) }()
@@ -133,13 +122,14 @@ func (x *Indexer) run(ctx context.Context, j *indexJob) (failed error) {
 
 func (x *Indexer) runOn(ctx context.Context, j *indexJob, be *meta.Backend, requests []*bepb.BuildIndexRequest) (failed error) {
 	queue, _ := x.turns.LoadOrStore(be.ID, &turns.Queue{})
-	for i := 0; i < len(requests) && ctx.Err() == nil; i++ {
+	turn := turns.Job{DB: j.dbID, Table: j.tableID, Wanted: func() bool { return x.running(j) }}
+	for i := 0; i < len(requests) && ctx.Err() == nil && x.running(j); i++ {
 		alive := false
 		x.Node.View(func(st *meta.State) { alive = st.Backend(be.ID) != nil && st.Backend(be.ID).Alive })
 		if !alive {
 			return fmt.Errorf("backend %d is not alive", be.ID)
 		}
-		err := queue.(*turns.Queue).Do(ctx, turns.Job{DB: j.dbID, Table: j.tableID}, func(ctx context.Context) error {
+		err := queue.(*turns.Queue).Do(ctx, turn, func(ctx context.Context) error {
 			ctx, cancel := context.WithTimeout(ctx, indexTimeout)
 			defer cancel()
 			return x.Build(ctx, be, requests[i])

@@ -32,7 +32,7 @@ func (q *Queue) enter(ctx context.Context, user string, heavy bool) (leave func(
 		return func() {}, nil
 	}
 	q.once.Do(func() { q.all, q.heavy = share.NewQueue(q.Slots), share.NewQueue(maxHeavy) })
-	wait := share.WithUser(ctx, user)
+	wait := ctx
 	if q.Timeout != nil {
 		var cancel context.CancelFunc
 		wait, cancel = context.WithTimeout(wait, q.Timeout())
@@ -40,11 +40,11 @@ func (q *Queue) enter(ctx context.Context, user string, heavy bool) (leave func(
 	}
 	leaveHeavy := func() {}
 	if heavy {
-		if leaveHeavy, err = q.heavy.Enter(wait); err != nil {
+		if leaveHeavy, err = q.heavy.EnterAs(wait, user); err != nil {
 			return nil, q.gaveUp(ctx)
 		}
 	}
-	leaveAll, err := q.all.Enter(wait)
+	leaveAll, err := q.all.EnterAs(wait, user)
 	if err != nil {
 		leaveHeavy()
 		return nil, q.gaveUp(ctx)
