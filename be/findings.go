@@ -45,8 +45,8 @@ func (n *Node) backgroundJobs() (list []*fepb.BackgroundJob) {
 			list = append(list, &fepb.BackgroundJob{Kind: "SUMMARY", TableId: j.Table, ViewId: j.View, AgeMs: time.Since(j.Since).Milliseconds(), Waiting: !j.Running})
 		}
 	}
-	for partition, since := range n.exporter.LargeWork() {
-		list = append(list, &fepb.BackgroundJob{Kind: "ICEBERG FILES", PartitionId: partition, AgeMs: time.Since(since).Milliseconds()})
+	for table, since := range n.exporter.LargeWork() {
+		list = append(list, &fepb.BackgroundJob{Kind: "ICEBERG FILES", TableId: table, AgeMs: time.Since(since).Milliseconds()})
 	}
 	return list
 }

@@ -151,7 +151,7 @@ func Refused(h *bepb.DirectHead, err error) audit.Load {
 func statusOf(err error) int {
 	switch doriserr.KindOf(err) {
 	case doriserr.AccessDenied:
-		if priv.Passes(err) {
+		if priv.IsTemporary(err) {
 			return http.StatusServiceUnavailable
 		}
 		return http.StatusUnauthorized

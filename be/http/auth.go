@@ -42,7 +42,7 @@ func (s *Server) authenticate(r *http.Request, p priv.Purpose) (_ ingest.User, e
 
 // challenge asks the client to log in after err, or to wait for the end of a block, and returns the status for that.
 func challenge(w http.ResponseWriter, err error) int {
-	if priv.Passes(err) {
+	if priv.IsTemporary(err) {
 		w.Header().Set("Retry-After", "1")
 		return http.StatusTooManyRequests
 	}

@@ -121,7 +121,7 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request) bool {
 // body with code 401, and by the HTTP status if it was the login
 // (docs/compatibility.md).
 func (s *Server) refuse(w http.ResponseWriter, err error) {
-	if priv.Passes(err) {
+	if priv.IsTemporary(err) {
 		retryLater(w, err)
 		return
 	}

@@ -55,8 +55,8 @@ func (s *Server) backgroundJobs() (jobs []backgroundJob) {
 	var backups []*meta.BackupJob
 	s.Catalog.View(func(st *meta.State) {
 		add := func(backend int64, j *fepb.BackgroundJob) {
-			t := cmp.Or(st.Table(j.TableId), st.PartitionTable(j.PartitionId))
-			if t == nil || st.Table(t.ID) == nil {
+			t := st.Table(j.TableId)
+			if t == nil {
 				return
 			}
 			named := backgroundJob{BackgroundJob: j, backend: backend, db: st.Database(t.DBID).Name, table: t.Name}

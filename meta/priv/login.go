@@ -15,8 +15,8 @@ import (
 type refusal struct {
 	cause *doriserr.Error
 	code  uint16
-	// passes says that the same request may succeed later.
-	passes bool
+	// temporary says that the same request may succeed later.
+	temporary bool
 }
 
 func (r *refusal) Error() string { return r.cause.Msg }
@@ -33,10 +33,10 @@ var (
 		"You must reset your password using ALTER USER statement before executing this statement.")}
 )
 
-// Passes reports whether err refuses a login only for a time, so that HTTP clients should keep their rows and retry.
-func Passes(err error) bool {
+// IsTemporary reports whether err refuses a login only for a time, so that HTTP clients should keep their rows and retry.
+func IsTemporary(err error) bool {
 	r, ok := errors.AsType[*refusal](err)
-	return ok && r.passes
+	return ok && r.temporary
 }
 
 // CheckAccount refuses a user who is locked or whose password has expired. Every ticket, token and key of the user
@@ -74,7 +74,7 @@ func blocked(u *meta.User, secondsLeft int64) error {
 	if u.LockSeconds != meta.Unlimited {
 		period = fmt.Sprintf("%d second(s) (%d second(s) remaining)", u.LockSeconds, secondsLeft)
 	}
-	return &refusal{code: 3955, passes: u.LockSeconds != meta.Unlimited, cause: doriserr.New(doriserr.AccessDenied,
+	return &refusal{code: 3955, temporary: u.LockSeconds != meta.Unlimited, cause: doriserr.New(doriserr.AccessDenied,
 		"Access denied for user '%s'@'%%'. Account is blocked for %s due to %d consecutive failed logins.", u.Name, period, u.Attempts)}
 }
 

@@ -18,8 +18,8 @@ func TestCheckAccount(t *testing.T) {
 		now := time.Now().UnixMilli()
 		for _, c := range []struct {
 			meta.Account
-			want   string
-			passes bool
+			want      string
+			temporary bool
 		}{
 			{meta.Account{ExpiresMs: now + 1}, "", false},
 			{meta.Account{ExpiresMs: now}, "Your password has expired", false},
@@ -29,7 +29,7 @@ func TestCheckAccount(t *testing.T) {
 			{meta.Account{Attempts: 2, LockSeconds: meta.Unlimited, BlockedMs: 1}, "blocked for unlimited time", false},
 		} {
 			err := CheckAccount(&meta.User{Name: "u", Account: c.Account})
-			if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) || Passes(err) != c.passes {
+			if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) || IsTemporary(err) != c.temporary {
 				t.Errorf("%+v: %v, want %q", c.Account, err, c.want)
 			}
 		}
@@ -80,7 +80,7 @@ func TestGuardBoundsGuessesWithoutALeader(t *testing.T) {
 			})
 		}
 		all.Wait()
-		if err := g.Decide(t.Context(), "u", true); guesses.Load() != 3 || !Passes(err) {
+		if err := g.Decide(t.Context(), "u", true); guesses.Load() != 3 || !IsTemporary(err) {
 			t.Errorf("%d guesses were answered, and then the right password got %v", guesses.Load(), err)
 		}
 		time.Sleep(unreportedFor)

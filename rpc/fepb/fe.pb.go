@@ -2007,15 +2007,13 @@ func (x *Findings) GetJobs() []*BackgroundJob {
 
 // BackgroundJob is a row of SHOW BACKGROUND JOBS.
 type BackgroundJob struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	Kind  string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
-	// One of the two is set.
-	TableId     int64 `protobuf:"varint,2,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
-	PartitionId int64 `protobuf:"varint,3,opt,name=partition_id,json=partitionId,proto3" json:"partition_id,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Kind    string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	TableId int64                  `protobuf:"varint,2,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
 	// The table's materialized view, or 0.
-	ViewId        int64 `protobuf:"varint,4,opt,name=view_id,json=viewId,proto3" json:"view_id,omitempty"`
-	AgeMs         int64 `protobuf:"varint,5,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`
-	Waiting       bool  `protobuf:"varint,6,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	ViewId        int64 `protobuf:"varint,3,opt,name=view_id,json=viewId,proto3" json:"view_id,omitempty"`
+	AgeMs         int64 `protobuf:"varint,4,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`
+	Waiting       bool  `protobuf:"varint,5,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2060,13 +2058,6 @@ func (x *BackgroundJob) GetKind() string {
 func (x *BackgroundJob) GetTableId() int64 {
 	if x != nil {
 		return x.TableId
-	}
-	return 0
-}
-
-func (x *BackgroundJob) GetPartitionId() int64 {
-	if x != nil {
-		return x.PartitionId
 	}
 	return 0
 }
@@ -6854,14 +6845,13 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\bfailures\x18\x01 \x03(\v2\x15.dorisgo.fepb.FailureR\bfailures\x127\n" +
 	"\aorphans\x18\x02 \x03(\v2\x1d.dorisgo.fepb.OrphanPartitionR\aorphans\x12.\n" +
 	"\x13oldest_invisible_ms\x18\x03 \x01(\x03R\x11oldestInvisibleMs\x12/\n" +
-	"\x04jobs\x18\x04 \x03(\v2\x1b.dorisgo.fepb.BackgroundJobR\x04jobs\"\xab\x01\n" +
+	"\x04jobs\x18\x04 \x03(\v2\x1b.dorisgo.fepb.BackgroundJobR\x04jobs\"\x88\x01\n" +
 	"\rBackgroundJob\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x19\n" +
-	"\btable_id\x18\x02 \x01(\x03R\atableId\x12!\n" +
-	"\fpartition_id\x18\x03 \x01(\x03R\vpartitionId\x12\x17\n" +
-	"\aview_id\x18\x04 \x01(\x03R\x06viewId\x12\x15\n" +
-	"\x06age_ms\x18\x05 \x01(\x03R\x05ageMs\x12\x18\n" +
-	"\awaiting\x18\x06 \x01(\bR\awaiting\"\xcb\x02\n" +
+	"\btable_id\x18\x02 \x01(\x03R\atableId\x12\x17\n" +
+	"\aview_id\x18\x03 \x01(\x03R\x06viewId\x12\x15\n" +
+	"\x06age_ms\x18\x04 \x01(\x03R\x05ageMs\x12\x18\n" +
+	"\awaiting\x18\x05 \x01(\bR\awaiting\"\xcb\x02\n" +
 	"\aFailure\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.dorisgo.fepb.Failure.KindR\x04kind\x12\x19\n" +
 	"\btable_id\x18\x02 \x01(\x03R\atableId\x12!\n" +

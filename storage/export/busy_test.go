@@ -99,7 +99,7 @@ func TestTheWaitForABusyTabletEnds(t *testing.T) {
 		if e, ok := errors.AsType[*export.PreparingError](err); !ok || !e.Recurring || time.Since(began) != 100*time.Second {
 			t.Errorf("got %v after %s", err, time.Since(began))
 		}
-		if work := p.x.LargeWork(); len(work) != 1 || !work[req.PartitionID].Equal(began) {
+		if work := p.x.LargeWork(); len(work) != 1 || !work[req.TableID].Equal(began) {
 			t.Errorf("the work that goes on is listed as %v", work)
 		}
 		gone := errors.New("the frontend is gone")

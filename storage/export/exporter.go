@@ -232,14 +232,14 @@ func (c *cache) prune(e *Exporter) {
 	e.indexBytes.Add(c.indexBytes - before)
 }
 
-// LargeWork returns, for each partition whose tablets need large work, when the oldest of it began.
+// LargeWork returns, for each table whose tablets need large work, when the oldest of it began.
 func (e *Exporter) LargeWork() map[int64]time.Time {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	since := map[int64]time.Time{}
 	for _, c := range e.caches {
-		if j := c.running; j != nil && j.isLarge() && j.began.Before(cmp.Or(since[j.req.PartitionID], time.Now())) {
-			since[j.req.PartitionID] = j.began
+		if j := c.running; j != nil && j.isLarge() && j.began.Before(cmp.Or(since[j.req.TableID], time.Now())) {
+			since[j.req.TableID] = j.began
 		}
 	}
 	return since
