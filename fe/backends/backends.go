@@ -29,8 +29,6 @@ type Backends struct {
 	local atomic.Pointer[localBackend]
 	// bootEpochs maps a BE's id to the boot epoch that the last call was meant for.
 	bootEpochs sync.Map
-	// writes maps the *context.CancelCauseFunc of each open stream of a write to its BE's id.
-	writes sync.Map
 }
 
 // Loader takes loads, direct writes, queries, scans and reads by key in this process; be.Node implements it.
@@ -123,6 +121,9 @@ func (b *Backends) Lookup(ctx context.Context, be *meta.Backend, r *bepb.LookupR
 	return reply, nil
 }
 
+// GiveUp ends the wait for all that a dead BE has not answered. The outcomes are unknown.
+func (b *Backends) GiveUp(be *meta.Backend) { b.pool.HangUp(be.UUID) }
+
 // ScanLocally gives the rows of a plain scan to take if the BE is in this process, and otherwise
 // does nothing.
 func (b *Backends) ScanLocally(ctx context.Context, be *meta.Backend, r *bepb.QueryRequest, take func(*block.Block) error) (local bool, err error) {
@@ -164,17 +165,29 @@ func (b *Backends) Query(ctx context.Context, be *meta.Backend, r *bepb.QueryReq
 
 // Insert opens the stream of an INSERT ... SELECT and returns when the BE has taken it.
 func (b *Backends) Insert(ctx context.Context, be *meta.Backend) (bepb.Backend_InsertClient, error) {
-	return openWrite(ctx, b, be, bepb.BackendClient.Insert)
+	c, err := b.Dial(be)
+	if err != nil {
+		return nil, err
+	}
+	return peer.Taken(ctx, takeWait, func(ctx context.Context) (bepb.Backend_InsertClient, error) { return c.Insert(ctx) })
 }
 
 // LoadData opens the stream of a LOAD DATA and returns when the BE has taken it.
 func (b *Backends) LoadData(ctx context.Context, be *meta.Backend) (bepb.Backend_LoadDataClient, error) {
-	return openWrite(ctx, b, be, bepb.BackendClient.LoadData)
+	c, err := b.Dial(be)
+	if err != nil {
+		return nil, err
+	}
+	return peer.Taken(ctx, takeWait, func(ctx context.Context) (bepb.Backend_LoadDataClient, error) { return c.LoadData(ctx) })
 }
 
 // DirectWrite returns when the BE has taken the call.
 func (b *Backends) DirectWrite(ctx context.Context, be *meta.Backend) (bepb.Backend_DirectWriteClient, error) {
-	return openWrite(ctx, b, be, bepb.BackendClient.DirectWrite)
+	c, err := b.Dial(be)
+	if err != nil {
+		return nil, err
+	}
+	return peer.Taken(ctx, takeWait, func(ctx context.Context) (bepb.Backend_DirectWriteClient, error) { return c.DirectWrite(ctx) })
 }
 
 // PinFiles returns when the BE has taken the request.

@@ -54,10 +54,12 @@ func TestNobodyElseObeys(t *testing.T) {
 	})
 }
 
-// silentBackend takes writes, and never answers.
+// silentBackend takes streams, and never answers.
 type silentBackend struct {
 	bepb.UnimplementedBackendServer
 }
+
+func (silentBackend) Query(_ *bepb.QueryRequest, s bepb.Backend_QueryServer) error { return hang(s) }
 
 func hang(stream grpc.ServerStream) error { <-stream.Context().Done(); return nil }
 
@@ -66,7 +68,7 @@ func (silentBackend) LoadData(s bepb.Backend_LoadDataServer) error       { retur
 func (silentBackend) DirectWrite(s bepb.Backend_DirectWriteServer) error { return hang(s) }
 
 // answerTo opens a stream, and returns the channel of its first answer.
-func answerTo[Q, R any](t *testing.T, be *meta.Backend, open func(context.Context, *meta.Backend) (grpc.BidiStreamingClient[Q, R], error)) chan error {
+func answerTo[S interface{ Recv() (*R, error) }, R any](t *testing.T, be *meta.Backend, open func(context.Context, *meta.Backend) (S, error)) chan error {
 	stream, err := open(t.Context(), be)
 	if err != nil {
 		t.Fatal(err)
@@ -76,7 +78,7 @@ func answerTo[Q, R any](t *testing.T, be *meta.Backend, open func(context.Contex
 	return answer
 }
 
-func TestGiveUpEndsTheStreamsOfWrites(t *testing.T) {
+func TestGiveUpEndsStreams(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		srv, pipes := peer.NewServer(being("be")), &peer.Pipes{}
 		bepb.RegisterBackendServer(srv, silentBackend{})
@@ -85,8 +87,11 @@ func TestGiveUpEndsTheStreamsOfWrites(t *testing.T) {
 		pool := peer.NewPool(being("fe"), pipes)
 		defer pool.Close()
 		b, be := New(pool), &meta.Backend{ID: 1, UUID: "be", Host: "be", RPCPort: 9060}
+		query := func(ctx context.Context, be *meta.Backend) (bepb.Backend_QueryClient, error) {
+			return b.Query(ctx, be, &bepb.QueryRequest{})
+		}
 		for range 2 { // the backend comes back
-			answers := []chan error{answerTo(t, be, b.Insert), answerTo(t, be, b.LoadData), answerTo(t, be, b.DirectWrite)}
+			answers := []chan error{answerTo(t, be, query), answerTo(t, be, b.Insert), answerTo(t, be, b.LoadData), answerTo(t, be, b.DirectWrite)}
 			b.GiveUp(&meta.Backend{ID: 2, UUID: "other"})
 			synctest.Wait()
 			if len(answers[0]) > 0 {

@@ -273,15 +273,6 @@ func (c *Calls) answer(id uint64, failed bool, b []byte) {
 	w.done <- err
 }
 
-// HangUp ends the present connection, as if it had broken. The next call opens another one.
-func (c *Calls) HangUp(why error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.conn != nil {
-		c.conn.fail(why)
-	}
-}
-
 // Close ends the connection; calls that wait fail as Unknown.
 func (c *Calls) Close() {
 	c.mu.Lock()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -40,6 +41,8 @@ type Pool struct {
 	mu    sync.Mutex
 	conns map[service]*grpc.ClientConn
 	calls map[service]*Calls
+	// dialled has the last connection to each service.
+	dialled map[service]net.Conn
 	// met are the UUIDs of frontends by the address at which they were last found.
 	met  map[string]string
 	done bool
@@ -54,7 +57,7 @@ type service struct {
 // NewPool returns the pool of a node. Addresses that pipes knows are dialled
 // in-process; pipes may be nil.
 func NewPool(self *Self, pipes *Pipes) *Pool {
-	return &Pool{self: self, pipes: pipes, conns: map[service]*grpc.ClientConn{}, calls: map[service]*Calls{}, met: map[string]string{}}
+	return &Pool{self: self, pipes: pipes, conns: map[service]*grpc.ClientConn{}, calls: map[service]*Calls{}, dialled: map[service]net.Conn{}, met: map[string]string{}}
 }
 
 // Self is the node whose pool it is.
@@ -161,12 +164,29 @@ func (p *Pool) dial(ctx context.Context, to service) (net.Conn, error) {
 		connect = func(ctx context.Context, _, _ string) (net.Conn, error) { return l.DialContext(ctx) }
 	}
 	conn, there, err := p.self.dial(ctx, to, connect)
-	if err == nil && to.UUID == "" {
-		p.mu.Lock()
-		defer p.mu.Unlock()
+	if err != nil {
+		return nil, err
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.dialled[to] = conn
+	if to.UUID == "" {
 		p.met[to.Addr] = there
 	}
-	return conn, err
+	return conn, nil
+}
+
+// HangUp breaks the connections to a backend, as their timeouts would later. The calls and streams on them fail as
+// Unknown, and the next call dials again.
+func (p *Pool) HangUp(uuid string) {
+	p.mu.Lock()
+	dialled := maps.Clone(p.dialled)
+	p.mu.Unlock()
+	for to, conn := range dialled {
+		if to.UUID == uuid {
+			conn.Close()
+		}
+	}
 }
 
 // at is the UUID of the frontend that was last found at an address.
