@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -53,12 +54,19 @@ type Entry struct {
 func (l *Log) Statement(e *Entry) {
 	text := string(token.WithoutKeys(beginning(e.Statement)))
 	g := group{client: e.RemoteHost, db: e.DB, failed: e.Err != nil}
-	l.add(source{statement, e.User}, g, e.Rows, e.Err, func() []any {
+	l.add(source{kind: statement, user: e.User, kept: !isPartOfLoad(e.Statement)}, g, e.Rows, e.Err, func() []any {
 		return []any{
 			"client", e.RemoteHost, "user", clip(e.User, maxName), "db", clip(e.DB, maxName), "state", g.state(), "time_ms", e.Elapsed.Milliseconds(),
 			"rows", e.Rows, "query_id", e.QueryID, "conn_id", e.ConnID, "prepared", e.Prepared, "stmt", text,
 		}
 	})
+}
+
+// isPartOfLoad reports whether a statement loads rows, or begins or ends their transaction.
+func isPartOfLoad(sql []byte) bool {
+	first := (&token.Lexer{Src: sql}).Next()
+	return token.Classify(sql) == token.Insert ||
+		slices.ContainsFunc([]string{"LOAD", "BEGIN", "START", "COMMIT", "ROLLBACK"}, func(word string) bool { return first.IsWord(sql, word) })
 }
 
 // beginning returns the first maxText bytes of a statement. Comments and blanks get at most half of that room,
@@ -113,7 +121,7 @@ func (v *Events) Load(e Load) {
 		return
 	}
 	g := group{client: hostOf(e.Client), via: e.Via, db: clip(e.DB, maxName), table: clip(e.Table, maxName), failed: e.Err != nil}
-	v.log.add(source{e.Module, e.User}, g, e.Rows, e.Err, func() []any {
+	v.log.add(source{kind: e.Module, user: e.User}, g, e.Rows, e.Err, func() []any {
 		return []any{
 			"client", g.client, "user", clip(e.User, maxName), "db", g.db, "table", g.table, "state", g.state(), "time_ms", e.Elapsed.Milliseconds(),
 			"rows", e.Rows, "filtered", e.Filtered, "via", e.Via, "label", clip(e.Label, maxName), "txn_id", e.TxnID, "status", e.Status,

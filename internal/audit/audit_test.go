@@ -159,7 +159,7 @@ func TestAStalledFileStopsNobody(t *testing.T) {
 		f := &file{stall: make(chan struct{})}
 		l, v := open(f)
 		const n = maxBacklog / maxText
-		long := []byte(strings.Repeat("x", 2*maxText))
+		long := []byte("INSERT " + strings.Repeat("x", 2*maxText))
 		start := time.Now()
 		for range n {
 			l.Statement(&Entry{User: "ann", Statement: long})
@@ -169,13 +169,18 @@ func TestAStalledFileStopsNobody(t *testing.T) {
 			t.Errorf("the statements have waited for %s", waited)
 		}
 		l.Statement(&Entry{User: "bob", Statement: []byte("bobs")})
+		l.Statement(&Entry{User: "ann", Statement: []byte("COMMIT")})
+		l.Statement(&Entry{User: "ann", DB: "d", Statement: []byte("DROP")})
+		if waited := time.Since(start); waited > stalledAfter {
+			t.Errorf("the statements beside the INSERTs have waited for %s", waited)
+		}
 		v.Load(Load{Module: StreamLoad, User: "ann", Label: "anns"})
 		if held := l.backlog.Len(); held > maxBacklog/2+2*maxText {
 			t.Errorf("%d bytes of one user wait", held)
 		}
 		close(f.stall)
 		mustClose(t, l)
-		for text, want := range map[string]int{`statement client="" user=ann`: n, "stmt=bobs": 1, "label=anns": 1} {
+		for text, want := range map[string]int{`statement client="" user=ann`: n + 2, "stmt=DROP": 1, "stmt=bobs": 1, "label=anns": 1} {
 			if _, events := f.events(text); events != want {
 				t.Errorf("%s: %d events, want %d", text, events, want)
 			}
@@ -184,6 +189,23 @@ func TestAStalledFileStopsNobody(t *testing.T) {
 			if !strings.HasPrefix(w, "time=") || !strings.HasSuffix(w, "\n") || len(w) > writeBytes+2*maxText {
 				t.Fatalf("write %d of %d bytes is too long, or splits a line", i, len(w))
 			}
+		}
+	})
+}
+
+func TestAStalledFileLosesNoOtherStatement(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := &file{stall: make(chan struct{})}
+		l, _ := open(f)
+		const n = maxBacklog / 2 / maxText * 5 / 4
+		long, start := []byte("DELETE "+strings.Repeat("x", maxText)), time.Now()
+		for range n {
+			l.Statement(&Entry{User: "ann", Statement: long})
+		}
+		close(f.stall)
+		mustClose(t, l)
+		if lines, _ := f.events("msg=statement"); lines != n || time.Since(start) < roomWait {
+			t.Errorf("%d of %d statements have a line after %s", lines, n, time.Since(start))
 		}
 	})
 }

@@ -16,16 +16,22 @@ const (
 	writeBytes = 64 << 10
 	// maxBacklog bounds the lines that wait, in bytes. Its second half is kept for sources with less than writeBytes in it.
 	maxBacklog = 16 << 20
+	// maxKeptBacklog is the bound for kept statements that have waited in vain, of which each session adds one in roomWait.
+	maxKeptBacklog = 2 * maxBacklog
 	// maxGroups bounds the groups of one source. Further events are counted without their address and table.
 	maxGroups = 32
-	// A statement waits for room for at most roomWait, and not at all once a write has taken stalledAfter.
+	// A statement waits for room for at most roomWait. One that loads rows does not wait once a write has taken stalledAfter.
 	roomWait, stalledAfter = time.Minute, 2 * time.Second
 	// closeWait bounds the last write.
 	closeWait = 5 * time.Second
 )
 
 // source is one kind of line of one user. Each has its own allowance, so a flood folds only its own lines.
-type source struct{ kind, user string }
+type source struct {
+	kind, user string
+	// kept is set for the statements that are no part of a load. They keep their lines while the destination stalls.
+	kept bool
+}
 
 // group has what the events share that are counted together.
 type group struct {
@@ -96,7 +102,7 @@ func (l *Log) add(from source, g group, rows int64, err error, fields func() []a
 		l.awaitRoom(from)
 	}
 	u := l.usageOf(from)
-	if !l.allows(from.kind, u) {
+	if !l.allows(from.kind, u) && (!from.kept || l.backlog.Len() >= maxKeptBacklog) {
 		u.fold(g, rows, err)
 		return
 	}
@@ -122,7 +128,10 @@ func (l *Log) usageOf(from source) *usage {
 // of others. It releases l.mu while it waits.
 func (l *Log) awaitRoom(from source) {
 	for until := time.Now().Add(roomWait); !l.allows(from.kind, l.usageOf(from)); {
-		left, emptied := min(time.Until(until), stalledAfter-time.Since(time.Unix(0, l.moved.Load()))), l.emptied
+		left, emptied := time.Until(until), l.emptied
+		if !from.kept {
+			left = min(left, stalledAfter-time.Since(time.Unix(0, l.moved.Load())))
+		}
 		if left <= 0 {
 			return
 		}
