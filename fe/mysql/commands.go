@@ -90,7 +90,12 @@ func (c *conn) commandChangeUser(ctx context.Context, body []byte) (quit bool, e
 		return true, c.finalError(err)
 	}
 	c.closeStatements()
-	if err := c.session.Reset(ctx); err != nil {
+	if c.server.BudgetOf(r.user) == c.w.budget {
+		err = c.session.Reset(ctx)
+	} else {
+		err = c.connect(ctx, r.user)
+	}
+	if err != nil {
 		return true, c.finalError(err)
 	}
 	c.loggedIn(r)

@@ -202,7 +202,11 @@ func TestChangeUser(t *testing.T) {
 		if a := c.command(proto.COM_PING); a[0] != 0 {
 			t.Errorf("%s: ping: %q", tt.user, a)
 		}
-		if list := s.ProcessList(); list[0].User != tt.user || list[0].DB != tt.db || s.stmts.Load() != 0 {
+		c.prepare("b")
+		if own := s.BudgetOf(tt.user).used.Load(); own == 0 || own != s.StatementBytes() {
+			t.Errorf("%s holds %d of %d bytes", tt.user, own, s.StatementBytes())
+		}
+		if list := s.ProcessList(); list[0].User != tt.user || list[0].DB != tt.db || s.stmts.Load() != 1 {
 			t.Errorf("%s: %+v, %d statements", tt.user, list, s.stmts.Load())
 		}
 	}

@@ -83,13 +83,7 @@ func (c *conn) handshake(ctx context.Context) (err error) {
 	if err := c.server.count(c, r.user, false); err != nil {
 		return c.finalError(err)
 	}
-	c.w.budget.Give(c.w.held)
-	c.w.budget, c.w.held = c.server.BudgetOf(r.user), 0
-	c.session, err = c.server.handler.Connect(ctx, &ConnInfo{
-		ID: c.id, RemoteAddr: c.w.conn.RemoteAddr(), Attrs: c.attrs,
-		Capabilities: c.caps, Charset: c.charset, TLS: c.tls, Budget: c.w.budget,
-	})
-	if err != nil {
+	if err := c.connect(ctx, r.user); err != nil {
 		return c.finalError(err)
 	}
 	c.loggedIn(r)
@@ -100,6 +94,20 @@ func (c *conn) handshake(ctx context.Context) (err error) {
 		return err
 	}
 	return c.w.flush()
+}
+
+// connect gives the connection a session that takes its memory from a user's budget, and ends the one that it had.
+func (c *conn) connect(ctx context.Context, user string) (err error) {
+	if c.session != nil {
+		c.session.Close()
+	}
+	c.w.budget.Give(c.w.held)
+	c.w.budget, c.w.held = c.server.BudgetOf(user), 0
+	c.session, err = c.server.handler.Connect(ctx, &ConnInfo{
+		ID: c.id, RemoteAddr: c.w.conn.RemoteAddr(), Attrs: c.attrs,
+		Capabilities: c.caps, Charset: c.charset, TLS: c.tls, Budget: c.w.budget,
+	})
+	return err
 }
 
 // auditLogin records a login that was refused. A client that only leaves, such as a health check, has not failed.
