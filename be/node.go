@@ -300,7 +300,7 @@ func (n *Node) openEngines() (err error) {
 	scratch := filepath.Join(queries.TempDir, "files-of-queries")
 	queries.MaxConcurrent, queries.Dirs = queries.MaxConcurrent+files.MaxExports+share.Spare(files.MaxExports), append([]string{scratch}, queries.Dirs...)
 	if queries.SpillLimitBytes = n.cfg.SpillLimit; queries.SpillLimitBytes > 0 {
-		queries.SpillLimitBytes = max(1, min(queries.SpillLimitBytes, n.tempSpace()))
+		queries.SpillLimitBytes = max(1, min(queries.SpillLimitBytes, n.tempSpace()/9*8)) // the spare instance may spill an eighth more
 	}
 	if n.queries, err = duck.Open(queries); err != nil {
 		return fmt.Errorf("cannot open the query engine: %w", err)
@@ -525,6 +525,7 @@ func (n *Node) serve() error {
 	n.wg.Go(func() { n.Catalog.OnChange(n.ctx, newSealer(n.Catalog, n.Groups.Seal).poll) })
 	n.wg.Go(func() { retryWALs(n.ctx, n.Catalog, n.Groups.Retry) })
 	n.wg.Go(func() { n.Catalog.OnChange(n.ctx, n.Groups.Review) })
+	n.wg.Go(func() { n.Catalog.OnChange(n.ctx, giveUpOnDead(n.Catalog.Backends, cfg.Pool.HangUp)) })
 	n.wg.Go(func() { n.Writer.Run(n.ctx) })
 	if cfg.NewHTTP != nil {
 		n.front.Ask(n.ready)

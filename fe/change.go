@@ -10,6 +10,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/internal/retry"
+	"dorisgo/internal/share"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
@@ -162,7 +163,7 @@ func (c *changer) once(ctx context.Context, cmd meta.Command) (meta.Result, erro
 		return meta.Result{}, err
 	}
 	err = c.toLeader().Call(ctx, func(ctx context.Context, fe fepb.FrontendClient) error {
-		r, err := fe.Change(ctx, &fepb.ChangeRequest{Command: b})
+		r, err := fe.Change(ctx, &fepb.ChangeRequest{Command: b, User: share.User(ctx)})
 		if err == nil {
 			res, err = meta.DecodeResult(r.Result)
 		}

@@ -57,7 +57,7 @@ type Config struct {
 	// ServerID is that of a new node in tests; otherwise it is random, and in Dir.
 	ServerID string
 	// Reserve, unless it is nil, may refuse a command before the leader proposes it. done is called once Propose returns.
-	Reserve func(meta.Command) (done func(), err error)
+	Reserve func(context.Context, meta.Command) (done func(), err error)
 	// Fatal ends the process. It is called at most once, from any goroutine,
 	// after the raft transport was closed, and may return in tests.
 	Fatal func(error)

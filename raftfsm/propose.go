@@ -50,7 +50,7 @@ func (n *Node) Propose(ctx context.Context, c meta.Command) (meta.Result, error)
 		return meta.Result{}, early
 	}
 	if n.cfg.Reserve != nil {
-		done, err := n.cfg.Reserve(c)
+		done, err := n.cfg.Reserve(ctx, c)
 		if err != nil {
 			return meta.Result{}, err
 		}

@@ -71,7 +71,7 @@ func (c *client) rowsWith(sql, text string) (n int) {
 }
 
 func TestOneUserCannotStopAnother(t *testing.T) {
-	s := startShared(t, "query_max_concurrency=2", "qe_max_connection=24", "metadata_memory_limit=32M")
+	s := startShared(t, "query_max_concurrency=2", "qe_max_connection=24", "metadata_memory_limit=8M")
 	flood(t, s, 4)
 	c, err := logIn(t, s, "other")
 	must(t, err)

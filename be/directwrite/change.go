@@ -61,6 +61,7 @@ func (c *documentChange) findKeys(all bool) error {
 	if err != nil {
 		return err
 	}
+	filter.Awaited = c.load.Plan.Awaited
 	c.creates, c.updates = block.New(m.Types()), block.New(m.Types())
 	keys := load.NewRows(m, load.RowOptions{Partitions: filter})
 	for _, i := range c.rows {

@@ -12,6 +12,7 @@ import (
 	"dorisgo/be/ingest"
 	"dorisgo/be/sink"
 	"dorisgo/block"
+	"dorisgo/load"
 	"dorisgo/load/record"
 	"dorisgo/meta"
 	"dorisgo/sql/partition"
@@ -28,6 +29,9 @@ const (
 	// lastMonth is the age from which the month of a row has certainly ended.
 	lastMonth = 32 * oneDay
 )
+
+// probeBytes is how much of a part reserveByRows holds at a time.
+const probeBytes = 256 << 10
 
 // addDistantPartitions makes the partitions for rows of the distant past and future, and rejects the rows that get no
 // partition. The load itself makes the partitions of the present.
@@ -56,12 +60,15 @@ func (s *Service) addDistantPartitions(ctx context.Context, p *tablePart) (err e
 	return nil
 }
 
-// reservePartitions fails if a quota of replicas refuses a partition that the part's rows need. Such a refusal lasts,
-// so each retry would store the rows of the request's other tables again.
+// reservePartitions fails if a quota or metadata_memory_limit refuses a partition that the part's rows need. Such a refusal
+// lasts, so each retry would store the rows of the request's other tables again.
 func (s *Service) reservePartitions(ctx context.Context, p *tablePart) error {
 	t := p.plan.Table
-	if db, ok := s.writer.Tables.Catalog.DatabaseByID(t.DBID); !ok || db.ReplicaQuota == 0 || !p.isPartitionedByTime() {
+	switch {
+	case !t.Partitioning.Auto && p.plan.Awaited == nil:
 		return nil
+	case !p.isPartitionedByTime():
+		return s.reserveByRows(ctx, p)
 	}
 	probe, zone, seen := newProbe(t), p.partitionZone(), map[int64]bool{}
 	for _, i := range p.rows {
@@ -69,6 +76,38 @@ func (s *Service) reservePartitions(ctx context.Context, p *tablePart) error {
 		if quarter := row.Micros / quarterHour; row.Reason == "" && !seen[quarter] {
 			seen[quarter] = true
 			_ = appendTime(probe, t, row.Micros, zone) // the load filters a time that does not fit
+		}
+	}
+	return s.writer.Reserve(ctx, t, probe)
+}
+
+// reserveByRows converts the part's rows as their load will, a block at a time, and reserves their partitions.
+func (s *Service) reserveByRows(ctx context.Context, p *tablePart) error {
+	t, limits := p.plan.Table, s.pipeline.Limits()
+	m, errMapping := load.NewMapping(t, load.MappingOptions{Strict: true, Location: p.plan.Location, Now: time.Now(), StringLimit: limits.StringLimit})
+	filter, errFilter := partition.NewFilter(t, nil)
+	if errMapping != nil || errFilter != nil || slices.Contains(t.Partitioning.Columns, t.AutoColumn()) {
+		return nil //nolint:nilerr // the load reports these errors, and only the load numbers its rows
+	}
+	filter.Awaited = p.plan.Awaited
+	f := fieldFiller{tablePart: p, columns: t.Visible(), fields: make([][]byte, m.Fields()), maxRowBytes: limits.MaxRowBytes, timeAt: -1}
+	rows, probe := load.NewRows(m, load.RowOptions{Partitions: filter, Omit: p.documents.Omit}), block.New(m.Types())
+	rows.Start(probe)
+	for _, i := range p.rows {
+		row := &p.records.Rows[i]
+		if filled := row.Reason == "" && f.fill(row) == ""; !filled {
+			continue
+		}
+		if row.Action == record.Update || row.Action == record.Delete {
+			rows.Delete(f.fields, nil) // which needs only the key
+		} else {
+			rows.Append(f.fields, nil)
+		}
+		if probe.Bytes() >= probeBytes {
+			if err := s.writer.Reserve(ctx, t, probe); err != nil {
+				return err
+			}
+			probe.Reset()
 		}
 	}
 	return s.writer.Reserve(ctx, t, probe)

@@ -97,7 +97,7 @@ func (l *Load) prepare(ctx context.Context, src Source) (_ *load.Mapping, err er
 	}
 	if l.Temporary {
 		l.Plan = new(*l.Plan)
-		l.Plan.Table = l.Plan.Table.Temporaries()
+		l.Plan.Table, l.Plan.Awaited = l.Plan.Table.Temporaries(), nil
 	}
 	return src.Map(ctx, l)
 }
@@ -112,9 +112,7 @@ func (l *Load) run(ctx context.Context, src Source) (err error) {
 	if err != nil {
 		return err
 	}
-	if !l.Temporary {
-		filter.Awaited = l.Plan.Awaited
-	}
+	filter.Awaited = l.Plan.Awaited
 	l.bad.open(l.p, &l.Request, l.Plan, &l.Result)
 	defer l.bad.close()
 	dec, o, err := src.Open(ctx, m, load.RowOptions{

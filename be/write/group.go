@@ -90,6 +90,18 @@ func (w *Writer) enterGroup(ctx context.Context, load *groupcommit.Load, place *
 // GroupCommit adds a load to a group, and returns when the load may be acknowledged: an async load once its WAL record
 // is on disk, a sync load once the group is visible. The Writer owns the blocks until it calls Admitted.
 func (w *Writer) GroupCommit(ctx context.Context, g *GroupLoad) (groupcommit.Ack, error) {
+	ack, err := w.commitInGroup(ctx, g)
+	if stored := w.repeatedAtQuota(ctx, g.Table, g.Token, g.Own, err); stored != nil {
+		return g.repeatOf(stored), nil
+	}
+	return ack, err
+}
+
+func (g *GroupLoad) repeatOf(stored *txn.Holder) groupcommit.Ack {
+	return groupcommit.Ack{Label: stored.Label, TxnID: stored.TxnID, Async: g.Async, Visible: true, Duplicate: true}
+}
+
+func (w *Writer) commitInGroup(ctx context.Context, g *GroupLoad) (groupcommit.Ack, error) {
 	var beginBy int64
 	if g.Block != nil && g.Token.Key != 0 {
 		stored, by, err := w.Sink.CheckToken(ctx, g.Table.ID, g.Token.WithSum())
@@ -98,7 +110,7 @@ func (w *Writer) GroupCommit(ctx context.Context, g *GroupLoad) (groupcommit.Ack
 		}
 		beginBy = by
 		if stored != nil {
-			return groupcommit.Ack{Label: stored.Label, TxnID: stored.TxnID, Async: g.Async, Visible: true, Duplicate: true}, nil
+			return g.repeatOf(stored), nil
 		}
 	}
 	if g.Block != nil {

@@ -136,9 +136,13 @@ func (in *Inserter) target(ctx context.Context, job *bepb.InsertJob) (*insert.Ta
 		return nil, err
 	}
 	if o := job.Load.Overwrite; o != nil && !o.NewPartitions {
-		return target, target.IntoPresent(job.Load.Partitions)
+		err = target.IntoPresent(job.Load.Partitions)
+	} else {
+		err = target.Into(job.Load.Partitions)
 	}
-	return target, target.Into(job.Load.Partitions)
+	db, _ := in.s.w.Tables.Catalog.DatabaseByID(t.DBID)
+	target.PassHeldBack(db)
+	return target, err
 }
 
 // awaitCommitOrder reports what was written, and returns nil if the frontend orders the commit.

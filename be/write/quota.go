@@ -2,12 +2,16 @@ package write
 
 import (
 	"context"
+	"crypto/rand"
+	"errors"
+	"io"
 	"slices"
 	"time"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/meta/txn"
 	"dorisgo/sql/partition"
 	"dorisgo/value"
 )
@@ -25,37 +29,58 @@ func (w *Writer) checkQuota(t *meta.Table, rows *block.Block) error {
 
 // checkAwaited refuses the rows that would be filtered only because a quota holds back their partition.
 func (w *Writer) checkAwaited(db *meta.Database, t *meta.Table, rows *block.Block) error {
-	if rows == nil || t.OfTemporary || awaited(db, t) == nil {
+	if rows == nil || partition.HeldBack(db, t) == nil {
 		return nil
 	}
 	whole, ok := w.Tables.Catalog.TableByID(t.ID) // t may have only the partitions of an overwrite
 	if !ok {
 		return nil
 	}
-	if bounds := awaited(db, whole); bounds != nil && partition.AnyWithin(t, bounds, rows) {
+	if bounds := partition.HeldBack(db, whole); bounds != nil && partition.AnyWithin(t, bounds, rows) {
 		return doriserr.New(doriserr.OverQuota, "table %s lacks the dynamic partition for some rows, and database %s has a quota of %d replicas: "+
 			"load again later. At the quota, drop partitions or tables, or have it raised by ALTER DATABASE ... SET REPLICA QUOTA", t.Name, db.Name, db.ReplicaQuota)
 	}
 	return nil
 }
 
-// awaited spans the dynamic partitions that the quota of db may hold back. Without a quota it is nil.
-func awaited(db *meta.Database, t *meta.Table) *meta.Bounds {
-	if db == nil || db.ReplicaQuota == 0 || t.Hidden() {
-		return nil
-	}
-	return partition.Awaited(t, time.Now())
-}
-
-// Reserve has the partitions of some rows made, and fails if a quota refuses the rows. Their load finds other failures.
-// rows need only the partition columns.
+// Reserve has the partitions of some rows made, and fails if a quota or metadata_memory_limit refuses them, or if
+// the leader does not answer. The rows' load finds other failures. rows need only the partition columns.
 func (w *Writer) Reserve(ctx context.Context, t *meta.Table, rows *block.Block) error {
-	_, err := w.Sink.Cover(ctx, t, 0, rows)
-	if err != nil && !doriserr.Is(err, doriserr.OverQuota) {
+	if !t.Partitioning.Auto {
 		db, _ := w.Tables.Catalog.DatabaseByID(t.DBID)
 		return w.checkAwaited(db, t, rows)
 	}
-	return err
+	_, err := w.Sink.Cover(ctx, t, 0, rows)
+	if doriserr.Is(err, doriserr.OverQuota) || doriserr.Is(err, doriserr.Timeout) {
+		return err
+	}
+	return nil
+}
+
+// repeatedAtQuota returns the transaction that has the rows of a load which has failed with err, if a quota has refused
+// a repeat. Otherwise it returns nil. unread has the rest of the load's rows, and may be nil.
+func (w *Writer) repeatedAtQuota(ctx context.Context, t *meta.Table, token Token, unread Blocks, err error) *txn.Holder {
+	if token.Key == 0 || !doriserr.Is(err, doriserr.OverQuota) {
+		return nil
+	}
+	for unread != nil { // the token's checksum needs all rows
+		_, err := unread.Next(ctx)
+		if errors.Is(err, io.EOF) {
+			break
+		} else if err != nil {
+			return nil
+		}
+	}
+	// The first try may be in an open group, whose tokens the leader learns only at its commit. A failed wait leaves the refusal.
+	var id [16]byte
+	rand.Read(id[:])
+	tx, failed := w.begin(ctx, beginRequest(t, id, txn.StreamLabel(id), time.Minute, txn.BackendStreaming))
+	if failed == nil {
+		_, _ = w.Sink.AwaitEarlier(ctx, tx, w.Sink.VisibleWait)
+		_ = w.abort(ctx, tx, err)
+	}
+	stored, _, _ := w.Sink.CheckToken(ctx, t.ID, token.WithSum())
+	return stored
 }
 
 func onlyDeletes(t *meta.Table, rows *block.Block) bool {

@@ -12,6 +12,7 @@ import (
 	"dorisgo/meta/priv"
 	"dorisgo/rpc/peer"
 	"dorisgo/sql/insert"
+	"dorisgo/sql/partition"
 	"dorisgo/value"
 )
 
@@ -117,7 +118,7 @@ func (r *Resolver) plan(db, table string) (*Plan, error) {
 	if err := t.CheckNotHistory(); err != nil {
 		return nil, err
 	}
-	p := &Plan{Table: t, Awaited: awaited(d, t)}
+	p := &Plan{Table: t, Awaited: partition.HeldBack(d, t)}
 	if t.Props.BadRows.Keep {
 		p.Rejected, _ = r.Catalog.TableByID(t.RejectedID)
 	}

@@ -128,6 +128,15 @@ func (s *Service) load(ctx context.Context, item *bepb.LoadItem) (r *bepb.LoadRe
 	if len(item.RequestId) != 16 {
 		return nil, doriserr.New(doriserr.Internal, "a load came without a request id")
 	}
+	r, err = s.store(ctx, t, item)
+	token := txn.TokenOf(item.Token)
+	if stored := s.w.repeatedAtQuota(ctx, t, Token{token.Key, func() uint32 { return token.Sum }}, nil, err); stored != nil {
+		return &bepb.LoadReply{Label: stored.Label, TxnId: stored.TxnID, State: int32(txn.Visible), Group: meta.CommitMode(item.Mode) != meta.OffMode, Duplicate: true}, nil
+	}
+	return r, err
+}
+
+func (s *Service) store(ctx context.Context, t *meta.Table, item *bepb.LoadItem) (*bepb.LoadReply, error) {
 	if meta.CommitMode(item.Mode) == meta.OffMode {
 		return s.w.commitItem(ctx, t, item)
 	}

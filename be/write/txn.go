@@ -124,6 +124,9 @@ func (w *Writer) TxnCommit(ctx context.Context, n *TxnLoad) (TxnResult, error) {
 	}
 	if err != nil {
 		_ = w.abort(ctx, tx, cmp.Or(n.Job.Failure, err)) // abort returns its argument
+		if stored := w.repeatedAtQuota(ctx, t, n.Token, n.Blocks, err); stored != nil {
+			return TxnResult{Visible: true, Repeats: stored}, nil
+		}
 		return res, err
 	}
 	start = time.Now()

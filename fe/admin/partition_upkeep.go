@@ -4,27 +4,33 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/cluster"
+	"dorisgo/internal/share"
 	"dorisgo/meta"
 	"dorisgo/meta/prop"
 	"dorisgo/sql/partition"
 )
 
-// AddAutomatic places and adds the partitions that a load needs. Calls run one at a time: of the
-// thousands that want the same partition at midnight, only the first reaches the log.
+// AddAutomatic places and adds the partitions that a load needs. The calls for a database run one at a time: of the
+// thousands that want the same partition at midnight, only the first reaches the log. Databases take turns, since
+// the rows of a group have no one user.
 func (s *Server) AddAutomatic(ctx context.Context, c *meta.AddPartitions) error {
-	s.makeAdding.Do(func() { s.adding = make(chan struct{}, 1) })
-	select {
-	case s.adding <- struct{}{}:
-		defer func() { <-s.adding }()
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 	t, err := s.Catalog.TableByID(c.TableID)
+	if err != nil {
+		return err
+	}
+	s.makeAdding.Do(func() { s.adding = share.NewQueue(1) })
+	leave, err := s.adding.Enter(share.WithUser(ctx, strconv.FormatInt(t.DBID, 10)))
+	if err != nil {
+		return err
+	}
+	defer leave()
+	t, err = s.Catalog.TableByID(c.TableID) // as the calls before have left it
 	if err != nil {
 		return err
 	}
@@ -92,7 +98,13 @@ func (s *Server) addDue(ctx context.Context, table int64, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	parts, err := partition.Due(t, now)
+	missing := partition.Due
+	s.Catalog.View(func(st *meta.State) {
+		if db := st.Database(t.DBID); db != nil && db.ReplicaQuota > 0 {
+			missing = partition.Overdue // refused loads still wait for those periods
+		}
+	})
+	parts, err := missing(t, now)
 	if ttl := prop.TTLDuration(t.Props.Dynamic.TTL); ttl > 0 && err == nil {
 		// Otherwise create_history_partition would make in each round what the ttl drops.
 		due := *t

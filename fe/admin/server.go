@@ -13,6 +13,7 @@ import (
 	"dorisgo/fe/backup"
 	"dorisgo/fe/cluster"
 	"dorisgo/fe/routineload"
+	"dorisgo/internal/share"
 	"dorisgo/meta"
 	"dorisgo/meta/placement"
 	"dorisgo/rpc/bepb"
@@ -55,8 +56,8 @@ type Server struct {
 	HasRows func(context.Context, *translate.Translated) (bool, error)
 	Logger  *slog.Logger
 
-	// adding has the one slot of AddAutomatic, which makes it.
-	adding     chan struct{}
+	// adding is the queue of AddAutomatic, which makes it.
+	adding     *share.Queue
 	makeAdding sync.Once
 	seen       sightings
 	// measuring has the ids of the tables that retention is asking backends about.

@@ -15,6 +15,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/result"
+	"dorisgo/internal/share"
 	"dorisgo/meta"
 	"dorisgo/meta/prop"
 	"dorisgo/rpc/fepb"
@@ -33,16 +34,24 @@ type Maker struct {
 	// turn lets one request work at a time. Of a hundred that bring the same column, only the
 	// first finds it missing, and no two pass a limit together.
 	turn *semaphore.Weighted
+	// users lets one request of each of two users wait for the turn, so that no user waits behind all requests of another.
+	users *share.Queue
 }
 
 // New returns a maker that reads the metadata through view, and records claims through change.
 func New(view func(func(*meta.State)), change func(context.Context, meta.Command) (meta.Result, error), sessions *mysql.Server, limits func() Limits) *Maker {
-	return &Maker{view, change, sessions, limits, semaphore.NewWeighted(1)}
+	return &Maker{view, change, sessions, limits, semaphore.NewWeighted(1), share.NewQueue(1)}
 }
 
 // Ensure gives a table all the columns of a request, or none, and claims those that it has. After
 // an error, the same request may succeed later.
 func (m *Maker) Ensure(ctx context.Context, r *fepb.EnsureTableRequest) (*fepb.EnsureTableReply, error) {
+	ctx = share.WithUser(ctx, r.User)
+	leave, err := m.users.Enter(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer leave()
 	if err := m.turn.Acquire(ctx, 1); err != nil {
 		return nil, err
 	}
@@ -52,7 +61,7 @@ func (m *Maker) Ensure(ctx context.Context, r *fepb.EnsureTableRequest) (*fepb.E
 	if p.busy {
 		return nil, doriserr.New(doriserr.NotAdmitted, "cannot add a column to %s.%s while a schema change rewrites it: try again later", r.Db, r.Table)
 	}
-	err := m.run(ctx, r, p.statements)
+	err = m.run(ctx, r, p.statements)
 	denied := doriserr.Is(err, doriserr.NoPrivilege) || doriserr.Is(err, doriserr.NoDatabasePrivilege)
 	switch {
 	case err == nil:

@@ -43,7 +43,7 @@ type Jobs struct {
 	Dial   func(*meta.Backend) (bepb.BackendClient, error)
 	Logger *slog.Logger
 	// Reserve is capacity.Guard.Reserve; it may be nil.
-	Reserve func(meta.Command) (done func(), err error)
+	Reserve func(context.Context, meta.Command) (done func(), err error)
 	// Every is the pause between polls of the jobs, and the first one between attempts.
 	Every time.Duration
 

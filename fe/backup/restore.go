@@ -193,7 +193,7 @@ func (r *run) restore(ctx context.Context) error {
 	work, commit := p.number(r.job.ID, staged.ID)
 	release := func() {}
 	if r.Reserve != nil { // before the backends take memory for the replicas
-		if release, err = r.Reserve(commit); err != nil {
+		if release, err = r.Reserve(ctx, commit); err != nil {
 			return err
 		}
 	}

@@ -4,16 +4,21 @@
 package capacity
 
 import (
+	"context"
+	"maps"
 	"sync"
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/share"
 	"dorisgo/meta"
+	"dorisgo/meta/txn"
 )
 
-// Beyond the limit, each database may still grow by 1/databaseReserve of the limit, and all
-// together by 1/wholeReserve. So the user who has filled the cluster does not stop the others.
-const databaseReserve, wholeReserve = 32, 4
+// Beyond the limit, each user may still add 1/userReserve of the limit, and all together 1/wholeReserve. So the user who
+// has filled the cluster does not stop the others. The partitions that loads add have no user: those of each database count
+// as one user's, and all of them get half of the whole reserve.
+const userReserve, wholeReserve = 32, 4
 
 // Guard is safe for concurrent use.
 type Guard struct {
@@ -33,6 +38,8 @@ type Guard struct {
 	proposed map[*growth]bool
 	// whenFull is what each database took when the limit was reached, and nil while there is room.
 	whenFull map[int64]weight
+	// granted is what each user has been allowed to add to each database since then, in bytes.
+	granted map[string]map[int64]int64
 	// daily is what tables have added beyond the limit since dayStart.
 	daily    map[int64]int64
 	dayStart time.Time
@@ -40,8 +47,8 @@ type Guard struct {
 
 // Usage is the estimated memory of the metadata on a node, in bytes.
 type Usage struct {
-	// Limit is 0 if there is none.
-	Used, Limit int64
+	// Limit is 0 if there is none. Filled is what Used may become once all replicas have files.
+	Used, Filled, Limit int64
 	// LargestDB is the id of the database that takes the most, which may be in the recycle bin.
 	LargestDB int64
 }
@@ -50,10 +57,10 @@ type Usage struct {
 func (g *Guard) Usage() Usage {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	limit, bytes := g.measure()
-	u := Usage{Used: bytes(sum(g.byDB)), Limit: limit}
+	limit, p := g.measure()
+	u := Usage{Used: p.now(sum(g.byDB), g.withRows()), Filled: p.filled(sum(g.byDB)), Limit: limit}
 	for db, w := range g.byDB {
-		if bytes(w) > bytes(g.byDB[u.LargestDB]) {
+		if p.filled(w) > p.filled(g.byDB[u.LargestDB]) {
 			u.LargestDB = db
 		}
 	}
@@ -62,7 +69,7 @@ func (g *Guard) Usage() Usage {
 
 // Reserve refuses a command that would exceed the limit. Otherwise it reserves the memory until the caller
 // calls done, once the command is decided.
-func (g *Guard) Reserve(c meta.Command) (done func(), err error) {
+func (g *Guard) Reserve(ctx context.Context, c meta.Command) (done func(), err error) {
 	estimate := growthOf(c)
 	if estimate == nil {
 		return func() {}, nil
@@ -71,7 +78,7 @@ func (g *Guard) Reserve(c meta.Command) (done func(), err error) {
 	defer g.mu.Unlock()
 	var more growth
 	g.View(func(st *meta.State) { more = estimate(st) })
-	if err := g.check(more); err != nil {
+	if err := g.check(more, share.User(ctx)); err != nil {
 		return nil, err
 	}
 	if g.proposed == nil {
@@ -85,45 +92,102 @@ func (g *Guard) Reserve(c meta.Command) (done func(), err error) {
 	}, nil
 }
 
-func (g *Guard) check(more growth) error {
-	limit, bytes := g.measure()
-	all, ofDB := sum(g.byDB), g.byDB[more.db]
-	for p := range g.proposed {
-		all = all.plus(p.weight)
-		if p.db == more.db {
-			ofDB = ofDB.plus(p.weight)
-		}
+func (g *Guard) check(more growth, user string) error {
+	limit, p := g.measure()
+	byDB := maps.Clone(g.byDB)
+	for other := range g.proposed {
+		byDB[other.db] = byDB[other.db].plus(other.weight)
 	}
-	used, need := bytes(all), bytes(more.weight)
-	if limit == 0 || used < limit-limit/databaseReserve {
+	all, need := sum(byDB), p.now(more.weight, 0)
+	if limit == 0 || p.now(all, all.replicas)+need < limit-limit/userReserve { // most clusters need no count of the partitions with rows
+		g.whenFull = nil
+		return nil
+	}
+	used := p.now(all, g.withRows())
+	if used < limit-limit/userReserve {
 		g.whenFull = nil
 	}
-	if limit == 0 || need <= 0 || used+need <= limit {
+	if need <= 0 || used+need <= limit {
 		return nil
 	}
 	if t := more.table; t != nil {
 		if time.Since(g.dayStart) >= 24*time.Hour {
 			g.daily, g.dayStart = map[int64]int64{}, time.Now()
 		}
-		if g.daily[t.ID]+need <= bytes(dailyPartitions(t)) {
+		if g.daily[t.ID]+need <= p.now(dailyPartitions(t), 0) {
 			g.daily[t.ID] += need
 			return nil
 		}
 	}
-	if need <= limit/databaseReserve {
-		if g.whenFull == nil {
-			g.whenFull = g.byDB
-		}
-		if bytes(ofDB.minus(g.whenFull[more.db]))+need <= limit/databaseReserve && used+need <= max(limit, bytes(sum(g.whenFull)))+limit/wholeReserve {
-			return nil
-		}
+	if need <= limit/userReserve && g.whenFull == nil {
+		g.whenFull, g.granted = g.byDB, map[string]map[int64]int64{}
+	}
+	if granted := g.whenFull != nil && g.grant(more, user, byDB, limit, p); granted {
+		return nil
 	}
 	return doriserr.New(doriserr.OverQuota, "this needs about %.1f MB of memory on each node, and tablets and other metadata already take %.1f of %.1f MB (metadata_memory_limit): "+
 		"use fewer buckets or partitions, drop tables with FORCE, or give the nodes more memory", float64(need)/(1<<20), float64(used)/(1<<20), float64(limit)/(1<<20))
 }
 
-// measure brings byDB up to date. It returns the limit, and a function that gives the memory of a weight.
-func (g *Guard) measure() (limit int64, bytes func(weight) int64) {
+// grant takes a growth out of the reserve, if that has room. It prices every replica as one with rows, so that no load can use up the reserve.
+func (g *Guard) grant(more growth, user string, byDB map[int64]weight, limit int64, p prices) bool {
+	bytes := func(w weight) int64 { return p.now(w, w.replicas) }
+	grown := func(db int64) int64 { return max(0, bytes(byDB[db].minus(g.whenFull[db]))) }
+	need, own, whole := bytes(more.weight), int64(0), limit/wholeReserve
+	if user == "" {
+		own, whole = grown(more.db), whole/2
+	}
+	for db, granted := range g.granted[user] {
+		if db != 0 { // what was dropped since is free again
+			granted = min(granted, grown(db))
+		}
+		own += granted
+	}
+	if own+need > limit/userReserve || bytes(sum(byDB).minus(sum(g.whenFull)))+need > whole {
+		return false
+	}
+	if user != "" {
+		if g.granted[user] == nil {
+			g.granted[user] = map[int64]int64{}
+		}
+		g.granted[user][more.db] += need
+	}
+	return true
+}
+
+// withRows counts the replicas of the partitions that have had rows. Loads change that number, but not the catalog.
+func (g *Guard) withRows() (replicas int64) {
+	g.View(func(st *meta.State) {
+		for object := range g.weights {
+			t, ok := object.(*meta.Table)
+			if !ok {
+				continue
+			}
+			for _, p := range t.AllPartitions() {
+				if v, _ := st.PartitionVersion(p.ID); v.Committed > txn.FirstVersion {
+					replicas += int64(len(p.Tablets)) * int64(t.Props.ReplicationNum)
+				}
+			}
+		}
+	})
+	return replicas
+}
+
+// prices turn weights into bytes of a node's memory. share is the part of a replica's cost that counts on that node.
+type prices struct{ share float64 }
+
+// now is the memory of a weight of whose replicas some have rows.
+func (p prices) now(w weight, withRows int64) int64 {
+	return w.size*copies + int64(float64(withRows*replicaBytes)*p.share)
+}
+
+// filled is the memory of a weight once all its replicas have files.
+func (p prices) filled(w weight) int64 {
+	return w.size*copies + int64(float64(w.replicas*filledReplicaBytes)*p.share)
+}
+
+// measure brings byDB up to date, and returns the limit.
+func (g *Guard) measure() (limit int64, _ prices) {
 	var objects map[any]int64
 	g.View(func(st *meta.State) {
 		if g.weights == nil || g.index != st.CatalogIndex() {
@@ -142,13 +206,13 @@ func (g *Guard) measure() (limit int64, bytes func(weight) int64) {
 		g.weights, g.byDB = weights, byDB
 	}
 	memory, backend := g.Memory()
-	perReplica := replicaBytes / max(g.backends, 1)
+	p := prices{share: 1 / float64(max(g.backends, 1))}
 	if backend > memory { // the frontend's memory sets the limit, and replicas take a smaller share of a backend's
-		perReplica = perReplica * memory / backend
+		p.share *= float64(memory) / float64(backend)
 	} else if backend > 0 {
 		memory = backend
 	}
-	return g.Limit(memory), func(w weight) int64 { return w.size*copies + w.replicas*perReplica }
+	return g.Limit(memory), p
 }
 
 // objectsOf returns the objects that users can make, each with the id of its database.

@@ -8,11 +8,12 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/share"
 	"dorisgo/meta"
 	"dorisgo/value"
 )
 
-const limit = 64 << 20
+const limit = 6 << 20
 
 // world is a catalog with one backend and the databases a and b, behind a guard.
 type world struct {
@@ -21,10 +22,12 @@ type world struct {
 	state   *meta.State
 	backend int64
 	limit   int64
+	// user runs the commands. Without one, they stand for the partitions that loads add.
+	user string
 }
 
 func newWorld(t *testing.T) *world {
-	w := &world{t: t, state: meta.New(), limit: limit}
+	w := &world{t: t, state: meta.New(), limit: limit, user: "ann"}
 	w.Guard = &Guard{
 		View: func(f func(*meta.State)) { f(w.state) }, Limit: func(int64) int64 { return w.limit }, Memory: func() (int64, int64) { return 1, 1 },
 	}
@@ -35,7 +38,7 @@ func newWorld(t *testing.T) *world {
 }
 
 func (w *world) run(c meta.Command) error {
-	done, err := w.Reserve(c)
+	done, err := w.Reserve(share.WithUser(w.t.Context(), w.user), c)
 	if err != nil {
 		return err
 	}
@@ -124,23 +127,47 @@ func TestEachKindOfGrowthIsRefused(t *testing.T) {
 	w.refuses("an overwrite", &meta.StageOverwrite{TableID: table.ID, Partitions: []string{"p0", "p1", "p2"}})
 }
 
-func TestOneDatabaseLeavesRoomForOthers(t *testing.T) {
+func TestOneUserLeavesRoomForOthers(t *testing.T) {
 	w := newWorld(t)
 	w.accepts(w.create("b", "t", 30, 100))
-	w.fill("a")
-	if u := w.Usage(); u.Used < limit || u.Used > limit+limit/databaseReserve {
-		t.Errorf("a has filled the catalog to %d bytes, with a limit of %d", u.Used, u.Limit)
-	}
-	w.accepts(w.create("b", "small", 1, 10), &meta.AddPartitions{TableID: w.table("b", "t").ID, Partitions: w.days(30, 1, 100)})
-	w.limit *= 2
 	for i := range 40 {
 		w.accepts(&meta.CreateDatabase{Name: fmt.Sprint("c", i)})
 	}
-	for i := range 40 {
-		w.fill(fmt.Sprint("c", i))
+	fillAll := func(user func(i int) string) {
+		for i := range 40 {
+			w.user = user(i)
+			w.fill(fmt.Sprint("c", i))
+		}
 	}
+	fillAll(func(int) string { return "ann" })
+	w.fill("b")
+	for i := 0; w.run(&meta.CreateDatabase{Name: fmt.Sprint("d", i)}) == nil; i++ {
+		if i > 1000 {
+			t.Fatal("databases take no room")
+		}
+	}
+	if u := w.Usage(); u.Used < limit || u.Used > limit+limit/userReserve {
+		t.Errorf("ann has filled the catalog to %d bytes, with a limit of %d", u.Used, u.Limit)
+	}
+	fillAll(func(int) string { return "" })
+	w.accepts(&meta.AddPartitions{TableID: w.table("b", "t").ID, Partitions: w.days(30, 1, 100)})
+	w.user = "bob"
+	for range 10 { // a dropped table gives its room back
+		w.accepts(w.create("a", "small", 1, 10), &meta.DropTable{DB: "a", Name: "small", Force: true})
+	}
+	fillAll(func(i int) string { return fmt.Sprint("user", i) })
 	if u := w.Usage(); u.Used > u.Limit+u.Limit/wholeReserve {
-		t.Errorf("many databases have filled the catalog to %d bytes, with a limit of %d", u.Used, u.Limit)
+		t.Errorf("many users have filled the catalog to %d bytes, with a limit of %d", u.Used, u.Limit)
+	}
+}
+
+// A node of 512 MB holds these empty replicas, but could not hold them with rows.
+func TestEmptyReplicasOnlyRaiseANotice(t *testing.T) {
+	w := newWorld(t)
+	w.limit = 512 << 20 * 40 / 100
+	w.accepts(w.create("a", "t", 130, 768))
+	if u := w.Usage(); u.Used > u.Limit/2 || u.Filled < u.Limit {
+		t.Errorf("%+v", u)
 	}
 }
 
@@ -165,7 +192,7 @@ func TestAboveTheLimit(t *testing.T) {
 func TestTheRecycleBinAndProposalsCount(t *testing.T) {
 	w := newWorld(t)
 	large := w.create("a", "t", 48, 100)
-	done, err := w.Reserve(large)
+	done, err := w.Reserve(t.Context(), large)
 	if err != nil {
 		t.Fatal(err)
 	}

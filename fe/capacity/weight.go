@@ -13,8 +13,8 @@ const (
 	// copies is how often a node has each byte of the catalog: in the state, the backend's copy,
 	// their encodings, the log, and as garbage.
 	copies = 8
-	// replicaBytes is what a replica with rows takes on its backend.
-	replicaBytes = 8 << 10
+	// A replica takes nothing on its backend while it is empty, replicaBytes with a few rows, and filledReplicaBytes with files.
+	replicaBytes, filledReplicaBytes = 2560, 8 << 10
 	// The sizes of the catalog's structs, with typical names and bounds.
 	partitionSize, tabletSize, replicaSize, pointerSize = 512, 40, 32, 8
 	// propertiesSize holds all ordinary properties, so that a full cluster can still be given a ttl.

@@ -54,7 +54,7 @@ func (in *inserter) keepBadRows(ctx context.Context, p *insertPlan, st *statemen
 	if in.txns.open != nil {
 		from.Label = cmp.Or(from.Label, in.txns.open.label())
 	}
-	if err := in.checkLabelFree(p.dbID, from.Label); err != nil {
+	if err := in.checkLabelFree(p.database.ID, from.Label); err != nil {
 		return err
 	}
 	// A statement that is planned again after a schema change has stored its bad rows already.

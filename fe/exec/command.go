@@ -6,6 +6,7 @@ import (
 	"dorisgo/fe/access"
 	"dorisgo/fe/admin"
 	"dorisgo/fe/show"
+	slots "dorisgo/internal/share"
 	"dorisgo/meta"
 	"dorisgo/sql/ddl"
 )
@@ -26,6 +27,7 @@ func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *outpu
 	if err := authorize(ctx, s.user, stmt); err != nil {
 		return err
 	}
+	ctx = slots.WithUser(ctx, s.vars.User) // whose reserve of metadata a change may use
 	switch st := stmt.(type) {
 	case *ddl.Set:
 		return s.set(ctx, st, w)

@@ -165,6 +165,7 @@ func (in *inserter) loadOnce(ctx context.Context, h *insert.Header, st *statemen
 		return 0, err
 	}
 	in.srv.Admin.WarnOfEarlyExpiry(in.user, p.table)
+	p.target.PassHeldBack(p.database)
 	if h.Select {
 		return in.insertSelect(ctx, p, st, w)
 	}

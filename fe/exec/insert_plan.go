@@ -16,12 +16,12 @@ import (
 type insertPlan struct {
 	header *insert.Header
 	// at is the index of the catalog in which table and the privilege of user were looked up.
-	at     uint64
-	user   string
-	db     string
-	table  *meta.Table
-	dbID   int64
-	target *insert.Target
+	at       uint64
+	user     string
+	db       string
+	table    *meta.Table
+	database *meta.Database
+	target   *insert.Target
 	// partial is the value that enable_unique_key_partial_update had when target was made.
 	partial bool
 }
@@ -51,7 +51,7 @@ func (in *inserter) plan(ctx context.Context, h *insert.Header) (*insertPlan, er
 	}
 	now, loc, strict := time.Now(), in.vars.Location(), in.vars.InsertStrict()
 	if p.header == h && p.table == t {
-		p.at, p.user, p.db, p.dbID = at, in.vars.User, dbName, db.ID
+		p.at, p.user, p.db, p.database = at, in.vars.User, dbName, db
 		return p, p.target.Begin(now, loc, strict)
 	}
 	newTarget := insert.NewTarget
@@ -71,7 +71,7 @@ func (in *inserter) plan(ctx context.Context, h *insert.Header) (*insertPlan, er
 	if err != nil {
 		return nil, err
 	}
-	*p = insertPlan{header: h, at: at, user: in.vars.User, db: dbName, table: t, dbID: db.ID, target: target, partial: partial}
+	*p = insertPlan{header: h, at: at, user: in.vars.User, db: dbName, table: t, database: db, target: target, partial: partial}
 	return p, nil
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/internal/autoid"
+	"dorisgo/internal/share"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/router"
@@ -526,7 +527,7 @@ func (s *Server) Change(ctx context.Context, r *fepb.ChangeRequest) (*fepb.Chang
 	default:
 		return nil, s.fail(doriserr.New(doriserr.Unsupported, "%s is not a frontend's to ask for", meta.CommandName(c)))
 	}
-	res, err := s.node.Propose(ctx, c)
+	res, err := s.node.Propose(share.WithUser(ctx, r.User), c)
 	if err != nil {
 		return nil, s.fail(err)
 	}

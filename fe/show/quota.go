@@ -29,13 +29,13 @@ func (s *Server) reachedLimits() (list []Problem) {
 	return append(list, s.metadataNearLimit()...)
 }
 
-// metadataNearLimit has a problem once the metadata takes four fifths of its limit.
+// metadataNearLimit has a problem once the metadata would take four fifths of its limit with rows in all tablets.
 func (s *Server) metadataNearLimit() []Problem {
 	if s.Cluster.Metadata == nil {
 		return nil
 	}
 	u := s.Cluster.Metadata()
-	if u.Limit == 0 || u.Used < u.Limit/5*4 {
+	if u.Limit == 0 || u.Filled < u.Limit/5*4 {
 		return nil
 	}
 	largest := "a database in the recycle bin"
@@ -46,7 +46,8 @@ func (s *Server) metadataNearLimit() []Problem {
 	})
 	return []Problem{{
 		Kind: problemMetadataLimit,
-		What: fmt.Sprintf("tablets and other metadata take about %d MB on each node, and new ones are refused above %d MB (metadata_memory_limit); %s takes the most", u.Used>>20, u.Limit>>20, largest),
+		What: fmt.Sprintf("tablets and other metadata take about %d MB on each node, or up to %d MB once all tablets have rows, and new ones are refused above %d MB (metadata_memory_limit); %s takes the most",
+			u.Used>>20, u.Filled>>20, u.Limit>>20, largest),
 		Cure: "drop tables or partitions with FORCE, empty the recycle bin, or give the nodes more memory",
 	}}
 }

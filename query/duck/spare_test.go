@@ -8,6 +8,14 @@ import (
 	"dorisgo/internal/share"
 )
 
+func TestSpareSpills(t *testing.T) {
+	d, _ := open(t, func(o *Options) { o.MemoryLimitBytes, o.SpillLimitBytes = 24<<20, 800<<20 })
+	q, rows := gathering()
+	if got := single(t, d.spare, q); got != rows || d.spare.opts.SpillLimitBytes != 100<<20 {
+		t.Errorf("count %d, with %d bytes to spill", got, d.spare.opts.SpillLimitBytes)
+	}
+}
+
 func TestSpareMemory(t *testing.T) {
 	d, _ := open(t, func(o *Options) { o.MemoryLimitBytes, o.TempDir, o.Threads, o.MaxConcurrent = 64<<20, "", 1, 64 })
 	// The query holds a list until its rows are read.

@@ -8,20 +8,25 @@ import (
 	"dorisgo/value"
 )
 
-// TestSpillLimit: gathered rows that exceed the memory go to disk, up to its limit.
-func TestSpillLimit(t *testing.T) {
-	const blocks, rows = 3000, 2048 // 47 MB
+// gathering returns a query that gathers 47 MB of rows, and its result.
+func gathering() (_ *Query, count int64) {
+	const blocks, rows = 3000, 2048
 	b := block.New([]value.Type{{Kind: value.BigInt}})
 	for i := range int64(rows) {
 		b.Col(0).AppendInt64(i * i * 0x1e3779b97f4a7c15)
 		b.EndRow()
 	}
-	q := &Query{SQL: "SELECT count(c0) FROM t", Tables: []TableInput{{Name: "t", Rows: func(yield func(*block.Block, error) bool) {
+	return &Query{SQL: "SELECT count(c0) FROM t", Tables: []TableInput{{Name: "t", Rows: func(yield func(*block.Block, error) bool) {
 		for i := 0; i < blocks && yield(b, nil); i++ {
 		}
-	}}}}
+	}}}}, blocks * rows
+}
+
+// TestSpillLimit: gathered rows that exceed the memory go to disk, up to its limit.
+func TestSpillLimit(t *testing.T) {
+	q, rows := gathering()
 	d, _ := open(t, func(o *Options) { o.MemoryLimitBytes = 24 << 20 })
-	if got := single(t, d, q); got != blocks*rows {
+	if got := single(t, d, q); got != rows {
 		t.Errorf("count %d", got)
 	}
 	d, _ = open(t, func(o *Options) { o.MemoryLimitBytes, o.SpillLimitBytes = 24<<20, 1<<20 })

@@ -5173,7 +5173,9 @@ func (x *ReadIndexReply) GetTerm() uint64 {
 type ChangeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A command in the form of the command codec.
-	Command       []byte `protobuf:"bytes,1,opt,name=command,proto3" json:"command,omitempty"`
+	Command []byte `protobuf:"bytes,1,opt,name=command,proto3" json:"command,omitempty"`
+	// Whose statement it is; empty for a frontend's own work.
+	User          string `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5213,6 +5215,13 @@ func (x *ChangeRequest) GetCommand() []byte {
 		return x.Command
 	}
 	return nil
+}
+
+func (x *ChangeRequest) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
 }
 
 type ChangeReply struct {
@@ -7157,9 +7166,10 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x06strong\x18\x01 \x01(\bR\x06strong\":\n" +
 	"\x0eReadIndexReply\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\")\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\"=\n" +
 	"\rChangeRequest\x12\x18\n" +
-	"\acommand\x18\x01 \x01(\fR\acommand\"+\n" +
+	"\acommand\x18\x01 \x01(\fR\acommand\x12\x12\n" +
+	"\x04user\x18\x02 \x01(\tR\x04user\"+\n" +
 	"\vChangeReply\x12\x16\n" +
 	"\x06result\x18\x06 \x01(\fR\x06resultJ\x04\b\x01\x10\x06\"<\n" +
 	"\x10StateHashRequest\x12\x14\n" +

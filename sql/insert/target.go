@@ -119,6 +119,10 @@ func (g *Target) IntoPresent(partitions []string) (err error) {
 	return err
 }
 
+// PassHeldBack keeps the filter from dropping rows whose partitions the quota of the table's database holds back.
+// The backend then refuses the statement. Call it for each statement, after Into.
+func (g *Target) PassHeldBack(db *meta.Database) { g.filter.Awaited = partition.HeldBack(db, g.table) }
+
 // Begin makes the target that of a new statement.
 func (g *Target) Begin(now time.Time, loc *time.Location, strict bool) error {
 	zone := g.opts.Loc

@@ -186,7 +186,30 @@ func present(t *meta.Table, now time.Time) (calendar, time.Time, error) {
 }
 
 // Due are the missing partitions, without tablets, that a table's properties ask for at a time.
-func Due(t *meta.Table, now time.Time) (add []*meta.Partition, _ error) {
+func Due(t *meta.Table, now time.Time) ([]*meta.Partition, error) {
+	return due(t, now, prop.HistoryOf(&t.Props.Dynamic))
+}
+
+// maxOverdue bounds the past periods that Overdue makes up for.
+const maxOverdue = 100
+
+// Overdue is Due, with the past periods since the table's last partition that have not expired.
+func Overdue(t *meta.Table, now time.Time) ([]*meta.Partition, error) {
+	d := &t.Props.Dynamic
+	history := prop.HistoryOf(d)
+	if awaited := Awaited(t, now); awaited != nil {
+		c, begin, _ := present(t, now) // Awaited has checked the zone
+		for ; history < int(min(cmp.Or(-d.Start, maxOverdue), maxOverdue)); history++ {
+			bounds, err := between(t, c.add(begin, -history-1), c.add(begin, -history))
+			if err != nil || bounds.Lower.Key < awaited.Lower.Key {
+				break
+			}
+		}
+	}
+	return due(t, now, history)
+}
+
+func due(t *meta.Table, now time.Time, history int) (add []*meta.Partition, _ error) {
 	d := &t.Props.Dynamic
 	if !d.Enable {
 		return nil, nil
@@ -195,7 +218,7 @@ func Due(t *meta.Table, now time.Time) (add []*meta.Partition, _ error) {
 	if err != nil {
 		return nil, err
 	}
-	for n := -prop.HistoryOf(d); n <= int(d.End); n++ {
+	for n := -history; n <= int(d.End); n++ {
 		bounds, err := between(t, c.add(begin, n), c.add(begin, n+1))
 		if err != nil {
 			return nil, err
@@ -225,6 +248,14 @@ func Awaited(t *meta.Table, now time.Time) *meta.Bounds {
 		return nil
 	}
 	return &bounds
+}
+
+// HeldBack spans the dynamic partitions that the replica quota of db may hold back now. Without a quota it is nil.
+func HeldBack(db *meta.Database, t *meta.Table) *meta.Bounds {
+	if db == nil || db.ReplicaQuota == 0 || t.Hidden() || t.OfTemporary {
+		return nil
+	}
+	return Awaited(t, time.Now())
 }
 
 // Expired are the partitions that dynamic_partition.start gives up at a time, oldest first, and the

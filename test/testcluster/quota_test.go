@@ -1,14 +1,18 @@
 package testcluster
 
 import (
+	"database/sql"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	behttp "dorisgo/be/http"
+	"dorisgo/fe"
+	"dorisgo/fe/capacity"
 )
 
 const overQuota = "data size exceeds quota"
@@ -32,15 +36,20 @@ func (s *session) fill(db string) {
 
 func TestDataQuota(t *testing.T) {
 	t.Parallel()
-	c := startWith(t, directOptions(1, 1))
+	var metadataLimit atomic.Int64
+	o := directOptions(1, 1)
+	o.TuneFrontend = func(cfg *fe.Config) { cfg.MetadataLimit = func(int64) int64 { return metadataLimit.Load() } }
+	c := startWith(t, o)
 	s, w := connect(t, c, 0), toFrontend(t, c, 0)
-	replicaQuota(s, w)
+	replicaQuota(s, w, &metadataLimit, c.FEs[0].Node.Admin.Cluster.Metadata)
+	pipelinedAtQuota(s, c)
 	created(s, "d", "k INT", `DUPLICATE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 1 PROPERTIES ("group_commit_interval_ms" = "3600000")`)
 	s.script(`CREATE TABLE u (k INT, v INT) UNIQUE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 1
 		INSERT INTO u VALUES (1, 1), (2, 2), (3, 3), (4, 4)
 		INSERT INTO t VALUES (0)
 		SET group_commit = async_mode
-		INSERT INTO t VALUES (1)`)
+		INSERT /* group_commit_token='insert' */ INTO t VALUES (1)`)
+	c.streamLoader(t, 0)(strings.NewReader("3"), "group_commit_token", "load")
 	w.want("/write?db=d", "m v=1i", 204, "")
 	c.streamLoader(t, 0)(strings.NewReader("2"), "label", "half", "two_phase_commit", "true")
 	s.fill("d")
@@ -57,6 +66,15 @@ func TestDataQuota(t *testing.T) {
 	}
 	for _, mode := range []string{"async_mode", "sync_mode", "off_mode"} {
 		s.exec("SET group_commit = " + mode)
+		// The first of these repeats finds its rows in an open group.
+		s.exec("INSERT /* group_commit_token='insert' */ INTO t VALUES (1)")
+		if got := load(http.MethodPut, "t/_stream_load", "3", "group_commit", mode, "group_commit_token", "load"); !strings.Contains(got, `"Duplicate": true`) {
+			t.Errorf("a repeat in %s: %s", mode, got)
+		}
+		if got := load(http.MethodPut, "t/_stream_load", "9", "group_commit", mode, "group_commit_token", "new"); !strings.Contains(got, overQuota) {
+			t.Errorf("a new token in %s: %s", mode, got)
+		}
+		s.refused("INSERT /* group_commit_token='new' */ INTO t VALUES (9)", overQuota)
 		s.refused("INSERT INTO t VALUES (9)", overQuota)
 		if got := load(http.MethodPut, "t/_stream_load", "9", "group_commit", mode); !strings.Contains(got, "[EXCEEDED_LIMIT]") || !strings.Contains(got, overQuota) {
 			t.Errorf("a Stream Load in %s: %s", mode, got)
@@ -75,7 +93,7 @@ func TestDataQuota(t *testing.T) {
 		t.Errorf("the second phase: %s", got)
 	}
 	c.seal(c.table(t, "d", "t"))
-	s.eventually(time.Minute, "SELECT k FROM t ORDER BY k", "0", "1", "2")
+	s.eventually(time.Minute, "SELECT k FROM t ORDER BY k", "0", "1", "2", "3")
 	s.script(`DELETE FROM u WHERE k = 2
 		DELETE FROM u WHERE v = 3
 		DELETE FROM t WHERE k = 0`)
@@ -100,7 +118,7 @@ func TestDataQuota(t *testing.T) {
 }
 
 // replicaQuota: the rows that wait for a partition are neither filtered, nor make a retry repeat those of other tables.
-func replicaQuota(s *session, w sender) {
+func replicaQuota(s *session, w sender, metadataLimit *atomic.Int64, usage func() capacity.Usage) {
 	const columns = "(time DATETIME(6), v BIGINT) DUPLICATE KEY(time) PARTITION BY RANGE(time) () DISTRIBUTED BY HASH(time) BUCKETS 1"
 	point := func(table string, days int) string {
 		return fmt.Sprintf("%s v=1i %d\n", table, time.Now().AddDate(0, 0, days).UnixNano())
@@ -112,6 +130,8 @@ func replicaQuota(s *session, w sender) {
 	write(point("a", -2)+point("b", -4), 204, "")
 	s.script(`USE replicas
 		CREATE TABLE dyn ` + columns + ` PROPERTIES ("dynamic_partition.time_unit" = "DAY", "dynamic_partition.end" = "1", "dynamic_partition.prefix" = "p")
+		CREATE TABLE hosts (time DATETIME(6), host VARCHAR(9) NOT NULL, v BIGINT) DUPLICATE KEY(time) AUTO PARTITION BY LIST(host) () DISTRIBUTED BY HASH(time) BUCKETS 1
+		INSERT INTO hosts VALUES (now(), 'old', 0)
 		ALTER DATABASE replicas SET REPLICA QUOTA 1
 		ALTER TABLE dyn SET ("dynamic_partition.end" = "5")`)
 	write(point("dyn", 9), 400, "no partition")
@@ -119,11 +139,63 @@ func replicaQuota(s *session, w sender) {
 	write(point("dyn", 3), 503, "REPLICA QUOTA")
 	write(point("a", -2)+point("dyn", 3), 503, "REPLICA QUOTA")
 	write(point("a", -2)+point("b", -2), 503, "REPLICA QUOTA")
+	write(point("a", -2)+point("hosts,host=old", 0)+point("hosts,host=new", 0), 503, "REPLICA QUOTA")
 	s.want("SELECT count(*) FROM a", "1")
+	write(point("a", -2)+point("hosts,host=old", 0), 204, "")
+	s.exec("SET enable_insert_strict = false")
+	for _, mode := range []string{"async_mode", "sync_mode", "off_mode"} {
+		s.exec("SET group_commit = " + mode)
+		s.refused("INSERT INTO dyn VALUES (now(), 1), (now() + INTERVAL 3 DAY, 1)", "REPLICA QUOTA")
+	}
+	s.refused("INSERT INTO dyn SELECT now() + INTERVAL 3 DAY, v FROM hosts", "REPLICA QUOTA")
+	s.refused("INSERT OVERWRITE TABLE dyn SELECT now() + INTERVAL 3 DAY, v FROM hosts", "REPLICA QUOTA")
+	s.exec("INSERT INTO dyn VALUES (now() + INTERVAL 9 DAY, 1)")
+	s.want("SELECT count(*) FROM dyn", "0")
+	s.exec("SET enable_insert_strict = true")
 	write(point("dyn", 1), 204, "")
 	s.exec("INSERT OVERWRITE TABLE dyn PARTITION (*) SELECT * FROM dyn")
+
+	// The quota has held the partitions of late back for two days.
+	s.script(`ALTER DATABASE replicas SET REPLICA QUOTA 1000
+		CREATE TABLE late ` + strings.Replace(columns, "()", "(PARTITION old VALUES LESS THAN ('"+time.Now().AddDate(0, 0, -3).Format(time.DateOnly)+"'))", 1) + `
+		ALTER DATABASE replicas SET REPLICA QUOTA 1
+		ALTER TABLE late SET ("dynamic_partition.enable" = "true", "dynamic_partition.time_unit" = "DAY", "dynamic_partition.end" = "1", "dynamic_partition.prefix" = "p")`)
+	write(point("late", -2), 503, "REPLICA QUOTA")
 	s.exec("ALTER DATABASE replicas SET REPLICA QUOTA 1073741824")
-	write(point("a", -2)+point("b", -2)+point("dyn", 3), 204, "")
+	write(point("a", -2)+point("b", -2)+point("dyn", 3)+point("late", -2), 204, "")
+
+	// Replicas cost more once they have rows.
+	s.exec("CREATE TABLE wide (k INT) DISTRIBUTED BY HASH(k) BUCKETS 2")
+	empty := usage().Used
+	s.exec("INSERT INTO wide VALUES (1)")
+	if used := usage().Used; used <= empty {
+		s.t.Errorf("the metadata takes %d bytes with rows, and %d without", used, empty)
+	}
+
+	// The limit of the metadata refuses partitions too.
+	metadataLimit.Store(1)
+	write(point("a", -2)+point("b", 0)+point("b", -1)+point("b", -3)+point("b", -5)+point("b", -6), 503, "metadata_memory_limit")
+	s.want("SELECT count(*) FROM a", "3")
+	metadataLimit.Store(0)
+}
+
+// pipelinedAtQuota: of INSERTs that travel together, only the one that lacks its partition fails.
+func pipelinedAtQuota(s *session, c *Cluster) {
+	s.script(`TRUNCATE TABLE dyn
+		ALTER DATABASE replicas SET REPLICA QUOTA 1
+		ALTER TABLE dyn SET ("dynamic_partition.end" = "9")`)
+	db, err := sql.Open("mysql", "root@tcp("+c.FEs[0].MySQL+")/replicas?multiStatements=true&group_commit=sync_mode&enable_insert_strict=false")
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	defer db.Close()
+	insert := func(days int) string {
+		return fmt.Sprintf("INSERT INTO dyn VALUES ('%s', %d);", time.Now().AddDate(0, 0, days).Format(time.DateTime), days)
+	}
+	if _, err := db.ExecContext(s.t.Context(), insert(1)+insert(2)+insert(8)+insert(3)); err == nil || !strings.Contains(err.Error(), "REPLICA QUOTA") {
+		s.t.Errorf("pipelined INSERTs: %v", err)
+	}
+	s.want("SELECT v FROM dyn ORDER BY v", "1", "2")
 }
 
 // routineQuota: a job waits at the quota, and skips no message.
@@ -136,4 +208,19 @@ func routineQuota(_ *testing.T, f *feed) {
 	f.shows("OtherMsg", overQuota)
 	f.exec("ALTER DATABASE quota SET DATA QUOTA 1G")
 	f.has("1,a", "2,b")
+}
+
+const dynamicTable = `(k DATE NOT NULL, v STRING) DUPLICATE KEY(k) PARTITION BY RANGE(k) () DISTRIBUTED BY HASH(k) BUCKETS 1
+	PROPERTIES ("dynamic_partition.time_unit" = "DAY", "dynamic_partition.end" = "1", "dynamic_partition.prefix" = "p")`
+
+// routineHeldBack: a job waits for a partition that a quota holds back, though it may skip bad rows.
+func routineHeldBack(_ *testing.T, f *feed) {
+	day := time.Now().AddDate(0, 0, 3).Format(time.DateOnly)
+	f.script(`ALTER DATABASE held_back SET REPLICA QUOTA 1
+		ALTER TABLE t SET ("dynamic_partition.end" = "5")`)
+	f.produce(0, day+"\ta")
+	f.exec(f.statement(`PROPERTIES ("max_error_number" = "100")`, ""))
+	f.shows("OtherMsg", "REPLICA QUOTA")
+	f.exec("ALTER DATABASE held_back SET REPLICA QUOTA 1000")
+	f.has(day + ",a")
 }

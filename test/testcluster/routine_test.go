@@ -203,6 +203,7 @@ func TestRoutineLoad(t *testing.T) {
 	run("offsets", plainTable, routineOffsets)
 	run("topics", plainTable, routineOtherTopics)
 	run("quota", plainTable, routineQuota)
+	run("held_back", dynamicTable, routineHeldBack)
 	run("codecs", plainTable, routineCodecs)
 	run("inflation", plainTable, routineInflation)
 	run("backups", plainTable, func(t *testing.T, f *feed) { routineBackup(t, f, backups) })
