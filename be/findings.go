@@ -30,6 +30,7 @@ const (
 
 var failureKinds = map[storage.Work]fepb.Failure_Kind{
 	storage.Publishing: fepb.Failure_PUBLISH, storage.Flushing: fepb.Failure_FLUSH, storage.Compacting: fepb.Failure_COMPACTION,
+	storage.Cooling: fepb.Failure_COOLING,
 }
 
 // findings are what a heartbeat tells of what needs an operator.
@@ -82,6 +83,9 @@ func (n *Node) findFailures() func(context.Context) error {
 			if f.Work != storage.Publishing || time.Since(f.Since) >= publishGrace {
 				add(&fepb.Failure{Kind: failureKinds[f.Work], PartitionId: f.PartitionID, Reason: f.Err.Error()})
 			}
+		}
+		for _, l := range n.Engine.Objects().Losses() {
+			add(&fepb.Failure{Kind: fepb.Failure_OBJECT_LOST, PartitionId: l.PartitionID, Reason: l.Err.Error()})
 		}
 		tables := n.Groups.Stats()
 		maps.DeleteFunc(waitsSince, func(id int64, _ time.Time) bool { return tables[id].Waiting == 0 })

@@ -52,6 +52,7 @@ import (
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
 	"dorisgo/storage"
+	"dorisgo/storage/cold"
 	"dorisgo/storage/disk"
 	"dorisgo/storage/export"
 	"dorisgo/storage/rowfile"
@@ -155,6 +156,7 @@ type Node struct {
 	oldFiles     oldFiles
 	exporter     *export.Exporter
 	policies     *policies
+	buckets      buckets
 	files        *files.Service
 	executor     *exec.Executor
 	rpc          *peer.Server
@@ -337,6 +339,8 @@ func (n *Node) open(ctx context.Context) (err error) {
 	so.TimeSeries, so.FieldsOf, so.SeriesOf, so.OnlyReplica = n.policies.of, n.policies.fieldsOf, n.policies.seriesOf, n.onlyReplica
 	so.Splits = n.policies.splits
 	so.Files, so.Fetch = n.cfg.files(), n.executor.Cache.Fetch
+	n.buckets.byLocation = map[string]openBucket{}
+	so.Objects = &cold.Client{Find: n.findBucket, CacheBytes: min(n.cfg.ScanCache, maxColdCache)}
 	if !n.cfg.NoQueries {
 		so.Files.TempDir, so.Files.ReadOld = n.cfg.Duck.TempDir, n.oldFiles.read
 	}
@@ -499,13 +503,14 @@ func (n *Node) serve() error {
 	n.rpc.HandleMessages(peer.WitnessService, n.serveCopies)
 	x := n.executor // the storage uses its cache already
 	x.Self, x.Storage, x.Peers, x.Duck, x.ReadFiles = n.ID, n.Engine, peers, n.queries, n.files.Read
+	x.HasCold = n.Engine.HasCold
 	x.Queue = exec.Queue{Slots: statements(n.cfg.Duck), Timeout: n.cfg.QueueTimeout}
 	x.Spool = exec.Spool{Dir: n.cfg.Duck.TempDir, Files: n.resultFiles}
 	x.Summaries = &summary.Store{Engine: n.Engine, Duck: n.queries, Logger: n.log, Catalog: n.Catalog, Eager: cfg.EagerSummaries}
 	n.Metrics.Summaries = x.Summaries.Stats
 	server := &berpc.Server{
 		Engine: n.Engine, Logger: n.log, WALs: n.WALs, Loads: n.loads, History: n.History, Fetch: peers.Fetch, Files: n.files,
-		GroupCommit: n.Groups, Catalog: n.Catalog, RemoveGone: n.removeGone, Index: n.buildIndex, Pins: n.Pins, Kafka: n.kafka,
+		GroupCommit: n.Groups, Catalog: n.Catalog, RemoveGone: n.removeGone, Index: n.buildIndex, Resource: n.useResource, Pins: n.Pins, Kafka: n.kafka,
 		Exec: n.executor, Uploads: share.NewQueue(backup.AllUploads), PublishHelpers: runtime.GOMAXPROCS(0),
 	}
 	server.FenceBefore(n.identity.MetaEpoch, n.term)
@@ -613,6 +618,10 @@ func (n *Node) close() error {
 			errs = append(errs, db.Close())
 		}
 	}
+	if n.Engine != nil {
+		n.Engine.Objects().Wait()
+	}
+	n.buckets.close()
 	return errors.Join(errs...)
 }
 

@@ -32,6 +32,7 @@ func (n *Node) duties() []duty {
 		{"histories of views", n.keepHistories},
 		{"tablet scheduler", n.sched.Lead},
 		{"consistency checks", n.checker.Lead},
+		{"cold partitions", n.cooler.Lead},
 		{"schema changes", rewriter.Lead},
 		{"index builds", indexer.Lead},
 		{"partition recovery", reconciler.Lead},

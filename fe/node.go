@@ -1,6 +1,7 @@
 package fe
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -23,6 +24,7 @@ import (
 	"dorisgo/fe/backup"
 	"dorisgo/fe/capacity"
 	"dorisgo/fe/cluster"
+	"dorisgo/fe/cooling"
 	"dorisgo/fe/dispatch"
 	"dorisgo/fe/exec"
 	"dorisgo/fe/flight"
@@ -124,6 +126,7 @@ type Node struct {
 	autoTables   *autotable.Maker
 	capacity     *capacity.Guard
 	checker      *tabletsched.Checker
+	cooler       *cooling.Cooler
 	rpc          *ferpc.Server
 	grpc         *peer.Server
 	http         *http.Server
@@ -317,9 +320,13 @@ func (n *Node) wire(members *member.Members) {
 		Leader: func() peer.Caller { return n.changer.toLeader() }, Self: cfg.Pool.Self(),
 	}
 	n.show = &show.Server{Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Backups: backups, Routines: routines, LastID: ids.Last, Settings: cfg.Settings}
+	n.cooler = &cooling.Cooler{
+		Node: n.Raft, Backends: n.Backends, Checker: n.checker, Report: n.rpc.Replica, Logger: n.log, Every: 5 * cmp.Or(cfg.PollEvery, time.Second),
+		Past: func(t *meta.Table, by time.Time) ([]*meta.Partition, error) { return n.Admin.Past(t, by) },
+	}
 	n.Admin = &admin.Server{
 		Catalog: n.catalog, Cluster: n.facts, Changer: n.changer, Backends: n.Backends, Backups: backups, Routines: routines, Settings: cfg.Settings,
-		Limits: cfg.Limits, Full: n.router.Full, AwaitAcknowledged: n.dispatch.AwaitAcknowledged, HasRows: n.dispatch.HasRows, Logger: n.log,
+		Limits: cfg.Limits, Full: n.router.Full, AwaitAcknowledged: n.dispatch.AwaitAcknowledged, HasRows: n.dispatch.HasRows, UseResource: n.cooler.Use, Logger: n.log,
 		Abort: func(ctx context.Context, c *meta.FinishTwoPhase) error {
 			_, err := n.txns.Finish(ctx, c, 0)
 			return err
@@ -395,7 +402,7 @@ func (n *Node) replica(backendID, tabletID, replicaID int64) (cluster.ReplicaRep
 	if !ok || !n.Raft.IsLeader() {
 		return cluster.ReplicaReport{}, false
 	}
-	return cluster.ReplicaReport{Through: r.Through, Rows: r.Rows, Bytes: r.Bytes, Versions: r.Versions}, true
+	return cluster.ReplicaReport{Through: r.Through, Rows: r.Rows, Bytes: r.Bytes, Versions: r.Versions, ColdBytes: r.ColdBytes}, true
 }
 
 // compareConfig says which keys this node's configuration sets to no effect: a new leader must

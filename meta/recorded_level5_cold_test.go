@@ -78,6 +78,19 @@ func walkCold(t *testing.T) [][]byte {
 	return w.log
 }
 
+// TestForgottenPartitionsKeepTheirObjects: the metadata has gone back to before a partition was created.
+func TestForgottenPartitionsKeepTheirObjects(t *testing.T) {
+	w := newCatalogWalk(t, 0)
+	w.send(&PutResource{Resource: Resource{Name: "r"}})
+	forgotten := w.s.nextID
+	w.s.StartEpoch("")
+	w.create("later")
+	w.send(&MarkErased{"r", []int64{forgotten}})
+	if marked := w.s.resources["r"].ErasedAt; len(marked) > 0 {
+		t.Errorf("%v count as erased", marked)
+	}
+}
+
 func TestStoragePolicies(t *testing.T) {
 	walkCold(t)
 	s := New()

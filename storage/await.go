@@ -47,7 +47,7 @@ func WhenPublished[T any](ctx context.Context, p Publisher, maxWait time.Duratio
 // the read's own time is not the replica's fault.
 func ReplicaError(backendID, tabletID int64, err error) error {
 	err = fmt.Errorf("tablet %d on backend %d: %w", tabletID, backendID, err)
-	if k := doriserr.KindOf(err); k == doriserr.Canceled || k == doriserr.Timeout {
+	if k := doriserr.KindOf(err); k == doriserr.Canceled || k == doriserr.Timeout || k == doriserr.SourceUnavailable {
 		return err
 	}
 	return doriserr.At(err, doriserr.Place{BackendID: backendID, TabletID: tabletID})

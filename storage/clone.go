@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 
 	"dorisgo/storage/replica"
@@ -73,12 +74,19 @@ func (c *Clone) Finish(ctx context.Context, keep, through int64) (int64, error) 
 		return 0, err
 	}
 	p := c.part
+	if c.Adopts {
+		// The replica's own files may be the last copy of objects that were lost since they were uploaded.
+		if err := cmp.Or(p.e.checkObjects(ctx, c.Rowsets), p.e.checkNoPartial(c.Replica)); err != nil {
+			return 0, err
+		}
+	}
 	defer p.lockWithIndex()()
 	if p.dropped {
 		return 0, replica.DroppedError("partition", p.id)
 	}
 	switched, err := c.switchIn(keep, through)
 	if switched {
+		p.e.failures.note(ctx, failureKey{Cooling, p.id, c.Replica.TabletID, 0}, nil)
 		err = p.fill(c.Replica)
 	}
 	if err != nil {

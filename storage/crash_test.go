@@ -46,6 +46,8 @@ type crashLog struct {
 	mem  *vfs.MemFS
 	gate sync.RWMutex
 	rng  *rand.Rand
+	// bucket has the cold files.
+	bucket storagetest.Bucket
 
 	mu       sync.Mutex
 	promises promises
@@ -67,7 +69,8 @@ type picture struct {
 	op      string
 	percent int
 	promises
-	fs *vfs.MemFS
+	fs     *vfs.MemFS
+	bucket *storagetest.Bucket
 }
 
 func (l *crashLog) before(op errorfs.Op) error {
@@ -87,7 +90,7 @@ func (l *crashLog) before(op errorfs.Op) error {
 			return err
 		}
 		if isNew {
-			l.pictures = append(l.pictures, picture{fmt.Sprintf("%d %s", op.Kind, op.Path), percent, p, fs})
+			l.pictures = append(l.pictures, picture{fmt.Sprintf("%d %s", op.Kind, op.Path), percent, p, fs, l.bucket.Clone()})
 		}
 	}
 	return nil
@@ -111,7 +114,7 @@ func crashRowsets(txn int64) []storage.PendingRowset {
 }
 
 // script writes ten transactions, publishes all but the last as versions 2 to
-// 10, and syncs, flushes, sweeps and restarts in between.
+// 10, and syncs, flushes, cools, sweeps and restarts in between.
 func (l *crashLog) script(t *testing.T, o storage.Options) {
 	e := open(t, o)
 	if err := e.SetBootEpoch(t.Context(), 3); err != nil {
@@ -133,7 +136,8 @@ func (l *crashLog) script(t *testing.T, o storage.Options) {
 			}
 		case 6:
 			flush(t, e, 11)
-			flush(t, e, 13)
+			_, err := cool(t.Context(), e, 13, txn+1) // it flushes first
+			noError(t, err)
 			if err := e.Sweep(t.Context()); err != nil {
 				t.Fatal(err)
 			}
@@ -169,12 +173,12 @@ func TestCrash(t *testing.T) {
 			l := &crashLog{mem: vfs.NewCrashableMem(), rng: rand.New(rand.NewPCG(seed, 1))}
 			o := options(errorfs.Wrap(gateFS{l.mem, &l.gate}, errorfs.InjectorFunc(l.before)))
 			o.Roots = []storage.Root{{Path: "/r1"}, {Path: "/r2"}}[:roots]
-			o.StaleSweep, o.CompactMinFiles = -1, 3
+			o.StaleSweep, o.CompactMinFiles, o.Objects = -1, 3, l.bucket.Client()
 			l.script(t, o)
 			t.Logf("%d crashes", len(l.pictures))
 			for _, p := range l.pictures {
 				after := options(p.fs)
-				after.Roots, after.Rand = o.Roots, newRand(seed)
+				after.Roots, after.Rand, after.Objects = o.Roots, newRand(seed), p.bucket.Client()
 				err := p.check(t.Context(), after)
 				if err != nil && p.percent%100 != 0 && strings.Contains(err.Error(), "could not open manifest file") {
 					continue // Pebble needs names of one directory to appear in order, as journals see to

@@ -18,6 +18,7 @@ const (
 	Publishing Work = iota
 	Flushing
 	Compacting
+	Cooling
 )
 
 // Failure is work whose last attempt failed.
@@ -34,6 +35,9 @@ type Failure struct {
 // publishFailureTTL is how long a failed publish is remembered. The leader repeats its order every
 // few seconds while it wants the version here.
 const publishFailureTTL = 2 * time.Minute
+
+// coolingFailureTTL is the same for cooling, which stops when a partition gets rows or its policy changes.
+const coolingFailureTTL = 6 * time.Hour
 
 type failureKey struct {
 	work                  Work
@@ -80,7 +84,7 @@ func (e *Engine) Failures() []Failure {
 		if x.Work == Publishing {
 			return time.Since(x.last) > publishFailureTTL
 		}
-		return e.tablets.get(x.TabletID) == nil
+		return e.tablets.get(x.TabletID) == nil || x.Work == Cooling && time.Since(x.last) > coolingFailureTTL
 	})
 	list := slices.Collect(maps.Values(f.all))
 	f.mu.Unlock()

@@ -12,6 +12,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/storage"
 	"dorisgo/storage/rowset"
+	"dorisgo/storage/storagetest"
 )
 
 // model is what a BE must hold after a sequence of calls, kept as plainly as
@@ -36,6 +37,8 @@ type model struct {
 	// src is another BE, which has every rowset.
 	src   *storage.Engine
 	holes holeModel
+	// bucket has the cold files of both.
+	bucket storagetest.Bucket
 }
 
 const keepEntries = 5
@@ -186,6 +189,22 @@ func (m *model) compact() {
 	m.must(err)
 }
 
+// cool cools a tablet here, or on the other BE, whose stubs this one may then adopt.
+func (m *model) cool() {
+	tablet := rapid.SampledFrom(modelTablets).Draw(m.t, "tablet")
+	e := []*storage.Engine{m.e, m.src}[rapid.IntRange(0, 1).Draw(m.t, "backend")]
+	if m.dropped[tablet] {
+		return
+	}
+	_, err := cool(m.t.Context(), e, tablet, m.last())
+	if err == nil && e == m.src && rapid.Bool().Draw(m.t, "adopt") {
+		err = adoptFrom(m.t.Context(), m.src, m.e, tablet, m.last())
+	}
+	if !isBehind(err) && !doriserr.Is(err, doriserr.Conflict) { // it has a hole, or has never had rows
+		m.must(err)
+	}
+}
+
 func (m *model) sweep() {
 	m.c.advance(time.Duration(rapid.IntRange(0, 90).Draw(m.t, "seconds")) * time.Second)
 	m.must(errors.Join(m.e.Sweep(m.t.Context()), m.e.Trash(m.t.Context()), m.e.TrimEntries()))
@@ -235,7 +254,7 @@ func (m *model) restart() {
 func (m *model) start(fs *vfs.MemFS) {
 	m.fs = fs
 	o := options(fs)
-	o.Roots, o.CompactMinFiles = m.o.Roots, 2
+	o.Roots, o.CompactMinFiles, o.Objects = m.o.Roots, 2, m.bucket.Client()
 	o.Now, o.StaleSweep, o.KeepEntries, o.Rand = m.c.Now, time.Minute, keepEntries, newRand(uint64(m.c.Now().UnixNano()+m.txn+1))
 	m.c.advance(1)
 	var err error
@@ -277,7 +296,7 @@ func TestModel(t *testing.T) {
 		m.o.Roots = []storage.Root{{Path: "/r1"}, {Path: "/r2"}}[:rapid.IntRange(1, 2).Draw(t, "roots")]
 		m.start(vfs.NewCrashableMem())
 		o := options(vfs.NewMem())
-		o.Rand, o.StaleSweep, o.CompactMinFiles = newRand(1), -1, 2
+		o.Rand, o.StaleSweep, o.CompactMinFiles, o.Objects = newRand(1), -1, 2, m.bucket.Client()
 		var err error
 		m.src, err = storage.Open(t.Context(), o)
 		m.must(err)
@@ -296,8 +315,8 @@ func TestModel(t *testing.T) {
 			"drop": action((*model).drop), "restart": action((*model).restart),
 			"late write": action((*model).lateWrite), "late write more": action((*model).lateWrite), "resolve": action((*model).resolve),
 			"jump": action((*model).jump), "clone": action((*model).clone), "remove replica": action((*model).remove),
-			"rewrite the source": action((*model).rewriteSource),
-			"check":              action((*model).check),
+			"rewrite the source": action((*model).rewriteSource), "cool": action((*model).cool),
+			"check": action((*model).check),
 		})
 		m.check()
 	})

@@ -15,6 +15,7 @@ import (
 
 	"dorisgo/block/parquet"
 	"dorisgo/internal/fulltext"
+	"dorisgo/storage/cold"
 	"dorisgo/storage/compaction"
 	"dorisgo/storage/disk"
 	"dorisgo/storage/rowfile"
@@ -46,7 +47,9 @@ type Options struct {
 	SeriesOf func(partitionID int64) parquet.SeriesKey
 	// Splits reports whether a partition's files get split VARIANT columns; nil for never.
 	Splits func(partitionID int64) bool
-	Logger *slog.Logger
+	// Objects reaches the files of cold rowsets. By default it knows no resource.
+	Objects *cold.Client
+	Logger  *slog.Logger
 	// Rand gives UUIDs and rowset ids, by default crypto/rand. It is read by
 	// several goroutines at once.
 	Rand io.Reader
@@ -173,6 +176,7 @@ func (o Options) withDefaults() (Options, error) {
 	setDefault(&o.FlushMaxBytes, 64<<20)
 	setDefault(&o.CompactMinFiles, 8)
 	setDefault(&o.MaxVersions, 2000)
+	setDefault(&o.Objects, new(cold.Client))
 	setDefault(&o.SyncInterval, 200*time.Millisecond)
 	setDefault(&o.StaleSweep, 300*time.Second)
 	setDefault(&o.TrashExpire, 3*24*time.Hour)

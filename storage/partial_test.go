@@ -16,7 +16,7 @@ import (
 // TestPartialModel is TestUniqueModel with partial updates.
 func TestPartialModel(t *testing.T) {
 	for seed := uint64(firstPartial); seed < firstPartial+4; seed++ {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { uniqueModel(t, seed) })
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { uniqueModel(t, seed, nil) })
 	}
 }
 

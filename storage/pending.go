@@ -188,6 +188,9 @@ func (w *pendingWrite) add(rs *PendingRowset) error {
 		return doriserr.New(doriserr.TooManyVersions, "failed to init rowset builder. version count: %d, exceed limit: %d, tablet: %d. Please reduce the frequency of loading data or adjust the max_tablet_version_num in be.conf to a larger value.",
 			versions, w.e.opts.MaxVersions, t.TabletID)
 	}
+	if err := w.e.checkColdWrite(t, &rs.Meta); err != nil {
+		return err
+	}
 	p := w.part(t.Root)
 	if slices.ContainsFunc(p.add, func(other *pendingRowset) bool { return other.ID == rs.ID }) {
 		return conflict("rowset %s of transaction %d appears twice", rs.ID, rs.TxnID)

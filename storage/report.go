@@ -17,6 +17,8 @@ type Stats struct {
 	Files, Inline int
 	// Bytes are theirs on disk, by the path of the storage root.
 	Bytes map[string]int64
+	// ColdBytes is the size of the objects that they name.
+	ColdBytes int64
 	// MostFiles and MostRowsets are those of the tablet that has most.
 	MostFiles, MostRowsets int
 	// Flushes and Compactions count those that were done since the start,
@@ -42,6 +44,7 @@ func (e *Engine) Stats() Stats {
 		}
 		all, inline := t.Rowsets()
 		s.Tablets++
+		s.ColdBytes += t.ColdState().Bytes
 		s.Files += all - inline
 		s.Inline += inline
 		s.MostFiles = max(s.MostFiles, all-inline)

@@ -47,6 +47,7 @@ func (e *Engine) Run(ctx context.Context) error {
 	g.Go(func() error { return e.trash.run(ctx) })
 	g.Go(func() error { return e.runScrub(ctx) })
 	g.Go(func() error { return e.runHeal(ctx) })
+	g.Go(func() error { return e.runCold(ctx) })
 	return g.Wait()
 }
 

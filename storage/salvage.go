@@ -3,6 +3,7 @@ package storage
 import (
 	"cmp"
 	"context"
+	"errors"
 
 	"dorisgo/block"
 	"dorisgo/storage/record"
@@ -34,6 +35,11 @@ func (e *Engine) Salvage(ctx context.Context, partitionID int64, r TabletReplica
 		return none, errOtherReplica(r.TabletID, r.ReplicaID)
 	case t.Root.Err() != nil:
 		return none, t.Root.Err()
+	}
+	// Rows that are safe in S3 must not be given up for their stub.
+	view := t.ViewLive()
+	if err := errors.Join(restoreStubs(ctx, t, view.Rowsets), view.Close()); err != nil {
+		return none, err
 	}
 	return salvage.Run(ctx, salvageEngine{e, e.partition(partitionID), t}, t, o)
 }

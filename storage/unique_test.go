@@ -136,7 +136,7 @@ func (r *uniqueReplica) check(v, visible int64) {
 func (r *uniqueReplica) state(v, visible int64) string {
 	sum, err := r.Checksum(r.t.Context(), part, uniqueTablet, 0, v)
 	noError(r.t, err)
-	if want, got := int64(len(r.history[v-2].Live)), r.Replicas()[0].Rows; got != want || sum.Rows != want {
+	if want, got := int64(len(r.history[v-2].Live)), r.Replicas()[0].Rows; got != want || sum.Rows != want && sum.ColdID == 0 {
 		r.t.Fatalf("version %d: %d rows reported and %d summed, want %d", v, got, sum.Rows, want)
 	}
 	marks, err := storage.Marks(r.Engine, uniqueTablet, visible+1, v)
@@ -148,11 +148,19 @@ func (r *uniqueReplica) state(v, visible int64) string {
 // clone at different times, and compares them with a map and with each other.
 func TestUniqueModel(t *testing.T) {
 	for seed := range uint64(firstPartial) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { uniqueModel(t, seed) })
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { uniqueModel(t, seed, nil) })
 	}
 }
 
-func uniqueModel(t *testing.T, seed uint64) {
+// TestColdUniqueModel is the same with replicas that also cool, and adopt each other's stubs.
+func TestColdUniqueModel(t *testing.T) {
+	for seed := range uint64(4) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { uniqueModel(t, seed, &storagetest.Bucket{}) })
+	}
+}
+
+// uniqueModel cools only with a bucket.
+func uniqueModel(t *testing.T, seed uint64, bucket *storagetest.Bucket) {
 	const last = 60
 	rng, now := rand.New(rand.NewPCG(seed, 1)), newClock()
 	var pair [2]*uniqueReplica
@@ -165,6 +173,9 @@ func uniqueModel(t *testing.T, seed uint64) {
 		r.o.DeadRowsMemory = []int64{0, 8 << 10, 0, 1}[(int(seed)+i)%4]
 		if (int(seed)/2+i)%2 == 0 {
 			r.o.Fetch = new(tablescan.Cache).Fetch
+		}
+		if bucket != nil {
+			r.o.Objects, r.o.Rand = bucket.Client(), newRand(uint64(i))
 		}
 		r.runs = (seed/2+uint64(i))%3 > 0
 		pair[i] = r.start()
@@ -194,7 +205,7 @@ func uniqueModel(t *testing.T, seed uint64) {
 			}
 		}
 		if pair[0].hole() == 0 && pair[1].hole() == 0 {
-			if a, b := pair[0].state(v, visible), pair[1].state(v, visible); a != b {
+			if a, b := pair[0].state(v, visible), pair[1].state(v, visible); a != b && pair[0].Replicas()[0].Cold.ID == pair[1].Replicas()[0].Cold.ID {
 				t.Fatalf("the replicas differ at version %d:\n%s\n%s", v, a, b)
 			}
 		}
@@ -217,6 +228,11 @@ func (r *uniqueReplica) disturb(rng *rand.Rand, other *uniqueReplica, v, visible
 		for again := r.start().PublishedVersion(part) + 1; again <= v; again++ {
 			r.publish(again, visible)
 		}
+	case n < 29 && r.hole() == 0 && r.o.Objects != nil:
+		_, err := cool(r.t.Context(), r.Engine, uniqueTablet, visible)
+		noError(r.t, err)
+	case n < 32 && r.hole()+other.hole() == 0 && r.o.Objects != nil:
+		noError(r.t, adoptFrom(r.t.Context(), other.Engine, r.Engine, uniqueTablet, v))
 	case r.hole() == 0:
 	case n < 31:
 		r.write(r.hole())

@@ -19,18 +19,19 @@ type Catalog struct {
 	// NoteMark is given the mark of each event that Follow receives. Set it before Follow; it may be nil.
 	NoteMark func(*fepb.LogMark)
 
-	mu       sync.RWMutex
-	index    uint64
-	loaded   bool
-	changed  chan struct{}
-	dbs      map[int64]*meta.Database
-	dbNames  map[string]*meta.Database
-	tables   map[int64]*meta.Table
-	names    map[tableName]*meta.Table
-	backends map[int64]*meta.Backend
-	users    map[string]*meta.User
-	roles    map[string]*meta.Role
-	globals  map[string]string
+	mu        sync.RWMutex
+	index     uint64
+	loaded    bool
+	changed   chan struct{}
+	dbs       map[int64]*meta.Database
+	dbNames   map[string]*meta.Database
+	tables    map[int64]*meta.Table
+	names     map[tableName]*meta.Table
+	backends  map[int64]*meta.Backend
+	users     map[string]*meta.User
+	roles     map[string]*meta.Role
+	globals   map[string]string
+	resources map[int64]*meta.Resource
 }
 
 type tableName struct {
@@ -50,6 +51,7 @@ func (c *Catalog) clear() {
 	c.tables, c.names = map[int64]*meta.Table{}, map[tableName]*meta.Table{}
 	c.backends, c.globals = map[int64]*meta.Backend{}, map[string]string{}
 	c.users, c.roles = map[string]*meta.User{}, map[string]*meta.Role{}
+	c.resources = map[int64]*meta.Resource{}
 }
 
 // Apply takes one event of the stream. An event that cannot be read changes
@@ -74,6 +76,10 @@ func (c *Catalog) Apply(ev *fepb.CatalogEvent) error {
 	roles, err := decodeAll(ev.Roles, meta.DecodeRole)
 	if err != nil {
 		return fmt.Errorf("cannot read a role of the catalog: %w", err)
+	}
+	resources, err := decodeAll(ev.Resources, meta.DecodeResource)
+	if err != nil {
+		return fmt.Errorf("cannot read a resource of the catalog: %w", err)
 	}
 	for _, t := range tables {
 		c.sharePartitions(t)
@@ -116,6 +122,12 @@ func (c *Catalog) Apply(ev *fepb.CatalogEvent) error {
 	}
 	for _, r := range roles {
 		c.roles[r.Name] = r
+	}
+	for _, id := range ev.DroppedResources {
+		delete(c.resources, id)
+	}
+	for _, r := range resources {
+		c.resources[r.ID] = r
 	}
 	maps.Copy(c.globals, ev.Globals)
 	c.index = max(c.index, ev.Index)
@@ -268,6 +280,18 @@ func (c *Catalog) TableByID(id int64) (*meta.Table, bool) {
 	defer c.mu.RUnlock()
 	t, ok := c.tables[id]
 	return t, ok
+}
+
+// Resource finds a resource by its location, and is nil if there is none.
+func (c *Catalog) Resource(location string) *meta.Resource {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	for _, r := range c.resources {
+		if r.Location == location {
+			return r
+		}
+	}
+	return nil
 }
 
 // Backend finds a BE.

@@ -103,6 +103,11 @@ var (
 	walBytes    = List.Counter("dorisgo_be_wal_bytes_total", "bytes", "Bytes written to the WAL.")
 
 	summaryBytes     = List.Gauge("dorisgo_be_summary_bytes", "bytes", "Size of the summaries of materialized views.")
+	coldBytes        = List.Gauge("dorisgo_be_cold_bytes", "bytes", "Size of the objects in S3 that this backend's replicas read. The replicas of a tablet share theirs.")
+	coldRequests     = List.Counter("dorisgo_be_cold_read_requests_total", "requests", "Requests that read or checked cold files in S3.")
+	coldRead         = List.Counter("dorisgo_be_cold_read_bytes_total", "bytes", "Bytes that those requests asked for.")
+	coldUploaded     = List.Counter("dorisgo_be_cold_uploaded_bytes_total", "bytes", "Bytes that cooling has written to S3.")
+	coldErrors       = List.Counter("dorisgo_be_cold_errors_total", "errors", "Reads and uploads of cold files that failed after all retries.")
 	summariesPending = List.Gauge("dorisgo_be_summaries_pending", "files", "Summaries of materialized views that are still to be built. Until then, queries read the rows of their files.")
 
 	tablets      = List.Gauge("dorisgo_be_tablets", "tablets", "Tablets with rows.")
@@ -174,6 +179,12 @@ func (m *Metrics) Collect(ch chan<- prometheus.Metric) {
 		summariesPending.Send(ch, float64(pending))
 	}
 	s := m.engine.Stats()
+	objects := m.engine.Objects()
+	coldBytes.Send(ch, float64(s.ColdBytes))
+	coldRequests.Send(ch, float64(objects.Read.Requests.Load()))
+	coldRead.Send(ch, float64(objects.Read.Bytes.Load()))
+	coldUploaded.Send(ch, float64(objects.Uploaded.Load()))
+	coldErrors.Send(ch, float64(objects.Errors.Load()))
 	tablets.Send(ch, float64(s.Tablets))
 	rowsets.Send(ch, float64(s.Files), "file")
 	rowsets.Send(ch, float64(s.Inline), "inline")

@@ -23,7 +23,7 @@ func (s *Server) CheckTablet(ctx context.Context, r *bepb.CheckTabletRequest) (*
 	if err != nil {
 		return nil, doriserr.ToStatus(err)
 	}
-	return &bepb.CheckTabletReply{Sum: sum.Sum, Rows: sum.Rows}, nil
+	return &bepb.CheckTabletReply{Sum: sum.Sum, Rows: sum.Rows, ColdId: sum.ColdID}, nil
 }
 
 // MeasureTablet implements bepb.BackendServer. It changes no row, so any leader may ask.

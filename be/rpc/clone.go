@@ -78,9 +78,13 @@ func (s *Server) clone(ctx context.Context, r *bepb.CloneTabletRequest) (reply *
 	if target.Complete(r.Version) {
 		return cloned(target, &bepb.CloneTabletReply{}), nil
 	}
-	stream, err := s.Fetch(ctx, r.SourceId, &bepb.FetchTabletRequest{
-		PartitionId: partition, TabletId: r.Replica.TabletId, Ends: target.Ends(), Version: target.Least(r.Version),
-	})
+	return s.fill(ctx, target, r.SourceId, &bepb.FetchTabletRequest{PartitionId: partition, TabletId: r.Replica.TabletId, Version: r.Version})
+}
+
+// fill fetches a tablet from another BE into a target, and switches it in. It completes the request.
+func (s *Server) fill(ctx context.Context, target *clone.Target, sourceID int64, r *bepb.FetchTabletRequest) (*bepb.CloneTabletReply, error) {
+	r.Ends, r.Version = target.Ends(), target.Least(r.Version)
+	stream, err := s.Fetch(ctx, sourceID, r)
 	if err != nil {
 		return nil, err
 	}
@@ -89,7 +93,7 @@ func (s *Server) clone(ctx context.Context, r *bepb.CloneTabletRequest) (reply *
 	if err != nil {
 		return nil, err
 	}
-	reply = &bepb.CloneTabletReply{Rowsets: int64(len(plan.Rowsets))}
+	reply := &bepb.CloneTabletReply{Rowsets: int64(len(plan.Rowsets))}
 	for _, rs := range plan.Rowsets {
 		data := clone.Rowset{Record: rs.Record, Columns: rs.Columns, Bytes: rs.Bytes, Sorted: rs.Sorted}
 		if err := target.Add(ctx, data, io.LimitReader(in, rs.Bytes)); err != nil {

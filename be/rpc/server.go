@@ -65,6 +65,8 @@ type Server struct {
 	Copy func(context.Context, *bepb.CopyTabletRequest) error
 	// Index runs BuildIndex.
 	Index func(context.Context, *bepb.BuildIndexRequest) error
+	// Resource runs UseResource.
+	Resource func(context.Context, *bepb.ResourceRequest) (*bepb.ResourceReply, error)
 	// RemoveGone, if set, removes the replicas that the leader has dropped.
 	RemoveGone func(context.Context) error
 	// Fetch reads a tablet of another BE.

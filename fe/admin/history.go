@@ -248,6 +248,10 @@ func (r *historyRound) abandonIfFull(ctx context.Context, failed *HistoryJob) {
 	if i < 0 || !r.onFullDisk(t.Dropped[i].Partition) {
 		return
 	}
+	// Erasing a cold partition frees little, and its copies also fail while S3 is down.
+	if size := r.Cluster.Size(t.Dropped[i].Partition); size.ColdBytes > 0 || size.Unknown && t.Props.StoragePolicy != "" {
+		return
+	}
 	for _, j := range slices.Concat(r.historyQueues(t)...) {
 		if j.Expired != failed.Expired || j.HistoryID == failed.HistoryID {
 			continue

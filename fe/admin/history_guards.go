@@ -188,7 +188,7 @@ func (s *Server) WarnOfExpiringHistory(user *access.User, v *meta.Table, ttl str
 	}
 	dated := *v.Base
 	dated.Partitions = meta.AsExpired(history.Partitions)
-	if parts, _ := s.past(&dated, time.Now().Add(-age)); len(parts) > 0 { // after an error, retention drops none either
+	if parts, _ := s.Past(&dated, time.Now().Add(-age)); len(parts) > 0 { // after an error, retention drops none either
 		user.Warn(fmt.Sprintf("%d partitions of %s are older than the new ttl, and go to the recycle bin: until that erases them, RECOVER PARTITION brings them back", len(parts), history.Name))
 	}
 }

@@ -110,7 +110,7 @@ func (s *Server) addDue(ctx context.Context, table int64, now time.Time) error {
 		due := *t
 		due.Partitions = parts
 		var expired []*meta.Partition
-		expired, err = s.past(&due, now.Add(-ttl))
+		expired, err = s.Past(&due, now.Add(-ttl))
 		parts = slices.DeleteFunc(parts, func(p *meta.Partition) bool { return slices.Contains(expired, p) })
 	}
 	if err != nil {

@@ -112,8 +112,8 @@ func (s *request) warnOfUndated(t *meta.Table, d *meta.Dynamic, parts []*meta.Pa
 	}
 }
 
-// past is partition.Past in the zone that rows have their times in. In the leader's own, today's partition might seem past.
-func (s *Server) past(t *meta.Table, now time.Time) ([]*meta.Partition, error) {
+// Past is partition.Past in the zone that rows have their times in. In the leader's own, today's partition might seem past.
+func (s *Server) Past(t *meta.Table, now time.Time) ([]*meta.Partition, error) {
 	zone, err := s.Catalog.Zone()
 	if err != nil {
 		return nil, err
@@ -130,12 +130,12 @@ func (s *Server) retainByCount(ctx context.Context, t *meta.Table, now time.Time
 	if limit == 0 {
 		return nil
 	}
-	past, err := s.past(t, now)
+	past, err := s.Past(t, now)
 	if err != nil || len(past) <= limit {
 		return err
 	}
 	return s.removeMeasured(ctx, t, now, measuredRule{parts: past, decide: func(m *measurement) (removal, error) {
-		past, err := s.past(m.table, now)
+		past, err := s.Past(m.table, now)
 		return beyondCount(m, past, limit), err
 	}})
 }
@@ -163,7 +163,7 @@ func (s *Server) retainBySize(ctx context.Context, t *meta.Table, now time.Time)
 	if limit == 0 {
 		return nil
 	}
-	left, err := s.eraseExcess(ctx, t, now, removal{rule: "partition.retention_bytes", limit: limit}, s.past)
+	left, err := s.eraseExcess(ctx, t, now, removal{rule: "partition.retention_bytes", limit: limit}, s.Past)
 	if err == nil && left > limit {
 		return doriserr.New(doriserr.ExceededLimit, "the table is %d bytes above partition.retention_bytes, and has no past partition to erase: raise the property, or use shorter partitions", left-limit)
 	}

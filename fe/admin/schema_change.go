@@ -36,6 +36,9 @@ func (s *request) alterDefinition(ctx context.Context, st *ddl.AlterTable) error
 		if most := s.Limits().MaxBuckets; st.Distribution != nil && most > 0 && def.Buckets > most {
 			return nil, doriserr.New(doriserr.Analysis, "the number of buckets is %d, at most %d are allowed", def.Buckets, most)
 		}
+		if err := s.checkColdRewrite(ctx, t, def, st.Distribution != nil); err != nil {
+			return nil, err
+		}
 		if err := s.PinViews(ctx, s.user, t, def); err != nil {
 			return nil, err
 		}

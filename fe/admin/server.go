@@ -54,7 +54,9 @@ type Server struct {
 	AwaitAcknowledged func(ctx context.Context, limit time.Duration, tables ...*meta.Table) error
 	// HasRows runs a query, and reports whether its result has a row.
 	HasRows func(context.Context, *translate.Translated) (bool, error)
-	Logger  *slog.Logger
+	// UseResource is cooling.Cooler.Use.
+	UseResource func(context.Context, *meta.Resource, *bepb.ResourceRequest) (*bepb.ResourceReply, error)
+	Logger      *slog.Logger
 
 	// adding is the queue of AddAutomatic, which makes it.
 	adding     *share.Queue
@@ -100,6 +102,10 @@ func (s *request) run(ctx context.Context, stmt ddl.Statement, sql string) error
 		return s.cleanTrash(ctx, st)
 	case *ddl.CreateRepository, *ddl.DropRepository, *ddl.DropSnapshot, *ddl.Backup, *ddl.CancelBackup:
 		return s.backupStatement(ctx, st)
+	case *ddl.ColdStatement:
+		return s.coldStatement(ctx, st)
+	case *ddl.AlterDatabase:
+		return s.alterDatabase(ctx, st)
 	case *ddl.PutRoutineLoad:
 		return s.putRoutineLoad(ctx, st)
 	case *ddl.SetRoutineState:
@@ -139,9 +145,8 @@ func (s *request) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 			}
 		})
 		s.warnOfDatabaseTTL(c.TTL)
+		c.StoragePolicy = s.policyOfNewDatabase(st)
 		return c, ddl.CheckDatabaseName(st.Name)
-	case *ddl.AlterDatabase:
-		return s.alterDatabase(st)
 	case *ddl.DropDatabase:
 		s.warnOfDroppedDatabase(st)
 		return &meta.DropDatabase{Name: st.Name, IfExists: st.IfExists, Force: st.Force}, s.checkDropOfQuota(st.Name)

@@ -23,7 +23,7 @@ func (s *Server) expire(ctx context.Context, t, dated *meta.Table, text string, 
 	if ttl == 0 {
 		return nil
 	}
-	parts, err := s.past(dated, now.Add(-ttl))
+	parts, err := s.Past(dated, now.Add(-ttl))
 	if err != nil {
 		return err
 	}
@@ -51,22 +51,26 @@ func (s *request) warnOfUnsetTTL(st *ddl.CreateDatabase) {
 	}
 }
 
-func (s *request) alterDatabase(st *ddl.AlterDatabase) (meta.Command, error) {
+func (s *request) alterDatabase(ctx context.Context, st *ddl.AlterDatabase) error {
 	db, err := s.Catalog.Database(st.Name)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if db == nil {
-		return nil, access.ErrSchemaTable
+		return access.ErrSchemaTable
 	}
 	var tables []*meta.Table
 	s.Catalog.View(func(state *meta.State) { tables = state.Tables(db.ID) })
-	differs := func(t *meta.Table) bool {
-		return !t.IsRejected() && t.Props.Dynamic.TTL != st.TTL && prop.CheckDated(t) == nil
+	warnOfExisting := func(property string, differs func(*meta.Table) bool) {
+		if i := slices.IndexFunc(tables, func(t *meta.Table) bool { return !t.IsRejected() && differs(t) && prop.CheckDated(t) == nil }); i >= 0 {
+			s.user.Warn(fmt.Sprintf("the %s is for tables that direct writes create from now on: use ALTER TABLE for existing ones, such as %s", property, tables[i].Name))
+		}
 	}
-	if i := slices.IndexFunc(tables, differs); i >= 0 {
-		s.user.Warn(fmt.Sprintf("the ttl is for tables that direct writes create from now on: use ALTER TABLE for existing ones, such as %s", tables[i].Name))
+	if st.StoragePolicy != nil {
+		warnOfExisting(prop.StoragePolicy, func(t *meta.Table) bool { return !t.IsHistory && t.Props.StoragePolicy != *st.StoragePolicy })
+		return s.change(ctx, &meta.SetDatabasePolicy{Name: st.Name, Policy: *st.StoragePolicy})
 	}
+	warnOfExisting(prop.TTL, func(t *meta.Table) bool { return t.Props.Dynamic.TTL != st.TTL })
 	s.warnOfDatabaseTTL(st.TTL)
-	return &meta.AlterDatabase{Name: st.Name, TTL: st.TTL}, nil
+	return s.change(ctx, &meta.AlterDatabase{Name: st.Name, TTL: st.TTL})
 }

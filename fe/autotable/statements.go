@@ -87,6 +87,9 @@ func createTable(r *fepb.EnsureTableRequest, db *meta.Database, level uint32) st
 	} else if db != nil && db.TTL != "" {
 		properties += ", 'ttl' = '" + db.TTL + "'"
 	}
+	if r.Time != "" && db != nil && db.StoragePolicy != "" {
+		properties += ", 'storage_policy' = '" + db.StoragePolicy + "'"
+	}
 	return fmt.Sprintf(newTable, quoted(r.Db), quoted(r.Table), definition, fmt.Sprintf(model, strings.Join(key, ", "), comment(r.Table, r.Sent), by), properties)
 }
 

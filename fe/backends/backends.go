@@ -279,6 +279,16 @@ func (b *Backends) CheckTablet(ctx context.Context, be *meta.Backend, r *bepb.Ch
 	return call(ctx, b, be, bepb.BackendClient.CheckTablet, r)
 }
 
+// CoolTablet has a BE move a replica's rows to S3, or tell how far it has.
+func (b *Backends) CoolTablet(ctx context.Context, be *meta.Backend, r *bepb.CoolTabletRequest) (*bepb.CoolTabletReply, error) {
+	return call(ctx, b, be, bepb.BackendClient.CoolTablet, r)
+}
+
+// UseResource has a BE work on the objects of a resource.
+func (b *Backends) UseResource(ctx context.Context, be *meta.Backend, r *bepb.ResourceRequest) (*bepb.ResourceReply, error) {
+	return call(ctx, b, be, bepb.BackendClient.UseResource, r)
+}
+
 // Trash asks a BE about its trash, or has it emptied.
 func (b *Backends) Trash(ctx context.Context, be *meta.Backend, r *bepb.TrashRequest) (*bepb.TrashReply, error) {
 	return call(ctx, b, be, bepb.BackendClient.Trash, r)

@@ -109,6 +109,9 @@ func (p *restoration) place(st *meta.State, db string) error {
 	for _, t := range p.tables {
 		p.ids++
 		t.DBID = cmp.Or(st.DatabaseByName(db), &meta.Database{}).ID
+		if _, err := st.StoragePolicy(t.Props.StoragePolicy); err != nil { // the snapshot has all rows, so the table needs none
+			t.Props.StoragePolicy = ""
+		}
 		n, group := int(t.Props.ReplicationNum), t.Colocation()
 		if n > len(nodes) {
 			return doriserr.New(doriserr.NoBackend, "table %s needs %d backends, and %d are available: start more, or restore with a lower replication_num", t.Name, n, len(nodes))

@@ -119,6 +119,8 @@ type ReplicaReport struct {
 	Through, Rows, Bytes int64
 	// Versions is how many rowsets it has.
 	Versions int64
+	// ColdBytes is the size of its objects in S3, which Bytes leaves out.
+	ColdBytes int64
 }
 
 // Size adds up what backends have reported of partitions.
@@ -126,6 +128,8 @@ type Size struct {
 	// Rows are those of the newest replica of each tablet, Bytes those of all Replicas.
 	Rows, Bytes int64
 	Replicas    int
+	// ColdBytes counts the objects of each tablet once.
+	ColdBytes int64
 	// Unknown says that some tablet has not been reported. Rows and Bytes are 0 then.
 	Unknown bool
 }
@@ -135,12 +139,15 @@ func (f *Facts) Size(parts ...*meta.Partition) (s Size) {
 	for _, p := range parts {
 		for _, t := range p.Tablets {
 			var newest *ReplicaReport
+			var cold int64
 			for _, r := range t.Replicas {
 				report, ok := f.Replica(r.BackendID, t.ID, r.ID)
+				cold = max(cold, report.ColdBytes)
 				if s.Bytes += report.Bytes; ok && (newest == nil || report.Through > newest.Through) {
 					newest = &report
 				}
 			}
+			s.ColdBytes += cold
 			if s.Replicas += len(t.Replicas); newest == nil {
 				s.Unknown = true
 			} else {

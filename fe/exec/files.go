@@ -73,8 +73,20 @@ func (s *Server) repositories() (all []*meta.Repository) {
 	return all
 }
 
-// avoidRepositories calls avoid with the location of each backup repository, and returns the first error.
+// avoidRepositories calls avoid with the location of each backup repository and each folder of cold partitions, and returns the first error.
 func (s *Server) avoidRepositories(avoid func(*files.Location) error) error {
+	var resources []*meta.Resource
+	var clusterID string
+	s.Catalog.View(func(st *meta.State) { resources, clusterID = st.Resources(), st.ClusterID() })
+	for _, r := range resources {
+		parsed, err := files.ParseResource(r.Properties)
+		if err == nil {
+			err = avoid(parsed.Folder(clusterID))
+		}
+		if err != nil {
+			return err
+		}
+	}
 	for _, r := range s.repositories() {
 		l, err := files.ParseRepository(r.Location, r.Properties)
 		if err == nil {

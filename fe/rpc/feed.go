@@ -38,6 +38,7 @@ const (
 	aUser
 	aRole
 	aGlobal
+	aResource
 )
 
 // object is the newest that is known of an object.
@@ -98,6 +99,8 @@ func (k *objectKey) add(ev *fepb.CatalogEvent, encoded []byte) {
 		ev.Users = append(ev.Users, encoded)
 	case aRole:
 		ev.Roles = append(ev.Roles, encoded)
+	case aResource:
+		ev.Resources = append(ev.Resources, encoded)
 	case aGlobal:
 		ev.Globals[k.name] = string(encoded)
 	}
@@ -115,6 +118,8 @@ func (k *objectKey) drop(ev *fepb.CatalogEvent) {
 		ev.DroppedUsers = append(ev.DroppedUsers, k.name)
 	case aRole:
 		ev.DroppedRoles = append(ev.DroppedRoles, k.name)
+	case aResource:
+		ev.DroppedResources = append(ev.DroppedResources, k.id)
 	case aGlobal: // are never dropped
 	}
 }
@@ -127,12 +132,14 @@ func (f *feed) follow(view func(func(*meta.State))) error {
 	var backends []*meta.Backend
 	var users []*meta.User
 	var roles []*meta.Role
+	var resources []*meta.Resource
 	// Until time_zone is set, loads take the zone that sessions start with.
 	globals := map[string]string{"time_zone": session.SystemZone()}
 	view(func(st *meta.State) {
 		index, changed = st.Index(), st.CatalogIndex()
 		if f.objects == nil || changed != f.changed {
 			dbs, tables, backends, users, roles = st.Databases(), st.Tables(0), st.Backends(), st.Users(), st.Roles()
+			resources = st.Resources()
 			maps.Copy(globals, st.GlobalVars())
 		}
 	})
@@ -147,6 +154,7 @@ func (f *feed) follow(view func(func(*meta.State))) error {
 		gather(f, next, index, backends, func(b *meta.Backend) objectKey { return objectKey{kind: aBackend, id: b.ID} }, meta.EncodeBackend),
 		gather(f, next, index, users, func(u *meta.User) objectKey { return objectKey{kind: aUser, name: u.Name} }, meta.EncodeUser),
 		gather(f, next, index, roles, func(r *meta.Role) objectKey { return objectKey{kind: aRole, name: r.Name} }, meta.EncodeRole),
+		gather(f, next, index, resources, func(r *meta.Resource) objectKey { return objectKey{kind: aResource, id: r.ID} }, meta.EncodeResource),
 	)
 	if err != nil {
 		return err

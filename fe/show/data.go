@@ -35,7 +35,7 @@ func showData(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
 	}
 	r := &Result{Columns: []string{"TableName", "Size", "ReplicaCount", "RemoteSize"}}
 	row := func(name string, a cluster.Size) []string {
-		return []string{name, ifKnown(a, byteText(a.Bytes)), itoa(a.Replicas), byteText(0)}
+		return []string{name, ifKnown(a, byteText(a.Bytes)), itoa(a.Replicas), byteText(a.ColdBytes)}
 	}
 	var all []*meta.Partition
 	for _, t := range tables {
@@ -58,8 +58,8 @@ func (s *request) showTableData(name ddl.TableName) (*Result, error) {
 	a := s.Cluster.Size(t.Partitions...)
 	return &Result{
 		Columns: []string{"TableName", "IndexName", "Size", "ReplicaCount", "RowCount", "RemoteSize"},
-		Rows:    [][]string{{t.Name, t.Name, ifKnown(a, byteText(a.Bytes)), itoa(a.Replicas), ifKnown(a, itoa(a.Rows)), byteText(0)}},
-		totals:  [][]string{{"", "Total", ifKnown(a, byteText(a.Bytes)), itoa(a.Replicas), "", byteText(0)}},
+		Rows:    [][]string{{t.Name, t.Name, ifKnown(a, byteText(a.Bytes)), itoa(a.Replicas), ifKnown(a, itoa(a.Rows)), byteText(a.ColdBytes)}},
+		totals:  [][]string{{"", "Total", ifKnown(a, byteText(a.Bytes)), itoa(a.Replicas), "", byteText(a.ColdBytes)}},
 	}, nil
 }
 

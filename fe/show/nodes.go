@@ -102,11 +102,15 @@ func showBackends(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 			if ms := told.Findings.GetOldestInvisibleMs(); ms > 0 && b.Alive {
 				status += `,"oldestInvisibleRowMs":` + itoa(ms)
 			}
+			remote := ""
+			if has.coldBytes > 0 {
+				remote = byteText(has.coldBytes)
+			}
 			if told.TrashBytes != nil {
 				trash = byteText(*told.TrashBytes)
 			}
 			r.Rows = append(r.Rows, []string{itoa(b.ID), b.Host, itoa(b.HeartbeatPort), itoa(b.RPCPort), itoa(b.HTTPPort), itoa(b.RPCPort), itoa(cmp.Or(told.FlightPort, -1)),
-				wallText(b.LastStartMs), beat, strconv.FormatBool(b.Alive), strconv.FormatBool(b.Decommissioned), itoa(has.tablets), used, trash, avail, total, percent, "", "",
+				wallText(b.LastStartMs), beat, strconv.FormatBool(b.Alive), strconv.FormatBool(b.Decommissioned), itoa(has.tablets), used, trash, avail, total, percent, "", remote,
 				backendTags(b), err, nodeVersion(b.Version), status + "}", "0", "mix", "", "", wallText(b.LastStartMs), "0", b.Site.Zone, b.Site.Machine})
 		}
 	})
@@ -117,6 +121,7 @@ func showBackends(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 type stored struct {
 	tablets        int
 	live, recycled reportedSize
+	coldBytes      int64
 }
 
 type reportedSize struct {
@@ -141,6 +146,7 @@ func (s *request) storedOn(st *meta.State) map[int64]stored {
 				}
 				report, ok := s.Cluster.Replica(rep.BackendID, tablet.ID, rep.ID)
 				size.bytes, size.unreported = size.bytes+report.Bytes, size.unreported || !ok
+				on.coldBytes += report.ColdBytes
 				all[rep.BackendID] = on
 			}
 		}

@@ -56,8 +56,9 @@ func showRecycleBin(_ context.Context, s *request, _ *ddl.Show) (*Result, error)
 	s.Catalog.View(func(st *meta.State) { bin = recycleBin(st) })
 	r := &Result{like: 1, Columns: []string{"Type", "Name", "DbId", "TableId", "PartitionId", "DropTime", "DataSize", "RemoteDataSize", "RowCount", "WaitingWALs"}}
 	for _, e := range bin {
-		size, rows := sizeTexts(s.Cluster.Size(e.parts...))
-		r.Rows = append(r.Rows, []string{e.kind, e.name, e.db, e.table, e.partition, wallText(e.droppedMs), size, byteText(0), rows, itoa(e.wals)})
+		reported := s.Cluster.Size(e.parts...)
+		size, rows := sizeTexts(reported)
+		r.Rows = append(r.Rows, []string{e.kind, e.name, e.db, e.table, e.partition, wallText(e.droppedMs), size, byteText(reported.ColdBytes), rows, itoa(e.wals)})
 	}
 	return r, nil
 }

@@ -295,7 +295,7 @@ func showCreateDatabase(_ context.Context, s *request, st *ddl.Show) (*Result, e
 	}
 	text := ddl.CreateDatabaseText(st.Name, st.IfNotExists)
 	if db != nil {
-		text += ddl.TTLClause(db.TTL)
+		text += ddl.DatabaseProperties(db)
 	}
 	return &Result{Columns: []string{"Database", "Create Database"}, Rows: [][]string{{st.Name, text}}}, nil
 }

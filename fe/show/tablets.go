@@ -35,7 +35,7 @@ func showTablets(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
 				bytes, rows, versions := rep.counts()
 				checkedAt, checkedVersion := s.checked(tablet.ID)
 				r.Rows = append(r.Rows, []string{itoa(tablet.ID), itoa(rep.ID), itoa(rep.BackendID), "-1", itoa(rep.free), itoa(rep.free), itoa(rep.failed), result.Null,
-					bytes, "0", rows, "NORMAL", checkedAt, checkedVersion, versions, versions, "0", "-1", "", "", "", "-1", ""})
+					bytes, itoa(rep.report.ColdBytes), rows, "NORMAL", checkedAt, checkedVersion, versions, versions, "0", "-1", "", "", "", "-1", ""})
 			}
 		}
 	}

@@ -55,6 +55,8 @@ type Checked struct {
 	Version int64
 	// Differ says that they were not equal, or that one is damaged.
 	Differ bool
+	// Replicas are the ids of those that were compared.
+	Replicas []int64
 }
 
 // CheckStats counts since the start of the process: tablets compared, those whose
@@ -160,6 +162,11 @@ func (c *Checker) Check(ctx context.Context, tabletID int64) (Checked, error) {
 		}
 	}
 	done := Checked{At: time.Now(), Version: k.version, Differ: differ || len(k.damage) > 0}
+	for i, sum := range k.sums {
+		if sum != nil {
+			done.Replicas = append(done.Replicas, k.replicas[i].ID)
+		}
+	}
 	if k.answers() < min(k.all, 2) && !done.Differ {
 		return done, doriserr.New(doriserr.NoBackend, "too few replicas of tablet %d can be read", tabletID)
 	}
@@ -239,8 +246,30 @@ func (k *comparison) ask(ctx context.Context, o CheckOrders) {
 		if err != nil {
 			k.sums[i] = nil
 		}
+	}
+	k.keepComparable()
+	for i, err := range errs {
 		if doriserr.Is(err, doriserr.Corrupt) {
 			k.sums[i], k.damage[k.backends[i].ID] = &bepb.CheckTabletReply{Sum: uint64(i), Rows: -1}, err
+		}
+	}
+}
+
+// keepComparable keeps the sums of the largest group of replicas that have the same cold files, which the sums leave out.
+func (k *comparison) keepComparable() {
+	count, most := map[uint64]int{}, uint64(0)
+	for _, s := range k.sums {
+		if s == nil {
+			continue
+		}
+		count[s.ColdId]++
+		if count[s.ColdId] > count[most] {
+			most = s.ColdId
+		}
+	}
+	for i, s := range k.sums {
+		if s.GetColdId() != most {
+			k.sums[i] = nil
 		}
 	}
 }

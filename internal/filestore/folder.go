@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/minio/minio-go/v7"
 )
@@ -20,6 +21,27 @@ func List(ctx context.Context, s Store, folder string) (names []string, err erro
 	}
 	slices.Sort(names)
 	return names, context.Cause(ctx) // the list may be incomplete
+}
+
+// Folders returns the base names of the folders in a folder of a bucket.
+func Folders(ctx context.Context, s Store, folder string) (names []string, _ error) {
+	b, ok := s.(*bucket)
+	if !ok {
+		return nil, errors.ErrUnsupported
+	}
+	err := b.try(ctx, func() error {
+		names = nil
+		for o := range b.core.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: folder + "/"}) {
+			if o.Err != nil {
+				return o.Err
+			}
+			if strings.HasSuffix(o.Key, "/") && o.Key != folder+"/" {
+				names = append(names, path.Base(o.Key))
+			}
+		}
+		return ctx.Err() // the list may be incomplete
+	})
+	return names, b.failed(ctx, "list", folder, err)
 }
 
 func (d directory) MakeFolder(name string) error {

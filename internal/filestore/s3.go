@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"encoding/base64"
 	"errors"
+	"io/fs"
 	"iter"
 	"net/http"
 	"net/netip"
@@ -107,16 +108,31 @@ func (b *bucket) failed(ctx context.Context, verb, key string, err error) error 
 		return context.Cause(ctx)
 	}
 	if e, ok := errors.AsType[minio.ErrorResponse](err); ok {
+		if e.Code == minio.NoSuchKey || e.Code == minio.NoSuchBucket {
+			return missingError{doriserr.New(doriserr.Analysis, "cannot %s s3://%s/%s: %s (HTTP %d)", verb, b.name, key, e.Code, e.StatusCode)}
+		}
 		if e.Code == "InvalidObjectState" {
 			return doriserr.New(doriserr.Analysis, "cannot %s s3://%s/%s: %s (HTTP %d); the object is archived, so restore it in S3 first", verb, b.name, key, e.Code, e.StatusCode)
 		}
 		return doriserr.New(doriserr.Analysis, "cannot %s s3://%s/%s: %.64s (HTTP %d)", verb, b.name, key, e.Code, e.StatusCode)
+	}
+	if errors.Is(err, errOtherSize) {
+		return missingError{doriserr.New(doriserr.Analysis, "cannot %s s3://%s/%s: %s", verb, b.name, key, err)}
 	}
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		return doriserr.New(doriserr.Analysis, "cannot %s s3://%s/%s: %s; give the backends the authority's certificate, by SSL_CERT_DIR or the chart's extraCA", verb, b.name, key, err)
 	}
 	return doriserr.New(doriserr.Analysis, "cannot %s s3://%s/%s: %s", verb, b.name, key, err)
 }
+
+// missingError is fs.ErrNotExist, with the text and the kind of another error.
+type missingError struct{ error }
+
+// Unwrap has the kind.
+func (e missingError) Unwrap() error { return e.error }
+
+// Is implements errors.Is.
+func (missingError) Is(target error) bool { return target == fs.ErrNotExist }
 
 func (b *bucket) list(ctx context.Context, prefix string, depth int) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {

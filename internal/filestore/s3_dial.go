@@ -9,6 +9,9 @@ import (
 
 type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
 
+// keptConnections is enough for the concurrent requests of a scan of cold files.
+const keptConnections = 64
+
 func newTransport(dial dialFunc) *http.Transport {
 	return &http.Transport{
 		Proxy: http.ProxyFromEnvironment,
@@ -20,6 +23,7 @@ func newTransport(dial dialFunc) *http.Transport {
 			return watchedConn{c}, nil
 		},
 		TLSHandshakeTimeout: replyWait, ResponseHeaderTimeout: replyWait, IdleConnTimeout: replyWait, DisableCompression: true,
+		MaxIdleConnsPerHost: keptConnections,
 	}
 }
 

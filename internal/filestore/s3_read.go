@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
 	"time"
 
@@ -37,6 +38,16 @@ func (b *bucket) Open(ctx context.Context, key string) (File, error) {
 	return &object{b: b, key: key, etag: info.ETag, size: info.Size, archived: archived}, nil
 }
 
+// OpenSized is Store.Open for a file that never changes, and so needs no request. If the file has another size, reads fail with fs.ErrNotExist.
+func OpenSized(ctx context.Context, s Store, name string, size int64) (File, error) {
+	if b, ok := s.(*bucket); ok {
+		return &object{b: b, key: name, size: size, assumed: true}, nil
+	}
+	return s.Open(ctx, name)
+}
+
+var errOtherSize = errors.New("the object has another size than it was written with")
+
 // Archived reports whether a file is in an archive tier of S3, where it can be read only for some days after a restore.
 func Archived(f File) bool {
 	o, ok := f.(*object)
@@ -48,6 +59,8 @@ type object struct {
 	key, etag string
 	size      int64
 	archived  bool
+	// assumed says that the size is the caller's, and that there is no etag.
+	assumed bool
 }
 
 func (o *object) Size() int64  { return o.size }
@@ -85,11 +98,16 @@ func (d *download) request() error {
 		body, info, header, err := d.b.core.GetObject(ctx, d.b.name, d.key, opts)
 		if err != nil {
 			cancel()
+			if d.assumed && minio.ToErrorResponse(err).Code == "InvalidRange" {
+				return errOtherSize
+			}
 			return err
 		}
 		d.from, d.body, d.cancel = d.at, body, cancel
-		switch {
-		case info.ETag != d.etag:
+		switch _, total, _ := strings.Cut(header.Get("Content-Range"), "/"); {
+		case d.assumed && total != "" && total != strconv.FormatInt(d.size, 10):
+			err = errOtherSize
+		case !d.assumed && info.ETag != d.etag:
 			err = errors.New("the object changed while it was read")
 		case d.at > 0 && !strings.HasPrefix(header.Get("Content-Range"), fmt.Sprintf("bytes %d-", d.at)):
 			err = errors.New("the service does not send the range of bytes that it is asked for")

@@ -25,6 +25,8 @@ type Source struct {
 	Sums func(context.Context) (Sums, error)
 	// Damaged gives the error of a read that found the file "damaged", "missing" or "unreadable".
 	Damaged func(how string) error
+	// Expand is set if the file only stands for another one. It takes over the checked file, and returns the other.
+	Expand func(context.Context, File) (File, error)
 }
 
 // Blame replaces an error of the file system that says that the file is lost by that of Damaged.
@@ -47,14 +49,17 @@ func Open(ctx context.Context, path string, s *Source) (File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return OpenWith(path, s, sums)
+	return OpenWith(ctx, path, s, sums)
 }
 
 // OpenWith is Open for a caller that has the sums.
-func OpenWith(path string, s *Source, sums Sums) (File, error) {
+func OpenWith(ctx context.Context, path string, s *Source, sums Sums) (File, error) {
 	f, err := s.Open(path)
 	if err != nil {
 		return nil, s.Blame(err)
+	}
+	if s.Expand != nil {
+		return s.Expand(ctx, Check(f, s, sums))
 	}
 	return Check(f, s, sums), nil
 }

@@ -99,6 +99,15 @@ var rules = []Rule{
 	{"SHOW CREATE REPOSITORY", cluster, []Privilege{Admin}},
 	{"SHOW SNAPSHOT", cluster, []Privilege{Admin}},
 	{"DROP SNAPSHOT", cluster, []Privilege{Admin}},
+	{"CREATE RESOURCE", cluster, []Privilege{Admin}},
+	{"ALTER RESOURCE", cluster, []Privilege{Admin}},
+	{"DROP RESOURCE", cluster, []Privilege{Admin}},
+	{"SHOW RESOURCES", cluster, []Privilege{Admin}},
+	{"CREATE STORAGE POLICY", cluster, []Privilege{Admin}},
+	{"ALTER STORAGE POLICY", cluster, []Privilege{Admin}},
+	{"DROP STORAGE POLICY", cluster, []Privilege{Admin}},
+	{"SHOW STORAGE POLICY", cluster, []Privilege{Admin}},
+	{"SHOW STORAGE POLICY USING", cluster, []Privilege{Admin}},
 	{"BACKUP", database, []Privilege{Load}}, // also to cancel one
 	{"SHOW BACKUP", database, []Privilege{Load}},
 	{"RESTORE", cluster, []Privilege{Admin}}, // it reads the snapshots of any database

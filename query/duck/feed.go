@@ -17,6 +17,8 @@ type Feed struct {
 	Parallel bool
 	// Background says that no client waits for the query, so that its scans make way for clients (throttle.go).
 	Background bool
+	// Remote says that reads wait for a network, so that a scan must leave threads to other queries.
+	Remote bool
 	// Open is called once for each thread of a scan. columns are indexes in TableInput.Columns, at least one.
 	Open func(columns []int) UnitReader
 }
@@ -81,7 +83,7 @@ func (f *Feed) Then(next *Feed) *Feed {
 		return next
 	}
 	return &Feed{
-		Units: f.Units + next.Units, Rows: f.Rows + next.Rows, RowBytes: f.RowBytes + next.RowBytes, Parallel: f.Parallel || next.Parallel, Background: f.Background,
+		Units: f.Units + next.Units, Rows: f.Rows + next.Rows, RowBytes: f.RowBytes + next.RowBytes, Parallel: f.Parallel || next.Parallel, Background: f.Background, Remote: f.Remote || next.Remote,
 		Open: func(columns []int) UnitReader { return chained{f.Open(columns), next.Open(columns), f.Units} },
 	}
 }

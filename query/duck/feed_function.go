@@ -15,6 +15,7 @@ import "C"
 import (
 	"errors"
 	"fmt"
+	"runtime"
 	"runtime/cgo"
 	"unsafe"
 
@@ -104,7 +105,11 @@ func dorisgo_feed_init(info unsafe.Pointer) {
 		s.picks, s.picked = append(s.picks, int(pick)), append(s.picked, s.Columns[pick])
 	}
 	if s.fedInParallel() {
-		mapping.InitSetMaxThreads(start, mapping.IdxT(max(s.units(), 1)))
+		threads := s.units()
+		if s.Feed.Remote {
+			threads = min(threads, max(runtime.GOMAXPROCS(0)/2, 2))
+		}
+		mapping.InitSetMaxThreads(start, mapping.IdxT(max(threads, 1)))
 	}
 	mapping.InitSetInitData(start, hold(s), C.dorisgo_feed_release)
 }

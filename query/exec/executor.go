@@ -18,6 +18,7 @@ import (
 	"dorisgo/rpc/schema"
 	"dorisgo/sql/syntax"
 	"dorisgo/storage"
+	"dorisgo/storage/cold"
 	"dorisgo/storage/pk"
 	"dorisgo/storage/tablescan"
 	"dorisgo/value"
@@ -54,6 +55,8 @@ type Executor struct {
 	Cache tablescan.Cache
 	// Summaries are those of materialized views; nil for none.
 	Summaries *summary.Store
+	// HasCold is storage.Engine.HasCold; nil for none.
+	HasCold func(partitionID int64) bool
 
 	// copies counts the scans that bypass the engine.
 	copies atomic.Int32
@@ -155,6 +158,8 @@ type fragment struct {
 	doubt   shortYear
 	// edits adapt the SQL to the summaries that it reads.
 	edits []syntax.Edit
+	// unfiltered says that some rows did not come from a tablescan.Reader, and so may be outside the domains.
+	unfiltered bool
 	// pins, results and summaries are released by close.
 	pins      pins
 	results   []*result
@@ -181,8 +186,11 @@ func (e *Executor) run(ctx context.Context, r *bepb.QueryRequest, as role, send 
 	defer doriserr.Catch(cmp.Or(e.Logger, slog.Default()), &err)
 	f, start := &fragment{Executor: e, request: r}, time.Now()
 	defer f.close()
+	if r.Profile {
+		ctx = cold.Counting(ctx, &f.profile.traffic)
+	}
 	if as == asStatement {
-		leave, err := e.Queue.enter(ctx, r.User, r.Heavy)
+		leave, err := e.Queue.enter(ctx, r.User, demand{heavy: r.Heavy, cold: e.readsCold(r)})
 		if err != nil {
 			return err
 		}
@@ -233,7 +241,7 @@ func (f *fragment) rows(ctx context.Context, as role, send sender) error {
 	switch {
 	case f.edits != nil:
 		q.SQL = string(syntax.Edited(q.SQL, f.edits))
-	case len(r.Tables) == 1 && withinDomains(r.Tables[0], &q.Tables[0]):
+	case len(r.Tables) == 1 && !f.unfiltered && withinDomains(r.Tables[0], &q.Tables[0]):
 		if result := pickWithoutEngine(q, r.PicksWithinDomains); result != nil {
 			return f.sendRelation(ctx, result, f.pins, send)
 		}

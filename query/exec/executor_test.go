@@ -330,7 +330,7 @@ func TestNoRing(t *testing.T) {
 	wg.Wait()
 	// Who waits for a place gives up with its time.
 	for range boxes[0].Queue.Slots {
-		if _, err := boxes[0].Queue.enter(t.Context(), "", false); err != nil {
+		if _, err := boxes[0].Queue.enter(t.Context(), "", demand{}); err != nil {
 			t.Fatal(err)
 		}
 	}

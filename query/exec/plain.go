@@ -36,6 +36,15 @@ func (f *fragment) addWhole(ctx context.Context, in *duck.TableInput, s *storage
 			f.countInline(rs)
 			continue
 		}
+		if rs.Cold() { // the engine cannot read it
+			scan, err := tablescan.OpenRowsets(ctx, &tablescan.Cache{Limit: backgroundCacheBytes}, []tablescan.Rowset{rs}, tablescan.Request{Columns: in.Columns})
+			if err != nil {
+				return f.blame(f.pins, err)
+			}
+			tablescan.Expect(scan.Units)
+			in.Rows, files = then(in.Rows, f.feed(scan, tablescan.Division{Units: scan.Units, Rows: rs.Rows}).Blocks(ctx, len(in.Columns))), files[1:]
+			continue
+		}
 		file, err := f.engineFile(ctx, rs, files[0])
 		if err != nil {
 			return err

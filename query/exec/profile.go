@@ -10,6 +10,7 @@ import (
 	"dorisgo/block/parquet"
 	"dorisgo/query/duck"
 	"dorisgo/rpc/bepb"
+	"dorisgo/storage/cold"
 	"dorisgo/storage/tablescan"
 )
 
@@ -17,6 +18,7 @@ import (
 type profile struct {
 	own      bepb.FragmentProfile
 	counters tablescan.Counters
+	traffic  cold.Traffic
 
 	mu     sync.Mutex
 	others []*bepb.FragmentProfile
@@ -89,6 +91,7 @@ func (f *fragment) countReads(ctx context.Context) error {
 	}
 	p := &f.profile.own
 	p.RowsRead, p.BytesRead = sum.Rows, sum.Bytes
+	p.S3Requests, p.S3Bytes = f.profile.traffic.Requests.Load(), f.profile.traffic.Bytes.Load()
 	p.Partitions, p.PartitionsSkipped = int64(len(sum.Partitions)), int64(len(partitions)-len(sum.Partitions))
 	p.Files, p.FilesSkipped = sum.Files.Read, sum.Files.Skipped
 	p.RowGroups, p.RowGroupsSkipped = sum.RowGroups.Read, sum.RowGroups.Skipped

@@ -93,6 +93,7 @@ type copier struct {
 	*fragment
 	cols []value.Column
 	take func(*block.Block) error
+	cold bool
 }
 
 // copyRows gives the rows of a request with picks to take. It reports false, and has done
@@ -105,7 +106,7 @@ func (e *Executor) copyRows(ctx context.Context, r *bepb.QueryRequest, take func
 	if e.copies.Add(1) > maxCopies {
 		return false, nil
 	}
-	return true, (&copier{fragment: &fragment{Executor: e, request: r}, cols: picked(r), take: take}).run(ctx)
+	return true, (&copier{fragment: &fragment{Executor: e, request: r}, cols: picked(r), take: take, cold: e.readsCold(r)}).run(ctx)
 }
 
 func (c *copier) run(ctx context.Context) (err error) {
@@ -139,6 +140,7 @@ func (c *copier) run(ctx context.Context) (err error) {
 }
 
 func (c *copier) copyUnits(ctx context.Context, scan *tablescan.Scan) error {
+	tablescan.Expect(scan.Units)
 	r := &batchReader{fragment: c.fragment, reader: scan.NewReader(), batches: batchesOf(scan.Units, math.MaxInt64, pieceBytes)}
 	for _, i := range c.request.Picks {
 		r.columns = append(r.columns, int(i))
@@ -166,7 +168,7 @@ func (c *copier) inTurn(ctx context.Context, work func() error) error {
 		return err
 	}
 	if !c.request.Part {
-		leave, err := c.Queue.enter(ctx, c.request.User, false)
+		leave, err := c.Queue.enter(ctx, c.request.User, demand{cold: c.cold})
 		if err != nil {
 			return err
 		}

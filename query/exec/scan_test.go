@@ -46,7 +46,7 @@ func TestScanLimits(t *testing.T) {
 		t.Fatalf("%v, and %d copies are left", err, b.copies.Load())
 	}
 
-	leave, err := b.Queue.enter(t.Context(), "", false)
+	leave, err := b.Queue.enter(t.Context(), "", demand{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -43,6 +43,7 @@ func (f *fragment) addByShortcut(ctx context.Context, in *duck.TableInput, t *be
 		for _, u := range d.Units {
 			d.Rows += int64(u.Rows)
 		}
+		tablescan.Expect(d.Units)
 		in.Feed, scan.Units = f.feed(scan, d), nil
 	}
 	return f.addRows(ctx, in, scan, t.View)

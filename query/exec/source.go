@@ -72,6 +72,12 @@ func (f *fragment) addScan(ctx context.Context, in *duck.TableInput, scan *table
 	if err != nil {
 		return f.blame(f.pins, err)
 	}
+	tablescan.Expect(d.Units)
+	if d.Cold {
+		if err := d.Units[0].AwaitS3(ctx); err != nil {
+			return f.blame(f.pins, err)
+		}
+	}
 	for _, rs := range scan.Unlisted {
 		if err := f.addFile(ctx, in, rs); err != nil {
 			return err
@@ -134,8 +140,12 @@ func (f *fragment) addUnfolded(ctx context.Context, in *duck.TableInput, all []t
 	return nil
 }
 
-// addRuns has the engine fold some rowsets of an AGGREGATE tablet.
+// addRuns has the engine fold some rowsets of an AGGREGATE tablet, unless one is cold.
 func (f *fragment) addRuns(ctx context.Context, in *duck.TableInput, s *storage.Snapshot, rowsets []*tablet.Rowset) error {
+	if tablet.AnyCold(rowsets) {
+		in.Rows, f.unfiltered = then(in.Rows, f.blamed(s.Folded(ctx, rowsets, in.Columns), s.TabletID)), true
+		return nil
+	}
 	runs, err := s.RunsOf(ctx, rowsets)
 	if err != nil {
 		return f.failed(s.TabletID, s.Handle().NoteDamage(err))
@@ -176,7 +186,7 @@ func (f *fragment) feed(scan *tablescan.Scan, d tablescan.Division) *duck.Feed {
 	}
 	batches := batchesOf(d.Units, rows*stored/d.Rows, batchBytes)
 	return &duck.Feed{
-		Units: len(batches), Rows: d.Rows, RowBytes: d.Rows * widest, Parallel: d.Work > parallelWork, Background: f.request.Background,
+		Units: len(batches), Rows: d.Rows, RowBytes: d.Rows * widest, Parallel: d.Work > parallelWork, Background: f.request.Background, Remote: d.Cold,
 		Open: func(columns []int) duck.UnitReader {
 			return &batchReader{fragment: f, reader: scan.NewReader(), batches: batches, columns: columns, mayCode: d.Coded}
 		},
@@ -250,5 +260,19 @@ func then(first, second rowBlocks) rowBlocks {
 			}
 		}
 		second(yield)
+	}
+}
+
+// blamed says where the error of some rows happened.
+func (e *Executor) blamed(rows rowBlocks, tabletID int64) rowBlocks {
+	return func(yield func(*block.Block, error) bool) {
+		for b, err := range rows {
+			if err != nil {
+				err = e.failed(tabletID, err)
+			}
+			if !yield(b, err) {
+				return
+			}
+		}
 	}
 }

@@ -43,6 +43,7 @@ func (f *fragment) addRows(ctx context.Context, in *duck.TableInput, scan *table
 	err = f.addScan(ctx, in, s.rest.Scan)
 	for _, part := range []estimated{s.summaries, s.ends} {
 		if part.division.Units != nil {
+			tablescan.Expect(part.division.Units)
 			in.Feed = in.Feed.Then(f.feed(part.Scan, part.division))
 		}
 	}

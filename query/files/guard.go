@@ -46,6 +46,9 @@ func (l *Location) avoid(repository *Location, match func(given, folder string) 
 	given := segments(strings.ToLower(l.S3.Bucket) + "/" + path.Dir(l.path))
 	for _, folder := range owned {
 		if want := segments(strings.ToLower(l.S3.Bucket) + "/" + folder); len(given) >= len(want) && slices.EqualFunc(given[:len(want)], want, match) {
+			if repository.cold {
+				return doriserr.New(doriserr.Analysis, "s3://%s/%s is within the folder of cold partitions: choose another path", l.S3.Bucket, l.path)
+			}
 			return inRepository("s3://" + l.S3.Bucket + "/" + l.path)
 		}
 	}

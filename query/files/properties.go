@@ -24,6 +24,8 @@ type Location struct {
 	S3 *filestore.S3
 	// path is a pattern for reading, and the start of the names for writing.
 	path string
+	// cold says that the location is a cluster's folder in a resource.
+	cold bool
 }
 
 // Source is what a table function reads.
@@ -264,7 +266,7 @@ func (p *properties) bucket(uri string) Location {
 	default:
 		c.Endpoint, c.Plain = u.Host, u.Scheme == "http"
 	}
-	return Location{c, key}
+	return Location{S3: c, path: key}
 }
 
 // podIdentity reads Doris' choice of a credentials provider. A pod has one identity, so all three names mean that one.

@@ -183,15 +183,21 @@ func profileOf(profiles []*bepb.FragmentProfile, fragment int32, backend int64) 
 		sum.InlineRowsetsSkipped += p.InlineRowsetsSkipped
 		sum.EngineFiles += p.EngineFiles
 		sum.Summaries += p.Summaries
+		sum.S3Requests += p.S3Requests
+		sum.S3Bytes += p.S3Bytes
 		sum.ShortcutSaved += p.ShortcutSaved
 		sum.QueuedUs, sum.ElapsedUs = max(sum.QueuedUs, p.QueuedUs), max(sum.ElapsedUs, p.ElapsedUs)
 	}
 	if sum.BackendId == 0 {
 		return ""
 	}
+	s3 := ""
+	if sum.S3Requests > 0 {
+		s3 = fmt.Sprintf(", S3Requests=%d, S3Bytes=%d", sum.S3Requests, sum.S3Bytes)
+	}
 	return fmt.Sprintf("  backend %d: RowsRead=%d, Files=%d, BytesRead=%d, RowsReturned=%d, BytesShipped=%d, QueueTime=%s, Time=%s, "+
 		"Partitions=%d, PartitionsSkipped=%d, FilesSkipped=%d, RowGroups=%d, RowGroupsSkipped=%d, InlineRowsets=%d, InlineRowsetsSkipped=%d, EngineFiles=%d, ShortcutSaved=%d, Summaries=%d",
 		backend, sum.RowsRead, sum.Files, sum.BytesRead, sum.RowsReturned, sum.BytesShipped,
 		time.Duration(sum.QueuedUs)*time.Microsecond, time.Duration(sum.ElapsedUs)*time.Microsecond,
-		sum.Partitions, sum.PartitionsSkipped, sum.FilesSkipped, sum.RowGroups, sum.RowGroupsSkipped, sum.InlineRowsets, sum.InlineRowsetsSkipped, sum.EngineFiles, sum.ShortcutSaved, sum.Summaries)
+		sum.Partitions, sum.PartitionsSkipped, sum.FilesSkipped, sum.RowGroups, sum.RowGroupsSkipped, sum.InlineRowsets, sum.InlineRowsetsSkipped, sum.EngineFiles, sum.ShortcutSaved, sum.Summaries) + s3
 }

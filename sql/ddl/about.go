@@ -168,6 +168,8 @@ func others(s Statement) string {
 		return "DROP ROLE"
 	case *GrantRoles:
 		return "GRANT ROLE"
+	case *ColdStatement:
+		return s.Verb + " " + string(s.Object)
 	case *CreateRepository:
 		return "CREATE REPOSITORY"
 	case *DropRepository:

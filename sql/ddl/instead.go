@@ -16,10 +16,6 @@ var substitutes = []struct {
 		"SHOW ALTER TABLE MATERIALIZED VIEW lists the views, which have no jobs. For another query, create another view: dropping the old one erases its history"},
 	{[]string{"JOB"}, "a job",
 		"run the statement from cron with dorisgo sql -e, and follow another database with Flink CDC"},
-	{[]string{"STORAGE POLICY"}, "a storage policy",
-		"all rows stay on the backends' disks; BACKUP old partitions to S3, and let dynamic partitions drop them"},
-	{[]string{"RESOURCE", "EXTERNAL RESOURCE", "RESOURCES"}, "a resource",
-		"give the address and the keys of S3 to CREATE REPOSITORY, s3() or INTO OUTFILE"},
 }
 
 // refuseFeature fails if the next words name one of the substitutes' features.

@@ -128,6 +128,9 @@ func upper(b []byte) string {
 
 // create reads what follows CREATE.
 func (p *parser) create() Statement {
+	if s := p.coldStatement("CREATE"); s != nil {
+		return s
+	}
 	if s := p.program(); s != nil {
 		return s
 	}
@@ -171,6 +174,9 @@ func (p *parser) databaseCharset() (lost []string) {
 
 // drop reads what follows DROP.
 func (p *parser) drop() Statement {
+	if s := p.coldStatement("DROP"); s != nil {
+		return s
+	}
 	switch {
 	case p.accept("TABLE"):
 		s := &DropTable{IfExists: p.accept("IF", "EXISTS"), Name: p.table()}
@@ -228,6 +234,9 @@ func (p *parser) truncate() Statement {
 
 // alter reads what follows ALTER.
 func (p *parser) alter() Statement {
+	if s := p.coldStatement("ALTER"); s != nil {
+		return s
+	}
 	switch {
 	case p.accept("TABLE"):
 		return p.alterTable()
@@ -252,6 +261,9 @@ func (p *parser) alterTable() Statement {
 	s := &AlterTableSet{Name: p.table()}
 	if p.accept("DISABLE", "KEYS") || p.accept("ENABLE", "KEYS") {
 		return &AlterTableKeys{Name: s.Name}
+	}
+	if st := p.partitionsPolicy(s.Name); st != nil {
+		return st
 	}
 	if st := p.alterPartitions(s.Name); st != nil {
 		return st

@@ -28,7 +28,7 @@ func TestParse(t *testing.T) {
 	}{
 		{"create database d default character set latin1 collate = 'latin1_swedish_ci'", &CreateDatabase{Name: "d", Lost: []string{
 			"CHARACTER SET latin1 is ignored: texts are UTF-8", "COLLATE latin1_swedish_ci is ignored: texts are compared byte by byte"}}},
-		{"create database if not exists `d b` properties ('a'='b')", &CreateDatabase{"d b", true, []string{"database property a is ignored: set properties on each table"}, ""}},
+		{"create database if not exists `d b` properties ('a'='b')", &CreateDatabase{"d b", true, []string{"database property a is ignored: set properties on each table"}, "", ""}},
 		{"CREATE SCHEMA internal.d;", &CreateDatabase{Name: "d"}},
 		{"drop database if exists d force", &DropDatabase{"d", true, true}},
 		{"-- c\nDROP TABLE IF EXISTS d.t FORCE ; ;", &DropTable{TableName{"d", "t"}, nil, true, true}},
@@ -364,8 +364,6 @@ func TestRefused(t *testing.T) {
 		"create or replace materialized view v":     "a materialized view is not supported",
 		"create job j on streaming do select 1":     "a job is not supported: run the statement from cron",
 		"drop job where jobName = 'j'":              "a job is not supported",
-		"create storage policy p":                   "a storage policy is not supported: all rows stay",
-		"create resource 'r'":                       "a resource is not supported: give the address",
 		"admin check partition p":                   "ADMIN CHECK is not supported",
 		"alter system set x":                        "ALTER SYSTEM SET is not supported",
 		"set property for u 'quota.normal'='1'":     "user property quota.normal is not supported",

@@ -54,6 +54,9 @@ const (
 	ShowRepositories    ShowKind = "REPOSITORIES"
 	ShowCreateRepo      ShowKind = "CREATE REPOSITORY"
 	ShowSnapshot        ShowKind = "SNAPSHOT"
+	ShowResources       ShowKind = "RESOURCES"
+	ShowStoragePolicy   ShowKind = "STORAGE POLICY"
+	ShowPolicyUsing     ShowKind = "STORAGE POLICY USING"
 	ShowPlugins         ShowKind = "PLUGINS"
 	ShowTriggers        ShowKind = "TRIGGERS"
 	ShowEvents          ShowKind = "EVENTS"
@@ -88,7 +91,7 @@ const (
 	onBackends               // [ON "host:port" | ON ("host:port", ...)]
 	namedTable               // table
 	namedDatabase            // db
-	namedRepo                // repository
+	namedRepo                // repository or storage policy
 	namedID                  // number or 'host:port'
 	namedPath                // 'path'
 	maybePath                // ['path']
@@ -180,6 +183,11 @@ var showForms = []showForm{
 	form(ShowRepositories, onNothing, "REPOSITORIES"),
 	form(ShowCreateRepo, namedRepo, "CREATE", "REPOSITORY", "FOR"),
 	form(ShowSnapshot, namedRepo, "SNAPSHOT", "ON"),
+	form(ShowResources, onNothing, "RESOURCES"),
+	form(ShowPolicyUsing, namedRepo, "STORAGE", "POLICY", "USING", "FOR"),
+	form(ShowPolicyUsing, onNothing, "STORAGE", "POLICY", "USING"),
+	form(ShowStoragePolicy, onNothing, "STORAGE", "POLICY"),
+	form(ShowStoragePolicy, onNothing, "STORAGE", "POLICIES"),
 	form(ShowPlugins, onNothing, "PLUGINS"),
 	fullForm(ShowTriggers, onDatabase, "TRIGGERS"),
 	form(ShowEvents, onDatabase, "EVENTS"),

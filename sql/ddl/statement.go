@@ -18,12 +18,16 @@ type CreateDatabase struct {
 	IfNotExists bool
 	// Lost are warnings about options that have no effect.
 	Lost []string
-	// TTL is meta.Database.TTL.
-	TTL string
+	// TTL and StoragePolicy are those of meta.Database.
+	TTL, StoragePolicy string
 }
 
 // AlterDatabase is ALTER DATABASE|SCHEMA … SET PROPERTIES.
-type AlterDatabase struct{ Name, TTL string }
+type AlterDatabase struct {
+	Name, TTL string
+	// StoragePolicy is set in place of TTL.
+	StoragePolicy *string
+}
 
 // DropDatabase is DROP DATABASE|SCHEMA.
 type DropDatabase struct {

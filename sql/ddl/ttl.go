@@ -1,12 +1,15 @@
 package ddl
 
 import (
+	"strings"
+
 	"dorisgo/doriserr"
+	"dorisgo/meta"
 	"dorisgo/meta/prop"
 	"dorisgo/sql/token"
 )
 
-// databaseOptions reads what follows the name in CREATE DATABASE. A database keeps only its ttl.
+// databaseOptions reads what follows the name in CREATE DATABASE. A database keeps only its ttl and its storage_policy.
 func (p *parser) databaseOptions(s *CreateDatabase) {
 	s.Lost = p.databaseCharset()
 	if p.dump { // each of its tables repeats them
@@ -14,6 +17,8 @@ func (p *parser) databaseOptions(s *CreateDatabase) {
 	}
 	for _, kv := range p.optionalProperties() {
 		switch ttl, err := prop.ParseTTL(kv.Value); {
+		case isStoragePolicy(kv):
+			s.StoragePolicy = strings.TrimSpace(kv.Value)
 		case !prop.IsTTL(kv):
 			s.Lost = append(s.Lost, "database property "+token.Shown([]byte(kv.Key))+" is ignored: set properties on each table")
 		case err != nil:
@@ -34,7 +39,11 @@ func (p *parser) alterDatabase() Statement {
 	if s := p.quota(name); s != nil {
 		return s
 	}
-	return &AlterDatabase{Name: name, TTL: p.setTTL("DATABASE", "SET DATA QUOTA, SET REPLICA QUOTA or ")}
+	props := p.setProperties()
+	if len(props) == 1 && isStoragePolicy(props[0]) {
+		return &AlterDatabase{Name: name, StoragePolicy: new(strings.TrimSpace(props[0].Value))}
+	}
+	return &AlterDatabase{Name: name, TTL: p.onlyTTL(props, "DATABASE", `SET DATA QUOTA, SET REPLICA QUOTA, SET PROPERTIES ("storage_policy" = "p") or `)}
 }
 
 // SetViewTTL is ALTER MATERIALIZED VIEW … SET. TTL is that of meta.History.
@@ -49,17 +58,21 @@ func (p *parser) alterMaterialized() Statement {
 		p.accept("TO")
 		return &RenameTables{From: []TableName{name}, To: []TableName{p.table()}, Materialized: true}
 	}
-	return &SetViewTTL{Name: name, TTL: p.setTTL("MATERIALIZED VIEW", "")}
+	return &SetViewTTL{Name: name, TTL: p.onlyTTL(p.setProperties(), "MATERIALIZED VIEW", "")}
 }
 
-// setTTL reads the rest of an ALTER that can set no other property. others names its other forms.
-func (p *parser) setTTL(object, others string) string {
-	var props []Property
+// setProperties reads SET [PROPERTIES] (…), and returns nil for another clause.
+func (p *parser) setProperties() []Property {
 	set := p.accept("SET")
 	p.accept("PROPERTIES")
 	if set && p.isSign('(') {
-		props = p.properties()
+		return p.properties()
 	}
+	return nil
+}
+
+// onlyTTL is for an ALTER that can set no other property. others names its other forms.
+func (p *parser) onlyTTL(props []Property, object, others string) string {
 	if len(props) != 1 || !prop.IsTTL(props[0]) {
 		p.fail(doriserr.New(doriserr.Unsupported, `ALTER %s is not supported, except with %sSET PROPERTIES ("ttl" = "30d")`, object, others))
 	}
@@ -74,10 +87,16 @@ func (p *parser) ttl(property Property) string {
 	return ttl
 }
 
-// TTLClause is what SHOW CREATE says of the ttl of an object that has no other properties.
-func TTLClause(ttl string) string {
-	if ttl == "" {
+// DatabaseProperties is the clause that ends SHOW CREATE DATABASE.
+func DatabaseProperties(db *meta.Database) string {
+	var list []string
+	for _, kv := range []Property{{Key: prop.TTL, Value: db.TTL}, {Key: prop.StoragePolicy, Value: db.StoragePolicy}} {
+		if kv.Value != "" {
+			list = append(list, `"`+kv.Key+`" = "`+kv.Value+`"`)
+		}
+	}
+	if list == nil {
 		return ""
 	}
-	return "\nPROPERTIES (\n\"ttl\" = \"" + ttl + "\"\n)"
+	return "\nPROPERTIES (\n" + strings.Join(list, ",\n") + "\n)"
 }

@@ -3,6 +3,7 @@ package token
 import (
 	"bytes"
 	"regexp"
+	"slices"
 )
 
 // secret is what comes before a password, as in IDENTIFIED BY 'x' and SET PASSWORD = 'x',
@@ -58,7 +59,8 @@ func WithoutKeys(sql []byte) []byte {
 
 // mentionsStore spares most statements the regular expression.
 func mentionsStore(sql []byte) bool {
-	if !bytes.Contains(sql, []byte("s3")) && !bytes.Contains(sql, []byte("S3")) && !bytes.Contains(sql, []byte("://")) {
+	// ALTER RESOURCE may have nothing but keys.
+	if !slices.ContainsFunc([]string{"s3", "S3", "://", "ESOURCE", "esource"}, func(hint string) bool { return bytes.Contains(sql, []byte(hint)) }) {
 		return false
 	}
 	low := bytes.ToLower(sql)

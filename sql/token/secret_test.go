@@ -14,6 +14,7 @@ func TestKeysAreMasked(t *testing.T) {
 		`alter routine load for j from kafka ("property.sasl.password" = "p")`:            `alter routine load for j from kafka ("property.sasl.password ***`,
 		`create routine load j on t from kafka ("property.ssl.key.pem" = "k")`:            `create routine load j on t from kafka ("property.ssl.key.pem ***`,
 		`alter routine load for j from kafka ("pem" = "-----BEGIN EC PRIVATE KEY-----k")`: `alter routine load for j from kafka ("pem" = "-----BEGIN EC PRIVATE KEY----- ***`,
+		`alter resource r properties ("secret_key" = "b")`:                                `alter resource r properties ("secret_key" = "***")`,
 		`select 1 from t where secret = 'b'`:                                              `select 1 from t where secret = 'b'`,
 	} {
 		if got := string(WithoutSecrets([]byte(sql))); got != want {

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"io"
 
+	"dorisgo/doriserr"
 	"dorisgo/storage"
+	"dorisgo/storage/cold"
 	"dorisgo/storage/replica"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
@@ -42,7 +44,7 @@ func Pin(ctx context.Context, e *storage.Engine, partitionID, tabletID, version 
 func (p *Pinned) Close() error { return p.view.Close() }
 
 // Export describes the tablet as a full clone of exactly its version. Each file is a piece,
-// and so are each run of inline rowsets and the key index.
+// and so are each run of inline rowsets and the key index. A cold rowset becomes an ordinary one, with the bytes of its object.
 func (p *Pinned) Export() (rowsets []Rowset, pieces []Piece, err error) {
 	v := p.view
 	for left := v.Rowsets; len(left) > 0; {
@@ -53,7 +55,7 @@ func (p *Pinned) Export() (rowsets []Rowset, pieces []Piece, err error) {
 		run, id := left[:n], sha256.New()
 		piece := Piece{Write: func(ctx context.Context, w io.Writer) error { return writeAll(ctx, w, v, run) }}
 		for _, rs := range run {
-			one := describe(v, rs)
+			one := describe(thawed(v.Record(rs)))
 			id.Write(one.Record)
 			rowsets, piece.Bytes = append(rowsets, one), piece.Bytes+one.Bytes
 		}
@@ -73,9 +75,30 @@ func (p *Pinned) Export() (rowsets []Rowset, pieces []Piece, err error) {
 	return append(rowsets, Rowset{Bytes: index.Bytes}), append(pieces, index), err
 }
 
+// thawed is the record that a rowset has with its Parquet file on the disk.
+func thawed(rec rowset.Record) rowset.Record {
+	if o := rec.Object; o != nil {
+		rec.FileBytes, rec.FileChecksum, rec.Object = o.Bytes, o.Checksum, nil
+	}
+	return rec
+}
+
+// readRows is read, but gives the object of a cold rowset and not its stub.
+func readRows(ctx context.Context, v *replica.View, rs *tablet.Rowset) (io.ReadCloser, error) {
+	if !rs.Cold() {
+		return read(ctx, v, rs)
+	}
+	body, err := v.Store.Objects.Download(ctx, &rs.Record, cold.Rows)
+	if err != nil {
+		return nil, err
+	}
+	damaged := func() error { return v.Store.Objects.Damaged(ctx, &rs.Record) }
+	return &checkedReader{Reader: body, Closer: body, left: rs.Object.Bytes, want: rs.Object.Checksum, hash: rowset.NewHash(), note: damaged}, nil
+}
+
 func writeAll(ctx context.Context, w io.Writer, v *replica.View, rowsets []*tablet.Rowset) error {
 	for _, rs := range rowsets {
-		r, err := read(ctx, v, rs)
+		r, err := readRows(ctx, v, rs)
 		if err != nil {
 			return err
 		}
@@ -105,6 +128,9 @@ func Restore(ctx context.Context, e *storage.Engine, partitionID int64, r storag
 			rec, err := rowset.DecodeRecord(rs.Record)
 			if err != nil {
 				return err
+			}
+			if rec.Cold() { // its object belongs to another partition
+				return doriserr.New(doriserr.Corrupt, "the snapshot has only the stub of rowset %s, and not its rows", rec.ID)
 			}
 			rec.PartitionID, rec.TabletID = partitionID, r.TabletID
 			rs.Record = rowset.AppendRecord(nil, &rec)

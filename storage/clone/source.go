@@ -49,7 +49,7 @@ func Open(ctx context.Context, e *storage.Engine, partitionID, tabletID int64, e
 	}
 	s := &Source{Keep: keep, Through: v.Version, view: v}
 	for _, rs := range v.Rowsets {
-		s.Rowsets = append(s.Rowsets, describe(v, rs))
+		s.Rowsets = append(s.Rowsets, describe(v.Record(rs)))
 	}
 	if !v.Unique() {
 		return s, nil
@@ -63,8 +63,7 @@ func Open(ctx context.Context, e *storage.Engine, partitionID, tabletID int64, e
 }
 
 // describe gives the same bytes for a rowset whenever it was replaced.
-func describe(v *replica.View, rs *tablet.Rowset) Rowset {
-	rec := v.Record(rs)
+func describe(rec rowset.Record) Rowset {
 	rec.ReplacedAtMs = 0
 	return Rowset{Record: rowset.AppendRecord(nil, &rec), Columns: rowset.AppendColumns(nil, rec.Columns), Bytes: rec.DiskBytes()}
 }

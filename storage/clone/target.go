@@ -35,6 +35,15 @@ func Begin(ctx context.Context, e *storage.Engine, partitionID, base int64, r st
 	return &Target{into: into}, nil
 }
 
+// Adopt is Begin for a complete replica that takes over the stubs of another. Its arguments and errors are those of storage.Engine.BeginAdoption.
+func Adopt(ctx context.Context, e *storage.Engine, partitionID int64, r storage.TabletReplica, version int64) (*Target, error) {
+	into, err := e.BeginAdoption(ctx, partitionID, r, version)
+	if err != nil {
+		return nil, err
+	}
+	return &Target{into: into}, nil
+}
+
 // Complete reports whether the replica lacks nothing through a version.
 func (c *Target) Complete(version int64) bool { return c.into.Hole == 0 && c.into.Through >= version }
 
@@ -63,7 +72,8 @@ func (c *Target) Add(ctx context.Context, rs Rowset, r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	if err := t.Root.CheckSpace(rs.Bytes, false); err != nil {
+	// An adoption may use the reserve, since it frees more than it takes.
+	if err := t.Root.CheckSpace(rs.Bytes, c.into.Adopts); err != nil {
 		return err
 	}
 	if rec.Kind == rowset.File {
@@ -112,7 +122,7 @@ func (c *Target) readInline(ctx context.Context, rec *rowset.Record, r io.Reader
 }
 
 func (c *Target) addIndex(ctx context.Context, rs Rowset, r io.Reader) error {
-	if err := c.into.Replica.Root.CheckSpace(2*rs.Bytes, false); err != nil {
+	if err := c.into.Replica.Root.CheckSpace(2*rs.Bytes, c.into.Adopts); err != nil {
 		return err
 	}
 	c.importedIndex = true

@@ -34,7 +34,7 @@ func (c Policy) slicesOf(rs *tablet.Rowset) float64 {
 }
 
 func (c Policy) open(rs *tablet.Rowset) bool {
-	return rs.Kind == rowset.File && !rs.Damaged && (!rs.Merged() || c.slicesOf(rs) < parquet.FinishedSlices)
+	return rs.Rewritable() && (!rs.Merged() || c.slicesOf(rs) < parquet.FinishedSlices)
 }
 
 // ForSeries is BySize for a table with a series key, whose smaller row groups make larger footers.

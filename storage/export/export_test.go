@@ -31,6 +31,7 @@ import (
 	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
+	"dorisgo/storage/storagetest"
 	"dorisgo/value"
 )
 
@@ -64,6 +65,7 @@ func newPlainTablet(tb testing.TB, model string, seed uint64, tune func(*options
 	p.must(err)
 	p.options.Options = storage.Options{
 		Roots: []storage.Root{{Path: root}}, MinFreeBytes: -1, StaleSweep: -1, Now: func() time.Time { return p.now },
+		Objects: new(storagetest.Bucket).Client(),
 	}
 	if tune != nil {
 		tune(&p.options)
@@ -207,7 +209,7 @@ func (m *plainModel) randomLoad() {
 	switch n := m.rng.IntN(4); {
 	case n == 0 && m.model != "duplicate":
 		countsAs = max(1, m.version-m.rng.Int64N(8))
-	case n == 1 && m.model == "unique":
+	case n == 1 && m.model == "unique" && !m.e.HasCold(1):
 		given := block.New([]value.Type{rowset.GivenColumn.Type})
 		letters := append(bytes.Repeat([]byte{rowset.Given}, len(cols)), rowset.MayInsert)
 		letters[1] = rowset.Omitted
@@ -263,6 +265,9 @@ func (m *plainModel) alter() {
 
 func (m *plainModel) step() {
 	switch n := m.rng.IntN(40); {
+	case n < 2:
+		_, err := m.e.Cool(m.Context(), 1, storage.TabletReplica{TabletID: 1}, m.version, storagetest.Location)
+		m.must(err)
 	case n < 24:
 		m.randomLoad()
 	case n < 28:

@@ -1,6 +1,7 @@
 package export
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"sync/atomic"
@@ -38,7 +39,7 @@ func (h *Handle) Open() (filesum.File, error) {
 	if h.released.Load() {
 		return nil, doriserr.New(doriserr.VersionGone, "file %s is no longer held", h.Name)
 	}
-	f, err := filesum.OpenWith(h.path, h.source, h.sums)
+	f, err := filesum.OpenWith(context.Background(), h.path, h.source, h.sums)
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +67,7 @@ func (j *job) rowsetHandle(p *piece) *Handle {
 	file := j.Store.File(rs)
 	// A load's rowset has one id on all replicas, each of which may have written a file of its own.
 	h := &Handle{
-		Name: fmt.Sprintf("%d-%s-%08x.parquet", j.req.TabletID, rs.ID, rs.FileChecksum), Rows: rs.Rows, Bytes: rs.FileBytes,
+		Name: fmt.Sprintf("%d-%s-%08x.parquet", j.req.TabletID, rs.ID, rs.FileChecksum), Rows: rs.Rows, Bytes: file.Bytes,
 		root: t.Root(), path: file.Path, source: file.Source, sums: t.VerifiedSums(rs), retired: func() bool { return t.Retired(rs) },
 	}
 	damaged := file.Source.Damaged

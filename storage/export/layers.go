@@ -132,7 +132,7 @@ func (j *job) fold(ctx context.Context, earlier rowfile.Blocks, runs []rowfile.R
 }
 
 func (j *job) layerOf(p *piece) (layer, error) {
-	f, size, err := j.open(p)
+	f, size, err := j.open(context.Background(), p) // even a cold file has its footer on the disk
 	if err != nil {
 		return layer{}, err
 	}
@@ -221,7 +221,7 @@ func (l *layer) liveBytes() int64 {
 // It puts a layer in the place of l in which they are dead.
 func (j *job) take(ctx context.Context, l *layer, keys *keySet, all bool) iter.Seq2[*block.Block, error] {
 	return func(yield func(*block.Block, error) bool) {
-		f, _, err := j.open(l.piece)
+		f, _, err := j.open(ctx, l.piece)
 		if err != nil {
 			yield(nil, err)
 			return

@@ -136,7 +136,7 @@ func (j *job) isSplit(p *piece) (bool, error) {
 	if !slices.ContainsFunc(p.columns, func(c value.Column) bool { return c.Type.Kind == value.Variant }) {
 		return false, nil
 	}
-	f, size, err := j.open(p)
+	f, size, err := j.open(context.Background(), p) // even a cold file has its footer on the disk
 	if err != nil {
 		return false, err
 	}
@@ -177,7 +177,7 @@ func rowBytes(rowsets []*tablet.Rowset) (n int64) {
 
 func diskBytes(rowsets []*tablet.Rowset) (n int64) {
 	for _, rs := range rowsets {
-		n += rs.DiskBytes()
+		n += max(rs.DiskBytes(), rs.ParquetBytes())
 	}
 	return n
 }
@@ -201,18 +201,18 @@ func (j *job) locate(p *piece) (string, int64, *filesum.Source) {
 }
 
 // open opens a piece's file, and returns its size.
-func (j *job) open(p *piece) (filesum.File, int64, error) {
+func (j *job) open(ctx context.Context, p *piece) (filesum.File, int64, error) {
 	path, size, source := j.locate(p)
 	if p.file != nil {
-		f, err := filesum.OpenWith(path, source, p.file.sums)
+		f, err := filesum.OpenWith(ctx, path, source, p.file.sums)
 		return f, size, err
 	}
-	f, err := filesum.OpenWith(path, source, j.VerifiedSums(p.sources[0]))
+	f, err := filesum.OpenWith(ctx, path, source, j.VerifiedSums(p.sources[0]))
 	return f, size, err
 }
 
 func (j *job) summarize(p *piece) error {
-	f, size, err := j.open(p)
+	f, size, err := j.open(context.Background(), p) // even a cold file has its footer on the disk
 	if err != nil {
 		return err
 	}

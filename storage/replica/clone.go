@@ -63,6 +63,8 @@ type Clone struct {
 	Ends []int64
 	// supersededBy is as in record.Tablet.
 	supersededBy int64
+	// Adopts says that the clone replaces the rowsets even if the replica lacks nothing.
+	Adopts bool
 
 	// Rowsets have arrived, in order. Data has the rows of the inline ones and the sums of the files.
 	Rowsets []*tablet.Rowset
@@ -136,7 +138,7 @@ func (c *Clone) Switch(keep, through int64, entries Entries) (bool, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	have := t.rec.GapFree(published)
-	if t.rec.Hole == 0 && have >= through {
+	if t.rec.Hole == 0 && have >= through && !c.Adopts {
 		return false, nil
 	}
 	if t.rec.SupersededBy != c.supersededBy {

@@ -79,7 +79,7 @@ func (t *Replica) nextMerge(policy compaction.TimeSeries, series, regroups bool,
 	if file := []*tablet.Rowset{rs}; rs != nil && sizes.Has(file) {
 		return file, t.applyDeletes
 	}
-	if rs == nil && t.graph.Deletes(p.UpTo).Last() != 0 {
+	if _, droppable := t.graph.KeptDeletes(p.UpTo); rs == nil && droppable > 0 {
 		t.env.WantFlush(t.TabletID) // it drops the DELETEs
 	}
 	return nil, nil

@@ -20,6 +20,7 @@ import (
 	"dorisgo/block/parquet"
 	"dorisgo/doriserr"
 	"dorisgo/internal/fulltext"
+	"dorisgo/storage/cold"
 	"dorisgo/storage/compaction"
 	"dorisgo/storage/disk"
 	"dorisgo/storage/keyrun"
@@ -39,6 +40,7 @@ type Env struct {
 	Now        func() time.Time
 	Rand       io.Reader
 	Keys       Keys
+	Objects    *cold.Client
 
 	Policy                    compaction.Policy
 	FlushRowsets              int
@@ -62,6 +64,8 @@ type Env struct {
 	// Sequence is the last Info.Sequence.
 	Sequence atomic.Uint64
 	Changes  Changes
+	// ColdPartitions has the ids of those that have had a cold rowset here.
+	ColdPartitions sync.Map
 }
 
 // NewID makes the id of a rowset.
@@ -137,7 +141,7 @@ type Replica struct {
 // New returns a replica without rowsets, whose record is not stored yet.
 func New(env *Env, root *disk.Root, tabletID int64, rec record.Tablet) *Replica {
 	t := &Replica{TabletID: tabletID, PartitionID: rec.PartitionID, Root: root, env: env, rec: rec, writtenAt: env.Now()}
-	t.Store = &rowio.Store{Root: root, TabletID: tabletID, Codec: env.Codec, FieldsOf: env.FieldsOf, SeriesOf: env.SeriesOf, Splits: env.Splits, NoteDamage: t.NoteDamage, KeepSums: t.keepSums}
+	t.Store = &rowio.Store{Root: root, TabletID: tabletID, Codec: env.Codec, Objects: env.Objects, FieldsOf: env.FieldsOf, SeriesOf: env.SeriesOf, Splits: env.Splits, NoteDamage: t.NoteDamage, KeepSums: t.keepSums}
 	t.noteChange()
 	root.Tablets.Add(1)
 	return t

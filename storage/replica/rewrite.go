@@ -14,7 +14,7 @@ import (
 // rewritePoll is how often RewriteFiles looks again at files that cannot be merged yet.
 const rewritePoll = 100 * time.Millisecond
 
-// RewriteFiles merges each of the replica's present files by itself if it is outdated, so that it
+// RewriteFiles merges each of the replica's present local files by itself if it is outdated, so that it
 // is written as it would be now. It waits for files that are being merged, or are not visible yet.
 func (t *Replica) RewriteFiles(ctx context.Context, outdated func(rowfile.File) (bool, error)) error {
 	t.mu.Lock()
@@ -80,7 +80,7 @@ func (r *fileRewrite) next() (_ *tablet.Rowset, waits bool, _ error) {
 	limit := t.mergeLimit()
 	for rs := range t.graph.Live() {
 		switch {
-		case rs.Kind != rowset.File || rs.Start > r.last || r.done[placeOf(rs)]:
+		case rs.Kind != rowset.File || rs.Cold() || rs.Start > r.last || r.done[placeOf(rs)]:
 		case rs.Merging || rs.End > limit || t.cloning:
 			waits = true
 		default:

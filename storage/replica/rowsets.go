@@ -34,11 +34,14 @@ func (t *Replica) AddStored(rs *tablet.Rowset) error {
 	return t.graph.Add(rs)
 }
 
-// count adds a live rowset to the counters that say when a flush is due. t.mu is held.
+// count adds a live rowset to the counters that say when a flush is due, and notes a cold one. t.mu is held.
 func (t *Replica) count(rs *tablet.Rowset) {
 	if rs.Kind == rowset.Inline {
 		t.inline++
 		t.inlineBytes += rs.Bytes
+	}
+	if rs.Cold() {
+		t.env.ColdPartitions.Store(t.PartitionID, true)
 	}
 }
 
@@ -95,6 +98,7 @@ type Info struct {
 	// counts rowsets, are those of what is not replaced. Bytes includes the key
 	// index and the row store.
 	Rows, Bytes, Versions int64
+	Cold                  tablet.ColdState
 	// Sequence grows with each report, so that reports which overtake each other can be put in order.
 	Sequence uint64
 }
@@ -106,7 +110,7 @@ func (t *Replica) Info() (_ Info, ok bool) {
 	defer t.mu.Unlock()
 	info := Info{
 		PartitionID: t.PartitionID, TabletID: t.TabletID, ReplicaID: t.rec.Replica, Hole: t.rec.Hole, Through: t.rec.GapFree(published),
-		Bytes: t.indexBytes, Sequence: t.env.Sequence.Add(1),
+		Bytes: t.indexBytes, Cold: t.graph.ColdState(), Sequence: t.env.Sequence.Add(1),
 	}
 	for rs := range t.graph.Live() {
 		info.Rows += rs.Rows - rs.Dead

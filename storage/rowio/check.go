@@ -40,7 +40,7 @@ func corrupt(format string, args ...any) error {
 	return doriserr.New(doriserr.Corrupt, format, args...)
 }
 
-// Check reads all data of rowsets, and compares them with the records.
+// Check reads all local data of rowsets, and compares them with the records.
 func (r *Reader) Check(ctx context.Context, rowsets ...*tablet.Rowset) (err error) {
 	for i := 0; i < len(rowsets) && err == nil; i++ {
 		if rowsets[i].Kind == rowset.Inline {
@@ -94,6 +94,7 @@ func (s *Store) source(rs *tablet.Rowset) *filesum.Source {
 		Open:    func(path string) (filesum.File, error) { return s.Root.FS.Open(path) },
 		Sums:    func(ctx context.Context) (filesum.Sums, error) { return s.Sums(ctx, rs) },
 		Damaged: func(how string) error { return damaged(rs, how) },
+		Expand:  s.expand(rs),
 	}
 }
 

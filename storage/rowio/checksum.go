@@ -15,9 +15,11 @@ import (
 type ContentSum struct {
 	Sum  uint64
 	Rows int64
+	// ColdID is tablet.ColdState.ID. Sums with different ones leave out different rows, and cannot be compared.
+	ColdID uint64
 }
 
-// Checksum sums up the live rows. Replicas have purged different dead ones.
+// Checksum sums up the live rows that are not cold. Replicas have purged different dead ones.
 func (s *Live) Checksum(ctx context.Context) (sum ContentSum, err error) {
 	// Files also have bytes that no row needs, such as filters.
 	if err := s.Check(ctx, s.Rowsets...); err != nil || len(s.Rowsets) == 0 {
@@ -27,6 +29,8 @@ func (s *Live) Checksum(ctx context.Context) (sum ContentSum, err error) {
 	cols := slices.DeleteFunc(slices.Clone(tablet.Newest(s.Rowsets).Columns), func(c value.Column) bool {
 		return c.Aggregation == value.Sum && (c.Type.Kind == value.Float || c.Type.Kind == value.Double)
 	})
+	sum.ColdID = tablet.ColdStateOf(s.Rowsets).ID
+	s = s.withoutCold()
 	if s.Unique() {
 		add := sum.adder(slices.Concat(cols, rowfile.AddressColumns))
 		for i := 0; i < len(s.Rowsets) && err == nil; i++ {
@@ -45,6 +49,9 @@ func (s *Live) Checksum(ctx context.Context) (sum ContentSum, err error) {
 func (s *Live) checkCount(ctx context.Context, read int64) error {
 	want := s.Rows()
 	for rs, predicates := range s.Deletes {
+		if rs.Cold() {
+			continue
+		}
 		left, err := s.RowsLeft(ctx, rs, predicates)
 		if err != nil {
 			return err

@@ -83,9 +83,9 @@ func (r *Reader) RestoreKeys(ctx context.Context, entries map[int64]*record.Entr
 }
 
 // AuditIndex reads the key index and the row store of a UNIQUE tablet, and compares them with its
-// live rows. If they differ, the error is pk.ErrDiffers.
+// live rows. If they differ, the error is pk.ErrDiffers. A tablet with cold rows is left out, since they would have to be downloaded.
 func (s *Live) AuditIndex(ctx context.Context) error {
-	if !s.Unique() {
+	if !s.Unique() || tablet.AnyCold(s.Rowsets) {
 		return nil
 	}
 	audit := pk.NewAudit()

@@ -23,6 +23,7 @@ import (
 	"dorisgo/internal/filesum"
 	"dorisgo/internal/fsutil"
 	"dorisgo/internal/fulltext"
+	"dorisgo/storage/cold"
 	"dorisgo/storage/disk"
 	"dorisgo/storage/pk"
 	"dorisgo/storage/rowfile"
@@ -43,6 +44,8 @@ type Store struct {
 	Root     *disk.Root
 	TabletID int64
 	Codec    Codec
+	// Objects reaches the files of cold rowsets.
+	Objects *cold.Client
 	// FieldsOf names the word filters of a partition's files; nil for none.
 	FieldsOf func(partitionID int64) []fulltext.Field
 	// SeriesOf returns the series key by which compactions group a partition's rows, or nil if it has none.
@@ -82,13 +85,13 @@ func (s *Store) RemoveOnceDurable(rec *rowset.Record) {
 	}
 }
 
-// File is that of a rowset, with all of its rows.
+// File is that of a rowset, with all of its rows. If the rowset is cold, only filesum.Open reads them: the path is the stub's.
 func (s *Store) File(rs *tablet.Rowset) rowfile.File {
 	if d := rs.Derived; d != nil {
 		return rowfile.File{Path: d.Path, Source: d.Source, Rows: rs.Rows, Bytes: rs.FileBytes, RowBytes: rs.Bytes, Columns: rs.Columns}
 	}
 	return rowfile.File{
-		Path: s.Path(rs.ID), Rows: rs.Rows, Bytes: rs.FileBytes, RowBytes: rs.Bytes,
+		Path: s.Path(rs.ID), Rows: rs.Rows, Bytes: rs.ParquetBytes(), RowBytes: rs.Bytes,
 		Columns: asStored(rs, rs.Columns), Start: rs.Start, End: rs.End, Source: s.source(rs),
 	}
 }

@@ -19,6 +19,16 @@ const (
 	File Kind = 2
 )
 
+// Object is a rowset's Parquet file in S3. It never changes, and all replicas may share it.
+type Object struct {
+	// Location is that of its resource.
+	Location string
+	ID       ID
+	Bytes    int64
+	// Checksum is the CRC32C of all of it.
+	Checksum uint32
+}
+
 // Record is a rowset as a replica keeps it. A decoded record has no Columns:
 // the root finds them by ColumnsID.
 type Record struct {
@@ -29,6 +39,8 @@ type Record struct {
 	// it, 0 if it is not known.
 	FileBytes    int64
 	FileChecksum uint32
+	// Object is set for a cold rowset. Its local file, which FileBytes and FileChecksum then describe, is a stub.
+	Object *Object
 	// OwnerEpoch is the owner of the transaction that wrote it: a later owner
 	// discards what earlier ones wrote.
 	OwnerEpoch uint64
@@ -55,6 +67,17 @@ type Record struct {
 // Merged reports whether a compaction made the rowset.
 func (r *Record) Merged() bool { return r.Merges > 0 }
 
+// Cold reports whether the rowset's rows are in S3.
+func (r *Record) Cold() bool { return r.Object != nil }
+
+// ParquetBytes is the size of the rowset's Parquet file, wherever that is.
+func (r *Record) ParquetBytes() int64 {
+	if r.Cold() {
+		return r.Object.Bytes
+	}
+	return r.FileBytes
+}
+
 // DiskBytes is what the rowset's data take: the file, or the rows in the block
 // codec.
 func (r *Record) DiskBytes() int64 {
@@ -66,8 +89,8 @@ func (r *Record) DiskBytes() int64 {
 
 // recordVersion starts a record. Version 1 had no FileChecksum. Version 2 has no
 // Purged, and is still written where that is 0. Version 4 is written only with a Delete,
-// version 5 only with CountsAs.
-const recordVersion = 5
+// version 5 only with CountsAs, and version 6 only with an Object.
+const recordVersion = 6
 
 // AppendRecord appends the encoding of a record (docs/internals/format/rowset.md).
 func AppendRecord(dst []byte, r *Record) []byte {
@@ -75,6 +98,8 @@ func AppendRecord(dst []byte, r *Record) []byte {
 	switch {
 	case r.Delete != nil:
 		version = 4
+	case r.Cold():
+		version = 6
 	case r.CountsAs != 0:
 		version = 5
 	case r.Purged != 0:
@@ -101,8 +126,13 @@ func AppendRecord(dst []byte, r *Record) []byte {
 	if version > 2 {
 		dst = binary.AppendUvarint(dst, uint64(r.Purged))
 	}
-	if version == 5 {
-		return binary.AppendUvarint(dst, uint64(r.CountsAs))
+	if version >= 5 {
+		dst = binary.AppendUvarint(dst, uint64(r.CountsAs))
+	}
+	if o := r.Object; version == 6 {
+		dst = append(binary.AppendUvarint(dst, uint64(len(o.Location))), o.Location...)
+		dst = binary.AppendUvarint(append(dst, o.ID[:]...), uint64(o.Bytes))
+		dst = binary.LittleEndian.AppendUint32(dst, o.Checksum)
 	}
 	return block.AppendPredicate(dst, r.Delete)
 }
@@ -141,8 +171,13 @@ func DecodeRecord(src []byte) (Record, error) {
 	if version > 2 {
 		r.Purged = in.Int64()
 	}
-	if version == 5 {
+	if version >= 5 {
 		r.CountsAs = in.Int64()
+	}
+	if version == 6 {
+		r.Object = &Object{Location: in.Text()}
+		copy(r.Object.ID[:], in.Bytes(len(r.Object.ID)))
+		r.Object.Bytes, r.Object.Checksum = in.Int64(), in.Uint32()
 	}
 	if version == 4 {
 		var err error

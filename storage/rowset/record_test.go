@@ -75,6 +75,16 @@ func TestGolden(t *testing.T) {
 	}
 }
 
+func TestColdRecord(t *testing.T) {
+	want := records()[5]
+	want.CountsAs, want.Object = 4, &Object{Location: "s3://b/p", ID: id(0x60), Bytes: 1 << 33, Checksum: 0xc01dc01d}
+	const tail = "9601" + "04" + "0873333a2f2f622f70" + "606162636465666768696a6b6c6d6e6f" + "8080808020" + "1dc01dc0"
+	encoded := AppendRecord(nil, &want)
+	if got, err := DecodeRecord(encoded); err != nil || !reflect.DeepEqual(got, want) || encoded[0] != 6 || !strings.HasSuffix(fmt.Sprintf("%x", encoded), tail) {
+		t.Errorf("%x gives %+v, %v", encoded, got, err)
+	}
+}
+
 func TestRoundTrip(t *testing.T) {
 	for _, want := range [][]value.Column{columns(), aggregateColumns()} {
 		if got, err := DecodeColumns(AppendColumns(nil, want)); err != nil || !reflect.DeepEqual(got, want) {

@@ -3,6 +3,7 @@ package storagetest
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 
@@ -18,7 +19,9 @@ import (
 
 // ReadFile reads all of a file without its checksums, so that damage does not take its replica out of service.
 func ReadFile(fs vfs.FS, f rowfile.File) (*block.Block, error) {
+	expand := cmp.Or(f.Source, &filesum.Source{}).Expand
 	f.Source = &filesum.Source{
+		Expand:  expand,
 		Open:    func(path string) (filesum.File, error) { return fs.Open(path) },
 		Sums:    func(context.Context) (filesum.Sums, error) { return sumsOf(fs, f.Path) },
 		Damaged: func(how string) error { return fmt.Errorf("%s is %s", f.Path, how) },

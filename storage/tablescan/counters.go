@@ -57,7 +57,7 @@ func (c *Cache) Layout(ctx context.Context, rs Rowset) (parquet.Layout, error) {
 	l, err := cached(src, src.key(extentsKind, 0, 0), func() (parquet.Layout, int, error) {
 		f := src.file(ctx)
 		defer f.close()
-		l, err := parquet.ReadLayout(f, rs.FileBytes)
+		l, err := parquet.ReadLayout(f, rs.ParquetBytes())
 		return l, 8*cap(l.Rows) + 32*cap(l.Extents), err
 	})
 	return l, src.failed(err)

@@ -44,10 +44,10 @@ func (u *Unit) distinct(f *file, c *column) (*vector.Vector, error) {
 }
 
 // FileDictionary is the union of a column's dictionaries in the unit's file. It is nil if a row
-// group has none, or if it would exceed maxCachedBytes.
+// group has none, if the file is cold, or if it would exceed maxCachedBytes.
 func (u *Unit) FileDictionary(ctx context.Context, column int) (*block.Column, error) {
 	src, c := u.source, &u.source.layout.columns[column]
-	if c.stored == nil || src.Inline() {
+	if c.stored == nil || src.Inline() || src.Cold() {
 		return nil, nil
 	}
 	whole := Unit{source: src, number: -1}

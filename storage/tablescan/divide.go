@@ -17,6 +17,8 @@ type Division struct {
 	Work  time.Duration
 	// Coded says that the units are best read with ReadCoded.
 	Coded bool
+	// Cold says that some of them are in S3.
+	Cold bool
 	// Files are for the engine, which may read all of their rows.
 	Files []File
 }
@@ -71,9 +73,11 @@ func (s *Scan) Divide(ctx context.Context, q Query) (d Division, _ error) {
 	var inline, groups []*Unit
 	files := map[*source][]*Unit{}
 	for _, u := range s.Units {
-		if u.source.Inline() {
+		switch {
+		case u.source.Inline():
 			inline = append(inline, u)
-		} else {
+		case u.source.Cold(): // the engine cannot read it
+		default:
 			groups, files[u.source] = append(groups, u), append(files[u.source], u)
 		}
 	}
@@ -145,7 +149,11 @@ type estimate struct {
 	testedBytes float64
 }
 
+// sample leaves out cold units, since each would cost a request.
 func (s *Scan) sample(ctx context.Context, units []*Unit) (e estimate, _ error) {
+	if isCold := func(u *Unit) bool { return u.source.Cold() }; slices.ContainsFunc(units, isCold) {
+		units = slices.DeleteFunc(slices.Clone(units), isCold)
+	}
 	// Texts take too long to be searched twice.
 	r, n := &Reader{scan: s, words: search{byIndex: true}}, min(sampleUnits, len(units))
 	var rows, passed int
@@ -174,6 +182,9 @@ func (s *Scan) sample(ctx context.Context, units []*Unit) (e estimate, _ error) 
 func (d *Division) add(u *Unit, e estimate) {
 	// These are nanoseconds, and only their magnitude matters.
 	const perChunk, perLoad, perLoadedRow, perTestedRow, perSearchedRow, perValue = 1000, 20_000, 2, 0.05, 200, 10
+	if u.source.Cold() {
+		e, d.Cold = estimate{share: 1, uncached: 1}, true
+	}
 	s, stored := u.source.scan, float64(u.Rows)
 	rows, work := stored*e.share, stored*perTestedRow
 	if u.Covered() {

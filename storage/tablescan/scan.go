@@ -165,7 +165,7 @@ func (s *Scan) add(ctx context.Context, src *source) error {
 	case src.folds:
 		s.Unfolded = append(s.Unfolded, src.Rowset)
 		return nil
-	case !src.Inline() && src.layout.defaultBytes() > maxDefaultBytes:
+	case !src.Inline() && !src.Cold() && src.layout.defaultBytes() > maxDefaultBytes:
 		s.Unlisted = append(s.Unlisted, src.Rowset)
 		return nil
 	}

@@ -110,7 +110,7 @@ func (r *Reader) bounds(u *Unit) (fulltext.Bounds, error) {
 	if filters == nil || slices.ContainsFunc(r.words.columns, func(i int) bool { return u.source.layout.columns[i].converted() }) {
 		filters = &noFilters
 	}
-	return r.words.decider.Bounds(filters.Index(&r.file, int(u.number)), u.Rows), nil
+	return r.words.decider.Bounds(filters.Index(indexFile{&r.file}, int(u.number)), u.Rows), nil
 }
 
 var noFilters parquet.WordFilters

@@ -9,6 +9,7 @@ import (
 	"dorisgo/block/parquet"
 	"dorisgo/block/vector"
 	"dorisgo/internal/filesum"
+	"dorisgo/storage/cold"
 	"dorisgo/storage/rowset"
 	"dorisgo/value"
 )
@@ -31,7 +32,7 @@ func (s *source) failed(err error) error {
 	switch {
 	case err == nil:
 		return nil
-	case !s.Inline():
+	case !s.Inline() && !s.Cold():
 		err = fmt.Errorf("file %s: %w", s.Tablet.Store.Path(s.ID), err)
 	}
 	return &Error{s.TabletID, err}
@@ -61,7 +62,10 @@ func (f *file) open() error {
 		return sums, len(sums.Blocks), err
 	})
 	if err == nil {
-		f.opened, err = filesum.OpenWith(stored.Path, stored.Source, sums)
+		f.opened, err = filesum.OpenWith(f.ctx, stored.Path, stored.Source, sums)
+	}
+	if remote, ok := f.opened.(*cold.File); ok {
+		remote.Planned = true
 	}
 	return err
 }
@@ -93,7 +97,7 @@ func (s *source) footer(ctx context.Context) (*parquet.Reader, error) {
 	r, err := cached(s, s.key(footerKind, 0, 0), func() (*parquet.Reader, int, error) {
 		f := s.file(ctx)
 		defer f.close()
-		r, err := parquet.Open(f, s.FileBytes, s.Tablet.Store.File(s.Rowset.Rowset).Columns)
+		r, err := parquet.Open(f, s.ParquetBytes(), s.Tablet.Store.File(s.Rowset.Rowset).Columns)
 		if err != nil {
 			return nil, 0, err
 		}
@@ -145,7 +149,7 @@ func (s *source) withoutWords(ctx context.Context, filters *parquet.WordFilters)
 	if err := f.open(); err != nil {
 		return nil, err
 	}
-	return filters.Excluded(f, s.scan.Words), nil
+	return filters.Excluded(indexFile{f}, s.scan.Words), nil
 }
 
 // inlineVector reads a column of an inline rowset. That fetches and checks all of the rowset's bytes,

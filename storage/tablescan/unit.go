@@ -23,6 +23,9 @@ type Unit struct {
 	covered uint64
 	// found has the rows that passed the scan's domain and words when a Probe searched their texts. A domain only narrows.
 	found bitmap.Bitmap
+	// A cold unit that is expected has a place in a plan.
+	plan  *readAhead
+	place int
 }
 
 // Rowset is the one that the unit is a part of.
@@ -81,6 +84,9 @@ func (u *Unit) key(k kind, c *column) key {
 
 func (u *Unit) chunk(ctx context.Context, c *column) (parquet.Chunk, error) {
 	r, err := u.source.footer(ctx)
+	if err == nil && u.source.Cold() {
+		err = u.fetchAhead(ctx)
+	}
 	if err != nil {
 		return parquet.Chunk{}, err
 	}

@@ -77,7 +77,7 @@ func (g *Graph) newestRun(p CompactPolicy, worth func(files int, bytes, largest 
 // loneRun returns the first file through a version that is worth rewriting by itself, nil if there is none.
 func (g *Graph) loneRun(version int64, worth func(*Rowset) bool) []*Rowset {
 	for _, rs := range g.live {
-		if rs.Kind == rowset.File && !rs.Damaged && !rs.Merging && rs.End <= version && worth(rs) {
+		if rs.Rewritable() && !rs.Merging && rs.End <= version && worth(rs) {
 			return []*Rowset{rs}
 		}
 	}
@@ -85,7 +85,7 @@ func (g *Graph) loneRun(version int64, worth func(*Rowset) bool) []*Rowset {
 }
 
 func (p CompactPolicy) mergeable(rs *Rowset) bool {
-	return rs.Kind == rowset.File && !rs.Damaged && rs.Bytes <= p.MaxBytes/2 && (p.UpTo == 0 || rs.End <= p.UpTo)
+	return rs.Rewritable() && rs.Bytes <= p.MaxBytes/2 && (p.UpTo == 0 || rs.End <= p.UpTo)
 }
 
 // Waiting counts the files that are still to be merged, or are being merged.
@@ -101,9 +101,11 @@ func (g *Graph) Waiting(p CompactPolicy) (files int) {
 // Behind is Waiting without the files that are no reason to slow loads: all but MinFiles of those
 // of the inherited sizes, and small ones that are too few for a merge before a larger, full or damaged one.
 func (g *Graph) Behind(p CompactPolicy, inherited Sizes) (files int) {
-	neighbours, old := 0, 0
+	neighbours, old, cold := 0, 0, false
 	for _, rs := range g.live {
+		cold = cold || rs.Cold()
 		switch {
+		case cold && rs.Delete != nil: // it keeps its neighbours apart for good
 		case rs.Kind != rowset.File:
 			continue // a flush makes it a file
 		case p.mergeable(rs) && rs.Bytes <= inherited.Above:

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"dorisgo/block"
-	"dorisgo/storage/rowset"
 )
 
 // Deletes are the DELETEs of a DUPLICATE tablet, in version order.
@@ -57,7 +56,7 @@ func (rs *Rowset) cleanThrough() int64 {
 func (g *Graph) Unclean(version int64) (oldest *Rowset) {
 	least := g.Deletes(version).Last()
 	for _, rs := range g.live {
-		if rs.Kind == rowset.File && !rs.Damaged && !rs.Merging && rs.cleanThrough() < least {
+		if rs.Rewritable() && !rs.Merging && rs.cleanThrough() < least {
 			oldest, least = rs, rs.cleanThrough()
 		}
 	}

@@ -25,6 +25,9 @@ type Rowset struct {
 	Clean int64
 	// Merging says that it is an input of a compaction that runs.
 	Merging bool
+	// Upload is the id of the object that it is copied to. A new attempt takes the same one, so that failures leave only one spare object.
+	// It belongs to whoever has set Merging.
+	Upload rowset.ID
 	// Derived is set if it belongs to no tablet, and only describes a file to a scan.
 	Derived *Derived
 	// refs counts readers.

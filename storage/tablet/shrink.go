@@ -38,7 +38,7 @@ func (rs *Rowset) shrinks(version int64) bool {
 
 // Contents are what a tablet is sure to keep through all flushes and merges.
 type Contents struct {
-	// Bytes are on disk.
+	// Bytes are on disk, or in S3.
 	Bytes int64
 	// Neither HasRows nor Empty is set while a DELETE may or may not have left some rows.
 	HasRows, Empty bool
@@ -51,6 +51,9 @@ func (g *Graph) Contents(p CompactPolicy) Contents {
 	for _, rs := range g.live {
 		rows := rs.Rows - rs.Dead
 		c.Empty = c.Empty && rows <= 0
+		if rs.Cold() && rs.Start <= p.UpTo { // nothing makes an object smaller
+			c.Bytes += rs.Object.Bytes
+		}
 		if rows <= 0 || rs.Start > p.UpTo || rs.cleanThrough() < deleted {
 			continue
 		}
@@ -60,7 +63,7 @@ func (g *Graph) Contents(p CompactPolicy) Contents {
 			bytes = min(bytes, rs.Bytes)
 		}
 		switch {
-		case rs.Kind != rowset.File || rs.Merging || rs.shrinks(p.UpTo):
+		case rs.Kind != rowset.File || rs.Cold() || rs.Merging || rs.shrinks(p.UpTo):
 		case g.aggregated() && rs.Bytes <= p.MaxBytes/2: // these may all have the same keys
 			overlapping = max(overlapping, bytes)
 		default:

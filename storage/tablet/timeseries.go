@@ -1,10 +1,6 @@
 package tablet
 
-import (
-	"slices"
-
-	"dorisgo/storage/rowset"
-)
+import "slices"
 
 // TimeSeriesPolicy says which files are merged of a tablet whose rows come in
 // order of time and are seldom read together with much older ones: each file that
@@ -47,5 +43,5 @@ func (g *Graph) TimeSeriesRun(p TimeSeriesPolicy) []*Rowset {
 
 // Mergeable reports whether a file waits for its merge.
 func (p TimeSeriesPolicy) Mergeable(rs *Rowset) bool {
-	return rs.Kind == rowset.File && !rs.Damaged && !rs.Merging && !rs.Merged() && rs.FileBytes <= p.GoalBytes/2 && (p.UpTo == 0 || rs.End <= p.UpTo)
+	return rs.Rewritable() && !rs.Merging && !rs.Merged() && rs.FileBytes <= p.GoalBytes/2 && (p.UpTo == 0 || rs.End <= p.UpTo)
 }

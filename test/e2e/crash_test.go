@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"dorisgo/client"
+	"dorisgo/internal/filestore/s3test"
 )
 
 // convergeTime is how long a node may take from its ready line until replayed
@@ -59,6 +60,13 @@ func createCrashTables(s *session, buckets, replicas int) {
 		s.run(fmt.Sprintf(`CREATE TABLE crash.%s (id BIGINT NOT NULL, round INT NOT NULL, note VARCHAR(64) NULL) DUPLICATE KEY(id)
 			DISTRIBUTED BY HASH(id) BUCKETS %d PROPERTIES ("replication_num" = "%d", "group_commit_interval_ms" = "%d")`, t, buckets, replicas, []int{40, 600}[i]))
 	}
+}
+
+// coolSlowTable has one of the tables move its rows to S3 every few seconds, so that crashes meet each step of that.
+func coolSlowTable(s *session) {
+	s.run(fmt.Sprintf(`CREATE RESOURCE r PROPERTIES ("type" = "s3", "s3.endpoint" = "http://%s", "s3.region" = "here", "s3.bucket" = "lake")`, s3test.Start(s.tb, nil).Endpoint))
+	s.run(`CREATE STORAGE POLICY now PROPERTIES ("storage_resource" = "r", "cooldown_ttl" = "0")`)
+	s.run(`ALTER TABLE crash.slow SET ("storage_policy" = "now")`)
 }
 
 // crashed is what a crash test knows of the system it crashes.
@@ -214,6 +222,7 @@ func TestCrashStandalone(t *testing.T) {
 	t.Parallel()
 	a := startAlone(t)
 	createCrashTables(connect(t, a.address("")), 1, 1)
+	coolSlowTable(connect(t, a.address("")))
 	c := &crashed{tb: t, address: a.address("crash"), wals: a.wals, quarantined: a.quarantined, http: func() []int { return []int{a.beHTTP} }}
 	s := seed(t)
 	r := rand.New(rand.NewPCG(s, 0))
@@ -251,6 +260,7 @@ func testCrashNode(t *testing.T, victim func(*cluster, *rand.Rand) *process) {
 	// Groups that lost a replica are replayed: soon, for a test.
 	cl := startCluster(t, 2, "group_commit_replay_wal_retry_interval_seconds = 1")
 	createCrashTables(connect(t, cl.address("")), 4, 1)
+	coolSlowTable(connect(t, cl.address("")))
 	c := &crashed{tb: t, address: cl.address("crash"), wals: cl.wals, quarantined: cl.quarantined, http: func() []int { return []int{cl.be[0].http, cl.be[1].http} }}
 	s := seed(t)
 	r := rand.New(rand.NewPCG(s, 0))

@@ -25,13 +25,10 @@ func TestLogGuide(t *testing.T) {
 			"replication_num" = "2"%s)`
 	s.run("CREATE DATABASE logs")
 	s.run("USE logs")
-	for stmt, instead := range map[string]string{
-		`CREATE RESOURCE "cold" PROPERTIES ("type" = "s3", "s3.bucket" = "b")`:                          "CREATE REPOSITORY",
-		`CREATE STORAGE POLICY late PROPERTIES ("storage_resource" = "cold", "cooldown_ttl" = "86400")`: "BACKUP",
-	} {
-		s.refused(stmt, 1235, instead)
-	}
-	s.run(fmt.Sprintf(create, ""))
+	s.run(`CREATE RESOURCE "cold" PROPERTIES ("type" = "s3", "s3.endpoint" = "127.0.0.1:1", "s3.region" = "here", "s3.bucket" = "lake", "s3.root.path" = "logs",
+		"s3.access_key" = "key", "s3.secret_key" = "secret", "s3.connection.maximum" = "50", "s3_validity_check" = "false")`)
+	s.run(`CREATE STORAGE POLICY late PROPERTIES ("storage_resource" = "cold", "cooldown_ttl" = "259200")`)
+	s.run(fmt.Sprintf(create, `, "storage_policy" = "late"`))
 
 	// Logstash writes times as ISO 8601, and Filebeat passes on those of log4j.
 	day := time.Now().AddDate(0, 0, -2).Format(time.DateOnly)

@@ -70,6 +70,7 @@ func (c *cluster) awaitHealthy(tb testing.TB) time.Duration {
 func TestCrashReplicas(t *testing.T) {
 	t.Parallel()
 	cl, c := replicaCluster(t, 5)
+	coolSlowTable(connect(t, c.address))
 	s := seed(t)
 	r := rand.New(rand.NewPCG(s, 0))
 	n := max(2, rounds(t)/2)

@@ -100,3 +100,6 @@ row superset 6.1.0 superset 'pip apache-superset==6.1.0 pydoris==1.2.0 flask-cac
 
 seaweedfs() { e2e TestObjectStore "$2/bin/weed"; }
 row 'seaweedfs, kills' 4.18 seaweedfs 'conda seaweedfs=4.18'
+
+seaweedfs_cold() { e2e TestColdManual "$2/bin/weed"; }
+row 'seaweedfs, cold partitions' 4.18 seaweedfs_cold 'conda seaweedfs=4.18'

@@ -14,6 +14,7 @@ import (
 	"dorisgo/sql/partition"
 	"dorisgo/storage"
 	"dorisgo/storage/rowset"
+	"dorisgo/storage/storagetest"
 )
 
 const database = "d"
@@ -34,7 +35,7 @@ const inlineBytes = 750
 
 func newStore(t *testing.T, w *world, d dice, dir string) *store {
 	engine, err := storage.Open(t.Context(), storage.Options{
-		Roots: []storage.Root{{Path: dir}}, InlineLimitBytes: inlineBytes, MinFreeBytes: -1, StaleSweep: -1,
+		Roots: []storage.Root{{Path: dir}}, InlineLimitBytes: inlineBytes, MinFreeBytes: -1, StaleSweep: -1, Objects: new(storagetest.Bucket).Client(),
 	})
 	must(t, err)
 	t.Cleanup(func() { must(t, engine.Close()) })
@@ -170,6 +171,12 @@ func (s *store) commit(t *meta.Table, part *meta.Partition, b *block.Block, shar
 	publish.Version, publish.Visible = v.Visible, v.Visible
 	_, err := s.engine.Publish(s.t.Context(), publish)
 	must(s.t, err)
+	for _, rs := range rowsets {
+		if rs.ID[0]%4 == 0 {
+			_, err = s.engine.Cool(s.t.Context(), part.ID, storage.TabletReplica{TabletID: rs.TabletID}, v.Visible, storagetest.Location)
+			must(s.t, err)
+		}
+	}
 }
 
 // replicas is the storage as one backend sees it.

@@ -12,6 +12,10 @@ import (
 	"time"
 
 	"dorisgo/be"
+	"dorisgo/doriserr"
+	"dorisgo/internal/filestore/s3test"
+	"dorisgo/meta"
+	"dorisgo/storage"
 	"dorisgo/test/scantest"
 )
 
@@ -87,6 +91,7 @@ func newScanWorld(t *testing.T, seed uint64, long bool, seen scantest.Coverage) 
 	w.do(scantest.Expand(r, "SET GLOBAL time_zone = '{UTC|Europe/Berlin}'"))
 	w.writer.exec("SET enable_scan_shortcuts = false")
 	w.writer.exec("CREATE DATABASE d")
+	w.writer.exec("CREATE RESOURCE r " + resourceProperties(s3test.Start(t, nil).Endpoint, "cold"))
 	w.checker = scantest.NewChecker(t, connect(t, w.cluster, 0).conn, connect(t, w.cluster, 0).conn, seen)
 	w.scanTable = newScanTable(r, scanModels[seed%uint64(len(scanModels))], w.batch)
 	if w.model != seriesModel {
@@ -114,6 +119,9 @@ func (w *scanWorld) run() {
 		func() { w.alter(w.widening()) },
 		func() { w.alter(w.addition()) },
 	}
+	if w.rounds > 1 {
+		steps = append(steps, func() { beside(w.cool) })
+	}
 	w.check()
 	for range w.rounds {
 		for _, i := range w.rng.Perm(len(steps)) {
@@ -124,6 +132,30 @@ func (w *scanWorld) run() {
 			w.check()
 		}
 	}
+	beside(w.cool)
+	must(w.t, w.load(1+w.rng.IntN(9))())
+	w.do(w.deletion())
+	w.check()
+}
+
+// cool moves the rows to S3 without a policy, which would forbid some of the ALTERs.
+func (w *scanWorld) cool() error {
+	w.t.Log("cooling")
+	for _, b := range w.cluster.BEs {
+		for _, r := range b.Node.Engine.Replicas() {
+			_, err := b.Node.Engine.Cool(w.t.Context(), r.PartitionID, storage.TabletReplica{TabletID: r.TabletID}, min(r.Through, w.cluster.visible(r.PartitionID)), "s3://lake/cold")
+			if err != nil && !doriserr.Is(err, doriserr.VersionGone) { // an ALTER has replaced the tablet
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (c *Cluster) visible(partitionID int64) int64 {
+	var v meta.PartitionVersion
+	c.FEs[0].Node.Raft.View(func(st *meta.State) { v, _ = st.PartitionVersion(partitionID) })
+	return v.Visible
 }
 
 func (w *scanWorld) alter(clauses string) {

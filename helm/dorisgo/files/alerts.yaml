@@ -107,6 +107,15 @@
   for: 15m
   labels: {severity: warning}
   annotations: {summary: A backend cannot flush or compact a table, runbook: "docs/alerts.md#dorisgocompactionfails"}
+- alert: DorisgoCoolingFails
+  expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind="cooling"}[2m])) > 0
+  for: 30m
+  labels: {severity: warning}
+  annotations: {summary: A backend cannot move old partitions to S3, runbook: "docs/alerts.md#dorisgocoolingfails"}
+- alert: DorisgoColdObjectLost
+  expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind="object_lost"}[2m])) > 0
+  labels: {severity: critical}
+  annotations: {summary: An object with cold rows is missing or damaged, runbook: "docs/alerts.md#dorisgocoldobjectlost"}
 - alert: DorisgoViewHistoryFails
   expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind="history"}[2m])) > 0
   labels: {severity: warning}

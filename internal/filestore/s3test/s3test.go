@@ -23,7 +23,7 @@ type Server struct {
 
 // Start starts a service. intercept, if not nil, sees each request first and reports whether
 // it has answered it.
-func Start(t *testing.T, intercept func(http.ResponseWriter, *http.Request) bool) *Server {
+func Start(t testing.TB, intercept func(http.ResponseWriter, *http.Request) bool) *Server {
 	t.Helper()
 	backend := s3mem.New()
 	if err := backend.CreateBucket(Bucket); err != nil {

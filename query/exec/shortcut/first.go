@@ -60,6 +60,7 @@ func (r *run) firstRows(ctx context.Context, first *bepb.FirstRows) error {
 		if err := k.sortUnits(ctx, units); err != nil {
 			return err
 		}
+		tablescan.ExpectSome(units)
 		if err := k.probeAll(ctx, units); err != nil {
 			return err
 		}

@@ -194,9 +194,11 @@ func (r *run) anyRows(ctx context.Context, count int64) error {
 	var b block.Block
 	for next := 0; next < len(r.Scan.Units) || len(r.closed) > 0; {
 		if next == len(r.Scan.Units) {
-			if _, err := r.open(ctx, 1); err != nil {
+			units, err := r.open(ctx, 1)
+			if err != nil {
 				return err
 			}
+			tablescan.ExpectSome(units)
 			continue
 		}
 		u := r.Scan.Units[next]

@@ -78,6 +78,7 @@ func (r *run) summarize(ctx context.Context, spec *bepb.Summary) error {
 			return err
 		}
 		r.Scan.Units, s.left = slices.Clip(r.Scan.Units[:len(r.Scan.Units)-len(units)]), nil
+		tablescan.ExpectSome(units)
 		if err := s.visit(ctx, units); err != nil {
 			return err
 		}

@@ -44,6 +44,13 @@ func (u *upkeep) provide(ctx context.Context, e *entry, stored []string) (err er
 	if !slices.Contains(t.Rowsets, e.rowset) || keyOf(rs, e.view) != e.key {
 		return nil
 	}
+	u.mu.Lock()
+	dormant := e.dormant()
+	e.looked = true
+	u.mu.Unlock()
+	if dormant && t.DeadCount(e.rowset) > 0 { // finding the dead rows would read the object
+		return nil
+	}
 	dead, err := t.DeadPositions(ctx, e.rowset)
 	if err != nil {
 		return err
@@ -55,6 +62,9 @@ func (u *upkeep) provide(ctx context.Context, e *entry, stored []string) (err er
 		if u.adopt(ctx, e, prefix, path) == nil {
 			return nil
 		}
+	}
+	if dormant {
+		return nil
 	}
 	path, err := u.write(ctx, e, rs, prefix)
 	if err != nil {

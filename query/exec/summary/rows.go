@@ -88,6 +88,7 @@ func (s *Store) summarize(ctx context.Context, d *definition, rs tablescan.Rowse
 			yield(nil, err)
 			return
 		}
+		tablescan.Expect(scan.Units)
 		var rows, bytes int64
 		for len(scan.Units) > 0 {
 			for b, err := range s.Duck.Blocks(ctx, d.query(nextPiece(scan))) {

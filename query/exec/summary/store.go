@@ -42,8 +42,10 @@ type Store struct {
 
 	// damaged keeps queries from all summaries until Run has checked their files again.
 	damaged atomic.Bool
+	// awakened tells Run that a query has missed the summary of a cold file.
+	awakened atomic.Bool
 
-	// mu guards entries, and the path, summary and failedAt of each. Only Run replaces entries, and so it reads the map without mu.
+	// mu guards entries, and the path, summary, failedAt, missed and looked of each. Only Run replaces entries, and so it reads the map without mu.
 	mu      sync.Mutex
 	entries map[key]*entry
 	// readers counts the queries that use each file.
@@ -86,7 +88,12 @@ type entry struct {
 	// path is set once it has a file. summary stays nil if that file marks the rowset as unfit.
 	path    string
 	summary *tablet.Rowset
+	// missed says that a query has lacked it, and looked that the stored files were searched for it.
+	missed, looked bool
 }
+
+// dormant reports whether the summary is not to be built yet. Otherwise each new view, clone or upgrade would download all cold files.
+func (e *entry) dormant() bool { return e.rowset.Cold() && !e.missed }
 
 // Set is the summaries that a query may read.
 type Set struct {
@@ -104,7 +111,14 @@ func (s *Store) Open(view string, rowsets []tablescan.Rowset) *Set {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, rs := range rowsets {
-		if e := s.entries[keyOf(rs, view)]; e != nil && e.summary != nil && !s.damaged.Load() {
+		switch e := s.entries[keyOf(rs, view)]; {
+		case e == nil:
+		case e.summary == nil:
+			if e.dormant() {
+				s.awakened.Store(true)
+			}
+			e.missed = true
+		case !s.damaged.Load():
 			set.Of[rs.Rowset], set.Partials = e.summary, e.def.columns[len(e.def.Kept):]
 			s.readers[e.path]++
 		}
@@ -132,7 +146,7 @@ func (s *Store) Stats() (bytes, pending int64) {
 	for _, e := range s.entries {
 		if e.summary != nil {
 			bytes += e.summary.FileBytes
-		} else if e.path == "" {
+		} else if e.path == "" && !e.dormant() {
 			pending++
 		}
 	}

@@ -79,7 +79,8 @@ func (s *Store) Run(ctx context.Context) {
 		if ctx.Err() != nil {
 			return // the survey may lack tablets whose summaries are still good
 		}
-		if u.untidy {
+		awakened := u.awakened.Swap(false)
+		if u.untidy || awakened {
 			u.tidy()
 			u.buildDue(ctx)
 		}
@@ -235,6 +236,9 @@ func (u *upkeep) buildDue(ctx context.Context) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	for _, e := range u.entries {
+		if e.dormant() && (e.looked || stored[e.stem] == nil) {
+			continue
+		}
 		u.untidy = u.untidy || e.path == ""
 		if id := e.def.view.ID; e.path == "" && !u.building[id] && u.isDue(e) && !u.lacksSpace(e.replica.Root()) {
 			due[id] = append(due[id], e)

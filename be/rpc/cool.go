@@ -1,0 +1,48 @@
+package rpc
+
+import (
+	"context"
+	"errors"
+
+	"dorisgo/doriserr"
+	"dorisgo/rpc/bepb"
+	"dorisgo/storage"
+	"dorisgo/storage/clone"
+	"dorisgo/storage/tablet"
+)
+
+// CoolTablet implements bepb.BackendServer.
+func (s *Server) CoolTablet(ctx context.Context, r *bepb.CoolTabletRequest) (*bepb.CoolTabletReply, error) {
+	if err := s.fence.check(r.MetaEpoch, r.Term); err != nil {
+		return nil, doriserr.ToStatus(err)
+	}
+	replica := storage.TabletReplica{TabletID: r.TabletId, ReplicaID: r.ReplicaId}
+	state, err := storage.WhenPublished(ctx, s.Engine, storage.PublishWait(true), func() (_ tablet.ColdState, err error) {
+		defer doriserr.Catch(s.Logger, &err)
+		if r.SourceId != 0 {
+			if err := s.adopt(ctx, r, replica); err != nil {
+				return tablet.ColdState{}, err
+			}
+		}
+		return s.Engine.Cool(ctx, r.PartitionId, replica, r.Version, r.Location)
+	})
+	if err != nil {
+		return nil, doriserr.ToStatus(err)
+	}
+	return &bepb.CoolTabletReply{Id: state.ID, Through: state.Through, Bytes: state.Bytes, Warm: state.Warm}, nil
+}
+
+func (s *Server) adopt(ctx context.Context, r *bepb.CoolTabletRequest, replica storage.TabletReplica) error {
+	target, err := clone.Adopt(ctx, s.Engine, r.PartitionId, replica, r.Version)
+	if err != nil {
+		return err
+	}
+	_, err = s.fill(ctx, target, r.SourceId, &bepb.FetchTabletRequest{PartitionId: r.PartitionId, TabletId: r.TabletId, Version: r.Version})
+	return errors.Join(err, target.Close())
+}
+
+// UseResource implements bepb.BackendServer.
+func (s *Server) UseResource(ctx context.Context, r *bepb.ResourceRequest) (*bepb.ResourceReply, error) {
+	reply, err := s.Resource(ctx, r)
+	return reply, doriserr.ToStatus(err)
+}

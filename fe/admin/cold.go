@@ -1,0 +1,208 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"dorisgo/doriserr"
+	"dorisgo/meta"
+	"dorisgo/meta/prop"
+	"dorisgo/query/files"
+	"dorisgo/rpc/bepb"
+	"dorisgo/sql/ddl"
+	"dorisgo/sql/token"
+)
+
+const (
+	// probeTimeout bounds the requests that try a resource, and listTimeout the one for a warning.
+	probeTimeout, listTimeout = 45 * time.Second, 5 * time.Second
+	// maxCooldown keeps a cooldown_ttl within a time.Duration.
+	maxCooldown = 200 * 365 * 24 * time.Hour
+)
+
+// coldStatement runs the statements of docs/cold.md, except SHOW.
+func (s *request) coldStatement(ctx context.Context, st *ddl.ColdStatement) error {
+	err := s.user.CatchUp(ctx)
+	if err != nil {
+		return err
+	}
+	var resource *meta.Resource
+	var policy *meta.StoragePolicy
+	var noResource, noPolicy error
+	s.Catalog.View(func(state *meta.State) {
+		err = state.CheckColdLevel()
+		resource, noResource = state.Resource(st.Name)
+		policy, noPolicy = state.StoragePolicy(st.Name)
+	})
+	var c meta.Command
+	switch kind, _ := ddl.About(st); {
+	case err != nil:
+	case kind == "DROP RESOURCE":
+		c = &meta.DropResource{Name: st.Name, IfExists: st.Lenient}
+		s.warnOfObjectsLeft(ctx, resource)
+	case kind == "DROP STORAGE POLICY":
+		c = &meta.DropStoragePolicy{Name: st.Name, IfExists: st.Lenient}
+	case kind == "ALTER RESOURCE" && resource == nil:
+		err = noResource
+	case kind == "ALTER STORAGE POLICY" && policy == nil:
+		err = noPolicy
+	case st.Object == ddl.Resource:
+		c, err = s.putResource(ctx, st, resource)
+	default:
+		c, err = s.putPolicy(st, policy)
+	}
+	if err != nil {
+		return err
+	}
+	return s.changeForLoads(ctx, c) // the next query must find the new keys on all backends
+}
+
+// putResource gets the resource that has the statement's name, or nil.
+func (s *request) putResource(ctx context.Context, st *ddl.ColdStatement, old *meta.Resource) (meta.Command, error) {
+	r := meta.Resource{Name: st.Name, Properties: map[string]string{}}
+	if st.Verb == "ALTER" {
+		r.ID, r.Properties = old.ID, maps.Clone(old.Properties)
+	}
+	maps.Copy(r.Properties, st.Properties)
+	maps.DeleteFunc(r.Properties, func(_, v string) bool { return v == "" })
+	parsed, err := files.ParseResource(r.Properties)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.user.CheckBucket(s.Limits().S3Endpoints, parsed.S3); err != nil {
+		return nil, err
+	}
+	r.Location = parsed.URL()
+	if st.Verb == "ALTER" {
+		was, err := files.ParseResource(old.Properties)
+		if err != nil || r.Location != old.Location || was.S3.Endpoint != parsed.S3.Endpoint {
+			return nil, cmp.Or[error](err, doriserr.New(doriserr.BadProperty, "s3.endpoint, s3.bucket and s3.root.path of a resource cannot be changed, since its objects would stay behind"))
+		}
+	}
+	for _, key := range files.IgnoredByResources {
+		if st.Properties[key] != "" {
+			s.user.Warn("property " + key + " is ignored: backends choose their connections and timeouts")
+		}
+	}
+	if parsed.Probed && (old == nil || st.Verb == "ALTER") {
+		ctx, cancel := context.WithTimeoutCause(ctx, probeTimeout, doriserr.New(doriserr.Analysis, "%s does not answer", parsed.S3.Endpoint))
+		defer cancel()
+		if _, err := s.UseResource(ctx, &r, &bepb.ResourceRequest{Action: bepb.ResourceRequest_PROBE}); err != nil {
+			return nil, fmt.Errorf("backends must be able to list, write, read and delete objects in %s: %w", r.Location, cmp.Or(context.Cause(ctx), err))
+		}
+	}
+	return &meta.PutResource{Resource: r, IfNotExists: st.Lenient}, nil
+}
+
+func (s *request) warnOfObjectsLeft(ctx context.Context, r *meta.Resource) {
+	if r == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
+	if reply, err := s.UseResource(ctx, r, &bepb.ResourceRequest{Action: bepb.ResourceRequest_LIST}); err != nil || len(reply.PartitionIds) > 0 {
+		s.user.Warn("nothing deletes the objects that are left in " + r.Location + " any more: delete them yourself, or create the resource again for a day")
+	}
+}
+
+// putPolicy gets the policy that has the statement's name, or nil.
+func (s *request) putPolicy(st *ddl.ColdStatement, old *meta.StoragePolicy) (meta.Command, error) {
+	bad := func(format string, args ...any) (meta.Command, error) {
+		return nil, doriserr.New(doriserr.BadProperty, format, args...)
+	}
+	for _, key := range slices.Sorted(maps.Keys(st.Properties)) {
+		if !slices.Contains([]string{"storage_resource", "cooldown_ttl", "cooldown_datetime"}, key) {
+			return bad("property %.64q is not supported by a storage policy, which takes storage_resource, and cooldown_ttl or cooldown_datetime", key)
+		}
+	}
+	p := meta.StoragePolicy{Name: st.Name, Resource: st.Properties["storage_resource"]}
+	if st.Verb == "ALTER" {
+		if p.Resource != "" && p.Resource != old.Resource {
+			return bad("the storage_resource of a policy cannot be changed, since its objects would stay behind")
+		}
+		p.ID, p.Resource = old.ID, old.Resource
+	}
+	switch ttl, at := strings.ToLower(strings.TrimSpace(st.Properties["cooldown_ttl"])), st.Properties["cooldown_datetime"]; {
+	case p.Resource == "":
+		return bad("Missing [storage_resource] in properties")
+	case (ttl == "") == (at == ""):
+		return bad("a storage policy needs either cooldown_ttl or cooldown_datetime")
+	case at != "":
+		t, err := time.ParseInLocation(time.DateTime, at, s.user.Vars.Location())
+		if p.AtMs = t.UnixMilli(); err != nil || p.AtMs <= 0 {
+			return bad("invalid cooldown_datetime '%.40s': write a time after 1970, such as 2030-01-01 00:00:00", at)
+		}
+	default:
+		seconds, err := strconv.ParseUint(ttl, 10, 64)
+		p.AfterS = int64(cmp.Or(seconds, uint64(prop.TTLDuration(ttl).Seconds())))
+		if err != nil && p.AfterS <= 0 || seconds > uint64(maxCooldown.Seconds()) {
+			return bad("invalid cooldown_ttl '%.40s': write seconds, or hours, days, weeks or years up to 200y, such as 3600, 12h or 7d", ttl)
+		}
+	}
+	return &meta.PutStoragePolicy{Policy: p, IfNotExists: st.Lenient}, nil
+}
+
+// warnOfPolicy tells what a table gives up with its first storage policy.
+func (s *request) warnOfPolicy(t *meta.Table, props *meta.Properties, had string) {
+	if had != "" || props.StoragePolicy == "" {
+		return
+	}
+	if !t.Partitioned() {
+		s.user.Warn("table " + t.Name + " has no partitions, so it cools only when it has had no write for the whole cooldown_ttl")
+	}
+	if t.Keys == meta.UniqueKeys {
+		s.user.Warn("the cold partitions of table " + t.Name + " keep their key index on the backends' disks, and refuse partial updates")
+	}
+}
+
+// hasColdRows goes by the backends' last reports, which only the leader has.
+func (s *request) hasColdRows(ctx context.Context, t *meta.Table) bool {
+	if t.Props.StoragePolicy == "" {
+		return false
+	}
+	if !s.Cluster.Follows() {
+		return s.Cluster.Size(t.Partitions...).ColdBytes > 0
+	}
+	var db *meta.Database
+	s.Catalog.View(func(st *meta.State) { db = cmp.Or(st.Database(t.DBID), &meta.Database{}) })
+	reply, err := s.Cluster.AskLeader(ctx, s.user, fmt.Sprintf("SHOW DATA FROM %s.%s", token.AppendName(nil, db.Name), token.AppendName(nil, t.Name)), ChangeTimeout)
+	if err != nil || len(reply.Rows) == 0 {
+		return true
+	}
+	cells := reply.Rows[0].Cells
+	return !strings.HasPrefix(cells[len(cells)-1], "0.000") // RemoteSize
+}
+
+// checkColdRewrite refuses a schema change that would copy cold rows to the backends' disks, which are not sized for them.
+func (s *request) checkColdRewrite(ctx context.Context, t, def *meta.Table, distributed bool) error {
+	next, err := t.Altered(def, meta.FeatureLevel)
+	if err == nil && (distributed || t.NeedsRewrite(next)) && s.hasColdRows(ctx, t) {
+		return doriserr.New(doriserr.Unsupported, "this change rewrites table %s, which has rows in S3: create a new table with the same storage policy, and fill it partition by partition with INSERT ... SELECT", t.Name)
+	}
+	return nil // the command reports the other errors
+}
+
+// policyOfNewDatabase only warns of a policy that it cannot set, since earlier releases ignored the property.
+func (s *request) policyOfNewDatabase(st *ddl.CreateDatabase) (policy string) {
+	if st.StoragePolicy == "" {
+		return ""
+	}
+	var err error
+	s.Catalog.View(func(state *meta.State) {
+		_, err = state.StoragePolicy(st.StoragePolicy)
+		if db := state.DatabaseByName(st.Name); err == nil && db != nil && db.StoragePolicy != st.StoragePolicy {
+			err = fmt.Errorf("database %s exists", st.Name)
+		}
+	})
+	if err != nil {
+		s.user.Warn("the storage_policy is ignored until you set it with ALTER DATABASE ... SET PROPERTIES: " + err.Error())
+		return ""
+	}
+	return st.StoragePolicy
+}

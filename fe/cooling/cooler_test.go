@@ -1,0 +1,173 @@
+package cooling
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"dorisgo/fe/tabletsched"
+	"dorisgo/meta"
+	"dorisgo/meta/txn"
+	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/fepb"
+	"dorisgo/value"
+)
+
+// world is one tablet with three replicas, and all that a Cooler calls.
+type world struct {
+	t *testing.T
+	// ended says that the partition's range is over, checked what a comparison finds.
+	ended   bool
+	checked tabletsched.Checked
+
+	mu       sync.Mutex
+	state    *meta.State
+	index    uint64
+	backends []int64
+	table    *meta.Table
+	replicas map[int64]*bepb.CoolTabletReply
+	// uploads has the time of each since start.
+	uploads []string
+	start   time.Time
+}
+
+func newWorld(t *testing.T, policy meta.StoragePolicy) *world {
+	w := &world{t: t, state: meta.New(), replicas: map[int64]*bepb.CoolTabletReply{}, start: time.Now()}
+	w.do(&meta.InitCluster{ClusterID: "c"})
+	tablet := &meta.Tablet{}
+	for i := range 3 {
+		id := w.do(&meta.RegisterBackend{UUID: fmt.Sprint(i), Host: fmt.Sprint("be", i), RPCPort: 9060, FeatureLevel: meta.FeatureLevel}).ID
+		w.backends, tablet.Replicas, w.replicas[id] = append(w.backends, id), append(tablet.Replicas, meta.Replica{BackendID: id}), &bepb.CoolTabletReply{}
+	}
+	policy.Name, policy.Resource = "p", "r"
+	w.do(&meta.RaiseFeatureLevel{Level: meta.FeatureLevel})
+	w.do(&meta.CreateDatabase{Name: "d"})
+	w.do(&meta.PutResource{Resource: meta.Resource{Name: "r", Location: "s3://b"}})
+	w.do(&meta.PutStoragePolicy{Policy: policy})
+	w.table = w.state.Table(w.do(&meta.CreateTable{DB: "d", Table: &meta.Table{
+		Name: "t", Keys: meta.DuplicateKeys, Buckets: 1, SchemaVersion: 1, Columns: []meta.Column{{Name: "day", Type: value.Type{Kind: value.Date}, Key: true}},
+		Partitioning: meta.Partitioning{Kind: meta.ByRange, Columns: []int{0}}, Props: meta.Properties{ReplicationNum: 3, StoragePolicy: "p"},
+		Partitions: []*meta.Partition{{Name: "p", Tablets: []*meta.Tablet{tablet}}},
+	}}).ID)
+	for _, r := range w.table.Partitions[0].Tablets[0].Replicas {
+		w.checked.Replicas = append(w.checked.Replicas, r.ID)
+	}
+	return w
+}
+
+func (w *world) do(c meta.Command) meta.Result {
+	meta.Stamp(c, time.Now().UnixMilli())
+	res, err := w.Propose(w.t.Context(), c)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	return res
+}
+
+func (w *world) write() {
+	t, p := w.table, w.table.Partitions[0]
+	id := w.do(&meta.BeginTxn{DBID: t.DBID, TableID: t.ID, TableEpoch: t.Epoch, SchemaVersion: 1, Label: fmt.Sprint("l", time.Now().Unix()), TimeoutMs: 1000}).ID
+	rows := txn.TabletCommit{TabletID: p.Tablets[0].ID, RowsetID: [16]byte{1}, Rows: 1, Backends: w.backends}
+	w.do(&meta.CommitTxn{TxnID: id, Partitions: []txn.PartitionCommit{{PartitionID: p.ID, Tablets: []txn.TabletCommit{rows}}}})
+	w.do(&meta.PublishDone{TxnID: id, BackendIDs: w.backends})
+	w.View(func(*meta.State) {
+		for _, r := range w.replicas {
+			r.Warm = true
+		}
+	})
+}
+
+func (w *world) Propose(_ context.Context, c meta.Command) (meta.Result, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.index++
+	return w.state.Apply(w.index, c)
+}
+
+func (w *world) View(f func(*meta.State)) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	f(w.state)
+}
+
+func (w *world) CoolTablet(_ context.Context, be *meta.Backend, r *bepb.CoolTabletRequest) (*bepb.CoolTabletReply, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if r.Location != "" {
+		w.replicas[be.ID] = &bepb.CoolTabletReply{Id: uint64(r.Version), Through: r.Version}
+		w.uploads = append(w.uploads, strings.TrimSuffix(time.Since(w.start).Truncate(10*time.Minute).String(), "0s"))
+	}
+	from := w.replicas[cmp.Or(r.SourceId, be.ID)]
+	w.replicas[be.ID] = &bepb.CoolTabletReply{Id: from.Id, Through: from.Through, Warm: from.Warm}
+	return &bepb.CoolTabletReply{Id: from.Id, Through: from.Through, Warm: from.Warm}, nil
+}
+
+func (*world) UseResource(context.Context, *meta.Backend, *bepb.ResourceRequest) (*bepb.ResourceReply, error) {
+	return &bepb.ResourceReply{}, nil
+}
+
+func (w *world) Check(context.Context, int64) (tabletsched.Checked, error) { return w.checked, nil }
+
+func (*world) Last(int64) (tabletsched.Checked, bool) { return tabletsched.Checked{}, false }
+
+func (w *world) report(backendID, _, _ int64) (*fepb.ReplicaState, bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return &fepb.ReplicaState{ColdId: w.replicas[backendID].Id, Warm: w.replicas[backendID].Warm}, true
+}
+
+func (w *world) past(t *meta.Table, _ time.Time) ([]*meta.Partition, error) {
+	if w.ended {
+		return t.Partitions, nil
+	}
+	return nil, nil
+}
+
+// TestWhenPartitionsCool writes at the start and after an hour, and watches for two days.
+func TestWhenPartitionsCool(t *testing.T) {
+	const week = 7 * 24 * 3600
+	in2Hours := time.Date(2000, 1, 1, 2, 0, 0, 0, time.UTC).UnixMilli() // the bubble's clock starts at midnight
+	for _, tc := range []struct {
+		name   string
+		policy meta.StoragePolicy
+		change func(*world)
+		want   string
+	}{
+		{"each write is older than the TTL", meta.StoragePolicy{AfterS: 1800}, nil, "30m 1h30m"},
+		{"a write starts the TTL again", meta.StoragePolicy{AfterS: 7200}, nil, "3h0m"},
+		{"new rows wait", meta.StoragePolicy{AfterS: week}, nil, ""},
+		{"an old range cools when it is quiet, once a day", meta.StoragePolicy{AfterS: week}, func(w *world) { w.ended = true }, "10m 24h10m"},
+		{"a fixed time", meta.StoragePolicy{AtMs: in2Hours}, nil, "2h0m"},
+		{"replicas that differ stay", meta.StoragePolicy{AfterS: 1}, func(w *world) { w.checked.Differ = true }, ""},
+		{"so do those that were not compared", meta.StoragePolicy{AfterS: 1}, func(w *world) { w.checked.Replicas = nil }, ""},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t, tc.policy)
+			if tc.change != nil {
+				tc.change(w)
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), 48*time.Hour)
+			defer cancel()
+			c := &Cooler{Node: w, Backends: w, Checker: w, Report: w.report, Past: w.past, Logger: slog.New(slog.DiscardHandler), Every: 97 * time.Second}
+			var leader sync.WaitGroup
+			leader.Go(func() { c.Lead(ctx, 1) })
+			w.write()
+			time.Sleep(time.Hour)
+			w.write()
+			leader.Wait()
+			if got := strings.Join(w.uploads, " "); got != tc.want {
+				t.Errorf("%s: uploads after %q, want %q", tc.name, got, tc.want)
+			}
+			if slices.ContainsFunc(w.backends, func(id int64) bool { return w.replicas[id].Warm != (tc.want == "") }) {
+				t.Errorf("%s: the replicas end as %v", tc.name, w.replicas)
+			}
+		})
+	}
+}

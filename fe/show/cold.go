@@ -1,0 +1,65 @@
+package show
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"dorisgo/meta"
+	"dorisgo/sql/ddl"
+	"dorisgo/sql/token"
+)
+
+func init() {
+	forms[ddl.ShowResources] = form{show: showResources, catchUp: current}
+	forms[ddl.ShowStoragePolicy] = form{show: showStoragePolicies, catchUp: current}
+	forms[ddl.ShowPolicyUsing] = form{show: showPolicyUsing, catchUp: current}
+}
+
+func showResources(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
+	r := &Result{Columns: []string{"Name", "ResourceType", "Item", "Value"}}
+	s.Catalog.View(func(st *meta.State) {
+		for _, res := range st.Resources() {
+			r.Rows = append(r.Rows, []string{res.Name, "s3", "id", itoa(res.ID)})
+			for _, key := range slices.Sorted(maps.Keys(res.Properties)) {
+				text := res.Properties[key]
+				if token.HasKeys(fmt.Appendf(nil, "s3 %q = ''", key)) {
+					text = "******"
+				}
+				r.Rows = append(r.Rows, []string{res.Name, "s3", key, text})
+			}
+		}
+	})
+	return r, nil
+}
+
+func showStoragePolicies(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
+	r := &Result{Columns: []string{"PolicyName", "Id", "Version", "Type", "StorageResource", "CooldownDatetime", "CooldownTtl"}}
+	s.Catalog.View(func(st *meta.State) {
+		for _, p := range st.StoragePolicies() {
+			at, ttl := "-1", itoa(p.AfterS)
+			if p.AtMs != 0 {
+				at, ttl = time.UnixMilli(p.AtMs).In(s.user.Vars.Location()).Format(time.DateTime), "-1"
+			}
+			r.Rows = append(r.Rows, []string{p.Name, itoa(p.ID), itoa(p.Version), "STORAGE", p.Resource, at, ttl})
+		}
+	})
+	return r, nil
+}
+
+func showPolicyUsing(_ context.Context, s *request, stmt *ddl.Show) (_ *Result, err error) {
+	r := &Result{Columns: []string{"PolicyName", "Database", "Table", "Partitions"}}
+	s.Catalog.View(func(st *meta.State) {
+		if stmt.Name != "" {
+			_, err = st.StoragePolicy(stmt.Name)
+		}
+		for _, t := range st.Tables(0) {
+			if policy := t.Props.StoragePolicy; policy != "" && (stmt.Name == "" || stmt.Name == policy) {
+				r.Rows = append(r.Rows, []string{policy, st.Database(t.DBID).Name, t.Name, "ALL"})
+			}
+		}
+	})
+	return r, err
+}

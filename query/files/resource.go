@@ -1,0 +1,64 @@
+package files
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"dorisgo/doriserr"
+	"dorisgo/internal/filestore"
+)
+
+// maxRootBytes bounds s3.root.path, which the record of each cold file has.
+const maxRootBytes = 256
+
+// IgnoredByResources are the properties of Doris' client of S3.
+var IgnoredByResources = []string{"s3.connection.maximum", "s3.connection.request.timeout", "s3.connection.timeout"}
+
+// Resource is a place for cold partitions.
+type Resource struct {
+	Location
+	// Probed is s3_validity_check.
+	Probed bool
+}
+
+// ParseResource checks the properties of a resource. The keys are in lower case.
+func ParseResource(given map[string]string) (*Resource, error) {
+	p := &properties{left: maps.Clone(given)}
+	if kind := p.required("type"); kind != "" && !strings.EqualFold(kind, "s3") {
+		return nil, doriserr.New(doriserr.Unsupported, "a resource of type %.40s is not supported: the only type is s3", kind)
+	}
+	for _, key := range IgnoredByResources {
+		delete(p.left, key)
+	}
+	bucket, root := p.text("s3.bucket", "aws_bucket"), p.text("s3.root.path", "aws_root_path")
+	if !bucketName.MatchString(bucket) {
+		p.fail("s3.bucket is required, as the name of a bucket without a path")
+	}
+	if len(root) > maxRootBytes || strings.Contains(root, "://") || slices.Contains(strings.Split(root, "/"), "..") {
+		p.fail("s3.root.path must be a folder in the bucket, such as cold/logs, of at most %d bytes", maxRootBytes)
+	}
+	unset := p.left["s3_validity_check"] == ""
+	r := &Resource{Probed: p.flag("s3_validity_check") || unset}
+	r.Location = p.bucket("s3://" + bucket + "/" + strings.Join(segments(root), "/"))
+	return r, p.end("a resource")
+}
+
+// URL is meta.Resource.Location.
+func (r *Resource) URL() string { return "s3://" + path.Join(r.S3.Bucket, r.path) }
+
+// Folder has all objects of a cluster. Several clusters may share a resource's root.
+func (r *Resource) Folder(clusterID string) *Location {
+	return &Location{S3: r.S3, path: path.Join(r.path, clusterID), cold: true}
+}
+
+// OpenResource returns a resource's store, and a cluster's folder in that.
+func (s *Service) OpenResource(given map[string]string, clusterID string) (filestore.Store, string, error) {
+	r, err := ParseResource(given)
+	if err != nil {
+		return nil, "", err
+	}
+	store, err := s.open(&r.Location)
+	return store, r.Folder(clusterID).path, err
+}

@@ -1,0 +1,89 @@
+package ddl
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+
+	"dorisgo/doriserr"
+	"dorisgo/meta/prop"
+	"dorisgo/sql/token"
+)
+
+// ColdObject is what a ColdStatement is about, as statements spell it.
+type ColdObject string
+
+// The objects.
+const (
+	Resource      ColdObject = "RESOURCE"
+	StoragePolicy ColdObject = "STORAGE POLICY"
+)
+
+// ColdStatement creates, alters or drops a resource or a storage policy.
+type ColdStatement struct {
+	// Verb is CREATE, ALTER or DROP.
+	Verb   string
+	Object ColdObject
+	Name   string
+	// Lenient is IF NOT EXISTS, or IF EXISTS.
+	Lenient bool
+	// Properties have their keys in lower case.
+	Properties map[string]string
+}
+
+// maxColdName bounds the name of a resource or a storage policy.
+const maxColdName = 64
+
+// coldStatement reads what follows the verb. It returns nil if that is another object.
+func (p *parser) coldStatement(verb string) Statement {
+	s := &ColdStatement{Verb: verb, Object: Resource, Properties: map[string]string{}}
+	switch {
+	case p.accept("STORAGE", "POLICY"):
+		s.Object = StoragePolicy
+	case !p.accept("RESOURCE") && !p.accept("EXTERNAL", "RESOURCE"):
+		return nil
+	}
+	s.Lenient = verb == "CREATE" && p.accept("IF", "NOT", "EXISTS") || verb == "DROP" && p.accept("IF", "EXISTS")
+	s.Name = p.nameOrString()
+	if verb == "DROP" {
+		return s
+	}
+	if !coldName.MatchString(s.Name) {
+		p.badProperty("the name of a %s must have 1 to %d letters, digits, '_' and '-'", strings.ToLower(string(s.Object)), maxColdName)
+	}
+	p.expect("PROPERTIES")
+	for _, kv := range p.distinct(p.properties()) {
+		s.Properties[kv.Key] = kv.Value
+	}
+	return s
+}
+
+var coldName = regexp.MustCompile(fmt.Sprintf(`^[\w-]{1,%d}$`, maxColdName))
+
+func isStoragePolicy(kv Property) bool {
+	return strings.EqualFold(strings.TrimSpace(kv.Key), prop.StoragePolicy)
+}
+
+// partitionsPolicy reads MODIFY PARTITION … SET ("storage_policy" = …). For any other clause it reads nothing, and returns nil.
+func (p *parser) partitionsPolicy(table TableName) Statement {
+	start := p.lex.Pos
+	if !p.accept("MODIFY", "PARTITION") {
+		return nil
+	}
+	all := p.acceptSign('(') && p.acceptSign('*')
+	for p.peek().Kind != token.EOF && !p.isWord("SET") {
+		p.next()
+	}
+	var props []Property
+	if p.accept("SET") {
+		props = p.properties()
+	}
+	if len(props) != 1 || !isStoragePolicy(props[0]) {
+		p.lex.Pos = start
+		return nil
+	}
+	if !all {
+		p.fail(doriserr.New(doriserr.Unsupported, "a storage policy for some partitions is not supported: set one for the table, whose partitions then cool as they grow old"))
+	}
+	return &AlterTableSet{Name: table, Properties: props}
+}

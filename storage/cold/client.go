@@ -1,0 +1,362 @@
+// Package cold moves rowsets' files to S3 and reads them there (docs/internals/protocol/cold.md). The file
+// becomes an object, which never changes. Each replica keeps a stub in its place: a small file with the
+// object's footer, word filters and checksums, by which scans rule out rows without a request.
+//
+// No error of this package blames a replica, since all replicas share the object.
+//
+// Start at Client.Upload, and at Client.Open.
+package cold
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"dorisgo/doriserr"
+	"dorisgo/internal/filestore"
+	"dorisgo/internal/filesum"
+	"dorisgo/storage/rowfile"
+	"dorisgo/storage/rowset"
+)
+
+const (
+	// A read fails when S3 has delivered nothing for silenceLimit. For downTime after that, the bucket's
+	// other reads fail at once, so that queries do not queue up behind one another's waits.
+	silenceLimit, downTime = 20 * time.Second, 5 * time.Second
+	// maxRequests is how many pieces a backend fetches from a bucket at a time.
+	maxRequests = 64
+)
+
+// Part is one of the two objects of a cold rowset, as the end of its name.
+type Part string
+
+// The parts. The copy of the stub replaces a damaged one.
+const (
+	Rows Part = ".parquet"
+	Stub Part = ".stub"
+)
+
+// Bucket is a cluster's folder in a resource. It is safe for concurrent use.
+type Bucket struct {
+	Store  filestore.Store
+	Folder string
+
+	requests chan struct{}
+	// silentAt is the last time that a read ran into silenceLimit.
+	silentAt atomic.Pointer[time.Time]
+}
+
+// NewBucket sends no request.
+func NewBucket(store filestore.Store, folder string) *Bucket {
+	return &Bucket{Store: store, Folder: folder, requests: make(chan struct{}, maxRequests)}
+}
+
+// FolderOf has all objects of a partition.
+func (b *Bucket) FolderOf(partitionID int64) string {
+	return path.Join(b.Folder, strconv.FormatInt(partitionID, 10))
+}
+
+func (b *Bucket) name(rec *rowset.Record, part Part) string {
+	return path.Join(b.FolderOf(rec.PartitionID), rec.Object.ID.String()+string(part))
+}
+
+// Client is a backend's way to all objects. It is safe for concurrent use.
+type Client struct {
+	// Find returns the bucket of a resource by its location. Without it, no resource exists.
+	Find func(location string) (*Bucket, error)
+	// CacheBytes bounds the pieces of objects in memory; 0 means 64 MiB.
+	CacheBytes int64
+	// Read counts all reads, Uploaded the bytes written, and Errors the failures of both.
+	Read             Traffic
+	Uploaded, Errors atomic.Int64
+
+	pieces  pieceCache
+	fetches sync.WaitGroup
+	mu      sync.Mutex
+	losses  map[rowset.ID]Loss
+}
+
+// Traffic counts the requests that read objects, and the bytes that they ask for.
+type Traffic struct{ Requests, Bytes atomic.Int64 }
+
+type trafficKey struct{}
+
+// Counting has the reads under a context added to t.
+func Counting(ctx context.Context, t *Traffic) context.Context {
+	return context.WithValue(ctx, trafficKey{}, t)
+}
+
+func (c *Client) count(ctx context.Context, bytes int64) {
+	own, _ := ctx.Value(trafficKey{}).(*Traffic)
+	for _, t := range []*Traffic{&c.Read, own} {
+		if t != nil {
+			t.Requests.Add(1)
+			t.Bytes.Add(bytes)
+		}
+	}
+}
+
+// Wait returns when the reads ahead have ended, which they do with their contexts or after silenceLimit.
+func (c *Client) Wait() { c.fetches.Wait() }
+
+func (c *Client) bucket(rec *rowset.Record) (*Bucket, error) {
+	if c.Find == nil {
+		return nil, ErrNoResource
+	}
+	return c.Find(rec.Object.Location)
+}
+
+// ErrNoResource is for Client.Find.
+var ErrNoResource = errors.New("no resource has this bucket and s3.root.path: create one with CREATE RESOURCE")
+
+var errSilent = fmt.Errorf("S3 has delivered nothing for %s: check the service, and the endpoint in SHOW RESOURCES", silenceLimit)
+
+// watch ends a context when a call to S3 lasts for silenceLimit.
+type watch struct {
+	ctx    context.Context
+	cancel context.CancelCauseFunc
+	bucket *Bucket
+}
+
+func (b *Bucket) watch(ctx context.Context) (*watch, error) {
+	if at := b.silentAt.Load(); at != nil && time.Since(*at) < downTime {
+		return nil, errSilent
+	}
+	w := &watch{bucket: b}
+	w.ctx, w.cancel = context.WithCancelCause(ctx)
+	return w, nil
+}
+
+// begin is called before each call, and end after it.
+func (w *watch) begin() (end func() bool) {
+	return time.AfterFunc(silenceLimit, func() {
+		w.bucket.silentAt.Store(new(time.Now()))
+		w.cancel(errSilent)
+	}).Stop
+}
+
+// download is a range of an object.
+type download struct {
+	*watch
+	body io.ReadCloser
+}
+
+// Read implements io.Reader.
+func (d download) Read(p []byte) (int, error) {
+	defer d.begin()()
+	return d.body.Read(p)
+}
+
+// Close implements io.Closer.
+func (d download) Close() error {
+	defer d.cancel(nil)
+	return d.body.Close()
+}
+
+// get asks for n bytes of an object of some size.
+func (c *Client) get(ctx context.Context, b *Bucket, name string, size, at, n int64) (io.ReadCloser, error) {
+	w, err := b.watch(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer w.begin()()
+	c.count(ctx, n)
+	d := download{watch: w}
+	f, err := filestore.OpenSized(w.ctx, b.Store, name, size)
+	if err == nil {
+		d.body, err = f.Range(w.ctx, at, n)
+	}
+	if err != nil {
+		w.cancel(nil)
+		return nil, err
+	}
+	return d, nil
+}
+
+// Download streams a part of a cold rowset. The caller compares it with the record's checksum.
+func (c *Client) Download(ctx context.Context, rec *rowset.Record, part Part) (io.ReadCloser, error) {
+	b, err := c.bucket(rec)
+	var body io.ReadCloser
+	if size := sizeOf(rec, part); err == nil {
+		body, err = c.get(ctx, b, b.name(rec, part), size, 0, size)
+	}
+	return body, c.failed(ctx, rec, err)
+}
+
+// Damaged is the error for rows from Download that do not match their checksum.
+func (c *Client) Damaged(ctx context.Context, rec *rowset.Record) error {
+	return c.failed(ctx, rec, damagedError(path.Join(strconv.FormatInt(rec.PartitionID, 10), rec.Object.ID.String()+string(Rows))))
+}
+
+func sizeOf(rec *rowset.Record, part Part) int64 {
+	if part == Stub {
+		return rec.FileBytes
+	}
+	return rec.Object.Bytes
+}
+
+// Upload writes a part of a cold rowset, and reads it back. It returns the checksums of what S3 then holds.
+func (c *Client) Upload(ctx context.Context, rec *rowset.Record, part Part, file io.ReaderAt) (sums filesum.Sums, whole uint32, err error) {
+	defer func() {
+		if err != nil && ctx.Err() == nil {
+			c.Errors.Add(1)
+		}
+	}()
+	b, err := c.bucket(rec)
+	if err != nil {
+		return sums, 0, err
+	}
+	name, size, hash := b.name(rec, part), sizeOf(rec, part), rowset.NewHash()
+	if err := Put(ctx, b.Store, name, size, io.TeeReader(io.NewSectionReader(file, 0, size), io.MultiWriter(&sums, hash))); err != nil {
+		return sums, 0, err
+	}
+	c.Uploaded.Add(size)
+	body, err := c.get(ctx, b, name, size, 0, size)
+	if err != nil {
+		return sums, 0, err
+	}
+	defer body.Close()
+	var back filesum.Sums
+	if _, err := rowfile.Copy(ctx, &back, body); err != nil {
+		return sums, 0, err
+	}
+	if sums.Size != size || back.Size != size || !slices.Equal(back.Blocks, sums.Blocks) {
+		return sums, 0, fmt.Errorf("S3 returns other bytes for %s than it was given", name)
+	}
+	return sums, hash.Sum32(), nil
+}
+
+// Put writes an object. After an error it may exist, since nothing but the erasure of its partition deletes one.
+func Put(ctx context.Context, store filestore.Store, name string, size int64, r io.Reader) error {
+	draft, err := store.Create(name, size)
+	if err != nil {
+		return err
+	}
+	_, err = rowfile.Copy(ctx, draftWriter{ctx, draft}, r)
+	if err == nil {
+		err = draft.Finish(ctx)
+	}
+	if err != nil {
+		return errors.Join(err, draft.Discard(ctx))
+	}
+	return draft.Publish(ctx)
+}
+
+type draftWriter struct {
+	ctx   context.Context
+	draft filestore.Draft
+}
+
+// Write implements io.Writer.
+func (w draftWriter) Write(p []byte) (int, error) { return len(p), w.draft.Write(w.ctx, p) }
+
+// Check makes sure that a rowset's object exists and has its size. It reads no rows.
+func (c *Client) Check(ctx context.Context, rec *rowset.Record) error {
+	return c.noted(ctx, rec, c.stat(ctx, rec), func(ctx context.Context) error { return c.stat(ctx, rec) })
+}
+
+func (c *Client) stat(ctx context.Context, rec *rowset.Record) error {
+	b, err := c.bucket(rec)
+	if err != nil {
+		return err
+	}
+	w, err := b.watch(ctx)
+	if err != nil {
+		return err
+	}
+	defer w.cancel(nil)
+	defer w.begin()()
+	c.count(ctx, 0)
+	f, err := b.Store.Open(w.ctx, b.name(rec, Rows))
+	if err != nil {
+		return err
+	}
+	if f.Size() != rec.Object.Bytes {
+		err = damagedError(b.name(rec, Rows))
+	}
+	return errors.Join(err, f.Close())
+}
+
+// damagedError has the name of an object that differs from what was uploaded.
+type damagedError string
+
+// Error implements error.
+func (e damagedError) Error() string { return "object " + string(e) + " is damaged" }
+
+// Is makes a damaged object count as lost, like a missing one.
+func (damagedError) Is(target error) bool { return target == fs.ErrNotExist }
+
+// LostError says that an object is missing or damaged, so that waiting for S3 is of no use.
+type LostError struct{ error }
+
+// Unwrap is an error of kind doriserr.SourceUnavailable.
+func (e LostError) Unwrap() error { return e.error }
+
+// failed words the error of a read. It hides the cause from errors.Is, by which a missing object would pass for a missing file.
+func (c *Client) failed(ctx context.Context, rec *rowset.Record, err error) error {
+	if err == nil {
+		return nil
+	}
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	c.Errors.Add(1)
+	if errors.Is(err, fs.ErrNotExist) {
+		return LostError{doriserr.New(doriserr.SourceUnavailable, "cold rows in %s are lost: %v. Put the object back, or restore the partition from a backup", rec.Object.Location, err)}
+	}
+	return doriserr.New(doriserr.SourceUnavailable, "cannot read cold rows in %s: %v", rec.Object.Location, err)
+}
+
+// Loss is an object that was found missing or damaged.
+type Loss struct {
+	PartitionID, TabletID int64
+	Err                   error
+	// again repeats the request that found it.
+	again func(context.Context) error
+}
+
+// noted is failed, and keeps a LostError for Losses.
+func (c *Client) noted(ctx context.Context, rec *rowset.Record, err error, again func(context.Context) error) error {
+	err = c.failed(ctx, rec, err)
+	if _, lost := errors.AsType[LostError](err); lost {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if c.losses == nil {
+			c.losses = map[rowset.ID]Loss{}
+		}
+		c.losses[rec.Object.ID] = Loss{rec.PartitionID, rec.TabletID, err, again}
+	}
+	return err
+}
+
+// Losses are sorted by tablet.
+func (c *Client) Losses() []Loss {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.SortedFunc(maps.Values(c.losses), func(a, b Loss) int { return cmp.Compare(a.TabletID, b.TabletID) })
+}
+
+// Review forgets the losses of objects that are back or no longer needed, and frees the pieces that are idle.
+func (c *Client) Review(ctx context.Context, needed func(tabletID int64, object rowset.ID) bool) {
+	c.pieces.sweep()
+	c.mu.Lock()
+	losses := maps.Clone(c.losses)
+	c.mu.Unlock()
+	for id, l := range losses {
+		if !needed(l.TabletID, id) || l.again(ctx) == nil {
+			c.mu.Lock()
+			delete(c.losses, id)
+			c.mu.Unlock()
+		}
+	}
+}

@@ -1,0 +1,112 @@
+package rowio
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"dorisgo/block"
+	"dorisgo/internal/filesum"
+	"dorisgo/storage/cold"
+	"dorisgo/storage/rowfile"
+	"dorisgo/storage/rowset"
+	"dorisgo/storage/tablet"
+	"dorisgo/value"
+)
+
+// Upload copies a rowset's file to S3, and makes the stub of out, a copy of its record with a new id and an Object.
+// Both were read back when it returns the sums of the stub. parquet.ErrForeign says that the file must first be rewritten.
+func (s *Store) Upload(ctx context.Context, rs *tablet.Rowset, out *rowset.Record) (stubSums []byte, err error) {
+	file, reader, err := rowfile.Open(ctx, s.File(rs))
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	kept, err := reader.Metadata(rs.FileBytes)
+	if err != nil {
+		return nil, err
+	}
+	sums, whole, err := s.Objects.Upload(ctx, out, cold.Rows, file)
+	if err != nil {
+		return nil, err
+	}
+	if rs.FileChecksum != 0 && whole != rs.FileChecksum {
+		return nil, damaged(rs, "damaged")
+	}
+	stub, size := cold.NewStub(file, sums, kept)
+	out.Object.Checksum, out.FileBytes, out.FileChecksum = whole, size, 0
+	if err := s.Root.CheckSpace(size, true); err != nil {
+		return nil, err
+	}
+	stubSums, err = s.CopyFile(ctx, out, stub)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.uploadStub(ctx, out); err != nil {
+		s.Remove(out.ID)
+		return nil, err
+	}
+	return stubSums, nil
+}
+
+// uploadStub also proves that the disk returns the stub as it was written.
+func (s *Store) uploadStub(ctx context.Context, rec *rowset.Record) error {
+	f, err := s.Root.FS.Open(s.Path(rec.ID))
+	if err != nil {
+		return err
+	}
+	_, whole, err := s.Objects.Upload(ctx, rec, cold.Stub, f)
+	if err == nil && whole != rec.FileChecksum {
+		err = corrupt("the disk returns other bytes for %s than it was given", s.Path(rec.ID))
+	}
+	return errors.Join(err, f.Close())
+}
+
+// RestoreStub replaces a cold rowset's stub by its copy in S3, if it is damaged.
+func (s *Store) RestoreStub(ctx context.Context, rs *tablet.Rowset) error {
+	if _, err := s.CheckFile(ctx, rs); !IsDamage(err) {
+		return err
+	}
+	rec := rowset.Record{Meta: rs.Meta, FileBytes: rs.FileBytes, FileChecksum: rs.FileChecksum, Object: rs.Object}
+	body, err := s.Objects.Download(ctx, &rec, cold.Stub)
+	if err != nil {
+		return err
+	}
+	_, err = s.CopyFile(ctx, &rec, body)
+	return errors.Join(err, body.Close())
+}
+
+// expand is filesum.Source.Expand for a cold rowset.
+func (s *Store) expand(rs *tablet.Rowset) func(context.Context, filesum.File) (filesum.File, error) {
+	if !rs.Cold() {
+		return nil
+	}
+	return func(ctx context.Context, stub filesum.File) (filesum.File, error) {
+		f, err := s.Objects.Open(ctx, &rs.Record, stub)
+		if err != nil {
+			return nil, err
+		}
+		return f, nil
+	}
+}
+
+// Folded yields one row of cols for each key in some rowsets of an AGGREGATE tablet. cols need not include the keys.
+func (s *Live) Folded(ctx context.Context, rowsets []*tablet.Rowset, cols []value.Column) rowfile.Blocks {
+	stored := slices.DeleteFunc(slices.Clone(tablet.Newest(rowsets).Columns), func(c value.Column) bool {
+		return !c.Key && !slices.ContainsFunc(cols, func(wanted value.Column) bool { return wanted.UniqueID == c.UniqueID })
+	})
+	return sequence(func(emit func(*block.Block) error) error {
+		runs, err := s.RunsOf(ctx, rowsets)
+		if err == nil {
+			err = each(s.Store.Codec.Fold(ctx, runs, stored), projected(stored, cols, emit))
+		}
+		return s.noted(err)
+	})
+}
+
+// withoutCold is the tablet as if it had only its local rowsets.
+func (s *Live) withoutCold() *Live {
+	r := *s.Reader
+	r.Rowsets = slices.DeleteFunc(slices.Clone(r.Rowsets), func(rs *tablet.Rowset) bool { return rs.Cold() })
+	return &Live{Reader: &r, dead: s.dead}
+}
