@@ -12,6 +12,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/internal/share"
 	"dorisgo/meta"
+	"dorisgo/meta/priv"
 	"dorisgo/meta/txn"
 )
 
@@ -98,14 +99,15 @@ func (g *Guard) check(more growth, user string) error {
 	for other := range g.proposed {
 		byDB[other.db] = byDB[other.db].plus(other.weight)
 	}
-	all, need := sum(byDB), p.now(more.weight, 0)
-	if limit == 0 || p.now(all, all.replicas)+need < limit-limit/userReserve { // most clusters need no count of the partitions with rows
+	all := sum(byDB)
+	used, need := p.now(all, all.replicas), p.now(more.weight, more.replicas)
+	if limit == 0 || used+need < limit-limit/userReserve { // most clusters need no count of the partitions with rows
 		g.whenFull = nil
 		return nil
 	}
-	used := p.now(all, g.withRows())
-	if used < limit-limit/userReserve {
-		g.whenFull = nil
+	// No load into a partition is refused, so only an administrator gets more replicas than could be filled.
+	if g.isAdmin(user) {
+		used, need = p.now(all, g.withRows()), p.now(more.weight, 0)
 	}
 	if need <= 0 || used+need <= limit {
 		return nil
@@ -114,8 +116,8 @@ func (g *Guard) check(more growth, user string) error {
 		if time.Since(g.dayStart) >= 24*time.Hour {
 			g.daily, g.dayStart = map[int64]int64{}, time.Now()
 		}
-		if g.daily[t.ID]+need <= p.now(dailyPartitions(t), 0) {
-			g.daily[t.ID] += need
+		if empty := p.now(more.weight, 0); g.daily[t.ID]+empty <= p.now(dailyPartitions(t), 0) {
+			g.daily[t.ID] += empty
 			return nil
 		}
 	}
@@ -127,6 +129,11 @@ func (g *Guard) check(more growth, user string) error {
 	}
 	return doriserr.New(doriserr.OverQuota, "this needs about %.1f MB of memory on each node, and tablets and other metadata already take %.1f of %.1f MB (metadata_memory_limit): "+
 		"use fewer buckets or partitions, drop tables with FORCE, or give the nodes more memory", float64(need)/(1<<20), float64(used)/(1<<20), float64(limit)/(1<<20))
+}
+
+func (g *Guard) isAdmin(user string) (is bool) {
+	g.View(func(st *meta.State) { is = priv.Of(st, user).Allow(priv.Admin, meta.Scope{}) })
+	return is
 }
 
 // grant takes a growth out of the reserve, if that has room. It prices every replica as one with rows, so that no load can use up the reserve.

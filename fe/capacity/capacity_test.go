@@ -10,6 +10,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/internal/share"
 	"dorisgo/meta"
+	"dorisgo/meta/priv"
 	"dorisgo/value"
 )
 
@@ -27,7 +28,7 @@ type world struct {
 }
 
 func newWorld(t *testing.T) *world {
-	w := &world{t: t, state: meta.New(), limit: limit, user: "ann"}
+	w := &world{t: t, state: meta.New(), limit: limit, user: priv.Root}
 	w.Guard = &Guard{
 		View: func(f func(*meta.State)) { f(w.state) }, Limit: func(int64) int64 { return w.limit }, Memory: func() (int64, int64) { return 1, 1 },
 	}
@@ -129,7 +130,7 @@ func TestEachKindOfGrowthIsRefused(t *testing.T) {
 
 func TestOneUserLeavesRoomForOthers(t *testing.T) {
 	w := newWorld(t)
-	w.accepts(w.create("b", "t", 30, 100))
+	w.accepts(w.create("b", "t", 3, 100))
 	for i := range 40 {
 		w.accepts(&meta.CreateDatabase{Name: fmt.Sprint("c", i)})
 	}
@@ -146,8 +147,9 @@ func TestOneUserLeavesRoomForOthers(t *testing.T) {
 			t.Fatal("databases take no room")
 		}
 	}
-	if u := w.Usage(); u.Used < limit || u.Used > limit+limit/userReserve {
-		t.Errorf("ann has filled the catalog to %d bytes, with a limit of %d", u.Used, u.Limit)
+	withRows := func() int64 { return w.Usage().Used + sum(w.byDB).replicas*replicaBytes }
+	if used := withRows(); used < limit || used > limit+limit/userReserve {
+		t.Errorf("with rows, ann's tables would take %d bytes of %d", used, limit)
 	}
 	fillAll(func(int) string { return "" })
 	w.accepts(&meta.AddPartitions{TableID: w.table("b", "t").ID, Partitions: w.days(30, 1, 100)})
@@ -156,15 +158,18 @@ func TestOneUserLeavesRoomForOthers(t *testing.T) {
 		w.accepts(w.create("a", "small", 1, 10), &meta.DropTable{DB: "a", Name: "small", Force: true})
 	}
 	fillAll(func(i int) string { return fmt.Sprint("user", i) })
-	if u := w.Usage(); u.Used > u.Limit+u.Limit/wholeReserve {
-		t.Errorf("many users have filled the catalog to %d bytes, with a limit of %d", u.Used, u.Limit)
+	if used := withRows(); used > limit+limit/wholeReserve {
+		t.Errorf("with rows, the tables of many users would take %d bytes of %d", used, limit)
 	}
 }
 
 // A node of 512 MB holds these empty replicas, but could not hold them with rows.
-func TestEmptyReplicasOnlyRaiseANotice(t *testing.T) {
+func TestOnlyAnAdministratorGetsReplicasThatCannotBeFilled(t *testing.T) {
 	w := newWorld(t)
 	w.limit = 512 << 20 * 40 / 100
+	w.user = "ann"
+	w.refuses("an ordinary user", w.create("a", "t", 130, 768))
+	w.user = priv.Root
 	w.accepts(w.create("a", "t", 130, 768))
 	if u := w.Usage(); u.Used > u.Limit/2 || u.Filled < u.Limit {
 		t.Errorf("%+v", u)
@@ -192,7 +197,7 @@ func TestAboveTheLimit(t *testing.T) {
 func TestTheRecycleBinAndProposalsCount(t *testing.T) {
 	w := newWorld(t)
 	large := w.create("a", "t", 48, 100)
-	done, err := w.Reserve(t.Context(), large)
+	done, err := w.Reserve(share.WithUser(t.Context(), w.user), large)
 	if err != nil {
 		t.Fatal(err)
 	}
