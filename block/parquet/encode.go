@@ -78,9 +78,9 @@ func (e *encoder) encode(c *block.Column, t value.Type, rows []int32) {
 	case as == format.Boolean:
 		e.booleans(c.Data(), present)
 	case t.IsVar():
-		e.bytes += e.texts(e.together(&texts{c.Data(), c.Offsets(), present}))
+		e.bytes += e.texts(e.together(&texts{c.Data(), c.Offsets(), present}), t.Kind == value.Variant)
 	case as == format.ByteArray:
-		e.texts(e.convert(c, present, value.AppendInt128))
+		e.texts(e.convert(c, present, value.AppendInt128), false)
 	case as == format.FixedLenByteArray:
 		e.decimals(c, present)
 	case as == format.Float || as == format.Double:
@@ -338,15 +338,23 @@ func scattered(rows []int32) bool {
 	return 64*back > len(sample)
 }
 
-// texts returns the length of all of them.
-func (e *encoder) texts(t *texts) (size int) {
+// texts returns the length of all of them. The paths of documents are what logs are grouped by, in small row
+// groups, so they get a dictionary even where it saves no space. A Bloom filter would cost too much there.
+func (e *encoder) texts(t *texts, documents bool) (size int) {
 	e.narrow = resize(e.narrow, len(t.rows))
 	for i, row := range t.rows {
 		e.narrow[i] = t.offsets[row+1] - t.offsets[row]
 		size += int(e.narrow[i])
 	}
-	if e.dict.ofTexts(t, distinctLimit(len(t.rows))) {
+	limit := distinctLimit(len(t.rows))
+	if documents {
+		limit = distinctLimit(2 * len(t.rows))
+	}
+	if e.dict.ofTexts(t, limit) {
 		e.textDictionary(t)
+		if len(e.hashes) > distinctLimit(len(t.rows)) {
+			e.hashes = e.hashes[:0]
+		}
 		e.indexes()
 		return size
 	}

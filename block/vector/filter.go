@@ -17,6 +17,8 @@ type Filter struct {
 	// These are set if the set lists single texts.
 	texts  map[string]bool
 	hashes []int32
+	// everyValue says that only NULL may fail, and the test.
+	everyValue bool
 	// test, if it is set, decides about the values of the set.
 	test func(text []byte) bool
 }
@@ -27,6 +29,7 @@ const rare, rareText = 16, 3
 // NewFilter prepares a set for vectors of its type.
 func NewFilter(set domain.Set) *Filter {
 	f := &Filter{set: set, outside: set.Complement()}
+	f.everyValue = len(f.outside.Ranges) == 0
 	switch {
 	case Ordinal(set.Type):
 		for _, r := range set.Ranges {
@@ -133,7 +136,7 @@ func (f *Filter) passes(v *Vector, row int) bool {
 	case f.test != nil:
 		return f.test(raw)
 	case f.texts == nil:
-		return f.set.Overlaps(raw, raw)
+		return f.everyValue || f.set.Overlaps(raw, raw)
 	default:
 		return f.texts[string(raw)]
 	}

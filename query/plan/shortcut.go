@@ -40,6 +40,8 @@ func describeSummary(s *bepb.Summary, cols []*bepb.ColumnDesc) string {
 		}
 	}
 	switch {
+	case s.Weight != nil && s.Keys != nil:
+		return "tally of " + namesAt(cols, s.Keys)
 	case s.Weight != nil && by == nil:
 		return "count"
 	case s.Weight != nil:

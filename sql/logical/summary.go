@@ -99,7 +99,7 @@ func (t *Tree) followSummary(q *Query, s *summary) {
 		placed := t.placed(s, ref, tr.exprs)
 		switch {
 		case placed != nil && t.isExact(ref, tr, placed):
-			takeSummary(ref, tr, placed, s.counting)
+			t.takeSummary(ref, tr, placed, s.counting)
 		case s.isOneExtreme(tr.exprs):
 			tr.exprs, tr.ties = []*expr.Node{tr.exprs[s.Extremes[0].By]}, s.Ties
 			t.takeFirst(ref, tr, []expr.Order{{Desc: s.Extremes[0].Greatest}}, 1)
@@ -125,7 +125,7 @@ func (t *Tree) placed(s *summary, ref *TableRef, exprs []*expr.Node) *bepb.Summa
 	}
 	for _, i := range s.Keys {
 		for _, c := range usesOf(exprs[i]).cols {
-			out.Keys, ok = append(out.Keys, ref.place(c)), ok && mayHaveFewValues(c.Type)
+			out.Keys, ok = append(out.Keys, ref.place(c)), ok && (mayHaveFewValues(c.Type) || s.counting != nil && c.Path != "")
 		}
 	}
 	out.Keys = unique(out.Keys)
@@ -154,21 +154,30 @@ func (t *Tree) isExact(ref *TableRef, tr trail, s *bepb.Summary) bool {
 	return !slices.ContainsFunc(ref.places(unproven...), other)
 }
 
-// takeSummary gives a table a summary, unless that has counts which the statistics of files cannot give.
-func takeSummary(ref *TableRef, tr trail, s *bepb.Summary, counting *Query) {
+// takeSummary gives a table a summary, unless that has counts which neither the statistics of files nor a tally can give.
+func (t *Tree) takeSummary(ref *TableRef, tr trail, s *bepb.Summary, counting *Query) {
 	byBounds := s.Keys == nil && !slices.ContainsFunc(s.Extremes, func(e *bepb.Extreme) bool { return e.Result != e.By })
 	shortcut := &bepb.Shortcut{Summary: s}
 	switch {
 	case counting == nil && s.Extremes != nil:
 		shortcut.PartitionedBy = ref.ifPartitionedBy(s.Extremes[0].By)
 	case counting == nil:
-	case !byBounds, tr.nested, ref.Table.Keys == meta.AggregateKeys, slices.ContainsFunc(ref.Stored(), isNamedAsWeight):
+	case !byBounds && !t.mayTally(ref, s), tr.nested, ref.Table.Keys == meta.AggregateKeys, slices.ContainsFunc(ref.Stored(), isNamedAsWeight):
 		return
 	default:
 		s.Weight = new(int32(len(ref.Stored())))
 		counting.countByWeight()
 	}
 	ref.Shortcut = shortcut
+}
+
+// tallyLevel is the feature level from which all backends count the rows for each key of a summary.
+const tallyLevel = 5
+
+// mayTally reports whether a summary only counts the rows for each value of a text. The first groups, or a materialized view, would read less.
+func (t *Tree) mayTally(ref *TableRef, s *bepb.Summary) bool {
+	return len(s.Keys) == 1 && ref.Stored()[s.Keys[0]].Type.IsVar() && s.Extremes == nil && s.Counted == nil &&
+		ref.Shortcut == nil && len(ref.Table.MaterializedViews()) == 0 && t.HasLevel(tallyLevel)
 }
 
 // weightColumn is bepb.Summary.Weight. To a scan that takes no shortcut, it is a column that was added

@@ -108,7 +108,7 @@ func (s *Scan) compile() {
 		switch set := s.Domain[column]; {
 		case set.Discrete():
 			lists = append(lists, filter{Filter: vector.NewFilter(set), column: column, listed: true})
-		case set.Type.IsVar():
+		case set.Type.IsVar() && len(set.Complement().Ranges) > 0: // no dictionary rules out IS NOT NULL
 			texts = append(texts, filter{Filter: vector.NewFilter(set), column: column, listed: true})
 		default:
 			ranges = append(ranges, filter{Filter: vector.NewFilter(set), column: column})

@@ -251,6 +251,7 @@ var shortcuts = map[string]*regexp.Regexp{
 	"first rows":                saving("first rows"),
 	"first groups":              saving("first groups"),
 	"count":                     saving("count"),
+	"tally":                     saving("tally"),
 	"extremes":                  saving("extremes"),
 	"distinct":                  saving("distinct"),
 }

@@ -48,6 +48,7 @@ var shapes = []Query{
 	{sql: "SELECT {count(*)|count(1), count(*) + 1|count($x)|count(*), sum(1)|count(NULL)|count(DISTINCT 1)} FROM $S $w"},
 	{sql: "SELECT {min($a)|max($a)|min($t), max($t)|max($a), min($b), count(*)|max($f)|max($a), count($a)} FROM $S $w"},
 	{sql: "SELECT $g, {max($t)|min($t)|min($a), max($b)|count(*)|max($t), count(*)} FROM $S $w GROUP BY {1|1|$g, $a|ROLLUP($g)} {|||HAVING count(*) > 2}"},
+	{sql: "SELECT $k, {count(*)|count(*)|sum(1), count(DISTINCT $k)} FROM $T {|$w|$w} GROUP BY {1|1|ROLLUP($k)} {||HAVING count(*) > 2}"},
 	{sql: "SELECT {DISTINCT {$g|$g|$a|$g, $a|$f}|count(DISTINCT $g){|, count(*)}} FROM $S $w"},
 	{sql: "SELECT $f AS o, {max($a)|count(*)|sum($n)} FROM $S $w GROUP BY o {||||HAVING count(*) > 2} ORDER BY o $o $l"},
 	{sql: "SELECT {DISTINCT $f|DISTINCT $a|$t, count(*) OVER ()|$t, $a|$a, $t} FROM $S $w ORDER BY 1 $o $l", fixed: 1, limited: true},
@@ -207,6 +208,10 @@ func (t *Table) Query(n int) Query {
 	}
 	key, order := t.column(Pick(r, texts, ordered)), Expand(r, "{ASC|DESC|DESC}{||| NULLS FIRST| NULLS LAST}")
 	group := key.name
+	tallied := t.column(texts).name
+	if t.paths != nil && r.IntN(2) == 0 {
+		tallied = Expand(r, Pick(r, t.paths...))
+	}
 	filtered := "SELECT * FROM " + t.name + " WHERE " + t.condition()
 	wrapped := "(SELECT * FROM " + Pick(r, t.name, "("+filtered+") w") + Expand(r, " {|WHERE 1 = 1} {|ORDER BY 1 DESC}) s")
 	words := strings.NewReplacer(
@@ -216,6 +221,8 @@ func (t *Table) Query(n int) Query {
 		"$V", "(SELECT * FROM "+t.name+" "+where+") s",
 		// A column to sort by and a function of it, one to group by, and one to add up.
 		"$t", by.name, "$f", t.function(by), "$g", group, "$n", number.name,
+		// A text or a path to count by.
+		"$k", tallied,
 		// Values of $t and $g.
 		"$1", Pick(r, by.literals...), "$2", Pick(r, key.literals...),
 		// Other columns. Only $x and $* may be nested.

@@ -75,6 +75,8 @@ func Take(ctx context.Context, src Source) (_ Result, err error) {
 	case s.First != nil:
 		err = r.firstRows(ctx, s.First)
 	case s.Summary == nil: // one of a later release
+	case s.Summary.Weight != nil && s.Summary.Keys != nil:
+		err = r.tally(ctx, s.Summary)
 	case s.Summary.Weight != nil:
 		err = r.count(ctx, s.Summary)
 	default:
