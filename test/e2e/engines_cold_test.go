@@ -55,6 +55,14 @@ func TestColdManual(t *testing.T) {
 			t.Fatalf("after %s the answers are %s, not %s", after, got, want)
 		}
 	}
+	awaitHealthy := func() {
+		t.Helper()
+		inTime(t, 5*time.Minute, "each tablet has three sound replicas", func() (bool, string) {
+			states := s.columnOf("ADMIN SHOW REPLICA STATUS FROM logs.web", "Status")
+			tablets := slices.Compact(s.columnOf("ADMIN SHOW REPLICA STATUS FROM logs.web", "TabletId"))
+			return len(states) == 3*len(tablets) && slices.Equal(slices.Compact(states), []string{"OK"}), fmt.Sprint(tablets, states)
+		})
+	}
 	restart := func() { // which empties the caches, and removes the files that were replaced
 		for _, b := range c.be {
 			b.kill()
@@ -62,7 +70,7 @@ func TestColdManual(t *testing.T) {
 		for _, b := range c.be {
 			b.start()
 		}
-		c.awaitHealthy(t)
+		awaitHealthy()
 	}
 	before := dataBytes(t, c.be[0].root)
 
@@ -94,8 +102,9 @@ func TestColdManual(t *testing.T) {
 	}
 	c.be[2] = startBackend(t, t.TempDir(), "be4", c.rpc)
 	s.run(fmt.Sprintf(`ALTER SYSTEM DROPP BACKEND "127.0.0.1:%d"`, lost.beat))
-	c.awaitHealthy(t)
+	awaitHealthy()
 	store.signal(syscall.SIGCONT)
+	time.Sleep(6 * time.Second) // for so long a backend that has met the outage does not try again
 	inTime(t, time.Minute, "the store is back", func() (bool, string) {
 		_, err := s.try(scan)
 		return err == nil, fmt.Sprint(err)
