@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -69,7 +70,7 @@ func (e *Engine) Cool(ctx context.Context, partitionID int64, r TabletReplica, v
 func (e *Engine) BeginAdoption(ctx context.Context, partitionID int64, r TabletReplica, version int64) (*Clone, error) {
 	t, err := e.coolable(ctx, partitionID, r, version)
 	if t == nil {
-		return nil, errors.Join(err, conflict("this backend has no rows of tablet %d", r.TabletID))
+		return nil, cmp.Or(err, conflict("this backend has no rows of tablet %d", r.TabletID))
 	}
 	c, err := t.BeginClone()
 	if err != nil {

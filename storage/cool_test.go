@@ -74,7 +74,8 @@ func newColdReplica(t *testing.T, bucket *storagetest.Bucket, seed uint64, o sto
 func (r *coldReplica) cool() *coldReplica {
 	r.t.Helper()
 	state, err := cool(r.t.Context(), r.Engine, coldTablet, r.PublishedVersion(part))
-	if check(r.t, err, r.Sweep(r.t.Context())); state.Warm || state.Files == 0 {
+	check(r.t, err, r.Sweep(r.t.Context()))
+	if state.Warm || state.Files == 0 {
 		r.t.Fatalf("after cooling: %+v", state)
 	}
 	return r
@@ -163,14 +164,16 @@ func TestCold(t *testing.T) {
 			}
 			r.bucket.Before.Store(nil)
 			r.cool().object(".parquet") // the attempts have left no other one
-			if check(t, r.read()); len(r.Failures()) > 0 {
+			check(t, r.read())
+			if len(r.Failures()) > 0 {
 				t.Errorf("the failures are still %v", r.Failures())
 			}
 		},
 		"a damaged file is not uploaded": func(t *testing.T, r *coldReplica) {
 			rewrite(t, r.o.FS, "/r1/data/11/"+list(t, r.o.FS, "/r1/data/11")[0], flip)
 			_, err := cool(t.Context(), r.Engine, coldTablet, 2)
-			if wantError(t, err, "damaged"); len(r.bucket.Objects()) > 0 {
+			wantError(t, err, "damaged")
+			if len(r.bucket.Objects()) > 0 {
 				t.Error("it was uploaded")
 			}
 		},
@@ -214,7 +217,8 @@ func TestCold(t *testing.T) {
 				return nil
 			})
 			r.cool().restart()
-			if check(t, r.read()); r.Replicas()[0].Cold != other.Replicas()[0].Cold || len(list(t, r.o.FS, "/r1/data/11")) != 1 {
+			check(t, r.read())
+			if r.Replicas()[0].Cold != other.Replicas()[0].Cold || len(list(t, r.o.FS, "/r1/data/11")) != 1 {
 				t.Errorf("%+v with the files %v", r.Replicas()[0], list(t, r.o.FS, "/r1/data/11"))
 			}
 		},
@@ -223,7 +227,8 @@ func TestCold(t *testing.T) {
 			check(t, err)
 			r.cool().refuseAll()
 			got, err := snapshotRows(t.Context(), r.o.FS, s)
-			if check(t, err, s.Close()); !slices.Equal(got, r.want) {
+			check(t, err, s.Close())
+			if !slices.Equal(got, r.want) {
 				t.Errorf("%d rows", len(got))
 			}
 		},
@@ -236,7 +241,8 @@ func TestCold(t *testing.T) {
 			r.wantState(0, true)
 			r.bucket.Set(name, data)
 			gets := r.bucket.Gets.Load()
-			if check(t, adoptFrom(t.Context(), other.Engine, r.Engine, coldTablet, 2)); r.bucket.Gets.Load() != gets {
+			check(t, adoptFrom(t.Context(), other.Engine, r.Engine, coldTablet, 2))
+			if r.bucket.Gets.Load() != gets {
 				t.Error("adopting has downloaded something")
 			}
 			r.wantState(1, false)
@@ -272,12 +278,14 @@ func TestCold(t *testing.T) {
 				r.bucket.Set(name, broken)
 				r.restart()
 				err := r.read()
-				if wantError(t, err, name); !doriserr.Is(err, doriserr.SourceUnavailable) || len(r.Objects().Losses()) != 1 {
+				wantError(t, err, name)
+				if !doriserr.Is(err, doriserr.SourceUnavailable) || len(r.Objects().Losses()) != 1 {
 					t.Errorf("%v, with the losses %v", err, r.Objects().Losses())
 				}
 				r.wantState(1, false)
 				r.bucket.Set(name, data)
-				if r.running(time.Minute); len(r.Objects().Losses()) > 0 {
+				r.running(time.Minute)
+				if len(r.Objects().Losses()) > 0 {
 					t.Error("the object is back, and still counts as lost")
 				}
 				check(t, r.read())
@@ -287,7 +295,8 @@ func TestCold(t *testing.T) {
 			r.bucket.Set(r.cool().object(".parquet"), nil)
 			r.o.ScrubInterval = time.Second
 			r.restart()
-			if r.running(time.Minute); len(r.Objects().Losses()) != 1 {
+			r.running(time.Minute)
+			if len(r.Objects().Losses()) != 1 {
 				t.Errorf("the losses are %v", r.Objects().Losses())
 			}
 		},
@@ -310,7 +319,8 @@ func TestCold(t *testing.T) {
 			})
 			for _, limit := range []time.Duration{time.Minute, time.Millisecond} {
 				start := time.Now()
-				if wantError(t, r.read(), "delivered nothing"); time.Since(start) > limit {
+				wantError(t, r.read(), "delivered nothing")
+				if time.Since(start) > limit {
 					t.Errorf("it took %s", time.Since(start))
 				}
 			}
@@ -342,7 +352,8 @@ func TestCold(t *testing.T) {
 			wantError(t, err, "AccessDenied")
 			r.bucket.Before.Store(nil)
 			res, err := run()
-			if check(t, err, r.read()); len(res.Lost) > 0 {
+			check(t, err, r.read())
+			if len(res.Lost) > 0 {
 				t.Errorf("it has given up %v", res.Lost)
 			}
 		},
@@ -362,7 +373,8 @@ func TestCold(t *testing.T) {
 			s, err := r.Snapshot(t.Context(), part+1, 12, 2)
 			check(t, err)
 			got, err := snapshotRows(t.Context(), r.o.FS, s)
-			if check(t, err, s.Close()); !slices.Equal(got, r.want) {
+			check(t, err, s.Close())
+			if !slices.Equal(got, r.want) {
 				t.Errorf("%d rows were restored", len(got))
 			}
 			stubs, err := clone.Open(t.Context(), r.Engine, part, coldTablet, []int64{1}, 2)
@@ -457,7 +469,8 @@ func TestColdRoundTrips(t *testing.T) {
 		for most, pass := range map[time.Duration]func() error{1: scan, 5: r.read} {
 			r.restart()
 			start := time.Now()
-			if check(t, pass()); time.Since(start) > most*delay {
+			check(t, pass())
+			if time.Since(start) > most*delay {
 				t.Errorf("%d round trips, want at most %d", time.Since(start)/delay, most)
 			}
 		}

@@ -135,7 +135,8 @@ func (s *request) putPolicy(st *ddl.ColdStatement, old *meta.StoragePolicy) (met
 		return bad("a storage policy needs either cooldown_ttl or cooldown_datetime")
 	case at != "":
 		t, err := time.ParseInLocation(time.DateTime, at, s.user.Vars.Location())
-		if p.AtMs = t.UnixMilli(); err != nil || p.AtMs <= 0 {
+		p.AtMs = t.UnixMilli()
+		if err != nil || p.AtMs <= 0 {
 			return bad("invalid cooldown_datetime '%.40s': write a time after 1970, such as 2030-01-01 00:00:00", at)
 		}
 	default:

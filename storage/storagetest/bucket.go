@@ -51,7 +51,8 @@ func (b *Bucket) Set(name string, data []byte) {
 	if b.objects == nil {
 		b.objects = map[string][]byte{}
 	}
-	if b.objects[name] = data; data == nil {
+	b.objects[name] = data
+	if data == nil {
 		delete(b.objects, name)
 	}
 }

@@ -92,7 +92,8 @@ func TestColdManual(t *testing.T) {
 		t.Errorf("a hot query gives %q", got)
 	}
 	start := time.Now()
-	if s.refused(scan, 0, "cannot read cold rows"); time.Since(start) > time.Minute {
+	s.refused(scan, 0, "cannot read cold rows")
+	if time.Since(start) > time.Minute {
 		t.Errorf("a cold query has failed only after %s", time.Since(start))
 	}
 	lost := c.be[2]

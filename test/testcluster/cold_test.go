@@ -99,7 +99,8 @@ func (w *coldWorld) awaitCold(name string) {
 func (w *coldWorld) withoutRequests(f func()) {
 	w.t.Helper()
 	before := w.gets.Load()
-	if f(); w.gets.Load() != before {
+	f()
+	if w.gets.Load() != before {
 		w.t.Errorf("%d requests for bytes", w.gets.Load()-before)
 	}
 }

@@ -3,8 +3,8 @@ package testcluster
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -55,7 +55,7 @@ func BenchmarkCold(b *testing.B) {
 		if err != nil {
 			b.Error(err)
 		}
-		return time.Since(start).Round(time.Millisecond)
+		return time.Since(start).Round(100 * time.Microsecond)
 	}
 	restart := func() { // to empty the caches
 		c.KillBackend(0)
@@ -83,13 +83,20 @@ func BenchmarkCold(b *testing.B) {
 		}
 		const dashboard = "SELECT region, avg(a) FROM d.today GROUP BY 1"
 		restart()
-		timed(s, dashboard)
-		alone, other := timed(s, dashboard), connect(b, c, 0)
-		var scan sync.WaitGroup
-		scan.Go(func() { timed(other, strings.Replace(queries[3][1], "logs", "d.logs", 1)) })
-		time.Sleep(delay)
-		fmt.Fprintf(&report, "dashboard: %s alone, %s beside a scan, %s\n", alone, timed(s, dashboard), where)
-		scan.Wait()
+		median := func(goOn func(runs int) bool) time.Duration {
+			var times []time.Duration
+			for len(times) == 0 || goOn(len(times)) {
+				times = append(times, timed(s, dashboard))
+			}
+			return slices.Sorted(slices.Values(times))[len(times)/2]
+		}
+		alone, other := median(func(runs int) bool { return runs < 50 }), connect(b, c, 0)
+		var scanned atomic.Bool
+		go func() {
+			timed(other, strings.Replace(queries[3][1], "logs", "d.logs", 1))
+			scanned.Store(true)
+		}()
+		fmt.Fprintf(&report, "dashboard: %s alone, %s beside a scan, %s\n", alone, median(func(int) bool { return !scanned.Load() }), where)
 	}
 	poll(b, time.Minute, func() bool { return c.BEs[0].Node.Engine.Stats().Compactions > 0 })
 	measure("local")
