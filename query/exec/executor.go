@@ -158,7 +158,7 @@ type fragment struct {
 	doubt   shortYear
 	// edits adapt the SQL to the summaries that it reads.
 	edits []syntax.Edit
-	// unfiltered says that some rows did not come from a tablescan.Reader, and so may be outside the domains.
+	// unfiltered says that some rows may be outside the domains or fail the searches, since no tablescan.Reader has applied those.
 	unfiltered bool
 	// pins, results and summaries are released by close.
 	pins      pins

@@ -36,6 +36,7 @@ func (f *fragment) addRows(ctx context.Context, in *duck.TableInput, scan *table
 		}
 	}
 	in.Columns = s.rest.Columns
+	f.unfiltered = f.unfiltered || scan.Words != nil // the scan of the summaries has no searches
 	for _, e := range view.Edits {
 		f.edits = append(f.edits, syntax.Edit{Pos: int(e.Pos), End: int(e.End), Text: e.Text})
 	}
