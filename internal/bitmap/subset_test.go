@@ -21,7 +21,7 @@ func TestSubsets(t *testing.T) {
 	for _, n := range []int{0, 1, 63, 64, 65, 5000} {
 		for _, outer := range shares {
 			of := some(Full(n), outer)
-			sets := []Bitmap{of.Without(Bitmap(append(Full(n/2), make(Bitmap, len(of))...)))} // one long gap
+			sets := []Bitmap{of.Without(append(Full(n/2), make(Bitmap, len(of))...))} // one long gap
 			for _, inner := range shares {
 				sets = append(sets, some(of, inner))
 			}

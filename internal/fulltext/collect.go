@@ -125,4 +125,6 @@ func (c *Collector) Words() []uint64 {
 }
 
 // Grams is like Words, but has some hashes several times, and says about how many are distinct.
-func (c *Collector) Grams() (hashes []uint64, distinct int) { return c.grams.hashes, c.grams.distinct() }
+func (c *Collector) Grams() (hashes []uint64, distinct int) {
+	return c.grams.hashes, c.grams.distinct()
+}
