@@ -51,6 +51,8 @@ var optional = map[string]string{
 	"dorisgo.bepb.QueryTable.patterns":                "a backend without it reads more rows, which the statement leaves out",
 	"dorisgo.bepb.QueryTable.path_tests":              "a frontend sets it only from feature level 5 on",
 	"dorisgo.bepb.LoadItem.shares":                    "a frontend sets it only from feature level 5 on",
+	"dorisgo.bepb.Backend.CoolTablet":                 "only a resource leads to it, and there is none below feature level 5",
+	"dorisgo.bepb.Backend.UseResource":                "only a resource leads to it, and there is none below feature level 5",
 	"dorisgo.bepb.PublishVersion.recovered":           "a backend without it does not confirm a version that it published long ago",
 	"dorisgo.bepb.CloneTabletRequest.alone":           "a backend without it finds nothing to copy from itself, and rebuilds the key index of an only replica unasked",
 	"dorisgo.bepb.SalvageRequest.from_clone":          "a backend without it refuses to salvage a replica of which it has nothing",
