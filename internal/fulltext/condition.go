@@ -121,6 +121,11 @@ func (q *Query) hasWord(f Field, w []byte) *Condition {
 	return joined(either, true)
 }
 
+// HasSearch reports whether a part of the condition is a Search.
+func (c *Condition) HasSearch() bool {
+	return c.Search != nil || slices.ContainsFunc(c.Operands, (*Condition).HasSearch)
+}
+
 // Mentions reports whether the condition needs the texts of a column.
 func (c *Condition) Mentions(column int32) bool {
 	return (c.Filter != "" || c.Search != nil) && c.Column == column || slices.ContainsFunc(c.Operands, func(o *Condition) bool { return o.Mentions(column) })

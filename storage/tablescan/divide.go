@@ -124,7 +124,7 @@ func (s *Scan) readerIsFaster(files map[*source][]*Unit, e estimate, q Query) bo
 		}
 	}
 	// The engine would read each text, and hand it back to be searched. It wins only by its threads and its statistics.
-	if s.Words != nil && (e.searched == 0 || q.Blocking) && (!q.OrdersJoins() || e.share <= selectiveByList) {
+	if s.Words != nil && (e.searched == 0 || q.Blocking && s.searchesTexts()) && (!q.OrdersJoins() || e.share <= selectiveByList) {
 		return true
 	}
 	most := selective

@@ -25,7 +25,7 @@ type Reader struct {
 // NewReader returns a Reader for any of the scan's units.
 func (s *Scan) NewReader() *Reader { return &Reader{scan: s} }
 
-// Select returns the unit's live rows that are in the domain and pass the searches, less most of those that lack other words or fail a test.
+// Select returns the unit's live rows that are in the domain and pass the searches, less some of those that lack other words or fail a test.
 // The list is ascending, must not be changed, and is valid until the next Select.
 func (r *Reader) Select(ctx context.Context, u *Unit) ([]int32, error) {
 	if ctx.Err() != nil {

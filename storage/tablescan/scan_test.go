@@ -11,6 +11,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/block/blocktest"
+	"dorisgo/internal/fulltext"
 	"dorisgo/value"
 	"dorisgo/value/domain"
 )
@@ -179,6 +180,25 @@ func TestDivide(t *testing.T) {
 	d, err = r.open(r.pin(), Request{Columns: metrics, Domain: domain.Columns{0: number(domain.Equal, 600), 1: host("a")[1]}}).Divide(t.Context(), Query{Relations: 3})
 	if err != nil || len(d.Files) != 1 || len(d.Files[0].Unwanted()) != 2 {
 		t.Errorf("a scan that does not fit into the cache leaves %d files to the engine: %v", len(d.Files), err)
+	}
+}
+
+// The engine tests a LIKE again, so a Reader that searched many texts for its parts would have them all read twice.
+func TestPartsAreSearchedOnlyInFewUnits(t *testing.T) {
+	r, cols := newRig(t, 256<<10), blocktest.Columns(text)
+	r.load(cols, r.rowsOf(cols, 50_000, func(i int) []any { return []any{fmt.Sprintf("%0100d", i)} }))
+	field := fulltext.Field{Column: cols[0].UniqueID, Analyzer: fulltext.Default}
+	s := r.open(r.pin(), Request{Columns: cols, Words: field.Like("%connection%")})
+	d, err := s.Divide(t.Context(), Query{Relations: 1, Blocking: true})
+	if err != nil || len(d.Files) != 1 {
+		t.Errorf("a scan of %d units leaves %d files to the engine: %v", len(s.Units), len(d.Files), err)
+	}
+	for _, units := range []int{fewUnits + 1, fewUnits} {
+		s.Units = s.Units[:units]
+		rows, err := s.NewReader().Select(t.Context(), s.Units[0])
+		if err != nil || (len(rows) == 0) != (units == fewUnits) {
+			t.Errorf("the first of %d units gives %d rows: %v", units, len(rows), err)
+		}
 	}
 }
 

@@ -72,7 +72,7 @@ func (r *Reader) applyWords(u *Unit) error {
 	}
 	w.open = slices.DeleteFunc(append(w.open[:0], r.rows...), func(row int32) bool { return b.Sure.Has(int(row)) })
 	w.unread += len(w.open)
-	if len(w.open) == 0 || w.byIndex {
+	if len(w.open) == 0 || w.byIndex || !r.scan.searchesTexts() {
 		return nil
 	}
 	if err := r.searchTexts(u, b.Sure); err != nil {
@@ -117,6 +117,10 @@ var noFilters parquet.WordFilters
 
 // fewUnits is up to how many units a scan caches the texts that it searches, which the query is likely to read next.
 const fewUnits = 16
+
+// searchesTexts reports whether a Reader searches the texts that the index leaves open. Without a MATCH the engine
+// tests them again, which pays only while they are cached.
+func (s *Scan) searchesTexts() bool { return len(s.Units) <= fewUnits || s.Words.HasSearch() }
 
 // searchTexts drops those of the open rows that fail.
 func (r *Reader) searchTexts(u *Unit, sure bitmap.Bitmap) error {
