@@ -117,3 +117,31 @@ func TestSplitDocumentsStayTheSame(t *testing.T) {
 		})
 	}
 }
+
+func TestShapesAreNotCopiedBesideChangedTimes(t *testing.T) {
+	cols := slices.Clone(timedColumns)
+	cols[2].Type.Scale = 0
+	rows := func(cols []value.Column, micros int64) *block.Block {
+		b := block.New(value.Types(cols))
+		for i := range 2000 {
+			b.Col(0).AppendInt64(int64(i))
+			b.Col(1).AppendBytes([]byte(`{"at":"2026-01-01T10:36:00.028836Z"}`))
+			b.Col(2).AppendInt64(micros)
+			b.EndRow()
+		}
+		return b
+	}
+	want := rows(cols, someTime-someTime%1_000_000)
+	in := Input{Reader: open(t, splitFile(t, rows(timedColumns, someTime)), timedColumns)}
+	in.Keep = func(*block.Block, int) (*block.Block, error) { return want, nil }
+	got, err := readAll(file(t, cols, 128<<10, func(w *Writer) error {
+		w.SplitDocuments()
+		return w.Merge(t.Context(), []Input{in})
+	}), cols)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := blocktest.Diff(got, want); diff != "" {
+		t.Error(diff)
+	}
+}

@@ -151,6 +151,22 @@ func TestLiteralsRuleOutNoMatch(t *testing.T) {
 	}
 }
 
+// These texts lack a part that their patterns spell out.
+func TestPartsThatAreWrittenOtherwise(t *testing.T) {
+	joining := Analyzer{Parser: English, Replaced: ".", Replacement: 'x'}
+	prefix, _ := NewQuery(joining, PhrasePrefix, "01234x56789")
+	f := Field{1, joining}
+	for text, c := range map[string]*Condition{
+		"01234.567890":     prefix.Decided(1, Outcome{}),
+		"01234\u017f56789": f.Regexp("(?i)01234s56789"),
+		"id":               f.Regexp("id(0123456789){0,2}"),
+	} {
+		if c != nil && !c.Holds(indexOf(joining, []*string{&text}).MayHave) {
+			t.Errorf("%q is ruled out", text)
+		}
+	}
+}
+
 func TestIndexLeavesTextsUnread(t *testing.T) {
 	var texts []*string
 	for i := range 300 {
