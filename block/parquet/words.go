@@ -89,46 +89,86 @@ func (w *Writer) FilterWords(fields []fulltext.Field) {
 
 // filterMaker is the memory that making filters takes.
 type filterMaker struct {
-	words         fulltext.Collector
-	filter        bloom.SplitBlockFilter
-	lists, stored []byte
+	words  fulltext.Collector
+	filter bloom.SplitBlockFilter
+	lists  []byte
+	// stored has the pages of a field's filters in the order of its Names, and pages their numbers.
+	stored []byte
+	pages  []int64
 }
 
 var filterMakers = sync.Pool{New: func() any { return new(filterMaker) }}
+
+func newFilterMaker() *filterMaker {
+	m := filterMakers.Get().(*filterMaker)
+	m.stored, m.pages = m.stored[:0], m.pages[:0]
+	return m
+}
+
+// aheadRows is from how many rows on a goroutine for the filters pays.
+const aheadRows = 1024
+
+// filterAhead begins to make the filters of the first field for the next row group, which has these rows. They take as
+// long as all columns together, and the clients of a load wait for both. writeFilters waits for the goroutine.
+func (w *Writer) filterAhead(b *block.Block, rows []int32) {
+	if w.fields == nil || len(rows) < aheadRows {
+		return
+	}
+	m, f, panicked := newFilterMaker(), w.fields[0], make(chan any, 1)
+	texts := b.Col(textColumn(w.cols, f))
+	go func() {
+		defer func() { panicked <- recover() }()
+		m.make(f, texts, rows)
+	}()
+	w.ahead = func() *filterMaker {
+		if p := <-panicked; p != nil {
+			panic(p) // where the caller catches it
+		}
+		return m
+	}
+}
 
 // writeFilters writes those of a row group, after its chunks. The group has values, or
 // those of same, whose filters are then copied as far as it has them. Without values, same is set.
 func (w *Writer) writeFilters(values groupValues, same *part) {
 	for _, f := range w.fields {
-		m, column, names := filterMakers.Get().(*filterMaker), textColumn(w.cols, f), namesOf(f)
-		switch {
-		case same.column(&w.cols[column]) >= 0 && same.in.filters.hasAll(names):
-			for _, name := range names {
-				old := same.in.filters.place(same.group, name)
-				m.stored = resize(m.stored, int(old.pages*pageBytes))
-				w.fail(same.in.read(m.stored, old.at))
-				w.writeFilter(m.stored)
-			}
-		case values != nil:
-			c, rows := values(column)
-			m.write(w, f, c, rows)
-		default:
-			cols := w.cols[column : column+1]
-			texts := block.New(value.Types(cols))
-			w.fail(same.in.ReadGroup(texts, same.group, cols))
-			m.write(w, f, texts.Col(0), texts.SortPermutation(nil))
+		m, at := w.filtersOf(f, values, same), w.at
+		for _, pages := range m.pages {
+			w.filters.places = append(w.filters.places, filterPlace{at, pages})
+			at += pages * pageBytes
 		}
+		w.write(m.stored)
 		filterMakers.Put(m)
 	}
 }
 
-func (w *Writer) writeFilter(pages []byte) {
-	w.filters.places = append(w.filters.places, filterPlace{w.at, int64(len(pages) / pageBytes)})
-	w.write(pages)
+func (w *Writer) filtersOf(f fulltext.Field, values groupValues, same *part) *filterMaker {
+	if ahead := w.ahead; ahead != nil {
+		w.ahead = nil
+		return ahead()
+	}
+	m, column, names := newFilterMaker(), textColumn(w.cols, f), namesOf(f)
+	switch {
+	case same.column(&w.cols[column]) >= 0 && same.in.filters.hasAll(names):
+		for _, name := range names {
+			old, from := same.in.filters.place(same.group, name), len(m.stored)
+			m.stored, m.pages = append(m.stored, make([]byte, old.pages*pageBytes)...), append(m.pages, old.pages)
+			w.fail(same.in.read(m.stored[from:], old.at))
+		}
+	case values != nil:
+		c, rows := values(column)
+		m.make(f, c, rows)
+	default:
+		cols := w.cols[column : column+1]
+		texts := block.New(value.Types(cols))
+		w.fail(same.in.ReadGroup(texts, same.group, cols))
+		m.make(f, texts.Col(0), texts.SortPermutation(nil))
+	}
+	return m
 }
 
-// write makes what a field has for some rows, in the order of its Names.
-func (m *filterMaker) write(w *Writer, f fulltext.Field, c *block.Column, rows []int32) {
+// make adds what a field has for some rows.
+func (m *filterMaker) make(f fulltext.Field, c *block.Column, rows []int32) {
 	m.words.Reset(f.Analyzer)
 	size := 0
 	for _, row := range rows {
@@ -141,7 +181,7 @@ func (m *filterMaker) write(w *Writer, f fulltext.Field, c *block.Column, rows [
 		size += len(text)
 	}
 	words := m.words.Words()
-	w.writeFilter(m.paged(m.bloom(words, len(words), wordBits)))
+	m.add(m.bloom(words, len(words), wordBits))
 	if len(f.Names()) == 1 {
 		return
 	}
@@ -149,9 +189,9 @@ func (m *filterMaker) write(w *Writer, f fulltext.Field, c *block.Column, rows [
 	if grams, distinct := m.words.Grams(); distinct*gramSpacing <= size {
 		filter = m.bloom(grams, distinct, gramBits)
 	}
-	w.writeFilter(m.paged(filter))
+	m.add(filter)
 	m.lists = m.words.AppendLists(m.lists[:0])
-	w.writeFilter(m.paged(m.lists))
+	m.add(m.lists)
 }
 
 func (m *filterMaker) bloom(hashes []uint64, distinct int, bitsEach uint) []byte {
@@ -161,14 +201,13 @@ func (m *filterMaker) bloom(hashes []uint64, distinct int, bitsEach uint) []byte
 	return m.filter.Bytes()
 }
 
-// paged returns some bytes as they are stored. Zeros fill up the last page.
-func (m *filterMaker) paged(p []byte) []byte {
-	m.stored = m.stored[:0]
+// add puts a filter into pages. Zeros fill up the last one.
+func (m *filterMaker) add(p []byte) {
 	for page := range slices.Chunk(p, pageData) {
 		m.stored = append(append(m.stored, page...), make([]byte, pageData-len(page))...)
 		m.stored = binary.LittleEndian.AppendUint32(m.stored, crc32.ChecksumIEEE(m.stored[len(m.stored)-pageData:]))
 	}
-	return m.stored
+	m.pages = append(m.pages, int64(ceil(len(p), pageData)))
 }
 
 func (f *WordFilters) encode() string {

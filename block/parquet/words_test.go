@@ -122,6 +122,22 @@ func checkLists(t *testing.T, data []byte) {
 	}
 }
 
+func TestFiltersThatAreMadeAheadAreTheSame(t *testing.T) {
+	fields := slices.Concat(logFields, []fulltext.Field{{Column: 2, Analyzer: fulltext.Analyzer{Parser: fulltext.None}}})
+	want := logFile(t, fields, 0, 2*aheadRows, 1, 1<<20)
+	rows, err := readAll(want, logColumns)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := file(t, logColumns, 1<<20, func(w *Writer) error {
+		w.FilterWords(fields)
+		return w.WriteRows(rows, rows.SortPermutation(nil))
+	})
+	if !bytes.Equal(got, want) {
+		t.Errorf("the files differ: they have %d and %d bytes", len(got), len(want))
+	}
+}
+
 func TestDamageSkipsNoRow(t *testing.T) {
 	data := logFile(t, logFields, 0, 6, 1, 60)
 	for at := range data {

@@ -60,6 +60,8 @@ type Writer struct {
 	// fields are those of the word filters.
 	fields  []fulltext.Field
 	filters WordFilters
+	// ahead, if it is set, waits for the filters that filterAhead has begun.
+	ahead func() *filterMaker
 	// held are the rows of the next group.
 	held   *block.Block
 	widths []int32
@@ -166,6 +168,7 @@ func (w *Writer) WriteRows(b *block.Block, rows []int32) error {
 	groups := max(ceil(len(rows), w.maxRows), ceil(total, w.maxBytes-w.maxBytes/16))
 	for each := ceil(len(rows), groups); len(rows) > 0 && w.err == nil; {
 		n := max(fitting(widths, each, w.maxBytes), 1)
+		w.filterAhead(b, rows[:n])
 		w.writeGroup(b, rows[:n], nil)
 		rows, widths = rows[n:], widths[n:]
 	}
