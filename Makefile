@@ -148,7 +148,7 @@ RACY = ^[[:space:]]*go [a-zA-Z(]|\.(Go|AfterFunc|Parallel)\(|"(sync|sync/atomic|
 # The detector makes these tests ten times slower, so only make test runs them: long sweeps over inputs or crash
 # points in one goroutine, and simulations that repeat one fault in many variants. SWEEPS= skips none.
 INPUT_SWEEPS = DamagedSnapshotsAreRefused|NestingMultipliesNothing|RecordedLogs|TheLargestStatements
-STORAGE_SWEEPS = (Unique|Partial|Deletes)Model|(Clone|Repair|Unique)Crash|DamagedPebble|BallastFollowsPebble
+STORAGE_SWEEPS = (Unique|ColdUnique|Partial|Deletes)Model|(Clone|Repair|Unique)Crash|DamagedPebble|BallastFollowsPebble
 FAULT_SWEEPS = APrecommittedLoadLosesAReplica|RowsOutliveTheirOriginAtEveryStep|LateReportsOfAMovedReplica|LoadsOutliveTheLeader|HoldersRestart|ASalvageIsInterruptedAtEveryStep
 # These compare thousands of answers with a reference. make race runs them, but CI has no time for them.
 COMPARISONS = (Doris)?Answers|(Eval|Predicate|Constants|Folds)Agree.*|EveryFunctionHasItsType|.*MultiplyNothing|(BindingChanges|HiddenConditionsChange)NoAnswer|Zones|RandomQueries
