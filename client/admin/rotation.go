@@ -60,7 +60,7 @@ func (r *Rotation) stem(db string) string {
 	return r.Prefix + "-" + short + "-"
 }
 
-// Run goes on with the other databases if one fails. A database loses snapshots only after its new one is complete.
+// Run backs up each database, even if an earlier one fails. It deletes a database's old snapshots only after the new one is complete.
 func (r *Rotation) Run(ctx context.Context, c *client.Conn, progress io.Writer) (done []Rotated, err error) {
 	if err := r.Check(); err != nil {
 		return nil, err

@@ -52,7 +52,7 @@ func checkIssuer(a netip.Addr) error {
 	return egress.Check(a)
 }
 
-// identityError says why there are no keys.
+// identityError explains why the pod's identity gave no S3 credentials.
 type identityError struct {
 	reason    string
 	transient bool

@@ -59,7 +59,7 @@ type object struct {
 	key, etag string
 	size      int64
 	archived  bool
-	// assumed says that the size is the caller's, and that there is no etag.
+	// assumed is true if the caller supplied the size. No HEAD request was made, so the ETag is unknown.
 	assumed bool
 }
 

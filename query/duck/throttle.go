@@ -13,7 +13,7 @@ const (
 	chunkTime, firstChunkRows = 20 * time.Millisecond, 16
 	// A scan first pauses after burstTime, so that short work is not delayed. No pause is longer.
 	burstTime = 250 * time.Millisecond
-	// A thread offers to leave its scan after manyPauses in a row. It cannot return, so a single short query is no reason.
+	// After manyPauses in a row, a thread may leave its scan. It cannot rejoin the scan, so one short query must not make it leave.
 	manyPauses = 5
 )
 
