@@ -110,7 +110,7 @@ func probe(ctx context.Context, b *cold.Bucket) error {
 	if _, err := filestore.Folders(ctx, b.Store, b.Folder); err != nil {
 		return err
 	}
-	if err := cold.Put(ctx, b.Store, name, int64(len(text)), bytes.NewReader(text)); err != nil {
+	if err := cold.Put(ctx, b.Store, name, int64(len(text)), cold.Copy(bytes.NewReader(text), int64(len(text)))); err != nil {
 		return err
 	}
 	var back []byte

@@ -20,20 +20,16 @@ func (c Chunk) Ranges() (ranges []ByteRange) {
 	return ranges
 }
 
-// filterShare bounds the filters in Metadata to one part in so many of the file, as far as leaving out those of grams can.
-const filterShare = 6
-
-// Metadata returns, in order, where a file of size bytes has the Bloom filters of its words and grams, and its footer. With these
-// alone, a scan rules out row groups.
-func (r *Reader) Metadata(size int64) ([]ByteRange, error) {
-	_, footerAt, err := r.readFooter(size)
+// Metadata returns, in order, where the file has the Bloom filters of its words and grams, and its footer. With these
+// alone, a scan rules out row groups. The filters of grams are left out if the filters take more than filterBytes.
+func (r *Reader) Metadata(filterBytes int64) []ByteRange {
 	ranges, bytes := r.filters.ranges(func(name string) bool { return strings.HasPrefix(name, fulltext.ListsPrefix) })
-	if bytes > size/filterShare {
+	if bytes > filterBytes {
 		ranges, _ = r.filters.ranges(func(name string) bool {
 			return strings.HasPrefix(name, fulltext.ListsPrefix) || strings.HasPrefix(name, fulltext.GramsPrefix)
 		})
 	}
-	return append(ranges, ByteRange{footerAt, size}), err
+	return append(ranges, ByteRange{r.footerAt, r.size})
 }
 
 func (f *WordFilters) ranges(leftOut func(name string) bool) (ranges []ByteRange, bytes int64) {

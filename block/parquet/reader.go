@@ -32,6 +32,8 @@ type Reader struct {
 	footer  footer
 	groups  []Group
 	sortKey string
+	// footerAt is where the footer begins, and size where the file ends.
+	footerAt, size int64
 	// pathPlaces has the numbers of the columns of paths and of shapes, by their names.
 	pathPlaces map[string]int
 	// split has those of cols that places lacks.
@@ -67,7 +69,7 @@ func Open(in io.ReaderAt, size int64, cols []value.Column) (*Reader, error) {
 	if r.groups, err = decodeGroups(f.Entries[1].Value, f.Groups); err != nil {
 		return nil, err
 	}
-	r.sortKey = f.Entries[0].Value
+	r.sortKey, r.footerAt, r.size = f.Entries[0].Value, end, size
 	r.findPaths()
 	for _, e := range f.Entries[2:] {
 		if e.Key == filtersEntry {

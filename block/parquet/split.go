@@ -35,11 +35,6 @@ func shapeColumn(id, time int32) value.Column {
 	return value.Column{UniqueID: firstShapeID + id, Name: fmt.Sprintf("%s%d_%d", shapePrefix, id, time), Type: value.Type{Kind: value.Variant}, Nullable: true}
 }
 
-// IsSplit reports whether a file with these ColumnNames has a split column.
-func IsSplit(names []string) bool {
-	return slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, shapePrefix) })
-}
-
 // Parts are the columns of a file from which the values at a path of a split column are put together.
 type Parts struct {
 	// Columns are the shapes, then the time if HasTime, then path columns in the order of a document.

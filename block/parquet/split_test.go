@@ -10,6 +10,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/block/blocktest"
+	"dorisgo/internal/fulltext"
 	"dorisgo/value"
 )
 
@@ -115,6 +116,34 @@ func TestSplitDocumentsStayTheSame(t *testing.T) {
 			}
 			checkedPaths(t, merged)
 		})
+	}
+}
+
+// TestUnsplit expects the very file that a Writer would have made without splitting, if that has the same paths.
+func TestUnsplit(t *testing.T) {
+	b := block.New(value.Types(timedColumns))
+	for i := range int64(500) {
+		b.Col(0).AppendInt64(i)
+		b.Col(1).AppendBytes(fmt.Appendf(nil, `{"a":%d,"o":{"b":"word%d"}}`, i, i%7))
+		b.Col(2).AppendInt64(someTime + i)
+		b.EndRow()
+	}
+	for _, fields := range [][]fulltext.Field{nil, {{Column: 1, Analyzer: fulltext.Default}}} {
+		written := func(split func(*Writer)) []byte {
+			return file(t, timedColumns, 4<<10, func(w *Writer) error {
+				split(w)
+				w.FilterWords(fields)
+				return w.Write(b)
+			})
+		}
+		var got bytes.Buffer
+		r := open(t, written((*Writer).SplitDocuments), timedColumns)
+		if err := r.Unsplit(t.Context(), &got); err != nil || !r.IsSplit() || len(r.Groups()) < 2 {
+			t.Fatalf("a file of %d row groups: %v", len(r.Groups()), err)
+		}
+		if want := written(func(*Writer) {}); !bytes.Equal(got.Bytes(), want) {
+			t.Errorf("with %d fields, the files differ: they have %d and %d bytes", len(fields), got.Len(), len(want))
+		}
 	}
 }
 

@@ -294,18 +294,27 @@ func (w *Writer) keyRange(b *block.Block, rows []int32) (low, high string) {
 // Close writes the rest of the file. It neither closes nor syncs what it writes to.
 func (w *Writer) Close() (Info, error) {
 	w.endGroup()
+	w.addEntries()
+	err := w.writeFooter()
+	info := Info{Rows: w.footer.Rows, Bytes: w.at}
+	for _, g := range w.groups {
+		info.RowBytes += int64(g.Bytes)
+	}
+	return info, err
+}
+
+func (w *Writer) addEntries() {
 	w.footer.Entries = []format.KeyValue{{Key: sortKeyEntry, Value: w.sortKey}, {Key: groupsEntry, Value: encodeGroups(w.groups)}}
-	if w.fields != nil {
+	if len(w.filters.names) > 0 {
 		w.footer.Entries = append(w.footer.Entries, format.KeyValue{Key: filtersEntry, Value: w.filters.encode()})
 	}
+}
+
+func (w *Writer) writeFooter() error {
 	n := w.writeStruct(&w.footer)
 	w.write(append(binary.LittleEndian.AppendUint32(nil, uint32(n)), magic...))
 	if w.err == nil {
 		w.err = w.out.Flush()
 	}
-	info := Info{Rows: w.footer.Rows, Bytes: w.at}
-	for _, g := range w.groups {
-		info.RowBytes += int64(g.Bytes)
-	}
-	return info, w.err
+	return w.err
 }

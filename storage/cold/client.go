@@ -205,8 +205,22 @@ func sizeOf(rec *rowset.Record, part Part) int64 {
 	return rec.Object.Bytes
 }
 
+// Content writes an object.
+type Content func(context.Context, io.Writer) error
+
+// Copy is the Content of the first bytes of a file.
+func Copy(file io.ReaderAt, size int64) Content {
+	return func(ctx context.Context, out io.Writer) error {
+		n, err := rowfile.Copy(ctx, out, io.NewSectionReader(file, 0, size))
+		if err == nil && n < size {
+			return io.ErrUnexpectedEOF
+		}
+		return err
+	}
+}
+
 // Upload writes a part of a cold rowset, and reads it back. It returns the checksums of what S3 then holds.
-func (c *Client) Upload(ctx context.Context, rec *rowset.Record, part Part, file io.ReaderAt) (sums filesum.Sums, whole uint32, err error) {
+func (c *Client) Upload(ctx context.Context, rec *rowset.Record, part Part, content Content) (sums filesum.Sums, whole uint32, err error) {
 	defer func() {
 		if err != nil && ctx.Err() == nil {
 			c.Errors.Add(1)
@@ -216,12 +230,15 @@ func (c *Client) Upload(ctx context.Context, rec *rowset.Record, part Part, file
 	if err != nil {
 		return sums, 0, err
 	}
-	name, size, hash := b.name(rec, part), sizeOf(rec, part), rowset.NewHash()
-	if err := Put(ctx, b.Store, name, size, io.TeeReader(io.NewSectionReader(file, 0, size), io.MultiWriter(&sums, hash))); err != nil {
+	name, hash := b.name(rec, part), rowset.NewHash()
+	err = Put(ctx, b.Store, name, max(rec.Bytes, rec.FileBytes), func(ctx context.Context, out io.Writer) error {
+		return content(ctx, io.MultiWriter(&sums, hash, out))
+	})
+	if err != nil {
 		return sums, 0, err
 	}
-	c.Uploaded.Add(size)
-	body, err := c.get(ctx, b, name, size, 0, size)
+	c.Uploaded.Add(sums.Size)
+	body, err := c.get(ctx, b, name, sums.Size, 0, sums.Size)
 	if err != nil {
 		return sums, 0, err
 	}
@@ -230,19 +247,19 @@ func (c *Client) Upload(ctx context.Context, rec *rowset.Record, part Part, file
 	if _, err := rowfile.Copy(ctx, &back, body); err != nil {
 		return sums, 0, err
 	}
-	if sums.Size != size || back.Size != size || !slices.Equal(back.Blocks, sums.Blocks) {
+	if back.Size != sums.Size || !slices.Equal(back.Blocks, sums.Blocks) {
 		return sums, 0, fmt.Errorf("S3 returns other bytes for %s than it was given", name)
 	}
 	return sums, hash.Sum32(), nil
 }
 
-// Put writes an object. After an error it may exist, since nothing but the erasure of its partition deletes one.
-func Put(ctx context.Context, store filestore.Store, name string, size int64, r io.Reader) error {
+// Put writes an object of at most about size bytes. After an error it may exist, since nothing but the erasure of its partition deletes one.
+func Put(ctx context.Context, store filestore.Store, name string, size int64, content Content) error {
 	draft, err := store.Create(name, size)
 	if err != nil {
 		return err
 	}
-	_, err = rowfile.Copy(ctx, draftWriter{ctx, draft}, r)
+	err = content(ctx, draftWriter{ctx, draft})
 	if err == nil {
 		err = draft.Finish(ctx)
 	}

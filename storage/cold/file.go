@@ -50,6 +50,16 @@ func (c *Client) Open(ctx context.Context, rec *rowset.Record, checked filesum.F
 	return &File{ctx: ctx, client: c, rec: rec, stub: s}, nil
 }
 
+// OpenUploaded is Open for an object that has no stub yet. sums are those that Upload has returned.
+func (c *Client) OpenUploaded(ctx context.Context, rec *rowset.Record, sums filesum.Sums) *File {
+	return &File{Planned: true, ctx: ctx, client: c, rec: rec, stub: stub{File: inMemory{bytes.NewReader(sums.Blocks)}}}
+}
+
+type inMemory struct{ io.ReaderAt }
+
+// Close implements io.Closer.
+func (inMemory) Close() error { return nil }
+
 // Close implements io.Closer. What was asked for still arrives.
 func (f *File) Close() error { return f.stub.Close() }
 

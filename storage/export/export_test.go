@@ -119,6 +119,13 @@ func (p *plainTablet) add(t value.Type, initial *string) {
 	p.schemas = append(p.schemas, append(slices.Clone(p.columns()), c))
 }
 
+// widen changes the type of the second column, so that files must be copied.
+func (p *plainTablet) widen() {
+	cols := slices.Clone(p.columns())
+	cols[1].Type = wider[cols[1].Type.Kind]
+	p.schemas = append(p.schemas, cols)
+}
+
 // rows have the keys, and random values otherwise.
 func (p *plainTablet) rows(cols []value.Column, n int, key func(i int) int) *block.Block {
 	b := block.New(value.Types(cols))
@@ -333,6 +340,7 @@ func TestModel(t *testing.T) {
 			m := &plainModel{named: map[string][]byte{}, plainTablet: newPlainTablet(t, model, seed, func(o *options) {
 				o.InlineLimitBytes, o.CompactMinFiles, o.Files.GroupBytes = 24<<10>>(seed/3%3), 3, 8<<10
 				o.LargeWorkBytes = []int64{16 << 10, 0}[seed/9%2]
+				o.Splits = func(int64) bool { return seed%2 == 0 }
 			})}
 			for _, i := range m.rng.Perm(len(blocktest.Types))[:4] {
 				m.add(blocktest.Types[i], nil)
@@ -517,7 +525,7 @@ func TestLargeWorkContinuesWithoutItsCaller(t *testing.T) {
 			}
 		}
 	}
-	p.add(value.Type{Kind: value.Int}, new("7"))
+	p.widen()
 	begin()
 	gate <- broken
 	if _, err := p.x.Files(t.Context(), p.request()); !errors.Is(err, broken) {
@@ -528,10 +536,10 @@ func TestLargeWorkContinuesWithoutItsCaller(t *testing.T) {
 	release(p.files())
 	p.now = p.now.Add(2 * time.Hour)
 	p.sweep()
-	if files := p.files(); len(files) != 1 || !bytes.Equal(files[0].Columns[2].Lower, []byte{7, 0, 0, 0}) {
+	if files := p.files(); len(files) != 1 || len(files[0].Columns[1].Lower) != 8 {
 		t.Errorf("got %+v", files)
 	}
-	p.add(value.Type{Kind: value.Int}, new("8"))
+	p.widen()
 	begin() // Close ends it
 }
 
@@ -661,6 +669,38 @@ func TestFilesOfEveryType(t *testing.T) {
 	release(p.compare(p.request()))
 }
 
+// A table may be larger than the disks, so neither split documents nor added defaults may need its cold rows.
+func TestColdFilesAreNotCopied(t *testing.T) {
+	for _, model := range []string{"duplicate", "unique"} {
+		bucket := new(storagetest.Bucket)
+		p := newPlainTablet(t, model, 0, func(o *options) {
+			o.Objects, o.Files.GroupBytes, o.Splits = bucket.Client(), 64<<10, func(int64) bool { return true }
+		})
+		p.add(value.Type{Kind: value.Variant}, nil)
+		p.load(3000, func(i int) int { return i })
+		_, err := p.e.Cool(t.Context(), 1, storage.TabletReplica{TabletID: 1}, p.version, storagetest.Location)
+		p.must(errors.Join(err, p.close()))
+		p.options.Objects = bucket.Client() // without what the upload has left in memory
+		p.start()
+		check := func() {
+			t.Helper()
+			before := bucket.Gets.Load()
+			release(p.files())
+			if n := bucket.Gets.Load() - before; n > 0 {
+				t.Errorf("%s: %d requests for a list of files with %d columns", model, n, len(p.columns()))
+			}
+			release(p.compare(p.request()))
+		}
+		check()
+		for _, typ := range blocktest.Types {
+			c := blocktest.Random(p.rng, []value.Column{{Type: typ}}, 1).Col(0)
+			p.add(typ, new(string(value.AppendText(nil, typ, c.Raw(0)))))
+		}
+		p.add(value.Type{Kind: value.String}, new(strings.Repeat("long", 100)))
+		check()
+	}
+}
+
 // The files that DuckDB wrote for earlier releases are offered as they are.
 func TestFilesOfReleases(t *testing.T) {
 	for _, name := range []string{"0.1.0", "0.2.0"} {
@@ -719,7 +759,7 @@ func TestFilesSurviveAPanic(t *testing.T) {
 	p.load(200, func(i int) int { return i })
 	p.must(p.e.Flush(t.Context(), 1))
 	before := p.request()
-	p.add(value.Type{Kind: value.Int}, new("7"))
+	p.widen()
 	if _, err := p.x.Files(t.Context(), p.request()); !doriserr.Is(err, doriserr.Internal) {
 		t.Errorf("got %v", err)
 	}
@@ -752,7 +792,7 @@ func TestLargeWorkForgetsAFullDisk(t *testing.T) {
 	})
 	p.load(200, func(i int) int { return i })
 	p.must(p.e.Flush(t.Context(), 1))
-	p.add(value.Type{Kind: value.Int}, new("7"))
+	p.widen()
 	hasty := p.request()
 	hasty.Wait, disk.free = 0, make(chan uint64, 1)
 	if _, err := p.x.Files(t.Context(), hasty); !doriserr.Is(err, doriserr.Blocked) {

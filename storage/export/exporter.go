@@ -1,6 +1,6 @@
 // Package export offers a tablet to programs that know only Parquet and Iceberg's position deletes.
 // A rowset's file is offered as it is. For the rest there are derived files (derived.go): inline rows
-// and copies under newer columns (pieces.go), position deletes (deletes.go), and folded rows
+// and what newer columns need (pieces.go), position deletes (deletes.go), and folded rows
 // (layers.go). They are kept for the next call, which then costs only what is new.
 //
 // A copy does not take its rowset's place, because replicas compare their checksums under the
@@ -210,7 +210,7 @@ func (e *Exporter) start(ctx context.Context, s *replica.View, req Request) (_ *
 func (c *cache) prune(e *Exporter) {
 	needed := map[*derivedFile]bool{}
 	for _, p := range c.pieces {
-		needed[p.file], needed[p.deletes] = true, true
+		needed[p.file], needed[p.tail], needed[p.deletes] = true, true, true
 	}
 	for _, f := range c.folds {
 		for _, l := range f.layers {

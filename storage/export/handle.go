@@ -2,6 +2,7 @@ package export
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"sync/atomic"
@@ -24,7 +25,10 @@ type Handle struct {
 	source *filesum.Source
 	sums   filesum.Sums
 	// patches are part of what Name stands for: a release that makes others must make other names.
-	patches  []parquet.Patch
+	patches []parquet.Patch
+	// tail, if it is set, is read from tailAt on.
+	tail     *derivedFile
+	tailAt   int64
 	retired  func() bool
 	release  func()
 	released atomic.Bool
@@ -40,6 +44,9 @@ func (h *Handle) Open() (filesum.File, error) {
 		return nil, doriserr.New(doriserr.VersionGone, "file %s is no longer held", h.Name)
 	}
 	f, err := filesum.OpenWith(context.Background(), h.path, h.source, h.sums)
+	if err == nil && h.tail != nil {
+		f, err = h.tail.after(f, h.tailAt)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -82,6 +89,48 @@ func (j *job) rowsetHandle(p *piece) *Handle {
 	}
 	return h
 }
+
+// addTail makes it the handle of a piece with a tail.
+func (h *Handle) addTail(tail *derivedFile, at int64) {
+	tail.refs.Add(1)
+	retired, release := h.retired, h.release
+	h.Name, h.Bytes, h.tail, h.tailAt = tail.name, at+tail.Bytes, tail, at
+	h.retired = func() bool { return tail.pruned.Load() || retired() }
+	h.release = func() {
+		release()
+		tail.unref()
+	}
+}
+
+// after returns a file that has head up to an offset, and then f. It takes over head.
+func (f *derivedFile) after(head filesum.File, at int64) (filesum.File, error) {
+	tail, err := filesum.OpenWith(context.Background(), f.path, f.source(), f.sums)
+	if err != nil {
+		return nil, errors.Join(err, head.Close())
+	}
+	return joinedFile{head, tail, at}, nil
+}
+
+type joinedFile struct {
+	head, tail filesum.File
+	at         int64
+}
+
+// ReadAt implements io.ReaderAt.
+func (f joinedFile) ReadAt(p []byte, at int64) (n int, err error) {
+	if at < f.at {
+		head := p[:min(int64(len(p)), f.at-at)]
+		n, err = f.head.ReadAt(head, at)
+		if n < len(head) || n == len(p) {
+			return n, err
+		}
+	}
+	more, err := f.tail.ReadAt(p[n:], at+int64(n)-f.at)
+	return n + more, err
+}
+
+// Close implements io.Closer.
+func (f joinedFile) Close() error { return errors.Join(f.head.Close(), f.tail.Close()) }
 
 // link returns nil if the file system refuses it.
 func (j *job) link(path string) *derivedFile {

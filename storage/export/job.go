@@ -23,7 +23,7 @@ type work struct {
 func (w work) recurs() bool { return !w.long || w == foldWork || w == matchWork }
 
 var (
-	copyWork    = work{"files from before an ALTER TABLE are being copied with a default or a wider type", true}
+	copyWork    = work{"files from before an ALTER TABLE or with split documents are being converted", true}
 	matchWork   = work{"the rows of a DELETE are being looked up", true}
 	foldWork    = work{"the rows of an AGGREGATE KEY table are being folded", true}
 	stepWork    = work{"the new rows of an AGGREGATE KEY table are being folded", false}

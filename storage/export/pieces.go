@@ -2,6 +2,7 @@ package export
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"iter"
@@ -22,6 +23,9 @@ type piece struct {
 	sources []*tablet.Rowset
 	// file is nil if it is the file of its one source. Handles then share link, which goes with them.
 	file, link *derivedFile
+	// tail, if it is set, gives the file of the source the columns that were added with a default. It is read from tailAt on.
+	tail   *derivedFile
+	tailAt int64
 	// columns are those of the file, and of summary.
 	columns  []value.Column
 	summary  parquet.Summary
@@ -116,33 +120,51 @@ func (p *piece) serves(cols []value.Column) bool {
 	return true
 }
 
-// filePiece is a rowset's file, or a copy of it with the columns that are asked for.
-func (j *job) filePiece(ctx context.Context, rs *tablet.Rowset) (p *piece, err error) {
-	p = &piece{sources: []*tablet.Rowset{rs}, columns: rs.Columns, rowBytes: rs.Bytes}
-	split, err := j.isSplit(p)
+// filePiece is a rowset's file, with a tail if it lacks defaults, or a copy of it with the columns that are asked for.
+// Only a copy reads rows, and so needs S3 and the disk space for a cold file.
+func (j *job) filePiece(ctx context.Context, rs *tablet.Rowset) (_ *piece, err error) {
+	p := &piece{sources: []*tablet.Rowset{rs}, columns: rs.Columns, rowBytes: rs.Bytes}
+	added := slices.DeleteFunc(slices.Clone(j.req.Columns), func(c value.Column) bool { return c.Default == nil || columnOf(rs.Columns, c.UniqueID, 0) >= 0 })
+	withTail := &piece{sources: p.sources, columns: slices.Concat(rs.Columns, added), rowBytes: rs.Bytes}
+	if !withTail.serves(j.req.Columns) {
+		return j.copyOf(ctx, rs)
+	}
+	if len(added) == 0 && !slices.ContainsFunc(rs.Columns, func(c value.Column) bool { return c.Type.Kind == value.Variant }) {
+		return p, j.summarize(p)
+	}
+	f, size, err := j.open(ctx, p)
 	if err != nil {
 		return nil, err
 	}
-	if p.serves(j.req.Columns) && !split {
-		err = j.summarize(p)
-	} else if err = j.spend(ctx, rs.Bytes, copyWork); err == nil {
-		p, err = j.writePiece(ctx, p.sources, j.Read(ctx, rs, j.req.Columns))
+	defer f.Close()
+	r, err := parquet.Open(f, size, rs.Columns)
+	switch {
+	case errors.Is(err, parquet.ErrForeign), err == nil && r.IsSplit():
+		return j.copyOf(ctx, rs)
+	case err != nil:
+		return nil, err
+	case len(added) == 0:
+		return p, j.summarize(p)
 	}
-	return p, err
+	if err := j.spend(ctx, rs.Rows*int64(len(added)), copyWork); err != nil {
+		return nil, err
+	}
+	withTail.tailAt = r.FooterAt()
+	withTail.tail, err = j.deriveStream(size-r.FooterAt(), func(out io.Writer) (info parquet.Info, err error) {
+		info.Bytes, err = r.WriteDefaults(out, added)
+		return info, err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return withTail, j.summarize(withTail)
 }
 
-// isSplit reports whether other programs would miss the documents in a piece's file.
-func (j *job) isSplit(p *piece) (bool, error) {
-	if !slices.ContainsFunc(p.columns, func(c value.Column) bool { return c.Type.Kind == value.Variant }) {
-		return false, nil
+func (j *job) copyOf(ctx context.Context, rs *tablet.Rowset) (*piece, error) {
+	if err := j.spend(ctx, rs.Bytes, copyWork); err != nil {
+		return nil, err
 	}
-	f, size, err := j.open(context.Background(), p) // even a cold file has its footer on the disk
-	if err != nil {
-		return false, err
-	}
-	defer f.Close()
-	names, err := parquet.ColumnNames(f, size)
-	return parquet.IsSplit(names), err
+	return j.writePiece(ctx, []*tablet.Rowset{rs}, j.Read(ctx, rs, j.req.Columns))
 }
 
 // addInline writes one piece of inline rowsets, and of the pieces that it absorbs.
@@ -208,7 +230,11 @@ func (j *job) open(ctx context.Context, p *piece) (filesum.File, int64, error) {
 		return f, size, err
 	}
 	f, err := filesum.OpenWith(ctx, path, source, j.VerifiedSums(p.sources[0]))
-	return f, size, err
+	if err != nil || p.tail == nil {
+		return f, size, err
+	}
+	f, err = p.tail.after(f, p.tailAt)
+	return f, p.tailAt + p.tail.Bytes, err
 }
 
 func (j *job) summarize(p *piece) error {
@@ -242,6 +268,9 @@ func (j *job) offer(p *piece, dead int64, positions iter.Seq[int64]) (err error)
 		f.Data = p.file.handle()
 	} else {
 		f.Data = j.rowsetHandle(p)
+	}
+	if p.tail != nil {
+		f.Data.addTail(p.tail, p.tailAt)
 	}
 	f.Data.patches = p.summary.Patches
 	if dead > 0 && (p.deletes == nil || p.deletes.Rows != dead || p.prefix != j.req.URLPrefix) {

@@ -55,7 +55,7 @@ func (t *Replica) coolFile(ctx context.Context, file []*tablet.Rowset, location 
 		return err
 	}
 	rs.Upload = cmp.Or(rs.Upload, out.ID)
-	out.Object = &rowset.Object{Location: location, ID: rs.Upload, Bytes: rs.FileBytes}
+	out.Object = &rowset.Object{Location: location, ID: rs.Upload}
 	sums, err := t.Store.Upload(ctx, rs, &out.Record)
 	if errors.Is(err, parquet.ErrForeign) { // only DuckDB reads it, which opens no cold file
 		return t.compactRun(ctx, file)

@@ -3,9 +3,11 @@ package rowio
 import (
 	"context"
 	"errors"
+	"io"
 	"slices"
 
 	"dorisgo/block"
+	"dorisgo/block/parquet"
 	"dorisgo/internal/filesum"
 	"dorisgo/storage/cold"
 	"dorisgo/storage/rowfile"
@@ -14,7 +16,10 @@ import (
 	"dorisgo/value"
 )
 
-// Upload copies a rowset's file to S3, and makes the stub of out, a copy of its record with a new id and an Object.
+// A stub keeps the filters of grams only if all its filters then take at most one part in filterShare of the file's size.
+const filterShare = 6
+
+// Upload copies a rowset's file to S3, with whole documents, and makes the stub of out, a copy of its record with a new id and an Object.
 // Both were read back when it returns the sums of the stub. parquet.ErrForeign says that the file must first be rewritten.
 func (s *Store) Upload(ctx context.Context, rs *tablet.Rowset, out *rowset.Record) (stubSums []byte, err error) {
 	file, reader, err := rowfile.Open(ctx, s.File(rs))
@@ -22,19 +27,27 @@ func (s *Store) Upload(ctx context.Context, rs *tablet.Rowset, out *rowset.Recor
 		return nil, err
 	}
 	defer file.Close()
-	kept, err := reader.Metadata(rs.FileBytes)
+	content := cold.Copy(file, rs.FileBytes)
+	if reader.IsSplit() { // or Iceberg's readers would need a copy of the object on the disk
+		content = reader.Unsplit
+	}
+	sums, whole, err := s.Objects.Upload(ctx, out, cold.Rows, content)
 	if err != nil {
 		return nil, err
 	}
-	sums, whole, err := s.Objects.Upload(ctx, out, cold.Rows, file)
+	out.Object.Bytes, out.Object.Checksum = sums.Size, whole
+	var object io.ReaderAt = file
+	if reader.IsSplit() {
+		object = s.Objects.OpenUploaded(ctx, out, sums)
+		reader, err = parquet.Open(object, sums.Size, rs.Columns)
+	} else if rs.FileChecksum != 0 && whole != rs.FileChecksum {
+		err = damaged(rs, "damaged")
+	}
 	if err != nil {
 		return nil, err
 	}
-	if rs.FileChecksum != 0 && whole != rs.FileChecksum {
-		return nil, damaged(rs, "damaged")
-	}
-	stub, size := cold.NewStub(file, sums, kept)
-	out.Object.Checksum, out.FileBytes, out.FileChecksum = whole, size, 0
+	stub, size := cold.NewStub(object, sums, reader.Metadata(rs.FileBytes/filterShare))
+	out.FileBytes, out.FileChecksum = size, 0
 	if err := s.Root.CheckSpace(size, true); err != nil {
 		return nil, err
 	}
@@ -55,7 +68,7 @@ func (s *Store) uploadStub(ctx context.Context, rec *rowset.Record) error {
 	if err != nil {
 		return err
 	}
-	_, whole, err := s.Objects.Upload(ctx, rec, cold.Stub, f)
+	_, whole, err := s.Objects.Upload(ctx, rec, cold.Stub, cold.Copy(f, rec.FileBytes))
 	if err == nil && whole != rec.FileChecksum {
 		err = corrupt("the disk returns other bytes for %s than it was given", s.Path(rec.ID))
 	}

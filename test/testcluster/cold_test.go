@@ -204,7 +204,7 @@ func coldTwins(w *coldWorld) {
 	} {
 		create := "CREATE TABLE @ (at DATE NOT NULL, dev INT, " + model + " KEY(at, dev)" + byDay + "1"
 		w.run("DROP TABLE IF EXISTS t FORCE", "DROP TABLE IF EXISTS twin FORCE", strings.Replace(create, "@", "twin", 1),
-			strings.Replace(create, "@", "t", 1)+` PROPERTIES ("storage_policy" = "now")`)
+			strings.Replace(create, "@", "t", 1)+` PROPERTIES ("storage_policy" = "now", "split_variants" = "true")`)
 		both := func(format string, args ...any) {
 			for _, name := range []string{"t", "twin"} {
 				w.exec(strings.ReplaceAll(fmt.Sprintf(format, args...), "@", name))
