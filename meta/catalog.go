@@ -266,6 +266,8 @@ type Partition struct {
 	Bounds
 	// Kept spares a recovered partition from retention until the table's Dynamic changes.
 	Kept bool
+	// StoragePolicy, unless empty, takes the place of the table's: see Table.PolicyOf.
+	StoragePolicy string
 	// Epoch is the oldest table epoch whose rows it takes: that of its last TRUNCATE, if any.
 	Epoch   uint64
 	Tablets []*Tablet

@@ -119,14 +119,14 @@ func each[A, B any](in []A, f func(A) B) []B {
 func partitionToPB(p *Partition) *metapb.Partition {
 	return &metapb.Partition{
 		Id: p.ID, Name: p.Name, Epoch: p.Epoch, Tablets: each(p.Tablets, tabletToPB),
-		Lower: tupleToPB(p.Lower), Upper: tupleToPB(p.Upper), Values: each(p.Values, tupleToPB), Kept: p.Kept,
+		Lower: tupleToPB(p.Lower), Upper: tupleToPB(p.Upper), Values: each(p.Values, tupleToPB), Kept: p.Kept, StoragePolicy: p.StoragePolicy,
 	}
 }
 
 func partitionFromPB(p *metapb.Partition) *Partition {
 	return &Partition{
 		ID: p.GetId(), Name: p.GetName(), Epoch: p.GetEpoch(), Tablets: each(p.GetTablets(), tabletFromPB),
-		Bounds: Bounds{tupleFromPB(p.GetLower()), tupleFromPB(p.GetUpper()), each(p.GetValues(), tupleFromPB)}, Kept: p.GetKept(),
+		Bounds: Bounds{tupleFromPB(p.GetLower()), tupleFromPB(p.GetUpper()), each(p.GetValues(), tupleFromPB)}, Kept: p.GetKept(), StoragePolicy: p.GetStoragePolicy(),
 	}
 }
 

@@ -15,6 +15,7 @@ var coldCommands = []*commandType{
 	define[*PutStoragePolicy]("put_storage_policy", inStatement|changesCatalog),
 	define[*DropStoragePolicy]("drop_storage_policy", inStatement|changesCatalog),
 	define[*SetDatabasePolicy]("set_database_policy", inStatement|changesCatalog),
+	define[*SetPartitionPolicy]("set_partition_policy", inStatement|changesCatalog),
 	define[*MarkErased]("mark_erased", 0),
 }
 
@@ -83,18 +84,30 @@ func (s *State) StoragePolicies() []*StoragePolicy {
 	return sortedBy(maps.Values(s.policies), func(p *StoragePolicy) string { return p.Name })
 }
 
-// checkPolicy refuses the change of a table from one policy to another. Either may be empty. A table keeps
+// PolicyOf is the name of a partition's storage policy, or empty.
+func (t *Table) PolicyOf(p *Partition) string { return cmp.Or(p.StoragePolicy, t.Props.StoragePolicy) }
+
+// Cools reports whether the table or any of its partitions has a storage policy.
+func (t *Table) Cools() bool {
+	return t.Props.StoragePolicy != "" || slices.ContainsFunc(t.Partitions, func(p *Partition) bool { return p.StoragePolicy != "" })
+}
+
+func (t *Table) usesPolicy(name string) bool {
+	return t.Props.StoragePolicy == name || slices.ContainsFunc(t.AllPartitions(), func(p *Partition) bool { return p.StoragePolicy == name })
+}
+
+// checkPolicy refuses the change of a table or partition from one policy to another. Either may be empty. A partition keeps
 // its resource for good, so that DropResource knows which resources may have rows.
 func (s *State) checkPolicy(from, to string) error {
 	if from == to {
 		return nil
 	}
 	if to == "" {
-		return doriserr.New(doriserr.Analysis, "the storage policy of a table cannot be removed: to stop cooling, set a policy with a long cooldown_ttl")
+		return doriserr.New(doriserr.Analysis, "a storage policy cannot be removed: to stop cooling, set a policy with a long cooldown_ttl")
 	}
 	next, err := s.StoragePolicy(to)
 	if old := s.policies[from]; err == nil && old != nil && old.Resource != next.Resource {
-		return doriserr.New(doriserr.Analysis, "storage policy %s uses resource %s, but the table's cold rows are in %s: choose a policy of that resource", to, next.Resource, old.Resource)
+		return doriserr.New(doriserr.Analysis, "storage policy %s uses resource %s, but the cold rows are in %s: choose a policy of that resource", to, next.Resource, old.Resource)
 	}
 	return err
 }
@@ -184,7 +197,7 @@ func (c *PutStoragePolicy) apply(s *State) (Result, error) {
 	return Result{ID: p.ID}, nil
 }
 
-// DropStoragePolicy removes a policy that no database or table has, not even in the recycle bin.
+// DropStoragePolicy removes a policy that no database, table or partition has, not even in the recycle bin.
 type DropStoragePolicy struct {
 	Name     string
 	IfExists bool
@@ -205,12 +218,12 @@ func (c *DropStoragePolicy) apply(s *State) (Result, error) {
 func (s *State) userOfPolicy(name string) string {
 	const inBin = " in the recycle bin: see SHOW CATALOG RECYCLE BIN"
 	for _, t := range s.Tables(0) {
-		if t.Props.StoragePolicy == name {
-			return "table " + t.Name + ": see SHOW STORAGE POLICY USING"
+		if t.usesPolicy(name) {
+			return "table " + t.Name + ": see SHOW STORAGE POLICY USING, or for its dropped partitions SHOW CATALOG RECYCLE BIN"
 		}
 	}
 	for _, r := range s.RecycledTables() {
-		if !r.Erased && r.Table.Props.StoragePolicy == name {
+		if !r.Erased && r.Table.usesPolicy(name) {
 			return "table " + r.Table.Name + inBin
 		}
 	}
@@ -239,6 +252,44 @@ func (c *SetDatabasePolicy) apply(s *State) (Result, error) {
 	next.StoragePolicy = c.Policy
 	s.dbs[d.ID] = &next
 	return Result{ID: d.ID}, nil
+}
+
+// SetPartitionPolicy gives the named partitions a storage policy, or all if none is named. Later partitions do not get it.
+type SetPartitionPolicy struct {
+	TableID    int64
+	Partitions []string
+	Policy     string
+}
+
+func (c *SetPartitionPolicy) apply(s *State) (Result, error) {
+	t, err := s.partitionedTable(c.TableID)
+	if err != nil {
+		return Result{}, err
+	}
+	next := *t
+	next.ModIndex = s.index
+	if err := cmp.Or(t.checkNoRewrite(), s.checkPolicy("", c.Policy), s.givePolicy(t, &next, c.Partitions, c.Policy)); err != nil {
+		return Result{}, err
+	}
+	s.putTable(&next)
+	return Result{ID: t.ID}, nil
+}
+
+// givePolicy sets the partitions of next, which is to replace t: the named ones get a policy, or all if none is named.
+func (s *State) givePolicy(t, next *Table, names []string, policy string) error {
+	named, err := t.Named(names)
+	next.Partitions = slices.Clone(t.Partitions)
+	for i, p := range t.Partitions {
+		if len(named) > 0 && named[0] == p {
+			named, err = named[1:], cmp.Or(err, s.checkPolicy(t.PolicyOf(p), policy))
+			next.Partitions[i] = new(*p)
+			next.Partitions[i].StoragePolicy = policy
+			if policy == next.Props.StoragePolicy {
+				next.Partitions[i].StoragePolicy = ""
+			}
+		}
+	}
+	return err
 }
 
 // MarkErased replaces Resource.ErasedAt. Of the partitions that have objects, it keeps those that are erased.

@@ -85,6 +85,9 @@ func (s *State) checkTable(t *Table) error {
 // checkPlaced is checkTable for some new partitions.
 func (s *State) checkPlaced(t *Table, parts []*Partition) error {
 	for _, p := range parts {
+		if err := s.checkPolicy("", p.StoragePolicy); err != nil {
+			return err
+		}
 		if len(p.Tablets) != t.Buckets && !t.Partitioned() || len(p.Tablets) == 0 {
 			return doriserr.New(doriserr.Internal, "partition %s has %d tablets for %d buckets", p.Name, len(p.Tablets), t.Buckets)
 		}
@@ -109,7 +112,7 @@ func (s *State) checkPlaced(t *Table, parts []*Partition) error {
 func (s *State) newPartitions(old []*Partition, epoch uint64) []*Partition {
 	out := make([]*Partition, len(old))
 	for i, o := range old {
-		p := &Partition{ID: s.newID(), Name: o.Name, Bounds: o.Bounds, Epoch: epoch, Tablets: make([]*Tablet, len(o.Tablets))}
+		p := &Partition{ID: s.newID(), Name: o.Name, Bounds: o.Bounds, StoragePolicy: o.StoragePolicy, Epoch: epoch, Tablets: make([]*Tablet, len(o.Tablets))}
 		for j, ot := range o.Tablets {
 			t := &Tablet{ID: s.newID(), Bucket: j, Replicas: make([]Replica, len(ot.Replicas))}
 			for k, r := range ot.Replicas {
@@ -307,8 +310,13 @@ func (c *AlterTableProps) apply(s *State) (Result, error) {
 	}
 	next := *t
 	next.Props, next.ModIndex = c.Props, s.index
+	if c.Props.StoragePolicy != t.Props.StoragePolicy {
+		if err := s.givePolicy(t, &next, nil, c.Props.StoragePolicy); err != nil {
+			return Result{}, err
+		}
+	}
 	if next.Props.Dynamic != t.Props.Dynamic {
-		next.Partitions = each(t.Partitions, released)
+		next.Partitions = each(next.Partitions, released)
 	}
 	if next.Props.ReplicationNum < 1 {
 		next.Props.ReplicationNum = t.Props.ReplicationNum

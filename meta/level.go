@@ -163,8 +163,12 @@ func (s *State) MayPropose(c Command) error {
 		if c.Progress != nil {
 			return s.CheckRoutineLoads()
 		}
-	case *PutResource, *DropResource, *PutStoragePolicy, *DropStoragePolicy, *SetDatabasePolicy, *MarkErased:
+	case *PutResource, *DropResource, *PutStoragePolicy, *DropStoragePolicy, *SetDatabasePolicy, *SetPartitionPolicy, *MarkErased:
 		return s.CheckColdLevel()
+	case *AddPartitions:
+		t = &Table{Partitions: c.Partitions}
+	case *AddTemporary:
+		t = &Table{Partitions: c.Partitions}
 	case *CreateDatabase:
 		if c.StoragePolicy != "" {
 			return s.CheckColdLevel()
@@ -215,7 +219,7 @@ func (s *State) MayPropose(c Command) error {
 			t.Columns, t.Partitioning = stored.Columns, stored.Partitioning
 		}
 	}
-	if s.featureLevel < coldLevel && t != nil && t.Props.StoragePolicy != "" {
+	if s.featureLevel < coldLevel && t != nil && t.Cools() {
 		return s.CheckColdLevel()
 	}
 	if s.featureLevel < RetentionZoneLevel && t != nil && t.Props.Dynamic.PeriodZone != "" && t.ByLocalTimes() {

@@ -168,7 +168,7 @@ func (s *State) switchStaged(t *Table, o *Overwrite, wallMs int64) {
 		default:
 			return old
 		}
-		p.Name, p.Kept, p.Epoch = old.Name, old.Kept, max(epoch, old.Epoch)
+		p.Name, p.Kept, p.StoragePolicy, p.Epoch = old.Name, old.Kept, old.StoragePolicy, max(epoch, old.Epoch)
 		s.erasePartition(old.ID, wallMs)
 		return &p
 	})

@@ -8,7 +8,7 @@ import (
 var coldSamples = []Command{
 	&PutResource{Resource{ID: 1, Name: "r", Location: "s3://b/p", Properties: map[string]string{"a": "1"}, ErasedAt: map[int64]int64{2: 3}}, true},
 	&DropResource{"r", true}, &PutStoragePolicy{StoragePolicy{1, "p", "r", 2, 3, 4}, true}, &DropStoragePolicy{"p", true},
-	&SetDatabasePolicy{"d", "p"}, &MarkErased{"r", []int64{1}},
+	&SetDatabasePolicy{"d", "p"}, &SetPartitionPolicy{1, []string{"a"}, "p"}, &MarkErased{"r", []int64{1}},
 }
 
 // walkCold gives a table a policy, and drops everything again.
@@ -45,7 +45,19 @@ func walkCold(t *testing.T) [][]byte {
 	send(policy("day", "r"), set("day"), &SetDatabasePolicy{"d", "day"}, &CreateDatabase{Name: "e", StoragePolicy: "day"})
 	has("names that do not exist", "", 0, 0)
 	send(resource("r", "s3://b/r"), resource("r", "s3://b/x"), resource("twin", "s3://b/r"), resource("q", "s3://b/q"))
-	send(policy("day", "r"), policy("day", "q"), policy("week", "r"), policy("other", "q"), set("day"), set("week"), set("other"), set(""))
+	send(policy("day", "r"), policy("day", "q"), policy("week", "r"), policy("other", "q"))
+	first := func(policy string) Command {
+		return &SetPartitionPolicy{id, []string{w.s.Table(id).Partitions[0].Name}, policy}
+	}
+	send(first("never"), first("week"), first("other"), first(""), set("other"), &DropStoragePolicy{Name: "week"})
+	has("changes of a partition's policy", "", 2, 3)
+	for _, want := range []string{"week", "day"} {
+		if table := w.s.Table(id); table.PolicyOf(table.Partitions[0]) != want {
+			t.Errorf("the partition has the policy %q, want %q", table.PolicyOf(table.Partitions[0]), want)
+		}
+		send(set("day"))
+	}
+	send(set("week"), set("other"), set(""))
 	has("changes of the policy", "week", 2, 3)
 	send(&PutResource{Resource: Resource{ID: w.s.resources["r"].ID, Name: "r", Location: "s3://b/x"}})
 	send(&PutStoragePolicy{Policy: StoragePolicy{ID: w.s.policies["day"].ID, Name: "day", Resource: "q", AtMs: 5}})
@@ -95,7 +107,9 @@ func TestStoragePolicies(t *testing.T) {
 	walkCold(t)
 	s := New()
 	for s.featureLevel = 4; s.featureLevel <= coldLevel; s.featureLevel++ {
-		for _, c := range append(coldSamples, &CreateDatabase{StoragePolicy: "p"}, &AlterTableProps{Props: Properties{StoragePolicy: "p"}}) {
+		parts := []*Partition{{StoragePolicy: "p"}}
+		for _, c := range append(coldSamples, &CreateDatabase{StoragePolicy: "p"}, &AlterTableProps{Props: Properties{StoragePolicy: "p"}},
+			&CreateTable{Table: &Table{Partitions: parts}}, &AddPartitions{Partitions: parts}, &AddTemporary{Partitions: parts}) {
 			if err := s.MayPropose(c); (err == nil) != (s.featureLevel == coldLevel) {
 				t.Errorf("%T at level %d: %v", c, s.featureLevel, err)
 			}

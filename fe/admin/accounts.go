@@ -151,6 +151,10 @@ func (s *request) grantRoles(st *ddl.GrantRoles) (meta.Command, error) {
 
 // grant gives or takes privileges, of which the user must have each.
 func (s *request) grant(st *ddl.Grant) (meta.Command, error) {
+	if st.Resource {
+		s.user.Warn("USAGE_PRIV on a resource has no effect: whoever may create or alter a table may give it any storage policy")
+		return nil, nil
+	}
 	c := &meta.SetGrants{Name: st.User.Name, Role: st.Role, Change: meta.GrantAdd}
 	if st.Revoke {
 		c.Change = meta.GrantRemove

@@ -38,7 +38,7 @@ func (s *request) buildIndex(st *ddl.BuildIndex) (meta.Command, error) {
 	if why := inverted.WhyNotBuilt(t, &c.Index); why != "" {
 		s.user.Warn(why)
 	}
-	if t.Props.StoragePolicy != "" {
+	if t.Cools() {
 		s.user.Warn("files that are already in S3 get no index: searches still find their rows, but read all of them")
 	}
 	return c, nil

@@ -69,7 +69,11 @@ func (s *request) putResource(ctx context.Context, st *ddl.ColdStatement, old *m
 	if st.Verb == "ALTER" {
 		r.ID, r.Properties = old.ID, maps.Clone(old.Properties)
 	}
-	maps.Copy(r.Properties, st.Properties)
+	given, err := files.ResourceProperties(st.Properties)
+	if err != nil {
+		return nil, err
+	}
+	maps.Copy(r.Properties, given)
 	maps.DeleteFunc(r.Properties, func(_, v string) bool { return v == "" })
 	parsed, err := files.ParseResource(r.Properties)
 	if err != nil {
@@ -86,7 +90,7 @@ func (s *request) putResource(ctx context.Context, st *ddl.ColdStatement, old *m
 		}
 	}
 	for _, key := range files.IgnoredByResources {
-		if st.Properties[key] != "" {
+		if given[key] != "" {
 			s.user.Warn("property " + key + " is ignored: backends choose their connections and timeouts")
 		}
 	}
@@ -149,9 +153,41 @@ func (s *request) putPolicy(st *ddl.ColdStatement, old *meta.StoragePolicy) (met
 	return &meta.PutStoragePolicy{Policy: p, IfNotExists: st.Lenient}, nil
 }
 
+func (s *request) setPartitionPolicy(st *ddl.SetPartitionPolicy) (meta.Command, error) {
+	t, err := s.user.TableOf(st.Name)
+	if err != nil {
+		return nil, err
+	}
+	if !t.Partitioned() { // its one partition has the table's policy
+		_, unknown := t.Named(st.Partitions)
+		c, err := s.alterTable(&ddl.AlterTableSet{Name: st.Name, Properties: []ddl.Property{{Key: prop.StoragePolicy, Value: st.Policy}}})
+		return c, cmp.Or(unknown, err)
+	}
+	if t.Props.StoragePolicy == "" && st.Partitions == nil {
+		s.user.Warn("partitions that are created later get no storage policy: ALTER TABLE ... SET gives them one too")
+	}
+	s.warnOfPolicy(t, !t.Cools() && st.Policy != "")
+	return &meta.SetPartitionPolicy{TableID: t.ID, Partitions: st.Partitions, Policy: st.Policy}, nil
+}
+
+// preferTablePolicy does what Doris does with a new table that has a policy, and others for its partitions.
+func (s *request) preferTablePolicy(t *meta.Table) {
+	if t.Props.StoragePolicy == "" {
+		return
+	}
+	var ignored bool
+	for _, p := range t.Partitions {
+		ignored = ignored || t.PolicyOf(p) != t.Props.StoragePolicy
+		p.StoragePolicy = ""
+	}
+	if ignored {
+		s.user.Warn("all partitions get the table's storage policy: use ALTER TABLE ... MODIFY PARTITION to give some another one")
+	}
+}
+
 // warnOfPolicy tells what a table gives up with its first storage policy.
-func (s *request) warnOfPolicy(t *meta.Table, props *meta.Properties, had string) {
-	if had != "" || props.StoragePolicy == "" {
+func (s *request) warnOfPolicy(t *meta.Table, first bool) {
+	if !first {
 		return
 	}
 	if !t.Partitioned() {
@@ -164,7 +200,7 @@ func (s *request) warnOfPolicy(t *meta.Table, props *meta.Properties, had string
 
 // hasColdRows goes by the backends' last reports, which only the leader has.
 func (s *request) hasColdRows(ctx context.Context, t *meta.Table) bool {
-	if t.Props.StoragePolicy == "" {
+	if !t.Cools() {
 		return false
 	}
 	if !s.Cluster.Follows() {

@@ -249,7 +249,7 @@ func (r *historyRound) abandonIfFull(ctx context.Context, failed *HistoryJob) {
 		return
 	}
 	// Erasing a cold partition frees little, and its copies also fail while S3 is down.
-	if size := r.Cluster.Size(t.Dropped[i].Partition); size.ColdBytes > 0 || size.Unknown && t.Props.StoragePolicy != "" {
+	if size := r.Cluster.Size(t.Dropped[i].Partition); size.ColdBytes > 0 || size.Unknown && t.PolicyOf(t.Dropped[i].Partition) != "" {
 		return
 	}
 	for _, j := range slices.Concat(r.historyQueues(t)...) {

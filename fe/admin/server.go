@@ -158,6 +158,8 @@ func (s *request) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 		return s.renameTables(st)
 	case *ddl.AddPartitions:
 		return s.addPartitions(st)
+	case *ddl.SetPartitionPolicy:
+		return s.setPartitionPolicy(st)
 	case *ddl.CancelAlter:
 		return s.cancelAlter(st)
 	case *ddl.BuildIndex:

@@ -53,7 +53,8 @@ func (s *request) createTable(st *ddl.CreateTable) (meta.Command, error) {
 	s.warnOfUndated(t, &t.Props.Dynamic, t.Partitions)
 	s.warnOfBudget(t, "table "+t.Name)
 	s.WarnOfEarlyExpiry(s.user, t)
-	s.warnOfPolicy(t, &t.Props, "")
+	s.preferTablePolicy(t)
+	s.warnOfPolicy(t, t.Cools())
 	return &meta.CreateTable{DB: dbName, Table: t, IfNotExists: st.IfNotExists}, nil
 }
 
@@ -98,7 +99,7 @@ func (s *request) alterTable(st *ddl.AlterTableSet) (*meta.AlterTableProps, erro
 		s.warnOfBudget(&next, "table "+t.Name)
 		s.WarnOfEarlyExpiry(s.user, &next)
 	}
-	s.warnOfPolicy(t, &props, t.Props.StoragePolicy)
+	s.warnOfPolicy(t, !t.Cools() && props.StoragePolicy != "")
 	return &meta.AlterTableProps{TableID: t.ID, Props: props, ExpectModIndex: t.ModIndex}, nil
 }
 

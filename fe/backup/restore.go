@@ -117,6 +117,9 @@ func (p *restoration) place(st *meta.State, db string) error {
 			return doriserr.New(doriserr.NoBackend, "table %s needs %d backends, and %d are available: start more, or restore with a lower replication_num", t.Name, n, len(nodes))
 		}
 		for _, part := range t.KeptPartitions() {
+			if _, err := st.StoragePolicy(part.StoragePolicy); err != nil {
+				part.StoragePolicy = ""
+			}
 			p.ids += int64(1 + len(part.Tablets)*(1+n))
 			places := placement.Choose(nodes, guides[group], len(part.Tablets), n)
 			if guides[group] == nil && group.Name != "" {

@@ -105,7 +105,7 @@ func (c *Cooler) plan(now time.Time, known map[int64]*history) (visits []visit, 
 	var tables []*meta.Table
 	c.Node.View(func(st *meta.State) {
 		if len(st.StoragePolicies()) > 0 {
-			tables = slices.DeleteFunc(st.Tables(0), func(t *meta.Table) bool { return t.Props.StoragePolicy == "" || t.Rewrite != nil })
+			tables = slices.DeleteFunc(st.Tables(0), func(t *meta.Table) bool { return !t.Cools() || t.Rewrite != nil })
 		}
 	})
 	kept = map[int64]*history{}
@@ -134,35 +134,32 @@ func (c *Cooler) plan(now time.Time, known map[int64]*history) (visits []visit, 
 type aged struct {
 	*meta.Partition
 	version  int64
+	written  time.Time
 	location string
 	// due says that all its rows were written before the policy's limit. late says that it is old and quiet, but has newer ones.
 	due, late bool
 }
 
 func (c *Cooler) partitionsOf(t *meta.Table, now time.Time) (parts []aged) {
-	var policy *meta.StoragePolicy
-	var resource *meta.Resource
-	versions := map[int64]meta.PartitionVersion{}
+	byPolicy := map[*meta.StoragePolicy][]aged{}
 	c.Node.View(func(st *meta.State) {
-		policy, _ = st.StoragePolicy(t.Props.StoragePolicy) // it may have been dropped with the table
-		if policy == nil {
-			return
-		}
-		resource, _ = st.Resource(policy.Resource) // a policy keeps its resource from being dropped
 		for _, p := range t.Partitions {
-			if v, _ := st.PartitionVersion(p.ID); v.Visible > 1 && !st.IsReconciling(p.ID) {
-				versions[p.ID] = v
+			name := t.PolicyOf(p)
+			if v, _ := st.PartitionVersion(p.ID); name != "" && v.Visible > 1 && !st.IsReconciling(p.ID) {
+				policy, err := st.StoragePolicy(name)
+				if err != nil { // it was dropped with the table
+					continue
+				}
+				resource, _ := st.Resource(policy.Resource) // a policy keeps its resource from being dropped
+				byPolicy[policy] = append(byPolicy[policy], aged{Partition: p, version: v.Visible, written: time.UnixMilli(v.VisibleTimeMs), location: resource.Location})
 			}
 		}
 	})
-	if resource == nil {
-		return nil
-	}
-	limit, old := c.limitOf(policy, t, now)
-	for _, p := range t.Partitions {
-		if v, ok := versions[p.ID]; ok {
-			written := time.UnixMilli(v.VisibleTimeMs)
-			parts = append(parts, aged{p, v.Visible, resource.Location, written.Before(limit), old[p] && now.Sub(written) >= quietTime})
+	for policy, its := range byPolicy {
+		limit, old := c.limitOf(policy, t, now)
+		for _, p := range its {
+			p.due, p.late = p.written.Before(limit), old[p.Partition] && now.Sub(p.written) >= quietTime
+			parts = append(parts, p)
 		}
 	}
 	return parts

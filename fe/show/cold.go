@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"dorisgo/meta"
@@ -56,8 +57,17 @@ func showPolicyUsing(_ context.Context, s *request, stmt *ddl.Show) (_ *Result, 
 			_, err = st.StoragePolicy(stmt.Name)
 		}
 		for _, t := range st.Tables(0) {
-			if policy := t.Props.StoragePolicy; policy != "" && (stmt.Name == "" || stmt.Name == policy) {
-				r.Rows = append(r.Rows, []string{policy, st.Database(t.DBID).Name, t.Name, "ALL"})
+			using := map[string][]string{t.Props.StoragePolicy: nil}
+			for _, p := range t.Partitions {
+				using[t.PolicyOf(p)] = append(using[t.PolicyOf(p)], p.Name)
+			}
+			for _, policy := range slices.Sorted(maps.Keys(using)) {
+				if len(using[policy]) == len(t.Partitions) {
+					using[policy] = []string{"ALL"}
+				}
+				if policy != "" && (stmt.Name == "" || stmt.Name == policy) {
+					r.Rows = append(r.Rows, []string{policy, st.Database(t.DBID).Name, t.Name, strings.Join(using[policy], ",")})
+				}
 			}
 		}
 	})

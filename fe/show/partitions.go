@@ -36,7 +36,7 @@ func showPartitions(_ context.Context, s *request, st *ddl.Show) (*Result, error
 		size, count := sizeTexts(s.Cluster.Size(p.Partition))
 		r.Rows = append(r.Rows, []string{itoa(p.ID), p.Name, itoa(p.version.Visible), wallText(p.version.VisibleTimeMs), "NORMAL",
 			columnNames(t, t.Partitioning.Columns, ", "), rangeText(t, partition.Listed(t, p.Bounds)), cmp.Or(columnNames(t, t.DistCols, ", "), "RANDOM"),
-			itoa(len(p.Tablets)), itoa(t.Props.ReplicationNum), strings.ToUpper(t.Props.StorageMedium), "9999-12-31 23:59:59", t.Props.StoragePolicy, result.Null, size, "false",
+			itoa(len(p.Tablets)), itoa(t.Props.ReplicationNum), strings.ToUpper(t.Props.StorageMedium), "9999-12-31 23:59:59", t.PolicyOf(p.Partition), result.Null, size, "false",
 			prop.Allocation(t.Props.ReplicationNum), "true", "true", result.Null, itoa(p.version.Committed), count})
 	}
 	return r, nil

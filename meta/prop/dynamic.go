@@ -251,16 +251,19 @@ func checkDynamic(c *context) error {
 	return nil
 }
 
-// CheckPartition refuses properties of a partition that are not its table's.
-func CheckPartition(t *meta.Table, props []Property) error {
+// OfPartition returns the storage policy among a partition's properties, and refuses others that are not its table's.
+func OfPartition(t *meta.Table, props []Property) (policy string, _ error) {
 	p := t.Props
 	c := &context{Target: &Target{Keys: t.Keys, Columns: t.Columns}, p: &p}
 	for _, kv := range props {
-		if e := find(kv.Key); e == nil || e.parse(c, e.name, strings.TrimSpace(kv.Value)) != nil || p != t.Props {
-			return bad("a partition has the properties of its table, and cannot have %s = %s", kv.Key, kv.Value)
+		switch e, v := find(kv.Key), strings.TrimSpace(kv.Value); {
+		case e != nil && e.name == StoragePolicy:
+			policy = v
+		case e == nil || e.parse(c, e.name, v) != nil || p != t.Props:
+			return "", bad("a partition has the properties of its table, and cannot have %s = %s", kv.Key, kv.Value)
 		}
 	}
-	return nil
+	return policy, nil
 }
 
 // sizeOf reads a number of bytes with a unit.

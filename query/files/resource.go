@@ -1,6 +1,7 @@
 package files
 
 import (
+	"cmp"
 	"maps"
 	"path"
 	"slices"
@@ -16,6 +17,28 @@ const maxRootBytes = 256
 // IgnoredByResources are the properties of Doris' client of S3.
 var IgnoredByResources = []string{"s3.connection.maximum", "s3.connection.request.timeout", "s3.connection.timeout"}
 
+// otherNames are the names that Doris has had for the properties of a resource.
+var otherNames = map[string]string{
+	"aws_endpoint": "s3.endpoint", "aws_region": "s3.region", "aws_bucket": "s3.bucket", "aws_root_path": "s3.root.path",
+	"aws_access_key": "s3.access_key", "aws_secret_key": "s3.secret_key", "aws_token": "s3.session_token",
+	"endpoint": "s3.endpoint", "region": "s3.region", "access_key": "s3.access_key", "secret_key": "s3.secret_key", "session_token": "s3.session_token",
+	"aws_credentials_provider_type": "s3.credentials_provider_type", "aws_max_connections": "s3.connection.maximum",
+	"aws_request_timeout_ms": "s3.connection.request.timeout", "aws_connection_timeout_ms": "s3.connection.timeout",
+}
+
+// ResourceProperties gives each property of a statement its usual name, so that ALTER RESOURCE replaces one that was set under another.
+func ResourceProperties(given map[string]string) (map[string]string, error) {
+	usual := map[string]string{}
+	for key, v := range given {
+		name := cmp.Or(otherNames[key], key)
+		if other, twice := usual[name]; twice && other != v {
+			return nil, doriserr.New(doriserr.BadProperty, "%s is given twice, under two names", name)
+		}
+		usual[name] = v
+	}
+	return usual, nil
+}
+
 // Resource is a place for cold partitions.
 type Resource struct {
 	Location
@@ -23,7 +46,7 @@ type Resource struct {
 	Probed bool
 }
 
-// ParseResource checks the properties of a resource. The keys are in lower case.
+// ParseResource checks what ResourceProperties has returned.
 func ParseResource(given map[string]string) (*Resource, error) {
 	p := &properties{left: maps.Clone(given)}
 	if kind := p.required("type"); kind != "" && !strings.EqualFold(kind, "s3") {
@@ -32,7 +55,7 @@ func ParseResource(given map[string]string) (*Resource, error) {
 	for _, key := range IgnoredByResources {
 		delete(p.left, key)
 	}
-	bucket, root := p.text("s3.bucket", "aws_bucket"), p.text("s3.root.path", "aws_root_path")
+	bucket, root := p.text("s3.bucket"), p.text("s3.root.path")
 	if !bucketName.MatchString(bucket) {
 		p.fail("s3.bucket is required, as the name of a bucket without a path")
 	}

@@ -1792,6 +1792,7 @@ type Partition struct {
 	Upper         *Tuple                 `protobuf:"bytes,101,opt,name=upper,proto3" json:"upper,omitempty"`
 	Values        []*Tuple               `protobuf:"bytes,102,rep,name=values,proto3" json:"values,omitempty"`
 	Kept          bool                   `protobuf:"varint,103,opt,name=kept,proto3" json:"kept,omitempty"`
+	StoragePolicy string                 `protobuf:"bytes,104,opt,name=storage_policy,json=storagePolicy,proto3" json:"storage_policy,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1880,6 +1881,13 @@ func (x *Partition) GetKept() bool {
 		return x.Kept
 	}
 	return false
+}
+
+func (x *Partition) GetStoragePolicy() string {
+	if x != nil {
+		return x.StoragePolicy
+	}
+	return ""
 }
 
 type Table struct {
@@ -3843,7 +3851,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"droppedFsm\x123\n" +
 	"\x06copies\x18\x05 \x03(\v2\x1b.dorisgo.metapb.HistoryCopyR\x06copies\x12\x14\n" +
 	"\x05erase\x18\x06 \x01(\bR\x05erase\x12\x18\n" +
-	"\aexpired\x18\a \x01(\bR\aexpired\"\x94\x02\n" +
+	"\aexpired\x18\a \x01(\bR\aexpired\"\xbb\x02\n" +
 	"\tPartition\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3852,7 +3860,8 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x05lower\x18d \x01(\v2\x15.dorisgo.metapb.TupleR\x05lower\x12+\n" +
 	"\x05upper\x18e \x01(\v2\x15.dorisgo.metapb.TupleR\x05upper\x12-\n" +
 	"\x06values\x18f \x03(\v2\x15.dorisgo.metapb.TupleR\x06values\x12\x12\n" +
-	"\x04kept\x18g \x01(\bR\x04kept\"\x81\v\n" +
+	"\x04kept\x18g \x01(\bR\x04kept\x12%\n" +
+	"\x0estorage_policy\x18h \x01(\tR\rstoragePolicy\"\x81\v\n" +
 	"\x05Table\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x13\n" +
 	"\x05db_id\x18\x02 \x01(\x03R\x04dbId\x12\x12\n" +

@@ -443,6 +443,66 @@ func (x *SetDatabasePolicy) GetPolicy() string {
 	return ""
 }
 
+type SetPartitionPolicy struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	Partitions    []string               `protobuf:"bytes,2,rep,name=partitions,proto3" json:"partitions,omitempty"`
+	Policy        string                 `protobuf:"bytes,3,opt,name=policy,proto3" json:"policy,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetPartitionPolicy) Reset() {
+	*x = SetPartitionPolicy{}
+	mi := &file_metapb_cold_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetPartitionPolicy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetPartitionPolicy) ProtoMessage() {}
+
+func (x *SetPartitionPolicy) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_cold_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetPartitionPolicy.ProtoReflect.Descriptor instead.
+func (*SetPartitionPolicy) Descriptor() ([]byte, []int) {
+	return file_metapb_cold_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *SetPartitionPolicy) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *SetPartitionPolicy) GetPartitions() []string {
+	if x != nil {
+		return x.Partitions
+	}
+	return nil
+}
+
+func (x *SetPartitionPolicy) GetPolicy() string {
+	if x != nil {
+		return x.Policy
+	}
+	return ""
+}
+
 type MarkErased struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Resource      string                 `protobuf:"bytes,1,opt,name=resource,proto3" json:"resource,omitempty"`
@@ -453,7 +513,7 @@ type MarkErased struct {
 
 func (x *MarkErased) Reset() {
 	*x = MarkErased{}
-	mi := &file_metapb_cold_proto_msgTypes[7]
+	mi := &file_metapb_cold_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -465,7 +525,7 @@ func (x *MarkErased) String() string {
 func (*MarkErased) ProtoMessage() {}
 
 func (x *MarkErased) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_cold_proto_msgTypes[7]
+	mi := &file_metapb_cold_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -478,7 +538,7 @@ func (x *MarkErased) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkErased.ProtoReflect.Descriptor instead.
 func (*MarkErased) Descriptor() ([]byte, []int) {
-	return file_metapb_cold_proto_rawDescGZIP(), []int{7}
+	return file_metapb_cold_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *MarkErased) GetResource() string {
@@ -535,7 +595,13 @@ const file_metapb_cold_proto_rawDesc = "" +
 	"\tif_exists\x18\x02 \x01(\bR\bifExists\"?\n" +
 	"\x11SetDatabasePolicy\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
-	"\x06policy\x18\x02 \x01(\tR\x06policy\"M\n" +
+	"\x06policy\x18\x02 \x01(\tR\x06policy\"g\n" +
+	"\x12SetPartitionPolicy\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x1e\n" +
+	"\n" +
+	"partitions\x18\x02 \x03(\tR\n" +
+	"partitions\x12\x16\n" +
+	"\x06policy\x18\x03 \x01(\tR\x06policy\"M\n" +
 	"\n" +
 	"MarkErased\x12\x1a\n" +
 	"\bresource\x18\x01 \x01(\tR\bresource\x12#\n" +
@@ -553,29 +619,30 @@ func file_metapb_cold_proto_rawDescGZIP() []byte {
 	return file_metapb_cold_proto_rawDescData
 }
 
-var file_metapb_cold_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_metapb_cold_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_metapb_cold_proto_goTypes = []any{
-	(*Resource)(nil),          // 0: dorisgo.metapb.Resource
-	(*StoragePolicy)(nil),     // 1: dorisgo.metapb.StoragePolicy
-	(*PutResource)(nil),       // 2: dorisgo.metapb.PutResource
-	(*DropResource)(nil),      // 3: dorisgo.metapb.DropResource
-	(*PutStoragePolicy)(nil),  // 4: dorisgo.metapb.PutStoragePolicy
-	(*DropStoragePolicy)(nil), // 5: dorisgo.metapb.DropStoragePolicy
-	(*SetDatabasePolicy)(nil), // 6: dorisgo.metapb.SetDatabasePolicy
-	(*MarkErased)(nil),        // 7: dorisgo.metapb.MarkErased
-	nil,                       // 8: dorisgo.metapb.Resource.PropertiesEntry
-	nil,                       // 9: dorisgo.metapb.Resource.ErasedAtEntry
+	(*Resource)(nil),           // 0: dorisgo.metapb.Resource
+	(*StoragePolicy)(nil),      // 1: dorisgo.metapb.StoragePolicy
+	(*PutResource)(nil),        // 2: dorisgo.metapb.PutResource
+	(*DropResource)(nil),       // 3: dorisgo.metapb.DropResource
+	(*PutStoragePolicy)(nil),   // 4: dorisgo.metapb.PutStoragePolicy
+	(*DropStoragePolicy)(nil),  // 5: dorisgo.metapb.DropStoragePolicy
+	(*SetDatabasePolicy)(nil),  // 6: dorisgo.metapb.SetDatabasePolicy
+	(*SetPartitionPolicy)(nil), // 7: dorisgo.metapb.SetPartitionPolicy
+	(*MarkErased)(nil),         // 8: dorisgo.metapb.MarkErased
+	nil,                        // 9: dorisgo.metapb.Resource.PropertiesEntry
+	nil,                        // 10: dorisgo.metapb.Resource.ErasedAtEntry
 }
 var file_metapb_cold_proto_depIdxs = []int32{
-	8, // 0: dorisgo.metapb.Resource.properties:type_name -> dorisgo.metapb.Resource.PropertiesEntry
-	9, // 1: dorisgo.metapb.Resource.erased_at:type_name -> dorisgo.metapb.Resource.ErasedAtEntry
-	0, // 2: dorisgo.metapb.PutResource.resource:type_name -> dorisgo.metapb.Resource
-	1, // 3: dorisgo.metapb.PutStoragePolicy.policy:type_name -> dorisgo.metapb.StoragePolicy
-	4, // [4:4] is the sub-list for method output_type
-	4, // [4:4] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	9,  // 0: dorisgo.metapb.Resource.properties:type_name -> dorisgo.metapb.Resource.PropertiesEntry
+	10, // 1: dorisgo.metapb.Resource.erased_at:type_name -> dorisgo.metapb.Resource.ErasedAtEntry
+	0,  // 2: dorisgo.metapb.PutResource.resource:type_name -> dorisgo.metapb.Resource
+	1,  // 3: dorisgo.metapb.PutStoragePolicy.policy:type_name -> dorisgo.metapb.StoragePolicy
+	4,  // [4:4] is the sub-list for method output_type
+	4,  // [4:4] is the sub-list for method input_type
+	4,  // [4:4] is the sub-list for extension type_name
+	4,  // [4:4] is the sub-list for extension extendee
+	0,  // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_metapb_cold_proto_init() }
@@ -589,7 +656,7 @@ func file_metapb_cold_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_cold_proto_rawDesc), len(file_metapb_cold_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -125,6 +125,7 @@ type Command struct {
 	//	*Command_DropStoragePolicy
 	//	*Command_SetDatabasePolicy
 	//	*Command_MarkErased
+	//	*Command_SetPartitionPolicy
 	Body          isCommand_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -994,6 +995,15 @@ func (x *Command) GetMarkErased() *MarkErased {
 	return nil
 }
 
+func (x *Command) GetSetPartitionPolicy() *SetPartitionPolicy {
+	if x != nil {
+		if x, ok := x.Body.(*Command_SetPartitionPolicy); ok {
+			return x.SetPartitionPolicy
+		}
+	}
+	return nil
+}
+
 type isCommand_Body interface {
 	isCommand_Body()
 }
@@ -1350,6 +1360,10 @@ type Command_MarkErased struct {
 	MarkErased *MarkErased `protobuf:"bytes,255,opt,name=mark_erased,json=markErased,proto3,oneof"`
 }
 
+type Command_SetPartitionPolicy struct {
+	SetPartitionPolicy *SetPartitionPolicy `protobuf:"bytes,256,opt,name=set_partition_policy,json=setPartitionPolicy,proto3,oneof"`
+}
+
 func (*Command_InitCluster) isCommand_Body() {}
 
 func (*Command_CreateDatabase) isCommand_Body() {}
@@ -1525,6 +1539,8 @@ func (*Command_DropStoragePolicy) isCommand_Body() {}
 func (*Command_SetDatabasePolicy) isCommand_Body() {}
 
 func (*Command_MarkErased) isCommand_Body() {}
+
+func (*Command_SetPartitionPolicy) isCommand_Body() {}
 
 // Request names a frontend's attempt to have a statement's command decided.
 type Request struct {
@@ -7028,7 +7044,7 @@ var File_metapb_command_proto protoreflect.FileDescriptor
 
 const file_metapb_command_proto_rawDesc = "" +
 	"\n" +
-	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x11metapb/cold.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xe20\n" +
+	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x11metapb/cold.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xbb1\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1d\n" +
 	"\n" +
@@ -7140,7 +7156,8 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x13drop_storage_policy\x18\xfd\x01 \x01(\v2!.dorisgo.metapb.DropStoragePolicyH\x00R\x11dropStoragePolicy\x12T\n" +
 	"\x13set_database_policy\x18\xfe\x01 \x01(\v2!.dorisgo.metapb.SetDatabasePolicyH\x00R\x11setDatabasePolicy\x12>\n" +
 	"\vmark_erased\x18\xff\x01 \x01(\v2\x1a.dorisgo.metapb.MarkErasedH\x00R\n" +
-	"markErasedB\x06\n" +
+	"markErased\x12W\n" +
+	"\x14set_partition_policy\x18\x80\x02 \x01(\v2\".dorisgo.metapb.SetPartitionPolicyH\x00R\x12setPartitionPolicyB\x06\n" +
 	"\x04body\"j\n" +
 	"\aRequest\x12\x1a\n" +
 	"\bfrontend\x18\x01 \x01(\tR\bfrontend\x12\x1d\n" +
@@ -7720,24 +7737,25 @@ var file_metapb_command_proto_goTypes = []any{
 	(*DropStoragePolicy)(nil),   // 97: dorisgo.metapb.DropStoragePolicy
 	(*SetDatabasePolicy)(nil),   // 98: dorisgo.metapb.SetDatabasePolicy
 	(*MarkErased)(nil),          // 99: dorisgo.metapb.MarkErased
-	(*Table)(nil),               // 100: dorisgo.metapb.Table
-	(*History)(nil),             // 101: dorisgo.metapb.History
-	(*Partition)(nil),           // 102: dorisgo.metapb.Partition
-	(*Properties)(nil),          // 103: dorisgo.metapb.Properties
-	(*Claim)(nil),               // 104: dorisgo.metapb.Claim
-	(*Index)(nil),               // 105: dorisgo.metapb.Index
-	(*User)(nil),                // 106: dorisgo.metapb.User
-	(*BackendDir)(nil),          // 107: dorisgo.metapb.BackendDir
-	(*Site)(nil),                // 108: dorisgo.metapb.Site
-	(*Tag)(nil),                 // 109: dorisgo.metapb.Tag
-	(*Frontend)(nil),            // 110: dorisgo.metapb.Frontend
-	(*Owner)(nil),               // 111: dorisgo.metapb.Owner
-	(*GroupRecord)(nil),         // 112: dorisgo.metapb.GroupRecord
-	(*Use)(nil),                 // 113: dorisgo.metapb.Use
-	(*PartitionCommit)(nil),     // 114: dorisgo.metapb.PartitionCommit
-	(*Base)(nil),                // 115: dorisgo.metapb.Base
-	(*Progress)(nil),            // 116: dorisgo.metapb.Progress
-	(*Txn)(nil),                 // 117: dorisgo.metapb.Txn
+	(*SetPartitionPolicy)(nil),  // 100: dorisgo.metapb.SetPartitionPolicy
+	(*Table)(nil),               // 101: dorisgo.metapb.Table
+	(*History)(nil),             // 102: dorisgo.metapb.History
+	(*Partition)(nil),           // 103: dorisgo.metapb.Partition
+	(*Properties)(nil),          // 104: dorisgo.metapb.Properties
+	(*Claim)(nil),               // 105: dorisgo.metapb.Claim
+	(*Index)(nil),               // 106: dorisgo.metapb.Index
+	(*User)(nil),                // 107: dorisgo.metapb.User
+	(*BackendDir)(nil),          // 108: dorisgo.metapb.BackendDir
+	(*Site)(nil),                // 109: dorisgo.metapb.Site
+	(*Tag)(nil),                 // 110: dorisgo.metapb.Tag
+	(*Frontend)(nil),            // 111: dorisgo.metapb.Frontend
+	(*Owner)(nil),               // 112: dorisgo.metapb.Owner
+	(*GroupRecord)(nil),         // 113: dorisgo.metapb.GroupRecord
+	(*Use)(nil),                 // 114: dorisgo.metapb.Use
+	(*PartitionCommit)(nil),     // 115: dorisgo.metapb.PartitionCommit
+	(*Base)(nil),                // 116: dorisgo.metapb.Base
+	(*Progress)(nil),            // 117: dorisgo.metapb.Progress
+	(*Txn)(nil),                 // 118: dorisgo.metapb.Txn
 }
 var file_metapb_command_proto_depIdxs = []int32{
 	1,   // 0: dorisgo.metapb.Command.request:type_name -> dorisgo.metapb.Request
@@ -7829,45 +7847,46 @@ var file_metapb_command_proto_depIdxs = []int32{
 	97,  // 86: dorisgo.metapb.Command.drop_storage_policy:type_name -> dorisgo.metapb.DropStoragePolicy
 	98,  // 87: dorisgo.metapb.Command.set_database_policy:type_name -> dorisgo.metapb.SetDatabasePolicy
 	99,  // 88: dorisgo.metapb.Command.mark_erased:type_name -> dorisgo.metapb.MarkErased
-	84,  // 89: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
-	100, // 90: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
-	100, // 91: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
-	101, // 92: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
-	85,  // 93: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
-	102, // 94: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
-	103, // 95: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
-	100, // 96: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
-	102, // 97: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
-	102, // 98: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
-	30,  // 99: dorisgo.metapb.SetLocks.add:type_name -> dorisgo.metapb.LockRequest
-	104, // 100: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
-	105, // 101: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
-	37,  // 102: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
-	106, // 103: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
-	45,  // 104: dorisgo.metapb.AlterUser.options:type_name -> dorisgo.metapb.UserOption
-	107, // 105: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
-	76,  // 106: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
-	108, // 107: dorisgo.metapb.SetSite.site:type_name -> dorisgo.metapb.Site
-	109, // 108: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
-	110, // 109: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
-	61,  // 110: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
-	111, // 111: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
-	112, // 112: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
-	113, // 113: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
-	111, // 114: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
-	114, // 115: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
-	115, // 116: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
-	68,  // 117: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
-	116, // 118: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
-	67,  // 119: dorisgo.metapb.CommitTxn.draft:type_name -> dorisgo.metapb.Draft
-	111, // 120: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
-	76,  // 121: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
-	117, // 122: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
-	123, // [123:123] is the sub-list for method output_type
-	123, // [123:123] is the sub-list for method input_type
-	123, // [123:123] is the sub-list for extension type_name
-	123, // [123:123] is the sub-list for extension extendee
-	0,   // [0:123] is the sub-list for field type_name
+	100, // 89: dorisgo.metapb.Command.set_partition_policy:type_name -> dorisgo.metapb.SetPartitionPolicy
+	84,  // 90: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
+	101, // 91: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
+	101, // 92: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
+	102, // 93: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
+	85,  // 94: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
+	103, // 95: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
+	104, // 96: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
+	101, // 97: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
+	103, // 98: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
+	103, // 99: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
+	30,  // 100: dorisgo.metapb.SetLocks.add:type_name -> dorisgo.metapb.LockRequest
+	105, // 101: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
+	106, // 102: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
+	37,  // 103: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
+	107, // 104: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
+	45,  // 105: dorisgo.metapb.AlterUser.options:type_name -> dorisgo.metapb.UserOption
+	108, // 106: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
+	76,  // 107: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
+	109, // 108: dorisgo.metapb.SetSite.site:type_name -> dorisgo.metapb.Site
+	110, // 109: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
+	111, // 110: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
+	61,  // 111: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
+	112, // 112: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
+	113, // 113: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
+	114, // 114: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
+	112, // 115: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
+	115, // 116: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
+	116, // 117: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
+	68,  // 118: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
+	117, // 119: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
+	67,  // 120: dorisgo.metapb.CommitTxn.draft:type_name -> dorisgo.metapb.Draft
+	112, // 121: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
+	76,  // 122: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
+	118, // 123: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
+	124, // [124:124] is the sub-list for method output_type
+	124, // [124:124] is the sub-list for method input_type
+	124, // [124:124] is the sub-list for extension type_name
+	124, // [124:124] is the sub-list for extension extendee
+	0,   // [0:124] is the sub-list for field type_name
 }
 
 func init() { file_metapb_command_proto_init() }
@@ -7969,6 +7988,7 @@ func file_metapb_command_proto_init() {
 		(*Command_DropStoragePolicy)(nil),
 		(*Command_SetDatabasePolicy)(nil),
 		(*Command_MarkErased)(nil),
+		(*Command_SetPartitionPolicy)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -49,6 +49,8 @@ func About(s Statement) (kind string, on TableName) {
 			return "RECOVER DATABASE", s.Name
 		}
 		return "RECOVER TABLE", s.Name
+	case *SetPartitionPolicy:
+		return "ALTER TABLE", s.Name
 	case *AlterTableSet:
 		return "ALTER TABLE", s.Name
 	case *RenameTables:

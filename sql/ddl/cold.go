@@ -5,9 +5,7 @@ import (
 	"regexp"
 	"strings"
 
-	"dorisgo/doriserr"
 	"dorisgo/meta/prop"
-	"dorisgo/sql/token"
 )
 
 // ColdObject is what a ColdStatement is about, as statements spell it.
@@ -64,15 +62,30 @@ func isStoragePolicy(kv Property) bool {
 	return strings.EqualFold(strings.TrimSpace(kv.Key), prop.StoragePolicy)
 }
 
-// partitionsPolicy reads MODIFY PARTITION … SET ("storage_policy" = …). For any other clause it reads nothing, and returns nil.
+// SetPartitionPolicy is ALTER TABLE ... MODIFY PARTITION ... SET ("storage_policy" = ...).
+type SetPartitionPolicy struct {
+	Name TableName
+	// Partitions are nil for all.
+	Partitions []string
+	Policy     string
+}
+
+// partitionsPolicy reads a SetPartitionPolicy. For any other clause it reads nothing, and returns nil.
 func (p *parser) partitionsPolicy(table TableName) Statement {
-	start := p.lex.Pos
+	start, s := p.lex.Pos, &SetPartitionPolicy{Name: table}
 	if !p.accept("MODIFY", "PARTITION") {
 		return nil
 	}
-	all := p.acceptSign('(') && p.acceptSign('*')
-	for p.peek().Kind != token.EOF && !p.isWord("SET") {
-		p.next()
+	if p.isSign('(') {
+		p.list(func() {
+			if s.Partitions != nil || !p.acceptSign('*') {
+				s.Partitions = append(s.Partitions, p.name())
+			} else if !p.isSign(')') {
+				p.wrong(p.peek(), "')'")
+			}
+		})
+	} else {
+		s.Partitions = []string{p.name()}
 	}
 	var props []Property
 	if p.accept("SET") {
@@ -82,8 +95,6 @@ func (p *parser) partitionsPolicy(table TableName) Statement {
 		p.lex.Pos = start
 		return nil
 	}
-	if !all {
-		p.fail(doriserr.New(doriserr.Unsupported, "a storage policy for some partitions is not supported: set one for the table, whose partitions then cool as they grow old"))
-	}
-	return &AlterTableSet{Name: table, Properties: props}
+	s.Policy = strings.TrimSpace(props[0].Value)
+	return s
 }

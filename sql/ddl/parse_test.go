@@ -368,7 +368,7 @@ func TestRefused(t *testing.T) {
 		"alter system set x":                        "ALTER SYSTEM SET is not supported",
 		"set property for u 'quota.normal'='1'":     "user property quota.normal is not supported",
 		"create user u password_reuse interval 1":   "user option PASSWORD_REUSE is not supported",
-		"grant usage_priv on resource 'r' to u":     "GRANT ON RESOURCE is not supported",
+		"grant grant_priv on resource 'r' to u":     "GRANT ON RESOURCE is not supported",
 		"clean profile":                             "CLEAN PROFILE is not supported",
 	} {
 		_, err := Parse(sql)

@@ -111,8 +111,12 @@ func definePartitions(t *meta.Table, defs []PartitionDef, zone *time.Location) (
 			}
 		}
 		more, err := d.define(&grown)
-		if err := cmp.Or(err, prop.CheckPartition(t, d.Properties), t.CheckTablets(len(grown.Partitions)+len(more))); err != nil {
+		policy, errProps := prop.OfPartition(t, d.Properties)
+		if err := cmp.Or(err, errProps, t.CheckTablets(len(grown.Partitions)+len(more))); err != nil {
 			return nil, err
+		}
+		for _, p := range more {
+			p.StoragePolicy = policy
 		}
 		grown.Partitions = append(grown.Partitions, more...)
 	}
@@ -188,6 +192,9 @@ func appendPartitioning(b []byte, t *meta.Table, gap string) []byte {
 			b = append(b, ","+gap...)
 		}
 		b = append(token.AppendName(append(b, "PARTITION "...), p.Name), " VALUES "+partition.Text(&p.Bounds)...)
+		if p.StoragePolicy != "" {
+			b = append(b, ` ("`+prop.StoragePolicy+`" = "`+p.StoragePolicy+`")`...)
+		}
 	}
 	return append(b, ")"+gap...)
 }

@@ -185,6 +185,8 @@ type Grant struct {
 	User UserName
 	// Role says that the receiver is a role: User.Name.
 	Role bool
+	// Resource says that it is ON RESOURCE, and so has no effect.
+	Resource bool
 }
 
 // GrantRoles is GRANT or REVOKE of roles.

@@ -142,7 +142,12 @@ func (p *parser) grant(revoke bool) Statement {
 		r.User = p.user()
 		return r
 	}
-	s.On = p.scope()
+	s.Resource = len(s.Privileges) == 1 && s.Privileges[0] == "USAGE_PRIV" && p.accept("RESOURCE")
+	if !s.Resource {
+		s.On = p.scope()
+	} else if !p.acceptSign('*') {
+		p.nameOrString()
+	}
 	p.grantee(revoke)
 	if s.Role = p.accept("ROLE"); s.Role {
 		s.User = UserName{Name: p.nameOrString()}

@@ -150,7 +150,7 @@ func coldStatements(w *coldWorld) {
 	w.run(`CREATE RESOURCE IF NOT EXISTS r `+resourceProperties(w.s3.Endpoint, "cold"), `CREATE RESOURCE other `+resourceProperties(w.s3.Endpoint, ""),
 		`CREATE STORAGE POLICY later PROPERTIES ("storage_resource" = "r", "cooldown_ttl" = "1d")`,
 		`CREATE STORAGE POLICY elsewhere PROPERTIES ("storage_resource" = "other", "cooldown_datetime" = "2200-01-01 00:00:00")`,
-		`ALTER STORAGE POLICY later PROPERTIES ("cooldown_ttl" = "3600")`, `ALTER TABLE t MODIFY PARTITION (*) SET ("storage_policy" = "later")`)
+		`ALTER STORAGE POLICY later PROPERTIES ("cooldown_ttl" = "3600")`, `ALTER TABLE t SET ("storage_policy" = "later")`, "GRANT USAGE_PRIV ON RESOURCE 'r' TO root")
 	var folder string
 	w.c.FEs[0].Node.Raft.View(func(st *meta.State) { folder = "s3://lake/cold/" + st.ClusterID() })
 	w.await("the leader knows", func() bool {
@@ -179,7 +179,11 @@ func coldStatements(w *coldWorld) {
 		`ALTER STORAGE POLICY later PROPERTIES ("storage_resource" = "other")`:                                   "cannot be changed",
 		`ALTER TABLE t SET ("storage_policy" = "")`:                                                              "cannot be removed",
 		`ALTER TABLE t SET ("storage_policy" = "elsewhere")`:                                                     "a policy of that resource",
-		`ALTER TABLE t MODIFY PARTITION p1 SET ("storage_policy" = "now")`:                                       "some partitions",
+		`ALTER TABLE t MODIFY PARTITION p1 SET ("storage_policy" = "now")`:                                       "p1",
+		`ALTER TABLE t MODIFY PARTITION (*) SET ("storage_policy" = "elsewhere")`:                                "a policy of that resource",
+		`ALTER TABLE t MODIFY PARTITION (*, p1) SET ("storage_policy" = "now")`:                                  "expecting ')'",
+		`ALTER RESOURCE r PROPERTIES ("AWS_ACCESS_KEY" = "wrong", "AWS_MAX_CONNECTIONS" = "5")`:                  "HTTP 403",
+		`ALTER RESOURCE r PROPERTIES ("AWS_ACCESS_KEY" = "a", "s3.access_key" = "b")`:                            "given twice",
 		`ALTER TABLE t MODIFY COLUMN n DOUBLE`:                                                                   "has rows in S3",
 		strings.NewReplacer(" t ", " u ", `"now"`, `"never"`).Replace(coldLogs):                                  "does not exist",
 		`SELECT 1 INTO OUTFILE "` + folder + `/1/x" PROPERTIES ("s3.endpoint" = "http://` + w.s3.Endpoint + `")`: "cold partitions",
@@ -192,7 +196,30 @@ func coldStatements(w *coldWorld) {
 	w.want("SHOW STORAGE POLICY USING FOR later", "later,d,t,ALL")
 	w.mentions("SHOW CREATE TABLE t", `"storage_policy" = "later"`)
 	w.mentions("SHOW PARTITIONS FROM t", ",later,")
-	w.run("DROP TABLE t FORCE", "DROP STORAGE POLICY later", "DROP STORAGE POLICY elsewhere", "DROP RESOURCE other", "DROP RESOURCE IF EXISTS other")
+	coldSomePartitions(w)
+	w.run("DROP STORAGE POLICY later", "DROP STORAGE POLICY elsewhere", "DROP RESOURCE other", "DROP RESOURCE IF EXISTS other")
+}
+
+func coldSomePartitions(w *coldWorld) {
+	const create = `CREATE TABLE u (k INT) PARTITION BY RANGE(k) (PARTITION a VALUES LESS THAN (1) ("storage_policy" = "elsewhere"), PARTITION b VALUES LESS THAN (2), ` +
+		`PARTITION c VALUES LESS THAN (3)) DISTRIBUTED BY HASH(k) BUCKETS 1`
+	w.run("DROP TABLE t FORCE", create+` PROPERTIES ("storage_policy" = "later")`)
+	w.want("SHOW STORAGE POLICY USING", "later,d,u,ALL")
+	w.run("DROP TABLE u FORCE", create, `ALTER TABLE u ADD PARTITION d VALUES LESS THAN (4) ("storage_policy" = "later")`,
+		`ALTER TABLE u MODIFY PARTITION (c, d) SET ("storage_policy" = "now")`, "TRUNCATE TABLE u", "INSERT OVERWRITE TABLE u VALUES (0), (1), (2)", "CREATE TABLE t LIKE u")
+	w.want("SHOW STORAGE POLICY USING", "elsewhere,d,t,a", "now,d,t,c,d", "elsewhere,d,u,a", "now,d,u,c,d")
+	u := *w.table("u")
+	all := u.Partitions
+	u.Partitions = all[2:]
+	w.await("partition c is cold", func() bool { return w.c.isCold(&u) })
+	if objects := w.objectsOf(&meta.Table{Partitions: all[:2]}); len(objects) > 0 {
+		w.t.Errorf("partitions that are not due have %v", objects)
+	}
+	w.refused(`ALTER TABLE u ADD PARTITION e VALUES LESS THAN (5) ("storage_policy" = "never")`, "does not exist")
+	w.refused(`ALTER TABLE u SET ("storage_policy" = "now")`, "a policy of that resource")
+	w.run("DROP TABLE t FORCE", "ALTER TABLE u DROP PARTITION a")
+	w.refused("DROP STORAGE POLICY elsewhere", "used by table u")
+	w.run("DROP TABLE u FORCE")
 }
 
 // coldTwins changes a table of each model, which cools at any moment, and a twin that does not.
