@@ -110,7 +110,7 @@ func TestIdentityFailures(t *testing.T) {
 		{s3test.Container, refuse(500, "hush"), "HTTP 500"},
 		{s3test.Container, refuse(200, "{}"), "has no keys"},
 		{s3test.Container, refuse(200, `{"AccessKeyId": "hush", "SecretAccessKey": "hush", "Expiration": "1999-01-01T00:00:00Z"}`), "expired"},
-		{s3test.Container, new(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })), "Timeout"},
+		{s3test.Container, new(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })), "exceeded"},
 		{s3test.WebIdentity, nil, "no such file"},
 		{"", nil, "neither AWS_WEB_IDENTITY_TOKEN_FILE nor"},
 	} {

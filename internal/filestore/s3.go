@@ -89,7 +89,8 @@ func openBucket(c *S3, identity *Identity, dial dialFunc) (Store, error) {
 		return nil, doriserr.Wrap(doriserr.BadProperty, err, "invalid S3 endpoint")
 	}
 	// By default the library turns to AWS's dual-stack hosts, which private endpoints and firewall rules do not cover.
-	b.core.SetS3EnableDualstack(strings.Contains(c.Endpoint, ".dualstack."))
+	// The others have no IPv6 address.
+	b.core.SetS3EnableDualstack(strings.Contains(c.Endpoint, ".dualstack.") || strings.Contains(c.Endpoint, ".amazonaws.") && onlyIPv6())
 	return b, nil
 }
 

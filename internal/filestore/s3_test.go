@@ -314,12 +314,21 @@ func TestRemovalsComeInBatches(t *testing.T) {
 }
 
 func TestWhereRequestsGo(t *testing.T) {
-	for _, tt := range [][3]string{
-		{"s3.test", "lake", "https://lake.s3.test/f"},
+	defer func() { ownAddresses = net.InterfaceAddrs }()
+	for _, tt := range [][4]string{
+		{"s3.eu-west-1.amazonaws.com", "lake", "https://lake.s3.dualstack.eu-west-1.amazonaws.com/f", "127.0.0.1 169.254.0.9 2001:db8::1"},
+		{"s3.eu-west-1.amazonaws.com", "lake", "https://lake.s3.eu-west-1.amazonaws.com/f", "2001:db8::1 10.0.0.1"},
+		{"s3.test", "lake", "https://lake.s3.test/f", "2001:db8::1"},
 		{"s3.test", "my.lake", "https://s3.test/my.lake/f"},
 		{"s3.eu-west-1.amazonaws.com", "lake", "https://lake.s3.eu-west-1.amazonaws.com/f"},
 		{"s3.dualstack.eu-west-1.amazonaws.com", "lake", "https://lake.s3.dualstack.eu-west-1.amazonaws.com/f"},
 	} {
+		ownAddresses = func() (own []net.Addr, _ error) {
+			for a := range strings.FieldsSeq(tt[3]) {
+				own = append(own, &net.IPNet{IP: net.ParseIP(a)})
+			}
+			return own, nil
+		}
 		s, err := openBucket(&S3{Endpoint: tt[0], Bucket: tt[1], Region: "eu-west-1", AccessKey: "a", SecretKey: "s"}, nil, func(context.Context, string, string) (net.Conn, error) {
 			return nil, net.ErrClosed
 		})
