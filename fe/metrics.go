@@ -45,6 +45,8 @@ var (
 	voterRisk    = MetricList.Gauge("dorisgo_fe_majority_at_risk", "0 or 1", "1 if the frontends would lose their majority with one `zone` or one `machine`. It is 0 if they name neither. Only the leader reports it.", "loss")
 	commitSteps  = MetricList.Histogram("dorisgo_fe_commit_step_seconds", "seconds", "Duration of each step of a commit, on the leader: `log` (replicating it to the other frontends), `publish` (one request to a backend to publish it), `report` (recording what backends have published), `visible` (everything after `log`).", "step")
 
+	backupSuccess = MetricList.Gauge("dorisgo_fe_backup_success_timestamp_seconds", "Unix time", "When the last backup of any database finished, or 0 if there is none among the last 100 backup and restore jobs.")
+	dropFailure   = MetricList.Gauge("dorisgo_fe_drop_snapshot_failure_timestamp_seconds", "Unix time", "When a DROP SNAPSHOT last failed on this frontend, or 0 if none has failed since the last one that succeeded, or since its start.")
 	backupFailure = MetricList.Gauge("dorisgo_fe_backup_failure_timestamp_seconds", "Unix time", "When the last backup of a database failed, or 0 if none has failed since the last one that finished. A BACKUP that fails before it becomes a job is reported only by the frontend that ran it, until that frontend restarts.", "db")
 
 	routineLag  = MetricList.Gauge("dorisgo_fe_routine_load_lag", "messages", "Messages in a Routine Load's topic that are not loaded yet. Only the leader reports it, and only once the brokers have answered.", "db", "name")
@@ -114,6 +116,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 		c.collectRoutineLoads(ch)
 	}
 	backupFailures := c.n.Admin.Backups.Failures()
+	dropFailure.Send(ch, float64(c.n.Admin.Backups.DropFailedMs.Load()/1000))
 	cloning.Send(ch, float64(s.Running))
 	for id, sent := range c.n.Raft.Snapshots() {
 		snapshots.Send(ch, float64(sent), id)
@@ -148,6 +151,13 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 		for _, db := range st.Databases() {
 			backupFailure.Send(ch, float64(backupFailures[db.Name]/1000), db.Name)
 		}
+		var backedUpMs int64
+		for _, j := range st.BackupJobs() {
+			if j.Ended && !j.Restore && j.Error == "" {
+				backedUpMs = max(backedUpMs, j.EndedMs)
+			}
+		}
+		backupSuccess.Send(ch, float64(backedUpMs/1000))
 		lostGroups.Send(ch, float64(st.LostCount()))
 		all, reused := st.TokenCount()
 		tokens.Send(ch, float64(all))

@@ -52,7 +52,7 @@ func TestAlertsFire(t *testing.T) {
 		t.Fatal(err)
 	}
 	backup, err := os.ReadFile("dorisgo/files/backup-alert.yaml")
-	group := "groups:\n- name: backup\n  rules:\n  " + strings.ReplaceAll(string(backup), "\n", "\n  ")
+	group := "groups:\n- name: backup\n  rules:\n  " + strings.NewReplacer("\n", "\n  ", "CLUSTER", "job='dorisgo'", "TIMEOUT", "300", "PAUSE", "10m").Replace(string(backup))
 	if err := errors.Join(err, os.WriteFile(filepath.Join(dir, "backup.yml"), []byte(group), 0o600)); err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"dorisgo/doriserr"
@@ -51,6 +52,8 @@ type Jobs struct {
 	running map[int64]*run
 	// refusals are by database.
 	refusals map[string]refusal
+	// DropFailedMs is when a DROP SNAPSHOT last failed on this frontend, or 0 if a later one has succeeded.
+	DropFailedMs atomic.Int64
 }
 
 // Progress is what the leader knows of a running job.

@@ -86,18 +86,24 @@ func (j *Jobs) Manifest(ctx context.Context, repo *meta.Repository, snapshot str
 // Drop removes a snapshot, and all files that no other one needs.
 func (j *Jobs) Drop(ctx context.Context, repository, snapshot string, ifExists bool) error {
 	repo, err := j.writable(repository)
-	if err == nil {
-		// This only spares jobs a failure: leases keep the snapshots whole.
-		j.Node.View(func(st *meta.State) { err = st.CheckRepositoryIdle(repository) })
-	}
 	if err != nil {
 		return err
 	}
-	reply, err := j.use(ctx, repo, &bepb.RepositoryRequest{Action: bepb.RepositoryRequest_DROP, Snapshot: snapshot})
-	if err == nil && !ifExists && !slices.Contains(reply.Snapshots, snapshot) {
+	// This only spares jobs a failure: leases keep the snapshots whole.
+	j.Node.View(func(st *meta.State) { err = st.CheckRepositoryIdle(repository) })
+	var reply *bepb.RepositoryReply
+	if err == nil {
+		reply, err = j.use(ctx, repo, &bepb.RepositoryRequest{Action: bepb.RepositoryRequest_DROP, Snapshot: snapshot})
+	}
+	if err != nil {
+		j.DropFailedMs.Store(time.Now().UnixMilli())
+		return err
+	}
+	j.DropFailedMs.Store(0)
+	if !ifExists && !slices.Contains(reply.Snapshots, snapshot) {
 		return noSnapshot(snapshot, repo)
 	}
-	return err
+	return nil
 }
 
 func noSnapshot(name string, repo *meta.Repository) error {

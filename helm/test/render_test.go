@@ -6,6 +6,7 @@ import (
 	"path"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -254,6 +255,14 @@ func TestScheduledBackups(t *testing.T) {
 		}
 		if want := "{namespace='shop',cronjob='" + o.crons[0].Name + "'}"; !strings.Contains(fmt.Sprint(o.alerts[0]), want) {
 			t.Errorf("no alert watches %s", want)
+		}
+	}
+	for schedule, pause := range map[string]string{
+		"@daily": "1d", "0 */6 * * *": "1d", "0 3 * * 1-5": "7d", "@weekly": "7d", "0 3 1,15 * *": "31d", "0 3 31 * *": "62d", "0 0 1 */3 *": "366d",
+	} {
+		o := db.objects(t, c, `{backup: {schedule: "`+schedule+`", repository: vault}, monitoring: {prometheusOperator: true}}`)
+		if !slices.ContainsFunc(o.all, func(x object) bool { return strings.Contains(string(x.text), ` 86400","for":"`+pause+`"`) }) {
+			t.Errorf("with the schedule %q, no alert waits for %s", schedule, pause)
 		}
 	}
 }

@@ -115,3 +115,13 @@ tests:
   - {expr: 'count(ALERTS{alertname="DorisgoScheduledBackupFailed",alertstate="firing"})', eval_time: 15m, exp_samples: [{value: 1}]}
   - {expr: 'count(ALERTS{alertname="DorisgoScheduledBackupFailed"})', eval_time: 29m, exp_samples: []}
   - {expr: 'count(ALERTS{alertname="DorisgoScheduledBackupFailed",alertstate="firing"})', eval_time: 35m, exp_samples: [{value: 1}]}
+# No backup has ever finished, one does after 15 minutes, and no other follows. A DROP SNAPSHOT fails meanwhile.
+- input_series:
+  - {series: 'dorisgo_fe_backup_success_timestamp_seconds{job="dorisgo"}', values: -172800x14 900x25}
+  - {series: 'dorisgo_fe_drop_snapshot_failure_timestamp_seconds{job="dorisgo"}', values: -172800x14 900x25}
+  interval: 1m
+  promql_expr_test:
+  - {expr: 'count(ALERTS{alertstate="firing",alertname=~".*(Backup|Snapshot).*"})', eval_time: 9m, exp_samples: []}
+  - {expr: 'count(ALERTS{alertname="DorisgoScheduledBackupMissing",alertstate="firing"})', eval_time: 12m, exp_samples: [{value: 1}]}
+  - {expr: 'count(ALERTS{alertname="DorisgoScheduledBackupMissing",alertstate="firing"})', eval_time: 29m, exp_samples: []}
+  - {expr: 'count(ALERTS{alertstate="firing",alertname=~".*(Backup|Snapshot).*"})', eval_time: 35m, exp_samples: [{value: 2}]}

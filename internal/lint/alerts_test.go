@@ -11,7 +11,7 @@ import (
 
 const alertRules, dashboard = "helm/dorisgo/files/alerts.yaml", "helm/dorisgo/files/dashboard.json"
 
-// backupRule is the alert that only the chart installs. Its section is the last of the page.
+// backupRule has the alerts that only the chart installs. Their sections are the last of the page.
 const backupRule = "helm/dorisgo/files/backup-alert.yaml"
 
 func read(t *testing.T, path string) string {
@@ -47,7 +47,7 @@ func TestEveryAlertHasACure(t *testing.T) {
 // docs/metrics.md is made of the metrics that nodes have.
 func TestAlertsAndPagesNameMetricsThatExist(t *testing.T) {
 	exported := found("(?m)^\\| `(\\w+)[`{]", read(t, "docs/metrics.md"))
-	for _, path := range []string{alertRules, dashboard, "docs/alerts.md", "docs/operations.md", "docs/group-commit.md", "docs/contract.md"} {
+	for _, path := range []string{alertRules, backupRule, dashboard, "docs/alerts.md", "docs/operations.md", "docs/group-commit.md", "docs/contract.md"} {
 		names := found(`\b(doris(?:go)?_(?:be_|fe_|stream_|group_)\w+)`, read(t, path))
 		if len(names) == 0 {
 			t.Errorf("%s names no metric", path)

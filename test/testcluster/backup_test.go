@@ -372,18 +372,23 @@ func TestCancelledBackupJobsLeaveNothing(t *testing.T) {
 		}
 	})
 	c, s := startForBackups(t, Options{Frontends: 1, Backends: 1}, "")
-	alerts := func(when string, want bool) {
-		t.Helper()
-		w := httptest.NewRecorder()
-		c.FEs[0].Node.Metrics().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
-		if got := strings.Contains(w.Body.String(), `dorisgo_fe_backup_failure_timestamp_seconds{db="d"} 1`); got != want {
-			t.Errorf("%s, a failure is reported: %t", when, got)
+	hasTime := func(series string) func(string, bool) {
+		return func(when string, want bool) {
+			t.Helper()
+			w := httptest.NewRecorder()
+			c.FEs[0].Node.Metrics().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+			if got := strings.Contains(w.Body.String(), "\ndorisgo_fe_"+series+" 1"); got != want {
+				t.Errorf("%s, %s has a time: %t", when, series, got)
+			}
 		}
 	}
+	alerts := hasTime(`backup_failure_timestamp_seconds{db="d"}`)
+	succeeded, dropFailed := hasTime("backup_success_timestamp_seconds"), hasTime("drop_snapshot_failure_timestamp_seconds")
 	created(s, "d", "k INT", "DISTRIBUTED BY HASH(k) BUCKETS 1")
 	s.exec("INSERT INTO t VALUES (1)")
 	s.refused("BACKUP SNAPSHOT d.s TO r", "does not exist")
 	alerts("after a refusal", true)
+	succeeded("before the first backup", false)
 	s.exec(`CREATE REPOSITORY r WITH S3 ON LOCATION "s3://lake" PROPERTIES ("s3.region" = "x", "s3.endpoint" = "http://` + bucket.Endpoint + `")`)
 	s.job("BACKUP SNAPSHOT d.s TO r")
 	stalling.Store(true)
@@ -407,6 +412,10 @@ func TestCancelledBackupJobsLeaveNothing(t *testing.T) {
 	stalling.Store(false)
 	s.job("BACKUP SNAPSHOT d.s2 TO r")
 	alerts("after the next backup", false)
+	succeeded("after backups", true)
+	dropFailed("after a refused DROP SNAPSHOT", true)
+	s.exec("DROP SNAPSHOT s2 ON r")
+	dropFailed("after the next DROP SNAPSHOT", false)
 	stalling.Store(true)
 	s.exec("BACKUP SNAPSHOT x TO r PROPERTIES ('timeout' = '1')")
 	s.jobEnds("SHOW BACKUP", "timeout after 1 s")

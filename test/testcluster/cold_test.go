@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
+	"net/http/httptest"
 	"regexp"
 	"slices"
 	"strings"
@@ -56,7 +57,7 @@ func startCold(t *testing.T, backends int) *coldWorld {
 		TuneFrontend: func(c *fe.Config) {
 			c.PollEvery, c.HistoryEvery, c.DeadAfter, c.Limits = 4*time.Millisecond, time.Hour, time.Hour, func() admin.Limits { return limits }
 		},
-		TuneBackend: func(c *be.Config) { c.UserFiles, c.EagerSummaries = dir, true },
+		TuneBackend: func(c *be.Config) { c.UserFiles, c.EagerSummaries, c.PodIdentity = dir, true, true },
 	}, false)
 	w.historyWorld = &historyWorld{w.scans.sql, t, w.scans.Cluster}
 	w.run("CREATE DATABASE d", "CREATE REPOSITORY vault WITH LOCAL ON LOCATION 'file://"+dir+"'", `CREATE RESOURCE "r" `+resourceProperties(w.s3.Endpoint, "/cold/"), policyNow)
@@ -197,7 +198,7 @@ func coldStatements(w *coldWorld) {
 	w.mentions("SHOW CREATE TABLE t", `"storage_policy" = "later"`)
 	w.mentions("SHOW PARTITIONS FROM t", ",later,")
 	coldSomePartitions(w)
-	w.run("DROP STORAGE POLICY later", "DROP STORAGE POLICY elsewhere", "DROP RESOURCE other", "DROP RESOURCE IF EXISTS other")
+	w.run("DROP STORAGE POLICY later", "DROP RESOURCE other", "DROP RESOURCE IF EXISTS other")
 }
 
 func coldSomePartitions(w *coldWorld) {
@@ -217,9 +218,12 @@ func coldSomePartitions(w *coldWorld) {
 	}
 	w.refused(`ALTER TABLE u ADD PARTITION e VALUES LESS THAN (5) ("storage_policy" = "never")`, "does not exist")
 	w.refused(`ALTER TABLE u SET ("storage_policy" = "now")`, "a policy of that resource")
+	w.job("BACKUP SNAPSHOT d.some TO vault ON (t)")
 	w.run("DROP TABLE t FORCE", "ALTER TABLE u DROP PARTITION a")
 	w.refused("DROP STORAGE POLICY elsewhere", "used by table u")
-	w.run("DROP TABLE u FORCE")
+	w.run("DROP TABLE u FORCE", "DROP STORAGE POLICY elsewhere")
+	w.job("RESTORE SNAPSHOT d.some FROM vault")
+	w.want("SHOW STORAGE POLICY USING", "now,d,t,c,d")
 }
 
 // coldTwins changes a table of each model, which cools at any moment, and a twin that does not.
@@ -398,6 +402,22 @@ func coldErasure(w *coldWorld) {
 	w.run("RECOVER TABLE t")
 	w.await("a later listing finds the object", marked(truncated))
 	w.want("SELECT line FROM t", "kept")
+}
+
+// TestColdWithPodIdentity replaces a resource's keys. It sets the environment, and so is not parallel.
+func TestColdWithPodIdentity(t *testing.T) {
+	issuer := httptest.NewServer(http.HandlerFunc(s3test.IssueKeys))
+	defer issuer.Close()
+	s3test.SetIdentity(t, s3test.WebIdentity, issuer.URL)
+	w := startCold(t, 1)
+	w.key.Store("a/") // the issuer's
+	w.run("USE d", `ALTER RESOURCE r PROPERTIES ("s3.access_key" = "", "s3.secret_key" = "", "s3.credentials_provider_type" = "DEFAULT")`)
+	w.fillLogs()
+	before := w.gets.Load()
+	w.want("SELECT line FROM t WHERE n = 2", "second wind")
+	if w.gets.Load() == before {
+		t.Error("the query has not read from S3")
+	}
 }
 
 // TestColdReplicas: a backend that was away takes over the others' objects, and one that leaves hands on only stubs.

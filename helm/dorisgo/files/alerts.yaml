@@ -158,3 +158,7 @@
   expr: time() - max by (db) (dorisgo_fe_backup_failure_timestamp_seconds{CLUSTER}) < 2 * 86400
   labels: {severity: warning}
   annotations: {summary: "The last backup of database {{ $labels.db }} has failed", runbook: "docs/alerts.md#dorisgobackupfailed"}
+- alert: DorisgoSnapshotNotDeleted
+  expr: time() - max(dorisgo_fe_drop_snapshot_failure_timestamp_seconds{CLUSTER}) < 2 * 86400
+  labels: {severity: warning}
+  annotations: {summary: A snapshot could not be deleted from its repository, runbook: "docs/alerts.md#dorisgosnapshotnotdeleted"}

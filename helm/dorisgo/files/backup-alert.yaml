@@ -1,4 +1,10 @@
-# kube-state-metrics also sees a job that never reaches the cluster, or cannot delete old snapshots.
+# A job may run for its timeout, and the next one begins within the schedule's longest pause.
+- alert: DorisgoScheduledBackupMissing
+  expr: time() - max(dorisgo_fe_backup_success_timestamp_seconds{CLUSTER}) > TIMEOUT
+  for: PAUSE
+  labels: {severity: warning}
+  annotations: {summary: No backup has finished although CRONJOB was due, runbook: "docs/alerts.md#dorisgoscheduledbackupmissing"}
+# kube-state-metrics sees at once that a job has not reached the cluster.
 - alert: DorisgoScheduledBackupFailed
   expr: >-
     max(kube_job_status_start_time{namespace='NAMESPACE',job_name=~'CRONJOB-.+'} and on (namespace, job_name) kube_job_failed{condition='true'} == 1)

@@ -155,3 +155,12 @@ enable_ssl: true
 {{ $key }} = {{ $value }}
 {{- end }}
 {{- end }}
+
+{{- /* An upper bound of the time between two runs of a cron schedule, from the coarsest field that it restricts. */}}
+{{- define "dorisgo.longestPause" -}}
+{{- if regexMatch `^\s*(@(hourly|daily|midnight)|\S+\s+\S+(\s+[*?]){3})\s*$` . }}1d
+{{- else if regexMatch `^\s*(@weekly|\S+\s+\S+(\s+[*?]){2}\s+\S+)\s*$` . }}7d
+{{- else if regexMatch `^\s*(@monthly|(\S+\s+){3}[*?]\s+\S+)\s*$` . }}{{ if regexMatch `^\s*(\S+\s+){2}(29|30|31)` . }}62d{{ else }}31d{{ end }}
+{{- else }}366d
+{{- end }}
+{{- end }}

@@ -46,7 +46,8 @@ spec:
       rules:
         {{- .Files.Get "files/alerts.yaml" | replace "CLUSTER" $series | nindent 8 }}
         {{- if (.Values.backup).schedule }}
-        {{- .Files.Get "files/backup-alert.yaml" | replace "NAMESPACE" .Release.Namespace | replace "CRONJOB" (printf "%s-backup" $name) | nindent 8 }}
+        {{- $timeout := default 86400 .Values.backup.timeoutSeconds | int64 | toString }}
+        {{- .Files.Get "files/backup-alert.yaml" | replace "TIMEOUT" $timeout | replace "PAUSE" (include "dorisgo.longestPause" .Values.backup.schedule) | replace "CLUSTER" $series | replace "NAMESPACE" .Release.Namespace | replace "CRONJOB" (printf "%s-backup" $name) | nindent 8 }}
         {{- end }}
 {{- end }}
 {{- if .Values.monitoring.dashboard }}
