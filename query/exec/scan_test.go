@@ -2,14 +2,20 @@ package exec
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/query/duck"
 	"dorisgo/rpc/bepb"
+	"dorisgo/storage"
+	"dorisgo/storage/storagetest"
+	"dorisgo/value"
 )
 
 // picking asks for the columns n and id of a tablet.
@@ -85,5 +91,46 @@ func TestScanNoticesAnyDamage(t *testing.T) {
 		if r := b.engine.Replicas()[0]; r.Hole == 0 {
 			t.Errorf("read before: %t: the replica is in service: %+v", readBefore, r)
 		}
+	}
+}
+
+// TestColdFeed: a cold file cannot be left to the engine, however large it is and whatever its rows get from defaults.
+func TestColdFeed(t *testing.T) {
+	const rows = 10_000
+	b, bucket := newBoxes(t, 1, 4)[0], new(storagetest.Bucket)
+	b.engine.Objects().Find = bucket.Client().Find
+	b.load(101, schema1, numbered(t, 0, 2))
+	b.load(102, schema1, numbered(t, 2, rows-2))
+	if _, err := b.engine.Cool(t.Context(), part, storage.TabletReplica{TabletID: 102}, b.version, storagetest.Location); err != nil {
+		t.Fatal(err)
+	}
+	added := value.Column{UniqueID: 3, Name: "added", Type: value.Type{Kind: value.String}, Default: new(strings.Repeat("x", 2000))}
+	relation := table("t", columnsPB(id1, added), b.on(101, 102))
+	f := &fragment{Executor: b.Executor, request: &bepb.QueryRequest{Tables: []*bepb.QueryTable{relation, relation, relation}}}
+	defer f.close()
+	in := &duck.TableInput{Columns: []value.Column{id1, added}}
+
+	bucket.Before.Store(new(func(context.Context, string, string) error { return errors.New("AccessDenied") }))
+	if err := f.addTablets(t.Context(), in, relation); !doriserr.Is(err, doriserr.SourceUnavailable) {
+		t.Errorf("the engine's threads would wait for S3: %v", err)
+	}
+	bucket.Before.Store(nil)
+	if err := f.addTablets(t.Context(), in, relation); err != nil || in.Feed == nil {
+		t.Fatalf("a join of three would copy all rows into a table first: %v", err)
+	}
+	next := int64(0)
+	for got, err := range in.Feed.Blocks(t.Context(), 2) {
+		if err != nil || got.Bytes() > batchBytes*9/8 {
+			t.Fatalf("a block of %d bytes: %v", got.Bytes(), err)
+		}
+		for i := range got.Rows() {
+			if id := got.Col(0).Int64(i); id != next || len(got.Col(1).Raw(i)) != 2000 {
+				t.Fatalf("row %d has the id %d", next, id)
+			}
+			next++
+		}
+	}
+	if next != rows {
+		t.Errorf("%d rows", next)
 	}
 }

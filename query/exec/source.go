@@ -73,10 +73,8 @@ func (f *fragment) addScan(ctx context.Context, in *duck.TableInput, scan *table
 		return f.blame(f.pins, err)
 	}
 	tablescan.Expect(d.Units)
-	if d.Cold {
-		if err := d.Units[0].AwaitS3(ctx); err != nil {
-			return f.blame(f.pins, err)
-		}
+	if err := tablescan.AwaitS3(ctx, d.Units); err != nil {
+		return f.blame(f.pins, err)
 	}
 	for _, rs := range scan.Unlisted {
 		if err := f.addFile(ctx, in, rs); err != nil {
@@ -93,8 +91,8 @@ func (f *fragment) addScan(ctx context.Context, in *duck.TableInput, scan *table
 	}
 	switch {
 	case len(d.Units) == 0:
-	case q.OrdersJoins() && len(in.Files) == 0:
-		// These become a table, which has the statistics by which joins are ordered.
+	case q.OrdersJoins() && len(in.Files) == 0 && !d.Cold:
+		// These become a table, which has the statistics by which joins are ordered. Cold rows may be more than the disks hold.
 		in.Rows = then(in.Rows, f.feed(scan, d).Blocks(ctx, len(in.Columns)))
 	default:
 		in.Feed = f.feed(scan, d)
@@ -193,14 +191,24 @@ func (f *fragment) feed(scan *tablescan.Scan, d tablescan.Division) *duck.Feed {
 	}
 }
 
+// batch is some units, or one of several parts of a unit whose rows get long defaults.
+type batch struct {
+	units       []*tablescan.Unit
+	part, parts int
+}
+
 // batchesOf cuts units into batches, each of which stays within both limits or has one unit.
-func batchesOf(units []*tablescan.Unit, maxRows, maxBytes int64) (batches [][]*tablescan.Unit) {
+func batchesOf(units []*tablescan.Unit, maxRows, maxBytes int64) (batches []batch) {
 	for len(units) > 0 {
 		n, rows, bytes := 1, int64(units[0].Rows), units[0].Bytes()
 		for ; n < len(units) && rows+int64(units[n].Rows) <= maxRows && bytes+units[n].Bytes() <= maxBytes; n++ {
 			rows, bytes = rows+int64(units[n].Rows), bytes+units[n].Bytes()
 		}
-		batches, units = append(batches, units[:n]), units[n:]
+		parts := int(units[0].LongDefaults()/batchBytes) + 1
+		for part := range parts {
+			batches = append(batches, batch{units[:n], part, parts})
+		}
+		units = units[n:]
 	}
 	return batches
 }
@@ -209,7 +217,7 @@ func batchesOf(units []*tablescan.Unit, maxRows, maxBytes int64) (batches [][]*t
 type batchReader struct {
 	fragment   *fragment
 	reader     *tablescan.Reader
-	batches    [][]*tablescan.Unit
+	batches    []batch
 	columns    []int
 	rows, more block.Block
 	mayCode    bool
@@ -218,12 +226,17 @@ type batchReader struct {
 
 // Read implements duck.UnitReader.
 func (r *batchReader) Read(ctx context.Context, batch int) (*block.Block, error) {
-	for i, u := range r.batches[batch] {
+	b := r.batches[batch]
+	for i, u := range b.units {
 		into := &r.more
 		if i == 0 {
 			into = &r.rows
 		}
-		if err := r.reader.ReadColumns(ctx, u, into, r.columns); err != nil {
+		rows, err := r.reader.Select(ctx, u)
+		if err == nil {
+			err = r.reader.ReadRows(ctx, u, into, r.columns, rows[len(rows)*b.part/b.parts:len(rows)*(b.part+1)/b.parts])
+		}
+		if err != nil {
 			return nil, r.fragment.blame(r.fragment.pins, err)
 		}
 		if i > 0 && into.Rows() > 0 {
@@ -235,11 +248,11 @@ func (r *batchReader) Read(ctx context.Context, batch int) (*block.Block, error)
 
 // ReadCoded implements duck.CodedReader.
 func (r *batchReader) ReadCoded(ctx context.Context, batch int) (*block.Block, [][]int32, error) {
-	if !r.mayCode || len(r.batches[batch]) > 1 { // each unit has its own dictionaries
+	if !r.mayCode || len(r.batches[batch].units) > 1 || r.batches[batch].parts > 1 { // each unit has its own dictionaries
 		b, err := r.Read(ctx, batch)
 		return b, nil, err
 	}
-	err := r.reader.ReadCoded(ctx, r.batches[batch][0], &r.coded, r.columns)
+	err := r.reader.ReadCoded(ctx, r.batches[batch].units[0], &r.coded, r.columns)
 	return &r.coded.Rows, r.coded.Codes, r.fragment.blame(r.fragment.pins, err)
 }
 

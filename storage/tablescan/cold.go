@@ -150,23 +150,28 @@ func (u *Unit) ruledOut() bool {
 	})
 }
 
-// AwaitS3 returns once S3 has delivered something of a unit, if the scan needs it to. So an outage fails a query before
+// AwaitS3 returns once S3 has delivered something of the first unit that needs it to. So an outage fails a query before
 // the engine's threads, which all queries share, wait for it.
-func (u *Unit) AwaitS3(ctx context.Context) error {
-	if !u.source.Cold() {
-		return nil
-	}
-	ranges, _, err := u.uncached(ctx)
-	if err != nil || ranges == nil {
+func AwaitS3(ctx context.Context, units []*Unit) error {
+	for _, u := range units {
+		if !u.source.Cold() {
+			continue
+		}
+		ranges, _, err := u.uncached(ctx)
+		if err == nil && ranges == nil {
+			continue
+		}
+		if err == nil {
+			err = u.fetchAhead(ctx)
+		}
+		if err == nil {
+			f := u.source.file(ctx)
+			_, err = f.ReadAt(make([]byte, 1), ranges[0].From)
+			f.close()
+		}
 		return u.source.failed(err)
 	}
-	if err := u.fetchAhead(ctx); err != nil {
-		return u.source.failed(err)
-	}
-	f := u.source.file(ctx)
-	defer f.close()
-	_, err = f.ReadAt(make([]byte, 1), ranges[0].From)
-	return u.source.failed(err)
+	return nil
 }
 
 // indexFile is for a file's text index, of which a search can do without any part. It reads only the

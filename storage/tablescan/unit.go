@@ -31,8 +31,18 @@ type Unit struct {
 // Rowset is the one that the unit is a part of.
 func (u *Unit) Rowset() Rowset { return u.source.Rowset }
 
-// Bytes is about how much memory all its stored columns take in a block.
-func (u *Unit) Bytes() int64 { return int64(u.Rows) * (u.source.Bytes/u.source.Rows + 1) }
+// Bytes is about how much memory all its stored columns and LongDefaults take in a block.
+func (u *Unit) Bytes() int64 {
+	return int64(u.Rows)*(u.source.Bytes/u.source.Rows+1) + u.LongDefaults()
+}
+
+// LongDefaults is how many bytes its rows get from columns that were added later, if those would make a local file Unlisted.
+func (u *Unit) LongDefaults() int64 {
+	if n := u.source.layout.defaultBytes(); n > maxDefaultBytes {
+		return int64(u.Rows) * int64(n)
+	}
+	return 0
+}
 
 // Covered reports whether statistics prove that the scan needs each of the unit's live rows.
 func (u *Unit) Covered() bool {

@@ -81,7 +81,7 @@ func (s *Store) summarize(ctx context.Context, d *definition, rs tablescan.Rowse
 	return func(yield func(*block.Block, error) bool) {
 		// With a cache of its own, it displaces nothing that queries need.
 		scan, err := tablescan.OpenRowsets(ctx, &tablescan.Cache{Limit: groupBytes}, []tablescan.Rowset{rs}, tablescan.Request{Columns: d.Input})
-		if err == nil && scan.Unlisted != nil {
+		if err == nil && (scan.Unlisted != nil || len(scan.Units) > 0 && scan.Units[0].LongDefaults() > 0) {
 			err = fmt.Errorf("%w until a compaction has rewritten them", errUnfit)
 		}
 		if err != nil {
