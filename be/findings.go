@@ -85,7 +85,11 @@ func (n *Node) findFailures() func(context.Context) error {
 			}
 		}
 		for _, l := range n.Engine.Objects().Losses() {
-			add(&fepb.Failure{Kind: fepb.Failure_OBJECT_LOST, PartitionId: l.PartitionID, Reason: l.Err.Error()})
+			kind := fepb.Failure_COOLING
+			if l.Lost() {
+				kind = fepb.Failure_OBJECT_LOST
+			}
+			add(&fepb.Failure{Kind: kind, PartitionId: l.PartitionID, Reason: l.Err.Error()})
 		}
 		tables := n.Groups.Stats()
 		maps.DeleteFunc(waitsSince, func(id int64, _ time.Time) bool { return tables[id].Waiting == 0 })

@@ -186,13 +186,13 @@ type Node struct {
 	inflight, requests inflight.Counter
 	// localQueries are those of an FE in this process.
 	localQueries inflight.Counter
-	// stopping is closed when Stop begins.
-	stopping chan struct{}
-	stopOnce sync.Once
-	catchUp  catchUp
-	leaving  leaving
-	orphans  orphans
-	logMarks logMarks
+	// stopping ends when Stop begins.
+	stopping  context.Context
+	beginStop context.CancelFunc
+	catchUp   catchUp
+	leaving   leaving
+	orphans   orphans
+	logMarks  logMarks
 
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -234,7 +234,8 @@ func newNode(cfg Config) *Node {
 	if cfg.DialKafka == nil {
 		cfg.DialKafka = egress.Dialer(0).DialContext
 	}
-	n := &Node{cfg: cfg, stopping: make(chan struct{}), log: quiet(cfg.Logger), Catalog: catalog.New(), leaving: leaving{left: make(chan struct{})}, failed: make(chan error, 1), front: health.New()}
+	n := &Node{cfg: cfg, log: quiet(cfg.Logger), Catalog: catalog.New(), leaving: leaving{left: make(chan struct{})}, failed: make(chan error, 1), front: health.New()}
+	n.stopping, n.beginStop = context.WithCancel(context.Background())
 	n.cfg.Duck.Logger, n.cfg.WAL.Logger, n.cfg.Storage.Logger = n.log, n.log, n.log
 	n.orphans.n = n
 	n.logMarks.unwritten, n.Catalog.NoteMark = make(chan struct{}, 1), n.logMarks.note
@@ -511,7 +512,7 @@ func (n *Node) serve() error {
 	server := &berpc.Server{
 		Engine: n.Engine, Logger: n.log, WALs: n.WALs, Loads: n.loads, History: n.History, Fetch: peers.Fetch, Files: n.files,
 		GroupCommit: n.Groups, Catalog: n.Catalog, RemoveGone: n.removeGone, Index: n.buildIndex, Resource: n.useResource, Pins: n.Pins, Kafka: n.kafka,
-		Exec: n.executor, Uploads: share.NewQueue(backup.AllUploads), PublishHelpers: runtime.GOMAXPROCS(0),
+		Exec: n.executor, Uploads: share.NewQueue(backup.AllUploads), PublishHelpers: runtime.GOMAXPROCS(0), Stopping: n.stopping,
 	}
 	server.FenceBefore(n.identity.MetaEpoch, n.term)
 	server.ServeInsert = write.NewInserter(n.loads, n.executor.Query, int(cfg.BlockBytes/2)).Serve

@@ -27,7 +27,7 @@ const (
 // queries under way end, and everything closes. ctx bounds all but the last.
 func (n *Node) Stop(ctx context.Context) error {
 	n.inflight.Close()
-	n.stopOnce.Do(func() { close(n.stopping) })
+	n.beginStop()
 	if n.Groups != nil {
 		n.reportStopping(ctx)
 	}

@@ -76,7 +76,9 @@ func (c *Clone) Finish(ctx context.Context, keep, through int64) (int64, error) 
 	p := c.part
 	if c.Adopts {
 		// The replica's own files may be the last copy of objects that were lost since they were uploaded.
-		if err := cmp.Or(p.e.checkObjects(ctx, c.Rowsets), p.e.checkNoPartial(c.Replica)); err != nil {
+		err := p.e.checkObjects(ctx, c.Rowsets)
+		p.e.failures.note(ctx, failureKey{Cooling, p.id, c.Replica.TabletID, 0}, err)
+		if err := cmp.Or(err, p.e.checkNoPartial(c.Replica)); err != nil {
 			return 0, err
 		}
 	}

@@ -3,7 +3,6 @@ package storage
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -118,7 +117,7 @@ func restoreStubs(ctx context.Context, t *replica.Replica, rowsets []*tablet.Row
 			continue
 		}
 		err := t.Store.RestoreStub(ctx, rs)
-		if _, lost := errors.AsType[cold.LostError](err); err != nil && !lost && !doriserr.Is(err, doriserr.Corrupt) {
+		if err != nil && !cold.IsLost(err) && !doriserr.Is(err, doriserr.Corrupt) {
 			return err
 		}
 	}

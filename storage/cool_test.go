@@ -19,10 +19,14 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/storage"
 	"dorisgo/storage/clone"
+	"dorisgo/storage/cold"
+	"dorisgo/storage/rowfile"
+	"dorisgo/storage/rowset"
 	"dorisgo/storage/salvage"
 	"dorisgo/storage/storagetest"
 	"dorisgo/storage/tablescan"
 	"dorisgo/storage/tablet"
+	"dorisgo/value"
 )
 
 // cool moves a tablet's rows through a version to its engine's bucket.
@@ -177,6 +181,23 @@ func TestCold(t *testing.T) {
 				t.Error("it was uploaded")
 			}
 		},
+		"a file that only DuckDB reads is rewritten first": func(t *testing.T, r *coldReplica) {
+			r.o.Files.ReadOld = func(context.Context, rowfile.File, []value.Column) rowfile.Blocks {
+				b := block.New(value.Types(cols))
+				b.Col(0).AppendInt64(200)
+				b.EndRow()
+				return rowfile.One(b, nil)
+			}
+			r.cool().restart()
+			old := rows(3, 3, coldTablet, 200)
+			old.File, old.Data = true, []byte("PAR1 of 0.1.0\x08\x00\x00\x00PAR1")
+			old.Checksum, r.want = rowset.Checksum(old.Data), append(r.want, 200)
+			load(t, r.Engine, 3, 3, old)
+			r.o.Files.ReadOld = nil
+			r.cool().restart()
+			r.wantState(2, false)
+			check(t, r.read())
+		},
 		"starts, loads, merges, checks and clones need no S3": func(t *testing.T, r *coldReplica) {
 			r.cool().onRequest(func(_ context.Context, verb, name string) error {
 				t.Errorf("%s %s", verb, name)
@@ -239,11 +260,17 @@ func TestCold(t *testing.T) {
 			r.bucket.Set(name, nil)
 			wantError(t, adoptFrom(t.Context(), other.Engine, r.Engine, coldTablet, 2), "are lost")
 			r.wantState(0, true)
+			if f := r.Failures(); len(f) != 1 || f[0].Work != storage.Cooling {
+				t.Errorf("the failures are %v", f)
+			}
 			r.bucket.Set(name, data)
 			gets := r.bucket.Gets.Load()
 			check(t, adoptFrom(t.Context(), other.Engine, r.Engine, coldTablet, 2))
 			if r.bucket.Gets.Load() != gets {
 				t.Error("adopting has downloaded something")
+			}
+			if len(r.Failures()) > 0 {
+				t.Errorf("the failures are still %v", r.Failures())
 			}
 			r.wantState(1, false)
 			check(t, r.read())
@@ -290,6 +317,22 @@ func TestCold(t *testing.T) {
 				}
 				check(t, r.read())
 			}
+		},
+		"an outage that lasts is reported": func(t *testing.T, r *coldReplica) {
+			wantLosses := func(n int) {
+				t.Helper()
+				if got := r.Objects().Losses(); len(got) != n || n > 0 && got[0].Lost() {
+					t.Errorf("the losses are %v", got)
+				}
+			}
+			r.cool().refuseAll()
+			wantError(t, r.read(), "AccessDenied")
+			wantLosses(0)
+			r.running(time.Minute)
+			wantLosses(1)
+			r.bucket.Before.Store(nil)
+			r.running(time.Minute)
+			wantLosses(0)
 		},
 		"the scrub finds a missing object": func(t *testing.T, r *coldReplica) {
 			r.bucket.Set(r.cool().object(".parquet"), nil)
@@ -428,6 +471,37 @@ func TestPartialUpdatesAndCooling(t *testing.T) {
 	_, err := cool(t.Context(), r.Engine, uniqueTablet, first)
 	noError(t, err)
 	wantError(t, r.WritePending(t.Context(), second, 1, r.rowsets(second)), "partial update cannot change")
+}
+
+// TestColdReadersShareTheCache: together they read further ahead than the cache has room for, and so displace one another's pieces.
+func TestColdReadersShareTheCache(t *testing.T) {
+	const readers, size = 12, 2 << 20
+	client, data := new(storagetest.Bucket).Client(), bytes.NewReader(make([]byte, size))
+	client.CacheBytes = 4 << 20
+	defer client.Wait()
+	var files []*cold.File
+	for i := range byte(readers) {
+		rec := &rowset.Record{Object: &rowset.Object{ID: rowset.ID{i}, Bytes: size}}
+		sums, _, err := client.Upload(t.Context(), rec, cold.Rows, cold.Copy(data, size))
+		check(t, err)
+		stub, _ := cold.NewStub(data, sums, nil)
+		stubBytes, err := io.ReadAll(stub)
+		check(t, err)
+		f, err := client.Open(t.Context(), rec, vfs.NewMemFile(stubBytes))
+		check(t, err)
+		files = append(files, f)
+	}
+	client.Read.Bytes.Store(0)
+	for at, chunk := int64(0), make([]byte, 32<<10); at < size; at += int64(len(chunk)) {
+		for _, f := range files {
+			_, err := f.ReadAt(chunk, at)
+			check(t, err)
+		}
+	}
+	client.Wait()
+	if times := client.Read.Bytes.Load() / (readers * size); times > 4 {
+		t.Errorf("each byte was fetched %d times", times)
+	}
 }
 
 // TestColdRoundTrips reads a file of many row groups, with a delay in each request.

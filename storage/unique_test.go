@@ -232,7 +232,15 @@ func (r *uniqueReplica) disturb(rng *rand.Rand, other *uniqueReplica, v, visible
 		_, err := cool(r.t.Context(), r.Engine, uniqueTablet, visible)
 		noError(r.t, err)
 	case n < 32 && r.hole()+other.hole() == 0 && r.o.Objects != nil:
+		// Unlike a repair, an adoption replaces the rowsets and the key index under readers.
+		s, err := r.Snapshot(r.t.Context(), part, uniqueTablet, visible)
+		noError(r.t, err)
 		noError(r.t, adoptFrom(r.t.Context(), other.Engine, r.Engine, uniqueTablet, v))
+		noError(r.t, r.Sweep(r.t.Context()))
+		if got, err := snapshotRows(r.t.Context(), r.o.FS, s); err != nil || !slices.Equal(got, r.history[visible-2].Live) {
+			r.t.Errorf("version %d across an adoption: got %v, %v", visible, got, err)
+		}
+		noError(r.t, s.Close())
 	case r.hole() == 0:
 	case n < 31:
 		r.write(r.hole())

@@ -16,6 +16,9 @@ func (s *Server) CoolTablet(ctx context.Context, r *bepb.CoolTabletRequest) (*be
 	if err := s.fence.check(r.MetaEpoch, r.Term); err != nil {
 		return nil, doriserr.ToStatus(err)
 	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(s.Stopping, cancel)()
 	replica := storage.TabletReplica{TabletID: r.TabletId, ReplicaID: r.ReplicaId}
 	state, err := storage.WhenPublished(ctx, s.Engine, storage.PublishWait(true), func() (_ tablet.ColdState, err error) {
 		defer doriserr.Catch(s.Logger, &err)
@@ -43,6 +46,9 @@ func (s *Server) adopt(ctx context.Context, r *bepb.CoolTabletRequest, replica s
 
 // UseResource implements bepb.BackendServer.
 func (s *Server) UseResource(ctx context.Context, r *bepb.ResourceRequest) (*bepb.ResourceReply, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(s.Stopping, cancel)()
 	reply, err := s.Resource(ctx, r)
 	return reply, doriserr.ToStatus(err)
 }

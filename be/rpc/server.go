@@ -67,6 +67,8 @@ type Server struct {
 	Index func(context.Context, *bepb.BuildIndexRequest) error
 	// Resource runs UseResource.
 	Resource func(context.Context, *bepb.ResourceRequest) (*bepb.ResourceReply, error)
+	// Stopping ends the calls that wait for S3, or else a graceful stop would wait for them.
+	Stopping context.Context
 	// RemoveGone, if set, removes the replicas that the leader has dropped.
 	RemoveGone func(context.Context) error
 	// Fetch reads a tablet of another BE.

@@ -93,7 +93,7 @@ func (s *Server) nextBuckets(t *meta.Table) int {
 	var largest int64
 	for i, seen := len(t.Partitions)-1, 0; i >= 0 && seen < recent; i-- {
 		if size := s.Cluster.Size(t.Partitions[i]); size.Rows > 0 {
-			largest, seen = max(largest, size.Bytes/int64(t.Props.ReplicationNum)), seen+1
+			largest, seen = max(largest, size.Bytes/int64(t.Props.ReplicationNum)+size.ColdBytes), seen+1
 		}
 	}
 	return min(prop.AutoBuckets(&t.Props, largest), cmp.Or(s.Limits().MaxBuckets, meta.MaxTablets))

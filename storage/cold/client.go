@@ -313,11 +313,13 @@ func (e damagedError) Error() string { return "object " + string(e) + " is damag
 // Is makes a damaged object count as lost, like a missing one.
 func (damagedError) Is(target error) bool { return target == fs.ErrNotExist }
 
-// LostError says that an object is missing or damaged, so that waiting for S3 is of no use.
-type LostError struct{ error }
+type lostError struct{ error }
 
 // Unwrap is an error of kind doriserr.SourceUnavailable.
-func (e LostError) Unwrap() error { return e.error }
+func (e lostError) Unwrap() error { return e.error }
+
+// IsLost reports whether an error says that an object is missing or damaged, so that waiting for S3 is of no use.
+func IsLost(err error) bool { return errors.As(err, new(lostError)) }
 
 // failed words the error of a read. It hides the cause from errors.Is, by which a missing object would pass for a missing file.
 func (c *Client) failed(ctx context.Context, rec *rowset.Record, err error) error {
@@ -329,38 +331,50 @@ func (c *Client) failed(ctx context.Context, rec *rowset.Record, err error) erro
 	}
 	c.Errors.Add(1)
 	if errors.Is(err, fs.ErrNotExist) {
-		return LostError{doriserr.New(doriserr.SourceUnavailable, "cold rows in %s are lost: %v. Put the object back, or restore the partition from a backup", rec.Object.Location, err)}
+		return lostError{doriserr.New(doriserr.SourceUnavailable, "cold rows in %s are lost: %v. Put the object back, or restore the partition from a backup", rec.Object.Location, err)}
 	}
 	return doriserr.New(doriserr.SourceUnavailable, "cannot read cold rows in %s: %v", rec.Object.Location, err)
 }
 
-// Loss is an object that was found missing or damaged.
+// Loss is an object that could not be read.
 type Loss struct {
 	PartitionID, TabletID int64
 	Err                   error
-	// again repeats the request that found it.
-	again func(context.Context) error
+
+	object rowset.ID
+	// again repeats the request that failed, and confirmed says that it has failed again.
+	again     func(context.Context) error
+	confirmed bool
 }
 
-// noted is failed, and keeps a LostError for Losses.
+// Lost reports whether the object is missing or damaged. Otherwise the Loss stands for all objects that an outage keeps from being read.
+func (l Loss) Lost() bool { return IsLost(l.Err) }
+
+// noted is failed, and keeps the error for Losses.
 func (c *Client) noted(ctx context.Context, rec *rowset.Record, err error, again func(context.Context) error) error {
 	err = c.failed(ctx, rec, err)
-	if _, lost := errors.AsType[LostError](err); lost {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		if c.losses == nil {
-			c.losses = map[rowset.ID]Loss{}
-		}
-		c.losses[rec.Object.ID] = Loss{rec.PartitionID, rec.TabletID, err, again}
+	if err == nil || ctx.Err() != nil {
+		return err
 	}
+	var key rowset.ID
+	if IsLost(err) {
+		key = rec.Object.ID
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.losses == nil {
+		c.losses = map[rowset.ID]Loss{}
+	}
+	c.losses[key] = Loss{rec.PartitionID, rec.TabletID, err, rec.Object.ID, again, IsLost(err) || c.losses[key].confirmed}
 	return err
 }
 
-// Losses are sorted by tablet.
+// Losses are sorted by tablet. An outage is among them once it has lasted until a Review.
 func (c *Client) Losses() []Loss {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return slices.SortedFunc(maps.Values(c.losses), func(a, b Loss) int { return cmp.Compare(a.TabletID, b.TabletID) })
+	all := slices.SortedFunc(maps.Values(c.losses), func(a, b Loss) int { return cmp.Compare(a.TabletID, b.TabletID) })
+	return slices.DeleteFunc(all, func(l Loss) bool { return !l.confirmed })
 }
 
 // Review forgets the losses of objects that are back or no longer needed, and frees the pieces that are idle.
@@ -369,11 +383,13 @@ func (c *Client) Review(ctx context.Context, needed func(tabletID int64, object 
 	c.mu.Lock()
 	losses := maps.Clone(c.losses)
 	c.mu.Unlock()
-	for id, l := range losses {
-		if !needed(l.TabletID, id) || l.again(ctx) == nil {
-			c.mu.Lock()
-			delete(c.losses, id)
-			c.mu.Unlock()
+	for key, l := range losses {
+		l.confirmed = needed(l.TabletID, l.object) && l.again(ctx) != nil
+		c.mu.Lock()
+		c.losses[key] = l
+		if !l.confirmed {
+			delete(c.losses, key)
 		}
+		c.mu.Unlock()
 	}
 }

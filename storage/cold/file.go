@@ -36,8 +36,8 @@ type File struct {
 	client *Client
 	rec    *rowset.Record
 	stub   stub
-	// start is the offset of the first read from S3, plus one.
-	start atomic.Int64
+	// The file has read ahead from the offset start-1 up to asked.
+	start, asked atomic.Int64
 }
 
 // Open makes a File of a rowset's stub, whose reads are checked and which the File then owns. It sends no
@@ -120,19 +120,23 @@ func (f *File) readSome(p []byte, at int64) (int, error) {
 	}
 }
 
-// wanted is how many bytes to ask for when n are needed at an offset.
+// wanted is how many bytes to ask for when n are needed at an offset. Reading ahead grows with the distance that the reader has come.
 func (f *File) wanted(at, n int64) int64 {
-	// Asking in steps keeps the pieces large.
-	if !f.Planned && f.client.pieces.lacks(f.rec.Object.ID, at, f.ahead(at)/2, f.rec.Object.Bytes) {
-		n = max(n, f.ahead(at))
+	lacks := func(at int64) bool { return f.client.pieces.lacks(f.rec.Object.ID, min(at, f.rec.Object.Bytes-1)) }
+	window := f.client.Window()
+	if f.Planned {
+		return min(n, window)
 	}
-	return min(n, f.client.Window())
-}
-
-// ahead grows with the distance that the reader has come.
-func (f *File) ahead(at int64) int64 {
-	f.start.CompareAndSwap(0, at+1)
-	return min(max(firstAhead, 2*(at-f.start.Load())), f.client.Window())
+	// If other readers have displaced what was read ahead, all must ask for less.
+	if f.start.Load() == 0 || at < f.asked.Load() && lacks(at) {
+		f.start.Store(at + 1)
+	}
+	// Asking in steps keeps the pieces large.
+	if ahead := min(max(firstAhead, 2*(at-f.start.Load())), window); lacks(at) || lacks(at+ahead/2) {
+		n = max(n, ahead)
+		f.asked.Store(at + n)
+	}
+	return min(n, window)
 }
 
 // Prefetch asks for ranges that will be read, and does not wait for them.

@@ -69,11 +69,11 @@ func (c *pieceCache) claim(object rowset.ID, block, end, limit int64) (_ *piece,
 	return p, true
 }
 
-// lacks reports whether nobody has asked for the byte at an offset, or for the one some distance after it.
-func (c *pieceCache) lacks(object rowset.ID, at, distance, size int64) bool {
+// lacks reports whether nobody has asked for the byte at an offset.
+func (c *pieceCache) lacks(object rowset.ID, at int64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.byBlock[blockKey{object, at / filesum.BlockBytes}] == nil || c.byBlock[blockKey{object, min(at+distance, size-1) / filesum.BlockBytes}] == nil
+	return c.byBlock[blockKey{object, at / filesum.BlockBytes}] == nil
 }
 
 // finish wakes the readers of a piece. One without data is forgotten, so that the next read asks again.

@@ -1,7 +1,9 @@
 package testcluster
 
 import (
+	"context"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
@@ -29,6 +31,9 @@ type coldWorld struct {
 	// gets counts the requests for bytes of objects. Only requests that are signed with key are served.
 	gets atomic.Int64
 	key  atomic.Value
+	// While hangs is set, uploads get no answer. hung counts them.
+	hangs atomic.Bool
+	hung  atomic.Int64
 }
 
 func resourceProperties(endpoint, root string) string {
@@ -44,6 +49,12 @@ func startCold(t *testing.T, backends int) *coldWorld {
 	w.s3 = s3test.Start(t, func(out http.ResponseWriter, r *http.Request) bool {
 		if !strings.Contains(r.Header.Get("Authorization"), "Credential="+w.key.Load().(string)) {
 			out.WriteHeader(http.StatusForbidden)
+			return true
+		}
+		if r.Method == http.MethodPut && w.hangs.Load() {
+			_, _ = io.Copy(io.Discard, r.Body) // only then does the server notice that the client has gone
+			w.hung.Add(1)
+			<-r.Context().Done()
 			return true
 		}
 		if r.Method == http.MethodGet && r.Header.Get("Range") != "" {
@@ -269,6 +280,16 @@ func coldTwins(w *coldWorld) {
 				w.want(strings.ReplaceAll(query, "@", "t"), want...)
 			}
 		}
+		// A new leader knows no sizes yet, and so lets a heavy schema change pass.
+		def := *w.table("t")
+		def.Buckets++
+		_, err := w.c.FEs[0].Node.Raft.Propose(w.t.Context(), &meta.AlterTable{Table: &def, Distributed: true, TimeoutMs: 60_000, InitialsFit: true})
+		must(w.t, err)
+		w.await("the table is rewritten", func() bool { return w.table("t").Rewrite == nil && w.table("t").Buckets == def.Buckets })
+		want, err := w.rows("SELECT * FROM twin ORDER BY at, dev, n, line")
+		must(w.t, err)
+		w.want("SELECT * FROM t ORDER BY at, dev, n, line", want...)
+		w.awaitCold("t")
 		w.scans.gives(w.scans.plan(w.scans.root, "SELECT dev, n FROM d.t"), w.scans.engine("SELECT dev, n FROM d.twin"), w.scans.frontend)
 	}
 }
@@ -420,7 +441,7 @@ func TestColdWithPodIdentity(t *testing.T) {
 	}
 }
 
-// TestColdReplicas: a backend that was away takes over the others' objects, and one that leaves hands on only stubs.
+// TestColdReplicas: a backend that was away takes over the others' objects, one that leaves hands on only stubs, and one that stops gives up its upload.
 func TestColdReplicas(t *testing.T) {
 	t.Parallel()
 	w := startCold(t, 4)
@@ -450,5 +471,17 @@ func TestColdReplicas(t *testing.T) {
 	w.want("SELECT line FROM t", "first light")
 	if objects := w.objectsOf(w.table("t")); len(objects) != 2 {
 		t.Errorf("one file and its stub have become %v", objects)
+	}
+
+	w.hangs.Store(true)
+	w.exec("INSERT INTO t VALUES ('2020-01-02', 1, 2, 'second wind')")
+	w.await("an upload hangs", func() bool { return w.hung.Load() > 0 })
+	ctx, cancel := context.WithTimeout(t.Context(), 25*time.Second)
+	defer cancel()
+	for i := range w.c.BEs {
+		must(t, w.c.StopBackend(ctx, i))
+	}
+	if ctx.Err() != nil {
+		t.Error("a backend that stops has waited for S3")
 	}
 }

@@ -111,7 +111,7 @@
   expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind="cooling"}[2m])) > 0
   for: 30m
   labels: {severity: warning}
-  annotations: {summary: A backend cannot move old partitions to S3, runbook: "docs/alerts.md#dorisgocoolingfails"}
+  annotations: {summary: A backend cannot use S3 for old partitions, runbook: "docs/alerts.md#dorisgocoolingfails"}
 - alert: DorisgoColdObjectLost
   expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind="object_lost"}[2m])) > 0
   labels: {severity: critical}
