@@ -111,7 +111,7 @@ E2E_TEST = $(GO_TEST) -exec '$(RETRY)' ./test/e2e -dorisgo ../../bin/dorisgo
 export RAPID_SEED ?= 1
 # Clusters of processes that lose nodes under load, and then wait for real timers. make test
 # leaves such faults to test/sim and test/testcluster.
-FAULT_TESTS = ^Test(CrashBackend|CrashFrontend|CrashReplicas|EveryDamage|JoinAndLeave|LostRoot|PausedReplica|RollingRestart|SilentBackend|TheLeaderGoes)$$
+FAULT_TESTS = ^Test(ColdRecovery|ColdReleasedData|CrashBackend|CrashFrontend|CrashReplicas|EveryDamage|JoinAndLeave|LostRoot|PausedReplica|RollingRestart|SilentBackend|TheLeaderGoes)$$
 
 # The tests of these packages run frontends or backends on the real clock, so each package runs alone.
 CLUSTER_PACKAGES = be fe standalone cmd/dorisgo test/testcluster

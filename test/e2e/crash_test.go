@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"dorisgo/client"
-	"dorisgo/internal/filestore/s3test"
 )
 
 // convergeTime is how long a node may take from its ready line until replayed
@@ -62,11 +61,19 @@ func createCrashTables(s *session, buckets, replicas int) {
 	}
 }
 
-// coolSlowTable has one of the tables move its rows to S3 every few seconds, so that crashes meet each step of that.
-func coolSlowTable(s *session) {
-	s.run(fmt.Sprintf(`CREATE RESOURCE r PROPERTIES ("type" = "s3", "s3.endpoint" = "http://%s", "s3.region" = "here", "s3.bucket" = "lake")`, s3test.Start(s.tb, nil).Endpoint))
-	s.run(`CREATE STORAGE POLICY now PROPERTIES ("storage_resource" = "r", "cooldown_ttl" = "0")`)
+// coolSlowTable has one of the tables move its rows to S3 every few seconds.
+func coolSlowTable(s *session) *coldStore {
+	store := startColdStore(s.tb)
+	store.offer(s)
 	s.run(`ALTER TABLE crash.slow SET ("storage_policy" = "now")`)
+	return store
+}
+
+// awaitUpload returns soon after the next upload has begun, so that a crash meets some step of cooling. Loads may overtake each attempt to cool.
+func (c *coldStore) awaitUpload(r *rand.Rand) {
+	for puts, start := c.puts.Load(), time.Now(); c.puts.Load() == puts && time.Since(start) < 6*time.Second; {
+		time.Sleep(upTo(r, 20*time.Millisecond))
+	}
 }
 
 // crashed is what a crash test knows of the system it crashes.
@@ -222,7 +229,6 @@ func TestCrashStandalone(t *testing.T) {
 	t.Parallel()
 	a := startAlone(t)
 	createCrashTables(connect(t, a.address("")), 1, 1)
-	coolSlowTable(connect(t, a.address("")))
 	c := &crashed{tb: t, address: a.address("crash"), wals: a.wals, quarantined: a.quarantined, http: func() []int { return []int{a.beHTTP} }}
 	s := seed(t)
 	r := rand.New(rand.NewPCG(s, 0))
@@ -260,7 +266,7 @@ func testCrashNode(t *testing.T, victim func(*cluster, *rand.Rand) *process) {
 	// Groups that lost a replica are replayed: soon, for a test.
 	cl := startCluster(t, 2, "group_commit_replay_wal_retry_interval_seconds = 1")
 	createCrashTables(connect(t, cl.address("")), 4, 1)
-	coolSlowTable(connect(t, cl.address("")))
+	store := coolSlowTable(connect(t, cl.address("")))
 	c := &crashed{tb: t, address: cl.address("crash"), wals: cl.wals, quarantined: cl.quarantined, http: func() []int { return []int{cl.be[0].http, cl.be[1].http} }}
 	s := seed(t)
 	r := rand.New(rand.NewPCG(s, 0))
@@ -268,6 +274,9 @@ func testCrashNode(t *testing.T, victim func(*cluster, *rand.Rand) *process) {
 		w := startWorkload(t, s, round, c.address, c.http(), true, crashTables...)
 		p := victim(cl, r)
 		time.Sleep(100*time.Millisecond + upTo(r, 500*time.Millisecond)) // the moment of the crash
+		if round%2 == 1 {
+			store.awaitUpload(r)
+		}
 		p.kill()
 		time.Sleep(upTo(r, 300*time.Millisecond)) // how long the node is away
 		p.start()
@@ -276,6 +285,7 @@ func testCrashNode(t *testing.T, victim func(*cluster, *rand.Rand) *process) {
 		w.wait(t)
 		c.converge(round, w.ledger)
 	}
+	connect(t, c.address).awaitCold("slow")
 	c.finish()
 	for _, b := range cl.be {
 		b.stop()

@@ -1,12 +1,10 @@
 package e2e
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"os"
 	"slices"
 
-	"dorisgo/meta"
 	"dorisgo/test/scantest"
 )
 
@@ -32,13 +30,7 @@ func (p *player) checkScans() {
 
 // checkSearches searches the files of a release at this build's feature level, before and after BUILD INDEX rewrites them.
 func (p *player) checkSearches(rng *rand.Rand, queries int) {
-	p.stop()
-	p.env, p.root = append(p.env, "DORISGO_FEATURE_LEVEL_DELAY_SECOND=1"), nil
-	p.start()
-	eventually(p.t, statementTime, "the feature level rises", func() (bool, string) {
-		level := metric(p.t, p.feHTTP, "dorisgo_fe_feature_level")
-		return level == fmt.Sprint(meta.FeatureLevel), level
-	})
+	p.raiseLevel()
 	p.play(`CREATE INDEX added ON db.filed (x) USING INVERTED PROPERTIES ("parser" = "unicode")`)
 	c := scantest.NewChecker(p.t, connect(p.t, p.address("db")).conn, connect(p.t, p.address("db")).conn, scantest.Coverage{})
 	for _, name := range slices.Concat(p.root.run("SHOW TABLES FROM db")...) {

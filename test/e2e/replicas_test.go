@@ -70,7 +70,7 @@ func (c *cluster) awaitHealthy(tb testing.TB) time.Duration {
 func TestCrashReplicas(t *testing.T) {
 	t.Parallel()
 	cl, c := replicaCluster(t, 5)
-	coolSlowTable(connect(t, c.address))
+	store := coolSlowTable(connect(t, c.address))
 	s := seed(t)
 	r := rand.New(rand.NewPCG(s, 0))
 	n := max(2, rounds(t)/2)
@@ -79,6 +79,7 @@ func TestCrashReplicas(t *testing.T) {
 		w := startWorkload(t, s, round, c.address, c.http(), true, crashTables...)
 		b := cl.be[r.IntN(len(cl.be))]
 		time.Sleep(100*time.Millisecond + upTo(r, 500*time.Millisecond)) // the moment of the crash
+		store.awaitUpload(r)
 		b.kill()
 		away := upTo(r, 500*time.Millisecond)
 		if round == n-1 {
@@ -95,6 +96,7 @@ func TestCrashReplicas(t *testing.T) {
 		c.converge(round, w.ledger)
 	}
 	t.Logf("from the return of a backend until all its replicas were healthy: %v", took)
+	connect(t, c.address).awaitCold("slow")
 	c.finish()
 	// Each BE can be spared: any replica alone has all rows with one other.
 	for i, b := range cl.be {

@@ -1,0 +1,10 @@
+package lint
+
+// coldMutations break the rules of cold partitions.
+var coldMutations = []mutation{
+	{"one-replica-uploads: the object is read back", "storage/cold/client.go", `!slices.Equal(back.Blocks, sums.Blocks)`, `false`, "storage", "TestCold"},
+	{"the-others-adopt: only objects that exist", "storage/clone.go", `p.e.checkObjects(ctx, c.Rowsets)`, `p.e.checkObjects(ctx, nil)`, "storage", "TestCold"},
+	{"cold-files-stay-as-they-are: no partial update reads one", "storage/cool.go", `case cold && rs.Partial():`, `case cold && false:`, "storage", "TestPartialUpdatesAndCooling"},
+	{"only-go-reads-an-object: each block is checked", "storage/cold/file.go", `!bytes.Equal(got.Blocks, sums)`, `!bytes.Equal(sums, sums)`, "storage", "TestCold"},
+	{"a-day-after-the-erasure: not before", "meta/command_cold.go", `< ErasedGrace.Milliseconds()`, `< 0`, "meta", "TestStoragePolicies"},
+}
