@@ -280,6 +280,8 @@ func coldTwins(w *coldWorld) {
 				w.want(strings.ReplaceAll(query, "@", "t"), want...)
 			}
 		}
+		w.scans.gives(w.scans.plan(w.scans.root, "SELECT dev, n FROM d.t"), w.scans.engine("SELECT dev, n FROM d.twin"), w.scans.frontend)
+
 		// A new leader knows no sizes yet, and so lets a heavy schema change pass.
 		def := *w.table("t")
 		def.Buckets++
@@ -289,8 +291,6 @@ func coldTwins(w *coldWorld) {
 		want, err := w.rows("SELECT * FROM twin ORDER BY at, dev, n, line")
 		must(w.t, err)
 		w.want("SELECT * FROM t ORDER BY at, dev, n, line", want...)
-		w.awaitCold("t")
-		w.scans.gives(w.scans.plan(w.scans.root, "SELECT dev, n FROM d.t"), w.scans.engine("SELECT dev, n FROM d.twin"), w.scans.frontend)
 	}
 }
 
