@@ -107,7 +107,7 @@ func (s *State) checkPolicy(from, to string) error {
 	}
 	next, err := s.StoragePolicy(to)
 	if old := s.policies[from]; err == nil && old != nil && old.Resource != next.Resource {
-		return doriserr.New(doriserr.Analysis, "storage policy %s uses resource %s, but the cold rows are in %s: choose a policy of that resource", to, next.Resource, old.Resource)
+		return doriserr.New(doriserr.Analysis, "storage policy %s uses resource %s, but the current policy uses %s, and a partition cannot change its resource: choose a policy of the current resource", to, next.Resource, old.Resource)
 	}
 	return err
 }

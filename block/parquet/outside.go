@@ -31,8 +31,9 @@ func (r *Reader) successor(out io.Writer, at int64) *Writer {
 // IsSplit reports whether one of the Reader's columns is split.
 func (r *Reader) IsSplit() bool { return len(r.split) > 0 }
 
-// Unsplit writes the file again, with whole documents in the place of their shapes. Each row keeps its position.
-func (r *Reader) Unsplit(ctx context.Context, out io.Writer) error {
+// WriteWhole writes the file again, with whole documents in the place of their shapes. Each row keeps its position.
+// Each call must write the same bytes, since all attempts at an upload use one name.
+func (r *Reader) WriteWhole(ctx context.Context, out io.Writer) error {
 	w, whole := r.successor(out, 0), map[int][]value.Column{}
 	for i, c := range r.cols {
 		if s := r.split[c.UniqueID]; s != nil {

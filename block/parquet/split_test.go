@@ -119,8 +119,8 @@ func TestSplitDocumentsStayTheSame(t *testing.T) {
 	}
 }
 
-// TestUnsplit expects the very file that a Writer would have made without splitting, if that has the same paths.
-func TestUnsplit(t *testing.T) {
+// TestWriteWhole expects the very file that a Writer would have made without splitting, if that has the same paths.
+func TestWriteWhole(t *testing.T) {
 	b := block.New(value.Types(timedColumns))
 	for i := range int64(500) {
 		b.Col(0).AppendInt64(i)
@@ -138,7 +138,7 @@ func TestUnsplit(t *testing.T) {
 		}
 		var got bytes.Buffer
 		r := open(t, written((*Writer).SplitDocuments), timedColumns)
-		if err := r.Unsplit(t.Context(), &got); err != nil || !r.IsSplit() || len(r.Groups()) < 2 {
+		if err := r.WriteWhole(t.Context(), &got); err != nil || !r.IsSplit() || len(r.Groups()) < 2 {
 			t.Fatalf("a file of %d row groups: %v", len(r.Groups()), err)
 		}
 		if want := written(func(*Writer) {}); !bytes.Equal(got.Bytes(), want) {

@@ -219,10 +219,17 @@ func (s *request) hasColdRows(ctx context.Context, t *meta.Table) bool {
 // checkColdRewrite refuses a schema change that would copy cold rows to the backends' disks, which are not sized for them.
 func (s *request) checkColdRewrite(ctx context.Context, t, def *meta.Table, distributed bool) error {
 	next, err := t.Altered(def, meta.FeatureLevel)
-	if err == nil && (distributed || t.NeedsRewrite(next)) && s.hasColdRows(ctx, t) {
+	rewrites := err == nil && (distributed || t.NeedsRewrite(next)) // the command reports the errors
+	if rewrites && s.hasColdRows(ctx, t) {
 		return doriserr.New(doriserr.Unsupported, "this change rewrites table %s, which has rows in S3: create a new table with the same storage policy, and fill it partition by partition with INSERT ... SELECT", t.Name)
 	}
-	return nil // the command reports the other errors
+	for _, d := range t.Dropped {
+		if rewrites && d.InBin() && t.PolicyOf(d.Partition) != "" {
+			return doriserr.New(doriserr.Unsupported, "this change also rewrites partition %s in the recycle bin, which may have rows in S3: "+
+				"erase it first with DROP CATALOG RECYCLE BIN WHERE 'PartitionId' = %d", d.Partition.Name, d.Partition.ID)
+		}
+	}
+	return nil
 }
 
 // policyOfNewDatabase only warns of a policy that it cannot set, since earlier releases ignored the property.

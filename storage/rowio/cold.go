@@ -19,8 +19,9 @@ import (
 // A stub keeps the filters of grams only if all its filters then take at most one part in filterShare of the file's size.
 const filterShare = 6
 
-// Upload copies a rowset's file to S3, with whole documents, and makes the stub of out, a copy of its record with a new id and an Object.
-// Both were read back when it returns the sums of the stub. parquet.ErrForeign says that the file must first be rewritten.
+// Upload copies a rowset's file to S3, making split documents whole, and writes its stub. out is a copy of the rowset's
+// record with a new id and an Object, and gets the sizes and checksums. Upload reads both objects back, and returns the stub's sums.
+// parquet.ErrForeign says that the file must first be rewritten.
 func (s *Store) Upload(ctx context.Context, rs *tablet.Rowset, out *rowset.Record) (stubSums []byte, err error) {
 	file, reader, err := rowfile.Open(ctx, s.File(rs))
 	if err != nil {
@@ -29,7 +30,7 @@ func (s *Store) Upload(ctx context.Context, rs *tablet.Rowset, out *rowset.Recor
 	defer file.Close()
 	content := cold.Copy(file, rs.FileBytes)
 	if reader.IsSplit() { // or Iceberg's readers would need a copy of the object on the disk
-		content = reader.Unsplit
+		content = reader.WriteWhole
 	}
 	sums, whole, err := s.Objects.Upload(ctx, out, cold.Rows, content)
 	if err != nil {

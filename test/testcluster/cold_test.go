@@ -190,9 +190,9 @@ func coldStatements(w *coldWorld) {
 		policy(`"storage_resource" = "r", "cooldown_datetime" = "soon"`):                                         "invalid cooldown_datetime",
 		`ALTER STORAGE POLICY later PROPERTIES ("storage_resource" = "other")`:                                   "cannot be changed",
 		`ALTER TABLE t SET ("storage_policy" = "")`:                                                              "cannot be removed",
-		`ALTER TABLE t SET ("storage_policy" = "elsewhere")`:                                                     "a policy of that resource",
+		`ALTER TABLE t SET ("storage_policy" = "elsewhere")`:                                                     "cannot change its resource",
 		`ALTER TABLE t MODIFY PARTITION p1 SET ("storage_policy" = "now")`:                                       "p1",
-		`ALTER TABLE t MODIFY PARTITION (*) SET ("storage_policy" = "elsewhere")`:                                "a policy of that resource",
+		`ALTER TABLE t MODIFY PARTITION (*) SET ("storage_policy" = "elsewhere")`:                                "cannot change its resource",
 		`ALTER TABLE t MODIFY PARTITION (*, p1) SET ("storage_policy" = "now")`:                                  "expecting ')'",
 		`ALTER RESOURCE r PROPERTIES ("AWS_ACCESS_KEY" = "wrong", "AWS_MAX_CONNECTIONS" = "5")`:                  "HTTP 403",
 		`ALTER RESOURCE r PROPERTIES ("AWS_ACCESS_KEY" = "a", "s3.access_key" = "b")`:                            "given twice",
@@ -228,8 +228,10 @@ func coldSomePartitions(w *coldWorld) {
 		w.t.Errorf("partitions that are not due have %v", objects)
 	}
 	w.refused(`ALTER TABLE u ADD PARTITION e VALUES LESS THAN (5) ("storage_policy" = "never")`, "does not exist")
-	w.refused(`ALTER TABLE u SET ("storage_policy" = "now")`, "a policy of that resource")
+	w.refused(`ALTER TABLE u SET ("storage_policy" = "now")`, "cannot change its resource")
 	w.job("BACKUP SNAPSHOT d.some TO vault ON (t)")
+	w.exec("ALTER TABLE t DROP PARTITION a")
+	w.refused("ALTER TABLE t ADD COLUMN k2 INT KEY DEFAULT 2 AFTER k, DISTRIBUTED BY HASH(k) BUCKETS 3", "partition a in the recycle bin")
 	w.run("DROP TABLE t FORCE", "ALTER TABLE u DROP PARTITION a")
 	w.refused("DROP STORAGE POLICY elsewhere", "used by table u")
 	w.run("DROP TABLE u FORCE", "DROP STORAGE POLICY elsewhere")
