@@ -155,8 +155,8 @@ COMPARISONS = (Doris)?Answers|(Eval|Predicate|Constants|Folds)Agree.*|EveryFunct
 SWEEPS = ^Test($(INPUT_SWEEPS)|$(STORAGE_SWEEPS)|$(FAULT_SWEEPS)|$(COMPARISONS))$$
 # CI has time for the detector only on the simulation's random faults, which mix all kinds. make race runs all its tests.
 RACED_SIMULATIONS = TestRandomFaults
-# The tests of these packages mostly decode or translate inputs in one goroutine, so they too are left to make race.
-RACED_LATER = ./block/parquet ./client/sniff ./sql/translate ./test/randtest ./test/sqltest
+# The tests of these packages mostly decode inputs, translate them or step through a model in one goroutine, so they too are left to make race.
+RACED_LATER = ./block/parquet ./client/sniff ./sql/translate ./storage/export ./test/randtest ./test/replicatest ./test/sqltest
 RACE_TEST = $(GO_TEST) -race -short -skip '$(SWEEPS)' -timeout 2h
 RACY_PACKAGES = $$(for dir in $(filter-out ./internal/lint ./test/sim $(RACED_LATER),$(UNIT_PACKAGES:dorisgo/%=./%)); do ! grep -qE '$(RACY)' $$dir/*.go || echo $$dir; done)
 
