@@ -16,30 +16,38 @@ import (
 	"dorisgo/rpc/bepb"
 )
 
-// stillLate answers for one partition as a backend does whose writes keep arriving late.
+// stillLate answers for all tablets but one as a backend does whose writes keep arriving late.
 type stillLate struct {
 	*cluster
-	partition int64
+	except int64
 }
 
 func (l stillLate) CloneTablet(ctx context.Context, be *meta.Backend, r *bepb.CloneTabletRequest) (*bepb.CloneTabletReply, error) {
-	if r.Base.PartitionId != l.partition {
+	if r.Replica.TabletId == l.except {
 		return l.cluster.CloneTablet(ctx, be, r)
 	}
 	retry.Sleep(ctx, time.Minute)
 	return nil, doriserr.New(doriserr.Blocked, "still catching up")
 }
 
+// The other tablet is in another table, or is the last of the late one.
 func TestALateTableLeavesSlotsForOthers(t *testing.T) {
-	for _, n := range []int{4, 8, 10} {
-		t.Run(fmt.Sprint(n), func(t *testing.T) {
+	for _, k := range []struct {
+		late      int
+		sameTable bool
+	}{{4, false}, {8, false}, {10, false}, {8, true}, {10, true}} {
+		t.Run(fmt.Sprint(k), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t, 3)
-				be := c.backends()
-				late, other := c.table("a", slices.Repeat([][]int64{be}, n)...), c.table("b", be)
-				c.commit(late.ID, be[2])
-				c.commit(other.ID, be[2])
-				s := New(Config{Node: c, Cloned: c.cloned, Orders: stillLate{c, late.Partitions[0].ID}, Logger: slog.New(slog.DiscardHandler)})
+				be, n := c.backends(), k.late
+				table := c.table("a", slices.Repeat([][]int64{be}, n)...)
+				c.commit(table.ID, be[2])
+				if !k.sameTable {
+					table = c.table("b", be)
+					c.commit(table.ID, be[2])
+				}
+				tablets := table.Partitions[0].Tablets
+				s := New(Config{Node: c, Cloned: c.cloned, Orders: stillLate{c, tablets[len(tablets)-1].ID}, Logger: slog.New(slog.DiscardHandler)})
 				defer lead(s, 1)()
 				start := time.Now()
 				for s.Stats().Cloned == 0 && time.Since(start) < time.Hour {
