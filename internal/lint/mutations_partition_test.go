@@ -11,7 +11,7 @@ var partitionMutations = []mutation{
 	{"rows-follow-partitions: another drop loses no rows", "meta/state_txn.go", `return t.TruncatedEpoch()`, `return t.Epoch`, "sql/partition", "TestModel"},
 	{"write-order: passed in one partition is passed in all", "meta/txn/order.go", ` || len(g.Group.Passed) > 0`, ``, "sql/partition", "TestModel"},
 	{"write-order: equal ranks commit in order", "meta/txn/order.go", `g.CountsAs(pc.PartitionID) == version`, `false`, "sql/partition", "TestModel"},
-	{"safe-retention: one clock drops nothing", "fe/admin/retention.go", `2*agree <= all`, `false`, "test/testcluster", "TestRetention"},
+	{"safe-retention: one clock drops nothing", "fe/admin/retention.go", `2*agree <= all`, `false`, "test/testcluster", "TestRetentionStatus"},
 	{"safe-retention: an empty partition does not count", "fe/admin/retention.go", `if c.hasRows {`, `if true {`, "test/testcluster", "TestEmptyPartitionsCostNoRows"},
 	{"safe-retention: what has changed is measured again", "fe/admin/measure.go", `v.Visible > c.version`, `v.Visible < c.version`, "test/testcluster", "TestAWriteDuringTheMeasurementSavesRows"},
 	{"safe-retention: a precommitted load keeps its partition", "meta/command_partition.go", `p != nil && held[p.ID]`, `p != nil && held[0]`, "meta", "TestPrecommittedLoadKeepsItsPartition"},
