@@ -94,7 +94,7 @@ var mutations = []mutation{
 	{"drafts: a token needs a transaction", "groupcommit/table.go", `q.draft != nil && l.Token.Key != 0`, `q.draft != nil && false`, "test/sim", "TestDraftsGiveWay"},
 	{"drafts: a draft waits only briefly for a lease", "txnmgr/lease.go", `time.Now().Add(draftLeaseWait)`, `time.Time{}`, "test/sim", "TestDraftsGiveWay"},
 	{"members: each has its own id", "be/write/share.go", `tx.ID += int64(place)`, `_ = place`, "test/sim", "TestMembersAreSeparateTransactions"},
-	{"members: temporary partitions need a begin", "be/write/txn.go", ` && !n.Table.OfTemporary`, ``, "test/sim", "TestMembersAreSeparateTransactions"},
+	{"members: named partitions need a begin", "be/ingest/load.go", ` && l.Partitions == nil`, ``, "test/sim", "TestMembersAreSeparateTransactions"},
 	{"members: a client's label needs a begin", "fe/dispatch/load.go", ` && item.Label == txn.InsertLabel([16]byte(item.RequestId))`, ``, "test/sim", "TestMembersAreSeparateTransactions"},
 	{"drafts: a changed table refuses a draft", "meta/commit_draft.go", `table.ModIndex != d.TableIndex`, `false`, "meta", "TestARefusedDraftChangesNothing"},
 	{"begun-ahead: a refused name ends the transaction", "meta/commit_ahead.go", `s.book.Discard(t)`, ``, "meta", "TestARefusedNameEndsTheTransaction"},

@@ -31,7 +31,9 @@ func draftModes() []mode {
 // unanswered are drafts whose commands or answers are lost.
 var unanswered = []draftCase{
 	{"the answer is lost", func(c *cluster, f *flight) {
-		c.at(commitReply, (*op).lose)
+		c.at(commitReply, (*op).lose).wait()
+		again := c.whenever(event{kind: request, name: writeService}, func(*op) { f.problem("the rows of a committed draft are written again") })
+		defer again.disarm()
 		f.wantShared()
 	}},
 	{"the answer is lost with the leader", func(c *cluster, f *flight) {
@@ -245,6 +247,8 @@ func holdALease(s *squad, m mode) {
 		c.view(func(st *meta.State) { waiting = slices.DeleteFunc(st.UndecidedTxns(), (*txn.Txn).IsLease) })
 		if want := map[mode]int{ungroup: len(f.loads), synced: 1}[m]; len(waiting) != want {
 			f.problem("%d transactions wait, want %d", len(waiting), want)
+			f.sent.Wait()
+			continue
 		}
 		if m == synced {
 			f.wantBegun()
