@@ -23,6 +23,8 @@ const (
 	// keysWait bounds a request for keys, and keysPause is the least time between two.
 	keysWait  = 10 * time.Second
 	keysPause = 2 * time.Second
+	// earlyWait replaces keysWait while the old keys are valid, since all requests to S3 wait meanwhile.
+	earlyWait = time.Second
 )
 
 // Identity gets temporary keys for the pod's identity, which the environment describes in the
@@ -54,8 +56,9 @@ func checkIssuer(a netip.Addr) error {
 
 // identityError explains why the pod's identity gave no S3 credentials.
 type identityError struct {
-	reason    string
-	transient bool
+	// code is set if the issuer has answered.
+	reason, code string
+	transient    bool
 }
 
 func (e identityError) Error() string { return "the pod's identity gives no keys: " + e.reason }
@@ -78,6 +81,9 @@ func (i *Identity) renew() error {
 	transport := newTransport(i.dial)
 	defer transport.CloseIdleConnections()
 	iam := &credentials.IAM{Client: &http.Client{Transport: issuerTransport{transport}, Timeout: keysWait}}
+	if time.Until(i.keys.Expiration) > keysWait {
+		iam.Client.Timeout = earlyWait
+	}
 	switch agent := os.Getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI"); {
 	case os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE") != "":
 		iam.Endpoint = cmp.Or(os.Getenv("AWS_ENDPOINT_URL_STS"), os.Getenv("AWS_ENDPOINT_URL"))
@@ -88,12 +94,14 @@ func (i *Identity) renew() error {
 	}
 	keys, err := iam.RetrieveWithCredContext(nil)
 	if refusal, ok := errors.AsType[identityError](err); ok {
+		// STS also calls a token invalid while the token's signer cannot be asked.
+		refusal.transient = refusal.transient || refusal.code == "InvalidIdentityToken" && i.keys.AccessKeyID != ""
 		return refusal
 	}
 	if err != nil {
 		// An issuer that has never answered is more likely misspelled than restarting.
 		_, network := errors.AsType[net.Error](err)
-		return identityError{err.Error(), network && i.keys.AccessKeyID != ""}
+		return identityError{reason: err.Error(), transient: network && i.keys.AccessKeyID != ""}
 	}
 	if keys.AccessKeyID == "" || keys.SecretAccessKey == "" || time.Now().After(keys.Expiration) {
 		return identityError{reason: "the issuer's reply has no keys, or expired ones"}
@@ -125,7 +133,7 @@ func (t issuerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		code = string(m[1])
 	}
 	transient := slices.Contains(busyStatuses, reply.StatusCode) || code == "Throttling" || code == "IDPCommunicationError"
-	return nil, identityError{fmt.Sprintf("%s answers %s (HTTP %d)", r.URL.Host, code, reply.StatusCode), transient}
+	return nil, identityError{fmt.Sprintf("%s answers %s (HTTP %d)", r.URL.Host, code, reply.StatusCode), code, transient}
 }
 
 // identityProvider has the library ask the Identity before each request.
