@@ -38,7 +38,7 @@ func startPod(t *testing.T, kind string) *pod {
 		s3test.IssueKeys(w, r)
 	})}
 	var err error
-	p.Store, err = openBucket(&S3{Endpoint: "s3.test", Plain: true, Bucket: "lake", Region: "here", PodIdentity: true}, identity, serve(t, func(w http.ResponseWriter, r *http.Request) {
+	p.Store, err = openBucket(&S3{Endpoint: "s3.test", Plain: true, Bucket: "lake", Region: "here", PodIdentity: true}, identity, quiet, serve(t, func(w http.ResponseWriter, r *http.Request) {
 		p.signed.Store(r.Header.Get("X-Amz-Security-Token"))
 		w.WriteHeader(http.StatusNoContent)
 	}))
@@ -62,6 +62,8 @@ func refuse(status int, body string) *http.HandlerFunc {
 		fmt.Fprint(w, body)
 	}))
 }
+
+var hang http.HandlerFunc = func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 
 func TestKeysAreRenewed(t *testing.T) {
 	for _, kind := range []string{s3test.WebIdentity, s3test.Container} {
@@ -89,11 +91,18 @@ func TestKeysAreRenewed(t *testing.T) {
 					t.Errorf("%s, step %d: %s, after %d requests for keys", kind, i, got, asked)
 				}
 			}
-			time.Sleep(2 * time.Hour)
-			p.fault.Store(busy)
-			time.AfterFunc(30*time.Second, func() { p.fault.Store(nil) })
-			if got := p.use(t); got != "for-three" {
-				t.Errorf("%s, while the issuer restarts: %s", kind, got)
+			for _, fault := range []*http.HandlerFunc{busy, refuse(http.StatusBadRequest, "<Code>InvalidIdentityToken</Code>")} {
+				time.Sleep(2 * time.Hour)
+				p.fault.Store(fault)
+				time.AfterFunc(30*time.Second, func() { p.fault.Store(nil) })
+				if got := p.use(t); got != "for-three" {
+					t.Errorf("%s, while the issuer restarts: %s", kind, got)
+				}
+			}
+			time.Sleep(40 * time.Minute)
+			p.fault.Store(&hang)
+			if begun := time.Now(); p.use(t) != "for-three" || time.Since(begun) > earlyWait {
+				t.Errorf("%s: a request with valid keys fails, or waits %s for an issuer that hangs", kind, time.Since(begun))
 			}
 		})
 	}
@@ -110,7 +119,7 @@ func TestIdentityFailures(t *testing.T) {
 		{s3test.Container, refuse(500, "hush"), "HTTP 500"},
 		{s3test.Container, refuse(200, "{}"), "has no keys"},
 		{s3test.Container, refuse(200, `{"AccessKeyId": "hush", "SecretAccessKey": "hush", "Expiration": "1999-01-01T00:00:00Z"}`), "expired"},
-		{s3test.Container, new(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })), "exceeded"},
+		{s3test.Container, &hang, "exceeded"},
 		{s3test.WebIdentity, nil, "no such file"},
 		{"", nil, "neither AWS_WEB_IDENTITY_TOKEN_FILE nor"},
 	} {

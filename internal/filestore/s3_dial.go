@@ -27,23 +27,6 @@ func newTransport(dial dialFunc) *http.Transport {
 	}
 }
 
-// ownAddresses is a variable for tests.
-var ownAddresses = net.InterfaceAddrs
-
-// onlyIPv6 reports whether this machine has addresses beyond its own links, and none of IPv4.
-func onlyIPv6() (only bool) {
-	addresses, _ := ownAddresses() // without any, the endpoint is taken as it is named
-	for _, a := range addresses {
-		if n, ok := a.(*net.IPNet); ok && n.IP.IsGlobalUnicast() {
-			if n.IP.To4() != nil {
-				return false
-			}
-			only = true
-		}
-	}
-	return only
-}
-
 // watchedConn fails when nothing moves for replyWait. TCP finds a dead peer by itself, but not
 // a proxy that hangs. Both directions share the deadline, since the transport waits for the
 // reply all through an upload.

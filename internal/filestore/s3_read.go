@@ -24,7 +24,7 @@ var errStalled = fmt.Errorf("the service sent nothing for %s", stallTime)
 func (b *bucket) Open(ctx context.Context, key string) (File, error) {
 	var info minio.ObjectInfo
 	err := b.try(ctx, func() (err error) {
-		info, err = b.core.StatObject(ctx, b.name, key, minio.StatObjectOptions{})
+		info, err = b.core(ctx).StatObject(ctx, b.name, key, minio.StatObjectOptions{})
 		return err
 	})
 	if err == nil && info.Size < 0 {
@@ -95,7 +95,7 @@ func (d *download) request() error {
 	}
 	return d.b.try(d.ctx, func() error {
 		ctx, cancel := context.WithCancel(d.ctx)
-		body, info, header, err := d.b.core.GetObject(ctx, d.b.name, d.key, opts)
+		body, info, header, err := d.b.core(ctx).GetObject(ctx, d.b.name, d.key, opts)
 		if err != nil {
 			cancel()
 			if d.assumed && minio.ToErrorResponse(err).Code == "InvalidRange" {

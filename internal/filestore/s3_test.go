@@ -46,7 +46,7 @@ func serve(t *testing.T, handle http.HandlerFunc) dialFunc {
 
 // served is a bucket whose requests reach a handler without a network.
 func served(t *testing.T, handle http.HandlerFunc) Store {
-	s, err := openBucket(&S3{Endpoint: "s3.test", Plain: true, PathStyle: true, Bucket: "lake", Region: "here"}, nil, serve(t, handle))
+	s, err := openBucket(&S3{Endpoint: "s3.test", Plain: true, PathStyle: true, Bucket: "lake", Region: "here"}, nil, quiet, serve(t, handle))
 	check(t, err)
 	t.Cleanup(func() { s.Close() })
 	return s
@@ -314,27 +314,18 @@ func TestRemovalsComeInBatches(t *testing.T) {
 }
 
 func TestWhereRequestsGo(t *testing.T) {
-	defer func() { ownAddresses = net.InterfaceAddrs }()
-	for _, tt := range [][4]string{
-		{"s3.eu-west-1.amazonaws.com", "lake", "https://lake.s3.dualstack.eu-west-1.amazonaws.com/f", "127.0.0.1 169.254.0.9 2001:db8::1"},
-		{"s3.eu-west-1.amazonaws.com", "lake", "https://lake.s3.eu-west-1.amazonaws.com/f", "2001:db8::1 10.0.0.1"},
-		{"s3.test", "lake", "https://lake.s3.test/f", "2001:db8::1"},
+	for _, tt := range [][3]string{
+		{"s3.test", "lake", "https://lake.s3.test/f"},
 		{"s3.test", "my.lake", "https://s3.test/my.lake/f"},
 		{"s3.eu-west-1.amazonaws.com", "lake", "https://lake.s3.eu-west-1.amazonaws.com/f"},
 		{"s3.dualstack.eu-west-1.amazonaws.com", "lake", "https://lake.s3.dualstack.eu-west-1.amazonaws.com/f"},
 	} {
-		ownAddresses = func() (own []net.Addr, _ error) {
-			for a := range strings.FieldsSeq(tt[3]) {
-				own = append(own, &net.IPNet{IP: net.ParseIP(a)})
-			}
-			return own, nil
-		}
-		s, err := openBucket(&S3{Endpoint: tt[0], Bucket: tt[1], Region: "eu-west-1", AccessKey: "a", SecretKey: "s"}, nil, func(context.Context, string, string) (net.Conn, error) {
+		s, err := openBucket(&S3{Endpoint: tt[0], Bucket: tt[1], Region: "eu-west-1", AccessKey: "a", SecretKey: "s"}, nil, quiet, func(context.Context, string, string) (net.Conn, error) {
 			return nil, net.ErrClosed
 		})
 		check(t, err)
 		// This makes the URL of a request, and sends none.
-		if u, err := s.(*bucket).core.PresignedGetObject(t.Context(), tt[1], "f", time.Hour, nil); !strings.HasPrefix(fmt.Sprint(u), tt[2]) {
+		if u, err := s.(*bucket).hosts.named.PresignedGetObject(t.Context(), tt[1], "f", time.Hour, nil); !strings.HasPrefix(fmt.Sprint(u), tt[2]) {
 			t.Errorf("%s: %v, %v", tt, u, err)
 		}
 	}
