@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -12,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"dorisgo/doriserr"
 	"dorisgo/fe/tabletsched"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
@@ -26,6 +28,8 @@ type world struct {
 	// ended says that the partition's range is over, checked what a comparison finds.
 	ended   bool
 	checked tabletsched.Checked
+	// failures has each host's reply to a request about a resource.
+	failures map[string]error
 
 	mu       sync.Mutex
 	state    *meta.State
@@ -109,8 +113,27 @@ func (w *world) CoolTablet(_ context.Context, be *meta.Backend, r *bepb.CoolTabl
 	return &bepb.CoolTabletReply{Id: from.Id, Through: from.Through, Warm: from.Warm}, nil
 }
 
-func (*world) UseResource(context.Context, *meta.Backend, *bepb.ResourceRequest) (*bepb.ResourceReply, error) {
-	return &bepb.ResourceReply{}, nil
+func (w *world) UseResource(_ context.Context, be *meta.Backend, _ *bepb.ResourceRequest) (*bepb.ResourceReply, error) {
+	return &bepb.ResourceReply{}, w.failures[be.Host]
+}
+
+func TestEveryBackendTriesAResource(t *testing.T) {
+	dead, keyless := doriserr.New(doriserr.Unknown, "dead"), doriserr.New(doriserr.Analysis, "no keys")
+	for _, tt := range []struct {
+		failures map[string]error
+		want     string
+	}{
+		{map[string]error{"be0": dead}, "<nil>"},
+		{map[string]error{"be0": dead, "be2": keyless}, "backend be2: .*no keys"},
+		{map[string]error{"be0": dead, "be1": dead, "be2": dead}, "backend be0: .*dead"},
+	} {
+		w := newWorld(t, meta.StoragePolicy{})
+		w.failures = tt.failures
+		_, err := (&Cooler{Node: w, Backends: w}).Use(t.Context(), &meta.Resource{}, &bepb.ResourceRequest{Action: bepb.ResourceRequest_PROBE})
+		if !regexp.MustCompile(tt.want).MatchString(fmt.Sprint(err)) {
+			t.Errorf("%v: %v", tt.failures, err)
+		}
+	}
 }
 
 func (w *world) Check(context.Context, int64) (tabletsched.Checked, error) { return w.checked, nil }
