@@ -9,12 +9,13 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"dorisgo/client"
 )
 
-// Rotation backs up databases into snapshots named PREFIX-DATABASE-TIME, and deletes the oldest of these.
+// Rotation backs up databases into snapshots named PREFIX-DATABASE-CLUSTER-TIME, and deletes the oldest of these.
 type Rotation struct {
 	Repository, Prefix string
 	// Databases is empty for all that have tables or views.
@@ -23,6 +24,9 @@ type Rotation struct {
 	Keep int
 	// Timeout bounds each database's backup.
 	Timeout time.Duration
+
+	// cluster is the id of the cluster, which may share its repository with others.
+	cluster string
 }
 
 // Rotated is the outcome for one database.
@@ -53,11 +57,11 @@ func (r *Rotation) Check() error {
 
 // stem begins the names of a database's snapshots. A hash tells apart the names that had to be changed.
 func (r *Rotation) stem(db string) string {
-	short := fmt.Sprintf("%.60s", notInSnapshot.ReplaceAllString(db, "_"))
+	short := fmt.Sprintf("%.50s", notInSnapshot.ReplaceAllString(db, "_"))
 	if short != db {
 		short += fmt.Sprintf("_%.4x", sha256.Sum256([]byte(db)))
 	}
-	return r.Prefix + "-" + short + "-"
+	return fmt.Sprintf("%s-%s-%.4x-", r.Prefix, short, sha256.Sum256([]byte(r.cluster)))
 }
 
 // Run backs up each database, even if an earlier one fails. It deletes a database's old snapshots only after the new one is complete.
@@ -65,13 +69,18 @@ func (r *Rotation) Run(ctx context.Context, c *client.Conn, progress io.Writer) 
 	if err := r.Check(); err != nil {
 		return nil, err
 	}
-	databases := slices.Compact(slices.Sorted(slices.Values(r.Databases)))
-	if len(databases) == 0 {
-		databases, err = databasesWithTables(ctx, c)
-		if err != nil {
-			return nil, err
-		}
+	frontends, err := ask(ctx, c, "SHOW FRONTENDS")
+	if err != nil {
+		return nil, err
 	}
+	for _, f := range frontends {
+		r.cluster = f["ClusterId"]
+	}
+	databases, err := r.smallestFirst(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	snapshots := sync.OnceValues(func() ([]Snapshot, error) { return Snapshots(ctx, c, r.Repository) })
 	var failures []error
 	for _, db := range databases {
 		order := BackupOrder{Repository: r.Repository, Snapshot: r.stem(db) + time.Now().UTC().Format(rotationTime), DB: db, Timeout: r.Timeout}
@@ -80,27 +89,24 @@ func (r *Rotation) Run(ctx context.Context, c *client.Conn, progress io.Writer) 
 			_ = c.Again(ctx) //nolint:errcheck // the session may be broken; the next statement reports if it still is
 			continue
 		}
-		done = append(done, Rotated{DB: db, Snapshot: order.Snapshot})
-	}
-	if len(done) > 0 {
-		failures = append(failures, r.prune(ctx, c, done))
+		made := Rotated{DB: db, Snapshot: order.Snapshot}
+		if all, err := snapshots(); err != nil {
+			failures = append(failures, fmt.Errorf("cannot find the old snapshots of database %s: %w", db, err))
+		} else {
+			failures = append(failures, r.prune(ctx, c, all, &made))
+		}
+		done = append(done, made)
 	}
 	return done, errors.Join(failures...)
 }
 
-// prune deletes the surplus snapshots, and notes them in done.
-func (r *Rotation) prune(ctx context.Context, c *client.Conn, done []Rotated) error {
-	all, err := Snapshots(ctx, c, r.Repository)
-	if err != nil {
-		return fmt.Errorf("cannot find the old snapshots: %w", err)
-	}
-	for i, made := range done {
-		for _, old := range r.surplus(all, made) {
-			if _, err := ask(ctx, c, "DROP SNAPSHOT IF EXISTS %s ON %s", name(old), name(r.Repository)); err != nil {
-				return fmt.Errorf("cannot delete the old snapshot %s: %w", old, err)
-			}
-			done[i].Deleted = strings.TrimPrefix(done[i].Deleted+", "+old, ", ")
+// prune deletes a database's surplus snapshots, and notes them in made.
+func (r *Rotation) prune(ctx context.Context, c *client.Conn, all []Snapshot, made *Rotated) error {
+	for _, old := range r.surplus(all, *made) {
+		if _, err := ask(ctx, c, "DROP SNAPSHOT IF EXISTS %s ON %s", name(old), name(r.Repository)); err != nil {
+			return fmt.Errorf("cannot delete the old snapshot %s: %w", old, err)
 		}
+		made.Deleted = strings.TrimPrefix(made.Deleted+", "+old, ", ")
 	}
 	return nil
 }
@@ -118,10 +124,20 @@ func (r *Rotation) surplus(all []Snapshot, made Rotated) (names []string) {
 	return names[:max(0, len(names)+1-r.Keep)]
 }
 
-func databasesWithTables(ctx context.Context, c *client.Conn) (names []string, err error) {
-	rows, err := ask(ctx, c, "SELECT DISTINCT table_schema AS db FROM information_schema.tables WHERE table_schema NOT IN ('information_schema', 'mysql') ORDER BY 1")
-	for _, r := range rows {
-		names = append(names, r["db"])
+// smallestFirst orders the databases so that one that outlasts the caller's deadline holds up no smaller one.
+// Named databases without tables come last: a later success would end the alert about a misspelled name.
+func (r *Rotation) smallestFirst(ctx context.Context, c *client.Conn) (names []string, err error) {
+	rows, err := ask(ctx, c, "SELECT table_schema AS db FROM information_schema.tables WHERE table_schema NOT IN ('information_schema', 'mysql') "+
+		"GROUP BY table_schema ORDER BY sum(data_length), table_schema")
+	for _, row := range rows {
+		if len(r.Databases) == 0 || slices.Contains(r.Databases, row["db"]) {
+			names = append(names, row["db"])
+		}
+	}
+	for _, db := range r.Databases {
+		if !slices.Contains(names, db) {
+			names = append(names, db)
+		}
 	}
 	return names, err
 }

@@ -10,19 +10,20 @@ import (
 func TestSurplusSnapshots(t *testing.T) {
 	var all []Snapshot
 	for _, s := range []string{
-		"p-d-20260103-000000 d", "p-d-20260101-000000 d", "p-d-20260102-000000 d", "p-d-20990101-000000 d",
-		// These are by hand, of another schedule, of another database, or damaged.
-		"monday d", "p-d-before-upgrade d", "q-d-20200101-000000 d", "p-d-x-20200101-000000 d-x", "p-d-20200101-000000 e", "p-d-20200102-000000 ",
+		"p-d-2e7d2c03-20260103-000000 d", "p-d-2e7d2c03-20260101-000000 d", "p-d-2e7d2c03-20260102-000000 d", "p-d-2e7d2c03-20990101-000000 d",
+		// These are by hand, of another schedule, of another database or cluster, or damaged.
+		"monday d", "p-d-before-upgrade d", "q-d-2e7d2c03-20200101-000000 d", "p-d-x-2e7d2c03-20200101-000000 d-x", "p-d-2e7d2c03-20200101-000000 e", "p-d-2e7d2c03-20200102-000000 ",
+		"p-d-0badcafe-20200101-000000 d",
 	} {
 		name, db, _ := strings.Cut(s, " ")
 		all = append(all, Snapshot{Name: name, DB: db})
 	}
 	for keep, want := range map[int]string{
-		1: "[p-d-20260101-000000 p-d-20260102-000000 p-d-20990101-000000]",
-		3: "[p-d-20260101-000000]", 4: "[]", 9: "[]",
+		1: "[p-d-2e7d2c03-20260101-000000 p-d-2e7d2c03-20260102-000000 p-d-2e7d2c03-20990101-000000]",
+		3: "[p-d-2e7d2c03-20260101-000000]", 4: "[]", 9: "[]",
 	} {
-		r := Rotation{Prefix: "p", Keep: keep}
-		if got := fmt.Sprint(r.surplus(all, Rotated{DB: "d", Snapshot: "p-d-20260103-000000"})); got != want {
+		r := Rotation{Prefix: "p", Keep: keep, cluster: "c"}
+		if got := fmt.Sprint(r.surplus(all, Rotated{DB: "d", Snapshot: "p-d-2e7d2c03-20260103-000000"})); got != want {
 			t.Errorf("keeping %d deletes %s, want %s", keep, got, want)
 		}
 	}
