@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"dorisgo/fe/backup"
 	"dorisgo/fe/show"
 	"dorisgo/internal/metric"
 	"dorisgo/meta"
@@ -150,6 +151,9 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 		}
 		for _, db := range st.Databases() {
 			backupFailure.Send(ch, float64(backupFailures[db.Name]/1000), db.Name)
+		}
+		if atMs := backupFailures[backup.UnknownDatabase]; atMs != 0 {
+			backupFailure.Send(ch, float64(atMs/1000), backup.UnknownDatabase)
 		}
 		var backedUpMs int64
 		for _, j := range st.BackupJobs() {

@@ -67,6 +67,9 @@ func (s *request) beginJob(ctx context.Context, j meta.BackupJob) error {
 		return err
 	}
 	begun, err := s.Change(ctx, &meta.BeginBackupJob{Job: j})
+	if err != nil && !j.Restore {
+		s.Backups.NoteRefusal(j.DB)
+	}
 	if err != nil || j.Restore {
 		return err
 	}

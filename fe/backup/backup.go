@@ -108,7 +108,7 @@ func (j *Jobs) saved(ctx context.Context, job *meta.BackupJob) (repo *meta.Repos
 func (j *Jobs) PrepareBackup(ctx context.Context, job *meta.BackupJob) (tables []*meta.Table, err error) {
 	defer func() {
 		if err != nil {
-			j.noteRefusal(job.DB)
+			j.NoteRefusal(job.DB)
 		}
 	}()
 	if _, _, err = j.saved(ctx, job); err != nil {

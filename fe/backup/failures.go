@@ -14,11 +14,15 @@ const Cancelled = "user cancelled"
 // The metadata has no trace of a refusal.
 type refusal struct {
 	atMs int64
-	// lastJob is the id of the newest job at that time.
+	// lastJob is the id of the newest job whose success does not end the refusal.
 	lastJob int64
 }
 
-func (j *Jobs) noteRefusal(db string) {
+// UnknownDatabase stands for all names that are no database's. Any backup that finishes ends their refusal.
+const UnknownDatabase = "(unknown)"
+
+// NoteRefusal records that a BACKUP has not become a job.
+func (j *Jobs) NoteRefusal(db string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.refusals == nil {
@@ -26,8 +30,13 @@ func (j *Jobs) noteRefusal(db string) {
 	}
 	j.Node.View(func(st *meta.State) {
 		r := refusal{atMs: time.Now().UnixMilli()}
+		if st.DatabaseByName(db) == nil {
+			db = UnknownDatabase
+		}
 		for _, job := range st.BackupJobs() {
-			r.lastJob = job.ID
+			if job.Ended && job.DB == db || db == UnknownDatabase {
+				r.lastJob = job.ID
+			}
 		}
 		j.refusals[db] = r
 		j.forgetDropped(st)
@@ -36,7 +45,7 @@ func (j *Jobs) noteRefusal(db string) {
 
 // forgetDropped bounds the refusals by the number of databases. The caller holds mu.
 func (j *Jobs) forgetDropped(st *meta.State) {
-	maps.DeleteFunc(j.refusals, func(db string, _ refusal) bool { return st.DatabaseByName(db) == nil })
+	maps.DeleteFunc(j.refusals, func(db string, _ refusal) bool { return db != UnknownDatabase && st.DatabaseByName(db) == nil })
 }
 
 // Failures has the time of the last failed backup of each database in Unix milliseconds, unless a later backup has finished.
@@ -53,8 +62,10 @@ func (j *Jobs) Failures() map[string]int64 {
 				failures[job.DB] = job.EndedMs
 			default:
 				delete(failures, job.DB)
-				if job.ID > j.refusals[job.DB].lastJob {
-					delete(j.refusals, job.DB)
+				for _, db := range []string{job.DB, UnknownDatabase} {
+					if job.ID > j.refusals[db].lastJob {
+						delete(j.refusals, db)
+					}
 				}
 			}
 		}

@@ -115,9 +115,9 @@ tests:
   - {expr: 'count(ALERTS{alertname="DorisgoScheduledBackupFailed",alertstate="firing"})', eval_time: 15m, exp_samples: [{value: 1}]}
   - {expr: 'count(ALERTS{alertname="DorisgoScheduledBackupFailed"})', eval_time: 29m, exp_samples: []}
   - {expr: 'count(ALERTS{alertname="DorisgoScheduledBackupFailed",alertstate="firing"})', eval_time: 35m, exp_samples: [{value: 1}]}
-# No backup has ever finished, one does after 15 minutes, and no other follows. A DROP SNAPSHOT fails meanwhile.
+# No backup has ever finished, one does after 15 minutes, and no other follows. The frontend restarts, and a DROP SNAPSHOT fails.
 - input_series:
-  - {series: 'dorisgo_fe_backup_success_timestamp_seconds{job="dorisgo"}', values: -172800x14 900x25}
+  - {series: 'dorisgo_fe_backup_success_timestamp_seconds{job="dorisgo"}', values: -172800x4 stale _ -172800x7 900x25}
   - {series: 'dorisgo_fe_drop_snapshot_failure_timestamp_seconds{job="dorisgo"}', values: -172800x14 900x25}
   interval: 1m
   promql_expr_test:

@@ -1,6 +1,7 @@
 # A job may run for its timeout, and the next one begins within the schedule's longest pause.
 - alert: DorisgoScheduledBackupMissing
-  expr: time() - max(dorisgo_fe_backup_success_timestamp_seconds{CLUSTER}) > TIMEOUT
+  # The range bridges a restart of the frontends, which would otherwise start the wait again.
+  expr: time() - max(max_over_time(dorisgo_fe_backup_success_timestamp_seconds{CLUSTER}[1h])) > TIMEOUT
   for: PAUSE
   labels: {severity: warning}
   annotations: {summary: No backup has finished although CRONJOB was due, runbook: "docs/alerts.md#dorisgoscheduledbackupmissing"}

@@ -19,8 +19,8 @@ spec:
   schedule: {{ quote $v.schedule }}
   timeZone: {{ default "Etc/UTC" $v.timeZone | quote }}
   concurrencyPolicy: Forbid
-  # The alert DorisgoScheduledBackupFailed reads the last failed job.
-  failedJobsHistoryLimit: 1
+  # The alert DorisgoScheduledBackupFailed reads the last failed job, which must outlast failed tries by hand.
+  failedJobsHistoryLimit: 3
   successfulJobsHistoryLimit: 1
   jobTemplate:
     spec:
