@@ -23,8 +23,9 @@ const (
 	// keysWait bounds a request for keys, and keysPause is the least time between two.
 	keysWait  = 10 * time.Second
 	keysPause = 2 * time.Second
-	// earlyWait replaces keysWait while the old keys are valid, since all requests to S3 wait meanwhile.
-	earlyWait = time.Second
+	// earlyWait replaces keysWait while the old keys last for more than keysMargin, since all requests to S3 wait meanwhile.
+	earlyWait  = time.Second
+	keysMargin = 10 * time.Minute
 )
 
 // Identity gets temporary keys for the pod's identity, which the environment describes in the
@@ -81,7 +82,7 @@ func (i *Identity) renew() error {
 	transport := newTransport(i.dial)
 	defer transport.CloseIdleConnections()
 	iam := &credentials.IAM{Client: &http.Client{Transport: issuerTransport{transport}, Timeout: keysWait}}
-	if time.Until(i.keys.Expiration) > keysWait {
+	if time.Until(i.keys.Expiration) > keysMargin {
 		iam.Client.Timeout = earlyWait
 	}
 	switch agent := os.Getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI"); {

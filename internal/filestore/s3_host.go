@@ -69,7 +69,7 @@ func newHosts(c *S3, o *minio.Options) (h hosts, err error) {
 	return h, err
 }
 
-// core returns the client for the next request. A choice between two hosts may take twice probeWait.
+// core returns the client for the next request. A choice between two hosts may take three probes.
 func (b *bucket) core(ctx context.Context) *minio.Core {
 	r := b.hosts.route
 	if r == nil {
@@ -79,10 +79,15 @@ func (b *bucket) core(ctx context.Context) *minio.Core {
 	defer r.mu.Unlock()
 	if !r.settled && !time.Now().Before(r.nextProbe) {
 		pause := probeInterval
+		r.settled = b.reaches(ctx, b.hosts.named)
+		other := !r.settled && b.reaches(ctx, b.hosts.dualStack)
+		if other && !r.dualStack {
+			r.settled = b.reaches(ctx, b.hosts.named) // the first probe may have waited for keys or for DNS
+		}
 		switch {
-		case b.reaches(ctx, b.hosts.named):
-			r.settled, r.dualStack = true, false
-		case b.reaches(ctx, b.hosts.dualStack):
+		case r.settled:
+			r.dualStack = false
+		case other:
 			r.dualStack = true
 			b.log.Warn("S3 answers only at its dual-stack host; put s3.dualstack.REGION.amazonaws.com into s3.endpoint to avoid delays",
 				"endpoint", b.hosts.named.EndpointURL().Host, "bucket", b.name)

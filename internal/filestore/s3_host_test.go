@@ -16,6 +16,26 @@ import (
 
 var quiet = slog.New(slog.DiscardHandler)
 
+func TestOneSlowProbeChangesNoHost(t *testing.T) {
+	clear(routes)
+	synctest.Test(t, func(t *testing.T) {
+		var requests atomic.Int32
+		c := &S3{Endpoint: "s3.eu-west-1.amazonaws.com", Plain: true, Bucket: "lake", AccessKey: "a", SecretKey: "s"}
+		s, err := openBucket(c, nil, quiet, serve(t, func(_ http.ResponseWriter, r *http.Request) {
+			if requests.Add(1) == 1 {
+				<-r.Context().Done()
+			}
+		}))
+		check(t, err)
+		defer s.Close()
+		b := s.(*bucket)
+		b.transport.Proxy = nil
+		if b.core(t.Context()) != b.hosts.named {
+			t.Error("requests go to the dual-stack host")
+		}
+	})
+}
+
 func TestDualStackServesWhenTheNamedHostCannotBeReached(t *testing.T) {
 	const named, dual = "lake.s3.eu-west-1.amazonaws.com", "lake.s3.dualstack.eu-west-1.amazonaws.com"
 	// A step is a statement, after a pause, behind a firewall that allows some hosts.
