@@ -98,7 +98,7 @@ func (s *request) putResource(ctx context.Context, st *ddl.ColdStatement, old *m
 		ctx, cancel := context.WithTimeoutCause(ctx, probeTimeout, doriserr.New(doriserr.Analysis, "%s does not answer", parsed.S3.Endpoint))
 		defer cancel()
 		if _, err := s.UseResource(ctx, &r, &bepb.ResourceRequest{Action: bepb.ResourceRequest_PROBE}); err != nil {
-			return nil, fmt.Errorf("backends must be able to list, write, read and delete objects in %s: %w", r.Location, cmp.Or(context.Cause(ctx), err))
+			return nil, fmt.Errorf("backends must be able to list, write, read and delete objects in %s: %w", r.Location, err)
 		}
 	}
 	return &meta.PutResource{Resource: r, IfNotExists: st.Lenient}, nil

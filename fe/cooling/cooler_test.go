@@ -124,7 +124,8 @@ func TestEveryBackendTriesAResource(t *testing.T) {
 		want     string
 	}{
 		{map[string]error{"be0": dead}, "<nil>"},
-		{map[string]error{"be0": dead, "be2": keyless}, "backend be2: .*no keys"},
+		{map[string]error{"be0": dead, "be1": keyless, "be2": keyless}, "backend be1: .*no keys"},
+		{map[string]error{"be2": keyless}, "backend be2: .*no keys"},
 		{map[string]error{"be0": dead, "be1": dead, "be2": dead}, "backend be0: .*dead"},
 	} {
 		w := newWorld(t, meta.StoragePolicy{})

@@ -54,12 +54,12 @@ func (c *Cooler) probe(ctx context.Context, backends []*meta.Backend, q *bepb.Re
 	for i, be := range backends {
 		probes.Go(func() {
 			if _, err := c.Backends.UseResource(ctx, be, q); err != nil {
-				failures[i] = fmt.Errorf("backend %s: %w", be.Host, err)
+				failures[i] = fmt.Errorf("backend %s: %w", be.Host, cmp.Or(context.Cause(ctx), err))
 			}
 		})
 	}
 	probes.Wait()
-	if slices.Contains(failures, nil) {
+	if ctx.Err() == nil && slices.ContainsFunc(failures, func(err error) bool { return !unanswered(err) }) {
 		failures = slices.DeleteFunc(failures, unanswered)
 	}
 	return cmp.Or(failures...)
