@@ -48,7 +48,7 @@ var (
 
 	backupSuccess = MetricList.Gauge("dorisgo_fe_backup_success_timestamp_seconds", "Unix time", "When the last backup of any database finished, or 0 if there is none among the last 100 backup and restore jobs.")
 	dropFailure   = MetricList.Gauge("dorisgo_fe_drop_snapshot_failure_timestamp_seconds", "Unix time", "When a DROP SNAPSHOT last failed on this frontend, or 0 if none has failed since the last one that succeeded, or since its start.")
-	backupFailure = MetricList.Gauge("dorisgo_fe_backup_failure_timestamp_seconds", "Unix time", "When the last backup of a database failed, or 0 if none has failed since the last one that finished. A BACKUP that fails before it becomes a job is reported only by the frontend that ran it, until that frontend restarts.", "db")
+	backupFailure = MetricList.Gauge("dorisgo_fe_backup_failure_timestamp_seconds", "Unix time", "When the last backup of a database failed, or 0 if none has failed since the last one that finished. A BACKUP that fails before it becomes a job is reported only by the frontend that ran it, until that frontend restarts. A database that does not exist is reported as `(unknown)`.", "db")
 
 	routineLag  = MetricList.Gauge("dorisgo_fe_routine_load_lag", "messages", "Messages in a Routine Load's topic that are not loaded yet. Only the leader reports it, and only once the brokers have answered.", "db", "name")
 	routineRows = MetricList.Counter("dorisgo_fe_routine_load_rows_total", "rows", "Rows that a Routine Load has read, by outcome: loaded, error (bad rows) or unselected (left out by the job's WHERE). Only the leader reports it.", "db", "name", "outcome")

@@ -82,6 +82,7 @@ func (r *Rotation) Run(ctx context.Context, c *client.Conn, progress io.Writer) 
 	}
 	snapshots := sync.OnceValues(func() ([]Snapshot, error) { return Snapshots(ctx, c, r.Repository) })
 	var failures []error
+	var pruneErr error
 	for _, db := range databases {
 		order := BackupOrder{Repository: r.Repository, Snapshot: r.stem(db) + time.Now().UTC().Format(rotationTime), DB: db, Timeout: r.Timeout}
 		if _, err := order.Run(ctx, c, progress); err != nil {
@@ -90,18 +91,20 @@ func (r *Rotation) Run(ctx context.Context, c *client.Conn, progress io.Writer) 
 			continue
 		}
 		made := Rotated{DB: db, Snapshot: order.Snapshot}
-		if all, err := snapshots(); err != nil {
-			failures = append(failures, fmt.Errorf("cannot find the old snapshots of database %s: %w", db, err))
-		} else {
-			failures = append(failures, r.prune(ctx, c, all, &made))
+		if pruneErr == nil { // a later success would end the alert about a failed deletion
+			pruneErr = r.prune(ctx, c, snapshots, &made)
 		}
 		done = append(done, made)
 	}
-	return done, errors.Join(failures...)
+	return done, errors.Join(append(failures, pruneErr)...)
 }
 
 // prune deletes a database's surplus snapshots, and notes them in made.
-func (r *Rotation) prune(ctx context.Context, c *client.Conn, all []Snapshot, made *Rotated) error {
+func (r *Rotation) prune(ctx context.Context, c *client.Conn, snapshots func() ([]Snapshot, error), made *Rotated) error {
+	all, err := snapshots()
+	if err != nil {
+		return fmt.Errorf("cannot find the old snapshots: %w", err)
+	}
 	for _, old := range r.surplus(all, *made) {
 		if _, err := ask(ctx, c, "DROP SNAPSHOT IF EXISTS %s ON %s", name(old), name(r.Repository)); err != nil {
 			return fmt.Errorf("cannot delete the old snapshot %s: %w", old, err)
@@ -127,8 +130,11 @@ func (r *Rotation) surplus(all []Snapshot, made Rotated) (names []string) {
 // smallestFirst orders the databases so that one that outlasts the caller's deadline holds up no smaller one.
 // Named databases without tables come last: a later success would end the alert about a misspelled name.
 func (r *Rotation) smallestFirst(ctx context.Context, c *client.Conn) (names []string, err error) {
-	rows, err := ask(ctx, c, "SELECT table_schema AS db FROM information_schema.tables WHERE table_schema NOT IN ('information_schema', 'mysql') "+
-		"GROUP BY table_schema ORDER BY sum(data_length), table_schema")
+	const query = "SELECT table_schema AS db FROM information_schema.tables WHERE table_schema NOT IN ('information_schema', 'mysql') GROUP BY table_schema"
+	rows, err := ask(ctx, c, query+" ORDER BY sum(data_length), table_schema")
+	if err != nil { // sizes come from the leader, and are not worth a missed backup
+		rows, err = ask(ctx, c, query)
+	}
 	for _, row := range rows {
 		if len(r.Databases) == 0 || slices.Contains(r.Databases, row["db"]) {
 			names = append(names, row["db"])

@@ -18,7 +18,7 @@ type refusal struct {
 	lastJob int64
 }
 
-// UnknownDatabase stands for all names that are no database's. Any backup that finishes ends their refusal.
+// UnknownDatabase is the label for a BACKUP of a database that does not exist. The next backup that finishes clears the refusal.
 const UnknownDatabase = "(unknown)"
 
 // NoteRefusal records that a BACKUP has not become a job.

@@ -19,7 +19,7 @@ spec:
   schedule: {{ quote $v.schedule }}
   timeZone: {{ default "Etc/UTC" $v.timeZone | quote }}
   concurrencyPolicy: Forbid
-  # The alert DorisgoScheduledBackupFailed reads the last failed job, which must outlast failed tries by hand.
+  # The alert DorisgoScheduledBackupFailed reads the last failed job. Three are kept, so that failed manual runs do not push it out.
   failedJobsHistoryLimit: 3
   successfulJobsHistoryLimit: 1
   jobTemplate:
