@@ -41,6 +41,9 @@ func (f *fragment) addWhole(ctx context.Context, in *duck.TableInput, s *storage
 			if err != nil {
 				return f.blame(f.pins, err)
 			}
+			if err := f.countWhole(ctx, in, s, stored); err != nil {
+				return err
+			}
 			tablescan.Expect(scan.Units)
 			in.Rows, files = then(in.Rows, f.feed(scan, tablescan.Division{Units: scan.Units, Rows: rs.Rows}).Blocks(ctx, len(in.Columns))), files[1:]
 			continue

@@ -10,8 +10,10 @@ import (
 	"dorisgo/block/parquet"
 	"dorisgo/query/duck"
 	"dorisgo/rpc/bepb"
+	"dorisgo/storage"
 	"dorisgo/storage/cold"
 	"dorisgo/storage/tablescan"
+	"dorisgo/storage/tablet"
 )
 
 // profile collects the counters of a request and of the requests that it made.
@@ -67,6 +69,26 @@ func (f *fragment) trace(ctx context.Context, rs tablescan.Rowset, file *duck.Fi
 	}
 	f.profile.own.EngineFiles++
 	file.Trace(layout.Extents, func(e parquet.Extent) { f.profile.counters.NoteExtent(rs, e) })
+	return nil
+}
+
+// countWhole counts the rowsets that are read without the statement's scan, and without the engine.
+func (f *fragment) countWhole(ctx context.Context, in *duck.TableInput, s *storage.Snapshot, rowsets ...*tablet.Rowset) error {
+	if !f.request.Profile {
+		return nil
+	}
+	for _, stored := range rowsets {
+		rs := tablescan.Rowset{Tablet: s, Rowset: stored}
+		if rs.Inline() {
+			f.countInline(rs)
+			continue
+		}
+		layout, err := f.Cache.Layout(ctx, rs)
+		if err != nil {
+			return f.blame(f.pins, err)
+		}
+		f.profile.counters.NoteColumns(rs, layout, in.Columns)
+	}
 	return nil
 }
 

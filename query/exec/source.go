@@ -142,7 +142,7 @@ func (f *fragment) addUnfolded(ctx context.Context, in *duck.TableInput, all []t
 func (f *fragment) addRuns(ctx context.Context, in *duck.TableInput, s *storage.Snapshot, rowsets []*tablet.Rowset) error {
 	if tablet.AnyCold(rowsets) {
 		in.Rows, f.unfiltered = then(in.Rows, f.blamed(s.Folded(ctx, rowsets, in.Columns), s.TabletID)), true
-		return nil
+		return f.countWhole(ctx, in, s, rowsets...)
 	}
 	runs, err := s.RunsOf(ctx, rowsets)
 	if err != nil {

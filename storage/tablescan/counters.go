@@ -9,6 +9,7 @@ import (
 	"dorisgo/block/parquet"
 	"dorisgo/block/vector"
 	"dorisgo/storage"
+	"dorisgo/value"
 )
 
 // Counters note which chunks were read, from the disk or from the cache. Looking at statistics,
@@ -18,6 +19,9 @@ type Counters struct {
 	// read has the size of each column of an inline rowset. Footers have the sizes in files.
 	read map[Rowset]map[chunkID]int
 }
+
+// noColumn stands for a read that is not of one column.
+const noColumn = -1
 
 func (c *Counters) note(rs Rowset, id chunkID, bytes int) {
 	c.mu.Lock()
@@ -49,7 +53,17 @@ func (c *Counters) NoteExtent(rs Rowset, e parquet.Extent) {
 }
 
 // NoteInline notes an inline rowset that was decoded whole, without a Reader.
-func (c *Counters) NoteInline(rs Rowset) { c.note(rs, chunkID{column: -1}, int(rs.Bytes)) }
+func (c *Counters) NoteInline(rs Rowset) { c.note(rs, chunkID{column: noColumn}, int(rs.Bytes)) }
+
+// NoteColumns notes that all row groups of a file were read for some columns, of which the file may have none.
+func (c *Counters) NoteColumns(rs Rowset, l parquet.Layout, columns []value.Column) {
+	for _, e := range l.Extents {
+		c.note(rs, chunkID{int32(e.Group), noColumn}, 0)
+		if slices.ContainsFunc(columns, func(col value.Column) bool { return col.UniqueID == e.UniqueID }) {
+			c.NoteExtent(rs, e)
+		}
+	}
+}
 
 // Layout is parquet.ReadLayout for a rowset's file.
 func (c *Cache) Layout(ctx context.Context, rs Rowset) (parquet.Layout, error) {
@@ -124,6 +138,9 @@ func (t *Totals) addInline(rs Rowset, read map[chunkID]int) {
 
 func (t *Totals) addFile(l parquet.Layout, read map[chunkID]int) {
 	groups := make([]bool, len(l.Rows))
+	for i := range groups {
+		_, groups[i] = read[chunkID{int32(i), noColumn}]
+	}
 	for _, e := range l.Extents {
 		if _, ok := read[chunkID{int32(e.Group), e.UniqueID}]; ok {
 			groups[e.Group], t.Bytes = true, t.Bytes+e.To-e.From

@@ -310,6 +310,17 @@ func coldRequests(w *coldWorld) {
 	if got := regexp.MustCompile(`S3Requests=\d+, S3Bytes=[1-9]`).FindAllString(strings.Join(plan, "\n"), -1); len(got) != 1 || !strings.HasPrefix(got[0], "S3Requests=1,") {
 		w.t.Errorf("one row group was read with %v:\n%s", got, strings.Join(plan, "\n"))
 	}
+	// Plain scans and the folding of a late row read cold files whole, and the profile must say so.
+	w.run(`CREATE TABLE sums (at DATETIME NOT NULL, dev INT, n INT SUM) AGGREGATE KEY(at, dev)`+byDay+`1 PROPERTIES ("storage_policy" = "now")`,
+		"INSERT INTO sums VALUES ('2020-01-01', 1, 1)")
+	w.awaitCold("sums")
+	w.exec("INSERT INTO sums VALUES ('2020-01-01', 1, 2)")
+	for _, query := range []string{"n FROM t", "more FROM t", "n FROM sums"} {
+		plan := w.text("EXPLAIN ANALYZE SELECT /*+ SET_VAR(enable_scan_shortcuts = false) */ " + query)
+		if !strings.Contains(plan, "RowGroupsSkipped=0") || regexp.MustCompile(`Skipped=[1-9]`).MatchString(plan) {
+			w.t.Errorf("SELECT %s skips something:\n%s", query, plan)
+		}
+	}
 }
 
 func coldOutage(w *coldWorld) {
