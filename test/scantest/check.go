@@ -21,11 +21,13 @@ type Checker struct {
 	t           testing.TB
 	fast, plain *sql.Conn
 	seen        Coverage
+	// Cold says that some rows are in S3. Not even a plain scan leaves those to DuckDB.
+	Cold bool
 }
 
 // NewChecker turns off the shortcuts of the session plain.
 func NewChecker(t testing.TB, fast, plain *sql.Conn, seen Coverage) *Checker {
-	c := &Checker{t, fast, plain, seen}
+	c := &Checker{t: t, fast: fast, plain: plain, seen: seen}
 	c.must(plain, "SET enable_scan_shortcuts = false")
 	return c
 }
@@ -141,7 +143,7 @@ func (c *Checker) countShortcuts(q Query) {
 	profile := c.profile(c.fast, q)
 	c.seen["queries profiled"]++
 	for name, s := range shortcuts {
-		if !s.MatchString(profile) {
+		if !s.MatchString(profile) || name == withoutDuckDB && c.Cold {
 			continue
 		}
 		if c.seen[name] == 0 && s.MatchString(c.profile(c.plain, q)) {
@@ -239,21 +241,23 @@ const (
 	refused  = "queries that fail as a plain scan"
 )
 
+const withoutDuckDB = "files read without DuckDB"
+
 // shortcuts match the output of EXPLAIN ANALYZE if they were not only planned, but saved work.
 // What DuckDB skips in the files that it reads does not count.
 var shortcuts = map[string]*regexp.Regexp{
-	"skipped files":             regexp.MustCompile(`FilesSkipped=[1-9].*EngineFiles=0`),
-	"skipped row groups":        regexp.MustCompile(`RowGroupsSkipped=[1-9].*EngineFiles=0`),
-	"skipped inline rowsets":    regexp.MustCompile(`InlineRowsetsSkipped=[1-9]`),
-	"files read without DuckDB": regexp.MustCompile(`RowGroups=[1-9].*EngineFiles=0`),
-	"runtime filters":           regexp.MustCompile(`RUNTIME FILTER for \S+ in `),
-	"any rows":                  saving("any rows"),
-	"first rows":                saving("first rows"),
-	"first groups":              saving("first groups"),
-	"count":                     saving("count"),
-	"tally":                     saving("tally"),
-	"extremes":                  saving("extremes"),
-	"distinct":                  saving("distinct"),
+	"skipped files":          regexp.MustCompile(`FilesSkipped=[1-9].*EngineFiles=0`),
+	"skipped row groups":     regexp.MustCompile(`RowGroupsSkipped=[1-9].*EngineFiles=0`),
+	"skipped inline rowsets": regexp.MustCompile(`InlineRowsetsSkipped=[1-9]`),
+	withoutDuckDB:            regexp.MustCompile(`RowGroups=[1-9].*EngineFiles=0`),
+	"runtime filters":        regexp.MustCompile(`RUNTIME FILTER for \S+ in `),
+	"any rows":               saving("any rows"),
+	"first rows":             saving("first rows"),
+	"first groups":           saving("first groups"),
+	"count":                  saving("count"),
+	"tally":                  saving("tally"),
+	"extremes":               saving("extremes"),
+	"distinct":               saving("distinct"),
 }
 
 func saving(shortcut string) *regexp.Regexp {

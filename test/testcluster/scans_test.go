@@ -141,6 +141,7 @@ func (w *scanWorld) run() {
 // cool moves the rows to S3 without a policy, which would forbid some of the ALTERs.
 func (w *scanWorld) cool() error {
 	w.t.Log("cooling")
+	w.checker.Cold = true
 	for _, b := range w.cluster.BEs {
 		for _, r := range b.Node.Engine.Replicas() {
 			_, err := b.Node.Engine.Cool(w.t.Context(), r.PartitionID, storage.TabletReplica{TabletID: r.TabletID}, min(r.Through, w.cluster.visible(r.PartitionID)), "s3://lake/cold")
