@@ -88,6 +88,9 @@ func (s *request) putResource(ctx context.Context, st *ddl.ColdStatement, old *m
 		if err != nil || r.Location != old.Location || was.S3.Endpoint != parsed.S3.Endpoint {
 			return nil, cmp.Or[error](err, doriserr.New(doriserr.BadProperty, "s3.endpoint, s3.bucket and s3.root.path of a resource cannot be changed, since its objects would stay behind"))
 		}
+		if parsed.S3.Plain && !was.S3.Plain {
+			return nil, doriserr.New(doriserr.BadProperty, "s3.endpoint of a resource cannot be changed from HTTPS to HTTP, which would send its rows unencrypted")
+		}
 	}
 	for _, key := range files.IgnoredByResources {
 		if given[key] != "" {

@@ -169,6 +169,9 @@ func coldStatements(w *coldWorld) {
 		size, _ := w.column("SHOW TABLETS FROM t WHERE RemoteDataSize > 0 LIMIT 1", "RemoteDataSize")
 		return size != ""
 	})
+	w.exec(`CREATE RESOURCE secure ` + strings.NewReplacer("http://", "https://", "PROPERTIES (", `PROPERTIES ("s3_validity_check" = "false", `).Replace(resourceProperties(w.s3.Endpoint, "secure")))
+	w.refused(`ALTER RESOURCE secure PROPERTIES ("s3.endpoint" = "http://`+w.s3.Endpoint+`")`, "from HTTPS to HTTP")
+	w.exec("DROP RESOURCE secure")
 	policy := func(properties string) string { return `CREATE STORAGE POLICY p PROPERTIES (` + properties + `)` }
 	for statement, text := range map[string]string{
 		`CREATE RESOURCE r ` + resourceProperties(w.s3.Endpoint, "x"):                                    "already exist",
