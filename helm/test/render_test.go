@@ -253,6 +253,9 @@ func TestScheduledBackups(t *testing.T) {
 		if got := strings.Join(o.crons[0].Spec.JobTemplate.Spec.Template.Spec.Containers[0].Args, " "); got != start+tt.want {
 			t.Errorf("%+v: %s", tt, got)
 		}
+		if requests := o.crons[0].Spec.JobTemplate.Spec.Template.Spec.Containers[0].Resources.Requests; requests.Memory().String() != "64Mi" {
+			t.Errorf("%+v requests %v", tt, requests)
+		}
 		if want := "{namespace='shop',cronjob='" + o.crons[0].Name + "'}"; !strings.Contains(fmt.Sprint(o.alerts[0]), want) {
 			t.Errorf("no alert watches %s", want)
 		}

@@ -3,6 +3,7 @@
 {{- if $v.schedule }}
 {{- $name := include "dorisgo.name" . }}
 {{- $timeout := default 86400 $v.timeoutSeconds | int64 }}
+{{- $resources := dict "requests" (dict "cpu" "10m" "memory" "64Mi") "limits" (dict "memory" "256Mi") }}
 {{- $args := list "backup" "rotate" "-H" (printf "%s-fe" $name) "--timeout" (printf "%ds" $timeout) }}
 {{- with $v.keep }}{{ $args = append $args (printf "--keep=%d" (int64 .)) }}{{ end }}
 {{- with $v.prefix }}{{ $args = append $args (printf "--prefix=%s" .) }}{{ end }}
@@ -54,7 +55,7 @@ spec:
               env:
                 - name: DORISGO_PASSWORD
                   valueFrom: {secretKeyRef: {name: {{ include "dorisgo.secret" . }}, key: root-password}}
-              resources: {{- default dict $v.resources | toYaml | nindent 16 }}
+              resources: {{- hasKey $v "resources" | ternary $v.resources $resources | default dict | toYaml | nindent 16 }}
               securityContext: {{- include "dorisgo.restricted" . | nindent 16 }}
           {{- if $tls }}
               volumeMounts:
