@@ -313,7 +313,7 @@ func (n *Node) wire(members *member.Members) {
 	n.facts = &cluster.Facts{
 		Catalog: n.catalog, ID: n.Raft.ID(), Host: cfg.Host, Members: members, Frontends: otherFrontends{n},
 		Beats: n.newestBeats, Replica: n.replica, Repairs: n.sched.Running, RepairFirst: n.sched.RepairFirst, Checks: checks{n}, LowOnSpace: n.Raft.LowOnSpace,
-		PartitionLimits: n.partitionLimits, Metadata: n.capacity.Usage, Clock: wallclock.Clock{Node: n.Raft, Logger: n.log},
+		Full: n.router.Full, PartitionLimits: n.partitionLimits, Metadata: n.capacity.Usage, Clock: wallclock.Clock{Node: n.Raft, Logger: n.log},
 	}
 	n.dispatch = &dispatch.Dispatcher{
 		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Pins: n.Backends, Router: &n.router, IDs: ids, Logger: n.log,
@@ -326,7 +326,7 @@ func (n *Node) wire(members *member.Members) {
 	}
 	n.Admin = &admin.Server{
 		Catalog: n.catalog, Cluster: n.facts, Changer: n.changer, Backends: n.Backends, Backups: backups, Routines: routines, Settings: cfg.Settings,
-		Limits: cfg.Limits, Full: n.router.Full, AwaitAcknowledged: n.dispatch.AwaitAcknowledged, HasRows: n.dispatch.HasRows, UseResource: n.cooler.Use, Logger: n.log,
+		Limits: cfg.Limits, AwaitAcknowledged: n.dispatch.AwaitAcknowledged, HasRows: n.dispatch.HasRows, UseResource: n.cooler.Use, Logger: n.log,
 		Abort: func(ctx context.Context, c *meta.FinishTwoPhase) error {
 			_, err := n.txns.Finish(ctx, c, 0)
 			return err

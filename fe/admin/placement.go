@@ -72,7 +72,7 @@ func (s *Server) place(t *meta.Table, parts []*meta.Partition, buckets int) erro
 func (s *Server) nodesFor(copies int) (nodes []placement.Node, _ error) {
 	var backends []*meta.Backend
 	s.Catalog.View(func(st *meta.State) { nodes, backends = s.census.Nodes(st), st.Backends() })
-	if roomy := slices.DeleteFunc(slices.Clone(nodes), func(n placement.Node) bool { return s.Full(n.ID) }); len(roomy) >= copies {
+	if roomy := slices.DeleteFunc(slices.Clone(nodes), func(n placement.Node) bool { return s.Cluster.Full(n.ID) }); len(roomy) >= copies {
 		return roomy, nil
 	}
 	for _, b := range backends {

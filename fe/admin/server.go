@@ -46,8 +46,6 @@ type Server struct {
 	Settings Settings
 	// Limits reads the configuration, which may change at any time.
 	Limits func() Limits
-	// Full reports whether a backend is short of disk.
-	Full func(backendID int64) bool
 	// Abort ends a load that is not decided, on the leader.
 	Abort func(ctx context.Context, c *meta.FinishTwoPhase) error
 	// AwaitAcknowledged waits until the acknowledged rows of tables are visible.

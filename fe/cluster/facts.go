@@ -29,6 +29,8 @@ type Facts struct {
 	Slow SlowLog
 	// LowOnSpace is why this frontend's disk takes no changes, if it does not; it may be nil.
 	LowOnSpace func() error
+	// Full reports whether a backend's disks are above the high watermark.
+	Full func(backendID int64) bool
 	// PartitionLimits reads the configuration, which may change at any time.
 	PartitionLimits func() PartitionLimits
 

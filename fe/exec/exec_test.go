@@ -198,7 +198,7 @@ func start(t *testing.T) (*world, func(user string) func(stmt string) (*client.R
 	log, limits, routes := slog.New(slog.DiscardHandler), func() admin.Limits { return w.limits }, &router.Router{}
 	catalog := &access.Catalog{Node: w, SchemaTable: show.SchemaTable, Logger: log}
 	facts := &cluster.Facts{
-		Catalog: catalog, Members: w,
+		Catalog: catalog, Members: w, Full: routes.Full,
 		Replica: func(_, _, replica int64) (cluster.ReplicaReport, bool) { r, ok := w.reports[replica]; return r, ok },
 		Beats:   func() map[int64]cluster.Beat { return w.beats },
 		Repairs: func() []tabletsched.Clone { return nil },
@@ -210,7 +210,7 @@ func start(t *testing.T) (*world, func(user string) func(stmt string) (*client.R
 		Guard:    &priv.Guard{User: func(name string) *meta.User { return catalog.Snapshot().User(name) }},
 		Dispatch: &dispatch.Dispatcher{Catalog: catalog, Cluster: facts, Backends: w, Router: routes, Leader: func() peer.Caller { return noLeader{} }, Logger: log},
 		Show:     &show.Server{Catalog: catalog, Cluster: facts, Backends: w, Settings: w},
-		Admin:    &admin.Server{Catalog: catalog, Cluster: facts, Changer: w, Backends: w, Settings: w, Limits: limits, Full: routes.Full, Logger: log},
+		Admin:    &admin.Server{Catalog: catalog, Cluster: facts, Changer: w, Backends: w, Settings: w, Limits: limits, Logger: log},
 	})
 	w.server = s
 	srv := mysql.New(s, mysql.Options{})

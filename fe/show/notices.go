@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
+	"dorisgo/fe/cluster"
 	"dorisgo/fe/result"
 	"dorisgo/meta"
 	"dorisgo/sql/ddl"
@@ -18,7 +20,7 @@ import (
 func showNotices(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"DbName", "TableName", "Notice", "Cure"}}
 	_, notices := s.reportRetention(time.Now())
-	notices = append(notices, s.reachedLimits()...)
+	notices = slices.Concat(notices, s.reachedLimits(), s.fullTargets())
 	for _, risk := range s.Risks() {
 		notices = append(notices, risk.notices...)
 	}
@@ -45,6 +47,24 @@ func showNotices(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 		}
 	})
 	return r, nil
+}
+
+// fullTargets names the backends that a decommission may be waiting for.
+func (s *Server) fullTargets() (list []Problem) {
+	var backends []*meta.Backend
+	s.Catalog.View(func(st *meta.State) { backends = st.Backends() })
+	if !slices.ContainsFunc(backends, func(b *meta.Backend) bool { return b.Decommissioned }) {
+		return nil
+	}
+	for _, b := range backends {
+		if !b.Decommissioned && s.Cluster.Full(b.ID) {
+			list = append(list, Problem{
+				What: fmt.Sprintf("backend %s takes no replicas from decommissioned backends, since its disks are too full", cluster.HostPort(b.Host, b.HeartbeatPort)),
+				Cure: "free space there, add a backend, or raise storage_high_watermark_usage_percent",
+			})
+		}
+	}
+	return list
 }
 
 // changesOffset reports whether the clocks are set within a year.

@@ -320,13 +320,13 @@ func (w *historyWorld) eraseOldest() {
 // roundOnFullDisk is a round some time from now, while the backend reports that it refuses loads. fail runs before each load.
 func (w *historyWorld) roundOnFullDisk(later time.Duration, fail func(*admin.HistoryJob) error) {
 	a := w.leader()
-	facts := &cluster.Facts{Replica: a.Cluster.Replica, Beats: func() map[int64]cluster.Beat {
+	facts := &cluster.Facts{Replica: a.Cluster.Replica, Full: func(int64) bool { return true }, Beats: func() map[int64]cluster.Beat {
 		return map[int64]cluster.Beat{w.c.BEs[0].Node.ID: {Findings: &fepb.Findings{Failures: []*fepb.Failure{{Kind: fepb.Failure_DISK_FULL}}}}}
 	}}
 	for key, failure := range a.Cluster.HistoryFailures.Range {
 		facts.HistoryFailures.Store(key, failure)
 	}
-	full := &admin.Server{Catalog: a.Catalog, Cluster: facts, Changer: a.Changer, Limits: a.Limits, Logger: a.Logger, Full: func(int64) bool { return true }}
+	full := &admin.Server{Catalog: a.Catalog, Cluster: facts, Changer: a.Changer, Limits: a.Limits, Logger: a.Logger}
 	full.KeepHistories(w.t.Context(), time.Now().Add(later), func(ctx context.Context, j *admin.HistoryJob) error {
 		if err := fail(j); err != nil {
 			return err

@@ -55,9 +55,9 @@ func newRetentionModel(t *testing.T, seed uint64, keys, rules string) *retention
 	m := &retentionModel{session: connect(t, c, 0), Rand: rand.New(rand.NewPCG(seed, 0)), cluster: c, keys: keys, rules: rules, stored: map[int]int{}}
 	leader := c.FEs[0].Node.Admin
 	m.keeper = &admin.Server{
-		Catalog: leader.Catalog, Changer: m, Backends: leader.Backends, Limits: leader.Limits, Full: leader.Full, Logger: slog.New(slog.NewTextHandler(&m.log, nil)),
+		Catalog: leader.Catalog, Changer: m, Backends: leader.Backends, Limits: leader.Limits, Logger: slog.New(slog.NewTextHandler(&m.log, nil)),
 		// Reports may be of any age, so no row may depend on them.
-		Cluster: &cluster.Facts{Beats: leader.Cluster.Beats, Replica: func(_, _, _ int64) (cluster.ReplicaReport, bool) {
+		Cluster: &cluster.Facts{Full: leader.Cluster.Full, Beats: leader.Cluster.Beats, Replica: func(_, _, _ int64) (cluster.ReplicaReport, bool) {
 			return cluster.ReplicaReport{Rows: 1, Bytes: 1 << 30}, true
 		}},
 	}
