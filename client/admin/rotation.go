@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"dorisgo/client"
+	"dorisgo/internal/retry"
 )
 
 // Rotation backs up databases into snapshots named PREFIX-DATABASE-CLUSTER-TIME, and deletes the oldest of these.
@@ -39,7 +40,12 @@ type Rotated struct {
 // rotationTime is the end of a snapshot's name, in UTC. Such names sort by time.
 const rotationTime = "20060102-150405"
 
+// Deletions are repeated for busyWait, which outlasts the lock that a crashed backup leaves in a repository.
+const busyWait, busyPause = 12 * time.Minute, 3 * time.Second
+
 var (
+	// busyRepository matches the refusals of DROP SNAPSHOT beside a job of this or another cluster.
+	busyRepository = regexp.MustCompile(`uses repository|is being added to the repository`)
 	rotationPrefix = regexp.MustCompile(`^[-\w]{1,40}$`)
 	notInSnapshot  = regexp.MustCompile(`[^-\w]`)
 )
@@ -96,15 +102,23 @@ func (r *Rotation) Run(ctx context.Context, c *client.Conn, progress io.Writer) 
 		}
 		done = append(done, made)
 	}
+	// The wait comes last, so that it holds up no backup.
+	for end := time.Now().Add(busyWait); pruneErr != nil && busyRepository.MatchString(pruneErr.Error()) && time.Now().Before(end) && retry.Sleep(ctx, busyPause); {
+		pruneErr = nil
+		for i := 0; i < len(done) && pruneErr == nil; i++ {
+			pruneErr = r.prune(ctx, c, snapshots, &done[i])
+		}
+	}
 	return done, errors.Join(append(failures, pruneErr)...)
 }
 
-// prune deletes a database's surplus snapshots, and notes them in made.
+// prune deletes a database's surplus snapshots, and notes them in made. It may be repeated.
 func (r *Rotation) prune(ctx context.Context, c *client.Conn, snapshots func() ([]Snapshot, error), made *Rotated) error {
 	all, err := snapshots()
 	if err != nil {
 		return fmt.Errorf("cannot find the old snapshots: %w", err)
 	}
+	made.Deleted = ""
 	for _, old := range r.surplus(all, *made) {
 		if _, err := ask(ctx, c, "DROP SNAPSHOT IF EXISTS %s ON %s", name(old), name(r.Repository)); err != nil {
 			return fmt.Errorf("cannot delete the old snapshot %s: %w", old, err)

@@ -160,5 +160,7 @@
   annotations: {summary: "The last backup of database {{ $labels.db }} has failed", runbook: "docs/alerts.md#dorisgobackupfailed"}
 - alert: DorisgoSnapshotNotDeleted
   expr: time() - max(dorisgo_fe_drop_snapshot_failure_timestamp_seconds{CLUSTER}) < 2 * 86400
+  # A rotation repeats its deletions while the repository is busy.
+  for: 15m
   labels: {severity: warning}
   annotations: {summary: A snapshot could not be deleted from its repository, runbook: "docs/alerts.md#dorisgosnapshotnotdeleted"}
