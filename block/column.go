@@ -31,6 +31,9 @@ func (c *Column) init(t value.Type) {
 	if c.width == 0 {
 		c.offsets = append(c.offsets, 0)
 	}
+	if c.data == nil {
+		c.data = []byte{} // see Raw
+	}
 }
 
 // Type is the column's type.
@@ -51,7 +54,7 @@ func (c *Column) IsNull(i int) bool {
 }
 
 // Raw is value i's bytes: the little-endian fixed-width value or the string.
-// It aliases the column until the next append.
+// It aliases the column until the next append. An empty string is never nil, which many callers take for NULL.
 func (c *Column) Raw(i int) []byte {
 	if c.width > 0 {
 		return c.data[i*c.width : (i+1)*c.width]
