@@ -209,7 +209,7 @@ func (x Failure_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Kind.Descriptor instead.
 func (Failure_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{23, 0}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{24, 0}
 }
 
 type TakeIDsRequest struct {
@@ -1941,8 +1941,9 @@ type Findings struct {
 	Failures []*Failure             `protobuf:"bytes,1,rep,name=failures,proto3" json:"failures,omitempty"`
 	Orphans  []*OrphanPartition     `protobuf:"bytes,2,rep,name=orphans,proto3" json:"orphans,omitempty"`
 	// The age of the oldest async row that the BE has acknowledged, and that is not visible.
-	OldestInvisibleMs int64            `protobuf:"varint,3,opt,name=oldest_invisible_ms,json=oldestInvisibleMs,proto3" json:"oldest_invisible_ms,omitempty"`
-	Jobs              []*BackgroundJob `protobuf:"bytes,4,rep,name=jobs,proto3" json:"jobs,omitempty"`
+	OldestInvisibleMs int64               `protobuf:"varint,3,opt,name=oldest_invisible_ms,json=oldestInvisibleMs,proto3" json:"oldest_invisible_ms,omitempty"`
+	Jobs              []*BackgroundJob    `protobuf:"bytes,4,rep,name=jobs,proto3" json:"jobs,omitempty"`
+	Overwrites        []*OverwriteWarning `protobuf:"bytes,20,rep,name=overwrites,proto3" json:"overwrites,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -2005,6 +2006,74 @@ func (x *Findings) GetJobs() []*BackgroundJob {
 	return nil
 }
 
+func (x *Findings) GetOverwrites() []*OverwriteWarning {
+	if x != nil {
+		return x.Overwrites
+	}
+	return nil
+}
+
+// OverwriteWarning says why recent direct writes into a table may have overwritten different rows.
+type OverwriteWarning struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	Cause         string                 `protobuf:"bytes,2,opt,name=cause,proto3" json:"cause,omitempty"`
+	Cure          string                 `protobuf:"bytes,3,opt,name=cure,proto3" json:"cure,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OverwriteWarning) Reset() {
+	*x = OverwriteWarning{}
+	mi := &file_fepb_fe_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OverwriteWarning) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OverwriteWarning) ProtoMessage() {}
+
+func (x *OverwriteWarning) ProtoReflect() protoreflect.Message {
+	mi := &file_fepb_fe_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OverwriteWarning.ProtoReflect.Descriptor instead.
+func (*OverwriteWarning) Descriptor() ([]byte, []int) {
+	return file_fepb_fe_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *OverwriteWarning) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *OverwriteWarning) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *OverwriteWarning) GetCure() string {
+	if x != nil {
+		return x.Cure
+	}
+	return ""
+}
+
 // BackgroundJob is a row of SHOW BACKGROUND JOBS.
 type BackgroundJob struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -2020,7 +2089,7 @@ type BackgroundJob struct {
 
 func (x *BackgroundJob) Reset() {
 	*x = BackgroundJob{}
-	mi := &file_fepb_fe_proto_msgTypes[22]
+	mi := &file_fepb_fe_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2032,7 +2101,7 @@ func (x *BackgroundJob) String() string {
 func (*BackgroundJob) ProtoMessage() {}
 
 func (x *BackgroundJob) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[22]
+	mi := &file_fepb_fe_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2045,7 +2114,7 @@ func (x *BackgroundJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackgroundJob.ProtoReflect.Descriptor instead.
 func (*BackgroundJob) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{22}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *BackgroundJob) GetKind() string {
@@ -2099,7 +2168,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_fepb_fe_proto_msgTypes[23]
+	mi := &file_fepb_fe_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2111,7 +2180,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[23]
+	mi := &file_fepb_fe_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2124,7 +2193,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{23}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Failure) GetKind() Failure_Kind {
@@ -2185,7 +2254,7 @@ type OrphanPartition struct {
 
 func (x *OrphanPartition) Reset() {
 	*x = OrphanPartition{}
-	mi := &file_fepb_fe_proto_msgTypes[24]
+	mi := &file_fepb_fe_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2197,7 +2266,7 @@ func (x *OrphanPartition) String() string {
 func (*OrphanPartition) ProtoMessage() {}
 
 func (x *OrphanPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[24]
+	mi := &file_fepb_fe_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2210,7 +2279,7 @@ func (x *OrphanPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrphanPartition.ProtoReflect.Descriptor instead.
 func (*OrphanPartition) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{24}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *OrphanPartition) GetId() int64 {
@@ -2301,7 +2370,7 @@ type IDRange struct {
 
 func (x *IDRange) Reset() {
 	*x = IDRange{}
-	mi := &file_fepb_fe_proto_msgTypes[25]
+	mi := &file_fepb_fe_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2313,7 +2382,7 @@ func (x *IDRange) String() string {
 func (*IDRange) ProtoMessage() {}
 
 func (x *IDRange) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[25]
+	mi := &file_fepb_fe_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2326,7 +2395,7 @@ func (x *IDRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IDRange.ProtoReflect.Descriptor instead.
 func (*IDRange) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{25}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *IDRange) GetFirst() int64 {
@@ -2373,7 +2442,7 @@ type ReplicaState struct {
 
 func (x *ReplicaState) Reset() {
 	*x = ReplicaState{}
-	mi := &file_fepb_fe_proto_msgTypes[26]
+	mi := &file_fepb_fe_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2385,7 +2454,7 @@ func (x *ReplicaState) String() string {
 func (*ReplicaState) ProtoMessage() {}
 
 func (x *ReplicaState) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[26]
+	mi := &file_fepb_fe_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2398,7 +2467,7 @@ func (x *ReplicaState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaState.ProtoReflect.Descriptor instead.
 func (*ReplicaState) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{26}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ReplicaState) GetPartitionId() int64 {
@@ -2526,7 +2595,7 @@ type HeartbeatReply struct {
 
 func (x *HeartbeatReply) Reset() {
 	*x = HeartbeatReply{}
-	mi := &file_fepb_fe_proto_msgTypes[27]
+	mi := &file_fepb_fe_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2538,7 +2607,7 @@ func (x *HeartbeatReply) String() string {
 func (*HeartbeatReply) ProtoMessage() {}
 
 func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[27]
+	mi := &file_fepb_fe_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2551,7 +2620,7 @@ func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatReply.ProtoReflect.Descriptor instead.
 func (*HeartbeatReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{27}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *HeartbeatReply) GetCatalogIndex() uint64 {
@@ -2654,7 +2723,7 @@ type BeginRequest struct {
 
 func (x *BeginRequest) Reset() {
 	*x = BeginRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[28]
+	mi := &file_fepb_fe_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2666,7 +2735,7 @@ func (x *BeginRequest) String() string {
 func (*BeginRequest) ProtoMessage() {}
 
 func (x *BeginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[28]
+	mi := &file_fepb_fe_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2679,7 +2748,7 @@ func (x *BeginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginRequest.ProtoReflect.Descriptor instead.
 func (*BeginRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{28}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *BeginRequest) GetRequestId() []byte {
@@ -2813,7 +2882,7 @@ type Use struct {
 
 func (x *Use) Reset() {
 	*x = Use{}
-	mi := &file_fepb_fe_proto_msgTypes[29]
+	mi := &file_fepb_fe_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2825,7 +2894,7 @@ func (x *Use) String() string {
 func (*Use) ProtoMessage() {}
 
 func (x *Use) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[29]
+	mi := &file_fepb_fe_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2838,7 +2907,7 @@ func (x *Use) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Use.ProtoReflect.Descriptor instead.
 func (*Use) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{29}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Use) GetTableId() int64 {
@@ -2873,7 +2942,7 @@ type Base struct {
 
 func (x *Base) Reset() {
 	*x = Base{}
-	mi := &file_fepb_fe_proto_msgTypes[30]
+	mi := &file_fepb_fe_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2885,7 +2954,7 @@ func (x *Base) String() string {
 func (*Base) ProtoMessage() {}
 
 func (x *Base) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[30]
+	mi := &file_fepb_fe_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2898,7 +2967,7 @@ func (x *Base) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Base.ProtoReflect.Descriptor instead.
 func (*Base) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{30}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Base) GetPartitionId() int64 {
@@ -2937,7 +3006,7 @@ type BeginReply struct {
 
 func (x *BeginReply) Reset() {
 	*x = BeginReply{}
-	mi := &file_fepb_fe_proto_msgTypes[31]
+	mi := &file_fepb_fe_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2949,7 +3018,7 @@ func (x *BeginReply) String() string {
 func (*BeginReply) ProtoMessage() {}
 
 func (x *BeginReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[31]
+	mi := &file_fepb_fe_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2962,7 +3031,7 @@ func (x *BeginReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginReply.ProtoReflect.Descriptor instead.
 func (*BeginReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{31}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *BeginReply) GetTxnId() int64 {
@@ -3031,7 +3100,7 @@ type AwaitEarlierRequest struct {
 
 func (x *AwaitEarlierRequest) Reset() {
 	*x = AwaitEarlierRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[32]
+	mi := &file_fepb_fe_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3043,7 +3112,7 @@ func (x *AwaitEarlierRequest) String() string {
 func (*AwaitEarlierRequest) ProtoMessage() {}
 
 func (x *AwaitEarlierRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[32]
+	mi := &file_fepb_fe_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3056,7 +3125,7 @@ func (x *AwaitEarlierRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitEarlierRequest.ProtoReflect.Descriptor instead.
 func (*AwaitEarlierRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{32}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *AwaitEarlierRequest) GetTxnId() int64 {
@@ -3083,7 +3152,7 @@ type AwaitEarlierReply struct {
 
 func (x *AwaitEarlierReply) Reset() {
 	*x = AwaitEarlierReply{}
-	mi := &file_fepb_fe_proto_msgTypes[33]
+	mi := &file_fepb_fe_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3095,7 +3164,7 @@ func (x *AwaitEarlierReply) String() string {
 func (*AwaitEarlierReply) ProtoMessage() {}
 
 func (x *AwaitEarlierReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[33]
+	mi := &file_fepb_fe_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3108,7 +3177,7 @@ func (x *AwaitEarlierReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitEarlierReply.ProtoReflect.Descriptor instead.
 func (*AwaitEarlierReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{33}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *AwaitEarlierReply) GetCommitted() map[int64]int64 {
@@ -3136,7 +3205,7 @@ type TabletWrite struct {
 
 func (x *TabletWrite) Reset() {
 	*x = TabletWrite{}
-	mi := &file_fepb_fe_proto_msgTypes[34]
+	mi := &file_fepb_fe_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3148,7 +3217,7 @@ func (x *TabletWrite) String() string {
 func (*TabletWrite) ProtoMessage() {}
 
 func (x *TabletWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[34]
+	mi := &file_fepb_fe_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3161,7 +3230,7 @@ func (x *TabletWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TabletWrite.ProtoReflect.Descriptor instead.
 func (*TabletWrite) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{34}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *TabletWrite) GetTabletId() int64 {
@@ -3225,7 +3294,7 @@ type Copied struct {
 
 func (x *Copied) Reset() {
 	*x = Copied{}
-	mi := &file_fepb_fe_proto_msgTypes[35]
+	mi := &file_fepb_fe_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3237,7 +3306,7 @@ func (x *Copied) String() string {
 func (*Copied) ProtoMessage() {}
 
 func (x *Copied) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[35]
+	mi := &file_fepb_fe_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3250,7 +3319,7 @@ func (x *Copied) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Copied.ProtoReflect.Descriptor instead.
 func (*Copied) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{35}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Copied) GetShadowId() int64 {
@@ -3289,7 +3358,7 @@ type PartitionWrite struct {
 
 func (x *PartitionWrite) Reset() {
 	*x = PartitionWrite{}
-	mi := &file_fepb_fe_proto_msgTypes[36]
+	mi := &file_fepb_fe_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3301,7 +3370,7 @@ func (x *PartitionWrite) String() string {
 func (*PartitionWrite) ProtoMessage() {}
 
 func (x *PartitionWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[36]
+	mi := &file_fepb_fe_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3314,7 +3383,7 @@ func (x *PartitionWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionWrite.ProtoReflect.Descriptor instead.
 func (*PartitionWrite) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{36}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *PartitionWrite) GetPartitionId() int64 {
@@ -3390,7 +3459,7 @@ type CommitRequest struct {
 
 func (x *CommitRequest) Reset() {
 	*x = CommitRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[37]
+	mi := &file_fepb_fe_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3402,7 +3471,7 @@ func (x *CommitRequest) String() string {
 func (*CommitRequest) ProtoMessage() {}
 
 func (x *CommitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[37]
+	mi := &file_fepb_fe_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3415,7 +3484,7 @@ func (x *CommitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitRequest.ProtoReflect.Descriptor instead.
 func (*CommitRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{37}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CommitRequest) GetRequestId() []byte {
@@ -3568,7 +3637,7 @@ type Draft struct {
 
 func (x *Draft) Reset() {
 	*x = Draft{}
-	mi := &file_fepb_fe_proto_msgTypes[38]
+	mi := &file_fepb_fe_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3580,7 +3649,7 @@ func (x *Draft) String() string {
 func (*Draft) ProtoMessage() {}
 
 func (x *Draft) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[38]
+	mi := &file_fepb_fe_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3593,7 +3662,7 @@ func (x *Draft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draft.ProtoReflect.Descriptor instead.
 func (*Draft) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{38}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Draft) GetId() int64 {
@@ -3672,7 +3741,7 @@ type CommitReply struct {
 
 func (x *CommitReply) Reset() {
 	*x = CommitReply{}
-	mi := &file_fepb_fe_proto_msgTypes[39]
+	mi := &file_fepb_fe_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3684,7 +3753,7 @@ func (x *CommitReply) String() string {
 func (*CommitReply) ProtoMessage() {}
 
 func (x *CommitReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[39]
+	mi := &file_fepb_fe_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3697,7 +3766,7 @@ func (x *CommitReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitReply.ProtoReflect.Descriptor instead.
 func (*CommitReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{39}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *CommitReply) GetState() int32 {
@@ -3755,7 +3824,7 @@ type TokenHolder struct {
 
 func (x *TokenHolder) Reset() {
 	*x = TokenHolder{}
-	mi := &file_fepb_fe_proto_msgTypes[40]
+	mi := &file_fepb_fe_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3767,7 +3836,7 @@ func (x *TokenHolder) String() string {
 func (*TokenHolder) ProtoMessage() {}
 
 func (x *TokenHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[40]
+	mi := &file_fepb_fe_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3780,7 +3849,7 @@ func (x *TokenHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenHolder.ProtoReflect.Descriptor instead.
 func (*TokenHolder) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{40}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *TokenHolder) GetKey() uint64 {
@@ -3822,7 +3891,7 @@ type CheckTokenRequest struct {
 
 func (x *CheckTokenRequest) Reset() {
 	*x = CheckTokenRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[41]
+	mi := &file_fepb_fe_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3834,7 +3903,7 @@ func (x *CheckTokenRequest) String() string {
 func (*CheckTokenRequest) ProtoMessage() {}
 
 func (x *CheckTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[41]
+	mi := &file_fepb_fe_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3847,7 +3916,7 @@ func (x *CheckTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckTokenRequest.ProtoReflect.Descriptor instead.
 func (*CheckTokenRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{41}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *CheckTokenRequest) GetTableId() int64 {
@@ -3882,7 +3951,7 @@ type CheckTokenReply struct {
 
 func (x *CheckTokenReply) Reset() {
 	*x = CheckTokenReply{}
-	mi := &file_fepb_fe_proto_msgTypes[42]
+	mi := &file_fepb_fe_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3894,7 +3963,7 @@ func (x *CheckTokenReply) String() string {
 func (*CheckTokenReply) ProtoMessage() {}
 
 func (x *CheckTokenReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[42]
+	mi := &file_fepb_fe_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3907,7 +3976,7 @@ func (x *CheckTokenReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckTokenReply.ProtoReflect.Descriptor instead.
 func (*CheckTokenReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{42}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *CheckTokenReply) GetStored() *TokenHolder {
@@ -3934,7 +4003,7 @@ type ReportLoginRequest struct {
 
 func (x *ReportLoginRequest) Reset() {
 	*x = ReportLoginRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[43]
+	mi := &file_fepb_fe_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3946,7 +4015,7 @@ func (x *ReportLoginRequest) String() string {
 func (*ReportLoginRequest) ProtoMessage() {}
 
 func (x *ReportLoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[43]
+	mi := &file_fepb_fe_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3959,7 +4028,7 @@ func (x *ReportLoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportLoginRequest.ProtoReflect.Descriptor instead.
 func (*ReportLoginRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{43}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ReportLoginRequest) GetUser() string {
@@ -3986,7 +4055,7 @@ type ReportLoginReply struct {
 
 func (x *ReportLoginReply) Reset() {
 	*x = ReportLoginReply{}
-	mi := &file_fepb_fe_proto_msgTypes[44]
+	mi := &file_fepb_fe_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3998,7 +4067,7 @@ func (x *ReportLoginReply) String() string {
 func (*ReportLoginReply) ProtoMessage() {}
 
 func (x *ReportLoginReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[44]
+	mi := &file_fepb_fe_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4011,7 +4080,7 @@ func (x *ReportLoginReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportLoginReply.ProtoReflect.Descriptor instead.
 func (*ReportLoginReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{44}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ReportLoginReply) GetCatalogIndex() uint64 {
@@ -4033,7 +4102,7 @@ type AbortRequest struct {
 
 func (x *AbortRequest) Reset() {
 	*x = AbortRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[45]
+	mi := &file_fepb_fe_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4045,7 +4114,7 @@ func (x *AbortRequest) String() string {
 func (*AbortRequest) ProtoMessage() {}
 
 func (x *AbortRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[45]
+	mi := &file_fepb_fe_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4058,7 +4127,7 @@ func (x *AbortRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortRequest.ProtoReflect.Descriptor instead.
 func (*AbortRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{45}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *AbortRequest) GetRequestId() []byte {
@@ -4097,7 +4166,7 @@ type AbortReply struct {
 
 func (x *AbortReply) Reset() {
 	*x = AbortReply{}
-	mi := &file_fepb_fe_proto_msgTypes[46]
+	mi := &file_fepb_fe_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4109,7 +4178,7 @@ func (x *AbortReply) String() string {
 func (*AbortReply) ProtoMessage() {}
 
 func (x *AbortReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[46]
+	mi := &file_fepb_fe_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4122,7 +4191,7 @@ func (x *AbortReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortReply.ProtoReflect.Descriptor instead.
 func (*AbortReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{46}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{47}
 }
 
 type FinishTwoPhaseRequest struct {
@@ -4145,7 +4214,7 @@ type FinishTwoPhaseRequest struct {
 
 func (x *FinishTwoPhaseRequest) Reset() {
 	*x = FinishTwoPhaseRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[47]
+	mi := &file_fepb_fe_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4157,7 +4226,7 @@ func (x *FinishTwoPhaseRequest) String() string {
 func (*FinishTwoPhaseRequest) ProtoMessage() {}
 
 func (x *FinishTwoPhaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[47]
+	mi := &file_fepb_fe_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4170,7 +4239,7 @@ func (x *FinishTwoPhaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhaseRequest.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhaseRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{47}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *FinishTwoPhaseRequest) GetRequestId() []byte {
@@ -4238,7 +4307,7 @@ type FinishTwoPhaseReply struct {
 
 func (x *FinishTwoPhaseReply) Reset() {
 	*x = FinishTwoPhaseReply{}
-	mi := &file_fepb_fe_proto_msgTypes[48]
+	mi := &file_fepb_fe_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4250,7 +4319,7 @@ func (x *FinishTwoPhaseReply) String() string {
 func (*FinishTwoPhaseReply) ProtoMessage() {}
 
 func (x *FinishTwoPhaseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[48]
+	mi := &file_fepb_fe_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4263,7 +4332,7 @@ func (x *FinishTwoPhaseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhaseReply.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhaseReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{48}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *FinishTwoPhaseReply) GetState() int32 {
@@ -4296,7 +4365,7 @@ type TakeOverRequest struct {
 
 func (x *TakeOverRequest) Reset() {
 	*x = TakeOverRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[49]
+	mi := &file_fepb_fe_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4308,7 +4377,7 @@ func (x *TakeOverRequest) String() string {
 func (*TakeOverRequest) ProtoMessage() {}
 
 func (x *TakeOverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[49]
+	mi := &file_fepb_fe_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4321,7 +4390,7 @@ func (x *TakeOverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOverRequest.ProtoReflect.Descriptor instead.
 func (*TakeOverRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{49}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *TakeOverRequest) GetBackendId() int64 {
@@ -4413,7 +4482,7 @@ type TakeOverReply struct {
 
 func (x *TakeOverReply) Reset() {
 	*x = TakeOverReply{}
-	mi := &file_fepb_fe_proto_msgTypes[50]
+	mi := &file_fepb_fe_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4425,7 +4494,7 @@ func (x *TakeOverReply) String() string {
 func (*TakeOverReply) ProtoMessage() {}
 
 func (x *TakeOverReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[50]
+	mi := &file_fepb_fe_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4438,7 +4507,7 @@ func (x *TakeOverReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOverReply.ProtoReflect.Descriptor instead.
 func (*TakeOverReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{50}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *TakeOverReply) GetState() int32 {
@@ -4508,7 +4577,7 @@ type ReleaseRequest struct {
 
 func (x *ReleaseRequest) Reset() {
 	*x = ReleaseRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[51]
+	mi := &file_fepb_fe_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4520,7 +4589,7 @@ func (x *ReleaseRequest) String() string {
 func (*ReleaseRequest) ProtoMessage() {}
 
 func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[51]
+	mi := &file_fepb_fe_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4533,7 +4602,7 @@ func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{51}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ReleaseRequest) GetBackendId() int64 {
@@ -4565,7 +4634,7 @@ type ReleaseReply struct {
 
 func (x *ReleaseReply) Reset() {
 	*x = ReleaseReply{}
-	mi := &file_fepb_fe_proto_msgTypes[52]
+	mi := &file_fepb_fe_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4577,7 +4646,7 @@ func (x *ReleaseReply) String() string {
 func (*ReleaseReply) ProtoMessage() {}
 
 func (x *ReleaseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[52]
+	mi := &file_fepb_fe_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4590,7 +4659,7 @@ func (x *ReleaseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseReply.ProtoReflect.Descriptor instead.
 func (*ReleaseReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{52}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{53}
 }
 
 type OutcomesRequest struct {
@@ -4605,7 +4674,7 @@ type OutcomesRequest struct {
 
 func (x *OutcomesRequest) Reset() {
 	*x = OutcomesRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[53]
+	mi := &file_fepb_fe_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4617,7 +4686,7 @@ func (x *OutcomesRequest) String() string {
 func (*OutcomesRequest) ProtoMessage() {}
 
 func (x *OutcomesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[53]
+	mi := &file_fepb_fe_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4630,7 +4699,7 @@ func (x *OutcomesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomesRequest.ProtoReflect.Descriptor instead.
 func (*OutcomesRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{53}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *OutcomesRequest) GetTxnIds() []int64 {
@@ -4662,7 +4731,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_fepb_fe_proto_msgTypes[54]
+	mi := &file_fepb_fe_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4674,7 +4743,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[54]
+	mi := &file_fepb_fe_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4687,7 +4756,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{54}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Outcome) GetTxnId() int64 {
@@ -4729,7 +4798,7 @@ type OutcomesReply struct {
 
 func (x *OutcomesReply) Reset() {
 	*x = OutcomesReply{}
-	mi := &file_fepb_fe_proto_msgTypes[55]
+	mi := &file_fepb_fe_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4741,7 +4810,7 @@ func (x *OutcomesReply) String() string {
 func (*OutcomesReply) ProtoMessage() {}
 
 func (x *OutcomesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[55]
+	mi := &file_fepb_fe_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4754,7 +4823,7 @@ func (x *OutcomesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomesReply.ProtoReflect.Descriptor instead.
 func (*OutcomesReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{55}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *OutcomesReply) GetOutcomes() []*Outcome {
@@ -4782,7 +4851,7 @@ type WatchCatalogRequest struct {
 
 func (x *WatchCatalogRequest) Reset() {
 	*x = WatchCatalogRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[56]
+	mi := &file_fepb_fe_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4794,7 +4863,7 @@ func (x *WatchCatalogRequest) String() string {
 func (*WatchCatalogRequest) ProtoMessage() {}
 
 func (x *WatchCatalogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[56]
+	mi := &file_fepb_fe_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4807,7 +4876,7 @@ func (x *WatchCatalogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchCatalogRequest.ProtoReflect.Descriptor instead.
 func (*WatchCatalogRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{56}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *WatchCatalogRequest) GetBackendId() int64 {
@@ -4852,7 +4921,7 @@ type CatalogEvent struct {
 
 func (x *CatalogEvent) Reset() {
 	*x = CatalogEvent{}
-	mi := &file_fepb_fe_proto_msgTypes[57]
+	mi := &file_fepb_fe_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4864,7 +4933,7 @@ func (x *CatalogEvent) String() string {
 func (*CatalogEvent) ProtoMessage() {}
 
 func (x *CatalogEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[57]
+	mi := &file_fepb_fe_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4877,7 +4946,7 @@ func (x *CatalogEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatalogEvent.ProtoReflect.Descriptor instead.
 func (*CatalogEvent) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{57}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *CatalogEvent) GetIndex() uint64 {
@@ -5000,7 +5069,7 @@ type CatalogIndexRequest struct {
 
 func (x *CatalogIndexRequest) Reset() {
 	*x = CatalogIndexRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[58]
+	mi := &file_fepb_fe_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5012,7 +5081,7 @@ func (x *CatalogIndexRequest) String() string {
 func (*CatalogIndexRequest) ProtoMessage() {}
 
 func (x *CatalogIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[58]
+	mi := &file_fepb_fe_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5025,7 +5094,7 @@ func (x *CatalogIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatalogIndexRequest.ProtoReflect.Descriptor instead.
 func (*CatalogIndexRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{58}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{59}
 }
 
 type CatalogIndexReply struct {
@@ -5037,7 +5106,7 @@ type CatalogIndexReply struct {
 
 func (x *CatalogIndexReply) Reset() {
 	*x = CatalogIndexReply{}
-	mi := &file_fepb_fe_proto_msgTypes[59]
+	mi := &file_fepb_fe_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5049,7 +5118,7 @@ func (x *CatalogIndexReply) String() string {
 func (*CatalogIndexReply) ProtoMessage() {}
 
 func (x *CatalogIndexReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[59]
+	mi := &file_fepb_fe_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5062,7 +5131,7 @@ func (x *CatalogIndexReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatalogIndexReply.ProtoReflect.Descriptor instead.
 func (*CatalogIndexReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{59}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *CatalogIndexReply) GetIndex() uint64 {
@@ -5082,7 +5151,7 @@ type ReadIndexRequest struct {
 
 func (x *ReadIndexRequest) Reset() {
 	*x = ReadIndexRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[60]
+	mi := &file_fepb_fe_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5094,7 +5163,7 @@ func (x *ReadIndexRequest) String() string {
 func (*ReadIndexRequest) ProtoMessage() {}
 
 func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[60]
+	mi := &file_fepb_fe_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5107,7 +5176,7 @@ func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexRequest.ProtoReflect.Descriptor instead.
 func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{60}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ReadIndexRequest) GetStrong() bool {
@@ -5128,7 +5197,7 @@ type ReadIndexReply struct {
 
 func (x *ReadIndexReply) Reset() {
 	*x = ReadIndexReply{}
-	mi := &file_fepb_fe_proto_msgTypes[61]
+	mi := &file_fepb_fe_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5140,7 +5209,7 @@ func (x *ReadIndexReply) String() string {
 func (*ReadIndexReply) ProtoMessage() {}
 
 func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[61]
+	mi := &file_fepb_fe_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5153,7 +5222,7 @@ func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexReply.ProtoReflect.Descriptor instead.
 func (*ReadIndexReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{61}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ReadIndexReply) GetIndex() uint64 {
@@ -5182,7 +5251,7 @@ type ChangeRequest struct {
 
 func (x *ChangeRequest) Reset() {
 	*x = ChangeRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[62]
+	mi := &file_fepb_fe_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5194,7 +5263,7 @@ func (x *ChangeRequest) String() string {
 func (*ChangeRequest) ProtoMessage() {}
 
 func (x *ChangeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[62]
+	mi := &file_fepb_fe_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5207,7 +5276,7 @@ func (x *ChangeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeRequest.ProtoReflect.Descriptor instead.
 func (*ChangeRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{62}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ChangeRequest) GetCommand() []byte {
@@ -5234,7 +5303,7 @@ type ChangeReply struct {
 
 func (x *ChangeReply) Reset() {
 	*x = ChangeReply{}
-	mi := &file_fepb_fe_proto_msgTypes[63]
+	mi := &file_fepb_fe_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5246,7 +5315,7 @@ func (x *ChangeReply) String() string {
 func (*ChangeReply) ProtoMessage() {}
 
 func (x *ChangeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[63]
+	mi := &file_fepb_fe_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5259,7 +5328,7 @@ func (x *ChangeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeReply.ProtoReflect.Descriptor instead.
 func (*ChangeReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{63}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ChangeReply) GetResult() []byte {
@@ -5281,7 +5350,7 @@ type StateHashRequest struct {
 
 func (x *StateHashRequest) Reset() {
 	*x = StateHashRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[64]
+	mi := &file_fepb_fe_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5293,7 +5362,7 @@ func (x *StateHashRequest) String() string {
 func (*StateHashRequest) ProtoMessage() {}
 
 func (x *StateHashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[64]
+	mi := &file_fepb_fe_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5306,7 +5375,7 @@ func (x *StateHashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateHashRequest.ProtoReflect.Descriptor instead.
 func (*StateHashRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{64}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *StateHashRequest) GetIndex() uint64 {
@@ -5333,7 +5402,7 @@ type StateHashReply struct {
 
 func (x *StateHashReply) Reset() {
 	*x = StateHashReply{}
-	mi := &file_fepb_fe_proto_msgTypes[65]
+	mi := &file_fepb_fe_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5345,7 +5414,7 @@ func (x *StateHashReply) String() string {
 func (*StateHashReply) ProtoMessage() {}
 
 func (x *StateHashReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[65]
+	mi := &file_fepb_fe_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5358,7 +5427,7 @@ func (x *StateHashReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateHashReply.ProtoReflect.Descriptor instead.
 func (*StateHashReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{65}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *StateHashReply) GetIndex() uint64 {
@@ -5385,7 +5454,7 @@ type GonePartitionsRequest struct {
 
 func (x *GonePartitionsRequest) Reset() {
 	*x = GonePartitionsRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[66]
+	mi := &file_fepb_fe_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5397,7 +5466,7 @@ func (x *GonePartitionsRequest) String() string {
 func (*GonePartitionsRequest) ProtoMessage() {}
 
 func (x *GonePartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[66]
+	mi := &file_fepb_fe_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5410,7 +5479,7 @@ func (x *GonePartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GonePartitionsRequest.ProtoReflect.Descriptor instead.
 func (*GonePartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{66}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *GonePartitionsRequest) GetPartitionIds() []int64 {
@@ -5437,7 +5506,7 @@ type GonePartitionsReply struct {
 
 func (x *GonePartitionsReply) Reset() {
 	*x = GonePartitionsReply{}
-	mi := &file_fepb_fe_proto_msgTypes[67]
+	mi := &file_fepb_fe_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5449,7 +5518,7 @@ func (x *GonePartitionsReply) String() string {
 func (*GonePartitionsReply) ProtoMessage() {}
 
 func (x *GonePartitionsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[67]
+	mi := &file_fepb_fe_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5462,7 +5531,7 @@ func (x *GonePartitionsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GonePartitionsReply.ProtoReflect.Descriptor instead.
 func (*GonePartitionsReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{67}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *GonePartitionsReply) GetPartitionIds() []int64 {
@@ -5488,7 +5557,7 @@ type GroupTableRequest struct {
 
 func (x *GroupTableRequest) Reset() {
 	*x = GroupTableRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[68]
+	mi := &file_fepb_fe_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5500,7 +5569,7 @@ func (x *GroupTableRequest) String() string {
 func (*GroupTableRequest) ProtoMessage() {}
 
 func (x *GroupTableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[68]
+	mi := &file_fepb_fe_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5513,7 +5582,7 @@ func (x *GroupTableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupTableRequest.ProtoReflect.Descriptor instead.
 func (*GroupTableRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{68}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *GroupTableRequest) GetTableId() int64 {
@@ -5533,7 +5602,7 @@ type GroupTableReply struct {
 
 func (x *GroupTableReply) Reset() {
 	*x = GroupTableReply{}
-	mi := &file_fepb_fe_proto_msgTypes[69]
+	mi := &file_fepb_fe_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5545,7 +5614,7 @@ func (x *GroupTableReply) String() string {
 func (*GroupTableReply) ProtoMessage() {}
 
 func (x *GroupTableReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[69]
+	mi := &file_fepb_fe_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5558,7 +5627,7 @@ func (x *GroupTableReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupTableReply.ProtoReflect.Descriptor instead.
 func (*GroupTableReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{69}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *GroupTableReply) GetTable() []byte {
@@ -5579,7 +5648,7 @@ type GoneReplicasRequest struct {
 
 func (x *GoneReplicasRequest) Reset() {
 	*x = GoneReplicasRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[70]
+	mi := &file_fepb_fe_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5591,7 +5660,7 @@ func (x *GoneReplicasRequest) String() string {
 func (*GoneReplicasRequest) ProtoMessage() {}
 
 func (x *GoneReplicasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[70]
+	mi := &file_fepb_fe_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5604,7 +5673,7 @@ func (x *GoneReplicasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GoneReplicasRequest.ProtoReflect.Descriptor instead.
 func (*GoneReplicasRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{70}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *GoneReplicasRequest) GetBackendId() int64 {
@@ -5638,7 +5707,7 @@ type GoneReplicasReply struct {
 
 func (x *GoneReplicasReply) Reset() {
 	*x = GoneReplicasReply{}
-	mi := &file_fepb_fe_proto_msgTypes[71]
+	mi := &file_fepb_fe_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5650,7 +5719,7 @@ func (x *GoneReplicasReply) String() string {
 func (*GoneReplicasReply) ProtoMessage() {}
 
 func (x *GoneReplicasReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[71]
+	mi := &file_fepb_fe_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5663,7 +5732,7 @@ func (x *GoneReplicasReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GoneReplicasReply.ProtoReflect.Descriptor instead.
 func (*GoneReplicasReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{71}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *GoneReplicasReply) GetReplicaIds() []int64 {
@@ -5681,7 +5750,7 @@ type WatchHintsRequest struct {
 
 func (x *WatchHintsRequest) Reset() {
 	*x = WatchHintsRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[72]
+	mi := &file_fepb_fe_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5693,7 +5762,7 @@ func (x *WatchHintsRequest) String() string {
 func (*WatchHintsRequest) ProtoMessage() {}
 
 func (x *WatchHintsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[72]
+	mi := &file_fepb_fe_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5706,7 +5775,7 @@ func (x *WatchHintsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchHintsRequest.ProtoReflect.Descriptor instead.
 func (*WatchHintsRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{72}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{73}
 }
 
 // Hints help to route loads and scans, and decide nothing.
@@ -5725,7 +5794,7 @@ type Hints struct {
 
 func (x *Hints) Reset() {
 	*x = Hints{}
-	mi := &file_fepb_fe_proto_msgTypes[73]
+	mi := &file_fepb_fe_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5737,7 +5806,7 @@ func (x *Hints) String() string {
 func (*Hints) ProtoMessage() {}
 
 func (x *Hints) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[73]
+	mi := &file_fepb_fe_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5750,7 +5819,7 @@ func (x *Hints) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hints.ProtoReflect.Descriptor instead.
 func (*Hints) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{73}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Hints) GetStopping() []int64 {
@@ -5797,7 +5866,7 @@ type ShowRequest struct {
 
 func (x *ShowRequest) Reset() {
 	*x = ShowRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[74]
+	mi := &file_fepb_fe_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5809,7 +5878,7 @@ func (x *ShowRequest) String() string {
 func (*ShowRequest) ProtoMessage() {}
 
 func (x *ShowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[74]
+	mi := &file_fepb_fe_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5822,7 +5891,7 @@ func (x *ShowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowRequest.ProtoReflect.Descriptor instead.
 func (*ShowRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{74}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ShowRequest) GetUser() string {
@@ -5870,7 +5939,7 @@ type ShowReply struct {
 
 func (x *ShowReply) Reset() {
 	*x = ShowReply{}
-	mi := &file_fepb_fe_proto_msgTypes[75]
+	mi := &file_fepb_fe_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5882,7 +5951,7 @@ func (x *ShowReply) String() string {
 func (*ShowReply) ProtoMessage() {}
 
 func (x *ShowReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[75]
+	mi := &file_fepb_fe_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5895,7 +5964,7 @@ func (x *ShowReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowReply.ProtoReflect.Descriptor instead.
 func (*ShowReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{75}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ShowReply) GetColumns() []string {
@@ -5921,7 +5990,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_fepb_fe_proto_msgTypes[76]
+	mi := &file_fepb_fe_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5933,7 +6002,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[76]
+	mi := &file_fepb_fe_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5946,7 +6015,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{76}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Row) GetCells() []string {
@@ -5964,7 +6033,7 @@ type ProcessesRequest struct {
 
 func (x *ProcessesRequest) Reset() {
 	*x = ProcessesRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[77]
+	mi := &file_fepb_fe_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5976,7 +6045,7 @@ func (x *ProcessesRequest) String() string {
 func (*ProcessesRequest) ProtoMessage() {}
 
 func (x *ProcessesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[77]
+	mi := &file_fepb_fe_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5989,7 +6058,7 @@ func (x *ProcessesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessesRequest.ProtoReflect.Descriptor instead.
 func (*ProcessesRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{77}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{78}
 }
 
 type ProcessesReply struct {
@@ -6001,7 +6070,7 @@ type ProcessesReply struct {
 
 func (x *ProcessesReply) Reset() {
 	*x = ProcessesReply{}
-	mi := &file_fepb_fe_proto_msgTypes[78]
+	mi := &file_fepb_fe_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6013,7 +6082,7 @@ func (x *ProcessesReply) String() string {
 func (*ProcessesReply) ProtoMessage() {}
 
 func (x *ProcessesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[78]
+	mi := &file_fepb_fe_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6026,7 +6095,7 @@ func (x *ProcessesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessesReply.ProtoReflect.Descriptor instead.
 func (*ProcessesReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{78}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ProcessesReply) GetProcesses() []*Process {
@@ -6052,7 +6121,7 @@ type Process struct {
 
 func (x *Process) Reset() {
 	*x = Process{}
-	mi := &file_fepb_fe_proto_msgTypes[79]
+	mi := &file_fepb_fe_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6064,7 +6133,7 @@ func (x *Process) String() string {
 func (*Process) ProtoMessage() {}
 
 func (x *Process) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[79]
+	mi := &file_fepb_fe_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6077,7 +6146,7 @@ func (x *Process) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Process.ProtoReflect.Descriptor instead.
 func (*Process) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{79}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Process) GetId() uint32 {
@@ -6140,7 +6209,7 @@ type SlowQueriesRequest struct {
 
 func (x *SlowQueriesRequest) Reset() {
 	*x = SlowQueriesRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[80]
+	mi := &file_fepb_fe_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6152,7 +6221,7 @@ func (x *SlowQueriesRequest) String() string {
 func (*SlowQueriesRequest) ProtoMessage() {}
 
 func (x *SlowQueriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[80]
+	mi := &file_fepb_fe_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6165,7 +6234,7 @@ func (x *SlowQueriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowQueriesRequest.ProtoReflect.Descriptor instead.
 func (*SlowQueriesRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{80}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *SlowQueriesRequest) GetUser() string {
@@ -6192,7 +6261,7 @@ type SlowQueriesReply struct {
 
 func (x *SlowQueriesReply) Reset() {
 	*x = SlowQueriesReply{}
-	mi := &file_fepb_fe_proto_msgTypes[81]
+	mi := &file_fepb_fe_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6204,7 +6273,7 @@ func (x *SlowQueriesReply) String() string {
 func (*SlowQueriesReply) ProtoMessage() {}
 
 func (x *SlowQueriesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[81]
+	mi := &file_fepb_fe_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6217,7 +6286,7 @@ func (x *SlowQueriesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowQueriesReply.ProtoReflect.Descriptor instead.
 func (*SlowQueriesReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{81}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *SlowQueriesReply) GetQueries() []*SlowQuery {
@@ -6247,7 +6316,7 @@ type SlowQuery struct {
 
 func (x *SlowQuery) Reset() {
 	*x = SlowQuery{}
-	mi := &file_fepb_fe_proto_msgTypes[82]
+	mi := &file_fepb_fe_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6259,7 +6328,7 @@ func (x *SlowQuery) String() string {
 func (*SlowQuery) ProtoMessage() {}
 
 func (x *SlowQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[82]
+	mi := &file_fepb_fe_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6272,7 +6341,7 @@ func (x *SlowQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowQuery.ProtoReflect.Descriptor instead.
 func (*SlowQuery) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{82}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *SlowQuery) GetId() string {
@@ -6358,7 +6427,7 @@ type KillRequest struct {
 
 func (x *KillRequest) Reset() {
 	*x = KillRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[83]
+	mi := &file_fepb_fe_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6370,7 +6439,7 @@ func (x *KillRequest) String() string {
 func (*KillRequest) ProtoMessage() {}
 
 func (x *KillRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[83]
+	mi := &file_fepb_fe_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6383,7 +6452,7 @@ func (x *KillRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillRequest.ProtoReflect.Descriptor instead.
 func (*KillRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{83}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *KillRequest) GetId() uint32 {
@@ -6417,7 +6486,7 @@ type KillReply struct {
 
 func (x *KillReply) Reset() {
 	*x = KillReply{}
-	mi := &file_fepb_fe_proto_msgTypes[84]
+	mi := &file_fepb_fe_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6429,7 +6498,7 @@ func (x *KillReply) String() string {
 func (*KillReply) ProtoMessage() {}
 
 func (x *KillReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[84]
+	mi := &file_fepb_fe_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6442,7 +6511,7 @@ func (x *KillReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillReply.ProtoReflect.Descriptor instead.
 func (*KillReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{84}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *KillReply) GetFound() bool {
@@ -6469,7 +6538,7 @@ type RedirectRequest struct {
 
 func (x *RedirectRequest) Reset() {
 	*x = RedirectRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[85]
+	mi := &file_fepb_fe_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6481,7 +6550,7 @@ func (x *RedirectRequest) String() string {
 func (*RedirectRequest) ProtoMessage() {}
 
 func (x *RedirectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[85]
+	mi := &file_fepb_fe_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6494,7 +6563,7 @@ func (x *RedirectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedirectRequest.ProtoReflect.Descriptor instead.
 func (*RedirectRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{85}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *RedirectRequest) GetMethod() string {
@@ -6556,7 +6625,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_fepb_fe_proto_msgTypes[86]
+	mi := &file_fepb_fe_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6568,7 +6637,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[86]
+	mi := &file_fepb_fe_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6581,7 +6650,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{86}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Header) GetName() string {
@@ -6609,7 +6678,7 @@ type RedirectReply struct {
 
 func (x *RedirectReply) Reset() {
 	*x = RedirectReply{}
-	mi := &file_fepb_fe_proto_msgTypes[87]
+	mi := &file_fepb_fe_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6621,7 +6690,7 @@ func (x *RedirectReply) String() string {
 func (*RedirectReply) ProtoMessage() {}
 
 func (x *RedirectReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[87]
+	mi := &file_fepb_fe_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6634,7 +6703,7 @@ func (x *RedirectReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedirectReply.ProtoReflect.Descriptor instead.
 func (*RedirectReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{87}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *RedirectReply) GetStatus() int32 {
@@ -6849,12 +6918,19 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\vpublic_host\x18\x03 \x01(\tR\n" +
 	"publicHost\x12\x1d\n" +
 	"\n" +
-	"proxy_port\x18\x04 \x01(\x05R\tproxyPort\"\xd7\x01\n" +
+	"proxy_port\x18\x04 \x01(\x05R\tproxyPort\"\x97\x02\n" +
 	"\bFindings\x121\n" +
 	"\bfailures\x18\x01 \x03(\v2\x15.dorisgo.fepb.FailureR\bfailures\x127\n" +
 	"\aorphans\x18\x02 \x03(\v2\x1d.dorisgo.fepb.OrphanPartitionR\aorphans\x12.\n" +
 	"\x13oldest_invisible_ms\x18\x03 \x01(\x03R\x11oldestInvisibleMs\x12/\n" +
-	"\x04jobs\x18\x04 \x03(\v2\x1b.dorisgo.fepb.BackgroundJobR\x04jobs\"\x88\x01\n" +
+	"\x04jobs\x18\x04 \x03(\v2\x1b.dorisgo.fepb.BackgroundJobR\x04jobs\x12>\n" +
+	"\n" +
+	"overwrites\x18\x14 \x03(\v2\x1e.dorisgo.fepb.OverwriteWarningR\n" +
+	"overwrites\"W\n" +
+	"\x10OverwriteWarning\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x14\n" +
+	"\x05cause\x18\x02 \x01(\tR\x05cause\x12\x12\n" +
+	"\x04cure\x18\x03 \x01(\tR\x04cure\"\x88\x01\n" +
 	"\rBackgroundJob\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x19\n" +
 	"\btable_id\x18\x02 \x01(\x03R\atableId\x12\x17\n" +
@@ -7332,7 +7408,7 @@ func file_fepb_fe_proto_rawDescGZIP() []byte {
 }
 
 var file_fepb_fe_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_fepb_fe_proto_msgTypes = make([]protoimpl.MessageInfo, 99)
+var file_fepb_fe_proto_msgTypes = make([]protoimpl.MessageInfo, 100)
 var file_fepb_fe_proto_goTypes = []any{
 	(WalCopy)(0),                  // 0: dorisgo.fepb.WalCopy
 	(TableFate)(0),                // 1: dorisgo.fepb.TableFate
@@ -7359,206 +7435,208 @@ var file_fepb_fe_proto_goTypes = []any{
 	(*HeartbeatRequest)(nil),      // 22: dorisgo.fepb.HeartbeatRequest
 	(*FlightPort)(nil),            // 23: dorisgo.fepb.FlightPort
 	(*Findings)(nil),              // 24: dorisgo.fepb.Findings
-	(*BackgroundJob)(nil),         // 25: dorisgo.fepb.BackgroundJob
-	(*Failure)(nil),               // 26: dorisgo.fepb.Failure
-	(*OrphanPartition)(nil),       // 27: dorisgo.fepb.OrphanPartition
-	(*IDRange)(nil),               // 28: dorisgo.fepb.IDRange
-	(*ReplicaState)(nil),          // 29: dorisgo.fepb.ReplicaState
-	(*HeartbeatReply)(nil),        // 30: dorisgo.fepb.HeartbeatReply
-	(*BeginRequest)(nil),          // 31: dorisgo.fepb.BeginRequest
-	(*Use)(nil),                   // 32: dorisgo.fepb.Use
-	(*Base)(nil),                  // 33: dorisgo.fepb.Base
-	(*BeginReply)(nil),            // 34: dorisgo.fepb.BeginReply
-	(*AwaitEarlierRequest)(nil),   // 35: dorisgo.fepb.AwaitEarlierRequest
-	(*AwaitEarlierReply)(nil),     // 36: dorisgo.fepb.AwaitEarlierReply
-	(*TabletWrite)(nil),           // 37: dorisgo.fepb.TabletWrite
-	(*Copied)(nil),                // 38: dorisgo.fepb.Copied
-	(*PartitionWrite)(nil),        // 39: dorisgo.fepb.PartitionWrite
-	(*CommitRequest)(nil),         // 40: dorisgo.fepb.CommitRequest
-	(*Draft)(nil),                 // 41: dorisgo.fepb.Draft
-	(*CommitReply)(nil),           // 42: dorisgo.fepb.CommitReply
-	(*TokenHolder)(nil),           // 43: dorisgo.fepb.TokenHolder
-	(*CheckTokenRequest)(nil),     // 44: dorisgo.fepb.CheckTokenRequest
-	(*CheckTokenReply)(nil),       // 45: dorisgo.fepb.CheckTokenReply
-	(*ReportLoginRequest)(nil),    // 46: dorisgo.fepb.ReportLoginRequest
-	(*ReportLoginReply)(nil),      // 47: dorisgo.fepb.ReportLoginReply
-	(*AbortRequest)(nil),          // 48: dorisgo.fepb.AbortRequest
-	(*AbortReply)(nil),            // 49: dorisgo.fepb.AbortReply
-	(*FinishTwoPhaseRequest)(nil), // 50: dorisgo.fepb.FinishTwoPhaseRequest
-	(*FinishTwoPhaseReply)(nil),   // 51: dorisgo.fepb.FinishTwoPhaseReply
-	(*TakeOverRequest)(nil),       // 52: dorisgo.fepb.TakeOverRequest
-	(*TakeOverReply)(nil),         // 53: dorisgo.fepb.TakeOverReply
-	(*ReleaseRequest)(nil),        // 54: dorisgo.fepb.ReleaseRequest
-	(*ReleaseReply)(nil),          // 55: dorisgo.fepb.ReleaseReply
-	(*OutcomesRequest)(nil),       // 56: dorisgo.fepb.OutcomesRequest
-	(*Outcome)(nil),               // 57: dorisgo.fepb.Outcome
-	(*OutcomesReply)(nil),         // 58: dorisgo.fepb.OutcomesReply
-	(*WatchCatalogRequest)(nil),   // 59: dorisgo.fepb.WatchCatalogRequest
-	(*CatalogEvent)(nil),          // 60: dorisgo.fepb.CatalogEvent
-	(*CatalogIndexRequest)(nil),   // 61: dorisgo.fepb.CatalogIndexRequest
-	(*CatalogIndexReply)(nil),     // 62: dorisgo.fepb.CatalogIndexReply
-	(*ReadIndexRequest)(nil),      // 63: dorisgo.fepb.ReadIndexRequest
-	(*ReadIndexReply)(nil),        // 64: dorisgo.fepb.ReadIndexReply
-	(*ChangeRequest)(nil),         // 65: dorisgo.fepb.ChangeRequest
-	(*ChangeReply)(nil),           // 66: dorisgo.fepb.ChangeReply
-	(*StateHashRequest)(nil),      // 67: dorisgo.fepb.StateHashRequest
-	(*StateHashReply)(nil),        // 68: dorisgo.fepb.StateHashReply
-	(*GonePartitionsRequest)(nil), // 69: dorisgo.fepb.GonePartitionsRequest
-	(*GonePartitionsReply)(nil),   // 70: dorisgo.fepb.GonePartitionsReply
-	(*GroupTableRequest)(nil),     // 71: dorisgo.fepb.GroupTableRequest
-	(*GroupTableReply)(nil),       // 72: dorisgo.fepb.GroupTableReply
-	(*GoneReplicasRequest)(nil),   // 73: dorisgo.fepb.GoneReplicasRequest
-	(*GoneReplicasReply)(nil),     // 74: dorisgo.fepb.GoneReplicasReply
-	(*WatchHintsRequest)(nil),     // 75: dorisgo.fepb.WatchHintsRequest
-	(*Hints)(nil),                 // 76: dorisgo.fepb.Hints
-	(*ShowRequest)(nil),           // 77: dorisgo.fepb.ShowRequest
-	(*ShowReply)(nil),             // 78: dorisgo.fepb.ShowReply
-	(*Row)(nil),                   // 79: dorisgo.fepb.Row
-	(*ProcessesRequest)(nil),      // 80: dorisgo.fepb.ProcessesRequest
-	(*ProcessesReply)(nil),        // 81: dorisgo.fepb.ProcessesReply
-	(*Process)(nil),               // 82: dorisgo.fepb.Process
-	(*SlowQueriesRequest)(nil),    // 83: dorisgo.fepb.SlowQueriesRequest
-	(*SlowQueriesReply)(nil),      // 84: dorisgo.fepb.SlowQueriesReply
-	(*SlowQuery)(nil),             // 85: dorisgo.fepb.SlowQuery
-	(*KillRequest)(nil),           // 86: dorisgo.fepb.KillRequest
-	(*KillReply)(nil),             // 87: dorisgo.fepb.KillReply
-	(*RedirectRequest)(nil),       // 88: dorisgo.fepb.RedirectRequest
-	(*Header)(nil),                // 89: dorisgo.fepb.Header
-	(*RedirectReply)(nil),         // 90: dorisgo.fepb.RedirectReply
-	nil,                           // 91: dorisgo.fepb.RegisterRequest.DurableEntry
-	nil,                           // 92: dorisgo.fepb.RegisterRequest.PublishedEntry
-	nil,                           // 93: dorisgo.fepb.RegisterReply.ReportedDurableEntry
-	nil,                           // 94: dorisgo.fepb.RegisterReply.ClonedReplicasEntry
-	nil,                           // 95: dorisgo.fepb.HeartbeatRequest.DurableEntry
-	nil,                           // 96: dorisgo.fepb.HeartbeatReply.VisibleEntry
-	nil,                           // 97: dorisgo.fepb.AwaitEarlierReply.CommittedEntry
-	nil,                           // 98: dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
-	nil,                           // 99: dorisgo.fepb.CatalogEvent.GlobalsEntry
-	nil,                           // 100: dorisgo.fepb.Hints.SpreadEntry
-	nil,                           // 101: dorisgo.fepb.Hints.FlightEntry
+	(*OverwriteWarning)(nil),      // 25: dorisgo.fepb.OverwriteWarning
+	(*BackgroundJob)(nil),         // 26: dorisgo.fepb.BackgroundJob
+	(*Failure)(nil),               // 27: dorisgo.fepb.Failure
+	(*OrphanPartition)(nil),       // 28: dorisgo.fepb.OrphanPartition
+	(*IDRange)(nil),               // 29: dorisgo.fepb.IDRange
+	(*ReplicaState)(nil),          // 30: dorisgo.fepb.ReplicaState
+	(*HeartbeatReply)(nil),        // 31: dorisgo.fepb.HeartbeatReply
+	(*BeginRequest)(nil),          // 32: dorisgo.fepb.BeginRequest
+	(*Use)(nil),                   // 33: dorisgo.fepb.Use
+	(*Base)(nil),                  // 34: dorisgo.fepb.Base
+	(*BeginReply)(nil),            // 35: dorisgo.fepb.BeginReply
+	(*AwaitEarlierRequest)(nil),   // 36: dorisgo.fepb.AwaitEarlierRequest
+	(*AwaitEarlierReply)(nil),     // 37: dorisgo.fepb.AwaitEarlierReply
+	(*TabletWrite)(nil),           // 38: dorisgo.fepb.TabletWrite
+	(*Copied)(nil),                // 39: dorisgo.fepb.Copied
+	(*PartitionWrite)(nil),        // 40: dorisgo.fepb.PartitionWrite
+	(*CommitRequest)(nil),         // 41: dorisgo.fepb.CommitRequest
+	(*Draft)(nil),                 // 42: dorisgo.fepb.Draft
+	(*CommitReply)(nil),           // 43: dorisgo.fepb.CommitReply
+	(*TokenHolder)(nil),           // 44: dorisgo.fepb.TokenHolder
+	(*CheckTokenRequest)(nil),     // 45: dorisgo.fepb.CheckTokenRequest
+	(*CheckTokenReply)(nil),       // 46: dorisgo.fepb.CheckTokenReply
+	(*ReportLoginRequest)(nil),    // 47: dorisgo.fepb.ReportLoginRequest
+	(*ReportLoginReply)(nil),      // 48: dorisgo.fepb.ReportLoginReply
+	(*AbortRequest)(nil),          // 49: dorisgo.fepb.AbortRequest
+	(*AbortReply)(nil),            // 50: dorisgo.fepb.AbortReply
+	(*FinishTwoPhaseRequest)(nil), // 51: dorisgo.fepb.FinishTwoPhaseRequest
+	(*FinishTwoPhaseReply)(nil),   // 52: dorisgo.fepb.FinishTwoPhaseReply
+	(*TakeOverRequest)(nil),       // 53: dorisgo.fepb.TakeOverRequest
+	(*TakeOverReply)(nil),         // 54: dorisgo.fepb.TakeOverReply
+	(*ReleaseRequest)(nil),        // 55: dorisgo.fepb.ReleaseRequest
+	(*ReleaseReply)(nil),          // 56: dorisgo.fepb.ReleaseReply
+	(*OutcomesRequest)(nil),       // 57: dorisgo.fepb.OutcomesRequest
+	(*Outcome)(nil),               // 58: dorisgo.fepb.Outcome
+	(*OutcomesReply)(nil),         // 59: dorisgo.fepb.OutcomesReply
+	(*WatchCatalogRequest)(nil),   // 60: dorisgo.fepb.WatchCatalogRequest
+	(*CatalogEvent)(nil),          // 61: dorisgo.fepb.CatalogEvent
+	(*CatalogIndexRequest)(nil),   // 62: dorisgo.fepb.CatalogIndexRequest
+	(*CatalogIndexReply)(nil),     // 63: dorisgo.fepb.CatalogIndexReply
+	(*ReadIndexRequest)(nil),      // 64: dorisgo.fepb.ReadIndexRequest
+	(*ReadIndexReply)(nil),        // 65: dorisgo.fepb.ReadIndexReply
+	(*ChangeRequest)(nil),         // 66: dorisgo.fepb.ChangeRequest
+	(*ChangeReply)(nil),           // 67: dorisgo.fepb.ChangeReply
+	(*StateHashRequest)(nil),      // 68: dorisgo.fepb.StateHashRequest
+	(*StateHashReply)(nil),        // 69: dorisgo.fepb.StateHashReply
+	(*GonePartitionsRequest)(nil), // 70: dorisgo.fepb.GonePartitionsRequest
+	(*GonePartitionsReply)(nil),   // 71: dorisgo.fepb.GonePartitionsReply
+	(*GroupTableRequest)(nil),     // 72: dorisgo.fepb.GroupTableRequest
+	(*GroupTableReply)(nil),       // 73: dorisgo.fepb.GroupTableReply
+	(*GoneReplicasRequest)(nil),   // 74: dorisgo.fepb.GoneReplicasRequest
+	(*GoneReplicasReply)(nil),     // 75: dorisgo.fepb.GoneReplicasReply
+	(*WatchHintsRequest)(nil),     // 76: dorisgo.fepb.WatchHintsRequest
+	(*Hints)(nil),                 // 77: dorisgo.fepb.Hints
+	(*ShowRequest)(nil),           // 78: dorisgo.fepb.ShowRequest
+	(*ShowReply)(nil),             // 79: dorisgo.fepb.ShowReply
+	(*Row)(nil),                   // 80: dorisgo.fepb.Row
+	(*ProcessesRequest)(nil),      // 81: dorisgo.fepb.ProcessesRequest
+	(*ProcessesReply)(nil),        // 82: dorisgo.fepb.ProcessesReply
+	(*Process)(nil),               // 83: dorisgo.fepb.Process
+	(*SlowQueriesRequest)(nil),    // 84: dorisgo.fepb.SlowQueriesRequest
+	(*SlowQueriesReply)(nil),      // 85: dorisgo.fepb.SlowQueriesReply
+	(*SlowQuery)(nil),             // 86: dorisgo.fepb.SlowQuery
+	(*KillRequest)(nil),           // 87: dorisgo.fepb.KillRequest
+	(*KillReply)(nil),             // 88: dorisgo.fepb.KillReply
+	(*RedirectRequest)(nil),       // 89: dorisgo.fepb.RedirectRequest
+	(*Header)(nil),                // 90: dorisgo.fepb.Header
+	(*RedirectReply)(nil),         // 91: dorisgo.fepb.RedirectReply
+	nil,                           // 92: dorisgo.fepb.RegisterRequest.DurableEntry
+	nil,                           // 93: dorisgo.fepb.RegisterRequest.PublishedEntry
+	nil,                           // 94: dorisgo.fepb.RegisterReply.ReportedDurableEntry
+	nil,                           // 95: dorisgo.fepb.RegisterReply.ClonedReplicasEntry
+	nil,                           // 96: dorisgo.fepb.HeartbeatRequest.DurableEntry
+	nil,                           // 97: dorisgo.fepb.HeartbeatReply.VisibleEntry
+	nil,                           // 98: dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	nil,                           // 99: dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
+	nil,                           // 100: dorisgo.fepb.CatalogEvent.GlobalsEntry
+	nil,                           // 101: dorisgo.fepb.Hints.SpreadEntry
+	nil,                           // 102: dorisgo.fepb.Hints.FlightEntry
 }
 var file_fepb_fe_proto_depIdxs = []int32{
 	8,   // 0: dorisgo.fepb.EnsureTableRequest.columns:type_name -> dorisgo.fepb.WantedColumn
 	12,  // 1: dorisgo.fepb.StatusReply.site:type_name -> dorisgo.fepb.Site
 	18,  // 2: dorisgo.fepb.RegisterRequest.dirs:type_name -> dorisgo.fepb.Dir
-	29,  // 3: dorisgo.fepb.RegisterRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	91,  // 4: dorisgo.fepb.RegisterRequest.durable:type_name -> dorisgo.fepb.RegisterRequest.DurableEntry
+	30,  // 3: dorisgo.fepb.RegisterRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
+	92,  // 4: dorisgo.fepb.RegisterRequest.durable:type_name -> dorisgo.fepb.RegisterRequest.DurableEntry
 	20,  // 5: dorisgo.fepb.RegisterRequest.log_mark:type_name -> dorisgo.fepb.LogMark
-	92,  // 6: dorisgo.fepb.RegisterRequest.published:type_name -> dorisgo.fepb.RegisterRequest.PublishedEntry
+	93,  // 6: dorisgo.fepb.RegisterRequest.published:type_name -> dorisgo.fepb.RegisterRequest.PublishedEntry
 	12,  // 7: dorisgo.fepb.RegisterRequest.site:type_name -> dorisgo.fepb.Site
-	93,  // 8: dorisgo.fepb.RegisterReply.reported_durable:type_name -> dorisgo.fepb.RegisterReply.ReportedDurableEntry
-	94,  // 9: dorisgo.fepb.RegisterReply.cloned_replicas:type_name -> dorisgo.fepb.RegisterReply.ClonedReplicasEntry
-	95,  // 10: dorisgo.fepb.HeartbeatRequest.durable:type_name -> dorisgo.fepb.HeartbeatRequest.DurableEntry
-	29,  // 11: dorisgo.fepb.HeartbeatRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
+	94,  // 8: dorisgo.fepb.RegisterReply.reported_durable:type_name -> dorisgo.fepb.RegisterReply.ReportedDurableEntry
+	95,  // 9: dorisgo.fepb.RegisterReply.cloned_replicas:type_name -> dorisgo.fepb.RegisterReply.ClonedReplicasEntry
+	96,  // 10: dorisgo.fepb.HeartbeatRequest.durable:type_name -> dorisgo.fepb.HeartbeatRequest.DurableEntry
+	30,  // 11: dorisgo.fepb.HeartbeatRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
 	24,  // 12: dorisgo.fepb.HeartbeatRequest.findings:type_name -> dorisgo.fepb.Findings
 	23,  // 13: dorisgo.fepb.HeartbeatRequest.flight:type_name -> dorisgo.fepb.FlightPort
 	20,  // 14: dorisgo.fepb.HeartbeatRequest.log_mark:type_name -> dorisgo.fepb.LogMark
 	12,  // 15: dorisgo.fepb.HeartbeatRequest.site:type_name -> dorisgo.fepb.Site
-	26,  // 16: dorisgo.fepb.Findings.failures:type_name -> dorisgo.fepb.Failure
-	27,  // 17: dorisgo.fepb.Findings.orphans:type_name -> dorisgo.fepb.OrphanPartition
-	25,  // 18: dorisgo.fepb.Findings.jobs:type_name -> dorisgo.fepb.BackgroundJob
-	2,   // 19: dorisgo.fepb.Failure.kind:type_name -> dorisgo.fepb.Failure.Kind
-	29,  // 20: dorisgo.fepb.OrphanPartition.replicas:type_name -> dorisgo.fepb.ReplicaState
-	96,  // 21: dorisgo.fepb.HeartbeatReply.visible:type_name -> dorisgo.fepb.HeartbeatReply.VisibleEntry
-	28,  // 22: dorisgo.fepb.HeartbeatReply.forgotten:type_name -> dorisgo.fepb.IDRange
-	17,  // 23: dorisgo.fepb.BeginRequest.owner:type_name -> dorisgo.fepb.Owner
-	32,  // 24: dorisgo.fepb.BeginRequest.uses:type_name -> dorisgo.fepb.Use
-	97,  // 25: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
-	37,  // 26: dorisgo.fepb.PartitionWrite.tablets:type_name -> dorisgo.fepb.TabletWrite
-	17,  // 27: dorisgo.fepb.CommitRequest.owner:type_name -> dorisgo.fepb.Owner
-	39,  // 28: dorisgo.fepb.CommitRequest.partitions:type_name -> dorisgo.fepb.PartitionWrite
-	33,  // 29: dorisgo.fepb.CommitRequest.bases:type_name -> dorisgo.fepb.Base
-	38,  // 30: dorisgo.fepb.CommitRequest.copied:type_name -> dorisgo.fepb.Copied
-	31,  // 31: dorisgo.fepb.CommitRequest.name:type_name -> dorisgo.fepb.BeginRequest
-	41,  // 32: dorisgo.fepb.CommitRequest.draft:type_name -> dorisgo.fepb.Draft
-	43,  // 33: dorisgo.fepb.CommitReply.taken:type_name -> dorisgo.fepb.TokenHolder
-	34,  // 34: dorisgo.fepb.CommitReply.next:type_name -> dorisgo.fepb.BeginReply
-	20,  // 35: dorisgo.fepb.CommitReply.log_mark:type_name -> dorisgo.fepb.LogMark
-	43,  // 36: dorisgo.fepb.CheckTokenReply.stored:type_name -> dorisgo.fepb.TokenHolder
-	17,  // 37: dorisgo.fepb.AbortRequest.owner:type_name -> dorisgo.fepb.Owner
-	0,   // 38: dorisgo.fepb.TakeOverRequest.copy:type_name -> dorisgo.fepb.WalCopy
-	1,   // 39: dorisgo.fepb.TakeOverReply.table:type_name -> dorisgo.fepb.TableFate
-	98,  // 40: dorisgo.fepb.OutcomesRequest.existed_fsm:type_name -> dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
-	39,  // 41: dorisgo.fepb.Outcome.partitions:type_name -> dorisgo.fepb.PartitionWrite
-	57,  // 42: dorisgo.fepb.OutcomesReply.outcomes:type_name -> dorisgo.fepb.Outcome
-	99,  // 43: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
-	20,  // 44: dorisgo.fepb.CatalogEvent.log_mark:type_name -> dorisgo.fepb.LogMark
-	29,  // 45: dorisgo.fepb.GoneReplicasRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	100, // 46: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
-	101, // 47: dorisgo.fepb.Hints.flight:type_name -> dorisgo.fepb.Hints.FlightEntry
-	79,  // 48: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
-	82,  // 49: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
-	85,  // 50: dorisgo.fepb.SlowQueriesReply.queries:type_name -> dorisgo.fepb.SlowQuery
-	89,  // 51: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
-	89,  // 52: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
-	23,  // 53: dorisgo.fepb.Hints.FlightEntry.value:type_name -> dorisgo.fepb.FlightPort
-	22,  // 54: dorisgo.fepb.Frontend.Heartbeat:input_type -> dorisgo.fepb.HeartbeatRequest
-	31,  // 55: dorisgo.fepb.Frontend.Begin:input_type -> dorisgo.fepb.BeginRequest
-	40,  // 56: dorisgo.fepb.Frontend.Commit:input_type -> dorisgo.fepb.CommitRequest
-	48,  // 57: dorisgo.fepb.Frontend.Abort:input_type -> dorisgo.fepb.AbortRequest
-	50,  // 58: dorisgo.fepb.Frontend.FinishTwoPhase:input_type -> dorisgo.fepb.FinishTwoPhaseRequest
-	52,  // 59: dorisgo.fepb.Frontend.TakeOver:input_type -> dorisgo.fepb.TakeOverRequest
-	54,  // 60: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
-	56,  // 61: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
-	69,  // 62: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
-	71,  // 63: dorisgo.fepb.Frontend.GroupTable:input_type -> dorisgo.fepb.GroupTableRequest
-	73,  // 64: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
-	59,  // 65: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
-	65,  // 66: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
-	61,  // 67: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
-	35,  // 68: dorisgo.fepb.Frontend.AwaitEarlier:input_type -> dorisgo.fepb.AwaitEarlierRequest
-	63,  // 69: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
-	5,   // 70: dorisgo.fepb.Frontend.AddPartitions:input_type -> dorisgo.fepb.AddPartitionsRequest
-	7,   // 71: dorisgo.fepb.Frontend.EnsureTable:input_type -> dorisgo.fepb.EnsureTableRequest
-	3,   // 72: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
-	44,  // 73: dorisgo.fepb.Frontend.CheckToken:input_type -> dorisgo.fepb.CheckTokenRequest
-	46,  // 74: dorisgo.fepb.Frontend.ReportLogin:input_type -> dorisgo.fepb.ReportLoginRequest
-	67,  // 75: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
-	75,  // 76: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
-	77,  // 77: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
-	80,  // 78: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
-	86,  // 79: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
-	83,  // 80: dorisgo.fepb.Frontend.SlowQueries:input_type -> dorisgo.fepb.SlowQueriesRequest
-	88,  // 81: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
-	10,  // 82: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
-	13,  // 83: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
-	15,  // 84: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
-	30,  // 85: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
-	34,  // 86: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
-	42,  // 87: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
-	49,  // 88: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
-	51,  // 89: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
-	53,  // 90: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
-	55,  // 91: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
-	58,  // 92: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
-	70,  // 93: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
-	72,  // 94: dorisgo.fepb.Frontend.GroupTable:output_type -> dorisgo.fepb.GroupTableReply
-	74,  // 95: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
-	60,  // 96: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
-	66,  // 97: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
-	62,  // 98: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
-	36,  // 99: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
-	64,  // 100: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
-	6,   // 101: dorisgo.fepb.Frontend.AddPartitions:output_type -> dorisgo.fepb.AddPartitionsReply
-	9,   // 102: dorisgo.fepb.Frontend.EnsureTable:output_type -> dorisgo.fepb.EnsureTableReply
-	4,   // 103: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
-	45,  // 104: dorisgo.fepb.Frontend.CheckToken:output_type -> dorisgo.fepb.CheckTokenReply
-	47,  // 105: dorisgo.fepb.Frontend.ReportLogin:output_type -> dorisgo.fepb.ReportLoginReply
-	68,  // 106: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
-	76,  // 107: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
-	78,  // 108: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
-	81,  // 109: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
-	87,  // 110: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
-	84,  // 111: dorisgo.fepb.Frontend.SlowQueries:output_type -> dorisgo.fepb.SlowQueriesReply
-	90,  // 112: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
-	11,  // 113: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
-	14,  // 114: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
-	16,  // 115: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
-	85,  // [85:116] is the sub-list for method output_type
-	54,  // [54:85] is the sub-list for method input_type
-	54,  // [54:54] is the sub-list for extension type_name
-	54,  // [54:54] is the sub-list for extension extendee
-	0,   // [0:54] is the sub-list for field type_name
+	27,  // 16: dorisgo.fepb.Findings.failures:type_name -> dorisgo.fepb.Failure
+	28,  // 17: dorisgo.fepb.Findings.orphans:type_name -> dorisgo.fepb.OrphanPartition
+	26,  // 18: dorisgo.fepb.Findings.jobs:type_name -> dorisgo.fepb.BackgroundJob
+	25,  // 19: dorisgo.fepb.Findings.overwrites:type_name -> dorisgo.fepb.OverwriteWarning
+	2,   // 20: dorisgo.fepb.Failure.kind:type_name -> dorisgo.fepb.Failure.Kind
+	30,  // 21: dorisgo.fepb.OrphanPartition.replicas:type_name -> dorisgo.fepb.ReplicaState
+	97,  // 22: dorisgo.fepb.HeartbeatReply.visible:type_name -> dorisgo.fepb.HeartbeatReply.VisibleEntry
+	29,  // 23: dorisgo.fepb.HeartbeatReply.forgotten:type_name -> dorisgo.fepb.IDRange
+	17,  // 24: dorisgo.fepb.BeginRequest.owner:type_name -> dorisgo.fepb.Owner
+	33,  // 25: dorisgo.fepb.BeginRequest.uses:type_name -> dorisgo.fepb.Use
+	98,  // 26: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	38,  // 27: dorisgo.fepb.PartitionWrite.tablets:type_name -> dorisgo.fepb.TabletWrite
+	17,  // 28: dorisgo.fepb.CommitRequest.owner:type_name -> dorisgo.fepb.Owner
+	40,  // 29: dorisgo.fepb.CommitRequest.partitions:type_name -> dorisgo.fepb.PartitionWrite
+	34,  // 30: dorisgo.fepb.CommitRequest.bases:type_name -> dorisgo.fepb.Base
+	39,  // 31: dorisgo.fepb.CommitRequest.copied:type_name -> dorisgo.fepb.Copied
+	32,  // 32: dorisgo.fepb.CommitRequest.name:type_name -> dorisgo.fepb.BeginRequest
+	42,  // 33: dorisgo.fepb.CommitRequest.draft:type_name -> dorisgo.fepb.Draft
+	44,  // 34: dorisgo.fepb.CommitReply.taken:type_name -> dorisgo.fepb.TokenHolder
+	35,  // 35: dorisgo.fepb.CommitReply.next:type_name -> dorisgo.fepb.BeginReply
+	20,  // 36: dorisgo.fepb.CommitReply.log_mark:type_name -> dorisgo.fepb.LogMark
+	44,  // 37: dorisgo.fepb.CheckTokenReply.stored:type_name -> dorisgo.fepb.TokenHolder
+	17,  // 38: dorisgo.fepb.AbortRequest.owner:type_name -> dorisgo.fepb.Owner
+	0,   // 39: dorisgo.fepb.TakeOverRequest.copy:type_name -> dorisgo.fepb.WalCopy
+	1,   // 40: dorisgo.fepb.TakeOverReply.table:type_name -> dorisgo.fepb.TableFate
+	99,  // 41: dorisgo.fepb.OutcomesRequest.existed_fsm:type_name -> dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
+	40,  // 42: dorisgo.fepb.Outcome.partitions:type_name -> dorisgo.fepb.PartitionWrite
+	58,  // 43: dorisgo.fepb.OutcomesReply.outcomes:type_name -> dorisgo.fepb.Outcome
+	100, // 44: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
+	20,  // 45: dorisgo.fepb.CatalogEvent.log_mark:type_name -> dorisgo.fepb.LogMark
+	30,  // 46: dorisgo.fepb.GoneReplicasRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
+	101, // 47: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
+	102, // 48: dorisgo.fepb.Hints.flight:type_name -> dorisgo.fepb.Hints.FlightEntry
+	80,  // 49: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
+	83,  // 50: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
+	86,  // 51: dorisgo.fepb.SlowQueriesReply.queries:type_name -> dorisgo.fepb.SlowQuery
+	90,  // 52: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
+	90,  // 53: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
+	23,  // 54: dorisgo.fepb.Hints.FlightEntry.value:type_name -> dorisgo.fepb.FlightPort
+	22,  // 55: dorisgo.fepb.Frontend.Heartbeat:input_type -> dorisgo.fepb.HeartbeatRequest
+	32,  // 56: dorisgo.fepb.Frontend.Begin:input_type -> dorisgo.fepb.BeginRequest
+	41,  // 57: dorisgo.fepb.Frontend.Commit:input_type -> dorisgo.fepb.CommitRequest
+	49,  // 58: dorisgo.fepb.Frontend.Abort:input_type -> dorisgo.fepb.AbortRequest
+	51,  // 59: dorisgo.fepb.Frontend.FinishTwoPhase:input_type -> dorisgo.fepb.FinishTwoPhaseRequest
+	53,  // 60: dorisgo.fepb.Frontend.TakeOver:input_type -> dorisgo.fepb.TakeOverRequest
+	55,  // 61: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
+	57,  // 62: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
+	70,  // 63: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
+	72,  // 64: dorisgo.fepb.Frontend.GroupTable:input_type -> dorisgo.fepb.GroupTableRequest
+	74,  // 65: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
+	60,  // 66: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
+	66,  // 67: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
+	62,  // 68: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
+	36,  // 69: dorisgo.fepb.Frontend.AwaitEarlier:input_type -> dorisgo.fepb.AwaitEarlierRequest
+	64,  // 70: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
+	5,   // 71: dorisgo.fepb.Frontend.AddPartitions:input_type -> dorisgo.fepb.AddPartitionsRequest
+	7,   // 72: dorisgo.fepb.Frontend.EnsureTable:input_type -> dorisgo.fepb.EnsureTableRequest
+	3,   // 73: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
+	45,  // 74: dorisgo.fepb.Frontend.CheckToken:input_type -> dorisgo.fepb.CheckTokenRequest
+	47,  // 75: dorisgo.fepb.Frontend.ReportLogin:input_type -> dorisgo.fepb.ReportLoginRequest
+	68,  // 76: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
+	76,  // 77: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
+	78,  // 78: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
+	81,  // 79: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
+	87,  // 80: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
+	84,  // 81: dorisgo.fepb.Frontend.SlowQueries:input_type -> dorisgo.fepb.SlowQueriesRequest
+	89,  // 82: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
+	10,  // 83: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
+	13,  // 84: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
+	15,  // 85: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
+	31,  // 86: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
+	35,  // 87: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
+	43,  // 88: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
+	50,  // 89: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
+	52,  // 90: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
+	54,  // 91: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
+	56,  // 92: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
+	59,  // 93: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
+	71,  // 94: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
+	73,  // 95: dorisgo.fepb.Frontend.GroupTable:output_type -> dorisgo.fepb.GroupTableReply
+	75,  // 96: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
+	61,  // 97: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
+	67,  // 98: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
+	63,  // 99: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
+	37,  // 100: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
+	65,  // 101: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
+	6,   // 102: dorisgo.fepb.Frontend.AddPartitions:output_type -> dorisgo.fepb.AddPartitionsReply
+	9,   // 103: dorisgo.fepb.Frontend.EnsureTable:output_type -> dorisgo.fepb.EnsureTableReply
+	4,   // 104: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
+	46,  // 105: dorisgo.fepb.Frontend.CheckToken:output_type -> dorisgo.fepb.CheckTokenReply
+	48,  // 106: dorisgo.fepb.Frontend.ReportLogin:output_type -> dorisgo.fepb.ReportLoginReply
+	69,  // 107: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
+	77,  // 108: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
+	79,  // 109: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
+	82,  // 110: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
+	88,  // 111: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
+	85,  // 112: dorisgo.fepb.Frontend.SlowQueries:output_type -> dorisgo.fepb.SlowQueriesReply
+	91,  // 113: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
+	11,  // 114: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
+	14,  // 115: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
+	16,  // 116: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
+	86,  // [86:117] is the sub-list for method output_type
+	55,  // [55:86] is the sub-list for method input_type
+	55,  // [55:55] is the sub-list for extension type_name
+	55,  // [55:55] is the sub-list for extension extendee
+	0,   // [0:55] is the sub-list for field type_name
 }
 
 func init() { file_fepb_fe_proto_init() }
@@ -7573,7 +7651,7 @@ func file_fepb_fe_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fepb_fe_proto_rawDesc), len(file_fepb_fe_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   99,
+			NumMessages:   100,
 			NumExtensions: 0,
 			NumServices:   2,
 		},
