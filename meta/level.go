@@ -22,7 +22,7 @@ import (
 //
 // A text that the State keeps is part of it: the reason of an abort, why a backend counts as dead. That of an error is not.
 //
-// Levels 1 to 4 are released, and so frozen (docs/releases.md): new rules take level 5.
+// Levels 1 to 5 are released, and so frozen (docs/releases.md): new rules take level 6.
 // Level 1 is that of 0.1.0 and 0.2.0. Level 2 is that of 0.3.0, and brings:
 //
 //   - BUILD INDEX;
@@ -60,7 +60,7 @@ import (
 //   - a table may have a series_key;
 //   - a routine load may read a change feed or tombstones (routine.SinceLevel4).
 //
-// Level 5 is not released yet, and brings:
+// Level 5 is that of 0.6.0, and brings:
 //
 //   - a replica records that a clone has filled it;
 //   - a partition in the recycle bin says whether retention dropped it;
@@ -76,7 +76,11 @@ import (
 //   - a backend's report of lost writes counts even if it has never begun a transaction;
 //   - a draft is begun and committed by one command, and may have several members;
 //   - resources and storage policies.
-var FeatureLevel = 5 + uint32(len(trial))
+//
+// Level 6 is not released yet, and brings:
+//
+//   - nothing so far.
+var FeatureLevel = 6 + uint32(len(trial))
 
 // SeriesLevel is the feature level from which a table may have Properties.SeriesKey.
 const SeriesLevel = 4

@@ -23,7 +23,7 @@ import (
 var record = flag.Bool("record", false, "record logs at the newest feature level, unless a release has it")
 
 // releasedLevel is the newest feature level that a release has.
-const releasedLevel = 4
+const releasedLevel = 5
 
 // A file of recorded logs is compressed; each log is the number of its entries, these
 // with their lengths, and the hash of what they came to.
@@ -165,6 +165,7 @@ func recordLogs(t *testing.T) {
 	logs = append(logs, walkExpired(t), walkSites(t))
 	logs = append(logs, walkRenamedViews(t))
 	logs = append(logs, walkRequired(t), walkQuotas(t), walkAccounts(t), walkCold(t))
+	logs = append(logs, level5EdgeLogs(t)...)
 	for _, log := range append(logs, level3Logs(t)...) {
 		b := binary.AppendUvarint(nil, uint64(len(log)))
 		for _, data := range log {
