@@ -27,37 +27,11 @@ var recordBackend = flag.Bool("record-backend", false, "record what this build's
 // releasedBackend is what the backends of the last release know, which run at releasedLevel.
 const (
 	releasedBackend = "released/backend.txt"
-	releasedLevel   = 4
+	releasedLevel   = 5
 )
 
 // optional are the additions that need no feature level, each with the reason. A call or a message stands for its fields too.
-var optional = map[string]string{
-	"DuckDB": "both versions read the SQL of both releases, and below level 5 the translation avoids the faults of 1.5.6",
-
-	"stable_random": "only a backend writes it, into its own statement",
-	"variant_fill":  "only a backend writes it, into its own statement",
-	"late_zero":     "only a backend writes it, into its own statement",
-	"stable_error":  "only a backend writes it, into its own statement",
-
-	"regexp_replace":    "the macro does what the function of DuckDB 1.5.6 did",
-	"valid_replacement": "only that macro calls it",
-
-	"dorisgo.bepb.QueryRequest.blocking":              "a backend without it leaves more files to the engine",
-	"dorisgo.bepb.QueryRequest.background":            "a backend without it copies into a history at full speed",
-	"dorisgo.bepb.QueryRequest.sql_within_domains":    "a backend without it tests some conditions twice",
-	"dorisgo.bepb.QueryRequest.picks_within_domains":  "a backend without it has its engine pick the columns",
-	"dorisgo.bepb.QueryRequest.counts_within_domains": "a backend without it reads a column to count its rows",
-	"dorisgo.bepb.WordCondition.search":               "a backend without it reads more rows, which below level 5 the statement leaves out",
-	"dorisgo.bepb.QueryTable.patterns":                "a backend without it reads more rows, which the statement leaves out",
-	"dorisgo.bepb.QueryTable.path_tests":              "a frontend sets it only from feature level 5 on",
-	"dorisgo.bepb.LoadItem.shares":                    "a frontend sets it only from feature level 5 on",
-	"dorisgo.bepb.Backend.CoolTablet":                 "only a resource leads to it, and there is none below feature level 5",
-	"dorisgo.bepb.Backend.UseResource":                "only a resource leads to it, and there is none below feature level 5",
-	"dorisgo.bepb.PublishVersion.recovered":           "a backend without it does not confirm a version that it published long ago",
-	"dorisgo.bepb.CloneTabletRequest.alone":           "a backend without it finds nothing to copy from itself, and rebuilds the key index of an only replica unasked",
-	"dorisgo.bepb.SalvageRequest.from_clone":          "a backend without it refuses to salvage a replica of which it has nothing",
-	"dorisgo.bepb.SalvageRequest.max_missing":         "a backend without it gives up no missing version",
-}
+var optional = map[string]string{}
 
 // vocabulary is what a backend of this build can be sent: a name on each line, and after a space
 // what must not change about it.
