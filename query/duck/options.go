@@ -82,10 +82,9 @@ func (o Options) settings() []string {
 	if o.SpillLimitBytes > 0 {
 		spill = fmt.Sprintf("%dB", o.SpillLimitBytes)
 	}
-	// In 2.0.0 this optimizer drops a LEFT JOIN below DISTINCT, even if a LIMIT or a window between them counts its rows.
-	callers, disabled := 1, "join_elimination"
+	callers, disabled := 1, ""
 	if o.small {
-		callers, disabled = o.Threads, disabled+","+idleOptimizers
+		callers, disabled = o.Threads, idleOptimizers
 	}
 	if o.Reserved {
 		o.MemoryLimitBytes = 1 << 50

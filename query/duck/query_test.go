@@ -170,7 +170,7 @@ func TestErrorOfAWorkerThread(t *testing.T) {
 	}
 }
 
-const endless = `SELECT count(*) FROM range(100000000000) AS a(i), range(1000) AS b(j) WHERE (i * j) % 7 = 8`
+const endless = `SELECT count(*) FROM range(100000000000) AS a(i), range(1000) AS b(j) WHERE hash(i, j) = 8`
 
 func TestCancel(t *testing.T) {
 	d, _ := open(t)

@@ -98,9 +98,6 @@ func (c *conn) create(ctx context.Context, in TableInput, q *Query) error {
 	if err != nil {
 		return err
 	}
-	if !q.Unjoined {
-		parts = append(c.estimate(ctx, in.Name, in.Columns, in.plainRows()), parts...)
-	}
 	if len(in.Runs) > 0 {
 		folded, err := c.fold(ctx, &in)
 		if err != nil {
@@ -254,7 +251,12 @@ func scanFiles(cols []value.Column, list []File, rowNumbers bool, virtual ...str
 
 // readFiles is the call of read_parquet with the entries of a schema map.
 func readFiles(list []File, schema string, rowNumbers bool) string {
-	extra := ""
+	var rows int64
+	for _, f := range list {
+		rows += f.RowsRead()
+	}
+	// With a schema map the planner reads no footer, and would guess the rows from the size of a file.
+	extra := fmt.Sprintf(", explicit_cardinality = %d", rows)
 	if rowNumbers {
 		extra += ", file_row_number = true"
 	}

@@ -28,7 +28,7 @@ const idleOptimizers = "filter_pullup,cte_filter_pusher,regex_range,join_order,d
 	"top_n_window_elimination,build_side_probe_side,compressed_materialization,sampling_pushdown,join_filter_pushdown," +
 	"late_materialization,cte_inlining,common_subplan,window_self_join,projection_pullup,outer_join_simplification,window_rewriter," +
 	"partitioned_execution,partial_aggregate_pushdown,remote_pushdown,type_pushdown,scalar_fn_pushdown,aggregate_reuse," +
-	"projection_placement,column_lifetime"
+	"projection_placement,column_lifetime,join_elimination"
 
 // newSmall returns nil if d has no use or no memory for a second instance.
 func (d *DB) newSmall() *DB {

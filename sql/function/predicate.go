@@ -251,9 +251,11 @@ func (t *Translator) Between(x, low, high Value) (Value, error) {
 		below, _ := t.Compare(x, syntax.LessEqual, high)
 		return truthValue(expr.And, body, above.Node, below.Node), nil
 	}
-	// The engine copies the left side of a BETWEEN. Nested ones would double where no limit sees it.
+	// The engine joins by a BETWEEN in a nested loop, unless the left side is a column that needs no cast.
+	mayJoin := (from.Node.Has(expr.Columns) || to.Node.Has(expr.Columns)) && !l1.Node.Has(expr.Volatile|expr.References)
+	// Before 2.0.1 the engine copies the left side of a BETWEEN. Nested ones would double where no limit sees it.
 	// And it compares all three as DOUBLEs if one is.
-	if !l1.Node.Has(expr.Betweens) && (!l1.Exact() || from.Exact() == to.Exact()) {
+	if !mayJoin && !l1.Node.Has(expr.Betweens) && (!l1.Exact() || from.Exact() == to.Exact()) {
 		body = expr.SQL("($1 BETWEEN $2 AND $3)", l1.Node, from.Node, to.Node).With(expr.Betweens)
 	}
 	return truthValue(expr.Between, body, Coerced(x, l1), Coerced(low, from), Coerced(high, to)), nil

@@ -87,6 +87,9 @@ func (s *Session) hasLevel(level uint32) bool {
 // HasDuckDB2 reports whether no backend has DuckDB 1.5.6, which those up to feature level 4 do.
 func (s *Session) HasDuckDB2() bool { return s.hasLevel(5) }
 
+// HasDuckDB201 reports whether all backends have DuckDB 2.0.1 or later.
+func (s *Session) HasDuckDB201() bool { return s.hasLevel(6) }
+
 // refuse fails the node that is being translated. It serves conversions, which return no error.
 func (t *Translator) refuse(err error) { t.Refusal = cmp.Or(t.Refusal, err) }
 

@@ -79,7 +79,7 @@ func (b *binder) guardTopN(q *logical.Query) {
 	}
 	first := q.Order[0]
 	mayBeWidened := first.Key != nil || isWideInteger(q.Items[first.Position-1].Type)
-	q.HidesFirstKey = b.outerJoins && first.NullsFirst || b.widenedArms && mayBeWidened && !b.rules.HasDuckDB2()
+	q.HidesFirstKey = b.outerJoins && first.NullsFirst && !b.rules.HasDuckDB201() || b.widenedArms && mayBeWidened && !b.rules.HasDuckDB2()
 }
 
 // orderExpr is a position wherever the expression is an output column: DISTINCT

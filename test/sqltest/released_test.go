@@ -31,7 +31,9 @@ const (
 )
 
 // optional are the additions that need no feature level, each with the reason. A call or a message stands for its fields too.
-var optional = map[string]string{}
+var optional = map[string]string{
+	"DuckDB": "both versions read the same SQL, and below level 6 the translation still avoids the top-N of 2.0.0",
+}
 
 // vocabulary is what a backend of this build can be sent: a name on each line, and after a space
 // what must not change about it.
@@ -172,5 +174,25 @@ func TestStatementsAtTheReleasedLevel(t *testing.T) {
 	}
 	if translated < 400 {
 		t.Errorf("only %d statements were found", translated)
+	}
+}
+
+// TestTopNIsHiddenFromOldBackends: below an outer join, the top-N of DuckDB 2.0.0 drops rows that it needs.
+func TestTopNIsHiddenFromOldBackends(t *testing.T) {
+	t.Parallel()
+	cat, err := translatetest.New()
+	if err != nil {
+		t.Fatal(err)
+	}
+	env := translatetest.Env(cat)
+	for level, hidden := range map[uint32]bool{5: true, 6: false} {
+		env.FeatureLevel = func() uint32 { return level }
+		tr, err := translate.Select("SELECT o.id FROM users u LEFT JOIN orders o ON user_id = u.id ORDER BY 1 LIMIT 1", env)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(tr.SQL, "COALESCE") != hidden {
+			t.Errorf("at level %d: %s", level, tr.SQL)
+		}
 	}
 }
