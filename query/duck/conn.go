@@ -23,6 +23,8 @@ type conn struct {
 	offers []string
 	// dead has the dead rows of the files that its query reads.
 	dead []bitmap.Bitmap
+	// rangeJoin says that its query has the rangeJoinHint.
+	rangeJoin bool
 	// feedErr is the first error of a feed, which the engine cannot carry.
 	feedErr atomic.Pointer[error]
 }
@@ -105,11 +107,14 @@ func (c *conn) exec(ctx context.Context, sql string) error {
 // that a large result takes no memory here. The caller destroys the result.
 func (c *conn) query(ctx context.Context, sql string) (res mapping.Result, err error) {
 	err = c.call(ctx, func() error {
-		pending := submit(c.raw, sql)
+		pending, err := c.plan(sql)
 		if pending.Ptr == nil {
 			return errNoMemory
 		}
 		defer mapping.DestroyPending(&pending)
+		if err != nil {
+			return err
+		}
 		if err := runTasks(ctx, pending, &turn{turns: c.turns}); err != nil {
 			return err
 		}

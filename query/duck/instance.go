@@ -26,6 +26,7 @@ type instance struct {
 	// memory is Options.MemoryLimitBytes, reserved Options.Reserved, and spare Options.spare.
 	memory          int64
 	reserved, spare bool
+	rangePlanners   rangePlanners
 
 	mu     sync.Mutex
 	refs   int

@@ -97,14 +97,19 @@ func (r *Rows) start(q *Query) error {
 			return err
 		}
 	}
+	sql, rangeJoin := strings.CutPrefix(q.SQL, rangeJoinHint)
+	r.conn.rangeJoin = rangeJoin
 	err := r.conn.fitBuffers(r.ctx, q)
-	if err == nil && strings.Count(q.SQL, "SELECT ") > manySelects {
+	if err == nil && (rangeJoin || strings.Count(sql, "SELECT ") > manySelects) {
 		err = r.conn.exec(r.ctx, "SET delim_join_as_cte=false")
+	}
+	if err == nil && rangeJoin {
+		sql, err = r.conn.detachCTEs(r.ctx, sql)
 	}
 	if err != nil {
 		return err
 	}
-	if r.res, err = r.conn.queryWithAnyKeys(r.ctx, q.SQL); err != nil {
+	if r.res, err = r.conn.queryWithAnyKeys(r.ctx, sql); err != nil {
 		r.res = mapping.Result{}
 		return err
 	}

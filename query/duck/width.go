@@ -41,8 +41,8 @@ func (in *TableInput) textBytes() int64 {
 	return min(declared, widest)
 }
 
-// The settings that a connection may change for itself, although all others are locked.
-const ownSettings = "['debug_enable_caching_operators', 'delim_join_as_cte', 'preserve_insertion_order']"
+// The settings that a connection may change, although all others are locked.
+const ownSettings = "['debug_enable_caching_operators', 'delim_join_as_cte', 'disabled_optimizers', 'preserve_insertion_order']"
 
 // fitBuffers keeps the engine from gathering wide rows, or those of a throttled scan: after a filter or a join it fills small chunks up.
 func (c *conn) fitBuffers(ctx context.Context, q *Query) error {

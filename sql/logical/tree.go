@@ -32,6 +32,8 @@ type Tree struct {
 	RollupOf func(v *meta.Table, src *Source) (*Rollup, error)
 
 	root *Query
+	// hasRangeJoin says that one of the SELECTs has a range join.
+	hasRangeJoin bool
 	// names counts the relations that have been named, subqueries those in other queries.
 	names, subqueries int
 	// linked are the queries that run.
@@ -72,6 +74,7 @@ func (t *Tree) Analyze(root *Query) (*Fragment, error) {
 	}
 	if len(t.linked) <= maxQueries {
 		survey(root)
+		t.hasRangeJoin = slices.ContainsFunc(root.within, (*Query).hasRangeJoin)
 		for _, q := range root.within {
 			for i := range q.conditions {
 				t.push(&q.conditions[i])

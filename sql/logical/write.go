@@ -20,6 +20,8 @@ type writer struct {
 	written map[any]*expr.Node
 	// selects are those whose FROM and WHERE the fragment has.
 	selects []*Query
+	// hoisted are the CTEs that the fragment begins with, for the sake of a range join.
+	hoisted []*CTE
 }
 
 // place is a kind of fragment. Only the root has WITH: the others repeat what they need of it.
@@ -84,8 +86,14 @@ func (w *writer) union(q *Query) *expr.Node {
 func (w *writer) with(q *Query, body *expr.Node) *expr.Node {
 	var list []*expr.Node
 	for _, c := range slices.Backward(q.With) {
-		if w.at == inRoot && (w.cut.distribute == nil || w.written[c] != nil) {
-			w.written[c.Query] = w.query(c.Query)
+		hoists := w.cut.t.hasRangeJoin && !c.Query.correlated()
+		if w.at != inRoot || w.written[c] == nil && (hoists || w.cut.distribute != nil) {
+			continue
+		}
+		w.written[c.Query] = w.query(c.Query)
+		if hoists {
+			w.hoisted = append(w.hoisted, c)
+		} else {
 			list = append(list, expr.SQL("$1 AS ($2)", expr.Ident(c.Name), expr.Refer(c.Name, c.Query)))
 		}
 	}
@@ -126,6 +134,7 @@ func (w *writer) fragment(n *expr.Node) (*Fragment, error) {
 		return w.written[ref]
 	}}
 	f.Views, p.Mark = w.viewMatches()
+	n = w.withPreamble(n)
 	f.SQL = p.Print(n)
 	w.cut.budget -= len(f.SQL)
 	for _, q := range w.selects {

@@ -50,7 +50,7 @@ func (b *binder) withs(w *syntax.With, s *scope) []*logical.CTE {
 			q = b.query(c.Query, s)
 		}
 		cols := must(q.Derive(c.Columns))
-		e := &logical.CTE{Name: b.tree.NewName("__w"), Query: q}
+		e := &logical.CTE{Name: b.tree.NewName("__w"), Query: q, Volatile: q.Volatile}
 		out = append(out, e)
 		s.ctes[c.Name] = &namedQuery{CTE: e, cols: cols, correlated: s.parent.uses() != outerUses}
 	}

@@ -1,0 +1,92 @@
+package sqltest
+
+import (
+	"strings"
+	"testing"
+
+	"dorisgo/block"
+	"dorisgo/query/duck"
+	"dorisgo/sql/translate"
+	"dorisgo/sql/translate/translatetest"
+	"dorisgo/value"
+)
+
+// overManyUsers translates a statement that reads only users.id, and gives that column the values 0 to 1,999.
+func (r *runner) overManyUsers(sql string) *duck.Query {
+	r.t.Helper()
+	tr, err := translate.Select(sql, translatetest.Env(r.cat))
+	if err != nil {
+		r.t.Fatalf("%s: %v", sql, err)
+	}
+	ids := block.New([]value.Type{{Kind: value.Int}})
+	for id := range int64(2000) {
+		ids.Col(0).AppendInt64(id)
+		ids.EndRow()
+	}
+	q := &duck.Query{SQL: tr.SQL, Tables: r.inputs(tr, hot)}
+	for i := range q.Tables {
+		q.Tables[i].Blocks = []*block.Block{ids}
+	}
+	return q
+}
+
+// TestRangeJoinsAreNotQuadratic: whatever surrounds a range join, the engine uses its inequality join.
+func TestRangeJoinsAreNotQuadratic(t *testing.T) {
+	t.Parallel()
+	r := newRunner(t)
+	const near = "a.id BETWEEN b.id AND b.id + 1"
+	const join = " FROM users a JOIN users b ON " + near
+	const groups = "(SELECT id FROM users GROUP BY id)"
+	for _, c := range []struct{ with, rest, want string }{
+		{"", "count(*), count(DISTINCT a.id)" + join, "3999 | 2000"},
+		{"", "count(*)" + join + " GROUP BY ROLLUP(b.id % 2) ORDER BY 2 DESC", "3999"},
+		{"", "count(DISTINCT a.id), count(*) FROM users a, users b WHERE NOT (a.id < b.id OR a.id > b.id)", "2000 | 2000"},
+		{"", "count(*) FROM users a LEFT JOIN users b ON a.id DIV 2 BETWEEN b.id AND b.id + 0.5", "2000"},
+		{"", "count(*) FROM " + groups + " a JOIN " + groups + " b ON " + near, "3999"},
+		{"", "count(*) FROM users a WHERE EXISTS (SELECT 1 FROM users b WHERE " + near + ")", "2000"},
+		{"", "sum((SELECT count(*) FROM users b WHERE " + near + ")) FROM users a", "3999"},
+		{"", "sum((SELECT count(*) FROM users c WHERE c.id = a.id))" + join, "3999"},
+		{"WITH w AS " + groups, "count(*) FROM w a JOIN w b ON " + near, "3999"},
+		{`WITH v AS (SELECT id, ')''"' s FROM users), unused AS (SELECT 1), w AS (SELECT DISTINCT id, s FROM v)`, "max(a.s) FROM w a JOIN w b ON " + near, `)'"`},
+		{"WITH v AS " + groups, "count(*) FROM (WITH w AS (SELECT DISTINCT id FROM v) SELECT DISTINCT a.id FROM w a JOIN w b ON " + near + ") x", "2000"},
+		{"WITH w AS (SELECT id, row_number() OVER (ORDER BY rand()) n FROM users)", "sum(a.n = b.n) FROM w a JOIN w b ON " + near, "2000"},
+		{"WITH RECURSIVE b AS (SELECT id FROM users UNION ALL SELECT id + 2000 FROM b WHERE id < 5)", "count(*) FROM b JOIN users a ON " + near, "3999"},
+	} {
+		const outermost = "SELECT 'outermost'"
+		q := r.overManyUsers(c.with + " " + outermost + ", " + c.rest)
+		if _, rows := r.all(q); textRows(rows)[0] != "outermost | "+c.want {
+			t.Errorf("%s gives %s, want %s", q.SQL, textRows(rows)[0], c.want)
+		}
+		q.SQL = strings.Replace(q.SQL, outermost, "EXPLAIN (FORMAT json) "+outermost, 1)
+		if _, plan := r.all(q); !strings.Contains(textRows(plan)[0], "IE_JOIN") {
+			t.Errorf("%s\n%s", q.SQL, textRows(plan)[0])
+		}
+	}
+	if disabled := r.texts("SELECT current_setting('disabled_optimizers')")[0]; disabled != "" {
+		t.Errorf("later statements lack the optimizers %s", disabled)
+	}
+}
+
+func TestOtherJoinsKeepAllOptimizers(t *testing.T) {
+	t.Parallel()
+	r := newRunner(t)
+	for _, from := range []string{
+		"users a JOIN users b ON a.id % 5 = b.id % 5 AND a.id BETWEEN b.id AND b.id + 9",
+		"users a JOIN users b ON a.id < b.id WHERE a.id BETWEEN 1 AND 5",
+		"users a JOIN (SELECT min(id) lo, max(id) hi FROM users) b ON a.id BETWEEN lo AND hi",
+	} {
+		if q := r.overManyUsers("SELECT a.id FROM " + from); strings.Contains(q.SQL, "RANGE_JOIN") {
+			t.Error(q.SQL)
+		}
+	}
+}
+
+// TestUnusedValuesBesideARangeJoin: storing a CTE computes all of its columns, but only those that are read may fail the statement.
+func TestUnusedValuesBesideARangeJoin(t *testing.T) {
+	t.Parallel()
+	r := newRunner(t)
+	_, rows := r.all(&duck.Query{SQL: `/*+ RANGE_JOIN */ WITH "w" AS MATERIALIZED (SELECT i, CAST(i AS TINYINT) FROM range(200) t(i)) SELECT max(i) FROM "w"`})
+	if got := textRows(rows)[0]; got != "199" {
+		t.Errorf("got %s, want 199", got)
+	}
+}
