@@ -120,6 +120,7 @@ func (c *cluster) strategies(p *plan.Plan) map[string]bool {
 	keys := filter(p.Request.Shared, func(s *bepb.SharedQuery) bool { return strings.HasPrefix(s.Name, "__k") })
 	note("semi-join by keys", len(keys) > 0)
 	note("runtime filter", strings.Contains(p.String(), "RUNTIME FILTER"))
+	note("range join", strings.Contains(p.String(), "RANGE_JOIN"))
 	note("shared subquery", len(p.Request.Shared) > len(keys))
 	for _, t := range p.Request.Tables {
 		first, tablets := &bepb.QueryRequest{}, len(t.Tablets)

@@ -9,7 +9,10 @@
 // and MySQL if it is named, wherever Doris agrees with them. Some values are read from a
 // stored VARIANT here, and from plain columns there (document_test.go).
 //
-// The stock engine shares the faults that lie outside of its optimizer. So its text spells out what
+// Every third world has thousands of rows, so that the backends use each of the engine's join operators
+// (join_test.go). The stock engine runs without its optimizers, and joins such tables by nested loops.
+//
+// The stock engine shares the faults that lie outside of those parts. So its text spells out what
 // rows and their comparisons mean (rows_test.go), and only MariaDB and MySQL are independent of it.
 //
 // A statement that fails is shrunk, and printed with its plan, its tables and the seed.

@@ -17,6 +17,8 @@ type column struct {
 	source string
 	// hash says that its values come from a distribution column.
 	hash bool
+	// selective says that few rows share a value other than NULL.
+	selective bool
 	// path is set if it is read from a VARIANT: it is the same without a cast.
 	path *node
 }

@@ -1,8 +1,10 @@
 package randtest
 
 import (
+	"bytes"
 	"context"
 	"database/sql"
+	"encoding/csv"
 	"fmt"
 	"os"
 	"os/exec"
@@ -30,15 +32,15 @@ func (o *oracle) judges(st *statement) bool {
 	return st.portable() && !slices.ContainsFunc(o.avoids, func(part string) bool { return strings.Contains(st.print(mySQL), part) })
 }
 
-// newDuckDB opens a stock engine. Its optimizer is off, or it would repeat the mistakes
-// that it makes in the backends.
+// newDuckDB opens a stock engine. Its optimizers are off, and nested loops take the place of its merge and inequality joins,
+// or it would repeat the mistakes that it makes in the backends.
 func newDuckDB(t *testing.T) *oracle {
 	c, err := duckdb.NewConnector("?threads=1&memory_limit=1GB", nil)
 	must(t, err)
 	o := &oracle{name: "DuckDB", db: sql.OpenDB(c), dialect: duckDB}
 	t.Cleanup(func() { o.db.Close() })
 	o.db.SetMaxOpenConns(1)
-	o.exec(t, "SET temp_directory = ''", "PRAGMA disable_optimizer")
+	o.exec(t, "SET temp_directory = ''", "PRAGMA disable_optimizer", "SET nested_loop_join_threshold = 1e18")
 	return o
 }
 
@@ -104,8 +106,21 @@ func (o *oracle) exec(t *testing.T, statements ...string) {
 func (o *oracle) load(t *testing.T, w *world) {
 	for _, tb := range w.tables {
 		o.exec(t, "DROP TABLE IF EXISTS "+tb.name)
-		o.exec(t, tb.script(func(c int) string { return [...]string{mySQL: tb.types[c].maria, duckDB: tb.types[c].duck}[o.dialect] })...)
+		script := tb.script(func(c int) string { return [...]string{mySQL: tb.types[c].maria, duckDB: tb.types[c].duck}[o.dialect] })
+		if o.dialect == duckDB && len(tb.rows) > 0 {
+			script[1] = copyStatement(t, tb)
+		}
+		o.exec(t, script...)
 	}
+}
+
+// copyStatement loads a table into DuckDB from a file, since its parser is slow on a long INSERT.
+func copyStatement(t *testing.T, tb *table) string {
+	var text bytes.Buffer
+	must(t, csv.NewWriter(&text).WriteAll(tb.rows))
+	path := filepath.Join(t.TempDir(), "rows.csv")
+	must(t, os.WriteFile(path, text.Bytes(), 0o600))
+	return fmt.Sprintf("COPY %s FROM %s (AUTO_DETECT false, HEADER false, NULLSTR '%s')", tb.name, quoted(path), null)
 }
 
 func (o *oracle) query(ctx context.Context, st *statement) (out []row, err error) {

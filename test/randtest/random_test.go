@@ -17,6 +17,8 @@ const (
 	// shortRun is how many worlds a run without RANDTEST_FOR has.
 	shortRun           = 4
 	statementsPerWorld = 50
+	// statementsPerLargeWorld is lower, since the oracle compares millions of pairs for each.
+	statementsPerLargeWorld = 12
 	// maxWait is after how long a statement counts as hung.
 	maxWait = 2 * time.Minute
 	// repeats is how often a statement runs whose answer may depend on a race.
@@ -108,6 +110,8 @@ var joinAboveLimit = regexp.MustCompile(`LIMIT [^()]+\) r\d+.* JOIN | JOIN .*LIM
 // shapes are those that the engine has got wrong.
 var shapes = map[string]*regexp.Regexp{
 	"a join above a LIMIT": joinAboveLimit,
+	"an outer range join":  regexp.MustCompile(`(LEFT|RIGHT|FULL) JOIN \w+ r\d+ ON [\w. +]+ (BETWEEN|>=) `),
+	"unmatched rows only":  regexp.MustCompile(`(LEFT|RIGHT) JOIN .* WHERE \(r\d+\.\w+ IS NULL\)`),
 	"the order of rows":    regexp.MustCompile(`ROW\([^()]+\) [<>]=? `),
 	"a row IN a subquery":  regexp.MustCompile(`ROW\([^()]+\) (NOT )?IN \(+SELECT`),
 	"<> in EXISTS":         regexp.MustCompile(`EXISTS .*\(r\d+\.\w+ <> r\d+\.\w+\)`),
@@ -120,7 +124,7 @@ type checker struct {
 	t       *testing.T
 	cluster *cluster
 	duck    *oracle
-	// servers are MariaDB and MySQL, if they were asked for. loaded are those that have this world: none can store NaN.
+	// servers are MariaDB and MySQL, if they were asked for. loaded are those that have this world: none can store NaN, or join large tables in time.
 	servers, loaded []*oracle
 	// running is a file with the statement that is being checked.
 	running string
@@ -131,15 +135,20 @@ func (c *checker) runWorld(t *testing.T, seed uint64, seen tally) {
 	c.t, c.cluster, c.duck = t, newCluster(t, w, newDice(seed, 1)), newDuckDB(t)
 	c.duck.load(t, w)
 	c.loaded = c.servers
-	if w.nan {
+	if w.nan || w.large {
 		c.loaded = nil
 	}
 	for _, o := range c.loaded {
 		o.load(t, w)
 	}
-	for i := range uint64(statementsPerWorld) {
+	statements := statementsPerWorld
+	if w.large {
+		statements = statementsPerLargeWorld
+	}
+	for i := range uint64(statements) {
 		st := c.draw(w, newDice(seed, 2+i))
 		seen.add("statements", true)
+		seen.add("statements on large tables", w.large)
 		seen.add("statements with a stored VARIANT", strings.Contains(st.print(mySQL), ".v["))
 		for name, shape := range shapes {
 			seen.add("statements with "+name, shape.MatchString(st.print(mySQL)))

@@ -61,6 +61,9 @@ type request struct {
 
 func newStatement(w *world, d dice) *statement {
 	g := &generator{dice: d, world: w, room: pick(d, 1, 2, 2, 2, 3, 3, 4, 5), aligned: d.chance(25)}
+	if w.large {
+		g.room = pick(d, 2, 2, 3, 4)
+	}
 	st := &statement{seed: d.Uint64()}
 	g.documents = newDice(st.seed, 0)
 	with := list("WITH RECURSIVE $* ", ", ")
@@ -155,6 +158,9 @@ func (g *generator) query(r request) *relation {
 	}
 	b := g.query(r)
 	out := &relation{columns: a.columns, rows: a.rows + b.rows, order: nothing()}
+	for i, c := range b.columns {
+		out.columns[i].selective = out.columns[i].selective && c.selective
+	}
 	out.node = form(clause, "($1) "+g.word("UNION ALL", "UNION ALL", "UNION", "INTERSECT", "EXCEPT")+" ($2)", a.node, b.node).or(a.node, b.node)
 	if g.chance(30) {
 		out.order = form(clause, "$1$2", order, g.limit()).or(nothing())
@@ -264,6 +270,9 @@ func (g *generator) items(s *scope, r request) (out []column) {
 	} else if h := hashed(s.columns); g.chance(50) {
 		out = h[:min(len(h), 2)]
 	}
+	if keys := selective(s.columns); g.world.large && len(keys) > 0 {
+		out = append(out, pick(g.dice, keys...))
+	}
 	for range 1 + g.IntN(3) {
 		switch n := g.IntN(100); {
 		case n < 8:
@@ -287,6 +296,8 @@ func (g *generator) items(s *scope, r request) (out []column) {
 func (g *generator) groupBy(s *scope) (group, grouping *node) {
 	if g.chance(35) {
 		s.columns = g.hashKey(s.input.columns)
+	} else if keys := selective(s.input.columns); g.world.large && len(keys) > 0 && g.chance(60) {
+		s.columns = []column{pick(g.dice, keys...)}
 	}
 	for len(s.columns) == 0 || len(s.columns) < 3 && g.chance(30) {
 		c := g.column(s.input.columns)
@@ -328,10 +339,16 @@ func (g *generator) hashKey(of []column) []column {
 func (g *generator) from(outer []column) (*relation, *scope, *node) {
 	where := list(" WHERE $*", " AND ")
 	n := min(max(g.room, 1), pick(g.dice, 1, 1, 1, 2, 2, 2, 3, 4))
+	if g.world.large && g.room > 1 && g.chance(60) {
+		n = max(n, 2)
+	}
 	g.room -= n
 	from := g.join(n, where)
 	s := &scope{columns: from.columns, outer: outer, unique: from.unique}
-	if len(outer) > 0 {
+	if len(outer) > 0 && (g.world.large || g.chance(10)) {
+		conds, _ := g.narrowMatch(outer, s.columns)
+		where.args, s.outer = append(where.args, conds...), nil
+	} else if len(outer) > 0 {
 		where.args = append(where.args, g.equalities(g.pairs(outer, s.columns))...)
 		if l := pick(g.dice, outer...); g.chance(25) { // unlike = it lets NULLs meet
 			if r, ok := g.partner(l, s.columns); ok {
@@ -376,12 +393,12 @@ func (g *generator) source() *relation {
 		}
 		of = &relation{node: form(clause, t.name), rows: len(t.rows), unique: []*node{form(integer, alias+".id")}}
 		for i, f := range fields {
-			of.columns = append(of.columns, column{node: form(f.kind, f.name), name: f.name, hash: slices.Contains(t.hash, i)})
+			of.columns = append(of.columns, column{node: form(f.kind, f.name), name: f.name, hash: slices.Contains(t.hash, i), selective: i == 0})
 		}
 	}
 	out := &relation{node: form(clause, "$1 "+alias, of.node), rows: of.rows, unique: of.unique}
 	for _, c := range of.columns {
-		out.columns = append(out.columns, column{node: form(c.kind, alias+"."+c.name), name: c.name, source: alias, hash: c.hash})
+		out.columns = append(out.columns, column{node: form(c.kind, alias+"."+c.name), name: c.name, source: alias, hash: c.hash, selective: c.selective})
 	}
 	if t != nil {
 		g.fromDocument(t, alias, out.columns)
@@ -450,7 +467,13 @@ func (g *generator) join(n int, where *node) *relation {
 	}
 	lefts := pick(g.dice, n-1, 1+g.IntN(n-1))
 	l, r := g.join(lefts, nil), g.join(n-lefts, nil)
-	if l.rows*r.rows > maxRows {
+	var conds []*node
+	var pairs [][2]column
+	if g.world.large || g.chance(12) {
+		conds, pairs = g.narrowMatch(l.columns, r.columns)
+	}
+	narrow := conds != nil
+	if !narrow && l.rows*r.rows > maxRows {
 		return l
 	}
 	if n-lefts > 1 {
@@ -460,11 +483,19 @@ func (g *generator) join(n int, where *node) *relation {
 	if l.unique != nil && r.unique != nil {
 		out.unique = slices.Concat(l.unique, r.unique)
 	}
-	pairs := g.pairs(l.columns, r.columns)
-	on := list("ON $*", " AND ", g.equalities(pairs)...)
+	if narrow && g.world.large {
+		out.rows = 2 * (l.rows + r.rows)
+	} else if !narrow {
+		pairs = g.pairs(l.columns, r.columns)
+		conds = g.equalities(pairs)
+		for i := range out.columns {
+			out.columns[i].selective = out.columns[i].selective && !g.world.large
+		}
+	}
+	on := list("ON $*", " AND ", conds...)
 	how := g.word("INNER", "INNER", "INNER", "LEFT", "LEFT", "LEFT", "RIGHT", "FULL", g.word("LEFT SEMI", "LEFT ANTI", "RIGHT SEMI", "RIGHT ANTI"))
 	if len(pairs) == 0 || g.chance(35) {
-		on.args = append(on.args, optional(g.condition(&scope{columns: out.columns, flat: how != "INNER"}, 1)))
+		on.args = append(on.args, optional(g.condition(&scope{columns: out.columns, flat: how != "INNER" || g.world.large}, 1)))
 	}
 	side, half, isHalf := strings.Cut(how, " ")
 	my, duck := "$1 "+how+" JOIN $2 $3", "($1 "+how+" JOIN $2 $3)"
@@ -476,7 +507,10 @@ func (g *generator) join(n int, where *node) *relation {
 	case how == "INNER" && where != nil && g.chance(30):
 		where.args = append(where.args, on.args...)
 		my, duck, on = g.word("$1, $2", "$1 CROSS JOIN $2"), "($1 CROSS JOIN $2)", nothing()
-	case g.chance(20) && usable(pairs, out.columns):
+	case how != "INNER" && where != nil && pairs != nil && g.chance(30):
+		padded := map[string]int{"RIGHT": 0, "LEFT": 1, "FULL": g.IntN(2)}[how]
+		out.columns = g.keepUnmatched([2]*relation{l, r}, padded, pairs[0], on, where)
+	case !narrow && g.chance(20) && usable(pairs, out.columns):
 		var merged []column
 		if on, merged = using(pairs, how); where != nil {
 			out.columns = append(out.columns, merged...)
@@ -533,7 +567,7 @@ func (g *generator) subcondition(s *scope) *node {
 	case 5:
 		return g.rowAndQuery(s)
 	case 6:
-		if len(s.visible()) > 0 {
+		if len(s.visible()) > 0 && !g.world.large { // it may compare each row with each
 			return g.rowInQuery(s, not)
 		}
 	case 0, 1:

@@ -104,15 +104,21 @@ type table struct {
 type world struct {
 	backends int
 	// nan says that doubles may be NaN, which MariaDB cannot store.
-	nan    bool
+	nan bool
+	// large says that the tables have enough rows for each of the engine's joins, even when three backends share them.
+	large  bool
 	tables []*table
 }
 
 func newWorld(seed uint64) *world {
 	d := newDice(seed, 0)
-	w := &world{backends: []int{3, 3, 7, 1, 3, 3, 7, 3, 3, 3}[seed%10], nan: seed%7 == 2}
+	w := &world{backends: []int{3, 3, 7, 1, 3, 3, 7, 3, 3, 3}[seed%10], nan: seed%7 == 2, large: seed%3 == 0}
 	group := layout{hashColumns(d), w.place(d)}
-	for i, rows := range []int{30, 20, 12, 16, pick(d, 0, 1, 4, 8)} {
+	sizes := []int{30, 20, 12, 16, pick(d, 0, 1, 4, 8)}
+	if w.large {
+		copy(sizes, []int{max(2200, 1200*min(w.backends, 3)), 1500, 1100, 200})
+	}
+	for i, rows := range sizes {
 		t := &table{name: fmt.Sprint("t", i), layout: group}
 		if i >= 2 {
 			// The first two are co-located; the others may differ in just one respect.
@@ -218,6 +224,9 @@ func (w *world) describe(sql string) string {
 			}
 			return ""
 		})
+		if w.large {
+			script = []string{script[0], fmt.Sprintf("/* %d rows */", len(t.rows))}
+		}
 		fmt.Fprintf(&sb, "%s; -- by %v, buckets on %v, partitions by %d, stacked %v\n", strings.Join(script, "; "), hash, t.buckets, t.parted, t.stacked)
 	}
 	return sb.String()
