@@ -35,6 +35,7 @@ func TestReleasedDataOfACluster(t *testing.T) {
 				c.start()
 				c.awaitReplay()
 				c.player.expect(filepath.Join(dir, "cluster-answers.txt"))
+				c.player.bucket.checkKept()
 			})
 		}
 	}
@@ -53,7 +54,8 @@ func recordCluster(t *testing.T, exe, dir string) {
 		t.Fatalf("the first backend and a witness should each have every WAL: %v", all)
 	}
 	archive := filepath.Join(dir, clusterArchive)
-	runTar(t, "-czf", archive, "-C", c.player.base, "meta", "be1", "be2", "be3")
+	c.player.bucket.save()
+	runTar(t, "-czf", archive, "-C", c.player.base, "meta", "be1", "be2", "be3", bucketDir)
 	checkContents(t, c.player.metaDir, c.be[0].root, c.be[1].root, c.be[2].root)
 
 	c = openCluster(t, exe, archive)
@@ -74,22 +76,24 @@ func newReleasedCluster(t *testing.T, exe string, hosts ...string) *releasedClus
 	t.Helper()
 	base, broker := t.TempDir(), startFeed(t)
 	c := newFrontend(t, base, "default_replication_num = 3", "edit_log_roll_num = 100")
-	c.fe.exe, c.fe.env = exe, []string{onlyBroker(broker)}
+	c.fe.exe, c.fe.env = exe, []string{onlyBroker(broker), "DORISGO_ZONE=zone1"}
+	bucket := startBucket(t, base)
 	for i, host := range hosts {
 		name := fmt.Sprint("be", i+1)
 		b := newBackend(t, base, name, filepath.Join(base, name), c.rpc, "listen_host = "+host, "advertise_host = "+host,
 			"storage_ballast_bytes = -1", "inline_rowset_max_bytes = 4096", "group_commit_replay_wal_retry_interval_seconds = 1")
-		b.exe = exe
+		b.exe, b.env = exe, append(bucket.env(), fmt.Sprint("DORISGO_ZONE=zone", i+1), "DORISGO_MACHINE="+name)
 		c.be = append(c.be, b)
 	}
 	ports := &alone{mysql: c.mysql, feHTTP: c.feHTTP, beHTTP: c.be[0].http}
-	return &releasedCluster{c, &player{alone: ports, t: t, base: base, beHost: hosts[0], metaDir: filepath.Join(base, "meta"), broker: broker}}
+	return &releasedCluster{c, &player{alone: ports, t: t, base: base, beHost: hosts[0], metaDir: filepath.Join(base, "meta"), broker: broker, bucket: bucket}}
 }
 
 func openCluster(t *testing.T, exe, archive string) *releasedCluster {
 	t.Helper()
 	c := newReleasedCluster(t, exe, slices.Repeat([]string{"127.0.0.1"}, 3)...)
 	runTar(t, "--no-same-owner", "-xzf", archive, "-C", c.player.base)
+	c.player.bucket.load()
 	return c
 }
 

@@ -30,29 +30,15 @@ func (c contents) note(what string, found bool) { c[what] = c[what] || found }
 // checkContents reads the directories of killed nodes, once they are archived.
 func checkContents(t *testing.T, metaDir string, roots ...string) {
 	t.Helper()
-	snapshots := snapshotsIn(t, metaDir)
-	if len(snapshots) == 0 {
-		t.Fatalf("%s has no snapshot", metaDir)
-	}
-	var newest raft.SnapshotMeta
-	for _, dir := range snapshots {
-		var m raft.SnapshotMeta
-		must(t, json.Unmarshal([]byte(read(t, dir, "meta.json")), &m))
-		if m.Index > newest.Index {
-			newest = m
-		}
-	}
-	state, err := meta.Restore(strings.NewReader(read(t, metaDir, "snapshots", newest.ID, "state.bin")))
-	must(t, err)
-
+	state, index := newestSnapshot(t, metaDir)
 	c := contents{}
 	inBolt := lastInBolt(t, metaDir)
 	log := readEntries(t, metaDir)
 	c.note("entries that only raft.tail has", inBolt < uint64(len(log)))
-	c.noteEntries("before the snapshot", log[:newest.Index])
-	c.noteEntries("after the snapshot", log[newest.Index:])
+	c.noteEntries("before the snapshot", log[:index])
+	c.noteEntries("after the snapshot", log[index:])
 	c.noteState("in the snapshot", state)
-	for i := newest.Index; i < uint64(len(log)); i++ {
+	for i := index; i < uint64(len(log)); i++ {
 		for _, command := range log[i] {
 			_, _ = state.Apply(i+1, command) // a log has refused commands too
 		}
@@ -70,6 +56,30 @@ func checkContents(t *testing.T, metaDir string, roots ...string) {
 			t.Errorf("the archive lacks %s", what)
 		}
 	}
+}
+
+// newestSnapshot returns the state in the newest snapshot, and its index in the log.
+func newestSnapshot(t *testing.T, metaDir string) (*meta.State, uint64) {
+	t.Helper()
+	snapshots := snapshotsIn(t, metaDir)
+	if len(snapshots) == 0 {
+		t.Fatalf("%s has no snapshot", metaDir)
+	}
+	var newest raft.SnapshotMeta
+	for _, dir := range snapshots {
+		var m raft.SnapshotMeta
+		must(t, json.Unmarshal([]byte(read(t, dir, "meta.json")), &m))
+		if m.Index > newest.Index {
+			newest = m
+		}
+	}
+	state, err := meta.Restore(strings.NewReader(read(t, metaDir, "snapshots", newest.ID, "state.bin")))
+	must(t, err)
+	return state, newest.Index
+}
+
+func hasErased(s *meta.State) bool {
+	return slices.ContainsFunc(s.Resources(), func(r *meta.Resource) bool { return len(r.ErasedAt) > 0 })
 }
 
 // snapshotsIn lists the directories of the finished snapshots.
@@ -112,7 +122,9 @@ func (c contents) noteEntries(where string, entries [][]meta.Command) {
 			command = s.Command
 		}
 		commit, ok := command.(*meta.CommitTxn)
-		c.note("a load in one entry "+where, ok && commit.Small && commit.Name != nil && commit.Next != [16]byte{})
+		drafted := ok && commit.Draft != nil
+		c.note("a draft with several members "+where, drafted && commit.Draft.Members.Len() > 1)
+		c.note("a draft of a sync group "+where, drafted && commit.Draft.GroupID != [16]byte{})
 		c.note("a batch of a job "+where, ok && commit.Progress != nil)
 		_, ok = command.(*meta.ClaimNames)
 		c.note("a claim on names "+where, ok)
@@ -124,21 +136,25 @@ func (c contents) noteEntries(where string, entries [][]meta.Command) {
 }
 
 func (c contents) noteState(where string, s *meta.State) {
-	// Unnamed transactions are not listed, but one of them follows a transaction that is.
-	c.note("an unused transaction that was begun ahead "+where, slices.ContainsFunc(s.Txns(0), func(x *txn.Txn) bool {
-		next := s.Txn(x.ID + 1)
-		return next != nil && next.Unnamed()
-	}))
+	c.note("an erased partition with objects "+where, hasErased(s))
+	c.note("a named lock "+where, len(s.NamedLocks().Requests) > 0)
+	c.note("the zones of nodes "+where, s.Frontends()[0].Site.Zone != "" && s.Backends()[0].Site.Zone != "")
+	c.note("a database at its quota "+where, s.DatabaseByName("limited").Full)
 	c.note("a job with offsets and a secret "+where, slices.ContainsFunc(s.RoutineLoads(), func(j *meta.RoutineLoad) bool {
 		return j.Cursor(0).Next > 0 && j.Cursor(1).Next > 0 && j.TopicID != [16]byte{} && len(j.Secrets) > 0
 	}))
 	c.note("the time of a password "+where, slices.ContainsFunc(s.Users(), func(u *meta.User) bool { return u.PasswordIndex > 0 }))
 	for _, table := range s.Tables(0) {
+		for _, p := range table.Partitions {
+			if replicas := p.Tablets[0].Replicas; len(replicas) > 1 {
+				c.note("a cloned replica "+where, replicas[len(replicas)-1].Cloned)
+			}
+		}
 		c.note("a table with claims "+where, table.ClaimedBy() != "" && len(table.ColumnClaims) > 0)
 		c.note("a table with a series_key "+where, table.Props.SeriesKey != "")
 		c.note("a history with rows "+where, table.IsHistory && len(table.Partitions) > 0)
 		c.note("an expired partition with its copy "+where, slices.ContainsFunc(table.Dropped, func(d *meta.DroppedPartition) bool {
-			return len(d.Copies) > 0 && !d.Pending()
+			return d.Expired && len(d.Copies) > 0 && !d.Pending()
 		}))
 	}
 }
@@ -153,6 +169,8 @@ func (c contents) noteRowsets(t *testing.T, root string, db *pebble.DB) {
 	for it.First(); it.Valid(); it.Next() {
 		r, err := rowset.DecodeRecord(it.Value())
 		must(t, err)
+		c.note("a cold rowset in "+root, r.Object != nil)
+		c.note("a rowset of a draft in "+root, txn.IsDraftID(r.TxnID))
 		tablet := record.KeyNum(it.Key(), 0)
 		mixed = mixed || files[tablet] && r.Kind == rowset.Inline
 		files[tablet] = files[tablet] || r.Kind == rowset.File

@@ -17,7 +17,7 @@ func (p *player) checkScans() {
 	seen, rng := scantest.Coverage{}, rand.New(rand.NewPCG(1, 0))
 	c := scantest.NewChecker(p.t, connect(p.t, p.address("db")).conn, connect(p.t, p.address("db")).conn, seen)
 	for _, name := range slices.Concat(p.root.run("SHOW TABLES FROM db")...) {
-		if slices.Contains([]string{"filed", "keyed", "sums", "ranged", "docs_keyed", "indexed", "small", "runs", "series"}, name) {
+		if slices.Contains([]string{"filed", "keyed", "sums", "ranged", "docs_keyed", "indexed", "small", "runs", "series", "split", "worded"}, name) {
 			table := c.Table(rng, name)
 			for range queries {
 				c.Check(table.Query(rng.Int()))
@@ -34,7 +34,7 @@ func (p *player) checkSearches(rng *rand.Rand, queries int) {
 	p.play(`CREATE INDEX added ON db.filed (x) USING INVERTED PROPERTIES ("parser" = "unicode")`)
 	c := scantest.NewChecker(p.t, connect(p.t, p.address("db")).conn, connect(p.t, p.address("db")).conn, scantest.Coverage{})
 	for _, name := range slices.Concat(p.root.run("SHOW TABLES FROM db")...) {
-		x, ok := map[string]struct{ index, column string }{"filed": {"added", "x"}, "indexed": {"iu", "u"}}[name]
+		x, ok := map[string]struct{ index, column string }{"filed": {"added", "x"}, "indexed": {"iu", "u"}, "worded": {"words", "line"}}[name]
 		if !ok {
 			continue
 		}

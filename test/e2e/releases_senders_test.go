@@ -89,7 +89,7 @@ func (p *player) post(path, text string) string {
 	return fmt.Sprintln(resp.StatusCode)
 }
 
-// burst makes a table busy, so that its commits begin transactions ahead and share entries of the log.
+// burst makes a table busy, so that its loads share commits and entries of the log.
 func (p *player) burst(mode, stmt string) {
 	p.t.Helper()
 	const sessions, rounds = 6, 5
@@ -100,7 +100,7 @@ func (p *player) burst(mode, stmt string) {
 		s.run("SET group_commit = " + mode)
 		wg.Go(func() {
 			for round := 0; round < rounds && errs[i] == nil; round++ {
-				_, errs[i] = s.try(stmt)
+				_, errs[i] = s.try(strings.ReplaceAll(stmt, "$N", strconv.Itoa(i*rounds+round)))
 			}
 		})
 	}

@@ -57,6 +57,7 @@ func TestReleasedData(t *testing.T) {
 					p.checkScans()
 				}
 				p.stop()
+				p.bucket.checkKept()
 			})
 		}
 	}
@@ -97,7 +98,8 @@ func recordStandalone(t *testing.T, old, dir string) {
 	if !strings.Contains(fmt.Sprint(filesBelow(t, p.dir)), "_group_commit_") || len(parquets(t, p.dir)) == 0 {
 		t.Fatal("the directory lacks a WAL or a Parquet file")
 	}
-	runTar(t, "-czf", filepath.Join(dir, "data.tar.gz"), "-C", p.base, "data", "files")
+	p.bucket.save()
+	runTar(t, "-czf", filepath.Join(dir, "data.tar.gz"), "-C", p.base, "data", "files", bucketDir)
 	checkContents(t, p.metaDir, filepath.Join(p.dir, "be", "storage"))
 
 	p = openArchive(t, old, dir)
@@ -163,6 +165,7 @@ type player struct {
 	metaDir string
 	// broker is the address of a mock of Kafka.
 	broker string
+	bucket *releasedBucket
 	root   *session
 }
 
@@ -172,17 +175,20 @@ func newPlayer(t *testing.T, exe string) *player {
 	must(t, os.Mkdir(filepath.Join(base, "files"), 0o755))
 	a := newAloneAt(t, "standalone", base, filepath.Join(base, "data"),
 		"storage_ballast_bytes=-1", "inline_rowset_max_bytes=4096", "edit_log_roll_num=100")
+	bucket := startBucket(t, base)
 	// Unlike --set, the environment may name keys that a release lacks.
-	a.exe, a.env = exe, []string{
-		"DORISGO_ENABLE_OUTFILE_TO_LOCAL=true", "DORISGO_USER_FILES_SECURE_PATH=" + filepath.Join(base, "files"), "DORISGO_ENABLE_PPROF=true", onlyBroker(broker),
-	}
-	return &player{alone: a, t: t, base: base, beHost: "127.0.0.1", metaDir: filepath.Join(a.dir, "fe"), broker: broker}
+	a.exe, a.env = exe, append(bucket.env(),
+		"DORISGO_ENABLE_OUTFILE_TO_LOCAL=true", "DORISGO_USER_FILES_SECURE_PATH="+filepath.Join(base, "files"), "DORISGO_ENABLE_PPROF=true", onlyBroker(broker),
+		"DORISGO_ZONE=north", "DORISGO_MACHINE=only",
+	)
+	return &player{alone: a, t: t, base: base, beHost: "127.0.0.1", metaDir: filepath.Join(a.dir, "fe"), broker: broker, bucket: bucket}
 }
 
 func openArchive(t *testing.T, exe, release string) *player {
 	t.Helper()
 	p := newPlayer(t, exe)
 	runTar(t, "--no-same-owner", "-xzf", filepath.Join(release, "data.tar.gz"), "-C", p.base)
+	p.bucket.load()
 	return p
 }
 
@@ -220,7 +226,9 @@ func (p *player) expect(path string) {
 //	commit LABEL                the second phase of a load
 //	metric NAME                 a metric of the frontend
 //	columns NAME,… SQL          some columns of the answer
-//	burst MODE SQL              the statement 30 times, from several sessions in a mode of group commit
+//	lines SQL                   the statement, in which \n ends a line
+//	cold TABLE                  wait until all replicas of the table have objects in S3
+//	burst MODE SQL              the statement 30 times, from several sessions in a mode of group commit; $N counts them
 //	post PATH MODE BODY         a direct write; \n in the body ends a line
 //	produce [TOPIC/]N MESSAGE…  append to partition N of the broker at $BROKER; KEY=> is a tombstone
 //	stored PART [TEXT]          wait for a file that has the part in its path, and the text in its bytes
@@ -252,6 +260,11 @@ func (p *player) play(text string) string {
 		return fmt.Sprintln(metric(t, p.feHTTP, arg))
 	case "columns":
 		return p.columns(strings.Split(arg, ","), rest)
+	case "lines":
+		text = strings.ReplaceAll(arg+" "+rest, `\n`, "\n")
+	case "cold":
+		p.root.awaitCold(arg)
+		return ""
 	case "burst":
 		p.burst(arg, rest)
 		return ""
@@ -283,21 +296,24 @@ func (p *player) awaitFile(part, text string) {
 	})
 }
 
-// awaitSnapshot waits for a new snapshot. Each round of INSERTs leaves a transaction that was begun
-// ahead for ten seconds, so the snapshot has one.
+// awaitSnapshot waits for a new snapshot in which the leader has marked an erased cold partition.
 func (p *player) awaitSnapshot(insert string) {
 	p.t.Helper()
 	before := snapshotsIn(p.t, p.metaDir)
 	for range 100 {
 		p.root.run("SET GLOBAL init_connect = ''")
 	}
-	// Raft looks at the length of its log every one to two minutes.
-	eventually(p.t, 3*time.Minute, "a snapshot", func() (bool, string) {
+	// The leader lists the bucket once a minute, and Raft looks at the length of its log every one to two minutes.
+	eventually(p.t, 5*time.Minute, "a snapshot", func() (bool, string) {
 		for range 6 { // two for each backend of a cluster
 			p.root.run(insert)
 		}
 		time.Sleep(3 * time.Second)
-		return !slices.Equal(snapshotsIn(p.t, p.metaDir), before), "no new one"
+		if slices.Equal(snapshotsIn(p.t, p.metaDir), before) {
+			return false, "no new one"
+		}
+		state, _ := newestSnapshot(p.t, p.metaDir)
+		return hasErased(state), "no erased partition is marked"
 	})
 }
 
