@@ -22,7 +22,7 @@ type Status struct {
 	Repairs   []Repair   `json:"repairs"`
 	// RoutineLoads are the jobs that have not ended.
 	RoutineLoads []RoutineLoad `json:"routine_loads"`
-	// Problems are what needs attention, or time.
+	// Problems are what needs attention, or time. A healthy cluster has only those that a setting asks for.
 	Problems []Problem `json:"problems"`
 	// Notices are worth knowing, but leave the cluster healthy.
 	Notices []Problem `json:"notices,omitempty"`
@@ -176,13 +176,17 @@ func (s *Status) judge(lost []Txn, found ...row) {
 			add(cure, "%d tablets of database %s have too few whole replicas", n, d.DB)
 		}
 	}
+	intended := 0
 	for _, r := range found {
 		add(r["Cure"], "%s", r["Problem"])
+		if r["Intended"] == "true" {
+			intended++
+		}
 	}
 	for _, t := range lost {
 		add(fmt.Sprintf(`load them again, then acknowledge the loss: dorisgo sql -e "CLEAN LABEL %s FROM %s"`, t.Label, t.DB), "%s", t.Problem)
 	}
-	s.Healthy = len(s.Problems) == 0
+	s.Healthy = len(s.Problems) == intended
 }
 
 // WriteText writes the status on one screen: nodes, tablets, and what needs attention.
@@ -237,7 +241,7 @@ func (s *Status) WriteText(w io.Writer) error {
 		return err
 	}
 	s.writeNotices(w)
-	if s.Healthy {
+	if s.Healthy && len(s.Problems) == 0 {
 		_, err := fmt.Fprintln(w, "All is well.")
 		return err
 	}

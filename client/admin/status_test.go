@@ -56,6 +56,20 @@ func TestJudge(t *testing.T) {
 	}
 }
 
+func TestAnIntendedProblemLeavesTheClusterHealthy(t *testing.T) {
+	s := &Status{Frontends: []Frontend{{Address: "a:9010", Leads: true, Alive: true}}, Backends: []Backend{{Alive: true}}}
+	off := row{"Problem": "retention is off", "Intended": "true"}
+	s.judge(nil, off)
+	var out strings.Builder
+	if err := s.WriteText(&out); err != nil || !s.Healthy || !strings.Contains(out.String(), "retention is off") {
+		t.Errorf("healthy %v, %v\n%s", s.Healthy, err, out.String())
+	}
+	s.judge(nil, off, row{"Problem": "a disk is full", "Intended": "false"})
+	if s.Healthy {
+		t.Error("an intended problem hides another one")
+	}
+}
+
 func TestSitesInTheStatus(t *testing.T) {
 	var out strings.Builder
 	s := &Status{Frontends: []Frontend{{Version: "v", Zone: "a"}}, Backends: []Backend{{Zone: "b", Machine: "m"}}}

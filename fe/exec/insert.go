@@ -51,6 +51,8 @@ type statement struct {
 	assign []syntax.Assignment
 	// noGroup is the reason that commitMode gave.
 	noGroup noGroup
+	// computed says that VALUES has expressions.
+	computed bool
 	// kept has the numbers of the bad rows that have been stored.
 	kept []int64
 	// token is zero if the statement has none. checkToken sets token.Sum and beginBy.
@@ -189,7 +191,7 @@ func (in *inserter) loadOnce(ctx context.Context, h *insert.Header, st *statemen
 // store checks the rows of a statement. Then it applies them by key, adds them to the open transaction, or sends them to a backend.
 func (in *inserter) store(ctx context.Context, p *insertPlan, st *statement, from rowSource, rows *block.Block, res insert.Result, w *output) (int64, error) {
 	mode, why := in.commitMode(p.table, p.header, from)
-	st.noGroup = why
+	st.noGroup, st.computed = why, from == fromExpressions
 	if err := in.checkFiltered(&res); err != nil {
 		return 0, in.keepOnlyRow(ctx, p, st, mode, &res, err)
 	}
@@ -217,7 +219,7 @@ func (in *inserter) store(ctx context.Context, p *insertPlan, st *statement, fro
 		if err := w.setFirstID(res.FirstID); err != nil {
 			return 0, err
 		}
-		return int64(res.Loaded), in.txns.addRows(p, mode, why, rows, &res, w)
+		return int64(res.Loaded), in.txns.addRows(p, st, mode, rows, &res, w)
 	}
 	if res.Loaded == 0 && !p.header.Overwrite {
 		return 0, w.OK(0, uint64(max(res.Filtered, len(in.user.Warnings))), "")

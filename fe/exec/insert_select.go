@@ -11,6 +11,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/insert"
+	"dorisgo/sql/syntax"
 	"dorisgo/sql/translate"
 )
 
@@ -44,27 +45,7 @@ func (in *inserter) insertSelect(ctx context.Context, p *insertPlan, st *stateme
 		from = fromLiterals
 	}
 	if _, looks := in.onDuplicate(p, st); !looks && !tr.NoTable && in.txns.open == nil && (in.vars.Autocommit() || p.commitsAlone()) {
-		_, st.noGroup = in.commitMode(p.table, p.header, from)
-		if err := in.checkQueryPeriods(ctx, p, st.text, q, env, tr); err != nil {
-			return 0, err
-		}
-		stored, err := in.checkToken(p, st, meta.OffMode)
-		if err != nil {
-			return 0, err
-		}
-		if stored != nil {
-			return 0, in.answer(p, st, &insert.Result{}, stored, w)
-		}
-		if in.partialUpdate(p) != nil { // a partial update waits for earlier async rows
-			var stop context.CancelFunc
-			ctx, stop = w.UntilGone(ctx)
-			defer stop()
-		}
-		b, err := in.storeOnBackend(ctx, p, st, tr, env.Now)
-		if err != nil {
-			return 0, err
-		}
-		return int64(b.result.Loaded), in.answer(p, st, &b.result, b.outcome, w)
+		return in.insertOnBackend(ctx, p, st, q, env, tr, w)
 	}
 	out := &collector{conv: insert.NewConverter(p.target), rows: block.New(p.table.Types()), share: share{budget: in.reader.budget}}
 	if tr.Constant != nil {
@@ -82,13 +63,43 @@ func (in *inserter) insertSelect(ctx context.Context, p *insertPlan, st *stateme
 	return in.store(ctx, p, st, from, out.rows, out.conv.Result(), w)
 }
 
+// insertOnBackend runs an INSERT whose rows do not pass through this frontend. tr translates q in env.
+func (in *inserter) insertOnBackend(ctx context.Context, p *insertPlan, st *statement, q syntax.Query, env *translate.Env, tr *translate.Translated, w *output) (int64, error) {
+	_, st.noGroup = in.commitMode(p.table, p.header, fromTables)
+	zoned, err := in.checkQueryPeriods(ctx, p, st.text, q, env, tr)
+	if err == nil && zoned != env {
+		tr, err = in.translator.translate(ctx, st.text, q, zoned)
+	}
+	if err != nil {
+		return 0, err
+	}
+	stored, err := in.checkToken(p, st, meta.OffMode)
+	if err != nil {
+		return 0, err
+	}
+	if stored != nil {
+		return 0, in.answer(p, st, &insert.Result{}, stored, w)
+	}
+	if in.partialUpdate(p) != nil { // a partial update waits for earlier async rows
+		var stop context.CancelFunc
+		ctx, stop = w.UntilGone(ctx)
+		defer stop()
+	}
+	b, err := in.storeOnBackend(ctx, p, st, tr, zoned.Now)
+	if err != nil {
+		return 0, err
+	}
+	return int64(b.result.Loaded), in.answer(p, st, &b.result, b.outcome, w)
+}
+
 // storeOnBackend has a backend write the result of a query, and orders the commit if the rows pass the checks.
-// ctx must have a deadline.
+// ctx must have a deadline, and now is in the statement's time zone.
 func (in *inserter) storeOnBackend(ctx context.Context, p *insertPlan, st *statement, tr *translate.Translated, now time.Time) (*backendInsert, error) {
 	ctx, cancel := context.WithCancel(ctx) // ends the streams
 	defer cancel()
 	b := newBackendInsert(in.caller, p.db, p.table, p.header.Columns, now)
 	b.job.Strict, b.job.NumbersZero = p.target.Strict(), in.numbersZero(p.table)
+	b.job.Zone = now.Location().String()
 	in.describeLoad(b.job.Load, p, st)
 	err := in.reader.withQueryForWrite(ctx, st.id, tr, func(r *dispatch.Query) error { return b.write(ctx, r) })
 	if err != nil {

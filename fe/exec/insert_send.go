@@ -87,6 +87,6 @@ func (in *inserter) answer(p *insertPlan, st *statement, res *insert.Result, rep
 	}
 	in.loader.warnOfReloadedHistory(p.header, p.table)
 	in.warnOfNoGroup(st.noGroup)
-	r := receipt{id: st.id, db: p.db, table: p.table.Name, rows: *res, prepared: st.prepared != nil, reused: st.reused, hasToken: st.token.Key != 0}
+	r := receipt{id: st.id, db: p.db, table: p.table.Name, rows: *res, prepared: st.prepared != nil, reused: st.reused, hasToken: st.token.Key != 0, computed: st.computed}
 	return in.loader.answer(&r, reply, w)
 }

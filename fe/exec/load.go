@@ -47,6 +47,8 @@ type receipt struct {
 	rows      insert.Result
 	// prepared marks the binary protocol, reused a plan of an earlier execution, and hasToken a group_commit_token.
 	prepared, reused, hasToken bool
+	// computed says that VALUES had expressions. Such a statement reports its real status, whether or not it joins a group.
+	computed bool
 }
 
 // answer writes the OK packet with the label of a load, and keeps the load for SHOW LAST INSERT. It need not
@@ -60,7 +62,7 @@ func (ld *loader) answer(r *receipt, reply *bepb.LoadReply, w *output) error {
 		}
 	}
 	status := "PREPARE"
-	if !reply.Group {
+	if !reply.Group || r.computed {
 		status = txn.State(reply.State).String()
 	}
 	if ld.vars.LastInsert == nil {

@@ -3,6 +3,7 @@ package exec
 import (
 	"context"
 	"fmt"
+	"iter"
 	"slices"
 	"sort"
 	"strings"
@@ -21,8 +22,8 @@ import (
 )
 
 // The partitions of instants are periods of the table's zone. A session in another zone has other days, so a statement
-// that replaces partitions with the rows of its own day could lose the rows at their edges. It always runs in the
-// session's zone: with a warning, or not at all. A TIMESTAMPTZ shows its offset, and gets only the warning.
+// that replaces partitions with the rows of its own day could lose the rows at their edges. Such a statement is
+// refused, unless running it in the table's zone only brings those rows back. A TIMESTAMPTZ shows its offset, and gets only a warning.
 
 // foreignPeriods returns where the session's periods split the partitions that an INSERT may replace, now or by REPLACE PARTITION.
 func (in *inserter) foreignPeriods(p *insertPlan) []partition.Split {
@@ -68,34 +69,44 @@ func (in *inserter) haveSameDates(t *meta.Table, rows *block.Block) bool {
 	return true
 }
 
-// checkQueryPeriods refuses an INSERT whose query has no rows for a side of a split on which the table has rows. tr translates q.
-func (in *inserter) checkQueryPeriods(ctx context.Context, p *insertPlan, text []byte, q syntax.Query, env *translate.Env, tr *translate.Translated) error {
+// checkQueryPeriods refuses an INSERT whose query has no rows for a side of a split on which the table has rows, unless
+// the table's zone fills those sides. tr translates q. The result is the environment in which the query must run.
+func (in *inserter) checkQueryPeriods(ctx context.Context, p *insertPlan, text []byte, q syntax.Query, env *translate.Env, tr *translate.Translated) (*translate.Env, error) {
 	splits := in.foreignPeriods(p)
 	if splits == nil {
-		return nil
+		return env, nil
 	}
 	in.user.WarnOnce(partition.ZoneWarning(p.table, in.vars.Location()))
 	if !partitionColumn(p.table).Type.HasLocalZone() || !in.mayFollowSessionDays(ctx, p, text, q, env, tr) {
-		return nil
+		return env, nil
 	}
 	given, err := in.givenSides(ctx, p, text, q, env, splits)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	refusal := in.checkSides(ctx, p, splits, slices.Clone(given))
+	refusal := in.checkSides(ctx, p, splits, given.sides)
 	if refusal == nil || readsOtherInstants(p, tr) || !readsTarget(p, tr) {
-		return refusal
+		return env, refusal
 	}
-	// If the table's own zone leaves out the same sides, the query means to remove their rows.
-	meant, err := in.givenSides(ctx, p, text, q, inTableZone(p, env), splits)
-	if err == nil && slices.Equal(given, meant) {
-		return nil
+	tableEnv := inTableZone(p, env)
+	meant, err := in.givenSides(ctx, p, text, q, tableEnv, splits)
+	switch {
+	case err != nil:
+		return nil, refusal
+	case slices.Equal(given.sides, meant.sides): // both zones leave out the same sides, so the query means to remove their rows
+		return env, nil
+	case !doriserr.Is(refusal, doriserr.Unsupported) || readsOtherTables(p, q, tr) || !meant.extends(given, p.header.Detect):
+		return nil, refusal
 	}
-	return refusal
+	if err := in.checkSides(ctx, p, splits, meant.sides); err != nil {
+		return nil, err
+	}
+	in.user.WarnOnce(fmt.Sprintf("the statement ran in time zone %s, which the partitions of table %s follow", partition.Zone(p.table), p.table.Name))
+	return tableEnv, nil
 }
 
 // givenSides runs the query of an INSERT to find the sides that it has rows for.
-func (in *inserter) givenSides(ctx context.Context, p *insertPlan, text []byte, q syntax.Query, env *translate.Env, splits []partition.Split) ([]sides, error) {
+func (in *inserter) givenSides(ctx context.Context, p *insertPlan, text []byte, q syntax.Query, env *translate.Env, splits []partition.Split) (*coverage, error) {
 	names, at := make([]string, p.target.Width()), -1
 	for i := range names {
 		names[i] = fmt.Sprint("c", i)
@@ -104,7 +115,7 @@ func (in *inserter) givenSides(ctx context.Context, p *insertPlan, text []byte, 
 		}
 	}
 	if at < 0 { // a default time selects no period
-		return make([]sides, len(splits)), nil
+		return newCoverage(splits), nil
 	}
 	spans := spansOf(&syntax.Derived{Query: q, Alias: "q", Columns: names}, names[at])
 	plain := *env
@@ -124,6 +135,11 @@ func inTableZone(p *insertPlan, env *translate.Env) *translate.Env {
 
 func readsTarget(p *insertPlan, tr *translate.Translated) bool {
 	return slices.ContainsFunc(tr.Tables, func(ref logical.TableRef) bool { return ref.Table.ID == p.table.ID })
+}
+
+func readsOtherTables(p *insertPlan, q syntax.Query, tr *translate.Translated) bool {
+	return syntax.Contains[*syntax.TableFunc](q, nil) ||
+		slices.ContainsFunc(tr.Tables, func(ref logical.TableRef) bool { return ref.Table.ID != p.table.ID })
 }
 
 func readsOtherInstants(p *insertPlan, tr *translate.Translated) bool {
@@ -148,9 +164,10 @@ func (in *inserter) mayFollowSessionDays(ctx context.Context, p *insertPlan, tex
 // checkSides compares the sides that a statement has rows for with those that the table has rows for.
 func (in *inserter) checkSides(ctx context.Context, p *insertPlan, splits []partition.Split, given []sides) error {
 	var doubted []partition.Split
+	var kept []sides
 	for i, sp := range splits {
 		if given[i] != bothSides && (given[i] != 0 || !p.header.Detect) {
-			doubted, given[len(doubted)] = append(doubted, sp), given[i]
+			doubted, kept = append(doubted, sp), append(kept, given[i])
 		}
 	}
 	if doubted == nil {
@@ -170,7 +187,7 @@ func (in *inserter) checkSides(ctx context.Context, p *insertPlan, splits []part
 		return err
 	}
 	for i, sp := range doubted {
-		if lost := stored[i] &^ given[i]; lost != 0 {
+		if lost := stored.sides[i] &^ kept[i]; lost != 0 {
 			at := new(value.Clock{Zone: in.vars.Location()}).AppendExactly(nil, sp.At, value.Type{})
 			return doriserr.New(doriserr.Unsupported, "the partitions of table %s are periods of %s, so replacing them in this session's time zone "+
 				"would lose all rows of partition %s %s %s: run SET time_zone = '%[2]s' first", p.table.Name, partition.Zone(p.table), sp.Name, sideNames[lost], at)
@@ -194,9 +211,39 @@ const (
 
 var sideNames = [...]string{earlierSide: "before", laterSide: "since", bothSides: "around"}
 
-// spansOf selects the first and the last instant of a column in each quarter of an hour, by which all zones differ.
+// coverage describes the rows of a query around each of some splits.
+type coverage struct {
+	sides  []sides
+	totals map[splitSide]sideTotal
+}
+
+// splitSide is one side of the split with an index.
+type splitSide struct {
+	split int
+	side  sides
+}
+
+// sideTotal tells two sets of rows apart, by their number and a checksum of their times.
+type sideTotal struct{ rows, times int64 }
+
+func newCoverage(splits []partition.Split) *coverage {
+	return &coverage{sides: make([]sides, len(splits)), totals: map[splitSide]sideTotal{}}
+}
+
+// extends reports whether c differs from other only on sides that other has no rows for. With detect, a partition
+// that c has no rows for is not replaced, and so does not count.
+func (c *coverage) extends(other *coverage, detect bool) bool {
+	for at, total := range other.totals {
+		if c.totals[at] != total && (c.sides[at.split] != 0 || !detect) {
+			return false
+		}
+	}
+	return len(c.totals) > 0
+}
+
+// spansOf selects a column's first and last instant, and the number of rows, in each quarter of an hour, by which all zones differ.
 func spansOf(from syntax.Table, column string) *syntax.Select {
-	const form = "SELECT min($), max($) FROM t GROUP BY floor($ / 900000000)"
+	const form = "SELECT min($), max($), count(*) FROM t GROUP BY floor($ / 900000000)"
 	micros := "microsecond_timestamp(CAST(" + string(token.AppendName(nil, column)) + " AS TIMESTAMPTZ(6)))"
 	q, _ := syntax.ParseQuery(strings.ReplaceAll(form, "$", micros), false) // any quoted name parses
 	s := q.(*syntax.Select)
@@ -205,11 +252,17 @@ func spansOf(from syntax.Table, column string) *syntax.Select {
 }
 
 // readSides runs a query of spansOf.
-func (in *inserter) readSides(ctx context.Context, tr *translate.Translated, splits []partition.Split) ([]sides, error) {
-	found := make([]sides, len(splits))
+func (in *inserter) readSides(ctx context.Context, tr *translate.Translated, splits []partition.Split) (*coverage, error) {
+	found := newCoverage(splits)
 	err := in.reader.readForWrite(ctx, in.newID(), tr, dispatch.Sink{Block: func(b *block.Block) error {
-		noteSides(found, splits, b.Col(0))
-		noteSides(found, splits, b.Col(1))
+		noteSides(found.sides, splits, b.Col(0))
+		noteSides(found.sides, splits, b.Col(1))
+		for row, at := range sidesOf(splits, b.Col(0)) {
+			total := found.totals[at]
+			total.times += b.Col(0).Int64(row) + b.Col(1).Int64(row)
+			total.rows += b.Col(2).Int64(row)
+			found.totals[at] = total
+		}
 		return nil
 	}})
 	return found, dispatch.NotStored(err)
@@ -217,17 +270,28 @@ func (in *inserter) readSides(ctx context.Context, tr *translate.Translated, spl
 
 // noteSides adds the sides on which some instants lie to found, which has an element for each split.
 func noteSides(found []sides, splits []partition.Split, times *block.Column) {
-	for row := range times.Len() {
-		if times.IsNull(row) {
-			continue
-		}
-		at := times.Int64(row)
-		first := sort.Search(len(splits), func(i int) bool { return splits[i].To > at })
-		for i := first; i < len(splits) && splits[i].From <= at; i++ {
-			if at < splits[i].At {
-				found[i] |= earlierSide
-			} else {
-				found[i] |= laterSide
+	for _, at := range sidesOf(splits, times) {
+		found[at.split] |= at.side
+	}
+}
+
+// sidesOf yields each row of a column of instants with each side on which the row lies.
+func sidesOf(splits []partition.Split, times *block.Column) iter.Seq2[int, splitSide] {
+	return func(yield func(int, splitSide) bool) {
+		for row := range times.Len() {
+			if times.IsNull(row) {
+				continue
+			}
+			at := times.Int64(row)
+			first := sort.Search(len(splits), func(i int) bool { return splits[i].To > at })
+			for i := first; i < len(splits) && splits[i].From <= at; i++ {
+				side := laterSide
+				if at < splits[i].At {
+					side = earlierSide
+				}
+				if !yield(row, splitSide{i, side}) {
+					return
+				}
 			}
 		}
 	}

@@ -48,6 +48,8 @@ type terms struct {
 	// Without BEGIN, the mode is that of a single INSERT.
 	mode meta.CommitMode
 	plan insertPlan
+	// computed says that one of those INSERTs had expressions.
+	computed bool
 }
 
 // savepoint records the state of a transaction at a SAVEPOINT.
@@ -110,15 +112,17 @@ func (tx *transactions) mayLock(ctx context.Context, db string, t *meta.Table) e
 	return tx.awaitAcknowledged(ctx, t)
 }
 
-func (tx *transactions) addRows(p *insertPlan, mode meta.CommitMode, why noGroup, rows *block.Block, res *insert.Result, w *output) error {
+func (tx *transactions) addRows(p *insertPlan, st *statement, mode meta.CommitMode, rows *block.Block, res *insert.Result, w *output) error {
 	t := tx.open
 	if err := t.runWithLabel(p.header.Label, func() error { return t.Insert(p.table, rows) }); err != nil {
 		return err
 	}
 	t.mode = min(t.mode, mode)
+	t.computed = t.computed || st.computed
 	if rows.Rows() > 0 {
 		t.plan = *p
 	}
+	why := st.noGroup
 	if t.begun {
 		why = followsBegin
 	}
@@ -181,7 +185,7 @@ func (tx *transactions) commit(ctx context.Context, id [16]byte, w *output) erro
 		return w.OK(0, w.warnings(), fmt.Sprintf("{'label':'%s', 'status':'%s', 'txnId':'%d'}", reply.Label, txn.State(reply.State).String(), reply.TxnId))
 	}
 	tx.loader.warnOfReloadedHistory(t.plan.header, t.plan.table)
-	return tx.loader.answer(&receipt{id: id, db: t.plan.db, table: t.plan.table.Name, rows: insert.Result{Loaded: loaded}}, reply, w)
+	return tx.loader.answer(&receipt{id: id, db: t.plan.db, table: t.plan.table.Name, rows: insert.Result{Loaded: loaded}, computed: t.computed}, reply, w)
 }
 
 // commitOpen commits the open transaction before BEGIN, SET autocommit = 1 and changes of the catalog, as MySQL does.

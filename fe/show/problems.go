@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -57,6 +58,8 @@ type Problem struct {
 	BackendID  int64
 	On         meta.Scope
 	What, Cure string
+	// Intended says that a setting asks for this state, so the cluster still counts as healthy.
+	Intended bool
 }
 
 // invisibleAfter is how long a commit may take to become visible before it is a problem.
@@ -87,13 +90,13 @@ func (s *Server) problems(user *access.User) (list []Problem) {
 }
 
 func showProblems(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
-	r := &Result{Columns: []string{"Kind", "BackendId", "DbName", "TableName", "Problem", "Cure"}}
+	r := &Result{Columns: []string{"Kind", "BackendId", "DbName", "TableName", "Problem", "Cure", "Intended"}}
 	for _, p := range s.problems(s.user) {
 		backend := result.Null
 		if p.BackendID != 0 {
 			backend = itoa(p.BackendID)
 		}
-		r.Rows = append(r.Rows, []string{p.Kind, backend, cmp.Or(p.On.DB, result.Null), cmp.Or(p.On.Table, result.Null), p.What, p.Cure})
+		r.Rows = append(r.Rows, []string{p.Kind, backend, cmp.Or(p.On.DB, result.Null), cmp.Or(p.On.Table, result.Null), p.What, p.Cure, strconv.FormatBool(p.Intended)})
 	}
 	return r, nil
 }
@@ -230,19 +233,22 @@ func backendFailures(st *meta.State, b *meta.Backend, failures []*fepb.Failure) 
 		if starved && work.kind != problemErased {
 			work.cure = cureOpenFiles
 		}
+		add := func(kind, what, cure string) {
+			list = append(list, Problem{Kind: kind, BackendID: b.ID, On: on, What: what, Cure: cure})
+		}
 		switch {
 		case f.Kind == fepb.Failure_WAL_ASIDE:
 			what := fmt.Sprintf("%s has quarantined a WAL file of %s as %s, and its rows may be nowhere else: %s", backend, table, f.Reason, f.Path)
-			list = append(list, Problem{problemWALQuarantined, b.ID, on, what, cureQuarantined(f)})
+			add(problemWALQuarantined, what, cureQuarantined(f))
 		case f.Kind == fepb.Failure_DISK_FULL:
-			list = append(list, Problem{problemDiskFull, b.ID, on, fmt.Sprintf("%s refuses loads for lack of space in %s: %s", backend, f.Path, f.Reason), cureFull})
+			add(problemDiskFull, fmt.Sprintf("%s refuses loads for lack of space in %s: %s", backend, f.Path, f.Reason), cureFull)
 		case f.Kind == fepb.Failure_STARVED:
-			list = append(list, Problem{problemOpenFiles, b.ID, on, fmt.Sprintf("%s cannot open or write files: %s", backend, f.Reason), cureOpenFiles})
+			add(problemOpenFiles, fmt.Sprintf("%s cannot open or write files: %s", backend, f.Reason), cureOpenFiles)
 		case f.Kind == fepb.Failure_LAG && on.Table != "":
-			list = append(list, Problem{problemLag, b.ID, on, fmt.Sprintf("%s has rows of %s that were acknowledged %s ago and are not visible yet", backend, table, f.Reason), cureLag})
+			add(problemLag, fmt.Sprintf("%s has rows of %s that were acknowledged %s ago and are not visible yet", backend, table, f.Reason), cureLag)
 		case !known || on.Table == "": // of a newer build, or of rows that were given up
 		case !slices.ContainsFunc(list, func(p Problem) bool { return p.Kind == work.kind && p.On == on }):
-			list = append(list, Problem{work.kind, b.ID, on, fmt.Sprintf("%s cannot %s %s: %s", backend, work.verb, table, f.Reason), work.cure})
+			add(work.kind, fmt.Sprintf("%s cannot %s %s: %s", backend, work.verb, table, f.Reason), work.cure)
 		}
 	}
 	return list

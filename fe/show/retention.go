@@ -69,7 +69,10 @@ const (
 
 // checkRounds has one problem for each reason why upkeep fails, since one reason may stop all tables.
 func (r *retentionReport) checkRounds(tables []*meta.Table, upkeeps *cluster.Upkeeps, off bool) {
-	type failure struct{ reason, cure string }
+	type failure struct {
+		reason, cure string
+		intended     bool
+	}
 	var failures []failure
 	affected := map[failure][]int64{}
 	for _, t := range tables {
@@ -78,9 +81,9 @@ func (r *retentionReport) checkRounds(tables []*meta.Table, upkeeps *cluster.Upk
 		case !t.HasRetention() && !t.Props.Dynamic.Enable && !t.IsRejected():
 			continue
 		case off && !t.IsRejected():
-			f = failure{"dynamic_partition_enable is false on the leader", `ADMIN SET FRONTEND CONFIG ("dynamic_partition_enable" = "true") on the leader, and set it in fe.conf`}
+			f = failure{"dynamic_partition_enable is false on the leader", `ADMIN SET FRONTEND CONFIG ("dynamic_partition_enable" = "true") on the leader, and set it in fe.conf`, true}
 		case u.Failures >= failingRounds || u.Failures > 0 && time.Since(u.At) >= failingAfter:
-			f = failure{strings.ReplaceAll(errors.Join(u.Add, u.Drop).Error(), "\n", "; "), "remove the reason, mostly backends that are down or clocks that differ; the leader tries again by itself"}
+			f = failure{strings.ReplaceAll(errors.Join(u.Add, u.Drop).Error(), "\n", "; "), "remove the reason, mostly backends that are down or clocks that differ; the leader tries again by itself", false}
 		default:
 			continue
 		}
@@ -94,7 +97,7 @@ func (r *retentionReport) checkRounds(tables []*meta.Table, upkeeps *cluster.Upk
 		if others := len(affected[f]) - 1; others > 0 {
 			table += fmt.Sprintf(" and %d more", others)
 		}
-		r.add(true, Problem{Kind: problemRetention, On: on, What: fmt.Sprintf("retention or dynamic partitioning cannot run for %s: %s", table, f.reason), Cure: f.cure})
+		r.add(true, Problem{Kind: problemRetention, On: on, What: fmt.Sprintf("retention or dynamic partitioning cannot run for %s: %s", table, f.reason), Cure: f.cure, Intended: f.intended})
 	}
 }
 

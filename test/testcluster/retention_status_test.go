@@ -211,5 +211,5 @@ func TestRulesThatCannotWork(t *testing.T) {
 			w.mentions("SHOW WARNINGS", step[1])
 		}
 	}
-	w.mentions(showProblems, "cannot run for table d.t and 1 more: dynamic_partition_enable is false")
+	w.mentions(showProblems+" WHERE Intended = 'true'", "cannot run for table d.t and 1 more: dynamic_partition_enable is false")
 }
