@@ -36,7 +36,8 @@ func (s *Settings) parseStatement(header textproto.MIMEHeader, l ingest.Limits) 
 	if strings.TrimSpace(sql) == "" {
 		return invalid("http_stream needs the statement in header sql")
 	}
-	st, err := httpstream.Parse(sql)
+	text, _, _ := token.Normalize([]byte(sql), false)
+	st, err := httpstream.Parse(string(text))
 	if err != nil {
 		return err
 	}
@@ -77,7 +78,7 @@ func (s *Settings) parseStatement(header textproto.MIMEHeader, l ingest.Limits) 
 	s.Warnings = warnOfMisnamed(header)
 	s.statement, s.Partitions, s.Temporary = st, st.Partitions, st.Temporary
 	s.CSV.AnyWidth = !st.Star && s.namesLines == 0
-	s.applyHints(sql)
+	s.applyHints(string(text))
 	return err
 }
 

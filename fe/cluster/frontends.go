@@ -13,7 +13,6 @@ import (
 	"dorisgo/fe/access"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
-	"dorisgo/sql/token"
 )
 
 // Frontends are the other frontends of the cluster.
@@ -72,21 +71,10 @@ func (f *Facts) OtherFrontends() (all []*meta.Frontend) {
 func (f *Facts) ProcessList() (list []*fepb.Process) {
 	for _, p := range f.Processes.ProcessList() {
 		list = append(list, &fepb.Process{
-			Id: p.ID, User: p.User, Host: p.Host, Db: p.DB, Command: p.Command, SinceMs: p.Since.UnixMilli(), Info: strings.ToValidUTF8(infoText(p.Info), "?"),
+			Id: p.ID, User: p.User, Host: p.Host, Db: p.DB, Command: p.Command, SinceMs: p.Since.UnixMilli(), Info: strings.ToValidUTF8(p.Info, "?"),
 		})
 	}
 	return list
-}
-
-// infoText is the text of a packet as the process list shows it.
-func infoText(packet string) string {
-	for span := range token.Split([]byte(packet), false) {
-		stmt := packet[span.Pos:span.End]
-		if text := string(token.WithoutSecrets([]byte(stmt))); text != stmt {
-			return packet[:span.Pos] + text
-		}
-	}
-	return packet
 }
 
 // Kill ends a connection of this frontend, or what it runs.

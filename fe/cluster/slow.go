@@ -8,14 +8,13 @@ import (
 	"sync"
 
 	"dorisgo/rpc/fepb"
-	"dorisgo/sql/token"
 	"dorisgo/value"
 )
 
-// A frontend keeps MaxSlowQueries, each with up to slowTextBytes of its statement and of its error.
+// A frontend keeps MaxSlowQueries, each with up to SlowTextBytes of its statement and of its error.
 const (
 	MaxSlowQueries = 1000
-	slowTextBytes  = 4096
+	SlowTextBytes  = 4096
 )
 
 // SlowLog has the latest slow statements. It is safe for concurrent use.
@@ -27,14 +26,14 @@ type SlowLog struct {
 	byUser map[string]int
 }
 
-// Add keeps q with the text of its statement, which must have no password any more, and its error, if it has one.
+// Add keeps q with the text of its statement and its error, if it has one. Neither may have a secret.
 func (l *SlowLog) Add(q *fepb.SlowQuery, sql []byte, err error) {
-	q.Statement = strings.ToValidUTF8(string(token.WithoutKeys(value.TruncateUTF8(sql, slowTextBytes))), "?")
+	q.Statement = strings.ToValidUTF8(string(value.TruncateUTF8(sql, SlowTextBytes)), "?")
 	switch {
 	case errors.Is(err, context.Canceled):
 		q.Error = "the statement was killed, or its client left"
 	case err != nil:
-		q.Error = strings.ToValidUTF8(string(value.TruncateUTF8([]byte(err.Error()), slowTextBytes)), "?")
+		q.Error = strings.ToValidUTF8(string(value.TruncateUTF8([]byte(err.Error()), SlowTextBytes)), "?")
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -11,10 +11,10 @@ func TestSlowLogIsBounded(t *testing.T) {
 	var l SlowLog
 	l.Add(&fepb.SlowQuery{User: "quiet"}, nil, nil)
 	for i := range MaxSlowQueries + 5 {
-		l.Add(&fepb.SlowQuery{Ms: int64(i)}, []byte(strings.Repeat("é", slowTextBytes)), nil)
+		l.Add(&fepb.SlowQuery{Ms: int64(i)}, []byte(strings.Repeat("é", SlowTextBytes)), nil)
 	}
 	all := l.Latest(&fepb.SlowQueriesRequest{Limit: 2 * MaxSlowQueries})
-	if len(all) != MaxSlowQueries || all[0].Ms != MaxSlowQueries+4 || len(all[0].Statement) != slowTextBytes {
+	if len(all) != MaxSlowQueries || all[0].Ms != MaxSlowQueries+4 || len(all[0].Statement) != SlowTextBytes {
 		t.Errorf("%d are kept, the first is number %d and has %d bytes", len(all), all[0].Ms, len(all[0].Statement))
 	}
 	if oldest := all[len(all)-1]; oldest.User != "quiet" {

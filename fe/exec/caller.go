@@ -10,7 +10,9 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
+	"dorisgo/fe/cluster"
 	"dorisgo/fe/session"
+	"dorisgo/internal/audit"
 	slots "dorisgo/internal/share"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
@@ -27,7 +29,11 @@ type caller struct {
 	vars *session.Session
 	// hints has the hints of the current statement, which are in force in vars.
 	hints []token.Hint
-	rand  *rand.ChaCha8
+	// noBackslash is the SQL mode in which the current statement came. The statement may change the mode.
+	noBackslash bool
+	// unread says that the current statement is a command that does not parse.
+	unread bool
+	rand   *rand.ChaCha8
 	// toldNoGroup has the reasons that warnOfNoGroup has given. It outlives a reset, which a pool may send before each statement.
 	toldNoGroup []noGroup
 }
@@ -101,23 +107,37 @@ func (cl *caller) noteSlow(start time.Time, id [16]byte, sql []byte, rows int64,
 	if took < cl.vars.LongQueryTime() {
 		return
 	}
+	sql, err = (&AuditEntry{Statement: sql, Err: err, NoBackslash: cl.noBackslash, Unread: cl.unread}).WithoutSecrets(cluster.SlowTextBytes)
 	cl.srv.Cluster.Slow.Add(&fepb.SlowQuery{
 		Id: queryID(id), User: cl.vars.User, Host: cl.vars.RemoteHost, Db: cl.vars.DB, Frontend: cl.srv.Cluster.Host,
 		StartMs: start.UnixMilli(), Ms: took.Milliseconds(), Rows: rows,
 	}, sql, err)
 }
 
+// audit counts and logs a statement that has run.
 func (cl *caller) audit(start time.Time, id [16]byte, sql []byte, rows int64, prepared bool, err error) {
+	cl.countQuery(start, sql, err)
+	if cl.srv.Audit != nil && (!prepared || cl.auditsPrepared()) {
+		cl.record(id, &AuditEntry{Time: start, Statement: sql, Rows: rows, Prepared: prepared, Err: err, Unread: cl.unread})
+	}
+}
+
+func (cl *caller) countQuery(start time.Time, sql []byte, err error) {
 	if cl.srv.Queried != nil && token.Classify(sql) == token.Query {
 		cl.srv.Queried(time.Since(start), err)
 	}
-	if cl.srv.Audit == nil || prepared && !cl.auditsPrepared() {
+}
+
+// record completes an entry and passes it to the audit log, if there is one.
+func (cl *caller) record(id [16]byte, e *AuditEntry) {
+	if cl.srv.Audit == nil {
 		return
 	}
-	cl.srv.Audit.Statement(&AuditEntry{
-		Time: start, ConnID: cl.vars.ConnID, User: cl.vars.User, DB: cl.vars.DB, RemoteHost: cl.vars.RemoteHost, QueryID: queryID(id),
-		Statement: sql, Elapsed: time.Since(start), Rows: rows, Prepared: prepared, Err: err,
-	})
+	e.User, e.DB = cl.vars.User, cl.vars.DB
+	e.ConnID, e.RemoteHost = cl.vars.ConnID, cl.vars.RemoteHost
+	e.QueryID, e.Elapsed = queryID(id), time.Since(e.Time)
+	e.NoBackslash = cl.noBackslash
+	audit.Record(cl.srv.Audit, e)
 }
 
 // auditsPrepared reports whether prepared INSERTs are logged. A session cannot turn off what an administrator has turned on.

@@ -14,6 +14,7 @@ import (
 // command runs a statement that sql/ddl parses: any but a query, INSERT, UPDATE and DELETE.
 func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *output) error {
 	stmt, err := ddl.ParseIn(string(sql), s.vars.NoBackslashEscapes(), s.vars.LoadsDump())
+	s.unread = err != nil
 	if st, ok := stmt.(*ddl.LoadData); ok && err == nil {
 		err = s.giveToken(st, sql)
 	}

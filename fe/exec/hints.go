@@ -32,8 +32,8 @@ func applyHints(vars *session.Session, hints []token.Hint) (warnings []string, e
 	return warnings, nil
 }
 
-// beginStatement puts the hints of the next statement in force. Call endHints even if it fails.
-func (s *Session) beginStatement(hints []token.Hint) (err error) {
+// beginStatement puts the hints of the next statement in force, and gives the warning of normalize. Call endHints even if it fails.
+func (s *Session) beginStatement(hints []token.Hint, warning string) (err error) {
 	s.user.NextStatement()
 	s.user.ApplyLimits()
 	if err := s.locks.Check(); err != nil {
@@ -42,6 +42,10 @@ func (s *Session) beginStatement(hints []token.Hint) (err error) {
 	s.hints = hints
 	if hints != nil {
 		s.user.Warnings, err = applyHints(s.vars, hints)
+	}
+	s.noBackslash, s.unread = s.vars.NoBackslashEscapes(), false
+	if warning != "" {
+		s.user.Warn(warning)
 	}
 	return err
 }

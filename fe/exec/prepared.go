@@ -16,11 +16,23 @@ import (
 
 // Prepare implements mysql.Session.
 func (s *Session) Prepare(ctx context.Context, sql []byte) (mysql.Statement, error) {
+	st, err := s.prepare(ctx, sql)
+	if err != nil {
+		s.Refused(sql, err)
+	}
+	return st, err
+}
+
+func (s *Session) prepare(ctx context.Context, sql []byte) (mysql.Statement, error) {
 	if err := s.checkExpired(nil); err != nil {
 		return nil, err
 	}
 	defer s.endHints()
-	sql, err := s.preview(sql) // as in MySQL, || keeps the meaning that it has now
+	sql, warning, err := s.normalize(sql)
+	if err != nil {
+		return nil, err
+	}
+	sql, err = s.preview(sql) // as in MySQL, || keeps the meaning that it has now
 	if err != nil {
 		return nil, err
 	}
@@ -39,18 +51,18 @@ func (s *Session) Prepare(ctx context.Context, sql []byte) (mysql.Statement, err
 			return nil, err
 		}
 		if p.Header.Select || p.Upsert {
-			return &preparedText{session: s, sql: slices.Clone(sql), params: p.Params, hints: s.hints}, nil
+			return &preparedText{session: s, sql: slices.Clone(sql), params: p.Params, hints: s.hints, warning: warning}, nil
 		}
 		if err := p.Check(c.target); err != nil {
 			return nil, err
 		}
-		return &preparedInsert{session: s, Prepared: p, token: key, hints: s.hints}, nil
+		return &preparedInsert{session: s, Prepared: p, token: key, hints: s.hints, warning: warning}, nil
 	}
 	n, err := insert.CountParams(sql, noBackslash)
 	if err != nil {
 		return nil, err
 	}
-	p := &preparedText{session: s, sql: slices.Clone(sql), params: n, hints: s.hints}
+	p := &preparedText{session: s, sql: slices.Clone(sql), params: n, hints: s.hints, warning: warning}
 	if token.Classify(sql) == token.Query {
 		p.columns, _ = s.selects.describe(ctx, sql, false) // an error may depend on the parameters, so EXECUTE reports it
 	}
@@ -85,6 +97,8 @@ type preparedInsert struct {
 	// token is the key of the token in the statement's comment, or 0.
 	token uint64
 	hints []token.Hint
+	// warning is that of normalize, which each execution gives.
+	warning string
 }
 
 // Params implements mysql.Statement.
@@ -98,7 +112,8 @@ func (p *preparedInsert) Execute(ctx context.Context, args *mysql.ExecuteArgs, t
 	s, w, start := p.session, p.session.out.reset(to), time.Now()
 	p.bind(args)
 	defer s.endHints()
-	if err := s.beginStatement(p.hints); err != nil {
+	if err := s.beginStatement(p.hints, p.warning); err != nil {
+		s.Refused(p.SQL, err)
 		return err
 	}
 	s.warnOfTimeLimit()
@@ -149,6 +164,8 @@ type preparedText struct {
 	hints   []token.Hint
 	columns []result.Column
 	keyed   keyedRead
+	// warning is that of normalize, which each execution gives.
+	warning string
 }
 
 // Params implements mysql.Statement.
@@ -161,7 +178,8 @@ func (p *preparedText) Columns() []result.Column { return p.columns }
 func (p *preparedText) Execute(ctx context.Context, args *mysql.ExecuteArgs, w *mysql.ResultWriter) error {
 	s := p.session
 	defer s.endHints()
-	if err := s.beginStatement(p.hints); err != nil {
+	if err := s.beginStatement(p.hints, p.warning); err != nil {
+		s.Refused(p.sql, err)
 		return err
 	}
 	points := s.selects.points
@@ -171,6 +189,7 @@ func (p *preparedText) Execute(ctx context.Context, args *mysql.ExecuteArgs, w *
 	}
 	text, err := p.Text(args)
 	if err != nil {
+		s.Refused(p.sql, err)
 		return err
 	}
 	points.answered = nil

@@ -103,7 +103,7 @@ func (in *inserter) readRider(ctx context.Context, next *rider, mode meta.Commit
 // riderHeader fills in next.st and returns its header, or nil unless the statement is an INSERT with the hints that are in force.
 func (in *inserter) riderHeader(next *rider) *insert.Header {
 	if p, ok := next.Statement.(*preparedInsert); ok {
-		if !slices.Equal(p.hints, in.hints) {
+		if !slices.Equal(p.hints, in.hints) || p.warning != "" {
 			return nil
 		}
 		in.riders.binding.bind(&next.Args)

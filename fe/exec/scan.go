@@ -81,9 +81,12 @@ func (sel *selector) tickets(ctx context.Context, ref *logical.TableRef, cols []
 }
 
 // Tablets returns the tablets that a user's plain scan of a table would read. It runs nothing.
-func (s *Server) Tablets(ctx context.Context, user, remoteHost string, table meta.Scope, sql []byte) ([]plan.Tablet, error) {
+func (s *Server) Tablets(ctx context.Context, user, remoteHost string, table meta.Scope, sql []byte) (_ []plan.Tablet, err error) {
 	tl := &translator{caller: s.newCaller(user, remoteHost)}
-	tl.vars.DB = table.DB
+	tl.vars.DB, tl.noBackslash = table.DB, tl.vars.NoBackslashEscapes()
+	sql, _, _ = token.Normalize(sql, tl.noBackslash)
+	start := time.Now()
+	defer func() { tl.record(tl.newID(), &AuditEntry{Time: start, Statement: sql, Err: err, Unread: err != nil}) }()
 	if token.ClassifyMode(sql, tl.vars.NoBackslashEscapes()) != token.Query {
 		return nil, doriserr.New(doriserr.Analysis, "Select statement needed, but found [%.1000s ]", sql)
 	}

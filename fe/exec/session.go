@@ -2,6 +2,7 @@ package exec
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"net"
 	"strings"
@@ -29,6 +30,8 @@ type Session struct {
 	variables share
 	// expired says that the user has logged in with an expired password, and has no new one yet.
 	expired bool
+	// trimsStatements says that the client removes the line break at the end of a statement.
+	trimsStatements bool
 
 	translator *translator
 	evaluator  *evaluator
@@ -56,6 +59,7 @@ func (s *Server) Connect(_ context.Context, info *mysql.ConnInfo) (mysql.Session
 	se.selects = &selector{caller: cl, translator: tl, reader: rd, evaluator: ev, txns: tx, points: points}
 	se.updates = &updater{caller: cl, translator: tl, reader: rd, loader: ld, txns: tx, countsMatched: info.FoundRows()}
 	se.inserts = &inserter{caller: cl, translator: tl, reader: rd, loader: ld, txns: tx, steps: se.updates, compute: ev.compute, addr: info.RemoteAddr}
+	se.trimsStatements = trimsStatements(info.Attrs)
 	se.inserts.decoder.Dump = cl.vars.LoadsDump
 	return se, nil
 }
@@ -144,7 +148,8 @@ func (s *Session) Close() {
 func (s *Session) Query(ctx context.Context, sql []byte, to result.Writer) error {
 	defer s.endHints()
 	var plain []byte
-	err := s.beginStatement(hintsOf(sql, s.vars.NoBackslashEscapes()))
+	sql, warning, ambiguous := s.normalize(sql)
+	err := cmp.Or(s.beginStatement(hintsOf(sql, s.noBackslash), warning), ambiguous)
 	if err == nil {
 		err = s.checkExpired(sql)
 	}
@@ -157,14 +162,21 @@ func (s *Session) Query(ctx context.Context, sql []byte, to result.Writer) error
 	return s.run(ctx, plain, to)
 }
 
-// refuse ends a statement whose hints or SQL mode keep it from running, as run ends a statement that fails.
+// refuse ends a statement whose dashes, hints or SQL mode keep it from running, as run ends a statement that fails.
 func (s *Session) refuse(sql []byte, err error) error {
 	if token.ClassifyMode(sql, s.vars.NoBackslashEscapes()) == token.Insert && !s.hasTokenComment(sql) {
 		s.vars.NextToken() // the INSERTs behind it keep their numbers when it is corrected
 	}
 	s.translator.rowCount = -1
-	s.audit(time.Now(), s.newID(), token.WithoutSecrets(sql), 0, false, err)
+	s.countQuery(time.Now(), sql, err)
+	s.Refused(sql, err)
 	return err
+}
+
+// Refused implements mysql.AuditedSession.
+func (s *Session) Refused(sql []byte, err error) {
+	sql, _, _ = s.normalize(sql) // the statement has its error already
+	s.record(s.newID(), &AuditEntry{Time: time.Now(), Statement: sql, Err: err, Unread: true})
 }
 
 // run runs a statement after beginStatement and plainText.
@@ -192,7 +204,6 @@ func (s *Session) run(ctx context.Context, sql []byte, to result.Writer) (err er
 		}
 	default:
 		err = s.command(ctx, id, sql, w)
-		sql = token.WithoutSecrets(sql)
 	}
 	if class != token.Insert { // an INSERT of VALUES waits for its group on purpose, and insertSelect calls noteSlow itself
 		s.noteSlow(start, id, sql, rows, err)

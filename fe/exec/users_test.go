@@ -124,10 +124,10 @@ func TestAuditHasNoPasswords(t *testing.T) {
 	w.server.Audit = &log
 	root := session("root")
 	for _, tt := range []struct{ stmt, want string }{
-		{"CREATE USER 'u'@'%' IDENTIFIED BY 'secret'", "CREATE USER 'u'@'%' IDENTIFIED *** <nil>"},
-		{"alter user u identified/**/by 'se\\'cret'", "alter user u identified *** <nil>"},
-		{"SET PASSWORD FOR 'u' = PASSWORD('secret')", "SET PASSWORD FOR 'u' = *** <nil>"},
-		{"SET PASSWORD = PASSWORD('secret')", "SET PASSWORD = *** <nil>"},
+		{"CREATE USER 'u'@'%' IDENTIFIED BY 'secret'", "CREATE USER 'u'@'%' IDENTIFIED BY '***' <nil>"},
+		{"alter user u identified/**/by 'se\\'cret'", "alter user u identified/**/by '***' <nil>"},
+		{"SET PASSWORD FOR 'u' = PASSWORD('secret')", "SET PASSWORD FOR 'u' = PASSWORD('***') <nil>"},
+		{"SET PASSWORD = PASSWORD('secret')", "SET PASSWORD = PASSWORD('***') <nil>"},
 		{"SHOW VARIABLES LIKE 'password%'", "SHOW VARIABLES LIKE 'password%' <nil>"},
 		{"SELECT 'identified by x'", "SELECT 'identified by x' <nil>"},
 	} {
@@ -135,6 +135,10 @@ func TestAuditHasNoPasswords(t *testing.T) {
 		if got := log[len(log)-1]; got != tt.want {
 			t.Errorf("%s: %s, want %s", tt.stmt, got, tt.want)
 		}
+	}
+	mustFail(t, root, "SET @password = 'secret', GLOBAL query_timeout = 7, @b = nosuch()", "nosuch")
+	if got := log[len(log)-1]; !strings.Contains(got, "'***', GLOBAL query_timeout = 7") {
+		t.Errorf("a failure hides a part of the statement: %s", got)
 	}
 }
 
@@ -189,6 +193,9 @@ func TestSecretsStayInside(t *testing.T) {
 		"SET PASSWORD = hunter2", "SET PASSWORD FOR u = PASSWORD(hunter2)", "SET PASSWORD FOR u = OLD_PASSWORD('hunter2')",
 		"GRANT SELECT ON *.* TO u IDENTIFIED BY 'hunter2'", "/*!40101 SET PASSWORD FOR u = 'hunter2 */",
 		`ADMIN SET FRONTEND CONFIG ("cluster_token" = "hunter2", "x" = "y")`,
+		"CREATE USER b WITH PASSWORD 'hunter2'", "SET PASSWORD FOR u PASSWORD('hunter2')", "SELECT PASSWORD('hunter2')",
+		"SELECT 1\nCREATE USER e IDENTIFIED BY 'hunter2'", "CREATE USER e IDENTIFED BY 'hunter2'", "--it's new\nCREATE USER f IDENTIFIED BY 'hunter2'",
+		"PREPARE p FROM 'CREATE USER e IDENTIFIED BY ''hunter2'''", "SELECT 1; CREATE USER g IDENTIFIED BY 'hunter2'",
 		"SHOW ALL GRANTS", "SHOW ROLES", "SHOW FRONTEND CONFIG", "SHOW VARIABLES",
 	} {
 		look(root(stmt))
@@ -199,8 +206,8 @@ func TestSecretsStayInside(t *testing.T) {
 		look(r, err)
 		running = fmt.Sprint(seen)
 	}
-	look(root("SET PASSWORD FOR u = PASSWORD('hunter2')"))
-	if !strings.Contains(running, "SET PASSWORD FOR u = ***") {
+	look(root("--it's identified by\nSET /*" + strings.Repeat("x", 2000) + "*/ PASSWORD FOR u = PASSWORD('hunter2')"))
+	if !strings.Contains(running, "SET PASSWORD FOR u = PASSWORD('***')") {
 		t.Errorf("the process list does not have the statement that runs: %s", running)
 	}
 	for _, text := range slices.Concat(seen, audit, []string{log.String()}) {

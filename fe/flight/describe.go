@@ -49,6 +49,9 @@ func (s *session) schema(ctx context.Context, r request) (*flight.SchemaResult, 
 			if t.columns, err = s.exec.Describe(ctx, stmt); err == nil && t.columns == nil {
 				err = doriserr.New(doriserr.Analysis, "the schema of INTO OUTFILE is known only when it runs")
 			}
+			if err != nil {
+				s.exec.Refused(stmt, err)
+			}
 		}
 		return err
 	})
@@ -74,6 +77,9 @@ func (s *session) preparedColumns(ctx context.Context, p *prepared) ([]result.Co
 	early := len(p.marks) > 0 && slices.Contains([]doriserr.Kind{doriserr.Analysis, doriserr.Unsupported, doriserr.Parse}, doriserr.KindOf(err))
 	if early || err == nil && cols == nil {
 		return statusColumns, nil
+	}
+	if err != nil {
+		s.exec.Refused(stmt, err)
 	}
 	return cols, err
 }

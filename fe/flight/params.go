@@ -30,8 +30,12 @@ type template struct {
 
 // newTemplate keeps stmt if it has parameters.
 func newTemplate(stmt []byte, noBackslash bool) (template, error) {
+	stmt, doubt, _ := token.Normalize(stmt, noBackslash)
 	if n, err := insert.CountParams(stmt, noBackslash); n == 0 {
 		return template{}, err
+	}
+	if doubt != token.NumberEndsLine { // which the session refuses
+		stmt = token.SeparateSigns(stmt, noBackslash) // or else a value could turn two signs into a comment
 	}
 	t := template{text: stmt, noBackslash: noBackslash, repeated: token.Span{End: len(stmt)}}
 	for at := token.Index(stmt, 0, '?', noBackslash); at >= 0; at = token.Index(stmt, at+1, '?', noBackslash) {

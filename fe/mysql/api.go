@@ -87,6 +87,12 @@ type Session interface {
 	Close()
 }
 
+// AuditedSession is a Session that hears of the statements that the server refuses by itself.
+type AuditedSession interface {
+	Session
+	Refused(sql []byte, err error)
+}
+
 // Status is the part of a session's state that every OK and EOF packet shows.
 type Status struct {
 	Autocommit, InTransaction bool

@@ -64,7 +64,7 @@ func TestNextStatement(t *testing.T) {
 		stmt, rest  string
 	}{
 		{"a;b", false, "a", "b"}, {`'\';';b`, false, `'\';'`, "b"}, {`'\';b`, true, `'\'`, "b"}, {"`;`;b", false, "`;`", "b"},
-		{`";";b`, false, `";"`, "b"}, {"a--;b", false, "a--", "b"}, {"a-- ;b\n;c", false, "a-- ;b", "c"}, {"a#;\n;b", false, "a#", "b"},
+		{`";";b`, false, `";"`, "b"}, {"a--;b", false, "a--;b", ""}, {"a-- ;b\n;c", false, "a-- ;b", "c"}, {"a#;\n;b", false, "a#", "b"},
 		{"/*;*/a;b", false, "/*;*/a", "b"}, {"'a;b", false, "'a;b", ""}, {"a;-- b", false, "a", ""}, {"a/;b", false, "a/", "b"},
 		{"CREATE DEFINER=`a`@`b` EVENT e DO BEGIN a;b;END", false, "CREATE DEFINER=`a`@`b` EVENT e DO BEGIN a;b;END", ""},
 		{"CREATE DEFINER=`a`@`b` VIEW event;b", false, "CREATE DEFINER=`a`@`b` VIEW event", "b"},

@@ -69,6 +69,8 @@ type conn struct {
 	since         time.Time
 	info          [infoSize]byte
 	infoLen       int
+	// infoNoBackslash is the SQL mode NO_BACKSLASH_ESCAPES of info.
+	infoNoBackslash bool
 }
 
 // loggedIn notes who the client is.
@@ -241,7 +243,7 @@ const (
 // command answers one command. An error ends the connection.
 func (c *conn) command(payload []byte) (quit bool, err error) {
 	cmd, body := payload[0], payload[1:]
-	ctx, err := c.enter(cmd, body)
+	ctx, err := c.enter(cmd)
 	if err != nil {
 		return true, err
 	}
@@ -303,7 +305,7 @@ func (c *conn) answer(err error) error {
 // commandQuery answers COM_QUERY: one result for each statement, until the
 // first error.
 func (c *conn) commandQuery(ctx context.Context, sql []byte) error {
-	uncomment(sql, c.session.Status().NoBackslashEscapes)
+	sql = uncomment(sql, c.session.Status().NoBackslashEscapes)
 	if !c.has(proto.CLIENT_MULTI_STATEMENTS) {
 		stmt, err := c.single(sql)
 		if err != nil {
@@ -331,7 +333,7 @@ func (c *conn) runRest(ctx context.Context) error {
 func (c *conn) run(ctx context.Context, sql []byte, more bool) error {
 	c.rw.reset(false, more)
 	if err := c.checkCharset(sql); err != nil {
-		return c.fail(err)
+		return c.fail(c.auditRefusal(sql, err))
 	}
 	if err := c.query(ctx, sql, &c.rw); err != nil {
 		return c.fail(err)
@@ -348,5 +350,6 @@ func (c *conn) query(ctx context.Context, sql []byte, w result.Writer) error {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	}
+	c.note(c.beginning(sql))
 	return c.session.Query(ctx, sql, w)
 }

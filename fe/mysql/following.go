@@ -1,6 +1,10 @@
 package mysql
 
-import proto "github.com/go-mysql-org/go-mysql/mysql"
+import (
+	proto "github.com/go-mysql-org/go-mysql/mysql"
+
+	"dorisgo/sql/token"
+)
 
 // TextStatement is a Statement that runs as a text with its parameters written into it.
 type TextStatement interface {
@@ -75,7 +79,11 @@ func (w *ResultWriter) Following(yield func(*Follower) bool) {
 			return
 		}
 		if f.Statement == nil {
-			f.SQL, f.rest = nextStatement(f.rest, c.session.Status().NoBackslashEscapes)
+			noBackslash := c.session.Status().NoBackslashEscapes
+			f.SQL, f.rest = nextStatement(f.rest, noBackslash)
+			if token.HasDashes(f.SQL, noBackslash) { // the session reads those at the statement's turn
+				return
+			}
 		}
 		f.At.behind = len(f.rest)
 		if f.rest != nil && !c.has(proto.CLIENT_MULTI_STATEMENTS) || !yield(f) {

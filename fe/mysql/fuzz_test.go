@@ -61,7 +61,7 @@ func FuzzSplit(f *testing.F) {
 	f.Add([]byte("a;'b;c';`d;`;-- e;\n/*f;*/;g"), false)
 	f.Add([]byte("/*!40101 a '*/' */;/*!99999 b;*/;/*!"), true)
 	f.Fuzz(func(t *testing.T, sql []byte, noBackslash bool) {
-		uncomment(sql, noBackslash)
+		sql = uncomment(sql, noBackslash)
 		n := len(sql)
 		for rest := sql; rest != nil; {
 			var stmt []byte

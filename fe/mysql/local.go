@@ -15,6 +15,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/result"
+	"dorisgo/sql/token"
 )
 
 // Login is a user who has authenticated over another protocol.
@@ -111,7 +112,7 @@ func (l *Local) logIn(ctx context.Context, who Login) (err error) {
 // statements end with ctx, as does the context that f gets.
 func (l *Local) Command(ctx context.Context, f func(context.Context) error) (err error) {
 	defer doriserr.Catch(l.c.server.opt.Logger, &err)
-	killed, err := l.c.enter(proto.COM_QUERY, nil)
+	killed, err := l.c.enter(proto.COM_QUERY)
 	if err != nil {
 		return doriserr.New(doriserr.Canceled, "the session is being closed")
 	}
@@ -171,11 +172,12 @@ func (s *Server) Budget() *Budget { return &s.budget }
 // Statements splits a script. Each statement is cut by the sql_mode that those before it left.
 func (l *Local) Statements(script string) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
-		sql := []byte(script)
-		uncomment(sql, l.c.session.Status().NoBackslashEscapes)
+		sql := uncomment([]byte(script), l.c.session.Status().NoBackslashEscapes)
 		for {
 			var stmt []byte
-			if stmt, sql = nextStatement(sql, l.c.session.Status().NoBackslashEscapes); !yield(stmt) || sql == nil {
+			noBackslash := l.c.session.Status().NoBackslashEscapes
+			stmt, sql = nextStatement(sql, noBackslash)
+			if !yield(token.NormalizeUndoubted(stmt, noBackslash)) || sql == nil {
 				return
 			}
 		}
@@ -188,15 +190,13 @@ func (l *Local) Run(stmt []byte, w result.Writer) (err error) {
 	if l.c.closing.Load() {
 		return fmt.Errorf("the remaining statements were not run: %w", errClosing)
 	}
-	l.c.note(stmt)
 	return l.c.query(l.ctx, stmt, w)
 }
 
 // RunAlone runs the only statement of a session. It commits by itself whatever the global
 // autocommit says, since no COMMIT can follow.
 func (l *Local) RunAlone(sql string, w result.Writer) error {
-	text := []byte(sql)
-	uncomment(text, l.c.session.Status().NoBackslashEscapes)
+	text := uncomment([]byte(sql), l.c.session.Status().NoBackslashEscapes)
 	stmt, err := l.c.single(text)
 	if err == nil && !l.c.session.Status().Autocommit {
 		err = l.Run([]byte("SET autocommit = 1"), okOnly{})

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	proto "github.com/go-mysql-org/go-mysql/mysql"
+
+	"dorisgo/sql/token"
 )
 
 // infoSize is how much of a statement's text the process list keeps.
@@ -22,7 +24,7 @@ type ProcessInfo struct {
 	Command string
 	// Since is when the command began, or the last one ended.
 	Since time.Time
-	// Info is the beginning of the statement's text, empty between commands.
+	// Info is the beginning of the statement's text without its secrets, empty between commands.
 	Info string
 }
 
@@ -52,7 +54,7 @@ func commandName(cmd byte) string {
 }
 
 // enter notes the begin of a command and returns its context.
-func (c *conn) enter(cmd byte, body []byte) (context.Context, error) {
+func (c *conn) enter(cmd byte) (context.Context, error) {
 	now := time.Now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -65,16 +67,40 @@ func (c *conn) enter(cmd byte, body []byte) (context.Context, error) {
 	}
 	c.running = true
 	c.doing, c.since = cmd, now
-	if cmd == proto.COM_QUERY || cmd == proto.COM_STMT_PREPARE {
-		c.infoLen = copy(c.info[:], body)
-	}
 	return c.ctx, nil
+}
+
+// beginning returns as much of a statement as the process list keeps.
+func (c *conn) beginning(sql []byte) []byte {
+	if len(sql) <= infoSize {
+		return sql
+	}
+	if beginsWithRows(sql[:infoSize]) {
+		return sql[:infoSize]
+	}
+	noBackslash := c.session.Status().NoBackslashEscapes
+	sql, _, _ = token.Normalize(sql, noBackslash)
+	return token.Shorten(sql, noBackslash, infoSize)
+}
+
+// beginsWithRows reports whether the start of an INSERT reaches its columns or rows. That spares the rows the lexer.
+func beginsWithRows(start []byte) bool {
+	s := token.Scanner{Lexer: token.Lexer{Src: start}}
+	t := s.Next()
+	if !t.IsWord(start, "INSERT") && !t.IsWord(start, "REPLACE") {
+		return false
+	}
+	for t.Kind != token.EOF && !t.Is(start, '(') {
+		t = s.Next()
+	}
+	return t.Kind != token.EOF
 }
 
 // note shows text as the one that runs.
 func (c *conn) note(text []byte) {
+	noBackslash := c.session.Status().NoBackslashEscapes
 	c.mu.Lock()
-	c.infoLen = copy(c.info[:], text)
+	c.infoLen, c.infoNoBackslash = copy(c.info[:], text), noBackslash
 	c.mu.Unlock()
 }
 
@@ -96,12 +122,20 @@ func (c *conn) process() ProcessInfo {
 	defer c.mu.Unlock()
 	p := ProcessInfo{
 		ID: c.id, User: c.shownUser, Host: c.remote, DB: c.db,
-		Command: commandName(c.doing), Since: c.since, Info: string(c.info[:c.infoLen]),
+		Command: commandName(c.doing), Since: c.since, Info: string(withoutSecrets(c.info[:c.infoLen], c.infoNoBackslash)),
 	}
 	if !c.running && len(c.beside) > 0 {
 		p.Command, p.Since, p.Info = commandName(proto.COM_QUERY), c.beside[0].since, c.beside[0].info
 	}
 	return p
+}
+
+func withoutSecrets(info []byte, noBackslash bool) []byte {
+	text, _, _ := token.Normalize(info, noBackslash)
+	if len(info) < infoSize && token.Unclosed(text, noBackslash) {
+		return token.BeforeSecrets(text, noBackslash)
+	}
+	return token.WithoutSecrets(text, noBackslash)
 }
 
 // ProcessList is the connections that have logged in or are about to, by id.

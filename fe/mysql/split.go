@@ -10,26 +10,40 @@ import (
 // syntaxVersion is the MySQL whose SQL the server reads, whichever version its greeting tells.
 const syntaxVersion = 50799
 
-// uncomment makes what stands in /*! ... */ part of the statement, in place, as
-// clients write it for MySQL alone. /*!50503 ... */ is for servers from version
-// 5.5.3 on: what is for newer ones than this stays a comment.
-func uncomment(sql []byte, noBackslash bool) {
+// uncomment makes what stands in /*! ... */ part of the statement, as clients write it for MySQL alone.
+// /*!50503 ... */ is for servers from version 5.5.3 on: what is for newer ones than this stays a comment.
+// Dashes in there keep MySQL's meaning, on which the views in dumps depend. It overwrites sql.
+func uncomment(sql []byte, noBackslash bool) []byte {
 	if !versioned(sql) {
-		return
+		return sql
 	}
-	l := token.Lexer{Src: sql, NoBackslash: noBackslash, Versioned: true}
-	for t, inside := l.Next(), false; t.Kind != token.EOF; t = l.Next() {
+	var out []byte
+	done := 0
+	s := token.Scanner{Lexer: token.Lexer{Src: sql, NoBackslash: noBackslash, Versioned: true}}
+	for {
+		before := s
+		t := s.Next()
+		before.Pos = t.Pos
 		switch rest := sql[t.Pos:]; {
+		case t.Kind == token.EOF && out == nil:
+			return sql
+		case t.Kind == token.EOF:
+			return append(out, sql[done:]...)
 		case bytes.HasPrefix(rest, []byte("/*!")):
+			s = before
 			if version, digits := commentVersion(rest[3:]); version > syntaxVersion {
-				rest[2], l.Pos = ' ', t.Pos
+				rest[2] = ' '
 			} else {
-				inside = true
+				s.MySQL = true
 				copy(rest, "         "[:3+digits])
 			}
-		case inside && bytes.HasPrefix(rest, []byte("*/")):
-			inside = false
+		case s.MySQL && bytes.HasPrefix(rest, []byte("*/")):
+			s = before
+			s.MySQL = false
 			copy(rest, "  ")
+		case s.MySQL && bytes.HasPrefix(rest, []byte("--")):
+			out = append(append(out, sql[done:t.End]...), ' ')
+			done = t.End
 		}
 	}
 }
@@ -58,39 +72,34 @@ func commentVersion(b []byte) (version, digits int) {
 	return version, digits
 }
 
-// trimEnd cuts blanks and semicolons from the end, which hides no statement.
-func trimEnd(sql []byte) []byte {
-	for n := len(sql); n > 0; n-- {
-		if c := sql[n-1]; c > ' ' && c != ';' {
-			return sql[:n]
-		}
-	}
-	return nil
-}
-
 // blank reports whether sql has nothing but blanks, control characters, semicolons and
 // comments, of which the last need not end.
 func blank(sql []byte) bool {
-	for p := 0; ; p++ {
-		var closed bool
-		if p, closed = token.SkipBlank(sql, p); !closed || p == len(sql) {
+	if len(sql) > 0 && token.IsWordByte(sql[0]) { // nearly all statements
+		return false
+	}
+	for p := 0; ; {
+		s := token.Scanner{Lexer: token.Lexer{Src: sql, Pos: p}}
+		t := s.Next()
+		if t.Kind == token.EOF || t.Kind == token.Unterminated && sql[t.Pos] == '/' {
 			return true
 		}
-		if sql[p] > ' ' && sql[p] != ';' {
+		if sql[t.Pos] > ' ' && sql[t.Pos] != ';' {
 			return false
 		}
+		p = t.End
 	}
 }
 
 // nextStatement cuts the first statement from sql, without its semicolon and the
 // blanks around it. rest is nil when nothing but blanks and comments follows.
 func nextStatement(sql []byte, noBackslash bool) (stmt, rest []byte) {
-	sql = trimEnd(sql)
+	sql = token.TrimEnd(sql, noBackslash)
 	for {
 		for len(sql) > 0 && sql[0] <= ' ' {
 			sql = sql[1:]
 		}
-		i := token.Index(sql, 0, ';', noBackslash)
+		i := token.StatementEnd(sql, noBackslash)
 		if i < 0 {
 			return sql, nil
 		}
@@ -98,7 +107,7 @@ func nextStatement(sql []byte, noBackslash bool) (stmt, rest []byte) {
 		if kind, _ := token.Program(sql[:i], noBackslash); kind != "" && kind != "SEQUENCE" {
 			return sql, nil
 		}
-		stmt, rest = trimEnd(sql[:i]), sql[i+1:]
+		stmt, rest = token.TrimEnd(sql[:i], noBackslash), sql[i+1:]
 		if blank(rest) {
 			if bytes.Contains(rest, []byte("group_commit_token")) {
 				stmt = sql // without its token, a repeat would be stored again
@@ -115,11 +124,23 @@ func nextStatement(sql []byte, noBackslash bool) (stmt, rest []byte) {
 // single returns the one statement of sql; more than one is a syntax error,
 // as it is for a client that did not ask for several.
 func (c *conn) single(sql []byte) ([]byte, error) {
-	stmt, rest := nextStatement(sql, c.session.Status().NoBackslashEscapes)
-	if rest != nil {
-		near := bytes.TrimSpace(rest)
-		return nil, doriserr.New(doriserr.Parse, "Only one statement is allowed here; syntax error near '%s'",
-			bytes.ToValidUTF8(near[:min(len(near), 64)], nil))
+	noBackslash := c.session.Status().NoBackslashEscapes
+	stmt, rest := nextStatement(sql, noBackslash)
+	if rest == nil {
+		return stmt, nil
 	}
-	return stmt, nil
+	near := []byte("***") // the semicolon may be part of a password
+	if bytes.Equal(token.BeforeSecrets(stmt, noBackslash), stmt) {
+		near = token.BeforeSecrets(bytes.TrimSpace(rest), noBackslash)
+	}
+	return nil, c.auditRefusal(sql, doriserr.New(doriserr.Parse, "Only one statement is allowed here; syntax error near '%s'",
+		bytes.ToValidUTF8(near[:min(len(near), 64)], nil)))
+}
+
+// auditRefusal tells the session of a statement that it does not get to run, and returns err.
+func (c *conn) auditRefusal(sql []byte, err error) error {
+	if s, ok := c.session.(AuditedSession); ok {
+		s.Refused(sql, err)
+	}
+	return err
 }

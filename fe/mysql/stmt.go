@@ -58,14 +58,16 @@ func (c *conn) commandPrepare(ctx context.Context, sql []byte) error {
 		return c.writeError(doriserr.New(doriserr.TooManyStatements,
 			"Can't create more than max_prepared_stmt_count statements (current value: %d)", n))
 	}
-	uncomment(sql, c.session.Status().NoBackslashEscapes)
+	sql = uncomment(sql, c.session.Status().NoBackslashEscapes)
 	sql, err := c.single(sql)
 	if err != nil {
 		return c.writeError(err)
 	}
 	if err := c.checkCharset(sql); err != nil {
-		return c.writeError(err)
+		return c.writeError(c.auditRefusal(sql, err))
 	}
+	text := bytes.Clone(c.beginning(sql))
+	c.note(text)
 	size := len(sql) + statementBytes
 	if err := c.w.budget.Take(size); err != nil {
 		return c.writeError(err)
@@ -87,7 +89,7 @@ func (c *conn) commandPrepare(ctx context.Context, sql []byte) error {
 		return c.writeError(err)
 	}
 	c.lastStmt++
-	p := &prepared{Statement: st, params: st.Params(), size: size + ofColumns, text: bytes.Clone(sql[:min(len(sql), infoSize)])}
+	p := &prepared{Statement: st, params: st.Params(), size: size + ofColumns, text: text}
 	c.stmts[c.lastStmt] = p
 	c.server.stmts.Add(1)
 	c.w.budget.stmts.Add(1)

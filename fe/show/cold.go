@@ -2,7 +2,6 @@ package show
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -26,7 +25,7 @@ func showResources(_ context.Context, s *request, _ *ddl.Show) (*Result, error) 
 			r.Rows = append(r.Rows, []string{res.Name, "s3", "id", itoa(res.ID)})
 			for _, key := range slices.Sorted(maps.Keys(res.Properties)) {
 				text := res.Properties[key]
-				if token.HasKeys(fmt.Appendf(nil, "s3 %q = ''", key)) {
+				if token.IsSecretName(key) {
 					text = "******"
 				}
 				r.Rows = append(r.Rows, []string{res.Name, "s3", key, text})

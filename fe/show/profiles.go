@@ -48,8 +48,11 @@ func (p *profiles) all() []*queryProfile {
 // AddProfile keeps what a user's query did, which has just ended.
 func (s *Server) AddProfile(user *access.User, queryID string, sql []byte, start time.Time, lines []string) {
 	short := func(text []byte) string { return string(value.TruncateUTF8(text, profileWidth)) }
-	q := &queryProfile{id: queryID, user: user.Vars.User, db: user.Vars.DB, sql: short(token.WithoutSecrets(sql)), start: start, end: time.Now()}
-	for _, line := range lines[:min(len(lines), profileLines)] {
+	noBackslash := user.Vars.NoBackslashEscapes()
+	plan := token.ErrorWithoutSecrets(strings.Join(lines[:min(len(lines), profileLines)], "\x00"), sql, noBackslash)
+	sql = token.WithoutSecrets(token.Shorten(sql, noBackslash, profileWidth), noBackslash)
+	q := &queryProfile{id: queryID, user: user.Vars.User, db: user.Vars.DB, sql: short(sql), start: start, end: time.Now()}
+	for _, line := range strings.SplitN(plan, "\x00", profileLines) {
 		q.lines = append(q.lines, short([]byte(line)))
 	}
 	p := &s.profiles

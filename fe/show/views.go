@@ -8,6 +8,7 @@ import (
 	"dorisgo/fe/session"
 	"dorisgo/meta"
 	"dorisgo/sql/ddl"
+	"dorisgo/sql/token"
 	"dorisgo/sql/translate"
 	"dorisgo/value"
 )
@@ -100,7 +101,7 @@ func (r *schemaReader) views(db string, v *meta.Table) {
 	}
 	query := ""
 	if r.s.maySeeQuery(db, v) == nil {
-		query = r.s.pinned(db, v).View.Query
+		query = token.ForClient(r.s.pinned(db, v).View.Query)
 	}
 	r.add(internal, db, v.Name, query, "NONE", "NO", v.View.Definer+"@%", "DEFINER", charset, collation)
 }

@@ -8,12 +8,10 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
 	"dorisgo/doriserr"
-	"dorisgo/sql/token"
 )
 
 const (
@@ -30,64 +28,6 @@ const (
 	statement  = "statement"
 	login      = "login"
 )
-
-// Recorder receives each finished statement.
-type Recorder interface {
-	Statement(e *Entry)
-}
-
-// Entry describes a statement.
-type Entry struct {
-	Time       time.Time
-	ConnID     uint32
-	User, DB   string
-	RemoteHost string
-	QueryID    string
-	Statement  []byte
-	Elapsed    time.Duration
-	Rows       int64
-	Prepared   bool
-	Err        error
-}
-
-// Statement implements Recorder.
-func (l *Log) Statement(e *Entry) {
-	text := string(token.WithoutKeys(beginning(e.Statement)))
-	g := group{client: e.RemoteHost, db: e.DB, failed: e.Err != nil}
-	l.add(source{kind: statement, user: e.User, kept: !isPartOfLoad(e.Statement)}, g, e.Rows, e.Err, func() []any {
-		return []any{
-			"client", e.RemoteHost, "user", clip(e.User, maxName), "db", clip(e.DB, maxName), "state", g.state(), "time_ms", e.Elapsed.Milliseconds(),
-			"rows", e.Rows, "query_id", e.QueryID, "conn_id", e.ConnID, "prepared", e.Prepared, "stmt", text,
-		}
-	})
-}
-
-// isPartOfLoad reports whether a statement loads rows, or begins or ends their transaction.
-func isPartOfLoad(sql []byte) bool {
-	first := (&token.Lexer{Src: sql}).Next()
-	return token.Classify(sql) == token.Insert ||
-		slices.ContainsFunc([]string{"LOAD", "BEGIN", "START", "COMMIT", "ROLLBACK"}, func(word string) bool { return first.IsWord(sql, word) })
-}
-
-// beginning returns the first maxText bytes of a statement. Comments and blanks get at most half of that room,
-// so that padding cannot push a statement's words out of its line.
-func beginning(sql []byte) []byte {
-	if len(sql) <= maxText {
-		return sql
-	}
-	text, room := make([]byte, 0, maxText+1), maxText/2
-	for lex := (token.Lexer{Src: sql}); lex.Pos < len(sql) && len(text) < maxText; {
-		from := lex.Pos
-		t := lex.Next()
-		if gap := t.Pos - from; gap > room {
-			text, from = append(text, ' '), t.Pos
-		} else {
-			room -= gap
-		}
-		text = append(text, sql[from:min(t.End, from+maxText-len(text))]...)
-	}
-	return text
-}
 
 // Load describes a load, or the second phase of one.
 type Load struct {

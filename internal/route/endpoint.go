@@ -13,12 +13,12 @@ func ParseEndpoint(text string) (*url.URL, error) {
 	if !strings.Contains(s, "://") {
 		s = "http://" + s
 	}
+	if strings.Contains(s, "@") { // checked first, since the other error quotes the URL
+		return nil, errors.New("a URL contains a login: use the flags for user and password instead")
+	}
 	u, err := url.Parse(s)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || u.RawQuery != "" || strings.Trim(u.Path, "/") != "" {
 		return nil, fmt.Errorf("the URL %q is not of the form http://host:port", text)
-	}
-	if u.User != nil {
-		return nil, errors.New("a URL contains a login: use the flags for user and password instead")
 	}
 	return &url.URL{Scheme: u.Scheme, Host: u.Host}, nil
 }

@@ -221,5 +221,5 @@ func (s *PutRoutineLoad) String() string {
 	if s.Comment != nil && *s.Comment != "" {
 		b.WriteString("\nCOMMENT " + quoted(*s.Comment))
 	}
-	return b.String() + ";"
+	return token.ForClient(b.String()) + ";"
 }

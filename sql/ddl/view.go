@@ -115,6 +115,9 @@ func (p *parser) viewQuery(s *PutView) string {
 		gap, word := p.lex.Src[end:t.Pos], p.text(t)
 		if len(bytes.TrimSpace(gap)) > 0 {
 			gap = []byte(" ")
+			if bytes.HasSuffix(text, []byte("--")) { // a blank would make a comment of the two signs
+				text = append(text[:len(text)-1], " -"...)
+			}
 		}
 		switch {
 		case t.Kind == token.Unterminated:
@@ -183,7 +186,7 @@ func CreateViewText(v *meta.Table) string {
 		}
 		b = append(b, ')')
 	}
-	return string(appendComment(b, v.Comment)) + rest
+	return token.ForClient(string(appendComment(b, v.Comment)) + rest)
 }
 
 func appendComment(b []byte, comment string) []byte {

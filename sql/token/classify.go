@@ -67,7 +67,7 @@ func ClassifyMode(sql []byte, noBackslash bool) Class {
 func afterWith(l Lexer) Class {
 	for depth := 0; ; {
 		switch t := l.Next(); {
-		case t.Kind == EOF, depth == 0 && (t.IsWord(l.Src, "SELECT") || t.IsWord(l.Src, "FOR")):
+		case t.Kind == EOF, t.Is(l.Src, ';'), depth == 0 && (t.IsWord(l.Src, "SELECT") || t.IsWord(l.Src, "FOR")):
 			return Query
 		case t.Is(l.Src, '('):
 			depth++

@@ -82,22 +82,33 @@ func Comments(sql []byte, noBackslash bool) iter.Seq[Span] {
 		for {
 			p := l.Pos
 			t := l.Next()
-			for p < t.Pos { // blanks and whole comments
-				start := p
-				switch sql[p] {
-				case '#', '-':
-					p = lineEnd(sql, p)
-				case '/':
-					p += 4 + bytes.Index(sql[p+2:], []byte("*/"))
-				default:
-					p++
-					continue
-				}
-				if !yield(Span{start, p}) {
+			for c := range commentsBetween(sql, p, t.Pos) {
+				if !yield(c) {
 					return
 				}
 			}
 			if t.Kind == EOF {
+				return
+			}
+		}
+	}
+}
+
+// commentsBetween yields the comments in the gap between two tokens.
+func commentsBetween(sql []byte, from, to int) iter.Seq[Span] {
+	return func(yield func(Span) bool) {
+		for p := from; p < to; {
+			start := p
+			switch sql[p] {
+			case '#', '-':
+				p = lineEnd(sql, p)
+			case '/':
+				p += 4 + bytes.Index(sql[p+2:], []byte("*/"))
+			default:
+				p++
+				continue
+			}
+			if !yield(Span{start, p}) {
 				return
 			}
 		}

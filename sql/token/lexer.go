@@ -4,6 +4,7 @@ import "bytes"
 
 // Lexer walks over the tokens of a text. Set Src and call Next; Pos may be set
 // at will to any token border. It keeps no other state and allocates nothing.
+// Two dashes start a comment only before a blank. Stored texts depend on that, so it must never change.
 type Lexer struct {
 	Src []byte
 	// Pos is where the next token is looked for.

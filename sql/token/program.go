@@ -5,7 +5,7 @@ var Programs = []string{"TRIGGER", "PROCEDURE", "FUNCTION", "EVENT", "SEQUENCE"}
 
 // Program is the one of Programs that a statement creates, and where that word ends; "" for none.
 func Program(sql []byte, noBackslash bool) (kind string, end int) {
-	l := Lexer{Src: sql, NoBackslash: noBackslash}
+	l := Scanner{Lexer: Lexer{Src: sql, NoBackslash: noBackslash}}
 	t := l.Next()
 	if !t.IsWord(sql, "CREATE") {
 		return "", 0

@@ -84,12 +84,16 @@ func AppendName(dst []byte, name string) []byte {
 // AppendString appends b as a string literal in single quotes, for the SQL mode
 // that noBackslash names.
 func AppendString(dst, b []byte, noBackslash bool) []byte {
-	dst = append(dst, '\'')
+	return appendQuoted(dst, b, '\'', noBackslash)
+}
+
+func appendQuoted(dst, b []byte, quote byte, noBackslash bool) []byte {
+	dst = append(dst, quote)
 	for _, c := range b {
-		if c == '\'' || c == '\\' && !noBackslash {
+		if c == quote || c == '\\' && !noBackslash {
 			dst = append(dst, c)
 		}
 		dst = append(dst, c)
 	}
-	return append(dst, '\'')
+	return append(dst, quote)
 }

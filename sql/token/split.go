@@ -1,15 +1,12 @@
 package token
 
-import (
-	"bytes"
-	"iter"
-)
+import "bytes"
 
-// Span is a statement in a text, without its semicolon: text[Pos:End].
+// Span is a piece of a text: text[Pos:End].
 type Span struct{ Pos, End int }
 
-// Index is the position of the first semicolon or question mark, whichever sign is, that is a
-// token at or after pos; -1 if there is none. An unterminated quote or comment hides the rest.
+// Index is the position of the first semicolon, question mark or dash, whichever sign is, outside of
+// quotes and comments at or after pos; -1 if there is none. An unterminated quote or comment hides the rest.
 // It looks only at quotes and comments, since it runs over the rows of large INSERTs.
 func Index(sql []byte, pos int, sign byte, noBackslash bool) int {
 	if bytes.IndexByte(sql[pos:], sign) < 0 {
@@ -51,23 +48,6 @@ func Index(sql []byte, pos int, sign byte, noBackslash bool) int {
 
 // notable are the bytes that Index looks for, and those that may begin to hide them.
 var notable = [256]bool{';': true, '?': true, '\'': true, '"': true, '`': true, '#': true, '-': true, '/': true}
-
-// Split gives the statements of a text in order; those without a token are
-// left out. It reads on only as far as it is asked.
-func Split(sql []byte, noBackslash bool) iter.Seq[Span] {
-	return func(yield func(Span) bool) {
-		for pos := 0; pos < len(sql); {
-			end := Index(sql, pos, ';', noBackslash)
-			if end < 0 {
-				end = len(sql)
-			}
-			if !OnlyBlank(sql[pos:end]) && !yield(Span{pos, end}) {
-				return
-			}
-			pos = end + 1
-		}
-	}
-}
 
 // OnlyBlank reports whether a text has no token but semicolons, as what may
 // follow the one statement of a packet.

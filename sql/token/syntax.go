@@ -14,7 +14,7 @@ const maxShown = 64
 func SyntaxError(src []byte, t Token, expecting string) *doriserr.Error {
 	line, col := LineColumn(src, t.Pos)
 	shown := Shown(src[t.Pos:t.End])
-	if t.End > secretPos(src) || HasKeys(src[:t.End]) {
+	if t.End > secretPos(src[:min(t.End+1, len(src))], false) {
 		shown = "***"
 	}
 	if t.Kind == Unterminated {

@@ -1,5 +1,7 @@
 package token
 
+import "slices"
+
 // Kind is the sort of a token.
 type Kind uint8
 
@@ -55,6 +57,10 @@ func (t Token) Is(src []byte, c byte) bool { return t.Kind == Punct && src[t.Pos
 // ASCII, in any case.
 func (t Token) IsWord(src []byte, upper string) bool {
 	return t.Kind == Word && EqualFold(src[t.Pos:t.End], upper)
+}
+
+func (t Token) isAny(src []byte, words ...string) bool {
+	return t.Kind == Word && slices.ContainsFunc(words, func(w string) bool { return t.IsWord(src, w) })
 }
 
 // EqualFold reports whether b is the ASCII text upper in any case. Other than

@@ -126,12 +126,20 @@ func TestSplit(t *testing.T) {
 		{`INSERT INTO t3 VALUES (1,'a;b',1); INSERT INTO t3 VALUES (2,'it''s; \\'' x',2) -- c;d`,
 			[]string{`INSERT INTO t3 VALUES (1,'a;b',1)`, ` INSERT INTO t3 VALUES (2,'it''s; \\'' x',2) -- c;d`}},
 		{"a /* ; */ `;` # ;\n b; -- ;", []string{"a /* ; */ `;` # ;\n b"}},
+		{"--it's; one\nselect 5--1; b --;\n", []string{"--it's; one\nselect 5--1", " b --;\n"}},
 		{"a; 'open ; b", []string{"a", " 'open ; b"}},
 		{"a; /* open ; b", []string{"a", " /* open ; b"}},
 	} {
 		var got []string
-		for s := range Split([]byte(c.sql), false) {
-			got = append(got, c.sql[s.Pos:s.End])
+		for rest := []byte(c.sql); len(rest) > 0; {
+			end := StatementEnd(rest, false)
+			if end < 0 {
+				end = len(rest)
+			}
+			if !OnlyBlank(rest[:end]) {
+				got = append(got, string(rest[:end]))
+			}
+			rest = rest[min(end+1, len(rest)):]
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%q: got %q want %q", c.sql, got, c.want)

@@ -21,7 +21,7 @@ func TestSlowQueries(t *testing.T) {
 	other.exec("CREATE USER bob IDENTIFIED BY 'hush'")
 	// A frontend that does not answer within a second is left out, with a warning.
 	root.eventually(time.Minute, "SELECT user, stmt, return_rows, left(error, 14) FROM information_schema.slow_queries WHERE stmt NOT LIKE 'SET %' ORDER BY stmt",
-		"root,CREATE USER bob IDENTIFIED ***,0,NULL",
+		"root,CREATE USER bob IDENTIFIED BY '***',0,NULL",
 		"root,INSERT INTO d.t SELECT k FROM d.t,2,NULL",
 		"root,SELECT DISTINCT 7 FROM d.t,1,NULL",
 		"root,SELECT nothing FROM d.t,0,Unknown column")

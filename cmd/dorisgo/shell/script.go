@@ -20,8 +20,8 @@ type Statement struct {
 // quotes and comments. A line DELIMITER x puts x in the place of the semicolon. The zero value is ready to use.
 type Script struct {
 	buf []byte
-	// read is how far no end of a statement is in buf.
-	read int
+	// scanner has read as far as no end of a statement is in buf.
+	scanner token.Scanner
 	// lines counts those before buf.
 	lines int
 	// delimiter is nil for the semicolon.
@@ -45,35 +45,28 @@ func (s *Script) Add(line string) {
 
 // Next takes the first statement that is complete.
 func (s *Script) Next() (Statement, bool) {
-	l := token.Lexer{Src: s.buf, Pos: s.read}
 	for {
-		t := l.Next()
+		s.scanner.Src = s.buf
+		t := s.scanner.Next()
 		after := s.buf[t.End:]
 		switch {
 		case t.Kind == token.EOF || t.Kind == token.Unterminated:
-			s.read = t.Pos
+			s.scanner.Pos = t.Pos
 			return Statement{}, false
 		case s.delimiterIn(t) >= 0:
 			at := s.delimiterIn(t)
 			if st, ok := s.take(at, at+max(1, len(s.delimiter))); ok {
 				return st, true
 			}
-			l = token.Lexer{Src: s.buf}
-			continue
 		case t.Is(s.buf, '\\') && len(after) > 0 && (after[0] == 'g' || after[0] == 'G'):
 			vertical := after[0] == 'G'
 			if st, ok := s.take(t.Pos, t.End+1); ok {
 				st.Vertical = vertical
 				return st, true
 			}
-			l = token.Lexer{Src: s.buf}
-			continue
 		case t.Is(s.buf, '\\') && len(after) > 0 && after[0] == 'c':
 			s.drop(t.End + 1)
-			l = token.Lexer{Src: s.buf}
-			continue
 		}
-		s.read = t.End
 	}
 }
 
@@ -102,7 +95,11 @@ func (s *Script) take(end, next int) (Statement, bool) {
 	text := s.buf[:end]
 	begin := len(text) - len(bytes.TrimLeft(text, " \t\r\n"))
 	line, _ := token.LineColumn(text, begin)
-	st := Statement{Text: string(bytes.TrimSpace(text)), Line: s.lines + line}
+	sql := bytes.TrimSpace(text)
+	if token.HasDashes(text, false) {
+		sql = token.NormalizeUndoubted(token.TrimEnd(text[begin:], false), false)
+	}
+	st := Statement{Text: string(sql), Line: s.lines + line}
 	ok := !blank(text)
 	s.drop(next)
 	return st, ok
@@ -110,21 +107,28 @@ func (s *Script) take(end, next int) (Statement, bool) {
 
 func (s *Script) drop(n int) {
 	s.lines += bytes.Count(s.buf[:n], []byte("\n"))
-	s.buf, s.read = s.buf[n:], 0
+	s.buf, s.scanner = s.buf[n:], token.Scanner{}
 }
 
 // blank reports whether a text has nothing to run. The server reads what is in /*! */.
-func blank(sql []byte) bool { return token.OnlyBlank(sql) && !bytes.Contains(sql, []byte("/*!")) }
+func blank(sql []byte) bool {
+	s := token.Scanner{Lexer: token.Lexer{Src: sql, Versioned: true}}
+	t := s.Next()
+	for t.Is(sql, ';') {
+		t = s.Next()
+	}
+	return t.Kind == token.EOF
+}
 
 // oneLine is a statement as the history has it: without comments and line ends.
 func oneLine(sql string) string {
-	src := []byte(sql)
+	src, _, _ := token.Normalize([]byte(sql), false)
 	l := token.Lexer{Src: src}
 	var out []byte
 	for end := 0; ; {
 		t := l.Next()
 		if t.Kind == token.EOF {
-			return string(out)
+			return token.ForClient(string(out))
 		}
 		if t.Pos > end && end > 0 {
 			out = append(out, ' ')

@@ -16,6 +16,8 @@ func TestScript(t *testing.T) {
 		{";;\n-- nothing\n; /* nothing */ ;", ""},
 		{"/*!40101 SET NAMES utf8 */;", "1:/*!40101 SET NAMES utf8 */"},
 		{"DELIMITER ;;\na; b;;\ndelimiter $$\nc; END$$ '$$'$$\nDELIMITER ;\nd; e", "2:a; b|4:c; END|4:'$$'|6:d|6:e"},
+		{"--it's; Q1\nSELECT k, --net; see below\n 5--1; --done", "1:-- it's; Q1\nSELECT k, -- net; see below\n 5--1"},
+		{"DELETE FROM t WHERE k = 1 --2\n;\nUPDATE t SET a = a --b WHERE k;", "1:DELETE FROM t WHERE k = 1 --2\n|3:UPDATE t SET a = a --b WHERE k"},
 		{"wrong \\c SELECT 1;", "1:SELECT 1"},
 		{"SELECT 1;\r\nSELECT 2;\r\n", "1:SELECT 1|2:SELECT 2"},
 	} {

@@ -90,7 +90,7 @@ func (s *Shell) Interactive(ctx context.Context, t Terminal) error {
 		}
 		s.pending.Add(line)
 		for st, ok := s.pending.Next(); ok; st, ok = s.pending.Next() {
-			if string(token.WithoutSecrets([]byte(st.Text))) == st.Text {
+			if string(token.BeforeSecrets([]byte(st.Text), false)) == st.Text {
 				end := ";"
 				if st.Vertical {
 					end = `\G`

@@ -7,8 +7,8 @@ const keywords = new Set(`add all alter and as asc begin between buckets by case
   inner insert interval into is join key left like limit not null offset on or order outer over partition properties random revoke
   right rollback select set show table tables then to true truncate union unique update use using values view when where with`.split(/\s+/));
 
-// Comments, names in backticks, texts, and words. The first three may lack their end.
-const tokens = /(--.*|#.*|\/\*[^]*?(?:\*\/|$)|`[^`]*`?|'(?:\\[^]|[^'\\])*'?|"(?:\\[^]|[^"\\])*"?|[\p{L}\d_$]+)/u;
+// Comments, names in backticks, texts, and words. The first three may lack their end. a--b and --1 are arithmetic.
+const tokens = /(--(?!\.?\d|(?<=[\w)`]--)[\w(`]).*|#.*|\/\*[^]*?(?:\*\/|$)|`[^`]*`?|'(?:\\[^]|[^'\\])*'?|"(?:\\[^]|[^"\\])*"?|[\p{L}\d_$]+)/u;
 
 // A longer text stays plain, so that typing stays quick.
 const longest = 20e3;

@@ -6,7 +6,7 @@ import {session} from './api.js';
 
 const mostEntries = 100;
 const longest = 10e3;
-const secret = /identified\s+(by|with)|password|secret|access_key|session_token/i;
+const secret = /identified|passw|secret|(access|private|ssl|api|account).?key|(session|aws|cluster).?token|sasl|(en|de)crypt|:\/\/[^\s/]*:\S*@/i;
 
 const key = () => `history of ${session().user}`;
 
