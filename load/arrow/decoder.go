@@ -112,6 +112,8 @@ func (d *Decoder) printField(i int, f *field) {
 	switch {
 	case f.isNull(d.row):
 		d.p.text = append(d.p.text, `\N`...)
+	case f.isFlightTime && d.takesTime(i):
+		d.p.flightTime(f, d.row)
 	case f.kind != boolean || d.takesWords(i):
 		d.p.column(f, d.row)
 	case bit(f.values, d.row):
@@ -125,6 +127,12 @@ func (d *Decoder) printField(i int, f *field) {
 func (d *Decoder) takesWords(i int) bool {
 	t, _ := d.m.FieldType(i)
 	return t.IsVar() || t.Kind == value.Boolean
+}
+
+// takesTime reports whether a source field goes to a TIME, which would read a number as hours, minutes and seconds.
+func (d *Decoder) takesTime(i int) bool {
+	t, _ := d.m.FieldType(i)
+	return t.Kind == value.Time
 }
 
 // count adds to the text of all rows.

@@ -49,6 +49,8 @@ type field struct {
 	unit     time.Duration
 	zoned    bool
 	children []*field
+	// isFlightTime says that a float counts the microseconds of a TIME, as in the results of Flight SQL.
+	isFlightTime bool
 
 	array
 }
@@ -140,6 +142,7 @@ func (s *schemaReader) field(t table, depth int) (_ *field, err error) {
 	case !f.setType(id, t.child(slotType)):
 		return nil, f.refuse("of an unknown type or width")
 	}
+	f.isFlightTime = f.kind == float && f.width == 8 && isNamedTime(t)
 	if f.children, err = s.fields(t, slotChildren, depth+1); err != nil {
 		return nil, err
 	}
@@ -147,6 +150,22 @@ func (s *schemaReader) field(t table, depth int) (_ *field, err error) {
 		return nil, damaged("field %q has other members than its type needs", f.name)
 	}
 	return f, nil
+}
+
+// isNamedTime reports whether the metadata of a field gives TIME as its type in SQL.
+func isNamedTime(t table) bool {
+	const slotMetadata, slotKey, slotValue = 6, 0, 1
+	left := 32 // all fields may share one long list
+	for pair := range t.children(slotMetadata) {
+		if string(pair.vector(slotKey, 1)) == "ARROW:FLIGHT:SQL:TYPE_NAME" {
+			return string(pair.vector(slotValue, 1)) == "TIME"
+		}
+		left--
+		if left == 0 {
+			break
+		}
+	}
+	return false
 }
 
 func (f *field) refuse(what string) error {

@@ -60,6 +60,15 @@ func (p *printer) column(f *field, i int64) {
 	}
 }
 
+// flightTime prints a float of microseconds as a TIME.
+func (p *printer) flightTime(f *field, i int64) {
+	if micros := math.Float64frombits(unsigned(f.raw(i))); math.Abs(micros) <= float64(value.MaxTime) {
+		p.text = value.AppendTime(p.text, int64(micros), value.MaxDateTimeScale)
+	} else {
+		p.text = fmt.Appendf(p.text, "out of range: %g", micros)
+	}
+}
+
 // member prints a value as JSON.
 func (p *printer) member(f *field, i int64) {
 	switch {

@@ -116,11 +116,11 @@ func (c foreignColumn) text() string {
 	name := quoteIdent(c.name)
 	switch typ := c.typ; {
 	case c.nested():
-		return "CAST(to_json(" + withoutBytes(c.withInstants(), c.typ) + ") AS VARCHAR)"
+		return "CAST(to_json(" + withTexts(c.withInstants(), c.typ) + ") AS VARCHAR)"
 	case typ == "VARCHAR":
 		return name
 	case typ == "BLOB":
-		return withoutBytes(name, typ)
+		return withTexts(name, typ)
 	case typ == "BOOLEAN":
 		return "CAST(CAST(" + name + " AS TINYINT) AS VARCHAR)"
 	case typ == "FLOAT" || typ == "DOUBLE":
@@ -212,26 +212,21 @@ type Span struct{ Start, End int64 }
 
 // Unused lists, in order, the parts of the file that hold other columns than the given
 // ones. Like OpenForeign, it reads only the footer.
-func (f *ForeignFile) Unused(ctx context.Context, columns []int) ([]Span, error) {
-	const nesting = ", " // joins the names in a path
-	used := map[string]bool{}
-	for _, c := range columns {
-		top, _, _ := strings.Cut(f.cols[c].name, nesting)
-		used[top] = true
-	}
-	// Some writers give a dictionary that does not exist the offset 0.
-	sql := "SELECT path_in_schema, least(nullif(dictionary_page_offset, 0), data_page_offset) AS start, start + total_compressed_size " +
-		"FROM parquet_metadata(" + quoteString(f.path) + ") WHERE start > 0 AND total_compressed_size > 0 ORDER BY start"
-	var spans []Span
-	err := f.each(ctx, sql, func(b *block.Block, i int) {
-		top, _, _ := strings.Cut(string(b.Col(0).Raw(i)), nesting)
-		switch s, last := (Span{b.Col(1).Int64(i), b.Col(2).Int64(i)}), len(spans)-1; {
-		case used[top]:
-		case last >= 0 && spans[last].End == s.Start:
-			spans[last].End = s.End
-		default:
-			spans = append(spans, s)
+func (f *ForeignFile) Unused(columns []int) ([]Span, error) {
+	used, _ := f.leaves(columns)
+	var chunks, spans []Span
+	err := f.eachChunk(func(c columnChunk) {
+		if _, isUsed := slices.BinarySearch(used, c.leaf); !isUsed && 0 < c.Start && c.Start < c.End {
+			chunks = append(chunks, c.Span)
 		}
 	})
+	slices.SortFunc(chunks, func(a, b Span) int { return cmp.Compare(a.Start, b.Start) })
+	for _, s := range chunks {
+		if last := len(spans) - 1; last >= 0 && spans[last].End == s.Start {
+			spans[last].End = s.End
+		} else {
+			spans = append(spans, s)
+		}
+	}
 	return spans, err
 }

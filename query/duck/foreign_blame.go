@@ -127,6 +127,7 @@ const (
 	compactInt16
 	compactInt32
 	compactInt64
+	compactDouble
 	compactBinary = 8
 	compactList   = 9
 	compactStruct = 12
@@ -199,7 +200,7 @@ func (r *compactReader) element() (name string, numbers [7]int64) {
 	return name, numbers
 }
 
-// skip passes a field of one of the kinds that a schema has.
+// skip passes a field of one of the kinds that a footer has.
 func (r *compactReader) skip(kind byte, depth int) {
 	switch {
 	case kind == compactTrue, kind == compactFalse:
@@ -207,8 +208,15 @@ func (r *compactReader) skip(kind byte, depth int) {
 		r.byte()
 	case kind >= compactInt16 && kind <= compactInt64:
 		r.unsigned()
+	case kind == compactDouble:
+		r.discard(8)
 	case kind == compactBinary:
-		r.text()
+		r.discard(r.unsigned())
+	case kind == compactList && depth < maxCompactDepth:
+		n, item := r.list()
+		for ; n > 0 && !r.failed; n-- {
+			r.skip(max(item, compactByte), depth+1) // in a list, a boolean takes a byte
+		}
 	case kind == compactStruct && depth < maxCompactDepth:
 		for id, kind := r.field(0); kind != compactStop; id, kind = r.field(id) {
 			r.skip(kind, depth+1)
@@ -216,4 +224,9 @@ func (r *compactReader) skip(kind byte, depth int) {
 	default:
 		r.failed = true
 	}
+}
+
+func (r *compactReader) discard(n uint64) {
+	_, err := r.r.Discard(int(n))
+	r.failed = r.failed || err != nil
 }

@@ -2,30 +2,57 @@ package duck
 
 import (
 	"fmt"
+	"regexp"
+	"strconv"
 	"strings"
 )
 
-// withoutBytes is SQL for a value of one of the engine's types, with texts in place of its BLOBs. Bytes
-// that are not UTF-8 become hexadecimal text, as in 0x00FF. Older writers store all strings as BLOBs.
-func withoutBytes(x, typ string) string {
-	if !strings.Contains(typ, "BLOB") {
-		return x
+var (
+	bytesOrTime = regexp.MustCompile(`\b(BLOB|DATE|TIMESTAMP)\b`)
+	// The engine prints narrower decimals as doubles.
+	wideDecimalType = regexp.MustCompile(`DECIMAL\((1[6-9]|[23]\d),(\d+)\)`)
+)
+
+// fractionDigits is the precision of a type's first wide decimal without digits before the point, or 0.
+// The engine prints such a number as .5, which is not JSON.
+func fractionDigits(typ string) int {
+	for _, m := range wideDecimalType.FindAllStringSubmatch(typ, -1) {
+		if m[1] == m[2] {
+			digits, _ := strconv.Atoi(m[1]) // the pattern has checked it
+			return digits
+		}
 	}
-	if typ == "BLOB" {
+	return 0
+}
+
+// withTexts is SQL for a value of one of the engine's types, with texts in place of its BLOBs and times. Bytes
+// that are not UTF-8 become hexadecimal text, as in 0x00FF. Older writers store all strings as BLOBs.
+// Decimals get a zero before their point.
+func withTexts(x, typ string) string {
+	switch digits := fractionDigits(typ); {
+	case typ == "DATE", typ == "TIMESTAMP", typ == "TIMESTAMP WITH TIME ZONE": // the engine calls the year 0 "0001 (BC)"
+		return fmt.Sprintf(`regexp_replace(CAST(%s AS VARCHAR), '^0001(-..-..) \(BC\)', '0000\1')`, x)
+	case typ == "DECIMAL(38,38)":
+		return fmt.Sprintf("replace(CAST(%s AS VARCHAR), '.', '0.')", x)
+	case digits > 0 && wideDecimalType.FindString(typ) == typ:
+		return fmt.Sprintf("CAST(%s AS DECIMAL(%d,%d))", x, digits+1, digits)
+	case digits == 0 && !bytesOrTime.MatchString(typ):
+		return x
+	case typ == "BLOB":
 		return fmt.Sprintf("CASE WHEN encode(decode(%[1]s, 'ignore')) = %[1]s THEN decode(%[1]s, 'ignore') ELSE '0x' || hex(%[1]s) END", x)
 	}
 	if member, ok := strings.CutSuffix(typ, "[]"); ok {
-		return fmt.Sprintf("list_transform(%s, lambda e: %s)", x, withoutBytes("e", member))
+		return fmt.Sprintf("list_transform(%s, lambda e: %s)", x, withTexts("e", member))
 	}
 	kind, rest, _ := strings.Cut(strings.TrimSuffix(typ, ")"), "(")
 	members := splitOutside(rest, ',')
 	if kind == "MAP" {
 		entries := fmt.Sprintf("STRUCT(key %s, value %s)[]", members[0], members[1])
-		return "map_from_entries(" + withoutBytes("map_entries("+x+")", entries) + ")"
+		return "map_from_entries(" + withTexts("map_entries("+x+")", entries) + ")"
 	}
 	for i, member := range members {
 		name := splitOutside(member, ' ')[0]
-		members[i] = name + " := " + withoutBytes(fmt.Sprintf("struct_extract_at(%s, %d)", x, i+1), member[len(name)+1:])
+		members[i] = name + " := " + withTexts(fmt.Sprintf("struct_extract_at(%s, %d)", x, i+1), member[len(name)+1:])
 	}
 	return fmt.Sprintf("CASE WHEN %s IS NOT NULL THEN struct_pack(%s) END", x, strings.Join(members, ", "))
 }

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"dorisgo/block"
 	"dorisgo/block/parquet"
 	"dorisgo/doriserr"
 )
@@ -20,8 +19,7 @@ func (f *ForeignFile) readable(ctx context.Context, columns []int) (*ForeignFile
 		return f, nil
 	}
 	split := false
-	sql := "SELECT DISTINCT column_id FROM parquet_metadata(" + quoteString(f.path) + ") WHERE type = 'FIXED_LEN_BYTE_ARRAY' AND contains(encodings, 'BYTE_STREAM_SPLIT')"
-	err := f.each(ctx, sql, func(b *block.Block, i int) { split = split || slices.Contains(leaves, int(b.Col(0).Int64(i))) })
+	err := f.eachChunk(func(c columnChunk) { split = split || c.fixedSplit && slices.Contains(leaves, c.leaf) })
 	if err != nil || !split {
 		return f, err
 	}

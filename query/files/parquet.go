@@ -146,7 +146,7 @@ func (f *parquetFile) fetchColumns(ctx context.Context, columns []int) error {
 	if f.tail == 0 {
 		return nil
 	}
-	gaps, err := f.engine.Unused(ctx, columns)
+	gaps, err := f.engine.Unused(columns)
 	if err != nil {
 		return err
 	}
