@@ -36,7 +36,10 @@ var failureKinds = map[storage.Work]fepb.Failure_Kind{
 // findings are what a heartbeat tells of what needs an operator.
 func (n *Node) findings() *fepb.Findings {
 	found := n.failures.Load()
-	return &fepb.Findings{Orphans: n.orphans.report(), Failures: found.GetFailures(), OldestInvisibleMs: found.GetOldestInvisibleMs(), Jobs: n.backgroundJobs()}
+	return &fepb.Findings{
+		Orphans: n.orphans.report(), Failures: found.GetFailures(), OldestInvisibleMs: found.GetOldestInvisibleMs(),
+		Jobs: n.backgroundJobs(), Overwrites: n.directWrites.Overwrites(),
+	}
 }
 
 // backgroundJobs lists the jobs that run, and at most maxWaitingJobs of those that wait.

@@ -14,6 +14,7 @@ import (
 	"dorisgo/be/kafka"
 	berpc "dorisgo/be/rpc"
 	"dorisgo/be/write"
+	"dorisgo/block"
 	"dorisgo/internal/audit"
 	"dorisgo/internal/tcp"
 	"dorisgo/load/errlog"
@@ -45,6 +46,9 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 	n.Writer = write.NewWriter(write.Options{
 		BackendID: n.ID, Tables: n.Resolver, Groups: n.Groups, Sink: n.Sink, HasKeys: peers.HasKeys, MaxRowBytes: cfg.MaxRowBytes,
 		PublishWait: cmp.Or(cfg.Groups.CommitTimeout, 180*time.Second) / 2, ForceSync: cfg.WaitGroups, Logger: n.log,
+		Scan: func(ctx context.Context, r *bepb.QueryRequest, take func(*block.Block) error) error {
+			return n.executor.Scan(ctx, r, take)
+		},
 		Lookup: func(ctx context.Context, id int64, r *bepb.LookupRequest) (*bepb.LookupReply, error) {
 			if id == n.ID {
 				return n.executor.Lookup(ctx, r)

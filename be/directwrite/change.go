@@ -17,10 +17,18 @@ import (
 
 // The result of the _bulk actions create and update depends on the stored row with the same key. So a load with such
 // actions reads the stored rows, decodes and commits under a table lease. A load with points in the hour that repeats
-// when clocks go back does the same, because its keys may belong to points of the other hour.
+// when clocks go back does the same, because its keys may belong to points of the other hour. So does a load
+// whose rows do not fit the table's key (record.Guard).
 
 // maxChangeBytes bounds both the rows that such a load reads and the rows that it writes.
 const maxChangeBytes = 64 << 20
+
+func (p *tablePart) changeLimit() int { return int(min(maxChangeBytes, p.s.pipeline.Memory.Total/4)) }
+
+// convertedBytes is about the size of the part's rows in a block.
+func (p *tablePart) convertedBytes() int {
+	return int(p.table.Bytes) + maxFixedBytes*len(p.stored.Visible())*len(p.rows)
+}
 
 // fieldTexts returns the texts of a row's first columns, as a load reads them, or nil if the row is not live.
 func fieldTexts(r write.KeyedRow, columns int) [][]byte {
@@ -47,6 +55,8 @@ type documentChange struct {
 	// creates and updates have the keys of the rows with those actions. keyOf has the encoded key of each update.
 	creates, updates *block.Block
 	keyOf            map[*record.Row]string
+	// compares says that updates has all rows, since each is compared with the stored one.
+	compares bool
 	// own has the rows of this load, earlier those of the round's earlier loads, and existing those of the table.
 	own, earlier, existing write.RowsByKey
 	// limit is maxChangeBytes, or less if the backend has little memory. merged counts the bytes that updates have started from.
@@ -54,7 +64,6 @@ type documentChange struct {
 }
 
 // findKeys converts the keys that must be looked up: those of creates and updates, or of every row if all is set.
-// It converts the rows as deletes, since an update may lack all other values.
 func (c *documentChange) findKeys(all bool) error {
 	m := c.load.Rows().Mapping()
 	filter, err := partition.NewFilter(c.stored, nil)
@@ -63,10 +72,10 @@ func (c *documentChange) findKeys(all bool) error {
 	}
 	filter.Awaited = c.load.Plan.Awaited
 	c.creates, c.updates = block.New(m.Types()), block.New(m.Types())
-	keys := load.NewRows(m, load.RowOptions{Partitions: filter})
+	keys := load.NewRows(m, load.RowOptions{Partitions: filter, Omit: c.documents.Omit})
 	for _, i := range c.rows {
 		row, into := &c.records.Rows[i], c.creates
-		if row.Action == record.Update {
+		if row.Action == record.Update || c.compares {
 			into = c.updates
 		} else if row.Action != record.Create && !all {
 			continue
@@ -74,22 +83,32 @@ func (c *documentChange) findKeys(all bool) error {
 		if filled := row.Reason == "" && c.fill(row) == ""; !filled {
 			continue
 		}
-		for at := range c.fields {
-			if !c.columns[at].Key && c.columns[at].Name != c.stored.Sequence() {
-				c.fields[at] = load.Missing
-			}
-		}
 		n := into.Rows()
 		keys.Start(into)
-		keys.Delete(c.fields, nil)
+		c.appendKey(keys)
 		if into.Bytes() > c.limit { // a key takes the room of a row of NULLs
 			return c.tooLargeError()
 		}
-		if into == c.updates && into.Rows() > n {
+		if row.Action == record.Update && into.Rows() > n {
 			c.keyOf[row] = string(into.AppendKey(nil, c.key.Columns, n))
 		}
 	}
 	return nil
+}
+
+// appendKey converts the fields as a delete, since an update may lack all other values. A row to compare is converted
+// whole, since its key may need defaults, and its table may take no deletes.
+func (c *documentChange) appendKey(keys *load.Rows) {
+	if c.compares {
+		keys.Append(c.fields, nil)
+		return
+	}
+	for at := range c.fields {
+		if !c.columns[at].Key && c.columns[at].Name != c.stored.Sequence() {
+			c.fields[at] = load.Missing
+		}
+	}
+	keys.Delete(c.fields, nil)
 }
 
 // compute reads the stored rows and decodes the load. It is a write.Compute.

@@ -38,7 +38,7 @@ func (f *fieldFiller) fill(row *record.Row) (reason string) {
 	}
 	size := maxFixedBytes * len(f.fields)
 	values := f.records.Values(row)
-	if reason := f.series.CheckTags(values); reason != "" {
+	if reason := f.checkValues(f.series, values); reason != "" {
 		return reason
 	}
 	if f.documents != nil {

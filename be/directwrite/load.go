@@ -16,9 +16,30 @@ import (
 	"dorisgo/rpc/bepb"
 )
 
-// store loads the part, and tries again without the rows that fail the load. The load joins a group unless the request
-// itself asks for off_mode, since off_mode is merely the default of tables.
+// store loads the part. Rows that are compared with stored ones must fit into memory, so many of them become several loads.
 func (p *tablePart) store(ctx context.Context) {
+	limit := p.changeLimit() / 4 // a field may be stored twice, and the stored rows may be larger
+	if p.convertedBytes() <= limit || !p.comparesRows(p.newGuard()) {
+		p.storeRows(ctx)
+		return
+	}
+	for rest := p.rows; len(rest) > 0 && p.table.Err == nil; {
+		piece := *p
+		piece.rows, p.table.Bytes = nil, 0
+		for n := 0; n < len(rest) && piece.convertedBytes() <= limit; n++ {
+			piece.rows = rest[:n+1]
+			for _, v := range p.records.Values(&p.records.Rows[rest[n]]) {
+				p.table.Bytes += int64(len(p.records.Bytes(v.Text)))
+			}
+		}
+		rest = rest[len(piece.rows):]
+		piece.storeRows(ctx)
+	}
+}
+
+// storeRows loads the part's rows, and tries again without the rows that fail the load. The load joins a group unless the request
+// itself asks for off_mode, since off_mode is merely the default of tables.
+func (p *tablePart) storeRows(ctx context.Context) {
 	mode := p.plan.Table.Props.CommitModeOf(p.head.Mode, false)
 	if mode == meta.OffMode && p.head.Mode == "" {
 		mode = meta.AsyncMode
@@ -164,8 +185,8 @@ func (d *partSource) overwriteWarning() string {
 	return ""
 }
 
-// warn adds the warnings of a stored load to its Message, which an operator finds in SHOW STREAM LOAD. No protocol of
-// direct writes could tell the sender.
+// warn adds the warnings of a stored load to its Message, which an operator finds in SHOW STREAM LOAD, and notes
+// those of overwriting for the cluster's status. No protocol of direct writes could tell the sender.
 func (d *partSource) warn(ctx context.Context) {
 	result := &d.load.Result
 	if d.rounded {
@@ -182,6 +203,7 @@ func (d *partSource) warn(ctx context.Context) {
 	}
 	if text := d.overwriteWarning(); text != "" {
 		d.s.pipeline.CountOverwrite()
+		d.s.warnings.add(d.stored, text)
 		add(&d.s.overwrites, "direct writes may overwrite different rows", text)
 	}
 	// The part's plan is older than the load's, and lacks the partitions that addDistantPartitions has made.

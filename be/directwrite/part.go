@@ -1,6 +1,7 @@
 package directwrite
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -214,7 +215,7 @@ func (p *tablePart) usedColumns(most int) []bool {
 				more++
 			}
 		}
-		if row.Reason != "" || most > 0 && total+more > most || slices.ContainsFunc(values, p.conflicts) || series.CheckTags(values) != "" {
+		if row.Reason != "" || most > 0 && total+more > most || slices.ContainsFunc(values, p.conflicts) || p.checkValues(series, values) != "" {
 			continue
 		}
 		for _, v := range values {
@@ -226,6 +227,28 @@ func (p *tablePart) usedColumns(most int) []bool {
 		return nil
 	}
 	return used
+}
+
+// checkValues returns the reason why the table's key rules out a row, whatever rows are stored, or "".
+func (p *tablePart) checkValues(series *record.Series, values []record.Value) (reason string) {
+	if p.key.Columns == nil {
+		return ""
+	}
+	return cmp.Or(p.key.CheckTime(&p.Binding, values), series.CheckTags(values))
+}
+
+// newGuard returns nil if the table's key fits all rows of the part.
+func (p *tablePart) newGuard() *record.Guard {
+	var documents record.Documents
+	if p.documents != nil {
+		documents = p.documents
+	}
+	return p.key.Guard(p.records, p.table, &p.Binding, p.rows, documents)
+}
+
+// comparesRows reports whether the part's rows must be compared with the stored ones, under a table lease. g may be nil.
+func (p *tablePart) comparesRows(g *record.Guard) bool {
+	return g != nil && g.NeedsStored && p.mayLease()
 }
 
 // conflicts reports whether a value has a column of another type.

@@ -31,9 +31,9 @@ type partSource struct {
 
 	// line is the buffer of sourceLine.
 	line []byte
-	// collisions may be nil.
+	// collisions and guard may be nil.
 	collisions *record.Collisions
-	arrivals   record.Arrivals
+	guard      *record.Guard
 	// change is nil unless the load runs under a table lease.
 	change *documentChange
 	// trial converts single rows for checkAlone.
@@ -67,11 +67,12 @@ func (d *partSource) Open(_ context.Context, m *load.Mapping, o load.RowOptions)
 		d.trial = load.NewRows(m, load.RowOptions{Omit: d.documents.Omit})
 		d.trial.Start(block.New(m.Types()))
 	}
-	if d.readsTable() || d.checksRepeats() {
+	d.guard = d.newGuard()
+	if d.readsTable() || d.comparesRows(d.guard) || d.checksRepeats() {
 		l.StoreRows = d.storeChange
 	}
 	d.errorLog, o.Sink, o.Line, o.Omit = o.Sink, d, d.sourceLine, d.documents.Omit
-	if d.key.Replaces || d.collisions != nil {
+	if d.key.Replaces || d.collisions != nil || d.guard != nil {
 		o.Check, o.Redact = d.check, d.redact
 	}
 	return d, o, nil
@@ -80,16 +81,14 @@ func (d *partSource) Open(_ context.Context, m *load.Mapping, o load.RowOptions)
 // checksRepeats reports whether the load has points in a repeated hour, and is small enough to check them under a table
 // lease.
 func (d *partSource) checksRepeats() bool {
-	return d.collisions != nil && d.stored.Keys == meta.UniqueKeys && d.mayLease() && int(d.table.Bytes)+maxFixedBytes*len(d.fields)*len(d.rows) < d.changeLimit() &&
+	return d.collisions != nil && d.stored.Keys == meta.UniqueKeys && d.mayLease() && d.convertedBytes() < d.changeLimit() &&
 		slices.ContainsFunc(d.rows, func(i int32) bool { return d.collisions.InRepeatedHour(&d.records.Rows[i]) })
 }
-
-func (d *partSource) changeLimit() int { return int(min(maxChangeBytes, d.s.pipeline.Memory.Total/4)) }
 
 // storeChange stores the rows under a table lease.
 func (d *partSource) storeChange(ctx context.Context) error {
 	d.change = &documentChange{
-		fieldFiller: &d.fieldFiller, load: &d.load, limit: d.changeLimit(),
+		fieldFiller: &d.fieldFiller, load: &d.load, limit: d.changeLimit(), compares: d.comparesRows(d.guard),
 		keyOf: map[*record.Row]string{}, own: make(write.RowsByKey, len(d.rows)), existing: write.RowsByKey{},
 	}
 	if err := d.change.findKeys(d.collisions != nil); err != nil {
@@ -147,30 +146,45 @@ func (d *partSource) sourceLine() []byte { return d.records.Line(d.currentRow(),
 // check returns the reason to filter the current row for its key, or "". The row has been converted to row n of b.
 func (d *partSource) check(b *block.Block, n int) (reason string) {
 	row := d.currentRow()
+	if d.guard != nil {
+		if reason := d.guard.Check(row, d.pairOf(b, n)); reason != "" {
+			return reason
+		}
+	}
 	if reason := d.series.Check(&d.s.points, d.records, row, b, n); reason != "" {
 		return reason
 	}
-	if d.documents.Untimed() {
-		if reason := d.key.CheckUntimed(&d.arrivals, b, n); reason != "" {
-			return reason
+	if d.collisions != nil {
+		reason = d.checkCollisions(row, b, n)
+	}
+	if reason == "" && d.change != nil {
+		return d.change.add(row, b, n)
+	}
+	return reason
+}
+
+// pairOf returns row n of b and, under a table lease, the row that it would overwrite.
+func (d *partSource) pairOf(b *block.Block, n int) record.Pair {
+	pair := record.Pair{New: b, NewRow: n}
+	if d.change != nil {
+		if old := d.change.latestRow(string(b.AppendKey(nil, d.key.Columns, n))); old.Live {
+			pair.Old, pair.OldRow = old.Block, old.N
 		}
 	}
+	return pair
+}
+
+func (d *partSource) checkCollisions(row *record.Row, b *block.Block, n int) (reason string) {
 	switch {
-	case d.change != nil && d.collisions != nil:
-		taken := d.change.latestRow(string(b.AppendKey(nil, d.key.Columns, n))).Live
-		if reason := d.collisions.CheckAgainst(taken, row, d.fields, b, n); reason != "" {
-			return reason
-		}
-		fallthrough
+	case d.stored.Keys != meta.UniqueKeys:
 	case d.change != nil:
-		return d.change.add(row, b, n)
-	case d.collisions != nil && d.stored.Keys == meta.UniqueKeys && d.collisions.InRepeatedHour(row) && d.mayLease():
+		taken := d.change.latestRow(string(b.AppendKey(nil, d.key.Columns, n))).Live
+		return d.collisions.CheckAgainst(taken, row, d.fields, b, n)
+	case d.collisions.InRepeatedHour(row) && d.mayLease():
 		// The request is too large to look up its keys, and smaller ones may have stored either hour.
 		return d.collisions.CheckAgainst(true, row, d.fields, b, n)
-	case d.collisions != nil:
-		return d.collisions.Check(row, d.fields, b, n)
 	}
-	return ""
+	return d.collisions.Check(row, d.fields, b, n)
 }
 
 // redact removes the value from the reason why an updated row cannot be converted. Such a row has stored values, which

@@ -3,7 +3,8 @@
 //
 // Service.Write (write.go) receives and decodes the whole body (upload.go, body.go), and has the leader add missing
 // tables, columns and partitions (part.go, partitions.go). Each table's part then becomes one load (load.go, rows.go,
-// fields.go). A load that creates or updates documents by their ids runs under a table lease (change.go).
+// fields.go). A load that creates or updates documents by their ids, or whose rows do not fit the table's key, runs
+// under a table lease (change.go).
 package directwrite
 
 import (
@@ -26,6 +27,7 @@ type Service struct {
 	leases         write.Leases
 	// overwrites and reloads have the tables for which the log has a warning of that kind.
 	overwrites, reloads hourlyTables
+	warnings            overwriteWarnings
 }
 
 // NewService returns a Service for a pipeline that stores its rows with w.

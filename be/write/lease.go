@@ -56,8 +56,9 @@ type Round struct {
 	versions map[int64]int64
 }
 
-// eachStored calls do for the keys whose partitions exist and have ever had rows.
-func (r *Round) eachStored(keys *block.Block, do func(sink.TabletRows, [][]byte) error) error {
+// eachStored calls do for the keys whose partitions exist and have ever had rows. do gets a block, the rows
+// of it that belong to one tablet, and their encoded keys.
+func (r *Round) eachStored(keys *block.Block, do func(*block.Block, sink.TabletRows, [][]byte) error) error {
 	if r.table.Partitioned() {
 		var located []int32
 		l := partition.NewLocator(r.table, r.table.Epoch)
@@ -71,17 +72,17 @@ func (r *Round) eachStored(keys *block.Block, do func(sink.TabletRows, [][]byte)
 	if keys.Rows() == 0 {
 		return nil
 	}
-	return keysByTablet(r.table, 0, keys, func(t sink.TabletRows, keys [][]byte) error {
+	return keysByTablet(r.table, 0, keys, func(t sink.TabletRows, encoded [][]byte) error {
 		if r.versions[t.PartitionID] <= txn.FirstVersion {
 			return nil
 		}
-		return do(t, keys)
+		return do(keys, t, encoded)
 	})
 }
 
 // FindKeys adds to found the keys that the table has. It reads no values.
 func (r *Round) FindKeys(ctx context.Context, keys *block.Block, found RowsByKey) error {
-	return r.eachStored(keys, func(t sink.TabletRows, keys [][]byte) error {
+	return r.eachStored(keys, func(_ *block.Block, t sink.TabletRows, keys [][]byte) error {
 		reply, err := r.w.hasKeys(ctx, t, r.versions, keys, nil)
 		for i, ok := range reply.GetFound() {
 			if ok {
@@ -98,8 +99,19 @@ var ErrTooLarge = errors.New("the stored rows exceed the limit")
 // ReadRows returns the stored rows of the keys, up to limit bytes. It tells reserve the size of the rows as they grow.
 func (r *Round) ReadRows(ctx context.Context, keys *block.Block, limit int, reserve func(context.Context, int64) error) (*block.Block, error) {
 	rows := block.New(r.table.Types())
-	return rows, r.eachStored(keys, func(t sink.TabletRows, keys [][]byte) error {
+	return rows, r.eachStored(keys, func(b *block.Block, t sink.TabletRows, keys [][]byte) error {
 		room := int64(limit - rows.Bytes())
+		if r.table.Keys == meta.AggregateKeys {
+			found, err := r.scanRows(ctx, t, b, keys, int(room))
+			if err != nil {
+				return err
+			}
+			rows.AppendBlock(found)
+			if rows.Bytes() > limit {
+				return ErrTooLarge
+			}
+			return reserve(ctx, int64(rows.Bytes()))
+		}
 		at := &bepb.ScanTablet{PartitionId: t.PartitionID, TabletId: t.Tablet.ID, Version: r.versions[t.PartitionID]}
 		reply, err := askReplicas(ctx, r.w.BackendID, t.Tablet, r.w.Lookup, &bepb.LookupRequest{MostBytes: room, Reads: []*bepb.TableLookup{{
 			Columns: schema.ToPB(r.table.Stored()), MostRows: int64(len(keys)), MostBytes: room,

@@ -27,6 +27,8 @@ type Options struct {
 	HasKeys func(ctx context.Context, backendID int64, r *bepb.HasKeysRequest) (*bepb.HasKeysReply, error)
 	// Lookup reads rows by key from a replica.
 	Lookup func(ctx context.Context, backendID int64, r *bepb.LookupRequest) (*bepb.LookupReply, error)
+	// Scan runs a query on this backend. Each block is valid during its call of take.
+	Scan func(ctx context.Context, r *bepb.QueryRequest, take func(*block.Block) error) error
 	// MaxRowBytes returns the current max_row_bytes. Nil means no limit.
 	MaxRowBytes func() int
 	// PublishWait is how long TxnCommit waits for VISIBLE: half of txn_commit_rpc_timeout_ms, as in Doris.

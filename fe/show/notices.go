@@ -20,7 +20,7 @@ import (
 func showNotices(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"DbName", "TableName", "Notice", "Cure"}}
 	_, notices := s.reportRetention(time.Now())
-	notices = slices.Concat(notices, s.reachedLimits(), s.fullTargets())
+	notices = slices.Concat(notices, s.reachedLimits(), s.fullTargets(), s.overwrites())
 	for _, risk := range s.Risks() {
 		notices = append(notices, risk.notices...)
 	}
@@ -64,6 +64,24 @@ func (s *Server) fullTargets() (list []Problem) {
 			})
 		}
 	}
+	return list
+}
+
+// overwrites lists the backends' warnings that direct writes may have overwritten different rows.
+func (s *Server) overwrites() (list []Problem) {
+	beats, seen := s.Cluster.Beats(), map[string]bool{}
+	s.Catalog.View(func(st *meta.State) {
+		for _, b := range st.Backends() {
+			for _, w := range beats[b.ID].Findings.GetOverwrites() {
+				on, table := namedTable(st, w.TableId)
+				what := fmt.Sprintf("direct writes may overwrite different rows in %s: %s", table, w.Cause)
+				if b.Alive && on.Table != "" && !seen[what] {
+					seen[what] = true
+					list = append(list, Problem{On: on, What: what, Cure: w.Cure})
+				}
+			}
+		}
+	})
 	return list
 }
 

@@ -5,4 +5,5 @@ var directMutations = []mutation{
 	{"first-claim-wins: on a table", "meta/command_claim.go", `owner != "" && owner != c.Sent`, `false`, "meta", "TestFirstClaimWins"},
 	{"first-claim-wins: a tag's is not a field's", "load/record/bind.go", ` && claims[j].Tag == (c.Role == Tag)`, ``, "load/record", "TestMappedNames"},
 	{"table-leases: a change of documents sees those before it", "be/directwrite/change.go", `c.own[key]; ok`, `c.own[key]; ok && false`, "test/testcluster", "TestDocumentsAndKeys"},
+	{"table-leases: rows that do not fit their key meet the stored ones", "be/directwrite/change.go", `return c.existing[key]`, `return write.KeyedRow{}`, "test/testcluster", "TestGuardedKeys"},
 }

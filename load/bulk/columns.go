@@ -41,8 +41,8 @@ type Columns struct {
 	tokens   [][]byte
 	unplaced int
 	traits
-	// updating says that its action is update.
-	updating bool
+	// updating says that its action is update, and hasID that the action has an _id.
+	updating, hasID bool
 	// flattened has "host." if the row has something else than an object for host.
 	flattened []string
 
@@ -55,6 +55,7 @@ type Columns struct {
 type traits struct {
 	// whole says that each field has a column, and untimed that the column time gets the time of arrival.
 	whole, untimed bool
+	hasMessage     bool
 }
 
 // note is what Decode has found in a document. Its tokens are Columns.noted[first:end].
@@ -142,7 +143,7 @@ func (c *Columns) parse(d *document, text []byte, now int64) bool {
 	if c.messageAt >= 0 && !d.messageStays && c.lacksColumn(&d.message) {
 		c.unplaced--
 	}
-	c.whole = c.unplaced == 0
+	c.whole, c.hasMessage = c.unplaced == 0, d.message.value != nil
 	if c.key.OnlyID && c.docAt >= 0 && d.message.value != nil && string(d.message.name) != "message" {
 		c.tokens[c.docAt] = text // an update must know which field the message came from
 	}
@@ -234,9 +235,6 @@ func (c *Columns) Fill(b *record.Batch, row *record.Row, fields [][]byte) (reaso
 	return c.key.CheckDocument(fields, wasRepaired)
 }
 
-// Untimed reports whether the row that was just filled has got the time of its arrival. c may be nil.
-func (c *Columns) Untimed() bool { return c != nil && c.untimed }
-
 // Omit reports whether the row that was just filled may do without a field that does not suit its column,
 // and sets Unsuited if so. That loses nothing while the field stays in doc. c may be nil.
 func (c *Columns) Omit(at int) bool {
@@ -271,8 +269,7 @@ func (c *Columns) setFields(id, index []byte, fields [][]byte) (reason string) {
 	switch {
 	case c.idAt >= 0 && len(id) > 0:
 		c.setText(c.idAt, id, fields)
-	case c.key.HasID && c.tokens[c.idAt] == nil && record.String.Fits(c.columns[c.idAt].Type):
-		// As in Elasticsearch, or the documents without an id would replace each other.
+	case c.makesIDs() && c.tokens[c.idAt] == nil:
 		c.setText(c.idAt, []byte(rand.Text()[:idBytes]), fields)
 	}
 	for i, token := range c.tokens {
@@ -291,6 +288,9 @@ func (c *Columns) setFields(id, index []byte, fields [][]byte) (reason string) {
 	}
 	return ""
 }
+
+// makesIDs reports whether documents without an id get a random one, as in Elasticsearch. Otherwise they would replace each other.
+func (c *Columns) makesIDs() bool { return c.key.HasID && record.String.Fits(c.columns[c.idAt].Type) }
 
 // setText gives a column a text of the action. The usual type needs no token to be coerced from.
 func (c *Columns) setText(at int, text []byte, fields [][]byte) {

@@ -36,6 +36,9 @@ type Key struct {
 	Warning string
 	// These are among Columns, or -1.
 	timeAt, nanosAt int
+	// timeName is what the layout calls the time. hasOtherTime says that the key has a DATE or DATETIME of another name.
+	timeName     string
+	hasOtherTime bool
 	// inexact are the key columns that may store two values as one.
 	inexact   []int
 	documents bool
@@ -44,7 +47,7 @@ type Key struct {
 
 // KeyOf is the key of a stored table, for rows of a layout.
 func KeyOf(t *meta.Table, l *Layout) Key {
-	k := Key{table: t, timeAt: -1, nanosAt: -1, documents: l.Documents}
+	k := Key{table: t, timeAt: -1, nanosAt: -1, timeName: l.Time, documents: l.Documents}
 	if t.Keys == meta.DuplicateKeys {
 		return k
 	}
@@ -61,6 +64,8 @@ func KeyOf(t *meta.Table, l *Layout) Key {
 			k.timeAt = at
 		case nanosColumn:
 			k.nanosAt = at
+		default:
+			k.hasOtherTime = k.hasOtherTime || isTimeType(c)
 		}
 		if kind := c.Type.Kind; kind == value.Date || kind == value.DateTime || kind == value.Decimal || at == k.timeAt && c.Type.IsVar() {
 			k.inexact = append(k.inexact, at)
@@ -87,7 +92,7 @@ func (k *Key) RefusesAction(a Action) (reason string) {
 }
 
 // Complete sets the field for time__ns, and checks that a row has a key. A part that it lacks is NULL, with a warning:
-// points leave out tags, and many JSON encoders nulls.
+// points leave out tags, and many JSON encoders nulls. A Guard keeps such a row from overwriting a different one.
 func (k *Key) Complete(row *Row, fields [][]byte) (reason string) {
 	var lacking *meta.Column
 	given := false
@@ -100,7 +105,7 @@ func (k *Key) Complete(row *Row, fields [][]byte) (reason string) {
 			return ""
 		case at == k.nanosAt:
 			fields[at] = strconv.AppendInt(k.nanos[:0], int64(row.Nanos), 10)
-		case lacking == nil && (!missing || c.Default == nil || c.Default.Kind == meta.DefaultNull):
+		case lacking == nil && (!missing || !hasDefault(c)):
 			lacking = c
 		}
 	}
@@ -128,25 +133,6 @@ func (k *Key) CheckDocument(fields [][]byte, repaired bool) (reason string) {
 				c.Name, strings.ToUpper(c.Type.String()), fields[at])
 		}
 	}
-	return ""
-}
-
-// Arrivals are the keys of one load's documents that have got the time of their arrival, which is the same for all of them.
-type Arrivals map[string]bool
-
-// CheckUntimed checks that such a document, which was converted to row n of b, replaces no other one.
-func (k *Key) CheckUntimed(seen *Arrivals, b *block.Block, n int) (reason string) {
-	if !k.Replaces || k.timeAt < 0 || k.HasID || k.getsNewID(b, n) {
-		return ""
-	}
-	key := string(b.AppendKey(nil, k.Columns, n))
-	if (*seen)[key] {
-		return "column_name[time], the document has no value for this key column, so it would overwrite a different row: send @timestamp"
-	}
-	if *seen == nil {
-		*seen = Arrivals{}
-	}
-	(*seen)[key] = true
 	return ""
 }
 

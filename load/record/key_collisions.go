@@ -103,7 +103,6 @@ func (k *Key) Collisions(recent *RecentKeys, zone *time.Location) *Collisions {
 	if k.inexact == nil && (k.Replaces || k.timeAt < 0 || !slices.ContainsFunc(k.table.Columns, picks)) {
 		return nil
 	}
-	accumulates := func(c meta.Column) bool { return c.Aggregation != value.NoAggregation && !c.Aggregation.Replaces() }
 	c := &Collisions{key: k, recent: recent, merges: k.table.Sequence() != "" || slices.ContainsFunc(k.table.Columns, accumulates)}
 	if k.timeAt >= 0 && !value.IsUTC(zone) {
 		if t := k.table.Columns[k.timeAt].Type; t.Kind == value.DateTime && !t.IsInstant() {

@@ -11,8 +11,9 @@ import (
 )
 
 // A tag outside the key does no harm while the key's tags tell all series apart, as a host implies its region. So a point
-// is refused only if this node has recently stored one of another series with the same key and time. A key with time__ns
-// is meant to merge points exactly as InfluxDB does, so there each tag must be part of it.
+// is refused only if it meets one of another series. A Guard finds that point in the table. Series remembers the exact
+// times of this node's recent points, for tables that store only the day and for clusters without leases.
+// A key with time__ns is meant to merge points exactly as InfluxDB does, so there each tag must be part of it.
 
 // Series checks the points of one table's part against the key of the stored table. It is not safe for concurrent use.
 type Series struct {
@@ -49,7 +50,7 @@ func (s *Series) CheckTags(values []Value) (reason string) {
 // getsNewID reports whether AUTO_INCREMENT gives a row a key of its own.
 func (s *Series) getsNewID(values []Value) bool {
 	auto := s.key.table.AutoColumn()
-	return slices.Contains(s.key.Columns, auto) && !slices.ContainsFunc(values, func(v Value) bool { return s.binding.Places[v.Column] == auto })
+	return slices.Contains(s.key.Columns, auto) && !s.binding.fills(values, auto)
 }
 
 // Check gives the reason to filter a point of batch that was converted to row n of b, or "". s may be nil.
@@ -75,8 +76,7 @@ func (s *Series) Check(recent *RecentKeys, batch *Batch, row *Row, b *block.Bloc
 	case !same && outside < 0:
 		return "the point would overwrite one of another series, whose tag is not in the table's key: add that tag to the key"
 	case !same:
-		name, cure := s.cure(values[outside])
-		return fmt.Sprintf("column_name[%s], the tag is not in the table's key, and the point would overwrite one of another series: %s", name, cure)
+		return otherSeries(s.cure(values[outside]))
 	case outside >= 0 && k.Warning == "":
 		name, cure := s.cure(values[outside])
 		k.Warning = fmt.Sprintf("the tag %s is not in the table's key, so one series may overwrite another: %s", name, cure)
@@ -90,13 +90,20 @@ func (s *Series) overwrites(v Value) bool {
 	return s.table.Columns[v.Column].Role == Field && at >= 0 && (t.Keys == meta.UniqueKeys || t.Columns[at].Aggregation.Replaces())
 }
 
-// cure says how to get a tag into the key.
+func otherSeries(tag, cure string) (reason string) {
+	return fmt.Sprintf("column_name[%s], the tag is not in the table's key, and the point would overwrite one of another series: %s", tag, cure)
+}
+
 func (s *Series) cure(tag Value) (name, cure string) {
-	t := s.key.table
-	name = s.binding.Name(t, int(tag.Column))
-	cure = fmt.Sprintf("run ALTER TABLE `%s` ADD COLUMN `%s` VARCHAR(255) KEY DEFAULT ''", t.Name, name)
-	if s.binding.Places[tag.Column] >= 0 {
+	name = s.binding.Name(s.key.table, int(tag.Column))
+	return name, s.key.tagCure(name, s.binding.Places[tag.Column] >= 0)
+}
+
+// tagCure says how to get a tag into the key.
+func (k *Key) tagCure(name string, hasColumn bool) string {
+	cure := fmt.Sprintf("run ALTER TABLE `%s` ADD COLUMN `%s` VARCHAR(255) KEY DEFAULT ''", k.table.Name, name)
+	if hasColumn {
 		cure = "rename or drop the column, and " + cure
 	}
-	return name, "send it as a field, or " + cure
+	return "send it as a field, or " + cure
 }

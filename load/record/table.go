@@ -72,6 +72,8 @@ type Table struct {
 	Err error
 	// Versioned says that a row is meant only for some version of its document.
 	Versioned bool
+	// Arrival is the Micros of the log records that came without a time, or 0.
+	Arrival int64
 	// Notes is what the decoder keeps for the load.
 	Notes any
 

@@ -1,0 +1,114 @@
+package bulk
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"dorisgo/load/record"
+	"dorisgo/value"
+)
+
+// Select implements record.Documents.
+func (c *Columns) Select(b *record.Batch, row *record.Row) {
+	id, _, _ := c.recall(b, row)
+	c.hasID = len(id) > 0
+}
+
+// Has implements record.Documents.
+func (c *Columns) Has(at int) bool {
+	switch {
+	case c.tokens[at] != nil, at == c.indexAt, at == c.docAt:
+		return true
+	case at == c.idAt:
+		return c.hasID || c.makesIDs()
+	case at == c.messageAt:
+		return c.hasMessage
+	}
+	return at == c.timeAt && c.fillsTime()
+}
+
+// Untimed implements record.Documents.
+func (c *Columns) Untimed() bool { return c.untimed }
+
+// MisspelledKey implements record.Documents. It finds orderNo and {"order": {"no": …}} for order_no.
+func (c *Columns) MisspelledKey(b *record.Batch, row *record.Row) int {
+	if c.whole {
+		return -1
+	}
+	_, doc := c.source(b, row)
+	for _, at := range c.key.Columns {
+		if !c.Has(at) && hasFieldLike(doc, appendLetters(nil, []byte(c.columns[at].Name))) {
+			return at
+		}
+	}
+	return -1
+}
+
+func hasFieldLike(object, letters []byte) (found bool) {
+	eachMember(object, func(m member) {
+		var room [64]byte
+		if rest, ok := bytes.CutPrefix(letters, appendLetters(room[:0], m.name)); ok && len(rest) < len(letters) {
+			found = found || len(rest) == 0 || hasFieldLike(m.value, rest)
+		}
+	})
+	return found
+}
+
+// appendLetters appends a name without its punctuation, and with ASCII letters in lower case.
+func appendLetters(dst, name []byte) []byte {
+	for _, b := range name {
+		switch r := rune(b); {
+		case r > unicode.MaxASCII:
+			dst = append(dst, b)
+		case unicode.IsLetter(r), unicode.IsDigit(r):
+			dst = append(dst, byte(unicode.ToLower(r)))
+		}
+	}
+	return dst
+}
+
+// OtherField implements record.Documents. It names only fields of the second document, since the sender may have no
+// right to read the first.
+func (c *Columns) OtherField(stored, sent []byte) string {
+	before, after := c.fieldsWithoutColumns(stored), c.fieldsWithoutColumns(sent)
+	for _, path := range slices.Sorted(maps.Keys(after)) {
+		if before[path] != after[path] {
+			return path
+		}
+	}
+	if len(before) > len(after) {
+		return "doc"
+	}
+	return ""
+}
+
+// comparedDepth bounds the work for a document. Deeper objects are compared as texts.
+const comparedDepth = 4
+
+// fieldsWithoutColumns maps paths to tokens. It leaves out nulls, and the document's time.
+func (c *Columns) fieldsWithoutColumns(text []byte) map[string]string {
+	const longestPrefix = 256 // which each member of an object repeats
+	var d document
+	d.parse(text, time.Now().UnixMicro(), nil)
+	fields := map[string]string{}
+	var walk func(prefix string, object []byte, depth int)
+	walk = func(prefix string, object []byte, depth int) {
+		eachMember(object, func(m member) {
+			path := prefix + string(m.name)
+			_, placed := c.byName[strings.ToLower(path)]
+			switch {
+			case placed, value.IsNullToken(m.value), sameToken(m.value, d.stamp.value), sameToken(m.value, d.doubtful):
+			case m.value[0] == '{' && depth < comparedDepth && len(path) < longestPrefix:
+				walk(path+".", m.value, depth+1)
+			default:
+				fields[path] = string(m.value)
+			}
+		})
+	}
+	walk("", text, 1)
+	return fields
+}

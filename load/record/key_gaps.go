@@ -1,0 +1,164 @@
+package record
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"dorisgo/meta"
+	"dorisgo/value"
+)
+
+// gapKind says what a row lacks of its key. A later kind is more likely to make different rows collide.
+type gapKind uint8
+
+const (
+	noGap gapKind = iota
+	// defaultGap is a column whose DEFAULT says that rows may omit it.
+	defaultGap
+	// tagGap is a tag that other series have sent, so its name is right.
+	tagGap
+	// valueGap is any other column. The sender may have another name for it.
+	valueGap
+	// timeGap is a time that no other part of the key makes up for.
+	timeGap
+)
+
+// gap is the worst that a row lacks of its key.
+type gap struct {
+	kind   gapKind
+	column int
+	// arrivalAt is the key column that gets the time of arrival in place of the row's own, or -1.
+	arrivalAt int
+	// identified says that an _id or AUTO_INCREMENT tells the row from all others.
+	identified bool
+}
+
+// findGap examines a row. has reports whether the row has a value for a column, which may be an explicit null.
+func (k *Key) findGap(has func(at int) bool) gap {
+	worst := gap{arrivalAt: -1}
+	for _, at := range k.Columns {
+		c, given := &k.table.Columns[at], has(at)
+		if c.AutoIncrement && !given || k.HasID && given && strings.EqualFold(c.Name, IDColumn) {
+			return gap{arrivalAt: -1, identified: true}
+		}
+		if given || at == k.nanosAt {
+			continue
+		}
+		precision := precisionOf(c)
+		isOnlyTime := precision != noTime && !slices.ContainsFunc(k.Columns, func(other int) bool {
+			return has(other) && precisionOf(&k.table.Columns[other]) >= precision
+		})
+		if isOnlyTime && hasDefault(c) && c.Default.Kind == meta.DefaultCurrentTimestamp {
+			worst.arrivalAt = at
+		}
+		if kind := k.gapKindOf(c, isOnlyTime); kind > worst.kind {
+			worst.kind, worst.column = kind, at
+		}
+	}
+	return worst
+}
+
+func (k *Key) gapKindOf(c *meta.Column, isOnlyTime bool) gapKind {
+	switch {
+	case hasDefault(c) && (!isOnlyTime || k.documents || c.Default.Kind != meta.DefaultLiteral):
+		return defaultGap
+	case isOnlyTime:
+		return timeGap
+	case k.isTag(c):
+		return tagGap
+	}
+	return valueGap
+}
+
+// CheckTime gives the reason to filter a point or an OTLP record whose key would have NULL for its time, or "".
+// It runs before the row's columns are added, since a new column for the time would be in the way of the cure.
+func (k *Key) CheckTime(b *Binding, values []Value) (reason string) {
+	if !k.hasOtherTime || k.documents {
+		return ""
+	}
+	return k.refusesNullTime(k.findGap(func(at int) bool { return b.fills(values, at) }))
+}
+
+func (k *Key) refusesNullTime(g gap) (reason string) {
+	if c := &k.table.Columns[g.column]; g.kind != timeGap || !isTimeType(c) || hasDefault(c) {
+		return ""
+	}
+	return k.gapReason(g.column, "so rows of different times would become one", k.timeCure(g.column))
+}
+
+func (k *Key) gapReason(at int, harm, cure string) string {
+	return fmt.Sprintf("column_name[%s], the row has no value for this key column, %s: %s", k.table.Columns[at].Name, harm, cure)
+}
+
+// timeCure says how to get the time of the rows into a key column.
+func (k *Key) timeCure(at int) string {
+	c := &k.table.Columns[at]
+	switch {
+	case at == k.timeAt && k.documents && isTimeType(c):
+		return "send @timestamp"
+	case k.documents:
+		return documentCure
+	case k.timeAt >= 0:
+		return "send one"
+	case !isTimeType(c):
+		return "send one, or use a table whose key has a DATETIME(6) named " + k.timeName
+	}
+	rename := fmt.Sprintf("run ALTER TABLE `%s` RENAME COLUMN `%s` `%s`", k.table.Name, c.Name, k.timeName)
+	if k.findColumn(k.timeName) >= 0 {
+		rename = "rename or drop the column " + k.timeName + ", and " + rename
+	}
+	return "to fill it with the row's time, " + rename
+}
+
+const documentCure = "give the field and the column the same name, or send the field as null if that is meant"
+
+// timePrecision says how well a column tells times apart.
+type timePrecision uint8
+
+const (
+	noTime timePrecision = iota
+	days
+	withinDays
+)
+
+// precisionOf goes by the last word of the name for a number or a text, as in ts, read_at, eventTime or time_ms.
+func precisionOf(c *meta.Column) timePrecision {
+	switch c.Type.Kind {
+	case value.Date:
+		return days
+	case value.DateTime:
+		return withinDays
+	}
+	name := c.Name
+	for _, unit := range []string{"_s", "_ms", "_us", "_ns"} {
+		name = strings.TrimSuffix(name, unit)
+	}
+	word := name[strings.LastIndexAny(name, "_.@-")+1:]
+	if capital := strings.LastIndexFunc(word, unicode.IsUpper); capital > 0 && capital < len(word)-1 {
+		word = word[capital:]
+	}
+	switch strings.ToLower(word) {
+	case "date", "day":
+		return days
+	case "at", "ts", "time", "timestamp", "datetime", "epoch":
+		return withinDays
+	}
+	return noTime
+}
+
+func isTimeType(c *meta.Column) bool {
+	return c.Type.Kind == value.Date || c.Type.Kind == value.DateTime
+}
+
+func hasDefault(c *meta.Column) bool { return c.Default != nil && c.Default.Kind != meta.DefaultNull }
+
+// isTag reports whether any sender has had a tag for the column.
+func (k *Key) isTag(c *meta.Column) bool {
+	return slices.ContainsFunc(k.table.ColumnClaims, func(claim meta.Claim) bool { return claim.Tag && claim.Holds(c) })
+}
+
+func (k *Key) findColumn(name string) int {
+	return slices.IndexFunc(k.table.Columns, func(c meta.Column) bool { return strings.EqualFold(c.Name, name) })
+}

@@ -1,0 +1,341 @@
+package record
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"dorisgo/block"
+	"dorisgo/meta"
+	"dorisgo/value"
+)
+
+// A row that lacks a part of its key, or whose table has a tag outside the key, may be a new version of the stored row
+// with that key, or a different row. Most such rows are harmless, and only the stored row can tell. So their load reads
+// the stored rows under a table lease, which gives the same verdict on every node and after a restart.
+
+// Documents tells a Guard about the fields of the rows of _bulk.
+type Documents interface {
+	// Select makes a good row the one that Has and Untimed describe.
+	Select(*Batch, *Row)
+	// Has reports whether the document fills a column, and Untimed whether it gets the time of its arrival.
+	Has(column int) bool
+	Untimed() bool
+	// MisspelledKey returns a key column that the selected row has only in another spelling, or -1.
+	MisspelledKey(*Batch, *Row) int
+	// OtherField names a field without a column in which two values of the column doc differ, or returns "".
+	OtherField(a, b []byte) string
+}
+
+// Guard keeps the rows of one load from overwriting different rows that their key does not tell apart. It is not safe
+// for concurrent use.
+type Guard struct {
+	// NeedsStored says that Check needs the stored rows.
+	NeedsStored bool
+
+	key     *Key
+	batch   *Batch
+	table   *Table
+	binding *Binding
+	// documents is nil for the other protocols, and series for all but Influx.
+	documents Documents
+	series    *Series
+	// tags are the columns of tags outside the key. timeAt has the time of the rows, in the key or not, or is -1.
+	tags   []int
+	timeAt int
+	// totals says that the table is made to combine different rows, as with SUM.
+	totals bool
+	// added caches addedColumns.
+	added []int
+	// arrivals are the keys of this load that have the time of arrival, which is the same for all its rows.
+	arrivals map[string]bool
+}
+
+// Guard returns nil if the key fits all of the rows, which are indexes in batch.Rows. documents may be nil.
+func (k *Key) Guard(batch *Batch, t *Table, b *Binding, rows []int32, documents Documents) *Guard {
+	if k.Columns == nil || k.OnlyID {
+		return nil
+	}
+	g := Guard{
+		key: k, batch: batch, table: t, binding: b, documents: documents, series: k.Series(t, b),
+		timeAt: k.findColumn(k.timeName), totals: slices.ContainsFunc(k.table.Columns, accumulates),
+	}
+	g.findTags()
+	needed := false
+	for _, i := range rows {
+		if row := &batch.Rows[i]; row.Reason == "" && !g.NeedsStored {
+			found := g.gapOf(row)
+			g.NeedsStored = g.doubts(row, found)
+			needed = needed || g.NeedsStored || found.arrivalAt >= 0 || found.kind == timeGap
+		}
+	}
+	if !needed {
+		return nil
+	}
+	return new(g)
+}
+
+// findTags includes the tags of earlier requests, since a point without a tag may overwrite a point that has it.
+func (g *Guard) findTags() {
+	if !g.table.Layout.Series {
+		return
+	}
+	t := g.key.table
+	add := func(at int) {
+		if at >= 0 && !t.Columns[at].Key && !accumulates(t.Columns[at]) {
+			g.tags = append(g.tags, at)
+		}
+	}
+	for _, name := range g.table.Layout.Tags {
+		add(g.key.findColumn(name))
+	}
+	for _, claim := range t.ColumnClaims {
+		if claim.Tag {
+			add(slices.IndexFunc(t.Columns, func(c meta.Column) bool { return claim.Holds(&c) }))
+		}
+	}
+}
+
+func (g *Guard) gapOf(row *Row) gap {
+	k := g.key
+	if g.documents == nil {
+		values := g.batch.Values(row)
+		found := k.findGap(func(at int) bool { return g.binding.fills(values, at) })
+		if g.table.Arrival != 0 && row.Micros == g.table.Arrival && k.timeAt >= 0 && !found.identified && precisionOf(&k.table.Columns[k.timeAt]) != days {
+			found.arrivalAt = k.timeAt
+		}
+		return found
+	}
+	g.documents.Select(g.batch, row)
+	found := k.findGap(g.documents.Has)
+	if g.documents.Untimed() && k.timeAt >= 0 && !found.identified {
+		found.arrivalAt = k.timeAt
+	}
+	// A DEFAULT or a SUM expects different documents under one key, but not because of a wrong name.
+	if found.kind == defaultGap || found.kind == valueGap && g.totals {
+		found.kind = noGap
+		if at := g.documents.MisspelledKey(g.batch, row); at >= 0 {
+			found.kind, found.column = valueGap, at
+		}
+	}
+	return found
+}
+
+// overwrites reports whether a row would take the place of a stored one, and not be added to it.
+func (g *Guard) overwrites(row *Row) bool {
+	if g.series != nil {
+		return slices.ContainsFunc(g.batch.Values(row), g.series.overwrites)
+	}
+	return g.key.Replaces && !g.totals
+}
+
+// doubts reports whether the verdict on a row depends on the stored row.
+func (g *Guard) doubts(row *Row, found gap) bool {
+	switch {
+	case found.identified:
+		return false
+	case g.documents != nil && found.kind == valueGap:
+		return g.key.Replaces
+	case g.tags != nil, found.kind == timeGap, g.arrivesCoarsely(found):
+		return g.overwrites(row)
+	}
+	return found.kind > defaultGap && (g.series == nil || len(g.addedColumns()) > 0) && g.overwrites(row)
+}
+
+// arrivesCoarsely reports whether other requests may get the same time of arrival. A DATE asks for one row a day.
+func (g *Guard) arrivesCoarsely(found gap) bool {
+	if found.arrivalAt < 0 {
+		return false
+	}
+	c := &g.key.table.Columns[found.arrivalAt]
+	scale := c.Type.Scale
+	if found.arrivalAt != g.key.timeAt {
+		scale = min(scale, c.Default.Scale)
+	}
+	return c.Type.Kind == value.DateTime && scale < value.MaxDateTimeScale
+}
+
+// Pair is a converted row, and the row that it would overwrite.
+type Pair struct {
+	// Old is nil if the key is free, or was not looked up.
+	New, Old       *block.Block
+	NewRow, OldRow int
+}
+
+func (p Pair) differs(at int) bool {
+	a, b := p.Old.Col(at), p.New.Col(at)
+	return a.IsNull(p.OldRow) != b.IsNull(p.NewRow) || !bytes.Equal(a.Raw(p.OldRow), b.Raw(p.NewRow))
+}
+
+// changes is like differs, but only if both rows have a value.
+func (p Pair) changes(at int) bool {
+	return !p.Old.Col(at).IsNull(p.OldRow) && !p.New.Col(at).IsNull(p.NewRow) && p.differs(at)
+}
+
+// Check gives the reason to filter a row, or "".
+func (g *Guard) Check(row *Row, p Pair) (reason string) {
+	found := g.gapOf(row)
+	switch {
+	case p.Old != nil && g.doubts(row, found):
+		reason = g.compare(row, found, p)
+	case !g.overwrites(row): // a total does not show which times it has merged
+		reason = g.key.refusesNullTime(found)
+	}
+	if reason != "" || found.arrivalAt < 0 || !g.overwrites(row) {
+		return reason
+	}
+	key := string(p.New.AppendKey(nil, g.key.Columns, p.NewRow))
+	if g.arrivals[key] {
+		return g.timeReason(found.arrivalAt)
+	}
+	if g.arrivals == nil {
+		g.arrivals = map[string]bool{}
+	}
+	g.arrivals[key] = true
+	return ""
+}
+
+func (g *Guard) timeReason(at int) string {
+	return g.key.gapReason(at, "so it would overwrite a different row", g.key.timeCure(at))
+}
+
+// compare gives the reason why the rows of a pair are not two versions of one row, or "".
+func (g *Guard) compare(row *Row, found gap, p Pair) (reason string) {
+	k := g.key
+	switch {
+	case found.kind == timeGap && g.anyDifference(p) != "":
+		return g.timeReason(found.column)
+	case g.arrivesCoarsely(found) && !g.totals && g.anyDifference(p) != "":
+		return g.timeReason(found.arrivalAt)
+	}
+	if name := g.foreignDifference(found, p); name != "" {
+		cure := "send one, or put what tells the rows apart into the key"
+		if k.documents {
+			cure = documentCure
+		}
+		return k.gapReason(found.column, fmt.Sprintf("and would overwrite a row whose %.64s is different", name), cure)
+	}
+	if g.timeAt < 0 || p.differs(g.timeAt) || k.timeAt < 0 && g.roundsTime(row) {
+		return "" // a table of last values, whose tags may change over time
+	}
+	for _, at := range g.tags {
+		if p.differs(at) && (g.sameTime(p) || g.timeAt == k.timeAt && g.isForeignTag(at)) {
+			name := k.table.Columns[at].Name
+			if g.series == nil {
+				return otherSeries(name, "use a DUPLICATE KEY table")
+			}
+			return otherSeries(name, k.tagCure(name, true))
+		}
+	}
+	return ""
+}
+
+// roundsTime reports whether the table drops digits of a row's time, so that two times may look the same.
+func (g *Guard) roundsTime(row *Row) bool {
+	return row.Nanos != 0 || value.RoundDateTime(row.Micros, g.key.table.Columns[g.timeAt].Type.Scale) != row.Micros
+}
+
+// sameTime reports whether the rows have the same time, and not merely the same day.
+func (g *Guard) sameTime(p Pair) bool {
+	return g.timeAt >= 0 && !p.differs(g.timeAt) && g.key.table.Columns[g.timeAt].Type.Kind != value.Date
+}
+
+// anyDifference names a column whose stored value the new row would destroy. A repeated request has none.
+func (g *Guard) anyDifference(p Pair) string {
+	for at, c := range g.key.table.Visible() {
+		generated := c.AutoIncrement || hasDefault(&c) && c.Default.Kind != meta.DefaultLiteral
+		if at == g.timeAt {
+			generated = g.documents != nil && g.documents.Untimed()
+		}
+		erased := c.Aggregation != value.ReplaceIfNotNull && p.New.Col(at).IsNull(p.NewRow) && p.differs(at)
+		if !generated && !accumulates(c) && (erased || p.changes(at)) {
+			return c.Name
+		}
+	}
+	return ""
+}
+
+// foreignDifference names a tag or field that the table was not made for, and that tells the rows apart in place of
+// the missing part of their key.
+func (g *Guard) foreignDifference(found gap, p Pair) string {
+	if found.kind == noGap {
+		return ""
+	}
+	columns := g.key.table.Columns
+	for _, at := range g.tags {
+		if p.differs(at) && g.isForeignTag(at) {
+			return columns[at].Name
+		}
+	}
+	switch {
+	case found.kind == defaultGap:
+	case g.documents != nil:
+		return g.documentDifference(p)
+	case g.series != nil:
+		return g.fieldDifference(found, p)
+	case !g.table.Layout.Series: // log records and spans have no versions
+		return g.anyDifference(p)
+	}
+	return ""
+}
+
+func (g *Guard) documentDifference(p Pair) string {
+	for _, name := range []string{IDColumn, "message"} {
+		if at := g.key.findColumn(name); slices.Contains(g.addedColumns(), at) && p.changes(at) {
+			return name
+		}
+	}
+	if at := g.key.findColumn("doc"); at >= 0 && p.changes(at) {
+		return g.documents.OtherField(p.Old.Col(at).Raw(p.OldRow), p.New.Col(at).Raw(p.NewRow))
+	}
+	return ""
+}
+
+// fieldDifference lets the fields of a series change over time, unless one of them may be the missing part of the key.
+func (g *Guard) fieldDifference(found gap, p Pair) string {
+	columns := g.key.table.Columns
+	for _, at := range g.addedColumns() {
+		isReading := columns[at].Type.Kind == value.Double || columns[at].Type.Kind == value.Boolean
+		mayBeKey := found.kind == valueGap && !(isReading && columns[found.column].Type.IsVar())
+		if p.changes(at) && (mayBeKey || g.sameTime(p)) {
+			return columns[at].Name
+		}
+	}
+	return ""
+}
+
+func (g *Guard) isForeignTag(at int) bool {
+	return g.series == nil || slices.Contains(g.addedColumns(), at)
+}
+
+// addedColumns lists the tags and fields that the table was not made for: those that came after its creation, and
+// look as a direct write adds them. Column ids rise, and a UNIQUE KEY table is created with the delete sign last. An
+// AGGREGATE KEY table has no such mark, so after any schema change the columns that follow the time count, except DOUBLEs.
+func (g *Guard) addedColumns() []int {
+	if g.added != nil {
+		return g.added
+	}
+	g.added = []int{}
+	t, last := g.key.table, g.key.findColumn(meta.DeleteSignColumn)
+	if t.Keys == meta.AggregateKeys && len(t.SchemaChanges) > 0 {
+		last = g.timeAt
+	}
+	for at, c := range t.Visible() {
+		if last < 0 || c.UniqueID <= t.Columns[last].UniqueID || c.Key || c.Default != nil || !isAddedType(c.Type) {
+			continue
+		}
+		if t.Keys == meta.UniqueKeys || c.Aggregation == value.ReplaceIfNotNull && c.Type.Kind != value.Double {
+			g.added = append(g.added, at)
+		}
+	}
+	return g.added
+}
+
+// isAddedType reports whether a new tag or field may get a column of the type.
+func isAddedType(t value.Type) bool {
+	return slices.Contains([]value.Kind{value.String, value.Double, value.BigInt, value.Boolean}, t.Kind) || t.Kind == value.Decimal && t.Scale == 0
+}
+
+func accumulates(c meta.Column) bool {
+	return c.Aggregation != value.NoAggregation && !c.Aggregation.Replaces()
+}
