@@ -50,7 +50,7 @@ func (reports *replicaReports) next(now []replica.Info, at time.Time, heartbeat 
 		}
 		old, known := reports.tablets[r.TabletID]
 		age := at.Sub(old.at)
-		sizes := r.Rows != old.Rows || r.Bytes != old.Bytes || r.Versions != old.Versions
+		sizes := r.Rows != old.Rows || r.Bytes != old.Bytes || r.DeadBytes != old.DeadBytes || r.Versions != old.Versions
 		first := !known || old.Through == 0 && r.Through != 0 // see toReport
 		if first || r.Hole != old.Hole || r.ReplicaID != old.ReplicaID || r.Cold != old.Cold || sizes && age >= sizesEvery*heartbeat || age >= refreshEvery {
 			out = append(out, r)
@@ -79,7 +79,7 @@ func replicaStates(list []replica.Info) []*fepb.ReplicaState {
 	for i, r := range list {
 		out[i] = &fepb.ReplicaState{
 			PartitionId: r.PartitionID, TabletId: r.TabletID, ReplicaId: r.ReplicaID, Hole: r.Hole, Through: r.Through,
-			Rows: r.Rows, Bytes: r.Bytes, Versions: r.Versions, Sequence: r.Sequence, ColdId: r.Cold.ID, ColdBytes: r.Cold.Bytes, Warm: r.Cold.Warm,
+			Rows: r.Rows, Bytes: r.Bytes, DeadBytes: r.DeadBytes, Versions: r.Versions, Sequence: r.Sequence, ColdId: r.Cold.ID, ColdBytes: r.Cold.Bytes, Warm: r.Cold.Warm,
 		}
 	}
 	return out

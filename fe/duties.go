@@ -29,6 +29,7 @@ func (n *Node) duties() []duty {
 		{"backend liveness", n.watchBackends},
 		{"dynamic partitions", n.keepPartitions},
 		{"quotas", n.keepQuotas},
+		{"compaction of full databases", n.shrinkFullDatabases},
 		{"histories of views", n.keepHistories},
 		{"tablet scheduler", n.sched.Lead},
 		{"consistency checks", n.checker.Lead},

@@ -402,7 +402,7 @@ func (n *Node) replica(backendID, tabletID, replicaID int64) (cluster.ReplicaRep
 	if !ok || !n.Raft.IsLeader() {
 		return cluster.ReplicaReport{}, false
 	}
-	return cluster.ReplicaReport{Through: r.Through, Rows: r.Rows, Bytes: r.Bytes, Versions: r.Versions, ColdBytes: r.ColdBytes}, true
+	return cluster.ReplicaReport{Through: r.Through, Rows: r.Rows, Bytes: r.Bytes, DeadBytes: r.DeadBytes, Versions: r.Versions, ColdBytes: r.ColdBytes}, true
 }
 
 // compareConfig says which keys this node's configuration sets to no effect: a new leader must

@@ -104,6 +104,8 @@ type Table struct {
 	// Claim is on the table itself. It and the ColumnClaims may have lapsed.
 	Claim        Claim `wire:",omitzero"`
 	ColumnClaims []Claim
+	// HeldBack says that a quota or metadata_memory_limit has refused dynamic partitions, which the table still lacks.
+	HeldBack bool
 	// OfTemporary is never set in a State: see Temporaries.
 	OfTemporary bool `wire:"-"`
 	// Successor is never set in a State: see PlacedAs.

@@ -218,7 +218,7 @@ func (s *State) CheckRestore(db string, tables []*Table) error {
 		if err := s.checkColocation(&t); err != nil {
 			return err
 		}
-		replicas += t.chargedReplicas()
+		replicas += s.replicasOf(&t)
 	}
 	return cmp.Or(s.DatabaseByName(db).CheckNotFull(), s.checkReplicaQuota(s.dbNames[db], replicas))
 }

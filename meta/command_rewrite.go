@@ -62,6 +62,9 @@ func (s *State) beginRewrite(t, to *Table, c *AlterTable) (Result, error) {
 	next.Rewrite = &Rewrite{
 		ID: int64(s.index), MetaEpoch: s.metaEpoch, To: to, Distributed: c.Distributed, Since: s.book.NextID(), StartMs: c.WallMs, TimeoutMs: cmp.Or(c.TimeoutMs, defaultRewriteMs),
 	}
+	if err := s.checkAlterQuota(t, &next); err != nil {
+		return Result{}, err
+	}
 	s.putAs(&next, t.Name)
 	return Result{ID: next.Rewrite.ID, Count: 1}, nil
 }

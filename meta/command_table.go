@@ -48,7 +48,7 @@ func (c *CreateTable) apply(s *State) (Result, error) {
 	}
 	t := *c.Table
 	t.ID, t.DBID, t.RejectedID, t.Emptied, t.Temporary, t.Overwrites = 0, d.ID, 0, 0, nil, nil
-	if err := cmp.Or(s.checkColocation(&t), s.checkReplicaQuota(d.ID, t.chargedReplicas())); err != nil {
+	if err := cmp.Or(s.checkColocation(&t), s.checkReplicaQuota(d.ID, s.replicasOf(&t))); err != nil {
 		return Result{}, err
 	}
 	t.ID, t.Epoch, t.ModIndex, t.CreatedMs = s.newID(), 1, s.index, c.WallMs
@@ -270,7 +270,7 @@ func (c *RecoverTable) apply(s *State) (Result, error) {
 	if found == nil {
 		return Result{}, doriserr.New(doriserr.UnknownTable, "Unknown table '%s': see SHOW CATALOG RECYCLE BIN", c.Name)
 	}
-	if err := cmp.Or(s.checkColocation(found.Table), s.checkReplicaQuota(d.ID, found.Table.chargedReplicas())); err != nil {
+	if err := cmp.Or(s.checkColocation(found.Table), s.checkReplicaQuota(d.ID, s.replicasWithHidden(found.Table))); err != nil {
 		return Result{}, err
 	}
 	delete(s.recycled, found.Table.ID)
@@ -321,7 +321,7 @@ func (c *AlterTableProps) apply(s *State) (Result, error) {
 	if next.Props.ReplicationNum < 1 {
 		next.Props.ReplicationNum = t.Props.ReplicationNum
 	}
-	if err := cmp.Or(s.checkColocation(&next), s.checkReplicaQuota(t.DBID, next.chargedReplicas()-t.chargedReplicas())); err != nil {
+	if err := cmp.Or(s.checkColocation(&next), s.checkAlterQuota(t, &next)); err != nil {
 		return Result{}, err
 	}
 	s.tendRejected(&next)

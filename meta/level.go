@@ -79,7 +79,8 @@ import (
 //
 // Level 6 is not released yet, and brings:
 //
-//   - nothing so far.
+//   - a quota of replicas covers more buckets, and the hidden tables that follow their table;
+//   - a table records that its dynamic partitions are held back.
 var FeatureLevel = 6 + uint32(len(trial))
 
 // SeriesLevel is the feature level from which a table may have Properties.SeriesKey.
@@ -189,6 +190,10 @@ func (s *State) MayPropose(c Command) error {
 	case *SetQuota, *MarkFull:
 		if s.featureLevel < quotaLevel {
 			return doriserr.New(doriserr.Unsupported, "quotas need feature level %d, and this cluster is at %d: finish its upgrade", quotaLevel, s.featureLevel)
+		}
+	case *MarkHeldBack:
+		if s.featureLevel < HeldBackLevel {
+			return doriserr.New(doriserr.Unsupported, "a record of refused partitions needs feature level %d, and this cluster is at %d", HeldBackLevel, s.featureLevel)
 		}
 	case *SetSite:
 		if s.featureLevel < SiteLevel {

@@ -12,9 +12,17 @@ import (
 // quotaLevel is the feature level from which a database may have quotas.
 const quotaLevel = 5
 
+// wholeQuotaLevel is the feature level from which the quota of replicas also covers schema changes, and the hidden
+// tables that follow their table.
+const wholeQuotaLevel = 6
+
+// HeldBackLevel is the feature level from which a table may be marked as Table.HeldBack.
+const HeldBackLevel = 6
+
 var quotaCommands = []*commandType{
 	define[*SetQuota]("set_quota", inStatement|changesCatalog),
 	define[*MarkFull]("mark_full", inStatement|changesCatalog),
+	define[*MarkHeldBack]("mark_held_back", inStatement|changesCatalog),
 }
 
 // SetQuota sets Database.ReplicaQuota, or else DataQuota and Full.
@@ -57,6 +65,23 @@ func (c *MarkFull) apply(s *State) (Result, error) {
 	return Result{ID: d.ID}, nil
 }
 
+// MarkHeldBack sets Table.HeldBack.
+type MarkHeldBack struct {
+	TableID  int64
+	HeldBack bool
+}
+
+func (c *MarkHeldBack) apply(s *State) (Result, error) {
+	t, err := s.liveTable(c.TableID)
+	if err != nil {
+		return Result{}, err
+	}
+	next := *t
+	next.HeldBack, next.ModIndex = c.HeldBack, s.index
+	s.putTable(&next)
+	return Result{ID: t.ID}, nil
+}
+
 // HasQuota reports whether the database has a quota of either kind.
 func (d *Database) HasQuota() bool { return d.DataQuota > 0 || d.ReplicaQuota > 0 }
 
@@ -69,21 +94,48 @@ func (d *Database) CheckNotFull() error {
 		d.Name, d.DataQuota)
 }
 
-// ChargedPartitions are those that count against the quotas of the table's database.
-func (t *Table) ChargedPartitions() []*Partition { return slices.Concat(t.Partitions, t.Temporary) }
+// ChargedPartitions are those that count against the quotas of a database.
+func (s *State) ChargedPartitions(dbID int64) (parts []*Partition) {
+	for _, t := range s.Tables(dbID) {
+		parts = append(parts, t.chargedPartitions()...)
+	}
+	return parts
+}
 
-// chargedReplicas counts the replicas that a table is meant to have, so that repairs and moves change nothing.
-func (t *Table) chargedReplicas() int64 { return t.replicasFor(t.ChargedPartitions()) }
+func (t *Table) chargedPartitions() []*Partition { return slices.Concat(t.Partitions, t.Temporary) }
 
-func (t *Table) replicasFor(parts []*Partition) int64 {
-	return int64(tabletsOf(parts)) * int64(t.Props.ReplicationNum)
+// replicasOf counts the replicas that a table is meant to have, so that repairs and moves change nothing.
+func (s *State) replicasOf(t *Table) int64 { return s.replicasFor(t, t.chargedPartitions()) }
+
+// replicasFor is replicasOf for some partitions. During a rewrite, each counts with the larger of its two numbers
+// of buckets, so that neither the switch nor a cancellation exceeds the quota.
+func (s *State) replicasFor(t *Table, parts []*Partition) (n int64) {
+	for _, p := range parts {
+		buckets := len(p.Tablets)
+		if t.Rewrite != nil && s.featureLevel >= wholeQuotaLevel {
+			buckets = max(buckets, t.Rewrite.BucketsFor(p))
+		}
+		n += int64(buckets) * int64(t.Props.ReplicationNum)
+	}
+	return n
+}
+
+// replicasWithHidden adds the replicas of t's hidden tables, which take its replication_num and are recovered with it.
+func (s *State) replicasWithHidden(t *Table) int64 {
+	n := s.replicasOf(t)
+	for _, id := range t.hiddenIDs() {
+		if hidden := s.GroupTable(id); hidden != nil && s.featureLevel >= wholeQuotaLevel {
+			n += int64(tabletsOf(hidden.chargedPartitions())) * int64(t.Props.ReplicationNum)
+		}
+	}
+	return n
 }
 
 // ChargedReplicas counts the replicas that count against the quota of a database.
 func (s *State) ChargedReplicas(dbID int64) (n int64) {
 	for _, t := range s.tables {
 		if t.DBID == dbID {
-			n += t.chargedReplicas()
+			n += s.replicasOf(t)
 		}
 	}
 	return n
@@ -102,11 +154,16 @@ func (s *State) checkReplicaQuota(dbID, more int64) error {
 	return nil
 }
 
+// checkAlterQuota is checkReplicaQuota for the change of a table from t to next.
+func (s *State) checkAlterQuota(t, next *Table) error {
+	return s.checkReplicaQuota(t.DBID, s.replicasWithHidden(next)-s.replicasWithHidden(t))
+}
+
 // checkPartitionQuota is checkReplicaQuota for new partitions of t. Hidden tables are never refused: retention waits
 // for a history before it frees anything, and a load needs the table of its bad rows.
 func (s *State) checkPartitionQuota(t *Table, parts []*Partition) error {
 	if t.Hidden() {
 		return nil
 	}
-	return s.checkReplicaQuota(t.DBID, t.replicasFor(parts))
+	return s.checkReplicaQuota(t.DBID, s.replicasFor(t, parts))
 }

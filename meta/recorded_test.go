@@ -164,7 +164,7 @@ func recordLogs(t *testing.T) {
 	logs = append(logs, walkLocks(t), walkDrafts(t))
 	logs = append(logs, walkExpired(t), walkSites(t))
 	logs = append(logs, walkRenamedViews(t))
-	logs = append(logs, walkRequired(t), walkQuotas(t), walkAccounts(t), walkCold(t))
+	logs = append(logs, walkRequired(t), walkQuotas(t), walkWholeQuota(t), walkAccounts(t), walkCold(t))
 	logs = append(logs, level5EdgeLogs(t)...)
 	for _, log := range append(logs, level3Logs(t)...) {
 		b := binary.AppendUvarint(nil, uint64(len(log)))

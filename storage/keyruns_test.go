@@ -76,6 +76,36 @@ func TestKeyRuns(t *testing.T) {
 	})
 }
 
+// A Shrink that is to make room in a quota must not add to the reported size, as a flush of Pebble does.
+func TestReportedSizeOfSmallRuns(t *testing.T) {
+	r := newUnique(t, vfs.NewMem(), 2, 10)
+	r.runs = true
+	defer r.start().stop()
+	shrunk := func(version int64) replica.Info {
+		r.mergeKeys()
+		_, err := r.Measure(t.Context(), part, uniqueTablet, version, true)
+		noError(t, err)
+		return replicaInfo(r.Engine, uniqueTablet)
+	}
+	r.load(2, 9)
+	db := r.DiskRoots()[0].DB
+	noError(t, db.Flush()) // leaves Pebble no reason of its own to flush
+	r.mergeKeys()
+	if !storage.KeyRuns(r.Engine, uniqueTablet).Complete() {
+		t.Fatal("the index has not changed to runs")
+	}
+	flushes := db.Metrics().Flush.Count
+	shrunk(9)
+	if db.Metrics().Flush.Count != flushes {
+		t.Error("the Shrink has flushed Pebble")
+	}
+	r.load(10, 10)
+	noError(t, db.Flush())
+	if info := shrunk(10); info.DeadBytes <= 0 || info.DeadBytes >= info.Bytes {
+		t.Errorf("%d of %d bytes are dead, with replaced keys in the index", info.DeadBytes, info.Bytes)
+	}
+}
+
 // TestPublishMeetsDamagedRun: the partition continues, and the tablet gets its versions after the rebuild.
 func TestPublishMeetsDamagedRun(t *testing.T) {
 	r := newUnique(t, vfs.NewMem(), 0, 12)

@@ -47,7 +47,7 @@ func (e *Engine) Measure(ctx context.Context, partitionID, tabletID, version int
 	e.Visible(map[int64]int64{partitionID: version})
 	through, err := t.Shrink(ctx)
 	if err != nil && ctx.Err() == nil {
-		e.opts.Logger.Warn("cannot flush or merge a tablet for retention", "tablet_id", tabletID, "err", err)
+		e.opts.Logger.Warn("cannot flush or merge a tablet for retention or a quota", "tablet_id", tabletID, "err", err)
 	}
 	return t.Contents(max(version, through))
 }

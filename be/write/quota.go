@@ -27,7 +27,7 @@ func (w *Writer) checkQuota(t *meta.Table, rows *block.Block) error {
 	return w.checkAwaited(db, t, rows)
 }
 
-// checkAwaited refuses the rows that would be filtered only because a quota holds back their partition.
+// checkAwaited refuses the rows that would be filtered only because a quota or metadata_memory_limit holds back their partition.
 func (w *Writer) checkAwaited(db *meta.Database, t *meta.Table, rows *block.Block) error {
 	if rows == nil || partition.HeldBack(db, t) == nil {
 		return nil
@@ -36,11 +36,18 @@ func (w *Writer) checkAwaited(db *meta.Database, t *meta.Table, rows *block.Bloc
 	if !ok {
 		return nil
 	}
-	if bounds := partition.HeldBack(db, whole); bounds != nil && partition.AnyWithin(t, bounds, rows) {
-		return doriserr.New(doriserr.OverQuota, "table %s lacks the dynamic partition for some rows, and database %s has a quota of %d replicas: "+
-			"load again later. At the quota, drop partitions or tables, or have it raised by ALTER DATABASE ... SET REPLICA QUOTA", t.Name, db.Name, db.ReplicaQuota)
+	locator := partition.NewLocator(whole, whole.Epoch)
+	locator.Columns = t.Partitioning.Columns // the rows have t's schema
+	if bounds := partition.HeldBack(db, whole); bounds == nil || !locator.LacksWithin(bounds, rows) {
+		return nil
 	}
-	return nil
+	if db == nil || db.ReplicaQuota == 0 {
+		return doriserr.New(doriserr.OverQuota, "table %s lacks the dynamic partition for some rows, because the metadata has reached metadata_memory_limit: "+
+			"drop tables or partitions with FORCE, or give the nodes more memory, and load again after the partition is made", t.Name)
+	}
+	return doriserr.New(doriserr.OverQuota, "table %s lacks the dynamic partition for some rows, and database %s has a quota of %d replicas: "+
+		"load again later. At the quota, drop partitions or tables, or have it raised by ALTER DATABASE ... SET REPLICA QUOTA. "+
+		"SHOW DYNAMIC PARTITION TABLES says whether the quota or metadata_memory_limit refuses the partition", t.Name, db.Name, db.ReplicaQuota)
 }
 
 // Reserve has the partitions of some rows made, and fails if a quota or metadata_memory_limit refuses them, or if

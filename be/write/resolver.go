@@ -29,7 +29,7 @@ type Plan struct {
 	Rejected *meta.Table
 	// Histories are the history tables of the table's materialized views.
 	Histories []*meta.Table
-	// Awaited spans the dynamic partitions that a quota may hold back. Rows for them are not bad, but fail their load.
+	// Awaited is partition.HeldBack. Rows within it that lack a partition are not bad, but fail their load.
 	Awaited *meta.Bounds
 	// Location is the cluster's time_zone. Nil means UTC.
 	Location *time.Location

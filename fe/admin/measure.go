@@ -21,6 +21,8 @@ const shrinkTimeout = 30 * time.Minute
 type contents struct {
 	bytes          int64
 	hasRows, empty bool
+	// local says that every tablet has answered, and that no answering replica has rows in S3.
+	local bool
 	// version was visible when the replicas were asked.
 	version int64
 }
@@ -29,9 +31,8 @@ type contents struct {
 type measurement struct {
 	// table is the one in the catalog after the last answer.
 	table *meta.Table
-	// of has the contents by partition id, and bytes is their sum in table.
-	of    map[int64]contents
-	bytes int64
+	// of has the contents by partition id.
+	of map[int64]contents
 	// gap says why some tablet is left out. That can only make retention remove less.
 	gap error
 }
@@ -97,7 +98,7 @@ func (s *Server) measure(ctx context.Context, m *measurement, parts []*meta.Part
 	s.Catalog.View(func(st *meta.State) {
 		for _, p := range parts {
 			v, _ := st.PartitionVersion(p.ID)
-			m.of[p.ID] = contents{empty: true, version: v.Visible}
+			m.of[p.ID] = contents{empty: true, local: true, version: v.Visible}
 		}
 	})
 	replies, failure := s.askReplicas(ctx, parts, shrink)
@@ -112,14 +113,14 @@ func (s *Server) measure(ctx context.Context, m *measurement, parts []*meta.Part
 			if r == nil && m.gap == nil {
 				m.gap = fmt.Errorf("retention does not count tablet %d, which cannot be measured: %w", tablet.ID, cmp.Or(failure, errors.New("no replica is up to date")))
 			}
-			c.bytes, c.hasRows, c.empty = c.bytes+r.GetBytes(), c.hasRows || r.GetHasRows(), c.empty && r.GetEmpty()
+			c.bytes += r.GetBytes()
+			c.hasRows = c.hasRows || r.GetHasRows()
+			c.empty = c.empty && r.GetEmpty()
+			c.local = c.local && r.GetLocal()
 		}
 		m.of[p.ID] = c
 	}
-	m.table, m.bytes = now, 0
-	for _, p := range now.Partitions {
-		m.bytes += m.of[p.ID].bytes
-	}
+	m.table = now
 	return nil
 }
 
@@ -133,7 +134,7 @@ func (s *Server) askReplicas(ctx context.Context, parts []*meta.Partition, shrin
 			v, _ := st.PartitionVersion(p.ID)
 			for _, tablet := range p.Tablets {
 				if v.Visible <= txn.FirstVersion {
-					replies[tablet.ID] = &bepb.MeasureTabletReply{Empty: v.Committed == v.Visible}
+					replies[tablet.ID] = &bepb.MeasureTabletReply{Empty: v.Committed == v.Visible, Local: true}
 					continue
 				}
 				for _, r := range tablet.Replicas {
@@ -152,8 +153,8 @@ func (s *Server) askReplicas(ctx context.Context, parts []*meta.Partition, shrin
 				reply, err := s.askReplica(ctx, backend, r)
 				mu.Lock()
 				failure = cmp.Or(failure, err)
-				if other := replies[r.TabletId]; err == nil && (other == nil || reply.Bytes < other.Bytes) {
-					replies[r.TabletId] = reply
+				if err == nil {
+					replies[r.TabletId] = smaller(cmp.Or(replies[r.TabletId], reply), reply)
 				}
 				mu.Unlock()
 				if ctx.Err() != nil || doriserr.Is(err, doriserr.Timeout) {
@@ -164,6 +165,15 @@ func (s *Server) askReplicas(ctx context.Context, parts []*meta.Partition, shrin
 	}
 	wg.Wait()
 	return replies, failure
+}
+
+// smaller returns the reply with fewer bytes, which stays Local only if both are: replicas cool one after the other.
+func smaller(a, b *bepb.MeasureTabletReply) *bepb.MeasureTabletReply {
+	if b.Bytes < a.Bytes {
+		a, b = b, a
+	}
+	a.Local = a.Local && b.Local
+	return a
 }
 
 func (s *Server) askReplica(ctx context.Context, backend int64, r *bepb.MeasureTabletRequest) (*bepb.MeasureTabletReply, error) {
@@ -179,20 +189,4 @@ func (s *Server) askReplica(ctx context.Context, backend int64, r *bepb.MeasureT
 		return nil, fmt.Errorf("backend %d, of build %s: %w", backend, be.Version, err)
 	}
 	return reply, nil
-}
-
-// reportedBytes is the size of one replica of a table by the heartbeats, and whether they cover all its tablets.
-func (s *Server) reportedBytes(t *meta.Table) (total int64, complete bool) {
-	complete = true
-	for _, p := range t.Partitions {
-		for _, tablet := range p.Tablets {
-			largest, known := int64(0), false
-			for _, r := range tablet.Replicas {
-				report, ok := s.Cluster.Replica(r.BackendID, tablet.ID, r.ID)
-				largest, known = max(largest, report.Bytes), known || ok
-			}
-			total, complete = total+largest, complete && known
-		}
-	}
-	return total, complete
 }

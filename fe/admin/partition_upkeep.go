@@ -93,14 +93,27 @@ func (s *Server) noteUpkeep(ctx context.Context, tableID int64, name string, u c
 	s.Cluster.Upkeep.Note(tableID, u, failed)
 }
 
+// addDue adds the dynamic partitions that a table lacks. If there is no room for them, it marks the table, so that
+// their rows are refused and not filtered.
 func (s *Server) addDue(ctx context.Context, table int64, now time.Time) error {
 	t, err := s.Catalog.TableByID(table)
 	if err != nil {
 		return err
 	}
+	err = s.addMissing(ctx, t, now)
+	refused := doriserr.Is(err, doriserr.OverQuota)
+	var level uint32
+	s.Catalog.View(func(st *meta.State) { level = st.FeatureLevel() })
+	if refused == t.HeldBack || err != nil && !refused || t.Partitioning.Auto || level < meta.HeldBackLevel {
+		return err
+	}
+	return errors.Join(err, s.change(ctx, &meta.MarkHeldBack{TableID: t.ID, HeldBack: refused}))
+}
+
+func (s *Server) addMissing(ctx context.Context, t *meta.Table, now time.Time) error {
 	missing := partition.Due
 	s.Catalog.View(func(st *meta.State) {
-		if db := st.Database(t.DBID); db != nil && db.ReplicaQuota > 0 {
+		if db := st.Database(t.DBID); t.HeldBack || db != nil && db.ReplicaQuota > 0 {
 			missing = partition.Overdue // refused loads still wait for those periods
 		}
 	})

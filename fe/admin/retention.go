@@ -158,38 +158,6 @@ func beyondCount(m *measurement, past []*meta.Partition, limit int) removal {
 	return removal{parts: parts, rule: "partition.retention_count", limit: int64(limit), figures: []any{"past_with_rows", filled, "past_empty", empty}}
 }
 
-func (s *Server) retainBySize(ctx context.Context, t *meta.Table, now time.Time) error {
-	limit := t.Props.Dynamic.RetentionBytes
-	if limit == 0 {
-		return nil
-	}
-	left, err := s.eraseExcess(ctx, t, now, removal{rule: "partition.retention_bytes", limit: limit}, s.Past)
-	if err == nil && left > limit {
-		return doriserr.New(doriserr.ExceededLimit, "the table is %d bytes above partition.retention_bytes, and has no past partition to erase: raise the property, or use shorter partitions", left-limit)
-	}
-	return err
-}
-
-// eraseExcess erases the oldest past partitions of a table that exceeds r.limit even after its flushes
-// and merges. It returns the size of the others.
-func (s *Server) eraseExcess(ctx context.Context, t *meta.Table, now time.Time, r removal, pastOf func(*meta.Table, time.Time) ([]*meta.Partition, error)) (left int64, _ error) {
-	left, _ = s.reportedBytes(t)
-	past, err := pastOf(t, now)
-	if err != nil || left <= r.limit || len(past) == 0 {
-		return left, err
-	}
-	err = s.removeMeasured(ctx, t, now, measuredRule{shrink: true, parts: t.Partitions, decide: func(m *measurement) (removal, error) {
-		past, err := pastOf(m.table, now)
-		n := 0
-		for left = m.bytes; n < len(past) && left > r.limit; n++ {
-			left -= m.of[past[n].ID].bytes
-		}
-		r.parts, r.erase, r.figures = past[:n], true, []any{"table_bytes", m.bytes, "kept_bytes", left}
-		return r, err
-	}})
-	return left, err
-}
-
 // TrimBadRows keeps the tables of bad rows within their owners' limits. The leader calls it, as it does KeepPartitions.
 func (s *Server) TrimBadRows(ctx context.Context, now time.Time) {
 	var tables []*meta.Table
@@ -224,7 +192,7 @@ func (b badRowRules) byAge(ctx context.Context, t *meta.Table, now time.Time) er
 
 // bySize also stops new rows while today's alone are too many.
 func (b badRowRules) bySize(ctx context.Context, t *meta.Table, now time.Time) error {
-	_, known := b.reportedBytes(t)
+	known := !b.Cluster.LiveSize(t.Partitions...).Unknown
 	left, err := b.eraseExcess(ctx, t, now, removal{rule: "bad_rows_max_bytes", limit: b.limits.Bytes()}, partition.Ended)
 	full := left > b.limits.Bytes()
 	if err != nil || full == t.Props.BadRows.Full || !full && !known {

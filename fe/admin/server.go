@@ -60,9 +60,11 @@ type Server struct {
 	adding     *share.Queue
 	makeAdding sync.Once
 	seen       sightings
-	// measuring has the ids of the tables that retention is asking backends about.
+	// measuring has the ids of the tables and databases that backends are being asked about.
 	measuring sync.Map
-	census    placement.Census
+	// shrunk has the version at which ShrinkFull last shrank a partition, by the partition's id.
+	shrunk sync.Map
+	census placement.Census
 	// copying has the ids of the history tables that a goroutine writes.
 	copying sync.Map
 }

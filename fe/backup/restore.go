@@ -84,6 +84,7 @@ func renew(t *meta.Table, job *meta.BackupJob) {
 		return
 	}
 	t.SchemaChanges, t.IndexBuilds, t.Rewrite = nil, nil, nil
+	t.HeldBack = false
 	t.Props.ReplicationNum = cmp.Or(job.ReplicationNum, t.Props.ReplicationNum)
 	if !t.Partitioned() {
 		t.Partitions[0].Name = t.Name

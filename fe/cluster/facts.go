@@ -123,6 +123,8 @@ type ReplicaReport struct {
 	Versions int64
 	// ColdBytes is the size of its objects in S3, which Bytes leaves out.
 	ColdBytes int64
+	// DeadBytes is the part of Bytes that deleted and replaced rows take.
+	DeadBytes int64
 }
 
 // Size adds up what backends have reported of partitions.

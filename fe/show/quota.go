@@ -15,11 +15,11 @@ func (s *request) quotaRows(name string) [][]string {
 	if db == nil || !db.HasQuota() || s.user.Check("SHOW QUOTA", meta.Scope{DB: name}) != nil {
 		return nil
 	}
-	used := s.Cluster.Charged(db.ID)
+	size, usedReplicas := s.Cluster.Charged(db.ID)
 	bytes, replicas := cmp.Or(db.DataQuota, ddl.NoDataQuota), cmp.Or(db.ReplicaQuota, ddl.NoReplicaQuota)
 	return [][]string{
 		{"Quota", byteText(bytes), itoa(replicas), ""},
-		{"Left", byteText(max(bytes-used.Bytes, 0)), itoa(max(replicas-int64(used.Replicas), 0)), ""},
+		{"Left", byteText(max(bytes-size.AllReplicas, 0)), itoa(max(replicas-usedReplicas, 0)), ""},
 	}
 }
 

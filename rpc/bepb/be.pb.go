@@ -7453,8 +7453,10 @@ type MeasureTabletReply struct {
 	// What it takes on disk, without all that a flush or merge may still make smaller.
 	Bytes int64 `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	// Neither is set while a DELETE may or may not have left some rows.
-	HasRows       bool `protobuf:"varint,2,opt,name=has_rows,json=hasRows,proto3" json:"has_rows,omitempty"`
-	Empty         bool `protobuf:"varint,3,opt,name=empty,proto3" json:"empty,omitempty"`
+	HasRows bool `protobuf:"varint,2,opt,name=has_rows,json=hasRows,proto3" json:"has_rows,omitempty"`
+	Empty   bool `protobuf:"varint,3,opt,name=empty,proto3" json:"empty,omitempty"`
+	// No row is in S3. 0.6.0 never says so, and adds the size of its objects to bytes.
+	Local         bool `protobuf:"varint,4,opt,name=local,proto3" json:"local,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7506,6 +7508,13 @@ func (x *MeasureTabletReply) GetHasRows() bool {
 func (x *MeasureTabletReply) GetEmpty() bool {
 	if x != nil {
 		return x.Empty
+	}
+	return false
+}
+
+func (x *MeasureTabletReply) GetLocal() bool {
+	if x != nil {
+		return x.Local
 	}
 	return false
 }
@@ -8186,11 +8195,12 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x1b\n" +
 	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\x03R\aversion\x12\x16\n" +
-	"\x06shrink\x18\x04 \x01(\bR\x06shrink\"[\n" +
+	"\x06shrink\x18\x04 \x01(\bR\x06shrink\"q\n" +
 	"\x12MeasureTabletReply\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\x12\x19\n" +
 	"\bhas_rows\x18\x02 \x01(\bR\ahasRows\x12\x14\n" +
-	"\x05empty\x18\x03 \x01(\bR\x05empty2\xf2\x11\n" +
+	"\x05empty\x18\x03 \x01(\bR\x05empty\x12\x14\n" +
+	"\x05local\x18\x04 \x01(\bR\x05local2\xf2\x11\n" +
 	"\aBackend\x12T\n" +
 	"\fWriteRowsets\x12!.dorisgo.bepb.WriteRowsetsRequest\x1a\x1f.dorisgo.bepb.WriteRowsetsReply(\x01\x12?\n" +
 	"\x05Query\x12\x1a.dorisgo.bepb.QueryRequest\x1a\x18.dorisgo.bepb.QueryChunk0\x01\x12@\n" +

@@ -2433,9 +2433,11 @@ type ReplicaState struct {
 	// Orders what one run of a BE says of a replica, here and in bepb. 0.3.0 sends none.
 	Sequence uint64 `protobuf:"varint,20,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	// See tablet.ColdState.
-	ColdId        uint64 `protobuf:"fixed64,21,opt,name=cold_id,json=coldId,proto3" json:"cold_id,omitempty"`
-	ColdBytes     int64  `protobuf:"varint,22,opt,name=cold_bytes,json=coldBytes,proto3" json:"cold_bytes,omitempty"`
-	Warm          bool   `protobuf:"varint,23,opt,name=warm,proto3" json:"warm,omitempty"`
+	ColdId    uint64 `protobuf:"fixed64,21,opt,name=cold_id,json=coldId,proto3" json:"cold_id,omitempty"`
+	ColdBytes int64  `protobuf:"varint,22,opt,name=cold_bytes,json=coldBytes,proto3" json:"cold_bytes,omitempty"`
+	Warm      bool   `protobuf:"varint,23,opt,name=warm,proto3" json:"warm,omitempty"`
+	// The part of bytes that deleted and replaced rows take. 0.6.0 sends none.
+	DeadBytes     int64 `protobuf:"varint,24,opt,name=dead_bytes,json=deadBytes,proto3" json:"dead_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2566,6 +2568,13 @@ func (x *ReplicaState) GetWarm() bool {
 		return x.Warm
 	}
 	return false
+}
+
+func (x *ReplicaState) GetDeadBytes() int64 {
+	if x != nil {
+		return x.DeadBytes
+	}
+	return 0
 }
 
 type HeartbeatReply struct {
@@ -6977,7 +6986,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\breplicas\x18\v \x03(\v2\x1a.dorisgo.fepb.ReplicaStateR\breplicas\"1\n" +
 	"\aIDRange\x12\x14\n" +
 	"\x05first\x18\x01 \x01(\x03R\x05first\x12\x10\n" +
-	"\x03end\x18\x02 \x01(\x03R\x03end\"\x90\x03\n" +
+	"\x03end\x18\x02 \x01(\x03R\x03end\"\xaf\x03\n" +
 	"\fReplicaState\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x1b\n" +
 	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12\x1d\n" +
@@ -6995,7 +7004,9 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\acold_id\x18\x15 \x01(\x06R\x06coldId\x12\x1d\n" +
 	"\n" +
 	"cold_bytes\x18\x16 \x01(\x03R\tcoldBytes\x12\x12\n" +
-	"\x04warm\x18\x17 \x01(\bR\x04warm\"\xac\x03\n" +
+	"\x04warm\x18\x17 \x01(\bR\x04warm\x12\x1d\n" +
+	"\n" +
+	"dead_bytes\x18\x18 \x01(\x03R\tdeadBytes\"\xac\x03\n" +
 	"\x0eHeartbeatReply\x12#\n" +
 	"\rcatalog_index\x18\x01 \x01(\x04R\fcatalogIndex\x12C\n" +
 	"\avisible\x18\x02 \x03(\v2).dorisgo.fepb.HeartbeatReply.VisibleEntryR\avisible\x12\x1c\n" +

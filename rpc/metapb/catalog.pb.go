@@ -1929,6 +1929,7 @@ type Table struct {
 	Overwrites    []*Overwrite        `protobuf:"bytes,161,rep,name=overwrites,proto3" json:"overwrites,omitempty"`
 	Claim         *Claim              `protobuf:"bytes,200,opt,name=claim,proto3" json:"claim,omitempty"`
 	ColumnClaims  []*Claim            `protobuf:"bytes,201,rep,name=column_claims,json=columnClaims,proto3" json:"column_claims,omitempty"`
+	HeldBack      bool                `protobuf:"varint,240,opt,name=held_back,json=heldBack,proto3" json:"held_back,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2206,6 +2207,13 @@ func (x *Table) GetColumnClaims() []*Claim {
 		return x.ColumnClaims
 	}
 	return nil
+}
+
+func (x *Table) GetHeldBack() bool {
+	if x != nil {
+		return x.HeldBack
+	}
+	return false
 }
 
 type Claim struct {
@@ -3861,7 +3869,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x05upper\x18e \x01(\v2\x15.dorisgo.metapb.TupleR\x05upper\x12-\n" +
 	"\x06values\x18f \x03(\v2\x15.dorisgo.metapb.TupleR\x06values\x12\x12\n" +
 	"\x04kept\x18g \x01(\bR\x04kept\x12%\n" +
-	"\x0estorage_policy\x18h \x01(\tR\rstoragePolicy\"\x81\v\n" +
+	"\x0estorage_policy\x18h \x01(\tR\rstoragePolicy\"\x9f\v\n" +
 	"\x05Table\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x13\n" +
 	"\x05db_id\x18\x02 \x01(\x03R\x04dbId\x12\x12\n" +
@@ -3906,7 +3914,8 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"overwrites\x18\xa1\x01 \x03(\v2\x19.dorisgo.metapb.OverwriteR\n" +
 	"overwrites\x12,\n" +
 	"\x05claim\x18\xc8\x01 \x01(\v2\x15.dorisgo.metapb.ClaimR\x05claim\x12;\n" +
-	"\rcolumn_claims\x18\xc9\x01 \x03(\v2\x15.dorisgo.metapb.ClaimR\fcolumnClaimsJ\x04\b\x05\x10\x06\"^\n" +
+	"\rcolumn_claims\x18\xc9\x01 \x03(\v2\x15.dorisgo.metapb.ClaimR\fcolumnClaims\x12\x1c\n" +
+	"\theld_back\x18\xf0\x01 \x01(\bR\bheldBackJ\x04\b\x05\x10\x06\"^\n" +
 	"\x05Claim\x12\x12\n" +
 	"\x04sent\x18\x01 \x01(\tR\x04sent\x12\x10\n" +
 	"\x03tag\x18\x02 \x01(\bR\x03tag\x12\x12\n" +

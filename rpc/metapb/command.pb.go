@@ -119,6 +119,7 @@ type Command struct {
 	//	*Command_ExpireLocks
 	//	*Command_SetQuota
 	//	*Command_MarkFull
+	//	*Command_MarkHeldBack
 	//	*Command_PutResource
 	//	*Command_DropResource
 	//	*Command_PutStoragePolicy
@@ -941,6 +942,15 @@ func (x *Command) GetMarkFull() *MarkFull {
 	return nil
 }
 
+func (x *Command) GetMarkHeldBack() *MarkHeldBack {
+	if x != nil {
+		if x, ok := x.Body.(*Command_MarkHeldBack); ok {
+			return x.MarkHeldBack
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetPutResource() *PutResource {
 	if x != nil {
 		if x, ok := x.Body.(*Command_PutResource); ok {
@@ -1336,6 +1346,10 @@ type Command_MarkFull struct {
 	MarkFull *MarkFull `protobuf:"bytes,241,opt,name=mark_full,json=markFull,proto3,oneof"`
 }
 
+type Command_MarkHeldBack struct {
+	MarkHeldBack *MarkHeldBack `protobuf:"bytes,242,opt,name=mark_held_back,json=markHeldBack,proto3,oneof"`
+}
+
 type Command_PutResource struct {
 	PutResource *PutResource `protobuf:"bytes,250,opt,name=put_resource,json=putResource,proto3,oneof"`
 }
@@ -1527,6 +1541,8 @@ func (*Command_ExpireLocks) isCommand_Body() {}
 func (*Command_SetQuota) isCommand_Body() {}
 
 func (*Command_MarkFull) isCommand_Body() {}
+
+func (*Command_MarkHeldBack) isCommand_Body() {}
 
 func (*Command_PutResource) isCommand_Body() {}
 
@@ -1940,6 +1956,58 @@ func (x *MarkFull) GetFull() bool {
 	return false
 }
 
+type MarkHeldBack struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	HeldBack      bool                   `protobuf:"varint,2,opt,name=held_back,json=heldBack,proto3" json:"held_back,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MarkHeldBack) Reset() {
+	*x = MarkHeldBack{}
+	mi := &file_metapb_command_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MarkHeldBack) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MarkHeldBack) ProtoMessage() {}
+
+func (x *MarkHeldBack) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MarkHeldBack.ProtoReflect.Descriptor instead.
+func (*MarkHeldBack) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *MarkHeldBack) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *MarkHeldBack) GetHeldBack() bool {
+	if x != nil {
+		return x.HeldBack
+	}
+	return false
+}
+
 type DropDatabase struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -1951,7 +2019,7 @@ type DropDatabase struct {
 
 func (x *DropDatabase) Reset() {
 	*x = DropDatabase{}
-	mi := &file_metapb_command_proto_msgTypes[7]
+	mi := &file_metapb_command_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1963,7 +2031,7 @@ func (x *DropDatabase) String() string {
 func (*DropDatabase) ProtoMessage() {}
 
 func (x *DropDatabase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[7]
+	mi := &file_metapb_command_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1976,7 +2044,7 @@ func (x *DropDatabase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDatabase.ProtoReflect.Descriptor instead.
 func (*DropDatabase) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{7}
+	return file_metapb_command_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *DropDatabase) GetName() string {
@@ -2011,7 +2079,7 @@ type CreateTable struct {
 
 func (x *CreateTable) Reset() {
 	*x = CreateTable{}
-	mi := &file_metapb_command_proto_msgTypes[8]
+	mi := &file_metapb_command_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2023,7 +2091,7 @@ func (x *CreateTable) String() string {
 func (*CreateTable) ProtoMessage() {}
 
 func (x *CreateTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[8]
+	mi := &file_metapb_command_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2036,7 +2104,7 @@ func (x *CreateTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTable.ProtoReflect.Descriptor instead.
 func (*CreateTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{8}
+	return file_metapb_command_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CreateTable) GetDb() string {
@@ -2073,7 +2141,7 @@ type DropTable struct {
 
 func (x *DropTable) Reset() {
 	*x = DropTable{}
-	mi := &file_metapb_command_proto_msgTypes[9]
+	mi := &file_metapb_command_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2085,7 +2153,7 @@ func (x *DropTable) String() string {
 func (*DropTable) ProtoMessage() {}
 
 func (x *DropTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[9]
+	mi := &file_metapb_command_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2098,7 +2166,7 @@ func (x *DropTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropTable.ProtoReflect.Descriptor instead.
 func (*DropTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{9}
+	return file_metapb_command_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *DropTable) GetDb() string {
@@ -2149,7 +2217,7 @@ type PutView struct {
 
 func (x *PutView) Reset() {
 	*x = PutView{}
-	mi := &file_metapb_command_proto_msgTypes[10]
+	mi := &file_metapb_command_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2161,7 +2229,7 @@ func (x *PutView) String() string {
 func (*PutView) ProtoMessage() {}
 
 func (x *PutView) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[10]
+	mi := &file_metapb_command_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2174,7 +2242,7 @@ func (x *PutView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutView.ProtoReflect.Descriptor instead.
 func (*PutView) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{10}
+	return file_metapb_command_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PutView) GetDb() string {
@@ -2224,7 +2292,7 @@ type SetHistory struct {
 
 func (x *SetHistory) Reset() {
 	*x = SetHistory{}
-	mi := &file_metapb_command_proto_msgTypes[11]
+	mi := &file_metapb_command_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2236,7 +2304,7 @@ func (x *SetHistory) String() string {
 func (*SetHistory) ProtoMessage() {}
 
 func (x *SetHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[11]
+	mi := &file_metapb_command_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2249,7 +2317,7 @@ func (x *SetHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHistory.ProtoReflect.Descriptor instead.
 func (*SetHistory) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{11}
+	return file_metapb_command_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SetHistory) GetTableId() int64 {
@@ -2293,7 +2361,7 @@ type CommitHistory struct {
 
 func (x *CommitHistory) Reset() {
 	*x = CommitHistory{}
-	mi := &file_metapb_command_proto_msgTypes[12]
+	mi := &file_metapb_command_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2305,7 +2373,7 @@ func (x *CommitHistory) String() string {
 func (*CommitHistory) ProtoMessage() {}
 
 func (x *CommitHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[12]
+	mi := &file_metapb_command_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2318,7 +2386,7 @@ func (x *CommitHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitHistory.ProtoReflect.Descriptor instead.
 func (*CommitHistory) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{12}
+	return file_metapb_command_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *CommitHistory) GetTableId() int64 {
@@ -2366,7 +2434,7 @@ type AbandonHistory struct {
 
 func (x *AbandonHistory) Reset() {
 	*x = AbandonHistory{}
-	mi := &file_metapb_command_proto_msgTypes[13]
+	mi := &file_metapb_command_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2378,7 +2446,7 @@ func (x *AbandonHistory) String() string {
 func (*AbandonHistory) ProtoMessage() {}
 
 func (x *AbandonHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[13]
+	mi := &file_metapb_command_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2391,7 +2459,7 @@ func (x *AbandonHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonHistory.ProtoReflect.Descriptor instead.
 func (*AbandonHistory) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{13}
+	return file_metapb_command_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AbandonHistory) GetTableId() int64 {
@@ -2419,7 +2487,7 @@ type DropView struct {
 
 func (x *DropView) Reset() {
 	*x = DropView{}
-	mi := &file_metapb_command_proto_msgTypes[14]
+	mi := &file_metapb_command_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2431,7 +2499,7 @@ func (x *DropView) String() string {
 func (*DropView) ProtoMessage() {}
 
 func (x *DropView) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[14]
+	mi := &file_metapb_command_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2444,7 +2512,7 @@ func (x *DropView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropView.ProtoReflect.Descriptor instead.
 func (*DropView) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{14}
+	return file_metapb_command_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *DropView) GetDb() string {
@@ -2480,7 +2548,7 @@ type AddPartitions struct {
 
 func (x *AddPartitions) Reset() {
 	*x = AddPartitions{}
-	mi := &file_metapb_command_proto_msgTypes[15]
+	mi := &file_metapb_command_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2492,7 +2560,7 @@ func (x *AddPartitions) String() string {
 func (*AddPartitions) ProtoMessage() {}
 
 func (x *AddPartitions) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[15]
+	mi := &file_metapb_command_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2505,7 +2573,7 @@ func (x *AddPartitions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddPartitions.ProtoReflect.Descriptor instead.
 func (*AddPartitions) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{15}
+	return file_metapb_command_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *AddPartitions) GetTableId() int64 {
@@ -2549,7 +2617,7 @@ type DropPartitions struct {
 
 func (x *DropPartitions) Reset() {
 	*x = DropPartitions{}
-	mi := &file_metapb_command_proto_msgTypes[16]
+	mi := &file_metapb_command_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2561,7 +2629,7 @@ func (x *DropPartitions) String() string {
 func (*DropPartitions) ProtoMessage() {}
 
 func (x *DropPartitions) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[16]
+	mi := &file_metapb_command_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2574,7 +2642,7 @@ func (x *DropPartitions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropPartitions.ProtoReflect.Descriptor instead.
 func (*DropPartitions) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{16}
+	return file_metapb_command_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DropPartitions) GetTableId() int64 {
@@ -2624,7 +2692,7 @@ type RecoverPartition struct {
 
 func (x *RecoverPartition) Reset() {
 	*x = RecoverPartition{}
-	mi := &file_metapb_command_proto_msgTypes[17]
+	mi := &file_metapb_command_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2636,7 +2704,7 @@ func (x *RecoverPartition) String() string {
 func (*RecoverPartition) ProtoMessage() {}
 
 func (x *RecoverPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[17]
+	mi := &file_metapb_command_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2649,7 +2717,7 @@ func (x *RecoverPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverPartition.ProtoReflect.Descriptor instead.
 func (*RecoverPartition) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{17}
+	return file_metapb_command_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RecoverPartition) GetTableId() int64 {
@@ -2691,7 +2759,7 @@ type RecoverDatabase struct {
 
 func (x *RecoverDatabase) Reset() {
 	*x = RecoverDatabase{}
-	mi := &file_metapb_command_proto_msgTypes[18]
+	mi := &file_metapb_command_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2703,7 +2771,7 @@ func (x *RecoverDatabase) String() string {
 func (*RecoverDatabase) ProtoMessage() {}
 
 func (x *RecoverDatabase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[18]
+	mi := &file_metapb_command_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2716,7 +2784,7 @@ func (x *RecoverDatabase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverDatabase.ProtoReflect.Descriptor instead.
 func (*RecoverDatabase) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{18}
+	return file_metapb_command_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RecoverDatabase) GetId() int64 {
@@ -2749,7 +2817,7 @@ type EraseRecycled struct {
 
 func (x *EraseRecycled) Reset() {
 	*x = EraseRecycled{}
-	mi := &file_metapb_command_proto_msgTypes[19]
+	mi := &file_metapb_command_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2761,7 +2829,7 @@ func (x *EraseRecycled) String() string {
 func (*EraseRecycled) ProtoMessage() {}
 
 func (x *EraseRecycled) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[19]
+	mi := &file_metapb_command_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2774,7 +2842,7 @@ func (x *EraseRecycled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRecycled.ProtoReflect.Descriptor instead.
 func (*EraseRecycled) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{19}
+	return file_metapb_command_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *EraseRecycled) GetId() int64 {
@@ -2796,7 +2864,7 @@ type RecoverTable struct {
 
 func (x *RecoverTable) Reset() {
 	*x = RecoverTable{}
-	mi := &file_metapb_command_proto_msgTypes[20]
+	mi := &file_metapb_command_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2808,7 +2876,7 @@ func (x *RecoverTable) String() string {
 func (*RecoverTable) ProtoMessage() {}
 
 func (x *RecoverTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[20]
+	mi := &file_metapb_command_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2821,7 +2889,7 @@ func (x *RecoverTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverTable.ProtoReflect.Descriptor instead.
 func (*RecoverTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{20}
+	return file_metapb_command_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RecoverTable) GetDb() string {
@@ -2863,7 +2931,7 @@ type AlterTableProps struct {
 
 func (x *AlterTableProps) Reset() {
 	*x = AlterTableProps{}
-	mi := &file_metapb_command_proto_msgTypes[21]
+	mi := &file_metapb_command_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2875,7 +2943,7 @@ func (x *AlterTableProps) String() string {
 func (*AlterTableProps) ProtoMessage() {}
 
 func (x *AlterTableProps) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[21]
+	mi := &file_metapb_command_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2888,7 +2956,7 @@ func (x *AlterTableProps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterTableProps.ProtoReflect.Descriptor instead.
 func (*AlterTableProps) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{21}
+	return file_metapb_command_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *AlterTableProps) GetTableId() int64 {
@@ -2924,7 +2992,7 @@ type AlterTable struct {
 
 func (x *AlterTable) Reset() {
 	*x = AlterTable{}
-	mi := &file_metapb_command_proto_msgTypes[22]
+	mi := &file_metapb_command_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2936,7 +3004,7 @@ func (x *AlterTable) String() string {
 func (*AlterTable) ProtoMessage() {}
 
 func (x *AlterTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[22]
+	mi := &file_metapb_command_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2949,7 +3017,7 @@ func (x *AlterTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterTable.ProtoReflect.Descriptor instead.
 func (*AlterTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{22}
+	return file_metapb_command_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *AlterTable) GetTable() *Table {
@@ -2993,7 +3061,7 @@ type AdvanceRewrite struct {
 
 func (x *AdvanceRewrite) Reset() {
 	*x = AdvanceRewrite{}
-	mi := &file_metapb_command_proto_msgTypes[23]
+	mi := &file_metapb_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3005,7 +3073,7 @@ func (x *AdvanceRewrite) String() string {
 func (*AdvanceRewrite) ProtoMessage() {}
 
 func (x *AdvanceRewrite) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[23]
+	mi := &file_metapb_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3018,7 +3086,7 @@ func (x *AdvanceRewrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRewrite.ProtoReflect.Descriptor instead.
 func (*AdvanceRewrite) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{23}
+	return file_metapb_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *AdvanceRewrite) GetTableId() int64 {
@@ -3067,7 +3135,7 @@ type CancelRewrite struct {
 
 func (x *CancelRewrite) Reset() {
 	*x = CancelRewrite{}
-	mi := &file_metapb_command_proto_msgTypes[24]
+	mi := &file_metapb_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3079,7 +3147,7 @@ func (x *CancelRewrite) String() string {
 func (*CancelRewrite) ProtoMessage() {}
 
 func (x *CancelRewrite) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[24]
+	mi := &file_metapb_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3092,7 +3160,7 @@ func (x *CancelRewrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRewrite.ProtoReflect.Descriptor instead.
 func (*CancelRewrite) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{24}
+	return file_metapb_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CancelRewrite) GetTableId() int64 {
@@ -3129,7 +3197,7 @@ type ReplaceTable struct {
 
 func (x *ReplaceTable) Reset() {
 	*x = ReplaceTable{}
-	mi := &file_metapb_command_proto_msgTypes[25]
+	mi := &file_metapb_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3141,7 +3209,7 @@ func (x *ReplaceTable) String() string {
 func (*ReplaceTable) ProtoMessage() {}
 
 func (x *ReplaceTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[25]
+	mi := &file_metapb_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3154,7 +3222,7 @@ func (x *ReplaceTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceTable.ProtoReflect.Descriptor instead.
 func (*ReplaceTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{25}
+	return file_metapb_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ReplaceTable) GetDb() string {
@@ -3203,7 +3271,7 @@ type AddTemporary struct {
 
 func (x *AddTemporary) Reset() {
 	*x = AddTemporary{}
-	mi := &file_metapb_command_proto_msgTypes[26]
+	mi := &file_metapb_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3215,7 +3283,7 @@ func (x *AddTemporary) String() string {
 func (*AddTemporary) ProtoMessage() {}
 
 func (x *AddTemporary) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[26]
+	mi := &file_metapb_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3228,7 +3296,7 @@ func (x *AddTemporary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTemporary.ProtoReflect.Descriptor instead.
 func (*AddTemporary) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{26}
+	return file_metapb_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *AddTemporary) GetTableId() int64 {
@@ -3263,7 +3331,7 @@ type DropTemporary struct {
 
 func (x *DropTemporary) Reset() {
 	*x = DropTemporary{}
-	mi := &file_metapb_command_proto_msgTypes[27]
+	mi := &file_metapb_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3275,7 +3343,7 @@ func (x *DropTemporary) String() string {
 func (*DropTemporary) ProtoMessage() {}
 
 func (x *DropTemporary) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[27]
+	mi := &file_metapb_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3288,7 +3356,7 @@ func (x *DropTemporary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropTemporary.ProtoReflect.Descriptor instead.
 func (*DropTemporary) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{27}
+	return file_metapb_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *DropTemporary) GetTableId() int64 {
@@ -3326,7 +3394,7 @@ type ReplacePartitions struct {
 
 func (x *ReplacePartitions) Reset() {
 	*x = ReplacePartitions{}
-	mi := &file_metapb_command_proto_msgTypes[28]
+	mi := &file_metapb_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3338,7 +3406,7 @@ func (x *ReplacePartitions) String() string {
 func (*ReplacePartitions) ProtoMessage() {}
 
 func (x *ReplacePartitions) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[28]
+	mi := &file_metapb_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3351,7 +3419,7 @@ func (x *ReplacePartitions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplacePartitions.ProtoReflect.Descriptor instead.
 func (*ReplacePartitions) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{28}
+	return file_metapb_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ReplacePartitions) GetTableId() int64 {
@@ -3408,7 +3476,7 @@ type StageOverwrite struct {
 
 func (x *StageOverwrite) Reset() {
 	*x = StageOverwrite{}
-	mi := &file_metapb_command_proto_msgTypes[29]
+	mi := &file_metapb_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3420,7 +3488,7 @@ func (x *StageOverwrite) String() string {
 func (*StageOverwrite) ProtoMessage() {}
 
 func (x *StageOverwrite) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[29]
+	mi := &file_metapb_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3433,7 +3501,7 @@ func (x *StageOverwrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StageOverwrite.ProtoReflect.Descriptor instead.
 func (*StageOverwrite) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{29}
+	return file_metapb_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *StageOverwrite) GetTableId() int64 {
@@ -3477,7 +3545,7 @@ type LockRequest struct {
 
 func (x *LockRequest) Reset() {
 	*x = LockRequest{}
-	mi := &file_metapb_command_proto_msgTypes[30]
+	mi := &file_metapb_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3489,7 +3557,7 @@ func (x *LockRequest) String() string {
 func (*LockRequest) ProtoMessage() {}
 
 func (x *LockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[30]
+	mi := &file_metapb_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3502,7 +3570,7 @@ func (x *LockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LockRequest.ProtoReflect.Descriptor instead.
 func (*LockRequest) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{30}
+	return file_metapb_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *LockRequest) GetFrontend() string {
@@ -3545,7 +3613,7 @@ type SetLocks struct {
 
 func (x *SetLocks) Reset() {
 	*x = SetLocks{}
-	mi := &file_metapb_command_proto_msgTypes[31]
+	mi := &file_metapb_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3557,7 +3625,7 @@ func (x *SetLocks) String() string {
 func (*SetLocks) ProtoMessage() {}
 
 func (x *SetLocks) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[31]
+	mi := &file_metapb_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3570,7 +3638,7 @@ func (x *SetLocks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLocks.ProtoReflect.Descriptor instead.
 func (*SetLocks) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{31}
+	return file_metapb_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *SetLocks) GetFrontend() string {
@@ -3611,7 +3679,7 @@ type ExpireLocks struct {
 
 func (x *ExpireLocks) Reset() {
 	*x = ExpireLocks{}
-	mi := &file_metapb_command_proto_msgTypes[32]
+	mi := &file_metapb_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3623,7 +3691,7 @@ func (x *ExpireLocks) String() string {
 func (*ExpireLocks) ProtoMessage() {}
 
 func (x *ExpireLocks) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[32]
+	mi := &file_metapb_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3636,7 +3704,7 @@ func (x *ExpireLocks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireLocks.ProtoReflect.Descriptor instead.
 func (*ExpireLocks) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{32}
+	return file_metapb_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ExpireLocks) GetFrontend() string {
@@ -3664,7 +3732,7 @@ type ClaimNames struct {
 
 func (x *ClaimNames) Reset() {
 	*x = ClaimNames{}
-	mi := &file_metapb_command_proto_msgTypes[33]
+	mi := &file_metapb_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3676,7 +3744,7 @@ func (x *ClaimNames) String() string {
 func (*ClaimNames) ProtoMessage() {}
 
 func (x *ClaimNames) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[33]
+	mi := &file_metapb_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3689,7 +3757,7 @@ func (x *ClaimNames) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNames.ProtoReflect.Descriptor instead.
 func (*ClaimNames) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{33}
+	return file_metapb_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ClaimNames) GetTableId() int64 {
@@ -3724,7 +3792,7 @@ type BuildIndex struct {
 
 func (x *BuildIndex) Reset() {
 	*x = BuildIndex{}
-	mi := &file_metapb_command_proto_msgTypes[34]
+	mi := &file_metapb_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3736,7 +3804,7 @@ func (x *BuildIndex) String() string {
 func (*BuildIndex) ProtoMessage() {}
 
 func (x *BuildIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[34]
+	mi := &file_metapb_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3749,7 +3817,7 @@ func (x *BuildIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BuildIndex.ProtoReflect.Descriptor instead.
 func (*BuildIndex) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{34}
+	return file_metapb_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *BuildIndex) GetTableId() int64 {
@@ -3784,7 +3852,7 @@ type EndIndexBuild struct {
 
 func (x *EndIndexBuild) Reset() {
 	*x = EndIndexBuild{}
-	mi := &file_metapb_command_proto_msgTypes[35]
+	mi := &file_metapb_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3796,7 +3864,7 @@ func (x *EndIndexBuild) String() string {
 func (*EndIndexBuild) ProtoMessage() {}
 
 func (x *EndIndexBuild) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[35]
+	mi := &file_metapb_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3809,7 +3877,7 @@ func (x *EndIndexBuild) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndIndexBuild.ProtoReflect.Descriptor instead.
 func (*EndIndexBuild) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{35}
+	return file_metapb_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *EndIndexBuild) GetTableId() int64 {
@@ -3842,7 +3910,7 @@ type RenameTables struct {
 
 func (x *RenameTables) Reset() {
 	*x = RenameTables{}
-	mi := &file_metapb_command_proto_msgTypes[36]
+	mi := &file_metapb_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3854,7 +3922,7 @@ func (x *RenameTables) String() string {
 func (*RenameTables) ProtoMessage() {}
 
 func (x *RenameTables) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[36]
+	mi := &file_metapb_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3867,7 +3935,7 @@ func (x *RenameTables) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenameTables.ProtoReflect.Descriptor instead.
 func (*RenameTables) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{36}
+	return file_metapb_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RenameTables) GetRenames() []*Rename {
@@ -3888,7 +3956,7 @@ type Rename struct {
 
 func (x *Rename) Reset() {
 	*x = Rename{}
-	mi := &file_metapb_command_proto_msgTypes[37]
+	mi := &file_metapb_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3900,7 +3968,7 @@ func (x *Rename) String() string {
 func (*Rename) ProtoMessage() {}
 
 func (x *Rename) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[37]
+	mi := &file_metapb_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3913,7 +3981,7 @@ func (x *Rename) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rename.ProtoReflect.Descriptor instead.
 func (*Rename) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{37}
+	return file_metapb_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Rename) GetDb() string {
@@ -3947,7 +4015,7 @@ type ReserveIDs struct {
 
 func (x *ReserveIDs) Reset() {
 	*x = ReserveIDs{}
-	mi := &file_metapb_command_proto_msgTypes[38]
+	mi := &file_metapb_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3959,7 +4027,7 @@ func (x *ReserveIDs) String() string {
 func (*ReserveIDs) ProtoMessage() {}
 
 func (x *ReserveIDs) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[38]
+	mi := &file_metapb_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3972,7 +4040,7 @@ func (x *ReserveIDs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveIDs.ProtoReflect.Descriptor instead.
 func (*ReserveIDs) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{38}
+	return file_metapb_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ReserveIDs) GetTableId() int64 {
@@ -3998,7 +4066,7 @@ type RaiseTableEpoch struct {
 
 func (x *RaiseTableEpoch) Reset() {
 	*x = RaiseTableEpoch{}
-	mi := &file_metapb_command_proto_msgTypes[39]
+	mi := &file_metapb_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4010,7 +4078,7 @@ func (x *RaiseTableEpoch) String() string {
 func (*RaiseTableEpoch) ProtoMessage() {}
 
 func (x *RaiseTableEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[39]
+	mi := &file_metapb_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4023,7 +4091,7 @@ func (x *RaiseTableEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseTableEpoch.ProtoReflect.Descriptor instead.
 func (*RaiseTableEpoch) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{39}
+	return file_metapb_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RaiseTableEpoch) GetTableId() int64 {
@@ -4044,7 +4112,7 @@ type TruncateTable struct {
 
 func (x *TruncateTable) Reset() {
 	*x = TruncateTable{}
-	mi := &file_metapb_command_proto_msgTypes[40]
+	mi := &file_metapb_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4056,7 +4124,7 @@ func (x *TruncateTable) String() string {
 func (*TruncateTable) ProtoMessage() {}
 
 func (x *TruncateTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[40]
+	mi := &file_metapb_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4069,7 +4137,7 @@ func (x *TruncateTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TruncateTable.ProtoReflect.Descriptor instead.
 func (*TruncateTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{40}
+	return file_metapb_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *TruncateTable) GetTableId() int64 {
@@ -4103,7 +4171,7 @@ type SetGlobalVar struct {
 
 func (x *SetGlobalVar) Reset() {
 	*x = SetGlobalVar{}
-	mi := &file_metapb_command_proto_msgTypes[41]
+	mi := &file_metapb_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4115,7 +4183,7 @@ func (x *SetGlobalVar) String() string {
 func (*SetGlobalVar) ProtoMessage() {}
 
 func (x *SetGlobalVar) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[41]
+	mi := &file_metapb_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4128,7 +4196,7 @@ func (x *SetGlobalVar) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGlobalVar.ProtoReflect.Descriptor instead.
 func (*SetGlobalVar) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{41}
+	return file_metapb_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *SetGlobalVar) GetName() string {
@@ -4155,7 +4223,7 @@ type SetConfig struct {
 
 func (x *SetConfig) Reset() {
 	*x = SetConfig{}
-	mi := &file_metapb_command_proto_msgTypes[42]
+	mi := &file_metapb_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4167,7 +4235,7 @@ func (x *SetConfig) String() string {
 func (*SetConfig) ProtoMessage() {}
 
 func (x *SetConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[42]
+	mi := &file_metapb_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4180,7 +4248,7 @@ func (x *SetConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetConfig.ProtoReflect.Descriptor instead.
 func (*SetConfig) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{42}
+	return file_metapb_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SetConfig) GetKey() string {
@@ -4207,7 +4275,7 @@ type CreateUser struct {
 
 func (x *CreateUser) Reset() {
 	*x = CreateUser{}
-	mi := &file_metapb_command_proto_msgTypes[43]
+	mi := &file_metapb_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4219,7 +4287,7 @@ func (x *CreateUser) String() string {
 func (*CreateUser) ProtoMessage() {}
 
 func (x *CreateUser) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[43]
+	mi := &file_metapb_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4232,7 +4300,7 @@ func (x *CreateUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateUser.ProtoReflect.Descriptor instead.
 func (*CreateUser) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{43}
+	return file_metapb_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *CreateUser) GetUser() *User {
@@ -4262,7 +4330,7 @@ type AlterUser struct {
 
 func (x *AlterUser) Reset() {
 	*x = AlterUser{}
-	mi := &file_metapb_command_proto_msgTypes[44]
+	mi := &file_metapb_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4274,7 +4342,7 @@ func (x *AlterUser) String() string {
 func (*AlterUser) ProtoMessage() {}
 
 func (x *AlterUser) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[44]
+	mi := &file_metapb_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4287,7 +4355,7 @@ func (x *AlterUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterUser.ProtoReflect.Descriptor instead.
 func (*AlterUser) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{44}
+	return file_metapb_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *AlterUser) GetName() string {
@@ -4337,7 +4405,7 @@ type UserOption struct {
 
 func (x *UserOption) Reset() {
 	*x = UserOption{}
-	mi := &file_metapb_command_proto_msgTypes[45]
+	mi := &file_metapb_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4349,7 +4417,7 @@ func (x *UserOption) String() string {
 func (*UserOption) ProtoMessage() {}
 
 func (x *UserOption) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[45]
+	mi := &file_metapb_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4362,7 +4430,7 @@ func (x *UserOption) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserOption.ProtoReflect.Descriptor instead.
 func (*UserOption) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{45}
+	return file_metapb_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *UserOption) GetKind() uint32 {
@@ -4396,7 +4464,7 @@ type DropUser struct {
 
 func (x *DropUser) Reset() {
 	*x = DropUser{}
-	mi := &file_metapb_command_proto_msgTypes[46]
+	mi := &file_metapb_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4408,7 +4476,7 @@ func (x *DropUser) String() string {
 func (*DropUser) ProtoMessage() {}
 
 func (x *DropUser) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[46]
+	mi := &file_metapb_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4421,7 +4489,7 @@ func (x *DropUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropUser.ProtoReflect.Descriptor instead.
 func (*DropUser) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{46}
+	return file_metapb_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *DropUser) GetName() string {
@@ -4449,7 +4517,7 @@ type SetPassword struct {
 
 func (x *SetPassword) Reset() {
 	*x = SetPassword{}
-	mi := &file_metapb_command_proto_msgTypes[47]
+	mi := &file_metapb_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4461,7 +4529,7 @@ func (x *SetPassword) String() string {
 func (*SetPassword) ProtoMessage() {}
 
 func (x *SetPassword) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[47]
+	mi := &file_metapb_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4474,7 +4542,7 @@ func (x *SetPassword) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPassword.ProtoReflect.Descriptor instead.
 func (*SetPassword) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{47}
+	return file_metapb_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SetPassword) GetName() string {
@@ -4515,7 +4583,7 @@ type SetGrants struct {
 
 func (x *SetGrants) Reset() {
 	*x = SetGrants{}
-	mi := &file_metapb_command_proto_msgTypes[48]
+	mi := &file_metapb_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4527,7 +4595,7 @@ func (x *SetGrants) String() string {
 func (*SetGrants) ProtoMessage() {}
 
 func (x *SetGrants) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[48]
+	mi := &file_metapb_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4540,7 +4608,7 @@ func (x *SetGrants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGrants.ProtoReflect.Descriptor instead.
 func (*SetGrants) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{48}
+	return file_metapb_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SetGrants) GetName() string {
@@ -4595,7 +4663,7 @@ type CreateRole struct {
 
 func (x *CreateRole) Reset() {
 	*x = CreateRole{}
-	mi := &file_metapb_command_proto_msgTypes[49]
+	mi := &file_metapb_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4607,7 +4675,7 @@ func (x *CreateRole) String() string {
 func (*CreateRole) ProtoMessage() {}
 
 func (x *CreateRole) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[49]
+	mi := &file_metapb_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4620,7 +4688,7 @@ func (x *CreateRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRole.ProtoReflect.Descriptor instead.
 func (*CreateRole) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{49}
+	return file_metapb_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *CreateRole) GetName() string {
@@ -4647,7 +4715,7 @@ type DropRole struct {
 
 func (x *DropRole) Reset() {
 	*x = DropRole{}
-	mi := &file_metapb_command_proto_msgTypes[50]
+	mi := &file_metapb_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4659,7 +4727,7 @@ func (x *DropRole) String() string {
 func (*DropRole) ProtoMessage() {}
 
 func (x *DropRole) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[50]
+	mi := &file_metapb_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4672,7 +4740,7 @@ func (x *DropRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRole.ProtoReflect.Descriptor instead.
 func (*DropRole) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{50}
+	return file_metapb_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *DropRole) GetName() string {
@@ -4701,7 +4769,7 @@ type SetRoles struct {
 
 func (x *SetRoles) Reset() {
 	*x = SetRoles{}
-	mi := &file_metapb_command_proto_msgTypes[51]
+	mi := &file_metapb_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4713,7 +4781,7 @@ func (x *SetRoles) String() string {
 func (*SetRoles) ProtoMessage() {}
 
 func (x *SetRoles) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[51]
+	mi := &file_metapb_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4726,7 +4794,7 @@ func (x *SetRoles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoles.ProtoReflect.Descriptor instead.
 func (*SetRoles) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{51}
+	return file_metapb_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *SetRoles) GetUser() string {
@@ -4780,7 +4848,7 @@ type RegisterBackend struct {
 
 func (x *RegisterBackend) Reset() {
 	*x = RegisterBackend{}
-	mi := &file_metapb_command_proto_msgTypes[52]
+	mi := &file_metapb_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4792,7 +4860,7 @@ func (x *RegisterBackend) String() string {
 func (*RegisterBackend) ProtoMessage() {}
 
 func (x *RegisterBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[52]
+	mi := &file_metapb_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4805,7 +4873,7 @@ func (x *RegisterBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterBackend.ProtoReflect.Descriptor instead.
 func (*RegisterBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{52}
+	return file_metapb_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RegisterBackend) GetUuid() string {
@@ -4932,7 +5000,7 @@ type SetBackendAlive struct {
 
 func (x *SetBackendAlive) Reset() {
 	*x = SetBackendAlive{}
-	mi := &file_metapb_command_proto_msgTypes[53]
+	mi := &file_metapb_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4944,7 +5012,7 @@ func (x *SetBackendAlive) String() string {
 func (*SetBackendAlive) ProtoMessage() {}
 
 func (x *SetBackendAlive) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[53]
+	mi := &file_metapb_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4957,7 +5025,7 @@ func (x *SetBackendAlive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackendAlive.ProtoReflect.Descriptor instead.
 func (*SetBackendAlive) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{53}
+	return file_metapb_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SetBackendAlive) GetId() int64 {
@@ -5001,7 +5069,7 @@ type SetSite struct {
 
 func (x *SetSite) Reset() {
 	*x = SetSite{}
-	mi := &file_metapb_command_proto_msgTypes[54]
+	mi := &file_metapb_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5013,7 +5081,7 @@ func (x *SetSite) String() string {
 func (*SetSite) ProtoMessage() {}
 
 func (x *SetSite) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[54]
+	mi := &file_metapb_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5026,7 +5094,7 @@ func (x *SetSite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSite.ProtoReflect.Descriptor instead.
 func (*SetSite) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{54}
+	return file_metapb_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SetSite) GetFrontend() string {
@@ -5067,7 +5135,7 @@ type DecommissionBackend struct {
 
 func (x *DecommissionBackend) Reset() {
 	*x = DecommissionBackend{}
-	mi := &file_metapb_command_proto_msgTypes[55]
+	mi := &file_metapb_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5079,7 +5147,7 @@ func (x *DecommissionBackend) String() string {
 func (*DecommissionBackend) ProtoMessage() {}
 
 func (x *DecommissionBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[55]
+	mi := &file_metapb_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5092,7 +5160,7 @@ func (x *DecommissionBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionBackend.ProtoReflect.Descriptor instead.
 func (*DecommissionBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{55}
+	return file_metapb_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *DecommissionBackend) GetId() int64 {
@@ -5120,7 +5188,7 @@ type ModifyBackend struct {
 
 func (x *ModifyBackend) Reset() {
 	*x = ModifyBackend{}
-	mi := &file_metapb_command_proto_msgTypes[56]
+	mi := &file_metapb_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5132,7 +5200,7 @@ func (x *ModifyBackend) String() string {
 func (*ModifyBackend) ProtoMessage() {}
 
 func (x *ModifyBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[56]
+	mi := &file_metapb_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5145,7 +5213,7 @@ func (x *ModifyBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModifyBackend.ProtoReflect.Descriptor instead.
 func (*ModifyBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{56}
+	return file_metapb_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ModifyBackend) GetId() int64 {
@@ -5172,7 +5240,7 @@ type DropBackend struct {
 
 func (x *DropBackend) Reset() {
 	*x = DropBackend{}
-	mi := &file_metapb_command_proto_msgTypes[57]
+	mi := &file_metapb_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5184,7 +5252,7 @@ func (x *DropBackend) String() string {
 func (*DropBackend) ProtoMessage() {}
 
 func (x *DropBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[57]
+	mi := &file_metapb_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5197,7 +5265,7 @@ func (x *DropBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropBackend.ProtoReflect.Descriptor instead.
 func (*DropBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{57}
+	return file_metapb_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *DropBackend) GetId() int64 {
@@ -5223,7 +5291,7 @@ type RegisterFrontend struct {
 
 func (x *RegisterFrontend) Reset() {
 	*x = RegisterFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[58]
+	mi := &file_metapb_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5235,7 +5303,7 @@ func (x *RegisterFrontend) String() string {
 func (*RegisterFrontend) ProtoMessage() {}
 
 func (x *RegisterFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[58]
+	mi := &file_metapb_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5248,7 +5316,7 @@ func (x *RegisterFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterFrontend.ProtoReflect.Descriptor instead.
 func (*RegisterFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{58}
+	return file_metapb_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *RegisterFrontend) GetFrontend() *Frontend {
@@ -5268,7 +5336,7 @@ type AddFrontend struct {
 
 func (x *AddFrontend) Reset() {
 	*x = AddFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[59]
+	mi := &file_metapb_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5280,7 +5348,7 @@ func (x *AddFrontend) String() string {
 func (*AddFrontend) ProtoMessage() {}
 
 func (x *AddFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[59]
+	mi := &file_metapb_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5293,7 +5361,7 @@ func (x *AddFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddFrontend.ProtoReflect.Descriptor instead.
 func (*AddFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{59}
+	return file_metapb_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *AddFrontend) GetRaftAddr() string {
@@ -5326,7 +5394,7 @@ type SettlePartition struct {
 
 func (x *SettlePartition) Reset() {
 	*x = SettlePartition{}
-	mi := &file_metapb_command_proto_msgTypes[60]
+	mi := &file_metapb_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5338,7 +5406,7 @@ func (x *SettlePartition) String() string {
 func (*SettlePartition) ProtoMessage() {}
 
 func (x *SettlePartition) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[60]
+	mi := &file_metapb_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5351,7 +5419,7 @@ func (x *SettlePartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlePartition.ProtoReflect.Descriptor instead.
 func (*SettlePartition) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{60}
+	return file_metapb_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *SettlePartition) GetPartitionId() int64 {
@@ -5406,7 +5474,7 @@ type WholeTablet struct {
 
 func (x *WholeTablet) Reset() {
 	*x = WholeTablet{}
-	mi := &file_metapb_command_proto_msgTypes[61]
+	mi := &file_metapb_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5418,7 +5486,7 @@ func (x *WholeTablet) String() string {
 func (*WholeTablet) ProtoMessage() {}
 
 func (x *WholeTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[61]
+	mi := &file_metapb_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5431,7 +5499,7 @@ func (x *WholeTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WholeTablet.ProtoReflect.Descriptor instead.
 func (*WholeTablet) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{61}
+	return file_metapb_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *WholeTablet) GetTabletId() int64 {
@@ -5457,7 +5525,7 @@ type DropFrontend struct {
 
 func (x *DropFrontend) Reset() {
 	*x = DropFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[62]
+	mi := &file_metapb_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5469,7 +5537,7 @@ func (x *DropFrontend) String() string {
 func (*DropFrontend) ProtoMessage() {}
 
 func (x *DropFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[62]
+	mi := &file_metapb_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5482,7 +5550,7 @@ func (x *DropFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropFrontend.ProtoReflect.Descriptor instead.
 func (*DropFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{62}
+	return file_metapb_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *DropFrontend) GetId() string {
@@ -5501,7 +5569,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_metapb_command_proto_msgTypes[63]
+	mi := &file_metapb_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5513,7 +5581,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[63]
+	mi := &file_metapb_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5526,7 +5594,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{63}
+	return file_metapb_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -5545,7 +5613,7 @@ type CompareState struct {
 
 func (x *CompareState) Reset() {
 	*x = CompareState{}
-	mi := &file_metapb_command_proto_msgTypes[64]
+	mi := &file_metapb_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5557,7 +5625,7 @@ func (x *CompareState) String() string {
 func (*CompareState) ProtoMessage() {}
 
 func (x *CompareState) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[64]
+	mi := &file_metapb_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5570,7 +5638,7 @@ func (x *CompareState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareState.ProtoReflect.Descriptor instead.
 func (*CompareState) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{64}
+	return file_metapb_command_proto_rawDescGZIP(), []int{65}
 }
 
 type BeginTxn struct {
@@ -5594,7 +5662,7 @@ type BeginTxn struct {
 
 func (x *BeginTxn) Reset() {
 	*x = BeginTxn{}
-	mi := &file_metapb_command_proto_msgTypes[65]
+	mi := &file_metapb_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5606,7 +5674,7 @@ func (x *BeginTxn) String() string {
 func (*BeginTxn) ProtoMessage() {}
 
 func (x *BeginTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[65]
+	mi := &file_metapb_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5619,7 +5687,7 @@ func (x *BeginTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTxn.ProtoReflect.Descriptor instead.
 func (*BeginTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{65}
+	return file_metapb_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *BeginTxn) GetDbId() int64 {
@@ -5744,7 +5812,7 @@ type CommitTxn struct {
 
 func (x *CommitTxn) Reset() {
 	*x = CommitTxn{}
-	mi := &file_metapb_command_proto_msgTypes[66]
+	mi := &file_metapb_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5756,7 +5824,7 @@ func (x *CommitTxn) String() string {
 func (*CommitTxn) ProtoMessage() {}
 
 func (x *CommitTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[66]
+	mi := &file_metapb_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5769,7 +5837,7 @@ func (x *CommitTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitTxn.ProtoReflect.Descriptor instead.
 func (*CommitTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{66}
+	return file_metapb_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *CommitTxn) GetTxnId() int64 {
@@ -5930,7 +5998,7 @@ type Draft struct {
 
 func (x *Draft) Reset() {
 	*x = Draft{}
-	mi := &file_metapb_command_proto_msgTypes[67]
+	mi := &file_metapb_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5942,7 +6010,7 @@ func (x *Draft) String() string {
 func (*Draft) ProtoMessage() {}
 
 func (x *Draft) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[67]
+	mi := &file_metapb_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5955,7 +6023,7 @@ func (x *Draft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draft.ProtoReflect.Descriptor instead.
 func (*Draft) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{67}
+	return file_metapb_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Draft) GetId() int64 {
@@ -6025,7 +6093,7 @@ type Naming struct {
 
 func (x *Naming) Reset() {
 	*x = Naming{}
-	mi := &file_metapb_command_proto_msgTypes[68]
+	mi := &file_metapb_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6037,7 +6105,7 @@ func (x *Naming) String() string {
 func (*Naming) ProtoMessage() {}
 
 func (x *Naming) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[68]
+	mi := &file_metapb_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6050,7 +6118,7 @@ func (x *Naming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Naming.ProtoReflect.Descriptor instead.
 func (*Naming) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{68}
+	return file_metapb_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Naming) GetRequestId() []byte {
@@ -6086,7 +6154,7 @@ type FinishTwoPhase struct {
 
 func (x *FinishTwoPhase) Reset() {
 	*x = FinishTwoPhase{}
-	mi := &file_metapb_command_proto_msgTypes[69]
+	mi := &file_metapb_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6098,7 +6166,7 @@ func (x *FinishTwoPhase) String() string {
 func (*FinishTwoPhase) ProtoMessage() {}
 
 func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[69]
+	mi := &file_metapb_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6111,7 +6179,7 @@ func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhase.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhase) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{69}
+	return file_metapb_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *FinishTwoPhase) GetDbId() int64 {
@@ -6154,7 +6222,7 @@ type AbortTxn struct {
 
 func (x *AbortTxn) Reset() {
 	*x = AbortTxn{}
-	mi := &file_metapb_command_proto_msgTypes[70]
+	mi := &file_metapb_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6166,7 +6234,7 @@ func (x *AbortTxn) String() string {
 func (*AbortTxn) ProtoMessage() {}
 
 func (x *AbortTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[70]
+	mi := &file_metapb_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6179,7 +6247,7 @@ func (x *AbortTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortTxn.ProtoReflect.Descriptor instead.
 func (*AbortTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{70}
+	return file_metapb_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *AbortTxn) GetTxnId() int64 {
@@ -6224,7 +6292,7 @@ type TakeOver struct {
 
 func (x *TakeOver) Reset() {
 	*x = TakeOver{}
-	mi := &file_metapb_command_proto_msgTypes[71]
+	mi := &file_metapb_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6236,7 +6304,7 @@ func (x *TakeOver) String() string {
 func (*TakeOver) ProtoMessage() {}
 
 func (x *TakeOver) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[71]
+	mi := &file_metapb_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6249,7 +6317,7 @@ func (x *TakeOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOver.ProtoReflect.Descriptor instead.
 func (*TakeOver) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{71}
+	return file_metapb_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *TakeOver) GetTxnId() int64 {
@@ -6300,7 +6368,7 @@ type BuryGroup struct {
 
 func (x *BuryGroup) Reset() {
 	*x = BuryGroup{}
-	mi := &file_metapb_command_proto_msgTypes[72]
+	mi := &file_metapb_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6312,7 +6380,7 @@ func (x *BuryGroup) String() string {
 func (*BuryGroup) ProtoMessage() {}
 
 func (x *BuryGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[72]
+	mi := &file_metapb_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6325,7 +6393,7 @@ func (x *BuryGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BuryGroup.ProtoReflect.Descriptor instead.
 func (*BuryGroup) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{72}
+	return file_metapb_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *BuryGroup) GetDbId() int64 {
@@ -6373,7 +6441,7 @@ type PublishDone struct {
 
 func (x *PublishDone) Reset() {
 	*x = PublishDone{}
-	mi := &file_metapb_command_proto_msgTypes[73]
+	mi := &file_metapb_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6385,7 +6453,7 @@ func (x *PublishDone) String() string {
 func (*PublishDone) ProtoMessage() {}
 
 func (x *PublishDone) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[73]
+	mi := &file_metapb_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6398,7 +6466,7 @@ func (x *PublishDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishDone.ProtoReflect.Descriptor instead.
 func (*PublishDone) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{73}
+	return file_metapb_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *PublishDone) GetTxnId() int64 {
@@ -6426,7 +6494,7 @@ type ReleaseGroups struct {
 
 func (x *ReleaseGroups) Reset() {
 	*x = ReleaseGroups{}
-	mi := &file_metapb_command_proto_msgTypes[74]
+	mi := &file_metapb_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6438,7 +6506,7 @@ func (x *ReleaseGroups) String() string {
 func (*ReleaseGroups) ProtoMessage() {}
 
 func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[74]
+	mi := &file_metapb_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6451,7 +6519,7 @@ func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseGroups.ProtoReflect.Descriptor instead.
 func (*ReleaseGroups) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{74}
+	return file_metapb_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ReleaseGroups) GetBackendId() int64 {
@@ -6484,7 +6552,7 @@ type ReleaseLost struct {
 
 func (x *ReleaseLost) Reset() {
 	*x = ReleaseLost{}
-	mi := &file_metapb_command_proto_msgTypes[75]
+	mi := &file_metapb_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6496,7 +6564,7 @@ func (x *ReleaseLost) String() string {
 func (*ReleaseLost) ProtoMessage() {}
 
 func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[75]
+	mi := &file_metapb_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6509,7 +6577,7 @@ func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLost.ProtoReflect.Descriptor instead.
 func (*ReleaseLost) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{75}
+	return file_metapb_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ReleaseLost) GetTxnId() int64 {
@@ -6529,7 +6597,7 @@ type DurableVersion struct {
 
 func (x *DurableVersion) Reset() {
 	*x = DurableVersion{}
-	mi := &file_metapb_command_proto_msgTypes[76]
+	mi := &file_metapb_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6541,7 +6609,7 @@ func (x *DurableVersion) String() string {
 func (*DurableVersion) ProtoMessage() {}
 
 func (x *DurableVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[76]
+	mi := &file_metapb_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6554,7 +6622,7 @@ func (x *DurableVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DurableVersion.ProtoReflect.Descriptor instead.
 func (*DurableVersion) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{76}
+	return file_metapb_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *DurableVersion) GetPartitionId() int64 {
@@ -6583,7 +6651,7 @@ type ReportDurable struct {
 
 func (x *ReportDurable) Reset() {
 	*x = ReportDurable{}
-	mi := &file_metapb_command_proto_msgTypes[77]
+	mi := &file_metapb_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6595,7 +6663,7 @@ func (x *ReportDurable) String() string {
 func (*ReportDurable) ProtoMessage() {}
 
 func (x *ReportDurable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[77]
+	mi := &file_metapb_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6608,7 +6676,7 @@ func (x *ReportDurable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportDurable.ProtoReflect.Descriptor instead.
 func (*ReportDurable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{77}
+	return file_metapb_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ReportDurable) GetBackendId() int64 {
@@ -6655,7 +6723,7 @@ type ReportReplica struct {
 
 func (x *ReportReplica) Reset() {
 	*x = ReportReplica{}
-	mi := &file_metapb_command_proto_msgTypes[78]
+	mi := &file_metapb_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6667,7 +6735,7 @@ func (x *ReportReplica) String() string {
 func (*ReportReplica) ProtoMessage() {}
 
 func (x *ReportReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[78]
+	mi := &file_metapb_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6680,7 +6748,7 @@ func (x *ReportReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportReplica.ProtoReflect.Descriptor instead.
 func (*ReportReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{78}
+	return file_metapb_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ReportReplica) GetEvent() uint32 {
@@ -6749,7 +6817,7 @@ type AddReplica struct {
 
 func (x *AddReplica) Reset() {
 	*x = AddReplica{}
-	mi := &file_metapb_command_proto_msgTypes[79]
+	mi := &file_metapb_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6761,7 +6829,7 @@ func (x *AddReplica) String() string {
 func (*AddReplica) ProtoMessage() {}
 
 func (x *AddReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[79]
+	mi := &file_metapb_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6774,7 +6842,7 @@ func (x *AddReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddReplica.ProtoReflect.Descriptor instead.
 func (*AddReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{79}
+	return file_metapb_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *AddReplica) GetTabletId() int64 {
@@ -6801,7 +6869,7 @@ type DropReplica struct {
 
 func (x *DropReplica) Reset() {
 	*x = DropReplica{}
-	mi := &file_metapb_command_proto_msgTypes[80]
+	mi := &file_metapb_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6813,7 +6881,7 @@ func (x *DropReplica) String() string {
 func (*DropReplica) ProtoMessage() {}
 
 func (x *DropReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[80]
+	mi := &file_metapb_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6826,7 +6894,7 @@ func (x *DropReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropReplica.ProtoReflect.Descriptor instead.
 func (*DropReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{80}
+	return file_metapb_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *DropReplica) GetTabletId() int64 {
@@ -6853,7 +6921,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_metapb_command_proto_msgTypes[81]
+	mi := &file_metapb_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6865,7 +6933,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[81]
+	mi := &file_metapb_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6878,7 +6946,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{81}
+	return file_metapb_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Tick) GetDeltaMs() int64 {
@@ -6905,7 +6973,7 @@ type CleanLabel struct {
 
 func (x *CleanLabel) Reset() {
 	*x = CleanLabel{}
-	mi := &file_metapb_command_proto_msgTypes[82]
+	mi := &file_metapb_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6917,7 +6985,7 @@ func (x *CleanLabel) String() string {
 func (*CleanLabel) ProtoMessage() {}
 
 func (x *CleanLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[82]
+	mi := &file_metapb_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6930,7 +6998,7 @@ func (x *CleanLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CleanLabel.ProtoReflect.Descriptor instead.
 func (*CleanLabel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{82}
+	return file_metapb_command_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *CleanLabel) GetDbId() int64 {
@@ -6963,7 +7031,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_metapb_command_proto_msgTypes[83]
+	mi := &file_metapb_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6975,7 +7043,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[83]
+	mi := &file_metapb_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6988,7 +7056,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{83}
+	return file_metapb_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Result) GetIndex() uint64 {
@@ -7044,7 +7112,7 @@ var File_metapb_command_proto protoreflect.FileDescriptor
 
 const file_metapb_command_proto_rawDesc = "" +
 	"\n" +
-	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x11metapb/cold.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xbb1\n" +
+	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x11metapb/cold.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\x822\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1d\n" +
 	"\n" +
@@ -7149,7 +7217,8 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\tset_locks\x18\xd2\x01 \x01(\v2\x18.dorisgo.metapb.SetLocksH\x00R\bsetLocks\x12A\n" +
 	"\fexpire_locks\x18\xd3\x01 \x01(\v2\x1b.dorisgo.metapb.ExpireLocksH\x00R\vexpireLocks\x128\n" +
 	"\tset_quota\x18\xf0\x01 \x01(\v2\x18.dorisgo.metapb.SetQuotaH\x00R\bsetQuota\x128\n" +
-	"\tmark_full\x18\xf1\x01 \x01(\v2\x18.dorisgo.metapb.MarkFullH\x00R\bmarkFull\x12A\n" +
+	"\tmark_full\x18\xf1\x01 \x01(\v2\x18.dorisgo.metapb.MarkFullH\x00R\bmarkFull\x12E\n" +
+	"\x0emark_held_back\x18\xf2\x01 \x01(\v2\x1c.dorisgo.metapb.MarkHeldBackH\x00R\fmarkHeldBack\x12A\n" +
 	"\fput_resource\x18\xfa\x01 \x01(\v2\x1b.dorisgo.metapb.PutResourceH\x00R\vputResource\x12D\n" +
 	"\rdrop_resource\x18\xfb\x01 \x01(\v2\x1c.dorisgo.metapb.DropResourceH\x00R\fdropResource\x12Q\n" +
 	"\x12put_storage_policy\x18\xfc\x01 \x01(\v2 .dorisgo.metapb.PutStoragePolicyH\x00R\x10putStoragePolicy\x12T\n" +
@@ -7195,7 +7264,10 @@ const file_metapb_command_proto_rawDesc = "" +
 	"databaseId\x12\x1d\n" +
 	"\n" +
 	"data_quota\x18\x02 \x01(\x03R\tdataQuota\x12\x12\n" +
-	"\x04full\x18\x03 \x01(\bR\x04full\"U\n" +
+	"\x04full\x18\x03 \x01(\bR\x04full\"F\n" +
+	"\fMarkHeldBack\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x1b\n" +
+	"\theld_back\x18\x02 \x01(\bR\bheldBack\"U\n" +
 	"\fDropDatabase\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1b\n" +
 	"\tif_exists\x18\x02 \x01(\bR\bifExists\x12\x14\n" +
@@ -7635,7 +7707,7 @@ func file_metapb_command_proto_rawDescGZIP() []byte {
 	return file_metapb_command_proto_rawDescData
 }
 
-var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 86)
+var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 87)
 var file_metapb_command_proto_goTypes = []any{
 	(*Command)(nil),             // 0: dorisgo.metapb.Command
 	(*Request)(nil),             // 1: dorisgo.metapb.Request
@@ -7644,249 +7716,251 @@ var file_metapb_command_proto_goTypes = []any{
 	(*AlterDatabase)(nil),       // 4: dorisgo.metapb.AlterDatabase
 	(*SetQuota)(nil),            // 5: dorisgo.metapb.SetQuota
 	(*MarkFull)(nil),            // 6: dorisgo.metapb.MarkFull
-	(*DropDatabase)(nil),        // 7: dorisgo.metapb.DropDatabase
-	(*CreateTable)(nil),         // 8: dorisgo.metapb.CreateTable
-	(*DropTable)(nil),           // 9: dorisgo.metapb.DropTable
-	(*PutView)(nil),             // 10: dorisgo.metapb.PutView
-	(*SetHistory)(nil),          // 11: dorisgo.metapb.SetHistory
-	(*CommitHistory)(nil),       // 12: dorisgo.metapb.CommitHistory
-	(*AbandonHistory)(nil),      // 13: dorisgo.metapb.AbandonHistory
-	(*DropView)(nil),            // 14: dorisgo.metapb.DropView
-	(*AddPartitions)(nil),       // 15: dorisgo.metapb.AddPartitions
-	(*DropPartitions)(nil),      // 16: dorisgo.metapb.DropPartitions
-	(*RecoverPartition)(nil),    // 17: dorisgo.metapb.RecoverPartition
-	(*RecoverDatabase)(nil),     // 18: dorisgo.metapb.RecoverDatabase
-	(*EraseRecycled)(nil),       // 19: dorisgo.metapb.EraseRecycled
-	(*RecoverTable)(nil),        // 20: dorisgo.metapb.RecoverTable
-	(*AlterTableProps)(nil),     // 21: dorisgo.metapb.AlterTableProps
-	(*AlterTable)(nil),          // 22: dorisgo.metapb.AlterTable
-	(*AdvanceRewrite)(nil),      // 23: dorisgo.metapb.AdvanceRewrite
-	(*CancelRewrite)(nil),       // 24: dorisgo.metapb.CancelRewrite
-	(*ReplaceTable)(nil),        // 25: dorisgo.metapb.ReplaceTable
-	(*AddTemporary)(nil),        // 26: dorisgo.metapb.AddTemporary
-	(*DropTemporary)(nil),       // 27: dorisgo.metapb.DropTemporary
-	(*ReplacePartitions)(nil),   // 28: dorisgo.metapb.ReplacePartitions
-	(*StageOverwrite)(nil),      // 29: dorisgo.metapb.StageOverwrite
-	(*LockRequest)(nil),         // 30: dorisgo.metapb.LockRequest
-	(*SetLocks)(nil),            // 31: dorisgo.metapb.SetLocks
-	(*ExpireLocks)(nil),         // 32: dorisgo.metapb.ExpireLocks
-	(*ClaimNames)(nil),          // 33: dorisgo.metapb.ClaimNames
-	(*BuildIndex)(nil),          // 34: dorisgo.metapb.BuildIndex
-	(*EndIndexBuild)(nil),       // 35: dorisgo.metapb.EndIndexBuild
-	(*RenameTables)(nil),        // 36: dorisgo.metapb.RenameTables
-	(*Rename)(nil),              // 37: dorisgo.metapb.Rename
-	(*ReserveIDs)(nil),          // 38: dorisgo.metapb.ReserveIDs
-	(*RaiseTableEpoch)(nil),     // 39: dorisgo.metapb.RaiseTableEpoch
-	(*TruncateTable)(nil),       // 40: dorisgo.metapb.TruncateTable
-	(*SetGlobalVar)(nil),        // 41: dorisgo.metapb.SetGlobalVar
-	(*SetConfig)(nil),           // 42: dorisgo.metapb.SetConfig
-	(*CreateUser)(nil),          // 43: dorisgo.metapb.CreateUser
-	(*AlterUser)(nil),           // 44: dorisgo.metapb.AlterUser
-	(*UserOption)(nil),          // 45: dorisgo.metapb.UserOption
-	(*DropUser)(nil),            // 46: dorisgo.metapb.DropUser
-	(*SetPassword)(nil),         // 47: dorisgo.metapb.SetPassword
-	(*SetGrants)(nil),           // 48: dorisgo.metapb.SetGrants
-	(*CreateRole)(nil),          // 49: dorisgo.metapb.CreateRole
-	(*DropRole)(nil),            // 50: dorisgo.metapb.DropRole
-	(*SetRoles)(nil),            // 51: dorisgo.metapb.SetRoles
-	(*RegisterBackend)(nil),     // 52: dorisgo.metapb.RegisterBackend
-	(*SetBackendAlive)(nil),     // 53: dorisgo.metapb.SetBackendAlive
-	(*SetSite)(nil),             // 54: dorisgo.metapb.SetSite
-	(*DecommissionBackend)(nil), // 55: dorisgo.metapb.DecommissionBackend
-	(*ModifyBackend)(nil),       // 56: dorisgo.metapb.ModifyBackend
-	(*DropBackend)(nil),         // 57: dorisgo.metapb.DropBackend
-	(*RegisterFrontend)(nil),    // 58: dorisgo.metapb.RegisterFrontend
-	(*AddFrontend)(nil),         // 59: dorisgo.metapb.AddFrontend
-	(*SettlePartition)(nil),     // 60: dorisgo.metapb.SettlePartition
-	(*WholeTablet)(nil),         // 61: dorisgo.metapb.WholeTablet
-	(*DropFrontend)(nil),        // 62: dorisgo.metapb.DropFrontend
-	(*RaiseFeatureLevel)(nil),   // 63: dorisgo.metapb.RaiseFeatureLevel
-	(*CompareState)(nil),        // 64: dorisgo.metapb.CompareState
-	(*BeginTxn)(nil),            // 65: dorisgo.metapb.BeginTxn
-	(*CommitTxn)(nil),           // 66: dorisgo.metapb.CommitTxn
-	(*Draft)(nil),               // 67: dorisgo.metapb.Draft
-	(*Naming)(nil),              // 68: dorisgo.metapb.Naming
-	(*FinishTwoPhase)(nil),      // 69: dorisgo.metapb.FinishTwoPhase
-	(*AbortTxn)(nil),            // 70: dorisgo.metapb.AbortTxn
-	(*TakeOver)(nil),            // 71: dorisgo.metapb.TakeOver
-	(*BuryGroup)(nil),           // 72: dorisgo.metapb.BuryGroup
-	(*PublishDone)(nil),         // 73: dorisgo.metapb.PublishDone
-	(*ReleaseGroups)(nil),       // 74: dorisgo.metapb.ReleaseGroups
-	(*ReleaseLost)(nil),         // 75: dorisgo.metapb.ReleaseLost
-	(*DurableVersion)(nil),      // 76: dorisgo.metapb.DurableVersion
-	(*ReportDurable)(nil),       // 77: dorisgo.metapb.ReportDurable
-	(*ReportReplica)(nil),       // 78: dorisgo.metapb.ReportReplica
-	(*AddReplica)(nil),          // 79: dorisgo.metapb.AddReplica
-	(*DropReplica)(nil),         // 80: dorisgo.metapb.DropReplica
-	(*Tick)(nil),                // 81: dorisgo.metapb.Tick
-	(*CleanLabel)(nil),          // 82: dorisgo.metapb.CleanLabel
-	(*Result)(nil),              // 83: dorisgo.metapb.Result
-	nil,                         // 84: dorisgo.metapb.InitCluster.ConfigEntry
-	nil,                         // 85: dorisgo.metapb.CommitHistory.VersionsEntry
-	(*Repository)(nil),          // 86: dorisgo.metapb.Repository
-	(*DropRepository)(nil),      // 87: dorisgo.metapb.DropRepository
-	(*BackupJob)(nil),           // 88: dorisgo.metapb.BackupJob
-	(*EndBackupJob)(nil),        // 89: dorisgo.metapb.EndBackupJob
-	(*StageRestore)(nil),        // 90: dorisgo.metapb.StageRestore
-	(*CommitRestore)(nil),       // 91: dorisgo.metapb.CommitRestore
-	(*PutRoutineLoad)(nil),      // 92: dorisgo.metapb.PutRoutineLoad
-	(*SetRoutineState)(nil),     // 93: dorisgo.metapb.SetRoutineState
-	(*PutResource)(nil),         // 94: dorisgo.metapb.PutResource
-	(*DropResource)(nil),        // 95: dorisgo.metapb.DropResource
-	(*PutStoragePolicy)(nil),    // 96: dorisgo.metapb.PutStoragePolicy
-	(*DropStoragePolicy)(nil),   // 97: dorisgo.metapb.DropStoragePolicy
-	(*SetDatabasePolicy)(nil),   // 98: dorisgo.metapb.SetDatabasePolicy
-	(*MarkErased)(nil),          // 99: dorisgo.metapb.MarkErased
-	(*SetPartitionPolicy)(nil),  // 100: dorisgo.metapb.SetPartitionPolicy
-	(*Table)(nil),               // 101: dorisgo.metapb.Table
-	(*History)(nil),             // 102: dorisgo.metapb.History
-	(*Partition)(nil),           // 103: dorisgo.metapb.Partition
-	(*Properties)(nil),          // 104: dorisgo.metapb.Properties
-	(*Claim)(nil),               // 105: dorisgo.metapb.Claim
-	(*Index)(nil),               // 106: dorisgo.metapb.Index
-	(*User)(nil),                // 107: dorisgo.metapb.User
-	(*BackendDir)(nil),          // 108: dorisgo.metapb.BackendDir
-	(*Site)(nil),                // 109: dorisgo.metapb.Site
-	(*Tag)(nil),                 // 110: dorisgo.metapb.Tag
-	(*Frontend)(nil),            // 111: dorisgo.metapb.Frontend
-	(*Owner)(nil),               // 112: dorisgo.metapb.Owner
-	(*GroupRecord)(nil),         // 113: dorisgo.metapb.GroupRecord
-	(*Use)(nil),                 // 114: dorisgo.metapb.Use
-	(*PartitionCommit)(nil),     // 115: dorisgo.metapb.PartitionCommit
-	(*Base)(nil),                // 116: dorisgo.metapb.Base
-	(*Progress)(nil),            // 117: dorisgo.metapb.Progress
-	(*Txn)(nil),                 // 118: dorisgo.metapb.Txn
+	(*MarkHeldBack)(nil),        // 7: dorisgo.metapb.MarkHeldBack
+	(*DropDatabase)(nil),        // 8: dorisgo.metapb.DropDatabase
+	(*CreateTable)(nil),         // 9: dorisgo.metapb.CreateTable
+	(*DropTable)(nil),           // 10: dorisgo.metapb.DropTable
+	(*PutView)(nil),             // 11: dorisgo.metapb.PutView
+	(*SetHistory)(nil),          // 12: dorisgo.metapb.SetHistory
+	(*CommitHistory)(nil),       // 13: dorisgo.metapb.CommitHistory
+	(*AbandonHistory)(nil),      // 14: dorisgo.metapb.AbandonHistory
+	(*DropView)(nil),            // 15: dorisgo.metapb.DropView
+	(*AddPartitions)(nil),       // 16: dorisgo.metapb.AddPartitions
+	(*DropPartitions)(nil),      // 17: dorisgo.metapb.DropPartitions
+	(*RecoverPartition)(nil),    // 18: dorisgo.metapb.RecoverPartition
+	(*RecoverDatabase)(nil),     // 19: dorisgo.metapb.RecoverDatabase
+	(*EraseRecycled)(nil),       // 20: dorisgo.metapb.EraseRecycled
+	(*RecoverTable)(nil),        // 21: dorisgo.metapb.RecoverTable
+	(*AlterTableProps)(nil),     // 22: dorisgo.metapb.AlterTableProps
+	(*AlterTable)(nil),          // 23: dorisgo.metapb.AlterTable
+	(*AdvanceRewrite)(nil),      // 24: dorisgo.metapb.AdvanceRewrite
+	(*CancelRewrite)(nil),       // 25: dorisgo.metapb.CancelRewrite
+	(*ReplaceTable)(nil),        // 26: dorisgo.metapb.ReplaceTable
+	(*AddTemporary)(nil),        // 27: dorisgo.metapb.AddTemporary
+	(*DropTemporary)(nil),       // 28: dorisgo.metapb.DropTemporary
+	(*ReplacePartitions)(nil),   // 29: dorisgo.metapb.ReplacePartitions
+	(*StageOverwrite)(nil),      // 30: dorisgo.metapb.StageOverwrite
+	(*LockRequest)(nil),         // 31: dorisgo.metapb.LockRequest
+	(*SetLocks)(nil),            // 32: dorisgo.metapb.SetLocks
+	(*ExpireLocks)(nil),         // 33: dorisgo.metapb.ExpireLocks
+	(*ClaimNames)(nil),          // 34: dorisgo.metapb.ClaimNames
+	(*BuildIndex)(nil),          // 35: dorisgo.metapb.BuildIndex
+	(*EndIndexBuild)(nil),       // 36: dorisgo.metapb.EndIndexBuild
+	(*RenameTables)(nil),        // 37: dorisgo.metapb.RenameTables
+	(*Rename)(nil),              // 38: dorisgo.metapb.Rename
+	(*ReserveIDs)(nil),          // 39: dorisgo.metapb.ReserveIDs
+	(*RaiseTableEpoch)(nil),     // 40: dorisgo.metapb.RaiseTableEpoch
+	(*TruncateTable)(nil),       // 41: dorisgo.metapb.TruncateTable
+	(*SetGlobalVar)(nil),        // 42: dorisgo.metapb.SetGlobalVar
+	(*SetConfig)(nil),           // 43: dorisgo.metapb.SetConfig
+	(*CreateUser)(nil),          // 44: dorisgo.metapb.CreateUser
+	(*AlterUser)(nil),           // 45: dorisgo.metapb.AlterUser
+	(*UserOption)(nil),          // 46: dorisgo.metapb.UserOption
+	(*DropUser)(nil),            // 47: dorisgo.metapb.DropUser
+	(*SetPassword)(nil),         // 48: dorisgo.metapb.SetPassword
+	(*SetGrants)(nil),           // 49: dorisgo.metapb.SetGrants
+	(*CreateRole)(nil),          // 50: dorisgo.metapb.CreateRole
+	(*DropRole)(nil),            // 51: dorisgo.metapb.DropRole
+	(*SetRoles)(nil),            // 52: dorisgo.metapb.SetRoles
+	(*RegisterBackend)(nil),     // 53: dorisgo.metapb.RegisterBackend
+	(*SetBackendAlive)(nil),     // 54: dorisgo.metapb.SetBackendAlive
+	(*SetSite)(nil),             // 55: dorisgo.metapb.SetSite
+	(*DecommissionBackend)(nil), // 56: dorisgo.metapb.DecommissionBackend
+	(*ModifyBackend)(nil),       // 57: dorisgo.metapb.ModifyBackend
+	(*DropBackend)(nil),         // 58: dorisgo.metapb.DropBackend
+	(*RegisterFrontend)(nil),    // 59: dorisgo.metapb.RegisterFrontend
+	(*AddFrontend)(nil),         // 60: dorisgo.metapb.AddFrontend
+	(*SettlePartition)(nil),     // 61: dorisgo.metapb.SettlePartition
+	(*WholeTablet)(nil),         // 62: dorisgo.metapb.WholeTablet
+	(*DropFrontend)(nil),        // 63: dorisgo.metapb.DropFrontend
+	(*RaiseFeatureLevel)(nil),   // 64: dorisgo.metapb.RaiseFeatureLevel
+	(*CompareState)(nil),        // 65: dorisgo.metapb.CompareState
+	(*BeginTxn)(nil),            // 66: dorisgo.metapb.BeginTxn
+	(*CommitTxn)(nil),           // 67: dorisgo.metapb.CommitTxn
+	(*Draft)(nil),               // 68: dorisgo.metapb.Draft
+	(*Naming)(nil),              // 69: dorisgo.metapb.Naming
+	(*FinishTwoPhase)(nil),      // 70: dorisgo.metapb.FinishTwoPhase
+	(*AbortTxn)(nil),            // 71: dorisgo.metapb.AbortTxn
+	(*TakeOver)(nil),            // 72: dorisgo.metapb.TakeOver
+	(*BuryGroup)(nil),           // 73: dorisgo.metapb.BuryGroup
+	(*PublishDone)(nil),         // 74: dorisgo.metapb.PublishDone
+	(*ReleaseGroups)(nil),       // 75: dorisgo.metapb.ReleaseGroups
+	(*ReleaseLost)(nil),         // 76: dorisgo.metapb.ReleaseLost
+	(*DurableVersion)(nil),      // 77: dorisgo.metapb.DurableVersion
+	(*ReportDurable)(nil),       // 78: dorisgo.metapb.ReportDurable
+	(*ReportReplica)(nil),       // 79: dorisgo.metapb.ReportReplica
+	(*AddReplica)(nil),          // 80: dorisgo.metapb.AddReplica
+	(*DropReplica)(nil),         // 81: dorisgo.metapb.DropReplica
+	(*Tick)(nil),                // 82: dorisgo.metapb.Tick
+	(*CleanLabel)(nil),          // 83: dorisgo.metapb.CleanLabel
+	(*Result)(nil),              // 84: dorisgo.metapb.Result
+	nil,                         // 85: dorisgo.metapb.InitCluster.ConfigEntry
+	nil,                         // 86: dorisgo.metapb.CommitHistory.VersionsEntry
+	(*Repository)(nil),          // 87: dorisgo.metapb.Repository
+	(*DropRepository)(nil),      // 88: dorisgo.metapb.DropRepository
+	(*BackupJob)(nil),           // 89: dorisgo.metapb.BackupJob
+	(*EndBackupJob)(nil),        // 90: dorisgo.metapb.EndBackupJob
+	(*StageRestore)(nil),        // 91: dorisgo.metapb.StageRestore
+	(*CommitRestore)(nil),       // 92: dorisgo.metapb.CommitRestore
+	(*PutRoutineLoad)(nil),      // 93: dorisgo.metapb.PutRoutineLoad
+	(*SetRoutineState)(nil),     // 94: dorisgo.metapb.SetRoutineState
+	(*PutResource)(nil),         // 95: dorisgo.metapb.PutResource
+	(*DropResource)(nil),        // 96: dorisgo.metapb.DropResource
+	(*PutStoragePolicy)(nil),    // 97: dorisgo.metapb.PutStoragePolicy
+	(*DropStoragePolicy)(nil),   // 98: dorisgo.metapb.DropStoragePolicy
+	(*SetDatabasePolicy)(nil),   // 99: dorisgo.metapb.SetDatabasePolicy
+	(*MarkErased)(nil),          // 100: dorisgo.metapb.MarkErased
+	(*SetPartitionPolicy)(nil),  // 101: dorisgo.metapb.SetPartitionPolicy
+	(*Table)(nil),               // 102: dorisgo.metapb.Table
+	(*History)(nil),             // 103: dorisgo.metapb.History
+	(*Partition)(nil),           // 104: dorisgo.metapb.Partition
+	(*Properties)(nil),          // 105: dorisgo.metapb.Properties
+	(*Claim)(nil),               // 106: dorisgo.metapb.Claim
+	(*Index)(nil),               // 107: dorisgo.metapb.Index
+	(*User)(nil),                // 108: dorisgo.metapb.User
+	(*BackendDir)(nil),          // 109: dorisgo.metapb.BackendDir
+	(*Site)(nil),                // 110: dorisgo.metapb.Site
+	(*Tag)(nil),                 // 111: dorisgo.metapb.Tag
+	(*Frontend)(nil),            // 112: dorisgo.metapb.Frontend
+	(*Owner)(nil),               // 113: dorisgo.metapb.Owner
+	(*GroupRecord)(nil),         // 114: dorisgo.metapb.GroupRecord
+	(*Use)(nil),                 // 115: dorisgo.metapb.Use
+	(*PartitionCommit)(nil),     // 116: dorisgo.metapb.PartitionCommit
+	(*Base)(nil),                // 117: dorisgo.metapb.Base
+	(*Progress)(nil),            // 118: dorisgo.metapb.Progress
+	(*Txn)(nil),                 // 119: dorisgo.metapb.Txn
 }
 var file_metapb_command_proto_depIdxs = []int32{
 	1,   // 0: dorisgo.metapb.Command.request:type_name -> dorisgo.metapb.Request
 	2,   // 1: dorisgo.metapb.Command.init_cluster:type_name -> dorisgo.metapb.InitCluster
 	3,   // 2: dorisgo.metapb.Command.create_database:type_name -> dorisgo.metapb.CreateDatabase
 	4,   // 3: dorisgo.metapb.Command.alter_database:type_name -> dorisgo.metapb.AlterDatabase
-	11,  // 4: dorisgo.metapb.Command.set_history:type_name -> dorisgo.metapb.SetHistory
-	12,  // 5: dorisgo.metapb.Command.commit_history:type_name -> dorisgo.metapb.CommitHistory
-	13,  // 6: dorisgo.metapb.Command.abandon_history:type_name -> dorisgo.metapb.AbandonHistory
-	7,   // 7: dorisgo.metapb.Command.drop_database:type_name -> dorisgo.metapb.DropDatabase
-	8,   // 8: dorisgo.metapb.Command.create_table:type_name -> dorisgo.metapb.CreateTable
-	9,   // 9: dorisgo.metapb.Command.drop_table:type_name -> dorisgo.metapb.DropTable
-	20,  // 10: dorisgo.metapb.Command.recover_table:type_name -> dorisgo.metapb.RecoverTable
-	21,  // 11: dorisgo.metapb.Command.alter_table_props:type_name -> dorisgo.metapb.AlterTableProps
-	39,  // 12: dorisgo.metapb.Command.raise_table_epoch:type_name -> dorisgo.metapb.RaiseTableEpoch
-	40,  // 13: dorisgo.metapb.Command.truncate_table:type_name -> dorisgo.metapb.TruncateTable
-	15,  // 14: dorisgo.metapb.Command.add_partitions:type_name -> dorisgo.metapb.AddPartitions
-	16,  // 15: dorisgo.metapb.Command.drop_partitions:type_name -> dorisgo.metapb.DropPartitions
-	17,  // 16: dorisgo.metapb.Command.recover_partition:type_name -> dorisgo.metapb.RecoverPartition
-	18,  // 17: dorisgo.metapb.Command.recover_database:type_name -> dorisgo.metapb.RecoverDatabase
-	19,  // 18: dorisgo.metapb.Command.erase_recycled:type_name -> dorisgo.metapb.EraseRecycled
-	41,  // 19: dorisgo.metapb.Command.set_global_var:type_name -> dorisgo.metapb.SetGlobalVar
-	42,  // 20: dorisgo.metapb.Command.set_config:type_name -> dorisgo.metapb.SetConfig
-	43,  // 21: dorisgo.metapb.Command.create_user:type_name -> dorisgo.metapb.CreateUser
-	46,  // 22: dorisgo.metapb.Command.drop_user:type_name -> dorisgo.metapb.DropUser
-	47,  // 23: dorisgo.metapb.Command.set_password:type_name -> dorisgo.metapb.SetPassword
-	48,  // 24: dorisgo.metapb.Command.set_grants:type_name -> dorisgo.metapb.SetGrants
-	52,  // 25: dorisgo.metapb.Command.register_backend:type_name -> dorisgo.metapb.RegisterBackend
-	53,  // 26: dorisgo.metapb.Command.set_backend_alive:type_name -> dorisgo.metapb.SetBackendAlive
-	55,  // 27: dorisgo.metapb.Command.decommission_backend:type_name -> dorisgo.metapb.DecommissionBackend
-	57,  // 28: dorisgo.metapb.Command.drop_backend:type_name -> dorisgo.metapb.DropBackend
-	58,  // 29: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
-	62,  // 30: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
-	63,  // 31: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
-	65,  // 32: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
-	66,  // 33: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
-	69,  // 34: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
-	70,  // 35: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
-	71,  // 36: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
-	72,  // 37: dorisgo.metapb.Command.bury_group:type_name -> dorisgo.metapb.BuryGroup
-	73,  // 38: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
-	74,  // 39: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
-	75,  // 40: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
-	77,  // 41: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
-	78,  // 42: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
-	81,  // 43: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
-	82,  // 44: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
-	56,  // 45: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
-	79,  // 46: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
-	80,  // 47: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
-	49,  // 48: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
-	50,  // 49: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
-	51,  // 50: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
-	44,  // 51: dorisgo.metapb.Command.alter_user:type_name -> dorisgo.metapb.AlterUser
-	59,  // 52: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
-	64,  // 53: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
-	60,  // 54: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
-	10,  // 55: dorisgo.metapb.Command.put_view:type_name -> dorisgo.metapb.PutView
-	14,  // 56: dorisgo.metapb.Command.drop_view:type_name -> dorisgo.metapb.DropView
-	22,  // 57: dorisgo.metapb.Command.alter_table:type_name -> dorisgo.metapb.AlterTable
-	23,  // 58: dorisgo.metapb.Command.advance_rewrite:type_name -> dorisgo.metapb.AdvanceRewrite
-	24,  // 59: dorisgo.metapb.Command.cancel_rewrite:type_name -> dorisgo.metapb.CancelRewrite
-	25,  // 60: dorisgo.metapb.Command.replace_table:type_name -> dorisgo.metapb.ReplaceTable
-	26,  // 61: dorisgo.metapb.Command.add_temporary:type_name -> dorisgo.metapb.AddTemporary
-	27,  // 62: dorisgo.metapb.Command.drop_temporary:type_name -> dorisgo.metapb.DropTemporary
-	28,  // 63: dorisgo.metapb.Command.replace_partitions:type_name -> dorisgo.metapb.ReplacePartitions
-	29,  // 64: dorisgo.metapb.Command.stage_overwrite:type_name -> dorisgo.metapb.StageOverwrite
-	34,  // 65: dorisgo.metapb.Command.build_index:type_name -> dorisgo.metapb.BuildIndex
-	35,  // 66: dorisgo.metapb.Command.end_index_build:type_name -> dorisgo.metapb.EndIndexBuild
-	36,  // 67: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
-	38,  // 68: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
-	86,  // 69: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
-	87,  // 70: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
-	88,  // 71: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
-	89,  // 72: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
-	90,  // 73: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
-	91,  // 74: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
-	92,  // 75: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
-	93,  // 76: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
-	33,  // 77: dorisgo.metapb.Command.claim_names:type_name -> dorisgo.metapb.ClaimNames
-	54,  // 78: dorisgo.metapb.Command.set_site:type_name -> dorisgo.metapb.SetSite
-	31,  // 79: dorisgo.metapb.Command.set_locks:type_name -> dorisgo.metapb.SetLocks
-	32,  // 80: dorisgo.metapb.Command.expire_locks:type_name -> dorisgo.metapb.ExpireLocks
+	12,  // 4: dorisgo.metapb.Command.set_history:type_name -> dorisgo.metapb.SetHistory
+	13,  // 5: dorisgo.metapb.Command.commit_history:type_name -> dorisgo.metapb.CommitHistory
+	14,  // 6: dorisgo.metapb.Command.abandon_history:type_name -> dorisgo.metapb.AbandonHistory
+	8,   // 7: dorisgo.metapb.Command.drop_database:type_name -> dorisgo.metapb.DropDatabase
+	9,   // 8: dorisgo.metapb.Command.create_table:type_name -> dorisgo.metapb.CreateTable
+	10,  // 9: dorisgo.metapb.Command.drop_table:type_name -> dorisgo.metapb.DropTable
+	21,  // 10: dorisgo.metapb.Command.recover_table:type_name -> dorisgo.metapb.RecoverTable
+	22,  // 11: dorisgo.metapb.Command.alter_table_props:type_name -> dorisgo.metapb.AlterTableProps
+	40,  // 12: dorisgo.metapb.Command.raise_table_epoch:type_name -> dorisgo.metapb.RaiseTableEpoch
+	41,  // 13: dorisgo.metapb.Command.truncate_table:type_name -> dorisgo.metapb.TruncateTable
+	16,  // 14: dorisgo.metapb.Command.add_partitions:type_name -> dorisgo.metapb.AddPartitions
+	17,  // 15: dorisgo.metapb.Command.drop_partitions:type_name -> dorisgo.metapb.DropPartitions
+	18,  // 16: dorisgo.metapb.Command.recover_partition:type_name -> dorisgo.metapb.RecoverPartition
+	19,  // 17: dorisgo.metapb.Command.recover_database:type_name -> dorisgo.metapb.RecoverDatabase
+	20,  // 18: dorisgo.metapb.Command.erase_recycled:type_name -> dorisgo.metapb.EraseRecycled
+	42,  // 19: dorisgo.metapb.Command.set_global_var:type_name -> dorisgo.metapb.SetGlobalVar
+	43,  // 20: dorisgo.metapb.Command.set_config:type_name -> dorisgo.metapb.SetConfig
+	44,  // 21: dorisgo.metapb.Command.create_user:type_name -> dorisgo.metapb.CreateUser
+	47,  // 22: dorisgo.metapb.Command.drop_user:type_name -> dorisgo.metapb.DropUser
+	48,  // 23: dorisgo.metapb.Command.set_password:type_name -> dorisgo.metapb.SetPassword
+	49,  // 24: dorisgo.metapb.Command.set_grants:type_name -> dorisgo.metapb.SetGrants
+	53,  // 25: dorisgo.metapb.Command.register_backend:type_name -> dorisgo.metapb.RegisterBackend
+	54,  // 26: dorisgo.metapb.Command.set_backend_alive:type_name -> dorisgo.metapb.SetBackendAlive
+	56,  // 27: dorisgo.metapb.Command.decommission_backend:type_name -> dorisgo.metapb.DecommissionBackend
+	58,  // 28: dorisgo.metapb.Command.drop_backend:type_name -> dorisgo.metapb.DropBackend
+	59,  // 29: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
+	63,  // 30: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
+	64,  // 31: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
+	66,  // 32: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
+	67,  // 33: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
+	70,  // 34: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
+	71,  // 35: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
+	72,  // 36: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
+	73,  // 37: dorisgo.metapb.Command.bury_group:type_name -> dorisgo.metapb.BuryGroup
+	74,  // 38: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
+	75,  // 39: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
+	76,  // 40: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
+	78,  // 41: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
+	79,  // 42: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
+	82,  // 43: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
+	83,  // 44: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
+	57,  // 45: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
+	80,  // 46: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
+	81,  // 47: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
+	50,  // 48: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
+	51,  // 49: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
+	52,  // 50: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
+	45,  // 51: dorisgo.metapb.Command.alter_user:type_name -> dorisgo.metapb.AlterUser
+	60,  // 52: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
+	65,  // 53: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
+	61,  // 54: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
+	11,  // 55: dorisgo.metapb.Command.put_view:type_name -> dorisgo.metapb.PutView
+	15,  // 56: dorisgo.metapb.Command.drop_view:type_name -> dorisgo.metapb.DropView
+	23,  // 57: dorisgo.metapb.Command.alter_table:type_name -> dorisgo.metapb.AlterTable
+	24,  // 58: dorisgo.metapb.Command.advance_rewrite:type_name -> dorisgo.metapb.AdvanceRewrite
+	25,  // 59: dorisgo.metapb.Command.cancel_rewrite:type_name -> dorisgo.metapb.CancelRewrite
+	26,  // 60: dorisgo.metapb.Command.replace_table:type_name -> dorisgo.metapb.ReplaceTable
+	27,  // 61: dorisgo.metapb.Command.add_temporary:type_name -> dorisgo.metapb.AddTemporary
+	28,  // 62: dorisgo.metapb.Command.drop_temporary:type_name -> dorisgo.metapb.DropTemporary
+	29,  // 63: dorisgo.metapb.Command.replace_partitions:type_name -> dorisgo.metapb.ReplacePartitions
+	30,  // 64: dorisgo.metapb.Command.stage_overwrite:type_name -> dorisgo.metapb.StageOverwrite
+	35,  // 65: dorisgo.metapb.Command.build_index:type_name -> dorisgo.metapb.BuildIndex
+	36,  // 66: dorisgo.metapb.Command.end_index_build:type_name -> dorisgo.metapb.EndIndexBuild
+	37,  // 67: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
+	39,  // 68: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
+	87,  // 69: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
+	88,  // 70: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
+	89,  // 71: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
+	90,  // 72: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
+	91,  // 73: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
+	92,  // 74: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
+	93,  // 75: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
+	94,  // 76: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
+	34,  // 77: dorisgo.metapb.Command.claim_names:type_name -> dorisgo.metapb.ClaimNames
+	55,  // 78: dorisgo.metapb.Command.set_site:type_name -> dorisgo.metapb.SetSite
+	32,  // 79: dorisgo.metapb.Command.set_locks:type_name -> dorisgo.metapb.SetLocks
+	33,  // 80: dorisgo.metapb.Command.expire_locks:type_name -> dorisgo.metapb.ExpireLocks
 	5,   // 81: dorisgo.metapb.Command.set_quota:type_name -> dorisgo.metapb.SetQuota
 	6,   // 82: dorisgo.metapb.Command.mark_full:type_name -> dorisgo.metapb.MarkFull
-	94,  // 83: dorisgo.metapb.Command.put_resource:type_name -> dorisgo.metapb.PutResource
-	95,  // 84: dorisgo.metapb.Command.drop_resource:type_name -> dorisgo.metapb.DropResource
-	96,  // 85: dorisgo.metapb.Command.put_storage_policy:type_name -> dorisgo.metapb.PutStoragePolicy
-	97,  // 86: dorisgo.metapb.Command.drop_storage_policy:type_name -> dorisgo.metapb.DropStoragePolicy
-	98,  // 87: dorisgo.metapb.Command.set_database_policy:type_name -> dorisgo.metapb.SetDatabasePolicy
-	99,  // 88: dorisgo.metapb.Command.mark_erased:type_name -> dorisgo.metapb.MarkErased
-	100, // 89: dorisgo.metapb.Command.set_partition_policy:type_name -> dorisgo.metapb.SetPartitionPolicy
-	84,  // 90: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
-	101, // 91: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
-	101, // 92: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
-	102, // 93: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
-	85,  // 94: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
-	103, // 95: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
-	104, // 96: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
-	101, // 97: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
-	103, // 98: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
-	103, // 99: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
-	30,  // 100: dorisgo.metapb.SetLocks.add:type_name -> dorisgo.metapb.LockRequest
-	105, // 101: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
-	106, // 102: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
-	37,  // 103: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
-	107, // 104: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
-	45,  // 105: dorisgo.metapb.AlterUser.options:type_name -> dorisgo.metapb.UserOption
-	108, // 106: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
-	76,  // 107: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
-	109, // 108: dorisgo.metapb.SetSite.site:type_name -> dorisgo.metapb.Site
-	110, // 109: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
-	111, // 110: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
-	61,  // 111: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
-	112, // 112: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
-	113, // 113: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
-	114, // 114: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
-	112, // 115: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
-	115, // 116: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
-	116, // 117: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
-	68,  // 118: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
-	117, // 119: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
-	67,  // 120: dorisgo.metapb.CommitTxn.draft:type_name -> dorisgo.metapb.Draft
-	112, // 121: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
-	76,  // 122: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
-	118, // 123: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
-	124, // [124:124] is the sub-list for method output_type
-	124, // [124:124] is the sub-list for method input_type
-	124, // [124:124] is the sub-list for extension type_name
-	124, // [124:124] is the sub-list for extension extendee
-	0,   // [0:124] is the sub-list for field type_name
+	7,   // 83: dorisgo.metapb.Command.mark_held_back:type_name -> dorisgo.metapb.MarkHeldBack
+	95,  // 84: dorisgo.metapb.Command.put_resource:type_name -> dorisgo.metapb.PutResource
+	96,  // 85: dorisgo.metapb.Command.drop_resource:type_name -> dorisgo.metapb.DropResource
+	97,  // 86: dorisgo.metapb.Command.put_storage_policy:type_name -> dorisgo.metapb.PutStoragePolicy
+	98,  // 87: dorisgo.metapb.Command.drop_storage_policy:type_name -> dorisgo.metapb.DropStoragePolicy
+	99,  // 88: dorisgo.metapb.Command.set_database_policy:type_name -> dorisgo.metapb.SetDatabasePolicy
+	100, // 89: dorisgo.metapb.Command.mark_erased:type_name -> dorisgo.metapb.MarkErased
+	101, // 90: dorisgo.metapb.Command.set_partition_policy:type_name -> dorisgo.metapb.SetPartitionPolicy
+	85,  // 91: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
+	102, // 92: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
+	102, // 93: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
+	103, // 94: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
+	86,  // 95: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
+	104, // 96: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
+	105, // 97: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
+	102, // 98: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
+	104, // 99: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
+	104, // 100: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
+	31,  // 101: dorisgo.metapb.SetLocks.add:type_name -> dorisgo.metapb.LockRequest
+	106, // 102: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
+	107, // 103: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
+	38,  // 104: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
+	108, // 105: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
+	46,  // 106: dorisgo.metapb.AlterUser.options:type_name -> dorisgo.metapb.UserOption
+	109, // 107: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
+	77,  // 108: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
+	110, // 109: dorisgo.metapb.SetSite.site:type_name -> dorisgo.metapb.Site
+	111, // 110: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
+	112, // 111: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
+	62,  // 112: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
+	113, // 113: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
+	114, // 114: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
+	115, // 115: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
+	113, // 116: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
+	116, // 117: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
+	117, // 118: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
+	69,  // 119: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
+	118, // 120: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
+	68,  // 121: dorisgo.metapb.CommitTxn.draft:type_name -> dorisgo.metapb.Draft
+	113, // 122: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
+	77,  // 123: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
+	119, // 124: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
+	125, // [125:125] is the sub-list for method output_type
+	125, // [125:125] is the sub-list for method input_type
+	125, // [125:125] is the sub-list for extension type_name
+	125, // [125:125] is the sub-list for extension extendee
+	0,   // [0:125] is the sub-list for field type_name
 }
 
 func init() { file_metapb_command_proto_init() }
@@ -7982,6 +8056,7 @@ func file_metapb_command_proto_init() {
 		(*Command_ExpireLocks)(nil),
 		(*Command_SetQuota)(nil),
 		(*Command_MarkFull)(nil),
+		(*Command_MarkHeldBack)(nil),
 		(*Command_PutResource)(nil),
 		(*Command_DropResource)(nil),
 		(*Command_PutStoragePolicy)(nil),
@@ -7996,7 +8071,7 @@ func file_metapb_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_command_proto_rawDesc), len(file_metapb_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   86,
+			NumMessages:   87,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

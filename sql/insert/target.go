@@ -119,7 +119,7 @@ func (g *Target) IntoPresent(partitions []string) (err error) {
 	return err
 }
 
-// PassHeldBack keeps the filter from dropping rows whose partitions the quota of the table's database holds back.
+// PassHeldBack keeps the filter from dropping rows whose partitions a quota or metadata_memory_limit holds back.
 // The backend then refuses the statement. Call it for each statement, after Into.
 func (g *Target) PassHeldBack(db *meta.Database) { g.filter.Awaited = partition.HeldBack(db, g.table) }
 

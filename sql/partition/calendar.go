@@ -250,12 +250,33 @@ func Awaited(t *meta.Table, now time.Time) *meta.Bounds {
 	return &bounds
 }
 
-// HeldBack spans the dynamic partitions that the replica quota of db may hold back now. Without a quota it is nil.
+// HeldBack spans the periods in which a row without a partition has to wait for one, because the replica quota of db
+// or metadata_memory_limit may hold it back. It is nil if there are none.
 func HeldBack(db *meta.Database, t *meta.Table) *meta.Bounds {
-	if db == nil || db.ReplicaQuota == 0 || t.Hidden() || t.OfTemporary {
+	switch {
+	case !t.Props.Dynamic.Enable || t.OfTemporary || t.Hidden():
+		return nil
+	case t.HeldBack:
+		return wanted(t, time.Now())
+	case db != nil && db.ReplicaQuota > 0:
+		return Awaited(t, time.Now())
+	}
+	return nil
+}
+
+// wanted is Awaited with all periods that a table's properties ask for: those of its history may be missing too,
+// and those before a partition that was made by hand.
+func wanted(t *meta.Table, now time.Time) *meta.Bounds {
+	d := &t.Props.Dynamic
+	c, begin, errNow := present(t, now)
+	bounds, err := between(t, c.add(begin, -prop.HistoryOf(d)), c.add(begin, int(d.End)+1))
+	if errNow != nil || err != nil { // the upkeep reports them
 		return nil
 	}
-	return Awaited(t, time.Now())
+	if awaited := Awaited(t, now); awaited != nil && awaited.Lower.Key < bounds.Lower.Key {
+		return awaited
+	}
+	return &bounds
 }
 
 // Expired are the partitions that dynamic_partition.start gives up at a time, oldest first, and the

@@ -111,12 +111,10 @@ func (l *Locator) Reason(b *block.Block, row int) string {
 	return reason
 }
 
-// AnyWithin reports whether some bounds contain a row of t.
-func AnyWithin(t *meta.Table, bounds *meta.Bounds, b *block.Block) bool {
-	var key []byte
+// LacksWithin reports whether some bounds contain a row that has no partition.
+func (l *Locator) LacksWithin(bounds *meta.Bounds, b *block.Block) bool {
 	for row := range b.Rows() {
-		key = b.AppendKey(key[:0], t.Partitioning.Columns, row)
-		if bounds.Contains(key) {
+		if l.Find(b, row) == nil && bounds.Contains(l.key) {
 			return true
 		}
 	}

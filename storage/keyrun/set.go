@@ -106,17 +106,26 @@ func (s *Set) Len() int { return len(s.current()) }
 // Complete is List.Complete.
 func (s *Set) Complete() bool { return s.current().Complete() }
 
-// Bytes are the size of the files, and an estimate of what all runs would take without replaced entries.
+// Bytes are the size of the files, and an estimate of what all runs would take without replaced entries and deletes.
 func (s *Set) Bytes() (files, current int64) {
 	l := s.current()
-	var raw, replaced int64
 	for _, r := range l {
-		raw, replaced = raw+r.raw, replaced+r.replaced
 		if !r.inline() {
 			files += r.size
 		}
 	}
-	return files, int64(float64(l.size()) * float64(max(raw-replaced, 0)) / float64(raw+1))
+	return files, l.liveShare(l.size())
+}
+
+// LiveShare is the part of some bytes of the runs that falls neither to replaced entries nor to deletes.
+func (s *Set) LiveShare(bytes int64) int64 { return s.current().liveShare(bytes) }
+
+func (l List) liveShare(bytes int64) int64 {
+	var raw, dead int64
+	for _, r := range l {
+		raw, dead = raw+r.raw, dead+r.replaced+r.deletes
+	}
+	return int64(float64(bytes) * float64(max(raw-dead, 0)) / float64(raw+1))
 }
 
 // Pin keeps the present runs readable until List.Release.

@@ -104,6 +104,9 @@ func (x Index) KeyBytes() (int64, error) {
 
 // CompactKeys has Pebble drop the entries that were overwritten. Runs drop theirs when they are merged.
 func (x Index) CompactKeys(ctx context.Context) error {
+	if x.Runs.Complete() { // Pebble has no entries, but would flush its memtable
+		return nil
+	}
 	return x.DB.Compact(ctx, x.key(sectionKeys, nil), x.key(sectionKeys+1, nil), false)
 }
 

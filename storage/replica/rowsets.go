@@ -98,7 +98,9 @@ type Info struct {
 	// counts rowsets, are those of what is not replaced. Bytes includes the key
 	// index and the row store.
 	Rows, Bytes, Versions int64
-	Cold                  tablet.ColdState
+	// DeadBytes estimates the part of Bytes that deleted and replaced rows take.
+	DeadBytes int64
+	Cold      tablet.ColdState
 	// Sequence grows with each report, so that reports which overtake each other can be put in order.
 	Sequence uint64
 }
@@ -110,11 +112,12 @@ func (t *Replica) Info() (_ Info, ok bool) {
 	defer t.mu.Unlock()
 	info := Info{
 		PartitionID: t.PartitionID, TabletID: t.TabletID, ReplicaID: t.rec.Replica, Hole: t.rec.Hole, Through: t.rec.GapFree(published),
-		Bytes: t.indexBytes, Cold: t.graph.ColdState(), Sequence: t.env.Sequence.Add(1),
+		Bytes: t.indexBytes, DeadBytes: t.deadIndexBytes, Cold: t.graph.ColdState(), Sequence: t.env.Sequence.Add(1),
 	}
 	for rs := range t.graph.Live() {
 		info.Rows += rs.Rows - rs.Dead
 		info.Bytes += rs.DiskBytes()
+		info.DeadBytes += rs.DiskBytes() - rs.LiveShare(rs.DiskBytes())
 		info.Versions++
 	}
 	return info, !t.rec.Dropped()

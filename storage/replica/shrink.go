@@ -75,11 +75,11 @@ func (t *Replica) shrinkKeys(ctx context.Context, version int64) error {
 		return nil
 	}
 	bytes, err := x.KeyBytes()
-	if bytes == 0 || err != nil {
+	if err != nil {
 		return err
 	}
 	// Pebble must never meet a full disk. Without room, the replaced entries cannot be freed, and count.
-	if bytes <= t.mergeRoom(tablet.Sizes{}) && !t.Root.Full() {
+	if bytes > 0 && bytes <= t.mergeRoom(tablet.Sizes{}) && !t.Root.Full() {
 		if err := t.inTurn(ctx, func() error { return x.CompactKeys(ctx) }); err != nil {
 			return err
 		}
@@ -89,8 +89,10 @@ func (t *Replica) shrinkKeys(ctx context.Context, version int64) error {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.keys = keysSize{version, bytes}
-	return nil
+	if bytes > 0 { // else the entries may still be in Pebble's log, and the next Shrink has to look again
+		t.keys = keysSize{version, bytes}
+	}
+	return t.measureIndex()
 }
 
 // inTurn runs one step of a Shrink. An engine runs one at a time, which bounds their memory and CPU.

@@ -60,7 +60,7 @@ type visibleAt struct{ version, ms int64 }
 
 // sweepIndex gives up reads by key below the version that was visible StaleSweep ago, and
 // measures what is left.
-func (t *Replica) sweepIndex() (err error) {
+func (t *Replica) sweepIndex() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.rec.Dropped() || !t.graph.Unique() {
@@ -73,12 +73,7 @@ func (t *Replica) sweepIndex() (err error) {
 	}
 	x, b := t.index(t.indexGen), t.Root.DB.NewBatch()
 	defer b.Close()
-	before := t.indexBytes
-	t.indexBytes, err = x.DiskBytes()
-	if t.indexBytes != before {
-		t.noteChange()
-	}
-	err = errors.Join(err, x.Trim(b, oldest))
+	err := errors.Join(t.measureIndex(), x.Trim(b, oldest))
 	if err == nil && !b.Empty() {
 		err = t.Root.Apply(b)
 	}
@@ -86,4 +81,25 @@ func (t *Replica) sweepIndex() (err error) {
 		t.runs.Trimmed(oldest)
 	}
 	return err
+}
+
+// measureIndex updates the sizes of the key index that Info reports. t.mu is held.
+func (t *Replica) measureIndex() error {
+	x := t.index(t.indexGen)
+	var live int64
+	all, err := x.DiskBytes()
+	if all > 0 && err == nil {
+		live, err = x.KeyBytes()
+	}
+	if err != nil {
+		return err
+	}
+	if x.Runs.Complete() { // KeyBytes does not know how well Pebble has compressed the small runs
+		live = min(live, x.Runs.LiveShare(all))
+	}
+	if dead := max(all-live, 0); all != t.indexBytes || dead != t.deadIndexBytes {
+		t.indexBytes, t.deadIndexBytes = all, dead
+		t.noteChange()
+	}
+	return nil
 }

@@ -36,10 +36,20 @@ func (rs *Rowset) shrinks(version int64) bool {
 	return rs.Unfolded() || rs.Dead > 0 && rs.Purged < version && (rs.Bytes <= 16*CheapBytes || 100*rs.Dead >= rs.Rows)
 }
 
+// LiveShare is the part of some bytes of the rowset that falls to its live rows.
+func (rs *Rowset) LiveShare(bytes int64) int64 {
+	if rs.Dead >= rs.Rows {
+		return 0
+	}
+	return int64(float64(bytes) * float64(rs.Rows-rs.Dead) / float64(rs.Rows))
+}
+
 // Contents are what a tablet is sure to keep through all flushes and merges.
 type Contents struct {
-	// Bytes are on disk, or in S3.
+	// Bytes are those of live rows on the disk.
 	Bytes int64
+	// Cold says that some rows are in S3. Neither their objects nor their stubs count in Bytes.
+	Cold bool
 	// Neither HasRows nor Empty is set while a DELETE may or may not have left some rows.
 	HasRows, Empty bool
 }
@@ -51,9 +61,7 @@ func (g *Graph) Contents(p CompactPolicy) Contents {
 	for _, rs := range g.live {
 		rows := rs.Rows - rs.Dead
 		c.Empty = c.Empty && rows <= 0
-		if rs.Cold() && rs.Start <= p.UpTo { // nothing makes an object smaller
-			c.Bytes += rs.Object.Bytes
-		}
+		c.Cold = c.Cold || rs.Cold()
 		if rows <= 0 || rs.Start > p.UpTo || rs.cleanThrough() < deleted {
 			continue
 		}
@@ -67,7 +75,7 @@ func (g *Graph) Contents(p CompactPolicy) Contents {
 		case g.aggregated() && rs.Bytes <= p.MaxBytes/2: // these may all have the same keys
 			overlapping = max(overlapping, bytes)
 		default:
-			c.Bytes += int64(float64(bytes) * float64(rows) / float64(rs.Rows))
+			c.Bytes += rs.LiveShare(bytes)
 		}
 	}
 	c.Bytes += overlapping

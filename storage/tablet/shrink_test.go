@@ -20,6 +20,7 @@ func TestContents(t *testing.T) {
 		"many dead rows":     {func(rs *Rowset) { rs.Dead = 10 }, Contents{Bytes: 1000, HasRows: true}},
 		"few dead rows":      {func(rs *Rowset) { rs.Dead = 9 }, Contents{Bytes: 1991, HasRows: true}},
 		"grown by its flush": {func(rs *Rowset) { rs.Bytes = 50 }, Contents{Bytes: 1050, HasRows: true}},
+		"cold":               {func(rs *Rowset) { rs.Object = &rowset.Object{Bytes: 5000} }, Contents{Bytes: 1000, HasRows: true, Cold: true}},
 		"a DELETE":           {func(rs *Rowset) { rs.Rows, rs.Delete = 0, block.Predicate{{}} }, Contents{}},
 	} {
 		var g Graph

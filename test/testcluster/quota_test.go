@@ -54,29 +54,19 @@ func TestDataQuota(t *testing.T) {
 	c.streamLoader(t, 0)(strings.NewReader("2"), "label", "half", "two_phase_commit", "true")
 	s.fill("d")
 
-	load := func(method, path, body string, headers ...string) string {
-		r := httptest.NewRequestWithContext(t.Context(), method, "/api/d/"+path, strings.NewReader(body))
-		r.SetBasicAuth("root", "")
-		for i := 0; i < len(headers); i += 2 {
-			r.Header.Set(headers[i], headers[i+1])
-		}
-		reply := httptest.NewRecorder()
-		c.BEs[0].Node.Handler(behttp.Options{}).ServeHTTP(reply, r)
-		return reply.Body.String()
-	}
 	for _, mode := range []string{"async_mode", "sync_mode", "off_mode"} {
 		s.exec("SET group_commit = " + mode)
 		// The first of these repeats finds its rows in an open group.
 		s.exec("INSERT /* group_commit_token='insert' */ INTO t VALUES (1)")
-		if got := load(http.MethodPut, "t/_stream_load", "3", "group_commit", mode, "group_commit_token", "load"); !strings.Contains(got, `"Duplicate": true`) {
+		if got := c.askLoadAPI(t, "t/_stream_load", "3", "group_commit", mode, "group_commit_token", "load"); !strings.Contains(got, `"Duplicate": true`) {
 			t.Errorf("a repeat in %s: %s", mode, got)
 		}
-		if got := load(http.MethodPut, "t/_stream_load", "9", "group_commit", mode, "group_commit_token", "new"); !strings.Contains(got, overQuota) {
+		if got := c.askLoadAPI(t, "t/_stream_load", "9", "group_commit", mode, "group_commit_token", "new"); !strings.Contains(got, overQuota) {
 			t.Errorf("a new token in %s: %s", mode, got)
 		}
 		s.refused("INSERT /* group_commit_token='new' */ INTO t VALUES (9)", overQuota)
 		s.refused("INSERT INTO t VALUES (9)", overQuota)
-		if got := load(http.MethodPut, "t/_stream_load", "9", "group_commit", mode); !strings.Contains(got, "[EXCEEDED_LIMIT]") || !strings.Contains(got, overQuota) {
+		if got := c.askLoadAPI(t, "t/_stream_load", "9", "group_commit", mode); !strings.Contains(got, "[EXCEEDED_LIMIT]") || !strings.Contains(got, overQuota) {
 			t.Errorf("a Stream Load in %s: %s", mode, got)
 		}
 		w.want("/write?db=d", "m v=9i", 503, overQuota, "group_commit", mode)
@@ -89,7 +79,7 @@ func TestDataQuota(t *testing.T) {
 	w.want("/write?db=other", "m v=1i", 204, "")
 
 	// What was acknowledged is stored, and what frees space works.
-	if got := load(http.MethodPut, "t/_stream_load_2pc", "", "label", "half", "txn_operation", "commit"); !strings.Contains(got, "Success") {
+	if got := c.askLoadAPI(t, "t/_stream_load_2pc", "", "label", "half", "txn_operation", "commit"); !strings.Contains(got, "Success") {
 		t.Errorf("the second phase: %s", got)
 	}
 	c.seal(c.table(t, "d", "t"))
@@ -97,7 +87,7 @@ func TestDataQuota(t *testing.T) {
 	s.script(`DELETE FROM u WHERE k = 2
 		DELETE FROM u WHERE v = 3
 		DELETE FROM t WHERE k = 0`)
-	if got := load(http.MethodPut, "u/_stream_load", "4\t4", "merge_type", "DELETE"); !strings.Contains(got, "Success") {
+	if got := c.askLoadAPI(t, "u/_stream_load", "4\t4", "merge_type", "DELETE"); !strings.Contains(got, "Success") {
 		t.Errorf("a load of deletes: %s", got)
 	}
 	s.want("SELECT * FROM u", "1,1")
@@ -177,6 +167,73 @@ func replicaQuota(s *session, w sender, metadataLimit *atomic.Int64, usage func(
 	write(point("a", -2)+point("b", 0)+point("b", -1)+point("b", -3)+point("b", -5)+point("b", -6), 503, "metadata_memory_limit")
 	s.want("SELECT count(*) FROM a", "3")
 	metadataLimit.Store(0)
+}
+
+// Rows wait for the dynamic partitions that metadata_memory_limit refuses, though their loads may filter bad rows.
+func TestRowsWaitAtTheMetadataLimit(t *testing.T) {
+	t.Parallel()
+	const refusal = "metadata_memory_limit"
+	var limit atomic.Int64
+	o := directOptions(1, 1)
+	o.TuneFrontend = func(cfg *fe.Config) { cfg.MetadataLimit = func(int64) int64 { return limit.Load() } }
+	c := startWith(t, o)
+	s, w := connect(t, c, 0), toFrontend(t, c, 0)
+	day := func(n int) time.Time { return time.Now().AddDate(0, 0, n) }
+	created(s, "d", "time DATETIME(6), v BIGINT", "DUPLICATE KEY(time) PARTITION BY RANGE(time) (PARTITION old VALUES LESS THAN ('"+
+		day(-20).Format(time.DateOnly)+"')) DISTRIBUTED BY HASH(time) BUCKETS 1")
+	s.exec("SET enable_insert_strict = false")
+	insert := func(n int) string { return "INSERT INTO t VALUES ('" + day(n).Format(time.DateTime) + "', 1)" }
+	refused := func(n int) {
+		t.Helper()
+		for _, mode := range []string{"async_mode", "sync_mode", "off_mode"} {
+			s.exec("SET group_commit = " + mode)
+			s.refused(insert(n), refusal)
+			w.want("/write?db=d", fmt.Sprint("t v=1i ", day(n).UnixNano()), 503, refusal, "group_commit", mode)
+			got := c.askLoadAPI(t, "t/_stream_load", day(n).Format(time.DateTime)+"\t1", "group_commit", mode, "max_filter_ratio", "1")
+			if !strings.Contains(got, "[EXCEEDED_LIMIT]") || !strings.Contains(got, refusal) {
+				t.Errorf("a Stream Load in %s: %s", mode, got)
+			}
+		}
+		for _, verb := range []string{"INSERT INTO", "INSERT OVERWRITE TABLE"} {
+			s.refused(fmt.Sprintf("%s t SELECT now() + INTERVAL %d DAY, number FROM numbers('number' = '2')", verb, n), refusal)
+		}
+	}
+	makeRoom := func() {
+		limit.Store(0)
+		c.FEs[0].Node.Admin.KeepPartitions(t.Context(), time.Now())
+		if c.table(t, "d", "t").HeldBack {
+			t.Error("the table is still held back")
+		}
+		s.exec("ALTER DATABASE d SET DATA QUOTA 1T") // waits for the backend's catalog
+	}
+	const dynamic = `ALTER TABLE t SET ("dynamic_partition.enable" = "true", "dynamic_partition.time_unit" = "DAY", "dynamic_partition.prefix" = "p", "dynamic_partition.end" = "9"`
+	limit.Store(1)
+	s.exec(dynamic + ")")
+	refused(6)
+	s.exec(insert(0))
+	s.exec(insert(30)) // no partition is due for this row
+	s.want("SELECT count(*) FROM t", "1")
+	makeRoom()
+	s.exec(insert(6))
+
+	limit.Store(1)
+	s.exec(dynamic + `, "dynamic_partition.start" = "-10", "dynamic_partition.create_history_partition" = "true")`)
+	refused(-4)
+	makeRoom()
+	s.exec(insert(-4))
+	s.want("SELECT count(*) FROM t", "3")
+}
+
+// askLoadAPI returns the first backend's answer to a request about database d.
+func (c *Cluster) askLoadAPI(t *testing.T, path, body string, headers ...string) string {
+	r := httptest.NewRequestWithContext(t.Context(), http.MethodPut, "/api/d/"+path, strings.NewReader(body))
+	r.SetBasicAuth("root", "")
+	for i := 0; i < len(headers); i += 2 {
+		r.Header.Set(headers[i], headers[i+1])
+	}
+	reply := httptest.NewRecorder()
+	c.BEs[0].Node.Handler(behttp.Options{}).ServeHTTP(reply, r)
+	return reply.Body.String()
 }
 
 // pipelinedAtQuota: of INSERTs that travel together, only the one that lacks its partition fails.
