@@ -33,9 +33,9 @@ func (in *instance) countRangePlanner(change int) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.count += change
-	disabled := ""
+	disabled := unsafeOptimizers
 	if p.count > 0 {
-		disabled = cteOptimizers
+		disabled += "," + cteOptimizers
 	}
 	c, err := in.connect() // on the statement's own connection, SET would cancel the statement
 	if err != nil {

@@ -45,6 +45,21 @@ func (q *Query) hasRangeJoin() bool {
 	return bounds >= 2
 }
 
+// IsFilteredRange reports whether the ON of a join has no equality between its sides, but two inequalities and more.
+func IsFilteredRange(on *expr.Node, lefts, rights []*Source) bool {
+	var inequalities [][2]*expr.Node
+	hasOthers := false
+	for _, cond := range on.Conjuncts() {
+		if l, _ := opposed(cond, lefts, rights); l != nil && isEquality(cond) {
+			return false
+		}
+		own := appendInequalities(nil, cond)
+		inequalities = append(inequalities, own...)
+		hasOthers = hasOthers || own == nil || cond.Kind != expr.Compare && cond.Kind != expr.Between
+	}
+	return len(inequalities) > 2 || len(inequalities) == 2 && hasOthers
+}
+
 // appendInequalities appends the operands of each <, <=, > and >= in a condition. That includes those
 // below NOT and OR, from which the engine may derive the bounds of a join.
 func appendInequalities(list [][2]*expr.Node, cond *expr.Node) [][2]*expr.Node {
