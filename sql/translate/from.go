@@ -218,7 +218,7 @@ func (b *binder) join(j *syntax.Join, sc *scope) *expr.Node {
 	}
 	sc.noteJoin(j, rights)
 	// As a semi or anti join with a further condition, the engine's inequality join loses matches and NULLs. For EXISTS it is an inner join.
-	needsExists := kind.only != bothSides && b.rules.HasDuckDB2() && logical.IsFilteredRange(on, lefts, rights)
+	needsExists := kind.only != bothSides && logical.IsFilteredRange(on, lefts, rights)
 	on = sc.LimitEqualities(on)
 	if j.Kind == syntax.InnerJoin || b.rules.HasDuckDB2() { // DuckDB 1.5.6 takes no subquery in the others
 		on = anchorDraws(on)
@@ -243,7 +243,11 @@ func (b *binder) join(j *syntax.Join, sc *scope) *expr.Node {
 		left, right = right, left
 	}
 	if needsExists {
-		return expr.SQL("$1 $2 (SELECT 1) ON EXISTS (SELECT 1 FROM $3 WHERE $4)", left, kind.word, right, on)
+		test := "EXISTS"
+		if kind.keepLeft || kind.keepRight {
+			test = "NOT EXISTS"
+		}
+		return expr.SQL("$1 INNER JOIN (SELECT 1) ON $2 (SELECT 1 FROM $3 WHERE $4)", left, test, right, on)
 	}
 	if len(conds) == 0 {
 		if kind.word == "INNER JOIN" {

@@ -50,6 +50,7 @@ func TestRangeJoinsAreNotQuadratic(t *testing.T) {
 		{"", "sum((SELECT count(*) FROM users c WHERE c.id = a.id))" + join, "3999"},
 		{"", "count(*), count(n) FROM (SELECT id, nullif(id % 3, 0) n FROM users) a LEFT SEMI" + filtered, "1334 | 667"},
 		{"", "count(*) FROM users a LEFT ANTI" + filtered, "666"},
+		{"", "count(c.id) FROM users a LEFT ANTI" + filtered + " LEFT JOIN users c ON a.id BETWEEN c.id AND c.id + 1", "1332"},
 		{"", "count(*) FROM users a RIGHT ANTI" + filtered, "1333"},
 		{"", "count(*) FROM users a LEFT" + filtered + " WHERE b.id IS NULL", "666"},
 		{"WITH w AS " + groups, "count(*) FROM w a JOIN w b ON " + near, "3999"},
