@@ -360,6 +360,10 @@ func (w *clockWorld) overwrites() {
 		if err != nil && (whole || zone == w.zone || !strings.Contains(err.Error(), "periods of "+w.zone.String())) {
 			w.t.Fatalf("in %s, %s: %v", zone, sql, err)
 		}
+		if err == nil && !whole && strings.Contains(w.text("SHOW WARNINGS"), "ran in time zone "+w.zone.String()) {
+			// The one exception in docs/types.md: the date then means the table's day.
+			selected = func(at time.Time) bool { return at.In(w.zone).YearDay() == day.In(zone).YearDay() }
+		}
 		for id, at := range w.rows {
 			if err == nil && selected(at) {
 				marks[id] = mark
