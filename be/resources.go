@@ -80,6 +80,9 @@ func (n *Node) useResource(ctx context.Context, r *bepb.ResourceRequest) (*bepb.
 	switch r.Action {
 	case bepb.ResourceRequest_PROBE:
 		return reply, probe(ctx, b)
+	case bepb.ResourceRequest_PLACE_TOKEN:
+		reply.OtherTokens, err = b.PlaceToken(ctx, r.Token, r.Replaced)
+		return reply, err
 	case bepb.ResourceRequest_ERASE:
 		if slices.Contains(n.Engine.LivePartitions(), r.PartitionId) {
 			return nil, doriserr.New(doriserr.Blocked, "backend %d still has partition %d", n.ID, r.PartitionId)

@@ -234,6 +234,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 		return err
 	}
 	n.compareConfig()
+	n.wg.Go(func() { n.cooler.RecordDirectory(n.ctx, n.Raft.CatalogChanged) })
 	n.readiness.joined.Store(true)
 	n.wg.Go(func() { n.readiness.watch(n.ctx, n.MySQL.Dismiss, n.log) })
 	return nil
@@ -322,11 +323,12 @@ func (n *Node) wire(members *member.Members) {
 	n.show = &show.Server{Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Backups: backups, Routines: routines, LastID: ids.Last, Settings: cfg.Settings}
 	n.cooler = &cooling.Cooler{
 		Node: n.Raft, Backends: n.Backends, Checker: n.checker, Report: n.rpc.Replica, Logger: n.log, Every: 5 * cmp.Or(cfg.PollEvery, time.Second),
+		Self: meta.SetDirectory{Frontend: n.Raft.ID(), Directory: machine.Fingerprint(cfg.Raft.Dir, cfg.Host)}, Change: n.changer.Change,
 		Past: func(t *meta.Table, by time.Time) ([]*meta.Partition, error) { return n.Admin.Past(t, by) },
 	}
 	n.Admin = &admin.Server{
 		Catalog: n.catalog, Cluster: n.facts, Changer: n.changer, Backends: n.Backends, Backups: backups, Routines: routines, Settings: cfg.Settings,
-		Limits: cfg.Limits, AwaitAcknowledged: n.dispatch.AwaitAcknowledged, HasRows: n.dispatch.HasRows, UseResource: n.cooler.Use, Logger: n.log,
+		Limits: cfg.Limits, AwaitAcknowledged: n.dispatch.AwaitAcknowledged, HasRows: n.dispatch.HasRows, UseResource: n.cooler.Use, ClaimResource: n.cooler.Claim, Logger: n.log,
 		Abort: func(ctx context.Context, c *meta.FinishTwoPhase) error {
 			_, err := n.txns.Finish(ctx, c, 0)
 			return err

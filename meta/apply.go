@@ -43,6 +43,9 @@ func (s *State) answer(c Command, t *commandType) *answer {
 	if err == nil && len(s.overwritten) > 0 {
 		s.settleOverwrites()
 	}
+	if len(s.erasures) > 0 {
+		s.recordErasures()
+	}
 	res.Index = s.index
 	return &answer{res, decision(err)}
 }

@@ -404,6 +404,8 @@ type Frontend struct {
 	// FeatureLevel is the newest one that its build knows; 0 is 1.
 	FeatureLevel uint32
 	Site         Site `wire:",omitzero"`
+	// Directory is the fingerprint of its meta_dir. It is empty until the cluster has a resource.
+	Directory string
 }
 
 // Expected reports whether an operator announced the FE and it has not started yet.

@@ -67,8 +67,10 @@ func EncodeRole(r *Role) ([]byte, error) { return marshal(roleToPB(r)) }
 // DecodeRole reads EncodeRole's form.
 func DecodeRole(b []byte) (*Role, error) { return decode(b, &metapb.Role{}, roleFromPB) }
 
-// EncodeResource is a resource in its wire form, with its secrets.
-func EncodeResource(r *Resource) ([]byte, error) { return marshal(resourceToPB(r)) }
+// EncodeResource is what backends need of a resource, with its secrets.
+func EncodeResource(r *Resource) ([]byte, error) {
+	return marshal(resourceToPB(&Resource{ID: r.ID, Name: r.Name, Location: r.Location, Properties: r.Properties}))
+}
 
 // DecodeResource reads EncodeResource's form.
 func DecodeResource(b []byte) (*Resource, error) {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"time"
 
 	"dorisgo/doriserr"
 )
@@ -16,7 +15,6 @@ var coldCommands = []*commandType{
 	define[*DropStoragePolicy]("drop_storage_policy", inStatement|changesCatalog),
 	define[*SetDatabasePolicy]("set_database_policy", inStatement|changesCatalog),
 	define[*SetPartitionPolicy]("set_partition_policy", inStatement|changesCatalog),
-	define[*MarkErased]("mark_erased", 0),
 }
 
 const (
@@ -24,8 +22,6 @@ const (
 	coldLevel = 5
 	// maxColdObjects bounds the resources, and also the storage policies.
 	maxColdObjects = 1000
-	// ErasedGrace is how long the objects of an erased partition stay, by the FSM's clock.
-	ErasedGrace = 24 * time.Hour
 )
 
 // Resource is a folder in a bucket that takes cold partitions (docs/internals/protocol/cold.md).
@@ -36,8 +32,11 @@ type Resource struct {
 	Location string
 	// Properties include secrets.
 	Properties map[string]string
-	// ErasedAt has the FSM's clock at which each erased partition was first found to have objects.
-	ErasedAt map[int64]int64
+	// ErasedAt has the FSM's clock at the erasure of each partition whose objects are not deleted yet.
+	ErasedAt  map[int64]int64
+	Ownership Ownership
+	// Tokens are the last names by which the cluster has shown in the folder that it is there, the newest first.
+	Tokens []string
 }
 
 // StoragePolicy says when the partitions of a table move to a resource.
@@ -129,7 +128,7 @@ func (c *PutResource) apply(s *State) (Result, error) {
 	case r.ID != 0 && (old == nil || old.ID != r.ID):
 		return Result{}, cmp.Or[error](missing, doriserr.New(doriserr.Conflict, "resource %s has changed in the meantime, try again", r.Name))
 	case r.ID != 0:
-		r.Location, r.ErasedAt = old.Location, old.ErasedAt
+		r.inheritFolder(old)
 	case old != nil && c.IfNotExists:
 		return Result{ID: old.ID, Existed: true}, nil
 	case old != nil:
@@ -143,6 +142,10 @@ func (c *PutResource) apply(s *State) (Result, error) {
 			}
 		}
 		r.ID, r.ErasedAt = s.newID(), nil
+		if dropped := s.droppedResources[r.Location]; dropped != nil {
+			r.inheritFolder(dropped)
+			delete(s.droppedResources, r.Location)
+		}
 	}
 	s.resources[r.Name] = &r
 	return Result{ID: r.ID}, nil
@@ -162,6 +165,9 @@ func (c *DropResource) apply(s *State) (Result, error) {
 		if p.Resource == c.Name {
 			return Result{}, doriserr.New(doriserr.Analysis, "resource %s is used by storage policy %s: drop the policy first", c.Name, p.Name)
 		}
+	}
+	if r := s.resources[c.Name]; r != nil && s.featureLevel >= OwnerLevel {
+		s.rememberFolder(r)
 	}
 	delete(s.resources, c.Name)
 	return Result{}, nil
@@ -290,41 +296,4 @@ func (s *State) givePolicy(t, next *Table, names []string, policy string) error 
 		}
 	}
 	return err
-}
-
-// MarkErased replaces Resource.ErasedAt. Of the partitions that have objects, it keeps those that are erased.
-type MarkErased struct {
-	Resource     string
-	PartitionIDs []int64
-}
-
-func (c *MarkErased) apply(s *State) (Result, error) {
-	old, err := s.Resource(c.Resource)
-	if err != nil {
-		return Result{}, err
-	}
-	r := *old
-	r.ErasedAt = nil
-	for _, id := range c.PartitionIDs {
-		if !s.Erased(id) {
-			continue
-		}
-		if r.ErasedAt == nil {
-			r.ErasedAt = map[int64]int64{}
-		}
-		at, known := old.ErasedAt[id]
-		if !known {
-			at = s.Clock()
-		}
-		r.ErasedAt[id] = at
-	}
-	s.resources[r.Name] = &r
-	return Result{}, nil
-}
-
-// Deletable are the partitions whose objects may be deleted from a resource, in order.
-func (s *State) Deletable(r *Resource) []int64 {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.ErasedAt)), func(id int64) bool {
-		return !s.Erased(id) || s.Clock()-r.ErasedAt[id] < ErasedGrace.Milliseconds()
-	})
 }

@@ -31,7 +31,8 @@ func (c *RegisterFrontend) apply(s *State) (Result, error) {
 	}
 	fe.Number = 0
 	if old != nil {
-		fe.Number, fe.Observer, fe.Site = old.Number, old.Observer, old.Site
+		fe.Number, fe.Observer = old.Number, old.Observer
+		fe.Site, fe.Directory = old.Site, old.Directory
 	}
 	if fe.BootEpoch > 0 && fe.Number == 0 {
 		if fe.Number = s.freeNumber(); fe.Number == 0 {

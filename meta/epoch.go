@@ -28,6 +28,7 @@ func (s *State) StartEpoch(frontend string) {
 	s.book.StartEpoch(l.nextTxn)
 	s.leapTables()
 	s.distrustRoutineLoads()
+	s.doubtFolders(FolderRecovered)
 	for id, f := range s.frontends {
 		switch {
 		case id == frontend || f.Dropped:

@@ -80,7 +80,8 @@ import (
 // Level 6 is not released yet, and brings:
 //
 //   - a quota of replicas covers more buckets, and the hidden tables that follow their table;
-//   - a table records that its dynamic partitions are held back.
+//   - a table records that its dynamic partitions are held back;
+//   - a cluster proves that it owns its folder in a resource, and records the partitions that it erases there.
 var FeatureLevel = 6 + uint32(len(trial))
 
 // SeriesLevel is the feature level from which a table may have Properties.SeriesKey.
@@ -168,6 +169,8 @@ func (s *State) MayPropose(c Command) error {
 		if c.Progress != nil {
 			return s.CheckRoutineLoads()
 		}
+	case *ForgetErased, *RenewFolderToken, *MarkFolderShared, *ClaimFolder, *SetDirectory:
+		return s.CheckOwnerLevel()
 	case *PutResource, *DropResource, *PutStoragePolicy, *DropStoragePolicy, *SetDatabasePolicy, *SetPartitionPolicy, *MarkErased:
 		return s.CheckColdLevel()
 	case *AddPartitions:

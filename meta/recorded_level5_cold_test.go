@@ -17,6 +17,10 @@ func walkCold(t *testing.T) [][]byte {
 	w.create("p")
 	id := w.tables[0]
 	partition, props := w.s.Table(id).Partitions[0].ID, w.s.Table(id).Props
+	var all []int64
+	for _, p := range w.s.Table(id).Partitions {
+		all = append(all, p.ID)
+	}
 	set := func(policy string) Command {
 		props.StoragePolicy = policy
 		return &AlterTableProps{TableID: id, Props: props}
@@ -37,7 +41,7 @@ func walkCold(t *testing.T) [][]byte {
 		}
 	}
 	resource := func(name, location string) Command {
-		return &PutResource{Resource: Resource{Name: name, Location: location}}
+		return &PutResource{Resource: Resource{Name: name, Location: location, Ownership: FolderOwned}}
 	}
 	policy := func(name, of string) Command {
 		return &PutStoragePolicy{Policy: StoragePolicy{Name: name, Resource: of, AfterS: 1}}
@@ -84,7 +88,7 @@ func walkCold(t *testing.T) [][]byte {
 	send(hours(23))
 	deletable("erased for 23 hours")
 	send(hours(1))
-	deletable("erased for a day", partition)
+	deletable("erased for a day", all...)
 	send(&SetDatabasePolicy{"d", ""}, &DropStoragePolicy{Name: "day"}, &DropStoragePolicy{Name: "week"}, &DropResource{Name: "r"})
 	has("drops of what is unused", "", 1, 1)
 	return w.log

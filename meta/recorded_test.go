@@ -160,7 +160,7 @@ func recordLogs(t *testing.T) {
 	}
 	logs = append(logs, walkClaims(t), walkSeriesKey(t), walkMaterializedViews(t))
 	logs = append(logs, walkRetention(t), walkViewRace(t))
-	logs = append(logs, walkInstants(t))
+	logs = append(logs, walkInstants(t), walkFolder(t).log)
 	logs = append(logs, walkLocks(t), walkDrafts(t))
 	logs = append(logs, walkExpired(t), walkSites(t))
 	logs = append(logs, walkRenamedViews(t))

@@ -114,6 +114,8 @@ func (s *State) restoreRecord(rec *metapb.SnapshotRecord, img *txn.Image, first 
 		s.locks = *namedLocksFromPB(v.NamedLocks)
 	case *metapb.SnapshotRecord_Resource:
 		s.resources[v.Resource.GetName()] = resourceFromPB(v.Resource)
+	case *metapb.SnapshotRecord_DroppedResource:
+		s.droppedResources[v.DroppedResource.GetLocation()] = resourceFromPB(v.DroppedResource)
 	case *metapb.SnapshotRecord_StoragePolicy:
 		s.policies[v.StoragePolicy.GetName()] = policyFromPB(v.StoragePolicy)
 	case *metapb.SnapshotRecord_Answer:

@@ -47,6 +47,7 @@ type Snapshot struct {
 	routineLoads []*RoutineLoad
 	locks        NamedLocks
 	resources    []*Resource
+	folders      []*Resource // of dropped resources
 	policies     []*StoragePolicy
 }
 
@@ -81,7 +82,7 @@ func (s *State) Snapshot() *Snapshot {
 		roles: slices.Collect(maps.Values(s.roles)), views: slices.Collect(maps.Values(s.views)),
 		vars: s.vars, config: s.config, answers: s.answers.list(), requests: asked, txns: img,
 		repositories: s.Repositories(), backupJobs: s.BackupJobs(), routineLoads: s.RoutineLoads(), locks: s.locks,
-		resources: s.Resources(), policies: s.StoragePolicies(),
+		resources: s.Resources(), folders: s.rememberedFolders(), policies: s.StoragePolicies(),
 	}
 }
 
@@ -152,6 +153,9 @@ func (s *Snapshot) writeCatalog(w *recordWriter) {
 	}
 	if len(s.locks.Leases) > 0 {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_NamedLocks{NamedLocks: namedLocksToPB(&s.locks)}})
+	}
+	for _, r := range s.folders {
+		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_DroppedResource{DroppedResource: resourceToPB(r)}})
 	}
 	for _, r := range s.resources {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Resource{Resource: resourceToPB(r)}})

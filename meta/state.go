@@ -53,6 +53,10 @@ type State struct {
 	locks        NamedLocks
 	resources    map[string]*Resource
 	policies     map[string]*StoragePolicy
+	// droppedResources are by location, and have no Properties.
+	droppedResources map[string]*Resource
+	// erasures has, by resource, the partitions that the running command has erased.
+	erasures map[string][]int64
 }
 
 type tableName struct {
@@ -86,6 +90,7 @@ func New() *State {
 		frontends: map[string]*Frontend{}, users: map[string]*User{}, roles: systemRoles(), vars: map[string]string{}, config: map[string]string{},
 		views: map[tableName]*Table{}, found: map[int64][]uint64{}, answers: newAnswers(), requests: map[string]*requests{}, book: txn.NewBook(),
 		routineLoads: map[int64]*RoutineLoad{}, resources: map[string]*Resource{}, policies: map[string]*StoragePolicy{},
+		droppedResources: map[string]*Resource{}, erasures: map[string][]int64{},
 	}
 	s.readLimits()
 	return s

@@ -173,6 +173,11 @@ func (s *State) NextDeadline() (ms int64, ok bool) {
 			}
 		}
 	}
+	for _, r := range s.resources {
+		if r.Ownership == FolderOwned && len(r.ErasedAt) > 0 { // the clock must run, but the exact time does not matter
+			take(s.book.Clock() + ErasedGrace.Milliseconds())
+		}
+	}
 	keep := s.trashMs()
 	for _, d := range s.recycledDBs {
 		take(d.DroppedFSM + keep)

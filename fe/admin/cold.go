@@ -22,6 +22,8 @@ import (
 const (
 	// probeTimeout bounds the requests that try a resource, and listTimeout the one for a warning.
 	probeTimeout, listTimeout = 45 * time.Second, 5 * time.Second
+	// namedStrays is how many folders a warning names.
+	namedStrays = 100
 	// maxCooldown keeps a cooldown_ttl within a time.Duration.
 	maxCooldown = 200 * 365 * 24 * time.Hour
 )
@@ -48,8 +50,10 @@ func (s *request) coldStatement(ctx context.Context, st *ddl.ColdStatement) erro
 		s.warnOfObjectsLeft(ctx, resource)
 	case kind == "DROP STORAGE POLICY":
 		c = &meta.DropStoragePolicy{Name: st.Name, IfExists: st.Lenient}
-	case kind == "ALTER RESOURCE" && resource == nil:
+	case st.Object == ddl.Resource && st.Verb != "CREATE" && resource == nil:
 		err = noResource
+	case kind == "ADMIN CLAIM RESOURCE":
+		return s.claimResource(ctx, resource)
 	case kind == "ALTER STORAGE POLICY" && policy == nil:
 		err = noPolicy
 	case st.Object == ddl.Resource:
@@ -97,14 +101,47 @@ func (s *request) putResource(ctx context.Context, st *ddl.ColdStatement, old *m
 			s.user.Warn("property " + key + " is ignored: backends choose their connections and timeouts")
 		}
 	}
+	var found *bepb.ResourceReply
 	if parsed.Probed && (old == nil || st.Verb == "ALTER") {
-		ctx, cancel := context.WithTimeoutCause(ctx, probeTimeout, doriserr.New(doriserr.Analysis, "%s does not answer", parsed.S3.Endpoint))
-		defer cancel()
-		if _, err := s.UseResource(ctx, &r, &bepb.ResourceRequest{Action: bepb.ResourceRequest_PROBE}); err != nil {
-			return nil, fmt.Errorf("backends must be able to list, write, read and delete objects in %s: %w", r.Location, err)
-		}
+		found, err = s.probeResource(ctx, &r, parsed.S3.Endpoint)
 	}
-	return &meta.PutResource{Resource: r, IfNotExists: st.Lenient}, nil
+	// A folder that already has rows may be in use by a release that writes no tokens.
+	if len(found.GetPartitionIds()) == 0 && s.checkOwnerLevel() == nil {
+		r.Ownership = meta.FolderOwned
+	}
+	return &meta.PutResource{Resource: r, IfNotExists: st.Lenient}, err
+}
+
+// probeResource tries a resource on all backends, and lists the cluster's folder there.
+func (s *request) probeResource(ctx context.Context, r *meta.Resource, endpoint string) (*bepb.ResourceReply, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, probeTimeout, doriserr.New(doriserr.Analysis, "%s does not answer", endpoint))
+	defer cancel()
+	if _, err := s.UseResource(ctx, r, &bepb.ResourceRequest{Action: bepb.ResourceRequest_PROBE}); err != nil {
+		return nil, fmt.Errorf("backends must be able to list, write, read and delete objects in %s: %w", r.Location, err)
+	}
+	return s.UseResource(ctx, r, &bepb.ResourceRequest{Action: bepb.ResourceRequest_LIST})
+}
+
+func (s *request) checkOwnerLevel() (err error) {
+	s.Catalog.View(func(st *meta.State) { err = st.CheckOwnerLevel() })
+	return err
+}
+
+func (s *request) claimResource(ctx context.Context, r *meta.Resource) error {
+	if err := s.checkOwnerLevel(); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	strays, err := s.ClaimResource(ctx, r)
+	if err != nil {
+		return fmt.Errorf("cannot claim the folder in %s: %w", r.Location, err)
+	}
+	if len(strays) > 0 {
+		s.user.Warn(fmt.Sprintf("%d folders in %s belong to partitions that this cluster neither has nor recorded as erased, such as %v. "+
+			"They stay: delete them yourself unless another cluster or an orphan needs them", len(strays), r.Location, strays[:min(len(strays), namedStrays)]))
+	}
+	return nil
 }
 
 func (s *request) warnOfObjectsLeft(ctx context.Context, r *meta.Resource) {

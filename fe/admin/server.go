@@ -54,6 +54,8 @@ type Server struct {
 	HasRows func(context.Context, *translate.Translated) (bool, error)
 	// UseResource is cooling.Cooler.Use.
 	UseResource func(context.Context, *meta.Resource, *bepb.ResourceRequest) (*bepb.ResourceReply, error)
+	// ClaimResource is cooling.Cooler.Claim.
+	ClaimResource func(context.Context, *meta.Resource) (strays []int64, err error)
 	Logger      *slog.Logger
 
 	// adding is the queue of AddAutomatic, which makes it.

@@ -1,5 +1,6 @@
 // Package cooling is the leader's part of cold partitions (docs/internals/protocol/cold.md). It has one replica of each
-// due tablet move its files to S3, has the others adopt the result, and deletes the objects of erased partitions.
+// due tablet move its files to S3, has the others adopt the result, and deletes the objects of erased partitions
+// if the cluster owns their folder.
 //
 // Its memory only saves work: a new leader learns everything from the backends.
 //
@@ -53,6 +54,10 @@ type Cooler struct {
 	Node     tabletsched.Node
 	Backends Backends
 	Checker  Checker
+	// Self names this frontend and the fingerprint of its directory.
+	Self meta.SetDirectory
+	// Change has a command decided by the leader, which may be another frontend.
+	Change func(context.Context, meta.Command) (meta.Result, error)
 	// Report is the newest report of a replica.
 	Report func(backendID, tabletID, replicaID int64) (*fepb.ReplicaState, bool)
 	// Past returns the partitions of a dated table that have ended by a time.
@@ -84,7 +89,7 @@ type history struct {
 func (c *Cooler) Lead(ctx context.Context, term uint64) {
 	var deleting sync.WaitGroup
 	defer deleting.Wait()
-	deleting.Go(func() { c.deleteErased(ctx) })
+	deleting.Go(func() { c.keepFolders(ctx) })
 	for known := map[int64]*history{}; retry.Sleep(ctx, c.Every); {
 		var visits []visit
 		visits, known = c.plan(time.Now(), known)

@@ -42,7 +42,10 @@ type world struct {
 	start   time.Time
 }
 
-func newWorld(t *testing.T, policy meta.StoragePolicy) *world {
+func newWorld(t *testing.T, policy meta.StoragePolicy) *world { return newWorldAt(t, 0, policy) }
+
+// newWorldAt takes a feature level, or 0 for the newest.
+func newWorldAt(t *testing.T, level uint32, policy meta.StoragePolicy) *world {
 	w := &world{t: t, state: meta.New(), replicas: map[int64]*bepb.CoolTabletReply{}, start: time.Now()}
 	w.do(&meta.InitCluster{ClusterID: "c"})
 	tablet := &meta.Tablet{}
@@ -51,9 +54,13 @@ func newWorld(t *testing.T, policy meta.StoragePolicy) *world {
 		w.backends, tablet.Replicas, w.replicas[id] = append(w.backends, id), append(tablet.Replicas, meta.Replica{BackendID: id}), &bepb.CoolTabletReply{}
 	}
 	policy.Name, policy.Resource = "p", "r"
-	w.do(&meta.RaiseFeatureLevel{Level: meta.FeatureLevel})
+	w.do(&meta.RegisterFrontend{Frontend: meta.Frontend{ID: "f", RaftAddr: "f:1", BootEpoch: 1, FeatureLevel: meta.FeatureLevel}})
+	w.do(&meta.RaiseFeatureLevel{Level: cmp.Or(level, meta.FeatureLevel)})
 	w.do(&meta.CreateDatabase{Name: "d"})
-	w.do(&meta.PutResource{Resource: meta.Resource{Name: "r", Location: "s3://b"}})
+	resource := w.do(&meta.PutResource{Resource: meta.Resource{Name: "r", Location: "s3://b"}}).ID
+	if level == 0 {
+		w.do(&meta.ClaimFolder{ResourceID: resource})
+	}
 	w.do(&meta.PutStoragePolicy{Policy: policy})
 	w.table = w.state.Table(w.do(&meta.CreateTable{DB: "d", Table: &meta.Table{
 		Name: "t", Keys: meta.DuplicateKeys, Buckets: 1, SchemaVersion: 1, Columns: []meta.Column{{Name: "day", Type: value.Type{Kind: value.Date}, Key: true}},

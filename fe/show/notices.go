@@ -20,7 +20,8 @@ import (
 func showNotices(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"DbName", "TableName", "Notice", "Cure"}}
 	_, notices := s.reportRetention(time.Now())
-	notices = slices.Concat(notices, s.reachedLimits(), s.fullTargets(), s.overwrites())
+	_, unclaimed := s.doubtedFolders()
+	notices = slices.Concat(notices, unclaimed, s.reachedLimits(), s.fullTargets(), s.overwrites())
 	for _, risk := range s.Risks() {
 		notices = append(notices, risk.notices...)
 	}

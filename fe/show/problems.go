@@ -42,13 +42,14 @@ const (
 	problemQuota          = "quota"
 	problemCooling        = "cooling"
 	problemObjectLost     = "object_lost"
+	problemFolderOwner    = "folder_owner"
 )
 
 // ProblemKinds are all values of Problem.Kind.
 var ProblemKinds = []string{
 	problemInvisible, problemLag, problemPublish, problemFlush, problemCompaction, problemReplay, problemWALQuarantined, problemDamaged, problemUnreconciled, problemErased, problemOrphans, problemHistory,
 	problemDiskFull, problemOpenFiles, problemRoutineLoad, problemRetention, problemExpiredEarly, problemPartitionLimit, problemMetadataLimit, problemQuota,
-	problemCooling, problemObjectLost,
+	problemCooling, problemObjectLost, problemFolderOwner,
 }
 
 // Problem is something that needs an operator, and that no client may hear of.
@@ -66,8 +67,11 @@ type Problem struct {
 const invisibleAfter = time.Minute
 
 // Problems are those of this moment: nothing is remembered, so what is cured is gone. Only the
-// leader knows what backends have found. The limits that users have reached are among them, for the sake of alerts.
-func (s *Server) Problems() []Problem { return append(s.problems(nil), s.reachedLimits()...) }
+// leader knows what backends have found. Some notices are among them, for the sake of alerts.
+func (s *Server) Problems() []Problem {
+	_, unclaimed := s.doubtedFolders()
+	return slices.Concat(s.problems(nil), s.reachedLimits(), unclaimed)
+}
 
 // problems quotes only messages that the user may see, and none if that is nil.
 func (s *Server) problems(user *access.User) (list []Problem) {
@@ -80,7 +84,8 @@ func (s *Server) problems(user *access.User) (list []Problem) {
 		}
 	})
 	retention, _ := s.reportRetention(time.Now())
-	list = slices.Concat(list, retention, s.stalledRoutineLoads(user))
+	folders, _ := s.doubtedFolders()
+	list = slices.Concat(list, retention, folders, s.stalledRoutineLoads(user))
 	if low := s.Cluster.LowOnSpace; low != nil {
 		if err := low(); err != nil {
 			list = append(list, Problem{Kind: problemDiskFull, What: fmt.Sprintf("frontend %s refuses loads and changes: %s", s.Cluster.Host, err), Cure: "free space on that disk"})

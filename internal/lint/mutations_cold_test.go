@@ -6,5 +6,7 @@ var coldMutations = []mutation{
 	{"the-others-adopt: only objects that exist", "storage/clone.go", `p.e.checkObjects(ctx, c.Rowsets)`, `p.e.checkObjects(ctx, nil)`, "storage", "TestCold"},
 	{"cold-files-stay-as-they-are: no partial update reads one", "storage/cool.go", `case cold && rs.Partial():`, `case cold && false:`, "storage", "TestPartialUpdatesAndCooling"},
 	{"only-go-reads-an-object: each block is checked", "storage/cold/file.go", `!bytes.Equal(got.Blocks, sums)`, `!bytes.Equal(sums, sums)`, "storage", "TestCold"},
-	{"a-day-after-the-erasure: not before", "meta/command_cold.go", `< ErasedGrace.Milliseconds()`, `< 0`, "meta", "TestStoragePolicies"},
+	{"a-day-after-the-erasure: not before", "meta/cold_folder.go", `>= ErasedGrace.Milliseconds()`, `>= 0`, "meta", "TestStoragePolicies"},
+	{"only-the-owner-deletes: a copy knows itself", "meta/cold_folder.go", `f.Directory != c.Directory`, `false`, "fe/cooling", "TestOnlyTheOwnerDeletes"},
+	{"only-the-owner-deletes: tokens are renewed", "fe/cooling/folder.go", `now.Add(tokenLife)`, `now.Add(1000 * tokenLife)`, "fe/cooling", "TestOnlyTheOwnerDeletes"},
 }

@@ -102,6 +102,7 @@ var rules = []Rule{
 	{"CREATE RESOURCE", cluster, []Privilege{Admin}},
 	{"ALTER RESOURCE", cluster, []Privilege{Admin}},
 	{"DROP RESOURCE", cluster, []Privilege{Admin}},
+	{"ADMIN CLAIM RESOURCE", cluster, []Privilege{Admin}},
 	{"SHOW RESOURCES", cluster, []Privilege{Admin}},
 	{"CREATE STORAGE POLICY", cluster, []Privilege{Admin}},
 	{"ALTER STORAGE POLICY", cluster, []Privilege{Admin}},

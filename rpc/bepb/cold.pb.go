@@ -31,6 +31,8 @@ const (
 	ResourceRequest_PROBE ResourceRequest_Action = 1
 	// ERASE removes the objects of a partition.
 	ResourceRequest_ERASE ResourceRequest_Action = 2
+	// PLACE_TOKEN writes token, unless that is empty or there, and removes the replaced tokens. It needs feature level 6.
+	ResourceRequest_PLACE_TOKEN ResourceRequest_Action = 3
 )
 
 // Enum value maps for ResourceRequest_Action.
@@ -39,11 +41,13 @@ var (
 		0: "LIST",
 		1: "PROBE",
 		2: "ERASE",
+		3: "PLACE_TOKEN",
 	}
 	ResourceRequest_Action_value = map[string]int32{
-		"LIST":  0,
-		"PROBE": 1,
-		"ERASE": 2,
+		"LIST":        0,
+		"PROBE":       1,
+		"ERASE":       2,
+		"PLACE_TOKEN": 3,
 	}
 )
 
@@ -252,6 +256,8 @@ type ResourceRequest struct {
 	Resource      *RepositoryAddress     `protobuf:"bytes,1,opt,name=resource,proto3" json:"resource,omitempty"`
 	Action        ResourceRequest_Action `protobuf:"varint,2,opt,name=action,proto3,enum=dorisgo.bepb.ResourceRequest_Action" json:"action,omitempty"`
 	PartitionId   int64                  `protobuf:"varint,3,opt,name=partition_id,json=partitionId,proto3" json:"partition_id,omitempty"`
+	Token         string                 `protobuf:"bytes,4,opt,name=token,proto3" json:"token,omitempty"`
+	Replaced      []string               `protobuf:"bytes,5,rep,name=replaced,proto3" json:"replaced,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -307,10 +313,26 @@ func (x *ResourceRequest) GetPartitionId() int64 {
 	return 0
 }
 
+func (x *ResourceRequest) GetToken() string {
+	if x != nil {
+		return x.Token
+	}
+	return ""
+}
+
+func (x *ResourceRequest) GetReplaced() []string {
+	if x != nil {
+		return x.Replaced
+	}
+	return nil
+}
+
 type ResourceReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// For LIST: the partitions that have objects.
-	PartitionIds  []int64 `protobuf:"varint,1,rep,packed,name=partition_ids,json=partitionIds,proto3" json:"partition_ids,omitempty"`
+	PartitionIds []int64 `protobuf:"varint,1,rep,packed,name=partition_ids,json=partitionIds,proto3" json:"partition_ids,omitempty"`
+	// For PLACE_TOKEN: the tokens in the folder that the request does not name.
+	OtherTokens   []string `protobuf:"bytes,2,rep,name=other_tokens,json=otherTokens,proto3" json:"other_tokens,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -352,6 +374,13 @@ func (x *ResourceReply) GetPartitionIds() []int64 {
 	return nil
 }
 
+func (x *ResourceReply) GetOtherTokens() []string {
+	if x != nil {
+		return x.OtherTokens
+	}
+	return nil
+}
+
 var File_bepb_cold_proto protoreflect.FileDescriptor
 
 const file_bepb_cold_proto_rawDesc = "" +
@@ -372,17 +401,21 @@ const file_bepb_cold_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\x06R\x02id\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x03R\athrough\x12\x14\n" +
 	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\x12\x12\n" +
-	"\x04warm\x18\x04 \x01(\bR\x04warm\"\xd9\x01\n" +
+	"\x04warm\x18\x04 \x01(\bR\x04warm\"\x9c\x02\n" +
 	"\x0fResourceRequest\x12;\n" +
 	"\bresource\x18\x01 \x01(\v2\x1f.dorisgo.bepb.RepositoryAddressR\bresource\x12<\n" +
 	"\x06action\x18\x02 \x01(\x0e2$.dorisgo.bepb.ResourceRequest.ActionR\x06action\x12!\n" +
-	"\fpartition_id\x18\x03 \x01(\x03R\vpartitionId\"(\n" +
+	"\fpartition_id\x18\x03 \x01(\x03R\vpartitionId\x12\x14\n" +
+	"\x05token\x18\x04 \x01(\tR\x05token\x12\x1a\n" +
+	"\breplaced\x18\x05 \x03(\tR\breplaced\"9\n" +
 	"\x06Action\x12\b\n" +
 	"\x04LIST\x10\x00\x12\t\n" +
 	"\x05PROBE\x10\x01\x12\t\n" +
-	"\x05ERASE\x10\x02\"4\n" +
+	"\x05ERASE\x10\x02\x12\x0f\n" +
+	"\vPLACE_TOKEN\x10\x03\"W\n" +
 	"\rResourceReply\x12#\n" +
-	"\rpartition_ids\x18\x01 \x03(\x03R\fpartitionIdsB\x17Z\x15dorisgo/rpc/bepb;bepbb\x06proto3"
+	"\rpartition_ids\x18\x01 \x03(\x03R\fpartitionIds\x12!\n" +
+	"\fother_tokens\x18\x02 \x03(\tR\votherTokensB\x17Z\x15dorisgo/rpc/bepb;bepbb\x06proto3"
 
 var (
 	file_bepb_cold_proto_rawDescOnce sync.Once

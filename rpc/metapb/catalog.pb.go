@@ -3192,8 +3192,10 @@ type Frontend struct {
 	// It was dropped; only its id is kept.
 	Dropped bool `protobuf:"varint,13,opt,name=dropped,proto3" json:"dropped,omitempty"`
 	// The newest feature level that its build knows; 0 is 1.
-	FeatureLevel  uint32 `protobuf:"varint,10,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
-	Site          *Site  `protobuf:"bytes,14,opt,name=site,proto3" json:"site,omitempty"`
+	FeatureLevel uint32 `protobuf:"varint,10,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
+	Site         *Site  `protobuf:"bytes,14,opt,name=site,proto3" json:"site,omitempty"`
+	// The fingerprint of its meta_dir, from feature level 6 on.
+	Directory     string `protobuf:"bytes,15,opt,name=directory,proto3" json:"directory,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3317,6 +3319,13 @@ func (x *Frontend) GetSite() *Site {
 		return x.Site
 	}
 	return nil
+}
+
+func (x *Frontend) GetDirectory() string {
+	if x != nil {
+		return x.Directory
+	}
+	return ""
 }
 
 type User struct {
@@ -3999,7 +4008,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\amachine\x18\x02 \x01(\tR\amachine\"-\n" +
 	"\x03Tag\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value\"\xef\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"\x8d\x03\n" +
 	"\bFrontend\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04host\x18\x02 \x01(\tR\x04host\x12\x1b\n" +
@@ -4015,7 +4024,8 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\adropped\x18\r \x01(\bR\adropped\x12#\n" +
 	"\rfeature_level\x18\n" +
 	" \x01(\rR\ffeatureLevel\x12(\n" +
-	"\x04site\x18\x0e \x01(\v2\x14.dorisgo.metapb.SiteR\x04site\"\x94\x02\n" +
+	"\x04site\x18\x0e \x01(\v2\x14.dorisgo.metapb.SiteR\x04site\x12\x1c\n" +
+	"\tdirectory\x18\x0f \x01(\tR\tdirectory\"\x94\x02\n" +
 	"\x04User\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1f\n" +
 	"\vnative_hash\x18\x02 \x01(\fR\n" +

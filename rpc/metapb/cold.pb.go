@@ -24,12 +24,15 @@ const (
 )
 
 type Resource struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            int64                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Location      string                 `protobuf:"bytes,3,opt,name=location,proto3" json:"location,omitempty"`
-	Properties    map[string]string      `protobuf:"bytes,4,rep,name=properties,proto3" json:"properties,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	ErasedAt      map[int64]int64        `protobuf:"bytes,5,rep,name=erased_at,json=erasedAt,proto3" json:"erased_at,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Id         int64                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Name       string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Location   string                 `protobuf:"bytes,3,opt,name=location,proto3" json:"location,omitempty"`
+	Properties map[string]string      `protobuf:"bytes,4,rep,name=properties,proto3" json:"properties,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	ErasedAt   map[int64]int64        `protobuf:"bytes,5,rep,name=erased_at,json=erasedAt,proto3" json:"erased_at,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// From feature level 6 on.
+	Ownership     int32    `protobuf:"varint,6,opt,name=ownership,proto3" json:"ownership,omitempty"`
+	Tokens        []string `protobuf:"bytes,7,rep,name=tokens,proto3" json:"tokens,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -95,6 +98,20 @@ func (x *Resource) GetProperties() map[string]string {
 func (x *Resource) GetErasedAt() map[int64]int64 {
 	if x != nil {
 		return x.ErasedAt
+	}
+	return nil
+}
+
+func (x *Resource) GetOwnership() int32 {
+	if x != nil {
+		return x.Ownership
+	}
+	return 0
+}
+
+func (x *Resource) GetTokens() []string {
+	if x != nil {
+		return x.Tokens
 	}
 	return nil
 }
@@ -555,11 +572,263 @@ func (x *MarkErased) GetPartitionIds() []int64 {
 	return nil
 }
 
+type ForgetErased struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ResourceId    int64                  `protobuf:"varint,1,opt,name=resource_id,json=resourceId,proto3" json:"resource_id,omitempty"`
+	PartitionIds  []int64                `protobuf:"varint,2,rep,packed,name=partition_ids,json=partitionIds,proto3" json:"partition_ids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ForgetErased) Reset() {
+	*x = ForgetErased{}
+	mi := &file_metapb_cold_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ForgetErased) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ForgetErased) ProtoMessage() {}
+
+func (x *ForgetErased) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_cold_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ForgetErased.ProtoReflect.Descriptor instead.
+func (*ForgetErased) Descriptor() ([]byte, []int) {
+	return file_metapb_cold_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *ForgetErased) GetResourceId() int64 {
+	if x != nil {
+		return x.ResourceId
+	}
+	return 0
+}
+
+func (x *ForgetErased) GetPartitionIds() []int64 {
+	if x != nil {
+		return x.PartitionIds
+	}
+	return nil
+}
+
+type RenewFolderToken struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ResourceId    int64                  `protobuf:"varint,1,opt,name=resource_id,json=resourceId,proto3" json:"resource_id,omitempty"`
+	Token         string                 `protobuf:"bytes,2,opt,name=token,proto3" json:"token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RenewFolderToken) Reset() {
+	*x = RenewFolderToken{}
+	mi := &file_metapb_cold_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RenewFolderToken) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RenewFolderToken) ProtoMessage() {}
+
+func (x *RenewFolderToken) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_cold_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RenewFolderToken.ProtoReflect.Descriptor instead.
+func (*RenewFolderToken) Descriptor() ([]byte, []int) {
+	return file_metapb_cold_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *RenewFolderToken) GetResourceId() int64 {
+	if x != nil {
+		return x.ResourceId
+	}
+	return 0
+}
+
+func (x *RenewFolderToken) GetToken() string {
+	if x != nil {
+		return x.Token
+	}
+	return ""
+}
+
+type MarkFolderShared struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ResourceId    int64                  `protobuf:"varint,1,opt,name=resource_id,json=resourceId,proto3" json:"resource_id,omitempty"`
+	Token         string                 `protobuf:"bytes,2,opt,name=token,proto3" json:"token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MarkFolderShared) Reset() {
+	*x = MarkFolderShared{}
+	mi := &file_metapb_cold_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MarkFolderShared) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MarkFolderShared) ProtoMessage() {}
+
+func (x *MarkFolderShared) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_cold_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MarkFolderShared.ProtoReflect.Descriptor instead.
+func (*MarkFolderShared) Descriptor() ([]byte, []int) {
+	return file_metapb_cold_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *MarkFolderShared) GetResourceId() int64 {
+	if x != nil {
+		return x.ResourceId
+	}
+	return 0
+}
+
+func (x *MarkFolderShared) GetToken() string {
+	if x != nil {
+		return x.Token
+	}
+	return ""
+}
+
+type ClaimFolder struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ResourceId    int64                  `protobuf:"varint,1,opt,name=resource_id,json=resourceId,proto3" json:"resource_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClaimFolder) Reset() {
+	*x = ClaimFolder{}
+	mi := &file_metapb_cold_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClaimFolder) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClaimFolder) ProtoMessage() {}
+
+func (x *ClaimFolder) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_cold_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClaimFolder.ProtoReflect.Descriptor instead.
+func (*ClaimFolder) Descriptor() ([]byte, []int) {
+	return file_metapb_cold_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *ClaimFolder) GetResourceId() int64 {
+	if x != nil {
+		return x.ResourceId
+	}
+	return 0
+}
+
+type SetDirectory struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Frontend      string                 `protobuf:"bytes,1,opt,name=frontend,proto3" json:"frontend,omitempty"`
+	Directory     string                 `protobuf:"bytes,2,opt,name=directory,proto3" json:"directory,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetDirectory) Reset() {
+	*x = SetDirectory{}
+	mi := &file_metapb_cold_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetDirectory) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetDirectory) ProtoMessage() {}
+
+func (x *SetDirectory) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_cold_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetDirectory.ProtoReflect.Descriptor instead.
+func (*SetDirectory) Descriptor() ([]byte, []int) {
+	return file_metapb_cold_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *SetDirectory) GetFrontend() string {
+	if x != nil {
+		return x.Frontend
+	}
+	return ""
+}
+
+func (x *SetDirectory) GetDirectory() string {
+	if x != nil {
+		return x.Directory
+	}
+	return ""
+}
+
 var File_metapb_cold_proto protoreflect.FileDescriptor
 
 const file_metapb_cold_proto_rawDesc = "" +
 	"\n" +
-	"\x11metapb/cold.proto\x12\x0edorisgo.metapb\"\xd5\x02\n" +
+	"\x11metapb/cold.proto\x12\x0edorisgo.metapb\"\x8b\x03\n" +
 	"\bResource\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n" +
@@ -567,7 +836,9 @@ const file_metapb_cold_proto_rawDesc = "" +
 	"\n" +
 	"properties\x18\x04 \x03(\v2(.dorisgo.metapb.Resource.PropertiesEntryR\n" +
 	"properties\x12C\n" +
-	"\terased_at\x18\x05 \x03(\v2&.dorisgo.metapb.Resource.ErasedAtEntryR\berasedAt\x1a=\n" +
+	"\terased_at\x18\x05 \x03(\v2&.dorisgo.metapb.Resource.ErasedAtEntryR\berasedAt\x12\x1c\n" +
+	"\townership\x18\x06 \x01(\x05R\townership\x12\x16\n" +
+	"\x06tokens\x18\a \x03(\tR\x06tokens\x1a=\n" +
 	"\x0fPropertiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a;\n" +
@@ -605,7 +876,25 @@ const file_metapb_cold_proto_rawDesc = "" +
 	"\n" +
 	"MarkErased\x12\x1a\n" +
 	"\bresource\x18\x01 \x01(\tR\bresource\x12#\n" +
-	"\rpartition_ids\x18\x02 \x03(\x03R\fpartitionIdsB\x1bZ\x19dorisgo/rpc/metapb;metapbb\x06proto3"
+	"\rpartition_ids\x18\x02 \x03(\x03R\fpartitionIds\"T\n" +
+	"\fForgetErased\x12\x1f\n" +
+	"\vresource_id\x18\x01 \x01(\x03R\n" +
+	"resourceId\x12#\n" +
+	"\rpartition_ids\x18\x02 \x03(\x03R\fpartitionIds\"I\n" +
+	"\x10RenewFolderToken\x12\x1f\n" +
+	"\vresource_id\x18\x01 \x01(\x03R\n" +
+	"resourceId\x12\x14\n" +
+	"\x05token\x18\x02 \x01(\tR\x05token\"I\n" +
+	"\x10MarkFolderShared\x12\x1f\n" +
+	"\vresource_id\x18\x01 \x01(\x03R\n" +
+	"resourceId\x12\x14\n" +
+	"\x05token\x18\x02 \x01(\tR\x05token\".\n" +
+	"\vClaimFolder\x12\x1f\n" +
+	"\vresource_id\x18\x01 \x01(\x03R\n" +
+	"resourceId\"H\n" +
+	"\fSetDirectory\x12\x1a\n" +
+	"\bfrontend\x18\x01 \x01(\tR\bfrontend\x12\x1c\n" +
+	"\tdirectory\x18\x02 \x01(\tR\tdirectoryB\x1bZ\x19dorisgo/rpc/metapb;metapbb\x06proto3"
 
 var (
 	file_metapb_cold_proto_rawDescOnce sync.Once
@@ -619,7 +908,7 @@ func file_metapb_cold_proto_rawDescGZIP() []byte {
 	return file_metapb_cold_proto_rawDescData
 }
 
-var file_metapb_cold_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_metapb_cold_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_metapb_cold_proto_goTypes = []any{
 	(*Resource)(nil),           // 0: dorisgo.metapb.Resource
 	(*StoragePolicy)(nil),      // 1: dorisgo.metapb.StoragePolicy
@@ -630,12 +919,17 @@ var file_metapb_cold_proto_goTypes = []any{
 	(*SetDatabasePolicy)(nil),  // 6: dorisgo.metapb.SetDatabasePolicy
 	(*SetPartitionPolicy)(nil), // 7: dorisgo.metapb.SetPartitionPolicy
 	(*MarkErased)(nil),         // 8: dorisgo.metapb.MarkErased
-	nil,                        // 9: dorisgo.metapb.Resource.PropertiesEntry
-	nil,                        // 10: dorisgo.metapb.Resource.ErasedAtEntry
+	(*ForgetErased)(nil),       // 9: dorisgo.metapb.ForgetErased
+	(*RenewFolderToken)(nil),   // 10: dorisgo.metapb.RenewFolderToken
+	(*MarkFolderShared)(nil),   // 11: dorisgo.metapb.MarkFolderShared
+	(*ClaimFolder)(nil),        // 12: dorisgo.metapb.ClaimFolder
+	(*SetDirectory)(nil),       // 13: dorisgo.metapb.SetDirectory
+	nil,                        // 14: dorisgo.metapb.Resource.PropertiesEntry
+	nil,                        // 15: dorisgo.metapb.Resource.ErasedAtEntry
 }
 var file_metapb_cold_proto_depIdxs = []int32{
-	9,  // 0: dorisgo.metapb.Resource.properties:type_name -> dorisgo.metapb.Resource.PropertiesEntry
-	10, // 1: dorisgo.metapb.Resource.erased_at:type_name -> dorisgo.metapb.Resource.ErasedAtEntry
+	14, // 0: dorisgo.metapb.Resource.properties:type_name -> dorisgo.metapb.Resource.PropertiesEntry
+	15, // 1: dorisgo.metapb.Resource.erased_at:type_name -> dorisgo.metapb.Resource.ErasedAtEntry
 	0,  // 2: dorisgo.metapb.PutResource.resource:type_name -> dorisgo.metapb.Resource
 	1,  // 3: dorisgo.metapb.PutStoragePolicy.policy:type_name -> dorisgo.metapb.StoragePolicy
 	4,  // [4:4] is the sub-list for method output_type
@@ -656,7 +950,7 @@ func file_metapb_cold_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_cold_proto_rawDesc), len(file_metapb_cold_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

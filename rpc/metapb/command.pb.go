@@ -127,6 +127,11 @@ type Command struct {
 	//	*Command_SetDatabasePolicy
 	//	*Command_MarkErased
 	//	*Command_SetPartitionPolicy
+	//	*Command_ForgetErased
+	//	*Command_RenewFolderToken
+	//	*Command_MarkFolderShared
+	//	*Command_ClaimFolder
+	//	*Command_SetDirectory
 	Body          isCommand_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1014,6 +1019,51 @@ func (x *Command) GetSetPartitionPolicy() *SetPartitionPolicy {
 	return nil
 }
 
+func (x *Command) GetForgetErased() *ForgetErased {
+	if x != nil {
+		if x, ok := x.Body.(*Command_ForgetErased); ok {
+			return x.ForgetErased
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetRenewFolderToken() *RenewFolderToken {
+	if x != nil {
+		if x, ok := x.Body.(*Command_RenewFolderToken); ok {
+			return x.RenewFolderToken
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetMarkFolderShared() *MarkFolderShared {
+	if x != nil {
+		if x, ok := x.Body.(*Command_MarkFolderShared); ok {
+			return x.MarkFolderShared
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetClaimFolder() *ClaimFolder {
+	if x != nil {
+		if x, ok := x.Body.(*Command_ClaimFolder); ok {
+			return x.ClaimFolder
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetSetDirectory() *SetDirectory {
+	if x != nil {
+		if x, ok := x.Body.(*Command_SetDirectory); ok {
+			return x.SetDirectory
+		}
+	}
+	return nil
+}
+
 type isCommand_Body interface {
 	isCommand_Body()
 }
@@ -1378,6 +1428,26 @@ type Command_SetPartitionPolicy struct {
 	SetPartitionPolicy *SetPartitionPolicy `protobuf:"bytes,256,opt,name=set_partition_policy,json=setPartitionPolicy,proto3,oneof"`
 }
 
+type Command_ForgetErased struct {
+	ForgetErased *ForgetErased `protobuf:"bytes,257,opt,name=forget_erased,json=forgetErased,proto3,oneof"`
+}
+
+type Command_RenewFolderToken struct {
+	RenewFolderToken *RenewFolderToken `protobuf:"bytes,258,opt,name=renew_folder_token,json=renewFolderToken,proto3,oneof"`
+}
+
+type Command_MarkFolderShared struct {
+	MarkFolderShared *MarkFolderShared `protobuf:"bytes,259,opt,name=mark_folder_shared,json=markFolderShared,proto3,oneof"`
+}
+
+type Command_ClaimFolder struct {
+	ClaimFolder *ClaimFolder `protobuf:"bytes,260,opt,name=claim_folder,json=claimFolder,proto3,oneof"`
+}
+
+type Command_SetDirectory struct {
+	SetDirectory *SetDirectory `protobuf:"bytes,261,opt,name=set_directory,json=setDirectory,proto3,oneof"`
+}
+
 func (*Command_InitCluster) isCommand_Body() {}
 
 func (*Command_CreateDatabase) isCommand_Body() {}
@@ -1557,6 +1627,16 @@ func (*Command_SetDatabasePolicy) isCommand_Body() {}
 func (*Command_MarkErased) isCommand_Body() {}
 
 func (*Command_SetPartitionPolicy) isCommand_Body() {}
+
+func (*Command_ForgetErased) isCommand_Body() {}
+
+func (*Command_RenewFolderToken) isCommand_Body() {}
+
+func (*Command_MarkFolderShared) isCommand_Body() {}
+
+func (*Command_ClaimFolder) isCommand_Body() {}
+
+func (*Command_SetDirectory) isCommand_Body() {}
 
 // Request names a frontend's attempt to have a statement's command decided.
 type Request struct {
@@ -7112,7 +7192,7 @@ var File_metapb_command_proto protoreflect.FileDescriptor
 
 const file_metapb_command_proto_rawDesc = "" +
 	"\n" +
-	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x11metapb/cold.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\x822\n" +
+	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x11metapb/cold.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xf74\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1d\n" +
 	"\n" +
@@ -7226,7 +7306,12 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x13set_database_policy\x18\xfe\x01 \x01(\v2!.dorisgo.metapb.SetDatabasePolicyH\x00R\x11setDatabasePolicy\x12>\n" +
 	"\vmark_erased\x18\xff\x01 \x01(\v2\x1a.dorisgo.metapb.MarkErasedH\x00R\n" +
 	"markErased\x12W\n" +
-	"\x14set_partition_policy\x18\x80\x02 \x01(\v2\".dorisgo.metapb.SetPartitionPolicyH\x00R\x12setPartitionPolicyB\x06\n" +
+	"\x14set_partition_policy\x18\x80\x02 \x01(\v2\".dorisgo.metapb.SetPartitionPolicyH\x00R\x12setPartitionPolicy\x12D\n" +
+	"\rforget_erased\x18\x81\x02 \x01(\v2\x1c.dorisgo.metapb.ForgetErasedH\x00R\fforgetErased\x12Q\n" +
+	"\x12renew_folder_token\x18\x82\x02 \x01(\v2 .dorisgo.metapb.RenewFolderTokenH\x00R\x10renewFolderToken\x12Q\n" +
+	"\x12mark_folder_shared\x18\x83\x02 \x01(\v2 .dorisgo.metapb.MarkFolderSharedH\x00R\x10markFolderShared\x12A\n" +
+	"\fclaim_folder\x18\x84\x02 \x01(\v2\x1b.dorisgo.metapb.ClaimFolderH\x00R\vclaimFolder\x12D\n" +
+	"\rset_directory\x18\x85\x02 \x01(\v2\x1c.dorisgo.metapb.SetDirectoryH\x00R\fsetDirectoryB\x06\n" +
 	"\x04body\"j\n" +
 	"\aRequest\x12\x1a\n" +
 	"\bfrontend\x18\x01 \x01(\tR\bfrontend\x12\x1d\n" +
@@ -7811,24 +7896,29 @@ var file_metapb_command_proto_goTypes = []any{
 	(*SetDatabasePolicy)(nil),   // 99: dorisgo.metapb.SetDatabasePolicy
 	(*MarkErased)(nil),          // 100: dorisgo.metapb.MarkErased
 	(*SetPartitionPolicy)(nil),  // 101: dorisgo.metapb.SetPartitionPolicy
-	(*Table)(nil),               // 102: dorisgo.metapb.Table
-	(*History)(nil),             // 103: dorisgo.metapb.History
-	(*Partition)(nil),           // 104: dorisgo.metapb.Partition
-	(*Properties)(nil),          // 105: dorisgo.metapb.Properties
-	(*Claim)(nil),               // 106: dorisgo.metapb.Claim
-	(*Index)(nil),               // 107: dorisgo.metapb.Index
-	(*User)(nil),                // 108: dorisgo.metapb.User
-	(*BackendDir)(nil),          // 109: dorisgo.metapb.BackendDir
-	(*Site)(nil),                // 110: dorisgo.metapb.Site
-	(*Tag)(nil),                 // 111: dorisgo.metapb.Tag
-	(*Frontend)(nil),            // 112: dorisgo.metapb.Frontend
-	(*Owner)(nil),               // 113: dorisgo.metapb.Owner
-	(*GroupRecord)(nil),         // 114: dorisgo.metapb.GroupRecord
-	(*Use)(nil),                 // 115: dorisgo.metapb.Use
-	(*PartitionCommit)(nil),     // 116: dorisgo.metapb.PartitionCommit
-	(*Base)(nil),                // 117: dorisgo.metapb.Base
-	(*Progress)(nil),            // 118: dorisgo.metapb.Progress
-	(*Txn)(nil),                 // 119: dorisgo.metapb.Txn
+	(*ForgetErased)(nil),        // 102: dorisgo.metapb.ForgetErased
+	(*RenewFolderToken)(nil),    // 103: dorisgo.metapb.RenewFolderToken
+	(*MarkFolderShared)(nil),    // 104: dorisgo.metapb.MarkFolderShared
+	(*ClaimFolder)(nil),         // 105: dorisgo.metapb.ClaimFolder
+	(*SetDirectory)(nil),        // 106: dorisgo.metapb.SetDirectory
+	(*Table)(nil),               // 107: dorisgo.metapb.Table
+	(*History)(nil),             // 108: dorisgo.metapb.History
+	(*Partition)(nil),           // 109: dorisgo.metapb.Partition
+	(*Properties)(nil),          // 110: dorisgo.metapb.Properties
+	(*Claim)(nil),               // 111: dorisgo.metapb.Claim
+	(*Index)(nil),               // 112: dorisgo.metapb.Index
+	(*User)(nil),                // 113: dorisgo.metapb.User
+	(*BackendDir)(nil),          // 114: dorisgo.metapb.BackendDir
+	(*Site)(nil),                // 115: dorisgo.metapb.Site
+	(*Tag)(nil),                 // 116: dorisgo.metapb.Tag
+	(*Frontend)(nil),            // 117: dorisgo.metapb.Frontend
+	(*Owner)(nil),               // 118: dorisgo.metapb.Owner
+	(*GroupRecord)(nil),         // 119: dorisgo.metapb.GroupRecord
+	(*Use)(nil),                 // 120: dorisgo.metapb.Use
+	(*PartitionCommit)(nil),     // 121: dorisgo.metapb.PartitionCommit
+	(*Base)(nil),                // 122: dorisgo.metapb.Base
+	(*Progress)(nil),            // 123: dorisgo.metapb.Progress
+	(*Txn)(nil),                 // 124: dorisgo.metapb.Txn
 }
 var file_metapb_command_proto_depIdxs = []int32{
 	1,   // 0: dorisgo.metapb.Command.request:type_name -> dorisgo.metapb.Request
@@ -7922,45 +8012,50 @@ var file_metapb_command_proto_depIdxs = []int32{
 	99,  // 88: dorisgo.metapb.Command.set_database_policy:type_name -> dorisgo.metapb.SetDatabasePolicy
 	100, // 89: dorisgo.metapb.Command.mark_erased:type_name -> dorisgo.metapb.MarkErased
 	101, // 90: dorisgo.metapb.Command.set_partition_policy:type_name -> dorisgo.metapb.SetPartitionPolicy
-	85,  // 91: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
-	102, // 92: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
-	102, // 93: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
-	103, // 94: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
-	86,  // 95: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
-	104, // 96: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
-	105, // 97: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
-	102, // 98: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
-	104, // 99: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
-	104, // 100: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
-	31,  // 101: dorisgo.metapb.SetLocks.add:type_name -> dorisgo.metapb.LockRequest
-	106, // 102: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
-	107, // 103: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
-	38,  // 104: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
-	108, // 105: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
-	46,  // 106: dorisgo.metapb.AlterUser.options:type_name -> dorisgo.metapb.UserOption
-	109, // 107: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
-	77,  // 108: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
-	110, // 109: dorisgo.metapb.SetSite.site:type_name -> dorisgo.metapb.Site
-	111, // 110: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
-	112, // 111: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
-	62,  // 112: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
-	113, // 113: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
-	114, // 114: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
-	115, // 115: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
-	113, // 116: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
-	116, // 117: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
-	117, // 118: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
-	69,  // 119: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
-	118, // 120: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
-	68,  // 121: dorisgo.metapb.CommitTxn.draft:type_name -> dorisgo.metapb.Draft
-	113, // 122: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
-	77,  // 123: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
-	119, // 124: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
-	125, // [125:125] is the sub-list for method output_type
-	125, // [125:125] is the sub-list for method input_type
-	125, // [125:125] is the sub-list for extension type_name
-	125, // [125:125] is the sub-list for extension extendee
-	0,   // [0:125] is the sub-list for field type_name
+	102, // 91: dorisgo.metapb.Command.forget_erased:type_name -> dorisgo.metapb.ForgetErased
+	103, // 92: dorisgo.metapb.Command.renew_folder_token:type_name -> dorisgo.metapb.RenewFolderToken
+	104, // 93: dorisgo.metapb.Command.mark_folder_shared:type_name -> dorisgo.metapb.MarkFolderShared
+	105, // 94: dorisgo.metapb.Command.claim_folder:type_name -> dorisgo.metapb.ClaimFolder
+	106, // 95: dorisgo.metapb.Command.set_directory:type_name -> dorisgo.metapb.SetDirectory
+	85,  // 96: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
+	107, // 97: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
+	107, // 98: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
+	108, // 99: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
+	86,  // 100: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
+	109, // 101: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
+	110, // 102: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
+	107, // 103: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
+	109, // 104: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
+	109, // 105: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
+	31,  // 106: dorisgo.metapb.SetLocks.add:type_name -> dorisgo.metapb.LockRequest
+	111, // 107: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
+	112, // 108: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
+	38,  // 109: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
+	113, // 110: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
+	46,  // 111: dorisgo.metapb.AlterUser.options:type_name -> dorisgo.metapb.UserOption
+	114, // 112: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
+	77,  // 113: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
+	115, // 114: dorisgo.metapb.SetSite.site:type_name -> dorisgo.metapb.Site
+	116, // 115: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
+	117, // 116: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
+	62,  // 117: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
+	118, // 118: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
+	119, // 119: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
+	120, // 120: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
+	118, // 121: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
+	121, // 122: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
+	122, // 123: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
+	69,  // 124: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
+	123, // 125: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
+	68,  // 126: dorisgo.metapb.CommitTxn.draft:type_name -> dorisgo.metapb.Draft
+	118, // 127: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
+	77,  // 128: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
+	124, // 129: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
+	130, // [130:130] is the sub-list for method output_type
+	130, // [130:130] is the sub-list for method input_type
+	130, // [130:130] is the sub-list for extension type_name
+	130, // [130:130] is the sub-list for extension extendee
+	0,   // [0:130] is the sub-list for field type_name
 }
 
 func init() { file_metapb_command_proto_init() }
@@ -8064,6 +8159,11 @@ func file_metapb_command_proto_init() {
 		(*Command_SetDatabasePolicy)(nil),
 		(*Command_MarkErased)(nil),
 		(*Command_SetPartitionPolicy)(nil),
+		(*Command_ForgetErased)(nil),
+		(*Command_RenewFolderToken)(nil),
+		(*Command_MarkFolderShared)(nil),
+		(*Command_ClaimFolder)(nil),
+		(*Command_SetDirectory)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -54,6 +54,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_ForgottenBefore
 	//	*SnapshotRecord_Resource
 	//	*SnapshotRecord_StoragePolicy
+	//	*SnapshotRecord_DroppedResource
 	Body          isSnapshotRecord_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -330,6 +331,15 @@ func (x *SnapshotRecord) GetStoragePolicy() *StoragePolicy {
 	return nil
 }
 
+func (x *SnapshotRecord) GetDroppedResource() *Resource {
+	if x != nil {
+		if x, ok := x.Body.(*SnapshotRecord_DroppedResource); ok {
+			return x.DroppedResource
+		}
+	}
+	return nil
+}
+
 type isSnapshotRecord_Body interface {
 	isSnapshotRecord_Body()
 }
@@ -439,6 +449,10 @@ type SnapshotRecord_StoragePolicy struct {
 	StoragePolicy *StoragePolicy `protobuf:"bytes,251,opt,name=storage_policy,json=storagePolicy,proto3,oneof"`
 }
 
+type SnapshotRecord_DroppedResource struct {
+	DroppedResource *Resource `protobuf:"bytes,252,opt,name=dropped_resource,json=droppedResource,proto3,oneof"`
+}
+
 func (*SnapshotRecord_Head) isSnapshotRecord_Body() {}
 
 func (*SnapshotRecord_Database) isSnapshotRecord_Body() {}
@@ -490,6 +504,8 @@ func (*SnapshotRecord_ForgottenBefore) isSnapshotRecord_Body() {}
 func (*SnapshotRecord_Resource) isSnapshotRecord_Body() {}
 
 func (*SnapshotRecord_StoragePolicy) isSnapshotRecord_Body() {}
+
+func (*SnapshotRecord_DroppedResource) isSnapshotRecord_Body() {}
 
 // NamedLocks are the locks of GET_LOCK.
 type NamedLocks struct {
@@ -1516,7 +1532,7 @@ var File_metapb_snapshot_proto protoreflect.FileDescriptor
 
 const file_metapb_snapshot_proto_rawDesc = "" +
 	"\n" +
-	"\x15metapb/snapshot.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x11metapb/cold.proto\x1a\x14metapb/command.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xc2\v\n" +
+	"\x15metapb/snapshot.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x11metapb/cold.proto\x1a\x14metapb/command.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\x8a\f\n" +
 	"\x0eSnapshotRecord\x122\n" +
 	"\x04head\x18\x01 \x01(\v2\x1c.dorisgo.metapb.SnapshotHeadH\x00R\x04head\x126\n" +
 	"\bdatabase\x18\x02 \x01(\v2\x18.dorisgo.metapb.DatabaseH\x00R\bdatabase\x12-\n" +
@@ -1549,7 +1565,8 @@ const file_metapb_snapshot_proto_rawDesc = "" +
 	"namedLocks\x12,\n" +
 	"\x10forgotten_before\x18\xd3\x01 \x01(\x03H\x00R\x0fforgottenBefore\x127\n" +
 	"\bresource\x18\xfa\x01 \x01(\v2\x18.dorisgo.metapb.ResourceH\x00R\bresource\x12G\n" +
-	"\x0estorage_policy\x18\xfb\x01 \x01(\v2\x1d.dorisgo.metapb.StoragePolicyH\x00R\rstoragePolicyB\x06\n" +
+	"\x0estorage_policy\x18\xfb\x01 \x01(\v2\x1d.dorisgo.metapb.StoragePolicyH\x00R\rstoragePolicy\x12F\n" +
+	"\x10dropped_resource\x18\xfc\x01 \x01(\v2\x18.dorisgo.metapb.ResourceH\x00R\x0fdroppedResourceB\x06\n" +
 	"\x04body\"x\n" +
 	"\n" +
 	"NamedLocks\x127\n" +
@@ -1712,19 +1729,20 @@ var file_metapb_snapshot_proto_depIdxs = []int32{
 	1,  // 22: dorisgo.metapb.SnapshotRecord.named_locks:type_name -> dorisgo.metapb.NamedLocks
 	27, // 23: dorisgo.metapb.SnapshotRecord.resource:type_name -> dorisgo.metapb.Resource
 	28, // 24: dorisgo.metapb.SnapshotRecord.storage_policy:type_name -> dorisgo.metapb.StoragePolicy
-	29, // 25: dorisgo.metapb.NamedLocks.requests:type_name -> dorisgo.metapb.LockRequest
-	2,  // 26: dorisgo.metapb.NamedLocks.leases:type_name -> dorisgo.metapb.LockLease
-	5,  // 27: dorisgo.metapb.SnapshotHead.leaps:type_name -> dorisgo.metapb.Leap
-	4,  // 28: dorisgo.metapb.SnapshotHead.found:type_name -> dorisgo.metapb.FoundGroups
-	30, // 29: dorisgo.metapb.Answer.result:type_name -> dorisgo.metapb.Result
-	7,  // 30: dorisgo.metapb.Requests.answers:type_name -> dorisgo.metapb.Answer
-	11, // 31: dorisgo.metapb.PartitionState.durable:type_name -> dorisgo.metapb.DurableState
-	12, // 32: dorisgo.metapb.PartitionState.missing:type_name -> dorisgo.metapb.MissingState
-	33, // [33:33] is the sub-list for method output_type
-	33, // [33:33] is the sub-list for method input_type
-	33, // [33:33] is the sub-list for extension type_name
-	33, // [33:33] is the sub-list for extension extendee
-	0,  // [0:33] is the sub-list for field type_name
+	27, // 25: dorisgo.metapb.SnapshotRecord.dropped_resource:type_name -> dorisgo.metapb.Resource
+	29, // 26: dorisgo.metapb.NamedLocks.requests:type_name -> dorisgo.metapb.LockRequest
+	2,  // 27: dorisgo.metapb.NamedLocks.leases:type_name -> dorisgo.metapb.LockLease
+	5,  // 28: dorisgo.metapb.SnapshotHead.leaps:type_name -> dorisgo.metapb.Leap
+	4,  // 29: dorisgo.metapb.SnapshotHead.found:type_name -> dorisgo.metapb.FoundGroups
+	30, // 30: dorisgo.metapb.Answer.result:type_name -> dorisgo.metapb.Result
+	7,  // 31: dorisgo.metapb.Requests.answers:type_name -> dorisgo.metapb.Answer
+	11, // 32: dorisgo.metapb.PartitionState.durable:type_name -> dorisgo.metapb.DurableState
+	12, // 33: dorisgo.metapb.PartitionState.missing:type_name -> dorisgo.metapb.MissingState
+	34, // [34:34] is the sub-list for method output_type
+	34, // [34:34] is the sub-list for method input_type
+	34, // [34:34] is the sub-list for extension type_name
+	34, // [34:34] is the sub-list for extension extendee
+	0,  // [0:34] is the sub-list for field type_name
 }
 
 func init() { file_metapb_snapshot_proto_init() }
@@ -1765,6 +1783,7 @@ func file_metapb_snapshot_proto_init() {
 		(*SnapshotRecord_ForgottenBefore)(nil),
 		(*SnapshotRecord_Resource)(nil),
 		(*SnapshotRecord_StoragePolicy)(nil),
+		(*SnapshotRecord_DroppedResource)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

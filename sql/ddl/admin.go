@@ -22,6 +22,8 @@ func (p *parser) admin() Statement {
 		return p.show()
 	case p.accept("CHECK", "TABLET"):
 		return p.checkTablets()
+	case p.accept("CLAIM", "RESOURCE"):
+		return &ColdStatement{Verb: "ADMIN CLAIM", Object: Resource, Name: p.nameOrString()}
 	case p.accept("CLEAN", "TRASH"):
 		return &AdminCleanTrash{Backends: p.backendList()}
 	case p.accept("CONFIRM", "CLOCK"):

@@ -19,7 +19,7 @@ const (
 
 // ColdStatement creates, alters or drops a resource or a storage policy.
 type ColdStatement struct {
-	// Verb is CREATE, ALTER or DROP.
+	// Verb is CREATE, ALTER or DROP, or for a resource ADMIN CLAIM.
 	Verb   string
 	Object ColdObject
 	Name   string

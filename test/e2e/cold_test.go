@@ -26,7 +26,7 @@ type coldStore struct {
 func startColdStore(tb testing.TB) *coldStore {
 	c := &coldStore{}
 	c.Server = s3test.Start(tb, func(_ http.ResponseWriter, r *http.Request) bool {
-		if r.Method == http.MethodPut {
+		if r.Method == http.MethodPut && !strings.Contains(r.URL.Path, "/owners/") {
 			c.puts.Add(1)
 		} else if r.Header.Get("Range") != "" {
 			c.gets.Add(1)
@@ -132,6 +132,9 @@ func TestColdRecovery(t *testing.T) {
 	puts := store.puts.Load()
 	s.run("INSERT INTO db.kept VALUES (4, 'unknown to the copy')")
 	eventually(t, convergeTime, "the late row has an object and a stub", func() (bool, string) { return store.puts.Load() >= puts+2, "" })
+	if rows := s.run("SHOW PROC '/cluster_health/problems' WHERE Kind = 'folder_owner'"); len(rows) > 0 {
+		t.Errorf("a restart has put the owner in doubt: %v", rows)
+	}
 	a.stop()
 	var lost string
 	for _, key := range store.Keys(t) { // as the leader does a day later
@@ -150,9 +153,9 @@ func TestColdRecovery(t *testing.T) {
 	a.start()
 	s = connect(t, a.address(""))
 	s.refused("SELECT * FROM db.dropped", 0, "are lost", lost)
-	eventually(t, convergeTime, "the status names the object", func() (bool, string) {
+	eventually(t, convergeTime, "the status names the object, and doubts the owner", func() (bool, string) {
 		_, out, _ := tool(t, "", "cluster", "status", "-P", fmt.Sprint(a.mysql))
-		return strings.Contains(out, lost), out
+		return strings.Contains(out, lost) && strings.Contains(out, "was copied") && strings.Contains(out, "ADMIN CLAIM RESOURCE r"), out
 	})
 	s.run("INSERT INTO db.dropped VALUES (5, 'five')")
 	s.run("INSERT INTO db.kept VALUES (5, 'five')")

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -51,7 +52,7 @@ func startCold(t *testing.T, backends int) *coldWorld {
 			out.WriteHeader(http.StatusForbidden)
 			return true
 		}
-		if r.Method == http.MethodPut && w.hangs.Load() {
+		if r.Method == http.MethodPut && !strings.Contains(r.URL.Path, "/owners/") && w.hangs.Load() {
 			_, _ = io.Copy(io.Discard, r.Body) // only then does the server notice that the client has gone
 			w.hung.Add(1)
 			<-r.Context().Done()
@@ -435,10 +436,27 @@ func coldErasure(w *coldWorld) {
 	}
 	hours(2)
 	w.await("the objects are deleted", func() bool { return len(w.objectsOf(truncated)) == 0 && !marked(truncated)() })
-	w.request(http.MethodPut, objects[0]) // as a backend would that was paused during its upload
 	w.run("RECOVER TABLE t")
-	w.await("a later listing finds the object", marked(truncated))
 	w.want("SELECT line FROM t", "kept")
+
+	// Another cluster uses the folder, and has a partition under the id of this one's table.
+	const doubts = "SHOW PROC '/cluster_health/problems' WHERE Kind = 'folder_owner'"
+	folder, kept := path.Dir(path.Dir(objects[0])), w.table("t")
+	stray := fmt.Sprintf("%s/%d/rows.parquet", folder, kept.ID)
+	w.request(http.MethodPut, stray)
+	w.request(http.MethodPut, folder+"/owners/other")
+	w.await("the status names the statement", func() bool {
+		cure, _ := w.column(doubts, "Cure")
+		return strings.HasSuffix(cure, "ADMIN CLAIM RESOURCE r")
+	})
+	w.run("DROP TABLE t FORCE", "ADMIN CLAIM RESOURCE r")
+	w.mentions("SHOW WARNINGS", fmt.Sprint(kept.ID))
+	w.refused("ADMIN CLAIM RESOURCE none", "does not exist")
+	hours(25)
+	w.await("the owner deletes again", func() bool { return len(w.objectsOf(kept)) == 0 })
+	if rows, _ := w.rows(doubts); len(rows) > 0 || !slices.Contains(w.s3.Keys(w.t), stray) {
+		w.t.Errorf("after the claim, the status has %v and the bucket %v", rows, w.s3.Keys(w.t))
+	}
 }
 
 // TestColdWithPodIdentity replaces a resource's keys. It sets the environment, and so is not parallel.

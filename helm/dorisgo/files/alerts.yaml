@@ -116,6 +116,11 @@
   expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind="object_lost"}[2m])) > 0
   labels: {severity: critical}
   annotations: {summary: An object with cold rows is missing or damaged, runbook: "docs/alerts.md#dorisgocoldobjectlost"}
+- alert: DorisgoColdOwnerInDoubt
+  expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind="folder_owner"}[2m])) > 0
+  for: 30m
+  labels: {severity: warning}
+  annotations: {summary: No objects are deleted in S3 until a cluster claims the folder, runbook: "docs/alerts.md#dorisgocoldownerindoubt"}
 - alert: DorisgoViewHistoryFails
   expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind="history"}[2m])) > 0
   labels: {severity: warning}

@@ -1,0 +1,193 @@
+package cooling
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"dorisgo/internal/retry"
+	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
+)
+
+// bucket is the folder that a cluster and its copy share.
+type bucket struct {
+	Backends
+	mu         sync.Mutex
+	tokens     map[string]bool
+	partitions map[int64]bool
+	// down refuses all requests, and lostReplies only the replies to those that write a token.
+	down, lostReplies bool
+}
+
+func (b *bucket) UseResource(_ context.Context, _ *meta.Backend, q *bepb.ResourceRequest) (*bepb.ResourceReply, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.down {
+		return nil, errors.New("down")
+	}
+	if q.Action == bepb.ResourceRequest_ERASE {
+		delete(b.partitions, q.PartitionId)
+	}
+	if q.Token != "" && !b.tokens[q.Token] {
+		b.tokens[q.Token] = true
+		if b.lostReplies {
+			return nil, errors.New("no reply")
+		}
+	}
+	maps.DeleteFunc(b.tokens, func(token string, _ bool) bool { return slices.Contains(q.Replaced, token) })
+	others := slices.DeleteFunc(slices.Collect(maps.Keys(b.tokens)), func(token string) bool { return token == q.Token })
+	return &bepb.ResourceReply{OtherTokens: others, PartitionIds: slices.Collect(maps.Keys(b.partitions))}, nil
+}
+
+// site is a cluster that can be stopped and copied.
+type site struct {
+	*world
+	cooler *Cooler
+	stop   func()
+}
+
+func newSite(w *world, b *bucket, directory string) *site {
+	return &site{world: w, stop: func() {}, cooler: &Cooler{
+		Node: w, Backends: b, Change: w.Propose, Self: meta.SetDirectory{Frontend: "f", Directory: directory}, Logger: slog.New(slog.DiscardHandler), Every: time.Minute,
+	}}
+}
+
+func (s *site) start() {
+	ctx, cancel := context.WithCancel(s.t.Context())
+	var running sync.WaitGroup
+	ticked := make(chan struct{}, 1)
+	running.Go(func() { s.cooler.keepFolders(ctx) })
+	running.Go(func() { s.cooler.RecordDirectory(ctx, func() <-chan struct{} { return ticked }) })
+	running.Go(func() {
+		for range retry.Every(ctx, time.Hour) {
+			s.do(&meta.Tick{DeltaMs: time.Hour.Milliseconds(), Term: 1})
+			select {
+			case ticked <- struct{}{}:
+			default:
+			}
+		}
+	})
+	s.stop = func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+func (w *world) clone() *world {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	var snapshot bytes.Buffer
+	unwritten := w.state.Snapshot().Write(&snapshot)
+	state, err := meta.Restore(&snapshot)
+	if err := errors.Join(unwritten, err); err != nil {
+		w.t.Fatal(err)
+	}
+	return &world{t: w.t, state: state, index: w.index}
+}
+
+func (s *site) resource() (r *meta.Resource) {
+	s.View(func(st *meta.State) { r = st.Resources()[0] })
+	return r
+}
+
+// TestOnlyTheOwnerDeletes begins with the running cluster a. Its copy b has another fingerprint after "copy", and the same after "snapshot".
+// The folder also has objects under an id that is none of their partitions, as if a third cluster had written them.
+func TestOnlyTheOwnerDeletes(t *testing.T) {
+	const upgraded = meta.OwnerLevel - 1
+	for _, tc := range []struct {
+		name    string
+		level   uint32
+		steps   string
+		deleted bool
+		owners  string
+	}{
+		{"alone", 0, "a.drop 25h", true, "a"},
+		{"not within a day", 0, "a.drop 22h", false, "a"},
+		{"restarts", 0, "a.drop a.stop 500h a.start a.stop a.start 26h", true, "a"},
+		{"a long outage", 0, "down a.drop 100h down 2h", true, "a"},
+		{"lost replies", 0, "lossy a.drop 30h lossy 2h", true, "a"},
+		{"a copy that never starts", 0, "copy a.drop 25h", true, "ab"},
+		{"a copy beside the original", 0, "copy b.start b.drop a.drop 72h", false, ""},
+		{"a copy while the original is down", 0, "a.stop copy b.start b.drop 72h a.start", false, ""},
+		{"a snapshot beside the original", 0, "snapshot b.start b.drop a.drop 72h", false, ""},
+		{"a snapshot that starts first", 0, "a.stop snapshot b.start b.drop 20h a.start 72h", false, ""},
+		{"an older snapshot while the original is down", 0, "snapshot 2h a.stop b.start b.drop 72h", false, "a"},
+		{"the doubt outlasts the copy", 0, "copy b.start b.stop a.drop 72h", false, ""},
+		{"a claim", 0, "copy b.start b.stop a.drop 72h a.claim 25h", true, "a"},
+		{"a claim waits a day", 0, "copy b.start b.stop a.drop 72h a.claim 22h", false, "a"},
+		{"a claim beside the running original", 0, "copy b.start b.drop 72h b.claim 72h", false, ""},
+		{"a move", 0, "a.stop copy b.start b.drop b.claim 25h a.start", true, ""},
+		{"an upgrade proves nothing", upgraded, "a.drop 72h a.upgrade 72h", false, ""},
+		{"an erasure during the upgrade", upgraded, "a.drop a.upgrade a.claim 25h", true, "a"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorldAt(t, tc.level, meta.StoragePolicy{})
+			own, stray := w.table.Partitions[0].ID, w.table.ID
+			d := &drill{bucket: &bucket{tokens: map[string]bool{}, partitions: map[int64]bool{own: true, stray: true}}, stray: stray}
+			d.sites = map[string]*site{"a": newSite(w, d.bucket, "snapshot")}
+			for step := range strings.FieldsSeq("a.start " + tc.steps) {
+				d.take(step)
+				time.Sleep(15*time.Minute + time.Second)
+			}
+			var owners string
+			for _, name := range slices.Sorted(maps.Keys(d.sites)) {
+				d.sites[name].stop()
+				if d.sites[name].resource().Ownership == meta.FolderOwned {
+					owners += name
+				}
+			}
+			if d.partitions[own] == tc.deleted || !d.partitions[stray] || owners != tc.owners || len(d.tokens) > len(d.sites) {
+				t.Errorf("%s: the owners are %q, and the folder has %v and %v", tc.name, owners, d.partitions, d.tokens)
+			}
+		})
+	}
+}
+
+// drill has the clusters of one folder, by name.
+type drill struct {
+	*bucket
+	sites map[string]*site
+	stray int64
+}
+
+func (d *drill) take(step string) {
+	name, verb, named := strings.Cut(step, ".")
+	if !named {
+		name, verb = "a", step
+	}
+	switch s := d.sites[name]; verb {
+	case "copy", "snapshot":
+		d.sites["b"] = newSite(s.clone(), d.bucket, verb)
+	case "down", "lossy":
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		d.down, d.lostReplies = verb == "down" && !d.down, verb == "lossy" && !d.lostReplies
+	case "start":
+		s.start()
+	case "stop":
+		s.stop()
+	case "drop":
+		s.do(&meta.DropTable{DB: "d", Name: "t", Force: true})
+	case "upgrade":
+		s.do(&meta.RaiseFeatureLevel{Level: meta.OwnerLevel})
+	case "claim":
+		if strays, err := s.cooler.Claim(s.t.Context(), s.resource()); !slices.Equal(strays, []int64{d.stray}) {
+			s.t.Errorf("the claim leaves %v: %v", strays, err)
+		}
+	default:
+		pause, err := time.ParseDuration(verb)
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		time.Sleep(pause)
+	}
+}
