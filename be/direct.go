@@ -17,6 +17,9 @@ import (
 func (n *Node) direct() *direct.Node {
 	databases := func(user string) []string { return priv.Of(n.Catalog, user).Seen(n.Catalog.Databases()) }
 	return &direct.Node{Host: n.cfg.Host, Audit: n.audit, Ready: n.ready, Databases: databases, Write: n.WriteDirect, LogIn: func(ctx context.Context, user, password string) error {
+		if err := n.Resolver.Refresh(ctx, 0); err != nil {
+			return err
+		}
 		return n.Resolver.Authenticate(ctx, user, password, "", priv.Purpose{})
 	}}
 }
@@ -30,6 +33,9 @@ func (n *Node) WriteDirect(ctx context.Context, h *bepb.DirectHead, body io.Read
 	p := direct.ProtocolOf(h)
 	if p == nil {
 		return nil, doriserr.New(doriserr.NotAdmitted, "backend %d does not know the protocol %s: finish the upgrade", n.ID, h.GetProtocol())
+	}
+	if err := n.Resolver.Refresh(ctx, 0); err != nil {
+		return nil, err
 	}
 	var reply *bepb.DirectReply
 	err := n.directWrites.Write(ctx, &directwrite.Request{

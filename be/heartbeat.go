@@ -1,6 +1,7 @@
 package be
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -92,6 +93,7 @@ func (n *Node) beat(ctx context.Context, reported map[int64]int64, reports *repl
 	r.Replicas, r.Term = replicaStates(replicas), reports.term
 	reply, err := peer.Ask(ctx, n.cfg.Leader, fepb.FrontendClient.Heartbeat, r)
 	if err == nil {
+		n.renewLease(at, reply)
 		n.leaving.observe(reply, n.log)
 		n.setFeatureLevel(reply.FeatureLevel)
 		n.Sink.NoteClock(reply.ClockFsm)
@@ -117,6 +119,14 @@ func (n *Node) beat(ctx context.Context, reported map[int64]int64, reports *repl
 		n.fail(ErrOutdated)
 	}
 	return err
+}
+
+// usualDeadAfter is the default of the frontends that do not tell theirs.
+const usualDeadAfter = 5 * time.Second
+
+// renewLease counts from when a heartbeat was sent, so the lease ends before the leader can take this backend for dead.
+func (n *Node) renewLease(sent time.Time, reply *fepb.HeartbeatReply) {
+	n.Catalog.Renew(reply.CatalogIndex, sent.Add(cmp.Or(time.Duration(reply.DeadAfterMs)*time.Millisecond, usualDeadAfter)))
 }
 
 func (n *Node) beatTimeout() time.Duration { return max(5*n.cfg.Heartbeat, 5*time.Second) }

@@ -285,7 +285,7 @@ func (n *Node) wire(members *member.Members) {
 	n.steps = newSteps(n.doris.logWrites)
 	n.txns = txnmgr.New(txnmgr.Config{Node: n.Raft, Orders: n.Backends, Seal: n.Backends.Seal, Memory: machine.Memory() / 4, Logger: n.log, Observe: n.steps.observe})
 	n.rpc = ferpc.New(n.Raft, members.LeaderAddr, n.txns, &n.router, n.log)
-	n.rpc.Log = n.Raft
+	n.rpc.Log, n.rpc.DeadAfter = n.Raft, cfg.DeadAfter
 	n.rpc.Full = func(b ferpc.Beat) bool { return usage(b).Full(cfg.Scheduler().HighWatermark) }
 	n.rpc.AddAutomatic = func(ctx context.Context, c *meta.AddPartitions) error { return n.Admin.AddAutomatic(ctx, c) }
 	n.rpc.MayLeave = func(b *meta.Backend) error { return n.Admin.CheckDecommission(b) }

@@ -32,6 +32,8 @@ type Catalog struct {
 	roles     map[string]*meta.Role
 	globals   map[string]string
 	resources map[int64]*meta.Resource
+	// oldLease covers the time that the copy takes to reach the index of newLease.
+	oldLease, newLease lease
 }
 
 type tableName struct {

@@ -174,6 +174,8 @@ func (f *fakeStore) Authorize(_ context.Context, who priv.Who, _ *priv.Rule, _ m
 	return nil
 }
 
+func (*fakeStore) Refresh(context.Context, time.Duration) error { return nil }
+
 func (f *fakeStore) Plan(context.Context, string, string) (*write.Plan, error) {
 	return &write.Plan{Table: f.table}, nil
 }

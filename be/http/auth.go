@@ -5,8 +5,10 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"time"
 
 	"dorisgo/be/ingest"
+	"dorisgo/be/streamload"
 	"dorisgo/doriserr"
 	"dorisgo/internal/route"
 	"dorisgo/meta"
@@ -15,6 +17,8 @@ import (
 
 // Accounts know who may do what. write.Resolver implements it.
 type Accounts interface {
+	// Refresh returns once the answers of the other methods are current enough for a load. A timeout other than 0 shortens its wait.
+	Refresh(ctx context.Context, timeout time.Duration) error
 	// Authenticate checks a password or a ticket for the purpose, or the cluster token if that is not empty.
 	Authenticate(ctx context.Context, user, password, token string, p priv.Purpose) error
 	Authorize(ctx context.Context, who priv.Who, rule *priv.Rule, on meta.Scope) error
@@ -38,6 +42,14 @@ func (s *Server) authenticate(r *http.Request, p priv.Purpose) (_ ingest.User, e
 		return ingest.User{}, doriserr.New(doriserr.AccessDenied, route.ForeignName)
 	}
 	return ingest.User{Name: name}, s.o.Accounts.Authenticate(r.Context(), name, password, "", p)
+}
+
+// authenticateLoad refreshes the accounts first. Other requests go by the catalog as it is, so that an operator can inspect a backend that is cut off.
+func (s *Server) authenticateLoad(r *http.Request, l *streamload.Load) (ingest.User, error) {
+	if err := s.o.Accounts.Refresh(r.Context(), l.Timeout()); err != nil {
+		return ingest.User{}, err
+	}
+	return s.authenticate(r, l.Purpose())
 }
 
 // challenge asks the client to log in after err, or to wait for the end of a block, and returns the status for that.

@@ -82,6 +82,8 @@ func (f *fakeBackend) Authorize(_ context.Context, who priv.Who, rule *priv.Rule
 // Serves knows every backend on this machine.
 func (f *fakeBackend) Serves(host string, _ int) bool { return host == "127.0.0.1" }
 
+func (*fakeBackend) Refresh(context.Context, time.Duration) error { return nil }
+
 func (f *fakeBackend) Plan(_ context.Context, db, table string) (*write.Plan, error) {
 	t := f.tables[db+"."+table]
 	if t == nil {

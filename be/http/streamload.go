@@ -45,7 +45,7 @@ func (s *Server) serveLoad(w http.ResponseWriter, r *http.Request, d streamload.
 		w.Header().Set("Connection", "close") // what follows is not a request
 		err = invalid("%s, please set content_length or transfer-encoding=chunked", route.NoLength)
 	}
-	user, loginErr := s.authenticate(r, load.Purpose())
+	user, loginErr := s.authenticateLoad(r, load)
 	body.loggedIn = loginErr == nil
 	refused := err != nil && body.loggedIn
 	if err == nil && body.loggedIn {

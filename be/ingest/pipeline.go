@@ -20,6 +20,8 @@ import (
 
 // Tables tells a Pipeline who may load, and what a table looks like. write.Resolver implements it.
 type Tables interface {
+	// Refresh returns once the answers of the other methods are current enough for a load. A timeout other than 0 shortens its wait.
+	Refresh(ctx context.Context, timeout time.Duration) error
 	Authorize(ctx context.Context, who priv.Who, rule *priv.Rule, on meta.Scope) error
 	Plan(ctx context.Context, db, table string) (*write.Plan, error)
 }

@@ -83,6 +83,9 @@ func (p *Pipeline) Check(ctx context.Context, r Request, src Source) error {
 // prepare checks the privilege, finds the table, and has src map its fields to the columns.
 func (l *Load) prepare(ctx context.Context, src Source) (_ *load.Mapping, err error) {
 	l.started = time.Now()
+	if err := l.p.Tables.Refresh(ctx, 0); err != nil {
+		return nil, err
+	}
 	if !l.User.Cluster && !l.Authorized {
 		host, _, _ := net.SplitHostPort(l.ClientAddr)
 		who, on := priv.Who{User: l.User.Name, Host: host}, meta.Scope{DB: l.DB, Table: l.Table}

@@ -11,6 +11,7 @@ import (
 	"io"
 	"net/textproto"
 	"strings"
+	"time"
 
 	"dorisgo/be/ingest"
 	"dorisgo/be/write"
@@ -88,6 +89,9 @@ func Open(p *ingest.Pipeline, r Request) (*Load, error) {
 	l.body = body{load: &l.load, wholeJSON: s.JSON && !s.JSONForm.ByLine, input: &l.body}
 	return l, l.load.Limits.CheckBody(r.Length, l.body.wholeJSON)
 }
+
+// Timeout is the time limit of the load, or 0 if its headers could not be read.
+func (l *Load) Timeout() time.Duration { return l.settings.Timeout }
 
 // parse fills the settings. After an error, the settings have the values that were parsed until then.
 func (l *Load) parse(r *Request) (err error) {

@@ -66,6 +66,8 @@ func (s *oneTable) Authorize(_ context.Context, who priv.Who, rule *priv.Rule, _
 	return nil
 }
 
+func (*oneTable) Refresh(context.Context, time.Duration) error { return nil }
+
 func (s *oneTable) Plan(context.Context, string, string) (*write.Plan, error) {
 	return &write.Plan{Table: s.table}, nil
 }

@@ -140,8 +140,24 @@ func (r *Resolver) plan(db, table string) (*Plan, error) {
 }
 
 // CatchUp waits until the copy of the catalog has all that the leader has now.
-func (r *Resolver) CatchUp(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, catalogWait)
+func (r *Resolver) CatchUp(ctx context.Context) error { return r.catchUp(ctx, catalogWait) }
+
+// Refresh precedes the login and the plan of a load. A backend that may have counted as dead has to catch up,
+// since statements do not wait for such a backend. The load waits as long as it would for the begin of its transaction,
+// or for its timeout if that is shorter and not 0.
+func (r *Resolver) Refresh(ctx context.Context, timeout time.Duration) error {
+	if r.Catalog.Leased() {
+		return nil
+	}
+	if err := r.catchUp(ctx, min(cmp.Or(timeout, beginWait), beginWait)); err != nil {
+		return doriserr.New(doriserr.NotAdmitted, "this backend has lost contact with the leader and may have missed changes of tables or users, so nothing was stored: "+
+			"send the request again, or to another backend (%s)", err)
+	}
+	return nil
+}
+
+func (r *Resolver) catchUp(ctx context.Context, limit time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	index, err := r.Sink.CatalogIndex(ctx)
 	if err != nil {

@@ -124,7 +124,8 @@ func (s *request) run(ctx context.Context, stmt ddl.Statement, sql string) error
 		return err
 	}
 	switch c.(type) {
-	case *meta.DropDatabase, *meta.AddPartitions, *meta.AddTemporary, *meta.RenameTables, *meta.CancelRewrite, *meta.RecoverDatabase, *meta.RecoverTable, *meta.RecoverPartition:
+	case *meta.DropDatabase, *meta.AddPartitions, *meta.AddTemporary, *meta.RenameTables, *meta.CancelRewrite, *meta.RecoverDatabase, *meta.RecoverTable, *meta.RecoverPartition,
+		*meta.DropUser, *meta.SetPassword, *meta.AlterUser, *meta.DropRole, *meta.SetRoles, *meta.SetGrants:
 		return s.changeForLoads(ctx, c)
 	}
 	return s.change(ctx, c)

@@ -65,6 +65,8 @@ type Server struct {
 	AddAutomatic func(context.Context, *meta.AddPartitions) error
 	// Log is set like Full. With nil, backends are not asked what they remember of the log.
 	Log Log
+	// DeadAfter is the silence after which a backend counts as dead; it is set like Full.
+	DeadAfter time.Duration
 
 	// leaderAddr is where the leader takes calls, empty while nobody knows.
 	leaderAddr func() string
@@ -317,9 +319,8 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 		return nil, err
 	}
 	var be *meta.Backend
-	var index uint64
 	var level uint32
-	s.node.View(func(st *meta.State) { be, index, level = st.Backend(r.BackendId), st.CatalogIndex(), st.FeatureLevel() })
+	s.node.View(func(st *meta.State) { be, level = st.Backend(r.BackendId), st.FeatureLevel() })
 	host := "an unknown host"
 	if be != nil {
 		host = be.Host
@@ -366,8 +367,10 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 			return nil, s.fail(err)
 		}
 	}
-	reply := &fepb.HeartbeatReply{CatalogIndex: index, Visible: map[int64]int64{}, Term: s.node.Term(), FeatureLevel: level, RoomReturns: s.roomReturns.Load()}
-	s.node.View(func(st *meta.State) { reply.ClockFsm = st.Clock() })
+	reply := &fepb.HeartbeatReply{Visible: map[int64]int64{}, Term: s.node.Term(), FeatureLevel: level, RoomReturns: s.roomReturns.Load()}
+	reply.DeadAfterMs = s.DeadAfter.Milliseconds()
+	// The index is read only now, so that it has each change that was made while the backend counted as dead.
+	s.node.View(func(st *meta.State) { reply.CatalogIndex, reply.ClockFsm = st.CatalogIndex(), st.Clock() })
 	// An earlier leader may have had newer reports. The backend repeats them all for a new term.
 	if r.Term == reply.Term || r.Term == 0 {
 		if err := s.txns.ReportReplicas(ctx, be, r.Replicas); err != nil {

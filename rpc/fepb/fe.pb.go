@@ -2597,7 +2597,9 @@ type HeartbeatReply struct {
 	// It changes when the shortage of any backend falls: a replay may have waited for that.
 	RoomReturns uint64 `protobuf:"varint,40,opt,name=room_returns,json=roomReturns,proto3" json:"room_returns,omitempty"`
 	// The metadata's clock.
-	ClockFsm      int64 `protobuf:"varint,41,opt,name=clock_fsm,json=clockFsm,proto3" json:"clock_fsm,omitempty"`
+	ClockFsm int64 `protobuf:"varint,41,opt,name=clock_fsm,json=clockFsm,proto3" json:"clock_fsm,omitempty"`
+	// The silence after which a backend counts as dead. Releases up to 0.6.0 send 0.
+	DeadAfterMs   int64 `protobuf:"varint,42,opt,name=dead_after_ms,json=deadAfterMs,proto3" json:"dead_after_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2698,6 +2700,13 @@ func (x *HeartbeatReply) GetRoomReturns() uint64 {
 func (x *HeartbeatReply) GetClockFsm() int64 {
 	if x != nil {
 		return x.ClockFsm
+	}
+	return 0
+}
+
+func (x *HeartbeatReply) GetDeadAfterMs() int64 {
+	if x != nil {
+		return x.DeadAfterMs
 	}
 	return 0
 }
@@ -7006,7 +7015,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"cold_bytes\x18\x16 \x01(\x03R\tcoldBytes\x12\x12\n" +
 	"\x04warm\x18\x17 \x01(\bR\x04warm\x12\x1d\n" +
 	"\n" +
-	"dead_bytes\x18\x18 \x01(\x03R\tdeadBytes\"\xac\x03\n" +
+	"dead_bytes\x18\x18 \x01(\x03R\tdeadBytes\"\xd0\x03\n" +
 	"\x0eHeartbeatReply\x12#\n" +
 	"\rcatalog_index\x18\x01 \x01(\x04R\fcatalogIndex\x12C\n" +
 	"\avisible\x18\x02 \x03(\v2).dorisgo.fepb.HeartbeatReply.VisibleEntryR\avisible\x12\x1c\n" +
@@ -7017,7 +7026,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\rfeature_level\x18\t \x01(\rR\ffeatureLevel\x123\n" +
 	"\tforgotten\x18\x1e \x03(\v2\x15.dorisgo.fepb.IDRangeR\tforgotten\x12!\n" +
 	"\froom_returns\x18( \x01(\x04R\vroomReturns\x12\x1b\n" +
-	"\tclock_fsm\x18) \x01(\x03R\bclockFsm\x1a:\n" +
+	"\tclock_fsm\x18) \x01(\x03R\bclockFsm\x12\"\n" +
+	"\rdead_after_ms\x18* \x01(\x03R\vdeadAfterMs\x1a:\n" +
 	"\fVisibleEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x91\x04\n" +
