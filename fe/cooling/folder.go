@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"dorisgo/internal/retry"
@@ -21,10 +22,16 @@ const (
 )
 
 // folder is what a term remembers of the cluster's folder in a resource.
-type folder struct{ sweepAt, renewAt time.Time }
+type folder struct {
+	// While sweeping is set, only the sweep uses the times.
+	sweeping         atomic.Bool
+	sweepAt, renewAt time.Time
+}
 
-// keepFolders sweeps the folders of all resources until ctx ends.
+// keepFolders sweeps the folders of all resources until ctx ends. No sweep waits for another, since a service may hang.
 func (c *Cooler) keepFolders(ctx context.Context) {
+	var sweeps sync.WaitGroup
+	defer sweeps.Wait()
 	var older olderErasures
 	older.record(ctx, c.Node)
 	for known := map[int64]*folder{}; retry.Sleep(ctx, c.Every); {
@@ -35,15 +42,16 @@ func (c *Cooler) keepFolders(ctx context.Context) {
 				resources = st.Resources()
 			}
 		})
-		var round sync.WaitGroup
 		kept := map[int64]*folder{}
 		for _, r := range resources {
 			f := cmp.Or(known[r.ID], &folder{})
 			kept[r.ID] = f
-			if time.Now().Before(f.sweepAt) {
+			if f.sweeping.Load() || time.Now().Before(f.sweepAt) {
 				continue
 			}
-			round.Go(func() {
+			f.sweeping.Store(true)
+			sweeps.Go(func() {
+				defer f.sweeping.Store(false)
 				f.sweepAt = time.Now().Add(sweepRounds * c.Every)
 				if err := c.sweep(ctx, r, f); err != nil && ctx.Err() == nil {
 					f.sweepAt = time.Now().Add(retryRounds * c.Every)
@@ -51,7 +59,6 @@ func (c *Cooler) keepFolders(ctx context.Context) {
 				}
 			})
 		}
-		round.Wait()
 		known = kept
 	}
 }

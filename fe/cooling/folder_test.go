@@ -152,6 +152,36 @@ func TestOnlyTheOwnerDeletes(t *testing.T) {
 	}
 }
 
+// besideSilent is a bucket beside one that never answers.
+type besideSilent struct{ *bucket }
+
+func (b besideSilent) UseResource(ctx context.Context, be *meta.Backend, q *bepb.ResourceRequest) (*bepb.ResourceReply, error) {
+	if q.Resource.Location == "s3://silent" {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
+	return b.bucket.UseResource(ctx, be, q)
+}
+
+func TestASilentResourceHoldsUpNoOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := &bucket{tokens: map[string]bool{}}
+		s := newSite(newWorldAt(t, 0, meta.StoragePolicy{}), b, "original")
+		s.cooler.Backends, s.cooler.Every = besideSilent{b}, 5*time.Second
+		s.do(&meta.PutResource{Resource: meta.Resource{Name: "silent", Location: "s3://silent"}})
+		s.start()
+		defer s.stop()
+		time.Sleep(30 * time.Second)
+		b.mu.Lock()
+		b.tokens["of a copy"] = true
+		b.mu.Unlock()
+		time.Sleep(time.Minute)
+		if s.resource().Ownership != meta.FolderShared {
+			t.Error("the token of a copy is not noticed within a minute")
+		}
+	})
+}
+
 // drill has the clusters of one folder, by name.
 type drill struct {
 	*bucket

@@ -21,6 +21,7 @@ func (s *Server) doubtedFolders() (problems, notices []Problem) {
 	s.Catalog.View(func(st *meta.State) {
 		for _, r := range st.Resources() {
 			if r.Ownership == meta.FolderOwned {
+				problems = append(problems, overdueDeletions(r, st.Clock())...)
 				continue
 			}
 			name := r.Name
@@ -44,4 +45,22 @@ func (s *Server) doubtedFolders() (problems, notices []Problem) {
 		}
 	})
 	return problems, notices
+}
+
+// overdueDeletions reports an owned folder whose deletions have failed for a day, by the FSM's clock.
+func overdueDeletions(r *meta.Resource, clock int64) []Problem {
+	overdue := 0
+	for _, at := range r.ErasedAt {
+		if clock-at >= 2*meta.ErasedGrace.Milliseconds() {
+			overdue++
+		}
+	}
+	if overdue == 0 {
+		return nil
+	}
+	return []Problem{{
+		Kind: problemCooling,
+		What: fmt.Sprintf("deletions in %s of resource %s are over a day late. Erased partitions that wait: %d", r.Location, r.Name, overdue),
+		Cure: "the leader's log has the reason. Deleting also needs the write of an empty object, so check the keys, and make room in a full bucket",
+	}}
 }
