@@ -54,6 +54,11 @@ func (r *Router) Full(backendID int64) bool {
 	return slices.Contains(r.hints.Load().GetFull(), backendID)
 }
 
+// Stopping reports whether a BE has announced that it takes no more loads.
+func (r *Router) Stopping(backendID int64) bool {
+	return slices.Contains(r.hints.Load().GetStopping(), backendID)
+}
+
 // Flight is where a BE serves Arrow Flight, nil if that is not known. It must not be changed.
 func (r *Router) Flight(backendID int64) *fepb.FlightPort {
 	return r.hints.Load().GetFlight()[backendID]

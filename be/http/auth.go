@@ -44,7 +44,7 @@ func (s *Server) authenticate(r *http.Request, p priv.Purpose) (_ ingest.User, e
 	return ingest.User{Name: name}, s.o.Accounts.Authenticate(r.Context(), name, password, "", p)
 }
 
-// authenticateLoad refreshes the accounts first. Other requests go by the catalog as it is, so that an operator can inspect a backend that is cut off.
+// authenticateLoad refreshes the accounts first. Requests that store nothing go by the catalog as it is, so that an operator can inspect a backend that is cut off.
 func (s *Server) authenticateLoad(r *http.Request, l *streamload.Load) (ingest.User, error) {
 	if err := s.o.Accounts.Refresh(r.Context(), l.Timeout()); err != nil {
 		return ingest.User{}, err

@@ -13,6 +13,7 @@ import (
 	"dorisgo/be/sink"
 	"dorisgo/doriserr"
 	"dorisgo/internal/audit"
+	"dorisgo/internal/retry"
 	"dorisgo/meta/priv"
 )
 
@@ -23,6 +24,13 @@ const twoPhaseTime = 180 * time.Second
 // two-phase commit. The table in the path is not looked at, so that an abort
 // does not need it to exist.
 func (s *Server) twoPhase(w http.ResponseWriter, r *http.Request) {
+	start := time.Now()
+	ctx, cancel := context.WithTimeout(r.Context(), twoPhaseTime)
+	defer cancel()
+	if err := s.awaitAccounts(ctx); err != nil {
+		twoPhaseReply(w, http.StatusOK, doriserr.KindOf(err).LoadCode(), err.Error())
+		return
+	}
 	user, err := s.authenticate(r, priv.ToFinish(r.PathValue("db"), r.Header.Get("txn_id"), r.Header.Get("label"), r.Header.Get("txn_operation")))
 	if err != nil {
 		twoPhaseReply(w, challenge(w, err), doriserr.KindOf(err).LoadCode(), err.Error())
@@ -33,9 +41,6 @@ func (s *Server) twoPhase(w http.ResponseWriter, r *http.Request) {
 		twoPhaseReply(w, http.StatusOK, doriserr.KindOf(err).LoadCode(), err.Error())
 		return
 	}
-	start := time.Now()
-	ctx, cancel := context.WithTimeout(r.Context(), twoPhaseTime)
-	defer cancel()
 	if err = s.authorize(r, user, f.DB); err == nil {
 		f.Who = who(r, user)
 		_, err = s.o.FinishTwoPhase(ctx, *f)
@@ -50,6 +55,16 @@ func (s *Server) twoPhase(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	twoPhaseReply(w, http.StatusOK, ingest.StatusSuccess, successText(f))
+}
+
+// awaitAccounts repeats Refresh until ctx ends, since a second phase waits longer for a frontend than a load does.
+func (s *Server) awaitAccounts(ctx context.Context) error {
+	for s.o.Accounts.Refresh(ctx, 0) != nil {
+		if !retry.Sleep(ctx, time.Second) {
+			return doriserr.New(doriserr.NotAdmitted, "this backend has lost contact with the leader: send the request again, or to another backend")
+		}
+	}
+	return nil
 }
 
 // parseTwoPhase reads and checks the headers of a second phase.

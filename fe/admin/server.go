@@ -13,6 +13,7 @@ import (
 	"dorisgo/fe/backup"
 	"dorisgo/fe/cluster"
 	"dorisgo/fe/routineload"
+	"dorisgo/internal/retry"
 	"dorisgo/internal/share"
 	"dorisgo/meta"
 	"dorisgo/meta/placement"
@@ -52,11 +53,13 @@ type Server struct {
 	AwaitAcknowledged func(ctx context.Context, limit time.Duration, tables ...*meta.Table) error
 	// HasRows runs a query, and reports whether its result has a row.
 	HasRows func(context.Context, *translate.Translated) (bool, error)
+	// Stopping is router.Router.Stopping.
+	Stopping func(backendID int64) bool
 	// UseResource is cooling.Cooler.Use.
 	UseResource func(context.Context, *meta.Resource, *bepb.ResourceRequest) (*bepb.ResourceReply, error)
 	// ClaimResource is cooling.Cooler.Claim.
 	ClaimResource func(context.Context, *meta.Resource) (strays []int64, err error)
-	Logger      *slog.Logger
+	Logger        *slog.Logger
 
 	// adding is the queue of AddAutomatic, which makes it.
 	adding     *share.Queue
@@ -266,13 +269,29 @@ func (s *request) awaitBackends(ctx context.Context) {
 	var calls sync.WaitGroup
 	for i, be := range backends {
 		if be.Alive {
-			calls.Go(func() { errs[i] = s.Backends.AwaitCatalog(ctx, be, index) })
+			calls.Go(func() { errs[i] = s.awaitBackend(ctx, be, index) })
 		}
 	}
 	calls.Wait()
 	for i, err := range errs {
 		if err != nil {
 			s.user.Warn(fmt.Sprintf("backend %d has not confirmed the change, and may read Stream Loads by the old definition: %s", backends[i].ID, err))
+		}
+	}
+}
+
+// awaitBackend asks again after a failure, because a backend behind a broken link takes loads by its old catalog
+// until its lease ends. The lease of a backend that counts as dead has ended, and one that stops takes no loads.
+func (s *Server) awaitBackend(ctx context.Context, be *meta.Backend, index uint64) error {
+	backoff := retry.Backoff{Min: 20 * time.Millisecond, Max: 250 * time.Millisecond}
+	for {
+		err := s.Backends.AwaitCatalog(ctx, be, index)
+		s.Catalog.View(func(st *meta.State) { be = st.Backend(be.ID) })
+		if err == nil || be == nil || !be.Alive {
+			return nil
+		}
+		if s.Stopping(be.ID) || !backoff.Wait(ctx) {
+			return err
 		}
 	}
 }

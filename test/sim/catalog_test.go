@@ -66,6 +66,13 @@ func TestABackendThatWasCutOffCatchesUp(t *testing.T) {
 				c.t.Errorf("a direct write with an old password gets %d", status)
 			}
 		})
+		loads.Go(func() {
+			login := "Basic " + base64.StdEncoding.EncodeToString([]byte("renewed:"))
+			reply, err := c.client().put(away, "_stream_load_2pc", map[string]string{"Authorization": login, "label": "l", "txn_operation": "abort"}, "", 0)
+			if answer := fmt.Sprint(reply, err); !strings.Contains(answer, "denied") {
+				c.t.Errorf("a second phase with an old password gets %s", answer)
+			}
+		})
 		time.Sleep(8 * time.Second)
 		c.mend()
 		loads.Wait()
@@ -94,5 +101,25 @@ func TestAsyncLoadsGoOnDuringAnElection(t *testing.T) {
 				c.t.Errorf("a load has waited for %s", took)
 			}
 		}
+	})
+}
+
+// A broken connection fails the statement's call at once, while the backend still has its lease.
+func TestAStatementOutlastsTheLease(t *testing.T) {
+	simulate(t, defaults, func(c *cluster) {
+		admin, away := c.client(), c.be[0]
+		admin.mustExec(fmt.Sprintf("CREATE TABLE d.wider (a BIGINT, z BIGINT) DUPLICATE KEY(a) DISTRIBUTED BY HASH(a) %s)", c.tableProperties()))
+		admin.mustExec("TRUNCATE TABLE d.wider") // opens the connection
+		time.Sleep(2 * time.Second)
+		c.isolate(away)
+		time.AfterFunc(500*time.Millisecond, func() { c.reset(away) })
+		admin.mustExec("ALTER TABLE d.wider ADD COLUMN b BIGINT AFTER a")
+		time.AfterFunc(time.Second, c.mend)
+		if reply, err := c.client().put(away, "wider/_stream_load", map[string]string{"format": "json"}, `{"a": 1, "b": 2, "z": 3}`, 0); reply.Status != "Success" {
+			c.t.Errorf("the load gets %+v, %v", reply, err)
+		}
+		c.until(time.Minute, "the row has the new column", func() bool {
+			return fmt.Sprint(c.rows("wider", func(string, ...any) {})) == "[[1 2]]"
+		})
 	})
 }
