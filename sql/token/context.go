@@ -10,6 +10,8 @@ const (
 	inValues clause = iota
 	inSelectList
 	inWhere
+	// inList is the list of an IN.
+	inList
 	// inNames is a place without expressions: the start of a statement, FROM, or between the rows of VALUES.
 	inNames
 	// inDefinition is CREATE TABLE, outside the parentheses of its types and checks.
@@ -119,6 +121,8 @@ func (c *context) pass(src []byte, t Token) {
 		c.clauses <<= 4
 		if current == inDefinition && c.depth == 0 {
 			c.enter(inDefinition)
+		} else if c.last.IsWord(src, "IN") {
+			c.enter(inList)
 		}
 		c.depth++
 	case r == closingBracket:

@@ -12,7 +12,7 @@ import (
 // Doubt says how the writer of two dashes may have meant something else. A greater Doubt matters more.
 type Doubt uint8
 
-// The doubts. All but MaybeComment occur only in writes.
+// The doubts. The last two occur only in writes.
 const (
 	NoDoubt Doubt = iota
 	// MaybeSigns is a comment that also reads as arithmetic.
@@ -46,14 +46,12 @@ func (s *Scanner) judge(pos int) (comment bool, d Doubt) {
 		return true, NoDoubt
 	case glued, number && !binary && !ownLine:
 		return false, NoDoubt
-	case number && binary && s.at.write:
-		return false, line.doubtAfterNumber()
 	case number:
-		return false, MaybeComment
+		return line.judgeNumber(&s.at)
 	}
 	line.readRest(&s.at)
 	switch {
-	case !binary && !line.prose && !line.operandFollows():
+	case !binary && !line.prose && !line.operandFollows() && !line.loadClauseFollows(&s.at):
 		return false, NoDoubt
 	case line.hidesClause(&s.at), !ownLine && !line.prose && line.continues(&s.at, first):
 		return false, MaybeComment
@@ -150,9 +148,50 @@ func (r lineReader) twoNamesFollow() bool {
 	return true
 }
 
+// judgeNumber reads dashes before a number that follow an operand and a blank, or begin their line.
+func (r *lineReader) judgeNumber(start *context) (comment bool, d Doubt) {
+	binary := start.role.endsOperand()
+	switch {
+	case r.at.last.Kind == Param:
+	case binary && start.clause() == inWhere && r.isNumberedNote(start):
+		return true, NoDoubt
+	case start.role == separator && start.clause() == inList && r.hasOnlyItems(start):
+		return true, MaybeSigns
+	case binary && start.write:
+		return false, r.doubtAfterNumber()
+	}
+	return false, MaybeComment
+}
+
+// isNumberedNote reports whether the line is like "30 days" or "2024-05-01: new limit", which no condition can end with.
+func (r lineReader) isNumberedNote(start *context) bool {
+	src := r.lex.Src
+	t, ok := r.peek()
+	for ; ok && (t.Kind == Integer || t.Is(src, '-') || t.Is(src, '/') || t.Is(src, ':')); t, ok = r.peek() {
+		r.take(t)
+	}
+	if !ok || t.Kind != Word || r.at.roleOf(src, t) != identifier || t.isAny(src, "TO", "OFFSET") || r.at.role != constant && !r.at.last.Is(src, ':') {
+		return false
+	}
+	r.readRest(start)
+	return !r.condition && !r.closes
+}
+
+// hasOnlyItems reports whether a list stays whole without the line.
+func (r lineReader) hasOnlyItems(start *context) bool {
+	r.readRest(start)
+	return !r.closes && r.at.depth == start.depth && r.at.last.Is(r.lex.Src, ',') && r.operandFollows()
+}
+
+// loadClauseFollows reports whether the line lies between two clauses of a Routine Load, which commas separate.
+func (r lineReader) loadClauseFollows(start *context) bool {
+	src := r.lex.Src
+	afterComma := start.last.Is(src, ',') && start.depth == 0 && start.clause() != inSelectList
+	return afterComma && !r.condition && r.nextBelow().isAny(src, "WHERE", "DELETE", "PARTITION")
+}
+
 func (r *lineReader) doubtAfterNumber() Doubt {
 	switch _, more := r.peek(); {
-	case r.at.last.Kind == Param:
 	case r.broken:
 		return NumberEndsLine
 	case !more && r.at.clause() == inWhere:

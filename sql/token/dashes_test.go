@@ -55,9 +55,18 @@ var dashCases = []struct {
 	{"UPDATE t SET n = --(x) WHERE k = 1", NoDoubt},
 	{"INSERT INTO t VALUES (--1, --.5, --(1))", NoDoubt},
 	{"SELECT --t.a AS anon_1 \nFROM t", NoDoubt},
+	{"UPDATE t SET a = f(1,\n--b)\nWHERE k = 1", NoDoubt},
 	{"SELECT --(1)", NoDoubt},
+	{"DELETE FROM t WHERE age > 30 §30 days\n", NoDoubt},
+	{"SELECT k FROM t WHERE k = 1\n§2024-05-01: changed by Ann\nAND j", NoDoubt},
+	{"CREATE ROUTINE LOAD j ON t COLUMNS(k), §keys\nWHERE k > 0 FROM KAFKA ()", NoDoubt},
 
 	{"SELECT 5 --1\n", MaybeComment},
+	{"DELETE FROM t --note\rWHERE k = 1", MaybeComment},
+	{"DELETE FROM t WHERE k = 5 --1 - j\n", MaybeComment},
+	{"DELETE FROM t WHERE k IN (1,\n--2\n)", MaybeComment},
+	{"DELETE FROM t WHERE k IN (\n--2) AND j IN (1,\n3)", MaybeComment},
+	{"INSERT INTO t VALUES (\n--2,\n3)", MaybeComment},
 	{"SELECT 5 --(1)", MaybeComment},
 	{"SELECT a --b FROM t", MaybeComment},
 	{"SELECT a --b c FROM t\nWHERE k = 1", MaybeComment},
@@ -75,6 +84,7 @@ var dashCases = []struct {
 	{"DELETE FROM t WHERE a --b > 5\n", MaybeComment},
 	{"DELETE FROM t WHERE k = a --b AND j = 2\n", MaybeComment},
 
+	{"DELETE FROM t WHERE k IN (1,\n§2,\n§3, 4,\n5)", MaybeSigns},
 	{"DELETE FROM t WHERE k = 1 §note", MaybeSigns},
 	{"UPDATE t SET a = price §tax\nWHERE k = 1", MaybeSigns},
 

@@ -47,6 +47,10 @@ func (s *Scanner) next() (t Token, comment bool) {
 		if s.ahead.bytes <= maxLookAhead*len(s.Src) {
 			comment, d = s.judge(t.Pos)
 		}
+		if comment && hasInnerReturn(s.Src[t.Pos:lineEnd(s.Src, t.Pos)]) {
+			s.ahead.bytes += lineEnd(s.Src, t.Pos) - t.Pos
+			comment, d = false, MaybeComment
+		}
 		if d > s.doubt {
 			s.doubt, s.doubtPos = d, t.Pos
 		}
@@ -59,6 +63,10 @@ func (s *Scanner) next() (t Token, comment bool) {
 	s.at.pass(s.Src, t)
 	return t, false
 }
+
+// hasInnerReturn reports whether a line goes on after a carriage return. Doris ends a comment there, but a Lexer
+// would also drop the rest, which may be a WHERE.
+func hasInnerReturn(line []byte) bool { return bytes.IndexByte(bytes.TrimSpace(line), '\r') >= 0 }
 
 // Normalize returns a client's text in the form that a Lexer reads, with a blank after the dashes of each comment.
 // It also returns the greatest Doubt, and the line that has it.
