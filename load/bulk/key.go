@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"dorisgo/load/record"
 	"dorisgo/value"
@@ -34,14 +33,14 @@ func (c *Columns) Has(at int) bool {
 // Untimed implements record.Documents.
 func (c *Columns) Untimed() bool { return c.untimed }
 
-// MisspelledKey implements record.Documents. It finds orderNo and {"order": {"no": …}} for order_no.
+// MisspelledKey implements record.Documents. It finds orderNo, orderId and {"order": {"no": …}} for order_no.
 func (c *Columns) MisspelledKey(b *record.Batch, row *record.Row) int {
 	if c.whole {
 		return -1
 	}
 	_, doc := c.source(b, row)
 	for _, at := range c.key.Columns {
-		if !c.Has(at) && hasFieldLike(doc, appendLetters(nil, []byte(c.columns[at].Name))) {
+		if !c.Has(at) && hasFieldLike(doc, record.AppendLetters(nil, []byte(c.columns[at].Name))) {
 			return at
 		}
 	}
@@ -51,24 +50,13 @@ func (c *Columns) MisspelledKey(b *record.Batch, row *record.Row) int {
 func hasFieldLike(object, letters []byte) (found bool) {
 	eachMember(object, func(m member) {
 		var room [64]byte
-		if rest, ok := bytes.CutPrefix(letters, appendLetters(room[:0], m.name)); ok && len(rest) < len(letters) {
+		name := record.AppendLetters(room[:0], m.name)
+		found = found || m.value[0] != '{' && record.SameStem(name, letters)
+		if rest, ok := bytes.CutPrefix(letters, name); ok && len(rest) < len(letters) {
 			found = found || len(rest) == 0 || hasFieldLike(m.value, rest)
 		}
 	})
 	return found
-}
-
-// appendLetters appends a name without its punctuation, and with ASCII letters in lower case.
-func appendLetters(dst, name []byte) []byte {
-	for _, b := range name {
-		switch r := rune(b); {
-		case r > unicode.MaxASCII:
-			dst = append(dst, b)
-		case unicode.IsLetter(r), unicode.IsDigit(r):
-			dst = append(dst, byte(unicode.ToLower(r)))
-		}
-	}
-	return dst
 }
 
 // OtherField implements record.Documents. It names only fields of the second document, since the sender may have no

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"unicode"
 
 	"dorisgo/meta"
 	"dorisgo/value"
@@ -131,18 +130,15 @@ func precisionOf(c *meta.Column) timePrecision {
 	case value.DateTime:
 		return withinDays
 	}
-	name := c.Name
-	for _, unit := range []string{"_s", "_ms", "_us", "_ns"} {
-		name = strings.TrimSuffix(name, unit)
+	word := lastWord(c.Name)
+	switch word {
+	case "s", "sec", "seconds", "ms", "millis", "us", "micros", "ns", "nanos", "unix", "utc":
+		word = lastWord(strings.TrimSuffix(c.Name[:len(c.Name)-len(word)], "_"))
 	}
-	word := name[strings.LastIndexAny(name, "_.@-")+1:]
-	if capital := strings.LastIndexFunc(word, unicode.IsUpper); capital > 0 && capital < len(word)-1 {
-		word = word[capital:]
-	}
-	switch strings.ToLower(word) {
-	case "date", "day":
+	switch word {
+	case "date", "day", "dt":
 		return days
-	case "at", "ts", "time", "timestamp", "datetime", "epoch":
+	case "at", "ts", "time", "timestamp", "datetime", "epoch", "unixtime", "eventtime", "stamp", "tstamp", "created", "updated":
 		return withinDays
 	}
 	return noTime

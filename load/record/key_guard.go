@@ -47,6 +47,8 @@ type Guard struct {
 	totals bool
 	// added caches addedColumns.
 	added []int
+	// aliases caches keyAliases.
+	aliases []keyAlias
 	// arrivals are the keys of this load that have the time of arrival, which is the same for all its rows.
 	arrivals map[string]bool
 }
@@ -136,7 +138,7 @@ func (g *Guard) doubts(row *Row, found gap) bool {
 		return false
 	case g.documents != nil && found.kind == valueGap:
 		return g.key.Replaces
-	case g.tags != nil, found.kind == timeGap, g.arrivesCoarsely(found):
+	case g.tags != nil, found.kind == timeGap, g.arrivesCoarsely(found), found.kind == defaultGap && len(g.keyAliases()) > 0:
 		return g.overwrites(row)
 	}
 	return found.kind > defaultGap && (g.series == nil || len(g.addedColumns()) > 0) && g.overwrites(row)
@@ -208,10 +210,12 @@ func (g *Guard) compare(row *Row, found gap, p Pair) (reason string) {
 	case g.arrivesCoarsely(found) && !g.totals && g.anyDifference(p) != "":
 		return g.timeReason(found.arrivalAt)
 	}
-	if name := g.foreignDifference(found, p); name != "" {
+	if name := g.foreignDifference(row, found, p); name != "" {
 		cure := "send one, or put what tells the rows apart into the key"
 		if k.documents {
 			cure = documentCure
+		} else if g.series != nil && found.kind != defaultGap {
+			cure += ". If they are one series, give the key column a DEFAULT"
 		}
 		return k.gapReason(found.column, fmt.Sprintf("and would overwrite a row whose %.64s is different", name), cure)
 	}
@@ -257,7 +261,7 @@ func (g *Guard) anyDifference(p Pair) string {
 
 // foreignDifference names a tag or field that the table was not made for, and that tells the rows apart in place of
 // the missing part of their key.
-func (g *Guard) foreignDifference(found gap, p Pair) string {
+func (g *Guard) foreignDifference(row *Row, found gap, p Pair) string {
 	if found.kind == noGap {
 		return ""
 	}
@@ -267,12 +271,17 @@ func (g *Guard) foreignDifference(found gap, p Pair) string {
 			return columns[at].Name
 		}
 	}
+	for _, alias := range g.keyAliases() {
+		if p.differs(alias.field) && !g.binding.fills(g.batch.Values(row), alias.key) {
+			return columns[alias.field].Name
+		}
+	}
 	switch {
 	case found.kind == defaultGap:
 	case g.documents != nil:
 		return g.documentDifference(p)
 	case g.series != nil:
-		return g.fieldDifference(found, p)
+		return g.fieldDifference(row, found, p)
 	case !g.table.Layout.Series: // log records and spans have no versions
 		return g.anyDifference(p)
 	}
@@ -280,8 +289,9 @@ func (g *Guard) foreignDifference(found gap, p Pair) string {
 }
 
 func (g *Guard) documentDifference(p Pair) string {
+	replacesRows := g.key.table.Keys == meta.UniqueKeys
 	for _, name := range []string{IDColumn, "message"} {
-		if at := g.key.findColumn(name); slices.Contains(g.addedColumns(), at) && p.changes(at) {
+		if at := g.key.findColumn(name); slices.Contains(g.addedColumns(), at) && (p.changes(at) || replacesRows && p.differs(at)) {
 			return name
 		}
 	}
@@ -292,16 +302,43 @@ func (g *Guard) documentDifference(p Pair) string {
 }
 
 // fieldDifference lets the fields of a series change over time, unless one of them may be the missing part of the key.
-func (g *Guard) fieldDifference(found gap, p Pair) string {
+func (g *Guard) fieldDifference(row *Row, found gap, p Pair) string {
 	columns := g.key.table.Columns
+	simultaneous := g.sameTime(p) && (g.key.timeAt >= 0 || !g.roundsTime(row))
 	for _, at := range g.addedColumns() {
-		isReading := columns[at].Type.Kind == value.Double || columns[at].Type.Kind == value.Boolean
-		mayBeKey := found.kind == valueGap && !(isReading && columns[found.column].Type.IsVar())
-		if p.changes(at) && (mayBeKey || g.sameTime(p)) {
+		if p.changes(at) && (simultaneous || found.kind == valueGap && mayStandFor(&columns[at], &columns[found.column])) {
 			return columns[at].Name
 		}
 	}
 	return ""
+}
+
+// mayStandFor reports whether a field may be a key column under any other name. Beside a key of text, a number is a reading.
+func mayStandFor(field, key *meta.Column) bool {
+	return field.Type.IsVar() || !key.Type.IsVar() || isIDName(field.Name)
+}
+
+// keyAlias is the column of an added field, and the key column whose name it has in another spelling.
+type keyAlias struct{ field, key int }
+
+// keyAliases is empty for all protocols but Influx.
+func (g *Guard) keyAliases() []keyAlias {
+	if g.aliases != nil || g.series == nil {
+		return g.aliases
+	}
+	g.aliases = []keyAlias{}
+	columns := g.key.table.Columns
+	var keyName, fieldName []byte
+	for _, key := range g.key.Columns {
+		keyName = AppendLetters(keyName[:0], []byte(columns[key].Name))
+		for _, field := range g.addedColumns() {
+			fieldName = AppendLetters(fieldName[:0], []byte(columns[field].Name))
+			if SameStem(keyName, fieldName) {
+				g.aliases = append(g.aliases, keyAlias{field, key})
+			}
+		}
+	}
+	return g.aliases
 }
 
 func (g *Guard) isForeignTag(at int) bool {

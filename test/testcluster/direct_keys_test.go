@@ -48,6 +48,13 @@ var keyCases = []keyCase{
 	{"tag of another name", lastValues, "influx", ",sensor=a v=1 1", ",sensor=b v=2 2", "whose sensor is different", "1"},
 	{"tag of another name when merging", lastMerged, "influx", ",sensor=a v=1 1", ",sensor=b v=2 2", "whose sensor is different", "1"},
 	{"field of another name", keyedOrders, "influx", " v=1,orderNo=1i 1", " v=2,orderNo=2i 2", "whose orderNo is different", "1"},
+	{"no such tag, but a new counter", lastValues, "influx", " v=1,uptime=1i 1", " v=2,uptime=2i 2", "", "2"},
+	{"identifier as a field", lastValues, "influx", " v=1,sensorID=1i 1", " v=2,sensorID=2i 2", "whose sensorID is different", "1"},
+	{"key as a float", lastValues, "influx", " v=1,probeNo=1 1", " v=2,probeNo=2 2", "whose probeNo is different", "1"},
+	{"misspelled field with a default", usualOrders, "influx", " v=1,orderNo=1i 1", " v=2,orderNo=2i 2", "whose orderNo is different", "1"},
+	{"new field with a default", usualOrders, "influx", " v=1,order_size=1i 1", " v=2,order_size=2i 2", "", "2"},
+	{"misspelled field only in the first", keyedOrders, "influx", " v=1,orderNo=1i 1", " v=2 2", "whose orderNo is different", "1"},
+	{"time with a unit", "(k VARCHAR(9), EPOCH_MILLIS BIGINT, v DOUBLE) UNIQUE KEY(k, EPOCH_MILLIS)", "influx", " v=1 1", " v=2 2", "column_name[EPOCH_MILLIS]", "1"},
 	{"tag outside", timedValues, "influx", ",probe=a v=1 1", ",probe=b v=2 1", "ADD COLUMN `probe`", "1"},
 	{"tag outside when merging", timedMerged, "influx", ",probe=a v=1 1", ",probe=b v=2 1", "ADD COLUMN `probe`", "1"},
 	{"tag only in the first", timedValues, "influx", ",probe=a v=1 1", " v=2 1", "ADD COLUMN `probe`", "1"},
@@ -61,6 +68,8 @@ var keyCases = []keyCase{
 	{"misspelled key with a default", usualOrders, "bulk", `"v":1,"order":{"no":1}`, `"v":2,"order":{"no":2}`, "whose order.no is different", "1"},
 	{"misspelled key in totals", orderTotals, "bulk", `"v":1,"orderNo":1`, `"v":2,"orderNo":2`, "whose orderNo is different", "1"},
 	{"other messages", lastMerged, "bulk", `"v":1,"message":"a"`, `"v":2,"message":"b"`, "whose message is different", "1"},
+	{"message only in the first", keyedOrders, "bulk", `"v":1,"message":"a"`, `"v":2`, "whose message is different", "1"},
+	{"other identifier with a default", usualOrders, "bulk", `"v":1,"orderId":1`, `"v":2,"orderId":2`, "whose orderId is different", "1"},
 	{"omitted null", keyedOrders, "bulk", `"v":1,"@timestamp":1,"by":{"a":1,"b":2}`, `"by":{"b":2,"a":1},"v":2,"@timestamp":2`, "", "2"},
 	{"explicit null", keyedOrders, "bulk", `"v":1,"order_no":null,"note":1`, `"v":2,"order_no":null,"note":2`, "", "2"},
 	{"omitted default", usualOrders, "bulk", `"v":1,"note":1`, `"v":2,"note":2`, "", "2"},
@@ -198,6 +207,11 @@ func TestGuardedKeys(t *testing.T) {
 		}
 		s.want("SELECT count(*) FROM "+table, fmt.Sprint(max(stored, 1)))
 	}
+
+	// Two points of a series are not simultaneous just because the table rounds their times.
+	s.exec("CREATE TABLE rounded (k VARCHAR(9), probe VARCHAR(9), time DATETIME) UNIQUE KEY(k, probe)" + rest)
+	one.want("/write?db=d&precision=ms", "rounded,k=a v=1 1100\nrounded,k=a v=2 1200", 204, "")
+	s.want("SELECT v FROM rounded", "2")
 
 	// The statement that a refusal advises is the cure.
 	s.exec("CREATE TABLE pumps " + readValues + rest)
