@@ -87,7 +87,7 @@ type Session interface {
 	Close()
 }
 
-// AuditedSession is a Session that hears of the statements that the server refuses by itself.
+// AuditedSession is a Session that logs the statements that the server refuses by itself.
 type AuditedSession interface {
 	Session
 	Refused(sql []byte, err error)

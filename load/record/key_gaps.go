@@ -127,7 +127,7 @@ func precisionOf(c *meta.Column) timePrecision {
 	switch c.Type.Kind {
 	case value.Date:
 		return days
-	case value.DateTime:
+	case value.DateTime, value.Time:
 		return withinDays
 	}
 	word := lastWord(c.Name)

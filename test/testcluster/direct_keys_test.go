@@ -55,6 +55,7 @@ var keyCases = []keyCase{
 	{"new field with a default", usualOrders, "influx", " v=1,order_size=1i 1", " v=2,order_size=2i 2", "", "2"},
 	{"misspelled field only in the first", keyedOrders, "influx", " v=1,orderNo=1i 1", " v=2 2", "whose orderNo is different", "1"},
 	{"time with a unit", "(k VARCHAR(9), EPOCH_MILLIS BIGINT, v DOUBLE) UNIQUE KEY(k, EPOCH_MILLIS)", "influx", " v=1 1", " v=2 2", "column_name[EPOCH_MILLIS]", "1"},
+	{"time of day", "(k VARCHAR(9), slot TIME, v DOUBLE) UNIQUE KEY(k, slot)", "influx", " v=1 1", " v=2 2", "column_name[slot]", "1"},
 	{"tag outside", timedValues, "influx", ",probe=a v=1 1", ",probe=b v=2 1", "ADD COLUMN `probe`", "1"},
 	{"tag outside when merging", timedMerged, "influx", ",probe=a v=1 1", ",probe=b v=2 1", "ADD COLUMN `probe`", "1"},
 	{"tag only in the first", timedValues, "influx", ",probe=a v=1 1", " v=2 1", "ADD COLUMN `probe`", "1"},
