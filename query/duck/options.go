@@ -71,10 +71,6 @@ func (o Options) validate() error {
 	return nil
 }
 
-// unsafeOptimizers are always off. This one makes an anti join of LEFT JOIN … IS NULL, and as an
-// anti join with a further condition, the inequality join of DuckDB 2.0.1 loses matches.
-const unsafeOptimizers = "outer_join_simplification"
-
 // settings are the statements that shut the doors of a new instance, in order:
 // the last one locks all of them.
 func (o Options) settings() []string {
@@ -86,9 +82,9 @@ func (o Options) settings() []string {
 	if o.SpillLimitBytes > 0 {
 		spill = fmt.Sprintf("%dB", o.SpillLimitBytes)
 	}
-	callers, disabled := 1, unsafeOptimizers
+	callers, disabled := 1, ""
 	if o.small {
-		callers, disabled = o.Threads, disabled+","+idleOptimizers
+		callers, disabled = o.Threads, idleOptimizers
 	}
 	if o.Reserved {
 		o.MemoryLimitBytes = 1 << 50

@@ -33,9 +33,9 @@ func (in *instance) countRangePlanner(change int) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.count += change
-	disabled := unsafeOptimizers
+	disabled := ""
 	if p.count > 0 {
-		disabled += "," + cteOptimizers
+		disabled = cteOptimizers
 	}
 	c, err := in.connect() // on the statement's own connection, SET would cancel the statement
 	if err != nil {
@@ -56,7 +56,7 @@ func (c *conn) plan(sql string) (mapping.PendingResult, error) {
 }
 
 // leadingCTE matches the next CTE of a statement's WITH, up to the parenthesis of its query.
-var leadingCTE = regexp.MustCompile(`^(?:WITH|,) ("\w+") AS (NOT )?MATERIALIZED \(`)
+var leadingCTE = regexp.MustCompile(`^(?:WITH|,) ("\w+") AS (NOT MATERIALIZED )?\(`)
 
 // detachCTEs makes TEMP tables and views of the CTEs that a statement begins with, and returns the rest of the statement.
 func (c *conn) detachCTEs(ctx context.Context, sql string) (string, error) {

@@ -26,7 +26,7 @@ const (
 // idleOptimizers only help joins, subqueries, windows, files or many rows. Each would still walk a small query's plan.
 const idleOptimizers = "filter_pullup,cte_filter_pusher,regex_range,join_order,deliminator,statistics_propagation,row_group_pruner," +
 	"top_n_window_elimination,build_side_probe_side,compressed_materialization,sampling_pushdown,join_filter_pushdown," +
-	"late_materialization,cte_inlining,common_subplan,window_self_join,projection_pullup,window_rewriter," +
+	"late_materialization,cte_inlining,common_subplan,window_self_join,projection_pullup,outer_join_simplification,window_rewriter," +
 	"partitioned_execution,partial_aggregate_pushdown,remote_pushdown,type_pushdown,scalar_fn_pushdown,aggregate_reuse," +
 	"projection_placement,column_lifetime,join_elimination"
 

@@ -45,21 +45,6 @@ func (q *Query) hasRangeJoin() bool {
 	return bounds >= 2
 }
 
-// IsFilteredRange reports whether the ON of a join has no equality between its sides, but two inequalities and more.
-func IsFilteredRange(on *expr.Node, lefts, rights []*Source) bool {
-	var inequalities [][2]*expr.Node
-	hasOthers := false
-	for _, cond := range on.Conjuncts() {
-		if l, _ := opposed(cond, lefts, rights); l != nil && isEquality(cond) {
-			return false
-		}
-		own := appendInequalities(nil, cond)
-		inequalities = append(inequalities, own...)
-		hasOthers = hasOthers || own == nil || cond.Kind != expr.Compare && cond.Kind != expr.Between
-	}
-	return len(inequalities) > 2 || len(inequalities) == 2 && hasOthers
-}
-
 // appendInequalities appends the operands of each <, <=, > and >= in a condition. That includes those
 // below NOT and OR, from which the engine may derive the bounds of a join.
 func appendInequalities(list [][2]*expr.Node, cond *expr.Node) [][2]*expr.Node {
@@ -98,11 +83,11 @@ func (w *writer) withPreamble(n *expr.Node) *expr.Node {
 		slices.SortFunc(w.hoisted, func(a, b *CTE) int { return cmp.Or(len(a.Name)-len(b.Name), cmp.Compare(a.Name, b.Name)) })
 		var list []*expr.Node
 		for _, c := range slices.Compact(w.hoisted) {
-			how := "NOT MATERIALIZED"
+			how := "AS NOT MATERIALIZED"
 			if c.Query.Readers > 1 || c.Volatile {
-				how = "MATERIALIZED"
+				how = "AS" // with MATERIALIZED, a reader's LIMIT would not end a recursion
 			}
-			list = append(list, expr.SQL("$1 AS $2 ($3)", expr.Ident(c.Name), how, expr.Refer(c.Name, c.Query)))
+			list = append(list, expr.SQL("$1 $2 ($3)", expr.Ident(c.Name), how, expr.Refer(c.Name, c.Query)))
 		}
 		n = expr.SQL("WITH $1 $2", list, n)
 	}

@@ -204,7 +204,7 @@ func (q *Query) labeled(values []*expr.Node) []*expr.Node {
 	return values
 }
 
-// hiddenKey is a sort key that the engine does not trace to a column.
+// hiddenKey is a key that the engine does not trace to a column.
 const hiddenKey = "COALESCE($1, NULL)"
 
 // sortedValues are the expressions of the select list, for a SELECT that ends with tail.

@@ -217,14 +217,16 @@ func (b *binder) join(j *syntax.Join, sc *scope) *expr.Node {
 		return expr.SQL("$1 ASOF $2 $3 ON $4", left, kind.word, right, b.tree.HoistIn(on, sc.Query))
 	}
 	sc.noteJoin(j, rights)
-	// As a semi or anti join with a further condition, the engine's inequality join loses matches and NULLs. For EXISTS it is an inner join.
-	needsExists := kind.only != bothSides && logical.IsFilteredRange(on, lefts, rights)
+	filteredRange := j.Kind != syntax.InnerJoin && logical.IsFilteredRange(on, lefts, rights)
 	on = sc.LimitEqualities(on)
 	if j.Kind == syntax.InnerJoin || b.rules.HasDuckDB2() { // DuckDB 1.5.6 takes no subquery in the others
 		on = anchorDraws(on)
 	}
 	sc.Require(on, kind.drops(lefts, rights))
 	b.outerJoins = b.outerJoins || kind.only == bothSides && (kind.keepLeft || kind.keepRight)
+	if filteredRange && kind.only == bothSides {
+		on = logical.HideJoinKeys(on, lefts, rights)
+	}
 	on = b.tree.HoistIn(on, sc.Query)
 	if kind.keepLeft {
 		markPadded(rights)
@@ -242,7 +244,7 @@ func (b *binder) join(j *syntax.Join, sc *scope) *expr.Node {
 		}
 		left, right = right, left
 	}
-	if needsExists {
+	if filteredRange && kind.only != bothSides { // the engine computes EXISTS by an inner join
 		test := "EXISTS"
 		if kind.keepLeft || kind.keepRight {
 			test = "NOT EXISTS"

@@ -53,6 +53,8 @@ func TestRangeJoinsAreNotQuadratic(t *testing.T) {
 		{"", "count(c.id) FROM users a LEFT ANTI" + filtered + " LEFT JOIN users c ON a.id BETWEEN c.id AND c.id + 1", "1332"},
 		{"", "count(*) FROM users a RIGHT ANTI" + filtered, "1333"},
 		{"", "count(*) FROM users a LEFT" + filtered + " WHERE b.id IS NULL", "666"},
+		{"", "count(*) FROM users a RIGHT" + filtered + " WHERE a.id IS NULL", "1333"},
+		{"", "count(*) FROM (SELECT b.id FROM users a LEFT" + filtered + ") x WHERE id IS NULL", "666"},
 		{"WITH w AS " + groups, "count(*) FROM w a JOIN w b ON " + near, "3999"},
 		{`WITH v AS (SELECT id, ')''"' s FROM users), unused AS (SELECT 1), w AS (SELECT DISTINCT id, s FROM v)`, "max(a.s) FROM w a JOIN w b ON " + near, `)'"`},
 		{"WITH v AS " + groups, "count(*) FROM (WITH w AS (SELECT DISTINCT id FROM v) SELECT DISTINCT a.id FROM w a JOIN w b ON " + near + ") x", "2000"},
@@ -92,8 +94,49 @@ func TestOtherJoinsKeepAllOptimizers(t *testing.T) {
 func TestUnusedValuesBesideARangeJoin(t *testing.T) {
 	t.Parallel()
 	r := newRunner(t)
-	_, rows := r.all(&duck.Query{SQL: `/*+ RANGE_JOIN */ WITH "w" AS MATERIALIZED (SELECT i, CAST(i AS TINYINT) FROM range(200) t(i)) SELECT max(i) FROM "w"`})
+	_, rows := r.all(&duck.Query{SQL: `/*+ RANGE_JOIN */ WITH "w" AS (SELECT i, CAST(i AS TINYINT) FROM range(200) t(i)) SELECT max(i) FROM "w"`})
 	if got := textRows(rows)[0]; got != "199" {
 		t.Errorf("got %s, want 199", got)
+	}
+}
+
+// TestJoinsStopAtTheFirstPartner: the detours for range joins would produce every pair of rows.
+func TestJoinsStopAtTheFirstPartner(t *testing.T) {
+	t.Parallel()
+	r := newRunner(t)
+	for join, want := range map[string]string{
+		"LEFT JOIN users b ON a.id DIV 2 = b.id WHERE b.id IS NULL":                        "ANTI",
+		"LEFT JOIN users b ON a.id DIV 2 = b.id AND a.id + b.id > 9 WHERE b.id IS NULL":    "ANTI",
+		"LEFT SEMI JOIN users b ON a.id > b.id AND b.id BETWEEN 5 AND 1500":                "SEMI",
+		"LEFT ANTI JOIN users b ON a.id % 2 <=> b.id % 2 AND a.id BETWEEN b.id AND b.id*2": "ANTI",
+	} {
+		q := r.overManyUsers("SELECT a.id FROM users a " + join)
+		q.SQL = strings.Replace(q.SQL, "SELECT", "EXPLAIN (FORMAT json) SELECT", 1)
+		_, rows := r.all(q)
+		if plan := textRows(rows)[0]; !strings.Contains(plan, want) || strings.Contains(plan, "INNER") {
+			t.Errorf("%s\n%s", q.SQL, plan)
+		}
+	}
+}
+
+func TestJoinAfterRowsWithoutAPartner(t *testing.T) {
+	t.Parallel()
+	r := newRunner(t)
+	const on = " c.id = a.id AND (b.id > c.id OR c.id >= 1500) "
+	for _, join := range []string{"JOIN users c ON" + on + "WHERE", "LEFT SEMI JOIN users c ON" + on + "WHERE", ", users c WHERE" + on + "AND"} {
+		q := r.overManyUsers("SELECT count(*) FROM users a LEFT JOIN users b ON a.id * 2 = b.id " + join + " b.id IS NULL")
+		if _, rows := r.all(q); textRows(rows)[0] != "500" {
+			t.Errorf("%s gives %s, want 500", q.SQL, textRows(rows)[0])
+		}
+	}
+}
+
+func TestLimitEndsARecursionBesideARangeJoin(t *testing.T) {
+	t.Parallel()
+	r := newRunner(t)
+	_, rows := r.all(r.overManyUsers(`WITH RECURSIVE r AS (SELECT 1 n UNION ALL SELECT n + 1 FROM r)
+		SELECT count(*) FROM (SELECT n FROM r LIMIT 10) x JOIN users ON n BETWEEN id AND id + 1`))
+	if got := textRows(rows)[0]; got != "20" {
+		t.Errorf("got %s, want 20", got)
 	}
 }
