@@ -103,6 +103,9 @@ func (r *Rows) start(q *Query) error {
 	if err == nil && (rangeJoin || strings.Count(sql, "SELECT ") > manySelects) {
 		err = r.conn.exec(r.ctx, "SET delim_join_as_cte=false")
 	}
+	if err == nil && rangeJoin && !mayStopEarly(sql) {
+		err = r.conn.exec(r.ctx, preferInequalityJoin)
+	}
 	if err == nil && rangeJoin {
 		sql, err = r.conn.detachCTEs(r.ctx, sql)
 	}

@@ -20,6 +20,15 @@ const rangeJoinHint = "/*+ RANGE_JOIN */ "
 // cteOptimizers add CTEs to a plan.
 const cteOptimizers = "common_subplan,distinct_aggregate_rewrite,grouping_sets"
 
+// preferInequalityJoin lowers the estimated rows below which a side gets the quadratic merge join. The default
+// is 1,000, but DuckDB 2.0.1 applies a filter's selectivity of a fifth twice below an outer join.
+const preferInequalityJoin = "SET SESSION merge_join_threshold=200"
+
+// mayStopEarly reports whether a statement may need only the first rows of a join. The merge join gives those without reading all.
+func mayStopEarly(sql string) bool {
+	return strings.Contains(sql, " LIMIT ") && !strings.Contains(sql, " ORDER BY ") && !strings.Contains(sql, " GROUP BY ")
+}
+
 // rangePlanners counts the statements with range joins that an instance is planning. DuckDB has one
 // list of optimizers for a whole instance, so other statements lose the cteOptimizers during that time too.
 type rangePlanners struct {

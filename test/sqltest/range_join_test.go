@@ -140,3 +140,14 @@ func TestLimitEndsARecursionBesideARangeJoin(t *testing.T) {
 		t.Errorf("got %s, want 20", got)
 	}
 }
+
+func TestOuterRangeJoinWithAFilteredSide(t *testing.T) {
+	t.Parallel()
+	r := newRunner(t)
+	const explain = "/*+ RANGE_JOIN */ EXPLAIN (FORMAT json) SELECT * FROM range(9000) a(x) LEFT JOIN range(9000) b(y) ON x BETWEEN y AND y + 1 AND y % 3 = 0"
+	for _, c := range []struct{ tail, want string }{{"", "IE_JOIN"}, {" ORDER BY y LIMIT 1", "IE_JOIN"}, {" LIMIT 1", "MERGE_JOIN"}} {
+		if _, plan := r.all(&duck.Query{SQL: explain + c.tail}); !strings.Contains(textRows(plan)[0], c.want) {
+			t.Errorf("with %q the plan has no %s:\n%s", c.tail, c.want, textRows(plan)[0])
+		}
+	}
+}
