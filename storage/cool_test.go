@@ -214,7 +214,7 @@ func TestCold(t *testing.T) {
 			contents, err := r.Measure(t.Context(), part, coldTablet, 20, true)
 			sum, errSum := r.Checksum(t.Context(), part, coldTablet, 0, 20)
 			check(t, err, errSum, r.Scrub(t.Context(), coldTablet))
-			if state := r.Replicas()[0].Cold; contents.Bytes < state.Bytes || sum.Rows != 17 || sum.ColdID != state.ID {
+			if state := r.Replicas()[0].Cold; !contents.Cold || contents.Bytes == 0 || contents.Bytes >= state.Bytes || sum.Rows != 17 || sum.ColdID != state.ID {
 				t.Errorf("%+v has the contents %+v and the sum %+v", state, contents, sum)
 			}
 			r.running(time.Hour)

@@ -150,8 +150,8 @@ func (r *Resolver) Refresh(ctx context.Context, timeout time.Duration) error {
 		return nil
 	}
 	if err := r.catchUp(ctx, min(cmp.Or(timeout, beginWait), beginWait)); err != nil {
-		return doriserr.New(doriserr.NotAdmitted, "this backend has lost contact with the leader and may have missed changes of tables or users, so nothing was stored: "+
-			"send the request again, or to another backend (%s)", err)
+		return doriserr.New(doriserr.NotAdmitted, "the load was not stored: %s. This backend has lost contact with the leader, and may have missed changes of tables or users: "+
+			"send the load again, or to another backend", err)
 	}
 	return nil
 }

@@ -33,6 +33,9 @@ const (
 // optional are the additions that need no feature level, each with the reason. A call or a message stands for its fields too.
 var optional = map[string]string{
 	"DuckDB": "both versions read the same SQL, and below level 6 the translation still avoids the top-N of 2.0.0",
+
+	"dorisgo.bepb.ResourceRequest.token":    "only PLACE_TOKEN has it, which is sent from level 6 on",
+	"dorisgo.bepb.ResourceRequest.replaced": "the same",
 }
 
 // vocabulary is what a backend of this build can be sent: a name on each line, and after a space
