@@ -1,0 +1,5 @@
+//go:build race
+
+package effort
+
+func init() { highest = Usual }
