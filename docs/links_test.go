@@ -18,7 +18,7 @@ var (
 	link    = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	heading = regexp.MustCompile(`(?m)^#+ (.*)$`)
 	// mention is a page that any file names by its path from the root.
-	mention = regexp.MustCompile(`(?:^|[^\w/.-])(?:\.\./)*(docs/[\w/-]+\.md(?:#[\w-]+)?)`)
+	mention = regexp.MustCompile(`(?:^|[^\w/.-])(?:\.\./)*(docs/[\w/.-]+\.md(?:#[\w-]+)?)`)
 	// unlinked is what a heading's anchor leaves out: the targets of its links, and punctuation.
 	unlinked = regexp.MustCompile(`\]\([^)]*\)|[^\pL\pN _-]`)
 	// searched are the files that may name a page: in comments, messages, alert rules and the chart.
@@ -123,7 +123,7 @@ func TestBrokenLinksAreFound(t *testing.T) {
 			"`[code](x)` [outside](https://example.com/x)",
 		"docs/a.md":      "# `s3()` and local()\n## Twice\n## Twice\n```\n# comment\n[code](y)\n```\n[a](#comment) [b](../README.md) [c](../../up.md)",
 		"docs/alone.md":  "# Alone\n[itself](#alone)",
-		"main.go":        "// See docs/gone.md, and docs/alone.md.",
+		"main.go":        "// See docs/gone-0.1.md, and docs/alone.md.",
 		"chart/rule.yml": `runbook: "docs/a.md#renamed"`,
 	} {
 		root[name] = &fstest.MapFile{Data: []byte(text)}
@@ -135,7 +135,7 @@ func TestBrokenLinksAreFound(t *testing.T) {
 		"docs/a.md: docs/a.md has no heading #comment",
 		"docs/a.md: there is no ../up.md",
 		"docs/alone.md: no page links to it or to its folder",
-		"main.go: there is no docs/gone.md",
+		"main.go: there is no docs/gone-0.1.md",
 	}
 	if got := faults(t, root); !slices.Equal(got, want) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))

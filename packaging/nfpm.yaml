@@ -19,6 +19,7 @@ contents:
   - {src: usr/lib/systemd/system/*, dst: /usr/lib/systemd/system/}
   - {src: usr/share/doc/dorisgo/conf/*, dst: /etc/dorisgo/, type: config|noreplace}
   - {src: usr/share/doc/dorisgo/*.md.gz, dst: /usr/share/doc/dorisgo/}
+  - {src: usr/share/doc/dorisgo/upgrading/*, dst: /usr/share/doc/dorisgo/upgrading/}
   - {src: usr/share/man/man1/*, dst: /usr/share/man/man1/}
   - {src: usr/share/bash-completion/completions/*, dst: /usr/share/bash-completion/completions/}
   - {src: usr/share/fish/vendor_completions.d/*, dst: /usr/share/fish/vendor_completions.d/}
@@ -29,6 +30,7 @@ contents:
   - {src: usr/share/zsh/site-functions/*, dst: /usr/share/zsh/site-functions/, packager: rpm}
   - {dst: /etc/dorisgo, type: dir, packager: rpm}
   - {dst: /usr/share/doc/dorisgo, type: dir, packager: rpm}
+  - {dst: /usr/share/doc/dorisgo/upgrading, type: dir, packager: rpm}
   - {src: usr/share/doc/dorisgo/licenses.txt, dst: /usr/share/doc/dorisgo/licenses.txt, type: license, packager: rpm}
 scripts:
   postinstall: packaging/scripts/postinstall.sh
