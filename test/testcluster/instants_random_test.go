@@ -361,7 +361,7 @@ func (w *clockWorld) overwrites() {
 			w.t.Fatalf("in %s, %s: %v", zone, sql, err)
 		}
 		if err == nil && !whole && strings.Contains(w.text("SHOW WARNINGS"), "ran in time zone "+w.zone.String()) {
-			// The one exception in docs/types.md: the date then means the table's day.
+			// An exception in docs/time-zones.md: the date then means the table's day.
 			selected = func(at time.Time) bool { return at.In(w.zone).YearDay() == day.In(zone).YearDay() }
 		}
 		for id, at := range w.rows {
