@@ -28,7 +28,7 @@ func TestFailuresReachTheLeader(t *testing.T) {
 				t.Fatal(err)
 			}
 			var got []fepb.Failure_Kind
-			for _, x := range f.rpc.Beats()[n.ID].Findings.GetFailures() {
+			for _, x := range f.heard.Beats()[n.ID].Findings.GetFailures() {
 				got = append(got, x.Kind)
 			}
 			if !slices.Equal(got, kinds) {

@@ -18,6 +18,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/fe/backends"
+	"dorisgo/fe/reports"
 	ferpc "dorisgo/fe/rpc"
 	"dorisgo/groupcommit"
 	"dorisgo/groupcommit/wal"
@@ -40,6 +41,7 @@ type frontend struct {
 	pools []*peer.Pool
 	grpc  *peer.Server
 	rpc   *ferpc.Server
+	heard *reports.Store
 	stop  context.CancelFunc
 	// logger is that of the incarnations of BEs.
 	logger *slog.Logger
@@ -86,7 +88,8 @@ func newFrontend(t testing.TB, log [][]byte) *frontend {
 	orders := backends.New(pool)
 	txns := txnmgr.New(txnmgr.Config{Node: f, Orders: orders, Logger: slog.New(slog.DiscardHandler)})
 	f.grpc = peer.NewServer(pool.Self())
-	f.rpc = ferpc.New(f, func() string { return feAddr }, txns, &router.Router{}, slog.New(slog.DiscardHandler))
+	f.heard = reports.New(f)
+	f.rpc = ferpc.New(ferpc.Config{Node: f, LeaderAddr: func() string { return feAddr }, Txns: txns, Reports: f.heard, Router: &router.Router{}, Logger: slog.New(slog.DiscardHandler)})
 	f.rpc.Offer(f.grpc, f.rpc)
 	for port := range f.backends {
 		f.backends[port] = f.pipes.Listen(net.JoinHostPort("be", strconv.Itoa(port)))

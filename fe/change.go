@@ -84,7 +84,7 @@ func (c *changer) register(ctx context.Context) error {
 	return nil
 }
 
-// Change implements admin.Changer. If the error is Unknown the change may still take
+// Change implements upkeep.Changer. If the error is Unknown the change may still take
 // effect, until a later one succeeds.
 func (c *changer) Change(ctx context.Context, cmd meta.Command) (meta.Result, error) {
 	if err := c.register(ctx); err != nil {

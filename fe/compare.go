@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"time"
 
+	"dorisgo/fe/upkeep"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
@@ -12,10 +13,7 @@ import (
 
 // comparer finds frontends whose metadata differ, on the leader.
 type comparer struct {
-	node interface {
-		Propose(ctx context.Context, c meta.Command) (meta.Result, error)
-		View(f func(*meta.State))
-	}
+	node upkeep.Node
 	// ask calls StateHash at any frontend, this one too.
 	ask   func(ctx context.Context, f *meta.Frontend, r *fepb.StateHashRequest) (*fepb.StateHashReply, error)
 	every time.Duration
@@ -27,11 +25,7 @@ func (n *Node) comparer() *comparer {
 		if f.ID == n.Raft.ID() {
 			return n.rpc.StateHash(ctx, r)
 		}
-		c, err := n.dial(f)
-		if err != nil {
-			return nil, err
-		}
-		return c.StateHash(ctx, r)
+		return askFrontend(ctx, n, f, fepb.FrontendClient.StateHash, r)
 	}}
 }
 

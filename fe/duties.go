@@ -20,17 +20,16 @@ type duty struct {
 }
 
 func (n *Node) duties() []duty {
-	rewriter := &txnmgr.Rewriter{Txns: n.txns, Place: n.Admin.PlaceShadow, Copy: n.Backends.CopyTablet, Before: n.cfg.BeforeRewriteStep}
+	rewriter := &txnmgr.Rewriter{Txns: n.txns, Place: n.partitions.Place, Copy: n.Backends.CopyTablet, Before: n.cfg.BeforeRewriteStep}
 	reconciler := &txnmgr.Reconciler{Node: n.Raft, Held: n.Backends, Logger: n.log}
 	indexer := &tabletsched.Indexer{Node: n.Raft, Build: n.Backends.BuildIndex, Logger: n.log}
 	levels := &levels{node: n.Raft, known: meta.FeatureLevel, after: n.cfg.LevelAfter, log: n.log}
 	return []duty{
 		{"transactions", n.txns.Lead},
 		{"backend liveness", n.watchBackends},
-		{"dynamic partitions", n.keepPartitions},
-		{"quotas", n.keepQuotas},
-		{"compaction of full databases", n.shrinkFullDatabases},
-		{"histories of views", n.keepHistories},
+		{"dynamic partitions", func(ctx context.Context, term uint64) { n.Retention.Lead(ctx, n.Raft.LoggedBefore(term)) }},
+		{"quotas", n.Quotas.Lead},
+		{"histories of views", func(ctx context.Context, _ uint64) { n.Histories.Lead(ctx, n.Exec.LoadHistory) }},
 		{"tablet scheduler", n.sched.Lead},
 		{"consistency checks", n.checker.Lead},
 		{"cold partitions", n.cooler.Lead},

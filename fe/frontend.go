@@ -6,15 +6,18 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"dorisgo/doriserr"
 	fehttp "dorisgo/fe/http"
+	"dorisgo/fe/reload"
 	"dorisgo/internal/tcp"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
+	"dorisgo/value"
 )
 
 // frontend is what HTTP needs of the node.
@@ -224,6 +227,27 @@ func (f frontend) LoadState(ctx context.Context, db, label string) (string, erro
 	return f.n.catalog.LoadState(ctx, db, label)
 }
 
+// LoadLabel implements fehttp.Frontend.
+func (f frontend) LoadLabel(ctx context.Context, db, table, label string) (advice reload.Advice, err error) {
+	if err := f.n.Raft.CatchUp(ctx, true); err != nil {
+		return advice, doriserr.Wrap(doriserr.NotCurrent, err, "cannot look up label %s", label)
+	}
+	f.n.Raft.View(func(st *meta.State) {
+		d := st.DatabaseByName(db)
+		if d == nil {
+			err = doriserr.New(doriserr.UnknownDatabase, "unknown database, database=%s", db)
+			return
+		}
+		t := st.Relation(d.ID, table)
+		if t == nil || t.View != nil {
+			err = doriserr.New(doriserr.UnknownTable, "unknown table, table=%s", table)
+			return
+		}
+		advice, err = reload.Advise(t, label, st.TxnsByPrefix(d.ID, label))
+	})
+	return advice, err
+}
+
 // backends are those that operators name, all if they name none.
 func (f frontend) backends(ctx context.Context, want []fehttp.HostPort) (chosen []*meta.Backend, err error) {
 	if err := f.n.Raft.CatchUp(ctx, false); err != nil {
@@ -251,7 +275,7 @@ func (f frontend) CheckDecommission(ctx context.Context, want []fehttp.HostPort)
 	if err != nil {
 		return err
 	}
-	return f.n.Admin.CheckDecommission(chosen...)
+	return f.n.partitions.CheckDecommission(chosen...)
 }
 
 // WalSizes implements fehttp.Frontend.
@@ -339,6 +363,32 @@ func (f frontend) Schema(ctx context.Context, db, table string) (fehttp.TableSch
 		s.Columns = append(s.Columns, schemaColumn(&t.Columns[i]))
 	}
 	return s, nil
+}
+
+// schemaColumn is a column with the name that its type has inside Doris. Connectors refuse
+// any other.
+func schemaColumn(c *meta.Column) fehttp.SchemaColumn {
+	name, _, _ := strings.Cut(strings.ReplaceAll(c.Type.String(), "<", "("), "(")
+	out := fehttp.SchemaColumn{Name: c.Name, Type: strings.ToUpper(name), Comment: c.Comment, AggregationType: c.Aggregation.String(), IsKey: c.Key, Nullable: c.Nullable}
+	switch c.Type.Kind {
+	case value.Date, value.DateTime, value.Time:
+		if !c.Type.ShowsOffset() {
+			out.Type += "V2"
+		}
+	case value.String:
+		out.Type = "STRING"
+	case value.Decimal:
+		switch p := c.Type.Precision; {
+		case p <= 9:
+			out.Type = "DECIMAL32"
+		case p <= 18:
+			out.Type = "DECIMAL64"
+		default:
+			out.Type = "DECIMAL128"
+		}
+		out.Precision, out.Scale = strconv.Itoa(int(c.Type.Precision)), strconv.Itoa(int(c.Type.Scale))
+	}
+	return out
 }
 
 // RowCount implements fehttp.Frontend.

@@ -3,6 +3,8 @@ package fe
 import (
 	"context"
 
+	"google.golang.org/grpc"
+
 	"dorisgo/doriserr"
 	fehttp "dorisgo/fe/http"
 	ferpc "dorisgo/fe/rpc"
@@ -55,8 +57,14 @@ func (s server) Redirect(ctx context.Context, r *fepb.RedirectRequest) (*fepb.Re
 // otherFrontends are the other frontends for exec.
 type otherFrontends struct{ n *Node }
 
-func (n *Node) dial(f *meta.Frontend) (fepb.FrontendClient, error) {
-	return n.cfg.Pool.Frontend(peer.Node{UUID: f.ID, Addr: f.RPCAddr})
+// askFrontend calls a gRPC method of another frontend.
+func askFrontend[Q, R any](ctx context.Context, n *Node, f *meta.Frontend, method func(fepb.FrontendClient, context.Context, Q, ...grpc.CallOption) (R, error), request Q) (reply R, err error) {
+	fe, err := n.cfg.Pool.Frontend(peer.Node{UUID: f.ID, Addr: f.RPCAddr})
+	if err != nil {
+		return reply, err
+	}
+	reply, err = method(fe, ctx, request)
+	return reply, doriserr.FromStatus(err)
 }
 
 // Show implements cluster.Frontends.
@@ -66,30 +74,18 @@ func (c otherFrontends) Show(ctx context.Context, r *fepb.ShowRequest) (*fepb.Sh
 
 // Processes implements cluster.Frontends.
 func (c otherFrontends) Processes(ctx context.Context, f *meta.Frontend) ([]*fepb.Process, error) {
-	fe, err := c.n.dial(f)
-	if err != nil {
-		return nil, err
-	}
-	r, err := fe.Processes(ctx, &fepb.ProcessesRequest{})
-	return r.GetProcesses(), doriserr.FromStatus(err)
+	r, err := askFrontend(ctx, c.n, f, fepb.FrontendClient.Processes, &fepb.ProcessesRequest{})
+	return r.GetProcesses(), err
 }
 
 // SlowQueries implements cluster.Frontends.
 func (c otherFrontends) SlowQueries(ctx context.Context, f *meta.Frontend, r *fepb.SlowQueriesRequest) ([]*fepb.SlowQuery, error) {
-	fe, err := c.n.dial(f)
-	if err != nil {
-		return nil, err
-	}
-	reply, err := fe.SlowQueries(ctx, r)
-	return reply.GetQueries(), doriserr.FromStatus(err)
+	reply, err := askFrontend(ctx, c.n, f, fepb.FrontendClient.SlowQueries, r)
+	return reply.GetQueries(), err
 }
 
 // Kill implements cluster.Frontends.
 func (c otherFrontends) Kill(ctx context.Context, f *meta.Frontend, r *fepb.KillRequest) (found bool, err error) {
-	fe, err := c.n.dial(f)
-	if err != nil {
-		return false, err
-	}
-	reply, err := fe.Kill(ctx, r)
-	return reply.GetFound(), doriserr.FromStatus(err)
+	reply, err := askFrontend(ctx, c.n, f, fepb.FrontendClient.Kill, r)
+	return reply.GetFound(), err
 }

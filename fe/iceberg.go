@@ -57,7 +57,7 @@ func (n *Node) askOthers(r *http.Request, body []byte) *fepb.RedirectReply {
 	for _, f := range append(alive, unheard...) {
 		reply, err := n.ask(r.Context(), f, q)
 		if err != nil {
-			n.log.Warn("a frontend does not answer a request to the Iceberg catalog", "frontend", f.ID, "err", doriserr.FromStatus(err))
+			n.log.Warn("a frontend does not answer a request to the Iceberg catalog", "frontend", f.ID, "err", err)
 		} else if reply.Status < http.StatusMultipleChoices {
 			return reply
 		}
@@ -68,9 +68,5 @@ func (n *Node) askOthers(r *http.Request, body []byte) *fepb.RedirectReply {
 func (n *Node) ask(ctx context.Context, f *meta.Frontend, q *fepb.RedirectRequest) (*fepb.RedirectReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
-	fe, err := n.dial(f)
-	if err != nil {
-		return nil, err
-	}
-	return fe.Redirect(ctx, q)
+	return askFrontend(ctx, n, f, fepb.FrontendClient.Redirect, q)
 }

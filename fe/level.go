@@ -5,16 +5,14 @@ import (
 	"log/slog"
 	"time"
 
+	"dorisgo/fe/upkeep"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 )
 
 // levels raises the cluster's feature level, on the leader.
 type levels struct {
-	node interface {
-		Propose(ctx context.Context, c meta.Command) (meta.Result, error)
-		View(f func(*meta.State))
-	}
+	node upkeep.Node
 	// known is the newest level of this build.
 	known uint32
 	// after is how long all nodes must have known the next level before the cluster uses

@@ -16,7 +16,7 @@ func (n *Node) watchBackends(ctx context.Context, _ uint64) {
 	window := heartbeatWindow{open: now, last: now, pause: max(2*n.cfg.Heartbeat, n.cfg.DeadAfter/2), seen: map[int64]sighting{}}
 	for range retry.Every(ctx, n.cfg.Heartbeat) {
 		window.observe(time.Now())
-		beats := n.rpc.Beats()
+		beats := n.Reports.LastBeats()
 		for _, b := range n.alive() {
 			last := window.openFor(b)
 			if beat, ok := beats[b.ID]; ok && beat.BootEpoch == b.BootEpoch && beat.At.After(last) {

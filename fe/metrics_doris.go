@@ -92,9 +92,9 @@ func (d *dorisMetrics) nodes(ch chan<- prometheus.Metric) {
 		for _, p := range t.Partitions {
 			for _, tablet := range p.Tablets {
 				for _, r := range tablet.Replicas {
-					report, _ := d.n.replica(r.BackendID, tablet.ID, r.ID)
+					report, _ := d.n.Reports.Replica(r.BackendID, tablet.ID, r.ID)
 					held[r.BackendID]++
-					most[r.BackendID] = max(most[r.BackendID], float64(report.Versions))
+					most[r.BackendID] = max(most[r.BackendID], float64(report.GetVersions()))
 				}
 			}
 		}

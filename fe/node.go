@@ -28,14 +28,19 @@ import (
 	"dorisgo/fe/dispatch"
 	"dorisgo/fe/exec"
 	"dorisgo/fe/flight"
+	"dorisgo/fe/history"
 	feiceberg "dorisgo/fe/iceberg"
 	"dorisgo/fe/locks"
 	"dorisgo/fe/member"
 	"dorisgo/fe/mysql"
+	"dorisgo/fe/partitions"
+	"dorisgo/fe/reports"
+	"dorisgo/fe/retention"
 	"dorisgo/fe/routineload"
 	ferpc "dorisgo/fe/rpc"
 	"dorisgo/fe/show"
 	"dorisgo/fe/tabletsched"
+	"dorisgo/fe/upkeep"
 	"dorisgo/fe/wallclock"
 	"dorisgo/internal/audit"
 	"dorisgo/internal/autoid"
@@ -110,8 +115,12 @@ type Node struct {
 	Admin *admin.Server
 	MySQL *mysql.Server
 	// Flight is nil without a listener.
-	Flight   *flight.Server
-	Backends *backends.Backends
+	Flight    *flight.Server
+	Backends  *backends.Backends
+	Reports   *reports.Store
+	Retention *retention.Keeper
+	Histories *history.Keeper
+	Quotas    *capacity.Quotas
 
 	audit        *audit.Events
 	catalog      *access.Catalog
@@ -126,6 +135,7 @@ type Node struct {
 	autoTables   *autotable.Maker
 	capacity     *capacity.Guard
 	checker      *tabletsched.Checker
+	partitions   *partitions.Maker
 	cooler       *cooling.Cooler
 	rpc          *ferpc.Server
 	grpc         *peer.Server
@@ -151,21 +161,13 @@ type Node struct {
 // Start opens the metadata, waits until this FE can answer, and serves. ctx
 // bounds the start alone. On an error nothing stays open.
 func Start(ctx context.Context, cfg Config) (*Node, error) {
-	if cfg.Heartbeat <= 0 {
-		cfg.Heartbeat = time.Second
-	}
+	cfg.Heartbeat = cmp.Or(max(cfg.Heartbeat, 0), time.Second)
 	if cfg.Scheduler == nil {
 		cfg.Scheduler = tabletsched.DefaultLimits
 	}
-	if cfg.CompareEvery <= 0 {
-		cfg.CompareEvery = time.Hour
-	}
-	if cfg.LevelAfter <= 0 {
-		cfg.LevelAfter = 10 * time.Minute
-	}
-	if cfg.DeadAfter <= 0 {
-		cfg.DeadAfter = 5 * time.Second
-	}
+	cfg.CompareEvery = cmp.Or(max(cfg.CompareEvery, 0), time.Hour)
+	cfg.LevelAfter = cmp.Or(max(cfg.LevelAfter, 0), 10*time.Minute)
+	cfg.DeadAfter = cmp.Or(max(cfg.DeadAfter, 0), 5*time.Second)
 	n := &Node{cfg: cfg, log: cfg.Logger, failed: make(chan error, 1), front: health.New()}
 	n.audit = audit.EventsOf(cfg.Audit, func(user string) bool { return keyCatalog{n.Raft}.User(user) != nil })
 	n.ctx, n.cancel = context.WithCancel(context.Background())
@@ -281,27 +283,18 @@ func (n *Node) askLeader(ctx context.Context, strong bool) (raftfsm.Committed, e
 func (n *Node) wire(members *member.Members) {
 	cfg := n.cfg
 	n.Backends = backends.New(cfg.Pool)
+	n.Reports = reports.New(n.Raft)
 	n.doris = newDorisMetrics(n)
 	n.steps = newSteps(n.doris.logWrites)
 	n.txns = txnmgr.New(txnmgr.Config{Node: n.Raft, Orders: n.Backends, Seal: n.Backends.Seal, Memory: machine.Memory() / 4, Logger: n.log, Observe: n.steps.observe})
-	n.rpc = ferpc.New(n.Raft, members.LeaderAddr, n.txns, &n.router, n.log)
-	n.rpc.Log, n.rpc.DeadAfter = n.Raft, cfg.DeadAfter
-	n.rpc.Full = func(b ferpc.Beat) bool { return usage(b).Full(cfg.Scheduler().HighWatermark) }
-	n.rpc.AddAutomatic = func(ctx context.Context, c *meta.AddPartitions) error { return n.Admin.AddAutomatic(ctx, c) }
-	n.rpc.MayLeave = func(b *meta.Backend) error { return n.Admin.CheckDecommission(b) }
 	hours := cfg.CheckHours
 	if hours == nil {
 		hours = func() (start, end int) { return 0, 0 }
 	}
 	n.checker = tabletsched.NewChecker(tabletsched.CheckConfig{Node: n.Raft, Orders: n.Backends, Logger: n.log, Hours: hours})
 	n.sched = tabletsched.New(tabletsched.Config{
-		Node: n.Raft, Orders: n.Backends, Cloned: n.txns.Cloned, Logger: n.log, Limits: cfg.Scheduler, Usage: n.usage, Every: cfg.PollEvery,
+		Node: n.Raft, Orders: n.Backends, Cloned: n.txns.Cloned, Logger: n.log, Limits: cfg.Scheduler, Beats: n.Reports.LastBeats, Every: cfg.PollEvery,
 	})
-	n.rpc.NoteWriter = n.sched.NoteWriter
-	n.grpc = peer.NewServer(cfg.Pool.Self())
-	n.rpc.Offer(n.grpc, server{n.rpc, n})
-	members.Offer(n.grpc)
-	n.s3 = newObjects(n)
 	n.changer = &changer{node: n.Raft, leader: peer.NewLeader(cfg.Pool, nil), leaderAddr: members.LeaderAddr, self: n.registration()}
 	n.changer.leader.Find = members.Addrs
 	var variables map[string]string
@@ -311,25 +304,39 @@ func (n *Node) wire(members *member.Members) {
 	ids, backups := &autoid.Filler{Take: n.takeIDs}, &backup.Jobs{Node: n.Raft, Reserve: n.capacity.Reserve, Dial: n.Backends.Dial, Logger: n.log, Every: cfg.Heartbeat}
 	routines := &routineload.Jobs{Node: n.Raft, Dial: n.Backends.Dial, WhiteList: cfg.KafkaBrokers, Logger: n.log}
 	n.catalog = &access.Catalog{Node: n.Raft, SchemaTable: show.SchemaTable, Variables: variables, Logger: n.log}
+	env := upkeep.Env{Catalog: n.catalog, Changer: n.changer, Reports: n.Reports, Limits: func() upkeep.Limits { return cfg.Limits().Upkeep() }, Logger: n.log}
+	n.partitions = partitions.New(env, n.router.Full)
+	n.Retention = &retention.Keeper{Env: env, Backends: n.Backends, Clock: &wallclock.Clock{Node: n.Raft, Logger: n.log}, AddDue: n.partitions.AddDue}
+	n.Histories = &history.Keeper{Env: env, Place: n.partitions.Place, Every: cmp.Or(cfg.HistoryEvery, time.Second)}
+	n.Quotas = &capacity.Quotas{Env: env, Backends: n.Backends}
+	n.rpc = ferpc.New(ferpc.Config{
+		Node: n.Raft, Log: n.Raft, Txns: n.txns, Reports: n.Reports, Partitions: n.partitions, Router: &n.router, Logger: n.log, LeaderAddr: members.LeaderAddr,
+		NoteWriter: n.sched.NoteWriter, DeadAfter: cfg.DeadAfter, Full: func(b reports.Beat) bool { return b.Full(cfg.Scheduler().HighWatermark) },
+	})
+	n.grpc = peer.NewServer(cfg.Pool.Self())
+	n.rpc.Offer(n.grpc, server{n.rpc, n})
+	members.Offer(n.grpc)
+	n.s3 = newObjects(n)
 	n.facts = &cluster.Facts{
 		Catalog: n.catalog, ID: n.Raft.ID(), Host: cfg.Host, Members: members, Frontends: otherFrontends{n},
-		Beats: n.newestBeats, Replica: n.replica, Repairs: n.sched.Running, RepairFirst: n.sched.RepairFirst, Checks: checks{n}, LowOnSpace: n.Raft.LowOnSpace,
-		Full: n.router.Full, PartitionLimits: n.partitionLimits, Metadata: n.capacity.Usage, Clock: wallclock.Clock{Node: n.Raft, Logger: n.log},
+		Reports: n.Reports, Repairs: n.sched, Checks: checks{n}, LowOnSpace: n.Raft.LowOnSpace, Full: n.router.Full, Metadata: n.capacity.Usage,
 	}
 	n.dispatch = &dispatch.Dispatcher{
 		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Pins: n.Backends, Router: &n.router, IDs: ids, Logger: n.log,
 		Leader: func() peer.Caller { return n.changer.toLeader() }, Self: cfg.Pool.Self(),
 	}
-	n.show = &show.Server{Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Backups: backups, Routines: routines, LastID: ids.Last, Settings: cfg.Settings}
+	n.show = &show.Server{
+		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Backups: backups, Routines: routines, LastID: ids.Last, Settings: cfg.Settings,
+		Retention: n.Retention, Histories: n.Histories, Limits: env.Limits,
+	}
 	n.cooler = &cooling.Cooler{
-		Node: n.Raft, Backends: n.Backends, Checker: n.checker, Report: n.rpc.Replica, Logger: n.log, Every: 5 * cmp.Or(cfg.PollEvery, time.Second),
-		Self: meta.SetDirectory{Frontend: n.Raft.ID(), Directory: machine.Fingerprint(cfg.Raft.Dir, cfg.Host)}, Change: n.changer.Change,
-		Past: func(t *meta.Table, by time.Time) ([]*meta.Partition, error) { return n.Admin.Past(t, by) },
+		Node: n.Raft, Backends: n.Backends, Checker: n.checker, Report: n.Reports.Replica, Logger: n.log, Every: 5 * cmp.Or(cfg.PollEvery, time.Second),
+		Self: meta.SetDirectory{Frontend: n.Raft.ID(), Directory: machine.Fingerprint(cfg.Raft.Dir, cfg.Host)}, Change: n.changer.Change, Past: n.catalog.Past,
 	}
 	n.Admin = &admin.Server{
 		Catalog: n.catalog, Cluster: n.facts, Changer: n.changer, Backends: n.Backends, Backups: backups, Routines: routines, Settings: cfg.Settings,
 		Limits: cfg.Limits, AwaitAcknowledged: n.dispatch.AwaitAcknowledged, HasRows: n.dispatch.HasRows, UseResource: n.cooler.Use, ClaimResource: n.cooler.Claim, Logger: n.log,
-		Stopping: n.router.Stopping,
+		Partitions: n.partitions, Histories: n.Histories, Clock: n.Retention.Clock, Stopping: n.router.Stopping,
 		Abort: func(ctx context.Context, c *meta.FinishTwoPhase) error {
 			_, err := n.txns.Finish(ctx, c, 0)
 			return err
@@ -354,6 +361,24 @@ func (n *Node) wire(members *member.Members) {
 	n.Flight = n.newFlight()
 }
 
+// newGuard returns the guard of metadata_memory_limit. The guard uses the rest of the node only after wire.
+func (n *Node) newGuard() *capacity.Guard {
+	g := &capacity.Guard{View: func(f func(*meta.State)) { n.Raft.View(f) }, Limit: n.cfg.MetadataLimit}
+	if g.Limit == nil {
+		g.Limit = func(int64) int64 { return 0 }
+	}
+	own := machine.Memory()
+	g.Memory = func() (frontend, backend int64) {
+		for _, b := range n.Reports.LastBeats() {
+			if b.MemoryLimit > 0 && (backend == 0 || b.MemoryLimit < backend) {
+				backend = b.MemoryLimit
+			}
+		}
+		return own, backend
+	}
+	return g
+}
+
 // checks gives statements the comparison of replicas.
 type checks struct{ n *Node }
 
@@ -374,38 +399,6 @@ func (c checks) Start(tablets []int64) {
 func (c checks) Last(tabletID int64) (at time.Time, version int64, ok bool) {
 	l, ok := c.n.checker.Last(tabletID)
 	return l.At, l.Version, ok && c.n.Raft.IsLeader()
-}
-
-func (n *Node) newestBeats() map[int64]cluster.Beat {
-	out := map[int64]cluster.Beat{}
-	if !n.Raft.IsLeader() {
-		return out
-	}
-	for id, b := range n.rpc.Beats() {
-		out[id] = cluster.Beat{At: b.At, Wall: b.Wall, FailedRoots: b.FailedRoots, AvailBytes: b.AvailBytes, TotalBytes: b.TotalBytes, TrashBytes: b.TrashBytes, Findings: b.Findings, FlightPort: int(b.Flight.GetPort())}
-	}
-	return out
-}
-
-// usage is what the backends told of their disks.
-func (n *Node) usage() map[int64]tabletsched.Usage {
-	out := map[int64]tabletsched.Usage{}
-	for id, b := range n.rpc.Beats() {
-		out[id] = usage(b)
-	}
-	return out
-}
-
-func usage(b ferpc.Beat) tabletsched.Usage {
-	return tabletsched.Usage{Used: b.TotalBytes - b.AvailBytes, Total: b.TotalBytes, Orphans: len(b.Findings.GetOrphans()) > 0}
-}
-
-func (n *Node) replica(backendID, tabletID, replicaID int64) (cluster.ReplicaReport, bool) {
-	r, ok := n.rpc.Replica(backendID, tabletID, replicaID)
-	if !ok || !n.Raft.IsLeader() {
-		return cluster.ReplicaReport{}, false
-	}
-	return cluster.ReplicaReport{Through: r.Through, Rows: r.Rows, Bytes: r.Bytes, DeadBytes: r.DeadBytes, Versions: r.Versions, ColdBytes: r.ColdBytes}, true
 }
 
 // compareConfig says which keys this node's configuration sets to no effect: a new leader must

@@ -33,8 +33,8 @@ const (
 // which also refuses a step that is not due.
 type Rewriter struct {
 	Txns *Manager
-	// Place chooses the backends for an empty partition of a table.
-	Place func(t *meta.Table, buckets int) (*meta.Partition, error)
+	// Place chooses the backends for empty partitions of a table.
+	Place func(t *meta.Table, parts []*meta.Partition, buckets int) error
 	// Copy returns when a backend has committed a tablet's older rows.
 	Copy func(ctx context.Context, be *meta.Backend, r *bepb.CopyTabletRequest) error
 	// Before, if set, is called before each step. Tests hold a job up in it.
@@ -181,8 +181,8 @@ func (j *rewrite) cancel(ctx context.Context, reason string) error {
 }
 
 func (j *rewrite) addShadow(ctx context.Context, t *meta.Table, source *meta.Partition) error {
-	shadow, err := j.Place(t.Rewrite.To, t.Rewrite.BucketsFor(source))
-	if err != nil {
+	shadow := &meta.Partition{}
+	if err := j.Place(t.Rewrite.To, []*meta.Partition{shadow}, t.Rewrite.BucketsFor(source)); err != nil {
 		return err
 	}
 	return j.advance(ctx, meta.AddShadow, source.ID, shadow)

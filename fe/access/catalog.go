@@ -13,6 +13,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 	"dorisgo/router"
+	"dorisgo/sql/partition"
 )
 
 // Node is the replicated state, as raftfsm.Node is.
@@ -82,6 +83,15 @@ func (c *Catalog) Zone() (*time.Location, error) {
 	name, errName := c.Globals().Get("time_zone")
 	zone, _, errZone := session.LoadLocation(name.Str)
 	return zone, cmp.Or(errName, errZone)
+}
+
+// Past is partition.Past in the zone that rows have their times in. In the leader's own, today's partition might seem past.
+func (c *Catalog) Past(t *meta.Table, now time.Time) ([]*meta.Partition, error) {
+	zone, err := c.Zone()
+	if err != nil {
+		return nil, err
+	}
+	return partition.Past(t, now.In(zone))
 }
 
 // Snapshot is what every INSERT needs of the catalog, without its lock: backends and accounts. It
@@ -195,6 +205,12 @@ func (c *Catalog) TableByID(id int64) (t *meta.Table, _ error) {
 		return nil, doriserr.New(doriserr.UnknownTable, "table %d does not exist", id)
 	}
 	return t, nil
+}
+
+// Tables returns those of a database, or of all databases if dbID is 0.
+func (c *Catalog) Tables(dbID int64) (tables []*meta.Table) {
+	c.View(func(st *meta.State) { tables = st.Tables(dbID) })
+	return tables
 }
 
 // LoadState is the state of the newest transaction with a label. A client that gets

@@ -58,7 +58,7 @@ func (u *User) CheckBucket(whiteList string, bucket *filestore.S3) error {
 		if err := u.Check("S3 POD IDENTITY", meta.Scope{}); err != nil {
 			return doriserr.New(doriserr.KindOf(err), "%s: give s3.access_key and s3.secret_key in place of s3.credentials_provider_type", err)
 		}
-		if u.Catalog.featureLevel() < podIdentityLevel {
+		if u.Catalog.FeatureLevel() < podIdentityLevel {
 			return doriserr.New(doriserr.Unsupported, "s3.credentials_provider_type needs feature level %d: finish the upgrade of all nodes", podIdentityLevel)
 		}
 	}

@@ -79,7 +79,8 @@ func (u *User) TableOf(n ddl.TableName) (*meta.Table, error) {
 	return t, err
 }
 
-func (c *Catalog) featureLevel() (level uint32) {
+// FeatureLevel is the cluster's.
+func (c *Catalog) FeatureLevel() (level uint32) {
 	c.View(func(st *meta.State) { level = st.FeatureLevel() })
 	return level
 }
@@ -102,7 +103,7 @@ func (u *User) Env() *translate.Env {
 			return plainValue(v), nil
 		},
 		UserVariable: u.userVariable,
-		FeatureLevel: u.Catalog.featureLevel,
+		FeatureLevel: u.Catalog.FeatureLevel,
 		ViewCatalog:  u.Catalog,
 		ShowHidden:   u.Vars.Bool("show_hidden_columns"),
 		NoIndexes:    !u.Vars.Bool("enable_inverted_index_query"),

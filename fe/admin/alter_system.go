@@ -44,7 +44,7 @@ func (s *request) alterSystem(st *ddl.AlterSystem) (meta.Command, error) {
 		s.nameLosses(be)
 		return &meta.DropBackend{ID: be.ID, Force: true}, nil
 	case ddl.DecommissionBackend:
-		if err := s.CheckDecommission(be); err != nil {
+		if err := s.Partitions.CheckDecommission(be); err != nil {
 			return nil, err
 		}
 		return &meta.DecommissionBackend{ID: be.ID}, nil

@@ -244,11 +244,9 @@ func (s *request) hasColdRows(ctx context.Context, t *meta.Table) bool {
 		return false
 	}
 	if !s.Cluster.Follows() {
-		return s.Cluster.Size(t.Partitions...).ColdBytes > 0
+		return s.Cluster.Reports.Size(t.Partitions...).ColdBytes > 0
 	}
-	var db *meta.Database
-	s.Catalog.View(func(st *meta.State) { db = cmp.Or(st.Database(t.DBID), &meta.Database{}) })
-	reply, err := s.Cluster.AskLeader(ctx, s.user, fmt.Sprintf("SHOW DATA FROM %s.%s", token.AppendName(nil, db.Name), token.AppendName(nil, t.Name)), ChangeTimeout)
+	reply, err := s.Cluster.AskLeader(ctx, s.user, fmt.Sprintf("SHOW DATA FROM %s.%s", token.AppendName(nil, s.databaseName(t)), token.AppendName(nil, t.Name)), ChangeTimeout)
 	if err != nil || len(reply.Rows) == 0 {
 		return true
 	}

@@ -7,6 +7,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/autotable"
+	"dorisgo/fe/upkeep"
 	"dorisgo/meta"
 	"dorisgo/sql/ddl"
 )
@@ -40,6 +41,11 @@ type Limits struct {
 	S3Endpoints    string
 	// SkipRootLock is skip_root_lock_check.
 	SkipRootLock bool
+}
+
+// Upkeep returns the keys that upkeep depends on.
+func (l Limits) Upkeep() upkeep.Limits {
+	return upkeep.Limits{MaxBuckets: l.MaxBuckets, MaxAutoPartitions: l.MaxAutoPartitions, KeepPartitions: l.KeepPartitions, KeepPartitionsEvery: l.KeepPartitionsEvery}
 }
 
 func (s *request) adminSet(st *ddl.AdminSetConfig) (meta.Command, error) {

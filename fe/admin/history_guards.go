@@ -167,7 +167,7 @@ func (s *request) warnOfRecoveredHistory(history *meta.Table, st *ddl.Recover) {
 	if !history.IsHistory {
 		return
 	}
-	v := s.viewOf(history)
+	v := s.Histories.ViewOf(history)
 	for _, d := range history.Dropped {
 		if v == nil || !d.InBin() || !strings.EqualFold(d.Name, st.Partition) {
 			continue
@@ -188,7 +188,7 @@ func (s *Server) WarnOfExpiringHistory(user *access.User, v *meta.Table, ttl str
 	}
 	dated := *v.Base
 	dated.Partitions = meta.AsExpired(history.Partitions)
-	if parts, _ := s.Past(&dated, time.Now().Add(-age)); len(parts) > 0 { // after an error, retention drops none either
+	if parts, _ := s.Catalog.Past(&dated, time.Now().Add(-age)); len(parts) > 0 { // after an error, retention drops none either
 		user.Warn(fmt.Sprintf("%d partitions of %s are older than the new ttl, and go to the recycle bin: until that erases them, RECOVER PARTITION brings them back", len(parts), history.Name))
 	}
 }

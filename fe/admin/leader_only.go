@@ -44,7 +44,7 @@ func (s *request) leaderOnly(stmt ddl.Statement) func(ctx context.Context) error
 	case *ddl.AdminCheckTablets:
 		return func(context.Context) error { return s.checkTablets(st) }
 	case *ddl.AdminConfirmClock:
-		return func(ctx context.Context) error { return s.Cluster.Clock.Confirm(ctx, time.Now()) }
+		return func(ctx context.Context) error { return s.Clock.Confirm(ctx, time.Now()) }
 	case *ddl.AdminRepairTable:
 		return func(context.Context) error { return s.repairTable(st) }
 	case *ddl.SetQuota:
@@ -138,9 +138,9 @@ func (s *request) repairTable(st *ddl.AdminRepairTable) error {
 	if err != nil {
 		return err
 	}
-	if !s.Catalog.IsLeader() || s.Cluster.RepairFirst == nil {
+	if !s.Catalog.IsLeader() {
 		return cluster.ErrNoLeader
 	}
-	s.Cluster.RepairFirst(partitions, !st.Cancel)
+	s.Cluster.Repairs.RepairFirst(partitions, !st.Cancel)
 	return nil
 }

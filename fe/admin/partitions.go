@@ -24,9 +24,9 @@ func (s *request) addPartitions(st *ddl.AddPartitions) (meta.Command, error) {
 	s.warnOfUndated(t, &t.Props.Dynamic, parts)
 	s.WarnOfKeptHistory(s.user, t, Overlapping(parts))
 	if st.Temporary {
-		return &meta.AddTemporary{TableID: t.ID, Partitions: parts, IfNotExists: st.Defs[0].IfNotExists}, cmp.Or(s.CheckReplacing(), s.place(t, parts, buckets))
+		return &meta.AddTemporary{TableID: t.ID, Partitions: parts, IfNotExists: st.Defs[0].IfNotExists}, cmp.Or(s.CheckReplacing(), s.Partitions.Place(t, parts, buckets))
 	}
-	return &meta.AddPartitions{TableID: t.ID, Partitions: parts, IfNotExists: st.Defs[0].IfNotExists}, s.place(t, parts, buckets)
+	return &meta.AddPartitions{TableID: t.ID, Partitions: parts, IfNotExists: st.Defs[0].IfNotExists}, s.Partitions.Place(t, parts, buckets)
 }
 
 // dropPartitions answers once no group takes rows for the partitions any more, so that rows sent
@@ -78,7 +78,7 @@ func (s *request) setProperties(ctx context.Context, st *ddl.AlterTableSet) erro
 		return err
 	}
 	if c.Props.Dynamic.Enable {
-		if err := s.addDue(ctx, c.TableID, time.Now()); err != nil {
+		if err := s.Partitions.AddDue(ctx, c.TableID, time.Now()); err != nil {
 			s.user.Warn(fmt.Sprintf("the properties are set, but partitions are missing: %s", err))
 		}
 	}

@@ -203,9 +203,7 @@ func (j *salvageJob) supersede(ctx context.Context, best *salvagedReplica) error
 	if len(others) == 0 && !best.superseded {
 		return nil
 	}
-	var level uint32
-	j.Catalog.View(func(st *meta.State) { level = st.FeatureLevel() })
-	if level < supersedeLevel {
+	if level := j.Catalog.FeatureLevel(); level < supersedeLevel {
 		return doriserr.New(doriserr.Unsupported, "a tablet with several replicas needs feature level %d, and this cluster is at %d: finish its upgrade", supersedeLevel, level)
 	}
 	// Until the last replica is marked it may heal, and a clone from it removes a mark. The second round finds that.

@@ -12,39 +12,37 @@ import (
 	"dorisgo/fe/access"
 	"dorisgo/fe/backup"
 	"dorisgo/fe/cluster"
+	"dorisgo/fe/history"
+	"dorisgo/fe/partitions"
 	"dorisgo/fe/routineload"
+	"dorisgo/fe/upkeep"
+	"dorisgo/fe/wallclock"
 	"dorisgo/internal/retry"
-	"dorisgo/internal/share"
 	"dorisgo/meta"
-	"dorisgo/meta/placement"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/ddl"
 	"dorisgo/sql/translate"
 )
 
-// Changer changes the state, on this FE or through the leader, and returns when
-// this FE has applied the change.
-type Changer interface {
-	Change(ctx context.Context, c meta.Command) (meta.Result, error)
-}
-
 // Backends is what administration asks of backends.
 type Backends interface {
 	cluster.TrashKeepers
 	AwaitCatalog(ctx context.Context, be *meta.Backend, index uint64) error
-	MeasureTablet(ctx context.Context, be *meta.Backend, r *bepb.MeasureTabletRequest) (*bepb.MeasureTabletReply, error)
 	Salvage(ctx context.Context, be *meta.Backend, r *bepb.SalvageRequest) (*bepb.SalvageReply, error)
 }
 
 // Server is safe for concurrent use, once its exported fields are set.
 type Server struct {
-	Catalog  *access.Catalog
-	Cluster  *cluster.Facts
-	Changer  Changer
-	Backends Backends
-	Backups  *backup.Jobs
-	Routines *routineload.Jobs
-	Settings Settings
+	Catalog    *access.Catalog
+	Cluster    *cluster.Facts
+	Changer    upkeep.Changer
+	Partitions *partitions.Maker
+	Histories  *history.Keeper
+	Clock      *wallclock.Clock
+	Backends   Backends
+	Backups    *backup.Jobs
+	Routines   *routineload.Jobs
+	Settings   Settings
 	// Limits reads the configuration, which may change at any time.
 	Limits func() Limits
 	// Abort ends a load that is not decided, on the leader.
@@ -60,18 +58,6 @@ type Server struct {
 	// ClaimResource is cooling.Cooler.Claim.
 	ClaimResource func(context.Context, *meta.Resource) (strays []int64, err error)
 	Logger        *slog.Logger
-
-	// adding is the queue of AddAutomatic, which makes it.
-	adding     *share.Queue
-	makeAdding sync.Once
-	seen       sightings
-	// measuring has the ids of the tables and databases that backends are being asked about.
-	measuring sync.Map
-	// shrunk has the version at which ShrinkFull last shrank a partition, by the partition's id.
-	shrunk sync.Map
-	census placement.Census
-	// copying has the ids of the history tables that a goroutine writes.
-	copying sync.Map
 }
 
 // request is one statement of a user.
@@ -209,7 +195,7 @@ func (s *request) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 }
 
 // ChangeTimeout bounds a statement that changes the catalog.
-const ChangeTimeout = 30 * time.Second
+const ChangeTimeout = upkeep.ChangeTimeout
 
 // Change has a command decided, and returns when this frontend has applied it.
 func (s *Server) Change(ctx context.Context, c meta.Command) (meta.Result, error) {

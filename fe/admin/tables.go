@@ -13,6 +13,7 @@ import (
 	"dorisgo/meta/prop"
 	"dorisgo/meta/txn"
 	"dorisgo/sql/ddl"
+	"dorisgo/sql/partition"
 	"dorisgo/value"
 )
 
@@ -58,6 +59,28 @@ func (s *request) createTable(st *ddl.CreateTable) (meta.Command, error) {
 	return &meta.CreateTable{DB: dbName, Table: t, IfNotExists: st.IfNotExists}, nil
 }
 
+// placeTable gives a new table its first partitions.
+func (s *request) placeTable(t *meta.Table, st *ddl.CreateTable) (err error) {
+	if err := s.Partitions.CheckNew(t.Props.ReplicationNum); err != nil {
+		return err
+	}
+	if t.Props.AutoBucket {
+		t.Buckets = prop.AutoBuckets(&t.Props, 0)
+	}
+	if t.Partitions, err = st.Partitions(t, s.user.Vars.Location()); err != nil {
+		return err
+	}
+	due, err := partition.Due(t, time.Now())
+	if err := cmp.Or(err, s.Partitions.Place(t, t.Partitions, t.Buckets), s.Partitions.Place(t, due, int(t.Props.Dynamic.Buckets))); err != nil || len(due) == 0 {
+		return err
+	}
+	whole, err := t.WithPartitions(due...)
+	if err == nil {
+		t.Partitions = whole.Partitions
+	}
+	return err
+}
+
 func (s *request) propTarget(t *meta.Table) *prop.Target {
 	l := s.Limits()
 	return &prop.Target{
@@ -88,7 +111,7 @@ func (s *request) alterTable(st *ddl.AlterTableSet) (*meta.AlterTableProps, erro
 		return nil, err
 	}
 	if props.ReplicationNum > t.Props.ReplicationNum {
-		if err := s.checkRaise(props.ReplicationNum); err != nil {
+		if err := s.Partitions.CheckRaise(props.ReplicationNum); err != nil {
 			return nil, err
 		}
 	}
@@ -182,7 +205,7 @@ func (s *request) truncate(ctx context.Context, st *ddl.TruncateTable) error {
 	if err != nil {
 		return err
 	}
-	if err := s.AwaitHistory(ctx, t); err != nil {
+	if err := s.Histories.Await(ctx, t); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, ChangeTimeout)

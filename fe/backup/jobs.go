@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/fe/upkeep"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
@@ -32,15 +33,9 @@ const (
 	turnsLevel = 5
 )
 
-// Node is the replicated state, as raftfsm.Node is.
-type Node interface {
-	View(f func(*meta.State))
-	Propose(ctx context.Context, c meta.Command) (meta.Result, error)
-}
-
 // Jobs is safe for concurrent use.
 type Jobs struct {
-	Node   Node
+	Node   upkeep.Node
 	Dial   func(*meta.Backend) (bepb.BackendClient, error)
 	Logger *slog.Logger
 	// Reserve is capacity.Guard.Reserve; it may be nil.

@@ -1,6 +1,6 @@
 // Package capacity refuses the metadata that the nodes' memory cannot hold. The leader asks Guard.Reserve
 // before it proposes a command, so the rules of the log know nothing of the limit, and a cluster that is
-// above the limit still starts. weight.go estimates what objects and commands take.
+// above the limit still starts. weight.go estimates what objects and commands take. quotas.go bounds the data of each database.
 package capacity
 
 import (

@@ -15,16 +15,15 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/tabletsched"
+	"dorisgo/fe/upkeep/upkeeptest"
 	"dorisgo/meta"
-	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
-	"dorisgo/value"
 )
 
 // world is one tablet with three replicas, and all that a Cooler calls.
 type world struct {
-	t *testing.T
+	*upkeeptest.Leader
 	// ended says that the partition's range is over, checked what a comparison finds.
 	ended   bool
 	checked tabletsched.Checked
@@ -32,9 +31,6 @@ type world struct {
 	failures map[string]error
 
 	mu       sync.Mutex
-	state    *meta.State
-	index    uint64
-	backends []int64
 	table    *meta.Table
 	replicas map[int64]*bepb.CoolTabletReply
 	// uploads has the time of each since start.
@@ -46,66 +42,31 @@ func newWorld(t *testing.T, policy meta.StoragePolicy) *world { return newWorldA
 
 // newWorldAt takes a feature level, or 0 for the newest.
 func newWorldAt(t *testing.T, level uint32, policy meta.StoragePolicy) *world {
-	w := &world{t: t, state: meta.New(), replicas: map[int64]*bepb.CoolTabletReply{}, start: time.Now()}
-	w.do(&meta.InitCluster{ClusterID: "c"})
-	tablet := &meta.Tablet{}
-	for i := range 3 {
-		id := w.do(&meta.RegisterBackend{UUID: fmt.Sprint(i), Host: fmt.Sprint("be", i), RPCPort: 9060, FeatureLevel: meta.FeatureLevel}).ID
-		w.backends, tablet.Replicas, w.replicas[id] = append(w.backends, id), append(tablet.Replicas, meta.Replica{BackendID: id}), &bepb.CoolTabletReply{}
+	w := &world{Leader: upkeeptest.New(t, cmp.Or(level, meta.FeatureLevel)), replicas: map[int64]*bepb.CoolTabletReply{}, start: time.Now()}
+	for _, id := range w.BackendIDs {
+		w.replicas[id] = &bepb.CoolTabletReply{}
 	}
 	policy.Name, policy.Resource = "p", "r"
-	w.do(&meta.RegisterFrontend{Frontend: meta.Frontend{ID: "f", RaftAddr: "f:1", BootEpoch: 1, FeatureLevel: meta.FeatureLevel}})
-	w.do(&meta.RaiseFeatureLevel{Level: cmp.Or(level, meta.FeatureLevel)})
-	w.do(&meta.CreateDatabase{Name: "d"})
-	resource := w.do(&meta.PutResource{Resource: meta.Resource{Name: "r", Location: "s3://b"}}).ID
+	w.Do(&meta.RegisterFrontend{Frontend: meta.Frontend{ID: "f", RaftAddr: "f:1", BootEpoch: 1, FeatureLevel: meta.FeatureLevel}})
+	resource := w.Do(&meta.PutResource{Resource: meta.Resource{Name: "r", Location: "s3://b"}}).ID
 	if level == 0 {
-		w.do(&meta.ClaimFolder{ResourceID: resource})
+		w.Do(&meta.ClaimFolder{ResourceID: resource})
 	}
-	w.do(&meta.PutStoragePolicy{Policy: policy})
-	w.table = w.state.Table(w.do(&meta.CreateTable{DB: "d", Table: &meta.Table{
-		Name: "t", Keys: meta.DuplicateKeys, Buckets: 1, SchemaVersion: 1, Columns: []meta.Column{{Name: "day", Type: value.Type{Kind: value.Date}, Key: true}},
-		Partitioning: meta.Partitioning{Kind: meta.ByRange, Columns: []int{0}}, Props: meta.Properties{ReplicationNum: 3, StoragePolicy: "p"},
-		Partitions: []*meta.Partition{{Name: "p", Tablets: []*meta.Tablet{tablet}}},
-	}}).ID)
+	w.Do(&meta.PutStoragePolicy{Policy: policy})
+	w.table = w.Create(meta.DuplicateKeys, meta.Properties{StoragePolicy: "p"}, 0, 0)
 	for _, r := range w.table.Partitions[0].Tablets[0].Replicas {
 		w.checked.Replicas = append(w.checked.Replicas, r.ID)
 	}
 	return w
 }
 
-func (w *world) do(c meta.Command) meta.Result {
-	meta.Stamp(c, time.Now().UnixMilli())
-	res, err := w.Propose(w.t.Context(), c)
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	return res
-}
-
 func (w *world) write() {
-	t, p := w.table, w.table.Partitions[0]
-	id := w.do(&meta.BeginTxn{DBID: t.DBID, TableID: t.ID, TableEpoch: t.Epoch, SchemaVersion: 1, Label: fmt.Sprint("l", time.Now().Unix()), TimeoutMs: 1000}).ID
-	rows := txn.TabletCommit{TabletID: p.Tablets[0].ID, RowsetID: [16]byte{1}, Rows: 1, Backends: w.backends}
-	w.do(&meta.CommitTxn{TxnID: id, Partitions: []txn.PartitionCommit{{PartitionID: p.ID, Tablets: []txn.TabletCommit{rows}}}})
-	w.do(&meta.PublishDone{TxnID: id, BackendIDs: w.backends})
-	w.View(func(*meta.State) {
-		for _, r := range w.replicas {
-			r.Warm = true
-		}
-	})
-}
-
-func (w *world) Propose(_ context.Context, c meta.Command) (meta.Result, error) {
+	w.Write(w.table.Partitions[0])
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.index++
-	return w.state.Apply(w.index, c)
-}
-
-func (w *world) View(f func(*meta.State)) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	f(w.state)
+	for _, r := range w.replicas {
+		r.Warm = true
+	}
 }
 
 func (w *world) CoolTablet(_ context.Context, be *meta.Backend, r *bepb.CoolTabletRequest) (*bepb.CoolTabletReply, error) {
@@ -196,7 +157,7 @@ func TestWhenPartitionsCool(t *testing.T) {
 			if got := strings.Join(w.uploads, " "); got != tc.want {
 				t.Errorf("%s: uploads after %q, want %q", tc.name, got, tc.want)
 			}
-			if slices.ContainsFunc(w.backends, func(id int64) bool { return w.replicas[id].Warm != (tc.want == "") }) {
+			if slices.ContainsFunc(w.BackendIDs, func(id int64) bool { return w.replicas[id].Warm != (tc.want == "") }) {
 				t.Errorf("%s: the replicas end as %v", tc.name, w.replicas)
 			}
 		})

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"dorisgo/fe/upkeep/upkeeptest"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
@@ -62,14 +63,14 @@ func newSite(w *world, b *bucket, directory string) *site {
 }
 
 func (s *site) start() {
-	ctx, cancel := context.WithCancel(s.t.Context())
+	ctx, cancel := context.WithCancel(s.T.Context())
 	var running sync.WaitGroup
 	ticked := make(chan struct{}, 1)
 	running.Go(func() { s.cooler.keepFolders(ctx) })
 	running.Go(func() { s.cooler.RecordDirectory(ctx, func() <-chan struct{} { return ticked }) })
 	running.Go(func() {
 		for range retry.Every(ctx, time.Hour) {
-			s.do(&meta.Tick{DeltaMs: time.Hour.Milliseconds(), Term: 1})
+			s.Do(&meta.Tick{DeltaMs: time.Hour.Milliseconds(), Term: 1})
 			select {
 			case ticked <- struct{}{}:
 			default:
@@ -83,15 +84,14 @@ func (s *site) start() {
 }
 
 func (w *world) clone() *world {
-	w.mu.Lock()
-	defer w.mu.Unlock()
 	var snapshot bytes.Buffer
-	unwritten := w.state.Snapshot().Write(&snapshot)
+	var unwritten error
+	w.View(func(st *meta.State) { unwritten = st.Snapshot().Write(&snapshot) })
 	state, err := meta.Restore(&snapshot)
 	if err := errors.Join(unwritten, err); err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
-	return &world{t: w.t, state: state, index: w.index}
+	return &world{Leader: &upkeeptest.Leader{T: w.T, State: state}}
 }
 
 func (s *site) resource() (r *meta.Resource) {
@@ -168,7 +168,7 @@ func TestASilentResourceHoldsUpNoOther(t *testing.T) {
 		b := &bucket{tokens: map[string]bool{}}
 		s := newSite(newWorldAt(t, 0, meta.StoragePolicy{}), b, "original")
 		s.cooler.Backends, s.cooler.Every = besideSilent{b}, 5*time.Second
-		s.do(&meta.PutResource{Resource: meta.Resource{Name: "silent", Location: "s3://silent"}})
+		s.Do(&meta.PutResource{Resource: meta.Resource{Name: "silent", Location: "s3://silent"}})
 		s.start()
 		defer s.stop()
 		time.Sleep(30 * time.Second)
@@ -206,17 +206,17 @@ func (d *drill) take(step string) {
 	case "stop":
 		s.stop()
 	case "drop":
-		s.do(&meta.DropTable{DB: "d", Name: "t", Force: true})
+		s.Do(&meta.DropTable{DB: "d", Name: "t", Force: true})
 	case "upgrade":
-		s.do(&meta.RaiseFeatureLevel{Level: meta.OwnerLevel})
+		s.Do(&meta.RaiseFeatureLevel{Level: meta.OwnerLevel})
 	case "claim":
-		if strays, err := s.cooler.Claim(s.t.Context(), s.resource()); !slices.Equal(strays, []int64{d.stray}) {
-			s.t.Errorf("the claim leaves %v: %v", strays, err)
+		if strays, err := s.cooler.Claim(s.T.Context(), s.resource()); !slices.Equal(strays, []int64{d.stray}) {
+			s.T.Errorf("the claim leaves %v: %v", strays, err)
 		}
 	default:
 		pause, err := time.ParseDuration(verb)
 		if err != nil {
-			s.t.Fatal(err)
+			s.T.Fatal(err)
 		}
 		time.Sleep(pause)
 	}

@@ -40,7 +40,7 @@ func (d *Dispatcher) ReportedRows(ctx context.Context, tr *translate.Translated)
 		if d.Cluster.Follows() {
 			rows[ref.Table.ID], _ = strconv.ParseInt(d.estimate(ctx, ref.DB).rows()[ref.Table.Name], 10, 64)
 		} else {
-			rows[ref.Table.ID] = d.Cluster.Size(ref.Table.Partitions...).Rows
+			rows[ref.Table.ID] = d.Cluster.Reports.Size(ref.Table.Partitions...).Rows
 		}
 	}
 	return rows

@@ -20,7 +20,6 @@ import (
 	ferpc "dorisgo/fe/rpc"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
-	"dorisgo/router"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
@@ -62,7 +61,7 @@ func newLeaseWorld(t *testing.T) *leaseWorld {
 	}
 	log := slog.New(slog.DiscardHandler)
 	w.txns = txnmgr.New(txnmgr.Config{Node: w, Orders: w, Logger: log})
-	w.leader = ferpc.New(w, nil, w.txns, &router.Router{}, log)
+	w.leader = ferpc.New(ferpc.Config{Node: w, Txns: w.txns, Logger: log})
 	w.server = newDispatcher(w)
 	w.server.Leader = func() peer.Caller { return w }
 	var term sync.WaitGroup

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"dorisgo/fe/cluster"
+	"dorisgo/fe/reports"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 )
@@ -26,11 +26,11 @@ func TestShowBackendsHasTheDisks(t *testing.T) {
 		tablet := st.Tables(0)[0].Partitions[0].Tablets[1]
 		for _, r := range tablet.Replicas {
 			if r.BackendID == be[1] {
-				delete(w.reports, r.ID)
+				w.reports.NoteReplicas(r.BackendID, &fepb.ReplicaState{TabletId: tablet.ID})
 			}
 		}
 	})
-	w.beats = map[int64]cluster.Beat{be[0]: {AvailBytes: 3 << 30, TotalBytes: 4 << 30}}
+	w.reports.NoteBeat(be[0], reports.Beat{AvailBytes: 3 << 30, TotalBytes: 4 << 30})
 	r := must(t, run, "SHOW BACKENDS")
 	for _, tt := range []struct {
 		row          int

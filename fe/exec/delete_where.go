@@ -60,7 +60,7 @@ func (up *updater) deleteWhere(ctx context.Context, u *boundUpdate, w *output) e
 	if _, err := t.Named(item.Partitions); err != nil {
 		return err
 	}
-	if err := up.srv.Admin.AwaitHistory(ctx, t); err != nil {
+	if err := up.srv.Admin.Histories.Await(ctx, t); err != nil {
 		return err
 	}
 	if err := up.txns.commitAndLeave(ctx, "a DELETE from "+modelName(t), w); err != nil {

@@ -23,9 +23,15 @@ import (
 	"dorisgo/fe/admin"
 	"dorisgo/fe/cluster"
 	"dorisgo/fe/dispatch"
+	"dorisgo/fe/history"
 	"dorisgo/fe/mysql"
+	"dorisgo/fe/partitions"
+	"dorisgo/fe/reports"
+	"dorisgo/fe/retention"
 	"dorisgo/fe/show"
 	"dorisgo/fe/tabletsched"
+	"dorisgo/fe/upkeep"
+	"dorisgo/fe/wallclock"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 	"dorisgo/router"
@@ -49,12 +55,12 @@ type world struct {
 	lookup   func(context.Context, *meta.Backend, *bepb.LookupRequest) error
 	answer   func(be *meta.Backend, r *bepb.QueryRequest) (bepb.Backend_QueryClient, error)
 	records  map[int64][]*bepb.StreamLoadRecord
-	unknown  error                           // why this FE cannot catch up
-	strong   bool                            // the last statement that did asked for a proof
-	silent   int64                           // a BE that does not tell its records
-	gone     int64                           // a BE that has just died
-	reports  map[int64]cluster.ReplicaReport // by replica
-	beats    map[int64]cluster.Beat          // by backend
+	unknown  error // why this FE cannot catch up
+	strong   bool  // the last statement that did asked for a proof
+	silent   int64 // a BE that does not tell its records
+	gone     int64 // a BE that has just died
+	reports  *reports.Store
+	repairs  []tabletsched.Clone
 	server   *Server
 	addr     string
 	before   func() // runs once, before the next command is applied
@@ -97,6 +103,9 @@ func (w *world) Query(_ context.Context, be *meta.Backend, r *bepb.QueryRequest)
 	return nil, w.query
 }
 func (w *world) Seal(context.Context, *meta.Backend, *bepb.SealRequest) error { return nil }
+
+func (w *world) Running() []tabletsched.Clone        { return w.repairs }
+func (w *world) RepairFirst([]*meta.Partition, bool) {}
 
 func (w *world) AwaitCatalog(_ context.Context, be *meta.Backend, index uint64) error {
 	w.catalogs.Store(be.ID, index)
@@ -194,23 +203,19 @@ func start(t *testing.T) (*world, func(user string) func(stmt string) (*client.R
 	} {
 		w.do(t, c)
 	}
-	w.limits = admin.Limits{ReplicationNum: 1, IntervalMs: 10000, DataBytes: 64 << 20, MaxBuckets: 16}
+	w.limits = admin.Limits{ReplicationNum: 1, IntervalMs: 10000, DataBytes: 64 << 20, MaxBuckets: 16, KeepPartitions: true}
 	log, limits, routes := slog.New(slog.DiscardHandler), func() admin.Limits { return w.limits }, &router.Router{}
 	catalog := &access.Catalog{Node: w, SchemaTable: show.SchemaTable, Logger: log}
-	facts := &cluster.Facts{
-		Catalog: catalog, Members: w, Full: routes.Full,
-		Replica: func(_, _, replica int64) (cluster.ReplicaReport, bool) { r, ok := w.reports[replica]; return r, ok },
-		Beats:   func() map[int64]cluster.Beat { return w.beats },
-		Repairs: func() []tabletsched.Clone { return nil },
-
-		PartitionLimits: func() cluster.PartitionLimits { return cluster.PartitionLimits{} },
-	}
+	w.reports = reports.New(w)
+	facts := &cluster.Facts{Catalog: catalog, Members: w, Full: routes.Full, Reports: w.reports, Repairs: w}
+	env := upkeep.Env{Catalog: catalog, Changer: w, Reports: w.reports, Limits: func() upkeep.Limits { return w.limits.Upkeep() }, Logger: log}
+	histories := &history.Keeper{Env: env}
 	s := New(Config{
 		Catalog: catalog, Cluster: facts, Limits: limits, Logger: log,
 		Guard:    &priv.Guard{User: func(name string) *meta.User { return catalog.Snapshot().User(name) }},
 		Dispatch: &dispatch.Dispatcher{Catalog: catalog, Cluster: facts, Backends: w, Router: routes, Leader: func() peer.Caller { return noLeader{} }, Logger: log},
-		Show:     &show.Server{Catalog: catalog, Cluster: facts, Backends: w, Settings: w},
-		Admin:    &admin.Server{Catalog: catalog, Cluster: facts, Changer: w, Backends: w, Settings: w, Limits: limits, Logger: log},
+		Show:     &show.Server{Catalog: catalog, Cluster: facts, Backends: w, Settings: w, Retention: &retention.Keeper{Clock: &wallclock.Clock{}}, Histories: histories, Limits: env.Limits},
+		Admin:    &admin.Server{Catalog: catalog, Cluster: facts, Changer: w, Backends: w, Settings: w, Partitions: partitions.New(env, routes.Full), Histories: histories, Limits: limits, Logger: log},
 	})
 	w.server = s
 	srv := mysql.New(s, mysql.Options{})

@@ -11,6 +11,7 @@ import (
 	"dorisgo/fe/admin"
 	"dorisgo/fe/change"
 	"dorisgo/fe/dispatch"
+	"dorisgo/fe/history"
 	"dorisgo/meta"
 	"dorisgo/meta/prop"
 	"dorisgo/rpc/bepb"
@@ -72,8 +73,8 @@ func (ve *viewEditor) setTTL(ctx context.Context, st *ddl.SetViewTTL) error {
 	return err
 }
 
-// LoadHistory is an admin.HistoryLoader: it copies an expired partition into the history of a view. ctx must have a deadline.
-func (s *Server) LoadHistory(ctx context.Context, j *admin.HistoryJob) error {
+// LoadHistory is a history.Loader: it copies an expired partition into the history of a view. ctx must have a deadline.
+func (s *Server) LoadHistory(ctx context.Context, j *history.Job) error {
 	tr, err := translate.HistoryCopy(j.View, j.History, j.Number, j.From)
 	if err != nil {
 		return err

@@ -8,7 +8,7 @@ import (
 
 	"dorisgo/client"
 	"dorisgo/client/admin"
-	"dorisgo/fe/cluster"
+	"dorisgo/fe/reports"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/fepb"
@@ -42,7 +42,7 @@ func TestFindingsAreProblems(t *testing.T) {
 		if tc.failure.PartitionId != 0 {
 			failures = append(failures, tc.failure) // another tablet of the table
 		}
-		w.beats = map[int64]cluster.Beat{backend: {Findings: &fepb.Findings{Failures: failures, OldestInvisibleMs: 12300}}}
+		w.reports.NoteBeat(backend, reports.Beat{Findings: &fepb.Findings{Failures: failures, OldestInvisibleMs: 12300}})
 		if got := strings.TrimSpace(shown(tb, must(t, run, showProblemsSQL), "Kind")); got != tc.kind {
 			t.Errorf("%v: kinds %q", tc.failure, got)
 		}

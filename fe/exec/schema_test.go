@@ -10,7 +10,6 @@ import (
 
 	"dorisgo/client"
 	"dorisgo/doriserr"
-	"dorisgo/fe/cluster"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 )
@@ -23,7 +22,6 @@ func TestDefinitions(t *testing.T) { runScript(t, "testdata/definitions.txt") }
 // names. There is no backend that could answer.
 func runScript(t *testing.T, path string) {
 	w, session := start(t)
-	w.reports = map[int64]cluster.ReplicaReport{}
 	sessions := map[string]func(string) (*client.Result, error){}
 	datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 		if sessions[d.Cmd] == nil {
@@ -52,7 +50,7 @@ func (w *world) report() {
 			for _, p := range t.Partitions {
 				for _, tablet := range p.Tablets {
 					for _, r := range tablet.Replicas {
-						w.reports[r.ID] = cluster.ReplicaReport{Through: 1, Rows: 10, Bytes: 100}
+						w.reports.NoteReplicas(r.BackendID, &fepb.ReplicaState{TabletId: tablet.ID, ReplicaId: r.ID, Through: 1, Rows: 10, Bytes: 100})
 					}
 				}
 			}

@@ -7,10 +7,11 @@ import (
 	"testing"
 
 	"dorisgo/client"
-	"dorisgo/fe/cluster"
+	"dorisgo/fe/reports"
 	"dorisgo/fe/tabletsched"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
+	"dorisgo/rpc/fepb"
 )
 
 // replicated is replicatedThrough with a gap: the third replica of the first
@@ -42,10 +43,9 @@ func replicatedThrough(t *testing.T, holders int) (*world, *meta.Table, func(str
 		}}}})
 		w.do(t, &meta.PublishDone{TxnID: id, BackendIDs: bes})
 	}
-	w.reports = map[int64]cluster.ReplicaReport{}
 	for i, tablet := range p.Tablets {
 		for j, r := range tablet.Replicas {
-			w.reports[r.ID] = cluster.ReplicaReport{Through: int64(3 - j), Rows: int64(10*i + 3 - j), Bytes: 1000, Versions: int64(2 - i)}
+			w.reports.NoteReplicas(r.BackendID, &fepb.ReplicaState{TabletId: tablet.ID, ReplicaId: r.ID, Through: int64(3 - j), Rows: int64(10*i + 3 - j), Bytes: 1000, Versions: int64(2 - i)})
 		}
 	}
 	return w, tb, run
@@ -84,9 +84,7 @@ func TestShowReplicas(t *testing.T) {
 	w, tb, run := replicated(t)
 	replicas := tb.Partitions[0].Tablets[0].Replicas
 	dead := replicas[1].BackendID
-	w.server.Cluster.Repairs = func() []tabletsched.Clone {
-		return []tabletsched.Clone{{Tablet: tb.Partitions[0].Tablets[0].ID, Source: replicas[0].BackendID, Replica: replicas[2]}}
-	}
+	w.repairs = []tabletsched.Clone{{Tablet: tb.Partitions[0].Tablets[0].ID, Source: replicas[0].BackendID, Replica: replicas[2]}}
 	w.do(t, &meta.SetBackendAlive{ID: dead, BootEpoch: 1})
 	for _, tc := range []struct {
 		stmt, header string
@@ -144,7 +142,7 @@ tablet1|replica1.2|be0|-1|3|3|-1|NULL|1000|0|11|NORMAL|NULL|-1|1|1|0|-1||||-1|
 func TestShowMissingReplicas(t *testing.T) {
 	w, tb, run := replicated(t)
 	w.do(t, &meta.RegisterBackend{UUID: "b4", Host: "be4", RPCPort: 2})
-	w.reports = nil
+	w.server.Cluster.Reports = reports.New(w)
 	must(t, run, `ALTER TABLE t SET ("replication_num" = "4")`)
 	r := must(t, run, `SHOW REPLICA STATUS FROM t WHERE status = 'MISSING'`)
 	if want := "tablet0|-1|-1|-1|-1|-1|-1|-1|-1|NULL|NULL|NULL|MISSING\ntablet1|-1|-1|-1|-1|-1|-1|-1|-1|NULL|NULL|NULL|MISSING\n"; shown(tb, r) != want {

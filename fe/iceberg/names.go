@@ -86,10 +86,8 @@ func (c *Catalog) listTables(q *call) (reply, error) {
 	if err != nil {
 		return reply{}, err
 	}
-	var tables []*meta.Table
-	c.cfg.Catalog.View(func(st *meta.State) { tables = st.Tables(db.ID) })
 	var names []string
-	for _, t := range tables {
+	for _, t := range c.cfg.Catalog.Tables(db.ID) {
 		if t.View == nil && !t.IsHistory && q.rights.Allow(priv.Select, meta.Scope{DB: db.Name, Table: t.Name}) {
 			names = append(names, t.Name)
 		}

@@ -5,20 +5,15 @@ import (
 	"log/slog"
 	"time"
 
+	"dorisgo/fe/upkeep"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 )
 
-// Leader is the replicated state on the frontend that leads, as raftfsm.Node is.
-type Leader interface {
-	View(func(*meta.State))
-	Propose(context.Context, meta.Command) (meta.Result, error)
-}
-
 // Expire frees the locks of frontends that have stopped renewing them, until ctx ends with the
 // leader's term. A lease's age counts from when this leader first saw it, which is later than the
 // moment from which the lease's frontend counts.
-func Expire(ctx context.Context, node Leader, log *slog.Logger) {
+func Expire(ctx context.Context, node upkeep.Node, log *slog.Logger) {
 	var seen map[meta.LockLease]time.Time
 	for range retry.Every(ctx, time.Second) {
 		var locks meta.NamedLocks

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"dorisgo/doriserr"
+	"dorisgo/fe/reports"
 	"dorisgo/meta"
 	"dorisgo/router"
 	"dorisgo/rpc/bepb"
@@ -29,6 +30,11 @@ type node struct {
 	unready bool
 	// deposed: another one leads, and it has not heard of it.
 	deposed bool
+
+	log Log
+	Partitions
+	// needed is why no backend may leave.
+	needed error
 }
 
 func newNode(t testing.TB) *node { return newNodeIn(t, 3) }
@@ -153,7 +159,10 @@ func (n *node) Publish(context.Context, *meta.Backend, *bepb.PublishRequest) (*b
 
 func newServer(n *node) *Server {
 	log := slog.New(slog.DiscardHandler)
-	return New(n, func() string { return "fe2:9020" }, txnmgr.New(txnmgr.Config{Node: n, Orders: n, Logger: log}), &router.Router{}, log)
+	return New(Config{
+		Node: n, LeaderAddr: func() string { return "fe2:9020" }, Txns: txnmgr.New(txnmgr.Config{Node: n, Orders: n, Logger: log}),
+		Reports: reports.New(n), Router: &router.Router{}, Logger: log, Log: n.log, Partitions: n,
+	})
 }
 
 // table is a table for CreateTable on one backend.
@@ -175,3 +184,6 @@ func (n *node) tableByName(db, name string) (t *meta.Table) {
 	})
 	return t
 }
+
+// CheckDecommission implements Partitions.
+func (n *node) CheckDecommission(...*meta.Backend) error { return n.needed }

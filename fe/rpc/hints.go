@@ -30,21 +30,19 @@ func (s *Server) hint() {
 	next := &fepb.Hints{Spread: s.pressure.Spread(time.Now()), Flight: map[int64]*fepb.FlightPort{}}
 	s.hints.mu.Lock()
 	defer s.hints.mu.Unlock()
-	s.mu.Lock()
-	for id, b := range s.beats {
+	for id, b := range s.cfg.Reports.LastBeats() {
 		if b.Stopping {
 			next.Stopping = append(next.Stopping, id)
 		} else if b.Flight != nil {
 			next.Flight[id] = b.Flight
 		}
-		if s.Full != nil && s.Full(b) {
+		if s.cfg.Full != nil && s.cfg.Full(b) {
 			next.Full = append(next.Full, id)
 		}
 	}
-	s.mu.Unlock()
 	slices.Sort(next.Stopping)
 	slices.Sort(next.Full)
-	s.router.Hint(next)
+	s.cfg.Router.Hint(next)
 	if proto.Equal(next, s.hints.now) {
 		return
 	}

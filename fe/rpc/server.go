@@ -4,12 +4,11 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"maps"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/fe/reports"
 	"dorisgo/internal/autoid"
 	"dorisgo/internal/share"
 	"dorisgo/meta"
@@ -45,33 +44,42 @@ type Node interface {
 	ReadIndex(ctx context.Context, strong bool) (uint64, error)
 }
 
+// Partitions places tablets, as partitions.Maker does.
+type Partitions interface {
+	AddAutomatic(context.Context, *meta.AddPartitions) error
+	CheckDecommission(leaving ...*meta.Backend) error
+}
+
+// Config is what a Server works with.
+type Config struct {
+	Node       Node
+	Txns       *txnmgr.Manager
+	Reports    *reports.Store
+	Partitions Partitions
+	Logger     *slog.Logger
+	// Router gets the hints of this FE's own terms.
+	Router *router.Router
+	// LeaderAddr is where the leader takes calls, empty while nobody knows.
+	LeaderAddr func() string
+	// Full says that a BE has little disk left; nil is never.
+	Full func(reports.Beat) bool
+	// NoteWriter, unless it is nil, is told the table of each load that begins.
+	NoteWriter func(tableID int64)
+	// Log may be nil. Backends are then not asked what they remember of the log.
+	Log Log
+	// DeadAfter is the silence after which a backend counts as dead.
+	DeadAfter time.Duration
+}
+
 // Server implements fepb.FrontendServer.
 type Server struct {
 	fepb.UnimplementedFrontendServer
+	cfg  Config
 	node Node
 	txns *txnmgr.Manager
 	log  *slog.Logger
 
-	logins failedLogins
-
-	// Full says that a BE has little disk left; it is set before the first call, nil is
-	// never.
-	Full func(Beat) bool
-	// MayLeave says why a BE cannot be decommissioned; it is set like Full.
-	MayLeave func(*meta.Backend) error
-	// NoteWriter, unless it is nil, is told the table of each load that begins; it is set like Full.
-	NoteWriter func(tableID int64)
-	// AddAutomatic places and adds the partitions that a load needs; it is set like Full.
-	AddAutomatic func(context.Context, *meta.AddPartitions) error
-	// Log is set like Full. With nil, backends are not asked what they remember of the log.
-	Log Log
-	// DeadAfter is the silence after which a backend counts as dead; it is set like Full.
-	DeadAfter time.Duration
-
-	// leaderAddr is where the leader takes calls, empty while nobody knows.
-	leaderAddr func() string
-
-	router   *router.Router
+	logins   failedLogins
 	pressure router.Pressure
 	hints    hints
 	feed     feed
@@ -79,42 +87,13 @@ type Server struct {
 	IDs *autoid.Counters
 	// WitnessTakeOvers counts how often this FE gave a group to its witness.
 	WitnessTakeOvers atomic.Int64
-
-	mu    sync.Mutex
-	beats map[int64]Beat
 	// roomReturns counts the heartbeats whose shortage has fallen.
 	roomReturns atomic.Uint64
-
-	replicas replicas
 }
 
-// Beat is the newest heartbeat of a BE, on the leader.
-type Beat struct {
-	At                     time.Time
-	BootEpoch              uint64
-	AvailBytes, TotalBytes int64
-	// TrashBytes is nil if the BE does not tell.
-	TrashBytes *int64
-	Shortage   int32
-	// MemoryLimit is the BE's mem_limit, 0 if the BE does not tell.
-	MemoryLimit int64
-	// FailedRoots are the storage roots that the BE continues without.
-	FailedRoots int64
-	// Stopping: the BE takes no more loads in this incarnation.
-	Stopping bool
-	// Wall is what the BE's clock showed.
-	Wall time.Time
-	// Findings are the last that the BE sent, nil if it sent none. Nobody changes them.
-	Findings *fepb.Findings
-	// Flight is nil if the BE serves no Arrow Flight.
-	Flight *fepb.FlightPort
-}
-
-// New returns a server over a node, the leader's address (host:port, empty while nobody
-// knows), the leader's transaction driver and the router of this FE, which it gives the
-// hints of its own terms.
-func New(node Node, leaderAddr func() string, txns *txnmgr.Manager, r *router.Router, log *slog.Logger) *Server {
-	return &Server{node: node, IDs: &autoid.Counters{Node: node}, leaderAddr: leaderAddr, txns: txns, router: r, log: log, beats: map[int64]Beat{}, hints: hints{now: &fepb.Hints{}, changed: make(chan struct{})}}
+// New returns a Server that is ready for calls.
+func New(cfg Config) *Server {
+	return &Server{cfg: cfg, node: cfg.Node, txns: cfg.Txns, log: cfg.Logger, IDs: &autoid.Counters{Node: cfg.Node}, hints: hints{now: &fepb.Hints{}, changed: make(chan struct{})}}
 }
 
 // Offer makes a server offer the Frontend service; all is s, or embeds it.
@@ -131,13 +110,10 @@ func (s *Server) Offer(srv *peer.Server, all fepb.FrontendServer) {
 // TakeIDs implements fepb.FrontendServer.
 func (s *Server) TakeIDs(ctx context.Context, r *fepb.TakeIDsRequest) (*fepb.TakeIDsReply, error) {
 	reply, err := s.IDs.Take(ctx, r)
-	if err != nil {
-		return nil, s.fail(err)
-	}
-	return reply, nil
+	return reply, s.fail(err)
 }
 
-// fail is an error for the wire; an FE that does not lead names the leader.
+// fail is an error for the wire, or nil; an FE that does not lead names the leader.
 func (s *Server) fail(err error) error {
 	if doriserr.Is(err, doriserr.NotLeader) {
 		return s.notLeader()
@@ -149,7 +125,7 @@ func (s *Server) fail(err error) error {
 func (s *Server) notLeader() error {
 	addr := ""
 	if !s.node.IsLeader() {
-		addr = s.leaderAddr()
+		addr = s.cfg.LeaderAddr()
 	}
 	return doriserr.ToStatus(peer.NotLeaderError(addr))
 }
@@ -237,9 +213,7 @@ func (s *Server) Register(ctx context.Context, r *fepb.RegisterRequest) (*fepb.R
 	if err != nil {
 		return nil, s.fail(err)
 	}
-	s.mu.Lock()
-	s.beats[res.ID] = Beat{At: time.Now(), BootEpoch: res.BootEpoch}
-	s.mu.Unlock()
+	s.cfg.Reports.NoteBeat(res.ID, reports.Beat{At: time.Now(), BootEpoch: res.BootEpoch})
 	s.recordSite(ctx, res.ID, res.BootEpoch, r.Site)
 	s.hint()
 	if len(r.Replicas) > 0 {
@@ -335,23 +309,17 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 	if err := checkIncarnation(be, r); err != nil {
 		return nil, s.refuse(ctx, err)
 	}
-	s.mu.Lock()
-	failed, findings := s.beats[r.BackendId].FailedRoots, r.Findings
-	if last := s.beats[r.BackendId]; findings == nil && last.BootEpoch == r.BootEpoch {
-		findings = last.Findings
-	}
-	if r.Shortage < s.beats[r.BackendId].Shortage {
-		s.roomReturns.Add(1)
-	}
-	s.beats[r.BackendId] = Beat{
+	last := s.cfg.Reports.NoteBeat(be.ID, reports.Beat{
 		At: time.Now(), BootEpoch: r.BootEpoch, AvailBytes: r.AvailBytes, TotalBytes: r.TotalBytes,
 		FailedRoots: r.FailedRoots, Stopping: r.Stopping, Wall: time.UnixMilli(r.WallMs),
-		Findings: findings, Flight: r.Flight, TrashBytes: r.TrashBytes, Shortage: r.Shortage, MemoryLimit: r.MemoryLimit,
+		Findings: r.Findings, Flight: r.Flight, TrashBytes: r.TrashBytes, Shortage: r.Shortage, MemoryLimit: r.MemoryLimit,
+	})
+	if r.Shortage < last.Shortage {
+		s.roomReturns.Add(1)
 	}
-	s.mu.Unlock()
 	s.hint()
-	s.noteReplicas(be.ID, r.Replicas)
-	if r.FailedRoots > failed {
+	s.cfg.Reports.NoteReplicas(be.ID, r.Replicas...)
+	if r.FailedRoots > last.FailedRoots {
 		s.log.Error("backend continues without failed storage roots", "backend_id", be.ID, "failed_roots", r.FailedRoots)
 	}
 	if !be.Alive {
@@ -368,7 +336,7 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 		}
 	}
 	reply := &fepb.HeartbeatReply{Visible: map[int64]int64{}, Term: s.node.Term(), FeatureLevel: level, RoomReturns: s.roomReturns.Load()}
-	reply.DeadAfterMs = s.DeadAfter.Milliseconds()
+	reply.DeadAfterMs = s.cfg.DeadAfter.Milliseconds()
 	// The index is read only now, so that it has each change that was made while the backend counted as dead.
 	s.node.View(func(st *meta.State) { reply.CatalogIndex, reply.ClockFsm = st.CatalogIndex(), st.Clock() })
 	// An earlier leader may have had newer reports. The backend repeats them all for a new term.
@@ -398,6 +366,27 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 	return reply, nil
 }
 
+// leave has a BE that ends for good decommissioned, or says why not yet. Once that
+// is done the reply says so: be is nil then.
+func (s *Server) leave(ctx context.Context, be *meta.Backend, reply *fepb.HeartbeatReply) error {
+	if be == nil {
+		reply.Left = true
+		return s.current(ctx)
+	}
+	if be.Decommissioned {
+		return nil
+	}
+	if why := s.cfg.Partitions.CheckDecommission(be); why != nil {
+		reply.Stays = why.Error()
+		return nil //nolint:nilerr // the reply has it
+	}
+	_, err := s.node.Propose(ctx, &meta.DecommissionBackend{ID: be.ID})
+	if err == nil {
+		s.log.Info("backend leaves for good and is decommissioned", "backend_id", be.ID, "host", be.Host)
+	}
+	return s.fail(err)
+}
+
 func versions(durable map[int64]int64) []meta.DurableVersion {
 	var out []meta.DurableVersion
 	for p, v := range durable {
@@ -420,25 +409,10 @@ func checkIncarnation(be *meta.Backend, r *fepb.HeartbeatRequest) error {
 	return nil
 }
 
-// Beats are the newest heartbeats by backend. Those of dropped backends are
-// forgotten.
-func (s *Server) Beats() map[int64]Beat {
-	var out map[int64]Beat
-	s.node.View(func(st *meta.State) {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		maps.DeleteFunc(s.beats, func(id int64, _ Beat) bool { return st.Backend(id) == nil })
-		out = maps.Clone(s.beats)
-	})
-	return out
-}
-
 // Release implements fepb.FrontendServer.
 func (s *Server) Release(ctx context.Context, r *fepb.ReleaseRequest) (*fepb.ReleaseReply, error) {
-	if _, err := s.node.Propose(ctx, &meta.ReleaseGroups{BackendID: r.BackendId, BootEpoch: r.BootEpoch, TxnIDs: r.TxnIds}); err != nil {
-		return nil, s.fail(err)
-	}
-	return &fepb.ReleaseReply{}, nil
+	_, err := s.node.Propose(ctx, &meta.ReleaseGroups{BackendID: r.BackendId, BootEpoch: r.BootEpoch, TxnIDs: r.TxnIds})
+	return &fepb.ReleaseReply{}, s.fail(err)
 }
 
 // Outcomes implements fepb.FrontendServer. A BE deletes by the answer.
@@ -490,6 +464,23 @@ func (s *Server) GonePartitions(ctx context.Context, r *fepb.GonePartitionsReque
 	return reply, nil
 }
 
+// GoneReplicas implements fepb.FrontendServer. A BE deletes by the answer: it is
+// given like that of GonePartitions.
+func (s *Server) GoneReplicas(ctx context.Context, r *fepb.GoneReplicasRequest) (*fepb.GoneReplicasReply, error) {
+	if err := s.current(ctx); err != nil {
+		return nil, err
+	}
+	reply := &fepb.GoneReplicasReply{}
+	s.node.View(func(st *meta.State) {
+		for _, x := range r.Replicas {
+			if st.ReplicaGone(x.PartitionId, x.TabletId, x.ReplicaId) {
+				reply.ReplicaIds = append(reply.ReplicaIds, x.ReplicaId)
+			}
+		}
+	})
+	return reply, nil
+}
+
 func partitionPB(p *txn.PartitionCommit) *fepb.PartitionWrite {
 	out := &fepb.PartitionWrite{PartitionId: p.PartitionID, Version: p.Version}
 	for i := range p.Tablets {
@@ -502,10 +493,7 @@ func partitionPB(p *txn.PartitionCommit) *fepb.PartitionWrite {
 // ReadIndex implements fepb.FrontendServer.
 func (s *Server) ReadIndex(ctx context.Context, r *fepb.ReadIndexRequest) (*fepb.ReadIndexReply, error) {
 	index, err := s.node.ReadIndex(ctx, r.Strong)
-	if err != nil {
-		return nil, s.fail(err)
-	}
-	return &fepb.ReadIndexReply{Index: index, Term: s.node.Term()}, nil
+	return &fepb.ReadIndexReply{Index: index, Term: s.node.Term()}, s.fail(err)
 }
 
 // CatalogIndex implements fepb.FrontendServer.

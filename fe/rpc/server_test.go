@@ -227,11 +227,11 @@ func TestHeartbeat(t *testing.T) {
 			t.Errorf("durable through %d", v)
 		}
 	})
-	if b := s.Beats()[be]; b.AvailBytes != 4 || b.At.Before(before) {
+	if b := s.cfg.Reports.Beats()[be]; b.AvailBytes != 4 || b.At.Before(before) {
 		t.Errorf("beat %+v", b)
 	}
 	n.do(&meta.DropBackend{ID: be, Force: true})
-	if beats := s.Beats(); len(beats) != 0 {
+	if beats := s.cfg.Reports.Beats(); len(beats) != 0 {
 		t.Errorf("beats of a dropped BE are kept: %+v", beats)
 	}
 }
@@ -330,8 +330,7 @@ func TestChangeIsForStatements(t *testing.T) {
 func TestLeave(t *testing.T) {
 	n := newNode(t)
 	s := newServer(n)
-	var needed error = doriserr.New(doriserr.Analysis, "too few are left")
-	s.MayLeave = func(*meta.Backend) error { return needed }
+	n.needed = doriserr.New(doriserr.Analysis, "too few are left")
 	be := n.do(&meta.RegisterBackend{UUID: "u", Host: "h"}).ID
 	beat := func(leaving bool) (*fepb.HeartbeatReply, bool) {
 		t.Helper()
@@ -343,10 +342,10 @@ func TestLeave(t *testing.T) {
 		n.View(func(st *meta.State) { drains = st.Backend(be) != nil && st.Backend(be).Decommissioned })
 		return r, drains
 	}
-	if r, drains := beat(true); r.Stays != needed.Error() || drains {
+	if r, drains := beat(true); r.Stays != n.needed.Error() || drains {
 		t.Errorf("a backend that is needed: %v, %v", r, drains)
 	}
-	needed = nil
+	n.needed = nil
 	if r, drains := beat(false); r.Stays != "" || drains {
 		t.Errorf("a backend that stays: %v, %v", r, drains)
 	}

@@ -180,3 +180,16 @@ func (s *Server) restore(ctx context.Context, id [16]byte, table *meta.Table, r 
 	s.log.Info("a group that the metadata had forgotten begins again", "table_id", table.ID, "label", r.Label, "backend_id", r.BackendId)
 	return res.Txn, nil
 }
+
+// GroupTable implements fepb.FrontendServer.
+func (s *Server) GroupTable(ctx context.Context, r *fepb.GroupTableRequest) (*fepb.GroupTableReply, error) {
+	if err := s.lead(); err != nil {
+		return nil, err
+	}
+	var t *meta.Table
+	if s.node.View(func(st *meta.State) { t = st.GroupTable(r.TableId) }); t == nil {
+		return nil, s.refuse(ctx, doriserr.New(doriserr.UnknownTable, "table %d does not exist", r.TableId))
+	}
+	encoded, err := meta.EncodeTable(t)
+	return &fepb.GroupTableReply{Table: encoded}, s.fail(err)
+}

@@ -30,8 +30,8 @@ func (s *Server) Begin(ctx context.Context, r *fepb.BeginRequest) (*fepb.BeginRe
 	for _, u := range r.Uses {
 		c.Uses = append(c.Uses, txn.Use{TableID: u.TableId, SchemaVersion: u.SchemaVersion, Read: u.Read})
 	}
-	if s.NoteWriter != nil {
-		s.NoteWriter(r.TableId)
+	if s.cfg.NoteWriter != nil {
+		s.cfg.NoteWriter(r.TableId)
 	}
 	res, err := s.begin(ctx, c, time.Duration(r.WaitMs)*time.Millisecond)
 	if doriserr.Is(err, doriserr.LabelExists) && res.Txn != nil {
@@ -73,8 +73,8 @@ func (s *Server) Commit(ctx context.Context, r *fepb.CommitRequest) (*fepb.Commi
 			return nil, s.fail(err)
 		}
 	}
-	if c.Draft != nil && s.NoteWriter != nil {
-		s.NoteWriter(c.Draft.TableID)
+	if c.Draft != nil && s.cfg.NoteWriter != nil {
+		s.cfg.NoteWriter(c.Draft.TableID)
 	}
 	out, err := s.txns.Commit(ctx, c, time.Duration(r.WaitVisibleMs)*time.Millisecond)
 	if errors.Is(err, txn.ErrTokensTaken) {
@@ -161,10 +161,8 @@ func partitions(in []*fepb.PartitionWrite) []txn.PartitionCommit {
 
 // Abort implements fepb.FrontendServer.
 func (s *Server) Abort(ctx context.Context, r *fepb.AbortRequest) (*fepb.AbortReply, error) {
-	if err := s.txns.Abort(ctx, &meta.AbortTxn{TxnID: r.TxnId, Owner: owner(r.Owner), Reason: r.Reason}); err != nil {
-		return nil, s.fail(err)
-	}
-	return &fepb.AbortReply{}, nil
+	err := s.txns.Abort(ctx, &meta.AbortTxn{TxnID: r.TxnId, Owner: owner(r.Owner), Reason: r.Reason})
+	return &fepb.AbortReply{}, s.fail(err)
 }
 
 // FinishTwoPhase implements fepb.FrontendServer. The database is looked up by
@@ -192,10 +190,7 @@ func (s *Server) FinishTwoPhase(ctx context.Context, r *fepb.FinishTwoPhaseReque
 	if !known && doriserr.Is(err, doriserr.TxnNotFound) {
 		err = doriserr.New(doriserr.UnknownDatabase, "unknown database, database=%s", r.Db)
 	}
-	if err != nil {
-		return nil, s.fail(err)
-	}
-	return &fepb.FinishTwoPhaseReply{State: int32(out.State)}, nil
+	return &fepb.FinishTwoPhaseReply{State: int32(out.State)}, s.fail(err)
 }
 
 // mayFinish refuses who may not load into the transaction's table. What is unknown has
@@ -213,4 +208,35 @@ func mayFinish(st *meta.State, r *fepb.FinishTwoPhaseRequest, db int64) error {
 		on.DB = r.Db
 	}
 	return priv.For("INSERT").Check(st, priv.Who{User: r.User, Host: r.Host}, on)
+}
+
+// AwaitEarlier implements fepb.FrontendServer.
+func (s *Server) AwaitEarlier(ctx context.Context, r *fepb.AwaitEarlierRequest) (*fepb.AwaitEarlierReply, error) {
+	if err := s.lead(); err != nil {
+		return nil, err
+	}
+	versions, err := s.txns.AwaitEarlier(ctx, r.TxnId, time.Duration(r.WaitMs)*time.Millisecond)
+	return &fepb.AwaitEarlierReply{Committed: versions}, s.fail(err)
+}
+
+// AddPartitions implements fepb.FrontendServer.
+func (s *Server) AddPartitions(ctx context.Context, r *fepb.AddPartitionsRequest) (*fepb.AddPartitionsReply, error) {
+	c, err := meta.DecodeCommand(r.Command)
+	if err := s.lead(); err != nil {
+		return nil, err
+	}
+	switch c := c.(type) {
+	case *meta.AddPartitions:
+		err = s.cfg.Partitions.AddAutomatic(ctx, c)
+	case *meta.StageOverwrite:
+		_, err = s.node.Propose(ctx, c)
+	default:
+		err = doriserr.New(doriserr.Internal, "the request has no add_partitions: %v", err)
+	}
+	if err != nil {
+		return nil, s.fail(err)
+	}
+	reply := &fepb.AddPartitionsReply{}
+	s.node.View(func(st *meta.State) { reply.Index = st.CatalogIndex() })
+	return reply, nil
 }

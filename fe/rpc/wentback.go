@@ -21,16 +21,16 @@ type Log interface {
 
 // mark returns what a backend is to remember of the log.
 func (s *Server) mark() *fepb.LogMark {
-	if s.Log == nil {
+	if s.cfg.Log == nil {
 		return nil
 	}
-	return s.Log.Mark().Proto()
+	return s.cfg.Log.Mark().Proto()
 }
 
 // compareWithBackend stops this frontend if a backend has seen metadata that the log lacks.
 // published has the last version of each partition that the backend reports.
 func (s *Server) compareWithBackend(ctx context.Context, host string, mark *fepb.LogMark, published map[int64]int64) error {
-	if s.Log == nil {
+	if s.cfg.Log == nil {
 		return nil
 	}
 	if s.unknownToLog(mark, published) != "" {
@@ -39,11 +39,11 @@ func (s *Server) compareWithBackend(ctx context.Context, host string, mark *fepb
 			return err
 		}
 		if unknown := s.unknownToLog(mark, published); unknown != "" {
-			s.Log.WentBack(fmt.Sprintf("the backend on %s has seen %s", host, unknown))
+			s.cfg.Log.WentBack(fmt.Sprintf("the backend on %s has seen %s", host, unknown))
 			return s.fail(doriserr.New(doriserr.Blocked, "the frontend stops, because this backend has seen %s: its log says what to do", unknown))
 		}
 	}
-	s.Log.Confirm()
+	s.cfg.Log.Confirm()
 	return nil
 }
 
@@ -62,7 +62,7 @@ func (s *Server) compareWithStarting(ctx context.Context, r *fepb.RegisterReques
 // unknownToLog describes something that a backend has seen and the log lacks, or returns "".
 // The versions count too, since a backend may have lost its mark, or never had one.
 func (s *Server) unknownToLog(mark *fepb.LogMark, published map[int64]int64) (unknown string) {
-	if mark != nil && s.Log.Lacks(logmark.FromProto(mark)) {
+	if mark != nil && s.cfg.Log.Lacks(logmark.FromProto(mark)) {
 		return fmt.Sprintf("entry %d of the log, which the frontend lacks", mark.Index)
 	}
 	s.node.View(func(st *meta.State) {

@@ -51,8 +51,10 @@ func TestABackendProvesThatTheMetadataWentBack(t *testing.T) {
 			if tc.recovered {
 				n.View(func(st *meta.State) { st.StartEpoch("fe") })
 			}
-			s, log := newServer(n), &shortLog{}
-			s.Log, n.deposed = log, tc.deposed
+			log := &shortLog{}
+			n.log = log
+			s := newServer(n)
+			n.deposed = tc.deposed
 			mark, published := &fepb.LogMark{Index: tc.mark}, map[int64]int64{partition + tc.partition: tc.version}
 			var err error
 			if call == "Register" {
@@ -92,8 +94,9 @@ func TestABackendThatARecoveryForgot(t *testing.T) {
 
 func TestABackendOfAnotherClusterStopsNoFrontend(t *testing.T) {
 	n, _, partition := withPartition(t)
-	s, log := newServer(n), &shortLog{}
-	s.Log = log
+	log := &shortLog{}
+	n.log = log
+	s := newServer(n)
 	_, err := s.Register(t.Context(), &fepb.RegisterRequest{Uuid: "other", Host: "h2", HeartbeatPort: 1, Published: map[int64]int64{partition + 100: 2}})
 	if !doriserr.Is(doriserr.FromStatus(err), doriserr.Conflict) || log.stopped != "" {
 		t.Errorf("%v, and the log is %+v", err, log)

@@ -51,7 +51,7 @@ func showBackgroundJobs(_ context.Context, s *request, _ *ddl.Show) (*Result, er
 
 // backgroundJobs names the jobs of the metadata, the leader and the backends. It leaves out those whose object is gone.
 func (s *Server) backgroundJobs() (jobs []backgroundJob) {
-	beats, copies, now := s.Cluster.Beats(), s.Cluster.HistoryTurns.Jobs(), time.Now().UnixMilli()
+	beats, copies, now := s.Cluster.Reports.Beats(), s.Histories.Status(), time.Now().UnixMilli()
 	var backups []*meta.BackupJob
 	s.Catalog.View(func(st *meta.State) {
 		add := func(backend int64, j *fepb.BackgroundJob) {

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"dorisgo/fe/cluster"
+	"dorisgo/fe/reports"
 	"dorisgo/fe/result"
 	"dorisgo/meta"
 	"dorisgo/sql/ddl"
@@ -18,7 +18,7 @@ func init() {
 }
 
 // ifKnown is a text computed from a size, or NULL if that is incomplete.
-func ifKnown(a cluster.Size, text string) string {
+func ifKnown(a reports.Size, text string) string {
 	if a.Unknown {
 		return result.Null
 	}
@@ -34,16 +34,16 @@ func showData(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
 		return nil, err
 	}
 	r := &Result{Columns: []string{"TableName", "Size", "ReplicaCount", "RemoteSize"}}
-	row := func(name string, a cluster.Size) []string {
+	row := func(name string, a reports.Size) []string {
 		return []string{name, ifKnown(a, byteText(a.Bytes)), itoa(a.Replicas), byteText(a.ColdBytes)}
 	}
 	var all []*meta.Partition
 	for _, t := range tables {
 		if len(t.Partitions) > 0 {
-			r.Rows, all = append(r.Rows, row(t.Name, s.Cluster.Size(t.Partitions...))), append(all, t.Partitions...)
+			r.Rows, all = append(r.Rows, row(t.Name, s.Cluster.Reports.Size(t.Partitions...))), append(all, t.Partitions...)
 		}
 	}
-	r.totals = append([][]string{row("Total", s.Cluster.Size(all...))}, s.quotaRows(db)...)
+	r.totals = append([][]string{row("Total", s.Cluster.Reports.Size(all...))}, s.quotaRows(db)...)
 	return r, nil
 }
 
@@ -55,7 +55,7 @@ func (s *request) showTableData(name ddl.TableName) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := s.Cluster.Size(t.Partitions...)
+	a := s.Cluster.Reports.Size(t.Partitions...)
 	return &Result{
 		Columns: []string{"TableName", "IndexName", "Size", "ReplicaCount", "RowCount", "RemoteSize"},
 		Rows:    [][]string{{t.Name, t.Name, ifKnown(a, byteText(a.Bytes)), itoa(a.Replicas), ifKnown(a, itoa(a.Rows)), byteText(a.ColdBytes)}},
@@ -71,9 +71,9 @@ func showDataSkew(_ context.Context, s *request, st *ddl.Show) (*Result, error) 
 	}
 	r := &Result{Columns: []string{"PartitionName", "BucketIdx", "AvgRowCount", "AvgDataSize", "Graph", "Percent"}}
 	for _, p := range parts {
-		all := s.Cluster.Size(p.Partition)
+		all := s.Cluster.Reports.Size(p.Partition)
 		for i := range p.tablets {
-			a := s.Cluster.Size(&meta.Partition{Tablets: p.Tablets[i : i+1]})
+			a := s.Cluster.Reports.Size(&meta.Partition{Tablets: p.Tablets[i : i+1]})
 			percent := 0.0
 			if all.Bytes > 0 {
 				percent = 100 * float64(a.Bytes) / float64(all.Bytes)

@@ -71,7 +71,7 @@ func showBackends(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"BackendId", "Host", "HeartbeatPort", "BePort", "HttpPort", "BrpcPort", "ArrowFlightSqlPort", "LastStartTime", "LastHeartbeat",
 		"Alive", "SystemDecommissioned", "TabletNum", "DataUsedCapacity", "TrashUsedCapacity", "AvailCapacity", "TotalCapacity", "UsedPct", "MaxDiskUsedPct",
 		"RemoteUsedCapacity", "Tag", "ErrMsg", "Version", "Status", "HeartbeatFailureCounter", "NodeRole", "CpuCores", "Memory", "LiveSince", "RunningTasks", "Zone", "Machine"}}
-	beats := s.Cluster.Beats()
+	beats := s.Cluster.Reports.Beats()
 	s.Catalog.View(func(st *meta.State) {
 		stored := s.storedOn(st)
 		for _, b := range st.Backends() {
@@ -109,7 +109,7 @@ func showBackends(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 			if told.TrashBytes != nil {
 				trash = byteText(*told.TrashBytes)
 			}
-			r.Rows = append(r.Rows, []string{itoa(b.ID), b.Host, itoa(b.HeartbeatPort), itoa(b.RPCPort), itoa(b.HTTPPort), itoa(b.RPCPort), itoa(cmp.Or(told.FlightPort, -1)),
+			r.Rows = append(r.Rows, []string{itoa(b.ID), b.Host, itoa(b.HeartbeatPort), itoa(b.RPCPort), itoa(b.HTTPPort), itoa(b.RPCPort), itoa(cmp.Or(told.Flight.GetPort(), -1)),
 				wallText(b.LastStartMs), beat, strconv.FormatBool(b.Alive), strconv.FormatBool(b.Decommissioned), itoa(has.tablets), used, trash, avail, total, percent, "", remote,
 				backendTags(b), err, nodeVersion(b.Version), status + "}", "0", "mix", "", "", wallText(b.LastStartMs), "0", b.Site.Zone, b.Site.Machine})
 		}
@@ -144,9 +144,9 @@ func (s *request) storedOn(st *meta.State) map[int64]stored {
 				if !dropped {
 					on.tablets++
 				}
-				report, ok := s.Cluster.Replica(rep.BackendID, tablet.ID, rep.ID)
-				size.bytes, size.unreported = size.bytes+report.Bytes, size.unreported || !ok
-				on.coldBytes += report.ColdBytes
+				report, ok := s.Cluster.Reports.Replica(rep.BackendID, tablet.ID, rep.ID)
+				size.bytes, size.unreported = size.bytes+report.GetBytes(), size.unreported || !ok
+				on.coldBytes += report.GetColdBytes()
 				all[rep.BackendID] = on
 			}
 		}

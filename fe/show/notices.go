@@ -70,7 +70,7 @@ func (s *Server) fullTargets() (list []Problem) {
 
 // overwrites lists the backends' warnings that direct writes may have overwritten different rows.
 func (s *Server) overwrites() (list []Problem) {
-	beats, seen := s.Cluster.Beats(), map[string]bool{}
+	beats, seen := s.Cluster.Reports.Beats(), map[string]bool{}
 	s.Catalog.View(func(st *meta.State) {
 		for _, b := range st.Backends() {
 			for _, w := range beats[b.ID].Findings.GetOverwrites() {

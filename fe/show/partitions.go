@@ -33,7 +33,7 @@ func showPartitions(_ context.Context, s *request, st *ddl.Show) (*Result, error
 		"ReplicaAllocation", "IsMutable", "SyncWithBaseTables", "UnsyncTables", "CommittedVersion", "RowCount"}}
 	for i := range parts {
 		p := &parts[i]
-		size, count := sizeTexts(s.Cluster.Size(p.Partition))
+		size, count := sizeTexts(s.Cluster.Reports.Size(p.Partition))
 		r.Rows = append(r.Rows, []string{itoa(p.ID), p.Name, itoa(p.version.Visible), wallText(p.version.VisibleTimeMs), "NORMAL",
 			columnNames(t, t.Partitioning.Columns, ", "), rangeText(t, partition.Listed(t, p.Bounds)), cmp.Or(columnNames(t, t.DistCols, ", "), "RANDOM"),
 			itoa(len(p.Tablets)), itoa(t.Props.ReplicationNum), strings.ToUpper(t.Props.StorageMedium), "9999-12-31 23:59:59", t.PolicyOf(p.Partition), result.Null, size, "false",
@@ -85,7 +85,7 @@ func showDynamicTables(_ context.Context, s *request, st *ddl.Show) (*Result, er
 		}
 		startOf := map[meta.TimeUnit]string{meta.Week: strings.ToUpper(time.Weekday((d.WeekOffset + 1) % 7).String()), meta.Month: itoa(d.MonthOffset + 1)}
 		at, state, messages := none, "NORMAL", []string{none, none}
-		u := s.Cluster.Upkeep.Of(t.ID)
+		u := s.Retention.Status(t.ID)
 		if !u.At.IsZero() {
 			at = wallText(u.At.UnixMilli())
 		}

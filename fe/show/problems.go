@@ -11,6 +11,7 @@ import (
 
 	"dorisgo/fe/access"
 	"dorisgo/fe/cluster"
+	"dorisgo/fe/reports"
 	"dorisgo/fe/result"
 	"dorisgo/internal/orphan"
 	"dorisgo/meta"
@@ -75,7 +76,7 @@ func (s *Server) Problems() []Problem {
 
 // problems quotes only messages that the user may see, and none if that is nil.
 func (s *Server) problems(user *access.User) (list []Problem) {
-	beats := s.Cluster.Beats()
+	beats := s.Cluster.Reports.Beats()
 	s.Catalog.View(func(st *meta.State) {
 		list = slices.Concat(damagedTablets(st), invisibleCommits(st, time.Now()), unreconciledTables(st), forgottenRows(st, beats))
 		list = append(list, s.lateHistories(st, time.Now())...)
@@ -150,7 +151,7 @@ func (s *Server) lateHistories(st *meta.State, now time.Time) (list []Problem) {
 				if now.Sub(time.UnixMilli(d.DroppedMs)).Abs() < historyAfter { // the clock may have gone back
 					continue
 				}
-				f := s.Cluster.HistoryFailure(meta.HistoryCopy{TableID: h.TableID, PartitionID: d.ID})
+				f := s.Histories.Failure(meta.HistoryCopy{TableID: h.TableID, PartitionID: d.ID})
 				reason, cure := "the copy is slow, or waits for its turn", "see SHOW BACKGROUND JOBS, and wait, or drop the views that take too long"
 				if f.Err != nil {
 					reason, cure = f.Err.Error(), "remove the reason, mostly a backend that is down"
@@ -299,7 +300,7 @@ func partitionName(t *meta.Table, id int64) string {
 
 // forgottenRows has a problem for each table of which backends have partitions that the metadata
 // forgot, one for those that were in use and one for the others.
-func forgottenRows(st *meta.State, beats map[int64]cluster.Beat) (list []Problem) {
+func forgottenRows(st *meta.State, beats map[int64]reports.Beat) (list []Problem) {
 	reports := map[int64][]*fepb.OrphanPartition{}
 	for _, b := range st.Backends() {
 		reports[b.ID] = beats[b.ID].Findings.GetOrphans()

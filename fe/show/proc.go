@@ -92,7 +92,7 @@ func showTabletHealth(_ context.Context, s *request, _ *ddl.Show) (*Result, erro
 		}
 	})
 	cloning := map[int64]bool{}
-	for _, c := range s.Cluster.Repairs() {
+	for _, c := range s.Cluster.Repairs.Running() {
 		cloning[c.Tablet] = true
 	}
 	for _, d := range dbs {
@@ -116,7 +116,7 @@ func showTabletHealth(_ context.Context, s *request, _ *ddl.Show) (*Result, erro
 func showRunningTablets(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"TabletId", "Type", "Medium", "Status", "State", "SchedCode", "Priority", "RealPriorityVal", "SrcBe", "SrcPath", "DestBe", "DestPath",
 		"Timeout", "Create", "LstSched", "LstVisit", "Finished", "ReplicaSize", "Rate", "FailedSched", "FailedRunning", "VisibleVer", "CmtVer", "ErrMsg"}}
-	for _, c := range s.Cluster.Repairs() {
+	for _, c := range s.Cluster.Repairs.Running() {
 		row := slices.Repeat([]string{result.Null}, len(r.Columns))
 		row[0], row[1], row[4], row[8], row[10], row[22], row[23] = itoa(c.Tablet), "REPAIR", "RUNNING", itoa(c.Source), itoa(c.Replica.BackendID), itoa(c.Version), ""
 		r.Rows = append(r.Rows, row)

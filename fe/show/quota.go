@@ -15,11 +15,11 @@ func (s *request) quotaRows(name string) [][]string {
 	if db == nil || !db.HasQuota() || s.user.Check("SHOW QUOTA", meta.Scope{DB: name}) != nil {
 		return nil
 	}
-	size, usedReplicas := s.Cluster.Charged(db.ID)
+	size, usedReplicas := s.Cluster.Reports.Charged(db.ID)
 	bytes, replicas := cmp.Or(db.DataQuota, ddl.NoDataQuota), cmp.Or(db.ReplicaQuota, ddl.NoReplicaQuota)
 	return [][]string{
 		{"Quota", byteText(bytes), itoa(replicas), ""},
-		{"Left", byteText(max(bytes-size.AllReplicas, 0)), itoa(max(replicas-usedReplicas, 0)), ""},
+		{"Left", byteText(max(bytes-size.LiveAll, 0)), itoa(max(replicas-usedReplicas, 0)), ""},
 	}
 }
 

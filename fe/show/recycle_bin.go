@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"dorisgo/fe/cluster"
+	"dorisgo/fe/reports"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/sql/ddl"
@@ -56,7 +56,7 @@ func showRecycleBin(_ context.Context, s *request, _ *ddl.Show) (*Result, error)
 	s.Catalog.View(func(st *meta.State) { bin = recycleBin(st) })
 	r := &Result{like: 1, Columns: []string{"Type", "Name", "DbId", "TableId", "PartitionId", "DropTime", "DataSize", "RemoteDataSize", "RowCount", "WaitingWALs"}}
 	for _, e := range bin {
-		reported := s.Cluster.Size(e.parts...)
+		reported := s.Cluster.Reports.Size(e.parts...)
 		size, rows := sizeTexts(reported)
 		r.Rows = append(r.Rows, []string{e.kind, e.name, e.db, e.table, e.partition, wallText(e.droppedMs), size, byteText(reported.ColdBytes), rows, itoa(e.wals)})
 	}
@@ -64,7 +64,7 @@ func showRecycleBin(_ context.Context, s *request, _ *ddl.Show) (*Result, error)
 }
 
 // sizeTexts are empty until backends have reported: a 0 would invite erasing rows.
-func sizeTexts(a cluster.Size) (size, count string) {
+func sizeTexts(a reports.Size) (size, count string) {
 	if a.Unknown {
 		return "", ""
 	}

@@ -87,9 +87,9 @@ func showReplicaSpread(_ context.Context, s *request, st *ddl.Show) (*Result, er
 					continue
 				}
 				count[rep.BackendID]++
-				size[rep.BackendID] += rep.report.Bytes
+				size[rep.BackendID] += rep.report.GetBytes()
 				counts++
-				sizes += rep.report.Bytes
+				sizes += rep.report.GetBytes()
 			}
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"dorisgo/fe/cluster"
+	"dorisgo/fe/retention"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/sql/partition"
@@ -24,7 +24,7 @@ type retentionReport struct {
 
 // reportRetention returns what needs an operator now, and what an operator should only know.
 func (s *Server) reportRetention(now time.Time) (problems, notices []Problem) {
-	doubt, limits := s.Cluster.Clock.Judge(now), s.Cluster.PartitionLimits()
+	doubt, limits := s.Retention.Clock.Judge(now), s.Limits()
 	// With an unknown zone the rules fail, and the report says so.
 	if zone, err := s.Catalog.Zone(); err == nil {
 		now = now.In(zone)
@@ -37,9 +37,9 @@ func (s *Server) reportRetention(now time.Time) (problems, notices []Problem) {
 				Cure: fmt.Sprintf("the leader's clock shows %s. If that is wrong, correct the clock. If it is right, run ADMIN CONFIRM CLOCK", now.Format("2006-01-02 15:04 MST")),
 			})
 		}
-		r.checkRounds(tables, &s.Cluster.Upkeep, limits.Off)
+		r.checkRounds(tables, s.Retention, !limits.KeepPartitions)
 		for _, t := range tables {
-			r.checkBudget(t, limits.MaxAuto)
+			r.checkBudget(t, limits.MaxAutoPartitions)
 			r.checkBin(t, t)
 			for _, h := range t.Histories {
 				dated := *t
@@ -68,7 +68,7 @@ const (
 )
 
 // checkRounds has one problem for each reason why upkeep fails, since one reason may stop all tables.
-func (r *retentionReport) checkRounds(tables []*meta.Table, upkeeps *cluster.Upkeeps, off bool) {
+func (r *retentionReport) checkRounds(tables []*meta.Table, keeper *retention.Keeper, off bool) {
 	type failure struct {
 		reason, cure string
 		intended     bool
@@ -77,7 +77,7 @@ func (r *retentionReport) checkRounds(tables []*meta.Table, upkeeps *cluster.Upk
 	affected := map[failure][]int64{}
 	for _, t := range tables {
 		var f failure
-		switch u := upkeeps.Of(t.ID); {
+		switch u := keeper.Status(t.ID); {
 		case !t.HasRetention() && !t.Props.Dynamic.Enable && !t.IsRejected():
 			continue
 		case off && !t.IsRejected():

@@ -12,9 +12,12 @@ import (
 	"dorisgo/fe/access"
 	"dorisgo/fe/backup"
 	"dorisgo/fe/cluster"
+	"dorisgo/fe/history"
 	"dorisgo/fe/result"
+	"dorisgo/fe/retention"
 	"dorisgo/fe/routineload"
 	"dorisgo/fe/session"
+	"dorisgo/fe/upkeep"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 	"dorisgo/rpc/bepb"
@@ -43,11 +46,14 @@ type Backends interface {
 
 // Server is safe for concurrent use, once its exported fields are set.
 type Server struct {
-	Catalog  *access.Catalog
-	Cluster  *cluster.Facts
-	Backends Backends
-	Backups  *backup.Jobs
-	Routines *routineload.Jobs
+	Catalog   *access.Catalog
+	Cluster   *cluster.Facts
+	Backends  Backends
+	Backups   *backup.Jobs
+	Routines  *routineload.Jobs
+	Retention *retention.Keeper
+	Histories *history.Keeper
+	Limits    func() upkeep.Limits
 	// LastID is the highest AUTO_INCREMENT id of a table that may be in use; nil if no ids are given out.
 	LastID func(context.Context, *meta.Table) int64
 	// Settings lists this frontend's configuration keys with their values.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"dorisgo/fe/access"
-	"dorisgo/fe/cluster"
+	"dorisgo/fe/reports"
 	"dorisgo/fe/result"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
@@ -139,9 +139,9 @@ func (s *Server) tableSize(t *meta.Table) tableSize {
 	if len(t.Partitions) == 0 && !t.Partitioned() { // a view, or a table of information_schema
 		return tableSize{}
 	}
-	var a cluster.Size
+	var a reports.Size
 	for _, p := range t.Partitions {
-		size := s.Cluster.Size(p)
+		size := s.Cluster.Reports.Size(p)
 		a.Rows, a.Bytes = a.Rows+size.Rows, a.Bytes+size.Bytes
 		if size.Unknown {
 			var v meta.PartitionVersion

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
-	"dorisgo/fe/cluster"
 	"dorisgo/fe/result"
 	"dorisgo/meta"
+	"dorisgo/rpc/fepb"
 	"dorisgo/sql/ddl"
 )
 
@@ -35,7 +35,7 @@ func showTablets(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
 				bytes, rows, versions := rep.counts()
 				checkedAt, checkedVersion := s.checked(tablet.ID)
 				r.Rows = append(r.Rows, []string{itoa(tablet.ID), itoa(rep.ID), itoa(rep.BackendID), "-1", itoa(rep.free), itoa(rep.free), itoa(rep.failed), result.Null,
-					bytes, itoa(rep.report.ColdBytes), rows, "NORMAL", checkedAt, checkedVersion, versions, versions, "0", "-1", "", "", "", "-1", ""})
+					bytes, itoa(rep.report.GetColdBytes()), rows, "NORMAL", checkedAt, checkedVersion, versions, versions, "0", "-1", "", "", "", "-1", ""})
 			}
 		}
 	}
@@ -47,7 +47,7 @@ func (r *replicaState) counts() (bytes, rows, versions string) {
 	if !r.reported {
 		return "-1", "-1", "-1"
 	}
-	return itoa(r.report.Bytes), itoa(r.report.Rows), itoa(r.report.Versions)
+	return itoa(r.report.GetBytes()), itoa(r.report.GetRows()), itoa(r.report.GetVersions())
 }
 
 // showTablet tells where a tablet belongs.
@@ -88,7 +88,7 @@ type replicaState struct {
 	// that it lacks, -1 without one.
 	free, failed int64
 	// report is what its BE said last; reported is false if nothing is known.
-	report   cluster.ReplicaReport
+	report   *fepb.ReplicaState
 	reported bool
 }
 
@@ -148,7 +148,7 @@ func (s *Server) replicaStates(st *meta.State, p *meta.Partition, t *meta.Tablet
 		if state.free < committed {
 			state.failed = state.free + 1
 		}
-		state.report, state.reported = s.Cluster.Replica(r.BackendID, t.ID, r.ID)
+		state.report, state.reported = s.Cluster.Reports.Replica(r.BackendID, t.ID, r.ID)
 		out = append(out, state)
 	}
 	slices.SortFunc(out, func(a, b replicaState) int { return cmp.Compare(a.ID, b.ID) })

@@ -62,7 +62,7 @@ func (p *planner) extremes(backends []*meta.Backend) (high, low *meta.Backend) {
 		if high == nil || p.count[b.ID] > p.count[high.ID] {
 			high = b
 		}
-		if !p.in.Usage[b.ID].Full(p.in.Limits.HighWatermark) && (low == nil || p.count[b.ID] < p.count[low.ID]) {
+		if !p.in.Beats[b.ID].Full(p.in.Limits.HighWatermark) && (low == nil || p.count[b.ID] < p.count[low.ID]) {
 			low = b
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"dorisgo/fe/reports"
 	"dorisgo/meta"
 	"dorisgo/meta/placement"
 	"dorisgo/meta/txn"
@@ -40,20 +41,10 @@ func DefaultLimits() Limits {
 	return Limits{RepairDelayMs: 60_000, ZoneDelayMs: 1_800_000, HoleDelayMs: 2_000, SlotsPerBackend: 4, MaxBalancing: 16, HighWatermark: 85}
 }
 
-// Usage is what is known of a backend's disks, in bytes; zero if nothing is.
-type Usage struct {
-	Used, Total int64
-	// Orphans says that they hold partitions that the metadata forgot, which nothing moves.
-	Orphans bool
-}
-
-// Full reports whether a share of the disks, in percent, is in use.
-func (u Usage) Full(percent int) bool { return u.Total > 0 && u.Used*100 >= u.Total*int64(percent) }
-
 // Input is what a plan is made of beside the state.
 type Input struct {
 	Limits Limits
-	Usage  map[int64]Usage
+	Beats  map[int64]reports.Beat
 	// Busy are the replicas that are being cloned, by id, with where from and
 	// where to; Rest are those that wait after a failure.
 	Busy map[int64]Clone
@@ -319,7 +310,7 @@ func (p *planner) addOn(tablet *meta.Tablet, b int64) bool {
 
 // takes reports whether a backend can take one more replica of a tablet.
 func (p *planner) takes(b *meta.Backend, replicas []replicaView) bool {
-	return b != nil && b.Alive && !b.Decommissioned && !p.in.Usage[b.ID].Full(p.in.Limits.HighWatermark) &&
+	return b != nil && b.Alive && !b.Decommissioned && !p.in.Beats[b.ID].Full(p.in.Limits.HighWatermark) &&
 		!slices.ContainsFunc(replicas, func(r replicaView) bool { return r.BackendID == b.ID })
 }
 
@@ -392,7 +383,7 @@ const emptyDelayMs = 5000
 // nor loads that are not decided, nor orphans.
 func (p *planner) empty() {
 	for _, b := range p.s.Backends() {
-		if !b.Decommissioned || p.s.ReplicasOn(b.ID) > 0 || p.s.GroupCount(b.ID) > 0 || p.loads(b.ID) || p.in.Usage[b.ID].Orphans {
+		if !b.Decommissioned || p.s.ReplicasOn(b.ID) > 0 || p.s.GroupCount(b.ID) > 0 || p.loads(b.ID) || len(p.in.Beats[b.ID].Findings.GetOrphans()) > 0 {
 			continue
 		}
 		p.bare[b.ID] = since(p.in.EmptySeen, b.ID, p.in.NowMs)

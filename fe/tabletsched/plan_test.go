@@ -7,7 +7,9 @@ import (
 
 	"pgregory.net/rapid"
 
+	"dorisgo/fe/reports"
 	"dorisgo/meta"
+	"dorisgo/rpc/fepb"
 )
 
 func input() *Input {
@@ -164,7 +166,7 @@ func TestDecommission(t *testing.T) {
 	c.commit(id)
 	c.do(&meta.DecommissionBackend{ID: be[1]})
 	in := input()
-	in.Usage = map[int64]Usage{be[1]: {Orphans: true}}
+	in.Beats = map[int64]reports.Beat{be[1]: {Findings: &fepb.Findings{Orphans: []*fepb.OrphanPartition{{}}}}}
 	if c.converge(in, 60); !c.known(be[1]) {
 		t.Fatal("a backend was dropped with its orphans")
 	}
@@ -228,7 +230,7 @@ func TestBalance(t *testing.T) {
 	c.commit(id)
 	fresh, full := c.join(""), c.join("")
 	in := input()
-	in.Usage = map[int64]Usage{full: {Used: 90, Total: 100}}
+	in.Beats = map[int64]reports.Beat{full: {AvailBytes: 10, TotalBytes: 100}}
 	c.converge(in, 200)
 	count := c.count()
 	if count[fresh] < 6 || count[full] > 0 || count[be[0]] > 10 || count[be[1]] > 10 {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/fe/reports"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 )
@@ -36,8 +37,8 @@ type Config struct {
 	Logger *slog.Logger
 	// Limits may change between two polls.
 	Limits func() Limits
-	// Usage tells of the backends' disks; nil if nothing is known.
-	Usage func() map[int64]Usage
+	// Beats tell of the backends' disks; nil if nothing is known.
+	Beats func() map[int64]reports.Beat
 	// Every is the pause between two polls, 1 s by default.
 	Every time.Duration
 	// CloneTimeout bounds one clone, 2 h by default.
@@ -85,7 +86,7 @@ func basisOf(st *meta.State, in *Input) *basis {
 		if !be.Alive || be.Decommissioned {
 			return nil
 		}
-		if in.Usage[be.ID].Full(in.Limits.HighWatermark) {
+		if in.Beats[be.ID].Full(in.Limits.HighWatermark) {
 			b.full = append(b.full, be.ID)
 		}
 	}
@@ -142,8 +143,8 @@ func New(cfg Config) *Scheduler {
 	if cfg.Limits == nil {
 		cfg.Limits = DefaultLimits
 	}
-	if cfg.Usage == nil {
-		cfg.Usage = func() map[int64]Usage { return nil }
+	if cfg.Beats == nil {
+		cfg.Beats = func() map[int64]reports.Beat { return nil }
 	}
 	return &Scheduler{
 		cfg: cfg, busy: map[int64]Clone{}, fails: map[int64]failure{}, writers: map[int64]time.Time{}, asked: map[int64]time.Time{},
@@ -239,7 +240,7 @@ func (s *Scheduler) Lead(ctx context.Context, term uint64) {
 
 // schedule plans and takes the steps; clones continue in goroutines of wg.
 func (s *Scheduler) schedule(ctx context.Context, term uint64, wg *sync.WaitGroup) {
-	in := &Input{Limits: s.cfg.Limits(), Usage: s.cfg.Usage(), Rest: map[int64]bool{}, Tries: map[int64]int{}, FailedMs: map[int64]int64{}}
+	in := &Input{Limits: s.cfg.Limits(), Beats: s.cfg.Beats(), Rest: map[int64]bool{}, Tries: map[int64]int{}, FailedMs: map[int64]int64{}}
 	now := time.Now()
 	s.mu.Lock()
 	in.Busy, in.NowMs = maps.Clone(s.busy), now.Sub(s.start).Milliseconds()

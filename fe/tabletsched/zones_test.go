@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"dorisgo/fe/reports"
 	"dorisgo/meta"
 	"dorisgo/meta/placement"
 )
@@ -121,7 +122,9 @@ func TestWhatDoesNotSpread(t *testing.T) {
 		},
 		"disable_balance":          func(_ *cluster, in *Input, _ []int64) { in.Limits.DisableBalance = true },
 		"disable_tablet_scheduler": func(_ *cluster, in *Input, _ []int64) { in.Limits.DisableRepair = true },
-		"a full disk":              func(_ *cluster, in *Input, be []int64) { in.Usage = map[int64]Usage{be[2]: {Used: 99, Total: 100}} },
+		"a full disk": func(_ *cluster, in *Input, be []int64) {
+			in.Beats = map[int64]reports.Beat{be[2]: {AvailBytes: 1, TotalBytes: 100}}
+		},
 	} {
 		c, in := newCluster(t, 0), input()
 		be := []int64{c.join("twins"), c.join("twins"), c.join("")}

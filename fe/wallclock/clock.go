@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"dorisgo/fe/upkeep"
 	"dorisgo/meta"
 )
 
@@ -19,15 +20,9 @@ import (
 // since the next leader takes the difference for downtime.
 const saveStep = 15 * time.Minute
 
-// Node is the replicated state, as raftfsm.Node is.
-type Node interface {
-	Propose(ctx context.Context, c meta.Command) (meta.Result, error)
-	View(f func(*meta.State))
-}
-
 // Clock is the log's time on the leader. Outside a term it believes any wall clock. It is safe for concurrent use.
 type Clock struct {
-	Node   Node
+	Node   upkeep.Node
 	Logger *slog.Logger
 
 	// logMu is held from reading or choosing a record of the log until the Clock agrees with it.

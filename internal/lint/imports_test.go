@@ -112,7 +112,7 @@ func TestEnginesHaveOneDoor(t *testing.T) {
 
 // Linking DuckDB takes seconds for each test binary, and again under the race detector.
 func TestFewTestsLinkDuckDB(t *testing.T) {
-	allowed := strings.Fields(`be client/sniff cmd/dorisgo docs fe fe/admin fe/change fe/exec fe/page query/duck query/exec query/files
+	allowed := strings.Fields(`be client/sniff cmd/dorisgo docs fe fe/change fe/exec fe/page query/duck query/exec query/files
 		standalone storage/export test/randtest test/sim test/sqltest test/testcluster`)
 	const format = `{{range .Deps}}{{if eq . "github.com/duckdb/duckdb-go-bindings"}}{{$.ImportPath}}{{end}}{{end}}`
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-test", "-f", format, "dorisgo/...").Output()
@@ -128,6 +128,17 @@ func TestFewTestsLinkDuckDB(t *testing.T) {
 	slices.Sort(linked)
 	if !slices.Equal(linked, allowed) {
 		t.Errorf("the tests of these packages link DuckDB:\n%v\nwant:\n%v\nIf a package runs no queries, give it an interface instead of the import. Otherwise update the list.", linked, allowed)
+	}
+}
+
+// Upkeep erases rows, so its tests must stay cheap: no SQL server, no raft, no DuckDB.
+func TestUpkeepStandsAlone(t *testing.T) {
+	banned := regexp.MustCompile(`(?m)^dorisgo/(fe/(admin|cluster|exec|rpc|show)|raftfsm)$|duckdb`)
+	for pkg := range strings.FieldsSeq("reports upkeep partitions retention history capacity cooling") {
+		out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-test", module+"fe/"+pkg).Output()
+		if found := banned.Find(out); err != nil || found != nil {
+			t.Errorf("fe/%s depends on %s, %v: take what it needs from upkeep.Env, or as an interface", pkg, found, err)
+		}
 	}
 }
 

@@ -158,8 +158,8 @@ var mutations = []mutation{
 	{"bad-rows-first: a statement keeps its bad rows once", "fe/exec/badrows.go", `st.kept = numbers`, ``, "fe/exec", "TestPlanningAgainKeepsBadRowsOnce"},
 	{"bad-rows-first: no row is omitted without a ratio", "sql/badrows/badrows.go", `return l.CheckComplete()`, `return nil`, "be/http", "TestNoRowIsLostWithoutARatio"},
 	{"bad-rows-follow: bad rows are recovered with their table", "meta/rejected.go", `bin != nil && !bin.Erased`, `false`, "meta", "TestBadRowsInTheRecycleBin"},
-	{"bad-rows-follow: a wrong clock erases no bad rows", "fe/admin/retention.go", `err := s.checkClock(now)`, `err := error(nil)`, "fe/exec", "TestTrimBadRows"},
-	{"retention: no rule runs during a pause", "fe/admin/retention.go", `doubt.Paused()`, `false`, "fe/exec", "TestTrimBadRows"},
+	{"bad-rows-follow: a wrong clock erases no bad rows", "fe/retention/remove.go", `err := k.checkClock(now)`, `err := error(nil)`, "fe/retention", "TestTrimBadRows"},
+	{"retention: no rule runs during a pause", "fe/retention/keeper.go", `doubt.Paused()`, `false`, "fe/retention", "TestTrimBadRows"},
 
 	{"unknown-outcome: an unanswered commit is published", "txnmgr/manager.go", `m.noteUnanswered(c)`, ``, "txnmgr", "TestAnUnansweredCommitIsPublished"},
 	{"catching-up: a hole that moves is not cloned", "fe/tabletsched/queue.go", ` || missing > hole.Version`, ``, "fe/tabletsched", "TestLateReplicaIsNotCloned"},

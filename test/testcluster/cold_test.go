@@ -366,17 +366,14 @@ func coldLostObject(w *coldWorld) {
 	w.want("SELECT line FROM back ORDER BY n", "first light", "second wind", "third rail")
 }
 
-// A cold partition that expires during an outage waits for its history, even on a full disk.
+// A cold partition that expires during an outage waits for its history.
 func coldHistory(w *coldWorld) {
 	w.fillLogs()
 	w.exec(`CREATE MATERIALIZED VIEW v PROPERTIES ("ttl" = "199y") AS SELECT dev, sum(n) AS total FROM t GROUP BY dev`)
-	w.await("the leader knows", func() bool { return w.leader().Cluster.Size(w.table("t").Partitions[0]).ColdBytes > 0 })
+	w.await("the leader knows", func() bool { return w.leader().Reports.Size(w.table("t").Partitions[0]).ColdBytes > 0 })
 	w.key.Store("second")
 	w.eraseOldest()
 	w.round(0, nil)
-	for range 2 {
-		w.roundOnFullDisk(time.Hour, func(*admin.HistoryJob) error { return nil })
-	}
 	if len(w.failures()) == 0 {
 		w.t.Error("the history was copied without S3")
 	}

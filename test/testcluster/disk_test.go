@@ -122,7 +122,7 @@ func TestHistoryYieldsToAFullDisk(t *testing.T) {
 	w.run("CREATE DATABASE d", "USE d")
 	w.fill()
 	w.eraseOldest()
-	w.await("the backend counts as short of disk", func() bool { return w.leader().Cluster.Full(c.BEs[0].Node.ID) })
+	w.await("the backend counts as short of disk", func() bool { return w.leader().Admin.Cluster.Full(c.BEs[0].Node.ID) })
 	w.round(0, func() error { return errors.New("out of luck") })
 	w.want(totals, "7")
 	free.Store(1 << 20)

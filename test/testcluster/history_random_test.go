@@ -145,7 +145,7 @@ func (w *viewWorld) merge() {
 
 func (w *viewWorld) withoutABackend(do func()) {
 	i := w.gone + w.IntN(3)
-	w.await("the backends confirm the time", func() bool { return len(w.c.FEs[0].Node.Admin.Cluster.Beats()) >= len(w.c.BEs)-w.gone })
+	w.await("the backends confirm the time", func() bool { return len(w.c.FEs[0].Node.Reports.Beats()) >= len(w.c.BEs)-w.gone })
 	w.c.KillBackend(i)
 	do()
 	must(w.t, w.c.StartBackend(w.t.Context(), i))

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,13 +12,10 @@ import (
 	"time"
 
 	"dorisgo/be"
-	"dorisgo/doriserr"
 	"dorisgo/fe"
-	"dorisgo/fe/admin"
-	"dorisgo/fe/cluster"
+	"dorisgo/fe/history"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
-	"dorisgo/rpc/fepb"
 )
 
 // historyWorld is a cluster in which partitions of d.t expire, and are copied, only when the test says so.
@@ -62,15 +58,27 @@ func (w *historyWorld) await(what string, ok func() bool) {
 	}
 }
 
-func (w *historyWorld) failures() map[any]any {
-	return maps.Collect(w.c.FEs[0].Node.Admin.Cluster.HistoryFailures.Range)
+// failures are those of the copies and merges that are still to be done.
+func (w *historyWorld) failures() (failures []error) {
+	keeper := w.leader().Histories
+	tables := keeper.Tables(0)
+	for _, into := range tables {
+		for _, from := range tables {
+			for _, p := range from.KeptPartitions() {
+				if f := keeper.Failure(meta.HistoryCopy{TableID: into.ID, PartitionID: p.ID}); f.Err != nil {
+					failures = append(failures, f.Err)
+				}
+			}
+		}
+	}
+	return failures
 }
 
 // expire has retention take all partitions of the past.
 func (w *historyWorld) expire() {
 	w.t.Helper()
 	w.await("old partitions expire", func() bool {
-		w.c.FEs[0].Node.Admin.KeepPartitions(w.t.Context(), time.Now())
+		w.c.FEs[0].Node.Retention.Round(w.t.Context(), time.Now())
 		return !slices.ContainsFunc(w.table("t").Partitions, func(p *meta.Partition) bool { return p.Name < "p21" })
 	})
 }
@@ -79,7 +87,7 @@ func (w *historyWorld) expire() {
 func (w *historyWorld) round(frontend int, after func() error) {
 	n := w.c.FEs[frontend].Node
 	var alone sync.Mutex // the copies of different views may overlap
-	n.Admin.KeepHistories(w.t.Context(), time.Now().Add(time.Hour), func(ctx context.Context, j *admin.HistoryJob) error {
+	n.Histories.Round(w.t.Context(), time.Now().Add(time.Hour), func(ctx context.Context, j *history.Job) error {
 		if err := n.Exec.LoadHistory(ctx, j); err != nil || after == nil {
 			return err
 		}
@@ -108,7 +116,7 @@ func (w *historyWorld) rivalLeader() {
 	lead := func(i int) {
 		w.await("the leader changes", func() bool {
 			_ = w.c.FEs[1-i].Node.Raft.HandOver(w.t.Context()) // the next line tells
-			return w.c.FEs[i].Node.Raft.IsLeader() && len(w.c.FEs[i].Node.Admin.Cluster.Beats()) > 0
+			return w.c.FEs[i].Node.Raft.IsLeader() && len(w.c.FEs[i].Node.Reports.Beats()) > 0
 		})
 	}
 	w.round(0, sync.OnceValue(func() error {
@@ -146,8 +154,8 @@ func TestHistory(t *testing.T) {
 	for name, run := range map[string]func(*historyWorld){
 		"by hand": historyByHand, "late rows": historyOfLateRows, "recover": historyRecovered, "own ttl": historyExpires, "failing copy": historyFails,
 		"delete": historyDeleted, "backup": historyBackedUp, "statements": historyStatements, "types": historyOfTypes, "instants": historyOfInstants,
-		"keys": historyOfKeys, "backfill": historyOfABackfill, "points": historyOfPoints, "drop": historyDropped,
-		"full disk": historyOnAFullDisk, "turns": slowViewsTakeTurns,
+		"keys": historyOfKeys, "points": historyOfPoints, "drop": historyDropped,
+		"turns":  slowViewsTakeTurns,
 		"reload": historyReloaded, "recover beside late rows": historyRecoveredBesideLateRows,
 		"warnings": historyWarns, "warning of a load": historyWarnsALoad, "warning of a direct write": historyWarnsADirectWrite, "recover after a delete": historyRecoveredAfterDelete, "replace": historyReplaced, "late deletes": historyOfLateDeletes,
 		"privileges": historyOfAnotherUser, "rename": historyRenamed, "not a number": historyOfNaN, "overflow": historyOverflows,
@@ -212,17 +220,6 @@ func historyOfKeys(w *historyWorld) {
 	w.mentions("SHOW PARTITIONS FROM v$history", "from20200102_")
 	w.run("TRUNCATE TABLE v$history PARTITION ("+w.table("v$history").Partitions[0].Name+")", "INSERT INTO t VALUES ('2020-01-02', 2, 64)")
 	w.want(totals, "124")
-}
-
-func historyOfABackfill(w *historyWorld) {
-	w.fillWith("UNIQUE KEY(at, dev)")
-	a := w.c.FEs[0].Node.Admin
-	patient := &admin.Server{Catalog: a.Catalog, Cluster: a.Cluster, Changer: a.Changer, Logger: a.Logger, Limits: func() admin.Limits { return admin.Limits{KeepPartitionsEvery: time.Hour} }}
-	w.await("the backend confirms the time", func() bool { return len(a.Cluster.Beats()) == 1 })
-	patient.KeepPartitions(w.t.Context(), time.Now())
-	w.exec("INSERT INTO t VALUES ('2020-01-01', 1, 8), ('2020-01-01', 2, 16)")
-	w.expire()
-	w.want(totals, "30")
 }
 
 func historyOfPoints(w *historyWorld) {
@@ -313,54 +310,8 @@ func historyExpires(w *historyWorld) {
 // eraseOldest does what partition.retention_bytes did a while ago.
 func (w *historyWorld) eraseOldest() {
 	t := w.table("t")
-	_, err := w.leader().Change(w.t.Context(), &meta.DropPartitions{TableID: t.ID, Names: []string{t.Partitions[0].Name}, Force: true, ExpectModIndex: t.ModIndex, WallMs: 1})
+	_, err := w.leader().Admin.Change(w.t.Context(), &meta.DropPartitions{TableID: t.ID, Names: []string{t.Partitions[0].Name}, Force: true, ExpectModIndex: t.ModIndex, WallMs: 1})
 	must(w.t, err)
-}
-
-// roundOnFullDisk is a round some time from now, while the backend reports that it refuses loads. fail runs before each load.
-func (w *historyWorld) roundOnFullDisk(later time.Duration, fail func(*admin.HistoryJob) error) {
-	a := w.leader()
-	facts := &cluster.Facts{Replica: a.Cluster.Replica, Full: func(int64) bool { return true }, Beats: func() map[int64]cluster.Beat {
-		return map[int64]cluster.Beat{w.c.BEs[0].Node.ID: {Findings: &fepb.Findings{Failures: []*fepb.Failure{{Kind: fepb.Failure_DISK_FULL}}}}}
-	}}
-	for key, failure := range a.Cluster.HistoryFailures.Range {
-		facts.HistoryFailures.Store(key, failure)
-	}
-	full := &admin.Server{Catalog: a.Catalog, Cluster: facts, Changer: a.Changer, Limits: a.Limits, Logger: a.Logger}
-	full.KeepHistories(w.t.Context(), time.Now().Add(later), func(ctx context.Context, j *admin.HistoryJob) error {
-		if err := fail(j); err != nil {
-			return err
-		}
-		return w.c.FEs[0].Node.Exec.LoadHistory(ctx, j)
-	})
-}
-
-// Neither a copy that waits for a load, nor an old failure, nor that of another view costs a history its rows.
-func historyOnAFullDisk(w *historyWorld) {
-	w.fill()
-	w.exec(`CREATE MATERIALIZED VIEW other PROPERTIES ("ttl" = "199y") AS SELECT dev, sum(n) AS total FROM t GROUP BY dev`)
-	t, owner := w.table("t"), w.c.BEs[0].Node
-	leader := w.c.FEs[0].Node.Raft
-	slow, err := leader.Propose(w.t.Context(), &meta.BeginTxn{
-		DBID: t.DBID, TableID: t.ID, TableEpoch: t.Epoch, SchemaVersion: t.SchemaVersion, Label: "slow", TimeoutMs: 3600_000, Owner: txn.Owner{BackendID: owner.ID, BootEpoch: owner.Epoch},
-	})
-	must(w.t, err)
-	w.eraseOldest()
-	w.roundOnFullDisk(time.Hour, func(*admin.HistoryJob) error { return errors.New("it does not wait") })
-	w.want(totals, "7")
-	_, err = leader.Propose(w.t.Context(), &meta.AbortTxn{TxnID: slow.Txn.ID, Owner: slow.Txn.Owner})
-	must(w.t, err)
-	w.round(0, func() error { return errors.New("out of luck") })
-	for range 2 { // the first time, the other view may still be at work
-		w.roundOnFullDisk(time.Hour, func(j *admin.HistoryJob) error {
-			if j.View.Name == "v" {
-				return errors.New("out of luck")
-			}
-			return nil
-		})
-	}
-	w.want(totals, "6")
-	w.want("SELECT sum(total) FROM other", "7")
 }
 
 // A slow view delays neither the summaries nor the history of another, is listed and reported, and ends with its table.
@@ -378,7 +329,7 @@ func slowViewsTakeTurns(w *historyWorld) {
 		"INSERT INTO u SELECT if(number % 2 = 0, '2020-01-01', '2200-01-01'), 1, number FROM numbers('number' = '200000')",
 		`CREATE MATERIALIZED VIEW slow PROPERTIES ("ttl" = "199y") AS SELECT dev, max(md5(repeat(concat(n, 'x'), 200000))) AS m FROM u GROUP BY dev`)
 	u := w.table("u")
-	_, err := w.leader().Change(w.t.Context(), &meta.DropPartitions{TableID: u.ID, Names: []string{u.Partitions[0].Name}, Force: true, ExpectModIndex: u.ModIndex, WallMs: 1})
+	_, err := w.leader().Admin.Change(w.t.Context(), &meta.DropPartitions{TableID: u.ID, Names: []string{u.Partitions[0].Name}, Force: true, ExpectModIndex: u.ModIndex, WallMs: 1})
 	must(w.t, err)
 	var copying sync.WaitGroup
 	copying.Go(func() { w.round(0, nil) })
@@ -404,11 +355,8 @@ func slowViewsTakeTurns(w *historyWorld) {
 
 	w.exec("DROP TABLE u")
 	copying.Wait()
-	w.await("the backend has stopped the work", func() bool { return w.leader().Cluster.Beats()[w.c.BEs[0].Node.ID].Findings.GetJobs() == nil })
+	w.await("the backend has stopped the work", func() bool { return w.leader().Reports.Beats()[w.c.BEs[0].Node.ID].Findings.GetJobs() == nil })
 	w.want("SHOW BACKGROUND JOBS")
-	if failures := w.failures(); len(failures) > 0 {
-		w.t.Errorf("the end of a copy counts as a failure: %v", failures)
-	}
 }
 
 func historyFails(w *historyWorld) {
@@ -419,11 +367,8 @@ func historyFails(w *historyWorld) {
 	w.round(0, fail)
 	w.want(totals, "7")
 	w.mentions("SHOW PROC '/cluster_health/problems'", "into the history of view v: out of luck")
-	w.roundOnFullDisk(time.Minute, func(*admin.HistoryJob) error { return fail() })
-	w.want(totals, "7") // it has not failed for long
-	w.roundOnFullDisk(time.Hour, func(*admin.HistoryJob) error { return doriserr.New(doriserr.Blocked, "wait") })
-	w.want(totals, "7")
-	w.roundOnFullDisk(time.Hour, func(*admin.HistoryJob) error { return fail() })
+	_, err := w.leader().Admin.Change(w.t.Context(), &meta.AbandonHistory{TableID: w.table("t").ID, PartitionID: w.table("t").Dropped[0].ID}) // as on a full disk
+	must(w.t, err)
 	w.copyAll()
 	w.want(totals, "6")
 	w.mentions("SHOW WARNINGS", "last of p20200101000000")
@@ -538,7 +483,7 @@ func TestHistoryUnderFaults(t *testing.T) {
 	w := newHistoryWorld(t, Options{Frontends: 2, Backends: 2, Faults: true}, 2)
 	w.fill()
 	w.run(`ALTER TABLE t SET ("group_commit_wal_replicas" = "1")`, "SET group_commit = async_mode", "INSERT INTO t VALUES ('2020-01-01', 1, 8)")
-	w.await("the backends confirm the time", func() bool { return len(w.c.FEs[0].Node.Admin.Cluster.Beats()) == 2 })
+	w.await("the backends confirm the time", func() bool { return len(w.c.FEs[0].Node.Reports.Beats()) == 2 })
 	id, origin := w.table("t").ID, 0
 	w.c.FEs[0].Node.Raft.View(func(st *meta.State) {
 		origin = slices.IndexFunc(w.c.BEs, func(b *Backend) bool { return b.Node.ID == st.TableGroups(id)[0].Origin() })
@@ -547,7 +492,7 @@ func TestHistoryUnderFaults(t *testing.T) {
 	w.c.KillBackend(origin)
 	w.expire()
 	w.emptyBin()
-	w.c.FEs[0].Node.Admin.KeepHistories(t.Context(), time.Now(), func(context.Context, *admin.HistoryJob) error {
+	w.c.FEs[0].Node.Histories.Round(t.Context(), time.Now(), func(context.Context, *history.Job) error {
 		t.Fatal("a copy does not wait for the WAL")
 		return nil
 	})

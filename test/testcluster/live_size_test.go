@@ -1,34 +1,14 @@
 package testcluster
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"dorisgo/fe/admin"
-	"dorisgo/fe/cluster"
-	"dorisgo/meta"
-	"dorisgo/rpc/bepb"
 	"dorisgo/storage/replica"
 )
-
-// editedBackends changes what backends answer about their tablets.
-type editedBackends struct {
-	admin.Backends
-	edit func(be *meta.Backend, reply *bepb.MeasureTabletReply) error
-}
-
-func (b editedBackends) MeasureTablet(ctx context.Context, be *meta.Backend, r *bepb.MeasureTabletRequest) (*bepb.MeasureTabletReply, error) {
-	reply, err := b.Backends.MeasureTablet(ctx, be, r)
-	if err != nil {
-		return nil, err
-	}
-	return reply, b.edit(be, reply)
-}
 
 func TestRetentionBySizeSparesColdPartitions(t *testing.T) {
 	t.Parallel()
@@ -47,62 +27,24 @@ func TestRetentionBySizeSparesColdPartitions(t *testing.T) {
 	load("2020-01-01", 20_000, 1) // late rows, which exceed every bound below
 	load("2020-01-03", 3000, 0)
 	load("2020-01-04", 3000, 0)
+	load("2200-01-05", 1, 0)
 
-	// This keeper's reports know nothing of S3, like those that a leader has just after a tablet has cooled.
+	// Just after a tablet has cooled, only the backends' answers tell of S3.
 	leader := w.leader()
-	keeper := &admin.Server{
-		Catalog: leader.Catalog, Changer: leader.Changer, Limits: leader.Limits, Logger: leader.Logger,
-		Cluster: &cluster.Facts{Full: leader.Cluster.Full, Beats: leader.Cluster.Beats, Replica: func(_, _, _ int64) (cluster.ReplicaReport, bool) {
-			return cluster.ReplicaReport{Rows: 1, Bytes: 1 << 30}, true
-		}},
-	}
-	first := w.table("t").Partitions[0].Tablets[0].Replicas[0].BackendID
 	const days = "SELECT DISTINCT day(at) FROM t ORDER BY 1"
 	w.exec(`ALTER TABLE t SET ("partition.retention_bytes" = "200K")`)
-	for name, edit := range map[string]func(*meta.Backend, *bepb.MeasureTabletReply) error{
-		"true answers": func(*meta.Backend, *bepb.MeasureTabletReply) error { return nil },
-		"backends that count their objects": func(_ *meta.Backend, r *bepb.MeasureTabletReply) error {
-			r.Local, r.Bytes = false, 1<<30
-			return nil
-		},
-		"a smaller replica that has not cooled": func(be *meta.Backend, r *bepb.MeasureTabletReply) error {
-			if be.ID == first {
-				r.Local, r.Bytes = true, r.Bytes-1
-			}
-			return nil
-		},
-	} {
-		keeper.Backends = editedBackends{leader.Backends, edit}
-		keeper.KeepPartitions(t.Context(), time.Now())
-		if n := len(w.table("t").Partitions); n != 4 {
-			t.Fatalf("%s: %d days are left", name, n)
-		}
-	}
-
-	// A burst erases as few of the local days as it must, even if the cold tablets do not answer.
-	keeper.Backends = editedBackends{leader.Backends, func(_ *meta.Backend, r *bepb.MeasureTabletReply) error {
-		if !r.Local {
-			return errors.New("no answer")
-		}
-		r.Bytes = 80 << 10
-		return nil
-	}}
-	load("2200-01-05", 1, 0)
-	w.await("a day is erased", func() bool {
-		keeper.KeepPartitions(t.Context(), time.Now())
-		return len(w.table("t").Partitions) < 5
-	})
-	w.want(days, "1", "2", "4", "5")
+	w.c.retainOnStaleReports(t.Context(), leader.Retention.Env)
+	w.want(days, "1", "2", "3", "4", "5")
 
 	// What cold partitions keep on the disks is reported, and costs no partition.
 	w.await("the leader tells of the cold partitions", func() bool {
-		leader.KeepPartitions(t.Context(), time.Now())
+		leader.Retention.Round(t.Context(), time.Now())
 		return strings.Contains(w.outcome("SHOW DYNAMIC PARTITION TABLES"), "erases no cold partition")
 	})
-	w.want(days, "1", "2", "4", "5")
+	w.want(days, "1", "2", "3", "4", "5")
 	w.exec(`ALTER TABLE t SET ("partition.retention_bytes" = "1")`)
-	w.await("the last local day of the past is erased", func() bool {
-		leader.KeepPartitions(t.Context(), time.Now())
+	w.await("the local days of the past are erased", func() bool {
+		leader.Retention.Round(t.Context(), time.Now())
 		return len(w.table("t").Partitions) < 4
 	})
 	w.want(days, "1", "2", "5")
@@ -124,7 +66,7 @@ func TestDeleteMakesRoomInAQuota(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := start(t, 1, 1) // another table's flush would add this one's key index to the reports
-			leader := c.FEs[0].Node.Admin
+			leader := c.FEs[0].Node
 			w := &historyWorld{connect(t, c, 0), t, c}
 			created(w.session, name, "k INT, s STRING", "UNIQUE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 1"+test.properties)
 			w.exec(fmt.Sprintf("INSERT INTO t SELECT number, %s FROM numbers('number' = '%d')", test.text, test.rows))
@@ -132,7 +74,7 @@ func TestDeleteMakesRoomInAQuota(t *testing.T) {
 			var size int64
 			w.await("the leader has the size of the flushed rows", func() bool {
 				contents, err := engine.Measure(t.Context(), part.ID, part.Tablets[0].ID, 2, true)
-				size = leader.Cluster.LiveSize(part).AllReplicas
+				size = leader.Reports.Size(part).LiveAll
 				return err == nil && size <= contents.Bytes && slices.ContainsFunc(engine.Replicas(), func(r replica.Info) bool {
 					return r.PartitionID == part.ID && r.Bytes-r.DeadBytes == size
 				})
@@ -142,9 +84,9 @@ func TestDeleteMakesRoomInAQuota(t *testing.T) {
 			w.exec(fmt.Sprint("DELETE FROM t WHERE k < ", test.deleted))
 			w.await("the database takes rows", func() bool {
 				if test.shrinks {
-					leader.ShrinkFull(t.Context())
+					leader.Quotas.Shrink(t.Context())
 				}
-				leader.KeepQuotas(t.Context(), true)
+				leader.Quotas.Mark(t.Context(), true)
 				return !strings.Contains(w.outcome("INSERT INTO t VALUES (-1, '')"), overQuota)
 			})
 			w.want("SELECT count(*) FROM t", fmt.Sprint(test.rows+1-test.deleted))

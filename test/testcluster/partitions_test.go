@@ -107,14 +107,14 @@ func TestLoadsMakePartitionsWithoutOneBackend(t *testing.T) {
 func TestRetention(t *testing.T) {
 	t.Parallel()
 	c := start(t, 1, 1)
-	s, fe := connect(t, c, 0), c.FEs[0].Node.Admin
+	s, fe := connect(t, c, 0), c.FEs[0].Node
 	created(s, "d", "d DATE", `PARTITION BY RANGE(d) (PARTITION old VALUES LESS THAN ('2001-01-01')) DISTRIBUTED BY RANDOM
 		PROPERTIES ("dynamic_partition.time_unit" = "YEAR", "dynamic_partition.start" = "-1", "dynamic_partition.end" = "1", "dynamic_partition.prefix" = "p")`)
 	s.exec("INSERT INTO t VALUES ('2000-01-01'), (curdate())")
 	expire := func() {
 		t.Helper()
 		if !poll(t, time.Minute, func() bool {
-			fe.KeepPartitions(t.Context(), time.Now())
+			fe.Retention.Round(t.Context(), time.Now())
 			return c.table(t, "d", "t").PartitionByName("old") == nil
 		}) {
 			t.Fatal("the old partition stays")
@@ -123,8 +123,8 @@ func TestRetention(t *testing.T) {
 	}
 	expire()
 	s.exec("RECOVER PARTITION old FROM t")
-	fe.KeepPartitions(t.Context(), time.Now())
-	fe.KeepPartitions(t.Context(), time.Now().AddDate(50, 0, 0))
+	fe.Retention.Round(t.Context(), time.Now())
+	fe.Retention.Round(t.Context(), time.Now().AddDate(50, 0, 0))
 	s.want("SELECT count(*) FROM t", "2")
 	if state, err := s.column("SHOW DYNAMIC PARTITION TABLES", "State"); state != "ERROR" {
 		t.Errorf("with a clock that is ahead: %s, %v", state, err)
@@ -203,12 +203,12 @@ func TestRetentionBytes(t *testing.T) {
 		random.Read(line)
 		s.exec(fmt.Sprintf("INSERT INTO t VALUES ('%s', '%x')", day, line))
 	}
-	leader := c.FEs[0].Node.Admin
+	leader := c.FEs[0].Node
 	if !poll(t, time.Minute, func() bool {
 		return !slices.ContainsFunc(c.table(t, "d", "t").Partitions, func(p *meta.Partition) bool {
 			return slices.ContainsFunc(p.Tablets[0].Replicas, func(r meta.Replica) bool {
-				report, _ := leader.Cluster.Replica(r.BackendID, p.Tablets[0].ID, r.ID)
-				return report.Rows == 0
+				report, _ := leader.Reports.Replica(r.BackendID, p.Tablets[0].ID, r.ID)
+				return report.GetRows() == 0
 			})
 		})
 	}) {
@@ -218,7 +218,7 @@ func TestRetentionBytes(t *testing.T) {
 	keeps := func(bytes int64, now time.Time, days ...string) {
 		t.Helper()
 		s.exec(fmt.Sprintf(`ALTER TABLE t SET ("partition.retention_bytes" = "%d")`, bytes))
-		leader.KeepPartitions(t.Context(), now)
+		leader.Retention.Round(t.Context(), now)
 		s.want("SELECT day FROM t ORDER BY day", days...)
 	}
 	keeps(size*9/2, time.Now(), "2020-01-01", "2020-01-02", "2020-01-03", "2200-01-01")

@@ -98,7 +98,7 @@ func TestDataQuota(t *testing.T) {
 	s.exec("CREATE TABLE t (k INT) DISTRIBUTED BY HASH(k) BUCKETS 1")
 	for _, refused := range []bool{false, true} {
 		followed := poll(t, time.Minute, func() bool {
-			c.FEs[0].Node.Admin.KeepQuotas(t.Context(), true)
+			c.FEs[0].Node.Quotas.Mark(t.Context(), true)
 			return strings.Contains(s.outcome("INSERT INTO t VALUES (1)"), overQuota) == refused
 		})
 		if !followed {
@@ -200,7 +200,7 @@ func TestRowsWaitAtTheMetadataLimit(t *testing.T) {
 	}
 	makeRoom := func() {
 		limit.Store(0)
-		c.FEs[0].Node.Admin.KeepPartitions(t.Context(), time.Now())
+		c.FEs[0].Node.Retention.Round(t.Context(), time.Now())
 		if c.table(t, "d", "t").HeldBack {
 			t.Error("the table is still held back")
 		}

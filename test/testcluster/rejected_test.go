@@ -105,16 +105,16 @@ func TestBadRowsAreTrimmed(t *testing.T) {
 	c := start(t, 1, 1)
 	s := connect(t, c, 0)
 	created(s, "d", "k INT", keepsBadRows)
-	leader := c.FEs[0].Node.Admin
+	leader := c.FEs[0].Node
 	s.exec("INSERT INTO t VALUES (1), ('x')")
-	leader.TrimBadRows(t.Context(), time.Now().AddDate(0, 0, 9)) // no backend confirms that time
+	leader.Retention.TrimBadRows(t.Context(), time.Now().AddDate(0, 0, 9)) // no backend confirms that time
 	s.want("SELECT line FROM t$rejected", "('x')")
 
 	// Seen from yesterday the rows are not past, even if the test runs at midnight.
 	fullness := func(want bool) {
 		t.Helper()
 		if !poll(t, time.Minute, func() bool {
-			leader.TrimBadRows(t.Context(), time.Now().AddDate(0, 0, -1))
+			leader.Retention.TrimBadRows(t.Context(), time.Now().AddDate(0, 0, -1))
 			return c.table(t, "d", "t$rejected").Props.BadRows.Full == want
 		}) {
 			t.Fatalf("full is not %v", want)

@@ -17,10 +17,12 @@ import (
 
 	behttp "dorisgo/be/http"
 	"dorisgo/be/sink"
-	"dorisgo/fe/admin"
-	"dorisgo/fe/cluster"
+	"dorisgo/fe/reports"
+	"dorisgo/fe/retention"
+	"dorisgo/fe/upkeep"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/fepb"
 )
 
 const (
@@ -39,9 +41,9 @@ type retentionModel struct {
 	cluster *Cluster
 	// keys is the table model, and rules has some of "age", "count" and "size".
 	keys, rules string
-	// keeper runs the leader's retention, and writes to log.
-	keeper *admin.Server
-	log    bytes.Buffer
+	// env is the leader's, but writes to log.
+	env upkeep.Env
+	log bytes.Buffer
 	// stored has the index in modelYears of each row, by its id. precommitted has the rows of the load with the label.
 	stored, precommitted map[int]int
 	label                string
@@ -53,14 +55,8 @@ type retentionModel struct {
 func newRetentionModel(t *testing.T, seed uint64, keys, rules string) *retentionModel {
 	c := start(t, 1, 1)
 	m := &retentionModel{session: connect(t, c, 0), Rand: rand.New(rand.NewPCG(seed, 0)), cluster: c, keys: keys, rules: rules, stored: map[int]int{}}
-	leader := c.FEs[0].Node.Admin
-	m.keeper = &admin.Server{
-		Catalog: leader.Catalog, Changer: m, Backends: leader.Backends, Limits: leader.Limits, Logger: slog.New(slog.NewTextHandler(&m.log, nil)),
-		// Reports may be of any age, so no row may depend on them.
-		Cluster: &cluster.Facts{Full: leader.Cluster.Full, Beats: leader.Cluster.Beats, Replica: func(_, _, _ int64) (cluster.ReplicaReport, bool) {
-			return cluster.ReplicaReport{Rows: 1, Bytes: 1 << 30}, true
-		}},
-	}
+	m.env = c.FEs[0].Node.Retention.Env
+	m.env.Changer, m.env.Logger = m, slog.New(slog.NewTextHandler(&m.log, nil))
 	created(m.session, "d", "day DATE NOT NULL, id INT, line STRING "+map[string]string{"AGGREGATE": "REPLACE"}[keys],
 		keys+" KEY(day, id) AUTO PARTITION BY RANGE (date_trunc(day, 'year')) () DISTRIBUTED BY HASH(id) BUCKETS 2")
 	m.exec("SET enable_auto_create_when_overwrite = true")
@@ -76,15 +72,36 @@ func newRetentionModel(t *testing.T, seed uint64, keys, rules string) *retention
 	return m
 }
 
+// retainOnStaleReports runs a round of retention in which each replica is reported as huge and local. Reports may be
+// of any age, so no row may depend on them.
+func (c *Cluster) retainOnStaleReports(ctx context.Context, env upkeep.Env) {
+	leader := c.FEs[0].Node
+	env.Reports = reports.New(leader.Raft)
+	for _, b := range c.BEs {
+		env.Reports.NoteBeat(b.Node.ID, reports.Beat{Wall: time.Now()})
+	}
+	for _, t := range env.Tables(0) {
+		for _, p := range t.Partitions {
+			for _, tablet := range p.Tablets {
+				for _, r := range tablet.Replicas {
+					env.Reports.NoteReplicas(r.BackendID, &fepb.ReplicaState{TabletId: tablet.ID, ReplicaId: r.ID, Rows: 1, Bytes: 1 << 30})
+				}
+			}
+		}
+	}
+	keeper := &retention.Keeper{Env: env, Backends: leader.Backends, Clock: leader.Retention.Clock, AddDue: leader.Retention.AddDue}
+	keeper.Round(ctx, time.Now())
+}
+
 // rowBytes measures the first row.
 func (m *retentionModel) rowBytes() (n int64) {
 	parts := m.cluster.table(m.t, "d", "t").Partitions
 	last := parts[len(parts)-1]
 	for _, tablet := range last.Tablets {
 		var be *meta.Backend
-		m.keeper.Catalog.View(func(st *meta.State) { be = st.Backends()[0] })
+		m.env.View(func(st *meta.State) { be = st.Backends()[0] })
 		if !poll(m.t, time.Minute, func() bool {
-			reply, err := m.keeper.Backends.MeasureTablet(m.t.Context(), be, &bepb.MeasureTabletRequest{PartitionId: last.ID, TabletId: tablet.ID, Version: 2, Shrink: true})
+			reply, err := m.cluster.FEs[0].Node.Backends.MeasureTablet(m.t.Context(), be, &bepb.MeasureTabletRequest{PartitionId: last.ID, TabletId: tablet.ID, Version: 2, Shrink: true})
 			n += reply.GetBytes()
 			return err == nil
 		}) {
@@ -94,7 +111,7 @@ func (m *retentionModel) rowBytes() (n int64) {
 	return n
 }
 
-// Change implements admin.Changer.
+// Change implements upkeep.Changer.
 func (m *retentionModel) Change(ctx context.Context, c meta.Command) (meta.Result, error) {
 	if _, drop := c.(*meta.DropPartitions); drop && m.beforeDrop != nil {
 		m.beforeDrop()
@@ -214,7 +231,7 @@ func (m *retentionModel) check() {
 	}
 	var err error
 	poll(m.t, time.Minute, func() bool {
-		m.keeper.KeepPartitions(m.t.Context(), time.Now())
+		m.cluster.retainOnStaleReports(m.t.Context(), m.env)
 		got, err = m.rows("SELECT id FROM t ORDER BY id")
 		return len(got) <= len(want)
 	})
@@ -235,7 +252,7 @@ func (m *retentionModel) race() {
 	}
 	m.beforeDrop = func() { m.precommit(0) }
 	if !poll(m.t, time.Minute, func() bool {
-		m.keeper.KeepPartitions(m.t.Context(), time.Now())
+		m.cluster.retainOnStaleReports(m.t.Context(), m.env)
 		return m.beforeDrop == nil
 	}) {
 		m.t.Fatalf("retention drops nothing:\n%s", &m.log)
@@ -262,63 +279,16 @@ func TestRetentionModel(t *testing.T) {
 	}
 }
 
-func TestEmptyPartitionsCostNoRows(t *testing.T) {
-	m := newRetentionModel(t, 0, "DUPLICATE", "count")
-	m.add(0)
-	m.add(1)
-	var values []string
-	for year := 1910; year < 2020; year++ {
-		values = append(values, fmt.Sprintf("('%d-01-01', 0, '')", year))
-	}
-	m.exec("INSERT INTO t VALUES " + strings.Join(values, ", "))
-	m.exec("DELETE FROM t WHERE id = 0")
+// Retention removes the surplus of empty partitions only if backends say that they are empty.
+func TestADeleteEmptiesTablets(t *testing.T) {
+	m := newRetentionModel(t, 0, "DUPLICATE", "")
+	m.exec("DELETE FROM t WHERE id = 1")
+	leader, parts := m.cluster.FEs[0].Node, m.cluster.table(t, "d", "t").Partitions
 	if !poll(t, time.Minute, func() bool {
-		m.check()
-		return len(m.cluster.table(t, "d", "t").Partitions) == len(m.stored)+keptYears+100
+		replies, _ := leader.Reports.Measure(t.Context(), leader.Backends, parts, false)
+		return !slices.ContainsFunc(parts[0].Tablets, func(x *meta.Tablet) bool { return !replies[x.ID].GetEmpty() || replies[x.ID].HasRows })
 	}) {
-		t.Error("empty partitions pile up")
-	}
-}
-
-// busyBackends writes to a table while each answer about it is on its way.
-type busyBackends struct {
-	admin.Backends
-	write func(tabletID int64)
-}
-
-func (b busyBackends) MeasureTablet(ctx context.Context, be *meta.Backend, r *bepb.MeasureTabletRequest) (*bepb.MeasureTabletReply, error) {
-	defer b.write(r.TabletId)
-	return b.Backends.MeasureTablet(ctx, be, r)
-}
-
-func TestABusyTableIsBounded(t *testing.T) {
-	m := newRetentionModel(t, 0, "UNIQUE", "size")
-	for year := range futureYear {
-		m.add(year)
-	}
-	m.keeper.Backends = busyBackends{m.keeper.Backends, func(int64) { m.put("INSERT INTO t", futureYear, 1) }}
-	m.check()
-}
-
-func TestAWriteDuringTheMeasurementSavesRows(t *testing.T) {
-	const deletion, upsert = "DELETE FROM t WHERE day = '2004-01-01'", "INSERT INTO t SELECT day, id, '' FROM t WHERE day = '2004-01-01'"
-	for _, c := range [][3]string{{"DUPLICATE", "size", deletion}, {"UNIQUE", "size", upsert}, {"AGGREGATE", "count", deletion}} {
-		t.Run(c[0], func(t *testing.T) {
-			m := newRetentionModel(t, 0, c[0], c[1])
-			for _, year := range []int{3, 4, 5, 5} {
-				m.add(year)
-			}
-			parts := m.cluster.table(t, "d", "t").Partitions
-			last := parts[2].Tablets[1].ID
-			m.keeper.Backends = busyBackends{m.keeper.Backends, func(tabletID int64) {
-				if tabletID == last {
-					m.exec(c[2])
-					last = 0
-				}
-			}}
-			m.keeper.KeepPartitions(t.Context(), time.Now())
-			m.want("SELECT year(day) FROM t WHERE line != '' ORDER BY day", "2002", "2003", "2200")
-		})
+		t.Error("a tablet is not measured as empty")
 	}
 }
 

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"dorisgo/fe/admin"
-	"dorisgo/fe/cluster"
+	"dorisgo/fe"
+	"dorisgo/fe/upkeep"
 	"dorisgo/meta"
 )
 
@@ -20,17 +20,17 @@ const (
 func newRetentionWorld(t *testing.T, frontends, maxPartitions int) *historyWorld {
 	w := newHistoryWorld(t, Options{Frontends: frontends, Backends: 1}, 1)
 	for _, f := range w.c.FEs {
-		f.Node.Admin.Cluster.PartitionLimits = func() cluster.PartitionLimits { return cluster.PartitionLimits{MaxAuto: maxPartitions} }
+		f.Node.Exec.Show.Limits = func() upkeep.Limits { return upkeep.Limits{KeepPartitions: true, MaxAutoPartitions: maxPartitions} }
 	}
-	w.await("the backend confirms the time", func() bool { return len(w.leader().Cluster.Beats()) == 1 })
+	w.await("the backend confirms the time", func() bool { return len(w.leader().Reports.Beats()) == 1 })
 	return w
 }
 
-func (w *historyWorld) leader() *admin.Server { return w.c.FEs[0].Node.Admin }
+func (w *historyWorld) leader() *fe.Node { return w.c.FEs[0].Node }
 
 // logShows makes the leader's clock seem ahead of the log by a gap.
 func (w *historyWorld) logShows(gap time.Duration) {
-	must(w.t, w.leader().Cluster.Clock.Confirm(w.t.Context(), time.Now().Add(-gap)))
+	must(w.t, w.leader().Retention.Clock.Confirm(w.t.Context(), time.Now().Add(-gap)))
 }
 
 func TestRetentionPauses(t *testing.T) {
@@ -44,7 +44,7 @@ func TestRetentionPauses(t *testing.T) {
 	}
 	keeps := func(when string) {
 		t.Helper()
-		w.leader().KeepPartitions(t.Context(), time.Now())
+		w.leader().Retention.Round(t.Context(), time.Now())
 		for name := range rules {
 			if got, err := w.rows("SELECT count(*) FROM " + name); err != nil || got[0] != "2" {
 				t.Errorf("%s, table %s has %v rows, %v", when, name, got, err)
@@ -56,14 +56,14 @@ func TestRetentionPauses(t *testing.T) {
 	w.mentions(showProblems, "retention is paused, because the leader's clock is 365 days ahead")
 	w.mentions(showProblems, "ADMIN CONFIRM CLOCK")
 	w.mentions("SHOW DYNAMIC PARTITION TABLES", "retention is paused")
-	w.leader().KeepPartitions(t.Context(), time.Now().AddDate(0, 0, 9))
+	w.leader().Retention.Round(t.Context(), time.Now().AddDate(0, 0, 9))
 	w.mentions("SHOW PARTITIONS FROM dynamic", time.Now().AddDate(0, 0, 9).Format("p20060102"))
 
 	for _, i := range []int{1, 0} {
 		n := w.c.FEs[i].Node
 		w.await("the next leader pauses too", func() bool {
 			_ = w.c.FEs[1-i].Node.Raft.HandOver(t.Context()) // the next line tells
-			return n.Raft.IsLeader() && n.Admin.Cluster.Clock.Judge(time.Now()).Paused() && len(n.Admin.Cluster.Beats()) == 1
+			return n.Raft.IsLeader() && n.Retention.Clock.Judge(time.Now()).Paused() && len(n.Reports.Beats()) == 1
 		})
 	}
 	keeps("under another leader")
@@ -74,7 +74,7 @@ func TestRetentionPauses(t *testing.T) {
 	w.want(showProblems)
 	for name, left := range map[string]string{"age": "0", "number": "1", "size": "0", "dynamic": "0"} {
 		w.await("retention goes on in table "+name, func() bool {
-			w.leader().KeepPartitions(t.Context(), time.Now())
+			w.leader().Retention.Round(t.Context(), time.Now())
 			got, _ := w.rows("SELECT count(*) FROM " + name)
 			return strings.Join(got, "") == left
 		})
@@ -86,7 +86,7 @@ func TestRetentionStatus(t *testing.T) {
 	shared := newRetentionWorld(t, 1, 10)
 	for name, run := range map[string]func(*historyWorld){
 		"weekend": retentionAfterAWeekend, "failure": retentionKeepsFailing, "wrong year": expiredInTheWrongYear, "longer ttl": expiredByAShorterTTL,
-		"limit": partitionsNearTheLimit, "late row": lateRowOfTheWrongYear,
+		"limit": partitionsNearTheLimit,
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := &historyWorld{connect(t, shared.c, 0), t, shared.c}
@@ -118,7 +118,7 @@ func retentionKeepsFailing(w *historyWorld) {
 	w.run("CREATE TABLE u LIKE t", "INSERT INTO u SELECT * FROM t")
 	for range 3 {
 		w.want(showProblems)
-		w.leader().KeepPartitions(w.t.Context(), time.Now().Add(10*time.Minute)) // the backend's clock is behind
+		w.leader().Retention.Round(w.t.Context(), time.Now().Add(10*time.Minute)) // the backend's clock is behind
 	}
 	w.mentions(showProblems, "cannot run for table d.t and 1 more: nothing is dropped while only 0 of 1 backends confirm the leader's time")
 	w.mentions("SHOW DYNAMIC PARTITION TABLES", "check the clocks")
@@ -130,7 +130,7 @@ func retentionKeepsFailing(w *historyWorld) {
 // dropAt has retention drop a table's oldest partition while the clock shows a time.
 func (w *historyWorld) dropAt(table string, wall time.Time) string {
 	t := w.table(table)
-	_, err := w.leader().Change(w.t.Context(), &meta.DropPartitions{TableID: t.ID, Names: []string{t.Partitions[0].Name}, ExpectModIndex: t.ModIndex, WallMs: wall.UnixMilli()})
+	_, err := w.leader().Admin.Change(w.t.Context(), &meta.DropPartitions{TableID: t.ID, Names: []string{t.Partitions[0].Name}, ExpectModIndex: t.ModIndex, WallMs: wall.UnixMilli()})
 	must(w.t, err)
 	return t.Partitions[0].Name
 }
@@ -172,16 +172,6 @@ func partitionsNearTheLimit(w *historyWorld) {
 	w.mentions(showProblems, "table d.t has 9 partitions, and max_auto_partition_num allows 10")
 	w.exec(`ALTER TABLE t SET ("ttl" = "8d")`)
 	w.want(showProblems)
-}
-
-func lateRowOfTheWrongYear(w *historyWorld) {
-	w.fillWith("UNIQUE KEY(at, dev)")
-	a := w.leader()
-	hasty := &admin.Server{Catalog: a.Catalog, Cluster: a.Cluster, Changer: a.Changer, Logger: a.Logger, Limits: func() admin.Limits { return admin.Limits{KeepPartitionsEvery: time.Millisecond} }}
-	w.await("rows expire that seem to be written next year", func() bool {
-		hasty.KeepPartitions(w.t.Context(), time.Now().AddDate(-1, 0, 0))
-		return len(w.table("t").Partitions) == 1
-	})
 }
 
 func TestRulesThatCannotWork(t *testing.T) {

@@ -15,9 +15,9 @@ func (c *Cluster) retain(t *testing.T, db, table string) {
 	t.Helper()
 	var err error
 	if !poll(t, time.Minute, func() bool {
-		leader, before := c.FEs[0].Node.Admin, c.table(t, db, table)
-		leader.KeepPartitions(t.Context(), time.Now())
-		err = leader.Cluster.Upkeep.Of(before.ID).Drop
+		leader, before := c.FEs[0].Node, c.table(t, db, table)
+		leader.Retention.Round(t.Context(), time.Now())
+		err = leader.Retention.Status(before.ID).Drop
 		return err == nil && c.table(t, db, table) == before
 	}) {
 		t.Fatal(err)
@@ -43,7 +43,7 @@ func TestTTL(t *testing.T) {
 	s.exec("USE d")
 	send("m", 300, 32, 29, 0)
 	s.exec(`CREATE MATERIALIZED VIEW seen PROPERTIES ("ttl" = "1y") AS SELECT v FROM m GROUP BY v`)
-	c.FEs[0].Node.Admin.KeepPartitions(t.Context(), time.Now().AddDate(1, 0, 0))
+	c.FEs[0].Node.Retention.Round(t.Context(), time.Now().AddDate(1, 0, 0))
 	s.want("SELECT count(*) FROM m", "4")
 	c.retain(t, "d", "m")
 	s.want("SELECT v FROM m UNION ALL SELECT v FROM older ORDER BY 1", "0", "29", "100")

@@ -1,55 +1,48 @@
-package admin
+// Package partitions makes new partitions. It chooses their buckets and backends (place.go), and adds those that a load
+// needs or that the calendar makes due (add.go). sql/partition computes their bounds, and fe/retention removes them.
+package partitions
 
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/fe/upkeep"
+	"dorisgo/internal/share"
 	"dorisgo/meta"
 	"dorisgo/meta/placement"
 	"dorisgo/meta/prop"
-	"dorisgo/sql/ddl"
-	"dorisgo/sql/partition"
 )
 
-// placeTable gives a new table its first partitions.
-func (s *request) placeTable(t *meta.Table, st *ddl.CreateTable) (err error) {
-	if err := s.checkNew(t.Props.ReplicationNum); err != nil {
-		return err
-	}
-	if t.Props.AutoBucket {
-		t.Buckets = prop.AutoBuckets(&t.Props, 0)
-	}
-	if t.Partitions, err = st.Partitions(t, s.user.Vars.Location()); err != nil {
-		return err
-	}
-	due, err := partition.Due(t, time.Now())
-	if err := cmp.Or(err, s.place(t, t.Partitions, t.Buckets), s.place(t, due, int(t.Props.Dynamic.Buckets))); err != nil || len(due) == 0 {
-		return err
-	}
-	whole, err := t.WithPartitions(due...)
-	if err == nil {
-		t.Partitions = whole.Partitions
-	}
-	return err
+// Maker works on any frontend, and is safe for concurrent use.
+type Maker struct {
+	upkeep.Env
+	full   func(backendID int64) bool
+	census placement.Census
+	// adding is the queue of AddAutomatic.
+	adding *share.Queue
 }
 
-// place gives new partitions their tablets, as many as the table asks for if buckets is 0.
-func (s *Server) place(t *meta.Table, parts []*meta.Partition, buckets int) error {
+// New returns a Maker. full reports whether a backend's disks are above the high watermark.
+func New(env upkeep.Env, full func(backendID int64) bool) *Maker {
+	return &Maker{Env: env, full: full, adding: share.NewQueue(1)}
+}
+
+// Place gives new partitions their tablets, as many as the table asks for if buckets is 0.
+func (m *Maker) Place(t *meta.Table, parts []*meta.Partition, buckets int) error {
 	if buckets == 0 {
-		buckets = s.nextBuckets(t)
+		buckets = m.nextBuckets(t)
 	}
-	if most := s.Limits().MaxBuckets; most > 0 && buckets > most {
+	if most := m.Limits().MaxBuckets; most > 0 && buckets > most {
 		return doriserr.New(doriserr.Analysis, "the number of buckets is %d, at most %d are allowed", buckets, most)
 	}
 	copies := int(t.Props.ReplicationNum)
-	nodes, err := s.nodesFor(copies)
+	nodes, err := m.nodesFor(copies)
 	if err := cmp.Or(err, t.CheckTablets(len(parts)*buckets)); err != nil {
 		return err
 	}
 	var group []*meta.Table
-	s.Catalog.View(func(st *meta.State) { group = st.Colocations()[t.Colocation()] })
+	m.View(func(st *meta.State) { group = st.Colocations()[t.Colocation()] })
 	guide := meta.Guide(group)
 	for _, part := range parts {
 		for bucket, backends := range placement.Choose(nodes, guide, buckets, copies) {
@@ -69,10 +62,10 @@ func (s *Server) place(t *meta.Table, parts []*meta.Partition, buckets int) erro
 // nodesFor are the backends for tablets with so many replicas. Those with full disks count only
 // if the others are too few, and then even a dead minority: a table that takes rows must keep
 // doing so after midnight.
-func (s *Server) nodesFor(copies int) (nodes []placement.Node, _ error) {
+func (m *Maker) nodesFor(copies int) (nodes []placement.Node, _ error) {
 	var backends []*meta.Backend
-	s.Catalog.View(func(st *meta.State) { nodes, backends = s.census.Nodes(st), st.Backends() })
-	if roomy := slices.DeleteFunc(slices.Clone(nodes), func(n placement.Node) bool { return s.Cluster.Full(n.ID) }); len(roomy) >= copies {
+	m.View(func(st *meta.State) { nodes, backends = m.census.Nodes(st), st.Backends() })
+	if roomy := slices.DeleteFunc(slices.Clone(nodes), func(n placement.Node) bool { return m.full(n.ID) }); len(roomy) >= copies {
 		return roomy, nil
 	}
 	for _, b := range backends {
@@ -85,38 +78,38 @@ func (s *Server) nodesFor(copies int) (nodes []placement.Node, _ error) {
 
 // nextBuckets is the number for a new partition. BUCKETS AUTO goes by the largest of the last
 // ones with rows, whose sizes the leader alone knows.
-func (s *Server) nextBuckets(t *meta.Table) int {
+func (m *Maker) nextBuckets(t *meta.Table) int {
 	const recent = 7
 	if !t.Props.AutoBucket || t.Props.ColocateWith != "" {
 		return t.Buckets
 	}
 	var largest int64
 	for i, seen := len(t.Partitions)-1, 0; i >= 0 && seen < recent; i-- {
-		if size := s.Cluster.Size(t.Partitions[i]); size.Rows > 0 {
+		if size := m.Reports.Size(t.Partitions[i]); size.Rows > 0 {
 			largest, seen = max(largest, size.Bytes/int64(t.Props.ReplicationNum)+size.ColdBytes), seen+1
 		}
 	}
-	return min(prop.AutoBuckets(&t.Props, largest), cmp.Or(s.Limits().MaxBuckets, meta.MaxTablets))
+	return min(prop.AutoBuckets(&t.Props, largest), cmp.Or(m.Limits().MaxBuckets, meta.MaxTablets))
 }
 
-// checkNew is checkRaise for a new table. Dead backends with a zone count, so that a cluster takes tables without one of its zones.
-func (s *Server) checkNew(num int32) error {
+// CheckNew is CheckRaise for a new table. Dead backends with a zone count, so that a cluster takes tables without one of its zones.
+func (m *Maker) CheckNew(num int32) error {
 	var backends []*meta.Backend
-	s.Catalog.View(func(st *meta.State) { backends = st.Backends() })
+	m.View(func(st *meta.State) { backends = st.Backends() })
 	return checkReplicas(num, len(slices.DeleteFunc(backends, func(b *meta.Backend) bool { return b.Decommissioned || !b.Alive && b.Site.Zone == "" })))
 }
 
-// checkRaise refuses a replication_num that the present backends cannot give.
-func (s *Server) checkRaise(num int32) error {
+// CheckRaise refuses a replication_num that the present backends cannot give.
+func (m *Maker) CheckRaise(num int32) error {
 	n := 0
-	s.Catalog.View(func(st *meta.State) { n = len(placement.Nodes(st)) })
+	m.View(func(st *meta.State) { n = len(placement.Nodes(st)) })
 	return checkReplicas(num, n)
 }
 
 // CheckDecommission refuses to empty backends whose replicas have nowhere to go: it
 // would never end, and they take no loads meanwhile.
-func (s *Server) CheckDecommission(leaving ...*meta.Backend) (err error) {
-	s.Catalog.View(func(st *meta.State) {
+func (m *Maker) CheckDecommission(leaving ...*meta.Backend) (err error) {
+	m.View(func(st *meta.State) {
 		left := slices.DeleteFunc(placement.Nodes(st), func(n placement.Node) bool {
 			return slices.ContainsFunc(leaving, func(b *meta.Backend) bool { return n.ID == b.ID })
 		})
@@ -138,10 +131,4 @@ func checkReplicas(num int32, available int) error {
 		return doriserr.New(doriserr.Analysis, "replication num should be less than the number of available backends. replication num is %d, available backend num is %d", num, available)
 	}
 	return nil
-}
-
-// PlaceShadow is txnmgr.Rewriter.Place.
-func (s *Server) PlaceShadow(t *meta.Table, buckets int) (*meta.Partition, error) {
-	p := &meta.Partition{}
-	return p, s.place(t, []*meta.Partition{p}, buckets)
 }

@@ -1,4 +1,4 @@
-package admin
+package retention
 
 import (
 	"cmp"
@@ -11,20 +11,20 @@ import (
 	"dorisgo/meta"
 )
 
-func (s *Server) retainBySize(ctx context.Context, t *meta.Table, now time.Time) error {
+func (k *Keeper) bySize(ctx context.Context, t *meta.Table, now time.Time) error {
 	limit := t.Props.Dynamic.RetentionBytes
 	if limit == 0 {
 		return nil
 	}
-	left, err := s.eraseExcess(ctx, t, now, removal{rule: "partition.retention_bytes", limit: limit}, s.Past)
+	left, err := k.eraseExcess(ctx, t, now, removal{rule: "partition.retention_bytes", limit: limit}, k.Past)
 	if err != nil {
 		return err
 	}
 	if left > limit {
 		return doriserr.New(doriserr.ExceededLimit, "the table is %d bytes above partition.retention_bytes, and has no past partition to erase: raise the property, or use shorter partitions", left-limit)
 	}
-	_, cold := s.splitCold(t.Partitions)
-	if bytes := s.Cluster.LiveSize(cold...).OneReplica; bytes > limit {
+	_, cold := k.splitCold(t.Partitions)
+	if bytes := k.Reports.Size(cold...).LiveOne; bytes > limit {
 		return doriserr.New(doriserr.ExceededLimit, "cold partitions keep %d bytes of stubs, key indexes and late rows on the disks, which exceeds partition.retention_bytes. "+
 			"That property erases no cold partition: raise it, set a ttl, or drop partitions", bytes)
 	}
@@ -36,18 +36,18 @@ func (s *Server) retainBySize(ctx context.Context, t *meta.Table, now time.Time)
 //
 // Partitions with rows in S3 are left out. Erasing one would free next to nothing, and counting what it keeps on
 // the disks would cost newer partitions their place.
-func (s *Server) eraseExcess(ctx context.Context, t *meta.Table, now time.Time, r removal, pastOf func(*meta.Table, time.Time) ([]*meta.Partition, error)) (left int64, _ error) {
+func (k *Keeper) eraseExcess(ctx context.Context, t *meta.Table, now time.Time, r removal, pastOf func(*meta.Table, time.Time) ([]*meta.Partition, error)) (left int64, _ error) {
 	local := *t
-	local.Partitions, _ = s.splitCold(t.Partitions)
-	left = s.Cluster.LiveSize(local.Partitions...).OneReplica
+	local.Partitions, _ = k.splitCold(t.Partitions)
+	left = k.Reports.Size(local.Partitions...).LiveOne
 	past, err := pastOf(&local, now)
 	if err != nil || left <= r.limit || len(past) == 0 {
 		return left, err
 	}
 	var doubt error
-	err = s.removeMeasured(ctx, t, now, measuredRule{shrink: true, parts: local.Partitions, decide: func(m *measurement) (removal, error) {
+	err = k.removeMeasured(ctx, t, now, local.Partitions, true, func(m *measurement) (removal, error) {
 		local := *m.table
-		local.Partitions, doubt = s.surelyLocal(m)
+		local.Partitions, doubt = k.surelyLocal(m)
 		var total int64
 		for _, p := range local.Partitions {
 			total += m.of[p.ID].bytes
@@ -60,14 +60,14 @@ func (s *Server) eraseExcess(ctx context.Context, t *meta.Table, now time.Time, 
 		r.parts, r.erase = past[:n], true
 		r.figures = []any{"table_bytes", total, "kept_bytes", left}
 		return r, err
-	}})
+	})
 	return left, cmp.Or(err, doubt)
 }
 
 // splitCold sets apart the partitions of which some replica has reported rows in S3.
-func (s *Server) splitCold(parts []*meta.Partition) (others, cold []*meta.Partition) {
+func (k *Keeper) splitCold(parts []*meta.Partition) (others, cold []*meta.Partition) {
 	for _, p := range parts {
-		if s.Cluster.Size(p).ColdBytes > 0 {
+		if k.Reports.Size(p).ColdBytes > 0 {
 			cold = append(cold, p)
 		} else {
 			others = append(others, p)
@@ -78,8 +78,8 @@ func (s *Server) splitCold(parts []*meta.Partition) (others, cold []*meta.Partit
 
 // surelyLocal returns the partitions that have no rows in S3. Reports may be late or missing, so the replicas
 // of a partition with a storage policy must have said so. doubt names a partition whose replicas have not.
-func (s *Server) surelyLocal(m *measurement) (parts []*meta.Partition, doubt error) {
-	parts, _ = s.splitCold(m.table.Partitions)
+func (k *Keeper) surelyLocal(m *measurement) (parts []*meta.Partition, doubt error) {
+	parts, _ = k.splitCold(m.table.Partitions)
 	parts = slices.DeleteFunc(parts, func(p *meta.Partition) bool {
 		c, measured := m.of[p.ID]
 		mayBeCold := !c.local && m.table.PolicyOf(p) != ""
