@@ -42,8 +42,8 @@ func TestQuotas(t *testing.T) {
 			{"a database with room is left alone", func() { l.Write(p) }, time.Minute, false, 0},
 			{"objects in S3 do not count", func() { l.Report(p, 99, 0, 1000) }, markEvery, false, 0},
 			{"all replicas count", func() { l.Report(p, 100, 0, 0) }, markEvery, true, 0},
-			{"replicas shrink until all have answered", func() {}, time.Hour, true, 6},
-			{"and again after a DELETE", func() { l.Write(p) }, time.Hour, true, 9},
+			{"replicas shrink until all have answered", func() {}, time.Minute, true, 6},
+			{"and again after a DELETE", func() { l.Write(p) }, time.Minute, true, 9},
 			{"dead rows do not count", func() { l.Report(p, 100, 1, 0) }, markEvery, false, 9},
 		} {
 			step.do()

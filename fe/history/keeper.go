@@ -51,7 +51,7 @@ func (k *Keeper) Failure(of meta.HistoryCopy) Failure { return k.failures.Get(of
 // Status lists the jobs that wait for a turn or run.
 func (k *Keeper) Status() []turns.Status { return k.turns.Jobs() }
 
-// Lead runs rounds until ctx ends with the term. The Loader is no field, because its owner, fe/exec, is built on the Keeper.
+// Lead runs rounds until ctx ends with the term. The Loader is not a field, because its owner, fe/exec, is built on the Keeper.
 func (k *Keeper) Lead(ctx context.Context, load Loader) {
 	var rounds sync.WaitGroup
 	defer rounds.Wait()

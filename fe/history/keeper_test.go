@@ -120,16 +120,16 @@ func TestCopiesOfOneDayMerge(t *testing.T) {
 
 func TestRetries(t *testing.T) {
 	outage := func(context.Context, *Job) error {
-		if age() < time.Hour {
+		if age() < 15*time.Minute {
 			return errLoad
 		}
 		return nil
 	}
 	scenario(t, "pauses double up to a bound", outage, func(w *world) {
 		w.expire(true)
-		w.after(59*time.Minute, "pending", "pending")
+		w.after(14*time.Minute, "pending", "pending")
 		key := meta.HistoryCopy{TableID: w.history("v").ID, PartitionID: w.part.ID}
-		if f := w.keeper.Failure(key); f.Err != errLoad || f.Pause != maxPause || w.loads.Load() != 19 {
+		if f := w.keeper.Failure(key); f.Err != errLoad || f.Pause != maxPause || w.loads.Load() != 10 {
 			w.T.Errorf("%v after %d loads", f, w.loads.Load())
 		}
 		w.fillDisk() // an old failure alone costs no rows
@@ -188,7 +188,7 @@ func TestOnAFullDisk(t *testing.T) {
 		w.fillDisk()
 		load := w.Begin(w.part)
 		w.expire(true)
-		w.after(time.Hour, "pending", "pending")
+		w.after(2*abandonAfter, "pending", "pending")
 		if n := w.loads.Load(); n > 0 {
 			w.T.Errorf("%d copies have not waited", n)
 		}
