@@ -121,8 +121,8 @@ type Config struct {
 	FlightProxyPort int
 	// Site has the keys zone and machine.
 	Site *fepb.Site
-	// DialKafka reaches the brokers of Routine Load; nil is the network.
-	DialKafka kafka.DialFunc
+	// DialKafka reaches the brokers of Routine Load, and DialS3 the buckets; nil is the network.
+	DialKafka, DialS3 kafka.DialFunc
 	// NewHTTP makes what answers on Place.HTTP, by Node.Handler.
 	NewHTTP func(n *Node) http.Handler
 }
@@ -288,7 +288,8 @@ func (c *Config) files() rowfile.Codec {
 // openEngines opens DuckDB: one instance for queries, and those that read the files of older releases.
 func (n *Node) openEngines() (err error) {
 	if n.cfg.NoQueries {
-		return nil
+		n.files, err = files.New(files.Config{Dial: n.cfg.DialS3, Logger: n.log})
+		return err
 	}
 	if err := os.MkdirAll(n.cfg.Duck.TempDir, 0o755); err != nil {
 		return fmt.Errorf("cannot make the directory for what does not fit into memory: %w", err)
@@ -308,7 +309,7 @@ func (n *Node) openEngines() (err error) {
 	if n.queries, err = duck.Open(queries); err != nil {
 		return fmt.Errorf("cannot open the query engine: %w", err)
 	}
-	n.files, err = files.New(files.Config{Host: n.cfg.Host, Directory: n.cfg.UserFiles, PodIdentity: n.cfg.PodIdentity, Duck: n.queries, Scratch: scratch, Room: n.resultFiles, Logger: n.log})
+	n.files, err = files.New(files.Config{Host: n.cfg.Host, Directory: n.cfg.UserFiles, PodIdentity: n.cfg.PodIdentity, Dial: n.cfg.DialS3, Duck: n.queries, Scratch: scratch, Room: n.resultFiles, Logger: n.log})
 	if err != nil {
 		return err
 	}

@@ -114,7 +114,7 @@ func createTable(tb testing.TB, c *cluster) {
 		"CREATE TABLE " + database + "." + table + ` (id BIGINT NOT NULL, note VARCHAR(64) NULL) DUPLICATE KEY(id)
 			DISTRIBUTED BY HASH(id) BUCKETS 6 PROPERTIES ("replication_num" = "3", "group_commit_interval_ms" = "300")`,
 		createContract,
-	}, createKeyTables(), createProbes()) {
+	}, createAging, createKeyTables(), createProbes()) {
 		if _, err := db.ExecContext(c.ctx, stmt); err != nil {
 			tb.Fatalf("%s: %s", stmt, err)
 		}

@@ -62,13 +62,15 @@ type workload struct {
 	cells   cells
 	// good and bad are the rows of the contract's clients.
 	good, bad *ledger
+	// aging has the rows of the table with a ttl.
+	aging *ledger
 }
 
 func startWorkload(tb testing.TB, c *cluster, seed uint64) *workload {
 	tb.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	tb.Cleanup(cancel)
-	w := &workload{ledger: newLedger(), good: newLedger(), bad: newLedger(), stop: cancel, cells: cells{bounds: map[cell]bounds{}}}
+	w := &workload{ledger: newLedger(), good: newLedger(), bad: newLedger(), aging: newLedger(), stop: cancel, cells: cells{bounds: map[cell]bounds{}}}
 	number := 0
 	next := func() (r *rand.Rand, first int64) {
 		number++
@@ -103,6 +105,8 @@ func startWorkload(tb testing.TB, c *cluster, seed uint64) *workload {
 		}
 		w.wg.Go(func() { k.run(ctx, first) })
 	}
+	ages, first := next()
+	w.wg.Go(func() { w.loadAging(ctx, c.open(anyFE, database, nil), ages, first) })
 	newest := &atomic.Int64{}
 	for _, fe := range c.fes {
 		w.wg.Go(func() { w.watch(ctx, c, fe.name, newest) })

@@ -129,7 +129,7 @@ func startCluster(d *docker, binaries ...string) *cluster {
 	}
 	for i := range frontends {
 		c.fes = append(c.fes, add(fmt.Sprintf("fe-%d", i+1), i == frontends-1, "fe", "start", "--set", "meta_dir=/data/meta", "--set", "metadata_compare_interval_second=5",
-			"--set", "feature_level_delay_second=5",
+			"--set", "feature_level_delay_second=5", "--set", "dynamic_partition_check_interval_seconds=10",
 			// Groups of dropped tables keep their WALs until then.
 			"--set", "catalog_trash_expire_second=10"))
 	}

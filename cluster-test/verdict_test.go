@@ -65,7 +65,7 @@ func (d *docker) must(errs ...error) {
 }
 
 // lastingTables exist for the whole test.
-var lastingTables = slices.Concat([]string{table, "contract", rowProbe, keyProbe}, keyTables)
+var lastingTables = slices.Concat([]string{table, "contract", "aging", rowProbe, keyProbe}, keyTables)
 
 // judge stops the clients, waits until the cluster is at rest, and compares all rows with what was
 // sent. Running out of time here is a failure: a row that is not there by then may be lost.
@@ -87,7 +87,7 @@ func (c *cluster) judge(w *workload) {
 			return err
 		}
 		rows = len(ids)
-		return errors.Join(w.verdict(table, ids), c.checkKeys(ctx, w), c.checkContract(ctx, w))
+		return errors.Join(w.verdict(table, ids), c.checkKeys(ctx, w), c.checkContract(ctx, w), c.checkAging(ctx, w))
 	}))
 	took := time.Since(start).Round(time.Millisecond)
 	c.must(c.compareReplicas(c.ctx))

@@ -36,7 +36,7 @@ type Identity struct {
 	// err is the outcome of the last request for keys. The next request is due at renewAt.
 	err     error
 	renewAt time.Time
-	dial    dialFunc
+	dial    DialFunc
 }
 
 // NewIdentity sends no request.

@@ -61,12 +61,11 @@ type bucket struct {
 }
 
 // OpenS3 prepares requests to a bucket; it sends none. Redirects are never followed.
-// identity is nil on a node that may not use its pod's identity.
-func OpenS3(c *S3, identity *Identity, log *slog.Logger) (Store, error) {
-	return openBucket(c, identity, log, egress.Dialer(replyWait).DialContext)
-}
-
-func openBucket(c *S3, identity *Identity, log *slog.Logger, dial dialFunc) (Store, error) {
+// identity is nil on a node that may not use its pod's identity, and dial is nil for the real network.
+func OpenS3(c *S3, identity *Identity, log *slog.Logger, dial DialFunc) (Store, error) {
+	if dial == nil {
+		dial = egress.Dialer(replyWait).DialContext
+	}
 	b := &bucket{name: c.Bucket, transport: newTransport(dial), log: log}
 	o := &minio.Options{
 		Creds:  credentials.NewStaticV4(c.AccessKey, c.SecretKey, c.SessionToken),

@@ -7,12 +7,13 @@ import (
 	"time"
 )
 
-type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
+// DialFunc opens a connection.
+type DialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
 
 // keptConnections is enough for the concurrent requests of a scan of cold files.
 const keptConnections = 64
 
-func newTransport(dial dialFunc) *http.Transport {
+func newTransport(dial DialFunc) *http.Transport {
 	return &http.Transport{
 		Proxy: http.ProxyFromEnvironment,
 		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {

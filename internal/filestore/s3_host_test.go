@@ -21,7 +21,7 @@ func TestOneSlowProbeChangesNoHost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var requests atomic.Int32
 		c := &S3{Endpoint: "s3.eu-west-1.amazonaws.com", Plain: true, Bucket: "lake", AccessKey: "a", SecretKey: "s"}
-		s, err := openBucket(c, nil, quiet, serve(t, func(_ http.ResponseWriter, r *http.Request) {
+		s, err := OpenS3(c, nil, quiet, serve(t, func(_ http.ResponseWriter, r *http.Request) {
 			if requests.Add(1) == 1 {
 				<-r.Context().Done()
 			}
@@ -71,7 +71,7 @@ func TestDualStackServesWhenTheNamedHostCannotBeReached(t *testing.T) {
 							w.WriteHeader(http.StatusNoContent)
 						})
 						c := &S3{Endpoint: "s3.eu-west-1.amazonaws.com", Plain: true, Bucket: "lake", AccessKey: "a", SecretKey: "s"}
-						s, err := openBucket(c, nil, quiet, func(ctx context.Context, network, address string) (net.Conn, error) {
+						s, err := OpenS3(c, nil, quiet, func(ctx context.Context, network, address string) (net.Conn, error) {
 							if slices.Contains(st.allowed, strings.TrimSuffix(address, ":80")) {
 								return dial(ctx, network, address)
 							}

@@ -30,7 +30,7 @@ func (p pipes) Close() error   { close(p); return nil }
 func (p pipes) Addr() net.Addr { return &net.UnixAddr{} }
 
 // serve returns a way to reach a handler without a network, at any address.
-func serve(t *testing.T, handle http.HandlerFunc) dialFunc {
+func serve(t *testing.T, handle http.HandlerFunc) DialFunc {
 	l, srv := make(pipes), &http.Server{Handler: handle}
 	go srv.Serve(l)
 	t.Cleanup(func() {
@@ -46,7 +46,7 @@ func serve(t *testing.T, handle http.HandlerFunc) dialFunc {
 
 // served is a bucket whose requests reach a handler without a network.
 func served(t *testing.T, handle http.HandlerFunc) Store {
-	s, err := openBucket(&S3{Endpoint: "s3.test", Plain: true, PathStyle: true, Bucket: "lake", Region: "here"}, nil, quiet, serve(t, handle))
+	s, err := OpenS3(&S3{Endpoint: "s3.test", Plain: true, PathStyle: true, Bucket: "lake", Region: "here"}, nil, quiet, serve(t, handle))
 	check(t, err)
 	t.Cleanup(func() { s.Close() })
 	return s
@@ -320,7 +320,7 @@ func TestWhereRequestsGo(t *testing.T) {
 		{"s3.eu-west-1.amazonaws.com", "lake", "https://lake.s3.eu-west-1.amazonaws.com/f"},
 		{"s3.dualstack.eu-west-1.amazonaws.com", "lake", "https://lake.s3.dualstack.eu-west-1.amazonaws.com/f"},
 	} {
-		s, err := openBucket(&S3{Endpoint: tt[0], Bucket: tt[1], Region: "eu-west-1", AccessKey: "a", SecretKey: "s"}, nil, quiet, func(context.Context, string, string) (net.Conn, error) {
+		s, err := OpenS3(&S3{Endpoint: tt[0], Bucket: tt[1], Region: "eu-west-1", AccessKey: "a", SecretKey: "s"}, nil, quiet, func(context.Context, string, string) (net.Conn, error) {
 			return nil, net.ErrClosed
 		})
 		check(t, err)

@@ -35,6 +35,8 @@ type Config struct {
 	Directory string
 	// PodIdentity is enable_s3_pod_identity.
 	PodIdentity bool
+	// Dial reaches S3; nil is the network.
+	Dial filestore.DialFunc
 	// Duck reads and writes Parquet in Scratch, which belongs to the Service alone and may
 	// take Room bytes.
 	Duck    *duck.DB
@@ -74,7 +76,7 @@ func enter(ctx context.Context, slots *share.Queue) (leave func(), err error) {
 func (s *Service) open(l *Location) (filestore.Store, error) {
 	switch {
 	case l.S3 != nil:
-		return filestore.OpenS3(l.S3, s.identity, s.Logger)
+		return filestore.OpenS3(l.S3, s.identity, s.Logger, s.Dial)
 	case s.Directory == "":
 		return nil, doriserr.New(doriserr.Analysis, "backend %s allows no local files: set user_files_secure_path in its be.conf", s.Host)
 	}

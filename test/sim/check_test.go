@@ -2,7 +2,6 @@ package sim
 
 import (
 	"bytes"
-	"fmt"
 	"path"
 	"slices"
 	"testing"
@@ -61,6 +60,9 @@ func (c *cluster) checkRows(report reporter) {
 	}
 	if c.topic != nil {
 		c.topic.check(report)
+	}
+	for _, d := range c.drawn {
+		d.audit(report)
 	}
 	wrong := c.ledger.check(tables)
 	for _, w := range wrong[:min(len(wrong), reported)] {
@@ -163,57 +165,6 @@ func (c *cluster) visible(l *load) bool {
 	return false
 }
 
-// rows reads a table from the storage of the backends, and compares its replicas.
-func (c *cluster) rows(name string, report reporter) (all []row) {
-	table, version := c.table(name)
-	if table == nil {
-		report("cannot read %s: no frontend leads", name)
-		return nil
-	}
-	for _, tablet := range table.Partitions[0].Tablets {
-		if len(tablet.Replicas) != int(table.Props.ReplicationNum) {
-			report("tablet %d of %s has the replicas %+v", tablet.ID, name, tablet.Replicas)
-		}
-		var first []row
-		for i, r := range tablet.Replicas {
-			rows, err := c.replica(r.BackendID, table, tablet.ID, version)
-			switch {
-			case err != nil:
-				report("cannot read tablet %d of %s on backend %d: %v", tablet.ID, name, r.BackendID, err)
-			case i == 0:
-				first = rows
-			case !slices.Equal(rows, first):
-				report("the replicas of tablet %d of %s differ: %d rows on backend %d, %d on backend %d",
-					tablet.ID, name, len(first), tablet.Replicas[0].BackendID, len(rows), r.BackendID)
-			}
-		}
-		all = append(all, first...)
-	}
-	return all
-}
-
-func (c *cluster) replica(backendID int64, table *meta.Table, tabletID, version int64) (rows []row, err error) {
-	i := slices.IndexFunc(c.be, func(n *node) bool { b := n.backend(); return b != nil && b.ID == backendID })
-	if i < 0 {
-		return nil, fmt.Errorf("backend %d does not run", backendID)
-	}
-	s, err := c.be[i].backend().Engine.Snapshot(c.users.ctx, table.Partitions[0].ID, tabletID, version)
-	if err != nil {
-		return nil, err
-	}
-	for b, err := range s.Contents(c.users.ctx, table.Stored(), 0) {
-		if err != nil {
-			_ = s.Close() // the read's error says more
-			return nil, err
-		}
-		for i := range b.Rows() {
-			rows = append(rows, row{b.Col(0).Int64(i), b.Col(1).Int64(i)})
-		}
-	}
-	slices.SortFunc(rows, func(a, b row) int { return slices.Compare(a[:], b[:]) })
-	return rows, s.Close()
-}
-
 // checkService sends each kind of request, and some through each frontend.
 func (c *cluster) checkService() {
 	for _, m := range []mode{ungroup, synced, async} {
@@ -226,5 +177,8 @@ func (c *cluster) checkService() {
 		if _, err := cl.read(0); err != nil {
 			c.problem("a read fails after the calm minute: %v", err)
 		}
+	}
+	for _, d := range c.drawn {
+		d.checkService()
 	}
 }

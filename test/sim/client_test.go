@@ -11,12 +11,16 @@ import (
 	"time"
 
 	"github.com/go-sql-driver/mysql"
+
+	"dorisgo/internal/retry"
 )
 
 // client is a user's program, for one goroutine. After an error it turns to the next frontend.
 type client struct {
 	c    *cluster
 	name string
+	// database is that of its loads.
+	database string
 	// fe is an index of the cluster's.
 	fe int
 	// loyal keeps the frontend and the session after an error.
@@ -36,7 +40,7 @@ type client struct {
 func (c *cluster) client() *client {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	cl := &client{c: c, name: fmt.Sprint("client", len(c.clients)), fe: len(c.clients) % len(c.fe), maxWait: 30 * time.Second}
+	cl := &client{c: c, name: fmt.Sprint("client", len(c.clients)), database: "d", fe: len(c.clients) % len(c.fe), maxWait: 30 * time.Second}
 	cl.http = &http.Client{
 		Transport:     &http.Transport{DialContext: c.users.dial, ExpectContinueTimeout: time.Second},
 		CheckRedirect: func(r *http.Request, _ []*http.Request) error { r.SetBasicAuth("root", ""); return nil },
@@ -187,6 +191,13 @@ func (cl *client) send(l *load) error {
 	return err
 }
 
+// deliver sends a load, and repeats one that has a token a few times.
+func (cl *client) deliver(ctx context.Context, l *load) {
+	for tries := 1; cl.send(l) != nil && l.token && tries < 5 && retry.Sleep(ctx, 100*time.Millisecond); tries++ {
+		l.at = nil
+	}
+}
+
 // mustSend fails the test unless a load is acknowledged.
 func (cl *client) mustSend(l *load) *load {
 	cl.c.t.Helper()
@@ -214,8 +225,8 @@ func (cl *client) insert(l *load) (visible bool, err error) {
 		cl.mode = l.mode
 	}
 	var values []string
-	for _, r := range l.values() {
-		values = append(values, fmt.Sprintf("(%d, %d)", r[0], r[1]))
+	for _, fields := range l.fields() {
+		values = append(values, tuple(fields))
 	}
 	comment := ""
 	if l.token {
@@ -225,7 +236,10 @@ func (cl *client) insert(l *load) (visible bool, err error) {
 	if l.label != "" {
 		target += " WITH LABEL " + l.label
 	}
-	if err := cl.exec(fmt.Sprintf("INSERT %sINTO d.%s VALUES %s", comment, target, strings.Join(values, ", "))); err != nil {
+	if l.columns != "" {
+		target += " (" + l.columns + ")"
+	}
+	if err := cl.exec(fmt.Sprintf("INSERT %sINTO %s.%s VALUES %s", comment, cl.database, target, strings.Join(values, ", "))); err != nil {
 		return false, err
 	}
 	if l.mode == async || l.keys == nil {
@@ -234,6 +248,15 @@ func (cl *client) insert(l *load) (visible bool, err error) {
 	// The driver hides the status in the reply, and only reads by key need it.
 	last, _ := cl.query("SHOW LAST INSERT")
 	return last["TransactionStatus"] == "VISIBLE", nil
+}
+
+// tuple is a row of VALUES. No field has a quote.
+func tuple(fields []any) string {
+	literals := make([]string, len(fields))
+	for i, f := range fields {
+		literals[i] = fmt.Sprintf("%#v", f)
+	}
+	return "(" + strings.Join(literals, ", ") + ")"
 }
 
 // read reads a key of the table latest, and returns the id of the load that wrote it, or 0.

@@ -18,7 +18,8 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(400) // the heap is small, and most of it is garbage
+	debug.SetGCPercent(400)    // the heap is small, and most of it is garbage
+	os.Setenv("NO_PROXY", "*") // the simulated network has none
 	m.Run()
 }
 
@@ -49,6 +50,8 @@ type settings struct {
 	oneCopy bool
 	// rowStore is for counters.
 	rowStore bool
+	// features names those of each drawn table of a storm.
+	features [][]string
 }
 
 // tableNames are those that every cluster has, in the database d.
@@ -78,6 +81,9 @@ type cluster struct {
 	incarnations sync.WaitGroup
 	// topic is nil unless a scenario has called feed.
 	topic *topic
+	// drawn are the tables with features, and s3 has their cold rows. Only a storm has them.
+	drawn []*drawnTable
+	s3    *objectStore
 
 	mu       sync.Mutex
 	triggers []*trigger
@@ -332,6 +338,9 @@ func (c *cluster) close() {
 	c.incarnations.Wait()
 	if c.topic != nil {
 		c.topic.close()
+	}
+	if c.s3 != nil {
+		c.s3.server.Close()
 	}
 	time.Sleep(time.Minute) // the clock stops with this goroutine, and others may be in a pause
 }

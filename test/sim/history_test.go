@@ -21,6 +21,8 @@ type history struct {
 	names []string
 	// seconds counts those of the fake clock, for the watchdog.
 	seconds atomic.Int64
+	// pause is a time that the watchdog is to count as one second.
+	pause atomic.Int64
 }
 
 func (h *history) add(who, line string) {
@@ -68,7 +70,7 @@ const (
 	// stuckAfter is the real time in which the fake clock has to move. It is long, because
 	// the machine may be busy.
 	stuckAfter = 2 * time.Minute
-	// longestRun is in fake time.
+	// longestRun is in fake time, without nights.
 	longestRun = time.Hour
 )
 
@@ -101,7 +103,7 @@ func (h *history) tick(done <-chan struct{}) {
 		select {
 		case <-done:
 			return
-		case <-time.After(time.Second):
+		case <-time.After(max(time.Second, time.Duration(h.pause.Swap(0)))):
 			h.seconds.Add(1)
 		}
 	}

@@ -108,7 +108,6 @@ func (k *topic) awaitState(state meta.RoutineState, reason string) {
 // check wants each message in the table once.
 func (k *topic) check(report reporter) {
 	got := k.c.rows("fed", report)
-	slices.SortFunc(got, func(a, b row) int { return slices.Compare(a[:], b[:]) })
 	if !slices.Equal(got, k.want) {
 		report("the table has %d rows, %d of them different, for %d messages: the job is %+v", len(got), len(slices.Compact(got)), len(k.want), k.job())
 	}

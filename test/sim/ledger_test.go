@@ -20,7 +20,7 @@ const (
 	ungroup mode = "off_mode"
 )
 
-// row is one of any table: they all have two numbers.
+// row is one of any table in the database d: they all have two numbers.
 type row [2]int64
 
 // load is an INSERT or a Stream Load, with all its tries.
@@ -42,6 +42,9 @@ type load struct {
 	headers map[string]string
 	// into names another table, whose rows the ledger does not judge.
 	into string
+	// data, unless it is nil, are the rows for that table, with these columns.
+	columns string
+	data    [][]any
 	// lost is set by a scenario that has destroyed each copy of an acknowledged load, and
 	// truncated by one that has emptied the table after its answer.
 	lost, truncated bool
@@ -76,6 +79,17 @@ func (l *load) values() (rows []row) {
 	return append(rows, row{-l.id, l.id})
 }
 
+// fields are the rows as they are sent.
+func (l *load) fields() (rows [][]any) {
+	if l.data != nil {
+		return l.data
+	}
+	for _, r := range l.values() {
+		rows = append(rows, []any{r[0], r[1]})
+	}
+	return rows
+}
+
 func (l *load) String() string {
 	s := fmt.Sprintf("load %d (%s", l.id, l.mode)
 	if l.stream {
@@ -96,7 +110,7 @@ func (l *load) String() string {
 	if l.keys != nil {
 		return fmt.Sprintf("%s, keys %v)", s, l.keys)
 	}
-	return fmt.Sprintf("%s, %d rows)", s, max(l.rows, 1))
+	return fmt.Sprintf("%s, %d rows)", s, max(l.rows, len(l.data), 1))
 }
 
 // beats reports whether l has to win over another load of the same key.

@@ -242,7 +242,7 @@ func (l *incarnation) dial(ctx context.Context, _, address string) (net.Conn, er
 }
 
 // clientServices are those whose connections do not begin with a hello.
-var clientServices = map[uint16]string{mysqlPort: mysqlService, feHTTPPort: httpService, beHTTPPort: httpService, kafkaPort: kafkaService}
+var clientServices = map[uint16]string{mysqlPort: mysqlService, feHTTPPort: httpService, beHTTPPort: httpService, kafkaPort: kafkaService, s3Port: s3Service}
 
 func (n *network) connect(l *incarnation, port *listener) *conn {
 	n.port++

@@ -283,7 +283,8 @@ func (l *incarnation) startBackend(pool *peer.Pool, log *slog.Logger) (process, 
 	if err != nil {
 		return nil, err
 	}
-	cfg.FS, cfg.NoQueries, cfg.DialKafka = l.disk, true, l.dial
+	cfg.FS, cfg.NoQueries = l.disk, true
+	cfg.DialKafka, cfg.DialS3 = l.dial, l.dial
 	s := &cfg.Storage
 	s.BallastBytes, s.MemTableBytes, s.CacheBytes = -1, 256<<10, 1<<20
 	s.Fatal = func(_, msg string) { c.problem("the storage of %s fails: %s", n.name, msg) }

@@ -1,19 +1,15 @@
 package sim
 
 import (
-	"context"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"slices"
 	"strconv"
-	"sync"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 
-	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/rpc/peer"
 )
@@ -41,19 +37,29 @@ func TestRandomFaults(t *testing.T) {
 	began, cpu := time.Now(), cpuTime(t)
 	for seed := first; (sum.runs < runs || time.Since(began) < long) && !t.Failed(); seed += step {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			simulate(t, randomSettings(seed), func(c *cluster) { c.storm(rounds, &sum) })
+			sum.runStorm(t, randomSettings(seed), rounds)
 		})
-		sum.runs++
 	}
 	cpu = cpuTime(t) - cpu
 	t.Logf("%d runs, %s of faults, %d loads of which %d were acknowledged and %d shared a draft; %d backends destroyed, %d new leaders and %d ends of a backend in %s of CPU time: %.0f failovers a minute and core",
 		sum.runs, sum.time.Round(time.Second), sum.loads, sum.acked, sum.shared, sum.destroyed, sum.leaders, sum.backends, cpu.Round(time.Millisecond), float64(sum.leaders+sum.backends)/cpu.Minutes())
+	t.Log(sum.features)
 }
 
 // tally is what runs have done.
 type tally struct {
 	runs, loads, acked, shared, leaders, backends, destroyed int
 	time                                                     time.Duration
+	features                                                 usage
+}
+
+// runStorm simulates a storm, and adds what it has done.
+func (sum *tally) runStorm(t *testing.T, s settings, rounds int) {
+	sum.runs++
+	simulate(t, s, func(c *cluster) {
+		c.t.Cleanup(func() { sum.features.add(c) })
+		c.storm(rounds, sum)
+	})
 }
 
 func cpuTime(t *testing.T) time.Duration {
@@ -93,13 +99,17 @@ func randomSettings(seed uint64) settings {
 	if seed%2 == 0 {
 		s.zones = oneOf(rng, "abc", "aab", "aabc", "aabbcc", "abcabc")
 	}
+	s.features = [][]string{drawFeatures(rng), drawFeatures(rng)}
+	if rng.IntN(2) == 0 { // more rounds of retention meet the faults
+		s.feKeys = []string{"dynamic_partition_check_interval_seconds=5"}
+	}
 	return s
 }
 
 // storm is rounds of faults under load. A round has one fault or two, and ends them all; the
-// next one may come before the cluster has recovered.
+// next one may come before the cluster has recovered. Two nights part the rounds.
 func (c *cluster) storm(rounds int, sum *tally) {
-	rng, began := c.random("faults"), time.Now()
+	rng := c.random("faults")
 	modes := []mode{async, async, async, synced, ungroup}
 	var destroyIn []int
 	switch {
@@ -108,10 +118,17 @@ func (c *cluster) storm(rounds int, sum *tally) {
 	case rng.IntN(4) == 0: // an async row would be lost with its only disk
 		modes, destroyIn = []mode{synced, ungroup}, []int{rng.IntN(rounds)}
 	}
-	defer c.abortForgotten()
-	defer c.work(modes)()
+	steps := append(c.workload(modes), c.createDrawn(modes)...)
+	stop := c.work(steps)
+	defer func() { stop() }()
 	term, growIn := c.term(), c.random("moves").IntN(rounds+rounds/2)
 	for round := range rounds {
+		if round == rounds/3 || round == 2*rounds/3 {
+			stop()
+			c.night()
+			stop, term = c.work(steps), c.term()
+		}
+		began := time.Now()
 		time.Sleep(upTo(rng, 4*time.Second))
 		if round == growIn || round == rounds/2 || slices.Contains(destroyIn, round) { // moves need the new level
 			c.finishUpgrade()
@@ -139,8 +156,11 @@ func (c *cluster) storm(rounds int, sum *tally) {
 		}
 		sum.backends += len(incarnations) - len(slices.DeleteFunc(incarnations, (*incarnation).over))
 		c.heal()
+		sum.time += time.Since(began)
 	}
-	sum.time += time.Since(began)
+	stop()
+	c.abortForgotten()
+	c.tidyUp(true)
 	c.view(func(st *meta.State) {
 		for _, t := range st.Txns(0) {
 			if n := t.Members.Len(); n > 1 {
@@ -165,99 +185,6 @@ func (c *cluster) term() uint64 {
 		}
 	}
 	return 0
-}
-
-// work starts clients. stop returns when each has the answer to its last request.
-func (c *cluster) work(modes []mode) (stop func()) {
-	ctx, cancel := context.WithCancel(c.users.ctx)
-	// A key is written a few times, by any clients, and then never again: so each pair of
-	// writes that change places leaves a trace.
-	var writes atomic.Int64
-	backends := slices.Clone(c.be)
-	newLoad := func(rng *rand.Rand) *load {
-		l := &load{mode: oneOf(rng, modes...), stream: rng.IntN(3) == 0, token: rng.IntN(3) == 0}
-		if l.stream && rng.IntN(3) == 0 {
-			l.at = oneOf(rng, backends...)
-		}
-		return l
-	}
-	deliver := func(cl *client, l *load) {
-		for tries := 1; cl.send(l) != nil && l.token && tries < 5 && retry.Sleep(ctx, 100*time.Millisecond); {
-			tries++
-			l.at = nil
-		}
-	}
-	add := func(cl *client, rng *rand.Rand) {
-		l := newLoad(rng)
-		l.rows = oneOf(rng, 1, 2, 5, 40)
-		if rng.IntN(50) == 0 {
-			l.rows = largeRows
-		}
-		deliver(cl, l)
-	}
-	upsert := func(cl *client, rng *rand.Rand) {
-		l, n := newLoad(rng), writes.Add(1)
-		l.keys = []int64{n, n + 1 + rng.Int64N(3)}
-		deliver(cl, l)
-	}
-	loop := func(cl *client, rng *rand.Rand) {
-		m, byKey := oneOf(rng, synced, ungroup), rng.IntN(2) == 0
-		for range 6 {
-			l := &load{mode: m}
-			if byKey {
-				l.keys = []int64{writes.Add(1)}
-			}
-			if ctx.Err() != nil || cl.send(l) != nil {
-				break
-			}
-		}
-		retry.Sleep(ctx, upTo(rng, 2*time.Second))
-	}
-	// The loads of a burst become the members of drafts. Some Stream Loads go to one backend, to meet there too.
-	crowd := c.squad(5).clients
-	burst := func(cl *client, rng *rand.Rand) {
-		byKey, at := rng.IntN(2) == 0, oneOf(rng, backends...)
-		var sent sync.WaitGroup
-		for _, member := range crowd {
-			member.maxWait = oneOf(rng, cl.maxWait, time.Second, 20*time.Second)
-			l := &load{mode: ungroup, stream: rng.IntN(4) == 0, at: at, rows: oneOf(rng, 1, 5)}
-			if !l.stream {
-				l.at = nil
-			}
-			if byKey {
-				n := writes.Add(1)
-				l.keys = []int64{n, n + 1}
-			}
-			sent.Go(func() { _ = member.send(l) })
-		}
-		sent.Wait()
-		retry.Sleep(ctx, upTo(rng, 4*time.Second))
-	}
-	long := func(cl *client, rng *rand.Rand) {
-		deliver(cl, &load{mode: ungroup, stream: true, rows: 40, lasts: upTo(rng, 15*time.Second), secondPhase: oneOf(rng, 0, upTo(rng, 15*time.Second))})
-	}
-	// The ledger has the answers.
-	read := func(cl *client, rng *rand.Rand) { _, _ = cl.read(max(0, writes.Load()-rng.Int64N(8))) }
-	count := func(cl *client, rng *rand.Rand) {
-		_ = cl.increment(rng.Int64N(2))
-		retry.Sleep(ctx, upTo(rng, 2*time.Second))
-	}
-	steps := []func(*client, *rand.Rand){add, add, add, upsert, upsert, upsert, read, count, count, long, loop, burst}
-	if c.oldLevel == 0 || c.oldLevel >= 3 { // Routine Load needs level 3
-		k := c.feed(4, "")
-		steps = append(steps, func(_ *client, rng *rand.Rand) { k.produce(rng.Int32N(4), oneOf(rng, 1, 1, 3, 40)) })
-	}
-	var wg sync.WaitGroup
-	for _, step := range steps {
-		cl, rng := c.client(), c.random("client")
-		cl.maxWait = oneOf(rng, time.Second, 3*time.Second, 20*time.Second)
-		wg.Go(func() {
-			for retry.Sleep(ctx, time.Millisecond+upTo(rng, time.Second)) {
-				step(cl, rng)
-			}
-		})
-	}
-	return func() { cancel(); wg.Wait() }
 }
 
 // victim favours the leader and the backends that have open groups.
@@ -316,7 +243,7 @@ var faults = []func(*cluster, *rand.Rand){
 	func(c *cluster, rng *rand.Rand) { c.victim(rng).powerOff() },
 	func(c *cluster, rng *rand.Rand) { c.victim(rng).stop() },
 	func(c *cluster, rng *rand.Rand) { c.isolate(c.victim(rng)) },
-	crashAtEvent, crashAtEvent, crashAtEvent, crashWithRows, crashWithRows, loseZone,
+	crashAtEvent, crashAtEvent, crashAtEvent, crashWithRows, crashWithRows, loseZone, loseS3,
 	func(c *cluster, rng *rand.Rand) { // one direction, or one link
 		n := c.victim(rng)
 		switch other := oneOf(rng, c.others(n)...); rng.IntN(4) {

@@ -18,12 +18,15 @@ import (
 
 func (cl *client) streamLoad(l *load) (visible bool, err error) {
 	var rows strings.Builder
-	for _, r := range l.values() {
-		fmt.Fprintf(&rows, "%d\t%d\n", r[0], r[1])
+	for _, fields := range l.fields() {
+		rows.WriteString(strings.ReplaceAll(fmt.Sprintln(fields...), " ", "\t"))
 	}
 	headers := map[string]string{"group_commit": string(l.mode)}
 	if l.token {
 		headers["group_commit_token"] = fmt.Sprint("load-", l.id)
+	}
+	if l.columns != "" {
+		headers["columns"] = l.columns
 	}
 	maps.Copy(headers, l.headers)
 	if l.secondPhase > 0 {
@@ -95,7 +98,7 @@ func (cl *client) put(at *node, path string, headers map[string]string, body str
 		if at != nil {
 			addr = at.addr(beHTTPPort)
 		}
-		r, err := http.NewRequestWithContext(ctx, http.MethodPut, fmt.Sprintf("http://%s/api/d/%s", addr, path), strings.NewReader(body))
+		r, err := http.NewRequestWithContext(ctx, http.MethodPut, fmt.Sprintf("http://%s/api/%s/%s", addr, cl.database, path), strings.NewReader(body))
 		if err != nil {
 			return err
 		}

@@ -31,10 +31,13 @@ func (c *cluster) inZone(zone string) []*node {
 	return slices.DeleteFunc(c.nodes(), func(n *node) bool { return n.zone != zone })
 }
 
+const zoneLost = "a zone is lost"
+
 // loseZone ends all nodes of a zone, or cuts them off from the others. Without zones it takes one node.
 func loseZone(c *cluster, rng *rand.Rand) {
 	lost := []*node{c.victim(rng)}
 	if c.zones != "" {
+		c.note("fault", "%s: %s", zoneLost, lost[0].zone)
 		lost = c.inZone(lost[0].zone)
 	}
 	lose := oneOf(rng, (*node).kill, (*node).powerOff, func(n *node) {

@@ -1,0 +1,265 @@
+package sim
+
+import (
+	"context"
+	"encoding/base64"
+	"encoding/binary"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"dorisgo/block"
+	"dorisgo/internal/retry"
+	"dorisgo/meta"
+)
+
+// drawnTable is a table with the features that a seed has drawn. It is alone in a database of the same name.
+type drawnTable struct {
+	c        *cluster
+	name     string
+	features []*feature
+	modes    []mode
+	model    model
+
+	// Features set these before the table is created.
+	keyKind, values, partitioning string
+	properties                    []string
+	// partitionName is a layout of package time.
+	partitionName string
+	// expiresAfter, unless it is 0, is the age beyond which retention has to drop a day.
+	expiresAfter day
+	// chores are statements for the operator of a calm cluster. They may fail, as below their feature level.
+	chores []string
+
+	mu sync.Mutex
+	// keys are all that were ever sent, in the order of their k.
+	keys []key
+	// demanded adds up the rows that audits have demanded.
+	demanded int
+}
+
+const (
+	drawnColumns = "day, k, part, change_id, n, pad"
+	// oldestRow is the greatest age of a row when it is sent.
+	oldestRow = 5
+)
+
+// createDrawn creates the tables of the settings, with rows of the last days, and returns the steps of their clients.
+func (c *cluster) createDrawn(modes []mode) (steps []step) {
+	c.startS3()
+	admin := c.client()
+	admin.mustExec("SET GLOBAL time_zone = 'UTC'")
+	admin.close()
+	for i, names := range c.features {
+		d := &drawnTable{c: c, name: fmt.Sprint("drawn", i+1), modes: modes, keyKind: "DUPLICATE", values: "change_id BIGINT, n BIGINT, pad STRING"}
+		rng := c.random("table")
+		for _, name := range names {
+			f := featureNamed(name)
+			d.features = append(d.features, f)
+			if f.define != nil {
+				f.define(d, rng)
+			}
+			if f.act != nil {
+				steps = append(steps, d.stepOf(f))
+			}
+		}
+		d.create(admin)
+		for age := range day(oldestRow + 1) {
+			d.load(c.users.ctx, admin, &load{mode: ungroup}, &change{what: "backfill", writes: []key{d.newKey(today() - age), d.newKey(today() - age)}})
+		}
+		c.drawn, steps = append(c.drawn, d), append(steps, d.addRows)
+	}
+	return steps
+}
+
+func (d *drawnTable) create(admin *client) {
+	create := d.expand(fmt.Sprintf("CREATE TABLE $table (day DATE NOT NULL, k BIGINT NOT NULL, part BIGINT NOT NULL, %s) %s KEY(day, k, part) %s DISTRIBUTED BY HASH(k, part) %s)",
+		d.values, d.keyKind, d.partitioning, strings.Join(append([]string{d.c.tableProperties()}, d.properties...), ", ")))
+	d.c.note(d.name, "%s", create)
+	admin.mustExec("CREATE DATABASE " + d.name)
+	admin.mustExec(create)
+	d.tidyUp(admin)
+}
+
+// expand puts the names into a statement.
+func (d *drawnTable) expand(statement string) string {
+	return strings.NewReplacer("$table", d.name+"."+d.name, "$name", d.name).Replace(statement)
+}
+
+func (d *drawnTable) set(property string, value any) {
+	d.properties = append(d.properties, fmt.Sprintf(`%q = "%v"`, property, value))
+}
+
+func (d *drawnTable) tidyUp(admin *client) {
+	for _, statement := range d.chores {
+		d.run(admin, &change{what: "chore"}, statement)
+	}
+}
+
+func (d *drawnTable) stepOf(f *feature) step {
+	return func(ctx context.Context, cl *client, rng *rand.Rand) {
+		if retry.Sleep(ctx, time.Duration(rng.ExpFloat64()*float64(f.every))) {
+			f.act(ctx, actor{d, f.name, cl, rng})
+		}
+	}
+}
+
+// addRows loads new keys, of which some come days late.
+func (d *drawnTable) addRows(ctx context.Context, cl *client, rng *rand.Rand) {
+	keys := []key{d.newKey(today())}
+	if rng.IntN(6) == 0 {
+		keys = append(keys, d.newKey(today()-day(1+rng.IntN(oldestRow))))
+	}
+	d.load(ctx, cl, d.anyLoad(rng), &change{what: "new rows", writes: keys})
+	retry.Sleep(ctx, upTo(rng, time.Second))
+}
+
+func (d *drawnTable) anyLoad(rng *rand.Rand) *load {
+	return &load{mode: oneOf(rng, d.modes...), stream: rng.IntN(3) == 0, token: rng.IntN(3) == 0}
+}
+
+func (d *drawnTable) newKey(of day) key {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	k := key{of, int64(len(d.keys))}
+	d.keys = append(d.keys, k)
+	return k
+}
+
+// oldKeys are a few keys in a row, mostly recent ones.
+func (d *drawnTable) oldKeys(rng *rand.Rand) []key {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	end := len(d.keys) - rng.IntN(oneOf(rng, 3, 3, 3, len(d.keys)))
+	return slices.Clone(d.keys[max(0, end-1-rng.IntN(4)):end])
+}
+
+// pad is text that does not compress, and that a reader can verify.
+func pad(w written, part int64) string {
+	rng := rand.NewPCG(uint64(w.by), uint64(w.k*keyRows+part))
+	var random []byte
+	for len(random) < padBytes {
+		random = binary.LittleEndian.AppendUint64(random, rng.Uint64())
+	}
+	return base64.StdEncoding.EncodeToString(random)[:padBytes]
+}
+
+// rowsOf has the values of drawnColumns.
+func rowsOf(keys []key, changeID int64) (rows [][]any) {
+	for _, k := range keys {
+		for part := range int64(keyRows) {
+			rows = append(rows, []any{k.day.String(), k.k, part, changeID, 1, pad(written{k, changeID}, part)})
+		}
+	}
+	return rows
+}
+
+// load makes a change by a load. One without data gets the rows that the change writes.
+func (d *drawnTable) load(ctx context.Context, cl *client, l *load, c *change) {
+	d.model.begin(c)
+	if l.data == nil {
+		l.columns, l.data = drawnColumns, rowsOf(c.writes, c.id)
+	}
+	cl.database, l.into = d.name, d.name
+	cl.deliver(ctx, l)
+	d.end(c, l.acked, l.inDoubt, fmt.Sprint(l, " ", c.writes))
+}
+
+// run makes a change by a statement, in which $rows are the rows that the change writes.
+func (d *drawnTable) run(cl *client, c *change, statement string) {
+	d.model.begin(c)
+	var values []string
+	for _, fields := range rowsOf(c.writes, c.id) {
+		values = append(values, tuple(fields))
+	}
+	statement = d.expand(statement)
+	err := cl.exec(strings.Replace(statement, "$rows", "("+drawnColumns+") VALUES "+strings.Join(values, ", "), 1))
+	d.end(c, err == nil, err != nil && !refused(err), statement+": "+describe(err))
+}
+
+func (d *drawnTable) end(c *change, acked, inDoubt bool, details string) {
+	d.model.end(c, acked, inDoubt)
+	d.c.note(d.name, "change %d, %s, acknowledged %t: %s", c.id, c.what, acked, details)
+}
+
+// readers are those of all partitions, at one moment.
+func (d *drawnTable) readers() (all []reader[storedRow], found bool) {
+	d.c.view(func(st *meta.State) {
+		table := st.TableByName(st.DatabaseByName(d.name).ID, d.name)
+		if found = table != nil; !found {
+			return
+		}
+		for _, p := range table.Partitions {
+			version, _ := st.PartitionVersion(p.ID)
+			all = append(all, reader[storedRow]{d.c, table, p, version.Visible, decodeDrawn})
+		}
+	})
+	return all, found
+}
+
+func decodeDrawn(b *block.Block, i int) storedRow {
+	number := func(column int) int64 { return b.Col(column).Int64(i) }
+	r := storedRow{written: written{key{day(number(0)), number(1)}, number(3)}, part: number(2), count: number(4)}
+	r.damaged = string(b.Col(5).Raw(i)) != pad(r.written, r.part)
+	return r
+}
+
+// read returns all rows. It tries again while replicas are repaired or moved, or a partition has just been removed.
+func (d *drawnTable) read() (all []storedRow, err error) {
+	for end := time.Now().Add(2 * calm); ; time.Sleep(3 * time.Second) {
+		all, err = nil, nil
+		readers, found := d.readers()
+		if !found {
+			err = fmt.Errorf("no leader has the table %s", d.name)
+		}
+		for _, r := range readers {
+			rows := r.rows(func(format string, args ...any) { err = fmt.Errorf(format, args...) })
+			if err != nil {
+				break
+			}
+			if r.cold() {
+				d.model.sawCold(rows)
+			}
+			all = append(all, rows...)
+		}
+		if err == nil || time.Now().After(end) {
+			return all, err
+		}
+	}
+}
+
+// audit compares the table with its model. All acknowledged rows must be visible.
+func (d *drawnTable) audit(report reporter) {
+	rows, err := d.read()
+	if err != nil {
+		report("%v", err)
+		return
+	}
+	wrong, demanded := d.model.check(rows, today())
+	for _, w := range wrong[:min(len(wrong), reported)] {
+		report("%s: %s", d.name, w)
+	}
+	d.demanded += demanded
+	d.c.note(d.name, "an audit has found %d rows, and demanded %d", len(rows), demanded)
+}
+
+// checkService wants the table to take rows, and to drop the expired ones.
+func (d *drawnTable) checkService() {
+	last := &change{what: "last rows", writes: []key{d.newKey(today())}}
+	if d.load(d.c.users.ctx, d.c.client(), &load{mode: ungroup}, last); !last.acked {
+		d.c.problem("%s takes no rows after the calm minute", d.name)
+	}
+	if d.expiresAfter == 0 {
+		return
+	}
+	expired := func(r reader[storedRow]) bool { return r.partition.Name < d.partition(today()-d.expiresAfter) }
+	d.c.until(2*calm, d.name+" has no expired partition", func() bool {
+		readers, found := d.readers()
+		return found && !slices.ContainsFunc(readers, expired)
+	})
+}
+
+func (d *drawnTable) partition(of day) string { return "p" + of.start().Format(d.partitionName) }

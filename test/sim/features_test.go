@@ -1,0 +1,160 @@
+package sim
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"dorisgo/internal/retry"
+)
+
+// feature is something that a drawn table may have, or that may happen to it. Whatever stores or erases rows belongs here.
+type feature struct {
+	name string
+	// A table gets the feature with this chance in 100, if it has one of needs and none of excludes. Both name earlier features.
+	percent         int
+	needs, excludes []string
+	// define changes the table before it is created, and tells the model of the rules.
+	define func(*drawnTable, *rand.Rand)
+	// act runs on a client of its own, after pauses that average every.
+	act   func(context.Context, actor)
+	every time.Duration
+	// trace matches the history wherever the feature has had an effect on the table $name. By default,
+	// it matches the acknowledged changes of act.
+	trace string
+}
+
+var partitioned = []string{"automatic partitions", "dynamic partitions"}
+
+const loadsTrace = `$name +change \d+, new rows, acknowledged true`
+
+var features = []*feature{
+	{name: "unique key", percent: 33, trace: loadsTrace, define: func(d *drawnTable, _ *rand.Rand) {
+		d.keyKind, d.model.merges = "UNIQUE", true
+	}},
+	{name: "aggregate key", percent: 50, excludes: []string{"unique key"}, trace: loadsTrace, define: func(d *drawnTable, _ *rand.Rand) {
+		d.keyKind, d.model.merges = "AGGREGATE", true
+		d.values = "change_id BIGINT REPLACE, n BIGINT SUM, pad STRING REPLACE"
+	}},
+	{name: "automatic partitions", percent: 70, trace: loadsTrace, define: func(d *drawnTable, _ *rand.Rand) {
+		d.partitioning, d.partitionName = "AUTO PARTITION BY RANGE (date_trunc(day, 'day')) ()", "20060102150405"
+	}},
+	{name: "dynamic partitions", percent: 70, excludes: partitioned, trace: expiryTrace("dynamic_partition.start"), define: func(d *drawnTable, _ *rand.Rand) {
+		d.partitioning, d.partitionName = "PARTITION BY RANGE (day) ()", "20060102"
+		d.set("dynamic_partition.time_unit", "DAY")
+		d.set("dynamic_partition.prefix", "p")
+		d.set("dynamic_partition.create_history_partition", true)
+		d.set("dynamic_partition.start", -oldestRow)
+		d.set("dynamic_partition.end", 2)
+		d.model.keepsDays, d.expiresAfter = oldestRow, oldestRow
+	}},
+	{name: "ttl", percent: 50, needs: partitioned, trace: expiryTrace("ttl"), define: func(d *drawnTable, rng *rand.Rand) {
+		days := oneOf[day](rng, 1, 3, 4)
+		d.set("ttl", fmt.Sprintf("%dd", days))
+		d.model.keepsDays, d.expiresAfter = days, days
+	}},
+	{name: "retention by count", percent: 25, needs: []string{"automatic partitions"}, trace: expiryTrace("partition.retention_count"), define: func(d *drawnTable, _ *rand.Rand) {
+		const count = 3
+		d.set("partition.retention_count", count)
+		d.model.keepsDays = min(count, cmp.Or(d.model.keepsDays, count))
+	}},
+	{name: "bound in bytes", percent: 40, needs: partitioned, trace: expiryTrace("partition.retention_bytes"), define: func(d *drawnTable, rng *rand.Rand) {
+		d.model.maxBytes = oneOf[int64](rng, 100<<10, 200<<10, 300<<10)
+		d.set("partition.retention_bytes", d.model.maxBytes)
+	}},
+	{name: "storage policy", percent: 50, trace: `PUT /lake/$name/.*\.parquet`, define: func(d *drawnTable, rng *rand.Rand) {
+		d.chores = append(d.chores,
+			fmt.Sprintf(`CREATE RESOURCE IF NOT EXISTS $name PROPERTIES ("type" = "s3", "s3.endpoint" = "http://%s", "s3.region" = "here", `+
+				`"s3.bucket" = %q, "s3.root.path" = "$name", "s3.access_key" = "key", "s3.secret_key" = "secret")`, d.c.s3.host.addr(s3Port), s3Bucket),
+			fmt.Sprintf(`CREATE STORAGE POLICY IF NOT EXISTS $name PROPERTIES ("storage_resource" = "$name", "cooldown_ttl" = %q)`, oneOf(rng, "1", "10", "12h")),
+			`ALTER TABLE $table SET ("storage_policy" = "$name")`)
+	}},
+	{name: "deletion of objects", percent: 100, needs: []string{"storage policy"}, trace: `were deleted" resource=$name`, define: func(d *drawnTable, _ *rand.Rand) {
+		d.chores = append(d.chores, "ADMIN CLAIM RESOURCE $name")
+	}},
+	quota("quota of data", "DATA", "8192PB", "100K", "500K"),
+	quota("quota of replicas", "REPLICA", "1073741824", "3", "40"),
+	{name: "repeated keys", percent: 60, every: time.Second, act: func(ctx context.Context, a actor) {
+		a.table.load(ctx, a.client, a.table.anyLoad(a.rng), &change{what: a.feature, writes: a.table.oldKeys(a.rng)})
+	}},
+	{name: "DELETE", percent: 50, excludes: []string{"unique key"}, every: 4 * time.Second, act: func(_ context.Context, a actor) {
+		keys := a.table.oldKeys(a.rng)
+		a.erase(among(keys), "DELETE FROM $table WHERE k >= %d AND k <= %d", keys[0].k, keys[len(keys)-1].k)
+	}},
+	{name: "delete sign", percent: 50, needs: []string{"unique key"}, every: 3 * time.Second, act: func(ctx context.Context, a actor) {
+		keys, l := a.table.oldKeys(a.rng), a.table.anyLoad(a.rng)
+		l.columns = "day, k, part, __DORIS_DELETE_SIGN__"
+		for _, fields := range rowsOf(keys, 0) {
+			l.data = append(l.data, append(fields[:3], 1))
+		}
+		a.table.load(ctx, a.client, l, &change{what: a.feature, erases: among(keys)})
+	}},
+	{name: "TRUNCATE", percent: 25, every: 20 * time.Second, act: func(_ context.Context, a actor) {
+		_, clause, chosen := a.somePartition()
+		a.erase(chosen, "TRUNCATE TABLE $table %s", clause)
+	}},
+	{name: "INSERT OVERWRITE", percent: 40, every: 12 * time.Second, act: func(_ context.Context, a actor) {
+		of, clause, chosen := a.somePartition()
+		a.table.run(a.client, &change{what: a.feature, writes: []key{a.table.newKey(of)}, erases: chosen}, "INSERT OVERWRITE TABLE $table "+clause+" $rows")
+	}},
+	{name: "light schema change", percent: 40, every: 5 * time.Second, act: func(_ context.Context, a actor) {
+		column := "extra INT"
+		if a.table.keyKind == "AGGREGATE" {
+			column += " MAX"
+		}
+		a.run("ALTER TABLE $table %s", oneOf(a.rng, "ADD COLUMN "+column, "DROP COLUMN extra"))
+	}},
+	{name: "rewriting schema change", percent: 40, every: 15 * time.Second, act: func(_ context.Context, a actor) {
+		a.run("ALTER TABLE $table DISTRIBUTED BY HASH(k, part) BUCKETS %d", 1+a.rng.IntN(3))
+	}},
+	{name: "recycle bin", percent: 20, every: 15 * time.Second, trace: `RECOVER TABLE $table: ok`,
+		define: func(d *drawnTable, _ *rand.Rand) { d.chores = append(d.chores, "RECOVER TABLE $table") },
+		act: func(ctx context.Context, a actor) {
+			a.run("DROP TABLE $table")
+			retry.Sleep(ctx, upTo(a.rng, 5*time.Second))
+			a.run("RECOVER TABLE $table")
+		}},
+}
+
+func expiryTrace(rule string) string {
+	return `partitions were (moved|erased).* table=$name .*rule=` + rule
+}
+
+// quota is set and lifted at random. A quota may refuse loads, but excuses no missing row.
+func quota(name, kind, unlimited string, limits ...string) *feature {
+	set := "ALTER DATABASE $name SET " + kind + " QUOTA "
+	return &feature{
+		name: name, percent: 25, every: 5 * time.Second, trace: `(?i)refused: .*$name.*` + kind + `.*quota`,
+		define: func(d *drawnTable, _ *rand.Rand) { d.chores = append(d.chores, set+unlimited) },
+		act:    func(_ context.Context, a actor) { a.run("%s", set+oneOf(a.rng, unlimited, oneOf(a.rng, limits...))) },
+	}
+}
+
+// actor is the client of one feature of a table.
+type actor struct {
+	table   *drawnTable
+	feature string
+	client  *client
+	rng     *rand.Rand
+}
+
+// run sends a statement that must keep all rows.
+func (a actor) run(format string, args ...any) { a.erase(nil, format, args...) }
+
+func (a actor) erase(chosen func(key) bool, format string, args ...any) {
+	a.table.run(a.client, &change{what: a.feature, erases: chosen}, fmt.Sprintf(format, args...))
+}
+
+func among(keys []key) func(key) bool { return func(k key) bool { return slices.Contains(keys, k) } }
+
+// somePartition chooses a day's partition, or now and then the whole table.
+func (a actor) somePartition() (of day, clause string, chosen func(key) bool) {
+	of = today() - oneOf(a.rng, 0, day(a.rng.IntN(oldestRow)))
+	if a.table.partitioning == "" || a.rng.IntN(8) == 0 {
+		return of, "", func(key) bool { return true }
+	}
+	return of, "PARTITION (" + a.table.partition(of) + ")", func(k key) bool { return k.day == of }
+}
