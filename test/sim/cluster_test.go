@@ -52,6 +52,8 @@ type settings struct {
 	rowStore bool
 	// features names those of each drawn table of a storm.
 	features [][]string
+	// onlyDrawn leaves the database d alone, and spends the time on busier drawn tables.
+	onlyDrawn bool
 }
 
 // tableNames are those that every cluster has, in the database d.

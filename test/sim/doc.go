@@ -20,6 +20,7 @@
 //   - of two writes to a key, the one that was sent after the other's answer has won, and no
 //     read has missed a visible write;
 //   - each message of Kafka that a Routine Load should have loaded is there once;
+//   - each drawn table has the rows that its model demands, none that it forbids, and no expired partition;
 //   - all replicas of a tablet have the same rows, and all frontends the same metadata;
 //   - if the nodes have zones, each tablet is in as many of them as it can be;
 //   - no WAL file, group record, open transaction or pending rowset is left;
@@ -32,10 +33,24 @@
 // any case. A seed does not repeat the scheduler, the order of maps or raft's election jitter,
 // so a failure may need many runs. The mutations named sim in internal/lint test the checks.
 //
+// # Features
+//
+// A seed also draws the features of two more tables from the list in features_test.go: table models,
+// partitions, retention, cooling, quotas, deletes, overwrites and schema changes. One model (model_test.go) says
+// which of their rows must be there, and which may be gone. The test prints how often each feature has acted.
+// A new feature is an entry in that list, and a name in TestEveryFeatureActs:
+//
+//	{name: "TRUNCATE", percent: 25, every: 20 * time.Second, act: func(_ context.Context, a actor) {
+//		_, clause, chosen := a.somePartition()
+//		a.erase(chosen, "TRUNCATE TABLE $table %s", clause)
+//	}},
+//
+// Twice in a run, between a day and over a year passes while no node runs (night_test.go).
+//
 // # Limits
 //
 // Backends run without DuckDB, so clients read by key only, and the checks read the storage
-// engines. Gossip, TLS, bbolt, clock skew and paused processes are left to test/e2e and
+// engines. The histories of views, gossip, TLS, bbolt, clock skew and paused processes are left to test/e2e and
 // cluster-test. The clock stands while a goroutine waits for a mutex, so what may be called
 // under one takes no time: writes to the network, and Pebble's disk. A watchdog prints all
 // stacks if it stands for good.

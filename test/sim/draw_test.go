@@ -7,6 +7,10 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"testing"
+	"time"
+
+	"dorisgo/test/effort"
 )
 
 // drawFeatures names those of one table.
@@ -64,4 +68,39 @@ func (u usage) String() string {
 		text += fmt.Sprintf(layout, f.name, u.drawn[f.name], u.acted[f.name])
 	}
 	return text + fmt.Sprintf(layout, zonesFeature, u.drawn[zonesFeature], u.acted[zonesFeature])
+}
+
+// Without faults, each feature acts within a few days. A random run cannot demand that.
+func TestEveryFeatureActs(t *testing.T) {
+	effort.Needs(t, effort.Usual)
+	s := defaults
+	s.interval, s.buckets = "auto", 1
+	s.feKeys = []string{"dynamic_partition_check_interval_seconds=5"}
+	s.features = [][]string{
+		{"automatic partitions", "ttl", "storage policy", "deletion of objects", "DELETE", "light schema change"},
+		{"aggregate key", "few keys", "automatic partitions", "bound in bytes", "repeated keys"},
+		{"unique key", "dynamic partitions", "bound in bytes", "delete sign", "INSERT OVERWRITE", "rewriting schema change"},
+		{"automatic partitions", "retention by count", "storage policy", "quota of data", "quota of replicas", "TRUNCATE", "recycle bin"},
+	}
+	simulate(t, s, func(c *cluster) {
+		const leastDays, mostDays = 3, 20
+		steps := c.createDrawn([]mode{async, synced, ungroup})
+		for days := 1; ; days++ {
+			stop := c.work(steps)
+			time.Sleep(20 * time.Second)
+			stop()
+			c.tidyUp(true)
+			c.auditDrawn()
+			var u usage
+			u.add(c)
+			if days >= leastDays && !slices.ContainsFunc(features, func(f *feature) bool { return u.acted[f.name] == 0 }) {
+				c.t.Logf("in %d days, %s", days, u)
+				return
+			}
+			if days == mostDays {
+				c.t.Fatalf("some feature has not acted: %s", u)
+			}
+			c.night(oneDay)
+		}
+	})
 }

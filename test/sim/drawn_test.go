@@ -29,6 +29,8 @@ type drawnTable struct {
 	properties                    []string
 	// partitionName is a layout of package time.
 	partitionName string
+	// keysPerDay, unless it is 0, has clients write the same keys again and again.
+	keysPerDay int
 	// expiresAfter, unless it is 0, is the age beyond which retention has to drop a day.
 	expiresAfter day
 	// chores are statements for the operator of a calm cluster. They may fail, as below their feature level.
@@ -37,6 +39,8 @@ type drawnTable struct {
 	mu sync.Mutex
 	// keys are all that were ever sent, in the order of their k.
 	keys []key
+	// reused counts the times that newKey has returned an old key.
+	reused int
 	// demanded adds up the rows that audits have demanded.
 	demanded int
 }
@@ -71,6 +75,9 @@ func (c *cluster) createDrawn(modes []mode) (steps []step) {
 			d.load(c.users.ctx, admin, &load{mode: ungroup}, &change{what: "backfill", writes: []key{d.newKey(today() - age), d.newKey(today() - age)}})
 		}
 		c.drawn, steps = append(c.drawn, d), append(steps, d.addRows)
+	}
+	if c.onlyDrawn { // each feature also races with itself
+		return slices.Repeat(steps, 3)
 	}
 	return steps
 }
@@ -124,6 +131,10 @@ func (d *drawnTable) anyLoad(rng *rand.Rand) *load {
 func (d *drawnTable) newKey(of day) key {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if old := slices.DeleteFunc(slices.Clone(d.keys), func(k key) bool { return k.day != of }); d.keysPerDay > 0 && len(old) == d.keysPerDay {
+		d.reused++
+		return old[d.reused%len(old)]
+	}
 	k := key{of, int64(len(d.keys))}
 	d.keys = append(d.keys, k)
 	return k

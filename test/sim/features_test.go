@@ -39,6 +39,7 @@ var features = []*feature{
 		d.keyKind, d.model.merges = "AGGREGATE", true
 		d.values = "change_id BIGINT REPLACE, n BIGINT SUM, pad STRING REPLACE"
 	}},
+	{name: "few keys", percent: 25, trace: loadsTrace, define: func(d *drawnTable, _ *rand.Rand) { d.keysPerDay = 3 }},
 	{name: "automatic partitions", percent: 70, trace: loadsTrace, define: func(d *drawnTable, _ *rand.Rand) {
 		d.partitioning, d.partitionName = "AUTO PARTITION BY RANGE (date_trunc(day, 'day')) ()", "20060102150405"
 	}},
@@ -62,14 +63,14 @@ var features = []*feature{
 		d.model.keepsDays = min(count, cmp.Or(d.model.keepsDays, count))
 	}},
 	{name: "bound in bytes", percent: 40, needs: partitioned, trace: expiryTrace("partition.retention_bytes"), define: func(d *drawnTable, rng *rand.Rand) {
-		d.model.maxBytes = oneOf[int64](rng, 100<<10, 200<<10, 300<<10)
+		d.model.maxBytes = oneOf[int64](rng, 160<<10, 240<<10)
 		d.set("partition.retention_bytes", d.model.maxBytes)
 	}},
 	{name: "storage policy", percent: 50, trace: `PUT /lake/$name/.*\.parquet`, define: func(d *drawnTable, rng *rand.Rand) {
 		d.chores = append(d.chores,
 			fmt.Sprintf(`CREATE RESOURCE IF NOT EXISTS $name PROPERTIES ("type" = "s3", "s3.endpoint" = "http://%s", "s3.region" = "here", `+
 				`"s3.bucket" = %q, "s3.root.path" = "$name", "s3.access_key" = "key", "s3.secret_key" = "secret")`, d.c.s3.host.addr(s3Port), s3Bucket),
-			fmt.Sprintf(`CREATE STORAGE POLICY IF NOT EXISTS $name PROPERTIES ("storage_resource" = "$name", "cooldown_ttl" = %q)`, oneOf(rng, "1", "10", "12h")),
+			fmt.Sprintf(`CREATE STORAGE POLICY IF NOT EXISTS $name PROPERTIES ("storage_resource" = "$name", "cooldown_ttl" = %q)`, oneOf(rng, "1", "3", "10", "12h")),
 			`ALTER TABLE $table SET ("storage_policy" = "$name")`)
 	}},
 	{name: "deletion of objects", percent: 100, needs: []string{"storage policy"}, trace: `were deleted" resource=$name`, define: func(d *drawnTable, _ *rand.Rand) {

@@ -9,9 +9,9 @@ import (
 
 const oneDay = 24 * time.Hour
 
-// night lets days pass while no node runs, since a day of heartbeats would take minutes of CPU time. The
+// night lets whole days pass while no node runs, since a day of heartbeats would take minutes of CPU time. The
 // clients must have stopped. They go on shortly before or after a midnight.
-func (c *cluster) night() {
+func (c *cluster) night(span time.Duration) {
 	rng := c.random("night")
 	if rng.IntN(3) == 0 { // otherwise the WALs may hold rows all night
 		c.tidyUp(false)
@@ -22,14 +22,13 @@ func (c *cluster) night() {
 		end(n)
 	}
 	c.incarnations.Wait()
-	days := oneOf[time.Duration](rng, 1, 1, 1, 1, 1, 1, 2, 2, 6, 400)
-	length := time.Until(time.Now().Round(oneDay).Add(days*oneDay - upTo(rng, 40*time.Second) - 15*time.Second))
+	length := time.Until(time.Now().Round(oneDay).Add(span - upTo(rng, 40*time.Second) - 15*time.Second))
 	c.note("sim", "a night of %s begins", length)
 	c.sleep(length)
 	c.heal()
 	c.tidyUp(rng.IntN(3) > 0)
 	// The FSM's clock, which empties the recycle bin and has objects deleted, counts only the time of a running cluster.
-	c.propose(&meta.Tick{DeltaMs: (days * oneDay).Milliseconds(), Term: c.term()})
+	c.propose(&meta.Tick{DeltaMs: span.Milliseconds(), Term: c.term()})
 	c.auditDrawn()
 	for _, d := range c.drawn {
 		d.model.endDoubts()

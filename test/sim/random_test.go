@@ -12,14 +12,14 @@ import (
 
 	"dorisgo/meta"
 	"dorisgo/rpc/peer"
+	"dorisgo/test/effort"
 )
 
 // TestRandomFaults runs fixed seeds, unless the environment asks for others (see doc.go).
 func TestRandomFaults(t *testing.T) {
-	first, step, runs, rounds, long := uint64(1), uint64(1), 2, 10, time.Duration(0)
-	if testing.Short() {
-		runs = 1
-	}
+	first, step := uint64(1), uint64(1)
+	runs, rounds := effort.Pick(1, 1, 3), 10
+	var long time.Duration
 	var err error
 	if text := os.Getenv("SIM_FOR"); text != "" {
 		if long, err = time.ParseDuration(text); err != nil {
@@ -100,6 +100,7 @@ func randomSettings(seed uint64) settings {
 		s.zones = oneOf(rng, "abc", "aab", "aabc", "aabbcc", "abcabc")
 	}
 	s.features = [][]string{drawFeatures(rng), drawFeatures(rng)}
+	s.onlyDrawn = seed%3 == 0
 	if rng.IntN(2) == 0 { // more rounds of retention meet the faults
 		s.feKeys = []string{"dynamic_partition_check_interval_seconds=5"}
 	}
@@ -118,14 +119,17 @@ func (c *cluster) storm(rounds int, sum *tally) {
 	case rng.IntN(4) == 0: // an async row would be lost with its only disk
 		modes, destroyIn = []mode{synced, ungroup}, []int{rng.IntN(rounds)}
 	}
-	steps := append(c.workload(modes), c.createDrawn(modes)...)
+	steps := c.createDrawn(modes)
+	if !c.onlyDrawn {
+		steps = append(c.workload(modes), steps...)
+	}
 	stop := c.work(steps)
 	defer func() { stop() }()
 	term, growIn := c.term(), c.random("moves").IntN(rounds+rounds/2)
 	for round := range rounds {
 		if round == rounds/3 || round == 2*rounds/3 {
 			stop()
-			c.night()
+			c.night(oneDay * oneOf[time.Duration](c.random("days"), 1, 1, 1, 1, 1, 1, 2, 2, 6, 400))
 			stop, term = c.work(steps), c.term()
 		}
 		began := time.Now()
