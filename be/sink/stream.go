@@ -76,6 +76,9 @@ func (s *Sink) next(ctx context.Context, next func(context.Context) (*block.Bloc
 // CatalogIndex is the leader's index of the newest change of the catalog.
 func (s *Sink) CatalogIndex(ctx context.Context) (uint64, error) {
 	r, err := peer.Ask(ctx, s.leader, fepb.FrontendClient.CatalogIndex, &fepb.CatalogIndexRequest{})
+	if doriserr.Is(err, doriserr.Unknown) { // a question changes nothing, so no load may seem in doubt because of it
+		return 0, doriserr.New(doriserr.Timeout, "no leader answered")
+	}
 	return r.GetIndex(), err
 }
 
