@@ -19,6 +19,19 @@ func init() {
 	} {
 		mutations = append(mutations, mutation{"sim: " + m.rule, m.file, m.old, m.new, "test/sim", "TestRandomFaults"})
 	}
+	// Not every seed draws these features.
+	for _, m := range []struct{ rule, file, old, new string }{
+		{"retention drops no partition too many", "fe/retention/rules.go", `k.Past(dated, now.Add(-ttl))`, `k.Past(dated, now.Add(24*time.Hour-ttl))`},
+		{"a bound in bytes counts no dead rows", "fe/retention/size.go", `total += m.of[p.ID].bytes`, `total += k.Reports.Size(p).Bytes / int64(t.Props.ReplicationNum)`},
+		{"no live cold object is deleted", "be/resources.go", `folder := b.FolderOf(r.PartitionId)`, `for _, id := range n.Engine.LivePartitions() {
+			if live, _ := filestore.List(ctx, b.Store, b.FolderOf(id)); len(live) > 0 {
+				r.PartitionId = id
+			}
+		}
+		folder := b.FolderOf(r.PartitionId)`},
+	} {
+		mutations = append(mutations, mutation{"sim: " + m.rule, m.file, m.old, m.new, "test/sim", "TestEveryFeatureActs"})
+	}
 	// Few random runs get this far: a group can be passed only if it has no witness.
 	mutations = append(mutations, mutation{"sim: the later write wins", "txnmgr/order.go", `CountsAs: pc.CountsAs, `, ``, "test/sim", "TestALaterWriteBeatsTheWALOfADeadBackend"})
 }
