@@ -53,8 +53,8 @@ func TestAddDue(t *testing.T) {
 			heldBack    bool
 		}{
 			{"tomorrow", 0, 0, "12", false},
-			{"no room", 2, 2, "12", true},
-			{"the overdue ones that have not expired", 4, 0, "125678", false},
+			{"as many as fit", 2, 3, "123", true},
+			{"the overdue ones that have not expired", 4, 0, "1235678", false},
 		} {
 			time.Sleep(time.Duration(step.sleep) * 24 * time.Hour)
 			l.Do(&meta.SetQuota{Name: "d", Replicas: true, Limit: 3 * step.room})

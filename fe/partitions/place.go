@@ -45,6 +45,7 @@ func (m *Maker) Place(t *meta.Table, parts []*meta.Partition, buckets int) error
 	m.View(func(st *meta.State) { group = st.Colocations()[t.Colocation()] })
 	guide := meta.Guide(group)
 	for _, part := range parts {
+		part.Tablets = nil // a refused partition may be placed again
 		for bucket, backends := range placement.Choose(nodes, guide, buckets, copies) {
 			tablet := &meta.Tablet{Bucket: bucket}
 			for _, id := range backends {
