@@ -2,6 +2,9 @@
 // of one table, schema version and mode that arrive within an interval become
 // one group, one transaction, one version.
 //
+// Only loads in sync_mode and async_mode come here. A default INSERT (off_mode) never passes the
+// Manager: be/write batches those in drafts of its own, and settles a failed one by FailedDraft too.
+//
 //	Add -> open group: rows to the block, record to the WAL -> ack (async)
 //	seal (bytes, interval, reader, memory, backlog, schema, stop) -> Write -> Commit -> ack (sync)
 //	-> WAL unlinked -> group record released

@@ -3,7 +3,9 @@ package write
 import (
 	"context"
 	"log/slog"
+	"strings"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -11,6 +13,43 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/rpc/fepb"
 )
+
+// abortWait is how long a load waits for an abort, before it leaves the abort to the aborter.
+const abortWait = 10 * time.Second
+
+// abort aborts a transaction, even if ctx has ended.
+func (w *Writer) abort(ctx context.Context, tx sink.Txn, why error) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortWait)
+	defer cancel()
+	if err := w.Sink.Abort(ctx, tx, abortReason(why)); err != nil {
+		w.aborter.add(undecidedTxn{tx: tx, reason: abortReason(why)})
+	}
+}
+
+// abortReason returns the text of an error for the transaction's record. It hides an error that may quote a row,
+// since every user who may load into a table sees the table's transactions.
+func abortReason(why error) string {
+	switch doriserr.KindOf(why) {
+	case doriserr.DataQuality, doriserr.OutOfRange, doriserr.NullViolation, doriserr.DuplicateEntry, doriserr.Analysis:
+		if strings.HasPrefix(why.Error(), TooManyFiltered) {
+			return TooManyFiltered
+		}
+		return "the load's rows were refused: see its reply, or SHOW STREAM LOAD"
+	default:
+		return why.Error()
+	}
+}
+
+// abortLater hands tx to the aborter, after the request for its commit has failed with err.
+func (w *Writer) abortLater(tx sink.Txn, o commitOptions, err error) {
+	what := "the load was not committed: "
+	if o.deletes {
+		what = "the DELETE was not committed: "
+	} else if o.twoPhase {
+		what = "the load was not pre-committed: "
+	}
+	w.aborter.add(undecidedTxn{tx: tx, reason: what + err.Error()})
+}
 
 // aborter ends the transactions of loads that got no decision, because the client or the frontend went away or the time
 // was up. Such a transaction would stay open for hours, and hold its label and its place in the quota. The client was

@@ -29,6 +29,8 @@ type fakeFrontend struct {
 	begin  func(ctx context.Context) error
 	commit func(ctx context.Context) error
 	abort  func(ctx context.Context) error
+	// asksOnce passes an unknown outcome on at once.
+	asksOnce bool
 
 	mu      sync.Mutex
 	begun   map[[16]byte]int64
@@ -38,7 +40,7 @@ type fakeFrontend struct {
 func (a *fakeFrontend) Call(ctx context.Context, f func(context.Context, fepb.FrontendClient) error) error {
 	for {
 		err := f(ctx, a)
-		if !doriserr.Is(err, doriserr.Unknown) {
+		if a.asksOnce || !doriserr.Is(err, doriserr.Unknown) {
 			return err
 		}
 		select {

@@ -2,7 +2,6 @@ package write
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"io"
 	"iter"
@@ -15,7 +14,6 @@ import (
 	"dorisgo/groupcommit"
 	"dorisgo/internal/turns"
 	"dorisgo/meta"
-	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
 	"dorisgo/storage"
@@ -75,24 +73,22 @@ var errNoShadow = doriserr.New(doriserr.Conflict, "the schema change has given t
 
 // commitSome copies as many of the remaining rows as one transaction takes.
 func (c *Copier) commitSome(ctx context.Context, r *bepb.CopyTabletRequest, rows *oldRows) error {
-	var id [16]byte
-	_, _ = rand.Read(id[:]) // never fails
 	job := rows.table.Rewrite
-	// Any other label would count as a client's, and push the labels of clients out.
-	tx, err := c.w.begin(ctx, beginRequest(rows.table, id, txn.StreamLabel(id), time.Duration(job.TimeoutMs)*time.Millisecond, txn.BackendStreaming))
+	tx, err := c.w.begin(ctx, internalBegin(rows.table, time.Duration(job.TimeoutMs)*time.Millisecond))
 	if err != nil {
 		return err
 	}
-	shadow := c.w.withReplicas(ctx, rows.table, tx).Rewrite.Shadow(r.ShadowId)
-	if shadow == nil {
-		return c.w.abort(ctx, tx, errNoShadow)
-	}
-	w, err := c.w.Sink.WriteStream(ctx, tx, sink.ShadowTable(job, shadow), rows.nextTransaction())
-	if err != nil {
-		return c.w.abort(ctx, tx, err)
-	}
-	w.Copied = &fepb.Copied{ShadowId: r.ShadowId, TabletId: r.TabletId, More: rows.more}
-	_, err = c.w.commit(ctx, tx, txn.Token{}, w, 0, c.w.Sink.VisibleWait)
+	_, err = c.w.drive(ctx, tx, commitOptions{wait: c.w.Sink.VisibleWait}, func(error) (p payload, err error) {
+		shadow := c.w.withReplicas(ctx, rows.table, tx).Rewrite.Shadow(r.ShadowId)
+		if shadow == nil {
+			return p, errNoShadow
+		}
+		p.written, err = c.w.Sink.WriteStream(ctx, tx, sink.ShadowTable(job, shadow), rows.nextTransaction())
+		if err == nil {
+			p.written.Copied = &fepb.Copied{ShadowId: r.ShadowId, TabletId: r.TabletId, More: rows.more}
+		}
+		return p, err
+	})
 	return err
 }
 

@@ -3,42 +3,33 @@ package write
 import (
 	"context"
 	"slices"
-	"time"
 
 	"dorisgo/be/sink"
 	"dorisgo/block"
 	"dorisgo/doriserr"
-	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
 	"dorisgo/sql/partition"
 )
 
-// deleteTries is how often a DELETE asks for its commit while loads fill new partitions.
-const deleteTries = 10
-
-// deleteWhere writes and commits the predicate of a DELETE in a table without a UNIQUE KEY.
-func (w *Writer) deleteWhere(ctx context.Context, tx sink.Txn, item *bepb.LoadItem, wait time.Duration) (sink.Outcome, error) {
-	if _, err := w.Sink.AwaitEarlier(ctx, tx, wait); err != nil {
-		return sink.Outcome{}, w.abort(ctx, tx, err)
-	}
-	written, backoff := &sink.Written{}, retry.Backoff{Min: 100 * time.Millisecond, Max: time.Second}
-	for try := 1; ; try++ {
-		if err := w.writeDelete(ctx, tx, item, written); err != nil {
-			return sink.Outcome{}, w.abort(ctx, tx, err)
+// commitDelete writes and commits the predicate of a DELETE in a table without a UNIQUE KEY.
+func (w *Writer) commitDelete(ctx context.Context, tx sink.Txn, item *bepb.LoadItem) (sink.Outcome, error) {
+	var p payload
+	wait := w.visibleWait(item)
+	return w.drive(ctx, tx, commitOptions{wait: wait, repeatable: true, deletes: true}, func(refusal error) (payload, error) {
+		err := tx.Admits(item.BeginBy)
+		if err == nil && refusal == nil {
+			_, err = w.Sink.AwaitEarlier(ctx, tx, wait)
 		}
-		out, err := w.Sink.Commit(ctx, tx, written, 0, wait)
-		if doriserr.Is(err, doriserr.Conflict) && try < deleteTries {
-			continue
+		if err != nil {
+			return p, err
 		}
-		if again := doriserr.Is(err, doriserr.FewReplicas) && try < writeTries && backoff.Wait(ctx); again {
-			written = &sink.Written{} // the replicas that are there now get the whole predicate
-			continue
+		if !doriserr.Is(refusal, doriserr.Conflict) {
+			p.written = &sink.Written{} // the replicas that are there now get the whole predicate
 		}
-		w.abortLater(tx, "the DELETE was not committed", err)
-		return out, err
-	}
+		return p, w.writeDelete(ctx, tx, item, p.written)
+	})
 }
 
 // writeDelete writes the predicate to the partitions that written does not cover yet. A load may have made partitions

@@ -1,7 +1,6 @@
 package write
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/binary"
@@ -48,17 +47,9 @@ var errMustWait = errors.New("the load must wait for its place in a group")
 // If place is not nil, enterGroup waits for nothing: it fills place, and the caller waits on place. After an error,
 // no group has any of the rows, so the caller may try again with a nil place.
 func (w *Writer) enterGroup(ctx context.Context, load *groupcommit.Load, place *groupcommit.Joined) (ack groupcommit.Ack, err error) {
-	t, rows := load.Table, load.Block
-	// Encoded rows go into the WAL as they came, unless a check needs their values.
-	if _, share := w.rowLimits(t); rows == nil && (len(load.Encoded) > share || t.Rewrite != nil || t.Partitioned()) {
-		if rows, err = decode(t, load.Encoded); err != nil {
-			return ack, err
-		}
-		if err := w.checkSize(t, rows); err != nil {
-			return ack, err
-		}
-	}
-	if err := cmp.Or(w.checkQuota(t, rows), checkRowsFit(t, rows)); err != nil {
+	t := load.Table
+	rows, err := w.admitToBatch(t, load.Block, load.Encoded)
+	if err != nil {
 		return ack, err
 	}
 	if t.Partitioned() && place == nil {
@@ -202,7 +193,10 @@ func (w *Writer) commitAlone(ctx context.Context, g *GroupLoad) (groupcommit.Ack
 	if err != nil {
 		return groupcommit.Ack{}, err
 	}
-	out, err := w.writeAndCommit(ctx, tx, g.Token.WithSum(), g.Table, g.Block, 0, w.Sink.VisibleWait)
+	out, err := w.drive(ctx, tx, commitOptions{wait: w.Sink.VisibleWait, repeatable: true}, func(error) (payload, error) {
+		written, err := w.Sink.Write(ctx, tx, w.withReplicas(ctx, g.Table, tx), g.Block, false)
+		return payload{written: written, token: g.Token.WithSum()}, err
+	})
 	r := ownReply(&tx, &out)
 	return groupcommit.Ack{Label: r.Label, TxnID: r.TxnId, Visible: out.State == txn.Visible, Duplicate: r.Duplicate}, err
 }

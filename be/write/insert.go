@@ -76,18 +76,14 @@ func (in *Inserter) Serve(stream bepb.Backend_InsertServer) (err error) {
 	if err != nil {
 		return err
 	}
-	written, err := in.write(ctx, tx, target.Table(), first.Job, conv)
-	err = cmp.Or(err, tx.Admits(item.BeginBy))
-	if err == nil {
-		err = awaitCommitOrder(stream, conv.Result())
-	}
-	if err != nil {
-		return w.abort(ctx, tx, err)
-	}
-	out, err := w.commit(ctx, tx, txn.TokenOf(item.Token), written, int64(conv.Result().Filtered), w.visibleWait(item))
-	if doriserr.Decided(err) {
-		return w.abort(ctx, tx, err) // before the answer, since the frontend may try again under this label
-	}
+	out, err := w.drive(ctx, tx, commitOptions{wait: w.visibleWait(item), freesLabel: true}, func(error) (payload, error) {
+		written, err := in.write(ctx, tx, target.Table(), first.Job, conv)
+		err = cmp.Or(err, tx.Admits(item.BeginBy))
+		if err == nil {
+			err = awaitCommitOrder(stream, conv.Result())
+		}
+		return payload{written, txn.TokenOf(item.Token), int64(conv.Result().Filtered)}, err
+	})
 	if err != nil {
 		return err
 	}

@@ -69,8 +69,10 @@ func (w *Writer) commitItem(ctx context.Context, t *meta.Table, item *bepb.LoadI
 	if err != nil {
 		return nil, err
 	}
-	if !tx.Committed {
-		out, err = w.writeItem(ctx, tx, t, item)
+	if item.Delete != nil {
+		out, err = w.commitDelete(ctx, tx, item)
+	} else if !tx.Committed {
+		out, err = w.commitRows(ctx, tx, t, item)
 	}
 	if doriserr.Is(err, doriserr.NotAdmitted) {
 		// The frontend would try another backend, but the request has its transaction here.
@@ -82,25 +84,31 @@ func (w *Writer) commitItem(ctx context.Context, t *meta.Table, item *bepb.LoadI
 	return ownReply(&tx, &out), nil
 }
 
-// writeItem writes the rows or the predicate of an item in the transaction tx, and commits.
-func (w *Writer) writeItem(ctx context.Context, tx sink.Txn, t *meta.Table, item *bepb.LoadItem) (sink.Outcome, error) {
+// commitRows writes the rows of an item in the transaction tx, and commits.
+func (w *Writer) commitRows(ctx context.Context, tx sink.Txn, t *meta.Table, item *bepb.LoadItem) (sink.Outcome, error) {
+	var rows *block.Block
+	return w.drive(ctx, tx, commitOptions{wait: w.visibleWait(item), repeatable: true}, func(refusal error) (_ payload, err error) {
+		if refusal == nil {
+			if t, rows, err = w.prepareItem(ctx, tx, t, item); err != nil {
+				return payload{}, err
+			}
+		}
+		t = w.withReplicas(ctx, t, tx)
+		written, err := w.Sink.Write(ctx, tx, t, rows, false)
+		return payload{written, txn.TokenOf(item.Token), item.Filtered}, err
+	})
+}
+
+// prepareItem returns the table to write to, and the rows of an item as the replicas take them.
+func (w *Writer) prepareItem(ctx context.Context, tx sink.Txn, t *meta.Table, item *bepb.LoadItem) (*meta.Table, *block.Block, error) {
 	rows, err := decode(t, item.Block)
 	if err = cmp.Or(err, tx.Admits(item.BeginBy)); err == nil {
 		t, err = w.prepareTable(ctx, t, tx, item)
 	}
-	if err != nil {
-		return sink.Outcome{}, w.abort(ctx, tx, err)
+	if err == nil {
+		rows, err = w.prepareRows(tx, t, partialOf(item), w.visibleWait(item), func(context.Context) (*block.Block, error) { return rows, nil })(ctx)
 	}
-	wait := w.visibleWait(item)
-	if item.Delete != nil {
-		return w.deleteWhere(ctx, tx, item, wait)
-	}
-	defer w.underWay.end(tx.ID)
-	rows, err = w.prepareRows(tx, t, partialOf(item), wait, func(context.Context) (*block.Block, error) { return rows, nil })(ctx)
-	if err != nil {
-		return sink.Outcome{}, w.abort(ctx, tx, err)
-	}
-	return w.writeAndCommit(ctx, tx, txn.TokenOf(item.Token), t, rows, item.Filtered, wait)
+	return t, rows, err
 }
 
 // leaseTxn returns the transaction of a statement's table lease. The frontend begins and decides that transaction.
@@ -133,7 +141,7 @@ func (w *Writer) findTable(ctx context.Context, item *bepb.LoadItem) (*meta.Tabl
 func (w *Writer) writeUnderLease(ctx context.Context, t *meta.Table, item *bepb.LoadItem) (*bepb.LoadReply, error) {
 	rows, err := decode(t, item.Block)
 	if err == nil {
-		err = cmp.Or(w.checkQuota(t, rows), w.checkSize(t, rows))
+		err = w.admit(t, rows)
 	}
 	if err != nil {
 		return nil, err

@@ -3,7 +3,6 @@ package write
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"maps"
 	"slices"
@@ -135,7 +134,7 @@ func (r *Round) ReadRows(ctx context.Context, keys *block.Block, limit int, rese
 // Admit checks the rows of one change, fills their AUTO_INCREMENT column, and has their partitions made. A change
 // calls Admit before its rows join those of other changes, so that its failure fails no other change.
 func (r *Round) Admit(ctx context.Context, rows *block.Block) error {
-	if err := cmp.Or(r.w.checkQuota(r.table, rows), r.w.CheckRows(r.table, rows)); err != nil {
+	if err := cmp.Or(r.w.admit(r.table, rows), checkRowsFit(r.table, rows)); err != nil {
 		return err
 	}
 	if _, err := r.w.ids.Fill(ctx, r.table, rows, false); err != nil {
@@ -279,19 +278,16 @@ func (r *Round) apply(ctx context.Context, c *change, all *block.Block) {
 // commitRound commits the rows that compute makes, under a lease that keeps other commits out of the table.
 func (w *Writer) commitRound(ctx context.Context, r *Round, compute func(context.Context) *block.Block) (tx sink.Txn, err error) {
 	defer doriserr.Catch(w.Logger, &err)
-	var id [16]byte
-	rand.Read(id[:])
-	begin := beginRequest(r.table, id, txn.StreamLabel(id), leaseTime, txn.BackendStreaming)
+	begin := internalBegin(r.table, leaseTime)
 	begin.Uses, begin.WaitMs = []*fepb.Use{{TableId: r.table.ID, SchemaVersion: r.table.SchemaVersion, Read: true}}, roundWait.Milliseconds()
 	begin.TableEpoch = 0 // a lease writes into the partitions as they are at its commit
 	if tx, err = w.Sink.Begin(ctx, begin); err != nil {
 		return tx, err // a transaction that was begun nevertheless expires
 	}
-	written, err := w.writeRound(ctx, begin, tx, r, compute)
-	if err != nil {
-		return tx, w.abort(ctx, tx, err)
-	}
-	_, err = w.commit(ctx, tx, txn.Token{}, written, 0, roundWait)
+	_, err = w.drive(ctx, tx, commitOptions{wait: roundWait}, func(error) (payload, error) {
+		written, err := w.writeRound(ctx, begin, tx, r, compute)
+		return payload{written: written}, err
+	})
 	return tx, err
 }
 

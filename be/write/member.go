@@ -49,15 +49,12 @@ func (w *Writer) shareOrBegin(ctx context.Context, t *meta.Table, r *fepb.BeginR
 
 // prepareMember reports whether a load may join a draft. A load whose rows would fail the draft gets its error in a transaction of its own.
 func (w *Writer) prepareMember(ctx context.Context, t *meta.Table, r *fepb.BeginRequest, m *member) bool {
-	if _, ok := w.Sink.MayDraft(t); !ok || m.LoadedRows == 0 || w.checkQuota(t, m.rows) != nil {
+	if _, ok := w.Sink.MayDraft(t); !ok || m.LoadedRows == 0 {
 		return false
 	}
 	m.table, m.RequestID, m.TimeoutMs, m.Source = t, [16]byte(r.RequestId), r.TimeoutMs, txn.Source(r.Source)
 	var err error
-	// Encoded rows are decoded straight into the draft, unless a check needs their values.
-	if _, share := w.rowLimits(t); m.rows == nil && (len(m.encoded) > share || t.Partitioned()) {
-		m.rows, err = decode(t, m.encoded)
-	}
+	m.rows, err = w.admitToBatch(t, m.rows, m.encoded)
 	if err != nil || m.rows == nil {
 		return err == nil
 	}
@@ -79,7 +76,7 @@ func (w *Writer) beginAfter(ctx context.Context, r *fepb.BeginRequest, draft gro
 	tx, err := w.begin(ctx, r)
 	if doubt := draft.Doubt(tx, err); doubt != nil {
 		if err == nil {
-			w.abortLater(tx, "the load was not committed", doubt)
+			w.abortLater(tx, commitOptions{}, doubt)
 		}
 		return sink.Txn{}, doubt
 	}
@@ -89,7 +86,11 @@ func (w *Writer) beginAfter(ctx context.Context, r *fepb.BeginRequest, draft gro
 // memberOf reads a load that may share its commit. It returns nil for any other load, and for one that has failed.
 func (w *Writer) memberOf(ctx context.Context, n *TxnLoad, blocks *readAhead, countFiltered func() (int64, error)) *member {
 	madeFSM, ok := w.Sink.MayDraft(n.Table)
-	if !ok || !n.mayShare() {
+	traits := txn.Traits{
+		Large: !n.Small, Token: n.Token.Key != 0, ChangesRows: n.Partial != nil, Temporary: n.Table.OfTemporary,
+		OwnCommit: n.TwoPhase || n.Job.Progress != nil,
+	}
+	if !ok || !traits.MayShare(n.Label, n.RequestID, txn.BackendStreaming) {
 		return nil
 	}
 	rows := blocks.whole(ctx)

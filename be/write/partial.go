@@ -2,7 +2,6 @@ package write
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"fmt"
 	"hash/maphash"
@@ -43,13 +42,12 @@ type partialUpdate struct {
 }
 
 // prepareRows checks the quota and size of a stream's rows and, unless p is nil, turns them into the partial update p. A partial
-// update first waits for earlier async rows, at most for wait. The caller calls w.underWay.end once the transaction is
-// decided.
+// update first waits for earlier async rows, at most for wait. It stays in w.underWay until drive or the caller ends it.
 func (w *Writer) prepareRows(tx sink.Txn, t *meta.Table, p *load.Partial, wait time.Duration, rows groupcommit.Stream) groupcommit.Stream {
 	next := func(ctx context.Context) (*block.Block, error) {
 		b, err := rows(ctx)
 		if err == nil {
-			err = cmp.Or(w.checkQuota(t, b), w.checkSize(t, b))
+			err = w.admit(t, b)
 		}
 		return b, err
 	}

@@ -1,8 +1,8 @@
 package write
 
 import (
+	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"io"
 	"slices"
@@ -15,6 +15,25 @@ import (
 	"dorisgo/sql/partition"
 	"dorisgo/value"
 )
+
+// admit refuses a client's rows if they are beyond a quota, or if one of them is too large.
+func (w *Writer) admit(t *meta.Table, rows *block.Block) error {
+	return cmp.Or(w.checkQuota(t, rows), w.checkSize(t, rows))
+}
+
+// admitToBatch is admit for a load that joins a group or a draft. The load has either rows, whose size the caller checks,
+// or encoded rows. Those stay as they came, and the result is nil, unless a check or the partitions need their values.
+func (w *Writer) admitToBatch(t *meta.Table, rows *block.Block, encoded []byte) (_ *block.Block, err error) {
+	if _, share := w.rowLimits(t); rows == nil && (len(encoded) > share || t.Rewrite != nil || t.Partitioned()) {
+		if rows, err = decode(t, encoded); err != nil {
+			return nil, err
+		}
+		if err := w.checkSize(t, rows); err != nil {
+			return nil, err
+		}
+	}
+	return rows, cmp.Or(w.checkQuota(t, rows), checkRowsFit(t, rows))
+}
 
 // checkQuota refuses rows for a database that is at its quota. It is asked before a load is acknowledged, and never
 // for the rows of a WAL. What frees space passes: deletes, and the histories that retention waits for.
@@ -79,12 +98,10 @@ func (w *Writer) repeatedAtQuota(ctx context.Context, t *meta.Table, token Token
 		}
 	}
 	// The first try may be in an open group, whose tokens the leader learns only at its commit. A failed wait leaves the refusal.
-	var id [16]byte
-	rand.Read(id[:])
-	tx, failed := w.begin(ctx, beginRequest(t, id, txn.StreamLabel(id), time.Minute, txn.BackendStreaming))
+	tx, failed := w.begin(ctx, internalBegin(t, time.Minute))
 	if failed == nil {
 		_, _ = w.Sink.AwaitEarlier(ctx, tx, w.Sink.VisibleWait)
-		_ = w.abort(ctx, tx, err)
+		w.abort(ctx, tx, err)
 	}
 	stored, _, _ := w.Sink.CheckToken(ctx, t.ID, token.WithSum())
 	return stored

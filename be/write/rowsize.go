@@ -82,7 +82,7 @@ func (w *Writer) CheckRows(t *meta.Table, rows *block.Block) error {
 
 // checkAndNumber refuses a block that has too large a row or is beyond its quota, or else fills its AUTO_INCREMENT column.
 func (w *Writer) checkAndNumber(ctx context.Context, t *meta.Table, rows *block.Block) error {
-	err := cmp.Or(w.checkQuota(t, rows), w.checkSize(t, rows))
+	err := w.admit(t, rows)
 	if err == nil {
 		_, err = w.ids.Fill(ctx, t, rows, false)
 	}

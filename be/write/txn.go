@@ -3,7 +3,7 @@ package write
 import (
 	"cmp"
 	"context"
-	"strings"
+	"crypto/rand"
 	"sync"
 	"time"
 
@@ -11,7 +11,6 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
-	"dorisgo/internal/retry"
 	"dorisgo/load"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
@@ -19,14 +18,8 @@ import (
 	"dorisgo/rpc/fepb"
 )
 
-const (
-	// beginWait is how long a load waits for its transaction, whatever its deadline.
-	beginWait = 30 * time.Second
-	// abortWait is how long a load waits for an abort, before it leaves the abort to the aborter.
-	abortWait = 10 * time.Second
-	// writeTries is how often rows are written while their replicas keep moving.
-	writeTries = 5
-)
+// beginWait is how long a load waits for its transaction, whatever its deadline.
+const beginWait = 30 * time.Second
 
 // TooManyFiltered begins the error of a load that has more bad rows than it may have.
 const TooManyFiltered = "too many filtered rows"
@@ -74,13 +67,6 @@ type TxnResult struct {
 	BeginTime, CommitTime time.Duration
 }
 
-// mayShare reports whether the load may share its commit: nothing depends on the time of its begin, its rows
-// are for the table's own partitions, and the server has made its label.
-func (n *TxnLoad) mayShare() bool {
-	plain := !n.TwoPhase && n.Partial == nil && n.Token.Key == 0 && n.Job.Progress == nil && !n.Table.OfTemporary
-	return plain && n.Small && n.Label == txn.StreamLabel(n.RequestID)
-}
-
 // TxnCommit runs a load as a transaction of its own, and commits even if there is no row. If the client has chosen the label,
 // TxnCommit begins before it asks for the first block, so that a used label (*txn.LabelUsed) is refused before any row is read.
 // An error of Blocks aborts the transaction, and is returned unchanged.
@@ -111,33 +97,28 @@ func (w *Writer) TxnCommit(ctx context.Context, n *TxnLoad) (TxnResult, error) {
 	if tx.Committed {
 		return TxnResult{TxnID: tx.ID, Visible: out.State == txn.Visible, CommitTime: time.Since(start)}, nil
 	}
-	defer w.underWay.end(tx.ID)
 	res := TxnResult{TxnID: tx.ID, BeginTime: time.Since(start)}
-	t := w.withReplicas(ctx, n.Table, tx)
-	written, err := w.Sink.WriteStream(ctx, tx, t, w.prepareRows(tx, t, n.Partial, w.Sink.VisibleWait, blocks.next))
-	var filtered int64
-	if err == nil {
-		filtered, err = countFiltered()
-	}
-	if err == nil && n.Job.Progress != nil {
-		written.Progress, err = n.Job.Progress()
-	}
-	if err != nil {
-		_ = w.abort(ctx, tx, cmp.Or(n.Job.Failure, err)) // abort returns its argument
-		if stored := w.repeatedAtQuota(ctx, t, n.Token, n.Blocks, err); stored != nil {
-			return TxnResult{Visible: true, Repeats: stored}, nil
+	var writtenAt time.Time
+	out, err = w.drive(ctx, tx, commitOptions{wait: w.PublishWait, twoPhase: n.TwoPhase, failure: n.Job.Failure}, func(error) (p payload, err error) {
+		t := w.withReplicas(ctx, n.Table, tx)
+		p.written, err = w.Sink.WriteStream(ctx, tx, t, w.prepareRows(tx, t, n.Partial, w.Sink.VisibleWait, blocks.next))
+		if err == nil {
+			p.filtered, err = countFiltered()
 		}
-		return res, err
+		if err == nil && n.Job.Progress != nil {
+			p.written.Progress, err = n.Job.Progress()
+		}
+		if err == nil {
+			p.token, writtenAt = n.Token.WithSum(), time.Now()
+		}
+		return p, err
+	})
+	if !writtenAt.IsZero() {
+		res.CommitTime = time.Since(writtenAt)
+	} else if stored := w.repeatedAtQuota(ctx, n.Table, n.Token, n.Blocks, err); stored != nil {
+		return TxnResult{Visible: true, Repeats: stored}, nil
 	}
-	start = time.Now()
-	if n.TwoPhase {
-		// If the answer is lost, the aborter asks for an abort, which is refused after a pre-commit.
-		err = w.Sink.Precommit(ctx, tx, written, filtered)
-		w.abortLater(tx, "the load was not pre-committed", err)
-	} else {
-		out, err = w.commit(ctx, tx, n.Token.WithSum(), written, filtered, w.PublishWait)
-	}
-	res.CommitTime, res.Visible, res.Repeats = time.Since(start), out.State == txn.Visible, out.Repeats
+	res.Visible, res.Repeats = out.State == txn.Visible, out.Repeats
 	return res, err
 }
 
@@ -147,6 +128,14 @@ func beginRequest(t *meta.Table, id [16]byte, label string, timeout time.Duratio
 		RequestId: id[:], DbId: t.DBID, TableId: t.ID, TableEpoch: t.Epoch, SchemaVersion: t.SchemaVersion,
 		Label: label, TimeoutMs: max(timeout.Milliseconds(), 1000), Source: int32(source),
 	}
+}
+
+// internalBegin is beginRequest for a transaction that no client has asked for. Any other label would count as a
+// client's, and push the labels of clients out.
+func internalBegin(t *meta.Table, timeout time.Duration) *fepb.BeginRequest {
+	var id [16]byte
+	rand.Read(id[:])
+	return beginRequest(t, id, txn.StreamLabel(id), timeout, txn.BackendStreaming)
 }
 
 // begin opens the transaction that r asks for.
@@ -163,65 +152,9 @@ func (w *Writer) begin(ctx context.Context, r *fepb.BeginRequest) (sink.Txn, err
 	return tx, err
 }
 
-// writeAndCommit stores one block, and waits for VISIBLE for at most wait. A failed write aborts the transaction.
-// If replicas move between the write and the commit, the rows are written again to the new replicas.
-func (w *Writer) writeAndCommit(ctx context.Context, tx sink.Txn, token txn.Token, t *meta.Table, rows *block.Block, filtered int64, wait time.Duration) (sink.Outcome, error) {
-	backoff := retry.Backoff{Min: 100 * time.Millisecond, Max: time.Second}
-	for try := 1; ; try++ {
-		t = w.withReplicas(ctx, t, tx)
-		written, err := w.Sink.Write(ctx, tx, t, rows, false)
-		if err != nil {
-			return sink.Outcome{}, w.abort(ctx, tx, err)
-		}
-		out, err := w.Sink.CommitLoad(ctx, tx, token, written, filtered, wait)
-		if again := doriserr.Is(err, doriserr.FewReplicas) && try < writeTries && backoff.Wait(ctx); !again {
-			w.abortLater(tx, "the load was not committed", err)
-			return out, err
-		}
-	}
-}
-
 // withReplicas returns t with a placement of its replicas that is at least as new as the begin of tx.
 func (w *Writer) withReplicas(ctx context.Context, t *meta.Table, tx sink.Txn) *meta.Table {
 	return w.Tables.Catalog.Placed(ctx, t, tx.TableIndex)
-}
-
-// commit asks for the commit, and waits for VISIBLE for at most wait. After an error the aborter ends tx.
-func (w *Writer) commit(ctx context.Context, tx sink.Txn, token txn.Token, written *sink.Written, filtered int64, wait time.Duration) (sink.Outcome, error) {
-	out, err := w.Sink.CommitLoad(ctx, tx, token, written, filtered, wait)
-	w.abortLater(tx, "the load was not committed", err)
-	return out, err
-}
-
-// abort aborts a transaction, even if ctx has ended, and returns why unchanged.
-func (w *Writer) abort(ctx context.Context, tx sink.Txn, why error) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortWait)
-	defer cancel()
-	if err := w.Sink.Abort(ctx, tx, abortReason(why)); err != nil {
-		w.aborter.add(undecidedTxn{tx: tx, reason: abortReason(why)})
-	}
-	return why
-}
-
-// abortReason returns the text of an error for the transaction's record. It hides an error that may quote a row,
-// since every user who may load into a table sees the table's transactions.
-func abortReason(why error) string {
-	switch doriserr.KindOf(why) {
-	case doriserr.DataQuality, doriserr.OutOfRange, doriserr.NullViolation, doriserr.DuplicateEntry, doriserr.Analysis:
-		if strings.HasPrefix(why.Error(), TooManyFiltered) {
-			return TooManyFiltered
-		}
-		return "the load's rows were refused: see its reply, or SHOW STREAM LOAD"
-	default:
-		return why.Error()
-	}
-}
-
-// abortLater hands tx to the aborter if asking for its decision has failed with err.
-func (w *Writer) abortLater(tx sink.Txn, what string, err error) {
-	if err != nil {
-		w.aborter.add(undecidedTxn{tx: tx, reason: what + ": " + err.Error()})
-	}
 }
 
 // ownReply builds the answer to a load that had a transaction of its own.

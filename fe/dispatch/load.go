@@ -28,7 +28,7 @@ func (d *Dispatcher) Load(ctx context.Context, t *meta.Table, item *bepb.LoadIte
 	if alone && item.BeginBy == 0 {
 		d.Catalog.View(func(st *meta.State) {
 			item.BeginBy = st.Clock() + txn.TokenDelayMs // or it could begin after the record of its abandonment is forgotten
-			item.Shares = st.FeatureLevel() >= meta.DraftLevel && mayShare(item)
+			item.Shares = st.FeatureLevel() >= meta.DraftLevel && traitsOf(item).MayShare(item.Label, [16]byte(item.RequestId), txn.InsertStreaming)
 		})
 	}
 	backoff := retry.Backoff{Min: 10 * time.Millisecond, Max: time.Second}
@@ -55,11 +55,11 @@ func (d *Dispatcher) Load(ctx context.Context, t *meta.Table, item *bepb.LoadIte
 	return nil, refused
 }
 
-// mayShare reports whether a load outside groups may share its commit. It may not if the time of its begin decides
-// what it reads, replaces or repeats, or if its client has chosen a label, and may look that up while the load runs.
-func mayShare(item *bepb.LoadItem) bool {
-	plain := item.Overwrite == nil && item.Delete == nil && item.Partial == nil && item.Turn == nil && len(item.Token) == 0 && !item.Temporary
-	return plain && item.Bytes <= txn.MaxMemberBytes && item.Label == txn.InsertLabel([16]byte(item.RequestId))
+func traitsOf(item *bepb.LoadItem) txn.Traits {
+	return txn.Traits{
+		Large: item.Bytes > txn.MaxMemberBytes, Temporary: item.Temporary, Token: len(item.Token) > 0, OwnCommit: item.Turn != nil,
+		ChangesRows: item.Overwrite != nil || item.Delete != nil || item.Partial != nil,
+	}
 }
 
 // route is the BE of a load: the table's if the load shares a commit, any other one in turn, t

@@ -10,6 +10,9 @@
 // ahead.go the transactions that a commit begins.
 // token.go says what a client's token is, window.go how long it is kept.
 //
+// A small default INSERT (off_mode) has no begin of its own. One command begins and commits
+// a draft (draft.go), and each INSERT in it is a member with its own id and label (members.go).
+//
 // What holds after every call (each is checked by the model tests of package meta;
 // docs/internals/protocol has the reasons):
 //

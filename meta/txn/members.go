@@ -35,6 +35,23 @@ func (m Member) Label() string {
 	return InsertLabel(m.RequestID)
 }
 
+// Traits are what keeps a load outside groups from being a member.
+type Traits struct {
+	// A Large load would hold up the others, and a Temporary one is not for the table's own partitions.
+	Large, Temporary bool
+	// ChangesRows marks a delete, an overwrite or a partial update. As with a Token, the time of the load's begin
+	// decides what the load reads, replaces or repeats.
+	ChangesRows, Token bool
+	// OwnCommit marks a commit that has two phases, ends a table lease, or records a job's progress.
+	OwnCommit bool
+}
+
+// MayShare reports whether a load may share its commit. It may not if it has any of the traits, or if its client has
+// chosen the label, and may look that up while the load runs.
+func (t Traits) MayShare(label string, request [16]byte, source Source) bool {
+	return t == Traits{} && label == Member{RequestID: request, Source: source}.Label()
+}
+
 // Members is a list of members in the form that commits and snapshots store. The members have consecutive transaction ids.
 type Members []byte
 
