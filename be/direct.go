@@ -20,7 +20,8 @@ func (n *Node) direct() *direct.Node {
 		if err := n.Resolver.Refresh(ctx, 0); err != nil {
 			return err
 		}
-		return n.Resolver.Authenticate(ctx, user, password, "", priv.Purpose{})
+		_, err := n.Resolver.Authenticate(ctx, priv.Login{User: user, Password: password}, "")
+		return err
 	}}
 }
 

@@ -30,40 +30,33 @@ func (n *Node) HTTPFrontend() fehttp.Frontend { return frontend{n} }
 
 // Authenticate implements fehttp.Frontend. What the request reads after it is as
 // current, unless there is no leader.
-func (f frontend) Authenticate(ctx context.Context, c fehttp.Credentials) error {
+func (f frontend) Authenticate(ctx context.Context, c fehttp.Credentials) (user string, err error) {
+	if err := f.n.prepareLogin(ctx); err != nil {
+		return "", err
+	}
 	if c.Token == "" {
-		_, err := f.n.logIn(ctx, c.User, c.Password)
-		return err
+		user, _, err = f.n.guard.LogIn(ctx, priv.Login{User: c.User, Password: c.Password, Qualified: true})
+	} else if !f.n.cfg.Pool.Self().Accepts(c.Token) {
+		err = priv.ErrBadToken
 	}
-	if err := f.n.readiness.open(); err != nil {
-		return err
-	}
-	if err := f.n.Raft.TryCatchUp(ctx); err != nil {
-		return err
-	}
-	if !f.n.cfg.Pool.Self().Accepts(c.Token) {
-		return doriserr.New(doriserr.AccessDenied, "Invalid token: it is not this cluster's")
-	}
-	return nil
+	return user, err
 }
 
 // logIn returns the user whose password it is.
 func (n *Node) logIn(ctx context.Context, name, password string) (*meta.User, error) {
+	if err := n.prepareLogin(ctx); err != nil {
+		return nil, err
+	}
+	_, u, err := n.guard.LogIn(ctx, priv.Login{User: name, Password: password})
+	return u, err
+}
+
+// prepareLogin fails if the node takes no clients, and otherwise lets the catalog catch up.
+func (n *Node) prepareLogin(ctx context.Context) error {
 	if err := n.readiness.open(); err != nil {
-		return nil, err
+		return err
 	}
-	u, err := n.currentUser(ctx, name)
-	if err != nil {
-		return nil, err
-	}
-	right := priv.CheckPassword(u, password)
-	if err := n.guard.Decide(ctx, name, right); err != nil {
-		return nil, err
-	}
-	if !right {
-		return nil, doriserr.New(doriserr.AccessDenied, "Access denied for user '%s' (using password: %s)", name, map[bool]string{true: "YES", false: "NO"}[password != ""])
-	}
-	return u, nil
+	return n.Raft.TryCatchUp(ctx)
 }
 
 // reportLogin is priv.Guard.Report.

@@ -52,7 +52,7 @@ func TestAFrontendWithoutALeader(t *testing.T) {
 		if _, _, err := (loginGate{&exec.Server{}, s}).Credential(t.Context(), "root", nil); !doriserr.Is(err, doriserr.Stopping) {
 			t.Errorf("a login is refused with %v", err)
 		}
-		if err := (frontend{&Node{readiness: s}}).Authenticate(t.Context(), fehttp.Credentials{User: "root"}); !doriserr.Is(err, doriserr.Stopping) {
+		if _, err := (frontend{&Node{readiness: s}}).Authenticate(t.Context(), fehttp.Credentials{User: "root"}); !doriserr.Is(err, doriserr.Stopping) {
 			t.Errorf("a request is refused with %v", err)
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net"
 	"net/http"
-	"strings"
 	"time"
 
 	"dorisgo/be/ingest"
@@ -19,29 +18,32 @@ import (
 type Accounts interface {
 	// Refresh returns once the answers of the other methods are current enough for a load. A timeout other than 0 shortens its wait.
 	Refresh(ctx context.Context, timeout time.Duration) error
-	// Authenticate checks a password or a ticket for the purpose, or the cluster token if that is not empty.
-	Authenticate(ctx context.Context, user, password, token string, p priv.Purpose) error
+	// Authenticate checks the cluster token if that is not empty, or else the login, whose user it returns as priv.Guard.LogIn does.
+	Authenticate(ctx context.Context, l priv.Login, token string) (user string, err error)
 	Authorize(ctx context.Context, who priv.Who, rule *priv.Rule, on meta.Scope) error
 }
 
 // errNoLogin begins as Doris' text does.
 var errNoLogin error = doriserr.New(doriserr.AccessDenied, "no valid Basic authorization; curl sends it to a backend only with --location-trusted")
 
-// authenticate checks the token header, or else Basic authentication. A user's "@cluster" is dropped.
+// authenticate checks the token header, or else Basic authentication.
 func (s *Server) authenticate(r *http.Request, p priv.Purpose) (_ ingest.User, err error) {
 	var name string
 	defer func() { s.o.Audit.HTTPLogin("http", r, name, err) }()
 	if token := r.Header.Get("Token"); token != "" {
-		return ingest.User{Cluster: true}, s.o.Accounts.Authenticate(r.Context(), "", "", token, p)
+		_, err = s.o.Accounts.Authenticate(r.Context(), priv.Login{}, token)
+		return ingest.User{Cluster: true}, err
 	}
-	name, password, _ := r.BasicAuth()
-	if name, _, _ = strings.Cut(name, "@"); name == "" {
+	claimed, password, _ := r.BasicAuth()
+	name = priv.WithoutCluster(claimed)
+	if name == "" {
 		return ingest.User{}, errNoLogin
 	}
 	if route.Rebound(r, password, s.o.Host) {
 		return ingest.User{}, doriserr.New(doriserr.AccessDenied, route.ForeignName)
 	}
-	return ingest.User{Name: name}, s.o.Accounts.Authenticate(r.Context(), name, password, "", p)
+	name, err = s.o.Accounts.Authenticate(r.Context(), priv.Login{User: claimed, Password: password, Qualified: true, Purpose: p}, "")
+	return ingest.User{Name: name}, err
 }
 
 // authenticateLoad refreshes the accounts first. Requests that store nothing go by the catalog as it is, so that an operator can inspect a backend that is cut off.

@@ -57,11 +57,12 @@ type fakeBackend struct {
 	started chan *write.GroupLoad
 }
 
-func (f *fakeBackend) Authenticate(_ context.Context, user, password, token string, _ priv.Purpose) error {
+func (f *fakeBackend) Authenticate(_ context.Context, l priv.Login, token string) (string, error) {
+	user, password := priv.WithoutCluster(l.User), l.Password
 	if token == "secret-token" || user == "root" && password == "" || user == "u" && password == "p@:/%25#é" {
-		return nil
+		return user, nil
 	}
-	return doriserr.New(doriserr.AccessDenied, "Access denied for user '%s'", user)
+	return user, doriserr.New(doriserr.AccessDenied, "Access denied for user '%s'", user)
 }
 
 // Authorize gives u LOAD on some tables of db.

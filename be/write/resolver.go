@@ -48,36 +48,14 @@ type Resolver struct {
 	Guard *priv.Guard
 }
 
-// Authenticate checks a password or a ticket for the purpose, or the cluster token if that is not empty.
-func (r *Resolver) Authenticate(ctx context.Context, user, password, token string, p priv.Purpose) error {
-	if token != "" {
-		if !r.Self.Accepts(token) {
-			return doriserr.New(doriserr.AccessDenied, "Invalid token: it is not this cluster's")
-		}
-		return nil
+// Authenticate checks the cluster token if that is not empty, or else the login, whose user it returns as priv.Guard.LogIn does.
+func (r *Resolver) Authenticate(ctx context.Context, l priv.Login, token string) (user string, err error) {
+	if token == "" {
+		user, _, err = r.Guard.LogIn(ctx, l)
+	} else if !r.Self.Accepts(token) {
+		err = priv.ErrBadToken
 	}
-	// Only the last answer counts as a login: an old copy of the catalog may lack a new password, or an unlock.
-	var right bool
-	err := r.askCatalog(ctx, func() error {
-		u := r.Catalog.User(user)
-		if right = priv.CheckPassword(u, password); right {
-			return priv.CheckAccount(u)
-		}
-		if ok, err := priv.CheckTicket(r.Self.TicketKeys(), u, p, password, time.Now()); err != nil {
-			return err
-		} else if ok {
-			return priv.CheckAccount(u)
-		}
-		using := "YES"
-		if password == "" {
-			using = "NO"
-		}
-		return doriserr.New(doriserr.AccessDenied, "Access denied for user '%s' (using password: %s)", user, using)
-	})
-	if !right && (err == nil || priv.LooksLikeTicket(password)) {
-		return err
-	}
-	return cmp.Or(r.Guard.Decide(ctx, user, right), err)
+	return user, err
 }
 
 // ReportLogin is priv.Guard.Report.

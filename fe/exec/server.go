@@ -83,6 +83,8 @@ func (s *Server) Close() error {
 	return errors.Join(s.schema.close(), s.formulas.close(), s.constants.close())
 }
 
+var errNotProved = errors.New("the client has not proved its password")
+
 // Credential implements mysql.Handler. It also works without a leader, so that users can log in to see what is wrong.
 func (s *Server) Credential(ctx context.Context, user string, _ net.Addr) (c mysql.Credential, found bool, err error) {
 	if err := s.Catalog.TryCatchUp(ctx); err != nil {
@@ -97,7 +99,10 @@ func (s *Server) Credential(ctx context.Context, user string, _ net.Addr) (c mys
 		if right && user == priv.Root && s.Limits().SkipRootLock {
 			return nil
 		}
-		err := s.Guard.Decide(ctx, user, right)
+		_, _, err := s.Guard.LogIn(ctx, priv.Login{User: user, Proved: &right, Denied: errNotProved})
+		if errors.Is(err, errNotProved) {
+			return nil // package mysql refuses the client, in words that name its host
+		}
 		if handlesExpired && errors.Is(err, priv.ErrExpired) {
 			return nil // see Session.checkExpired
 		}

@@ -1,6 +1,7 @@
 package fehttp
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"net"
@@ -17,9 +18,7 @@ import (
 // needLogin is the data of a reply to a request without a login.
 const needLogin = "Need auth information."
 
-var errBadToken = doriserr.New(doriserr.AccessDenied, "Invalid token: it is not this cluster's")
-
-// loggedIn is the key of the user whom AnswerFor vouches for.
+// loggedIn is the key of the user whom admit has let in, or whom AnswerFor vouches for.
 type loggedIn struct{}
 
 // tried is the key of a request's attempt, so that a wrong password counts as one failed login.
@@ -44,14 +43,14 @@ func (s *Server) AnswerFor(user string, r *http.Request) *http.Response {
 func (s *Server) login(r *http.Request) (user string, err error) {
 	user, err = s.checkLogin(r)
 	if err != nil {
-		s.o.Audit.HTTPLogin("http", r, credentials(r).User, err)
+		s.o.Audit.HTTPLogin("http", r, cmp.Or(user, priv.WithoutCluster(credentials(r).User)), err)
 	}
 	return user, err
 }
 
 // checkLogin is login without a line in the audit log.
 func (s *Server) checkLogin(r *http.Request) (user string, err error) {
-	if user, ok := r.Context().Value(loggedIn{}).(string); ok && user != "" {
+	if user := userOf(r); user != "" {
 		return user, nil
 	}
 	if a, ok := r.Context().Value(tried{}).(attempt); ok {
@@ -59,31 +58,30 @@ func (s *Server) checkLogin(r *http.Request) (user string, err error) {
 	}
 	c := credentials(r)
 	if c.Token != "" {
-		if err := s.o.Frontend.Authenticate(r.Context(), c); err != nil {
-			if doriserr.Is(err, doriserr.AccessDenied) {
-				return "", errBadToken
-			}
-			return "", err
-		}
-		return "", nil
+		return s.o.Frontend.Authenticate(r.Context(), c)
 	}
-	if c.User == "" {
+	if priv.WithoutCluster(c.User) == "" {
 		return "", doriserr.New(doriserr.AccessDenied, needLogin)
 	}
 	if route.Rebound(r, c.Password, s.o.Host) {
 		return "", doriserr.New(doriserr.AccessDenied, route.ForeignName)
 	}
-	return c.User, s.o.Frontend.Authenticate(r.Context(), c)
+	return s.o.Frontend.Authenticate(r.Context(), c)
 }
 
-// credentials are what a request claims: the token, or else a login. A user's "@cluster" is dropped.
+// credentials are what a request claims: the token, or else a login. Only login says which user that is.
 func credentials(r *http.Request) Credentials {
-	c := Credentials{RemoteAddr: r.RemoteAddr, Token: r.Header.Get("token")}
+	c := Credentials{Token: r.Header.Get("token")}
 	if c.Token == "" {
 		c.User, c.Password, _ = r.BasicAuth()
-		c.User, _, _ = strings.Cut(c.User, "@")
 	}
 	return c
+}
+
+// userOf is the user of a request that was let in. It is empty for the cluster token.
+func userOf(r *http.Request) string {
+	user, _ := r.Context().Value(loggedIn{}).(string)
+	return user
 }
 
 // ruleOf is who may send a request: the row of its route.
@@ -104,17 +102,17 @@ func (s *Server) allowed(r *http.Request, user, db, table string) error {
 	return err
 }
 
-// admit lets a request in, or answers it.
-func (s *Server) admit(w http.ResponseWriter, r *http.Request) bool {
+// admit passes a request on to handle, or refuses it.
+func (s *Server) admit(w http.ResponseWriter, r *http.Request, handle func(*Server, http.ResponseWriter, *http.Request)) {
 	user, err := s.login(r)
 	if err == nil {
 		err = s.allowed(r, user, r.PathValue("db"), r.PathValue("table"))
 	}
 	if err != nil {
 		s.refuse(w, err)
-		return false
+		return
 	}
-	return true
+	handle(s, w, r.WithContext(context.WithValue(r.Context(), loggedIn{}, user)))
 }
 
 // refuse answers a request whose login or privilege was not good enough: in the

@@ -16,8 +16,8 @@ import (
 // unless said. Errors that reach a client are *doriserr.Error.
 type Frontend interface {
 	// Authenticate checks a login: Basic authentication, or the cluster token
-	// if Token is not empty. Failure is an AccessDenied error.
-	Authenticate(ctx context.Context, c Credentials) error
+	// if Token is not empty. Failure is an AccessDenied error. The user is that of priv.Guard.LogIn.
+	Authenticate(ctx context.Context, c Credentials) (user string, err error)
 
 	// Ticket is what backends take in place of the login's password, for one purpose. It is
 	// empty if the login is not valid, or if a backend might not know tickets.
@@ -86,8 +86,6 @@ type Credentials struct {
 	Password string
 	// Token is the cluster token from the header of that name.
 	Token string
-	// RemoteAddr is the client's host and port.
-	RemoteAddr string
 }
 
 // TableState is what routing needs to know of a table.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"dorisgo/doriserr"
+	"dorisgo/meta/priv"
 )
 
 func (s *Server) notFound(w http.ResponseWriter, r *http.Request) {
@@ -82,7 +83,7 @@ func (s *Server) bootstrap(w http.ResponseWriter, r *http.Request) {
 			writeJSON(w, http.StatusOK, common{Msg: "invalid cluster id: " + id, Code: codeError})
 			return
 		case !b.Accepts(token):
-			s.o.Audit.Login("http", r.RemoteAddr, "", errBadToken)
+			s.o.Audit.Login("http", r.RemoteAddr, "", priv.ErrBadToken)
 			writeJSON(w, http.StatusOK, common{Msg: "invalid token", Code: codeError})
 			return
 		}

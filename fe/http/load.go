@@ -88,15 +88,15 @@ func (s *Server) redirectTo(w http.ResponseWriter, r *http.Request, db, table st
 	if s.policyOf(r) == policyProxy && route.Unframed(r) {
 		return because(route.NoLength)
 	}
-	s.dispatch(w, r, to, uri, priv.ToLoad(db, table))
+	s.dispatch(w, r, user, to, uri, priv.ToLoad(db, table))
 	return nil
 }
 
 // dispatch has the backend at an address answer the request: the client goes there, or the
 // frontend does in its place.
-func (s *Server) dispatch(w http.ResponseWriter, r *http.Request, to Endpoint, uri string, p priv.Purpose) {
+func (s *Server) dispatch(w http.ResponseWriter, r *http.Request, user string, to Endpoint, uri string, p priv.Purpose) {
 	if s.policyOf(r) != policyProxy || IsDelegated(r.Context()) {
-		redirect(w, schemeOf(r), s.ticket(r, p), to, uri)
+		redirect(w, schemeOf(r), s.ticket(r, user, p), to, uri)
 		return
 	}
 	u, err := url.Parse(schemeOf(r) + "://" + to.String() + uri)
@@ -190,7 +190,7 @@ func (s *Server) twoPhase(w http.ResponseWriter, r *http.Request) {
 	asked := *r // it needs no body, and waits for none
 	asked.Body, asked.ContentLength, asked.TransferEncoding = http.NoBody, 0, nil
 	p := priv.ToFinish(r.PathValue("db"), r.Header.Get("txn_id"), r.Header.Get("label"), r.Header.Get("txn_operation"))
-	s.dispatch(w, &asked, to, target(r.RequestURI), p)
+	s.dispatch(w, &asked, userOf(r), to, target(r.RequestURI), p)
 }
 
 // httpStream answers PUT /api/_http_stream, whose table is in header sql, with a

@@ -133,7 +133,7 @@ func TestAProxiedUploadCanGiveWay(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel() // so that no backend is dialed
 	w := &deadlines{ResponseWriter: httptest.NewRecorder()}
-	s.dispatch(w, httptest.NewRequestWithContext(ctx, http.MethodPut, "/", strings.NewReader("1")), Endpoint{"127.0.0.1", 0}, "/", priv.ToLoad("db", "t"))
+	s.dispatch(w, httptest.NewRequestWithContext(ctx, http.MethodPut, "/", strings.NewReader("1")), "root", Endpoint{"127.0.0.1", 0}, "/", priv.ToLoad("db", "t"))
 	if time.Until(w.last) < 30*24*time.Hour {
 		t.Errorf("the upload's deadline is %s", w.last)
 	}

@@ -124,12 +124,11 @@ func (s *Server) checkQuery(r *http.Request) error {
 // openSession opens a session for the user of a request that was admitted. It ends if the
 // client goes away.
 func (s *Server) openSession(r *http.Request, db string) (*mysql.Local, error) {
-	c := credentials(r)
-	if c.Token != "" {
+	if userOf(r) == "" {
 		return nil, doriserr.New(doriserr.AccessDenied, "This request needs a user: the cluster token cannot run statements")
 	}
 	remote, _ := netip.ParseAddrPort(r.RemoteAddr) // package http made it
-	return s.o.Sessions.Open(r.Context(), mysql.Login{User: c.User, DB: db, Remote: net.TCPAddrFromAddrPort(remote)})
+	return s.o.Sessions.Open(r.Context(), mysql.Login{User: userOf(r), DB: db, Remote: net.TCPAddrFromAddrPort(remote)})
 }
 
 func readQuery(session *mysql.Local, from io.Reader) (queryRequest, error) {

@@ -40,7 +40,7 @@ func (s *Server) queryPlan(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	host, _, _ := net.SplitHostPort(r.RemoteAddr)
-	tablets, err := s.o.Frontend.Tablets(r.Context(), priv.Who{User: credentials(r).User, Host: host}, table, sql)
+	tablets, err := s.o.Frontend.Tablets(r.Context(), priv.Who{User: userOf(r), Host: host}, table, sql)
 	if err != nil {
 		ok(w, map[string]any{"status": planStatus(err), "exception": err.Error()})
 		return
@@ -57,7 +57,7 @@ func planStatus(err error) int {
 }
 
 func readPlanRequest(w http.ResponseWriter, r *http.Request) (sql string, err error) {
-	if credentials(r).Token != "" {
+	if userOf(r) == "" {
 		return "", doriserr.New(doriserr.AccessDenied, "This request needs a user: the cluster token cannot run statements")
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxPlanRequest))

@@ -190,8 +190,10 @@ func (s *Server) routes() *http.ServeMux {
 				s.toHTTPS(w, req)
 				return
 			}
-			if p.own || ruleOf(req).Open() || s.admit(w, req) {
+			if p.own || ruleOf(req).Open() {
 				p.handle(s, w, req)
+			} else {
+				s.admit(w, req, p.handle)
 			}
 		})
 	}

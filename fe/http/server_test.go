@@ -44,11 +44,15 @@ type fakeFrontend struct {
 	sessions *mysql.Server
 }
 
-func (f *fakeFrontend) Authenticate(_ context.Context, c Credentials) error {
+func (f *fakeFrontend) Authenticate(_ context.Context, c Credentials) (string, error) {
+	c.User = priv.WithoutCluster(c.User)
 	if c.Token == "secret-token" || c.Token == "" && (c.User == "root" && c.Password == "" || c.User == "u" && c.Password == "p@:/%25#é") {
-		return nil
+		return c.User, nil
 	}
-	return doriserr.New(doriserr.AccessDenied, "Access denied for user '%s'@'%s' (using password: YES)", c.User, "127.0.0.1")
+	if c.Token != "" {
+		return "", priv.ErrBadToken
+	}
+	return c.User, doriserr.New(doriserr.AccessDenied, "Access denied for user '%s'@'%s' (using password: YES)", c.User, "127.0.0.1")
 }
 
 func (f *fakeFrontend) Ticket(_ Credentials, p priv.Purpose) string {

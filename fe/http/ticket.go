@@ -10,8 +10,9 @@ import (
 
 // ticket is the login for the address of a redirect, or nil. Doris puts the password there, and
 // clients that drop the header Authorization on the way to another host depend on it.
-func (s *Server) ticket(r *http.Request, p priv.Purpose) *url.Userinfo {
+func (s *Server) ticket(r *http.Request, user string, p priv.Purpose) *url.Userinfo {
 	c := credentials(r)
+	c.User = user
 	if c.Token != "" || s.o.Limits().NoTickets || refusesLoginInURL(r) {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package feiceberg
 
 import (
+	"errors"
 	"net/http"
 	"net/url"
 	"strings"
@@ -45,22 +46,18 @@ func (c *Catalog) byToken(token string) (*meta.User, error) {
 	return holderOf(token, c.cfg.Secrets(), c.cfg.Catalog.Snapshot())
 }
 
-// byPassword drops a name's "@cluster", as the other routes do. Its error does not repeat the
-// name, which is the password of a client that has left out the user.
+// errWrongLogin does not repeat the name, which is the password of a client that has left out the user.
+var errWrongLogin = errors.New("Access denied: wrong user or password. The catalog's credential is user:password")
+
 func (c *Catalog) byPassword(r *http.Request, name, password string) (*meta.User, error) {
 	if route.Rebound(r, password, c.cfg.Host) {
 		return nil, notAuthorized.because(route.ForeignName)
 	}
-	name, _, _ = strings.Cut(name, "@")
-	u := c.cfg.Catalog.Snapshot().User(name)
-	right := priv.CheckPassword(u, password)
-	if err := c.cfg.Guard.Decide(r.Context(), name, right); err != nil {
+	_, u, err := c.cfg.Guard.LogIn(r.Context(), priv.Login{User: name, Password: password, Qualified: true, Denied: errWrongLogin})
+	if err != nil {
 		return nil, notAuthorized.because("%s", err)
 	}
-	if right {
-		return u, nil
-	}
-	return nil, notAuthorized.because("Access denied: wrong user or password. The catalog's credential is user:password")
+	return u, nil
 }
 
 // claimedUser is the name in a refused login. A name without an account or a password is left out, since it may be a password.
@@ -69,8 +66,8 @@ func (c *Catalog) claimedUser(r *http.Request) string {
 	if !basic {
 		name, password = r.PostForm.Get("client_id"), r.PostForm.Get("client_secret")
 	}
-	name, _, _ = strings.Cut(name, "@")
-	if password == "" && c.cfg.Catalog.Snapshot().User(name) == nil {
+	name, u := c.cfg.Guard.Account(priv.Login{User: name, Qualified: true})
+	if password == "" && u == nil {
 		return ""
 	}
 	return name
@@ -125,8 +122,7 @@ func (c *Catalog) client(r *http.Request) (*meta.User, error) {
 		id, secret = secret, ""
 	}
 	// OAuth2 has both URL-encoded in this header, which most clients ignore.
-	name, _, _ := strings.Cut(id, "@")
-	if u := c.cfg.Catalog.Snapshot().User(name); basic && !priv.CheckPassword(u, secret) {
+	if _, u := c.cfg.Guard.Account(priv.Login{User: id, Qualified: true}); basic && !priv.CheckPassword(u, secret) {
 		plainID, badID := url.QueryUnescape(id)
 		plainSecret, badSecret := url.QueryUnescape(secret)
 		if badID == nil && badSecret == nil {

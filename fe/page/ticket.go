@@ -17,6 +17,8 @@ const ticketLifetime = 12 * time.Hour
 
 var errLoggedOut = doriserr.New(doriserr.AccessDenied, "Your session has ended. Log in again.")
 
+var errWrongLogin = doriserr.New(doriserr.AccessDenied, "Access denied: wrong user or password.")
+
 // account is a user as the catalog has it now; User is nil if there is none.
 type account struct {
 	*meta.User
@@ -77,14 +79,10 @@ func (p *Page) logIn(w http.ResponseWriter, r *http.Request) (err error) {
 	if err != nil {
 		return err
 	}
-	accepted := a.User != nil && priv.CheckPassword(a.User, q.Password)
-	err = p.cfg.Guard.Decide(r.Context(), q.User, accepted)
-	p.cfg.Logger.Info("login to the web page", "user", q.User, "remote", r.RemoteAddr, "accepted", accepted && err == nil)
+	_, a.User, err = p.cfg.Guard.LogIn(r.Context(), priv.Login{User: q.User, Password: q.Password, Denied: errWrongLogin})
+	p.cfg.Logger.Info("login to the web page", "user", q.User, "remote", r.RemoteAddr, "accepted", err == nil)
 	if err != nil {
 		return err
-	}
-	if !accepted {
-		return doriserr.New(doriserr.AccessDenied, "Access denied: wrong user or password.")
 	}
 	writeJSON(w, map[string]string{"user": a.Name, "ticket": p.ticket(a, time.Now().Add(ticketLifetime).Unix())})
 	return nil

@@ -1,9 +1,11 @@
 package priv
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -32,6 +34,9 @@ var (
 	ErrMustChange error = &refusal{code: 1820, cause: doriserr.New(doriserr.AccessDenied,
 		"You must reset your password using ALTER USER statement before executing this statement.")}
 )
+
+// ErrBadToken refuses a login by another cluster's token.
+var ErrBadToken error = doriserr.New(doriserr.AccessDenied, "Invalid token: it is not this cluster's")
 
 // IsTemporary reports whether err refuses a login only for a time, so that HTTP clients should keep their rows and retry.
 func IsTemporary(err error) bool {
@@ -97,6 +102,10 @@ type Guard struct {
 	User func(name string) *meta.User
 	// Report tells the leader of a login, and returns when User shows the block that a failure has caused.
 	Report func(ctx context.Context, user string, failed bool) error
+	// CatchUp, unless it is nil, updates the copy of the catalog before a login is refused.
+	CatchUp func(context.Context) error
+	// TicketKeys is nil on a node that takes no tickets.
+	TicketKeys func() [][]byte
 
 	mu      sync.Mutex
 	tallies map[string]*tally
@@ -110,28 +119,79 @@ type tally struct {
 	lastFailure, nextReport time.Time
 }
 
-// Decide takes note of a login whose password is right or not, and returns the error of CheckAccount. For a wrong
-// password it returns only that of a lock, which is the same for each password, so that guesses learn nothing.
-func (g *Guard) Decide(ctx context.Context, name string, right bool) error {
+// Login is what a client presents, on any port.
+type Login struct {
+	User, Password string
+	// Qualified says that User may end in "@cluster", as on the HTTP routes of Doris.
+	Qualified bool
+	// Purpose is what a ticket in place of the password must be for.
+	Purpose Purpose
+	// Proved, unless it is nil, is the result of a challenge that has replaced the password.
+	Proved *bool
+	// Denied, unless it is nil, replaces the error for a wrong user or password.
+	Denied error
+}
+
+// WithoutCluster drops the "@cluster" of a name. It serves messages: only Guard.Account says whom a name means.
+func WithoutCluster(name string) string {
+	name, _, _ = strings.Cut(name, "@")
+	return name
+}
+
+// Account returns the name that a login means, and its user or nil.
+func (g *Guard) Account(l Login) (string, *meta.User) {
+	if l.Qualified {
+		l.User = WithoutCluster(l.User)
+	}
+	return l.User, g.User(l.User)
+}
+
+// LogIn checks and counts a login. It returns the results of Account, even with an error. The caller must go on under that name.
+func (g *Guard) LogIn(ctx context.Context, l Login) (string, *meta.User, error) {
+	name, u := g.Account(l)
+	right, err := g.check(l, name, u)
+	// Only the last answer counts as a login: an old copy of the catalog may lack a new password, or an unlock.
+	if caughtUp := err != nil && g.CatchUp != nil && g.CatchUp(ctx) == nil; caughtUp {
+		name, u = g.Account(l)
+		right, err = g.check(l, name, u)
+	}
+	if byTicket := !right && g.TicketKeys != nil && (err == nil || LooksLikeTicket(l.Password)); byTicket {
+		return name, u, err
+	}
+	return name, u, cmp.Or(g.decide(ctx, name, right), err)
+}
+
+// check returns nil if a login opens the account of u. right says that the login has the password, and not a ticket.
+func (g *Guard) check(l Login, name string, u *meta.User) (right bool, err error) {
+	if l.Proved != nil {
+		right = *l.Proved && u != nil
+	} else {
+		right = CheckPassword(u, l.Password)
+	}
+	valid := right
+	if !right && g.TicketKeys != nil {
+		valid, err = CheckTicket(g.TicketKeys(), u, l.Purpose, l.Password, time.Now())
+	}
+	if valid {
+		return right, CheckAccount(u)
+	}
+	using := "YES"
+	if l.Password == "" {
+		using = "NO"
+	}
+	return false, cmp.Or[error](err, l.Denied, doriserr.New(doriserr.AccessDenied, "Access denied for user '%s' (using password: %s)", name, using))
+}
+
+// decide takes note of a login whose password is right or not, and returns the error of a lock.
+// That error is the same for each password, so that guesses learn nothing.
+func (g *Guard) decide(ctx context.Context, name string, right bool) error {
 	u := g.User(name)
 	if u == nil {
 		return nil
 	}
-	if err := CheckLock(u); err != nil {
+	if err := CheckLock(u); err != nil || !u.CountsFailures() {
 		return err
 	}
-	if u.CountsFailures() {
-		if err := g.count(ctx, name, right); err != nil {
-			return err
-		}
-	}
-	if right && Expired(u) {
-		return ErrExpired
-	}
-	return nil
-}
-
-func (g *Guard) count(ctx context.Context, name string, right bool) error {
 	t, err := g.note(name, right)
 	if t == nil {
 		return err

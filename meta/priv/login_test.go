@@ -44,7 +44,7 @@ func TestGuardReportsFewSuccesses(t *testing.T) {
 			t.Helper()
 			reports = 0
 			for range times {
-				if err := g.Decide(t.Context(), "u", right); err != nil {
+				if err := g.decide(t.Context(), "u", right); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -74,17 +74,17 @@ func TestGuardBoundsGuessesWithoutALeader(t *testing.T) {
 		var all sync.WaitGroup
 		for range 100 {
 			all.Go(func() {
-				if err := g.Decide(t.Context(), "u", false); err == nil {
+				if err := g.decide(t.Context(), "u", false); err == nil {
 					guesses.Add(1)
 				}
 			})
 		}
 		all.Wait()
-		if err := g.Decide(t.Context(), "u", true); guesses.Load() != 3 || !IsTemporary(err) {
+		if err := g.decide(t.Context(), "u", true); guesses.Load() != 3 || !IsTemporary(err) {
 			t.Errorf("%d guesses were answered, and then the right password got %v", guesses.Load(), err)
 		}
 		time.Sleep(unreportedFor)
-		if err := g.Decide(t.Context(), "u", true); err != nil {
+		if err := g.decide(t.Context(), "u", true); err != nil {
 			t.Error(err)
 		}
 	})
@@ -99,7 +99,7 @@ func TestRightLoginsSeldomWaitForALostLeader(t *testing.T) {
 		}}
 		start := time.Now()
 		for range 100 {
-			if err := g.Decide(t.Context(), "u", true); err != nil {
+			if err := g.decide(t.Context(), "u", true); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -107,4 +107,56 @@ func TestRightLoginsSeldomWaitForALostLeader(t *testing.T) {
 			t.Errorf("100 logins in a row took %s", took)
 		}
 	})
+}
+
+func TestLogIn(t *testing.T) {
+	native, sha2 := Hashes("pw")
+	ann := &meta.User{Name: "ann", NativeHash: native, SHA2Hash: sha2, Account: meta.Account{Attempts: 3, LockSeconds: 60}}
+	key, purpose := []byte("key"), ToLoad("d", "t")
+	ticket := NewTicket(key, ann, purpose, time.Now())
+	const denied = "Access denied for user 'ann' (using password: YES)"
+	for name, c := range map[string]struct {
+		login Login
+		// A backend takes tickets, and its catalog lacks the user until it has caught up.
+		backend  bool
+		refusal  string
+		failures int
+	}{
+		"right password":         {login: Login{User: "ann", Password: "pw"}},
+		"wrong password":         {login: Login{User: "ann", Password: "x"}, refusal: denied, failures: 1},
+		"unknown user":           {login: Login{User: "bob"}, refusal: "Access denied for user 'bob' (using password: NO)"},
+		"the port's own words":   {login: Login{User: "ann", Denied: errors.New("no")}, refusal: "no", failures: 1},
+		"with a cluster":         {login: Login{User: "ann@c", Password: "pw", Qualified: true}},
+		"a port without cluster": {login: Login{User: "ann@c", Password: "pw"}, refusal: "Access denied for user 'ann@c' (using password: YES)"},
+		"passed challenge":       {login: Login{User: "ann", Proved: new(true)}},
+		"failed challenge":       {login: Login{User: "ann", Password: "pw", Proved: new(false)}, refusal: denied, failures: 1},
+		"late catalog":           {login: Login{User: "ann", Password: "pw"}, backend: true},
+		"checked twice":          {login: Login{User: "ann", Password: "x"}, backend: true, refusal: denied, failures: 1},
+		"ticket":                 {login: Login{User: "ann", Password: ticket, Purpose: purpose}, backend: true},
+		"void ticket":            {login: Login{User: "ann", Password: ticket}, backend: true, refusal: denied},
+		"ticket at a frontend":   {login: Login{User: "ann", Password: ticket, Purpose: purpose}, refusal: denied, failures: 1},
+	} {
+		users, failures := map[string]*meta.User{"ann": ann}, 0
+		g := &Guard{User: func(name string) *meta.User { return users[name] }, Report: func(_ context.Context, _ string, failed bool) error {
+			if failed {
+				failures++
+			}
+			return nil
+		}}
+		if c.backend {
+			clear(users)
+			g.CatchUp = func(context.Context) error { users["ann"] = ann; return nil }
+			g.TicketKeys = func() [][]byte { return [][]byte{key} }
+		}
+		var refusal string
+		user, u, err := g.LogIn(t.Context(), c.login)
+		if err != nil {
+			refusal = err.Error()
+		} else if user != "ann" || u != ann {
+			t.Errorf("%s: logged in as %q", name, user)
+		}
+		if refusal != c.refusal || failures != c.failures {
+			t.Errorf("%s: got %q and %d failures, want %q and %d", name, refusal, failures, c.refusal, c.failures)
+		}
+	}
 }
