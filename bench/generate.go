@@ -147,23 +147,16 @@ func (g *Generator) comment(v *Value, n int) {
 	v.text = b[:n]
 }
 
-// WriteJSON writes n rows as lines of JSON.
-func (g *Generator) WriteJSON(w io.Writer, n int) error {
-	var b []byte
-	for range n {
-		b = appendJSON(b[:0], g.t, g.Next())
-		if _, err := w.Write(b); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // WriteCSV writes n rows as lines.
-func (g *Generator) WriteCSV(w io.Writer, n int) error {
+func (g *Generator) WriteCSV(w io.Writer, n int) error { return g.writeRows(w, n, appendCSV) }
+
+// WriteJSON writes n rows as lines of JSON.
+func (g *Generator) WriteJSON(w io.Writer, n int) error { return g.writeRows(w, n, appendJSON) }
+
+func (g *Generator) writeRows(w io.Writer, n int, appendRow func([]byte, *Table, Row) []byte) error {
 	var b []byte
 	for range n {
-		b = appendCSV(b[:0], g.t, g.Next())
+		b = appendRow(b[:0], g.t, g.Next())
 		if _, err := w.Write(b); err != nil {
 			return err
 		}

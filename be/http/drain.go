@@ -1,11 +1,10 @@
 package behttp
 
 import (
-	"errors"
-	"io"
 	"net/http"
-	"sync"
 	"time"
+
+	"dorisgo/internal/route"
 )
 
 const (
@@ -46,7 +45,7 @@ func (u *upload) SetReadDeadline(t time.Time) error {
 func (s *Server) answer(u *upload, status int, reply []byte) {
 	done := u.ended || u.r.Body == http.NoBody
 	if !done && u.length >= 0 && u.length <= smallBody && (u.started || u.r.Header.Get("Expect") == "") {
-		done = u.drain(smallBody+1, s.drainIdle, s.drainIdle)
+		done = route.Drain(http.NewResponseController(u.w), u, smallBody+1, s.drainIdle, s.drainIdle)
 	}
 	if done {
 		writeJSON(u.w, status, reply)
@@ -61,26 +60,6 @@ func (s *Server) answer(u *upload, status int, reply []byte) {
 		most = anonymousDrain
 	}
 	if duplex && rc.Flush() == nil {
-		u.drain(most, drainTime, s.drainIdle)
+		route.Drain(rc, u, most, drainTime, s.drainIdle)
 	}
-}
-
-var drainBuffers = sync.Pool{New: func() any { b := make([]byte, 32<<10); return &b }}
-
-// drain reads and drops a body until it ends, n bytes have come, the sender
-// pauses for idle, or the time is up. It reports whether the body ended.
-func (u *upload) drain(n int64, within, idle time.Duration) bool {
-	buf := drainBuffers.Get().(*[]byte)
-	defer drainBuffers.Put(buf)
-	for until := time.Now().Add(within); n > 0; {
-		if u.SetReadDeadline(time.Now().Add(min(idle, time.Until(until)))) != nil {
-			return false // without a deadline a sender could hold us for ever
-		}
-		got, err := u.Read(*buf)
-		n -= int64(got)
-		if err != nil {
-			return errors.Is(err, io.EOF)
-		}
-	}
-	return false
 }

@@ -2,16 +2,11 @@ package fehttp
 
 import (
 	"context"
-	"errors"
-	"io"
 	"net/http"
-	"sync"
 	"time"
 
 	"dorisgo/internal/route"
 )
-
-var drainBuffers = sync.Pool{New: func() any { b := make([]byte, 32<<10); return &b }}
 
 // beginDrain says before the answer whether the connection can live on: not if a
 // body may follow that no one will read to its end. It returns the request to go on with.
@@ -64,29 +59,11 @@ func (s *Server) drain(w http.ResponseWriter, r *http.Request) {
 	if _, err := w.Write(nil); err != nil || rc.EnableFullDuplex() != nil || rc.Flush() != nil {
 		return
 	}
-	if readAway(r.Body, rc, l) {
+	if route.Drain(rc, r.Body, l.DrainBytes, l.DrainTime, l.DrainIdle) {
 		return
 	}
 	// The rest of the body may still come, and must not be taken for a request.
 	if c, _, err := rc.Hijack(); err == nil {
 		c.Close()
 	}
-}
-
-// readAway reports whether the body came to its end within the bounds.
-func readAway(body io.Reader, rc *http.ResponseController, l Limits) bool {
-	buf := drainBuffers.Get().(*[]byte)
-	defer drainBuffers.Put(buf)
-	left := l.DrainBytes
-	for until := time.Now().Add(l.DrainTime); left > 0 && time.Now().Before(until); {
-		if rc.SetReadDeadline(time.Now().Add(l.DrainIdle)) != nil {
-			return false
-		}
-		n, err := body.Read(*buf)
-		left -= int64(n)
-		if err != nil {
-			return errors.Is(err, io.EOF)
-		}
-	}
-	return false
 }
