@@ -180,3 +180,13 @@ func KeyRuns(e *Engine, tabletID int64) *keyrun.Set { return e.tablets.get(table
 
 // CheckKeys is what Run does once a run is found damaged.
 var CheckKeys = (*Engine).checkKeys
+
+// LostIndexes are the tablets that are out of service because their key index lacks a part.
+func (e *Engine) LostIndexes() (ids []int64) {
+	for _, t := range e.tablets.sorted() {
+		if indexLost(t) {
+			ids = append(ids, t.TabletID)
+		}
+	}
+	return ids
+}

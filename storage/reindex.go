@@ -16,18 +16,8 @@ import (
 	"dorisgo/storage/tablet"
 )
 
-// LostIndexes are the tablets that are out of service because their key index lacks a part.
-// A clone restores all of it; RebuildIndex is for those that have no complete replica elsewhere.
-func (e *Engine) LostIndexes() (ids []int64) {
-	for _, t := range e.tablets.sorted() {
-		if indexLost(t) {
-			ids = append(ids, t.TabletID)
-		}
-	}
-	return ids
-}
-
-// indexLost reports whether a replica waits for RebuildIndex.
+// indexLost reports whether a replica waits for RebuildIndex, because its key index lacks a part. A clone restores
+// all of it; RebuildIndex is for a tablet that has no complete replica elsewhere.
 func indexLost(t *replica.Replica) bool {
 	loss, _ := t.IndexLoss()
 	return loss != nil && !t.Record().Superseded()

@@ -19,7 +19,6 @@ import (
 type Node interface {
 	Propose(ctx context.Context, c meta.Command) (meta.Result, error)
 	View(f func(*meta.State))
-	AppliedIndex() uint64
 }
 
 // Orders sends an FE's orders to a BE.

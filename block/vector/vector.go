@@ -176,15 +176,6 @@ func fill(dst []int32, code int32) {
 	}
 }
 
-// Text is a row's value in a vector of texts. NULL is empty.
-func (v *Vector) Text(row int32) []byte {
-	if v.plain != nil {
-		return v.plain.Raw(int(row))
-	}
-	var code [1]int32
-	return v.dictionary.plain.Raw(int(v.Codes(code[:], []int32{row})[0]))
-}
-
 // scratch is the memory of one call.
 type scratch struct {
 	numbers            []int64

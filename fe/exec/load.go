@@ -70,7 +70,7 @@ func (ld *loader) answer(r *receipt, reply *bepb.LoadReply, w *output) error {
 	}
 	*ld.vars.LastInsert = session.InsertInfo{
 		TxnID: reply.TxnId, Label: reply.Label, Database: r.db, Table: r.table, Status: status,
-		LoadedRows: int64(res.Loaded), FilteredRows: int64(res.Filtered), FirstErrorMsg: res.FirstError,
+		LoadedRows: int64(res.Loaded), FilteredRows: int64(res.Filtered),
 	}
 	b := appendField(w.ok.Info, "{'label':'", reply.Label)
 	b = appendField(b, ", 'status':'", status)

@@ -101,8 +101,6 @@ type RouteRequest struct {
 	// GroupCommit is true if the load may join a group: by header or, without
 	// one, by the table's property.
 	GroupCommit bool
-	// User is the authenticated user, empty for token logins.
-	User string
 }
 
 // Endpoint is an HTTP address. IPv6 hosts are without brackets.

@@ -77,7 +77,7 @@ func (s *Server) redirectTo(w http.ResponseWriter, r *http.Request, db, table st
 	}
 	// Group loads go where the others of their table go.
 	group := t.Props.CommitModeOf(header, false) != meta.OffMode
-	to, be, err := s.choose(r, RouteRequest{DB: db, Table: table, GroupCommit: group, User: user})
+	to, be, err := s.choose(r, RouteRequest{DB: db, Table: table, GroupCommit: group})
 	if err != nil {
 		return because(err.Error())
 	}

@@ -343,7 +343,7 @@ func TestGroupLoadsAreRoutedTogether(t *testing.T) {
 		f := &fakeFrontend{t: TableState{Props: meta.Properties{GroupCommitMode: tt.property}}}
 		addr := start(t, f, 1<<30)
 		res, _ := ask(t, "PUT", "http://"+addr+"/api/db/t3/_stream_load", "root", "", nil, "group_commit", tt.header)
-		if want := (RouteRequest{DB: "db", Table: "t3", GroupCommit: tt.want, User: "root"}); res.StatusCode != 307 || f.asked != want {
+		if want := (RouteRequest{DB: "db", Table: "t3", GroupCommit: tt.want}); res.StatusCode != 307 || f.asked != want {
 			t.Errorf("%d %+v, want %+v", res.StatusCode, f.asked, want)
 		}
 	}

@@ -45,7 +45,6 @@ type ConnInfo struct {
 	Capabilities uint32
 	// Charset is the collation id that the client sent in its handshake.
 	Charset uint8
-	TLS     bool
 	// Budget is what the session takes its transactions' memory from.
 	Budget *Budget
 }

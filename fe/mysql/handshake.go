@@ -105,7 +105,7 @@ func (c *conn) connect(ctx context.Context, user string) (err error) {
 	c.w.budget, c.w.held = c.server.BudgetOf(user), 0
 	c.session, err = c.server.handler.Connect(ctx, &ConnInfo{
 		ID: c.id, RemoteAddr: c.w.conn.RemoteAddr(), Attrs: c.attrs,
-		Capabilities: c.caps, Charset: c.charset, TLS: c.tls, Budget: c.w.budget,
+		Capabilities: c.caps, Charset: c.charset, Budget: c.w.budget,
 	})
 	return err
 }

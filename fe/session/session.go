@@ -52,13 +52,12 @@ type Session struct {
 
 // InsertInfo is the outcome of an INSERT.
 type InsertInfo struct {
-	TxnID              int64
-	Label              string
-	Database, Table    string
-	Status             string
-	LoadedRows         int64
-	FilteredRows       int64
-	FirstErrorMsg, URL string
+	TxnID           int64
+	Label           string
+	Database, Table string
+	Status          string
+	LoadedRows      int64
+	FilteredRows    int64
 }
 
 // New makes a session that starts with the global values.

@@ -44,13 +44,6 @@ type Info struct {
 	RPC string `json:"a"`
 }
 
-// Events hears of changes. The methods are called by one goroutine at a time
-// and must not block.
-type Events interface {
-	Joined(Info)
-	Gone(Info)
-}
-
 // Config is how a node takes part.
 type Config struct {
 	Info Info
@@ -67,7 +60,6 @@ type Config struct {
 	Tokens *trust.Tokens
 	// RejectedPeers hears of those who have none.
 	RejectedPeers *trust.RejectedPeers
-	Events        Events
 	Logger        *slog.Logger
 	// Rejoin is the time between polls for missing seeds, 10 s by default.
 	Rejoin time.Duration
@@ -114,9 +106,6 @@ func Start(cfg Config) (*Gossip, error) {
 	// Without it a rejected peer's connection is closed and not answered by an error.
 	mc.Label = "dorisgo"
 	mc.Delegate = s
-	if cfg.Events != nil {
-		mc.Events = &events{to: cfg.Events, self: mc.Name}
-	}
 	if keys := keysOf(cfg.Tokens); keys != nil {
 		ring, err := memberlist.NewKeyring(keys, keys[0])
 		if err != nil {
@@ -255,7 +244,8 @@ func (g *Gossip) Belong(cluster string) error {
 func (g *Gossip) Members() []Info {
 	var out []Info
 	for _, m := range g.list.Members() {
-		if info, ok := decode(m); ok {
+		var info Info
+		if err := json.Unmarshal(m.Meta, &info); err == nil && info.UUID != "" {
 			out = append(out, info)
 		}
 	}
@@ -278,33 +268,6 @@ func (g *Gossip) Stop() error {
 	}
 	return nil
 }
-
-func decode(n *memberlist.Node) (Info, bool) {
-	var info Info
-	if err := json.Unmarshal(n.Meta, &info); err != nil || info.UUID == "" {
-		return Info{}, false
-	}
-	return info, true
-}
-
-type events struct {
-	to   Events
-	self string
-}
-
-func (e *events) NotifyJoin(n *memberlist.Node) {
-	if info, ok := decode(n); ok && n.Name != e.self {
-		e.to.Joined(info)
-	}
-}
-
-func (e *events) NotifyLeave(n *memberlist.Node) {
-	if info, ok := decode(n); ok && n.Name != e.self {
-		e.to.Gone(info)
-	}
-}
-
-func (e *events) NotifyUpdate(n *memberlist.Node) { e.NotifyJoin(n) }
 
 // said gives memberlist what this node says of itself; nothing else rides on gossip.
 type said struct {

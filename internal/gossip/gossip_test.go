@@ -16,24 +16,12 @@ import (
 	"dorisgo/internal/trust"
 )
 
-type recorder struct {
-	joined chan Info
-	gone   chan Info
-}
-
-func (r recorder) Joined(i Info) { r.joined <- i }
-func (r recorder) Gone(i Info)   { r.gone <- i }
-
-func newRecorder() recorder {
-	return recorder{joined: make(chan Info, 16), gone: make(chan Info, 16)}
-}
-
-func start(t *testing.T, role Role, uuid, token string, ev Events, seeds ...string) *Gossip {
+func start(t *testing.T, role Role, uuid, token string, seeds ...string) *Gossip {
 	t.Helper()
 	g, err := Start(Config{
 		Info:     Info{Role: role, UUID: uuid, RPC: uuid + ".cluster.local:9060"},
 		BindHost: "127.0.0.1", Advertise: "127.0.0.1",
-		Seeds: seeds, Tokens: trust.Token(token), Events: ev, Logger: slog.New(slog.DiscardHandler), Rejoin: 200 * time.Millisecond,
+		Seeds: seeds, Tokens: trust.Token(token), Logger: slog.New(slog.DiscardHandler), Rejoin: 200 * time.Millisecond,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -41,23 +29,25 @@ func start(t *testing.T, role Role, uuid, token string, ev Events, seeds ...stri
 	return g
 }
 
-// wait returns what is heard of a node; the test's time limit bounds it.
-func wait(ch <-chan Info, uuid string) Info {
-	for i := range ch {
-		if i.UUID == uuid {
-			return i
+// wait returns what g knows of a node, once the node is a member or no longer one. The test's time limit bounds it.
+func wait(g *Gossip, uuid string, member bool) Info {
+	for ; ; time.Sleep(5 * time.Millisecond) {
+		known := map[string]Info{}
+		for _, m := range g.Members() {
+			known[m.UUID] = m
+		}
+		if info, ok := known[uuid]; ok == member {
+			return info
 		}
 	}
-	panic("the recorder closed its channel")
 }
 
 func TestNodesFindEachOther(t *testing.T) {
-	r := newRecorder()
-	a := start(t, FE, "fe-1", "secret", r)
+	a := start(t, FE, "fe-1", "secret")
 	defer a.Stop()
 	seed := fmt.Sprintf("127.0.0.1:%d", a.Port())
-	b := start(t, BE, "be-1", "secret", nil, seed)
-	got := wait(r.joined, "be-1")
+	b := start(t, BE, "be-1", "secret", seed)
+	got := wait(a, "be-1", true)
 	if got.Role != BE || got.RPC != "be-1.cluster.local:9060" {
 		t.Errorf("heard of %+v", got)
 	}
@@ -67,11 +57,11 @@ func TestNodesFindEachOther(t *testing.T) {
 	if err := errors.Join(b.list.Leave(0), b.Stop()); err != nil {
 		t.Fatal(err)
 	}
-	wait(r.gone, "be-1")
+	wait(a, "be-1", false)
 	// The same node under another address is welcome at once.
-	b = start(t, BE, "be-1", "secret", nil, seed)
+	b = start(t, BE, "be-1", "secret", seed)
 	defer b.Stop()
-	wait(r.joined, "be-1")
+	wait(a, "be-1", true)
 }
 
 // TestSilentSeedsDelayNothing: the node joins and stops while it still waits for their answers.
@@ -81,16 +71,15 @@ func TestSilentSeedsDelayNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer silent.Close()
-	heard := newRecorder()
-	a := start(t, FE, "a", "token", heard)
+	a := start(t, FE, "a", "token")
 	defer a.Stop()
-	b := start(t, BE, "b", "token", nil, silent.Addr().String(), net.JoinHostPort("127.0.0.1", strconv.Itoa(a.Port())))
+	b := start(t, BE, "b", "token", silent.Addr().String(), net.JoinHostPort("127.0.0.1", strconv.Itoa(a.Port())))
 	asked, err := silent.Accept()
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer asked.Close()
-	wait(heard.joined, "b")
+	wait(a, "b", true)
 	_ = b.Stop() // its goodbye may be late
 	if err := asked.SetReadDeadline(time.Now().Add(10 * time.Millisecond)); err != nil {
 		t.Fatal(err)
@@ -101,18 +90,15 @@ func TestSilentSeedsDelayNothing(t *testing.T) {
 }
 
 func TestAnotherTokenIsNotHeard(t *testing.T) {
-	r := newRecorder()
-	a := start(t, FE, "fe-1", "secret", r)
+	a := start(t, FE, "fe-1", "secret")
 	defer a.Stop()
 	seed := fmt.Sprintf("127.0.0.1:%d", a.Port())
-	outsider := start(t, BE, "outsider", "guess", nil, seed)
+	outsider := start(t, BE, "outsider", "guess", seed)
 	defer outsider.Stop()
-	friend := start(t, BE, "be-1", "secret", nil, seed)
+	friend := start(t, BE, "be-1", "secret", seed)
 	defer friend.Stop()
 	// The outsider began first: it would have been heard before the friend.
-	if got := <-r.joined; got.UUID != "be-1" {
-		t.Errorf("heard of %+v", got)
-	}
+	wait(a, "be-1", true)
 	for _, m := range a.Members() {
 		if m.UUID == "outsider" {
 			t.Error("a node with another token is a member")
@@ -130,14 +116,13 @@ func TestMetadataThatDoNotFitAreRefused(t *testing.T) {
 // TestKeysChange: nodes whose tokens change one after the other stay members, and those
 // with the old token alone are rejected in the end.
 func TestKeysChange(t *testing.T) {
-	r := newRecorder()
 	write := func(file, text string) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
 	quiet := slog.New(slog.DiscardHandler)
-	open := func(uuid string, ev Events, seeds ...string) (*Gossip, string) {
+	open := func(uuid string, seeds ...string) (*Gossip, string) {
 		file := filepath.Join(t.TempDir(), "tokens")
 		write(file, "old")
 		tokens, err := trust.OpenTokens("", file, quiet)
@@ -146,19 +131,19 @@ func TestKeysChange(t *testing.T) {
 		}
 		g, err := Start(Config{
 			Info: Info{Role: BE, UUID: uuid, RPC: "x:1"}, BindHost: "127.0.0.1", Advertise: "127.0.0.1",
-			Seeds: seeds, Tokens: tokens, Events: ev, Logger: quiet, Rejoin: time.Hour,
+			Seeds: seeds, Tokens: tokens, Logger: quiet, Rejoin: time.Hour,
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
 		return g, file
 	}
-	a, aFile := open("a", r)
+	a, aFile := open("a")
 	defer a.Stop()
 	seed := fmt.Sprintf("127.0.0.1:%d", a.Port())
-	b, bFile := open("b", nil, seed)
+	b, bFile := open("b", seed)
 	defer b.Stop()
-	wait(r.joined, "b")
+	wait(a, "b", true)
 	// A renewal in the background could put back keys that it read before a change.
 	for _, g := range []*Gossip{a, b} {
 		g.cancel()
@@ -181,7 +166,7 @@ func TestKeysChange(t *testing.T) {
 	if keys := a.ring.GetKeys(); len(keys) != 1 {
 		t.Errorf("%d keys are left", len(keys))
 	}
-	late, _ := open("late", nil)
+	late, _ := open("late")
 	defer late.Stop()
 	if _, err := late.list.Join([]string{seed}); err == nil {
 		t.Error("the old token still opens the door")

@@ -46,7 +46,7 @@ var doors = []door{
 	{"go.etcd.io/bbolt", []string{"raftfsm"},
 		"the raft store is raftfsm's", "raftfsm.Node"},
 	{"github.com/hashicorp/memberlist", []string{"internal/gossip"},
-		"gossip gives hints and nothing else", "gossip.Events"},
+		"gossip gives hints and nothing else", "gossip.Gossip"},
 	{"github.com/cockroachdb/pebble/v2", []string{"storage", "block/extsort", "internal/fsutil", "internal/logmark", "raftfsm", "groupcommit", "groupcommit/wal", "be", "standalone", "cmd/dorisgo", "test/testcluster"},
 		"Pebble is storage's; the others may use its vfs alone", "storage.Engine"},
 	{"github.com/go-mysql-org/go-mysql", []string{"fe/mysql"},

@@ -18,9 +18,6 @@ import (
 type Decoder struct {
 	// NoBackslashEscapes is the SQL mode of that name.
 	NoBackslashEscapes bool
-	// MultiStatements allows another statement after a semicolon; Result.End
-	// says where.
-	MultiStatements bool
 	// Expressions makes values that are not literals be computed, as far as
 	// package eval can. Without it they end in an ExpressionError.
 	Expressions bool
@@ -90,8 +87,6 @@ type Result struct {
 	Refusal error
 	// FirstID is the first automatic id that a backend gave the rows of a query, or 0.
 	FirstID int64
-	// End is the position after the statement and its semicolon.
-	End int
 	// Upsert is the position of a row alias or ON DUPLICATE KEY UPDATE after the rows,
 	// which the caller has to read; 0 for none.
 	Upsert int
@@ -184,8 +179,7 @@ func startsUpsert(sql []byte, t token.Token) bool { return t.IsWord(sql, "ON") |
 
 // end checks what follows the statement.
 func (d *Decoder) end() error {
-	d.res.End = d.pos
-	if !d.MultiStatements && !token.OnlyBlank(d.src[d.pos:]) {
+	if !token.OnlyBlank(d.src[d.pos:]) {
 		return d.syntax("<EOF>")
 	}
 	return nil

@@ -49,7 +49,7 @@ func FuzzText(f *testing.F) {
 		if h.ValuesPos > len(sql) {
 			t.Fatalf("values at %d of %d", h.ValuesPos, len(sql))
 		}
-		d := Decoder{NoBackslashEscapes: mode&1 != 0, Expressions: mode&2 != 0, MultiStatements: mode&4 != 0}
+		d := Decoder{NoBackslashEscapes: mode&1 != 0, Expressions: mode&2 != 0}
 		g := fuzzTarget(t, mode&8 == 0)
 		b := block.New(wide.Types())
 		r, err := d.Text([]byte("()"), 0, g, b)

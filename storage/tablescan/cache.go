@@ -134,13 +134,6 @@ func (c *Cache) remove(k key) {
 	delete(c.items, k)
 }
 
-// Bytes is the memory that the cache takes.
-func (c *Cache) Bytes() int64 {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.bytes
-}
-
 // Sweep releases the items that are idle, and those of rowsets that were merged away, dropped or damaged.
 func (c *Cache) Sweep() {
 	// A replica's lock may be held across a write, for which scans of other tablets should not wait.
