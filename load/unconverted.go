@@ -119,10 +119,7 @@ func (r *Rows) refused(row, col int, text []byte, err error, strict bool) (reaso
 		// A NULL would lose the good members too.
 		return r.cannotConvert(col, ce.Text, ce.Reason)
 	case ce.Kind == value.TooLong:
-		limit := r.opts.StringLimit
-		if limit == 0 {
-			limit = value.MaxStringLength
-		}
+		limit := cmp.Or(r.opts.StringLimit, value.MaxStringLength)
 		if c.Type.Length > 0 {
 			limit = int(c.Type.Length)
 		}

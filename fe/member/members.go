@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"slices"
 	"strings"
@@ -327,9 +328,7 @@ func (m *Members) poll(ctx context.Context) (found map[string]*Seen, silent []er
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.other = twin
-	for id, s := range found {
-		m.seen[id] = s
-	}
+	maps.Copy(m.seen, found)
 	return found, silent
 }
 

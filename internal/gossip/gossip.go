@@ -90,9 +90,7 @@ func Start(cfg Config) (*Gossip, error) {
 	}
 	mc := memberlist.DefaultLANConfig()
 	nonce := make([]byte, 4)
-	if _, err := rand.Read(nonce); err != nil {
-		return nil, fmt.Errorf("cannot create a boot nonce: %w", err)
-	}
+	rand.Read(nonce)
 	mc.Name = cfg.Info.UUID + "-" + hex.EncodeToString(nonce)
 	// memberlist would listen on all addresses if it were given a name.
 	bind, err := net.ResolveIPAddr("ip", cmp.Or(cfg.BindHost, "0.0.0.0"))
@@ -119,11 +117,7 @@ func Start(cfg Config) (*Gossip, error) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	g := &Gossip{list: list, said: s, cancel: cancel, tokens: cfg.Tokens, ring: mc.Keyring}
-	rejoin := cfg.Rejoin
-	if rejoin <= 0 {
-		rejoin = 10 * time.Second
-	}
-	g.wg.Go(func() { g.keepJoined(ctx, cfg.Seeds, rejoin, cfg.Logger) })
+	g.wg.Go(func() { g.keepJoined(ctx, cfg.Seeds, cmp.Or(cfg.Rejoin, 10*time.Second), cfg.Logger) })
 	return g, nil
 }
 
@@ -218,11 +212,7 @@ func (g *Gossip) missing(ctx context.Context, seeds []string) []string {
 		if err != nil {
 			ips = []string{host}
 		}
-		found := false
-		for _, ip := range ips {
-			found = found || members[net.JoinHostPort(ip, port)]
-		}
-		if !found {
+		if !slices.ContainsFunc(ips, func(ip string) bool { return members[net.JoinHostPort(ip, port)] }) {
 			out = append(out, s)
 		}
 	}

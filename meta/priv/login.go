@@ -132,7 +132,7 @@ type Login struct {
 	Denied error
 }
 
-// WithoutCluster drops the "@cluster" of a name. It serves messages: only Guard.Account says whom a name means.
+// WithoutCluster drops the "@cluster" of a name. It is for refusals before a look-up: only Guard.Account says whom a name means.
 func WithoutCluster(name string) string {
 	name, _, _ = strings.Cut(name, "@")
 	return name

@@ -137,10 +137,7 @@ func (d *Decoder) rows(pos int, b *block.Block) error {
 	if d.params != nil {
 		d.params.rewind()
 	}
-	limit := d.MaxBytes
-	if limit == 0 {
-		limit = defaultMaxBytes
-	}
+	limit := cmp.Or(d.MaxBytes, defaultMaxBytes)
 	limit += b.Bytes()
 	for {
 		if d.row%rowsBetweenChecks == rowsBetweenChecks-1 && b.Bytes() > limit {
