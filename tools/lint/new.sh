@@ -26,11 +26,12 @@ added() {
 }
 
 lint_go() {
-  local mod dir touched
+  local mod dir touched released
+  released=$(cat "$(printf '%s\n' test/e2e/testdata/releases/*/commit | sort -V | tail -n 1)")
   for mod in $(git ls-files '*/go.mod'); do
     dir=$(dirname "$mod")
-    touched=$(changed d $release_0_2 "$dir/*.go")
-    # Loading the dependencies of a module can take minutes.
+    touched=$(changed d "$released" "$dir/*.go")
+    # Loading the dependencies of a module can take minutes, and what the last release had was linted then.
     [ -n "$touched" ] || continue
     echo "lint $dir"
     (cd "$dir" && "$top/bin/golangci-lint" run --config "$top/.golangci.yml" --new-from-rev $release_0_2)
