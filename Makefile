@@ -34,7 +34,7 @@ help:
 
 ## build: the static binary bin/dorisgo, and the licences of what is in it.
 build: compiler
-	go build -o bin/dorisgo -ldflags '$(LDFLAGS)' ./cmd/dorisgo
+	$(LESS_GC) go build -o bin/dorisgo -ldflags '$(LDFLAGS)' ./cmd/dorisgo
 	@./packaging/licenses >bin/licenses.txt
 
 .PHONY: install uninstall
@@ -99,8 +99,8 @@ FAST_LINKER = $(if $(STATIC),$(or $(MOLD),$(GOLD_$(ARCH))))
 # DWARF, yet each link would compile a program to learn whether that can be compressed.
 TEST_LDFLAGS = -compressdwarf=false$(if $(STATIC), -extldflags=-Wl$(COMMA)--no-export-dynamic)
 COMMA = ,
-# VET has all checks that go test would run again.
-GO_TEST = $(if $(FAST_LINKER),COMPILER_PATH=$(FAST_LINKER) )go test -vet=off -timeout 30m -toolexec '$(LESS_GC)' -ldflags '$(TEST_LDFLAGS)'
+# make lint has all checks of go vet. CI adds -json by TEST_FLAGS.
+GO_TEST = $(if $(FAST_LINKER),COMPILER_PATH=$(FAST_LINKER) )go test -vet=off -timeout 30m -toolexec '$(LESS_GC)' -ldflags '$(TEST_LDFLAGS)' $(TEST_FLAGS)
 # Go's monitor thread polls every 20 us in each process that has just woken up. Letting Linux fire
 # the timers of a shell and its children up to 1 ms late saves test/e2e a tenth of its CPU time.
 TIMER_SLACK = { echo 1000000 >/proc/self/timerslack_ns; } 2>/dev/null;
@@ -109,70 +109,66 @@ RETRY ?=
 E2E_TEST = $(GO_TEST) -exec '$(RETRY)' ./test/e2e -dorisgo ../../bin/dorisgo
 # Property tests draw the same cases each time, so that only a change fails them. 0 draws new ones.
 export RAPID_SEED ?= 1
-# Clusters of processes that lose nodes under load, and then wait for real timers. make test
-# leaves such faults to test/sim and test/testcluster.
-FAULT_TESTS = ^Test(ColdRecovery|ColdReleasedData|CrashBackend|CrashFrontend|CrashReplicas|EveryDamage|JoinAndLeave|LostRoot|PausedReplica|RollingRestart|SilentBackend|TheLeaderGoes)$$
+# Each slow test says how much of it runs with -short (test/effort).
+SHORT = -short
 
 # The tests of these packages run frontends or backends on the real clock, so each package runs alone.
-CLUSTER_PACKAGES = be fe standalone cmd/dorisgo test/testcluster
-UNIT_PACKAGES = $(filter-out $(addprefix dorisgo/,$(CLUSTER_PACKAGES) test/e2e),$(shell GOFLAGS='$(GOFLAGS)' go list ./...))
+CLUSTER_PACKAGES = be standalone test/testcluster
+# The rigs in test/ take longest, so they start first.
+UNIT_PACKAGES = $(filter-out $(addprefix dorisgo/,$(CLUSTER_PACKAGES) test/e2e),$(shell GOFLAGS='$(GOFLAGS)' go list ./test/... ./...))
 
-.PHONY: test-unit test-cluster test-e2e faults contract
-## test: go vet, test-unit, test-cluster and test-e2e. Needs Go, a C++ compiler, curl and openssl.
+.PHONY: test-one test-unit test-cluster test-e2e sweeps faults contract
+## test: test-unit, test-cluster and test-e2e, with a sample of each sweep. Needs Go, a C++ compiler, curl and openssl.
+## SLOW_TESTS=1 adds the slow tests, as CI does.
 test: compiler
-	$(VET) ./...
 	@$(TIMER_SLACK) $(MAKE) --no-print-directory --keep-going --jobs=1 test-unit test-cluster test-e2e
+
+## test-one: the tests of package PKG that match TEST, in full: make test-one PKG=./meta TEST=TestRecordedLogs.
+test-one: compiler
+	@$(GO_TEST) -run '$(value TEST)' $(or $(PKG),$(error name a package, as in PKG=./meta))
 
 ## test-unit: the tests that start no real cluster, the simulation among them.
 test-unit: compiler
-	@$(GO_TEST) ./test/sim $(UNIT_PACKAGES)
+	@$(GO_TEST) $(SHORT) $(UNIT_PACKAGES)
 
 ## test-cluster: the tests that run frontends and backends in their own process.
 test-cluster: compiler
-	$(GO_TEST) -p 1 $(addprefix ./,$(CLUSTER_PACKAGES))
+	$(GO_TEST) $(SHORT) -p 1 $(addprefix ./,$(CLUSTER_PACKAGES))
 
-## test-e2e: the tests of the real binary, except those of make faults.
-test-e2e: build
-	$(E2E_TEST) -skip '$(FAULT_TESTS)'
+## test-e2e: the tests of the real binary, except the slowest.
+# The static binary is slow to link, so without SLOW_TESTS the tests build a dynamic one.
+test-e2e: $(if $(SLOW_TESTS),build,compiler)
+	$(E2E_TEST) $(SHORT) $(if $(SLOW_TESTS),,-dorisgo=)
+
+## sweeps: test-unit and test-cluster with all their tests, and every case of each sweep.
+sweeps:
+	@$(MAKE) --no-print-directory --keep-going --jobs=1 test-unit test-cluster SHORT=
 
 ## contract: 500 clients check the write contract while a backend and the leader are killed.
 contract: build
 	$(RETRY) ./examples/contract.sh
 
-## faults: kills, pauses and restarts the nodes of real clusters under load.
+## faults: all tests of the real binary, also those that kill, pause and restart the nodes of real clusters under load.
 faults: build
-	E2E_CRASH_ROUNDS=4 $(E2E_TEST) -run '$(FAULT_TESTS)'
+	E2E_CRASH_ROUNDS=4 $(E2E_TEST) -timeout 1h
 
 # The race detector runs where code or tests have goroutines, locks or unsafe pointers, which it checks too.
 RACY = ^[[:space:]]*go [a-zA-Z(]|\.(Go|AfterFunc|Parallel)\(|"(sync|sync/atomic|testing/synctest|unsafe|C)"$$
-# The detector makes these tests ten times slower, so only make test runs them: long sweeps over inputs or crash
-# points in one goroutine, and simulations that repeat one fault in many variants. SWEEPS= skips none.
-INPUT_SWEEPS = DamagedSnapshotsAreRefused|NestingMultipliesNothing|RecordedLogs|TheLargestStatements
-STORAGE_SWEEPS = (Unique|ColdUnique|Partial|Deletes)Model|(Clone|Repair|Unique)Crash|DamagedPebble|BallastFollowsPebble
-FAULT_SWEEPS = APrecommittedLoadLosesAReplica|RowsOutliveTheirOriginAtEveryStep|LateReportsOfAMovedReplica|LoadsOutliveTheLeader|HoldersRestart|ASalvageIsInterruptedAtEveryStep
-# These compare thousands of answers with a reference. make race runs them, but CI has no time for them.
-COMPARISONS = (Doris)?Answers|(Eval|Predicate|Constants|Folds)Agree.*|EveryFunctionHasItsType|.*MultiplyNothing|(BindingChanges|HiddenConditionsChange)NoAnswer|Zones|RandomQueries
-SWEEPS = ^Test($(INPUT_SWEEPS)|$(STORAGE_SWEEPS)|$(FAULT_SWEEPS)|$(COMPARISONS))$$
-# CI has time for the detector only on the simulation's random faults, which mix all kinds. make race runs all its tests.
-RACED_SIMULATIONS = TestRandomFaults
-# The tests of these packages mostly decode inputs, translate them or step through a model in one goroutine, so they too are left to make race.
-RACED_LATER = ./block/parquet ./client/sniff ./sql/translate ./storage/export ./test/randtest ./test/replicatest ./test/sqltest
-RACE_TEST = $(GO_TEST) -race -short -skip '$(SWEEPS)' -timeout 2h
-RACY_PACKAGES = $$(for dir in $(filter-out ./internal/lint ./test/sim $(RACED_LATER),$(UNIT_PACKAGES:dorisgo/%=./%)); do ! grep -qE '$(RACY)' $$dir/*.go || echo $$dir; done)
+RACY_PACKAGES = $$(for dir in $(filter-out ./internal/lint,$(UNIT_PACKAGES:dorisgo/%=./%)); do ! grep -qE '$(RACY)' $$dir/*.go || echo $$dir; done)
+RACE_TEST = $(GO_TEST) -race -timeout 2h
 
 .PHONY: race-unit race-cluster
-## race: race-unit and race-cluster. SWEEPS= includes the long sweeps.
+## race: race-unit and race-cluster, with the slow tests and the samples of make test.
 race:
-	@$(MAKE) --no-print-directory --keep-going --jobs=1 race-unit race-cluster COMPARISONS= RACED_LATER= RACED_SIMULATIONS=.
+	@$(MAKE) --no-print-directory --keep-going --jobs=1 race-unit race-cluster SHORT=
 
-## race-unit: test-unit under the race detector, without its longest tests.
+## race-unit: test-unit under the race detector, with smaller samples.
 race-unit: compiler
-	@$(RACE_TEST) ./storage $(RACY_PACKAGES)
-	@$(RACE_TEST) -run '$(RACED_SIMULATIONS)' ./test/sim
+	@$(RACE_TEST) $(SHORT) $(RACY_PACKAGES)
 
 ## race-cluster: test-cluster under the race detector.
 race-cluster: compiler
-	$(RACE_TEST) -p 1 $(addprefix ./,$(CLUSTER_PACKAGES))
+	$(RACE_TEST) -p 1 -parallel $$(getconf _NPROCESSORS_ONLN) $(addprefix ./,$(CLUSTER_PACKAGES))
 
 .PHONY: release-check
 ## release-check: every check that .ci/run leaves out; needs root on Debian (docs/internals/testing.md).

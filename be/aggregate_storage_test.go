@@ -21,6 +21,7 @@ import (
 	"dorisgo/storage/clone"
 	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
+	"dorisgo/test/effort"
 	"dorisgo/value"
 )
 
@@ -313,7 +314,7 @@ var aggregateSeeds = flag.Uint64("aggregate-seeds", 2, "how many histories TestA
 
 func TestAggregateModel(t *testing.T) {
 	for seed := range *aggregateSeeds {
-		t.Run(fmt.Sprint("seed ", seed+1), func(t *testing.T) { runAggregateModel(t, seed+1, 70) })
+		t.Run(fmt.Sprint("seed ", seed+1), func(t *testing.T) { runAggregateModel(t, seed+1, effort.Pick(10, 25, 70)) })
 	}
 }
 

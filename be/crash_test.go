@@ -19,6 +19,7 @@ import (
 	"dorisgo/groupcommit/wal"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
+	"dorisgo/test/effort"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")
@@ -117,7 +118,7 @@ func TestCrash(t *testing.T) {
 	golden(t, "testdata/trace.txt", r.trace)
 	t.Logf("%d crashes", len(r.pictures))
 	for i, p := range r.pictures {
-		if testing.Short() && i%2 != 0 {
+		if i%effort.Pick(25, 5, 1) != 0 {
 			continue
 		}
 		synctest.Test(t, func(t *testing.T) {

@@ -17,6 +17,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/test/effort"
 )
 
 var (
@@ -31,7 +32,7 @@ var (
 // with success is there once, one that was told "failed" is not there, and one
 // with an unknown outcome at most once.
 func TestRandomFaults(t *testing.T) {
-	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+	for seed := *firstSeed; seed < *firstSeed+effort.Pick(2, 4, *seeds); seed++ {
 		bubble(t, func(t *testing.T) {
 			defer func() {
 				if t.Failed() {

@@ -11,6 +11,7 @@ import (
 
 	"dorisgo/groupcommit/wal"
 	"dorisgo/meta"
+	"dorisgo/test/effort"
 )
 
 // TestOneDamagedByte damages each byte of a WAL in turn. Either every acknowledged
@@ -34,7 +35,8 @@ func TestOneDamagedByte(t *testing.T) {
 	}
 	last := frames[len(frames)-1]
 	salvaged := 0
-	for at := range last.End {
+	step := effort.Pick(25, 5, 1)
+	for at := int64(0); at < last.End; at += int64(step) {
 		bubble(t, func(t *testing.T) {
 			f := then.copy(t)
 			fs := disk.CrashClone(vfs.CrashCloneCfg{})
@@ -74,7 +76,7 @@ func TestOneDamagedByte(t *testing.T) {
 			t.Fatalf("with byte %d damaged", at)
 		}
 	}
-	if salvaged < 100 {
+	if salvaged < 100/step {
 		t.Errorf("only %d damaged files were salvaged", salvaged)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/test/effort"
 )
 
 // slowSink makes commits take time. They take turns, as publishes do.
@@ -116,6 +117,9 @@ func TestVisibilityIsBounded(t *testing.T) {
 		"loads of 4 s a time": {perRow: 20 * ms, later: 20 * ms, interval: time.Second, writers: 4, rows: 200, leastRows: 1900, gap: 8 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if tc.tables == 0 {
+				effort.Needs(t, effort.Usual)
+			}
 			bubble(t, func(t *testing.T) {
 				begun := time.Now()
 				n, s := startSlow(t, tc.latency, func(rows int64) time.Duration {

@@ -17,6 +17,7 @@ import (
 	"dorisgo/groupcommit/witness"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
+	"dorisgo/test/effort"
 )
 
 // powerCut is two holders at one moment.
@@ -113,7 +114,7 @@ func TestCrashOfAHolderAtEveryFileOperation(t *testing.T) {
 // Messages are late, connections break, and backends crash or only seem dead; once a disk is
 // destroyed. Some loads have tokens, and are repeated anywhere until they succeed.
 func TestRandomHolders(t *testing.T) {
-	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+	for seed := *firstSeed; seed < *firstSeed+effort.Pick(2, 4, *seeds); seed++ {
 		bubble(t, func(t *testing.T) { randomHolders(t, seed) })
 		if t.Failed() {
 			t.Fatalf("go test -run RandomHolders -first-seed %d -seeds 1", seed)

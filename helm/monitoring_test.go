@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/goccy/go-yaml"
+
+	"dorisgo/test/effort"
 )
 
 func TestEveryQuerySelectsTheJob(t *testing.T) {
@@ -43,6 +45,7 @@ func TestEveryQuerySelectsTheJob(t *testing.T) {
 var promtool = flag.String("promtool", "promtool", "the tool of Prometheus that evaluates the alerts")
 
 func TestAlertsFire(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	if _, err := exec.LookPath(*promtool); err != nil {
 		t.Skip("needs Debian's prometheus:", err)
 	}

@@ -15,6 +15,7 @@ import (
 
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/metapb"
+	"dorisgo/test/effort"
 )
 
 const (
@@ -314,12 +315,13 @@ func TestWhatMetadataForgotIsNotGone(t *testing.T) {
 
 func TestDamagedSnapshotsAreRefused(t *testing.T) {
 	good := snapshotBytes(t, applySamples(t))
-	for n := range good {
+	step := effort.Pick(289, 17, 1)
+	for n := 0; n < len(good); n += step {
 		if _, err := Restore(bytes.NewReader(good[:n])); err == nil {
 			t.Fatalf("a snapshot cut after %d of %d bytes is accepted", n, len(good))
 		}
 	}
-	for i := range good {
+	for i := 0; i < len(good); i += step {
 		bad := bytes.Clone(good)
 		bad[i] ^= 0x10
 		if _, err := Restore(bytes.NewReader(bad)); err == nil {

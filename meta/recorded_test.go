@@ -18,6 +18,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/meta/txn"
+	"dorisgo/test/effort"
 )
 
 var record = flag.Bool("record", false, "record logs at the newest feature level, unless a release has it")
@@ -69,6 +70,9 @@ func TestRecordedLogs(t *testing.T) {
 		logs := readLogs(t, path)
 		if len(logs) == 0 {
 			t.Errorf("%s has no logs", path)
+		}
+		if effort.Below(effort.Broad) {
+			logs = logs[:(len(logs)+7)/8]
 		}
 		for i, l := range logs {
 			if !bytes.Equal(outcome(t, l.commands), l.outcome) {

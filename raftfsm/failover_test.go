@@ -17,6 +17,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/test/effort"
 )
 
 // hangingStore is a store whose writes wait while it hangs.
@@ -332,7 +333,7 @@ func TestFailover(t *testing.T) {
 				g := newGroup(t, *members, func(c *Config) { c.Memory.Log = newHangingStore() })
 				defer g.close(t)
 				var took []time.Duration
-				for round := range *failovers {
+				for round := range effort.Pick(3, 10, *failovers) {
 					leader := g.leader(t)
 					time.Sleep(time.Second + time.Duration(random.Int64N(int64(time.Second)))) // any moment between two heartbeats
 					start := time.Now()

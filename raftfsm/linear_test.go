@@ -15,6 +15,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/test/effort"
 )
 
 // register is one of the State's variables: what is written, or "" for a read, and what
@@ -211,7 +212,7 @@ func linear(t *testing.T, seed uint64, how reading) bool {
 // TestReadsAreLinear: whatever happens to the nodes, a read through any of them sees
 // each write that was acknowledged before. The test notices when a rule is broken.
 func TestReadsAreLinear(t *testing.T) {
-	for seed := range uint64(10) {
+	for seed := range effort.Pick[uint64](1, 3, 10) {
 		if !linear(t, seed, reading{name: "by the rules"}) {
 			t.Errorf("seed %d fails", seed)
 		}

@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"dorisgo/meta"
+	"dorisgo/test/effort"
 )
 
 // TestAMemberThatIsBackGetsTheLog at once, however long it was away. Raft by itself pauses
 // longer after each failure, up to ten seconds.
 func TestAMemberThatIsBackGetsTheLog(t *testing.T) {
-	for _, away := range []time.Duration{10 * time.Second, time.Minute, 10 * time.Minute} {
+	for _, away := range effort.Sample([]time.Duration{time.Minute, 10 * time.Second, 10 * time.Minute}, 3) {
 		synctest.Test(t, func(t *testing.T) {
 			g := newGroup(t, 3, nil)
 			defer g.close(t)

@@ -16,6 +16,7 @@ import (
 
 	"dorisgo/storage"
 	"dorisgo/storage/storagetest"
+	"dorisgo/test/effort"
 )
 
 // gateFS keeps CrashClone away from the two calls that take MemFS' clone lock
@@ -176,7 +177,7 @@ func TestCrash(t *testing.T) {
 			o.StaleSweep, o.CompactMinFiles, o.Objects = -1, 3, l.bucket.Client()
 			l.script(t, o)
 			t.Logf("%d crashes", len(l.pictures))
-			for _, p := range l.pictures {
+			for _, p := range effort.Sample(l.pictures, 5) {
 				after := options(p.fs)
 				after.Roots, after.Rand, after.Objects = o.Roots, newRand(seed), p.bucket.Client()
 				err := p.check(t.Context(), after)

@@ -13,6 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"dorisgo/storage"
+	"dorisgo/test/effort"
 )
 
 // holeRowsets are what version v of the script brings to the tablets 11, of
@@ -92,7 +93,7 @@ func TestCloneCrash(t *testing.T) {
 			o.StaleSweep, o.Rand = -1, newRand(seed)
 			l.holeScript(t, o, src)
 			t.Logf("%d crashes", len(l.pictures))
-			for i, p := range l.pictures {
+			for i, p := range effort.Sample(l.pictures, 5) {
 				after := options(p.fs)
 				after.Roots, after.Rand, after.StaleSweep = o.Roots, newRand(seed+uint64(i)+1), -1
 				err := p.checkHoles(t.Context(), after, src)

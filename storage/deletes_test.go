@@ -14,6 +14,7 @@ import (
 	"dorisgo/storage"
 	"dorisgo/storage/rowio"
 	"dorisgo/storage/storagetest"
+	"dorisgo/test/effort"
 	"dorisgo/value"
 )
 
@@ -123,7 +124,7 @@ func (m *deletesModel) check(i int) {
 // TestDeletesModel: replicas that flush, compact, cool, crash, miss versions and clone at
 // different times show the same rows at each version.
 func TestDeletesModel(t *testing.T) {
-	for seed := range uint64(11) {
+	for seed := uint64(0); seed < 11; seed += effort.Pick[uint64](9, 3, 1) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			m := &deletesModel{T: t, rng: rand.New(rand.NewPCG(seed, 2)), rowsets: map[int64]storage.PendingRowset{}, want: map[int64][]int64{}, last: 1}
 			now, bucket := newClock(), &storagetest.Bucket{}

@@ -10,12 +10,13 @@ import (
 	"dorisgo/storage"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/storagetest"
+	"dorisgo/test/effort"
 	"dorisgo/value"
 )
 
 // TestPartialModel is TestUniqueModel with partial updates.
 func TestPartialModel(t *testing.T) {
-	for seed := uint64(firstPartial); seed < firstPartial+4; seed++ {
+	for seed := uint64(firstPartial); seed < firstPartial+effort.Pick[uint64](1, 2, 4); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { uniqueModel(t, seed, nil) })
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"dorisgo/internal/fsutil"
 	"dorisgo/storage"
 	"dorisgo/storage/disk"
+	"dorisgo/test/effort"
 )
 
 // The fixture has a UNIQUE tablet and many others in one partition, whose records lie in tables of
@@ -155,10 +156,11 @@ func (f *fixture) judge() (intact int) {
 // Whatever happens to whichever file, the engine opens, gives no wrong answer, keeps every Parquet
 // file, and is sound from then on. A flipped bit costs nothing.
 func TestDamagedPebble(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	for seed, how := range []string{"bit", "zeros", "zeros", "cut", "gone"} {
 		f, rng := newFixture(t, uint64(seed), seed%2 == 0), rand.New(rand.NewPCG(uint64(seed), 2))
 		files, partly := f.parquet("/r1"), 0
-		for _, path := range f.files("") {
+		for _, path := range effort.Sample(f.files(""), 3) {
 			info, _ := f.disk.Stat(path)
 			tries := map[string]int{"bit": 4, "zeros": 4, "cut": 2, "gone": 1}[how]
 			for i := range tries {
@@ -194,7 +196,7 @@ func TestDamagedPebble(t *testing.T) {
 				})
 			}
 		}
-		if how == "zeros" && partly == 0 {
+		if how == "zeros" && partly == 0 && !effort.Below(effort.Full) {
 			t.Error("no damaged block cost only some tablets")
 		}
 	}
@@ -271,7 +273,7 @@ func TestRepairCrash(t *testing.T) {
 		c.start()
 		want := c.judge()
 		c.stop()
-		for i, disk := range crashes {
+		for i, disk := range effort.Sample(crashes, 4) {
 			again := f.on(t, disk)
 			again.start()
 			if got := again.judge(); got != want || !again.Roots()[0].Repaired {

@@ -13,6 +13,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/storage"
 	"dorisgo/storage/clone"
+	"dorisgo/test/effort"
 )
 
 // smallDisk is a file system of a fixed size, part of which others take. Writes
@@ -174,6 +175,7 @@ func TestDiskFull(t *testing.T) {
 // grows with what Pebble may have to compact, and one that is too large is made
 // smaller at a start.
 func TestBallastFollowsPebble(t *testing.T) {
+	effort.Needs(t, effort.Usual)
 	disk := vfs.DiskUsage{AvailBytes: 400 << 30, TotalBytes: 500 << 30}
 	fs := &unevenDisks{FS: vfs.NewMem(), usage: map[string]vfs.DiskUsage{"/r1": disk}}
 	o := options(fs)

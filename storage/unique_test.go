@@ -22,6 +22,7 @@ import (
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/storagetest"
 	"dorisgo/storage/tablescan"
+	"dorisgo/test/effort"
 	"dorisgo/value"
 )
 
@@ -147,14 +148,14 @@ func (r *uniqueReplica) state(v, visible int64) string {
 // TestUniqueModel runs two replicas that flush, compact, sweep, crash, miss writes and
 // clone at different times, and compares them with a map and with each other.
 func TestUniqueModel(t *testing.T) {
-	for seed := range uint64(firstPartial) {
+	for seed := range effort.Pick[uint64](1, 3, firstPartial) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { uniqueModel(t, seed, nil) })
 	}
 }
 
 // TestColdUniqueModel is the same with replicas that also cool, and adopt each other's stubs.
 func TestColdUniqueModel(t *testing.T) {
-	for seed := range uint64(4) {
+	for seed := range effort.Pick[uint64](1, 1, 4) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { uniqueModel(t, seed, &storagetest.Bucket{}) })
 	}
 }
@@ -290,7 +291,7 @@ func uniqueCrash(t *testing.T, runs bool) {
 	}
 	r.stop()
 
-	for _, p := range l.pictures {
+	for _, p := range effort.Sample(l.pictures, 5) {
 		after := newUnique(t, p.fs, seed, last)
 		after.o.Rand = newRand(9)
 		var err error

@@ -10,6 +10,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/block/blocktest"
+	"dorisgo/test/effort"
 	"dorisgo/value"
 )
 
@@ -26,7 +27,7 @@ func numbered(b *block.Block, keys []int, first int) *block.Block {
 
 // TestMergeModel: a merge has the rows that were kept, and each row group is in stable order.
 func TestMergeModel(t *testing.T) {
-	for seed := range uint64(200) {
+	for seed := range effort.Pick[uint64](10, 50, 200) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		pick := func() value.Type { return blocktest.Types[r.IntN(len(blocktest.Types))] }
 		cols, keys := blocktest.Columns(pick(), pick(), pick(), bigint), []int{0, 1}[:r.IntN(3)]

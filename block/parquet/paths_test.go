@@ -10,6 +10,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/block/blocktest"
+	"dorisgo/test/effort"
 	"dorisgo/value"
 )
 
@@ -57,7 +58,7 @@ func checkedPaths(t *testing.T, data []byte) (paths []value.Path) {
 
 // TestPathsFollowDocuments merges files that have other paths, by copying and by sorting.
 func TestPathsFollowDocuments(t *testing.T) {
-	for seed := range uint64(30) {
+	for seed := range effort.Pick[uint64](3, 10, 30) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 0))
 			groupBytes, inputs := 1<<(11+r.IntN(4)), make([]Input, 1+r.IntN(3))

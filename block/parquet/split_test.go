@@ -11,6 +11,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/block/blocktest"
 	"dorisgo/internal/fulltext"
+	"dorisgo/test/effort"
 	"dorisgo/value"
 )
 
@@ -83,7 +84,7 @@ func timedDocuments(t *testing.T, r *rand.Rand, first int) *block.Block {
 
 // TestSplitDocumentsStayTheSame merges files that are split or whole into either kind, with or without their time.
 func TestSplitDocumentsStayTheSame(t *testing.T) {
-	for seed := range uint64(60) {
+	for seed := range effort.Pick[uint64](4, 16, 60) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 0))
 			write := func(cols []value.Column, rows func(*Writer) error) []byte {

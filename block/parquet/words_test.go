@@ -9,6 +9,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/internal/fulltext"
+	"dorisgo/test/effort"
 	"dorisgo/value"
 )
 
@@ -140,7 +141,7 @@ func TestFiltersThatAreMadeAheadAreTheSame(t *testing.T) {
 
 func TestDamageSkipsNoRow(t *testing.T) {
 	data := logFile(t, logFields, 0, 6, 1, 60)
-	for at := range data {
+	for at := 0; at < len(data); at += effort.Pick(25, 5, 1) {
 		damaged := bytes.Clone(data)
 		damaged[at] ^= data[at] & -data[at] // a filter is hurt by a bit that is lost
 		r, err := Open(bytes.NewReader(damaged), int64(len(damaged)), nil)

@@ -3,10 +3,13 @@ package sniff
 import (
 	"strings"
 	"testing"
+
+	"dorisgo/test/effort"
 )
 
 // The time that a header takes grows with the square of its width.
 func TestRowsWiderThanAnyTable(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	wide := strings.Repeat("name,", 100_000) + "id\n"
 	for _, text := range []string{wide + strings.Repeat("1,", 100_000) + "1\n", wide + "1,Amy\n2,Bob\n"} {
 		for _, got := range []string{outcome(t, text, Options{}, nil), outcome(t, text, Options{}, people)} {

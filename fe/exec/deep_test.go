@@ -3,18 +3,21 @@ package exec
 import (
 	"strings"
 	"testing"
+
+	"dorisgo/test/effort"
 )
 
 // TestTheLargestStatements: a packet full of operators is refused, or done, and the
 // process lives on. Go ends it when a stack outgrows its limit.
 func TestTheLargestStatements(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	_, run := startAsRoot(t)
 	must(t, run, "CREATE DATABASE db", "USE db", createT3)
 	const packet = 16<<20 - 1000
 	full := func(before, again, after string) string {
 		return before + strings.Repeat(again, (packet-len(before)-len(after))/len(again)) + after
 	}
-	for _, tt := range []struct {
+	cases := []struct {
 		name, stmt string
 		ok         bool
 	}{
@@ -32,7 +35,8 @@ func TestTheLargestStatements(t *testing.T) {
 		{"rows", full("INSERT INTO t3(id) VALUES (1)", ",(1)", ""), true},
 		{"one long text", full("SELECT '", "x", "'"), true},
 		{"a text within calls", full("SELECT "+strings.Repeat("upper(", 400)+"'", "x", "'"+strings.Repeat(")", 400)), false},
-	} {
+	}
+	for _, tt := range effort.Sample(cases, 3) {
 		if _, err := run(tt.stmt); (err == nil) != tt.ok {
 			t.Errorf("%s: %.200v", tt.name, err)
 		}

@@ -14,12 +14,13 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
+	"dorisgo/test/effort"
 )
 
 // TestFounding: some frontends start in any order, and are stopped and started at any
 // moment. In the end all belong to one cluster, which was founded once.
 func TestFounding(t *testing.T) {
-	for seed := range uint64(40) {
+	for seed := range effort.Pick[uint64](3, 8, 40) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := newWorld(t, seed)

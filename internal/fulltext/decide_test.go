@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"dorisgo/test/effort"
 )
 
 // exactIndex is that of column 1, with filters that let no absent word pass.
@@ -129,7 +131,7 @@ func TestIndexAgreesWithTexts(t *testing.T) {
 func TestLiteralsRuleOutNoMatch(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 5))
 	for _, a := range indexedBy {
-		for range 600 {
+		for range effort.Pick(30, 150, 600) {
 			text := randomText(r, 8)
 			from := r.IntN(len(text))
 			literal := strings.ToValidUTF8(text[from:from+r.IntN(len(text)-from+1)], "\x00")

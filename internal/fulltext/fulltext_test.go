@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"unicode"
+
+	"dorisgo/test/effort"
 )
 
 var (
@@ -84,7 +86,7 @@ func checkSplit(t *testing.T, text string) {
 }
 
 func TestSplitCharactersOfTwoBytes(t *testing.T) {
-	for r := rune(0x80); r < 0x800; r++ {
+	for r := rune(0x80); r < 0x800; r += effort.Pick[rune](25, 5, 1) {
 		for _, text := range []string{string(r), string(r) + "ж", "ж" + string(r), string(r) + string(r)} {
 			checkSplit(t, text)
 		}
@@ -93,7 +95,7 @@ func TestSplitCharactersOfTwoBytes(t *testing.T) {
 
 func TestSplitRandomTexts(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
-	for i := range 5000 {
+	for i := range effort.Pick(200, 1000, 5000) {
 		const frequent = "aAzZtoin0099__..::,;'\"  -"
 		text := make([]byte, r.IntN(200))
 		for n := range text {

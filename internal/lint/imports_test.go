@@ -14,6 +14,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"dorisgo/test/effort"
 )
 
 const module = "dorisgo/"
@@ -112,6 +114,7 @@ func TestEnginesHaveOneDoor(t *testing.T) {
 
 // Linking DuckDB takes seconds for each test binary, and again under the race detector.
 func TestFewTestsLinkDuckDB(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	allowed := strings.Fields(`be client/sniff cmd/dorisgo docs fe fe/change fe/exec fe/page query/duck query/exec query/files
 		standalone storage/export test/randtest test/sim test/sqltest test/testcluster`)
 	const format = `{{range .Deps}}{{if eq . "github.com/duckdb/duckdb-go-bindings"}}{{$.ImportPath}}{{end}}{{end}}`

@@ -17,6 +17,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"dorisgo/test/effort"
 )
 
 // A mutant takes far longer to build than to fail, so most of them share one build. There, a function
@@ -142,6 +144,7 @@ func (b *editedBuild) compile(ctx context.Context, pkg, binary string) ([]byte, 
 
 // TestAMutantHasOnlyItsOwnEdit: otherwise a test would fail for another rule than the one that it is to guard.
 func TestAMutantHasOnlyItsOwnEdit(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	root, err := filepath.Abs("testdata/mutated")
 	if err != nil {
 		t.Fatal(err)

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"dorisgo/test/effort"
 )
 
 // systemPackages are those whose names differ between systems.
@@ -20,6 +22,7 @@ var systemPackages = []string{"syscall", "golang.org/x/sys/unix"}
 // TestNothingStopsMacOS: code and tests have no type error on macOS that they do not have on Linux.
 // Only systemPackages are loaded, which takes seconds where a cross build takes minutes.
 func TestNothingStopsMacOS(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-f", "{{.Dir}}", "syscall", "golang.org/x/sys/unix", "dorisgo/...").Output()
 	if err != nil {
 		t.Fatal(err)

@@ -7,10 +7,13 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"dorisgo/test/effort"
 )
 
 // TestReleaseCheck runs the script again and again in one checkout, with stand-ins for the programs that it calls.
 func TestReleaseCheck(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	script, err := os.ReadFile("../../tools/release-check")
 	if err != nil {
 		t.Fatal(err)

@@ -11,11 +11,13 @@ import (
 	"testing"
 
 	"dorisgo/doriserr"
+	"dorisgo/test/effort"
 )
 
 // TestCapProcess runs queries, in a process of their own, whose texts take more than
 // the process may have. No instance counts them: memory_limit does not help.
 func TestCapProcess(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	const child = "DUCK_TEST_CAP"
 	if os.Getenv(child) == "" {
 		cmd := exec.Command(os.Args[0], "-test.run=^TestCapProcess$", "-test.v")

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"dorisgo/doriserr"
+	"dorisgo/test/effort"
 )
 
 // foreign writes a file as another program would.
@@ -167,10 +168,10 @@ func TestForeignDamage(t *testing.T) {
 	}
 	check("empty", nil, true)
 	check("text", []byte("1,a,2\n"), true)
-	for n := 1; n < len(whole); n += 1 + len(whole)/60 {
+	for n := 1; n < len(whole); n += 1 + len(whole)/effort.Pick(5, 15, 60) {
 		check("cut", whole[:n], true)
 	}
-	for n := 0; n < len(whole); n += 1 + len(whole)/150 {
+	for n := 0; n < len(whole); n += 1 + len(whole)/effort.Pick(10, 40, 150) {
 		bad := slices.Clone(whole)
 		bad[n] ^= 0x55
 		check("changed", bad, false)

@@ -18,13 +18,14 @@ import (
 	"dorisgo/block"
 	"dorisgo/block/blocktest"
 	"dorisgo/block/parquet"
+	"dorisgo/test/effort"
 	"dorisgo/value"
 )
 
 // FuzzParquet has two readers that share no code with package parquet read its files: DuckDB,
 // also through the bounds and Bloom filters, and Apache Arrow.
 func FuzzParquet(f *testing.F) {
-	for seed := range uint64(12) {
+	for seed := range effort.Pick[uint64](2, 3, 12) {
 		f.Add(seed, uint16(seed*seed*seed*3), seed%2 == 0)
 	}
 	cols := blocktest.Columns(blocktest.Types...)

@@ -11,6 +11,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/internal/filesum"
+	"dorisgo/test/effort"
 )
 
 var errDamaged = errors.New("damaged")
@@ -68,7 +69,7 @@ func TestFlippedBits(t *testing.T) {
 		}
 	}
 	rng := rand.New(rand.NewPCG(2, 0))
-	for range 300 {
+	for range effort.Pick(20, 60, 300) {
 		at := rng.IntN(len(data))
 		put(at, data[at]^1<<rng.IntN(8))
 		if got, err := hashOf(t, d, f, all); !errors.Is(err, errDamaged) && (err != nil || got != want) {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"dorisgo/block"
+	"dorisgo/test/effort"
 )
 
 func TestSmallQueries(t *testing.T) {
@@ -28,6 +29,7 @@ func TestSmallQueries(t *testing.T) {
 
 // The second instance runs out of memory only while this result is fetched.
 func TestSmallQueryWithALargeResult(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	d, _ := open(t)
 	d.smallQueries.Store(smallAfter)
 	const rows = 20_000

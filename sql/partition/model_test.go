@@ -11,6 +11,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
+	"dorisgo/test/effort"
 	"dorisgo/value"
 )
 
@@ -274,7 +275,7 @@ func (m *model) check() {
 }
 
 func TestModel(t *testing.T) {
-	for seed := uint64(0); seed < 600 && !t.Failed(); seed++ {
+	for seed := uint64(0); seed < effort.Pick[uint64](30, 150, 600) && !t.Failed(); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			(&model{T: t, Rand: rand.New(rand.NewPCG(seed, 0)), s: meta.New(), want: map[int64]*[]int{}, stored: map[int64][]version{}}).run()
 		})

@@ -9,6 +9,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/sql/translate"
+	"dorisgo/test/effort"
 )
 
 // nest puts an expression into the place of x in a form, n times.
@@ -29,6 +30,7 @@ func numbered(form string, n int) string {
 
 // TestRepetitionIsBounded: statements that would become gigabytes, or be planned for long, are refused.
 func TestRepetitionIsBounded(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	large := nest("greatest(x, 1)", "id", 13)
 	wide := "with w as (select " + numbered("1 c%d", 1000) + ") "
 	for name, sql := range map[string]string{
@@ -57,6 +59,7 @@ func TestRepetitionIsBounded(t *testing.T) {
 }
 
 func TestOrdinaryLargeStatementsAreAccepted(t *testing.T) {
+	effort.Needs(t, effort.Usual)
 	for name, where := range map[string]string{
 		"ORs":      strings.Repeat("id = 1 and score = 2 or ", 10000) + "flag",
 		"ANDs":     strings.Repeat("id <> 1 and ", 4095) + "flag",

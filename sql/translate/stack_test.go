@@ -6,12 +6,14 @@ import (
 	"testing"
 
 	"dorisgo/sql/translate"
+	"dorisgo/test/effort"
 	"dorisgo/value"
 )
 
 // TestStackIsBounded: the longest expressions that are read at all need little stack.
 // Go ends the process, here the test, where a stack outgrows its limit.
 func TestStackIsBounded(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	defer debug.SetMaxStack(debug.SetMaxStack(64 << 20))
 	const most = 1<<18 - 100 // words and signs
 	for _, long := range []string{

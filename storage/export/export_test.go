@@ -32,6 +32,7 @@ import (
 	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/storagetest"
+	"dorisgo/test/effort"
 	"dorisgo/value"
 )
 
@@ -346,7 +347,7 @@ func TestModel(t *testing.T) {
 				m.add(blocktest.Types[i], nil)
 			}
 			m.add(value.Type{Kind: value.Variant}, nil)
-			for range 60 {
+			for range effort.Pick(8, 25, 60) {
 				if m.step(); m.rng.IntN(3) > 0 {
 					m.check()
 				}

@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/block/blocktest"
+	"dorisgo/test/effort"
 	"dorisgo/value"
 )
 
@@ -84,6 +85,7 @@ func TestFoldsAgreeWithQueries(t *testing.T) {
 
 // Rows that fill a large file are not written again for each call, and yet layers stay few.
 func TestLargePiecesAreKept(t *testing.T) {
+	effort.Needs(t, effort.Usual)
 	for _, model := range []string{"duplicate", "aggregate"} {
 		p := newPlainTablet(t, model, 0, func(o *options) { o.InlineLimitBytes = 2 << 20 })
 		p.add(value.Type{Kind: value.String}, nil)

@@ -18,6 +18,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"dorisgo/internal/filestore/s3test"
+	"dorisgo/test/effort"
 )
 
 // TestAdmin runs testdata/admin.txt, a day with a cluster of three frontends and two
@@ -26,6 +27,7 @@ import (
 // first id that was printed, and dots for sizes, times and versions. Commands run in the
 // directory with the configuration of the frontends and of be1, and with its storage in be.
 func TestAdmin(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	// Leadership is to move only on request. A still longer timer would delay the first election.
 	fes, be1 := startFrontends(t, 3, noFaults, "election_timeout_ms=2000")

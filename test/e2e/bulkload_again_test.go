@@ -5,11 +5,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"dorisgo/test/effort"
 )
 
 // TestLoadCommandAfterTruncate: the same command loads what a statement has removed, and no
 // row twice, for a user who may only load.
 func TestLoadCommandAfterTruncate(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	a := startAlone(t, noFaults)
 	s := connect(t, a.address(""))

@@ -15,6 +15,7 @@ import (
 
 	"dorisgo/internal/filestore/s3test"
 	"dorisgo/meta"
+	"dorisgo/test/effort"
 )
 
 // coldStore is a stand-in for S3 that counts the requests for bytes and those that bring some.
@@ -53,6 +54,7 @@ func (s *session) awaitCold(table string) {
 
 // TestColdReleasedData cools all that each release has stored, also the files that only DuckDB reads. The next start downloads nothing.
 func TestColdReleasedData(t *testing.T) {
+	effort.Needs(t, effort.Full)
 	t.Parallel()
 	for _, dir := range releases(t) {
 		t.Run(filepath.Base(dir), func(t *testing.T) {
@@ -110,6 +112,7 @@ func (p *player) raiseLevel() {
 // TestColdRecovery: an old copy of the volumes lacks only the objects that were deleted since. When that copy then
 // loses its metadata, its cold rows can be exported through a new resource.
 func TestColdRecovery(t *testing.T) {
+	effort.Needs(t, effort.Full)
 	t.Parallel()
 	a, store, old := startAlone(t), startColdStore(t), t.TempDir()
 	s := connect(t, a.address(""))

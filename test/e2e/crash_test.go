@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"dorisgo/client"
+	"dorisgo/test/effort"
 )
 
 // convergeTime is how long a node may take from its ready line until replayed
@@ -253,11 +254,13 @@ func TestCrashStandalone(t *testing.T) {
 // TestCrashBackend kills one of two BEs that hold a table's buckets, and starts
 // it again, while clients continue.
 func TestCrashBackend(t *testing.T) {
+	effort.Needs(t, effort.Full)
 	testCrashNode(t, func(c *cluster, r *rand.Rand) *process { return c.be[r.IntN(len(c.be))].process })
 }
 
 // TestCrashFrontend kills the FE while the BEs continue.
 func TestCrashFrontend(t *testing.T) {
+	effort.Needs(t, effort.Full)
 	testCrashNode(t, func(c *cluster, _ *rand.Rand) *process { return c.fe })
 }
 

@@ -19,11 +19,13 @@ import (
 
 	"dorisgo/client"
 	"dorisgo/client/admin"
+	"dorisgo/test/effort"
 )
 
 // TestEveryDamage zeroes, cuts, removes and flips each file of a standalone, and replaces it by
 // older copies. The node heals, or reports the loss with a command that brings it back into service.
 func TestEveryDamage(t *testing.T) {
+	effort.Needs(t, effort.Full)
 	f := fillNode(t)
 	t.Run("killed", func(t *testing.T) { f.sweep(t, f.killed, f.damages(f.killed)) })
 	// After a stop, files are damaged in the same ways, so the ways that leave no trace are enough.
@@ -35,6 +37,7 @@ func TestEveryDamage(t *testing.T) {
 
 // TestSomeDamage is a fixed sample of TestEveryDamage.
 func TestSomeDamage(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	f := fillNode(t)
 	all := f.damages(f.killed)

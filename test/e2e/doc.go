@@ -16,7 +16,7 @@
 // E2E_SEED if that is set. E2E_LOGS names a directory for the logs of failed
 // tests.
 //
-// `make faults`, not `make test`, runs those in which a cluster loses nodes under
-// load, and the sweep over all damage to a node's files; the Makefile names them.
+// Tests in which a cluster loses nodes under load need effort.Full, as does the sweep over
+// all damage to a node's files. `make faults` runs them, and `make test` does not.
 // `make engines` runs those with the tag engines.
 package e2e

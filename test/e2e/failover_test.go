@@ -5,11 +5,14 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"dorisgo/test/effort"
 )
 
 // TestQueriesOutliveABackend: of three BEs one is stopped as by SIGSTOP, another
 // one killed afterwards; a table with three replicas is read all the time.
 func TestQueriesOutliveABackend(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	c := startCluster(t, 3)
 	s := connect(t, c.address(""))

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"dorisgo/client"
+	"dorisgo/test/effort"
 )
 
 // frontend is one of several, a process of its own.
@@ -92,6 +93,7 @@ func leader(tb testing.TB, fes []*frontend, except *frontend) (found *frontend) 
 // while clients of the others write and change the catalog. Every statement succeeds once.
 // TestLoadsOutliveTheLeader in test/sim bounds how long they wait.
 func TestTheLeaderGoes(t *testing.T) {
+	effort.Needs(t, effort.Full)
 	fes, _ := startFrontends(t, 3)
 	setup := connect(t, fes[0].address())
 	setup.run("CREATE DATABASE d")

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"dorisgo/test/effort"
 )
 
 // numbered is a CSV body of the ids from first on.
@@ -39,6 +41,7 @@ func (n *numbered) Read(p []byte) (int, error) {
 // several rowsets of each tablet, in one transaction: visible at once and whole,
 // the same after all nodes were killed, and nothing is left of one that failed.
 func TestLargeLoads(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	c := startCluster(t, 2, "group_commit_body_mem_limit = 1048576", "inline_rowset_max_bytes = 16384")
 	s := connect(t, c.address(""))

@@ -8,11 +8,14 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"dorisgo/test/effort"
 )
 
 // TestOrphans: the metadata go back to a copy that lacks partitions. Their rows are named, come back
 // from an export as they were, and stay on the backends until they are dropped.
 func TestOrphans(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	const (
 		two   = ` DISTRIBUTED BY HASH(k) BUCKETS 2 PROPERTIES ("replication_num" = "2"`

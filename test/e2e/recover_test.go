@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"dorisgo/test/effort"
 )
 
 // TestRecover: two of three frontends are lost for good while a backend runs, which has
@@ -68,6 +70,7 @@ func runRecovery(t *testing.T, refusal string) {
 // TestAnOlderCopyOfTheOnlyFrontend is noticed through its running backend, also if the copy is from before
 // a recovery. The rows of a table that the copy knows survive, and a new table gets none of a forgotten one.
 func TestAnOlderCopyOfTheOnlyFrontend(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	base := t.TempDir()
 	c := newFrontend(t, base, noFaults)

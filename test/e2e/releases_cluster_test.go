@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"dorisgo/test/effort"
 )
 
 // clusterArchive has the directories of a release's cluster. Releases before 0.3.0 have none.
@@ -24,6 +26,9 @@ func TestReleasedDataOfACluster(t *testing.T) {
 		dir := filepath.Dir(archive)
 		for _, from := range []string{"both copies", "the witnesses"} {
 			t.Run(filepath.Base(dir)+" from "+from, func(t *testing.T) {
+				if archive != archives[len(archives)-1] {
+					effort.Needs(t, effort.Broad)
+				}
 				t.Parallel()
 				c := openCluster(t, binary, archive)
 				if from == "the witnesses" {

@@ -21,6 +21,7 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"dorisgo/conf"
+	"dorisgo/test/effort"
 )
 
 // goneIn020 are the names of 0.1.0 that 0.2.0 had already dropped; the changelog lists them.
@@ -29,6 +30,7 @@ var goneIn020 = regexp.MustCompile(`^go (client/bulkload\.Report\.WriteJSON|conf
 
 // TestReleasedInterface: whatever a release let programs name is still there, if only hidden.
 func TestReleasedInterface(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	p := newPlayer(t, binary)
 	p.start()

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"dorisgo/client"
+	"dorisgo/test/effort"
 )
 
 // releasesDir has a frozen folder for each release; docs/internals/releasing.md describes them.
@@ -41,10 +42,19 @@ func releases(t *testing.T) []string {
 // release itself answered there.
 func TestReleasedData(t *testing.T) {
 	t.Parallel()
-	for _, dir := range releases(t) {
+	dirs := releases(t)
+	for i, dir := range slices.Backward(dirs) {
+		// The scans wait ten seconds for each feature level since the release.
+		scansNeed := effort.Full
+		if i == len(dirs)-1 {
+			scansNeed = effort.Broad
+		}
 		// The log is complete, so without the snapshot this build applies all of it.
 		for _, from := range []string{"snapshot", "log"} {
 			t.Run(filepath.Base(dir)+" from the "+from, func(t *testing.T) {
+				if from == "log" {
+					effort.Needs(t, effort.Broad)
+				}
 				t.Parallel()
 				p := openArchive(t, binary, dir)
 				if from == "log" {
@@ -53,7 +63,7 @@ func TestReleasedData(t *testing.T) {
 				p.start()
 				p.play("ADMIN CONFIRM CLOCK") // an old archive is a long downtime, which pauses retention
 				p.expect(filepath.Join(dir, "answers.txt"))
-				if from == "snapshot" {
+				if from == "snapshot" && !effort.Below(scansNeed) {
 					p.checkScans()
 				}
 				p.stop()

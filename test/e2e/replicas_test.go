@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"dorisgo/client"
+	"dorisgo/test/effort"
 )
 
 // repairTime is how long a cluster may take from a BE's return until every
@@ -68,6 +69,7 @@ func (c *cluster) awaitHealthy(tb testing.TB) time.Duration {
 // never missed by anybody: nothing is lost or doubled, nothing has to wait, and
 // the replicas become healthy by themselves.
 func TestCrashReplicas(t *testing.T) {
+	effort.Needs(t, effort.Full)
 	t.Parallel()
 	cl, c := replicaCluster(t, 5)
 	store := coolSlowTable(connect(t, c.address))
@@ -129,6 +131,7 @@ func countWithout(t *testing.T, a client.Address, table string) {
 // TestLostRoot: a BE whose storage is gone does not start, and one whose loss is
 // accepted is filled from the others.
 func TestLostRoot(t *testing.T) {
+	effort.Needs(t, effort.Full)
 	t.Parallel()
 	cl, c := replicaCluster(t, 4)
 	s := seed(t)
@@ -184,6 +187,7 @@ func TestLostRoot(t *testing.T) {
 // TestJoinAndLeave: a BE that joins gets its share of the replicas under load, a
 // decommissioned one is emptied and dropped, and no row is lost or doubled.
 func TestJoinAndLeave(t *testing.T) {
+	effort.Needs(t, effort.Full)
 	t.Parallel()
 	cl, c := replicaCluster(t, 3)
 	s := seed(t)
@@ -262,6 +266,7 @@ func TestJoinAndLeave(t *testing.T) {
 // would, while clients load: loads continue with the two others, and the third has
 // the same rows later. TestLoadsPassASilentReplica in test/sim bounds how long they wait.
 func TestPausedReplica(t *testing.T) {
+	effort.Needs(t, effort.Full)
 	t.Parallel()
 	cl, c := replicaCluster(t, 3)
 	s := seed(t)

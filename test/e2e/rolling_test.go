@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"dorisgo/test/effort"
 )
 
 // patient is a client with one connection that repeats a failed statement once, at the next
@@ -71,6 +73,7 @@ func (p *patient) close() {
 // docs/operations.md says for an upgrade. Clients that repeat a failed statement once see no
 // error, and no row is lost or doubled.
 func TestRollingRestart(t *testing.T) {
+	effort.Needs(t, effort.Full)
 	fes, be := startFrontends(t, 3)
 	bes, base := []*backend{be}, t.TempDir()
 	for i := range 2 {

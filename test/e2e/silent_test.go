@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"dorisgo/client"
+	"dorisgo/test/effort"
 )
 
 // TestSilentBackend stops the backend that takes a table's groups as by SIGSTOP, while
@@ -21,6 +22,7 @@ import (
 // some waits for it, or is answered that their outcome is unknown. It logs how long nobody was
 // answered.
 func TestSilentBackend(t *testing.T) {
+	effort.Needs(t, effort.Full)
 	t.Parallel()
 	c := startCluster(t, 3)
 	s := connect(t, c.address(""))

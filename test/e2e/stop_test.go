@@ -16,6 +16,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"dorisgo/client"
+	"dorisgo/test/effort"
 )
 
 // pending is what is under way when a node is told to stop: acknowledged rows
@@ -214,6 +215,9 @@ func TestStopCluster(t *testing.T) {
 	t.Parallel()
 	for _, frontend := range []string{"stays", "stops too", "is gone"} {
 		t.Run("FE "+frontend, func(t *testing.T) {
+			if frontend == "is gone" {
+				effort.Needs(t, effort.Broad) // the BE waits out its grace
+			}
 			t.Parallel()
 			c := startCluster(t, 1)
 			p := openWork(t, c.address(""), c.be[0].http)

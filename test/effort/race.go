@@ -2,4 +2,4 @@
 
 package effort
 
-func init() { highest = Usual }
+func init() { raced = true }

@@ -11,10 +11,12 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"dorisgo/test/effort"
 )
 
 const (
-	// shortRun is how many worlds a run without RANDTEST_FOR has.
+	// shortRun is how many worlds a full run without RANDTEST_FOR has.
 	shortRun           = 4
 	statementsPerWorld = 50
 	// statementsPerLargeWorld is lower, since the oracle compares millions of pairs for each.
@@ -59,7 +61,7 @@ func eachSeed(t *testing.T, test func(t *testing.T, seed uint64)) {
 	}
 	t.Logf("RANDTEST_SEED=%d", first)
 	end := time.Now().Add(length)
-	for seed := first; seed < first+shortRun || time.Now().Before(end); seed++ {
+	for seed := first; seed < first+effort.Pick[uint64](1, 1, shortRun) || time.Now().Before(end); seed++ {
 		// go test -failfast ends the run with the first world that fails.
 		ran := false
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -89,7 +91,7 @@ func TestRandomQueries(t *testing.T) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(seen)) {
 		t.Logf("%7d %s", seen[name], name)
-		if seen[name] == 0 {
+		if seen[name] == 0 && !effort.Below(effort.Full) {
 			t.Errorf("the run did not cover: %s", name)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
+	"dorisgo/test/effort"
 )
 
 // The faults.
@@ -155,11 +156,9 @@ func (c *cluster) unlink(b *backend) {
 
 // TestFaults puts each fault in, in one run after the other, until it is noticed.
 func TestFaults(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	const most = 300
-	for _, fault := range faults {
-		if testing.Short() && fault.seed > 1 {
-			continue // those that show in the first run are enough for the race detector
-		}
+	for _, fault := range effort.Sample(faults, 5) {
 		t.Run(fault.name, func(t *testing.T) {
 			seed := fault.seed
 			for range most {

@@ -17,6 +17,7 @@ import (
 
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
+	"dorisgo/test/effort"
 )
 
 func TestMain(m *testing.M) {
@@ -287,10 +288,7 @@ func TestARecoveryReachesBehindThePublishEntries(t *testing.T) {
 // TestReplication runs fixed seeds, so that a change fails it and no rare draw does, or random
 // ones for REPLICATEST_FOR.
 func TestReplication(t *testing.T) {
-	seed, least, limit := uint64(1), 12, time.Duration(0)
-	if testing.Short() {
-		least = 2
-	}
+	seed, least, limit := uint64(1), effort.Pick(1, 4, 12), time.Duration(0)
 	if s := os.Getenv("REPLICATEST_FOR"); s != "" {
 		d, err := time.ParseDuration(s)
 		if err != nil {

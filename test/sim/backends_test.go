@@ -7,6 +7,7 @@ import (
 
 	"dorisgo/meta"
 	"dorisgo/rpc/peer"
+	"dorisgo/test/effort"
 )
 
 func TestPowerFailsAfterTheThirdFrame(t *testing.T) {
@@ -93,6 +94,7 @@ func TestABackendIsDestroyed(t *testing.T) {
 // A begin that got no answer and is refused the second time may still take effect, so its empty
 // WAL is kept until the backend has asked about it.
 func TestARefusedBeginLeavesNoWAL(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	for _, s := range []settings{oneCopy, defaults} {
 		simulate(t, s, func(c *cluster) {
 			cl := c.client()

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"path"
 	"slices"
-	"testing"
 	"time"
 
 	"dorisgo/meta"
@@ -26,8 +25,7 @@ func (c *cluster) check() {
 	const step = 5 * time.Second
 	for range calm / step {
 		time.Sleep(step)
-		// The rest of the minute is heartbeats, which are most of a run's cost under the race detector.
-		if testing.Short() && c.recovered() {
+		if c.endsEarly() && c.recovered() {
 			return
 		}
 	}

@@ -96,6 +96,7 @@ type cluster struct {
 // simulate runs a scenario on a new cluster that has the tables, and then all checks.
 func simulate(t *testing.T, s settings, scenario func(*cluster)) {
 	t.Helper()
+	economize(t, s)
 	h, dir, done := &history{}, t.TempDir(), make(chan struct{})
 	defer close(done)
 	go h.watch(done)

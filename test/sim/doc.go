@@ -26,8 +26,8 @@
 //   - no WAL file, group record, open transaction or pending rowset is left;
 //   - no node has ended by itself, and every kind of load succeeds.
 //
-// With -short, as in make race, a run ends as soon as its rows are right and nothing is left. It then
-// neither compares the metadata nor sends the last loads.
+// With -short or -race, a named case ends as soon as its rows are right and nothing is left. It then
+// neither compares the metadata nor sends the last loads (effort_test.go).
 //
 // A failure prints the history: faults, loads and the nodes' logs. SIM_HISTORY=1 prints it in
 // any case. A seed does not repeat the scheduler, the order of maps or raft's election jitter,

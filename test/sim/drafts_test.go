@@ -12,6 +12,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/peer"
+	"dorisgo/test/effort"
 )
 
 // draftCase is what happens to a draft while its loads wait in line.
@@ -20,9 +21,9 @@ type draftCase struct {
 	run  func(c *cluster, f *flight)
 }
 
-// draftModes are those whose loads become drafts. One is enough for the race detector.
+// draftModes are those whose loads become drafts.
 func draftModes() []mode {
-	if testing.Short() {
+	if effort.Below(effort.Full) {
 		return []mode{ungroup}
 	}
 	return []mode{ungroup, synced}
@@ -136,6 +137,7 @@ func TestDraftsMeetFaults(t *testing.T) {
 
 // Without a leader, a load whose commit surely was not sent gets a definite error, also behind one whose outcome is unknown.
 func TestDraftsWithoutALeader(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	simulate(t, looping, func(c *cluster) {
 		s, late := c.squad(3), c.squad(2)
 		for _, m := range draftModes() {
@@ -165,6 +167,7 @@ func TestDraftsWithoutALeader(t *testing.T) {
 
 // A draft gives way to whatever would have waited for a transaction, or would have made one wait.
 func TestDraftsGiveWay(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	simulate(t, looping, func(c *cluster) {
 		s := c.squad(4)
 		for _, m := range draftModes() {

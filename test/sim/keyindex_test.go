@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/internal/fsutil"
 	"dorisgo/meta"
+	"dorisgo/test/effort"
 )
 
 // indexedRows are enough for a key index with a file, under withKeyFiles.
@@ -71,6 +72,7 @@ func (c *cluster) meetDamage(insert string) {
 }
 
 func TestAKeyIndexWithoutAWholeReplicaIsRebuilt(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	simulate(t, withKeyFiles(), func(c *cluster) {
 		for _, tc := range []struct {
 			table    string

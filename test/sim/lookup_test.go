@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/meta"
 	"dorisgo/rpc/peer"
+	"dorisgo/test/effort"
 )
 
 // impatient is a client whose INSERTs into d.late time out after two seconds.
@@ -23,6 +24,7 @@ func (c *cluster) impatient() *client {
 
 // An INSERT times out at each of its steps. What the advised look-up says then stays true.
 func TestTheAdvisedLookUpIsFinal(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	simulate(t, looping, func(c *cluster) {
 		for i, tc := range []struct {
 			step event

@@ -12,6 +12,7 @@ import (
 
 	"dorisgo/meta"
 	"dorisgo/rpc/peer"
+	"dorisgo/test/effort"
 )
 
 // The members of a draft share a version, and nothing else that a client can see.
@@ -266,6 +267,7 @@ func retryWithLabel(s *squad) {
 // Loads share versions once the level has risen under them, and then take a small part of an entry and of an order.
 // The commit of a quiet table takes one fsync on the replicas, one on the leader and one on the followers.
 func TestWhatSmallCommitsCost(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	s := looping
 	s.oldLevel, s.feKeys = meta.DraftLevel-1, []string{"metadata_compare_interval_second=3600"}
 	simulate(t, s, func(c *cluster) {
@@ -288,7 +290,7 @@ func TestWhatSmallCommitsCost(t *testing.T) {
 		}
 
 		idle := []time.Duration{5 * time.Second, 130 * time.Second}
-		if testing.Short() {
+		if effort.Below(effort.Full) {
 			idle = idle[:1]
 		}
 		for _, quiet := range idle {

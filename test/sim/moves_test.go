@@ -11,13 +11,14 @@ import (
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/rpc/peer"
+	"dorisgo/test/effort"
 )
 
 // A backend joins and gets its share, and another one leaves, while loads of all lengths overlap.
 // The new backend is slower than a write waits for a replica that it can do without.
 func TestMovesFailNoLoad(t *testing.T) {
 	counts := []int{1, 2, 3}
-	if testing.Short() {
+	if effort.Below(effort.Full) {
 		counts = counts[:1]
 	}
 	for _, replicas := range counts {
@@ -44,6 +45,7 @@ func TestMovesFailNoLoad(t *testing.T) {
 
 // A backend was down for a first phase, so only two have the rows. Then one of those two goes.
 func TestAPrecommittedLoadLosesAReplica(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	for name, goes := range map[string]func(*cluster, *node){
 		"decommissioned": func(c *cluster, n *node) {
 			c.addBackend()
@@ -118,6 +120,7 @@ func (c *cluster) atRest() (rest bool) {
 // What a backend said of a clone that was still empty arrives when the clone is complete, and the
 // old replica is dropped. It must not make the only replica count as damaged.
 func TestLateReportsOfAMovedReplica(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	for name, late := range map[string]event{
 		"heartbeats":         {kind: request, name: frontendService},
 		"publishes' replies": {kind: reply, name: peer.PublishService},

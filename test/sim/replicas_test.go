@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dorisgo/internal/retry"
+	"dorisgo/test/effort"
 )
 
 // With two of three replicas away a load is refused and leaves nothing. With one away it succeeds.
@@ -97,6 +98,7 @@ func (c *cluster) awaitRepair() {
 // Each backend in turn is decommissioned while clients of all frontends load, so one of them has
 // the table's groups. The last one leaves, and the others are wanted again. No load fails.
 func TestABackendLeavesUnderLoad(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	s := defaults
 	s.interval = "100"
 	simulate(t, s, func(c *cluster) {

@@ -13,6 +13,7 @@ import (
 
 	"dorisgo/meta"
 	"dorisgo/rpc/peer"
+	"dorisgo/test/effort"
 )
 
 const (
@@ -62,6 +63,7 @@ func TestALateBatchIsRefused(t *testing.T) {
 }
 
 func TestAJobKeepsUpWithItsTopic(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	simulate(t, looping, func(c *cluster) {
 		k, admin := c.feed(2, `, "property.group.id" = "watchers"`), c.client()
 		shows := func(statement, column, want string) {
@@ -205,6 +207,7 @@ func TestOneBrokerThatAnswersIsEnough(t *testing.T) {
 
 // The client repeats such a fetch in silence.
 func TestAPartitionThatStandsStillIsAProblem(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	simulate(t, looping, func(c *cluster) {
 		k, admin := c.feed(2, ""), c.client()
 		broken := k.broker.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Fetch}, Partitions: []int32{1}, Err: kerr.KafkaStorageError, Count: -1})
@@ -247,6 +250,7 @@ func (k *topic) electUncleanly(end int64) {
 
 // Jobs that all fetched at once would take a small backend past its memory.
 func TestJobsTakeTurnsToCatchUp(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	const jobs, messages = 30, 16
 	small := looping
 	small.beKeys = append(slices.Clone(small.beKeys), "mem_limit=512M")

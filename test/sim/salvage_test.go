@@ -13,6 +13,7 @@ import (
 	"dorisgo/internal/fsutil"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
+	"dorisgo/test/effort"
 )
 
 // repairTime is enough for the leader to notice damage, and to order the clones that it can.
@@ -159,6 +160,7 @@ func loseReply(*damagedTablet) error { return errors.New("the reply is lost") }
 
 // No replica keeps rows that the others have given up, and a salvage that failed can be repeated.
 func TestASalvageIsInterruptedAtEveryStep(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	for name, tc := range map[string]struct {
 		fault func(*damagedTablet) error
 		// harmless says that the statement must succeed.
@@ -210,7 +212,11 @@ func TestASalvageIsInterruptedAtEveryStep(t *testing.T) {
 			simulate(t, withFiles(defaults), func(c *cluster) {
 				// Three calls list the damage, six supersede the replicas, and the last gives up the rows.
 				// After the seventh and the eighth, the replicas are as they were after the sixth, but for the ids.
-				for model, calls := range map[string][]int{"DUPLICATE": {3, 4, 5, 6, 9, 10}, "UNIQUE": {9}} {
+				steps := map[string][]int{"DUPLICATE": {3, 4, 5, 6, 9, 10}, "UNIQUE": {9}}
+				if effort.Below(effort.Full) {
+					steps = map[string][]int{"UNIQUE": {9}}
+				}
+				for model, calls := range steps {
 					for _, n := range calls {
 						d := c.damagedTablet(fmt.Sprint(model, n), model)
 						err := d.salvageWith(n, tc.fault)

@@ -10,6 +10,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/peer"
+	"dorisgo/test/effort"
 )
 
 // largeRows is more than a small commit has.
@@ -56,12 +57,13 @@ func TestASmallLoadTakesOneEntry(t *testing.T) {
 // Each step of a small commit meets each fault, and the loop continues. The ledger judges the rows,
 // and the reads through the other frontends.
 func TestSmallCommitsAtEveryStep(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	faults := map[string]func(*op){
 		"the sender loses power": func(o *op) { o.node.powerOff() },
 		"the message is late":    func(o *op) { o.delay = 4 * time.Second },
 	}
-	if testing.Short() { // one is enough for the race detector
-		delete(faults, "the sender loses power")
+	if effort.Below(effort.Full) {
+		delete(faults, "the message is late")
 	}
 	for name, fault := range faults {
 		t.Run(name, func(t *testing.T) {

@@ -9,11 +9,13 @@ import (
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/peer"
+	"dorisgo/test/effort"
 )
 
 // The origin loses power before and after each file operation and message of a group with two
 // loads. While it is away, what it has acknowledged becomes visible, and UPDATE works.
 func TestRowsOutliveTheirOriginAtEveryStep(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	type step struct {
 		nth int
 		event
@@ -33,7 +35,7 @@ func TestRowsOutliveTheirOriginAtEveryStep(t *testing.T) {
 		t.Run(table, func(t *testing.T) {
 			simulate(t, s, func(c *cluster) {
 				origin := c.be[0]
-				for i, step := range steps {
+				for i, step := range effort.Sample(steps, 3) {
 					// Each table has every step, one of them before it and the other after it.
 					at, loads := c.before, []*load{to(origin), to(origin)}
 					if (i%2 == 0) == (table == "events") {
@@ -132,6 +134,7 @@ func TestAWitnessTakesNoFrameOnceItHasTakenOver(t *testing.T) {
 // The witness takes over and dies before its commit, and the origin takes the group back. It has
 // heard of nothing meanwhile, so TRUNCATE must wait until the group takes no more loads.
 func TestTruncateWaitsForAnOriginThatOnlySeemsDead(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	simulate(t, longGroups, func(c *cluster) {
 		before := to(c.be[0])
 		g := c.open(before)
@@ -150,6 +153,7 @@ func TestTruncateWaitsForAnOriginThatOnlySeemsDead(t *testing.T) {
 // The witness commits for an origin that is dropped by force. If neither has heard of the drop
 // they still take loads, so TRUNCATE must wait.
 func TestAWitnessCommitsForADroppedOrigin(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	simulate(t, longGroups, func(c *cluster) {
 		first, second := to(c.be[0]), to(c.be[0])
 		g := c.open(first)

@@ -15,6 +15,7 @@ import (
 	"dorisgo/query/duck"
 	"dorisgo/sql/translate"
 	"dorisgo/sql/translate/translatetest"
+	"dorisgo/test/effort"
 	"dorisgo/value"
 )
 
@@ -184,10 +185,7 @@ func TestAnswers(t *testing.T) {
 		recorded[sql] = answer
 	}
 	a := newAsker(t, s)
-	for n, f := range s.forms {
-		if testing.Short() && n%8 != 0 {
-			continue
-		}
+	for _, f := range effort.Sample(s.forms, 5) {
 		var constants, columns []string
 		for _, c := range f.calls {
 			constants, columns = append(constants, c.constants), append(columns, c.columns)
@@ -209,7 +207,7 @@ func TestAnswers(t *testing.T) {
 		}
 	}
 	for _, d := range s.differences {
-		if !d.used && !testing.Short() {
+		if !d.used && !effort.Below(effort.Full) {
 			t.Errorf("differences.txt: %s is no difference", d.line)
 		}
 	}
@@ -227,7 +225,11 @@ func (a *asker) checkFolded(sql string, engine answer) {
 // TestDorisAnswers runs answers/doris.txt, also cut for several backends.
 func TestDorisAnswers(t *testing.T) {
 	a := newAsker(t, readSuite(t))
-	for _, line := range linesOf(t, "doris.txt") {
+	cases := linesOf(t, "doris.txt")
+	if effort.Below(effort.Broad) {
+		cases = effort.Sample(cases, 3)
+	}
+	for _, line := range cases {
 		sql, want, _ := strings.Cut("SELECT "+line, arrow)
 		var lines []string
 		tr, err := translate.Select(sql, a.env)

@@ -11,12 +11,14 @@ import (
 	"dorisgo/sql/eval"
 	"dorisgo/sql/syntax"
 	"dorisgo/sql/translate"
+	"dorisgo/test/effort"
 	"dorisgo/value"
 )
 
 // TestEvalAgrees: on generated expressions, package eval declines or says what the engine does.
 func TestEvalAgrees(t *testing.T) {
-	const seed, count = 1, 1500
+	const seed = 1
+	count := effort.Pick(100, 300, 1500)
 	random := rand.New(rand.NewPCG(seed, 0))
 	pick := func(words string) string {
 		list := strings.Split(words, "|")

@@ -9,6 +9,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/sql/translate"
 	"dorisgo/sql/translate/translatetest"
+	"dorisgo/test/effort"
 	"dorisgo/value"
 )
 
@@ -58,7 +59,11 @@ func TestEveryFunctionHasItsType(t *testing.T) {
 		}
 		return false
 	}
-	for _, name := range documented(t, "Scalar") {
+	names := documented(t, "Scalar")
+	if effort.Below(effort.Broad) {
+		names = effort.Sample(names, 5)
+	}
+	for _, name := range names {
 		if !call(name) {
 			t.Errorf("%s accepts none of the arguments", name)
 		}

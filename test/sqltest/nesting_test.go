@@ -11,6 +11,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/sql/translate"
 	"dorisgo/sql/translate/translatetest"
+	"dorisgo/test/effort"
 )
 
 // operators are the forms that are not calls.
@@ -95,7 +96,7 @@ func TestNestingMultipliesNothing(t *testing.T) {
 	}
 	accepts := func(x string) bool { _, err := sqlOf(x); return err == nil }
 	tried := map[string]bool{}
-	for _, h := range holes(t, accepts) {
+	for _, h := range effort.Sample(holes(t, accepts), 11) {
 		cast := !accepts(h.nested(3, false))
 		if cast && !accepts(h.nested(2, true)) {
 			continue // it must be a literal
@@ -173,7 +174,7 @@ func TestAggregatesMultiplyNothing(t *testing.T) {
 		}
 		return len(tr.SQL), nil
 	}
-	for _, name := range slices.Concat(documented(t, "Aggregate"), documented(t, "Window")) {
+	for _, name := range effort.Sample(slices.Concat(documented(t, "Aggregate"), documented(t, "Window")), 3) {
 		accepted := strings.HasPrefix(name, "grouping") // it only names a key
 		for _, args := range []string{"", "2", "$", "$, 1", "$, $", "$, [$]", "[$]", "1, 'fixed', from_second($), $", "DISTINCT $ ORDER BY $"} {
 			for _, over := range []string{"", " OVER (ORDER BY $)"} {

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"dorisgo/test/effort"
 )
 
 // computedOnce finds the names of what is computed before the elements.
@@ -12,6 +14,7 @@ var computedOnce = regexp.MustCompile(`_once\[|__DORIS_ONCE_`)
 // TestComputedOnce: what does not depend on an element is computed before the elements, unless
 // it is random. It fails only where it would have failed for an element.
 func TestComputedOnce(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	r := newRunner(t)
 	const view = " FROM posts p LATERAL VIEW explode(nums) e AS x "
 	for _, tt := range []struct {

@@ -17,6 +17,7 @@ import (
 	"dorisgo/sql/translate"
 	"dorisgo/sql/translate/translatetest"
 	"dorisgo/storage/storagetest"
+	"dorisgo/test/effort"
 	"dorisgo/value"
 )
 
@@ -197,9 +198,10 @@ func textRows(b *block.Block) []string {
 
 // TestGolden runs the statements of testdata over hot rows, over files and over
 // backends that send what is asked for: the rows must be the same. Statements without ORDER BY have one row or rows in
-// the order of the table.
+// the order of the table. Below full effort, all statements run over hot rows, and a sample in the other ways.
 func TestGolden(t *testing.T) {
 	r := newRunner(t)
+	statements := 0
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			r.t = t
@@ -216,7 +218,8 @@ func TestGolden(t *testing.T) {
 					fmt.Fprintf(&sb, "ERROR %s: %s\n", doriserr.KindOf(err), err)
 					continue
 				}
-				if len(tr.Tables) > 0 {
+				statements++
+				if len(tr.Tables) > 0 && statements%effort.Pick(25, 7, 1) == 0 {
 					for at, name := range map[place]string{halfCold: "over files", away: "over backends"} {
 						got, _, err := r.run(sql, at)
 						if err != nil || strings.Join(got, "\n") != strings.Join(lines, "\n") {

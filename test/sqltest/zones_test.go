@@ -14,6 +14,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/query/duck"
 	"dorisgo/sql/translate"
+	"dorisgo/test/effort"
 	"dorisgo/value"
 )
 
@@ -102,12 +103,10 @@ func TestZones(t *testing.T) {
 	r := newRunner(t)
 	stamp, big := value.Type{Kind: value.DateTime, Scale: 6}, value.Type{Kind: value.BigInt}
 	table := &meta.Table{Name: "t", Columns: []meta.Column{{Name: "s", Type: big}, {Name: "us", Type: big}, {Name: "clock", Type: stamp}, {Name: "utc", Type: stamp}}}
-	for n, name := range zoneNames(t) {
+	for n, name := range effort.Sample(zoneNames(t), 8) {
 		calls := zoneCalls
 		if n%16 != 0 {
-			if calls = calls[:7]; testing.Short() {
-				continue
-			}
+			calls = calls[:7]
 		}
 		loc, err := time.LoadLocation(name)
 		if err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"dorisgo/meta"
 	"dorisgo/storage/rowio"
+	"dorisgo/test/effort"
 	"dorisgo/txnmgr"
 )
 
@@ -195,6 +196,7 @@ func (r *rewriting) aggregateClone() {
 // TestAReplayAddsButDoesNotReplace: the ordering backend dies with rows in its WAL, and later
 // ones are merged before it returns. Repairs and backups keep the rank of the replayed rows.
 func TestAReplayAddsButDoesNotReplace(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel() // most of it waits for the lease
 	dir := t.TempDir()
 	c, s := startForBackups(t, Options{Frontends: 1, Backends: 3, Faults: true}, dir)

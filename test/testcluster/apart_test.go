@@ -9,6 +9,7 @@ import (
 
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
+	"dorisgo/test/effort"
 )
 
 // indexOf is the number of the backend that has a group.
@@ -21,6 +22,7 @@ func (c *Cluster) indexOf(t *testing.T, db, label string) int {
 // TestTheRecycleBinStopsNoDecommission: the backend has replicas of dropped tables, and the rows
 // of an async group in its memory or, after a crash, in its WAL alone.
 func TestTheRecycleBinStopsNoDecommission(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	for _, tt := range []struct {
 		what  string

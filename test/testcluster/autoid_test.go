@@ -43,6 +43,7 @@ func (s *session) insertID(want int64, query string, args ...any) {
 }
 
 func TestAutoIncrement(t *testing.T) {
+	t.Parallel()
 	c := start(t, 1, 1)
 	s, load := connect(t, c, 0), c.streamLoader(t, 0)
 	created(s, "d", "v CHAR(2), id INT AUTO_INCREMENT PRIMARY KEY", `AUTO_INCREMENT=3 PROPERTIES ("replication_num" = "1", "group_commit_interval_ms" = "5")`)
@@ -91,6 +92,7 @@ func TestAutomaticIDsReplaceNoRow(t *testing.T) {
 }
 
 func TestKeyAmongOtherColumns(t *testing.T) {
+	t.Parallel()
 	s := connect(t, start(t, 1, 1), 0)
 	created(s, "d", "v INT, a INT, w INT, b VARCHAR(3), PRIMARY KEY (a, b)", `DISTRIBUTED BY HASH(a) BUCKETS 4 PROPERTIES ("replication_num" = "1")`)
 	s.exec("INSERT INTO t VALUES (9, 1, 0, 'x'), (8, 2, 0, 'x'), (7, 1, 0, 'y'), (2, 1, 0, 'x')")

@@ -20,6 +20,7 @@ import (
 	"dorisgo/fe"
 	"dorisgo/fe/admin"
 	"dorisgo/internal/filestore/s3test"
+	"dorisgo/test/effort"
 )
 
 // startForBackups starts a cluster that may use a directory, with a session on it.
@@ -264,6 +265,7 @@ type trap struct {
 
 // TestBackupJobsStartOver interrupts jobs at each of their steps.
 func TestBackupJobsStartOver(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	var armed atomic.Pointer[trap]
 	bucket := s3test.Start(t, func(w http.ResponseWriter, r *http.Request) bool {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dorisgo/meta"
+	"dorisgo/test/effort"
 )
 
 const props = `DISTRIBUTED BY HASH(id) BUCKETS %d PROPERTIES ("replication_num" = "%d", "group_commit_interval_ms" = "%d")`
@@ -19,6 +20,7 @@ const columns = `id INT, name VARCHAR(50), n INT`
 // BE forms reaches them all, a query reads them all, and a BE that is down is
 // named.
 func TestOneTableOnAllBackends(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	c := startForFaults(t, 1, 3)
 	s := connect(t, c, 0)

@@ -10,6 +10,7 @@ const byID = ` DISTRIBUTED BY HASH(id) BUCKETS 1 PROPERTIES ("replication_num" =
 
 // As DOUBLEs all three keys are equal.
 func TestLongNumberInText(t *testing.T) {
+	t.Parallel()
 	s := connect(t, start(t, 1, 1), 0)
 	created(s, "d", "id VARCHAR(20), n BIGINT", "UNIQUE KEY(id)"+byID+")")
 	s.exec("INSERT INTO t VALUES ('1234567890123456788', 1), ('1234567890123456789', 2), ('1234567890123456790', 1234567890123456788)")
@@ -20,6 +21,7 @@ func TestLongNumberInText(t *testing.T) {
 }
 
 func TestDeleteWhereConverts(t *testing.T) {
+	t.Parallel()
 	s := connect(t, start(t, 1, 1), 0)
 	created(s, "d", "id INT, b BOOLEAN, day DATE, v VARCHAR(10)", "DUPLICATE KEY(id)"+byID+")")
 	s.exec("SET @two = 2")
@@ -50,6 +52,7 @@ func TestDeleteWhereConverts(t *testing.T) {
 }
 
 func TestShortYearWarns(t *testing.T) {
+	t.Parallel()
 	s := connect(t, start(t, 1, 1), 0)
 	created(s, "d", "id DATE, n INT, seen DATETIME", "UNIQUE KEY(id)"+byID+`, "store_row_column" = "true")`)
 	s.exec("CREATE TABLE events (id DATE) DUPLICATE KEY(id)" + byID + ")")
@@ -153,6 +156,7 @@ func TestTextParameters(t *testing.T) {
 
 // Clients take a sum for a number only if it travels as one, and a LARGEINT column does not.
 func TestSumTravelsAsDecimal(t *testing.T) {
+	t.Parallel()
 	s := connect(t, start(t, 1, 1), 0)
 	created(s, "d", "id INT, big BIGINT, huge LARGEINT", "UNIQUE KEY(id)"+byID+`, "store_row_column" = "true")`)
 	s.exec("INSERT INTO t VALUES (1, 9223372036854775807, 1), (2, 9223372036854775807, 2)")

@@ -12,6 +12,7 @@ import (
 )
 
 func TestDeleteWhere(t *testing.T) {
+	t.Parallel()
 	c := start(t, 1, 3)
 	s := connect(t, c, 0)
 	created(s, "d", "k INT, v VARCHAR(9), day DATE", `DUPLICATE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 2

@@ -10,10 +10,12 @@ import (
 
 	"dorisgo/be"
 	"dorisgo/fe"
+	"dorisgo/test/effort"
 )
 
 // TestPlans follows statements from a follower to three backends. big has 300,000 rows.
 func TestPlans(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	c := startWith(t, Options{
 		Frontends: 3, Backends: 3, Faults: true,
 		TuneBackend:  func(cfg *be.Config) { cfg.Storage.InlineLimitBytes = 1 << 10 },

@@ -20,6 +20,7 @@ import (
 	"dorisgo/internal/s3serve"
 	"dorisgo/meta"
 	"dorisgo/storage/replica"
+	"dorisgo/test/effort"
 )
 
 // pinFiles pins table d.t through a frontend.
@@ -90,6 +91,7 @@ func (c *Cluster) pinnedValues(t testing.TB, files *dispatch.TableFiles) (live [
 
 // Each transaction writes its number into all tablets of two partitions, so a mix of moments shows.
 func TestPinnedFilesAreOneMoment(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	const keys, rounds = 12, 30
 	c := startWith(t, Options{Frontends: 1, Backends: 3, Faults: true, TuneBackend: func(cfg *be.Config) {

@@ -19,6 +19,7 @@ import (
 
 	"dorisgo/be"
 	"dorisgo/fe"
+	"dorisgo/test/effort"
 )
 
 // sampledType has values of a type as a client reads them. The first is the type's zero or empty value.
@@ -296,10 +297,12 @@ func TestEveryTypeThroughEveryFormat(t *testing.T) {
 		f.rows = sampleBatch(r, 1+content*20, func() int { return content })
 		f.run()
 	}
-	const engineBatch = 2048
-	anyContent := func() int { return r.IntN(batchContents) }
-	f.rows = append(sampleBatch(r, engineBatch, anyContent), sampleBatch(r, 100, anyContent)...)
-	f.run()
+	if !effort.Below(effort.Broad) {
+		const engineBatch = 2048
+		anyContent := func() int { return r.IntN(batchContents) }
+		f.rows = append(sampleBatch(r, engineBatch, anyContent), sampleBatch(r, 100, anyContent)...)
+		f.run()
+	}
 
 	// An empty text neither doubles a key nor makes a bad row.
 	f.exec("DROP TABLE inserted")

@@ -12,11 +12,13 @@ import (
 	"time"
 
 	"dorisgo/meta"
+	"dorisgo/test/effort"
 	"dorisgo/test/scantest"
 )
 
 // TestRandomViews compares the views of a table with their SELECT on a twin without retention.
 func TestRandomViews(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	seed, end, long := randomRun(t)
 	for n := 0; n == 0 || time.Now().Before(end); n++ {

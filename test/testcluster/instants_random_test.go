@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"dorisgo/test/effort"
 	"dorisgo/test/scantest"
 )
 
@@ -27,7 +28,7 @@ func TestRandomInstants(t *testing.T) {
 	t.Parallel()
 	c := startWith(t, directOptions(1, 1))
 	seed, end, long := randomRun(t)
-	for n := 0; n < len(clockChanges) || time.Now().Before(end); n++ {
+	for n := 0; n < effort.Pick(1, 3, len(clockChanges)) || time.Now().Before(end); n++ {
 		if !t.Run(fmt.Sprint(seed), func(t *testing.T) { newClockWorld(t, c, seed).run(long) }) {
 			return
 		}

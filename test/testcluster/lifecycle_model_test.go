@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"dorisgo/test/effort"
 )
 
 var lifeSeeds = flag.Uint64("life-seeds", 4, "how many runs TestTableLifecycleModel makes")
@@ -184,8 +186,9 @@ func (m *lifecycleModel) check() {
 // TestTableLifecycleModel changes a table in every way between the acknowledgement of async rows and
 // their commit or replay, and compares its rows with a map. The last checks empty the recycle bin.
 func TestTableLifecycleModel(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
-	for seed := range *lifeSeeds {
+	for seed := range effort.Pick(1, 2, *lifeSeeds) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
 			m := &lifecycleModel{

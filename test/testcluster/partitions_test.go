@@ -14,6 +14,7 @@ import (
 	"dorisgo/be/write"
 	"dorisgo/block"
 	"dorisgo/meta"
+	"dorisgo/test/effort"
 )
 
 func TestPartitions(t *testing.T) {
@@ -45,6 +46,7 @@ func TestPreparedQueriesArePrunedEachTime(t *testing.T) {
 
 // The rows wait in the WAL of a dead backend while their partitions and their table come and go.
 func TestWALsFollowTheirPartitions(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel() // it waits out the lifetime of a group
 	c := startForFaults(t, 1, 1)
 	s := connect(t, c, 0)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/test/effort"
 )
 
 // TestEveryFrontendShowsWhatWasAcknowledged: a table is made at one frontend, filled at
@@ -37,6 +38,7 @@ func TestEveryFrontendShowsWhatWasAcknowledged(t *testing.T) {
 // TestAFrontendAloneSaysSo: without a majority nobody knows what was decided, or that a
 // label is unknown.
 func TestAFrontendAloneSaysSo(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	c := startForFaults(t, 3, 0)
 	s := connect(t, c, 0)

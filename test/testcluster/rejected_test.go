@@ -11,6 +11,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/meta"
 	"dorisgo/sql/badrows"
+	"dorisgo/test/effort"
 )
 
 func TestBadRows(t *testing.T) {
@@ -21,6 +22,7 @@ func TestBadRows(t *testing.T) {
 const keepsBadRows = `DISTRIBUTED BY HASH(k) BUCKETS 1 PROPERTIES ("bad_rows_table" = "true")`
 
 func TestBadRowsOutliveTheirBackend(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	c := startForFaults(t, 1, 1)
 	s := connect(t, c, 0)
 	created(s, "d", "k INT", keepsBadRows)

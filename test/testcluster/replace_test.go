@@ -15,6 +15,7 @@ import (
 	"dorisgo/be/streamload"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
+	"dorisgo/test/effort"
 )
 
 func TestReplacing(t *testing.T) {
@@ -33,6 +34,7 @@ func loadOver(t *testing.T, be *Backend, cache *streamload.Cache, body string, h
 
 // TestClientsThatRememberATable: prepared statements and kept set-ups go by the name.
 func TestClientsThatRememberATable(t *testing.T) {
+	t.Parallel()
 	c := start(t, 1, 1)
 	s, cache := connect(t, c, 0), &streamload.Cache{}
 	const layout = `UNIQUE KEY(k) PARTITION BY RANGE(k) (PARTITION p VALUES LESS THAN (10)) DISTRIBUTED BY HASH(k) BUCKETS 1 PROPERTIES ("group_commit_interval_ms" = "5")`
@@ -79,6 +81,7 @@ func TestClientsThatRememberATable(t *testing.T) {
 
 // TestWALsOfReplacedRows: what a dead backend has acknowledged shares the fate of the rows around it.
 func TestWALsOfReplacedRows(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel() // it waits out the lifetime of a group
 	c := startForFaults(t, 1, 3)
 	s := connect(t, c, 0)
@@ -106,6 +109,7 @@ func TestWALsOfReplacedRows(t *testing.T) {
 // TestReplacingUnderLoad: readers see one generation whole, no INSERT fails, rows that were
 // acknowledged before a statement go, and those sent after it stay.
 func TestReplacingUnderLoad(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	c := start(t, 2, 2)
 	s := connect(t, c, 0)
 	created(s, "d", "k INT, g INT", `DUPLICATE KEY(k) PARTITION BY RANGE(k) (PARTITION p VALUES LESS THAN (0), PARTITION q VALUES LESS THAN MAXVALUE)

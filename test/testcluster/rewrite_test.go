@@ -17,6 +17,7 @@ import (
 	"dorisgo/fe"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
+	"dorisgo/test/effort"
 	"dorisgo/txnmgr"
 )
 
@@ -452,8 +453,9 @@ func (r *rewriting) statements() {
 // TestRewriteSurvives kills the leader, and the backend with the table's WALs, before each step
 // of a job that blocks.
 func TestRewriteSurvives(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
-	for _, step := range rewriteSteps {
+	for _, step := range effort.Sample(rewriteSteps, 3) {
 		t.Run(string(step), func(t *testing.T) {
 			t.Parallel()
 			r := startRewriting(t, Options{Frontends: 3, Backends: 3, Faults: true})

@@ -12,6 +12,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+
+	"dorisgo/test/effort"
 )
 
 // brokenDisk fails every fsync below a directory while it is on.
@@ -32,6 +34,7 @@ func (b *brokenDisk) MaybeError(op errorfs.Op) error {
 // and what was there is cloned onto the other one. The root may come back, or its
 // loss is accepted: no row is lost or doubled.
 func TestABackendLosesADisk(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	dir := t.TempDir()
 	disk := &brokenDisk{dir: filepath.Join(dir, "be0", "storage")}
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)

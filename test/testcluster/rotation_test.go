@@ -15,9 +15,11 @@ import (
 
 	"dorisgo/client"
 	"dorisgo/client/admin"
+	"dorisgo/test/effort"
 )
 
 func TestARotationWaitsForABusyRepository(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	dir := t.TempDir()
 	c, s := startForBackups(t, Options{Frontends: 1, Backends: 1}, dir)

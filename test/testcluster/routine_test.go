@@ -22,6 +22,7 @@ import (
 	"dorisgo/fe"
 	"dorisgo/fe/admin"
 	"dorisgo/meta"
+	"dorisgo/test/effort"
 )
 
 // feed is a topic, and a database of the same name with a session on it. Its job is named j.
@@ -461,10 +462,7 @@ func routineCodecs(_ *testing.T, f *feed) {
 		f.producer = f.newProducer(kgo.ProducerBatchCompression(codec))
 		f.produce(0, fmt.Sprint(i, padding))
 	}
-	messages := 40
-	if testing.Short() { // the race detector takes long over so many bytes
-		messages = 4
-	}
+	messages := effort.Pick(4, 4, 40)
 	for k := 4; k < messages; k++ {
 		f.produce(0, fmt.Sprint(k, padding))
 	}

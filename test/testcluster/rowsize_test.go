@@ -10,6 +10,7 @@ import (
 )
 
 func TestARowHasALargestSize(t *testing.T) {
+	t.Parallel()
 	var limit atomic.Int64
 	limit.Store(2500)
 	c := startWith(t, Options{Frontends: 1, Backends: 2, TuneBackend: func(c *be.Config) {

@@ -16,6 +16,7 @@ import (
 	"dorisgo/internal/filestore/s3test"
 	"dorisgo/meta"
 	"dorisgo/storage"
+	"dorisgo/test/effort"
 	"dorisgo/test/scantest"
 )
 
@@ -25,6 +26,13 @@ func TestRandomScans(t *testing.T) {
 	t.Parallel()
 	seed, end, long := randomRun(t)
 	seen := scantest.Coverage{}
+	if effort.Below(effort.Broad) {
+		// Two worlds, of one backend and of three, are too few to take every shortcut.
+		for _, seed := range []uint64{seed, seed + 2} {
+			t.Run(fmt.Sprint(seed), func(t *testing.T) { newScanWorld(t, seed, long, seen).run() })
+		}
+		return
+	}
 	// What a shortcut saves depends on the timing of merges, so the run goes on until each has saved something.
 	for n := 0; n < len(scanModels) || time.Now().Before(end) || len(seen.Missing()) > 0 && n < 10*len(scanModels); n++ {
 		if !t.Run(fmt.Sprint(seed), func(t *testing.T) { newScanWorld(t, seed, long, seen).run() }) {

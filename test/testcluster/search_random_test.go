@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"golang.org/x/sync/errgroup"
+
+	"dorisgo/test/effort"
 )
 
 // searchMaker makes random texts and conditions.
@@ -100,7 +102,7 @@ func searchRandom(t *testing.T, c *Cluster, keys string) {
 			_, err := loader.rows(later)
 			return err
 		})
-		for range 8 {
+		for range effort.Pick(1, 3, 8) {
 			sql := m.search(load + 1)
 			got, err := s.rows(sql)
 			want, errScan := plain.rows(sql)

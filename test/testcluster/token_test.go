@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"dorisgo/test/effort"
 )
 
 // TestTokens: in each mode and form, a repeat on another frontend stores nothing and names
@@ -117,6 +119,7 @@ func (s *session) load(where string) (l load) {
 
 // TestWhereIsMyRow follows a row whose backend dies, and its retry at another one.
 func TestWhereIsMyRow(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	c := startForFaults(t, 1, 3)
 	s := connect(t, c, 0)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dorisgo/meta"
+	"dorisgo/test/effort"
 )
 
 const uniqueLayout = `UNIQUE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 2 PROPERTIES ("replication_num" = "3", "group_commit_interval_ms" = "%d")`
@@ -60,6 +61,7 @@ func TestUpsertsKeepTheirOrder(t *testing.T) {
 // TestAReplayLosesToLaterWrites: the ordering backend dies with rows in its WAL. They
 // replace what came before them and nothing else, also on its own, repaired replicas.
 func TestAReplayLosesToLaterWrites(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel() // most of it waits for the lease
 	c := startForFaults(t, 2, 3)
 	s, other := connect(t, c, 0), connect(t, c, 1)

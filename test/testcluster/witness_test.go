@@ -10,6 +10,7 @@ import (
 
 	"dorisgo/client"
 	"dorisgo/client/admin"
+	"dorisgo/test/effort"
 )
 
 // oneWALCopy makes the async rows of t wait for the backend that took them.
@@ -17,6 +18,7 @@ const oneWALCopy = `ALTER TABLE t SET ("group_commit_wal_replicas" = "1")`
 
 // TestABackendIsLostForGood goes the way of an operator.
 func TestABackendIsLostForGood(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	c := startForFaults(t, 1, 3)
 	s := connect(t, c, 0)

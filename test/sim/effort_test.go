@@ -1,0 +1,27 @@
+package sim
+
+import (
+	"hash/crc32"
+	"runtime"
+	"testing"
+
+	"dorisgo/test/effort"
+)
+
+// isNamedCase is false for a run of random faults.
+func (s settings) isNamedCase() bool { return s.seed == 0 }
+
+// economize fits a simulation to the level of effort. The least has a sixth of the named cases.
+func economize(t *testing.T, s settings) {
+	t.Helper()
+	if s.isNamedCase() && crc32.ChecksumIEEE([]byte(t.Name()))%6 != 0 {
+		effort.Needs(t, effort.Usual)
+	}
+	if effort.Below(effort.Full) {
+		runtime.GOMAXPROCS(1) // waking other processors takes a quarter of the CPU time
+	}
+}
+
+// endsEarly reports whether the run ends once the cluster has recovered. The heartbeats in the rest
+// of the calm minute are half of the cost of a named case.
+func (s settings) endsEarly() bool { return effort.Pick(true, s.isNamedCase(), false) }
