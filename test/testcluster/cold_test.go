@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -32,6 +33,8 @@ type coldWorld struct {
 	// gets counts the requests for bytes of objects. Only requests that are signed with key are served.
 	gets atomic.Int64
 	key  atomic.Value
+	// earlier has the keys of the objects of earlier subtests. Backends repeat a failed request later, so gets leaves them out.
+	earlier sync.Map
 	// While hangs is set, uploads get no answer. hung counts them.
 	hangs atomic.Bool
 	hung  atomic.Int64
@@ -58,7 +61,8 @@ func startCold(t *testing.T, backends int) *coldWorld {
 			<-r.Context().Done()
 			return true
 		}
-		if r.Method == http.MethodGet && r.Header.Get("Range") != "" {
+		_, earlier := w.earlier.Load(strings.TrimPrefix(r.URL.Path, "/lake/"))
+		if r.Method == http.MethodGet && r.Header.Get("Range") != "" && !earlier {
 			w.gets.Add(1)
 		}
 		return false
@@ -126,6 +130,7 @@ func (w *coldWorld) objectsOf(t *meta.Table) []string {
 }
 
 func (w *coldWorld) request(method, key string) {
+	w.earlier.Store(key, true) // a deleted object is in no later listing
 	r, err := http.NewRequestWithContext(w.t.Context(), method, "http://"+w.s3.Endpoint+"/lake/"+key, strings.NewReader("x"))
 	must(w.t, err)
 	r.Header.Set("Authorization", "Credential=first")
@@ -153,6 +158,9 @@ func TestColdPartitions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w.historyWorld, w.scans.t = &historyWorld{connect(t, w.c, 0), t, w.c}, t
 			w.run("DROP DATABASE d FORCE", "CREATE DATABASE d", "USE d")
+			for _, key := range w.s3.Keys(t) {
+				w.earlier.Store(key, true)
+			}
 			run(w)
 		})
 	}
