@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net"
 	"slices"
+	"time"
 
 	"dorisgo/be/ingest"
 	"dorisgo/be/write"
@@ -243,7 +244,7 @@ func (p *tablePart) newGuard() *record.Guard {
 	if p.documents != nil {
 		documents = p.documents
 	}
-	return p.key.Guard(p.records, p.table, &p.Binding, p.rows, documents)
+	return p.key.Guard(p.records, p.table, &p.Binding, p.rows, documents, cmp.Or(p.plan.Location, time.UTC))
 }
 
 // comparesRows reports whether the part's rows must be compared with the stored ones, under a table lease. g may be nil.

@@ -12,26 +12,23 @@ import (
 )
 
 // Select implements record.Documents.
-func (c *Columns) Select(b *record.Batch, row *record.Row) {
+func (c *Columns) Select(b *record.Batch, row *record.Row) (untimed bool) {
 	id, _, _ := c.recall(b, row)
 	c.hasID = len(id) > 0
+	return c.untimed
 }
 
-// Has implements record.Documents.
-func (c *Columns) Has(at int) bool {
-	switch {
-	case c.tokens[at] != nil, at == c.indexAt, at == c.docAt:
-		return true
-	case at == c.idAt:
-		return c.hasID || c.makesIDs()
-	case at == c.messageAt:
-		return c.hasMessage
+// Presence implements record.Documents. An empty text counts as a null, which it is to a number.
+func (c *Columns) Presence(at int) record.Presence {
+	switch token := c.tokens[at]; {
+	case at == c.indexAt, at == c.docAt, at == c.idAt && (c.hasID || c.makesIDs()), at == c.messageAt && c.hasMessage, at == c.timeAt && c.fillsTime():
+	case token == nil:
+		return record.Absent
+	case value.IsNullToken(token), string(token) == `""`:
+		return record.Null
 	}
-	return at == c.timeAt && c.fillsTime()
+	return record.Present
 }
-
-// Untimed implements record.Documents.
-func (c *Columns) Untimed() bool { return c.untimed }
 
 // MisspelledKey implements record.Documents. It finds orderNo, orderId and {"order": {"no": …}} for order_no.
 func (c *Columns) MisspelledKey(b *record.Batch, row *record.Row) int {
@@ -40,7 +37,7 @@ func (c *Columns) MisspelledKey(b *record.Batch, row *record.Row) int {
 	}
 	_, doc := c.source(b, row)
 	for _, at := range c.key.Columns {
-		if !c.Has(at) && hasFieldLike(doc, record.AppendLetters(nil, []byte(c.columns[at].Name))) {
+		if c.Presence(at) == record.Absent && hasFieldLike(doc, record.AppendLetters(nil, []byte(c.columns[at].Name))) {
 			return at
 		}
 	}

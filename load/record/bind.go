@@ -47,9 +47,12 @@ func (b *Binding) Name(stored *meta.Table, i int) string {
 	return b.Names[i]
 }
 
-// fills reports whether one of a row's values goes to a stored column.
-func (b *Binding) fills(values []Value, at int) bool {
-	return slices.ContainsFunc(values, func(v Value) bool { return b.Places[v.Column] == at })
+// presence says whether one of a row's values goes to a stored column.
+func (b *Binding) presence(values []Value, at int) Presence {
+	if slices.ContainsFunc(values, func(v Value) bool { return b.Places[v.Column] == at }) {
+		return Present
+	}
+	return Absent
 }
 
 // Bind gives each of t's columns a column of its own in stored, which may have none yet.

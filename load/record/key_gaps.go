@@ -24,7 +24,7 @@ const (
 	timeGap
 )
 
-// gap is the worst that a row lacks of its key.
+// gap is the most serious omission in the key of a row.
 type gap struct {
 	kind   gapKind
 	column int
@@ -34,50 +34,67 @@ type gap struct {
 	identified bool
 }
 
-// findGap examines a row. has reports whether the row has a value for a column, which may be an explicit null.
-func (k *Key) findGap(has func(at int) bool) gap {
+// Presence says what a row has for a column.
+type Presence uint8
+
+// Null is an explicit null, which only documents can send.
+const (
+	Absent Presence = iota
+	Null
+	Present
+)
+
+// findGap examines a row. ofToday says that CURRENT_DATE is the row's own date.
+func (k *Key) findGap(presence func(at int) Presence, ofToday bool) gap {
 	worst := gap{arrivalAt: -1}
 	for _, at := range k.Columns {
-		c, given := &k.table.Columns[at], has(at)
-		if c.AutoIncrement && !given || k.HasID && given && strings.EqualFold(c.Name, IDColumn) {
+		c, sent := &k.table.Columns[at], presence(at)
+		if c.AutoIncrement && sent != Present || k.HasID && sent == Present && strings.EqualFold(c.Name, IDColumn) {
 			return gap{arrivalAt: -1, identified: true}
 		}
-		if given || at == k.nanosAt {
+		if sent == Present || at == k.nanosAt {
 			continue
 		}
 		precision := precisionOf(c)
-		isOnlyTime := precision != noTime && !slices.ContainsFunc(k.Columns, func(other int) bool {
-			return has(other) && precisionOf(&k.table.Columns[other]) >= precision
+		isOnlyTime := precision != noTime && !isEndOfValidity(c) && !slices.ContainsFunc(k.Columns, func(other int) bool {
+			return presence(other) == Present && precisionOf(&k.table.Columns[other]) >= precision
 		})
-		if isOnlyTime && hasDefault(c) && c.Default.Kind == meta.DefaultCurrentTimestamp {
-			worst.arrivalAt = at
+		getsDefault := sent == Absent && hasDefault(c)
+		kind := valueGap
+		switch {
+		case getsDefault && (!isOnlyTime || ofToday && c.Default.Kind == meta.DefaultCurrentDate):
+			kind = defaultGap
+		case getsDefault && c.Default.Kind == meta.DefaultCurrentTimestamp:
+			kind, worst.arrivalAt = defaultGap, at
+		case isOnlyTime:
+			kind = timeGap
+		case sent == Null:
+			kind = noGap
+		case k.isTag(c):
+			kind = tagGap
 		}
-		if kind := k.gapKindOf(c, isOnlyTime); kind > worst.kind {
+		if kind > worst.kind {
 			worst.kind, worst.column = kind, at
 		}
 	}
 	return worst
 }
 
-func (k *Key) gapKindOf(c *meta.Column, isOnlyTime bool) gapKind {
-	switch {
-	case hasDefault(c) && (!isOnlyTime || k.documents || c.Default.Kind != meta.DefaultLiteral):
-		return defaultGap
-	case isOnlyTime:
-		return timeGap
-	case k.isTag(c):
-		return tagGap
-	}
-	return valueGap
+// isEndOfValidity reports whether a time is like deleted_at or valid_to, which all versions of a current row lack.
+func isEndOfValidity(c *meta.Column) bool {
+	const farFuture = "2038" // the end of MySQL's TIMESTAMP
+	name := strings.ToLower(c.Name)
+	return isTimeType(c) && hasDefault(c) && c.Default.Kind == meta.DefaultLiteral && c.Default.Text >= farFuture ||
+		slices.ContainsFunc([]string{"delet", "expir", "valid_to", "valid_until"}, func(start string) bool { return strings.HasPrefix(name, start) })
 }
 
 // CheckTime gives the reason to filter a point or an OTLP record whose key would have NULL for its time, or "".
-// It runs before the row's columns are added, since a new column for the time would be in the way of the cure.
+// It runs before the row's columns are added, since an added column for the time would block the RENAME that the reason advises.
 func (k *Key) CheckTime(b *Binding, values []Value) (reason string) {
 	if !k.hasOtherTime || k.documents {
 		return ""
 	}
-	return k.refusesNullTime(k.findGap(func(at int) bool { return b.fills(values, at) }))
+	return k.refusesNullTime(k.findGap(func(at int) Presence { return b.presence(values, at) }, true))
 }
 
 func (k *Key) refusesNullTime(g gap) (reason string) {
@@ -97,10 +114,8 @@ func (k *Key) timeCure(at int) string {
 	switch {
 	case at == k.timeAt && k.documents && isTimeType(c):
 		return "send @timestamp"
-	case k.documents:
-		return documentCure
-	case k.timeAt >= 0:
-		return "send one"
+	case k.documents, k.timeAt >= 0:
+		return "send one in a field of that name"
 	case !isTimeType(c):
 		return "send one, or use a table whose key has a DATETIME(6) named " + k.timeName
 	}
@@ -110,8 +125,6 @@ func (k *Key) timeCure(at int) string {
 	}
 	return "to fill it with the row's time, " + rename
 }
-
-const documentCure = "give the field and the column the same name, or send the field as null if that is meant"
 
 // timePrecision says how well a column tells times apart.
 type timePrecision uint8

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"time"
 
 	"dorisgo/block"
 	"dorisgo/meta"
@@ -16,11 +17,9 @@ import (
 
 // Documents tells a Guard about the fields of the rows of _bulk.
 type Documents interface {
-	// Select makes a good row the one that Has and Untimed describe.
-	Select(*Batch, *Row)
-	// Has reports whether the document fills a column, and Untimed whether it gets the time of its arrival.
-	Has(column int) bool
-	Untimed() bool
+	// Select makes a good row the one that Presence describes, and reports whether the row gets the time of its arrival.
+	Select(*Batch, *Row) (untimed bool)
+	Presence(column int) Presence
 	// MisspelledKey returns a key column that the selected row has only in another spelling, or -1.
 	MisspelledKey(*Batch, *Row) int
 	// OtherField names a field without a column in which two values of the column doc differ, or returns "".
@@ -45,6 +44,10 @@ type Guard struct {
 	timeAt int
 	// totals says that the table is made to combine different rows, as with SUM.
 	totals bool
+	// noon is the middle of CURRENT_DATE, in microseconds.
+	noon int64
+	// untimed says that the current document gets the time of its arrival.
+	untimed bool
 	// added caches addedColumns.
 	added []int
 	// aliases caches keyAliases.
@@ -54,13 +57,14 @@ type Guard struct {
 }
 
 // Guard returns nil if the key fits all of the rows, which are indexes in batch.Rows. documents may be nil.
-func (k *Key) Guard(batch *Batch, t *Table, b *Binding, rows []int32, documents Documents) *Guard {
+func (k *Key) Guard(batch *Batch, t *Table, b *Binding, rows []int32, documents Documents, zone *time.Location) *Guard {
 	if k.Columns == nil || k.OnlyID {
 		return nil
 	}
+	year, month, day := time.Now().In(zone).Date()
 	g := Guard{
 		key: k, batch: batch, table: t, binding: b, documents: documents, series: k.Series(t, b),
-		timeAt: k.findColumn(k.timeName), totals: slices.ContainsFunc(k.table.Columns, accumulates),
+		timeAt: k.findColumn(k.timeName), totals: slices.ContainsFunc(k.table.Columns, accumulates), noon: time.Date(year, month, day, 12, 0, 0, 0, zone).UnixMicro(),
 	}
 	g.findTags()
 	needed := false
@@ -74,6 +78,7 @@ func (k *Key) Guard(batch *Batch, t *Table, b *Binding, rows []int32, documents 
 	if !needed {
 		return nil
 	}
+	g.arrivals = map[string]bool{}
 	return new(g)
 }
 
@@ -99,18 +104,19 @@ func (g *Guard) findTags() {
 }
 
 func (g *Guard) gapOf(row *Row) gap {
+	const halfDay = 13 * time.Hour // with an hour for rows that arrive just after midnight
 	k := g.key
+	ofToday := max(row.Micros-g.noon, g.noon-row.Micros) <= halfDay.Microseconds()
 	if g.documents == nil {
-		values := g.batch.Values(row)
-		found := k.findGap(func(at int) bool { return g.binding.fills(values, at) })
+		found := k.findGap(func(at int) Presence { return g.binding.presence(g.batch.Values(row), at) }, ofToday)
 		if g.table.Arrival != 0 && row.Micros == g.table.Arrival && k.timeAt >= 0 && !found.identified && precisionOf(&k.table.Columns[k.timeAt]) != days {
 			found.arrivalAt = k.timeAt
 		}
 		return found
 	}
-	g.documents.Select(g.batch, row)
-	found := k.findGap(g.documents.Has)
-	if g.documents.Untimed() && k.timeAt >= 0 && !found.identified {
+	g.untimed = g.documents.Select(g.batch, row)
+	found := k.findGap(g.documents.Presence, ofToday)
+	if g.untimed && k.timeAt >= 0 && !found.identified {
 		found.arrivalAt = k.timeAt
 	}
 	// A DEFAULT or a SUM expects different documents under one key, but not because of a wrong name.
@@ -183,15 +189,15 @@ func (g *Guard) Check(row *Row, p Pair) (reason string) {
 	case !g.overwrites(row): // a total does not show which times it has merged
 		reason = g.key.refusesNullTime(found)
 	}
+	if k := g.key; reason == "" && found.kind == timeGap && k.Warning == "" {
+		k.Warning = fmt.Sprintf("some rows have no value for the key column %s, so rows of different times count as one: %s", k.table.Columns[found.column].Name, k.timeCure(found.column))
+	}
 	if reason != "" || found.arrivalAt < 0 || !g.overwrites(row) {
 		return reason
 	}
 	key := string(p.New.AppendKey(nil, g.key.Columns, p.NewRow))
 	if g.arrivals[key] {
 		return g.timeReason(found.arrivalAt)
-	}
-	if g.arrivals == nil {
-		g.arrivals = map[string]bool{}
 	}
 	g.arrivals[key] = true
 	return ""
@@ -213,7 +219,7 @@ func (g *Guard) compare(row *Row, found gap, p Pair) (reason string) {
 	if name := g.foreignDifference(row, found, p); name != "" {
 		cure := "send one, or put what tells the rows apart into the key"
 		if k.documents {
-			cure = documentCure
+			cure = "give the field and the column the same name, or send the field as null if that is meant"
 		} else if g.series != nil && found.kind != defaultGap {
 			cure += ". If they are one series, give the key column a DEFAULT"
 		}
@@ -249,7 +255,7 @@ func (g *Guard) anyDifference(p Pair) string {
 	for at, c := range g.key.table.Visible() {
 		generated := c.AutoIncrement || hasDefault(&c) && c.Default.Kind != meta.DefaultLiteral
 		if at == g.timeAt {
-			generated = g.documents != nil && g.documents.Untimed()
+			generated = g.untimed
 		}
 		erased := c.Aggregation != value.ReplaceIfNotNull && p.New.Col(at).IsNull(p.NewRow) && p.differs(at)
 		if !generated && !accumulates(c) && (erased || p.changes(at)) {
@@ -272,7 +278,7 @@ func (g *Guard) foreignDifference(row *Row, found gap, p Pair) string {
 		}
 	}
 	for _, alias := range g.keyAliases() {
-		if p.differs(alias.field) && !g.binding.fills(g.batch.Values(row), alias.key) {
+		if p.differs(alias.field) && g.binding.presence(g.batch.Values(row), alias.key) == Absent {
 			return columns[alias.field].Name
 		}
 	}
@@ -301,21 +307,16 @@ func (g *Guard) documentDifference(p Pair) string {
 	return ""
 }
 
-// fieldDifference lets the fields of a series change over time, unless one of them may be the missing part of the key.
+// fieldDifference lets added fields change over time once some series has sent the missing tag. Until then, any of
+// those fields may be the key column under another name.
 func (g *Guard) fieldDifference(row *Row, found gap, p Pair) string {
-	columns := g.key.table.Columns
 	simultaneous := g.sameTime(p) && (g.key.timeAt >= 0 || !g.roundsTime(row))
 	for _, at := range g.addedColumns() {
-		if p.changes(at) && (simultaneous || found.kind == valueGap && mayStandFor(&columns[at], &columns[found.column])) {
-			return columns[at].Name
+		if p.changes(at) && (simultaneous || found.kind == valueGap) {
+			return g.key.table.Columns[at].Name
 		}
 	}
 	return ""
-}
-
-// mayStandFor reports whether a field may be a key column under any other name. Beside a key of text, a number is a reading.
-func mayStandFor(field, key *meta.Column) bool {
-	return field.Type.IsVar() || !key.Type.IsVar() || isIDName(field.Name)
 }
 
 // keyAlias is the column of an added field, and the key column whose name it has in another spelling.
@@ -327,13 +328,11 @@ func (g *Guard) keyAliases() []keyAlias {
 		return g.aliases
 	}
 	g.aliases = []keyAlias{}
-	columns := g.key.table.Columns
-	var keyName, fieldName []byte
+	var keyName, fieldName [64]byte
+	letters := func(dst []byte, at int) []byte { return AppendLetters(dst, []byte(g.key.table.Columns[at].Name)) }
 	for _, key := range g.key.Columns {
-		keyName = AppendLetters(keyName[:0], []byte(columns[key].Name))
 		for _, field := range g.addedColumns() {
-			fieldName = AppendLetters(fieldName[:0], []byte(columns[field].Name))
-			if SameStem(keyName, fieldName) {
+			if SameStem(letters(keyName[:0], key), letters(fieldName[:0], field)) {
 				g.aliases = append(g.aliases, keyAlias{field, key})
 			}
 		}

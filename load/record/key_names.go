@@ -2,7 +2,6 @@ package record
 
 import (
 	"bytes"
-	"slices"
 	"strings"
 	"unicode"
 )
@@ -38,8 +37,6 @@ func stem(letters []byte) []byte {
 	}
 	return letters
 }
-
-func isIDName(name string) bool { return slices.Contains(idWords, lastWord(name)) }
 
 // lastWord returns the last word of a name such as read_at, eventTime or sensorID, in lower case.
 func lastWord(name string) string {

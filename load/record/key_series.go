@@ -50,7 +50,7 @@ func (s *Series) CheckTags(values []Value) (reason string) {
 // getsNewID reports whether AUTO_INCREMENT gives a row a key of its own.
 func (s *Series) getsNewID(values []Value) bool {
 	auto := s.key.table.AutoColumn()
-	return slices.Contains(s.key.Columns, auto) && !s.binding.fills(values, auto)
+	return slices.Contains(s.key.Columns, auto) && s.binding.presence(values, auto) == Absent
 }
 
 // Check gives the reason to filter a point of batch that was converted to row n of b, or "". s may be nil.

@@ -29,6 +29,8 @@ const (
 	dailyValues = "(k VARCHAR(9), time DATE, version VARCHAR(9), v DOUBLE) UNIQUE KEY(k, time)"
 	readValues  = "(k VARCHAR(9), read_at DATETIME, v DOUBLE) UNIQUE KEY(k, read_at)"
 	readTotals  = "(k VARCHAR(9), read_at DATETIME, v DOUBLE SUM) AGGREGATE KEY(k, read_at)"
+	fixedValues = "(k VARCHAR(9), at DATETIME DEFAULT '2000-01-01', v DOUBLE) UNIQUE KEY(k, at)"
+	todayValues = "(k VARCHAR(9), day DATE DEFAULT CURRENT_DATE, v DOUBLE) UNIQUE KEY(k, day)"
 	keyedOrders = "(k VARCHAR(9), order_no INT, v DOUBLE) UNIQUE KEY(k, order_no)"
 	usualOrders = "(k VARCHAR(9), order_no INT DEFAULT '0', v DOUBLE) UNIQUE KEY(k, order_no)"
 	orderTotals = "(k VARCHAR(9), order_no INT, v DOUBLE SUM, time DATETIME REPLACE, doc VARIANT REPLACE) AGGREGATE KEY(k, order_no)"
@@ -40,16 +42,18 @@ var keyCases = []keyCase{
 	{"time of another name in totals", readTotals, "influx", " v=1 1", " v=2 2", "RENAME COLUMN", "NULL"},
 	{"time sent as a field", readValues, "influx", ` v=1,read_at="2024-01-01" 1`, ` v=2,read_at="2024-01-02" 1`, "", "3"},
 	{"time as a number", "(k VARCHAR(9), ts BIGINT, v DOUBLE) UNIQUE KEY(k, ts)", "influx", " v=1 1", " v=2 2", "column_name[ts]", "1"},
-	{"constant time", "(k VARCHAR(9), at DATETIME DEFAULT '2000-01-01', v DOUBLE) UNIQUE KEY(k, at)", "influx", " v=1 1", " v=2 2", "column_name[at]", "1"},
+	{"constant time", fixedValues, "influx", " v=1 1", " v=2 2", "column_name[at]", "1"},
+	{"open end", "(k VARCHAR(9), till DATE DEFAULT '9999-12-31', v DOUBLE) UNIQUE KEY(k, till)", "influx", " v=1 1", " v=2 2", "", "2"},
+	{"backfill under today's date", todayValues, "influx", " v=1 1", " v=2 86401", "column_name[day]", "1"},
+	{"last of today", todayValues, "influx", " v=1", " v=2", "", "2"},
 	{"second time", "(k VARCHAR(9), time DATETIME, built DATE, v DOUBLE) UNIQUE KEY(k, time, built)", "influx", " v=1 1", " v=2 2", "", "3"},
 	{"no such tag", lastValues, "influx", " v=1 1", " v=2 2", "", "2"},
-	{"no such tag, but new readings", lastValues, "influx", ",host=h v=1,w=1 1", ",host=h v=2,w=2 2", "", "2"},
+	{"no such tag, but new readings", lastValues, "influx", ",probe=p v=0 1\nt,k=a v=1,w=1,s=\"a\" 1", ` v=2,w=2,s="b" 2`, "", "2"},
 	{"no such tag when merging", lastMerged, "influx", ",host=h v=1,w=1 1", ",host=h v=2,w=2 2", "", "2"},
 	{"tag of another name", lastValues, "influx", ",sensor=a v=1 1", ",sensor=b v=2 2", "whose sensor is different", "1"},
 	{"tag of another name when merging", lastMerged, "influx", ",sensor=a v=1 1", ",sensor=b v=2 2", "whose sensor is different", "1"},
 	{"field of another name", keyedOrders, "influx", " v=1,orderNo=1i 1", " v=2,orderNo=2i 2", "whose orderNo is different", "1"},
-	{"no such tag, but a new counter", lastValues, "influx", " v=1,uptime=1i 1", " v=2,uptime=2i 2", "", "2"},
-	{"identifier as a field", lastValues, "influx", " v=1,sensorID=1i 1", " v=2,sensorID=2i 2", "whose sensorID is different", "1"},
+	{"number for a tag that no series has", lastValues, "influx", " v=1,channel=1i 1", " v=2,channel=2i 2", "whose channel is different", "1"},
 	{"key as a float", lastValues, "influx", " v=1,probeNo=1 1", " v=2,probeNo=2 2", "whose probeNo is different", "1"},
 	{"misspelled field with a default", usualOrders, "influx", " v=1,orderNo=1i 1", " v=2,orderNo=2i 2", "whose orderNo is different", "1"},
 	{"new field with a default", usualOrders, "influx", " v=1,order_size=1i 1", " v=2,order_size=2i 2", "", "2"},
@@ -76,6 +80,11 @@ var keyCases = []keyCase{
 	{"omitted default", usualOrders, "bulk", `"v":1,"note":1`, `"v":2,"note":2`, "", "2"},
 	{"omitted dimension", orderTotals, "bulk", `"v":1,"note":1`, `"v":2,"note":2`, "", "3"},
 	{"documents without the time", readValues, "bulk", `"v":1`, `"v":2`, "column_name[read_at]", "1"},
+	{"null for the time", readValues, "bulk", `"v":1,"read_at":null`, `"v":2,"read_at":null`, "column_name[read_at]", "1"},
+	{"documents with a constant time", fixedValues, "bulk", `"v":1`, `"v":2`, "column_name[at]", "1"},
+	{"old documents under today's date", todayValues, "bulk", `"v":1,"@timestamp":"2024-01-01T00:00:00Z"`, `"v":2,"@timestamp":"2024-01-02T00:00:00Z"`, "column_name[day]", "1"},
+	{"last document of today", todayValues, "bulk", `"v":1`, `"v":2`, "", "2"},
+	{"not deleted", "(k VARCHAR(9), deleted_at DATETIME, v DOUBLE) UNIQUE KEY(k, deleted_at)", "bulk", `"v":1,"deleted_at":null`, `"v":2`, "", "2"},
 	{"repeated document", readValues, "bulk", `"v":1`, `"v":1`, "", "1"},
 	{"totals without the time", readTotals, "bulk", `"v":1`, `"v":2`, "column_name[read_at]", "NULL"},
 
@@ -128,6 +137,8 @@ func TestKeysThatDoNotFitTheirSenders(t *testing.T) {
 	o.DefaultLimits.ReplicationNum = 1 // so that one backend must ask the other
 	c := startWith(t, o)
 	s := connect(t, c, 0)
+	// Midnight must not come between two rows that get CURRENT_DATE.
+	s.exec(fmt.Sprintf("SET GLOBAL time_zone = '%+03d:00'", 12-time.Now().UTC().Hour()))
 	catchUp := func() {
 		for _, b := range c.BEs {
 			must(t, b.Node.Resolver.CatchUp(t.Context()))
@@ -211,8 +222,8 @@ func TestGuardedKeys(t *testing.T) {
 
 	// Two points of a series are not simultaneous just because the table rounds their times.
 	s.exec("CREATE TABLE rounded (k VARCHAR(9), probe VARCHAR(9), time DATETIME) UNIQUE KEY(k, probe)" + rest)
-	one.want("/write?db=d&precision=ms", "rounded,k=a v=1 1100\nrounded,k=a v=2 1200", 204, "")
-	s.want("SELECT v FROM rounded", "2")
+	one.want("/write?db=d&precision=ms", "rounded,k=a,probe=p v=0 0\nrounded,k=a v=1 1100\nrounded,k=a v=2 1200", 204, "")
+	s.want("SELECT sum(v) FROM rounded", "2")
 
 	// The statement that a refusal advises is the cure.
 	s.exec("CREATE TABLE pumps " + readValues + rest)
