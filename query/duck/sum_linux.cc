@@ -48,3 +48,27 @@ void wrapReplace(void *bound, const Function &f) {
 	static const Function *unchecked = uncheckedSum();
 	realReplace(bound, unchecked && isWideSum(f) ? *unchecked : f);
 }
+
+// DuckDB bounds a sum by the most rows that its input can have, and removes the filters that the bounds decide. But it counts
+// too few rows for grouping sets, and for an outer join with an empty side. So sums, whose bounds are HUGEINTs, get none.
+extern "C" {
+void *duckdb_create_null_value();
+void *duckdb_get_value_type(void *value);
+int duckdb_get_type_id(void *type);
+}
+
+static void *trustedBound(void *value) {
+	constexpr int hugeint = 16; // DUCKDB_TYPE_HUGEINT
+	static void *unknown = duckdb_create_null_value();
+	return duckdb_get_type_id(duckdb_get_value_type(value)) == hugeint ? unknown : value;
+}
+
+// The linker sends the functions' calls of NumericStats::SetMin and SetMax here.
+#define SET(bound) "_ZN6duckdb12NumericStats6Set" bound "ERNS_14BaseStatisticsERKNS_5ValueE"
+void realSetMin(void *stats, void *value) __asm__("__real_" SET("Min"));
+void wrapSetMin(void *stats, void *value) __asm__("__wrap_" SET("Min"));
+void realSetMax(void *stats, void *value) __asm__("__real_" SET("Max"));
+void wrapSetMax(void *stats, void *value) __asm__("__wrap_" SET("Max"));
+
+void wrapSetMin(void *stats, void *value) { realSetMin(stats, trustedBound(value)); }
+void wrapSetMax(void *stats, void *value) { realSetMax(stats, trustedBound(value)); }
