@@ -26,7 +26,9 @@ type instance struct {
 	// memory is Options.MemoryLimitBytes, reserved Options.Reserved, and spare Options.spare.
 	memory          int64
 	reserved, spare bool
-	rangePlanners   rangePlanners
+	// rangePlanners counts the statements with range joins that are being planned. optimizersMu guards it.
+	rangePlanners int
+	optimizersMu  sync.Mutex
 
 	mu     sync.Mutex
 	refs   int

@@ -3,6 +3,7 @@ package duck
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"iter"
 	"strings"
@@ -92,19 +93,23 @@ func (d *DB) start(ctx context.Context, q *Query) (*Rows, error) {
 const manySelects = 32
 
 func (r *Rows) start(q *Query) error {
-	for _, in := range q.Tables {
+	sql, rangeJoin := strings.CutPrefix(q.SQL, rangeJoinHint)
+	sizes := make([]int64, len(q.Tables))
+	for i, in := range q.Tables {
+		if rangeJoin {
+			in.countRows(&sizes[i])
+		}
 		if err := r.conn.create(r.ctx, in, q); err != nil {
 			return err
 		}
 	}
-	sql, rangeJoin := strings.CutPrefix(q.SQL, rangeJoinHint)
 	r.conn.rangeJoin = rangeJoin
 	err := r.conn.fitBuffers(r.ctx, q)
 	if err == nil && (rangeJoin || strings.Count(sql, "SELECT ") > manySelects) {
 		err = r.conn.exec(r.ctx, "SET delim_join_as_cte=false")
 	}
-	if err == nil && rangeJoin && !mayStopEarly(sql) {
-		err = r.conn.exec(r.ctx, preferInequalityJoin)
+	if err == nil && rangeJoin {
+		err = r.conn.exec(r.ctx, fmt.Sprint("SET SESSION merge_join_threshold=", mergeJoinThreshold(sql, sizes)))
 	}
 	if err == nil && rangeJoin {
 		sql, err = r.conn.detachCTEs(r.ctx, sql)

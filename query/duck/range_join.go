@@ -6,9 +6,10 @@ import (
 	"errors"
 	"regexp"
 	"strings"
-	"sync"
 
 	"github.com/duckdb/duckdb-go/v2/mapping"
+
+	"dorisgo/block"
 )
 
 // DuckDB has a fast operator for a join by two inequalities, but stops using it at the first materialized
@@ -20,30 +21,62 @@ const rangeJoinHint = "/*+ RANGE_JOIN */ "
 // cteOptimizers add CTEs to a plan.
 const cteOptimizers = "common_subplan,distinct_aggregate_rewrite,grouping_sets"
 
-// preferInequalityJoin lowers the estimated rows below which a side gets the quadratic merge join. The default
-// is 1,000, but DuckDB 2.0.1 applies a filter's selectivity of a fifth twice below an outer join.
-const preferInequalityJoin = "SET SESSION merge_join_threshold=200"
+var (
+	outerJoin = regexp.MustCompile(` (LEFT|RIGHT|FULL) JOIN `)
+	// readsAllRows matches the statements that a LIMIT cannot end early.
+	readsAllRows = regexp.MustCompile(` (ORDER|GROUP) BY |(^|\) )SELECT (\w*\()*(count|sum|avg|min|max)\(`)
+)
 
-// mayStopEarly reports whether a statement may need only the first rows of a join. The merge join gives those without reading all.
-func mayStopEarly(sql string) bool {
-	return strings.Contains(sql, " LIMIT ") && !strings.Contains(sql, " ORDER BY ") && !strings.Contains(sql, " GROUP BY ")
+// mergeJoinThreshold returns the estimated rows below which a side gets the quadratic merge join.
+// sizes has the rows of each of the statement's relations.
+func mergeJoinThreshold(sql string, sizes []int64) int64 {
+	const engineDefault, breakEven = 1000, 200
+	switch {
+	case strings.Contains(sql, " LIMIT ") && !readsAllRows.MatchString(sql):
+		return engineDefault // the merge join gives its first rows without reading all
+	case !outerJoin.MatchString(sql):
+		return breakEven
+	}
+	// Below an outer join, DuckDB 2.0.1 applies each filter's selectivity of a fifth twice. This makes up
+	// for two filters, but a relation that really is small keeps its merge join.
+	threshold := int64(engineDefault / 5 / 5)
+	for _, rows := range sizes {
+		if rows < breakEven {
+			threshold = max(threshold, rows+1)
+		}
+	}
+	return threshold
 }
 
-// rangePlanners counts the statements with range joins that an instance is planning. DuckDB has one
-// list of optimizers for a whole instance, so other statements lose the cteOptimizers during that time too.
-type rangePlanners struct {
-	mu    sync.Mutex
-	count int
+// countRows sets rows to the size of the relation. Streamed rows count as they are read.
+func (in *TableInput) countRows(rows *int64) {
+	*rows = in.fedRows()
+	for _, f := range in.Files {
+		*rows += f.RowsRead()
+	}
+	for _, r := range in.Runs {
+		*rows += r.File.Rows
+	}
+	if stream := in.Rows; stream != nil {
+		in.Rows = func(yield func(*block.Block, error) bool) {
+			stream(func(b *block.Block, err error) bool {
+				if err == nil {
+					*rows += int64(b.Rows())
+				}
+				return yield(b, err)
+			})
+		}
+	}
 }
 
-// countRangePlanner changes that count by 1 or -1, even if it returns an error.
+// countRangePlanner changes rangePlanners by 1 or -1, even if it returns an error. DuckDB has one list of optimizers
+// for a whole instance, so all statements lose the cteOptimizers while a range join is planned.
 func (in *instance) countRangePlanner(change int) error {
-	p := &in.rangePlanners
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.count += change
+	in.optimizersMu.Lock()
+	defer in.optimizersMu.Unlock()
+	in.rangePlanners += change
 	disabled := ""
-	if p.count > 0 {
+	if in.rangePlanners > 0 {
 		disabled = cteOptimizers
 	}
 	c, err := in.connect() // on the statement's own connection, SET would cancel the statement

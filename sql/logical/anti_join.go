@@ -10,11 +10,10 @@ import (
 // The engine makes an anti join of LEFT JOIN … WHERE key IS NULL, which is far faster if rows have many partners.
 // This file prevents that in the two cases that DuckDB 2.0.1 gets wrong.
 
-// IsFilteredRange reports whether the ON of a join has no equality between its sides, but two inequalities and more.
+// IsFilteredRange reports whether the ON of a join has no equality between its sides, two inequalities, and a further condition.
 // As a semi or anti join with such an ON, the engine's inequality join loses matches and NULLs.
 func IsFilteredRange(on *expr.Node, lefts, rights []*Source) bool {
-	var inequalities [][2]*expr.Node
-	hasOthers := false
+	bounds, hasOthers := 0, false
 	for _, cond := range on.Conjuncts() {
 		if l, _ := opposed(cond, lefts, rights); l != nil && (isEquality(cond) || cond.Name == string(syntax.NullSafeEqual)) {
 			return false
@@ -23,11 +22,11 @@ func IsFilteredRange(on *expr.Node, lefts, rights []*Source) bool {
 			hasOthers = true
 			continue
 		}
-		own := appendInequalities(nil, cond)
-		inequalities = append(inequalities, own...)
-		hasOthers = hasOthers || own == nil || cond.Kind != expr.Compare && cond.Kind != expr.Between
+		own := len(boundsOf(cond, false))
+		bounds += own
+		hasOthers = hasOthers || own == 0 || cond.Kind != expr.Compare && cond.Kind != expr.Between
 	}
-	return len(inequalities) > 2 || len(inequalities) == 2 && hasOthers
+	return bounds > 2 || bounds == 2 && hasOthers
 }
 
 // readsOnly reports whether an expression has no subquery, and no columns but those of some sources.
@@ -52,36 +51,28 @@ func HideJoinKeys(on *expr.Node, lefts, rights []*Source) *expr.Node {
 	return expr.AllOf(parts)
 }
 
-// HideNullTests hides each IS NULL of a WHERE whose padded source a later join reads, other than in a plain comparison.
-// The engine would overlook that reader, drop the source's columns in an anti join, and then fail.
-func (q *Query) HideNullTests(where *expr.Node) *expr.Node {
-	if !slices.ContainsFunc(q.Sources, func(s *Source) bool { return s.Padded }) {
-		return where
+// pinPadded returns a condition that always holds for each padded column that a later join reads, other than in a plain
+// comparison. The engine would overlook that reader, drop the column in an anti join, and then fail.
+func (q *Query) pinPadded() (pins []*expr.Node) {
+	if !slices.ContainsFunc(q.Sources, func(s *Source) bool { return s.Padded || containsOuterJoin(s) }) {
+		return nil
 	}
-	needed := map[*Source]bool{}
-	for _, c := range append([]condition{{node: where}}, q.conditions...) {
-		for _, cond := range slices.DeleteFunc(c.node.Conjuncts(), isPlainCondition) {
-			for _, col := range usesOf(cond).cols {
-				if col.Source.Padded && !slices.Contains(c.filters, col.Source) {
-					needed[col.Source] = true
-				}
+	for _, c := range q.conditions {
+		for _, col := range usesOf(slices.DeleteFunc(c.node.Conjuncts(), isPlainCondition)...).cols {
+			if s := col.Source; slices.Contains(q.Sources, s) && (s.Padded && !slices.Contains(c.filters, s) || containsOuterJoin(s)) {
+				pins = append(pins, expr.SQL("COALESCE($1 IS NULL, NULL) IS NOT NULL", col.expr()))
 			}
 		}
 	}
-	parts := where.Conjuncts()
-	for i, cond := range parts {
-		if cond.Kind == expr.Operator && cond.Name == string(syntax.IsNull) && needed[onlySource(usesOf(cond).cols)] {
-			parts[i] = expr.Condition(expr.Part, expr.SQL(hiddenKey, cond))
-		}
-	}
-	if slices.Equal(parts, where.Conjuncts()) {
-		return where
-	}
-	return expr.AllOf(parts)
+	return pins
+}
+
+func containsOuterJoin(s *Source) bool {
+	return s.query() != nil && slices.ContainsFunc(s.query().within, func(q *Query) bool { return len(Unpadded(q.Sources)) < len(q.Sources) })
 }
 
 // isPlainCondition reports whether a condition reads one source, or compares one source with another.
 func isPlainCondition(cond *expr.Node) bool {
-	single := func(x *expr.Node) bool { return x.IsScalar() && onlySource(usesOf(x).cols) != nil }
-	return single(cond) || cond.Kind == expr.Compare && single(cond.Args[0]) && single(cond.Args[1])
+	mixed := func(x *expr.Node) bool { return !x.IsScalar() || onlySource(usesOf(x).cols) == nil }
+	return !mixed(cond) || cond.Kind == expr.Compare && !slices.ContainsFunc(cond.Args, mixed)
 }

@@ -24,7 +24,7 @@ func (q *Query) hasRangeJoin() bool {
 	var inequalities [][2]*expr.Node
 	for _, c := range q.conditions {
 		for _, cond := range c.node.Conjuncts() {
-			inequalities = appendInequalities(inequalities, cond)
+			inequalities = append(inequalities, boundsOf(cond, false)...)
 			if isEquality(cond) {
 				a, b := onlySource(usesOf(cond.Args[0]).cols), onlySource(usesOf(cond.Args[1]).cols)
 				equated[[2]*Source{a, b}] = true
@@ -45,16 +45,26 @@ func (q *Query) hasRangeJoin() bool {
 	return bounds >= 2
 }
 
-// appendInequalities appends the operands of each <, <=, > and >= in a condition. That includes those
-// below NOT and OR, from which the engine may derive the bounds of a join.
-func appendInequalities(list [][2]*expr.Node, cond *expr.Node) [][2]*expr.Node {
+// boundsOf returns the operands of each <, <=, > and >= that the engine may join by, for a condition or its negation.
+// The engine can reduce an OR to one of its alternatives, but never joins by two of them.
+func boundsOf(cond *expr.Node, negated bool) (list [][2]*expr.Node) {
 	switch args := cond.Args; cond.Kind {
-	case expr.And, expr.Or, expr.Not:
+	case expr.Not:
+		return boundsOf(args[0], !negated)
+	case expr.And, expr.Or:
+		isOr := (cond.Kind == expr.Or) != negated
 		for _, part := range args {
-			list = appendInequalities(list, part)
+			if own := boundsOf(part, negated); !isOr {
+				list = append(list, own...)
+			} else if len(own) > len(list) {
+				list = own
+			}
 		}
 	case expr.Between:
-		list = append(list, [2]*expr.Node{args[0], args[1]}, [2]*expr.Node{args[0], args[2]})
+		list = append(list, [2]*expr.Node{args[0], args[1]})
+		if !negated {
+			list = append(list, [2]*expr.Node{args[0], args[2]})
+		}
 	case expr.Compare:
 		switch syntax.Op(cond.Name) {
 		case syntax.Less, syntax.LessEqual, syntax.Greater, syntax.GreaterEqual:

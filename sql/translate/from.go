@@ -194,6 +194,10 @@ func (b *binder) join(j *syntax.Join, sc *scope) *expr.Node {
 	if j.Match != nil && sc.parent.uses() != outerUses { // the engine would match against the rows for all outer rows at once
 		panic(unsupported("a column of an outer query in the right table of an ASOF JOIN"))
 	}
+	if kind.only == bothSides && (kind.keepLeft || kind.keepRight) && j.Match == nil {
+		b.outerJoins = true
+		left, right = sealJoin(j.Left, left, sc), sealJoin(j.Right, right, sc)
+	}
 	if bareJoin(j.Right) {
 		right = expr.SQL("($1)", right)
 	}
@@ -223,7 +227,7 @@ func (b *binder) join(j *syntax.Join, sc *scope) *expr.Node {
 		on = anchorDraws(on)
 	}
 	sc.Require(on, kind.drops(lefts, rights))
-	b.outerJoins = b.outerJoins || kind.only == bothSides && (kind.keepLeft || kind.keepRight)
+	sc.subqueryInOn = sc.subqueryInOn || j.Kind != syntax.InnerJoin && on.Has(expr.References)
 	if filteredRange && kind.only == bothSides {
 		on = logical.HideJoinKeys(on, lefts, rights)
 	}
@@ -258,6 +262,15 @@ func (b *binder) join(j *syntax.Join, sc *scope) *expr.Node {
 		on = expr.Raw("TRUE")
 	}
 	return expr.SQL("$1 $2 $3 ON $4", left, kind.word, right, on)
+}
+
+// sealJoin drops the hidden columns that the engine adds to an operand of an outer join for subqueries in ON.
+// The engine's merge join would take them for other columns in its unmatched rows.
+func sealJoin(operand syntax.Table, sql *expr.Node, sc *scope) *expr.Node {
+	if !bareJoin(operand) || !sc.subqueryInOn {
+		return sql
+	}
+	return expr.SQL("$1 LEFT JOIN (SELECT 1) ON TRUE", sql)
 }
 
 // usingNames are the columns that a join merges.

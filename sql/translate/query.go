@@ -65,7 +65,7 @@ func (b *binder) selectQuery(s *syntax.Select, parent *scope) *logical.Query {
 	q.With = b.withs(s.With, sc)
 	q.From = b.from(s.From, sc)
 	if s.Where != nil {
-		c := anchorDraws(q.HideNullTests(q.LimitEqualities(b.filter(s.Where, sc))))
+		c := anchorDraws(q.LimitEqualities(b.filter(s.Where, sc)))
 		q.Where = append(q.Where, c)
 		sc.Require(c, sc.Sources)
 	}

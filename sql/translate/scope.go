@@ -43,6 +43,8 @@ type scope struct {
 	keysWithOrigins []function.Value
 	// lookups counts the names that have been looked up here.
 	lookups int
+	// subqueryInOn says that an outer, semi or anti join so far has a subquery in its ON.
+	subqueryInOn bool
 }
 
 // uses adds up the lookups in s, which may be nil, and around it.

@@ -108,6 +108,8 @@ func TestJoinsStopAtTheFirstPartner(t *testing.T) {
 		"LEFT JOIN users b ON a.id DIV 2 = b.id WHERE b.id IS NULL":                        "ANTI",
 		"LEFT JOIN users b ON a.id DIV 2 = b.id AND a.id + b.id > 9 WHERE b.id IS NULL":    "ANTI",
 		"LEFT SEMI JOIN users b ON a.id > b.id AND b.id BETWEEN 5 AND 1500":                "SEMI",
+		"LEFT SEMI JOIN users b ON a.id NOT BETWEEN b.id AND b.id + 9":                     "SEMI",
+		"LEFT ANTI JOIN users b ON a.id < b.id OR a.id > b.id + 9":                         "ANTI",
 		"LEFT ANTI JOIN users b ON a.id % 2 <=> b.id % 2 AND a.id BETWEEN b.id AND b.id*2": "ANTI",
 	} {
 		q := r.overManyUsers("SELECT a.id FROM users a " + join)
@@ -123,10 +125,33 @@ func TestJoinAfterRowsWithoutAPartner(t *testing.T) {
 	t.Parallel()
 	r := newRunner(t)
 	const on = " c.id = a.id AND (b.id > c.id OR c.id >= 1500) "
-	for _, join := range []string{"JOIN users c ON" + on + "WHERE", "LEFT SEMI JOIN users c ON" + on + "WHERE", ", users c WHERE" + on + "AND"} {
-		q := r.overManyUsers("SELECT count(*) FROM users a LEFT JOIN users b ON a.id * 2 = b.id " + join + " b.id IS NULL")
+	const pairs, derived = "users a LEFT JOIN users b ON a.id * 2 = b.id", " JOIN users c ON c.id = l AND (r > c.id OR c.id >= 1500)"
+	for _, from := range []string{
+		pairs + " JOIN users c ON" + on + "WHERE b.id IS NULL",
+		pairs + " JOIN users c ON" + on + "WHERE b.id <=> NULL",
+		pairs + " JOIN users c ON" + on + "AND b.id IS NULL",
+		pairs + " LEFT SEMI JOIN users c ON" + on + "WHERE b.id IS NULL",
+		pairs + ", users c WHERE" + on + "AND b.id IS NULL",
+		"(SELECT b.id FROM " + pairs + " JOIN users c ON" + on + ") x WHERE id IS NULL",
+		"(SELECT b.id FROM " + pairs + " JOIN users c ON" + on + "UNION ALL SELECT 1) x WHERE id IS NULL",
+		"(SELECT a.id l, b.id r FROM " + pairs + ") x" + derived + " WHERE r IS NULL",
+		"(SELECT a.id l, b.id r FROM " + pairs + " WHERE b.id IS NULL) x" + derived,
+	} {
+		q := r.overManyUsers("SELECT count(*) FROM " + from)
 		if _, rows := r.all(q); textRows(rows)[0] != "500" {
 			t.Errorf("%s gives %s, want 500", q.SQL, textRows(rows)[0])
+		}
+	}
+}
+
+func TestOuterRangeJoinAfterASubqueryInOn(t *testing.T) {
+	t.Parallel()
+	r := newRunner(t)
+	const marked, few = "users a LEFT JOIN (SELECT 2 two) x ON a.id * 2 IN (SELECT id FROM users)", "(SELECT id FROM users WHERE id < 3) b"
+	for _, from := range []string{marked + " LEFT JOIN " + few, marked + " FULL JOIN " + few, few + " RIGHT JOIN (" + marked + ")"} {
+		q := r.overManyUsers("SELECT count(a.id), sum(two), sum(b.id) FROM " + from + " ON a.id < b.id")
+		if _, rows := r.all(q); textRows(rows)[0] != "2001 | 2002 | 5" {
+			t.Errorf("%s gives %s", q.SQL, textRows(rows)[0])
 		}
 	}
 }
@@ -144,10 +169,36 @@ func TestLimitEndsARecursionBesideARangeJoin(t *testing.T) {
 func TestOuterRangeJoinWithAFilteredSide(t *testing.T) {
 	t.Parallel()
 	r := newRunner(t)
-	const explain = "/*+ RANGE_JOIN */ EXPLAIN (FORMAT json) SELECT * FROM range(9000) a(x) LEFT JOIN range(9000) b(y) ON x BETWEEN y AND y + 1 AND y % 3 = 0"
-	for _, c := range []struct{ tail, want string }{{"", "IE_JOIN"}, {" ORDER BY y LIMIT 1", "IE_JOIN"}, {" LIMIT 1", "MERGE_JOIN"}} {
-		if _, plan := r.all(&duck.Query{SQL: explain + c.tail}); !strings.Contains(textRows(plan)[0], c.want) {
-			t.Errorf("with %q the plan has no %s:\n%s", c.tail, c.want, textRows(plan)[0])
+	const filtered = " FROM range(30000) a(x) LEFT JOIN (FROM range(30000) b(y) WHERE y % 10 < 9) ON x BETWEEN y AND y + 1 AND y % 3 = 0"
+	for sql, want := range map[string]string{
+		"SELECT *" + filtered:                         "IE_JOIN",
+		"SELECT *" + filtered + " ORDER BY y LIMIT 1": "IE_JOIN",
+		"SELECT count(*)" + filtered + " LIMIT 1":     "IE_JOIN",
+		"SELECT *" + filtered + " LIMIT 1":            "MERGE_JOIN",
+	} {
+		if _, plan := r.all(&duck.Query{SQL: explainRangeJoin + sql}); !strings.Contains(textRows(plan)[0], want) {
+			t.Errorf("the plan of %s has no %s:\n%s", sql, want, textRows(plan)[0])
+		}
+	}
+}
+
+const explainRangeJoin = "/*+ RANGE_JOIN */ EXPLAIN (FORMAT json) "
+
+// TestFewRangesGetTheMergeJoin: the inequality join would sort the whole other side, which takes several times as long.
+func TestFewRangesGetTheMergeJoin(t *testing.T) {
+	t.Parallel()
+	r := newRunner(t)
+	stored := r.overManyUsers("SELECT id FROM users").Tables[0]
+	few := block.New(stored.Blocks[0].Types())
+	for row := range 60 {
+		few.AppendRow(stored.Blocks[0], row)
+	}
+	stored.Name, stored.Blocks = "few", []*block.Block{few}
+	streamed := duck.TableInput{Name: "few", Columns: stored.Columns, Rows: stored.HotRows()}
+	for _, in := range []duck.TableInput{stored, streamed} {
+		const sql = explainRangeJoin + "FROM range(9000) a(x) LEFT JOIN few ON x >= id AND x <= id + 1"
+		if _, plan := r.all(&duck.Query{SQL: sql, Tables: []duck.TableInput{in}}); !strings.Contains(textRows(plan)[0], "MERGE_JOIN") {
+			t.Error(textRows(plan)[0])
 		}
 	}
 }
