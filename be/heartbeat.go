@@ -93,7 +93,8 @@ func (n *Node) beat(ctx context.Context, reported map[int64]int64, reports *repl
 	r.Replicas, r.Term = replicaStates(replicas), reports.term
 	reply, err := peer.Ask(ctx, n.cfg.Leader, fepb.FrontendClient.Heartbeat, r)
 	if err == nil {
-		n.renewLease(at, reply)
+		// The lease counts from when the heartbeat was sent, so it ends before the leader can take this backend for dead.
+		n.Catalog.Renew(reply.CatalogIndex, at.Add(cmp.Or(time.Duration(reply.DeadAfterMs)*time.Millisecond, usualDeadAfter)))
 		n.leaving.observe(reply, n.log)
 		n.setFeatureLevel(reply.FeatureLevel)
 		n.Sink.NoteClock(reply.ClockFsm)
@@ -121,13 +122,8 @@ func (n *Node) beat(ctx context.Context, reported map[int64]int64, reports *repl
 	return err
 }
 
-// usualDeadAfter is the default of the frontends that do not tell theirs.
+// usualDeadAfter applies under a leader of 0.6.0, whose replies have no DeadAfterMs.
 const usualDeadAfter = 5 * time.Second
-
-// renewLease counts from when a heartbeat was sent, so the lease ends before the leader can take this backend for dead.
-func (n *Node) renewLease(sent time.Time, reply *fepb.HeartbeatReply) {
-	n.Catalog.Renew(reply.CatalogIndex, sent.Add(cmp.Or(time.Duration(reply.DeadAfterMs)*time.Millisecond, usualDeadAfter)))
-}
 
 func (n *Node) beatTimeout() time.Duration { return max(5*n.cfg.Heartbeat, 5*time.Second) }
 

@@ -131,6 +131,7 @@ func (s *fakeSession) SetUser(context.Context, string, string) error { return ni
 func (s *fakeSession) UseDB(context.Context, string) error           { return nil }
 func (s *fakeSession) Reset(context.Context) error                   { return nil }
 func (s *fakeSession) Status() mysql.Status                          { return mysql.Status{Autocommit: true} }
+func (s *fakeSession) Refused([]byte, error)                         {}
 func (s *fakeSession) DB() string                                    { return "" }
 func (s *fakeSession) MaxAllowedPacket() int                         { return 1 << 24 }
 func (s *fakeSession) WaitTimeout() time.Duration                    { return time.Minute }

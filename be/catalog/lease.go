@@ -2,8 +2,9 @@ package catalog
 
 import "time"
 
-// lease says that until a time, no statement returns without either waiting for this backend or warning of it.
-// It holds only once the copy has the index, since earlier statements may have taken the backend for dead.
+// lease is the leader's promise to count this backend as alive until a time. Until then, each statement waits for its
+// change to reach the catalog here, or warns. The lease holds only once the catalog has reached index, since earlier
+// statements may have skipped the backend as dead.
 type lease struct {
 	index uint64
 	until time.Time

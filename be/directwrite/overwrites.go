@@ -35,19 +35,18 @@ type overwriteWarning struct {
 func (w *overwriteWarnings) add(t *meta.Table, text string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.byTable == nil {
-		w.byTable = map[int64]overwriteWarning{}
-	}
 	w.byTable[t.ID] = overwriteWarning{text, time.Now(), t.SchemaVersion}
 }
 
-// list forgets old warnings, and those whose tables were dropped or altered, which may have cured them.
-func (w *overwriteWarnings) list(find func(id int64) (*meta.Table, bool)) (list []*fepb.OverwriteWarning) {
+// Overwrites lists the tables in which recent direct writes may have overwritten different rows. It forgets old
+// warnings, and those of tables that were dropped or altered.
+func (s *Service) Overwrites() (list []*fepb.OverwriteWarning) {
+	w := &s.warnings
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, id := range slices.Sorted(maps.Keys(w.byTable)) {
 		warning := w.byTable[id]
-		if t, ok := find(id); !ok || t.SchemaVersion > warning.schemaVersion || time.Since(warning.at) > overwriteLife {
+		if t, ok := s.writer.Tables.Catalog.TableByID(id); !ok || t.SchemaVersion > warning.schemaVersion || time.Since(warning.at) > overwriteLife {
 			delete(w.byTable, id)
 		} else if len(list) < maxOverwrites {
 			cause, cure, _ := strings.Cut(warning.text, ": ")
@@ -55,9 +54,4 @@ func (w *overwriteWarnings) list(find func(id int64) (*meta.Table, bool)) (list 
 		}
 	}
 	return list
-}
-
-// Overwrites lists the tables in which recent direct writes may have overwritten different rows.
-func (s *Service) Overwrites() []*fepb.OverwriteWarning {
-	return s.warnings.list(s.writer.Tables.Catalog.TableByID)
 }

@@ -32,7 +32,8 @@ type Service struct {
 
 // NewService returns a Service for a pipeline that stores its rows with w.
 func NewService(p *ingest.Pipeline, w *write.Writer) *Service {
-	return &Service{pipeline: p, writer: w, mappings: sync.Pool{New: func() any { return &ingest.KeptMapping{} }}, leases: write.Leases{Writer: w}}
+	return &Service{pipeline: p, writer: w, mappings: sync.Pool{New: func() any { return &ingest.KeptMapping{} }}, leases: write.Leases{Writer: w},
+		warnings: overwriteWarnings{byTable: map[int64]overwriteWarning{}}}
 }
 
 // hourlyTables is a set of table ids that empties every hour. It is safe for concurrent use.

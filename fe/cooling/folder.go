@@ -93,7 +93,7 @@ func (c *Cooler) newest(r *meta.Resource) (now *meta.Resource) {
 	return now
 }
 
-// placeToken has the newest token replace the older ones and the unwanted ones, and returns those of other clusters.
+// placeToken writes the cluster's newest token, removes its older tokens and the unwanted ones, and returns the tokens of other clusters.
 func (c *Cooler) placeToken(ctx context.Context, r *meta.Resource, unwanted ...string) (others []string, err error) {
 	q := &bepb.ResourceRequest{Action: bepb.ResourceRequest_PLACE_TOKEN, Replaced: unwanted}
 	if len(r.Tokens) > 0 {
@@ -118,7 +118,7 @@ func (c *Cooler) compareTokens(ctx context.Context, r *meta.Resource) error {
 	return nil
 }
 
-// deleteErased is the only place that has rows deleted. It begins no deletion after useTimeout, so that the tokens are compared again.
+// deleteErased is the only place that deletes cold objects. It begins no deletion after useTimeout, so that the tokens are compared again.
 func (c *Cooler) deleteErased(ctx context.Context, r *meta.Resource) (failed error) {
 	r = c.newest(r)
 	var due, deleted []int64

@@ -25,8 +25,3 @@ func (s *Session) normalize(sql []byte) (text []byte, warning string, err error)
 	}
 	return text, warning, err
 }
-
-// trimsStatements reports whether a client is the mysql or mariadb shell, which removes the line break at the end of a statement.
-func trimsStatements(attrs map[string]string) bool {
-	return attrs["program_name"] == "mysql" || attrs["program_name"] == "mariadb"
-}

@@ -3,7 +3,6 @@ package exec
 import (
 	"context"
 	"fmt"
-	"iter"
 	"slices"
 	"sort"
 	"strings"
@@ -52,9 +51,11 @@ func (in *inserter) checkRowPeriods(ctx context.Context, p *insertPlan, rows *bl
 	if !partitionColumn(p.table).Type.HasLocalZone() || in.isConfined(p) || in.haveSameDates(p.table, rows) {
 		return nil
 	}
-	given := make([]sides, len(splits))
-	noteSides(given, splits, rows.Col(p.table.Partitioning.Columns[0]))
-	return in.checkSides(ctx, p, splits, given)
+	given := newCoverage(splits)
+	for row := range rows.Rows() {
+		given.add(rows.Col(p.table.Partitioning.Columns[0]), row, 1)
+	}
+	return in.checkSides(ctx, p, splits, given.sides)
 }
 
 // haveSameDates reports whether each row has the same date in the session as in the table's zone.
@@ -213,6 +214,7 @@ var sideNames = [...]string{earlierSide: "before", laterSide: "since", bothSides
 
 // coverage describes the rows of a query around each of some splits.
 type coverage struct {
+	splits []partition.Split
 	sides  []sides
 	totals map[splitSide]sideTotal
 }
@@ -227,7 +229,7 @@ type splitSide struct {
 type sideTotal struct{ rows, times int64 }
 
 func newCoverage(splits []partition.Split) *coverage {
-	return &coverage{sides: make([]sides, len(splits)), totals: map[splitSide]sideTotal{}}
+	return &coverage{splits: splits, sides: make([]sides, len(splits)), totals: map[splitSide]sideTotal{}}
 }
 
 // extends reports whether c differs from other only on sides that other has no rows for. With detect, a partition
@@ -255,44 +257,28 @@ func spansOf(from syntax.Table, column string) *syntax.Select {
 func (in *inserter) readSides(ctx context.Context, tr *translate.Translated, splits []partition.Split) (*coverage, error) {
 	found := newCoverage(splits)
 	err := in.reader.readForWrite(ctx, in.newID(), tr, dispatch.Sink{Block: func(b *block.Block) error {
-		noteSides(found.sides, splits, b.Col(0))
-		noteSides(found.sides, splits, b.Col(1))
-		for row, at := range sidesOf(splits, b.Col(0)) {
-			total := found.totals[at]
-			total.times += b.Col(0).Int64(row) + b.Col(1).Int64(row)
-			total.rows += b.Col(2).Int64(row)
-			found.totals[at] = total
+		for row := range b.Rows() {
+			found.add(b.Col(0), row, b.Col(2).Int64(row))
+			found.add(b.Col(1), row, 0)
 		}
 		return nil
 	}})
 	return found, dispatch.NotStored(err)
 }
 
-// noteSides adds the sides on which some instants lie to found, which has an element for each split.
-func noteSides(found []sides, splits []partition.Split, times *block.Column) {
-	for _, at := range sidesOf(splits, times) {
-		found[at.split] |= at.side
+// add notes count rows at the instant that a column has in a row.
+func (c *coverage) add(times *block.Column, row int, count int64) {
+	if times.IsNull(row) {
+		return
 	}
-}
-
-// sidesOf yields each row of a column of instants with each side on which the row lies.
-func sidesOf(splits []partition.Split, times *block.Column) iter.Seq2[int, splitSide] {
-	return func(yield func(int, splitSide) bool) {
-		for row := range times.Len() {
-			if times.IsNull(row) {
-				continue
-			}
-			at := times.Int64(row)
-			first := sort.Search(len(splits), func(i int) bool { return splits[i].To > at })
-			for i := first; i < len(splits) && splits[i].From <= at; i++ {
-				side := laterSide
-				if at < splits[i].At {
-					side = earlierSide
-				}
-				if !yield(row, splitSide{i, side}) {
-					return
-				}
-			}
+	at := times.Int64(row)
+	first := sort.Search(len(c.splits), func(i int) bool { return c.splits[i].To > at })
+	for i := first; i < len(c.splits) && c.splits[i].From <= at; i++ {
+		key := splitSide{i, laterSide}
+		if at < c.splits[i].At {
+			key.side = earlierSide
 		}
+		c.sides[i] |= key.side
+		c.totals[key] = sideTotal{c.totals[key].rows + count, c.totals[key].times + at}
 	}
 }

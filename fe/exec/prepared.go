@@ -15,20 +15,17 @@ import (
 )
 
 // Prepare implements mysql.Session.
-func (s *Session) Prepare(ctx context.Context, sql []byte) (mysql.Statement, error) {
-	st, err := s.prepare(ctx, sql)
-	if err != nil {
-		s.Refused(sql, err)
-	}
-	return st, err
-}
-
-func (s *Session) prepare(ctx context.Context, sql []byte) (mysql.Statement, error) {
+func (s *Session) Prepare(ctx context.Context, sent []byte) (_ mysql.Statement, err error) {
+	defer func() {
+		if err != nil {
+			s.Refused(sent, err)
+		}
+	}()
 	if err := s.checkExpired(nil); err != nil {
 		return nil, err
 	}
 	defer s.endHints()
-	sql, warning, err := s.normalize(sql)
+	sql, warning, err := s.normalize(sent)
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +94,7 @@ type preparedInsert struct {
 	// token is the key of the token in the statement's comment, or 0.
 	token uint64
 	hints []token.Hint
-	// warning is that of normalize, which each execution gives.
+	// warning is about an ambiguous "--". Each execution repeats it.
 	warning string
 }
 
@@ -164,7 +161,7 @@ type preparedText struct {
 	hints   []token.Hint
 	columns []result.Column
 	keyed   keyedRead
-	// warning is that of normalize, which each execution gives.
+	// warning is about an ambiguous "--". Each execution repeats it.
 	warning string
 }
 

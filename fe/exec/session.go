@@ -59,7 +59,7 @@ func (s *Server) Connect(_ context.Context, info *mysql.ConnInfo) (mysql.Session
 	se.selects = &selector{caller: cl, translator: tl, reader: rd, evaluator: ev, txns: tx, points: points}
 	se.updates = &updater{caller: cl, translator: tl, reader: rd, loader: ld, txns: tx, countsMatched: info.FoundRows()}
 	se.inserts = &inserter{caller: cl, translator: tl, reader: rd, loader: ld, txns: tx, steps: se.updates, compute: ev.compute, addr: info.RemoteAddr}
-	se.trimsStatements = trimsStatements(info.Attrs)
+	se.trimsStatements = info.Attrs["program_name"] == "mysql" || info.Attrs["program_name"] == "mariadb"
 	se.inserts.decoder.Dump = cl.vars.LoadsDump
 	return se, nil
 }
@@ -173,7 +173,7 @@ func (s *Session) refuse(sql []byte, err error) error {
 	return err
 }
 
-// Refused implements mysql.AuditedSession.
+// Refused implements mysql.Session.
 func (s *Session) Refused(sql []byte, err error) {
 	sql, _, _ = s.normalize(sql) // the statement has its error already
 	s.record(s.newID(), &AuditEntry{Time: time.Now(), Statement: sql, Err: err, Unread: true})

@@ -16,7 +16,6 @@ import (
 // executor is the session of package exec.
 type executor interface {
 	mysql.Session
-	Refused(sql []byte, err error)
 	Describe(ctx context.Context, sql []byte) ([]result.Column, error)
 	User() *access.User
 }

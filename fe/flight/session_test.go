@@ -44,6 +44,7 @@ func (*fake) Connect(context.Context, *mysql.ConnInfo) (mysql.Session, error) {
 func (f *fake) User() *access.User                          { return f.user }
 func (*fake) SetUser(context.Context, string, string) error { return nil }
 func (*fake) Status() mysql.Status                          { return mysql.Status{Autocommit: true} }
+func (*fake) Refused([]byte, error)                         {}
 func (*fake) DB() string                                    { return "" }
 func (*fake) Close()                                        {}
 

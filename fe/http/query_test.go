@@ -39,6 +39,7 @@ type fakeSession struct {
 }
 
 func (s *fakeSession) Status() mysql.Status  { return s.status }
+func (s *fakeSession) Refused([]byte, error) {}
 func (s *fakeSession) DB() string            { return "db" }
 func (s *fakeSession) MaxAllowedPacket() int { return 1000 }
 func (s *fakeSession) Close()                {}

@@ -84,11 +84,7 @@ type Session interface {
 	WaitTimeout() time.Duration
 	// Close is called once, at the end of the connection.
 	Close()
-}
-
-// AuditedSession is a Session that logs the statements that the server refuses by itself.
-type AuditedSession interface {
-	Session
+	// Refused logs a statement that the server has refused without passing it to the session.
 	Refused(sql []byte, err error)
 }
 

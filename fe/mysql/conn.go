@@ -333,7 +333,8 @@ func (c *conn) runRest(ctx context.Context) error {
 func (c *conn) run(ctx context.Context, sql []byte, more bool) error {
 	c.rw.reset(false, more)
 	if err := c.checkCharset(sql); err != nil {
-		return c.fail(c.auditRefusal(sql, err))
+		c.session.Refused(sql, err)
+		return c.fail(err)
 	}
 	if err := c.query(ctx, sql, &c.rw); err != nil {
 		return c.fail(err)

@@ -120,6 +120,7 @@ func (s *fakeSession) Reset(context.Context) error {
 	return nil
 }
 func (s *fakeSession) Status() Status             { return s.status }
+func (s *fakeSession) Refused([]byte, error)      {}
 func (s *fakeSession) DB() string                 { return s.db }
 func (s *fakeSession) MaxAllowedPacket() int      { return int(s.fake.max.Load()) }
 func (s *fakeSession) WaitTimeout() time.Duration { return time.Duration(s.fake.idle.Load()) }

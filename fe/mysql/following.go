@@ -81,7 +81,7 @@ func (w *ResultWriter) Following(yield func(*Follower) bool) {
 		if f.Statement == nil {
 			noBackslash := c.session.Status().NoBackslashEscapes
 			f.SQL, f.rest = nextStatement(f.rest, noBackslash)
-			if token.HasDashes(f.SQL, noBackslash) { // the session reads those at the statement's turn
+			if token.HasDashes(f.SQL, noBackslash) { // only Session.Query can tell a comment from two minus signs
 				return
 			}
 		}

@@ -83,7 +83,7 @@ func (c *conn) beginning(sql []byte) []byte {
 	return token.Shorten(sql, noBackslash, infoSize)
 }
 
-// beginsWithRows reports whether the start of an INSERT reaches its columns or rows. That spares the rows the lexer.
+// beginsWithRows reports whether the start of an INSERT reaches its columns or rows. Such a statement is cut without lexing its rows.
 func beginsWithRows(start []byte) bool {
 	s := token.Scanner{Lexer: token.Lexer{Src: start}}
 	t := s.Next()

@@ -133,14 +133,7 @@ func (c *conn) single(sql []byte) ([]byte, error) {
 	if bytes.Equal(token.BeforeSecrets(stmt, noBackslash), stmt) {
 		near = token.BeforeSecrets(bytes.TrimSpace(rest), noBackslash)
 	}
-	return nil, c.auditRefusal(sql, doriserr.New(doriserr.Parse, "Only one statement is allowed here; syntax error near '%s'",
-		bytes.ToValidUTF8(near[:min(len(near), 64)], nil)))
-}
-
-// auditRefusal tells the session of a statement that it does not get to run, and returns err.
-func (c *conn) auditRefusal(sql []byte, err error) error {
-	if s, ok := c.session.(AuditedSession); ok {
-		s.Refused(sql, err)
-	}
-	return err
+	err := doriserr.New(doriserr.Parse, "Only one statement is allowed here; syntax error near '%s'", bytes.ToValidUTF8(near[:min(len(near), 64)], nil))
+	c.session.Refused(sql, err)
+	return nil, err
 }

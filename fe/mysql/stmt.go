@@ -64,7 +64,8 @@ func (c *conn) commandPrepare(ctx context.Context, sql []byte) error {
 		return c.writeError(err)
 	}
 	if err := c.checkCharset(sql); err != nil {
-		return c.writeError(c.auditRefusal(sql, err))
+		c.session.Refused(sql, err)
+		return c.writeError(err)
 	}
 	text := bytes.Clone(c.beginning(sql))
 	c.note(text)

@@ -32,6 +32,7 @@ func (*fakeSession) Credential(context.Context, string, net.Addr) (mysql.Credent
 func (s *fakeSession) Connect(context.Context, *mysql.ConnInfo) (mysql.Session, error) { return s, nil }
 func (*fakeSession) SetUser(context.Context, string, string) error                     { return nil }
 func (s *fakeSession) Status() mysql.Status                                            { return s.status }
+func (s *fakeSession) Refused([]byte, error)                                           {}
 func (*fakeSession) DB() string                                                        { return "" }
 func (*fakeSession) Close()                                                            {}
 

@@ -155,7 +155,7 @@ func (s *schemaReader) field(t table, depth int) (_ *field, err error) {
 // isNamedTime reports whether the metadata of a field gives TIME as its type in SQL.
 func isNamedTime(t table) bool {
 	const slotMetadata, slotKey, slotValue = 6, 0, 1
-	left := 32 // all fields may share one long list
+	left := 32 // bounds the work, since all fields may share one long list
 	for pair := range t.children(slotMetadata) {
 		if string(pair.vector(slotKey, 1)) == "ARROW:FLIGHT:SQL:TYPE_NAME" {
 			return string(pair.vector(slotValue, 1)) == "TIME"

@@ -87,30 +87,24 @@ func footerOf(file *os.File) *compactReader {
 
 // refusedColumn is the first column with a value whose converted type the engine refuses.
 func refusedColumn(r *compactReader) (column string, converted int64) {
-	for id, kind := r.field(0); kind != compactStop; id, kind = r.field(id) {
-		if id != 2 || kind != compactList { // the schema
-			r.skip(kind, 0)
-			continue
+	const schema = 2
+	// Elements come depth first, after the root; missing is how many the present column still has.
+	present, missing := "", int64(0)
+	r.eachOfField(nil, schema, func(i int) {
+		name, numbers := r.element()
+		if i == 0 || column != "" || r.failed {
+			return
 		}
-		// Elements come depth first, after the root; missing is how many the present column still has.
-		n, _ := r.list()
-		for i, missing := uint64(0), int64(0); i < n && !r.failed; i++ {
-			name, numbers := r.element()
-			if i == 0 {
-				continue
-			}
-			if missing == 0 {
-				column, missing = name, 1
-			}
-			physical, children := numbers[1], numbers[5]
-			if converted = numbers[6]; children <= 0 && converted >= 0 && !annotates(converted, physical) && !r.failed {
-				return column, converted
-			}
-			missing += max(children, 0) - 1
+		if missing == 0 {
+			present, missing = name, 1
 		}
-		break
-	}
-	return "", 0
+		physical, children := numbers[1], numbers[5]
+		if children <= 0 && numbers[6] >= 0 && !annotates(numbers[6], physical) {
+			column, converted = present, numbers[6]
+		}
+		missing += max(children, 0) - 1
+	})
+	return column, converted
 }
 
 // compactReader reads Thrift's compact protocol. Once it has failed it gives zeros.
@@ -184,20 +178,25 @@ func (r *compactReader) list() (n uint64, kind byte) {
 
 // element reads a SchemaElement: its name, and its first numbers by field id, -1 where it has none.
 func (r *compactReader) element() (name string, numbers [7]int64) {
+	r.fields(numbers[:], 4, compactBinary, func() { name = r.text() })
+	return name, numbers
+}
+
+// fields reads a struct. It sets numbers to the integer fields by id, or -1, calls read for one wanted field, and skips the others.
+func (r *compactReader) fields(numbers []int64, wantedID int64, wantedKind byte, read func()) {
 	for i := range numbers {
 		numbers[i] = -1
 	}
 	for id, kind := r.field(0); kind != compactStop; id, kind = r.field(id) {
 		switch {
-		case id == 4 && kind == compactBinary:
-			name = r.text()
-		case id > 0 && id < int64(len(numbers)) && kind == compactInt32:
+		case id == wantedID && kind == wantedKind:
+			read()
+		case id > 0 && id < int64(len(numbers)) && (kind == compactInt32 || kind == compactInt64):
 			numbers[id] = r.signed()
 		default:
 			r.skip(kind, 0)
 		}
 	}
-	return name, numbers
 }
 
 // skip passes a field of one of the kinds that a footer has.

@@ -3,7 +3,7 @@ package duck
 import (
 	"fmt"
 	"regexp"
-	"strconv"
+	"slices"
 	"strings"
 )
 
@@ -13,30 +13,19 @@ var (
 	wideDecimalType = regexp.MustCompile(`DECIMAL\((1[6-9]|[23]\d),(\d+)\)`)
 )
 
-// fractionDigits is the precision of a type's first wide decimal without digits before the point, or 0.
-// The engine prints such a number as .5, which is not JSON.
-func fractionDigits(typ string) int {
-	for _, m := range wideDecimalType.FindAllStringSubmatch(typ, -1) {
-		if m[1] == m[2] {
-			digits, _ := strconv.Atoi(m[1]) // the pattern has checked it
-			return digits
-		}
-	}
-	return 0
-}
-
 // withTexts is SQL for a value of one of the engine's types, with texts in place of its BLOBs and times. Bytes
 // that are not UTF-8 become hexadecimal text, as in 0x00FF. Older writers store all strings as BLOBs.
-// Decimals get a zero before their point.
 func withTexts(x, typ string) string {
-	switch digits := fractionDigits(typ); {
+	// The engine prints a wide decimal without digits before the point as .5, which is not JSON.
+	fraction := slices.ContainsFunc(wideDecimalType.FindAllStringSubmatch(typ, -1), func(m []string) bool { return m[1] == m[2] })
+	switch {
 	case typ == "DATE", typ == "TIMESTAMP", typ == "TIMESTAMP WITH TIME ZONE": // the engine calls the year 0 "0001 (BC)"
 		return fmt.Sprintf(`regexp_replace(CAST(%s AS VARCHAR), '^0001(-..-..) \(BC\)', '0000\1')`, x)
 	case typ == "DECIMAL(38,38)":
 		return fmt.Sprintf("replace(CAST(%s AS VARCHAR), '.', '0.')", x)
-	case digits > 0 && wideDecimalType.FindString(typ) == typ:
-		return fmt.Sprintf("CAST(%s AS DECIMAL(%d,%d))", x, digits+1, digits)
-	case digits == 0 && !bytesOrTime.MatchString(typ):
+	case fraction && wideDecimalType.FindString(typ) == typ:
+		return fmt.Sprintf("CAST(%s AS %s)", x, wideDecimalType.ReplaceAllString(typ, "DECIMAL(38,$2)"))
+	case !fraction && !bytesOrTime.MatchString(typ):
 		return x
 	case typ == "BLOB":
 		return fmt.Sprintf("CASE WHEN encode(decode(%[1]s, 'ignore')) = %[1]s THEN decode(%[1]s, 'ignore') ELSE '0x' || hex(%[1]s) END", x)

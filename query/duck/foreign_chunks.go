@@ -27,10 +27,9 @@ func (f *ForeignFile) eachChunk(visit func(columnChunk)) error {
 // chunks reads a FileMetaData.
 func (r *compactReader) chunks(visit func(columnChunk)) {
 	const rowGroups, columns, metadata = 4, 1, 3
-	eachOfField := func(id int64, read func(i int)) { r.onlyField(id, compactList, func() { r.eachItem(read) }) }
-	eachOfField(rowGroups, func(int) {
-		eachOfField(columns, func(leaf int) {
-			r.onlyField(metadata, compactStruct, func() {
+	r.eachOfField(nil, rowGroups, func(int) {
+		r.eachOfField(nil, columns, func(leaf int) {
+			r.fields(nil, metadata, compactStruct, func() {
 				if c := r.chunk(leaf); !r.failed {
 					visit(c)
 				}
@@ -39,22 +38,14 @@ func (r *compactReader) chunks(visit func(columnChunk)) {
 	})
 }
 
-// onlyField reads one field of a struct, and skips the others.
-func (r *compactReader) onlyField(wantedID int64, wantedKind byte, read func()) {
-	for id, kind := r.field(0); kind != compactStop; id, kind = r.field(id) {
-		if id == wantedID && kind == wantedKind {
-			read()
-		} else {
-			r.skip(kind, 0)
+// eachOfField is fields for a wanted list. It calls read for each item.
+func (r *compactReader) eachOfField(numbers []int64, id int64, read func(i int)) {
+	r.fields(numbers, id, compactList, func() {
+		n, _ := r.list()
+		for i := 0; uint64(i) < n && !r.failed; i++ {
+			read(i)
 		}
-	}
-}
-
-func (r *compactReader) eachItem(read func(i int)) {
-	n, _ := r.list()
-	for i := 0; uint64(i) < n && !r.failed; i++ {
-		read(i)
-	}
+	})
 }
 
 // chunk reads a ColumnMetaData.
@@ -63,22 +54,12 @@ func (r *compactReader) chunk(leaf int) columnChunk {
 	const byteStreamSplit = 9
 	var numbers [dictionaryOffset + 1]int64
 	split := false
-	for id, kind := r.field(0); kind != compactStop; id, kind = r.field(id) {
-		switch {
-		case id == encodings && kind == compactList:
-			r.eachItem(func(int) {
-				if encoding := r.signed(); encoding == byteStreamSplit {
-					split = true
-				}
-			})
-		case id > 0 && id < int64(len(numbers)) && (kind == compactInt32 || kind == compactInt64):
-			numbers[id] = r.signed()
-		default:
-			r.skip(kind, 0)
-		}
-	}
+	r.eachOfField(numbers[:], encodings, func(int) {
+		encoding := r.signed()
+		split = split || encoding == byteStreamSplit
+	})
 	start := numbers[dataOffset]
-	if numbers[dictionaryOffset] != 0 { // some writers give a dictionary that does not exist the offset 0
+	if numbers[dictionaryOffset] > 0 { // some writers give a dictionary that does not exist the offset 0
 		start = min(start, numbers[dictionaryOffset])
 	}
 	return columnChunk{Span{start, start + numbers[size]}, leaf, split && numbers[physical] == physicalFixed}

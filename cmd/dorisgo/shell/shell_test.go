@@ -164,6 +164,7 @@ func (s *session) SetUser(_ context.Context, _, db string) error {
 	return nil
 }
 func (s *session) Status() mysql.Status       { return mysql.Status{Autocommit: true} }
+func (s *session) Refused([]byte, error)      {}
 func (s *session) DB() string                 { return s.db }
 func (s *session) MaxAllowedPacket() int      { return 1 << 20 }
 func (s *session) WaitTimeout() time.Duration { return 0 }
