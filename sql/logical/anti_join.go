@@ -64,7 +64,7 @@ func (q *Query) pinPadded() (pins []*expr.Node) {
 			}
 		}
 	}
-	return pins
+	return expr.Unique(pins)
 }
 
 func containsOuterJoin(s *Source) bool {
