@@ -17,6 +17,7 @@ import (
 	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/storagetest"
+	"dorisgo/test/effort"
 	"dorisgo/value"
 )
 
@@ -218,6 +219,7 @@ func TestAbandonedCloneLeavesNoRun(t *testing.T) {
 }
 
 func TestAHoleFromBeforeTheStartIsClonedAtOnce(t *testing.T) {
+	effort.Needs(t, effort.Usual) // under the race detector, Pebble takes very long to flush so many keys
 	synctest.Test(t, func(t *testing.T) {
 		o := options(vfs.NewMem())
 		e := open(t, o)

@@ -10,6 +10,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/block/blocktest"
+	"dorisgo/test/effort"
 	"dorisgo/value"
 )
 
@@ -23,6 +24,7 @@ func regrouped(t testing.TB, cols []value.Column, groupBytes int, key SeriesKey,
 
 // TestRegroupModel: the file has the rows that were kept, in row groups that their summaries describe.
 func TestRegroupModel(t *testing.T) {
+	effort.Needs(t, effort.Usual)
 	for seed := range uint64(80) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		pick := func() value.Type {
@@ -110,6 +112,7 @@ func worstShare(t *testing.T, r *Reader, column int) (share float64) {
 }
 
 func TestConditionsLeaveFewRowGroups(t *testing.T) {
+	effort.Needs(t, effort.Usual)
 	long := func(n int) string { return fmt.Sprint(strings.Repeat("x", 110), n) }
 	for name, c := range map[string]struct {
 		tags func(series, tick int) []string

@@ -111,6 +111,7 @@ func TestLargePiecesAreKept(t *testing.T) {
 
 // Many layers become one without a fold. It must have their live rows alone, and keep their ranks.
 func TestLayersAreMerged(t *testing.T) {
+	effort.Needs(t, effort.Usual)
 	p := newPlainTablet(t, "aggregate", 0, func(o *options) { o.InlineLimitBytes, o.Files.GroupBytes = 4<<20, 256<<10 })
 	p.add(value.Type{Kind: value.Variant}, nil)
 	p.add(value.Type{Kind: value.String}, nil)

@@ -17,6 +17,7 @@ import (
 // rows that are in its WAL alone. The last frontend continues with everything, and the backend
 // recovers without a restart by hand.
 func TestRecover(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	fes, be := startFrontends(t, 3)
 	s := connect(t, fes[0].address())

@@ -6,12 +6,15 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"dorisgo/test/effort"
 )
 
 // TestClientsThatDoNotRead: more of them than there are places for queries, and some
 // that leave while theirs computes, keep nobody from an answer. Those that read late
 // get all rows.
 func TestClientsThatDoNotRead(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	a := startAlone(t, noFaults, "query_max_concurrency=2")
 	s := connect(t, a.address(""))

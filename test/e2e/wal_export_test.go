@@ -6,11 +6,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"dorisgo/test/effort"
 )
 
 // TestExportedDeletes: an export does to a table what the loads in the WAL did, by the command
 // that it shows and by the examples of the help.
 func TestExportedDeletes(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	a := startAlone(t)
 	s := connect(t, a.address(""))

@@ -12,6 +12,7 @@ import (
 	"dorisgo/be"
 	"dorisgo/fe/dispatch"
 	"dorisgo/internal/iceberg"
+	"dorisgo/test/effort"
 )
 
 var (
@@ -432,6 +433,7 @@ func (a *aging) checkChanges() {
 // TestSchemaChangesChangeNoAnswer gives a table light schema changes of all kinds between its loads,
 // and compares it with one that was created with the last schema.
 func TestSchemaChangesChangeNoAnswer(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	for seed := *alterSeed; seed < *alterSeed+*alterSeeds; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

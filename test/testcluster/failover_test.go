@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"dorisgo/meta"
+	"dorisgo/test/effort"
 )
 
 // TestQueriesOutliveABackend: a table with three replicas on three BEs is read
@@ -74,6 +75,7 @@ func TestNoReplicaIsLeft(t *testing.T) {
 // TestABackendThatHangs: a BE that is alive by its heartbeats and answers nobody
 // costs a query the time to take a call, and the next ones nothing.
 func TestABackendThatHangs(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
 	must(t, err)

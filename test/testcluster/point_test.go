@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"dorisgo/query/point"
+	"dorisgo/test/effort"
 )
 
 var (
@@ -147,6 +148,7 @@ func (m *pointMaker) query(table string) string {
 
 // TestShortCircuitAgrees compares random reads by key with the general path.
 func TestShortCircuitAgrees(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	t.Logf("-point.seed=%d", *pointSeed)
 	c := start(t, 1, 2)

@@ -8,10 +8,12 @@ import (
 	"testing"
 
 	"dorisgo/be"
+	"dorisgo/test/effort"
 )
 
 // TestTPCH: three backends with a third of the rows each answer as DuckDB does.
 func TestTPCH(t *testing.T) {
+	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	// The large tables become files, the small ones stay in the row store.
 	w := startTwins(t, 3, func(cfg *be.Config) { cfg.Storage.InlineLimitBytes = 128 << 10 })
