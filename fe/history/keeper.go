@@ -53,6 +53,8 @@ func (k *Keeper) Status() []turns.Status { return k.turns.Jobs() }
 
 // Lead runs rounds until ctx ends with the term. The Loader is not a field, because its owner, fe/exec, is built on the Keeper.
 func (k *Keeper) Lead(ctx context.Context, load Loader) {
+	// A later term must not count the time without attempts as time in which a copy kept failing.
+	defer k.failures.Prune(func(meta.HistoryCopy) bool { return true })
 	var rounds sync.WaitGroup
 	defer rounds.Wait()
 	for retry.Sleep(ctx, k.Every) {

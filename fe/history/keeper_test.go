@@ -26,6 +26,7 @@ type world struct {
 	keeper  *Keeper
 	tableID int64
 	part    *meta.Partition
+	endTerm context.CancelFunc
 	// loads counts those for view v.
 	loads atomic.Int64
 }
@@ -44,10 +45,17 @@ func scenario(t *testing.T, name string, before Loader, run func(*world)) {
 				w.Do(&meta.PutView{DB: "d", TableID: table.ID, SchemaVersion: 1, View: &meta.Table{Name: name, Columns: table.Columns, View: view}})
 			}
 			t.Cleanup(func() { time.Sleep(time.Second) }) // the queue of turns ends at its next poll
-			go w.keeper.Lead(t.Context(), func(ctx context.Context, j *Job) error { return w.load(ctx, j, before) })
+			w.lead(before)
 			run(w)
 		})
 	})
+}
+
+// lead begins a term.
+func (w *world) lead(before Loader) {
+	term, end := context.WithCancel(w.T.Context())
+	w.endTerm = end
+	go w.keeper.Lead(term, func(ctx context.Context, j *Job) error { return w.load(ctx, j, before) })
 }
 
 func (w *world) load(ctx context.Context, j *Job, before Loader) error {
@@ -221,4 +229,17 @@ func TestAwait(t *testing.T) {
 			}
 		})
 	}
+}
+
+// An old failure would otherwise let the first failure of a later term give the copy up.
+func TestFailuresEndWithTheTerm(t *testing.T) {
+	scenario(t, "on a full disk", failing(errLoad), func(w *world) {
+		w.fillDisk()
+		w.expire(true)
+		w.after(time.Second, "pending", "1")
+		w.endTerm()
+		time.Sleep(abandonAfter)
+		w.lead(failing(errLoad))
+		w.after(time.Minute, "pending", "1")
+	})
 }
