@@ -42,8 +42,7 @@ func (l *leaving) observe(r *fepb.HeartbeatReply, log *slog.Logger) {
 // BE, and Leave returns false when gone says that it is wanted again.
 func (n *Node) Leave(ctx context.Context, gone func() bool) (left bool, err error) {
 	defer n.leaving.asked.Store(false)
-	ticker := time.NewTicker(5 * n.cfg.Heartbeat)
-	defer ticker.Stop()
+	ticks := time.Tick(5 * n.cfg.Heartbeat)
 	for n.Catalog.Decommissioned(n.ID) || gone() {
 		n.leaving.asked.Store(true)
 		select {
@@ -53,7 +52,7 @@ func (n *Node) Leave(ctx context.Context, gone func() bool) (left bool, err erro
 			return false, err
 		case <-ctx.Done():
 			return false, ctx.Err()
-		case <-ticker.C:
+		case <-ticks:
 		}
 	}
 	return false, nil

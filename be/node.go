@@ -219,12 +219,8 @@ func newNode(cfg Config) *Node {
 	if cfg.FS == nil {
 		cfg.FS = vfs.Default
 	}
-	if cfg.Heartbeat <= 0 {
-		cfg.Heartbeat = time.Second
-	}
-	if cfg.BlockBytes <= 0 {
-		cfg.BlockBytes = math.MaxInt32
-	}
+	cfg.Heartbeat = cmp.Or(max(cfg.Heartbeat, 0), time.Second)
+	cfg.BlockBytes = cmp.Or(max(cfg.BlockBytes, 0), math.MaxInt32)
 	if cfg.Pins == nil {
 		cfg.Pins = pinLimits(conf.DefaultBE())
 	}

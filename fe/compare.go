@@ -3,6 +3,7 @@ package fe
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"time"
 
 	"dorisgo/fe/upkeep"
@@ -36,13 +37,7 @@ const hashBound = time.Minute
 func (c *comparer) Lead(ctx context.Context, _ uint64) {
 	for retry.Sleep(ctx, c.every) {
 		var fes []*meta.Frontend
-		c.node.View(func(st *meta.State) {
-			for _, f := range st.Frontends() {
-				if !f.Expected() {
-					fes = append(fes, f)
-				}
-			}
-		})
+		c.node.View(func(st *meta.State) { fes = slices.DeleteFunc(st.Frontends(), (*meta.Frontend).Expected) })
 		if len(fes) < 2 {
 			continue
 		}

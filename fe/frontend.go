@@ -73,12 +73,11 @@ func (n *Node) reportLogin(ctx context.Context, user string, failed bool) error 
 }
 
 // currentUser sees what another frontend has just done to the user. It is nil if there is none.
-func (n *Node) currentUser(ctx context.Context, name string) (u *meta.User, err error) {
+func (n *Node) currentUser(ctx context.Context, name string) (*meta.User, error) {
 	if err := n.Raft.TryCatchUp(ctx); err != nil {
 		return nil, err
 	}
-	n.Raft.View(func(st *meta.State) { u = st.User(name) })
-	return u, nil
+	return n.guard.User(name), nil
 }
 
 // ticketLevel is the feature level from which every backend knows tickets. An older one would
@@ -106,18 +105,9 @@ func (f frontend) Authorize(_ context.Context, who priv.Who, rule *priv.Rule, on
 	return err
 }
 
-func (f frontend) table(db, table string) (d *meta.Database, t *meta.Table) {
-	f.n.Raft.View(func(st *meta.State) {
-		if d = st.DatabaseByName(db); d != nil {
-			t = st.Relation(d.ID, table)
-		}
-	})
-	return d, t
-}
-
 // Table implements fehttp.Frontend.
 func (f frontend) Table(_ context.Context, db, table string) (fehttp.TableState, error) {
-	d, t := f.table(db, table)
+	d, t := f.n.catalog.Relation(db, table)
 	if t != nil && t.View != nil {
 		return fehttp.TableState{}, meta.NotTable(db, t)
 	}
@@ -148,7 +138,7 @@ func (f frontend) Tablets(ctx context.Context, who priv.Who, table meta.Scope, s
 
 // RouteLoad implements fehttp.Frontend.
 func (f frontend) RouteLoad(ctx context.Context, r fehttp.RouteRequest) (fehttp.Route, error) {
-	_, t := f.table(r.DB, r.Table)
+	_, t := f.n.catalog.Relation(r.DB, r.Table)
 	b, err := f.n.dispatch.Redirect(ctx, t, r.GroupCommit && t != nil)
 	if err != nil {
 		return fehttp.Route{}, err
@@ -170,17 +160,11 @@ const redirectTime = 3 * time.Second
 func (f frontend) Redirect(ctx context.Context, r *fepb.RedirectRequest) (*fepb.RedirectReply, bool) {
 	leader := f.n.Raft.Leader()
 	var followers []*meta.Frontend
-	f.n.Raft.View(func(st *meta.State) {
-		for _, x := range st.Frontends() {
-			if x.ID != leader && !x.Observer && x.Number > 0 {
-				followers = append(followers, x)
-			}
-		}
-	})
+	f.n.Raft.View(func(st *meta.State) { followers = st.Frontends() })
 	members := f.n.members.Load()
 	followers = slices.DeleteFunc(followers, func(x *meta.Frontend) bool {
 		_, alive := members.Seen(x.ID)
-		return !alive
+		return !alive || x.ID == leader || x.Observer || x.Number == 0
 	})
 	if len(followers) == 0 {
 		return nil, false
@@ -191,13 +175,9 @@ func (f frontend) Redirect(ctx context.Context, r *fepb.RedirectRequest) (*fepb.
 	}
 	ctx, cancel := context.WithTimeout(ctx, redirectTime)
 	defer cancel()
-	fe, err := f.n.cfg.Pool.Frontend(peer.Node{Addr: to.RPCAddr})
+	reply, err := askFrontend(ctx, f.n, to, fepb.FrontendClient.Redirect, r)
 	if err != nil {
-		return nil, false
-	}
-	reply, err := fe.Redirect(ctx, r)
-	if err != nil {
-		f.n.log.Warn("a follower does not answer a Stream Load, which this frontend does instead", "frontend", to.ID, "err", doriserr.FromStatus(err))
+		f.n.log.Warn("a follower does not answer a Stream Load, which this frontend does instead", "frontend", to.ID, "err", err)
 	}
 	return reply, err == nil
 }
@@ -340,7 +320,7 @@ func (f frontend) Schema(ctx context.Context, db, table string) (fehttp.TableSch
 	if err := f.n.Raft.CatchUp(ctx, false); err != nil {
 		return fehttp.TableSchema{}, err
 	}
-	d, t := f.table(db, table)
+	d, t := f.n.catalog.Relation(db, table)
 	if t != nil && t.View != nil {
 		return fehttp.TableSchema{}, meta.NotTable(db, t)
 	}

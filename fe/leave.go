@@ -20,8 +20,7 @@ const leaveTime = 30 * time.Second
 // without it; then it returns true. As long as the others need it, it stays and serves, and
 // Leave returns false when gone says that it is wanted again.
 func (n *Node) Leave(ctx context.Context, gone func() bool) (left bool, err error) {
-	ticker := time.NewTicker(leaveEvery)
-	defer ticker.Stop()
+	ticks := time.Tick(leaveEvery)
 	for told := ""; ; {
 		if !n.dropped() {
 			if !gone() {
@@ -40,7 +39,7 @@ func (n *Node) Leave(ctx context.Context, gone func() bool) (left bool, err erro
 			return false, err
 		case <-ctx.Done():
 			return false, ctx.Err()
-		case <-ticker.C:
+		case <-ticks:
 		}
 	}
 }

@@ -17,7 +17,7 @@ func (n *Node) watchBackends(ctx context.Context, _ uint64) {
 	for range retry.Every(ctx, n.cfg.Heartbeat) {
 		window.observe(time.Now())
 		beats := n.Reports.LastBeats()
-		for _, b := range n.alive() {
+		for _, b := range n.catalog.LiveBackends() {
 			last := window.openFor(b)
 			if beat, ok := beats[b.ID]; ok && beat.BootEpoch == b.BootEpoch && beat.At.After(last) {
 				last = beat.At
@@ -33,18 +33,6 @@ func (n *Node) watchBackends(ctx context.Context, _ uint64) {
 			n.log.Warn("backend is silent and counts as dead", "backend_id", b.ID, "host", b.Host)
 		}
 	}
-}
-
-// alive are the backends that do not count as dead.
-func (n *Node) alive() (alive []*meta.Backend) {
-	n.Raft.View(func(st *meta.State) {
-		for _, b := range st.Backends() {
-			if b.Alive {
-				alive = append(alive, b)
-			}
-		}
-	})
-	return alive
 }
 
 // heartbeatWindow tracks how long this frontend has been receiving heartbeats. A pause of its own
@@ -100,6 +88,6 @@ func (n *Node) prober() *backends.Prober {
 				n.Backends.GiveUp(be)
 			}
 		},
-		Alive: n.alive, Tell: n.router.Avoid, Logger: n.log,
+		Alive: n.catalog.LiveBackends, Tell: n.router.Avoid, Logger: n.log,
 	}
 }

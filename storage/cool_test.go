@@ -532,7 +532,7 @@ func TestColdRoundTrips(t *testing.T) {
 			tablescan.Expect(scan.Units)
 			reader, b, rows := scan.NewReader(), new(block.Block), 0
 			for _, u := range scan.Units {
-				check(t, reader.Read(t.Context(), u, b))
+				check(t, reader.ReadColumns(t.Context(), u, b, nil))
 				rows += b.Rows()
 			}
 			if rows != len(r.want) || len(scan.Units) < 20 {

@@ -1,6 +1,7 @@
 package txnmgr
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"slices"
@@ -76,9 +77,7 @@ const keptItemBytes, keptTxnItems = 88, 8
 
 // New returns a Manager without duties.
 func New(cfg Config) *Manager {
-	if cfg.Tick <= 0 {
-		cfg.Tick = time.Second
-	}
+	cfg.Tick = cmp.Or(max(cfg.Tick, 0), time.Second)
 	return &Manager{
 		cfg: cfg, moved: make(chan struct{}), ended: make(chan struct{}), rescan: make(chan struct{}, 1), clock: clock{ticking: make(chan struct{}, 1)},
 		newest: map[int64]*newestReports{}, kept: pace.New(cfg.Memory/keptItemBytes, time.Duration(txn.DefaultLimits().LabelGraceMs)*time.Millisecond),
@@ -304,8 +303,7 @@ func (m *Manager) Lead(ctx context.Context, term uint64) {
 	defer m.clock.end()
 	wg.Go(func() { m.tick(ctx) })
 	wg.Go(func() { m.watchUnanswered(ctx) })
-	ticker := time.NewTicker(m.cfg.Tick)
-	defer ticker.Stop()
+	ticks := time.Tick(m.cfg.Tick)
 	var catalog uint64
 	reports := newReports(m)
 	for {
@@ -314,7 +312,7 @@ func (m *Manager) Lead(ctx context.Context, term uint64) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-ticker.C:
+		case <-ticks:
 			m.notify() // a drop makes transactions VISIBLE without a publish
 		case <-m.rescan:
 		}

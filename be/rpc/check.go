@@ -20,10 +20,7 @@ func (s *Server) CheckTablet(ctx context.Context, r *bepb.CheckTabletRequest) (*
 	if rowio.IsDamage(err) {
 		err = doriserr.New(doriserr.Corrupt, "%v", err)
 	}
-	if err != nil {
-		return nil, doriserr.ToStatus(err)
-	}
-	return &bepb.CheckTabletReply{Sum: sum.Sum, Rows: sum.Rows, ColdId: sum.ColdID}, nil
+	return &bepb.CheckTabletReply{Sum: sum.Sum, Rows: sum.Rows, ColdId: sum.ColdID}, doriserr.ToStatus(err)
 }
 
 // MeasureTablet implements bepb.BackendServer. It changes no row, so any leader may ask.
@@ -39,10 +36,8 @@ func (s *Server) DistrustReplica(ctx context.Context, r *bepb.DistrustReplicaReq
 	if err := s.fence.check(r.MetaEpoch, r.Term); err != nil {
 		return nil, doriserr.ToStatus(err)
 	}
-	if err := s.Engine.Distrust(ctx, r.PartitionId, storage.TabletReplica{TabletID: r.TabletId, ReplicaID: r.ReplicaId}); err != nil {
-		return nil, doriserr.ToStatus(err)
-	}
-	return &bepb.DistrustReplicaReply{}, nil
+	err := s.Engine.Distrust(ctx, r.PartitionId, storage.TabletReplica{TabletID: r.TabletId, ReplicaID: r.ReplicaId})
+	return &bepb.DistrustReplicaReply{}, doriserr.ToStatus(err)
 }
 
 // Salvage implements bepb.BackendServer.

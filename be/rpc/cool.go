@@ -29,10 +29,7 @@ func (s *Server) CoolTablet(ctx context.Context, r *bepb.CoolTabletRequest) (*be
 		}
 		return s.Engine.Cool(ctx, r.PartitionId, replica, r.Version, r.Location)
 	})
-	if err != nil {
-		return nil, doriserr.ToStatus(err)
-	}
-	return &bepb.CoolTabletReply{Id: state.ID, Through: state.Through, Bytes: state.Bytes, Warm: state.Warm}, nil
+	return &bepb.CoolTabletReply{Id: state.ID, Through: state.Through, Bytes: state.Bytes, Warm: state.Warm}, doriserr.ToStatus(err)
 }
 
 func (s *Server) adopt(ctx context.Context, r *bepb.CoolTabletRequest, replica storage.TabletReplica) error {

@@ -55,10 +55,8 @@ func findFrontend(ctx context.Context, c *client.Conn, addr string) (*Frontend, 
 	if err != nil {
 		return nil, err
 	}
-	for i := range all {
-		if all[i].Address == addr {
-			return &all[i], nil
-		}
+	if i := slices.IndexFunc(all, func(f Frontend) bool { return f.Address == addr }); i >= 0 {
+		return &all[i], nil
 	}
 	return nil, fmt.Errorf("there is no frontend %s: dorisgo fe list shows the addresses", addr)
 }
@@ -191,10 +189,8 @@ func findBackend(ctx context.Context, c *client.Conn, which string) (*Backend, e
 	if err != nil {
 		return nil, err
 	}
-	for i := range all {
-		if all[i].Address == which || strconv.FormatInt(all[i].ID, 10) == which {
-			return &all[i], nil
-		}
+	if i := slices.IndexFunc(all, func(b Backend) bool { return b.Address == which || strconv.FormatInt(b.ID, 10) == which }); i >= 0 {
+		return &all[i], nil
 	}
 	return nil, fmt.Errorf("there is no backend %s: dorisgo be list shows the addresses", which)
 }

@@ -94,9 +94,7 @@ func Run(ctx context.Context, sources []*Source, o Options) (*Report, error) {
 	if err = cmp.Or(err, checkPrefix(o.Prefix)); err != nil {
 		return nil, err
 	}
-	if o.ChunkBytes <= 0 {
-		o.ChunkBytes = DefaultChunkBytes
-	}
+	o.ChunkBytes = cmp.Or(max(o.ChunkBytes, 0), DefaultChunkBytes)
 	o.fill()
 	r := &run{o: &o, report: newReport(&o, sources), began: time.Now()}
 	if n := chunksOf(sources, o.ChunkBytes); n > manyChunks && !f.whole {

@@ -190,8 +190,7 @@ func (n localNode) ask(ctx context.Context) error {
 	client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
 	res, err := client.Do(req)
 	if err != nil {
-		var cause *url.Error
-		if errors.As(err, &cause) {
+		if cause, ok := errors.AsType[*url.Error](err); ok {
 			err = cause.Err
 		}
 		return fmt.Errorf("the %s does not answer at %s: %w", n.name, n.addr, err)

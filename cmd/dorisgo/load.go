@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -180,9 +181,7 @@ func (f *loadFlags) options() (bulkload.Options, error) {
 	case f.workers < 0 || f.retries < 0 || f.retryInterval < 0:
 		return o, errors.New("--workers, --auto_retry_times and --auto_retry_interval cannot be negative")
 	}
-	if o.Workers == 0 {
-		o.Workers = min(8, max(2, runtime.GOMAXPROCS(0)))
-	}
+	o.Workers = cmp.Or(o.Workers, min(8, max(2, runtime.GOMAXPROCS(0))))
 	set := func(text string) error {
 		name, value, ok := strings.Cut(text, ":")
 		if name = strings.ToLower(strings.TrimSpace(name)); !ok || name == "" {

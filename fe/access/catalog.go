@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -155,18 +156,22 @@ func (c *Catalog) Database(name string) (*meta.Database, error) {
 	return db, nil
 }
 
-// BaseTable finds a table that stores rows: no view, and none of information_schema.
-func (c *Catalog) BaseTable(dbName, name string) (*meta.Database, *meta.Table, error) {
-	if dbName == "" {
-		return nil, nil, errNoDatabase
-	}
-	var db *meta.Database
-	var t *meta.Table
+// Relation finds a stored table or view, and its database. Each is nil if it does not exist.
+func (c *Catalog) Relation(dbName, name string) (db *meta.Database, t *meta.Table) {
 	c.View(func(st *meta.State) {
 		if db = st.DatabaseByName(dbName); db != nil {
 			t = st.Relation(db.ID, name)
 		}
 	})
+	return db, t
+}
+
+// BaseTable finds a table that stores rows: no view, and none of information_schema.
+func (c *Catalog) BaseTable(dbName, name string) (*meta.Database, *meta.Table, error) {
+	if dbName == "" {
+		return nil, nil, errNoDatabase
+	}
+	db, t := c.Relation(dbName, name)
 	switch {
 	case t != nil && t.View != nil:
 		return nil, nil, meta.NotTable(dbName, t)
@@ -190,13 +195,9 @@ func (c *Catalog) Table(db, name string) (t *meta.Table, database bool) {
 	if own := c.SchemaTable(db, name); own != nil {
 		return own, true
 	}
-	c.View(func(st *meta.State) {
-		if d := st.DatabaseByName(db); d != nil {
-			t, database = st.Relation(d.ID, name), true
-		}
-	})
+	d, t := c.Relation(db, name)
 	// mysqldump asks performance_schema for what newer servers have, and expects an unknown table.
-	return t, database || IsVirtual(db) || strings.EqualFold(db, "performance_schema")
+	return t, d != nil || IsVirtual(db) || strings.EqualFold(db, "performance_schema")
 }
 
 // TableByID finds a table by its id.
@@ -211,6 +212,12 @@ func (c *Catalog) TableByID(id int64) (t *meta.Table, _ error) {
 func (c *Catalog) Tables(dbID int64) (tables []*meta.Table) {
 	c.View(func(st *meta.State) { tables = st.Tables(dbID) })
 	return tables
+}
+
+// LiveBackends returns the backends that do not count as dead.
+func (c *Catalog) LiveBackends() (backends []*meta.Backend) {
+	c.View(func(st *meta.State) { backends = st.Backends() })
+	return slices.DeleteFunc(backends, func(b *meta.Backend) bool { return !b.Alive })
 }
 
 // LoadState is the state of the newest transaction with a label. A client that gets

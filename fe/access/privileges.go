@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -25,9 +26,7 @@ func (u *User) CheckStatement(stmt ddl.Statement) error {
 		}
 	}
 	kind, on := ddl.About(stmt)
-	if on.DB == "" {
-		on.DB = u.Vars.DB
-	}
+	on.DB = cmp.Or(on.DB, u.Vars.DB)
 	return u.Check(kind, meta.Scope(on))
 }
 

@@ -163,31 +163,28 @@ func (b *Backends) Query(ctx context.Context, be *meta.Backend, r *bepb.QueryReq
 	return peer.Taken(ctx, takeWait, func(ctx context.Context) (bepb.Backend_QueryClient, error) { return c.Query(ctx, r) })
 }
 
-// Insert opens the stream of an INSERT ... SELECT and returns when the BE has taken it.
-func (b *Backends) Insert(ctx context.Context, be *meta.Backend) (bepb.Backend_InsertClient, error) {
+// open opens a two-way stream, and returns when the BE has taken it.
+func open[S peer.Headed](ctx context.Context, b *Backends, be *meta.Backend, method func(bepb.BackendClient, context.Context, ...grpc.CallOption) (S, error)) (stream S, err error) {
 	c, err := b.Dial(be)
 	if err != nil {
-		return nil, err
+		return stream, err
 	}
-	return peer.Taken(ctx, takeWait, func(ctx context.Context) (bepb.Backend_InsertClient, error) { return c.Insert(ctx) })
+	return peer.Taken(ctx, takeWait, func(ctx context.Context) (S, error) { return method(c, ctx) })
+}
+
+// Insert opens the stream of an INSERT ... SELECT and returns when the BE has taken it.
+func (b *Backends) Insert(ctx context.Context, be *meta.Backend) (bepb.Backend_InsertClient, error) {
+	return open(ctx, b, be, bepb.BackendClient.Insert)
 }
 
 // LoadData opens the stream of a LOAD DATA and returns when the BE has taken it.
 func (b *Backends) LoadData(ctx context.Context, be *meta.Backend) (bepb.Backend_LoadDataClient, error) {
-	c, err := b.Dial(be)
-	if err != nil {
-		return nil, err
-	}
-	return peer.Taken(ctx, takeWait, func(ctx context.Context) (bepb.Backend_LoadDataClient, error) { return c.LoadData(ctx) })
+	return open(ctx, b, be, bepb.BackendClient.LoadData)
 }
 
 // DirectWrite returns when the BE has taken the call.
 func (b *Backends) DirectWrite(ctx context.Context, be *meta.Backend) (bepb.Backend_DirectWriteClient, error) {
-	c, err := b.Dial(be)
-	if err != nil {
-		return nil, err
-	}
-	return peer.Taken(ctx, takeWait, func(ctx context.Context) (bepb.Backend_DirectWriteClient, error) { return c.DirectWrite(ctx) })
+	return open(ctx, b, be, bepb.BackendClient.DirectWrite)
 }
 
 // PinFiles returns when the BE has taken the request.

@@ -57,14 +57,8 @@ func (f *Facts) AskLeader(ctx context.Context, u *access.User, sql string, withi
 
 // OtherFrontends are those besides this one that run or should; none without f.Frontends.
 func (f *Facts) OtherFrontends() (all []*meta.Frontend) {
-	f.Catalog.View(func(st *meta.State) {
-		for _, fe := range st.Frontends() {
-			if f.Frontends != nil && fe.ID != f.ID && fe.Number > 0 {
-				all = append(all, fe)
-			}
-		}
-	})
-	return all
+	f.Catalog.View(func(st *meta.State) { all = st.Frontends() })
+	return slices.DeleteFunc(all, func(fe *meta.Frontend) bool { return f.Frontends == nil || fe.ID == f.ID || fe.Number == 0 })
 }
 
 // ProcessList is the connections of this frontend.

@@ -19,6 +19,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/tabletsched"
+	"dorisgo/fe/upkeep"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/meta/prop"
@@ -51,7 +52,7 @@ type Checker interface {
 
 // Cooler is safe for concurrent use, once its fields are set.
 type Cooler struct {
-	Node     tabletsched.Node
+	Node     upkeep.Node
 	Backends Backends
 	Checker  Checker
 	// Self names this frontend and the fingerprint of its directory.

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"dorisgo/fe/tabletsched"
+	"dorisgo/fe/upkeep"
 	"dorisgo/meta"
 )
 
@@ -16,7 +16,7 @@ type olderErasures struct {
 	index uint64
 }
 
-func (o *olderErasures) record(ctx context.Context, node tabletsched.Node) {
+func (o *olderErasures) record(ctx context.Context, node upkeep.Node) {
 	next, marks := *o, map[string][]int64{}
 	node.View(func(st *meta.State) {
 		if st.CatalogIndex() == o.index {

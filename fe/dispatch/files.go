@@ -290,18 +290,13 @@ func (d *Dispatcher) pinElsewhere(f *pinFailover, t *meta.Table, c *pinCall) boo
 func (d *Dispatcher) RenewFiles(ctx context.Context, user string, tableID int64, moment uint64) (time.Time, error) {
 	ctx, cancel := context.WithTimeout(ctx, renewWait)
 	defer cancel()
-	var backends []*meta.Backend
-	d.Catalog.View(func(st *meta.State) { backends = st.Backends() })
 	request, began := &bepb.RenewFilesRequest{User: user, TableId: tableID, Moment: moment}, time.Now()
 	var mu sync.Mutex
 	var keeps []int64
 	failure := doriserr.New(doriserr.VersionGone, "the files of table %d are no longer pinned: load the table again", tableID)
 	var calls sync.WaitGroup
 	// The replicas may have moved since, so all backends are asked.
-	for _, be := range backends {
-		if !be.Alive {
-			continue
-		}
+	for _, be := range d.Catalog.LiveBackends() {
 		calls.Go(func() {
 			reply, err := d.Pins.RenewFiles(ctx, be, request)
 			mu.Lock()

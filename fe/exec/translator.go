@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 
@@ -114,12 +115,9 @@ func (tl *translator) resultTypes(ctx context.Context, tr *translate.Translated)
 
 // seesPlan reports whether the user may read all tables of a query. A plan shows the tables that views hide.
 func (tl *translator) seesPlan(tr *translate.Translated) bool {
-	for _, ref := range tr.Tables {
-		if ref.Files == nil && !strings.EqualFold(ref.DB, meta.InformationSchema) && tl.user.Check("SELECT", meta.Scope{DB: ref.DB, Table: ref.Table.Name}) != nil {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(tr.Tables, func(ref logical.TableRef) bool {
+		return ref.Files == nil && !strings.EqualFold(ref.DB, meta.InformationSchema) && tl.user.Check("SELECT", meta.Scope{DB: ref.DB, Table: ref.Table.Name}) != nil
+	})
 }
 
 // readableCatalog shows a query only the tables that the user may read, so that no error names the columns of other tables.

@@ -3,6 +3,7 @@ package flight
 import (
 	"context"
 	"crypto/rand"
+	"maps"
 	"slices"
 	"time"
 
@@ -80,13 +81,8 @@ func (s *Server) find(token string, on *link) *session {
 }
 
 // liveSessions are those that count as connections. s.mu is held.
-func (s *Server) liveSessions() (live []*session) {
-	for _, n := range s.sessions {
-		if !n.usage.closed {
-			live = append(live, n)
-		}
-	}
-	return live
+func (s *Server) liveSessions() []*session {
+	return slices.DeleteFunc(slices.Collect(maps.Values(s.sessions)), func(n *session) bool { return n.usage.closed })
 }
 
 // disconnected notes the end of a connection.

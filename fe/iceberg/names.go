@@ -23,13 +23,9 @@ func (c *Catalog) database(q *call, name string) (db *meta.Database, err error) 
 }
 
 // table finds the table of a request's path, if the user may read it.
-func (c *Catalog) table(q *call) (t *meta.Table, err error) {
+func (c *Catalog) table(q *call) (*meta.Table, error) {
 	on := meta.Scope{DB: q.PathValue("namespace"), Table: q.PathValue("table")}
-	c.cfg.Catalog.View(func(st *meta.State) {
-		if db := st.DatabaseByName(on.DB); db != nil {
-			t = st.Relation(db.ID, on.Table)
-		}
-	})
+	_, t := c.cfg.Catalog.Relation(on.DB, on.Table)
 	return t, c.checkReadable(q, t, on)
 }
 

@@ -2,6 +2,7 @@ package feiceberg
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -149,10 +150,8 @@ func (h *shelf) sweep() {
 }
 
 // byUse are all entries, the least recently used first. It needs h.mu, as remove does.
-func (h *shelf) byUse() (all []*entry) {
-	for _, list := range h.tables {
-		all = append(all, list...)
-	}
+func (h *shelf) byUse() []*entry {
+	all := slices.Concat(slices.Collect(maps.Values(h.tables))...)
 	slices.SortFunc(all, func(a, b *entry) int { return cmp.Or(a.used.Compare(b.used), cmp.Compare(a.Sequence, b.Sequence)) })
 	return all
 }

@@ -1,6 +1,7 @@
 package mysql
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/tls"
@@ -96,9 +97,7 @@ func New(h Handler, opt Options) *Server {
 	if opt.Version == nil {
 		opt.Version = func() string { return "5.7.99" }
 	}
-	if opt.AuthPlugin == "" {
-		opt.AuthPlugin = proto.AUTH_NATIVE_PASSWORD
-	}
+	opt.AuthPlugin = cmp.Or(opt.AuthPlugin, proto.AUTH_NATIVE_PASSWORD)
 	for _, d := range []struct {
 		at  *time.Duration
 		def time.Duration

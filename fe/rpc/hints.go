@@ -69,8 +69,7 @@ const hintEvery = time.Second
 
 // WatchHints implements fepb.FrontendServer: until the stream or the leader's term ends.
 func (s *Server) WatchHints(_ *fepb.WatchHintsRequest, stream fepb.Frontend_WatchHintsServer) error {
-	ticker := time.NewTicker(hintEvery)
-	defer ticker.Stop()
+	ticks := time.Tick(hintEvery)
 	for {
 		if err := s.lead(); err != nil {
 			return err
@@ -83,7 +82,7 @@ func (s *Server) WatchHints(_ *fepb.WatchHintsRequest, stream fepb.Frontend_Watc
 		case <-stream.Context().Done():
 			return stream.Context().Err()
 		case <-changed:
-		case <-ticker.C:
+		case <-ticks:
 		}
 	}
 }

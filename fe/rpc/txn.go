@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -204,9 +205,7 @@ func mayFinish(st *meta.State, r *fepb.FinishTwoPhaseRequest, db int64) error {
 		return nil
 	}
 	on := st.TxnScope(t)
-	if on.DB == "" {
-		on.DB = r.Db
-	}
+	on.DB = cmp.Or(on.DB, r.Db)
 	return priv.For("INSERT").Check(st, priv.Who{User: r.User, Host: r.Host}, on)
 }
 

@@ -15,8 +15,7 @@ func (s *Server) WatchCatalog(r *fepb.WatchCatalogRequest, stream fepb.Frontend_
 	if err := s.node.CatchUp(stream.Context(), false); err != nil {
 		return s.fail(err)
 	}
-	ticker := time.NewTicker(time.Second)
-	defer ticker.Stop()
+	ticks := time.Tick(time.Second)
 	at := r.From
 	for first := true; ; first = false {
 		changed := s.node.CatalogChanged()
@@ -38,7 +37,7 @@ func (s *Server) WatchCatalog(r *fepb.WatchCatalogRequest, stream fepb.Frontend_
 		case <-stream.Context().Done():
 			return stream.Context().Err()
 		case <-changed:
-		case <-ticker.C:
+		case <-ticks:
 			// An FE that hears of no leader may be cut off from the log and never know: the
 			// copy is then better followed elsewhere. Others show by a word that they live.
 			if s.node.Leader() == "" {

@@ -102,9 +102,7 @@ func withoutRows(l *bepb.StreamLoadRecord) *bepb.StreamLoadRecord {
 func (s *Server) streamLoads(ctx context.Context, q *bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, error) {
 	ctx, cancel := context.WithTimeout(ctx, streamLoadTime)
 	defer cancel()
-	var backends []*meta.Backend
-	s.Catalog.View(func(state *meta.State) { backends = state.Backends() })
-	backends = slices.DeleteFunc(slices.Clone(backends), func(b *meta.Backend) bool { return !b.Alive })
+	backends := s.Catalog.LiveBackends()
 	lists := make([][]*bepb.StreamLoadRecord, len(backends))
 	g, ctx := errgroup.WithContext(ctx)
 	for i, b := range backends {

@@ -51,7 +51,7 @@ func (c *cluster) join(host string) int64 {
 	return c.do(&meta.RegisterBackend{UUID: fmt.Sprint(c.hosts), Host: host, HeartbeatPort: c.hosts, FeatureLevel: meta.FeatureLevel}).ID
 }
 
-// Propose implements Node.
+// Propose implements upkeep.Node.
 func (c *cluster) Propose(_ context.Context, cmd meta.Command) (meta.Result, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -59,7 +59,7 @@ func (c *cluster) Propose(_ context.Context, cmd meta.Command) (meta.Result, err
 	return c.st.Apply(c.index, cmd)
 }
 
-// View implements Node.
+// View implements upkeep.Node.
 func (c *cluster) View(f func(*meta.State)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

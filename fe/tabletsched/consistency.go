@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/fe/upkeep"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
@@ -22,7 +23,7 @@ type CheckOrders interface {
 
 // CheckConfig is what a Checker works with.
 type CheckConfig struct {
-	Node   Node
+	Node   upkeep.Node
 	Orders CheckOrders
 	Logger *slog.Logger
 	// Hours are the local hours of the day from which and until which tablets are

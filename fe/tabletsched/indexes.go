@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"dorisgo/fe/upkeep"
 	"dorisgo/internal/retry"
 	"dorisgo/internal/turns"
 	"dorisgo/meta"
@@ -25,7 +26,7 @@ const (
 // Indexer runs the jobs of BUILD INDEX, one for each table. A backend works on one tablet at a time, and the tables take
 // turns. A new leader starts a job again, which costs little: backends pass over the files that are done.
 type Indexer struct {
-	Node   Node
+	Node   upkeep.Node
 	Build  func(ctx context.Context, be *meta.Backend, r *bepb.BuildIndexRequest) error
 	Logger *slog.Logger
 

@@ -13,15 +13,13 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/reports"
+	"dorisgo/fe/upkeep"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 )
 
-// Node is the replicated state, as raftfsm.Node is.
-type Node interface {
-	Propose(ctx context.Context, c meta.Command) (meta.Result, error)
-	View(f func(*meta.State))
-}
+// cloneTimeout bounds one clone.
+const cloneTimeout = 2 * time.Hour
 
 // Orders sends an FE's orders to a BE.
 type Orders interface {
@@ -30,7 +28,7 @@ type Orders interface {
 
 // Config is what a Scheduler works with.
 type Config struct {
-	Node   Node
+	Node   upkeep.Node
 	Orders Orders
 	// Cloned is txnmgr.Manager.Cloned.
 	Cloned func(context.Context, *meta.Backend, *bepb.TabletReplica, *bepb.CloneTabletReply) error
@@ -41,8 +39,6 @@ type Config struct {
 	Beats func() map[int64]reports.Beat
 	// Every is the pause between two polls, 1 s by default.
 	Every time.Duration
-	// CloneTimeout bounds one clone, 2 h by default.
-	CloneTimeout time.Duration
 }
 
 // Scheduler keeps tablets healthy. It is safe for concurrent use.
@@ -134,12 +130,7 @@ type Stats struct {
 
 // New returns a Scheduler without duties.
 func New(cfg Config) *Scheduler {
-	if cfg.Every <= 0 {
-		cfg.Every = time.Second
-	}
-	if cfg.CloneTimeout <= 0 {
-		cfg.CloneTimeout = 2 * time.Hour
-	}
+	cfg.Every = cmp.Or(max(cfg.Every, 0), time.Second)
 	if cfg.Limits == nil {
 		cfg.Limits = DefaultLimits
 	}
@@ -225,14 +216,13 @@ func (s *Scheduler) Lead(ctx context.Context, term uint64) {
 	s.mu.Lock()
 	s.holes, s.down, s.bare, s.outages, s.calm = nil, nil, nil, nil, nil
 	s.mu.Unlock()
-	ticker := time.NewTicker(s.cfg.Every)
-	defer ticker.Stop()
+	ticks := time.Tick(s.cfg.Every)
 	for {
 		s.schedule(ctx, term, &wg)
 		select {
 		case <-ctx.Done():
 			return
-		case <-ticker.C:
+		case <-ticks:
 		case <-s.wake:
 		}
 	}
@@ -264,11 +254,10 @@ func (s *Scheduler) schedule(ctx context.Context, term uint64, wg *sync.WaitGrou
 	if plan.Unhealthy == 0 {
 		clear(s.writers) // only loads that come during an outage suffer from it
 	}
-	for id := range s.fails {
-		if _, ok := s.holes[id]; !ok {
-			delete(s.fails, id)
-		}
-	}
+	maps.DeleteFunc(s.fails, func(id int64, _ failure) bool {
+		_, open := s.holes[id]
+		return !open
+	})
 	s.stats.Unhealthy = plan.Unhealthy
 	s.mu.Unlock()
 	for _, c := range plan.Clones {
@@ -370,7 +359,7 @@ func (s *Scheduler) clone(ctx context.Context, term uint64, c Clone) {
 }
 
 func (s *Scheduler) order(ctx context.Context, term uint64, c Clone) (*bepb.CloneTabletReply, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.cfg.CloneTimeout)
+	ctx, cancel := context.WithTimeout(ctx, cloneTimeout)
 	defer cancel()
 	var be *meta.Backend
 	var r *bepb.CloneTabletRequest

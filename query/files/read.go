@@ -152,10 +152,7 @@ func (r *reading) describe(ctx context.Context, names []string, instants bool) e
 
 // columnName calls columns without a name c1, c2 and so on.
 func columnName(name string, index int) string {
-	if name == "" {
-		return "c" + strconv.Itoa(index+1)
-	}
-	return name
+	return cmp.Or(name, "c"+strconv.Itoa(index+1))
 }
 
 func repeated(cols []value.Column) (name string, ok bool) {

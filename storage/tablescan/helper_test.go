@@ -78,7 +78,7 @@ func (r *rig) open(tablets []*storage.Snapshot, q Request) *Scan {
 func (r *rig) read(s *Scan) (*block.Block, error) {
 	all, reader, b := block.New(value.Types(s.Columns)), s.NewReader(), &block.Block{}
 	for _, u := range s.Units {
-		if err := reader.Read(r.Context(), u, b); err != nil {
+		if err := reader.ReadColumns(r.Context(), u, b, nil); err != nil {
 			return all, err
 		}
 		all.AppendBlock(b)

@@ -136,12 +136,7 @@ func (r *Reader) ReadRows(ctx context.Context, u *Unit, b *block.Block, columns 
 	return nil
 }
 
-// Read is ReadRows for all columns of the rows that Select returns.
-func (r *Reader) Read(ctx context.Context, u *Unit, b *block.Block) error {
-	return r.ReadColumns(ctx, u, b, nil)
-}
-
-// ReadColumns is Read for some columns.
+// ReadColumns is ReadRows for the rows that Select returns.
 func (r *Reader) ReadColumns(ctx context.Context, u *Unit, b *block.Block, columns []int) error {
 	rows, err := r.Select(ctx, u)
 	if err != nil {
