@@ -49,6 +49,9 @@
 //
 // # Limits
 //
+// The model excuses a past day for good once that day may have exceeded a bound in bytes, and treats
+// retention by count as an age. The tests of fe/retention are exact.
+//
 // Backends run without DuckDB, so clients read by key only, and the checks read the storage
 // engines. The histories of views, gossip, TLS, bbolt, clock skew and paused processes are left to test/e2e and
 // cluster-test. The clock stands while a goroutine waits for a mutex, so what may be called

@@ -72,7 +72,7 @@ func (u usage) String() string {
 
 // Without faults, each feature acts within a few days. A random run cannot demand that.
 func TestEveryFeatureActs(t *testing.T) {
-	effort.Needs(t, effort.Usual)
+	effort.Needs(t, effort.Broad)
 	s := defaults
 	s.interval, s.buckets = "auto", 1
 	s.feKeys = []string{"dynamic_partition_check_interval_seconds=5"}

@@ -131,7 +131,8 @@ func (d *drawnTable) anyLoad(rng *rand.Rand) *load {
 func (d *drawnTable) newKey(of day) key {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if old := slices.DeleteFunc(slices.Clone(d.keys), func(k key) bool { return k.day != of }); d.keysPerDay > 0 && len(old) == d.keysPerDay {
+	old := slices.DeleteFunc(slices.Clone(d.keys), func(k key) bool { return k.day != of })
+	if d.keysPerDay > 0 && len(old) == d.keysPerDay {
 		d.reused++
 		return old[d.reused%len(old)]
 	}
@@ -200,7 +201,8 @@ func (d *drawnTable) end(c *change, acked, inDoubt bool, details string) {
 func (d *drawnTable) readers() (all []reader[storedRow], found bool) {
 	d.c.view(func(st *meta.State) {
 		table := st.TableByName(st.DatabaseByName(d.name).ID, d.name)
-		if found = table != nil; !found {
+		found = table != nil
+		if !found {
 			return
 		}
 		for _, p := range table.Partitions {
@@ -227,7 +229,7 @@ func (d *drawnTable) read() (all []storedRow, err error) {
 			err = fmt.Errorf("no leader has the table %s", d.name)
 		}
 		for _, r := range readers {
-			rows := r.rows(func(format string, args ...any) { err = fmt.Errorf(format, args...) })
+			rows := r.rows(func(format string, args ...any) { err = fmt.Errorf(format, args...) }, d.c.problem)
 			if err != nil {
 				break
 			}
@@ -260,7 +262,8 @@ func (d *drawnTable) audit(report reporter) {
 // checkService wants the table to take rows, and to drop the expired ones.
 func (d *drawnTable) checkService() {
 	last := &change{what: "last rows", writes: []key{d.newKey(today())}}
-	if d.load(d.c.users.ctx, d.c.client(), &load{mode: ungroup}, last); !last.acked {
+	d.load(d.c.users.ctx, d.c.client(), &load{mode: ungroup}, last)
+	if !last.acked {
 		d.c.problem("%s takes no rows after the calm minute", d.name)
 	}
 	if d.expiresAfter == 0 {

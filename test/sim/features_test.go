@@ -37,6 +37,7 @@ var features = []*feature{
 	}},
 	{name: "aggregate key", percent: 50, excludes: []string{"unique key"}, trace: loadsTrace, define: func(d *drawnTable, _ *rand.Rand) {
 		d.keyKind, d.model.merges = "AGGREGATE", true
+		d.model.sums = true
 		d.values = "change_id BIGINT REPLACE, n BIGINT SUM, pad STRING REPLACE"
 	}},
 	{name: "few keys", percent: 25, trace: loadsTrace, define: func(d *drawnTable, _ *rand.Rand) { d.keysPerDay = 3 }},

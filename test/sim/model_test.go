@@ -68,8 +68,8 @@ const (
 // model says which rows a drawn table must have, and which it may have. It goes by the manual
 // and by what clients have heard, and asks no node. It is safe for concurrent use once its rules are set.
 type model struct {
-	// merges says that a write replaces the rows of its keys.
-	merges bool
+	// merges says that a write replaces the rows of its keys, and sums that it adds to their count.
+	merges, sums bool
 	// Retention may drop a day that is more than keepsDays before today. It may erase a past day that exceeds
 	// maxBytes together with the later days. 0 is no such rule.
 	keepsDays day
@@ -116,8 +116,8 @@ func (m *model) endDoubts() {
 	}
 }
 
-// fate leaves retention out.
-func (m *model) fate(write *change, k key) fate {
+// fate leaves retention out. replaces says whether other writes of the key count as erasing it.
+func (m *model) fate(write *change, k key, replaces bool) fate {
 	if write.refused {
 		return gone
 	}
@@ -126,7 +126,7 @@ func (m *model) fate(write *change, k key) fate {
 		f = kept
 	}
 	for _, other := range m.changes {
-		erases := other.erases != nil && other.erases(k) || m.merges && slices.Contains(other.writes, k)
+		erases := other.erases != nil && other.erases(k) || replaces && slices.Contains(other.writes, k)
 		switch {
 		case !erases || other == write || other.refused || other.ended < write.id:
 		case other.acked && write.ended < other.id:
@@ -143,7 +143,7 @@ func (m *model) newestExcess() day {
 	bytes, seen := map[day]int64{}, map[key]bool{}
 	for _, c := range m.changes {
 		for _, k := range c.writes {
-			if !(m.merges && seen[k]) && m.fate(c, k) != gone {
+			if !(m.merges && seen[k]) && m.fate(c, k, m.merges) != gone {
 				seen[k] = true
 				bytes[k.day] += keyBytes
 			}
@@ -151,7 +151,8 @@ func (m *model) newestExcess() day {
 	}
 	var sum int64
 	for _, d := range slices.Backward(slices.Sorted(maps.Keys(bytes))) {
-		if sum += bytes[d] + dayBytes; sum > m.maxBytes {
+		sum += bytes[d] + dayBytes
+		if sum > m.maxBytes {
 			return d
 		}
 	}
@@ -182,26 +183,33 @@ func (m *model) sawCold(rows []storedRow) {
 	}
 }
 
+// demand is fate with retention.
+func (m *model) demand(write *change, k key, replaces bool, today day) fate {
+	f := m.fate(write, k, replaces)
+	if f == kept && m.mayExpire(written{k, write.id}, today) {
+		return either
+	}
+	return f
+}
+
 // check returns what is wrong with all rows of a table, and how many rows had to be there.
 func (m *model) check(rows []storedRow, today day) (wrong []string, demanded int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	report := func(format string, args ...any) { wrong = append(wrong, fmt.Sprintf(format, args...)) }
-	parts, writes := map[written][]int64{}, map[key]int64{}
+	parts, stored := map[written][]int64{}, map[int64]bool{}
 	for _, r := range rows {
 		parts[r.written] = append(parts[r.written], r.part)
+		stored[r.by] = true
+	}
+	for _, c := range m.changes { // a change in doubt that has shown a row must have its whole effect, for good
+		c.acked = c.acked || stored[c.id] && !c.refused
 	}
 	for _, c := range m.changes {
 		for _, k := range c.writes {
-			w, f := written{k, c.id}, m.fate(c, k)
-			if f == kept && m.mayExpire(w, today) {
-				f = either
-			}
+			w, f := written{k, c.id}, m.demand(c, k, m.merges, today)
 			if f == kept {
 				demanded += keyRows
-			}
-			if !c.refused {
-				writes[k]++
 			}
 			switch have := parts[w]; {
 			case have == nil && f == kept, have != nil && f == gone:
@@ -213,11 +221,42 @@ func (m *model) check(rows []storedRow, today day) (wrong []string, demanded int
 		}
 	}
 	for _, r := range rows {
-		if parts[r.written] != nil || r.damaged || r.count < 1 || r.count > writes[r.key] {
+		if parts[r.written] != nil || r.damaged || !m.sums && r.count != 1 {
 			report("nobody has sent the row %+v", r)
 		}
 	}
+	if m.merges {
+		m.checkMerged(rows, today, report)
+	}
 	return wrong, demanded
+}
+
+// checkMerged wants each key that was not erased to be there once, whichever write has won, and its sum to count each write.
+func (m *model) checkMerged(rows []storedRow, today day, report reporter) {
+	least, most := map[key]int64{}, map[key]int64{}
+	for _, c := range m.changes {
+		for _, k := range c.writes {
+			f := m.demand(c, k, false, today)
+			if f == kept {
+				least[k]++
+			}
+			if f != gone {
+				most[k]++
+			}
+		}
+	}
+	found := map[key]int{}
+	for _, r := range rows {
+		found[r.key]++
+		if m.sums && (r.count < least[r.key] || r.count > most[r.key]) {
+			report("key %d of %s should count %d to %d writes, and has %d", r.k, r.day, least[r.key], most[r.key], r.count)
+		}
+	}
+	for k := range most {
+		if found[k] > keyRows || found[k] == 0 && least[k] > 0 {
+			report("key %d of %s has %d rows", k.k, k.day, found[k])
+		}
+	}
 }
 
 func TestModel(t *testing.T) {
@@ -227,6 +266,7 @@ func TestModel(t *testing.T) {
 	changes := map[string]change{
 		"w": {writes: []key{old}},
 		"f": {writes: []key{fresh}},
+		"b": {writes: []key{old, fresh}},
 		"d": {erases: func(k key) bool { return k == old }},
 		"e": {erases: func(k key) bool { return k == fresh }},
 	}
@@ -250,6 +290,10 @@ func TestModel(t *testing.T) {
 		{"a write in doubt comes late", "W d", &model{}, []int{0}, ""},
 		{"replaced", "w w", &model{merges: true}, []int{1}, ""},
 		{"not replaced", "w w", &model{merges: true}, []int{0, 1}, "should be gone"},
+		{"neither of two replaces the other", "W W", &model{merges: true}, []int{0, 1}, "has 6 rows"},
+		{"a write in doubt leaves the key", "w W", &model{merges: true}, nil, "has 0 rows"},
+		{"a sum lacks a write", "w w", &model{merges: true, sums: true}, []int{1}, "should count 2 to 2"},
+		{"a load in doubt is there in part", "B", &model{}, []int{0}, "should be there"},
 		{"expired", "w", &model{keepsDays: 2}, nil, ""},
 		{"expired a day early", "w", &model{keepsDays: 3}, nil, "should be there"},
 		{"above the bound", "w f", &model{maxBytes: twoKeys - 1}, []int{1}, ""},

@@ -19,23 +19,24 @@ type reader[R comparable] struct {
 	decode    func(b *block.Block, i int) R
 }
 
-// rows reads all tablets, and compares their replicas.
-func (r reader[R]) rows(report reporter) (all []R) {
+// rows reads all tablets. report gets what a repair may still mend, and differ the replicas that have different rows.
+func (r reader[R]) rows(report, differ reporter) (all []R) {
 	for _, tablet := range r.partition.Tablets {
 		if len(tablet.Replicas) != int(r.table.Props.ReplicationNum) {
 			report("tablet %d of %s has the replicas %+v", tablet.ID, r.table.Name, tablet.Replicas)
 		}
 		var first []R
-		for i, replica := range tablet.Replicas {
+		var firstOn int64
+		for _, replica := range tablet.Replicas {
 			rows, err := r.replica(replica.BackendID, tablet.ID)
 			switch {
 			case err != nil:
 				report("cannot read tablet %d of %s on backend %d: %v", tablet.ID, r.table.Name, replica.BackendID, err)
-			case i == 0:
-				first = rows
+			case firstOn == 0:
+				first, firstOn = rows, replica.BackendID
 			case !maps.Equal(counted(rows), counted(first)):
-				report("the replicas of tablet %d of %s differ: %d rows on backend %d, %d on backend %d",
-					tablet.ID, r.table.Name, len(first), tablet.Replicas[0].BackendID, len(rows), replica.BackendID)
+				differ("the replicas of tablet %d of %s differ: %d rows on backend %d, %d on backend %d",
+					tablet.ID, r.table.Name, len(first), firstOn, len(rows), replica.BackendID)
 			}
 		}
 		all = append(all, first...)
@@ -117,7 +118,7 @@ func (c *cluster) rows(name string, report reporter) []row {
 		report("cannot read %s: no frontend leads", name)
 		return nil
 	}
-	return sorted(c.pairs(table, version).rows(report))
+	return sorted(c.pairs(table, version).rows(report, report))
 }
 
 func (c *cluster) replica(backendID int64, table *meta.Table, tabletID, version int64) ([]row, error) {
