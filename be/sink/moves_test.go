@@ -114,17 +114,17 @@ func TestAStreamWaitsForItsMajority(t *testing.T) {
 	}
 }
 
-// silentLeader gets calls, and answers none.
-type silentLeader struct{}
+// doubtfulLeader leaves the outcome of each call unknown.
+type doubtfulLeader struct{}
 
-func (silentLeader) Call(context.Context, func(context.Context, fepb.FrontendClient) error) error {
+func (doubtfulLeader) Call(context.Context, func(context.Context, fepb.FrontendClient) error) error {
 	return doriserr.New(doriserr.Unknown, "the outcome is not known")
 }
 
 func TestAnUnansweredQuestionPutsNoLoadInDoubt(t *testing.T) {
 	s := newSink(nil, nil)
 	defer s.Close()
-	s.leader = silentLeader{}
+	s.leader = doubtfulLeader{}
 	if _, err := s.CatalogIndex(t.Context()); !doriserr.Is(err, doriserr.Timeout) || err.Error() != "no leader answered" {
 		t.Errorf("got %v", err)
 	}
