@@ -68,6 +68,8 @@ func (d *disk) afterPowerOff(rng *rand.Rand) (*vfs.MemFS, error) {
 	return next, nil
 }
 
+const blockBytes = 4 << 10
+
 func tear(fs vfs.FS, name string, written []byte, rng *rand.Rand) error {
 	synced, err := readFile(fs, name)
 	if err != nil {
@@ -83,7 +85,12 @@ func tear(fs vfs.FS, name string, written []byte, rng *rand.Rand) error {
 	}
 	// Frames are padded with zeros, and short parts are those that tear them.
 	part := rng.IntN(1+len(written)-from) >> oneOf(rng, 0, 0, 3, 6)
-	_, err = f.WriteAt(written[from:from+part], int64(from))
+	// The contents may end at any byte, but a file system extends a file by whole blocks. Any other length
+	// tells a reader that the file was truncated (docs/internals/format/wal.md#reading).
+	torn := make([]byte, min(len(written), (from+part+blockBytes-1)/blockBytes*blockBytes))
+	copy(torn, synced)
+	copy(torn, written[:from+part])
+	_, err = f.WriteAt(torn, 0)
 	return errors.Join(err, f.Sync(), f.Close())
 }
 

@@ -1,9 +1,11 @@
 package sim
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io"
+	"math/rand/v2"
 	"net"
 	"os"
 	"path"
@@ -131,7 +133,7 @@ func TestDiskFaults(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				sizes = append(sizes, len(data))
+				sizes = append(sizes, len(bytes.TrimRight(data, "\x00")))
 			})
 		}
 		slices.Sort(sizes)
@@ -142,5 +144,22 @@ func TestDiskFaults(t *testing.T) {
 	}
 	if sizes := left((*node).powerOff); !slices.Equal(sizes, []int{4, 5, 6}) {
 		t.Errorf("a power failure leaves files of %v bytes", sizes)
+	}
+}
+
+func TestATornFileHasWholeBlocks(t *testing.T) {
+	written := bytes.Repeat([]byte{1}, 3*blockBytes)
+	for seed := range uint64(20) {
+		fs := vfs.NewMem()
+		f, err := fs.Create("wal", vfs.WriteCategoryUnspecified)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := errors.Join(f.Close(), tear(fs, "wal", written, rand.New(rand.NewPCG(seed, 0)))); err != nil {
+			t.Fatal(err)
+		}
+		if data, err := readFile(fs, "wal"); err != nil || len(data)%blockBytes != 0 {
+			t.Errorf("seed %d leaves %d bytes: %v", seed, len(data), err)
+		}
 	}
 }

@@ -18,7 +18,7 @@ import (
 // TestRandomFaults runs fixed seeds, unless the environment asks for others (see doc.go).
 func TestRandomFaults(t *testing.T) {
 	first, step := uint64(1), uint64(1)
-	runs, rounds := effort.Pick(1, 1, 3), 10
+	runs, rounds := effort.Pick(1, 1, 3), effort.Pick(5, 10, 10)
 	var long time.Duration
 	var err error
 	if text := os.Getenv("SIM_FOR"); text != "" {
