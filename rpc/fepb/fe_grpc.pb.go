@@ -43,6 +43,7 @@ const (
 	Frontend_TakeIDs_FullMethodName        = "/dorisgo.fepb.Frontend/TakeIDs"
 	Frontend_CheckToken_FullMethodName     = "/dorisgo.fepb.Frontend/CheckToken"
 	Frontend_ReportLogin_FullMethodName    = "/dorisgo.fepb.Frontend/ReportLogin"
+	Frontend_MayStop_FullMethodName        = "/dorisgo.fepb.Frontend/MayStop"
 	Frontend_StateHash_FullMethodName      = "/dorisgo.fepb.Frontend/StateHash"
 	Frontend_WatchHints_FullMethodName     = "/dorisgo.fepb.Frontend/WatchHints"
 	Frontend_Show_FullMethodName           = "/dorisgo.fepb.Frontend/Show"
@@ -98,6 +99,8 @@ type FrontendClient interface {
 	CheckToken(ctx context.Context, in *CheckTokenRequest, opts ...grpc.CallOption) (*CheckTokenReply, error)
 	// ReportLogin has the leader count a failed login, or forget a user's failures after a success. From feature level 5 on.
 	ReportLogin(ctx context.Context, in *ReportLoginRequest, opts ...grpc.CallOption) (*ReportLoginReply, error)
+	// MayStop asks the leader whether a majority needs a node that an upgrade restarts. Releases up to 0.6.0 lack it.
+	MayStop(ctx context.Context, in *MayStopRequest, opts ...grpc.CallOption) (*MayStopReply, error)
 	// StateHash is the hash of any frontend's state after the newest compare_state
 	// command.
 	StateHash(ctx context.Context, in *StateHashRequest, opts ...grpc.CallOption) (*StateHashReply, error)
@@ -342,6 +345,16 @@ func (c *frontendClient) ReportLogin(ctx context.Context, in *ReportLoginRequest
 	return out, nil
 }
 
+func (c *frontendClient) MayStop(ctx context.Context, in *MayStopRequest, opts ...grpc.CallOption) (*MayStopReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(MayStopReply)
+	err := c.cc.Invoke(ctx, Frontend_MayStop_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *frontendClient) StateHash(ctx context.Context, in *StateHashRequest, opts ...grpc.CallOption) (*StateHashReply, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(StateHashReply)
@@ -467,6 +480,8 @@ type FrontendServer interface {
 	CheckToken(context.Context, *CheckTokenRequest) (*CheckTokenReply, error)
 	// ReportLogin has the leader count a failed login, or forget a user's failures after a success. From feature level 5 on.
 	ReportLogin(context.Context, *ReportLoginRequest) (*ReportLoginReply, error)
+	// MayStop asks the leader whether a majority needs a node that an upgrade restarts. Releases up to 0.6.0 lack it.
+	MayStop(context.Context, *MayStopRequest) (*MayStopReply, error)
 	// StateHash is the hash of any frontend's state after the newest compare_state
 	// command.
 	StateHash(context.Context, *StateHashRequest) (*StateHashReply, error)
@@ -554,6 +569,9 @@ func (UnimplementedFrontendServer) CheckToken(context.Context, *CheckTokenReques
 }
 func (UnimplementedFrontendServer) ReportLogin(context.Context, *ReportLoginRequest) (*ReportLoginReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method ReportLogin not implemented")
+}
+func (UnimplementedFrontendServer) MayStop(context.Context, *MayStopRequest) (*MayStopReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method MayStop not implemented")
 }
 func (UnimplementedFrontendServer) StateHash(context.Context, *StateHashRequest) (*StateHashReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method StateHash not implemented")
@@ -968,6 +986,24 @@ func _Frontend_ReportLogin_Handler(srv interface{}, ctx context.Context, dec fun
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Frontend_MayStop_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(MayStopRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(FrontendServer).MayStop(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Frontend_MayStop_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(FrontendServer).MayStop(ctx, req.(*MayStopRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Frontend_StateHash_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(StateHashRequest)
 	if err := dec(in); err != nil {
@@ -1173,6 +1209,10 @@ var Frontend_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ReportLogin",
 			Handler:    _Frontend_ReportLogin_Handler,
+		},
+		{
+			MethodName: "MayStop",
+			Handler:    _Frontend_MayStop_Handler,
 		},
 		{
 			MethodName: "StateHash",
