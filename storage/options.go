@@ -89,6 +89,8 @@ type Options struct {
 	// MemTableBytes is each root's memtable; by default 8 to 32 MiB, as CacheBytes and
 	// MinFreeBytes allow.
 	MemTableBytes uint64
+	// SyncAtOnce keeps a load's fsync from waiting for other loads. A fake clock needs that, since the wait is under locks.
+	SyncAtOnce bool
 
 	// FlushRowsets and FlushBytes are how many inline rowsets, or bytes of
 	// them, a tablet has before a flush makes a file; default 256 and 8 MiB.

@@ -12,7 +12,7 @@ import (
 func (e *Engine) openRoot(ctx context.Context, path string) (*disk.Root, error) {
 	o := &e.opts
 	return disk.Open(ctx, path, disk.Options{
-		FS: o.FS, Logger: o.Logger, Rand: o.Rand, Now: o.Now, Cache: e.cache, MemTableBytes: o.MemTableBytes,
+		FS: o.FS, Logger: o.Logger, Rand: o.Rand, Now: o.Now, Cache: e.cache, MemTableBytes: o.MemTableBytes, SyncAtOnce: o.SyncAtOnce,
 		MinFreeBytes: o.MinFreeBytes, BallastBytes: o.BallastBytes, FullPercent: o.FullPercent, AcceptLoss: o.AcceptLoss,
 		Failed:  func(msg string) { e.rootFailed(path, msg) },
 		Damaged: e.wakeRoots, Trashed: func() { e.trash.due.Store(true) },

@@ -37,7 +37,9 @@ const pebbleFormat = pebble.FormatTableFormatV6
 func Open(ctx context.Context, path string, o Options) (r *Root, err error) {
 	r = &Root{Path: path, FS: o.FS, Log: o.Logger, opts: o}
 	r.dur.wake = make(chan struct{}, 1)
-	r.shared.gatherer.Enough = enoughWrites
+	if !o.SyncAtOnce {
+		r.shared.gatherer.Enough = enoughWrites
+	}
 	r.patientFS = waitingFS{r.FS, r.awaitRoom}
 	r.options = r.pebbleOptions()
 	// Pebble does not watch a file system that it is given. One in memory needs no watching.

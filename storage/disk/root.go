@@ -34,6 +34,7 @@ type Options struct {
 	MemTableBytes              uint64
 	MinFreeBytes, BallastBytes int64
 	FullPercent                int
+	SyncAtOnce                 bool
 	AcceptLoss                 []UUID
 
 	// Failed is told once that the root went out of service, unless that is for damage that the

@@ -59,6 +59,9 @@ func (c *cluster) checkRows(report reporter) {
 	if c.topic != nil {
 		c.topic.check(report)
 	}
+	if c.progress != nil {
+		c.progress.audit(report)
+	}
 	for _, d := range c.drawn {
 		d.audit(report)
 	}

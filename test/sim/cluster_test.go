@@ -86,6 +86,9 @@ type cluster struct {
 	// drawn are the tables with features, and s3 has their cold rows. Only a storm has them.
 	drawn []*drawnTable
 	s3    *objectStore
+	// progress is nil unless faults are to last.
+	progress *progress
+	slow     slowDisks
 
 	mu       sync.Mutex
 	triggers []*trigger
@@ -322,6 +325,7 @@ func (c *cluster) heal() {
 	c.mu.Unlock()
 	c.mend()
 	for _, n := range c.nodes() {
+		c.slow.mend(n)
 		n.start()
 	}
 }

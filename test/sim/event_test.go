@@ -173,6 +173,7 @@ func (l *incarnation) perform(k kind, name string, takes time.Duration, f func()
 	if k != storeWrite && k != storeSync {
 		retry.Sleep(l.ctx, takes+o.delay)
 	}
+	l.awaitDisk(o.event)
 	if o.err != nil {
 		return o.err
 	}

@@ -41,6 +41,8 @@ func TestNetworkFaults(t *testing.T) {
 		{"cut the other way", func(c *cluster, a, b *node) { c.cut(a, b) }, nil, timeout},
 		{"stall", func(c *cluster, a, b *node) { c.stall(1500*time.Millisecond, b, a) }, timeout, nil},
 		{"reset", func(c *cluster, _, b *node) { c.reset(b) }, syscall.ECONNRESET, syscall.ECONNRESET},
+		{"refused", func(c *cluster, a, b *node) { c.refuse(a, b) }, syscall.ECONNRESET, syscall.ECONNRESET},
+		{"refused the other way", func(c *cluster, a, b *node) { c.refuse(b, a) }, nil, timeout},
 		{"lost", func(c *cluster, _, _ *node) { c.before(1, event{kind: reply}, (*op).lose) }, timeout, timeout},
 		{"killed", func(_ *cluster, _, b *node) { b.kill() }, io.EOF, io.EOF},
 		{"killed after its reply", func(c *cluster, _, b *node) { c.after(1, event{node: b}, func(*op) { b.kill() }) }, nil, io.EOF},

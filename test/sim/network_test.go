@@ -41,7 +41,11 @@ type link struct {
 	delay, stall time.Duration
 	// cut holds back what is sent, since TCP repeats it until the link is mended.
 	cut bool
+	// refuses fails the dials in this direction. Connections that the other host has dialled still work.
+	refuses bool
 }
+
+func (l *link) mend() { *l = link{delay: l.delay} }
 
 // link, like all that follows without a lock of its own, needs mu.
 func (n *network) link(from, to *node) *link {
@@ -98,13 +102,28 @@ func (c *cluster) stall(by time.Duration, from *node, to ...*node) {
 	}
 }
 
-// mend ends all cuts and stalls.
+// refuse has each of to reject the connections that from dials, as a firewall does, and reset the open ones.
+func (c *cluster) refuse(from *node, to ...*node) {
+	for _, n := range to {
+		c.note("fault", "%s refuses the connections of %s", n.name, from.name)
+		c.net.change(from, n, func(l *link) {
+			l.refuses = true
+			for _, end := range c.net.conns {
+				if end.from == l && end.sends == reply {
+					end.reset()
+				}
+			}
+		})
+	}
+}
+
+// mend ends the faults of all links.
 func (c *cluster) mend() {
 	c.note("fault", "all links work")
 	c.net.mu.Lock()
 	defer c.net.mu.Unlock()
 	for _, l := range c.net.links {
-		l.cut, l.stall = false, 0
+		l.mend()
 	}
 	for _, end := range c.net.conns {
 		end.wake()
@@ -227,7 +246,7 @@ func (l *incarnation) dial(ctx context.Context, _, address string) (net.Conn, er
 		n.mu.Lock()
 		answers := host != nil && !host.off && !out.cut && !back.cut
 		var c *conn
-		if port := n.ports[addr]; answers && port != nil && len(port.conns) < backlog && !l.over() {
+		if port := n.ports[addr]; answers && !out.refuses && port != nil && len(port.conns) < backlog && !l.over() {
 			c = n.connect(l, port)
 		}
 		n.mu.Unlock()

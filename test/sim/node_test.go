@@ -287,6 +287,7 @@ func (l *incarnation) startBackend(pool *peer.Pool, log *slog.Logger) (process, 
 	cfg.DialKafka, cfg.DialS3 = l.dial, l.dial
 	s := &cfg.Storage
 	s.BallastBytes, s.MemTableBytes, s.CacheBytes = -1, 256<<10, 1<<20
+	s.SyncAtOnce = true
 	s.Fatal = func(_, msg string) { c.problem("the storage of %s fails: %s", n.name, msg) }
 	started, err := be.Start(l.ctx, cfg)
 	l.be.Store(started)

@@ -15,10 +15,9 @@ import (
 	"dorisgo/test/effort"
 )
 
-// TestRandomFaults runs fixed seeds, unless the environment asks for others (see doc.go).
-func TestRandomFaults(t *testing.T) {
+// forSeeds runs a test with the seeds from 1 to runs, unless the environment asks for others (see doc.go).
+func forSeeds(t *testing.T, runs int, test func(t *testing.T, seed uint64)) {
 	first, step := uint64(1), uint64(1)
-	runs, rounds := effort.Pick(1, 1, 3), effort.Pick(5, 10, 10)
 	var long time.Duration
 	var err error
 	if text := os.Getenv("SIM_FOR"); text != "" {
@@ -33,14 +32,34 @@ func TestRandomFaults(t *testing.T) {
 		}
 		step, runs = 0, 1
 	}
-	var sum tally
-	began, cpu := time.Now(), cpuTime(t)
-	for seed := first; (sum.runs < runs || time.Since(began) < long) && !t.Failed(); seed += step {
-		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			sum.runStorm(t, randomSettings(seed), rounds)
-		})
+	began := time.Now()
+	for seed := first; (runs > 0 || time.Since(began) < long) && !t.Failed(); seed += step {
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { test(t, seed) })
+		runs--
 	}
-	cpu = cpuTime(t) - cpu
+}
+
+// TestRandomFaults gives each seed two clusters: one for faults that pass, and one for faults that last.
+func TestRandomFaults(t *testing.T) {
+	var sum tally
+	var cpu time.Duration
+	forSeeds(t, effort.Pick(1, 1, 3), func(t *testing.T, seed uint64) {
+		t.Run("storm", func(t *testing.T) {
+			before := cpuTime(t)
+			sum.runStorm(t, randomSettings(seed), effort.Pick(5, 10, 10))
+			cpu += cpuTime(t) - before
+		})
+		t.Run("lasting", func(t *testing.T) {
+			effort.Needs(t, effort.Broad)
+			s := randomSettings(seed)
+			s.oneCopy = false // the only copy of an async row may be on the sick backend
+			s.oldLevel = 0
+			simulateLasting(t, s, (*cluster).outlastRandomFaults)
+		})
+	})
+	if sum.runs == 0 {
+		return
+	}
 	t.Logf("%d runs, %s of faults, %d loads of which %d were acknowledged and %d shared a draft; %d backends destroyed, %d new leaders and %d ends of a backend in %s of CPU time: %.0f failovers a minute and core",
 		sum.runs, sum.time.Round(time.Second), sum.loads, sum.acked, sum.shared, sum.destroyed, sum.leaders, sum.backends, cpu.Round(time.Millisecond), float64(sum.leaders+sum.backends)/cpu.Minutes())
 	t.Log(sum.features)
