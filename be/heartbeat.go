@@ -95,6 +95,7 @@ func (n *Node) beat(ctx context.Context, reported map[int64]int64, reports *repl
 	if err == nil {
 		// The lease counts from when the heartbeat was sent, so it ends before the leader can take this backend for dead.
 		n.Catalog.Renew(reply.CatalogIndex, at.Add(cmp.Or(time.Duration(reply.DeadAfterMs)*time.Millisecond, usualDeadAfter)))
+		n.noteReply(reply)
 		n.leaving.observe(reply, n.log)
 		n.setFeatureLevel(reply.FeatureLevel)
 		n.Sink.NoteClock(reply.ClockFsm)
@@ -151,6 +152,9 @@ func (n *Node) beatWhileStalled(ctx context.Context) error {
 	r := n.status()
 	r.Leaving = false // only beat acts on the answer
 	_, err := peer.Ask(ctx, n.cfg.Leader, fepb.FrontendClient.Heartbeat, r)
+	if err == nil {
+		n.answered.Store(new(time.Now()))
+	}
 	return err
 }
 

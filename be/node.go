@@ -49,6 +49,7 @@ import (
 	"dorisgo/query/exec"
 	"dorisgo/query/exec/summary"
 	"dorisgo/query/files"
+	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
 	"dorisgo/storage"
@@ -179,6 +180,11 @@ type Node struct {
 	roomReturns atomic.Uint64
 	// failures are what findFailures last found.
 	failures atomic.Pointer[fepb.Findings]
+	// vitals are what watchVitals last found.
+	vitals atomic.Pointer[bepb.Vitals]
+	// lastReply is the leader's last answer to a heartbeat, and answered its time.
+	lastReply atomic.Pointer[fepb.HeartbeatReply]
+	answered  atomic.Pointer[time.Time]
 	// placed is the last result of placement.
 	placed atomic.Pointer[placement]
 	// inflight are loads of FEs, which are admitted until Stop begins, requests the HTTP
@@ -486,6 +492,7 @@ func (n *Node) serve() error {
 	g.WAL, g.Sink, g.Drafts, g.Logger = n.WALs, groups, groups, n.log
 	g.ClusterID, g.MetaEpoch, g.BackendUUID, g.BackendID = n.identity.ClusterID, n.identity.MetaEpoch, n.identity.UUID, n.ID
 	g.Cluster, g.BootEpoch = witnesses{n}, n.Epoch
+	g.Slow = func(id int64) bool { return n.suspicion(id) == fepb.Suspicion_SLOW }
 	g.Committed = n.Metrics.Committed
 	g.Present, g.Pace = n.currentTable, n.Sink.Pace
 	var err error
@@ -509,7 +516,7 @@ func (n *Node) serve() error {
 	server := &berpc.Server{
 		Engine: n.Engine, Logger: n.log, WALs: n.WALs, Loads: n.loads, History: n.History, Fetch: peers.Fetch, Files: n.files,
 		GroupCommit: n.Groups, Catalog: n.Catalog, RemoveGone: n.removeGone, Index: n.buildIndex, Resource: n.useResource, Pins: n.Pins, Kafka: n.kafka,
-		Exec: n.executor, Uploads: share.NewQueue(backup.AllUploads), PublishHelpers: runtime.GOMAXPROCS(0), Stopping: n.stopping,
+		Exec: n.executor, Uploads: share.NewQueue(backup.AllUploads), PublishHelpers: runtime.GOMAXPROCS(0), Stopping: n.stopping, Vitals: n.vitals.Load,
 	}
 	server.FenceBefore(n.identity.MetaEpoch, n.term)
 	server.ServeInsert = write.NewInserter(n.loads, n.executor.Query, int(cfg.BlockBytes/2)).Serve
@@ -524,6 +531,7 @@ func (n *Node) serve() error {
 	n.run("group commit recovery", func() error { return n.Groups.Recover(n.ctx) })
 	n.run("storage background work", func() error { return n.Engine.Run(n.ctx) })
 	n.startPeriodicTasks()
+	n.wg.Go(func() { n.watchVitals(n.ctx, peers.Ping) })
 	n.wg.Go(func() { n.advanceBootEpoch(n.ctx) })
 	n.wg.Go(func() { n.Catalog.OnChange(n.ctx, newSealer(n.Catalog, n.Groups.Seal).poll) })
 	n.wg.Go(func() { retryWALs(n.ctx, n.Catalog, n.Groups.Retry) })

@@ -11,6 +11,9 @@ import (
 // behind: what cannot be repaired must not keep the rest from clients.
 const catchUpTime = 10 * time.Minute
 
+// unreadyAfter is how long a backend stays ready without a leader. It outlasts an election.
+const unreadyAfter = 10 * time.Second
+
 // catchUp is what a backend has to do at its start before the next one may be restarted.
 type catchUp struct {
 	since time.Time
@@ -31,6 +34,12 @@ func (n *Node) ready() error {
 		return errors.New("this backend is stopping")
 	} else if !loaded {
 		return errors.New("this backend has no catalog")
+	}
+	if at := n.answered.Load(); at != nil && time.Since(*at) >= n.cfg.Heartbeat+unreadyAfter {
+		return fmt.Errorf("the leader has answered no heartbeat of this backend for %s", time.Since(*at).Truncate(time.Second))
+	}
+	if n.broken(n.ID) {
+		return errors.New("a disk of this backend hangs, or its links fail: see `dorisgo cluster status`")
 	}
 	if n.catchUp.done.Load() {
 		return nil

@@ -3,6 +3,7 @@ package be
 import (
 	"context"
 	"net"
+	"slices"
 	"strconv"
 
 	"dorisgo/groupcommit/witness"
@@ -16,8 +17,17 @@ type witnesses struct{ n *Node }
 // HasWitnesses implements groupcommit.Cluster.
 func (w witnesses) HasWitnesses() bool { return w.n.Sink.FeatureLevel() >= meta.WitnessLevel }
 
-// Backends implements groupcommit.Cluster.
-func (w witnesses) Backends() []*meta.Backend { return w.n.Catalog.Backends() }
+// Backends implements groupcommit.Cluster. A broken backend counts as dead, since it can neither keep a copy nor commit a group.
+func (w witnesses) Backends() []*meta.Backend {
+	all := slices.Clone(w.n.Catalog.Backends())
+	for i, b := range all {
+		if w.n.broken(b.ID) {
+			all[i] = new(*b)
+			all[i].Alive = false
+		}
+	}
+	return all
+}
 
 // Dial implements groupcommit.Cluster.
 func (w witnesses) Dial(ctx context.Context, b *meta.Backend) (witness.Conn, error) {

@@ -75,19 +75,20 @@ func (e *heartbeatWindow) openFor(b *meta.Backend) time.Time {
 	return e.open
 }
 
-// prober keeps new loads away from backends that do not answer this frontend's pings.
-func (n *Node) prober() *backends.Prober {
-	return &backends.Prober{
-		Ask: func(ctx context.Context, be *meta.Backend) error {
-			_, err := n.Backends.Status(ctx, be)
-			return err
+// newHealth keeps loads and queries away from the backends that this frontend's pings find sick.
+func (n *Node) newHealth() *backends.Health {
+	return &backends.Health{
+		Cluster: func() (all []*meta.Backend, self string) {
+			n.Raft.View(func(st *meta.State) {
+				if f := st.Frontend(n.Raft.ID()); f != nil {
+					all, self = st.Backends(), f.RPCAddr
+				}
+				if len(all) < 2 && len(st.Frontends()) < 2 {
+					all = nil // nobody else could take the work
+				}
+			})
+			return all, self
 		},
-		Dead: func(be *meta.Backend) {
-			// Writes have to resume within 10 s of the loss of a zone, and a silent connection lasts for 15.
-			if be.Site.Zone != "" {
-				n.Backends.GiveUp(be)
-			}
-		},
-		Alive: n.catalog.LiveBackends, Tell: n.router.Avoid, Logger: n.log,
+		GiveUp: n.Backends.GiveUp, Ping: n.cfg.Pool.Ping, Tell: n.router.Avoid, Logger: n.log,
 	}
 }

@@ -145,6 +145,7 @@ type Node struct {
 	locks        *locks.Table
 	guard        *priv.Guard
 	router       router.Router
+	health       *backends.Health
 	nextFollower atomic.Uint64 // of the followers that are handed Stream Loads
 	readiness    *readiness
 	s3           *objects
@@ -224,7 +225,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	n.run("membership", func() error { return members.Run(n.ctx) })
 	n.wg.Go(n.followHints)
 	n.wg.Go(func() { n.locks.Run(n.ctx) })
-	n.wg.Go(func() { n.prober().Run(n.ctx) })
+	n.wg.Go(func() { n.health.Run(n.ctx) })
 	n.wg.Go(func() { n.rpc.KeepFeed(n.ctx) })
 	if err := members.Enter(ctx); err != nil {
 		return err
@@ -291,9 +292,10 @@ func (n *Node) wire(members *member.Members) {
 	if hours == nil {
 		hours = func() (start, end int) { return 0, 0 }
 	}
+	n.health = n.newHealth()
 	n.checker = tabletsched.NewChecker(tabletsched.CheckConfig{Node: n.Raft, Orders: n.Backends, Logger: n.log, Hours: hours})
 	n.sched = tabletsched.New(tabletsched.Config{
-		Node: n.Raft, Orders: n.Backends, Cloned: n.txns.Cloned, Logger: n.log, Limits: cfg.Scheduler, Beats: n.Reports.LastBeats, Every: cfg.PollEvery,
+		Node: n.Raft, Orders: n.Backends, Cloned: n.txns.Cloned, Logger: n.log, Limits: cfg.Scheduler, Beats: n.Reports.LastBeats, Router: &n.router, Every: cfg.PollEvery,
 	})
 	n.changer = &changer{node: n.Raft, leader: peer.NewLeader(cfg.Pool, nil), leaderAddr: members.LeaderAddr, self: n.registration()}
 	n.changer.leader.Find = members.Addrs
@@ -302,7 +304,7 @@ func (n *Node) wire(members *member.Members) {
 		variables = map[string]string{"have_ssl": "YES", "have_openssl": "YES"}
 	}
 	ids, backups := &autoid.Filler{Take: n.takeIDs}, &backup.Jobs{Node: n.Raft, Reserve: n.capacity.Reserve, Dial: n.Backends.Dial, Logger: n.log, Every: cfg.Heartbeat}
-	routines := &routineload.Jobs{Node: n.Raft, Dial: n.Backends.Dial, WhiteList: cfg.KafkaBrokers, Logger: n.log}
+	routines := &routineload.Jobs{Node: n.Raft, Dial: n.Backends.Dial, WhiteList: cfg.KafkaBrokers, Router: &n.router, Logger: n.log}
 	n.catalog = &access.Catalog{Node: n.Raft, SchemaTable: show.SchemaTable, Variables: variables, Logger: n.log}
 	env := upkeep.Env{Catalog: n.catalog, Changer: n.changer, Reports: n.Reports, Limits: func() upkeep.Limits { return cfg.Limits().Upkeep() }, Logger: n.log}
 	n.partitions = partitions.New(env, n.router.Full)
@@ -320,6 +322,7 @@ func (n *Node) wire(members *member.Members) {
 	n.facts = &cluster.Facts{
 		Catalog: n.catalog, ID: n.Raft.ID(), Host: cfg.Host, Members: members, Frontends: otherFrontends{n},
 		Reports: n.Reports, Repairs: n.sched, Checks: checks{n}, LowOnSpace: n.Raft.LowOnSpace, Full: n.router.Full, Metadata: n.capacity.Usage,
+		Faults: n.health.Faults,
 	}
 	n.dispatch = &dispatch.Dispatcher{
 		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Pins: n.Backends, Router: &n.router, IDs: ids, Logger: n.log,

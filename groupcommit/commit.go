@@ -221,7 +221,7 @@ func (b *batch) write(ctx context.Context, write func(context.Context) (Written,
 // writeError is the error of a Write: never "unknown", since nobody commits what
 // was written in part.
 func writeError(err error) error {
-	if doriserr.Decided(err) {
+	if doriserr.Decided(err) || doriserr.Is(err, doriserr.NoBackend) {
 		return fmt.Errorf("cannot write the group: %w", err)
 	}
 	return doriserr.Wrap(doriserr.Internal, err, "cannot write the group")

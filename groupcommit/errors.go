@@ -40,7 +40,11 @@ func asClientError(err error) error {
 	if doriserr.Decided(err) {
 		return err
 	}
-	return doriserr.Wrap(doriserr.Internal, err, "group commit failed, none of its rows is stored")
+	kind := doriserr.Internal
+	if doriserr.Is(err, doriserr.NoBackend) {
+		kind = doriserr.NoBackend // another backend may reach the replicas
+	}
+	return doriserr.Wrap(kind, err, "group commit failed, none of its rows is stored")
 }
 
 // unknownSync is the answer to a sync load whose time is up. All loads of a

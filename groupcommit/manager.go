@@ -38,6 +38,8 @@ type Options struct {
 	// Cluster is nil if no WAL ever has a second copy. BootEpoch is this incarnation's.
 	Cluster   Cluster
 	BootEpoch uint64
+	// Slow reports whether a backend has slow links or a slow disk. It may be nil.
+	Slow func(backendID int64) bool
 
 	// MemLimit is group_commit_queue_mem_limit, in bytes; 64 MiB.
 	MemLimit int64

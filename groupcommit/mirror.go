@@ -57,7 +57,9 @@ func holder(b *meta.Backend) witness.Holder { return witness.Holder{ID: b.ID, Bo
 
 func (m *Manager) hasWitnesses() bool { return m.opts.Cluster != nil && m.opts.Cluster.HasWitnesses() }
 
-// chooseWitness prefers another zone, then another machine, then the last choice, then the next id after this
+func (m *Manager) slow(id int64) bool { return m.opts.Slow != nil && m.opts.Slow(id) }
+
+// chooseWitness prefers another zone, then another machine, then a backend that is not slow, then the last choice, then the next id after this
 // backend's, which spreads the copies. It returns nil if nobody is left.
 func (m *Manager) chooseWitness() (best *meta.Backend) {
 	all := m.opts.Cluster.Backends()
@@ -69,7 +71,10 @@ func (m *Manager) chooseWitness() (best *meta.Backend) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	rank := func(b *meta.Backend) placement.Crowding {
-		r := -2 * placement.NodeOf(b).Beside(placement.NodeOf(all[self]))
+		r := -4 * placement.NodeOf(b).Beside(placement.NodeOf(all[self]))
+		if !m.slow(b.ID) {
+			r += 2
+		}
 		if b.ID == w.current {
 			r++
 		}
@@ -145,8 +150,8 @@ func (m *Manager) closeLinks(why error, which func(witness.Holder) bool) {
 	}
 }
 
-// Review is called when Cluster.Backends have changed. It seals the groups whose witness is
-// gone, and closes the copies whose origin is.
+// Review is called when Cluster.Backends or Options.Slow have changed. It seals the groups whose witness is
+// gone or slow, and closes the copies whose origin is gone.
 func (m *Manager) Review() {
 	all := m.opts.Cluster.Backends()
 	gone := func(h witness.Holder) bool {
@@ -155,6 +160,12 @@ func (m *Manager) Review() {
 	}
 	m.copies.Review(gone)
 	m.closeLinks(errors.New("the witness is dead, or has restarted"), gone)
+	if !slices.ContainsFunc(all, func(b *meta.Backend) bool { return m.slow(b.ID) }) {
+		return
+	}
+	if next := m.chooseWitness(); next != nil && !m.slow(next.ID) {
+		m.closeLinks(errors.New("the witness is slow"), func(h witness.Holder) bool { return m.slow(h.ID) })
+	}
 }
 
 // createBoth makes the group's file here and on a witness, at the same time.

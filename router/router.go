@@ -30,24 +30,13 @@ type Table struct {
 // with old ones, its choices are worse and not wrong: a BE refuses what it cannot
 // take. It is safe for concurrent use; its zero value is ready.
 type Router struct {
-	hints  atomic.Pointer[fepb.Hints]
-	silent atomic.Pointer[[]int64]
-	next   atomic.Uint64
+	hints      atomic.Pointer[fepb.Hints]
+	suspicions suspicions
+	next       atomic.Uint64
 }
 
 // Hint replaces the leader's hints. They are not changed afterwards.
-func (r *Router) Hint(h *fepb.Hints) { r.hints.Store(h) }
-
-// Avoid replaces the BEs that do not answer this FE's pings.
-func (r *Router) Avoid(silent []int64) { r.silent.Store(&silent) }
-
-// Silent are the BEs of the last Avoid. They are not changed afterwards.
-func (r *Router) Silent() []int64 {
-	if s := r.silent.Load(); s != nil {
-		return *s
-	}
-	return nil
-}
+func (r *Router) Hint(h *fepb.Hints) { r.merge(func(*suspicions) { r.hints.Store(h) }) }
 
 // Full reports whether a BE has little disk left.
 func (r *Router) Full(backendID int64) bool {
@@ -98,25 +87,21 @@ func (r *Router) Any(backends []Backend) (int64, error) {
 // candidates are the BEs that take loads and have the least drawback.
 type candidates struct {
 	hints    *fepb.Hints
-	silent   []int64
+	suspects Suspects
 	backends []Backend
 	drawback drawback
 	usable   int
 }
 
-// drawback is why a BE takes loads only if there is no better one.
+// drawback ranks the BEs that take loads only if there is no better one: by their suspicion, and then by a full disk.
 type drawback uint8
 
-const (
-	none   drawback = iota
-	full            // it has little disk left
-	silent          // loads would wait for it
-)
+const worst = 2*drawback(fepb.Suspicion_BROKEN) + 1
 
 func (r *Router) among(backends []Backend) (candidates, error) {
-	c := candidates{hints: r.hints.Load(), silent: r.Silent(), backends: backends}
+	c := candidates{hints: r.hints.Load(), suspects: r.Suspects(), backends: backends}
 	alive := false
-	for c.drawback = none; c.drawback <= silent; c.drawback++ {
+	for ; c.drawback <= worst; c.drawback++ {
 		for _, b := range backends {
 			alive = alive || b.Alive
 			if c.takes(b) {
@@ -138,13 +123,11 @@ func (c *candidates) takes(b Backend) bool {
 }
 
 func (c *candidates) drawbackOf(b Backend) drawback {
-	switch {
-	case slices.Contains(c.silent, b.ID):
-		return silent
-	case slices.Contains(c.hints.GetFull(), b.ID):
-		return full
+	d := 2 * drawback(c.suspects[b.ID])
+	if slices.Contains(c.hints.GetFull(), b.ID) {
+		d++
 	}
-	return none
+	return d
 }
 
 func (c *candidates) leaves(b Backend) bool {

@@ -54,7 +54,7 @@ func TestLossOfABackendMovesItsTablesAlone(t *testing.T) {
 		"draining": func(_ *Router, b *Backend) { b.Decommissioned = true },
 		"stopping": func(r *Router, _ *Backend) { r.Hint(&fepb.Hints{Stopping: []int64{lost}}) },
 		"full":     func(r *Router, _ *Backend) { r.Hint(&fepb.Hints{Full: []int64{lost}}) },
-		"silent":   func(r *Router, _ *Backend) { r.Avoid([]int64{lost}) },
+		"silent":   func(r *Router, _ *Backend) { r.Avoid(Suspects{lost: fepb.Suspicion_SILENT}) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			var r Router
@@ -96,7 +96,11 @@ func TestTheBestThatIsLeft(t *testing.T) {
 	} {
 		var r Router
 		r.Hint(&fepb.Hints{Full: tt.full, Stopping: tt.stopping})
-		r.Avoid(tt.silent)
+		suspects := Suspects{}
+		for _, id := range tt.silent {
+			suspects[id] = fepb.Suspicion_SILENT
+		}
+		r.Avoid(suspects)
 		for table := range int64(20) {
 			if id := group(t, &r, Table{ID: table}, bes(3)); id != tt.want {
 				t.Errorf("%+v: a load went to %d", tt, id)

@@ -15,6 +15,7 @@ import (
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
+	"dorisgo/router"
 	"dorisgo/rpc/bepb"
 )
 
@@ -37,6 +38,8 @@ type Rewriter struct {
 	Place func(t *meta.Table, parts []*meta.Partition, buckets int) error
 	// Copy returns when a backend has committed a tablet's older rows.
 	Copy func(ctx context.Context, be *meta.Backend, r *bepb.CopyTabletRequest) error
+	// Router knows the suspects; nil if there are none.
+	Router *router.Router
 	// Before, if set, is called before each step. Tests hold a job up in it.
 	Before func(ctx context.Context, step meta.RewriteStep)
 }
@@ -237,6 +240,8 @@ func (j *rewrite) copyTablet(ctx context.Context, r *bepb.CopyTabletRequest) err
 				backends, r.Forgotten = s.Copiers(r.PartitionId, r.TabletId, r.Version), s.ForgottenDeletes(r.PartitionId)
 			}
 		})
+		suspects := j.Router.Pinged()
+		slices.SortStableFunc(backends, func(a, b *meta.Backend) int { return cmp.Compare(suspects[a.ID], suspects[b.ID]) })
 		var errs []error
 		for _, be := range backends {
 			err := j.Copy(ctx, be, r)

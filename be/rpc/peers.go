@@ -54,6 +54,15 @@ func (p *Peers) client(id int64) (bepb.BackendClient, error) {
 	return p.Pool.Backend(to)
 }
 
+// Ping asks another backend for its vitals.
+func (p *Peers) Ping(ctx context.Context, id int64) (*bepb.Vitals, error) {
+	to, err := p.node(id)
+	if err != nil {
+		return nil, err
+	}
+	return p.Pool.Ping(ctx, to)
+}
+
 // WriteRowsets stores rowsets on a backend, durably.
 func (p *Peers) WriteRowsets(ctx context.Context, id int64, r *bepb.WriteRowsetsRequest) (*bepb.WriteRowsetsReply, error) {
 	if id == p.Self {

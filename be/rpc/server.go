@@ -69,6 +69,8 @@ type Server struct {
 	Resource func(context.Context, *bepb.ResourceRequest) (*bepb.ResourceReply, error)
 	// Stopping ends the calls that wait for S3, or else a graceful stop would wait for them.
 	Stopping context.Context
+	// Vitals answers pings.
+	Vitals func() *bepb.Vitals
 	// RemoveGone, if set, removes the replicas that the leader has dropped.
 	RemoveGone func(context.Context) error
 	// Fetch reads a tablet of another BE.
@@ -192,6 +194,9 @@ func (s *Server) Query(r *bepb.QueryRequest, stream bepb.Backend_QueryServer) er
 
 // Status implements bepb.BackendServer.
 func (s *Server) Status(_ context.Context, r *bepb.StatusRequest) (*bepb.StatusReply, error) {
+	if r.Ping {
+		return &bepb.StatusReply{Vitals: s.Vitals()}, nil
+	}
 	reply := &bepb.StatusReply{Wals: map[int64]int64{}}
 	for table, n := range s.WALs.Counts() {
 		reply.Wals[table] = int64(n)

@@ -43,7 +43,7 @@ func (r *Round) scanRows(ctx context.Context, t sink.TabletRows, b *block.Block,
 			return nil
 		})
 	}
-	return askReplicas(ctx, r.w.BackendID, t.Tablet, scan, table)
+	return askReplicas(ctx, r.w, t.Tablet, scan, table)
 }
 
 // valuesOf returns the set of the values that some rows have in a column.

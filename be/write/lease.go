@@ -112,7 +112,7 @@ func (r *Round) ReadRows(ctx context.Context, keys *block.Block, limit int, rese
 			return reserve(ctx, int64(rows.Bytes()))
 		}
 		at := &bepb.ScanTablet{PartitionId: t.PartitionID, TabletId: t.Tablet.ID, Version: r.versions[t.PartitionID]}
-		reply, err := askReplicas(ctx, r.w.BackendID, t.Tablet, r.w.Lookup, &bepb.LookupRequest{MostBytes: room, Reads: []*bepb.TableLookup{{
+		reply, err := askReplicas(ctx, r.w, t.Tablet, r.w.Lookup, &bepb.LookupRequest{MostBytes: room, Reads: []*bepb.TableLookup{{
 			Columns: schema.ToPB(r.table.Stored()), MostRows: int64(len(keys)), MostBytes: room,
 			Tablets: []*bepb.TabletLookup{{Tablet: at, Keys: slices.CompactFunc(keys, slices.Equal)}},
 		}}})

@@ -2,6 +2,7 @@ package write
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"dorisgo/be/sink"
@@ -39,19 +40,23 @@ func keysByTablet(t *meta.Table, epoch uint64, b *block.Block, do func(part sink
 	return nil
 }
 
-// askReplicas sends a request to the replicas of a tablet until one answers. It tries the backend self first.
-func askReplicas[Q, R any](ctx context.Context, self int64, t *meta.Tablet, ask func(context.Context, int64, *Q) (*R, error), request *Q) (reply *R, err error) {
-	for _, local := range []bool{true, false} {
-		for _, replica := range t.Replicas {
-			if replica.Cloning || local != (replica.BackendID == self) {
-				continue
-			}
-			call, cancel := context.WithTimeout(ctx, keysWait)
-			reply, err = ask(call, replica.BackendID, request)
-			cancel()
-			if err == nil || ctx.Err() != nil {
-				return reply, ctx.Err()
-			}
+// askReplicas sends a request to the replicas of a tablet until one answers. It tries this backend first, and suspects last.
+func askReplicas[Q, R any](ctx context.Context, w *Writer, t *meta.Tablet, ask func(context.Context, int64, *Q) (*R, error), request *Q) (reply *R, err error) {
+	rank := func(r meta.Replica) int {
+		if r.BackendID == w.BackendID {
+			return -1
+		}
+		return int(w.Suspicion(r.BackendID))
+	}
+	for _, replica := range slices.SortedStableFunc(slices.Values(t.Replicas), func(a, b meta.Replica) int { return rank(a) - rank(b) }) {
+		if replica.Cloning {
+			continue
+		}
+		call, cancel := context.WithTimeout(ctx, keysWait)
+		reply, err = ask(call, replica.BackendID, request)
+		cancel()
+		if err == nil || ctx.Err() != nil {
+			return reply, ctx.Err()
 		}
 	}
 	return nil, doriserr.New(doriserr.FewReplicas, "no replica of tablet %d can look up the keys of the load: %v", t.ID, err)
@@ -61,5 +66,5 @@ func askReplicas[Q, R any](ctx context.Context, self int64, t *meta.Tablet, ask 
 // also has the sizes of the stored values of the columns in measure.
 func (w *Writer) hasKeys(ctx context.Context, t sink.TabletRows, versions map[int64]int64, keys [][]byte, measure []*bepb.ColumnDesc) (*bepb.HasKeysReply, error) {
 	r := &bepb.HasKeysRequest{PartitionId: t.PartitionID, TabletId: t.Tablet.ID, LeastVersion: versions[t.PartitionID], Keys: keys, Measure: measure}
-	return askReplicas(ctx, w.BackendID, t.Tablet, w.HasKeys, r)
+	return askReplicas(ctx, w, t.Tablet, w.HasKeys, r)
 }

@@ -15,6 +15,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/fepb"
 )
 
 // Options are the parts of a Writer.
@@ -23,6 +24,8 @@ type Options struct {
 	Tables    *Resolver
 	Groups    *groupcommit.Manager
 	Sink      *sink.Sink
+	// Suspicion is what the leader thinks of a backend.
+	Suspicion func(backendID int64) fepb.Suspicion
 	// HasKeys asks a replica which of some keys it has.
 	HasKeys func(ctx context.Context, backendID int64, r *bepb.HasKeysRequest) (*bepb.HasKeysReply, error)
 	// Lookup reads rows by key from a replica.

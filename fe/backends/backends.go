@@ -121,7 +121,7 @@ func (b *Backends) Lookup(ctx context.Context, be *meta.Backend, r *bepb.LookupR
 	return reply, nil
 }
 
-// GiveUp ends the wait for all that a dead BE has not answered. The outcomes are unknown.
+// GiveUp ends the wait for all that a dead or stuck BE has not answered. The outcomes are unknown.
 func (b *Backends) GiveUp(be *meta.Backend) { b.pool.HangUp(be.UUID) }
 
 // ScanLocally gives the rows of a plain scan to take if the BE is in this process, and otherwise

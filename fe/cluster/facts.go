@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dorisgo/fe/access"
+	"dorisgo/fe/backends"
 	"dorisgo/fe/capacity"
 	"dorisgo/fe/member"
 	"dorisgo/fe/mysql"
@@ -33,6 +34,8 @@ type Facts struct {
 
 	Reports *reports.Store
 	Repairs Repairs
+	// Faults are the links and disks of backends that fail or are slow; it may be nil.
+	Faults func() []backends.Fault
 	// Metadata is the memory that the catalog takes; it may be nil.
 	Metadata func() capacity.Usage
 	// Checks compares replicas; nil if this frontend cannot.

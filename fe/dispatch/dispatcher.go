@@ -45,7 +45,6 @@ type Dispatcher struct {
 	// queries counts the plans of queries, which spread over replicas by it.
 	queries   atomic.Uint64
 	again     atomic.Uint64
-	suspects  suspects
 	watches   watches
 	estimates estimates
 	listings  listings

@@ -274,7 +274,7 @@ func (d *Dispatcher) pinElsewhere(f *pinFailover, t *meta.Table, c *pinCall) boo
 	case unreachable(c.err):
 		place = doriserr.Place{BackendID: id}
 		f.last = doriserr.New(doriserr.NoBackend, "the files of table %s cannot be listed: backend %d (%s) failed: %s", t.Name, id, c.be.Host, c.err)
-		d.suspects.add(id, time.Now())
+		d.Router.Doubt(id)
 	default:
 		return false
 	}

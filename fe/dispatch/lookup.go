@@ -3,7 +3,6 @@ package dispatch
 import (
 	"context"
 	"maps"
-	"slices"
 	"sync"
 	"time"
 
@@ -38,7 +37,7 @@ func (d *Dispatcher) Lookup(ctx context.Context, at point.Versions, reads ...*po
 		place, ok := doriserr.PlaceOf(err)
 		if !ok && unreachable(err) {
 			place, ok = doriserr.Place{BackendID: be}, true
-			d.suspects.add(be, time.Now())
+			d.Router.Doubt(be)
 			// Nothing was changed, so a broken connection leaves no doubt.
 			err = doriserr.New(doriserr.Internal, "rows of table %s cannot be read: backend %d failed: %s", reads[0].Table.Name, be, err)
 		}
@@ -53,9 +52,7 @@ func (d *Dispatcher) Lookup(ctx context.Context, at point.Versions, reads ...*po
 }
 
 // suspected are the backends to read from only if no other can.
-func (d *Dispatcher) suspected() []int64 {
-	return slices.Concat(d.suspects.list(time.Now()), d.Router.Silent())
-}
+func (d *Dispatcher) suspected() []int64 { return d.Router.Suspects().WorstFirst() }
 
 // callAll makes calls at the same time. With an error it names the backend.
 func (d *Dispatcher) callAll(ctx context.Context, calls []*point.Call) (backend int64, err error) {

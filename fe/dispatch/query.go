@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"time"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
@@ -102,7 +101,7 @@ func (d *Dispatcher) tryAgain(ctx context.Context, f *failover, p *plan.Plan, at
 	}
 	// A disk that has damaged one tablet may have damaged more than a query has plans.
 	if place.TabletID == 0 || doriserr.Is(err, doriserr.Corrupt) {
-		d.suspects.add(place.BackendID, time.Now())
+		d.Router.Doubt(place.BackendID)
 	}
 	if !f.again(p, place, at, err) {
 		return false

@@ -93,11 +93,12 @@ func (m *Maker) nextBuckets(t *meta.Table) int {
 	return min(prop.AutoBuckets(&t.Props, largest), cmp.Or(m.Limits().MaxBuckets, meta.MaxTablets))
 }
 
-// CheckNew is CheckRaise for a new table. Dead backends with a zone count, so that a cluster takes tables without one of its zones.
+// CheckNew is CheckRaise for a new table. Dead backends count, so that one sick node or a lost zone stops no sender that makes
+// its own tables. Place still needs a live majority.
 func (m *Maker) CheckNew(num int32) error {
 	var backends []*meta.Backend
 	m.View(func(st *meta.State) { backends = st.Backends() })
-	return checkReplicas(num, len(slices.DeleteFunc(backends, func(b *meta.Backend) bool { return b.Decommissioned || !b.Alive && b.Site.Zone == "" })))
+	return checkReplicas(num, len(slices.DeleteFunc(backends, func(b *meta.Backend) bool { return b.Decommissioned })))
 }
 
 // CheckRaise refuses a replication_num that the present backends cannot give.

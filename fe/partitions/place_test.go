@@ -76,7 +76,7 @@ func TestReplicasNeedBackends(t *testing.T) {
 		t.Error("a backend may leave although its replicas have nowhere to go")
 	}
 	l.Do(&meta.SetBackendAlive{ID: first.ID, BootEpoch: 1})
-	if m.CheckNew(3) == nil || m.CheckRaise(3) == nil {
-		t.Error("a dead backend counts")
+	if m.CheckNew(3) != nil || m.CheckNew(4) == nil || m.CheckRaise(3) == nil {
+		t.Error("a dead backend must count for a new table, and not for more replicas")
 	}
 }

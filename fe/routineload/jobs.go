@@ -15,6 +15,7 @@ import (
 
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
+	"dorisgo/router"
 	"dorisgo/rpc/bepb"
 )
 
@@ -29,6 +30,8 @@ type Node interface {
 type Jobs struct {
 	Node Node
 	Dial func(*meta.Backend) (bepb.BackendClient, error)
+	// Router knows the suspects; nil if there are none.
+	Router *router.Router
 	// WhiteList is kafka_broker_white_list.
 	WhiteList string
 	Logger    *slog.Logger
@@ -117,8 +120,8 @@ func partitions(j *meta.RoutineLoad, known int) (list []int32) {
 	return list
 }
 
-// reviewEvery is how soon a job gets a backend back that it has avoided. Other changes wake Lead.
-const reviewEvery = time.Minute
+// reviewEvery is how soon a job leaves a broken backend, or gets one back that it has avoided. Other changes wake Lead.
+const reviewEvery = 2 * time.Second
 
 // Lead runs the jobs until ctx ends.
 func (js *Jobs) Lead(ctx context.Context, _ uint64) {

@@ -69,8 +69,9 @@ func (r *run) noteFailure(text string) {
 	r.failure, r.failedAt = peer.Clip(text), time.Now()
 }
 
-// usable leaves out the backends that the job avoids, unless that leaves none.
+// usable leaves out the broken backends and those that the job avoids, unless that leaves none.
 func (r *run) usable(live []*meta.Backend) []*meta.Backend {
+	live = r.Router.Pinged().Unbroken(live)
 	left := slices.DeleteFunc(slices.Clone(live), func(b *meta.Backend) bool { return time.Since(r.avoided[incarnationOf(b)]) < avoidFor })
 	if len(left) == 0 {
 		return live

@@ -27,7 +27,7 @@ func (h *hints) get() (now *fepb.Hints, changed <-chan struct{}) {
 
 // hint sums up what BEs reported. When it returns, this FE routes by it.
 func (s *Server) hint() {
-	next := &fepb.Hints{Spread: s.pressure.Spread(time.Now()), Flight: map[int64]*fepb.FlightPort{}}
+	next := &fepb.Hints{Spread: s.pressure.Spread(time.Now()), Flight: map[int64]*fepb.FlightPort{}, Suspects: s.cfg.Router.Pinged()}
 	s.hints.mu.Lock()
 	defer s.hints.mu.Unlock()
 	for id, b := range s.cfg.Reports.LastBeats() {

@@ -21,7 +21,8 @@ func showNotices(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"DbName", "TableName", "Notice", "Cure"}}
 	_, notices := s.reportRetention(time.Now())
 	_, unclaimed := s.doubtedFolders()
-	notices = slices.Concat(notices, unclaimed, s.reachedLimits(), s.fullTargets(), s.overwrites())
+	_, slow := s.backendFaults()
+	notices = slices.Concat(slow, notices, unclaimed, s.reachedLimits(), s.fullTargets(), s.overwrites())
 	for _, risk := range s.Risks() {
 		notices = append(notices, risk.notices...)
 	}

@@ -44,13 +44,15 @@ const (
 	problemCooling        = "cooling"
 	problemObjectLost     = "object_lost"
 	problemFolderOwner    = "folder_owner"
+	problemLink           = "link"
+	problemDisk           = "disk"
 )
 
 // ProblemKinds are all values of Problem.Kind.
 var ProblemKinds = []string{
 	problemInvisible, problemLag, problemPublish, problemFlush, problemCompaction, problemReplay, problemWALQuarantined, problemDamaged, problemUnreconciled, problemErased, problemOrphans, problemHistory,
 	problemDiskFull, problemOpenFiles, problemRoutineLoad, problemRetention, problemExpiredEarly, problemPartitionLimit, problemMetadataLimit, problemQuota,
-	problemCooling, problemObjectLost, problemFolderOwner,
+	problemCooling, problemObjectLost, problemFolderOwner, problemLink, problemDisk,
 }
 
 // Problem is something that needs an operator, and that no client may hear of.
@@ -71,7 +73,8 @@ const invisibleAfter = time.Minute
 // leader knows what backends have found. Some notices are among them, for the sake of alerts.
 func (s *Server) Problems() []Problem {
 	_, unclaimed := s.doubtedFolders()
-	return slices.Concat(s.problems(nil), s.reachedLimits(), unclaimed)
+	_, slow := s.backendFaults()
+	return slices.Concat(s.problems(nil), s.reachedLimits(), unclaimed, slow)
 }
 
 // problems quotes only messages that the user may see, and none if that is nil.
@@ -86,7 +89,8 @@ func (s *Server) problems(user *access.User) (list []Problem) {
 	})
 	retention, _ := s.reportRetention(time.Now())
 	folders, _ := s.doubtedFolders()
-	list = slices.Concat(list, retention, folders, s.stalledRoutineLoads(user))
+	faults, _ := s.backendFaults()
+	list = slices.Concat(faults, list, retention, folders, s.stalledRoutineLoads(user))
 	if low := s.Cluster.LowOnSpace; low != nil {
 		if err := low(); err != nil {
 			list = append(list, Problem{Kind: problemDiskFull, What: fmt.Sprintf("frontend %s refuses loads and changes: %s", s.Cluster.Host, err), Cure: "free space on that disk"})

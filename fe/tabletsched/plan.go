@@ -9,6 +9,8 @@ import (
 	"dorisgo/meta"
 	"dorisgo/meta/placement"
 	"dorisgo/meta/txn"
+	"dorisgo/router"
+	"dorisgo/rpc/fepb"
 )
 
 // Limits bound what is done at a time.
@@ -45,6 +47,8 @@ func DefaultLimits() Limits {
 type Input struct {
 	Limits Limits
 	Beats  map[int64]reports.Beat
+	// Suspects are the last choice as sources, and broken ones get no clones.
+	Suspects router.Suspects
 	// Busy are the replicas that are being cloned, by id, with where from and
 	// where to; Rest are those that wait after a failure.
 	Busy map[int64]Clone
@@ -308,9 +312,11 @@ func (p *planner) addOn(tablet *meta.Tablet, b int64) bool {
 	return true
 }
 
+func (p *planner) broken(id int64) bool { return p.in.Suspects[id] == fepb.Suspicion_BROKEN }
+
 // takes reports whether a backend can take one more replica of a tablet.
 func (p *planner) takes(b *meta.Backend, replicas []replicaView) bool {
-	return b != nil && b.Alive && !b.Decommissioned && !p.in.Beats[b.ID].Full(p.in.Limits.HighWatermark) &&
+	return b != nil && b.Alive && !b.Decommissioned && !p.broken(b.ID) && !p.in.Beats[b.ID].Full(p.in.Limits.HighWatermark) &&
 		!slices.ContainsFunc(replicas, func(r replicaView) bool { return r.BackendID == b.ID })
 }
 

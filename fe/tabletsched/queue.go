@@ -21,7 +21,7 @@ type queuedClone struct {
 func (p *planner) queueClone(t *task, r *replicaView) {
 	part, tablet := t.part, t.tablet
 	missing := p.s.FirstMissing(part.ID, tablet.ID, r.BackendID)
-	if !r.alive || missing == 0 && (!r.Cloning || p.s.AwaitedLoad(part.ID, tablet.ID, r.Replica) != nil) {
+	if !r.alive || p.broken(r.BackendID) || missing == 0 && (!r.Cloning || p.s.AwaitedLoad(part.ID, tablet.ID, r.Replica) != nil) {
 		return
 	}
 	hole, known := p.in.HoleSeen[r.ID]
@@ -100,15 +100,21 @@ func (p *planner) startClones() {
 func (p *planner) source(q queuedClone) (id int64, of int) {
 	r := q.replica
 	through := func(o *replicaView) int64 { return p.s.GapFree(q.part.ID, q.tablet.ID, o.BackendID) }
+	// Waiting for the slot of a sound source is quicker than trying a broken one.
+	sound := slices.ContainsFunc(q.replicas, func(o replicaView) bool { return o.alive && o.complete && !p.broken(o.BackendID) })
 	var can []*replicaView
 	for i := range q.replicas {
 		o := &q.replicas[i]
+		if sound && p.broken(o.BackendID) {
+			continue
+		}
 		if o.ID != r.ID && o.alive && !o.Cloning && p.from[o.BackendID] < p.in.Limits.SlotsPerBackend && through(o) >= q.version {
 			can = append(can, o)
 		}
 	}
 	slices.SortStableFunc(can, func(a, b *replicaView) int {
-		return cmp.Or(cmp.Compare(through(b), through(a)), cmp.Compare(p.from[a.BackendID], p.from[b.BackendID]))
+		return cmp.Or(cmp.Compare(p.in.Suspects[a.BackendID], p.in.Suspects[b.BackendID]),
+			cmp.Compare(through(b), through(a)), cmp.Compare(p.from[a.BackendID], p.from[b.BackendID]))
 	})
 	// A replica that has waited for loads only has to confirm that it is complete.
 	if len(can) == 0 && q.missing == 0 && r.Since != 0 || p.onItsOwn(q) {

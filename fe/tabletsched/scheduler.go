@@ -15,7 +15,9 @@ import (
 	"dorisgo/fe/reports"
 	"dorisgo/fe/upkeep"
 	"dorisgo/meta"
+	"dorisgo/router"
 	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/fepb"
 )
 
 // cloneTimeout bounds one clone.
@@ -37,6 +39,8 @@ type Config struct {
 	Limits func() Limits
 	// Beats tell of the backends' disks; nil if nothing is known.
 	Beats func() map[int64]reports.Beat
+	// Router knows the suspects; nil if there are none.
+	Router *router.Router
 	// Every is the pause between two polls, 1 s by default.
 	Every time.Duration
 }
@@ -79,7 +83,7 @@ func basisOf(st *meta.State, in *Input) *basis {
 	}
 	b := &basis{catalog: st.CatalogIndex(), limits: in.Limits}
 	for _, be := range st.Backends() {
-		if !be.Alive || be.Decommissioned {
+		if !be.Alive || be.Decommissioned || in.Suspects[be.ID] == fepb.Suspicion_BROKEN {
 			return nil
 		}
 		if in.Beats[be.ID].Full(in.Limits.HighWatermark) {
@@ -230,7 +234,7 @@ func (s *Scheduler) Lead(ctx context.Context, term uint64) {
 
 // schedule plans and takes the steps; clones continue in goroutines of wg.
 func (s *Scheduler) schedule(ctx context.Context, term uint64, wg *sync.WaitGroup) {
-	in := &Input{Limits: s.cfg.Limits(), Beats: s.cfg.Beats(), Rest: map[int64]bool{}, Tries: map[int64]int{}, FailedMs: map[int64]int64{}}
+	in := &Input{Limits: s.cfg.Limits(), Beats: s.cfg.Beats(), Suspects: s.cfg.Router.Pinged(), Rest: map[int64]bool{}, Tries: map[int64]int{}, FailedMs: map[int64]int64{}}
 	now := time.Now()
 	s.mu.Lock()
 	in.Busy, in.NowMs = maps.Clone(s.busy), now.Sub(s.start).Milliseconds()

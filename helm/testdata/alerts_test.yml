@@ -43,6 +43,13 @@ tests:
   - {expr: 'count(ALERTS{alertname="DorisgoRowsNotVisible",alertstate="firing"})', eval_time: 20m, exp_samples: [{value: 1}]}
   - {expr: 'count(ALERTS{alertname="DorisgoRowsNotVisible"})', eval_time: 35m, exp_samples: []}
 - input_series:
+  - {series: 'dorisgo_fe_problems{job="dorisgo",kind="link"}', values: 1x30 0x30}
+  - {series: 'dorisgo_fe_problems{job="dorisgo",kind="disk"}', values: 1x30 0x30}
+  interval: 1m
+  promql_expr_test:
+  - {expr: 'count(ALERTS{alertname="DorisgoLinkOrDiskSick",alertstate="firing"})', eval_time: 20m, exp_samples: [{value: 2}]}
+  - {expr: 'count(ALERTS{alertname="DorisgoLinkOrDiskSick"})', eval_time: 35m, exp_samples: []}
+- input_series:
   - {series: 'dorisgo_fe_problems{job="dorisgo",kind="damaged_tablet"}', values: 1x30 0x30}
   interval: 1m
   promql_expr_test:

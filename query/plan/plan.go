@@ -41,7 +41,7 @@ type Query struct {
 	Seed uint64
 	// Avoid is what failed before; nil is nothing.
 	Avoid *Avoid
-	// Suspects are backends that are used only where nothing else is left.
+	// Suspects are backends that are used only where nothing else is left, the worst first.
 	Suspects []int64
 	// Run fetches the values of runtime filters, outside of the view. If it is nil, they are planned but not applied.
 	Run Runner

@@ -191,15 +191,15 @@ func (r *reader) holders(part *meta.Partition, t *meta.Tablet, version int64) []
 	return r.unsuspected(on)
 }
 
-// unsuspected takes the suspects out of ids, unless there are only suspects.
+// unsuspected takes the suspects out of ids, the worst first, until one backend is left.
 func (r *reader) unsuspected(ids []int64) []int64 {
-	if slices.ContainsFunc(ids, func(id int64) bool { return !r.suspect(id) }) {
-		return slices.DeleteFunc(ids, r.suspect)
+	for _, suspect := range r.Suspects {
+		if i := slices.Index(ids, suspect); i >= 0 && len(ids) > 1 {
+			ids = slices.Delete(ids, i, i+1)
+		}
 	}
 	return ids
 }
-
-func (r *reader) suspect(id int64) bool { return slices.Contains(r.Suspects, id) }
 
 // coordinator is the backend that can read most of the tablets, any live one
 // for a statement without tables; nil if there is none.

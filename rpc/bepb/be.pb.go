@@ -6595,7 +6595,9 @@ func (*AwaitCatalogReply) Descriptor() ([]byte, []int) {
 type StatusRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The tables whose activity is asked for.
-	TableIds      []int64 `protobuf:"varint,1,rep,packed,name=table_ids,json=tableIds,proto3" json:"table_ids,omitempty"`
+	TableIds []int64 `protobuf:"varint,1,rep,packed,name=table_ids,json=tableIds,proto3" json:"table_ids,omitempty"`
+	// Asks for the vitals alone.
+	Ping          bool `protobuf:"varint,2,opt,name=ping,proto3" json:"ping,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6637,6 +6639,147 @@ func (x *StatusRequest) GetTableIds() []int64 {
 	return nil
 }
 
+func (x *StatusRequest) GetPing() bool {
+	if x != nil {
+		return x.Ping
+	}
+	return false
+}
+
+// Vitals are what a BE's own probes have found.
+type Vitals struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The links that are silent or may be slow: to BEs by id, and to FEs by address.
+	Peers     map[int64]*Probe  `protobuf:"bytes,1,rep,name=peers,proto3" json:"peers,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Frontends map[string]*Probe `protobuf:"bytes,2,rep,name=frontends,proto3" json:"frontends,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// All disks, by directory.
+	Disks map[string]*Probe `protobuf:"bytes,3,rep,name=disks,proto3" json:"disks,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The round trip to the nearest BE.
+	BestPeerUs int64 `protobuf:"varint,4,opt,name=best_peer_us,json=bestPeerUs,proto3" json:"best_peer_us,omitempty"`
+	// A disk has hung for so long that other nodes stop waiting for the calls under way.
+	Stuck         bool `protobuf:"varint,5,opt,name=stuck,proto3" json:"stuck,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Vitals) Reset() {
+	*x = Vitals{}
+	mi := &file_bepb_be_proto_msgTypes[84]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Vitals) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Vitals) ProtoMessage() {}
+
+func (x *Vitals) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[84]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Vitals.ProtoReflect.Descriptor instead.
+func (*Vitals) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{84}
+}
+
+func (x *Vitals) GetPeers() map[int64]*Probe {
+	if x != nil {
+		return x.Peers
+	}
+	return nil
+}
+
+func (x *Vitals) GetFrontends() map[string]*Probe {
+	if x != nil {
+		return x.Frontends
+	}
+	return nil
+}
+
+func (x *Vitals) GetDisks() map[string]*Probe {
+	if x != nil {
+		return x.Disks
+	}
+	return nil
+}
+
+func (x *Vitals) GetBestPeerUs() int64 {
+	if x != nil {
+		return x.BestPeerUs
+	}
+	return 0
+}
+
+func (x *Vitals) GetStuck() bool {
+	if x != nil {
+		return x.Stuck
+	}
+	return false
+}
+
+type Probe struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Silent bool                   `protobuf:"varint,1,opt,name=silent,proto3" json:"silent,omitempty"`
+	// The quickest of the last seconds, 0 if it is not known yet.
+	RoundTripUs   int64 `protobuf:"varint,2,opt,name=round_trip_us,json=roundTripUs,proto3" json:"round_trip_us,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Probe) Reset() {
+	*x = Probe{}
+	mi := &file_bepb_be_proto_msgTypes[85]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Probe) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Probe) ProtoMessage() {}
+
+func (x *Probe) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[85]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Probe.ProtoReflect.Descriptor instead.
+func (*Probe) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{85}
+}
+
+func (x *Probe) GetSilent() bool {
+	if x != nil {
+		return x.Silent
+	}
+	return false
+}
+
+func (x *Probe) GetRoundTripUs() int64 {
+	if x != nil {
+		return x.RoundTripUs
+	}
+	return 0
+}
+
 type StatusReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// WAL files by table, all states.
@@ -6644,14 +6787,16 @@ type StatusReply struct {
 	// Those of the requested tables that have loads or groups here.
 	Tables []*TableActivity `protobuf:"bytes,2,rep,name=tables,proto3" json:"tables,omitempty"`
 	// Their loads together in each of the last whole seconds, newest first.
-	Seconds       []*LoadSecond `protobuf:"bytes,3,rep,name=seconds,proto3" json:"seconds,omitempty"`
+	Seconds []*LoadSecond `protobuf:"bytes,3,rep,name=seconds,proto3" json:"seconds,omitempty"`
+	// Releases up to 0.6.0 send none.
+	Vitals        *Vitals `protobuf:"bytes,4,opt,name=vitals,proto3" json:"vitals,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_bepb_be_proto_msgTypes[84]
+	mi := &file_bepb_be_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6663,7 +6808,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[84]
+	mi := &file_bepb_be_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6676,7 +6821,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{84}
+	return file_bepb_be_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *StatusReply) GetWals() map[int64]int64 {
@@ -6700,6 +6845,13 @@ func (x *StatusReply) GetSeconds() []*LoadSecond {
 	return nil
 }
 
+func (x *StatusReply) GetVitals() *Vitals {
+	if x != nil {
+		return x.Vitals
+	}
+	return nil
+}
+
 type TableActivity struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	TableId int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
@@ -6715,7 +6867,7 @@ type TableActivity struct {
 
 func (x *TableActivity) Reset() {
 	*x = TableActivity{}
-	mi := &file_bepb_be_proto_msgTypes[85]
+	mi := &file_bepb_be_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6727,7 +6879,7 @@ func (x *TableActivity) String() string {
 func (*TableActivity) ProtoMessage() {}
 
 func (x *TableActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[85]
+	mi := &file_bepb_be_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6740,7 +6892,7 @@ func (x *TableActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableActivity.ProtoReflect.Descriptor instead.
 func (*TableActivity) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{85}
+	return file_bepb_be_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *TableActivity) GetTableId() int64 {
@@ -6794,7 +6946,7 @@ type OpenGroup struct {
 
 func (x *OpenGroup) Reset() {
 	*x = OpenGroup{}
-	mi := &file_bepb_be_proto_msgTypes[86]
+	mi := &file_bepb_be_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6806,7 +6958,7 @@ func (x *OpenGroup) String() string {
 func (*OpenGroup) ProtoMessage() {}
 
 func (x *OpenGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[86]
+	mi := &file_bepb_be_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6819,7 +6971,7 @@ func (x *OpenGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenGroup.ProtoReflect.Descriptor instead.
 func (*OpenGroup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{86}
+	return file_bepb_be_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *OpenGroup) GetAsync() bool {
@@ -6884,7 +7036,7 @@ type LoadSecond struct {
 
 func (x *LoadSecond) Reset() {
 	*x = LoadSecond{}
-	mi := &file_bepb_be_proto_msgTypes[87]
+	mi := &file_bepb_be_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6896,7 +7048,7 @@ func (x *LoadSecond) String() string {
 func (*LoadSecond) ProtoMessage() {}
 
 func (x *LoadSecond) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[87]
+	mi := &file_bepb_be_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6909,7 +7061,7 @@ func (x *LoadSecond) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadSecond.ProtoReflect.Descriptor instead.
 func (*LoadSecond) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{87}
+	return file_bepb_be_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *LoadSecond) GetLoads() int64 {
@@ -6949,7 +7101,7 @@ type TrashRequest struct {
 
 func (x *TrashRequest) Reset() {
 	*x = TrashRequest{}
-	mi := &file_bepb_be_proto_msgTypes[88]
+	mi := &file_bepb_be_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6961,7 +7113,7 @@ func (x *TrashRequest) String() string {
 func (*TrashRequest) ProtoMessage() {}
 
 func (x *TrashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[88]
+	mi := &file_bepb_be_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6974,7 +7126,7 @@ func (x *TrashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashRequest.ProtoReflect.Descriptor instead.
 func (*TrashRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{88}
+	return file_bepb_be_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *TrashRequest) GetClean() bool {
@@ -6993,7 +7145,7 @@ type TrashReply struct {
 
 func (x *TrashReply) Reset() {
 	*x = TrashReply{}
-	mi := &file_bepb_be_proto_msgTypes[89]
+	mi := &file_bepb_be_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7005,7 +7157,7 @@ func (x *TrashReply) String() string {
 func (*TrashReply) ProtoMessage() {}
 
 func (x *TrashReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[89]
+	mi := &file_bepb_be_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7018,7 +7170,7 @@ func (x *TrashReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashReply.ProtoReflect.Descriptor instead.
 func (*TrashReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{89}
+	return file_bepb_be_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *TrashReply) GetRoots() []*RootTrash {
@@ -7040,7 +7192,7 @@ type RootTrash struct {
 
 func (x *RootTrash) Reset() {
 	*x = RootTrash{}
-	mi := &file_bepb_be_proto_msgTypes[90]
+	mi := &file_bepb_be_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7052,7 +7204,7 @@ func (x *RootTrash) String() string {
 func (*RootTrash) ProtoMessage() {}
 
 func (x *RootTrash) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[90]
+	mi := &file_bepb_be_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7065,7 +7217,7 @@ func (x *RootTrash) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootTrash.ProtoReflect.Descriptor instead.
 func (*RootTrash) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{90}
+	return file_bepb_be_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *RootTrash) GetPath() string {
@@ -7103,7 +7255,7 @@ type StreamLoadsRequest struct {
 
 func (x *StreamLoadsRequest) Reset() {
 	*x = StreamLoadsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[91]
+	mi := &file_bepb_be_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7115,7 +7267,7 @@ func (x *StreamLoadsRequest) String() string {
 func (*StreamLoadsRequest) ProtoMessage() {}
 
 func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[91]
+	mi := &file_bepb_be_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7128,7 +7280,7 @@ func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsRequest.ProtoReflect.Descriptor instead.
 func (*StreamLoadsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{91}
+	return file_bepb_be_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *StreamLoadsRequest) GetDb() string {
@@ -7161,7 +7313,7 @@ type StreamLoadsReply struct {
 
 func (x *StreamLoadsReply) Reset() {
 	*x = StreamLoadsReply{}
-	mi := &file_bepb_be_proto_msgTypes[92]
+	mi := &file_bepb_be_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7173,7 +7325,7 @@ func (x *StreamLoadsReply) String() string {
 func (*StreamLoadsReply) ProtoMessage() {}
 
 func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[92]
+	mi := &file_bepb_be_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7186,7 +7338,7 @@ func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsReply.ProtoReflect.Descriptor instead.
 func (*StreamLoadsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{92}
+	return file_bepb_be_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *StreamLoadsReply) GetRecords() []*StreamLoadRecord {
@@ -7224,7 +7376,7 @@ type StreamLoadRecord struct {
 
 func (x *StreamLoadRecord) Reset() {
 	*x = StreamLoadRecord{}
-	mi := &file_bepb_be_proto_msgTypes[93]
+	mi := &file_bepb_be_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7236,7 +7388,7 @@ func (x *StreamLoadRecord) String() string {
 func (*StreamLoadRecord) ProtoMessage() {}
 
 func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[93]
+	mi := &file_bepb_be_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7249,7 +7401,7 @@ func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadRecord.ProtoReflect.Descriptor instead.
 func (*StreamLoadRecord) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{93}
+	return file_bepb_be_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *StreamLoadRecord) GetLabel() string {
@@ -7392,7 +7544,7 @@ type MeasureTabletRequest struct {
 
 func (x *MeasureTabletRequest) Reset() {
 	*x = MeasureTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[94]
+	mi := &file_bepb_be_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7404,7 +7556,7 @@ func (x *MeasureTabletRequest) String() string {
 func (*MeasureTabletRequest) ProtoMessage() {}
 
 func (x *MeasureTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[94]
+	mi := &file_bepb_be_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7417,7 +7569,7 @@ func (x *MeasureTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeasureTabletRequest.ProtoReflect.Descriptor instead.
 func (*MeasureTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{94}
+	return file_bepb_be_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *MeasureTabletRequest) GetPartitionId() int64 {
@@ -7463,7 +7615,7 @@ type MeasureTabletReply struct {
 
 func (x *MeasureTabletReply) Reset() {
 	*x = MeasureTabletReply{}
-	mi := &file_bepb_be_proto_msgTypes[95]
+	mi := &file_bepb_be_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7475,7 +7627,7 @@ func (x *MeasureTabletReply) String() string {
 func (*MeasureTabletReply) ProtoMessage() {}
 
 func (x *MeasureTabletReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[95]
+	mi := &file_bepb_be_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7488,7 +7640,7 @@ func (x *MeasureTabletReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeasureTabletReply.ProtoReflect.Descriptor instead.
 func (*MeasureTabletReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{95}
+	return file_bepb_be_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *MeasureTabletReply) GetBytes() int64 {
@@ -8119,13 +8271,36 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\tSealReply\"+\n" +
 	"\x13AwaitCatalogRequest\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\"\x13\n" +
-	"\x11AwaitCatalogReply\",\n" +
+	"\x11AwaitCatalogReply\"@\n" +
 	"\rStatusRequest\x12\x1b\n" +
-	"\ttable_ids\x18\x01 \x03(\x03R\btableIds\"\xe8\x01\n" +
+	"\ttable_ids\x18\x01 \x03(\x03R\btableIds\x12\x12\n" +
+	"\x04ping\x18\x02 \x01(\bR\x04ping\"\xe2\x03\n" +
+	"\x06Vitals\x125\n" +
+	"\x05peers\x18\x01 \x03(\v2\x1f.dorisgo.bepb.Vitals.PeersEntryR\x05peers\x12A\n" +
+	"\tfrontends\x18\x02 \x03(\v2#.dorisgo.bepb.Vitals.FrontendsEntryR\tfrontends\x125\n" +
+	"\x05disks\x18\x03 \x03(\v2\x1f.dorisgo.bepb.Vitals.DisksEntryR\x05disks\x12 \n" +
+	"\fbest_peer_us\x18\x04 \x01(\x03R\n" +
+	"bestPeerUs\x12\x14\n" +
+	"\x05stuck\x18\x05 \x01(\bR\x05stuck\x1aM\n" +
+	"\n" +
+	"PeersEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x03R\x03key\x12)\n" +
+	"\x05value\x18\x02 \x01(\v2\x13.dorisgo.bepb.ProbeR\x05value:\x028\x01\x1aQ\n" +
+	"\x0eFrontendsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12)\n" +
+	"\x05value\x18\x02 \x01(\v2\x13.dorisgo.bepb.ProbeR\x05value:\x028\x01\x1aM\n" +
+	"\n" +
+	"DisksEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12)\n" +
+	"\x05value\x18\x02 \x01(\v2\x13.dorisgo.bepb.ProbeR\x05value:\x028\x01\"C\n" +
+	"\x05Probe\x12\x16\n" +
+	"\x06silent\x18\x01 \x01(\bR\x06silent\x12\"\n" +
+	"\rround_trip_us\x18\x02 \x01(\x03R\vroundTripUs\"\x96\x02\n" +
 	"\vStatusReply\x127\n" +
 	"\x04wals\x18\x01 \x03(\v2#.dorisgo.bepb.StatusReply.WalsEntryR\x04wals\x123\n" +
 	"\x06tables\x18\x02 \x03(\v2\x1b.dorisgo.bepb.TableActivityR\x06tables\x122\n" +
-	"\aseconds\x18\x03 \x03(\v2\x18.dorisgo.bepb.LoadSecondR\aseconds\x1a7\n" +
+	"\aseconds\x18\x03 \x03(\v2\x18.dorisgo.bepb.LoadSecondR\aseconds\x12,\n" +
+	"\x06vitals\x18\x04 \x01(\v2\x14.dorisgo.bepb.VitalsR\x06vitals\x1a7\n" +
 	"\tWalsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xae\x01\n" +
@@ -8251,7 +8426,7 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 }
 
 var file_bepb_be_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 103)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 108)
 var file_bepb_be_proto_goTypes = []any{
 	(SalvageRequest_Step)(0),       // 0: dorisgo.bepb.SalvageRequest.Step
 	(*LoadItem)(nil),               // 1: dorisgo.bepb.LoadItem
@@ -8338,42 +8513,47 @@ var file_bepb_be_proto_goTypes = []any{
 	(*AwaitCatalogRequest)(nil),    // 82: dorisgo.bepb.AwaitCatalogRequest
 	(*AwaitCatalogReply)(nil),      // 83: dorisgo.bepb.AwaitCatalogReply
 	(*StatusRequest)(nil),          // 84: dorisgo.bepb.StatusRequest
-	(*StatusReply)(nil),            // 85: dorisgo.bepb.StatusReply
-	(*TableActivity)(nil),          // 86: dorisgo.bepb.TableActivity
-	(*OpenGroup)(nil),              // 87: dorisgo.bepb.OpenGroup
-	(*LoadSecond)(nil),             // 88: dorisgo.bepb.LoadSecond
-	(*TrashRequest)(nil),           // 89: dorisgo.bepb.TrashRequest
-	(*TrashReply)(nil),             // 90: dorisgo.bepb.TrashReply
-	(*RootTrash)(nil),              // 91: dorisgo.bepb.RootTrash
-	(*StreamLoadsRequest)(nil),     // 92: dorisgo.bepb.StreamLoadsRequest
-	(*StreamLoadsReply)(nil),       // 93: dorisgo.bepb.StreamLoadsReply
-	(*StreamLoadRecord)(nil),       // 94: dorisgo.bepb.StreamLoadRecord
-	(*MeasureTabletRequest)(nil),   // 95: dorisgo.bepb.MeasureTabletRequest
-	(*MeasureTabletReply)(nil),     // 96: dorisgo.bepb.MeasureTabletReply
-	nil,                            // 97: dorisgo.bepb.LoadDataHead.HeadersEntry
-	nil,                            // 98: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 99: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 100: dorisgo.bepb.PinFilesRequest.KnownEntry
-	nil,                            // 101: dorisgo.bepb.FileScan.PropertiesEntry
-	nil,                            // 102: dorisgo.bepb.Outfile.PropertiesEntry
-	nil,                            // 103: dorisgo.bepb.StatusReply.WalsEntry
-	(*RepositoryRequest)(nil),      // 104: dorisgo.bepb.RepositoryRequest
-	(*SaveTabletsRequest)(nil),     // 105: dorisgo.bepb.SaveTabletsRequest
-	(*RestoreTabletRequest)(nil),   // 106: dorisgo.bepb.RestoreTabletRequest
-	(*RenewFilesRequest)(nil),      // 107: dorisgo.bepb.RenewFilesRequest
-	(*CheckJobRequest)(nil),        // 108: dorisgo.bepb.CheckJobRequest
-	(*RoutineJob)(nil),             // 109: dorisgo.bepb.RoutineJob
-	(*CoolTabletRequest)(nil),      // 110: dorisgo.bepb.CoolTabletRequest
-	(*ResourceRequest)(nil),        // 111: dorisgo.bepb.ResourceRequest
-	(*RepositoryReply)(nil),        // 112: dorisgo.bepb.RepositoryReply
-	(*SavedTablet)(nil),            // 113: dorisgo.bepb.SavedTablet
-	(*RestoreTabletReply)(nil),     // 114: dorisgo.bepb.RestoreTabletReply
-	(*PinFilesReply)(nil),          // 115: dorisgo.bepb.PinFilesReply
-	(*RenewFilesReply)(nil),        // 116: dorisgo.bepb.RenewFilesReply
-	(*KafkaTopic)(nil),             // 117: dorisgo.bepb.KafkaTopic
-	(*TaskReport)(nil),             // 118: dorisgo.bepb.TaskReport
-	(*CoolTabletReply)(nil),        // 119: dorisgo.bepb.CoolTabletReply
-	(*ResourceReply)(nil),          // 120: dorisgo.bepb.ResourceReply
+	(*Vitals)(nil),                 // 85: dorisgo.bepb.Vitals
+	(*Probe)(nil),                  // 86: dorisgo.bepb.Probe
+	(*StatusReply)(nil),            // 87: dorisgo.bepb.StatusReply
+	(*TableActivity)(nil),          // 88: dorisgo.bepb.TableActivity
+	(*OpenGroup)(nil),              // 89: dorisgo.bepb.OpenGroup
+	(*LoadSecond)(nil),             // 90: dorisgo.bepb.LoadSecond
+	(*TrashRequest)(nil),           // 91: dorisgo.bepb.TrashRequest
+	(*TrashReply)(nil),             // 92: dorisgo.bepb.TrashReply
+	(*RootTrash)(nil),              // 93: dorisgo.bepb.RootTrash
+	(*StreamLoadsRequest)(nil),     // 94: dorisgo.bepb.StreamLoadsRequest
+	(*StreamLoadsReply)(nil),       // 95: dorisgo.bepb.StreamLoadsReply
+	(*StreamLoadRecord)(nil),       // 96: dorisgo.bepb.StreamLoadRecord
+	(*MeasureTabletRequest)(nil),   // 97: dorisgo.bepb.MeasureTabletRequest
+	(*MeasureTabletReply)(nil),     // 98: dorisgo.bepb.MeasureTabletReply
+	nil,                            // 99: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 100: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 101: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 102: dorisgo.bepb.PinFilesRequest.KnownEntry
+	nil,                            // 103: dorisgo.bepb.FileScan.PropertiesEntry
+	nil,                            // 104: dorisgo.bepb.Outfile.PropertiesEntry
+	nil,                            // 105: dorisgo.bepb.Vitals.PeersEntry
+	nil,                            // 106: dorisgo.bepb.Vitals.FrontendsEntry
+	nil,                            // 107: dorisgo.bepb.Vitals.DisksEntry
+	nil,                            // 108: dorisgo.bepb.StatusReply.WalsEntry
+	(*RepositoryRequest)(nil),      // 109: dorisgo.bepb.RepositoryRequest
+	(*SaveTabletsRequest)(nil),     // 110: dorisgo.bepb.SaveTabletsRequest
+	(*RestoreTabletRequest)(nil),   // 111: dorisgo.bepb.RestoreTabletRequest
+	(*RenewFilesRequest)(nil),      // 112: dorisgo.bepb.RenewFilesRequest
+	(*CheckJobRequest)(nil),        // 113: dorisgo.bepb.CheckJobRequest
+	(*RoutineJob)(nil),             // 114: dorisgo.bepb.RoutineJob
+	(*CoolTabletRequest)(nil),      // 115: dorisgo.bepb.CoolTabletRequest
+	(*ResourceRequest)(nil),        // 116: dorisgo.bepb.ResourceRequest
+	(*RepositoryReply)(nil),        // 117: dorisgo.bepb.RepositoryReply
+	(*SavedTablet)(nil),            // 118: dorisgo.bepb.SavedTablet
+	(*RestoreTabletReply)(nil),     // 119: dorisgo.bepb.RestoreTabletReply
+	(*PinFilesReply)(nil),          // 120: dorisgo.bepb.PinFilesReply
+	(*RenewFilesReply)(nil),        // 121: dorisgo.bepb.RenewFilesReply
+	(*KafkaTopic)(nil),             // 122: dorisgo.bepb.KafkaTopic
+	(*TaskReport)(nil),             // 123: dorisgo.bepb.TaskReport
+	(*CoolTabletReply)(nil),        // 124: dorisgo.bepb.CoolTabletReply
+	(*ResourceReply)(nil),          // 125: dorisgo.bepb.ResourceReply
 }
 var file_bepb_be_proto_depIdxs = []int32{
 	19,  // 0: dorisgo.bepb.LoadItem.partial:type_name -> dorisgo.bepb.PartialUpdate
@@ -8386,12 +8566,12 @@ var file_bepb_be_proto_depIdxs = []int32{
 	4,   // 7: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
 	12,  // 8: dorisgo.bepb.DirectWriteRequest.head:type_name -> dorisgo.bepb.DirectHead
 	15,  // 9: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
-	97,  // 10: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	99,  // 10: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
 	17,  // 11: dorisgo.bepb.HasKeysRequest.measure:type_name -> dorisgo.bepb.ColumnDesc
 	17,  // 12: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	18,  // 13: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
 	26,  // 14: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	98,  // 15: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	100, // 15: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
 	29,  // 16: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
 	33,  // 17: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
 	31,  // 18: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
@@ -8401,7 +8581,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	27,  // 22: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
 	36,  // 23: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
 	34,  // 24: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	99,  // 25: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	101, // 25: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
 	35,  // 26: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
 	26,  // 27: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
 	34,  // 28: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
@@ -8411,7 +8591,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	53,  // 32: dorisgo.bepb.SalvageReply.lost:type_name -> dorisgo.bepb.LostRowset
 	17,  // 33: dorisgo.bepb.PinFilesRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	54,  // 34: dorisgo.bepb.PinFilesRequest.tablets:type_name -> dorisgo.bepb.ScanTablet
-	100, // 35: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
+	102, // 35: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
 	57,  // 36: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
 	17,  // 37: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
 	58,  // 38: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
@@ -8443,82 +8623,89 @@ var file_bepb_be_proto_depIdxs = []int32{
 	17,  // 64: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
 	76,  // 65: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
 	77,  // 66: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
-	101, // 67: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	103, // 67: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
 	17,  // 68: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	102, // 69: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	104, // 69: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
 	17,  // 70: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
 	79,  // 71: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	103, // 72: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	86,  // 73: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
-	88,  // 74: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
-	87,  // 75: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
-	91,  // 76: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
-	94,  // 77: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	24,  // 78: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	75,  // 79: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	84,  // 80: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	5,   // 81: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
-	82,  // 82: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
-	80,  // 83: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
-	39,  // 84: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	41,  // 85: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	45,  // 86: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	20,  // 87: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
-	22,  // 88: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
-	47,  // 89: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
-	95,  // 90: dorisgo.bepb.Backend.MeasureTablet:input_type -> dorisgo.bepb.MeasureTabletRequest
-	49,  // 91: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	51,  // 92: dorisgo.bepb.Backend.Salvage:input_type -> dorisgo.bepb.SalvageRequest
-	28,  // 93: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	104, // 94: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
-	105, // 95: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
-	106, // 96: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
-	89,  // 97: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
-	92,  // 98: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	8,   // 99: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	14,  // 100: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	11,  // 101: dorisgo.bepb.Backend.DirectWrite:input_type -> dorisgo.bepb.DirectWriteRequest
-	55,  // 102: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
-	107, // 103: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
-	108, // 104: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
-	109, // 105: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
-	110, // 106: dorisgo.bepb.Backend.CoolTablet:input_type -> dorisgo.bepb.CoolTabletRequest
-	111, // 107: dorisgo.bepb.Backend.UseResource:input_type -> dorisgo.bepb.ResourceRequest
-	25,  // 108: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	78,  // 109: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	85,  // 110: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	6,   // 111: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
-	83,  // 112: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
-	81,  // 113: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	40,  // 114: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	42,  // 115: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	46,  // 116: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	21,  // 117: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
-	23,  // 118: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
-	48,  // 119: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
-	96,  // 120: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
-	50,  // 121: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	52,  // 122: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
-	30,  // 123: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	112, // 124: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
-	113, // 125: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
-	114, // 126: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
-	90,  // 127: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
-	93,  // 128: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	10,  // 129: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	16,  // 130: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	13,  // 131: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
-	115, // 132: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
-	116, // 133: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
-	117, // 134: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
-	118, // 135: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
-	119, // 136: dorisgo.bepb.Backend.CoolTablet:output_type -> dorisgo.bepb.CoolTabletReply
-	120, // 137: dorisgo.bepb.Backend.UseResource:output_type -> dorisgo.bepb.ResourceReply
-	108, // [108:138] is the sub-list for method output_type
-	78,  // [78:108] is the sub-list for method input_type
-	78,  // [78:78] is the sub-list for extension type_name
-	78,  // [78:78] is the sub-list for extension extendee
-	0,   // [0:78] is the sub-list for field type_name
+	105, // 72: dorisgo.bepb.Vitals.peers:type_name -> dorisgo.bepb.Vitals.PeersEntry
+	106, // 73: dorisgo.bepb.Vitals.frontends:type_name -> dorisgo.bepb.Vitals.FrontendsEntry
+	107, // 74: dorisgo.bepb.Vitals.disks:type_name -> dorisgo.bepb.Vitals.DisksEntry
+	108, // 75: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	88,  // 76: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
+	90,  // 77: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
+	85,  // 78: dorisgo.bepb.StatusReply.vitals:type_name -> dorisgo.bepb.Vitals
+	89,  // 79: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
+	93,  // 80: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
+	96,  // 81: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	86,  // 82: dorisgo.bepb.Vitals.PeersEntry.value:type_name -> dorisgo.bepb.Probe
+	86,  // 83: dorisgo.bepb.Vitals.FrontendsEntry.value:type_name -> dorisgo.bepb.Probe
+	86,  // 84: dorisgo.bepb.Vitals.DisksEntry.value:type_name -> dorisgo.bepb.Probe
+	24,  // 85: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
+	75,  // 86: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	84,  // 87: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	5,   // 88: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
+	82,  // 89: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
+	80,  // 90: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
+	39,  // 91: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	41,  // 92: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	45,  // 93: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	20,  // 94: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
+	22,  // 95: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
+	47,  // 96: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
+	97,  // 97: dorisgo.bepb.Backend.MeasureTablet:input_type -> dorisgo.bepb.MeasureTabletRequest
+	49,  // 98: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	51,  // 99: dorisgo.bepb.Backend.Salvage:input_type -> dorisgo.bepb.SalvageRequest
+	28,  // 100: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	109, // 101: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
+	110, // 102: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
+	111, // 103: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
+	91,  // 104: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
+	94,  // 105: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	8,   // 106: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	14,  // 107: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	11,  // 108: dorisgo.bepb.Backend.DirectWrite:input_type -> dorisgo.bepb.DirectWriteRequest
+	55,  // 109: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
+	112, // 110: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
+	113, // 111: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
+	114, // 112: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
+	115, // 113: dorisgo.bepb.Backend.CoolTablet:input_type -> dorisgo.bepb.CoolTabletRequest
+	116, // 114: dorisgo.bepb.Backend.UseResource:input_type -> dorisgo.bepb.ResourceRequest
+	25,  // 115: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	78,  // 116: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	87,  // 117: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	6,   // 118: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
+	83,  // 119: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	81,  // 120: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	40,  // 121: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	42,  // 122: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	46,  // 123: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	21,  // 124: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
+	23,  // 125: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
+	48,  // 126: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
+	98,  // 127: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
+	50,  // 128: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	52,  // 129: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
+	30,  // 130: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	117, // 131: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
+	118, // 132: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
+	119, // 133: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
+	92,  // 134: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
+	95,  // 135: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	10,  // 136: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	16,  // 137: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	13,  // 138: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
+	120, // 139: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
+	121, // 140: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
+	122, // 141: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
+	123, // 142: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
+	124, // 143: dorisgo.bepb.Backend.CoolTablet:output_type -> dorisgo.bepb.CoolTabletReply
+	125, // 144: dorisgo.bepb.Backend.UseResource:output_type -> dorisgo.bepb.ResourceReply
+	115, // [115:145] is the sub-list for method output_type
+	85,  // [85:115] is the sub-list for method input_type
+	85,  // [85:85] is the sub-list for extension type_name
+	85,  // [85:85] is the sub-list for extension extendee
+	0,   // [0:85] is the sub-list for field type_name
 }
 
 func init() { file_bepb_be_proto_init() }
@@ -8540,7 +8727,7 @@ func file_bepb_be_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   103,
+			NumMessages:   108,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -130,6 +130,66 @@ func (TableFate) EnumDescriptor() ([]byte, []int) {
 	return file_fepb_fe_proto_rawDescGZIP(), []int{1}
 }
 
+// Suspicion is how much speaks against giving work to a BE, from least to most.
+type Suspicion int32
+
+const (
+	Suspicion_SOUND Suspicion = 0
+	// Some of its links are bad, or it has just failed a load or a query.
+	Suspicion_DOUBTFUL Suspicion = 1
+	// One of its disks is slow, or most of its links are.
+	Suspicion_SLOW Suspicion = 2
+	// Work would wait for it.
+	Suspicion_SILENT Suspicion = 3
+	// It cannot finish its work, and others take that over.
+	Suspicion_BROKEN Suspicion = 4
+)
+
+// Enum value maps for Suspicion.
+var (
+	Suspicion_name = map[int32]string{
+		0: "SOUND",
+		1: "DOUBTFUL",
+		2: "SLOW",
+		3: "SILENT",
+		4: "BROKEN",
+	}
+	Suspicion_value = map[string]int32{
+		"SOUND":    0,
+		"DOUBTFUL": 1,
+		"SLOW":     2,
+		"SILENT":   3,
+		"BROKEN":   4,
+	}
+)
+
+func (x Suspicion) Enum() *Suspicion {
+	p := new(Suspicion)
+	*p = x
+	return p
+}
+
+func (x Suspicion) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Suspicion) Descriptor() protoreflect.EnumDescriptor {
+	return file_fepb_fe_proto_enumTypes[2].Descriptor()
+}
+
+func (Suspicion) Type() protoreflect.EnumType {
+	return &file_fepb_fe_proto_enumTypes[2]
+}
+
+func (x Suspicion) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Suspicion.Descriptor instead.
+func (Suspicion) EnumDescriptor() ([]byte, []int) {
+	return file_fepb_fe_proto_rawDescGZIP(), []int{2}
+}
+
 type Failure_Kind int32
 
 const (
@@ -196,11 +256,11 @@ func (x Failure_Kind) String() string {
 }
 
 func (Failure_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_fepb_fe_proto_enumTypes[2].Descriptor()
+	return file_fepb_fe_proto_enumTypes[3].Descriptor()
 }
 
 func (Failure_Kind) Type() protoreflect.EnumType {
-	return &file_fepb_fe_proto_enumTypes[2]
+	return &file_fepb_fe_proto_enumTypes[3]
 }
 
 func (x Failure_Kind) Number() protoreflect.EnumNumber {
@@ -209,7 +269,7 @@ func (x Failure_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Kind.Descriptor instead.
 func (Failure_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{24, 0}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{25, 0}
 }
 
 type TakeIDsRequest struct {
@@ -745,8 +805,10 @@ type StatusReply struct {
 	CallerTerm    uint64 `protobuf:"varint,15,opt,name=caller_term,json=callerTerm,proto3" json:"caller_term,omitempty"`
 	CallerApplied uint64 `protobuf:"varint,16,opt,name=caller_applied,json=callerApplied,proto3" json:"caller_applied,omitempty"`
 	// Its port of Arrow Flight SQL, 0 if it has none.
-	FlightPort    int32 `protobuf:"varint,17,opt,name=flight_port,json=flightPort,proto3" json:"flight_port,omitempty"`
-	Site          *Site `protobuf:"bytes,18,opt,name=site,proto3" json:"site,omitempty"`
+	FlightPort int32 `protobuf:"varint,17,opt,name=flight_port,json=flightPort,proto3" json:"flight_port,omitempty"`
+	Site       *Site `protobuf:"bytes,18,opt,name=site,proto3" json:"site,omitempty"`
+	// Releases up to 0.6.0 send none.
+	Health        *FrontendHealth `protobuf:"bytes,19,opt,name=health,proto3" json:"health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -907,6 +969,118 @@ func (x *StatusReply) GetSite() *Site {
 	return nil
 }
 
+func (x *StatusReply) GetHealth() *FrontendHealth {
+	if x != nil {
+		return x.Health
+	}
+	return nil
+}
+
+// FrontendHealth is what a frontend's own probes have found.
+type FrontendHealth struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The sound backends that answer it, those of them that can also dial it, and the median round trip.
+	Usable         []int64 `protobuf:"varint,1,rep,packed,name=usable,proto3" json:"usable,omitempty"`
+	Mutual         []int64 `protobuf:"varint,2,rep,packed,name=mutual,proto3" json:"mutual,omitempty"`
+	BackendDelayUs int64   `protobuf:"varint,3,opt,name=backend_delay_us,json=backendDelayUs,proto3" json:"backend_delay_us,omitempty"`
+	// The time of a durable write to its directory.
+	DiskUs    int64 `protobuf:"varint,4,opt,name=disk_us,json=diskUs,proto3" json:"disk_us,omitempty"`
+	DiskHangs bool  `protobuf:"varint,5,opt,name=disk_hangs,json=diskHangs,proto3" json:"disk_hangs,omitempty"`
+	// The server ids of the frontends that do not answer it, and the round trip to the others.
+	Unreached       []string `protobuf:"bytes,6,rep,name=unreached,proto3" json:"unreached,omitempty"`
+	FrontendDelayUs int64    `protobuf:"varint,7,opt,name=frontend_delay_us,json=frontendDelayUs,proto3" json:"frontend_delay_us,omitempty"`
+	// Why it is not ready, if it is not.
+	Unready       string `protobuf:"bytes,8,opt,name=unready,proto3" json:"unready,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FrontendHealth) Reset() {
+	*x = FrontendHealth{}
+	mi := &file_fepb_fe_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FrontendHealth) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FrontendHealth) ProtoMessage() {}
+
+func (x *FrontendHealth) ProtoReflect() protoreflect.Message {
+	mi := &file_fepb_fe_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FrontendHealth.ProtoReflect.Descriptor instead.
+func (*FrontendHealth) Descriptor() ([]byte, []int) {
+	return file_fepb_fe_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *FrontendHealth) GetUsable() []int64 {
+	if x != nil {
+		return x.Usable
+	}
+	return nil
+}
+
+func (x *FrontendHealth) GetMutual() []int64 {
+	if x != nil {
+		return x.Mutual
+	}
+	return nil
+}
+
+func (x *FrontendHealth) GetBackendDelayUs() int64 {
+	if x != nil {
+		return x.BackendDelayUs
+	}
+	return 0
+}
+
+func (x *FrontendHealth) GetDiskUs() int64 {
+	if x != nil {
+		return x.DiskUs
+	}
+	return 0
+}
+
+func (x *FrontendHealth) GetDiskHangs() bool {
+	if x != nil {
+		return x.DiskHangs
+	}
+	return false
+}
+
+func (x *FrontendHealth) GetUnreached() []string {
+	if x != nil {
+		return x.Unreached
+	}
+	return nil
+}
+
+func (x *FrontendHealth) GetFrontendDelayUs() int64 {
+	if x != nil {
+		return x.FrontendDelayUs
+	}
+	return 0
+}
+
+func (x *FrontendHealth) GetUnready() string {
+	if x != nil {
+		return x.Unready
+	}
+	return ""
+}
+
 // Site has a node's keys zone and machine. Releases up to 0.5.0 send none.
 type Site struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -918,7 +1092,7 @@ type Site struct {
 
 func (x *Site) Reset() {
 	*x = Site{}
-	mi := &file_fepb_fe_proto_msgTypes[9]
+	mi := &file_fepb_fe_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -930,7 +1104,7 @@ func (x *Site) String() string {
 func (*Site) ProtoMessage() {}
 
 func (x *Site) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[9]
+	mi := &file_fepb_fe_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -943,7 +1117,7 @@ func (x *Site) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Site.ProtoReflect.Descriptor instead.
 func (*Site) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{9}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Site) GetZone() string {
@@ -970,7 +1144,7 @@ type PromiseRequest struct {
 
 func (x *PromiseRequest) Reset() {
 	*x = PromiseRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[10]
+	mi := &file_fepb_fe_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -982,7 +1156,7 @@ func (x *PromiseRequest) String() string {
 func (*PromiseRequest) ProtoMessage() {}
 
 func (x *PromiseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[10]
+	mi := &file_fepb_fe_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -995,7 +1169,7 @@ func (x *PromiseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromiseRequest.ProtoReflect.Descriptor instead.
 func (*PromiseRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{10}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PromiseRequest) GetClusterId() string {
@@ -1020,7 +1194,7 @@ type PromiseReply struct {
 
 func (x *PromiseReply) Reset() {
 	*x = PromiseReply{}
-	mi := &file_fepb_fe_proto_msgTypes[11]
+	mi := &file_fepb_fe_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1032,7 +1206,7 @@ func (x *PromiseReply) String() string {
 func (*PromiseReply) ProtoMessage() {}
 
 func (x *PromiseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[11]
+	mi := &file_fepb_fe_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1045,7 +1219,7 @@ func (x *PromiseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromiseReply.ProtoReflect.Descriptor instead.
 func (*PromiseReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{11}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{12}
 }
 
 type JoinRequest struct {
@@ -1059,7 +1233,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[12]
+	mi := &file_fepb_fe_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1071,7 +1245,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[12]
+	mi := &file_fepb_fe_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1084,7 +1258,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{12}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *JoinRequest) GetClusterId() string {
@@ -1109,7 +1283,7 @@ type JoinReply struct {
 
 func (x *JoinReply) Reset() {
 	*x = JoinReply{}
-	mi := &file_fepb_fe_proto_msgTypes[13]
+	mi := &file_fepb_fe_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1121,7 +1295,7 @@ func (x *JoinReply) String() string {
 func (*JoinReply) ProtoMessage() {}
 
 func (x *JoinReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[13]
+	mi := &file_fepb_fe_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1134,7 +1308,7 @@ func (x *JoinReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinReply.ProtoReflect.Descriptor instead.
 func (*JoinReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{13}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{14}
 }
 
 type Owner struct {
@@ -1148,7 +1322,7 @@ type Owner struct {
 
 func (x *Owner) Reset() {
 	*x = Owner{}
-	mi := &file_fepb_fe_proto_msgTypes[14]
+	mi := &file_fepb_fe_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1160,7 +1334,7 @@ func (x *Owner) String() string {
 func (*Owner) ProtoMessage() {}
 
 func (x *Owner) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[14]
+	mi := &file_fepb_fe_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1173,7 +1347,7 @@ func (x *Owner) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Owner.ProtoReflect.Descriptor instead.
 func (*Owner) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{14}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Owner) GetBackendId() int64 {
@@ -1210,7 +1384,7 @@ type Dir struct {
 
 func (x *Dir) Reset() {
 	*x = Dir{}
-	mi := &file_fepb_fe_proto_msgTypes[15]
+	mi := &file_fepb_fe_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1222,7 +1396,7 @@ func (x *Dir) String() string {
 func (*Dir) ProtoMessage() {}
 
 func (x *Dir) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[15]
+	mi := &file_fepb_fe_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1235,7 +1409,7 @@ func (x *Dir) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dir.ProtoReflect.Descriptor instead.
 func (*Dir) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{15}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Dir) GetUuid() string {
@@ -1304,7 +1478,7 @@ type RegisterRequest struct {
 
 func (x *RegisterRequest) Reset() {
 	*x = RegisterRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[16]
+	mi := &file_fepb_fe_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1316,7 +1490,7 @@ func (x *RegisterRequest) String() string {
 func (*RegisterRequest) ProtoMessage() {}
 
 func (x *RegisterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[16]
+	mi := &file_fepb_fe_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1329,7 +1503,7 @@ func (x *RegisterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterRequest.ProtoReflect.Descriptor instead.
 func (*RegisterRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{16}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RegisterRequest) GetRequestId() []byte {
@@ -1477,7 +1651,7 @@ type LogMark struct {
 
 func (x *LogMark) Reset() {
 	*x = LogMark{}
-	mi := &file_fepb_fe_proto_msgTypes[17]
+	mi := &file_fepb_fe_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1489,7 +1663,7 @@ func (x *LogMark) String() string {
 func (*LogMark) ProtoMessage() {}
 
 func (x *LogMark) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[17]
+	mi := &file_fepb_fe_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1502,7 +1676,7 @@ func (x *LogMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogMark.ProtoReflect.Descriptor instead.
 func (*LogMark) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{17}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *LogMark) GetMetaEpoch() uint64 {
@@ -1548,7 +1722,7 @@ type RegisterReply struct {
 
 func (x *RegisterReply) Reset() {
 	*x = RegisterReply{}
-	mi := &file_fepb_fe_proto_msgTypes[18]
+	mi := &file_fepb_fe_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1560,7 +1734,7 @@ func (x *RegisterReply) String() string {
 func (*RegisterReply) ProtoMessage() {}
 
 func (x *RegisterReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[18]
+	mi := &file_fepb_fe_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1573,7 +1747,7 @@ func (x *RegisterReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterReply.ProtoReflect.Descriptor instead.
 func (*RegisterReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{18}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RegisterReply) GetBackendId() int64 {
@@ -1683,7 +1857,7 @@ type HeartbeatRequest struct {
 
 func (x *HeartbeatRequest) Reset() {
 	*x = HeartbeatRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[19]
+	mi := &file_fepb_fe_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1695,7 +1869,7 @@ func (x *HeartbeatRequest) String() string {
 func (*HeartbeatRequest) ProtoMessage() {}
 
 func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[19]
+	mi := &file_fepb_fe_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1708,7 +1882,7 @@ func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatRequest.ProtoReflect.Descriptor instead.
 func (*HeartbeatRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{19}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *HeartbeatRequest) GetBackendId() int64 {
@@ -1879,7 +2053,7 @@ type FlightPort struct {
 
 func (x *FlightPort) Reset() {
 	*x = FlightPort{}
-	mi := &file_fepb_fe_proto_msgTypes[20]
+	mi := &file_fepb_fe_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1891,7 +2065,7 @@ func (x *FlightPort) String() string {
 func (*FlightPort) ProtoMessage() {}
 
 func (x *FlightPort) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[20]
+	mi := &file_fepb_fe_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1904,7 +2078,7 @@ func (x *FlightPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlightPort.ProtoReflect.Descriptor instead.
 func (*FlightPort) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{20}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *FlightPort) GetPort() int32 {
@@ -1950,7 +2124,7 @@ type Findings struct {
 
 func (x *Findings) Reset() {
 	*x = Findings{}
-	mi := &file_fepb_fe_proto_msgTypes[21]
+	mi := &file_fepb_fe_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1962,7 +2136,7 @@ func (x *Findings) String() string {
 func (*Findings) ProtoMessage() {}
 
 func (x *Findings) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[21]
+	mi := &file_fepb_fe_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1975,7 +2149,7 @@ func (x *Findings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Findings.ProtoReflect.Descriptor instead.
 func (*Findings) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{21}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Findings) GetFailures() []*Failure {
@@ -2025,7 +2199,7 @@ type OverwriteWarning struct {
 
 func (x *OverwriteWarning) Reset() {
 	*x = OverwriteWarning{}
-	mi := &file_fepb_fe_proto_msgTypes[22]
+	mi := &file_fepb_fe_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2037,7 +2211,7 @@ func (x *OverwriteWarning) String() string {
 func (*OverwriteWarning) ProtoMessage() {}
 
 func (x *OverwriteWarning) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[22]
+	mi := &file_fepb_fe_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2050,7 +2224,7 @@ func (x *OverwriteWarning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverwriteWarning.ProtoReflect.Descriptor instead.
 func (*OverwriteWarning) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{22}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *OverwriteWarning) GetTableId() int64 {
@@ -2089,7 +2263,7 @@ type BackgroundJob struct {
 
 func (x *BackgroundJob) Reset() {
 	*x = BackgroundJob{}
-	mi := &file_fepb_fe_proto_msgTypes[23]
+	mi := &file_fepb_fe_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2101,7 +2275,7 @@ func (x *BackgroundJob) String() string {
 func (*BackgroundJob) ProtoMessage() {}
 
 func (x *BackgroundJob) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[23]
+	mi := &file_fepb_fe_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2114,7 +2288,7 @@ func (x *BackgroundJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackgroundJob.ProtoReflect.Descriptor instead.
 func (*BackgroundJob) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{23}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *BackgroundJob) GetKind() string {
@@ -2168,7 +2342,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_fepb_fe_proto_msgTypes[24]
+	mi := &file_fepb_fe_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2180,7 +2354,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[24]
+	mi := &file_fepb_fe_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2193,7 +2367,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{24}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Failure) GetKind() Failure_Kind {
@@ -2254,7 +2428,7 @@ type OrphanPartition struct {
 
 func (x *OrphanPartition) Reset() {
 	*x = OrphanPartition{}
-	mi := &file_fepb_fe_proto_msgTypes[25]
+	mi := &file_fepb_fe_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2266,7 +2440,7 @@ func (x *OrphanPartition) String() string {
 func (*OrphanPartition) ProtoMessage() {}
 
 func (x *OrphanPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[25]
+	mi := &file_fepb_fe_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2279,7 +2453,7 @@ func (x *OrphanPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrphanPartition.ProtoReflect.Descriptor instead.
 func (*OrphanPartition) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{25}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *OrphanPartition) GetId() int64 {
@@ -2370,7 +2544,7 @@ type IDRange struct {
 
 func (x *IDRange) Reset() {
 	*x = IDRange{}
-	mi := &file_fepb_fe_proto_msgTypes[26]
+	mi := &file_fepb_fe_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2382,7 +2556,7 @@ func (x *IDRange) String() string {
 func (*IDRange) ProtoMessage() {}
 
 func (x *IDRange) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[26]
+	mi := &file_fepb_fe_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2395,7 +2569,7 @@ func (x *IDRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IDRange.ProtoReflect.Descriptor instead.
 func (*IDRange) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{26}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *IDRange) GetFirst() int64 {
@@ -2444,7 +2618,7 @@ type ReplicaState struct {
 
 func (x *ReplicaState) Reset() {
 	*x = ReplicaState{}
-	mi := &file_fepb_fe_proto_msgTypes[27]
+	mi := &file_fepb_fe_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2456,7 +2630,7 @@ func (x *ReplicaState) String() string {
 func (*ReplicaState) ProtoMessage() {}
 
 func (x *ReplicaState) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[27]
+	mi := &file_fepb_fe_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2469,7 +2643,7 @@ func (x *ReplicaState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaState.ProtoReflect.Descriptor instead.
 func (*ReplicaState) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{27}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ReplicaState) GetPartitionId() int64 {
@@ -2599,14 +2773,16 @@ type HeartbeatReply struct {
 	// The metadata's clock.
 	ClockFsm int64 `protobuf:"varint,41,opt,name=clock_fsm,json=clockFsm,proto3" json:"clock_fsm,omitempty"`
 	// The silence after which a backend counts as dead. Releases up to 0.6.0 send 0.
-	DeadAfterMs   int64 `protobuf:"varint,42,opt,name=dead_after_ms,json=deadAfterMs,proto3" json:"dead_after_ms,omitempty"`
+	DeadAfterMs int64 `protobuf:"varint,42,opt,name=dead_after_ms,json=deadAfterMs,proto3" json:"dead_after_ms,omitempty"`
+	// As in Hints.
+	Suspects      map[int64]Suspicion `protobuf:"bytes,43,rep,name=suspects,proto3" json:"suspects,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value,enum=dorisgo.fepb.Suspicion"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *HeartbeatReply) Reset() {
 	*x = HeartbeatReply{}
-	mi := &file_fepb_fe_proto_msgTypes[28]
+	mi := &file_fepb_fe_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2618,7 +2794,7 @@ func (x *HeartbeatReply) String() string {
 func (*HeartbeatReply) ProtoMessage() {}
 
 func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[28]
+	mi := &file_fepb_fe_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2631,7 +2807,7 @@ func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatReply.ProtoReflect.Descriptor instead.
 func (*HeartbeatReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{28}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *HeartbeatReply) GetCatalogIndex() uint64 {
@@ -2711,6 +2887,13 @@ func (x *HeartbeatReply) GetDeadAfterMs() int64 {
 	return 0
 }
 
+func (x *HeartbeatReply) GetSuspects() map[int64]Suspicion {
+	if x != nil {
+		return x.Suspects
+	}
+	return nil
+}
+
 type BeginRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     []byte                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -2741,7 +2924,7 @@ type BeginRequest struct {
 
 func (x *BeginRequest) Reset() {
 	*x = BeginRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[29]
+	mi := &file_fepb_fe_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2753,7 +2936,7 @@ func (x *BeginRequest) String() string {
 func (*BeginRequest) ProtoMessage() {}
 
 func (x *BeginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[29]
+	mi := &file_fepb_fe_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2766,7 +2949,7 @@ func (x *BeginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginRequest.ProtoReflect.Descriptor instead.
 func (*BeginRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{29}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *BeginRequest) GetRequestId() []byte {
@@ -2900,7 +3083,7 @@ type Use struct {
 
 func (x *Use) Reset() {
 	*x = Use{}
-	mi := &file_fepb_fe_proto_msgTypes[30]
+	mi := &file_fepb_fe_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2912,7 +3095,7 @@ func (x *Use) String() string {
 func (*Use) ProtoMessage() {}
 
 func (x *Use) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[30]
+	mi := &file_fepb_fe_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2925,7 +3108,7 @@ func (x *Use) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Use.ProtoReflect.Descriptor instead.
 func (*Use) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{30}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Use) GetTableId() int64 {
@@ -2960,7 +3143,7 @@ type Base struct {
 
 func (x *Base) Reset() {
 	*x = Base{}
-	mi := &file_fepb_fe_proto_msgTypes[31]
+	mi := &file_fepb_fe_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2972,7 +3155,7 @@ func (x *Base) String() string {
 func (*Base) ProtoMessage() {}
 
 func (x *Base) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[31]
+	mi := &file_fepb_fe_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2985,7 +3168,7 @@ func (x *Base) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Base.ProtoReflect.Descriptor instead.
 func (*Base) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{31}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Base) GetPartitionId() int64 {
@@ -3024,7 +3207,7 @@ type BeginReply struct {
 
 func (x *BeginReply) Reset() {
 	*x = BeginReply{}
-	mi := &file_fepb_fe_proto_msgTypes[32]
+	mi := &file_fepb_fe_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3036,7 +3219,7 @@ func (x *BeginReply) String() string {
 func (*BeginReply) ProtoMessage() {}
 
 func (x *BeginReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[32]
+	mi := &file_fepb_fe_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3049,7 +3232,7 @@ func (x *BeginReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginReply.ProtoReflect.Descriptor instead.
 func (*BeginReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{32}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *BeginReply) GetTxnId() int64 {
@@ -3118,7 +3301,7 @@ type AwaitEarlierRequest struct {
 
 func (x *AwaitEarlierRequest) Reset() {
 	*x = AwaitEarlierRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[33]
+	mi := &file_fepb_fe_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3130,7 +3313,7 @@ func (x *AwaitEarlierRequest) String() string {
 func (*AwaitEarlierRequest) ProtoMessage() {}
 
 func (x *AwaitEarlierRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[33]
+	mi := &file_fepb_fe_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3143,7 +3326,7 @@ func (x *AwaitEarlierRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitEarlierRequest.ProtoReflect.Descriptor instead.
 func (*AwaitEarlierRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{33}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *AwaitEarlierRequest) GetTxnId() int64 {
@@ -3170,7 +3353,7 @@ type AwaitEarlierReply struct {
 
 func (x *AwaitEarlierReply) Reset() {
 	*x = AwaitEarlierReply{}
-	mi := &file_fepb_fe_proto_msgTypes[34]
+	mi := &file_fepb_fe_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3182,7 +3365,7 @@ func (x *AwaitEarlierReply) String() string {
 func (*AwaitEarlierReply) ProtoMessage() {}
 
 func (x *AwaitEarlierReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[34]
+	mi := &file_fepb_fe_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3195,7 +3378,7 @@ func (x *AwaitEarlierReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitEarlierReply.ProtoReflect.Descriptor instead.
 func (*AwaitEarlierReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{34}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *AwaitEarlierReply) GetCommitted() map[int64]int64 {
@@ -3223,7 +3406,7 @@ type TabletWrite struct {
 
 func (x *TabletWrite) Reset() {
 	*x = TabletWrite{}
-	mi := &file_fepb_fe_proto_msgTypes[35]
+	mi := &file_fepb_fe_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3235,7 +3418,7 @@ func (x *TabletWrite) String() string {
 func (*TabletWrite) ProtoMessage() {}
 
 func (x *TabletWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[35]
+	mi := &file_fepb_fe_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3248,7 +3431,7 @@ func (x *TabletWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TabletWrite.ProtoReflect.Descriptor instead.
 func (*TabletWrite) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{35}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *TabletWrite) GetTabletId() int64 {
@@ -3312,7 +3495,7 @@ type Copied struct {
 
 func (x *Copied) Reset() {
 	*x = Copied{}
-	mi := &file_fepb_fe_proto_msgTypes[36]
+	mi := &file_fepb_fe_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3324,7 +3507,7 @@ func (x *Copied) String() string {
 func (*Copied) ProtoMessage() {}
 
 func (x *Copied) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[36]
+	mi := &file_fepb_fe_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3337,7 +3520,7 @@ func (x *Copied) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Copied.ProtoReflect.Descriptor instead.
 func (*Copied) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{36}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Copied) GetShadowId() int64 {
@@ -3376,7 +3559,7 @@ type PartitionWrite struct {
 
 func (x *PartitionWrite) Reset() {
 	*x = PartitionWrite{}
-	mi := &file_fepb_fe_proto_msgTypes[37]
+	mi := &file_fepb_fe_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3388,7 +3571,7 @@ func (x *PartitionWrite) String() string {
 func (*PartitionWrite) ProtoMessage() {}
 
 func (x *PartitionWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[37]
+	mi := &file_fepb_fe_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3401,7 +3584,7 @@ func (x *PartitionWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionWrite.ProtoReflect.Descriptor instead.
 func (*PartitionWrite) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{37}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PartitionWrite) GetPartitionId() int64 {
@@ -3477,7 +3660,7 @@ type CommitRequest struct {
 
 func (x *CommitRequest) Reset() {
 	*x = CommitRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[38]
+	mi := &file_fepb_fe_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3489,7 +3672,7 @@ func (x *CommitRequest) String() string {
 func (*CommitRequest) ProtoMessage() {}
 
 func (x *CommitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[38]
+	mi := &file_fepb_fe_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3502,7 +3685,7 @@ func (x *CommitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitRequest.ProtoReflect.Descriptor instead.
 func (*CommitRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{38}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *CommitRequest) GetRequestId() []byte {
@@ -3655,7 +3838,7 @@ type Draft struct {
 
 func (x *Draft) Reset() {
 	*x = Draft{}
-	mi := &file_fepb_fe_proto_msgTypes[39]
+	mi := &file_fepb_fe_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3667,7 +3850,7 @@ func (x *Draft) String() string {
 func (*Draft) ProtoMessage() {}
 
 func (x *Draft) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[39]
+	mi := &file_fepb_fe_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3680,7 +3863,7 @@ func (x *Draft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draft.ProtoReflect.Descriptor instead.
 func (*Draft) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{39}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Draft) GetId() int64 {
@@ -3759,7 +3942,7 @@ type CommitReply struct {
 
 func (x *CommitReply) Reset() {
 	*x = CommitReply{}
-	mi := &file_fepb_fe_proto_msgTypes[40]
+	mi := &file_fepb_fe_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3771,7 +3954,7 @@ func (x *CommitReply) String() string {
 func (*CommitReply) ProtoMessage() {}
 
 func (x *CommitReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[40]
+	mi := &file_fepb_fe_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3784,7 +3967,7 @@ func (x *CommitReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitReply.ProtoReflect.Descriptor instead.
 func (*CommitReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{40}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *CommitReply) GetState() int32 {
@@ -3842,7 +4025,7 @@ type TokenHolder struct {
 
 func (x *TokenHolder) Reset() {
 	*x = TokenHolder{}
-	mi := &file_fepb_fe_proto_msgTypes[41]
+	mi := &file_fepb_fe_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3854,7 +4037,7 @@ func (x *TokenHolder) String() string {
 func (*TokenHolder) ProtoMessage() {}
 
 func (x *TokenHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[41]
+	mi := &file_fepb_fe_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3867,7 +4050,7 @@ func (x *TokenHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenHolder.ProtoReflect.Descriptor instead.
 func (*TokenHolder) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{41}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *TokenHolder) GetKey() uint64 {
@@ -3909,7 +4092,7 @@ type CheckTokenRequest struct {
 
 func (x *CheckTokenRequest) Reset() {
 	*x = CheckTokenRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[42]
+	mi := &file_fepb_fe_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3921,7 +4104,7 @@ func (x *CheckTokenRequest) String() string {
 func (*CheckTokenRequest) ProtoMessage() {}
 
 func (x *CheckTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[42]
+	mi := &file_fepb_fe_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3934,7 +4117,7 @@ func (x *CheckTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckTokenRequest.ProtoReflect.Descriptor instead.
 func (*CheckTokenRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{42}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *CheckTokenRequest) GetTableId() int64 {
@@ -3969,7 +4152,7 @@ type CheckTokenReply struct {
 
 func (x *CheckTokenReply) Reset() {
 	*x = CheckTokenReply{}
-	mi := &file_fepb_fe_proto_msgTypes[43]
+	mi := &file_fepb_fe_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3981,7 +4164,7 @@ func (x *CheckTokenReply) String() string {
 func (*CheckTokenReply) ProtoMessage() {}
 
 func (x *CheckTokenReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[43]
+	mi := &file_fepb_fe_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3994,7 +4177,7 @@ func (x *CheckTokenReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckTokenReply.ProtoReflect.Descriptor instead.
 func (*CheckTokenReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{43}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *CheckTokenReply) GetStored() *TokenHolder {
@@ -4024,7 +4207,7 @@ type MayStopRequest struct {
 
 func (x *MayStopRequest) Reset() {
 	*x = MayStopRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[44]
+	mi := &file_fepb_fe_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4036,7 +4219,7 @@ func (x *MayStopRequest) String() string {
 func (*MayStopRequest) ProtoMessage() {}
 
 func (x *MayStopRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[44]
+	mi := &file_fepb_fe_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4049,7 +4232,7 @@ func (x *MayStopRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayStopRequest.ProtoReflect.Descriptor instead.
 func (*MayStopRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{44}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *MayStopRequest) GetBackendId() int64 {
@@ -4083,7 +4266,7 @@ type MayStopReply struct {
 
 func (x *MayStopReply) Reset() {
 	*x = MayStopReply{}
-	mi := &file_fepb_fe_proto_msgTypes[45]
+	mi := &file_fepb_fe_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4095,7 +4278,7 @@ func (x *MayStopReply) String() string {
 func (*MayStopReply) ProtoMessage() {}
 
 func (x *MayStopReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[45]
+	mi := &file_fepb_fe_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4108,7 +4291,7 @@ func (x *MayStopReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayStopReply.ProtoReflect.Descriptor instead.
 func (*MayStopReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{45}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *MayStopReply) GetAwaited() []string {
@@ -4128,7 +4311,7 @@ type ReportLoginRequest struct {
 
 func (x *ReportLoginRequest) Reset() {
 	*x = ReportLoginRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[46]
+	mi := &file_fepb_fe_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4140,7 +4323,7 @@ func (x *ReportLoginRequest) String() string {
 func (*ReportLoginRequest) ProtoMessage() {}
 
 func (x *ReportLoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[46]
+	mi := &file_fepb_fe_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4153,7 +4336,7 @@ func (x *ReportLoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportLoginRequest.ProtoReflect.Descriptor instead.
 func (*ReportLoginRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{46}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ReportLoginRequest) GetUser() string {
@@ -4180,7 +4363,7 @@ type ReportLoginReply struct {
 
 func (x *ReportLoginReply) Reset() {
 	*x = ReportLoginReply{}
-	mi := &file_fepb_fe_proto_msgTypes[47]
+	mi := &file_fepb_fe_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4192,7 +4375,7 @@ func (x *ReportLoginReply) String() string {
 func (*ReportLoginReply) ProtoMessage() {}
 
 func (x *ReportLoginReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[47]
+	mi := &file_fepb_fe_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4205,7 +4388,7 @@ func (x *ReportLoginReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportLoginReply.ProtoReflect.Descriptor instead.
 func (*ReportLoginReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{47}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ReportLoginReply) GetCatalogIndex() uint64 {
@@ -4227,7 +4410,7 @@ type AbortRequest struct {
 
 func (x *AbortRequest) Reset() {
 	*x = AbortRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[48]
+	mi := &file_fepb_fe_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4239,7 +4422,7 @@ func (x *AbortRequest) String() string {
 func (*AbortRequest) ProtoMessage() {}
 
 func (x *AbortRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[48]
+	mi := &file_fepb_fe_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4252,7 +4435,7 @@ func (x *AbortRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortRequest.ProtoReflect.Descriptor instead.
 func (*AbortRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{48}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *AbortRequest) GetRequestId() []byte {
@@ -4291,7 +4474,7 @@ type AbortReply struct {
 
 func (x *AbortReply) Reset() {
 	*x = AbortReply{}
-	mi := &file_fepb_fe_proto_msgTypes[49]
+	mi := &file_fepb_fe_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4303,7 +4486,7 @@ func (x *AbortReply) String() string {
 func (*AbortReply) ProtoMessage() {}
 
 func (x *AbortReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[49]
+	mi := &file_fepb_fe_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4316,7 +4499,7 @@ func (x *AbortReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortReply.ProtoReflect.Descriptor instead.
 func (*AbortReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{49}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{50}
 }
 
 type FinishTwoPhaseRequest struct {
@@ -4339,7 +4522,7 @@ type FinishTwoPhaseRequest struct {
 
 func (x *FinishTwoPhaseRequest) Reset() {
 	*x = FinishTwoPhaseRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[50]
+	mi := &file_fepb_fe_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4351,7 +4534,7 @@ func (x *FinishTwoPhaseRequest) String() string {
 func (*FinishTwoPhaseRequest) ProtoMessage() {}
 
 func (x *FinishTwoPhaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[50]
+	mi := &file_fepb_fe_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4364,7 +4547,7 @@ func (x *FinishTwoPhaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhaseRequest.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhaseRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{50}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *FinishTwoPhaseRequest) GetRequestId() []byte {
@@ -4432,7 +4615,7 @@ type FinishTwoPhaseReply struct {
 
 func (x *FinishTwoPhaseReply) Reset() {
 	*x = FinishTwoPhaseReply{}
-	mi := &file_fepb_fe_proto_msgTypes[51]
+	mi := &file_fepb_fe_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4444,7 +4627,7 @@ func (x *FinishTwoPhaseReply) String() string {
 func (*FinishTwoPhaseReply) ProtoMessage() {}
 
 func (x *FinishTwoPhaseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[51]
+	mi := &file_fepb_fe_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4457,7 +4640,7 @@ func (x *FinishTwoPhaseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhaseReply.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhaseReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{51}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *FinishTwoPhaseReply) GetState() int32 {
@@ -4490,7 +4673,7 @@ type TakeOverRequest struct {
 
 func (x *TakeOverRequest) Reset() {
 	*x = TakeOverRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[52]
+	mi := &file_fepb_fe_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4502,7 +4685,7 @@ func (x *TakeOverRequest) String() string {
 func (*TakeOverRequest) ProtoMessage() {}
 
 func (x *TakeOverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[52]
+	mi := &file_fepb_fe_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4515,7 +4698,7 @@ func (x *TakeOverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOverRequest.ProtoReflect.Descriptor instead.
 func (*TakeOverRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{52}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *TakeOverRequest) GetBackendId() int64 {
@@ -4607,7 +4790,7 @@ type TakeOverReply struct {
 
 func (x *TakeOverReply) Reset() {
 	*x = TakeOverReply{}
-	mi := &file_fepb_fe_proto_msgTypes[53]
+	mi := &file_fepb_fe_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4619,7 +4802,7 @@ func (x *TakeOverReply) String() string {
 func (*TakeOverReply) ProtoMessage() {}
 
 func (x *TakeOverReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[53]
+	mi := &file_fepb_fe_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4632,7 +4815,7 @@ func (x *TakeOverReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOverReply.ProtoReflect.Descriptor instead.
 func (*TakeOverReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{53}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *TakeOverReply) GetState() int32 {
@@ -4702,7 +4885,7 @@ type ReleaseRequest struct {
 
 func (x *ReleaseRequest) Reset() {
 	*x = ReleaseRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[54]
+	mi := &file_fepb_fe_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4714,7 +4897,7 @@ func (x *ReleaseRequest) String() string {
 func (*ReleaseRequest) ProtoMessage() {}
 
 func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[54]
+	mi := &file_fepb_fe_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4727,7 +4910,7 @@ func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{54}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ReleaseRequest) GetBackendId() int64 {
@@ -4759,7 +4942,7 @@ type ReleaseReply struct {
 
 func (x *ReleaseReply) Reset() {
 	*x = ReleaseReply{}
-	mi := &file_fepb_fe_proto_msgTypes[55]
+	mi := &file_fepb_fe_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4771,7 +4954,7 @@ func (x *ReleaseReply) String() string {
 func (*ReleaseReply) ProtoMessage() {}
 
 func (x *ReleaseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[55]
+	mi := &file_fepb_fe_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4784,7 +4967,7 @@ func (x *ReleaseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseReply.ProtoReflect.Descriptor instead.
 func (*ReleaseReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{55}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{56}
 }
 
 type OutcomesRequest struct {
@@ -4799,7 +4982,7 @@ type OutcomesRequest struct {
 
 func (x *OutcomesRequest) Reset() {
 	*x = OutcomesRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[56]
+	mi := &file_fepb_fe_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4811,7 +4994,7 @@ func (x *OutcomesRequest) String() string {
 func (*OutcomesRequest) ProtoMessage() {}
 
 func (x *OutcomesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[56]
+	mi := &file_fepb_fe_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4824,7 +5007,7 @@ func (x *OutcomesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomesRequest.ProtoReflect.Descriptor instead.
 func (*OutcomesRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{56}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *OutcomesRequest) GetTxnIds() []int64 {
@@ -4856,7 +5039,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_fepb_fe_proto_msgTypes[57]
+	mi := &file_fepb_fe_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4868,7 +5051,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[57]
+	mi := &file_fepb_fe_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4881,7 +5064,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{57}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Outcome) GetTxnId() int64 {
@@ -4923,7 +5106,7 @@ type OutcomesReply struct {
 
 func (x *OutcomesReply) Reset() {
 	*x = OutcomesReply{}
-	mi := &file_fepb_fe_proto_msgTypes[58]
+	mi := &file_fepb_fe_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4935,7 +5118,7 @@ func (x *OutcomesReply) String() string {
 func (*OutcomesReply) ProtoMessage() {}
 
 func (x *OutcomesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[58]
+	mi := &file_fepb_fe_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4948,7 +5131,7 @@ func (x *OutcomesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomesReply.ProtoReflect.Descriptor instead.
 func (*OutcomesReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{58}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *OutcomesReply) GetOutcomes() []*Outcome {
@@ -4976,7 +5159,7 @@ type WatchCatalogRequest struct {
 
 func (x *WatchCatalogRequest) Reset() {
 	*x = WatchCatalogRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[59]
+	mi := &file_fepb_fe_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4988,7 +5171,7 @@ func (x *WatchCatalogRequest) String() string {
 func (*WatchCatalogRequest) ProtoMessage() {}
 
 func (x *WatchCatalogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[59]
+	mi := &file_fepb_fe_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5001,7 +5184,7 @@ func (x *WatchCatalogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchCatalogRequest.ProtoReflect.Descriptor instead.
 func (*WatchCatalogRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{59}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *WatchCatalogRequest) GetBackendId() int64 {
@@ -5046,7 +5229,7 @@ type CatalogEvent struct {
 
 func (x *CatalogEvent) Reset() {
 	*x = CatalogEvent{}
-	mi := &file_fepb_fe_proto_msgTypes[60]
+	mi := &file_fepb_fe_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5058,7 +5241,7 @@ func (x *CatalogEvent) String() string {
 func (*CatalogEvent) ProtoMessage() {}
 
 func (x *CatalogEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[60]
+	mi := &file_fepb_fe_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5071,7 +5254,7 @@ func (x *CatalogEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatalogEvent.ProtoReflect.Descriptor instead.
 func (*CatalogEvent) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{60}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *CatalogEvent) GetIndex() uint64 {
@@ -5194,7 +5377,7 @@ type CatalogIndexRequest struct {
 
 func (x *CatalogIndexRequest) Reset() {
 	*x = CatalogIndexRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[61]
+	mi := &file_fepb_fe_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5206,7 +5389,7 @@ func (x *CatalogIndexRequest) String() string {
 func (*CatalogIndexRequest) ProtoMessage() {}
 
 func (x *CatalogIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[61]
+	mi := &file_fepb_fe_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5219,7 +5402,7 @@ func (x *CatalogIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatalogIndexRequest.ProtoReflect.Descriptor instead.
 func (*CatalogIndexRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{61}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{62}
 }
 
 type CatalogIndexReply struct {
@@ -5231,7 +5414,7 @@ type CatalogIndexReply struct {
 
 func (x *CatalogIndexReply) Reset() {
 	*x = CatalogIndexReply{}
-	mi := &file_fepb_fe_proto_msgTypes[62]
+	mi := &file_fepb_fe_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5243,7 +5426,7 @@ func (x *CatalogIndexReply) String() string {
 func (*CatalogIndexReply) ProtoMessage() {}
 
 func (x *CatalogIndexReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[62]
+	mi := &file_fepb_fe_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5256,7 +5439,7 @@ func (x *CatalogIndexReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatalogIndexReply.ProtoReflect.Descriptor instead.
 func (*CatalogIndexReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{62}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *CatalogIndexReply) GetIndex() uint64 {
@@ -5276,7 +5459,7 @@ type ReadIndexRequest struct {
 
 func (x *ReadIndexRequest) Reset() {
 	*x = ReadIndexRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[63]
+	mi := &file_fepb_fe_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5288,7 +5471,7 @@ func (x *ReadIndexRequest) String() string {
 func (*ReadIndexRequest) ProtoMessage() {}
 
 func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[63]
+	mi := &file_fepb_fe_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5301,7 +5484,7 @@ func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexRequest.ProtoReflect.Descriptor instead.
 func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{63}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ReadIndexRequest) GetStrong() bool {
@@ -5322,7 +5505,7 @@ type ReadIndexReply struct {
 
 func (x *ReadIndexReply) Reset() {
 	*x = ReadIndexReply{}
-	mi := &file_fepb_fe_proto_msgTypes[64]
+	mi := &file_fepb_fe_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5334,7 +5517,7 @@ func (x *ReadIndexReply) String() string {
 func (*ReadIndexReply) ProtoMessage() {}
 
 func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[64]
+	mi := &file_fepb_fe_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5347,7 +5530,7 @@ func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexReply.ProtoReflect.Descriptor instead.
 func (*ReadIndexReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{64}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ReadIndexReply) GetIndex() uint64 {
@@ -5376,7 +5559,7 @@ type ChangeRequest struct {
 
 func (x *ChangeRequest) Reset() {
 	*x = ChangeRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[65]
+	mi := &file_fepb_fe_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5388,7 +5571,7 @@ func (x *ChangeRequest) String() string {
 func (*ChangeRequest) ProtoMessage() {}
 
 func (x *ChangeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[65]
+	mi := &file_fepb_fe_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5401,7 +5584,7 @@ func (x *ChangeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeRequest.ProtoReflect.Descriptor instead.
 func (*ChangeRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{65}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ChangeRequest) GetCommand() []byte {
@@ -5428,7 +5611,7 @@ type ChangeReply struct {
 
 func (x *ChangeReply) Reset() {
 	*x = ChangeReply{}
-	mi := &file_fepb_fe_proto_msgTypes[66]
+	mi := &file_fepb_fe_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5440,7 +5623,7 @@ func (x *ChangeReply) String() string {
 func (*ChangeReply) ProtoMessage() {}
 
 func (x *ChangeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[66]
+	mi := &file_fepb_fe_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5453,7 +5636,7 @@ func (x *ChangeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeReply.ProtoReflect.Descriptor instead.
 func (*ChangeReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{66}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ChangeReply) GetResult() []byte {
@@ -5475,7 +5658,7 @@ type StateHashRequest struct {
 
 func (x *StateHashRequest) Reset() {
 	*x = StateHashRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[67]
+	mi := &file_fepb_fe_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5487,7 +5670,7 @@ func (x *StateHashRequest) String() string {
 func (*StateHashRequest) ProtoMessage() {}
 
 func (x *StateHashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[67]
+	mi := &file_fepb_fe_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5500,7 +5683,7 @@ func (x *StateHashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateHashRequest.ProtoReflect.Descriptor instead.
 func (*StateHashRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{67}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *StateHashRequest) GetIndex() uint64 {
@@ -5527,7 +5710,7 @@ type StateHashReply struct {
 
 func (x *StateHashReply) Reset() {
 	*x = StateHashReply{}
-	mi := &file_fepb_fe_proto_msgTypes[68]
+	mi := &file_fepb_fe_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5539,7 +5722,7 @@ func (x *StateHashReply) String() string {
 func (*StateHashReply) ProtoMessage() {}
 
 func (x *StateHashReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[68]
+	mi := &file_fepb_fe_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5552,7 +5735,7 @@ func (x *StateHashReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateHashReply.ProtoReflect.Descriptor instead.
 func (*StateHashReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{68}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *StateHashReply) GetIndex() uint64 {
@@ -5579,7 +5762,7 @@ type GonePartitionsRequest struct {
 
 func (x *GonePartitionsRequest) Reset() {
 	*x = GonePartitionsRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[69]
+	mi := &file_fepb_fe_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5591,7 +5774,7 @@ func (x *GonePartitionsRequest) String() string {
 func (*GonePartitionsRequest) ProtoMessage() {}
 
 func (x *GonePartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[69]
+	mi := &file_fepb_fe_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5604,7 +5787,7 @@ func (x *GonePartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GonePartitionsRequest.ProtoReflect.Descriptor instead.
 func (*GonePartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{69}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *GonePartitionsRequest) GetPartitionIds() []int64 {
@@ -5631,7 +5814,7 @@ type GonePartitionsReply struct {
 
 func (x *GonePartitionsReply) Reset() {
 	*x = GonePartitionsReply{}
-	mi := &file_fepb_fe_proto_msgTypes[70]
+	mi := &file_fepb_fe_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5643,7 +5826,7 @@ func (x *GonePartitionsReply) String() string {
 func (*GonePartitionsReply) ProtoMessage() {}
 
 func (x *GonePartitionsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[70]
+	mi := &file_fepb_fe_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5656,7 +5839,7 @@ func (x *GonePartitionsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GonePartitionsReply.ProtoReflect.Descriptor instead.
 func (*GonePartitionsReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{70}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *GonePartitionsReply) GetPartitionIds() []int64 {
@@ -5682,7 +5865,7 @@ type GroupTableRequest struct {
 
 func (x *GroupTableRequest) Reset() {
 	*x = GroupTableRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[71]
+	mi := &file_fepb_fe_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5694,7 +5877,7 @@ func (x *GroupTableRequest) String() string {
 func (*GroupTableRequest) ProtoMessage() {}
 
 func (x *GroupTableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[71]
+	mi := &file_fepb_fe_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5707,7 +5890,7 @@ func (x *GroupTableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupTableRequest.ProtoReflect.Descriptor instead.
 func (*GroupTableRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{71}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *GroupTableRequest) GetTableId() int64 {
@@ -5727,7 +5910,7 @@ type GroupTableReply struct {
 
 func (x *GroupTableReply) Reset() {
 	*x = GroupTableReply{}
-	mi := &file_fepb_fe_proto_msgTypes[72]
+	mi := &file_fepb_fe_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5739,7 +5922,7 @@ func (x *GroupTableReply) String() string {
 func (*GroupTableReply) ProtoMessage() {}
 
 func (x *GroupTableReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[72]
+	mi := &file_fepb_fe_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5752,7 +5935,7 @@ func (x *GroupTableReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupTableReply.ProtoReflect.Descriptor instead.
 func (*GroupTableReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{72}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *GroupTableReply) GetTable() []byte {
@@ -5773,7 +5956,7 @@ type GoneReplicasRequest struct {
 
 func (x *GoneReplicasRequest) Reset() {
 	*x = GoneReplicasRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[73]
+	mi := &file_fepb_fe_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5785,7 +5968,7 @@ func (x *GoneReplicasRequest) String() string {
 func (*GoneReplicasRequest) ProtoMessage() {}
 
 func (x *GoneReplicasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[73]
+	mi := &file_fepb_fe_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5798,7 +5981,7 @@ func (x *GoneReplicasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GoneReplicasRequest.ProtoReflect.Descriptor instead.
 func (*GoneReplicasRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{73}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *GoneReplicasRequest) GetBackendId() int64 {
@@ -5832,7 +6015,7 @@ type GoneReplicasReply struct {
 
 func (x *GoneReplicasReply) Reset() {
 	*x = GoneReplicasReply{}
-	mi := &file_fepb_fe_proto_msgTypes[74]
+	mi := &file_fepb_fe_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5844,7 +6027,7 @@ func (x *GoneReplicasReply) String() string {
 func (*GoneReplicasReply) ProtoMessage() {}
 
 func (x *GoneReplicasReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[74]
+	mi := &file_fepb_fe_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5857,7 +6040,7 @@ func (x *GoneReplicasReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GoneReplicasReply.ProtoReflect.Descriptor instead.
 func (*GoneReplicasReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{74}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *GoneReplicasReply) GetReplicaIds() []int64 {
@@ -5875,7 +6058,7 @@ type WatchHintsRequest struct {
 
 func (x *WatchHintsRequest) Reset() {
 	*x = WatchHintsRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[75]
+	mi := &file_fepb_fe_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5887,7 +6070,7 @@ func (x *WatchHintsRequest) String() string {
 func (*WatchHintsRequest) ProtoMessage() {}
 
 func (x *WatchHintsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[75]
+	mi := &file_fepb_fe_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5900,7 +6083,7 @@ func (x *WatchHintsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchHintsRequest.ProtoReflect.Descriptor instead.
 func (*WatchHintsRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{75}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{76}
 }
 
 // Hints help to route loads and scans, and decide nothing.
@@ -5912,14 +6095,16 @@ type Hints struct {
 	// Over how many BEs the loads of saturated tables go, by table.
 	Spread map[int64]int32 `protobuf:"bytes,3,rep,name=spread,proto3" json:"spread,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// By backend. Frontends relay the scans of the others.
-	Flight        map[int64]*FlightPort `protobuf:"bytes,4,rep,name=flight,proto3" json:"flight,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Flight map[int64]*FlightPort `protobuf:"bytes,4,rep,name=flight,proto3" json:"flight,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// What the leader's pings have found, by backend.
+	Suspects      map[int64]Suspicion `protobuf:"bytes,5,rep,name=suspects,proto3" json:"suspects,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value,enum=dorisgo.fepb.Suspicion"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Hints) Reset() {
 	*x = Hints{}
-	mi := &file_fepb_fe_proto_msgTypes[76]
+	mi := &file_fepb_fe_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5931,7 +6116,7 @@ func (x *Hints) String() string {
 func (*Hints) ProtoMessage() {}
 
 func (x *Hints) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[76]
+	mi := &file_fepb_fe_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5944,7 +6129,7 @@ func (x *Hints) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hints.ProtoReflect.Descriptor instead.
 func (*Hints) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{76}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Hints) GetStopping() []int64 {
@@ -5975,6 +6160,13 @@ func (x *Hints) GetFlight() map[int64]*FlightPort {
 	return nil
 }
 
+func (x *Hints) GetSuspects() map[int64]Suspicion {
+	if x != nil {
+		return x.Suspects
+	}
+	return nil
+}
+
 type ShowRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Who asks, in which database.
@@ -5991,7 +6183,7 @@ type ShowRequest struct {
 
 func (x *ShowRequest) Reset() {
 	*x = ShowRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[77]
+	mi := &file_fepb_fe_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6003,7 +6195,7 @@ func (x *ShowRequest) String() string {
 func (*ShowRequest) ProtoMessage() {}
 
 func (x *ShowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[77]
+	mi := &file_fepb_fe_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6016,7 +6208,7 @@ func (x *ShowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowRequest.ProtoReflect.Descriptor instead.
 func (*ShowRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{77}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ShowRequest) GetUser() string {
@@ -6064,7 +6256,7 @@ type ShowReply struct {
 
 func (x *ShowReply) Reset() {
 	*x = ShowReply{}
-	mi := &file_fepb_fe_proto_msgTypes[78]
+	mi := &file_fepb_fe_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6076,7 +6268,7 @@ func (x *ShowReply) String() string {
 func (*ShowReply) ProtoMessage() {}
 
 func (x *ShowReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[78]
+	mi := &file_fepb_fe_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6089,7 +6281,7 @@ func (x *ShowReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowReply.ProtoReflect.Descriptor instead.
 func (*ShowReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{78}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ShowReply) GetColumns() []string {
@@ -6115,7 +6307,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_fepb_fe_proto_msgTypes[79]
+	mi := &file_fepb_fe_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6127,7 +6319,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[79]
+	mi := &file_fepb_fe_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6140,7 +6332,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{79}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Row) GetCells() []string {
@@ -6158,7 +6350,7 @@ type ProcessesRequest struct {
 
 func (x *ProcessesRequest) Reset() {
 	*x = ProcessesRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[80]
+	mi := &file_fepb_fe_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6170,7 +6362,7 @@ func (x *ProcessesRequest) String() string {
 func (*ProcessesRequest) ProtoMessage() {}
 
 func (x *ProcessesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[80]
+	mi := &file_fepb_fe_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6183,7 +6375,7 @@ func (x *ProcessesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessesRequest.ProtoReflect.Descriptor instead.
 func (*ProcessesRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{80}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{81}
 }
 
 type ProcessesReply struct {
@@ -6195,7 +6387,7 @@ type ProcessesReply struct {
 
 func (x *ProcessesReply) Reset() {
 	*x = ProcessesReply{}
-	mi := &file_fepb_fe_proto_msgTypes[81]
+	mi := &file_fepb_fe_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6207,7 +6399,7 @@ func (x *ProcessesReply) String() string {
 func (*ProcessesReply) ProtoMessage() {}
 
 func (x *ProcessesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[81]
+	mi := &file_fepb_fe_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6220,7 +6412,7 @@ func (x *ProcessesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessesReply.ProtoReflect.Descriptor instead.
 func (*ProcessesReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{81}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ProcessesReply) GetProcesses() []*Process {
@@ -6246,7 +6438,7 @@ type Process struct {
 
 func (x *Process) Reset() {
 	*x = Process{}
-	mi := &file_fepb_fe_proto_msgTypes[82]
+	mi := &file_fepb_fe_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6258,7 +6450,7 @@ func (x *Process) String() string {
 func (*Process) ProtoMessage() {}
 
 func (x *Process) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[82]
+	mi := &file_fepb_fe_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6271,7 +6463,7 @@ func (x *Process) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Process.ProtoReflect.Descriptor instead.
 func (*Process) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{82}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Process) GetId() uint32 {
@@ -6334,7 +6526,7 @@ type SlowQueriesRequest struct {
 
 func (x *SlowQueriesRequest) Reset() {
 	*x = SlowQueriesRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[83]
+	mi := &file_fepb_fe_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6346,7 +6538,7 @@ func (x *SlowQueriesRequest) String() string {
 func (*SlowQueriesRequest) ProtoMessage() {}
 
 func (x *SlowQueriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[83]
+	mi := &file_fepb_fe_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6359,7 +6551,7 @@ func (x *SlowQueriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowQueriesRequest.ProtoReflect.Descriptor instead.
 func (*SlowQueriesRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{83}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *SlowQueriesRequest) GetUser() string {
@@ -6386,7 +6578,7 @@ type SlowQueriesReply struct {
 
 func (x *SlowQueriesReply) Reset() {
 	*x = SlowQueriesReply{}
-	mi := &file_fepb_fe_proto_msgTypes[84]
+	mi := &file_fepb_fe_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6398,7 +6590,7 @@ func (x *SlowQueriesReply) String() string {
 func (*SlowQueriesReply) ProtoMessage() {}
 
 func (x *SlowQueriesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[84]
+	mi := &file_fepb_fe_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6411,7 +6603,7 @@ func (x *SlowQueriesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowQueriesReply.ProtoReflect.Descriptor instead.
 func (*SlowQueriesReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{84}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *SlowQueriesReply) GetQueries() []*SlowQuery {
@@ -6441,7 +6633,7 @@ type SlowQuery struct {
 
 func (x *SlowQuery) Reset() {
 	*x = SlowQuery{}
-	mi := &file_fepb_fe_proto_msgTypes[85]
+	mi := &file_fepb_fe_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6453,7 +6645,7 @@ func (x *SlowQuery) String() string {
 func (*SlowQuery) ProtoMessage() {}
 
 func (x *SlowQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[85]
+	mi := &file_fepb_fe_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6466,7 +6658,7 @@ func (x *SlowQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowQuery.ProtoReflect.Descriptor instead.
 func (*SlowQuery) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{85}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *SlowQuery) GetId() string {
@@ -6552,7 +6744,7 @@ type KillRequest struct {
 
 func (x *KillRequest) Reset() {
 	*x = KillRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[86]
+	mi := &file_fepb_fe_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6564,7 +6756,7 @@ func (x *KillRequest) String() string {
 func (*KillRequest) ProtoMessage() {}
 
 func (x *KillRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[86]
+	mi := &file_fepb_fe_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6577,7 +6769,7 @@ func (x *KillRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillRequest.ProtoReflect.Descriptor instead.
 func (*KillRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{86}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *KillRequest) GetId() uint32 {
@@ -6611,7 +6803,7 @@ type KillReply struct {
 
 func (x *KillReply) Reset() {
 	*x = KillReply{}
-	mi := &file_fepb_fe_proto_msgTypes[87]
+	mi := &file_fepb_fe_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6623,7 +6815,7 @@ func (x *KillReply) String() string {
 func (*KillReply) ProtoMessage() {}
 
 func (x *KillReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[87]
+	mi := &file_fepb_fe_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6636,7 +6828,7 @@ func (x *KillReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillReply.ProtoReflect.Descriptor instead.
 func (*KillReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{87}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *KillReply) GetFound() bool {
@@ -6663,7 +6855,7 @@ type RedirectRequest struct {
 
 func (x *RedirectRequest) Reset() {
 	*x = RedirectRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[88]
+	mi := &file_fepb_fe_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6675,7 +6867,7 @@ func (x *RedirectRequest) String() string {
 func (*RedirectRequest) ProtoMessage() {}
 
 func (x *RedirectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[88]
+	mi := &file_fepb_fe_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6688,7 +6880,7 @@ func (x *RedirectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedirectRequest.ProtoReflect.Descriptor instead.
 func (*RedirectRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{88}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *RedirectRequest) GetMethod() string {
@@ -6750,7 +6942,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_fepb_fe_proto_msgTypes[89]
+	mi := &file_fepb_fe_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6762,7 +6954,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[89]
+	mi := &file_fepb_fe_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6775,7 +6967,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{89}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Header) GetName() string {
@@ -6803,7 +6995,7 @@ type RedirectReply struct {
 
 func (x *RedirectReply) Reset() {
 	*x = RedirectReply{}
-	mi := &file_fepb_fe_proto_msgTypes[90]
+	mi := &file_fepb_fe_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6815,7 +7007,7 @@ func (x *RedirectReply) String() string {
 func (*RedirectReply) ProtoMessage() {}
 
 func (x *RedirectReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[90]
+	mi := &file_fepb_fe_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6828,7 +7020,7 @@ func (x *RedirectReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedirectReply.ProtoReflect.Descriptor instead.
 func (*RedirectReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{90}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *RedirectReply) GetStatus() int32 {
@@ -6892,7 +7084,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\vmax_columns\x18\x03 \x01(\x05R\n" +
 	"maxColumns\",\n" +
 	"\rStatusRequest\x12\x1b\n" +
-	"\tserver_id\x18\x01 \x01(\tR\bserverId\"\x9f\x04\n" +
+	"\tserver_id\x18\x01 \x01(\tR\bserverId\"\xd5\x04\n" +
 	"\vStatusReply\x12\x1b\n" +
 	"\tserver_id\x18\x01 \x01(\tR\bserverId\x12\x1d\n" +
 	"\n" +
@@ -6918,7 +7110,18 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x0ecaller_applied\x18\x10 \x01(\x04R\rcallerApplied\x12\x1f\n" +
 	"\vflight_port\x18\x11 \x01(\x05R\n" +
 	"flightPort\x12&\n" +
-	"\x04site\x18\x12 \x01(\v2\x12.dorisgo.fepb.SiteR\x04site\"4\n" +
+	"\x04site\x18\x12 \x01(\v2\x12.dorisgo.fepb.SiteR\x04site\x124\n" +
+	"\x06health\x18\x13 \x01(\v2\x1c.dorisgo.fepb.FrontendHealthR\x06health\"\x86\x02\n" +
+	"\x0eFrontendHealth\x12\x16\n" +
+	"\x06usable\x18\x01 \x03(\x03R\x06usable\x12\x16\n" +
+	"\x06mutual\x18\x02 \x03(\x03R\x06mutual\x12(\n" +
+	"\x10backend_delay_us\x18\x03 \x01(\x03R\x0ebackendDelayUs\x12\x17\n" +
+	"\adisk_us\x18\x04 \x01(\x03R\x06diskUs\x12\x1d\n" +
+	"\n" +
+	"disk_hangs\x18\x05 \x01(\bR\tdiskHangs\x12\x1c\n" +
+	"\tunreached\x18\x06 \x03(\tR\tunreached\x12*\n" +
+	"\x11frontend_delay_us\x18\a \x01(\x03R\x0ffrontendDelayUs\x12\x18\n" +
+	"\aunready\x18\b \x01(\tR\aunready\"4\n" +
 	"\x04Site\x12\x12\n" +
 	"\x04zone\x18\x01 \x01(\tR\x04zone\x12\x18\n" +
 	"\amachine\x18\x02 \x01(\tR\amachine\"I\n" +
@@ -7122,7 +7325,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"cold_bytes\x18\x16 \x01(\x03R\tcoldBytes\x12\x12\n" +
 	"\x04warm\x18\x17 \x01(\bR\x04warm\x12\x1d\n" +
 	"\n" +
-	"dead_bytes\x18\x18 \x01(\x03R\tdeadBytes\"\xd0\x03\n" +
+	"dead_bytes\x18\x18 \x01(\x03R\tdeadBytes\"\xee\x04\n" +
 	"\x0eHeartbeatReply\x12#\n" +
 	"\rcatalog_index\x18\x01 \x01(\x04R\fcatalogIndex\x12C\n" +
 	"\avisible\x18\x02 \x03(\v2).dorisgo.fepb.HeartbeatReply.VisibleEntryR\avisible\x12\x1c\n" +
@@ -7134,10 +7337,14 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\tforgotten\x18\x1e \x03(\v2\x15.dorisgo.fepb.IDRangeR\tforgotten\x12!\n" +
 	"\froom_returns\x18( \x01(\x04R\vroomReturns\x12\x1b\n" +
 	"\tclock_fsm\x18) \x01(\x03R\bclockFsm\x12\"\n" +
-	"\rdead_after_ms\x18* \x01(\x03R\vdeadAfterMs\x1a:\n" +
+	"\rdead_after_ms\x18* \x01(\x03R\vdeadAfterMs\x12F\n" +
+	"\bsuspects\x18+ \x03(\v2*.dorisgo.fepb.HeartbeatReply.SuspectsEntryR\bsuspects\x1a:\n" +
 	"\fVisibleEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x91\x04\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1aT\n" +
+	"\rSuspectsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x03R\x03key\x12-\n" +
+	"\x05value\x18\x02 \x01(\x0e2\x17.dorisgo.fepb.SuspicionR\x05value:\x028\x01\"\x91\x04\n" +
 	"\fBeginRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12\x13\n" +
@@ -7408,18 +7615,22 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x11GoneReplicasReply\x12\x1f\n" +
 	"\vreplica_ids\x18\x01 \x03(\x03R\n" +
 	"replicaIds\"\x13\n" +
-	"\x11WatchHintsRequest\"\xb9\x02\n" +
+	"\x11WatchHintsRequest\"\xce\x03\n" +
 	"\x05Hints\x12\x1a\n" +
 	"\bstopping\x18\x01 \x03(\x03R\bstopping\x12\x12\n" +
 	"\x04full\x18\x02 \x03(\x03R\x04full\x127\n" +
 	"\x06spread\x18\x03 \x03(\v2\x1f.dorisgo.fepb.Hints.SpreadEntryR\x06spread\x127\n" +
-	"\x06flight\x18\x04 \x03(\v2\x1f.dorisgo.fepb.Hints.FlightEntryR\x06flight\x1a9\n" +
+	"\x06flight\x18\x04 \x03(\v2\x1f.dorisgo.fepb.Hints.FlightEntryR\x06flight\x12=\n" +
+	"\bsuspects\x18\x05 \x03(\v2!.dorisgo.fepb.Hints.SuspectsEntryR\bsuspects\x1a9\n" +
 	"\vSpreadEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\x1aS\n" +
 	"\vFlightEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12.\n" +
-	"\x05value\x18\x02 \x01(\v2\x18.dorisgo.fepb.FlightPortR\x05value:\x028\x01\"\xa2\x01\n" +
+	"\x05value\x18\x02 \x01(\v2\x18.dorisgo.fepb.FlightPortR\x05value:\x028\x01\x1aT\n" +
+	"\rSuspectsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x03R\x03key\x12-\n" +
+	"\x05value\x18\x02 \x01(\x0e2\x17.dorisgo.fepb.SuspicionR\x05value:\x028\x01\"\xa2\x01\n" +
 	"\vShowRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x0e\n" +
 	"\x02db\x18\x02 \x01(\tR\x02db\x12\x1c\n" +
@@ -7491,7 +7702,15 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\tTableFate\x12\x0f\n" +
 	"\vTABLE_LIVES\x10\x00\x12\x12\n" +
 	"\x0eTABLE_RECYCLED\x10\x01\x12\x10\n" +
-	"\fTABLE_ERASED\x10\x022\x84\x11\n" +
+	"\fTABLE_ERASED\x10\x02*F\n" +
+	"\tSuspicion\x12\t\n" +
+	"\x05SOUND\x10\x00\x12\f\n" +
+	"\bDOUBTFUL\x10\x01\x12\b\n" +
+	"\x04SLOW\x10\x02\x12\n" +
+	"\n" +
+	"\x06SILENT\x10\x03\x12\n" +
+	"\n" +
+	"\x06BROKEN\x10\x042\x84\x11\n" +
 	"\bFrontend\x12I\n" +
 	"\tHeartbeat\x12\x1e.dorisgo.fepb.HeartbeatRequest\x1a\x1c.dorisgo.fepb.HeartbeatReply\x12=\n" +
 	"\x05Begin\x12\x1a.dorisgo.fepb.BeginRequest\x1a\x18.dorisgo.fepb.BeginReply\x12@\n" +
@@ -7543,240 +7762,249 @@ func file_fepb_fe_proto_rawDescGZIP() []byte {
 	return file_fepb_fe_proto_rawDescData
 }
 
-var file_fepb_fe_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_fepb_fe_proto_msgTypes = make([]protoimpl.MessageInfo, 102)
+var file_fepb_fe_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
+var file_fepb_fe_proto_msgTypes = make([]protoimpl.MessageInfo, 105)
 var file_fepb_fe_proto_goTypes = []any{
 	(WalCopy)(0),                  // 0: dorisgo.fepb.WalCopy
 	(TableFate)(0),                // 1: dorisgo.fepb.TableFate
-	(Failure_Kind)(0),             // 2: dorisgo.fepb.Failure.Kind
-	(*TakeIDsRequest)(nil),        // 3: dorisgo.fepb.TakeIDsRequest
-	(*TakeIDsReply)(nil),          // 4: dorisgo.fepb.TakeIDsReply
-	(*AddPartitionsRequest)(nil),  // 5: dorisgo.fepb.AddPartitionsRequest
-	(*AddPartitionsReply)(nil),    // 6: dorisgo.fepb.AddPartitionsReply
-	(*EnsureTableRequest)(nil),    // 7: dorisgo.fepb.EnsureTableRequest
-	(*WantedColumn)(nil),          // 8: dorisgo.fepb.WantedColumn
-	(*EnsureTableReply)(nil),      // 9: dorisgo.fepb.EnsureTableReply
-	(*StatusRequest)(nil),         // 10: dorisgo.fepb.StatusRequest
-	(*StatusReply)(nil),           // 11: dorisgo.fepb.StatusReply
-	(*Site)(nil),                  // 12: dorisgo.fepb.Site
-	(*PromiseRequest)(nil),        // 13: dorisgo.fepb.PromiseRequest
-	(*PromiseReply)(nil),          // 14: dorisgo.fepb.PromiseReply
-	(*JoinRequest)(nil),           // 15: dorisgo.fepb.JoinRequest
-	(*JoinReply)(nil),             // 16: dorisgo.fepb.JoinReply
-	(*Owner)(nil),                 // 17: dorisgo.fepb.Owner
-	(*Dir)(nil),                   // 18: dorisgo.fepb.Dir
-	(*RegisterRequest)(nil),       // 19: dorisgo.fepb.RegisterRequest
-	(*LogMark)(nil),               // 20: dorisgo.fepb.LogMark
-	(*RegisterReply)(nil),         // 21: dorisgo.fepb.RegisterReply
-	(*HeartbeatRequest)(nil),      // 22: dorisgo.fepb.HeartbeatRequest
-	(*FlightPort)(nil),            // 23: dorisgo.fepb.FlightPort
-	(*Findings)(nil),              // 24: dorisgo.fepb.Findings
-	(*OverwriteWarning)(nil),      // 25: dorisgo.fepb.OverwriteWarning
-	(*BackgroundJob)(nil),         // 26: dorisgo.fepb.BackgroundJob
-	(*Failure)(nil),               // 27: dorisgo.fepb.Failure
-	(*OrphanPartition)(nil),       // 28: dorisgo.fepb.OrphanPartition
-	(*IDRange)(nil),               // 29: dorisgo.fepb.IDRange
-	(*ReplicaState)(nil),          // 30: dorisgo.fepb.ReplicaState
-	(*HeartbeatReply)(nil),        // 31: dorisgo.fepb.HeartbeatReply
-	(*BeginRequest)(nil),          // 32: dorisgo.fepb.BeginRequest
-	(*Use)(nil),                   // 33: dorisgo.fepb.Use
-	(*Base)(nil),                  // 34: dorisgo.fepb.Base
-	(*BeginReply)(nil),            // 35: dorisgo.fepb.BeginReply
-	(*AwaitEarlierRequest)(nil),   // 36: dorisgo.fepb.AwaitEarlierRequest
-	(*AwaitEarlierReply)(nil),     // 37: dorisgo.fepb.AwaitEarlierReply
-	(*TabletWrite)(nil),           // 38: dorisgo.fepb.TabletWrite
-	(*Copied)(nil),                // 39: dorisgo.fepb.Copied
-	(*PartitionWrite)(nil),        // 40: dorisgo.fepb.PartitionWrite
-	(*CommitRequest)(nil),         // 41: dorisgo.fepb.CommitRequest
-	(*Draft)(nil),                 // 42: dorisgo.fepb.Draft
-	(*CommitReply)(nil),           // 43: dorisgo.fepb.CommitReply
-	(*TokenHolder)(nil),           // 44: dorisgo.fepb.TokenHolder
-	(*CheckTokenRequest)(nil),     // 45: dorisgo.fepb.CheckTokenRequest
-	(*CheckTokenReply)(nil),       // 46: dorisgo.fepb.CheckTokenReply
-	(*MayStopRequest)(nil),        // 47: dorisgo.fepb.MayStopRequest
-	(*MayStopReply)(nil),          // 48: dorisgo.fepb.MayStopReply
-	(*ReportLoginRequest)(nil),    // 49: dorisgo.fepb.ReportLoginRequest
-	(*ReportLoginReply)(nil),      // 50: dorisgo.fepb.ReportLoginReply
-	(*AbortRequest)(nil),          // 51: dorisgo.fepb.AbortRequest
-	(*AbortReply)(nil),            // 52: dorisgo.fepb.AbortReply
-	(*FinishTwoPhaseRequest)(nil), // 53: dorisgo.fepb.FinishTwoPhaseRequest
-	(*FinishTwoPhaseReply)(nil),   // 54: dorisgo.fepb.FinishTwoPhaseReply
-	(*TakeOverRequest)(nil),       // 55: dorisgo.fepb.TakeOverRequest
-	(*TakeOverReply)(nil),         // 56: dorisgo.fepb.TakeOverReply
-	(*ReleaseRequest)(nil),        // 57: dorisgo.fepb.ReleaseRequest
-	(*ReleaseReply)(nil),          // 58: dorisgo.fepb.ReleaseReply
-	(*OutcomesRequest)(nil),       // 59: dorisgo.fepb.OutcomesRequest
-	(*Outcome)(nil),               // 60: dorisgo.fepb.Outcome
-	(*OutcomesReply)(nil),         // 61: dorisgo.fepb.OutcomesReply
-	(*WatchCatalogRequest)(nil),   // 62: dorisgo.fepb.WatchCatalogRequest
-	(*CatalogEvent)(nil),          // 63: dorisgo.fepb.CatalogEvent
-	(*CatalogIndexRequest)(nil),   // 64: dorisgo.fepb.CatalogIndexRequest
-	(*CatalogIndexReply)(nil),     // 65: dorisgo.fepb.CatalogIndexReply
-	(*ReadIndexRequest)(nil),      // 66: dorisgo.fepb.ReadIndexRequest
-	(*ReadIndexReply)(nil),        // 67: dorisgo.fepb.ReadIndexReply
-	(*ChangeRequest)(nil),         // 68: dorisgo.fepb.ChangeRequest
-	(*ChangeReply)(nil),           // 69: dorisgo.fepb.ChangeReply
-	(*StateHashRequest)(nil),      // 70: dorisgo.fepb.StateHashRequest
-	(*StateHashReply)(nil),        // 71: dorisgo.fepb.StateHashReply
-	(*GonePartitionsRequest)(nil), // 72: dorisgo.fepb.GonePartitionsRequest
-	(*GonePartitionsReply)(nil),   // 73: dorisgo.fepb.GonePartitionsReply
-	(*GroupTableRequest)(nil),     // 74: dorisgo.fepb.GroupTableRequest
-	(*GroupTableReply)(nil),       // 75: dorisgo.fepb.GroupTableReply
-	(*GoneReplicasRequest)(nil),   // 76: dorisgo.fepb.GoneReplicasRequest
-	(*GoneReplicasReply)(nil),     // 77: dorisgo.fepb.GoneReplicasReply
-	(*WatchHintsRequest)(nil),     // 78: dorisgo.fepb.WatchHintsRequest
-	(*Hints)(nil),                 // 79: dorisgo.fepb.Hints
-	(*ShowRequest)(nil),           // 80: dorisgo.fepb.ShowRequest
-	(*ShowReply)(nil),             // 81: dorisgo.fepb.ShowReply
-	(*Row)(nil),                   // 82: dorisgo.fepb.Row
-	(*ProcessesRequest)(nil),      // 83: dorisgo.fepb.ProcessesRequest
-	(*ProcessesReply)(nil),        // 84: dorisgo.fepb.ProcessesReply
-	(*Process)(nil),               // 85: dorisgo.fepb.Process
-	(*SlowQueriesRequest)(nil),    // 86: dorisgo.fepb.SlowQueriesRequest
-	(*SlowQueriesReply)(nil),      // 87: dorisgo.fepb.SlowQueriesReply
-	(*SlowQuery)(nil),             // 88: dorisgo.fepb.SlowQuery
-	(*KillRequest)(nil),           // 89: dorisgo.fepb.KillRequest
-	(*KillReply)(nil),             // 90: dorisgo.fepb.KillReply
-	(*RedirectRequest)(nil),       // 91: dorisgo.fepb.RedirectRequest
-	(*Header)(nil),                // 92: dorisgo.fepb.Header
-	(*RedirectReply)(nil),         // 93: dorisgo.fepb.RedirectReply
-	nil,                           // 94: dorisgo.fepb.RegisterRequest.DurableEntry
-	nil,                           // 95: dorisgo.fepb.RegisterRequest.PublishedEntry
-	nil,                           // 96: dorisgo.fepb.RegisterReply.ReportedDurableEntry
-	nil,                           // 97: dorisgo.fepb.RegisterReply.ClonedReplicasEntry
-	nil,                           // 98: dorisgo.fepb.HeartbeatRequest.DurableEntry
-	nil,                           // 99: dorisgo.fepb.HeartbeatReply.VisibleEntry
-	nil,                           // 100: dorisgo.fepb.AwaitEarlierReply.CommittedEntry
-	nil,                           // 101: dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
-	nil,                           // 102: dorisgo.fepb.CatalogEvent.GlobalsEntry
-	nil,                           // 103: dorisgo.fepb.Hints.SpreadEntry
-	nil,                           // 104: dorisgo.fepb.Hints.FlightEntry
+	(Suspicion)(0),                // 2: dorisgo.fepb.Suspicion
+	(Failure_Kind)(0),             // 3: dorisgo.fepb.Failure.Kind
+	(*TakeIDsRequest)(nil),        // 4: dorisgo.fepb.TakeIDsRequest
+	(*TakeIDsReply)(nil),          // 5: dorisgo.fepb.TakeIDsReply
+	(*AddPartitionsRequest)(nil),  // 6: dorisgo.fepb.AddPartitionsRequest
+	(*AddPartitionsReply)(nil),    // 7: dorisgo.fepb.AddPartitionsReply
+	(*EnsureTableRequest)(nil),    // 8: dorisgo.fepb.EnsureTableRequest
+	(*WantedColumn)(nil),          // 9: dorisgo.fepb.WantedColumn
+	(*EnsureTableReply)(nil),      // 10: dorisgo.fepb.EnsureTableReply
+	(*StatusRequest)(nil),         // 11: dorisgo.fepb.StatusRequest
+	(*StatusReply)(nil),           // 12: dorisgo.fepb.StatusReply
+	(*FrontendHealth)(nil),        // 13: dorisgo.fepb.FrontendHealth
+	(*Site)(nil),                  // 14: dorisgo.fepb.Site
+	(*PromiseRequest)(nil),        // 15: dorisgo.fepb.PromiseRequest
+	(*PromiseReply)(nil),          // 16: dorisgo.fepb.PromiseReply
+	(*JoinRequest)(nil),           // 17: dorisgo.fepb.JoinRequest
+	(*JoinReply)(nil),             // 18: dorisgo.fepb.JoinReply
+	(*Owner)(nil),                 // 19: dorisgo.fepb.Owner
+	(*Dir)(nil),                   // 20: dorisgo.fepb.Dir
+	(*RegisterRequest)(nil),       // 21: dorisgo.fepb.RegisterRequest
+	(*LogMark)(nil),               // 22: dorisgo.fepb.LogMark
+	(*RegisterReply)(nil),         // 23: dorisgo.fepb.RegisterReply
+	(*HeartbeatRequest)(nil),      // 24: dorisgo.fepb.HeartbeatRequest
+	(*FlightPort)(nil),            // 25: dorisgo.fepb.FlightPort
+	(*Findings)(nil),              // 26: dorisgo.fepb.Findings
+	(*OverwriteWarning)(nil),      // 27: dorisgo.fepb.OverwriteWarning
+	(*BackgroundJob)(nil),         // 28: dorisgo.fepb.BackgroundJob
+	(*Failure)(nil),               // 29: dorisgo.fepb.Failure
+	(*OrphanPartition)(nil),       // 30: dorisgo.fepb.OrphanPartition
+	(*IDRange)(nil),               // 31: dorisgo.fepb.IDRange
+	(*ReplicaState)(nil),          // 32: dorisgo.fepb.ReplicaState
+	(*HeartbeatReply)(nil),        // 33: dorisgo.fepb.HeartbeatReply
+	(*BeginRequest)(nil),          // 34: dorisgo.fepb.BeginRequest
+	(*Use)(nil),                   // 35: dorisgo.fepb.Use
+	(*Base)(nil),                  // 36: dorisgo.fepb.Base
+	(*BeginReply)(nil),            // 37: dorisgo.fepb.BeginReply
+	(*AwaitEarlierRequest)(nil),   // 38: dorisgo.fepb.AwaitEarlierRequest
+	(*AwaitEarlierReply)(nil),     // 39: dorisgo.fepb.AwaitEarlierReply
+	(*TabletWrite)(nil),           // 40: dorisgo.fepb.TabletWrite
+	(*Copied)(nil),                // 41: dorisgo.fepb.Copied
+	(*PartitionWrite)(nil),        // 42: dorisgo.fepb.PartitionWrite
+	(*CommitRequest)(nil),         // 43: dorisgo.fepb.CommitRequest
+	(*Draft)(nil),                 // 44: dorisgo.fepb.Draft
+	(*CommitReply)(nil),           // 45: dorisgo.fepb.CommitReply
+	(*TokenHolder)(nil),           // 46: dorisgo.fepb.TokenHolder
+	(*CheckTokenRequest)(nil),     // 47: dorisgo.fepb.CheckTokenRequest
+	(*CheckTokenReply)(nil),       // 48: dorisgo.fepb.CheckTokenReply
+	(*MayStopRequest)(nil),        // 49: dorisgo.fepb.MayStopRequest
+	(*MayStopReply)(nil),          // 50: dorisgo.fepb.MayStopReply
+	(*ReportLoginRequest)(nil),    // 51: dorisgo.fepb.ReportLoginRequest
+	(*ReportLoginReply)(nil),      // 52: dorisgo.fepb.ReportLoginReply
+	(*AbortRequest)(nil),          // 53: dorisgo.fepb.AbortRequest
+	(*AbortReply)(nil),            // 54: dorisgo.fepb.AbortReply
+	(*FinishTwoPhaseRequest)(nil), // 55: dorisgo.fepb.FinishTwoPhaseRequest
+	(*FinishTwoPhaseReply)(nil),   // 56: dorisgo.fepb.FinishTwoPhaseReply
+	(*TakeOverRequest)(nil),       // 57: dorisgo.fepb.TakeOverRequest
+	(*TakeOverReply)(nil),         // 58: dorisgo.fepb.TakeOverReply
+	(*ReleaseRequest)(nil),        // 59: dorisgo.fepb.ReleaseRequest
+	(*ReleaseReply)(nil),          // 60: dorisgo.fepb.ReleaseReply
+	(*OutcomesRequest)(nil),       // 61: dorisgo.fepb.OutcomesRequest
+	(*Outcome)(nil),               // 62: dorisgo.fepb.Outcome
+	(*OutcomesReply)(nil),         // 63: dorisgo.fepb.OutcomesReply
+	(*WatchCatalogRequest)(nil),   // 64: dorisgo.fepb.WatchCatalogRequest
+	(*CatalogEvent)(nil),          // 65: dorisgo.fepb.CatalogEvent
+	(*CatalogIndexRequest)(nil),   // 66: dorisgo.fepb.CatalogIndexRequest
+	(*CatalogIndexReply)(nil),     // 67: dorisgo.fepb.CatalogIndexReply
+	(*ReadIndexRequest)(nil),      // 68: dorisgo.fepb.ReadIndexRequest
+	(*ReadIndexReply)(nil),        // 69: dorisgo.fepb.ReadIndexReply
+	(*ChangeRequest)(nil),         // 70: dorisgo.fepb.ChangeRequest
+	(*ChangeReply)(nil),           // 71: dorisgo.fepb.ChangeReply
+	(*StateHashRequest)(nil),      // 72: dorisgo.fepb.StateHashRequest
+	(*StateHashReply)(nil),        // 73: dorisgo.fepb.StateHashReply
+	(*GonePartitionsRequest)(nil), // 74: dorisgo.fepb.GonePartitionsRequest
+	(*GonePartitionsReply)(nil),   // 75: dorisgo.fepb.GonePartitionsReply
+	(*GroupTableRequest)(nil),     // 76: dorisgo.fepb.GroupTableRequest
+	(*GroupTableReply)(nil),       // 77: dorisgo.fepb.GroupTableReply
+	(*GoneReplicasRequest)(nil),   // 78: dorisgo.fepb.GoneReplicasRequest
+	(*GoneReplicasReply)(nil),     // 79: dorisgo.fepb.GoneReplicasReply
+	(*WatchHintsRequest)(nil),     // 80: dorisgo.fepb.WatchHintsRequest
+	(*Hints)(nil),                 // 81: dorisgo.fepb.Hints
+	(*ShowRequest)(nil),           // 82: dorisgo.fepb.ShowRequest
+	(*ShowReply)(nil),             // 83: dorisgo.fepb.ShowReply
+	(*Row)(nil),                   // 84: dorisgo.fepb.Row
+	(*ProcessesRequest)(nil),      // 85: dorisgo.fepb.ProcessesRequest
+	(*ProcessesReply)(nil),        // 86: dorisgo.fepb.ProcessesReply
+	(*Process)(nil),               // 87: dorisgo.fepb.Process
+	(*SlowQueriesRequest)(nil),    // 88: dorisgo.fepb.SlowQueriesRequest
+	(*SlowQueriesReply)(nil),      // 89: dorisgo.fepb.SlowQueriesReply
+	(*SlowQuery)(nil),             // 90: dorisgo.fepb.SlowQuery
+	(*KillRequest)(nil),           // 91: dorisgo.fepb.KillRequest
+	(*KillReply)(nil),             // 92: dorisgo.fepb.KillReply
+	(*RedirectRequest)(nil),       // 93: dorisgo.fepb.RedirectRequest
+	(*Header)(nil),                // 94: dorisgo.fepb.Header
+	(*RedirectReply)(nil),         // 95: dorisgo.fepb.RedirectReply
+	nil,                           // 96: dorisgo.fepb.RegisterRequest.DurableEntry
+	nil,                           // 97: dorisgo.fepb.RegisterRequest.PublishedEntry
+	nil,                           // 98: dorisgo.fepb.RegisterReply.ReportedDurableEntry
+	nil,                           // 99: dorisgo.fepb.RegisterReply.ClonedReplicasEntry
+	nil,                           // 100: dorisgo.fepb.HeartbeatRequest.DurableEntry
+	nil,                           // 101: dorisgo.fepb.HeartbeatReply.VisibleEntry
+	nil,                           // 102: dorisgo.fepb.HeartbeatReply.SuspectsEntry
+	nil,                           // 103: dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	nil,                           // 104: dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
+	nil,                           // 105: dorisgo.fepb.CatalogEvent.GlobalsEntry
+	nil,                           // 106: dorisgo.fepb.Hints.SpreadEntry
+	nil,                           // 107: dorisgo.fepb.Hints.FlightEntry
+	nil,                           // 108: dorisgo.fepb.Hints.SuspectsEntry
 }
 var file_fepb_fe_proto_depIdxs = []int32{
-	8,   // 0: dorisgo.fepb.EnsureTableRequest.columns:type_name -> dorisgo.fepb.WantedColumn
-	12,  // 1: dorisgo.fepb.StatusReply.site:type_name -> dorisgo.fepb.Site
-	18,  // 2: dorisgo.fepb.RegisterRequest.dirs:type_name -> dorisgo.fepb.Dir
-	30,  // 3: dorisgo.fepb.RegisterRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	94,  // 4: dorisgo.fepb.RegisterRequest.durable:type_name -> dorisgo.fepb.RegisterRequest.DurableEntry
-	20,  // 5: dorisgo.fepb.RegisterRequest.log_mark:type_name -> dorisgo.fepb.LogMark
-	95,  // 6: dorisgo.fepb.RegisterRequest.published:type_name -> dorisgo.fepb.RegisterRequest.PublishedEntry
-	12,  // 7: dorisgo.fepb.RegisterRequest.site:type_name -> dorisgo.fepb.Site
-	96,  // 8: dorisgo.fepb.RegisterReply.reported_durable:type_name -> dorisgo.fepb.RegisterReply.ReportedDurableEntry
-	97,  // 9: dorisgo.fepb.RegisterReply.cloned_replicas:type_name -> dorisgo.fepb.RegisterReply.ClonedReplicasEntry
-	98,  // 10: dorisgo.fepb.HeartbeatRequest.durable:type_name -> dorisgo.fepb.HeartbeatRequest.DurableEntry
-	30,  // 11: dorisgo.fepb.HeartbeatRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	24,  // 12: dorisgo.fepb.HeartbeatRequest.findings:type_name -> dorisgo.fepb.Findings
-	23,  // 13: dorisgo.fepb.HeartbeatRequest.flight:type_name -> dorisgo.fepb.FlightPort
-	20,  // 14: dorisgo.fepb.HeartbeatRequest.log_mark:type_name -> dorisgo.fepb.LogMark
-	12,  // 15: dorisgo.fepb.HeartbeatRequest.site:type_name -> dorisgo.fepb.Site
-	27,  // 16: dorisgo.fepb.Findings.failures:type_name -> dorisgo.fepb.Failure
-	28,  // 17: dorisgo.fepb.Findings.orphans:type_name -> dorisgo.fepb.OrphanPartition
-	26,  // 18: dorisgo.fepb.Findings.jobs:type_name -> dorisgo.fepb.BackgroundJob
-	25,  // 19: dorisgo.fepb.Findings.overwrites:type_name -> dorisgo.fepb.OverwriteWarning
-	2,   // 20: dorisgo.fepb.Failure.kind:type_name -> dorisgo.fepb.Failure.Kind
-	30,  // 21: dorisgo.fepb.OrphanPartition.replicas:type_name -> dorisgo.fepb.ReplicaState
-	99,  // 22: dorisgo.fepb.HeartbeatReply.visible:type_name -> dorisgo.fepb.HeartbeatReply.VisibleEntry
-	29,  // 23: dorisgo.fepb.HeartbeatReply.forgotten:type_name -> dorisgo.fepb.IDRange
-	17,  // 24: dorisgo.fepb.BeginRequest.owner:type_name -> dorisgo.fepb.Owner
-	33,  // 25: dorisgo.fepb.BeginRequest.uses:type_name -> dorisgo.fepb.Use
-	100, // 26: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
-	38,  // 27: dorisgo.fepb.PartitionWrite.tablets:type_name -> dorisgo.fepb.TabletWrite
-	17,  // 28: dorisgo.fepb.CommitRequest.owner:type_name -> dorisgo.fepb.Owner
-	40,  // 29: dorisgo.fepb.CommitRequest.partitions:type_name -> dorisgo.fepb.PartitionWrite
-	34,  // 30: dorisgo.fepb.CommitRequest.bases:type_name -> dorisgo.fepb.Base
-	39,  // 31: dorisgo.fepb.CommitRequest.copied:type_name -> dorisgo.fepb.Copied
-	32,  // 32: dorisgo.fepb.CommitRequest.name:type_name -> dorisgo.fepb.BeginRequest
-	42,  // 33: dorisgo.fepb.CommitRequest.draft:type_name -> dorisgo.fepb.Draft
-	44,  // 34: dorisgo.fepb.CommitReply.taken:type_name -> dorisgo.fepb.TokenHolder
-	35,  // 35: dorisgo.fepb.CommitReply.next:type_name -> dorisgo.fepb.BeginReply
-	20,  // 36: dorisgo.fepb.CommitReply.log_mark:type_name -> dorisgo.fepb.LogMark
-	44,  // 37: dorisgo.fepb.CheckTokenReply.stored:type_name -> dorisgo.fepb.TokenHolder
-	17,  // 38: dorisgo.fepb.AbortRequest.owner:type_name -> dorisgo.fepb.Owner
-	0,   // 39: dorisgo.fepb.TakeOverRequest.copy:type_name -> dorisgo.fepb.WalCopy
-	1,   // 40: dorisgo.fepb.TakeOverReply.table:type_name -> dorisgo.fepb.TableFate
-	101, // 41: dorisgo.fepb.OutcomesRequest.existed_fsm:type_name -> dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
-	40,  // 42: dorisgo.fepb.Outcome.partitions:type_name -> dorisgo.fepb.PartitionWrite
-	60,  // 43: dorisgo.fepb.OutcomesReply.outcomes:type_name -> dorisgo.fepb.Outcome
-	102, // 44: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
-	20,  // 45: dorisgo.fepb.CatalogEvent.log_mark:type_name -> dorisgo.fepb.LogMark
-	30,  // 46: dorisgo.fepb.GoneReplicasRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	103, // 47: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
-	104, // 48: dorisgo.fepb.Hints.flight:type_name -> dorisgo.fepb.Hints.FlightEntry
-	82,  // 49: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
-	85,  // 50: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
-	88,  // 51: dorisgo.fepb.SlowQueriesReply.queries:type_name -> dorisgo.fepb.SlowQuery
-	92,  // 52: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
-	92,  // 53: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
-	23,  // 54: dorisgo.fepb.Hints.FlightEntry.value:type_name -> dorisgo.fepb.FlightPort
-	22,  // 55: dorisgo.fepb.Frontend.Heartbeat:input_type -> dorisgo.fepb.HeartbeatRequest
-	32,  // 56: dorisgo.fepb.Frontend.Begin:input_type -> dorisgo.fepb.BeginRequest
-	41,  // 57: dorisgo.fepb.Frontend.Commit:input_type -> dorisgo.fepb.CommitRequest
-	51,  // 58: dorisgo.fepb.Frontend.Abort:input_type -> dorisgo.fepb.AbortRequest
-	53,  // 59: dorisgo.fepb.Frontend.FinishTwoPhase:input_type -> dorisgo.fepb.FinishTwoPhaseRequest
-	55,  // 60: dorisgo.fepb.Frontend.TakeOver:input_type -> dorisgo.fepb.TakeOverRequest
-	57,  // 61: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
-	59,  // 62: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
-	72,  // 63: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
-	74,  // 64: dorisgo.fepb.Frontend.GroupTable:input_type -> dorisgo.fepb.GroupTableRequest
-	76,  // 65: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
-	62,  // 66: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
-	68,  // 67: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
-	64,  // 68: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
-	36,  // 69: dorisgo.fepb.Frontend.AwaitEarlier:input_type -> dorisgo.fepb.AwaitEarlierRequest
-	66,  // 70: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
-	5,   // 71: dorisgo.fepb.Frontend.AddPartitions:input_type -> dorisgo.fepb.AddPartitionsRequest
-	7,   // 72: dorisgo.fepb.Frontend.EnsureTable:input_type -> dorisgo.fepb.EnsureTableRequest
-	3,   // 73: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
-	45,  // 74: dorisgo.fepb.Frontend.CheckToken:input_type -> dorisgo.fepb.CheckTokenRequest
-	49,  // 75: dorisgo.fepb.Frontend.ReportLogin:input_type -> dorisgo.fepb.ReportLoginRequest
-	47,  // 76: dorisgo.fepb.Frontend.MayStop:input_type -> dorisgo.fepb.MayStopRequest
-	70,  // 77: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
-	78,  // 78: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
-	80,  // 79: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
-	83,  // 80: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
-	89,  // 81: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
-	86,  // 82: dorisgo.fepb.Frontend.SlowQueries:input_type -> dorisgo.fepb.SlowQueriesRequest
-	91,  // 83: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
-	10,  // 84: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
-	13,  // 85: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
-	15,  // 86: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
-	31,  // 87: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
-	35,  // 88: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
-	43,  // 89: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
-	52,  // 90: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
-	54,  // 91: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
-	56,  // 92: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
-	58,  // 93: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
-	61,  // 94: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
-	73,  // 95: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
-	75,  // 96: dorisgo.fepb.Frontend.GroupTable:output_type -> dorisgo.fepb.GroupTableReply
-	77,  // 97: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
-	63,  // 98: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
-	69,  // 99: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
-	65,  // 100: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
-	37,  // 101: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
-	67,  // 102: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
-	6,   // 103: dorisgo.fepb.Frontend.AddPartitions:output_type -> dorisgo.fepb.AddPartitionsReply
-	9,   // 104: dorisgo.fepb.Frontend.EnsureTable:output_type -> dorisgo.fepb.EnsureTableReply
-	4,   // 105: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
-	46,  // 106: dorisgo.fepb.Frontend.CheckToken:output_type -> dorisgo.fepb.CheckTokenReply
-	50,  // 107: dorisgo.fepb.Frontend.ReportLogin:output_type -> dorisgo.fepb.ReportLoginReply
-	48,  // 108: dorisgo.fepb.Frontend.MayStop:output_type -> dorisgo.fepb.MayStopReply
-	71,  // 109: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
-	79,  // 110: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
-	81,  // 111: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
-	84,  // 112: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
-	90,  // 113: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
-	87,  // 114: dorisgo.fepb.Frontend.SlowQueries:output_type -> dorisgo.fepb.SlowQueriesReply
-	93,  // 115: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
-	11,  // 116: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
-	14,  // 117: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
-	16,  // 118: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
-	87,  // [87:119] is the sub-list for method output_type
-	55,  // [55:87] is the sub-list for method input_type
-	55,  // [55:55] is the sub-list for extension type_name
-	55,  // [55:55] is the sub-list for extension extendee
-	0,   // [0:55] is the sub-list for field type_name
+	9,   // 0: dorisgo.fepb.EnsureTableRequest.columns:type_name -> dorisgo.fepb.WantedColumn
+	14,  // 1: dorisgo.fepb.StatusReply.site:type_name -> dorisgo.fepb.Site
+	13,  // 2: dorisgo.fepb.StatusReply.health:type_name -> dorisgo.fepb.FrontendHealth
+	20,  // 3: dorisgo.fepb.RegisterRequest.dirs:type_name -> dorisgo.fepb.Dir
+	32,  // 4: dorisgo.fepb.RegisterRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
+	96,  // 5: dorisgo.fepb.RegisterRequest.durable:type_name -> dorisgo.fepb.RegisterRequest.DurableEntry
+	22,  // 6: dorisgo.fepb.RegisterRequest.log_mark:type_name -> dorisgo.fepb.LogMark
+	97,  // 7: dorisgo.fepb.RegisterRequest.published:type_name -> dorisgo.fepb.RegisterRequest.PublishedEntry
+	14,  // 8: dorisgo.fepb.RegisterRequest.site:type_name -> dorisgo.fepb.Site
+	98,  // 9: dorisgo.fepb.RegisterReply.reported_durable:type_name -> dorisgo.fepb.RegisterReply.ReportedDurableEntry
+	99,  // 10: dorisgo.fepb.RegisterReply.cloned_replicas:type_name -> dorisgo.fepb.RegisterReply.ClonedReplicasEntry
+	100, // 11: dorisgo.fepb.HeartbeatRequest.durable:type_name -> dorisgo.fepb.HeartbeatRequest.DurableEntry
+	32,  // 12: dorisgo.fepb.HeartbeatRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
+	26,  // 13: dorisgo.fepb.HeartbeatRequest.findings:type_name -> dorisgo.fepb.Findings
+	25,  // 14: dorisgo.fepb.HeartbeatRequest.flight:type_name -> dorisgo.fepb.FlightPort
+	22,  // 15: dorisgo.fepb.HeartbeatRequest.log_mark:type_name -> dorisgo.fepb.LogMark
+	14,  // 16: dorisgo.fepb.HeartbeatRequest.site:type_name -> dorisgo.fepb.Site
+	29,  // 17: dorisgo.fepb.Findings.failures:type_name -> dorisgo.fepb.Failure
+	30,  // 18: dorisgo.fepb.Findings.orphans:type_name -> dorisgo.fepb.OrphanPartition
+	28,  // 19: dorisgo.fepb.Findings.jobs:type_name -> dorisgo.fepb.BackgroundJob
+	27,  // 20: dorisgo.fepb.Findings.overwrites:type_name -> dorisgo.fepb.OverwriteWarning
+	3,   // 21: dorisgo.fepb.Failure.kind:type_name -> dorisgo.fepb.Failure.Kind
+	32,  // 22: dorisgo.fepb.OrphanPartition.replicas:type_name -> dorisgo.fepb.ReplicaState
+	101, // 23: dorisgo.fepb.HeartbeatReply.visible:type_name -> dorisgo.fepb.HeartbeatReply.VisibleEntry
+	31,  // 24: dorisgo.fepb.HeartbeatReply.forgotten:type_name -> dorisgo.fepb.IDRange
+	102, // 25: dorisgo.fepb.HeartbeatReply.suspects:type_name -> dorisgo.fepb.HeartbeatReply.SuspectsEntry
+	19,  // 26: dorisgo.fepb.BeginRequest.owner:type_name -> dorisgo.fepb.Owner
+	35,  // 27: dorisgo.fepb.BeginRequest.uses:type_name -> dorisgo.fepb.Use
+	103, // 28: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	40,  // 29: dorisgo.fepb.PartitionWrite.tablets:type_name -> dorisgo.fepb.TabletWrite
+	19,  // 30: dorisgo.fepb.CommitRequest.owner:type_name -> dorisgo.fepb.Owner
+	42,  // 31: dorisgo.fepb.CommitRequest.partitions:type_name -> dorisgo.fepb.PartitionWrite
+	36,  // 32: dorisgo.fepb.CommitRequest.bases:type_name -> dorisgo.fepb.Base
+	41,  // 33: dorisgo.fepb.CommitRequest.copied:type_name -> dorisgo.fepb.Copied
+	34,  // 34: dorisgo.fepb.CommitRequest.name:type_name -> dorisgo.fepb.BeginRequest
+	44,  // 35: dorisgo.fepb.CommitRequest.draft:type_name -> dorisgo.fepb.Draft
+	46,  // 36: dorisgo.fepb.CommitReply.taken:type_name -> dorisgo.fepb.TokenHolder
+	37,  // 37: dorisgo.fepb.CommitReply.next:type_name -> dorisgo.fepb.BeginReply
+	22,  // 38: dorisgo.fepb.CommitReply.log_mark:type_name -> dorisgo.fepb.LogMark
+	46,  // 39: dorisgo.fepb.CheckTokenReply.stored:type_name -> dorisgo.fepb.TokenHolder
+	19,  // 40: dorisgo.fepb.AbortRequest.owner:type_name -> dorisgo.fepb.Owner
+	0,   // 41: dorisgo.fepb.TakeOverRequest.copy:type_name -> dorisgo.fepb.WalCopy
+	1,   // 42: dorisgo.fepb.TakeOverReply.table:type_name -> dorisgo.fepb.TableFate
+	104, // 43: dorisgo.fepb.OutcomesRequest.existed_fsm:type_name -> dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
+	42,  // 44: dorisgo.fepb.Outcome.partitions:type_name -> dorisgo.fepb.PartitionWrite
+	62,  // 45: dorisgo.fepb.OutcomesReply.outcomes:type_name -> dorisgo.fepb.Outcome
+	105, // 46: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
+	22,  // 47: dorisgo.fepb.CatalogEvent.log_mark:type_name -> dorisgo.fepb.LogMark
+	32,  // 48: dorisgo.fepb.GoneReplicasRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
+	106, // 49: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
+	107, // 50: dorisgo.fepb.Hints.flight:type_name -> dorisgo.fepb.Hints.FlightEntry
+	108, // 51: dorisgo.fepb.Hints.suspects:type_name -> dorisgo.fepb.Hints.SuspectsEntry
+	84,  // 52: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
+	87,  // 53: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
+	90,  // 54: dorisgo.fepb.SlowQueriesReply.queries:type_name -> dorisgo.fepb.SlowQuery
+	94,  // 55: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
+	94,  // 56: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
+	2,   // 57: dorisgo.fepb.HeartbeatReply.SuspectsEntry.value:type_name -> dorisgo.fepb.Suspicion
+	25,  // 58: dorisgo.fepb.Hints.FlightEntry.value:type_name -> dorisgo.fepb.FlightPort
+	2,   // 59: dorisgo.fepb.Hints.SuspectsEntry.value:type_name -> dorisgo.fepb.Suspicion
+	24,  // 60: dorisgo.fepb.Frontend.Heartbeat:input_type -> dorisgo.fepb.HeartbeatRequest
+	34,  // 61: dorisgo.fepb.Frontend.Begin:input_type -> dorisgo.fepb.BeginRequest
+	43,  // 62: dorisgo.fepb.Frontend.Commit:input_type -> dorisgo.fepb.CommitRequest
+	53,  // 63: dorisgo.fepb.Frontend.Abort:input_type -> dorisgo.fepb.AbortRequest
+	55,  // 64: dorisgo.fepb.Frontend.FinishTwoPhase:input_type -> dorisgo.fepb.FinishTwoPhaseRequest
+	57,  // 65: dorisgo.fepb.Frontend.TakeOver:input_type -> dorisgo.fepb.TakeOverRequest
+	59,  // 66: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
+	61,  // 67: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
+	74,  // 68: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
+	76,  // 69: dorisgo.fepb.Frontend.GroupTable:input_type -> dorisgo.fepb.GroupTableRequest
+	78,  // 70: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
+	64,  // 71: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
+	70,  // 72: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
+	66,  // 73: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
+	38,  // 74: dorisgo.fepb.Frontend.AwaitEarlier:input_type -> dorisgo.fepb.AwaitEarlierRequest
+	68,  // 75: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
+	6,   // 76: dorisgo.fepb.Frontend.AddPartitions:input_type -> dorisgo.fepb.AddPartitionsRequest
+	8,   // 77: dorisgo.fepb.Frontend.EnsureTable:input_type -> dorisgo.fepb.EnsureTableRequest
+	4,   // 78: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
+	47,  // 79: dorisgo.fepb.Frontend.CheckToken:input_type -> dorisgo.fepb.CheckTokenRequest
+	51,  // 80: dorisgo.fepb.Frontend.ReportLogin:input_type -> dorisgo.fepb.ReportLoginRequest
+	49,  // 81: dorisgo.fepb.Frontend.MayStop:input_type -> dorisgo.fepb.MayStopRequest
+	72,  // 82: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
+	80,  // 83: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
+	82,  // 84: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
+	85,  // 85: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
+	91,  // 86: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
+	88,  // 87: dorisgo.fepb.Frontend.SlowQueries:input_type -> dorisgo.fepb.SlowQueriesRequest
+	93,  // 88: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
+	11,  // 89: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
+	15,  // 90: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
+	17,  // 91: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
+	33,  // 92: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
+	37,  // 93: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
+	45,  // 94: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
+	54,  // 95: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
+	56,  // 96: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
+	58,  // 97: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
+	60,  // 98: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
+	63,  // 99: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
+	75,  // 100: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
+	77,  // 101: dorisgo.fepb.Frontend.GroupTable:output_type -> dorisgo.fepb.GroupTableReply
+	79,  // 102: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
+	65,  // 103: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
+	71,  // 104: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
+	67,  // 105: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
+	39,  // 106: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
+	69,  // 107: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
+	7,   // 108: dorisgo.fepb.Frontend.AddPartitions:output_type -> dorisgo.fepb.AddPartitionsReply
+	10,  // 109: dorisgo.fepb.Frontend.EnsureTable:output_type -> dorisgo.fepb.EnsureTableReply
+	5,   // 110: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
+	48,  // 111: dorisgo.fepb.Frontend.CheckToken:output_type -> dorisgo.fepb.CheckTokenReply
+	52,  // 112: dorisgo.fepb.Frontend.ReportLogin:output_type -> dorisgo.fepb.ReportLoginReply
+	50,  // 113: dorisgo.fepb.Frontend.MayStop:output_type -> dorisgo.fepb.MayStopReply
+	73,  // 114: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
+	81,  // 115: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
+	83,  // 116: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
+	86,  // 117: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
+	92,  // 118: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
+	89,  // 119: dorisgo.fepb.Frontend.SlowQueries:output_type -> dorisgo.fepb.SlowQueriesReply
+	95,  // 120: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
+	12,  // 121: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
+	16,  // 122: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
+	18,  // 123: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
+	92,  // [92:124] is the sub-list for method output_type
+	60,  // [60:92] is the sub-list for method input_type
+	60,  // [60:60] is the sub-list for extension type_name
+	60,  // [60:60] is the sub-list for extension extendee
+	0,   // [0:60] is the sub-list for field type_name
 }
 
 func init() { file_fepb_fe_proto_init() }
@@ -7784,14 +8012,14 @@ func file_fepb_fe_proto_init() {
 	if File_fepb_fe_proto != nil {
 		return
 	}
-	file_fepb_fe_proto_msgTypes[19].OneofWrappers = []any{}
+	file_fepb_fe_proto_msgTypes[20].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fepb_fe_proto_rawDesc), len(file_fepb_fe_proto_rawDesc)),
-			NumEnums:      3,
-			NumMessages:   102,
+			NumEnums:      4,
+			NumMessages:   105,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

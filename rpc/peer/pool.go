@@ -114,6 +114,16 @@ func (p *Pool) Backend(n Node) (bepb.BackendClient, error) {
 	return bepb.NewBackendClient(c), nil
 }
 
+// Ping asks a backend for its vitals, which releases up to 0.6.0 leave out.
+func (p *Pool) Ping(ctx context.Context, n Node) (*bepb.Vitals, error) {
+	c, err := p.Backend(n)
+	if err != nil {
+		return nil, err
+	}
+	reply, err := c.Status(ctx, &bepb.StatusRequest{Ping: true})
+	return reply.GetVitals(), err
+}
+
 // Restarted ends the pause after failed dials to a backend, in which calls fail at once.
 func (p *Pool) Restarted(n Node) {
 	to := service{n, bepb.Backend_ServiceDesc.ServiceName}

@@ -36,6 +36,7 @@ var optional = map[string]string{
 
 	"dorisgo.bepb.ResourceRequest.token":    "only PLACE_TOKEN has it, which is sent from level 6 on",
 	"dorisgo.bepb.ResourceRequest.replaced": "the same",
+	"dorisgo.bepb.StatusRequest.ping":       "an older backend sends its WAL counts, which is an answer too",
 }
 
 // vocabulary is what a backend of this build can be sent: a name on each line, and after a space

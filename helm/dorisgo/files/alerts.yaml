@@ -45,6 +45,11 @@
   for: 5m
   labels: {severity: warning}
   annotations: {summary: Acknowledged rows become visible late, runbook: "docs/alerts.md#dorisgovisibilitylag"}
+- alert: DorisgoLinkOrDiskSick
+  expr: max by (kind) (max_over_time(dorisgo_fe_problems{CLUSTER,kind=~"link|disk"}[2m])) > 0
+  for: 5m
+  labels: {severity: warning}
+  annotations: {summary: "A {{ $labels.kind }} fails or is slow", runbook: "docs/alerts.md#dorisgolinkordisksick"}
 - alert: DorisgoTabletDamaged
   expr: max(max_over_time(dorisgo_fe_problems{CLUSTER,kind="damaged_tablet"}[2m])) > 0
   for: 5m

@@ -1,0 +1,136 @@
+package be
+
+import (
+	"context"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"dorisgo/internal/pulse"
+	"dorisgo/internal/retry"
+	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/fepb"
+	"dorisgo/rpc/peer"
+)
+
+const (
+	probeEvery = time.Second
+	// A link is silent after so many polls without an answer, and a disk hangs.
+	linkPolls, diskPolls = 3, 5
+	// stuckPolls is how long calls wait for a disk that hangs.
+	stuckPolls = 10
+)
+
+// watchVitals probes the links and disks of this backend until ctx ends. The frontends fetch the result with their pings.
+func (n *Node) watchVitals(ctx context.Context, ping func(context.Context, int64) (*bepb.Vitals, error)) {
+	dirs := n.probedDirs()
+	peers := pulse.Prober[int64, *bepb.Vitals]{MinPolls: linkPolls, MaxPolls: linkPolls, Ask: ping}
+	frontends := pulse.Prober[string, *fepb.StatusReply]{MinPolls: linkPolls, MaxPolls: linkPolls, Ask: n.pingFrontend}
+	disks := pulse.Prober[*pulse.Disk, struct{}]{MinPolls: diskPolls, MaxPolls: diskPolls, Ask: pulse.Touch}
+	var before peerReadings
+	for watched := false; ctx.Err() == nil; retry.Sleep(ctx, probeEvery) {
+		var others []int64
+		for _, b := range n.Catalog.Backends() {
+			if b.ID != n.ID {
+				others = append(others, b.ID)
+			}
+		}
+		addrs := n.lastReply.Load().GetFrontends()
+		// Nothing could go round the only backend of the only frontend, and a laptop's disk may sleep.
+		if watched = watched || len(others) > 0 || len(addrs) > 1; !watched {
+			continue
+		}
+		v := &bepb.Vitals{Disks: map[string]*bepb.Probe{}}
+		readings := peers.Poll(ctx, others)
+		n.giveUpOnStuck(before, readings)
+		before = readings
+		v.Peers, v.BestPeerUs = troubled(readings)
+		v.Frontends, _ = troubled(frontends.Poll(ctx, addrs))
+		for d, r := range disks.Poll(ctx, dirs) {
+			v.Disks[strings.ToValidUTF8(d.Dir, "?")] = probeOf(r)
+			v.Stuck = v.Stuck || r.Quiet > stuckPolls
+		}
+		n.vitals.Store(v)
+	}
+	peers.Wait()
+	frontends.Wait()
+	disks.Wait()
+	for _, d := range dirs {
+		d.Close()
+	}
+}
+
+type peerReadings = map[int64]pulse.Reading[*bepb.Vitals]
+
+// giveUpOnStuck ends the calls to each backend that has just got stuck. Its connections would never time out.
+func (n *Node) giveUpOnStuck(before, now peerReadings) {
+	for _, b := range n.Catalog.Backends() {
+		if now[b.ID].Answer.GetStuck() && !before[b.ID].Answer.GetStuck() && n.broken(b.ID) {
+			n.cfg.Pool.HangUp(b.UUID)
+		}
+	}
+}
+
+// probedDirs are the storage roots, and the WAL directories that were configured elsewhere.
+func (n *Node) probedDirs() (dirs []*pulse.Disk) {
+	for _, d := range n.Engine.Disks() {
+		if d.InService {
+			dirs = append(dirs, &pulse.Disk{FS: n.cfg.FS, Dir: d.Path})
+		}
+	}
+	for _, dir := range n.cfg.WALDirs {
+		if !slices.Contains(n.cfg.Roots, filepath.Dir(dir)) {
+			dirs = append(dirs, &pulse.Disk{FS: n.cfg.FS, Dir: dir})
+		}
+	}
+	return dirs
+}
+
+func (n *Node) pingFrontend(ctx context.Context, addr string) (*fepb.StatusReply, error) {
+	fe, err := n.cfg.Pool.Membership(peer.Node{Addr: addr})
+	if err != nil {
+		return nil, err
+	}
+	return fe.Status(ctx, &fepb.StatusRequest{})
+}
+
+func probeOf[A any](r pulse.Reading[A]) *bepb.Probe {
+	return &bepb.Probe{Silent: r.Silent, RoundTripUs: r.RoundTrip.Microseconds()}
+}
+
+// troubled returns the links that are silent or may count as slow, and the best round trip of all.
+func troubled[K comparable, A any](readings map[K]pulse.Reading[A]) (links map[K]*bepb.Probe, bestUs int64) {
+	links = map[K]*bepb.Probe{}
+	var best time.Duration
+	for to, r := range readings {
+		if best = pulse.Best(best, r.RoundTrip); r.Silent || pulse.Slow(r.RoundTrip, 0) {
+			links[to] = probeOf(r)
+		}
+	}
+	return links, best.Microseconds()
+}
+
+// suspicion is what the leader last said of a backend.
+func (n *Node) suspicion(id int64) fepb.Suspicion { return n.lastReply.Load().GetSuspects()[id] }
+
+func (n *Node) broken(id int64) bool { return n.suspicion(id) == fepb.Suspicion_BROKEN }
+
+// noteReply keeps the answer to a heartbeat. If the suspects have changed, it frees the work that waits for a broken backend or link.
+func (n *Node) noteReply(reply *fepb.HeartbeatReply) {
+	n.answered.Store(new(time.Now()))
+	before := n.lastReply.Swap(reply)
+	if maps.Equal(before.GetSuspects(), reply.Suspects) {
+		return
+	}
+	n.Groups.Review()
+	if before.GetSuspects()[n.ID] == fepb.Suspicion_BROKEN && !n.broken(n.ID) {
+		n.Groups.Retry()
+	}
+	for _, b := range n.Catalog.Backends() {
+		if n.broken(n.ID) && !n.broken(b.ID) && n.vitals.Load().GetPeers()[b.ID].GetSilent() {
+			n.cfg.Pool.HangUp(b.UUID) // the loads here fail now, and go to other backends
+		}
+	}
+}

@@ -1,0 +1,128 @@
+package backends
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"dorisgo/internal/pulse"
+	"dorisgo/internal/retry"
+	"dorisgo/meta"
+	"dorisgo/router"
+	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/fepb"
+	"dorisgo/rpc/peer"
+)
+
+const (
+	// pollInterval is the pause between polls of the backends.
+	pollInterval = 250 * time.Millisecond
+	// A backend is silent after minPolls to maxPolls without an answer, and out of reach after lostPolls.
+	minPolls, maxPolls, lostPolls = 4, 16, 20
+	// Other backends may notice a silence of awayPolls, and may report it for settlePolls after its end.
+	awayPolls, settlePolls = 8, 16
+)
+
+// Health pings all backends, whose answers tell of their own links and disks, and decides which ones to go round
+// (docs/internals/protocol/cluster.md#suspects). It is safe for concurrent use.
+type Health struct {
+	Ping func(ctx context.Context, be peer.Node) (*bepb.Vitals, error)
+	// Cluster returns the backends to ping, and the address by which they know this frontend.
+	Cluster func() (backends []*meta.Backend, self string)
+	// Tell gets the suspects after each poll.
+	Tell func(router.Suspects)
+	// GiveUp ends the calls to a backend that are under way.
+	GiveUp func(*meta.Backend)
+	Logger *slog.Logger
+
+	last atomic.Pointer[verdict]
+}
+
+// Reach is how well a frontend is connected to the backends, including those that count as dead.
+type Reach struct {
+	// Usable answer this frontend, and are not broken in themselves. Mutual are those of them that can also dial it.
+	Usable, Mutual []int64
+	// Delay is the median round trip to the usable ones, 0 if it is not known.
+	Delay time.Duration
+}
+
+// Reach is that of the last poll.
+func (h *Health) Reach() Reach { return h.verdict().reach }
+
+// Faults are those of the last poll.
+func (h *Health) Faults() []Fault { return h.verdict().faults }
+
+func (h *Health) verdict() verdict {
+	if v := h.last.Load(); v != nil {
+		return *v
+	}
+	return verdict{}
+}
+
+// incarnation is one run of a backend's process.
+type incarnation struct {
+	peer.Node
+	bootEpoch uint64
+}
+
+// Run polls the backends until ctx ends.
+func (h *Health) Run(ctx context.Context) {
+	prober := pulse.Prober[incarnation, *bepb.Vitals]{
+		MinPolls: minPolls, MaxPolls: maxPolls,
+		Ask: func(ctx context.Context, be incarnation) (*bepb.Vitals, error) { return h.Ping(ctx, be.Node) },
+	}
+	defer prober.Wait()
+	var before map[incarnation]sighting
+	for ; ctx.Err() == nil; retry.Sleep(ctx, pollInterval) {
+		backends, self := h.Cluster()
+		targets := make([]incarnation, len(backends))
+		for i, be := range backends {
+			targets[i] = incarnation{node(be), be.BootEpoch}
+		}
+		readings, now := prober.Poll(ctx, targets), map[incarnation]sighting{}
+		seen := make([]sighting, len(backends))
+		for i, at := range targets {
+			seen[i] = h.follow(before[at], sighting{Backend: backends[i], Reading: readings[at]})
+			now[at] = seen[i]
+		}
+		before = now
+		h.publish(judge(seen, self))
+	}
+}
+
+// follow completes a sighting by the one before, and ends the waits that have become hopeless.
+func (h *Health) follow(was, is sighting) sighting {
+	if is.Quiet < awayPolls {
+		is.present = was.present + 1
+	}
+	// Writes have to resume within 10 s of the loss of a zone, and a silent connection lasts for 15.
+	lostWithZone := was.Silent && was.Alive && !is.Alive && is.Site.Zone != ""
+	stuck := is.Answer.GetStuck() && !was.Answer.GetStuck() && h.verdict().suspects[is.ID] == fepb.Suspicion_BROKEN
+	if lostWithZone || stuck {
+		h.GiveUp(is.Backend)
+	}
+	return is
+}
+
+func (h *Health) publish(v *verdict) {
+	was := h.verdict().suspects
+	h.last.Store(v)
+	h.Tell(v.suspects)
+	for id, level := range v.suspects {
+		if level <= was[id] {
+			continue
+		}
+		why := "it does not answer pings"
+		if i := slices.IndexFunc(v.faults, func(f Fault) bool { return f.BackendID == id }); i >= 0 {
+			why = v.faults[i].What
+		}
+		h.Logger.Warn("a backend is suspected, new loads go to others", "backend_id", id, "level", level.String(), "why", why)
+	}
+	for id := range was {
+		if v.suspects[id] == fepb.Suspicion_SOUND {
+			h.Logger.Info("a backend is no longer suspected", "backend_id", id)
+		}
+	}
+}

@@ -1,0 +1,195 @@
+package backends
+
+import (
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"dorisgo/internal/pulse"
+	"dorisgo/meta"
+	"dorisgo/router"
+	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/fepb"
+)
+
+// Fault is a backend's link or disk that does not answer, or is only slow.
+type Fault struct {
+	BackendID  int64
+	Disk, Slow bool
+	What       string
+}
+
+// sighting is what a poll has found of a backend. Releases up to 0.6.0 answer with nil.
+type sighting struct {
+	*meta.Backend
+	pulse.Reading[*bepb.Vitals]
+	// present counts the polls since the backend started or was last away.
+	present int
+}
+
+// settled reports whether the backend has answered for so long that a silence between it and others is the link's fault.
+func (s sighting) settled() bool { return s.present >= settlePolls }
+
+func (s sighting) name() string { return net.JoinHostPort(s.Host, strconv.Itoa(s.HeartbeatPort)) }
+
+type verdict struct {
+	suspects router.Suspects
+	faults   []Fault
+	reach    Reach
+}
+
+func micros(n int64) time.Duration { return time.Duration(n) * time.Microsecond }
+
+// judge finds the suspects as the frontend at the address self sees them.
+func judge(all []sighting, self string) *verdict {
+	v := &verdict{suspects: router.Suspects{}}
+	settled := slices.DeleteFunc(slices.Clone(all), func(s sighting) bool { return !s.settled() })
+	v.judgeDisks(settled)
+	v.judgePeers(settled)
+	v.measureReach(all, self)
+	v.judgeOwnLinks(all, self)
+	// A broken backend gives up its groups and its clients, which only helps while a majority can take them.
+	broken := slices.DeleteFunc(slices.Clone(all), func(s sighting) bool { return v.suspects[s.ID] != fepb.Suspicion_BROKEN })
+	if 2*len(broken) >= len(all) {
+		for _, s := range broken {
+			v.suspects[s.ID] = fepb.Suspicion_SILENT
+		}
+	}
+	return v
+}
+
+func (v *verdict) blame(s sighting, level fepb.Suspicion, f Fault, format string, args ...any) {
+	v.suspects.Raise(s.ID, level)
+	f.BackendID, f.What = s.ID, "backend "+s.name()+" "+fmt.Sprintf(format, args...)
+	v.faults = append(v.faults, f)
+}
+
+func (v *verdict) judgeDisks(all []sighting) {
+	var best time.Duration
+	for _, s := range all {
+		for _, d := range s.Answer.GetDisks() {
+			best = pulse.Best(best, micros(d.RoundTripUs))
+		}
+	}
+	for _, s := range all {
+		for _, dir := range slices.Sorted(maps.Keys(s.Answer.GetDisks())) {
+			d := s.Answer.Disks[dir]
+			if took := micros(d.RoundTripUs); d.Silent {
+				v.blame(s, fepb.Suspicion_BROKEN, Fault{Disk: true}, "has a disk that hangs: a write to %s does not end", dir)
+			} else if pulse.Slow(took, best) {
+				v.blame(s, fepb.Suspicion_SLOW, Fault{Disk: true, Slow: true}, "has a slow disk: a write to %s takes %d ms", dir, took.Milliseconds())
+			}
+		}
+	}
+}
+
+// badLinks are those of one backend, in either direction.
+type badLinks struct {
+	peers []int64
+	// cut and slow describe the links for an operator.
+	cut, slow []string
+}
+
+func findBadLinks(s sighting, all []sighting, best time.Duration) (l badLinks) {
+	for _, other := range all {
+		out, in := s.Answer.GetPeers()[other.ID], other.Answer.GetPeers()[s.ID]
+		switch took := micros(max(out.GetRoundTripUs(), in.GetRoundTripUs())); {
+		case out.GetSilent():
+			l.cut = append(l.cut, "cannot reach backend "+other.name())
+		case in.GetSilent():
+			l.cut = append(l.cut, "cannot be reached by backend "+other.name())
+		case pulse.Slow(took, best):
+			l.slow = append(l.slow, fmt.Sprintf("%d ms to backend %s", took.Milliseconds(), other.name()))
+		default:
+			continue
+		}
+		l.peers = append(l.peers, other.ID)
+	}
+	return l
+}
+
+// judgePeers blames each bad link on the end that has more faults, or else on both.
+func (v *verdict) judgePeers(all []sighting) {
+	var best time.Duration
+	for _, s := range all {
+		best = pulse.Best(best, micros(s.Answer.GetBestPeerUs()))
+	}
+	links, faults := map[int64]badLinks{}, map[int64]int{}
+	for _, s := range all {
+		links[s.ID] = findBadLinks(s, all, best)
+		if faults[s.ID] = len(links[s.ID].peers); v.suspects[s.ID] != fepb.Suspicion_SOUND {
+			faults[s.ID]++
+		}
+	}
+	for _, s := range all {
+		l, level := links[s.ID], fepb.Suspicion_DOUBTFUL
+		switch {
+		case !slices.ContainsFunc(l.peers, func(id int64) bool { return faults[id] <= faults[s.ID] }):
+			continue
+		case 2*len(l.cut) >= len(all):
+			level = fepb.Suspicion_BROKEN
+		case 2*len(l.peers) >= len(all):
+			level = fepb.Suspicion_SLOW
+		}
+		if len(l.cut) > 0 {
+			v.blame(s, level, Fault{}, "%s", firstFew(l.cut))
+		}
+		if len(l.slow) > 0 {
+			v.blame(s, level, Fault{Slow: true}, "has slow links: a round trip takes %s", firstFew(l.slow))
+		}
+	}
+}
+
+func firstFew(links []string) string {
+	const most = 4
+	if len(links) > most {
+		return fmt.Sprintf("%s (and %d more links)", strings.Join(links[:most], ", "), len(links)-most)
+	}
+	return strings.Join(links, ", and ")
+}
+
+func (v *verdict) measureReach(all []sighting, self string) {
+	var trips []time.Duration
+	for _, s := range all {
+		if s.Silent || v.suspects[s.ID] == fepb.Suspicion_BROKEN {
+			continue
+		}
+		v.reach.Usable = append(v.reach.Usable, s.ID)
+		back := s.Answer.GetFrontends()[self]
+		if !s.settled() || !back.GetSilent() {
+			v.reach.Mutual = append(v.reach.Mutual, s.ID)
+		}
+		trips = append(trips, max(s.RoundTrip, micros(back.GetRoundTripUs())))
+	}
+	if len(trips) > 0 {
+		slices.Sort(trips)
+		v.reach.Delay = trips[(len(trips)-1)/2]
+	}
+}
+
+func (v *verdict) judgeOwnLinks(all []sighting, self string) {
+	var best time.Duration
+	for _, s := range all {
+		best = pulse.Best(best, s.RoundTrip)
+	}
+	for _, s := range all {
+		back := s.Answer.GetFrontends()[self]
+		reaches := func(o sighting) bool { return o.settled() && o.Answer != nil && !o.Answer.Peers[s.ID].GetSilent() }
+		switch took := max(s.RoundTrip, micros(back.GetRoundTripUs())); {
+		case s.Quiet > lostPolls+awayPolls && slices.ContainsFunc(all, reaches): // by now the others would have noticed a crash
+			v.blame(s, fepb.Suspicion_BROKEN, Fault{}, "runs, but cannot be reached by frontend %s", self)
+		case s.Quiet > lostPolls:
+			v.suspects.Raise(s.ID, fepb.Suspicion_BROKEN)
+		case s.Silent:
+			v.suspects.Raise(s.ID, fepb.Suspicion_SILENT)
+		case s.settled() && back.GetSilent():
+			v.blame(s, fepb.Suspicion_SOUND, Fault{}, "runs, but cannot reach frontend %s", self)
+		case pulse.Slow(took, best):
+			v.blame(s, fepb.Suspicion_SLOW, Fault{Slow: true}, "has a slow link: a round trip takes %d ms to frontend %s", took.Milliseconds(), self)
+		}
+	}
+}

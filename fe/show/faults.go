@@ -1,0 +1,26 @@
+package show
+
+// The cures of links and disks, whichever node has them.
+const (
+	cureLink = "check the firewalls, network policies and routes between these nodes. Dropping a node does not help"
+	cureDisk = "check that disk and the kernel's log. If the disk fails, replace it"
+)
+
+// backendFaults lists the links and disks of backends that fail, and those that are only slow.
+func (s *Server) backendFaults() (failing, slow []Problem) {
+	if s.Cluster.Faults == nil {
+		return nil, nil
+	}
+	for _, f := range s.Cluster.Faults() {
+		p := Problem{Kind: problemLink, BackendID: f.BackendID, What: f.What, Cure: cureLink}
+		if f.Disk {
+			p.Kind, p.Cure = problemDisk, cureDisk
+		}
+		if f.Slow {
+			slow = append(slow, p)
+		} else {
+			failing = append(failing, p)
+		}
+	}
+	return failing, slow
+}

@@ -1,0 +1,142 @@
+// Package pulse finds the nodes and disks that answer late or never. A paused process, a cut link and a
+// hung disk report no error, so only a question that is asked again and again shows them.
+package pulse
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+)
+
+const (
+	// askTimeout bounds one question.
+	askTimeout = 5 * time.Second
+	// remember is how long a slow answer makes the prober more patient.
+	remember = 10 * time.Minute
+	// A round trip is the quickest of at least leastSamples, over at least window. A busy target gives a quick
+	// answer now and then, and a slow one never does.
+	window       = 5 * time.Second
+	leastSamples = 3
+	// slowBy is the least delay that counts as slow.
+	slowBy = 100 * time.Millisecond
+)
+
+// Slow reports whether a round trip is far longer than the best one of its kind.
+func Slow(took, best time.Duration) bool { return took >= 2*best+slowBy }
+
+// Best returns the shorter of two round trips, of which 0 is unknown.
+func Best(a, b time.Duration) time.Duration { return min(cmp.Or(a, b), cmp.Or(b, a)) }
+
+// Prober keeps one question under way to each target of type K, whose answers are of type A. It counts polls and not
+// time, so a process that was paused itself suspects nobody. One goroutine uses it.
+type Prober[K comparable, A any] struct {
+	// Ask returns without an error if the target has answered.
+	Ask func(ctx context.Context, target K) (A, error)
+	// A target is silent after twice as many polls as its slowest recent answer took, within these limits.
+	MinPolls, MaxPolls int
+
+	asking sync.WaitGroup
+	probes map[K]*probe[A]
+}
+
+// Reading is what a Prober knows of a target.
+type Reading[A any] struct {
+	// Quiet counts the polls since the last answer, and Silent says that they are too many.
+	Quiet  int
+	Silent bool
+	// RoundTrip is 0 until enough answers have come.
+	RoundTrip time.Duration
+	// Answer is the last one.
+	Answer A
+}
+
+type probe[A any] struct {
+	Reading[A]
+	// pending gets the answer to the question under way, and is nil without one.
+	pending chan answer[A]
+	// patience is the number of polls before the target is silent. It exceeds MinPolls until patientUntil.
+	patience     int
+	patientUntil time.Time
+	// connected says that the last question was answered, so the next answer waits for no connection.
+	connected bool
+	samples   []sample
+}
+
+type answer[A any] struct {
+	value A
+	err   error
+	sample
+}
+
+type sample struct {
+	at   time.Time
+	took time.Duration
+}
+
+// Poll takes the answers that have come, asks again, and forgets all other targets. The caller sleeps between
+// polls, since a ticker would make up for a late one.
+func (s *Prober[K, A]) Poll(ctx context.Context, targets []K) map[K]Reading[A] {
+	before := s.probes
+	s.probes = make(map[K]*probe[A], len(targets))
+	readings := make(map[K]Reading[A], len(targets))
+	for _, target := range targets {
+		p := before[target]
+		if p == nil {
+			p = &probe[A]{}
+		}
+		s.listen(p)
+		if p.pending == nil {
+			p.pending = s.ask(ctx, target)
+		}
+		s.probes[target], readings[target] = p, p.Reading
+	}
+	return readings
+}
+
+// Wait returns when no question is under way.
+func (s *Prober[K, A]) Wait() { s.asking.Wait() }
+
+func (s *Prober[K, A]) listen(p *probe[A]) {
+	if time.Now().After(p.patientUntil) {
+		p.patience = s.MinPolls
+	}
+	select {
+	case a := <-p.pending:
+		if n := min(2*p.Quiet, s.MaxPolls); p.connected && a.err == nil && n >= p.patience {
+			p.patience, p.patientUntil = n, time.Now().Add(remember)
+		}
+		p.pending, p.connected = nil, a.err == nil
+		if p.connected {
+			p.Quiet, p.Answer = 0, a.value
+			p.measure(a.sample)
+		}
+	default:
+	}
+	p.Quiet++
+	p.Silent = p.Quiet > p.patience
+}
+
+func (p *probe[A]) measure(s sample) {
+	p.samples = append(p.samples, s)
+	for len(p.samples) > leastSamples && s.at.Sub(p.samples[1].at) >= window {
+		p.samples = slices.Delete(p.samples, 0, 1)
+	}
+	if len(p.samples) >= leastSamples && s.at.Sub(p.samples[0].at) >= window {
+		quickest := slices.MinFunc(p.samples, func(a, b sample) int { return cmp.Compare(a.took, b.took) })
+		p.RoundTrip = max(quickest.took, time.Microsecond)
+	}
+}
+
+func (s *Prober[K, A]) ask(ctx context.Context, target K) chan answer[A] {
+	pending := make(chan answer[A], 1)
+	s.asking.Go(func() {
+		ctx, cancel := context.WithTimeout(ctx, askTimeout)
+		defer cancel()
+		start := time.Now()
+		value, err := s.Ask(ctx, target)
+		pending <- answer[A]{value, err, sample{time.Now(), time.Since(start)}}
+	})
+	return pending
+}

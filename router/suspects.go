@@ -1,0 +1,95 @@
+package router
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"dorisgo/meta"
+	"dorisgo/rpc/fepb"
+)
+
+// Suspects are the backends that get loads and queries only where no better one can take them, by id.
+type Suspects map[int64]fepb.Suspicion
+
+// Raise makes the suspicion of a backend at least level.
+func (s Suspects) Raise(id int64, level fepb.Suspicion) {
+	if level > s[id] {
+		s[id] = level
+	}
+}
+
+// WorstFirst lists the suspects.
+func (s Suspects) WorstFirst() []int64 {
+	if len(s) == 0 {
+		return nil
+	}
+	return slices.SortedFunc(maps.Keys(s), func(a, b int64) int { return cmp.Or(cmp.Compare(s[b], s[a]), cmp.Compare(a, b)) })
+}
+
+// Unbroken removes the broken backends from a list, unless that would leave none. Long jobs stay on other suspects.
+func (s Suspects) Unbroken(list []*meta.Backend) []*meta.Backend {
+	left := slices.DeleteFunc(slices.Clone(list), func(b *meta.Backend) bool { return s[b.ID] == fepb.Suspicion_BROKEN })
+	if len(left) == 0 {
+		return list
+	}
+	return left
+}
+
+// doubtFor is how long a backend is avoided after it has failed a load or a query. By then pings have found a lasting cause.
+const doubtFor = 10 * time.Second
+
+// suspicions are the sources of a frontend's one list of suspects, besides the leader's hints.
+type suspicions struct {
+	mu     sync.Mutex
+	pinged Suspects
+	failed map[int64]time.Time
+	merged atomic.Pointer[Suspects]
+}
+
+// Avoid replaces the suspects that this frontend's pings have found. Its regular calls also end old doubts.
+func (r *Router) Avoid(pinged Suspects) { r.merge(func(s *suspicions) { s.pinged = pinged }) }
+
+// Doubt notes that a backend has failed a load or a query that another one may manage.
+func (r *Router) Doubt(id int64) { r.merge(func(s *suspicions) { s.failed[id] = time.Now() }) }
+
+func (r *Router) merge(change func(*suspicions)) {
+	s := &r.suspicions
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.failed == nil {
+		s.failed = map[int64]time.Time{}
+	}
+	change(s)
+	all := Suspects{}
+	maps.Copy(all, r.hints.Load().GetSuspects())
+	for id, level := range s.pinged {
+		all.Raise(id, level)
+	}
+	maps.DeleteFunc(s.failed, func(_ int64, at time.Time) bool { return time.Since(at) >= doubtFor })
+	for id := range s.failed {
+		all.Raise(id, fepb.Suspicion_DOUBTFUL)
+	}
+	s.merged.Store(&all)
+}
+
+// Pinged are the suspects of the last Avoid, which a leader passes on. They must not be changed. A nil Router has none.
+func (r *Router) Pinged() Suspects {
+	if r == nil {
+		return nil
+	}
+	r.suspicions.mu.Lock()
+	defer r.suspicions.mu.Unlock()
+	return r.suspicions.pinged
+}
+
+// Suspects are those of this frontend's pings, loads and queries, and of the leader's pings. They must not be changed.
+func (r *Router) Suspects() Suspects {
+	if s := r.suspicions.merged.Load(); s != nil {
+		return *s
+	}
+	return nil
+}
