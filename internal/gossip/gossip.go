@@ -51,7 +51,7 @@ type Config struct {
 	BindHost string
 	BindPort int
 	// Advertise is the IP or name that peers use. If it is empty or unknown, they use that of
-	// BindHost, or else the first private one.
+	// BindHost, or else one of the machine's.
 	Advertise string
 	// Seeds are addresses (host:port) of nodes to join; names are looked up at
 	// each try.
@@ -121,16 +121,29 @@ func Start(cfg Config) (*Gossip, error) {
 	return g, nil
 }
 
-// advertisedIP is an address of host: the bound one, if it has several. It is empty if there is none.
+// advertisedIP is an address of host: the bound one, if it has several. A host that is not in DNS yet gets one that gossip listens on.
 func advertisedIP(host string, bound net.IP) string {
 	ips, err := net.LookupIP(host) //nolint:noctx // at start, bounded by the resolver
 	switch {
-	case err != nil || len(ips) == 0:
-		return ""
-	case slices.ContainsFunc(ips, bound.Equal):
+	case err != nil && bound.IsUnspecified():
+		addrs, _ := net.InterfaceAddrs() // without any, loopback serves
+		return ownIP(addrs).String()
+	case len(ips) == 0 || slices.ContainsFunc(ips, bound.Equal):
 		return bound.String()
 	}
 	return ips[0].String()
+}
+
+// ownIP chooses the first private address, else the first global one, else loopback.
+func ownIP(addrs []net.Addr) net.IP {
+	for _, fits := range []func(net.IP) bool{net.IP.IsPrivate, net.IP.IsGlobalUnicast} {
+		for _, a := range addrs {
+			if n, ok := a.(*net.IPNet); ok && fits(n.IP) {
+				return n.IP
+			}
+		}
+	}
+	return net.IPv4(127, 0, 0, 1)
 }
 
 // keysOf derives keys from tokens, none if there is no token.

@@ -230,3 +230,22 @@ func TestAHostNameBindsOneAddress(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUnknownNameFallsBackToAnOwnAddress(t *testing.T) {
+	for own, want := range map[string]string{
+		"::1 fe80::1 2001:db8::7": "2001:db8::7", "127.0.0.1 192.0.2.7": "192.0.2.7", "192.0.2.7 10.0.0.7": "10.0.0.7", "127.0.0.1": "127.0.0.1",
+	} {
+		var addrs []net.Addr
+		for ip := range strings.FieldsSeq(own) {
+			addrs = append(addrs, &net.IPNet{IP: net.ParseIP(ip)})
+		}
+		if got := ownIP(addrs).String(); got != want {
+			t.Errorf("of %s, gossip chooses %s", own, got)
+		}
+	}
+	for _, bound := range []net.IP{net.IPv4zero, net.IPv6zero} {
+		if got := net.ParseIP(advertisedIP("", bound)); got == nil || got.IsUnspecified() {
+			t.Errorf("bound to %s, gossip advertises %s", bound, got)
+		}
+	}
+}
