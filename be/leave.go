@@ -14,6 +14,7 @@ import (
 
 	"dorisgo/groupcommit/wal"
 	"dorisgo/rpc/fepb"
+	"dorisgo/rpc/peer"
 )
 
 // leaving is this BE's way out of its cluster: heartbeats ask for it.
@@ -56,6 +57,13 @@ func (n *Node) Leave(ctx context.Context, gone func() bool) (left bool, err erro
 		}
 	}
 	return false, nil
+}
+
+// MayStop asks the leader which hosts must be back before a majority can do without this backend.
+// remaining is how much longer the backend would wait for them.
+func (n *Node) MayStop(ctx context.Context, remaining time.Duration) (awaited []string, err error) {
+	reply, err := peer.Ask(ctx, n.cfg.Leader, fepb.FrontendClient.MayStop, &fepb.MayStopRequest{BackendId: n.ID, RemainingMs: remaining.Milliseconds()})
+	return reply.GetAwaited(), err
 }
 
 // Discard empties the directories of a BE that has left its cluster and was stopped, so that

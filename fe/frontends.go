@@ -29,6 +29,14 @@ func (s server) Show(ctx context.Context, r *fepb.ShowRequest) (*fepb.ShowReply,
 	return reply, doriserr.ToStatus(err)
 }
 
+// MayStop implements fepb.FrontendServer.
+func (s server) MayStop(_ context.Context, r *fepb.MayStopRequest) (*fepb.MayStopReply, error) {
+	if _, ready := s.n.Raft.Ready(); !ready {
+		return nil, doriserr.ToStatus(peer.NotLeaderError(s.n.changer.leaderAddr()))
+	}
+	return &fepb.MayStopReply{Awaited: s.n.facts.MayStop(r, s.n.cfg.DeadAfter/2)}, nil
+}
+
 // Processes implements fepb.FrontendServer.
 func (s server) Processes(context.Context, *fepb.ProcessesRequest) (*fepb.ProcessesReply, error) {
 	return &fepb.ProcessesReply{Processes: s.n.facts.ProcessList()}, nil

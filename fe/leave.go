@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"dorisgo/meta"
+	"dorisgo/rpc/fepb"
+	"dorisgo/rpc/peer"
 )
 
 // leaveEvery is how often a frontend that leaves looks whether it still has to.
@@ -65,6 +67,13 @@ func (n *Node) drop(ctx context.Context) error {
 	defer cancel()
 	_, err := n.changer.Change(ctx, &meta.DropFrontend{ID: n.Raft.ID()})
 	return err
+}
+
+// MayStop asks the leader which hosts must be back before a majority can do without this frontend.
+// remaining is how much longer the frontend would wait for them.
+func (n *Node) MayStop(ctx context.Context, remaining time.Duration) (awaited []string, err error) {
+	reply, err := peer.Ask(ctx, n.changer.toLeader(), fepb.FrontendClient.MayStop, &fepb.MayStopRequest{ServerId: n.Raft.ID(), RemainingMs: remaining.Milliseconds()})
+	return reply.GetAwaited(), err
 }
 
 // Discard empties the directory of a frontend that has left its cluster and was stopped, so

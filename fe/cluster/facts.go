@@ -40,6 +40,7 @@ type Facts struct {
 	Metadata func() capacity.Usage
 	// Checks compares replicas; nil if this frontend cannot.
 	Checks Checks
+	stops  delayedStops
 }
 
 // Members are the frontends, as member.Members knows them.

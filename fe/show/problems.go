@@ -21,6 +21,7 @@ import (
 
 // The kinds of problems, as SHOW PROC and the label of the metric have them.
 const (
+	problemUpgrade        = "upgrade"
 	problemInvisible      = "invisible"
 	problemLag            = "lag"
 	problemPublish        = "publish"
@@ -50,7 +51,7 @@ const (
 
 // ProblemKinds are all values of Problem.Kind.
 var ProblemKinds = []string{
-	problemInvisible, problemLag, problemPublish, problemFlush, problemCompaction, problemReplay, problemWALQuarantined, problemDamaged, problemUnreconciled, problemErased, problemOrphans, problemHistory,
+	problemUpgrade, problemInvisible, problemLag, problemPublish, problemFlush, problemCompaction, problemReplay, problemWALQuarantined, problemDamaged, problemUnreconciled, problemErased, problemOrphans, problemHistory,
 	problemDiskFull, problemOpenFiles, problemRoutineLoad, problemRetention, problemExpiredEarly, problemPartitionLimit, problemMetadataLimit, problemQuota,
 	problemCooling, problemObjectLost, problemFolderOwner, problemLink, problemDisk,
 }
@@ -90,7 +91,7 @@ func (s *Server) problems(user *access.User) (list []Problem) {
 	retention, _ := s.reportRetention(time.Now())
 	folders, _ := s.doubtedFolders()
 	faults, _ := s.backendFaults()
-	list = slices.Concat(faults, list, retention, folders, s.stalledRoutineLoads(user))
+	list = slices.Concat(faults, list, retention, folders, s.stalledRoutineLoads(user), s.delayedStops())
 	if low := s.Cluster.LowOnSpace; low != nil {
 		if err := low(); err != nil {
 			list = append(list, Problem{Kind: problemDiskFull, What: fmt.Sprintf("frontend %s refuses loads and changes: %s", s.Cluster.Host, err), Cure: "free space on that disk"})
@@ -109,6 +110,24 @@ func showProblems(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 		r.Rows = append(r.Rows, []string{p.Kind, backend, cmp.Or(p.On.DB, result.Null), cmp.Or(p.On.Table, result.Null), p.What, p.Cure, strconv.FormatBool(p.Intended)})
 	}
 	return r, nil
+}
+
+// delayedStops has a problem for each pod whose upgrade waits for other pods.
+func (s *Server) delayedStops() (list []Problem) {
+	pod := func(host string) string { return strings.Split(host, ".")[0] }
+	for _, stop := range s.Cluster.DelayedStops() {
+		var pods []string
+		for _, host := range stop.Awaited {
+			pods = append(pods, pod(host))
+		}
+		list = append(list, Problem{
+			Kind: problemUpgrade,
+			What: fmt.Sprintf("the upgrade waits for %s to be up and caught up, since a majority needs %s until then. That pod stops anyway in %s, and writes fail until it is back",
+				strings.Join(pods, " and "), pod(stop.Host), max(0, time.Until(stop.Until)).Round(time.Second)),
+			Cure: fmt.Sprintf("repair what is down, or upgrade it first: kubectl delete pod %s. To accept the outage now: kubectl delete pod %s --now", strings.Join(pods, " "), pod(stop.Host)),
+		})
+	}
+	return list
 }
 
 // namedTable is a table's name, also as a message has it. The scope of a dropped one is empty.

@@ -49,6 +49,47 @@ func TestBackendLeaves(t *testing.T) {
 	}
 }
 
+// TestMayStop: a node is needed only while another one of its majority is down, and the status says so.
+func TestMayStop(t *testing.T) {
+	t.Parallel()
+	c := startForFaults(t, 3, 3)
+	s := connect(t, c, 2)
+	expect := func(mayStop func(context.Context, time.Duration) ([]string, error), needed bool) {
+		t.Helper()
+		var state string
+		settled := poll(t, time.Minute, func() bool {
+			awaited, askErr := mayStop(t.Context(), time.Minute)
+			problems, err := s.rows("SHOW PROC '/cluster_health/problems' WHERE Kind = 'upgrade'")
+			state = fmt.Sprint(awaited, askErr, problems, err)
+			return askErr == nil && err == nil && (len(awaited) > 0) == needed && (len(problems) > 0) == needed
+		})
+		if !settled {
+			t.Fatalf("want needed = %v: %s", needed, state)
+		}
+	}
+	created(s, "d", columns, fmt.Sprintf(props, 4, 3, 100))
+	s.exec("CREATE TABLE single (id INT) " + fmt.Sprintf(props, 6, 1, 100))
+	backend := c.BEs[2].Node.MayStop
+	expect(backend, false)
+	c.KillBackend(0)
+	expect(backend, true)
+	err := c.StartBackend(t.Context(), 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	expect(backend, false)
+	s.exec("DROP TABLE t FORCE")
+	c.KillBackend(0)
+	for _, fe := range c.FEs {
+		expect(fe.Node.MayStop, false)
+	}
+	c.KillFrontend(0)
+	for _, fe := range c.FEs[1:] {
+		expect(fe.Node.MayStop, true)
+	}
+	expect(backend, false) // it shares no tablet with the dead backend
+}
+
 func listens(t *testing.T, address string) bool {
 	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", address)
 	if err != nil {

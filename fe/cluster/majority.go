@@ -1,0 +1,124 @@
+package cluster
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"dorisgo/meta"
+	"dorisgo/rpc/fepb"
+)
+
+// DelayedStop is a node that an upgrade has told to stop, and that a majority still needs.
+type DelayedStop struct {
+	Host string
+	// Awaited are the hosts that are down or behind.
+	Awaited []string
+	// Until is when the node stops all the same.
+	Until time.Time
+	asked time.Time
+}
+
+// delayedStops has the last answer to each node that waits, by host.
+type delayedStops struct {
+	mu     sync.Mutex
+	byHost map[string]DelayedStop
+}
+
+// stoppedAfter is how long a node still counts as waiting after it has last asked.
+const stoppedAfter = 10 * time.Second
+
+// DelayedStops lists the nodes that wait, on the leader.
+func (f *Facts) DelayedStops() []DelayedStop {
+	f.stops.mu.Lock()
+	defer f.stops.mu.Unlock()
+	maps.DeleteFunc(f.stops.byHost, func(_ string, s DelayedStop) bool { return len(s.Awaited) == 0 || time.Since(s.asked) > stoppedAfter })
+	return slices.SortedFunc(maps.Values(f.stops.byHost), func(a, b DelayedStop) int { return cmp.Compare(a.Host, b.Host) })
+}
+
+// MayStop returns the hosts that must be back before a node can stop without taking a majority along.
+// It is for the leader. A backend counts as down once its last heartbeat is older than silence.
+func (f *Facts) MayStop(r *fepb.MayStopRequest, silence time.Duration) (awaited []string) {
+	stop := DelayedStop{Until: time.Now().Add(time.Duration(r.RemainingMs) * time.Millisecond), asked: time.Now()}
+	if r.ServerId != "" {
+		stop.Host, stop.Awaited = f.awaitedFrontends(r.ServerId)
+	} else {
+		stop.Host, stop.Awaited = f.awaitedBackends(r.BackendId, silence)
+	}
+	slices.Sort(stop.Awaited)
+	stop.Awaited = slices.Compact(stop.Awaited)
+	f.stops.mu.Lock()
+	defer f.stops.mu.Unlock()
+	if f.stops.byHost == nil {
+		f.stops.byHost = map[string]DelayedStop{}
+	}
+	f.stops.byHost[stop.Host] = stop
+	return stop.Awaited
+}
+
+// losesMajority reports whether a group in which some members are down has no majority once one more stops.
+func losesMajority(members, down int) bool { return members-down-1 <= members/2 }
+
+func (f *Facts) awaitedFrontends(id string) (host string, down []string) {
+	var voters []*meta.Frontend
+	f.Catalog.View(func(st *meta.State) { voters = st.Frontends() })
+	voters = slices.DeleteFunc(voters, func(fe *meta.Frontend) bool { return !f.Members.Votes(fe.ID) })
+	for _, fe := range voters {
+		switch seen, alive := f.Members.Seen(fe.ID); {
+		case fe.ID == id:
+			host = fe.Host
+		case fe.ID != f.ID && (!alive || seen.Leader != f.ID):
+			down = append(down, fe.Host)
+		}
+	}
+	if host == "" || !losesMajority(len(voters), len(down)) {
+		return host, nil
+	}
+	return host, down
+}
+
+func (f *Facts) awaitedBackends(id int64, silence time.Duration) (host string, awaited []string) {
+	beats := f.Reports.LastBeats()
+	up := func(b *meta.Backend) bool {
+		return b.Alive && !beats[b.ID].Stopping && time.Since(beats[b.ID].At) < silence
+	}
+	f.Catalog.View(func(st *meta.State) {
+		if b := st.Backend(id); b != nil {
+			host = b.Host
+		}
+		for _, t := range st.Tables(0) {
+			for _, p := range t.AllPartitions() {
+				for _, tablet := range p.Tablets {
+					awaited = append(awaited, awaitedReplicas(st, p.ID, tablet, id, up)...)
+				}
+			}
+		}
+	})
+	return host, awaited
+}
+
+// awaitedReplicas returns the hosts of a tablet's replicas that are down or behind, if the tablet needs the one that stops.
+func awaitedReplicas(st *meta.State, partitionID int64, tablet *meta.Tablet, stops int64, up func(*meta.Backend) bool) (down []string) {
+	var replicas int
+	var affected, repairable bool
+	for _, r := range tablet.Replicas {
+		b := st.Backend(r.BackendID)
+		if r.Cloning || b == nil {
+			continue
+		}
+		replicas++
+		complete := st.FirstMissing(partitionID, tablet.ID, b.ID) == 0
+		repairable = repairable || complete
+		if b.ID == stops {
+			affected = true
+		} else if !complete || !up(b) {
+			down = append(down, b.Host)
+		}
+	}
+	if !affected || !repairable || !losesMajority(replicas, len(down)) {
+		return nil
+	}
+	return down
+}
