@@ -93,7 +93,7 @@ func root() *cobra.Command {
 	}
 	c.SetFlagErrorFunc(flagError)
 	c.AddCommand(versionCommand(), standaloneCommand(), feCommand(), beCommand(), clusterCommand(), tableCommand(), tabletCommand(), txnCommand(),
-		sqlCommand(), loadCommand(), connectCommand(), backupCommand(), walCommand(), orphansCommand(), configCommand(), debugCommand(), healthCommand(), benchCommand(), manCommand())
+		sqlCommand(), loadCommand(), connectCommand(), backupCommand(), walCommand(), orphansCommand(), configCommand(), debugCommand(), healthCommand(), benchCommand(), manCommand(), secretsCommand())
 	checkUsage(c)
 	// cobra's own flag needs a template for this text, which keeps the linker from dropping unused methods.
 	asked := c.Flags().Bool("version", false, "print the version")

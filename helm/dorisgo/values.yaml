@@ -27,6 +27,11 @@ flight:
 auditLog:
   enabled: false
 
+podSecurityContext:
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+
 onePerHost: true
 minMachines: 1
 discoverZones: auto
@@ -47,6 +52,7 @@ fe:
     annotations: {}
   scheduling: {}
   podAnnotations: {}
+  podLabels: {}
   extraEnv: []
   extraVolumes: []
   extraVolumeMounts: []
@@ -65,6 +71,7 @@ be:
     annotations: {}
   scheduling: {}
   podAnnotations: {}
+  podLabels: {}
   extraEnv: []
   extraVolumes: []
   extraVolumeMounts: []
@@ -86,6 +93,14 @@ backup:
     limits: {memory: 256Mi}
   scheduling: {}
   podAnnotations: {}
+  podLabels: {}
+
+jobs:
+  resources:
+    requests: {cpu: 10m, memory: 64Mi}
+    limits: {memory: 256Mi}
+  podAnnotations: {}
+  podLabels: {}
 
 command:
   node: ""

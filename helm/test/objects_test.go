@@ -27,6 +27,7 @@ import (
 type objects struct {
 	sets     []*appsv1.StatefulSet
 	pods     []*corev1.Pod
+	jobs     []*batchv1.Job
 	crons    []*batchv1.CronJob
 	services []*corev1.Service
 	configs  []*corev1.ConfigMap
@@ -102,6 +103,8 @@ func (o *objects) decode(t *testing.T, file, text string) {
 			add(t, o, file, doc, &o.sets)
 		case "v1 Pod":
 			add(t, o, file, doc, &o.pods)
+		case "batch/v1 Job":
+			add(t, o, file, doc, &o.jobs)
 		case "batch/v1 CronJob":
 			add(t, o, file, doc, &o.crons)
 		case "v1 Service":

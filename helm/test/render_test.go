@@ -35,9 +35,11 @@ func loadChart(t *testing.T) *chart.Chart {
 type release struct {
 	name, namespace string
 	cluster         cluster
+	// offline hides the cluster, as helm template does.
+	offline bool
 }
 
-// render is helm template, or helm upgrade if the cluster has something.
+// render is helm install, or helm upgrade if the cluster has something.
 func (r release) render(t *testing.T, c *chart.Chart, values string) (map[string]string, error) {
 	t.Helper()
 	given := map[string]any{}
@@ -47,6 +49,9 @@ func (r release) render(t *testing.T, c *chart.Chart, values string) (map[string
 	all, err := util.ToRenderValues(c, given, common.ReleaseOptions{Name: r.name, Namespace: r.namespace, Revision: 1, IsInstall: true}, nil)
 	if err != nil {
 		return nil, err
+	}
+	if r.offline {
+		return engine.Render(c, all)
 	}
 	return engine.RenderWithClientProvider(c, all, r.cluster)
 }
@@ -125,9 +130,10 @@ func TestExtras(t *testing.T) {
 	}
 	// With --reuse-values the defaults are those of the chart before.
 	before := db.objects(t, c, ``).configs
-	for _, value := range []string{"extraCA", "flight", "auditLog", "backup", "serviceAccount", "discoverZones", "minMachines"} {
+	for _, value := range []string{"extraCA", "flight", "auditLog", "backup", "serviceAccount", "discoverZones", "minMachines", "podSecurityContext", "jobs"} {
 		delete(c.Values, value)
 	}
+	podsAreRestricted(t, db.objects(t, c, ``), "")
 	if after := db.objects(t, c, ``).configs; !reflect.DeepEqual(before, after) {
 		t.Errorf("without the newer values the configuration is\n%v, not\n%v", after, before)
 	}
@@ -325,7 +331,7 @@ func TestHoldUpgrade(t *testing.T) {
 	for values, held := range map[string]bool{``: false, `{fe: {replicas: 5, holdUpgrade: true}}`: true} {
 		for _, set := range db.objects(t, c, values).sets {
 			rolling := set.Spec.UpdateStrategy.RollingUpdate
-			if want := held && strings.HasSuffix(set.Name, "-fe"); want != (rolling != nil) || want && *rolling.Partition != 5 {
+			if want := held && strings.HasSuffix(set.Name, "-fe"); rolling == nil || *rolling.Partition != map[bool]int32{true: 5}[want] {
 				t.Errorf("%s with %q: %+v", set.Name, values, rolling)
 			}
 		}
@@ -391,6 +397,89 @@ func TestSecretsAreKept(t *testing.T) {
 			if string(other.secrets[i].Data[key]) == string(value) {
 				t.Errorf("%s of %s is the same for everybody", key, s.Name)
 			}
+		}
+	}
+}
+
+// Under helm template, a rendering has only the secrets that the values give in full. A job stores the others.
+func TestRenderingsWithoutAClusterAreAlike(t *testing.T) {
+	c := loadChart(t)
+	r := release{name: "a-release-whose-name-has-fifty-three-characters-in-it", namespace: "shop", offline: true}
+	const name = "a-release-whose-name-has-fifty-three-characte"
+	jobs := map[string]bool{}
+	for values, generated := range map[string][]string{
+		``:                          {name},
+		`{image: {tag: v2}}`:        {name},
+		`{auth: {rootPassword: a}}`: {name},
+		`{tls: {enabled: true}}`:    {name, name + "-tls"},
+		`{auth: {existingSecret: mine}, tls: {enabled: true}}`: {name + "-tls"},
+		matrix["passwords"].values:                             nil,
+		matrix["secrets of the user"].values:                   nil,
+	} {
+		o, again := r.objects(t, c, values), r.objects(t, c, values)
+		namesAreValid(t, o, r.namespace)
+		selectorsMatch(t, o, r.namespace)
+		podsAreRestricted(t, o, r.namespace)
+		if !reflect.DeepEqual(o.secrets, again.secrets) || !reflect.DeepEqual(o.jobs, again.jobs) {
+			t.Errorf("with %q, two renderings differ", values)
+		}
+		if slices.ContainsFunc(o.secrets, func(s *corev1.Secret) bool { return slices.Contains(generated, s.Name) }) {
+			t.Errorf("with %q, a rendering overwrites one of %q", values, generated)
+		}
+		if len(o.jobs) != min(1, len(generated)) {
+			t.Fatalf("with %q, there are %d jobs", values, len(o.jobs))
+		}
+		for _, job := range o.jobs {
+			if allowed := o.roles[1].Rules[0].ResourceNames; !slices.Equal(allowed, generated) {
+				t.Errorf("with %q, the job may write %q", values, allowed)
+			}
+			if jobs[job.Name] {
+				t.Errorf("with %q, the job has the name of a different one", values)
+			}
+			jobs[job.Name] = true
+		}
+	}
+}
+
+func TestEveryPodTakesItsValues(t *testing.T) {
+	c := loadChart(t)
+	const labels = `podLabels: {team: data, app.kubernetes.io/name: other}`
+	const common = labels + `, scheduling: {tolerations: [{operator: Exists}]}`
+	o := release{name: "db", namespace: "shop", offline: true}.objects(t, c, `{enabled: true, tls: {enabled: true}, command: {node: fe-0, args: [version]},
+		podSecurityContext: {runAsUser: 1000680000, runAsGroup: null, fsGroup: null},
+		fe: {`+common+`}, be: {`+common+`}, jobs: {`+labels+`}, backup: {schedule: "@daily", repository: vault, `+common+`}}`)
+	selectorsMatch(t, o, "shop")
+	for _, p := range o.everyPod() {
+		if s := p.spec.SecurityContext; *s.RunAsUser != 1000680000 || s.RunAsGroup != nil || s.FSGroup != nil {
+			t.Errorf("%s runs with %v", p.name, s)
+		}
+		if p.labels["team"] != "data" || len(p.spec.Tolerations) != 1 {
+			t.Errorf("%s has the labels %v and tolerates %v", p.name, p.labels, p.spec.Tolerations)
+		}
+		for _, x := range p.containers() {
+			if x.Resources.Requests.Cpu().IsZero() || x.Resources.Limits.Memory().IsZero() {
+				t.Errorf("%s of %s passes no ResourceQuota", x.Name, p.name)
+			}
+			if slices.Contains(x.Args, "-H") && (!slices.Contains(x.Args, "--ssl-ca=/etc/dorisgo/tls/ca.crt") || len(x.VolumeMounts) == 0) {
+				t.Errorf("%s of %s logs in without TLS", x.Name, p.name)
+			}
+		}
+	}
+	for _, p := range db.objects(t, c, `{podSecurityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}}`).everyPod() {
+		if s := p.spec.SecurityContext; s.RunAsUser != nil || s.FSGroup != nil {
+			t.Errorf("OpenShift refuses %s: %v", p.name, s)
+		}
+	}
+}
+
+func TestPodsPreferOtherMachinesWithoutZones(t *testing.T) {
+	o := db.objects(t, loadChart(t), `{onePerHost: false, fe: {scheduling: {affinity: {podAntiAffinity:
+		{preferredDuringSchedulingIgnoredDuringExecution: [{weight: 1, podAffinityTerm: {topologyKey: rack}}]}}}}}`)
+	for _, set := range o.sets {
+		terms := set.Spec.Template.Spec.Affinity.PodAntiAffinity.PreferredDuringSchedulingIgnoredDuringExecution
+		own, want := terms[len(terms)-1].PodAffinityTerm, map[string]int{"db-dorisgo-fe": 2, "db-dorisgo-be": 1}[set.Name]
+		if len(terms) != want || own.TopologyKey != corev1.LabelHostname || !reflect.DeepEqual(own.LabelSelector, set.Spec.Selector) {
+			t.Errorf("%s prefers %v", set.Name, terms)
 		}
 	}
 }

@@ -34,7 +34,7 @@ func selects(t *testing.T, s *metav1.LabelSelector, l map[string]string) bool {
 	return !x.Empty() && x.Matches(labels.Set(l))
 }
 
-// pod is a StatefulSet's pod, a CronJob's, or one of the chart's tests.
+// pod is a StatefulSet's pod, a job's, or one of the chart's tests.
 type pod struct {
 	name   string
 	labels map[string]string
@@ -48,6 +48,9 @@ func (o *objects) everyPod() (all []pod) {
 	}
 	for _, p := range o.pods {
 		all = append(all, pod{p.Name, p.Labels, &p.Spec, nil})
+	}
+	for _, j := range o.jobs {
+		all = append(all, pod{j.Name, j.Spec.Template.Labels, &j.Spec.Template.Spec, nil})
 	}
 	for _, c := range o.crons {
 		template := &c.Spec.JobTemplate.Spec.Template

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/http"
 	"net/url"
 	"time"
 )
@@ -41,7 +42,7 @@ func (p Pod) zoneOnce(ctx context.Context, service, node string) (string, error)
 		}
 	}
 	query := url.Values{"labelSelector": {"kubernetes.io/service-name=" + service}}
-	_, err := p.get(ctx, "discovery.k8s.io/v1", "endpointslices?"+query.Encode(), &list)
+	_, err := p.request(ctx, http.MethodGet, "apis/discovery.k8s.io/v1", "endpointslices?"+query.Encode(), nil, &list)
 	if err != nil {
 		return "", fmt.Errorf("cannot list the EndpointSlices of Service %s: %w", service, err)
 	}

@@ -75,22 +75,6 @@ A chart cannot ask for its installer's permissions, so any such Role in the name
 {{- mulf (toString . | trimSuffix $unit) (get $units $unit | default 1) | ceil | printf "%.15g" }}
 {{- end }}
 
-{{/* What every container may do: nothing but run. */}}
-{{- define "dorisgo.restricted" -}}
-allowPrivilegeEscalation: false
-readOnlyRootFilesystem: true
-capabilities: {drop: [ALL]}
-{{- end }}
-
-{{- define "dorisgo.podSecurity" -}}
-runAsNonRoot: true
-runAsUser: 65532
-runAsGroup: 65532
-fsGroup: 65532
-fsGroupChangePolicy: OnRootMismatch
-seccompProfile: {type: RuntimeDefault}
-{{- end }}
-
 {{/* The keys of a role's configuration file that the chart sets itself, as YAML. */}}
 {{- define "dorisgo.ownConfig" -}}
 {{- $name := include "dorisgo.name" .root }}

@@ -5,22 +5,20 @@
 {{- $role := splitList "-" .node | first }}
 {{- $v := index $.Values $role }}
 {{- $disks := ternary (list $.Values.fe.disk) $.Values.be.disks (eq $role "fe") }}
+{{- /* The node's annotations might ask for a sidecar, with which the pod would never end. */}}
+{{- $pod := dict "root" $ "component" "command" "values" (omit $v "podAnnotations") }}
 apiVersion: v1
 kind: Pod
 metadata:
   name: {{ $name }}-command
-  labels: {{- include "dorisgo.labels" $ | nindent 4 }}
+  {{- include "dorisgo.podMetadata" $pod | nindent 2 }}
 spec:
   restartPolicy: Never
   automountServiceAccountToken: false
-  securityContext: {{- include "dorisgo.podSecurity" $ | nindent 4 }}
-  {{- with $.Values.image.pullSecrets }}
-  imagePullSecrets: {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "dorisgo.podSpec" $pod | nindent 2 }}
   containers:
     - name: command
-      image: {{ include "dorisgo.image" $ }}
-      imagePullPolicy: {{ $.Values.image.pullPolicy }}
+      {{- include "dorisgo.container" $pod | nindent 6 }}
       args: {{ toJson .args }}
       env:
         - {name: POD_NAME, value: {{ $name }}-{{ .node }}}
@@ -29,7 +27,6 @@ spec:
         {{- with $v.extraEnv }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-      securityContext: {{- include "dorisgo.restricted" $ | nindent 8 }}
       volumeMounts:
         - {name: conf, mountPath: /etc/dorisgo/conf}
         - {name: secret, mountPath: /etc/dorisgo/secret}

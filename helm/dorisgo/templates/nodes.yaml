@@ -4,8 +4,20 @@
 {{- $ca := default dict .Values.extraCA }}
 {{- $hasCA := or $ca.pem $ca.existingSecret }}
 {{- range $role := list "fe" "be" }}
-{{- $v := index $.Values $role }}
+{{- $v := index $.Values $role | deepCopy }}
 {{- $disks := ternary (list $v.disk) $v.disks (eq $role "fe") }}
+{{- /* Only a frontend without data looks at frontends_expected: more or fewer of them restart nobody. */}}
+{{- $annotations := dict "dorisgo/config" (regexReplaceAll "frontends_expected = .*" (include "dorisgo.config" (dict "root" $ "role" $role)) "" | sha256sum | trunc 16) }}
+{{- /* A node reads the authorities once. */}}
+{{- with $ca.pem }}{{ $_ := set $annotations "dorisgo/extra-ca" (sha256sum . | trunc 16) }}{{ end }}
+{{- if not $.Values.onePerHost }}
+{{- /* The scheduler applies soft spread constraints only to machines that have the labels of all, and some have no zone. */}}
+{{- $peers := merge (include "dorisgo.selector" $ | fromYaml) (dict "app.kubernetes.io/component" $role) }}
+{{- $apart := dict "weight" 50 "podAffinityTerm" (dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" $peers)) }}
+{{- $terms := append (default list ((($v.scheduling).affinity).podAntiAffinity).preferredDuringSchedulingIgnoredDuringExecution) $apart }}
+{{- $v = mergeOverwrite $v (dict "scheduling" (dict "affinity" (dict "podAntiAffinity" (dict "preferredDuringSchedulingIgnoredDuringExecution" $terms)))) }}
+{{- end }}
+{{- $pod := dict "root" $ "component" $role "values" $v "annotations" $annotations }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -24,7 +36,8 @@ spec:
   # No pod is at or above the partition, so all keep their revision, also when they restart.
   updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: {{ $v.replicas }} } }
   {{- else }}
-  updateStrategy: {type: RollingUpdate}
+  # Without a partition, a sick pod that is deleted during an upgrade would come back with its old revision.
+  updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 0}}
   {{- end }}
   minReadySeconds: 5
   selector:
@@ -32,27 +45,10 @@ spec:
       {{- include "dorisgo.selector" $ | nindent 6 }}
       app.kubernetes.io/component: {{ $role }}
   template:
-    metadata:
-      labels:
-        {{- include "dorisgo.selector" $ | nindent 8 }}
-        app.kubernetes.io/component: {{ $role }}
-      annotations:
-        # Only a frontend without data looks at frontends_expected: more or fewer of them restart nobody.
-        dorisgo/config: {{ regexReplaceAll "frontends_expected = .*" (include "dorisgo.config" (dict "root" $ "role" $role)) "" | sha256sum | trunc 16 | quote }}
-        {{- with $ca.pem }}
-        # A node reads the authorities once.
-        dorisgo/extra-ca: {{ sha256sum . | trunc 16 | quote }}
-        {{- end }}
-        {{- with $v.podAnnotations }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+    metadata: {{- include "dorisgo.podMetadata" $pod | nindent 6 }}
     spec:
       serviceAccountName: {{ $name }}
-      enableServiceLinks: false
-      securityContext: {{- include "dorisgo.podSecurity" $ | nindent 8 }}
-      {{- with $.Values.image.pullSecrets }}
-      imagePullSecrets: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "dorisgo.podSpec" $pod | nindent 6 }}
       terminationGracePeriodSeconds: {{ ternary 3600 $v.drainSeconds (eq $role "fe") }}
       topologySpreadConstraints:
         {{- range $key, $must := dict "kubernetes.io/hostname" $.Values.onePerHost "topology.kubernetes.io/zone" false }}
@@ -73,23 +69,21 @@ spec:
               {{- include "dorisgo.selector" $ | nindent 14 }}
               app.kubernetes.io/component: {{ $role }}
         {{- end }}
-      {{- with $v.scheduling }}
-      {{- toYaml . | nindent 6 }}
-      {{- end }}
       containers:
         - name: {{ $role }}
-          image: {{ include "dorisgo.image" $ }}
-          imagePullPolicy: {{ $.Values.image.pullPolicy }}
+          {{- include "dorisgo.container" $pod | nindent 10 }}
           args: [{{ $role }}, start, --conf, /etc/dorisgo/conf/{{ $role }}.conf]
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: NODE_NAME
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
+            # A node that is told to stop learns from this whether an upgrade is the reason.
+            - name: POD_REVISION
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['controller-revision-hash']"}}
             # For commands of the tool that are run in this pod.
             - {name: TMPDIR, value: /disks/0}
             {{- if $tls }}
-            # Nodes that pass loads on to backends verify them by this.
             - {name: SSL_CERT_FILE, value: /etc/dorisgo/tls/ca.crt}
             {{- end }}
             {{- if $hasCA }}
@@ -140,8 +134,6 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 6
-          resources: {{- toYaml $v.resources | nindent 12 }}
-          securityContext: {{- include "dorisgo.restricted" $ | nindent 12 }}
           volumeMounts:
             - {name: conf, mountPath: /etc/dorisgo/conf}
             - {name: secret, mountPath: /etc/dorisgo/secret}

@@ -6,21 +6,19 @@
   (list "sql" "-e" "SELECT COUNT(*) FROM helm_test.t")
   (list "sql" "-e" "DROP DATABASE helm_test FORCE")
   (list "cluster" "health") }}
+{{- $login := list "-H" (printf "%s-fe" $name) }}
+{{- if include "dorisgo.clientTLS" . }}{{ $login = append $login "--ssl-ca=/etc/dorisgo/tls/ca.crt" }}{{ end }}
+{{- $hook := dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
+{{- $pod := dict "root" . "component" "test" "values" (include "dorisgo.jobValues" . | fromYaml) "annotations" $hook }}
 apiVersion: v1
 kind: Pod
 metadata:
   name: {{ $name }}-test
-  labels: {{- include "dorisgo.labels" . | nindent 4 }}
-  annotations:
-    helm.sh/hook: test
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+  {{- include "dorisgo.podMetadata" $pod | nindent 2 }}
 spec:
   restartPolicy: Never
   automountServiceAccountToken: false
-  securityContext: {{- include "dorisgo.podSecurity" . | nindent 4 }}
-  {{- with .Values.image.pullSecrets }}
-  imagePullSecrets: {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "dorisgo.podSpec" $pod | nindent 2 }}
   # Each step begins when the one before has succeeded; the last one is the container.
   {{- range $i, $args := $steps }}
   {{- if eq $i 0 }}
@@ -29,11 +27,8 @@ spec:
   containers:
   {{- end }}
     - name: step{{ $i }}
-      image: {{ include "dorisgo.image" $ }}
-      imagePullPolicy: {{ $.Values.image.pullPolicy }}
-      args: {{ concat $args (list "-H" (printf "%s-fe" $name)) | toJson }}
-      env:
-        - name: DORISGO_PASSWORD
-          valueFrom: {secretKeyRef: {name: {{ include "dorisgo.secret" $ }}, key: root-password}}
-      securityContext: {{- include "dorisgo.restricted" $ | nindent 8 }}
+      {{- include "dorisgo.container" $pod | nindent 6 }}
+      {{- include "dorisgo.client" $ | nindent 6 }}
+      args: {{ concat $args $login | toJson }}
   {{- end }}
+  {{- include "dorisgo.clientVolumes" . | nindent 2 }}
