@@ -34,7 +34,11 @@ func (s server) MayStop(_ context.Context, r *fepb.MayStopRequest) (*fepb.MaySto
 	if _, ready := s.n.Raft.Ready(); !ready {
 		return nil, doriserr.ToStatus(peer.NotLeaderError(s.n.changer.leaderAddr()))
 	}
-	return &fepb.MayStopReply{Awaited: s.n.facts.MayStop(r, s.n.cfg.DeadAfter/2)}, nil
+	beats, suspects := s.n.Reports.LastBeats(), s.n.router.Suspects()
+	up := func(b *meta.Backend) bool {
+		return b.Alive && !beats[b.ID].Stopping && suspects[b.ID] < fepb.Suspicion_SILENT
+	}
+	return &fepb.MayStopReply{Awaited: s.n.facts.MayStop(r, up)}, nil
 }
 
 // Processes implements fepb.FrontendServer.

@@ -39,13 +39,13 @@ func (f *Facts) DelayedStops() []DelayedStop {
 }
 
 // MayStop returns the hosts that must be back before a node can stop without taking a majority along.
-// It is for the leader. A backend counts as down once its last heartbeat is older than silence.
-func (f *Facts) MayStop(r *fepb.MayStopRequest, silence time.Duration) (awaited []string) {
+// It is for the leader. up reports whether a backend can store rows.
+func (f *Facts) MayStop(r *fepb.MayStopRequest, up func(*meta.Backend) bool) (awaited []string) {
 	stop := DelayedStop{Until: time.Now().Add(time.Duration(r.RemainingMs) * time.Millisecond), asked: time.Now()}
 	if r.ServerId != "" {
 		stop.Host, stop.Awaited = f.awaitedFrontends(r.ServerId)
 	} else {
-		stop.Host, stop.Awaited = f.awaitedBackends(r.BackendId, silence)
+		stop.Host, stop.Awaited = f.awaitedBackends(r.BackendId, up)
 	}
 	slices.Sort(stop.Awaited)
 	stop.Awaited = slices.Compact(stop.Awaited)
@@ -69,7 +69,7 @@ func (f *Facts) awaitedFrontends(id string) (host string, down []string) {
 		switch seen, alive := f.Members.Seen(fe.ID); {
 		case fe.ID == id:
 			host = fe.Host
-		case fe.ID != f.ID && (!alive || seen.Leader != f.ID):
+		case fe.ID != f.ID && (!alive || seen.Leader != f.ID || seen.Health.GetDiskHangs() || seen.Health.GetUnready() != ""):
 			down = append(down, fe.Host)
 		}
 	}
@@ -79,11 +79,7 @@ func (f *Facts) awaitedFrontends(id string) (host string, down []string) {
 	return host, down
 }
 
-func (f *Facts) awaitedBackends(id int64, silence time.Duration) (host string, awaited []string) {
-	beats := f.Reports.LastBeats()
-	up := func(b *meta.Backend) bool {
-		return b.Alive && !beats[b.ID].Stopping && time.Since(beats[b.ID].At) < silence
-	}
+func (f *Facts) awaitedBackends(id int64, up func(*meta.Backend) bool) (host string, awaited []string) {
 	f.Catalog.View(func(st *meta.State) {
 		if b := st.Backend(id); b != nil {
 			host = b.Host
