@@ -9,6 +9,7 @@ import (
 
 	"dorisgo/fe/reports"
 	"dorisgo/meta"
+	"dorisgo/router"
 	"dorisgo/rpc/fepb"
 )
 
@@ -58,6 +59,25 @@ func TestHole(t *testing.T) {
 	in.Busy = nil
 	c.converge(in, 20)
 	c.wantHealthy(3)
+}
+
+func TestClonesAvoidABrokenBackend(t *testing.T) {
+	c := newCluster(t, 3)
+	be := c.backends()
+	c.commit(c.table("t", be).ID, be[2])
+	for broken, want := range map[int64][]int64{be[0]: {be[1]}, be[1]: {be[0]}, be[2]: nil} {
+		in := input()
+		in.Suspects, in.Limits.HoleDelayMs = router.Suspects{broken: fepb.Suspicion_BROKEN}, 0
+		var sources []int64
+		c.View(func(s *meta.State) {
+			for _, clone := range Make(s, in).Clones {
+				sources = append(sources, clone.Source)
+			}
+		})
+		if !slices.Equal(sources, want) {
+			t.Errorf("with %d broken, the sources are %v, want %v", broken, sources, want)
+		}
+	}
 }
 
 // TestLateReplicaIsNotCloned: it always lacks the newest version, but never one for long.

@@ -33,9 +33,9 @@ func TestSilence(t *testing.T) {
 	}{
 		{"idle", func(time.Duration) (time.Duration, error) { return time.Millisecond, nil }, ""},
 		{"busy", func(time.Duration) (time.Duration, error) { return 900 * time.Millisecond, nil }, ""},
-		// Of many slow answers only one in ten minutes is a surprise, after the very first,
+		// Of many slow answers only one is a surprise, after the very first,
 		// which may have waited for the connection.
-		{"starved", func(time.Duration) (time.Duration, error) { return 1900 * time.Millisecond, nil }, "silent 1s, back 2s, silent 3s, back 4s, silent 14m1s, back 14m2s"},
+		{"starved", func(time.Duration) (time.Duration, error) { return 1900 * time.Millisecond, nil }, "silent 1s, back 2s, silent 3s, back 4s"},
 		{"is paused", func(at time.Duration) (time.Duration, error) { return still(at, 60*s, 63*s), nil }, "silent 1m1s, back 1m3s"},
 		{"is paused once more", func(at time.Duration) (time.Duration, error) {
 			return still(at, 60*s, 62*s) + still(at, 120*s, 130*s) + still(at, 900*s, 903*s), nil

@@ -308,7 +308,7 @@ func TestAvoid(t *testing.T) {
 	}
 }
 
-// TestSuspects: they are used where nothing else is left.
+// TestSuspects: they are used where nothing else is left, and the worst ones last.
 func TestSuspects(t *testing.T) {
 	r := newRoom(t, 3)
 	r.create("t", []int{0, 1}, []int{0, 2}, []int{0, 1})
@@ -320,9 +320,9 @@ func TestSuspects(t *testing.T) {
 	}{
 		{"t", nil, "0 [0 0 0]"},
 		{"t", []int64{r.bes[0]}, "1 [1 2 1]"},
-		{"t", []int64{r.bes[0], r.bes[1]}, "2 [0 2 1]"},
-		{"t", r.bes, "0 [0 0 0]"},
-		{"only", []int64{r.bes[0]}, "1 [0]"},
+		{"t", []int64{r.bes[0], r.bes[1]}, "1 [1 2 1]"},
+		{"t", r.bes, "1 [1 2 1]"},
+		{"only", []int64{r.bes[0]}, "0 [0]"},
 	} {
 		p, err := Make(r.view, &Query{Statement: r.statement(reads(tc.table)), Suspects: tc.suspects})
 		if err != nil {

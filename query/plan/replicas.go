@@ -220,7 +220,7 @@ func (r *reader) coordinator() *meta.Backend {
 		}
 	}
 	var best []int64
-	for _, id := range r.unsuspected(usable) {
+	for _, id := range usable {
 		switch {
 		case len(best) == 0 || tablets[id] > tablets[best[0]]:
 			best = append(best[:0], id)
@@ -228,6 +228,8 @@ func (r *reader) coordinator() *meta.Backend {
 			best = append(best, id)
 		}
 	}
+	// A suspect is among the holders only where it is needed, and other backends may not reach it.
+	best = r.unsuspected(best)
 	return r.st.Backend(best[r.Seed%uint64(len(best))])
 }
 

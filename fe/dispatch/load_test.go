@@ -1,0 +1,54 @@
+package dispatch
+
+import (
+	"testing"
+
+	"dorisgo/doriserr"
+	"dorisgo/fe/upkeep/upkeeptest"
+	"dorisgo/meta"
+	"dorisgo/meta/txn"
+	"dorisgo/rpc/bepb"
+)
+
+func TestOnlyALoadThatStoredNothingIsSentAgain(t *testing.T) {
+	for name, tt := range map[string]struct {
+		mode     meta.CommitMode
+		kind     doriserr.Kind
+		failures int
+		aborted  bool
+		sent     int
+	}{
+		"aborted":              {meta.OffMode, doriserr.NoBackend, 2, true, 3},
+		"not aborted":          {meta.OffMode, doriserr.NoBackend, 1, false, 1},
+		"in a group":           {meta.SyncMode, doriserr.NoBackend, 1, false, 2},
+		"no majority anywhere": {meta.SyncMode, doriserr.NoBackend, 9, false, 3},
+		"in doubt":             {meta.AsyncMode, doriserr.Unknown, 1, false, 1},
+		"bad rows":             {meta.OffMode, doriserr.DataQuality, 1, true, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := upkeeptest.New(t, meta.FeatureLevel)
+			table := l.Create(meta.DuplicateKeys, meta.Properties{}, 0, 0)
+			w := &world{state: l.State}
+			w.load = func(n int, item *bepb.LoadItem) (*bepb.LoadReply, error) {
+				if id := [16]byte(item.RequestId); tt.mode == meta.OffMode {
+					if l.State.TxnByRequest(id) != nil || item.Label != txn.InsertLabel(id) {
+						t.Errorf("try %d is no new request: %v", n, item)
+					}
+					begun := l.Do(&meta.BeginTxn{RequestID: id, DBID: table.DBID, TableID: table.ID, TableEpoch: table.Epoch, SchemaVersion: table.SchemaVersion, Label: item.Label})
+					if tt.aborted {
+						l.Do(&meta.AbortTxn{TxnID: begun.ID})
+					}
+				}
+				if n <= tt.failures {
+					return nil, doriserr.New(tt.kind, "failed")
+				}
+				return &bepb.LoadReply{}, nil
+			}
+			d, id := newDispatcher(w), [16]byte{1}
+			_, err := d.Load(t.Context(), table, &bepb.LoadItem{RequestId: id[:], Label: txn.InsertLabel(id), Mode: int32(tt.mode)})
+			if stored := tt.sent > tt.failures; w.loads != tt.sent || (err == nil) != stored || (len(d.suspected()) == 1) != stored {
+				t.Errorf("sent %d times, want %d; the suspects are %v: %v", w.loads, tt.sent, d.suspected(), err)
+			}
+		})
+	}
+}

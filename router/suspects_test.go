@@ -1,0 +1,38 @@
+package router
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"dorisgo/meta"
+	"dorisgo/rpc/fepb"
+)
+
+func TestOneListOfSuspects(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var r Router
+		pinged := Suspects{10001: fepb.Suspicion_SLOW, 10002: fepb.Suspicion_SLOW}
+		r.Avoid(pinged)
+		r.Hint(&fepb.Hints{Suspects: Suspects{10002: fepb.Suspicion_BROKEN}})
+		r.Doubt(10002)
+		r.Doubt(10003)
+		for _, want := range [][]int64{{10002, 10001, 10003}, {10002, 10001}} {
+			if got := r.Suspects().WorstFirst(); !slices.Equal(got, want) {
+				t.Errorf("the suspects are %v, want %v", got, want)
+			}
+			for table := range int64(20) {
+				if id := group(t, &r, Table{ID: table}, bes(3)); id != 10003 {
+					t.Errorf("a load went to %d", id)
+				}
+			}
+			time.Sleep(doubtFor)
+			r.Avoid(pinged)
+		}
+		both := []*meta.Backend{{ID: 10001}, {ID: 10002}}
+		if s := r.Suspects(); !slices.Equal(s.Unbroken(both), both[:1]) || !slices.Equal(s.Unbroken(both[1:]), both[1:]) {
+			t.Error("a job must leave a broken backend, unless that is the last one")
+		}
+	})
+}

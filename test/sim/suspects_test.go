@@ -1,0 +1,67 @@
+package sim
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"dorisgo/test/effort"
+)
+
+// The INSERTs are sent in the moment of the fault, before any ping has found it.
+func TestALoadGoesRoundItsBackend(t *testing.T) {
+	for _, fault := range linkFaults {
+		if !slices.Contains(effort.Sample([]string{"refused-out", "silent"}, 1), fault.name) {
+			continue
+		}
+		t.Run(fault.name, func(t *testing.T) {
+			simulate(t, defaults, func(c *cluster) {
+				time.Sleep(grace)
+				sick := c.firstChoice("events")
+				early := c.client().mustSend(&load{mode: async})
+				fault.between(c, sick, c.be)
+				began := time.Now()
+				var loads sync.WaitGroup
+				for _, l := range []*load{{mode: ungroup}, {mode: synced}, {mode: ungroup, label: "a"}, {mode: ungroup, label: "b"}, {mode: ungroup, label: "c"}} {
+					cl := c.clientOf(c.fe[0])
+					loads.Go(func() {
+						if err := cl.send(l); err != nil || time.Since(began) > grace {
+							c.problem("an INSERT in %s with the label %q, after %s: %v", l.mode, l.label, time.Since(began), err)
+						}
+					})
+				}
+				loads.Wait()
+				time.Sleep(grace - time.Since(began))
+				if !c.visible(early) {
+					c.problem("the witness has not committed the rows that the sick backend had acknowledged")
+				}
+				c.wantSick(sick)
+				c.heal()
+				time.Sleep(grace)
+				c.wantSick(nil)
+			})
+		})
+	}
+}
+
+// wantSick demands that the status names the links of one backend, or of none, and that only the others are ready.
+func (c *cluster) wantSick(sick *node) {
+	cl := c.client()
+	found, err := cl.query("SHOW PROC '/cluster_health/problems'")
+	if sick == nil && len(found) > 0 || sick != nil && !strings.HasPrefix(found["Problem"], "backend "+sick.addr(heartbeatPort)+" cannot reach") || err != nil {
+		c.problem("the first problem is %v: %v", found, err)
+	}
+	for _, n := range c.be {
+		r, _ := http.NewRequestWithContext(c.users.ctx, http.MethodGet, "http://"+n.addr(beHTTPPort)+"/api/health/ready", nil)
+		answer, err := cl.http.Do(r)
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		if answer.Body.Close(); (answer.StatusCode == http.StatusOK) == (n == sick) {
+			c.problem("the readiness of %s is %s", n.name, answer.Status)
+		}
+	}
+}
