@@ -40,6 +40,8 @@ type settings struct {
 	// zones has a letter for each backend in the order of their joining, and repeats for later ones. If it
 	// is empty, there are three backends and no node has a zone.
 	zones string
+	// brief ends the run once the cluster has recovered, at any level of effort.
+	brief bool
 
 	// The rest is for the tables.
 	interval string

@@ -33,6 +33,19 @@
 // any case. A seed does not repeat the scheduler, the order of maps or raft's election jitter,
 // so a failure may need many runs. The mutations named sim in internal/lint test the checks.
 //
+// # Faults that last
+//
+// A fault that is healed after seconds cannot show an outage. So each seed has a second run, as in TigerBeetle's
+// liveness mode (-run TestRandomFaults//lasting). It heals a core, which has a majority of the frontends and of each
+// tablet's replicas. The other nodes keep their faults: links that are refused, silent, one-way or slow, and disks
+// that hang or are slow. From 15 s later, for half a minute (progress_test.go),
+//
+//   - some frontend says that it is ready;
+//   - through each that does, every kind of request in probes_test.go succeeds at the first try;
+//   - the leader stays.
+//
+// TestLastingFaults has a named case for each fault in each place. TestASlowBackendSlowsNoTable bounds the median INSERT.
+//
 // # Features
 //
 // A seed also draws the features of two more tables from the list in features_test.go: table models,
@@ -56,7 +69,7 @@
 // engines. The histories of views, gossip, TLS, bbolt, clock skew and paused processes are left to test/e2e and
 // cluster-test. The clock stands while a goroutine waits for a mutex, so what may be called
 // under one takes no time: writes to the network, and Pebble's disk. A watchdog prints all
-// stacks if it stands for good.
+// stacks if it stands for good. slowdisk_test.go says how far a disk can be slow all the same.
 //
 // Start with cluster_test.go, node_test.go and event_test.go. holders_test.go has what the cases
 // for two copies of a WAL share.

@@ -24,4 +24,4 @@ func economize(t *testing.T, s settings) {
 
 // endsEarly reports whether the run ends once the cluster has recovered. The heartbeats in the rest
 // of the calm minute are half of the cost of a named case.
-func (s settings) endsEarly() bool { return effort.Pick(true, s.isNamedCase(), false) }
+func (s settings) endsEarly() bool { return s.brief || effort.Pick(true, s.isNamedCase(), false) }

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"cmp"
+	"flag"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -78,14 +79,17 @@ func lastingCases() map[string]func(*cluster) {
 	return cases
 }
 
-// lasting has the default interval of group commit.
+// lasting are cheap settings, since there are many cases.
 var lasting = func() settings {
 	s := defaults
 	s.interval, s.buckets = "auto", 1
+	s.brief = true
+	s.feKeys = []string{"metadata_compare_interval_second=60"}
 	return s
 }()
 
-// Each case leaves a majority of frontends and of replicas that reach each other.
+// Each case leaves a majority of frontends and of replicas that reach each other. All cases together take minutes,
+// so they run only if -run names this test.
 func TestLastingFaults(t *testing.T) {
 	cases := lastingCases()
 	chief := []string{"backend-to-backends/refused", "backend-itself/hung-disk", "leader-to-backends/silent", "follower-to-backends/refused"}
@@ -93,19 +97,18 @@ func TestLastingFaults(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			effort.Needs(t, level)
 			simulateLasting(t, lasting, func(c *cluster) {
-				c.progress.round() // opens the connections that the fault is to hit
+				c.progress.medians(1) // opens the connections that the fault is to hit
 				begin(c)
 				c.progress.demand(idle)
-				c.heal()
-				c.abortForgotten()
 			})
 		})
 	}
-	for _, name := range slices.Sorted(maps.Keys(cases)) {
+	named := strings.Contains(flag.Lookup("test.run").Value.String(), "Lasting")
+	for i, name := range slices.Sorted(maps.Keys(cases)) {
 		if slices.Contains(chief, name) {
 			run(name, effort.Usual, cases[name], false)
 			run(name+"-while-idle", effort.Full, cases[name], true)
-		} else {
+		} else if named || i%5 == 0 {
 			run(name, effort.Full, cases[name], false)
 		}
 	}
@@ -116,7 +119,7 @@ func TestASlowBackendSlowsNoTable(t *testing.T) {
 	for _, name := range effort.Sample([]string{"backend-to-all/slow", "backend-to-backends/slow", "backend-itself/slow-disk", "backend-to-frontends/slow"}, 2) {
 		t.Run(name, func(t *testing.T) {
 			simulateLasting(t, lasting, func(c *cluster) {
-				usual := c.progress.medians()
+				usual := c.progress.medians(samples)
 				cases[name](c)
 				for _, wait := range []time.Duration{grace, roundsApart} {
 					stop := c.progress.trickle(time.Now().Add(grace))

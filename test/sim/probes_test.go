@@ -86,6 +86,7 @@ func sqlProbe(name string, want int64, statements ...string) probe {
 }
 
 func twoPhases(a attempt) error {
+	a.c.progress.undecided.Add(1)
 	if err := a.load(load{mode: ungroup, stream: true, headers: map[string]string{"two_phase_commit": "true"}}); err != nil {
 		return err
 	}
@@ -93,6 +94,7 @@ func twoPhases(a attempt) error {
 	if err != nil || answer.Status != "Success" {
 		return fmt.Errorf("the second phase: %w", cmp.Or(err, errors.New(answer.Message)))
 	}
+	a.c.progress.undecided.Add(-1)
 	return a.expect(1, true)
 }
 

@@ -24,6 +24,8 @@ const (
 	roundsApart = 30 * time.Second
 	// answerTime is how long a probe waits for each answer, and for async rows to become visible, beyond the group's interval.
 	answerTime = 10 * time.Second
+	// samples is the number of INSERTs through each frontend that a median needs.
+	samples = 7
 )
 
 // progress demands that a cluster serves its clients while faults last.
@@ -32,6 +34,8 @@ type progress struct {
 	// tables has one for each backend, named after it. That backend is the first choice for the table's loads.
 	tables []string
 	keys   atomic.Int64
+	// undecided counts the two-phase loads that probes have begun and not committed.
+	undecided atomic.Int64
 
 	mu sync.Mutex
 	// want are the rows that probes have left in each table.
@@ -50,6 +54,10 @@ func simulateLasting(t *testing.T, s settings, scenario func(*cluster)) {
 		c.progress = &progress{c: c, want: map[string][]row{}, failures: map[string][]string{}}
 		c.progress.createTables()
 		scenario(c)
+		if c.progress.undecided.Load() > 0 {
+			c.heal()
+			c.abortForgotten()
+		}
 	})
 }
 
@@ -145,7 +153,7 @@ func (p *progress) trickle(due time.Time) (stop func()) {
 	rng := p.c.random("trickle")
 	var running sync.WaitGroup
 	running.Go(func() {
-		for retry.Sleep(ctx, 250*time.Millisecond) {
+		for retry.Sleep(ctx, 400*time.Millisecond) {
 			pr := oneOf(rng, keyProbes...)
 			n, table := oneOf(rng, p.c.fe...), oneOf(rng, p.tables...)
 			running.Go(func() {
@@ -211,8 +219,7 @@ func (p *progress) audit(report reporter) {
 }
 
 // medians are the times of an INSERT, by table and mode, over all ready frontends. A failed one counts as answerTime.
-func (p *progress) medians() map[string]time.Duration {
-	const perFrontend = 7
+func (p *progress) medians(perFrontend int) map[string]time.Duration {
 	medians, ready := map[string]time.Duration{}, p.ready()
 	for _, table := range p.tables {
 		for _, m := range allModes {
@@ -240,7 +247,7 @@ func (p *progress) medians() map[string]time.Duration {
 
 // demandSpeed wants each median to be at most twice the usual one.
 func (p *progress) demandSpeed(usual map[string]time.Duration) {
-	now := p.medians()
+	now := p.medians(samples)
 	for _, name := range slices.Sorted(maps.Keys(now)) {
 		p.c.note("sim", "the median INSERT into %s takes %s, and usually %s", name, now[name], usual[name])
 		if now[name] > 2*usual[name] {

@@ -53,7 +53,8 @@ func TestRandomFaults(t *testing.T) {
 			effort.Needs(t, effort.Broad)
 			s := randomSettings(seed)
 			s.oneCopy = false // the only copy of an async row may be on the sick backend
-			s.oldLevel = 0
+			s.brief = true
+			s.oldLevel = 0 // no upgrade is under way
 			simulateLasting(t, s, (*cluster).outlastRandomFaults)
 		})
 	})

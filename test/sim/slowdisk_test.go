@@ -118,12 +118,23 @@ func newClockGuard(t *testing.T) (g *clockGuard, stop func()) {
 		for range retry.Every(ctx, 2*time.Millisecond) {
 			g.mu.Lock()
 			if g.resume != nil && othersAreBlocked() {
-				synctest.Test(t, func(*testing.T) { g.resume() })
+				g.intervene(t)
 			}
 			g.mu.Unlock()
 		}
 	})
 	return g, func() { cancel(); watching.Wait() }
+}
+
+func (g *clockGuard) intervene(t *testing.T) {
+	done := make(chan struct{}) // a bubble that waits for a channel from outside does not count as deadlocked
+	synctest.Test(t, func(*testing.T) {
+		go func() {
+			defer close(done)
+			g.resume()
+		}()
+		<-done
+	})
 }
 
 // othersAreBlocked reports whether the caller is the only goroutine of the process that can run.

@@ -69,7 +69,7 @@ func (cl *client) commit(l *load, txnID int64) (err error) {
 
 // abortForgotten ends the pre-committed loads whose clients never heard of that, as an operator would.
 func (c *cluster) abortForgotten() {
-	if c.t.Failed() {
+	if c.t.Failed() && c.progress == nil { // a lack of progress leaves the other checks meaningful
 		return
 	}
 	time.Sleep(calm / 2)
