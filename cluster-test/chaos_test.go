@@ -26,7 +26,7 @@ const (
 	// row is visible and no WAL is left.
 	convergeTime = 90 * time.Second
 	// restTime is what everything but the faults may take at most.
-	restTime = 10 * time.Minute
+	restTime = 12 * time.Minute
 )
 
 // env is a number from the environment.
@@ -44,7 +44,7 @@ func env(tb testing.TB, name string, missing uint64) uint64 {
 }
 
 // TestChaos upgrades a cluster under load, inflicts one round of faults while its nodes have
-// two builds, destroys two backends, moves replicas, and continues for DURATION.
+// two builds, destroys two backends, moves replicas, cuts a backend from its peers, and continues for DURATION.
 func TestChaos(t *testing.T) {
 	seed := env(t, "CHAOS_SEED", uint64(rand.Uint32()))
 	length := time.Minute
@@ -91,10 +91,13 @@ func TestChaos(t *testing.T) {
 	for _, s := range afterUpgrade(r) {
 		c.inflictAll(w, s)
 	}
+	if wanted(partialCut) {
+		c.outlastCut(w, pick(r, c.bes...))
+	}
 	for time.Since(start) < length {
 		steps := plan(r, false)
 		if len(steps) == 0 {
-			break // the upgrade alone was wanted
+			break // only the upgrade or the partial cut was wanted
 		}
 		for _, s := range steps {
 			if time.Since(start) < length {

@@ -37,7 +37,8 @@
 // leader and of a BE, a stop of an FE and of a BE, three faults of the network, a link and a
 // process, and an exchange of all addresses, in any order. After the upgrade two BEs are
 // destroyed in turn, with their volumes, and replaced. The third is stopped while a table with one
-// replica is made, and then gets its share beside long loads, none of which may fail. Later rounds have every fault on
+// replica is made, and then gets its share beside long loads, none of which may fail. Then a BE is cut from
+// the other BEs for a minute, and after 15 s no load may fail either (lasting_test.go). Later rounds have every fault on
 // the leader, on any FE and on any BE, some at the same time. After two steps in three the
 // cluster gets two minutes to recover, until every FE sees all nodes alive and every kind of
 // load is acknowledged again. A fault that cannot be inflicted or undone fails the test. The

@@ -134,7 +134,7 @@ const upgrade = "upgrade"
 func checkNames(tb testing.TB) {
 	tb.Helper()
 	for _, name := range strings.Split(os.Getenv("CHAOS_FAULTS"), ",") {
-		if name != "" && name != upgrade && !slices.ContainsFunc(kinds, func(k *kind) bool { return k.name == name }) {
+		if name != "" && name != upgrade && name != partialCut && !slices.ContainsFunc(kinds, func(k *kind) bool { return k.name == name }) {
 			tb.Fatalf("CHAOS_FAULTS: there is no fault %q", name)
 		}
 	}
