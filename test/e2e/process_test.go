@@ -38,6 +38,8 @@ type process struct {
 	workDir string
 	// log is the file with the standard error of all runs.
 	log string
+	// spawn starts a run.
+	spawn func(*exec.Cmd) error
 
 	cmd   *exec.Cmd
 	out   *readyLine
@@ -55,7 +57,7 @@ func newProcess(tb testing.TB, name, dir string, args ...string) *process {
 	if err := readSources(); err != nil {
 		tb.Fatal(err)
 	}
-	p := &process{tb: tb, name: name, args: args, exe: binary, log: filepath.Join(dir, name+".log")}
+	p := &process{tb: tb, name: name, args: args, exe: binary, spawn: startForGood, log: filepath.Join(dir, name+".log")}
 	tb.Cleanup(func() {
 		p.kill()
 		if crash := crashIn(p.log); crash != "" {
@@ -115,7 +117,7 @@ func (p *process) launch() {
 	p.cmd.Dir, p.cmd.Env = p.workDir, append(os.Environ(), p.env...)
 	p.cmd.Stdout, p.cmd.Stderr = p.out, log
 	p.cmd.SysProcAttr = diesWithTests()
-	if err := startForGood(p.cmd); err != nil {
+	if err := p.spawn(p.cmd); err != nil {
 		p.tb.Fatalf("%s does not start: %s", p.name, err)
 	}
 	p.ended, p.endExpected = make(chan struct{}), false
