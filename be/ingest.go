@@ -16,6 +16,7 @@ import (
 	"dorisgo/be/write"
 	"dorisgo/block"
 	"dorisgo/internal/audit"
+	"dorisgo/internal/forward"
 	"dorisgo/internal/tcp"
 	"dorisgo/load/errlog"
 	"dorisgo/meta/priv"
@@ -82,6 +83,7 @@ func (n *Node) Handler(o behttp.Options) http.Handler {
 	o.Pipeline, o.ErrorLogs, o.Accounts, o.FinishTwoPhase = n.Pipeline, n.History.ErrorLogs, n.Resolver, n.Sink.FinishTwoPhase
 	o.IsBackend, o.Orphans, o.Health, o.Metrics, o.Logger = n.Catalog.Serves, &n.orphans, n.Health, n.Metrics.Handler(), n.log
 	o.Host, o.S3, o.Direct, o.Audit = n.cfg.Host, n.s3, n.direct(), n.audit
+	o.DialHTTPS = forward.HTTPSDialer(n.cfg.Pool, n.cfg.Certs, n.Catalog.Backends)
 	server := behttp.New(o)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		n.requests.Enter() // never closed

@@ -73,8 +73,9 @@ func Configure(c *conf.BE, at Place) (Config, error) {
 		return Config{}, err
 	}
 	var flightTLS *tls.Config
+	var certs *trust.Certs
 	if c.HTTPS.Get() {
-		certs, err := trust.Open(trust.Files{Cert: c.Cert.Get(), Key: c.CertKey.Get()}, at.Logger)
+		certs, err = trust.Open(trust.Files{Cert: c.Cert.Get(), Key: c.CertKey.Get()}, at.Logger)
 		if err != nil {
 			return Config{}, fmt.Errorf("enable_https: %w", err)
 		}
@@ -87,6 +88,7 @@ func Configure(c *conf.BE, at Place) (Config, error) {
 	duck.CapProcess(mem.engines)
 	cfg := config(c, mem, roots, wals)
 	cfg.Place, cfg.FlightTLS = at, flightTLS
+	cfg.Certs = certs
 	cfg.PublicHost, cfg.FlightProxyPort = c.PublicHost.Get(), max(0, c.FlightProxyPort.Int())
 	cfg.Site = &fepb.Site{Zone: c.Zone.Get(), Machine: c.Machine.Get()}
 	return cfg, nil

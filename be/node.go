@@ -44,6 +44,7 @@ import (
 	"dorisgo/internal/retry"
 	"dorisgo/internal/share"
 	"dorisgo/internal/tcp"
+	"dorisgo/internal/trust"
 	"dorisgo/meta"
 	"dorisgo/query/duck"
 	"dorisgo/query/exec"
@@ -113,8 +114,9 @@ type Config struct {
 	RecordLoads func() bool
 	// Pins bounds the files that outside readers keep; nil is the keys' defaults.
 	Pins func() pins.Limits
-	// HTTPS says that Place.HTTP speaks TLS.
+	// HTTPS says that Place.HTTP speaks TLS, with Certs.
 	HTTPS bool
+	Certs *trust.Certs
 	// FlightTLS is nil if Place.Flight speaks no TLS. Clients are sent to PublicHost and
 	// FlightProxyPort, if they are set, instead of to that listener.
 	FlightTLS       *tls.Config
@@ -525,6 +527,9 @@ func (n *Node) serve() error {
 	server.Copy = write.NewCopier(n.Writer, &n.inflight, n.Engine).CopyTablet
 	n.s3 = n.offerObjects(n.Pins)
 	server.Register(n.rpc)
+	if cfg.HTTPS {
+		n.acceptHTTP(n.rpc.ListenHTTPS(cfg.RPC))
+	}
 	n.catchUp.since = time.Now()
 	n.run("gRPC", func() error { return n.rpc.Serve(cfg.RPC) })
 	n.serveFlight()
@@ -554,8 +559,12 @@ func (n *Node) serveHTTP() {
 		Handler: n.front, BaseContext: func(net.Listener) context.Context { return n.ctx }, ConnContext: behttp.ConnContext,
 		ReadHeaderTimeout: 30 * time.Second, IdleTimeout: 5 * time.Minute, ErrorLog: slog.NewLogLogger(n.log.Handler(), slog.LevelDebug),
 	}
+	n.acceptHTTP(n.cfg.HTTP)
+}
+
+func (n *Node) acceptHTTP(l net.Listener) {
 	n.run("HTTP", func() error {
-		if err := n.http.Serve(n.cfg.HTTP); !errors.Is(err, http.ErrServerClosed) {
+		if err := n.http.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 			return err
 		}
 		return nil

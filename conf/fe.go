@@ -64,6 +64,8 @@ type FE struct {
 	AuthPlugin Text `key:"mysql_auth_plugin" default:"mysql_native_password" choices:"mysql_native_password,caching_sha2_password" doc:"authentication method that MySQL clients are offered first: mysql_native_password or caching_sha2_password"`
 
 	SkipRootLock Bool `key:"skip_root_lock_check" default:"false" mutable:"true" doc:"let root log in to this frontend's MySQL port with the right password even if the account is locked"`
+	// SkipLocalAuth is not mutable, or else ADMIN_PRIV would be enough to become root.
+	SkipLocalAuth Bool `key:"skip_localhost_auth_check" default:"false" doc:"let root log in to this frontend's MySQL port from 127.0.0.1 or ::1 with any password, to [reset a lost one](security.md#reset-the-root-password)"`
 
 	_ struct{} `section:"MySQL connections and queries"`
 

@@ -19,6 +19,7 @@ import (
 	fehttp "dorisgo/fe/http"
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/tabletsched"
+	"dorisgo/internal/forward"
 	"dorisgo/internal/machine"
 	"dorisgo/internal/profiles"
 	"dorisgo/internal/s3serve"
@@ -85,8 +86,12 @@ func Configure(c *conf.FE, at Place) (Config, error) {
 	if err != nil {
 		return Config{}, err
 	}
+	if c.SkipLocalAuth.Get() {
+		at.Logger.Warn("skip_localhost_auth_check lets every program on this machine, and the clients of a proxy on it, log in as root: set root's password, and restart without the key")
+	}
+	var certs *trust.Certs
 	if c.HTTPS.Get() {
-		certs, err := trust.Open(trust.Files{Cert: c.Cert.Get(), Key: c.CertKey.Get()}, at.Logger)
+		certs, err = trust.Open(trust.Files{Cert: c.Cert.Get(), Key: c.CertKey.Get()}, at.Logger)
 		if err != nil {
 			return Config{}, fmt.Errorf("enable_https: %w", err)
 		}
@@ -106,7 +111,7 @@ func Configure(c *conf.FE, at Place) (Config, error) {
 		CheckHours:   func() (start, end int) { return c.CheckStart.Int(), c.CheckEnd.Int() },
 		CompareEvery: c.Compare.Seconds(), LevelAfter: c.LevelAfter.Seconds(),
 		Heartbeat: c.Heartbeat.Seconds(), DeadAfter: time.Duration(c.Heartbeat.Get()*c.HeartbeatTry.Get())*time.Second + 2*time.Second,
-		NewHTTP: newHTTP(c, at.Logger), RedirectPolicy: c.RedirectPolicy.Get, KafkaBrokers: c.KafkaBrokers.Get(),
+		NewHTTP: newHTTP(c, certs, at.Logger), RedirectPolicy: c.RedirectPolicy.Get, KafkaBrokers: c.KafkaBrokers.Get(),
 	}, nil
 }
 
@@ -130,7 +135,8 @@ func limits(c *conf.FE) func() admin.Limits {
 			MaxBuckets: c.MaxBuckets.Int(), WaitGroups: c.WaitInternal.Get(),
 			MaxAutoPartitions: c.MaxAutoPartitions.Int(), KeepPartitions: c.DynamicPartitions.Get(), KeepPartitionsEvery: time.Duration(c.DynamicSeconds.Get()) * time.Second,
 			Auto:         autotable.Limits{MaxDatabases: c.MaxAutoDatabases.Int(), MaxTables: c.MaxAutoTables.Int(), MaxColumns: c.MaxAutoColumns.Int()},
-			SkipRootLock: c.SkipRootLock.Get(), OutfileToLocal: c.OutfileToLocal.Get(), S3Endpoints: c.S3Endpoints.Get(), MaxRoutineLoads: c.MaxRoutineLoads.Int(),
+			SkipRootLock: c.SkipRootLock.Get(), SkipLocalAuth: c.SkipLocalAuth.Get(),
+			OutfileToLocal: c.OutfileToLocal.Get(), S3Endpoints: c.S3Endpoints.Get(), MaxRoutineLoads: c.MaxRoutineLoads.Int(),
 		}
 	}
 }
@@ -183,10 +189,14 @@ func protocol(c *conf.FE, at Place) (mysql.Options, error) {
 const onlyByCert = "ssl_force_client_auth demands a certificate, which the HTTP port does not check"
 
 // newHTTP makes the HTTP server by its keys.
-func newHTTP(c *conf.FE, log *slog.Logger) func(*Node) (http.Handler, error) {
+func newHTTP(c *conf.FE, certs *trust.Certs, log *slog.Logger) func(*Node) (http.Handler, error) {
 	return func(n *Node) (http.Handler, error) {
 		o := fehttp.Options{
 			Frontend: n.HTTPFrontend(), Sessions: n.MySQL, Host: n.cfg.Host, HTTPSPort: tcp.Port(n.cfg.HTTPS),
+			DialHTTPS: forward.HTTPSDialer(n.cfg.Pool, certs, func() (all []*meta.Backend) {
+				n.Raft.View(func(st *meta.State) { all = st.Backends() })
+				return all
+			}),
 			Direct: n.Direct(), Audit: n.audit, Metrics: n.Metrics(), Profiles: profiles.Handler(c.Profiles.Get()), Logger: log,
 		}
 		// Where every MySQL client needs a certificate, SQL on this port would be a way around it.

@@ -40,7 +40,7 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
 		u.Scheme = "https"
 	}
 	u.Path, u.RawPath = strings.TrimSuffix(u.Path, "_forward"), strings.TrimSuffix(u.RawPath, "_forward")
-	route.Pass(w, r, &u, func(err error) {
+	route.Pass(s.backends, w, r, &u, func(err error) {
 		s.o.Logger.Warn("cannot forward a Stream Load to another backend", "to", to, "err", err)
 		writeText(w, http.StatusInternalServerError, "Failed to forward request to target server: "+to)
 	})

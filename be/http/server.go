@@ -10,6 +10,7 @@ import (
 	"dorisgo/be/sink"
 	"dorisgo/direct"
 	"dorisgo/internal/audit"
+	"dorisgo/internal/route"
 	"dorisgo/load/errlog"
 	"dorisgo/meta/txn"
 )
@@ -27,6 +28,8 @@ type Options struct {
 	// whether a backend of the cluster takes HTTP at an address.
 	Forward   func() bool
 	IsBackend func(host string, port int) bool
+	// DialHTTPS connects to a backend for a load that came by HTTPS.
+	DialHTTPS route.DialFunc
 	// Health says whether the node takes loads, and whether it is stopping.
 	Health func() (ready, stopping bool)
 	// ErrorLogBytes is load_error_log_limit_bytes.
@@ -46,15 +49,16 @@ type Options struct {
 
 // Server answers a backend's HTTP requests. The http.Server around it should have ConnContext.
 type Server struct {
-	o   Options
-	mux *http.ServeMux
+	o        Options
+	mux      *http.ServeMux
+	backends *http.Transport
 	// drainIdle is how long a sender may pause while the rest of its body is drained.
 	drainIdle time.Duration
 }
 
 // New makes a server.
 func New(o Options) *Server {
-	s := &Server{o: o, mux: http.NewServeMux(), drainIdle: time.Second}
+	s := &Server{o: o, backends: route.NewTransport(o.DialHTTPS), mux: http.NewServeMux(), drainIdle: time.Second}
 	for _, p := range paths {
 		s.mux.HandleFunc(p.Pattern, func(w http.ResponseWriter, r *http.Request) { p.handle(s, w, r) })
 	}

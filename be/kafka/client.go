@@ -2,7 +2,6 @@ package kafka
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"net"
 	"slices"
@@ -15,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/trust"
 	"dorisgo/meta"
 	"dorisgo/meta/routine"
 	"dorisgo/rpc/bepb"
@@ -71,13 +71,7 @@ func guardDial(source *routine.Source, whiteList string, dial DialFunc) DialFunc
 		if err != nil || source.TLS == nil {
 			return conn, err
 		}
-		config := source.TLS.Clone()
-		config.ServerName, _, _ = net.SplitHostPort(address)
-		secure := tls.Client(conn, config)
-		if err := secure.HandshakeContext(ctx); err != nil {
-			return nil, errors.Join(err, conn.Close())
-		}
-		return secure, nil
+		return trust.Handshake(ctx, conn, address, source.TLS)
 	}
 }
 

@@ -39,8 +39,8 @@ type Limits struct {
 	// OutfileToLocal is enable_outfile_to_local, S3Endpoints s3_load_endpoint_white_list.
 	OutfileToLocal bool
 	S3Endpoints    string
-	// SkipRootLock is skip_root_lock_check.
-	SkipRootLock bool
+	// SkipRootLock is skip_root_lock_check, and SkipLocalAuth is skip_localhost_auth_check.
+	SkipRootLock, SkipLocalAuth bool
 }
 
 // Upkeep returns the keys that upkeep depends on.

@@ -113,7 +113,7 @@ func (s *Server) dispatch(w http.ResponseWriter, r *http.Request, user string, t
 	if !route.Unframed(r) {
 		w.Header().Del("Connection") // beginDrain took the body for one that nobody reads
 	}
-	route.Pass(w, r, u, func(err error) {
+	route.Pass(s.transport, w, r, u, func(err error) {
 		s.o.Logger.Warn("cannot pass a load on to its backend", "to", to.String(), "err", err)
 		failed(w, "cannot pass the load on to backend "+to.String()+". It may have taken effect: look up its label before you retry")
 	})

@@ -8,6 +8,7 @@ import (
 	"dorisgo/direct"
 	"dorisgo/fe/mysql"
 	"dorisgo/internal/audit"
+	"dorisgo/internal/route"
 	"dorisgo/internal/s3serve"
 )
 
@@ -23,6 +24,8 @@ type Options struct {
 	// HTTPSPort is where clients come in by TLS; 0 is nowhere. Others are then sent there,
 	// unless they ask for what everybody may know.
 	HTTPSPort int
+	// DialHTTPS connects to a backend for a load that came by HTTPS.
+	DialHTTPS route.DialFunc
 	// Metrics answers GET /metrics; nil is Not Found.
 	Metrics http.Handler
 	// Profiles answers GET /debug/pprof/; nil is Not Found.
@@ -66,8 +69,9 @@ func DefaultLimits() Limits {
 
 // Server is a frontend's HTTP handler.
 type Server struct {
-	o   Options
-	mux *http.ServeMux
+	o         Options
+	mux       *http.ServeMux
+	transport *http.Transport
 }
 
 // New makes a server.
@@ -75,7 +79,7 @@ func New(o Options) *Server {
 	if o.Limits == nil {
 		o.Limits = DefaultLimits
 	}
-	s := &Server{o: o}
+	s := &Server{o: o, transport: route.NewTransport(o.DialHTTPS)}
 	s.mux = s.routes()
 	return s
 }

@@ -2,9 +2,12 @@ package filestore
 
 import (
 	"context"
+	"crypto/tls"
 	"net"
 	"net/http"
 	"time"
+
+	"dorisgo/internal/trust"
 )
 
 // DialFunc opens a connection.
@@ -14,7 +17,7 @@ type DialFunc = func(ctx context.Context, network, address string) (net.Conn, er
 const keptConnections = 64
 
 func newTransport(dial DialFunc) *http.Transport {
-	return &http.Transport{
+	t := &http.Transport{
 		Proxy: http.ProxyFromEnvironment,
 		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
 			c, err := dial(ctx, network, address)
@@ -26,6 +29,16 @@ func newTransport(dial DialFunc) *http.Transport {
 		TLSHandshakeTimeout: replyWait, ResponseHeaderTimeout: replyWait, IdleConnTimeout: replyWait, DisableCompression: true,
 		MaxIdleConnsPerHost: keptConnections,
 	}
+	t.DialTLSContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+		c, err := t.DialContext(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		ctx, cancel := context.WithTimeout(ctx, replyWait)
+		defer cancel()
+		return trust.Handshake(ctx, c, address, &tls.Config{MinVersion: tls.VersionTLS12})
+	}
+	return t
 }
 
 // watchedConn fails when nothing moves for replyWait. TCP finds a dead peer by itself, but not

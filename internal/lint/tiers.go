@@ -5,7 +5,7 @@ package lint
 var tiers = [][]string{
 	0: {"doriserr", "value", "conf", "rpc/metapb", "rpc/fepb", "rpc/bepb", "rpc/objectpb", "internal/bin", "internal/bitmap", "internal/buffer", "internal/egress", "internal/retry", "internal/pace", "internal/fsutil", "internal/fulltext", "internal/version", "internal/profiles", "internal/health", "internal/kube", "internal/machine", "internal/metric", "internal/pulse", "internal/route", "internal/share", "internal/signer", "internal/tcp", "internal/trust", "internal/turns", "helm"},
 	1: {"meta", "block", "rpc/peer", "rpc/schema", "rpc/outside", "internal/gossip", "internal/filestore", "internal/filesum", "internal/logmark"},
-	2: {"internal/orphan", "internal/iceberg", "internal/s3serve", "internal/autoid", "query/duck", "sql", "raftfsm", "groupcommit/wal", "fe/reports"},
+	2: {"internal/orphan", "internal/iceberg", "internal/s3serve", "internal/autoid", "internal/forward", "query/duck", "sql", "raftfsm", "groupcommit/wal", "fe/reports"},
 	3: {"internal/audit", "load", "groupcommit", "storage", "txnmgr", "fe/tabletsched", "router", "query"},
 	// query/exec stands above storage, whose snapshots it pins and reads, and load,
 	// whose programs it makes.

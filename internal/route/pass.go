@@ -1,17 +1,23 @@
 package route
 
 import (
+	"context"
+	"net"
 	"net/http"
 	"net/http/httputil"
 	"net/url"
 )
 
-// backends is how nodes reach each other: never by the proxy that HTTP_PROXY names.
-var backends = func() *http.Transport {
+// DialFunc opens a connection to the backend whose clients use an address.
+type DialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
+
+// NewTransport returns how a node reaches backends: never by the proxy that HTTP_PROXY names.
+func NewTransport(dialHTTPS DialFunc) *http.Transport {
 	t := http.DefaultTransport.(*http.Transport).Clone()
 	t.Proxy, t.MaxIdleConnsPerHost = nil, 100
+	t.DialTLSContext = dialHTTPS
 	return t
-}()
+}
 
 // Unframed says that a body may follow whose end no one knows: there is neither a length nor
 // chunks. What comes next on the connection is not a request, and a proxy would pass on none.
@@ -24,7 +30,7 @@ const NoLength = "content_length is empty and transfer-encoding!=chunked"
 
 // Pass passes a request on to another node, and its answer back. A node that cannot be
 // reached leaves the answer to fail. The caller has checked who asks and where to.
-func Pass(w http.ResponseWriter, r *http.Request, to *url.URL, fail func(error)) {
+func Pass(backends *http.Transport, w http.ResponseWriter, r *http.Request, to *url.URL, fail func(error)) {
 	(&httputil.ReverseProxy{
 		Transport: backends,
 		Rewrite: func(p *httputil.ProxyRequest) {

@@ -52,6 +52,8 @@ const (
 	// noAnswer is all that a dialer with another token can know.
 	noAnswer  = "the node there hung up without an answer: set cluster_token alike on every node"
 	rightPort = "a frontend takes calls on rpc_port, a backend on be_port"
+	// noService is how a dialer recognizes a node of an older release, so the text must stay.
+	noService = "there is no service %q on that port"
 	// handshakeRecord is the first byte of a client's TLS.
 	handshakeRecord = 0x16
 )
@@ -107,7 +109,7 @@ func (h *hello) answer(there Identity, serves func(service string) bool) (w welc
 		w.Outdated = true
 		w.Refused = fmt.Sprintf("this node knows the metadata's epoch %d, the one there epoch %d: start this one again, so that it registers", h.MetaEpoch, there.MetaEpoch)
 	case !serves(h.Service):
-		w.Refused = fmt.Sprintf("there is no service %q on that port: %s", h.Service, rightPort)
+		w.Refused = fmt.Sprintf(noService+": %s", h.Service, rightPort)
 	}
 	return w
 }
@@ -179,9 +181,16 @@ func (s *Self) Dial(ctx context.Context, n Node, name string) (net.Conn, error) 
 
 // connect opens a connection by TCP, and by TLS if this node encrypts.
 func (s *Self) connect(ctx context.Context, network, addr string) (net.Conn, error) {
+	if s.keys.Encrypt {
+		return s.connectTLS(ctx, network, addr)
+	}
+	return s.Network(ctx, network, addr)
+}
+
+func (s *Self) connectTLS(ctx context.Context, network, addr string) (net.Conn, error) {
 	conn, err := s.Network(ctx, network, addr)
-	if err != nil || !s.keys.Encrypt {
-		return conn, err
+	if err != nil {
+		return nil, err
 	}
 	c := tls.Client(conn, s.keys.Certs.Peer())
 	if err := c.HandshakeContext(ctx); err != nil {

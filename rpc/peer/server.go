@@ -23,6 +23,8 @@ type Server struct {
 	*acceptor
 	services map[string]MessageHandler
 	direct   *directCalls
+	// https is nil without ListenHTTPS.
+	https *connQueue
 }
 
 // NewServer returns the server of a node.
@@ -56,10 +58,13 @@ type serverServices struct {
 
 func (r *serverServices) has(service string) bool {
 	_, isGRPC := r.kinds[service]
-	return isGRPC || r.services[service] != nil
+	return isGRPC || r.services[service] != nil || service == httpsService && r.https != nil
 }
 
 func (r *serverServices) enter(conn net.Conn, service string) (kept bool) {
+	if service == httpsService {
+		return r.https.put(conn, nil)
+	}
 	h := r.services[service]
 	if h == nil {
 		return r.grpc.put(conn, nil)

@@ -14,6 +14,7 @@ import (
 
 	"dorisgo/client"
 	"dorisgo/internal/trust"
+	"dorisgo/internal/trust/trusttest"
 )
 
 // documentedCertificates runs the commands of the section about encryption, and returns
@@ -75,6 +76,7 @@ func TestEncryptedClients(t *testing.T) {
 	for _, c := range [][]string{
 		{"curl", "-sS", "--cacert", ca, "--location-trusted", "-u", "root:", "-T", file, fmt.Sprintf("https://localhost:%d/api/db/t/_stream_load", https)},
 		{"curl", "-sS", "--cacert", ca, "--location-trusted", "-u", "root:", "-T", file, fmt.Sprintf("http://localhost:%d/api/db/t/_stream_load", a.feHTTP)},
+		{"curl", "-sS", "--cacert", ca, "-H", "redirect-policy: proxy", "-u", "root:", "-T", file, fmt.Sprintf("https://localhost:%d/api/db/t/_stream_load", https)},
 		{binary, "load", "--ssl_ca", ca, "--url", fmt.Sprintf("https://localhost:%d", https), "--db", "db", "--table", "t", file},
 	} {
 		out, err := exec.CommandContext(t.Context(), c[0], c[1:]...).CombinedOutput()
@@ -93,7 +95,7 @@ func TestEncryptedClients(t *testing.T) {
 		}
 	}
 	out, err := exec.CommandContext(t.Context(), binary, "sql", "-P", fmt.Sprint(a.mysql), "--ssl-ca", ca, "-o", "csv", "-e", "SELECT count(*) AS n FROM db.t").CombinedOutput()
-	if err != nil || string(out) != "n\n8\n" {
+	if err != nil || string(out) != "n\n10\n" {
 		t.Errorf("%v, %s", err, out)
 	}
 }
@@ -206,4 +208,35 @@ func listening(t *testing.T, p *process) (ports []int) {
 		}
 	}
 	return ports
+}
+
+// TestLoadsAreForwardedWithAnyCertificate: the nodes trust nobody's certificate, neither before nor after a renewal.
+func TestLoadsAreForwardedWithAnyCertificate(t *testing.T) {
+	t.Parallel()
+	feDir, beDir := t.TempDir(), t.TempDir()
+	renew := func(dir string) []string {
+		f := trusttest.NewAuthority(t).Write(t, dir)
+		return []string{"enable_https = true", "ssl_certificate_path = " + f.Cert, "ssl_private_key_path = " + f.Key, "enable_group_commit_streamload_be_forward = true"}
+	}
+	https := freePort(t)
+	c := startClusterWith(t, append(renew(feDir), fmt.Sprint("https_port = ", https), "streamload_redirect_policy = proxy"), 1, renew(beDir)...)
+	s, be := connect(t, c.address("")), c.be[0]
+	s.run("CREATE DATABASE db")
+	s.run("CREATE TABLE db.t (id INT) DISTRIBUTED BY HASH(id) BUCKETS 1 PROPERTIES ('replication_num' = '1')")
+	for _, to := range []struct{ dir, url string }{
+		{feDir, fmt.Sprintf("https://localhost:%d/api/db/t/_stream_load", https)},
+		{beDir, fmt.Sprintf("https://localhost:%d/api/db/t/_stream_load_forward?forward_to=127.0.0.1:%[1]d", be.http)},
+	} {
+		for range 2 {
+			renew(beDir)
+			out, err := exec.CommandContext(t.Context(), "curl", "-sS", "--cacert", filepath.Join(to.dir, "ca.pem"), "-u", "root:", "-X", "PUT", "-d", "1", to.url).CombinedOutput()
+			if err != nil || !strings.Contains(string(out), `"Success"`) {
+				t.Errorf("%s: %v, %s", to.url, err, out)
+			}
+		}
+	}
+	if n := s.value("SELECT count(*) FROM db.t"); n != "4" {
+		t.Errorf("%s rows, want 4", n)
+	}
+	be.stop()
 }
