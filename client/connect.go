@@ -25,14 +25,22 @@ type Conn struct {
 	Address Address
 	pool    *sql.DB
 	all     []Address
+	// denied is the error of Again once the password is no longer right.
+	denied error
 }
 
 // Close ends the session.
 func (c *Conn) Close() error { return errors.Join(c.Conn.Close(), c.pool.Close()) }
 
-// Again replaces a session that broke, by one of any frontend.
+// Again replaces a session that broke, by one of any frontend. It tries a wrong password only once, lest retries block the user.
 func (c *Conn) Again(ctx context.Context) error {
+	if c.denied != nil {
+		return c.denied
+	}
 	next, err := Connect(ctx, c.all)
+	if WrongLogin(err) {
+		c.denied = err
+	}
 	if err != nil {
 		return err
 	}

@@ -21,6 +21,8 @@ type Address struct {
 	TLS *tls.Config
 	// Params are session variables that the driver sets at connect.
 	Params map[string]string
+	// AllowExpired logs in with an expired password too. Such a session can only set a new one.
+	AllowExpired bool
 }
 
 // Open returns a pool of connections to the address.
@@ -29,6 +31,9 @@ func Open(a Address) (*sql.DB, error) {
 	c.Net, c.Addr = "tcp", net.JoinHostPort(a.Host, strconv.Itoa(a.Port))
 	c.User, c.Passwd, c.DBName, c.Params = a.User, a.Password, a.DB, a.Params
 	c.TLS = a.TLS
+	if a.AllowExpired {
+		c.ConnectionAttributes = "handles_expired_password:1"
+	}
 	c.Logger = &mysql.NopLogger{} // callers get the errors
 	c.AllowNativePasswords, c.InterpolateParams = true, true
 	conn, err := mysql.NewConnector(c)

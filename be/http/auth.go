@@ -34,15 +34,14 @@ func (s *Server) authenticate(r *http.Request, p priv.Purpose) (_ ingest.User, e
 		_, err = s.o.Accounts.Authenticate(r.Context(), priv.Login{}, token)
 		return ingest.User{Cluster: true}, err
 	}
-	claimed, password, _ := r.BasicAuth()
-	name = priv.WithoutCluster(claimed)
+	name, password, _ := r.BasicAuth()
 	if name == "" {
 		return ingest.User{}, errNoLogin
 	}
 	if route.Rebound(r, password, s.o.Host) {
 		return ingest.User{}, doriserr.New(doriserr.AccessDenied, route.ForeignName)
 	}
-	name, err = s.o.Accounts.Authenticate(r.Context(), priv.Login{User: claimed, Password: password, Qualified: true, Purpose: p}, "")
+	name, err = s.o.Accounts.Authenticate(r.Context(), priv.Login{User: name, Password: password, Qualified: true, Purpose: p}, "")
 	return ingest.User{Name: name}, err
 }
 

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -58,7 +59,8 @@ type fakeBackend struct {
 }
 
 func (f *fakeBackend) Authenticate(_ context.Context, l priv.Login, token string) (string, error) {
-	user, password := priv.WithoutCluster(l.User), l.Password
+	user, _, _ := strings.Cut(l.User, "@")
+	password := l.Password
 	if token == "secret-token" || user == "root" && password == "" || user == "u" && password == "p@:/%25#é" {
 		return user, nil
 	}

@@ -22,6 +22,8 @@ type Refusal struct {
 	// Route says that the server does not know the question: it is a backend, an older
 	// release or another product.
 	Route bool
+	// Login says that the login was refused, and not just a privilege.
+	Login bool
 }
 
 // Error implements error.
@@ -165,7 +167,7 @@ func readData(res *http.Response, data any) error {
 	case status >= 500 && status != http.StatusNotImplemented, status == http.StatusTooManyRequests, status == http.StatusRequestTimeout:
 		return errors.New(text)
 	case status == http.StatusUnauthorized:
-		return &Refusal{Code: status, Text: text}
+		return &Refusal{Code: status, Text: text, Login: true}
 	case status != http.StatusOK || !ours:
 		return &Refusal{Code: status, Text: text, Route: true}
 	case r.Code != 0:

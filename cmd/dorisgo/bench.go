@@ -153,7 +153,7 @@ func (f *benchFlags) check(cmd *cobra.Command) error {
 
 func (f *benchFlags) run(ctx context.Context, plan benchPlan, log io.Writer) (_ []*bench.Result, err error) {
 	ours, theirs := f.ours, f.theirs
-	ours.Login.Password, theirs.Login.Password = os.Getenv("DORISGO_PASSWORD"), os.Getenv("COMPARE_PASSWORD")
+	ours.Login.Password, theirs.Login.Password = envPassword(), os.Getenv("COMPARE_PASSWORD")
 	if ours.Login.Addr == "" {
 		var s *bench.Server
 		if s, err = startBinary(ctx, "", f.frontends, f.backends, append(plan.sets, f.sets...)); err != nil {

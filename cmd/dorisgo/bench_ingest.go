@@ -105,7 +105,7 @@ func (f *sweepFlags) measure(cmd *cobra.Command) (err error) {
 	}
 	var targets []bench.Target
 	if f.ours.Login.Addr != "" {
-		f.ours.Login.Password = os.Getenv("DORISGO_PASSWORD")
+		f.ours.Login.Password = envPassword()
 		targets = append(targets, f.ours)
 	}
 	servers, err := f.startAll(cmd.Context())

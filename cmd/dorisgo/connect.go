@@ -64,7 +64,7 @@ func findCatalog(ctx context.Context, l *login, url string) (engines.Catalog, er
 	// A wrong password is easier to understand here than in the engine's log.
 	for _, a := range all {
 		if err = logsIn(ctx, a); err == nil {
-			catalog.Frontend, err = frontendURL(ctx, a)
+			catalog.Frontend, err = frontendURL(ctx, a, false)
 			return catalog, err
 		}
 		if client.WrongLogin(err) {

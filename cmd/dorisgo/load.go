@@ -132,6 +132,7 @@ func runLoad(cmd *cobra.Command, f *loadFlags, args []string) (any, error) {
 	if err != nil {
 		return nil, usageError{err}
 	}
+	target.loginInHeader = o.Headers["token"] != "" || o.Headers["authorization"] != ""
 	if err := target.findURLs(cmd.Context()); err != nil {
 		return nil, err
 	}

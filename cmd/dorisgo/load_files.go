@@ -53,10 +53,10 @@ func (l *loadFiles) findColumns(ctx context.Context) error {
 		return nil
 	case !refused:
 		return &bulkload.StopError{Err: fmt.Errorf("%w. Name frontends that run with --url or --host", err), Passing: true}
-	case t.dryRun && refusal.Code == http.StatusUnauthorized:
-		return fmt.Errorf("%w. Give the user with --user, and the password in DORISGO_PASSWORD or --password-file", err)
+	case refusal.Login && !t.loginInHeader, t.dryRun && refusal.Code == http.StatusUnauthorized: // each further request would count towards a block
+		return &bulkload.StopError{Err: fmt.Errorf("%w. Give the user with --user, and the password in DORISGO_PASSWORD or --password-file", err)}
 	case refusal.Route || refusal.Code != http.StatusNotFound:
-		return nil // the load tells of a wrong login, and needs no columns
+		return nil // the load tells of a missing privilege, and needs no columns
 	case !t.create && !t.dryRun:
 		return &bulkload.StopError{Err: fmt.Errorf("%w. --create makes table %s.%s from the file, and --dry-run shows its CREATE TABLE", err, t.db, t.table)}
 	}

@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 
 	"dorisgo/client"
 	"dorisgo/client/admin"
@@ -32,6 +33,8 @@ type loadTarget struct {
 	http streamload.Options
 	// byHost says that the MySQL port was named, byURL that the HTTP port was.
 	byHost, byURL bool
+	// loginInHeader says that the loads do not depend on the user and the password.
+	loginInHeader bool
 }
 
 func (f *loadFlags) target(changed func(flag string) bool) (*loadTarget, error) {
@@ -58,7 +61,7 @@ func (t *loadTarget) findURLs(ctx context.Context) error {
 	}
 	t.http.Endpoints = nil
 	for _, a := range all {
-		at, err := frontendURL(ctx, a)
+		at, err := frontendURL(ctx, a, t.loginInHeader || strings.HasSuffix(a.User, "@default_cluster"))
 		if err != nil {
 			return err
 		}
@@ -67,8 +70,9 @@ func (t *loadTarget) findURLs(ctx context.Context) error {
 	return nil
 }
 
-// frontendURL is the HTTP address of the frontend at a MySQL address.
-func frontendURL(ctx context.Context, a client.Address) (string, error) {
+// frontendURL is the HTTP address of the frontend at a MySQL address. A wrong login is an error, unless the
+// caller has one that works only over HTTP.
+func frontendURL(ctx context.Context, a client.Address, httpLogin bool) (string, error) {
 	if a.TLS != nil && a.Port != defaultMySQLPort {
 		return "", usageError{errors.New("the frontends' HTTPS port is not known: give --url https://host:port")}
 	}
@@ -76,7 +80,7 @@ func frontendURL(ctx context.Context, a client.Address) (string, error) {
 		return "https://" + net.JoinHostPort(a.Host, defaultHTTPSPort), nil
 	}
 	port, err := httpPort(ctx, a)
-	if err != nil && a.Port == defaultMySQLPort { // only administrators may ask
+	if err != nil && a.Port == defaultMySQLPort && (httpLogin || !client.WrongLogin(err)) { // only administrators may ask
 		port = defaultHTTPPort
 	} else if err != nil {
 		return "", fmt.Errorf("cannot find the HTTP port of %s, which --url names: %w", a.Host, withCure(err))

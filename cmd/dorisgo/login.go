@@ -146,5 +146,15 @@ func (s *secret) get(user string) (string, error) {
 	case s.ask:
 		return askPassword(user)
 	}
-	return os.Getenv("DORISGO_PASSWORD"), nil
+	return envPassword(), nil
+}
+
+// envPassword is DORISGO_PASSWORD. A value with a line break is the contents of a file, and is read as a frontend
+// reads initial_root_password_file.
+func envPassword() string {
+	line, _, fromFile := strings.Cut(os.Getenv("DORISGO_PASSWORD"), "\n")
+	if fromFile {
+		return strings.TrimSpace(line)
+	}
+	return line
 }

@@ -167,3 +167,20 @@ func TestRootHasAWayBack(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyLocalRootSkipsTheCheck(t *testing.T) {
+	w, _ := start(t)
+	for _, c := range []struct {
+		user, from string
+		skips      bool
+	}{
+		{"root", "127.0.0.1", true}, {"root", "::1", true}, {"root", "127.0.0.6", false}, {"root", "192.0.2.1", false}, {"admin", "127.0.0.1", false},
+	} {
+		for _, w.limits.SkipLocalAuth = range []bool{false, true} {
+			got, _, err := w.server.Credential(t.Context(), c.user, &net.TCPAddr{IP: net.ParseIP(c.from)})
+			if err != nil || got.Unchecked != (c.skips && w.limits.SkipLocalAuth) {
+				t.Errorf("%+v with the key %t: unchecked is %t, %v", c, w.limits.SkipLocalAuth, got.Unchecked, err)
+			}
+		}
+	}
+}

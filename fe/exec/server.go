@@ -86,7 +86,7 @@ func (s *Server) Close() error {
 var errNotProved = errors.New("the client has not proved its password")
 
 // Credential implements mysql.Handler. It also works without a leader, so that users can log in to see what is wrong.
-func (s *Server) Credential(ctx context.Context, user string, _ net.Addr) (c mysql.Credential, found bool, err error) {
+func (s *Server) Credential(ctx context.Context, user string, remote net.Addr) (c mysql.Credential, found bool, err error) {
 	if err := s.Catalog.TryCatchUp(ctx); err != nil {
 		return c, false, err
 	}
@@ -95,6 +95,10 @@ func (s *Server) Credential(ctx context.Context, user string, _ net.Addr) (c mys
 			c, found = mysql.Credential{Native: u.NativeHash, SHA2: u.SHA2Hash}, true
 		}
 	})
+	if found && user == priv.Root && s.Limits().SkipLocalAuth && isLocalhost(remote) {
+		s.Logger.Warn("root logs in without a password check, because skip_localhost_auth_check is set", "client", remote.String())
+		return mysql.Credential{Unchecked: true}, true, nil
+	}
 	c.Decide = func(ctx context.Context, right, handlesExpired bool) error {
 		if right && user == priv.Root && s.Limits().SkipRootLock {
 			return nil
@@ -109,6 +113,12 @@ func (s *Server) Credential(ctx context.Context, user string, _ net.Addr) (c mys
 		return err
 	}
 	return c, found, nil
+}
+
+// isLocalhost leaves out the other loopback addresses, since a sidecar such as Istio's passes remote clients on from 127.0.0.6.
+func isLocalhost(remote net.Addr) bool {
+	a, ok := remote.(*net.TCPAddr)
+	return ok && (a.IP.Equal(net.IPv4(127, 0, 0, 1)) || a.IP.Equal(net.IPv6loopback))
 }
 
 // Allowance is mysql.Options.Allowance.

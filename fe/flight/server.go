@@ -90,6 +90,7 @@ type Server struct {
 func New(opt Options) *Server {
 	s := &Server{opt: opt, relays: share.New(scan.MaxSends), sessions: map[string]*session{}, cursors: map[string]*cursor{}, calls: map[string]int64{}}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
+	opt.Sessions.OnFull(s.endAbandoned)
 	s.grpc = outside.NewServer(opt.Sessions.Budget(), maxMessageBytes,
 		grpc.Creds(newTransport(opt.TLS)), grpc.StatsHandler(links{s}), grpc.ChainStreamInterceptor(s.intercept), grpc.MaxConcurrentStreams(maxCalls),
 		grpc.KeepaliveParams(keepalive.ServerParameters{Time: pingAfter, Timeout: time.Minute}),

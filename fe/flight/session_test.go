@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -301,4 +302,27 @@ func TestTheAnswerToALongStatementIsShort(t *testing.T) {
 			t.Errorf("it has %d bytes: %v", size, err)
 		}
 	})
+}
+
+func TestAbandonedSessionsGiveWayToOtherProtocols(t *testing.T) {
+	// The user single meets its own limit, and the user many that of the frontend.
+	for user, others := range map[string][]string{"single": nil, "many": slices.Repeat([]string{"many"}, 8)} {
+		withRig(t, func(r *rig) {
+			held := r.login("single")
+			for _, other := range others {
+				r.login(other)
+			}
+			who := mysql.Login{User: user, Remote: &net.TCPAddr{}}
+			if _, err := r.opt.Sessions.Open(r.t.Context(), who); err == nil {
+				r.t.Fatalf("%s has taken the place of a client that is connected", user)
+			}
+			r.disconnected(held.usage.link)
+			local, err := r.opt.Sessions.Open(r.t.Context(), who)
+			if err != nil {
+				r.t.Fatalf("%s: %v", user, err)
+			}
+			local.Close()
+			r.wantOpen(held, false)
+		})
+	}
 }

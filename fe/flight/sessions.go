@@ -40,11 +40,6 @@ func (s *Server) open(ctx context.Context, who *caller, tied bool) (*session, er
 	life, cancel := context.WithCancel(s.ctx)
 	as := mysql.Login{User: who.user, DB: header(ctx, databaseHeader), Remote: who.remote}
 	local, err := s.opt.Sessions.Open(life, as)
-	if err != nil && mysql.NoRoom(err) {
-		if ended := s.endAbandoned(ctx, who.user); ended {
-			local, err = s.opt.Sessions.Open(life, as)
-		}
-	}
 	if err != nil {
 		cancel()
 		return nil, err
@@ -126,10 +121,10 @@ func (s *Server) makeRoom(ctx context.Context) error {
 	return victim.end(ctx)
 }
 
-// endAbandoned closes an abandoned session of a user who may have no further one, and reports whether there was one.
+// endAbandoned closes an abandoned session of a user, or of anyone if user is empty, and reports whether there was one.
 func (s *Server) endAbandoned(ctx context.Context, user string) bool {
 	s.mu.Lock()
-	victim := mostExpendable(slices.DeleteFunc(s.liveSessions(), func(n *session) bool { return n.user != user }))
+	victim := mostExpendable(slices.DeleteFunc(s.liveSessions(), func(n *session) bool { return user != "" && n.user != user }))
 	if victim != nil {
 		victim.cancel()
 	}

@@ -43,7 +43,7 @@ func (s *Server) AnswerFor(user string, r *http.Request) *http.Response {
 func (s *Server) login(r *http.Request) (user string, err error) {
 	user, err = s.checkLogin(r)
 	if err != nil {
-		s.o.Audit.HTTPLogin("http", r, cmp.Or(user, priv.WithoutCluster(credentials(r).User)), err)
+		s.o.Audit.HTTPLogin("http", r, cmp.Or(user, credentials(r).User), err)
 	}
 	return user, err
 }
@@ -60,7 +60,7 @@ func (s *Server) checkLogin(r *http.Request) (user string, err error) {
 	if c.Token != "" {
 		return s.o.Frontend.Authenticate(r.Context(), c)
 	}
-	if priv.WithoutCluster(c.User) == "" {
+	if c.User == "" {
 		return "", doriserr.New(doriserr.AccessDenied, needLogin)
 	}
 	if route.Rebound(r, c.Password, s.o.Host) {

@@ -45,7 +45,7 @@ type fakeFrontend struct {
 }
 
 func (f *fakeFrontend) Authenticate(_ context.Context, c Credentials) (string, error) {
-	c.User = priv.WithoutCluster(c.User)
+	c.User, _, _ = strings.Cut(c.User, "@")
 	if c.Token == "secret-token" || c.Token == "" && (c.User == "root" && c.Password == "" || c.User == "u" && c.Password == "p@:/%25#é") {
 		return c.User, nil
 	}

@@ -29,6 +29,8 @@ type Credential struct {
 	// SHA2 is SHA256(SHA256(password)), 32 bytes, if it is known. It serves
 	// caching_sha2_password without asking for the password itself.
 	SHA2 []byte
+	// Unchecked lets the client in with any password, and leaves a line in the audit log.
+	Unchecked bool
 	// Decide, unless it is nil, is told whether the password was right, and whether the client offers to replace
 	// an expired one. Its error ends the login.
 	Decide func(ctx context.Context, right, handlesExpired bool) error

@@ -50,11 +50,15 @@ func (c *conn) authenticate(ctx context.Context, r *login, fresh bool) error {
 		proved = proves(plugin, auth, c.salt[:], cred)
 	}
 	if err == nil && cred.Decide != nil {
-		err = cred.Decide(ctx, proved, r.caps&proto.CLIENT_CAN_HANDLE_EXPIRED_PASSWORDS != 0)
+		// The attribute is for dorisgo's shell, whose driver cannot set the capability.
+		handlesExpired := r.caps&proto.CLIENT_CAN_HANDLE_EXPIRED_PASSWORDS != 0 || r.attrs["handles_expired_password"] == "1"
+		err = cred.Decide(ctx, proved, handlesExpired)
 	}
 	switch {
 	case err != nil:
 		return err
+	case cred.Unchecked:
+		c.server.opt.Audit.UncheckedLogin(c.w.conn.RemoteAddr().String(), r.user)
 	case !proved || !found:
 		return accessDenied(r.user, hostOf(c.w.conn.RemoteAddr()), !noPassword(auth))
 	}

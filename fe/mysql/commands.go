@@ -86,7 +86,7 @@ func (c *conn) commandChangeUser(ctx context.Context, body []byte) (quit bool, e
 	if err := c.authenticate(ctx, r, true); err != nil {
 		return true, c.finalError(err)
 	}
-	if err := c.server.count(c, r.user, false); err != nil {
+	if err := c.server.seat(ctx, c, r.user, false); err != nil {
 		return true, c.finalError(err)
 	}
 	c.closeStatements()

@@ -71,12 +71,6 @@ const (
 	CodeUserConnections = 1203
 )
 
-// NoRoom reports whether err refuses a session because there are too many.
-func NoRoom(err error) bool {
-	code, _, _ := ErrorText(err)
-	return code == CodeConnections || code == CodeUserConnections
-}
-
 var (
 	errTooManyConnections = &protocolError{CodeConnections, "08004", "Too many connections: close some, or have an administrator raise qe_max_connection"}
 	errHandshake          = &protocolError{1043, "08S01", "Bad handshake"}

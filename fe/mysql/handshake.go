@@ -80,7 +80,7 @@ func (c *conn) handshake(ctx context.Context) (err error) {
 	if err := c.authenticate(ctx, r, false); err != nil {
 		return c.finalError(err)
 	}
-	if err := c.server.count(c, r.user, false); err != nil {
+	if err := c.server.seat(ctx, c, r.user, false); err != nil {
 		return c.finalError(err)
 	}
 	if err := c.connect(ctx, r.user); err != nil {

@@ -96,7 +96,7 @@ func (s *Server) adopt(c *conn) bool {
 func (l *Local) logIn(ctx context.Context, who Login) (err error) {
 	c, s := l.c, l.c.server
 	defer doriserr.Catch(s.opt.Logger, &err)
-	if err := s.count(c, who.User, who.Unlimited); err != nil {
+	if err := s.seat(ctx, c, who.User, who.Unlimited); err != nil {
 		return err
 	}
 	session, err := s.handler.Connect(ctx, &ConnInfo{ID: c.id, RemoteAddr: who.Remote, Charset: charset, Budget: c.w.budget})

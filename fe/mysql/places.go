@@ -1,6 +1,10 @@
 package mysql
 
-import "fmt"
+import (
+	"context"
+	"errors"
+	"fmt"
+)
 
 // Allowance says how many connections a user may have.
 type Allowance struct {
@@ -41,6 +45,29 @@ func (p places) limited() int { return p[regular] + p[reserved] + p[spare] }
 type place struct {
 	user string
 	tier tier
+}
+
+// OnFull sets how a login that finds no place makes room. endAbandoned closes an abandoned session of a user, or of anyone
+// if user is empty, and reports whether there was one. Call OnFull before the first login.
+func (s *Server) OnFull(endAbandoned func(ctx context.Context, user string) bool) {
+	s.endAbandoned = endAbandoned
+}
+
+// seat is count, but abandoned sessions give way.
+func (s *Server) seat(ctx context.Context, c *conn, user string, unlimited bool) error {
+	for {
+		err := s.count(c, user, unlimited)
+		if err == nil || s.endAbandoned == nil {
+			return err
+		}
+		owner := user
+		if errors.Is(err, errTooManyConnections) {
+			owner = ""
+		}
+		if ended := s.endAbandoned(ctx, owner); !ended {
+			return err
+		}
+	}
 }
 
 // count gives a place to a connection that has proved who it is, in exchange for the place that it had.

@@ -64,6 +64,8 @@ type Server struct {
 	started time.Time
 	// nobody is the credential of users that do not exist. It fits no password.
 	nobody Credential
+	// endAbandoned is nil without OnFull.
+	endAbandoned func(ctx context.Context, user string) bool
 	// ctx is the parent of every command's.
 	ctx    context.Context
 	cancel context.CancelFunc

@@ -84,6 +84,17 @@ func (v *Events) Login(via, client, user string, err error) {
 	})
 }
 
+// UncheckedLogin records a login that skip_localhost_auth_check has let in. A flood of failed logins does not fold its line.
+func (v *Events) UncheckedLogin(client, user string) {
+	if v == nil {
+		return
+	}
+	g := group{client: hostOf(client), via: "skip_localhost_auth_check"}
+	v.log.add(source{kind: login, user: user, kept: true}, g, 0, nil, func() []any {
+		return []any{"client", g.client, "user", user, "state", g.state(), "via", g.via}
+	})
+}
+
 // HTTPLogin is Login, except for a request without credentials: many clients send theirs only after a refusal.
 func (v *Events) HTTPLogin(via string, r *http.Request, user string, err error) {
 	if err != nil && (user != "" || r.Header.Get("Authorization") != "" || r.Header.Get("Token") != "") {

@@ -29,7 +29,7 @@ const (
 // source is one kind of line of one user. Each has its own allowance, so a flood folds only its own lines.
 type source struct {
 	kind, user string
-	// kept is true for statements other than loads. Their lines are queued, not dropped, while the destination stalls.
+	// kept is true for statements other than loads, and for unchecked logins. Their lines are queued, not dropped, while the destination stalls.
 	kept bool
 }
 

@@ -132,18 +132,17 @@ type Login struct {
 	Denied error
 }
 
-// WithoutCluster drops the "@cluster" of a name. It is for refusals before a look-up: only Guard.Account says whom a name means.
-func WithoutCluster(name string) string {
-	name, _, _ = strings.Cut(name, "@")
-	return name
-}
-
-// Account returns the name that a login means, and its user or nil.
+// Account returns the name that a login means, and its user or nil. A name may contain "@" itself, so the longest one that has an account wins.
 func (g *Guard) Account(l Login) (string, *meta.User) {
-	if l.Qualified {
-		l.User = WithoutCluster(l.User)
+	at := strings.LastIndexByte(l.User, '@')
+	if u := g.User(l.User); u != nil || !l.Qualified || at < 0 {
+		return l.User, u
 	}
-	return l.User, g.User(l.User)
+	if u := g.User(l.User[:at]); u != nil {
+		return l.User[:at], u
+	}
+	name, _, _ := strings.Cut(l.User, "@")
+	return name, g.User(name)
 }
 
 // LogIn checks and counts a login. It returns the results of Account, even with an error. The caller must go on under that name.

@@ -160,3 +160,16 @@ func TestLogIn(t *testing.T) {
 		}
 	}
 }
+
+func TestTheLongestNameWins(t *testing.T) {
+	users := map[string]*meta.User{"etl": {}, "etl@example.com": {}, "@bot": {}}
+	g := &Guard{User: func(name string) *meta.User { return users[name] }}
+	for claimed, want := range map[string]string{
+		"etl": "etl", "etl@c": "etl", "etl@a@b": "etl", "bob@c": "bob", "@bot": "@bot", "@c": "",
+		"etl@example.com": "etl@example.com", "etl@example.com@c": "etl@example.com",
+	} {
+		if name, u := g.Account(Login{User: claimed, Qualified: true}); name != want || u != users[want] {
+			t.Errorf("%s means %q, want %q", claimed, name, want)
+		}
+	}
+}

@@ -43,6 +43,7 @@ func TestLoadCommandFlags(t *testing.T) {
 		{"again", "", append(login, good), 0, "1 already loaded before (8 bytes)", ""},
 		{"the environment, another label, a list", password, []string{"-u", "loader", "--label", "l2", "--source_file", good + ",", "--batch", "5", "--batch_byte=7", "--auto_retry", "1,2"}, 0, "Success: 2 rows loaded", ""},
 		{"the flag, the label as a header", "", []string{"-u", "loader", "-p", password, "--header", "label:l3?timeout:60", good}, 0, "Success: 2 rows loaded", ""},
+		{"a secret that ends with a line break", password + " \r\n", []string{"-u", "loader", good}, 0, "1 already loaded before", ""},
 		{"no password", "", []string{"-u", "loader", good}, 1, "Failed: 0 rows loaded", "nothing is loaded"},
 		{"bad rows", "", append(login, "--max_byte_per_task", "4", "-H", "strict_mode: true", good, bad, "--label", "l4"), 4, "too many filtered rows", "a part is not loaded"},
 		{"bad rows, tolerated", "", append(login, "--max_byte_per_task", "4", "-H", "max_filter_ratio: 1", bad, "--label", "l4"), 0, "10 filtered", ""},

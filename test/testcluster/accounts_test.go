@@ -111,6 +111,13 @@ func TestAccountsOnEveryWayIn(t *testing.T) {
 	created(root, "db", "k INT", oneReplica)
 	w.change(root, "CREATE USER u IDENTIFIED BY 'right' FAILED_LOGIN_ATTEMPTS 3 PASSWORD_LOCK_TIME 1 DAY", "GRANT LOAD_PRIV ON db.* TO u")
 
+	w.change(root, "CREATE USER 'u@example.com' IDENTIFIED BY 'own'", "GRANT LOAD_PRIV ON db.* TO 'u@example.com'")
+	for _, in := range all {
+		w.want(in, "u@example.com", "own", "")
+		w.want(in, "u@example.com", "right", "Access denied")
+	}
+	w.want(all[0], "u", "right", "")
+
 	// Each failure counts once, and together with those of other ways.
 	for i, in := range all {
 		w.change(root, "ALTER USER u ACCOUNT_UNLOCK")

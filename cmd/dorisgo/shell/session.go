@@ -35,6 +35,8 @@ type Session struct {
 	conn *client.Conn
 	// id is the connection's, for KILL.
 	id string
+	// denied is the error of a login with a wrong password.
+	denied error
 }
 
 // NewSession connects when it is first needed.
@@ -68,9 +70,9 @@ func (s *Session) Connect(ctx context.Context) (fresh bool, err error) {
 		_ = s.Close() // it is lost
 	}
 	for i := range s.frontends {
-		s.frontends[i].DB = s.db
+		s.frontends[i].DB, s.frontends[i].AllowExpired = s.db, true
 	}
-	if s.conn, err = client.Connect(ctx, s.frontends); err != nil {
+	if s.conn, err = s.logIn(ctx, s.frontends); err != nil {
 		s.conn = nil
 		return false, err
 	}
@@ -79,6 +81,18 @@ func (s *Session) Connect(ctx context.Context) (fresh bool, err error) {
 		s.id = *r.Rows[0][0] // without it a statement is cancelled by the connection's end
 	}
 	return true, nil
+}
+
+// logIn tries a wrong password only once. Otherwise each completion after a change of the password would count towards a block.
+func (s *Session) logIn(ctx context.Context, frontends []client.Address) (*client.Conn, error) {
+	if s.denied != nil {
+		return nil, s.denied
+	}
+	conn, err := client.Connect(ctx, frontends)
+	if client.WrongLogin(err) {
+		s.denied = err
+	}
+	return conn, err
 }
 
 // Learn adds the cluster's other frontends, as far as they have started, to those that a lost
@@ -106,7 +120,7 @@ func (s *Session) sideQuery(ctx context.Context, stmt string) (*client.Result, e
 	}
 	ctx, cancel := context.WithTimeout(ctx, sideQueryTime)
 	defer cancel()
-	conn, err := client.Connect(ctx, []client.Address{s.conn.Address})
+	conn, err := s.logIn(ctx, []client.Address{s.conn.Address})
 	if err != nil {
 		return nil, err
 	}
