@@ -9,6 +9,9 @@ import (
 	"dorisgo/meta"
 )
 
+// handOverWithin is how long a silent backend is spared if the fault seems to be the leader's own.
+const handOverWithin = 12 * time.Second
+
 // watchBackends follows heartbeats for one term: a BE that was silent for too
 // long is marked dead by a command. A new leader first hears everybody out.
 func (n *Node) watchBackends(ctx context.Context, _ uint64) {
@@ -22,7 +25,7 @@ func (n *Node) watchBackends(ctx context.Context, _ uint64) {
 			if beat, ok := beats[b.ID]; ok && beat.BootEpoch == b.BootEpoch && beat.At.After(last) {
 				last = beat.At
 			}
-			if time.Since(last) < n.cfg.DeadAfter {
+			if silence := time.Since(last); silence < n.cfg.DeadAfter || silence < handOverWithin && n.fitness.GivesWayFor(b.ID) {
 				continue
 			}
 			_, err := n.txns.ProposeTimed(ctx, &meta.SetBackendAlive{ID: b.ID, BootEpoch: b.BootEpoch, ErrMsg: "no heartbeat since " + last.Format(time.DateTime)})

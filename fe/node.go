@@ -16,6 +16,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
 	"dorisgo/fe/admin"
@@ -27,6 +29,7 @@ import (
 	"dorisgo/fe/cooling"
 	"dorisgo/fe/dispatch"
 	"dorisgo/fe/exec"
+	"dorisgo/fe/fitness"
 	"dorisgo/fe/flight"
 	"dorisgo/fe/history"
 	feiceberg "dorisgo/fe/iceberg"
@@ -102,6 +105,8 @@ type Config struct {
 	RedirectPolicy func() string
 	// KafkaBrokers is kafka_broker_white_list.
 	KafkaBrokers string
+	// ProbedFS stands in for the disk if Raft.InMemory is set; nil is one that is never slow.
+	ProbedFS vfs.FS
 	// NewHTTP makes the HTTP handler over the node.
 	NewHTTP func(n *Node) (http.Handler, error)
 }
@@ -146,6 +151,7 @@ type Node struct {
 	guard        *priv.Guard
 	router       router.Router
 	health       *backends.Health
+	fitness      *fitness.Monitor
 	nextFollower atomic.Uint64 // of the followers that are handed Stream Loads
 	readiness    *readiness
 	s3           *objects
@@ -205,7 +211,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	}
 	rc.Self.OnNewerEpoch(n.seenNewerEpoch)
 	members := member.New(member.Config{
-		Node: n.Raft, Dial: n.cfg.Pool.Membership, Self: n.self(), Seeds: n.cfg.Seeds, Expected: max(n.cfg.Expected, 1),
+		Node: n.Raft, Dial: n.cfg.Pool.Membership, Self: n.self(), Seeds: n.cfg.Seeds, Expected: max(n.cfg.Expected, 1), Health: n.reportedHealth,
 		Heard: n.cfg.Heard, ListenFirst: n.cfg.ListenFirst, NewCluster: n.cfg.NewCluster, FlightPort: tcp.Port(n.cfg.Flight), Site: n.cfg.Site, Logger: n.log,
 	})
 	n.members.Store(members)
@@ -239,6 +245,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	n.compareConfig()
 	n.wg.Go(func() { n.cooler.RecordDirectory(n.ctx, n.Raft.CatalogChanged) })
 	n.readiness.joined.Store(true)
+	n.wg.Go(func() { n.fitness.Run(n.ctx) })
 	n.wg.Go(func() { n.readiness.watch(n.ctx, n.MySQL.Dismiss, n.log) })
 	return nil
 }
@@ -293,6 +300,7 @@ func (n *Node) wire(members *member.Members) {
 		hours = func() (start, end int) { return 0, 0 }
 	}
 	n.health = n.newHealth()
+	n.fitness = n.newFitness()
 	n.checker = tabletsched.NewChecker(tabletsched.CheckConfig{Node: n.Raft, Orders: n.Backends, Logger: n.log, Hours: hours})
 	n.sched = tabletsched.New(tabletsched.Config{
 		Node: n.Raft, Orders: n.Backends, Cloned: n.txns.Cloned, Logger: n.log, Limits: cfg.Scheduler, Beats: n.Reports.LastBeats, Router: &n.router, Every: cfg.PollEvery,
@@ -313,7 +321,7 @@ func (n *Node) wire(members *member.Members) {
 	n.Quotas = &capacity.Quotas{Env: env, Backends: n.Backends}
 	n.rpc = ferpc.New(ferpc.Config{
 		Node: n.Raft, Log: n.Raft, Txns: n.txns, Reports: n.Reports, Partitions: n.partitions, Router: &n.router, Logger: n.log, LeaderAddr: members.LeaderAddr,
-		NoteWriter: n.sched.NoteWriter, DeadAfter: cfg.DeadAfter, Full: func(b reports.Beat) bool { return b.Full(cfg.Scheduler().HighWatermark) },
+		NoteWriter: n.sched.NoteWriter, Unfit: n.fitness.Unfit, DeadAfter: cfg.DeadAfter, Full: func(b reports.Beat) bool { return b.Full(cfg.Scheduler().HighWatermark) },
 	})
 	n.grpc = peer.NewServer(cfg.Pool.Self())
 	n.rpc.Offer(n.grpc, server{n.rpc, n})
@@ -322,7 +330,7 @@ func (n *Node) wire(members *member.Members) {
 	n.facts = &cluster.Facts{
 		Catalog: n.catalog, ID: n.Raft.ID(), Host: cfg.Host, Members: members, Frontends: otherFrontends{n},
 		Reports: n.Reports, Repairs: n.sched, Checks: checks{n}, LowOnSpace: n.Raft.LowOnSpace, Full: n.router.Full, Metadata: n.capacity.Usage,
-		Faults: n.health.Faults,
+		Faults: func() []backends.Fault { return slices.Concat(n.fitness.Faults(), n.health.Faults()) },
 	}
 	n.dispatch = &dispatch.Dispatcher{
 		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Pins: n.Backends, Router: &n.router, IDs: ids, Logger: n.log,
@@ -356,7 +364,7 @@ func (n *Node) wire(members *member.Members) {
 		IDs: ids, Locks: n.locks, Guard: n.guard, Limits: cfg.Limits, Audit: cfg.Audit, Queried: n.doris.queried, Logger: n.log,
 	})
 	cfg.Protocol.Number, cfg.Protocol.Version, cfg.Protocol.Allowance = n.number, n.catalog.Version, n.Exec.Allowance
-	n.readiness = &readiness{leaderless: n.Raft.Leaderless, waits: n.waits}
+	n.readiness = &readiness{leaderless: n.Raft.Leaderless, waits: n.waits, unfit: n.fitness.Unfit}
 	cfg.Protocol.Audit = n.audit
 	n.MySQL = mysql.New(loginGate{n.Exec, n.readiness}, cfg.Protocol)
 	n.facts.Processes = n.MySQL

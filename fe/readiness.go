@@ -29,6 +29,8 @@ type readiness struct {
 	leaderless func() time.Duration
 	// waits is what this frontend waits for before it joins its cluster.
 	waits func() string
+	// unfit is why a link or the disk keeps this frontend from serving, or nil.
+	unfit func() error
 	// joined says that it knows its cluster and has caught up with it.
 	joined, stopping atomic.Bool
 }
@@ -43,7 +45,7 @@ func (s *readiness) ready() error {
 	case t >= unreadyAfter:
 		return doriserr.New(doriserr.Stopping, "this frontend has not heard from the leader for %s", t.Truncate(time.Second))
 	}
-	return nil
+	return s.unfit()
 }
 
 // waits is what this frontend waits for before it joins its cluster.

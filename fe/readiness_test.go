@@ -40,7 +40,7 @@ func TestAFrontendWithoutALeader(t *testing.T) {
 		{29 * time.Second, false, false, true},
 		{30 * time.Second, false, false, false},
 	} {
-		s := &readiness{leaderless: func() time.Duration { return c.alone }}
+		s := &readiness{leaderless: func() time.Duration { return c.alone }, unfit: func() error { return nil }}
 		s.joined.Store(true)
 		s.stopping.Store(c.stopping)
 		if (s.ready() == nil) != c.ready || (s.open() == nil) != c.open {

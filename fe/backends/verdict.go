@@ -16,7 +16,7 @@ import (
 	"dorisgo/rpc/fepb"
 )
 
-// Fault is a backend's link or disk that does not answer, or is only slow.
+// Fault is a link or a disk that does not answer, or is only slow. That of a frontend has no BackendID.
 type Fault struct {
 	BackendID  int64
 	Disk, Slow bool

@@ -34,7 +34,7 @@ type Facts struct {
 
 	Reports *reports.Store
 	Repairs Repairs
-	// Faults are the links and disks of backends that fail or are slow; it may be nil.
+	// Faults are the links and disks of nodes that fail or are slow; it may be nil.
 	Faults func() []backends.Fault
 	// Metadata is the memory that the catalog takes; it may be nil.
 	Metadata func() capacity.Usage

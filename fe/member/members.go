@@ -56,6 +56,8 @@ type Config struct {
 	FlightPort int
 	// Site has its keys zone and machine.
 	Site *fepb.Site
+	// Health is what it tells other frontends of its links and disk. It may be nil.
+	Health func() *fepb.FrontendHealth
 	// Seeds are addresses (host:port) of frontends of the cluster; a name may have
 	// several addresses. This one's may be among them.
 	Seeds []string

@@ -34,6 +34,9 @@ func (s *Server) Status(_ context.Context, r *fepb.StatusRequest) (*fepb.StatusR
 		caller, _ := s.m.Seen(r.ServerId)
 		reply.CallerTerm, reply.CallerApplied = caller.Term, caller.Applied
 	}
+	if cfg.Health != nil && r.ServerId != "" {
+		reply.Health = cfg.Health()
+	}
 	return reply, nil
 }
 

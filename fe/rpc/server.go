@@ -65,6 +65,8 @@ type Config struct {
 	Full func(reports.Beat) bool
 	// NoteWriter, unless it is nil, is told the table of each load that begins.
 	NoteWriter func(tableID int64)
+	// Unfit is why backends should follow the catalog of another FE; nil is never.
+	Unfit func() error
 	// Log may be nil. Backends are then not asked what they remember of the log.
 	Log Log
 	// DeadAfter is the silence after which a backend counts as dead.

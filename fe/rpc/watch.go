@@ -38,9 +38,9 @@ func (s *Server) WatchCatalog(r *fepb.WatchCatalogRequest, stream fepb.Frontend_
 			return stream.Context().Err()
 		case <-changed:
 		case <-ticks:
-			// An FE that hears of no leader may be cut off from the log and never know: the
+			// An FE that is unfit, or hears of no leader, may be cut off from the log: the
 			// copy is then better followed elsewhere. Others show by a word that they live.
-			if s.node.Leader() == "" {
+			if s.node.Leader() == "" || s.cfg.Unfit != nil && s.cfg.Unfit() != nil {
 				return doriserr.ToStatus(peer.NotLeaderError(""))
 			}
 			if err := stream.Send(&fepb.CatalogEvent{Index: at}); err != nil {

@@ -6,8 +6,8 @@ const (
 	cureDisk = "check that disk and the kernel's log. If the disk fails, replace it"
 )
 
-// backendFaults lists the links and disks of backends that fail, and those that are only slow.
-func (s *Server) backendFaults() (failing, slow []Problem) {
+// nodeFaults lists the links and disks that fail, and those that are only slow.
+func (s *Server) nodeFaults() (failing, slow []Problem) {
 	if s.Cluster.Faults == nil {
 		return nil, nil
 	}

@@ -74,7 +74,7 @@ const invisibleAfter = time.Minute
 // leader knows what backends have found. Some notices are among them, for the sake of alerts.
 func (s *Server) Problems() []Problem {
 	_, unclaimed := s.doubtedFolders()
-	_, slow := s.backendFaults()
+	_, slow := s.nodeFaults()
 	return slices.Concat(s.problems(nil), s.reachedLimits(), unclaimed, slow)
 }
 
@@ -90,7 +90,7 @@ func (s *Server) problems(user *access.User) (list []Problem) {
 	})
 	retention, _ := s.reportRetention(time.Now())
 	folders, _ := s.doubtedFolders()
-	faults, _ := s.backendFaults()
+	faults, _ := s.nodeFaults()
 	list = slices.Concat(faults, list, retention, folders, s.stalledRoutineLoads(user), s.delayedStops())
 	if low := s.Cluster.LowOnSpace; low != nil {
 		if err := low(); err != nil {

@@ -47,7 +47,7 @@ var doors = []door{
 		"the raft store is raftfsm's", "raftfsm.Node"},
 	{"github.com/hashicorp/memberlist", []string{"internal/gossip"},
 		"gossip gives hints and nothing else", "gossip.Gossip"},
-	{"github.com/cockroachdb/pebble/v2", []string{"storage", "block/extsort", "internal/fsutil", "internal/logmark", "raftfsm", "groupcommit", "groupcommit/wal", "be", "standalone", "cmd/dorisgo", "test/testcluster"},
+	{"github.com/cockroachdb/pebble/v2", []string{"storage", "block/extsort", "internal/fsutil", "internal/logmark", "raftfsm", "groupcommit", "groupcommit/wal", "be", "fe", "standalone", "cmd/dorisgo", "test/testcluster"},
 		"Pebble is storage's; the others may use its vfs alone", "storage.Engine"},
 	{"github.com/go-mysql-org/go-mysql", []string{"fe/mysql"},
 		"the wire protocol is spoken in one place", "mysql.Handler"},

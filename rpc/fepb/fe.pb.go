@@ -986,11 +986,15 @@ type FrontendHealth struct {
 	// The time of a durable write to its directory.
 	DiskUs    int64 `protobuf:"varint,4,opt,name=disk_us,json=diskUs,proto3" json:"disk_us,omitempty"`
 	DiskHangs bool  `protobuf:"varint,5,opt,name=disk_hangs,json=diskHangs,proto3" json:"disk_hangs,omitempty"`
-	// The server ids of the frontends that do not answer it, and the round trip to the others.
+	// The server ids of the frontends that do not answer it, and the round trip to a majority of the voters.
 	Unreached       []string `protobuf:"bytes,6,rep,name=unreached,proto3" json:"unreached,omitempty"`
 	FrontendDelayUs int64    `protobuf:"varint,7,opt,name=frontend_delay_us,json=frontendDelayUs,proto3" json:"frontend_delay_us,omitempty"`
 	// Why it is not ready, if it is not.
-	Unready       string `protobuf:"bytes,8,opt,name=unready,proto3" json:"unready,omitempty"`
+	Unready string `protobuf:"bytes,8,opt,name=unready,proto3" json:"unready,omitempty"`
+	// The number of frontends with which it has a working link in both directions.
+	Linked int32 `protobuf:"varint,9,opt,name=linked,proto3" json:"linked,omitempty"`
+	// It votes, has such links with a majority, and its disk takes writes.
+	CanLead       bool `protobuf:"varint,10,opt,name=can_lead,json=canLead,proto3" json:"can_lead,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1079,6 +1083,20 @@ func (x *FrontendHealth) GetUnready() string {
 		return x.Unready
 	}
 	return ""
+}
+
+func (x *FrontendHealth) GetLinked() int32 {
+	if x != nil {
+		return x.Linked
+	}
+	return 0
+}
+
+func (x *FrontendHealth) GetCanLead() bool {
+	if x != nil {
+		return x.CanLead
+	}
+	return false
 }
 
 // Site has a node's keys zone and machine. Releases up to 0.5.0 send none.
@@ -7111,7 +7129,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\vflight_port\x18\x11 \x01(\x05R\n" +
 	"flightPort\x12&\n" +
 	"\x04site\x18\x12 \x01(\v2\x12.dorisgo.fepb.SiteR\x04site\x124\n" +
-	"\x06health\x18\x13 \x01(\v2\x1c.dorisgo.fepb.FrontendHealthR\x06health\"\x86\x02\n" +
+	"\x06health\x18\x13 \x01(\v2\x1c.dorisgo.fepb.FrontendHealthR\x06health\"\xb9\x02\n" +
 	"\x0eFrontendHealth\x12\x16\n" +
 	"\x06usable\x18\x01 \x03(\x03R\x06usable\x12\x16\n" +
 	"\x06mutual\x18\x02 \x03(\x03R\x06mutual\x12(\n" +
@@ -7121,7 +7139,10 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"disk_hangs\x18\x05 \x01(\bR\tdiskHangs\x12\x1c\n" +
 	"\tunreached\x18\x06 \x03(\tR\tunreached\x12*\n" +
 	"\x11frontend_delay_us\x18\a \x01(\x03R\x0ffrontendDelayUs\x12\x18\n" +
-	"\aunready\x18\b \x01(\tR\aunready\"4\n" +
+	"\aunready\x18\b \x01(\tR\aunready\x12\x16\n" +
+	"\x06linked\x18\t \x01(\x05R\x06linked\x12\x19\n" +
+	"\bcan_lead\x18\n" +
+	" \x01(\bR\acanLead\"4\n" +
 	"\x04Site\x12\x12\n" +
 	"\x04zone\x18\x01 \x01(\tR\x04zone\x12\x18\n" +
 	"\amachine\x18\x02 \x01(\tR\amachine\"I\n" +

@@ -1,0 +1,39 @@
+package fe
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"dorisgo/fe/fitness"
+	"dorisgo/internal/pulse"
+	"dorisgo/rpc/fepb"
+	"dorisgo/rpc/peer"
+)
+
+func (n *Node) newFitness() *fitness.Monitor {
+	disk := &pulse.Disk{FS: vfs.Default, Dir: n.cfg.Raft.Dir}
+	if n.cfg.Raft.InMemory {
+		disk = &pulse.Disk{FS: cmp.Or[vfs.FS](n.cfg.ProbedFS, vfs.NewMem())}
+	}
+	return &fitness.Monitor{
+		Node: n.Raft, Reach: n.health.Reach, Disk: disk, Logger: n.log,
+		Ask: func(ctx context.Context, to peer.Node) (*fepb.FrontendHealth, error) {
+			fe, err := n.cfg.Pool.Membership(to)
+			if err != nil {
+				return nil, err
+			}
+			reply, err := fe.Status(ctx, &fepb.StatusRequest{ServerId: n.Raft.ID()})
+			return reply.GetHealth(), err
+		},
+	}
+}
+
+// reportedHealth is nil once this frontend stops, so that no other one gives way to it.
+func (n *Node) reportedHealth() *fepb.FrontendHealth {
+	if n.readiness.stopping.Load() {
+		return nil
+	}
+	return n.fitness.Health()
+}

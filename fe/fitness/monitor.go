@@ -1,0 +1,236 @@
+// Package fitness compares a frontend's links and disk with those of the other frontends. A frontend that is clearly
+// worse off gives up its leadership and its clients (docs/internals/protocol/cluster.md#sick-frontends).
+package fitness
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"dorisgo/doriserr"
+	"dorisgo/fe/backends"
+	"dorisgo/internal/pulse"
+	"dorisgo/internal/retry"
+	"dorisgo/meta"
+	"dorisgo/raftfsm"
+	"dorisgo/rpc/fepb"
+	"dorisgo/rpc/peer"
+)
+
+const (
+	pollInterval = 500 * time.Millisecond
+	// After silentPolls without an answer a link is silent, and a disk hangs. After stalePolls the metadata is stale.
+	silentPolls, stalePolls = 6, 10
+	// patience is the number of polls for which a difference must last. Frontends notice a crash up to 3 s apart.
+	patience = 8
+	// layoutLife is how long the replica sets are used before all tablets are read again.
+	layoutLife = 10 * time.Second
+)
+
+// Node is the member of the raft group, as raftfsm.Node is.
+type Node interface {
+	ID() string
+	View(func(*meta.State))
+	Members() []raftfsm.Member
+	IsLeader() bool
+	LowOnSpace() error
+	CatchUp(ctx context.Context, strong bool) error
+	HandOverTo(ctx context.Context, id string) error
+}
+
+// Monitor watches one frontend. It is safe for concurrent use.
+type Monitor struct {
+	Node  Node
+	Reach func() backends.Reach
+	// Ask returns what another frontend's Health does.
+	Ask func(context.Context, peer.Node) (*fepb.FrontendHealth, error)
+	// Disk is that of the raft log.
+	Disk   *pulse.Disk
+	Logger *slog.Logger
+
+	last atomic.Pointer[survey]
+	// unconfirmed counts the polls since the metadata was last found to be current.
+	unconfirmed atomic.Int64
+}
+
+// survey is the result of a poll.
+type survey struct {
+	layout
+	own *fepb.FrontendHealth
+	// others are the frontends that answer, by id. Those that start, stop or run 0.6.0 have nil.
+	others map[string]*fepb.FrontendHealth
+	faults []backends.Fault
+}
+
+// Health is what this frontend tells the others, and must not be changed. It is nil while there are no others.
+func (m *Monitor) Health() *fepb.FrontendHealth { return m.survey().own }
+
+// Unfit is nil unless clients are better served elsewhere.
+func (m *Monitor) Unfit() error {
+	if why := m.Health().GetUnready(); why != "" {
+		return doriserr.New(doriserr.Stopping, "this frontend %s: connect to another frontend, and see dorisgo cluster health", why)
+	}
+	return nil
+}
+
+// Faults are the links and disks of frontends that fail or are slow, except for this frontend's links to single backends.
+func (m *Monitor) Faults() []backends.Fault { return m.survey().faults }
+
+// GivesWayFor reports whether this frontend would hand over its leadership if it lost a backend.
+func (m *Monitor) GivesWayFor(backendID int64) bool {
+	s := m.survey()
+	for _, other := range s.others {
+		own := proto.CloneOf(s.own)
+		own.Mutual = without(own.Mutual, backendID)
+		if slices.Contains(other.GetMutual(), backendID) && s.asLeader(own, other) != none {
+			return true
+		}
+	}
+	return false
+}
+
+func (m *Monitor) survey() survey {
+	if s := m.last.Load(); s != nil {
+		return *s
+	}
+	return survey{}
+}
+
+// Run polls until ctx ends. It leaves a write to a hung disk behind, so that the process can exit.
+func (m *Monitor) Run(ctx context.Context) {
+	var confirming sync.WaitGroup
+	defer confirming.Wait()
+	confirming.Go(func() { m.confirm(ctx) })
+	links := pulse.Prober[peer.Node, *fepb.FrontendHealth]{MinPolls: silentPolls, MaxPolls: silentPolls, Ask: m.Ask}
+	defer links.Wait()
+	disk := pulse.Prober[*pulse.Disk, struct{}]{MinPolls: silentPolls, MaxPolls: silentPolls, Ask: pulse.Touch}
+	var past history
+	for ; ctx.Err() == nil; retry.Sleep(ctx, pollInterval) {
+		others, names := m.nodes()
+		if len(others) == 0 {
+			m.last.Store(nil)
+			continue
+		}
+		s := m.measure(links.Poll(ctx, others), disk.Poll(ctx, []*pulse.Disk{m.Disk})[m.Disk])
+		s.layout = m.layout()
+		s.own.Unready = past.unready(s)
+		if m.unconfirmed.Add(1) > stalePolls {
+			s.own.Unready = stale
+		}
+		s.faults = past.lasting(s.findFaults(m.Node.ID(), names))
+		m.publish(s)
+		if to, why := past.successor(s); to != "" && m.Node.IsLeader() {
+			past.handedOver(to, why, m.handOver(ctx, to, "frontend "+names.frontends[to]+" "+why.String()))
+		}
+	}
+	go func() {
+		disk.Wait()
+		m.Disk.Close()
+	}()
+}
+
+const stale = "cannot keep up with the leader's metadata"
+
+// confirm does what each statement does first. That takes the links to and from the leader, and a log that moves.
+func (m *Monitor) confirm(ctx context.Context) {
+	for retry.Sleep(ctx, pollInterval) {
+		if m.Node.CatchUp(ctx, false) == nil {
+			m.unconfirmed.Store(0)
+		}
+	}
+}
+
+// nodes returns the other frontends, and the names of all nodes.
+func (m *Monitor) nodes() (others []peer.Node, n names) {
+	n = names{map[string]string{}, map[int64]*meta.Backend{}}
+	m.Node.View(func(st *meta.State) {
+		for _, f := range st.Frontends() {
+			n.frontends[f.ID] = f.RPCAddr
+			if f.ID != m.Node.ID() && f.RPCAddr != "" {
+				others = append(others, peer.Node{UUID: f.ID, Addr: f.RPCAddr})
+			}
+		}
+		for _, b := range st.Backends() {
+			n.backends[b.ID] = b
+		}
+	})
+	return others, n
+}
+
+func (m *Monitor) layout() layout {
+	if l := m.survey().layout; time.Now().Before(l.expires) {
+		return l
+	}
+	return layout{expires: time.Now().Add(layoutLife), replicaSets: sync.OnceValue(func() [][]int64 {
+		var all []*meta.Backend
+		var tables []*meta.Table
+		m.Node.View(func(st *meta.State) { all, tables = st.Backends(), st.Tables(0) })
+		return replicaSetsOf(all, tables)
+	})}
+}
+
+func (m *Monitor) measure(links map[peer.Node]pulse.Reading[*fepb.FrontendHealth], disk pulse.Reading[struct{}]) *survey {
+	self, reach := m.Node.ID(), m.Reach()
+	own := &fepb.FrontendHealth{
+		Usable: reach.Usable, Mutual: reach.Mutual, BackendDelayUs: reach.Delay.Microseconds(), DiskUs: disk.RoundTrip.Microseconds(), DiskHangs: disk.Silent,
+	}
+	s := &survey{own: own, others: map[string]*fepb.FrontendHealth{}}
+	trips := map[string]time.Duration{self: 0}
+	for to, r := range links {
+		if r.Silent {
+			own.Unreached = append(own.Unreached, to.UUID)
+			continue
+		}
+		s.others[to.UUID] = r.Answer
+		if slices.Contains(r.Answer.GetUnreached(), self) {
+			continue
+		}
+		trips[to.UUID] = r.RoundTrip
+		if r.RoundTrip < tooSlow {
+			own.Linked++
+		}
+	}
+	voters := map[string]bool{}
+	for _, member := range m.Node.Members() {
+		if member.Voter {
+			voters[member.ID] = true
+		}
+	}
+	maps.DeleteFunc(trips, func(id string, _ time.Duration) bool { return !voters[id] })
+	if half := len(voters) / 2; voters[self] && len(trips) > half {
+		own.FrontendDelayUs = slices.Sorted(maps.Values(trips))[half].Microseconds()
+		own.CanLead = !own.DiskHangs && m.Node.LowOnSpace() == nil
+	}
+	return s
+}
+
+func (m *Monitor) publish(s *survey) {
+	switch why := s.own.Unready; why {
+	case m.Health().GetUnready():
+	case "":
+		m.Logger.Info("this frontend can serve again")
+	default:
+		m.Logger.Warn("this frontend is not ready", "why", "it "+why)
+	}
+	m.last.Store(s)
+}
+
+// handOverTime bounds the pause in the polls. Raft finishes a slower transfer by itself.
+const handOverTime = 2 * time.Second
+
+func (m *Monitor) handOver(ctx context.Context, to, why string) (done bool) {
+	m.Logger.Warn("this frontend hands over its leadership", "why", why)
+	ctx, cancel := context.WithTimeout(ctx, handOverTime)
+	defer cancel()
+	err := m.Node.HandOverTo(ctx, to)
+	if err != nil {
+		m.Logger.Warn("cannot hand leadership to another frontend", "err", err)
+	}
+	return err == nil
+}
