@@ -135,13 +135,14 @@ type Login struct {
 // Account returns the name that a login means, and its user or nil. A name may contain "@" itself, so the longest one that has an account wins.
 func (g *Guard) Account(l Login) (string, *meta.User) {
 	at := strings.LastIndexByte(l.User, '@')
-	if u := g.User(l.User); u != nil || !l.Qualified || at < 0 {
+	if u := g.User(l.User); u != nil || !l.Qualified || at <= 0 {
 		return l.User, u
 	}
 	if u := g.User(l.User[:at]); u != nil {
 		return l.User[:at], u
 	}
 	name, _, _ := strings.Cut(l.User, "@")
+	name = cmp.Or(name, l.User) // on the HTTP port, an empty name stands for the cluster token
 	return name, g.User(name)
 }
 

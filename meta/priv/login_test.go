@@ -162,10 +162,10 @@ func TestLogIn(t *testing.T) {
 }
 
 func TestTheLongestNameWins(t *testing.T) {
-	users := map[string]*meta.User{"etl": {}, "etl@example.com": {}, "@bot": {}}
+	users := map[string]*meta.User{"etl": {}, "etl@example.com": {}, "@bot": {}, "": {}}
 	g := &Guard{User: func(name string) *meta.User { return users[name] }}
 	for claimed, want := range map[string]string{
-		"etl": "etl", "etl@c": "etl", "etl@a@b": "etl", "bob@c": "bob", "@bot": "@bot", "@c": "",
+		"etl": "etl", "etl@c": "etl", "etl@a@b": "etl", "bob@c": "bob", "@bot": "@bot", "@c": "@c", "@a@b": "@a@b",
 		"etl@example.com": "etl@example.com", "etl@example.com@c": "etl@example.com",
 	} {
 		if name, u := g.Account(Login{User: claimed, Qualified: true}); name != want || u != users[want] {
