@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"regexp"
 	"testing"
 )
 
@@ -13,14 +14,17 @@ func TestRepeatedTemplate(t *testing.T) {
 	const selector = "app.kubernetes.io/instance=" + other
 	release(t) // for its namespace
 	t.Cleanup(func() {
-		_, err := try(context.Background(), "kubectl", "delete", "all,pvc,secret,configmap,pdb,networkpolicy,role,rolebinding,serviceaccount", "-l", selector)
+		_, err := try(context.Background(), "kubectl", "delete", "all,secret,configmap,pdb,networkpolicy,role,rolebinding,serviceaccount", "-l", selector)
 		report(t, err)
 	})
+	// The nodes get by with emptyDirs, since a test cluster has few volumes.
+	const disk = `[{"name":"disk0","emptyDir":{}},{"name":"files","emptyDir":{}}]`
+	claims := regexp.MustCompile(`\n  volumeClaimTemplates:(\n    .*)+`)
 	apply := func(args ...string) {
-		args = append([]string{"template", other, chart, "--values", "testdata/values.yaml",
+		args = append([]string{"template", other, chart, "--values", "testdata/values.yaml", "--set-json", "fe.extraVolumes=" + disk + ",be.extraVolumes=" + disk,
 			"--set", "fe.replicas=1,be.replicas=1,tls.enabled=true,fe.config.require_secure_transport=true"}, args...)
 		file := filepath.Join(t.TempDir(), "objects.yaml")
-		report(t, os.WriteFile(file, []byte(run(t, "helm", args...)), 0o600))
+		report(t, os.WriteFile(file, []byte(claims.ReplaceAllString(run(t, "helm", args...), "")), 0o600))
 		run(t, "kubectl", "apply", "-f", file)
 	}
 	sync := func(round string) (secrets string) {
