@@ -227,12 +227,14 @@ func (l *incarnation) run() {
 	}
 }
 
-// exit is the end of a process that gives up, for which no fault here is a reason.
+// exit is the end of a process that gives up. Of the faults here, only a disk that hangs for good is a reason.
 func (l *incarnation) exit(err error) {
 	switch {
 	case l.over():
 	case l.node.leaving.Load() && strings.Contains(err.Error(), "was dropped from the cluster"):
 		l.node.destroy()
+	case l.node.c.slow.hangs(l.node) && strings.Contains(err.Error(), "the disk hangs"):
+		l.end("exits, since its disk hangs", false)
 	default:
 		l.node.c.problem("%s ends by itself: %v", l.node.name, err)
 		l.end("exits", false)

@@ -49,7 +49,13 @@ func (c *cluster) slowDisk(n *node, by time.Duration) {
 	if c.slow.delays == nil {
 		c.slow.delays = map[*node]time.Duration{}
 	}
-	c.slow.delays[n] = by
+	c.slow.delays[n] = max(by, c.slow.delays[n])
+}
+
+func (s *slowDisks) hangs(n *node) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.delays[n] == forever
 }
 
 func (s *slowDisks) mend(n *node) {
