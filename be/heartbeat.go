@@ -151,9 +151,9 @@ func (n *Node) beatWhileStalled(ctx context.Context) error {
 	defer cancel()
 	r := n.status()
 	r.Leaving = false // only beat acts on the answer
-	_, err := peer.Ask(ctx, n.cfg.Leader, fepb.FrontendClient.Heartbeat, r)
+	reply, err := peer.Ask(ctx, n.cfg.Leader, fepb.FrontendClient.Heartbeat, r)
 	if err == nil {
-		n.answered.Store(new(time.Now()))
+		n.noteReply(reply)
 	}
 	return err
 }

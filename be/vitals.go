@@ -29,7 +29,7 @@ func (n *Node) watchVitals(ctx context.Context, ping func(context.Context, int64
 	peers := pulse.Prober[int64, *bepb.Vitals]{MinPolls: linkPolls, MaxPolls: linkPolls, Ask: ping}
 	frontends := pulse.Prober[string, *fepb.StatusReply]{MinPolls: linkPolls, MaxPolls: linkPolls, Ask: n.pingFrontend}
 	disks := pulse.Prober[*pulse.Disk, struct{}]{MinPolls: diskPolls, MaxPolls: diskPolls, Ask: pulse.Touch}
-	var before peerReadings
+	stuck := map[int64]bool{}
 	for watched := false; ctx.Err() == nil; retry.Sleep(ctx, probeEvery) {
 		var others []int64
 		for _, b := range n.Catalog.Backends() {
@@ -38,14 +38,13 @@ func (n *Node) watchVitals(ctx context.Context, ping func(context.Context, int64
 			}
 		}
 		addrs := n.lastReply.Load().GetFrontends()
-		// Nothing could go round the only backend of the only frontend, and a laptop's disk may sleep.
+		// Nothing could go round the only backend of the only frontend.
 		if watched = watched || len(others) > 0 || len(addrs) > 1; !watched {
 			continue
 		}
 		v := &bepb.Vitals{Disks: map[string]*bepb.Probe{}}
 		readings := peers.Poll(ctx, others)
-		n.giveUpOnStuck(before, readings)
-		before = readings
+		n.giveUpOnStuck(stuck, readings)
 		v.Peers, v.BestPeerUs = troubled(readings)
 		v.Frontends, _ = troubled(frontends.Poll(ctx, addrs))
 		for d, r := range disks.Poll(ctx, dirs) {
@@ -62,16 +61,18 @@ func (n *Node) watchVitals(ctx context.Context, ping func(context.Context, int64
 	}
 }
 
-type peerReadings = map[int64]pulse.Reading[*bepb.Vitals]
-
-// giveUpOnStuck ends the calls to each backend that has just got stuck. Its connections would never time out.
-func (n *Node) giveUpOnStuck(before, now peerReadings) {
+// giveUpOnStuck ends the calls to each backend that has just got stuck, since its connections would never time out. It keeps stuck up to date.
+func (n *Node) giveUpOnStuck(stuck map[int64]bool, peers map[int64]pulse.Reading[*bepb.Vitals]) {
 	for _, b := range n.Catalog.Backends() {
-		if now[b.ID].Answer.GetStuck() && !before[b.ID].Answer.GetStuck() && n.broken(b.ID) {
+		was := stuck[b.ID]
+		stuck[b.ID] = peers[b.ID].Answer.GetStuck() && n.broken(b.ID)
+		if stuck[b.ID] && !was {
 			n.cfg.Pool.HangUp(b.UUID)
 		}
 	}
 }
+
+func (n *Node) stuck() bool { return n.vitals.Load().GetStuck() && n.broken(n.ID) }
 
 // probedDirs are the storage roots, and the WAL directories that were configured elsewhere.
 func (n *Node) probedDirs() (dirs []*pulse.Disk) {

@@ -163,8 +163,8 @@ func (f frontend) Redirect(ctx context.Context, r *fepb.RedirectRequest) (*fepb.
 	f.n.Raft.View(func(st *meta.State) { followers = st.Frontends() })
 	members := f.n.members.Load()
 	followers = slices.DeleteFunc(followers, func(x *meta.Frontend) bool {
-		_, alive := members.Seen(x.ID)
-		return !alive || x.ID == leader || x.Observer || x.Number == 0
+		seen, alive := members.Seen(x.ID)
+		return !alive || seen.GetHealth().GetUnready() != "" || x.ID == leader || x.Observer || x.Number == 0
 	})
 	if len(followers) == 0 {
 		return nil, false
@@ -296,12 +296,12 @@ func (f frontend) Bootstrap(context.Context) (fehttp.Bootstrap, error) {
 	return b, nil
 }
 
-// Backends implements fehttp.Frontend.
+// Backends implements fehttp.Frontend. Connectors load into those that are alive, so a broken one is not.
 func (f frontend) Backends(context.Context) ([]fehttp.BackendInfo, error) {
 	var out []fehttp.BackendInfo
 	f.n.Raft.View(func(st *meta.State) {
 		for _, b := range st.Backends() {
-			out = append(out, fehttp.BackendInfo{Host: b.Host, HTTPPort: b.HTTPPort, Alive: b.Alive})
+			out = append(out, fehttp.BackendInfo{Host: b.Host, HTTPPort: b.HTTPPort, Alive: b.Alive && !f.n.router.Suspects().Broken(b.ID)})
 		}
 	})
 	return out, nil

@@ -311,11 +311,11 @@ func (n *Node) wire(members *member.Members) {
 	if cfg.Protocol.TLS != nil {
 		variables = map[string]string{"have_ssl": "YES", "have_openssl": "YES"}
 	}
-	ids, backups := &autoid.Filler{Take: n.takeIDs}, &backup.Jobs{Node: n.Raft, Reserve: n.capacity.Reserve, Dial: n.Backends.Dial, Logger: n.log, Every: cfg.Heartbeat}
+	ids, backups := &autoid.Filler{Take: n.takeIDs}, &backup.Jobs{Node: n.Raft, Router: &n.router, Reserve: n.capacity.Reserve, Dial: n.Backends.Dial, Logger: n.log, Every: cfg.Heartbeat}
 	routines := &routineload.Jobs{Node: n.Raft, Dial: n.Backends.Dial, WhiteList: cfg.KafkaBrokers, Router: &n.router, Logger: n.log}
 	n.catalog = &access.Catalog{Node: n.Raft, SchemaTable: show.SchemaTable, Variables: variables, Logger: n.log}
 	env := upkeep.Env{Catalog: n.catalog, Changer: n.changer, Reports: n.Reports, Limits: func() upkeep.Limits { return cfg.Limits().Upkeep() }, Logger: n.log}
-	n.partitions = partitions.New(env, n.router.Full)
+	n.partitions = partitions.New(env, func(id int64) bool { return n.router.Full(id) || n.router.Suspects().Broken(id) })
 	n.Retention = &retention.Keeper{Env: env, Backends: n.Backends, Clock: &wallclock.Clock{Node: n.Raft, Logger: n.log}, AddDue: n.partitions.AddDue}
 	n.Histories = &history.Keeper{Env: env, Place: n.partitions.Place, Every: cmp.Or(cfg.HistoryEvery, time.Second)}
 	n.Quotas = &capacity.Quotas{Env: env, Backends: n.Backends}
@@ -330,7 +330,7 @@ func (n *Node) wire(members *member.Members) {
 	n.facts = &cluster.Facts{
 		Catalog: n.catalog, ID: n.Raft.ID(), Host: cfg.Host, Members: members, Frontends: otherFrontends{n},
 		Reports: n.Reports, Repairs: n.sched, Checks: checks{n}, LowOnSpace: n.Raft.LowOnSpace, Full: n.router.Full, Metadata: n.capacity.Usage,
-		Faults: func() []backends.Fault { return slices.Concat(n.fitness.Faults(), n.health.Faults()) },
+		Router: &n.router, Faults: func() []backends.Fault { return slices.Concat(n.fitness.Faults(), n.health.Faults()) },
 	}
 	n.dispatch = &dispatch.Dispatcher{
 		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Pins: n.Backends, Router: &n.router, IDs: ids, Logger: n.log,
@@ -341,7 +341,7 @@ func (n *Node) wire(members *member.Members) {
 		Retention: n.Retention, Histories: n.Histories, Limits: env.Limits,
 	}
 	n.cooler = &cooling.Cooler{
-		Node: n.Raft, Backends: n.Backends, Checker: n.checker, Report: n.Reports.Replica, Logger: n.log, Every: 5 * cmp.Or(cfg.PollEvery, time.Second),
+		Router: &n.router, Node: n.Raft, Backends: n.Backends, Checker: n.checker, Report: n.Reports.Replica, Logger: n.log, Every: 5 * cmp.Or(cfg.PollEvery, time.Second),
 		Self: meta.SetDirectory{Frontend: n.Raft.ID(), Directory: machine.Fingerprint(cfg.Raft.Dir, cfg.Host)}, Change: n.changer.Change, Past: n.catalog.Past,
 	}
 	n.Admin = &admin.Server{

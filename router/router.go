@@ -93,10 +93,13 @@ type candidates struct {
 	usable   int
 }
 
-// drawback ranks the BEs that take loads only if there is no better one: by their suspicion, and then by a full disk.
+// drawback ranks the BEs that take loads only if there is no better one: by their suspicion, with a full disk just above slow.
 type drawback uint8
 
-const worst = 2*drawback(fepb.Suspicion_BROKEN) + 1
+const (
+	full  = 2*drawback(fepb.Suspicion_SLOW) + 1
+	worst = 2 * drawback(fepb.Suspicion_BROKEN)
+)
 
 func (r *Router) among(backends []Backend) (candidates, error) {
 	c := candidates{hints: r.hints.Load(), suspects: r.Suspects(), backends: backends}
@@ -125,7 +128,7 @@ func (c *candidates) takes(b Backend) bool {
 func (c *candidates) drawbackOf(b Backend) drawback {
 	d := 2 * drawback(c.suspects[b.ID])
 	if slices.Contains(c.hints.GetFull(), b.ID) {
-		d++
+		return max(d, full)
 	}
 	return d
 }

@@ -22,17 +22,21 @@ func (s Suspects) Raise(id int64, level fepb.Suspicion) {
 	}
 }
 
-// WorstFirst lists the suspects.
-func (s Suspects) WorstFirst() []int64 {
-	if len(s) == 0 {
-		return nil
+// Broken reports whether a backend cannot finish its work.
+func (s Suspects) Broken(id int64) bool { return s[id] == fepb.Suspicion_BROKEN }
+
+// Least removes from ids all but the backends with the least suspicion.
+func (s Suspects) Least(ids []int64) []int64 {
+	if len(s) == 0 || len(ids) == 0 {
+		return ids
 	}
-	return slices.SortedFunc(maps.Keys(s), func(a, b int64) int { return cmp.Or(cmp.Compare(s[b], s[a]), cmp.Compare(a, b)) })
+	least := s[slices.MinFunc(ids, func(a, b int64) int { return cmp.Compare(s[a], s[b]) })]
+	return slices.DeleteFunc(ids, func(id int64) bool { return s[id] > least })
 }
 
 // Unbroken removes the broken backends from a list, unless that would leave none. Long jobs stay on other suspects.
 func (s Suspects) Unbroken(list []*meta.Backend) []*meta.Backend {
-	left := slices.DeleteFunc(slices.Clone(list), func(b *meta.Backend) bool { return s[b.ID] == fepb.Suspicion_BROKEN })
+	left := slices.DeleteFunc(slices.Clone(list), func(b *meta.Backend) bool { return s.Broken(b.ID) })
 	if len(left) == 0 {
 		return list
 	}

@@ -1,6 +1,7 @@
 package router
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -15,15 +16,15 @@ func TestOneListOfSuspects(t *testing.T) {
 		var r Router
 		pinged := Suspects{10001: fepb.Suspicion_SLOW, 10002: fepb.Suspicion_SLOW}
 		r.Avoid(pinged)
-		r.Hint(&fepb.Hints{Suspects: Suspects{10002: fepb.Suspicion_BROKEN}})
+		r.Hint(&fepb.Hints{Full: []int64{10004}, Suspects: Suspects{10002: fepb.Suspicion_BROKEN}})
 		r.Doubt(10002)
 		r.Doubt(10003)
-		for _, want := range [][]int64{{10002, 10001, 10003}, {10002, 10001}} {
-			if got := r.Suspects().WorstFirst(); !slices.Equal(got, want) {
+		for _, want := range []string{"map[10001:SLOW 10002:BROKEN 10003:DOUBTFUL]", "map[10001:SLOW 10002:BROKEN]"} {
+			if got := fmt.Sprint(r.Suspects()); got != want {
 				t.Errorf("the suspects are %v, want %v", got, want)
 			}
 			for table := range int64(20) {
-				if id := group(t, &r, Table{ID: table}, bes(3)); id != 10003 {
+				if id := group(t, &r, Table{ID: table}, bes(4)); id != 10003 {
 					t.Errorf("a load went to %d", id)
 				}
 			}

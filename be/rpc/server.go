@@ -69,6 +69,8 @@ type Server struct {
 	Resource func(context.Context, *bepb.ResourceRequest) (*bepb.ResourceReply, error)
 	// Stopping ends the calls that wait for S3, or else a graceful stop would wait for them.
 	Stopping context.Context
+	// Stuck reports whether writes would only pile up behind a disk that hangs. It may be nil.
+	Stuck func() bool
 	// Vitals answers pings.
 	Vitals func() *bepb.Vitals
 	// RemoveGone, if set, removes the replicas that the leader has dropped.
@@ -120,7 +122,7 @@ func (s *Server) BuildIndex(ctx context.Context, r *bepb.BuildIndexRequest) (*be
 func (s *Server) Register(srv *peer.Server) {
 	bepb.RegisterBackendServer(srv, s)
 	peer.HandleCalls(srv, writeService, func(ctx context.Context, r *bepb.WriteRowsetsRequest) (proto.Message, error) {
-		return storeRowsets(ctx, s.Engine, s.RemoveGone, r)
+		return s.store(ctx, r)
 	})
 	peer.HandleCalls(srv, peer.LookupService, func(ctx context.Context, r *bepb.LookupRequest) (proto.Message, error) {
 		return s.Exec.Lookup(ctx, r)
@@ -141,7 +143,7 @@ func (s *Server) WriteRowsets(stream bepb.Backend_WriteRowsetsServer) error {
 		if err != nil {
 			return err
 		}
-		reply, err := storeRowsets(stream.Context(), s.Engine, s.RemoveGone, r)
+		reply, err := s.store(stream.Context(), r)
 		if err != nil {
 			return doriserr.ToStatus(err)
 		}
@@ -190,6 +192,13 @@ func (s *Server) Query(r *bepb.QueryRequest, stream bepb.Backend_QueryServer) er
 		return doriserr.ToStatus(s.Files.Export(stream.Context(), r, s.Exec.Query, stream.Send))
 	}
 	return doriserr.ToStatus(s.Exec.Query(stream.Context(), r, stream.Send))
+}
+
+func (s *Server) store(ctx context.Context, r *bepb.WriteRowsetsRequest) (*bepb.WriteRowsetsReply, error) {
+	if s.Stuck != nil && s.Stuck() {
+		return nil, doriserr.New(doriserr.Blocked, "its disk hangs: see `dorisgo cluster status`")
+	}
+	return storeRowsets(ctx, s.Engine, s.RemoveGone, r)
 }
 
 // Status implements bepb.BackendServer.

@@ -99,8 +99,8 @@ func (h *Health) follow(was, is sighting) sighting {
 	}
 	// Writes have to resume within 10 s of the loss of a zone, and a silent connection lasts for 15.
 	lostWithZone := was.Silent && was.Alive && !is.Alive && is.Site.Zone != ""
-	stuck := is.Answer.GetStuck() && !was.Answer.GetStuck() && h.verdict().suspects[is.ID] == fepb.Suspicion_BROKEN
-	if lostWithZone || stuck {
+	is.stuck = is.Answer.GetStuck() && h.verdict().suspects.Broken(is.ID)
+	if lostWithZone || is.stuck && !was.stuck {
 		h.GiveUp(is.Backend)
 	}
 	return is

@@ -29,6 +29,8 @@ type sighting struct {
 	pulse.Reading[*bepb.Vitals]
 	// present counts the polls since the backend started or was last away.
 	present int
+	// stuck says that calls no longer wait for its disk.
+	stuck bool
 }
 
 // settled reports whether the backend has answered for so long that a silence between it and others is the link's fault.
@@ -53,7 +55,8 @@ func judge(all []sighting, self string) *verdict {
 	v.measureReach(all, self)
 	v.judgeOwnLinks(all, self)
 	// A broken backend gives up its groups and its clients, which only helps while a majority can take them.
-	broken := slices.DeleteFunc(slices.Clone(all), func(s sighting) bool { return v.suspects[s.ID] != fepb.Suspicion_BROKEN })
+	all = slices.DeleteFunc(slices.Clone(all), func(s sighting) bool { return s.Silent && !s.Alive })
+	broken := slices.DeleteFunc(slices.Clone(all), func(s sighting) bool { return !v.suspects.Broken(s.ID) })
 	if 2*len(broken) >= len(all) {
 		for _, s := range broken {
 			v.suspects[s.ID] = fepb.Suspicion_SILENT
@@ -68,19 +71,41 @@ func (v *verdict) blame(s sighting, level fepb.Suspicion, f Fault, format string
 	v.faults = append(v.faults, f)
 }
 
-func (v *verdict) judgeDisks(all []sighting) {
-	var best time.Duration
+// median is over the backends whose time is known. Only a minority can be slow beside it, so the loads of a busy cluster never pile up on one idle backend.
+func median(all []sighting, took func(sighting) time.Duration) time.Duration {
+	var known []time.Duration
 	for _, s := range all {
-		for _, d := range s.Answer.GetDisks() {
-			best = pulse.Best(best, micros(d.RoundTripUs))
+		if t := took(s); t > 0 {
+			known = append(known, t)
 		}
 	}
+	if len(known) == 0 {
+		return 0
+	}
+	slices.Sort(known)
+	return known[(len(known)-1)/2]
+}
+
+func (s sighting) slowestDisk() (took time.Duration) {
+	for _, d := range s.Answer.GetDisks() {
+		took = max(took, micros(d.RoundTripUs))
+	}
+	return took
+}
+
+// tripTo is the longer of the round trips that the backend and a frontend have measured between them.
+func (s sighting) tripTo(frontend string) time.Duration {
+	return max(s.RoundTrip, micros(s.Answer.GetFrontends()[frontend].GetRoundTripUs()))
+}
+
+func (v *verdict) judgeDisks(all []sighting) {
+	usual := median(all, sighting.slowestDisk)
 	for _, s := range all {
 		for _, dir := range slices.Sorted(maps.Keys(s.Answer.GetDisks())) {
 			d := s.Answer.Disks[dir]
 			if took := micros(d.RoundTripUs); d.Silent {
 				v.blame(s, fepb.Suspicion_BROKEN, Fault{Disk: true}, "has a disk that hangs: a write to %s does not end", dir)
-			} else if pulse.Slow(took, best) {
+			} else if pulse.Slow(took, usual) {
 				v.blame(s, fepb.Suspicion_SLOW, Fault{Disk: true, Slow: true}, "has a slow disk: a write to %s takes %d ms", dir, took.Milliseconds())
 			}
 		}
@@ -94,7 +119,7 @@ type badLinks struct {
 	cut, slow []string
 }
 
-func findBadLinks(s sighting, all []sighting, best time.Duration) (l badLinks) {
+func findBadLinks(s sighting, all []sighting, usual time.Duration) (l badLinks) {
 	for _, other := range all {
 		out, in := s.Answer.GetPeers()[other.ID], other.Answer.GetPeers()[s.ID]
 		switch took := micros(max(out.GetRoundTripUs(), in.GetRoundTripUs())); {
@@ -102,7 +127,7 @@ func findBadLinks(s sighting, all []sighting, best time.Duration) (l badLinks) {
 			l.cut = append(l.cut, "cannot reach backend "+other.name())
 		case in.GetSilent():
 			l.cut = append(l.cut, "cannot be reached by backend "+other.name())
-		case pulse.Slow(took, best):
+		case pulse.Slow(took, usual):
 			l.slow = append(l.slow, fmt.Sprintf("%d ms to backend %s", took.Milliseconds(), other.name()))
 		default:
 			continue
@@ -114,13 +139,10 @@ func findBadLinks(s sighting, all []sighting, best time.Duration) (l badLinks) {
 
 // judgePeers blames each bad link on the end that has more faults, or else on both.
 func (v *verdict) judgePeers(all []sighting) {
-	var best time.Duration
-	for _, s := range all {
-		best = pulse.Best(best, micros(s.Answer.GetBestPeerUs()))
-	}
+	usual := median(all, func(s sighting) time.Duration { return micros(s.Answer.GetBestPeerUs()) })
 	links, faults := map[int64]badLinks{}, map[int64]int{}
 	for _, s := range all {
-		links[s.ID] = findBadLinks(s, all, best)
+		links[s.ID] = findBadLinks(s, all, usual)
 		if faults[s.ID] = len(links[s.ID].peers); v.suspects[s.ID] != fepb.Suspicion_SOUND {
 			faults[s.ID]++
 		}
@@ -153,42 +175,35 @@ func firstFew(links []string) string {
 }
 
 func (v *verdict) measureReach(all []sighting, self string) {
-	var trips []time.Duration
-	for _, s := range all {
-		if s.Silent || v.suspects[s.ID] == fepb.Suspicion_BROKEN {
-			continue
-		}
+	usable := slices.DeleteFunc(slices.Clone(all), func(s sighting) bool { return s.Silent || v.suspects.Broken(s.ID) })
+	for _, s := range usable {
 		v.reach.Usable = append(v.reach.Usable, s.ID)
-		back := s.Answer.GetFrontends()[self]
-		if !s.settled() || !back.GetSilent() {
+		if !s.misses(self) {
 			v.reach.Mutual = append(v.reach.Mutual, s.ID)
 		}
-		trips = append(trips, max(s.RoundTrip, micros(back.GetRoundTripUs())))
 	}
-	if len(trips) > 0 {
-		slices.Sort(trips)
-		v.reach.Delay = trips[(len(trips)-1)/2]
-	}
+	v.reach.Delay = median(usable, func(s sighting) time.Duration { return s.tripTo(self) })
+}
+
+// misses reports whether the backend answers a frontend, but cannot dial it.
+func (s sighting) misses(frontend string) bool {
+	return s.settled() && s.Answer.GetFrontends()[frontend].GetSilent()
 }
 
 func (v *verdict) judgeOwnLinks(all []sighting, self string) {
-	var best time.Duration
+	usual := median(all, func(s sighting) time.Duration { return s.tripTo(self) })
 	for _, s := range all {
-		best = pulse.Best(best, s.RoundTrip)
-	}
-	for _, s := range all {
-		back := s.Answer.GetFrontends()[self]
 		reaches := func(o sighting) bool { return o.settled() && o.Answer != nil && !o.Answer.Peers[s.ID].GetSilent() }
-		switch took := max(s.RoundTrip, micros(back.GetRoundTripUs())); {
+		switch took := s.tripTo(self); {
 		case s.Quiet > lostPolls+awayPolls && slices.ContainsFunc(all, reaches): // by now the others would have noticed a crash
 			v.blame(s, fepb.Suspicion_BROKEN, Fault{}, "runs, but cannot be reached by frontend %s", self)
 		case s.Quiet > lostPolls:
 			v.suspects.Raise(s.ID, fepb.Suspicion_BROKEN)
 		case s.Silent:
 			v.suspects.Raise(s.ID, fepb.Suspicion_SILENT)
-		case s.settled() && back.GetSilent():
+		case s.misses(self): // loads need no such link to a follower, and without one to the leader the backend counts as dead
 			v.blame(s, fepb.Suspicion_SOUND, Fault{}, "runs, but cannot reach frontend %s", self)
-		case pulse.Slow(took, best):
+		case pulse.Slow(took, usual):
 			v.blame(s, fepb.Suspicion_SLOW, Fault{Slow: true}, "has a slow link: a round trip takes %d ms to frontend %s", took.Milliseconds(), self)
 		}
 	}

@@ -64,6 +64,8 @@ func TestVerdict(t *testing.T) {
 		{3, "1~2 3~1", "1:SLOW", "", "backend be:1 has slow links: a round trip takes 200 ms to backend be:2, and"},
 		{3, "1xd", "1:BROKEN", "[2 3] [2 3]", "backend be:1 has a disk that hangs: a write to /data"},
 		{3, "1~d 2~d 3~d f~1 f~2 f~3", "", "", ""},
+		{3, "1~d 2~d f~1 f~2", "", "", ""},
+		{4, "fx4 1x2 1x3", "1:BROKEN 4:BROKEN", "", "backend be:1 cannot reach"},
 		{3, "1xd 2xd", "1:SILENT 2:SILENT", "[3] [3]", "backend be:1 has a disk that hangs"},
 		{2, "1x2", "1:SILENT 2:SILENT", "", "backend be:1 cannot reach"},
 		{3, "fx1", "1:BROKEN", "[2 3] [2 3]", "backend be:1 runs, but cannot be reached by frontend fe"},

@@ -21,6 +21,7 @@ import (
 	"dorisgo/fe/upkeep"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
+	"dorisgo/router"
 	"dorisgo/rpc/bepb"
 )
 
@@ -38,6 +39,8 @@ type Jobs struct {
 	Node   upkeep.Node
 	Dial   func(*meta.Backend) (bepb.BackendClient, error)
 	Logger *slog.Logger
+	// Router knows the suspects; nil if there are none.
+	Router *router.Router
 	// Reserve is capacity.Guard.Reserve; it may be nil.
 	Reserve func(context.Context, meta.Command) (done func(), err error)
 	// Every is the pause between polls of the jobs, and the first one between attempts.

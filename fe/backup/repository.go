@@ -50,7 +50,7 @@ func (j *Jobs) use(ctx context.Context, repo *meta.Repository, q *bepb.Repositor
 	var backends []*meta.Backend
 	j.Node.View(func(st *meta.State) { backends = st.Backends() })
 	q.Repository, err = address(repo), doriserr.New(doriserr.NoBackend, "No alive backend")
-	for _, be := range backends {
+	for _, be := range j.Router.Pinged().Unbroken(backends) {
 		if be.Alive && err != nil && unanswered(err) {
 			err = j.call(be, func(c bepb.BackendClient) (err error) {
 				reply, err = c.UseRepository(ctx, q)

@@ -11,6 +11,7 @@ import (
 	"dorisgo/fe/reports"
 	"dorisgo/fe/tabletsched"
 	"dorisgo/meta"
+	"dorisgo/router"
 )
 
 // Facts are this frontend's sources of knowledge. They are safe for concurrent use.
@@ -27,6 +28,8 @@ type Facts struct {
 	Slow SlowLog
 	// LowOnSpace is why this frontend's disk takes no changes, if it does not; it may be nil.
 	LowOnSpace func() error
+	// Router knows the suspects; nil if there are none.
+	Router *router.Router
 	// Full reports whether a backend's disks are above the high watermark.
 	Full func(backendID int64) bool
 

@@ -21,40 +21,53 @@ type DelayedStop struct {
 	asked time.Time
 }
 
-// delayedStops has the last answer to each node that waits, by host.
+// delayedStops has the last answer to each node that has asked.
 type delayedStops struct {
 	mu     sync.Mutex
-	byHost map[string]DelayedStop
+	byNode map[nodeID]DelayedStop
 }
 
-// stoppedAfter is how long a node still counts as waiting after it has last asked.
+// nodeID has one of its fields.
+type nodeID struct {
+	backend  int64
+	frontend string
+}
+
+// stoppedAfter is how long a node still counts as waiting, or as stopping, after it has last asked.
 const stoppedAfter = 10 * time.Second
 
 // DelayedStops lists the nodes that wait, on the leader.
 func (f *Facts) DelayedStops() []DelayedStop {
 	f.stops.mu.Lock()
 	defer f.stops.mu.Unlock()
-	maps.DeleteFunc(f.stops.byHost, func(_ string, s DelayedStop) bool { return len(s.Awaited) == 0 || time.Since(s.asked) > stoppedAfter })
-	return slices.SortedFunc(maps.Values(f.stops.byHost), func(a, b DelayedStop) int { return cmp.Compare(a.Host, b.Host) })
+	maps.DeleteFunc(f.stops.byNode, func(_ nodeID, s DelayedStop) bool { return time.Since(s.asked) > stoppedAfter })
+	all := slices.SortedFunc(maps.Values(f.stops.byNode), func(a, b DelayedStop) int { return cmp.Compare(a.Host, b.Host) })
+	return slices.DeleteFunc(all, func(s DelayedStop) bool { return len(s.Awaited) == 0 })
+}
+
+// released reports whether a node has just been allowed to stop, which heartbeats may not show yet. mu is held.
+func (d *delayedStops) released(id nodeID) bool {
+	s := d.byNode[id]
+	return len(s.Awaited) == 0 && time.Since(s.asked) < stoppedAfter
 }
 
 // MayStop returns the hosts that must be back before a node can stop without taking a majority along.
 // It is for the leader. up reports whether a backend can store rows.
 func (f *Facts) MayStop(r *fepb.MayStopRequest, up func(*meta.Backend) bool) (awaited []string) {
 	stop := DelayedStop{Until: time.Now().Add(time.Duration(r.RemainingMs) * time.Millisecond), asked: time.Now()}
+	f.stops.mu.Lock()
+	defer f.stops.mu.Unlock()
 	if r.ServerId != "" {
 		stop.Host, stop.Awaited = f.awaitedFrontends(r.ServerId)
 	} else {
-		stop.Host, stop.Awaited = f.awaitedBackends(r.BackendId, up)
+		stop.Host, stop.Awaited = f.awaitedBackends(r.BackendId, func(b *meta.Backend) bool { return up(b) && !f.stops.released(nodeID{backend: b.ID}) })
 	}
 	slices.Sort(stop.Awaited)
 	stop.Awaited = slices.Compact(stop.Awaited)
-	f.stops.mu.Lock()
-	defer f.stops.mu.Unlock()
-	if f.stops.byHost == nil {
-		f.stops.byHost = map[string]DelayedStop{}
+	if f.stops.byNode == nil {
+		f.stops.byNode = map[nodeID]DelayedStop{}
 	}
-	f.stops.byHost[stop.Host] = stop
+	f.stops.byNode[nodeID{r.BackendId, r.ServerId}] = stop
 	return stop.Awaited
 }
 
@@ -69,7 +82,7 @@ func (f *Facts) awaitedFrontends(id string) (host string, down []string) {
 		switch seen, alive := f.Members.Seen(fe.ID); {
 		case fe.ID == id:
 			host = fe.Host
-		case fe.ID != f.ID && (!alive || seen.Leader != f.ID || seen.Health.GetDiskHangs() || seen.Health.GetUnready() != ""):
+		case f.stops.released(nodeID{frontend: fe.ID}), fe.ID != f.ID && (!alive || seen.Leader != f.ID || seen.Health.GetDiskHangs() || seen.Health.GetUnready() != ""):
 			down = append(down, fe.Host)
 		}
 	}

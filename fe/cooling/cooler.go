@@ -23,6 +23,7 @@ import (
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/meta/prop"
+	"dorisgo/router"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
 )
@@ -55,6 +56,8 @@ type Cooler struct {
 	Node     upkeep.Node
 	Backends Backends
 	Checker  Checker
+	// Router knows the suspects; nil if there are none.
+	Router *router.Router
 	// Self names this frontend and the fingerprint of its directory.
 	Self meta.SetDirectory
 	// Change has a command decided by the leader, which may be another frontend.

@@ -23,7 +23,7 @@ func (c *Cooler) Use(ctx context.Context, r *meta.Resource, q *bepb.ResourceRequ
 	var backends []*meta.Backend
 	c.Node.View(func(st *meta.State) { backends = st.Backends() })
 	q.Resource, err = &bepb.RepositoryAddress{Location: r.Location, Properties: r.Properties}, doriserr.New(doriserr.NoBackend, "No alive backend")
-	backends = slices.DeleteFunc(slices.Clone(backends), func(be *meta.Backend) bool { return !be.Alive })
+	backends = c.Router.Pinged().Unbroken(slices.DeleteFunc(slices.Clone(backends), func(be *meta.Backend) bool { return !be.Alive }))
 	if q.Action == bepb.ResourceRequest_PROBE && len(backends) > 0 {
 		return &bepb.ResourceReply{}, c.probe(ctx, backends, q)
 	}

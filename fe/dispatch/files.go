@@ -15,7 +15,9 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/query/plan"
+	"dorisgo/router"
 	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/schema"
 )
 
@@ -73,7 +75,12 @@ func (d *Dispatcher) PinFiles(ctx context.Context, user string, tableID int64) (
 	}
 	var f pinFailover
 	for {
-		p, err := d.planPins(user, tableID, &plan.Query{Avoid: &f.avoid, Suspects: append(d.suspected(), f.doubted...)})
+		suspects := router.Suspects{}
+		maps.Copy(suspects, d.Router.Suspects())
+		for _, id := range f.doubted {
+			suspects.Raise(id, fepb.Suspicion_DOUBTFUL)
+		}
+		p, err := d.planPins(user, tableID, &plan.Query{Avoid: &f.avoid, Suspects: suspects})
 		if err != nil {
 			return nil, f.noPlan(err)
 		}

@@ -23,7 +23,7 @@ const loadTries = 7
 const detours = 2
 
 // Load gives a load to a BE. It goes to another BE only while it is certain that nothing
-// is stored: one that died may still replay it from its WAL. The item may get a new request id and label.
+// is stored: one that died may still replay it from its WAL. The item may get a new request id.
 func (d *Dispatcher) Load(ctx context.Context, t *meta.Table, item *bepb.LoadItem) (*bepb.LoadReply, error) {
 	tried := map[int64]bool{}
 	first, reply, err := d.offer(ctx, t, item, tried)
@@ -62,9 +62,7 @@ func (d *Dispatcher) renew(ctx context.Context, item *bepb.LoadItem) (ok bool) {
 	})
 	if ok {
 		id := uuid.New()
-		if item.RequestId = id[:]; item.Label == txn.InsertLabel(old) {
-			item.Label = txn.InsertLabel(id)
-		}
+		item.RequestId = id[:]
 	}
 	return ok
 }

@@ -31,7 +31,7 @@ func TestOnlyALoadThatStoredNothingIsSentAgain(t *testing.T) {
 			w := &world{state: l.State}
 			w.load = func(n int, item *bepb.LoadItem) (*bepb.LoadReply, error) {
 				if id := [16]byte(item.RequestId); tt.mode == meta.OffMode {
-					if l.State.TxnByRequest(id) != nil || item.Label != txn.InsertLabel(id) {
+					if l.State.TxnByRequest(id) != nil || n > 1 && item.Shares {
 						t.Errorf("try %d is no new request: %v", n, item)
 					}
 					begun := l.Do(&meta.BeginTxn{RequestID: id, DBID: table.DBID, TableID: table.ID, TableEpoch: table.Epoch, SchemaVersion: table.SchemaVersion, Label: item.Label})
@@ -46,8 +46,8 @@ func TestOnlyALoadThatStoredNothingIsSentAgain(t *testing.T) {
 			}
 			d, id := newDispatcher(w), [16]byte{1}
 			_, err := d.Load(t.Context(), table, &bepb.LoadItem{RequestId: id[:], Label: txn.InsertLabel(id), Mode: int32(tt.mode)})
-			if stored := tt.sent > tt.failures; w.loads != tt.sent || (err == nil) != stored || (len(d.suspected()) == 1) != stored {
-				t.Errorf("sent %d times, want %d; the suspects are %v: %v", w.loads, tt.sent, d.suspected(), err)
+			if stored := tt.sent > tt.failures; w.loads != tt.sent || (err == nil) != stored || (len(d.Router.Suspects()) == 1) != stored {
+				t.Errorf("sent %d times, want %d; the suspects are %v: %v", w.loads, tt.sent, d.Router.Suspects(), err)
 			}
 		})
 	}

@@ -22,7 +22,7 @@ func (d *Dispatcher) Lookup(ctx context.Context, at point.Versions, reads ...*po
 	var f failover
 	for {
 		versions := maps.Clone(at)
-		calls, err := point.Route(d.Catalog.View, &plan.Query{Avoid: &f.avoid, Suspects: d.suspected()}, versions, reads)
+		calls, err := point.Route(d.Catalog.View, &plan.Query{Avoid: &f.avoid, Suspects: d.Router.Suspects()}, versions, reads)
 		if err != nil {
 			return f.noPlan(err)
 		}
@@ -50,9 +50,6 @@ func (d *Dispatcher) Lookup(ctx context.Context, at point.Versions, reads ...*po
 		d.Logger.Warn("read by key failed on a backend, trying again", "backend_id", be, "err", err)
 	}
 }
-
-// suspected are the backends to read from only if no other can.
-func (d *Dispatcher) suspected() []int64 { return d.Router.Suspects().WorstFirst() }
 
 // callAll makes calls at the same time. With an error it names the backend.
 func (d *Dispatcher) callAll(ctx context.Context, calls []*point.Call) (backend int64, err error) {

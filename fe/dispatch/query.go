@@ -15,6 +15,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/query/plan"
 	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/schema"
 	"dorisgo/sql/logical"
 	"dorisgo/sql/translate"
@@ -205,7 +206,7 @@ func (d *Dispatcher) queryError(tr *translate.Translated, p *plan.Plan, err erro
 
 // Plan makes a plan for Explain, with the visible versions and the backends of one moment.
 func (d *Dispatcher) Plan(r *Query) (err error) {
-	r.Seed, r.Suspects = d.queries.Add(1), d.suspected()
+	r.Seed, r.Suspects = d.queries.Add(1), d.Router.Suspects()
 	r.ran, err = plan.Make(d.Catalog.View, &r.Query)
 	return err
 }
@@ -215,11 +216,11 @@ func (d *Dispatcher) FileColumns(ctx context.Context, id string, call *logical.F
 	ctx, cancel := context.WithCancel(ctx) // ends the stream
 	defer cancel()
 	var good, doubtful []*meta.Backend
-	suspects := d.suspected()
+	suspects := d.Router.Suspects()
 	for _, be := range d.Catalog.Snapshot().Backends {
 		switch {
 		case !be.Alive || call.Backend != 0 && call.Backend != be.ID:
-		case slices.Contains(suspects, be.ID):
+		case suspects[be.ID] != fepb.Suspicion_SOUND:
 			doubtful = append(doubtful, be)
 		default:
 			good = append(good, be)

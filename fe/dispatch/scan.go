@@ -20,7 +20,7 @@ import (
 
 // Split plans a plain scan as plan.Split does, and finds out the columns of its result.
 func (d *Dispatcher) Split(ctx context.Context, r *Query, apart bool) (plans []*plan.Plan, columns []value.Column, err error) {
-	r.Seed, r.Suspects = d.queries.Add(1), d.suspected()
+	r.Seed, r.Suspects = d.queries.Add(1), d.Router.Suspects()
 	if plans, err = plan.Split(d.Catalog.View, &r.Query, apart); len(plans) == 0 {
 		return nil, nil, err
 	}
@@ -56,7 +56,7 @@ func (d *Dispatcher) Relay(ctx context.Context, handle []byte, remoteHost string
 
 func (d *Dispatcher) readScan(ctx context.Context, request *bepb.QueryRequest, take func(*block.Block) error) error {
 	for f := new(failover); ; {
-		p, err := plan.Place(d.Catalog.View, &plan.Query{Seed: d.queries.Add(1), Avoid: &f.avoid, Suspects: d.suspected()}, request)
+		p, err := plan.Place(d.Catalog.View, &plan.Query{Seed: d.queries.Add(1), Avoid: &f.avoid, Suspects: d.Router.Suspects()}, request)
 		if err != nil {
 			return f.noPlan(err)
 		}

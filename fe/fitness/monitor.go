@@ -114,7 +114,10 @@ func (m *Monitor) Run(ctx context.Context) {
 	for ; ctx.Err() == nil; retry.Sleep(ctx, pollInterval) {
 		others, names := m.nodes()
 		if len(others) == 0 {
-			m.last.Store(nil)
+			// The only frontend gives way to nobody, but the status must tell why all commits wait.
+			alone := &survey{own: &fepb.FrontendHealth{DiskHangs: disk.Poll(ctx, []*pulse.Disk{m.Disk})[m.Disk].Silent}}
+			m.last.Store(&survey{faults: slices.Collect(maps.Values(alone.findFaults(m.Node.ID(), names)))})
+			retry.Sleep(ctx, 3*pollInterval) // spares the disk of an idle standalone
 			continue
 		}
 		s := m.measure(links.Poll(ctx, others), disk.Poll(ctx, []*pulse.Disk{m.Disk})[m.Disk])

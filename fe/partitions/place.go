@@ -17,15 +17,15 @@ import (
 // Maker works on any frontend, and is safe for concurrent use.
 type Maker struct {
 	upkeep.Env
-	full   func(backendID int64) bool
+	unfit  func(backendID int64) bool
 	census placement.Census
 	// adding is the queue of AddAutomatic.
 	adding *share.Queue
 }
 
-// New returns a Maker. full reports whether a backend's disks are above the high watermark.
-func New(env upkeep.Env, full func(backendID int64) bool) *Maker {
-	return &Maker{Env: env, full: full, adding: share.NewQueue(1)}
+// New returns a Maker. unfit reports whether a backend is broken, or its disks are above the high watermark.
+func New(env upkeep.Env, unfit func(backendID int64) bool) *Maker {
+	return &Maker{Env: env, unfit: unfit, adding: share.NewQueue(1)}
 }
 
 // Place gives new partitions their tablets, as many as the table asks for if buckets is 0.
@@ -60,14 +60,14 @@ func (m *Maker) Place(t *meta.Table, parts []*meta.Partition, buckets int) error
 	return nil
 }
 
-// nodesFor are the backends for tablets with so many replicas. Those with full disks count only
+// nodesFor are the backends for tablets with so many replicas. Unfit ones count only
 // if the others are too few, and then even a dead minority: a table that takes rows must keep
 // doing so after midnight.
 func (m *Maker) nodesFor(copies int) (nodes []placement.Node, _ error) {
 	var backends []*meta.Backend
 	m.View(func(st *meta.State) { nodes, backends = m.census.Nodes(st), st.Backends() })
-	if roomy := slices.DeleteFunc(slices.Clone(nodes), func(n placement.Node) bool { return m.full(n.ID) }); len(roomy) >= copies {
-		return roomy, nil
+	if fit := slices.DeleteFunc(slices.Clone(nodes), func(n placement.Node) bool { return m.unfit(n.ID) }); len(fit) >= copies {
+		return fit, nil
 	}
 	for _, b := range backends {
 		if len(nodes) > copies/2 && len(nodes) < copies && !b.Alive && !b.Decommissioned {

@@ -50,7 +50,7 @@ func (s *Server) takeOver(ctx context.Context, t *txn.Txn, r *fepb.TakeOverReque
 	spoiled := t.Witnessed() && r.Copy != fepb.WalCopy_WAL_SOUND && r.Copy != fepb.WalCopy_WAL_EMPTY
 	c := &meta.TakeOver{TxnID: t.ID, BackendID: r.BackendId, BootEpoch: r.BootEpoch, Attempt: true, Spoiled: spoiled}
 	waited := time.Duration(r.WaitedMs) * time.Millisecond
-	if suspects := s.cfg.Router.Pinged(); suspects[t.Owner.BackendID] == fepb.Suspicion_BROKEN && suspects[r.BackendId] != fepb.Suspicion_BROKEN && !r.Torn {
+	if suspects := s.cfg.Router.Pinged(); suspects.Broken(t.Owner.BackendID) && !suspects.Broken(r.BackendId) && !r.Torn {
 		waited = meta.HolderPatience // the owner sends heartbeats, but cannot commit
 	}
 	var err error

@@ -98,16 +98,17 @@ func withoutRows(l *bepb.StreamLoadRecord) *bepb.StreamLoadRecord {
 	return l
 }
 
-// streamLoads asks every BE that is alive, at the same time.
+// streamLoads asks every BE that is alive, at the same time. A broken one that fails is left out, as a dead one is.
 func (s *Server) streamLoads(ctx context.Context, q *bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, error) {
 	ctx, cancel := context.WithTimeout(ctx, streamLoadTime)
 	defer cancel()
 	backends := s.Catalog.LiveBackends()
+	suspects := s.Cluster.Router.Pinged()
 	lists := make([][]*bepb.StreamLoadRecord, len(backends))
 	g, ctx := errgroup.WithContext(ctx)
 	for i, b := range backends {
 		g.Go(func() (err error) {
-			if lists[i], err = s.Backends.StreamLoads(ctx, b, q); err != nil {
+			if lists[i], err = s.Backends.StreamLoads(ctx, b, q); err != nil && !suspects.Broken(b.ID) {
 				return fmt.Errorf("backend %d (%s) cannot list its Stream Loads: %w", b.ID, b.Host, err)
 			}
 			return nil

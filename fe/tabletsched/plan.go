@@ -10,7 +10,6 @@ import (
 	"dorisgo/meta/placement"
 	"dorisgo/meta/txn"
 	"dorisgo/router"
-	"dorisgo/rpc/fepb"
 )
 
 // Limits bound what is done at a time.
@@ -312,11 +311,9 @@ func (p *planner) addOn(tablet *meta.Tablet, b int64) bool {
 	return true
 }
 
-func (p *planner) broken(id int64) bool { return p.in.Suspects[id] == fepb.Suspicion_BROKEN }
-
 // takes reports whether a backend can take one more replica of a tablet.
 func (p *planner) takes(b *meta.Backend, replicas []replicaView) bool {
-	return b != nil && b.Alive && !b.Decommissioned && !p.broken(b.ID) && !p.in.Beats[b.ID].Full(p.in.Limits.HighWatermark) &&
+	return b != nil && b.Alive && !b.Decommissioned && !p.in.Suspects.Broken(b.ID) && !p.in.Beats[b.ID].Full(p.in.Limits.HighWatermark) &&
 		!slices.ContainsFunc(replicas, func(r replicaView) bool { return r.BackendID == b.ID })
 }
 

@@ -21,7 +21,7 @@ type queuedClone struct {
 func (p *planner) queueClone(t *task, r *replicaView) {
 	part, tablet := t.part, t.tablet
 	missing := p.s.FirstMissing(part.ID, tablet.ID, r.BackendID)
-	if !r.alive || p.broken(r.BackendID) || missing == 0 && (!r.Cloning || p.s.AwaitedLoad(part.ID, tablet.ID, r.Replica) != nil) {
+	if !r.alive || p.in.Suspects.Broken(r.BackendID) || missing == 0 && (!r.Cloning || p.s.AwaitedLoad(part.ID, tablet.ID, r.Replica) != nil) {
 		return
 	}
 	hole, known := p.in.HoleSeen[r.ID]
@@ -101,11 +101,11 @@ func (p *planner) source(q queuedClone) (id int64, of int) {
 	r := q.replica
 	through := func(o *replicaView) int64 { return p.s.GapFree(q.part.ID, q.tablet.ID, o.BackendID) }
 	// Waiting for the slot of a sound source is quicker than trying a broken one.
-	sound := slices.ContainsFunc(q.replicas, func(o replicaView) bool { return o.alive && o.complete && !p.broken(o.BackendID) })
+	sound := slices.ContainsFunc(q.replicas, func(o replicaView) bool { return o.alive && o.complete && !p.in.Suspects.Broken(o.BackendID) })
 	var can []*replicaView
 	for i := range q.replicas {
 		o := &q.replicas[i]
-		if sound && p.broken(o.BackendID) {
+		if sound && p.in.Suspects.Broken(o.BackendID) {
 			continue
 		}
 		if o.ID != r.ID && o.alive && !o.Cloning && p.from[o.BackendID] < p.in.Limits.SlotsPerBackend && through(o) >= q.version {

@@ -17,7 +17,6 @@ import (
 	"dorisgo/meta"
 	"dorisgo/router"
 	"dorisgo/rpc/bepb"
-	"dorisgo/rpc/fepb"
 )
 
 // cloneTimeout bounds one clone.
@@ -83,7 +82,7 @@ func basisOf(st *meta.State, in *Input) *basis {
 	}
 	b := &basis{catalog: st.CatalogIndex(), limits: in.Limits}
 	for _, be := range st.Backends() {
-		if !be.Alive || be.Decommissioned || in.Suspects[be.ID] == fepb.Suspicion_BROKEN {
+		if !be.Alive || be.Decommissioned || in.Suspects.Broken(be.ID) {
 			return nil
 		}
 		if in.Beats[be.ID].Full(in.Limits.HighWatermark) {

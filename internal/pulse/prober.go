@@ -23,8 +23,8 @@ const (
 	slowBy = 100 * time.Millisecond
 )
 
-// Slow reports whether a round trip is far longer than the best one of its kind.
-func Slow(took, best time.Duration) bool { return took >= 2*best+slowBy }
+// Slow reports whether a round trip is far longer than the usual one of its kind.
+func Slow(took, usual time.Duration) bool { return took >= 2*usual+slowBy }
 
 // Best returns the shorter of two round trips, of which 0 is unknown.
 func Best(a, b time.Duration) time.Duration { return min(cmp.Or(a, b), cmp.Or(b, a)) }

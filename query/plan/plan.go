@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"dorisgo/meta"
+	"dorisgo/router"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/schema"
 	"dorisgo/sql/logical"
@@ -41,8 +42,8 @@ type Query struct {
 	Seed uint64
 	// Avoid is what failed before; nil is nothing.
 	Avoid *Avoid
-	// Suspects are backends that are used only where nothing else is left, the worst first.
-	Suspects []int64
+	// Suspects are backends that are used only where nothing better is left.
+	Suspects router.Suspects
 	// Run fetches the values of runtime filters, outside of the view. If it is nil, they are planned but not applied.
 	Run Runner
 }

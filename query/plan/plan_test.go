@@ -9,6 +9,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
+	"dorisgo/router"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/translate"
 	"dorisgo/value"
@@ -315,14 +316,14 @@ func TestSuspects(t *testing.T) {
 	r.create("only", []int{0})
 	for _, tc := range []struct {
 		table    string
-		suspects []int64
+		suspects router.Suspects
 		want     string
 	}{
 		{"t", nil, "0 [0 0 0]"},
-		{"t", []int64{r.bes[0]}, "1 [1 2 1]"},
-		{"t", []int64{r.bes[0], r.bes[1]}, "1 [1 2 1]"},
-		{"t", r.bes, "1 [1 2 1]"},
-		{"only", []int64{r.bes[0]}, "0 [0]"},
+		{"t", router.Suspects{r.bes[0]: 1}, "1 [1 2 1]"},
+		{"t", router.Suspects{r.bes[0]: 2, r.bes[1]: 1}, "1 [1 2 1]"},
+		{"t", router.Suspects{r.bes[0]: 1, r.bes[1]: 1, r.bes[2]: 1}, "0 [0 0 0]"},
+		{"only", router.Suspects{r.bes[0]: 1}, "0 [0]"},
 	} {
 		p, err := Make(r.view, &Query{Statement: r.statement(reads(tc.table)), Suspects: tc.suspects})
 		if err != nil {

@@ -188,17 +188,7 @@ func (r *reader) holders(part *meta.Partition, t *meta.Tablet, version int64) []
 			on = append(on, b.ID)
 		}
 	}
-	return r.unsuspected(on)
-}
-
-// unsuspected takes the suspects out of ids, the worst first, until one backend is left.
-func (r *reader) unsuspected(ids []int64) []int64 {
-	for _, suspect := range r.Suspects {
-		if i := slices.Index(ids, suspect); i >= 0 && len(ids) > 1 {
-			ids = slices.Delete(ids, i, i+1)
-		}
-	}
-	return ids
+	return r.Suspects.Least(on)
 }
 
 // coordinator is the backend that can read most of the tablets, any live one
@@ -229,7 +219,7 @@ func (r *reader) coordinator() *meta.Backend {
 		}
 	}
 	// A suspect is among the holders only where it is needed, and other backends may not reach it.
-	best = r.unsuspected(best)
+	best = r.Suspects.Least(best)
 	return r.st.Backend(best[r.Seed%uint64(len(best))])
 }
 

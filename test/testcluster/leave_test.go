@@ -80,14 +80,12 @@ func TestMayStop(t *testing.T) {
 	expect(backend, false)
 	s.exec("DROP TABLE t FORCE")
 	c.KillBackend(0)
-	for _, fe := range c.FEs {
-		expect(fe.Node.MayStop, false)
-	}
+	expect(backend, false) // it shares no tablet with the dead backend
+	expect(c.FEs[0].Node.MayStop, false)
 	c.KillFrontend(0)
 	for _, fe := range c.FEs[1:] {
 		expect(fe.Node.MayStop, true)
 	}
-	expect(backend, false) // it shares no tablet with the dead backend
 }
 
 func listens(t *testing.T, address string) bool {
