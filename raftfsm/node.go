@@ -38,6 +38,8 @@ type Node struct {
 	opened time.Time
 	// leading is whether raft says that this node leads, from when it runs on.
 	leading atomic.Bool
+	// handingOver counts the handovers under way, during which nothing is proposed.
+	handingOver atomic.Int32
 	// lowOn is why nothing is proposed: the directory's disk has too little
 	// space. Nil if it has enough.
 	lowOn atomic.Pointer[error]

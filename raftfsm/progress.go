@@ -217,7 +217,11 @@ func (n *Node) handOver(ctx context.Context, candidates func() []raft.Server) er
 		if !n.IsLeader() || len(successors) == 0 {
 			return err
 		}
-		if i > 0 && !retry.Sleep(ctx, retryPause) { // raft may not have ended the last one yet
+		if i == 0 {
+			// Raft takes entries again between the tries, and over a slow link the successor would never have them all.
+			n.handingOver.Add(1)
+			defer n.handingOver.Add(-1)
+		} else if !retry.Sleep(ctx, retryPause) { // raft may not have ended the last one yet
 			return err
 		}
 		to := successors[i%len(successors)]

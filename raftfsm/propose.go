@@ -25,7 +25,7 @@ func (n *Node) Propose(ctx context.Context, c meta.Command) (meta.Result, error)
 	if err := ctx.Err(); err != nil {
 		return meta.Result{}, doriserr.Wrap(doriserr.KindOf(err), err, "%s was not proposed", meta.CommandName(c))
 	}
-	if n.raft.State() != raft.Leader {
+	if n.raft.State() != raft.Leader || n.handingOver.Load() > 0 {
 		return meta.Result{}, n.notLeader()
 	}
 	silent, changed := n.transport.watchdog.now()
