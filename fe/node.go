@@ -334,7 +334,7 @@ func (n *Node) wire(members *member.Members) {
 	}
 	n.dispatch = &dispatch.Dispatcher{
 		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Pins: n.Backends, Router: &n.router, IDs: ids, Logger: n.log,
-		Leader: func() peer.Caller { return n.changer.toLeader() }, Self: cfg.Pool.Self(),
+		Leader: func() peer.Caller { return n.changer.toLeader() }, Self: cfg.Pool.Self(), Unfit: n.fitness.Unfit,
 	}
 	n.show = &show.Server{
 		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Backups: backups, Routines: routines, LastID: ids.Last, Settings: cfg.Settings,

@@ -166,7 +166,21 @@ func unstored(ctx context.Context, err error) error {
 	return err
 }
 
+// mayHold keeps leases from a sick frontend, which would hold up the writers on all others.
+func (l *Lease) mayHold() error {
+	if l.d.Unfit == nil {
+		return nil
+	}
+	return l.d.Unfit()
+}
+
 func (l *Lease) begin(ctx context.Context) error {
+	if l.mayHold() != nil {
+		retry.Sleep(ctx, leaseRenewal) // a frontend takes a moment to notice that an outage is over
+		if err := l.mayHold(); err != nil {
+			return err
+		}
+	}
 	// A statement that is killed still waits a moment for the answer, or a lease that it
 	// has just got would hold up the table until it expires.
 	asking, cancel := context.WithCancel(context.WithoutCancel(ctx))
@@ -206,6 +220,9 @@ func (l *Lease) prepare(ctx context.Context, compute func(context.Context, *Leas
 // renew keeps the lease until ctx ends or the lease is lost.
 func (l *Lease) renew(ctx context.Context) error {
 	for retry.Sleep(ctx, leaseRenewal) {
+		if err := l.mayHold(); err != nil {
+			return err
+		}
 		if _, err := peer.Ask(ctx, l.d.Leader(), fepb.FrontendClient.Begin, l.request); doriserr.Decided(err) {
 			return refusal(err)
 		}

@@ -382,3 +382,31 @@ func TestAwaitAcknowledged(t *testing.T) {
 		})
 	}
 }
+
+func TestAnUnfitFrontendHoldsNoLease(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newLeaseWorld(t)
+		var leases atomic.Int64
+		w.server.Unfit = func() error {
+			if leases.Load() == 0 {
+				return nil
+			}
+			return doriserr.New(doriserr.Stopping, "its log is stuck")
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), leaseTime)
+		defer cancel()
+		table := w.table("a")
+		for range 2 {
+			_, err := w.server.WithLease(ctx, LeaseRequest{Read: []*meta.Table{table}}, func(ctx context.Context, _ *Lease) error {
+				leases.Add(1)
+				<-ctx.Done()
+				return ctx.Err()
+			})
+			var held bool
+			w.View(func(s *meta.State) { held = s.LeaseHeld([]txn.Use{{TableID: table.ID}}) })
+			if !doriserr.Is(err, doriserr.Stopping) || held || leases.Load() != 1 {
+				t.Errorf("%d leases, one is held: %v: %v", leases.Load(), held, err)
+			}
+		}
+	})
+}

@@ -222,6 +222,18 @@ func TestAFrontendWithoutALeaderEndsStreams(t *testing.T) {
 	})
 }
 
+func TestAnUnfitFrontendEndsStreams(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newServer(newNode(t))
+		s.cfg.Unfit = func() error { return doriserr.New(doriserr.Stopping, "its log is stuck") }
+		ch, ended := watch(t.Context(), s)
+		<-ch
+		if err := doriserr.FromStatus(<-ended); !doriserr.Is(err, doriserr.NotLeader) {
+			t.Errorf("the stream ends with %v", err)
+		}
+	})
+}
+
 // TestTheCopyContinuesElsewhere: a BE that comes from another frontend gets what has changed
 // since, and a snapshot only if that is not known any more.
 func TestTheCopyContinuesElsewhere(t *testing.T) {
