@@ -494,7 +494,7 @@ func (n *Node) serve() error {
 	g.WAL, g.Sink, g.Drafts, g.Logger = n.WALs, groups, groups, n.log
 	g.ClusterID, g.MetaEpoch, g.BackendUUID, g.BackendID = n.identity.ClusterID, n.identity.MetaEpoch, n.identity.UUID, n.ID
 	g.Cluster, g.BootEpoch = witnesses{n}, n.Epoch
-	g.Slow = func(id int64) bool { return n.suspicion(id) == fepb.Suspicion_SLOW }
+	g.Slow, n.Sink.Slow = n.slow, n.slow
 	g.Committed = n.Metrics.Committed
 	g.Present, g.Pace = n.currentTable, n.Sink.Pace
 	var err error

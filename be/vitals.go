@@ -116,6 +116,8 @@ func troubled[K comparable, A any](readings map[K]pulse.Reading[A]) (links map[K
 // suspicion is what the leader last said of a backend.
 func (n *Node) suspicion(id int64) fepb.Suspicion { return n.lastReply.Load().GetSuspects()[id] }
 
+func (n *Node) slow(id int64) bool { return n.suspicion(id) == fepb.Suspicion_SLOW }
+
 func (n *Node) broken(id int64) bool { return n.suspicion(id) == fepb.Suspicion_BROKEN }
 
 // noteReply keeps the answer to a heartbeat. If the suspects have changed, it frees the work that waits for a broken backend or link.

@@ -213,10 +213,10 @@ func hasMajority(t *meta.Tablet, has func(meta.Replica) bool) bool {
 	return have > counted(t)/2
 }
 
-// onlySlow reports whether all that are open were late before.
+// onlySlow reports whether all that are open were late before, or are known to be slow.
 func (s *sending) onlySlow() bool {
 	for backend := range s.open {
-		if !s.w.s.late.slow(backend) {
+		if sink := s.w.s; !sink.late.slow(backend) && (sink.Slow == nil || !sink.Slow(backend)) {
 			return false
 		}
 	}

@@ -64,6 +64,8 @@ type Sink struct {
 	// rowsets), write (until enough replicas have them), commit (the FE's answer,
 	// VISIBLE included if it is waited for). It may be nil.
 	Observe func(step string, took time.Duration)
+	// Slow reports whether the leader has found a backend slow, which then holds up no write that has a majority. It may be nil.
+	Slow func(backendID int64) bool
 	// NoteMark is given the mark in the answer to each commit. It may be nil.
 	NoteMark func(*fepb.LogMark)
 	late     *lateWrites
