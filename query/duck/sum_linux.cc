@@ -46,6 +46,8 @@ void wrapReplace(void *bound, const Function &f) __asm__("__wrap_" REPLACE);
 
 void wrapReplace(void *bound, const Function &f) {
 	static const Function *unchecked = uncheckedSum();
+	if (f.ToString().find("sum_no_overflow") != std::string::npos)
+		return; // DuckDB has chosen this 64-bit sum by the wrong bounds that are described below
 	realReplace(bound, unchecked && isWideSum(f) ? *unchecked : f);
 }
 

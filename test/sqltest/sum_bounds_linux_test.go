@@ -23,3 +23,22 @@ func TestFiltersOnSums(t *testing.T) {
 		}
 	}
 }
+
+// TestSumsBeyond64Bits: too low a bound on the rows must not make the engine add in 64 bits either.
+func TestSumsBeyond64Bits(t *testing.T) {
+	t.Parallel()
+	r := newRunner(t)
+	const unmatched = " FROM users a LEFT JOIN users b ON a.id = b.id AND b.id > 5000"
+	const sets = " FROM (SELECT id FROM users GROUP BY GROUPING SETS ((id), (id, id + 1), (id, id + 2))) x"
+	for sum, want := range map[string]string{
+		"sum(a.id * 100000000000000)" + unmatched:             "199900000000000000000",
+		"sum(a.id * -100000000000000)" + unmatched:            "-199900000000000000000",
+		"sum(if(a.id > 0, 90000000000000.25, 0))" + unmatched: "179910000000000499.75",
+		"sum(id * 2000000000000)" + sets:                      "11994000000000000000",
+	} {
+		q := r.overManyUsers("SELECT " + sum)
+		if _, rows := r.all(q); textRows(rows)[0] != want {
+			t.Errorf("%s gives %s, want %s", q.SQL, textRows(rows)[0], want)
+		}
+	}
+}
