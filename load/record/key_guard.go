@@ -44,8 +44,8 @@ type Guard struct {
 	timeAt int
 	// totals says that the table is made to combine different rows, as with SUM.
 	totals bool
-	// noon is the middle of CURRENT_DATE, in microseconds.
-	noon int64
+	// dayStart and dayEnd enclose the times that CURRENT_DATE stands for, in microseconds.
+	dayStart, dayEnd int64
 	// untimed says that the current document gets the time of its arrival.
 	untimed bool
 	// added caches addedColumns.
@@ -61,10 +61,14 @@ func (k *Key) Guard(batch *Batch, t *Table, b *Binding, rows []int32, documents 
 	if k.Columns == nil || k.OnlyID {
 		return nil
 	}
-	year, month, day := time.Now().In(zone).Date()
+	const delay = time.Hour // around midnight, a row may be late or its sender's clock ahead
+	now := time.Now()
+	year, month, day := now.In(zone).Date()
 	g := Guard{
 		key: k, batch: batch, table: t, binding: b, documents: documents, series: k.Series(t, b),
-		timeAt: k.findColumn(k.timeName), totals: slices.ContainsFunc(k.table.Columns, accumulates), noon: time.Date(year, month, day, 12, 0, 0, 0, zone).UnixMicro(),
+		timeAt: k.findColumn(k.timeName), totals: slices.ContainsFunc(k.table.Columns, accumulates),
+		dayStart: min(time.Date(year, month, day, 0, 0, 0, 0, zone).UnixMicro(), now.Add(-delay).UnixMicro()),
+		dayEnd:   max(time.Date(year, month, day+1, 0, 0, 0, 0, zone).UnixMicro(), now.Add(delay).UnixMicro()),
 	}
 	g.findTags()
 	needed := false
@@ -104,9 +108,8 @@ func (g *Guard) findTags() {
 }
 
 func (g *Guard) gapOf(row *Row) gap {
-	const halfDay = 13 * time.Hour // with an hour for rows that arrive just after midnight
 	k := g.key
-	ofToday := max(row.Micros-g.noon, g.noon-row.Micros) <= halfDay.Microseconds()
+	ofToday := g.dayStart <= row.Micros && row.Micros < g.dayEnd
 	if g.documents == nil {
 		found := k.findGap(func(at int) Presence { return g.binding.presence(g.batch.Values(row), at) }, ofToday)
 		if g.table.Arrival != 0 && row.Micros == g.table.Arrival && k.timeAt >= 0 && !found.identified && precisionOf(&k.table.Columns[k.timeAt]) != days {

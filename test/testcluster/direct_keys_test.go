@@ -37,6 +37,9 @@ const (
 	keyedGauges = "(k INT DEFAULT '0', timestamp DATETIME(6)) UNIQUE KEY(k, timestamp)"
 )
 
+// localNoon is today's noon in the time zone that the keyCases run in.
+var localNoon = time.Now().UTC().Truncate(time.Hour)
+
 var keyCases = []keyCase{
 	{"time of another name", readValues, "influx", " v=1 1", " v=2 2", "RENAME COLUMN `read_at` `time`", "NULL"},
 	{"time of another name in totals", readTotals, "influx", " v=1 1", " v=2 2", "RENAME COLUMN", "NULL"},
@@ -45,6 +48,9 @@ var keyCases = []keyCase{
 	{"constant time", fixedValues, "influx", " v=1 1", " v=2 2", "column_name[at]", "1"},
 	{"open end", "(k VARCHAR(9), till DATE DEFAULT '9999-12-31', v DOUBLE) UNIQUE KEY(k, till)", "influx", " v=1 1", " v=2 2", "", "2"},
 	{"backfill under today's date", todayValues, "influx", " v=1 1", " v=2 86401", "column_name[day]", "1"},
+	{"end of yesterday", todayValues, "influx", " v=1", fmt.Sprint(" v=2 ", localNoon.Unix()-12*3600-1), "column_name[day]", "1"},
+	{"start of today", todayValues, "influx", " v=1", fmt.Sprint(" v=2 ", localNoon.Unix()-12*3600), "", "2"},
+	{"start of tomorrow", todayValues, "influx", " v=1", fmt.Sprint(" v=2 ", localNoon.Unix()+12*3600), "column_name[day]", "1"},
 	{"last of today", todayValues, "influx", " v=1", " v=2", "", "2"},
 	{"second time", "(k VARCHAR(9), time DATETIME, built DATE, v DOUBLE) UNIQUE KEY(k, time, built)", "influx", " v=1 1", " v=2 2", "", "3"},
 	{"no such tag", lastValues, "influx", " v=1 1", " v=2 2", "", "2"},
@@ -138,7 +144,7 @@ func TestKeysThatDoNotFitTheirSenders(t *testing.T) {
 	c := startWith(t, o)
 	s := connect(t, c, 0)
 	// Midnight must not come between two rows that get CURRENT_DATE.
-	s.exec(fmt.Sprintf("SET GLOBAL time_zone = '%+03d:00'", 12-time.Now().UTC().Hour()))
+	s.exec(fmt.Sprintf("SET GLOBAL time_zone = '%+03d:00'", 12-localNoon.Hour()))
 	catchUp := func() {
 		for _, b := range c.BEs {
 			must(t, b.Node.Resolver.CatchUp(t.Context()))
