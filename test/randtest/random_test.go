@@ -83,7 +83,7 @@ func TestRandomQueries(t *testing.T) {
 	if binary := os.Getenv("RANDTEST_MYSQL"); binary != "" {
 		c.servers = append(c.servers, newMySQL(t, binary))
 	}
-	t.Logf("if the engine crashes, its statement is in %s", c.running)
+	t.Logf("if the engine crashes or hangs, its statement is in %s", c.running)
 	seen := tally{}
 	eachSeed(t, func(t *testing.T, seed uint64) { c.runWorld(t, seed, seen) })
 	if t.Failed() {
@@ -184,8 +184,12 @@ func (c *checker) draw(w *world, d dice) *statement {
 	return st
 }
 
-func (c *checker) expected(st *statement) ([]row, error) {
+func (c *checker) noteRunning(st *statement) {
 	must(c.t, os.WriteFile(c.running, fmt.Appendf(nil, "-- %s\n%s;\n%s;\n", c.t.Name(), st.print(mySQL), st.print(duckDB)), 0o600))
+}
+
+func (c *checker) expected(st *statement) ([]row, error) {
+	c.noteRunning(st)
 	return c.duck.query(c.t.Context(), st)
 }
 
@@ -248,6 +252,7 @@ func (c *checker) checkSplit(st *statement, whereTrue []row) *failure {
 	var results [3][]row
 	for i, f := range []string{"(NOT $1)", "($1 IS NULL)", "TRUE"} {
 		*st.split = *form(clause, f, was.args...)
+		c.noteRunning(st)
 		var err error
 		if results[i], err = c.cluster.query(c.t.Context(), st); err != nil {
 			return &failure{"the last condition as " + f, err.Error()}
@@ -262,8 +267,9 @@ func (c *checker) checkSplit(st *statement, whereTrue []row) *failure {
 // shrink simplifies a statement as long as it fails the same check.
 func (c *checker) shrink(st *statement, f *failure) *failure {
 	attempts := 0
+	end := time.Now().Add(maxWait) // each attempt at a hung statement takes that long
 	fails := func() bool {
-		if attempts++; attempts > maxShrinks {
+		if attempts++; attempts > maxShrinks || time.Now().After(end) {
 			return false
 		}
 		again := c.check(st, tally{})
