@@ -3,7 +3,6 @@ package duck
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"iter"
 	"strings"
@@ -109,7 +108,7 @@ func (r *Rows) start(q *Query) error {
 		err = r.conn.exec(r.ctx, "SET delim_join_as_cte=false")
 	}
 	if err == nil && rangeJoin {
-		err = r.conn.exec(r.ctx, fmt.Sprint("SET SESSION merge_join_threshold=", mergeJoinThreshold(sql, sizes)))
+		err = r.conn.setJoinThresholds(r.ctx, sql, sizes)
 	}
 	if err == nil && rangeJoin {
 		sql, err = r.conn.detachCTEs(r.ctx, sql)

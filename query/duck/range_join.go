@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"regexp"
 	"strings"
 
@@ -23,9 +24,22 @@ const cteOptimizers = "common_subplan,distinct_aggregate_rewrite,grouping_sets"
 
 var (
 	outerJoin = regexp.MustCompile(` (LEFT|RIGHT|FULL) JOIN `)
+	// stackedFilter matches a filter on a subquery, a view or a CTE, which may have filters of its own.
+	stackedFilter = regexp.MustCompile(`"__d\d+" WHERE `)
 	// readsAllRows matches the statements that a LIMIT cannot end early.
 	readsAllRows = regexp.MustCompile(` (ORDER|GROUP) BY |(^|\) )SELECT (\w*\()*(count|sum|avg|min|max)\(`)
 )
+
+// setJoinThresholds keeps the engine from choosing a quadratic join by too low an estimate.
+func (c *conn) setJoinThresholds(ctx context.Context, sql string, sizes []int64) error {
+	const nestedLoopDefault = 5
+	rows := mergeJoinThreshold(sql, sizes)
+	err := c.exec(ctx, fmt.Sprint("SET SESSION merge_join_threshold=", rows))
+	if err != nil || rows >= nestedLoopDefault {
+		return err
+	}
+	return c.exec(ctx, fmt.Sprint("SET SESSION nested_loop_join_threshold=", rows))
+}
 
 // mergeJoinThreshold returns the estimated rows below which a side gets the quadratic merge join.
 // sizes has the rows of each of the statement's relations.
@@ -40,6 +54,9 @@ func mergeJoinThreshold(sql string, sizes []int64) int64 {
 	// Below an outer join, DuckDB 2.0.1 applies each filter's selectivity of a fifth twice. This makes up
 	// for two filters, but a relation that really is small keeps its merge join.
 	threshold := int64(engineDefault / 5 / 5)
+	if stackedFilter.MatchString(sql) {
+		threshold = 0 // four filters reduce the estimate of 100,000 rows to one
+	}
 	for _, rows := range sizes {
 		if rows < breakEven {
 			threshold = max(threshold, rows+1)

@@ -42,7 +42,7 @@ func (in *TableInput) textBytes() int64 {
 }
 
 // The settings that a connection may change, although all others are locked.
-const ownSettings = "['debug_enable_caching_operators', 'delim_join_as_cte', 'disabled_optimizers', 'merge_join_threshold', 'preserve_insertion_order']"
+const ownSettings = "['debug_enable_caching_operators', 'delim_join_as_cte', 'disabled_optimizers', 'merge_join_threshold', 'nested_loop_join_threshold', 'preserve_insertion_order']"
 
 // fitBuffers keeps the engine from gathering wide rows, or those of a throttled scan: after a filter or a join it fills small chunks up.
 func (c *conn) fitBuffers(ctx context.Context, q *Query) error {

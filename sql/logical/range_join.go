@@ -46,7 +46,7 @@ func (q *Query) hasRangeJoin() bool {
 }
 
 // boundsOf returns the operands of each <, <=, > and >= that the engine may join by, for a condition or its negation.
-// The engine can reduce an OR to one of its alternatives, but never joins by two of them.
+// Unless negated, the lower operand comes first. The engine can reduce an OR to one of its alternatives, but never joins by two of them.
 func boundsOf(cond *expr.Node, negated bool) (list [][2]*expr.Node) {
 	switch args := cond.Args; cond.Kind {
 	case expr.Not:
@@ -61,17 +61,45 @@ func boundsOf(cond *expr.Node, negated bool) (list [][2]*expr.Node) {
 			}
 		}
 	case expr.Between:
-		list = append(list, [2]*expr.Node{args[0], args[1]})
+		list = append(list, [2]*expr.Node{args[1], args[0]})
 		if !negated {
 			list = append(list, [2]*expr.Node{args[0], args[2]})
 		}
 	case expr.Compare:
 		switch syntax.Op(cond.Name) {
-		case syntax.Less, syntax.LessEqual, syntax.Greater, syntax.GreaterEqual:
+		case syntax.Less, syntax.LessEqual:
 			list = append(list, [2]*expr.Node{args[0], args[1]})
+		case syntax.Greater, syntax.GreaterEqual:
+			list = append(list, [2]*expr.Node{args[1], args[0]})
 		}
 	}
 	return list
+}
+
+// HideThirdInequality rewrites an ON that has both ends of a range and one more inequality, so that the engine joins by the range.
+// The engine would take the two with the narrowest types, which may hold for a large share of all pairs.
+func HideThirdInequality(on *expr.Node, lefts, rights []*Source) *expr.Node {
+	joins := func(l, r *expr.Node) bool {
+		return l.Has(expr.Columns) && r.Has(expr.Columns) && readsOnly(l, lefts) && readsOnly(r, rights)
+	}
+	parts := on.Conjuncts()
+	for i, third := range slices.Backward(parts) {
+		if l, _ := opposed(third, lefts, rights); l == nil || boundsOf(third, false) == nil {
+			continue
+		}
+		var ends [][2]*expr.Node
+		for _, cond := range slices.Concat(parts[:i], parts[i+1:]) {
+			if cond.Kind == expr.Compare || cond.Kind == expr.Between {
+				ends = append(ends, boundsOf(cond, false)...)
+			}
+		}
+		ends = slices.DeleteFunc(ends, func(e [2]*expr.Node) bool { return !joins(e[0], e[1]) && !joins(e[1], e[0]) })
+		if len(ends) == 2 && (ends[0][1].Uncoerced().Equal(ends[1][0].Uncoerced()) || ends[1][1].Uncoerced().Equal(ends[0][0].Uncoerced())) {
+			parts[i] = expr.Condition(expr.Part, expr.SQL(hiddenKey, third))
+			return expr.AllOf(parts)
+		}
+	}
+	return on
 }
 
 // multiRowSources are the sources of an expression, except subqueries of one row.

@@ -221,14 +221,17 @@ func (b *binder) join(j *syntax.Join, sc *scope) *expr.Node {
 		return expr.SQL("$1 ASOF $2 $3 ON $4", left, kind.word, right, b.tree.HoistIn(on, sc.Query))
 	}
 	sc.noteJoin(j, rights)
-	filteredRange := j.Kind != syntax.InnerJoin && logical.IsFilteredRange(on, lefts, rights)
+	filteredRange := logical.IsFilteredRange(on, lefts, rights)
+	if filteredRange && b.rules.HasDuckDB2() {
+		on = logical.HideThirdInequality(on, lefts, rights)
+	}
 	on = sc.LimitEqualities(on)
 	if j.Kind == syntax.InnerJoin || b.rules.HasDuckDB2() { // DuckDB 1.5.6 takes no subquery in the others
 		on = anchorDraws(on)
 	}
 	sc.Require(on, kind.drops(lefts, rights))
 	sc.subqueryInOn = sc.subqueryInOn || j.Kind != syntax.InnerJoin && on.Has(expr.References)
-	if filteredRange && kind.only == bothSides {
+	if filteredRange && j.Kind != syntax.InnerJoin && kind.only == bothSides {
 		on = logical.HideJoinKeys(on, lefts, rights)
 	}
 	on = b.tree.HoistIn(on, sc.Query)

@@ -1,6 +1,7 @@
 package sqltest
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -39,7 +40,10 @@ func TestRangeJoinsAreNotQuadratic(t *testing.T) {
 	// Two ids in three have a partner. For one of them it is the lower of two candidates, for the other the higher.
 	const filtered = " JOIN users b ON " + near + " AND a.id <> b.id + 9 AND (b.id % 3 = 0 OR a.id % 7 = b.id + 9)"
 	const groups = "(SELECT id FROM users GROUP BY id)"
+	const layers = "WITH u AS (SELECT id FROM users WHERE id % 2 = 0), v AS (SELECT id FROM u WHERE id % 4 = 0), w AS (SELECT id FROM v WHERE id % 8 = 0)"
 	for _, c := range []struct{ with, rest, want string }{
+		{layers, "count(b.id) FROM users a LEFT JOIN w b ON " + near, "500"},
+		{layers, "count(b.id) FROM v b RIGHT JOIN users a ON b.id % 5 = 0 AND " + near, "200"},
 		{"", "count(*), count(DISTINCT a.id)" + join, "3999 | 2000"},
 		{"", "count(*)" + join + " GROUP BY ROLLUP(b.id % 2) ORDER BY 2 DESC", "3999"},
 		{"", "count(DISTINCT a.id), count(*) FROM users a, users b WHERE NOT (a.id < b.id OR a.id > b.id)", "2000 | 2000"},
@@ -73,6 +77,29 @@ func TestRangeJoinsAreNotQuadratic(t *testing.T) {
 	}
 	if disabled := r.texts("SELECT current_setting('disabled_optimizers')")[0]; strings.Contains(disabled, "grouping_sets") {
 		t.Errorf("later statements lack the optimizers %s", disabled)
+	}
+}
+
+// TestRangeJoinWithAThirdInequality: the engine sorts by the first two conditions of its plan, which must be the ends of the range.
+func TestRangeJoinWithAThirdInequality(t *testing.T) {
+	t.Parallel()
+	r := newRunner(t)
+	sortKeys := regexp.MustCompile(`"Conditions": \[(\\n *"[^"]*DOUBLE[^"]*",?){2}`)
+	for _, join := range []string{"JOIN", "LEFT JOIN", "FULL JOIN"} {
+		for _, on := range []string{
+			"a.id BETWEEN b.id - 1e0 AND b.id + 2e0 AND a.id > b.id",
+			"a.id DIV 1 > b.id AND b.id - 1e0 <= a.id AND b.id + 3e0 > a.id",
+			"b.id >= a.id - 2e0 AND -a.id < -b.id AND b.id < a.id + 2e0",
+		} {
+			q := r.overManyUsers("SELECT count(a.id + b.id) FROM users a " + join + " users b ON " + on)
+			if _, rows := r.all(q); textRows(rows)[0] != "3997" {
+				t.Errorf("%s gives %s, want 3997", q.SQL, textRows(rows)[0])
+			}
+			q.SQL = strings.Replace(q.SQL, "SELECT", "EXPLAIN (FORMAT json) SELECT", 1)
+			if _, plan := r.all(q); !sortKeys.MatchString(textRows(plan)[0]) {
+				t.Errorf("%s\n%s", q.SQL, textRows(plan)[0])
+			}
+		}
 	}
 }
 
