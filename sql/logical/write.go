@@ -217,6 +217,17 @@ func (q *Query) sortedValues() []*expr.Node {
 	return values
 }
 
+// mayLoseLimit reports whether the engine may count too few rows for the query. DuckDB 2.0.1 bounds any join by the product
+// of its sides, even an empty one, and grouping sets by their input. It then drops a LIMIT above the bound, unless that has an OFFSET.
+func (q *Query) mayLoseLimit() bool {
+	if q.within == nil { // the statement was too large to survey
+		return q.Items != nil
+	}
+	return slices.ContainsFunc(q.within, func(in *Query) bool {
+		return in.Sets || in.Exploded || len(Unpadded(in.Sources)) < len(in.Joined) || in != q && (in.Compared || in.correlated())
+	})
+}
+
 // tail is ORDER BY and LIMIT.
 func (q *Query) tail() *expr.Node {
 	order := slices.Clone(q.Order)
@@ -231,7 +242,7 @@ func (q *Query) tail() *expr.Node {
 		return tail
 	}
 	tail = expr.SQL("$1 LIMIT $2", tail, q.Limit.Count)
-	if q.Limit.Offset > 0 {
+	if q.Limit.Offset > 0 || q.Limit.Count < MaxLimit && q.mayLoseLimit() {
 		tail = expr.SQL("$1 OFFSET $2", tail, q.Limit.Offset)
 	}
 	return tail
