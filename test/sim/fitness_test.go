@@ -58,7 +58,7 @@ var sickFrontends = []struct {
 }
 
 func TestSickFrontends(t *testing.T) {
-	for _, s := range effort.Sample(sickFrontends, 2) {
+	for _, s := range effort.Sample(sickFrontends, 5) {
 		t.Run(s.name, func(t *testing.T) {
 			simulateLasting(t, lasting, func(c *cluster) {
 				time.Sleep(grace) // until the usual delays are known
