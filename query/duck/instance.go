@@ -26,9 +26,9 @@ type instance struct {
 	// memory is Options.MemoryLimitBytes, reserved Options.Reserved, and spare Options.spare.
 	memory          int64
 	reserved, spare bool
-	// rangePlanners counts the statements with range joins that are being planned. optimizersMu guards it.
-	rangePlanners int
-	optimizersMu  sync.Mutex
+	// disabled counts, for each list of optimizers, the reasons to keep the list off. optimizersMu guards it.
+	disabled     map[string]int
+	optimizersMu sync.Mutex
 
 	mu     sync.Mutex
 	refs   int
@@ -66,6 +66,10 @@ func openInstance(o Options) (*instance, error) {
 		return nil, fmt.Errorf("duck: cannot open an instance: %s", msg)
 	}
 	in := &instance{db: db, tempDir: o.TempDir, memory: o.MemoryLimitBytes, reserved: o.Reserved, spare: o.spare, refs: 1, closed: make(chan struct{})}
+	in.disabled = map[string]int{}
+	if o.small {
+		in.disabled[idleOptimizers] = 1
+	}
 	c, err := in.connect()
 	if err != nil {
 		in.release()

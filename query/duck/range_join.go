@@ -1,14 +1,11 @@
 package duck
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"regexp"
 	"strings"
-
-	"github.com/duckdb/duckdb-go/v2/mapping"
 
 	"dorisgo/block"
 )
@@ -84,34 +81,6 @@ func (in *TableInput) countRows(rows *int64) {
 			})
 		}
 	}
-}
-
-// countRangePlanner changes rangePlanners by 1 or -1, even if it returns an error. DuckDB has one list of optimizers
-// for a whole instance, so all statements lose the cteOptimizers while a range join is planned.
-func (in *instance) countRangePlanner(change int) error {
-	in.optimizersMu.Lock()
-	defer in.optimizersMu.Unlock()
-	in.rangePlanners += change
-	disabled := ""
-	if in.rangePlanners > 0 {
-		disabled = cteOptimizers
-	}
-	c, err := in.connect() // on the statement's own connection, SET would cancel the statement
-	if err != nil {
-		return err
-	}
-	defer c.close()
-	return c.exec(context.Background(), "SET disabled_optimizers="+quoteString(disabled))
-}
-
-// plan submits a statement. The caller destroys the result, also after an error.
-func (c *conn) plan(sql string) (mapping.PendingResult, error) {
-	if !c.rangeJoin {
-		return submit(c.raw, sql), nil
-	}
-	err := c.in.countRangePlanner(1)
-	pending := submit(c.raw, sql)
-	return pending, cmp.Or(err, c.in.countRangePlanner(-1))
 }
 
 // leadingCTE matches the next CTE of a statement's WITH, up to the parenthesis of its query.
