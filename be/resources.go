@@ -79,7 +79,7 @@ func (n *Node) useResource(ctx context.Context, r *bepb.ResourceRequest) (*bepb.
 	reply := &bepb.ResourceReply{}
 	switch r.Action {
 	case bepb.ResourceRequest_PROBE:
-		return reply, probe(ctx, b)
+		return reply, probeBucket(ctx, b)
 	case bepb.ResourceRequest_PLACE_TOKEN:
 		reply.OtherTokens, err = b.PlaceToken(ctx, r.Token, r.Replaced)
 		return reply, err
@@ -106,8 +106,8 @@ func (n *Node) useResource(ctx context.Context, r *bepb.ResourceRequest) (*bepb.
 	return reply, err
 }
 
-// probe tries each kind of request that cold partitions need.
-func probe(ctx context.Context, b *cold.Bucket) error {
+// probeBucket tries each kind of request that cold partitions need.
+func probeBucket(ctx context.Context, b *cold.Bucket) error {
 	text := []byte(rand.Text())
 	name := path.Join(b.Folder, "probe-"+string(text))
 	if _, err := filestore.Folders(ctx, b.Store, b.Folder); err != nil {

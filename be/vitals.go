@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"dorisgo/internal/pulse"
+	"dorisgo/internal/probe"
 	"dorisgo/internal/retry"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
@@ -26,9 +26,9 @@ const (
 // watchVitals probes the links and disks of this backend until ctx ends. The frontends fetch the result with their pings.
 func (n *Node) watchVitals(ctx context.Context, ping func(context.Context, int64) (*bepb.Vitals, error)) {
 	dirs := n.probedDirs()
-	peers := pulse.Prober[int64, *bepb.Vitals]{MinPolls: linkPolls, MaxPolls: linkPolls, Ask: ping}
-	frontends := pulse.Prober[string, *fepb.StatusReply]{MinPolls: linkPolls, MaxPolls: linkPolls, Ask: n.pingFrontend}
-	disks := pulse.Prober[*pulse.Disk, struct{}]{MinPolls: diskPolls, MaxPolls: diskPolls, Ask: pulse.Touch}
+	peers := probe.Prober[int64, *bepb.Vitals]{MinPolls: linkPolls, MaxPolls: linkPolls, Ask: ping}
+	frontends := probe.Prober[string, *fepb.StatusReply]{MinPolls: linkPolls, MaxPolls: linkPolls, Ask: n.pingFrontend}
+	disks := probe.Prober[*probe.Disk, struct{}]{MinPolls: diskPolls, MaxPolls: diskPolls, Ask: probe.Touch}
 	stuck := map[int64]bool{}
 	for watched := false; ctx.Err() == nil; retry.Sleep(ctx, probeEvery) {
 		var others []int64
@@ -62,7 +62,7 @@ func (n *Node) watchVitals(ctx context.Context, ping func(context.Context, int64
 }
 
 // giveUpOnStuck ends the calls to each backend that has just got stuck, since its connections would never time out. It keeps stuck up to date.
-func (n *Node) giveUpOnStuck(stuck map[int64]bool, peers map[int64]pulse.Reading[*bepb.Vitals]) {
+func (n *Node) giveUpOnStuck(stuck map[int64]bool, peers map[int64]probe.Reading[*bepb.Vitals]) {
 	for _, b := range n.Catalog.Backends() {
 		was := stuck[b.ID]
 		stuck[b.ID] = peers[b.ID].Answer.GetStuck() && n.broken(b.ID)
@@ -75,15 +75,15 @@ func (n *Node) giveUpOnStuck(stuck map[int64]bool, peers map[int64]pulse.Reading
 func (n *Node) stuck() bool { return n.vitals.Load().GetStuck() && n.broken(n.ID) }
 
 // probedDirs are the storage roots, and the WAL directories that were configured elsewhere.
-func (n *Node) probedDirs() (dirs []*pulse.Disk) {
+func (n *Node) probedDirs() (dirs []*probe.Disk) {
 	for _, d := range n.Engine.Disks() {
 		if d.InService {
-			dirs = append(dirs, &pulse.Disk{FS: n.cfg.FS, Dir: d.Path})
+			dirs = append(dirs, &probe.Disk{FS: n.cfg.FS, Dir: d.Path})
 		}
 	}
 	for _, dir := range n.cfg.WALDirs {
 		if !slices.Contains(n.cfg.Roots, filepath.Dir(dir)) {
-			dirs = append(dirs, &pulse.Disk{FS: n.cfg.FS, Dir: dir})
+			dirs = append(dirs, &probe.Disk{FS: n.cfg.FS, Dir: dir})
 		}
 	}
 	return dirs
@@ -97,16 +97,16 @@ func (n *Node) pingFrontend(ctx context.Context, addr string) (*fepb.StatusReply
 	return fe.Status(ctx, &fepb.StatusRequest{})
 }
 
-func probeOf[A any](r pulse.Reading[A]) *bepb.Probe {
+func probeOf[A any](r probe.Reading[A]) *bepb.Probe {
 	return &bepb.Probe{Silent: r.Silent, RoundTripUs: r.RoundTrip.Microseconds()}
 }
 
 // troubled returns the links that are silent or may count as slow, and the best round trip of all.
-func troubled[K comparable, A any](readings map[K]pulse.Reading[A]) (links map[K]*bepb.Probe, bestUs int64) {
+func troubled[K comparable, A any](readings map[K]probe.Reading[A]) (links map[K]*bepb.Probe, bestUs int64) {
 	links = map[K]*bepb.Probe{}
 	var best time.Duration
 	for to, r := range readings {
-		if best = pulse.Best(best, r.RoundTrip); r.Silent || pulse.Slow(r.RoundTrip, 0) {
+		if best = probe.Best(best, r.RoundTrip); r.Silent || probe.Slow(r.RoundTrip, 0) {
 			links[to] = probeOf(r)
 		}
 	}

@@ -7,15 +7,15 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/fe/fitness"
-	"dorisgo/internal/pulse"
+	"dorisgo/internal/probe"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
 )
 
 func (n *Node) newFitness() *fitness.Monitor {
-	disk := &pulse.Disk{FS: vfs.Default, Dir: n.cfg.Raft.Dir}
+	disk := &probe.Disk{FS: vfs.Default, Dir: n.cfg.Raft.Dir}
 	if n.cfg.Raft.InMemory {
-		disk = &pulse.Disk{FS: cmp.Or[vfs.FS](n.cfg.ProbedFS, vfs.NewMem())}
+		disk = &probe.Disk{FS: cmp.Or[vfs.FS](n.cfg.ProbedFS, vfs.NewMem())}
 	}
 	return &fitness.Monitor{
 		Node: n.Raft, Reach: n.health.Reach, Disk: disk, Logger: n.log,

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dorisgo/internal/pulse"
+	"dorisgo/internal/probe"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/router"
@@ -69,7 +69,7 @@ type incarnation struct {
 
 // Run polls the backends until ctx ends.
 func (h *Health) Run(ctx context.Context) {
-	prober := pulse.Prober[incarnation, *bepb.Vitals]{
+	prober := probe.Prober[incarnation, *bepb.Vitals]{
 		MinPolls: minPolls, MaxPolls: maxPolls,
 		Ask: func(ctx context.Context, be incarnation) (*bepb.Vitals, error) { return h.Ping(ctx, be.Node) },
 	}

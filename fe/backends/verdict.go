@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"dorisgo/internal/pulse"
+	"dorisgo/internal/probe"
 	"dorisgo/meta"
 	"dorisgo/router"
 	"dorisgo/rpc/bepb"
@@ -26,7 +26,7 @@ type Fault struct {
 // sighting is what a poll has found of a backend. Releases up to 0.6.0 answer with nil.
 type sighting struct {
 	*meta.Backend
-	pulse.Reading[*bepb.Vitals]
+	probe.Reading[*bepb.Vitals]
 	// present counts the polls since the backend started or was last away.
 	present int
 	// stuck says that calls no longer wait for its disk.
@@ -105,7 +105,7 @@ func (v *verdict) judgeDisks(all []sighting) {
 			d := s.Answer.Disks[dir]
 			if took := micros(d.RoundTripUs); d.Silent {
 				v.blame(s, fepb.Suspicion_BROKEN, Fault{Disk: true}, "has a disk that hangs: a write to %s does not end", dir)
-			} else if pulse.Slow(took, usual) {
+			} else if probe.Slow(took, usual) {
 				v.blame(s, fepb.Suspicion_SLOW, Fault{Disk: true, Slow: true}, "has a slow disk: a write to %s takes %d ms", dir, took.Milliseconds())
 			}
 		}
@@ -127,7 +127,7 @@ func findBadLinks(s sighting, all []sighting, usual time.Duration) (l badLinks) 
 			l.cut = append(l.cut, "cannot reach backend "+other.name())
 		case in.GetSilent():
 			l.cut = append(l.cut, "cannot be reached by backend "+other.name())
-		case pulse.Slow(took, usual):
+		case probe.Slow(took, usual):
 			l.slow = append(l.slow, fmt.Sprintf("%d ms to backend %s", took.Milliseconds(), other.name()))
 		default:
 			continue
@@ -203,7 +203,7 @@ func (v *verdict) judgeOwnLinks(all []sighting, self string) {
 			v.suspects.Raise(s.ID, fepb.Suspicion_SILENT)
 		case s.misses(self): // loads need no such link to a follower, and without one to the leader the backend counts as dead
 			v.blame(s, fepb.Suspicion_SOUND, Fault{}, "runs, but cannot reach frontend %s", self)
-		case pulse.Slow(took, usual):
+		case probe.Slow(took, usual):
 			v.blame(s, fepb.Suspicion_SLOW, Fault{Slow: true}, "has a slow link: a round trip takes %d ms to frontend %s", took.Milliseconds(), self)
 		}
 	}

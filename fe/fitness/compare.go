@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"dorisgo/internal/pulse"
+	"dorisgo/internal/probe"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 )
@@ -108,9 +108,9 @@ func (l layout) asLeader(own, other *fepb.FrontendHealth) advantage {
 		return moreTablets
 	case tablets < 0:
 		return none
-	case pulse.Slow(delay(own), delay(other)):
+	case probe.Slow(delay(own), delay(other)):
 		return faster
-	case delay(other) > delay(own) && pulse.Slow(2*delay(other), 0):
+	case delay(other) > delay(own) && probe.Slow(2*delay(other), 0):
 		return none // other is halfway to slow, and might have to hand back
 	case len(other.Mutual) > len(own.Mutual):
 		return moreBackends
@@ -140,7 +140,7 @@ func (l layout) asServer(own, other *fepb.FrontendHealth) string {
 		return "has a disk that hangs"
 	case tablets > 0:
 		return "reaches too few backends"
-	case delay(own) >= tooSlow && pulse.Slow(delay(own), delay(other)) && l.compareCoverage(other.Mutual, own.Mutual) >= 0:
+	case delay(own) >= tooSlow && probe.Slow(delay(own), delay(other)) && l.compareCoverage(other.Mutual, own.Mutual) >= 0:
 		return "has a disk or links that are too slow"
 	}
 	return ""

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"dorisgo/fe/backends"
-	"dorisgo/internal/pulse"
+	"dorisgo/internal/probe"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 )
@@ -47,9 +47,9 @@ func (s *survey) findFaults(self string, n names) map[string]backends.Fault {
 		addIfSlow := func(disk bool, what string, us func(*fepb.FrontendHealth) int64) {
 			var best time.Duration
 			for _, other := range all {
-				best = pulse.Best(best, micros(us(other)))
+				best = probe.Best(best, micros(us(other)))
 			}
-			if took := micros(us(h)); pulse.Slow(took, best) {
+			if took := micros(us(h)); probe.Slow(took, best) {
 				add(backends.Fault{Disk: disk, Slow: true}, what, fmt.Sprintf(" takes %d ms", took.Milliseconds()))
 			}
 		}

@@ -15,7 +15,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/backends"
-	"dorisgo/internal/pulse"
+	"dorisgo/internal/probe"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/raftfsm"
@@ -51,7 +51,7 @@ type Monitor struct {
 	// Ask returns what another frontend's Health does.
 	Ask func(context.Context, peer.Node) (*fepb.FrontendHealth, error)
 	// Disk is that of the raft log.
-	Disk   *pulse.Disk
+	Disk   *probe.Disk
 	Logger *slog.Logger
 
 	last atomic.Pointer[survey]
@@ -107,20 +107,20 @@ func (m *Monitor) Run(ctx context.Context) {
 	var confirming sync.WaitGroup
 	defer confirming.Wait()
 	confirming.Go(func() { m.confirm(ctx) })
-	links := pulse.Prober[peer.Node, *fepb.FrontendHealth]{MinPolls: silentPolls, MaxPolls: silentPolls, Ask: m.Ask}
+	links := probe.Prober[peer.Node, *fepb.FrontendHealth]{MinPolls: silentPolls, MaxPolls: silentPolls, Ask: m.Ask}
 	defer links.Wait()
-	disk := pulse.Prober[*pulse.Disk, struct{}]{MinPolls: silentPolls, MaxPolls: silentPolls, Ask: pulse.Touch}
+	disk := probe.Prober[*probe.Disk, struct{}]{MinPolls: silentPolls, MaxPolls: silentPolls, Ask: probe.Touch}
 	var past history
 	for ; ctx.Err() == nil; retry.Sleep(ctx, pollInterval) {
 		others, names := m.nodes()
 		if len(others) == 0 {
 			// The only frontend gives way to nobody, but the status must tell why all commits wait.
-			alone := &survey{own: &fepb.FrontendHealth{DiskHangs: disk.Poll(ctx, []*pulse.Disk{m.Disk})[m.Disk].Silent}}
+			alone := &survey{own: &fepb.FrontendHealth{DiskHangs: disk.Poll(ctx, []*probe.Disk{m.Disk})[m.Disk].Silent}}
 			m.last.Store(&survey{faults: slices.Collect(maps.Values(alone.findFaults(m.Node.ID(), names)))})
 			retry.Sleep(ctx, 3*pollInterval) // spares the disk of an idle standalone
 			continue
 		}
-		s := m.measure(links.Poll(ctx, others), disk.Poll(ctx, []*pulse.Disk{m.Disk})[m.Disk])
+		s := m.measure(links.Poll(ctx, others), disk.Poll(ctx, []*probe.Disk{m.Disk})[m.Disk])
 		s.layout = m.layout()
 		s.own.Unready = past.unready(s)
 		if m.unconfirmed.Add(1) > stalePolls {
@@ -178,7 +178,7 @@ func (m *Monitor) layout() layout {
 	})}
 }
 
-func (m *Monitor) measure(links map[peer.Node]pulse.Reading[*fepb.FrontendHealth], disk pulse.Reading[struct{}]) *survey {
+func (m *Monitor) measure(links map[peer.Node]probe.Reading[*fepb.FrontendHealth], disk probe.Reading[struct{}]) *survey {
 	self, reach := m.Node.ID(), m.Reach()
 	own := &fepb.FrontendHealth{
 		Usable: reach.Usable, Mutual: reach.Mutual, BackendDelayUs: reach.Delay.Microseconds(), DiskUs: disk.RoundTrip.Microseconds(), DiskHangs: disk.Silent,

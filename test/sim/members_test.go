@@ -314,7 +314,9 @@ func (c *cluster) costOf(loads func()) cost {
 	defer c.whenever(event{kind: storeSync}, func(o *op) {
 		mu.Lock()
 		defer mu.Unlock()
-		syncs[o.node]++
+		if o.name != "PROBE" { // that comes each second, with or without loads
+			syncs[o.node]++
+		}
 		sum.syncs = max(sum.syncs, syncs[o.node])
 	}).disarm()
 	defer c.whenever(event{kind: request, name: peer.PublishService}, func(*op) {

@@ -267,11 +267,20 @@ func TestHoldersRestart(t *testing.T) {
 	})
 }
 
-// An origin that sends heartbeats and reaches no backend cannot commit. The witness leaves it half a minute.
+// An origin that sends heartbeats and reaches no backend cannot commit.
 func TestAWitnessTakesOverFromAnOriginThatReachesNoBackend(t *testing.T) {
 	simulate(t, defaults, func(c *cluster) {
 		g := c.open(to(c.be[0]))
 		c.cut(g.origin, c.be[1:]...)
+		g.await(grace, txn.Visible, g.witness)
+	})
+}
+
+// No ping shows why this origin does not commit, so the witness leaves it half a minute.
+func TestAWitnessTakesOverFromAnOriginThatSeemsSound(t *testing.T) {
+	simulate(t, defaults, func(c *cluster) {
+		g := c.open(to(c.be[0]))
+		c.whenever(event{kind: request, node: g.origin, name: commitService}, (*op).lose)
 		time.Sleep(29 * time.Second)
 		g.await(0, txn.Prepare, g.origin)
 		g.await(15*time.Second, txn.Visible, g.witness)

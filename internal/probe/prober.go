@@ -1,6 +1,6 @@
-// Package pulse finds the nodes and disks that answer late or never. A paused process, a cut link and a
+// Package probe finds the nodes and disks that answer late or never. A paused process, a cut link and a
 // hung disk report no error, so only a question that is asked again and again shows them.
-package pulse
+package probe
 
 import (
 	"cmp"
@@ -38,7 +38,7 @@ type Prober[K comparable, A any] struct {
 	MinPolls, MaxPolls int
 
 	asking sync.WaitGroup
-	probes map[K]*probe[A]
+	probes map[K]*tracker[A]
 }
 
 // Reading is what a Prober knows of a target.
@@ -52,7 +52,7 @@ type Reading[A any] struct {
 	Answer A
 }
 
-type probe[A any] struct {
+type tracker[A any] struct {
 	Reading[A]
 	// pending gets the answer to the question under way, and is nil without one.
 	pending chan answer[A]
@@ -79,12 +79,12 @@ type sample struct {
 // polls, since a ticker would make up for a late one.
 func (s *Prober[K, A]) Poll(ctx context.Context, targets []K) map[K]Reading[A] {
 	before := s.probes
-	s.probes = make(map[K]*probe[A], len(targets))
+	s.probes = make(map[K]*tracker[A], len(targets))
 	readings := make(map[K]Reading[A], len(targets))
 	for _, target := range targets {
 		p := before[target]
 		if p == nil {
-			p = &probe[A]{}
+			p = &tracker[A]{}
 		}
 		s.listen(p)
 		if p.pending == nil {
@@ -98,7 +98,7 @@ func (s *Prober[K, A]) Poll(ctx context.Context, targets []K) map[K]Reading[A] {
 // Wait returns when no question is under way.
 func (s *Prober[K, A]) Wait() { s.asking.Wait() }
 
-func (s *Prober[K, A]) listen(p *probe[A]) {
+func (s *Prober[K, A]) listen(p *tracker[A]) {
 	if time.Now().After(p.patientUntil) {
 		p.patience = s.MinPolls
 	}
@@ -118,7 +118,7 @@ func (s *Prober[K, A]) listen(p *probe[A]) {
 	p.Silent = p.Quiet > p.patience
 }
 
-func (p *probe[A]) measure(s sample) {
+func (p *tracker[A]) measure(s sample) {
 	p.samples = append(p.samples, s)
 	for len(p.samples) > leastSamples && s.at.Sub(p.samples[1].at) >= window {
 		p.samples = slices.Delete(p.samples, 0, 1)
