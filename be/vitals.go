@@ -120,7 +120,7 @@ func (n *Node) slow(id int64) bool { return n.suspicion(id) == fepb.Suspicion_SL
 
 func (n *Node) broken(id int64) bool { return n.suspicion(id) == fepb.Suspicion_BROKEN }
 
-// noteReply keeps the answer to a heartbeat. If the suspects have changed, it frees the work that waits for a broken backend or link.
+// noteReply keeps the answer to a heartbeat. If the suspects have changed, it frees the work that waits for a sick backend or link.
 func (n *Node) noteReply(reply *fepb.HeartbeatReply) {
 	n.answered.Store(new(time.Now()))
 	before := n.lastReply.Swap(reply)
@@ -128,11 +128,14 @@ func (n *Node) noteReply(reply *fepb.HeartbeatReply) {
 		return
 	}
 	n.Groups.Review()
-	if before.GetSuspects()[n.ID] == fepb.Suspicion_BROKEN && !n.broken(n.ID) {
+	if before.GetSuspects()[n.ID] > n.suspicion(n.ID) {
 		n.Groups.Retry()
 	}
 	for _, b := range n.Catalog.Backends() {
-		if n.broken(n.ID) && !n.broken(b.ID) && n.vitals.Load().GetPeers()[b.ID].GetSilent() {
+		if level := n.suspicion(b.ID); level != before.GetSuspects()[b.ID] && (level == fepb.Suspicion_DOUBTFUL || level == fepb.Suspicion_SLOW) {
+			n.Groups.CloseCopies(b.ID)
+		}
+		if n.suspicion(n.ID) != fepb.Suspicion_SOUND && n.suspicion(b.ID) < fepb.Suspicion_SILENT && n.vitals.Load().GetPeers()[b.ID].GetSilent() {
 			n.cfg.Pool.HangUp(b.UUID) // the loads here fail now, and go to other backends
 		}
 	}

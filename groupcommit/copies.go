@@ -22,6 +22,11 @@ func (m *Manager) ServeCopies(conn witness.Conn) {
 	}
 }
 
+// CloseCopies has an origin commit the groups that this backend witnesses, which takes them over if that fails.
+func (m *Manager) CloseCopies(origin int64) {
+	m.copies.Review(func(h witness.Holder) bool { return h.ID == origin })
+}
+
 // copyClosed removes a copy whose origin is done with it, and asks the leader about any other.
 func (m *Manager) copyClosed(c witness.Closed) {
 	t := m.tableOf(c.FileInfo) // its directory is removed with the table

@@ -51,13 +51,13 @@ func judge(all []sighting, self string) *verdict {
 	v := &verdict{suspects: router.Suspects{}}
 	settled := slices.DeleteFunc(slices.Clone(all), func(s sighting) bool { return !s.settled() })
 	v.judgeDisks(settled)
-	v.judgePeers(settled)
+	v.judgePeers(settled, weights(all))
 	v.measureReach(all, self)
 	v.judgeOwnLinks(all, self)
-	// A broken backend gives up its groups and its clients, which only helps while a majority can take them.
+	// A broken backend gives up its groups and its clients, which only helps while enough others can take them.
 	all = slices.DeleteFunc(slices.Clone(all), func(s sighting) bool { return s.Silent && !s.Alive })
 	broken := slices.DeleteFunc(slices.Clone(all), func(s sighting) bool { return !v.suspects.Broken(s.ID) })
-	if 2*len(broken) >= len(all) {
+	if 2*len(broken) > len(all) {
 		for _, s := range broken {
 			v.suspects[s.ID] = fepb.Suspicion_SILENT
 		}
@@ -114,7 +114,8 @@ func (v *verdict) judgeDisks(all []sighting) {
 
 // badLinks are those of one backend, in either direction.
 type badLinks struct {
-	peers []int64
+	// peers are the other ends, and unreached those of them whose links are cut.
+	peers, unreached []int64
 	// cut and slow describe the links for an operator.
 	cut, slow []string
 }
@@ -133,18 +134,45 @@ func findBadLinks(s sighting, all []sighting, usual time.Duration) (l badLinks) 
 			continue
 		}
 		l.peers = append(l.peers, other.ID)
+		if out.GetSilent() || in.GetSilent() {
+			l.unreached = append(l.unreached, other.ID)
+		}
 	}
 	return l
 }
 
+// fullWeight is that of a backend, or of a whole zone. Usual sizes of zones divide it.
+const fullWeight = 720720
+
+// weights returns how much some backends count towards a majority. With three zones, a tablet has a replica in each, so a zone counts as one backend.
+func weights(all []sighting) func(ids ...int64) int {
+	sizes, zones := map[string]int{}, map[int64]string{}
+	for _, s := range all {
+		sizes[s.Site.Zone]++
+		zones[s.ID] = s.Site.Zone
+	}
+	return func(ids ...int64) (sum int) {
+		if len(sizes) < 3 {
+			return fullWeight * len(ids)
+		}
+		for _, id := range ids {
+			sum += fullWeight / sizes[zones[id]]
+		}
+		return sum
+	}
+}
+
 // judgePeers blames each bad link on the end that has more faults, or else on both.
-func (v *verdict) judgePeers(all []sighting) {
+func (v *verdict) judgePeers(all []sighting, weight func(...int64) int) {
 	usual := median(all, func(s sighting) time.Duration { return micros(s.Answer.GetBestPeerUs()) })
 	links, faults := map[int64]badLinks{}, map[int64]int{}
+	total := 0
 	for _, s := range all {
+		total += weight(s.ID)
 		links[s.ID] = findBadLinks(s, all, usual)
-		if faults[s.ID] = len(links[s.ID].peers); v.suspects[s.ID] != fepb.Suspicion_SOUND {
-			faults[s.ID]++
+		faults[s.ID] = weight(links[s.ID].peers...)
+		if v.suspects[s.ID] != fepb.Suspicion_SOUND {
+			faults[s.ID] += fullWeight
 		}
 	}
 	for _, s := range all {
@@ -152,9 +180,9 @@ func (v *verdict) judgePeers(all []sighting) {
 		switch {
 		case !slices.ContainsFunc(l.peers, func(id int64) bool { return faults[id] <= faults[s.ID] }):
 			continue
-		case 2*len(l.cut) >= len(all):
+		case 2*weight(l.unreached...) >= total:
 			level = fepb.Suspicion_BROKEN
-		case 2*len(l.peers) >= len(all):
+		case 2*weight(l.peers...) >= total:
 			level = fepb.Suspicion_SLOW
 		}
 		if len(l.cut) > 0 {

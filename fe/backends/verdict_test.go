@@ -17,7 +17,7 @@ import (
 )
 
 // sightings are those of the backends 1 to n after some events. 1x2 is a link on which 1 does not reach 2, and 1~2 a slow
-// one. In place of a backend, f is the frontend and d the disk. 1+ has just started, and 1o is of an older release.
+// one. In place of a backend, f is the frontend and d the disk. 1A is in a zone, 1+ has just started, and 1o is of an older release.
 func sightings(n int, events string) []sighting {
 	all := make([]sighting, n)
 	for i := range all {
@@ -37,6 +37,8 @@ func sightings(n int, events string) []sighting {
 		switch s := &all[e[0]-'1']; e[len(e)-1] {
 		case '+':
 			s.present = 1
+		case 'A', 'B', 'C':
+			s.Site.Zone = e[1:]
 		case 'o':
 			s.Answer = nil
 		case 'd':
@@ -66,6 +68,9 @@ func TestVerdict(t *testing.T) {
 		{3, "1~d 2~d 3~d f~1 f~2 f~3", "", "", ""},
 		{3, "1~d 2~d f~1 f~2", "", "", ""},
 		{4, "fx4 1x2 1x3", "1:BROKEN 4:BROKEN", "", "backend be:1 cannot reach"},
+		{4, "1A 2A 3B 4C 1x3 1x4 2x3 2x4", "1:BROKEN 2:BROKEN", "", "backend be:1 cannot reach"},
+		{4, "1A 2A 3B 4C 4x2", "2:DOUBTFUL", "", "backend be:2 cannot be reached"},
+		{2, "1xd", "1:BROKEN", "", "backend be:1 has a disk that hangs"},
 		{3, "1xd 2xd", "1:SILENT 2:SILENT", "[3] [3]", "backend be:1 has a disk that hangs"},
 		{2, "1x2", "1:SILENT 2:SILENT", "", "backend be:1 cannot reach"},
 		{3, "fx1", "1:BROKEN", "[2 3] [2 3]", "backend be:1 runs, but cannot be reached by frontend fe"},

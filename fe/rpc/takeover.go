@@ -8,6 +8,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
+	"dorisgo/router"
 	"dorisgo/rpc/fepb"
 )
 
@@ -50,8 +51,8 @@ func (s *Server) takeOver(ctx context.Context, t *txn.Txn, r *fepb.TakeOverReque
 	spoiled := t.Witnessed() && r.Copy != fepb.WalCopy_WAL_SOUND && r.Copy != fepb.WalCopy_WAL_EMPTY
 	c := &meta.TakeOver{TxnID: t.ID, BackendID: r.BackendId, BootEpoch: r.BootEpoch, Attempt: true, Spoiled: spoiled}
 	waited := time.Duration(r.WaitedMs) * time.Millisecond
-	if suspects := s.cfg.Router.Pinged(); suspects.Broken(t.Owner.BackendID) && !suspects.Broken(r.BackendId) && !r.Torn {
-		waited = meta.HolderPatience // the owner sends heartbeats, but cannot commit
+	if !r.Torn && mayBeUnable(s.cfg.Router.Pinged(), t.Owner.BackendID, r.BackendId, waited) {
+		waited = meta.HolderPatience
 	}
 	var err error
 	s.node.View(func(st *meta.State) {
@@ -71,6 +72,20 @@ func (s *Server) takeOver(ctx context.Context, t *txn.Txn, r *fepb.TakeOverReque
 		return nil, meta.ErrYields
 	}
 	return res.Txn, nil
+}
+
+// suspectPatience is how long a holder leaves a group to an owner with some bad links, which may be those that the group needs.
+const suspectPatience = 2 * time.Second
+
+// mayBeUnable reports whether an owner that sends heartbeats should lose its group before the usual patience is over.
+func mayBeUnable(suspects router.Suspects, owner, asker int64, waited time.Duration) bool {
+	switch suspects[owner] {
+	case fepb.Suspicion_BROKEN:
+		return !suspects.Broken(asker)
+	case fepb.Suspicion_DOUBTFUL, fepb.Suspicion_SLOW:
+		return suspects[asker] < fepb.Suspicion_SILENT && waited >= suspectPatience
+	}
+	return false
 }
 
 // forWitness gives a group to its witness, whose copy may have acknowledged frames that the origin's

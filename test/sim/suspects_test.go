@@ -65,3 +65,24 @@ func (c *cluster) wantSick(sick *node) {
 		}
 	}
 }
+
+// Most links of the sick zone's backends work, but not those that a majority of replicas needs.
+func TestALargeZoneIsSick(t *testing.T) {
+	effort.Needs(t, effort.Full)
+	s := lasting
+	s.zones = "aabc"
+	for name, begin := range map[string]func(*cluster){
+		"a dead backend and a cut link": func(c *cluster) { c.be[0].powerOff(); c.cut(c.be[3], c.be[1]) },
+		"half of the backends":          func(c *cluster) { c.cut(c.be[0], c.be[2:]...); c.cut(c.be[1], c.be[2:]...) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulateLasting(t, s, func(c *cluster) {
+				c.progress.round()
+				begin(c)
+				c.progress.demand(false)
+				c.heal()
+				c.abortForgotten()
+			})
+		})
+	}
+}
