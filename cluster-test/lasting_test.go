@@ -83,7 +83,7 @@ func (c *cluster) writeRound(w *workload, db *sql.DB, firstID int64) error {
 		err := s.send(ctx, e)
 		w.done(e, time.Since(start), err)
 		s.close()
-		if err != nil && !errors.Is(err, errAborted) {
+		if err != nil && !errors.Is(err, refusal{errAborted}) {
 			return fmt.Errorf("%s: %w", g.mode, err)
 		}
 	}
