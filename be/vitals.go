@@ -38,7 +38,7 @@ func (n *Node) watchVitals(ctx context.Context, ping func(context.Context, int64
 			}
 		}
 		addrs := n.lastReply.Load().GetFrontends()
-		// Nothing could go round the only backend of the only frontend.
+		// With one backend and one frontend, no other node could take the work, so probes are skipped.
 		if watched = watched || len(others) > 0 || len(addrs) > 1; !watched {
 			continue
 		}

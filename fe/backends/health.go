@@ -20,7 +20,8 @@ const (
 	// pollInterval is the pause between polls of the backends.
 	pollInterval = 250 * time.Millisecond
 	// A backend is silent after minPolls to maxPolls without an answer, and out of reach after lostPolls.
-	minPolls, maxPolls, lostPolls = 4, 16, 20
+	minPolls, maxPolls = 4, 16
+	lostPolls          = 20
 	// Other backends may notice a silence of awayPolls, and may report it for settlePolls after its end.
 	awayPolls, settlePolls = 8, 16
 )

@@ -30,7 +30,8 @@ func sightings(n int, events string) []sighting {
 		if e[0] == 'f' {
 			s := &all[e[2]-'1']
 			if s.RoundTrip = micros(probe.RoundTripUs); probe.Silent {
-				s.Silent, s.Quiet, s.present = true, 100, 0
+				s.Silent, s.Quiet = true, 100
+				s.present = 0
 			}
 			continue
 		}

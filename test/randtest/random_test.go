@@ -269,7 +269,8 @@ func (c *checker) shrink(st *statement, f *failure) *failure {
 	attempts := 0
 	end := time.Now().Add(maxWait) // each attempt at a hung statement takes that long
 	fails := func() bool {
-		if attempts++; attempts > maxShrinks || time.Now().After(end) {
+		attempts++
+		if attempts > maxShrinks || time.Now().After(end) {
 			return false
 		}
 		again := c.check(st, tally{})

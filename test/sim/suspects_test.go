@@ -60,7 +60,8 @@ func (c *cluster) wantSick(sick *node) {
 		if err != nil {
 			c.t.Fatal(err)
 		}
-		if answer.Body.Close(); (answer.StatusCode == http.StatusOK) == (n == sick) {
+		answer.Body.Close()
+		if (answer.StatusCode == http.StatusOK) == (n == sick) {
 			c.problem("the readiness of %s is %s", n.name, answer.Status)
 		}
 	}
