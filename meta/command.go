@@ -101,6 +101,17 @@ func unwrap(c Command) (Command, *commandType) {
 	return c, byGoType[reflect.TypeOf(c)]
 }
 
+// AffectsStatements reports whether a command may change how a login or an INSERT is checked. The state of nodes and
+// replicas does not: statements cope with an outdated view of both.
+func AffectsStatements(c Command) bool {
+	inner, t := unwrap(c)
+	switch inner.(type) {
+	case *RegisterFrontend, *RegisterBackend, *SetBackendAlive, *AddReplica, *DropReplica, *ReconcilePartition, *ReserveIDs:
+		return false
+	}
+	return t != nil && t.flags&changesCatalog != 0
+}
+
 // field points to a field of a command's struct. It is nil if index is.
 func field[T any](c Command, index []int) *T {
 	if index == nil {

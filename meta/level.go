@@ -81,8 +81,12 @@ import (
 //
 //   - a quota of replicas covers more buckets, and the hidden tables that follow their table;
 //   - a table records that its dynamic partitions are held back;
-//   - a cluster proves that it owns its folder in a resource, and records the partitions that it erases there.
+//   - a cluster proves that it owns its folder in a resource, and records the partitions that it erases there;
+//   - frontends may have leases on the catalog.
 var FeatureLevel = 6 + uint32(len(trial))
+
+// CatalogLeaseLevel is the feature level from which every leader respects leases on the catalog.
+const CatalogLeaseLevel = 6
 
 // SeriesLevel is the feature level from which a table may have Properties.SeriesKey.
 const SeriesLevel = 4

@@ -101,8 +101,8 @@ func (s *State) EnoughPublished(txnID int64, backends []int64) bool {
 }
 
 // Readable is txn.Book.Readable.
-func (s *State) Readable(t *txn.Txn, has func(backendID int64, pc *txn.PartitionCommit) bool) bool {
-	return s.book.Readable(t, has, placement{s})
+func (s *State) Readable(t *txn.Txn, progress func(backendID int64, pc *txn.PartitionCommit) txn.Publishing) bool {
+	return s.book.Readable(t, progress, placement{s})
 }
 
 // OpenGroups are the groups of a table, sync ones included, that are not

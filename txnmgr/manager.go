@@ -180,7 +180,7 @@ func (m *Manager) waitVisible(ctx context.Context, out Outcome, small bool, ende
 	defer stop()
 	for {
 		gone := false
-		var published func(int64, *txn.PartitionCommit) bool
+		var published func(int64, *txn.PartitionCommit) txn.Publishing
 		if small {
 			published = m.published(out.Txn)
 		}
@@ -207,7 +207,7 @@ func (m *Manager) waitVisible(ctx context.Context, out Outcome, small bool, ende
 
 // published tells which backends have confirmed which of t's versions by now. It takes no lock, so it
 // may be asked under that of the state.
-func (m *Manager) published(t *txn.Txn) func(backendID int64, pc *txn.PartitionCommit) bool {
+func (m *Manager) published(t *txn.Txn) func(backendID int64, pc *txn.PartitionCommit) txn.Publishing {
 	var confirmed [][2]int64
 	holders := func(s *meta.State, pc *txn.PartitionCommit) (ids []int64) {
 		for i := range pc.Tablets {
@@ -224,8 +224,11 @@ func (m *Manager) published(t *txn.Txn) func(backendID int64, pc *txn.PartitionC
 		}
 		p.mu.Unlock()
 	}
-	return func(backendID int64, pc *txn.PartitionCommit) bool {
-		return slices.Contains(confirmed, [2]int64{backendID, pc.PartitionID})
+	return func(backendID int64, pc *txn.PartitionCommit) txn.Publishing {
+		if slices.Contains(confirmed, [2]int64{backendID, pc.PartitionID}) {
+			return txn.Confirmed
+		}
+		return txn.Awaited
 	}
 }
 

@@ -60,7 +60,7 @@ func ShareMemory(ctx context.Context, limit int64, release func()) {
 			debug.FreeOSMemory()
 			collected = time.Now()
 		}
-		if resting.due(time.Now(), u.resident, cpuTime) {
+		if resting.due(time.Now(), u.resident, CPUTime) {
 			runtime.GC() // pools let go only at the second collection
 			debug.FreeOSMemory()
 			release()

@@ -38,7 +38,8 @@ func (r *rest) due(now time.Time, resident int64, cpuTime func() time.Duration) 
 	return true
 }
 
-func cpuTime() time.Duration {
+// CPUTime is what this process has used so far.
+func CPUTime() time.Duration {
 	var u syscall.Rusage
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u) // it fails only for wrong arguments
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())

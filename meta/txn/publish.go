@@ -109,9 +109,21 @@ func (p *partition) published(t *Txn, tc *TabletCommit, version int64, holders [
 	return n >= len(holders)/2+1
 }
 
-// Readable reports whether a majority of the replicas of each of t's tablets have published it. has
-// says that of a backend which has not reported the version durable yet.
-func (b *Book) Readable(t *Txn, has func(backendID int64, pc *PartitionCommit) bool, place Placement) bool {
+// Publishing is how far a backend is with a version.
+type Publishing uint8
+
+const (
+	// Awaited means that the backend has not published the version.
+	Awaited Publishing = iota
+	// Expected means that the backend is about to publish it, and that the answer need not wait.
+	Expected
+	// Confirmed means that the backend has published it.
+	Confirmed
+)
+
+// Readable reports whether one replica of each of t's tablets has published t, and a majority has or is expected to.
+// progress is asked about the backends that have not reported the version durable yet.
+func (b *Book) Readable(t *Txn, progress func(backendID int64, pc *PartitionCommit) Publishing, place Placement) bool {
 	for i := range t.Partitions {
 		pc := &t.Partitions[i]
 		p := b.parts[pc.PartitionID]
@@ -121,13 +133,17 @@ func (b *Book) Readable(t *Txn, has func(backendID int64, pc *PartitionCommit) b
 		for j := range pc.Tablets {
 			tablet := pc.Tablets[j].TabletID
 			holders, ok := place.Holders(pc.PartitionID, tablet)
-			n := 0
+			var n [Confirmed + 1]int
 			for _, h := range holders {
-				if (p.durable[h] >= pc.Version || has(h, pc)) && p.gapFreeThrough(replica{tablet, h}, pc.Version) {
-					n++
+				switch {
+				case !p.gapFreeThrough(replica{tablet, h}, pc.Version):
+				case p.durable[h] >= pc.Version:
+					n[Confirmed]++
+				default:
+					n[progress(h, pc)]++
 				}
 			}
-			if ok && n <= len(holders)/2 {
+			if ok && (n[Confirmed] == 0 || n[Confirmed]+n[Expected] <= len(holders)/2) {
 				return false
 			}
 		}

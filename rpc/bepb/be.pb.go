@@ -6657,7 +6657,9 @@ type Vitals struct {
 	// The round trip to the nearest BE.
 	BestPeerUs int64 `protobuf:"varint,4,opt,name=best_peer_us,json=bestPeerUs,proto3" json:"best_peer_us,omitempty"`
 	// A disk has hung for so long that other nodes stop waiting for the calls under way.
-	Stuck         bool `protobuf:"varint,5,opt,name=stuck,proto3" json:"stuck,omitempty"`
+	Stuck bool `protobuf:"varint,5,opt,name=stuck,proto3" json:"stuck,omitempty"`
+	// Requests have lately competed for its processors, so those of its zone should also use other zones.
+	Busy          bool `protobuf:"varint,6,opt,name=busy,proto3" json:"busy,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6723,6 +6725,13 @@ func (x *Vitals) GetBestPeerUs() int64 {
 func (x *Vitals) GetStuck() bool {
 	if x != nil {
 		return x.Stuck
+	}
+	return false
+}
+
+func (x *Vitals) GetBusy() bool {
+	if x != nil {
+		return x.Busy
 	}
 	return false
 }
@@ -8274,14 +8283,15 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x11AwaitCatalogReply\"@\n" +
 	"\rStatusRequest\x12\x1b\n" +
 	"\ttable_ids\x18\x01 \x03(\x03R\btableIds\x12\x12\n" +
-	"\x04ping\x18\x02 \x01(\bR\x04ping\"\xe2\x03\n" +
+	"\x04ping\x18\x02 \x01(\bR\x04ping\"\xf6\x03\n" +
 	"\x06Vitals\x125\n" +
 	"\x05peers\x18\x01 \x03(\v2\x1f.dorisgo.bepb.Vitals.PeersEntryR\x05peers\x12A\n" +
 	"\tfrontends\x18\x02 \x03(\v2#.dorisgo.bepb.Vitals.FrontendsEntryR\tfrontends\x125\n" +
 	"\x05disks\x18\x03 \x03(\v2\x1f.dorisgo.bepb.Vitals.DisksEntryR\x05disks\x12 \n" +
 	"\fbest_peer_us\x18\x04 \x01(\x03R\n" +
 	"bestPeerUs\x12\x14\n" +
-	"\x05stuck\x18\x05 \x01(\bR\x05stuck\x1aM\n" +
+	"\x05stuck\x18\x05 \x01(\bR\x05stuck\x12\x12\n" +
+	"\x04busy\x18\x06 \x01(\bR\x04busy\x1aM\n" +
 	"\n" +
 	"PeersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12)\n" +

@@ -733,7 +733,9 @@ func (x *EnsureTableReply) GetMaxColumns() int32 {
 type StatusRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The caller's server id.
-	ServerId      string `protobuf:"bytes,1,opt,name=server_id,json=serverId,proto3" json:"server_id,omitempty"`
+	ServerId string `protobuf:"bytes,1,opt,name=server_id,json=serverId,proto3" json:"server_id,omitempty"`
+	// The caller's, for a frontend that cannot dial it.
+	Health        *FrontendHealth `protobuf:"bytes,2,opt,name=health,proto3" json:"health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -773,6 +775,13 @@ func (x *StatusRequest) GetServerId() string {
 		return x.ServerId
 	}
 	return ""
+}
+
+func (x *StatusRequest) GetHealth() *FrontendHealth {
+	if x != nil {
+		return x.Health
+	}
+	return nil
 }
 
 type StatusReply struct {
@@ -994,7 +1003,10 @@ type FrontendHealth struct {
 	// The number of frontends with which it has a working link in both directions.
 	Linked int32 `protobuf:"varint,9,opt,name=linked,proto3" json:"linked,omitempty"`
 	// It votes, has such links with a majority, and its disk takes writes.
-	CanLead       bool `protobuf:"varint,10,opt,name=can_lead,json=canLead,proto3" json:"can_lead,omitempty"`
+	CanLead bool `protobuf:"varint,10,opt,name=can_lead,json=canLead,proto3" json:"can_lead,omitempty"`
+	// The nodes to which its round trip is far longer than to the others.
+	SlowBackends  []int64  `protobuf:"varint,11,rep,packed,name=slow_backends,json=slowBackends,proto3" json:"slow_backends,omitempty"`
+	SlowFrontends []string `protobuf:"bytes,12,rep,name=slow_frontends,json=slowFrontends,proto3" json:"slow_frontends,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1097,6 +1109,20 @@ func (x *FrontendHealth) GetCanLead() bool {
 		return x.CanLead
 	}
 	return false
+}
+
+func (x *FrontendHealth) GetSlowBackends() []int64 {
+	if x != nil {
+		return x.SlowBackends
+	}
+	return nil
+}
+
+func (x *FrontendHealth) GetSlowFrontends() []string {
+	if x != nil {
+		return x.SlowFrontends
+	}
+	return nil
 }
 
 // Site has a node's keys zone and machine. Releases up to 0.5.0 send none.
@@ -5470,7 +5496,9 @@ func (x *CatalogIndexReply) GetIndex() uint64 {
 type ReadIndexRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A majority proves that the leader still leads, whatever the clocks do.
-	Strong        bool `protobuf:"varint,1,opt,name=strong,proto3" json:"strong,omitempty"`
+	Strong bool `protobuf:"varint,1,opt,name=strong,proto3" json:"strong,omitempty"`
+	// The caller wants a lease on the catalog.
+	Lease         bool `protobuf:"varint,2,opt,name=lease,proto3" json:"lease,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5512,11 +5540,20 @@ func (x *ReadIndexRequest) GetStrong() bool {
 	return false
 }
 
+func (x *ReadIndexRequest) GetLease() bool {
+	if x != nil {
+		return x.Lease
+	}
+	return false
+}
+
 type ReadIndexReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Index uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
 	// A raft term by which the log was committed through index.
-	Term          uint64 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
+	Term uint64 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
+	// The caller has a lease on the catalog as of index.
+	Leased        bool `protobuf:"varint,3,opt,name=leased,proto3" json:"leased,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5563,6 +5600,13 @@ func (x *ReadIndexReply) GetTerm() uint64 {
 		return x.Term
 	}
 	return 0
+}
+
+func (x *ReadIndexReply) GetLeased() bool {
+	if x != nil {
+		return x.Leased
+	}
+	return false
 }
 
 type ChangeRequest struct {
@@ -7100,9 +7144,10 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x18\n" +
 	"\arefusal\x18\x02 \x01(\tR\arefusal\x12\x1f\n" +
 	"\vmax_columns\x18\x03 \x01(\x05R\n" +
-	"maxColumns\",\n" +
+	"maxColumns\"b\n" +
 	"\rStatusRequest\x12\x1b\n" +
-	"\tserver_id\x18\x01 \x01(\tR\bserverId\"\xd5\x04\n" +
+	"\tserver_id\x18\x01 \x01(\tR\bserverId\x124\n" +
+	"\x06health\x18\x02 \x01(\v2\x1c.dorisgo.fepb.FrontendHealthR\x06health\"\xd5\x04\n" +
 	"\vStatusReply\x12\x1b\n" +
 	"\tserver_id\x18\x01 \x01(\tR\bserverId\x12\x1d\n" +
 	"\n" +
@@ -7129,7 +7174,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\vflight_port\x18\x11 \x01(\x05R\n" +
 	"flightPort\x12&\n" +
 	"\x04site\x18\x12 \x01(\v2\x12.dorisgo.fepb.SiteR\x04site\x124\n" +
-	"\x06health\x18\x13 \x01(\v2\x1c.dorisgo.fepb.FrontendHealthR\x06health\"\xb9\x02\n" +
+	"\x06health\x18\x13 \x01(\v2\x1c.dorisgo.fepb.FrontendHealthR\x06health\"\x85\x03\n" +
 	"\x0eFrontendHealth\x12\x16\n" +
 	"\x06usable\x18\x01 \x03(\x03R\x06usable\x12\x16\n" +
 	"\x06mutual\x18\x02 \x03(\x03R\x06mutual\x12(\n" +
@@ -7142,7 +7187,9 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\aunready\x18\b \x01(\tR\aunready\x12\x16\n" +
 	"\x06linked\x18\t \x01(\x05R\x06linked\x12\x19\n" +
 	"\bcan_lead\x18\n" +
-	" \x01(\bR\acanLead\"4\n" +
+	" \x01(\bR\acanLead\x12#\n" +
+	"\rslow_backends\x18\v \x03(\x03R\fslowBackends\x12%\n" +
+	"\x0eslow_frontends\x18\f \x03(\tR\rslowFrontends\"4\n" +
 	"\x04Site\x12\x12\n" +
 	"\x04zone\x18\x01 \x01(\tR\x04zone\x12\x18\n" +
 	"\amachine\x18\x02 \x01(\tR\amachine\"I\n" +
@@ -7600,12 +7647,14 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x15\n" +
 	"\x13CatalogIndexRequest\")\n" +
 	"\x11CatalogIndexReply\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"*\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"@\n" +
 	"\x10ReadIndexRequest\x12\x16\n" +
-	"\x06strong\x18\x01 \x01(\bR\x06strong\":\n" +
+	"\x06strong\x18\x01 \x01(\bR\x06strong\x12\x14\n" +
+	"\x05lease\x18\x02 \x01(\bR\x05lease\"R\n" +
 	"\x0eReadIndexReply\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\"=\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x16\n" +
+	"\x06leased\x18\x03 \x01(\bR\x06leased\"=\n" +
 	"\rChangeRequest\x12\x18\n" +
 	"\acommand\x18\x01 \x01(\fR\acommand\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\"+\n" +
@@ -7898,134 +7947,135 @@ var file_fepb_fe_proto_goTypes = []any{
 }
 var file_fepb_fe_proto_depIdxs = []int32{
 	9,   // 0: dorisgo.fepb.EnsureTableRequest.columns:type_name -> dorisgo.fepb.WantedColumn
-	14,  // 1: dorisgo.fepb.StatusReply.site:type_name -> dorisgo.fepb.Site
-	13,  // 2: dorisgo.fepb.StatusReply.health:type_name -> dorisgo.fepb.FrontendHealth
-	20,  // 3: dorisgo.fepb.RegisterRequest.dirs:type_name -> dorisgo.fepb.Dir
-	32,  // 4: dorisgo.fepb.RegisterRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	96,  // 5: dorisgo.fepb.RegisterRequest.durable:type_name -> dorisgo.fepb.RegisterRequest.DurableEntry
-	22,  // 6: dorisgo.fepb.RegisterRequest.log_mark:type_name -> dorisgo.fepb.LogMark
-	97,  // 7: dorisgo.fepb.RegisterRequest.published:type_name -> dorisgo.fepb.RegisterRequest.PublishedEntry
-	14,  // 8: dorisgo.fepb.RegisterRequest.site:type_name -> dorisgo.fepb.Site
-	98,  // 9: dorisgo.fepb.RegisterReply.reported_durable:type_name -> dorisgo.fepb.RegisterReply.ReportedDurableEntry
-	99,  // 10: dorisgo.fepb.RegisterReply.cloned_replicas:type_name -> dorisgo.fepb.RegisterReply.ClonedReplicasEntry
-	100, // 11: dorisgo.fepb.HeartbeatRequest.durable:type_name -> dorisgo.fepb.HeartbeatRequest.DurableEntry
-	32,  // 12: dorisgo.fepb.HeartbeatRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	26,  // 13: dorisgo.fepb.HeartbeatRequest.findings:type_name -> dorisgo.fepb.Findings
-	25,  // 14: dorisgo.fepb.HeartbeatRequest.flight:type_name -> dorisgo.fepb.FlightPort
-	22,  // 15: dorisgo.fepb.HeartbeatRequest.log_mark:type_name -> dorisgo.fepb.LogMark
-	14,  // 16: dorisgo.fepb.HeartbeatRequest.site:type_name -> dorisgo.fepb.Site
-	29,  // 17: dorisgo.fepb.Findings.failures:type_name -> dorisgo.fepb.Failure
-	30,  // 18: dorisgo.fepb.Findings.orphans:type_name -> dorisgo.fepb.OrphanPartition
-	28,  // 19: dorisgo.fepb.Findings.jobs:type_name -> dorisgo.fepb.BackgroundJob
-	27,  // 20: dorisgo.fepb.Findings.overwrites:type_name -> dorisgo.fepb.OverwriteWarning
-	3,   // 21: dorisgo.fepb.Failure.kind:type_name -> dorisgo.fepb.Failure.Kind
-	32,  // 22: dorisgo.fepb.OrphanPartition.replicas:type_name -> dorisgo.fepb.ReplicaState
-	101, // 23: dorisgo.fepb.HeartbeatReply.visible:type_name -> dorisgo.fepb.HeartbeatReply.VisibleEntry
-	31,  // 24: dorisgo.fepb.HeartbeatReply.forgotten:type_name -> dorisgo.fepb.IDRange
-	102, // 25: dorisgo.fepb.HeartbeatReply.suspects:type_name -> dorisgo.fepb.HeartbeatReply.SuspectsEntry
-	19,  // 26: dorisgo.fepb.BeginRequest.owner:type_name -> dorisgo.fepb.Owner
-	35,  // 27: dorisgo.fepb.BeginRequest.uses:type_name -> dorisgo.fepb.Use
-	103, // 28: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
-	40,  // 29: dorisgo.fepb.PartitionWrite.tablets:type_name -> dorisgo.fepb.TabletWrite
-	19,  // 30: dorisgo.fepb.CommitRequest.owner:type_name -> dorisgo.fepb.Owner
-	42,  // 31: dorisgo.fepb.CommitRequest.partitions:type_name -> dorisgo.fepb.PartitionWrite
-	36,  // 32: dorisgo.fepb.CommitRequest.bases:type_name -> dorisgo.fepb.Base
-	41,  // 33: dorisgo.fepb.CommitRequest.copied:type_name -> dorisgo.fepb.Copied
-	34,  // 34: dorisgo.fepb.CommitRequest.name:type_name -> dorisgo.fepb.BeginRequest
-	44,  // 35: dorisgo.fepb.CommitRequest.draft:type_name -> dorisgo.fepb.Draft
-	46,  // 36: dorisgo.fepb.CommitReply.taken:type_name -> dorisgo.fepb.TokenHolder
-	37,  // 37: dorisgo.fepb.CommitReply.next:type_name -> dorisgo.fepb.BeginReply
-	22,  // 38: dorisgo.fepb.CommitReply.log_mark:type_name -> dorisgo.fepb.LogMark
-	46,  // 39: dorisgo.fepb.CheckTokenReply.stored:type_name -> dorisgo.fepb.TokenHolder
-	19,  // 40: dorisgo.fepb.AbortRequest.owner:type_name -> dorisgo.fepb.Owner
-	0,   // 41: dorisgo.fepb.TakeOverRequest.copy:type_name -> dorisgo.fepb.WalCopy
-	1,   // 42: dorisgo.fepb.TakeOverReply.table:type_name -> dorisgo.fepb.TableFate
-	104, // 43: dorisgo.fepb.OutcomesRequest.existed_fsm:type_name -> dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
-	42,  // 44: dorisgo.fepb.Outcome.partitions:type_name -> dorisgo.fepb.PartitionWrite
-	62,  // 45: dorisgo.fepb.OutcomesReply.outcomes:type_name -> dorisgo.fepb.Outcome
-	105, // 46: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
-	22,  // 47: dorisgo.fepb.CatalogEvent.log_mark:type_name -> dorisgo.fepb.LogMark
-	32,  // 48: dorisgo.fepb.GoneReplicasRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	106, // 49: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
-	107, // 50: dorisgo.fepb.Hints.flight:type_name -> dorisgo.fepb.Hints.FlightEntry
-	108, // 51: dorisgo.fepb.Hints.suspects:type_name -> dorisgo.fepb.Hints.SuspectsEntry
-	84,  // 52: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
-	87,  // 53: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
-	90,  // 54: dorisgo.fepb.SlowQueriesReply.queries:type_name -> dorisgo.fepb.SlowQuery
-	94,  // 55: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
-	94,  // 56: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
-	2,   // 57: dorisgo.fepb.HeartbeatReply.SuspectsEntry.value:type_name -> dorisgo.fepb.Suspicion
-	25,  // 58: dorisgo.fepb.Hints.FlightEntry.value:type_name -> dorisgo.fepb.FlightPort
-	2,   // 59: dorisgo.fepb.Hints.SuspectsEntry.value:type_name -> dorisgo.fepb.Suspicion
-	24,  // 60: dorisgo.fepb.Frontend.Heartbeat:input_type -> dorisgo.fepb.HeartbeatRequest
-	34,  // 61: dorisgo.fepb.Frontend.Begin:input_type -> dorisgo.fepb.BeginRequest
-	43,  // 62: dorisgo.fepb.Frontend.Commit:input_type -> dorisgo.fepb.CommitRequest
-	53,  // 63: dorisgo.fepb.Frontend.Abort:input_type -> dorisgo.fepb.AbortRequest
-	55,  // 64: dorisgo.fepb.Frontend.FinishTwoPhase:input_type -> dorisgo.fepb.FinishTwoPhaseRequest
-	57,  // 65: dorisgo.fepb.Frontend.TakeOver:input_type -> dorisgo.fepb.TakeOverRequest
-	59,  // 66: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
-	61,  // 67: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
-	74,  // 68: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
-	76,  // 69: dorisgo.fepb.Frontend.GroupTable:input_type -> dorisgo.fepb.GroupTableRequest
-	78,  // 70: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
-	64,  // 71: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
-	70,  // 72: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
-	66,  // 73: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
-	38,  // 74: dorisgo.fepb.Frontend.AwaitEarlier:input_type -> dorisgo.fepb.AwaitEarlierRequest
-	68,  // 75: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
-	6,   // 76: dorisgo.fepb.Frontend.AddPartitions:input_type -> dorisgo.fepb.AddPartitionsRequest
-	8,   // 77: dorisgo.fepb.Frontend.EnsureTable:input_type -> dorisgo.fepb.EnsureTableRequest
-	4,   // 78: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
-	47,  // 79: dorisgo.fepb.Frontend.CheckToken:input_type -> dorisgo.fepb.CheckTokenRequest
-	51,  // 80: dorisgo.fepb.Frontend.ReportLogin:input_type -> dorisgo.fepb.ReportLoginRequest
-	49,  // 81: dorisgo.fepb.Frontend.MayStop:input_type -> dorisgo.fepb.MayStopRequest
-	72,  // 82: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
-	80,  // 83: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
-	82,  // 84: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
-	85,  // 85: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
-	91,  // 86: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
-	88,  // 87: dorisgo.fepb.Frontend.SlowQueries:input_type -> dorisgo.fepb.SlowQueriesRequest
-	93,  // 88: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
-	11,  // 89: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
-	15,  // 90: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
-	17,  // 91: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
-	33,  // 92: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
-	37,  // 93: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
-	45,  // 94: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
-	54,  // 95: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
-	56,  // 96: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
-	58,  // 97: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
-	60,  // 98: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
-	63,  // 99: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
-	75,  // 100: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
-	77,  // 101: dorisgo.fepb.Frontend.GroupTable:output_type -> dorisgo.fepb.GroupTableReply
-	79,  // 102: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
-	65,  // 103: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
-	71,  // 104: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
-	67,  // 105: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
-	39,  // 106: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
-	69,  // 107: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
-	7,   // 108: dorisgo.fepb.Frontend.AddPartitions:output_type -> dorisgo.fepb.AddPartitionsReply
-	10,  // 109: dorisgo.fepb.Frontend.EnsureTable:output_type -> dorisgo.fepb.EnsureTableReply
-	5,   // 110: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
-	48,  // 111: dorisgo.fepb.Frontend.CheckToken:output_type -> dorisgo.fepb.CheckTokenReply
-	52,  // 112: dorisgo.fepb.Frontend.ReportLogin:output_type -> dorisgo.fepb.ReportLoginReply
-	50,  // 113: dorisgo.fepb.Frontend.MayStop:output_type -> dorisgo.fepb.MayStopReply
-	73,  // 114: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
-	81,  // 115: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
-	83,  // 116: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
-	86,  // 117: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
-	92,  // 118: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
-	89,  // 119: dorisgo.fepb.Frontend.SlowQueries:output_type -> dorisgo.fepb.SlowQueriesReply
-	95,  // 120: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
-	12,  // 121: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
-	16,  // 122: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
-	18,  // 123: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
-	92,  // [92:124] is the sub-list for method output_type
-	60,  // [60:92] is the sub-list for method input_type
-	60,  // [60:60] is the sub-list for extension type_name
-	60,  // [60:60] is the sub-list for extension extendee
-	0,   // [0:60] is the sub-list for field type_name
+	13,  // 1: dorisgo.fepb.StatusRequest.health:type_name -> dorisgo.fepb.FrontendHealth
+	14,  // 2: dorisgo.fepb.StatusReply.site:type_name -> dorisgo.fepb.Site
+	13,  // 3: dorisgo.fepb.StatusReply.health:type_name -> dorisgo.fepb.FrontendHealth
+	20,  // 4: dorisgo.fepb.RegisterRequest.dirs:type_name -> dorisgo.fepb.Dir
+	32,  // 5: dorisgo.fepb.RegisterRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
+	96,  // 6: dorisgo.fepb.RegisterRequest.durable:type_name -> dorisgo.fepb.RegisterRequest.DurableEntry
+	22,  // 7: dorisgo.fepb.RegisterRequest.log_mark:type_name -> dorisgo.fepb.LogMark
+	97,  // 8: dorisgo.fepb.RegisterRequest.published:type_name -> dorisgo.fepb.RegisterRequest.PublishedEntry
+	14,  // 9: dorisgo.fepb.RegisterRequest.site:type_name -> dorisgo.fepb.Site
+	98,  // 10: dorisgo.fepb.RegisterReply.reported_durable:type_name -> dorisgo.fepb.RegisterReply.ReportedDurableEntry
+	99,  // 11: dorisgo.fepb.RegisterReply.cloned_replicas:type_name -> dorisgo.fepb.RegisterReply.ClonedReplicasEntry
+	100, // 12: dorisgo.fepb.HeartbeatRequest.durable:type_name -> dorisgo.fepb.HeartbeatRequest.DurableEntry
+	32,  // 13: dorisgo.fepb.HeartbeatRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
+	26,  // 14: dorisgo.fepb.HeartbeatRequest.findings:type_name -> dorisgo.fepb.Findings
+	25,  // 15: dorisgo.fepb.HeartbeatRequest.flight:type_name -> dorisgo.fepb.FlightPort
+	22,  // 16: dorisgo.fepb.HeartbeatRequest.log_mark:type_name -> dorisgo.fepb.LogMark
+	14,  // 17: dorisgo.fepb.HeartbeatRequest.site:type_name -> dorisgo.fepb.Site
+	29,  // 18: dorisgo.fepb.Findings.failures:type_name -> dorisgo.fepb.Failure
+	30,  // 19: dorisgo.fepb.Findings.orphans:type_name -> dorisgo.fepb.OrphanPartition
+	28,  // 20: dorisgo.fepb.Findings.jobs:type_name -> dorisgo.fepb.BackgroundJob
+	27,  // 21: dorisgo.fepb.Findings.overwrites:type_name -> dorisgo.fepb.OverwriteWarning
+	3,   // 22: dorisgo.fepb.Failure.kind:type_name -> dorisgo.fepb.Failure.Kind
+	32,  // 23: dorisgo.fepb.OrphanPartition.replicas:type_name -> dorisgo.fepb.ReplicaState
+	101, // 24: dorisgo.fepb.HeartbeatReply.visible:type_name -> dorisgo.fepb.HeartbeatReply.VisibleEntry
+	31,  // 25: dorisgo.fepb.HeartbeatReply.forgotten:type_name -> dorisgo.fepb.IDRange
+	102, // 26: dorisgo.fepb.HeartbeatReply.suspects:type_name -> dorisgo.fepb.HeartbeatReply.SuspectsEntry
+	19,  // 27: dorisgo.fepb.BeginRequest.owner:type_name -> dorisgo.fepb.Owner
+	35,  // 28: dorisgo.fepb.BeginRequest.uses:type_name -> dorisgo.fepb.Use
+	103, // 29: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	40,  // 30: dorisgo.fepb.PartitionWrite.tablets:type_name -> dorisgo.fepb.TabletWrite
+	19,  // 31: dorisgo.fepb.CommitRequest.owner:type_name -> dorisgo.fepb.Owner
+	42,  // 32: dorisgo.fepb.CommitRequest.partitions:type_name -> dorisgo.fepb.PartitionWrite
+	36,  // 33: dorisgo.fepb.CommitRequest.bases:type_name -> dorisgo.fepb.Base
+	41,  // 34: dorisgo.fepb.CommitRequest.copied:type_name -> dorisgo.fepb.Copied
+	34,  // 35: dorisgo.fepb.CommitRequest.name:type_name -> dorisgo.fepb.BeginRequest
+	44,  // 36: dorisgo.fepb.CommitRequest.draft:type_name -> dorisgo.fepb.Draft
+	46,  // 37: dorisgo.fepb.CommitReply.taken:type_name -> dorisgo.fepb.TokenHolder
+	37,  // 38: dorisgo.fepb.CommitReply.next:type_name -> dorisgo.fepb.BeginReply
+	22,  // 39: dorisgo.fepb.CommitReply.log_mark:type_name -> dorisgo.fepb.LogMark
+	46,  // 40: dorisgo.fepb.CheckTokenReply.stored:type_name -> dorisgo.fepb.TokenHolder
+	19,  // 41: dorisgo.fepb.AbortRequest.owner:type_name -> dorisgo.fepb.Owner
+	0,   // 42: dorisgo.fepb.TakeOverRequest.copy:type_name -> dorisgo.fepb.WalCopy
+	1,   // 43: dorisgo.fepb.TakeOverReply.table:type_name -> dorisgo.fepb.TableFate
+	104, // 44: dorisgo.fepb.OutcomesRequest.existed_fsm:type_name -> dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
+	42,  // 45: dorisgo.fepb.Outcome.partitions:type_name -> dorisgo.fepb.PartitionWrite
+	62,  // 46: dorisgo.fepb.OutcomesReply.outcomes:type_name -> dorisgo.fepb.Outcome
+	105, // 47: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
+	22,  // 48: dorisgo.fepb.CatalogEvent.log_mark:type_name -> dorisgo.fepb.LogMark
+	32,  // 49: dorisgo.fepb.GoneReplicasRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
+	106, // 50: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
+	107, // 51: dorisgo.fepb.Hints.flight:type_name -> dorisgo.fepb.Hints.FlightEntry
+	108, // 52: dorisgo.fepb.Hints.suspects:type_name -> dorisgo.fepb.Hints.SuspectsEntry
+	84,  // 53: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
+	87,  // 54: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
+	90,  // 55: dorisgo.fepb.SlowQueriesReply.queries:type_name -> dorisgo.fepb.SlowQuery
+	94,  // 56: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
+	94,  // 57: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
+	2,   // 58: dorisgo.fepb.HeartbeatReply.SuspectsEntry.value:type_name -> dorisgo.fepb.Suspicion
+	25,  // 59: dorisgo.fepb.Hints.FlightEntry.value:type_name -> dorisgo.fepb.FlightPort
+	2,   // 60: dorisgo.fepb.Hints.SuspectsEntry.value:type_name -> dorisgo.fepb.Suspicion
+	24,  // 61: dorisgo.fepb.Frontend.Heartbeat:input_type -> dorisgo.fepb.HeartbeatRequest
+	34,  // 62: dorisgo.fepb.Frontend.Begin:input_type -> dorisgo.fepb.BeginRequest
+	43,  // 63: dorisgo.fepb.Frontend.Commit:input_type -> dorisgo.fepb.CommitRequest
+	53,  // 64: dorisgo.fepb.Frontend.Abort:input_type -> dorisgo.fepb.AbortRequest
+	55,  // 65: dorisgo.fepb.Frontend.FinishTwoPhase:input_type -> dorisgo.fepb.FinishTwoPhaseRequest
+	57,  // 66: dorisgo.fepb.Frontend.TakeOver:input_type -> dorisgo.fepb.TakeOverRequest
+	59,  // 67: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
+	61,  // 68: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
+	74,  // 69: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
+	76,  // 70: dorisgo.fepb.Frontend.GroupTable:input_type -> dorisgo.fepb.GroupTableRequest
+	78,  // 71: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
+	64,  // 72: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
+	70,  // 73: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
+	66,  // 74: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
+	38,  // 75: dorisgo.fepb.Frontend.AwaitEarlier:input_type -> dorisgo.fepb.AwaitEarlierRequest
+	68,  // 76: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
+	6,   // 77: dorisgo.fepb.Frontend.AddPartitions:input_type -> dorisgo.fepb.AddPartitionsRequest
+	8,   // 78: dorisgo.fepb.Frontend.EnsureTable:input_type -> dorisgo.fepb.EnsureTableRequest
+	4,   // 79: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
+	47,  // 80: dorisgo.fepb.Frontend.CheckToken:input_type -> dorisgo.fepb.CheckTokenRequest
+	51,  // 81: dorisgo.fepb.Frontend.ReportLogin:input_type -> dorisgo.fepb.ReportLoginRequest
+	49,  // 82: dorisgo.fepb.Frontend.MayStop:input_type -> dorisgo.fepb.MayStopRequest
+	72,  // 83: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
+	80,  // 84: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
+	82,  // 85: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
+	85,  // 86: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
+	91,  // 87: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
+	88,  // 88: dorisgo.fepb.Frontend.SlowQueries:input_type -> dorisgo.fepb.SlowQueriesRequest
+	93,  // 89: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
+	11,  // 90: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
+	15,  // 91: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
+	17,  // 92: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
+	33,  // 93: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
+	37,  // 94: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
+	45,  // 95: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
+	54,  // 96: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
+	56,  // 97: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
+	58,  // 98: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
+	60,  // 99: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
+	63,  // 100: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
+	75,  // 101: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
+	77,  // 102: dorisgo.fepb.Frontend.GroupTable:output_type -> dorisgo.fepb.GroupTableReply
+	79,  // 103: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
+	65,  // 104: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
+	71,  // 105: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
+	67,  // 106: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
+	39,  // 107: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
+	69,  // 108: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
+	7,   // 109: dorisgo.fepb.Frontend.AddPartitions:output_type -> dorisgo.fepb.AddPartitionsReply
+	10,  // 110: dorisgo.fepb.Frontend.EnsureTable:output_type -> dorisgo.fepb.EnsureTableReply
+	5,   // 111: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
+	48,  // 112: dorisgo.fepb.Frontend.CheckToken:output_type -> dorisgo.fepb.CheckTokenReply
+	52,  // 113: dorisgo.fepb.Frontend.ReportLogin:output_type -> dorisgo.fepb.ReportLoginReply
+	50,  // 114: dorisgo.fepb.Frontend.MayStop:output_type -> dorisgo.fepb.MayStopReply
+	73,  // 115: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
+	81,  // 116: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
+	83,  // 117: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
+	86,  // 118: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
+	92,  // 119: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
+	89,  // 120: dorisgo.fepb.Frontend.SlowQueries:output_type -> dorisgo.fepb.SlowQueriesReply
+	95,  // 121: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
+	12,  // 122: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
+	16,  // 123: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
+	18,  // 124: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
+	93,  // [93:125] is the sub-list for method output_type
+	61,  // [61:93] is the sub-list for method input_type
+	61,  // [61:61] is the sub-list for extension type_name
+	61,  // [61:61] is the sub-list for extension extendee
+	0,   // [0:61] is the sub-list for field type_name
 }
 
 func init() { file_fepb_fe_proto_init() }
