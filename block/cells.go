@@ -242,17 +242,35 @@ func (c *Column) appendTexts(cs *Cells, at []Cell, n int, o *ConvertOptions) int
 			}
 			src, s = cs.Extra, ^s
 		}
-		e := int(cell.End)
-		size := e - s
-		if size > limit || len(data)+size > math.MaxInt32 || !cs.Valid && !utf8.Valid(src[s:e]) {
+		size := int(cell.End) - s
+		if size > limit || len(data)+size > math.MaxInt32 {
 			done = i
 			break
 		}
 		data = appendFirst(data, src[s:], size)
 		offsets[i] = int32(len(data))
 	}
-	c.data, c.offsets = data, c.offsets[:first+done]
+	if !cs.Valid {
+		done = validTexts(data, c.offsets[first-1:first+done])
+	}
+	c.offsets = c.offsets[:first+done]
+	c.data = data[:c.offsets[first+done-1]]
 	c.appendValid(nil, done)
 	c.rows += done
 	return done
+}
+
+// validTexts counts the texts between offsets, up to the first that is not UTF-8. One check of all their bytes is
+// enough unless a text begins within a character.
+func validTexts(data []byte, offsets []int32) int {
+	n := len(offsets) - 1
+	splits := func(at int32) bool { return at < offsets[n] && !utf8.RuneStart(data[at]) }
+	if utf8.Valid(data[offsets[0]:offsets[n]]) && !slices.ContainsFunc(offsets, splits) {
+		return n
+	}
+	valid := 0
+	for utf8.Valid(data[offsets[valid]:offsets[valid+1]]) {
+		valid++
+	}
+	return valid
 }

@@ -10,15 +10,20 @@ import (
 	"dorisgo/value"
 )
 
-// param appends the next parameter. Integers go straight to integer columns,
-// floating numbers to floating columns, and dates to those that hold them exactly. Everything else takes the way of
-// its text, so that text and binary agree on every rule.
+// param appends the next parameter.
 func (d *Decoder) param(c *block.Column) error {
 	p := d.params
 	t, b, ok := p.next()
 	if !ok {
 		return cmp.Or(p.checkRest(), malformed("the statement has more parameters than the packet"))
 	}
+	return d.convertParam(c, t, b)
+}
+
+// convertParam appends a parameter. Integers go straight to integer columns,
+// floating numbers to floating columns, and dates to those that hold them exactly. Everything else takes the way of
+// its text, so that text and binary agree on every rule.
+func (d *Decoder) convertParam(c *block.Column, t ParamType, b []byte) error {
 	switch {
 	case t.Type == typeNull:
 		return d.null(c)
@@ -40,6 +45,7 @@ func (d *Decoder) param(c *block.Column) error {
 			return nil
 		}
 	}
+	p := d.params
 	p.text = appendParam(p.text[:0], t, b)
 	if isIntegerType(t.Type) || t.Type == typeDouble || t.Type == typeFloat {
 		return d.numeral(c, p.text)

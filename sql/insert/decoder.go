@@ -54,6 +54,12 @@ type Decoder struct {
 	computed []*block.Column
 	// parsed has the last expression of each column.
 	parsed map[int]parsed
+	// cells has the parameters of the batch being read.
+	cells block.Cells
+	// nextBatch is the number of rows after which readBatch tries again.
+	nextBatch int
+	// noBatches lets tests decode every row by itself.
+	noBatches bool
 }
 
 // defaultMaxBytes is what Decoder.MaxBytes is without a setting.
@@ -136,6 +142,7 @@ func (d *Decoder) rows(pos int, b *block.Block) error {
 	d.pos, d.row, d.res, d.flaw, d.rowUnconverted = pos, 0, Result{}, nil, 0
 	if d.params != nil {
 		d.params.rewind()
+		d.nextBatch = 0
 	}
 	limit := cmp.Or(d.MaxBytes, defaultMaxBytes)
 	limit += b.Bytes()
@@ -147,10 +154,12 @@ func (d *Decoder) rows(pos int, b *block.Block) error {
 			return d.syntax("'('")
 		}
 		start := d.place()
-		d.pos++
-		d.row++
-		if err := d.readRow(b); err != nil {
-			return err
+		if batched := d.readBatch(b); !batched {
+			d.pos++
+			d.row++
+			if err := d.readRow(b); err != nil {
+				return err
+			}
 		}
 		if d.flaw != nil {
 			d.keep(start)

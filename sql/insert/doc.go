@@ -9,6 +9,7 @@
 //	NewTarget                                  -> Target: value position to block column, defaults
 //	Decoder.Text / Decoder.Binary              -> rows in the block, counts, or an error
 //
+// Rows that consist of parameters alone are decoded by column (batch.go).
 // Only a value that is no literal is parsed into a tree (expression.go).
 //
 // Prepare counts and checks the parameters of a statement; Params reads
@@ -24,6 +25,7 @@
 //     a second meaning (TestStrings);
 //   - defaults such as CURRENT_TIMESTAMP are those of the statement
 //     (TestDefaults);
+//   - decoding by column changes no row, error or warning (TestBatchesAgreeWithRows);
 //   - a cut packet is an error, and never a panic (TestParamsCut, FuzzParams).
 //
 // How a literal becomes a value of a type is decided in packages value and
