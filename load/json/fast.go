@@ -1,6 +1,9 @@
 package json
 
 import (
+	"bytes"
+	"encoding/binary"
+	mathbits "math/bits"
 	"slices"
 
 	"dorisgo/block"
@@ -15,36 +18,19 @@ func (rr *rowReader) fast(batch *load.Batch, w []byte) int {
 	base := batch.Offset(w)
 	row := batch.Row()
 	copy(row, rr.blank)
-	i := jsonscan.SkipSpace(w, 1)
-	if i < len(w) && w[i] == '}' {
-		return rr.endObject(batch, row, base, w[:i+1])
-	}
-	for n := 0; ; n++ {
-		var field int
-		if n < len(rr.order) && hasPrefix(w[min(i, len(w)):], rr.order[n].key) {
-			field = rr.order[n].field
-			i += len(rr.order[n].key)
-		} else if field, i = rr.key(w, n, i); i < 0 {
+	for n, i := 0, 1; ; n++ {
+		n, i = rr.knownMembers(batch, row, w, base, n, i)
+		if end := jsonscan.SkipSpace(w, i); end < len(w) && w[end] == '}' {
+			return rr.endObject(batch, row, base, w[:end+1])
+		}
+		field, start := rr.readLead(w, n, i)
+		if start < 0 {
 			break
 		}
-		if i = jsonscan.SkipSpace(w, i); i >= len(w) {
-			break
-		}
-		start := i
 		var escaped bool
-		if i, escaped = jsonscan.Value(w, i, maxDepth-1); i < 0 || field >= 0 && !rr.set(batch, row, w, base, value{w[start:i], escaped}, field) {
+		if i, escaped = jsonscan.Value(w, start, maxDepth-1); i < 0 || field >= 0 && !rr.set(batch, row, w, base, value{w[start:i], escaped}, field) {
 			break
 		}
-		if i = jsonscan.SkipSpace(w, i); i >= len(w) {
-			break
-		}
-		if w[i] == '}' {
-			return rr.endObject(batch, row, base, w[:i+1])
-		}
-		if w[i] != ',' {
-			break
-		}
-		i = jsonscan.SkipSpace(w, i+1)
 	}
 	batch.Drop()
 	return -1
@@ -117,12 +103,68 @@ func (rr *rowReader) endObject(batch *load.Batch, row []block.Cell, base int, ob
 	return end
 }
 
-func hasPrefix(b, prefix []byte) bool {
-	return len(b) >= len(prefix) && string(b[:len(prefix)]) == string(prefix)
+func wordAt(b []byte, i int) uint64 { return binary.LittleEndian.Uint64(b[i : i+8 : i+8]) }
+
+// knownMembers reads on from the n-th member, which begins at i, as long as each has the lead of an earlier object and
+// a sound value. It returns the member at which it stops. For speed, it reads eight bytes at a time and makes few calls.
+func (rr *rowReader) knownMembers(batch *load.Batch, row []block.Cell, w []byte, base, n, i int) (member, at int) {
+	const ones = 0x0101010101010101
+	for ; n < len(rr.order); n++ {
+		s := &rr.order[n]
+		start := i + s.leadSize
+		if start == i || start >= len(w) || i+8 > len(w) {
+			break
+		}
+		diff := (wordAt(w, i) ^ wordAt(s.lead[:], 0)) << (max(0, 8-s.leadSize) * 8 & 63)
+		for k := s.leadSize - 8; k > 0; k -= 8 {
+			diff |= wordAt(w, i+k) ^ wordAt(s.lead[:], k)
+		}
+		if diff != 0 {
+			break
+		}
+		end, quote := start, 0
+		var escaped bool
+		if w[start] == '"' {
+			end, escaped = jsonscan.String(w, start)
+			quote = 1
+		} else {
+			for digits := 8; digits == 8 && end < len(w); end += digits {
+				from := min(end, len(w)-8)
+				x := wordAt(w, from)>>((end-from)*8&63) ^ ones*'0'
+				digits = mathbits.TrailingZeros64(((x+ones*(0x80-10))|x)&(ones*0x80)) >> 3 // the high bit marks a byte above 9
+			}
+			if end == start || end == len(w) || w[end] != ',' && w[end] != '}' || w[start] == '0' && end > start+1 {
+				end, _ = jsonscan.Value(w, start, maxDepth-1) // not a plain integer
+			}
+		}
+		if end >= 0 && s.plain && !escaped && w[start] <= '9' { // a string or a number
+			row[s.field] = block.Cell{Start: int32(base + start + quote), End: int32(base + end - quote)}
+		} else if ok := end >= 0 && (s.field < 0 || rr.set(batch, row, w, base, value{w[start:end], escaped}, s.field)); !ok {
+			break
+		}
+		i = end
+	}
+	return n, i
 }
 
-// key reads the n-th key of an object and the colon behind it.
-func (rr *rowReader) key(w []byte, n, i int) (field, end int) {
+// readLead reads the text before the n-th value of an object, such as `, "status": `. end is -1 if that text is not JSON.
+func (rr *rowReader) readLead(w []byte, n, from int) (field, end int) {
+	i := jsonscan.SkipSpace(w, from)
+	if n > 0 {
+		if i == len(w) || w[i] != ',' {
+			return -1, -1
+		}
+		i = jsonscan.SkipSpace(w, i+1)
+	}
+	if n < len(rr.order) && bytes.HasPrefix(w[i:], rr.order[n].key) {
+		s := &rr.order[n]
+		end = jsonscan.SkipSpace(w, i+len(s.key))
+		if end-from <= len(s.lead) {
+			s.leadSize = copy(s.lead[:], w[from:end])
+			s.plain = s.field >= 0 && rr.paths == nil && !rr.asJSON[s.field]
+		}
+		return s.field, end
+	}
 	keyEnd, end, escaped := jsonscan.Key(w, i)
 	if end < 0 {
 		return -1, -1

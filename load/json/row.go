@@ -63,6 +63,11 @@ type seen struct {
 	// key is as written, with quotes and a colon.
 	key   []byte
 	field int
+	// lead has the text from the previous value to this key's value, once the key has come twice in its place.
+	lead     [40]byte
+	leadSize int
+	// plain says that the field takes a string's content or a number as it stands.
+	plain bool
 }
 
 // maxOrder bounds the keys that are remembered.
@@ -168,9 +173,9 @@ func (rr *rowReader) lookup(n int, key value) int {
 	}
 	switch {
 	case n < len(rr.order):
-		rr.order[n] = seen{rr.keep(key.raw), f}
+		rr.order[n] = seen{key: rr.keep(key.raw), field: f}
 	case n == len(rr.order) && n < maxOrder:
-		rr.order = append(rr.order, seen{rr.keep(key.raw), f})
+		rr.order = append(rr.order, seen{key: rr.keep(key.raw), field: f})
 	}
 	return f
 }
