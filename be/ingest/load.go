@@ -214,6 +214,11 @@ func (l *Load) writeGrouped(ctx context.Context, async bool, whySync groupcommit
 	if src.rows.Counts().TooMany(l.bad.ratio) {
 		o.Message = fmt.Sprintf("OK, max_filter_ratio was not enforced: the load has more than %d rows (group_commit_memory_rows_for_max_filter_ratio)", l.Limits.MemoryRows)
 	}
+	if waits := complete && !async && whySync == "" && !g.Urgent; waits {
+		if text := load.IntervalWarning(g.Table, o.WriteTime); text != "" {
+			l.Warnings = append(l.Warnings, text+".")
+		}
+	}
 	if !res.Async && !res.Visible {
 		o.publishTimedOut()
 	}

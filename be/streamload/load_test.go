@@ -18,6 +18,7 @@ import (
 	"dorisgo/be/write"
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/groupcommit"
 	"dorisgo/load/loadtest"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
@@ -270,4 +271,26 @@ func TestHintsOfAnHTTPStream(t *testing.T) {
 			t.Errorf("with header %q: zone %v, warnings %q, %v", header, h.Location, h.Warnings, err)
 		}
 	}
+}
+
+// slowGroups commits each group after ten seconds.
+type slowGroups struct{ *oneTable }
+
+func (slowGroups) GroupCommit(context.Context, *write.GroupLoad) (groupcommit.Ack, error) {
+	time.Sleep(10 * time.Second)
+	return groupcommit.Ack{Visible: true}, nil
+}
+
+func TestAWaitForTheDefaultIntervalIsExplained(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, store := newPipeline(t, nil)
+		p.Store = slowGroups{store}
+		store.table.Props = meta.Properties{LightSchemaChange: true, GroupCommitIntervalMs: meta.DefaultIntervalMs}
+		for mode, want := range map[string]int{"sync_mode": 1, "async_mode": 0, "off_mode": 0} {
+			r := Run(t.Context(), p, Request{Header: textproto.MIMEHeader{"Group_commit": {mode}}, Length: 6}, ingest.User{Name: "root"}, strings.NewReader("1\ta\t2\n"))
+			if r.Err != nil || len(r.Warnings) != want || want > 0 && !strings.Contains(r.Warnings[0], `"group_commit_interval_ms" = "auto"`) {
+				t.Errorf("%s: %v, warnings %q", mode, r.Err, r.Warnings)
+			}
+		}
+	})
 }

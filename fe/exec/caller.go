@@ -36,6 +36,8 @@ type caller struct {
 	rand   *rand.ChaCha8
 	// toldNoGroup has the reasons that warnOfNoGroup has given. It outlives a reset, which a pool may send before each statement.
 	toldNoGroup []noGroup
+	// toldInterval is the same for load.IntervalWarning.
+	toldInterval bool
 }
 
 func (s *Server) newCaller(name, host string) *caller {

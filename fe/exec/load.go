@@ -4,11 +4,13 @@ import (
 	"context"
 	"fmt"
 	"strconv"
+	"time"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/fe/dispatch"
 	"dorisgo/fe/session"
+	"dorisgo/load"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
@@ -37,7 +39,16 @@ func (ld *loader) send(ctx context.Context, t *meta.Table, item *bepb.LoadItem) 
 	if meta.CommitMode(item.Mode) == meta.OffMode {
 		item.VisibleMs = ld.vars.Int("insert_visible_timeout_ms")
 	}
-	return ld.srv.Dispatch.Load(ctx, t, item)
+	if meta.CommitMode(item.Mode) != meta.SyncMode || ld.toldInterval {
+		return ld.srv.Dispatch.Load(ctx, t, item)
+	}
+	start := time.Now()
+	reply, err := ld.srv.Dispatch.Load(ctx, t, item)
+	if text := load.IntervalWarning(t, time.Since(start)); text != "" && err == nil {
+		ld.toldInterval = true
+		ld.user.Warn(text + ". A connection gets this warning only once")
+	}
+	return reply, err
 }
 
 // receipt describes the statement whose load a backend has accepted.
