@@ -24,7 +24,7 @@ func (n *Node) newFitness() *fitness.Monitor {
 			if err != nil {
 				return nil, err
 			}
-			reply, err := fe.Status(ctx, &fepb.StatusRequest{ServerId: n.Raft.ID()})
+			reply, err := fe.Status(ctx, &fepb.StatusRequest{ServerId: n.Raft.ID(), Health: n.reportedHealth()})
 			return reply.GetHealth(), err
 		},
 	}
@@ -36,4 +36,9 @@ func (n *Node) reportedHealth() *fepb.FrontendHealth {
 		return nil
 	}
 	return n.fitness.Health()
+}
+
+func (n *Node) exchangeHealth(r *fepb.StatusRequest) *fepb.FrontendHealth {
+	n.fitness.Hear(r.ServerId, r.Health)
+	return n.reportedHealth()
 }

@@ -211,7 +211,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	}
 	rc.Self.OnNewerEpoch(n.seenNewerEpoch)
 	members := member.New(member.Config{
-		Node: n.Raft, Dial: n.cfg.Pool.Membership, Self: n.self(), Seeds: n.cfg.Seeds, Expected: max(n.cfg.Expected, 1), Health: n.reportedHealth,
+		Node: n.Raft, Dial: n.cfg.Pool.Membership, Self: n.self(), Seeds: n.cfg.Seeds, Expected: max(n.cfg.Expected, 1), Health: n.exchangeHealth,
 		Heard: n.cfg.Heard, ListenFirst: n.cfg.ListenFirst, NewCluster: n.cfg.NewCluster, FlightPort: tcp.Port(n.cfg.Flight), Site: n.cfg.Site, Logger: n.log,
 	})
 	n.members.Store(members)
@@ -334,7 +334,7 @@ func (n *Node) wire(members *member.Members) {
 	}
 	n.dispatch = &dispatch.Dispatcher{
 		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Pins: n.Backends, Router: &n.router, IDs: ids, Logger: n.log,
-		Leader: func() peer.Caller { return n.changer.toLeader() }, Self: cfg.Pool.Self(), Unfit: n.fitness.Unfit,
+		Leader: func() peer.Caller { return n.changer.toLeader() }, Self: cfg.Pool.Self(), Unfit: n.fitness.Outdone,
 	}
 	n.show = &show.Server{
 		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Backups: backups, Routines: routines, LastID: ids.Last, Settings: cfg.Settings,

@@ -93,7 +93,7 @@ type candidates struct {
 	usable   int
 }
 
-// drawback ranks the BEs that take loads only if there is no better one: by their suspicion, with a full disk just above slow.
+// drawback ranks BEs by their suspicion. A full disk is worse than slowness, and better than silence.
 type drawback uint8
 
 const (

@@ -47,6 +47,8 @@ type Reach struct {
 	Usable, Mutual []int64
 	// Delay is the median round trip to the usable ones, 0 if it is not known.
 	Delay time.Duration
+	// Slow answer far later than most backends.
+	Slow []int64
 }
 
 // Reach is that of the last poll.

@@ -232,6 +232,7 @@ func (v *verdict) judgeOwnLinks(all []sighting, self string) {
 		case s.misses(self): // loads need no such link to a follower, and without one to the leader the backend counts as dead
 			v.blame(s, fepb.Suspicion_SOUND, Fault{}, "runs, but cannot reach frontend %s", self)
 		case probe.Slow(took, usual):
+			v.reach.Slow = append(v.reach.Slow, s.ID)
 			v.blame(s, fepb.Suspicion_SLOW, Fault{Slow: true}, "has a slow link: a round trip takes %d ms to frontend %s", took.Milliseconds(), self)
 		}
 	}

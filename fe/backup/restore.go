@@ -3,6 +3,7 @@ package backup
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"golang.org/x/sync/errgroup"
 
@@ -11,6 +12,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/meta/placement"
 	"dorisgo/meta/txn"
+	"dorisgo/router"
 	"dorisgo/rpc/bepb"
 )
 
@@ -74,7 +76,7 @@ func (j *Jobs) plan(ctx context.Context, job *meta.BackupJob) (*restoration, err
 	for _, t := range p.tables {
 		renew(t, job)
 	}
-	j.Node.View(func(st *meta.State) { err = p.place(st, job.DB) })
+	j.Node.View(func(st *meta.State) { err = p.place(st, job.DB, j.Router.Pinged()) })
 	return p, err
 }
 
@@ -99,11 +101,11 @@ func renew(t *meta.Table, job *meta.BackupJob) {
 }
 
 // place fits the tables into a cluster.
-func (p *restoration) place(st *meta.State, db string) error {
+func (p *restoration) place(st *meta.State, db string, suspects router.Suspects) error {
 	if p.manifest.FeatureLevel > st.FeatureLevel() {
 		return refuse("the snapshot needs feature level %d, and this cluster is at %d: finish its upgrade", p.manifest.FeatureLevel, st.FeatureLevel())
 	}
-	nodes, guides := placement.Nodes(st), map[meta.Colocation]*meta.Partition{}
+	nodes, guides := p.targets(placement.Nodes(st), suspects), map[meta.Colocation]*meta.Partition{}
 	for group, tables := range st.Colocations() {
 		guides[group] = meta.Guide(tables)
 	}
@@ -138,6 +140,15 @@ func (p *restoration) place(st *meta.State, db string) error {
 		return final{err}
 	}
 	return nil
+}
+
+// targets leaves out the broken backends, unless a table has too many replicas for the others.
+func (p *restoration) targets(nodes []placement.Node, suspects router.Suspects) []placement.Node {
+	sound := slices.DeleteFunc(slices.Clone(nodes), func(n placement.Node) bool { return suspects.Broken(n.ID) })
+	if slices.ContainsFunc(p.tables, func(t *meta.Table) bool { return int(t.Props.ReplicationNum) > len(sound) }) {
+		return nodes
+	}
+	return sound
 }
 
 // number gives out the staged ids. It returns the work of each backend, and the command

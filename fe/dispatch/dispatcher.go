@@ -38,7 +38,7 @@ type Dispatcher struct {
 	IDs      *autoid.Filler
 	// Leader calls the leader, which may be this frontend.
 	Leader func() peer.Caller
-	// Unfit is why a link or the disk keeps this frontend from serving; nil is never.
+	// Unfit says why this frontend must leave table leases to the others. It may be nil.
 	Unfit func() error
 	// Self has the keys that sign the tickets of scans.
 	Self   *peer.Self

@@ -64,6 +64,14 @@ func (s *survey) findFaults(self string, n names) map[string]backends.Fault {
 				add(backends.Fault{}, "cannot reach frontend "+n.frontends[to], "")
 			}
 		}
+		for _, to := range h.SlowFrontends {
+			if slices.Contains(all[to].GetSlowFrontends(), id) { // otherwise all links of the other end are slow
+				add(backends.Fault{Slow: true}, "has a slow link to frontend "+n.frontends[to], "")
+			}
+		}
+		if slow := n.ofBackends(without(h.SlowBackends, s.own.SlowBackends...)); slow != "" {
+			add(backends.Fault{Slow: true}, "has a slow link to ", slow)
+		}
 		if cut := n.ofBackends(without(s.own.Usable, h.Usable...)); cut != "" {
 			add(backends.Fault{}, "cannot reach ", cut)
 		}

@@ -48,7 +48,7 @@ type Node interface {
 type Monitor struct {
 	Node  Node
 	Reach func() backends.Reach
-	// Ask returns what another frontend's Health does.
+	// Ask calls Hear and Health on another frontend.
 	Ask func(context.Context, peer.Node) (*fepb.FrontendHealth, error)
 	// Disk is that of the raft log.
 	Disk   *probe.Disk
@@ -57,24 +57,48 @@ type Monitor struct {
 	last atomic.Pointer[survey]
 	// unconfirmed counts the polls since the metadata was last found to be current.
 	unconfirmed atomic.Int64
+	// heard has the last report of each frontend that has called this one, by id.
+	heard sync.Map
+}
+
+type report struct {
+	health *fepb.FrontendHealth
+	at     time.Time
+}
+
+// Hear notes the health of a frontend that has called. A leader that can dial nobody learns of a successor only in this way.
+func (m *Monitor) Hear(id string, h *fepb.FrontendHealth) {
+	if h != nil {
+		m.heard.Store(id, report{h, time.Now()})
+	}
 }
 
 // survey is the result of a poll.
 type survey struct {
 	layout
 	own *fepb.FrontendHealth
-	// others are the frontends that answer, by id. Those that start, stop or run 0.6.0 have nil.
+	// others are the frontends that answer or call, by id. Those that start, stop or run 0.6.0 have nil.
 	others map[string]*fepb.FrontendHealth
 	faults []backends.Fault
 }
 
-// Health is what this frontend tells the others, and must not be changed. It is nil while there are no others.
+// Health returns this frontend's report for the other frontends, or nil if there are none. The caller must not change it.
 func (m *Monitor) Health() *fepb.FrontendHealth { return m.survey().own }
 
 // Unfit is nil unless clients are better served elsewhere.
 func (m *Monitor) Unfit() error {
 	if why := m.Health().GetUnready(); why != "" {
 		return doriserr.New(doriserr.Stopping, "this frontend %s: connect to another frontend, and see dorisgo cluster health", why)
+	}
+	return nil
+}
+
+// Outdone is like Unfit, but nil while no other frontend is ready either, as during an election.
+func (m *Monitor) Outdone() error {
+	for _, other := range m.survey().others {
+		if other != nil && other.Unready == "" {
+			return m.Unfit()
+		}
 	}
 	return nil
 }
@@ -182,12 +206,16 @@ func (m *Monitor) measure(links map[peer.Node]probe.Reading[*fepb.FrontendHealth
 	self, reach := m.Node.ID(), m.Reach()
 	own := &fepb.FrontendHealth{
 		Usable: reach.Usable, Mutual: reach.Mutual, BackendDelayUs: reach.Delay.Microseconds(), DiskUs: disk.RoundTrip.Microseconds(), DiskHangs: disk.Silent,
+		SlowBackends: reach.Slow, SlowFrontends: slowLinks(links),
 	}
 	s := &survey{own: own, others: map[string]*fepb.FrontendHealth{}}
 	trips := map[string]time.Duration{self: 0}
 	for to, r := range links {
 		if r.Silent {
 			own.Unreached = append(own.Unreached, to.UUID)
+			if last, ok := m.heard.Load(to.UUID); ok && time.Since(last.(report).at) < silentPolls*pollInterval {
+				s.others[to.UUID] = last.(report).health
+			}
 			continue
 		}
 		s.others[to.UUID] = r.Answer
@@ -211,6 +239,20 @@ func (m *Monitor) measure(links map[peer.Node]probe.Reading[*fepb.FrontendHealth
 		own.CanLead = !own.DiskHangs && m.Node.LowOnSpace() == nil
 	}
 	return s
+}
+
+// slowLinks returns the frontends that answer far later than the nearest one.
+func slowLinks(links map[peer.Node]probe.Reading[*fepb.FrontendHealth]) (ids []string) {
+	var best time.Duration
+	for _, r := range links {
+		best = probe.Best(best, r.RoundTrip)
+	}
+	for to, r := range links {
+		if !r.Silent && probe.Slow(r.RoundTrip, best) {
+			ids = append(ids, to.UUID)
+		}
+	}
+	return ids
 }
 
 func (m *Monitor) publish(s *survey) {

@@ -57,7 +57,7 @@ type Config struct {
 	// Site has its keys zone and machine.
 	Site *fepb.Site
 	// Health is what it tells other frontends of its links and disk. It may be nil.
-	Health func() *fepb.FrontendHealth
+	Health func(*fepb.StatusRequest) *fepb.FrontendHealth
 	// Seeds are addresses (host:port) of frontends of the cluster; a name may have
 	// several addresses. This one's may be among them.
 	Seeds []string

@@ -35,7 +35,7 @@ func (s *Server) Status(_ context.Context, r *fepb.StatusRequest) (*fepb.StatusR
 		reply.CallerTerm, reply.CallerApplied = caller.Term, caller.Applied
 	}
 	if cfg.Health != nil && r.ServerId != "" {
-		reply.Health = cfg.Health()
+		reply.Health = cfg.Health(r)
 	}
 	return reply, nil
 }

@@ -50,6 +50,14 @@ var sickFrontends = []struct {
 	{"distant-leader", func(c *cluster, fe []*node) { c.stallLinks(slowness/2, fe[0], fe[1:]...) }, false, false, "has slow links"},
 	{"very-slow-follower", func(c *cluster, fe []*node) { c.slowDisk(fe[1], 2*time.Second) }, true, true, "has a slow disk"},
 	{"very-distant-backends", func(c *cluster, fe []*node) { c.stallLinks(time.Second, fe[0], c.be...) }, false, true, ""},
+	{"leader-dials-only-raft", func(c *cluster, fe []*node) {
+		for _, other := range c.others(fe[0]) {
+			c.net.change(fe[0], other, func(l *link) { l.allows = raftPort })
+			c.refuse(fe[0], other)
+		}
+	}, false, true, "cannot reach"},
+	{"follower-far-from-a-backend", func(c *cluster, fe []*node) { c.stallLinks(slowness, fe[1], c.be[0]) }, true, false, "has a slow link to backend"},
+	{"followers-far-apart", func(c *cluster, fe []*node) { c.stallLinks(slowness, fe[1], fe[2]) }, true, false, ""},
 	{"each-lacks-a-backend", func(c *cluster, fe []*node) {
 		for i, n := range fe {
 			c.breakLinks("refused-out", n, c.be[i])
@@ -77,7 +85,7 @@ func TestSickFrontends(t *testing.T) {
 					term++
 				}
 				c.wantUnready(sick, s.unready)
-				c.wantStatus("frontend " + sick.addr(feRPCPort) + " " + s.status)
+				c.wantStatus(strings.TrimSpace("frontend " + sick.addr(feRPCPort) + " " + s.status))
 				c.progress.round()
 				c.progress.report()
 				time.Sleep(roundsApart)
@@ -142,5 +150,23 @@ func TestASickFrontendGivesWayAgain(t *testing.T) {
 				c.t.Fatal("the sick frontend still leads, or has declared a backend dead")
 			}
 		}
+	})
+}
+
+// Without a leader no frontend is ready, but a lease holds up nobody, so a transaction waits for the election.
+func TestACommitWaitsForALeader(t *testing.T) {
+	simulate(t, defaults, func(c *cluster) {
+		cl := c.clientOf(c.fe[0])
+		for _, table := range []string{"a", "b"} {
+			cl.mustExec("CREATE TABLE d." + table + " (k INT) DISTRIBUTED BY HASH(k) BUCKETS 1")
+		}
+		for _, statement := range []string{"BEGIN", "INSERT INTO d.a VALUES (1)", "INSERT INTO d.b VALUES (1)"} {
+			cl.mustExec(statement)
+		}
+		c.fe[1].kill()
+		c.fe[2].kill()
+		time.Sleep(8 * time.Second)
+		time.AfterFunc(3*time.Second, c.heal)
+		cl.mustExec("COMMIT")
 	})
 }

@@ -43,7 +43,11 @@ type link struct {
 	cut bool
 	// refuses fails the dials in this direction. Connections that the other host has dialled still work.
 	refuses bool
+	// allows is a port that refuses leaves open.
+	allows uint16
 }
+
+func (l *link) admits(port uint16) bool { return !l.refuses || port == l.allows }
 
 func (l *link) mend() { *l = link{delay: l.delay} }
 
@@ -109,7 +113,7 @@ func (c *cluster) refuse(from *node, to ...*node) {
 		c.net.change(from, n, func(l *link) {
 			l.refuses = true
 			for _, end := range c.net.conns {
-				if end.from == l && end.sends == reply {
+				if end.from == l && end.sends == reply && !l.admits(end.addr.Port()) {
 					end.reset()
 				}
 			}
@@ -246,7 +250,7 @@ func (l *incarnation) dial(ctx context.Context, _, address string) (net.Conn, er
 		n.mu.Lock()
 		answers := host != nil && !host.off && !out.cut && !back.cut
 		var c *conn
-		if port := n.ports[addr]; answers && !out.refuses && port != nil && len(port.conns) < backlog && !l.over() {
+		if port := n.ports[addr]; answers && out.admits(addr.Port()) && port != nil && len(port.conns) < backlog && !l.over() {
 			c = n.connect(l, port)
 		}
 		n.mu.Unlock()
