@@ -65,6 +65,8 @@ type hello struct {
 	// Target is the UUID of the node that is meant, empty for any of the cluster.
 	Target string `json:"target,omitempty"`
 	Identity
+	// Zone is the dialer's, and offers compression.
+	Zone  string `json:"zone,omitempty"`
 	Nonce []byte `json:"nonce"`
 }
 
@@ -80,6 +82,8 @@ type welcome struct {
 	OtherCluster bool `json:"stranger,omitempty"`
 	// Outdated says that the dialer knows an older epoch of the metadata.
 	Outdated bool `json:"outdated,omitempty"`
+	// Compression is that of all that follows the proofs.
+	Compression string `json:"compression,omitempty"`
 }
 
 // membership is the service of frontends that look for a cluster.
@@ -211,7 +215,7 @@ func (s *Self) dial(ctx context.Context, to service, connect func(ctx context.Co
 	open := belowTLS(conn) // conn is nil when a failure returns, and the close may still be to come
 	resendSoon(open)
 	stop := context.AfterFunc(ctx, func() { open.Close() })
-	there, err = s.clientHandshake(conn, to)
+	w, err := s.clientHandshake(conn, to)
 	if !stop() {
 		err = ctx.Err()
 	}
@@ -219,13 +223,13 @@ func (s *Self) dial(ctx context.Context, to service, connect func(ctx context.Co
 		open.Close()
 		return nil, "", err
 	}
-	return conn, there, nil
+	return w.wrap(conn), w.UUID, nil
 }
 
-// clientHandshake is the dialer's part of the hello. It returns the UUID of the other end.
-func (s *Self) clientHandshake(conn net.Conn, to service) (there string, err error) {
-	failed := func(err error) (string, error) {
-		return "", doriserr.New(doriserr.NoBackend, "cannot open a connection to %q: %v", to.Addr, err)
+// clientHandshake is the dialer's part of the hello.
+func (s *Self) clientHandshake(conn net.Conn, to service) (*welcome, error) {
+	failed := func(err error) (*welcome, error) {
+		return nil, doriserr.New(doriserr.NoBackend, "cannot open a connection to %q: %v", to.Addr, err)
 	}
 	if err := conn.SetDeadline(time.Now().Add(openTime)); err != nil {
 		return failed(err)
@@ -235,9 +239,9 @@ func (s *Self) clientHandshake(conn net.Conn, to service) (there string, err err
 		return failed(err)
 	}
 	token := s.keys.Tokens.All()[0]
-	b, said, err := framed(magic, &hello{Version: helloVersion, Service: to.name, Target: to.UUID, Identity: s.Identity(), Nonce: nonce()})
+	b, said, err := framed(magic, &hello{Version: helloVersion, Service: to.name, Target: to.UUID, Identity: s.Identity(), Zone: s.zone(), Nonce: nonce()})
 	if err != nil {
-		return "", doriserr.Wrap(doriserr.Internal, err, "cannot encode the handshake")
+		return nil, doriserr.Wrap(doriserr.Internal, err, "cannot encode the handshake")
 	}
 	if _, err := conn.Write(append(b, proof(token, "opening", secret, said, nil)...)); err != nil {
 		return failed(err)
@@ -256,9 +260,9 @@ func (s *Self) clientHandshake(conn net.Conn, to service) (there string, err err
 	}
 	switch {
 	case !hmac.Equal(theirs, proof(token, "acceptor", secret, said, heard)):
-		return "", doriserr.New(doriserr.NoPrivilege, "%q: %s", to.Addr, badToken)
+		return nil, doriserr.New(doriserr.NoPrivilege, "%q: %s", to.Addr, badToken)
 	case w.OtherCluster:
-		return "", doriserr.New(doriserr.NoPrivilege, "%q: %s", to.Addr, w.Refused)
+		return nil, doriserr.New(doriserr.NoPrivilege, "%q: %s", to.Addr, w.Refused)
 	case w.Refused != "":
 		if w.Outdated {
 			s.outdated.Store(true)
@@ -272,7 +276,7 @@ func (s *Self) clientHandshake(conn net.Conn, to service) (there string, err err
 		return failed(err)
 	}
 	s.note(conn, token)
-	return w.UUID, nil
+	return &w, nil
 }
 
 // HungUp reports that the other end has closed the connection.
@@ -302,6 +306,7 @@ func (s *Self) serverHandshake(conn net.Conn, serves func(service string) bool) 
 	s.noteEpoch(self, o.hello.Identity)
 	w := o.hello.answer(self, serves)
 	w.UUID, w.Nonce = self.UUID, nonce()
+	w.Compression = o.hello.compressionFor(s.zone())
 	b, said, err := framed("", &w)
 	if err != nil {
 		return nil, "", err
@@ -320,7 +325,7 @@ func (s *Self) serverHandshake(conn net.Conn, serves func(service string) bool) 
 		return nil, "", errors.New("replayed handshake")
 	}
 	s.note(conn, o.token)
-	return conn, o.hello.Service, conn.SetDeadline(time.Time{})
+	return w.wrap(conn), o.hello.Service, conn.SetDeadline(time.Time{})
 }
 
 // opening is how a connection begins that somebody with the token opened.

@@ -60,8 +60,9 @@ type Self struct {
 	// Network opens connections, by default over TCP. Set it before the first one.
 	Network func(ctx context.Context, network, addr string) (net.Conn, error)
 
-	keys Keys
-	who  atomic.Pointer[func() Identity]
+	keys   Keys
+	who    atomic.Pointer[func() Identity]
+	inZone atomic.Value
 	// secret signs where there is no token.
 	secret string
 	// outdated is set once a node has refused this one for its older epoch.
@@ -97,6 +98,14 @@ func (s *Self) Become(who func() Identity) { s.who.Store(&who) }
 
 // Identity is who the node is now.
 func (s *Self) Identity() Identity { return (*s.who.Load())() }
+
+// SetZone makes the node compress its later connections with the nodes of other zones.
+func (s *Self) SetZone(zone string) { s.inZone.Store(zone) }
+
+func (s *Self) zone() string {
+	zone, _ := s.inZone.Load().(string)
+	return zone
+}
 
 // Accepts reports whether a token is one of the cluster's.
 func (s *Self) Accepts(token string) bool { return s.keys.Tokens.Accept(token) }
@@ -177,6 +186,9 @@ func ended(p proved) bool {
 
 // belowTLS unwraps a connection down to its socket or pipe.
 func belowTLS(conn net.Conn) net.Conn {
+	if c, ok := conn.(*compressed); ok {
+		conn = c.Conn
+	}
 	if c, ok := conn.(*tls.Conn); ok {
 		conn = c.NetConn()
 	}
