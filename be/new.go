@@ -90,6 +90,7 @@ func Configure(c *conf.BE, at Place) (Config, error) {
 	cfg.Place, cfg.FlightTLS = at, flightTLS
 	cfg.Certs = certs
 	cfg.PublicHost, cfg.FlightProxyPort = c.PublicHost.Get(), max(0, c.FlightProxyPort.Int())
+	cfg.CPUTime = func() time.Duration { return machine.CPUTime() / time.Duration(machine.Processors()) }
 	cfg.Site = &fepb.Site{Zone: c.Zone.Get(), Machine: c.Machine.Get()}
 	return cfg, nil
 }

@@ -124,6 +124,8 @@ type Config struct {
 	FlightProxyPort int
 	// Site has the keys zone and machine.
 	Site *fepb.Site
+	// CPUTime is what the process has used so far, divided by its processors. If it is nil, the backend is never busy.
+	CPUTime func() time.Duration
 	// DialKafka reaches the brokers of Routine Load, and DialS3 the buckets; nil is the network.
 	DialKafka, DialS3 kafka.DialFunc
 	// NewHTTP makes what answers on Place.HTTP, by Node.Handler.
@@ -365,6 +367,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	if n.identity.ClusterID != "" {
 		n.readLogMarks()
 	}
+	n.cfg.Pool.Self().SetZone(n.cfg.Site.GetZone())
 	n.cfg.Pool.Self().Become(n.identity.who)
 	return writeIdentity(n.cfg.FS, n.cfg.Roots, n.identity)
 }

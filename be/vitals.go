@@ -30,6 +30,7 @@ func (n *Node) watchVitals(ctx context.Context, ping func(context.Context, int64
 	frontends := probe.Prober[string, *fepb.StatusReply]{MinPolls: linkPolls, MaxPolls: linkPolls, Ask: n.pingFrontend}
 	disks := probe.Prober[*probe.Disk, struct{}]{MinPolls: diskPolls, MaxPolls: diskPolls, Ask: probe.Touch}
 	stuck := map[int64]bool{}
+	var work workload
 	for watched := false; ctx.Err() == nil; retry.Sleep(ctx, probeEvery) {
 		var others []int64
 		for _, b := range n.Catalog.Backends() {
@@ -43,6 +44,7 @@ func (n *Node) watchVitals(ctx context.Context, ping func(context.Context, int64
 			continue
 		}
 		v := &bepb.Vitals{Disks: map[string]*bepb.Probe{}}
+		v.Busy = n.sampleWorkload(&work)
 		readings := peers.Poll(ctx, others)
 		n.giveUpOnStuck(stuck, readings)
 		v.Peers, v.BestPeerUs = troubled(readings)

@@ -25,7 +25,7 @@ type Conn struct {
 	Address Address
 	pool    *sql.DB
 	all     []Address
-	// denied is the error of Again once the password is no longer right.
+	// denied is set once the server has refused the password, and Again then returns it.
 	denied error
 }
 

@@ -43,7 +43,7 @@ const directPiece = 256 << 10
 
 // passDirect has the backends take turns: only the body says which tables a request is for.
 func (n *Node) passDirect(ctx context.Context, h *bepb.DirectHead, body io.Reader) (*bepb.DirectReply, error) {
-	be, err := n.dispatch.Redirect(ctx, nil, false)
+	be, err := n.dispatch.Redirect(ctx, nil, meta.OffMode)
 	if err != nil {
 		return nil, doriserr.New(doriserr.NoBackend, "%s", err)
 	}

@@ -29,9 +29,9 @@ var _ fehttp.Frontend = frontend{}
 func (n *Node) HTTPFrontend() fehttp.Frontend { return frontend{n} }
 
 // Authenticate implements fehttp.Frontend. What the request reads after it is as
-// current, unless there is no leader.
+// current, unless there is no leader or the request is a load.
 func (f frontend) Authenticate(ctx context.Context, c fehttp.Credentials) (user string, err error) {
-	if err := f.n.prepareLogin(ctx); err != nil {
+	if err := f.n.prepareLogin(ctx, c.ForLoad); err != nil {
 		return "", err
 	}
 	if c.Token == "" {
@@ -44,7 +44,7 @@ func (f frontend) Authenticate(ctx context.Context, c fehttp.Credentials) (user 
 
 // logIn returns the user whose password it is.
 func (n *Node) logIn(ctx context.Context, name, password string) (*meta.User, error) {
-	if err := n.prepareLogin(ctx); err != nil {
+	if err := n.prepareLogin(ctx, true); err != nil {
 		return nil, err
 	}
 	_, u, err := n.guard.LogIn(ctx, priv.Login{User: name, Password: password})
@@ -52,9 +52,12 @@ func (n *Node) logIn(ctx context.Context, name, password string) (*meta.User, er
 }
 
 // prepareLogin fails if the node takes no clients, and otherwise lets the catalog catch up.
-func (n *Node) prepareLogin(ctx context.Context) error {
+func (n *Node) prepareLogin(ctx context.Context, onlyDefinitions bool) error {
 	if err := n.readiness.open(); err != nil {
 		return err
+	}
+	if onlyDefinitions {
+		return n.catalog.RefreshDefinitions(ctx)
 	}
 	return n.Raft.TryCatchUp(ctx)
 }
@@ -139,7 +142,7 @@ func (f frontend) Tablets(ctx context.Context, who priv.Who, table meta.Scope, s
 // RouteLoad implements fehttp.Frontend.
 func (f frontend) RouteLoad(ctx context.Context, r fehttp.RouteRequest) (fehttp.Route, error) {
 	_, t := f.n.catalog.Relation(r.DB, r.Table)
-	b, err := f.n.dispatch.Redirect(ctx, t, r.GroupCommit && t != nil)
+	b, err := f.n.dispatch.Redirect(ctx, t, r.Mode)
 	if err != nil {
 		return fehttp.Route{}, err
 	}

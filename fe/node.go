@@ -204,6 +204,8 @@ func (n *Node) start(ctx context.Context) (err error) {
 	}
 	rc.Find, rc.AskLeader, rc.Missing, rc.Self, rc.Logger, rc.Fatal = n.find, n.askLeader, n.missing, n.cfg.Pool.Self(), n.log, n.fail
 	rc.ClusterConfig, rc.FeatureLevel, rc.ConfFile, rc.AwaitBackend = n.cfg.ClusterConfig, meta.FeatureLevel, n.cfg.ConfFile, true
+	rc.AskLease = n.askLease
+	rc.Self.SetZone(n.cfg.Site.GetZone())
 	n.capacity = n.newGuard()
 	rc.Reserve = n.capacity.Reserve
 	if n.Raft, err = raftfsm.Open(rc); err != nil {
@@ -288,13 +290,20 @@ func (n *Node) askLeader(ctx context.Context, strong bool) (raftfsm.Committed, e
 	return raftfsm.Committed{Index: r.GetIndex(), Term: r.GetTerm()}, err
 }
 
+func (n *Node) askLease(ctx context.Context) (_ raftfsm.Committed, granted bool) {
+	r, err := peer.Ask(ctx, n.changer.toLeader(), fepb.FrontendClient.ReadIndex, &fepb.ReadIndexRequest{Lease: true})
+	return raftfsm.Committed{Index: r.GetIndex(), Term: r.GetTerm()}, err == nil && r.Leased
+}
+
 func (n *Node) wire(members *member.Members) {
 	cfg := n.cfg
 	n.Backends = backends.New(cfg.Pool)
 	n.Reports = reports.New(n.Raft)
 	n.doris = newDorisMetrics(n)
 	n.steps = newSteps(n.doris.logWrites)
-	n.txns = txnmgr.New(txnmgr.Config{Node: n.Raft, Orders: n.Backends, Seal: n.Backends.Seal, Memory: machine.Memory() / 4, Logger: n.log, Observe: n.steps.observe})
+	n.txns = txnmgr.New(txnmgr.Config{
+		Node: n.Raft, Orders: n.Backends, Seal: n.Backends.Seal, Zone: cfg.Site.GetZone(), Memory: machine.Memory() / 4, Logger: n.log, Observe: n.steps.observe,
+	})
 	hours := cfg.CheckHours
 	if hours == nil {
 		hours = func() (start, end int) { return 0, 0 }
@@ -313,7 +322,7 @@ func (n *Node) wire(members *member.Members) {
 	}
 	ids, backups := &autoid.Filler{Take: n.takeIDs}, &backup.Jobs{Node: n.Raft, Router: &n.router, Reserve: n.capacity.Reserve, Dial: n.Backends.Dial, Logger: n.log, Every: cfg.Heartbeat}
 	routines := &routineload.Jobs{Node: n.Raft, Dial: n.Backends.Dial, WhiteList: cfg.KafkaBrokers, Router: &n.router, Logger: n.log}
-	n.catalog = &access.Catalog{Node: n.Raft, SchemaTable: show.SchemaTable, Variables: variables, Logger: n.log}
+	n.catalog = &access.Catalog{Node: n.Raft, Leased: n.Raft.HasCatalogLease, SchemaTable: show.SchemaTable, Variables: variables, Logger: n.log}
 	env := upkeep.Env{Catalog: n.catalog, Changer: n.changer, Reports: n.Reports, Limits: func() upkeep.Limits { return cfg.Limits().Upkeep() }, Logger: n.log}
 	n.partitions = partitions.New(env, func(id int64) bool { return n.router.Full(id) || n.router.Suspects().Broken(id) })
 	n.Retention = &retention.Keeper{Env: env, Backends: n.Backends, Clock: &wallclock.Clock{Node: n.Raft, Logger: n.log}, AddDue: n.partitions.AddDue}
@@ -321,7 +330,7 @@ func (n *Node) wire(members *member.Members) {
 	n.Quotas = &capacity.Quotas{Env: env, Backends: n.Backends}
 	n.rpc = ferpc.New(ferpc.Config{
 		Node: n.Raft, Log: n.Raft, Txns: n.txns, Reports: n.Reports, Partitions: n.partitions, Router: &n.router, Logger: n.log, LeaderAddr: members.LeaderAddr,
-		NoteWriter: n.sched.NoteWriter, Unfit: n.fitness.Unfit, DeadAfter: cfg.DeadAfter, Full: func(b reports.Beat) bool { return b.Full(cfg.Scheduler().HighWatermark) },
+		NoteWriter: n.sched.NoteWriter, GrantLease: n.Raft.GrantLease, Unfit: n.fitness.Unfit, DeadAfter: cfg.DeadAfter, Full: func(b reports.Beat) bool { return b.Full(cfg.Scheduler().HighWatermark) },
 	})
 	n.grpc = peer.NewServer(cfg.Pool.Self())
 	n.rpc.Offer(n.grpc, server{n.rpc, n})
@@ -333,7 +342,7 @@ func (n *Node) wire(members *member.Members) {
 		Router: &n.router, Faults: func() []backends.Fault { return slices.Concat(n.fitness.Faults(), n.health.Faults()) },
 	}
 	n.dispatch = &dispatch.Dispatcher{
-		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Pins: n.Backends, Router: &n.router, IDs: ids, Logger: n.log,
+		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Pins: n.Backends, Router: &n.router, IDs: ids, Zone: cfg.Site.GetZone(), Logger: n.log,
 		Leader: func() peer.Caller { return n.changer.toLeader() }, Self: cfg.Pool.Self(), Unfit: n.fitness.Outdone,
 	}
 	n.show = &show.Server{

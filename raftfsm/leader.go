@@ -98,6 +98,7 @@ func (n *Node) beginTerm(ctx context.Context) {
 	for {
 		err := n.barrier(ctx)
 		if err == nil {
+			n.grants.inherit(n.Term(), n.hasLeases())
 			if err = n.initCluster(ctx); err == nil {
 				break
 			}

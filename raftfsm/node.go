@@ -32,6 +32,9 @@ type Node struct {
 	shared *sharedEntries
 	// confirmations are the rounds of ReadIndex, readIndexes those of CatchUp.
 	confirmations, readIndexes *rounds
+	// grants are the catalog leases that this node has given out, and holder has its own.
+	grants grants
+	holder holder
 	// ready is the raft term in which this node leads and has passed its
 	// barrier, 0 if it does not.
 	ready  atomic.Uint64
@@ -79,6 +82,7 @@ func Open(cfg Config) (*Node, error) {
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.fsm = newFSM(cfg.SnapshotBytes, n.fatal)
 	n.shared = newSharedEntries()
+	n.holder.used = make(chan struct{}, 1)
 	n.confirmed.done = make(chan struct{})
 	n.confirmations, n.readIndexes = newRounds(n.ctx.Done()), newRounds(n.ctx.Done())
 	if err := n.start(); err != nil {
@@ -117,6 +121,7 @@ func (n *Node) start() error {
 	go n.shared.run(n.closed, func(p []*proposal) []answer { return n.submit(p, n.cfg.EnqueueBound) })
 	n.spawn(func() { n.confirmations.run(n.confirmLeader) })
 	n.spawn(func() { n.readIndexes.run(n.askReadIndex) })
+	n.spawn(n.keepLease)
 	n.spawn(n.takeSnapshots)
 	n.spawn(n.hashStates)
 	n.spawn(n.watchSpace)
@@ -274,6 +279,7 @@ func (n *Node) Close(ctx context.Context) error {
 		return fmt.Errorf("raft did not stop: %w", err)
 	}
 	n.running.Wait()
+	n.transport.notifying.Wait()
 	return n.closeStores()
 }
 

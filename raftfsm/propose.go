@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/retry"
 	"dorisgo/meta"
 )
 
@@ -69,8 +70,7 @@ func (n *Node) Propose(ctx context.Context, c meta.Command) (meta.Result, error)
 	if shares {
 		n.shared.add(p)
 	} else {
-		bound := n.enqueueBound(ctx)
-		go func() { p.decided <- n.submit([]*proposal{p}, bound)[0] }()
+		go n.submitAlone(ctx, p)
 	}
 	select {
 	case a := <-p.decided:
@@ -92,6 +92,23 @@ type proposal struct {
 	// gaveUp is closed when nobody waits for it any more.
 	gaveUp  <-chan struct{}
 	decided chan answer // has room for the answer
+}
+
+// submitAlone gives a proposal an entry of its own. A change that statements must see first waits until all catalog leases have ended.
+func (n *Node) submitAlone(ctx context.Context, p *proposal) {
+	if meta.AffectsStatements(p.command) {
+		term, leads := n.Term(), n.IsLeader()
+		left := n.grants.suspend(term)
+		defer n.grants.resume()
+		if wanted := retry.Sleep(ctx, left); !wanted {
+			return
+		}
+		if !leads || n.Term() != term { // another leader may have granted leases meanwhile
+			p.decided <- answer{err: n.notLeader()}
+			return
+		}
+	}
+	p.decided <- n.submit([]*proposal{p}, n.enqueueBound(ctx))[0]
 }
 
 // submit gives raft one entry with the proposals, if there are any, and returns their answers.

@@ -136,11 +136,18 @@ func (n *Node) askReadIndex(strong bool) (uint64, error) {
 		return 0, n.notLeader()
 	}
 	c, err := n.cfg.AskLeader(ctx, strong)
-	if err == nil && c.Index > n.AppliedIndex() {
+	if err == nil {
+		n.noteCommitted(c)
+	}
+	return c.Index, err
+}
+
+// noteCommitted passes the leader's answer on to this node's raft.
+func (n *Node) noteCommitted(c Committed) {
+	if c.Index > n.AppliedIndex() {
 		select {
 		case n.transport.committed <- c:
 		default: // raft is busy, and has its own way to learn it
 		}
 	}
-	return c.Index, err
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -20,7 +21,7 @@ const (
 	// much for each 256 KB.
 	rpcTime = 2 * time.Second
 	// pooled is how many idle connections to a member are kept.
-	pooled = 3
+	pooled = 4
 	// startSilence is how long a member hears and does not answer after its start:
 	// longer than readLease, since it has forgotten whom it promised not to depose.
 	startSilence = 500 * time.Millisecond
@@ -49,6 +50,9 @@ type transport struct {
 	watchdog    *diskWatchdog
 	progress    *progress
 	unreachable *unreachable
+	agreements  agreements
+	// notifying has the empty messages that are on their way in the background.
+	notifying sync.WaitGroup
 	// admitted is set once this member may take part, and so may be elected.
 	admitted atomic.Bool
 }
@@ -108,11 +112,28 @@ func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, m *ra
 	if !t.watchdog.wait(rpcTime) {
 		return errDiskHangs
 	}
+	known, due := t.agreements.vouch(id, m)
+	if due {
+		notice := *m // raft reuses m
+		t.notifying.Go(func() { _ = t.send(id, to, &notice, new(raft.AppendEntriesResponse)) })
+	}
+	if known {
+		*answer = raft.AppendEntriesResponse{RPCHeader: raft.RPCHeader{ProtocolVersion: m.ProtocolVersion}, Term: m.Term, LastLog: m.PrevLogEntry, Success: true}
+		return nil
+	}
+	err := t.send(id, to, m, answer)
+	if err != nil && !isHeartbeat(m) {
+		t.unreachable.wait(id, t.watchdog.leads)
+	}
+	return err
+}
+
+// send notes what a member's answer proves.
+func (t *transport) send(id raft.ServerID, to raft.ServerAddress, m *raft.AppendEntriesRequest, answer *raft.AppendEntriesResponse) error {
 	sent := time.Now()
-	if err := t.wire.AppendEntries(id, to, m, answer); err != nil {
-		if !isHeartbeat(m) {
-			t.unreachable.wait(id, t.watchdog.leads)
-		}
+	err := t.wire.AppendEntries(id, to, m, answer)
+	t.agreements.note(id, m, err == nil && answer.Success)
+	if err != nil {
 		return err
 	}
 	t.unreachable.answered(id)

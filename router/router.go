@@ -17,6 +17,7 @@ type Backend struct {
 	ID             int64
 	Alive          bool
 	Decommissioned bool
+	Zone           string
 }
 
 // Table is what a choice needs to know of a table.
@@ -24,6 +25,8 @@ type Table struct {
 	ID int64
 	// OneBE keeps the table on one BE, whatever its load.
 	OneBE bool
+	// Zone is preferred, unless it is empty.
+	Zone string
 }
 
 // Router chooses BEs by the catalog and the leader's newest hints. Without hints, or
@@ -32,6 +35,7 @@ type Table struct {
 type Router struct {
 	hints      atomic.Pointer[fepb.Hints]
 	suspicions suspicions
+	busy       atomic.Pointer[[]int64]
 	next       atomic.Uint64
 }
 
@@ -62,15 +66,17 @@ func (r *Router) Group(t Table, backends []Backend) (int64, error) {
 	if width := min(int(c.hints.GetSpread()[t.ID]), c.usable); width > 1 && !t.OneBE {
 		return c.rank(t.ID)[rand.IntN(width)], nil
 	}
+	c.prefer(r.Near(t.Zone))
 	return c.best(t.ID), nil
 }
 
-// Any is the BE of a load that merges with no other: the next one in turn.
-func (r *Router) Any(backends []Backend) (int64, error) {
+// Any is the BE of a load that merges with no other: the next one in turn, if possible within a zone.
+func (r *Router) Any(zone string, backends []Backend) (int64, error) {
 	c, err := r.among(backends)
 	if err != nil {
 		return 0, doriserr.New(doriserr.NoBackend, "No backend available for load, please check the status of your backends., policy: round_robin")
 	}
+	c.prefer(r.Near(zone))
 	skip := (r.next.Add(1) - 1) % uint64(c.usable)
 	for _, b := range c.backends {
 		if !c.takes(b) {
@@ -90,6 +96,7 @@ type candidates struct {
 	suspects Suspects
 	backends []Backend
 	drawback drawback
+	near     Near
 	usable   int
 }
 
@@ -122,7 +129,20 @@ func (r *Router) among(backends []Backend) (candidates, error) {
 }
 
 func (c *candidates) takes(b Backend) bool {
-	return b.Alive && !c.leaves(b) && c.drawbackOf(b) == c.drawback
+	return b.Alive && !c.leaves(b) && c.drawbackOf(b) == c.drawback && (c.near.Zone == "" || c.near.Has(b.ID, b.Zone))
+}
+
+// prefer keeps only the near candidates, if there are any.
+func (c *candidates) prefer(near Near) {
+	n := 0
+	for _, b := range c.backends {
+		if near.Has(b.ID, b.Zone) && c.takes(b) {
+			n++
+		}
+	}
+	if n > 0 {
+		c.near, c.usable = near, n
+	}
 }
 
 func (c *candidates) drawbackOf(b Backend) drawback {

@@ -74,7 +74,7 @@ func TestLossOfABackendMovesItsTablesAlone(t *testing.T) {
 				}
 			}
 			for range 10 {
-				if id, err := r.Any(now); err != nil || id == lost {
+				if id, err := r.Any("", now); err != nil || id == lost {
 					t.Errorf("a load of its own went to %d, %v", id, err)
 				}
 			}
@@ -106,7 +106,7 @@ func TestTheBestThatIsLeft(t *testing.T) {
 				t.Errorf("%+v: a load went to %d", tt, id)
 			}
 		}
-		if id, err := r.Any(bes(3)); err != nil || id != tt.want {
+		if id, err := r.Any("", bes(3)); err != nil || id != tt.want {
 			t.Errorf("%+v: a load of its own went to %d, %v", tt, id, err)
 		}
 	}
@@ -172,7 +172,7 @@ func TestNobodyToChoose(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "{ beId=1, alive=true, active=true, decommission=true }") {
 		t.Errorf("got %v", err)
 	}
-	if _, err := r.Any(dead); !doriserr.Is(err, doriserr.NoBackend) {
+	if _, err := r.Any("", dead); !doriserr.Is(err, doriserr.NoBackend) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -183,7 +183,7 @@ func TestUngroupedLoadsGoRoundRobin(t *testing.T) {
 	b[1].Decommissioned = true
 	count := map[int64]int{}
 	for range 10 {
-		id, err := r.Any(b)
+		id, err := r.Any("", b)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -34,6 +34,8 @@ type Config struct {
 	// Seal asks a BE to commit groups early. If it is nil or fails, they take their time.
 	Seal   func(ctx context.Context, be *meta.Backend, r *bepb.SealRequest) error
 	Logger *slog.Logger
+	// Zone is this frontend's. The answer to a small commit does not wait for the backends of other zones.
+	Zone string
 	// Tick is the time between ticks of the FSM clock, 1 s by default.
 	Tick time.Duration
 	// Memory is for the transactions that the log still remembers. Commits are paced to fit; 0 is no limit.
@@ -180,14 +182,14 @@ func (m *Manager) waitVisible(ctx context.Context, out Outcome, small bool, ende
 	defer stop()
 	for {
 		gone := false
-		var published func(int64, *txn.PartitionCommit) txn.Publishing
+		var published progress
 		if small {
 			published = m.published(out.Txn)
 		}
 		m.cfg.Node.View(func(s *meta.State) {
 			t := s.Txn(out.Txn.WrittenAs())
 			gone = t == nil
-			if t != nil && s.Unshown(t) == nil && (!small || s.Readable(t, published)) {
+			if t != nil && s.Unshown(t) == nil && (!small || s.Readable(t, published.in(s, m.cfg.Zone))) {
 				out.State, out.Txn = t.State, t
 				out.Index = s.Index()
 			}
@@ -202,33 +204,6 @@ func (m *Manager) waitVisible(ctx context.Context, out Outcome, small bool, ende
 			return Outcome{}, doriserr.New(doriserr.Unknown, "this frontend is no longer the leader, ask the new one whether transaction %d is visible", out.Txn.ID)
 		case <-woken:
 		}
-	}
-}
-
-// published tells which backends have confirmed which of t's versions by now. It takes no lock, so it
-// may be asked under that of the state.
-func (m *Manager) published(t *txn.Txn) func(backendID int64, pc *txn.PartitionCommit) txn.Publishing {
-	var confirmed [][2]int64
-	holders := func(s *meta.State, pc *txn.PartitionCommit) (ids []int64) {
-		for i := range pc.Tablets {
-			ids = append(ids, s.TabletBackends(pc.PartitionID, pc.Tablets[i].TabletID)...)
-		}
-		return ids
-	}
-	for _, p := range m.publishersOf(t, holders) {
-		p.mu.Lock()
-		for i := range t.Partitions {
-			if pc := &t.Partitions[i]; p.through[pc.PartitionID] >= pc.Version {
-				confirmed = append(confirmed, [2]int64{p.backendID, pc.PartitionID})
-			}
-		}
-		p.mu.Unlock()
-	}
-	return func(backendID int64, pc *txn.PartitionCommit) txn.Publishing {
-		if slices.Contains(confirmed, [2]int64{backendID, pc.PartitionID}) {
-			return txn.Confirmed
-		}
-		return txn.Awaited
 	}
 }
 

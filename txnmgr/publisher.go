@@ -66,6 +66,8 @@ type publisher struct {
 	// through is what the BE confirmed in this term and incarnation.
 	through     map[int64]int64
 	incarnation *incarnation
+	// owed measures how far the BE is behind, by partition.
+	owed map[int64]debt
 	// partly are transactions whose report waits for a partition that the BE has not confirmed.
 	partly map[int64]bool
 }
@@ -85,7 +87,7 @@ func newPublisher(leading context.Context, m *Manager, backendID int64, term uin
 	return &publisher{
 		m: m, backendID: backendID, term: term, leading: leading, tasks: tasks, reports: r, wake: make(chan struct{}, 1), todo: map[int64]bool{}, all: true,
 		busy: map[int64]bool{}, apart: map[int64]time.Duration{}, patience: minPatience,
-		through: map[int64]int64{}, incarnation: newIncarnation(leading), partly: map[int64]bool{},
+		through: map[int64]int64{}, owed: map[int64]debt{}, incarnation: newIncarnation(leading), partly: map[int64]bool{},
 	}
 }
 
@@ -224,6 +226,7 @@ func (p *publisher) scanAll(s *meta.State) []*order {
 		}
 	}
 	maps.DeleteFunc(p.apart, func(id int64, _ time.Duration) bool { return s.Partition(id) == nil })
+	maps.DeleteFunc(p.owed, func(id int64, d debt) bool { return s.Partition(id) == nil || p.through[id] >= d.version })
 	if len(p.partly) == 0 {
 		return nil
 	}

@@ -36,6 +36,8 @@ type Node interface {
 // concurrent use.
 type Catalog struct {
 	Node
+	// Leased reports whether this frontend has a catalog lease. It may be nil.
+	Leased func() bool
 	// SchemaTable finds a table of information_schema, or returns nil.
 	SchemaTable func(db, name string) *meta.Table
 	// Variables are the values of read-only variables that the configuration decides.
@@ -44,6 +46,14 @@ type Catalog struct {
 
 	globals atomic.Pointer[globals]
 	cached  atomic.Pointer[Snapshot]
+}
+
+// RefreshDefinitions is TryCatchUp for accounts, settings and the definitions of tables. Versions and transactions may still lag.
+func (c *Catalog) RefreshDefinitions(ctx context.Context) error {
+	if c.Leased != nil && c.Leased() {
+		return nil
+	}
+	return c.TryCatchUp(ctx)
 }
 
 type globals struct {
@@ -105,6 +115,8 @@ type Snapshot struct {
 	Backends map[int64]*meta.Backend
 	Users    map[string]*meta.User
 	roles    map[string]*meta.Role
+	// Zones has those of the frontends, by server id.
+	Zones map[string]string
 }
 
 // User implements priv.Accounts.
@@ -128,6 +140,10 @@ func (c *Catalog) Snapshot() *Snapshot {
 			return
 		}
 		set = &Snapshot{applied: applied, Index: st.CatalogIndex(), Backends: map[int64]*meta.Backend{}, Users: map[string]*meta.User{}, roles: map[string]*meta.Role{}}
+		set.Zones = map[string]string{}
+		for _, f := range st.Frontends() {
+			set.Zones[f.ID] = f.Site.Zone
+		}
 		for _, u := range st.Users() {
 			set.Users[u.Name] = u
 		}
@@ -135,7 +151,7 @@ func (c *Catalog) Snapshot() *Snapshot {
 			set.roles[r.Name] = r
 		}
 		for _, b := range st.Backends() {
-			set.Routes = append(set.Routes, router.Backend{ID: b.ID, Alive: b.Alive, Decommissioned: b.Decommissioned})
+			set.Routes = append(set.Routes, router.Backend{ID: b.ID, Alive: b.Alive, Decommissioned: b.Decommissioned, Zone: b.Site.Zone})
 			set.Backends[b.ID] = b
 		}
 	})

@@ -34,6 +34,8 @@ type Health struct {
 	Cluster func() (backends []*meta.Backend, self string)
 	// Tell gets the suspects after each poll.
 	Tell func(router.Suspects)
+	// TellBusy gets the backends that have too much work. It may be nil.
+	TellBusy func(ids []int64)
 	// GiveUp ends the calls to a backend that are under way.
 	GiveUp func(*meta.Backend)
 	Logger *slog.Logger
@@ -113,6 +115,9 @@ func (h *Health) publish(v *verdict) {
 	was := h.verdict().suspects
 	h.last.Store(v)
 	h.Tell(v.suspects)
+	if h.TellBusy != nil {
+		h.TellBusy(v.busy)
+	}
 	for id, level := range v.suspects {
 		if level <= was[id] {
 			continue

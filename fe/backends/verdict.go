@@ -42,6 +42,7 @@ type verdict struct {
 	suspects router.Suspects
 	faults   []Fault
 	reach    Reach
+	busy     []int64
 }
 
 func micros(n int64) time.Duration { return time.Duration(n) * time.Microsecond }
@@ -206,6 +207,9 @@ func (v *verdict) measureReach(all []sighting, self string) {
 	usable := slices.DeleteFunc(slices.Clone(all), func(s sighting) bool { return s.Silent || v.suspects.Broken(s.ID) })
 	for _, s := range usable {
 		v.reach.Usable = append(v.reach.Usable, s.ID)
+		if s.Answer.GetBusy() {
+			v.busy = append(v.busy, s.ID)
+		}
 		if !s.misses(self) {
 			v.reach.Mutual = append(v.reach.Mutual, s.ID)
 		}

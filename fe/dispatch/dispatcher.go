@@ -36,6 +36,8 @@ type Dispatcher struct {
 	Pins     Pins
 	Router   *router.Router
 	IDs      *autoid.Filler
+	// Zone is this frontend's.
+	Zone string
 	// Leader calls the leader, which may be this frontend.
 	Leader func() peer.Caller
 	// Unfit says why this frontend must leave table leases to the others. It may be nil.

@@ -270,7 +270,7 @@ func (l *Lease) send(ctx context.Context) error {
 			return err
 		}
 	}
-	be, err := l.d.route(nil, false, l.avoid)
+	be, err := l.d.route(aim{zone: l.d.Zone}, l.avoid)
 	if err != nil {
 		return err
 	}

@@ -207,6 +207,7 @@ func (d *Dispatcher) queryError(tr *translate.Translated, p *plan.Plan, err erro
 // Plan makes a plan for Explain, with the visible versions and the backends of one moment.
 func (d *Dispatcher) Plan(r *Query) (err error) {
 	r.Seed, r.Suspects = d.queries.Add(1), d.Router.Suspects()
+	r.Near = d.Router.Near(d.Zone)
 	r.ran, err = plan.Make(d.Catalog.View, &r.Query)
 	return err
 }

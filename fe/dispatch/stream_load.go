@@ -70,7 +70,7 @@ func (d *Dispatcher) LoadData(ctx context.Context, head *bepb.LoadDataHead, sett
 
 // openLoad returns a backend's first answer to a load. Unless that refuses it, the backend waits for the body.
 func (d *Dispatcher) openLoad(ctx context.Context, head *bepb.LoadDataHead) (be *meta.Backend, stream bepb.Backend_LoadDataClient, reply *bepb.LoadDataReply, err error) {
-	if be, err = d.Redirect(ctx, nil, false); err != nil {
+	if be, err = d.Redirect(ctx, nil, meta.OffMode); err != nil {
 		return nil, nil, nil, err
 	}
 	if stream, err = d.Backends.LoadData(ctx, be); err == nil {

@@ -52,7 +52,7 @@ func (in *inserter) createTableAs(ctx context.Context, id [16]byte, st *ddl.Crea
 	if created.Existed {
 		return w.OK(0, 0, "")
 	}
-	p, err := in.plan(ctx, h)
+	p, err := in.plan(ctx, h, false)
 	if err == nil && p.table.ID != created.ID {
 		err = doriserr.New(doriserr.Conflict, "table %s was replaced before it was filled", h.Table)
 	}

@@ -492,7 +492,7 @@ func TestNobodyIsRedirectedToTheDead(t *testing.T) {
 	must(t, run, "CREATE DATABASE db", "USE db", createT3)
 	var table *meta.Table
 	w.View(func(st *meta.State) { table = st.Tables(0)[0] })
-	for _, group := range []bool{true, false} {
+	for _, group := range []meta.CommitMode{meta.AsyncMode, meta.OffMode} {
 		w.gone = 0
 		be, err := w.server.Dispatch.Redirect(t.Context(), table, group)
 		if err != nil {

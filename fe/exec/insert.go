@@ -156,7 +156,7 @@ func (in *inserter) wasReplaced(ctx context.Context, h *insert.Header, err error
 }
 
 func (in *inserter) loadOnce(ctx context.Context, h *insert.Header, st *statement, w *output) (int64, error) {
-	p, err := in.plan(ctx, h)
+	p, err := in.plan(ctx, h, st.token.Key != 0)
 	if err == nil {
 		err = in.txns.checkWritable()
 	}

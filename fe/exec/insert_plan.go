@@ -28,8 +28,8 @@ type insertPlan struct {
 
 // plan finds the table of a header and maps its columns. For the header of the last statement, plan makes only a few
 // comparisons, unless the table has changed. It works without a leader, since backends check each load again.
-func (in *inserter) plan(ctx context.Context, h *insert.Header) (*insertPlan, error) {
-	if err := in.srv.Catalog.TryCatchUp(ctx); err != nil {
+func (in *inserter) plan(ctx context.Context, h *insert.Header, hasToken bool) (*insertPlan, error) {
+	if err := in.catchUp(ctx, h, hasToken); err != nil {
 		return nil, err
 	}
 	dbName := cmp.Or(h.DB, in.vars.DB)
@@ -73,6 +73,14 @@ func (in *inserter) plan(ctx context.Context, h *insert.Header) (*insertPlan, er
 	}
 	*p = insertPlan{header: h, at: at, user: in.vars.User, db: dbName, table: t, database: db, target: target, partial: partial}
 	return p, nil
+}
+
+// catchUp relies on a catalog lease only for plain INSERTs, since commits change tokens and overwritten partitions in spite of leases.
+func (in *inserter) catchUp(ctx context.Context, h *insert.Header, hasToken bool) error {
+	if hasToken || h.Select || h.Overwrite || len(h.Partitions) > 0 || in.vars.Bool("enable_strong_consistency_read") {
+		return in.srv.Catalog.TryCatchUp(ctx)
+	}
+	return in.srv.Catalog.RefreshDefinitions(ctx)
 }
 
 // checkOmitted checks the columns that an INSERT into a UNIQUE KEY table leaves out.
@@ -158,7 +166,7 @@ func (in *inserter) explain(ctx context.Context, id [16]byte, sql []byte) ([]str
 	if err != nil {
 		return nil, err
 	}
-	p, err := in.plan(ctx, h)
+	p, err := in.plan(ctx, h, false)
 	if err != nil {
 		return nil, err
 	}

@@ -43,7 +43,7 @@ func (s *Session) Prepare(ctx context.Context, sent []byte) (_ mysql.Statement, 
 		if err != nil {
 			return nil, err
 		}
-		c, err := s.inserts.plan(ctx, p.Header)
+		c, err := s.inserts.plan(ctx, p.Header, false)
 		if err != nil {
 			return nil, err
 		}

@@ -87,7 +87,7 @@ func (in *inserter) readRider(ctx context.Context, next *rider, mode meta.Commit
 	if own, _ := in.commitMode(table, h, fromLiterals); own != mode {
 		return false
 	}
-	p, err := in.plan(ctx, h)
+	p, err := in.plan(ctx, h, false)
 	if err != nil || p.table != table || in.checkOmitted(p) != nil {
 		return false
 	}

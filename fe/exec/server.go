@@ -87,7 +87,7 @@ var errNotProved = errors.New("the client has not proved its password")
 
 // Credential implements mysql.Handler. It also works without a leader, so that users can log in to see what is wrong.
 func (s *Server) Credential(ctx context.Context, user string, remote net.Addr) (c mysql.Credential, found bool, err error) {
-	if err := s.Catalog.TryCatchUp(ctx); err != nil {
+	if err := s.Catalog.RefreshDefinitions(ctx); err != nil {
 		return c, false, err
 	}
 	s.Catalog.View(func(st *meta.State) {

@@ -57,6 +57,7 @@ func (s *Server) checkLogin(r *http.Request) (user string, err error) {
 		return a.user, a.err
 	}
 	c := credentials(r)
+	c.ForLoad = strings.HasSuffix(r.Pattern, "/_stream_load")
 	if c.Token != "" {
 		return s.o.Frontend.Authenticate(r.Context(), c)
 	}

@@ -86,6 +86,8 @@ type Credentials struct {
 	Password string
 	// Token is the cluster token from the header of that name.
 	Token string
+	// ForLoad says that the request will read no more than accounts and the definitions of tables.
+	ForLoad bool
 }
 
 // TableState is what routing needs to know of a table.
@@ -98,9 +100,8 @@ type TableState struct {
 // RouteRequest asks for the BE of a load.
 type RouteRequest struct {
 	DB, Table string
-	// GroupCommit is true if the load may join a group: by header or, without
-	// one, by the table's property.
-	GroupCommit bool
+	// Mode is that of the header or, without one, of the table.
+	Mode meta.CommitMode
 }
 
 // Endpoint is an HTTP address. IPv6 hosts are without brackets.

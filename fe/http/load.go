@@ -76,13 +76,13 @@ func (s *Server) redirectTo(w http.ResponseWriter, r *http.Request, db, table st
 		return because(noLightChange)
 	}
 	// Group loads go where the others of their table go.
-	group := t.Props.CommitModeOf(header, false) != meta.OffMode
-	to, be, err := s.choose(r, RouteRequest{DB: db, Table: table, GroupCommit: group})
+	mode = t.Props.CommitModeOf(header, false)
+	to, be, err := s.choose(r, RouteRequest{DB: db, Table: table, Mode: mode})
 	if err != nil {
 		return because(err.Error())
 	}
 	uri := target(r.RequestURI)
-	if group && !stream && to != be && s.o.Limits().BEForward {
+	if mode != meta.OffMode && !stream && to != be && s.o.Limits().BEForward {
 		uri = forwarded(uri, be)
 	}
 	if s.policyOf(r) == policyProxy && route.Unframed(r) {

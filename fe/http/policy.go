@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/internal/tcp"
+	"dorisgo/meta"
 )
 
 // The policies that choose which of a backend's addresses a load is redirected to,
@@ -45,7 +46,7 @@ func (s *Server) policyOf(r *http.Request) string {
 func (s *Server) choose(r *http.Request, q RouteRequest) (address, be Endpoint, err error) {
 	policy := s.policyOf(r)
 	if policy == policyRandom {
-		q.GroupCommit = false
+		q.Mode = meta.OffMode
 	}
 	if err := checkPolicy(policy); err != nil {
 		return address, be, err

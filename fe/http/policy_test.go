@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"dorisgo/meta"
 	"dorisgo/meta/priv"
 )
 
@@ -69,7 +70,7 @@ func TestRedirectPolicies(t *testing.T) {
 			if got != tt.want && body != `{"status":"FAILED","msg":"`+tt.want+`"}` {
 				t.Errorf("%q %s, want %s", header["location"], body, tt.want)
 			}
-			if random := tt.header == "random-be"; f.asked.DB != "" && f.asked.GroupCommit == random {
+			if random := tt.header == "random-be"; f.asked.DB != "" && (f.asked.Mode == meta.OffMode) != random {
 				t.Errorf("asked %+v", f.asked)
 			}
 		})

@@ -338,12 +338,12 @@ func TestRedirect(t *testing.T) {
 func TestGroupLoadsAreRoutedTogether(t *testing.T) {
 	for _, tt := range []struct {
 		header, property string
-		want             bool
-	}{{"", "", false}, {"", "async_mode", true}, {"off_mode", "async_mode", false}, {"Sync_Mode", "off_mode", true}} {
+		want             meta.CommitMode
+	}{{"", "", meta.OffMode}, {"", "async_mode", meta.AsyncMode}, {"off_mode", "async_mode", meta.OffMode}, {"Sync_Mode", "off_mode", meta.SyncMode}} {
 		f := &fakeFrontend{t: TableState{Props: meta.Properties{GroupCommitMode: tt.property}}}
 		addr := start(t, f, 1<<30)
 		res, _ := ask(t, "PUT", "http://"+addr+"/api/db/t3/_stream_load", "root", "", nil, "group_commit", tt.header)
-		if want := (RouteRequest{DB: "db", Table: "t3", GroupCommit: tt.want}); res.StatusCode != 307 || f.asked != want {
+		if want := (RouteRequest{DB: "db", Table: "t3", Mode: tt.want}); res.StatusCode != 307 || f.asked != want {
 			t.Errorf("%d %+v, want %+v", res.StatusCode, f.asked, want)
 		}
 	}

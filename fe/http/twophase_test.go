@@ -3,6 +3,8 @@ package fehttp
 import (
 	"errors"
 	"testing"
+
+	"dorisgo/meta"
 )
 
 // TestSecondPhaseIsRedirected to any backend, whatever became of the table.
@@ -27,7 +29,7 @@ func TestSecondPhaseIsRedirected(t *testing.T) {
 		if res.StatusCode != tt.status || res.Header.Get("Location") != tt.location || body != tt.body {
 			t.Errorf("%s: %d, %q, %s", tt.name, res.StatusCode, res.Header.Get("Location"), body)
 		}
-		if f.asked.GroupCommit {
+		if f.asked.Mode != meta.OffMode {
 			t.Errorf("%s: routed as group commit: %+v", tt.name, f.asked)
 		}
 	}

@@ -67,6 +67,8 @@ type Config struct {
 	NoteWriter func(tableID int64)
 	// Unfit is why backends should follow the catalog of another FE; nil is never.
 	Unfit func() error
+	// GrantLease is that of raftfsm.Node.
+	GrantLease func() bool
 	// Log may be nil. Backends are then not asked what they remember of the log.
 	Log Log
 	// DeadAfter is the silence after which a backend counts as dead.
@@ -494,8 +496,12 @@ func partitionPB(p *txn.PartitionCommit) *fepb.PartitionWrite {
 
 // ReadIndex implements fepb.FrontendServer.
 func (s *Server) ReadIndex(ctx context.Context, r *fepb.ReadIndexRequest) (*fepb.ReadIndexReply, error) {
+	leased := false
+	if r.Lease {
+		leased = s.cfg.GrantLease()
+	}
 	index, err := s.node.ReadIndex(ctx, r.Strong)
-	return &fepb.ReadIndexReply{Index: index, Term: s.node.Term()}, s.fail(err)
+	return &fepb.ReadIndexReply{Index: index, Term: s.node.Term(), Leased: leased}, s.fail(err)
 }
 
 // CatalogIndex implements fepb.FrontendServer.

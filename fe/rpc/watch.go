@@ -38,8 +38,8 @@ func (s *Server) WatchCatalog(r *fepb.WatchCatalogRequest, stream fepb.Frontend_
 			return stream.Context().Err()
 		case <-changed:
 		case <-ticks:
-			// An FE that is unfit, or hears of no leader, may be cut off from the log: the
-			// copy is then better followed elsewhere. Others show by a word that they live.
+			// A sick or leaderless FE may be cut off from the log, so the BE should get its
+			// catalog elsewhere. A sound FE sends an empty event as a heartbeat.
 			if s.node.Leader() == "" || s.cfg.Unfit != nil && s.cfg.Unfit() != nil {
 				return doriserr.ToStatus(peer.NotLeaderError(""))
 			}

@@ -82,7 +82,10 @@ var mutations = []mutation{
 
 	{"linearizable-reads: a later leader's index says nothing of these entries", "raftfsm/committed.go", `c.stored.Term < c.known.Term`, `false`, "raftfsm", "TestCommitNotices"},
 
-	{"small-commits: the answer waits for the publish", "txnmgr/manager.go", `(!small || s.Readable(t, published))`, `(!small || published != nil)`, "test/sim", "TestASmallLoadWaitsForItsPublish"},
+	{"catalog-leases: a change waits for them", "raftfsm/catalog_lease.go", `return time.Until(g.until)`, `return 0`, "test/sim", "TestChangesHoldAtOnceOnLeasedFollowers"},
+	{"catalog-leases: a new leader waits for the old ones", "raftfsm/catalog_lease.go", `if leased {`, `if false {`, "test/sim", "TestChangesHoldAtOnceOnLeasedFollowers"},
+	{"small-commits: writers wait for far replicas that lag", "txnmgr/progress.go", `time.Since(owed.since) > maxLag`, `false`, "test/sim", "TestWritersWaitForFarReplicasThatLag"},
+	{"small-commits: the answer waits for the publish", "txnmgr/manager.go", `(!small || s.Readable(t, published.in(s, m.cfg.Zone)))`, `(!small || published != nil)`, "test/sim", "TestASmallLoadWaitsForItsPublish"},
 	{"small-commits: a full disk publishes what is visible", "storage/publish.go", ` && !p.readersAwait()`, ``, "storage", "TestAVisibleVersionIsPublishedOnAFullDisk"},
 	{"drafts: a request has one transaction", "meta/txn/draft.go", `b.requests[request] == 0 && labels[label] == 0`, `len(labels) >= 0`, "meta", "TestARefusedDraftChangesNothing"},
 	{"drafts: a forgotten request is not stored again", "meta/txn/draft.go", `max(b.forgottenBefore, b.clock-DraftLifeMs)`, `b.clock-DraftLifeMs`, "meta", "TestARefusedDraftChangesNothing"},

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"dorisgo/doriserr"
@@ -23,7 +24,11 @@ type Queue struct {
 
 	once             sync.Once
 	all, heavy, cold *share.Queue
+	present          atomic.Int64
 }
+
+// Len counts the statements that run or wait.
+func (q *Queue) Len() int { return int(q.present.Load()) }
 
 // maxHeavy is how many statements that gather large tables share the engine's memory.
 const maxHeavy = 2
@@ -50,7 +55,9 @@ func (q *Queue) enter(ctx context.Context, user string, d demand) (leave func(),
 		defer cancel()
 	}
 	var held []func()
+	q.present.Add(1)
 	leave = func() {
+		q.present.Add(-1)
 		for _, leaveOne := range held {
 			leaveOne()
 		}

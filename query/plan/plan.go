@@ -44,6 +44,8 @@ type Query struct {
 	Avoid *Avoid
 	// Suspects are backends that are used only where nothing better is left.
 	Suspects router.Suspects
+	// Near are preferred among equally sound backends.
+	Near router.Near
 	// Run fetches the values of runtime filters, outside of the view. If it is nil, they are planned but not applied.
 	Run Runner
 }
@@ -69,7 +71,7 @@ func (p *Plan) TabletOn(backend int64) (table int64, t *bepb.ScanTablet) {
 	return table, t
 }
 
-// Make plans a statement. It calls view once, so that all versions are of one moment, and
+// Make plans a statement. It takes all versions from one call of view, and
 // does the work that may take long afterwards: a view holds up all commits. Each tablet is
 // read on a live backend that has all of its versions. A tablet that no backend can read
 // fails the query with NoBackend and is named.
@@ -83,6 +85,11 @@ func Make(view func(func(*meta.State)), q *Query) (_ *Plan, err error) {
 		return nil, err
 	}
 	r.at = r.coordinating.ID
+	if r.outgrowsZone() {
+		anywhere := *q
+		anywhere.Near = router.Near{}
+		return Make(view, &anywhere)
+	}
 	r.filter()
 	root := q.Statement.Whole()
 	if !r.readsAll(r.at) {

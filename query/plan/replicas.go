@@ -52,6 +52,8 @@ type tablet struct {
 	id, version int64
 	slot        slot
 	holders     []int64
+	// alternatives says that another plan could read the tablet elsewhere, perhaps in another zone.
+	alternatives bool
 }
 
 func (t *tablet) heldBy(id int64) bool { return slices.Contains(t.holders, id) }
@@ -59,7 +61,7 @@ func (t *tablet) heldBy(id int64) bool { return slices.Contains(t.holders, id) }
 // on is the tablet read on one of the backends.
 func (t *tablet) on(id int64) *bepb.ScanTablet {
 	return &bepb.ScanTablet{
-		PartitionId: t.part.ID, TabletId: t.id, Version: t.version, BackendId: id, Alternatives: len(t.holders) > 1,
+		PartitionId: t.part.ID, TabletId: t.id, Version: t.version, BackendId: id, Alternatives: t.alternatives,
 	}
 }
 
@@ -132,10 +134,13 @@ func (r *reader) table(i int) error {
 			if err != nil {
 				return err
 			}
-			r.tables[i] = append(r.tables[i], &tablet{part, tb.ID, v.Visible, slot{n, tb.Bucket}, on})
+			r.tables[i] = append(r.tables[i], &tablet{part, tb.ID, v.Visible, slot{n, tb.Bucket}, on, len(on) > 1})
 		}
 	}
 	r.apart[i] = t.Partitioned() && (t.Props.ColocateWith == "" || !gather(r.tables[i]))
+	for _, tb := range r.tables[i] {
+		tb.holders = r.Nearest(r.st, tb.holders)
+	}
 	return nil
 }
 
@@ -219,7 +224,7 @@ func (r *reader) coordinator() *meta.Backend {
 		}
 	}
 	// A suspect is among the holders only where it is needed, and other backends may not reach it.
-	best = r.Suspects.Least(best)
+	best = r.Nearest(r.st, r.Suspects.Least(best))
 	return r.st.Backend(best[r.Seed%uint64(len(best))])
 }
 

@@ -130,7 +130,7 @@ func (rt *router) route(st *meta.State, q *plan.Query, at Versions, r *Read) err
 			return err
 		}
 		scan := &bepb.ScanTablet{PartitionId: share.part.ID, TabletId: share.tablet.ID, Version: version, Alternatives: len(holders) > 1}
-		rt.callTo(st, holders, share.tablet.ID).add(r, &bepb.TabletLookup{Tablet: scan, Keys: share.keys})
+		rt.callTo(st, q.Nearest(st, holders), share.tablet.ID).add(r, &bepb.TabletLookup{Tablet: scan, Keys: share.keys})
 	}
 	return nil
 }

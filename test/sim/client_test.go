@@ -19,6 +19,8 @@ import (
 type client struct {
 	c    *cluster
 	name string
+	// user has no password.
+	user string
 	// database is that of its loads.
 	database string
 	// fe is an index of the cluster's.
@@ -40,7 +42,7 @@ type client struct {
 func (c *cluster) client() *client {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	cl := &client{c: c, name: fmt.Sprint("client", len(c.clients)), database: "d", fe: len(c.clients) % len(c.fe), maxWait: 30 * time.Second}
+	cl := &client{c: c, name: fmt.Sprint("client", len(c.clients)), user: "root", database: "d", fe: len(c.clients) % len(c.fe), maxWait: 30 * time.Second}
 	cl.http = &http.Client{
 		Transport:     &http.Transport{DialContext: c.users.dial, ExpectContinueTimeout: time.Second},
 		CheckRedirect: func(r *http.Request, _ []*http.Request) error { r.SetBasicAuth("root", ""); return nil },
@@ -96,7 +98,7 @@ func (cl *client) connect(ctx context.Context) error {
 		return nil
 	}
 	cfg := mysql.NewConfig()
-	cfg.User, cfg.Addr, cfg.DialFunc, cfg.Logger = "root", cl.c.fe[cl.fe].addr(mysqlPort), cl.c.users.dial, &mysql.NopLogger{}
+	cfg.User, cfg.Addr, cfg.DialFunc, cfg.Logger = cl.user, cl.c.fe[cl.fe].addr(mysqlPort), cl.c.users.dial, &mysql.NopLogger{}
 	connector, err := mysql.NewConnector(cfg)
 	if err != nil {
 		return err

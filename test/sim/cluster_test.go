@@ -40,6 +40,8 @@ type settings struct {
 	// zones has a letter for each backend in the order of their joining, and repeats for later ones. If it
 	// is empty, there are three backends and no node has a zone.
 	zones string
+	// apart is what a message between zones takes in addition.
+	apart time.Duration
 	// brief ends the run once the cluster has recovered, at any level of effort.
 	brief bool
 
@@ -213,6 +215,7 @@ func (c *cluster) found() {
 		c.feKeys = append(slices.Clip(c.feKeys), meta.ConfigHoldLevel+"=true")
 	}
 	c.net = newNetwork(c.random("network"), c.delay)
+	c.net.apart = c.apart
 	c.users = newIncarnation(c.newNode("client", 100))
 	for i := 1; i <= 3; i++ {
 		n := c.newNode(fmt.Sprint("fe", i), 100+i)

@@ -23,13 +23,18 @@ type network struct {
 	mu    sync.Mutex
 	rng   *rand.Rand
 	delay time.Duration
-	hosts map[netip.Addr]*node
-	links map[[2]*node]*link
-	ports map[netip.AddrPort]*listener
+	// apart is added between zones, and crossed counts what is sent there.
+	apart   time.Duration
+	crossed traffic
+	hosts   map[netip.Addr]*node
+	links   map[[2]*node]*link
+	ports   map[netip.AddrPort]*listener
 	// conns are the ends that are open, oldest first.
 	conns []*conn
 	port  uint16
 }
+
+type traffic struct{ messages, bytes int }
 
 func newNetwork(rng *rand.Rand, delay time.Duration) *network {
 	return &network{rng: rng, delay: delay, hosts: map[netip.Addr]*node{}, links: map[[2]*node]*link{}, ports: map[netip.AddrPort]*listener{}}
@@ -39,6 +44,8 @@ func newNetwork(rng *rand.Rand, delay time.Duration) *network {
 type link struct {
 	// What is sent takes between delay and twice that, and stall on top.
 	delay, stall time.Duration
+	// distance is the fixed time of a link between zones.
+	distance time.Duration
 	// cut holds back what is sent, since TCP repeats it until the link is mended.
 	cut bool
 	// refuses fails the dials in this direction. Connections that the other host has dialled still work.
@@ -49,20 +56,23 @@ type link struct {
 
 func (l *link) admits(port uint16) bool { return !l.refuses || port == l.allows }
 
-func (l *link) mend() { *l = link{delay: l.delay} }
+func (l *link) mend() { *l = link{delay: l.delay, distance: l.distance} }
 
 // link, like all that follows without a lock of its own, needs mu.
 func (n *network) link(from, to *node) *link {
 	l := n.links[[2]*node{from, to}]
 	if l == nil {
 		l = &link{delay: n.delay}
+		if n.apart > 0 && from != nil && to != nil && from.zone != "" && to.zone != "" && from.zone != to.zone {
+			l.distance = n.apart
+		}
 		n.links[[2]*node{from, to}] = l
 	}
 	return l
 }
 
 func (n *network) takes(l *link) time.Duration {
-	return l.stall + l.delay + time.Duration(n.rng.Int64N(int64(l.delay)))
+	return l.stall + l.distance + l.delay + time.Duration(n.rng.Int64N(int64(l.delay)))
 }
 
 // change changes a link, and has the readers behind it look again.
@@ -320,6 +330,10 @@ type segment struct {
 }
 
 func (c *conn) receive(s segment, late time.Duration) {
+	if c.from.distance > 0 {
+		c.net.crossed.messages++
+		c.net.crossed.bytes += len(s.data)
+	}
 	s.at = time.Now().Add(c.net.takes(c.from) + late)
 	if c.queue = append(c.queue, s); len(c.queue) == 1 {
 		c.wake()
@@ -387,8 +401,11 @@ func (c *conn) take(b []byte) (int, error) {
 
 var helloService = regexp.MustCompile(`"service":"([^"]*)"`)
 
-// pingMessage is the empty message of a connection that has nothing to say.
-const pingMessage = "\x00\x00\x00\x00"
+// pingMessage is the empty message of a connection that has nothing to say. Between zones it has a frame.
+const (
+	pingMessage = "\x00\x00\x00\x00"
+	framedPing  = "\x04\x00\x00\x00" + pingMessage
+)
 
 func (c *conn) Write(b []byte) (int, error) {
 	o := c.message(b)
@@ -416,7 +433,7 @@ func (c *conn) message(b []byte) *op {
 		c.greets--
 		return nil
 	}
-	if string(b) == pingMessage || c.err != nil {
+	if string(b) == pingMessage || string(b) == framedPing || c.err != nil {
 		return nil
 	}
 	return &op{event: event{c.sends, c.incarnation.node, c.peer.incarnation.node, c.service}}

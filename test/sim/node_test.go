@@ -58,6 +58,8 @@ type node struct {
 	destroyed   bool
 	// leaving is set before a backend is dropped while it runs, which is a reason to end.
 	leaving atomic.Bool
+	// saturated has a backend's processors work all the time.
+	saturated atomic.Bool
 }
 
 // incarnation is a process from its start to its end.
@@ -288,6 +290,12 @@ func (l *incarnation) startBackend(pool *peer.Pool, log *slog.Logger) (process, 
 	}
 	cfg.FS, cfg.NoQueries = l.disk, true
 	cfg.DialKafka, cfg.DialS3 = l.dial, l.dial
+	cfg.CPUTime = func() time.Duration {
+		if n.saturated.Load() {
+			return time.Since(c.history.began)
+		}
+		return 0
+	}
 	s := &cfg.Storage
 	s.BallastBytes, s.MemTableBytes, s.CacheBytes = -1, 256<<10, 1<<20
 	s.SyncAtOnce = true

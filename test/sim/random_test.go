@@ -124,6 +124,7 @@ func randomSettings(seed uint64) settings {
 	if rng.IntN(2) == 0 { // more rounds of retention meet the faults
 		s.feKeys = []string{"dynamic_partition_check_interval_seconds=5"}
 	}
+	s.apart = oneOf(rng, 0, time.Millisecond, 10*time.Millisecond)
 	return s
 }
 

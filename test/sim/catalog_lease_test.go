@@ -1,0 +1,75 @@
+package sim
+
+import (
+	"testing"
+	"time"
+
+	"dorisgo/rpc/peer"
+)
+
+// A follower with a catalog lease hears of each change late, and must still know of it as soon as it is answered.
+func TestChangesHoldAtOnceOnLeasedFollowers(t *testing.T) {
+	const columns = " DISTRIBUTED BY HASH(k) BUCKETS 1"
+	s := distant
+	s.apart = 2 * time.Millisecond
+	for name, before := range map[string]func(c *cluster, holder *node){
+		"same-leader": func(*cluster, *node) {},
+		"new-leader": func(c *cluster, holder *node) {
+			for _, n := range c.followers() {
+				if n != holder {
+					c.handOver(n)
+				}
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, s, func(c *cluster) {
+				holder, admin := c.followers()[0], c.client()
+				admin.mustExec("CREATE USER writer")
+				admin.mustExec("CREATE TABLE d.t (k INT)" + columns)
+				admin.mustExec("CREATE TABLE d.wide (k INT, a INT, b INT)" + columns)
+				writer := c.clientOf(holder)
+				writer.user = "writer"
+				for _, step := range []struct {
+					change, then string
+					works        bool
+				}{
+					{"GRANT LOAD_PRIV ON d.* TO writer", "INSERT INTO d.t VALUES (1)", true},
+					{"ALTER TABLE d.t ADD COLUMN a INT", "INSERT INTO d.t VALUES (2, 2)", true},
+					{"ALTER TABLE d.t REPLACE WITH TABLE wide", "INSERT INTO d.t VALUES (3, 3, 3)", true},
+					{"REVOKE LOAD_PRIV ON d.* FROM writer", "INSERT INTO d.t VALUES (4, 4, 4)", false},
+					{"DROP USER writer", "SET autocommit = 1", false},
+				} {
+					time.Sleep(time.Second)
+					c.until(grace, "the follower has a lease", holder.frontend().Raft.HasCatalogLease)
+					late := c.whenever(event{kind: request, peer: holder, name: peer.RaftService}, func(o *op) { o.delay = 100 * time.Millisecond })
+					before(c, holder)
+					c.clientOf(c.leader()).mustExec(step.change)
+					if err := writer.exec(step.then); (err == nil) != step.works {
+						c.problem("after %s, %s gives %v", step.change, step.then, err)
+					}
+					writer.close()
+					late.disarm()
+				}
+			})
+		})
+	}
+}
+
+func TestALostLeaseDelaysOneChange(t *testing.T) {
+	simulate(t, distant, func(c *cluster) {
+		admin, holder := c.clientOf(c.leader()), c.followers()[0]
+		c.until(grace, "the follower has a lease", holder.frontend().Raft.HasCatalogLease)
+		c.isolate(holder)
+		start := time.Now()
+		for _, name := range []string{"a", "b", "c", "d"} {
+			admin.mustExec("CREATE USER " + name)
+			if holder.frontend().Raft.HasCatalogLease() {
+				c.problem("the follower still trusts its catalog")
+			}
+		}
+		if took := time.Since(start); took > time.Second {
+			c.problem("four changes took %s", took)
+		}
+	})
+}
