@@ -13,7 +13,7 @@ import (
 func TestARestoreAvoidsABrokenBackend(t *testing.T) {
 	for replicas, needed := range map[int32]bool{2: false, 3: true} {
 		l := upkeeptest.New(t, meta.FeatureLevel)
-		saved := upkeeptest.New(t, meta.FeatureLevel).Create(meta.DuplicateKeys, meta.Properties{}, -2, -1, 0)
+		saved := upkeeptest.New(t, meta.FeatureLevel).Create(meta.DuplicateKeys, meta.Properties{}, -2, 0)
 		saved.Props.ReplicationNum = replicas
 		p := &restoration{manifest: &bepb.Manifest{}, tables: []*meta.Table{saved}, backends: map[int64]*meta.Backend{}}
 		broken := l.BackendIDs[0]

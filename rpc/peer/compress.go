@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -9,7 +10,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/DataDog/zstd"
+	"github.com/klauspost/compress/zstd"
 )
 
 // Clouds bill for the bytes that cross zones, so such connections carry frames after their hello. A frame is a length of
@@ -52,8 +53,8 @@ type compressed struct {
 
 // Write implements net.Conn.
 func (c *compressed) Write(b []byte) (written int, _ error) {
-	w := codecs.Get().(*codec)
-	defer codecs.Put(w)
+	w := framers.Get().(*framer)
+	defer framers.Put(w)
 	for part := range slices.Chunk(b, maxFrame) {
 		if _, err := c.Conn.Write(w.encode(part)); err != nil {
 			return written, err
@@ -63,44 +64,40 @@ func (c *compressed) Write(b []byte) (written int, _ error) {
 	return written, nil
 }
 
-// codec is pooled, since a node of a large cluster has thousands of connections.
-type codec struct {
-	zstd           zstd.Ctx
-	frame, scratch []byte
+// framer is pooled, since a node of a large cluster has thousands of connections.
+type framer struct {
+	zstd  *zstd.Encoder
+	small bytes.Buffer
+	frame []byte
 }
 
-var codecs = sync.Pool{New: func() any { return new(codec) }}
+var framers = sync.Pool{New: func() any { return new(framer) }}
 
-func (c *codec) prepare() {
-	if c.zstd == nil {
-		c.zstd, c.scratch = zstd.NewCtx(), make([]byte, zstd.CompressBound(maxFrame))
-	}
-}
+// zstd's constructors fail only for wrong options.
+var decoder, _ = zstd.NewReader(nil, zstd.WithDecoderConcurrency(0), zstd.WithDecoderMaxMemory(maxFrame))
 
 // encode returns a frame that is valid until the next call. Bytes that do not shrink, such as finished files, stay as they are.
-func (c *codec) encode(b []byte) []byte {
+func (f *framer) encode(b []byte) []byte {
 	var flag uint32
 	if len(b) >= minCompressed {
-		c.prepare()
-		small, err := c.zstd.CompressLevel(c.scratch, b, zstd.BestSpeed)
-		if err == nil && len(small) < len(b) {
-			b, flag = small, compressedBit
+		err := f.compress(b)
+		if err == nil && f.small.Len() < len(b) {
+			b, flag = f.small.Bytes(), compressedBit
 		}
 	}
-	c.frame = append(binary.LittleEndian.AppendUint32(c.frame[:0], uint32(len(b))|flag), b...)
-	return c.frame
+	f.frame = append(binary.LittleEndian.AppendUint32(f.frame[:0], uint32(len(b))|flag), b...)
+	return f.frame
 }
 
-// appendExpanded fails for a body that expands beyond maxFrame.
-func appendExpanded(to, body []byte) ([]byte, error) {
-	c := codecs.Get().(*codec)
-	defer codecs.Put(c)
-	c.prepare()
-	n, err := c.zstd.DecompressInto(c.scratch[:maxFrame], body)
-	if err != nil {
-		return nil, fmt.Errorf("a compressed frame is damaged: %w", err)
+// compress avoids EncodeAll, whose channel could not pass from one bubble of testing/synctest to the next.
+func (f *framer) compress(b []byte) error {
+	if f.zstd == nil {
+		f.zstd, _ = zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(maxFrame), zstd.WithEncoderConcurrency(1))
 	}
-	return append(to, c.scratch[:n]...), nil
+	f.small.Reset()
+	f.zstd.ResetContentSize(&f.small, int64(len(b)))
+	_, err := f.zstd.Write(b)
+	return errors.Join(err, f.zstd.Close())
 }
 
 // Read implements net.Conn. A deadline within a frame loses nothing.
@@ -132,9 +129,9 @@ func (c *compressed) nextFrame() error {
 	}
 	body := frame[lengthBytes:]
 	if length&compressedBit != 0 {
-		body, err = appendExpanded(c.expanded[:0], body)
+		body, err = decoder.DecodeAll(body, c.expanded[:0])
 		if err != nil {
-			return err
+			return fmt.Errorf("a compressed frame is damaged: %w", err)
 		}
 		c.expanded = body
 	}

@@ -68,6 +68,8 @@ func TestBadFramesEndTheConnection(t *testing.T) {
 	frame := func(length uint32, body string) []byte {
 		return append(binary.LittleEndian.AppendUint32(nil, length), body...)
 	}
+	flipped := compressAll(bytes.Repeat([]byte("GET /orders"), minCompressed))
+	flipped[bytes.Index(flipped, []byte("GET"))] ^= 1
 	for name, c := range map[string]struct {
 		wire []byte
 		want string
@@ -75,8 +77,9 @@ func TestBadFramesEndTheConnection(t *testing.T) {
 		"cut":             {frame(9, "abc"), io.ErrUnexpectedEOF.Error()},
 		"empty":           {frame(compressedBit, ""), "must have"},
 		"too long":        {frame(maxFrame+1, ""), "must have"},
+		"a flipped bit":   {flipped, "damaged"},
 		"no zstd":         {frame(compressedBit|8, "abcdefgh"), "damaged"},
-		"expands too far": {new(codec).encode(make([]byte, maxFrame+1)), "damaged"},
+		"expands too far": {new(framer).encode(make([]byte, maxFrame+1)), "damaged"},
 	} {
 		if got, err := expandAll(c.wire); len(got) > 0 || err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %d bytes and %v, want %q", name, len(got), err, c.want)
