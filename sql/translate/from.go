@@ -270,10 +270,14 @@ func (b *binder) join(j *syntax.Join, sc *scope) *expr.Node {
 // sealJoin drops the hidden columns that the engine adds to an operand of an outer join for subqueries in ON.
 // The engine's merge join would take them for other columns in its unmatched rows.
 func sealJoin(operand syntax.Table, sql *expr.Node, sc *scope) *expr.Node {
-	if !bareJoin(operand) || !sc.subqueryInOn {
+	if !severalTables(operand) || !sc.subqueryInOn {
 		return sql
 	}
-	return expr.SQL("$1 LEFT JOIN (SELECT 1) ON TRUE", sql)
+	sql = expr.SQL("$1 LEFT JOIN (SELECT 1) ON TRUE", sql)
+	if bareJoin(operand) {
+		return sql
+	}
+	return expr.SQL("($1)", sql) // the operand was in parentheses
 }
 
 // usingNames are the columns that a join merges.

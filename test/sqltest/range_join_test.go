@@ -175,7 +175,10 @@ func TestOuterRangeJoinAfterASubqueryInOn(t *testing.T) {
 	t.Parallel()
 	r := newRunner(t)
 	const marked, few = "users a LEFT JOIN (SELECT 2 two) x ON a.id * 2 IN (SELECT id FROM users)", "(SELECT id FROM users WHERE id < 3) b"
-	for _, from := range []string{marked + " LEFT JOIN " + few, marked + " FULL JOIN " + few, few + " RIGHT JOIN (" + marked + ")"} {
+	for _, from := range []string{
+		marked + " LEFT JOIN " + few, marked + " FULL JOIN " + few, few + " RIGHT JOIN (" + marked + ")",
+		"(" + marked + ") LEFT JOIN " + few, "((" + marked + ")) FULL JOIN " + few,
+	} {
 		q := r.overManyUsers("SELECT count(a.id), sum(two), sum(b.id) FROM " + from + " ON a.id < b.id")
 		if _, rows := r.all(q); textRows(rows)[0] != "2001 | 2002 | 5" {
 			t.Errorf("%s gives %s", q.SQL, textRows(rows)[0])
