@@ -67,8 +67,8 @@ func openInstance(o Options) (*instance, error) {
 	}
 	in := &instance{db: db, tempDir: o.TempDir, memory: o.MemoryLimitBytes, reserved: o.Reserved, spare: o.spare, refs: 1, closed: make(chan struct{})}
 	in.disabled = map[string]int{}
-	if o.small {
-		in.disabled[idleOptimizers] = 1
+	if list := o.disabledOptimizers(); list != "" {
+		in.disabled[list] = 1
 	}
 	c, err := in.connect()
 	if err != nil {

@@ -3,6 +3,7 @@ package duck
 import (
 	"cmp"
 	"context"
+	"runtime"
 	"strings"
 
 	"github.com/duckdb/duckdb-go/v2/mapping"
@@ -11,6 +12,20 @@ import (
 // fragileOptimizers may fail an assertion together. In DuckDB 2.0.1, join_elimination fails on the rewrite
 // of a DISTINCT aggregate whose value a correlated subquery does not need.
 const fragileOptimizers = cteOptimizers + ",join_elimination"
+
+// linkerCorrectsSums says that sum_linux.cc is part of the program. A test changes it.
+var linkerCorrectsSums = runtime.GOOS == "linux"
+
+// disabledOptimizers returns the optimizers that are off for the whole life of an instance.
+func (o Options) disabledOptimizers() string {
+	switch {
+	case o.small:
+		return idleOptimizers // includes statistics_propagation
+	case !linkerCorrectsSums:
+		return "statistics_propagation" // the source of the wrong bounds that sum_linux.cc describes
+	}
+	return ""
+}
 
 // plan submits a statement. The caller destroys the result, also after an error.
 func (c *conn) plan(sql string) (pending mapping.PendingResult, err error) {

@@ -82,9 +82,9 @@ func (o Options) settings() []string {
 	if o.SpillLimitBytes > 0 {
 		spill = fmt.Sprintf("%dB", o.SpillLimitBytes)
 	}
-	callers, disabled := 1, ""
+	callers := 1
 	if o.small {
-		callers, disabled = o.Threads, idleOptimizers
+		callers = o.Threads
 	}
 	if o.Reserved {
 		o.MemoryLimitBytes = 1 << 50
@@ -108,7 +108,7 @@ func (o Options) settings() []string {
 		"SET default_null_order='NULLS_FIRST_ON_ASC_LAST_ON_DESC'",
 		// No result may depend on the time zone of the machine.
 		"SET GLOBAL TimeZone='UTC'",
-		"SET disabled_optimizers=" + quoteString(disabled),
+		"SET disabled_optimizers=" + quoteString(o.disabledOptimizers()),
 		"SET preserve_insertion_order=true",
 		// Files are immutable and the page cache has them already.
 		"SET enable_external_file_cache=false",
