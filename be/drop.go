@@ -59,7 +59,7 @@ func (d *dropper) run(ctx context.Context) error {
 	}
 	before := d.missing
 	d.missing = d.search()
-	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(d.missing)), func(id int64) bool { return !before[id] })
+	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(d.missing)), func(id int64) bool { return !before[id] || d.n.inDoubt(id) })
 	if err := d.dropGone(ctx, ids); err != nil {
 		return err
 	}

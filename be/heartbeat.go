@@ -26,6 +26,7 @@ func (n *Node) startPeriodicTasks() {
 	n.every(n.cfg.Heartbeat, "cannot send a heartbeat", n.beatWhileStalled)
 	n.every(n.cfg.Heartbeat, "cannot list quarantined WAL files", n.findFailures())
 	n.every(resolveEvery, "still waiting for the outcome of transactions", n.resolvePending())
+	n.every(settleEvery, "cannot save rows whose commit is in doubt", n.settleDoubts())
 	n.every(dropEvery, "cannot remove dropped partitions", newDropper(n).run)
 	var gone replicaWatch
 	n.every(removeEvery, "cannot remove dropped replicas", func(ctx context.Context) error { return n.removeGoneSince(ctx, &gone) })
@@ -193,12 +194,12 @@ func (n *Node) addUsage(r *fepb.HeartbeatRequest) {
 }
 
 // resolveEvery is how often rowsets of undecided transactions are checked: a
-// decision that could not reach this BE is asked for.
-const resolveEvery = 30 * time.Second
+// decision that could not reach this BE is asked for. Those in doubt are checked at settleEvery.
+const resolveEvery, settleEvery = 30 * time.Second, 5 * time.Second
 
 // resolvePending removes the rowsets of transactions that are definitely
 // aborted, and what attempts of a visible one left behind, forgotten ones too.
-// Nothing else ever removes them.
+// Those in doubt are left to settleDoubts.
 func (n *Node) resolvePending() func(ctx context.Context) error {
 	seen, existed := map[int64]bool{}, map[int64]int64{}
 	return func(ctx context.Context) error {
@@ -206,7 +207,7 @@ func (n *Node) resolvePending() func(ctx context.Context) error {
 		now := map[int64]bool{}
 		for _, id := range n.Engine.PendingTxns() {
 			now[id] = true
-			if seen[id] || len(seen) == 0 {
+			if _, inDoubt := n.doubts.Load(id); !inDoubt && (seen[id] || len(seen) == 0) {
 				old = append(old, id)
 			}
 		}

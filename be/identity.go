@@ -35,6 +35,8 @@ type identity struct {
 	// OldWALs are the labels of the groups whose WALs were there when the loss of a directory
 	// was last accepted: they may have been committed long ago.
 	OldWALs []string `json:"old_wals,omitempty"`
+	// OldTxns are the transactions that had pending rowsets here when MetaEpoch last rose.
+	OldTxns []int64 `json:"old_txns,omitempty"`
 }
 
 // who is this BE as other nodes know it.

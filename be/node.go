@@ -203,6 +203,8 @@ type Node struct {
 	leaving   leaving
 	orphans   orphans
 	logMarks  logMarks
+	// doubts has the unsettled ids of identity.OldTxns. A value is nil, or the id of a table whose rows cannot be saved.
+	doubts sync.Map
 
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -414,6 +416,12 @@ func (n *Node) registerAs(ctx context.Context, change func(*fepb.RegisterRequest
 	}
 	n.ID, n.Epoch, n.term, n.level = reply.BackendId, reply.BootEpoch, reply.Term, reply.FeatureLevel
 	n.lostWrites = n.hasLostWrites(reply)
+	if reply.MetaEpoch > max(n.identity.MetaEpoch, 1) {
+		n.identity.OldTxns = n.Engine.PendingTxns()
+	}
+	for _, id := range n.identity.OldTxns {
+		n.doubts.Store(id, nil)
+	}
 	n.identity.ClusterID, n.identity.MetaEpoch = reply.ClusterId, reply.MetaEpoch
 	if len(n.cfg.AcceptLoss) > 0 { // on disk before the directories count as the newest ones
 		n.identity.OldWALs = wals

@@ -117,7 +117,11 @@ func (f *frontend) close() {
 
 // pool makes the pool of one incarnation of a node.
 func (f *frontend) pool() *peer.Pool {
-	p := peer.NewPool(peer.NewSelf(""), f.pipes)
+	self := peer.NewSelf("")
+	self.Network = func(context.Context, string, string) (net.Conn, error) {
+		return nil, errors.New("no pipe has this address")
+	}
+	p := peer.NewPool(self, f.pipes)
 	f.pools = append(f.pools, p)
 	return p
 }

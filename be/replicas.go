@@ -179,7 +179,7 @@ func (n *Node) removeGoneSince(ctx context.Context, watch *replicaWatch) error {
 	}
 	for _, id := range reply.ReplicaIds {
 		r, ok := byID[id]
-		if !ok {
+		if !ok || n.inDoubt(r.TabletID) {
 			continue
 		}
 		if err := n.Engine.RemoveReplica(ctx, r.TabletID, id); err != nil {

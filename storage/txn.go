@@ -1,14 +1,17 @@
 package storage
 
 import (
+	"context"
 	"maps"
 	"slices"
 	"sync"
 
+	"dorisgo/block"
 	"dorisgo/storage/disk"
 	"dorisgo/storage/record"
 	"dorisgo/storage/replica"
 	"dorisgo/storage/rowset"
+	"dorisgo/storage/tablet"
 )
 
 // txn is what this BE holds of an undecided transaction.
@@ -93,4 +96,29 @@ func (e *Engine) PendingTxns() []int64 {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return slices.Sorted(maps.Keys(e.txns))
+}
+
+// Pending describes the pending rowsets of a transaction, in no order.
+func (e *Engine) Pending(txnID int64) (list []rowset.Meta) {
+	tx := e.lockTxn(txnID)
+	defer tx.unlock()
+	for _, rs := range tx.rowsets {
+		list = append(list, rs.Meta)
+	}
+	return list
+}
+
+// ReadPending returns the rows of a pending rowset in the block codec.
+func (e *Engine) ReadPending(ctx context.Context, m rowset.Meta) ([]byte, error) {
+	tx := e.lockTxn(m.TxnID)
+	defer tx.unlock()
+	rs := tx.rowsets[m.ID]
+	if rs == nil || rs.damaged {
+		return nil, corrupt("pending rowset %s of transaction %d is missing", m.ID, m.TxnID)
+	}
+	rows, err := rs.tablet.Reader().ReadAll(ctx, &tablet.Rowset{Record: rs.Record})
+	if err != nil {
+		return nil, err
+	}
+	return block.AppendEncoded(nil, rows), nil
 }

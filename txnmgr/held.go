@@ -3,6 +3,7 @@ package txnmgr
 import (
 	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"maps"
@@ -13,6 +14,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/fepb"
 )
 
 // held is what backends say that they have of partitions whose metadata went back.
@@ -125,14 +127,38 @@ func (p *heldPartition) last() int64 {
 }
 
 // found are the groups that count and that the metadata may not know; with 0 if there may
-// be others, whose entries no backend has kept.
+// be others, whose entries no backend has kept. The keys of the transactions that count are among them.
 func (p *heldPartition) found() []uint64 {
 	out := slices.Collect(maps.Values(p.groups))
 	if int64(len(out)) < p.through-p.known {
 		out = append(out, 0)
 	}
+	for _, id := range p.txns {
+		out = append(out, foundKey(id, 0), foundKey(id, p.ID))
+	}
 	slices.Sort(out)
 	return slices.Compact(out)
+}
+
+// foundKey stands for a transaction in a partition, or with 0 in any partition, among the random ids of a table's found groups.
+func foundKey(id, part int64) uint64 { return uint64(id) + uint64(part)*0x9e3779b97f4a7c15 }
+
+// FoundIn returns the partitions in which reconciling has found a transaction published.
+func FoundIn(st *meta.State, txnID int64) (list []*fepb.PartitionWrite) {
+	has := func(t *meta.Table, partitionID int64) bool {
+		var id [16]byte
+		binary.BigEndian.PutUint64(id[:], foundKey(txnID, partitionID))
+		found, _ := st.FoundGroup(t.ID, id)
+		return found
+	}
+	for _, t := range slices.DeleteFunc(st.Tables(0), func(t *meta.Table) bool { return !has(t, 0) }) {
+		for _, p := range t.AllPartitions() {
+			if has(t, p.ID) {
+				list = append(list, &fepb.PartitionWrite{PartitionId: p.ID})
+			}
+		}
+	}
+	return list
 }
 
 // majorities refuses to continue while fewer than a majority of a tablet's replicas answer: a

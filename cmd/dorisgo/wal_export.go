@@ -17,6 +17,7 @@ import (
 	"dorisgo/cmd/dorisgo/output"
 	"dorisgo/groupcommit/wal"
 	"dorisgo/meta"
+	"dorisgo/storage/rowset"
 	"dorisgo/value"
 )
 
@@ -24,7 +25,8 @@ func walExportCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "export FILE…", Short: "Write the rows of WAL files as CSV or JSON lines, for dorisgo load", Args: cobra.MinimumNArgs(1),
 		Long: `Write the rows of WAL files of one table to standard output, as CSV with a line of names or
-as JSON with a line for each row. Older files come first. No node has to run.
+as JSON with a line for each row. Older files come first. No node has to run. Pass the
+.doubtful files of all backends at once: the copies that replicas keep are then written once.
 
 Standard error shows the command that loads the rows, with the headers that a Stream Load
 needs. In a UNIQUE KEY table, deletes and sequence values are hidden columns, and
@@ -48,9 +50,9 @@ ones are committed by their backend.`,
 }
 
 // oldestFirst sorts files of the same columns, which it returns too. Their names are random, and
-// an upsert must not come after the delete that followed it.
+// an upsert must not come after the delete that followed it. Of the copies of a doubtful file it keeps one.
 func oldestFirst(fs vfs.FS, files []string) (sorted []string, columns []value.Column, err error) {
-	created := map[string]int64{}
+	created := map[string]string{}
 	for i, path := range files {
 		r, h, err := wal.OpenReader(fs, path)
 		if err != nil {
@@ -65,9 +67,11 @@ func oldestFirst(fs vfs.FS, files []string) (sorted []string, columns []value.Co
 		if !value.SameColumns(columns, h.Columns) {
 			return nil, nil, fmt.Errorf("%s has other columns than %s: export them one by one", path, files[0])
 		}
-		created[path] = h.CreatedMs
+		created[path] = fmt.Sprintf("%019d %s", h.CreatedMs, h.Label) // doubtful files have no time, but numbered labels
 	}
-	return slices.SortedStableFunc(slices.Values(files), func(a, b string) int { return cmp.Compare(created[a], created[b]) }), columns, nil
+	sorted = slices.SortedStableFunc(slices.Values(files), func(a, b string) int { return cmp.Compare(created[a], created[b]) })
+	isCopy := func(a, b string) bool { return created[a] == created[b] && strings.HasSuffix(a, string(wal.Doubtful)) }
+	return slices.CompactFunc(sorted, isCopy), columns, nil
 }
 
 // loadAdvice is the command that loads an export. Its headers suffice for any client of Stream Load.
@@ -103,6 +107,10 @@ func exportWALs(w, notes io.Writer, fs vfs.FS, files []string, asJSON bool) erro
 	for _, path := range files {
 		rows := block.New(value.Types(columns))
 		_, err = wal.Rows(fs, path, func(r wal.Record) error {
+			if strings.HasSuffix(path, string(wal.Doubtful)) && (r.Rows == 0 || columns[len(columns)-1].Name == rowset.GivenColumn.Name) {
+				unsound = append(unsound, fmt.Errorf("%s has a DELETE, a partial update or damaged rows, which cannot be loaded", path))
+				return nil
+			}
 			rows.Reset()
 			if _, err := block.DecodeAppend(rows, r.Encoded); err != nil {
 				return fmt.Errorf("cannot read the rows of load %x in %s: %w", r.RequestID, path, err)

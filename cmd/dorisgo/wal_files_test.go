@@ -119,6 +119,35 @@ func TestExportOldestFirst(t *testing.T) {
 	}
 }
 
+// TestExportDoubtful: the rows of all replicas come once and in order, and what no load can repeat is named.
+func TestExportDoubtful(t *testing.T) {
+	fs, columns := vfs.NewMem(), []value.Column{{Name: "k", Type: value.Type{Kind: value.Int}}}
+	var files []string
+	for _, dir := range []string{"/be1", "/be2"} {
+		m, err := wal.Open(fs, []string{dir}, wal.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer m.Close()
+		for label, keys := range map[string][]int64{"txn_1": {7, 8}, "txn_2": nil, "txn_3": {7}} {
+			b := block.New(value.Types(columns))
+			for _, k := range keys {
+				b.Col(0).AppendInt64(k)
+				b.EndRow()
+			}
+			if err := m.SaveDoubtful(&wal.Header{Label: label, TableID: 2, Columns: columns}, b.Rows(), block.AppendEncoded(nil, b)); err != nil {
+				t.Fatal(err)
+			}
+			files = append(files, dir+"/tmp/0_2_3_0_"+label+".0.doubtful")
+		}
+	}
+	var out strings.Builder
+	err := exportWALs(&out, io.Discard, fs, files, false)
+	if out.String() != "\"k\"\n7\n8\n7\n" || err == nil || !strings.Contains(err.Error(), "txn_2.0.doubtful has a DELETE") {
+		t.Errorf("%v\n%s", err, out.String())
+	}
+}
+
 // TestAskWALs: a backend that is down hides the files of no other one.
 func TestAskWALs(t *testing.T) {
 	answers := map[string]string{

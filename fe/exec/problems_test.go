@@ -34,6 +34,7 @@ func TestFindingsAreProblems(t *testing.T) {
 		{&fepb.Failure{Kind: fepb.Failure_LAG, TableId: tb.ID, Reason: "12s"}, "lag", "table db.t that were acknowledged 12s ago", "not visible yet is 12.3 s old"},
 		{&fepb.Failure{Kind: fepb.Failure_REPLAY, TableId: tb.ID, Reason: "few replicas"}, "replay", "table db.t: few replicas", "backends that are down"},
 		{&fepb.Failure{Kind: fepb.Failure_WAL_ASIDE, TableId: tb.ID, Reason: "damaged", Path: "/w/f"}, "wal_set_aside", "table db.t as damaged", "wal salvage /w/f"},
+		{&fepb.Failure{Kind: fepb.Failure_WAL_ASIDE, TableId: tb.ID, Reason: "doubtful", Path: "/w/*"}, "wal_set_aside", "table db.t whose commit is in doubt", "one dorisgo wal export"},
 		{&fepb.Failure{Kind: fepb.Failure_WAL_ASIDE, TableId: 7, Reason: "unknown", Path: "/w/f"}, "wal_set_aside", "table 7 as unknown", "wal export /w/f"},
 		{&fepb.Failure{Kind: fepb.Failure_COMPACTION, PartitionId: 7, Reason: "of a dropped partition"}, "", "", ""},
 		{&fepb.Failure{Kind: 99, PartitionId: part, Reason: "of a newer build"}, "", "", ""},

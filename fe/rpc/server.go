@@ -432,7 +432,7 @@ func (s *Server) Outcomes(ctx context.Context, r *fepb.OutcomesRequest) (*fepb.O
 				continue // what the backend has of it may be all that proves its commit
 			}
 			o := &fepb.Outcome{TxnId: id, Gone: st.TxnGone(id)}
-			if existed, ok := r.ExistedFsm[id]; ok {
+			if existed, ok := r.ExistedFsm[id]; ok && txn.IsDraftID(id) {
 				o.Gone = st.DraftGone(id, existed)
 			}
 			if t := st.Txn(id); t != nil {
@@ -441,10 +441,20 @@ func (s *Server) Outcomes(ctx context.Context, r *fepb.OutcomesRequest) (*fepb.O
 					o.Partitions = append(o.Partitions, partitionPB(&t.Partitions[i]))
 				}
 			}
+			if r.ExistedFsm[id] == peer.BeforeRecovery && (o.Gone || presumed(st.Txn(id))) {
+				o = &fepb.Outcome{TxnId: id, Gone: true, Partitions: txnmgr.FoundIn(st, id)}
+			}
 			reply.Outcomes = append(reply.Outcomes, o)
 		}
 	})
 	return reply, nil
+}
+
+// presumed reports whether recovered metadata may have decided a transaction without knowing its commit:
+// it was aborted although nobody asked, or made VISIBLE by the reconciling of some partition.
+func presumed(t *txn.Txn) bool {
+	return t != nil && (t.State == txn.Visible && len(t.Partitions)+len(t.Versions) == 0 ||
+		t.State == txn.Aborted && (t.Reason == txn.ReasonRestart || t.Reason == txn.ReasonDown || t.Reason == txn.ReasonTimeout))
 }
 
 // GonePartitions implements fepb.FrontendServer. A BE deletes by the answer.

@@ -266,6 +266,9 @@ func backendFailures(st *meta.State, b *meta.Backend, failures []*fepb.Failure) 
 			list = append(list, Problem{Kind: kind, BackendID: b.ID, On: on, What: what, Cure: cure})
 		}
 		switch {
+		case f.Kind == fepb.Failure_WAL_ASIDE && f.Reason == "doubtful":
+			add(problemWALQuarantined, fmt.Sprintf("%s keeps rows of %s whose commit is in doubt since the metadata went back: %s", backend, table, f.Path),
+				"copy this table's files from all backends to one place, pass them all to one dorisgo wal export, load the rows that are missing, then remove the files")
 		case f.Kind == fepb.Failure_WAL_ASIDE:
 			what := fmt.Sprintf("%s has quarantined a WAL file of %s as %s, and its rows may be nowhere else: %s", backend, table, f.Reason, f.Path)
 			add(problemWALQuarantined, what, cureQuarantined(f))

@@ -139,6 +139,8 @@ const (
 	Aborted Reason = "aborted"
 	// Incomplete: its group was decided with the loss of rows that this copy may have.
 	Incomplete Reason = "incomplete"
+	// Doubtful: a pending rowset, of which recovered metadata cannot tell whether it was committed.
+	Doubtful Reason = "doubtful"
 	// Torn: replayed up to its torn tail and committed.
 	Torn Reason = "torn"
 	// Erased: its table was erased for good.
@@ -168,6 +170,16 @@ func (m *Manager) Quarantine(path string, reason Reason) (string, error) {
 	}
 	m.forget(path)
 	return to, err
+}
+
+// SaveDoubtful durably makes a quarantined file of one record. Its name has no time, so a repeated call replaces the file.
+func (m *Manager) SaveDoubtful(h *Header, rows int, encoded []byte) error {
+	head, seed := appendHeader(nil, h)
+	frame := appendRecord(make([]byte, frameHeader), [16]byte{}, rows, encoded)
+	sealFrame(frame, seed, seed)
+	size, tmp := int64(len(head)+len(frame)), m.fs.PathJoin(m.dirs[0].path, tmpDir)
+	path := m.fs.PathJoin(tmp, fmt.Sprintf("%d_%d_%s.0.%s", h.DBID, h.TableID, h.FileName(), Doubtful))
+	return errors.Join(m.makeDir(tmp), fsutil.WriteFile(m.fs, path, slices.Concat(head, frame, make([]byte, blocks(size)-size))))
 }
 
 // quarantined is a file in tmp, whose name is <db>_<table>_<old name>.<unix s>.<reason>.
@@ -209,9 +221,15 @@ func (m *Manager) eachQuarantined(ctx context.Context, visit func(a quarantined)
 }
 
 // EachWaiting visits the files that were quarantined and stay until a person decides. It opens none.
+// A table's Doubtful files belong together, so one pattern stands for them.
 func (m *Manager) EachWaiting(ctx context.Context, visit func(path string, tableID int64, reason Reason)) error {
+	seen := map[string]bool{}
 	return m.eachQuarantined(ctx, func(a quarantined) error {
-		if a.reason.Waits() {
+		if a.reason == Doubtful {
+			a.path = m.fs.PathJoin(a.dir.path, tmpDir, a.db+"_"+a.table+"_*."+string(Doubtful))
+		}
+		if a.reason.Waits() && !seen[a.path] {
+			seen[a.path] = true
 			table, _ := number(a.table)
 			visit(a.path, table, a.reason)
 		}

@@ -66,7 +66,7 @@ func (c *Completion) Add(ctx context.Context, p *pk.Publish, before Reader, rs *
 	if err != nil {
 		return err
 	}
-	rows, err := before.readAll(ctx, rs)
+	rows, err := before.ReadAll(ctx, rs)
 	if err == nil {
 		rows, err = projectPartial(rows, rs.Columns, out.Columns)
 	}
@@ -83,8 +83,8 @@ func (c *Completion) Add(ctx context.Context, p *pk.Publish, before Reader, rs *
 	return nil
 }
 
-// readAll returns all of a pending rowset, which came in one message.
-func (r *Reader) readAll(ctx context.Context, rs *tablet.Rowset) (*block.Block, error) {
+// ReadAll returns all of a pending rowset, which came in one message.
+func (r *Reader) ReadAll(ctx context.Context, rs *tablet.Rowset) (*block.Block, error) {
 	rows := block.New(value.Types(rs.Columns))
 	for b, err := range r.Read(ctx, rs, rs.Columns) {
 		if err != nil {

@@ -144,3 +144,65 @@ func TestAStandaloneWithoutItsMetadata(t *testing.T) {
 		return err == nil && strings.Contains(string(out), "705"), string(out)
 	})
 }
+
+// TestRowsInDoubt follows the status' advice for a load that two replicas have and the metadata forgot.
+func TestRowsInDoubt(t *testing.T) {
+	effort.Needs(t, effort.Full) // the backends wait a minute for a replay
+	t.Parallel()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	c := startCluster(t, 2)
+	s := connect(t, c.address(""))
+	s.run("CREATE DATABASE db")
+	s.run(`CREATE TABLE db.t (k INT, v STRING) UNIQUE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 2 PROPERTIES ("replication_num" = "2")`)
+	conf := c.fe.args[len(c.fe.args)-1]
+	dir, older := filepath.Join(filepath.Dir(conf), "meta"), t.TempDir()
+	c.fe.stop()
+	must(os.CopyFS(older, os.DirFS(dir)))
+	c.fe.start()
+	eventually(t, time.Minute, "the load is precommitted", func() (bool, string) {
+		r, err := streamLoad(t.Context(), c.be[0].http, "db", "t", strings.NewReader("1\ta\n2\tb\n3\tc\n4\td\n"), "label", "l", "two_phase_commit", "true")
+		return err == nil && r.Status == "Success", fmt.Sprint(r, err)
+	})
+	c.fe.kill()
+	must(os.RemoveAll(dir))
+	must(os.CopyFS(dir, os.DirFS(older)))
+	runRecovery(t, "dorisgo fe recover --accept-loss --conf "+conf)
+	c.fe.start()
+	awaitReports := func(want int) {
+		t.Helper()
+		eventually(t, 3*time.Minute, fmt.Sprint(want, " backends report the rows"), func() (bool, string) {
+			_, out, _ := tool(t, "", "cluster", "status", "-P", strconv.Itoa(c.mysql))
+			return out != "" && strings.Count(out, "rows of table db.t whose commit is in doubt") == want, out
+		})
+	}
+	awaitReports(2)
+	var files []string
+	eventually(t, time.Minute, "each replica has a file", func() (bool, string) {
+		files = nil
+		for _, be := range c.be {
+			found, err := filepath.Glob(be.root + "/wal/tmp/*.doubtful")
+			must(err)
+			files = append(files, found...)
+		}
+		return len(files) == 4, fmt.Sprint(files)
+	})
+	code, exported, told := tool(t, "", append([]string{"wal", "export"}, files...)...)
+	if code != 0 || strings.Count(exported, "\n") != 1+4 {
+		t.Fatalf("wal export: exit code %d\n%s%s", code, exported, told)
+	}
+	must(os.WriteFile(filepath.Join(older, "rows.csv"), []byte(exported), 0o600))
+	_, advice, _ := strings.Cut(told, "To load these rows:\n")
+	out := shell(t, older, strings.NewReplacer("DB", "db", "TABLE", "t", "FILE", fmt.Sprintf("--url 127.0.0.1:%d rows.csv", c.feHTTP)).Replace(advice))
+	if got := connect(t, c.address("db")).value("SELECT group_concat(v ORDER BY k) FROM t"); got != "a,b,c,d" {
+		t.Errorf("the table has %s after %s", got, out)
+	}
+	for _, f := range files {
+		must(os.Remove(f))
+	}
+	awaitReports(0)
+}

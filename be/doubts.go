@@ -1,0 +1,103 @@
+package be
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	berpc "dorisgo/be/rpc"
+	"dorisgo/doriserr"
+	"dorisgo/groupcommit/wal"
+	"dorisgo/meta/txn"
+	"dorisgo/rpc/fepb"
+	"dorisgo/rpc/peer"
+	"dorisgo/storage"
+	"dorisgo/storage/rowset"
+)
+
+// inDoubt reports whether a tablet or partition has rowsets that must stay. Dropping the partition gives up those that cannot be saved.
+func (n *Node) inDoubt(id int64) bool {
+	for txnID, unsaved := range n.doubts.Range {
+		if slices.ContainsFunc(n.Engine.Pending(txnID.(int64)), func(rs rowset.Meta) bool { return rs.TabletID == id || rs.PartitionID == id && unsaved == nil }) {
+			return true
+		}
+	}
+	return false
+}
+
+// settleDoubts returns the task that removes rowsets in doubt, once their outcome is known or their rows are quarantined
+// (docs/internals/protocol/cluster.md#commits-in-doubt).
+func (n *Node) settleDoubts() func(context.Context) error {
+	waitsSince := map[int64]time.Time{}
+	return func(ctx context.Context) error {
+		r := &fepb.OutcomesRequest{ExistedFsm: map[int64]int64{}}
+		for id := range n.doubts.Range {
+			r.TxnIds, r.ExistedFsm[id.(int64)] = append(r.TxnIds, id.(int64)), peer.BeforeRecovery
+		}
+		if len(r.TxnIds) == 0 {
+			return nil
+		}
+		asking, cancel := context.WithTimeout(ctx, resolveEvery)
+		defer cancel()
+		reply, err := peer.Ask(asking, n.cfg.Leader, fepb.FrontendClient.Outcomes, r)
+		for _, o := range reply.GetOutcomes() {
+			if state := txn.State(o.State); state != txn.Visible && state != txn.Aborted && (state != 0 || !o.Gone) {
+				continue
+			}
+			if waitsSince[o.TxnId].IsZero() {
+				waitsSince[o.TxnId] = time.Now()
+				n.Groups.Retry() // replays have backed off while partitions were not reconciled
+			}
+			// Any transaction but a draft may be a group, whose WAL is about to be replayed.
+			if rowsets := n.unexplained(o); len(rowsets) == 0 || txn.IsDraftID(o.TxnId) || time.Since(waitsSince[o.TxnId]) >= replayGrace {
+				err = errors.Join(err, n.settle(ctx, o, rowsets))
+			}
+		}
+		return err
+	}
+}
+
+// unexplained are the pending rowsets that neither a final outcome nor the replay of a WAL accounts for.
+func (n *Node) unexplained(o *fepb.Outcome) []rowset.Meta {
+	rowsets := slices.DeleteFunc(n.Engine.Pending(o.TxnId), func(rs rowset.Meta) bool {
+		return o.State != 0 || slices.ContainsFunc(o.Partitions, func(p *fepb.PartitionWrite) bool { return p.PartitionId == rs.PartitionID })
+	})
+	if len(rowsets) > 0 {
+		_, published, _ := n.Engine.PublishedTxns(rowsets[0].PartitionID, 0) // without the entries, the rows stay in doubt
+		if slices.ContainsFunc(published, func(t storage.PublishedTxn) bool { return t.ID != o.TxnId && t.Group == rowsets[0].ID.Group() }) {
+			return nil
+		}
+	}
+	return rowsets
+}
+
+// settle quarantines rowsets, and then acts on the outcome. The same rows get the same label on all replicas,
+// and in all attempts to write their transaction.
+func (n *Node) settle(ctx context.Context, o *fepb.Outcome, rowsets []rowset.Meta) error {
+	names, repeats := n.orphans.namesAt(0), map[string]int{}
+	for i, rs := range rowsets {
+		inAttempt := fmt.Sprint(rs.ID[:12], rs.Checksum)
+		repeats[inAttempt]++
+		label := fmt.Sprintf("txn_%019d_%d_%08x_%d", rs.TxnID, rs.TabletID, rs.Checksum, repeats[inAttempt])
+		h := &wal.Header{TableID: names[rs.PartitionID].TableID, Columns: rs.Columns, Label: label}
+		encoded, err := n.Engine.ReadPending(ctx, rs)
+		switch {
+		case rs.Bytes*int64(len(rowsets)-i) > n.WALs.Space()[0].Available: // a huge load must not fill the disk
+			err = wal.ErrNoSpace
+		case doriserr.Is(err, doriserr.Corrupt):
+			h.Label += "_damaged"
+			err = n.WALs.SaveDoubtful(h, 0, nil)
+		case err == nil:
+			err = n.WALs.SaveDoubtful(h, int(rs.Rows), encoded)
+		}
+		if err != nil {
+			n.doubts.Store(o.TxnId, h.TableID)
+			return err
+		}
+	}
+	n.doubts.Delete(o.TxnId)
+	// Without the sync, rowsets that a crash brought back would be quarantined again, perhaps after an operator has loaded their rows.
+	return errors.Join(berpc.Resolve(ctx, n.Engine, o), n.Engine.SyncPublished(ctx))
+}
