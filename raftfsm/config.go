@@ -169,7 +169,7 @@ func (c *Config) raftConfig(id string, logger *slog.Logger) *raft.Config {
 	rc.SnapshotInterval = c.SnapshotInterval
 	rc.TrailingLogs = 1 // raft counts no bytes: watchedStore.DeleteRange keeps more
 	rc.CommitTimeout = c.CommitTimeout
-	rc.MaxAppendEntries = 256
+	rc.MaxAppendEntries = 64 // raft allocates room for so many entries at each commit
 	rc.NoLegacyTelemetry = true
 	rc.LogLevel = "INFO"
 	rc.LogOutput = &logWriter{logger: logger}

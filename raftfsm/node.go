@@ -296,11 +296,27 @@ func (n *Node) closeStores() error {
 // that it hands out, and which only reflection reaches.
 func (n *Node) untilClosed(f raft.Future) raft.Future {
 	if v := reflect.ValueOf(f); v.Kind() == reflect.Pointer { // otherwise it has failed already
-		if field := v.Elem().FieldByName("ShutdownCh"); field.CanSet() {
+		if field := shutdownField(v.Elem()); field.CanSet() {
 			field.Set(reflect.ValueOf(n.closed))
 		}
 	}
 	return f
+}
+
+// shutdownFields has the reflect.StructField of ShutdownCh for each type of future, since a search by name is slow.
+var shutdownFields sync.Map
+
+// shutdownField returns a future's ShutdownCh, or the zero Value if there is none.
+func shutdownField(future reflect.Value) reflect.Value {
+	field, known := shutdownFields.Load(future.Type())
+	if !known {
+		field, known = future.Type().FieldByName("ShutdownCh")
+		if !known {
+			return reflect.Value{}
+		}
+		shutdownFields.Store(future.Type(), field)
+	}
+	return future.FieldByIndex(field.(reflect.StructField).Index)
 }
 
 // wait waits for a raft future, which has no deadline of its own.

@@ -37,11 +37,13 @@ type diskStore struct {
 	// allowTail is asked before the tail is put into use; nil for never.
 	allowTail func() (bool, error)
 
-	// writeMu is held during each change of the log, and guards the next four fields.
+	// writeMu is held during each change of the log, and guards the next five fields.
 	writeMu    sync.Mutex
 	file       vfs.File
 	generation uint64
 	end        int
+	// frame is the last one that was written. The next one reuses its memory.
+	frame []byte
 	// mark has the index of the last entry that was stored, so that a start notices if that entry is gone.
 	mark logmark.File
 
@@ -138,7 +140,8 @@ func (s *diskStore) startTail() error {
 func newGeneration() uint64 { return rand.Uint64() | 1 }
 
 func (s *diskStore) appendFrame(entries []*raft.Log) error {
-	n, err := s.file.WriteAt(encodeFrame(s.generation, entries), int64(s.end))
+	s.frame = encodeFrame(s.frame, s.generation, entries)
+	n, err := s.file.WriteAt(s.frame, int64(s.end))
 	if err != nil {
 		return err
 	}

@@ -171,11 +171,19 @@ func TestTheTailWaitsForItsLevel(t *testing.T) {
 }
 
 func FuzzTailEntries(f *testing.F) {
-	f.Add(encodeFrame(1, []*raft.Log{{Index: 1, Data: []byte("ab")}})[frameHeader:][:entryHeaderBytes+2])
+	f.Add(encodeFrame(nil, 1, []*raft.Log{{Index: 1, Data: []byte("ab")}})[frameHeader:][:entryHeaderBytes+2])
 	f.Fuzz(func(t *testing.T, b []byte) {
 		entries, err := decodeEntries(nil, b)
 		if err == nil && frameBytes(entries) != wholePages(frameHeader+len(b)) {
 			t.Errorf("%d bytes give entries of %d", len(b), frameBytes(entries))
 		}
 	})
+}
+
+func TestAFrameKeepsNothingOfTheLastOne(t *testing.T) {
+	large := encodeFrame(nil, 1, []*raft.Log{{Index: 1, Data: slices.Repeat([]byte{0xff}, 2*pageBytes)}})
+	small := []*raft.Log{{Index: 2, Data: []byte("ab")}}
+	if got := encodeFrame(large, 1, small); len(got) != pageBytes || !slices.Equal(got, encodeFrame(nil, 1, small)) {
+		t.Errorf("a frame of %d bytes in used memory differs from one in new memory", len(got))
+	}
 }

@@ -42,8 +42,10 @@ func frameBytes(entries []*raft.Log) int {
 	return wholePages(n)
 }
 
-func encodeFrame(generation uint64, entries []*raft.Log) []byte {
-	frame := make([]byte, frameHeader, frameBytes(entries))
+// encodeFrame returns the frame of some entries, in the memory of spare if that is large enough.
+func encodeFrame(spare []byte, generation uint64, entries []*raft.Log) []byte {
+	pages := append(spare[:0], make([]byte, frameBytes(entries))...)
+	frame := pages[:frameHeader]
 	for _, e := range entries {
 		frame, _ = binary.Append(frame, binary.LittleEndian, &entryHeader{ // it fails only for types without a fixed size
 			e.Index, e.Term, e.AppendedAt.Unix(), uint32(e.AppendedAt.Nanosecond()), uint32(len(e.Data)), uint32(len(e.Extensions)), e.Type,
@@ -53,7 +55,7 @@ func encodeFrame(generation uint64, entries []*raft.Log) []byte {
 	binary.LittleEndian.PutUint32(frame[4:], uint32(len(frame)))
 	binary.LittleEndian.PutUint64(frame[8:], generation)
 	binary.LittleEndian.PutUint32(frame, crc32.Checksum(frame[4:], castagnoli))
-	return frame[:cap(frame)]
+	return pages
 }
 
 // frameGeneration is the generation that a page claims, whether or not a valid frame begins there.
