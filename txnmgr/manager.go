@@ -58,7 +58,7 @@ type Manager struct {
 	// rescan asks the present term to look for new BEs.
 	rescan chan struct{}
 	clock  clock
-	// moved is closed and replaced whenever a waiter for a lease or for groups may be due.
+	// moved is closed whenever a waiter for a lease or for groups may be due. It is nil while nobody waits.
 	moved chan struct{}
 	// watchers wait for transactions to become visible.
 	watchers watchers
@@ -81,7 +81,7 @@ const keptItemBytes, keptTxnItems = 88, 8
 func New(cfg Config) *Manager {
 	cfg.Tick = cmp.Or(max(cfg.Tick, 0), time.Second)
 	return &Manager{
-		cfg: cfg, moved: make(chan struct{}), ended: make(chan struct{}), rescan: make(chan struct{}, 1), clock: clock{ticking: make(chan struct{}, 1)},
+		cfg: cfg, ended: make(chan struct{}), rescan: make(chan struct{}, 1), clock: clock{ticking: make(chan struct{}, 1)},
 		newest: map[int64]*newestReports{}, kept: pace.New(cfg.Memory/keptItemBytes, time.Duration(txn.DefaultLimits().LabelGraceMs)*time.Millisecond),
 		unanswered: map[int64]int64{}, newUnanswered: make(chan struct{}, 1),
 	}
@@ -216,6 +216,9 @@ func (m *Manager) termEnd() <-chan struct{} {
 func (m *Manager) nextChange() <-chan struct{} {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if m.moved == nil {
+		m.moved = make(chan struct{})
+	}
 	return m.moved
 }
 
@@ -228,8 +231,10 @@ func (m *Manager) notify() {
 // move wakes those who wait for a lease or for groups.
 func (m *Manager) move() {
 	m.mu.Lock()
-	close(m.moved)
-	m.moved = make(chan struct{})
+	if m.moved != nil {
+		close(m.moved)
+		m.moved = nil
+	}
 	m.mu.Unlock()
 }
 

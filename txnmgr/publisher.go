@@ -76,12 +76,19 @@ type publisher struct {
 type incarnation struct {
 	context.Context //nolint:containedctx // a signal, and no call's
 	end             context.CancelFunc
+	// rounds is the context of one round after another, until one is late. It belongs to the goroutine of run.
+	rounds    context.Context //nolint:containedctx // shared, to spare each round a context and a timer
+	endRounds context.CancelFunc
 }
 
 func newIncarnation(leading context.Context) *incarnation {
 	ctx, end := context.WithCancel(leading)
-	return &incarnation{ctx, end}
+	in := &incarnation{Context: ctx, end: end}
+	in.renewRounds()
+	return in
 }
+
+func (in *incarnation) renewRounds() { in.rounds, in.endRounds = context.WithCancel(in) }
 
 func newPublisher(leading context.Context, m *Manager, backendID int64, term uint64, r *reports, tasks *sync.WaitGroup) *publisher {
 	return &publisher{

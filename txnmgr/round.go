@@ -1,7 +1,6 @@
 package txnmgr
 
 import (
-	"context"
 	"time"
 
 	"dorisgo/rpc/bepb"
@@ -16,15 +15,17 @@ const minPatience, maxPatience = 10 * time.Millisecond, 100 * time.Millisecond
 // sendRound carries out a round on the goroutine of run, which saves a small commit a wake-up. A call
 // within the process cannot be abandoned, so if the round is late another goroutine takes over, and the result is false.
 func (p *publisher) sendRound(o *order) (inTime bool) {
-	ctx, cancel := context.WithTimeout(o.incarnation, orderTime)
-	defer cancel()
+	ctx, cancel := o.incarnation.rounds, o.incarnation.endRounds
 	alone := len(o.Last) == 1
 	p.tasks.Add(1)
 	late := time.AfterFunc(p.patience, func() {
 		defer p.tasks.Done()
-		if !alone {
+		if alone {
+			time.AfterFunc(orderTime-p.patience, cancel)
+		} else {
 			cancel()
 		}
+		o.incarnation.renewRounds()
 		p.leaveLate(o, alone)
 		p.run()
 	})

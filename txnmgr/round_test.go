@@ -178,6 +178,33 @@ func TestAHangingDisk(t *testing.T) {
 	})
 }
 
+func TestAnUnansweredRoundEndsInTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newRoundCluster(t, 1)
+		var first sync.Once
+		lasted := make(chan time.Duration, 1)
+		c.setAnswer(func(ctx context.Context, _ *meta.Backend, _ *bepb.PublishRequest) error {
+			first.Do(func() {
+				start := time.Now()
+				<-ctx.Done()
+				lasted <- time.Since(start)
+			})
+			time.Sleep(replyTime)
+			return ctx.Err()
+		})
+		c.do(c.beginSmall(1))
+		m := c.manager()
+		defer lead(m, 1)()
+		if took := <-lasted; took != orderTime {
+			t.Errorf("the round was given up after %s, want %s", took, orderTime)
+		}
+		time.Sleep(time.Second)
+		if took := c.commitTime(m, c.beginSmall(1)); took != replyTime {
+			t.Errorf("the next commit took %s, want %s", took, replyTime)
+		}
+	})
+}
+
 // TestWhatARoundCarries: a large version travels by itself, and a backlog in rounds of a bounded size.
 func TestWhatARoundCarries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
