@@ -28,7 +28,7 @@ type partition struct {
 	// cluster reads at its visible version, which may stay behind what is published
 	// here for as long as it takes.
 	visible atomic.Int64
-	// changed is closed and replaced when published grows or it is dropped. Both change under mu and
+	// changed is made by a reader, and closed when published grows or the partition is dropped. dropped changes under mu and
 	// waitMu. Readers take only waitMu, since a publish may hang on its disk.
 	waitMu  sync.Mutex
 	changed chan struct{}
@@ -48,7 +48,7 @@ func (e *Engine) partition(id int64) *partition {
 	defer e.mu.Unlock()
 	p := e.partitions.get(id)
 	if p == nil {
-		p = &partition{e: e, id: id, homes: make([]*home, len(e.roots)), changed: make(chan struct{})}
+		p = &partition{e: e, id: id, homes: make([]*home, len(e.roots))}
 		p.published.Store(1)
 		p.visible.Store(1)
 		e.partitions.put(id, p)
@@ -153,6 +153,8 @@ func (p *partition) wake(dropped bool) {
 	p.waitMu.Lock()
 	defer p.waitMu.Unlock()
 	p.dropped = dropped
-	close(p.changed)
-	p.changed = make(chan struct{})
+	if p.changed != nil {
+		close(p.changed)
+		p.changed = nil
+	}
 }

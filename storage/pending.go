@@ -86,7 +86,7 @@ func (e *Engine) storePending(ctx context.Context, txnID int64, ownerEpoch uint6
 	if ownerEpoch < tx.epoch {
 		return doriserr.New(doriserr.StaleEpoch, "owner epoch %[3]d is outdated: transaction %[1]d has %[2]d", txnID, tx.epoch, ownerEpoch)
 	}
-	w := &pendingWrite{e: e, tx: tx, epoch: ownerEpoch, reserve: reserve, parts: map[*disk.Root]*pendingPart{}}
+	w := &pendingWrite{e: e, tx: tx, epoch: ownerEpoch, reserve: reserve}
 	defer func() {
 		for _, rs := range w.made {
 			rs.tablet.Store.Remove(rs.ID)
@@ -121,7 +121,7 @@ type pendingWrite struct {
 	tx      *txn
 	epoch   uint64
 	reserve bool
-	parts   map[*disk.Root]*pendingPart
+	parts   []*pendingPart
 	made    []*pendingRowset // those whose files go unless the call gets to its commit
 
 	// The columns that were encoded last: those of all rowsets of a call are
@@ -155,11 +155,11 @@ type pendingPart struct {
 }
 
 func (w *pendingWrite) part(r *disk.Root) *pendingPart {
-	p := w.parts[r]
-	if p == nil {
-		p = &pendingPart{root: r, columns: disk.NewColumns{}}
-		w.parts[r] = p
+	if i := slices.IndexFunc(w.parts, func(p *pendingPart) bool { return p.root == r }); i >= 0 {
+		return w.parts[i]
 	}
+	p := &pendingPart{root: r, columns: disk.NewColumns{}}
+	w.parts = append(w.parts, p)
 	return p
 }
 

@@ -119,6 +119,9 @@ func (p *publisher) uniqueRowsets() (work [][]*pendingRowset) {
 // decideEarly does a publish's lookups before it takes the partition's lock, which
 // writes and reports need meanwhile. part.indexMu is held.
 func (p *publisher) decideEarly(work [][]*pendingRowset, allowed *int) (upserts, error) {
+	if len(work) == 0 {
+		return upserts{}, nil
+	}
 	u, entry := upserts{}, p.entry(p.Tablets)
 	var beside errgroup.Group
 	beside.SetLimit(tabletsAtOnce)

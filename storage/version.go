@@ -56,6 +56,9 @@ func (e *Engine) WaitPublished(ctx context.Context, partitionID, version int64) 
 	p := e.partition(partitionID)
 	for {
 		p.waitMu.Lock()
+		if p.changed == nil {
+			p.changed = make(chan struct{})
+		}
 		changed, dropped := p.changed, p.dropped
 		p.waitMu.Unlock()
 		if dropped {

@@ -6,6 +6,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"sync/atomic"
 
 	"dorisgo/be/catalog"
 	"dorisgo/block"
@@ -15,6 +16,7 @@ import (
 	"dorisgo/rpc/schema"
 	"dorisgo/storage"
 	"dorisgo/storage/rowset"
+	"dorisgo/value"
 )
 
 const (
@@ -36,6 +38,24 @@ type Peers struct {
 	Pool    *peer.Pool
 	// RemoveGone is that of Server.
 	RemoveGone func(context.Context) error
+
+	lastColumns atomic.Pointer[decodedColumns]
+}
+
+// decodedColumns are columns in both forms. Nobody changes them.
+type decodedColumns struct {
+	wire    []*bepb.ColumnDesc
+	columns []value.Column
+}
+
+// columnsOf remembers its last answer, since this backend's writes to a table share their descriptions of columns.
+func (p *Peers) columnsOf(r *bepb.WriteRowsetsRequest) []value.Column {
+	last := p.lastColumns.Load()
+	if last == nil || !slices.Equal(last.wire, r.Columns) {
+		last = &decodedColumns{r.Columns, schema.FromPB(r.Columns)}
+		p.lastColumns.Store(last)
+	}
+	return last.columns
 }
 
 func (p *Peers) node(id int64) (peer.Node, error) {
@@ -66,7 +86,7 @@ func (p *Peers) Ping(ctx context.Context, id int64) (*bepb.Vitals, error) {
 // WriteRowsets stores rowsets on a backend, durably.
 func (p *Peers) WriteRowsets(ctx context.Context, id int64, r *bepb.WriteRowsetsRequest) (*bepb.WriteRowsetsReply, error) {
 	if id == p.Self {
-		return storeRowsets(ctx, p.Engine, p.RemoveGone, r)
+		return storeRowsets(ctx, p.Engine, p.RemoveGone, r, p.columnsOf(r))
 	}
 	if b, ok := p.Catalog.Backend(id); ok && !b.Alive {
 		return nil, doriserr.New(doriserr.NoBackend, "it is not alive")
@@ -149,9 +169,8 @@ func (p *Peers) Query(ctx context.Context, id int64, r *bepb.QueryRequest) (bepb
 	return c.Query(ctx, r)
 }
 
-// storeRowsets stores one request's rowsets in one batch for each root.
-func storeRowsets(ctx context.Context, e *storage.Engine, removeGone func(context.Context) error, r *bepb.WriteRowsetsRequest) (*bepb.WriteRowsetsReply, error) {
-	cols := schema.FromPB(r.Columns)
+// storeRowsets stores one request's rowsets in one batch for each root. cols are the request's columns.
+func storeRowsets(ctx context.Context, e *storage.Engine, removeGone func(context.Context) error, r *bepb.WriteRowsetsRequest, cols []value.Column) (*bepb.WriteRowsetsReply, error) {
 	replicas := map[int64]*bepb.TabletReplica{}
 	for _, replica := range r.Replicas {
 		replicas[replica.TabletId] = replica

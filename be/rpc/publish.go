@@ -88,6 +88,10 @@ func (s *Server) publishPartition(ctx context.Context, p *partitionOrder) {
 // withHelpers calls do for each number below n, and returns when all calls have. The caller's goroutine
 // begins, and a helper joins after each helpAfter, so that slow calls run side by side.
 func withHelpers(n, helpers int, do func(i int)) {
+	if n == 1 {
+		do(0)
+		return
+	}
 	var taken atomic.Int64
 	var helping sync.WaitGroup
 	var work func(helpers int)

@@ -23,6 +23,7 @@ import (
 	"dorisgo/internal/share"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/peer"
+	"dorisgo/rpc/schema"
 	"dorisgo/storage"
 	"dorisgo/storage/rowset"
 )
@@ -198,7 +199,7 @@ func (s *Server) store(ctx context.Context, r *bepb.WriteRowsetsRequest) (*bepb.
 	if s.Stuck != nil && s.Stuck() {
 		return nil, doriserr.New(doriserr.Blocked, "its disk hangs: see `dorisgo cluster status`")
 	}
-	return storeRowsets(ctx, s.Engine, s.RemoveGone, r)
+	return storeRowsets(ctx, s.Engine, s.RemoveGone, r, schema.FromPB(r.Columns))
 }
 
 // Status implements bepb.BackendServer.

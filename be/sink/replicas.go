@@ -9,6 +9,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
 )
 
@@ -41,6 +42,9 @@ type answer struct {
 // noted as failed and their writes continue alone. It returns how long the load should wait
 // for the replicas to catch up.
 func (w *write) send(ctx context.Context, built []builtRowset, requests map[int64]*bepb.WriteRowsetsRequest) time.Duration {
+	if r := requests[w.s.id.BackendID]; r != nil && len(requests) == 1 && txn.IsDraftID(w.tx.ID) {
+		return w.sendHere(ctx, r)
+	}
 	s := &sending{w: w, built: built, open: map[int64]bool{}, done: make(chan answer, len(requests))}
 	var cancel context.CancelFunc
 	s.ctx, cancel = context.WithCancel(w.s.late.ctx)
@@ -76,6 +80,19 @@ func (w *write) send(ctx context.Context, built []builtRowset, requests map[int6
 		limit.Stop()
 		cancel()
 	}()
+	return s.slowDown
+}
+
+// sendHere is send for a draft whose only replicas are on this backend. Such a write is never left behind, and is too short for Close to cancel.
+func (w *write) sendHere(ctx context.Context, r *bepb.WriteRowsetsRequest) time.Duration {
+	a, size := answer{backend: w.s.id.BackendID}, dataBytes(r)
+	a.err = w.s.late.begin(a.backend, size)
+	if a.err == nil {
+		a.reply, a.err = w.s.writer.WriteRowsets(ctx, a.backend, r)
+		w.s.late.end(a.backend, size, a.err == nil)
+	}
+	s := sending{w: w}
+	s.take(a)
 	return s.slowDown
 }
 

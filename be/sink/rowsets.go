@@ -130,6 +130,10 @@ func (g *gatherer) gather(b *block.Block, idx []int32) *block.Block {
 // parallelFor runs f for 0 to n-1 on up to workers goroutines, the caller's among them.
 // A panic of f is the caller's.
 func parallelFor(n, workers int, f func(i int)) {
+	if n == 1 {
+		f(0)
+		return
+	}
 	var next atomic.Int64
 	var panicked atomic.Pointer[string]
 	run := func() {

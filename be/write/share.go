@@ -26,8 +26,10 @@ const (
 	maxReturnWait = 5 * time.Millisecond
 	// draftPatience is how long a draft may hold up the next one, whose rows may be for other tablets.
 	draftPatience = 100 * time.Millisecond
-	// idleLineLife is how often the lines without members are removed.
+	// idleLineLife is how often the lines without members are removed, and the workers without a line end.
 	idleLineLife = 10 * time.Second
+	// quietSpareBytes is the largest block that a line keeps for a lone client, since there may be thousands of such lines.
+	quietSpareBytes = 8 << 10
 )
 
 // sharer gathers members and commits their drafts. It is safe for concurrent use.
@@ -37,6 +39,8 @@ type sharer struct {
 	ctx     context.Context //nolint:containedctx // a draft outlives the loads that leave it
 	cancel  context.CancelFunc
 	running sync.WaitGroup
+	// idle gives a waiting worker its next line, or nil to end the worker.
+	idle chan *line
 
 	mu    sync.Mutex
 	lines map[lineKey]*line
@@ -92,15 +96,18 @@ type member struct {
 
 func newSharer(s *sink.Sink) *sharer {
 	ctx, cancel := context.WithCancel(context.Background())
-	return &sharer{sink: s, ctx: ctx, cancel: cancel, lines: map[lineKey]*line{}}
+	return &sharer{sink: s, ctx: ctx, cancel: cancel, idle: make(chan *line), lines: map[lineKey]*line{}}
 }
 
-// run removes idle lines until ctx ends, and then ends all drafts.
+// run removes idle lines and workers until ctx ends, and then ends all drafts.
 func (s *sharer) run(ctx context.Context) {
 	for range retry.Every(ctx, idleLineLife) {
 		s.mu.Lock()
 		maps.DeleteFunc(s.lines, func(_ lineKey, l *line) bool { return l.idle() })
 		s.mu.Unlock()
+		for more := true; more; {
+			more = s.offer(nil)
+		}
 	}
 	s.mu.Lock()
 	s.cancel()
@@ -144,16 +151,42 @@ func (s *sharer) lineOf(t *meta.Table) *line {
 	return l
 }
 
-// start has a line served. Once the backend has stopped, drafts fail at once and need no goroutine.
+// start has a worker serve a line. A member cannot do that itself, because it could then not leave a disk that hangs.
+// Once the backend has stopped, drafts fail at once and need no worker.
 func (s *sharer) start(l *line) {
+	if taken := s.offer(l); taken {
+		return
+	}
 	s.mu.Lock()
 	stopped := s.ctx.Err() != nil
 	if !stopped {
-		s.running.Go(func() { s.serve(l) })
+		s.running.Go(func() { s.work(l) })
 	}
 	s.mu.Unlock()
 	if stopped {
 		s.serve(l)
+	}
+}
+
+// offer gives l to an idle worker, if there is one.
+func (s *sharer) offer(l *line) (taken bool) {
+	select {
+	case s.idle <- l:
+		return true
+	default:
+		return false
+	}
+}
+
+// work serves one line after another. A new goroutine for each draft would have to grow its stack several times.
+func (s *sharer) work(l *line) {
+	for l != nil {
+		s.serve(l)
+		select {
+		case l = <-s.idle:
+		case <-s.ctx.Done():
+			return
+		}
 	}
 }
 
@@ -238,9 +271,9 @@ func (l *line) pass(d *draft) (waiting bool) {
 	return l.busy
 }
 
-// recycle keeps the block of a draft for a later one. A quiet table keeps none, since there may be thousands of such tables.
+// recycle keeps the block of a draft for a later one.
 func (l *line) recycle(d *draft) {
-	if d.Members.Len() > 1 {
+	if d.Members.Len() > 1 || d.rows.MemSize() <= quietSpareBytes {
 		d.rows.Reset()
 		l.mu.Lock()
 		defer l.mu.Unlock()

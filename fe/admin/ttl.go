@@ -95,6 +95,9 @@ const maxLag = 26 * time.Hour
 
 // WarnOfEarlyExpiry tells a user if a table's ttl would cost the rows of the session at least half of their time.
 func (s *Server) WarnOfEarlyExpiry(user *access.User, t *meta.Table) {
+	if t.Props.Dynamic.TTL == "" { // each INSERT comes here
+		return
+	}
 	ttl := prop.TTLDuration(t.Props.Dynamic.TTL)
 	if ttl == 0 || ttl > 2*maxLag || !t.ByLocalTimes() {
 		return

@@ -221,8 +221,10 @@ func (l *Leader) call(ctx context.Context, f func(ctx context.Context, fe Node) 
 		if addr == "" && l.Find == nil {
 			return doriserr.New(doriserr.NotAdmitted, "no frontend address is known: set frontends in be.conf")
 		}
-		err := NotLeaderError("")
-		if addr != "" {
+		var err error
+		if addr == "" {
+			err = NotLeaderError("")
+		} else {
 			err = l.try(ctx, addr, f)
 		}
 		switch {

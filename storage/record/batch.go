@@ -13,7 +13,6 @@ type Batch struct {
 	// Err is the first error. A batch that has one is not committed.
 	Err  error
 	then []func()
-	buf  []byte
 }
 
 // Check notes the result of a call that has added to the batch.
@@ -109,6 +108,6 @@ func (b *Batch) RemoveReplaced(gen uint32, rs *rowset.Record) {
 }
 
 func (b *Batch) putRowset(key []byte, rs *rowset.Record) {
-	b.buf = rowset.AppendRecord(b.buf[:0], rs)
-	b.Put(key, b.buf)
+	var room [160]byte // enough for most records, which then stay on the stack
+	b.Put(key, rowset.AppendRecord(room[:0], rs))
 }
