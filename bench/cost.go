@@ -110,7 +110,7 @@ func per(total float64, n int64) float64 {
 }
 
 const (
-	// A server is idle once it has used at most a tenth of a core in each idleStep of idleSpell.
+	// A server is idle once it has used at most a tenth of a core per process in each idleStep of idleSpell.
 	idleStep  = 200 * time.Millisecond
 	idleSpell = 2 * time.Second
 	// longestRest is how long dorisgo's compaction pauses at most.
@@ -123,8 +123,8 @@ const (
 func payDebt(ctx context.Context, limit time.Duration, processes int, cpu func() time.Duration) (used, took time.Duration, idle bool) {
 	start := time.Now()
 	used = cpu()
-	// Each further process may just have completed a tick.
-	noise := idleStep/10 + time.Duration(processes-1)*tick
+	// The nodes of an idle cluster still exchange heartbeats and probes.
+	noise := time.Duration(processes) * idleStep / 10
 	var worked, silent time.Duration
 	for last := used; time.Since(start) < limit+silent && retry.Sleep(ctx, idleStep); {
 		now := cpu()

@@ -83,8 +83,8 @@ func StartPeer(program, name string, start func(*Server) error) (*Server, error)
 // Dir is the server's directory, in which its programs run.
 func (s *Server) Dir() string { return s.dir }
 
-// dropRoot has the server's programs run as an account, or else as nobody, if this process is root's.
-func (s *Server) dropRoot(account string) error {
+// DropRoot has the server's programs run as an account, or else as nobody, if this process is root's.
+func (s *Server) DropRoot(account string) error {
 	if os.Geteuid() != 0 {
 		return nil
 	}
@@ -121,7 +121,7 @@ func (s *Server) Prepare(ctx context.Context, program, tool string, args ...stri
 // Serve starts a program that does not say when it is ready, and asks until it is.
 func (s *Server) Serve(ctx context.Context, end syscall.Signal, ready func(context.Context) error, program string, args ...string) error {
 	name := filepath.Base(program)
-	logs, err := os.Create(filepath.Join(s.dir, name+".log"))
+	logs, err := os.Create(filepath.Join(s.dir, fmt.Sprintf("%s-%d.log", name, len(s.procs))))
 	if err != nil {
 		return err
 	}
@@ -175,6 +175,13 @@ func FreePorts(ctx context.Context, n int) (ports []string, err error) {
 	return ports, nil
 }
 
+// MariaDBOptions are the options that every measured MariaDB server gets.
+var MariaDBOptions = []string{
+	"--bind-address=127.0.0.1", "--skip-name-resolve", "--max-connections=1000", "--back-log=1000",
+	"--innodb-flush-log-at-trx-commit=1", "--innodb-buffer-pool-size=1G", "--innodb-log-file-size=1G",
+	"--innodb-fast-shutdown=2", "--innodb-flush-method=fsync", "--max-prepared-stmt-count=1000000",
+}
+
 // MariaDB syncs its redo log for each group of commits. It keeps no binary log, which a server
 // without replicas does not need to be durable, and like dorisgo reads through the page cache.
 var MariaDB = &Peer{
@@ -182,7 +189,7 @@ var MariaDB = &Peer{
 	does: inserts | upserts | manyTables | reads, syncs: true,
 	note: "has a buffer pool of 1 GB and no binary log. Pages that it writes at a later checkpoint are not counted.",
 	start: func(ctx context.Context, s *Server, program string, sets []string) error {
-		if err := s.dropRoot("mysql"); err != nil {
+		if err := s.DropRoot("mysql"); err != nil {
 			return err
 		}
 		// A MariaDB that starts removes the temporary tables in its tmpdir, even those of another.
@@ -192,12 +199,7 @@ var MariaDB = &Peer{
 		if err = errors.Join(err, noPort); err != nil {
 			return err
 		}
-		args := []string{
-			"--no-defaults", data, temp, "--socket=" + filepath.Join(s.dir, "s"), "--pid-file=" + filepath.Join(s.dir, "pid"),
-			"--bind-address=127.0.0.1", "--port=" + port, "--skip-name-resolve", "--max-connections=1000", "--back-log=1000",
-			"--innodb-flush-log-at-trx-commit=1", "--innodb-buffer-pool-size=1G", "--innodb-log-file-size=1G",
-			"--innodb-fast-shutdown=2", "--innodb-flush-method=fsync", "--max-prepared-stmt-count=1000000",
-		}
+		args := append([]string{"--no-defaults", data, temp, "--socket=" + filepath.Join(s.dir, "s"), "--pid-file=" + filepath.Join(s.dir, "pid"), "--port=" + port}, MariaDBOptions...)
 		for _, set := range sets {
 			args = append(args, "--"+set)
 		}

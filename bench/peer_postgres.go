@@ -20,7 +20,7 @@ var postgreSQL = &Peer{
 	does: inserts | manyTables | reads, syncs: true,
 	note: "has 1 GB of shared buffers, and gets binary values: one row as a prepared INSERT, several by COPY. Pages that it writes at a later checkpoint are not counted.",
 	start: func(ctx context.Context, s *Server, program string, _ []string) error {
-		if err := s.dropRoot("postgres"); err != nil {
+		if err := s.DropRoot("postgres"); err != nil {
 			return err
 		}
 		data := filepath.Join(s.dir, "data")

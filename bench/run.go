@@ -18,7 +18,9 @@ type Target struct {
 	Name string
 	// Doris says that it knows Doris' tables, group commit and Stream Load.
 	Doris bool
-	Login Login
+	// NeedsKey says that each of its tables must have a primary key.
+	NeedsKey bool
+	Login    Login
 	// HTTP is host:port for Stream Loads: a BE, or an FE that redirects to one.
 	HTTP string
 	// PIDs are the server's processes, if they run on this machine.
@@ -205,7 +207,7 @@ func (s *session) weigh(ctx context.Context, r *Result, table string) error {
 func (s *session) quiesce(ctx context.Context) {
 	if len(s.servers) > 0 {
 		s.say("waiting for background work")
-		awaitIdle(ctx, func() time.Duration { return readUsage(s.servers).server })
+		awaitIdle(ctx, len(s.servers), func() time.Duration { return readUsage(s.servers).server })
 	}
 }
 
@@ -294,6 +296,7 @@ func (s *session) play(ctx context.Context, l *loop, what string, d time.Duratio
 
 // create makes a table. Unless it is to be kept, it does not outlive the run.
 func (s *session) create(name string, t *Table, m model, keep bool) error {
+	m.hiddenKey = s.NeedsKey
 	create := t.createMySQL(s.path(name), m)
 	if s.Doris {
 		create = t.createDoris(s.path(name), m, s.Buckets, s.Replicas)

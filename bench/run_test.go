@@ -108,12 +108,28 @@ func TestAwaitIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for busy, want := range map[time.Duration]time.Duration{0: 0, 3 * time.Second: 3 * time.Second, time.Hour: 10 * time.Second} {
 			start := time.Now()
-			awaitIdle(t.Context(), func() time.Duration { return min(time.Since(start), busy) })
+			awaitIdle(t.Context(), 1, func() time.Duration { return min(time.Since(start), busy) })
 			if got := time.Since(start).Truncate(time.Second); got != want {
 				t.Errorf("waited %s for work of %s", got, busy)
 			}
 		}
 	})
+}
+
+func TestHeartbeatsOfAClusterAreNotWork(t *testing.T) {
+	const work = 3 * time.Second
+	for name, wait := range map[string]func(context.Context, func() time.Duration){
+		"before a case": func(ctx context.Context, cpu func() time.Duration) { awaitIdle(ctx, 6, cpu) },
+		"after a case":  func(ctx context.Context, cpu func() time.Duration) { payDebt(ctx, time.Minute, 6, cpu) },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			start := time.Now()
+			wait(t.Context(), func() time.Duration { return min(time.Since(start), work) + time.Since(start)*4/10 })
+			if got := time.Since(start); got < work || got > 2*work+idleSpell {
+				t.Errorf("%s: waited %s for work of %s", name, got, work)
+			}
+		})
+	}
 }
 
 func TestSysbenchStartsOnce(t *testing.T) {

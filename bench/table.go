@@ -72,6 +72,8 @@ func (t *Table) Columns() int { return len(t.columns) }
 // model is how a server keeps a table.
 type model struct {
 	unique, rowStore bool
+	// hiddenKey gives a table without a key an invisible AUTO_INCREMENT one.
+	hiddenKey bool
 	// interval is group_commit_interval_ms; 0 leaves the default.
 	interval time.Duration
 	// walReplicas is group_commit_wal_replicas; 0 leaves the default.
@@ -107,6 +109,8 @@ func (t *Table) createStandard(path string, m model) string {
 	key := ""
 	if m.unique {
 		key = ", PRIMARY KEY (" + t.names(t.keys) + ")"
+	} else if m.hiddenKey {
+		key = ", row_id BIGINT AUTO_INCREMENT INVISIBLE PRIMARY KEY"
 	}
 	return fmt.Sprintf("CREATE TABLE %s (%s%s)", path, t.Definitions(), key)
 }

@@ -45,14 +45,14 @@ func (u usage) since(before usage) usage {
 	return usage{client: u.client - before.client, server: u.server - before.server, busy: u.busy - before.busy}
 }
 
-// awaitIdle returns once cpu grows by at most a tenth of a core, or after ten seconds.
-func awaitIdle(ctx context.Context, cpu func() time.Duration) {
+// awaitIdle returns once cpu grows by at most a tenth of a core for each process, or after ten seconds.
+func awaitIdle(ctx context.Context, processes int, cpu func() time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	for ctx.Err() == nil {
 		before := cpu()
 		time.Sleep(10 * tick)
-		if cpu()-before <= tick {
+		if cpu()-before <= time.Duration(processes)*tick {
 			return
 		}
 	}

@@ -54,6 +54,7 @@ var (
 	clusterOff  = &server{name: "dorisgo, 3 + 3 nodes, off_mode", class: visible, mode: bench.Off, install: ours(3)}
 
 	mariaDB      = &server{name: "MariaDB %s", class: visible, install: system("mariadb", "mariadb-server")}
+	galera       = &server{name: "MariaDB %s Galera, 3 nodes", class: durable, install: installGalera}
 	mySQL        = &server{name: "MySQL %s", class: visible, install: added(startMySQL, "conda", "mysql-server=9.6.0")}
 	postgreSQL   = &server{name: "PostgreSQL %s", class: visible, install: known("postgresql", "postgres", "conda", "postgresql=18.6")}
 	kafkaFlush   = &server{name: "Kafka %s", class: visible, warmup: jit, install: added(startKafka, "maven", "org.apache.kafka:kafka_2.13:"+kafkaVersion)}

@@ -31,10 +31,10 @@ var tables = []table{
 		{headline: "insert-1", title: "1 row, 32 connections"},
 		{headline: "insert-100", title: "100 rows, 32 connections"},
 	}},
-	{"bounds", "rows/s", []*server{pipelined, clusterSync, clusterOff, rocksDB, floor}, []column{
+	{"bounds", "rows/s", []*server{pipelined, clusterSync, clusterOff, galera, rocksDB, floor}, []column{
 		{headline: "insert-1-alone", title: "1 row, 1 connection", without: []*server{rocksDB}},
 		{headline: "insert-1", title: "1 row, 32 connections", without: []*server{pipelined}},
-		{headline: "insert-100", title: "100 rows, 32 connections", without: []*server{pipelined, clusterSync, clusterOff}},
+		{headline: "insert-100", title: "100 rows, 32 connections", without: []*server{pipelined}},
 	}},
 	{"others", "", []*server{async, sync, clusterSync, mariaDB, mySQL, postgreSQL}, []column{
 		// PostgreSQL refuses an upsert that has a key twice.
