@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	berpc "dorisgo/be/rpc"
@@ -17,10 +19,43 @@ import (
 	"dorisgo/storage/rowset"
 )
 
+// doubts are the transactions of identity.OldTxns that are not settled. The zero value is ready, and safe for concurrent use.
+type doubts struct {
+	mu    sync.Mutex
+	byTxn map[int64]doubt
+}
+
+// doubt names a table if saving its rows has failed.
+type doubt struct {
+	unsaved bool
+	tableID int64
+}
+
+func (d *doubts) set(txnID int64, state doubt) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.byTxn == nil {
+		d.byTxn = map[int64]doubt{}
+	}
+	d.byTxn[txnID] = state
+}
+
+func (d *doubts) remove(txnID int64) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	delete(d.byTxn, txnID)
+}
+
+func (d *doubts) all() map[int64]doubt {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return maps.Clone(d.byTxn)
+}
+
 // inDoubt reports whether a tablet or partition has rowsets that must stay. Dropping the partition gives up those that cannot be saved.
 func (n *Node) inDoubt(id int64) bool {
-	for txnID, unsaved := range n.doubts.Range {
-		if slices.ContainsFunc(n.Engine.Pending(txnID.(int64)), func(rs rowset.Meta) bool { return rs.TabletID == id || rs.PartitionID == id && unsaved == nil }) {
+	for txnID, d := range n.doubts.all() {
+		if slices.ContainsFunc(n.Engine.Pending(txnID), func(rs rowset.Meta) bool { return rs.TabletID == id || rs.PartitionID == id && !d.unsaved }) {
 			return true
 		}
 	}
@@ -32,9 +67,12 @@ func (n *Node) inDoubt(id int64) bool {
 func (n *Node) settleDoubts() func(context.Context) error {
 	waitsSince := map[int64]time.Time{}
 	return func(ctx context.Context) error {
-		r := &fepb.OutcomesRequest{ExistedFsm: map[int64]int64{}}
-		for id := range n.doubts.Range {
-			r.TxnIds, r.ExistedFsm[id.(int64)] = append(r.TxnIds, id.(int64)), peer.BeforeRecovery
+		r := &fepb.OutcomesRequest{BeforeRecovery: true, ExistedFsm: map[int64]int64{}}
+		for id := range n.doubts.all() {
+			r.TxnIds = append(r.TxnIds, id)
+			if txn.IsDraftID(id) {
+				r.ExistedFsm[id] = -1 // before any time of the recovered clock
+			}
 		}
 		if len(r.TxnIds) == 0 {
 			return nil
@@ -93,11 +131,11 @@ func (n *Node) settle(ctx context.Context, o *fepb.Outcome, rowsets []rowset.Met
 			err = n.WALs.SaveDoubtful(h, int(rs.Rows), encoded)
 		}
 		if err != nil {
-			n.doubts.Store(o.TxnId, h.TableID)
+			n.doubts.set(o.TxnId, doubt{unsaved: true, tableID: h.TableID})
 			return err
 		}
 	}
-	n.doubts.Delete(o.TxnId)
+	n.doubts.remove(o.TxnId)
 	// Without the sync, rowsets that a crash brought back would be quarantined again, perhaps after an operator has loaded their rows.
 	return errors.Join(berpc.Resolve(ctx, n.Engine, o), n.Engine.SyncPublished(ctx))
 }

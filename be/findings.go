@@ -116,9 +116,9 @@ func (n *Node) findFailures() func(context.Context) error {
 				add(&fepb.Failure{Kind: fepb.Failure_WAL_ASIDE, TableId: tableID, Reason: string(reason), Path: path})
 			}
 		})
-		for _, unsaved := range n.doubts.Range {
-			if table, ok := unsaved.(int64); ok {
-				add(&fepb.Failure{Kind: fepb.Failure_FLUSH, TableId: table, Reason: "rows whose commit is in doubt cannot be saved: make room in the WAL directory, or raise group_commit_wal_max_disk_limit"})
+		for _, d := range n.doubts.all() {
+			if d.unsaved {
+				add(&fepb.Failure{Kind: fepb.Failure_FLUSH, TableId: d.tableID, Reason: "rows whose commit is in doubt cannot be saved: make room in the WAL directory, or raise group_commit_wal_max_disk_limit"})
 			}
 		}
 		if fsutil.Starved(err) {

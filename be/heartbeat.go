@@ -204,10 +204,10 @@ func (n *Node) resolvePending() func(ctx context.Context) error {
 	seen, existed := map[int64]bool{}, map[int64]int64{}
 	return func(ctx context.Context) error {
 		var old []int64
-		now := map[int64]bool{}
+		now, doubts := map[int64]bool{}, n.doubts.all()
 		for _, id := range n.Engine.PendingTxns() {
 			now[id] = true
-			if _, inDoubt := n.doubts.Load(id); !inDoubt && (seen[id] || len(seen) == 0) {
+			if _, inDoubt := doubts[id]; !inDoubt && (seen[id] || len(seen) == 0) {
 				old = append(old, id)
 			}
 		}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -71,7 +70,7 @@ func (n *Node) MayStop(ctx context.Context, remaining time.Duration) (awaited []
 // the next one there is new. It leaves the directories, which may be mounted, and WAL files
 // that wait for an operator: they may have the only copy of acknowledged rows.
 func (n *Node) Discard() error {
-	if len(maps.Collect(n.doubts.Range)) > 0 {
+	if len(n.doubts.all()) > 0 {
 		return errors.New("the directories are not emptied: they have rows whose commit is in doubt")
 	}
 	var kept []string

@@ -203,8 +203,7 @@ type Node struct {
 	leaving   leaving
 	orphans   orphans
 	logMarks  logMarks
-	// doubts has the unsettled ids of identity.OldTxns. A value is nil, or the id of a table whose rows cannot be saved.
-	doubts sync.Map
+	doubts    doubts
 
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -420,7 +419,7 @@ func (n *Node) registerAs(ctx context.Context, change func(*fepb.RegisterRequest
 		n.identity.OldTxns = n.Engine.PendingTxns()
 	}
 	for _, id := range n.identity.OldTxns {
-		n.doubts.Store(id, nil)
+		n.doubts.set(id, doubt{})
 	}
 	n.identity.ClusterID, n.identity.MetaEpoch = reply.ClusterId, reply.MetaEpoch
 	if len(n.cfg.AcceptLoss) > 0 { // on disk before the directories count as the newest ones

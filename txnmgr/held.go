@@ -162,7 +162,7 @@ func FoundIn(st *meta.State, txnID int64) (list []*fepb.PartitionWrite) {
 }
 
 // majorities refuses to continue while fewer than a majority of a tablet's replicas answer: a
-// transaction that was VISIBLE is published on one of any majority.
+// transaction that was VISIBLE has its rows on one of any majority.
 func (p *heldPartition) majorities() error {
 	for _, t := range p.Tablets {
 		n, of := 0, 0

@@ -432,7 +432,7 @@ func (s *Server) Outcomes(ctx context.Context, r *fepb.OutcomesRequest) (*fepb.O
 				continue // what the backend has of it may be all that proves its commit
 			}
 			o := &fepb.Outcome{TxnId: id, Gone: st.TxnGone(id)}
-			if existed, ok := r.ExistedFsm[id]; ok && txn.IsDraftID(id) {
+			if existed, ok := r.ExistedFsm[id]; ok {
 				o.Gone = st.DraftGone(id, existed)
 			}
 			if t := st.Txn(id); t != nil {
@@ -441,7 +441,7 @@ func (s *Server) Outcomes(ctx context.Context, r *fepb.OutcomesRequest) (*fepb.O
 					o.Partitions = append(o.Partitions, partitionPB(&t.Partitions[i]))
 				}
 			}
-			if r.ExistedFsm[id] == peer.BeforeRecovery && (o.Gone || presumed(st.Txn(id))) {
+			if r.BeforeRecovery && (o.Gone || presumed(st.Txn(id))) {
 				o = &fepb.Outcome{TxnId: id, Gone: true, Partitions: txnmgr.FoundIn(st, id)}
 			}
 			reply.Outcomes = append(reply.Outcomes, o)

@@ -137,10 +137,15 @@ func (rr *rowReader) knownMembers(batch *load.Batch, row []block.Cell, w []byte,
 				end, _ = jsonscan.Value(w, start, maxDepth-1) // not a plain integer
 			}
 		}
-		if end >= 0 && s.plain && !escaped && w[start] <= '9' { // a string or a number
-			row[s.field] = block.Cell{Start: int32(base + start + quote), End: int32(base + end - quote)}
-		} else if ok := end >= 0 && (s.field < 0 || rr.set(batch, row, w, base, value{w[start:end], escaped}, s.field)); !ok {
+		if end < 0 {
 			break
+		}
+		if s.plain && !escaped && w[start] <= '9' { // a string or a number
+			row[s.field] = block.Cell{Start: int32(base + start + quote), End: int32(base + end - quote)}
+		} else if s.field >= 0 {
+			if ok := rr.set(batch, row, w, base, value{w[start:end], escaped}, s.field); !ok {
+				break
+			}
 		}
 		i = end
 	}

@@ -5019,9 +5019,12 @@ type OutcomesRequest struct {
 	// Ids of transactions and of drafts.
 	TxnIds []int64 `protobuf:"varint,1,rep,packed,name=txn_ids,json=txnIds,proto3" json:"txn_ids,omitempty"`
 	// By the id of a draft, the clock_fsm of an earlier answer about it.
-	ExistedFsm    map[int64]int64 `protobuf:"bytes,2,rep,name=existed_fsm,json=existedFsm,proto3" json:"existed_fsm,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ExistedFsm map[int64]int64 `protobuf:"bytes,2,rep,name=existed_fsm,json=existedFsm,proto3" json:"existed_fsm,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// The ids are of an earlier meta epoch. If the leader cannot know the outcome of one, it answers
+	// gone, with the partitions in which replicas had published it.
+	BeforeRecovery bool `protobuf:"varint,3,opt,name=before_recovery,json=beforeRecovery,proto3" json:"before_recovery,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *OutcomesRequest) Reset() {
@@ -5066,6 +5069,13 @@ func (x *OutcomesRequest) GetExistedFsm() map[int64]int64 {
 		return x.ExistedFsm
 	}
 	return nil
+}
+
+func (x *OutcomesRequest) GetBeforeRecovery() bool {
+	if x != nil {
+		return x.BeforeRecovery
+	}
+	return false
 }
 
 type Outcome struct {
@@ -7602,11 +7612,12 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\n" +
 	"boot_epoch\x18\x02 \x01(\x04R\tbootEpoch\x12\x17\n" +
 	"\atxn_ids\x18\x03 \x03(\x03R\x06txnIds\"\x0e\n" +
-	"\fReleaseReply\"\xb9\x01\n" +
+	"\fReleaseReply\"\xe2\x01\n" +
 	"\x0fOutcomesRequest\x12\x17\n" +
 	"\atxn_ids\x18\x01 \x03(\x03R\x06txnIds\x12N\n" +
 	"\vexisted_fsm\x18\x02 \x03(\v2-.dorisgo.fepb.OutcomesRequest.ExistedFsmEntryR\n" +
-	"existedFsm\x1a=\n" +
+	"existedFsm\x12'\n" +
+	"\x0fbefore_recovery\x18\x03 \x01(\bR\x0ebeforeRecovery\x1a=\n" +
 	"\x0fExistedFsmEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x88\x01\n" +

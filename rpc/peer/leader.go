@@ -345,7 +345,3 @@ func (l *Leader) Leads(term uint64, uuid, addr string) {
 		}
 	}
 }
-
-// BeforeRecovery, in fepb.OutcomesRequest.ExistedFsm, marks a transaction or draft of an earlier meta epoch. If the leader
-// cannot know its outcome, the answer is Gone, with the partitions in which replicas had published it.
-const BeforeRecovery = -1

@@ -26,7 +26,10 @@ func (d *Decoder) readBatch(b *block.Block) bool {
 	}
 	start, before := d.place(), d.res
 	d.cells = block.Cells{Text: p.values, At: slices.Grow(d.cells.At[:0], rows*width)[:rows*width], Stride: width}
-	ok := p.cut(d.cells.At) && d.appendBatch(b, p.types[start.param:], rows)
+	ok := p.cut(d.cells.At)
+	if ok {
+		ok = d.appendBatch(b, p.types[start.param:], rows)
+	}
 	d.cells.Text = nil // an idle session must not pin the packet
 	if !ok || d.rowUnconverted > 0 || d.res.ShortYear != before.ShortYear || len(d.res.Mended) > len(before.Mended) {
 		b.Truncate(b.Rows())
