@@ -139,7 +139,7 @@ func (s *sending) write(backend, size int64, r *bepb.WriteRowsetsRequest) {
 		s.w.s.late.noteBacklog(backend, r.TableId, size, time.Duration(reply.GetBacklogUs())*time.Microsecond)
 	}
 	s.w.s.late.end(backend, size, err == nil && (!left || time.Since(start) <= graceLeast))
-	if left {
+	if known := s.w.s.Slow != nil && s.w.s.Slow(backend); left && !known { // otherwise each write would log this
 		s.w.s.log.Info("late write to a slow backend ended", "txn_id", r.TxnId, "backend_id", backend, "bytes", size, "err", err)
 	}
 }

@@ -137,6 +137,8 @@ func (s *Status) judge(lost []Txn, found ...row) {
 			add("wait: it leaves by itself within a minute", "frontend %s: %s", f.Address, f.Problem)
 		case !f.Alive && s.Leader == "":
 			add("start it", "frontend %s does not answer", f.Address)
+		case !f.Alive && namesLinkOf(found, f):
+			add("if it runs, mend the link that is named below. Otherwise start it", "frontend %s does not answer", f.Address)
 		case !f.Alive:
 			add("start it; if it is lost for good: dorisgo fe drop "+f.Address, "frontend %s %s", f.Address, cmp.Or(f.Problem, "does not answer"))
 		case f.Problem != "":
@@ -173,6 +175,9 @@ func (s *Status) judge(lost []Txn, found ...row) {
 			if len(s.Repairs) > 0 {
 				cure = fmt.Sprintf("wait: %d replicas are being copied", len(s.Repairs))
 			}
+			if i := slices.IndexFunc(s.Notices, Problem.isSlowBackend); i >= 0 && d.Missing == 0 {
+				cure = "writes go on, but " + s.Notices[i].What + ". Its replicas lag until that is mended: " + s.Notices[i].Cure
+			}
 			add(cure, "%d tablets of database %s have too few whole replicas", n, d.DB)
 		}
 	}
@@ -187,6 +192,16 @@ func (s *Status) judge(lost []Txn, found ...row) {
 		add(fmt.Sprintf(`load them again, then acknowledge the loss: dorisgo sql -e "CLEAN LABEL %s FROM %s"`, t.Label, t.DB), "%s", t.Problem)
 	}
 	s.Healthy = len(s.Problems) == intended
+}
+
+// namesLinkOf reports whether the leader has found a failing link of a frontend on f's host.
+func namesLinkOf(found []row, f Frontend) bool {
+	host := f.Address[:strings.LastIndex(f.Address, ":")+1]
+	return slices.ContainsFunc(found, func(r row) bool { return r["Kind"] == "link" && strings.Contains(r["Problem"], "frontend "+host) })
+}
+
+func (p Problem) isSlowBackend() bool {
+	return strings.HasPrefix(p.What, "backend ") && strings.Contains(p.What, " slow ")
 }
 
 // WriteText writes the status on one screen: nodes, tablets, and what needs attention.

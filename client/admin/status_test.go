@@ -36,6 +36,9 @@ func TestJudge(t *testing.T) {
 		{"a full disk", func(s *Status) { s.Backends[0].UsedPercent = &full }, nil, "a:9050 are 91 % full|add a backend"},
 		{"unreadable tablets", func(s *Status) { s.Databases[0].Unreadable = 2 }, nil, "2 tablets of database d have no whole replica|start the backends"},
 		{"replicas with holes", func(s *Status) { s.Databases[0].Behind = 1 }, nil, "1 tablets of database d have too few|wait: replicas that lack rows"},
+		{"replicas on a slow backend", func(s *Status) {
+			s.Databases[0].Behind, s.Notices = 1, []Problem{{What: "backend a:9050 has slow links"}}
+		}, nil, "1 tablets of database d have too few|a:9050 has slow links"},
 		{"replicas behind", func(s *Status) { s.Databases[0].Behind, s.Databases[0].Missing = 1, 1 }, nil, "2 tablets of database d have too few|start the backends"},
 		{"lost rows", func(*Status) {}, []Txn{{DB: "d", Label: "group_commit_1", Problem: "acknowledged rows are lost"}}, "acknowledged rows are lost|CLEAN LABEL group_commit_1 FROM d"},
 	} {
@@ -67,6 +70,14 @@ func TestAnIntendedProblemLeavesTheClusterHealthy(t *testing.T) {
 	s.judge(nil, off, row{"Problem": "a disk is full", "Intended": "false"})
 	if s.Healthy {
 		t.Error("an intended problem hides another one")
+	}
+}
+
+func TestACutLinkIsNoReasonToDropAFrontend(t *testing.T) {
+	s := &Status{Frontends: []Frontend{{Address: "a:9010", Leads: true, Alive: true}, {Address: "b:9010"}}}
+	s.judge(nil, row{"Kind": "link", "Problem": "frontend a:9020 cannot reach frontend b:9020"})
+	if cure := s.Problems[0].Cure; !strings.Contains(cure, "mend the link") {
+		t.Errorf("the cure is %q", cure)
 	}
 }
 
