@@ -204,7 +204,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	}
 	rc.Find, rc.AskLeader, rc.Missing, rc.Self, rc.Logger, rc.Fatal = n.find, n.askLeader, n.missing, n.cfg.Pool.Self(), n.log, n.fail
 	rc.ClusterConfig, rc.FeatureLevel, rc.ConfFile, rc.AwaitBackend = n.cfg.ClusterConfig, meta.FeatureLevel, n.cfg.ConfFile, true
-	rc.AskLease = n.askLease
+	rc.AskLease, rc.AskBackends = n.askLease, n.askBackends
 	rc.Self.SetZone(n.cfg.Site.GetZone())
 	n.capacity = n.newGuard()
 	rc.Reserve = n.capacity.Reserve
@@ -282,17 +282,6 @@ func (n *Node) missing() string {
 		return m.Missing()
 	}
 	return ""
-}
-
-// askLeader is the ReadIndex of the FE that leads.
-func (n *Node) askLeader(ctx context.Context, strong bool) (raftfsm.Committed, error) {
-	r, err := peer.Ask(ctx, n.changer.toLeader(), fepb.FrontendClient.ReadIndex, &fepb.ReadIndexRequest{Strong: strong})
-	return raftfsm.Committed{Index: r.GetIndex(), Term: r.GetTerm()}, err
-}
-
-func (n *Node) askLease(ctx context.Context) (_ raftfsm.Committed, granted bool) {
-	r, err := peer.Ask(ctx, n.changer.toLeader(), fepb.FrontendClient.ReadIndex, &fepb.ReadIndexRequest{Lease: true})
-	return raftfsm.Committed{Index: r.GetIndex(), Term: r.GetTerm()}, err == nil && r.Leased
 }
 
 func (n *Node) wire(members *member.Members) {

@@ -32,6 +32,8 @@ type Node struct {
 	shared *sharedEntries
 	// confirmations are the rounds of ReadIndex, readIndexes those of CatchUp.
 	confirmations, readIndexes *rounds
+	// backendIndexes are the rounds of Config.AskBackends.
+	backendIndexes *rounds
 	// grants are the catalog leases that this node has given out, and holder has its own.
 	grants grants
 	holder holder
@@ -82,6 +84,7 @@ func Open(cfg Config) (*Node, error) {
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.fsm = newFSM(cfg.SnapshotBytes, n.fatal)
 	n.shared = newSharedEntries()
+	n.backendIndexes = newRounds(n.ctx.Done())
 	n.holder.used = make(chan struct{}, 1)
 	n.confirmed.done = make(chan struct{})
 	n.confirmations, n.readIndexes = newRounds(n.ctx.Done()), newRounds(n.ctx.Done())
@@ -121,6 +124,7 @@ func (n *Node) start() error {
 	go n.shared.run(n.closed, func(p []*proposal) []answer { return n.submit(p, n.cfg.EnqueueBound) })
 	n.spawn(func() { n.confirmations.run(n.confirmLeader) })
 	n.spawn(func() { n.readIndexes.run(n.askReadIndex) })
+	n.spawn(func() { n.backendIndexes.run(n.askBackends) })
 	n.spawn(n.keepLease)
 	n.spawn(n.takeSnapshots)
 	n.spawn(n.hashStates)

@@ -1,6 +1,7 @@
 package raftfsm
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -86,14 +87,30 @@ const (
 // NotCurrent.
 func (n *Node) CatchUp(ctx context.Context, strong bool) error { return n.catchUp(ctx, strong, false) }
 
-// TryCatchUp is CatchUp for what continues without a leader, by what this node has heard
-// so far. Its error is Canceled, Timeout or Stopping.
+// TryCatchUp is CatchUp for what continues without a leader. A node that is cut off, or was paused, cannot tell
+// that from an election. So it asks backends, and the error is NotCurrent only if it lacks a change that those know.
 func (n *Node) TryCatchUp(ctx context.Context) error {
 	err := n.catchUp(ctx, false, true)
-	if doriserr.Is(err, doriserr.NotCurrent) {
-		return ctx.Err()
+	if !doriserr.Is(err, doriserr.NotCurrent) {
+		return err
 	}
-	return err
+	bound, cancel := context.WithTimeout(ctx, catchUpBound)
+	defer cancel()
+	index, err := n.backendIndexes.join(bound, false)
+	if err == nil {
+		err = n.WaitApplied(bound, index)
+	}
+	if doriserr.Is(err, doriserr.Timeout) {
+		err = doriserr.New(doriserr.NotCurrent, "this frontend has missed a change of tables or users, and cannot catch up with the leader: connect to another frontend")
+	}
+	return cmp.Or(ctx.Err(), err)
+}
+
+func (n *Node) askBackends(bool) (uint64, error) {
+	if n.cfg.AskBackends == nil {
+		return 0, nil
+	}
+	return n.cfg.AskBackends(n.ctx), nil
 }
 
 func (n *Node) catchUp(ctx context.Context, strong, try bool) error {
@@ -114,7 +131,7 @@ func (n *Node) catchUp(ctx context.Context, strong, try bool) error {
 			return err
 		}
 		if _, leader := n.raft.LeaderWithID(); try && leader == "" {
-			return nil
+			return doriserr.Wrap(doriserr.NotCurrent, err, "this frontend knows no leader")
 		}
 		if reason == nil || bound.Err() == nil {
 			reason = err

@@ -205,7 +205,8 @@ func (s *Server) store(ctx context.Context, r *bepb.WriteRowsetsRequest) (*bepb.
 // Status implements bepb.BackendServer.
 func (s *Server) Status(_ context.Context, r *bepb.StatusRequest) (*bepb.StatusReply, error) {
 	if r.Ping {
-		return &bepb.StatusReply{Vitals: s.Vitals()}, nil
+		index, _ := s.Catalog.Index()
+		return &bepb.StatusReply{Vitals: s.Vitals(), CatalogIndex: index}, nil
 	}
 	reply := &bepb.StatusReply{Wals: map[int64]int64{}}
 	for table, n := range s.WALs.Counts() {

@@ -207,15 +207,20 @@ func (v *verdict) measureReach(all []sighting, self string) {
 	usable := slices.DeleteFunc(slices.Clone(all), func(s sighting) bool { return s.Silent || v.suspects.Broken(s.ID) })
 	for _, s := range usable {
 		v.reach.Usable = append(v.reach.Usable, s.ID)
-		if s.Answer.GetBusy() {
-			v.busy = append(v.busy, s.ID)
-		}
 		if !s.misses(self) {
 			v.reach.Mutual = append(v.reach.Mutual, s.ID)
 		}
 	}
 	v.reach.Delay = median(usable, func(s sighting) time.Duration { return s.tripTo(self) })
+	for _, s := range usable {
+		if s.Answer.GetBusy() || s.tripTo(self) >= 2*v.reach.Delay+lateBy {
+			v.busy = append(v.busy, s.ID)
+		}
+	}
 }
+
+// lateBy is the least delay by which a backend counts as busy, and so loses the advantage of its zone.
+const lateBy = 10 * time.Millisecond
 
 // misses reports whether the backend answers a frontend, but cannot dial it.
 func (s sighting) misses(frontend string) bool {

@@ -143,3 +143,13 @@ func TestHealthOverTime(t *testing.T) {
 		})
 	}
 }
+
+func TestALateBackendCountsAsBusy(t *testing.T) {
+	all := sightings(5, "")
+	all[0].RoundTrip = 40 * time.Millisecond
+	all[1].RoundTrip = 5 * time.Millisecond
+	all[2].Answer.Busy = true
+	if v := judge(all, "fe"); fmt.Sprint(v.busy) != "[1 3]" || len(v.suspects) > 0 {
+		t.Errorf("%v are busy, and %v suspected", v.busy, v.suspects)
+	}
+}

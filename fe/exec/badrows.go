@@ -53,6 +53,9 @@ func (in *inserter) keepBadRows(ctx context.Context, p *insertPlan, st *statemen
 	}
 	if in.txns.open != nil {
 		from.Label = cmp.Or(from.Label, in.txns.open.label())
+		if err := in.user.TryCatchUp(ctx); err != nil { // a catalog lease does not cover labels
+			return err
+		}
 	}
 	if err := in.checkLabelFree(p.database.ID, from.Label); err != nil {
 		return err

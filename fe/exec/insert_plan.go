@@ -27,7 +27,7 @@ type insertPlan struct {
 }
 
 // plan finds the table of a header and maps its columns. For the header of the last statement, plan makes only a few
-// comparisons, unless the table has changed. It works without a leader, since backends check each load again.
+// comparisons, unless the table has changed. It works without a leader.
 func (in *inserter) plan(ctx context.Context, h *insert.Header, hasToken bool) (*insertPlan, error) {
 	if err := in.catchUp(ctx, h, hasToken); err != nil {
 		return nil, err
@@ -75,9 +75,9 @@ func (in *inserter) plan(ctx context.Context, h *insert.Header, hasToken bool) (
 	return p, nil
 }
 
-// catchUp relies on a catalog lease only for plain INSERTs, since commits change tokens and overwritten partitions in spite of leases.
+// catchUp relies on a catalog lease only for plain INSERTs, since commits change tokens, labels and overwritten partitions in spite of leases.
 func (in *inserter) catchUp(ctx context.Context, h *insert.Header, hasToken bool) error {
-	if hasToken || h.Select || h.Overwrite || len(h.Partitions) > 0 || in.vars.Bool("enable_strong_consistency_read") {
+	if hasToken || h.Label != "" || h.Select || h.Overwrite || len(h.Partitions) > 0 || in.vars.Bool("enable_strong_consistency_read") {
 		return in.srv.Catalog.TryCatchUp(ctx)
 	}
 	return in.srv.Catalog.RefreshDefinitions(ctx)

@@ -73,3 +73,40 @@ func TestALostLeaseDelaysOneChange(t *testing.T) {
 		}
 	})
 }
+
+// To a follower, a cut link looks like an election, during which logins and INSERTs go on.
+func TestACutOffFollowerMissesNoChange(t *testing.T) {
+	simulate(t, lasting, func(c *cluster) {
+		admin, follower := c.clientOf(c.leader()), c.followers()[0]
+		writer, dropped := c.clientOf(follower), c.clientOf(follower)
+		dropped.user = "dropped"
+		admin.mustExec("CREATE USER dropped")
+		for _, table := range []string{"p", "q"} {
+			admin.mustExec("CREATE TABLE d." + table + " (k INT) DISTRIBUTED BY HASH(k) BUCKETS 1")
+		}
+		writer.mustExec("INSERT INTO d.p VALUES (1)")
+		c.breakLinks("silent", follower, c.fe...)
+		time.Sleep(2 * time.Second)
+		writer.mustExec("INSERT INTO d.p VALUES (2)")
+		admin.mustExec("ALTER TABLE d.p REPLACE WITH TABLE q")
+		if err := writer.exec("INSERT INTO d.p VALUES (3)"); !refused(err) {
+			c.problem("an INSERT into the replaced table gives %v", err)
+		}
+		admin.mustExec("DROP USER dropped")
+		if err := dropped.call(dropped.connect); err == nil {
+			c.problem("a dropped user logs in")
+		}
+	})
+}
+
+func TestLabelsAreCurrentOnLeasedFollowers(t *testing.T) {
+	simulate(t, distant, func(c *cluster) {
+		const insert = "INSERT INTO d.t WITH LABEL l VALUES (1), ('bad')"
+		admin, holder := c.clientOf(c.leader()), c.followers()[0]
+		admin.mustExec(`CREATE TABLE d.t (k INT) DISTRIBUTED BY HASH(k) BUCKETS 1 PROPERTIES ("bad_rows_table" = "true", "group_commit_interval_ms" = "auto")`)
+		admin.mustExec(insert)
+		c.until(grace, "the follower has a lease", holder.frontend().Raft.HasCatalogLease)
+		admin.mustExec("CLEAN LABEL l FROM d")
+		c.clientOf(holder).mustExec(insert)
+	})
+}
