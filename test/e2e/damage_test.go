@@ -187,6 +187,7 @@ var (
 	salvageCure = regexp.MustCompile(`dorisgo (tablet salvage \d+|wal salvage \S+)`)
 	sqlCure     = regexp.MustCompile(`dorisgo sql -e (".*"|'.*')`)
 	exportCure  = regexp.MustCompile(`then remove the file: dorisgo wal export (\S+)`)
+	inDoubt     = regexp.MustCompile(`\S+\.doubtful$`)
 	orphansCure = regexp.MustCompile(`(dorisgo orphans export .*), then run (dorisgo orphans drop .*?)\. `)
 )
 
@@ -204,6 +205,9 @@ func (r *rescue) cure(p admin.Problem) {
 		r.export("dorisgo wal export " + m[1])
 		r.mustRun("rm -f " + m[1])
 		r.accepted = true
+	} else if files := inDoubt.FindString(p.What); files != "" {
+		r.export("dorisgo wal export " + files)
+		r.mustRun("rm -f " + files)
 	} else if m := orphansCure.FindStringSubmatch(p.Cure); m != nil {
 		r.export(m[1])
 		r.run(m[2] + " --accept-loss")

@@ -147,7 +147,7 @@ func TestTheLeadersZoneIsLostAfterAnAnswer(t *testing.T) {
 
 // Each election moves the small loads to another backend, while async groups stay. The ledger judges the order of writes.
 func TestLoadsFollowTheLeaderAcrossAnUpgrade(t *testing.T) {
-	effort.Needs(t, effort.Broad)
+	effort.Needs(t, effort.Full)
 	s := distant
 	s.oldLevel = meta.CatalogLeaseLevel - 1
 	simulate(t, s, func(c *cluster) {

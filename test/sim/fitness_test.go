@@ -66,7 +66,7 @@ var sickFrontends = []struct {
 }
 
 func TestSickFrontends(t *testing.T) {
-	for _, s := range effort.Sample(sickFrontends, 5) {
+	for _, s := range effort.Sample(sickFrontends, 9) {
 		t.Run(s.name, func(t *testing.T) {
 			simulateLasting(t, lasting, func(c *cluster) {
 				time.Sleep(grace) // until the usual delays are known
