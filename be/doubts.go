@@ -116,7 +116,7 @@ func (n *Node) unexplained(o *fepb.Outcome) []rowset.Meta {
 func (n *Node) settle(ctx context.Context, o *fepb.Outcome, rowsets []rowset.Meta) error {
 	names, repeats := n.orphans.namesAt(0), map[string]int{}
 	for i, rs := range rowsets {
-		inAttempt := fmt.Sprint(rs.ID[:12], rs.Checksum)
+		inAttempt := fmt.Sprintf("%x %d", rs.ID[:12], rs.Checksum)
 		repeats[inAttempt]++
 		label := fmt.Sprintf("txn_%019d_%d_%08x_%d", rs.TxnID, rs.TabletID, rs.Checksum, repeats[inAttempt])
 		h := &wal.Header{TableID: names[rs.PartitionID].TableID, Columns: rs.Columns, Label: label}

@@ -501,7 +501,7 @@ func TestNobodyIsRedirectedToTheDead(t *testing.T) {
 		w.gone = be.ID
 		for range 4 {
 			if be, err := w.server.Dispatch.Redirect(t.Context(), table, group); err != nil || be.ID == w.gone {
-				t.Errorf("group %t: redirected to %v, %v", group, be, err)
+				t.Errorf("mode %v: redirected to %v, %v", group, be, err)
 			}
 		}
 	}
