@@ -25,8 +25,9 @@ type Clock struct {
 	Node   upkeep.Node
 	Logger *slog.Logger
 
-	// logMu is held from reading or choosing a record of the log until the Clock agrees with it.
-	logMu sync.Mutex
+	// logTurn is full from reading or choosing a record of the log until the Clock agrees with it.
+	logTurn chan struct{}
+	once    sync.Once
 
 	mu sync.Mutex
 	// record was right at the monotonic time readAt, which is zero outside a term.
@@ -36,11 +37,24 @@ type Clock struct {
 	reported Doubt
 }
 
+// lockLog gives up when canceled is closed, since the holder may be waiting for the log.
+func (c *Clock) lockLog(canceled <-chan struct{}) (locked bool) {
+	c.once.Do(func() { c.logTurn = make(chan struct{}, 1) })
+	select {
+	case c.logTurn <- struct{}{}:
+		return true
+	case <-canceled:
+		return false
+	}
+}
+
+func (c *Clock) unlockLog() { <-c.logTurn }
+
 // Begin starts a term. logged is the time of the last command of an earlier term, which counts
 // if no leader has stored a record yet. It is zero if there is no such command.
 func (c *Clock) Begin(logged time.Time) {
-	c.logMu.Lock()
-	defer c.logMu.Unlock()
+	c.lockLog(nil)
+	defer c.unlockLog()
 	r, ok := c.stored()
 	if !ok {
 		r = record{time: logged}
@@ -68,8 +82,10 @@ func (c *Clock) Judge(wall time.Time) Doubt {
 // Observe has the log's time follow a reading of the wall clock. The leader calls it every few seconds.
 // While no table has a rule of retention there is nothing to protect, so any reading is believed.
 func (c *Clock) Observe(ctx context.Context, wall time.Time) {
-	c.logMu.Lock()
-	defer c.logMu.Unlock()
+	if locked := c.lockLog(ctx.Done()); !locked {
+		return
+	}
+	defer c.unlockLog()
 	var needed bool
 	c.Node.View(func(st *meta.State) { needed = st.HasRetention() })
 	r := c.advance(wall, needed)
@@ -103,8 +119,10 @@ func (c *Clock) advance(wall time.Time, needed bool) record {
 
 // Confirm makes a reading of the wall clock the log's time, which ends every Doubt.
 func (c *Clock) Confirm(ctx context.Context, wall time.Time) error {
-	c.logMu.Lock()
-	defer c.logMu.Unlock()
+	if locked := c.lockLog(ctx.Done()); !locked {
+		return ctx.Err()
+	}
+	defer c.unlockLog()
 	r := record{time: wall.Round(0)}
 	if err := c.store(ctx, r); err != nil {
 		return err
