@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"dorisgo/meta"
 	"dorisgo/rpc/peer"
 )
 
@@ -25,6 +26,13 @@ func TestChangesHoldAtOnceOnLeasedFollowers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, s, func(c *cluster) {
 				holder, admin := c.followers()[0], c.client()
+				// A statement also waits for the backends, which may hide a lease that outlasts its change. A bare command does not.
+				c.until(grace, "the follower has a lease", holder.frontend().Raft.HasCatalogLease)
+				before(c, holder)
+				c.propose(&meta.CreateRole{Name: "any"})
+				if holder.frontend().Raft.HasCatalogLease() {
+					c.problem("a lease has outlasted a change")
+				}
 				admin.mustExec("CREATE USER writer")
 				admin.mustExec("CREATE TABLE d.t (k INT)" + columns)
 				admin.mustExec("CREATE TABLE d.wide (k INT, a INT, b INT)" + columns)

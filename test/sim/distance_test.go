@@ -21,17 +21,17 @@ var distant = func() settings {
 	return s
 }()
 
-// trips is the number of round trips between zones that a request takes. The median leaves out the requests that open
-// connections, or wait behind one of the leader's own entries.
+// trips is the number of round trips between zones that the fastest of many requests takes. Others open connections,
+// or wait behind the entries of heartbeats, with which requests would fall into step without the pauses.
 func (c *cluster) trips(request func()) float64 {
-	times := make([]time.Duration, 21)
+	times, rng := make([]time.Duration, 16), c.random("pauses")
 	for i := range times {
+		time.Sleep(upTo(rng, 4*c.apart))
 		start := time.Now()
 		request()
 		times[i] = time.Since(start)
 	}
-	slices.Sort(times)
-	return float64(times[len(times)/2]) / float64(2*c.apart)
+	return float64(slices.Min(times)) / float64(2*c.apart)
 }
 
 // crossing is what the zones send each other during f.
