@@ -28,8 +28,8 @@ var _ fehttp.Frontend = frontend{}
 // HTTPFrontend is the node as the HTTP interface sees it.
 func (n *Node) HTTPFrontend() fehttp.Frontend { return frontend{n} }
 
-// Authenticate implements fehttp.Frontend. What the request reads after it is as
-// current, unless there is no leader or the request is a load.
+// Authenticate implements fehttp.Frontend. It first catches up with the leader, if there is one.
+// For a load, it refreshes only accounts and table definitions.
 func (f frontend) Authenticate(ctx context.Context, c fehttp.Credentials) (user string, err error) {
 	if err := f.n.prepareLogin(ctx, c.ForLoad); err != nil {
 		return "", err

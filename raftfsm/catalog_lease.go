@@ -105,7 +105,7 @@ func (n *Node) HasCatalogLease() bool {
 	default:
 	}
 	until, now := n.holder.until.Load(), time.Now()
-	// The monotonic clock stands still while a machine is suspended, so the wall clock must agree.
+	// The monotonic clock stops while a machine is suspended, so check the wall clock too.
 	return until != nil && now.Before(*until) && now.Round(0).Before(*until)
 }
 

@@ -26,7 +26,7 @@ type agreements struct {
 type agreement struct {
 	term, last uint64
 	answered   time.Time
-	// commit is the index that the follower was told at the time told.
+	// commit is the last commit index sent to the follower, and told is when it was sent.
 	commit uint64
 	told   time.Time
 }

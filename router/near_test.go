@@ -9,7 +9,9 @@ import (
 )
 
 func TestANearBackendWinsOnlyAmongEquals(t *testing.T) {
-	near, far, all := []int64{1}, []int64{2, 3}, []int64{1, 2, 3}
+	near := []int64{1}
+	far := []int64{2, 3}
+	all := []int64{1, 2, 3}
 	for name, c := range map[string]struct {
 		zone   string
 		change func(*Router, *Backend)

@@ -58,7 +58,7 @@ type Manager struct {
 	// rescan asks the present term to look for new BEs.
 	rescan chan struct{}
 	clock  clock
-	// moved is closed whenever a waiter for a lease or for groups may be due. It is nil while nobody waits.
+	// moved is closed to wake the callers that wait for a lease or for groups. It is nil without waiters.
 	moved chan struct{}
 	// watchers wait for transactions to become visible.
 	watchers watchers

@@ -42,7 +42,7 @@ func (d *Dispatcher) aimMode(t *meta.Table, mode meta.CommitMode) aim {
 
 func (d *Dispatcher) leaderZone() string { return d.Catalog.Snapshot().Zones[d.Catalog.Leader()] }
 
-// route chooses the BE of a load. Those that refused the load are taken only if there is no other.
+// route chooses the BE of a load. A BE that has already refused the load is the last resort.
 func (d *Dispatcher) route(to aim, tried map[int64]bool) (_ *meta.Backend, err error) {
 	set := d.Catalog.Snapshot()
 	list := set.Routes

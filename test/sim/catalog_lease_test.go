@@ -8,7 +8,7 @@ import (
 	"dorisgo/rpc/peer"
 )
 
-// A follower with a catalog lease hears of each change late, and must still know of it as soon as it is answered.
+// An acknowledged change must take effect on a follower with a catalog lease, even if replication to that follower is slow.
 func TestChangesHoldAtOnceOnLeasedFollowers(t *testing.T) {
 	const columns = " DISTRIBUTED BY HASH(k) BUCKETS 1"
 	s := distant

@@ -98,7 +98,10 @@ func (cl *client) connect(ctx context.Context) error {
 		return nil
 	}
 	cfg := mysql.NewConfig()
-	cfg.User, cfg.Addr, cfg.DialFunc, cfg.Logger = cl.user, cl.c.fe[cl.fe].addr(mysqlPort), cl.c.users.dial, &mysql.NopLogger{}
+	cfg.User = cl.user
+	cfg.Addr = cl.c.fe[cl.fe].addr(mysqlPort)
+	cfg.DialFunc = cl.c.users.dial
+	cfg.Logger = &mysql.NopLogger{}
 	connector, err := mysql.NewConnector(cfg)
 	if err != nil {
 		return err
