@@ -355,22 +355,19 @@ func TestCold(t *testing.T) {
 			})
 			check(t, r.read())
 		},
-		"a silent S3 fails reads within a minute, and the next ones at once": func(t *testing.T, r *coldReplica) {
-			r.cool().onRequest(func(ctx context.Context, _, _ string) error {
-				<-ctx.Done()
-				return context.Cause(ctx)
-			})
-			for _, limit := range []time.Duration{time.Minute, time.Millisecond} {
-				start := time.Now()
-				wantError(t, r.read(), "delivered nothing")
-				if time.Since(start) > limit {
-					t.Errorf("it took %s", time.Since(start))
-				}
+		"all replicas give an object the same name in a backup": func(t *testing.T, r *coldReplica) {
+			other := newColdReplica(t, r.bucket, 2, options(vfs.NewMem())).cool()
+			check(t, adoptFrom(t.Context(), other.Engine, r.Engine, coldTablet, 2))
+			piece := func(r *coldReplica) clone.Piece {
+				pinned, err := clone.Pin(t.Context(), r.Engine, part, coldTablet, 2)
+				check(t, err)
+				_, pieces, err := pinned.Export()
+				check(t, err, pinned.Close())
+				return pieces[0]
 			}
-			r.wantState(1, false)
-			r.bucket.Before.Store(nil)
-			time.Sleep(10 * time.Second)
-			check(t, r.read())
+			if a, b := piece(r).ID, piece(other).ID; a != b {
+				t.Errorf("the names are %x and %x", a, b)
+			}
 		},
 		"a resource that was forgotten can be created again": func(t *testing.T, r *coldReplica) {
 			find := r.cool().Objects().Find

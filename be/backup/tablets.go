@@ -18,6 +18,7 @@ import (
 	"dorisgo/rpc/bepb"
 	"dorisgo/storage"
 	"dorisgo/storage/clone"
+	"dorisgo/storage/cold"
 )
 
 const (
@@ -58,6 +59,9 @@ func (r Repository) Save(ctx context.Context, e *storage.Engine, slots *share.Qu
 			}
 			saved, err := r.save(ctx, pins[i], t)
 			leave()
+			if cold.IsLost(err) {
+				err = doriserr.New(doriserr.KindOf(err), "%v. Until then, BACKUP can save the other tables with EXCLUDE (table), or the other partitions with ON (table PARTITION (...))", err)
+			}
 			if err := errors.Join(err, pins[i].Close()); err != nil {
 				return fmt.Errorf("cannot save tablet %d: %w", t.TabletId, err)
 			}

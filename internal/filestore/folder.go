@@ -29,7 +29,7 @@ func Folders(ctx context.Context, s Store, folder string) (names []string, _ err
 	if !ok {
 		return nil, errors.ErrUnsupported
 	}
-	err := b.try(ctx, func() error {
+	err := b.tryFor(ctx, b.readPatience, func() error {
 		names = nil
 		for o := range b.core(ctx).ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: folder + "/"}) {
 			if o.Err != nil {

@@ -2,6 +2,7 @@ package filestore
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/md5"
 	"crypto/x509"
@@ -36,6 +37,8 @@ type S3 struct {
 	// Without keys or PodIdentity, requests are anonymous.
 	AccessKey, SecretKey, SessionToken string
 	PodIdentity                        bool
+	// ReadPatience is how long a read that fails is repeated; 0 is a minute, as for other requests.
+	ReadPatience time.Duration
 }
 
 const (
@@ -56,6 +59,8 @@ type bucket struct {
 	name      string
 	transport *http.Transport
 	log       *slog.Logger
+	// readPatience is S3.ReadPatience, or its default.
+	readPatience time.Duration
 	// answered is set once the service has replied to anything.
 	answered atomic.Bool
 }
@@ -66,10 +71,10 @@ func OpenS3(c *S3, identity *Identity, log *slog.Logger, dial DialFunc) (Store, 
 	if dial == nil {
 		dial = egress.Dialer(replyWait).DialContext
 	}
-	b := &bucket{name: c.Bucket, transport: newTransport(dial), log: log}
+	b := &bucket{name: c.Bucket, transport: newTransport(dial), log: log, readPatience: cmp.Or(c.ReadPatience, retryTime)}
 	o := &minio.Options{
 		Creds:  credentials.NewStaticV4(c.AccessKey, c.SecretKey, c.SessionToken),
-		Secure: !c.Plain, Region: c.Region, Transport: b.transport, MaxRetries: libraryAttempts, BucketLookup: minio.BucketLookupDNS,
+		Secure: !c.Plain, Region: c.Region, Transport: &readTransport{Transport: b.transport}, MaxRetries: libraryAttempts, BucketLookup: minio.BucketLookupDNS,
 	}
 	if c.PodIdentity {
 		if identity == nil {
@@ -150,7 +155,7 @@ func (b *bucket) list(ctx context.Context, prefix string, depth int) iter.Seq2[s
 					return
 				}
 			}
-			if !b.transient(err) || !r.wait(ctx) {
+			if !b.transient(err) || !r.wait(ctx, retryTime) {
 				if err != nil {
 					yield("", b.failed(ctx, "list", prefix, err))
 				}

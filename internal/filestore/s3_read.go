@@ -23,8 +23,10 @@ var errStalled = fmt.Errorf("the service sent nothing for %s", stallTime)
 
 func (b *bucket) Open(ctx context.Context, key string) (File, error) {
 	var info minio.ObjectInfo
-	err := b.try(ctx, func() (err error) {
-		info, err = b.core(ctx).StatObject(ctx, b.name, key, minio.StatObjectOptions{})
+	err := b.tryRead(ctx, func(attempt context.Context) (err error) {
+		attempt, cancel := context.WithCancel(attempt)
+		defer cancel()
+		info, err = b.core(ctx).StatObject(attempt, b.name, key, minio.StatObjectOptions{})
 		return err
 	})
 	if err == nil && info.Size < 0 {
@@ -93,9 +95,9 @@ func (d *download) request() error {
 	if err := opts.SetRange(d.at, d.end-1); err != nil {
 		return err
 	}
-	return d.b.try(d.ctx, func() error {
-		ctx, cancel := context.WithCancel(d.ctx)
-		body, info, header, err := d.b.core(ctx).GetObject(ctx, d.b.name, d.key, opts)
+	return d.b.tryRead(d.ctx, func(ctx context.Context) error {
+		ctx, cancel := context.WithCancel(ctx)
+		body, info, header, err := d.b.core(d.ctx).GetObject(ctx, d.b.name, d.key, opts)
 		if err != nil {
 			cancel()
 			if d.assumed && minio.ToErrorResponse(err).Code == "InvalidRange" {
@@ -144,7 +146,7 @@ func (d *download) resume(err error) error {
 	if got := d.at - d.from; got >= minProgress || got > 0 && !errors.Is(err, errStalled) {
 		d.retries = retries{}
 	}
-	if !d.retries.wait(d.ctx) {
+	if !d.retries.wait(d.ctx, d.b.readPatience) {
 		return d.b.failed(d.ctx, "read", d.key, fmt.Errorf("it breaks off again and again, last at byte %d: %w", d.at, err))
 	}
 	return d.b.failed(d.ctx, "read", d.key, d.request())

@@ -34,12 +34,12 @@ type retries struct {
 }
 
 // wait is called after a failure, and reports whether to try again.
-func (r *retries) wait(ctx context.Context) bool {
+func (r *retries) wait(ctx context.Context, patience time.Duration) bool {
 	if r.since.IsZero() {
 		r.since, r.pause = time.Now(), retry.Backoff{Min: 100 * time.Millisecond, Max: maxPause}
 		return ctx.Err() == nil
 	}
-	if time.Since(r.since) >= retryTime {
+	if time.Since(r.since) >= patience {
 		return false
 	}
 	half := r.pause.Next() / 2
@@ -65,6 +65,9 @@ func (b *bucket) transient(err error) bool {
 		b.answered.Store(true)
 		return slices.Contains(busyStatuses, e.StatusCode) || slices.Contains(busyCodes, e.Code)
 	}
+	if e, ok := errors.AsType[silentError](err); ok {
+		return !e.final
+	}
 	if e, ok := errors.AsType[*url.Error](err); ok && e.Timeout() {
 		return false // the library has waited for a reply in each of its attempts
 	}
@@ -74,8 +77,12 @@ func (b *bucket) transient(err error) bool {
 
 // try repeats a request while it fails for a reason that may pass.
 func (b *bucket) try(ctx context.Context, request func() error) error {
+	return b.tryFor(ctx, retryTime, request)
+}
+
+func (b *bucket) tryFor(ctx context.Context, patience time.Duration, request func() error) error {
 	for r := (retries{}); ; {
-		if err := request(); !b.transient(err) || !r.wait(ctx) {
+		if err := request(); !b.transient(err) || !r.wait(ctx, patience) {
 			return err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"dorisgo/doriserr"
 	"dorisgo/internal/filestore"
@@ -13,6 +14,9 @@ import (
 
 // maxRootBytes bounds s3.root.path, which the record of each cold file has.
 const maxRootBytes = 256
+
+// coldPatience leaves time for a last attempt, so that a read of cold rows fails within a minute.
+const coldPatience = 20 * time.Second
 
 // IgnoredByResources are the properties of Doris' client of S3.
 var IgnoredByResources = []string{"s3.connection.maximum", "s3.connection.request.timeout", "s3.connection.timeout"}
@@ -82,6 +86,7 @@ func (s *Service) OpenResource(given map[string]string, clusterID string) (files
 	if err != nil {
 		return nil, "", err
 	}
+	r.S3.ReadPatience = coldPatience
 	store, err := s.open(&r.Location)
 	return store, r.Folder(clusterID).path, err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
+	"fmt"
 	"io"
 
 	"dorisgo/doriserr"
@@ -16,7 +17,7 @@ import (
 
 // Piece is the data of one or more consecutive rowsets.
 type Piece struct {
-	// ID is equal only for equal data, and stays the same as long as the rowsets do.
+	// ID is equal only for equal data, and stays the same as long as the rowsets do, or the object of a cold one.
 	ID    [sha256.Size]byte
 	Bytes int64
 	// Write fails if the data do not match their checksums. The tablet must still be pinned.
@@ -60,6 +61,9 @@ func (p *Pinned) Export() (rowsets []Rowset, pieces []Piece, err error) {
 			rowsets, piece.Bytes = append(rowsets, one), piece.Bytes+one.Bytes
 		}
 		id.Sum(piece.ID[:0])
+		if o := run[0].Object; o != nil { // replicas share the object, but each clone changes the record
+			piece.ID = sha256.Sum256(fmt.Appendf(nil, "object %x %d %d", o.ID[:], o.Bytes, o.Checksum))
+		}
 		pieces, left = append(pieces, piece), left[n:]
 	}
 	if !v.Unique() {

@@ -30,9 +30,8 @@ import (
 )
 
 const (
-	// A read fails when S3 has delivered nothing for silenceLimit. For downTime after that, the bucket's
-	// other reads fail at once, so that queries do not queue up behind one another's waits.
-	silenceLimit, downTime = 20 * time.Second, 5 * time.Second
+	// outageTime is how long no fetch from a bucket must have succeeded for a failure to count as an outage.
+	outageTime = 15 * time.Second
 	// maxRequests is how many pieces a backend fetches from a bucket at a time.
 	maxRequests = 64
 )
@@ -52,8 +51,9 @@ type Bucket struct {
 	Folder string
 
 	requests chan struct{}
-	// silentAt is the last time that a read ran into silenceLimit.
-	silentAt atomic.Pointer[time.Time]
+	// served counts the fetches that S3 has answered, and outage is the error of the last outage.
+	served atomic.Int64
+	outage atomic.Pointer[error]
 }
 
 // NewBucket sends no request.
@@ -106,7 +106,7 @@ func (c *Client) count(ctx context.Context, bytes int64) {
 	}
 }
 
-// Wait returns when the reads ahead have ended, which they do with their contexts or after silenceLimit.
+// Wait returns when the reads ahead have ended, which they do with their contexts or when the store gives up.
 func (c *Client) Wait() { c.fetches.Wait() }
 
 func (c *Client) bucket(rec *rowset.Record) (*Bucket, error) {
@@ -119,68 +119,37 @@ func (c *Client) bucket(rec *rowset.Record) (*Bucket, error) {
 // ErrNoResource is for Client.Find.
 var ErrNoResource = errors.New("no resource has this bucket and s3.root.path: create one with CREATE RESOURCE")
 
-var errSilent = fmt.Errorf("S3 has delivered nothing for %s: check the service, and the endpoint in SHOW RESOURCES", silenceLimit)
-
-// watch ends a context when a call to S3 lasts for silenceLimit.
-type watch struct {
-	ctx    context.Context
-	cancel context.CancelCauseFunc
-	bucket *Bucket
-}
-
-func (b *Bucket) watch(ctx context.Context) (*watch, error) {
-	if at := b.silentAt.Load(); at != nil && time.Since(*at) < downTime {
-		return nil, errSilent
+// inTurn runs a fetch as one of maxRequests. The fetches that are queued during an outage share its error,
+// or a scan would wait for one round of timeouts after another.
+func (b *Bucket) inTurn(ctx context.Context, fetch func() error) error {
+	earlier := b.outage.Load()
+	select {
+	case b.requests <- struct{}{}:
+		defer func() { <-b.requests }()
+	case <-ctx.Done():
+		return context.Cause(ctx)
 	}
-	w := &watch{bucket: b}
-	w.ctx, w.cancel = context.WithCancelCause(ctx)
-	return w, nil
+	if outage := b.outage.Load(); outage != earlier {
+		return *outage
+	}
+	begun, served := time.Now(), b.served.Load()
+	err := fetch()
+	if err == nil || errors.Is(err, fs.ErrNotExist) {
+		b.served.Add(1)
+	} else if ctx.Err() == nil && b.served.Load() == served && time.Since(begun) >= outageTime {
+		b.outage.Store(new(err))
+	}
+	return err
 }
 
-// begin is called before each call, and end after it.
-func (w *watch) begin() (end func() bool) {
-	return time.AfterFunc(silenceLimit, func() {
-		w.bucket.silentAt.Store(new(time.Now()))
-		w.cancel(errSilent)
-	}).Stop
-}
-
-// download is a range of an object.
-type download struct {
-	*watch
-	body io.ReadCloser
-}
-
-// Read implements io.Reader.
-func (d download) Read(p []byte) (int, error) {
-	defer d.begin()()
-	return d.body.Read(p)
-}
-
-// Close implements io.Closer.
-func (d download) Close() error {
-	defer d.cancel(nil)
-	return d.body.Close()
-}
-
-// get asks for n bytes of an object of some size.
+// get asks for n bytes of an object of some size. The store repeats requests, and bounds their time.
 func (c *Client) get(ctx context.Context, b *Bucket, name string, size, at, n int64) (io.ReadCloser, error) {
-	w, err := b.watch(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer w.begin()()
 	c.count(ctx, n)
-	d := download{watch: w}
-	f, err := filestore.OpenSized(w.ctx, b.Store, name, size)
-	if err == nil {
-		d.body, err = f.Range(w.ctx, at, n)
-	}
+	f, err := filestore.OpenSized(ctx, b.Store, name, size)
 	if err != nil {
-		w.cancel(nil)
 		return nil, err
 	}
-	return d, nil
+	return f.Range(ctx, at, n)
 }
 
 // Download streams a part of a cold rowset. The caller compares it with the record's checksum.
@@ -287,14 +256,8 @@ func (c *Client) stat(ctx context.Context, rec *rowset.Record) error {
 	if err != nil {
 		return err
 	}
-	w, err := b.watch(ctx)
-	if err != nil {
-		return err
-	}
-	defer w.cancel(nil)
-	defer w.begin()()
 	c.count(ctx, 0)
-	f, err := b.Store.Open(w.ctx, b.name(rec, Rows))
+	f, err := b.Store.Open(ctx, b.name(rec, Rows))
 	if err != nil {
 		return err
 	}
@@ -331,7 +294,8 @@ func (c *Client) failed(ctx context.Context, rec *rowset.Record, err error) erro
 	}
 	c.Errors.Add(1)
 	if errors.Is(err, fs.ErrNotExist) {
-		return lostError{doriserr.New(doriserr.SourceUnavailable, "cold rows in %s are lost: %v. Put the object back, or restore the partition from a backup", rec.Object.Location, err)}
+		return lostError{doriserr.New(doriserr.SourceUnavailable, "cold rows in %s are lost: %v. Put the object back, "+
+			"or drop the partition that SHOW TABLET %d names and RESTORE it from a backup", rec.Object.Location, err, rec.TabletID)}
 	}
 	return doriserr.New(doriserr.SourceUnavailable, "cannot read cold rows in %s: %v", rec.Object.Location, err)
 }

@@ -207,19 +207,18 @@ func (c *Client) fetch(ctx context.Context, rec *rowset.Record, from, to int64, 
 	if err != nil {
 		return nil, err
 	}
-	select {
-	case b.requests <- struct{}{}:
-		defer func() { <-b.requests }()
-	case <-ctx.Done():
-		return nil, context.Cause(ctx)
-	}
-	body, err := c.get(ctx, b, b.name(rec, Rows), rec.Object.Bytes, from, to-from)
+	var data []byte
+	err = b.inTurn(ctx, func() error {
+		body, err := c.get(ctx, b, b.name(rec, Rows), rec.Object.Bytes, from, to-from)
+		if err != nil {
+			return err
+		}
+		defer body.Close()
+		data = make([]byte, to-from)
+		_, err = io.ReadFull(body, data)
+		return err
+	})
 	if err != nil {
-		return nil, err
-	}
-	defer body.Close()
-	data := make([]byte, to-from)
-	if _, err := io.ReadFull(body, data); err != nil {
 		return nil, err
 	}
 	var got filesum.Sums
