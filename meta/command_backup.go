@@ -197,7 +197,7 @@ func (c *StageRestore) apply(s *State) (Result, error) {
 	return Result{ID: j.FirstID}, nil
 }
 
-// CheckRestore refuses tables and views that cannot be added to a database, which need not
+// CheckRestore refuses tables, views and partitions that cannot be added to a database, which need not
 // exist.
 func (s *State) CheckRestore(db string, tables []*Table) error {
 	names := map[string]bool{}
@@ -205,17 +205,21 @@ func (s *State) CheckRestore(db string, tables []*Table) error {
 	for _, given := range tables {
 		t := *given
 		t.ID, t.DBID = 0, s.dbNames[db]
-		if names[t.Name] || s.Relation(t.DBID, t.Name) != nil {
+		target := s.RestoreTarget(db, given)
+		if names[t.Name] || target == nil && s.Relation(t.DBID, t.Name) != nil {
 			return doriserr.New(doriserr.TableExists, "Table '%s' already exists: restore it AS another name, or drop it first", t.Name)
 		}
 		names[t.Name] = true
 		if t.View != nil {
 			continue
 		}
-		if err := s.checkTable(&t); err != nil {
-			return err
+		err := s.checkTable(&t)
+		if err == nil && target != nil {
+			err = s.checkRestoreInto(target, &t)
+		} else if err == nil {
+			err = s.checkColocation(&t)
 		}
-		if err := s.checkColocation(&t); err != nil {
+		if err != nil {
 			return err
 		}
 		replicas += s.replicasOf(&t)
@@ -226,7 +230,8 @@ func (s *State) CheckRestore(db string, tables []*Table) error {
 // CommitRestore adds the tables and views of an attempt, whose replicas are filled.
 type CommitRestore struct {
 	JobID, FirstID, WallMs int64
-	Tables                 []*Table
+	// Tables have staged ids, except that one with a RestoreTarget has the target's id, and no views.
+	Tables []*Table
 	// Versions and Forgotten (see ForgottenDeletes) are by partition.
 	Versions, Forgotten map[int64]int64
 	// BootEpochs are those that the backends had before they filled the replicas.
@@ -251,6 +256,11 @@ func (c *CommitRestore) apply(s *State) (Result, error) {
 			return Result{}, doriserr.New(doriserr.NoBackend, "backend %d restarted during the restore", id)
 		}
 	}
+	for _, t := range c.Tables {
+		if s.featureLevel >= restoreIntoLevel && !s.hasPlannedTarget(j.DB, t) {
+			return Result{}, doriserr.New(doriserr.Conflict, "table %s was created, dropped or renamed during the restore", t.Name)
+		}
+	}
 	if err := s.CheckRestore(j.DB, c.Tables); err != nil {
 		return Result{}, err
 	}
@@ -268,6 +278,10 @@ func (c *CommitRestore) apply(s *State) (Result, error) {
 		for _, p := range t.KeptPartitions() {
 			s.book.AddPartitionAt(p.ID, holdersOf(p), c.Versions[p.ID])
 			s.book.ForgetDeletes(p.ID, c.Forgotten[p.ID])
+		}
+		if target := s.RestoreTarget(j.DB, given); target != nil {
+			s.restoreInto(target, given)
+			continue
 		}
 		s.putTable(s.withFreeViewNames(&t, c.Tables))
 		s.names[tableName{db.ID, t.Name}] = t.ID

@@ -82,6 +82,7 @@ import (
 //   - a quota of replicas covers more buckets, and the hidden tables that follow their table;
 //   - a table records that its dynamic partitions are held back;
 //   - a cluster proves that it owns its folder in a resource, and records the partitions that it erases there;
+//   - RESTORE adds partitions to an existing table;
 //   - frontends may have leases on the catalog.
 var FeatureLevel = 6 + uint32(len(trial))
 

@@ -169,6 +169,7 @@ func recordLogs(t *testing.T) {
 	logs = append(logs, walkExpired(t), walkSites(t))
 	logs = append(logs, walkRenamedViews(t))
 	logs = append(logs, walkRequired(t), walkQuotas(t), walkWholeQuota(t), walkAccounts(t), walkCold(t))
+	logs = append(logs, walkRestoresInto(t)...)
 	logs = append(logs, level5EdgeLogs(t)...)
 	for _, log := range append(logs, level3Logs(t)...) {
 		b := binary.AppendUvarint(nil, uint64(len(log)))

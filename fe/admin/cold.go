@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// probeTimeout bounds the requests that try a resource, and listTimeout the one for a warning.
+	// probeTimeout bounds the requests that try a resource, and listTimeout that of listBriefly.
 	probeTimeout, listTimeout = 45 * time.Second, 5 * time.Second
 	// namedStrays is how many folders a warning names.
 	namedStrays = 100
@@ -88,12 +88,8 @@ func (s *request) putResource(ctx context.Context, st *ddl.ColdStatement, old *m
 	}
 	r.Location = parsed.URL()
 	if st.Verb == "ALTER" {
-		was, err := files.ParseResource(old.Properties)
-		if err != nil || r.Location != old.Location || was.S3.Endpoint != parsed.S3.Endpoint {
-			return nil, cmp.Or[error](err, doriserr.New(doriserr.BadProperty, "s3.endpoint, s3.bucket and s3.root.path of a resource cannot be changed, since its objects would stay behind"))
-		}
-		if parsed.S3.Plain && !was.S3.Plain {
-			return nil, doriserr.New(doriserr.BadProperty, "s3.endpoint of a resource cannot be changed from HTTPS to HTTP, which would send its rows unencrypted")
+		if err := s.checkAddress(ctx, old, &r, parsed); err != nil {
+			return nil, err
 		}
 	}
 	for _, key := range files.IgnoredByResources {
@@ -110,6 +106,69 @@ func (s *request) putResource(ctx context.Context, st *ddl.ColdStatement, old *m
 		r.Ownership = meta.FolderOwned
 	}
 	return &meta.PutResource{Resource: r, IfNotExists: st.Lenient}, err
+}
+
+// checkAddress refuses an ALTER RESOURCE that would leave objects behind. parsed has the properties of next.
+func (s *request) checkAddress(ctx context.Context, old, next *meta.Resource, parsed *files.Resource) error {
+	was, err := files.ParseResource(old.Properties)
+	switch {
+	case err != nil:
+		return err
+	case next.Location != old.Location:
+		return doriserr.New(doriserr.BadProperty, "s3.bucket and s3.root.path of a resource cannot be changed, since its objects would stay behind")
+	case parsed.S3.Plain && !was.S3.Plain:
+		return doriserr.New(doriserr.BadProperty, "s3.endpoint of a resource cannot be changed from HTTPS to HTTP, which would send its rows unencrypted")
+	case parsed.S3.Endpoint == was.S3.Endpoint:
+		return nil
+	}
+	if err := s.checkMoved(ctx, old, next); err != nil {
+		return doriserr.New(doriserr.BadProperty, "s3.endpoint cannot be changed to %s: %v", parsed.S3.Endpoint, err)
+	}
+	return nil
+}
+
+// checkMoved wants the cluster's folder at the endpoint of next. It writes nothing there.
+func (s *request) checkMoved(ctx context.Context, old, next *meta.Resource) error {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	before, errOld := s.listBriefly(ctx, old) // often the old address is gone
+	found, err := s.UseResource(ctx, next, &bepb.ResourceRequest{Action: bepb.ResourceRequest_LIST})
+	if err != nil {
+		return err
+	}
+	var needed map[int64]string
+	s.Catalog.View(func(st *meta.State) { needed = st.ColdPartitions() })
+	for _, id := range found.PartitionIds {
+		delete(needed, id)
+	}
+	for _, id := range before {
+		if needed[id] != "" {
+			return fmt.Errorf("it lacks the objects of partition %d, so first copy all of %s there", id, old.Location)
+		}
+	}
+	known := len(found.PartitionIds) > 0 // the folder is named after the cluster
+	if !known && len(old.Tokens) > 0 {
+		tokens, err := s.UseResource(ctx, next, &bepb.ResourceRequest{Action: bepb.ResourceRequest_PLACE_TOKEN})
+		if err != nil {
+			return err
+		}
+		known = slices.ContainsFunc(tokens.OtherTokens, func(name string) bool { return slices.Contains(old.Tokens, name) })
+	}
+	if !known {
+		return fmt.Errorf("it has no objects of this cluster, so first copy all of %s there", old.Location)
+	}
+	if errOld != nil {
+		s.user.Warn("the old endpoint cannot be listed, so the new one was not checked for missing partitions")
+	}
+	return nil
+}
+
+// listBriefly returns the partitions that have objects in a resource, for a statement that can do without them.
+func (s *request) listBriefly(ctx context.Context, r *meta.Resource) ([]int64, error) {
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
+	reply, err := s.UseResource(ctx, r, &bepb.ResourceRequest{Action: bepb.ResourceRequest_LIST})
+	return reply.GetPartitionIds(), err
 }
 
 // probeResource tries a resource on all backends, and lists the cluster's folder there.
@@ -148,9 +207,7 @@ func (s *request) warnOfObjectsLeft(ctx context.Context, r *meta.Resource) {
 	if r == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, listTimeout)
-	defer cancel()
-	if reply, err := s.UseResource(ctx, r, &bepb.ResourceRequest{Action: bepb.ResourceRequest_LIST}); err != nil || len(reply.PartitionIds) > 0 {
+	if left, err := s.listBriefly(ctx, r); err != nil || len(left) > 0 {
 		s.user.Warn("nothing deletes the objects that are left in " + r.Location + " any more: delete them yourself, or create the resource again for a day")
 	}
 }

@@ -23,6 +23,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/router"
 	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/fepb"
 )
 
 const (
@@ -43,6 +44,8 @@ type Jobs struct {
 	Router *router.Router
 	// Reserve is capacity.Guard.Reserve; it may be nil.
 	Reserve func(context.Context, meta.Command) (done func(), err error)
+	// TakeIDs is autoid.Counters.Take.
+	TakeIDs func(context.Context, *fepb.TakeIDsRequest) (*fepb.TakeIDsReply, error)
 	// Every is the pause between polls of the jobs, and the first one between attempts.
 	Every time.Duration
 

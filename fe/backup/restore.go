@@ -14,6 +14,7 @@ import (
 	"dorisgo/meta/txn"
 	"dorisgo/router"
 	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/fepb"
 )
 
 const (
@@ -30,6 +31,8 @@ type restoration struct {
 	// tables are placed on backends. Until number, they have the snapshot's ids.
 	tables   []*meta.Table
 	backends map[int64]*meta.Backend
+	// into has the existing table for each of the tables that only adds its partitions.
+	into map[*meta.Table]*meta.Table
 	// routineLoads are the saved jobs, by the snapshot's id of their table.
 	routineLoads map[int64][]*meta.RoutineLoad
 	// ids is how many new ones they need.
@@ -76,7 +79,10 @@ func (j *Jobs) plan(ctx context.Context, job *meta.BackupJob) (*restoration, err
 	for _, t := range p.tables {
 		renew(t, job)
 	}
-	j.Node.View(func(st *meta.State) { err = p.place(st, job.DB, j.Router.Pinged()) })
+	j.Node.View(func(st *meta.State) {
+		p.findExisting(st, job)
+		err = p.place(st, job.DB, j.Router.Pinged())
+	})
 	return p, err
 }
 
@@ -98,6 +104,32 @@ func renew(t *meta.Table, job *meta.BackupJob) {
 			h.TTL = ""
 		}
 	}
+}
+
+// findExisting reduces the tables that exist to their partitions. An existing table keeps its own properties, views and bad rows.
+func (p *restoration) findExisting(st *meta.State, job *meta.BackupJob) {
+	p.into = map[*meta.Table]*meta.Table{}
+	var kept []*meta.Table
+	var target *meta.Table
+	for _, t := range p.tables {
+		if !t.Hidden() {
+			target = st.RestoreTarget(job.DB, t)
+		} else if target != nil { // choose puts hidden tables behind their owner
+			continue
+		}
+		kept = append(kept, t)
+		if target == nil {
+			continue
+		}
+		p.into[t] = target
+		t.Views, t.Dropped = nil, nil
+		t.Props.ReplicationNum, t.Props.ColocateWith = target.Props.ReplicationNum, target.Props.ColocateWith
+		for _, part := range t.Partitions {
+			part.Epoch = 0 // as for any added partition; the saved epoch may be another table's
+			part.Kept = !job.KeepDynamic
+		}
+	}
+	p.tables = kept
 }
 
 // place fits the tables into a cluster.
@@ -136,10 +168,11 @@ func (p *restoration) place(st *meta.State, db string, suspects router.Suspects)
 			}
 		}
 	}
-	if err := st.CheckRestore(db, p.tables); err != nil {
+	err := st.CheckRestore(db, p.tables)
+	if err != nil && !doriserr.Is(err, doriserr.Blocked) {
 		return final{err}
 	}
-	return nil
+	return err
 }
 
 // targets leaves out the broken backends, unless a table has too many replicas for the others.
@@ -169,8 +202,12 @@ func (p *restoration) number(jobID, first int64) (map[int64][]*bepb.RestoreTable
 		return old
 	}
 	for i, t := range p.tables {
-		for _, saved := range p.routineLoads[renumber(&t.ID)] {
-			saved.TableID, c.RoutineLoads = t.ID, append(c.RoutineLoads, saved)
+		if target := p.into[t]; target != nil {
+			t.ID = target.ID
+		} else {
+			for _, saved := range p.routineLoads[renumber(&t.ID)] {
+				saved.TableID, c.RoutineLoads = t.ID, append(c.RoutineLoads, saved)
+			}
 		}
 		if t.IsRejected() {
 			p.tables[i-1].RejectedID = t.ID // choose puts it behind its owner
@@ -204,6 +241,9 @@ func (r *run) restore(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := r.skipSavedIDs(ctx, p); err != nil {
+		return err
+	}
 	staged, err := r.Node.Propose(ctx, &meta.StageRestore{JobID: r.job.ID, IDs: p.ids})
 	if err != nil {
 		return err
@@ -234,6 +274,18 @@ func (r *run) restore(ctx context.Context) error {
 	}
 	_, err = r.Node.Propose(ctx, commit)
 	return err
+}
+
+// skipSavedIDs moves the AUTO_INCREMENT counters of existing tables past the ids that the saved rows may have.
+func (r *run) skipSavedIDs(ctx context.Context, p *restoration) error {
+	for _, saved := range p.tables {
+		if target := p.into[saved]; target != nil && target.AutoColumn() >= 0 {
+			if _, err := r.TakeIDs(ctx, &fepb.TakeIDsRequest{TableId: target.ID, Above: saved.AutoReserved}); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // fill has a backend fill a replica. It insists, because a new attempt copies everything again.

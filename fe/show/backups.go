@@ -3,6 +3,7 @@ package show
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -128,7 +129,7 @@ func showSnapshots(ctx context.Context, s *request, st *ddl.Show) (*Result, erro
 	if err != nil {
 		return nil, err
 	}
-	r := &Result{Columns: []string{"Snapshot", "Timestamp", "Status", "Database", "Tables", "Bytes"}}
+	r := &Result{Columns: []string{"Snapshot", "Timestamp", "Status", "Database", "Tables", "Bytes", "Details"}}
 	for _, name := range names {
 		m, err := s.Backups.Manifest(ctx, repo, name)
 		var tables []*meta.Table
@@ -137,11 +138,17 @@ func showSnapshots(ctx context.Context, s *request, st *ddl.Show) (*Result, erro
 		}
 		switch {
 		case doriserr.Is(err, doriserr.Corrupt):
-			r.Rows = append(r.Rows, []string{name, result.Null, "ERROR: " + err.Error(), result.Null, result.Null, result.Null})
+			r.Rows = append(r.Rows, []string{name, result.Null, "ERROR: " + err.Error(), result.Null, result.Null, result.Null, result.Null})
 		case err != nil:
 			return nil, err
 		case m != nil: // or it was dropped meanwhile
 			r.Rows = append(r.Rows, snapshotRow(name, m, tables))
+		}
+	}
+	if st.Where == nil { // Details may name thousands of partitions
+		r.Columns = r.Columns[:len(r.Columns)-1]
+		for i, row := range r.Rows {
+			r.Rows[i] = row[:len(r.Columns)]
 		}
 	}
 	return r, nil
@@ -149,14 +156,19 @@ func showSnapshots(ctx context.Context, s *request, st *ddl.Show) (*Result, erro
 
 func snapshotRow(name string, m *bepb.Manifest, tables []*meta.Table) []string {
 	var names []string
+	partitions := map[string][]string{}
 	for _, t := range tables {
 		names = append(names, t.Name)
+		for _, p := range t.Partitions {
+			partitions[t.Name] = append(partitions[t.Name], p.Name)
+		}
 	}
+	details, _ := json.Marshal(partitions) // strings cannot fail
 	var bytes int64
 	for _, t := range m.Tablets {
 		for _, o := range t.Objects {
 			bytes += o.Bytes
 		}
 	}
-	return []string{name, backup.Timestamp(m), "OK", m.Database, strings.Join(names, ", "), itoa(bytes)}
+	return []string{name, backup.Timestamp(m), "OK", m.Database, strings.Join(names, ", "), itoa(bytes), string(details)}
 }

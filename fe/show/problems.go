@@ -242,7 +242,7 @@ var failedWork = map[fepb.Failure_Kind]struct{ kind, verb, cure string }{
 	fepb.Failure_FLUSH:       {problemFlush, "flush the small loads of", cureWork},
 	fepb.Failure_COMPACTION:  {problemCompaction, "compact the files of", cureWork + " within five minutes"},
 	fepb.Failure_COOLING:     {problemCooling, "use S3 for the old partitions of", "check S3 and the keys of the resource; no rows are lost, and cooling continues by itself"},
-	fepb.Failure_OBJECT_LOST: {problemObjectLost, "read all cold rows of", "put the object back from the bucket's versions, or restore the partition from a backup"},
+	fepb.Failure_OBJECT_LOST: {problemObjectLost, "read all cold rows of", "put the object back from the bucket's versions, or drop the partition and RESTORE it from a backup"},
 	fepb.Failure_ERASED:      {problemErased, "read or write all of", "truncate or drop that table or partition again, before you load its orphans"},
 	fepb.Failure_REPLAY:      {problemReplay, "commit the acknowledged rows in its WAL to", "remove the reason, mostly backends that are down or a full disk; the backend tries again by itself"},
 }

@@ -9,5 +9,6 @@ var backupMutations = []mutation{
 	{"repository-leases: a drop yields to a commit", "be/backup/lease.go", ` || snapshot == everything`, ``, "be/backup", "TestDropBesideCommit"},
 	{"atomic-restore: staged tablets stay", "meta/state.go", ` && !s.staged(partitionID)`, ``, "meta", "TestOnlyTheLastAttemptOfARestoreCounts"},
 	{"atomic-restore: only the last attempt commits", "meta/command_backup.go", `j.FirstID != c.FirstID`, `false`, "meta", "TestOnlyTheLastAttemptOfARestoreCounts"},
+	{"restore-into-a-table: only the planned table", "meta/restore_partitions.go", `t.ID == saved.ID`, `true`, "meta", "TestRestoreInto"},
 	{"atomic-restore: versions continue", "meta/command_backup.go", `c.Versions[p.ID]`, `1`, "meta", "TestOnlyTheLastAttemptOfARestoreCounts"},
 }

@@ -105,7 +105,6 @@ func TestColdManual(t *testing.T) {
 	s.run(fmt.Sprintf(`ALTER SYSTEM DROPP BACKEND "127.0.0.1:%d"`, lost.beat))
 	awaitHealthy()
 	store.signal(syscall.SIGCONT)
-	time.Sleep(6 * time.Second) // for so long a backend that has met the outage does not try again
 	inTime(t, time.Minute, "the store is back", func() (bool, string) {
 		_, err := s.try(scan)
 		return err == nil, fmt.Sprint(err)

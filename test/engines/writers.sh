@@ -9,7 +9,7 @@ standalone() {
 # e2e TEST ARGUMENT… runs one of the tests of test/e2e that have the tag engines.
 e2e() {
   [ -x "$scratch/e2e" ] || go test -c -tags netgo,osusergo,grpcnotrace,engines -o "$scratch/e2e" ./test/e2e
-  (cd test/e2e && "$scratch/e2e" -test.v -test.timeout 30m -test.run "^$1\$" -dorisgo "$DORISGO_BIN" "${@:2}")
+  (cd test/e2e && ${own_mounts:+unshare --map-root-user --mount} "$scratch/e2e" -test.v -test.timeout 30m -test.run "^$1\$" -dorisgo "$DORISGO_BIN" "${@:2}")
 }
 
 kills() { e2e TestWriterOutlivesKills "$@"; }
@@ -103,3 +103,6 @@ row 'seaweedfs, kills' 4.18 seaweedfs 'conda seaweedfs=4.18'
 
 seaweedfs_cold() { e2e TestColdManual "$2/bin/weed"; }
 row 'seaweedfs, cold partitions' 4.18 seaweedfs_cold 'conda seaweedfs=4.18'
+
+seaweedfs_restore() { own_mounts=1 e2e TestColdTableLargerThanTheDisk "$2/bin/weed"; }
+row 'seaweedfs, small disk' 4.18 seaweedfs_restore 'conda seaweedfs=4.18'

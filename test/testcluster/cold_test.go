@@ -7,6 +7,8 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"path"
 	"regexp"
 	"slices"
@@ -152,7 +154,7 @@ func TestColdPartitions(t *testing.T) {
 	t.Parallel()
 	w := startCold(t, 2)
 	for name, run := range map[string]func(*coldWorld){
-		"statements": coldStatements, "twins": coldTwins, "requests": coldRequests, "outage": coldOutage, "lost object": coldLostObject,
+		"statements": coldStatements, "twins": coldTwins, "requests": coldRequests, "outage": coldOutage, "lost object": coldLostObject, "new address": coldNewAddress,
 		"history": coldHistory, "summaries": coldSummaries, "direct writes": coldDirectWrites, "erasure": coldErasure,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -356,6 +358,8 @@ func coldOutage(w *coldWorld) {
 func coldLostObject(w *coldWorld) {
 	w.fillLogs()
 	w.job("BACKUP SNAPSHOT d.s TO vault")
+	w.exec("INSERT INTO t VALUES ('2020-01-03', 1, 8, 'never saved')")
+	w.awaitCold("t")
 	for i, key := range w.objectsOf(w.table("t")) {
 		w.request([]string{http.MethodDelete, http.MethodPut}[i/2%2], key)
 	}
@@ -369,9 +373,36 @@ func coldLostObject(w *coldWorld) {
 	if !w.c.isCold(w.table("t")) {
 		w.t.Errorf("a replica is out of service: %v", w.c.coldStates(w.table("t")))
 	}
-	w.job("RESTORE SNAPSHOT d.s FROM vault ON (t AS back)")
-	w.awaitCold("back")
-	w.want("SELECT line FROM back ORDER BY n", "first light", "second wind", "third rail")
+	w.exec("BACKUP SNAPSHOT d.lost TO vault")
+	w.jobEnds("SHOW BACKUP", "EXCLUDE (table)")
+	for _, p := range w.table("t").Partitions {
+		w.exec("ALTER TABLE t DROP PARTITION " + p.Name)
+	}
+	w.job("RESTORE SNAPSHOT d.s FROM vault ON (t PARTITION (p20200101000000, p20200102000000))")
+	w.awaitCold("t")
+	w.want("SELECT line FROM t ORDER BY n", "first light", "second wind", "third rail")
+}
+
+func coldNewAddress(w *coldWorld) {
+	w.fillLogs()
+	move := func(resource, to string) string {
+		return `ALTER RESOURCE ` + resource + ` PROPERTIES ("s3.endpoint" = "http://` + to + `")`
+	}
+	empty, moved := s3test.Start(w.t, nil), httptest.NewServer(httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: w.s3.Endpoint}))
+	defer moved.Close()
+	address := moved.Listener.Addr().String()
+	w.refused(move("r", empty.Endpoint), "lacks the objects of partition")
+	w.key.Store("second") // the old address refuses all requests
+	w.refused(move("r", empty.Endpoint), "no objects of this cluster")
+	w.exec(strings.Replace(move("r", address), "(", `("s3.access_key" = "second", `, 1))
+	w.mentions("SHOW WARNINGS", "not checked")
+	w.want("SELECT line FROM t WHERE n = 2", "second wind")
+	w.key.Store("first")
+	w.exec("ALTER RESOURCE r " + resourceProperties(w.s3.Endpoint, "cold"))
+
+	w.exec("CREATE RESOURCE unused " + resourceProperties(w.s3.Endpoint, "unused"))
+	w.await("a token is proof enough", func() bool { return w.try(move("unused", address)) == nil })
+	w.exec("DROP RESOURCE unused")
 }
 
 // A cold partition that expires during an outage waits for its history.
