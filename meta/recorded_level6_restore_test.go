@@ -84,7 +84,7 @@ func TestRestoreInto(t *testing.T) {
 
 	w := newHistoryWalk(t)
 	w.s.featureLevel = restoreIntoLevel - 1
-	if _, err := w.stageInto().apply(w.s); !strings.Contains(fmt.Sprint(err), "already exists") {
+	if _, err := w.stageInto().apply(w.s); !strings.Contains(fmt.Sprint(err), "finish its upgrade") {
 		t.Errorf("at the level before: %v", err)
 	}
 }

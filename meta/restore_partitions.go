@@ -25,6 +25,15 @@ func (s *State) RestoreTarget(db string, saved *Table) *Table {
 	return t
 }
 
+// errRestoredExists refuses a saved table whose name is taken, but not by a RestoreTarget.
+func (s *State) errRestoredExists(saved *Table) error {
+	advice := "restore it AS another name, or drop it first"
+	if s.featureLevel < restoreIntoLevel && saved.Partitioned() {
+		advice += fmt.Sprintf(". Adding partitions to it needs feature level %d, and this cluster is at %d: finish its upgrade", restoreIntoLevel, s.featureLevel)
+	}
+	return doriserr.New(doriserr.TableExists, "Table '%s' already exists: %s", saved.Name, advice)
+}
+
 // hasPlannedTarget reports whether one of CommitRestore.Tables still has the RestoreTarget of its attempt, or still has none.
 func (s *State) hasPlannedTarget(db string, saved *Table) bool {
 	if t := s.RestoreTarget(db, saved); t != nil {

@@ -58,7 +58,7 @@ func startSmallCluster(t *testing.T, endpoint string) *smallCluster {
 // awaitRoom waits until all rows are cold. A restart then frees their files, which would take five minutes otherwise.
 func (c *smallCluster) awaitRoom(rows int) (coldBytes int) {
 	sum := func(column string) (total int) {
-		for _, text := range c.columnOf("SHOW TABLETS FROM logs.web WHERE RemoteDataSize > LocalDataSize", column) {
+		for _, text := range c.columnOf("SHOW TABLETS FROM logs.web WHERE RemoteDataSize > 0 AND LocalDataSize < 1000000", column) {
 			n, _ := strconv.Atoi(text)
 			total += n
 		}

@@ -323,6 +323,13 @@ func TestBackupJobsStartOver(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	s.exec("CREATE TABLE parts (k INT) PARTITION BY LIST(k) (PARTITION a VALUES IN (1), PARTITION b VALUES IN (2)) DISTRIBUTED BY HASH(k) BUCKETS 1")
+	s.exec("INSERT INTO parts VALUES (1), (2)")
+	s.job("BACKUP SNAPSHOT d.parts TO r")
+	s.exec("ALTER TABLE parts DROP PARTITION a")
+	interrupt("RESTORE SNAPSHOT d.parts FROM r ON (parts PARTITION (a))", "GET .*/objects/", handOver)
+	s.jobEnds("SHOW RESTORE FROM d", "[OK]")
+	s.eventually(time.Minute, "SELECT k FROM parts ORDER BY k", "1", "2")
 	for i, step := range []struct {
 		request         string
 		backup, restore func()
