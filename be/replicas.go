@@ -80,6 +80,7 @@ func replicaStates(list []replica.Info) []*fepb.ReplicaState {
 		out[i] = &fepb.ReplicaState{
 			PartitionId: r.PartitionID, TabletId: r.TabletID, ReplicaId: r.ReplicaID, Hole: r.Hole, Through: r.Through,
 			Rows: r.Rows, Bytes: r.Bytes, DeadBytes: r.DeadBytes, Versions: r.Versions, Sequence: r.Sequence, ColdId: r.Cold.ID, ColdBytes: r.Cold.Bytes, Warm: r.Cold.Warm,
+			ColdDebt: int32(r.Cold.Debt),
 		}
 	}
 	return out

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"time"
 
 	"dorisgo/doriserr"
 	"dorisgo/internal/filestore"
@@ -82,6 +83,10 @@ func (n *Node) useResource(ctx context.Context, r *bepb.ResourceRequest) (*bepb.
 		return reply, probeBucket(ctx, b)
 	case bepb.ResourceRequest_PLACE_TOKEN:
 		reply.OtherTokens, err = b.PlaceToken(ctx, r.Token, r.Replaced)
+		return reply, err
+	case bepb.ResourceRequest_COLLECT:
+		next, err := b.Collect(ctx, r.PartitionId, cold.Census{At: time.UnixMilli(r.Census.GetAtMs()), Live: r.Census.GetLive(), Held: r.Census.GetHeld()})
+		reply.NextMs = max(next.UnixMilli(), 0)
 		return reply, err
 	case bepb.ResourceRequest_ERASE:
 		if slices.Contains(n.Engine.LivePartitions(), r.PartitionId) {

@@ -334,13 +334,13 @@ func (n *Node) wire(members *member.Members) {
 		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Pins: n.Backends, Router: &n.router, IDs: ids, Zone: cfg.Site.GetZone(), Logger: n.log,
 		Leader: func() peer.Caller { return n.changer.toLeader() }, Self: cfg.Pool.Self(), Unfit: n.fitness.Outdone,
 	}
-	n.show = &show.Server{
-		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Backups: backups, Routines: routines, LastID: ids.Last, Settings: cfg.Settings,
-		Retention: n.Retention, Histories: n.Histories, Limits: env.Limits,
-	}
 	n.cooler = &cooling.Cooler{
 		Router: &n.router, Node: n.Raft, Backends: n.Backends, Checker: n.checker, Report: n.Reports.Replica, Logger: n.log, Every: 5 * cmp.Or(cfg.PollEvery, time.Second),
 		Self: meta.SetDirectory{Frontend: n.Raft.ID(), Directory: machine.Fingerprint(cfg.Raft.Dir, cfg.Host)}, Change: n.changer.Change, Past: n.catalog.Past,
+	}
+	n.show = &show.Server{
+		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Backups: backups, Routines: routines, LastID: ids.Last, Settings: cfg.Settings,
+		Retention: n.Retention, Histories: n.Histories, Cooler: n.cooler, Limits: env.Limits,
 	}
 	n.Admin = &admin.Server{
 		Catalog: n.catalog, Cluster: n.facts, Changer: n.changer, Backends: n.Backends, Backups: backups, Routines: routines, Settings: cfg.Settings,

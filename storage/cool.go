@@ -16,15 +16,8 @@ import (
 	"dorisgo/storage/tablet"
 )
 
-const (
-	// Cold files and the DELETEs after them are never merged. Each kind may take one in keptShare of a
-	// tablet's rowsets, so that loads never meet Options.MaxVersions because of them.
-	keptShare = 8
-	// coldEvery is the pause between two rounds of runCold.
-	coldEvery = 10 * time.Second
-)
-
-func (e *Engine) maxKept() int { return max(e.opts.MaxVersions/keptShare, 1) }
+// coldEvery is the pause between two rounds of runCold.
+const coldEvery = 10 * time.Second
 
 // Objects is the engine's client of S3.
 func (e *Engine) Objects() *cold.Client { return e.opts.Objects }
@@ -55,14 +48,39 @@ func (e *Engine) Cool(ctx context.Context, partitionID int64, r TabletReplica, v
 	if t == nil {
 		return tablet.ColdState{}, err
 	}
-	if location != "" && t.ColdState().Files < int64(e.maxKept()) {
+	if location != "" {
 		e.Visible(map[int64]int64{partitionID: version})
 		err = t.Cool(ctx, location, version, func() error { return e.checkNoPartial(t) })
-		if !doriserr.Is(err, doriserr.Blocked) {
-			e.failures.note(ctx, failureKey{Cooling, partitionID, r.TabletID, 0}, err)
-		}
+		e.noteCooling(ctx, t, err)
 	}
 	return t.ColdState(), err
+}
+
+// CompactCold is replica.Replica.CompactCold.
+func (e *Engine) CompactCold(ctx context.Context, partitionID int64, r TabletReplica, version int64) error {
+	t, err := e.coolable(ctx, partitionID, r, version)
+	if t == nil {
+		return err
+	}
+	e.Visible(map[int64]int64{partitionID: version})
+	err = t.CompactCold(ctx, version)
+	e.noteCooling(ctx, t, err)
+	return err
+}
+
+func (e *Engine) noteCooling(ctx context.Context, t *replica.Replica, err error) {
+	if !doriserr.Is(err, doriserr.Blocked) {
+		e.failures.note(ctx, failureKey{Cooling, t.PartitionID, t.TabletID, 0}, err)
+	}
+}
+
+// ObjectsOf is replica.Replica.Objects. It fails unless the replica is complete through a version.
+func (e *Engine) ObjectsOf(ctx context.Context, partitionID int64, r TabletReplica, version int64) (live, held []string, _ error) {
+	t, err := e.coolable(ctx, partitionID, r, version)
+	if t == nil {
+		return nil, nil, err
+	}
+	return t.Objects()
 }
 
 // BeginAdoption begins a clone that replaces all rowsets of a complete replica by those of one that has cooled more.
@@ -100,12 +118,12 @@ func (e *Engine) checkColdWrite(t *replica.Replica, rs *rowset.Meta) error {
 	if rs.Delete == nil && !rs.Partial() {
 		return nil
 	}
-	const cure = "rewrite the partition with INSERT OVERWRITE"
-	switch deletes, cold := t.KeptDeletes(); {
-	case cold && rs.Partial():
-		return doriserr.New(doriserr.Unsupported, "a partial update cannot change tablet %d, whose rows are in S3: write whole rows, use UPDATE, or %s", t.TabletID, cure)
-	case deletes >= e.maxKept():
-		return doriserr.New(doriserr.Unsupported, "tablet %d has cold rows and %d DELETEs, which each query must apply: %s", t.TabletID, deletes, cure)
+	rowsets, _ := t.Rowsets()
+	switch state := t.ColdState(); {
+	case state.Files > 0 && rs.Partial():
+		return doriserr.New(doriserr.Unsupported, "a partial update cannot change tablet %d, whose rows are in S3: write whole rows, use UPDATE, or rewrite the partition with INSERT OVERWRITE", t.TabletID)
+	case state.Debt == tablet.UrgentDebt && rowsets >= e.opts.MaxVersions*3/4: // the rest is for loads
+		return doriserr.New(doriserr.TooManyVersions, "the DELETEs of tablet %d come faster than its cold files are compacted: try again later, and see dorisgo cluster status", t.TabletID)
 	}
 	return nil
 }

@@ -275,29 +275,6 @@ func TestCold(t *testing.T) {
 			r.wantState(1, false)
 			check(t, r.read())
 		},
-		"DELETEs stay, and their number is bounded": func(t *testing.T, r *coldReplica) {
-			r.o.MaxVersions = 24
-			r.cool().restart()
-			for v := int64(3); v < 6; v++ {
-				load(t, r.Engine, v, v, deleteBetween(v, 0, v))
-				_, err := r.Measure(t.Context(), part, coldTablet, v, true)
-				check(t, err)
-			}
-			wantError(t, r.WritePending(t.Context(), 6, 1, []storage.PendingRowset{deleteBetween(6, 0, 6)}), "INSERT OVERWRITE")
-			r.want = r.want[5:]
-			r.restart()
-			check(t, r.read())
-		},
-		"late rows stay on the disk once the cold files are many": func(t *testing.T, r *coldReplica) {
-			r.o.MaxVersions = 16
-			r.cool().restart()
-			for v := int64(3); v < 6; v++ {
-				load(t, r.Engine, v, v, rows(v, v, coldTablet, 1000))
-				_, err := cool(t.Context(), r.Engine, coldTablet, v)
-				check(t, err)
-			}
-			r.wantState(2, true)
-		},
 		"a damaged or missing object blames no replica": func(t *testing.T, r *coldReplica) {
 			name := r.cool().object(".parquet")
 			data := r.bucket.Objects()[name]

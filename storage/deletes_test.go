@@ -88,6 +88,8 @@ func (m *deletesModel) disturb(i int) {
 		_, err = cool(m.Context(), e, deletesTablet, m.visible)
 	case n < 16 && m.hole(0)+m.hole(1) == 0 && o.Objects != nil:
 		err = adoptFrom(m.Context(), m.engines[1-i], e, deletesTablet, m.last)
+	case n < 20 && m.hole(i) == 0 && o.Objects != nil:
+		err = compactCold(m.Context(), e, deletesTablet, m.visible)
 	case n < 50:
 		_, err = e.Compact(m.Context(), deletesTablet)
 	case n < 55:
@@ -124,7 +126,7 @@ func (m *deletesModel) check(i int) {
 // TestDeletesModel: replicas that flush, compact, cool, crash, miss versions and clone at
 // different times show the same rows at each version.
 func TestDeletesModel(t *testing.T) {
-	for seed := uint64(0); seed < 11; seed += effort.Pick[uint64](9, 3, 1) {
+	for seed := uint64(0); seed < 16; seed += effort.Pick[uint64](9, 3, 1) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			m := &deletesModel{T: t, rng: rand.New(rand.NewPCG(seed, 2)), rowsets: map[int64]storage.PendingRowset{}, want: map[int64][]int64{}, last: 1}
 			now, bucket := newClock(), &storagetest.Bucket{}

@@ -197,6 +197,9 @@ func (m *model) cool() {
 		return
 	}
 	_, err := cool(m.t.Context(), e, tablet, m.last())
+	if err == nil && rapid.Bool().Draw(m.t, "compact") {
+		err = compactCold(m.t.Context(), e, tablet, m.last())
+	}
 	if err == nil && e == m.src && rapid.Bool().Draw(m.t, "adopt") {
 		err = adoptFrom(m.t.Context(), m.src, m.e, tablet, m.last())
 	}

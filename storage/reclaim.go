@@ -6,12 +6,16 @@ import (
 
 	"dorisgo/internal/retry"
 	"dorisgo/storage/disk"
+	"dorisgo/storage/pk"
+	"dorisgo/storage/tablet"
 )
 
 const (
 	reclaimInterval = time.Minute
 	// reclaimBytes of deleted rows, or fewer, are not worth a compaction.
 	reclaimBytes = 4 << 20
+	// purgeInterval bounds how long the bytes of a deleted row stay in Pebble.
+	purgeInterval = 24 * time.Hour
 )
 
 // reclaimer frees the space that flushed and dropped rows have left in a root's Pebble. Pebble itself
@@ -21,10 +25,12 @@ type reclaimer struct {
 	root    *disk.Root
 	// other is what the last compaction left beyond the tablets' rows, such as pending rowsets and
 	// the sums of files. They must not cause one compaction after another.
-	other int64
+	other    int64
+	purgedAt time.Time
 }
 
 func (r *reclaimer) run(ctx context.Context) error {
+	r.purgedAt = time.Now()
 	for retry.Sleep(ctx, reclaimInterval) && r.root.Err() == nil {
 		if err := r.reclaim(ctx); err != nil && ctx.Err() == nil {
 			r.root.Log.Warn("cannot compact the key-value store, will retry", "root", r.root.Path, "err", err)
@@ -35,6 +41,9 @@ func (r *reclaimer) run(ctx context.Context) error {
 
 // reclaim compacts the inline rows once most of them are deleted, so it rewrites fewer than it frees.
 func (r *reclaimer) reclaim(ctx context.Context) error {
+	if time.Since(r.purgedAt) >= purgeInterval {
+		return r.purge(ctx)
+	}
 	size, err := r.root.DataBytes()
 	if err != nil {
 		return err
@@ -43,16 +52,36 @@ func (r *reclaimer) reclaim(ctx context.Context) error {
 	if size <= reclaimBytes+2*(r.rowBytes()+r.other) {
 		return nil
 	}
-	start := time.Now()
-	done, err := r.root.CompactData(ctx, func() {
-		restAfter(ctx, start)
-		start = time.Now()
-	})
+	done, err := r.root.CompactData(ctx, rests(ctx))
 	if done {
 		size, err = r.root.DataBytes()
 		r.other = max(size-r.rowBytes(), 0)
 	}
 	return err
+}
+
+// purge includes the key indexes of cold tablets, where no later write would cause a compaction.
+func (r *reclaimer) purge(ctx context.Context) error {
+	var indexes []int64
+	for _, t := range r.tablets.sorted() {
+		if live := t.Live(); t.Root == r.root && tablet.AnyCold(live) && pk.Unique(live[0].Columns) {
+			indexes = append(indexes, t.TabletID)
+		}
+	}
+	done, err := r.root.Purge(ctx, indexes, rests(ctx))
+	if done {
+		r.purgedAt = time.Now()
+	}
+	return err
+}
+
+// rests returns what rests after each step of some work.
+func rests(ctx context.Context) func() {
+	start := time.Now()
+	return func() {
+		restAfter(ctx, start)
+		start = time.Now()
+	}
 }
 
 func (r *reclaimer) rowBytes() (n int64) {

@@ -68,6 +68,7 @@ func (e *Engine) view(ctx context.Context, partitionID, tabletID, version int64,
 	if t == nil {
 		return nil, replica.EmptyView(version), nil
 	}
+	t.ScreenDeletes(ctx, version)
 	v, err := pin(t, version)
 	return t, v, err
 }

@@ -231,6 +231,9 @@ func (r *uniqueReplica) disturb(rng *rand.Rand, other *uniqueReplica, v, visible
 		}
 	case n < 29 && r.hole() == 0 && r.o.Objects != nil:
 		_, err := cool(r.t.Context(), r.Engine, uniqueTablet, visible)
+		if err == nil && n == 28 {
+			err = compactCold(r.t.Context(), r.Engine, uniqueTablet, visible)
+		}
 		noError(r.t, err)
 	case n < 32 && r.hole()+other.hole() == 0 && r.o.Objects != nil:
 		// Unlike a repair, an adoption replaces the rowsets and the key index under readers.

@@ -20,16 +20,25 @@ func (s *Server) CoolTablet(ctx context.Context, r *bepb.CoolTabletRequest) (*be
 	defer cancel()
 	defer context.AfterFunc(s.Stopping, cancel)()
 	replica := storage.TabletReplica{TabletID: r.TabletId, ReplicaID: r.ReplicaId}
+	var census bepb.Census
 	state, err := storage.WhenPublished(ctx, s.Engine, storage.PublishWait(true), func() (_ tablet.ColdState, err error) {
 		defer doriserr.Catch(s.Logger, &err)
-		if r.SourceId != 0 {
-			if err := s.adopt(ctx, r, replica); err != nil {
-				return tablet.ColdState{}, err
-			}
+		switch {
+		case r.SourceId != 0:
+			err = s.adopt(ctx, r, replica)
+		case r.Compact:
+			err = s.Engine.CompactCold(ctx, r.PartitionId, replica, r.Version)
+		case r.Census:
+			census.Live, census.Held, err = s.Engine.ObjectsOf(ctx, r.PartitionId, replica, r.Version)
+		}
+		if err != nil {
+			return tablet.ColdState{}, err
 		}
 		return s.Engine.Cool(ctx, r.PartitionId, replica, r.Version, r.Location)
 	})
-	return &bepb.CoolTabletReply{Id: state.ID, Through: state.Through, Bytes: state.Bytes, Warm: state.Warm}, doriserr.ToStatus(err)
+	return &bepb.CoolTabletReply{
+		Id: state.ID, Through: state.Through, Bytes: state.Bytes, Warm: state.Warm, Weight: state.Weight, Debt: int32(state.Debt), Census: &census,
+	}, doriserr.ToStatus(err)
 }
 
 func (s *Server) adopt(ctx context.Context, r *bepb.CoolTabletRequest, replica storage.TabletReplica) error {

@@ -1,5 +1,5 @@
 // Package cooling is the leader's part of cold partitions (docs/internals/protocol/cold.md). It has one replica of each
-// due tablet move its files to S3, has the others adopt the result, and deletes the objects of erased partitions
+// due tablet move its files to S3 or compact them there, has the others adopt the result, and deletes unused objects
 // if the cluster owns their folder.
 //
 // Its memory only saves work: a new leader learns everything from the backends.
@@ -11,13 +11,11 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
-	"dorisgo/doriserr"
 	"dorisgo/fe/tabletsched"
 	"dorisgo/fe/upkeep"
 	"dorisgo/internal/retry"
@@ -26,15 +24,15 @@ import (
 	"dorisgo/router"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
+	"dorisgo/storage/tablet"
 )
 
 const (
+	day = 24 * time.Hour
 	// A partition that is old but still gets late rows cools after quietTime without any, at most once in latePause.
-	quietTime, latePause = 10 * time.Minute, 24 * time.Hour
-	// A tablet whose visit has failed waits twice as many rounds each time, up to maxRounds.
-	maxRounds = 64
-	// tabletsAtOnce are visited at a time, each for at most visitTimeout.
-	tabletsAtOnce, visitTimeout = 4, 12 * time.Hour
+	quietTime, latePause = 10 * time.Minute, day
+	// Each tablet has one day in compactEvery for the compactions that can wait. A week would miss a cluster that is off on weekends.
+	compactEvery = 5 * day
 	// A replica that does not tell its state within stateTimeout is left out, and adopts later.
 	stateTimeout = 10 * time.Second
 )
@@ -69,74 +67,126 @@ type Cooler struct {
 	Logger *slog.Logger
 	// Every is the pause between two rounds.
 	Every time.Duration
-}
 
-// visit is the work on one tablet.
-type visit struct {
-	partitionID int64
-	tablet      *meta.Tablet
-	// version was visible when the round began.
-	version int64
-	// location is empty if the partition is not due, so that its replicas only adopt.
-	location string
-	*history
-}
-
-// history is what a term remembers of a tablet.
-type history struct {
-	cooledAt, retryAt time.Time
-	// failures counts the visits in a row that have left work undone.
-	failures int
+	mu sync.Mutex // guards what a term remembers
+	// known has the histories of tablets and partitions, by their ids.
+	known map[int64]*history
+	// due are the tasks of the last round, and queues those of them that wait for a worker.
+	due     []task
+	queues  map[lane][]task
+	workers map[lane]int
+	// comparedAt is when the tokens of each resource were last compared.
+	comparedAt map[int64]time.Time
 }
 
 // Lead works until ctx, which lives as long as the term, ends.
 func (c *Cooler) Lead(ctx context.Context, term uint64) {
-	var deleting sync.WaitGroup
-	defer deleting.Wait()
-	deleting.Go(func() { c.keepFolders(ctx) })
-	for known := map[int64]*history{}; retry.Sleep(ctx, c.Every); {
-		var visits []visit
-		visits, known = c.plan(time.Now(), known)
-		var round errgroup.Group
-		round.SetLimit(tabletsAtOnce)
-		for _, v := range visits {
-			round.Go(func() error {
-				c.run(ctx, term, v)
-				return nil
-			})
+	c.forget()
+	defer c.forget()
+	var working sync.WaitGroup
+	defer working.Wait()
+	working.Go(func() { c.keepFolders(ctx) })
+	for retry.Sleep(ctx, c.Every) {
+		for _, l := range c.round(term, time.Now()) {
+			working.Go(func() { c.drain(ctx, l) })
 		}
-		_ = round.Wait() // run logs its errors
 	}
 }
 
-// plan lists the tablets whose reports show work, and returns the histories that are still of use.
-func (c *Cooler) plan(now time.Time, known map[int64]*history) (visits []visit, kept map[int64]*history) {
+func (c *Cooler) forget() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.known, c.due = nil, nil
+	c.workers, c.comparedAt = map[lane]int{}, map[int64]time.Time{}
+}
+
+// round queues the work that the reports show, and returns a lane for each worker that has to start.
+func (c *Cooler) round(term uint64, now time.Time) []lane {
 	var tables []*meta.Table
+	var backends int
 	c.Node.View(func(st *meta.State) {
 		if len(st.StoragePolicies()) > 0 {
 			tables = slices.DeleteFunc(st.Tables(0), func(t *meta.Table) bool { return !t.Cools() || t.Rewrite != nil })
+			backends = len(st.Backends())
 		}
 	})
-	kept = map[int64]*history{}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var tasks []task
+	known := make(map[int64]*history, len(c.known))
 	for _, t := range tables {
 		for _, p := range c.partitionsOf(t, now) {
-			for _, tablet := range p.Tablets {
-				v := visit{p.ID, tablet, p.version, "", cmp.Or(known[tablet.ID], &history{})}
-				warm, differ := c.reported(tablet)
-				if warm && (p.due || p.late && now.Sub(v.cooledAt) >= latePause) {
-					v.location = p.location
-				}
-				wanted := differ || v.location != ""
-				if wanted || now.Sub(v.cooledAt) < latePause {
-					kept[tablet.ID] = v.history
-				}
-				if wanted && !now.Before(v.retryAt) {
-					visits = append(visits, v)
-				}
-			}
+			tasks = append(tasks, c.tasksOf(term, p, now, known)...)
 		}
 	}
-	return visits, kept
+	c.known = known
+	return c.enqueue(tasks, now, backends)
+}
+
+// tasksOf lists the work on a partition, and adds its histories to known. c.mu is held.
+func (c *Cooler) tasksOf(term uint64, p aged, now time.Time, known map[int64]*history) (tasks []task) {
+	recall := func(id int64) *history {
+		known[id] = c.known[id]
+		if known[id] == nil {
+			known[id] = &history{}
+		}
+		return known[id]
+	}
+	add := func(work Work, h *history, run func(context.Context) error) {
+		tasks = append(tasks, task{lane{p.resource.ID, work}, p.tableID, p.ID, run, h})
+	}
+	busy := false
+	for _, t := range p.Tablets {
+		h := recall(t.ID)
+		busy = busy || h.running
+		work, v := c.planVisit(p, t, h, now)
+		if work == "" {
+			h.attempts = attempts{}
+			continue
+		}
+		add(work, h, func(ctx context.Context) error { return c.visit(ctx, term, v, h) })
+	}
+	if h := recall(p.ID); !busy && p.resource.Ownership == meta.FolderOwned && !now.Before(h.collectAt) {
+		add(collecting, h, func(ctx context.Context) error { return c.collect(ctx, term, p, h) })
+	}
+	return tasks
+}
+
+// planVisit returns the work that a tablet is due for, if any. c.mu is held.
+func (c *Cooler) planVisit(p aged, t *meta.Tablet, h *history, now time.Time) (Work, visit) {
+	state := c.reportsOf(t)
+	h.debtSince = cmp.Or(h.debtSince, now)
+	if state.debt == tablet.NoDebt {
+		h.debtSince = time.Time{}
+	}
+	v := visit{partitionID: p.ID, tabletID: t.ID, resource: p.resource.Name, turn: int(t.ID/int64(1+len(t.Replicas))) + h.failures}
+	switch {
+	case state.warm && (p.due || p.late && now.Sub(h.cooledAt) >= latePause):
+		v.version, v.location = p.version, p.resource.Location
+		return cooling, v
+	// A compaction that can wait also waits for an owner, since it would only add objects.
+	case state.debt == tablet.UrgentDebt && p.mayCompact,
+		state.debt == tablet.SomeDebt && p.resource.Ownership == meta.FolderOwned && h.hasTurn(t.ID, p.written, now):
+		v.debt = state.debt
+		return compacting, v
+	case state.differ:
+		return cooling, v
+	}
+	return "", v
+}
+
+// hasTurn reports whether a tablet's day has come since it got into debt. The calendar decides, so a new leader needs no record of that time.
+func (h *history) hasTurn(tabletID int64, written, now time.Time) bool {
+	if now.Sub(written) < quietTime && now.Sub(h.debtSince) < quietTime { // more DELETEs may follow
+		return false
+	}
+	from := h.debtSince
+	if rested := h.compactedAt.Add(day); rested.After(from) {
+		from = rested
+	}
+	offset := time.Duration(rand.NewPCG(uint64(tabletID), 0).Uint64() % uint64(compactEvery))
+	begin := from.Add(-offset - day).Truncate(compactEvery).Add(compactEvery + offset) // of the first such day that ends after from
+	return !now.Before(begin) && !now.Before(from)
 }
 
 // aged is a partition that has had rows.
@@ -144,7 +194,10 @@ type aged struct {
 	*meta.Partition
 	version  int64
 	written  time.Time
-	location string
+	tableID  int64
+	resource *meta.Resource
+	// mayCompact says that the feature level allows a rewrite of cold files.
+	mayCompact bool
 	// due says that all its rows were written before the policy's limit. late says that it is old and quiet, but has newer ones.
 	due, late bool
 }
@@ -160,7 +213,9 @@ func (c *Cooler) partitionsOf(t *meta.Table, now time.Time) (parts []aged) {
 					continue
 				}
 				resource, _ := st.Resource(policy.Resource) // a policy keeps its resource from being dropped
-				byPolicy[policy] = append(byPolicy[policy], aged{Partition: p, version: v.Visible, written: time.UnixMilli(v.VisibleTimeMs), location: resource.Location})
+				byPolicy[policy] = append(byPolicy[policy], aged{
+					Partition: p, version: v.Visible, written: time.UnixMilli(v.VisibleTimeMs), tableID: t.ID, resource: resource, mayCompact: st.FeatureLevel() >= meta.OwnerLevel,
+				})
 			}
 		}
 	})
@@ -193,125 +248,20 @@ func (c *Cooler) limitOf(policy *meta.StoragePolicy, t *meta.Table, now time.Tim
 	return limit, old
 }
 
-// reported says whether a replica of a tablet that is in service has rows on its disk, and whether two have different objects.
-func (c *Cooler) reported(tablet *meta.Tablet) (warm, differ bool) {
+// reported sums up what the replicas of a tablet that are in service have reported.
+type reported struct {
+	// warm says that one has rows on its disk, and differ that two have different objects.
+	warm, differ bool
+	debt         tablet.Debt
+}
+
+func (c *Cooler) reportsOf(t *meta.Tablet) (all reported) {
 	var first *fepb.ReplicaState
-	for _, r := range tablet.Replicas {
-		if s, ok := c.Report(r.BackendID, tablet.ID, r.ID); ok && s.Hole == 0 && !r.Cloning {
+	for _, r := range t.Replicas {
+		if s, ok := c.Report(r.BackendID, t.ID, r.ID); ok && s.Hole == 0 && !r.Cloning {
 			first = cmp.Or(first, s)
-			warm, differ = warm || s.Warm, differ || s.ColdId != first.ColdId
+			all = reported{all.warm || s.Warm, all.differ || s.ColdId != first.ColdId, max(all.debt, tablet.Debt(s.ColdDebt))}
 		}
 	}
-	return warm, differ
-}
-
-func (c *Cooler) run(ctx context.Context, term uint64, v visit) {
-	if ctx.Err() != nil {
-		return
-	}
-	limited, cancel := context.WithTimeout(ctx, visitTimeout)
-	defer cancel()
-	done, err := c.visit(limited, term, v)
-	if err != nil && ctx.Err() == nil {
-		c.Logger.Warn("cannot move a tablet to S3, will try again", "tablet_id", v.tablet.ID, "err", err)
-	}
-	if done {
-		v.failures = 0
-		return
-	}
-	v.retryAt, v.failures = time.Now().Add(c.Every*time.Duration(min(1<<min(v.failures, 16), maxRounds))), v.failures+1
-}
-
-// replica is one that has all visible rows.
-type replica struct {
-	backend *meta.Backend
-	// order asks for its state.
-	order func() *bepb.CoolTabletRequest
-	state *bepb.CoolTabletReply
-}
-
-// visit reports whether it has found work and has left none.
-func (c *Cooler) visit(ctx context.Context, term uint64, v visit) (done bool, err error) {
-	replicas := c.replicasOf(term, v)
-	for _, r := range replicas {
-		ctx, cancel := context.WithTimeout(ctx, stateTimeout)
-		r.state, err = c.Backends.CoolTablet(ctx, r.backend, r.order())
-		cancel()
-	}
-	replicas = slices.DeleteFunc(replicas, func(r *replica) bool { return r.state == nil })
-	if len(replicas) == 0 {
-		return false, err
-	}
-	// Among equals, tablets and attempts take turns.
-	turn := (int(v.tablet.ID/int64(1+len(v.tablet.Replicas))) + v.failures) % len(replicas)
-	first := slices.MaxFunc(slices.Concat(replicas[turn:], replicas[:turn]), func(a, b *replica) int {
-		return cmp.Or(cmp.Compare(a.state.Through, b.state.Through), cmp.Compare(a.state.Bytes, b.state.Bytes), cmp.Compare(a.state.Id, b.state.Id))
-	})
-	adopted, err := c.adopt(ctx, first, replicas)
-	if err != nil || v.location == "" || !first.state.Warm {
-		return adopted && err == nil, err
-	}
-	order := first.order()
-	if err := c.compare(ctx, order); err != nil {
-		return false, err
-	}
-	order.Location = v.location
-	first.state, err = c.Backends.CoolTablet(ctx, first.backend, order)
-	if err != nil {
-		return false, err
-	}
-	if !first.state.Warm {
-		v.cooledAt = time.Now()
-	}
-	_, err = c.adopt(ctx, first, replicas)
-	return err == nil && !first.state.Warm, err
-}
-
-// replicasOf returns none if the partition has got rows since the round began.
-func (c *Cooler) replicasOf(term uint64, v visit) (replicas []*replica) {
-	c.Node.View(func(st *meta.State) {
-		if now, ok := st.PartitionVersion(v.partitionID); !ok || now.Visible != v.version {
-			return
-		}
-		epoch := st.MetaEpoch()
-		for _, r := range v.tablet.Replicas {
-			if b := st.Backend(r.BackendID); b != nil && b.Alive && !r.Cloning && st.GapFree(v.partitionID, v.tablet.ID, b.ID) >= v.version {
-				replicas = append(replicas, &replica{backend: b, order: func() *bepb.CoolTabletRequest {
-					return &bepb.CoolTabletRequest{MetaEpoch: epoch, Term: term, PartitionId: v.partitionID, TabletId: v.tablet.ID, ReplicaId: r.ID, Version: v.version}
-				}})
-			}
-		}
-	})
-	return replicas
-}
-
-// adopt gives all replicas the objects of one, and reports whether any lacked them.
-func (c *Cooler) adopt(ctx context.Context, source *replica, replicas []*replica) (did bool, failed error) {
-	for _, r := range replicas {
-		if r.state.Id == source.state.Id {
-			continue
-		}
-		order := r.order()
-		order.SourceId = source.backend.ID
-		state, err := c.Backends.CoolTablet(ctx, r.backend, order)
-		r.state, did, failed = cmp.Or(state, r.state), true, cmp.Or(failed, err)
-	}
-	return did, failed
-}
-
-// compare makes sure that the others agree with the replica of an order, whose files are about to become the only copy.
-func (c *Cooler) compare(ctx context.Context, order *bepb.CoolTabletRequest) (err error) {
-	checked, _ := c.Checker.Last(order.TabletId)
-	if checked.Differ || checked.Version < order.Version || !slices.Contains(checked.Replicas, order.ReplicaId) {
-		checked, err = c.Checker.Check(ctx, order.TabletId)
-	}
-	switch {
-	case err != nil:
-		return err
-	case checked.Differ:
-		return doriserr.New(doriserr.Corrupt, "its replicas differ")
-	case !slices.Contains(checked.Replicas, order.ReplicaId):
-		return doriserr.New(doriserr.NoBackend, "replica %d could not be compared with the others", order.ReplicaId)
-	}
-	return nil
+	return all
 }

@@ -80,6 +80,9 @@ func (c *Cooler) sweep(ctx context.Context, r *meta.Resource, f *folder) error {
 			return err
 		}
 	}
+	c.mu.Lock()
+	c.comparedAt[r.ID] = time.Now()
+	c.mu.Unlock()
 	return c.deleteErased(ctx, r)
 }
 
@@ -118,7 +121,7 @@ func (c *Cooler) compareTokens(ctx context.Context, r *meta.Resource) error {
 	return nil
 }
 
-// deleteErased is the only place that deletes cold objects. It begins no deletion after useTimeout, so that the tokens are compared again.
+// deleteErased empties the folders of erased partitions. It begins no deletion after useTimeout, so that the tokens are compared again.
 func (c *Cooler) deleteErased(ctx context.Context, r *meta.Resource) (failed error) {
 	r = c.newest(r)
 	var due, deleted []int64

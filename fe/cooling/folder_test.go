@@ -66,6 +66,7 @@ func (s *site) start() {
 	ctx, cancel := context.WithCancel(s.T.Context())
 	var running sync.WaitGroup
 	ticked := make(chan struct{}, 1)
+	s.cooler.forget()
 	running.Go(func() { s.cooler.keepFolders(ctx) })
 	running.Go(func() { s.cooler.RecordDirectory(ctx, func() <-chan struct{} { return ticked }) })
 	running.Go(func() {

@@ -22,6 +22,7 @@ import (
 	"dorisgo/fe/access"
 	"dorisgo/fe/admin"
 	"dorisgo/fe/cluster"
+	"dorisgo/fe/cooling"
 	"dorisgo/fe/dispatch"
 	"dorisgo/fe/history"
 	"dorisgo/fe/mysql"
@@ -214,7 +215,7 @@ func start(t *testing.T) (*world, func(user string) func(stmt string) (*client.R
 		Catalog: catalog, Cluster: facts, Limits: limits, Logger: log,
 		Guard:    &priv.Guard{User: func(name string) *meta.User { return catalog.Snapshot().User(name) }},
 		Dispatch: &dispatch.Dispatcher{Catalog: catalog, Cluster: facts, Backends: w, Router: routes, Leader: func() peer.Caller { return noLeader{} }, Logger: log},
-		Show:     &show.Server{Catalog: catalog, Cluster: facts, Backends: w, Settings: w, Retention: &retention.Keeper{Clock: &wallclock.Clock{}}, Histories: histories, Limits: env.Limits},
+		Show:     &show.Server{Catalog: catalog, Cluster: facts, Backends: w, Settings: w, Retention: &retention.Keeper{Clock: &wallclock.Clock{}}, Histories: histories, Cooler: &cooling.Cooler{}, Limits: env.Limits},
 		Admin:    &admin.Server{Catalog: catalog, Cluster: facts, Changer: w, Backends: w, Settings: w, Partitions: partitions.New(env, routes.Full), Histories: histories, Limits: limits, Logger: log},
 	})
 	w.server = s

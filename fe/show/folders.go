@@ -64,3 +64,21 @@ func overdueDeletions(r *meta.Resource, clock int64) []Problem {
 		Cure: "the leader's log has the reason. Deleting also needs the write of an empty object, so check the keys, and make room in a full bucket",
 	}}
 }
+
+// stalledCooling has a problem for each cooling.Stall.
+func (s *Server) stalledCooling() (list []Problem) {
+	stalls := s.Cooler.Stalls()
+	s.Catalog.View(func(st *meta.State) {
+		for _, stall := range stalls {
+			if t := st.Table(stall.TableID); t != nil {
+				on := meta.Scope{DB: st.Database(t.DBID).Name, Table: t.Name}
+				list = append(list, Problem{
+					Kind: problemCooling, On: on,
+					What: fmt.Sprintf("the cluster cannot %s of %s.%s: %s", stall.Work, on.DB, on.Table, stall.Reason),
+					Cure: "remove the reason, mostly a backend that is down or a refusal by S3. The leader tries again by itself",
+				})
+			}
+		}
+	})
+	return list
+}

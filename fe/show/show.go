@@ -12,6 +12,7 @@ import (
 	"dorisgo/fe/access"
 	"dorisgo/fe/backup"
 	"dorisgo/fe/cluster"
+	"dorisgo/fe/cooling"
 	"dorisgo/fe/history"
 	"dorisgo/fe/result"
 	"dorisgo/fe/retention"
@@ -53,6 +54,7 @@ type Server struct {
 	Routines  *routineload.Jobs
 	Retention *retention.Keeper
 	Histories *history.Keeper
+	Cooler    *cooling.Cooler
 	Limits    func() upkeep.Limits
 	// LastID is the highest AUTO_INCREMENT id of a table that may be in use; nil if no ids are given out.
 	LastID func(context.Context, *meta.Table) int64

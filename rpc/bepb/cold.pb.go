@@ -33,21 +33,25 @@ const (
 	ResourceRequest_ERASE ResourceRequest_Action = 2
 	// PLACE_TOKEN writes token, unless that is empty or there, and removes the replaced tokens. It needs feature level 6.
 	ResourceRequest_PLACE_TOKEN ResourceRequest_Action = 3
+	// COLLECT marks and removes the objects of a partition that census leaves out. It needs feature level 6.
+	ResourceRequest_COLLECT ResourceRequest_Action = 10
 )
 
 // Enum value maps for ResourceRequest_Action.
 var (
 	ResourceRequest_Action_name = map[int32]string{
-		0: "LIST",
-		1: "PROBE",
-		2: "ERASE",
-		3: "PLACE_TOKEN",
+		0:  "LIST",
+		1:  "PROBE",
+		2:  "ERASE",
+		3:  "PLACE_TOKEN",
+		10: "COLLECT",
 	}
 	ResourceRequest_Action_value = map[string]int32{
 		"LIST":        0,
 		"PROBE":       1,
 		"ERASE":       2,
 		"PLACE_TOKEN": 3,
+		"COLLECT":     10,
 	}
 )
 
@@ -75,10 +79,10 @@ func (x ResourceRequest_Action) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ResourceRequest_Action.Descriptor instead.
 func (ResourceRequest_Action) EnumDescriptor() ([]byte, []int) {
-	return file_bepb_cold_proto_rawDescGZIP(), []int{2, 0}
+	return file_bepb_cold_proto_rawDescGZIP(), []int{3, 0}
 }
 
-// CoolTabletRequest without location and source_id only asks for the replica's state.
+// CoolTabletRequest without location, source_id and compact only asks for the replica's state.
 type CoolTabletRequest struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	MetaEpoch   uint64                 `protobuf:"varint,1,opt,name=meta_epoch,json=metaEpoch,proto3" json:"meta_epoch,omitempty"`
@@ -91,7 +95,10 @@ type CoolTabletRequest struct {
 	// The resource to which the rows through that version move.
 	Location string `protobuf:"bytes,7,opt,name=location,proto3" json:"location,omitempty"`
 	// The backend whose stubs the replica takes in place of its own files.
-	SourceId      int64 `protobuf:"varint,8,opt,name=source_id,json=sourceId,proto3" json:"source_id,omitempty"`
+	SourceId int64 `protobuf:"varint,8,opt,name=source_id,json=sourceId,proto3" json:"source_id,omitempty"`
+	// These need feature level 6. The replica rewrites its cold files; it names its objects.
+	Compact       bool `protobuf:"varint,9,opt,name=compact,proto3" json:"compact,omitempty"`
+	Census        bool `protobuf:"varint,10,opt,name=census,proto3" json:"census,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -182,20 +189,98 @@ func (x *CoolTabletRequest) GetSourceId() int64 {
 	return 0
 }
 
+func (x *CoolTabletRequest) GetCompact() bool {
+	if x != nil {
+		return x.Compact
+	}
+	return false
+}
+
+func (x *CoolTabletRequest) GetCensus() bool {
+	if x != nil {
+		return x.Census
+	}
+	return false
+}
+
+// See cold.Census.
+type Census struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	AtMs          int64                  `protobuf:"varint,1,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	Live          []string               `protobuf:"bytes,2,rep,name=live,proto3" json:"live,omitempty"`
+	Held          []string               `protobuf:"bytes,3,rep,name=held,proto3" json:"held,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Census) Reset() {
+	*x = Census{}
+	mi := &file_bepb_cold_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Census) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Census) ProtoMessage() {}
+
+func (x *Census) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_cold_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Census.ProtoReflect.Descriptor instead.
+func (*Census) Descriptor() ([]byte, []int) {
+	return file_bepb_cold_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Census) GetAtMs() int64 {
+	if x != nil {
+		return x.AtMs
+	}
+	return 0
+}
+
+func (x *Census) GetLive() []string {
+	if x != nil {
+		return x.Live
+	}
+	return nil
+}
+
+func (x *Census) GetHeld() []string {
+	if x != nil {
+		return x.Held
+	}
+	return nil
+}
+
 type CoolTabletReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// See tablet.ColdState.
-	Id            uint64 `protobuf:"fixed64,1,opt,name=id,proto3" json:"id,omitempty"`
-	Through       int64  `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"`
-	Bytes         int64  `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	Warm          bool   `protobuf:"varint,4,opt,name=warm,proto3" json:"warm,omitempty"`
+	Id            uint64  `protobuf:"fixed64,1,opt,name=id,proto3" json:"id,omitempty"`
+	Through       int64   `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"`
+	Bytes         int64   `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Warm          bool    `protobuf:"varint,4,opt,name=warm,proto3" json:"warm,omitempty"`
+	Weight        int64   `protobuf:"varint,5,opt,name=weight,proto3" json:"weight,omitempty"`
+	Debt          int32   `protobuf:"varint,6,opt,name=debt,proto3" json:"debt,omitempty"`
+	Census        *Census `protobuf:"bytes,7,opt,name=census,proto3" json:"census,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CoolTabletReply) Reset() {
 	*x = CoolTabletReply{}
-	mi := &file_bepb_cold_proto_msgTypes[1]
+	mi := &file_bepb_cold_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -207,7 +292,7 @@ func (x *CoolTabletReply) String() string {
 func (*CoolTabletReply) ProtoMessage() {}
 
 func (x *CoolTabletReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_cold_proto_msgTypes[1]
+	mi := &file_bepb_cold_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -220,7 +305,7 @@ func (x *CoolTabletReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CoolTabletReply.ProtoReflect.Descriptor instead.
 func (*CoolTabletReply) Descriptor() ([]byte, []int) {
-	return file_bepb_cold_proto_rawDescGZIP(), []int{1}
+	return file_bepb_cold_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *CoolTabletReply) GetId() uint64 {
@@ -251,6 +336,27 @@ func (x *CoolTabletReply) GetWarm() bool {
 	return false
 }
 
+func (x *CoolTabletReply) GetWeight() int64 {
+	if x != nil {
+		return x.Weight
+	}
+	return 0
+}
+
+func (x *CoolTabletReply) GetDebt() int32 {
+	if x != nil {
+		return x.Debt
+	}
+	return 0
+}
+
+func (x *CoolTabletReply) GetCensus() *Census {
+	if x != nil {
+		return x.Census
+	}
+	return nil
+}
+
 type ResourceRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Resource      *RepositoryAddress     `protobuf:"bytes,1,opt,name=resource,proto3" json:"resource,omitempty"`
@@ -258,13 +364,14 @@ type ResourceRequest struct {
 	PartitionId   int64                  `protobuf:"varint,3,opt,name=partition_id,json=partitionId,proto3" json:"partition_id,omitempty"`
 	Token         string                 `protobuf:"bytes,4,opt,name=token,proto3" json:"token,omitempty"`
 	Replaced      []string               `protobuf:"bytes,5,rep,name=replaced,proto3" json:"replaced,omitempty"`
+	Census        *Census                `protobuf:"bytes,10,opt,name=census,proto3" json:"census,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ResourceRequest) Reset() {
 	*x = ResourceRequest{}
-	mi := &file_bepb_cold_proto_msgTypes[2]
+	mi := &file_bepb_cold_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -276,7 +383,7 @@ func (x *ResourceRequest) String() string {
 func (*ResourceRequest) ProtoMessage() {}
 
 func (x *ResourceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_cold_proto_msgTypes[2]
+	mi := &file_bepb_cold_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -289,7 +396,7 @@ func (x *ResourceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResourceRequest.ProtoReflect.Descriptor instead.
 func (*ResourceRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_cold_proto_rawDescGZIP(), []int{2}
+	return file_bepb_cold_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ResourceRequest) GetResource() *RepositoryAddress {
@@ -327,19 +434,28 @@ func (x *ResourceRequest) GetReplaced() []string {
 	return nil
 }
 
+func (x *ResourceRequest) GetCensus() *Census {
+	if x != nil {
+		return x.Census
+	}
+	return nil
+}
+
 type ResourceReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// For LIST: the partitions that have objects.
 	PartitionIds []int64 `protobuf:"varint,1,rep,packed,name=partition_ids,json=partitionIds,proto3" json:"partition_ids,omitempty"`
 	// For PLACE_TOKEN: the tokens in the folder that the request does not name.
-	OtherTokens   []string `protobuf:"bytes,2,rep,name=other_tokens,json=otherTokens,proto3" json:"other_tokens,omitempty"`
+	OtherTokens []string `protobuf:"bytes,2,rep,name=other_tokens,json=otherTokens,proto3" json:"other_tokens,omitempty"`
+	// For COLLECT: when the next unused object is due, 0 if none waits.
+	NextMs        int64 `protobuf:"varint,10,opt,name=next_ms,json=nextMs,proto3" json:"next_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ResourceReply) Reset() {
 	*x = ResourceReply{}
-	mi := &file_bepb_cold_proto_msgTypes[3]
+	mi := &file_bepb_cold_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -351,7 +467,7 @@ func (x *ResourceReply) String() string {
 func (*ResourceReply) ProtoMessage() {}
 
 func (x *ResourceReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_cold_proto_msgTypes[3]
+	mi := &file_bepb_cold_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -364,7 +480,7 @@ func (x *ResourceReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResourceReply.ProtoReflect.Descriptor instead.
 func (*ResourceReply) Descriptor() ([]byte, []int) {
-	return file_bepb_cold_proto_rawDescGZIP(), []int{3}
+	return file_bepb_cold_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ResourceReply) GetPartitionIds() []int64 {
@@ -381,11 +497,18 @@ func (x *ResourceReply) GetOtherTokens() []string {
 	return nil
 }
 
+func (x *ResourceReply) GetNextMs() int64 {
+	if x != nil {
+		return x.NextMs
+	}
+	return 0
+}
+
 var File_bepb_cold_proto protoreflect.FileDescriptor
 
 const file_bepb_cold_proto_rawDesc = "" +
 	"\n" +
-	"\x0fbepb/cold.proto\x12\fdorisgo.bepb\x1a\x11bepb/backup.proto\"\xf8\x01\n" +
+	"\x0fbepb/cold.proto\x12\fdorisgo.bepb\x1a\x11bepb/backup.proto\"\xaa\x02\n" +
 	"\x11CoolTabletRequest\x12\x1d\n" +
 	"\n" +
 	"meta_epoch\x18\x01 \x01(\x04R\tmetaEpoch\x12\x12\n" +
@@ -396,26 +519,42 @@ const file_bepb_cold_proto_rawDesc = "" +
 	"replica_id\x18\x05 \x01(\x03R\treplicaId\x12\x18\n" +
 	"\aversion\x18\x06 \x01(\x03R\aversion\x12\x1a\n" +
 	"\blocation\x18\a \x01(\tR\blocation\x12\x1b\n" +
-	"\tsource_id\x18\b \x01(\x03R\bsourceId\"e\n" +
+	"\tsource_id\x18\b \x01(\x03R\bsourceId\x12\x18\n" +
+	"\acompact\x18\t \x01(\bR\acompact\x12\x16\n" +
+	"\x06census\x18\n" +
+	" \x01(\bR\x06census\"E\n" +
+	"\x06Census\x12\x13\n" +
+	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x12\n" +
+	"\x04live\x18\x02 \x03(\tR\x04live\x12\x12\n" +
+	"\x04held\x18\x03 \x03(\tR\x04held\"\xbf\x01\n" +
 	"\x0fCoolTabletReply\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x06R\x02id\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x03R\athrough\x12\x14\n" +
 	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\x12\x12\n" +
-	"\x04warm\x18\x04 \x01(\bR\x04warm\"\x9c\x02\n" +
+	"\x04warm\x18\x04 \x01(\bR\x04warm\x12\x16\n" +
+	"\x06weight\x18\x05 \x01(\x03R\x06weight\x12\x12\n" +
+	"\x04debt\x18\x06 \x01(\x05R\x04debt\x12,\n" +
+	"\x06census\x18\a \x01(\v2\x14.dorisgo.bepb.CensusR\x06census\"\xd7\x02\n" +
 	"\x0fResourceRequest\x12;\n" +
 	"\bresource\x18\x01 \x01(\v2\x1f.dorisgo.bepb.RepositoryAddressR\bresource\x12<\n" +
 	"\x06action\x18\x02 \x01(\x0e2$.dorisgo.bepb.ResourceRequest.ActionR\x06action\x12!\n" +
 	"\fpartition_id\x18\x03 \x01(\x03R\vpartitionId\x12\x14\n" +
 	"\x05token\x18\x04 \x01(\tR\x05token\x12\x1a\n" +
-	"\breplaced\x18\x05 \x03(\tR\breplaced\"9\n" +
+	"\breplaced\x18\x05 \x03(\tR\breplaced\x12,\n" +
+	"\x06census\x18\n" +
+	" \x01(\v2\x14.dorisgo.bepb.CensusR\x06census\"F\n" +
 	"\x06Action\x12\b\n" +
 	"\x04LIST\x10\x00\x12\t\n" +
 	"\x05PROBE\x10\x01\x12\t\n" +
 	"\x05ERASE\x10\x02\x12\x0f\n" +
-	"\vPLACE_TOKEN\x10\x03\"W\n" +
+	"\vPLACE_TOKEN\x10\x03\x12\v\n" +
+	"\aCOLLECT\x10\n" +
+	"\"p\n" +
 	"\rResourceReply\x12#\n" +
 	"\rpartition_ids\x18\x01 \x03(\x03R\fpartitionIds\x12!\n" +
-	"\fother_tokens\x18\x02 \x03(\tR\votherTokensB\x17Z\x15dorisgo/rpc/bepb;bepbb\x06proto3"
+	"\fother_tokens\x18\x02 \x03(\tR\votherTokens\x12\x17\n" +
+	"\anext_ms\x18\n" +
+	" \x01(\x03R\x06nextMsB\x17Z\x15dorisgo/rpc/bepb;bepbb\x06proto3"
 
 var (
 	file_bepb_cold_proto_rawDescOnce sync.Once
@@ -430,23 +569,26 @@ func file_bepb_cold_proto_rawDescGZIP() []byte {
 }
 
 var file_bepb_cold_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_bepb_cold_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_bepb_cold_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_bepb_cold_proto_goTypes = []any{
 	(ResourceRequest_Action)(0), // 0: dorisgo.bepb.ResourceRequest.Action
 	(*CoolTabletRequest)(nil),   // 1: dorisgo.bepb.CoolTabletRequest
-	(*CoolTabletReply)(nil),     // 2: dorisgo.bepb.CoolTabletReply
-	(*ResourceRequest)(nil),     // 3: dorisgo.bepb.ResourceRequest
-	(*ResourceReply)(nil),       // 4: dorisgo.bepb.ResourceReply
-	(*RepositoryAddress)(nil),   // 5: dorisgo.bepb.RepositoryAddress
+	(*Census)(nil),              // 2: dorisgo.bepb.Census
+	(*CoolTabletReply)(nil),     // 3: dorisgo.bepb.CoolTabletReply
+	(*ResourceRequest)(nil),     // 4: dorisgo.bepb.ResourceRequest
+	(*ResourceReply)(nil),       // 5: dorisgo.bepb.ResourceReply
+	(*RepositoryAddress)(nil),   // 6: dorisgo.bepb.RepositoryAddress
 }
 var file_bepb_cold_proto_depIdxs = []int32{
-	5, // 0: dorisgo.bepb.ResourceRequest.resource:type_name -> dorisgo.bepb.RepositoryAddress
-	0, // 1: dorisgo.bepb.ResourceRequest.action:type_name -> dorisgo.bepb.ResourceRequest.Action
-	2, // [2:2] is the sub-list for method output_type
-	2, // [2:2] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	2, // 0: dorisgo.bepb.CoolTabletReply.census:type_name -> dorisgo.bepb.Census
+	6, // 1: dorisgo.bepb.ResourceRequest.resource:type_name -> dorisgo.bepb.RepositoryAddress
+	0, // 2: dorisgo.bepb.ResourceRequest.action:type_name -> dorisgo.bepb.ResourceRequest.Action
+	2, // 3: dorisgo.bepb.ResourceRequest.census:type_name -> dorisgo.bepb.Census
+	4, // [4:4] is the sub-list for method output_type
+	4, // [4:4] is the sub-list for method input_type
+	4, // [4:4] is the sub-list for extension type_name
+	4, // [4:4] is the sub-list for extension extendee
+	0, // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_bepb_cold_proto_init() }
@@ -461,7 +603,7 @@ func file_bepb_cold_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_cold_proto_rawDesc), len(file_bepb_cold_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   4,
+			NumMessages:   5,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -2654,6 +2654,7 @@ type ReplicaState struct {
 	ColdId    uint64 `protobuf:"fixed64,21,opt,name=cold_id,json=coldId,proto3" json:"cold_id,omitempty"`
 	ColdBytes int64  `protobuf:"varint,22,opt,name=cold_bytes,json=coldBytes,proto3" json:"cold_bytes,omitempty"`
 	Warm      bool   `protobuf:"varint,23,opt,name=warm,proto3" json:"warm,omitempty"`
+	ColdDebt  int32  `protobuf:"varint,25,opt,name=cold_debt,json=coldDebt,proto3" json:"cold_debt,omitempty"`
 	// The part of bytes that deleted and replaced rows take. 0.6.0 sends none.
 	DeadBytes     int64 `protobuf:"varint,24,opt,name=dead_bytes,json=deadBytes,proto3" json:"dead_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2786,6 +2787,13 @@ func (x *ReplicaState) GetWarm() bool {
 		return x.Warm
 	}
 	return false
+}
+
+func (x *ReplicaState) GetColdDebt() int32 {
+	if x != nil {
+		return x.ColdDebt
+	}
+	return 0
 }
 
 func (x *ReplicaState) GetDeadBytes() int64 {
@@ -7383,7 +7391,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\breplicas\x18\v \x03(\v2\x1a.dorisgo.fepb.ReplicaStateR\breplicas\"1\n" +
 	"\aIDRange\x12\x14\n" +
 	"\x05first\x18\x01 \x01(\x03R\x05first\x12\x10\n" +
-	"\x03end\x18\x02 \x01(\x03R\x03end\"\xaf\x03\n" +
+	"\x03end\x18\x02 \x01(\x03R\x03end\"\xcc\x03\n" +
 	"\fReplicaState\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x1b\n" +
 	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12\x1d\n" +
@@ -7401,7 +7409,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\acold_id\x18\x15 \x01(\x06R\x06coldId\x12\x1d\n" +
 	"\n" +
 	"cold_bytes\x18\x16 \x01(\x03R\tcoldBytes\x12\x12\n" +
-	"\x04warm\x18\x17 \x01(\bR\x04warm\x12\x1d\n" +
+	"\x04warm\x18\x17 \x01(\bR\x04warm\x12\x1b\n" +
+	"\tcold_debt\x18\x19 \x01(\x05R\bcoldDebt\x12\x1d\n" +
 	"\n" +
 	"dead_bytes\x18\x18 \x01(\x03R\tdeadBytes\"\xee\x04\n" +
 	"\x0eHeartbeatReply\x12#\n" +

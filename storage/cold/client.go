@@ -222,7 +222,7 @@ func (c *Client) Upload(ctx context.Context, rec *rowset.Record, part Part, cont
 	return sums, hash.Sum32(), nil
 }
 
-// Put writes an object of at most about size bytes. After an error it may exist, since nothing but the erasure of its partition deletes one.
+// Put writes an object of at most about size bytes. After an error it may exist.
 func Put(ctx context.Context, store filestore.Store, name string, size int64, content Content) error {
 	draft, err := store.Create(name, size)
 	if err != nil {

@@ -2,7 +2,6 @@ package cold
 
 import (
 	"context"
-	"io"
 	"path"
 	"slices"
 
@@ -15,7 +14,7 @@ func (b *Bucket) PlaceToken(ctx context.Context, token string, replaced []string
 	folder := path.Join(b.Folder, "owners")
 	found, err := filestore.List(ctx, b.Store, folder)
 	if err == nil && token != "" && !slices.Contains(found, token) {
-		if err := Put(ctx, b.Store, path.Join(folder, token), 0, func(context.Context, io.Writer) error { return nil }); err != nil {
+		if err := b.putEmpty(ctx, path.Join(folder, token)); err != nil {
 			return nil, err
 		}
 		// Of two clusters that write at the same time, at least one must see the other.

@@ -3,6 +3,7 @@ package disk
 import (
 	"errors"
 	"strings"
+	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
@@ -16,7 +17,11 @@ const (
 
 // paddedLogs fills Pebble's logs with zeros ahead of small writes. Their fsyncs then need not write the file's
 // metadata, and take half the time. Pebble gets the same from reusing logs, but only after several full memtables.
-type paddedLogs struct{ vfs.FS }
+type paddedLogs struct {
+	vfs.FS
+	// While fresh is set, no log is reused, since it would keep its old bytes.
+	fresh *atomic.Bool
+}
 
 // Create implements vfs.FS.
 func (fs paddedLogs) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
@@ -29,6 +34,12 @@ func (fs paddedLogs) Create(name string, category vfs.DiskWriteCategory) (vfs.Fi
 
 // ReuseForWrite implements vfs.FS. Pebble reuses only logs.
 func (fs paddedLogs) ReuseForWrite(old, name string, category vfs.DiskWriteCategory) (vfs.File, error) {
+	if fs.fresh.Load() {
+		if err := fs.Remove(old); err != nil {
+			return nil, err
+		}
+		return fs.Create(name, category)
+	}
 	f, err := fs.FS.ReuseForWrite(old, name, category)
 	if err != nil {
 		return nil, err

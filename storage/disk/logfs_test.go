@@ -2,6 +2,7 @@ package disk
 
 import (
 	"bytes"
+	"sync/atomic"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -10,7 +11,7 @@ import (
 )
 
 func TestOnlySmallWritesArePadded(t *testing.T) {
-	fs := paddedLogs{vfs.NewMem()}
+	fs := paddedLogs{vfs.NewMem(), new(atomic.Bool)}
 	f, err := fs.Create("1.log", vfs.WriteCategoryUnspecified)
 	must(t, err)
 	defer f.Close()

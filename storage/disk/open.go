@@ -168,7 +168,7 @@ func (r *Root) pebbleOptions() *pebble.Options {
 }
 
 func (r *Root) pebbleFS(base vfs.FS) vfs.FS {
-	return mend.Strict(bufferedTables{paddedLogs{waitingFS{base, r.awaitRoom}}})
+	return mend.Strict(bufferedTables{paddedLogs{waitingFS{base, r.awaitRoom}, &r.freshLogs}})
 }
 
 // slowDisk is how long a write or an fsync of Pebble may take before it is logged.

@@ -99,6 +99,9 @@ type Root struct {
 	stalledSince atomic.Pointer[time.Time]
 	// refusal is the last write of new rows that was refused for lack of space, nil before.
 	refusal atomic.Pointer[refusal]
+
+	// freshLogs is paddedLogs.fresh.
+	freshLogs atomic.Bool
 }
 
 // Err is why the root is out of service, nil while it is not.

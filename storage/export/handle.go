@@ -79,6 +79,10 @@ func (j *job) rowsetHandle(p *piece) *Handle {
 	}
 	damaged := file.Source.Damaged
 	h.source.Damaged = func(how string) error { return t.NoteDamage(damaged(how)) }
+	if rs.Cold() { // a link would keep only the stub
+		h.release = t.Hold(rs)
+		return h
+	}
 	if p.link == nil || !p.link.tryRef() {
 		p.link = j.link(h.path)
 	}

@@ -16,6 +16,8 @@ import (
 // holds them. Flushes, publishes and other compactions continue meanwhile. It may use the reserve
 // below the floor of free space, since it frees more than it takes.
 func (t *Replica) Compact(ctx context.Context, sizes tablet.Sizes) (bool, error) {
+	_, visible := t.env.Versions(t.PartitionID)
+	t.ScreenDeletes(ctx, visible)
 	room := t.mergeRoom(sizes)
 	policy, series := t.timeSeries()
 	regroups := t.regroups()
@@ -79,7 +81,7 @@ func (t *Replica) nextMerge(policy compaction.TimeSeries, series, regroups bool,
 	if file := []*tablet.Rowset{rs}; rs != nil && sizes.Has(file) {
 		return file, t.applyDeletes
 	}
-	if _, droppable := t.graph.KeptDeletes(p.UpTo); rs == nil && droppable > 0 {
+	if _, droppable := t.graph.ColdDeletes(p.UpTo); rs == nil && droppable > 0 {
 		t.env.WantFlush(t.TabletID) // it drops the DELETEs
 	}
 	return nil, nil
@@ -215,12 +217,16 @@ func (t *Replica) applyDeletes(ctx context.Context, file []*tablet.Rowset) error
 	if err != nil {
 		return t.NoteDamage(err)
 	}
-	if left < rs.Rows {
+	switch {
+	case left < rs.Rows && rs.Cold():
+		return t.rewriteCold(ctx, file)
+	case left < rs.Rows:
 		return t.compactRun(ctx, file)
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	rs.Clean = max(rs.Clean, d.Last())
+	t.noteChange()
 	return nil
 }
 

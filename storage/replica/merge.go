@@ -64,6 +64,11 @@ func (t *Replica) merge(ctx context.Context, inputs []*tablet.Rowset, out *table
 	if err != nil {
 		return false, t.NoteDamage(err)
 	}
+	return t.switchOrRemove(inputs, out, sums)
+}
+
+// switchOrRemove is switchInputs, and removes the file of out if the replica has changed.
+func (t *Replica) switchOrRemove(inputs []*tablet.Rowset, out *tablet.Rowset, sums []byte) (bool, error) {
 	switched, err := t.switchInputs(inputs, out, sums)
 	if err == nil && !switched {
 		t.Store.Remove(out.ID)

@@ -89,6 +89,8 @@ type Replica struct {
 	env *Env
 	// durable says that some record of the replica is durable: a crash cannot make it one that was never here.
 	durable atomic.Bool
+	// hadCold says that the replica has had a cold rowset since the start.
+	hadCold atomic.Bool
 
 	// flushMu is held by the one flush, and compactMu is shared by the compactions. No two of them
 	// have an input in common.

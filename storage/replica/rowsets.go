@@ -41,6 +41,7 @@ func (t *Replica) count(rs *tablet.Rowset) {
 		t.inlineBytes += rs.Bytes
 	}
 	if rs.Cold() {
+		t.hadCold.Store(true)
 		t.env.ColdPartitions.Store(t.PartitionID, true)
 	}
 }
@@ -112,7 +113,7 @@ func (t *Replica) Info() (_ Info, ok bool) {
 	defer t.mu.Unlock()
 	info := Info{
 		PartitionID: t.PartitionID, TabletID: t.TabletID, ReplicaID: t.rec.Replica, Hole: t.rec.Hole, Through: t.rec.GapFree(published),
-		Bytes: t.indexBytes, DeadBytes: t.deadIndexBytes, Cold: t.graph.ColdState(), Sequence: t.env.Sequence.Add(1),
+		Bytes: t.indexBytes, DeadBytes: t.deadIndexBytes, Cold: t.coldState(), Sequence: t.env.Sequence.Add(1),
 	}
 	for rs := range t.graph.Live() {
 		info.Rows += rs.Rows - rs.Dead

@@ -12,7 +12,7 @@ import (
 )
 
 // Merge writes the file of a flush or compaction, as Store.WriteFile does: the live rows of some of the
-// rowsets, which are all inline or all files. out begins with the sum of their rows and bytes.
+// rowsets, which are all inline or all files, but for DELETEs. out begins with the sum of their rows and bytes.
 func (s *Live) Merge(ctx context.Context, inputs []*tablet.Rowset, out *tablet.Rowset) (sums []byte, err error) {
 	spec := &rowfile.Spec{Columns: out.Columns}
 	if s.aggregated() {
@@ -83,6 +83,9 @@ func keepUndeleted(rs *tablet.Rowset, cols []value.Column, deletes []block.Predi
 func (r *Reader) RowsLeft(ctx context.Context, rs *tablet.Rowset, predicates []block.Predicate) (n int64, _ error) {
 	if len(predicates) == 0 {
 		return rs.Rows, nil
+	}
+	if rs.Cold() {
+		return r.Store.coldRowsLeft(ctx, rs, predicates)
 	}
 	tested := block.Tested(predicates)
 	err := each(r.Read(ctx, rs, tested), func(b *block.Block) error {

@@ -6,7 +6,7 @@ import (
 	"dorisgo/storage/rowset"
 )
 
-// Rewritable reports whether a merge may read the rowset's file. A cold file stays as it is for good.
+// Rewritable reports whether a replica may merge the rowset's file by itself. A cold file is rewritten only on the leader's order.
 func (rs *Rowset) Rewritable() bool { return rs.Kind == rowset.File && !rs.Damaged && !rs.Cold() }
 
 // AnyCold reports whether one of some rowsets is cold.
@@ -18,21 +18,35 @@ func AnyCold(rowsets []*Rowset) bool {
 type ColdState struct {
 	// ID is equal for replicas that have the same objects, and 0 without any.
 	ID uint64
-	// Through is the last version in an object. Bytes is the size of the objects, and Files their number.
-	Through, Bytes, Files int64
+	// Through is the last version in an object, or before the first live row on the disk.
+	Through int64
+	// Weight falls with each step of cooling or compaction that leaves Through as it is.
+	Weight int64
+	// Bytes is the size of the objects, and Files their number.
+	Bytes, Files int64
+	// Debt is set only by a replica.
+	Debt Debt
 	// Warm says that some rows are on the replica's disk.
 	Warm bool
 }
 
 // ColdStateOf sums up a replica's rowsets.
 func ColdStateOf(rowsets []*Rowset) (s ColdState) {
+	var localRows, weight int64
 	for _, rs := range rowsets {
-		if !rs.Cold() {
-			s.Warm = s.Warm || rs.Rows > 0
-			continue
+		switch {
+		case rs.Cold():
+			s.ID += rs.Object.ID.Group() | 1
+			s.Bytes, s.Files = s.Bytes+rs.Object.Bytes, s.Files+1
+			weight += rs.Rows + 1
+		case rs.Rows > 0:
+			s.Warm = true
+			localRows += rs.Rows - rs.Dead
+			weight += rs.Rows + 2
 		}
-		s.ID += rs.Object.ID.Group() | 1
-		s.Through, s.Bytes, s.Files = max(s.Through, rs.End), s.Bytes+rs.Object.Bytes, s.Files+1
+		if rs.Cold() || localRows == 0 || rs.End == s.Through { // a version may have several files
+			s.Through, s.Weight = rs.End, weight
+		}
 	}
 	return s
 }
@@ -45,8 +59,8 @@ func (g *Graph) CoolRun(version int64) []*Rowset {
 	return g.loneRun(version, func(rs *Rowset) bool { return rs.Rows > 0 })
 }
 
-// KeptDeletes counts the DELETEs through a version that no flush will ever drop, since they may hide cold rows, and the others.
-func (g *Graph) KeptDeletes(version int64) (kept, others int) {
+// ColdDeletes counts the DELETEs through a version that no flush can drop yet, since they may hide cold rows, and the others.
+func (g *Graph) ColdDeletes(version int64) (kept, others int) {
 	clean := version
 	for _, rs := range g.live {
 		switch {

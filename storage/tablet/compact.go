@@ -105,7 +105,7 @@ func (g *Graph) Behind(p CompactPolicy, inherited Sizes) (files int) {
 	for _, rs := range g.live {
 		cold = cold || rs.Cold()
 		switch {
-		case cold && rs.Delete != nil: // it keeps its neighbours apart for good
+		case cold && rs.Delete != nil: // it keeps its neighbours apart for days
 		case rs.Kind != rowset.File:
 			continue // a flush makes it a file
 		case p.mergeable(rs) && rs.Bytes <= inherited.Above:

@@ -9,15 +9,15 @@ import (
 
 // Deletes are the DELETEs of a DUPLICATE tablet, in version order.
 type Deletes struct {
-	versions   []int64
-	predicates []block.Predicate
+	Versions   []int64
+	Predicates []block.Predicate
 }
 
 // DeletesIn finds the DELETEs through a version among rowsets that are in order.
 func DeletesIn(rowsets []*Rowset, version int64) (d Deletes) {
 	for _, rs := range rowsets {
 		if rs.Delete != nil && rs.End <= version {
-			d.versions, d.predicates = append(d.versions, rs.End), append(d.predicates, rs.Delete)
+			d.Versions, d.Predicates = append(d.Versions, rs.End), append(d.Predicates, rs.Delete)
 		}
 	}
 	return d
@@ -28,19 +28,22 @@ func (g *Graph) Deletes(version int64) Deletes { return DeletesIn(g.live, versio
 
 // Last is the version of the last one, 0 without any.
 func (d Deletes) Last() int64 {
-	if len(d.versions) == 0 {
+	if len(d.Versions) == 0 {
 		return 0
 	}
-	return d.versions[len(d.versions)-1]
+	return d.Versions[len(d.Versions)-1]
 }
 
 // For returns the predicates that a reader of rs has to apply.
-func (d Deletes) For(rs *Rowset) []block.Predicate {
-	i, found := slices.BinarySearch(d.versions, rs.cleanThrough())
+func (d Deletes) For(rs *Rowset) []block.Predicate { return d.After(rs).Predicates }
+
+// After are those that may hide rows of rs.
+func (d Deletes) After(rs *Rowset) Deletes {
+	i, found := slices.BinarySearch(d.Versions, rs.cleanThrough())
 	if found {
 		i++
 	}
-	return d.predicates[i:]
+	return Deletes{d.Versions[i:], d.Predicates[i:]}
 }
 
 // cleanThrough is the version through which no DELETE hides any of the rowset's rows.

@@ -23,10 +23,11 @@ type Rowset struct {
 	// Clean is a version through which no DELETE was found to match any of its rows. It
 	// is not stored: a restart looks again for the DELETEs that are left.
 	Clean int64
+	// Screened is the version of the last DELETE that was compared with the bounds in its stub.
+	Screened int64
 	// Merging says that it is an input of a compaction that runs.
 	Merging bool
-	// Upload is the id of the object that it is copied to. A new attempt takes the same one, so that failures leave only one spare object.
-	// It belongs to whoever has set Merging.
+	// Upload is the id of the object that its rows were last copied to. Only whoever has set Merging changes it.
 	Upload rowset.ID
 	// Derived is set if it belongs to no tablet, and only describes a file to a scan.
 	Derived *Derived

@@ -16,7 +16,7 @@ func (g *Graph) InlineRun(upTo, maxBytes int64) []*Rowset {
 		bytes, end := int64(0), start
 		for end < len(g.live) && bytes < maxBytes {
 			rs := g.live[end]
-			if rs.Kind != rowset.Inline || rs.Damaged || rs.End > upTo || rs.ColumnsID != g.live[start].ColumnsID {
+			if rs.Kind != rowset.Inline || rs.Damaged || rs.Merging || rs.End > upTo || rs.ColumnsID != g.live[start].ColumnsID {
 				break
 			}
 			if rs.Delete != nil && rs.End > clean {

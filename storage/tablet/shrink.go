@@ -13,10 +13,10 @@ const CheapBytes = 1 << 20
 
 // RestRun is CompactRun for a tablet that expects no more files. It leaves a file alone until its
 // neighbours have a quarter of its size, or each late row would have the whole tablet rewritten.
-func (g *Graph) RestRun(p CompactPolicy) []*Rowset {
-	return g.newestRun(p, func(files int, bytes, largest int64) bool {
-		return files > 1 && (bytes <= CheapBytes || 4*bytes >= 5*largest)
-	})
+func (g *Graph) RestRun(p CompactPolicy) []*Rowset { return g.newestRun(p, worthAtRest) }
+
+func worthAtRest(files int, bytes, largest int64) bool {
+	return files > 1 && (bytes <= CheapBytes || 4*bytes >= 5*largest)
 }
 
 // ShrinkRun returns files whose merge leaves out dead rows or folds rows, nil if there are none.

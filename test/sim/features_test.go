@@ -69,14 +69,14 @@ var features = []*feature{
 	}},
 	{name: "storage policy", percent: 50, trace: `PUT /lake/$name/.*\.parquet`, define: func(d *drawnTable, rng *rand.Rand) {
 		d.chores = append(d.chores,
-			fmt.Sprintf(`CREATE RESOURCE IF NOT EXISTS $name PROPERTIES ("type" = "s3", "s3.endpoint" = "http://%s", "s3.region" = "here", `+
-				`"s3.bucket" = %q, "s3.root.path" = "$name", "s3.access_key" = "key", "s3.secret_key" = "secret")`, d.c.s3.host.addr(s3Port), s3Bucket),
+			d.c.s3.createResource("$name"),
 			fmt.Sprintf(`CREATE STORAGE POLICY IF NOT EXISTS $name PROPERTIES ("storage_resource" = "$name", "cooldown_ttl" = %q)`, oneOf(rng, "1", "3", "10", "12h")),
 			`ALTER TABLE $table SET ("storage_policy" = "$name")`)
 	}},
 	{name: "deletion of objects", percent: 100, needs: []string{"storage policy"}, trace: `were deleted" resource=$name`, define: func(d *drawnTable, _ *rand.Rand) {
 		d.chores = append(d.chores, "ADMIN CLAIM RESOURCE $name")
 	}},
+	{name: "compaction of cold files", percent: 100, needs: []string{"storage policy"}, trace: `were compacted" resource=$name`},
 	quota("quota of data", "DATA", "8192PB", "100K", "500K"),
 	quota("quota of replicas", "REPLICA", "1073741824", "3", "40"),
 	{name: "repeated keys", percent: 60, every: time.Second, act: func(ctx context.Context, a actor) {

@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"fmt"
+	"io"
 	"math/rand/v2"
 	"net/http"
 
@@ -16,8 +18,9 @@ const (
 
 // objectStore is an S3 service on the simulated network. It loses no object, but its links may fail.
 type objectStore struct {
-	host   *node
-	server *http.Server
+	host    *node
+	server  *http.Server
+	objects *s3mem.Backend
 }
 
 func (c *cluster) startS3() {
@@ -26,7 +29,7 @@ func (c *cluster) startS3() {
 		c.t.Fatal(err)
 	}
 	service := gofakes3.New(objects).Server()
-	c.s3 = &objectStore{host: c.newNode("s3", 51), server: &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	c.s3 = &objectStore{host: c.newNode("s3", 51), objects: objects, server: &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodGet && r.Method != http.MethodHead {
 			c.note("s3", "%s %s", r.Method, r.URL)
 		}
@@ -45,4 +48,25 @@ func loseS3(c *cluster, rng *rand.Rand) {
 	default:
 		c.soon(rng, c.after, event{kind: request, name: s3Service}, func(o *op) { o.node.powerOff() })
 	}
+}
+
+// createResource is the statement for a resource whose root has its name.
+func (s *objectStore) createResource(name string) string {
+	return fmt.Sprintf(`CREATE RESOURCE IF NOT EXISTS %s PROPERTIES ("type" = "s3", "s3.endpoint" = "http://%s", "s3.region" = "here", `+
+		`"s3.bucket" = %q, "s3.root.path" = %q, "s3.access_key" = "key", "s3.secret_key" = "secret")`, name, s.host.addr(s3Port), s3Bucket, name)
+}
+
+// objects returns what S3 holds, by name.
+func (c *cluster) objects() map[string][]byte {
+	list, err := c.s3.objects.ListBucket(s3Bucket, nil, gofakes3.ListBucketPage{})
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	all := map[string][]byte{}
+	for _, entry := range list.Contents {
+		if object, err := c.s3.objects.GetObject(s3Bucket, entry.Key, nil); err == nil { // it may have just been deleted
+			all[entry.Key], _ = io.ReadAll(object.Contents)
+		}
+	}
+	return all
 }

@@ -34,9 +34,12 @@ const (
 var optional = map[string]string{
 	"DuckDB": "both versions read the same SQL, and below level 6 the translation still avoids the top-N of 2.0.0",
 
-	"dorisgo.bepb.ResourceRequest.token":    "only PLACE_TOKEN has it, which is sent from level 6 on",
-	"dorisgo.bepb.ResourceRequest.replaced": "the same",
-	"dorisgo.bepb.StatusRequest.ping":       "an older backend sends its WAL counts, which is an answer too",
+	"dorisgo.bepb.ResourceRequest.token":     "only PLACE_TOKEN has it, which is sent from level 6 on",
+	"dorisgo.bepb.ResourceRequest.replaced":  "the same",
+	"dorisgo.bepb.ResourceRequest.census":    "only COLLECT has it, which is sent from level 6 on",
+	"dorisgo.bepb.CoolTabletRequest.census":  "it is sent from level 6 on",
+	"dorisgo.bepb.CoolTabletRequest.compact": "the same",
+	"dorisgo.bepb.StatusRequest.ping":        "an older backend sends its WAL counts, which is an answer too",
 }
 
 // vocabulary is what a backend of this build can be sent: a name on each line, and after a space

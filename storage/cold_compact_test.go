@@ -1,0 +1,190 @@
+package storage_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"dorisgo/storage"
+	"dorisgo/storage/storagetest"
+	"dorisgo/storage/tablet"
+)
+
+func compactCold(ctx context.Context, e *storage.Engine, tabletID, version int64) error {
+	return e.CompactCold(ctx, part, storage.TabletReplica{TabletID: tabletID}, version)
+}
+
+func (r *coldReplica) compact() error {
+	return compactCold(r.t.Context(), r.Engine, coldTablet, r.PublishedVersion(part))
+}
+
+func (r *coldReplica) add(k int64) *coldReplica {
+	v := r.PublishedVersion(part) + 1
+	load(r.t, r.Engine, v, v, rows(v, v, coldTablet, k))
+	r.want = append(r.want, k)
+	return r
+}
+
+func (r *coldReplica) erase(from, to int64) *coldReplica {
+	v := r.PublishedVersion(part) + 1
+	load(r.t, r.Engine, v, v, deleteBetween(v, from, to))
+	r.want = slices.DeleteFunc(r.want, func(k int64) bool { return from <= k && k < to })
+	return r
+}
+
+func (r *coldReplica) wantDebt(want tablet.Debt) {
+	r.t.Helper()
+	if got := r.Replicas()[0].Cold; got.Debt != want {
+		r.t.Errorf("%+v, want the debt %d", got, want)
+	}
+}
+
+func (r *coldReplica) wantUploads(want int) {
+	r.t.Helper()
+	if got := len(r.bucket.Objects()); got != 2*want {
+		r.t.Errorf("%d objects and stubs, want those of %d files", got, want)
+	}
+}
+
+func (r *coldReplica) objects() (live, held []string) {
+	live, held, err := r.ObjectsOf(r.t.Context(), part, storage.TabletReplica{TabletID: coldTablet}, 2)
+	check(r.t, err)
+	return live, held
+}
+
+// filesWith searches the files below a path for some bytes.
+func filesWith(t *testing.T, fs vfs.FS, path string, text []byte) (found []string) {
+	info, err := fs.Stat(path)
+	check(t, err)
+	if info.IsDir() {
+		for _, name := range list(t, fs, path) {
+			found = append(found, filesWith(t, fs, path+"/"+name, text)...)
+		}
+		return found
+	}
+	f, err := fs.Open(path)
+	check(t, err)
+	data, err := io.ReadAll(f)
+	check(t, err, f.Close())
+	if bytes.Contains(data, text) {
+		return []string{path}
+	}
+	return nil
+}
+
+func TestColdCompaction(t *testing.T) {
+	for name, run := range map[string]func(*testing.T, *coldReplica){
+		"a DELETE outside the bounds needs no request": func(t *testing.T, r *coldReplica) {
+			r.cool().erase(200, 300).erase(-5, 0).refuseAll()
+			s, err := r.Snapshot(t.Context(), part, coldTablet, 4)
+			check(t, err)
+			if left := s.Deletes[s.Rowsets[0]]; len(left) > 0 {
+				t.Errorf("a reader gets %d predicates", len(left))
+			}
+			check(t, s.Close())
+			r.wantDebt(tablet.NoDebt)
+			r.bucket.Before.Store(nil)
+			check(t, r.erase(199, 300).erase(300, 400).read())
+			r.wantDebt(tablet.SomeDebt)
+		},
+		"a DELETE that matches no row goes without an upload": func(t *testing.T, r *coldReplica) {
+			check(t, r.add(1000).cool().erase(500, 600).compact())
+			r.restart()
+			r.wantDebt(tablet.NoDebt)
+			r.wantUploads(1)
+		},
+		"late rows and the DELETEs between them take one upload": func(t *testing.T, r *coldReplica) {
+			for k := range int64(7) {
+				r.cool().erase(k, k+1).add(1000 + k).wantDebt(tablet.SomeDebt)
+			}
+			r.cool().wantDebt(tablet.UrgentDebt)
+			check(t, r.compact())
+			r.restart()
+			r.wantState(1, false)
+			r.wantUploads(8 + 1)
+			check(t, r.read())
+		},
+		"a tablet without rows needs no object": func(t *testing.T, r *coldReplica) {
+			before := r.cool().erase(0, 200).Replicas()[0].Cold
+			check(t, r.compact(), r.read())
+			r.wantUploads(1)
+			if after := r.Replicas()[0].Cold; after.Files > 0 || after.Through < before.Through || after.Weight >= before.Weight {
+				t.Errorf("%+v does not rank above %+v", after, before)
+			}
+		},
+		"DELETEs that outrun the compaction leave room for loads": func(t *testing.T, r *coldReplica) {
+			r.o.MaxVersions = 12
+			r.cool().restart()
+			for k := range int64(8) {
+				r.erase(k, k+1)
+			}
+			wantError(t, r.WritePending(t.Context(), 99, 1, []storage.PendingRowset{deleteBetween(99, 0, 1)}), "try again later")
+			check(t, r.add(1000).compact(), r.erase(50, 60).read())
+		},
+		"a reader holds a replaced object": func(t *testing.T, r *coldReplica) {
+			old, _ := r.cool().objects()
+			s, err := r.Snapshot(t.Context(), part, coldTablet, 2)
+			check(t, err, r.erase(0, 1).compact(), r.Sweep(t.Context()))
+			if live, held := r.objects(); !slices.Equal(held, old) || len(live) != 1 || live[0] == old[0] {
+				t.Errorf("%v became %v, and %v are held", old, live, held)
+			}
+			check(t, s.Close(), r.Sweep(t.Context()))
+			if _, held := r.objects(); len(held) > 0 {
+				t.Errorf("%v are still held", held)
+			}
+		},
+		"an upload is held, and not repeated while it cannot be read": func(t *testing.T, r *coldReplica) {
+			old := r.cool().erase(0, 1).object(".parquet")
+			r.onRequest(func(_ context.Context, verb, name string) error {
+				if verb == "get" && name != old {
+					return errors.New("AccessDenied")
+				}
+				if _, held := r.objects(); verb == "put" && !slices.ContainsFunc(held, func(id string) bool { return strings.Contains(name, id) }) {
+					t.Errorf("%s is not among %v", name, held)
+				}
+				return nil
+			})
+			for range 3 {
+				wantError(t, r.compact(), "AccessDenied")
+			}
+			if n := len(r.bucket.Objects()); n != 3 {
+				t.Errorf("%d objects", n)
+			}
+			r.bucket.Before.Store(nil)
+			check(t, r.read(), r.compact(), r.read())
+		},
+		"a deleted value leaves the disk within a day": func(t *testing.T, r *coldReplica) {
+			const secret = 0x5ec2e7_c0ffee_42
+			text := binary.LittleEndian.AppendUint64(nil, secret)
+			r.add(secret).restart() // Pebble writes a table
+			check(t, r.cool().erase(secret, secret+1).compact())
+			r.running(time.Minute)
+			if filesWith(t, r.o.FS, "/r1", text) == nil {
+				t.Fatal("the search finds nothing even before the purge")
+			}
+			r.running(24*time.Hour + 5*time.Minute)
+			if found := filesWith(t, r.o.FS, "/r1", text); found != nil {
+				t.Errorf("it is still in %v", found)
+			}
+			r.restart()
+			check(t, r.read())
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				o := options(vfs.NewMem())
+				o.ScrubInterval = -1
+				run(t, newColdReplica(t, &storagetest.Bucket{}, 1, o))
+			})
+		})
+	}
+}
