@@ -44,6 +44,12 @@ func (c *Cooler) visit(ctx context.Context, term uint64, v visit, h *history) er
 		return cmp.Or(cmp.Compare(a.state.Through, b.state.Through), cmp.Compare(b.state.Weight, a.state.Weight), cmp.Compare(a.state.Id, b.state.Id))
 	})
 	adopted, behind := c.adopt(ctx, first, replicas, false)
+	// If all rows on the disks are dead, cooling changes no object, and each replica has to do it.
+	for _, r := range replicas {
+		if v.location != "" && !first.state.Warm && r.state.Id == first.state.Id {
+			first = r
+		}
+	}
 	order := proto.CloneOf(first.question)
 	switch {
 	case v.location != "" && first.state.Warm && order.Version == v.version:

@@ -70,14 +70,12 @@ func (s *Server) stalledCooling() (list []Problem) {
 	stalls := s.Cooler.Stalls()
 	s.Catalog.View(func(st *meta.State) {
 		for _, stall := range stalls {
-			if t := st.Table(stall.TableID); t != nil {
-				on := meta.Scope{DB: st.Database(t.DBID).Name, Table: t.Name}
-				list = append(list, Problem{
-					Kind: problemCooling, On: on,
-					What: fmt.Sprintf("the cluster cannot %s of %s.%s: %s", stall.Work, on.DB, on.Table, stall.Reason),
-					Cure: "remove the reason, mostly a backend that is down or a refusal by S3. The leader tries again by itself",
-				})
-			}
+			on, table := namedTable(st, stall.TableID)
+			list = append(list, Problem{
+				Kind: problemCooling, On: on,
+				What: fmt.Sprintf("the cluster cannot %s of %s: %s", stall.Work, table, stall.Reason),
+				Cure: "remove the reason, mostly a backend that is down or a refusal by S3. The leader tries again by itself",
+			})
 		}
 	})
 	return list

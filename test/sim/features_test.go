@@ -76,7 +76,21 @@ var features = []*feature{
 	{name: "deletion of objects", percent: 100, needs: []string{"storage policy"}, trace: `were deleted" resource=$name`, define: func(d *drawnTable, _ *rand.Rand) {
 		d.chores = append(d.chores, "ADMIN CLAIM RESOURCE $name")
 	}},
-	{name: "compaction of cold files", percent: 100, needs: []string{"storage policy"}, trace: `were compacted" resource=$name`},
+	// Other tables are compacted only by the calendar, or for their replaced rows.
+	{
+		name: "compaction of cold files", percent: 60, needs: []string{"storage policy"}, excludes: []string{"unique key"},
+		trace: `were compacted" resource=$name`, every: 10 * time.Second,
+		define: func(d *drawnTable, _ *rand.Rand) {
+			d.chores = append(d.chores, `ALTER STORAGE POLICY $name PROPERTIES ("cooldown_ttl" = "1")`)
+		},
+		act: func(ctx context.Context, a actor) {
+			const urgent = 64
+			one := a.table.oldKeys(a.rng)[:1]
+			for i := 0; i < urgent && ctx.Err() == nil; i++ {
+				a.erase(among(one), "DELETE FROM $table WHERE day = '%s' AND k = %d", one[0].day, one[0].k)
+			}
+		},
+	},
 	quota("quota of data", "DATA", "8192PB", "100K", "500K"),
 	quota("quota of replicas", "REPLICA", "1073741824", "3", "40"),
 	{name: "repeated keys", percent: 60, every: time.Second, act: func(ctx context.Context, a actor) {

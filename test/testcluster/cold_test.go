@@ -23,6 +23,7 @@ import (
 	"dorisgo/fe/admin"
 	"dorisgo/internal/filestore/s3test"
 	"dorisgo/meta"
+	"dorisgo/storage"
 	"dorisgo/storage/replica"
 	"dorisgo/storage/tablet"
 )
@@ -102,7 +103,7 @@ func (c *Cluster) coldStates(t *meta.Table) map[int64][]tablet.ColdState {
 // isCold reports whether all replicas of each tablet have the same objects, and no other rows.
 func (c *Cluster) isCold(t *meta.Table) bool {
 	for _, states := range c.coldStates(t) {
-		if states[0].Warm || len(slices.Compact(states)) > 1 {
+		if slices.ContainsFunc(states, func(s tablet.ColdState) bool { return s.Warm || s.ID != states[0].ID }) {
 			return false
 		}
 	}
@@ -112,6 +113,19 @@ func (c *Cluster) isCold(t *meta.Table) bool {
 func (w *coldWorld) awaitCold(name string) {
 	w.t.Helper()
 	w.await(name+" is cold", func() bool { return w.c.isCold(w.table(name)) })
+}
+
+// compactCold does at once what the leader orders within days.
+func (w *coldWorld) compactCold(name string) {
+	w.t.Helper()
+	w.awaitCold(name)
+	e := w.c.BEs[0].Node.Engine
+	for _, p := range w.table(name).Partitions {
+		w.await(p.Name+" is compacted", func() bool {
+			return e.CompactCold(w.t.Context(), p.ID, storage.TabletReplica{TabletID: p.Tablets[0].ID}, e.PublishedVersion(p.ID)) == nil
+		})
+	}
+	w.awaitCold(name)
 }
 
 // withoutRequests wants that nothing is downloaded meanwhile.
@@ -285,6 +299,9 @@ func coldTwins(w *coldWorld) {
 			}
 			if step%2 == 0 {
 				w.awaitCold("t")
+			}
+			if step >= 4 {
+				w.compactCold("t")
 			}
 			for _, query := range []string{
 				"SELECT * FROM @ ORDER BY at, dev, n, line", "SELECT count(*), min(at), max(n) FROM @", "SELECT dev, sum(n) FROM @ WHERE n > 30 GROUP BY dev ORDER BY dev",
