@@ -121,6 +121,13 @@ func TestColdCompaction(t *testing.T) {
 				t.Errorf("%+v does not rank above %+v", after, before)
 			}
 		},
+		"a tablet whose rows were all replaced stays cold": func(t *testing.T, r *coldReplica) {
+			check(t, r.cool().erase(0, 200).add(7).compact(), r.read())
+			r.wantState(1, true)
+			r.wantDebt(tablet.NoDebt)
+			check(t, r.cool().compact(), r.read())
+			r.wantState(1, false)
+		},
 		"DELETEs that outrun the compaction leave room for loads": func(t *testing.T, r *coldReplica) {
 			r.o.MaxVersions = 12
 			r.cool().restart()

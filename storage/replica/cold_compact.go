@@ -63,7 +63,9 @@ func (t *Replica) rewriteCold(ctx context.Context, inputs []*tablet.Rowset) erro
 	if err != nil {
 		return t.NoteDamage(err)
 	}
-	if local := out; local.Rows > 0 {
+	// A tablet whose cold rows were all replaced keeps an empty object, or retention by size could erase the new rows.
+	state := t.ColdState()
+	if local := out; local.Rows > 0 || state.Warm && state.Files == tablet.ColdStateOf(inputs).Files {
 		defer t.Store.Remove(local.ID)
 		out, sums, err = t.upload(ctx, local, object)
 		if err != nil {

@@ -92,7 +92,7 @@ func coldMergeFrom(rowsets []*Rowset, most, upTo int64) (run []*Rowset) {
 	var files int
 	var bytes, largest int64
 	for i, rs := range rowsets {
-		if rs.Rows == 0 {
+		if rs.Rows == 0 && !rs.Cold() {
 			continue
 		}
 		files++

@@ -112,6 +112,7 @@ func (a *archive) nextDay(fault bool) {
 	}
 	a.incarnations.Wait()
 	a.sleep(oneDay + time.Minute)
+	a.history.seconds.Store(0) // the watchdog bounds each day
 	a.heal()
 	if fault {
 		victim := oneOf(a.rng, func(o *op) *node { return o.node }, func(*op) *node { return a.fe[0] })

@@ -19,7 +19,7 @@ func TestRetentionBySizeSparesColdPartitions(t *testing.T) {
 	}
 	w.run("USE d", `CREATE TABLE t (at DATE NOT NULL, dev INT, s STRING) UNIQUE KEY(at, dev)`+byDay+`1 PROPERTIES ("storage_policy" = "now", "replication_num" = "2")`)
 	load("2020-01-01", 3000, 0)
-	for salt := range 3 { // the replaced rows stay in S3
+	for salt := range 3 {
 		load("2020-01-02", 3000, salt)
 		w.awaitCold("t")
 	}
