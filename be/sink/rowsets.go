@@ -159,7 +159,7 @@ func parallelFor(n, workers int, f func(i int)) {
 }
 
 // split gives each bucket the numbers of its rows, in the order of order; RANDOM
-// distribution puts a whole block into one bucket, another one each time.
+// distribution puts a whole block into one bucket, another one each time, except in a table of logs.
 func split(t *meta.Table, part *meta.Partition, b *block.Block, order []int32) [][]int32 {
 	n, hashed := len(part.Tablets), t.HashColumns()
 	switch {
@@ -169,7 +169,11 @@ func split(t *meta.Table, part *meta.Partition, b *block.Block, order []int32) [
 		return [][]int32{order}
 	case len(hashed) == 0:
 		parts := make([][]int32, n)
-		parts[rand.IntN(n)] = order
+		if column := logTime(t); column >= 0 {
+			dealByMinute(parts, b.Col(column), order)
+		} else {
+			parts[rand.IntN(n)] = order
+		}
 		return parts
 	}
 	return b.RowsByBucket(hashed, n, order)
