@@ -201,7 +201,7 @@ func CreateTable(db, table string, columns []streamload.Column) string {
 	for i, c := range columns {
 		lines[i] = "  " + Quoted(c.Name) + " " + c.Type
 	}
-	if len(columns) == 1 && columns[0] == logColumn {
+	if len(columns) == 1 && columns[0] == logColumn || slices.Contains(columns, levelColumn) && slices.Contains(columns, logColumn) {
 		lines = append(lines, "  "+logIndex)
 	}
 	return "CREATE TABLE IF NOT EXISTS " + name + " (\n" + strings.Join(lines, ",\n") + "\n) DISTRIBUTED BY RANDOM BUCKETS AUTO\n" +

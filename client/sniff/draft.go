@@ -56,6 +56,10 @@ func (d *Draft) Add(ctx context.Context, f *File) (err error) {
 	if err != nil {
 		return err
 	}
+	if log, ok := t.(*timedLog); ok {
+		d.typed = log.columns()
+		return nil
+	}
 	rows, all := t.plan(), &d.all
 	if rows.flaw != "" && f.o.Headers["max_filter_ratio"] == "" {
 		return fmt.Errorf("%s, so no table is made. Mend the file; -H 'skip_lines: …' leaves out a title, -H 'column_separator: …' names the separator, -H 'format: lines' makes a row of each line, and -H 'max_filter_ratio: 0.1' loads the good rows if at most a tenth are bad", rows.flaw)

@@ -36,6 +36,8 @@ type Options struct {
 	// NewTable says that the table is made for the file, so that no script relies on rows with
 	// tabs being left as they are. A Draft sets it in the files that it is shown.
 	NewTable bool
+	// LogTimes says that a log is read as with the format log, which finds each line's time and level.
+	LogTimes bool
 }
 
 // Check reports an option that has no meaning.
@@ -111,7 +113,7 @@ func (f *File) format() string {
 
 func (f *File) isText() bool {
 	format := f.format()
-	return format == "" || format == "json" || format == linesFormat || strings.HasPrefix(format, "csv")
+	return format == "" || format == "json" || format == linesFormat || format == logFormat || strings.HasPrefix(format, "csv")
 }
 
 // text is a format of rows that has been laid out for a table.
@@ -170,10 +172,12 @@ func (f *File) lay(ctx context.Context, t *table) (text, error) {
 	switch {
 	case kind != "" && t.fresh:
 		return nil, other
+	case format == logFormat, f.takesTimedLines(t):
+		return f.layTimedLog(t)
 	case format == linesFormat, f.takesLines(t):
 		return f.layLines(t)
 	case format == "json", format == "" && f.looksLikeJSON(t):
-		return f.layJSON(ctx, t)
+		return f.layJSON(ctx, t, false)
 	case f.hasArraysAsRows(t):
 		return nil, errors.New("this is a JSON array without objects, whose keys would name the columns: write each row as an object, or as a line of CSV")
 	}
@@ -183,6 +187,9 @@ func (f *File) lay(ctx context.Context, t *table) (text, error) {
 	case kind != "" && (unfit || s.header == nil && s.rows.flaw != ""):
 		return nil, other
 	case unfit && !t.fresh && !f.isDescribed() && ctx.Err() == nil && f.isLog():
+		if t.suitsTimedLog() {
+			return f.layTimedLog(t)
+		}
 		return nil, errNoLineColumn(t)
 	case err != nil:
 		return nil, err

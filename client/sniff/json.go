@@ -89,7 +89,8 @@ func (f *File) looksLikeJSON(t *table) bool {
 	return false
 }
 
-func (f *File) layJSON(ctx context.Context, t *table) (text, error) {
+// layJSON finds the layout by the first line, unless spread says that objects are known to span lines.
+func (f *File) layJSON(ctx context.Context, t *table, spread bool) (text, error) {
 	given := f.o.Headers
 	o := &objects{table: t, keyring: newKeyring(), rows: plan{headers: map[string]string{}, described: f.format() == "json", byKeys: true}}
 	p := &o.rows
@@ -110,7 +111,7 @@ func (f *File) layJSON(ctx context.Context, t *table) (text, error) {
 	case o.array:
 		p.uncut, p.headers["strip_outer_array"] = true, "true"
 		p.find("a JSON array")
-	case !bytes.Contains(line, []byte("}")) && len(line) < len(start), bytes.Contains(line, []byte("}\r")):
+	case spread, !bytes.Contains(line, []byte("}")) && len(line) < len(start), bytes.Contains(line, []byte("}\r")):
 		p.uncut, p.headers["read_json_by_line"] = true, "false"
 		p.find("JSON objects over several lines")
 	default:
@@ -129,6 +130,9 @@ func (f *File) layJSON(ctx context.Context, t *table) (text, error) {
 	all := f.rereadable() && (t.fresh || !p.described)
 	if err := f.scan(ctx, all, func(r io.Reader) error { return o.findKeys(ctx, r, all || f.whole) }); err != nil {
 		return nil, err
+	}
+	if p.flaw != "" && !p.uncut && byLine == "" && strip == "" && f.isValidJSON(ctx, all, title) {
+		return f.layJSON(ctx, t, true)
 	}
 	p.tidy = p.tidy || o.clashes.n > 0 || o.remarks.n > 0
 	p.omitted, p.partly = o.omissions(), !all && !f.whole
@@ -153,6 +157,25 @@ func (f *File) layJSON(ctx context.Context, t *table) (text, error) {
 	}
 	p.nameHidden(t)
 	return o, nil
+}
+
+// isValidJSON reports whether the text below its title, or the sample of it, is a sequence of JSON values.
+func (f *File) isValidJSON(ctx context.Context, all bool, title int) (valid bool) {
+	err := f.scan(ctx, all, func(r io.Reader) error {
+		flaw := checkJSON(&unremarked{r: bufio.NewReader(withoutMark(r)), heads: title, remarks: &tally{}})
+		valid = flaw == nil || !all && !f.whole && errors.Is(flaw, io.ErrUnexpectedEOF)
+		return nil
+	})
+	return err == nil && valid
+}
+
+func checkJSON(r io.Reader) error {
+	var raw json.RawMessage
+	for d, n := json.NewDecoder(r), 1; ; n++ {
+		if err := d.Decode(&raw); err != nil {
+			return endOfJSON(err, n)
+		}
+	}
 }
 
 // unwrap are the flags for rows that are an array under a key, as an API returns them.
@@ -188,7 +211,7 @@ func (o *objects) findKeys(ctx context.Context, r io.Reader, whole bool) error {
 			}
 		}
 		// This takes longer than all else, and the server does it again.
-		if check := o.table.fresh || n <= topRows; check && p.flaw == "" && !p.uncut && !json.Valid(row) {
+		if check := o.table.fresh || n <= topRows; check && p.flaw == "" && !p.uncut && !json.Valid(row) && checkJSON(bytes.NewReader(row)) != nil {
 			p.flaw = fmt.Sprintf("line %d is not JSON (%v)", n, json.Unmarshal(row, new(json.RawMessage)))
 		}
 		return ctx.Err() == nil

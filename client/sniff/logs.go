@@ -16,7 +16,7 @@ import (
 // linesFormat is what the header format says for one row of each line. It is not sent.
 const linesFormat = "lines"
 
-// logColumn is the only column of a table that is made for logs.
+// logColumn has the lines in a table that is made for logs.
 var logColumn = streamload.Column{Name: "message", Type: "STRING"}
 
 // logIndex finds the words of any language, also those of java.lang.Error and level:error, and those of colored lines.

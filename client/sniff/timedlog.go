@@ -1,0 +1,146 @@
+package sniff
+
+import (
+	"bufio"
+	"cmp"
+	"errors"
+	"io"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"dorisgo/client/streamload"
+	"dorisgo/value"
+)
+
+// logFormat is like linesFormat, but also finds the time and the level of each line.
+const logFormat = "log"
+
+const timeName = "time"
+
+var (
+	levelColumn = streamload.Column{Name: "level", Type: "VARCHAR(16)"}
+	lineLevel   = regexp.MustCompile(`\b` + levels + `\b|(?i:(?:\[(?:\w+:)?|\blevel"?[=:] ?"?)` + levels + `\b)`)
+	colorCode   = regexp.MustCompile(`\x1b\[[\d;]*m`)
+)
+
+// timedLog is a log whose lines are sent as JSON, each with a time and a level.
+type timedLog struct {
+	*sheet
+	clock logClock
+	// start is the time of the lines before the first one that has a time.
+	start string
+}
+
+// IsTimedLog reports whether the rows are the lines of a log, with their times.
+func (p *Plan) IsTimedLog() bool {
+	_, ok := p.text.(*timedLog)
+	return ok
+}
+
+func (t *table) suitsTimedLog() bool {
+	at := t.folded[timeName]
+	return !t.named && (t.sources == nil || at != nil && at.kind == moment && t.folded[levelColumn.Name] != nil && t.folded[logColumn.Name] != nil)
+}
+
+// takesTimedLines reports whether Options.LogTimes applies. Lines with tabs may have the columns of an existing table.
+func (f *File) takesTimedLines(t *table) bool {
+	if !f.o.LogTimes || !t.suitsTimedLog() || f.o.Headers["columns"] != "" {
+		return false
+	}
+	tabbed := !f.o.NewTable && !slices.ContainsFunc(f.firstLines(), func(line string) bool { return strings.Count(line, "\t") != len(t.sources)-1 })
+	return f.format() == linesFormat || !tabbed && f.takesLines(&table{fresh: true})
+}
+
+func (f *File) layTimedLog(t *table) (text, error) {
+	if !t.suitsTimedLog() {
+		return nil, errors.New("the format log needs a table with the columns time, level and message, and no header columns: --create makes such a table")
+	}
+	d, err := f.lineDialect()
+	if err != nil {
+		return nil, err
+	}
+	l := &timedLog{sheet: &sheet{dialect: d, heads: atoi(f.o.Headers["skip_lines"]), width: 1}}
+	// The file is not cut into chunks, since a line may take its time from the one before.
+	p := &l.rows
+	*p = plan{headers: map[string]string{}, described: true, bare: true, partly: true, tidy: true, uncut: true}
+	maps.Copy(p.headers, f.o.Headers)
+	for _, name := range []string{"enclose", "skip_lines", "line_delimiter", "column_separator"} {
+		delete(p.headers, name)
+	}
+	p.headers["format"] = "json"
+	for _, c := range l.columns() {
+		p.fields = append(p.fields, &field{name: c.Name, column: c.Name})
+	}
+	p.find("a log, one row for each line")
+	l.setClock(f)
+	return l, nil
+}
+
+// clockLines is how many lines show how a log writes its times.
+const clockLines = 1000
+
+func (l *timedLog) setClock(f *File) {
+	var lines []string
+	for _, r := range l.records(f.lines(), l.heads, clockLines) {
+		lines = append(lines, lineStart(r.raw))
+	}
+	var unsure bool
+	l.clock, unsure = newLogClock(lines, f.o.DateOrder, time.Now().UTC())
+	for i := 0; i < len(lines) && l.start == ""; i++ {
+		l.start, _ = l.clock.read(lines[i])
+	}
+	switch {
+	case l.start == "":
+		l.start = l.clock.now.Format(time.DateTime) + "Z"
+		l.rows.find("with the time of the load")
+	case unsure:
+		l.rows.warn("the first time is read as %s: if that is wrong, give --date-order", l.start)
+	}
+}
+
+// lineStart is the part of a line that may have its time and level.
+func lineStart(line string) string {
+	return colorCode.ReplaceAllString(line[:min(len(line), stampBytes)], "")
+}
+
+func (l *timedLog) columns() []streamload.Column {
+	times := shape{seconds: value.MaxDateTimeScale, zoned: value.NamesZone([]byte(l.start))}
+	return []streamload.Column{{Name: timeName, Type: times.timeType()}, levelColumn, logColumn}
+}
+
+// walk gives a line without a time, such as one of a stack trace, the time of the line before.
+func (l *timedLog) walk(r io.Reader, visit func(line int, values []item) bool) error {
+	at, fields := l.start, l.rows.fields
+	return l.read(r, l.heads, func(r *record) bool {
+		if r.line <= l.heads || r.raw == "" {
+			return true
+		}
+		start, level := lineStart(r.raw), ""
+		own, _ := l.clock.read(start)
+		at = cmp.Or(own, at)
+		if m := lineLevel.FindStringSubmatch(start); m != nil {
+			level = strings.ToUpper(m[1] + m[2])
+		}
+		return visit(r.line, []item{{field: fields[0], text: at}, {field: fields[1], text: level, null: level == ""}, {field: fields[2], text: r.raw}})
+	})
+}
+
+func (l *timedLog) convert(to io.Writer, from io.Reader, _ bool) error {
+	w := bufio.NewWriterSize(to, 64<<10)
+	var failed error
+	err := l.walk(from, func(_ int, values []item) bool {
+		out := w.AvailableBuffer()
+		for _, v := range values {
+			if !v.null {
+				out = value.AppendQuoted(append(out, `,"`+v.field.column+`":`...), []byte(v.text))
+			}
+		}
+		out[0] = '{'
+		_, failed = w.Write(append(out, "}\n"...))
+		return failed == nil
+	})
+	return errors.Join(err, cmp.Or(failed, w.Flush()))
+}
