@@ -127,6 +127,8 @@ type receipt struct {
 	// Status is that of a bulkload.Report.
 	Status  string `json:"status"`
 	Created bool   `json:"created"`
+	// Log says that the rows are lines with times, as the Logs view needs them.
+	Log bool `json:"log"`
 	// Already says that the table has the rows from an earlier load, Unknown that it may have
 	// them in spite of the failure.
 	Already bool `json:"already"`
@@ -183,7 +185,7 @@ func (u *upload) load(ctx context.Context) (any, error) {
 	done := &receipt{
 		Status: report.Status, Created: r.fresh != nil, Already: report.Chunks.AlreadyLoaded > 0, Unknown: report.Chunks.Unknown > 0,
 		Loaded: report.LoadedRows, Filtered: report.FilteredRows, Unselected: report.UnselectedRows, Unconverted: report.UnconvertedValues,
-		Millis: report.LoadTimeMs, ErrorURL: c.errorURL,
+		Millis: report.LoadTimeMs, ErrorURL: c.errorURL, Log: r.plan.IsTimedLog(),
 	}
 	for _, w := range report.Warnings {
 		done.Warnings = append(done.Warnings, u.named(strings.TrimSuffix(w.Text, " "+c.errorURL)))

@@ -97,7 +97,8 @@ func (p *Page) withUpload(use func(*upload, context.Context) (any, error)) func(
 func (p *Page) newUpload(r *http.Request, user string) (_ *upload, err error) {
 	q := r.URL.Query()
 	u := &upload{p: p, user: user, remote: r.RemoteAddr, query: q, options: sniff.Options{
-		Headers: map[string]string{}, Encoding: q.Get("encoding"), Decimal: q.Get("decimal"), DateOrder: q.Get("date-order"),
+		LogTimes: true,
+		Headers:  map[string]string{}, Encoding: q.Get("encoding"), Decimal: q.Get("decimal"), DateOrder: q.Get("date-order"),
 	}}
 	if u.db, u.table, err = target(r); err != nil {
 		return nil, err

@@ -132,7 +132,7 @@ func inspectPods(b *browser) {
 	b.search("1301", " 1 line ")
 	b.press("[data-do=logLine]")
 	b.choose("Surrounding lines")
-	b.see("Surrounding lines gateway-6f7c9d8b54-x2k9p · nginx .*cart/1294 .* request 1301 .*cart/1312 ")
+	b.see("Surrounding lines gateway-6f7c9d8b54-x2k9p · nginx .*cart/1312 .* request 1301 .*cart/1294 ")
 	b.until(`(all => all.length === 101 && all.every(e => /GET|upstream/.test(e.textContent)) && all[50].ariaCurrent === 'true' &&
 		all.filter(e => e.textContent.includes('request 1301')).length === 1)([...document.querySelectorAll('[open] .log > div')])`)
 	b.choose("From all sources")

@@ -24,10 +24,19 @@ const codes = new RegExp(escapeCodes, 'g');
 /** @param {string} text */
 export const uncolored = text => text.replace(codes, '');
 
+// These are invisible, or turn the text after them around.
+const controls = /(?![\t\n\r])[\p{Cc}\p{Bidi_Control}\u200b\ufeff]/gu;
+
+/**
+ * legible drops color codes, and shows control characters by their numbers.
+ * @param {string} text
+ */
+export const legible = text => uncolored(text).replace(controls, c => `<U+${c.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}>`);
+
 /** @param {string} type */
 export const isDocument = type => /^(variant|json|map|struct|array)/i.test(type);
 
-/** @param {Field} field */
+/** @param {{column: string, path: string[]}} field */
 export const nameOf = ({column, path}) => column + path.map(key => `[${sqlText(key)}]`).join('');
 
 /** @type {(columns: Column[], row: (string | null)[]) => Field[]} */
@@ -87,10 +96,10 @@ export const traceLink = (id, text, db) => h('a', {href: `#trace?${new URLSearch
  */
 export const fieldList = (fields, db, buttons) => scroll('Values', h('dl.values', fields.map((field, i) => {
   const {column, path, value, json} = field;
-  const shown = value == null ? h('i.muted', 'NULL') : /^(\{"|\[[{"]).*[}\]]$/.test(value) ? indented(value) : isNamed(field, traceNames) ? traceLink(value, value, db) : uncolored(value);
+  const shown = value == null ? h('i.muted', 'NULL') : /^(\{"|\[[{"]).*[}\]]$/.test(value) ? legible(indented(value)) : isNamed(field, traceNames) ? traceLink(value, legible(value), db) : legible(value);
   return [
     path.length > 0 && column !== fields[i - 1]?.column && h('div', h('dt', column), h('dd')),
-    h('div', h(path.length ? 'dt.member' : 'dt', path.length ? path.join('.') : column), h('dd', h('pre', shown), value != null && !json && buttons?.(field))),
+    h('div', h(path.length ? 'dt.member' : 'dt', path.length ? legible(path.join('.')) : column), h('dd', h('pre', shown), value != null && !json && buttons?.(field))),
   ];
 })));
 

@@ -1,7 +1,7 @@
 // The Logs view's filters by field.
 
 import {h, patch} from './dom.js';
-import {isDocument, nameOf} from './fields.js';
+import {isDocument, legible, nameOf} from './fields.js';
 import {sqlName, sqlText} from './format.js';
 import {isNumeric, part} from './parts.js';
 
@@ -22,7 +22,7 @@ const chosen = new Map();
 const labelOf = ({field, sign, value}) => `${field} ${sign} ${value || "''"}`;
 
 const draw = () => patch(part('log-filters', HTMLElement), [...chosen.keys()].map(label =>
-  h('button.small', {type: 'button', 'data-do': 'dropFilter', 'data-label': label, title: label, 'aria-label': `Remove the filter ${label}`}, h('span', label))));
+  h('button.small', {type: 'button', 'data-do': 'dropFilter', 'data-label': label, title: label, 'aria-label': `Remove the filter ${label}`}, h('span', legible(label)))));
 
 /** @param {Filter} filter */
 export function add(filter) {

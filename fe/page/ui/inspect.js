@@ -1,19 +1,23 @@
 // The dialogs of the Logs view: the values of a line, the lines around it, and the top values of a field.
 
+import {timeUnits} from './axes.js';
 import {meter} from './charts.js';
 import {empty, h, notice, scroll} from './dom.js';
-import {fieldList, nameOf, uncolored} from './fields.js';
+import {fieldList, legible, nameOf} from './fields.js';
 import * as filters from './filters.js';
 import {count, counted} from './format.js';
-import {linesOf, list, originOf, without} from './lines.js';
+import {list, originOf} from './lines.js';
+import {linesAbout} from './order.js';
 import {button, dialog, part, plain} from './parts.js';
 import {ask} from './requests.js';
 import {failure} from './result.js';
-import {aroundQueries, linesAround, topQuery} from './search.js';
+import {topQuery} from './search.js';
+import {timeOf} from './series.js';
 
 /**
  * @typedef {import('./lines.js').Line} Line
  * @typedef {import('./logs.js').Shown} Shown
+ * @typedef {import('./search.js').Search} Search
  */
 
 const box = part('dialog', HTMLDialogElement);
@@ -38,30 +42,29 @@ async function later(title, note, fill) {
   if (!signal.aborted) box.querySelector('[aria-current=true]')?.scrollIntoView({block: 'center'});
 }
 
-/** @type {(shown: Shown, line: Line) => void} */
-export const values = (shown, line) => dialog('Line', '', h('div',
-  h('div.actions', button('.small', 'Surrounding lines', () => surround(shown, line, true))), fieldList(line.fields, shown.source.db, filters.buttons)));
+/** @type {(shown: Shown, line: Line, foundBy?: Search) => void} */
+export const values = (shown, line, foundBy = shown) => dialog('Line', '', h('div',
+  h('div.actions', button('.small', 'Surrounding lines', () => surround(shown, line, foundBy, true))), fieldList(line.fields, shown.source.db, filters.buttons)));
 
 /** @param {number} row of the surrounding lines */
 export const neighbor = row => openNeighbor(row);
 
 /**
- * surround shows the lines before and after one, whatever the words and filters are.
- * @type {(shown: Shown, line: Line, sameOrigin: boolean) => Promise<void>}
+ * surround shows the lines before and after one within a day, whatever the words and filters are.
+ * @type {(shown: Shown, line: Line, foundBy: Search, sameOrigin: boolean) => Promise<void>}
  */
-function surround(shown, line, sameOrigin) {
+function surround(shown, line, foundBy, sameOrigin) {
   const {source, typed, beside} = shown, origin = originOf(line), scope = sameOrigin ? origin : [];
-  return later('Surrounding lines', scope.map(f => uncolored(f.value ?? '')).join(' · '), async signal => {
+  return later('Surrounding lines', scope.map(f => legible(f.value ?? '')).join(' · '), async signal => {
     const conditions = scope.map(f => filters.condition(source.columns, {field: nameOf(f), sign: '=', value: f.value ?? ''}));
-    const [newer, older] = aroundQueries({...source, conditions}, line);
-    // Each answer has its own limit of bytes.
-    const [after] = await ask([newer], signal), [before] = await ask([older], signal);
-    const lines = [...linesOf(source, after).reverse(), line, ...without(linesOf(source, before), [line]).slice(0, linesAround)];
-    openNeighbor = row => values(shown, lines[row]);
+    const range = {from: timeOf(line.at) - timeUnits.day, to: timeOf(line.at) + timeUnits.day + timeUnits.second};
+    const wider = {source: {...source, conditions}, range, typed: ''}, {lines, current, cut} = await linesAbout(wider, foundBy, line, signal);
+    current.finds = line.finds;
+    openNeighbor = row => values(shown, lines[row], wider);
     return [
-      origin.length > 0 && h('div.actions', button('.small', sameOrigin ? 'From all sources' : 'From this source only', () => surround(shown, line, !sameOrigin))),
-      (after.cut || before.cut) && notice('warn', 'Some lines are too long for this page, so fewer are shown.'),
-      scroll('Lines', list(lines, {db: source.db, typed, beside: scope.length ? beside.filter(name => !scope.map(nameOf).includes(name)) : beside, action: 'logNeighbor', current: line})),
+      origin.length > 0 && h('div.actions', button('.small', sameOrigin ? 'From all sources' : 'From this source only', () => surround(shown, line, foundBy, !sameOrigin))),
+      cut && notice('warn', 'Some lines are too long for this page, so fewer are shown.'),
+      scroll('Lines', list(lines, {source, typed, beside: scope.length ? beside.filter(name => !scope.map(nameOf).includes(name)) : beside, action: 'logNeighbor', current})),
     ];
   });
 }
@@ -73,7 +76,7 @@ export const topValues = ({source, range, typed}, field) => later('Top values', 
   const [, , total, distinct] = rows[0].map(Number), rest = total - rows.reduce((sum, row) => sum + Number(row[1]), 0);
   return [
     scroll('Top values', h('div.top', rows.map(([value, n]) => h('div',
-      value ? h('code', uncolored(value).slice(0, 300)) : h('i.muted', value == null ? 'no value' : 'empty'),
+      value ? h('code', legible(value).slice(0, 300)) : h('i.muted', value == null ? 'no value' : 'empty'),
       meter(Number(n) / total, 'accent'), h('span.number', count(Number(n))), h('small.number', `${(100 * Number(n) / total).toFixed(1)} %`),
       h('span', value != null && filters.buttonsFor(field, value)))))),
     rest > 0 && empty(`${counted(distinct - rows.length, 'more value')} in ${counted(rest, 'line')}`),

@@ -1,8 +1,9 @@
 // The list of log lines, and the fields that are shown beside each.
 
 import {h, patch, tag} from './dom.js';
-import {fieldNamed, fieldsOf, nameOf, traceLink, traceNames, uncolored, valueNamed} from './fields.js';
+import {fieldNamed, fieldsOf, legible, nameOf, traceLink, traceNames, valueNamed} from './fields.js';
 import {elapsed} from './format.js';
+import {levelNames, levelOf} from './levels.js';
 import {part} from './parts.js';
 import {marked} from './words.js';
 
@@ -14,6 +15,7 @@ import {marked} from './words.js';
  * @property {string} key is the same for lines with the same values
  * @property {string} time as the database shows it
  * @property {string} at the time for comparisons, which is exact in the hour that clocks repeat
+ * @property {number} place among the lines of its time that its search has found, from 0
  * @property {string} text
  * @property {Field[]} fields
  * @property {Map<string, string | null>} values by the names of the fields
@@ -28,34 +30,37 @@ const origins = [
   /^((kubernetes|k8s)[._])?container([._]?name)?$/i,
 ];
 const hostNames = /^_?host([._]?name)?$/i;
-/** @type {[RegExp, string][]} */
-const tones = [[/^(err|fatal|crit|emerg|alert|panic)/i, 'bad'], [/^warn/i, 'warn']];
+
+/**
+ * momentOf is a line's time for comparisons. A local time that the clocks have skipped has no instant.
+ * @type {(source: Source, time: string | null, instant: string | null) => string}
+ */
+export const momentOf = (source, time, instant) =>
+  source.columns.some(c => c.name === source.time && /^datetime/i.test(c.type)) && instant?.startsWith(time ?? '') ? instant : time ?? '';
 
 /**
  * linesOf reads the answer to a linesQuery.
- * @type {(source: Source, answer: import('./requests.js').Outcome) => Line[]}
+ * @type {(source: Source, answer: import('./requests.js').Outcome, offset: number) => Line[]}
  */
-export const linesOf = ({columns, time: timeName, text: textName}, {rows = []}) => rows.map(row => {
-  const [timeAt, textAt] = [timeName, textName].map(name => columns.findIndex(c => c.name === name));
-  const fields = fieldsOf(columns, row), time = row[timeAt] ?? '', [instant, ...finds] = row.slice(columns.length);
-  const text = row[textAt] || columns.flatMap(({name}, i) => i === timeAt || !row[i] ? [] : `${name}=${row[i]}`).join(' ');
-  // A local time that the clocks have skipped has no instant.
-  const at = /^datetime/i.test(columns[timeAt].type) && instant?.startsWith(time) ? instant : time;
-  return {key: JSON.stringify(row.slice(0, columns.length)), time, at, text: uncolored(text), fields, values: new Map(fields.map(f => [nameOf(f), f.value])), finds};
-});
-
-/**
- * without takes one equal line away for each known one, since a log may have the same line twice.
- * @type {(lines: Line[], known: Line[]) => Line[]}
- */
-export function without(lines, known) {
-  const left = new Map();
-  for (const {key} of known) left.set(key, (left.get(key) ?? 0) + 1);
-  return lines.filter(({key}) => {
-    left.set(key, (left.get(key) ?? 0) - 1);
-    return left.get(key) < 0;
+export function linesOf(source, {rows = []}, offset) {
+  const {columns} = source, places = new Map();
+  const [timeAt, textAt] = [source.time, source.text].map(name => columns.findIndex(c => c.name === name));
+  return rows.map(row => {
+    const fields = fieldsOf(columns, row), time = row[timeAt] ?? '', [instant, ...finds] = row.slice(columns.length);
+    const text = row[textAt] || columns.flatMap(({name}, i) => i === timeAt || !row[i] ? [] : `${name}=${row[i]}`).join(' ');
+    const at = momentOf(source, time, instant), place = places.get(at) ?? offset;
+    places.set(at, place + 1);
+    return {key: JSON.stringify(row.slice(0, columns.length)), time, at, place, text: legible(text), fields, values: new Map(fields.map(f => [nameOf(f), f.value])), finds};
   });
 }
+
+/** @param {Field[]} fields */
+export const levelFields = fields => fields
+  .flatMap(f => {
+    const name = (f.path.join('.') || f.column).toLowerCase();
+    return levelNames.includes(name) && !f.json ? {name, field: nameOf(f), value: f.value} : [];
+  })
+  .sort((a, b) => levelNames.indexOf(a.name) - levelNames.indexOf(b.name));
 
 /** @type {(line: Line, names?: RegExp[]) => Field[]} */
 export const originOf = (line, names = [...origins, hostNames]) => names.flatMap(name => fieldNamed(line.fields, name) ?? []);
@@ -71,27 +76,27 @@ export const usualFields = lines => [...new Set(origins.flatMap(name => lines.fl
  * @param {string | null | undefined} value
  */
 function fitted(value) {
-  const text = uncolored(value ?? '').replace(/\s/g, ' ');
+  const text = legible(value ?? '').replace(/\s/g, ' ');
   return text.length > mostWidth ? `${text.slice(0, mostWidth - 9)}…${text.slice(-8)}` : text;
 }
 
 /**
  * list draws lines. A click on one does an action of main.js.
  * @param {Line[]} lines
- * @param {{db: string, typed: string, beside: string[], action: string, current?: Line}} options
+ * @param {{source: Source, typed: string, beside: string[], action: string, current?: Line}} options
  */
-export function list(lines, {db, typed, beside, action, current}) {
+export function list(lines, {source, typed, beside, action, current}) {
   const widths = beside.map(name => Math.max(...lines.map(line => fitted(line.values.get(name)).length)));
   return h('div.log', lines.map((line, i) => {
     const named = (/** @type {RegExp} */ names) => valueNamed(line.fields, names);
     const trace = named(traceNames), span = named(/^span_name$/), micros = span && named(/^duration$/);
-    const level = uncolored(named(/^((log\.)?level|severity(_text)?)$/i) ?? named(/^status_code$/)?.match(/error/i)?.[0] ?? '');
+    const level = levelOf(levelFields(line.fields));
     return h('div', {'aria-current': line === current}, h('button', {'data-do': action, 'data-row': i},
       h('time', line.time.match(/^.{10}[ \d:.]{0,13}/)?.[0]),
-      beside.map((name, j) => widths[j] > 0 && h('b', {title: `${name}: ${uncolored(line.values.get(name) ?? '').slice(0, 200)}`}, fitted(line.values.get(name)).padEnd(widths[j]))),
-      h('code', level && tag(tones.find(([names]) => names.test(level))?.[1] ?? '', level), span && span !== line.text && `${span} `,
-        marked(line.text.slice(0, 1000), typed, line.finds), micros && h('small', ` ${elapsed(Number(micros) / 1e3)}`))),
-    trace && /[^0]/.test(trace) && traceLink(trace, 'Trace', db));
+      beside.map((name, j) => widths[j] > 0 && h('b', {title: `${name}: ${legible(line.values.get(name) ?? '').slice(0, 200)}`}, fitted(line.values.get(name)).padEnd(widths[j]))),
+      h('code', level.text && tag(level.tone, legible(level.text)), span && legible(span) !== line.text && `${legible(span)} `,
+        marked(line, typed, source), micros && h('small', ` ${elapsed(Number(micros) / 1e3)}`))),
+    trace && /[^0]/.test(trace) && traceLink(trace, 'Trace', source.db));
   }));
 }
 
@@ -104,6 +109,6 @@ export function offerFields({time, text}, lines, beside) {
   const labels = new Map(fields.map(f => [nameOf(f), f.path.join('.') || f.column]));
   const names = [...new Set([...beside, ...labels.keys()])].slice(0, mostOffers).map(name => ({name, label: labels.get(name) ?? name}));
   patch(part('log-side', HTMLElement), names.sort((a, b) => a.label.localeCompare(b.label)).map(({name, label}) => h('div', {'data-key': name},
-    h('button.item', {'data-do': 'topValues', 'data-field': name, title: `Top values of ${name}`}, h('span', label)),
+    h('button.item', {'data-do': 'topValues', 'data-field': name, title: `Top values of ${name}`}, h('span', legible(label))),
     h('button.small', {'data-do': 'showField', 'data-field': name, 'aria-pressed': beside.includes(name), 'aria-label': `Show ${name} beside each line`}, 'Show'))));
 }

@@ -1,20 +1,23 @@
 // The Logs view: words, filters, a time range, a histogram and the newest lines. What its buttons do is in main.js.
 
 import * as api from './api.js';
-import {timeMarks, timeUnits} from './axes.js';
+import {timeUnits} from './axes.js';
 import {empty, h, notice, patch} from './dom.js';
 import {isDocument, nameOf} from './fields.js';
 import * as filters from './filters.js';
 import {count, counted, duration, sqlName} from './format.js';
 import * as inspect from './inspect.js';
-import {linesOf, list, offerFields, usualFields, without} from './lines.js';
-import {part, plain} from './parts.js';
+import {histogram, levelNames, levelOf, totalOf} from './levels.js';
+import {levelFields, list, offerFields, usualFields} from './lines.js';
+import {locate} from './locate.js';
+import {linesBeyond} from './order.js';
+import {isNumeric, part, plain} from './parts.js';
 import {ask, describe} from './requests.js';
 import {failure} from './result.js';
-import {clocksChangeQuery, colorsQuery, linesQuery, missedQuery, plan, stamp, textColumns} from './search.js';
+import {clocksChangeQuery, colorsQuery, missedQuery, pageLines, plan, textColumns} from './search.js';
 import {timeOf} from './series.js';
 import {fullName} from './suggest.js';
-import {loosened} from './words.js';
+import {fieldNames, hasId, idNames, loosened} from './words.js';
 
 /**
  * @typedef {import('./requests.js').Outcome} Outcome
@@ -26,6 +29,7 @@ import {loosened} from './words.js';
  * @property {Range} range
  * @property {string} typed
  * @property {import('./lines.js').Line[]} lines
+ * @property {import('./lines.js').Line[]} spare older lines that were read with them
  * @property {string[]} beside the fields that are shown beside each line
  * @property {number} total
  * @property {() => unknown[]} notices
@@ -46,7 +50,7 @@ const followMs = 2e3;
 // A range that ends now includes the lines of senders whose clocks are this far ahead.
 const aheadMs = 5e3;
 const mostLines = 5000;
-const tooLong = 'The remaining lines are too long for this page, or too many have the same time. Read them with dorisgo sql.';
+const tooLong = 'The remaining lines are too long for this page. Read them with dorisgo sql.';
 
 /** @type {Map<string, {db: string, table: string}>} by their quoted names */
 let tables = new Map();
@@ -191,9 +195,9 @@ async function chosenSource(signal) {
   patch(columnBox, texts.map(name => h('option', {value: name}, name)));
   columnBox.value = texts.find(name => name === chosen.column) ?? texts[0];
   const time = columns.find(c => /^(datetime|timestamp)/i.test(c.type)) ?? columns.find(c => /^date/i.test(c.type));
-  if (!time) throw new Error('Choose a table that has a column of type DATETIME, TIMESTAMPTZ or DATE.');
+  if (!time) throw new Error('Choose a table that has a column of type DATETIME, TIMESTAMPTZ or DATE. A log file gets one if you drop it on this page.');
   words.disabled = columnBox.disabled = !texts.length;
-  return {db: names?.db ?? '', table, columns, time: time.name, text: columnBox.value, conditions: filters.conditions(columns)};
+  return {db: names?.db ?? '', table, columns, time: time.name, text: columnBox.value, conditions: filters.conditions(columns), named: new Map(), ids: []};
 }
 
 /**
@@ -226,16 +230,18 @@ async function colorsOf(source, range, signal) {
  * @type {(signal: AbortSignal) => Promise<Shown>}
  */
 async function find(signal) {
-  const source = await chosenSource(signal), typed = source.text ? searched.trim() : '', loose = loosened(typed);
+  const source = await chosenSource(signal), typed = source.text ? searched.trim() : '';
   const {from, to} = await chosenRange(source, signal), clocksChange = (await ask([clocksChangeQuery({from, to})], signal))[0].rows?.[0][0] === '1';
   // Around a change of the clocks, the newest line need not have the latest local time.
   const slack = clocksChange && rangeBox.value !== 'between' ? timeUnits.hour : 0, range = {from: from - slack, to: to + slack, clocksChange};
   if (typed) source.colors = await colorsOf(source, range, signal);
-  const whole = await read(source, range, typed, signal);
+  for (const name of fieldNames(typed)) source.named.set(name, (await locate({source, range}, {names: [name], thorough: true}, signal)).map(f => f.field));
+  if (hasId(typed)) source.ids = (await locate({source, range}, {names: idNames}, signal)).filter(f => !source.columns.some(c => c.name === f.field && isNumeric(c.type)));
+  const whole = await read({source, range, typed}, signal), loose = loosened(typed, source);
   if (loose === typed) return whole;
   const missed = (await ask([missedQuery(source, range, typed)], signal))[0].rows;
   if (missed && !whole.total) {
-    const parts = await read(source, range, loose, signal);
+    const parts = await read({source, range, typed: loose}, signal);
     return {...parts, notices: () => [notice('accent', 'No line has these as whole words. These lines match ', h('code', loose), '.'), parts.notices()]};
   }
   const hint = () => notice('accent', missed ? 'More lines have these words inside longer ones. ' : 'Only whole words were searched. ',
@@ -243,20 +249,29 @@ async function find(signal) {
   return {...whole, notices: () => [whole.notices(), (missed || !whole.total || whole.notices().length > 0) && hint()]};
 }
 
-/** @type {(source: Source, range: Range, typed: string, signal: AbortSignal) => Promise<Shown>} */
-async function read(source, range, typed, signal) {
-  const p = plan(source, range, typed);
-  const [bars, warned, newest] = await ask([p.counts, 'SHOW WARNINGS', linesQuery(source, range, typed)], signal);
-  const counts = Array(p.bars).fill(0);
-  for (const [bar, n] of bars.rows ?? []) counts[Number(bar)] = Number(n);
-  const lines = linesOf(source, newest), total = counts.reduce((a, b) => a + b);
+/** @type {(query: import('./search.js').Search, signal: AbortSignal) => Promise<Shown>} */
+async function read(query, signal) {
+  const {source} = query, began = performance.now(), {lines, cut} = await linesBeyond(query, {wanted: pageLines}, signal);
+  const seen = [...new Map(levelFields(lines.flatMap(line => line.fields)).map(f => [f.field, f])).values()];
+  let levels = seen.length || lines.length < pageLines ? seen : await locate(query, {names: levelNames}, signal);
+  const p = plan(query, levels.map(f => filters.valueOf(source.columns, f.field)));
+  let [bars, warned] = await ask([p.counts, 'SHOW WARNINGS'], signal);
+  if (bars.cut) { // fields with so many values hold no levels
+    levels = [];
+    [bars, warned] = await ask([plan(query, []).counts, 'SHOW WARNINGS'], signal);
+  }
+  const counts = (bars.rows ?? []).map(([bar, n, ...values]) => ({bar: Number(bar), lines: Number(n), tone: levelOf(levels.map(({name}, i) => ({name, value: values[i]}))).tone}));
+  const total = totalOf(counts), ms = performance.now() - began;
   return {
-    source, range, typed, lines, total, beside: [], end: newest.cut && !lines.length ? tooLong : undefined,
-    notices: () => (warned.rows ?? []).map(row => notice('warn', row[2]?.replace(/: use LIKE.*/, ': put * around the term'))),
+    ...query, lines: lines.slice(0, pageLines), spare: lines.slice(pageLines), total, beside: [], end: cut && !lines.length ? tooLong : undefined,
+    notices: () => [
+      ...[...source.named].filter(([, fields]) => !fields.length).map(([name]) => notice('accent', `No line in this time range has a field ${name}, so `, h('code', `${name}:`), ' was searched as text.')),
+      ...(warned.rows ?? []).map(row => notice('warn', row[2]?.replace(/: use LIKE.*/, ': put * around the term'))),
+    ],
     head: () => [
-      h('header', h('h2', counted(total, 'line')), h('small', `${duration(p.step)} a bar · ${duration((bars.ms ?? 0) + (newest.ms ?? 0))}`),
+      h('header', h('h2', counted(total, 'line')), h('small', `${duration(p.step)} a bar · ${duration(ms)}`),
         h('div.actions', h('button.small', {'data-do': 'browse', 'data-sql': p.lines}, 'Open in SQL'))),
-      total > 0 && histogram(counts, p.start, p.step),
+      total > 0 && histogram(counts, p),
     ],
   };
 }
@@ -274,7 +289,7 @@ function show(result, instead) {
   const end = result.end ?? (lines.length < mostLines ? undefined : `These are the newest ${count(lines.length)}. For earlier ones, choose a bar.`);
   offerFields(source, lines, beside);
   patch(found, result.notices(), h('section.card.result', {'data-key': 'lines'}, result.head(),
-    lines.length ? list(lines, {db: source.db, typed, beside, action: 'logLine'}) : !end && empty('No line matches in this time range.'),
+    lines.length ? list(lines, {source, typed, beside, action: 'logLine'}) : !end && empty('No line matches in this time range.'),
     total > lines.length && end !== '' && empty(end ?? [`These are the newest ${count(lines.length)}. `, h('button.small', {'data-do': 'moreLines'}, 'More lines')])));
 }
 
@@ -290,30 +305,19 @@ export async function more() {
     remember(false);
   }
   result.loading = true;
-  const {source, range, typed, lines} = result, ties = lines.filter(line => line.at === lines[lines.length - 1].at);
+  const {lines, spare} = result;
   try {
-    const [answer] = await ask([linesQuery(source, range, typed, ties)], signal), older = without(linesOf(source, answer), ties);
-    lines.push(...older.slice(0, mostLines - lines.length));
-    if (!older.length) result.end = answer.cut ? tooLong : '';
+    if (spare.length < pageLines) {
+      const older = await linesBeyond(result, {wanted: pageLines, known: spare.at(-1) ?? lines.at(-1)}, signal);
+      spare.push(...older.lines);
+      if (!spare.length) result.end = older.cut ? tooLong : '';
+    }
+    lines.push(...spare.splice(0, Math.min(pageLines, mostLines - lines.length)));
   } catch (err) {
     result.end = plain(err);
   }
   result.loading = false;
   if (!signal.aborted) show(result);
-}
-
-/** @type {(counts: number[], start: number, step: number) => HTMLElement} */
-function histogram(counts, start, step) {
-  const most = Math.max(...counts), span = counts.length * step;
-  /** @type {(n: number, i: number) => HTMLElement} */
-  const bar = (n, i) => {
-    const from = start + i * step, label = `${counted(n, 'line')} from ${stamp(from).slice(0, 19)}`, height = Math.max(100 * n / most, 2);
-    return !n ? h('span') : h('button', {'data-do': 'zoom', 'data-from': from, 'data-to': from + step, title: label, 'aria-label': label},
-      h('svg', {viewBox: '0 0 1 100', preserveAspectRatio: 'none'}, h('rect', {width: 1, y: 100 - height, height})));
-  };
-  const marks = timeMarks(start + span / 20, start + span - span / 20, false);
-  return h('div.histogram', h('small', count(most)), h('div', {role: 'group', 'aria-label': 'Lines over time'}, counts.map(bar)),
-    h('svg.times', {'aria-hidden': true}, marks.map(m => h('text', {x: `${100 * (m.at - start) / span}%`, y: 12}, m.label))));
 }
 
 /** @param {number} row */

@@ -104,6 +104,9 @@ const actions = {
     location.hash = 'sql';
     sql.browse(data.sql);
   },
+  openLogs({db, table}) {
+    location.hash = `logs?${new URLSearchParams({db, table, range: 'all'})}`;
+  },
   chart(data) {
     location.hash = 'sql';
     sql.chart(data.db, data.table);

@@ -61,7 +61,8 @@ export function receipt(r, {db, table}, retry) {
     return card('bad', title, r.created && `Table ${name} was created`, trouble(r.failure ?? ''), warnings(r.warnings), cures && h('div.tools', cures));
   }
   const next = [
-    h('button.primary', {'data-do': 'chart', 'data-db': db, 'data-table': table}, 'Draw a chart'),
+    r.log ? h('button.primary', {'data-do': 'openLogs', 'data-db': db, 'data-table': table}, 'Open in Logs')
+      : h('button.primary', {'data-do': 'chart', 'data-db': db, 'data-table': table}, 'Draw a chart'),
     h('button', {'data-do': 'browse', 'data-sql': rowsQuery(db, table)}, 'Show rows'),
   ];
   if (r.already) return card('warn', `This file was loaded into ${name} before`, 'No row was added', h('div.tools', next, again));

@@ -4,7 +4,6 @@
 import {timeUnits} from './axes.js';
 import {escapeCodes, isDocument} from './fields.js';
 import {sqlName, sqlText} from './format.js';
-import {timeOf} from './series.js';
 import {conditionsOf, findsOf, loosened} from './words.js';
 
 /**
@@ -19,10 +18,14 @@ import {conditionsOf, findsOf, loosened} from './words.js';
  * @property {string} text the column of lines, if there is one
  * @property {string[]} conditions the filters in SQL
  * @property {'indexed' | 'unindexed'} [colors] says that lines have color codes, and whether the index ignores them
+ * @property {Map<string, string[]>} named the fields that each name in a term `name:value` stands for
+ * @property {{name: string, field: string}[]} ids the fields with the ids of traces and spans, if an id is searched for
+ *
+ * @typedef {{source: Source, range: Range, typed: string}} Search
  */
 
-const pageLines = 200, mostValues = 10;
-export const linesAround = 50;
+export const pageLines = 200;
+const mostValues = 10;
 // Questions that no index serves, and that the user has not asked, read this many lines.
 const sampleLines = 50000;
 const mostBars = 100;
@@ -58,6 +61,9 @@ const local = time => `CAST(${sqlName(time)} AS DATETIME(6))`;
 export const clocksChangeQuery = ({from, to}) =>
   `SELECT ${[from, to].map(at => `unix_timestamp('${stamp(at + nearMs)}') - unix_timestamp('${stamp(at - nearMs)}') NOT IN (0, ${2 * nearMs / 1e3})`).join(' OR ')}`;
 
+/** @type {(source: Source, typed: string) => string[]} */
+const demandsOf = (source, typed) => [...source.conditions, ...conditionsOf(typed, source, textOf(source))];
+
 /**
  * rowsOf is FROM and WHERE.
  * @param {Source} source
@@ -65,12 +71,12 @@ export const clocksChangeQuery = ({from, to}) =>
  * @param {string} typed
  */
 function rowsOf(source, {from, to, clocksChange}, typed) {
-  const {table, time, conditions} = source, terms = conditionsOf(typed, textOf(source));
+  const {table, time} = source;
   /** @type {(of: string, slack: number) => string} */
   const within = (of, slack) => `${of} >= '${stamp(from - slack)}' AND ${of} < '${stamp(to + slack)}'`;
   // A local time that repeats stands for two instants. The wider condition still skips partitions.
   const times = clocksChange ? [within(sqlName(time), nearMs), within(local(time), 0)] : [within(sqlName(time), 0)];
-  return `FROM ${table}\nWHERE ${[...times, ...conditions, ...terms].join('\n  AND ')}`;
+  return `FROM ${table}\nWHERE ${[...times, ...demandsOf(source, typed)].join('\n  AND ')}`;
 }
 
 /** @type {(source: Source, range: Range, condition: string) => string} */
@@ -87,7 +93,7 @@ export const colorsQuery = (source, range) => sampleQuery(source, range, `instr(
  * @type {(source: Source, range: Range, typed: string) => string}
  */
 export function missedQuery(source, range, typed) {
-  const [whole, loose] = [typed, loosened(typed)].map(words => conditionsOf(words, textOf(source)).join(' AND '));
+  const [whole, loose] = [typed, loosened(typed, source)].map(words => conditionsOf(words, source, textOf(source)).join(' AND '));
   return sampleQuery(source, range, `(${loose} AND NOT (${whole}))`);
 }
 
@@ -98,26 +104,42 @@ export function missedQuery(source, range, typed) {
 export const topQuery = (source, range, typed, value) =>
   `SELECT v, n, sum(n) OVER (), count(*) OVER () FROM (SELECT ${value} AS v, count(*) AS n ${rowsOf(source, range, typed)} GROUP BY 1) t ORDER BY 2 DESC, 1 LIMIT ${mostValues}`;
 
-/** @type {(source: Source, typed: string) => string} */
-const selectLines = (source, typed) => `SELECT ${['*', `CAST(${sqlName(source.time)} AS TIMESTAMPTZ(6))`, ...findsOf(typed, textOf(source).plain)].join(', ')}`;
+/**
+ * presenceQuery counts the lines that have each of some values.
+ * @type {(source: Source, range: Range, values: string[], sampled: boolean) => string}
+ */
+export const presenceQuery = (source, range, values, sampled) =>
+  `SELECT ${values.map((_, i) => `count(v${i})`)} FROM (SELECT ${values.map((value, i) => `${value} AS v${i}`)} ${rowsOf(source, range, '')}${sampled ? ` LIMIT ${sampleLines}` : ''}) s`;
+
+/** @param {string} time */
+const instant = time => `CAST(${sqlName(time)} AS TIMESTAMPTZ(6))`;
 
 /**
- * linesQuery gives a page of lines. Lines of one time have no order, so the next page has the known lines of the last time again.
- * @type {(source: Source, range: Range, typed: string, ties?: {at: string}[]) => string}
+ * timesQuery gives the times of lines from a known one on, each with its instant and its number of lines.
+ * @type {(search: Search, limit: number, newer: boolean, known?: {at: string}) => string}
  */
-export function linesQuery(source, range, typed, ties = []) {
-  const time = sqlName(source.time), older = ties.length ? ` AND ${time} <= ${sqlText(ties[0].at)}` : '';
-  return `${selectLines(source, typed)} ${rowsOf(source, range, typed)}${older} ORDER BY ${time} DESC LIMIT ${pageLines + ties.length}`;
+export function timesQuery({source, range, typed}, limit, newer, known) {
+  const time = sqlName(source.time), beyond = known ? ` AND ${time} ${newer ? '>=' : '<='} ${sqlText(known.at)}` : '';
+  return `SELECT ${time}, ${instant(source.time)}, count(*) ${rowsOf(source, range, typed)}${beyond} GROUP BY ${time} ORDER BY ${time} ${newer ? 'ASC' : 'DESC'} LIMIT ${limit}`;
 }
 
 /**
- * aroundQueries give the lines after a line, and those up to it, within a day. The nearest come first.
- * @type {(source: Source, line: {at: string}) => string[]}
+ * linesQuery gives the lines of some times in the order of storage.
+ * @type {(search: Search, times: {at: string}[], limit: number, offset: number) => string}
  */
-export function aroundQueries(source, {at}) {
-  const time = sqlName(source.time), range = {from: timeOf(at) - timeUnits.day, to: timeOf(at) + timeUnits.day + timeUnits.second};
-  const lines = `${selectLines(source, '')} ${rowsOf(source, range, '')} AND ${time}`;
-  return [`${lines} > ${sqlText(at)} ORDER BY ${time} LIMIT ${linesAround}`, `${lines} <= ${sqlText(at)} ORDER BY ${time} DESC LIMIT ${linesAround + 1}`];
+export const linesQuery = ({source, range, typed}, times, limit, offset) =>
+  `SELECT ${['*', instant(source.time), ...findsOf(typed, source, textOf(source).plain)]} ${rowsOf(source, range, typed)}
+  AND ${sqlName(source.time)} IN (${times.map(t => sqlText(t.at))}) LIMIT ${limit} OFFSET ${offset}`;
+
+/**
+ * placeQuery gives the place that a line has among those of its time in another search.
+ * @type {(other: Search, foundBy: Search, line: {at: string, place: number}) => string}
+ */
+export function placeQuery(other, foundBy, {at, place}) {
+  const [there, here] = [other, foundBy].map(({source, typed}) =>
+    `sum(if(${demandsOf(source, typed).join(' AND ') || 'true'}, 1, 0)) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) - 1`);
+  const {table, time} = other.source;
+  return `SELECT min(there) FROM (SELECT ${there} AS there, ${here} AS here FROM ${table} WHERE ${sqlName(time)} = ${sqlText(at)}) s WHERE here = ${place}`;
 }
 
 const {second, minute, hour, day} = timeUnits;
@@ -125,16 +147,15 @@ const steps = [...[second, minute].flatMap(unit => [1, 2, 5, 10, 15, 30].map(n =
 
 /**
  * plan has the bars of the histogram, which begin at round times, the query of their counts, and that of the newest lines for the SQL view.
- * @param {Source} source
- * @param {Range} range
- * @param {string} typed
+ * @param {Search} search
+ * @param {string[]} levels the values by which the lines of a bar are counted
  */
-export function plan(source, range, typed) {
+export function plan({source, range, typed}, levels) {
   const least = (range.to - range.from) / mostBars, step = steps.find(ms => ms >= least) ?? Math.ceil(least / day) * day;
   const start = Math.floor(range.from / step) * step, rows = rowsOf(source, range, typed), time = sqlName(source.time);
   return {
     start, step, bars: Math.ceil((range.to - start) / step),
-    counts: `SELECT timestampdiff(SECOND, '${stamp(start)}', ${local(source.time)}) DIV ${step / second}, count(*) ${rows}\nGROUP BY 1`,
+    counts: `SELECT timestampdiff(SECOND, '${stamp(start)}', ${local(source.time)}) DIV ${step / second}, ${['count(*)', ...levels]} ${rows}\nGROUP BY ${[1, ...levels]}`,
     lines: `SELECT * ${rows}\nORDER BY ${time} DESC LIMIT ${pageLines}`,
   };
 }

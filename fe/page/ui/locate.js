@@ -1,0 +1,35 @@
+// Finds the fields that a bare name such as log.level stands for.
+
+import {nameOf} from './fields.js';
+import {valueOf} from './filters.js';
+import {ask} from './requests.js';
+import {presenceQuery} from './search.js';
+
+const mostDepth = 4;
+
+/**
+ * pathsOf lists the readings of a name, each of whose dots may be within a key or between two.
+ * @type {(name: string, depth?: number) => string[][]}
+ */
+const pathsOf = (name, depth = mostDepth) => [[name], ...[...name.matchAll(/\./g)].slice(0, depth - 1).flatMap(({index = 0}) =>
+  pathsOf(name.slice(index + 1), depth - 1).map(rest => [name.slice(0, index), ...rest]))];
+
+/**
+ * locate gives the columns with some names, or else the attributes that a sample of the lines has.
+ * @param {Omit<import('./search.js').Search, 'typed'>} search
+ * @param {{names: string[], thorough?: boolean}} wanted thorough reads all lines if the sample has no such attribute
+ * @param {AbortSignal} signal
+ */
+export async function locate({source, range}, {names, thorough}, signal) {
+  const {columns} = source, own = names.flatMap(name => columns.filter(c => c.name.toLowerCase() === name.toLowerCase()).map(c => ({name, field: c.name})));
+  const documents = columns.filter(c => /^(variant|json|map<(text|string|varchar))/i.test(c.type));
+  if (own.length || !documents.length) return own;
+  const candidates = names.flatMap(name => documents.flatMap(({name: column, type}) =>
+    pathsOf(name.startsWith(`${column}.`) ? name.slice(column.length + 1) : name, /^map/i.test(type) ? 1 : mostDepth).map(path => ({name, field: nameOf({column, path})}))));
+  for (const sampled of thorough ? [true, false] : [true]) {
+    const [{rows = []}] = await ask([presenceQuery(source, range, candidates.map(c => valueOf(columns, c.field)), sampled)], signal);
+    const found = candidates.filter((_, i) => rows[0][i] !== '0');
+    if (found.length) return found;
+  }
+  return [];
+}
