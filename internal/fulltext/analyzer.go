@@ -29,6 +29,8 @@ const (
 // Analyzer is what an inverted index says about words.
 type Analyzer struct {
 	Parser Parser
+	// Chinese is the parser of that name, a kind of Unicode.
+	Chinese bool
 	// KeepCase is lower_case = false.
 	KeepCase bool
 	// KeepStopWords is stopwords = none. Only Unicode has any.
@@ -51,10 +53,11 @@ func NewAnalyzer(props map[string]string) (Analyzer, error) {
 	case None:
 		return a, nil
 	case English:
-	case Unicode:
+	case Unicode, chinese:
+		a.Parser, a.Chinese = Unicode, a.Parser == chinese
 		a.KeepStopWords = strings.EqualFold(props["stopwords"], "none")
 	default:
-		return a, fmt.Errorf("parser %q is not supported: use none, english or unicode", name)
+		return a, fmt.Errorf("parser %q is not supported: use none, english, unicode or chinese", name)
 	}
 	a.KeepCase = strings.EqualFold(props["lower_case"], "false")
 	a.IgnoreEscapes = strings.EqualFold(props["ansi_escapes"], "ignore")
@@ -93,6 +96,9 @@ func Doubt(props map[string]string) string {
 			return fmt.Sprintf(`property %q has no effect without both "char_filter_type" = "char_replace" and "char_filter_pattern"`, key)
 		}
 	}
+	if a.Chinese {
+		return chineseDoubt
+	}
 	return ""
 }
 
@@ -110,6 +116,9 @@ const Lossless = "&lossless=true"
 // String is the same for equal analyzers. Files and other nodes read it with ParseAnalyzer.
 func (a Analyzer) String() string {
 	v := url.Values{"parser": {string(a.Parser)}}
+	if a.Chinese {
+		v.Set("parser", chinese)
+	}
 	if a.KeepCase {
 		v.Set("lower_case", "false")
 	}

@@ -109,6 +109,9 @@ func (q *Query) hasWord(f Field, w []byte) *Condition {
 	if f.Analyzer.Parser == Unicode && !f.Analyzer.KeepStopWords && isStopWord(w) { // which a phrase has, and older filters lack
 		return nil
 	}
+	if c := q.hasRun(f, w); c != nil {
+		return c
+	}
 	written := [][]byte{w}
 	if q.splitter.folding {
 		written = spellings(w)

@@ -38,8 +38,8 @@ func TestWords(t *testing.T) {
 		{"parser=unicode&stopwords=none", "To be, or not", "to|be|or|not"},
 		{"parser=unicode&lower_case=false", "The the É", "The|É"},
 		{"parser=unicode", "a an and are as at be but by for if in into is it no not of on or such that the their then there these they this to was will with", ""},
-		{"parser=chinese", "", `parser "chinese" is not supported: use none, english or unicode`},
-		{"analyzer=mine", "", `parser "mine" is not supported: use none, english or unicode`},
+		{"parser=icu", "", `parser "icu" is not supported: use none, english, unicode or chinese`},
+		{"analyzer=mine", "", `parser "mine" is not supported: use none, english, unicode or chinese`},
 		{"parser=english&char_filter_type=html", "", `char_filter_type "html" is not supported: use char_replace`},
 	} {
 		a, err := ParseAnalyzer(tc.analyzer)

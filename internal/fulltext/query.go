@@ -41,6 +41,7 @@ type Query struct {
 	ids      map[string]int
 	sequence []int
 	prefix   []byte
+	runs     []run
 	// slop is how many other words may stand among those of a phrase.
 	slop     int
 	anyOrder bool
@@ -97,12 +98,19 @@ func NewQuery(a Analyzer, mode Mode, text string) (_ *Query, err error) {
 	if len(words) > MaxWords {
 		return nil, fmt.Errorf("%s takes at most %d words, not %d", mode, MaxWords, len(words))
 	}
+	var joined map[string]bool
+	if a.Chinese && (mode == Any || mode == All) {
+		words, joined = q.splitter.chineseWords()
+	}
 	if last := len(words) - 1; mode == PhrasePrefix && last >= 0 {
 		words, q.prefix = words[:last], []byte(words[last])
 	}
 	for _, word := range words {
 		if _, known := q.ids[word]; !known {
 			q.ids[word], q.words = len(q.words), append(q.words, []byte(word))
+			if joined[word] {
+				q.runs = append(q.runs, run{q.ids[word], utf8.RuneCountInString(word)})
+			}
 		}
 		q.sequence = append(q.sequence, q.ids[word])
 	}
@@ -253,6 +261,9 @@ func (q *Query) mayMatch(text []byte) bool {
 
 func (q *Query) findHits() {
 	for edges := q.splitter.split(); len(edges) > 0; edges = edges[2:] {
+		if q.runs != nil {
+			q.findRuns(edges)
+		}
 		word := q.splitter.text[edges[0]:edges[1]]
 		h := hit{id: q.idOf(word), position: q.position, prefixed: q.prefix != nil && bytes.HasPrefix(word, q.prefix)}
 		if q.position++; h.id >= 0 || h.prefixed {

@@ -35,8 +35,8 @@ func searchParsers(s *session) {
 	created(s, "parsers", `id INT, plain STRING, whole STRING, uni STRING, cased STRING, zh STRING,
 		INDEX w (whole) USING INVERTED, INDEX u0 (uni) USING INVERTED, INDEX u (uni) USING INVERTED PROPERTIES ("parser" = "unicode"),
 		INDEX c (cased) USING INVERTED PROPERTIES ("parser" = "english", "lower_case" = "false"),
-		INDEX z (zh) USING INVERTED PROPERTIES ("parser" = "chinese")`, fmt.Sprintf(twoReplicas, 1))
-	s.want("SHOW WARNINGS", `Warning,1105,index 'z' is not built, and MATCH cannot use it: parser "chinese" is not supported: use none, english or unicode`)
+		INDEX z (zh) USING INVERTED PROPERTIES ("parser" = "icu")`, fmt.Sprintf(twoReplicas, 1))
+	s.want("SHOW WARNINGS", `Warning,1105,index 'z' is not built, and MATCH cannot use it: parser "icu" is not supported: use none, english, unicode or chinese`)
 	s.exec("INSERT INTO t SELECT 1, x, x, x, x, x FROM (SELECT 'Host 10.0.0.1' x) v")
 	s.exec("CREATE VIEW v AS SELECT uni AS renamed FROM t")
 	s.want("SELECT plain MATCH '10', whole MATCH '10', uni MATCH '10', cased MATCH '10' FROM t", "1,0,0,1")
@@ -55,7 +55,7 @@ func searchParsers(s *session) {
 	s.want("SELECT uni MATCH '10' FROM t a FULL JOIN t b USING (uni)", "0")
 	s.want("SELECT count(*) FROM t WHERE uni MATCH 'the'", "0")
 	s.want("SHOW WARNINGS", "Warning,1105,'uni match 'the'' matches no row: the query has no word for parser unicode, see tokenize()")
-	s.refused("SELECT * FROM t WHERE zh MATCH 'a'", `cannot search column 'zh' by index 'z': parser "chinese" is not supported`)
+	s.refused("SELECT * FROM t WHERE zh MATCH 'a'", `cannot search column 'zh' by index 'z': parser "icu" is not supported`)
 	s.exec("ALTER TABLE t RENAME COLUMN uni other")
 	s.exec("BEGIN")
 	s.exec("INSERT INTO t (id, other) VALUES (2, '10 10.0.0.2')")
