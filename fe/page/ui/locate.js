@@ -17,7 +17,7 @@ const pathsOf = (name, depth = mostDepth) => [[name], ...[...name.matchAll(/\./g
 /**
  * locate gives the columns with some names, or else the attributes that a sample of the lines has.
  * @param {Omit<import('./search.js').Search, 'typed'>} search
- * @param {{names: string[], thorough?: boolean}} wanted thorough reads all lines if the sample has no such attribute
+ * @param {{names: string[], thorough?: boolean}} wanted thorough reads all lines unless the sample has every reading of the names
  * @param {AbortSignal} signal
  */
 export async function locate({source, range}, {names, thorough}, signal) {
@@ -26,10 +26,11 @@ export async function locate({source, range}, {names, thorough}, signal) {
   if (own.length || !documents.length) return own;
   const candidates = names.flatMap(name => documents.flatMap(({name: column, type}) =>
     pathsOf(name.startsWith(`${column}.`) ? name.slice(column.length + 1) : name, /^map/i.test(type) ? 1 : mostDepth).map(path => ({name, field: nameOf({column, path})}))));
-  for (const sampled of thorough ? [true, false] : [true]) {
+  /** @param {boolean} sampled */
+  const present = async sampled => {
     const [{rows = []}] = await ask([presenceQuery(source, range, candidates.map(c => valueOf(columns, c.field)), sampled)], signal);
-    const found = candidates.filter((_, i) => rows[0][i] !== '0');
-    if (found.length) return found;
-  }
-  return [];
+    return candidates.filter((_, i) => rows[0][i] !== '0');
+  };
+  const found = await present(true);
+  return thorough && found.length < candidates.length ? present(false) : found;
 }
