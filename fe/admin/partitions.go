@@ -17,7 +17,7 @@ func (s *request) addPartitions(st *ddl.AddPartitions) (meta.Command, error) {
 	if err != nil {
 		return nil, err
 	}
-	parts, buckets, err := st.Build(t, s.user.Vars.Location())
+	parts, buckets, err := st.Build(t, s.user.Vars.Location(), s.user.WarnOnce)
 	if err != nil {
 		return nil, err
 	}

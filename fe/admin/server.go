@@ -165,6 +165,8 @@ func (s *request) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 	case *ddl.EraseRecycled:
 		s.warnOfErasedHistories(st.ID)
 		return &meta.EraseRecycled{ID: st.ID}, s.checkErase(st)
+	case *ddl.Tuning:
+		return nil, s.tuning(st)
 	case *ddl.AlterTableKeys:
 		_, err := s.user.TableOf(st.Name)
 		return nil, err

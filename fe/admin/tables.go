@@ -67,7 +67,7 @@ func (s *request) placeTable(t *meta.Table, st *ddl.CreateTable) (err error) {
 	if t.Props.AutoBucket {
 		t.Buckets = prop.AutoBuckets(&t.Props, 0)
 	}
-	if t.Partitions, err = st.Partitions(t, s.user.Vars.Location()); err != nil {
+	if t.Partitions, err = st.Partitions(t, s.user.Vars.Location(), s.user.WarnOnce); err != nil {
 		return err
 	}
 	due, err := partition.Due(t, time.Now())
@@ -239,4 +239,20 @@ func (s *request) inNewEpoch(ctx context.Context, t *meta.Table, command func(ep
 			return res, err
 		}
 	}
+}
+
+// tuning checks the names in a statement that has no effect.
+func (s *request) tuning(st *ddl.Tuning) error {
+	for _, text := range st.Lost {
+		s.user.Warn(text)
+	}
+	if st.Name.Table == "" {
+		_, err := s.Catalog.Database(st.Name.DB)
+		return err
+	}
+	t, err := s.user.TableOf(st.Name)
+	if err != nil {
+		return err
+	}
+	return st.Check(t)
 }

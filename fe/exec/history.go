@@ -57,6 +57,9 @@ func (ve *viewEditor) setTTL(ctx context.Context, st *ddl.SetViewTTL) error {
 	if err := ddl.CheckMaterialized(v, st.Name.Table, ""); err != nil {
 		return err
 	}
+	if v.Base == nil {
+		return doriserr.New(doriserr.WrongObject, "'%s' is not a materialized view, and so keeps no history", v.Name)
+	}
 	// A history keeps what the table's owner has told retention to remove.
 	if err := ve.user.Check("ALTER TABLE", meta.Scope{DB: db, Table: v.Base.Name}); err != nil {
 		return err

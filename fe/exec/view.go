@@ -38,6 +38,12 @@ func (ve *viewEditor) put(ctx context.Context, st *ddl.PutView) error {
 	st.Name.DB = db
 	ve.waiting = slices.DeleteFunc(ve.waiting, func(w waitingView) bool { return w.Name == st.Name })
 	v, err := ve.build(ctx, db, st)
+	if ordinary := st.AsOrdinary(err); ordinary != nil {
+		if err := ve.user.CheckStatement(ordinary); err != nil { // it may be in another database
+			return err
+		}
+		return ve.put(ctx, ordinary)
+	}
 	// The views that follow in a dump should not depend on a function that one of them uses.
 	if st.Dump && err != nil && slices.Contains(unfitQuery, doriserr.KindOf(err)) {
 		ve.leaveOut(st, err)

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"dorisgo/meta/prop"
 )
 
 // Variable is a row of the table of system variables.
@@ -145,6 +147,9 @@ func (v *Variable) toBool(val Value) (Value, error) {
 func (v *Variable) toInt(val Value) (Value, error) {
 	text, _ := val.Text()
 	n, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64)
+	if bytes, ok := prop.SizeOf(text); ok && strings.HasSuffix(v.Name, "_mem_limit") {
+		n, err = bytes, nil
+	}
 	switch {
 	case errors.Is(err, strconv.ErrRange) && n > 0:
 		// MySQL's "no limit" is the unsigned maximum, which clients send back;

@@ -24,7 +24,7 @@ func showBadRowsDays(t *meta.Table) (string, bool) {
 }
 
 func parseBadRowsBytes(c *context, name, v string) error {
-	n, ok := sizeOf(v)
+	n, ok := SizeOf(v)
 	if !ok || n == 0 {
 		return bad("Invalid %s: %s, must be a size above 0, such as 1048576 or 10G", name, v)
 	}

@@ -199,7 +199,7 @@ func parseRetentionBytes(c *context, name, v string) error {
 		c.p.Dynamic.RetentionBytes = 0
 		return nil
 	}
-	n, ok := sizeOf(v)
+	n, ok := SizeOf(v)
 	if !ok || n == 0 {
 		return bad("Invalid %s: %s, must be a size above 0, such as 500M or 10G, or -1 for none", name, v)
 	}
@@ -252,9 +252,13 @@ func checkDynamic(c *context) error {
 }
 
 // OfPartition returns the storage policy among a partition's properties, and refuses others that are not its table's.
-func OfPartition(t *meta.Table, props []Property) (policy string, _ error) {
+func OfPartition(t *meta.Table, props []Property, warn func(string)) (policy string, _ error) {
+	props, err := DropTuning(OnPartition, props, warn)
+	if err != nil {
+		return "", err
+	}
 	p := t.Props
-	c := &context{Target: &Target{Keys: t.Keys, Columns: t.Columns}, p: &p}
+	c := &context{Target: &Target{Keys: t.Keys, Columns: t.Columns, Warn: warn}, p: &p}
 	for _, kv := range props {
 		switch e, v := find(kv.Key), strings.TrimSpace(kv.Value); {
 		case e != nil && e.name == StoragePolicy:
@@ -263,11 +267,11 @@ func OfPartition(t *meta.Table, props []Property) (policy string, _ error) {
 			return "", bad("a partition has the properties of its table, and cannot have %s = %s", kv.Key, kv.Value)
 		}
 	}
-	return policy, nil
+	return policy, checkMinLoadReplicas(c)
 }
 
-// sizeOf reads a number of bytes with a unit.
-func sizeOf(text string) (bytes int64, ok bool) {
+// SizeOf reads a number of bytes with a unit.
+func SizeOf(text string) (bytes int64, ok bool) {
 	text = strings.TrimSuffix(strings.ToUpper(text), "B")
 	digits := strings.TrimRight(text, "KMGT")
 	shift, ok := map[string]int{"": 0, "K": 10, "M": 20, "G": 30, "T": 40}[text[len(digits):]]
@@ -279,6 +283,6 @@ func sizeOf(text string) (bytes int64, ok bool) {
 // store. stored is what a recent one has; estimate_partition_size is taken to shrink to a fifth.
 func AutoBuckets(p *meta.Properties, stored int64) int {
 	const most = 128
-	estimate, _ := sizeOf(p.EstimatePartitionSize)
+	estimate, _ := SizeOf(p.EstimatePartitionSize)
 	return int(min((max(stored, estimate/5, 1)-1)>>30+1, most))
 }

@@ -10,9 +10,7 @@ import (
 
 // harmless are the properties that are accepted and forgotten without a warning. Each takes only the
 // value that holds anyway, or chooses in Doris only how rows are stored.
-var harmless = strings.Fields(`min_load_replica_num is_being_synced dynamic_partition.hot_partition_num
-	dynamic_partition.storage_medium in_memory storage_format row_store_page_size storage_page_size skip_write_index_on_load
-	enable_unique_key_skip_bitmap_column storage_type`)
+var harmless = strings.Fields(`is_being_synced in_memory storage_format enable_unique_key_skip_bitmap_column storage_type`)
 
 func TestEachPropertyIsKeptOrWarnsOrIsHarmless(t *testing.T) {
 	values := strings.Fields("true false 2 -2 100 100000000 10G 30d seq int DAY UTC ssd V1 zstd row time_series sync_mode error tag.location.default:2 [2020-01-01,2020-01-02]")

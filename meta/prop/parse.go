@@ -39,12 +39,15 @@ func parseBool(name, v string) (bool, error) {
 	return false, bad("%s must be `true` or `false`", name)
 }
 
-func parseBloomFilter(c *context, _, v string) error {
+func parseBloomFilter(c *context, name, v string) error {
 	for col := range strings.SplitSeq(v, ",") {
 		col = strings.TrimSpace(col)
 		if col != "" && column(c, col) == nil {
 			return bad("Bloom filter column does not exist in table. invalid column: %s", col)
 		}
+	}
+	if c.alter {
+		c.dropped(name, v, "scans skip rows by bounds, dictionaries and inverted indexes")
 	}
 	c.p.BloomFilterColumns = v
 	return nil
@@ -113,7 +116,7 @@ func parseCompression(c *context, _, v string) error {
 }
 
 func parseEstimate(c *context, name, v string) error {
-	if _, ok := sizeOf(v); !ok {
+	if _, ok := SizeOf(v); !ok {
 		return bad("Invalid %s: %s, must be a size such as 500M or 10G", name, v)
 	}
 	c.p.EstimatePartitionSize = v

@@ -45,6 +45,8 @@ type context struct {
 	noHistory bool
 	// hasEnd says that dynamic_partition.end was given, even if as 0.
 	hasEnd bool
+	// minLoadReplicas is min_load_replica_num, if the statement has it.
+	minLoadReplicas int
 }
 
 // dropped tells that a property has no effect.
@@ -79,6 +81,10 @@ func Defaults(t *Target) meta.Properties {
 func Create(t *Target, props []Property) (meta.Properties, error) {
 	p := Defaults(t)
 	c := &context{Target: t, p: &p}
+	props, err := DropTuning(OnTable, props, t.Warn)
+	if err != nil {
+		return p, err
+	}
 	props, unknown := oneAllocation(props)
 	for _, kv := range props {
 		e := find(kv.Key)
@@ -93,16 +99,20 @@ func Create(t *Target, props []Property) (meta.Properties, error) {
 	if len(unknown) > 0 {
 		return p, doriserr.New(doriserr.BadProperty, "Unknown properties: %s", javaMap(unknown))
 	}
-	err := cmp.Or(settlePeriodZone(c), check(c))
+	err = cmp.Or(settlePeriodZone(c), check(c))
 	settleRetentionZone(c, &meta.Dynamic{})
 	return p, err
 }
 
 // Alter reads the property of ALTER TABLE ... SET over a table's present ones.
 func Alter(t *Target, old meta.Properties, props []Property) (meta.Properties, error) {
-	switch {
-	case len(props) == 0:
+	if len(props) == 0 {
 		return old, doriserr.New(doriserr.BadProperty, "Properties is not set")
+	}
+	props, err := DropTuning(OnTable, props, t.Warn)
+	switch {
+	case err != nil:
+		return old, err
 	case len(props) > 1 && slices.ContainsFunc(props, func(p Property) bool { return !strings.HasPrefix(strings.ToLower(p.Key), dynamic) }):
 		return old, doriserr.New(doriserr.BadProperty, "Can only set one table property(without dynamic partition && binlog) at a time")
 	}
@@ -166,7 +176,7 @@ func check(c *context) error {
 		c.p.CompactionPolicy = sizeBased
 		c.dropped("compaction_policy", timeSeries, "UNIQUE KEY tables are compacted by size")
 	}
-	return cmp.Or(checkRowStore(c), checkTTL(c), checkDynamic(c))
+	return cmp.Or(checkMinLoadReplicas(c), checkRowStore(c), checkTTL(c), checkDynamic(c))
 }
 
 // javaMap prints pairs as Doris does.

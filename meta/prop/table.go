@@ -22,14 +22,14 @@ type entry struct {
 	show func(t *meta.Table) (value string, ok bool)
 }
 
-// table is every property, in the order of SHOW CREATE TABLE.
+// table is every property but those of tuning.go, in the order of SHOW CREATE TABLE.
 var table = []entry{
 	{name: replicationAllocation, mutable: true, parse: parseAllocation, show: showAllocation},
 	{name: replicationNum, mutable: true, parse: parseReplicationNum},
 	{name: "default." + replicationAllocation, alterOnly: true, mutable: true, parse: parseAllocation},
 	{name: "default." + replicationNum, alterOnly: true, mutable: true, parse: parseReplicationNum},
-	{name: "min_load_replica_num", parse: oneOf("-1"), show: always("-1")},
-	{name: "bloom_filter_columns", parse: parseBloomFilter, show: nonEmpty(func(p *meta.Properties) string { return p.BloomFilterColumns })},
+	{name: minLoadReplicas, mutable: true, parse: parseMinLoadReplicas, show: always("-1")},
+	{name: "bloom_filter_columns", mutable: true, parse: parseBloomFilter, show: nonEmpty(func(p *meta.Properties) string { return p.BloomFilterColumns })},
 	{name: "colocate_with", mutable: true, parse: parseColocateWith, show: nonEmpty(func(p *meta.Properties) string { return p.ColocateWith })},
 	{name: "is_being_synced", parse: oneOf("false"), show: always("false")},
 	dynamicFlag("enable", func(d *meta.Dynamic) *bool { return &d.Enable }),
@@ -46,10 +46,8 @@ var table = []entry{
 	dynamicEntry("reserved_history_periods", parseReserved, func(d *meta.Dynamic) string { return cmp.Or(d.Reserved, "NULL") }),
 	dynamicDay("start_day_of_week", 7, func(d *meta.Dynamic) *int32 { return &d.WeekOffset }),
 	dynamicDay("start_day_of_month", 28, func(d *meta.Dynamic) *int32 { return &d.MonthOffset }),
-	{name: dynamic + "hot_partition_num", parse: oneOf("0")},
 	{name: dynamic + StoragePolicy, mutable: true, parse: parsePartitionPolicy},
 	{name: StoragePolicy, mutable: true, parse: parseStoragePolicy, show: nonEmpty(func(p *meta.Properties) string { return p.StoragePolicy })},
-	{name: dynamic + "storage_medium", parse: oneOf("HDD", "SSD")},
 	{name: periodZone, mutable: true, parse: parsePeriodZone, show: nonEmpty(func(p *meta.Properties) string { return p.Dynamic.PeriodZone })},
 	{name: retentionCount, mutable: true, parse: parseRetentionCount, show: showRetentionCount},
 	{name: retentionBytes, mutable: true, parse: parseRetentionBytes, show: showRetentionBytes},
@@ -67,9 +65,6 @@ var table = []entry{
 	{name: "store_row_column", parse: parseStoreRow, show: showStoreRow},
 	{name: "row_store_columns", parse: parseRowStoreColumns, show: nonEmpty(func(p *meta.Properties) string { return p.RowStoreColumns })},
 	{name: orientation, parse: parseOrientation},
-	{name: "row_store_page_size", parse: oneOf("16384")},
-	{name: "storage_page_size", parse: oneOf("65536")},
-	{name: "skip_write_index_on_load", parse: oneOf("false")},
 	{name: "series_key", mutable: true, parse: parseSeriesKey, show: nonEmpty(func(p *meta.Properties) string { return p.SeriesKey })},
 	{name: "split_variants", mutable: true, parse: parseSplitVariants, show: func(t *meta.Table) (string, bool) { return "true", t.Props.SplitVariants }},
 	{name: "compaction_policy", mutable: true, parse: parsePolicy, show: showPolicy},
@@ -77,7 +72,7 @@ var table = []entry{
 	{name: "time_series_compaction_file_count_threshold", mutable: true, parse: parseFileCount, show: timeSeriesOnly(func(p *meta.Properties) int64 { return p.TimeSeriesFileCount })},
 	{name: "time_series_compaction_time_threshold_seconds", mutable: true, parse: parseTimeThreshold, show: timeSeriesOnly(func(p *meta.Properties) int64 { return p.TimeSeriesTimeThresholdS })},
 	{name: "disable_auto_compaction", mutable: true, parse: parseDisableCompaction, show: boolShown(func(p *meta.Properties) bool { return p.DisableAutoCompaction })},
-	{name: "enable_single_replica_compaction", parse: parseSingleReplicaCompaction, show: always("false")},
+	{name: "enable_single_replica_compaction", mutable: true, parse: parseSingleReplicaCompaction, show: always("false")},
 	{name: "group_commit_interval_ms", mutable: true, parse: parseInterval, show: showInterval},
 	{name: "group_commit_data_bytes", mutable: true, parse: parseDataBytes, show: intShown(func(p *meta.Properties) int32 { return p.GroupCommitDataBytes })},
 	{name: "group_commit_wal_replicas", mutable: true, parse: parseWALReplicas, show: showWALReplicas},

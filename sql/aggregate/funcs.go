@@ -19,6 +19,7 @@ var aggregateFuncs = map[string]entry{
 	"min":          ofScalar(extremeOf("min")), "max": ofScalar(extremeOf("max")),
 	"min_by": takes(2, 2, extremeBy("arg_min")), "max_by": takes(2, 2, extremeBy("arg_max")),
 	"ndv": takes(1, 1, countDistinct), "approx_count_distinct": takes(1, 1, countDistinct),
+	"multi_distinct_count": takes(1, many, countDistinct),
 	"any_value": takes(1, 1, func(t *translator, a []operand) (operand, error) {
 		return a[0].With(t.agg("any_value", a[0].Node)), nil
 	}),
@@ -48,6 +49,7 @@ var aggregateFuncs = map[string]entry{
 	"min_foreach": forEach(extremeOf("min")), "max_foreach": forEach(extremeOf("max")),
 
 	"bool_and": ofTruths("min"), "bool_or": ofTruths("max"),
+	"corr":       takes(2, 2, correlation),
 	"regr_slope": takes(2, 2, regression), "regr_intercept": takes(2, 2, regression),
 
 	"avg_weighted":  takes(2, 2, weightedMean),
@@ -162,6 +164,12 @@ func ofTruths(duck string) entry {
 func regression(t *translator, a []operand) (operand, error) {
 	y, x := t.Double(a[0]), t.Double(a[1])
 	return function.Typed(doubleType, "(CASE WHEN $1 <> 0 THEN $2 END)", t.agg("regr_sxx", y, x), t.agg(t.call.Name, y, x)), nil
+}
+
+// correlation is 0 where one of the values does not vary, as in Doris.
+func correlation(t *translator, a []operand) (operand, error) {
+	y, x := t.Double(a[0]), t.Double(a[1])
+	return function.Typed(doubleType, "(CASE WHEN $1 = 0 OR $2 = 0 THEN 0 ELSE $3 END)", t.agg("regr_sxx", y, x), t.agg("regr_syy", y, x), t.agg("corr", y, x)), nil
 }
 
 func weightedMean(t *translator, a []operand) (operand, error) {

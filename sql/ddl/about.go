@@ -63,6 +63,8 @@ func About(s Statement) (kind string, on TableName) {
 		return "ALTER TABLE", s.Name
 	case *AlterTable:
 		return "ALTER TABLE", s.Name
+	case *Tuning:
+		return s.kind, s.Name
 	case *AlterTableKeys:
 		return "ALTER TABLE", s.Name
 	case *CleanLabel:

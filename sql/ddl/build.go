@@ -85,10 +85,6 @@ func (b *builder) clauses() error {
 	switch {
 	case foreign && !c.Dump:
 		return doriserr.New(doriserr.Unsupported, "ENGINE=%s is not supported: leave it out, every table is ENGINE=OLAP", c.Engine)
-	case c.Rollup:
-		return unsupported("ROLLUP")
-	case len(c.ClusterBy) > 0:
-		return unsupported("CLUSTER BY")
 	case len(c.Columns) == 0:
 		return analysis("table should contain at least one column")
 	case len(c.Columns) > maxColumns:
@@ -110,7 +106,7 @@ func (b *builder) columns() error {
 		}
 		b.t.Columns = append(b.t.Columns, col)
 	}
-	return nil
+	return b.hasColumns(b.c.tuned)
 }
 
 func (b *builder) columnName(name string) error {

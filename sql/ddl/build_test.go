@@ -125,7 +125,6 @@ func TestBuildErrors(t *testing.T) {
 	for sql, want := range map[string]string{
 		"create table t (a int, b int hll_union) aggregate key(a)": "aggregation type HLL_UNION of column b is not supported",
 		"create table t (a int) engine=mysql":                      "ENGINE=MYSQL is not supported: leave it out, every table is ENGINE=OLAP",
-		"create table t (a int) rollup (r (a))":                    "ROLLUP is not supported",
 		"create table t (a bitmap)":                                "type bitmap is not supported",
 	} {
 		_, err := build(t, sql)

@@ -70,7 +70,7 @@ type SetPartitionPolicy struct {
 	Policy     string
 }
 
-// partitionsPolicy reads a SetPartitionPolicy. For any other clause it reads nothing, and returns nil.
+// partitionsPolicy reads a SetPartitionPolicy, or the Tuning of partitions. For any other clause it reads nothing, and returns nil.
 func (p *parser) partitionsPolicy(table TableName) Statement {
 	start, s := p.lex.Pos, &SetPartitionPolicy{Name: table}
 	if !p.accept("MODIFY", "PARTITION") {
@@ -90,6 +90,11 @@ func (p *parser) partitionsPolicy(table TableName) Statement {
 	var props []Property
 	if p.accept("SET") {
 		props = p.properties()
+	}
+	tuning := &Tuning{Name: table, partitions: s.Partitions, kind: "ALTER TABLE"}
+	kept := p.dropTuning(prop.OnPartition, props, &tuning.Lost)
+	if len(props) > 0 && kept == nil {
+		return tuning
 	}
 	if len(props) != 1 || !isStoragePolicy(props[0]) {
 		p.lex.Pos = start

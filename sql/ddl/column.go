@@ -6,6 +6,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/sql/syntax"
 	"dorisgo/value"
 )
 
@@ -56,7 +57,7 @@ func (b *builder) column(d *ColumnDef) (meta.Column, error) {
 	}
 	switch e, _ := errors.AsType[*value.TypeError](err); {
 	case e != nil && e.Unsupported:
-		return c, doriserr.New(doriserr.Unsupported, "column %s: %s", c.Name, e.Msg)
+		return c, doriserr.New(doriserr.Unsupported, "column %s: %s", c.Name, syntax.MissingType(e))
 	case err != nil:
 		return c, analysis("column %s: %s", c.Name, err)
 	case d.LocalZone && !t.HasLocalZone():

@@ -27,8 +27,8 @@ type CreateTableAs struct {
 
 func (p *parser) createTableLike(t *CreateTable) Statement {
 	s := &CreateTableLike{Name: t.Name, IfNotExists: t.IfNotExists, Source: p.table()}
-	if p.accept("WITH", "ROLLUP") {
-		p.unsupported("ROLLUP")
+	if p.accept("WITH", "ROLLUP") && p.isSign('(') { // no table has any
+		p.names()
 	}
 	return s
 }

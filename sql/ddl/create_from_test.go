@@ -21,9 +21,8 @@ func TestCreateTableFrom(t *testing.T) {
 		}
 	}
 	for sql, want := range map[string]string{
-		"create table t (a, b)":             "a type for each column",
-		"create table t as":                 "a query",
-		"create table t like u with rollup": "ROLLUP is not supported",
+		"create table t (a, b)": "a type for each column",
+		"create table t as":     "a query",
 	} {
 		if _, err := Parse(sql); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", sql, err, want)

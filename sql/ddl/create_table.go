@@ -74,9 +74,12 @@ func (p *parser) tableClause(s *CreateTable) {
 		p.keys(s, meta.UniqueKeys)
 	case p.accept("AGGREGATE"):
 		p.keys(s, meta.AggregateKeys)
-	case p.accept("CLUSTER"):
-		p.expect("BY")
-		s.ClusterBy = p.names()
+	case p.accept("CLUSTER", "BY"), p.accept("ORDER", "BY"):
+		s.Lost = append(s.Lost, lostClusterBy)
+		p.list(func() {
+			s.tuned = append(s.tuned, p.name())
+			p.accept("ASC")
+		})
 	case p.accept("COMMENT"):
 		p.acceptSign('=')
 		s.Comment = p.str()
@@ -86,8 +89,8 @@ func (p *parser) tableClause(s *CreateTable) {
 	case p.accept("DISTRIBUTED"):
 		s.Distribution = p.distribution()
 	case p.accept("ROLLUP"):
-		s.Rollup = true
-		p.skipParens()
+		s.Lost = append(s.Lost, lostRollup)
+		p.list(func() { s.tuned = append(s.tuned, p.rollup()...) })
 	case p.accept("PROPERTIES"):
 		s.Properties = append(s.Properties, p.properties()...)
 	case p.accept("BROKER"):
@@ -184,7 +187,8 @@ func (p *parser) columnType(c *ColumnDef) {
 // nestedType reads the angle brackets of a type, whose grammar is that of package value.
 func (p *parser) nestedType(c *ColumnDef) {
 	if strings.EqualFold(c.TypeName, "variant") {
-		p.unsupported("VARIANT with a schema template")
+		p.variantProperties(c)
+		return
 	}
 	if !slices.Contains([]string{"array", "map", "struct"}, strings.ToLower(c.TypeName)) {
 		p.unsupported("type " + c.TypeName)

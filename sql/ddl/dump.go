@@ -113,7 +113,7 @@ func (c *CreateTable) named(err error) error {
 // generated reads [GENERATED ALWAYS] AS (expression) [VIRTUAL | STORED | PERSISTENT].
 func (p *parser) generated(c *ColumnDef) {
 	if !p.dump {
-		p.unsupported("generated column " + c.Name)
+		p.refuseWithAdvice("generated column "+c.Name, "compute it in the header columns of a load, or in a view")
 	}
 	p.accept("GENERATED", "ALWAYS")
 	p.expect("AS")

@@ -123,6 +123,7 @@ func (p *parser) indexType(d *IndexDef) bool {
 		return false
 	case p.acceptOne("BTREE", "HASH") == "":
 		if d.Using = p.acceptOne("INVERTED", "BITMAP", "NGRAM_BF"); d.Using == "" {
+			p.refuseFeature()
 			p.wrong(p.peek(), "{'BITMAP', 'INVERTED', 'NGRAM_BF'}")
 		}
 	case d.Kind == meta.SearchIndex:

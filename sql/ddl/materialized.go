@@ -11,7 +11,7 @@ import (
 	"dorisgo/sql/token"
 )
 
-// RefreshView is REFRESH MATERIALIZED VIEW, which has nothing to do.
+// RefreshView is REFRESH MATERIALIZED VIEW, or an ALTER of how Doris refreshes a view. It has nothing to do.
 type RefreshView struct{ Name TableName }
 
 // materializedView reads what follows CREATE MATERIALIZED VIEW.
@@ -20,20 +20,46 @@ func (p *parser) materializedView() Statement {
 	p.viewHead(s, meta.CreateView)
 	for !p.isWord("PROPERTIES", "AS", "SELECT") {
 		s.Lost = append(s.Lost, p.asyncClause()+" has no effect: the view is always current, and is stored with its table")
+		s.asyncName = s.Name
 		s.Comment = cmp.Or(p.optionalComment(), s.Comment)
 	}
 	properties := p.optionalProperties()
 	p.accept("AS")
 	s.Query = p.viewQuery(s)
-	for _, property := range append(properties, p.optionalProperties()...) { // Doris' synchronous views have them last
+	properties = append(properties, p.optionalProperties()...) // Doris' synchronous views have them last
+	for _, property := range p.dropTuning(prop.OnView, properties, &s.Lost) {
 		p.materializedProperty(s, property)
 	}
 	_, from, err := syntax.ParseMaterialized(s.Query)
+	if err == nil && from.DB != "" && s.Name.DB != "" && from.DB != s.Name.DB {
+		err = errOtherDatabase
+	}
+	if ordinary := s.AsOrdinary(err); ordinary != nil {
+		return ordinary
+	}
 	if err != nil {
 		p.fail(err)
 	}
 	s.Name, s.On = p.viewBeside(s.Name, from.DB), from.Name
 	return s
+}
+
+var errOtherDatabase = unsupported("a materialized view in another database than its table")
+
+// asyncMark ends the comment of an ordinary view that stands in for an asynchronous one. In the comment, the mark also survives a dump.
+const asyncMark = "[asynchronous view]"
+
+// AsOrdinary returns the view that stands in for an asynchronous one, if the refusal says that its query cannot be materialized.
+// It is nil for a view with a ttl or a time_zone, whose rows would differ.
+func (s *PutView) AsOrdinary(refusal error) *PutView {
+	if s.asyncName.Table == "" || s.TTL != nil || s.Zone != "" || !doriserr.Is(refusal, doriserr.Unsupported) {
+		return nil
+	}
+	why, _, _ := strings.Cut(refusal.Error(), ": ")
+	return &PutView{
+		Name: s.asyncName, Mode: s.Mode, Columns: s.Columns, Comment: strings.TrimSpace(s.Comment + " " + asyncMark), Query: s.Query, Dump: s.Dump,
+		Lost: []string{"it is an ordinary view, which stores no rows and runs its query at each read, since " + why},
+	}
 }
 
 // asyncClause passes over a clause of Doris' asynchronous views, and returns its name.
@@ -60,9 +86,6 @@ func (p *parser) materializedProperty(s *PutView, property Property) {
 		s.TTL = new(p.ttl(property))
 	case "time_zone":
 		s.Zone = property.Value
-	case "replication_num", "replication_allocation", "storage_medium", "grace_period", "refresh_partition_num", "workload_group",
-		"excluded_trigger_tables", "enable_nondeterministic_function", "use_for_rewrite":
-		s.Lost = append(s.Lost, "the property "+property.Key+" has no effect")
 	default:
 		p.fail(analysis("Unknown property of a materialized view: %s", token.Shown([]byte(property.Key))))
 	}
@@ -81,7 +104,7 @@ func (p *parser) viewOn() (view TableName, table string) {
 // viewBeside puts a view into the database of its table, if the statement names that.
 func (p *parser) viewBeside(view TableName, db string) TableName {
 	if db != "" && view.DB != "" && db != view.DB {
-		p.unsupported("a materialized view in another database than its table")
+		p.fail(errOtherDatabase)
 	}
 	return TableName{DB: cmp.Or(db, view.DB), Table: view.Table}
 }
@@ -89,6 +112,7 @@ func (p *parser) viewBeside(view TableName, db string) TableName {
 // refresh reads what follows REFRESH.
 func (p *parser) refresh() Statement {
 	if !p.accept("MATERIALIZED", "VIEW") {
+		p.refuseFeature()
 		p.unsupported("statement REFRESH")
 	}
 	s := &RefreshView{Name: p.table()}
@@ -99,10 +123,12 @@ func (p *parser) refresh() Statement {
 }
 
 // CheckMaterialized refuses a relation, which may be nil, unless it is a materialized view of the table on, or of any if on is empty.
+// A view that AsOrdinary has made passes too.
 func CheckMaterialized(v *meta.Table, name, on string) error {
 	switch {
 	case v == nil:
 		return doriserr.New(doriserr.UnknownTable, "Materialized view [%s] does not exist", name)
+	case v.View != nil && on == "" && strings.HasSuffix(v.Comment, asyncMark):
 	case v.Base == nil:
 		return doriserr.New(doriserr.WrongObject, "'%s' is not a materialized view", name)
 	case on != "" && on != v.Base.Name:

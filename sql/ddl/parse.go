@@ -54,6 +54,7 @@ var firstWords = map[string]func(*parser) Statement{
 	"RENAME":    (*parser).renameTables,
 	"RECOVER":   (*parser).recover,
 	"REFRESH":   (*parser).refresh,
+	"ANALYZE":   (*parser).analyze,
 	"USE":       func(p *parser) Statement { return &Use{Database: p.database()} },
 	"SET":       (*parser).set,
 	"SHOW":      (*parser).show,
@@ -88,7 +89,7 @@ var firstWords = map[string]func(*parser) Statement{
 
 // refusedWords start statements of Doris and MySQL that dorisgo has not.
 var refusedWords = []string{
-	"ANALYZE", "CALL", "CHECK", "COPY", "EXPORT", "FLUSH", "IMPORT", "INSTALL",
+	"CALL", "CHECK", "FLUSH", "IMPORT", "INSTALL",
 	"OPTIMIZE", "REPLACE", "UNINSTALL", "UNSET", "WARM",
 }
 
@@ -98,6 +99,7 @@ func (p *parser) statement() Statement {
 			return s
 		}
 	}
+	p.refuseStatement()
 	t := p.next()
 	if t.Kind == token.Word {
 		word := upper(p.text(t))
@@ -195,6 +197,8 @@ func (p *parser) drop() Statement {
 		return s
 	case p.accept("CATALOG", "RECYCLE", "BIN"):
 		return p.eraseRecycled()
+	case p.accept("STATS"):
+		return p.statistics()
 	case p.accept("REPOSITORY"):
 		return &DropRepository{Name: p.name()}
 	case p.accept("SNAPSHOT"):
@@ -219,7 +223,11 @@ func (p *parser) drop() Statement {
 func (p *parser) refuse(verb, expecting string) {
 	p.refuseFeature()
 	if t := p.peek(); t.Kind == token.Word {
-		p.unsupported(verb + " " + token.Shown([]byte(upper(p.text(t)))))
+		words := upper(p.text(p.next()))
+		if verb == "SHOW" && p.peek().Kind == token.Word && !p.isWord("FROM", "IN", "FOR", "ON", "LIKE", "WHERE") { // many forms share their first word
+			words += " " + upper(p.text(p.peek()))
+		}
+		p.unsupported(verb + " " + token.Shown([]byte(words)))
 	}
 	p.wrong(p.peek(), expecting)
 }
@@ -266,6 +274,9 @@ func (p *parser) alterTable() Statement {
 		return st
 	}
 	if st := p.alterPartitions(s.Name); st != nil {
+		return st
+	}
+	if st := p.alterRollups(s.Name); st != nil {
 		return st
 	}
 	if !p.accept("SET") {

@@ -412,7 +412,7 @@ func TestParseCreateTable(t *testing.T) {
 		},
 		Indexes: []IndexDef{{Index: meta.Index{Name: "idx", Kind: meta.SearchIndex, Columns: []string{"name"}}, Using: "INVERTED", Properties: []Property{{"a", "b"}}}}, Engine: "OLAP", Keys: meta.DuplicateKeys, KeyColumns: []string{"id"}, Comment: "tab",
 		Partition:    &PartitionBy{meta.ByRange, []string{"day"}, true, meta.Day, []PartitionDef{{Name: "p", Upper: []partition.Literal{{Text: "x)"}}}}},
-		Distribution: &Distribution{Columns: []string{"id", "name"}, Buckets: 3}, Rollup: true,
+		Distribution: &Distribution{Columns: []string{"id", "name"}, Buckets: 3}, tuned: []string{"id"}, Lost: []string{lostRollup},
 		Properties: []Property{{"replication_num", "1"}},
 	}
 	if !reflect.DeepEqual(got, want) {

@@ -70,15 +70,15 @@ func (by *PartitionBy) takes(k value.Kind) bool {
 
 // Partitions are those that the statement gives the table which Build made, once that has its
 // properties. They are sorted, and have no tablets.
-func (c *CreateTable) Partitions(t *meta.Table, zone *time.Location) ([]*meta.Partition, error) {
+func (c *CreateTable) Partitions(t *meta.Table, zone *time.Location, warn func(string)) ([]*meta.Partition, error) {
 	if c.Partition == nil {
 		return []*meta.Partition{{Name: t.Name}}, nil
 	}
-	return definePartitions(t, c.Partition.Defs, zone)
+	return definePartitions(t, c.Partition.Defs, zone, warn)
 }
 
 // Build returns the new partitions without tablets, and their buckets: 0 for the table's.
-func (a *AddPartitions) Build(t *meta.Table, zone *time.Location) (parts []*meta.Partition, buckets int, err error) {
+func (a *AddPartitions) Build(t *meta.Table, zone *time.Location, warn func(string)) (parts []*meta.Partition, buckets int, err error) {
 	if err := t.CheckPartitioned(); err != nil {
 		return nil, 0, err
 	}
@@ -91,11 +91,11 @@ func (a *AddPartitions) Build(t *meta.Table, zone *time.Location) (parts []*meta
 		}
 		buckets = d.Buckets
 	}
-	parts, err = definePartitions(t, a.Defs, zone)
+	parts, err = definePartitions(t, a.Defs, zone, warn)
 	return parts, buckets, err
 }
 
-func definePartitions(t *meta.Table, defs []PartitionDef, zone *time.Location) ([]*meta.Partition, error) {
+func definePartitions(t *meta.Table, defs []PartitionDef, zone *time.Location, warn func(string)) ([]*meta.Partition, error) {
 	if t.Props.Dynamic.PeriodZone != "" && !t.ByLocalTimes() { // so that the bounds meet those of automatic partitions
 		zone = partition.Zone(t)
 	}
@@ -111,7 +111,7 @@ func definePartitions(t *meta.Table, defs []PartitionDef, zone *time.Location) (
 			}
 		}
 		more, err := d.define(&grown)
-		policy, errProps := prop.OfPartition(t, d.Properties)
+		policy, errProps := prop.OfPartition(t, d.Properties, warn)
 		if err := cmp.Or(err, errProps, t.CheckTablets(len(grown.Partitions)+len(more))); err != nil {
 			return nil, err
 		}

@@ -35,7 +35,7 @@ func define(t *meta.Table, sql string) (next *meta.Table, warnings []string, err
 			t.NextColumnID++
 		}
 		if err == nil {
-			t.Partitions, err = s.Partitions(t, nil)
+			t.Partitions, err = s.Partitions(t, nil, nil)
 		}
 		return t, warnings, err
 	default:

@@ -46,14 +46,12 @@ type CreateTable struct {
 	// Keys is 0 without a key clause.
 	Keys       meta.KeysType
 	KeyColumns []string
-	// ClusterBy are the columns of CLUSTER BY.
-	ClusterBy    []string
+	// tuned are the columns that CLUSTER BY and ROLLUP name.
+	tuned        []string
 	Comment      string
 	Partition    *PartitionBy
 	Distribution *Distribution
-	// Rollup says that there is a ROLLUP clause.
-	Rollup     bool
-	Properties []Property
+	Properties   []Property
 	// AutoStart is the option AUTO_INCREMENT, 0 if not given.
 	AutoStart int64
 	// Lost are warnings about options that have no effect.

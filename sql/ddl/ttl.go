@@ -58,7 +58,15 @@ func (p *parser) alterMaterialized() Statement {
 		p.accept("TO")
 		return &RenameTables{From: []TableName{name}, To: []TableName{p.table()}, Materialized: true}
 	}
-	return &SetViewTTL{Name: name, TTL: p.onlyTTL(p.setProperties(), "MATERIALIZED VIEW", "")}
+	if p.isWord("REFRESH") {
+		p.asyncClause()
+		return &RefreshView{Name: name}
+	}
+	props := p.setProperties()
+	if len(props) > 0 && p.dropTuning(prop.OnView, props, new([]string)) == nil {
+		return &RefreshView{Name: name}
+	}
+	return &SetViewTTL{Name: name, TTL: p.onlyTTL(props, "MATERIALIZED VIEW", "")}
 }
 
 // setProperties reads SET [PROPERTIES] (…), and returns nil for another clause.

@@ -27,6 +27,8 @@ type PutView struct {
 	On, Zone string
 	// TTL is that of its meta.History, nil if it is to have none.
 	TTL *string
+	// asyncName is the name as written, if the statement has a clause of Doris' asynchronous views.
+	asyncName TableName
 }
 
 // DropView is DROP [MATERIALIZED] VIEW.

@@ -1,6 +1,7 @@
 package function
 
 import (
+	"cmp"
 	"dorisgo/doriserr"
 	"dorisgo/sql/expr"
 	"dorisgo/sql/syntax"
@@ -31,6 +32,8 @@ var binaryFuncs = map[string]entry{
 	"compress":            takes(1, 1, recoded("compress_hex")),
 	"uncompress":          takes(1, 1, recoded("uncompress_hex")),
 	"uncompressed_length": formula(BigType, "'0x0' || regexp_replace(regexp_extract($1, '^(.{8}).', 1), '(..)(..)(..)(..)', '\\4\\3\\2\\1')", hexDigits),
+
+	"is_ip_address_in_range": takes(2, 2, addressInRange),
 
 	"is_ipv4":        isAddress("8"),
 	"is_ipv6":        isAddress("32"),
@@ -76,6 +79,22 @@ func recoded(name string) rule {
 
 func isAddress(digits expr.Template) entry {
 	return bare(BoolType, "(CASE WHEN $1 IS NOT NULL THEN COALESCE(length(ip_hex($1)) = "+digits+", FALSE) END)", aText)
+}
+
+// addressInRange compares the leading bits of two addresses of one family. It is false for a text that is no address or no range.
+func addressInRange(_ *Translator, a []Value) (Value, error) {
+	address := a[0].Digits
+	if address == nil {
+		address = expr.SQL("ip_hex($1)", AsText(a[0]))
+	}
+	bitsOf := func(digits *expr.Node) *expr.Node {
+		return expr.SQL("CAST(CAST(unhex(nullif($1, '')) AS BIT) AS VARCHAR)", digits)
+	}
+	network := expr.SQL("ip_hex(split_part($1, '/', 1))", AsText(a[1]))
+	length := expr.SQL("TRY_CAST(regexp_extract($1, '^[^/]*/([0-9]{1,3})$', 1) AS INTEGER)", AsText(a[1]))
+	within := expr.Let("__s", expr.SQL("row($1, $2, $3)", bitsOf(address), bitsOf(network), length),
+		expr.SQL("COALESCE(length(__s[1]) = length(__s[2]) AND __s[3] <= length(__s[2]) AND left(__s[1], __s[3]) = left(__s[2], __s[3]), FALSE)"))
+	return strict(Value{Node: within, Type: BoolType}, Value{Node: cmp.Or(a[0].Digits, a[0].Node)}, a[1]), nil
 }
 
 // addressNumber is an IPv4 address as a number, or other for a text that is none.

@@ -52,7 +52,7 @@ var nestedFuncs = map[string]entry{
 	"array_append":    takes(2, 2, push(false)),
 	"array_pushfront": takes(2, 2, push(true)),
 	"array_concat":    takes(1, many, arrayConcat),
-	"array_distinct":  over(part{value.Array, 0, "distinct"}, 1, 1, asArray),
+	"array_distinct":  over(distinctElements, 1, 1, asArray),
 	"split_by_string": takes(2, 2, func(t *Translator, a []Value) (Value, error) {
 		return splitText(expr.SQL("(CASE WHEN $2 IS NULL THEN NULL WHEN $1 = '' THEN [] ELSE string_split($1, $2) END)", AsText(a[0]), AsText(a[1]))).array()
 	}),
@@ -392,26 +392,15 @@ func arraySort(_ *Translator, c column, _ []Value) (Value, error) {
 
 // arrayConcat is NULL if an argument is.
 func arrayConcat(_ *Translator, a []Value) (Value, error) {
-	for i, x := range a {
-		if x.Type.IsJSON() {
-			a[i] = Value{Node: TokenOf(x, VariantArray), Type: VariantArray}
-		}
-	}
-	typ := CommonType(a)
 	if !slices.ContainsFunc(a, func(x Value) bool { return !x.Null }) {
 		return Null, nil
 	}
-	if typ.Kind != value.Array {
-		return Value{}, doriserr.New(doriserr.Analysis, "array_concat needs arrays")
-	}
-	if err := sameShape(a, typ); err != nil {
+	a, err := commonArrays(a)
+	if err != nil {
 		return Value{}, err
 	}
-	lists := make([]*expr.Node, len(a))
-	for i, x := range a {
-		lists[i] = tokensOf(Value{Node: TokenOf(x, typ), Type: typ}, elements.name)
-	}
-	return column{chained(lists), typ.Members()[0].Type}.array()
+	lists := each(a, func(x Value) *expr.Node { return tokensOf(x, elements.name) })
+	return column{chained(lists), a[0].Type.Members()[0].Type}.array()
 }
 
 // jsonArrayTypes are the types that the functions for JSON arrays give their elements.

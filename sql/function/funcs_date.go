@@ -12,6 +12,9 @@ import (
 )
 
 var dateFuncs = map[string]entry{
+	"months_between": overloaded(formula(doubleType, "round("+fractionalMonths+", 8)", aDate, aDate),
+		formula(doubleType, "CASE WHEN $3 THEN round("+fractionalMonths+", 8) WHEN NOT ($3) THEN "+fractionalMonths+" END", aDate, aDate, (*Translator).TruthOf)),
+
 	"year":       bare(BigType, "year($1)", aTemporal).monotonic(ranges.Year),
 	"month":      bare(BigType, "month($1)", aTemporal),
 	"day":        bare(BigType, "day($1)", aTemporal),
@@ -362,3 +365,6 @@ func weekFunc(withYear bool) rule {
 		return Typed(BigType, "(CASE WHEN $1 < year($2) THEN 0 WHEN $1 > year($2) THEN 53 ELSE $3 END)", year, d, week), nil
 	}
 }
+
+// fractionalMonths counts 31 days to a month, and whole months between the last days of two.
+const fractionalMonths = "(year($1) - year($2)) * 12 + month($1) - month($2) + CASE WHEN $1 = last_day($1) AND $2 = last_day($2) THEN 0 ELSE CAST(day($1) - day($2) AS DOUBLE) / 31 END"

@@ -43,7 +43,7 @@ var jsonFuncs = map[string]entry{
 	"json_extract_largeint": takes(2, 2, jsonCast(largeType)).with(ExtractsJSON),
 	"json_extract_bool":     takes(2, 2, jsonCast(BoolType)).with(ExtractsJSON),
 	"json_extract_isnull":   formula(BoolType, "json_type($1, $2) = 'NULL'", aDocument, aPath).with(ExtractsJSON),
-	"json_exists_path":      formula(BoolType, "json_exists($1, $2)", aDocument, aPath),
+	"json_exists_path":      takes(2, 2, func(t *Translator, a []Value) (Value, error) { return hasPath(t, a[0], a[1]), nil }),
 	"json_contains_path":    orNull(BoolType, takes(3, syntax.MaxDepth, jsonContainsPath)),
 	"json_type":             atPath(StringType, jsonTypeName, aDocument),
 	"json_keys":             atPath(jsonType, "CASE WHEN json_type($1) = 'OBJECT' THEN to_json(json_keys($1)) END", aDocument),
@@ -58,8 +58,11 @@ var jsonFuncs = map[string]entry{
 	"json_insert":              takes(3, syntax.MaxDepth, jsonEdit("insert")),
 	"json_replace":             takes(3, syntax.MaxDepth, jsonEdit("replace")),
 	"json_remove":              takes(2, syntax.MaxDepth, jsonEdit("remove")),
-	"json_array":               takes(0, many, jsonArray),
-	"json_object":              takes(0, many, jsonObject),
+	"to_json": takes(1, 1, func(_ *Translator, a []Value) (Value, error) {
+		return strict(Value{Node: JSONMember(a[0]), Type: jsonType}, a[0]), nil
+	}),
+	"json_array":  takes(0, many, jsonArray),
+	"json_object": takes(0, many, jsonObject),
 }
 
 // jsonTypeName is Doris' name for the type of the document $1.
@@ -95,7 +98,14 @@ func aPath(t *Translator, p Value) *expr.Node {
 		t.refuse(Unsupported("a JSON path that is computed, has wildcards or does not start with $"))
 		return p.Node
 	}
-	return expr.Quote(respelled.ReplaceAllStringFunc(p.Literal.Text, func(step string) string {
+	return enginePath(p.Literal.Text)
+}
+
+func enginePath(path string) *expr.Node {
+	return expr.Quote(respelled.ReplaceAllStringFunc(path, func(step string) string {
+		if strings.TrimPrefix(step, ".") == "**" {
+			return ".**"
+		}
 		if step == ".[" {
 			return "["
 		}
@@ -107,10 +117,26 @@ func aPath(t *Translator, p Value) *expr.Node {
 	}))
 }
 
-// respelled matches the steps [last] and [last-1] of a path, a dot before an index, blanks after a dot, and the quoted keys within which none counts.
-var respelled = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\. +|\.?\[ *last *(?:- *[0-9]+ *)?\]|\.\[`)
+// respelled matches the steps [last], [last-1] and ** of a path, a dot before an index, blanks after a dot, and the quoted keys within which none counts.
+var respelled = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\. +|\.?\[ *last *(?:- *[0-9]+ *)?\]|\.\[|\.?\*\*`)
 
+// wildPath matches a path with [*], .* or ** outside of its quoted keys.
+var wildPath = regexp.MustCompile(`^\$(?:[^"*]|"(?:[^"\\]|\\.)*")*(?:\[\*\]|\.\*(?:$|[.\[])|\*\*[.\[])`)
+
+// jsonMatches joins by commas what a path finds, and is NULL for nothing.
+func jsonMatches(t *Translator, doc, path Value) *expr.Node {
+	if !wildPath.MatchString(LiteralText(path)) {
+		return jsonPath(t, []Value{doc, path}, "json_extract")
+	}
+	found := column{tokens: expr.SQL("CAST(json_extract($1, $2) AS VARCHAR[])", aDocument(t, doc), enginePath(path.Literal.Text))}
+	return expr.SQL("list_aggr($1, 'string_agg', ',')", found.each(expr.SQL("COALESCE(__e, 'null')")))
+}
+
+// jsonPath calls a function of the engine on a part of a document. With wildcards, that part is the array of their matches.
 func jsonPath(t *Translator, a []Value, fn expr.Template) *expr.Node {
+	if wildPath.MatchString(LiteralText(a[1])) {
+		return expr.SQL("CAST("+fn+"('[' || $1 || ']', '$') AS VARCHAR)", jsonMatches(t, a[0], a[1]))
+	}
 	if !a[0].Type.IsJSON() && (a[0].Node.Kind == expr.Column || a[0].Node.Kind == expr.Constant) {
 		// This parses a column once, not twice. TRY takes no aggregate or subquery.
 		return expr.SQL("CAST(TRY("+fn+"($1, $2)) AS VARCHAR)", AsText(a[0]), aPath(t, a[1]))
@@ -125,12 +151,19 @@ func jsonExtract(t *Translator, a []Value) (Value, error) {
 	}
 	found := make([]*expr.Node, len(a)-1)
 	for i, path := range a[1:] {
-		found[i] = jsonPath(t, []Value{a[0], path}, "json_extract")
+		found[i] = jsonMatches(t, a[0], path)
 		if err := t.Budget.Take(found[i].Size(), "the document of json_extract"); err != nil {
 			return Value{}, err
 		}
 	}
 	return strict(Typed(jsonType, "CAST('[' || list_aggr([$1], 'string_agg', ',') || ']' AS VARCHAR)", found), a[1:]...), nil
+}
+
+func hasPath(t *Translator, doc, path Value) Value {
+	if wildPath.MatchString(LiteralText(path)) {
+		return Typed(BoolType, "(len(json_extract($1, $2)) > 0)", aDocument(t, doc), enginePath(path.Literal.Text))
+	}
+	return Typed(BoolType, "CAST(json_exists($1, $2) AS BOOLEAN)", aDocument(t, doc), aPath(t, path))
 }
 
 // jsonContainsPath reports whether a document has one or all of some paths.
@@ -142,7 +175,7 @@ func jsonContainsPath(t *Translator, a []Value) (Value, error) {
 	}
 	tests := make([]*expr.Node, len(a)-2)
 	for i, path := range a[2:] {
-		tests[i] = expr.SQL("json_exists($1, $2)", aDocument(t, a[0]), aPath(t, path))
+		tests[i] = hasPath(t, a[0], path).Node
 		if err := t.Budget.Take(tests[i].Size(), "the document of json_contains_path"); err != nil {
 			return Value{}, err
 		}

@@ -10,7 +10,13 @@ import (
 	"dorisgo/value"
 )
 
+// sphereDistance is the haversine formula for two longitudes and latitudes, in meters on Doris' Earth.
+const sphereDistance = "CASE WHEN abs($1) <= 180 AND abs($2) <= 90 AND abs($3) <= 180 AND abs($4) <= 90 THEN 6371010 * (2 * asin(sqrt(least(1, " +
+	"pow(sin((radians($4) - radians($2)) / 2), 2) + pow(sin((radians($3) - radians($1)) / 2), 2) * cos(radians($2)) * cos(radians($4)))))) END"
+
 var mathFuncs = map[string]entry{
+	"st_distance_sphere": formula(doubleType, sphereDistance, aDouble, aDouble, aDouble, aDouble),
+
 	"abs": takes(1, 1, func(t *Translator, a []Value) (Value, error) {
 		n := t.Number(a[0])
 		if n.Null || n.Class() == IntegerClass && n.Type.Kind < value.BigInt {

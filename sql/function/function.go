@@ -62,6 +62,7 @@ var functions = map[string]entry{}
 
 func init() {
 	register(0, conditionals, stringFuncs, jsonFuncs, binaryFuncs, hashFuncs, urlFuncs, searchFuncs, nestedFuncs, withoutLambdas(), groupingFuncs)
+	register(0, arrayFuncs)
 	register(OfSession, sessionFuncs)
 	register(Parses, dateFuncs, timeFuncs, unitFuncs(), periodFuncs())
 	register(Parses|ParsesNumber, mathFuncs, roundFuncs)

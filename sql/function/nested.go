@@ -166,9 +166,10 @@ type part struct {
 }
 
 var (
-	elements  = part{value.Array, 0, "values"}
-	mapKeys   = part{value.Map, 0, "keys"}
-	mapValues = part{value.Map, 1, "values"}
+	elements         = part{value.Array, 0, "values"}
+	distinctElements = part{value.Array, 0, "distinct"}
+	mapKeys          = part{value.Map, 0, "keys"}
+	mapValues        = part{value.Map, 1, "values"}
 )
 
 func (p part) of(x Value) (column, error) {

@@ -78,6 +78,7 @@ func (p *parser) castType(c *Cast, convert bool) value.Type {
 	case p.acceptAny("CHAR", "NCHAR"):
 		return p.charType(c)
 	case !lookup(dorisTypes, p.word()):
+		p.refuseMissingType()
 		p.wrong("a type")
 	}
 	name := strings.ToLower(p.next())

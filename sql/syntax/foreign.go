@@ -2,26 +2,29 @@ package syntax
 
 import (
 	"cmp"
+	"errors"
 	"strings"
 
 	"dorisgo/doriserr"
 	"dorisgo/sql/token"
+	"dorisgo/value"
 )
 
 // Errors for the SQL of other databases say how to write it here. The parser refuses their functions too,
 // since the arguments often do not parse.
 
 const (
-	usePeriods  = "group by date_trunc(time, 'hour') or date_floor(time, INTERVAL 5 MINUTE)"
-	useNumbers  = `select from numbers("number" = "10"), or use LATERAL VIEW explode(array_range(start, stop, INTERVAL 1 HOUR)) v AS time`
-	useFilling  = `LEFT JOIN the rows to a series from numbers("number" = "24"), and fill the gaps with last_value(x, true) OVER (ORDER BY time)`
-	useLatest   = "use max_by(x, time) with GROUP BY, or QUALIFY row_number() OVER (PARTITION BY id ORDER BY time DESC) = 1"
-	useCase     = "put the condition into the argument, as in sum(if(condition, x, NULL))"
-	useExplode  = "use LATERAL VIEW explode(array) v AS x"
-	useQuantile = "use percentile(x, 0.95) or percentile_approx(x, 0.95)"
-	useOrdered  = useQuantile + ", or group_concat(x ORDER BY y)"
-	useEpoch    = "use unix_timestamp(time)"
-	useZone     = "use convert_tz(time, from_zone, to_zone), or SET time_zone"
+	usePeriods      = "group by date_trunc(time, 'hour') or date_floor(time, INTERVAL 5 MINUTE)"
+	useNumbers      = `select from numbers("number" = "10"), or use LATERAL VIEW explode(array_range(start, stop, INTERVAL 1 HOUR)) v AS time`
+	useFilling      = `LEFT JOIN the rows to a series from numbers("number" = "24"), and fill the gaps with last_value(x, true) OVER (ORDER BY time)`
+	useLatest       = "use max_by(x, time) with GROUP BY, or QUALIFY row_number() OVER (PARTITION BY id ORDER BY time DESC) = 1"
+	useCase         = "put the condition into the argument, as in sum(if(condition, x, NULL))"
+	useExplode      = "use LATERAL VIEW explode(array) v AS x"
+	useQuantile     = "use percentile(x, 0.95) or percentile_approx(x, 0.95)"
+	useOrdered      = useQuantile + ", or group_concat(x ORDER BY y)"
+	useAddressTexts = "keep addresses in a VARCHAR, and use is_ip_address_in_range or inet_aton"
+	useEpoch        = "use unix_timestamp(time)"
+	useZone         = "use convert_tz(time, from_zone, to_zone), or SET time_zone"
 )
 
 // foreignFuncs has the advice for each lower-case name.
@@ -45,6 +48,7 @@ var foreignFuncs = func() map[string]string {
 		"to_timestamp todatetime todate": "use from_unixtime(seconds), str_to_date(text, format) or CAST",
 		"dateadd":                        "use date_add(time, INTERVAL 1 HOUR)",
 		"uniq uniqexact count_distinct":  "use count(DISTINCT x)",
+		"to_ipv4 to_ipv6":                useAddressTexts,
 		"mean":                           "use avg(x)",
 	} {
 		for name := range setOf(names) {
@@ -64,6 +68,36 @@ func (p *parser) refuseForeignFunc(name string) {
 	}
 }
 
+// missingTableFuncs has the substitutes of Doris' table functions.
+var missingTableFuncs = map[string]string{
+	"backends": "SHOW BACKENDS", "frontends": "SHOW FRONTENDS", "catalogs": "SHOW CATALOGS", "partitions": "information_schema.partitions",
+	"active_queries": "SHOW PROCESSLIST", "mv_infos": "SHOW ALTER TABLE MATERIALIZED VIEW", "hdfs": "s3() or local()", "file": "s3() or local()",
+}
+
+func (p *parser) refuseTableFunc(name string) {
+	if instead := missingTableFuncs[name]; instead != "" {
+		p.fail(doriserr.Unsupported, "table function %s() is not supported: use %s", name, instead)
+	}
+}
+
+// MissingType is the message about a type that dorisgo lacks, with its substitute.
+func MissingType(e *value.TypeError) string {
+	switch e.Name {
+	case "ipv4", "ipv6":
+		return e.Msg + ": " + useAddressTexts
+	case "quantile_state", "agg_state":
+		return e.Msg + ": keep the rows, and aggregate them in a query or a materialized view"
+	}
+	return e.Msg
+}
+
+func (p *parser) refuseMissingType() {
+	_, err := value.ParseType(p.word())
+	if e, ok := errors.AsType[*value.TypeError](err); ok && e.Unsupported {
+		p.fail(doriserr.Unsupported, "%s", MissingType(e))
+	}
+}
+
 // foreignClauses are known by their first tokens. The name is needed where these make none.
 var foreignClauses = []struct{ tokens, name, advice string }{
 	{"SAMPLE BY", "", usePeriods},
@@ -79,6 +113,7 @@ var foreignClauses = []struct{ tokens, name, advice string }{
 	{"WITHIN GROUP", "", useOrdered},
 	{"AT TIME ZONE", "", useZone},
 	{"EPOCH FROM", "EXTRACT of EPOCH", useEpoch},
+	{"TABLESAMPLE (", "TABLESAMPLE", "use WHERE rand() < 0.01"},
 	{": :", "the operator ::", "use CAST(x AS type)"},
 	{"LEFT ASOF", "", "write " + AsofForm},
 	{"INNER ASOF", "", "write " + AsofForm},

@@ -127,6 +127,7 @@ func operatorTable() []operator {
 		{"IS NOT UNKNOWN", IsNotNull, compareLevel, postfix},
 		{"IS", "", compareLevel, incompleteIs},
 		{"=", Equal, compareLevel, comparison},
+		{"==", Equal, compareLevel, comparison},
 		{"<>", NotEqual, compareLevel, comparison},
 		{"!=", NotEqual, compareLevel, comparison},
 		{"<", Less, compareLevel, comparison},

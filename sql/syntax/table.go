@@ -263,8 +263,9 @@ func (p *parser) tableFunc() Table {
 	f := &TableFunc{Name: strings.ToLower(p.name())}
 	if !known {
 		p.refuseForeignFunc(f.Name)
+		p.refuseTableFunc(f.Name)
 		at := p.cursor
-		if p.next(); p.peek().Is(p.lex.Src, '=') {
+		if p.next(); p.is(")") || p.peek().Is(p.lex.Src, '=') {
 			p.unsupported("table function %s()", f.Name)
 		}
 		p.cursor = at

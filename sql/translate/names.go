@@ -210,8 +210,8 @@ func callName(f *syntax.Call) string {
 }
 
 var (
-	longOperators    = []string{"<=", ">=", "<>", "!=", "<=>", "<<", ">>", "||", "&&", "->", "->>"}
-	operatorSynonyms = map[string]string{"<>": "!=", "&&": "and", "||": "or", "mod": "%", "rlike": "regexp"}
+	longOperators    = []string{"==", "<=", ">=", "<>", "!=", "<=>", "<<", ">>", "||", "&&", "->", "->>"}
+	operatorSynonyms = map[string]string{"==": "=", "<>": "!=", "&&": "and", "||": "or", "mod": "%", "rlike": "regexp"}
 	funcSynonyms     = map[string]string{"date_add": "adddate", "date_sub": "subdate", "substring": "substr"}
 	stringEscapes    = strings.NewReplacer(`\`, `\\`, "'", `\'`, "\n", `\n`, "\r", `\r`, "\t", `\t`, "\x00", `\0`, "\b", `\b`, "\x1a", `\Z`)
 	// keywordFuncs are the functions whose names are keywords of MySQL, and so in lower case.
