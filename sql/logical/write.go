@@ -108,7 +108,7 @@ func (w *writer) with(q *Query, body *expr.Node) *expr.Node {
 func (q *Query) clauses() *expr.Node { return expr.Concat(q.rows(), q.after()) }
 
 func (q *Query) rows() *expr.Node {
-	return expr.Concat(expr.Optional(" FROM $1", q.From), whereClause(append(slices.Clip(q.Where), q.pinPadded()...)))
+	return q.hideChords(expr.Concat(expr.Optional(" FROM $1", q.From), whereClause(append(slices.Clip(q.Where), q.pinPadded()...))))
 }
 
 func whereClause(conds []*expr.Node) *expr.Node {
