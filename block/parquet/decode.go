@@ -306,13 +306,18 @@ func (d *decoder) storeTexts(c *block.Column, in []byte) bool {
 	}
 	c.Allot(d.rows, size, d.valid)
 	data, ends, spans, at := c.Data(), c.Offsets()[1:], d.spans, 0
+	var run span // neighbouring texts are copied at once
 	for row := range ends {
 		if !d.null(row) {
-			at += copy(data[at:], in[spans[0].from:spans[0].to])
-			spans = spans[1:]
+			if spans[0].from != run.to {
+				at += copy(data[at:], in[run.from:run.to])
+				run.from = spans[0].from
+			}
+			run.to, spans = spans[0].to, spans[1:]
 		}
-		ends[row] = int32(at)
+		ends[row] = int32(at) + int32(run.to-run.from)
 	}
+	copy(data[at:], in[run.from:run.to])
 	return true
 }
 

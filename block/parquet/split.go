@@ -40,7 +40,6 @@ type Parts struct {
 	// Columns are the shapes, then the time if HasTime, then path columns in the order of a document.
 	Columns []value.Column
 	HasTime bool
-	path    value.Path
 }
 
 // PartsOf is for a VARIANT column or one of its paths, in a file with these ColumnNames. It is nil unless the column is split.
@@ -57,7 +56,7 @@ func PartsOf(names []string, c *value.Column) *Parts {
 		}
 		digits, ok := strings.CutPrefix(name, prefix)
 		if time, err := strconv.ParseInt(digits, 10, 32); ok && err == nil {
-			p = &Parts{Columns: []value.Column{shapeColumn(c.UniqueID, int32(time))}, HasTime: time != noTime, path: c.Path}
+			p = &Parts{Columns: []value.Column{shapeColumn(c.UniqueID, int32(time))}, HasTime: time != noTime}
 			if p.HasTime {
 				p.Columns = append(p.Columns, value.Column{UniqueID: int32(time), Name: "time", Type: value.Type{Kind: value.DateTime, Scale: value.MaxDateTimeScale}})
 			}
@@ -80,36 +79,35 @@ func inDocumentOrder(a, b value.Path) int {
 	})
 }
 
-// FirstPath is the place of the first path column among Columns.
-func (p *Parts) FirstPath() int {
+// firstPath is the place of the first path column among Columns.
+func (p *Parts) firstPath() int {
 	if p.HasTime {
 		return 2
 	}
 	return 1
 }
 
-// Join appends to dst what each row of b, which has the Columns, stands for.
+// HasHoles reports whether any of some shapes needs other columns. A shape without holes is its own document.
+func HasHoles(shapes *block.Column) bool { return bytes.IndexByte(shapes.Data(), hole) >= 0 }
+
+// Join appends to dst what each row of b stands for. b has the Columns, but of each shape only the part at the path.
 func (p *Parts) Join(dst *block.Column, b *block.Block) error {
 	var doc []byte
 	var values [][]byte
 	for row := range b.Rows() {
-		shape := b.Col(0).Raw(row)
-		if p.path != "" {
-			shape = p.path.In(shape)
-		}
-		if b.Col(0).IsNull(row) || p.path != "" && shape == nil {
+		if b.Col(0).IsNull(row) {
 			dst.AppendNull()
 			continue
 		}
 		values = values[:0]
-		for n := p.FirstPath(); n < len(p.Columns); n++ {
+		for n := p.firstPath(); n < len(p.Columns); n++ {
 			values = append(values, b.Col(n).Raw(row)) // a NULL is empty
 		}
 		micros, ok := int64(0), false
 		if p.HasTime {
 			micros = b.Col(1).Int64(row)
 		}
-		doc, ok = AppendFilled(doc[:0], shape, micros, values)
+		doc, ok = appendFilled(doc[:0], b.Col(0).Raw(row), micros, values)
 		if !ok {
 			return corrupt("the shape of a document does not fit its values")
 		}
@@ -118,9 +116,9 @@ func (p *Parts) Join(dst *block.Column, b *block.Block) error {
 	return nil
 }
 
-// AppendFilled appends the document that a shape stands for. values are those of the row's path columns, in the
+// appendFilled appends the document that a shape stands for. values are those of the row's path columns, in the
 // order of Parts. Empty ones and objects fill no hole.
-func AppendFilled(dst, shape []byte, micros int64, values [][]byte) (_ []byte, ok bool) {
+func appendFilled(dst, shape []byte, micros int64, values [][]byte) (_ []byte, ok bool) {
 	for {
 		at := bytes.IndexByte(shape, hole)
 		if at < 0 || at == len(shape)-1 {
@@ -275,7 +273,7 @@ func (w *Writer) copyable(p *part, column int) int {
 	}
 	in := p.in.split[w.cols[column].UniqueID]
 	if in == nil || in.Columns[0].Name != w.paths[column][0] || w.time >= 0 && p.column(&w.cols[w.time]) < 0 ||
-		!slices.EqualFunc(in.Columns[in.FirstPath():], s.cols, func(a, b value.Column) bool { return a.Name == b.Name }) {
+		!slices.EqualFunc(in.Columns[in.firstPath():], s.cols, func(a, b value.Column) bool { return a.Name == b.Name }) {
 		return -1
 	}
 	return in.places[0]

@@ -141,3 +141,11 @@ func (f *checked) readBlocks(p []byte, at int64) error {
 	}
 	return nil
 }
+
+// Unchecked reads a file without its sums, for small parts that have checksums of their own.
+func Unchecked(f File) io.ReaderAt {
+	if c, ok := f.(*checked); ok {
+		return c.File
+	}
+	return f
+}

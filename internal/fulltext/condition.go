@@ -84,11 +84,31 @@ func joined(conds []*Condition, or bool) *Condition {
 func (q *Query) Decided(column int32, o Outcome) *Condition {
 	c := &Condition{Column: column, Search: &Search{q.indexed.String(), q.mode, q.text, o}}
 	// The parts are those of words, which may be written otherwise in the text. So only filters are asked for them.
-	parts := Field{column, q.indexed}.hasParts(append(slices.Clip(q.literals), q.prefix)...)
+	parts := Field{column, q.indexed}.hasParts(slices.Concat(q.literals, [][]byte{q.prefix}, q.longWords())...)
 	if implied := AllOf(q.Condition(column), parts); implied != nil && o == (Outcome{}) {
 		c.Operands = []*Condition{implied}
 	}
 	return c
+}
+
+// longWords are those that each match has and that are likely to be ids. For such a rare word, a false hit
+// in a filter of words doubles the time of a search, and the filter of grams rules out nearly all of those.
+func (q *Query) longWords() (long [][]byte) {
+	const idBytes = 16
+	for _, w := range q.requiredWords() {
+		if len(w) >= idBytes && len(spellings(w)) == 1 {
+			long = append(long, w)
+		}
+	}
+	return long
+}
+
+// requiredWords are those that each match has.
+func (q *Query) requiredWords() [][]byte {
+	if q.mode == Any && len(q.words) > 1 {
+		return nil
+	}
+	return q.words
 }
 
 // Condition is what a column has in the rows where it matches, nil if filters cannot tell.

@@ -69,7 +69,39 @@ func rowOf(text *string) func(int) ([]byte, bool) {
 	}
 }
 
-func passes(t *testing.T, c *Condition, text *string) bool { return decider(t, c).Passes(rowOf(text)) }
+func passes(t *testing.T, c *Condition, text *string) bool {
+	d := decider(t, c)
+	return d.Passes(rowOf(text)) && !sievedOut(d, text)
+}
+
+func sievedOut(d *Decider, text *string) bool {
+	s := d.Sieve()
+	return s != nil && (text == nil || s.Skip([]byte(*text+strings.Repeat("~", len(s)+16))) >= len(*text))
+}
+
+func TestLongWordsAreFoundInAnySpelling(t *testing.T) {
+	for _, a := range indexedBy {
+		for _, text := range []string{"0123456789ABCDEF01", "0123.456789a.bcdef01", "01234\x1b[1m56789abcdef01", "012\u212a456789abcdef01", "012ß456789abcdef01"} {
+			q, err := NewQuery(a, All, text)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if c := q.Decided(1, Outcome{}); !c.Holds(indexOf(a, []*string{&text}).MayHave) || !passes(t, c, &text) {
+				t.Errorf("%s does not find %q", a, text)
+			}
+		}
+	}
+}
+
+func TestSieveSkipsToItsWord(t *testing.T) {
+	for _, found := range []string{"f00d9e8d", "F00D9E8D", "\x1b", "é"} {
+		for at := range 20 {
+			if got := Sieve("f00d9e8d").Skip([]byte(strings.Repeat("f", at) + found + strings.Repeat(" ", 20))); got != at {
+				t.Errorf("%q is at %d, but %d bytes are skipped", found, at, got)
+			}
+		}
+	}
+}
 
 var indexedBy = []Analyzer{
 	english, unicodes, {Parser: None}, {Parser: English, KeepCase: true, Replaced: ".", Replacement: 'x'}, {Parser: Unicode, Replaced: " ", Replacement: '_'},
@@ -120,7 +152,7 @@ func TestIndexAgreesWithTexts(t *testing.T) {
 			b, excluded := d.Bounds(x, len(texts)), !c.Holds(x.MayHave)
 			for row, text := range texts {
 				meets := text == nil && want.OrNull || text != nil && q.Matches([]byte(*text)) != want.Negated
-				if d.Passes(rowOf(text)) != meets || meets && (excluded || !b.Possible.Has(row)) || !meets && b.Sure.Has(row) {
+				if d.Passes(rowOf(text)) != meets || meets && (excluded || sievedOut(d, text) || !b.Possible.Has(row)) || !meets && b.Sure.Has(row) {
 					t.Fatalf("%s: %s %q, %+v: row %d should give %t", a, mode, query, want, row, meets)
 				}
 			}

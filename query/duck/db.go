@@ -27,6 +27,8 @@ type DB struct {
 	smallQueries atomic.Int64
 	// spare runs the queries for which another user has left no memory. It is nil in small and spare.
 	spare *DB
+	// inner runs the queries of Passing.
+	inner *DB
 
 	mu     sync.Mutex
 	in     *instance // nil once closed, and before the first use if it is lazy
@@ -52,6 +54,7 @@ func Open(o Options) (*DB, error) {
 		}
 	}
 	d.small, d.spare = d.newSmall(), d.newSpare()
+	d.inner = d.newInner()
 	d.lifetime, d.end = context.WithCancelCause(context.Background())
 	return d, nil
 }
@@ -72,7 +75,7 @@ func (d *DB) Close() (err error) {
 	d.in = nil
 	d.end(doriserr.New(doriserr.Stopping, "the query engine is stopping"))
 	d.mu.Unlock()
-	for _, sibling := range []*DB{d.small, d.spare} {
+	for _, sibling := range []*DB{d.small, d.spare, d.inner} {
 		if sibling != nil {
 			err = errors.Join(err, sibling.Close())
 		}

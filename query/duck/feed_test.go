@@ -220,3 +220,33 @@ func TestCodedFeed(t *testing.T) {
 		}
 	}
 }
+
+func TestReadAhead(t *testing.T) {
+	d, _ := open(t)
+	for sql, want := range map[string]int64{
+		"SELECT count(*) FROM (SELECT k, lead(s) OVER () AS s FROM t) WHERE s LIKE '% ' || (k + 1)": 11_999,
+		"SELECT count(*) FROM t a JOIN t b ON a.s = b.s":                                            12_000,
+	} {
+		var f testFeed
+		in := f.input()
+		in.Feed.ReadAhead(d.opts.Logger)
+		if got := single(t, d, &Query{SQL: sql, Tables: []TableInput{in}}); got != want || f.open.Load() != 0 {
+			t.Errorf("%s: got %d, with %d readers left open", sql, got, f.open.Load())
+		}
+	}
+}
+
+func TestFeedMayFilterWithoutAFreeSlot(t *testing.T) {
+	d, _ := open(t, func(o *Options) { o.MaxConcurrent = 1 })
+	f := testFeed{before: func(int) error {
+		rows, ok := d.Passing(t.Context(), "SELECT n FROM u WHERE n % 2500 = 0 ORDER BY n DESC", "u", numberCols, []*block.Block{numbers(1, 3000), numbers(3001, 2000)})
+		_, despiteError := d.Passing(t.Context(), "SELECT error('no') FROM u", "u", numberCols, []*block.Block{numbers(1, 1)})
+		if !ok || despiteError || fmt.Sprint(rows) != "[2500 5000]" {
+			return fmt.Errorf("got %v, %t, %t", rows, ok, despiteError)
+		}
+		return nil
+	}}
+	if got := single(t, d, &Query{SQL: "SELECT count(*) FROM t", Tables: []TableInput{f.input()}}); got != 12_000 {
+		t.Errorf("got %d rows", got)
+	}
+}

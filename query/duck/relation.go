@@ -40,8 +40,6 @@ type File struct {
 	skipped []parquet.RowRange
 	// trace is set by Trace.
 	trace trace
-	// split has the names of the file's columns, if the relation needs one that is split there.
-	split []string
 }
 
 // TableInput is one relation of a query: the rows of Blocks, Rows, Feed and Files
@@ -156,16 +154,14 @@ func (c *conn) createFrom(ctx context.Context, in *TableInput, mayFeed bool) err
 }
 
 // byStoredColumns divides the files into relations whose files can share a scan: they store the
-// same of the paths, and split the same documents alike.
+// same of the paths.
 func (in *TableInput) byStoredColumns(ctx context.Context) (parts []*TableInput, _ error) {
 	for _, f := range in.Files {
 		cols, err := f.asStored(ctx, in.Columns)
 		if err != nil {
 			return nil, err
 		}
-		i := slices.IndexFunc(parts, func(o *TableInput) bool {
-			return value.SameColumns(o.Columns, cols) && slices.Equal(o.Files[0].split, f.split)
-		})
+		i := slices.IndexFunc(parts, func(o *TableInput) bool { return value.SameColumns(o.Columns, cols) })
 		if i < 0 {
 			i = len(parts)
 			parts = append(parts, &TableInput{Name: fmt.Sprintf("%s:files:%d", in.Name, i), Columns: cols})
@@ -217,21 +213,23 @@ func (c *conn) scans(ctx context.Context, in *TableInput) ([]string, error) {
 // the reader converts a column that was widened. virtual are further columns that DuckDB's reader has.
 func scanFiles(cols []value.Column, list []File, rowNumbers bool, virtual ...string) string {
 	var sel, schema strings.Builder
-	stored := newFileColumns(cols, list[0].split)
+	read := slices.DeleteFunc(slices.Clone(cols), hasPath)
 	for i, col := range cols {
 		if i > 0 {
 			sel.WriteString(", ")
 		}
 		switch name := quoteIdent(col.Name); {
-		case isVariant(col):
-			fmt.Fprintf(&sel, "%s AS %s", stored.variant(col), name)
+		case hasPath(col):
+			var documents string
+			read, documents = withDocuments(read, col)
+			fmt.Fprintf(&sel, "variant_at(f.%s, %s) AS %s", quoteIdent(documents), quoteString(string(col.Path)), name)
 		case fileType(col.Type) != col.Type.EngineName():
 			fmt.Fprintf(&sel, "CAST(f.%s AS %s) AS %s", name, col.Type.EngineName(), name)
 		default:
 			fmt.Fprintf(&sel, "f.%s", name)
 		}
 	}
-	for i, col := range stored.read {
+	for i, col := range read {
 		if i > 0 {
 			schema.WriteString(", ")
 		}

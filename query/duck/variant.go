@@ -8,13 +8,11 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math"
-	"slices"
 	"strconv"
 	"unsafe"
 
 	"github.com/duckdb/duckdb-go/v2/mapping"
 
-	"dorisgo/block/parquet"
 	"dorisgo/value"
 	"dorisgo/value/domain"
 )
@@ -52,26 +50,6 @@ func dorisgo_variant_at(info, input, output unsafe.Pointer) {
 		}
 		part := path.In(a[0])
 		return part, part != nil
-	})
-}
-
-// variant_fill(shape, digits, values) is parquet.AppendFilled. The byte 1, which JSON cannot have, separates the values.
-//
-//export dorisgo_variant_fill
-func dorisgo_variant_fill(info, input, output unsafe.Pointer) {
-	var doc []byte
-	var values [][]byte
-	eachBytes(info, input, output, func(a [][]byte) (_ []byte, ok bool) {
-		var micros int64
-		if len(a[1]) > 0 {
-			micros, _ = strconv.ParseInt(string(a[1]), 10, 64) // the engine has printed it
-		}
-		values = slices.AppendSeq(values[:0], bytes.SplitSeq(a[2], []byte{1}))
-		doc, ok = parquet.AppendFilled(doc[:0], a[0], micros, values)
-		if !ok {
-			mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, "the shape of a document does not fit its values")
-		}
-		return doc, ok
 	})
 }
 

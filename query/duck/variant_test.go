@@ -1,12 +1,10 @@
 package duck
 
 import (
-	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"dorisgo/block"
 	"dorisgo/block/blocktest"
@@ -15,7 +13,7 @@ import (
 	"dorisgo/value"
 )
 
-// TestPathsOfFiles reads paths from files that store some of them, are split, or lack the whole column, beside
+// TestPathsOfFiles reads paths from files that store some of them, or lack the whole column, beside
 // hot rows. The answer must be that of the documents.
 func TestPathsOfFiles(t *testing.T) {
 	d, dir := open(t)
@@ -40,7 +38,7 @@ func TestPathsOfFiles(t *testing.T) {
 			b := block.New(value.Types(stored))
 			for range 100 {
 				n++
-				doc := bytes.ReplaceAll(next(), []byte(`"x"`), []byte(time.Unix(n, 0).UTC().Format(`"2006-01-02T15:04:05Z"`)))
+				doc := next()
 				if len(stored) > 1 && b.Col(1).AppendText(doc, &block.ConvertOptions{}) != nil {
 					t.Fatal("not a document")
 				}
@@ -60,7 +58,7 @@ func TestPathsOfFiles(t *testing.T) {
 				continue
 			}
 			f := File{Path: filepath.Join(dir, fmt.Sprint(seed, "-", part))}
-			if _, err := d.codec().Write(t.Context(), f.Path, &rowfile.Spec{Columns: stored, Blocks: rowfile.One(b, nil), Split: r.IntN(2) == 0}); err != nil {
+			if _, err := d.codec().Write(t.Context(), f.Path, &rowfile.Spec{Columns: stored, Blocks: rowfile.One(b, nil)}); err != nil {
 				t.Fatal(err)
 			}
 			switch r.IntN(3) {

@@ -2,6 +2,7 @@ package exec
 
 import (
 	"context"
+	"slices"
 
 	"dorisgo/block"
 	"dorisgo/query/duck"
@@ -36,6 +37,43 @@ func pickWithoutEngine(q *duck.Query, picks []int32) *duck.TableInput {
 		result.Feed.Open = func([]int) duck.UnitReader { return in.Feed.Open(columns) }
 	}
 	return result
+}
+
+// maxSortedRows bounds the rows that are sorted without the engine.
+const maxSortedRows = 4096
+
+// sortWithoutEngine is pickWithoutEngine for the first rows by an integer or a time. Ties keep the order of the scan.
+func sortWithoutEngine(ctx context.Context, q *duck.Query, by *bepb.SortedPicks) (*duck.TableInput, error) {
+	in := pickWithoutEngine(q, by.GetPicks())
+	if in == nil || in.Feed == nil {
+		return in, nil
+	}
+	// The engine gives the units of a longer feed to several threads.
+	typ := in.Columns[by.Key].Type
+	if in.Feed.Rows > maxSortedRows || in.Feed.Units > 2 || typ.Kind > value.BigInt && typ.Kind != value.DateTime {
+		return nil, nil
+	}
+	rows := block.New(q.Types)
+	for b, err := range in.Feed.Blocks(ctx, len(in.Columns)) {
+		if err != nil || rows.Bytes()+b.Bytes() > maxPickedBytes || b.Col(int(by.Key)).NullCount() > 0 {
+			return nil, err
+		}
+		rows.AppendBlock(b)
+	}
+	keys, order := rows.Col(int(by.Key)), rows.SortPermutation(nil)
+	slices.SortStableFunc(order, func(a, b int32) int {
+		if by.Descending {
+			a, b = b, a
+		}
+		return value.Compare(typ, keys.Raw(int(a)), keys.Raw(int(b)))
+	})
+	order = order[min(by.Offset, int64(len(order))):]
+	order = order[:min(by.Limit, int64(len(order)))]
+	in.Feed = nil
+	if len(order) > 0 {
+		in.Blocks = []*block.Block{rows.Gather(order)}
+	}
+	return in, nil
 }
 
 // leaveUnread gives a relation one column of zeros in place of its own. To count rows, the engine would read the first one.

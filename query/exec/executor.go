@@ -245,6 +245,13 @@ func (f *fragment) rows(ctx context.Context, as role, send sender) error {
 		if result := pickWithoutEngine(q, r.PicksWithinDomains); result != nil {
 			return f.sendRelation(ctx, result, f.pins, send)
 		}
+		sorted, err := sortWithoutEngine(ctx, q, r.SortedPicks)
+		if err != nil {
+			return err
+		}
+		if sorted != nil {
+			return f.sendRelation(ctx, sorted, f.pins, send)
+		}
 		q.SQL = cmp.Or(r.SqlWithinDomains, q.SQL)
 		if r.CountsWithinDomains {
 			leaveUnread(&q.Tables[0])

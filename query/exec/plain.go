@@ -15,17 +15,18 @@ import (
 // addPlain adds all rows of some tablets to a relation. It skips nothing and reads nothing from the
 // cache, so that the answers of other scans can be compared with it.
 func (f *fragment) addPlain(ctx context.Context, in *duck.TableInput, tablets pins) (err error) {
+	cache := &tablescan.Cache{Limit: backgroundCacheBytes}
 	for i := 0; i < len(tablets) && err == nil; i++ {
 		if s := tablets[i]; s.NeedsFolding() {
 			err = f.addRuns(ctx, in, s, tablet.WithRows(s.Rowsets))
 		} else {
-			err = f.addWhole(ctx, in, s)
+			err = f.addWhole(ctx, in, s, cache)
 		}
 	}
 	return err
 }
 
-func (f *fragment) addWhole(ctx context.Context, in *duck.TableInput, s *storage.Snapshot) error {
+func (f *fragment) addWhole(ctx context.Context, in *duck.TableInput, s *storage.Snapshot, cache *tablescan.Cache) error {
 	files := s.Files()
 	if len(files) < len(s.Rowsets) {
 		in.Rows = then(in.Rows, f.inlineRows(ctx, s, in.Columns))
@@ -36,11 +37,11 @@ func (f *fragment) addWhole(ctx context.Context, in *duck.TableInput, s *storage
 			f.countInline(rs)
 			continue
 		}
-		if rs.Cold() { // the engine cannot read it
-			scan, err := tablescan.OpenRowsets(ctx, &tablescan.Cache{Limit: backgroundCacheBytes}, []tablescan.Rowset{rs}, tablescan.Request{Columns: in.Columns})
-			if err != nil {
-				return f.blame(f.pins, err)
-			}
+		scan, err := tablescan.OpenRowsets(ctx, cache, []tablescan.Rowset{rs}, tablescan.Request{Columns: in.Columns})
+		if err != nil {
+			return f.blame(f.pins, err)
+		}
+		if rs.Cold() || scan.ReadsSplit() { // the engine cannot read it
 			if err := f.countWhole(ctx, in, s, stored); err != nil {
 				return err
 			}

@@ -1,8 +1,11 @@
 package exec
 
 import (
+	"cmp"
 	"context"
 	"iter"
+	"log/slog"
+	"strings"
 	"time"
 
 	"dorisgo/block"
@@ -45,6 +48,7 @@ const backgroundCacheBytes = 4 << 20
 func (f *fragment) openScan(ctx context.Context, t *bepb.QueryTable, tablets pins) (*tablescan.Scan, error) {
 	cols := schema.FromPB(t.Columns)
 	r := tablescan.Request{Columns: cols, Domain: schema.DomainFromPB(t.Domains, cols), Words: schema.WordsFromPB(t.Words)}
+	r.Prefilter, r.NullTested = f.prefilter(t, cols), t.NullTested
 	for _, p := range t.Patterns {
 		r.Tests = append(r.Tests, tablescan.TextTest{Column: int(p.Column), Passes: func(text []byte) bool {
 			return len(text) > maxMatchedBytes || eval.LikeExactly(p.Like, string(text))
@@ -64,6 +68,28 @@ func (f *fragment) openScan(ctx context.Context, t *bepb.QueryTable, tablets pin
 	scan, err := tablescan.Open(ctx, cache, tablets, r)
 	return scan, f.blame(f.pins, err)
 }
+
+// prefilter has the engine compute that of a relation, if there is one.
+func (f *fragment) prefilter(t *bepb.QueryTable, cols []value.Column) *tablescan.Prefilter {
+	if t.Prefilter == nil || f.Duck == nil {
+		return nil
+	}
+	tested := []value.Column{{Name: "__DORIS_ROW__", Type: value.Type{Kind: value.Int}}}
+	p := &tablescan.Prefilter{}
+	for _, i := range t.Prefilter.Columns {
+		if strings.EqualFold(cols[i].Name, tested[0].Name) {
+			return nil
+		}
+		p.Columns, tested = append(p.Columns, int(i)), append(tested, cols[i])
+	}
+	p.Passing = func(ctx context.Context, rows []*block.Block) ([]int32, bool) {
+		return f.Duck.Passing(ctx, t.Prefilter.Sql, t.Name, tested, rows)
+	}
+	return p
+}
+
+// maxCopiedDocuments bounds the rows with split documents that are copied for a join. More of them are streamed, as files are.
+const maxCopiedDocuments = 32 << 10
 
 // addScan adds the rows of a scan to a relation.
 func (f *fragment) addScan(ctx context.Context, in *duck.TableInput, scan *tablescan.Scan) error {
@@ -91,7 +117,7 @@ func (f *fragment) addScan(ctx context.Context, in *duck.TableInput, scan *table
 	}
 	switch {
 	case len(d.Units) == 0:
-	case q.OrdersJoins() && len(in.Files) == 0 && !d.Cold:
+	case q.OrdersJoins() && len(in.Files) == 0 && !d.Cold && (!d.Split || d.Rows <= maxCopiedDocuments):
 		// These become a table, which has the statistics by which joins are ordered. Cold rows may be more than the disks hold.
 		in.Rows = then(in.Rows, f.feed(scan, d).Blocks(ctx, len(in.Columns)))
 	default:
@@ -170,6 +196,9 @@ const (
 	// batchRows. batchBytes bounds what those units store, since their results are only estimated.
 	batchRows  = 2048
 	batchBytes = 16 << 20
+	// A prefilter is planned for each batch, so its batches have up to prefilterRows. The first singleUnits may satisfy a LIMIT.
+	prefilterRows = 48 << 10
+	singleUnits   = 2
 )
 
 // feed gives the engine the units that it does not read by itself.
@@ -183,12 +212,19 @@ func (f *fragment) feed(scan *tablescan.Scan, d tablescan.Division) *duck.Feed {
 		rows /= 4
 	}
 	batches := batchesOf(d.Units, rows*stored/d.Rows, batchBytes)
-	return &duck.Feed{
+	if d.Split && scan.Prefilter != nil && len(d.Units) > singleUnits {
+		batches = append(batchesOf(d.Units[:singleUnits], 0, 0), batchesOf(d.Units[singleUnits:], prefilterRows, batchBytes)...)
+	}
+	feed := &duck.Feed{
 		Units: len(batches), Rows: d.Rows, RowBytes: d.Rows * widest, Parallel: d.Work > parallelWork, Background: f.request.Background, Remote: d.Cold,
 		Open: func(columns []int) duck.UnitReader {
 			return &batchReader{fragment: f, reader: scan.NewReader(), batches: batches, columns: columns, mayCode: d.Coded}
 		},
 	}
+	if d.Split && feed.Parallel && !feed.Background && !feed.Remote {
+		feed.ReadAhead(cmp.Or(f.Logger, slog.Default()))
+	}
+	return feed
 }
 
 // batch is some units, or one of several parts of a unit whose rows get long defaults.
@@ -227,6 +263,12 @@ type batchReader struct {
 // Read implements duck.UnitReader.
 func (r *batchReader) Read(ctx context.Context, batch int) (*block.Block, error) {
 	b := r.batches[batch]
+	if b.parts == 1 {
+		done, err := r.reader.ReadPassing(ctx, b.units, &r.rows, r.columns)
+		if done || err != nil {
+			return &r.rows, r.fragment.blame(r.fragment.pins, err)
+		}
+	}
 	for i, u := range b.units {
 		into := &r.more
 		if i == 0 {

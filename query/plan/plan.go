@@ -103,6 +103,7 @@ func Make(view func(func(*meta.State)), q *Query) (_ *Plan, err error) {
 	p.Request.Outfile = q.Outfile
 	if root == q.Statement.Whole() {
 		p.Request.PicksWithinDomains = q.Statement.PicksWithinDomain()
+		p.Request.SortedPicks = q.Statement.SortedPicks()
 	}
 	if p.Request.Sql == "" {
 		for _, part := range p.Request.Tables[0].Parts {
@@ -196,6 +197,7 @@ func (r *reader) relation(i int, tablets []*tablet, at int64) *bepb.QueryTable {
 		t.Keys = schema.ToPB(keys)
 	}
 	t.Plain, t.Shortcut, t.Patterns = ref.Plain, ref.Shortcut, ref.Patterns
+	t.Prefilter, t.NullTested = ref.Prefilter, ref.NullTested
 	t.Domains, t.PathTests = ref.PathDomains()
 	for n, c := range ref.Columns {
 		if s, ok := ref.Domain[c]; ok && !ref.Plain {

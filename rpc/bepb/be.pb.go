@@ -4691,7 +4691,11 @@ type QueryTable struct {
 	// Rows that fail one of these need not be read either.
 	Patterns []*ColumnPattern `protobuf:"bytes,13,rep,name=patterns,proto3" json:"patterns,omitempty"`
 	// Nor need those that fail one of these. From feature level 5 on.
-	PathTests     []*PathTest `protobuf:"bytes,20,rep,name=path_tests,json=pathTests,proto3" json:"path_tests,omitempty"`
+	PathTests []*PathTest `protobuf:"bytes,20,rep,name=path_tests,json=pathTests,proto3" json:"path_tests,omitempty"`
+	// Nor those that fail this. It is set only if the relation has a VARIANT that it does not test.
+	Prefilter *Prefilter `protobuf:"bytes,21,opt,name=prefilter,proto3" json:"prefilter,omitempty"`
+	// The statement only asks whether these columns are NULL, so any value may stand for another.
+	NullTested    []int32 `protobuf:"varint,22,rep,packed,name=null_tested,json=nullTested,proto3" json:"null_tested,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4824,6 +4828,74 @@ func (x *QueryTable) GetPathTests() []*PathTest {
 	return nil
 }
 
+func (x *QueryTable) GetPrefilter() *Prefilter {
+	if x != nil {
+		return x.Prefilter
+	}
+	return nil
+}
+
+func (x *QueryTable) GetNullTested() []int32 {
+	if x != nil {
+		return x.NullTested
+	}
+	return nil
+}
+
+// Prefilter has conditions, and perhaps ORDER BY and LIMIT, that a scan may apply before it assembles split documents.
+type Prefilter struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its relation has a column of row numbers and then these columns. It selects the numbers of the rows that the statement may need.
+	Sql           string  `protobuf:"bytes,1,opt,name=sql,proto3" json:"sql,omitempty"`
+	Columns       []int32 `protobuf:"varint,2,rep,packed,name=columns,proto3" json:"columns,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Prefilter) Reset() {
+	*x = Prefilter{}
+	mi := &file_bepb_be_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Prefilter) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Prefilter) ProtoMessage() {}
+
+func (x *Prefilter) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Prefilter.ProtoReflect.Descriptor instead.
+func (*Prefilter) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *Prefilter) GetSql() string {
+	if x != nil {
+		return x.Sql
+	}
+	return ""
+}
+
+func (x *Prefilter) GetColumns() []int32 {
+	if x != nil {
+		return x.Columns
+	}
+	return nil
+}
+
 // PathTest says that a VARIANT, converted to a value.Kind, is one of some values other than NULL.
 type PathTest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4835,7 +4907,7 @@ type PathTest struct {
 
 func (x *PathTest) Reset() {
 	*x = PathTest{}
-	mi := &file_bepb_be_proto_msgTypes[61]
+	mi := &file_bepb_be_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4847,7 +4919,7 @@ func (x *PathTest) String() string {
 func (*PathTest) ProtoMessage() {}
 
 func (x *PathTest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[61]
+	mi := &file_bepb_be_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4860,7 +4932,7 @@ func (x *PathTest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PathTest.ProtoReflect.Descriptor instead.
 func (*PathTest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{61}
+	return file_bepb_be_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *PathTest) GetKind() uint32 {
@@ -4888,7 +4960,7 @@ type ColumnPattern struct {
 
 func (x *ColumnPattern) Reset() {
 	*x = ColumnPattern{}
-	mi := &file_bepb_be_proto_msgTypes[62]
+	mi := &file_bepb_be_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4900,7 +4972,7 @@ func (x *ColumnPattern) String() string {
 func (*ColumnPattern) ProtoMessage() {}
 
 func (x *ColumnPattern) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[62]
+	mi := &file_bepb_be_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4913,7 +4985,7 @@ func (x *ColumnPattern) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnPattern.ProtoReflect.Descriptor instead.
 func (*ColumnPattern) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{62}
+	return file_bepb_be_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ColumnPattern) GetColumn() int32 {
@@ -4946,7 +5018,7 @@ type ViewMatch struct {
 
 func (x *ViewMatch) Reset() {
 	*x = ViewMatch{}
-	mi := &file_bepb_be_proto_msgTypes[63]
+	mi := &file_bepb_be_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4958,7 +5030,7 @@ func (x *ViewMatch) String() string {
 func (*ViewMatch) ProtoMessage() {}
 
 func (x *ViewMatch) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[63]
+	mi := &file_bepb_be_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4971,7 +5043,7 @@ func (x *ViewMatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewMatch.ProtoReflect.Descriptor instead.
 func (*ViewMatch) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{63}
+	return file_bepb_be_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ViewMatch) GetKey() string {
@@ -5014,7 +5086,7 @@ type SqlEdit struct {
 
 func (x *SqlEdit) Reset() {
 	*x = SqlEdit{}
-	mi := &file_bepb_be_proto_msgTypes[64]
+	mi := &file_bepb_be_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5026,7 +5098,7 @@ func (x *SqlEdit) String() string {
 func (*SqlEdit) ProtoMessage() {}
 
 func (x *SqlEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[64]
+	mi := &file_bepb_be_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5039,7 +5111,7 @@ func (x *SqlEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SqlEdit.ProtoReflect.Descriptor instead.
 func (*SqlEdit) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{64}
+	return file_bepb_be_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *SqlEdit) GetPos() int32 {
@@ -5076,7 +5148,7 @@ type ColumnDomain struct {
 
 func (x *ColumnDomain) Reset() {
 	*x = ColumnDomain{}
-	mi := &file_bepb_be_proto_msgTypes[65]
+	mi := &file_bepb_be_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5088,7 +5160,7 @@ func (x *ColumnDomain) String() string {
 func (*ColumnDomain) ProtoMessage() {}
 
 func (x *ColumnDomain) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[65]
+	mi := &file_bepb_be_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5101,7 +5173,7 @@ func (x *ColumnDomain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnDomain.ProtoReflect.Descriptor instead.
 func (*ColumnDomain) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{65}
+	return file_bepb_be_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ColumnDomain) GetColumn() int32 {
@@ -5143,7 +5215,7 @@ type Shortcut struct {
 
 func (x *Shortcut) Reset() {
 	*x = Shortcut{}
-	mi := &file_bepb_be_proto_msgTypes[66]
+	mi := &file_bepb_be_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5155,7 +5227,7 @@ func (x *Shortcut) String() string {
 func (*Shortcut) ProtoMessage() {}
 
 func (x *Shortcut) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[66]
+	mi := &file_bepb_be_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5168,7 +5240,7 @@ func (x *Shortcut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shortcut.ProtoReflect.Descriptor instead.
 func (*Shortcut) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{66}
+	return file_bepb_be_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Shortcut) GetFilter() string {
@@ -5227,7 +5299,7 @@ type FirstRows struct {
 
 func (x *FirstRows) Reset() {
 	*x = FirstRows{}
-	mi := &file_bepb_be_proto_msgTypes[67]
+	mi := &file_bepb_be_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5239,7 +5311,7 @@ func (x *FirstRows) String() string {
 func (*FirstRows) ProtoMessage() {}
 
 func (x *FirstRows) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[67]
+	mi := &file_bepb_be_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5252,7 +5324,7 @@ func (x *FirstRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FirstRows.ProtoReflect.Descriptor instead.
 func (*FirstRows) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{67}
+	return file_bepb_be_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *FirstRows) GetCount() int64 {
@@ -5330,7 +5402,7 @@ type Summary struct {
 
 func (x *Summary) Reset() {
 	*x = Summary{}
-	mi := &file_bepb_be_proto_msgTypes[68]
+	mi := &file_bepb_be_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5342,7 +5414,7 @@ func (x *Summary) String() string {
 func (*Summary) ProtoMessage() {}
 
 func (x *Summary) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[68]
+	mi := &file_bepb_be_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5355,7 +5427,7 @@ func (x *Summary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Summary.ProtoReflect.Descriptor instead.
 func (*Summary) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{68}
+	return file_bepb_be_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Summary) GetKeys() []int32 {
@@ -5413,7 +5485,7 @@ type Extreme struct {
 
 func (x *Extreme) Reset() {
 	*x = Extreme{}
-	mi := &file_bepb_be_proto_msgTypes[69]
+	mi := &file_bepb_be_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5425,7 +5497,7 @@ func (x *Extreme) String() string {
 func (*Extreme) ProtoMessage() {}
 
 func (x *Extreme) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[69]
+	mi := &file_bepb_be_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5438,7 +5510,7 @@ func (x *Extreme) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Extreme.ProtoReflect.Descriptor instead.
 func (*Extreme) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{69}
+	return file_bepb_be_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Extreme) GetResult() int32 {
@@ -5477,7 +5549,7 @@ type WordCondition struct {
 
 func (x *WordCondition) Reset() {
 	*x = WordCondition{}
-	mi := &file_bepb_be_proto_msgTypes[70]
+	mi := &file_bepb_be_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5489,7 +5561,7 @@ func (x *WordCondition) String() string {
 func (*WordCondition) ProtoMessage() {}
 
 func (x *WordCondition) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[70]
+	mi := &file_bepb_be_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5502,7 +5574,7 @@ func (x *WordCondition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WordCondition.ProtoReflect.Descriptor instead.
 func (*WordCondition) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{70}
+	return file_bepb_be_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *WordCondition) GetColumn() int32 {
@@ -5561,7 +5633,7 @@ type TextSearch struct {
 
 func (x *TextSearch) Reset() {
 	*x = TextSearch{}
-	mi := &file_bepb_be_proto_msgTypes[71]
+	mi := &file_bepb_be_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5573,7 +5645,7 @@ func (x *TextSearch) String() string {
 func (*TextSearch) ProtoMessage() {}
 
 func (x *TextSearch) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[71]
+	mi := &file_bepb_be_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5586,7 +5658,7 @@ func (x *TextSearch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TextSearch.ProtoReflect.Descriptor instead.
 func (*TextSearch) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{71}
+	return file_bepb_be_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *TextSearch) GetAnalyzer() string {
@@ -5636,7 +5708,7 @@ type SharedQuery struct {
 
 func (x *SharedQuery) Reset() {
 	*x = SharedQuery{}
-	mi := &file_bepb_be_proto_msgTypes[72]
+	mi := &file_bepb_be_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5648,7 +5720,7 @@ func (x *SharedQuery) String() string {
 func (*SharedQuery) ProtoMessage() {}
 
 func (x *SharedQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[72]
+	mi := &file_bepb_be_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5661,7 +5733,7 @@ func (x *SharedQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedQuery.ProtoReflect.Descriptor instead.
 func (*SharedQuery) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{72}
+	return file_bepb_be_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *SharedQuery) GetName() string {
@@ -5688,7 +5760,7 @@ type QueryPart struct {
 
 func (x *QueryPart) Reset() {
 	*x = QueryPart{}
-	mi := &file_bepb_be_proto_msgTypes[73]
+	mi := &file_bepb_be_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5700,7 +5772,7 @@ func (x *QueryPart) String() string {
 func (*QueryPart) ProtoMessage() {}
 
 func (x *QueryPart) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[73]
+	mi := &file_bepb_be_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5713,7 +5785,7 @@ func (x *QueryPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryPart.ProtoReflect.Descriptor instead.
 func (*QueryPart) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{73}
+	return file_bepb_be_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *QueryPart) GetBackendId() int64 {
@@ -5771,14 +5843,15 @@ type QueryRequest struct {
 	// counts_within_domains says that sql_within_domains names no column, and so needs only the number of rows.
 	CountsWithinDomains bool `protobuf:"varint,23,opt,name=counts_within_domains,json=countsWithinDomains,proto3" json:"counts_within_domains,omitempty"`
 	// background says that no client waits for the query, so that it leaves the processors to others.
-	Background    bool `protobuf:"varint,30,opt,name=background,proto3" json:"background,omitempty"`
+	Background    bool         `protobuf:"varint,30,opt,name=background,proto3" json:"background,omitempty"`
+	SortedPicks   *SortedPicks `protobuf:"bytes,24,opt,name=sorted_picks,json=sortedPicks,proto3" json:"sorted_picks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *QueryRequest) Reset() {
 	*x = QueryRequest{}
-	mi := &file_bepb_be_proto_msgTypes[74]
+	mi := &file_bepb_be_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5790,7 +5863,7 @@ func (x *QueryRequest) String() string {
 func (*QueryRequest) ProtoMessage() {}
 
 func (x *QueryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[74]
+	mi := &file_bepb_be_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5803,7 +5876,7 @@ func (x *QueryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryRequest.ProtoReflect.Descriptor instead.
 func (*QueryRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{74}
+	return file_bepb_be_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *QueryRequest) GetQueryId() string {
@@ -5953,6 +6026,91 @@ func (x *QueryRequest) GetBackground() bool {
 	return false
 }
 
+func (x *QueryRequest) GetSortedPicks() *SortedPicks {
+	if x != nil {
+		return x.SortedPicks
+	}
+	return nil
+}
+
+// SortedPicks is QueryRequest.picks_within_domains for a statement that also has a LIMIT, and an ORDER BY of one column.
+type SortedPicks struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Picks []int32                `protobuf:"varint,1,rep,packed,name=picks,proto3" json:"picks,omitempty"`
+	// The place of that column among the picks.
+	Key           int32 `protobuf:"varint,2,opt,name=key,proto3" json:"key,omitempty"`
+	Descending    bool  `protobuf:"varint,3,opt,name=descending,proto3" json:"descending,omitempty"`
+	Limit         int64 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
+	Offset        int64 `protobuf:"varint,5,opt,name=offset,proto3" json:"offset,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SortedPicks) Reset() {
+	*x = SortedPicks{}
+	mi := &file_bepb_be_proto_msgTypes[76]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SortedPicks) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SortedPicks) ProtoMessage() {}
+
+func (x *SortedPicks) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[76]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SortedPicks.ProtoReflect.Descriptor instead.
+func (*SortedPicks) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{76}
+}
+
+func (x *SortedPicks) GetPicks() []int32 {
+	if x != nil {
+		return x.Picks
+	}
+	return nil
+}
+
+func (x *SortedPicks) GetKey() int32 {
+	if x != nil {
+		return x.Key
+	}
+	return 0
+}
+
+func (x *SortedPicks) GetDescending() bool {
+	if x != nil {
+		return x.Descending
+	}
+	return false
+}
+
+func (x *SortedPicks) GetLimit() int64 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+func (x *SortedPicks) GetOffset() int64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
 // FileScan is a call of local() or s3().
 type FileScan struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -5972,7 +6130,7 @@ type FileScan struct {
 
 func (x *FileScan) Reset() {
 	*x = FileScan{}
-	mi := &file_bepb_be_proto_msgTypes[75]
+	mi := &file_bepb_be_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5984,7 +6142,7 @@ func (x *FileScan) String() string {
 func (*FileScan) ProtoMessage() {}
 
 func (x *FileScan) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[75]
+	mi := &file_bepb_be_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5997,7 +6155,7 @@ func (x *FileScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileScan.ProtoReflect.Descriptor instead.
 func (*FileScan) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{75}
+	return file_bepb_be_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *FileScan) GetFunction() string {
@@ -6061,7 +6219,7 @@ type Outfile struct {
 
 func (x *Outfile) Reset() {
 	*x = Outfile{}
-	mi := &file_bepb_be_proto_msgTypes[76]
+	mi := &file_bepb_be_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6073,7 +6231,7 @@ func (x *Outfile) String() string {
 func (*Outfile) ProtoMessage() {}
 
 func (x *Outfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[76]
+	mi := &file_bepb_be_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6086,7 +6244,7 @@ func (x *Outfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outfile.ProtoReflect.Descriptor instead.
 func (*Outfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{76}
+	return file_bepb_be_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Outfile) GetUri() string {
@@ -6146,7 +6304,7 @@ type QueryChunk struct {
 
 func (x *QueryChunk) Reset() {
 	*x = QueryChunk{}
-	mi := &file_bepb_be_proto_msgTypes[77]
+	mi := &file_bepb_be_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6158,7 +6316,7 @@ func (x *QueryChunk) String() string {
 func (*QueryChunk) ProtoMessage() {}
 
 func (x *QueryChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[77]
+	mi := &file_bepb_be_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6171,7 +6329,7 @@ func (x *QueryChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryChunk.ProtoReflect.Descriptor instead.
 func (*QueryChunk) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{77}
+	return file_bepb_be_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *QueryChunk) GetColumns() []*ColumnDesc {
@@ -6239,7 +6397,7 @@ type FragmentProfile struct {
 
 func (x *FragmentProfile) Reset() {
 	*x = FragmentProfile{}
-	mi := &file_bepb_be_proto_msgTypes[78]
+	mi := &file_bepb_be_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6251,7 +6409,7 @@ func (x *FragmentProfile) String() string {
 func (*FragmentProfile) ProtoMessage() {}
 
 func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[78]
+	mi := &file_bepb_be_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6264,7 +6422,7 @@ func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FragmentProfile.ProtoReflect.Descriptor instead.
 func (*FragmentProfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{78}
+	return file_bepb_be_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *FragmentProfile) GetFragment() int32 {
@@ -6427,7 +6585,7 @@ type SealRequest struct {
 
 func (x *SealRequest) Reset() {
 	*x = SealRequest{}
-	mi := &file_bepb_be_proto_msgTypes[79]
+	mi := &file_bepb_be_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6439,7 +6597,7 @@ func (x *SealRequest) String() string {
 func (*SealRequest) ProtoMessage() {}
 
 func (x *SealRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[79]
+	mi := &file_bepb_be_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6452,7 +6610,7 @@ func (x *SealRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealRequest.ProtoReflect.Descriptor instead.
 func (*SealRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{79}
+	return file_bepb_be_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *SealRequest) GetTableId() int64 {
@@ -6484,7 +6642,7 @@ type SealReply struct {
 
 func (x *SealReply) Reset() {
 	*x = SealReply{}
-	mi := &file_bepb_be_proto_msgTypes[80]
+	mi := &file_bepb_be_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6496,7 +6654,7 @@ func (x *SealReply) String() string {
 func (*SealReply) ProtoMessage() {}
 
 func (x *SealReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[80]
+	mi := &file_bepb_be_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6509,7 +6667,7 @@ func (x *SealReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealReply.ProtoReflect.Descriptor instead.
 func (*SealReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{80}
+	return file_bepb_be_proto_rawDescGZIP(), []int{82}
 }
 
 type AwaitCatalogRequest struct {
@@ -6521,7 +6679,7 @@ type AwaitCatalogRequest struct {
 
 func (x *AwaitCatalogRequest) Reset() {
 	*x = AwaitCatalogRequest{}
-	mi := &file_bepb_be_proto_msgTypes[81]
+	mi := &file_bepb_be_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6533,7 +6691,7 @@ func (x *AwaitCatalogRequest) String() string {
 func (*AwaitCatalogRequest) ProtoMessage() {}
 
 func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[81]
+	mi := &file_bepb_be_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6546,7 +6704,7 @@ func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogRequest.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{81}
+	return file_bepb_be_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *AwaitCatalogRequest) GetIndex() uint64 {
@@ -6564,7 +6722,7 @@ type AwaitCatalogReply struct {
 
 func (x *AwaitCatalogReply) Reset() {
 	*x = AwaitCatalogReply{}
-	mi := &file_bepb_be_proto_msgTypes[82]
+	mi := &file_bepb_be_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6576,7 +6734,7 @@ func (x *AwaitCatalogReply) String() string {
 func (*AwaitCatalogReply) ProtoMessage() {}
 
 func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[82]
+	mi := &file_bepb_be_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6589,7 +6747,7 @@ func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogReply.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{82}
+	return file_bepb_be_proto_rawDescGZIP(), []int{84}
 }
 
 type StatusRequest struct {
@@ -6604,7 +6762,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_bepb_be_proto_msgTypes[83]
+	mi := &file_bepb_be_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6616,7 +6774,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[83]
+	mi := &file_bepb_be_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6629,7 +6787,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{83}
+	return file_bepb_be_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *StatusRequest) GetTableIds() []int64 {
@@ -6666,7 +6824,7 @@ type Vitals struct {
 
 func (x *Vitals) Reset() {
 	*x = Vitals{}
-	mi := &file_bepb_be_proto_msgTypes[84]
+	mi := &file_bepb_be_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6678,7 +6836,7 @@ func (x *Vitals) String() string {
 func (*Vitals) ProtoMessage() {}
 
 func (x *Vitals) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[84]
+	mi := &file_bepb_be_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6691,7 +6849,7 @@ func (x *Vitals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Vitals.ProtoReflect.Descriptor instead.
 func (*Vitals) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{84}
+	return file_bepb_be_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Vitals) GetPeers() map[int64]*Probe {
@@ -6747,7 +6905,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_bepb_be_proto_msgTypes[85]
+	mi := &file_bepb_be_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6759,7 +6917,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[85]
+	mi := &file_bepb_be_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6772,7 +6930,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{85}
+	return file_bepb_be_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Probe) GetSilent() bool {
@@ -6807,7 +6965,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_bepb_be_proto_msgTypes[86]
+	mi := &file_bepb_be_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6819,7 +6977,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[86]
+	mi := &file_bepb_be_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6832,7 +6990,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{86}
+	return file_bepb_be_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *StatusReply) GetWals() map[int64]int64 {
@@ -6885,7 +7043,7 @@ type TableActivity struct {
 
 func (x *TableActivity) Reset() {
 	*x = TableActivity{}
-	mi := &file_bepb_be_proto_msgTypes[87]
+	mi := &file_bepb_be_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6897,7 +7055,7 @@ func (x *TableActivity) String() string {
 func (*TableActivity) ProtoMessage() {}
 
 func (x *TableActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[87]
+	mi := &file_bepb_be_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6910,7 +7068,7 @@ func (x *TableActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableActivity.ProtoReflect.Descriptor instead.
 func (*TableActivity) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{87}
+	return file_bepb_be_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *TableActivity) GetTableId() int64 {
@@ -6964,7 +7122,7 @@ type OpenGroup struct {
 
 func (x *OpenGroup) Reset() {
 	*x = OpenGroup{}
-	mi := &file_bepb_be_proto_msgTypes[88]
+	mi := &file_bepb_be_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6976,7 +7134,7 @@ func (x *OpenGroup) String() string {
 func (*OpenGroup) ProtoMessage() {}
 
 func (x *OpenGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[88]
+	mi := &file_bepb_be_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6989,7 +7147,7 @@ func (x *OpenGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenGroup.ProtoReflect.Descriptor instead.
 func (*OpenGroup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{88}
+	return file_bepb_be_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *OpenGroup) GetAsync() bool {
@@ -7054,7 +7212,7 @@ type LoadSecond struct {
 
 func (x *LoadSecond) Reset() {
 	*x = LoadSecond{}
-	mi := &file_bepb_be_proto_msgTypes[89]
+	mi := &file_bepb_be_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7066,7 +7224,7 @@ func (x *LoadSecond) String() string {
 func (*LoadSecond) ProtoMessage() {}
 
 func (x *LoadSecond) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[89]
+	mi := &file_bepb_be_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7079,7 +7237,7 @@ func (x *LoadSecond) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadSecond.ProtoReflect.Descriptor instead.
 func (*LoadSecond) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{89}
+	return file_bepb_be_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *LoadSecond) GetLoads() int64 {
@@ -7119,7 +7277,7 @@ type TrashRequest struct {
 
 func (x *TrashRequest) Reset() {
 	*x = TrashRequest{}
-	mi := &file_bepb_be_proto_msgTypes[90]
+	mi := &file_bepb_be_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7131,7 +7289,7 @@ func (x *TrashRequest) String() string {
 func (*TrashRequest) ProtoMessage() {}
 
 func (x *TrashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[90]
+	mi := &file_bepb_be_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7144,7 +7302,7 @@ func (x *TrashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashRequest.ProtoReflect.Descriptor instead.
 func (*TrashRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{90}
+	return file_bepb_be_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *TrashRequest) GetClean() bool {
@@ -7163,7 +7321,7 @@ type TrashReply struct {
 
 func (x *TrashReply) Reset() {
 	*x = TrashReply{}
-	mi := &file_bepb_be_proto_msgTypes[91]
+	mi := &file_bepb_be_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7175,7 +7333,7 @@ func (x *TrashReply) String() string {
 func (*TrashReply) ProtoMessage() {}
 
 func (x *TrashReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[91]
+	mi := &file_bepb_be_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7188,7 +7346,7 @@ func (x *TrashReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashReply.ProtoReflect.Descriptor instead.
 func (*TrashReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{91}
+	return file_bepb_be_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *TrashReply) GetRoots() []*RootTrash {
@@ -7210,7 +7368,7 @@ type RootTrash struct {
 
 func (x *RootTrash) Reset() {
 	*x = RootTrash{}
-	mi := &file_bepb_be_proto_msgTypes[92]
+	mi := &file_bepb_be_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7222,7 +7380,7 @@ func (x *RootTrash) String() string {
 func (*RootTrash) ProtoMessage() {}
 
 func (x *RootTrash) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[92]
+	mi := &file_bepb_be_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7235,7 +7393,7 @@ func (x *RootTrash) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootTrash.ProtoReflect.Descriptor instead.
 func (*RootTrash) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{92}
+	return file_bepb_be_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *RootTrash) GetPath() string {
@@ -7273,7 +7431,7 @@ type StreamLoadsRequest struct {
 
 func (x *StreamLoadsRequest) Reset() {
 	*x = StreamLoadsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[93]
+	mi := &file_bepb_be_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7285,7 +7443,7 @@ func (x *StreamLoadsRequest) String() string {
 func (*StreamLoadsRequest) ProtoMessage() {}
 
 func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[93]
+	mi := &file_bepb_be_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7298,7 +7456,7 @@ func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsRequest.ProtoReflect.Descriptor instead.
 func (*StreamLoadsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{93}
+	return file_bepb_be_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *StreamLoadsRequest) GetDb() string {
@@ -7331,7 +7489,7 @@ type StreamLoadsReply struct {
 
 func (x *StreamLoadsReply) Reset() {
 	*x = StreamLoadsReply{}
-	mi := &file_bepb_be_proto_msgTypes[94]
+	mi := &file_bepb_be_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7343,7 +7501,7 @@ func (x *StreamLoadsReply) String() string {
 func (*StreamLoadsReply) ProtoMessage() {}
 
 func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[94]
+	mi := &file_bepb_be_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7356,7 +7514,7 @@ func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsReply.ProtoReflect.Descriptor instead.
 func (*StreamLoadsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{94}
+	return file_bepb_be_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *StreamLoadsReply) GetRecords() []*StreamLoadRecord {
@@ -7394,7 +7552,7 @@ type StreamLoadRecord struct {
 
 func (x *StreamLoadRecord) Reset() {
 	*x = StreamLoadRecord{}
-	mi := &file_bepb_be_proto_msgTypes[95]
+	mi := &file_bepb_be_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7406,7 +7564,7 @@ func (x *StreamLoadRecord) String() string {
 func (*StreamLoadRecord) ProtoMessage() {}
 
 func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[95]
+	mi := &file_bepb_be_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7419,7 +7577,7 @@ func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadRecord.ProtoReflect.Descriptor instead.
 func (*StreamLoadRecord) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{95}
+	return file_bepb_be_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *StreamLoadRecord) GetLabel() string {
@@ -7562,7 +7720,7 @@ type MeasureTabletRequest struct {
 
 func (x *MeasureTabletRequest) Reset() {
 	*x = MeasureTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[96]
+	mi := &file_bepb_be_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7574,7 +7732,7 @@ func (x *MeasureTabletRequest) String() string {
 func (*MeasureTabletRequest) ProtoMessage() {}
 
 func (x *MeasureTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[96]
+	mi := &file_bepb_be_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7587,7 +7745,7 @@ func (x *MeasureTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeasureTabletRequest.ProtoReflect.Descriptor instead.
 func (*MeasureTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{96}
+	return file_bepb_be_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *MeasureTabletRequest) GetPartitionId() int64 {
@@ -7633,7 +7791,7 @@ type MeasureTabletReply struct {
 
 func (x *MeasureTabletReply) Reset() {
 	*x = MeasureTabletReply{}
-	mi := &file_bepb_be_proto_msgTypes[97]
+	mi := &file_bepb_be_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7645,7 +7803,7 @@ func (x *MeasureTabletReply) String() string {
 func (*MeasureTabletReply) ProtoMessage() {}
 
 func (x *MeasureTabletReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[97]
+	mi := &file_bepb_be_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7658,7 +7816,7 @@ func (x *MeasureTabletReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeasureTabletReply.ProtoReflect.Descriptor instead.
 func (*MeasureTabletReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{97}
+	return file_bepb_be_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *MeasureTabletReply) GetBytes() int64 {
@@ -8105,7 +8263,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\n" +
 	"LookupRows\x12\x16\n" +
 	"\x06blocks\x18\x01 \x01(\fR\x06blocks\x12\x1b\n" +
-	"\ttoo_large\x18\x02 \x01(\bR\btooLarge\"\xee\x04\n" +
+	"\ttoo_large\x18\x02 \x01(\bR\btooLarge\"\xc6\x05\n" +
 	"\n" +
 	"QueryTable\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
@@ -8123,7 +8281,13 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x04view\x18\f \x01(\v2\x17.dorisgo.bepb.ViewMatchR\x04view\x127\n" +
 	"\bpatterns\x18\r \x03(\v2\x1b.dorisgo.bepb.ColumnPatternR\bpatterns\x125\n" +
 	"\n" +
-	"path_tests\x18\x14 \x03(\v2\x16.dorisgo.bepb.PathTestR\tpathTestsJ\x04\b\x05\x10\x06\"R\n" +
+	"path_tests\x18\x14 \x03(\v2\x16.dorisgo.bepb.PathTestR\tpathTests\x125\n" +
+	"\tprefilter\x18\x15 \x01(\v2\x17.dorisgo.bepb.PrefilterR\tprefilter\x12\x1f\n" +
+	"\vnull_tested\x18\x16 \x03(\x05R\n" +
+	"nullTestedJ\x04\b\x05\x10\x06\"7\n" +
+	"\tPrefilter\x12\x10\n" +
+	"\x03sql\x18\x01 \x01(\tR\x03sql\x12\x18\n" +
+	"\acolumns\x18\x02 \x03(\x05R\acolumns\"R\n" +
 	"\bPathTest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x122\n" +
 	"\x06values\x18\x02 \x01(\v2\x1a.dorisgo.bepb.ColumnDomainR\x06values\";\n" +
@@ -8196,7 +8360,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\tQueryPart\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x01 \x01(\x03R\tbackendId\x120\n" +
-	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\xf6\x05\n" +
+	"\x05query\x18\x02 \x01(\v2\x1a.dorisgo.bepb.QueryRequestR\x05query\"\xb4\x06\n" +
 	"\fQueryRequest\x12\x19\n" +
 	"\bquery_id\x18\x01 \x01(\tR\aqueryId\x121\n" +
 	"\x06shared\x18\v \x03(\v2\x19.dorisgo.bepb.SharedQueryR\x06shared\x12\x12\n" +
@@ -8220,7 +8384,16 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x15counts_within_domains\x18\x17 \x01(\bR\x13countsWithinDomains\x12\x1e\n" +
 	"\n" +
 	"background\x18\x1e \x01(\bR\n" +
-	"background\"\xa8\x02\n" +
+	"background\x12<\n" +
+	"\fsorted_picks\x18\x18 \x01(\v2\x19.dorisgo.bepb.SortedPicksR\vsortedPicks\"\x83\x01\n" +
+	"\vSortedPicks\x12\x14\n" +
+	"\x05picks\x18\x01 \x03(\x05R\x05picks\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\x05R\x03key\x12\x1e\n" +
+	"\n" +
+	"descending\x18\x03 \x01(\bR\n" +
+	"descending\x12\x14\n" +
+	"\x05limit\x18\x04 \x01(\x03R\x05limit\x12\x16\n" +
+	"\x06offset\x18\x05 \x01(\x03R\x06offset\"\xa8\x02\n" +
 	"\bFileScan\x12\x1a\n" +
 	"\bfunction\x18\x01 \x01(\tR\bfunction\x12F\n" +
 	"\n" +
@@ -8446,7 +8619,7 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 }
 
 var file_bepb_be_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 108)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 110)
 var file_bepb_be_proto_goTypes = []any{
 	(SalvageRequest_Step)(0),       // 0: dorisgo.bepb.SalvageRequest.Step
 	(*LoadItem)(nil),               // 1: dorisgo.bepb.LoadItem
@@ -8510,70 +8683,72 @@ var file_bepb_be_proto_goTypes = []any{
 	(*LookupReply)(nil),            // 59: dorisgo.bepb.LookupReply
 	(*LookupRows)(nil),             // 60: dorisgo.bepb.LookupRows
 	(*QueryTable)(nil),             // 61: dorisgo.bepb.QueryTable
-	(*PathTest)(nil),               // 62: dorisgo.bepb.PathTest
-	(*ColumnPattern)(nil),          // 63: dorisgo.bepb.ColumnPattern
-	(*ViewMatch)(nil),              // 64: dorisgo.bepb.ViewMatch
-	(*SqlEdit)(nil),                // 65: dorisgo.bepb.SqlEdit
-	(*ColumnDomain)(nil),           // 66: dorisgo.bepb.ColumnDomain
-	(*Shortcut)(nil),               // 67: dorisgo.bepb.Shortcut
-	(*FirstRows)(nil),              // 68: dorisgo.bepb.FirstRows
-	(*Summary)(nil),                // 69: dorisgo.bepb.Summary
-	(*Extreme)(nil),                // 70: dorisgo.bepb.Extreme
-	(*WordCondition)(nil),          // 71: dorisgo.bepb.WordCondition
-	(*TextSearch)(nil),             // 72: dorisgo.bepb.TextSearch
-	(*SharedQuery)(nil),            // 73: dorisgo.bepb.SharedQuery
-	(*QueryPart)(nil),              // 74: dorisgo.bepb.QueryPart
-	(*QueryRequest)(nil),           // 75: dorisgo.bepb.QueryRequest
-	(*FileScan)(nil),               // 76: dorisgo.bepb.FileScan
-	(*Outfile)(nil),                // 77: dorisgo.bepb.Outfile
-	(*QueryChunk)(nil),             // 78: dorisgo.bepb.QueryChunk
-	(*FragmentProfile)(nil),        // 79: dorisgo.bepb.FragmentProfile
-	(*SealRequest)(nil),            // 80: dorisgo.bepb.SealRequest
-	(*SealReply)(nil),              // 81: dorisgo.bepb.SealReply
-	(*AwaitCatalogRequest)(nil),    // 82: dorisgo.bepb.AwaitCatalogRequest
-	(*AwaitCatalogReply)(nil),      // 83: dorisgo.bepb.AwaitCatalogReply
-	(*StatusRequest)(nil),          // 84: dorisgo.bepb.StatusRequest
-	(*Vitals)(nil),                 // 85: dorisgo.bepb.Vitals
-	(*Probe)(nil),                  // 86: dorisgo.bepb.Probe
-	(*StatusReply)(nil),            // 87: dorisgo.bepb.StatusReply
-	(*TableActivity)(nil),          // 88: dorisgo.bepb.TableActivity
-	(*OpenGroup)(nil),              // 89: dorisgo.bepb.OpenGroup
-	(*LoadSecond)(nil),             // 90: dorisgo.bepb.LoadSecond
-	(*TrashRequest)(nil),           // 91: dorisgo.bepb.TrashRequest
-	(*TrashReply)(nil),             // 92: dorisgo.bepb.TrashReply
-	(*RootTrash)(nil),              // 93: dorisgo.bepb.RootTrash
-	(*StreamLoadsRequest)(nil),     // 94: dorisgo.bepb.StreamLoadsRequest
-	(*StreamLoadsReply)(nil),       // 95: dorisgo.bepb.StreamLoadsReply
-	(*StreamLoadRecord)(nil),       // 96: dorisgo.bepb.StreamLoadRecord
-	(*MeasureTabletRequest)(nil),   // 97: dorisgo.bepb.MeasureTabletRequest
-	(*MeasureTabletReply)(nil),     // 98: dorisgo.bepb.MeasureTabletReply
-	nil,                            // 99: dorisgo.bepb.LoadDataHead.HeadersEntry
-	nil,                            // 100: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 101: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 102: dorisgo.bepb.PinFilesRequest.KnownEntry
-	nil,                            // 103: dorisgo.bepb.FileScan.PropertiesEntry
-	nil,                            // 104: dorisgo.bepb.Outfile.PropertiesEntry
-	nil,                            // 105: dorisgo.bepb.Vitals.PeersEntry
-	nil,                            // 106: dorisgo.bepb.Vitals.FrontendsEntry
-	nil,                            // 107: dorisgo.bepb.Vitals.DisksEntry
-	nil,                            // 108: dorisgo.bepb.StatusReply.WalsEntry
-	(*RepositoryRequest)(nil),      // 109: dorisgo.bepb.RepositoryRequest
-	(*SaveTabletsRequest)(nil),     // 110: dorisgo.bepb.SaveTabletsRequest
-	(*RestoreTabletRequest)(nil),   // 111: dorisgo.bepb.RestoreTabletRequest
-	(*RenewFilesRequest)(nil),      // 112: dorisgo.bepb.RenewFilesRequest
-	(*CheckJobRequest)(nil),        // 113: dorisgo.bepb.CheckJobRequest
-	(*RoutineJob)(nil),             // 114: dorisgo.bepb.RoutineJob
-	(*CoolTabletRequest)(nil),      // 115: dorisgo.bepb.CoolTabletRequest
-	(*ResourceRequest)(nil),        // 116: dorisgo.bepb.ResourceRequest
-	(*RepositoryReply)(nil),        // 117: dorisgo.bepb.RepositoryReply
-	(*SavedTablet)(nil),            // 118: dorisgo.bepb.SavedTablet
-	(*RestoreTabletReply)(nil),     // 119: dorisgo.bepb.RestoreTabletReply
-	(*PinFilesReply)(nil),          // 120: dorisgo.bepb.PinFilesReply
-	(*RenewFilesReply)(nil),        // 121: dorisgo.bepb.RenewFilesReply
-	(*KafkaTopic)(nil),             // 122: dorisgo.bepb.KafkaTopic
-	(*TaskReport)(nil),             // 123: dorisgo.bepb.TaskReport
-	(*CoolTabletReply)(nil),        // 124: dorisgo.bepb.CoolTabletReply
-	(*ResourceReply)(nil),          // 125: dorisgo.bepb.ResourceReply
+	(*Prefilter)(nil),              // 62: dorisgo.bepb.Prefilter
+	(*PathTest)(nil),               // 63: dorisgo.bepb.PathTest
+	(*ColumnPattern)(nil),          // 64: dorisgo.bepb.ColumnPattern
+	(*ViewMatch)(nil),              // 65: dorisgo.bepb.ViewMatch
+	(*SqlEdit)(nil),                // 66: dorisgo.bepb.SqlEdit
+	(*ColumnDomain)(nil),           // 67: dorisgo.bepb.ColumnDomain
+	(*Shortcut)(nil),               // 68: dorisgo.bepb.Shortcut
+	(*FirstRows)(nil),              // 69: dorisgo.bepb.FirstRows
+	(*Summary)(nil),                // 70: dorisgo.bepb.Summary
+	(*Extreme)(nil),                // 71: dorisgo.bepb.Extreme
+	(*WordCondition)(nil),          // 72: dorisgo.bepb.WordCondition
+	(*TextSearch)(nil),             // 73: dorisgo.bepb.TextSearch
+	(*SharedQuery)(nil),            // 74: dorisgo.bepb.SharedQuery
+	(*QueryPart)(nil),              // 75: dorisgo.bepb.QueryPart
+	(*QueryRequest)(nil),           // 76: dorisgo.bepb.QueryRequest
+	(*SortedPicks)(nil),            // 77: dorisgo.bepb.SortedPicks
+	(*FileScan)(nil),               // 78: dorisgo.bepb.FileScan
+	(*Outfile)(nil),                // 79: dorisgo.bepb.Outfile
+	(*QueryChunk)(nil),             // 80: dorisgo.bepb.QueryChunk
+	(*FragmentProfile)(nil),        // 81: dorisgo.bepb.FragmentProfile
+	(*SealRequest)(nil),            // 82: dorisgo.bepb.SealRequest
+	(*SealReply)(nil),              // 83: dorisgo.bepb.SealReply
+	(*AwaitCatalogRequest)(nil),    // 84: dorisgo.bepb.AwaitCatalogRequest
+	(*AwaitCatalogReply)(nil),      // 85: dorisgo.bepb.AwaitCatalogReply
+	(*StatusRequest)(nil),          // 86: dorisgo.bepb.StatusRequest
+	(*Vitals)(nil),                 // 87: dorisgo.bepb.Vitals
+	(*Probe)(nil),                  // 88: dorisgo.bepb.Probe
+	(*StatusReply)(nil),            // 89: dorisgo.bepb.StatusReply
+	(*TableActivity)(nil),          // 90: dorisgo.bepb.TableActivity
+	(*OpenGroup)(nil),              // 91: dorisgo.bepb.OpenGroup
+	(*LoadSecond)(nil),             // 92: dorisgo.bepb.LoadSecond
+	(*TrashRequest)(nil),           // 93: dorisgo.bepb.TrashRequest
+	(*TrashReply)(nil),             // 94: dorisgo.bepb.TrashReply
+	(*RootTrash)(nil),              // 95: dorisgo.bepb.RootTrash
+	(*StreamLoadsRequest)(nil),     // 96: dorisgo.bepb.StreamLoadsRequest
+	(*StreamLoadsReply)(nil),       // 97: dorisgo.bepb.StreamLoadsReply
+	(*StreamLoadRecord)(nil),       // 98: dorisgo.bepb.StreamLoadRecord
+	(*MeasureTabletRequest)(nil),   // 99: dorisgo.bepb.MeasureTabletRequest
+	(*MeasureTabletReply)(nil),     // 100: dorisgo.bepb.MeasureTabletReply
+	nil,                            // 101: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 102: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 103: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 104: dorisgo.bepb.PinFilesRequest.KnownEntry
+	nil,                            // 105: dorisgo.bepb.FileScan.PropertiesEntry
+	nil,                            // 106: dorisgo.bepb.Outfile.PropertiesEntry
+	nil,                            // 107: dorisgo.bepb.Vitals.PeersEntry
+	nil,                            // 108: dorisgo.bepb.Vitals.FrontendsEntry
+	nil,                            // 109: dorisgo.bepb.Vitals.DisksEntry
+	nil,                            // 110: dorisgo.bepb.StatusReply.WalsEntry
+	(*RepositoryRequest)(nil),      // 111: dorisgo.bepb.RepositoryRequest
+	(*SaveTabletsRequest)(nil),     // 112: dorisgo.bepb.SaveTabletsRequest
+	(*RestoreTabletRequest)(nil),   // 113: dorisgo.bepb.RestoreTabletRequest
+	(*RenewFilesRequest)(nil),      // 114: dorisgo.bepb.RenewFilesRequest
+	(*CheckJobRequest)(nil),        // 115: dorisgo.bepb.CheckJobRequest
+	(*RoutineJob)(nil),             // 116: dorisgo.bepb.RoutineJob
+	(*CoolTabletRequest)(nil),      // 117: dorisgo.bepb.CoolTabletRequest
+	(*ResourceRequest)(nil),        // 118: dorisgo.bepb.ResourceRequest
+	(*RepositoryReply)(nil),        // 119: dorisgo.bepb.RepositoryReply
+	(*SavedTablet)(nil),            // 120: dorisgo.bepb.SavedTablet
+	(*RestoreTabletReply)(nil),     // 121: dorisgo.bepb.RestoreTabletReply
+	(*PinFilesReply)(nil),          // 122: dorisgo.bepb.PinFilesReply
+	(*RenewFilesReply)(nil),        // 123: dorisgo.bepb.RenewFilesReply
+	(*KafkaTopic)(nil),             // 124: dorisgo.bepb.KafkaTopic
+	(*TaskReport)(nil),             // 125: dorisgo.bepb.TaskReport
+	(*CoolTabletReply)(nil),        // 126: dorisgo.bepb.CoolTabletReply
+	(*ResourceReply)(nil),          // 127: dorisgo.bepb.ResourceReply
 }
 var file_bepb_be_proto_depIdxs = []int32{
 	19,  // 0: dorisgo.bepb.LoadItem.partial:type_name -> dorisgo.bepb.PartialUpdate
@@ -8581,17 +8756,17 @@ var file_bepb_be_proto_depIdxs = []int32{
 	2,   // 2: dorisgo.bepb.LoadItem.overwrite:type_name -> dorisgo.bepb.Overwrite
 	7,   // 3: dorisgo.bepb.GroupsReply.groups:type_name -> dorisgo.bepb.GroupProgress
 	9,   // 4: dorisgo.bepb.InsertRequest.job:type_name -> dorisgo.bepb.InsertJob
-	75,  // 5: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
+	76,  // 5: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
 	1,   // 6: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
 	4,   // 7: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
 	12,  // 8: dorisgo.bepb.DirectWriteRequest.head:type_name -> dorisgo.bepb.DirectHead
 	15,  // 9: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
-	99,  // 10: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	101, // 10: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
 	17,  // 11: dorisgo.bepb.HasKeysRequest.measure:type_name -> dorisgo.bepb.ColumnDesc
 	17,  // 12: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	18,  // 13: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
 	26,  // 14: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	100, // 15: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	102, // 15: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
 	29,  // 16: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
 	33,  // 17: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
 	31,  // 18: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
@@ -8601,7 +8776,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	27,  // 22: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
 	36,  // 23: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
 	34,  // 24: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	101, // 25: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	103, // 25: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
 	35,  // 26: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
 	26,  // 27: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
 	34,  // 28: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
@@ -8611,7 +8786,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	53,  // 32: dorisgo.bepb.SalvageReply.lost:type_name -> dorisgo.bepb.LostRowset
 	17,  // 33: dorisgo.bepb.PinFilesRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	54,  // 34: dorisgo.bepb.PinFilesRequest.tablets:type_name -> dorisgo.bepb.ScanTablet
-	102, // 35: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
+	104, // 35: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
 	57,  // 36: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
 	17,  // 37: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
 	58,  // 38: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
@@ -8619,113 +8794,115 @@ var file_bepb_be_proto_depIdxs = []int32{
 	60,  // 40: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
 	17,  // 41: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
 	54,  // 42: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
-	74,  // 43: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
+	75,  // 43: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
 	17,  // 44: dorisgo.bepb.QueryTable.keys:type_name -> dorisgo.bepb.ColumnDesc
-	71,  // 45: dorisgo.bepb.QueryTable.words:type_name -> dorisgo.bepb.WordCondition
-	66,  // 46: dorisgo.bepb.QueryTable.domains:type_name -> dorisgo.bepb.ColumnDomain
-	67,  // 47: dorisgo.bepb.QueryTable.shortcut:type_name -> dorisgo.bepb.Shortcut
-	64,  // 48: dorisgo.bepb.QueryTable.view:type_name -> dorisgo.bepb.ViewMatch
-	63,  // 49: dorisgo.bepb.QueryTable.patterns:type_name -> dorisgo.bepb.ColumnPattern
-	62,  // 50: dorisgo.bepb.QueryTable.path_tests:type_name -> dorisgo.bepb.PathTest
-	66,  // 51: dorisgo.bepb.PathTest.values:type_name -> dorisgo.bepb.ColumnDomain
-	66,  // 52: dorisgo.bepb.ViewMatch.times:type_name -> dorisgo.bepb.ColumnDomain
-	65,  // 53: dorisgo.bepb.ViewMatch.edits:type_name -> dorisgo.bepb.SqlEdit
-	68,  // 54: dorisgo.bepb.Shortcut.first:type_name -> dorisgo.bepb.FirstRows
-	69,  // 55: dorisgo.bepb.Shortcut.summary:type_name -> dorisgo.bepb.Summary
-	66,  // 56: dorisgo.bepb.FirstRows.regular:type_name -> dorisgo.bepb.ColumnDomain
-	70,  // 57: dorisgo.bepb.Summary.extremes:type_name -> dorisgo.bepb.Extreme
-	71,  // 58: dorisgo.bepb.WordCondition.operands:type_name -> dorisgo.bepb.WordCondition
-	72,  // 59: dorisgo.bepb.WordCondition.search:type_name -> dorisgo.bepb.TextSearch
-	75,  // 60: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
-	75,  // 61: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
-	73,  // 62: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
-	61,  // 63: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
-	17,  // 64: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
-	76,  // 65: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
-	77,  // 66: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
-	103, // 67: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
-	17,  // 68: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	104, // 69: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
-	17,  // 70: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
-	79,  // 71: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	105, // 72: dorisgo.bepb.Vitals.peers:type_name -> dorisgo.bepb.Vitals.PeersEntry
-	106, // 73: dorisgo.bepb.Vitals.frontends:type_name -> dorisgo.bepb.Vitals.FrontendsEntry
-	107, // 74: dorisgo.bepb.Vitals.disks:type_name -> dorisgo.bepb.Vitals.DisksEntry
-	108, // 75: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	88,  // 76: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
-	90,  // 77: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
-	85,  // 78: dorisgo.bepb.StatusReply.vitals:type_name -> dorisgo.bepb.Vitals
-	89,  // 79: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
-	93,  // 80: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
-	96,  // 81: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	86,  // 82: dorisgo.bepb.Vitals.PeersEntry.value:type_name -> dorisgo.bepb.Probe
-	86,  // 83: dorisgo.bepb.Vitals.FrontendsEntry.value:type_name -> dorisgo.bepb.Probe
-	86,  // 84: dorisgo.bepb.Vitals.DisksEntry.value:type_name -> dorisgo.bepb.Probe
-	24,  // 85: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	75,  // 86: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	84,  // 87: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	5,   // 88: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
-	82,  // 89: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
-	80,  // 90: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
-	39,  // 91: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	41,  // 92: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	45,  // 93: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	20,  // 94: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
-	22,  // 95: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
-	47,  // 96: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
-	97,  // 97: dorisgo.bepb.Backend.MeasureTablet:input_type -> dorisgo.bepb.MeasureTabletRequest
-	49,  // 98: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	51,  // 99: dorisgo.bepb.Backend.Salvage:input_type -> dorisgo.bepb.SalvageRequest
-	28,  // 100: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	109, // 101: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
-	110, // 102: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
-	111, // 103: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
-	91,  // 104: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
-	94,  // 105: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	8,   // 106: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	14,  // 107: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	11,  // 108: dorisgo.bepb.Backend.DirectWrite:input_type -> dorisgo.bepb.DirectWriteRequest
-	55,  // 109: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
-	112, // 110: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
-	113, // 111: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
-	114, // 112: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
-	115, // 113: dorisgo.bepb.Backend.CoolTablet:input_type -> dorisgo.bepb.CoolTabletRequest
-	116, // 114: dorisgo.bepb.Backend.UseResource:input_type -> dorisgo.bepb.ResourceRequest
-	25,  // 115: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	78,  // 116: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	87,  // 117: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	6,   // 118: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
-	83,  // 119: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
-	81,  // 120: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	40,  // 121: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	42,  // 122: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	46,  // 123: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	21,  // 124: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
-	23,  // 125: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
-	48,  // 126: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
-	98,  // 127: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
-	50,  // 128: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	52,  // 129: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
-	30,  // 130: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	117, // 131: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
-	118, // 132: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
-	119, // 133: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
-	92,  // 134: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
-	95,  // 135: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	10,  // 136: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	16,  // 137: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	13,  // 138: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
-	120, // 139: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
-	121, // 140: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
-	122, // 141: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
-	123, // 142: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
-	124, // 143: dorisgo.bepb.Backend.CoolTablet:output_type -> dorisgo.bepb.CoolTabletReply
-	125, // 144: dorisgo.bepb.Backend.UseResource:output_type -> dorisgo.bepb.ResourceReply
-	115, // [115:145] is the sub-list for method output_type
-	85,  // [85:115] is the sub-list for method input_type
-	85,  // [85:85] is the sub-list for extension type_name
-	85,  // [85:85] is the sub-list for extension extendee
-	0,   // [0:85] is the sub-list for field type_name
+	72,  // 45: dorisgo.bepb.QueryTable.words:type_name -> dorisgo.bepb.WordCondition
+	67,  // 46: dorisgo.bepb.QueryTable.domains:type_name -> dorisgo.bepb.ColumnDomain
+	68,  // 47: dorisgo.bepb.QueryTable.shortcut:type_name -> dorisgo.bepb.Shortcut
+	65,  // 48: dorisgo.bepb.QueryTable.view:type_name -> dorisgo.bepb.ViewMatch
+	64,  // 49: dorisgo.bepb.QueryTable.patterns:type_name -> dorisgo.bepb.ColumnPattern
+	63,  // 50: dorisgo.bepb.QueryTable.path_tests:type_name -> dorisgo.bepb.PathTest
+	62,  // 51: dorisgo.bepb.QueryTable.prefilter:type_name -> dorisgo.bepb.Prefilter
+	67,  // 52: dorisgo.bepb.PathTest.values:type_name -> dorisgo.bepb.ColumnDomain
+	67,  // 53: dorisgo.bepb.ViewMatch.times:type_name -> dorisgo.bepb.ColumnDomain
+	66,  // 54: dorisgo.bepb.ViewMatch.edits:type_name -> dorisgo.bepb.SqlEdit
+	69,  // 55: dorisgo.bepb.Shortcut.first:type_name -> dorisgo.bepb.FirstRows
+	70,  // 56: dorisgo.bepb.Shortcut.summary:type_name -> dorisgo.bepb.Summary
+	67,  // 57: dorisgo.bepb.FirstRows.regular:type_name -> dorisgo.bepb.ColumnDomain
+	71,  // 58: dorisgo.bepb.Summary.extremes:type_name -> dorisgo.bepb.Extreme
+	72,  // 59: dorisgo.bepb.WordCondition.operands:type_name -> dorisgo.bepb.WordCondition
+	73,  // 60: dorisgo.bepb.WordCondition.search:type_name -> dorisgo.bepb.TextSearch
+	76,  // 61: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
+	76,  // 62: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
+	74,  // 63: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
+	61,  // 64: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
+	17,  // 65: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
+	78,  // 66: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
+	79,  // 67: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
+	77,  // 68: dorisgo.bepb.QueryRequest.sorted_picks:type_name -> dorisgo.bepb.SortedPicks
+	105, // 69: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	17,  // 70: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
+	106, // 71: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	17,  // 72: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
+	81,  // 73: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
+	107, // 74: dorisgo.bepb.Vitals.peers:type_name -> dorisgo.bepb.Vitals.PeersEntry
+	108, // 75: dorisgo.bepb.Vitals.frontends:type_name -> dorisgo.bepb.Vitals.FrontendsEntry
+	109, // 76: dorisgo.bepb.Vitals.disks:type_name -> dorisgo.bepb.Vitals.DisksEntry
+	110, // 77: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	90,  // 78: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
+	92,  // 79: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
+	87,  // 80: dorisgo.bepb.StatusReply.vitals:type_name -> dorisgo.bepb.Vitals
+	91,  // 81: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
+	95,  // 82: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
+	98,  // 83: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	88,  // 84: dorisgo.bepb.Vitals.PeersEntry.value:type_name -> dorisgo.bepb.Probe
+	88,  // 85: dorisgo.bepb.Vitals.FrontendsEntry.value:type_name -> dorisgo.bepb.Probe
+	88,  // 86: dorisgo.bepb.Vitals.DisksEntry.value:type_name -> dorisgo.bepb.Probe
+	24,  // 87: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
+	76,  // 88: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	86,  // 89: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	5,   // 90: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
+	84,  // 91: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
+	82,  // 92: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
+	39,  // 93: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	41,  // 94: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	45,  // 95: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	20,  // 96: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
+	22,  // 97: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
+	47,  // 98: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
+	99,  // 99: dorisgo.bepb.Backend.MeasureTablet:input_type -> dorisgo.bepb.MeasureTabletRequest
+	49,  // 100: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	51,  // 101: dorisgo.bepb.Backend.Salvage:input_type -> dorisgo.bepb.SalvageRequest
+	28,  // 102: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	111, // 103: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
+	112, // 104: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
+	113, // 105: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
+	93,  // 106: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
+	96,  // 107: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	8,   // 108: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	14,  // 109: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	11,  // 110: dorisgo.bepb.Backend.DirectWrite:input_type -> dorisgo.bepb.DirectWriteRequest
+	55,  // 111: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
+	114, // 112: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
+	115, // 113: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
+	116, // 114: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
+	117, // 115: dorisgo.bepb.Backend.CoolTablet:input_type -> dorisgo.bepb.CoolTabletRequest
+	118, // 116: dorisgo.bepb.Backend.UseResource:input_type -> dorisgo.bepb.ResourceRequest
+	25,  // 117: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	80,  // 118: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	89,  // 119: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	6,   // 120: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
+	85,  // 121: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	83,  // 122: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	40,  // 123: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	42,  // 124: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	46,  // 125: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	21,  // 126: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
+	23,  // 127: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
+	48,  // 128: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
+	100, // 129: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
+	50,  // 130: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	52,  // 131: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
+	30,  // 132: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	119, // 133: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
+	120, // 134: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
+	121, // 135: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
+	94,  // 136: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
+	97,  // 137: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	10,  // 138: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	16,  // 139: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	13,  // 140: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
+	122, // 141: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
+	123, // 142: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
+	124, // 143: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
+	125, // 144: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
+	126, // 145: dorisgo.bepb.Backend.CoolTablet:output_type -> dorisgo.bepb.CoolTabletReply
+	127, // 146: dorisgo.bepb.Backend.UseResource:output_type -> dorisgo.bepb.ResourceReply
+	117, // [117:147] is the sub-list for method output_type
+	87,  // [87:117] is the sub-list for method input_type
+	87,  // [87:87] is the sub-list for extension type_name
+	87,  // [87:87] is the sub-list for extension extendee
+	0,   // [0:87] is the sub-list for field type_name
 }
 
 func init() { file_bepb_be_proto_init() }
@@ -8738,16 +8915,16 @@ func file_bepb_be_proto_init() {
 	file_bepb_files_proto_init()
 	file_bepb_routine_proto_init()
 	file_bepb_be_proto_msgTypes[16].OneofWrappers = []any{}
-	file_bepb_be_proto_msgTypes[66].OneofWrappers = []any{}
 	file_bepb_be_proto_msgTypes[67].OneofWrappers = []any{}
 	file_bepb_be_proto_msgTypes[68].OneofWrappers = []any{}
+	file_bepb_be_proto_msgTypes[69].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   108,
+			NumMessages:   110,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -178,7 +178,7 @@ func (t *Tree) pushLimit(q *Query) {
 	}
 	// owner also fails if push ran out of budget before it had moved all of WHERE.
 	if !slices.ContainsFunc(deciding, func(x *expr.Node) bool { return t.owner(x) != src }) {
-		src.table().First = printer.String(first.tail())
+		src.table().First, src.table().firstKeys = printer.String(first.tail()), deciding[len(q.Where):]
 	}
 }
 

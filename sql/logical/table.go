@@ -59,6 +59,9 @@ type TableRef struct {
 	Words *fulltext.Condition
 	// Patterns are conditions with LIKE that those rows meet.
 	Patterns []*bepb.ColumnPattern
+	// Prefilter and NullTested let a scan assemble fewer documents.
+	Prefilter  *bepb.Prefilter
+	NullTested []int32
 	// Keeps is a guess at the share of the rows that Pushed leaves.
 	Keeps float64
 	// Matches say which rows of other tables its rows need to have an effect.
@@ -69,6 +72,10 @@ type TableRef struct {
 	paths  []tablePath
 	// searched are the conditions that all rows meet which pass Words.
 	searched []*expr.Node
+	// firstKeys are the sort keys of First.
+	firstKeys []*expr.Node
+	// valued are the VARIANT columns and paths of which the statement needs more than whether they are NULL.
+	valued []*Column
 	// paddedFilters are conditions on its columns that apply after an outer join has added rows of NULLs.
 	paddedFilters []*expr.Node
 }
@@ -148,6 +155,9 @@ func (r *TableRef) finish(t *Tree) {
 	r.Patterns = r.patterns(t)
 	p := printer.Printer{Limit: math.MaxInt, Folded: t.literals}
 	r.Pushed = p.Print(whereClause(r.Filters))
+	if !r.Plain {
+		r.Prefilter, r.NullTested = r.prefilter(t), r.nullTested()
+	}
 }
 
 // narrowest is the column that costs least to read.
@@ -168,8 +178,18 @@ func (r *TableRef) stored() bool {
 
 // ReadsRowByRow reports whether a query makes at most one row of each row of one table, in no order. The query
 // must name the table itself, so that the answer is the same before and after Analyze, and no view opens its table to a client.
-func (q *Query) ReadsRowByRow() bool {
-	return !q.flattened && len(q.tables) == 1 && len(q.Sources) == 1 && q.children == nil && !q.Grouped && !q.Distinct && q.Windows == nil && q.Order == nil
+func (q *Query) ReadsRowByRow() bool { return q.mapsOneTable() && q.Order == nil }
+
+// OnlySortItem is for a query that ReadsRowByRow but for an ORDER BY of one of its Items. It returns that item's index, or else -1.
+func (q *Query) OnlySortItem() int {
+	if !q.mapsOneTable() || len(q.Order) != 1 {
+		return -1
+	}
+	return slices.IndexFunc(q.values(), q.sortKey(q.Order[0]).Equal)
+}
+
+func (q *Query) mapsOneTable() bool {
+	return !q.flattened && len(q.tables) == 1 && len(q.Sources) == 1 && q.children == nil && !q.Grouped && !q.Distinct && q.Windows == nil
 }
 
 // limitFiles notes the LIMIT of a statement that only looks at the first rows of some files.

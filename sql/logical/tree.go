@@ -177,6 +177,7 @@ func (t *Tree) link(q *Query) {
 	for _, c := range q.cols {
 		c.need()
 	}
+	q.noteValuedVariants()
 	for _, a := range q.calls {
 		// An aggregate of outer columns alone groups the query that has them.
 		cols := usesOf(a).cols

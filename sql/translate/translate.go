@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
 	"dorisgo/sql/expr"
 	"dorisgo/sql/function"
 	"dorisgo/sql/logical"
@@ -254,6 +255,19 @@ func (tr *Translated) PicksWithinDomain() []int32 {
 		return nil
 	}
 	return tr.pickedColumns()
+}
+
+// SortedPicks is PicksWithinDomain for a statement that gives the first rows by one of the picked columns.
+func (tr *Translated) SortedPicks() *bepb.SortedPicks {
+	q := tr.query
+	if len(tr.Tables) != 1 || !tr.whole.DomainDecides || tr.Outfile != nil || q.Limit == nil {
+		return nil
+	}
+	key, picks := q.OnlySortItem(), tr.pickedColumns()
+	if key < 0 || picks == nil {
+		return nil
+	}
+	return &bepb.SortedPicks{Picks: picks, Key: int32(key), Descending: q.Order[0].Desc, Limit: q.Limit.Count, Offset: q.Limit.Offset}
 }
 
 func (tr *Translated) pickedColumns() (picks []int32) {

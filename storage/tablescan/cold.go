@@ -9,6 +9,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/block/parquet"
 	"dorisgo/block/vector"
+	"dorisgo/internal/filesum"
 	"dorisgo/storage/cold"
 	"dorisgo/storage/rowfile"
 )
@@ -188,5 +189,6 @@ func (f indexFile) ReadAt(p []byte, at int64) (int, error) {
 	if remote, ok := f.opened.(*cold.File); ok && !remote.Kept(at, at+int64(len(p))) {
 		return 0, errNotKept
 	}
-	return f.opened.ReadAt(p, at)
+	// The sums would have a whole block read for each page, and a search reads a page of each row group.
+	return filesum.Unchecked(f.opened).ReadAt(p, at)
 }

@@ -19,6 +19,8 @@ type Division struct {
 	Coded bool
 	// Cold says that some of them are in S3.
 	Cold bool
+	// Split says that some of them have split documents which the scan needs.
+	Split bool
 	// Files are for the engine, which may read all of their rows.
 	Files []File
 }
@@ -70,18 +72,17 @@ func (q Query) OrdersJoins() bool { return q.Relations > 2 }
 
 // Divide chooses between a Reader and the engine.
 func (s *Scan) Divide(ctx context.Context, q Query) (d Division, _ error) {
-	var inline, groups []*Unit
+	var others, groups []*Unit
 	files := map[*source][]*Unit{}
 	for _, u := range s.Units {
 		switch {
-		case u.source.Inline():
-			inline = append(inline, u)
-		case u.source.Cold(): // the engine cannot read it
+		case u.source.Inline(), u.source.Cold(), u.source.split: // the engine cannot read it
+			others = append(others, u)
 		default:
 			groups, files[u.source] = append(groups, u), append(files[u.source], u)
 		}
 	}
-	ofInline, err := s.sample(ctx, inline)
+	ofOthers, err := s.sample(ctx, others)
 	if err != nil {
 		return d, err
 	}
@@ -90,7 +91,7 @@ func (s *Scan) Divide(ctx context.Context, q Query) (d Division, _ error) {
 		return d, err
 	}
 	ours := q.Background || s.readerIsFaster(files, ofGroups, q)
-	if q.Relations == 1 && groups != nil && (ofGroups.share > worthCoding || !ours) {
+	if q.Relations == 1 && !s.ReadsSplit() && groups != nil && (ofGroups.share > worthCoding || !ours) {
 		d.Coded, err = s.suitsCoded(ctx, groups, q)
 	}
 	if err != nil {
@@ -99,7 +100,7 @@ func (s *Scan) Divide(ctx context.Context, q Query) (d Division, _ error) {
 	for _, u := range s.Units {
 		switch units := files[u.source]; {
 		case units == nil:
-			d.add(u, ofInline)
+			d.add(u, ofOthers)
 		case ours || d.Coded || s.narrowed || len(units) < u.source.listed: // the engine would read the rows that the caller has dropped
 			d.add(u, ofGroups)
 		case u == units[0]:
@@ -181,7 +182,7 @@ func (s *Scan) sample(ctx context.Context, units []*Unit) (e estimate, _ error) 
 
 func (d *Division) add(u *Unit, e estimate) {
 	// These are nanoseconds, and only their magnitude matters.
-	const perChunk, perLoad, perLoadedRow, perTestedRow, perSearchedRow, perValue = 1000, 20_000, 2, 0.05, 200, 10
+	const perChunk, perLoad, perLoadedRow, perTestedRow, perSearchedRow, perValue, perDocument = 1000, 20_000, 2, 0.05, 200, 10, 300
 	if u.source.Cold() {
 		e, d.Cold = estimate{share: 1, uncached: 1}, true
 	}
@@ -189,6 +190,10 @@ func (d *Division) add(u *Unit, e estimate) {
 	rows, work := stored*e.share, stored*perTestedRow
 	if u.Covered() {
 		rows = stored
+	}
+	if u.source.split {
+		d.Split = true
+		work += rows * perDocument
 	}
 	if s.Words != nil {
 		work += 2*perLoad + stored*e.searched*perSearchedRow

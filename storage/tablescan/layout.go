@@ -30,9 +30,13 @@ type column struct {
 type conversion struct {
 	typ  value.Type
 	path value.Path
+	// nullTested is set for split documents among Request.NullTested.
+	nullTested bool
 }
 
 func (c *column) converted() bool { return c.as != unique.Handle[conversion]{} }
+
+func (c *column) nullTested() bool { return c.converted() && c.as.Value().nullTested }
 
 // asStored reads a column of a rowset as it is.
 func asStored(c *value.Column) *column { return &column{wanted: c, stored: c} }
@@ -41,7 +45,7 @@ func asStored(c *value.Column) *column { return &column{wanted: c, stored: c} }
 func (s *Scan) layoutOf(written []value.Column, paths []string) (*layout, error) {
 	for _, l := range slices.Backward(s.layouts) {
 		if len(l.written) == len(written) && (&l.written[0] == &written[0] || value.SameColumns(l.written, written)) {
-			return l.withPaths(paths), nil
+			return l.withPaths(paths, s.NullTested), nil
 		}
 	}
 	l := &layout{written, make([]column, len(s.Columns))}
@@ -53,14 +57,14 @@ func (s *Scan) layoutOf(written []value.Column, paths []string) (*layout, error)
 		}
 	}
 	s.layouts = append(s.layouts, l)
-	return l.withPaths(paths), nil
+	return l.withPaths(paths, s.NullTested), nil
 }
 
 func (c *column) find(written []value.Column) error {
 	if at := placeOf(written, c.wanted.UniqueID); at >= 0 {
 		c.stored = &written[at]
 		if c.wanted.Path != "" || !sameBytes(c.stored.Type, c.wanted.Type) {
-			c.as = unique.Make(conversion{c.wanted.Type, c.wanted.Path})
+			c.as = unique.Make(conversion{typ: c.wanted.Type, path: c.wanted.Path})
 		}
 		return nil
 	}
@@ -102,7 +106,7 @@ func sameBytes(was, now value.Type) bool {
 	return was.Width() == now.Width() && parquet.ReadsAs(was, now)
 }
 
-func (l *layout) withPaths(paths []string) *layout {
+func (l *layout) withPaths(paths []string, nullTested []int32) *layout {
 	if len(paths) == 0 {
 		return l
 	}
@@ -115,6 +119,9 @@ func (l *layout) withPaths(paths []string) *layout {
 			own.columns[i] = column{wanted: c.wanted, stored: &stored}
 		} else {
 			own.columns[i].parts = l.partsOf(paths, c.wanted)
+		}
+		if own.columns[i].parts != nil && slices.Contains(nullTested, int32(i)) {
+			own.columns[i].as = unique.Make(conversion{c.wanted.Type, c.wanted.Path, true})
 		}
 	}
 	return own

@@ -20,6 +20,7 @@ type Reader struct {
 	// testedBytes sums up the vectors that filters were applied to.
 	testedBytes int
 	words       search
+	prefilter   prefiltering
 }
 
 // NewReader returns a Reader for any of the scan's units.
@@ -113,26 +114,33 @@ func (u *Unit) apply(f filter, of kind, dst []int32, v *vector.Vector, rows []in
 // ReadRows puts some rows of a unit into b, in place of what b had. rows are strictly ascending, and
 // nil columns stand for all.
 func (r *Reader) ReadRows(ctx context.Context, u *Unit, b *block.Block, columns []int, rows []int32) error {
-	count, at := len(columns), func(i int) *column { return &u.source.layout.columns[columns[i]] }
+	return r.fill(ctx, u, b, columns, len(rows), func(dst *block.Column, column int) error {
+		return u.gather(&r.file, dst, &u.source.layout.columns[column], rows)
+	})
+}
+
+// fill is ReadRows for so many rows, which gather puts into each column.
+func (r *Reader) fill(ctx context.Context, u *Unit, b *block.Block, columns []int, rows int, gather func(dst *block.Column, column int) error) error {
+	count, at := len(columns), func(i int) int { return columns[i] }
 	if columns == nil {
-		count, at = len(r.scan.Columns), func(i int) *column { return &u.source.layout.columns[i] }
+		count, at = len(r.scan.Columns), func(i int) int { return i }
 	}
 	r.types = r.types[:0]
 	for i := range count {
-		r.types = append(r.types, at(i).wanted.Type)
+		r.types = append(r.types, r.scan.Columns[at(i)].Type)
 	}
 	b.Reuse(r.types)
-	if len(rows) == 0 {
+	if rows == 0 {
 		return nil
 	}
 	r.file = file{ctx: ctx, source: u.source}
 	defer r.file.close()
 	for i := range count {
-		if err := u.gather(&r.file, b.Col(i), at(i), rows); err != nil {
+		if err := gather(b.Col(i), at(i)); err != nil {
 			return u.source.failed(err)
 		}
 	}
-	b.EndRows(len(rows))
+	b.EndRows(rows)
 	return nil
 }
 

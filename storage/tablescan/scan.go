@@ -31,6 +31,10 @@ type Request struct {
 	Words *fulltext.Condition
 	// Tests are further conditions of that kind.
 	Tests []TextTest
+	// Prefilter, if it is set, has yet more of them.
+	Prefilter *Prefilter
+	// NullTested are columns in which any value may stand for any other, except for NULL.
+	NullTested []int32
 	// Counters, if it is set, notes what is read.
 	Counters *Counters
 }
@@ -157,6 +161,7 @@ func (s *Scan) add(ctx context.Context, src *source) error {
 	if err != nil {
 		return err
 	}
+	src.split = src.needsParts(o.paths)
 	var room [4]*columnStats
 	stats, possible, err := src.filterStats(ctx, room[:0])
 	switch {
@@ -165,7 +170,7 @@ func (s *Scan) add(ctx context.Context, src *source) error {
 	case src.folds:
 		s.Unfolded = append(s.Unfolded, src.Rowset)
 		return nil
-	case !src.Inline() && !src.Cold() && src.layout.defaultBytes() > maxDefaultBytes:
+	case !src.Inline() && !src.Cold() && !src.split && src.layout.defaultBytes() > maxDefaultBytes:
 		s.Unlisted = append(s.Unlisted, src.Rowset)
 		return nil
 	}

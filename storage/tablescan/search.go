@@ -3,6 +3,7 @@ package tablescan
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"dorisgo/block"
 	"dorisgo/block/parquet"
@@ -17,9 +18,9 @@ type search struct {
 	// columns are those that are searched, and types their types.
 	columns []int
 	types   []value.Type
-	// open are the rows that the index leaves open, and texts their values.
-	open  []int32
-	texts block.Block
+	sieve   fulltext.Sieve
+	// open are the rows that the index leaves open.
+	open []int32
 	// byIndex lets those rows pass unread, for an estimate. unread counts them.
 	byIndex bool
 	unread  int
@@ -44,6 +45,9 @@ func (w *search) start(s *Scan) (err error) {
 		}
 	}
 	w.decider, err = fulltext.NewDecider(s.Words, ids)
+	if err == nil {
+		w.sieve = w.decider.Sieve()
+	}
 	return err
 }
 
@@ -122,30 +126,82 @@ const fewUnits = 16
 // tests them again, which pays only while they are cached.
 func (s *Scan) searchesTexts() bool { return len(s.Units) <= fewUnits || s.Words.HasSearch() }
 
+// textBlocks spare a search the first use of fresh memory, which takes about as long as decompressing the texts.
+var textBlocks = sync.Pool{New: func() any { return new(block.Block) }}
+
 // searchTexts drops those of the open rows that fail.
 func (r *Reader) searchTexts(u *Unit, sure bitmap.Bitmap) error {
-	w := &r.words
-	w.texts.Reuse(w.types)
+	w, texts := &r.words, textBlocks.Get().(*block.Block)
+	defer textBlocks.Put(texts)
+	texts.Reuse(w.types)
+	// A word without a list is rare, so its few texts are cheaper to keep than all are to cache.
+	keeps := w.remember && w.sieve != nil && len(w.columns) == 1 && len(w.open) == len(r.rows)
 	for i, column := range w.columns {
 		c := &u.source.layout.columns[column]
-		if len(r.scan.Units) <= fewUnits {
+		if len(r.scan.Units) <= fewUnits && !keeps {
 			if _, err := u.vector(&r.file, c); err != nil {
 				return err
 			}
 		}
-		if err := u.gather(&r.file, w.texts.Col(i), c, w.open); err != nil {
+		if err := u.gather(&r.file, texts.Col(i), c, w.open); err != nil {
 			return err
 		}
 	}
-	w.texts.EndRows(len(w.open))
-	at := -1
-	text := func(i int) ([]byte, bool) { return w.texts.Col(i).Raw(at), w.texts.Col(i).IsNull(at) }
+	texts.EndRows(len(w.open))
+	places := w.passing(texts)
+	rest := places
 	r.keep(func(_ int, row int32) bool {
-		if sure.Has(int(row)) {
-			return true
+		if len(rest) == 0 || w.open[rest[0]] != row {
+			return sure.Has(int(row))
 		}
-		at++
-		return w.decider.Passes(text)
+		rest = rest[1:]
+		return true
 	})
+	if keeps && len(places) <= maxFoundTexts {
+		u.texts = &foundTexts{&u.source.layout.columns[w.columns[0]], slices.Clone(r.rows), texts.Gather(places).Col(0)}
+	}
 	return nil
+}
+
+// passing returns the indexes of the texts that meet the condition.
+func (w *search) passing(texts *block.Block) (places []int32) {
+	at := 0
+	text := func(i int) ([]byte, bool) { return texts.Col(i).Raw(at), texts.Col(i).IsNull(at) }
+	for ; at < texts.Rows(); at++ {
+		if w.sieve != nil {
+			offsets := texts.Col(0).Offsets()
+			stop := offsets[at] + int32(w.sieve.Skip(texts.Col(0).Data()[offsets[at]:]))
+			for at+1 < texts.Rows() && offsets[at+1] <= stop {
+				at++
+			}
+		}
+		if w.decider.Passes(text) {
+			places = append(places, int32(at))
+		}
+	}
+	return places
+}
+
+// foundTexts has the values of a column in up to maxFoundTexts rows of a unit.
+type foundTexts struct {
+	column *column
+	rows   []int32
+	values *block.Column
+}
+
+const maxFoundTexts = 256
+
+// placesOf returns the indexes of some rows in values, or nil if one is missing. t may be nil.
+func (t *foundTexts) placesOf(c *column, rows []int32) (places []int32) {
+	if t == nil || t.column != c {
+		return nil
+	}
+	for _, row := range rows {
+		place, ok := slices.BinarySearch(t.rows, row)
+		if !ok {
+			return nil
+		}
+		places = append(places, int32(place))
+	}
+	return places
 }

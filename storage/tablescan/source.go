@@ -22,6 +22,8 @@ type source struct {
 	// folds says that the tablet needs folding, listed how many of the rowset's units were not ruled out.
 	folds  bool
 	listed int
+	// split says that the scan needs split documents of the file, which the engine cannot read.
+	split bool
 }
 
 // Inline reports whether the rowset has no file.

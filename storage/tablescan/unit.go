@@ -23,6 +23,8 @@ type Unit struct {
 	covered uint64
 	// found has the rows that passed the scan's domain and words when a Probe searched their texts. A domain only narrows.
 	found bitmap.Bitmap
+	// texts may have the searched values of those rows.
+	texts *foundTexts
 	// A cold unit that is expected has a place in a plan.
 	plan  *readAhead
 	place int
@@ -174,14 +176,14 @@ func (s *Scan) mayCache(chunk parquet.Chunk) bool {
 
 // gather fills an empty column with the values of some rows.
 func (u *Unit) gather(f *file, dst *block.Column, c *column, rows []int32) error {
-	if c.parts != nil {
-		b, err := u.stored(f, c.parts.Columns, rows)
-		if err != nil {
-			return err
-		}
-		return c.parts.Join(dst, b)
+	if places := u.texts.placesOf(c, rows); places != nil {
+		dst.Gather(u.texts.values, places)
+		return nil
 	}
-	if c.converted() {
+	if c.parts != nil && !u.has(c) {
+		return u.assemble(f, dst, c, rows)
+	}
+	if c.converted() && !u.has(c) {
 		values, err := u.converted(f, c, rows)
 		if err == nil {
 			dst.AppendColumn(values)

@@ -34,6 +34,12 @@ const (
 var optional = map[string]string{
 	"DuckDB": "both versions read the same SQL, and below level 6 the translation still avoids the top-N of 2.0.0",
 
+	"variant_fill": "only backends wrote calls of it, for their own engine",
+
+	"dorisgo.bepb.QueryRequest.sorted_picks": "an older backend runs the SQL",
+	"dorisgo.bepb.QueryTable.prefilter":      "the statement has the same conditions",
+	"dorisgo.bepb.QueryTable.null_tested":    "an older backend reads the values",
+
 	"dorisgo.bepb.ResourceRequest.token":     "only PLACE_TOKEN has it, which is sent from level 6 on",
 	"dorisgo.bepb.ResourceRequest.replaced":  "the same",
 	"dorisgo.bepb.ResourceRequest.census":    "only COLLECT has it, which is sent from level 6 on",
