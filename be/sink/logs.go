@@ -12,6 +12,9 @@ import (
 	"dorisgo/value"
 )
 
+// Blocks of heavyLogBytes go to random buckets. Groups grow with the traffic, so heavy traffic still spreads over all backends.
+const heavyLogBytes = 4 << 20
+
 // logTime is the first key column with times in a table that has an inverted index, or else -1.
 func logTime(t *meta.Table) int {
 	if !slices.ContainsFunc(t.Indexes, func(x meta.Index) bool { return inverted.Is(&x) }) {

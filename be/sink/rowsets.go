@@ -169,7 +169,7 @@ func split(t *meta.Table, part *meta.Partition, b *block.Block, order []int32) [
 		return [][]int32{order}
 	case len(hashed) == 0:
 		parts := make([][]int32, n)
-		if column := logTime(t); column >= 0 {
+		if column := logTime(t); column >= 0 && b.Bytes() < heavyLogBytes {
 			dealByMinute(parts, b.Col(column), order)
 		} else {
 			parts[rand.IntN(n)] = order

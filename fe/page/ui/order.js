@@ -3,7 +3,7 @@
 
 import {linesOf, momentOf} from './lines.js';
 import {ask} from './requests.js';
-import {linesQuery, placeQuery, timesQuery} from './search.js';
+import {linesQuery, nearestQuery, placeQuery, timesQuery} from './search.js';
 
 /**
  * @typedef {import('./lines.js').Line} Line
@@ -22,7 +22,11 @@ const mostAnswers = 4, linesAround = 50;
  * @param {AbortSignal} signal
  */
 export async function linesBeyond(search, {wanted, known, newer = false}, signal) {
-  const [{rows = []}] = await ask([timesQuery(search, wanted + 1, newer, known)], signal);
+  const [{rows: nearest = []}] = await ask([nearestQuery(search, wanted, newer, known)], signal);
+  const times = new Set(nearest.map(([time, instant]) => momentOf(search.source, time, instant)));
+  if (known) times.add(known.at);
+  if (!times.size) return {lines: [], cut: false};
+  const [{rows = []}] = await ask([timesQuery(search, [...times], newer)], signal);
   let slices = rows.map(([time, instant, count]) => {
     const all = {at: momentOf(search.source, time, instant), from: 0, to: Number(count), whole: true};
     return all.at === known?.at ? {...all, whole: false, ...newer ? {from: known.place + 1} : {to: known.place}} : all;

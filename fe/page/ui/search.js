@@ -115,12 +115,22 @@ export const presenceQuery = (source, range, values, sampled) =>
 const instant = time => `CAST(${sqlName(time)} AS TIMESTAMPTZ(6))`;
 
 /**
- * timesQuery gives the times of lines from a known one on, each with its instant and its number of lines.
+ * nearestQuery gives the times and instants of the lines nearest to a known one's time. Unlike a GROUP BY, it reads only the nearest files.
  * @type {(search: Search, limit: number, newer: boolean, known?: {at: string}) => string}
  */
-export function timesQuery({source, range, typed}, limit, newer, known) {
-  const time = sqlName(source.time), beyond = known ? ` AND ${time} ${newer ? '>=' : '<='} ${sqlText(known.at)}` : '';
-  return `SELECT ${time}, ${instant(source.time)}, count(*) ${rowsOf(source, range, typed)}${beyond} GROUP BY ${time} ORDER BY ${time} ${newer ? 'ASC' : 'DESC'} LIMIT ${limit}`;
+export function nearestQuery({source, range, typed}, limit, newer, known) {
+  const time = sqlName(source.time), beyond = known ? ` AND ${time} ${newer ? '>' : '<'} ${sqlText(known.at)}` : '';
+  return `SELECT ${time}, ${instant(source.time)} ${rowsOf(source, range, typed)}${beyond} ORDER BY ${time} ${newer ? 'ASC' : 'DESC'} LIMIT ${limit}`;
+}
+
+/**
+ * timesQuery gives some times in order, each with its instant and its number of lines.
+ * @type {(search: Search, times: string[], newer: boolean) => string}
+ */
+export function timesQuery({source, range, typed}, times, newer) {
+  const time = sqlName(source.time);
+  return `SELECT ${time}, ${instant(source.time)}, count(*) ${rowsOf(source, range, typed)}
+  AND ${time} IN (${times.map(at => sqlText(at))}) GROUP BY ${time} ORDER BY ${time} ${newer ? 'ASC' : 'DESC'}`;
 }
 
 /**
