@@ -2,12 +2,12 @@ package lint
 
 // partialMutations break the rules of DELETE by predicate and of partial updates.
 var partialMutations = []mutation{
-	{"delete-predicates: a DELETE spares newer rows", "storage/tablet/deletes.go", `d.predicates[i:]`, `d.predicates[i*0:]`, "storage", "TestDeletesModel"},
+	{"delete-predicates: a DELETE spares newer rows", "storage/tablet/deletes.go", `d.Predicates[i:]`, `d.Predicates[i*0:]`, "storage", "TestDeletesModel"},
 	{"delete-predicates: a DELETE stays while it is needed", "storage/tablet/replace.go", `rs.End > clean`, `rs.End > upTo`, "storage", "TestDeletesModel"},
 	{"delete-predicates: only visible DELETEs are merged", "storage/replica/merge.go", `max(t.mergeLimit(), t.graph.Purged())`, `t.graph.Last()`, "storage", "TestDeletesModel"},
 	{"delete-predicates: no read below a merged DELETE", "storage/replica/merge.go", `out.Purged = max(d.Last(), t.graph.Purged())`, ``, "storage", "TestDeletesModel"},
 	{"delete-predicates: a clone keeps nothing unpurged", "storage/tablet/clone.go", `max(rs.End, rs.Purged)`, `rs.End`, "storage", "TestDeletesModel"},
-	{"delete-predicates: a file with matches is not clean", "storage/replica/compact.go", `left < rs.Rows`, `left == 0`, "storage", "TestDeletesModel"},
+	{"delete-predicates: a file with matches is not clean", "storage/replica/compact.go", `case left < rs.Rows:`, `case left == 0:`, "storage", "TestDeletesModel"},
 
 	{"acknowledged-rows-first: also before a partial update", "txnmgr/earlier.go", `Read: true`, `Read: false`, "test/testcluster", "TestPartialInserts"},
 
