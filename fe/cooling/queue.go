@@ -37,6 +37,11 @@ const (
 // errUnfinished has a task repeated after a pause. It is usual while reports or merges are under way, and so is not logged.
 var errUnfinished = errors.New("its replicas are busy, or their reports are out of date")
 
+// awaitsReplicas reports whether a task has only found replicas busy or down.
+func awaitsReplicas(err error) bool {
+	return errors.Is(err, errUnfinished) || doriserr.Is(err, doriserr.NoBackend)
+}
+
 // lane is a queue of tasks. No lane waits for another, since a service may hang.
 type lane struct {
 	resourceID int64
@@ -102,7 +107,7 @@ func (c *Cooler) drain(ctx context.Context, l lane) {
 		err := t.run(limited)
 		cancel()
 		// One backend that is down would have each partition logged.
-		waits := errors.Is(err, errUnfinished) || l.work == collecting && (unanswered(err) || doriserr.Is(err, doriserr.Blocked))
+		waits := awaitsReplicas(err) || l.work == collecting && (unanswered(err) || doriserr.Is(err, doriserr.Blocked))
 		if err != nil && ctx.Err() == nil && !waits {
 			c.Logger.Warn("cannot "+string(l.work)+" of a table, will try again", "table_id", t.tableID, "partition_id", t.partitionID, "err", err)
 		}
@@ -139,7 +144,7 @@ func (c *Cooler) finish(t task, err error) {
 		return
 	}
 	most := maxRounds
-	if t.work == compacting {
+	if t.work == compacting && !awaitsReplicas(err) {
 		most = maxCompactionRounds
 	}
 	t.attempts = attempts{

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
@@ -106,6 +107,24 @@ func TestEachTabletHasOneDayInFive(t *testing.T) {
 		if hours != 24 {
 			t.Errorf("tablet %d has its turn for %d hours", id, hours)
 		}
+	}
+}
+
+func TestOnlyAFailedCompactionPausesForLong(t *testing.T) {
+	for err, want := range map[error]time.Duration{
+		doriserr.New(doriserr.NoBackend, "a replica is down"): maxRounds,
+		errUnfinished:              maxRounds,
+		errors.New("AccessDenied"): maxCompactionRounds,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c, h := &Cooler{Every: time.Second}, &history{}
+			for range 20 {
+				c.finish(task{lane: lane{work: compacting}, history: h}, err)
+			}
+			if got := time.Until(h.retryAt); got != want*c.Every {
+				t.Errorf("%v: a pause of %v", err, got)
+			}
+		})
 	}
 }
 
