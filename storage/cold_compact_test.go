@@ -14,9 +14,11 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"dorisgo/block"
 	"dorisgo/storage"
 	"dorisgo/storage/storagetest"
 	"dorisgo/storage/tablet"
+	"dorisgo/value"
 )
 
 func compactCold(ctx context.Context, e *storage.Engine, tabletID, version int64) error {
@@ -137,6 +139,16 @@ func TestColdCompaction(t *testing.T) {
 			wantError(t, r.WritePending(t.Context(), 99, 1, []storage.PendingRowset{deleteBetween(99, 0, 1)}), "try again later")
 			check(t, r.add(1000).compact(), r.erase(50, 60).read())
 		},
+		"an adoption keeps the writes that overtake it": func(t *testing.T, r *coldReplica) {
+			other := newColdReplica(t, r.bucket, 2, options(vfs.NewMem())).cool()
+			check(t, other.erase(0, 1).compact())
+			r.erase(0, 1)
+			check(t, adoptDuring(t.Context(), other.Engine, r.Engine, coldTablet, 3, func() { r.add(500).erase(100, 600).add(501) }))
+			check(t, r.read(), r.Sweep(t.Context()), r.add(502).read())
+			r.restart()
+			r.wantState(1, true)
+			check(t, r.read(), r.compact(), r.read())
+		},
 		"a reader holds a replaced object": func(t *testing.T, r *coldReplica) {
 			old, _ := r.cool().objects()
 			s, err := r.Snapshot(t.Context(), part, coldTablet, 2)
@@ -194,4 +206,61 @@ func TestColdCompaction(t *testing.T) {
 			})
 		})
 	}
+}
+
+// newColdUnique has a row store, and a key index of runs.
+func newColdUnique(t *testing.T, bucket *storagetest.Bucket, seed uint64) *uniqueReplica {
+	r := newUnique(t, vfs.NewMem(), 1, 4)
+	r.o.Objects, r.o.Rand = bucket.Client(), newRand(seed)
+	r.runs, r.o.ScrubInterval = true, -1
+	t.Cleanup(r.start().stop)
+	return r
+}
+
+func TestWritesOvertakeAUniqueAdoption(t *testing.T) {
+	bucket := &storagetest.Bucket{}
+	from, to := newColdUnique(t, bucket, 1), newColdUnique(t, bucket, 2)
+	from.load(2, 3)
+	to.load(2, 3)
+	state, err := cool(t.Context(), from.Engine, uniqueTablet, 3)
+	check(t, err)
+	// The copied key index lacks these rows.
+	wantError(t, adoptDuring(t.Context(), from.Engine, to.Engine, uniqueTablet, 3, func() { to.load(4, 4) }), "pause")
+	from.load(4, 4)
+	check(t, adoptDuring(t.Context(), from.Engine, to.Engine, uniqueTablet, 4, func() { load(t, to.Engine, 5, 5, rows(5, 5, uniqueTablet+1, 1)) }))
+	to.check(4, 4)
+	if got := to.Replicas()[0]; got.Cold.ID != state.ID || got.Through != 5 {
+		t.Errorf("after a write to another tablet: %+v", got)
+	}
+}
+
+func TestAReplacedValueLeavesTheRowStore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const secret = 0x5ec2e7_c0ffee_42
+		r := newColdUnique(t, &storagetest.Bucket{}, 1)
+		upsert := func(version int64, values ...int64) {
+			b := block.New(value.Types(storagetest.UniqueColumns(false)))
+			for key, v := range values {
+				for col, n := range []int64{v, int64(key), 0, 0} {
+					b.Col(col).AppendInt64(n)
+				}
+				b.EndRows(1)
+			}
+			r.history[version-2] = storagetest.Upserts{Parts: []*block.Block{b}}
+			r.load(version, version)
+			_, err := cool(t.Context(), r.Engine, uniqueTablet, version)
+			check(t, err, compactCold(t.Context(), r.Engine, uniqueTablet, version))
+		}
+		upsert(2, append([]int64{secret}, make([]int64, 3000)...)...)
+		upsert(3, 1)
+		for range 2 {
+			check(t, r.Sweep(t.Context()), storage.Purge(t.Context(), r.Engine))
+			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+			check(t, r.Run(ctx))
+			cancel()
+		}
+		if found := filesWith(t, r.o.FS, "/r1", binary.LittleEndian.AppendUint64(nil, secret)[:7]); found != nil {
+			t.Errorf("it is still in %v", found)
+		}
+	})
 }

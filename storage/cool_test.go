@@ -35,7 +35,12 @@ func cool(ctx context.Context, e *storage.Engine, tabletID, version int64) (tabl
 }
 
 // adoptFrom is cloneFrom for a complete replica.
-func adoptFrom(ctx context.Context, from, to *storage.Engine, tabletID, version int64) (err error) {
+func adoptFrom(ctx context.Context, from, to *storage.Engine, tabletID, version int64) error {
+	return adoptDuring(ctx, from, to, tabletID, version, func() {})
+}
+
+// adoptDuring calls meanwhile between the copy and the switch.
+func adoptDuring(ctx context.Context, from, to *storage.Engine, tabletID, version int64, meanwhile func()) (err error) {
 	c, err := clone.Adopt(ctx, to, part, storage.TabletReplica{TabletID: tabletID}, version)
 	if err != nil {
 		return err
@@ -49,6 +54,7 @@ func adoptFrom(ctx context.Context, from, to *storage.Engine, tabletID, version 
 	if err := fetch(ctx, src, c); err != nil {
 		return err
 	}
+	meanwhile()
 	_, err = c.Finish(ctx, src.Keep, src.Through)
 	return err
 }

@@ -190,3 +190,8 @@ func (e *Engine) LostIndexes() (ids []int64) {
 	}
 	return ids
 }
+
+// Purge does the daily purge of the first root.
+func Purge(ctx context.Context, e *Engine) error {
+	return (&reclaimer{tablets: &e.tablets, root: e.roots[0]}).purge(ctx)
+}

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"dorisgo/internal/retry"
@@ -60,12 +61,15 @@ func (r *reclaimer) reclaim(ctx context.Context) error {
 	return err
 }
 
-// purge includes the key indexes of cold tablets, where no later write would cause a compaction.
+// purge includes the key indexes and row stores of cold tablets, where no later write would cause a compaction.
 func (r *reclaimer) purge(ctx context.Context) error {
 	var indexes []int64
 	for _, t := range r.tablets.sorted() {
 		if live := t.Live(); t.Root == r.root && tablet.AnyCold(live) && pk.Unique(live[0].Columns) {
 			indexes = append(indexes, t.TabletID)
+			if runs := t.Index().Runs; runs != nil && slices.ContainsFunc(live, func(rs *tablet.Rowset) bool { return pk.HasRowStore(rs.Columns) }) {
+				runs.Purge()
+			}
 		}
 	}
 	done, err := r.root.Purge(ctx, indexes, rests(ctx))

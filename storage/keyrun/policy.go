@@ -49,7 +49,7 @@ func (l List) due(above, through int64) (inputs List) {
 	return inputs
 }
 
-// wasteful returns the oldest runs if a merge would drop a third of them.
+// wasteful returns the oldest runs if a merge would drop a third of them, or entries that Purge has asked to drop.
 func (l List) wasteful(h horizon) (inputs List) {
 	var raw, waste int64
 	for i := 0; l.Complete() && i < len(l) && l[i].newest <= h.oldest && !l[i].merging; i++ {
@@ -57,7 +57,7 @@ func (l List) wasteful(h horizon) (inputs List) {
 		if l[i].newest <= h.forget {
 			waste += l[i].deletes
 		}
-		if waste > 0 && 3*waste >= raw {
+		if waste > 0 && 3*waste >= raw || l[i].replaced > 0 && l[i].newest <= h.purge {
 			inputs = l[:i+1]
 		}
 	}

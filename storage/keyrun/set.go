@@ -64,6 +64,8 @@ type Set struct {
 type horizon struct {
 	// oldest is the first version that can be read, and forget the last whose deletes keep no row out.
 	oldest, forget int64
+	// purge is the last version whose replaced entries are worth a merge, however few they are.
+	purge int64
 }
 
 func (s *Set) key(section byte, number int64) []byte {
@@ -150,6 +152,14 @@ func (s *Set) Trimmed(oldest int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.horizon.oldest = max(s.horizon.oldest, oldest)
+	s.wantMerges()
+}
+
+// Purge asks for a merge that drops all replaced entries which can no longer be read.
+func (s *Set) Purge() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.horizon.purge = s.horizon.oldest
 	s.wantMerges()
 }
 

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"io"
 	"slices"
 
@@ -144,25 +145,26 @@ func (c *Clone) Switch(keep, through int64, entries Entries) (bool, error) {
 	if t.rec.SupersededBy != c.supersededBy {
 		return false, doriserr.New(doriserr.VersionGone, "tablet %d was salvaged during the clone", t.TabletID)
 	}
-	old, ok := t.graph.After(keep)
+	old, ok := t.graph.Between(keep, through)
 	if !ok || keep > have {
 		return false, doriserr.New(doriserr.VersionGone, "tablet %d has changed: version %d no longer begins a rowset", t.TabletID, keep)
 	}
-	if err := c.check(keep, through, have, max(entries.Floor, t.rec.Base)); err != nil {
+	reach, err := c.reach(through, have, max(entries.Floor, t.rec.Base))
+	if err := cmp.Or(err, c.check(keep, through)); err != nil {
 		return false, err
 	}
 	rec, now := t.rec, t.env.Now().UnixMilli()
-	rec.Cloned, rec.Hole, rec.Added = through, 0, false
+	rec.Cloned, rec.Hole, rec.Added = reach, 0, false
 	rec.SupersededBy, rec.SupersededAt = 0, 0
-	if through < entries.Through {
-		rec.Hole = through + 1 // the engine checks whether it lacks that version
+	if reach < entries.Through {
+		rec.Hole = reach + 1 // the engine checks whether it lacks that version
 	}
 	c.MayBeDurable = true // also if the commit fails
-	err := t.runs.Detach(func() error { return t.Root.WriteSync(func(b *record.Batch) { c.put(b, rec, old, now) }) })
+	err = t.runs.Detach(func() error { return t.Root.WriteSync(func(b *record.Batch) { c.put(b, rec, old, now) }) })
 	if err != nil {
 		return false, err
 	}
-	t.graph.Switch(keep, c.Rowsets, now)
+	t.graph.Switch(keep, through, c.Rowsets, now)
 	t.rec, t.recorded, t.runs = rec, true, c.Index.Runs
 	t.recount()
 	if c.HasIndex {
@@ -175,17 +177,32 @@ func (c *Clone) Switch(keep, through int64, entries Entries) (bool, error) {
 	return true, nil
 }
 
-// check refuses a clone that does not fit, before anything is committed. The replica is gap-free
-// through have, and only a clone can bring it the versions through least.
-func (c *Clone) check(keep, through, have, least int64) error {
+// reach returns the version through which the switch leaves the replica gap-free, or refuses a clone that ends too early.
+// The replica is gap-free through have, and only a clone can bring it the versions through least.
+func (c *Clone) reach(through, have, least int64) (int64, error) {
 	id, graph := c.Replica.TabletID, &c.Replica.graph
+	// A replica stays in service while it adopts, and keeps the rowsets that were published meanwhile.
+	if c.Adopts && c.Replica.rec.Hole == 0 && !tablet.Straddled(slices.Collect(graph.Live()), through) {
+		if graph.Unique() && through < graph.Last() {
+			return 0, doriserr.New(doriserr.VersionGone, "tablet %d got rows while its key index was copied: its replicas need a pause in the writes to share their cold files", id)
+		}
+		through = max(through, have)
+	}
 	switch {
 	case through < have:
-		return doriserr.New(doriserr.VersionGone, "a clone of tablet %d up to version %d is useless: it already has version %d", id, through, have)
+		return 0, doriserr.New(doriserr.VersionGone, "a clone of tablet %d up to version %d is useless: it already has version %d", id, through, have)
 	case through < graph.Last():
-		return doriserr.New(doriserr.VersionGone, "a clone of tablet %d up to version %d would drop version %d", id, through, graph.Last())
+		return 0, doriserr.New(doriserr.VersionGone, "a clone of tablet %d up to version %d would drop version %d", id, through, graph.Last())
 	case through < least:
-		return doriserr.New(doriserr.VersionGone, "a clone of tablet %d up to version %d would leave a gap: it must reach version %d", id, through, least)
+		return 0, doriserr.New(doriserr.VersionGone, "a clone of tablet %d up to version %d would leave a gap: it must reach version %d", id, through, least)
+	}
+	return through, nil
+}
+
+// check refuses rowsets that do not fit, before anything is committed.
+func (c *Clone) check(keep, through int64) error {
+	id, graph := c.Replica.TabletID, &c.Replica.graph
+	switch {
 	case len(c.Rowsets) > 0 && c.Rowsets[len(c.Rowsets)-1].End > through:
 		return corrupt("a clone of tablet %d up to version %d has rowsets above that version", id, through)
 	case len(c.Rowsets) > 0 && pk.Unique(c.Rowsets[0].Columns) && (!c.HasIndex || keep != 1):

@@ -77,17 +77,23 @@ func (g *Graph) CheckSwitch(keep int64, added []*Rowset) error {
 	return nil
 }
 
-// Switch puts a clone's rowsets into the place of those After keep, which it
+// Between is After without the rowsets that begin above the version through.
+func (g *Graph) Between(keep, through int64) ([]*Rowset, bool) {
+	after, ok := g.After(keep)
+	return slices.DeleteFunc(slices.Clone(after), func(rs *Rowset) bool { return rs.Start > through }), ok
+}
+
+// Switch puts a clone's rowsets into the place of those Between two versions, which it
 // retires: nothing reads them again, and they go by Sweep like replaced ones.
 // CheckSwitch must have found nothing against it.
-func (g *Graph) Switch(keep int64, added []*Rowset, nowMs int64) {
-	old, _ := g.After(keep)
-	n := len(g.live) - len(old)
+func (g *Graph) Switch(keep, through int64, added []*Rowset, nowMs int64) {
+	after, _ := g.After(keep)
+	old, _ := g.Between(keep, through)
 	for _, rs := range old {
 		rs.live, rs.ReplacedAtMs = false, nowMs
 	}
 	g.retired = append(g.retired, old...)
-	g.live = append(g.live[:n:n], added...)
+	g.live = slices.Concat(g.live[:len(g.live)-len(after)], added, after[len(old):])
 	if g.byID == nil {
 		g.byID = map[rowset.ID]*Rowset{}
 	}

@@ -55,7 +55,7 @@ func TestSwitch(t *testing.T) {
 		}
 		held := g.live[len(g.live)-1]
 		held.Ref()
-		g.Switch(c.keep, c.added, 2000)
+		g.Switch(c.keep, g.Last(), c.added, 2000)
 		if got := names(g.live); got != c.want {
 			t.Errorf("after %d: %s, want %s", c.keep, got, c.want)
 		}
