@@ -94,6 +94,7 @@ func HasHoles(shapes *block.Column) bool { return bytes.IndexByte(shapes.Data(),
 func (p *Parts) Join(dst *block.Column, b *block.Block) error {
 	var doc []byte
 	var values [][]byte
+	var time timeSpeller
 	for row := range b.Rows() {
 		if b.Col(0).IsNull(row) {
 			dst.AppendNull()
@@ -103,11 +104,11 @@ func (p *Parts) Join(dst *block.Column, b *block.Block) error {
 		for n := p.firstPath(); n < len(p.Columns); n++ {
 			values = append(values, b.Col(n).Raw(row)) // a NULL is empty
 		}
-		micros, ok := int64(0), false
+		var ok bool
 		if p.HasTime {
-			micros = b.Col(1).Int64(row)
+			time.micros = b.Col(1).Int64(row)
 		}
-		doc, ok = appendFilled(doc[:0], b.Col(0).Raw(row), micros, values)
+		doc, ok = appendFilled(doc[:0], b.Col(0).Raw(row), &time, values)
 		if !ok {
 			return corrupt("the shape of a document does not fit its values")
 		}
@@ -118,7 +119,7 @@ func (p *Parts) Join(dst *block.Column, b *block.Block) error {
 
 // appendFilled appends the document that a shape stands for. values are those of the row's path columns, in the
 // order of Parts. Empty ones and objects fill no hole.
-func appendFilled(dst, shape []byte, micros int64, values [][]byte) (_ []byte, ok bool) {
+func appendFilled(dst, shape []byte, time *timeSpeller, values [][]byte) (_ []byte, ok bool) {
 	for {
 		at := bytes.IndexByte(shape, hole)
 		if at < 0 || at == len(shape)-1 {
@@ -135,8 +136,8 @@ func appendFilled(dst, shape []byte, micros int64, values [][]byte) (_ []byte, o
 			dst, values = append(dst, values[n]...), values[n+1:]
 		case kind == hole:
 			dst = append(dst, hole)
-		case kind-'0' <= value.MaxDateTimeScale && isTime(micros):
-			dst = appendTime(dst, micros, kind-'0')
+		case kind-'0' <= value.MaxDateTimeScale && isTime(time.micros):
+			dst = append(dst, time.spell(kind-'0')...)
 		default:
 			return dst, false
 		}
@@ -151,6 +152,29 @@ func appendTime(dst []byte, micros int64, decimals uint8) []byte {
 	dst = value.AppendDateTime(dst, micros, decimals)
 	dst[start+len("2006-01-02")] = 'T'
 	return dst
+}
+
+// timeSpeller is appendTime for one row after another. Neighbouring rows mostly differ only in their decimals.
+type timeSpeller struct {
+	micros int64
+	// text has all decimals of a time in that second.
+	second int64
+	text   []byte
+}
+
+// spell returns the text of micros, which is valid until the next call.
+func (t *timeSpeller) spell(decimals uint8) []byte {
+	second, fraction := (t.micros-value.MinDateTime)/1e6, uint32((t.micros-value.MinDateTime)%1e6)
+	if t.text == nil || second != t.second {
+		t.second, t.text = second, appendTime(t.text[:0], t.micros, value.MaxDateTimeScale)
+	}
+	if decimals == 0 {
+		return t.text[:wholeSeconds]
+	}
+	for i := len(t.text) - 1; i > wholeSeconds; i-- {
+		t.text[i], fraction = '0'+byte(fraction%10), fraction/10
+	}
+	return t.text[:wholeSeconds+1+int(decimals)]
 }
 
 // timeText is a row's time with all decimals. It is empty if the row has none.

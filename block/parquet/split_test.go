@@ -175,3 +175,13 @@ func TestShapesAreNotCopiedBesideChangedTimes(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+func TestTimeSpeller(t *testing.T) {
+	var s timeSpeller
+	for i := range 100 {
+		s.micros = int64(i-50) * 123_457
+		if got, want := s.spell(uint8(i%7)), appendTime(nil, s.micros, uint8(i%7)); string(got) != string(want) {
+			t.Errorf("%s, want %s", got, want)
+		}
+	}
+}
