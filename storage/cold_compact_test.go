@@ -181,7 +181,7 @@ func TestColdCompaction(t *testing.T) {
 			r.bucket.Before.Store(nil)
 			check(t, r.read(), r.compact(), r.read())
 		},
-		"a deleted value leaves the disk within a day": func(t *testing.T, r *coldReplica) {
+		"a deleted value leaves the disk with the next purge": func(t *testing.T, r *coldReplica) {
 			const secret = 0x5ec2e7_c0ffee_42
 			text := binary.LittleEndian.AppendUint64(nil, secret)
 			r.add(secret).restart() // Pebble writes a table
@@ -190,7 +190,7 @@ func TestColdCompaction(t *testing.T) {
 			if filesWith(t, r.o.FS, "/r1", text) == nil {
 				t.Fatal("the search finds nothing even before the purge")
 			}
-			r.running(24*time.Hour + 5*time.Minute)
+			r.running(time.Hour + 5*time.Minute)
 			if found := filesWith(t, r.o.FS, "/r1", text); found != nil {
 				t.Errorf("it is still in %v", found)
 			}

@@ -15,8 +15,8 @@ const (
 	reclaimInterval = time.Minute
 	// reclaimBytes of deleted rows, or fewer, are not worth a compaction.
 	reclaimBytes = 4 << 20
-	// purgeInterval bounds how long the bytes of a deleted row stay in Pebble.
-	purgeInterval = 24 * time.Hour
+	// purgeInterval bounds how long the bytes of a deleted row stay in Pebble. A backend may restart sooner than that.
+	firstPurge, purgeInterval = time.Hour, 24 * time.Hour
 )
 
 // reclaimer frees the space that flushed and dropped rows have left in a root's Pebble. Pebble itself
@@ -31,7 +31,7 @@ type reclaimer struct {
 }
 
 func (r *reclaimer) run(ctx context.Context) error {
-	r.purgedAt = time.Now()
+	r.purgedAt = time.Now().Add(firstPurge - purgeInterval)
 	for retry.Sleep(ctx, reclaimInterval) && r.root.Err() == nil {
 		if err := r.reclaim(ctx); err != nil && ctx.Err() == nil {
 			r.root.Log.Warn("cannot compact the key-value store, will retry", "root", r.root.Path, "err", err)

@@ -25,6 +25,8 @@ type indebted struct {
 	// The backend silent does not answer, and the folder has the tokens others.
 	silent string
 	others []string
+	// stuck gives each replica objects of its own, and fails all adoptions.
+	stuck bool
 
 	compactions, collections atomic.Int64
 }
@@ -36,7 +38,14 @@ func (w *indebted) CoolTablet(_ context.Context, be *meta.Backend, r *bepb.CoolT
 	if r.Compact {
 		w.compactions.Add(1)
 	}
-	return &bepb.CoolTabletReply{Census: &bepb.Census{Live: []string{be.Host}}}, nil
+	reply := &bepb.CoolTabletReply{Census: &bepb.Census{Live: []string{be.Host}}}
+	if w.stuck && r.SourceId != 0 {
+		return nil, errors.New("cannot adopt")
+	}
+	if w.stuck {
+		reply.Id = uint64(be.ID)
+	}
+	return reply, nil
 }
 
 func (w *indebted) UseResource(_ context.Context, _ *meta.Backend, q *bepb.ResourceRequest) (*bepb.ResourceReply, error) {
@@ -65,6 +74,7 @@ func TestWhenColdFilesAreCompacted(t *testing.T) {
 		{name: "at once if it is urgent", w: &indebted{debt: tablet.UrgentDebt}, least: rounds, most: rounds, collects: true},
 		{name: "not beside an absent replica", w: &indebted{debt: tablet.SomeDebt, silent: "be1"}, stalls: []Work{compacting, collecting}},
 		{name: "unless it is urgent", w: &indebted{debt: tablet.UrgentDebt, silent: "be1"}, least: rounds, most: rounds, stalls: []Work{collecting}},
+		{name: "not for a replica that cannot adopt", w: &indebted{debt: tablet.UrgentDebt, stuck: true}, collects: true, stalls: []Work{compacting}},
 		{name: "not in a shared folder", w: &indebted{debt: tablet.SomeDebt, others: []string{"copy"}}},
 		{name: "not during an upgrade", level: meta.OwnerLevel - 1, w: &indebted{debt: tablet.UrgentDebt}},
 	} {

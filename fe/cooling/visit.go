@@ -54,6 +54,8 @@ func (c *Cooler) visit(ctx context.Context, term uint64, v visit, h *history) er
 	switch {
 	case v.location != "" && first.state.Warm && order.Version == v.version:
 		order.Location = v.location
+	case v.debt == tablet.UrgentDebt && behind != nil && tablet.Debt(first.state.Debt) != tablet.UrgentDebt:
+		return behind // the debt is that of a replica which cannot adopt, and another rewrite would not pay it
 	// While a replica is absent, no object can be deleted.
 	case v.debt == tablet.UrgentDebt || v.debt == tablet.SomeDebt && absent == nil:
 		order.Compact = true
