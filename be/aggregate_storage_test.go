@@ -284,7 +284,7 @@ func newAggregateModel(t *testing.T, seed uint64) *aggregateModel {
 
 func runAggregateModel(t *testing.T, seed uint64, steps int) {
 	m := newAggregateModel(t, seed)
-	for how := value.Sum; how.Known(); how++ {
+	for how := value.Sum; how <= value.ReplaceIfNotNull; how++ {
 		m.addColumn(how, nil)
 	}
 	for range steps {

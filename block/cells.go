@@ -221,7 +221,7 @@ func (c *Column) others(cs *Cells, at []Cell, n int, o *ConvertOptions) int {
 func (c *Column) appendTexts(cs *Cells, at []Cell, n int, o *ConvertOptions) int {
 	limit := int(c.typ.Length)
 	switch c.typ.Kind {
-	case value.JSON, value.Variant, value.Array, value.Map, value.Struct:
+	case value.JSON, value.Variant, value.Array, value.Map, value.Struct, value.Bitmap, value.HLL:
 		return c.others(cs, at, n, o)
 	case value.String:
 		limit = o.stringLimit()

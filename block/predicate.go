@@ -141,7 +141,7 @@ func DecodePredicate(src []byte) (p Predicate, err error) {
 		typ := value.Type{Kind: value.Kind(src[1]), Precision: src[2], Scale: src[3], Length: binary.LittleEndian.Uint32(src[4:])}
 		t := Term{Op: Op(src[0]), Column: value.Column{UniqueID: int32(binary.LittleEndian.Uint32(src[8:])), Type: typ}}
 		n := int(binary.LittleEndian.Uint32(src[12:])) - 1
-		if src = src[termHead:]; n > len(src) || typ.Kind == value.Invalid || typ.Kind > value.Variant || max(typ.Precision, typ.Scale) > value.MaxDecimalPrecision {
+		if src = src[termHead:]; n > len(src) || typ.Kind == value.Invalid || typ.Kind > value.HLL || max(typ.Precision, typ.Scale) > value.MaxDecimalPrecision {
 			return nil, corrupt("a predicate has an invalid column")
 		}
 		if n >= 0 {

@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"dorisgo/value"
+	"dorisgo/value/sets"
 )
 
 // ErrFull is the refusal of a value for which a column has no room: a column
@@ -31,7 +32,7 @@ func (c *Column) Fits(n int) bool { return c.width > 0 || len(c.data)+n <= math.
 // AppendText appends the value that text b spells, by the column's type (the
 // rules are those of package value). On error
 // nothing is appended; it is a *value.ConvError or ErrFull. b is copied. NULL
-// has no text: see AppendNull. Except for nested types, it does not allocate once the
+// has no text: see AppendNull. Except for nested types and sets, it does not allocate once the
 // column has grown.
 func (c *Column) AppendText(b []byte, o *ConvertOptions) error {
 	switch k := c.typ.Kind; k {
@@ -49,6 +50,8 @@ func (c *Column) AppendText(b []byte, o *ConvertOptions) error {
 		return c.appendJSON(b, o)
 	case value.Variant:
 		return c.appendMade(value.AppendVariant(c.data, b, o.stringLimit()))
+	case value.Bitmap, value.HLL:
+		return c.appendMade(sets.Normalize(c.data, c.typ, b))
 	case value.Boolean:
 		v, err := value.ParseBool(b)
 		if err != nil {

@@ -216,6 +216,12 @@ func (r *Rows) convertBatch(b *block.Block, batch *Batch) bool {
 // filtered.
 func (r *Rows) appendField(b *block.Block, cs *block.Cells, t target, n int) bool {
 	c := b.Col(t.col)
+	if t.maker != nil {
+		for i := range n {
+			r.appendSet(c, t, cs.Field(cs.At[i*cs.Stride+t.field]))
+		}
+		return true
+	}
 	for i := 0; ; i++ {
 		from := i
 		if i = c.AppendCells(cs, t.field, i, n, &r.opts); c.Type().IsNested() {

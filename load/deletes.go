@@ -7,6 +7,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/sql/partition"
 	"dorisgo/value"
+	"dorisgo/value/sets"
 )
 
 // Delete is Append for a row that deletes its key, and needs no other field. The mapping must be that of a
@@ -77,6 +78,8 @@ func Placeholder(t value.Type) string {
 		return "[]"
 	case value.Map, value.Struct:
 		return "{}"
+	case value.Bitmap, value.HLL:
+		return sets.Empty
 	}
 	return "0"
 }

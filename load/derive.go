@@ -68,7 +68,7 @@ func (m *Mapping) derive(o *MappingOptions, given []bool) ([]computed, error) {
 	return out, nil
 }
 
-// bindSimple reports false unless the expression is a source field, DEFAULT, a literal or the
+// bindSimple reports false unless the expression is a source field or its set, DEFAULT, a literal or the
 // request's time, as most of those in loads are.
 func (m *Mapping) bindSimple(col int, d Derived, now time.Time) (simple bool, err error) {
 	if d.Condition {
@@ -85,6 +85,9 @@ func (m *Mapping) bindSimple(col int, d Derived, now time.Time) (simple bool, er
 	_, literal := e.(*syntax.Literal)
 	if field := m.FieldOf(token.Name(lex.Src[first.Pos:first.End])); name && !literal && field >= 0 {
 		m.target(field, col)
+		return true, nil
+	}
+	if bound := m.bindMaker(col, e); bound {
 		return true, nil
 	}
 	if first.Is(lex.Src, '(') || name && first.IsWord(lex.Src, "NOW") {

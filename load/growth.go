@@ -53,6 +53,8 @@ func growthOf(t value.Type) int {
 	switch {
 	case t.IsNested():
 		return widestNumber + len(t.String()) // which has the names of all fields
+	case t.IsSet():
+		return widestNumber
 	case t.IsVar():
 		return 1
 	}

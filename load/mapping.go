@@ -12,6 +12,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/value"
+	"dorisgo/value/sets"
 )
 
 // Mapping says which source field goes to which column of a table, and what the
@@ -72,6 +73,8 @@ type target struct {
 	field, col int
 	// varies says that the column's values have no fixed width.
 	varies bool
+	// maker, unless it is nil, makes the column's set of the field.
+	maker *sets.Maker
 }
 
 type fill struct {
@@ -236,7 +239,7 @@ func (m *Mapping) bindTargets(given []bool, same bool) {
 }
 
 func (m *Mapping) target(field, col int) {
-	m.targets = append(m.targets, target{field, col, m.types[col].IsVar()})
+	m.targets = append(m.targets, target{field: field, col: col, varies: m.types[col].IsVar()})
 	if m.sources[field].col < 0 {
 		m.sources[field].col = col
 	}

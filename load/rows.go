@@ -213,6 +213,8 @@ func (r *Rows) convert(b *block.Block, fields [][]byte) (reason string) {
 		c := b.Col(t.col)
 		switch hasValue := f != nil && !IsMissing(f); {
 		case r.deleting && r.appendToDelete(c, t.col, hasValue):
+		case t.maker != nil:
+			r.appendSet(c, t, f)
 		case hasValue:
 			if reason := r.appendText(c, t.col, f, r.m.strict); reason != "" && !r.appendInstead(c, t.col) {
 				return reason

@@ -155,7 +155,7 @@ func saysNull(text []byte) bool {
 func (r *Rows) lose(row, col int, kind flawKind, text []byte, why string) (reason string) {
 	if harm := r.m.table.NullHarm(col, r.m.partial); harm != "" {
 		why += ", and " + harm
-	} else if !r.m.lossless {
+	} else if !r.m.lossless && !r.m.types[col].IsSet() {
 		r.note(row, col, kind, text)
 		return ""
 	}
@@ -223,6 +223,9 @@ func (r *Rows) explain(f flawKey) (what, advice string) {
 	case failedExpression:
 		return "could not be converted by its expression and became NULL", "Correct the value or the expression"
 	case hiddenByExpression:
+		if f.col != inCondition && r.m.types[f.col].Kind == value.Bitmap {
+			return "could not be converted and added no member", "to_bitmap takes integers from 0 to 18446744073709551615: use bitmap_hash64 for other values"
+		}
 		return "could not be converted and counted as NULL in its expression", "Correct the value, or test the conversion with IS NULL if that is meant"
 	}
 	typ := r.m.table.Columns[f.col].Type

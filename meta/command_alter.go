@@ -189,6 +189,8 @@ func (t *Table) checkColumn(c *Column, level uint32) error {
 	case was.Type.IsInstant() != c.Type.IsInstant() && c.Type.Kind == value.DateTime:
 		// It would need the zone that each row was written in.
 		return needsNewTable("converting column %s to or from a type with a time zone", c.Name)
+	case was.Type != c.Type && (was.Type.IsSet() || c.Type.IsSet()):
+		return needsNewTable("changing column %s from %s to %s", c.Name, was.Type, c.Type)
 	case was.Aggregation != c.Aggregation:
 		return doriserr.New(doriserr.Analysis, "Can not change aggregation type: column %s", c.Name)
 	case c.Aggregation != value.NoAggregation && !c.Aggregation.Replaces() && was.Type != c.Type && !widens(was.Type, c.Type):

@@ -83,11 +83,15 @@ import (
 //   - a table records that its dynamic partitions are held back;
 //   - a cluster proves that it owns its folder in a resource, and records the partitions that it erases there;
 //   - RESTORE adds partitions to an existing table;
+//   - the types BITMAP and HLL, and their functions;
 //   - frontends may have leases on the catalog.
 var FeatureLevel = 6 + uint32(len(trial))
 
 // CatalogLeaseLevel is the feature level from which every leader respects leases on the catalog.
 const CatalogLeaseLevel = 6
+
+// SetLevel is the feature level from which all nodes know BITMAP and HLL.
+const SetLevel = 6
 
 // SeriesLevel is the feature level from which a table may have Properties.SeriesKey.
 const SeriesLevel = 4
@@ -256,6 +260,9 @@ func (s *State) MayPropose(c Command) error {
 	}
 	if s.featureLevel < 3 && t != nil && t.Props.Dynamic.RetentionBytes != 0 {
 		return doriserr.New(doriserr.Unsupported, "partition.retention_bytes needs feature level 3, and this cluster is at %d: finish its upgrade", s.featureLevel)
+	}
+	if s.featureLevel < SetLevel && t != nil && slices.ContainsFunc(t.Columns, func(c Column) bool { return c.Type.IsSet() }) {
+		return doriserr.New(doriserr.Unsupported, "BITMAP and HLL need feature level %d, and this cluster is at %d: finish its upgrade", SetLevel, s.featureLevel)
 	}
 	if s.featureLevel < InstantLevel && t != nil && slices.ContainsFunc(t.Columns, func(c Column) bool { return c.Type.IsInstant() }) {
 		return doriserr.New(doriserr.Unsupported, "TIMESTAMPTZ and WITH LOCAL TIME ZONE need feature level %d, and this cluster is at %d: finish its upgrade", InstantLevel, s.featureLevel)

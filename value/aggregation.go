@@ -16,9 +16,14 @@ const (
 	Max
 	Replace
 	ReplaceIfNotNull
+	BitmapUnion
+	HLLUnion
 )
 
-var aggregationNames = [...]string{Sum: "SUM", Min: "MIN", Max: "MAX", Replace: "REPLACE", ReplaceIfNotNull: "REPLACE_IF_NOT_NULL"}
+var aggregationNames = [...]string{
+	Sum: "SUM", Min: "MIN", Max: "MAX", Replace: "REPLACE", ReplaceIfNotNull: "REPLACE_IF_NOT_NULL",
+	BitmapUnion: "BITMAP_UNION", HLLUnion: "HLL_UNION",
+}
 
 // ParseAggregation finds an aggregation by its name in upper case, NoAggregation if there is none.
 func ParseAggregation(name string) Aggregation {
@@ -44,8 +49,14 @@ func (a Aggregation) String() string {
 // Replaces reports whether the result depends on the order of the rows.
 func (a Aggregation) Replaces() bool { return a == Replace || a == ReplaceIfNotNull }
 
+// Unites reports whether the result is a union of sets.
+func (a Aggregation) Unites() bool { return a == BitmapUnion || a == HLLUnion }
+
 // Takes reports whether a column of a type may have the aggregation.
 func (a Aggregation) Takes(t Type) bool {
+	if a.Unites() {
+		return a == BitmapUnion && t.Kind == Bitmap || a == HLLUnion && t.Kind == HLL
+	}
 	switch t.Kind {
 	case TinyInt, SmallInt, Int, BigInt, LargeInt, Float, Double, Decimal:
 		return true

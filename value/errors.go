@@ -19,7 +19,7 @@ const (
 	TooLong ErrorKind = 3
 	// BadUTF8 is a string that is not valid UTF-8.
 	BadUTF8 ErrorKind = 4
-	// BadMember is an ARRAY, a MAP or a STRUCT of which a part does not fit the type.
+	// BadMember is an ARRAY, a MAP or a STRUCT of which a part does not fit the type, or an invalid set.
 	BadMember ErrorKind = 5
 )
 

@@ -62,7 +62,7 @@ func Nest(k Kind, members ...Member) (Type, error) {
 	for i, m := range members {
 		field := strings.ToLower(m.Name)
 		switch {
-		case m.Type.IsJSON(), k == Map && i == 0 && m.Type.IsNested():
+		case m.Type.IsJSON(), m.Type.IsSet(), k == Map && i == 0 && m.Type.IsNested():
 			return Type{}, typeError(name, "%s unsupported sub-type: %s", strings.ToUpper(name), m.Type)
 		case m.Type.nesting() >= MaxNesting:
 			return Type{}, tooNested(name)

@@ -23,7 +23,7 @@ func TestParseNestedType(t *testing.T) {
 		"array<int,int>":          "expected '>' in the type, at ',int>'",
 		"array<>":                 "expected the name of a type in the type, at '>'",
 		"array<int>>":             "expected one ARRAY, MAP or STRUCT in the type, at '>'",
-		"array<bitmap>":           "type bitmap is not supported",
+		"array<bitmap>":           "ARRAY unsupported sub-type: bitmap",
 		"array<" + nullType + ">": "an empty or NULL member has no type: CAST the value",
 	} {
 		typ, err := ParseNestedType(text)

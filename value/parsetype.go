@@ -27,11 +27,11 @@ var typeNames = map[string]Kind{
 	"date": Date, "datev2": Date, "datetime": DateTime, "datetimev2": DateTime, "timestamptz": DateTime,
 	"char": Char, "varchar": VarChar, "string": String, "text": String,
 	"json": JSON, "jsonb": JSON, "variant": Variant, "time": Time, "timev2": Time,
+	"bitmap": Bitmap, "hll": HLL,
 }
 
 // unsupportedTypes are types of Doris that dorisgo refuses by name.
 var unsupportedTypes = map[string]bool{
-	"hll": true, "bitmap": true,
 	"quantile_state": true, "agg_state": true, "ipv4": true, "ipv6": true,
 	"varbinary": true, "decimalv2": true, "datev1": true, "datetimev1": true,
 }

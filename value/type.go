@@ -29,6 +29,8 @@ const (
 	Map      Kind = 18
 	Struct   Kind = 19
 	Variant  Kind = 20
+	Bitmap   Kind = 21
+	HLL      Kind = 22
 )
 
 // Limits of the type parameters.
@@ -76,11 +78,14 @@ func (t Type) Width() int {
 	}
 }
 
-// IsVar reports whether values have variable length (strings, JSON, VARIANT and nested types).
+// IsVar reports whether values have variable length (strings, JSON, VARIANT, sets and nested types).
 func (t Type) IsVar() bool { return t.Kind >= Char && t.Kind != Time }
 
 // IsJSON reports whether values are kept as JSON texts.
 func (t Type) IsJSON() bool { return t.Kind == JSON || t.Kind == Variant }
+
+// IsSet reports whether the type is BITMAP or HLL, whose values are the texts of package sets.
+func (t Type) IsSet() bool { return t.Kind == Bitmap || t.Kind == HLL }
 
 // String is the type as SHOW CREATE TABLE and DESC print it: lower case, with
 // parameters, for example "varchar(50)", "decimal(9,3)", "datetime(6)".
@@ -125,6 +130,10 @@ func (t Type) String() string {
 		return "json"
 	case Variant:
 		return "variant"
+	case Bitmap:
+		return "bitmap"
+	case HLL:
+		return "hll"
 	case Time:
 		if t.Scale == 0 {
 			return "time"

@@ -31,7 +31,7 @@ func TestParseType(t *testing.T) {
 		{"decimal", []int{0}, false}, {"decimal", []int{39}, false}, {"decimal", []int{5, 6}, false}, {"decimal", []int{5, -1}, false},
 		{"decimal", []int{5, 2, 1}, false}, {"datetime", []int{7}, false}, {"datetime", []int{-1}, false}, {"char", []int{256}, false},
 		{"char", []int{0}, false}, {"varchar", []int{65534}, false}, {"varchar", []int{0}, false}, {"date", []int{1}, false},
-		{"uuid", nil, false}, {"", nil, false}, {"bitmap", nil, true}, {"ARRAY", nil, false}, {"hll", nil, true},
+		{"uuid", nil, false}, {"", nil, false}, {"agg_state", nil, true}, {"ARRAY", nil, false}, {"quantile_state", nil, true},
 	}
 	for _, c := range refused {
 		_, err := ParseType(c.name, c.params...)

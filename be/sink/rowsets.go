@@ -14,6 +14,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 )
 
@@ -66,6 +67,16 @@ func build(t *meta.Table, epoch uint64, b *block.Block, workers int, newID func(
 	errs := make([]error, len(out))
 	parallelFor(len(out), workers, func(i int) { errs[i] = encode(out[i].rowset, b, tablets[i].Rows) })
 	return out, errors.Join(errs...)
+}
+
+// foldSets merges the rows of each key if a table has unions. Those are far cheaper to send, store and
+// query than a set for each row. A schema change gets the rows as they are, since it may widen a sum.
+func foldSets(t *meta.Table, b *block.Block) (*block.Block, error) {
+	unites := func(c meta.Column) bool { return c.Aggregation.Unites() }
+	if t.Keys != meta.AggregateKeys || b.Rows() < manyRows || t.Rewrite != nil || t.Successor != nil || !slices.ContainsFunc(t.Columns, unites) {
+		return b, nil
+	}
+	return rowfile.FoldBlock(b, t.Stored())
 }
 
 // TabletRows are the rows of a block that belong to a tablet, by (key, ordinal).

@@ -119,6 +119,10 @@ func (w *write) add(ctx context.Context, rows *block.Block) error {
 	w.t = t
 	w.rows += int64(rows.Rows())
 	w.bytes += int64(rows.Bytes())
+	rows, err = foldSets(t, rows)
+	if err != nil {
+		return err
+	}
 	return w.route(ctx, rows)
 }
 

@@ -34,7 +34,7 @@ func newQuick(e syntax.Expr, t *meta.Table, alias string, now time.Time) (quick,
 	q := quick{expr: e, now: now, columns: map[syntax.Expr]int{}}
 	trial := eval.Env{Mode: eval.Assignment, Now: now, Resolve: func(e syntax.Expr) (eval.Value, bool) {
 		if c, ok := e.(*syntax.Column); ok && c.DB == "" && (c.Table == "" || c.Table == alias) {
-			if at := columnIndex(t, c.Name); at >= 0 && t.Columns[at].Type.Kind != value.Variant {
+			if at := columnIndex(t, c.Name); at >= 0 && t.Columns[at].Type.Kind != value.Variant && !t.Columns[at].Type.IsSet() {
 				q.columns[e] = at
 				return eval.Null(t.Columns[at].Type), true
 			}

@@ -97,7 +97,7 @@ func (t *table) appendDelete(dst *block.Block, old row) {
 		switch c := &t.Columns[i]; {
 		case i == t.sign:
 			dst.Col(i).AppendInt64(1)
-		case !c.Key && c.Type.IsVar() && !c.Type.IsJSON() && !c.Type.IsNested():
+		case !c.Key && c.Type.IsVar() && !c.Type.IsJSON() && !c.Type.IsNested() && !c.Type.IsSet():
 			dst.Col(i).AppendBytes(nil)
 		default:
 			dst.Col(i).AppendFrom(old.b.Col(i), old.i)

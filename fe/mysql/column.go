@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/fe/result"
 	"dorisgo/value"
+	"dorisgo/value/sets"
 )
 
 // charset is the collation id of texts (utf8mb4_general_ci). With Doris' utf8_general_ci, mysql2 garbles
@@ -47,6 +48,8 @@ var wireTypes = [...]wireType{
 	value.Array:    {proto.MYSQL_TYPE_STRING, value.MaxStringLength},
 	value.Map:      {proto.MYSQL_TYPE_STRING, value.MaxStringLength},
 	value.Variant:  {proto.MYSQL_TYPE_STRING, value.MaxStringLength},
+	value.Bitmap:   {proto.MYSQL_TYPE_STRING, sets.MaxBytes},
+	value.HLL:      {proto.MYSQL_TYPE_STRING, sets.MaxBytes},
 	value.Struct:   {proto.MYSQL_TYPE_STRING, value.MaxStringLength},
 }
 

@@ -243,6 +243,9 @@ func defaultText(c *meta.Column) string {
 	}
 	switch c.Default.Kind {
 	case meta.DefaultLiteral:
+		if c.Type.IsSet() {
+			return ddl.EmptySetName(c.Type)
+		}
 		return c.Default.Text
 	case meta.DefaultCurrentTimestamp:
 		return ddl.CurrentTimestamp(c.Default.Scale)

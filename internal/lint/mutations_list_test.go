@@ -180,7 +180,7 @@ var mutations = []mutation{
 	{"associative-aggregates: a late load keeps its rank", "storage/publish.go", `node.CountsAs = countsAs`, `_ = countsAs`, "be", "TestAggregateModel"},
 	{"associative-aggregates: also if its rows arrive after the publish", "storage/holes.go", `version, entry.CountsAs, u)`, `version, 0, u)`, "be", "TestAggregateModel"},
 	{"associative-aggregates: and in a clone", "storage/clone/target.go", `rec.ReplacedBy, rec.ReplacedAtMs = rowset.ID{}, 0`, `rec.ReplacedBy, rec.ReplacedAtMs, rec.CountsAs = rowset.ID{}, 0, 0`, "be", "TestAggregateModel"},
-	{"associative-aggregates: so does a value in a merged file", "storage/rowfile/aggregate.go", `*gather(b.Col(rank), known)`, `*gather(b.Col(len(cols)), newest)`, "be", "TestAggregateModel"},
+	{"associative-aggregates: so does a value in a merged file", "storage/rowfile/aggregate.go", `*gather(r, known)`, `*gather(b.Col(len(cols)), newest)`, "be", "TestAggregateModel"},
 	{"associative-aggregates: checksums leave out rounded sums", "storage/rowio/checksum.go", `return c.Aggregation == value.Sum && (`, `return false && (`, "be", "TestRoundedSumsAreNoDamage"},
 	{"associative-aggregates: a wider sum is rewritten", "meta/command_alter.go", ` || c.Aggregation == value.Sum`, ``, "meta", "TestAWiderSumIsRewritten"},
 	{"associative-aggregates: copied rows replace no later ones", "meta/commit_shadow.go", `table.Keys != DuplicateKeys`, `table.Keys == UniqueKeys`, "test/testcluster", "TestAggregateKey"},

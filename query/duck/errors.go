@@ -58,7 +58,7 @@ func clientError(err error) error {
 			"write fewer of them, or shorten chains of operators and functions")
 	}
 	text = advice.ReplaceAllString(text, "")
-	if text == noMemory {
+	if text == noMemory || text == noMemoryForSets {
 		class = "Out of Memory Error" // DuckDB calls any failure of our functions invalid input
 	}
 	switch class {

@@ -80,14 +80,21 @@ func (f *folding) query(in *TableInput, rows string, window bool) string {
 }
 
 // textsMayOverflow reports whether a fold needs a window instead of GROUP BY. That is a few
-// times slower, but DuckDB cannot spill the texts that the aggregates of groups hold.
+// times slower, but DuckDB cannot spill the texts that the aggregates of groups hold. For sets see CanFold.
 func textsMayOverflow(in *TableInput, memory int64) bool {
 	const share = 8 // of the memory, which other statements need too
-	var bytes int64
+	return in.runBytes() > memory/share && !in.unites() && slices.ContainsFunc(in.Columns, func(c value.Column) bool { return !c.Key && c.Type.IsVar() })
+}
+
+func (in *TableInput) runBytes() (bytes int64) {
 	for _, r := range in.Runs {
 		bytes += r.Bytes
 	}
-	return bytes > memory/share && slices.ContainsFunc(in.Columns, func(c value.Column) bool { return !c.Key && c.Type.IsVar() })
+	return bytes
+}
+
+func (in *TableInput) unites() bool {
+	return slices.ContainsFunc(in.Columns, func(c value.Column) bool { return c.Aggregation.Unites() })
 }
 
 // folded is the expression for a column's value for a key. over follows each aggregate function.
@@ -102,7 +109,7 @@ func folded(col value.Column, over string) string {
 	switch col.Aggregation {
 	case value.Sum:
 		return sumOf(v, col.Type, over)
-	case value.Min, value.Max:
+	case value.Min, value.Max, value.BitmapUnion, value.HLLUnion:
 		if k := col.Type.Kind; k == value.Float || k == value.Double {
 			v += " + 0" // 0 and -0 are equal, and either might win
 		}

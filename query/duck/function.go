@@ -32,6 +32,11 @@ func registerFunctions(c *conn) error {
 	if err := registerDigest(c); err != nil {
 		return err
 	}
+	for i := range setAggregates {
+		if err := registerSetAggregate(c, i); err != nil {
+			return err
+		}
+	}
 	return registerFeed(c)
 }
 

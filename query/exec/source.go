@@ -47,7 +47,7 @@ const backgroundCacheBytes = 4 << 20
 
 func (f *fragment) openScan(ctx context.Context, t *bepb.QueryTable, tablets pins) (*tablescan.Scan, error) {
 	cols := schema.FromPB(t.Columns)
-	r := tablescan.Request{Columns: cols, Domain: schema.DomainFromPB(t.Domains, cols), Words: schema.WordsFromPB(t.Words)}
+	r := tablescan.Request{Columns: cols, Domain: schema.DomainFromPB(t.Domains, cols), Words: schema.WordsFromPB(t.Words), SkipFolding: t.Unfolded}
 	r.Prefilter, r.NullTested = f.prefilter(t, cols), t.NullTested
 	for _, p := range t.Patterns {
 		r.Tests = append(r.Tests, tablescan.TextTest{Column: int(p.Column), Passes: func(text []byte) bool {
@@ -164,9 +164,13 @@ func (f *fragment) addUnfolded(ctx context.Context, in *duck.TableInput, all []t
 	return nil
 }
 
-// addRuns has the engine fold some rowsets of an AGGREGATE tablet, unless one is cold.
+// addRuns has the engine fold some rowsets of an AGGREGATE tablet, unless one is cold or their sets are too large.
 func (f *fragment) addRuns(ctx context.Context, in *duck.TableInput, s *storage.Snapshot, rowsets []*tablet.Rowset) error {
-	if tablet.AnyCold(rowsets) {
+	var bytes int64
+	for _, rs := range rowsets {
+		bytes += rs.Bytes
+	}
+	if tablet.AnyCold(rowsets) || !f.Duck.CanFold(in, bytes) {
 		in.Rows, f.unfiltered = then(in.Rows, f.blamed(s.Folded(ctx, rowsets, in.Columns), s.TabletID)), true
 		return f.countWhole(ctx, in, s, rowsets...)
 	}

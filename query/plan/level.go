@@ -21,6 +21,7 @@ var Added = Additions{
 	"array_cum_sum": 4, "histogram_buckets": 4, "window_funnel": 4,
 	"local_time": 4, "instant_of": 4, "instant_near": 4, "floor_instant": 4, "parse_instant": 4,
 	"dorisgo.bepb.Summary.ties": 5, "instant_like": 5, "digest_quantile": 5,
+	"set_call": 6, "bitmap_union": 6, "hll_union": 6, "bitmap_intersect": 6, "group_bitmap_xor": 6, "dorisgo.bepb.QueryTable.unfolded": 6,
 }
 
 // Check refuses a request with something that a backend of a cluster at this level may not know.

@@ -194,7 +194,7 @@ func (r *reader) relation(i int, tablets []*tablet, at int64) *bepb.QueryTable {
 	ref := &r.Statement.Tables[i]
 	t := &bepb.QueryTable{Name: ref.Name, TableId: ref.Table.ID, Columns: schema.ToPB(ref.Stored()), Blocks: r.Blocks[i], Words: schema.WordsToPB(ref.Words)}
 	if keys := foldKeys(ref.Table); keys != nil {
-		t.Keys = schema.ToPB(keys)
+		t.Keys, t.Unfolded = schema.ToPB(keys), ref.Unfolded
 	}
 	t.Plain, t.Shortcut, t.Patterns = ref.Plain, ref.Shortcut, ref.Patterns
 	t.Prefilter, t.NullTested = ref.Prefilter, ref.NullTested

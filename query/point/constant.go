@@ -79,7 +79,7 @@ func valueConstant(c *block.Column) constant {
 		return constant{momentConstant, text}
 	case t.Kind == value.Time:
 		return constant{timeConstant, text}
-	case t.IsNested(), t.Kind == value.Variant, t.Kind == value.JSON && bytes.IndexAny(text, `"tf`) == 0:
+	case t.IsNested(), t.IsSet(), t.Kind == value.Variant, t.Kind == value.JSON && bytes.IndexAny(text, `"tf`) == 0:
 		// Beside a number, JSON loses its quotes, and true is 1.
 	case t.IsVar():
 		return constant{textConstant, text}

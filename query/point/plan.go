@@ -176,7 +176,7 @@ func (p *Plan) typeOf(col int) value.Type { return p.Table.Columns[p.cols[col]].
 // those without an order.
 func (p *Plan) sortable(col int) bool {
 	t := p.typeOf(col)
-	return t.Kind != value.Float && t.Kind != value.Double && !t.IsJSON() && !t.IsNested()
+	return t.Kind != value.Float && t.Kind != value.Double && !t.IsJSON() && !t.IsNested() && !t.IsSet()
 }
 
 func (p *Plan) selectList(items []*syntax.Item) bool {

@@ -4695,7 +4695,9 @@ type QueryTable struct {
 	// Nor those that fail this. It is set only if the relation has a VARIANT that it does not test.
 	Prefilter *Prefilter `protobuf:"bytes,21,opt,name=prefilter,proto3" json:"prefilter,omitempty"`
 	// The statement only asks whether these columns are NULL, so any value may stand for another.
-	NullTested    []int32 `protobuf:"varint,22,rep,packed,name=null_tested,json=nullTested,proto3" json:"null_tested,omitempty"`
+	NullTested []int32 `protobuf:"varint,22,rep,packed,name=null_tested,json=nullTested,proto3" json:"null_tested,omitempty"`
+	// unfolded lets the tablets give several rows for a key, since the statement only unites their sets.
+	Unfolded      bool `protobuf:"varint,23,opt,name=unfolded,proto3" json:"unfolded,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4840,6 +4842,13 @@ func (x *QueryTable) GetNullTested() []int32 {
 		return x.NullTested
 	}
 	return nil
+}
+
+func (x *QueryTable) GetUnfolded() bool {
+	if x != nil {
+		return x.Unfolded
+	}
+	return false
 }
 
 // Prefilter has conditions, and perhaps ORDER BY and LIMIT, that a scan may apply before it assembles split documents.
@@ -8263,7 +8272,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\n" +
 	"LookupRows\x12\x16\n" +
 	"\x06blocks\x18\x01 \x01(\fR\x06blocks\x12\x1b\n" +
-	"\ttoo_large\x18\x02 \x01(\bR\btooLarge\"\xc6\x05\n" +
+	"\ttoo_large\x18\x02 \x01(\bR\btooLarge\"\xe2\x05\n" +
 	"\n" +
 	"QueryTable\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
@@ -8284,7 +8293,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"path_tests\x18\x14 \x03(\v2\x16.dorisgo.bepb.PathTestR\tpathTests\x125\n" +
 	"\tprefilter\x18\x15 \x01(\v2\x17.dorisgo.bepb.PrefilterR\tprefilter\x12\x1f\n" +
 	"\vnull_tested\x18\x16 \x03(\x05R\n" +
-	"nullTestedJ\x04\b\x05\x10\x06\"7\n" +
+	"nullTested\x12\x1a\n" +
+	"\bunfolded\x18\x17 \x01(\bR\bunfoldedJ\x04\b\x05\x10\x06\"7\n" +
 	"\tPrefilter\x12\x10\n" +
 	"\x03sql\x18\x01 \x01(\tR\x03sql\x12\x18\n" +
 	"\acolumns\x18\x02 \x03(\x05R\acolumns\"R\n" +

@@ -67,7 +67,12 @@ func ofScalar(build rule) entry {
 	})
 }
 
-func count(t *translator, a []operand) (operand, error) { return t.countOf(a, t.call.Distinct), nil }
+func count(t *translator, a []operand) (operand, error) {
+	if t.call.Distinct && len(a) == 1 && a[0].Type.IsSet() {
+		return countMembers(t, a)
+	}
+	return t.countOf(a, t.call.Distinct), nil
+}
 
 func sum(t *translator, a []operand) (operand, error) { return t.sum(a[0], t.call.Distinct), nil }
 

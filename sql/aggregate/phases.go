@@ -36,6 +36,11 @@ var combined = map[string]struct {
 	"var_samp":    {varianceParts, "(" + squares + " / nullif(sum($1) - 1, 0))"},
 	"stddev_pop":  {varianceParts, "sqrt(" + squares + " / sum($1))"},
 	"stddev_samp": {varianceParts, "sqrt(" + squares + " / nullif(sum($1) - 1, 0))"},
+
+	"bitmap_union":     {[]string{"bitmap_union"}, "bitmap_union($1)"},
+	"hll_union":        {[]string{"hll_union"}, "hll_union($1)"},
+	"bitmap_intersect": {[]string{"bitmap_intersect"}, "bitmap_intersect($1)"},
+	"group_bitmap_xor": {[]string{"group_bitmap_xor"}, "group_bitmap_xor($1)"},
 }
 
 // InTwoPhases splits an expr.Accumulator into partial aggregates, and returns the expression that combines them:
@@ -117,7 +122,7 @@ func ShowsOrder(a *expr.Node) bool {
 // DependsOnOrder reports whether the result of an expr.Accumulator may change with the order of its rows.
 func DependsOnOrder(a *expr.Node) bool {
 	switch a.Name {
-	case "count", "min", "max", "bit_and", "bit_or", "bit_xor":
+	case "count", "min", "max", "bit_and", "bit_or", "bit_xor", "bitmap_union", "hll_union", "bitmap_intersect", "group_bitmap_xor":
 		return false
 	case "sum", "avg":
 		return !operand{Type: a.Args[0].Type}.Exact()

@@ -15,7 +15,7 @@ func checkAggregation(c *meta.Column, d *ColumnDef) error {
 	case d.Aggregate == "":
 		return analysis("should set aggregation type to non-key column in aggregate key table")
 	case a == value.NoAggregation:
-		return doriserr.New(doriserr.Unsupported, "aggregation type %s of column %s is not supported: use SUM, MIN, MAX, REPLACE or REPLACE_IF_NOT_NULL", d.Aggregate, c.Name)
+		return doriserr.New(doriserr.Unsupported, "aggregation type %s of column %s is not supported: use SUM, MIN, MAX, REPLACE, REPLACE_IF_NOT_NULL, BITMAP_UNION or HLL_UNION", d.Aggregate, c.Name)
 	case !a.Takes(c.Type):
 		return analysis("Aggregate type %s is not compatible with primitive type %s", a, strings.ToUpper(c.Type.String()))
 	case a == value.ReplaceIfNotNull && !c.Nullable:

@@ -294,6 +294,8 @@ func keyTypeError(c *meta.Column) error {
 		return analysis("JsonType type should not be used in key column[%s].", c.Name)
 	case value.Variant:
 		return analysis("Variant type should not be used in key column[%s].", c.Name)
+	case value.Bitmap, value.HLL:
+		return analysis("column %s of type %s cannot be part of a key", c.Name, c.Type)
 	case value.Array, value.Map, value.Struct:
 		return analysis("%s can only be used in the non-key column of the duplicate table at present.", nestedNames[c.Type.Kind])
 	}
@@ -358,6 +360,8 @@ func hashTypeError(c *meta.Column) error {
 		return analysis("JsonType type should not be used in distribution column[%s].", c.Name)
 	case value.Variant:
 		return analysis("Variant type should not be used in distribution column[%s].", c.Name)
+	case value.Bitmap, value.HLL:
+		return analysis("column %s of type %s cannot be a distribution column", c.Name, c.Type)
 	case value.Array, value.Map, value.Struct:
 		return analysis("%s Type should not be used in distribution column[%s].", nestedNames[c.Type.Kind], c.Name)
 	}

@@ -123,9 +123,9 @@ func TestBuildErrors(t *testing.T) {
 		}
 	}
 	for sql, want := range map[string]string{
-		"create table t (a int, b int hll_union) aggregate key(a)": "aggregation type HLL_UNION of column b is not supported",
-		"create table t (a int) engine=mysql":                      "ENGINE=MYSQL is not supported: leave it out, every table is ENGINE=OLAP",
-		"create table t (a bitmap)":                                "type bitmap is not supported",
+		"create table t (a int, b int generic) aggregate key(a)": "aggregation type GENERIC of column b is not supported",
+		"create table t (a int) engine=mysql":                    "ENGINE=MYSQL is not supported: leave it out, every table is ENGINE=OLAP",
+		"create table t (a quantile_state)":                      "type quantile_state is not supported",
 	} {
 		_, err := build(t, sql)
 		if !doriserr.Is(err, doriserr.Unsupported) || !strings.Contains(err.Error(), want) {

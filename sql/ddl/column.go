@@ -72,6 +72,9 @@ func (b *builder) column(d *ColumnDef) (meta.Column, error) {
 		b.lose(c.Name, what)
 	}
 	b.mysqlDefault(&c)
+	if err := defaultToEmpty(&c); err != nil {
+		return c, err
+	}
 	return c, checkDefault(&c)
 }
 

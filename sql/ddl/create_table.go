@@ -7,6 +7,7 @@ import (
 
 	"dorisgo/meta"
 	"dorisgo/sql/token"
+	"dorisgo/value/sets"
 )
 
 // createTable reads what follows CREATE TABLE.
@@ -135,8 +136,9 @@ func (p *parser) distribution() *Distribution {
 
 // columnDef reads one column.
 func (p *parser) columnDef() ColumnDef {
-	c := ColumnDef{Name: p.name(), Nullable: true}
+	c := ColumnDef{Name: p.name()}
 	p.columnType(&c)
+	c.Nullable = !c.namesSet()
 	for p.columnOption(&c) {
 	}
 	return c
@@ -231,6 +233,8 @@ func (p *parser) columnOption(c *ColumnDef) bool {
 		c.Nullable = true
 	case p.accept("KEY"):
 		c.Key = true
+	case c.namesSet() && p.accept("DEFAULT", strings.ToUpper(c.TypeName)+"_EMPTY"):
+		c.Default = literal(sets.Empty)
 	case p.accept("DEFAULT"):
 		p.columnDefault(c)
 	case p.accept("COMMENT"):

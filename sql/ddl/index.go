@@ -357,7 +357,7 @@ var ngramRanges = map[string][2]int{"gram_size": {1, 255}, "bf_size": {64, 65535
 // each release of Doris adds some.
 func (d *IndexDef) check(t value.Type) error {
 	ngram := d.Using == "NGRAM_BF"
-	if t.Kind == value.JSON || t.Kind == value.Map || t.Kind == value.Struct || ngram && (!t.IsVar() || t.IsNested() || t.IsJSON()) {
+	if t.Kind == value.JSON || t.Kind == value.Map || t.Kind == value.Struct || t.IsSet() || ngram && (!t.IsVar() || t.IsNested() || t.IsJSON()) {
 		return analysis("%s index '%s' cannot be on column '%s' of type %s", d.Using, d.Name, d.Columns[0], t)
 	}
 	for _, p := range d.Properties {

@@ -91,6 +91,9 @@ func appendColumn(b []byte, t *meta.Table, c *meta.Column) []byte {
 	}
 	switch d := c.Default; {
 	case d == nil:
+	case c.Type.Kind == value.HLL: // Doris takes no DEFAULT for it
+	case c.Type.Kind == value.Bitmap && d.Kind == meta.DefaultLiteral:
+		b = append(b, " DEFAULT "+EmptySetName(c.Type)...)
 	case d.Kind == meta.DefaultLiteral:
 		b = quote(append(b, " DEFAULT "...), d.Text)
 	case d.Kind == meta.DefaultCurrentTimestamp:

@@ -13,6 +13,9 @@ import (
 
 // TruthOf is x as a condition. That fails for an array or an object in a document, which would never be true.
 func (t *Translator) TruthOf(x Value) *expr.Node {
+	if x.Type.IsSet() {
+		t.refuse(MisusedSet("a condition", x.Type))
+	}
 	sql := t.booleanOf(x)
 	if !x.Type.IsJSON() || x.Null {
 		return sql
@@ -118,6 +121,8 @@ func AsText(x Value) *expr.Node {
 func (t *Translator) Coerce(l, r Value) (Value, Value, error) {
 	cl, cr := l.Class(), r.Class()
 	switch {
+	case l.Type.IsSet(), r.Type.IsSet():
+		return l, r, RequireScalars("a comparison", l, r)
 	case (l.IsVariant() || r.IsVariant()) && cl != NullClass && cr != NullClass:
 		return t.coerceVariant(l, r)
 	case (cl == NestedClass || cr == NestedClass) && cl != NullClass && cr != NullClass:

@@ -417,6 +417,8 @@ func (t *Translator) exploded(name string, args []Value, names int) (cols []colu
 		return []column{splitText(expr.SQL("(CASE WHEN $2 IS NOT NULL THEN string_split($1, $2) END)", AsText(args[0]), AsText(args[1])))}, nil
 	case name == "explode_numbers" && len(args) == 1:
 		return []column{{expr.SQL("CAST(range($1) AS VARCHAR[])", t.count(args[0])), IntType}}, nil
+	case name == "explode_bitmap" && len(args) == 1:
+		return []column{t.bitmapMembers(args[0])}, nil
 	case name == "posexplode" && len(args) == 1:
 		return numbered(args[0], names)
 	case name == "explode_map" && len(args) == 1:
@@ -435,7 +437,7 @@ func (t *Translator) exploded(name string, args []Value, names int) (cols []colu
 		return []column{c}, nil
 	case name != "explode" || len(args) != 1:
 		return nil, doriserr.New(doriserr.Unsupported, "LATERAL VIEW takes explode(array), posexplode(array), explode_map(map), explode_numbers(count), explode_split(text, separator), "+
-			"explode_variant_array(variant) or explode_json_array_int, _double, _string and _json(json), not this call of %s", name)
+			"explode_bitmap(bitmap), explode_variant_array(variant) or explode_json_array_int, _double, _string and _json(json), not this call of %s", name)
 	}
 	for _, p := range parts {
 		c, err := p.of(args[0])

@@ -47,6 +47,7 @@ const (
 	ExtractsJSON                    // it takes the value at a path out of a document
 	EditsText                       // it never fails on the text that is its first argument
 	OfSession                       // its result depends on who calls it
+	OfSets                          // it makes or takes a BITMAP or an HLL
 )
 
 func (f entry) with(t Traits) entry {
@@ -63,6 +64,7 @@ var functions = map[string]entry{}
 func init() {
 	register(0, conditionals, stringFuncs, jsonFuncs, binaryFuncs, hashFuncs, urlFuncs, searchFuncs, nestedFuncs, withoutLambdas(), groupingFuncs)
 	register(0, arrayFuncs)
+	register(OfSets, setFuncs())
 	register(OfSession, sessionFuncs)
 	register(Parses, dateFuncs, timeFuncs, unitFuncs(), periodFuncs())
 	register(Parses|ParsesNumber, mathFuncs, roundFuncs)

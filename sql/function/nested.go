@@ -286,12 +286,15 @@ func (t *Translator) coerceNested(l, r Value) (_, _ Value, err error) {
 	return l, r, err
 }
 
-// RequireScalars refuses nested values where an order or a number is needed: their texts have
+// RequireScalars refuses nested values and sets where an order or a number is needed: their texts have
 // the wrong ones.
 func RequireScalars(use string, vals ...Value) error {
 	for _, x := range vals {
 		if x.Class() == NestedClass {
 			return doriserr.New(doriserr.Unsupported, "%s is not supported for type %s: use one of its members", use, x.Type)
+		}
+		if x.Type.IsSet() {
+			return MisusedSet(use, x.Type)
 		}
 	}
 	return nil

@@ -20,6 +20,9 @@ func (d *Decoder) expression(c *block.Column) error {
 	if c.Type().IsNested() {
 		return d.nested(c)
 	}
+	if c.Type().IsSet() {
+		return d.set(c)
+	}
 	return d.evaluate(c)
 }
 

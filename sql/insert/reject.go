@@ -49,7 +49,7 @@ func (d *Decoder) rejected(c *block.Column, err error, bad *bool) error {
 	if d.res.FirstError == "" {
 		d.res.FirstError = d.valueError(conv).Error()
 	}
-	if t := d.target; !t.strict && t.table.Columns[d.at].Nullable && t.table.NullHarm(d.at, len(t.kept) > 0) == "" {
+	if t := d.target; !t.strict && !c.Type().IsSet() && t.table.Columns[d.at].Nullable && t.table.NullHarm(d.at, len(t.kept) > 0) == "" {
 		c.AppendNull()
 		d.altered(conv)
 		return nil

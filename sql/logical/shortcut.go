@@ -21,6 +21,7 @@ func (t *Tree) findShortcuts(q *Query) {
 	}
 	t.firstRows(q)
 	t.summarize(q)
+	t.skipFolding(q)
 	for _, x := range equalToOne(q.Qualify) {
 		t.firstOfEach(q, x)
 	}

@@ -55,6 +55,8 @@ type TableRef struct {
 	ViewNotes []ViewNote
 	// Plain says that Domain only chooses tablets, of which all rows are then read.
 	Plain bool
+	// Unfolded says that a key of an AGGREGATE KEY table may have several rows.
+	Unfolded bool
 	// Words is what those rows have in their indexed texts, nil if nothing is known.
 	Words *fulltext.Condition
 	// Patterns are conditions with LIKE that those rows meet.

@@ -19,6 +19,7 @@ func (b *binder) expr(e syntax.Expr, sc *scope) function.Value {
 	args := b.args[first:]
 	b.args = b.args[:first]
 	check(b.rules.Refusal)
+	check(checkSets(e, out, args))
 	origin := out.Origin()
 	if len(args) > 0 {
 		out = bindRepeated(e, b.guarded(e, out, args), args, sc)

@@ -33,6 +33,8 @@ var mergers = map[string]func(*splitter, *syntax.Call) string{
 	"bit_and": mergeSame, "bit_or": mergeSame, "bit_xor": mergeSame, "group_bit_and": mergeSame, "group_bit_or": mergeSame, "group_bit_xor": mergeSame,
 	"std": mergeVariance, "stddev": mergeVariance, "stddev_pop": mergeVariance, "stddev_samp": mergeVariance,
 	"variance": mergeVariance, "var_pop": mergeVariance, "variance_pop": mergeVariance, "var_samp": mergeVariance, "variance_samp": mergeVariance,
+	"bitmap_union": mergeSame, "bitmap_union_count": mergeSets("bitmap_union", "bitmap_union_count"), "bitmap_agg": mergeSets("bitmap_agg", "bitmap_union"),
+	"hll_union": mergeSame, "hll_raw_agg": mergeSame, "hll_union_agg": mergeSets("hll_union", "hll_union_agg"),
 }
 
 // SplitView divides a materialized view's query. partial gives keys and partial aggregates for any share

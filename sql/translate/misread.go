@@ -176,7 +176,7 @@ func (p *prober) of(op *operation) (probe *expr.Node) {
 	if is, _ := op.conversion(); is {
 		return p.chain(op)
 	}
-	return firstOf(p.below(op), p.extracted(op))
+	return firstOf(p.below(op), p.extracted(op), p.dropped(op))
 }
 
 // below is the probe of an operation's arguments.

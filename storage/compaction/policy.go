@@ -1,9 +1,11 @@
 package compaction
 
 import (
+	"slices"
 	"time"
 
 	"dorisgo/storage/pk"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
 )
@@ -41,6 +43,9 @@ func (c Policy) BySize(g *tablet.Graph) tablet.CompactPolicy {
 		if !pk.Unique(rs.Columns) && !value.Aggregated(rs.Columns) {
 			groups := c.GroupBytes / groupBytesPerChunk / int64(max(len(rs.Columns), 1))
 			p.MaxBytes = min(max(groups*c.GroupBytes, keyedFileBytes), duplicateFileBytes)
+		}
+		if slices.ContainsFunc(rs.Columns, func(c value.Column) bool { return c.Aggregation.Unites() }) {
+			p.MaxBytes = min(rowfile.MaxUnionBytes(c.GroupBytes)*2/3, keyedFileBytes) // all of it may be one key's set
 		}
 		break
 	}

@@ -1,19 +1,32 @@
 package rowfile
 
 import (
+	"slices"
+
 	"dorisgo/block"
+	"dorisgo/doriserr"
 	"dorisgo/storage/rowset"
 	"dorisgo/value"
+	"dorisgo/value/sets"
 )
 
 // aggregate returns a new block with one row for each key. b has the Ranked columns of cols, and order
-// lists its rows by key. Of rows with equal keys and ranks, the later one wins.
-func aggregate(b *block.Block, order []int32, cols []value.Column) *block.Block {
+// lists its rows by key. Of rows with equal keys and ranks, the later one wins. If b has only cols, all ranks are equal.
+func aggregate(b *block.Block, order []int32, cols []value.Column) (*block.Block, error) {
 	groups := groupByKey(b, order, rowset.KeyColumns(cols))
+	ranks := func(i int) *block.Column {
+		if b.NumCols() == len(cols) {
+			return nil
+		}
+		return b.Col(i)
+	}
 	rank := len(cols)
 	newest := make([]int32, len(groups))
 	for i, rows := range groups {
-		newest[i] = latest(b.Col(rank), b.Col(rank), rows)
+		newest[i] = rows[len(rows)-1]
+		if r := ranks(rank); r != nil {
+			newest[i] = latest(r, r, rows)
+		}
 	}
 	// That is the result for keys, REPLACE columns and the row's rank.
 	out := b.Gather(newest)
@@ -22,25 +35,62 @@ func aggregate(b *block.Block, order []int32, cols []value.Column) *block.Block 
 		switch c.Aggregation {
 		case value.ReplaceIfNotNull:
 			rank++
-			known := pickEach(groups, func(rows []int32) int32 { return latest(from, b.Col(rank), rows) })
-			*out.Col(i), *out.Col(rank) = *gather(from, known), *gather(b.Col(rank), known)
+			known := pickEach(groups, func(rows []int32) int32 { return latest(from, ranks(rank), rows) })
+			*out.Col(i) = *gather(from, known)
+			if r := ranks(rank); r != nil {
+				*out.Col(rank) = *gather(r, known)
+			}
 		case value.Sum, value.Min, value.Max:
 			// A key's only value stays as it is, except that -0 becomes 0.
 			if len(groups) < len(order) || isFloat(c.Type) {
 				*out.Col(i) = *combine(from, groups, c.Aggregation)
 			}
+		case value.BitmapUnion, value.HLLUnion:
+			unions, err := unite(from, groups)
+			if err != nil {
+				return nil, doriserr.Wrap(doriserr.Corrupt, err, "cannot merge a value of column %s", c.Name)
+			}
+			*out.Col(i) = *unions
 		default:
 		}
 	}
-	return out
+	return out, nil
+}
+
+// unite is the column of each group's union. A union has no limit of size, or one key could stop all merges.
+func unite(from *block.Column, groups [][]int32) (*block.Column, error) {
+	to := newColumn(from.Type())
+	var text []byte
+	for _, rows := range groups {
+		if len(rows) == 1 || !slices.ContainsFunc(rows, func(row int32) bool { return !from.IsNull(int(row)) }) {
+			to.AppendFrom(from, int(rows[0]))
+			continue
+		}
+		union := sets.NewUnion(from.Kind())
+		for _, row := range rows {
+			if from.IsNull(int(row)) {
+				continue
+			}
+			if err := union.Add(from.Raw(int(row))); err != nil {
+				return nil, err
+			}
+		}
+		text = union.AppendTo(text[:0])
+		to.AppendBytes(text)
+	}
+	return to, nil
 }
 
 // groupByKey cuts order where the key changes.
 func groupByKey(b *block.Block, order []int32, keys []int) (groups [][]int32) {
 	for len(order) > 0 {
 		n := 1
-		for n < len(order) && b.CompareRows(keys, int(order[0]), int(order[n])) == 0 {
-			n++
+		for step := 1; step > 0; { // steps grow while the key stays, since a key may have most of the rows
+			if n+step <= len(order) && b.CompareRows(keys, int(order[0]), int(order[n+step-1])) == 0 {
+				n, step = n+step, 2*step
+			} else {
+				step /= 2
+			}
 		}
 		groups, order = append(groups, order[:n]), order[n:]
 	}
@@ -74,7 +124,7 @@ func gather(from *block.Column, rows []int32) *block.Column {
 func latest(values, ranks *block.Column, rows []int32) int32 {
 	best := int32(noRow)
 	for _, row := range rows {
-		if !values.IsNull(int(row)) && (best == noRow || ranks.Int64(int(row)) >= ranks.Int64(int(best))) {
+		if !values.IsNull(int(row)) && (best == noRow || ranks == nil || ranks.Int64(int(row)) >= ranks.Int64(int(best))) {
 			best = row
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/block/extsort"
 	"dorisgo/block/parquet"
+	"dorisgo/doriserr"
 	"dorisgo/storage/rowset"
 	"dorisgo/value"
 )
@@ -35,16 +36,25 @@ func Ranked(cols []value.Column) []value.Column {
 	return slices.Concat(cols, parquet.RankColumns(cols))
 }
 
+// MaxUnionBytes is the largest set that Fold builds, given Codec.GroupBytes. That takes several times as much
+// memory. Compactions have smaller inputs than this, so a larger set stays in several files.
+func MaxUnionBytes(groupBytes int64) int64 { return 32 * max(groupBytes, 2<<20) }
+
 // Fold yields one row of cols for each key in runs, in the order of the keys. cols include all keys.
 func (c Codec) Fold(ctx context.Context, runs []Run, cols []value.Column) Blocks {
 	ranked := Ranked(cols)
-	return Filtered(c.foldRanked(ctx, nil, runs, cols), func(b *block.Block, _ int) (*block.Block, error) {
+	return Filtered(c.foldRanked(ctx, nil, runs, cols, MaxUnionBytes(int64(c.GroupBytes))), func(b *block.Block, _ int) (*block.Block, error) {
 		return b.Project(ranked, cols)
 	})
 }
 
+// FoldBlock returns one row for each key among some rows of one load.
+func FoldBlock(b *block.Block, cols []value.Column) (*block.Block, error) {
+	return aggregate(b, b.SortPermutation(rowset.KeyColumns(cols)), cols)
+}
+
 // foldRanked is Fold for rows that have the Ranked columns. earlier rows, unless nil, come before runs.
-func (c Codec) foldRanked(ctx context.Context, earlier Blocks, runs []Run, cols []value.Column) Blocks {
+func (c Codec) foldRanked(ctx context.Context, earlier Blocks, runs []Run, cols []value.Column, maxUnion int64) Blocks {
 	return func(yield func(*block.Block, error) bool) {
 		// The sort is stable, so the rows of a key stay in the order in which they came.
 		s, err := c.sort(ctx, Ranked(cols), c.rankedRows(ctx, earlier, runs, cols), rowset.KeyColumns(cols))
@@ -54,8 +64,8 @@ func (c Codec) foldRanked(ctx context.Context, earlier Blocks, runs []Run, cols 
 		}
 		defer s.Close()
 		if rows, order := s.InMemory(); rows != nil {
-			yield(aggregate(rows, order, cols), nil)
-		} else if err := foldPieces(ctx, s, cols, yield); err != nil {
+			yield(aggregate(rows, order, cols))
+		} else if err := foldPieces(ctx, s, cols, maxUnion, yield); err != nil {
 			yield(nil, err)
 		}
 	}
@@ -63,25 +73,37 @@ func (c Codec) foldRanked(ctx context.Context, earlier Blocks, runs []Run, cols 
 
 // foldPieces folds a few sorted rows at a time. The last key of a piece may continue, so its
 // row begins the next one.
-func foldPieces(ctx context.Context, s *extsort.Sorter, cols []value.Column, yield func(*block.Block, error) bool) error {
+func foldPieces(ctx context.Context, s *extsort.Sorter, cols []value.Column, maxUnion int64, yield func(*block.Block, error) bool) error {
 	next, err := s.Rows()
 	if err != nil {
 		return err
 	}
 	piece := block.New(value.Types(Ranked(cols)))
-	for {
+	for carried := 0; ; {
 		b, err := next()
 		if err := cmp.Or(err, context.Cause(ctx)); err != nil {
 			return err
 		}
 		if b == nil {
-			yield(piece, nil)
+			yield(aggregate(piece, piece.SortPermutation(nil), cols))
 			return nil
 		}
 		piece.AppendBlock(b)
-		out := aggregate(piece, piece.SortPermutation(nil), cols)
+		if piece.Bytes() < carried+carried/2 {
+			continue // or a large set would be rebuilt for every few rows
+		}
+		out, err := aggregate(piece, piece.SortPermutation(nil), cols)
+		if err != nil {
+			return err
+		}
 		piece.Reset()
 		piece.AppendRow(out, out.Rows()-1)
+		carried = piece.Bytes()
+		for i, c := range cols {
+			if c.Aggregation.Unites() && int64(len(piece.Col(i).Raw(0))) > maxUnion {
+				return doriserr.New(doriserr.ExceededLimit, "a set in column %s has more than %d MB: delete its key, or raise flush_memory_limit", c.Name, maxUnion>>20)
+			}
+		}
 		out.Truncate(out.Rows() - 1)
 		if !yield(out, nil) {
 			return nil

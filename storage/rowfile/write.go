@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"math"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -121,7 +122,7 @@ func writeAll(ctx context.Context, w *parquet.Writer, blocks Blocks) error {
 // writeFolded leaves the ranks out of RowBytes, which is compared with that of loads.
 func (c Codec) writeFolded(ctx context.Context, out io.Writer, spec *Spec) (parquet.Info, error) {
 	ranked := &Spec{Columns: Ranked(spec.Columns), OmitPaths: spec.OmitPaths}
-	info, err := c.writeRows(ctx, out, ranked, c.foldRanked(ctx, spec.Blocks, spec.Runs, spec.Columns))
+	info, err := c.writeRows(ctx, out, ranked, c.foldRanked(ctx, spec.Blocks, spec.Runs, spec.Columns, math.MaxInt64))
 	info.RowBytes -= 8 * int64(len(ranked.Columns)-len(spec.Columns)) * info.Rows
 	return info, err
 }

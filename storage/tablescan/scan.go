@@ -35,6 +35,8 @@ type Request struct {
 	Prefilter *Prefilter
 	// NullTested are columns in which any value may stand for any other, except for NULL.
 	NullTested []int32
+	// SkipFolding reads the rows of an AGGREGATE tablet as they are stored.
+	SkipFolding bool
 	// Counters, if it is set, notes what is read.
 	Counters *Counters
 }
@@ -127,7 +129,7 @@ func (s *Scan) compile() {
 // Add lists the units of more tablets.
 func (s *Scan) Add(ctx context.Context, tablets []*storage.Snapshot) error {
 	for _, t := range tablets {
-		folds, sources := t.NeedsFolding(), make([]source, len(t.Rowsets))
+		folds, sources := t.NeedsFolding() && !s.SkipFolding, make([]source, len(t.Rowsets))
 		for i, rs := range t.Rowsets {
 			if ctx.Err() != nil {
 				return context.Cause(ctx)

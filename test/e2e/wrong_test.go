@@ -117,7 +117,7 @@ func TestWrongTables(t *testing.T) {
 	const dup = "DUPLICATE KEY(id)"
 	s.refused(table("id INT, v INT BITMAP_UNION", "AGGREGATE KEY(id)", ""), 0, "BITMAP_UNION")
 	for name, typ := range map[string]string{
-		"json": "ARRAY<JSON>", "members": "MAP", "Duplicate": "STRUCT<a: INT, a: INT>", "BITMAP": "BITMAP", "HLL": "HLL",
+		"json": "ARRAY<JSON>", "members": "MAP", "Duplicate": "STRUCT<a: INT, a: INT>",
 		"QUANTILE_STATE": "QUANTILE_STATE", "IPV4": "IPV4", "IPV6": "IPV6", "Time": "TIME(7)", "nosuch": "NOSUCH",
 		"39": "DECIMAL(39, 1)", "256": "CHAR(256)", "65534": "VARCHAR(65534)", "DATETIME": "DATETIME(7)",
 	} {

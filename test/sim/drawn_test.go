@@ -27,6 +27,7 @@ type drawnTable struct {
 	// Features set these before the table is created.
 	keyKind, values, partitioning string
 	properties                    []string
+	hasSets                       bool
 	// partitionName is a layout of package time.
 	partitionName string
 	// keysPerDay, unless it is 0, has clients write the same keys again and again.
@@ -173,7 +174,7 @@ func rowsOf(keys []key, changeID int64) (rows [][]any) {
 func (d *drawnTable) load(ctx context.Context, cl *client, l *load, c *change) {
 	d.model.begin(c)
 	if l.data == nil {
-		l.columns, l.data = drawnColumns, rowsOf(c.writes, c.id)
+		l.columns, l.data = d.data(c, l.stream)
 	}
 	cl.database, l.into = d.name, d.name
 	cl.deliver(ctx, l)
@@ -184,11 +185,12 @@ func (d *drawnTable) load(ctx context.Context, cl *client, l *load, c *change) {
 func (d *drawnTable) run(cl *client, c *change, statement string) {
 	d.model.begin(c)
 	var values []string
-	for _, fields := range rowsOf(c.writes, c.id) {
+	columns, rows := d.data(c, false)
+	for _, fields := range rows {
 		values = append(values, tuple(fields))
 	}
 	statement = d.expand(statement)
-	err := cl.exec(strings.Replace(statement, "$rows", "("+drawnColumns+") VALUES "+strings.Join(values, ", "), 1))
+	err := cl.exec(strings.Replace(statement, "$rows", "("+columns+") VALUES "+strings.Join(values, ", "), 1))
 	d.end(c, err == nil, err != nil && !refused(err), statement+": "+describe(err))
 }
 
@@ -217,6 +219,9 @@ func decodeDrawn(b *block.Block, i int) storedRow {
 	number := func(column int) int64 { return b.Col(column).Int64(i) }
 	r := storedRow{written: written{key{day(number(0)), number(1)}, number(3)}, part: number(2), count: number(4)}
 	r.damaged = string(b.Col(5).Raw(i)) != pad(r.written, r.part)
+	if b.NumCols() > 7 && b.Col(6).Type().IsSet() {
+		r.ids, r.sketch = string(b.Col(6).Raw(i)), string(b.Col(7).Raw(i))
+	}
 	return r
 }
 

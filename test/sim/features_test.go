@@ -40,6 +40,7 @@ var features = []*feature{
 		d.model.sums = true
 		d.values = "change_id BIGINT REPLACE, n BIGINT SUM, pad STRING REPLACE"
 	}},
+	{name: "sets", percent: 70, needs: []string{"aggregate key"}, trace: `$name .*BITMAP_UNION`, define: defineSets},
 	{name: "few keys", percent: 25, trace: loadsTrace, define: func(d *drawnTable, _ *rand.Rand) { d.keysPerDay = 3 }},
 	{name: "automatic partitions", percent: 70, trace: loadsTrace, define: func(d *drawnTable, _ *rand.Rand) {
 		d.partitioning, d.partitionName = "AUTO PARTITION BY RANGE (date_trunc(day, 'day')) ()", "20060102150405"

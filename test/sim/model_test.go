@@ -169,6 +169,8 @@ type storedRow struct {
 	// part numbers the rows of a key. Each write has a count of 1, which an AGGREGATE KEY table adds up.
 	part, count int64
 	damaged     bool
+	// ids and sketch are empty unless the table has sets.
+	ids, sketch string
 }
 
 // sawCold takes note of the rows of a cold partition.
@@ -234,9 +236,14 @@ func (m *model) check(rows []storedRow, today day) (wrong []string, demanded int
 // checkMerged wants each key that was not erased to be there once, whichever write has won, and its sum to count each write.
 func (m *model) checkMerged(rows []storedRow, today day, report reporter) {
 	least, most := map[key]int64{}, map[key]int64{}
+	writes := map[key]map[int64]fate{}
 	for _, c := range m.changes {
 		for _, k := range c.writes {
 			f := m.demand(c, k, false, today)
+			if writes[k] == nil {
+				writes[k] = map[int64]fate{}
+			}
+			writes[k][c.id] = f
 			if f == kept {
 				least[k]++
 			}
@@ -248,6 +255,9 @@ func (m *model) checkMerged(rows []storedRow, today day, report reporter) {
 	found := map[key]int{}
 	for _, r := range rows {
 		found[r.key]++
+		if r.ids != "" {
+			checkSets(r, writes[r.key], report)
+		}
 		if m.sums && (r.count < least[r.key] || r.count > most[r.key]) {
 			report("key %d of %s should count %d to %d writes, and has %d", r.k, r.day, least[r.key], most[r.key], r.count)
 		}

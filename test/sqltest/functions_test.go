@@ -33,6 +33,7 @@ var arguments = []string{
 	"id, id, id", "name, 'a', 0", "seen, city, city", "id, id, id, id", "id AS INT", "id, CHAR", "'a' IN name", "DAY FROM seen", "DAY, seen, seen",
 	"[id]", "[id], 1", "{id: 1}", "{id: 1}, 1", "{id, id}, 1", "'a', id", "doc, '$.a', 1", "seen, INTERVAL 1 DAY",
 	"x -> x, [id]", "(k, v) -> v, {id: 1}", "(k, v) -> (k, v), {id: 1}", "[id], [id]", "[id], 1, 1", "(x, y) -> x, [id], [id]", "doc, 'one', '$.a'",
+	"to_bitmap(id)", "hll_hash(id)", "to_bitmap(id), to_bitmap(1)", "to_bitmap(id), 1", "to_bitmap(id), 0, 1",
 }
 
 // TestEveryFunctionHasItsType calls each documented scalar function with the first arguments

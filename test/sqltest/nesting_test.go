@@ -174,11 +174,15 @@ func TestAggregatesMultiplyNothing(t *testing.T) {
 		}
 		return len(tr.SQL), nil
 	}
+	sizeOfSet := map[string]string{
+		"bitmap_agg": "bitmap_count", "bitmap_union": "bitmap_count", "bitmap_intersect": "bitmap_count", "group_bitmap_xor": "bitmap_count",
+		"orthogonal_bitmap_intersect": "bitmap_count", "hll_union": "hll_cardinality", "hll_raw_agg": "hll_cardinality",
+	}
 	for _, name := range effort.Sample(slices.Concat(documented(t, "Aggregate"), documented(t, "Window")), 3) {
 		accepted := strings.HasPrefix(name, "grouping") // it only names a key
-		for _, args := range []string{"", "2", "$", "$, 1", "$, $", "$, [$]", "[$]", "1, 'fixed', from_second($), $", "DISTINCT $ ORDER BY $"} {
+		for _, args := range []string{"", "2", "$", "$, 1", "$, $", "$, [$]", "[$]", "1, 'fixed', from_second($), $", "DISTINCT $ ORDER BY $", "to_bitmap($)", "hll_hash($)", "to_bitmap($), $, 1"} {
 			for _, over := range []string{"", " OVER (ORDER BY $)"} {
-				call := "CAST(CAST(" + name + "(" + args + ")" + over + " AS STRING) AS DECIMAL(9, 2))"
+				call := "CAST(CAST(" + sizeOfSet[name] + "(" + name + "(" + args + ")" + over + ") AS STRING) AS DECIMAL(9, 2))"
 				level := func(x, from string) string {
 					return "SELECT " + strings.ReplaceAll(call, "$", x) + " balance FROM " + from
 				}
