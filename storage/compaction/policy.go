@@ -6,6 +6,7 @@ import (
 
 	"dorisgo/storage/pk"
 	"dorisgo/storage/rowfile"
+	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
 )
@@ -44,12 +45,22 @@ func (c Policy) BySize(g *tablet.Graph) tablet.CompactPolicy {
 			groups := c.GroupBytes / groupBytesPerChunk / int64(max(len(rs.Columns), 1))
 			p.MaxBytes = min(max(groups*c.GroupBytes, keyedFileBytes), duplicateFileBytes)
 		}
-		if slices.ContainsFunc(rs.Columns, func(c value.Column) bool { return c.Aggregation.Unites() }) {
+		if value.Aggregated(rs.Columns) && hasUnionFiles(g) {
 			p.MaxBytes = min(rowfile.MaxUnionBytes(c.GroupBytes)*2/3, keyedFileBytes) // all of it may be one key's set
 		}
 		break
 	}
 	return p
+}
+
+// hasUnionFiles looks at every file, since a union column may have been added after the first.
+func hasUnionFiles(g *tablet.Graph) bool {
+	for rs := range g.Live() {
+		if rs.Kind != rowset.Inline && slices.ContainsFunc(rs.Columns, func(c value.Column) bool { return c.Aggregation.Unites() }) {
+			return true
+		}
+	}
+	return false
 }
 
 // inheritedFiles are the sizes at which older releases stopped merging. A tablet may have
