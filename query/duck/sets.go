@@ -126,20 +126,56 @@ type setCall struct {
 	// out is an empty buffer for the result.
 	out []byte
 	err error
-	// parsed keeps the last bitmap of each argument, which is often the same in all rows.
-	parsed [2]struct {
-		text []byte
-		set  *sets.Bitmap
-	}
+	// parsed is by argument.
+	parsed [2]parsedBitmaps
 }
 
 func (c *setCall) bitmap(arg int) *sets.Bitmap {
-	p := &c.parsed[arg]
-	if p.set == nil || !bytes.Equal(p.text, c.args[arg]) {
-		p.text, p.set = c.args[arg], new(sets.Bitmap)
-		c.err = cmp.Or(c.err, p.set.Add(p.text))
+	set, err := c.parsed[arg].get(c.args[arg])
+	c.err = cmp.Or(c.err, err)
+	return set
+}
+
+// textAddress identifies a text within one chunk. A join repeats a value in many rows without copying it.
+type textAddress struct {
+	first *byte
+	size  int
+}
+
+func addressOf(text []byte) textAddress { return textAddress{unsafe.SliceData(text), len(text)} }
+
+const (
+	// A set with a text of longSet bytes takes far longer to parse than to look up.
+	longSet = 256
+	// maxParsedBytes bounds the memory of parsedBitmaps.long.
+	maxParsedBytes = 16 << 20
+)
+
+// parsedBitmaps keeps the last bitmap of an argument, which is often the same in all rows, and the long ones before it.
+type parsedBitmaps struct {
+	lastText  []byte
+	last      *sets.Bitmap
+	long      map[textAddress]*sets.Bitmap
+	longBytes int
+}
+
+func (p *parsedBitmaps) get(text []byte) (*sets.Bitmap, error) {
+	if set := p.long[addressOf(text)]; set != nil {
+		return set, nil
 	}
-	return p.set
+	if p.last != nil && bytes.Equal(p.lastText, text) {
+		return p.last, nil
+	}
+	p.lastText, p.last = text, new(sets.Bitmap)
+	err := p.last.Add(text)
+	if len(text) >= longSet && p.longBytes+p.last.Bytes() <= maxParsedBytes {
+		if p.long == nil {
+			p.long = map[textAddress]*sets.Bitmap{}
+		}
+		p.long[addressOf(text)] = p.last
+		p.longBytes += p.last.Bytes()
+	}
+	return p.last, err
 }
 
 // number reads a signed or an unsigned 64-bit integer.

@@ -43,11 +43,13 @@ import (
 var setAggregates = []struct {
 	name  string
 	start func() sets.Accumulator
+	// idempotent says that a repeated value changes nothing.
+	idempotent bool
 }{
-	{"bitmap_union", func() sets.Accumulator { return new(sets.Bitmap) }},
-	{"hll_union", func() sets.Accumulator { return new(sets.HLL) }},
-	{"bitmap_intersect", func() sets.Accumulator { return &sets.Reduction{Op: sets.And} }},
-	{"group_bitmap_xor", func() sets.Accumulator { return &sets.Reduction{Op: sets.Xor} }},
+	{"bitmap_union", func() sets.Accumulator { return new(sets.Bitmap) }, true},
+	{"hll_union", func() sets.Accumulator { return new(sets.HLL) }, true},
+	{"bitmap_intersect", func() sets.Accumulator { return &sets.Reduction{Op: sets.And} }, true},
+	{"group_bitmap_xor", func() sets.Accumulator { return &sets.Reduction{Op: sets.Xor} }, false},
 }
 
 // setAggregate is what DuckDB keeps with a function: its index in setAggregates, and the limit of setBytes or 0.
@@ -93,6 +95,10 @@ func registerSetAggregate(c *conn, index int) error {
 	return nil
 }
 
+func aggregateOf(info unsafe.Pointer) *setAggregate {
+	return (*setAggregate)(C.duckdb_aggregate_function_get_extra_info(info))
+}
+
 func handleAt(states unsafe.Pointer, i int) *cgo.Handle { return *at[*cgo.Handle](states, i) }
 
 // appendState appends nothing for a state without a value.
@@ -108,7 +114,7 @@ func appendState(dst []byte, h *cgo.Handle) []byte {
 
 // addToStates adds the text of each row to the row's state. An empty text stands for NULL.
 func addToStates(info, states unsafe.Pointer, rows int, textOf func(row int) []byte) {
-	f := (*setAggregate)(C.duckdb_aggregate_function_get_extra_info(info))
+	f := aggregateOf(info)
 	for i := range rows {
 		if err := f.add(handleAt(states, i), textOf(i)); err != nil {
 			failAggregate(info, err.Error())
@@ -158,11 +164,25 @@ func dorisgo_set_update(info, input, states unsafe.Pointer) {
 	chunk := mapping.DataChunk{Ptr: input}
 	v := mapping.DataChunkGetVector(chunk, 0)
 	data, valid := mapping.VectorGetData(v), mapping.VectorGetValidity(v)
+	type addition struct {
+		state *cgo.Handle
+		text  textAddress
+	}
+	added := map[addition]bool{}
+	idempotent := setAggregates[aggregateOf(info).index].idempotent
 	addToStates(info, states, int(mapping.DataChunkGetSize(chunk)), func(row int) []byte {
 		if valid != nil && *at[uint64](valid, row/64)&(1<<(row%64)) == 0 {
 			return nil
 		}
-		return bytesAt(data, row)
+		text := bytesAt(data, row)
+		if idempotent && len(text) >= longSet {
+			a := addition{handleAt(states, row), addressOf(text)}
+			if added[a] {
+				return nil
+			}
+			added[a] = true
+		}
+		return text
 	})
 }
 

@@ -29,3 +29,29 @@ func TestSetAggregates(t *testing.T) {
 		t.Errorf("too many groups give %v, and leave %d bytes", err, setBytes.Load())
 	}
 }
+
+// TestJoinedSets: a join repeats three sets of 500 members in turn, and these are not parsed for each row.
+func TestJoinedSets(t *testing.T) {
+	d, _ := open(t, func(o *Options) { o.Threads = 1 })
+	const rows = 12_000
+	joined := fmt.Sprintf(`range(%d) AS r(i) JOIN (SELECT j %% 3 AS k, bitmap_union(set_call('to_bitmap', j::VARCHAR, '', '')) AS s
+		FROM range(1500) AS m(j) GROUP BY k) ON k = i %% 3`, rows)
+	for _, c := range []struct {
+		item string
+		want int64
+	}{
+		{"count(*) FILTER (set_call('contains', s, i::VARCHAR, '')::BOOLEAN)", 1500},
+		{"set_call('count', bitmap_union(s), '', '')", 3000},
+		{"set_call('count', group_bitmap_xor(s) FILTER (i < 13), '', '')", 500},
+	} {
+		allocations := testing.AllocsPerRun(1, func() {
+			sql := "SELECT sum(n::INT)::BIGINT FROM (SELECT " + c.item + " AS n FROM " + joined + " GROUP BY i % 2)"
+			if got := single(t, d, &Query{SQL: sql}); got != c.want {
+				t.Errorf("%s is %d, want %d", c.item, got, c.want)
+			}
+		})
+		if allocations > 2*rows {
+			t.Errorf("%s takes %v allocations", c.item, allocations)
+		}
+	}
+}
