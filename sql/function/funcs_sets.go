@@ -96,6 +96,15 @@ func (t *Translator) Set(x Value, typ value.Type) *expr.Node {
 	return AsText(x)
 }
 
+// CastToSet takes only NULL and sets of that type, since a text could mean a member, a list or a serialized set.
+func (t *Translator) CastToSet(x Value, typ value.Type) (Value, error) {
+	if !x.Null && x.Type != typ {
+		instead := map[value.Type]string{BitmapType: "to_bitmap, bitmap_from_string or bitmap_from_base64", HLLType: "hll_hash or hll_from_base64"}[typ]
+		return Value{}, doriserr.New(doriserr.Analysis, "cannot cast %s to %s: use %s", x.Type, typ, instead)
+	}
+	return Value{Node: t.Set(x, typ), Type: typ}, nil
+}
+
 func aBitmap(t *Translator, x Value) *expr.Node { return t.Set(x, BitmapType) }
 
 func anHLL(t *Translator, x Value) *expr.Node { return t.Set(x, HLLType) }

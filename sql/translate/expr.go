@@ -229,6 +229,9 @@ func (b *binder) variable(v *syntax.Variable) function.Value {
 // cast is CAST and TRY_CAST, which differ only with enable_strict_cast.
 func (b *binder) cast(e *syntax.Cast, sc *scope) function.Value {
 	x := b.expr(e.X, sc)
+	if e.Type.IsSet() {
+		return must(b.rules.CastToSet(x, e.Type))
+	}
 	b.rules.IgnoreCharset(e.Charset)
 	out := must(b.rules.Cast(x, e.Type))
 	if !e.Try && !x.Null && !out.Node.Equal(x.Node) && b.strictCasts() {
