@@ -12,3 +12,13 @@ extern "C" bool dorisgo_assign(void *vector, uint64_t row, const char *text, uin
 		return false;
 	}
 }
+
+// dorisgo_assign_all is dorisgo_assign for texts that follow one another. places has the row and the size of each.
+extern "C" bool dorisgo_assign_all(void *vector, const char *texts, const uint32_t *places, uint64_t count) {
+	for (; count > 0; count--, texts += places[1], places += 2) {
+		if (!dorisgo_assign(vector, places[0], texts, places[1])) {
+			return false;
+		}
+	}
+	return true;
+}

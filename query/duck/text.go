@@ -200,8 +200,11 @@ func eachBytes(info, input, output unsafe.Pointer, f func(args [][]byte) ([]byte
 		v := mapping.DataChunkGetVector(chunk, mapping.IdxT(c))
 		data[c], masks[c] = mapping.VectorGetData(v), mapping.VectorGetValidity(v)
 	}
+	results := textBatches.Get().(*textBatch)
+	defer textBatches.Put(results)
+	results.reset()
 	for i := range int(mapping.DataChunkGetSize(chunk)) {
-		ok := true
+		ok := !results.failed
 		for c, in := range masks {
 			if ok = ok && (in == nil || *at[uint64](in, i/64)&(1<<(i%64)) != 0); ok {
 				args[c] = bytesAt(data[c], i)
@@ -209,14 +212,17 @@ func eachBytes(info, input, output unsafe.Pointer, f func(args [][]byte) ([]byte
 		}
 		if ok {
 			var s []byte
-			if s, ok = f(args); ok && !assign(out, i, unsafe.String(unsafe.SliceData(s), len(s))) {
-				mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, noMemory)
-				return
+			s, ok = f(args)
+			if ok {
+				results.add(out, i, s)
 			}
 		}
 		if !ok {
 			*at[uint64](valid, i/64) &^= 1 << (i % 64)
 		}
+	}
+	if ok := results.flush(out); !ok {
+		mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, noMemory)
 	}
 }
 
