@@ -128,7 +128,7 @@ type receipt struct {
 	Status  string `json:"status"`
 	Created bool   `json:"created"`
 	// Log says that the rows are lines with times, as the Logs view needs them.
-	Log bool `json:"log"`
+	Log bool `json:"log,omitempty"`
 	// Already says that the table has the rows from an earlier load, Unknown that it may have
 	// them in spite of the failure.
 	Already bool `json:"already"`

@@ -83,7 +83,11 @@ func TestPageLoadsAsTheCommandDoes(t *testing.T) {
 		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if code, out, told := tool(t, "", "load", "--url", root.url, "--db", "command", "--create", path); code != 0 {
+		args := []string{"load", "--url", root.url, "--db", "command", "--create", path}
+		if strings.Contains(name, "log") {
+			args = append(args, "-H", "format: log")
+		}
+		if code, out, told := tool(t, "", args...); code != 0 {
 			t.Fatal(name, out, told)
 		}
 		query := "?db=page&file=" + url.QueryEscape(name)
@@ -99,7 +103,11 @@ func TestPageLoadsAsTheCommandDoes(t *testing.T) {
 		t.Errorf("%s gives %s", found, got)
 	}
 	for _, table := range s.run("SHOW TABLES FROM command") {
-		for _, query := range []string{"DESC %s.`%s`", "SELECT * FROM %s.`%s` ORDER BY 1"} {
+		rows := "SELECT * FROM %s.`%s` ORDER BY 1"
+		if s.run("DESC command.`" + table[0] + "`")[0][0] == "time" { // these lines get the time of their load
+			rows = "SELECT message, level FROM %s.`%s` ORDER BY 1"
+		}
+		for _, query := range []string{"DESC %s.`%s`", rows} {
 			got, want := s.run(fmt.Sprintf(query, "page", table[0])), s.run(fmt.Sprintf(query, "command", table[0]))
 			if len(want) == 0 || fmt.Sprint(got) != fmt.Sprint(want) {
 				t.Errorf("%s: the page gives %v, the command %v", table[0], got, want)

@@ -30,7 +30,7 @@ import {call, run, session, logOut} from './api.js';
  * @typedef {object} Receipt
  * @property {'Success' | 'Partial' | 'Failed'} status
  * @property {boolean} created
- * @property {boolean} log
+ * @property {boolean} [log]
  * @property {boolean} already
  * @property {boolean} unknown
  * @property {number} loaded
