@@ -81,7 +81,7 @@ func isAddress(digits expr.Template) entry {
 	return bare(BoolType, "(CASE WHEN $1 IS NOT NULL THEN COALESCE(length(ip_hex($1)) = "+digits+", FALSE) END)", aText)
 }
 
-// addressInRange compares the leading bits of two addresses of one family. It is false for a text that is no address or no range.
+// addressInRange compares the leading bits of two addresses of one family. It is false if the address or the range is invalid.
 func addressInRange(_ *Translator, a []Value) (Value, error) {
 	address := a[0].Digits
 	if address == nil {

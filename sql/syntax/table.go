@@ -265,7 +265,8 @@ func (p *parser) tableFunc() Table {
 		p.refuseForeignFunc(f.Name)
 		p.refuseTableFunc(f.Name)
 		at := p.cursor
-		if p.next(); p.is(")") || p.peek().Is(p.lex.Src, '=') {
+		p.next()
+		if p.is(")") || p.peek().Is(p.lex.Src, '=') {
 			p.unsupported("table function %s()", f.Name)
 		}
 		p.cursor = at

@@ -154,7 +154,9 @@ func (c *Clone) Switch(keep, through int64, entries Entries) (bool, error) {
 		return false, err
 	}
 	rec, now := t.rec, t.env.Now().UnixMilli()
-	rec.Cloned, rec.Hole, rec.Added = reach, 0, false
+	rec.Cloned = reach
+	rec.Hole = 0
+	rec.Added = false
 	rec.SupersededBy, rec.SupersededAt = 0, 0
 	if reach < entries.Through {
 		rec.Hole = reach + 1 // the engine checks whether it lacks that version

@@ -114,7 +114,9 @@ func TestSetLoads(t *testing.T) {
 
 // mergeSets flushes and compacts d.t, which has one tablet, on a backend.
 func (c *Cluster) mergeSets(t *testing.T, backend int) {
-	e, p, version := c.BEs[backend].Node.Engine, c.table(t, "d", "t").Partitions[0], c.version(t, "d", "t")
+	e := c.BEs[backend].Node.Engine
+	p := c.table(t, "d", "t").Partitions[0]
+	version := c.version(t, "d", "t")
 	must(t, e.WaitPublished(t.Context(), p.ID, version))
 	e.Visible(map[int64]int64{p.ID: version})
 	err := e.Flush(t.Context(), p.Tablets[0].ID)
