@@ -1129,10 +1129,12 @@ func (x *DirectHead) GetSentDb() []byte {
 
 // DirectReply is the HTTP answer to a direct write.
 type DirectReply struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Status        int32                  `protobuf:"varint,1,opt,name=status,proto3" json:"status,omitempty"`
-	ContentType   string                 `protobuf:"bytes,2,opt,name=content_type,json=contentType,proto3" json:"content_type,omitempty"`
-	Body          []byte                 `protobuf:"bytes,3,opt,name=body,proto3" json:"body,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Status      int32                  `protobuf:"varint,1,opt,name=status,proto3" json:"status,omitempty"`
+	ContentType string                 `protobuf:"bytes,2,opt,name=content_type,json=contentType,proto3" json:"content_type,omitempty"`
+	Body        []byte                 `protobuf:"bytes,3,opt,name=body,proto3" json:"body,omitempty"`
+	// headers are those that depend on what was stored.
+	Headers       map[string]string `protobuf:"bytes,4,rep,name=headers,proto3" json:"headers,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1184,6 +1186,13 @@ func (x *DirectReply) GetContentType() string {
 func (x *DirectReply) GetBody() []byte {
 	if x != nil {
 		return x.Body
+	}
+	return nil
+}
+
+func (x *DirectReply) GetHeaders() map[string]string {
+	if x != nil {
+		return x.Headers
 	}
 	return nil
 }
@@ -7953,11 +7962,15 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\bencoding\x18\x06 \x01(\tR\bencoding\x12\x12\n" +
 	"\x04mode\x18\a \x01(\tR\x04mode\x12\x16\n" +
 	"\x06option\x18\b \x01(\tR\x06option\x12\x17\n" +
-	"\asent_db\x18\t \x01(\fR\x06sentDb\"\\\n" +
+	"\asent_db\x18\t \x01(\fR\x06sentDb\"\xda\x01\n" +
 	"\vDirectReply\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\x05R\x06status\x12!\n" +
 	"\fcontent_type\x18\x02 \x01(\tR\vcontentType\x12\x12\n" +
-	"\x04body\x18\x03 \x01(\fR\x04body\"g\n" +
+	"\x04body\x18\x03 \x01(\fR\x04body\x12@\n" +
+	"\aheaders\x18\x04 \x03(\v2&.dorisgo.bepb.DirectReply.HeadersEntryR\aheaders\x1a:\n" +
+	"\fHeadersEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"g\n" +
 	"\x0fLoadDataRequest\x12.\n" +
 	"\x04head\x18\x01 \x01(\v2\x1a.dorisgo.bepb.LoadDataHeadR\x04head\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x10\n" +
@@ -8629,7 +8642,7 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 }
 
 var file_bepb_be_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 110)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 111)
 var file_bepb_be_proto_goTypes = []any{
 	(SalvageRequest_Step)(0),       // 0: dorisgo.bepb.SalvageRequest.Step
 	(*LoadItem)(nil),               // 1: dorisgo.bepb.LoadItem
@@ -8732,33 +8745,34 @@ var file_bepb_be_proto_goTypes = []any{
 	(*StreamLoadRecord)(nil),       // 98: dorisgo.bepb.StreamLoadRecord
 	(*MeasureTabletRequest)(nil),   // 99: dorisgo.bepb.MeasureTabletRequest
 	(*MeasureTabletReply)(nil),     // 100: dorisgo.bepb.MeasureTabletReply
-	nil,                            // 101: dorisgo.bepb.LoadDataHead.HeadersEntry
-	nil,                            // 102: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 103: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 104: dorisgo.bepb.PinFilesRequest.KnownEntry
-	nil,                            // 105: dorisgo.bepb.FileScan.PropertiesEntry
-	nil,                            // 106: dorisgo.bepb.Outfile.PropertiesEntry
-	nil,                            // 107: dorisgo.bepb.Vitals.PeersEntry
-	nil,                            // 108: dorisgo.bepb.Vitals.FrontendsEntry
-	nil,                            // 109: dorisgo.bepb.Vitals.DisksEntry
-	nil,                            // 110: dorisgo.bepb.StatusReply.WalsEntry
-	(*RepositoryRequest)(nil),      // 111: dorisgo.bepb.RepositoryRequest
-	(*SaveTabletsRequest)(nil),     // 112: dorisgo.bepb.SaveTabletsRequest
-	(*RestoreTabletRequest)(nil),   // 113: dorisgo.bepb.RestoreTabletRequest
-	(*RenewFilesRequest)(nil),      // 114: dorisgo.bepb.RenewFilesRequest
-	(*CheckJobRequest)(nil),        // 115: dorisgo.bepb.CheckJobRequest
-	(*RoutineJob)(nil),             // 116: dorisgo.bepb.RoutineJob
-	(*CoolTabletRequest)(nil),      // 117: dorisgo.bepb.CoolTabletRequest
-	(*ResourceRequest)(nil),        // 118: dorisgo.bepb.ResourceRequest
-	(*RepositoryReply)(nil),        // 119: dorisgo.bepb.RepositoryReply
-	(*SavedTablet)(nil),            // 120: dorisgo.bepb.SavedTablet
-	(*RestoreTabletReply)(nil),     // 121: dorisgo.bepb.RestoreTabletReply
-	(*PinFilesReply)(nil),          // 122: dorisgo.bepb.PinFilesReply
-	(*RenewFilesReply)(nil),        // 123: dorisgo.bepb.RenewFilesReply
-	(*KafkaTopic)(nil),             // 124: dorisgo.bepb.KafkaTopic
-	(*TaskReport)(nil),             // 125: dorisgo.bepb.TaskReport
-	(*CoolTabletReply)(nil),        // 126: dorisgo.bepb.CoolTabletReply
-	(*ResourceReply)(nil),          // 127: dorisgo.bepb.ResourceReply
+	nil,                            // 101: dorisgo.bepb.DirectReply.HeadersEntry
+	nil,                            // 102: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 103: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 104: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 105: dorisgo.bepb.PinFilesRequest.KnownEntry
+	nil,                            // 106: dorisgo.bepb.FileScan.PropertiesEntry
+	nil,                            // 107: dorisgo.bepb.Outfile.PropertiesEntry
+	nil,                            // 108: dorisgo.bepb.Vitals.PeersEntry
+	nil,                            // 109: dorisgo.bepb.Vitals.FrontendsEntry
+	nil,                            // 110: dorisgo.bepb.Vitals.DisksEntry
+	nil,                            // 111: dorisgo.bepb.StatusReply.WalsEntry
+	(*RepositoryRequest)(nil),      // 112: dorisgo.bepb.RepositoryRequest
+	(*SaveTabletsRequest)(nil),     // 113: dorisgo.bepb.SaveTabletsRequest
+	(*RestoreTabletRequest)(nil),   // 114: dorisgo.bepb.RestoreTabletRequest
+	(*RenewFilesRequest)(nil),      // 115: dorisgo.bepb.RenewFilesRequest
+	(*CheckJobRequest)(nil),        // 116: dorisgo.bepb.CheckJobRequest
+	(*RoutineJob)(nil),             // 117: dorisgo.bepb.RoutineJob
+	(*CoolTabletRequest)(nil),      // 118: dorisgo.bepb.CoolTabletRequest
+	(*ResourceRequest)(nil),        // 119: dorisgo.bepb.ResourceRequest
+	(*RepositoryReply)(nil),        // 120: dorisgo.bepb.RepositoryReply
+	(*SavedTablet)(nil),            // 121: dorisgo.bepb.SavedTablet
+	(*RestoreTabletReply)(nil),     // 122: dorisgo.bepb.RestoreTabletReply
+	(*PinFilesReply)(nil),          // 123: dorisgo.bepb.PinFilesReply
+	(*RenewFilesReply)(nil),        // 124: dorisgo.bepb.RenewFilesReply
+	(*KafkaTopic)(nil),             // 125: dorisgo.bepb.KafkaTopic
+	(*TaskReport)(nil),             // 126: dorisgo.bepb.TaskReport
+	(*CoolTabletReply)(nil),        // 127: dorisgo.bepb.CoolTabletReply
+	(*ResourceReply)(nil),          // 128: dorisgo.bepb.ResourceReply
 }
 var file_bepb_be_proto_depIdxs = []int32{
 	19,  // 0: dorisgo.bepb.LoadItem.partial:type_name -> dorisgo.bepb.PartialUpdate
@@ -8770,149 +8784,150 @@ var file_bepb_be_proto_depIdxs = []int32{
 	1,   // 6: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
 	4,   // 7: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
 	12,  // 8: dorisgo.bepb.DirectWriteRequest.head:type_name -> dorisgo.bepb.DirectHead
-	15,  // 9: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
-	101, // 10: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
-	17,  // 11: dorisgo.bepb.HasKeysRequest.measure:type_name -> dorisgo.bepb.ColumnDesc
-	17,  // 12: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
-	18,  // 13: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
-	26,  // 14: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	102, // 15: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
-	29,  // 16: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
-	33,  // 17: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
-	31,  // 18: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
-	32,  // 19: dorisgo.bepb.PartitionsReply.written:type_name -> dorisgo.bepb.WrittenRowsets
-	29,  // 20: dorisgo.bepb.PublishedTxns.txns:type_name -> dorisgo.bepb.PartitionTxns
-	26,  // 21: dorisgo.bepb.PartitionBase.replicas:type_name -> dorisgo.bepb.TabletReplica
-	27,  // 22: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
-	36,  // 23: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
-	34,  // 24: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	103, // 25: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
-	35,  // 26: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
-	26,  // 27: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
-	34,  // 28: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
-	43,  // 29: dorisgo.bepb.FetchTabletChunk.plan:type_name -> dorisgo.bepb.FetchTabletPlan
-	44,  // 30: dorisgo.bepb.FetchTabletPlan.rowsets:type_name -> dorisgo.bepb.FetchRowset
-	0,   // 31: dorisgo.bepb.SalvageRequest.step:type_name -> dorisgo.bepb.SalvageRequest.Step
-	53,  // 32: dorisgo.bepb.SalvageReply.lost:type_name -> dorisgo.bepb.LostRowset
-	17,  // 33: dorisgo.bepb.PinFilesRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
-	54,  // 34: dorisgo.bepb.PinFilesRequest.tablets:type_name -> dorisgo.bepb.ScanTablet
-	104, // 35: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
-	57,  // 36: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
-	17,  // 37: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
-	58,  // 38: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
-	54,  // 39: dorisgo.bepb.TabletLookup.tablet:type_name -> dorisgo.bepb.ScanTablet
-	60,  // 40: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
-	17,  // 41: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
-	54,  // 42: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
-	75,  // 43: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
-	17,  // 44: dorisgo.bepb.QueryTable.keys:type_name -> dorisgo.bepb.ColumnDesc
-	72,  // 45: dorisgo.bepb.QueryTable.words:type_name -> dorisgo.bepb.WordCondition
-	67,  // 46: dorisgo.bepb.QueryTable.domains:type_name -> dorisgo.bepb.ColumnDomain
-	68,  // 47: dorisgo.bepb.QueryTable.shortcut:type_name -> dorisgo.bepb.Shortcut
-	65,  // 48: dorisgo.bepb.QueryTable.view:type_name -> dorisgo.bepb.ViewMatch
-	64,  // 49: dorisgo.bepb.QueryTable.patterns:type_name -> dorisgo.bepb.ColumnPattern
-	63,  // 50: dorisgo.bepb.QueryTable.path_tests:type_name -> dorisgo.bepb.PathTest
-	62,  // 51: dorisgo.bepb.QueryTable.prefilter:type_name -> dorisgo.bepb.Prefilter
-	67,  // 52: dorisgo.bepb.PathTest.values:type_name -> dorisgo.bepb.ColumnDomain
-	67,  // 53: dorisgo.bepb.ViewMatch.times:type_name -> dorisgo.bepb.ColumnDomain
-	66,  // 54: dorisgo.bepb.ViewMatch.edits:type_name -> dorisgo.bepb.SqlEdit
-	69,  // 55: dorisgo.bepb.Shortcut.first:type_name -> dorisgo.bepb.FirstRows
-	70,  // 56: dorisgo.bepb.Shortcut.summary:type_name -> dorisgo.bepb.Summary
-	67,  // 57: dorisgo.bepb.FirstRows.regular:type_name -> dorisgo.bepb.ColumnDomain
-	71,  // 58: dorisgo.bepb.Summary.extremes:type_name -> dorisgo.bepb.Extreme
-	72,  // 59: dorisgo.bepb.WordCondition.operands:type_name -> dorisgo.bepb.WordCondition
-	73,  // 60: dorisgo.bepb.WordCondition.search:type_name -> dorisgo.bepb.TextSearch
-	76,  // 61: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
-	76,  // 62: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
-	74,  // 63: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
-	61,  // 64: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
-	17,  // 65: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
-	78,  // 66: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
-	79,  // 67: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
-	77,  // 68: dorisgo.bepb.QueryRequest.sorted_picks:type_name -> dorisgo.bepb.SortedPicks
-	105, // 69: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
-	17,  // 70: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	106, // 71: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
-	17,  // 72: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
-	81,  // 73: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	107, // 74: dorisgo.bepb.Vitals.peers:type_name -> dorisgo.bepb.Vitals.PeersEntry
-	108, // 75: dorisgo.bepb.Vitals.frontends:type_name -> dorisgo.bepb.Vitals.FrontendsEntry
-	109, // 76: dorisgo.bepb.Vitals.disks:type_name -> dorisgo.bepb.Vitals.DisksEntry
-	110, // 77: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	90,  // 78: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
-	92,  // 79: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
-	87,  // 80: dorisgo.bepb.StatusReply.vitals:type_name -> dorisgo.bepb.Vitals
-	91,  // 81: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
-	95,  // 82: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
-	98,  // 83: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	88,  // 84: dorisgo.bepb.Vitals.PeersEntry.value:type_name -> dorisgo.bepb.Probe
-	88,  // 85: dorisgo.bepb.Vitals.FrontendsEntry.value:type_name -> dorisgo.bepb.Probe
-	88,  // 86: dorisgo.bepb.Vitals.DisksEntry.value:type_name -> dorisgo.bepb.Probe
-	24,  // 87: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	76,  // 88: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	86,  // 89: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	5,   // 90: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
-	84,  // 91: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
-	82,  // 92: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
-	39,  // 93: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	41,  // 94: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	45,  // 95: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	20,  // 96: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
-	22,  // 97: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
-	47,  // 98: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
-	99,  // 99: dorisgo.bepb.Backend.MeasureTablet:input_type -> dorisgo.bepb.MeasureTabletRequest
-	49,  // 100: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	51,  // 101: dorisgo.bepb.Backend.Salvage:input_type -> dorisgo.bepb.SalvageRequest
-	28,  // 102: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	111, // 103: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
-	112, // 104: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
-	113, // 105: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
-	93,  // 106: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
-	96,  // 107: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	8,   // 108: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	14,  // 109: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	11,  // 110: dorisgo.bepb.Backend.DirectWrite:input_type -> dorisgo.bepb.DirectWriteRequest
-	55,  // 111: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
-	114, // 112: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
-	115, // 113: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
-	116, // 114: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
-	117, // 115: dorisgo.bepb.Backend.CoolTablet:input_type -> dorisgo.bepb.CoolTabletRequest
-	118, // 116: dorisgo.bepb.Backend.UseResource:input_type -> dorisgo.bepb.ResourceRequest
-	25,  // 117: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	80,  // 118: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	89,  // 119: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	6,   // 120: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
-	85,  // 121: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
-	83,  // 122: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	40,  // 123: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	42,  // 124: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	46,  // 125: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	21,  // 126: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
-	23,  // 127: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
-	48,  // 128: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
-	100, // 129: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
-	50,  // 130: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	52,  // 131: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
-	30,  // 132: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	119, // 133: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
-	120, // 134: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
-	121, // 135: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
-	94,  // 136: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
-	97,  // 137: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	10,  // 138: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	16,  // 139: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	13,  // 140: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
-	122, // 141: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
-	123, // 142: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
-	124, // 143: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
-	125, // 144: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
-	126, // 145: dorisgo.bepb.Backend.CoolTablet:output_type -> dorisgo.bepb.CoolTabletReply
-	127, // 146: dorisgo.bepb.Backend.UseResource:output_type -> dorisgo.bepb.ResourceReply
-	117, // [117:147] is the sub-list for method output_type
-	87,  // [87:117] is the sub-list for method input_type
-	87,  // [87:87] is the sub-list for extension type_name
-	87,  // [87:87] is the sub-list for extension extendee
-	0,   // [0:87] is the sub-list for field type_name
+	101, // 9: dorisgo.bepb.DirectReply.headers:type_name -> dorisgo.bepb.DirectReply.HeadersEntry
+	15,  // 10: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
+	102, // 11: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	17,  // 12: dorisgo.bepb.HasKeysRequest.measure:type_name -> dorisgo.bepb.ColumnDesc
+	17,  // 13: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
+	18,  // 14: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
+	26,  // 15: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
+	103, // 16: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	29,  // 17: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
+	33,  // 18: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
+	31,  // 19: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
+	32,  // 20: dorisgo.bepb.PartitionsReply.written:type_name -> dorisgo.bepb.WrittenRowsets
+	29,  // 21: dorisgo.bepb.PublishedTxns.txns:type_name -> dorisgo.bepb.PartitionTxns
+	26,  // 22: dorisgo.bepb.PartitionBase.replicas:type_name -> dorisgo.bepb.TabletReplica
+	27,  // 23: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
+	36,  // 24: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
+	34,  // 25: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
+	104, // 26: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	35,  // 27: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
+	26,  // 28: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
+	34,  // 29: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
+	43,  // 30: dorisgo.bepb.FetchTabletChunk.plan:type_name -> dorisgo.bepb.FetchTabletPlan
+	44,  // 31: dorisgo.bepb.FetchTabletPlan.rowsets:type_name -> dorisgo.bepb.FetchRowset
+	0,   // 32: dorisgo.bepb.SalvageRequest.step:type_name -> dorisgo.bepb.SalvageRequest.Step
+	53,  // 33: dorisgo.bepb.SalvageReply.lost:type_name -> dorisgo.bepb.LostRowset
+	17,  // 34: dorisgo.bepb.PinFilesRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
+	54,  // 35: dorisgo.bepb.PinFilesRequest.tablets:type_name -> dorisgo.bepb.ScanTablet
+	105, // 36: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
+	57,  // 37: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
+	17,  // 38: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
+	58,  // 39: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
+	54,  // 40: dorisgo.bepb.TabletLookup.tablet:type_name -> dorisgo.bepb.ScanTablet
+	60,  // 41: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
+	17,  // 42: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
+	54,  // 43: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
+	75,  // 44: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
+	17,  // 45: dorisgo.bepb.QueryTable.keys:type_name -> dorisgo.bepb.ColumnDesc
+	72,  // 46: dorisgo.bepb.QueryTable.words:type_name -> dorisgo.bepb.WordCondition
+	67,  // 47: dorisgo.bepb.QueryTable.domains:type_name -> dorisgo.bepb.ColumnDomain
+	68,  // 48: dorisgo.bepb.QueryTable.shortcut:type_name -> dorisgo.bepb.Shortcut
+	65,  // 49: dorisgo.bepb.QueryTable.view:type_name -> dorisgo.bepb.ViewMatch
+	64,  // 50: dorisgo.bepb.QueryTable.patterns:type_name -> dorisgo.bepb.ColumnPattern
+	63,  // 51: dorisgo.bepb.QueryTable.path_tests:type_name -> dorisgo.bepb.PathTest
+	62,  // 52: dorisgo.bepb.QueryTable.prefilter:type_name -> dorisgo.bepb.Prefilter
+	67,  // 53: dorisgo.bepb.PathTest.values:type_name -> dorisgo.bepb.ColumnDomain
+	67,  // 54: dorisgo.bepb.ViewMatch.times:type_name -> dorisgo.bepb.ColumnDomain
+	66,  // 55: dorisgo.bepb.ViewMatch.edits:type_name -> dorisgo.bepb.SqlEdit
+	69,  // 56: dorisgo.bepb.Shortcut.first:type_name -> dorisgo.bepb.FirstRows
+	70,  // 57: dorisgo.bepb.Shortcut.summary:type_name -> dorisgo.bepb.Summary
+	67,  // 58: dorisgo.bepb.FirstRows.regular:type_name -> dorisgo.bepb.ColumnDomain
+	71,  // 59: dorisgo.bepb.Summary.extremes:type_name -> dorisgo.bepb.Extreme
+	72,  // 60: dorisgo.bepb.WordCondition.operands:type_name -> dorisgo.bepb.WordCondition
+	73,  // 61: dorisgo.bepb.WordCondition.search:type_name -> dorisgo.bepb.TextSearch
+	76,  // 62: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
+	76,  // 63: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
+	74,  // 64: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
+	61,  // 65: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
+	17,  // 66: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
+	78,  // 67: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
+	79,  // 68: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
+	77,  // 69: dorisgo.bepb.QueryRequest.sorted_picks:type_name -> dorisgo.bepb.SortedPicks
+	106, // 70: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	17,  // 71: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
+	107, // 72: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	17,  // 73: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
+	81,  // 74: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
+	108, // 75: dorisgo.bepb.Vitals.peers:type_name -> dorisgo.bepb.Vitals.PeersEntry
+	109, // 76: dorisgo.bepb.Vitals.frontends:type_name -> dorisgo.bepb.Vitals.FrontendsEntry
+	110, // 77: dorisgo.bepb.Vitals.disks:type_name -> dorisgo.bepb.Vitals.DisksEntry
+	111, // 78: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	90,  // 79: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
+	92,  // 80: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
+	87,  // 81: dorisgo.bepb.StatusReply.vitals:type_name -> dorisgo.bepb.Vitals
+	91,  // 82: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
+	95,  // 83: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
+	98,  // 84: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	88,  // 85: dorisgo.bepb.Vitals.PeersEntry.value:type_name -> dorisgo.bepb.Probe
+	88,  // 86: dorisgo.bepb.Vitals.FrontendsEntry.value:type_name -> dorisgo.bepb.Probe
+	88,  // 87: dorisgo.bepb.Vitals.DisksEntry.value:type_name -> dorisgo.bepb.Probe
+	24,  // 88: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
+	76,  // 89: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	86,  // 90: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	5,   // 91: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
+	84,  // 92: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
+	82,  // 93: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
+	39,  // 94: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	41,  // 95: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	45,  // 96: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	20,  // 97: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
+	22,  // 98: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
+	47,  // 99: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
+	99,  // 100: dorisgo.bepb.Backend.MeasureTablet:input_type -> dorisgo.bepb.MeasureTabletRequest
+	49,  // 101: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	51,  // 102: dorisgo.bepb.Backend.Salvage:input_type -> dorisgo.bepb.SalvageRequest
+	28,  // 103: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	112, // 104: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
+	113, // 105: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
+	114, // 106: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
+	93,  // 107: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
+	96,  // 108: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	8,   // 109: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	14,  // 110: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	11,  // 111: dorisgo.bepb.Backend.DirectWrite:input_type -> dorisgo.bepb.DirectWriteRequest
+	55,  // 112: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
+	115, // 113: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
+	116, // 114: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
+	117, // 115: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
+	118, // 116: dorisgo.bepb.Backend.CoolTablet:input_type -> dorisgo.bepb.CoolTabletRequest
+	119, // 117: dorisgo.bepb.Backend.UseResource:input_type -> dorisgo.bepb.ResourceRequest
+	25,  // 118: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	80,  // 119: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	89,  // 120: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	6,   // 121: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
+	85,  // 122: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	83,  // 123: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	40,  // 124: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	42,  // 125: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	46,  // 126: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	21,  // 127: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
+	23,  // 128: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
+	48,  // 129: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
+	100, // 130: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
+	50,  // 131: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	52,  // 132: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
+	30,  // 133: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	120, // 134: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
+	121, // 135: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
+	122, // 136: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
+	94,  // 137: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
+	97,  // 138: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	10,  // 139: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	16,  // 140: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	13,  // 141: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
+	123, // 142: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
+	124, // 143: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
+	125, // 144: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
+	126, // 145: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
+	127, // 146: dorisgo.bepb.Backend.CoolTablet:output_type -> dorisgo.bepb.CoolTabletReply
+	128, // 147: dorisgo.bepb.Backend.UseResource:output_type -> dorisgo.bepb.ResourceReply
+	118, // [118:148] is the sub-list for method output_type
+	88,  // [88:118] is the sub-list for method input_type
+	88,  // [88:88] is the sub-list for extension type_name
+	88,  // [88:88] is the sub-list for extension extendee
+	0,   // [0:88] is the sub-list for field type_name
 }
 
 func init() { file_bepb_be_proto_init() }
@@ -8934,7 +8949,7 @@ func file_bepb_be_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   110,
+			NumMessages:   111,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
