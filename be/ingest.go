@@ -70,7 +70,7 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 		}
 	}
 	n.Pipeline = ingest.NewPipeline(o)
-	n.directWrites = directwrite.NewService(n.Pipeline, n.Writer)
+	n.directWrites = directwrite.NewService(n.Pipeline, n.Writer, cfg.MemoryLimit)
 	n.kafka = &kafka.Service{
 		Pipeline: n.Pipeline, Tables: n.Resolver, Running: &n.inflight, Stopping: n.stopping.Done(), Dial: cfg.DialKafka,
 		BatchMemory: cfg.KafkaBatchBytes, MaxRowBytes: n.Writer.MaxRowBytes, Logger: n.log,

@@ -21,7 +21,7 @@ type Route struct {
 }
 
 // Routes are the paths of all protocols.
-var Routes = slices.Concat(influxRoutes, otlpRoutes, bulkRoutes)
+var Routes = slices.Concat(influxRoutes, otlpRoutes, bulkRoutes, prometheusRoutes)
 
 // Protocol is how one product's clients write, and what they expect to hear.
 type Protocol struct {

@@ -3,6 +3,7 @@ package direct
 import (
 	"cmp"
 	"context"
+	"errors"
 	"io"
 	"maps"
 	"net/http"
@@ -149,6 +150,9 @@ func Refused(h *bepb.DirectHead, err error) audit.Load {
 
 // statusOf is 503, which makes the clients of every protocol retry, unless the fault is surely the request's.
 func statusOf(err error) int {
+	if errors.Is(err, errMediaType) {
+		return http.StatusUnsupportedMediaType
+	}
 	switch doriserr.KindOf(err) {
 	case doriserr.AccessDenied:
 		if priv.IsTemporary(err) {
@@ -168,6 +172,9 @@ func statusOf(err error) int {
 func (p *Protocol) send(w http.ResponseWriter, reply *bepb.DirectReply) {
 	header := w.Header()
 	maps.Copy(header, p.headers)
+	for name, text := range reply.Headers {
+		header.Set(name, text)
+	}
 	switch reply.Status {
 	case http.StatusUnauthorized:
 		header.Set("WWW-Authenticate", `Basic realm="dorisgo"`)

@@ -9,13 +9,13 @@ import (
 
 const (
 	// Each advice is one short line, since senders log no more of an answer.
-	remoteWriteAdvice = "dorisgo does not take Prometheus' remote write. Send it to Telegraf, which relays it as Influx lines: see Relays in docs/direct-writes.md"
-	lokiAdvice        = "dorisgo does not take Loki's push. Send it to the OpenTelemetry Collector, which relays it as OTLP: see Relays in docs/direct-writes.md"
+	remoteWriteAdvice = "dorisgo takes Prometheus' remote write at the path /prometheus/DATABASE/api/v1/write: see docs/prometheus.md"
+	lokiAdvice        = "dorisgo does not take Loki's push. Send it to the OpenTelemetry Collector, which relays it as OTLP: see Loki in docs/direct-writes.md"
 	// anonymousDrain is drainBytes for a sender whose login nobody has checked.
 	anonymousDrain = 64 << 20
 )
 
-// Unsupported returns the handler for a request in a protocol that needs a relay, and nil for any other request.
+// Unsupported returns the handler for a request in a protocol that needs a relay or another path, and nil for any other request.
 // The end of the path decides, since users put a database or a tenant before it.
 func Unsupported(r *http.Request) http.Handler {
 	if r.Method != http.MethodPost {
@@ -23,6 +23,8 @@ func Unsupported(r *http.Request) http.Handler {
 	}
 	ends := func(suffix string) bool { return strings.HasSuffix(strings.TrimSuffix(r.URL.Path, "/"), suffix) }
 	switch {
+	case strings.HasPrefix(r.URL.Path, "/prometheus/") && strings.HasSuffix(r.URL.Path, "/api/v1/write") && strings.Count(r.URL.Path, "/") == 5:
+		return nil
 	case r.Header.Get("X-Prometheus-Remote-Write-Version") != "":
 		return advice(remoteWriteAdvice)
 	case ends("/api/v1/push") && strings.Contains(r.URL.Path, "/loki/"), ends("/api/prom/push"):

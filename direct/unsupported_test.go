@@ -10,12 +10,12 @@ import (
 func TestUnsupported(t *testing.T) {
 	const version, snappy, protobuf = "X-Prometheus-Remote-Write-Version=0.1.0", "Content-Encoding=snappy", "Content-Type=" + protobufType
 	for want, requests := range map[string][]string{
-		"Telegraf": {
-			"/api/v1/write", "/prometheus/db/api/v1/write/", "/api/v1/prom/write?db=d", "/api/v1/push", "/api/v1/receive",
+		"/prometheus/DATABASE/": {
+			"/api/v1/write", "/prometheus/api/v1/write", "/prometheus/db/api/v1/write/", "/api/v1/prom/write?db=d", "/api/v1/push", "/api/v1/receive",
 			"/write?db=d " + version, "/api/prom/push " + version, "/api/v2/write " + snappy + " " + protobuf,
 		},
 		"Collector": {"/loki/api/v1/push", "/db/loki/api/v1/push " + snappy + " " + protobuf, "/loki/db/api/v1/push", "/api/prom/push"},
-		"":          {"/write?db=d " + snappy, "/v1/logs " + snappy + " " + protobuf, "/api/query/v1/write", "/elasticsearch/loki/_bulk"},
+		"":          {"/write?db=d " + snappy, "/v1/logs " + snappy + " " + protobuf, "/api/query/v1/write", "/prometheus/db/api/v1/write " + version, "/elasticsearch/loki/_bulk"},
 	} {
 		for _, request := range requests {
 			words, body, w := strings.Fields(request), strings.NewReader("body"), httptest.NewRecorder()

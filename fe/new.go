@@ -197,7 +197,7 @@ func newHTTP(c *conf.FE, certs *trust.Certs, log *slog.Logger) func(*Node) (http
 				n.Raft.View(func(st *meta.State) { all = st.Backends() })
 				return all
 			}),
-			Direct: n.Direct(), Audit: n.audit, Metrics: n.Metrics(), Profiles: profiles.Handler(c.Profiles.Get()), Logger: log,
+			Direct: n.Direct(), PromQL: n.PromQL().Serve, Audit: n.audit, Metrics: n.Metrics(), Profiles: profiles.Handler(c.Profiles.Get()), Logger: log,
 		}
 		// Where every MySQL client needs a certificate, SQL on this port would be a way around it.
 		needsCert := c.RequireTLS.Get() && c.ForceCert.Get()

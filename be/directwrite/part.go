@@ -174,7 +174,7 @@ func (p *tablePart) request(mostColumns int, claims bool) *fepb.EnsureTableReque
 	}
 	r := &fepb.EnsureTableRequest{
 		User: h.User, Client: h.Client, Db: h.Db, Table: t.Name, Sent: t.Sent,
-		KeyColumns: int32(t.Layout.Key), Time: t.Layout.Time, Searched: t.Layout.Searched, Indexed: t.Layout.Indexed, Series: t.Layout.Series,
+		KeyColumns: int32(t.Layout.Key), Time: t.Layout.Time, Searched: t.Layout.Searched, Indexed: t.Layout.Indexed, Series: t.Layout.Series, Hashed: t.Layout.Hashed,
 	}
 	for i, c := range t.Columns {
 		if !used[i] {

@@ -115,9 +115,12 @@ func (s *Service) reserveByRows(ctx context.Context, p *tablePart) error {
 
 // isPartitionedByTime reports whether the rows' times alone choose their partitions.
 func (p *tablePart) isPartitionedByTime() bool {
-	t := p.plan.Table
+	return isPartitionedBy(p.plan.Table, p.table.Layout.Time)
+}
+
+func isPartitionedBy(t *meta.Table, column string) bool {
 	by := &t.Partitioning
-	return len(by.Columns) == 1 && by.Kind != meta.ByList && strings.EqualFold(t.Columns[by.Columns[0]].Name, p.table.Layout.Time)
+	return len(by.Columns) == 1 && by.Kind != meta.ByList && strings.EqualFold(t.Columns[by.Columns[0]].Name, column)
 }
 
 func (p *tablePart) partitionZone() *time.Location {

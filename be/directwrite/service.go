@@ -4,10 +4,12 @@
 // Service.Write (write.go) receives and decodes the whole body (upload.go, body.go), and has the leader add missing
 // tables, columns and partitions (part.go, partitions.go). Each table's part then becomes one load (load.go, rows.go,
 // fields.go). A load that creates or updates documents by their ids, or whose rows do not fit the table's key, runs
-// under a table lease (change.go).
+// under a table lease (change.go). A remote write first stores the labels of its new series (series.go, known_series.go).
 package directwrite
 
 import (
+	"cmp"
+	"math"
 	"sync"
 	"time"
 
@@ -28,12 +30,14 @@ type Service struct {
 	// overwrites and reloads have the tables for which the log has a warning of that kind.
 	overwrites, reloads hourlyTables
 	warnings            overwriteWarnings
+	series              knownSeries
 }
 
-// NewService returns a Service for a pipeline that stores its rows with w.
-func NewService(p *ingest.Pipeline, w *write.Writer) *Service {
+// NewService returns a Service for a pipeline that stores its rows with w. memory is the backend's limit, or 0 for none.
+func NewService(p *ingest.Pipeline, w *write.Writer, memory int64) *Service {
 	return &Service{pipeline: p, writer: w, mappings: sync.Pool{New: func() any { return &ingest.KeptMapping{} }}, leases: write.Leases{Writer: w},
-		warnings: overwriteWarnings{byTable: map[int64]overwriteWarning{}}}
+		warnings: overwriteWarnings{byTable: map[int64]overwriteWarning{}},
+		series:   knownSeries{scopes: map[seriesScope]*idSet{}, limit: int(cmp.Or(memory, math.MaxInt64) / 16 / knownSeriesBytes)}}
 }
 
 // hourlyTables is a set of table ids that empties every hour. It is safe for concurrent use.

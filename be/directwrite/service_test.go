@@ -203,7 +203,7 @@ func TestWrite(t *testing.T) {
 		f.table.Props = meta.Properties{LightSchemaChange: true, GroupCommitIntervalMs: meta.DefaultIntervalMs}
 		f.table.Partitions = []*meta.Partition{{}}
 		w := write.NewWriter(write.Options{Tables: &write.Resolver{Catalog: catalog.New()}, Sink: &sink.Sink{}})
-		err := NewService(ingest.NewPipeline(ingest.Config{Tables: f, Store: f, Logger: slog.Default()}), w).Write(t.Context(), &Request{
+		err := NewService(ingest.NewPipeline(ingest.Config{Tables: f, Store: f, Logger: slog.Default()}), w, 0).Write(t.Context(), &Request{
 			Head: &bepb.DirectHead{User: tt.user, Mode: tt.mode, Length: int64(len(tt.body))}, Body: strings.NewReader(tt.body),
 			Decode: func(b *record.Batch) error { return influx.Decode(b, time.Second, time.Now()) },
 			Done: func(b *record.Batch) {

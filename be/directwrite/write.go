@@ -28,11 +28,18 @@ func (s *Service) Write(ctx context.Context, r *Request) (err error) {
 		return err
 	}
 	db := r.Head.Db
+	series, err := s.beginSeries(r.Head)
+	if err != nil {
+		return err
+	}
 	b, err := body.decode(ctx, func(b *record.Batch) error {
 		b.Find = func(table string) *meta.Table { return s.writer.Tables.Find(db, table) }
 		b.Stored = func() []*meta.Table {
 			d, ok := s.writer.Tables.Catalog.Database(db)
 			return slices.DeleteFunc(s.writer.Tables.Catalog.Tables(), func(t *meta.Table) bool { return !ok || t.DBID != d.ID })
+		}
+		if series != nil {
+			b.KnowsSeries = series.knows
 		}
 		return r.Decode(b)
 	})
@@ -46,6 +53,9 @@ func (s *Service) Write(ctx context.Context, r *Request) (err error) {
 	}
 	s.reportTableless(ctx, r.Head, b, parts)
 	parts = slices.DeleteFunc(parts, func(p tablePart) bool { return p.plan == nil })
+	if series != nil {
+		parts = series.store(ctx, b, parts)
+	}
 	if len(parts) == 1 {
 		parts[0].store(ctx)
 	} else {

@@ -23,7 +23,7 @@ const ignoreEscapes = `, 'ansi_escapes' = 'ignore'`
 const idIndex = `, INDEX ids (%s) USING INVERTED PROPERTIES ('parser' = 'english')`
 
 const (
-	byDay = `DUPLICATE KEY(%s)%s AUTO PARTITION BY RANGE (date_trunc(%s, 'day')) () DISTRIBUTED BY RANDOM`
+	byDay = `DUPLICATE KEY(%s)%s AUTO PARTITION BY RANGE (date_trunc(%s, 'day')) () DISTRIBUTED BY `
 	byKey = `UNIQUE KEY(%s)%s DISTRIBUTED BY HASH(%s)`
 )
 
@@ -90,7 +90,13 @@ func createTable(r *fepb.EnsureTableRequest, db *meta.Database, level uint32) st
 	if r.Time != "" && db != nil && db.StoragePolicy != "" {
 		properties += ", 'storage_policy' = '" + db.StoragePolicy + "'"
 	}
-	return fmt.Sprintf(newTable, quoted(r.Db), quoted(r.Table), definition, fmt.Sprintf(model, strings.Join(key, ", "), comment(r.Table, r.Sent), by), properties)
+	layout := fmt.Sprintf(model, strings.Join(key, ", "), comment(r.Table, r.Sent), by)
+	if r.Hashed != "" {
+		layout += "HASH(" + quoted(r.Hashed) + ")"
+	} else if r.Time != "" {
+		layout += "RANDOM"
+	}
+	return fmt.Sprintf(newTable, quoted(r.Db), quoted(r.Table), definition, layout, properties)
 }
 
 func addColumns(r *fepb.EnsureTableRequest, model meta.KeysType, columns []*fepb.WantedColumn) string {

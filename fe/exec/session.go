@@ -134,6 +134,13 @@ func (s *Session) MaxAllowedPacket() int { return s.vars.MaxAllowedPacket() }
 // WaitTimeout implements mysql.Session.
 func (s *Session) WaitTimeout() time.Duration { return s.vars.WaitTimeout() }
 
+// QueryTimeout is how long a query may take, within the user's limits.
+func (s *Session) QueryTimeout() time.Duration {
+	s.user.ApplyLimits()
+	limit, _ := s.vars.SelectTimeout()
+	return limit
+}
+
 // Close implements mysql.Session.
 func (s *Session) Close() {
 	s.txns.end()

@@ -136,6 +136,7 @@ var paths = []path{
 		Example: "/api/bootstrap",
 		Answer:  `{"msg":"success","code":0,"data":{"replayedJournalId":0,"queryPort":9030,"rpcPort":0,"arrowFlightSqlPort":0,"version":""},"count":0}`,
 	}, (*Server).bootstrap, false},
+	{route.Doc{Pattern: "/prometheus/{db}/api/v1/{path...}", Does: "[Prometheus' query API](prometheus.md#promql) for the metrics in the database `{db}`."}, (*Server).promQL, true},
 	{route.Doc{Pattern: "/iceberg/", Does: "The read-only Iceberg REST catalog, with the replies and statuses of its specification."}, (*Server).iceberg, true},
 	{route.Doc{Pattern: "/dorisgo/", Does: "Serves the files of Iceberg tables to S3's GET and HEAD requests, which must be signed with a key from the catalog. Files on other nodes are relayed."}, (*Server).s3, true},
 	{route.Doc{Pattern: "/dorisgo"}, (*Server).s3, true},

@@ -17,7 +17,7 @@ type Options struct {
 	Frontend Frontend
 	// Sessions runs statements, and counts them among its connections.
 	Sessions *mysql.Server
-	// NoSQL, unless empty, is why /api/query is refused.
+	// NoSQL, unless empty, is why /api/query and PromQL are refused.
 	NoSQL string
 	// Host is the name that this frontend advertises.
 	Host string
@@ -38,6 +38,8 @@ type Options struct {
 	BackendRoutes func() map[int64]Route
 	// Iceberg answers the paths below /iceberg/; nil is Not Found.
 	Iceberg http.Handler
+	// PromQL answers Prometheus' query API in the session that open gives it; nil is Not Found.
+	PromQL func(w http.ResponseWriter, r *http.Request, open func() (*mysql.Local, error))
 	// Direct serves the routes of direct writes; nil is Not Found.
 	Direct *direct.Node
 	// Limits is asked at every load; nil is DefaultLimits.

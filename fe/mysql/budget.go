@@ -31,13 +31,18 @@ func (s *Server) BudgetOf(user string) *Budget {
 // StatementBytes is what the statements of all connections take now.
 func (s *Server) StatementBytes() int64 { return s.budget.used.Load() }
 
+// Limit is the present size of the whole budget.
+func (b *Budget) Limit() int64 {
+	if b.limit == nil {
+		return math.MaxInt64
+	}
+	return b.limit()
+}
+
 // Take reserves n bytes, for as long as Give does not return them, or reserves
 // nothing and says why.
 func (b *Budget) Take(n int) error {
-	limit := int64(math.MaxInt64)
-	if b.limit != nil {
-		limit = b.limit()
-	}
+	limit := b.Limit()
 	own := b.used.Add(int64(n))
 	all := own
 	if b.whole != nil {

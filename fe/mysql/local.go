@@ -216,6 +216,9 @@ type okOnly struct{ result.Writer }
 // OK implements result.Writer.
 func (okOnly) OK(result.OK) error { return nil }
 
+// Budget is the user's part of the memory of all statements, for a caller that gives memory back before Close.
+func (l *Local) Budget() *Budget { return l.c.w.budget }
+
 // Hold counts n bytes against the memory of all statements, until Close.
 func (l *Local) Hold(n int) error {
 	err := l.c.w.budget.Take(n)

@@ -45,6 +45,8 @@ type Layout struct {
 	Time, Searched string
 	// Indexed names a column of ids that rows are looked up by, if there is one.
 	Indexed string
+	// Hashed names the column that chooses the bucket, if there is one.
+	Hashed string
 	// Series says that the rows are points of series. Tags names the columns that tell those apart,
 	// besides the ones with that Role.
 	Series bool

@@ -217,7 +217,8 @@ var rules = []Rule{
 	{"FE GET /api/check_decommission", cluster, []Privilege{Admin, Node}},
 	{"FE GET /api/_set_config", cluster, []Privilege{Admin}},
 	{"FE GET /api/show_proc", cluster, []Privilege{Admin, Node}},
-	{"FE /iceberg/", login, nil}, // and SELECT on the tables that it lists and loads
+	{"FE /prometheus/{db}/api/v1/{path...}", login, nil}, // and SELECT on the tables that it reads
+	{"FE /iceberg/", login, nil},                         // and SELECT on the tables that it lists and loads
 	{"FE GET /metrics", open, nil},
 	{"FE /dorisgo/", table, []Privilege{Select}}, // of the user whose key has signed
 	{"FE /dorisgo", table, []Privilege{Select}},
@@ -259,6 +260,7 @@ var rules = []Rule{
 	{"FE BE /query", login, nil},
 	{"FE BE POST /v1/{signal}", table, []Privilege{Load}},
 	{"FE BE POST /otlp/{db}/v1/{signal}", table, []Privilege{Load}},
+	{"FE BE POST /prometheus/{db}/api/v1/write", table, []Privilege{Load}},
 	{"FE BE /elasticsearch/{db}/_bulk", table, []Privilege{Load}},
 	{"FE BE /elasticsearch/{db}/{index}/_bulk", table, []Privilege{Load}},
 	{"FE BE /elasticsearch/{db}/_bulk/{$}", table, []Privilege{Load}},

@@ -484,8 +484,10 @@ type EnsureTableRequest struct {
 	// sent is the sender's name to claim the table for. Nothing is done if another name has it.
 	Sent string `protobuf:"bytes,9,opt,name=sent,proto3" json:"sent,omitempty"`
 	// series gives a new table a series_key of its tags and its time. indexed names a column of ids, which gets an index.
-	Series        bool   `protobuf:"varint,10,opt,name=series,proto3" json:"series,omitempty"`
-	Indexed       string `protobuf:"bytes,11,opt,name=indexed,proto3" json:"indexed,omitempty"`
+	Series  bool   `protobuf:"varint,10,opt,name=series,proto3" json:"series,omitempty"`
+	Indexed string `protobuf:"bytes,11,opt,name=indexed,proto3" json:"indexed,omitempty"`
+	// hashed names the column that chooses the bucket of a partitioned table. Without it, rows go to random buckets.
+	Hashed        string `protobuf:"bytes,12,opt,name=hashed,proto3" json:"hashed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -593,6 +595,13 @@ func (x *EnsureTableRequest) GetSeries() bool {
 func (x *EnsureTableRequest) GetIndexed() string {
 	if x != nil {
 		return x.Indexed
+	}
+	return ""
+}
+
+func (x *EnsureTableRequest) GetHashed() string {
+	if x != nil {
+		return x.Hashed
 	}
 	return ""
 }
@@ -7138,7 +7147,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x14AddPartitionsRequest\x12\x18\n" +
 	"\acommand\x18\x01 \x01(\fR\acommand\"*\n" +
 	"\x12AddPartitionsReply\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"\xb3\x02\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"\xcb\x02\n" +
 	"\x12EnsureTableRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
 	"\x06client\x18\x02 \x01(\tR\x06client\x12\x0e\n" +
@@ -7152,7 +7161,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x04sent\x18\t \x01(\tR\x04sent\x12\x16\n" +
 	"\x06series\x18\n" +
 	" \x01(\bR\x06series\x12\x18\n" +
-	"\aindexed\x18\v \x01(\tR\aindexed\"\\\n" +
+	"\aindexed\x18\v \x01(\tR\aindexed\x12\x16\n" +
+	"\x06hashed\x18\f \x01(\tR\x06hashed\"\\\n" +
 	"\fWantedColumn\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x12\n" +

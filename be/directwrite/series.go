@@ -1,0 +1,97 @@
+package directwrite
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"dorisgo/doriserr"
+	"dorisgo/load/prometheus"
+	"dorisgo/load/record"
+	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
+	"dorisgo/sql/partition"
+)
+
+// seriesWrite is the part of a remote write that stores the labels of new series. It belongs to one goroutine.
+type seriesWrite struct {
+	known *knownSeries
+	// table is the table series as it was before the request, or nil. If the table loses rows meanwhile,
+	// the request's series are remembered in a scope that no later request looks at.
+	table *meta.Table
+	began time.Time
+	// last is the scope of the day that was last asked for.
+	last seriesScope
+}
+
+// beginSeries returns nil for a request of another protocol.
+func (s *Service) beginSeries(h *bepb.DirectHead) (*seriesWrite, error) {
+	if h.Protocol != prometheus.Protocol {
+		return nil, nil
+	}
+	// Below this level, a backend may learn of a TRUNCATE only after its client, and a leader may not know the tables' layout.
+	if s.writer.Sink.FeatureLevel() < meta.CatalogLeaseLevel {
+		return nil, doriserr.New(doriserr.NotAdmitted, "remote write needs feature level %d: finish the cluster's upgrade", meta.CatalogLeaseLevel)
+	}
+	return &seriesWrite{known: &s.series, table: s.writer.Tables.Find(h.Db, prometheus.SeriesTable), began: time.Now()}, nil
+}
+
+// scope returns the scope of a day's rows. Its partition is 0 if the day has none yet.
+func (w *seriesWrite) scope(day int64) seriesScope {
+	t := w.table
+	if t == nil || w.last.day == day {
+		return w.last
+	}
+	w.last = seriesScope{day: day, epoch: t.Epoch}
+	if !isPartitionedBy(t, prometheus.SeriesLayout.Time) {
+		for _, p := range t.Partitions { // any partition may hold the rows, so any replacement must change the scope
+			w.last.partition = w.last.partition*1_000_003 + p.ID
+		}
+		return w.last
+	}
+	probe := newProbe(t)
+	if err := appendTime(probe, t, day*1000, time.UTC); err != nil {
+		return w.last
+	}
+	if p := partition.NewLocator(t, t.Epoch).Find(probe, 0); p != nil {
+		w.last.partition = p.ID
+	}
+	return w.last
+}
+
+func (w *seriesWrite) knows(id uint64, day int64) bool { return w.known.has(w.scope(day), id, w.began) }
+
+// store loads the rows of series, and returns the parts that remain to be loaded. Those rows are committed first, in
+// sync_mode, so that no sample is visible before its labels, and a failure leaves no sample for the retry to repeat.
+func (w *seriesWrite) store(ctx context.Context, b *record.Batch, parts []tablePart) []tablePart {
+	if i := slices.IndexFunc(parts, func(p tablePart) bool { return p.table.Layout == prometheus.SeriesLayout }); i >= 0 {
+		p := &parts[i]
+		p.head = proto.CloneOf(p.head)
+		p.head.Mode = meta.SyncMode.String()
+		p.store(ctx)
+		if p.table.Err != nil {
+			return nil
+		}
+		w.remember(p)
+		parts = slices.Delete(parts, i, i+1)
+	}
+	prometheus.RejectOrphans(b)
+	return parts
+}
+
+func (w *seriesWrite) remember(p *tablePart) {
+	if w.table == nil || w.table.ID != p.stored.ID { // after a rename, the rows went to another table
+		return
+	}
+	byDay := map[int64][]uint64{}
+	for s := range prometheus.StoredSeries(p.records, p.table) {
+		byDay[s.Day] = append(byDay[s.Day], s.ID)
+	}
+	for day, ids := range byDay {
+		if scope := w.scope(day); scope.partition != 0 {
+			w.known.add(scope, ids, w.began)
+		}
+	}
+}

@@ -1,0 +1,93 @@
+package promql
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	engine "github.com/prometheus/prometheus/promql"
+	"github.com/prometheus/prometheus/promql/parser"
+)
+
+// maxTokens bounds a query. The engine recurses for each operator, and some of its passes take quadratic time.
+const maxTokens = 10_000
+
+// evaluate answers the paths query and query_range.
+func (q *request) evaluate(ctx context.Context, e *engine.Engine, overRange bool) (parser.Value, error) {
+	text, limit := q.form.Get("query"), q.form.limit()
+	if err := q.parse(ctx, e, text, overRange); err != nil {
+		return nil, err
+	}
+	if err := q.reserveSubqueries(q.query.Statement().(*parser.EvalStmt)); err != nil {
+		return nil, err
+	}
+	q.describe(text)
+	result := q.query.Exec(ctx)
+	if errors.As(result.Err, new(engine.ErrTooManySamples)) {
+		return nil, q.memory.tooLarge()
+	}
+	q.warnings, q.infos = result.Warnings.AsStrings(text, maxWarnings, maxWarnings)
+	switch v := result.Value.(type) {
+	case engine.Vector:
+		return truncate(q, v, limit), result.Err
+	case engine.Matrix:
+		return truncate(q, v, limit), result.Err
+	}
+	return result.Value, result.Err
+}
+
+// parse sets q.query.
+func (q *request) parse(ctx context.Context, e *engine.Engine, text string, overRange bool) error {
+	f := &q.form
+	f.checkLength("query", text)
+	options := engine.NewPrometheusQueryOpts(false, f.duration("lookback_delta", lookback), nil)
+	start := f.time("time", time.Now())
+	end, step := start, time.Duration(0)
+	if overRange {
+		f.require("start", "end", "step")
+		start, end = f.time("start", start), f.time("end", end)
+		step = f.duration("step", time.Second)
+		switch {
+		case end.Before(start):
+			f.refuse("end", "it is before the start")
+		case end.Sub(start)/step > maxSteps:
+			f.refuse("step", fmt.Sprintf("a series may have at most %d points, so use a longer step", maxSteps))
+		}
+	}
+	if f.err != nil {
+		return f.err
+	}
+	var query engine.Query
+	var err error
+	if overRange {
+		query, err = e.NewRangeQuery(ctx, q.Storage, options, text, start, end, step)
+	} else {
+		query, err = e.NewInstantQuery(ctx, q.Storage, options, text, start)
+	}
+	if err != nil {
+		f.refuse("query", err.Error())
+		return f.err
+	}
+	q.query = query
+	return nil
+}
+
+// reserveSubqueries takes the memory for one series of each subquery, since a subquery makes points even without samples.
+func (q *request) reserveSubqueries(statement *parser.EvalStmt) error {
+	points := 0.0
+	parser.Inspect(statement.Expr, func(node parser.Node, path []parser.Node) error {
+		if sub, ok := node.(*parser.SubqueryExpr); ok {
+			seconds := statement.End.Sub(statement.Start).Seconds() + sub.Range.Seconds()
+			for _, parent := range path {
+				if outer, ok := parent.(*parser.SubqueryExpr); ok {
+					seconds += outer.Range.Seconds()
+				}
+			}
+			points += seconds / cmp.Or(sub.Step, subqueryStep).Seconds()
+		}
+		return nil
+	})
+	return q.memory.take(int(min(points*pointBytes, 1<<62)))
+}
