@@ -115,13 +115,6 @@ var conversations = map[string]func(*connector){
 		k.gives("SELECT id, v, price, at, tags, count(*) FROM t GROUP BY 1, 2, 3, 4, 5 ORDER BY id",
 			`[[1 tea 3.50 2026-01-02 04:04:05.000006 ["hot", null] 3] [2 <NULL> <NULL> <NULL> <NULL> 3]]`)
 	},
-	"seatunnel": func(k *connector) {
-		k.gives("SELECT SCHEMA_NAME FROM information_schema.schemata WHERE CATALOG_NAME = 'internal' AND SCHEMA_NAME = '{db}'", "[[seatunnel]]")
-		k.run("CREATE TABLE t (id INT, v STRING) UNIQUE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 1 PROPERTIES ('replication_allocation' = 'tag.location.default: 1', " +
-			"'in_memory' = 'false', 'storage_format' = 'V2', 'disable_auto_compaction' = 'false')")
-		k.gives("SELECT COLUMN_KEY FROM information_schema.columns WHERE TABLE_CATALOG = 'internal' AND TABLE_SCHEMA = '{db}' AND COLUMN_NAME = 'id'", "[[UNI]]")
-		k.load(chunks(`{"id":1}`), asJSON, byLine, "label: sea_1")
-	},
 	"datax_retry": func(k *connector) {
 		k.table("DUPLICATE")
 		headers := []string{asJSON, "strip_outer_array: true", "two_phase_commit: false", "label: batch_1"}

@@ -68,6 +68,25 @@ packages=('maven org.apache.spark:spark-sql_2.12:3.5.10' "$driver:26.10.0" 'mave
 row 'doris-spark on spark 3.5.10' 25.1.0 doris_spark "${packages[@]}"
 row 'doris-spark on spark 3.5.10, kills' 25.1.0 doris_spark_kills "${packages[@]}"
 
+# The first job creates the database and its tables, the second adds rows, and the third replaces them.
+seatunnel() {
+  local job two_phases save_mode events
+  cp -r test/engines/seatunnel "$scratch/$1"
+  cd "$scratch/$1" || return
+  for job in 'false APPEND_DATA 6000' 'true APPEND_DATA 12000' 'true DROP_DATA 6000'; do
+    read -r two_phases save_mode events <<<"$job"
+    SEATUNNEL_HOME=$PWD timeout 5m java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx768m -Dfile.encoding=UTF-8 -cp "$2/*:$3/*:$4/*" \
+      -Dhazelcast.config=hazelcast.yaml -Dhazelcast.client.config=hazelcast-client.yaml -Dseatunnel.config=seatunnel.yaml \
+      org.apache.seatunnel.core.starter.seatunnel.SeaTunnelClient --master local --config job.conf -i "db=$1" -i "two_phases=$two_phases" \
+      -i "save_mode=$save_mode" -i "fenodes=127.0.0.1:$(port fe_http)" -i "query_port=$(port mysql)" >log 2>&1 || { cat log && return 1; }
+    "$DORISGO_BIN" sql --host 127.0.0.1 --port "$(port mysql)" --output csv -e "SELECT * FROM $1.changes ORDER BY id;
+      SELECT count(*) - $events AS extra, sum(concat(note, amount, price, seen, clock, raw, nested) IS NULL) AS incomplete FROM $1.events" | diff want.csv -
+  done
+}
+# Hadoop comes last, since its Jackson is older than the connector's.
+row seatunnel 2.3.8 seatunnel "maven $(echo org.apache.seatunnel:{seatunnel-starter,connector-doris,connector-fake}:2.3.8)" "$driver:8.0.33" \
+  'maven org.apache.seatunnel:seatunnel-hadoop3-3.1.4-uber:2.3.8'
+
 # dbt writes into its project. Without --version, it does not look for updates.
 dbt_project() {
   export DO_NOT_TRACK=1 DBT_PROJECT_DIR=$scratch/$1 DBT_PROFILES_DIR=$scratch/$1
