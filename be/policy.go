@@ -1,7 +1,6 @@
 package be
 
 import (
-	"slices"
 	"sync"
 	"time"
 
@@ -92,9 +91,7 @@ func (p *policies) refresh() {
 
 func policyOf(t *meta.Table) *policy {
 	p := &policy{fields: inverted.Fields(t), splits: t.Props.SplitVariants}
-	// Only merges by size keep a set within the memory of a merge.
-	unites := slices.ContainsFunc(t.Columns, func(c meta.Column) bool { return c.Aggregation.Unites() })
-	if t.Props.CompactionPolicy == "time_series" && !unites {
+	if t.Props.CompactionPolicy == "time_series" {
 		p.timeSeries = &compaction.TimeSeries{
 			GoalBytes: t.Props.TimeSeriesGoalSizeMB << 20, FileCount: int(t.Props.TimeSeriesFileCount),
 			After: time.Duration(t.Props.TimeSeriesTimeThresholdS) * time.Second,

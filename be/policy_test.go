@@ -8,7 +8,6 @@ import (
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 	"dorisgo/storage/compaction"
-	"dorisgo/value"
 )
 
 // TestPolicies: the storage follows the table's properties, also after a change.
@@ -31,16 +30,6 @@ func TestPolicies(t *testing.T) {
 		got, ok := p.of(11)
 		if ok != (s == "time_series") || ok && got != (compaction.TimeSeries{GoalBytes: 512 << 20, FileCount: 20, After: time.Minute}) {
 			t.Errorf("%q: %+v, %v", s, got, ok)
-		}
-	}
-}
-
-func TestUnionsAreMergedBySize(t *testing.T) {
-	for _, a := range []value.Aggregation{value.Sum, value.BitmapUnion, value.HLLUnion} {
-		table := &meta.Table{Keys: meta.AggregateKeys, Columns: make([]meta.Column, 1)}
-		table.Props.CompactionPolicy, table.Columns[0].Aggregation = "time_series", a
-		if bySize := policyOf(table).timeSeries == nil; bySize != a.Unites() {
-			t.Errorf("%v: merged by size is %v", a, bySize)
 		}
 	}
 }

@@ -45,7 +45,7 @@ func (c Policy) BySize(g *tablet.Graph) tablet.CompactPolicy {
 			groups := c.GroupBytes / groupBytesPerChunk / int64(max(len(rs.Columns), 1))
 			p.MaxBytes = min(max(groups*c.GroupBytes, keyedFileBytes), duplicateFileBytes)
 		}
-		if value.Aggregated(rs.Columns) && hasUnionFiles(g) {
+		if hasUnionFiles(g) {
 			p.MaxBytes = min(rowfile.MaxUnionBytes(c.GroupBytes)*2/3, keyedFileBytes) // all of it may be one key's set
 		}
 		break
@@ -56,6 +56,9 @@ func (c Policy) BySize(g *tablet.Graph) tablet.CompactPolicy {
 // hasUnionFiles looks at every file, since a union column may have been added after the first.
 func hasUnionFiles(g *tablet.Graph) bool {
 	for rs := range g.Live() {
+		if !value.Aggregated(rs.Columns) {
+			break
+		}
 		if rs.Kind != rowset.Inline && slices.ContainsFunc(rs.Columns, func(c value.Column) bool { return c.Aggregation.Unites() }) {
 			return true
 		}
@@ -83,6 +86,9 @@ type TimeSeries struct {
 // they come.
 func (c Policy) SeriesRun(g *tablet.Graph, policy TimeSeries, size tablet.CompactPolicy, now time.Time, waitsSince *time.Time) []*tablet.Rowset {
 	p := tablet.TimeSeriesPolicy{GoalBytes: policy.GoalBytes, FileCount: policy.FileCount, UpTo: size.UpTo}
+	if hasUnionFiles(g) { // a run may exceed its goal by half
+		p.GoalBytes, p.Uncompressed = min(p.GoalBytes, size.MaxBytes*2/3), true
+	}
 	waits := false
 	for rs := range g.Live() {
 		waits = waits || p.Mergeable(rs)
@@ -100,7 +106,7 @@ func (c Policy) SeriesRun(g *tablet.Graph, policy TimeSeries, size tablet.Compac
 		return run
 	}
 	if g.Len() > c.MaxRowsets/4 {
-		size.MaxBytes = max(size.MaxBytes, policy.GoalBytes)
+		size.MaxBytes = max(size.MaxBytes, p.GoalBytes)
 		return g.CompactRun(size)
 	}
 	return nil

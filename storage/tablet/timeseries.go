@@ -9,6 +9,8 @@ type TimeSeriesPolicy struct {
 	// GoalBytes is how large the files of one merge are together when it begins,
 	// on disk. A file of half of that stays as it is.
 	GoalBytes int64
+	// Uncompressed has GoalBytes count the size of the rows instead.
+	Uncompressed bool
 	// FileCount is how many files start a merge however small they are.
 	FileCount int
 	// Due says that files have waited long enough: two are merged.
@@ -30,7 +32,7 @@ func (g *Graph) TimeSeriesRun(p TimeSeriesPolicy) []*Rowset {
 			start, bytes = i+1, 0
 			continue
 		}
-		bytes += rs.FileBytes
+		bytes += p.size(rs)
 		if n := i + 1 - start; n > 1 && (bytes >= p.GoalBytes || n >= p.FileCount) {
 			return slices.Clone(g.live[start : i+1])
 		}
@@ -41,7 +43,14 @@ func (g *Graph) TimeSeriesRun(p TimeSeriesPolicy) []*Rowset {
 	return nil
 }
 
+func (p TimeSeriesPolicy) size(rs *Rowset) int64 {
+	if p.Uncompressed {
+		return rs.Bytes
+	}
+	return rs.FileBytes
+}
+
 // Mergeable reports whether a file waits for its merge.
 func (p TimeSeriesPolicy) Mergeable(rs *Rowset) bool {
-	return rs.Rewritable() && !rs.Merging && !rs.Merged() && rs.FileBytes <= p.GoalBytes/2 && (p.UpTo == 0 || rs.End <= p.UpTo)
+	return rs.Rewritable() && !rs.Merging && !rs.Merged() && p.size(rs) <= p.GoalBytes/2 && (p.UpTo == 0 || rs.End <= p.UpTo)
 }
