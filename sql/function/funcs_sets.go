@@ -57,6 +57,9 @@ func setFuncs() map[string]entry {
 	for name, maker := range sets.Makers {
 		table[name] = bare(value.Type{Kind: maker.Kind}, expand(orEmpty, setCall(name, 1)), aScalarText)
 	}
+	for _, name := range []string{"to_bitmap", "bitmap_contains", "bitmap_remove", "bitmap_from_array"} {
+		table[name] = withExactMembers(table[name])
+	}
 	for _, name := range []string{"bitmap_and", "bitmap_or", "bitmap_xor", "bitmap_and_not", "bitmap_andnot"} {
 		table[name+"_count"] = countOfResult(table[name])
 	}
@@ -142,6 +145,27 @@ func countOfResult(f entry) entry {
 		set, _ := f.build(t, a) // its errors are in t.Refusal
 		return t.Call("bitmap_count", []Value{set})
 	})
+}
+
+// withExactMembers has a function fail if its last argument has a floating-point number that several integers are rounded to.
+func withExactMembers(f entry) entry {
+	return takes(f.min, f.max, func(t *Translator, a []Value) (Value, error) {
+		result, err := f.build(t, a)
+		x := a[len(a)-1]
+		typ := x.Type
+		if typ.Kind == value.Array {
+			typ = typ.Members()[0].Type
+		}
+		inexact, isFloat := map[value.Kind]int{value.Float: 1 << 24, value.Double: 1 << 53}[typ.Kind]
+		if err == nil && isFloat && typ != x.Type {
+			x, err = t.Call("array_max", []Value{x})
+		}
+		if err != nil || !isFloat {
+			return result, err
+		}
+		failure := t.FailureAbout("the "+typ.String()+" ", AsText(x), " may be a rounded member of a BITMAP: cast the operands to LARGEINT")
+		return Typed(result.Type, "(CASE WHEN $1 >= $2 THEN $3 ELSE $4 END)", x.Node, expr.SQL("$1", inexact), failure, result.Node), nil
+	}).with(f.traits)
 }
 
 func checkedBitmap(t *Translator, a []Value) (Value, error) {

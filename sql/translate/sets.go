@@ -45,7 +45,7 @@ func (p *prober) dropped(op *operation) *expr.Node {
 	}
 	p.hidden = true
 	x := op.args[0].x
-	return when(expr.SQL("$1 AND $2", hasValue(x), function.IsEmptySet(op.x)), function.AsText(x))
+	return when(expr.SQL("$1 AND $2", hasValue(x), function.IsEmptySet(function.OrEmpty(op.x))), function.AsText(x))
 }
 
 // mergeSets is the merger of a function whose partial aggregate is a set.
