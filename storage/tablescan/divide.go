@@ -21,6 +21,8 @@ type Division struct {
 	Cold bool
 	// Split says that some of them have split documents which the scan needs.
 	Split bool
+	// SetBytes estimates the size of those rows if the scan has a BITMAP or an HLL, and is 0 otherwise.
+	SetBytes int64
 	// Files are for the engine, which may read all of their rows.
 	Files []File
 }
@@ -107,6 +109,7 @@ func (s *Scan) Divide(ctx context.Context, q Query) (d Division, _ error) {
 			d.Files = append(d.Files, File{u.Rowset(), units})
 		}
 	}
+	s.cachesSets = d.SetBytes <= s.cache.limit()/cacheShare
 	return d, nil
 }
 
@@ -194,6 +197,12 @@ func (d *Division) add(u *Unit, e estimate) {
 	if u.source.split {
 		d.Split = true
 		work += rows * perDocument
+	}
+	if s.hasSets {
+		const perSetByte = 4
+		bytes := float64(u.Bytes()) * rows / stored
+		d.SetBytes += int64(bytes)
+		work += bytes * perSetByte
 	}
 	if s.Words != nil {
 		work += 2*perLoad + stored*e.searched*perSearchedRow

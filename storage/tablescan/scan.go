@@ -68,7 +68,7 @@ func (e *Error) Error() string { return e.err.Error() }
 func (e *Error) Unwrap() error { return e.err }
 
 // Scan has the parts of some tablets that may hold wanted rows. It is valid while they are pinned. Apart
-// from Add and Narrow, it and its units are safe for concurrent use.
+// from Add, Narrow and Divide, it and its units are safe for concurrent use.
 type Scan struct {
 	Request
 	// Units are in the order of tablets, versions and positions. The caller may reorder or drop them.
@@ -83,6 +83,9 @@ type Scan struct {
 	filters []filter
 	// narrowed says that Domain rules out more than the query's own conditions do.
 	narrowed bool
+	// hasSets says that a column is a BITMAP or an HLL. Those take longer to decompress than to unite, so
+	// Divide sets cachesSets if the cache has room for them.
+	hasSets, cachesSets bool
 	// left counts the units that the last Narrow has left.
 	left int
 	// layouts has one for each list of columns that the rowsets were written with.
@@ -124,6 +127,7 @@ func (s *Scan) compile() {
 		texts = append(texts, filter{Filter: vector.NewTextFilter(s.Columns[t.Column].Type, t.Passes), column: t.Column, listed: true, codedOnly: !t.Cheap})
 	}
 	s.filters = slices.Concat(lists, texts, ranges)
+	s.hasSets = slices.ContainsFunc(s.Columns, func(c value.Column) bool { return c.Type.IsSet() })
 }
 
 // Add lists the units of more tablets.

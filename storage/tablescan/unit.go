@@ -195,7 +195,11 @@ func (u *Unit) gather(f *file, dst *block.Column, c *column, rows []int32) error
 		if err != nil {
 			return err
 		}
-		if len(rows)*sparse > u.Rows || !u.source.scan.mayCache(chunk) {
+		worthCaching := u.source.scan.cachesSets && c.stored.Type.IsSet()
+		if len(rows)*sparse <= u.Rows {
+			worthCaching = u.source.scan.mayCache(chunk)
+		}
+		if !worthCaching {
 			u.count(c, nil)
 			return chunk.Read(f, dst, rows)
 		}
