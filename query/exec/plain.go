@@ -18,7 +18,7 @@ func (f *fragment) addPlain(ctx context.Context, in *duck.TableInput, tablets pi
 	cache := &tablescan.Cache{Limit: backgroundCacheBytes}
 	for i := 0; i < len(tablets) && err == nil; i++ {
 		if s := tablets[i]; s.NeedsFolding() {
-			err = f.addRuns(ctx, in, s, tablet.WithRows(s.Rowsets))
+			err = f.addRuns(ctx, in, s, tablet.WithRows(s.Rowsets), nil)
 		} else {
 			err = f.addWhole(ctx, in, s, cache)
 		}

@@ -18,6 +18,7 @@ import (
 	"dorisgo/storage/tablescan"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
+	"dorisgo/value/domain"
 )
 
 // addTablets pins a relation's tablets here, and adds the rows that the statement may need.
@@ -123,7 +124,7 @@ func (f *fragment) addScan(ctx context.Context, in *duck.TableInput, scan *table
 	default:
 		in.Feed = f.feed(scan, d)
 	}
-	return f.addUnfolded(ctx, in, scan.Unfolded)
+	return f.addUnfolded(ctx, in, scan)
 }
 
 // addFile leaves a file to the engine.
@@ -150,14 +151,14 @@ func (f *fragment) engineFile(ctx context.Context, rs tablescan.Rowset, c rowfil
 	return file, err
 }
 
-func (f *fragment) addUnfolded(ctx context.Context, in *duck.TableInput, all []tablescan.Rowset) error {
-	for len(all) > 0 {
+func (f *fragment) addUnfolded(ctx context.Context, in *duck.TableInput, scan *tablescan.Scan) error {
+	for all := scan.Unfolded; len(all) > 0; {
 		var rowsets []*tablet.Rowset
 		s := all[0].Tablet
 		for ; len(all) > 0 && all[0].Tablet == s; all = all[1:] {
 			rowsets = append(rowsets, all[0].Rowset)
 		}
-		if err := f.addRuns(ctx, in, s, rowsets); err != nil {
+		if err := f.addRuns(ctx, in, s, rowsets, scan.Domain); err != nil {
 			return err
 		}
 	}
@@ -165,13 +166,13 @@ func (f *fragment) addUnfolded(ctx context.Context, in *duck.TableInput, all []t
 }
 
 // addRuns has the engine fold some rowsets of an AGGREGATE tablet, unless one is cold or their sets are too large.
-func (f *fragment) addRuns(ctx context.Context, in *duck.TableInput, s *storage.Snapshot, rowsets []*tablet.Rowset) error {
+func (f *fragment) addRuns(ctx context.Context, in *duck.TableInput, s *storage.Snapshot, rowsets []*tablet.Rowset, within domain.Columns) error {
 	var bytes int64
 	for _, rs := range rowsets {
 		bytes += rs.Bytes
 	}
 	if tablet.AnyCold(rowsets) || !f.Duck.CanFold(in, bytes) {
-		in.Rows, f.unfiltered = then(in.Rows, f.blamed(s.Folded(ctx, rowsets, in.Columns), s.TabletID)), true
+		in.Rows, f.unfiltered = then(in.Rows, f.blamed(s.Folded(ctx, rowsets, in.Columns, within), s.TabletID)), true
 		return f.countWhole(ctx, in, s, rowsets...)
 	}
 	runs, err := s.RunsOf(ctx, rowsets)
@@ -200,6 +201,8 @@ const (
 	// batchRows. batchBytes bounds what those units store, since their results are only estimated.
 	batchRows  = 2048
 	batchBytes = 16 << 20
+	// A few rows with batchSetBytes of sets are work enough for a thread.
+	batchSetBytes = 1 << 20
 	// A prefilter is planned for each batch, so its batches have up to prefilterRows. The first singleUnits may satisfy a LIMIT.
 	prefilterRows = 48 << 10
 	singleUnits   = 2
@@ -214,6 +217,9 @@ func (f *fragment) feed(scan *tablescan.Scan, d tablescan.Division) *duck.Feed {
 	rows := int64(batchRows)
 	if d.Coded { // a unit that is not joined keeps its dictionaries
 		rows /= 4
+	}
+	if d.SetBytes > 0 {
+		rows = min(rows, batchSetBytes*d.Rows/d.SetBytes)
 	}
 	batches := batchesOf(d.Units, rows*stored/d.Rows, batchBytes)
 	if d.Split && scan.Prefilter != nil && len(d.Units) > singleUnits {

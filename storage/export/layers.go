@@ -124,7 +124,7 @@ func (j *job) fromAll(ctx context.Context) (*foldedTablet, error) {
 // fold makes a layer of earlier rows, which have ranks, and of runs. They take about the given bytes
 // on disk.
 func (j *job) fold(ctx context.Context, earlier rowfile.Blocks, runs []rowfile.Run, bytes int64) (layer, error) {
-	f, err := j.deriveFile(ctx, bytes, &rowfile.Spec{Columns: j.req.Columns, Blocks: earlier, Runs: runs, OmitPaths: true})
+	f, err := j.deriveFile(ctx, bytes, &rowfile.Spec{Columns: j.req.Columns, Blocks: earlier, Runs: runs, Limit: j.Store.Codec.RefuseLarge, OmitPaths: true})
 	if err != nil {
 		return layer{}, err
 	}

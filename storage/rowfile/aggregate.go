@@ -12,7 +12,7 @@ import (
 
 // aggregate returns a new block with one row for each key. b has the Ranked columns of cols, and order
 // lists its rows by key. Of rows with equal keys and ranks, the later one wins. If b has only cols, all ranks are equal.
-func aggregate(b *block.Block, order []int32, cols []value.Column) (*block.Block, error) {
+func aggregate(b *block.Block, order []int32, cols []value.Column, limit Limiter) (*block.Block, error) {
 	groups := groupByKey(b, order, rowset.KeyColumns(cols))
 	ranks := func(i int) *block.Column {
 		if b.NumCols() == len(cols) {
@@ -54,10 +54,10 @@ func aggregate(b *block.Block, order []int32, cols []value.Column) (*block.Block
 		default:
 		}
 	}
-	return out, nil
+	return out, limit.apply(out, cols)
 }
 
-// unite is the column of each group's union. A union has no limit of size, or one key could stop all merges.
+// unite is the column of each group's union.
 func unite(from *block.Column, groups [][]int32) (*block.Column, error) {
 	to := newColumn(from.Type())
 	var text []byte

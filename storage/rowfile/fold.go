@@ -8,7 +8,6 @@ import (
 	"dorisgo/block"
 	"dorisgo/block/extsort"
 	"dorisgo/block/parquet"
-	"dorisgo/doriserr"
 	"dorisgo/storage/rowset"
 	"dorisgo/value"
 )
@@ -29,6 +28,8 @@ type Run struct {
 	// then those of earlier runs, then those of earlier rows. A folded file keeps the ranks
 	// of its values instead.
 	Rank int64
+	// Keep, unless nil, leaves out keys that the reader does not need. It gets the Ranked columns of the fold.
+	Keep Filter
 }
 
 // Ranked are the columns of a folded file: cols, and then their ranks.
@@ -36,25 +37,21 @@ func Ranked(cols []value.Column) []value.Column {
 	return slices.Concat(cols, parquet.RankColumns(cols))
 }
 
-// MaxUnionBytes is the largest set that Fold builds, given Codec.GroupBytes. That takes several times as much
-// memory. Compactions have smaller inputs than this, so a larger set stays in several files.
-func MaxUnionBytes(groupBytes int64) int64 { return 32 * max(groupBytes, 2<<20) }
-
 // Fold yields one row of cols for each key in runs, in the order of the keys. cols include all keys.
-func (c Codec) Fold(ctx context.Context, runs []Run, cols []value.Column) Blocks {
+func (c Codec) Fold(ctx context.Context, runs []Run, cols []value.Column, limit Limiter) Blocks {
 	ranked := Ranked(cols)
-	return Filtered(c.foldRanked(ctx, nil, runs, cols, MaxUnionBytes(int64(c.GroupBytes))), func(b *block.Block, _ int) (*block.Block, error) {
+	return Filtered(c.foldRanked(ctx, nil, runs, cols, limit), func(b *block.Block, _ int) (*block.Block, error) {
 		return b.Project(ranked, cols)
 	})
 }
 
 // FoldBlock returns one row for each key among some rows of one load.
 func FoldBlock(b *block.Block, cols []value.Column) (*block.Block, error) {
-	return aggregate(b, b.SortPermutation(rowset.KeyColumns(cols)), cols)
+	return aggregate(b, b.SortPermutation(rowset.KeyColumns(cols)), cols, nil)
 }
 
 // foldRanked is Fold for rows that have the Ranked columns. earlier rows, unless nil, come before runs.
-func (c Codec) foldRanked(ctx context.Context, earlier Blocks, runs []Run, cols []value.Column, maxUnion int64) Blocks {
+func (c Codec) foldRanked(ctx context.Context, earlier Blocks, runs []Run, cols []value.Column, limit Limiter) Blocks {
 	return func(yield func(*block.Block, error) bool) {
 		// The sort is stable, so the rows of a key stay in the order in which they came.
 		s, err := c.sort(ctx, Ranked(cols), c.rankedRows(ctx, earlier, runs, cols), rowset.KeyColumns(cols))
@@ -64,8 +61,8 @@ func (c Codec) foldRanked(ctx context.Context, earlier Blocks, runs []Run, cols 
 		}
 		defer s.Close()
 		if rows, order := s.InMemory(); rows != nil {
-			yield(aggregate(rows, order, cols))
-		} else if err := foldPieces(ctx, s, cols, maxUnion, yield); err != nil {
+			yield(aggregate(rows, order, cols, limit))
+		} else if err := foldPieces(ctx, s, cols, limit, yield); err != nil {
 			yield(nil, err)
 		}
 	}
@@ -73,7 +70,7 @@ func (c Codec) foldRanked(ctx context.Context, earlier Blocks, runs []Run, cols 
 
 // foldPieces folds a few sorted rows at a time. The last key of a piece may continue, so its
 // row begins the next one.
-func foldPieces(ctx context.Context, s *extsort.Sorter, cols []value.Column, maxUnion int64, yield func(*block.Block, error) bool) error {
+func foldPieces(ctx context.Context, s *extsort.Sorter, cols []value.Column, limit Limiter, yield func(*block.Block, error) bool) error {
 	next, err := s.Rows()
 	if err != nil {
 		return err
@@ -85,25 +82,20 @@ func foldPieces(ctx context.Context, s *extsort.Sorter, cols []value.Column, max
 			return err
 		}
 		if b == nil {
-			yield(aggregate(piece, piece.SortPermutation(nil), cols))
+			yield(aggregate(piece, piece.SortPermutation(nil), cols, limit))
 			return nil
 		}
 		piece.AppendBlock(b)
 		if piece.Bytes() < carried+carried/2 {
 			continue // or a large set would be rebuilt for every few rows
 		}
-		out, err := aggregate(piece, piece.SortPermutation(nil), cols)
+		out, err := aggregate(piece, piece.SortPermutation(nil), cols, limit)
 		if err != nil {
 			return err
 		}
 		piece.Reset()
 		piece.AppendRow(out, out.Rows()-1)
 		carried = piece.Bytes()
-		for i, c := range cols {
-			if c.Aggregation.Unites() && int64(len(piece.Col(i).Raw(0))) > maxUnion {
-				return doriserr.New(doriserr.ExceededLimit, "a set in column %s has more than %d MB: delete its key, or raise flush_memory_limit", c.Name, maxUnion>>20)
-			}
-		}
 		out.Truncate(out.Rows() - 1)
 		if !yield(out, nil) {
 			return nil
@@ -127,7 +119,7 @@ func (c Codec) rankedRows(ctx context.Context, earlier Blocks, runs []Run, cols 
 			if r.Rows != nil {
 				blocks = One(r.Rows.Project(r.Columns, ranked)) // a copy, since the run has no ranks
 			}
-			for b, err := range blocks {
+			for b, err := range Filtered(blocks, r.Keep) {
 				if err == nil {
 					fillRanks(b, len(cols), r.Rank)
 				}

@@ -31,7 +31,7 @@ func TestFoldInStagesOnDisk(t *testing.T) {
 			of := [][]value.Column{earlier, cols}[i/4]
 			runs = append(runs, rowfile.Run{Rows: blocktest.Random(r, of, 800), Columns: of, Rank: r.Int64N(4)})
 		}
-		want, err := storagetest.Collect(cols, f.Fold(t.Context(), runs, cols))
+		want, err := storagetest.Collect(cols, f.Fold(t.Context(), runs, cols, nil))
 		if err != nil {
 			t.Fatal(err)
 		}

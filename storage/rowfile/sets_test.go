@@ -2,49 +2,82 @@ package rowfile
 
 import (
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/block"
+	"dorisgo/block/blocktest"
 	"dorisgo/doriserr"
 	"dorisgo/value"
 	"dorisgo/value/sets"
 )
 
+var unionColumns = []value.Column{
+	{Name: "k", Type: value.Type{Kind: value.Int}, Key: true, Aggregation: value.Group},
+	{UniqueID: 1, Name: "u", Type: value.Type{Kind: value.Bitmap}, Aggregation: value.BitmapUnion},
+	{UniqueID: 2, Name: "n", Type: value.Type{Kind: value.Int}, Aggregation: value.Sum},
+	{UniqueID: 3, Name: "v", Type: value.Type{Kind: value.Int}, Aggregation: value.Replace},
+}
+
+func appendUnionRow(b *block.Block, key int64, set []byte, n int64) {
+	b.Col(0).AppendInt64(key)
+	b.Col(1).AppendBytes(set)
+	b.Col(2).AppendInt64(n)
+	b.Col(3).AppendInt64(n)
+	b.EndRow()
+}
+
 func TestUnionsAcrossPieces(t *testing.T) {
-	cols := []value.Column{
-		{Name: "k", Type: value.Type{Kind: value.Int}, Key: true, Aggregation: value.Group},
-		{UniqueID: 1, Name: "u", Type: value.Type{Kind: value.Bitmap}, Aggregation: value.BitmapUnion},
-	}
-	const keys, members = 3, 1000
-	b := block.New(value.Types(cols))
+	const keys, members, lowest = 3, 1000, 100
+	empty := func() *block.Block { return block.New(value.Types(unionColumns)) }
+	loads := []*block.Block{empty(), empty()}
 	for i := range int64(keys * members) {
 		set, _ := sets.Makers["bitmap_hash64"].Append(nil, strconv.AppendInt(nil, i, 10))
-		b.Col(0).AppendInt64(i % keys)
-		b.Col(1).AppendBytes(set)
-		b.EndRow()
+		appendUnionRow(loads[i%2], i%keys, set, i)
 	}
 	c := Codec{FS: vfs.Default, TempDir: t.TempDir(), GroupBytes: 1000, SortBytes: 10_000}
-	complete := func(maxUnion int64) (n int, _ error) {
-		for out, err := range c.foldRanked(t.Context(), nil, []Run{{Rows: b, Columns: cols}, {Rows: b, Columns: cols}}, cols, maxUnion) {
+	fold := func(into *block.Block, limit Limiter, blocks ...*block.Block) *block.Block {
+		var runs []Run
+		for i, b := range blocks {
+			runs = append(runs, Run{Rows: b, Columns: unionColumns, Rank: int64(len(blocks) - i)})
+		}
+		for b, err := range c.Fold(t.Context(), runs, unionColumns, limit) {
 			if err != nil {
-				return n, err
+				t.Fatal(err)
 			}
-			for row := range out.Rows() {
-				var set sets.Bitmap
-				if err := set.Add(out.Col(1).Raw(row)); err != nil || set.Count() != members {
-					t.Errorf("a set has %d members: %v", set.Count(), err)
-				}
-				n++
+			into.AppendBlock(b)
+		}
+		return into
+	}
+	whole, cut := fold(empty(), c.RefuseLarge, loads...), fold(empty(), KeepLowest(lowest), loads...)
+	for want, b := range map[uint64]*block.Block{members: whole, lowest: cut} {
+		for row := range max(b.Rows(), keys) {
+			var set sets.Bitmap
+			if err := set.Add(b.Col(1).Raw(row)); err != nil || set.Count() != want {
+				t.Errorf("a set has %d members, want %d: %v", set.Count(), want, err)
 			}
 		}
-		return n, nil
 	}
-	if n, err := complete(1 << 20); n != keys || err != nil {
-		t.Errorf("got %d rows, %v", n, err)
+	if diff := blocktest.Diff(fold(empty(), KeepLowest(lowest), whole), cut); diff != "" {
+		t.Errorf("a merge changes the lowest members: %s", diff)
 	}
-	if _, err := complete(2000); !doriserr.Is(err, doriserr.ExceededLimit) {
-		t.Errorf("a set beyond the limit gives %v", err)
+	copied := empty()
+	fold(copied, EmitLarge(2000, func(b *block.Block) error {
+		copied.AppendBlock(b)
+		return nil
+	}), loads...)
+	if diff := blocktest.Diff(fold(empty(), nil, copied), whole); diff != "" || copied.Rows() < 4*keys {
+		t.Errorf("the copy has %d rows: %s", copied.Rows(), diff)
+	}
+}
+
+func TestRefuseLargeNamesTheKey(t *testing.T) {
+	b := block.New(value.Types(unionColumns))
+	appendUnionRow(b, 7, make([]byte, MaxUnionBytes(0)+1), 0)
+	err := Limiter(Codec{}.RefuseLarge).apply(b, unionColumns)
+	if !doriserr.Is(err, doriserr.ExceededLimit) || !strings.Contains(err.Error(), "column u of the key (7)") {
+		t.Errorf("got %v", err)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"math"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -38,6 +37,8 @@ type Spec struct {
 	// Runs are folded, sorted by key and written with their ranks. Blocks, if set as well,
 	// are earlier rows that have the Ranked columns.
 	Runs []Run
+	// Limit is nil if the size of Runs bounds their sets.
+	Limit Limiter
 }
 
 // Write creates the file at path, and returns when it is closed. The caller removes it after an error.
@@ -122,7 +123,7 @@ func writeAll(ctx context.Context, w *parquet.Writer, blocks Blocks) error {
 // writeFolded leaves the ranks out of RowBytes, which is compared with that of loads.
 func (c Codec) writeFolded(ctx context.Context, out io.Writer, spec *Spec) (parquet.Info, error) {
 	ranked := &Spec{Columns: Ranked(spec.Columns), OmitPaths: spec.OmitPaths}
-	info, err := c.writeRows(ctx, out, ranked, c.foldRanked(ctx, spec.Blocks, spec.Runs, spec.Columns, math.MaxInt64))
+	info, err := c.writeRows(ctx, out, ranked, c.foldRanked(ctx, spec.Blocks, spec.Runs, spec.Columns, spec.Limit))
 	info.RowBytes -= 8 * int64(len(ranked.Columns)-len(spec.Columns)) * info.Rows
 	return info, err
 }

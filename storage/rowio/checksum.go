@@ -19,6 +19,9 @@ type ContentSum struct {
 	ColdID uint64
 }
 
+// summedMembers is how many members of a BITMAP_UNION count in a sum. It must be the same on all backends, whatever their memory.
+const summedMembers = 1 << 22
+
 // Checksum sums up the live rows that are not cold. Replicas have purged different dead ones.
 func (s *Live) Checksum(ctx context.Context) (sum ContentSum, err error) {
 	// Files also have bytes that no row needs, such as filters.
@@ -37,7 +40,7 @@ func (s *Live) Checksum(ctx context.Context) (sum ContentSum, err error) {
 			err = each(s.liveBlocks(ctx, s.Rowsets[i], cols), add)
 		}
 	} else {
-		err = s.eachBlock(ctx, cols, sum.adder(cols))
+		err = s.eachBlock(ctx, cols, rowfile.KeepLowest(summedMembers), sum.adder(cols))
 	}
 	if err == nil && !s.aggregated() {
 		err = s.checkCount(ctx, sum.Rows)

@@ -14,6 +14,7 @@ import (
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
+	"dorisgo/value/domain"
 )
 
 // A stub keeps the filters of grams only if all its filters then take at most one part in filterShare of the file's size.
@@ -105,17 +106,43 @@ func (s *Store) expand(rs *tablet.Rowset) func(context.Context, filesum.File) (f
 }
 
 // Folded yields one row of cols for each key in some rowsets of an AGGREGATE tablet. cols need not include the keys.
-func (s *Live) Folded(ctx context.Context, rowsets []*tablet.Rowset, cols []value.Column) rowfile.Blocks {
+// It leaves out the keys that are not within a domain of cols.
+func (s *Live) Folded(ctx context.Context, rowsets []*tablet.Rowset, cols []value.Column, within domain.Columns) rowfile.Blocks {
 	stored := slices.DeleteFunc(slices.Clone(tablet.Newest(rowsets).Columns), func(c value.Column) bool {
 		return !c.Key && !slices.ContainsFunc(cols, func(wanted value.Column) bool { return wanted.UniqueID == c.UniqueID })
 	})
 	return sequence(func(emit func(*block.Block) error) error {
 		runs, err := s.RunsOf(ctx, rowsets)
+		for i := range runs {
+			runs[i].Keep = keysWithin(within, rowfile.Ranked(stored), cols)
+		}
 		if err == nil {
-			err = each(s.Store.Codec.Fold(ctx, runs, stored), projected(stored, cols, emit))
+			err = each(s.Store.Codec.Fold(ctx, runs, stored, s.Store.Codec.RefuseLarge), projected(stored, cols, emit))
 		}
 		return s.noted(err)
 	})
+}
+
+// keysWithin filters rows with the columns have. It ignores the domain's other columns, whose values a fold changes.
+func keysWithin(within domain.Columns, have, cols []value.Column) rowfile.Filter {
+	return func(b *block.Block, _ int) (*block.Block, error) {
+		for i, set := range within {
+			if !cols[i].Key {
+				continue
+			}
+			key, err := b.Project(have, cols[i:i+1])
+			if err != nil {
+				return nil, err
+			}
+			b = b.Where(func(row int) bool {
+				if c := key.Col(0); !c.IsNull(row) {
+					return set.Overlaps(c.Raw(row), c.Raw(row))
+				}
+				return set.Null
+			})
+		}
+		return b, nil
+	}
 }
 
 // withoutCold is the tablet as if it had only its local rowsets.

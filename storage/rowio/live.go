@@ -12,6 +12,7 @@ import (
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
+	"dorisgo/value/sets"
 )
 
 // Live reads what a query sees of a tablet: no rows that were replaced or deleted. It may be used by several goroutines.
@@ -113,7 +114,7 @@ func inlineOf(rs *tablet.Rowset, b *block.Block) InlineRowset {
 // live rows and, with a sequence column, the deletes above the version forgotten. It ends with the first error.
 func (s *Live) Contents(ctx context.Context, cols []value.Column, forgotten int64) rowfile.Blocks {
 	return sequence(func(emit func(*block.Block) error) error {
-		err := s.eachBlock(ctx, cols, emit)
+		err := s.eachBlock(ctx, cols, rowfile.EmitLarge(sets.MaxBytes, emit), emit)
 		if err == nil && s.Unique() && slices.ContainsFunc(cols, isSequence) {
 			err = s.eachDelete(cols, forgotten, emit)
 		}
@@ -124,13 +125,13 @@ func (s *Live) Contents(ctx context.Context, cols []value.Column, forgotten int6
 func isSequence(c value.Column) bool { return c.Sequence }
 
 // eachBlock visits the live rows, folded. For that, cols must include all keys.
-func (s *Live) eachBlock(ctx context.Context, cols []value.Column, visit func(*block.Block) error) error {
+func (s *Live) eachBlock(ctx context.Context, cols []value.Column, limit rowfile.Limiter, visit func(*block.Block) error) error {
 	if s.aggregated() {
 		runs, err := s.RunsOf(ctx, s.Rowsets)
 		if err != nil {
 			return err
 		}
-		return each(s.Store.Codec.Fold(ctx, runs, cols), visit)
+		return each(s.Store.Codec.Fold(ctx, runs, cols, limit), visit)
 	}
 	err := s.eachInline(ctx, s.Rowsets, func(rs *tablet.Rowset, data []byte) error {
 		return each(rowfile.One(s.decodeLive(rs, data)), projected(rs.Columns, cols, visit))

@@ -72,6 +72,7 @@ func TestSetsInTables(t *testing.T) {
 	s.exec("INSERT INTO t (k, u, h) VALUES (1, to_bitmap(6), hll_hash('b'))")
 	s.want(setsOfKeys, "1,6,7,8,9,2", "2,1,0", "3,,0")
 	s.want("SELECT count(DISTINCT u), count(DISTINCT h) FROM t", "5,2")
+	s.want("SELECT k, bitmap_count(u) FROM t WHERE k <> 2 ORDER BY k", "1,4", "3,0")
 	s.job("BACKUP SNAPSHOT d.s TO vault ON (t)")
 	s.exec("DROP TABLE t")
 	s.job("RESTORE SNAPSHOT d.s FROM vault")
@@ -96,6 +97,8 @@ func TestSetLoads(t *testing.T) {
 		{"csv", "k, x, u = bitmap_from_array(CAST(x AS ARRAY<INT>))", "2\t[7, 8]\n", `"Success"`},
 		{"csv", "k, u", "3\tAQEAAAA=\n3\tAQEA\n", `"NumberFilteredRows": 1`},
 		{"csv", "k, x, u = bitmap_from_base64(x)", "3\tAQIAAAA=\n3\tAQEA\n", `"NumberFilteredRows": 1`},
+		{"csv", "k, x, u = to_bitmap(x + 0)", "3\t3\n3\t9007199254740993\n", `"NumberFilteredRows": 1`},
+		{"csv", "k, x, u = bitmap_or(to_bitmap(x + 0), to_bitmap(k))", "3\t9007199254740993\n", "added no member"},
 		{"csv", "k, x, u = to_bitmap_with_check(x)", "3\t3\n3\t-3\n", `"NumberFilteredRows": 1`},
 	} {
 		if got := c.askLoadAPI(t, "t/_stream_load", l.body, "format", l.format, "columns", l.columns, "max_filter_ratio", "0.5"); !strings.Contains(got, l.want) {
@@ -198,4 +201,36 @@ func TestASetOutgrowsItsLimit(t *testing.T) {
 		t.Errorf("the table is not rewritten: %s", s.text(lastJob))
 	}
 	s.want("SELECT count(DISTINCT u) FROM t", fmt.Sprint(loads*members+1))
+}
+
+// TestASetOutgrowsTheMemory has a key whose set no fold may build.
+func TestASetOutgrowsTheMemory(t *testing.T) {
+	effort.Needs(t, effort.Full)
+	w := startCold(t, 1)
+	s := connect(t, w.c, 0)
+	s.exec("USE d")
+	s.exec("CREATE TABLE t (k INT, n INT SUM, v INT REPLACE, u BITMAP BITMAP_UNION) " + setLayout)
+	const loads, members = 17, 800_000
+	for i := range uint64(loads) {
+		var b sets.Bitmap
+		for j := range uint64(members) {
+			b.Insert((i*members + j) << 20)
+		}
+		body := fmt.Sprintf("0\t1\t%d\tAQEAAAA=\n1\t1\t%[1]d\t%s\n2\t1\t%[1]d\tAQIAAAA=\n", i, b.AppendTo(nil))
+		w.c.streamLoader(t, 0)(strings.NewReader(body))
+	}
+	const queries = `
+		SELECT bitmap_count(u) FROM t !! the set in column u of the key (1) has more than
+		SELECT k, bitmap_to_string(u) FROM t WHERE k <> 1 AND n > 1 ORDER BY k => 0,1 2,2
+		SELECT n, v FROM t WHERE k = 1 => 17,16`
+	w.c.sameAggregates(t, 3)
+	s.script(queries)
+	s.exec("ALTER TABLE t DISTRIBUTED BY HASH(k) BUCKETS 2")
+	w.await("t is rewritten", func() bool { return w.table("t").Buckets == 2 && w.table("t").Rewrite == nil })
+	s.exec(`ALTER TABLE t SET ("storage_policy" = "now")`)
+	w.compactCold("t")
+	s.script(queries)
+	s.exec("DELETE FROM t WHERE k = 1")
+	s.want("SELECT k, bitmap_to_string(u) FROM t ORDER BY k", "0,1", "2,2")
+	w.compactCold("t")
 }

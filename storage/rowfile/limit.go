@@ -1,0 +1,91 @@
+package rowfile
+
+import (
+	"strings"
+
+	"dorisgo/block"
+	"dorisgo/doriserr"
+	"dorisgo/storage/rowset"
+	"dorisgo/value"
+	"dorisgo/value/sets"
+)
+
+// A Limiter bounds the memory of a fold, since a key's BITMAP_UNION may grow without end. It gets each such
+// value among the rows that are folded so far, which begin with cols, and returns the set with which the fold continues.
+type Limiter func(rows *block.Block, cols []value.Column, row, col int) ([]byte, error)
+
+func (limit Limiter) apply(rows *block.Block, cols []value.Column) error {
+	for i, c := range cols {
+		if limit == nil || c.Aggregation != value.BitmapUnion {
+			continue
+		}
+		kept := newColumn(c.Type)
+		for row := range rows.Rows() {
+			if rows.Col(i).IsNull(row) {
+				kept.AppendNull()
+				continue
+			}
+			set, err := limit(rows, cols, row, i)
+			if err != nil {
+				return err
+			}
+			kept.AppendBytes(set)
+		}
+		*rows.Col(i) = *kept
+	}
+	return nil
+}
+
+// MaxUnionBytes is the largest set that a reader gets, given Codec.GroupBytes. Its fold takes several times as much
+// memory. Compactions have smaller inputs than this, so a larger set stays in several files.
+func MaxUnionBytes(groupBytes int64) int64 { return 32 * max(groupBytes, 2<<20) }
+
+// RefuseLarge is the Limiter for readers, which need each set whole.
+func (c Codec) RefuseLarge(rows *block.Block, cols []value.Column, row, col int) ([]byte, error) {
+	set, most := rows.Col(col).Raw(row), MaxUnionBytes(int64(c.GroupBytes))
+	if int64(len(set)) <= most {
+		return set, nil
+	}
+	var key []string
+	for _, i := range rowset.KeyColumns(cols) {
+		text := "NULL"
+		if !rows.Col(i).IsNull(row) {
+			text = string(value.AppendText(nil, cols[i].Type, rows.Col(i).Raw(row)))
+		}
+		key = append(key, text)
+	}
+	return nil, doriserr.New(doriserr.ExceededLimit, "the set in column %s of the key (%s) has more than %d MB: "+
+		"DELETE that key, or exclude it by comparing a key column with constants", cols[col].Name, strings.Join(key, ", "), most>>20)
+}
+
+// KeepLowest is the Limiter for checksums. The n lowest members of a union do not depend on what was merged before.
+func KeepLowest(n uint64) Limiter {
+	return func(rows *block.Block, _ []value.Column, row, col int) ([]byte, error) {
+		var set sets.Bitmap
+		text := rows.Col(col).Raw(row)
+		if err := set.Add(text); err != nil || set.Count() <= n {
+			return text, err
+		}
+		return set.Slice(0, n).AppendTo(nil), nil
+	}
+}
+
+// EmitLarge is the Limiter for copies. It moves a set of more than maxBytes into an extra row of its key, and emits that
+// at once. The extra row adds nothing to sums, and the key's final row replaces its other values.
+func EmitLarge(maxBytes int, emit func(*block.Block) error) Limiter {
+	return func(rows *block.Block, cols []value.Column, row, col int) ([]byte, error) {
+		if set := rows.Col(col).Raw(row); len(set) <= maxBytes {
+			return set, nil
+		}
+		extra := block.New(value.Types(cols))
+		for i, c := range cols {
+			if from := rows.Col(i); c.Aggregation == value.Sum && !from.IsNull(row) {
+				appendSum(extra.Col(i), from, nil)
+			} else {
+				extra.Col(i).AppendFrom(from, row)
+			}
+		}
+		extra.EndRow()
+		return []byte(sets.Empty), emit(extra)
+	}
+}
