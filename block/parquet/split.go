@@ -95,7 +95,7 @@ func (p *Parts) Join(dst *block.Column, b *block.Block) error {
 	var doc []byte
 	var values [][]byte
 	var time timeSpeller
-	for row := range b.Rows() {
+	for row := p.joinTimes(dst, b); row < b.Rows(); row++ {
 		if b.Col(0).IsNull(row) {
 			dst.AppendNull()
 			continue
@@ -115,6 +115,32 @@ func (p *Parts) Join(dst *block.Column, b *block.Block) error {
 		dst.AppendBytes(doc)
 	}
 	return nil
+}
+
+// joinTimes is a fast Join for the path of a log's timestamp. It takes and counts the leading rows that
+// have the same shape, a string that begins with the time.
+func (p *Parts) joinTimes(dst *block.Column, b *block.Block) (rows int) {
+	if !p.HasTime || b.Rows() == 0 {
+		return 0
+	}
+	shapes, times := b.Col(0), b.Col(1)
+	shape := shapes.Raw(0)
+	rest, ok := bytes.CutPrefix(shape, []byte{'"', hole})
+	if !ok || len(rest) == 0 || rest[0]-'0' > value.MaxDateTimeScale || slices.Contains(rest, hole) {
+		return 0
+	}
+	var time timeSpeller
+	decimals := rest[0] - '0'
+	doc := slices.Concat(shape[:1], time.spell(decimals), rest[1:])
+	for ; rows < b.Rows(); rows++ {
+		time.micros = times.Int64(rows)
+		if !isTime(time.micros) || !bytes.Equal(shapes.Raw(rows), shape) {
+			break
+		}
+		copy(doc[1:], time.spell(decimals))
+		dst.AppendBytes(doc)
+	}
+	return rows
 }
 
 // appendFilled appends the document that a shape stands for. values are those of the row's path columns, in the
@@ -154,26 +180,30 @@ func appendTime(dst []byte, micros int64, decimals uint8) []byte {
 	return dst
 }
 
-// timeSpeller is appendTime for one row after another. Neighbouring rows mostly differ only in their decimals.
+// timeSpeller is appendTime for one row after another. Neighbouring rows mostly differ only in their seconds.
 type timeSpeller struct {
 	micros int64
-	// text has all decimals of a time in that second.
-	second int64
+	// text has all decimals of a time in that minute.
+	minute uint64
 	text   []byte
 }
 
 // spell returns the text of micros, which is valid until the next call.
 func (t *timeSpeller) spell(decimals uint8) []byte {
-	second, fraction := (t.micros-value.MinDateTime)/1e6, uint32((t.micros-value.MinDateTime)%1e6)
-	if t.text == nil || second != t.second {
-		t.second, t.text = second, appendTime(t.text[:0], t.micros, value.MaxDateTimeScale)
+	const perMinute = 60e6
+	since := uint64(t.micros - value.MinDateTime)
+	if t.text == nil || since/perMinute != t.minute {
+		t.minute, t.text = since/perMinute, appendTime(t.text[:0], t.micros, value.MaxDateTimeScale)
 	}
+	micros, seconds := uint32(since%perMinute), t.text[wholeSeconds-2:][:len("05.000000")]
+	put := func(at int, n uint32) { seconds[at], seconds[at+1] = '0'+byte(n/10), '0'+byte(n%10) }
+	put(0, micros/1e6)
 	if decimals == 0 {
 		return t.text[:wholeSeconds]
 	}
-	for i := len(t.text) - 1; i > wholeSeconds; i-- {
-		t.text[i], fraction = '0'+byte(fraction%10), fraction/10
-	}
+	put(3, micros/1e4%100)
+	put(5, micros/100%100)
+	put(7, micros%100)
 	return t.text[:wholeSeconds+1+int(decimals)]
 }
 

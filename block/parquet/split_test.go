@@ -179,9 +179,31 @@ func TestShapesAreNotCopiedBesideChangedTimes(t *testing.T) {
 func TestTimeSpeller(t *testing.T) {
 	var s timeSpeller
 	for i := range 100 {
-		s.micros = int64(i-50) * 123_457
+		s.micros = int64(i-50) * 3_123_457
 		if got, want := s.spell(uint8(i%7)), appendTime(nil, s.micros, uint8(i%7)); string(got) != string(want) {
 			t.Errorf("%s, want %s", got, want)
+		}
+	}
+}
+
+// TestJoinOfTimes compares Join with appendFilled, for each pair of shapes.
+func TestJoinOfTimes(t *testing.T) {
+	shapes := []string{"\"\x016Z\"", "\"\x010\"", "\"\x013+02:00\"", "\"\x01\x01\"", "\"\x010\x01\x01\"", "{\"a\":\"\x016\"}", "7"}
+	p := PartsOf([]string{shapeColumn(1, 0).Name}, &value.Column{UniqueID: 1, Type: value.Type{Kind: value.Variant}})
+	for _, first := range shapes {
+		for _, other := range shapes {
+			b, got := block.New(value.Types(p.Columns)), block.New(value.Types(p.Columns)).Col(0)
+			var want []byte
+			for row, shape := range []string{first, first, other, first} {
+				time := timeSpeller{micros: int64(row) * 41_234_567}
+				b.Col(0).AppendBytes([]byte(shape))
+				b.Col(1).AppendInt64(time.micros)
+				b.EndRows(1)
+				want, _ = appendFilled(want, []byte(shape), &time, nil)
+			}
+			if err := p.Join(got, b); err != nil || got.Len() != b.Rows() || string(got.Data()) != string(want) {
+				t.Errorf("%q, %v, want %q", got.Data(), err, want)
+			}
 		}
 	}
 }
