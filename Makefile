@@ -327,9 +327,9 @@ sim: compiler
 	SIM_FOR=$${SIM_FOR:-30m} go test -count 1 -timeout 0 -v -run TestRandomFaults ./test/sim
 
 .PHONY: sim-years
-## sim-years: two years of a cold table in a simulated cluster, with a DELETE and late rows each day. Takes an hour.
+## sim-years: two years of a cold table in a simulated cluster, with a DELETE and late rows each day. Takes about 15 minutes.
 sim-years: compiler
-	GOMEMLIMIT=4GiB SIM_DAYS=730 go test -count 1 -timeout 0 -v -run TestAColdTableGrowsOld ./test/sim
+	SIM_DAYS=730 go test -count 1 -timeout 0 -v -run TestAColdTableGrowsOld ./test/sim
 
 .PHONY: random
 ## random: random queries against DuckDB and MariaDB, and then against plain scans, each for 15 minutes.

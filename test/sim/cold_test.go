@@ -38,6 +38,7 @@ func TestAColdTableGrowsOld(t *testing.T) {
 	days, _ := strconv.Atoi(cmp.Or(os.Getenv("SIM_DAYS"), "20"))
 	s := defaults
 	s.buckets, s.brief = 1, true
+	s.snapshotEvery = 100 // or each morning would replay the log of all days
 	simulate(t, s, func(c *cluster) {
 		a := &archive{cluster: c, rng: c.random("archive")}
 		a.create()
@@ -111,6 +112,7 @@ func (a *archive) nextDay(fault bool) {
 		n.kill()
 	}
 	a.incarnations.Wait()
+	a.reset(a.s3.host) // a connection to a backend that lost power would keep that day's nodes in memory
 	a.sleep(oneDay + time.Minute)
 	a.history.seconds.Store(0) // the watchdog bounds each day
 	a.heal()
@@ -121,6 +123,7 @@ func (a *archive) nextDay(fault bool) {
 		time.Sleep(20 * time.Second)
 	}
 	a.tidyUp(false)
+	a.propose(&meta.Tick{DeltaMs: oneDay.Milliseconds(), Term: a.term()}) // old labels expire by the FSM's clock
 	time.Sleep(25 * time.Second)
 }
 
