@@ -88,6 +88,9 @@ func (n *Node) useResource(ctx context.Context, r *bepb.ResourceRequest) (*bepb.
 		next, err := b.Collect(ctx, r.PartitionId, cold.Census{At: time.UnixMilli(r.Census.GetAtMs()), Live: r.Census.GetLive(), Held: r.Census.GetHeld()})
 		reply.NextMs = max(next.UnixMilli(), 0)
 		return reply, err
+	case bepb.ResourceRequest_FIND_UNUSED:
+		reply.HasUnused, err = b.HasUnused(ctx, r.PartitionId, r.Census.GetLive())
+		return reply, err
 	case bepb.ResourceRequest_ERASE:
 		if slices.Contains(n.Engine.LivePartitions(), r.PartitionId) {
 			return nil, doriserr.New(doriserr.Blocked, "backend %d still has partition %d", n.ID, r.PartitionId)

@@ -1,6 +1,7 @@
 package cooling
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -38,17 +39,26 @@ func (c *Cooler) collect(ctx context.Context, term uint64, p aged, h *history) e
 
 func (c *Cooler) collectOnce(ctx context.Context, term uint64, p aged, now time.Time) (next time.Time, _ error) {
 	q := &bepb.ResourceRequest{Action: bepb.ResourceRequest_COLLECT, PartitionId: p.ID, Census: &bepb.Census{AtMs: now.UnixMilli()}}
+	var absent error
 	for _, tablet := range p.Tablets {
 		replicas, err := c.ask(ctx, &bepb.CoolTabletRequest{Term: term, PartitionId: p.ID, TabletId: tablet.ID, Census: true})
-		if err != nil { // a replica that has not answered may need any object
-			return next, err
+		if len(replicas) == 0 && doriserr.Is(err, doriserr.NoBackend) { // the status already reports the tablet
+			return now.Add(maxRounds * c.Every), nil
 		}
+		absent = cmp.Or(absent, err)
 		for _, r := range replicas {
 			q.Census.Live = append(q.Census.Live, r.state.Census.GetLive()...)
 			q.Census.Held = append(q.Census.Held, r.state.Census.GetHeld()...)
 		}
 	}
 	resource := c.newest(p.resource)
+	if absent != nil { // a replica that has not answered may need any object
+		q.Action = bepb.ResourceRequest_FIND_UNUSED
+		if reply, err := c.Use(ctx, resource, q); err != nil || reply.HasUnused {
+			return next, absent
+		}
+		return now.Add(collectEvery), nil
+	}
 	c.mu.Lock()
 	may := c.mayCollect(resource)
 	c.mu.Unlock()

@@ -27,6 +27,8 @@ type indebted struct {
 	others []string
 	// stuck gives each replica objects of its own, and fails all adoptions.
 	stuck bool
+	// tidy says that the folder has only live objects.
+	tidy bool
 
 	compactions, collections atomic.Int64
 }
@@ -55,7 +57,7 @@ func (w *indebted) UseResource(_ context.Context, _ *meta.Backend, q *bepb.Resou
 			w.T.Errorf("the census has only %v", q.Census.Live)
 		}
 	}
-	return &bepb.ResourceReply{OtherTokens: w.others}, nil
+	return &bepb.ResourceReply{OtherTokens: w.others, HasUnused: !w.tidy}, nil
 }
 
 // TestWhenColdFilesAreCompacted watches for ten days.
@@ -74,6 +76,7 @@ func TestWhenColdFilesAreCompacted(t *testing.T) {
 		{name: "at once if it is urgent", w: &indebted{debt: tablet.UrgentDebt}, least: rounds, most: rounds, collects: true},
 		{name: "not beside an absent replica", w: &indebted{debt: tablet.SomeDebt, silent: "be1"}, stalls: []Work{compacting, collecting}},
 		{name: "unless it is urgent", w: &indebted{debt: tablet.UrgentDebt, silent: "be1"}, least: rounds, most: rounds, stalls: []Work{collecting}},
+		{name: "nothing stalls without unused objects", w: &indebted{silent: "be1", tidy: true}},
 		{name: "not for a replica that cannot adopt", w: &indebted{debt: tablet.UrgentDebt, stuck: true}, collects: true, stalls: []Work{compacting}},
 		{name: "not in a shared folder", w: &indebted{debt: tablet.SomeDebt, others: []string{"copy"}}},
 		{name: "not during an upgrade", level: meta.OwnerLevel - 1, w: &indebted{debt: tablet.UrgentDebt}},

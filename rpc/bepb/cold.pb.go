@@ -35,6 +35,8 @@ const (
 	ResourceRequest_PLACE_TOKEN ResourceRequest_Action = 3
 	// COLLECT marks and removes the objects of a partition that census leaves out. It needs feature level 6.
 	ResourceRequest_COLLECT ResourceRequest_Action = 10
+	// FIND_UNUSED tells whether COLLECT would change anything. It needs feature level 6.
+	ResourceRequest_FIND_UNUSED ResourceRequest_Action = 11
 )
 
 // Enum value maps for ResourceRequest_Action.
@@ -45,6 +47,7 @@ var (
 		2:  "ERASE",
 		3:  "PLACE_TOKEN",
 		10: "COLLECT",
+		11: "FIND_UNUSED",
 	}
 	ResourceRequest_Action_value = map[string]int32{
 		"LIST":        0,
@@ -52,6 +55,7 @@ var (
 		"ERASE":       2,
 		"PLACE_TOKEN": 3,
 		"COLLECT":     10,
+		"FIND_UNUSED": 11,
 	}
 )
 
@@ -448,7 +452,9 @@ type ResourceReply struct {
 	// For PLACE_TOKEN: the tokens in the folder that the request does not name.
 	OtherTokens []string `protobuf:"bytes,2,rep,name=other_tokens,json=otherTokens,proto3" json:"other_tokens,omitempty"`
 	// For COLLECT: when the next unused object is due, 0 if none waits.
-	NextMs        int64 `protobuf:"varint,10,opt,name=next_ms,json=nextMs,proto3" json:"next_ms,omitempty"`
+	NextMs int64 `protobuf:"varint,10,opt,name=next_ms,json=nextMs,proto3" json:"next_ms,omitempty"`
+	// For FIND_UNUSED.
+	HasUnused     bool `protobuf:"varint,11,opt,name=has_unused,json=hasUnused,proto3" json:"has_unused,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -504,6 +510,13 @@ func (x *ResourceReply) GetNextMs() int64 {
 	return 0
 }
 
+func (x *ResourceReply) GetHasUnused() bool {
+	if x != nil {
+		return x.HasUnused
+	}
+	return false
+}
+
 var File_bepb_cold_proto protoreflect.FileDescriptor
 
 const file_bepb_cold_proto_rawDesc = "" +
@@ -534,7 +547,7 @@ const file_bepb_cold_proto_rawDesc = "" +
 	"\x04warm\x18\x04 \x01(\bR\x04warm\x12\x16\n" +
 	"\x06weight\x18\x05 \x01(\x03R\x06weight\x12\x12\n" +
 	"\x04debt\x18\x06 \x01(\x05R\x04debt\x12,\n" +
-	"\x06census\x18\a \x01(\v2\x14.dorisgo.bepb.CensusR\x06census\"\xd7\x02\n" +
+	"\x06census\x18\a \x01(\v2\x14.dorisgo.bepb.CensusR\x06census\"\xe8\x02\n" +
 	"\x0fResourceRequest\x12;\n" +
 	"\bresource\x18\x01 \x01(\v2\x1f.dorisgo.bepb.RepositoryAddressR\bresource\x12<\n" +
 	"\x06action\x18\x02 \x01(\x0e2$.dorisgo.bepb.ResourceRequest.ActionR\x06action\x12!\n" +
@@ -542,19 +555,22 @@ const file_bepb_cold_proto_rawDesc = "" +
 	"\x05token\x18\x04 \x01(\tR\x05token\x12\x1a\n" +
 	"\breplaced\x18\x05 \x03(\tR\breplaced\x12,\n" +
 	"\x06census\x18\n" +
-	" \x01(\v2\x14.dorisgo.bepb.CensusR\x06census\"F\n" +
+	" \x01(\v2\x14.dorisgo.bepb.CensusR\x06census\"W\n" +
 	"\x06Action\x12\b\n" +
 	"\x04LIST\x10\x00\x12\t\n" +
 	"\x05PROBE\x10\x01\x12\t\n" +
 	"\x05ERASE\x10\x02\x12\x0f\n" +
 	"\vPLACE_TOKEN\x10\x03\x12\v\n" +
 	"\aCOLLECT\x10\n" +
-	"\"p\n" +
+	"\x12\x0f\n" +
+	"\vFIND_UNUSED\x10\v\"\x8f\x01\n" +
 	"\rResourceReply\x12#\n" +
 	"\rpartition_ids\x18\x01 \x03(\x03R\fpartitionIds\x12!\n" +
 	"\fother_tokens\x18\x02 \x03(\tR\votherTokens\x12\x17\n" +
 	"\anext_ms\x18\n" +
-	" \x01(\x03R\x06nextMsB\x17Z\x15dorisgo/rpc/bepb;bepbb\x06proto3"
+	" \x01(\x03R\x06nextMs\x12\x1d\n" +
+	"\n" +
+	"has_unused\x18\v \x01(\bR\thasUnusedB\x17Z\x15dorisgo/rpc/bepb;bepbb\x06proto3"
 
 var (
 	file_bepb_cold_proto_rawDescOnce sync.Once

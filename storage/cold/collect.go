@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -72,6 +73,13 @@ func (b *Bucket) Collect(ctx context.Context, partitionID int64, census Census) 
 		return next, err
 	}
 	return next, b.Store.Remove(ctx, marks...)
+}
+
+// HasUnused reports whether a partition's folder has a mark, or an object besides the live ones.
+func (b *Bucket) HasUnused(ctx context.Context, partitionID int64, live []string) (bool, error) {
+	found, err := b.listByID(ctx, b.FolderOf(partitionID))
+	maps.DeleteFunc(found, func(id string, o listed) bool { return o.marks == nil && slices.Contains(live, id) })
+	return len(found) > 0, err
 }
 
 func (b *Bucket) listByID(ctx context.Context, folder string) (map[string]listed, error) {

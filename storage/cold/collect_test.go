@@ -59,6 +59,11 @@ func TestCollect(t *testing.T) {
 		if string(left) != tc.left || next.IsZero() == tc.waits || (err != nil) != tc.refused {
 			t.Errorf("%s: %v are left, the next is due at %v: %v", tc.name, names, next, err)
 		}
+		for live, want := range map[string]bool{"": true, "ab": tc.left != "aan"} {
+			if got, err := b.HasUnused(t.Context(), 7, ids(live)); got != want || err != nil {
+				t.Errorf("%s: HasUnused(%q) = %t, %v", tc.name, live, got, err)
+			}
+		}
 		store.Close()
 	}
 }

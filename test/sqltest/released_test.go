@@ -42,7 +42,7 @@ var optional = map[string]string{
 
 	"dorisgo.bepb.ResourceRequest.token":     "only PLACE_TOKEN has it, which is sent from level 6 on",
 	"dorisgo.bepb.ResourceRequest.replaced":  "the same",
-	"dorisgo.bepb.ResourceRequest.census":    "only COLLECT has it, which is sent from level 6 on",
+	"dorisgo.bepb.ResourceRequest.census":    "only COLLECT and FIND_UNUSED have it, which are sent from level 6 on",
 	"dorisgo.bepb.CoolTabletRequest.census":  "it is sent from level 6 on",
 	"dorisgo.bepb.CoolTabletRequest.compact": "the same",
 	"dorisgo.bepb.StatusRequest.ping":        "an older backend sends its WAL counts, which is an answer too",
