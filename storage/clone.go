@@ -3,6 +3,7 @@ package storage
 import (
 	"cmp"
 	"context"
+	"errors"
 
 	"dorisgo/storage/replica"
 )
@@ -82,7 +83,15 @@ func (c *Clone) Finish(ctx context.Context, keep, through int64) (int64, error) 
 			return 0, err
 		}
 	}
-	defer p.lockWithIndex()()
+	p.indexMu.Lock()
+	defer p.indexMu.Unlock()
+	for round := 0; c.Adopts && c.HasIndex && round <= unlockedReplays; round++ {
+		if err := c.replay(ctx, through, round < unlockedReplays); err != nil {
+			return 0, err
+		}
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	if p.dropped {
 		return 0, replica.DroppedError("partition", p.id)
 	}
@@ -95,6 +104,23 @@ func (c *Clone) Finish(ctx context.Context, keep, through int64) (int64, error) 
 		return 0, err
 	}
 	return c.Replica.Record().GapFree(p.published.Load()), nil
+}
+
+// unlockedReplays is how often an adoption catches up beside the publishes, before it holds them up for the rest.
+const unlockedReplays = 2
+
+// replay calls Replay. The partition's indexMu is held, so the view has whole versions. With unlock, publishes continue meanwhile.
+func (c *Clone) replay(ctx context.Context, through int64, unlock bool) error {
+	v := c.Replica.ViewLive()
+	if unlock {
+		c.part.indexMu.Unlock()
+		defer c.part.indexMu.Lock()
+	}
+	entries, err := keptEntries(c.part, c.Replica.Root)
+	if err == nil {
+		err = c.Replay(forPublish(ctx), v, through, entries)
+	}
+	return errors.Join(err, v.Close())
 }
 
 func (c *Clone) switchIn(keep, through int64) (bool, error) {

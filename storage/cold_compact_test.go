@@ -5,7 +5,9 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -13,11 +15,14 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"dorisgo/block"
 	"dorisgo/storage"
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/storagetest"
 	"dorisgo/storage/tablet"
+	"dorisgo/test/effort"
 	"dorisgo/value"
 )
 
@@ -217,20 +222,112 @@ func newColdUnique(t *testing.T, bucket *storagetest.Bucket, seed uint64) *uniqu
 	return r
 }
 
+// rewrittenUnique has compacted its cold file at a version.
+func rewrittenUnique(t *testing.T, r *uniqueReplica, version int64) *uniqueReplica {
+	t.Cleanup(r.start().stop)
+	r.load(2, version-1)
+	_, err := cool(t.Context(), r.Engine, uniqueTablet, version-1)
+	r.load(version, version)
+	check(t, err, compactCold(t.Context(), r.Engine, uniqueTablet, version), r.Sweep(t.Context()))
+	r.mergeKeys()
+	return r
+}
+
+// TestWritesOvertakeAUniqueAdoption has writes during the copy of the key index and during the replay, and cuts
+// the power at the file operations. Later versions show whether the index is right.
 func TestWritesOvertakeAUniqueAdoption(t *testing.T) {
+	const copied, switched, last = 8, 28, 34
+	for seed := range effort.Pick[uint64](1, 2, 6) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			bucket, ids := &storagetest.Bucket{}, uint64(0)
+			on := func(fs vfs.FS) *uniqueReplica {
+				r := newUnique(t, fs, seed, last)
+				ids++
+				r.o.Objects, r.o.Rand = bucket.Client(), newRand(ids)
+				r.runs, r.o.KeepEntries = seed%3 != 1, 1
+				return r
+			}
+			from := rewrittenUnique(t, on(vfs.NewMem()), copied)
+			l := &crashLog{mem: vfs.NewCrashableMem(), rng: rand.New(rand.NewPCG(seed, 1))}
+			to := on(errorfs.Wrap(gateFS{l.mem, &l.gate}, errorfs.InjectorFunc(l.before)))
+			var replaying bool
+			to.o.WrapCodec = func(c rowio.Codec) rowio.Codec {
+				return readHook{c, func() {
+					if replaying {
+						replaying = false
+						to.load(switched-1, switched)
+					}
+				}}
+			}
+			to.start().load(2, copied)
+			var before int
+			check(t, adoptDuring(t.Context(), from.Engine, to.Engine, uniqueTablet, copied, func() {
+				to.load(copied+1, switched-2)
+				check(t, to.SyncPublished(t.Context()), to.Sweep(t.Context()), to.TrimEntries())
+				before, replaying = len(l.pictures), true
+			}))
+			if got := to.Replicas()[0]; got.Cold.ID != from.Replicas()[0].Cold.ID || got.Through != switched || storage.KeyRuns(to.Engine, uniqueTablet).Complete() != to.runs {
+				t.Fatalf("after the adoption: %+v", got)
+			}
+			for v := int64(copied); v <= switched; v++ {
+				to.check(v, copied)
+			}
+			from.load(copied+1, last)
+			to.load(switched+1, last)
+			if got, want := to.state(last, copied), from.state(last, copied); got != want {
+				t.Errorf("the replicas differ:\n%s\n%s", got, want)
+			}
+			runs := storage.KeyRuns(to.Engine, uniqueTablet).Len()
+			to.stop()
+			restarted := on(l.mem).start()
+			defer restarted.stop()
+			if stored := storage.KeyRuns(restarted.Engine, uniqueTablet).Len(); stored != runs || runs >= switched-copied {
+				t.Errorf("the index had %d runs, and has %d after a restart", runs, stored)
+			}
+			for _, p := range effort.Sample(l.pictures[before:], 5) {
+				after := on(p.fs).start()
+				after.load(after.PublishedVersion(part)+1, last)
+				after.check(last, last)
+				after.state(last, last)
+				after.stop()
+			}
+		})
+	}
+}
+
+// A replica takes partial updates until its first adoption ends.
+func TestPartialUpdatesOvertakeAUniqueAdoption(t *testing.T) {
+	const last = 30
+	for seed := range effort.Pick[uint64](1, 2, 12) {
+		bucket := &storagetest.Bucket{}
+		var pair [2]*uniqueReplica
+		for i := range pair {
+			r := newUnique(t, vfs.NewMem(), firstPartial+seed, last)
+			r.o.Objects, r.o.Rand = bucket.Client(), newRand(uint64(i))
+			t.Cleanup(r.start().stop)
+			r.load(2, 5)
+			pair[i] = r
+		}
+		from, to := pair[0], pair[1]
+		_, err := cool(t.Context(), from.Engine, uniqueTablet, 5)
+		check(t, err, adoptDuring(t.Context(), from.Engine, to.Engine, uniqueTablet, 5, func() { to.load(6, last) }))
+		for v := int64(5); v <= last; v++ {
+			to.check(v, 5)
+		}
+		to.state(last, last)
+	}
+}
+
+func TestAUniqueAdoptionOutlastsWritesToOtherTablets(t *testing.T) {
 	bucket := &storagetest.Bucket{}
 	from, to := newColdUnique(t, bucket, 1), newColdUnique(t, bucket, 2)
 	from.load(2, 3)
 	to.load(2, 3)
 	state, err := cool(t.Context(), from.Engine, uniqueTablet, 3)
-	check(t, err)
-	// The copied key index lacks these rows.
-	wantError(t, adoptDuring(t.Context(), from.Engine, to.Engine, uniqueTablet, 3, func() { to.load(4, 4) }), "pause")
-	from.load(4, 4)
-	check(t, adoptDuring(t.Context(), from.Engine, to.Engine, uniqueTablet, 4, func() { load(t, to.Engine, 5, 5, rows(5, 5, uniqueTablet+1, 1)) }))
-	to.check(4, 4)
-	if got := to.Replicas()[0]; got.Cold.ID != state.ID || got.Through != 5 {
-		t.Errorf("after a write to another tablet: %+v", got)
+	check(t, err, adoptDuring(t.Context(), from.Engine, to.Engine, uniqueTablet, 3, func() { load(t, to.Engine, 4, 4, rows(4, 4, uniqueTablet+1, 1)) }))
+	to.check(3, 3)
+	if got := to.Replicas()[0]; got.Cold.ID != state.ID || got.Through != 4 {
+		t.Errorf("after the adoption: %+v", got)
 	}
 }
 

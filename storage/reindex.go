@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -13,7 +12,7 @@ import (
 	"dorisgo/storage/pk"
 	"dorisgo/storage/record"
 	"dorisgo/storage/replica"
-	"dorisgo/storage/tablet"
+	"dorisgo/storage/rowio"
 )
 
 // indexLost reports whether a replica waits for RebuildIndex, because its key index lacks a part. A clone restores
@@ -45,7 +44,7 @@ func (e *Engine) RebuildIndex(ctx context.Context, tabletID int64) (err error) {
 	if err != nil {
 		return err
 	}
-	exact := !slices.ContainsFunc(s.Rowsets, func(rs *tablet.Rowset) bool { return rs.Purged != 0 || entries[rs.End] == nil })
+	exact := rowio.Replayable(s.Rowsets, entries)
 	switch {
 	case exact:
 		err = s.ReplayIndex(ctx, entries)

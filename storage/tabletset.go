@@ -207,11 +207,11 @@ func (s *tabletSet) forgetLost(gone func(id int64, l lostTablet) bool) {
 	}
 }
 
-// entriesNeeded has, by partition, the first version whose entry a damaged tablet needs to heal.
+// entriesNeeded has, by partition, the first version whose entry a tablet needs.
 func (s *tabletSet) entriesNeeded() map[int64]int64 {
 	first := map[int64]int64{}
 	for _, t := range s.sorted() {
-		if v, old := t.ResumeAt(), first[t.PartitionID]; v != 0 && (old == 0 || v < old) {
+		if v, old := t.FirstNeededEntry(), first[t.PartitionID]; v != 0 && (old == 0 || v < old) {
 			first[t.PartitionID] = v
 		}
 	}

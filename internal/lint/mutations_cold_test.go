@@ -4,6 +4,7 @@ package lint
 var coldMutations = []mutation{
 	{"one-replica-uploads: the object is read back", "storage/cold/client.go", `!slices.Equal(back.Blocks, sums.Blocks)`, `false`, "storage", "TestCold"},
 	{"the-others-adopt: only objects that exist", "storage/clone.go", `p.e.checkObjects(ctx, c.Rowsets)`, `p.e.checkObjects(ctx, nil)`, "storage", "TestCold"},
+	{"the-others-adopt: replayed runs are stored", "storage/replica/clone.go", `runs.Apply = c.Index.Apply`, ``, "storage", "TestWritesOvertakeAUniqueAdoption"},
 	{"no-publish-reads-an-object: partial updates are refused", "storage/cool.go", `case state.Files > 0 && rs.Partial():`, `case state.Files < 0:`, "storage", "TestPartialUpdatesAndCooling"},
 	{"one-replica-compacts: bounds rule out only what they must", "storage/rowio/cold_deletes.go", `return compare(most, 0) < 0`, `return compare(most, 0) <= 0`, "storage", "TestColdCompaction"},
 	{"a-day-after-the-last-use: all replicas answer", "fe/cooling/collect.go", `if absent != nil {`, `if false {`, "fe/cooling", "TestWhenColdFilesAreCompacted"},

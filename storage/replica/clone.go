@@ -2,6 +2,7 @@ package replica
 
 import (
 	"cmp"
+	"context"
 	"io"
 	"slices"
 
@@ -9,6 +10,7 @@ import (
 	"dorisgo/storage/disk"
 	"dorisgo/storage/pk"
 	"dorisgo/storage/record"
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 )
@@ -74,6 +76,8 @@ type Clone struct {
 	// Index is the next generation of the key index. HasIndex says that all of it has arrived.
 	Index    pk.Index
 	HasIndex bool
+	// replayed are the replica's own rowsets that Replay has added to Index.
+	replayed []*tablet.Rowset
 	// MayBeDurable says that records may name all this, so that it must not be removed.
 	MayBeDurable bool
 }
@@ -87,7 +91,7 @@ func (t *Replica) BeginClone() (*Clone, error) {
 	if t.cloning {
 		return nil, doriserr.New(doriserr.Blocked, "tablet %d is already being cloned", t.TabletID)
 	}
-	t.cloning = true
+	t.cloning, t.clonesFrom = true, t.graph.Last()+1
 	through := t.rec.GapFree(published)
 	ends := t.graph.Ends(through)
 	if t.rec.Superseded() {
@@ -115,6 +119,39 @@ func (c *Clone) ImportIndex(r io.Reader, bytes int64, sorted bool) error {
 	err := c.Index.Import(r)
 	c.HasIndex = err == nil
 	return err
+}
+
+// Replay adds to the key index, which has arrived at the version through, the later rowsets of a view of the replica.
+// A further call continues after them. After an error the clone must be given up.
+func (c *Clone) Replay(ctx context.Context, v *View, through int64, entries map[int64]*record.Entry) error {
+	if n := len(c.replayed); n > 0 {
+		through = c.replayed[n-1].End
+	}
+	later := slices.DeleteFunc(slices.Clone(v.Rowsets), func(rs *tablet.Rowset) bool { return rs.End <= through })
+	if !rowio.Replayable(later, entries) {
+		return c.errChanged()
+	}
+	if runs := c.Index.Runs; runs != nil { // their own Apply has no effect before the switch
+		own := runs.Apply
+		runs.Apply = c.Index.Apply
+		defer func() { runs.Apply = own }()
+	}
+	c.replayed = append(c.replayed, later...)
+	return v.NoteDamage(v.Replay(ctx, c.Index, later, entries))
+}
+
+func (c *Clone) errChanged() error {
+	return doriserr.New(doriserr.VersionGone, "tablet %d was merged or repaired while its key index was copied", c.Replica.TabletID)
+}
+
+// FirstNeededEntry is the first version whose publish entry the replica needs to heal or for Clone.Replay, 0 if it needs none.
+func (t *Replica) FirstNeededEntry() int64 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.cloning && t.rec.Hole == 0 && t.graph.Unique() {
+		return t.clonesFrom
+	}
+	return t.resumeAt()
 }
 
 // End lets the replica merge again.
@@ -172,7 +209,7 @@ func (c *Clone) Switch(keep, through int64, entries Entries) (bool, error) {
 	if c.HasIndex {
 		t.indexGen++
 		t.marksSwept = false
-		if err := t.countDead(0, through); err != nil {
+		if err := t.recountDead(); err != nil {
 			return false, t.Root.Fail(err.Error())
 		}
 	}
@@ -183,11 +220,11 @@ func (c *Clone) Switch(keep, through int64, entries Entries) (bool, error) {
 // The replica is gap-free through have, and only a clone can bring it the versions through least.
 func (c *Clone) reach(through, have, least int64) (int64, error) {
 	id, graph := c.Replica.TabletID, &c.Replica.graph
+	if later, _ := graph.After(through); c.Adopts && (c.HasIndex || graph.Unique()) && !slices.Equal(later, c.replayed) {
+		return 0, c.errChanged()
+	}
 	// A replica stays in service while it adopts, and keeps the rowsets that were published meanwhile.
 	if c.Adopts && c.Replica.rec.Hole == 0 && !tablet.Straddled(slices.Collect(graph.Live()), through) {
-		if graph.Unique() && through < graph.Last() {
-			return 0, doriserr.New(doriserr.VersionGone, "tablet %d got rows while its key index was copied: its replicas need a pause in the writes to share their cold files", id)
-		}
 		through = max(through, have)
 	}
 	switch {

@@ -61,6 +61,10 @@ func (t *Replica) IndexLoss() (*pk.Loss, error) {
 func (t *Replica) CountDead() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	return t.recountDead()
+}
+
+func (t *Replica) recountDead() error {
 	for rs := range t.graph.Live() {
 		rs.Dead = 0
 	}

@@ -128,6 +128,8 @@ type Replica struct {
 	read        bool
 	pause       *time.Timer
 	cloning     bool
+	// clonesFrom is the first version that may overtake the clone.
+	clonesFrom int64
 	// indexGen is the generation of the key index, which only a clone changes.
 	indexGen int64
 	// runs are those of that generation, nil before its first. indexedRows counts the rows that it got since the start.

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math"
+	"slices"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
@@ -34,28 +36,42 @@ func (r *Reader) ReplayIndex(ctx context.Context, entries map[int64]*record.Entr
 	if err := r.Index.Reset(); err != nil {
 		return err
 	}
-	for left := r.Rowsets; len(left) > 0; {
+	return r.Replay(ctx, r.Index, r.Rowsets, entries)
+}
+
+// Replay publishes the versions of some unmerged rowsets in an index that nothing else writes to.
+func (r *Reader) Replay(ctx context.Context, x pk.Index, rowsets []*tablet.Rowset, entries map[int64]*record.Entry) error {
+	for left := rowsets; len(left) > 0; {
 		version := left[0].End
-		p, err := r.Index.Publish(pk.Version{Number: version, CountsAs: entries[version].CountsAs, Forget: entries[version].Forget})
+		p, err := x.Publish(pk.Version{Number: version, CountsAs: entries[version].CountsAs, Forget: entries[version].Forget})
 		if err != nil {
 			return err
 		}
 		for ; err == nil && len(left) > 0 && left[0].End == version; left = left[1:] {
 			err = r.AddToIndex(ctx, p, left[0])
 		}
-		b := &record.Batch{Batch: r.Index.DB.NewBatch()}
+		b := &record.Batch{Batch: x.DB.NewBatch()}
 		if err == nil {
 			err = p.Finish(b)
 		}
 		if err == nil {
-			err = r.Index.Apply(b.Batch)
+			b.Check(x.Apply(b.Batch))
+			err = b.RunThen()
 		}
 		p.Close()
+		if err == nil && x.Runs.Len() > 0 { // or each key would be looked up in one run for each version
+			_, err = x.MergeRuns(0, math.MaxInt64, ctx.Err)
+		}
 		if err := errors.Join(err, b.Close()); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// Replayable reports whether some rowsets are as they were loaded, and the entries of their publishes are known.
+func Replayable(rowsets []*tablet.Rowset, entries map[int64]*record.Entry) bool {
+	return !slices.ContainsFunc(rowsets, func(rs *tablet.Rowset) bool { return rs.Purged != 0 || entries[rs.End] == nil })
 }
 
 // RestoreKeys gives each row that has no delete mark its entry.

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -171,4 +172,59 @@ func (a *archive) inObjects(user int) bool {
 		}
 	}
 	return false
+}
+
+// TestAColdUniqueTabletIsCompactedUnderSteadyWrites has a writer that never pauses, so each adoption is overtaken.
+func TestAColdUniqueTabletIsCompactedUnderSteadyWrites(t *testing.T) {
+	effort.Needs(t, effort.Broad)
+	const keys = 300
+	s := withKeyFiles()
+	s.brief, s.delay = true, 5*time.Millisecond
+	simulate(t, s, func(c *cluster) {
+		c.startS3()
+		c.keyTable("t", "UNIQUE", 1, 3)
+		cl, want := c.client(), make([]row, keys)
+		var written int64
+		upsert := func(count int) {
+			var values []string
+			for range count {
+				want[written%keys] = row{written % keys, written}
+				values = append(values, fmt.Sprintf("(%d, %d)", written%keys, written))
+				written++
+			}
+			cl.mustExec("INSERT INTO d.t VALUES " + strings.Join(values, ", "))
+		}
+		upsert(keys)
+		cl.mustExec(c.s3.createResource("r"))
+		cl.mustExec(`CREATE STORAGE POLICY p PROPERTIES ("storage_resource" = "r", "cooldown_ttl" = "5")`)
+		cl.mustExec(`ALTER TABLE d.t SET ("storage_policy" = "p")`)
+		c.until(time.Minute, "the tablet is cold", func() bool { return c.sharedColdID() != 0 })
+		first, end := c.sharedColdID(), time.Now().Add(time.Minute)
+		c.s3.delay.Store(int64(300 * time.Millisecond)) // an adoption asks S3 between the copy and the switch
+		for id := first; id == first || id == 0; id = c.sharedColdID() {
+			if time.Now().After(end) {
+				c.t.Fatal("the replicas share no rewritten object after a minute")
+			}
+			upsert(2)
+		}
+		upsert(keys / 2)
+		c.awaitRows("t", keys)
+		if got := c.rows("t", c.problem); !slices.Equal(got, want) {
+			c.problem("the table has %v, want %v", got, want)
+		}
+	})
+}
+
+// sharedColdID is the fingerprint of the cluster's only cold tablet, 0 unless all backends have the same.
+func (c *cluster) sharedColdID() uint64 {
+	ids := make([]uint64, len(c.be))
+	for i, n := range c.be {
+		for _, r := range n.backend().Engine.Replicas() {
+			ids[i] += r.Cold.ID
+		}
+	}
+	if slices.Min(ids) != slices.Max(ids) {
+		return 0
+	}
+	return ids[0]
 }

@@ -5,6 +5,8 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/http"
+	"sync/atomic"
+	"time"
 
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
@@ -21,6 +23,8 @@ type objectStore struct {
 	host    *node
 	server  *http.Server
 	objects *s3mem.Backend
+	// delay is the time that each request takes.
+	delay atomic.Int64
 }
 
 func (c *cluster) startS3() {
@@ -33,6 +37,7 @@ func (c *cluster) startS3() {
 		if r.Method != http.MethodGet && r.Method != http.MethodHead {
 			c.note("s3", "%s %s", r.Method, r.URL)
 		}
+		time.Sleep(time.Duration(c.s3.delay.Load()))
 		service.ServeHTTP(w, r)
 	})}}
 	go c.s3.server.Serve(newIncarnation(c.s3.host).listen(s3Port)) // until the cluster closes
