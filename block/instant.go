@@ -53,6 +53,10 @@ func (c *Column) inZone(zone *time.Location) (out Column) {
 	typ, clock := c.typ.Local(), value.Clock{Zone: zone}
 	if c.typ.ShowsOffset() {
 		typ = value.Type{Kind: value.String}
+	} else if zone == time.UTC {
+		out = *c
+		out.typ = typ
+		return out
 	}
 	out.init(typ)
 	var text []byte

@@ -164,10 +164,13 @@ func (c *Column) sortWord(i, depth int) uint64 {
 	const sign = 1 << 63
 	switch {
 	case c.width == 0:
-		var word [8]byte
 		rest := c.Raw(i)[depth*textPerWord:]
+		if len(rest) > textPerWord {
+			return binary.BigEndian.Uint64(rest)&^0xff | (textPerWord + 1)
+		}
+		var word [8]byte
 		copy(word[:], rest)
-		word[textPerWord] = byte(min(len(rest), textPerWord+1))
+		word[textPerWord] = byte(len(rest))
 		return binary.BigEndian.Uint64(word[:])
 	case c.width == 16 && depth == 0:
 		return uint64(c.Int128(i).Hi) ^ sign

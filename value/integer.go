@@ -37,7 +37,7 @@ func ParseInteger(b []byte, k Kind) (int64, error) {
 	return parseOddInteger(b, k)
 }
 
-// parseShortInteger reads a sign and 1 to 18 digits, the common spelling.
+// parseShortInteger reads a sign and 1 to 19 digits, the common spelling.
 func parseShortInteger(b []byte) (int64, bool) {
 	d := b
 	neg := false
@@ -45,7 +45,7 @@ func parseShortInteger(b []byte) (int64, bool) {
 		neg = true
 		d = d[1:]
 	}
-	if len(d)-1 >= 18 || len(d) == 0 {
+	if len(d) > 19 || len(d) == 0 {
 		return 0, false
 	}
 	var v int64
@@ -55,6 +55,9 @@ func parseShortInteger(b []byte) (int64, bool) {
 			return 0, false
 		}
 		v = v*10 + int64(c)
+	}
+	if v < 0 { // 19 digits have overflowed
+		return 0, false
 	}
 	if neg {
 		v = -v

@@ -191,6 +191,9 @@ func ShortDateTime(b []byte, start, end int, scale uint8) (micros int64, ok bool
 	if len(t) == 19 {
 		return micros, true
 	}
+	for len(t) > 21 && len(t) <= 20+MaxDateTimeScale && len(t)-20 > int(scale) && t[len(t)-1] == '0' { // zeros beyond the scale need no rounding
+		t = t[:len(t)-1]
+	}
 	fraction := len(t) - 20
 	if t[19] != '.' || fraction < 1 || fraction > int(scale) {
 		return 0, false

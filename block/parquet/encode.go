@@ -186,6 +186,9 @@ func (e *encoder) integers(c *block.Column, t value.Type, rows []int32) {
 	for limit < maxDistinct && n*bits.Len(uint(limit))/8+limit*size <= len(e.packed) {
 		limit *= 2
 	}
+	if t.Kind == value.DateTime && limit > maxRegularTimes && hasRegularSteps(e.words) {
+		limit = maxRegularTimes
+	}
 	if !e.dict.ofWords(e.words, least, most, limit) {
 		e.data, e.encoding = append(e.data, e.packed...), format.DeltaBinaryPacked
 		return
@@ -198,6 +201,21 @@ func (e *encoder) integers(c *block.Column, t value.Type, rows []int32) {
 	for p := range slices.Chunk(e.dictionaryData, size) {
 		e.hashes = append(e.hashes, xxhash.Sum64(p))
 	}
+}
+
+// maxRegularTimes bounds the dictionary of times that come at regular steps. Their differences may pack badly, because
+// of the jump back at each new series, but they compress far better than the places in a large dictionary.
+const maxRegularTimes = 1 << 12
+
+// hasRegularSteps reports whether most differences between neighbours repeat the one before, by a sample.
+func hasRegularSteps(words []int64) bool {
+	sample, same := words[len(words)/2:min(len(words)/2+1024, len(words))], 0
+	for i := 2; i < len(sample); i++ {
+		if step := sample[i] - sample[i-1]; step > 0 && step == sample[i-1]-sample[i-2] {
+			same++
+		}
+	}
+	return 2*same > len(sample)
 }
 
 func (e *encoder) wordDictionary(size int) {

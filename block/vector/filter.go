@@ -174,11 +174,15 @@ func (f *Filter) numbers(s *scratch, v *Vector, rows []int32) {
 		s.rows = out[:n]
 		return
 	}
+	within := false
 	for i, number := range s.numbers {
-		passes := f.set.Null
-		if !nulls || !v.plain.IsNull(int(rows[i])) {
+		if i == 0 || number != s.numbers[i-1] { // the values of a key come in runs
 			at, _ := slices.BinarySearch(f.highs, number)
-			passes = at < len(f.lows) && f.lows[at] <= number
+			within = at < len(f.lows) && f.lows[at] <= number
+		}
+		passes := within
+		if nulls && v.plain.IsNull(int(rows[i])) {
+			passes = f.set.Null
 		}
 		if passes {
 			s.rows = append(s.rows, rows[i])
