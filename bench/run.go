@@ -29,8 +29,8 @@ type Target struct {
 	Metrics []string
 	// driver is nil for a server that speaks MySQL's protocol at Login.
 	driver driver
-	// frontend is host:port for direct writes, if it was started here.
-	frontend string
+	// Frontend is host:port for direct writes, if it was started here.
+	Frontend string
 	// dir has its data, if it was started here.
 	dir string
 }

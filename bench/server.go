@@ -53,7 +53,7 @@ func StartStandalone(ctx context.Context, binary string, sets []string) (*Server
 			return err
 		}
 		s.Target.Login.Addr = loopback(p.ready["mysql"])
-		s.Target.HTTP, s.Target.frontend = loopback(p.ready["be_http"]), loopback(p.ready["fe_http"])
+		s.Target.HTTP, s.Target.Frontend = loopback(p.ready["be_http"]), loopback(p.ready["fe_http"])
 		s.Target.Metrics = []string{s.Target.HTTP}
 		return nil
 	})
@@ -74,7 +74,7 @@ func StartCluster(ctx context.Context, binary string, frontends, backends int, s
 		if err != nil {
 			return err
 		}
-		s.Target.Login.Addr, s.Target.frontend = loopback(fe.ready["mysql"]), loopback(fe.ready["http"])
+		s.Target.Login.Addr, s.Target.Frontend = loopback(fe.ready["mysql"]), loopback(fe.ready["http"])
 		for i := range backends {
 			// No two BEs of a host have the same heartbeat port.
 			node := "be"

@@ -51,7 +51,7 @@ func (w *writer) connect(ctx context.Context, s *session, l *loop, n int) error 
 		if err := s.admin.Exec(fmt.Sprintf(`ADMIN SET FRONTEND CONFIG ("default_replication_num" = "%d")`, s.Replicas)); err != nil {
 			return err
 		}
-		return w.postLines(ctx, s.frontend, s.Database, l, n)
+		return w.postLines(ctx, s.Frontend, s.Database, l, n)
 	}
 	if w.format == CSV || w.format == JSON {
 		if s.Doris {

@@ -38,6 +38,8 @@ type dashboard struct {
 	// live is the time of the first panel beside writes, which reached liveRate rows a second.
 	live, liveRate     float64
 	loadRate, rowBytes float64
+	// rowMicros is the server's CPU time for writing a row.
+	rowMicros float64
 }
 
 // compareDashboards prints the measurements of the sources that did not fail.

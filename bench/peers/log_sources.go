@@ -124,11 +124,15 @@ func askVictoriaLogs(ctx context.Context, c *connection, query string) (rows [][
 }
 
 // bytesOf is what the logs take on disk.
-func (c *connection) bytesOf(ctx context.Context) (sum int, _ error) {
+func (c *connection) bytesOf(ctx context.Context) (int, error) {
 	if c.size != "" {
 		return c.sum(ctx, c.size, c.sizeAt)
 	}
-	err := filepath.WalkDir(filepath.Join(c.server.Dir(), "data"), func(_ string, e fs.DirEntry, err error) error {
+	return directoryBytes(filepath.Join(c.server.Dir(), "data"))
+}
+
+func directoryBytes(dir string) (sum int, _ error) {
+	err := filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() {
 			return err
 		}

@@ -51,11 +51,13 @@ func run(ctx context.Context) error {
 	todo := slices.DeleteFunc(cells(tables), func(c cell) bool { return !wanted.MatchString(c.String()) })
 	viewed := slices.DeleteFunc(slices.Clone(sources), func(s *source) bool { return !wanted.MatchString(s.String()) })
 	searched := slices.DeleteFunc(slices.Clone(logSources), func(s *logSource) bool { return !wanted.MatchString(s.String()) })
+	graphed := slices.DeleteFunc(slices.Clone(metricSources), func(s *metricSource) bool { return !wanted.MatchString(s.String()) })
 	compareQueries := func() error {
-		return errors.Join(compareDashboards(ctx, viewed, os.Stdout, os.Stderr), compareLogs(ctx, searched, os.Stdout, os.Stderr))
+		return errors.Join(compareDashboards(ctx, viewed, os.Stdout, os.Stderr), compareLogs(ctx, searched, os.Stdout, os.Stderr),
+			compareMetrics(ctx, graphed, os.Stdout, os.Stderr))
 	}
 	switch {
-	case len(todo)+len(viewed)+len(searched) == 0:
+	case len(todo)+len(viewed)+len(searched)+len(graphed) == 0:
 		return fmt.Errorf("-only %s matches nothing: -list prints the names", *only)
 	case *duration <= 0:
 		return errors.New("-duration must be positive")
@@ -69,6 +71,9 @@ func run(ctx context.Context) error {
 			fmt.Println(s)
 		}
 		for _, s := range searched {
+			fmt.Println(s)
+		}
+		for _, s := range graphed {
 			fmt.Println(s)
 		}
 		return nil

@@ -117,19 +117,19 @@ func known(name, program, registry, version string) installer {
 }
 
 // added is a peer of this program.
-func added(start starter, registry, version string) installer {
+func added(start starter, registry, version string, flags ...string) installer {
 	return func(ctx context.Context) (bench.Contender, error) {
-		dir, err := pinned(ctx, registry, version)
+		dir, err := pinned(ctx, registry, version, flags...)
 		return bench.Contender{Start: func(ctx context.Context) (*bench.Server, error) {
 			return bench.StartPeer(version, "a peer", func(s *bench.Server) error { return start(ctx, s, dir) })
 		}}, err
 	}
 }
 
-func pinned(ctx context.Context, registry, version string) (dir string, _ error) {
+func pinned(ctx context.Context, registry, version string, flags ...string) (dir string, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Minute)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "tools/pinned", registry, version)
+	cmd := exec.CommandContext(ctx, "tools/pinned", append([]string{registry, version}, flags...)...)
 	cmd.Stderr = os.Stderr
 	out, err := cmd.Output()
 	if err != nil {

@@ -41,7 +41,7 @@ var doors = []door{
 		"it serves SQL functions whose results must be Doris'", "hash/maphash"},
 	{"github.com/zeebo/xxh3", []string{"query/duck", "load/prometheus"},
 		"it serves a SQL function and the ids of series", "hash/maphash"},
-	{"github.com/prometheus/prometheus", []string{"load/prometheus", "fe/promql"},
+	{"github.com/prometheus/prometheus", []string{"load/prometheus", "fe/promql", "bench/peers"},
 		"many of its packages bring the SDKs of clouds", "fe/promql"},
 	{"github.com/clipperhouse/uax29", []string{"internal/fulltext"},
 		"scans and word filters must find the same words", "fulltext.Splitter"},

@@ -1,0 +1,160 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"dorisgo/bench"
+	"dorisgo/internal/retry"
+)
+
+// The size of the measurement. Prometheus writes a block of so many scrapes.
+const (
+	scrapeTargets = 100
+	scrapeCount   = 2 * hour / scrapeEvery
+	sampleCount   = scrapeTargets * (cpuSeries + otherSeries) * scrapeCount
+)
+
+// metricSource is a server that takes remote write and answers PromQL below prefix.
+type metricSource struct {
+	source
+	prefix string
+	// flush is the path that makes a peer write its samples to files in the directory files.
+	flush, files string
+}
+
+func (s *metricSource) String() string { return "prometheus " + s.name }
+
+var metricSources = []*metricSource{{
+	source: source{name: "dorisgo", install: ours(0), ask: askOurs}, prefix: "/prometheus/bench",
+}, {
+	source: source{name: "Prometheus 3.16", install: added(
+		startWith("bin/prometheus", "--web.listen-address=", "--storage.tsdb.path=", "--config.file="+os.DevNull, "--web.enable-remote-write-receiver", "--web.enable-admin-api"),
+		"go", "github.com/prometheus/prometheus/cmd/prometheus@v0.316.0", "-tags", "remove_all_sd,netgo,osusergo,grpcnotrace")},
+	flush: "/api/v1/admin/tsdb/snapshot", files: "data/snapshots",
+}, {
+	source: source{name: "VictoriaMetrics 1.79", install: added(
+		startWith("usr/bin/victoria-metrics", "-httpListenAddr=", "-storageDataPath=", "-retentionPeriod=50y", "-search.disableCache"), "deb", "victoria-metrics=1.79*")},
+	flush: "/internal/force_flush", files: "data",
+}}
+
+// startWith starts a program, given its flags for the address and for the data, and further ones.
+func startWith(program, address, data string, flags ...string) starter {
+	return func(ctx context.Context, s *bench.Server, installed string) error {
+		ports, err := bench.FreePorts(ctx, 1)
+		if err != nil {
+			return err
+		}
+		s.Target.HTTP = loopback + ports[0]
+		ready := func(ctx context.Context) error {
+			_, err := bench.Fetch(ctx, s.Target.HTTP, "/api/v1/query?query=1", "")
+			return err
+		}
+		return s.Serve(ctx, syscall.SIGKILL, ready, filepath.Join(installed, program), append(flags, address+s.Target.HTTP, data+filepath.Join(s.Dir(), "data"))...)
+	}
+}
+
+// graphs take the number of a target. They avoid rate(), for which VictoriaMetrics gives other answers.
+var graphs = []struct{ title, query string }{
+	{"1 series", `max_over_time(node_stat_0_bytes{instance="node-%d:9100"}[1m])`},
+	{"100 series", `max by (mode) (max_over_time(node_cpu_seconds_total{instance="node-%d:9100"}[1m]))`},
+	{"10,000 series", `max by (mode) (max_over_time(node_cpu_seconds_total[1m])) + %d`},
+}
+
+// compareMetrics is compareDashboards for remote write and PromQL.
+func compareMetrics(ctx context.Context, todo []*metricSource, out, log io.Writer) error {
+	done, err := measureEach(ctx, todo, log, func(s *metricSource) (*dashboard, error) { return s.measure(ctx) })
+	if len(done) > 0 {
+		t := newTimeTable(figure(sampleCount)+" samples, median ms for a graph of an hour", done)
+		t.add("µs of CPU to write a sample", func(d *dashboard) float64 { return d.rowMicros })
+		t.add("bytes a sample", func(d *dashboard) float64 { return d.rowBytes })
+		fmt.Fprintln(out, t.text)
+	}
+	return err
+}
+
+func (s *metricSource) measure(ctx context.Context) (_ *dashboard, err error) {
+	c, err := s.connect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, c.close()) }()
+	c.server.Target.HTTP = cmp.Or(c.server.Target.Frontend, c.server.Target.HTTP)
+	d := &dashboard{name: s.name}
+	if err := s.load(ctx, c, d); err != nil {
+		return nil, err
+	}
+	c.source = &source{ask: askRange}
+	for i, g := range graphs {
+		rng := rand.New(rand.NewPCG(6, uint64(i)))
+		median, answers, err := c.repeat(ctx, min(*duration, panelTime), func() string {
+			start := firstReport + 60*(2+rng.IntN(55))
+			return fmt.Sprintf("%s/api/v1/query_range?start=%d&end=%d&step=%d&query=%s",
+				s.prefix, start, start+hour, scrapeEvery, url.QueryEscape(fmt.Sprintf(g.query, rng.IntN(scrapeTargets))))
+		})
+		if err != nil {
+			return nil, err
+		}
+		d.titles = append(d.titles, g.title)
+		d.times, d.answers = append(d.times, median), append(d.answers, answers)
+	}
+	return d, nil
+}
+
+// load sends all samples, and counts the server's CPU time until its merges have had a minute.
+func (s *metricSource) load(ctx context.Context, c *connection, d *dashboard) error {
+	before := c.server.CPU()
+	for body := range scrapes(scrapeTargets, scrapeCount) {
+		if _, _, err := c.request(ctx, http.MethodPost, s.prefix+"/api/v1/write", bytes.NewReader(body)); err != nil {
+			return err
+		}
+	}
+	if s.flush != "" {
+		if _, _, err := c.request(ctx, http.MethodPost, s.flush, nil); err != nil {
+			return err
+		}
+	}
+	retry.Sleep(ctx, min(max(*duration*2, 5*time.Second), time.Minute))
+	d.rowMicros = float64((c.server.CPU() - before).Microseconds()) / sampleCount
+	size, err := s.bytesOf(ctx, c)
+	d.rowBytes = float64(size) / sampleCount
+	return err
+}
+
+func (s *metricSource) bytesOf(ctx context.Context, c *connection) (int, error) {
+	if s.files != "" {
+		return directoryBytes(filepath.Join(c.server.Dir(), s.files))
+	}
+	samples, errSamples := c.sum(ctx, "SHOW TABLETS FROM bench.samples", sources[0].sizeAt)
+	series, errSeries := c.sum(ctx, "SHOW TABLETS FROM bench.series", sources[0].sizeAt)
+	return samples + series, errors.Join(errSamples, errSeries)
+}
+
+// askRange returns the values of each series as a row.
+func askRange(ctx context.Context, c *connection, path string) (rows [][]string, _ time.Duration, _ error) {
+	text, took, err := c.request(ctx, http.MethodGet, path, nil)
+	var answer struct {
+		Data struct{ Result []struct{ Values [][2]any } }
+	}
+	err = errors.Join(err, json.Unmarshal(text, &answer))
+	for _, series := range answer.Data.Result {
+		var values []string
+		for _, point := range series.Values {
+			values = append(values, fmt.Sprint(point[1]))
+		}
+		rows = append(rows, values)
+	}
+	return rows, took, err
+}
