@@ -48,7 +48,7 @@ type FE struct {
 
 	SSL           Bool `key:"enable_ssl" default:"false" doc:"let MySQL clients encrypt their connections with TLS"`
 	WebPage       Bool `key:"enable_web_page" default:"true" doc:"serve the [web page](page.md), with its SQL box, on the HTTP port"`
-	HTTPQuery     Bool `key:"enable_sql_over_http" default:"true" doc:"run statements that are sent to /api/query on the HTTP port; connectors change schemas this way"`
+	HTTPQuery     Bool `key:"enable_sql_over_http" default:"true" doc:"run statements that are sent to /api/query on the HTTP port, and answer PromQL there. Connectors change schemas through /api/query"`
 	Iceberg       Bool `key:"enable_iceberg_catalog" default:"true" doc:"offer the tables to other engines through an Iceberg REST catalog at /iceberg on the HTTP port"`
 	Tickets       Bool `key:"enable_redirect_ticket" default:"true" mutable:"true" doc:"put a short-lived [ticket](security.md#tickets) into the address to which a load is redirected, for clients that drop their login on a redirect"`
 	RequireTLS    Bool `key:"require_secure_transport" default:"false" doc:"refuse unencrypted connections to the MySQL port, Flight SQL, the web page, the Iceberg catalog and SQL over HTTP"`
@@ -71,7 +71,7 @@ type FE struct {
 
 	MaxConnections Int `key:"qe_max_connection" default:"1024" range:"1..1000000" mutable:"true" doc:"maximum number of connections of one user to this frontend; once all users together have as many, a quarter more is shared among them, and four more are for administrators"`
 	MaxPrepared    Int `key:"max_prepared_stmt_count" default:"1000000" range:"1..100000000" doc:"maximum number of prepared statements, over all connections"`
-	StatementMem   Int `key:"mysql_statement_mem_limit" default:"1073741824" range:"16777216..1099511627776" mutable:"true" doc:"memory that all MySQL connections together may use for packets and variables over 16 KiB, prepared statements and open transactions, in bytes. Statements that need more are refused. The default is capped at a third of the machine's memory, or of a standalone's mem_limit"`
+	StatementMem   Int `key:"mysql_statement_mem_limit" default:"1073741824" range:"16777216..1099511627776" mutable:"true" doc:"memory that all MySQL connections together may use for packets and variables over 16 KiB, prepared statements, open transactions and PromQL queries, in bytes. Statements that need more are refused. The default is capped at a third of the machine's memory, or of a standalone's mem_limit"`
 
 	Pollers Int `key:"mysql_pollers" default:"0" range:"-1..1024" doc:"has no effect: each connection has a goroutine of its own"`
 

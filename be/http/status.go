@@ -1,9 +1,16 @@
 package behttp
 
-import "net/http"
+import (
+	"net/http"
+	"strings"
+)
 
 // notFound answers paths that are not ours.
-func (s *Server) notFound(w http.ResponseWriter, _ *http.Request) {
+func (s *Server) notFound(w http.ResponseWriter, r *http.Request) {
+	if strings.HasPrefix(r.URL.Path, "/prometheus/") {
+		writeText(w, http.StatusNotFound, "Not Found: backends only take remote writes. Send PromQL to a frontend's HTTP port")
+		return
+	}
 	writeText(w, http.StatusNotFound, "Not Found")
 }
 

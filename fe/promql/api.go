@@ -136,6 +136,7 @@ func (a *API) engineFor(maxPoints int) *engine.Engine {
 			Logger: a.Logger, Parser: promQL, MaxSamples: maxPoints, LookbackDelta: lookback, EnableAtModifier: true, EnableNegativeOffset: true,
 			NoStepSubqueryIntervalFn: func(int64) int64 { return subqueryStep.Milliseconds() },
 			Timeout:                  math.MaxInt64, // each request has its own
+			EnableQueryCost:          true,          // or else neither KILL nor a timeout interrupts the work on one series, which may take hours
 		})
 	}
 	return a.engine

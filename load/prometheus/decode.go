@@ -112,12 +112,12 @@ func (d *decoder) expand(n int) error {
 }
 
 func (d *decoder) readSeries(message []byte) error {
-	if err := d.readLabels(message); err != nil {
+	samples, err := d.readLabels(message)
+	if err != nil {
 		return err
 	}
 	d.id, d.idText = d.labels.id(), record.Text{}
-	for series := (fields{rest: message}); series.next(); {
-		var err error
+	for series := (fields{rest: samples}); series.next(); {
 		switch {
 		case series.tag == sampleTag:
 			err = d.addFloat(series.data)
@@ -131,25 +131,27 @@ func (d *decoder) readSeries(message []byte) error {
 	return nil
 }
 
-func (d *decoder) readLabels(message []byte) error {
+// readLabels returns the message from its first field that is no label.
+func (d *decoder) readLabels(message []byte) (samples []byte, err error) {
 	d.labels.reset()
 	series := fields{rest: message}
-	for series.next() {
-		var err error
+	for from := message; series.next(); from = series.rest {
 		switch {
 		case d.v2 && (series.tag == labelsTag || series.tag == referenceTag):
 			err = d.readReferences(series.data)
 		case series.tag == labelsTag:
 			err = d.readLabel(series.data)
+		case samples == nil:
+			samples = from
 		}
 		if err != nil {
-			return err
+			return nil, err
 		}
 	}
 	if d.labelName != nil {
-		return damaged("a series has an odd number of references to symbols")
+		return nil, damaged("a series has an odd number of references to symbols")
 	}
-	return cmp.Or(series.err(), d.expand(d.labels.size))
+	return samples, cmp.Or(series.err(), d.expand(d.labels.size))
 }
 
 func (d *decoder) readLabel(message []byte) error {

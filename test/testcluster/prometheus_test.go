@@ -1,0 +1,304 @@
+package testcluster
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/klauspost/compress/s2"
+	"github.com/prometheus/prometheus/model/labels"
+	promvalue "github.com/prometheus/prometheus/model/value"
+	"github.com/prometheus/prometheus/prompb"
+
+	"dorisgo/be"
+	"dorisgo/fe"
+	fehttp "dorisgo/fe/http"
+)
+
+// metrics is a client of the Prometheus API of one database. Its times are seconds after midnight.
+type metrics struct {
+	*session
+	to       sender
+	db       string
+	midnight int64
+}
+
+func newMetrics(t *testing.T, c *Cluster, db string) metrics {
+	n := c.FEs[0].Node
+	api := fehttp.New(fehttp.Options{Frontend: n.HTTPFrontend(), Sessions: n.MySQL, Direct: n.Direct(), PromQL: n.PromQL().Serve, Logger: c.opts.Logger})
+	m := metrics{connect(t, c, 0), sender{t, api, "root"}, db, time.Now().Add(-48 * time.Hour).Truncate(24 * time.Hour).Unix()}
+	m.exec("CREATE DATABASE IF NOT EXISTS " + db)
+	m.exec("USE " + db)
+	return m
+}
+
+func (m metrics) series(name string, points map[int64]float64, pairs ...string) prompb.TimeSeries {
+	s := prompb.TimeSeries{Labels: prompb.FromLabels(labels.FromStrings(append(pairs, "__name__", name)...), nil)}
+	for second, v := range points {
+		s.Samples = append(s.Samples, prompb.Sample{Timestamp: 1000 * (m.midnight + second), Value: v})
+	}
+	return s
+}
+
+func (m metrics) write(status int, answer string, all ...prompb.TimeSeries) {
+	m.t.Helper()
+	message, _ := (&prompb.WriteRequest{Timeseries: all}).Marshal()
+	m.to.want("/prometheus/"+m.db+"/api/v1/write", string(s2.EncodeSnappy(nil, message)), status, answer)
+}
+
+func (m metrics) post(path string, pairs ...string) *httptest.ResponseRecorder {
+	form := url.Values{}
+	for pair := range slices.Chunk(append(pairs, "time", fmt.Sprint(m.midnight+100)), 2) {
+		form.Add(pair[0], pair[1])
+	}
+	return m.to.post(m.t.Context(), "/prometheus/"+m.db+"/api/v1/"+path, strings.NewReader(form.Encode()), "Content-Type", "application/x-www-form-urlencoded")
+}
+
+func (m metrics) ask(status int, answer, path string, pairs ...string) {
+	m.t.Helper()
+	if w := m.post(path, pairs...); w.Code != status || !strings.Contains(w.Body.String(), answer) || !json.Valid(w.Body.Bytes()) {
+		m.t.Errorf("%s %.200q\n got %d %.500s\nwant %d %s", path, pairs, w.Code, w.Body, status, answer)
+	}
+}
+
+// is wants the only value of a query, 100 seconds after midnight.
+func (m metrics) is(query string, want any) {
+	m.t.Helper()
+	m.ask(http.StatusOK, fmt.Sprintf(`,"%v"]`, want), "query", "query", "scalar("+query+")")
+}
+
+func TestPrometheus(t *testing.T) {
+	t.Parallel()
+	var memory atomic.Int64
+	o, dir := directOptions(1, 1), t.TempDir()
+	o.DefaultLimits.OutfileToLocal = true
+	o.TuneFrontend = func(c *fe.Config) { c.Protocol.StatementMem, c.DeadAfter = memory.Load, time.Minute }
+	o.TuneBackend = func(c *be.Config) { c.UserFiles = dir }
+	c := startWith(t, o)
+	for name, run := range map[string]func(metrics){
+		"samples": promSamples, "matchers": promMatchers, "parameters": promParameters, "privileges": promPrivileges, "refusals": promRefusals, "kills": promKills,
+		"erasures": func(m metrics) { promErasures(m, dir) },
+		"batches":  func(m metrics) { promBatches(m, &memory) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			memory.Store(1 << 30)
+			run(newMetrics(t, c, "prom_"+name))
+			if held := c.FEs[0].Node.MySQL.StatementBytes(); held != 0 {
+				t.Errorf("%d bytes are still held", held)
+			}
+		})
+	}
+}
+
+func promSamples(m metrics) {
+	stale := math.Float64frombits(promvalue.StaleNaN)
+	requests := []map[int64]float64{{-10: 1, 10: 2}, {-10: 1, 10: 3, 20: stale}, {20: math.NaN(), 30: math.Inf(-1), 40: stale}}
+	for _, name := range []string{"forwards", "backwards"} {
+		for _, points := range requests {
+			m.write(204, "", m.series(name, points))
+		}
+		slices.Reverse(requests)
+		at := m.midnight
+		m.ask(200, fmt.Sprintf(`"values":[[%d,"1"],[%d,"3"],[%d,"NaN"],[%d,"-Inf"]]`, at-10, at+10, at+20, at+30), "query", "query", name+"[1y]")
+		m.is("absent("+name+")", 1)
+	}
+	native := m.series("native", nil)
+	for i, count := range []int64{4, 6, 1} {
+		native.Histograms = append(native.Histograms, prompb.Histogram{
+			Timestamp: m.midnight*1000 + int64(i), Count: &prompb.Histogram_CountInt{CountInt: uint64(count)}, ResetHint: prompb.Histogram_NO,
+			PositiveSpans: []prompb.BucketSpan{{Length: 1}}, PositiveDeltas: []int64{count},
+		})
+	}
+	m.write(204, "", native, native)
+	m.is("resets(native[5m])", 1)
+	m.is("histogram_count(sum_over_time(native[5m]))", 11)
+	m.ask(200, `{"count":"1","sum":"0","buckets":[[0,"0.5","1","1"]]}`, "query", "query", "native")
+}
+
+func promMatchers(m metrics) {
+	values := []string{"api", "API", "api ", "1", "1.0", "null", "true", "a\nb", "it's", `\`, `"`, "%", "größe", "\x00", "*/", `{"a":1}`}
+	names := []string{"a", "k8s.pod", "0", `"'\`, "*", "$[1]"}
+	all := []prompb.TimeSeries{m.series("m", map[int64]float64{0: 0})}
+	for i, v := range values {
+		var pairs []string
+		for _, name := range names {
+			pairs = append(pairs, name, v)
+		}
+		all = append(all, m.series("m", map[int64]float64{0: float64(int(1) << i)}, pairs...))
+	}
+	m.write(204, "", all...)
+	var matchers []*labels.Matcher
+	for i, v := range append(values, "") {
+		matchers = append(matchers, labels.MustNewMatcher(labels.MatchEqual, names[i%len(names)], v))
+	}
+	for _, pattern := range []string{"api|1", "a.*", "a.b", "(?i)api", "gr..e", `\d\.\d`, "[^a-z]+", "(a|n).+", "|1", `\Q*/\E`} {
+		matchers = append(matchers, labels.MustNewMatcher(labels.MatchRegexp, "a", pattern), labels.MustNewMatcher(labels.MatchNotRegexp, "a", pattern))
+	}
+	for _, globals := range []string{
+		"sql_mode = 'NO_BACKSLASH_ESCAPES,ANSI_QUOTES', GLOBAL sql_select_limit = 1, GLOBAL time_zone = '+09:00', GLOBAL autocommit = 0",
+		"sql_mode = DEFAULT, GLOBAL sql_select_limit = DEFAULT, GLOBAL time_zone = 'UTC', GLOBAL autocommit = 1",
+	} {
+		m.exec("SET GLOBAL " + globals)
+		for _, matcher := range matchers {
+			want := 0
+			for i, v := range values {
+				if matcher.Matches(v) {
+					want += 1 << i
+				}
+			}
+			m.is("sum(m{"+matcher.String()+"})", want)
+		}
+	}
+	sorted := func(texts ...string) string {
+		text, _ := json.Marshal(slices.Sorted(slices.Values(texts)))
+		return string(text)
+	}
+	for _, name := range names {
+		m.ask(200, sorted(values...), "label/"+url.PathEscape(name)+"/values")
+	}
+	m.ask(200, sorted(append(names, "__name__")...), "labels")
+	m.ask(200, `["__name__"]`, "labels", "match[]", `m{a=""}`)
+	m.ask(200, `["1","API"],"warnings":["results truncated`, "label/a/values", "match[]", `{a=~"(?i)api"}`, "match[]", `{a="1"}`, "limit", "2")
+	m.ask(200, `"data":[{"__name__":"m"}]}`, "series", "match[]", `m{a=""}`, "match[]", `m{a!~".+"}`)
+	m.ask(200, `"data":[]`, "series", "match[]", "m", "end", fmt.Sprint(m.midnight-1))
+}
+
+func promParameters(m metrics) {
+	m.ask(200, `"result":[]},"infos":["the database prom_parameters has no tables`, "query", "query", "up")
+	m.ask(200, `[[0.5,"1e+21"],[60.5,"1e+21"]]`, "query_range", "query", "1e21", "start", "1970-01-01T00:00:00.5Z", "end", "61", "step", "1m")
+	m.ask(404, "not_found", "targets")
+	m.ask(400, "at least one selector", "series")
+	m.ask(422, "mysql_statement_mem_limit", "query", "query", "sum_over_time(vector(1)[1y:1ms])")
+	for want, pairs := range map[string][]string{
+		"parse error": {"query", "sum("}, "more than 10000": {"query", strings.Repeat("(", 50_000)}, "cannot read": {"query", strings.Repeat("a", 2<<20)},
+		"is missing": {"start", ""}, "RFC 3339": {"start", "NaN"}, "before the start": {"end", "-1"}, "longer step": {"end", "1e30"},
+		"positive duration": {"step", "0"}, "whole number": {"limit", "-1"},
+	} {
+		m.ask(400, want, "query_range", append(pairs, "query", "1", "start", "0", "end", "1", "step", "1")...)
+	}
+	m.to.want("/prometheus/d/api/v1/write", "", 415, "snappy", "Content-Encoding", "zstd")
+	m.to.want("/prometheus/d/api/v1/write", "\xff\xff\xff\xff\x07", 413, "smaller batches")
+}
+
+func promPrivileges(m metrics) {
+	m.write(204, "", m.series("old", map[int64]float64{0: 1}))
+	m.script("CREATE USER half\nGRANT LOAD_PRIV, SELECT_PRIV ON prom_privileges.samples TO half")
+	half := m
+	half.to.user = "half"
+	half.write(400, "1 of 1 samples rejected", m.series("new", map[int64]float64{0: 1}))
+	m.want("SELECT name FROM samples", "old")
+	m.write(204, "", m.series("new", map[int64]float64{0: 2}))
+	m.is("new", 2)
+	for _, path := range []string{"query", "series", "labels", "label/a/values"} {
+		half.ask(403, "denied", path, "query", "old", "match[]", "old")
+	}
+	half.db = "missing"
+	half.ask(403, "denied", "labels")
+	half.to.user = "nobody"
+	half.ask(401, "unauthorized", "status/buildinfo")
+}
+
+func promRefusals(m metrics) {
+	m.exec("CREATE TABLE series (k INT)")
+	m.write(400, "cannot hold Prometheus' metrics", m.series("m", map[int64]float64{0: 1}))
+	m.ask(422, "cannot hold Prometheus' metrics", "query", "query", "m")
+	m.script("DROP TABLE series\nALTER DATABASE prom_refusals SET PROPERTIES ('ttl' = '10d')")
+	m.write(400, "1 of 2 samples rejected", m.series("m", map[int64]float64{0: 1}), m.series(strings.Repeat("n", 2000), map[int64]float64{0: 1}))
+	m.write(400, "older than the table's ttl", m.series("m", map[int64]float64{-9 * 86400: 1, 1: 1}))
+	m.is("count_over_time(m[1y])", 2)
+	m.exec("ALTER TABLE samples SET ('ttl' = '20d')")
+	m.ask(200, "samples older than 10d lose their labels", "query", "query", "m")
+	m.fill(m.db)
+	m.write(503, overQuota, m.series("later", map[int64]float64{0: 3}))
+	m.exec("ALTER DATABASE prom_refusals SET DATA QUOTA 1G")
+	m.write(204, "", m.series("later", map[int64]float64{0: 3}))
+	m.is("later", 3)
+	m.exec(`INSERT INTO series SELECT name, id, day, '{"a":"b"}' FROM series`)
+	m.ask(422, "have the same id", "query", "query", "m")
+}
+
+func promKills(m metrics) {
+	const endless = "max_over_time(quantile_over_time(0.5, (m or vector(time()))[3d:1s])[3d:1s])"
+	m.write(204, "", m.series("m", map[int64]float64{0: 1}))
+	m.ask(503, "query timeout after 10ms", "query", "query", endless, "timeout", "10ms")
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		m.ask(499, "canceled", "query", "query", endless, "timeout", "1m")
+	}()
+	var ids []string
+	poll(m.t, time.Minute, func() bool {
+		ids, _ = m.rows("SELECT id FROM information_schema.processlist WHERE info LIKE '%PromQL: max_over_time%' AND id <> connection_id()")
+		return len(ids) > 0
+	})
+	m.exec("KILL QUERY " + strings.Join(ids, ""))
+	<-ended
+}
+
+// promErasures takes the row of a known series away in each possible way.
+func promErasures(m metrics, dir string) {
+	m.exec("SET GLOBAL time_zone = 'UTC'")
+	m.write(204, "", m.series("other", map[int64]float64{0: 1}))
+	m.exec("CREATE REPOSITORY r WITH LOCAL ON LOCATION 'file://" + dir + "'")
+	m.job("BACKUP SNAPSHOT prom_erasures.s TO r")
+	day := time.Unix(m.midnight, 0).UTC().Format("p20060102150405")
+	for i, statements := range []string{
+		"TRUNCATE TABLE series",
+		"DELETE FROM series WHERE name = 'm'",
+		"INSERT OVERWRITE TABLE series SELECT * FROM series WHERE name <> 'm'",
+		"ALTER TABLE series DROP PARTITION " + day,
+		"ALTER TABLE series RENAME earlier",
+		"DROP TABLE series\nRESTORE SNAPSHOT prom_erasures.s FROM r ON (series)",
+		"DROP DATABASE prom_erasures\nCREATE DATABASE prom_erasures",
+	} {
+		sample := m.series("m", map[int64]float64{int64(i): -1})
+		m.write(204, "", sample)
+		rows := m.first("SELECT count(*) FROM series")
+		m.write(204, "", sample)
+		m.want("SELECT count(*) FROM series", rows)
+		m.script(statements)
+		if strings.Contains(statements, "RESTORE") {
+			m.jobEnds("SHOW RESTORE", "[OK]")
+		}
+		m.write(204, "", m.series("m", map[int64]float64{int64(i): float64(i)}))
+		m.is("m", i)
+	}
+}
+
+// promBatches reads more samples than fit into the memory, and much denser ones than are expected.
+func promBatches(m metrics, memory *atomic.Int64) {
+	var all []prompb.TimeSeries
+	for i := range 40 {
+		points := map[int64]float64{}
+		for second := range int64(500) {
+			points[-second] = float64(i)
+		}
+		all = append(all, m.series([]string{"a", "b"}[i%2], points, "n", fmt.Sprint(i)))
+	}
+	m.write(204, "", all...)
+	memory.Store(256 << 10)
+	m.is(`sum(sum_over_time(a[10m])) + sum(sum_over_time(b[1d]))`, 500*780)
+	m.is(`sum(sum_over_time({__name__=~"a|b"}[3h]))`, 500*780)
+	m.is(`sum(sum_over_time({n=~"1."}[10m]))`, 500*145)
+	m.ask(422, "select fewer series", "query", "query", "a[10m]")
+}
+
+func TestPromQLOnColdPartitions(t *testing.T) {
+	t.Parallel()
+	w := startCold(t, 1)
+	w.run("ALTER DATABASE d SET PROPERTIES ('storage_policy' = 'now')")
+	m := newMetrics(t, w.scans.Cluster, "d")
+	m.write(204, "", m.series("m", map[int64]float64{0: 1}, "a", "early"))
+	w.awaitCold("samples")
+	w.awaitCold("series")
+	m.write(204, "", m.series("m", map[int64]float64{0: 1, 1: 2}, "a", "early"), m.series("m", map[int64]float64{0: 4}, "a", "late"))
+	m.is(`sum(sum_over_time(m{a=~".+"}[1h]))`, 7)
+}
