@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154 # run sets scratch, and sender, of direct.sh, sets url
-# The rows of test/engines/run for Prometheus and for the relays. Their configurations are those of the manual.
+# The rows of test/engines/run for Prometheus, for VictoriaMetrics' tools and for the relay of Loki's clients. Their configurations are those of the manual.
 
 # manual PAGE TEXT prints the indented block of a page that has the text.
 manual() { awk -v RS= -v text="$2" '/^    / && index($0, text) { gsub(/\n    /, "\n"); print substr($0, 5); found = 1; exit } END { exit !found }' "docs/$1"; }
@@ -68,34 +68,29 @@ alerts() {
 }
 row 'prometheus, alerts' "Debian's" alerts
 
-# relay TEXT DATABASE PORT prints a relay's configuration, with the addresses and the login of this test.
-relay() {
-  manual direct-writes.md "$1" | sed -E "s|http://db1:8030|$url|; s/(otlp\/|database = \")\w+/\1$2/; s/(0.0.0.0)?:(9201|3100)/127.0.0.1:$3/
-    s/user:password/sender:secret/; s/= \"user\"/= \"sender\"/; s/= \"password\"/= \"secret\"/"
-}
+beside_prometheus() { e2e TestBesidePrometheus "$2/bin/prometheus"; }
+row 'prometheus, remote write, kills' 3.16.0 beside_prometheus \
+  'go github.com/prometheus/prometheus/cmd/prometheus@v0.316.0 -tags remove_all_sd,netgo,osusergo,grpcnotrace'
 
-remote_write() {
-  local own listener target
+prometheus_example() { examples/prometheus/run.sh; }
+row 'prometheus, the example' "Debian's" prometheus_example
+
+# vmagent sends what it scrapes. vmalert reads that by PromQL, and writes the result of a recording rule back.
+victoria() {
   workplace "$1"
   sender "$1"
-  read -r own listener < <(free_ports 2 | xargs)
-  relay http_listener_v2 "$1" "$listener" >"$dir/telegraf.conf"
-  background telegraf "$2/bin/telegraf" --config "$dir/telegraf.conf"
-  local refusing=("$url/api/v1/write" "http://127.0.0.1:$(port be_http)/write?db=$1")
-  prometheus_on "$own" < <(
-    echo "scrape_configs: [{job_name: shop, static_configs: [{targets: ['127.0.0.1:$(port fe_http)'], labels: {pod: cart}}]}]"
-    manual direct-writes.md remote_write: | sed "s/relay:9201/127.0.0.1:$listener/"
-    printf '  - url: %s\n' "${refusing[@]}"
-  )
-  for target in "${refusing[@]}"; do
-    soon 60 grep -q "$target.*400.*Send it to Telegraf.*direct-writes.md" "$dir/$own.log"
-  done
-  arrives "$1" "SELECT job, pod, min(value) FROM prometheus_remote_write WHERE metric = 'dorisgo_fe_is_leader' GROUP BY 1, 2" shop,cart,1
-  arrives "$1" "SELECT count(*) > 1 FROM prometheus_remote_write WHERE metric = 'dorisgo_fe_commit_step_seconds_bucket' AND le = '+Inf'" 1
-  arrives "$1" "SELECT count(*) FROM \`prometheus_remote_write\$rejected\`" 0
+  direct_sql "CREATE DATABASE $1; CREATE USER vmalert IDENTIFIED BY 'secret'; GRANT SELECT_PRIV ON $1.* TO vmalert"
+  local source=$url/prometheus/$1 both=(-httpListenAddr=127.0.0.1:0 -remoteWrite.basicAuth.{username=sender,password=secret})
+  echo "scrape_configs: [{job_name: shop, scrape_interval: 2s, static_configs: [{targets: ['127.0.0.1:$(port fe_http)', '127.0.0.1:$(port be_http)']}]}]" >"$dir/scrape.yml"
+  echo "groups: [{name: shop, interval: 2s, rules: [{record: 'job:up:sum', expr: 'sum by (job) (up)'}]}]" >"$dir/rules.yml"
+  background vmagent "$2/usr/bin/vmagent" "${both[@]}" -promscrape.config="$dir/scrape.yml" -remoteWrite.url="$source/api/v1/write" -remoteWrite.tmpDataPath="$dir/queue"
+  background vmalert "$2/usr/bin/vmalert" "${both[@]}" -rule="$dir/rules.yml" -remoteWrite.url="$source" \
+    -datasource.url="$source" -datasource.basicAuth.{username=vmalert,password=secret}
+  arrives "$1" "SELECT count(DISTINCT id) FROM samples WHERE name = 'up' AND value = 1" 2
+  arrives "$1" "SELECT CAST(labels['job'] AS STRING), max(value) FROM samples JOIN series USING (name, id) WHERE name = 'job:up:sum' GROUP BY 1" shop,2
+  arrives "$1" "SELECT count(*) FROM \`samples\$rejected\`" 0
 }
-relay_plugins=custom,inputs.http_listener_v2,parsers.prometheusremotewrite,parsers.influx,processors.unpivot,outputs.influxdb
-row 'prometheus, remote write through telegraf' 1.37.2 remote_write "go github.com/influxdata/telegraf/cmd/telegraf@v1.37.2 -tags=$relay_plugins"
+row 'vmagent and vmalert' 1.79.5 victoria 'deb victoria-metrics=1.79.5*'
 
 # The Collector's makers publish no program for go install, so this builds one.
 build_collector() (
@@ -114,7 +109,8 @@ loki_push() {
   sender "$1"
   build_collector 2>"$dir/build.log" || { cat "$dir/build.log" && return 1; }
   listener=$(free_ports 1)
-  relay 'loki:' "$1" "$listener" >"$dir/collector.yaml"
+  manual direct-writes.md loki: |
+    sed -E "s|http://db1:8030|$url|; s|otlp/\w+|otlp/$1|; s/(0.0.0.0)?:3100/127.0.0.1:$listener/; s/user:password/sender:secret/" >"$dir/collector.yaml"
   echo '  telemetry: {metrics: {level: none}}' >>"$dir/collector.yaml" # its fixed port may be taken
   background collector "$dir/collector" --config "$dir/collector.yaml"
   soon 60 grep -q 'Everything is ready' "$dir/collector.log"
