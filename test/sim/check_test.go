@@ -85,14 +85,16 @@ func (c *cluster) checkLeftovers(report reporter) {
 			report("%d groups are LOST", n)
 		}
 	})
+	dropsTables := slices.Contains(slices.Concat(c.features...), "erasure of metrics")
 	for _, n := range c.be {
 		b := n.backend()
 		if b == nil {
 			continue
 		}
 		for _, name := range filesIn(n.present().disk, walDir) {
-			// A file with a torn tail is kept for a few days after its replay.
-			if path.Dir(name) != walDir && path.Ext(name) != ".torn" {
+			// A file with a torn tail is kept for a few days after its replay. So is one whose table was dropped with FORCE.
+			quarantined := path.Ext(name) == ".torn" || path.Ext(name) == ".erased" && dropsTables
+			if path.Dir(name) != walDir && !quarantined {
 				report("%s still has %s", n.name, name)
 			}
 		}

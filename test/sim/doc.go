@@ -21,6 +21,7 @@
 //     read has missed a visible write;
 //   - each message of Kafka that a Routine Load should have loaded is there once;
 //   - each drawn table has the rows that its model demands, none that it forbids, and no expired partition;
+//   - each acknowledged sample of a remote write is there, with the row of series by which PromQL finds it;
 //   - all replicas of a tablet have the same rows, and all frontends the same metadata;
 //   - if the nodes have zones, each tablet is in as many of them as it can be;
 //   - no WAL file, group record, open transaction or pending rowset is left;
@@ -49,7 +50,7 @@
 // # Features
 //
 // A seed also draws the features of two more tables from the list in features_test.go: table models,
-// partitions, retention, cooling, quotas, deletes, overwrites and schema changes. One model (model_test.go) says
+// partitions, retention, cooling, quotas, deletes, overwrites, schema changes and remote write. One model (model_test.go) says
 // which of their rows must be there, and which may be gone. The test prints how often each feature has acted.
 // A new feature is an entry in that list, and a name in TestEveryFeatureActs:
 //

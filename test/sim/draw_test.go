@@ -78,7 +78,7 @@ func TestEveryFeatureActs(t *testing.T) {
 	s.feKeys = []string{"dynamic_partition_check_interval_seconds=5"}
 	s.features = [][]string{
 		{"automatic partitions", "ttl", "storage policy", "deletion of objects", "compaction of cold files", "DELETE", "light schema change"},
-		{"aggregate key", "sets", "few keys", "automatic partitions", "bound in bytes", "repeated keys"},
+		{"aggregate key", "sets", "few keys", "automatic partitions", "bound in bytes", "repeated keys", "remote write", "erasure of metrics"},
 		{"unique key", "dynamic partitions", "bound in bytes", "delete sign", "INSERT OVERWRITE", "rewriting schema change"},
 		{"automatic partitions", "retention by count", "storage policy", "quota of data", "quota of replicas", "TRUNCATE", "recycle bin"},
 	}

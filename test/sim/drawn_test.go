@@ -16,7 +16,7 @@ import (
 	"dorisgo/meta"
 )
 
-// drawnTable is a table with the features that a seed has drawn. It is alone in a database of the same name.
+// drawnTable is a table with the features that a seed has drawn. It has a database of the same name, which only its metrics share.
 type drawnTable struct {
 	c        *cluster
 	name     string
@@ -36,6 +36,8 @@ type drawnTable struct {
 	expiresAfter day
 	// chores are statements for the operator of a calm cluster. They may fail, as below their feature level.
 	chores []string
+	// metrics is nil without remote write.
+	metrics *metricTables
 
 	mu sync.Mutex
 	// keys are all that were ever sent, in the order of their k.
@@ -199,17 +201,17 @@ func (d *drawnTable) end(c *change, acked, inDoubt bool, details string) {
 	d.c.note(d.name, "change %d, %s, acknowledged %t: %s", c.id, c.what, acked, details)
 }
 
-// readers are those of all partitions, at one moment.
-func (d *drawnTable) readers() (all []reader[storedRow], found bool) {
+// readersOf returns those of all partitions of a table in d's database, at one moment. The tables of metrics may be missing.
+func readersOf[R comparable](d *drawnTable, name string, decode func(*block.Block, int) R) (all []reader[R], found bool) {
 	d.c.view(func(st *meta.State) {
-		table := st.TableByName(st.DatabaseByName(d.name).ID, d.name)
-		found = table != nil
-		if !found {
+		table := st.TableByName(st.DatabaseByName(d.name).ID, name)
+		found = table != nil || name != d.name
+		if table == nil {
 			return
 		}
 		for _, p := range table.Partitions {
 			version, _ := st.PartitionVersion(p.ID)
-			all = append(all, reader[storedRow]{d.c, table, p, version.Visible, decodeDrawn})
+			all = append(all, reader[R]{d.c, table, p, version.Visible, decode})
 		}
 	})
 	return all, found
@@ -225,13 +227,13 @@ func decodeDrawn(b *block.Block, i int) storedRow {
 	return r
 }
 
-// read returns all rows. It tries again while replicas are repaired or moved, or a partition has just been removed.
-func (d *drawnTable) read() (all []storedRow, err error) {
+// readTable returns all rows. It tries again while replicas are repaired or moved, or a partition has just been removed.
+func readTable[R comparable](d *drawnTable, name string, decode func(*block.Block, int) R, sawCold func([]R)) (all []R, err error) {
 	for end := time.Now().Add(2 * calm); ; time.Sleep(3 * time.Second) {
 		all, err = nil, nil
-		readers, found := d.readers()
+		readers, found := readersOf(d, name, decode)
 		if !found {
-			err = fmt.Errorf("no leader has the table %s", d.name)
+			err = fmt.Errorf("no leader has the table %s", name)
 		}
 		for _, r := range readers {
 			rows := r.rows(func(format string, args ...any) { err = fmt.Errorf(format, args...) }, d.c.problem)
@@ -239,7 +241,7 @@ func (d *drawnTable) read() (all []storedRow, err error) {
 				break
 			}
 			if r.cold() {
-				d.model.sawCold(rows)
+				sawCold(rows)
 			}
 			all = append(all, rows...)
 		}
@@ -251,12 +253,15 @@ func (d *drawnTable) read() (all []storedRow, err error) {
 
 // audit compares the table with its model. All acknowledged rows must be visible.
 func (d *drawnTable) audit(report reporter) {
-	rows, err := d.read()
+	rows, err := readTable(d, d.name, decodeDrawn, d.model.sawCold)
 	if err != nil {
 		report("%v", err)
 		return
 	}
 	wrong, demanded := d.model.check(rows, today())
+	if d.metrics != nil {
+		wrong = append(wrong, d.auditMetrics()...)
+	}
 	for _, w := range wrong[:min(len(wrong), reported)] {
 		report("%s: %s", d.name, w)
 	}
@@ -276,7 +281,7 @@ func (d *drawnTable) checkService() {
 	}
 	expired := func(r reader[storedRow]) bool { return r.partition.Name < d.partition(today()-d.expiresAfter) }
 	d.c.until(2*calm, d.name+" has no expired partition", func() bool {
-		readers, found := d.readers()
+		readers, found := readersOf(d, d.name, decodeDrawn)
 		return found && !slices.ContainsFunc(readers, expired)
 	})
 }

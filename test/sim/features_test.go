@@ -134,6 +134,8 @@ var features = []*feature{
 			retry.Sleep(ctx, upTo(a.rng, 5*time.Second))
 			a.run("RECOVER TABLE $table")
 		}},
+	{name: "remote write", percent: 35, every: 500 * time.Millisecond, define: defineMetrics, act: sendSamples},
+	{name: "erasure of metrics", percent: 70, needs: []string{"remote write"}, every: 12 * time.Second, act: eraseMetrics},
 }
 
 func expiryTrace(rule string) string {

@@ -32,6 +32,10 @@ func (c *cluster) night(span time.Duration) {
 	c.auditDrawn()
 	for _, d := range c.drawn {
 		d.model.endDoubts()
+		if d.metrics != nil {
+			d.metrics.samples.endDoubts()
+			d.metrics.series.endDoubts()
+		}
 	}
 }
 
