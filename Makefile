@@ -198,6 +198,12 @@ iceberg-spec: build
 bench-lakehouse: build
 	cd test/lakehouse && go test -run '^$$' -bench '$(or $(BENCH),.)' -benchtime 1x -timeout 30m . $(if $(PAIRS),-pairs $(PAIRS))
 
+.PHONY: promql
+## promql: Prometheus' own PromQL suite on dorisgo's storage. It also lints test/promql, which would take CI minutes.
+promql: compiler
+	cd test/promql && $(GO_TEST) -count=1 .
+	$(MAKE) lint-promql
+
 .PHONY: engines
 ## engines: other makers' engines, connectors and drivers at pinned versions; needs Java, Maven and Python.
 ## ONLY=spark runs some.
@@ -233,10 +239,10 @@ bench-small: build
 bench-queries: compiler
 	go test ./test/testcluster -run '^$$' -bench '$(or $(BENCH),.)' -benchtime 1x -timeout 0 -scale $(or $(SCALE),1)
 
-lint: export GOLANGCI_LINT_CACHE = $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/dorisgo-lint
+lint lint-promql: export GOLANGCI_LINT_CACHE = $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/dorisgo-lint
 # golangci-lint opens sources by the paths in cgo's cached output, which may be those of another
 # checkout (see VET). So each checkout has a flag that only changes cgo's cache key.
-lint: GOFLAGS += $(foreach package,./query/duck/... ./cmd/dorisgo,-gcflags=$(package)=-D=$(shell pwd | cksum | cut -d' ' -f1))
+lint lint-promql: GOFLAGS += $(foreach package,dorisgo/query/duck/... dorisgo/cmd/dorisgo,-gcflags=$(package)=-D=$(shell pwd | cksum | cut -d' ' -f1))
 ## lint: golangci-lint, ruff and mypy at the versions pinned in tools/lint, shellcheck, javac, and tsc and eslint for the web page.
 lint:
 	./tools/provide golangci-lint
@@ -244,6 +250,11 @@ lint:
 	$(LESS_GC) ./bin/golangci-lint run
 	$(LESS_GC) ./tools/lint/new.sh
 	./tools/lint/js/check.sh
+
+.PHONY: lint-promql
+lint-promql:
+	./tools/provide golangci-lint
+	cd test/promql && $(LESS_GC) ../../bin/golangci-lint run --config ../../.golangci.yml
 
 .PHONY: smalldisk
 ## smalldisk: fills a real file system to the last block; needs root and a loop device.

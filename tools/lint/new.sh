@@ -28,7 +28,8 @@ added() {
 lint_go() {
   local mod dir touched released
   released=$(cat "$(printf '%s\n' test/e2e/testdata/releases/*/commit | sort -V | tail -n 1)")
-  for mod in $(git ls-files '*/go.mod'); do
+  # make promql lints test/promql, whose dependencies are all of the product and several clouds' SDKs.
+  for mod in $(git ls-files '*/go.mod' ':!test/promql'); do
     dir=$(dirname "$mod")
     touched=$(changed d "$released" "$dir/*.go")
     # Loading the dependencies of a module can take minutes, and what the last release had was linted then.
