@@ -17,6 +17,7 @@ import (
 	"dorisgo/internal/route/routetest"
 	"dorisgo/load/record"
 	"dorisgo/load/record/recordtest"
+	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 )
 
@@ -48,6 +49,7 @@ func newServer() *server {
 func (s *server) write(_ context.Context, h *bepb.DirectHead, body io.Reader) (*bepb.DirectReply, error) {
 	text, err := io.ReadAll(body)
 	s.head, s.batch = h, recordtest.New(string(text))
+	s.batch.Find = func(string) *meta.Table { return nil }
 	if err := cmp.Or(s.err, err, ProtocolOf(h).Decode(h, s.batch)); err != nil {
 		return nil, err
 	}
