@@ -213,10 +213,11 @@ func (s *request) truncate(ctx context.Context, st *ddl.TruncateTable) error {
 	_, err = s.inNewEpoch(ctx, t, func(epoch uint64) meta.Command {
 		return &meta.TruncateTable{TableID: t.ID, Epoch: epoch, Partitions: st.Partitions}
 	})
-	if err == nil {
-		s.WarnOfKeptHistory(s.user, t, Named(t, st.Partitions))
+	if err != nil {
+		return err
 	}
-	return err
+	s.WarnOfKeptHistory(s.user, t, Named(t, st.Partitions))
+	return s.ForgetSeries(ctx, s.user, t)
 }
 
 // inNewEpoch has partitions replaced. The new epoch makes BEs seal the groups of before, and the

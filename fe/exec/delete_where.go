@@ -8,7 +8,6 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/fe/change"
 	"dorisgo/fe/dispatch"
-	"dorisgo/load/prometheus"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/query/plan"
@@ -75,9 +74,8 @@ func (up *updater) deleteWhere(ctx context.Context, u *boundUpdate, w *output) e
 
 func (up *updater) sendDelete(ctx context.Context, u *boundUpdate, item *bepb.LoadItem, w *output) error {
 	reply, err := up.loader.send(ctx, u.table, item)
-	if err == nil && u.table.ClaimedBy() == prometheus.SeriesTable {
-		// Backends store the labels of a series once in each epoch, so they must learn that some are gone.
-		_, err = up.srv.Admin.Change(ctx, &meta.RaiseTableEpoch{TableID: u.table.ID})
+	if err == nil {
+		err = up.srv.Admin.ForgetSeries(ctx, up.user, u.table)
 	}
 	if err != nil {
 		return err

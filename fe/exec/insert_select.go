@@ -86,6 +86,9 @@ func (in *inserter) insertOnBackend(ctx context.Context, p *insertPlan, st *stat
 		defer stop()
 	}
 	b, err := in.storeOnBackend(ctx, p, st, tr, zoned.Now)
+	if err == nil && p.header.Overwrite {
+		err = in.srv.Admin.ForgetSeries(ctx, in.user, p.table)
+	}
 	if err != nil {
 		return 0, err
 	}

@@ -244,3 +244,32 @@ func TestErasedSeriesAreStoredAgain(t *testing.T) {
 		}
 	})
 }
+
+// An erasure of series waits for a backend that hears of it late, since that backend still takes the series for stored.
+func TestAnErasureOfSeriesWaitsForBackends(t *testing.T) {
+	simulate(t, defaults, func(c *cluster) {
+		cl, away := c.client(), c.be[0]
+		message, _ := (&prompb.WriteRequest{Timeseries: []prompb.TimeSeries{{
+			Labels: []prompb.Label{{Name: "__name__", Value: "up"}}, Samples: []prompb.Sample{{Timestamp: time.Now().UnixMilli()}},
+		}}}).Marshal()
+		send := func() {
+			if status, text := cl.postSamples(away.addr(beHTTPPort), "d", synced, message); status != http.StatusNoContent {
+				c.t.Fatalf("the write gets %d %s", status, text)
+			}
+		}
+		send()
+		day := time.Now().UTC().Format(time.DateTime)
+		for _, statement := range []string{"TRUNCATE TABLE d.series", "DELETE FROM d.series WHERE name = 'up'", "INSERT OVERWRITE TABLE d.series VALUES ('other', 1, '" + day + "', '{}')"} {
+			send()
+			time.Sleep(10 * time.Second) // the groups end
+			c.isolate(away)
+			time.AfterFunc(3*time.Second, c.mend)
+			cl.mustExec(statement)
+			_, erased := c.table(prometheus.SeriesTable)
+			send()
+			if _, version := c.table(prometheus.SeriesTable); version == erased {
+				c.t.Errorf("the sample has no row of series after %s", statement)
+			}
+		}
+	})
+}
