@@ -20,7 +20,12 @@ func (q *request) evaluate(ctx context.Context, e *engine.Engine, overRange bool
 	if err := q.parse(ctx, e, text, overRange); err != nil {
 		return nil, err
 	}
-	if err := q.reserveSubqueries(q.query.Statement().(*parser.EvalStmt)); err != nil {
+	statement := q.query.Statement().(*parser.EvalStmt)
+	if err := q.reserveSubqueries(statement); err != nil {
+		return nil, err
+	}
+	q.madeBytes = madeLabelBytes(statement.Expr)
+	if err := q.memory.take(q.madeBytes); err != nil { // vector() makes a series without a selector
 		return nil, err
 	}
 	q.describe(text)

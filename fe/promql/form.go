@@ -26,6 +26,8 @@ type form struct {
 	url.Values
 	// err is about the first wrong parameter.
 	err error
+	// patterns is the length of the regular expressions that checkLength has seen.
+	patterns int
 }
 
 func readForm(w http.ResponseWriter, r *http.Request) form {
@@ -100,17 +102,20 @@ func (f *form) limit() int {
 	return int(n)
 }
 
-// checkLength refuses a text of more than maxTokens.
+// checkLength refuses a text of more than maxTokens, and regular expressions that would take too much memory to compile.
 func (f *form) checkLength(name, text string) {
-	if len(text) < maxTokens {
-		return
-	}
 	lexer := parser.Lex(text)
 	for range maxTokens {
 		var item parser.Item
 		lexer.NextItem(&item)
-		if item.Typ == parser.EOF || item.Typ == parser.ERROR {
+		if item.Typ == parser.EOF || item.Typ == parser.ERROR || f.err != nil {
 			return
+		}
+		if item.Typ == parser.STRING {
+			f.patterns += patternLength(item.Val)
+		}
+		if f.patterns > maxFormBytes {
+			f.refuse(name, fmt.Sprintf("its regular expressions have more than %d characters, with every repetition spelled out", maxFormBytes))
 		}
 	}
 	f.refuse(name, fmt.Sprintf("it has more than %d names, values and operators", maxTokens))

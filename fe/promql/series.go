@@ -85,7 +85,7 @@ func (q *querier) findSeries(matchers []*labels.Matcher, limit int) (found []*se
 				s.days = period{min(s.days.start, days.start), max(s.days.end, days.end)}
 			case slices.ContainsFunc(matchers, func(m *labels.Matcher) bool { return !m.Matches(parsed.Get(m.Name)) }):
 			default:
-				if err := q.memory.take(seriesBytes + 2*int(parsed.ByteSize())); err != nil {
+				if err := q.memory.take(seriesBytes + 2*int(parsed.ByteSize()) + scaleToLabels(q.madeBytes, parsed)); err != nil {
 					return err
 				}
 				s = &series{id: id, labels: parsed.Copy(), days: days}

@@ -37,6 +37,8 @@ type Storage struct {
 	memory  memory
 	// comment is a part of each statement.
 	comment string
+	// madeBytes is the query's madeLabelBytes.
+	madeBytes int
 	// batch has the samples that were fetched last.
 	batch *batch
 	// hasRead says that a statement has succeeded, and missing that one has found no table.

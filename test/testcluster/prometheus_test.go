@@ -181,6 +181,7 @@ func promParameters(m metrics) {
 		"parse error": {"query", "sum("}, "more than 10000": {"query", strings.Repeat("(", 50_000)}, "cannot read": {"query", strings.Repeat("a", 2<<20)},
 		"is missing": {"start", ""}, "RFC 3339": {"start", "NaN"}, "before the start": {"end", "-1"}, "longer step": {"end", "1e30"},
 		"positive duration": {"step", "0"}, "whole number": {"limit", "-1"},
+		"regular expressions": {"query", "m{" + strings.Repeat(`a=~"(abcdefghij){1000}",`, 110) + "}"},
 	} {
 		m.ask(400, want, "query_range", append(pairs, "query", "1", "start", "0", "end", "1", "step", "1")...)
 	}
@@ -255,6 +256,7 @@ func promErasures(m metrics, dir string) {
 		"DELETE FROM series WHERE name = 'm'",
 		"INSERT OVERWRITE TABLE series SELECT * FROM series WHERE name <> 'm'",
 		"ALTER TABLE series DROP PARTITION " + day,
+		"ALTER TABLE series RENAME aside\nDELETE FROM aside WHERE name = 'm'\nALTER TABLE aside RENAME series",
 		"ALTER TABLE series RENAME earlier",
 		"DROP TABLE series\nRESTORE SNAPSHOT prom_erasures.s FROM r ON (series)",
 		"DROP DATABASE prom_erasures\nCREATE DATABASE prom_erasures",
@@ -289,6 +291,14 @@ func promBatches(m metrics, memory *atomic.Int64) {
 	m.is(`sum(sum_over_time({__name__=~"a|b"}[3h]))`, 500*780)
 	m.is(`sum(sum_over_time({n=~"1."}[10m]))`, 500*145)
 	m.ask(422, "select fewer series", "query", "query", "a[10m]")
+	m.is(`count(label_join(label_replace(a, "x", "$1-$2", "n", "(.)(.*)"), "y", ":", "n", "x"))`, 20)
+	for _, query := range []string{
+		`label_replace(a, "x", "` + strings.Repeat("x", 10_000) + `", "", "")`,
+		strings.Repeat("label_replace(", 9) + "vector(1)" + strings.Repeat(`, "x", "x$1$1$1$1$1", "x", "(.*)")`, 9),
+		strings.Repeat("label_join(", 9) + "vector(1)" + strings.Repeat(`, ("x"), "-", "x", "x", "x", "x")`, 9),
+	} {
+		m.ask(422, "mysql_statement_mem_limit", "query", "query", "count("+query+")")
+	}
 }
 
 func TestPromQLOnColdPartitions(t *testing.T) {
