@@ -15,6 +15,9 @@ import (
 	"dorisgo/sql/partition"
 )
 
+// remoteWriteLevel is the feature level from which every frontend knows the tables' layout, and tells the backends of erased series.
+const remoteWriteLevel = 6
+
 // seriesWrite is the part of a remote write that stores the labels of new series. It belongs to one goroutine.
 type seriesWrite struct {
 	known *knownSeries
@@ -27,15 +30,20 @@ type seriesWrite struct {
 }
 
 // beginSeries returns nil for a request of another protocol.
-func (s *Service) beginSeries(h *bepb.DirectHead) (*seriesWrite, error) {
+func (s *Service) beginSeries(ctx context.Context, h *bepb.DirectHead) (*seriesWrite, error) {
 	if h.Protocol != prometheus.Protocol {
 		return nil, nil
 	}
-	// Below this level, a backend may learn of a TRUNCATE only after its client, and a leader may not know the tables' layout.
-	if s.writer.Sink.FeatureLevel() < meta.CatalogLeaseLevel {
-		return nil, doriserr.New(doriserr.NotAdmitted, "remote write needs feature level %d: finish the cluster's upgrade", meta.CatalogLeaseLevel)
+	if s.writer.Sink.FeatureLevel() < remoteWriteLevel {
+		return nil, doriserr.New(doriserr.NotAdmitted, "remote write needs feature level %d: finish the cluster's upgrade", remoteWriteLevel)
 	}
-	return &seriesWrite{known: &s.series, table: s.writer.Tables.Find(h.Db, prometheus.SeriesTable), began: time.Now()}, nil
+	tables := s.writer.Tables
+	if tables.Find(h.Db, prometheus.SamplesTable) == nil || tables.Find(h.Db, prometheus.SeriesTable) == nil {
+		if err := tables.CatchUp(ctx); err != nil { // the decoder must check a table that a user has just created
+			return nil, err
+		}
+	}
+	return &seriesWrite{known: &s.series, table: tables.Find(h.Db, prometheus.SeriesTable), began: time.Now()}, nil
 }
 
 // scope returns the scope of a day's rows. Its partition is 0 if the day has none yet.

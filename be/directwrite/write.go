@@ -28,7 +28,7 @@ func (s *Service) Write(ctx context.Context, r *Request) (err error) {
 		return err
 	}
 	db := r.Head.Db
-	series, err := s.beginSeries(r.Head)
+	series, err := s.beginSeries(ctx, r.Head)
 	if err != nil {
 		return err
 	}

@@ -14,5 +14,7 @@ func (s *Server) ForgetSeries(ctx context.Context, user *access.User, t *meta.Ta
 	if t.Claim.Sent != prometheus.SeriesTable { // not ClaimedBy, since a renamed table may get its name back
 		return nil
 	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), ChangeTimeout)
+	defer cancel()
 	return (&request{s, user}).changeForLoads(ctx, &meta.RaiseTableEpoch{TableID: t.ID})
 }

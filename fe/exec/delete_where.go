@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -74,9 +75,7 @@ func (up *updater) deleteWhere(ctx context.Context, u *boundUpdate, w *output) e
 
 func (up *updater) sendDelete(ctx context.Context, u *boundUpdate, item *bepb.LoadItem, w *output) error {
 	reply, err := up.loader.send(ctx, u.table, item)
-	if err == nil {
-		err = up.srv.Admin.ForgetSeries(ctx, up.user, u.table)
-	}
+	err = cmp.Or(err, up.srv.Admin.ForgetSeries(ctx, up.user, u.table)) // a DELETE that was killed may have been committed
 	if err != nil {
 		return err
 	}

@@ -1,7 +1,6 @@
 package promql
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -194,8 +193,13 @@ func (q *request) warnOfTables() {
 		q.infos = append(q.infos, fmt.Sprintf("the database %s has no tables of metrics yet", q.db))
 	}
 	samples, series := q.find(q.db, prometheus.SamplesTable), q.find(q.db, prometheus.SeriesTable)
-	ttl := func(t *meta.Table) time.Duration { return cmp.Or(prop.TTLDuration(t.Props.Dynamic.TTL), math.MaxInt64) }
-	if q.hasRead && samples != nil && series != nil && ttl(series) < ttl(samples) {
-		q.warnings = append(q.warnings, fmt.Sprintf("samples older than %s lose their labels: give the table %s.series the same ttl as the table samples", series.Props.Dynamic.TTL, q.db))
+	if q.hasRead && samples != nil && series != nil && mayExpireFirst(&series.Props.Dynamic, &samples.Props.Dynamic) {
+		q.warnings = append(q.warnings, fmt.Sprintf("old samples may lose their labels: have the table %s.series keep its partitions at least as long as the table samples", q.db))
 	}
+}
+
+// mayExpireFirst reports whether the retention of a may drop a day that b keeps.
+func mayExpireFirst(a, b *meta.Dynamic) bool {
+	shorter := func(x, y int64) bool { return x > 0 && (y <= 0 || x < y) } // 0 is no limit
+	return a.RetentionBytes > 0 || shorter(int64(a.RetentionCount), int64(b.RetentionCount)) || shorter(int64(prop.TTLDuration(a.TTL)), int64(prop.TTLDuration(b.TTL)))
 }

@@ -29,8 +29,10 @@ func (q *request) evaluate(ctx context.Context, e *engine.Engine, overRange bool
 		return nil, err
 	}
 	q.describe(text)
+	ctx, stop := q.memory.watchHeap(ctx)
 	result := q.query.Exec(ctx)
-	if errors.As(result.Err, new(engine.ErrTooManySamples)) {
+	outgrown := stop()
+	if outgrown || errors.As(result.Err, new(engine.ErrTooManySamples)) {
 		return nil, q.memory.tooLarge()
 	}
 	q.warnings, q.infos = result.Warnings.AsStrings(text, maxWarnings, maxWarnings)
@@ -47,6 +49,9 @@ func (q *request) evaluate(ctx context.Context, e *engine.Engine, overRange bool
 func (q *request) parse(ctx context.Context, e *engine.Engine, text string, overRange bool) error {
 	f := &q.form
 	f.checkLength("query", text)
+	if f.Get("lookback_delta") == "0" { // which stands for the default
+		f.Del("lookback_delta")
+	}
 	options := engine.NewPrometheusQueryOpts(false, f.duration("lookback_delta", lookback), nil)
 	start := f.time("time", time.Now())
 	end, step := start, time.Duration(0)

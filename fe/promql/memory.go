@@ -1,9 +1,14 @@
 package promql
 
 import (
+	"context"
 	"fmt"
+	"runtime/metrics"
+	"sync"
+	"time"
 
 	"dorisgo/fe/mysql"
+	"dorisgo/internal/retry"
 )
 
 // About what a request and the engine need, in bytes. A point is a series' value at one step.
@@ -41,4 +46,38 @@ func (m *memory) give(n int) {
 
 func (m *memory) tooLarge() error {
 	return fmt.Errorf("the query needs more than %d MiB of memory, which is half of mysql_statement_mem_limit: select fewer series, or use a shorter range or a longer step", m.limit()>>20)
+}
+
+const (
+	watchEvery = 10 * time.Millisecond
+	// minGrowth keeps the process' other work from ending a query under a small budget.
+	minGrowth = 256 << 20
+)
+
+// watchHeap returns a context that ends if the live heap grows by the whole budget. The estimates cannot foresee that the
+// engine makes room for all steps in each series of count_values, or of an operator. stop reports whether the heap has grown so.
+func (m *memory) watchHeap(ctx context.Context) (_ context.Context, stop func() (outgrown bool)) {
+	ctx, cancel := context.WithCancel(ctx)
+	var watcher sync.WaitGroup
+	outgrown := false
+	watcher.Go(func() {
+		defer cancel()
+		var most uint64
+		for range retry.Every(ctx, watchEvery) {
+			heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}, {Name: "/gc/heap/live:bytes"}}
+			metrics.Read(heap)
+			if most == 0 {
+				most = heap[0].Value.Uint64() + uint64(max(m.budget.Limit(), minGrowth))
+			}
+			if heap[1].Value.Uint64() > most {
+				outgrown = true
+				return
+			}
+		}
+	})
+	return ctx, func() bool {
+		cancel()
+		watcher.Wait()
+		return outgrown
+	}
 }

@@ -4,8 +4,6 @@ package lint
 var directMutations = []mutation{
 	{"first-claim-wins: on a table", "meta/command_claim.go", `owner != "" && owner != c.Sent`, `false`, "meta", "TestFirstClaimWins"},
 	{"first-claim-wins: a tag's is not a field's", "load/record/bind.go", ` && claims[j].Tag == (c.Role == Tag)`, ``, "load/record", "TestMappedNames"},
-	{"labels-before-samples: a DELETE is noticed", "be/directwrite/series.go", `day: day, epoch: t.Epoch`, `day: day`, "test/testcluster", "TestPrometheus"},
-	{"labels-before-samples: a new table is noticed", "be/directwrite/series.go", `w.last.partition = p.ID`, `w.last.partition = 1`, "test/testcluster", "TestPrometheus"},
 	{"labels-before-samples: bad labels make bad samples", "be/directwrite/series.go", `prometheus.RejectOrphans(b)`, ``, "test/testcluster", "TestPrometheus"},
 	{"table-leases: a change of documents sees those before it", "be/directwrite/change.go", `c.own[key]; ok`, `c.own[key]; ok && false`, "test/testcluster", "TestDocumentsAndKeys"},
 	{"table-leases: rows that do not fit their key meet the stored ones", "be/directwrite/change.go", `return c.existing[key]`, `return write.KeyedRow{}`, "test/testcluster", "TestGuardedKeys"},

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -21,6 +22,7 @@ import (
 	"dorisgo/be"
 	"dorisgo/fe"
 	fehttp "dorisgo/fe/http"
+	"dorisgo/test/effort"
 )
 
 // metrics is a client of the Prometheus API of one database. Its times are seconds after midnight.
@@ -216,7 +218,11 @@ func promRefusals(m metrics) {
 	m.write(400, "older than the table's ttl", m.series("m", map[int64]float64{-9 * 86400: 1, 1: 1}))
 	m.is("count_over_time(m[1y])", 2)
 	m.exec("ALTER TABLE samples SET ('ttl' = '20d')")
-	m.ask(200, "samples older than 10d lose their labels", "query", "query", "m")
+	m.ask(200, "may lose their labels", "query", "query", "m")
+	m.exec("ALTER TABLE series SET ('ttl' = 'forever')")
+	m.ask(200, `"1"]}]}}`, "query", "query", "m", "lookback_delta", "0")
+	m.exec("ALTER TABLE series SET ('partition.retention_count' = '30')")
+	m.ask(200, "may lose their labels", "query", "query", "m")
 	m.fill(m.db)
 	m.write(503, overQuota, m.series("later", map[int64]float64{0: 3}))
 	m.exec("ALTER DATABASE prom_refusals SET DATA QUOTA 1G")
@@ -299,6 +305,16 @@ func promBatches(m metrics, memory *atomic.Int64) {
 	} {
 		m.ask(422, "mysql_statement_mem_limit", "query", "query", "count("+query+")")
 	}
+}
+
+// TestPromQLWatchesTheHeap runs alone, since all tests share the heap. Without the watch, its query takes over a gigabyte.
+func TestPromQLWatchesTheHeap(t *testing.T) {
+	effort.Needs(t, effort.Full)
+	o := directOptions(1, 1)
+	o.TuneFrontend = func(c *fe.Config) { c.Protocol.StatementMem = func() int64 { return 64 << 20 } }
+	runtime.GC()
+	const values = `count(count_values("v", vector(time()) or label_replace(vector(-time()), "a", "b", "", "")))`
+	newMetrics(t, startWith(t, o), "d").ask(422, "mysql_statement_mem_limit", "query_range", "query", values, "start", "1", "end", "11000", "step", "1")
 }
 
 func TestPromQLOnColdPartitions(t *testing.T) {
