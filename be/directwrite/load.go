@@ -11,6 +11,7 @@ import (
 	"dorisgo/be/write"
 	"dorisgo/doriserr"
 	"dorisgo/internal/audit"
+	"dorisgo/load/prometheus"
 	"dorisgo/load/record"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
@@ -67,10 +68,15 @@ func (p *tablePart) storeRows(ctx context.Context) {
 	}
 }
 
+// isUrgent reports whether a sync load should not wait for the table's interval. Shippers give up before the default interval
+// ends, and send their rows again. The interval of Prometheus' tables is meant for async loads.
+func (p *tablePart) isUrgent() bool {
+	return p.head.Protocol == prometheus.Protocol || p.plan != nil && p.plan.Table.Props.GroupCommitIntervalMs == meta.DefaultIntervalMs
+}
+
 // open opens a load of the part. The load never fails for its bad rows, since the protocol's answer reports them.
-// The load is urgent, because shippers give up before a table's default interval ends, and send their rows again.
 func (p *tablePart) open(mode meta.CommitMode) (*partSource, error) {
-	d := &partSource{fieldFiller: fieldFiller{tablePart: p}, options: ingest.Options{Mode: mode.String(), Ratio: 1, RatioSet: true, Urgent: true, SkipEmpty: true}}
+	d := &partSource{fieldFiller: fieldFiller{tablePart: p}, options: ingest.Options{Mode: mode.String(), Ratio: 1, RatioSet: true, Urgent: p.isUrgent(), SkipEmpty: true}}
 	p.s.pipeline.Open(&d.load, ingest.Request{
 		DB: p.head.Db, Table: p.table.Name, User: ingest.User{Name: p.head.User}, ClientAddr: p.head.Client,
 		Protocol:   ingest.Protocol{Module: audit.StreamLoad, Via: p.head.Protocol},

@@ -130,7 +130,7 @@ type Options struct {
 	// Token identifies repeats of the load. In a load without one, BadRowsToken identifies repeats of its bad rows.
 	Token        write.Token
 	BadRowsToken txn.Token
-	// Urgent asks that a sync load's group be sealed early. It is ignored if the table sets an interval of its own.
+	// Urgent asks that a sync load's group be sealed early.
 	Urgent bool
 	// SkipEmpty lets a group load without good rows succeed at once. Otherwise that load commits an empty transaction.
 	SkipEmpty bool

@@ -27,8 +27,11 @@ const (
 	byKey = `UNIQUE KEY(%s)%s DISTRIBUTED BY HASH(%s)`
 )
 
+// hashedInterval is the group commit interval of a table in which each commit writes to every bucket, in milliseconds.
+const hashedInterval = "1000"
+
 const newTable = `CREATE TABLE IF NOT EXISTS %s.%s (%s) %s BUCKETS AUTO ` +
-	`PROPERTIES ('group_commit_mode' = 'async_mode', 'group_commit_interval_ms' = 'auto', 'bad_rows_table' = 'true', 'estimate_partition_size' = '1G'%s)`
+	`PROPERTIES ('group_commit_mode' = 'async_mode', 'group_commit_interval_ms' = '%s', 'bad_rows_table' = 'true', 'estimate_partition_size' = '1G'%s)`
 
 // quoted, comment and seriesKey are the only ways by which a sender's text gets into a statement.
 func quoted(name string) string { return string(token.AppendName(nil, name)) }
@@ -91,12 +94,14 @@ func createTable(r *fepb.EnsureTableRequest, db *meta.Database, level uint32) st
 		properties += ", 'storage_policy' = '" + db.StoragePolicy + "'"
 	}
 	layout := fmt.Sprintf(model, strings.Join(key, ", "), comment(r.Table, r.Sent), by)
+	interval := "auto"
 	if r.Hashed != "" {
+		interval = hashedInterval
 		layout += "HASH(" + quoted(r.Hashed) + ")"
 	} else if r.Time != "" {
 		layout += "RANDOM"
 	}
-	return fmt.Sprintf(newTable, quoted(r.Db), quoted(r.Table), definition, layout, properties)
+	return fmt.Sprintf(newTable, quoted(r.Db), quoted(r.Table), definition, layout, interval, properties)
 }
 
 func addColumns(r *fepb.EnsureTableRequest, model meta.KeysType, columns []*fepb.WantedColumn) string {

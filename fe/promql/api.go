@@ -5,11 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math"
 	"net/http"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/prometheus/common/model"
@@ -43,10 +41,7 @@ type API struct {
 	Find   FindTable
 	Logger *slog.Logger
 
-	mu sync.Mutex
-	// engine allows a query maxPoints.
-	engine    *engine.Engine
-	maxPoints int
+	engines engines
 }
 
 // request has the state of one request.
@@ -97,7 +92,7 @@ func (a *API) Serve(w http.ResponseWriter, r *http.Request, open func() (*mysql.
 func (a *API) answer(ctx context.Context, q *request, path string) (any, error) {
 	switch path {
 	case "query", "query_range":
-		return q.evaluate(ctx, a.engineFor(q.memory.limit()/pointBytes), path == "query_range")
+		return q.evaluate(ctx, a.engines.get(q.memory.limit()/pointBytes, a.Logger), path == "query_range")
 	case "series":
 		return q.listSeries()
 	case "labels":
@@ -123,22 +118,6 @@ func (a *API) answer(ctx context.Context, q *request, path string) (any, error) 
 		values, _, err := in.LabelValues(ctx, model.UnescapeName(label, model.ValueEncodingEscaping), nil, matchers...)
 		return values, err
 	})
-}
-
-// engineFor replaces the engine when the limit has changed, since the limit of an engine is fixed.
-func (a *API) engineFor(maxPoints int) *engine.Engine {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.maxPoints != maxPoints {
-		a.maxPoints = maxPoints
-		a.engine = engine.NewEngine(engine.EngineOpts{
-			Logger: a.Logger, Parser: promQL, MaxSamples: maxPoints, LookbackDelta: lookback, EnableAtModifier: true, EnableNegativeOffset: true,
-			NoStepSubqueryIntervalFn: func(int64) int64 { return subqueryStep.Milliseconds() },
-			Timeout:                  math.MaxInt64, // each request has its own
-			EnableQueryCost:          true,          // or else neither KILL nor a timeout interrupts the work on one series, which may take hours
-		})
-	}
-	return a.engine
 }
 
 // listSeries answers the path series.

@@ -15,7 +15,7 @@ import (
 const maxTokens = 10_000
 
 // evaluate answers the paths query and query_range.
-func (q *request) evaluate(ctx context.Context, e *engine.Engine, overRange bool) (parser.Value, error) {
+func (q *request) evaluate(ctx context.Context, e enginePair, overRange bool) (parser.Value, error) {
 	text, limit := q.form.Get("query"), q.form.limit()
 	if err := q.parse(ctx, e, text, overRange); err != nil {
 		return nil, err
@@ -46,7 +46,7 @@ func (q *request) evaluate(ctx context.Context, e *engine.Engine, overRange bool
 }
 
 // parse sets q.query.
-func (q *request) parse(ctx context.Context, e *engine.Engine, text string, overRange bool) error {
+func (q *request) parse(ctx context.Context, e enginePair, text string, overRange bool) error {
 	f := &q.form
 	f.checkLength("query", text)
 	if f.Get("lookback_delta") == "0" { // which stands for the default
@@ -62,19 +62,23 @@ func (q *request) parse(ctx context.Context, e *engine.Engine, text string, over
 		switch {
 		case end.Before(start):
 			f.refuse("end", "it is before the start")
-		case end.Sub(start)/step > maxSteps:
+		case (end.UnixMilli()-start.UnixMilli())/step.Milliseconds() > maxSteps:
 			f.refuse("step", fmt.Sprintf("a series may have at most %d points, so use a longer step", maxSteps))
 		}
 	}
 	if f.err != nil {
 		return f.err
 	}
-	var query engine.Query
-	var err error
-	if overRange {
-		query, err = e.NewRangeQuery(ctx, q.Storage, options, text, start, end, step)
-	} else {
-		query, err = e.NewInstantQuery(ctx, q.Storage, options, text, start)
+	newQuery := func(e *engine.Engine) (engine.Query, error) {
+		if overRange {
+			return e.NewRangeQuery(ctx, q.Storage, options, text, start, end, step)
+		}
+		return e.NewInstantQuery(ctx, q.Storage, options, text, start)
+	}
+	query, err := newQuery(e.fast)
+	if err == nil && needsCare(query.Statement().(*parser.EvalStmt)) {
+		query.Close()
+		query, err = newQuery(e.careful)
 	}
 	if err != nil {
 		f.refuse("query", err.Error())
