@@ -58,6 +58,8 @@ const (
 	convertCost = 8
 	// sampleUnits is how many units are tried for an estimate.
 	sampleUnits = 3
+	// A scan of at most lookupUnits is likely to be repeated on the same ones.
+	lookupUnits = 8
 )
 
 // Query is what Divide needs to know of the statement that reads a scan.
@@ -108,6 +110,9 @@ func (s *Scan) Divide(ctx context.Context, q Query) (d Division, _ error) {
 		case u == units[0]:
 			d.Files = append(d.Files, File{u.Rowset(), units})
 		}
+	}
+	if len(s.Units) <= lookupUnits {
+		s.left = len(s.Units)
 	}
 	s.cachesSets = d.SetBytes <= s.cache.limit()/cacheShare
 	return d, nil

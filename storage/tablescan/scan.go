@@ -86,7 +86,7 @@ type Scan struct {
 	// hasSets says that a column is a BITMAP or an HLL. Those take longer to decompress than to unite, so
 	// Divide sets cachesSets if the cache has room for them.
 	hasSets, cachesSets bool
-	// left counts the units that the last Narrow has left.
+	// left counts the units that the last Narrow has left, or those of a scan that has few anyway.
 	left int
 	// layouts has one for each list of columns that the rowsets were written with.
 	layouts []*layout
