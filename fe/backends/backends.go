@@ -72,8 +72,9 @@ func (b *Backends) OpenObject(ctx context.Context, be *meta.Backend, p s3serve.P
 
 // Dial returns a BE's plain client, whose errors need doriserr.FromStatus.
 func (b *Backends) Dial(be *meta.Backend) (bepb.BackendClient, error) {
-	if last, ok := b.bootEpochs.Swap(be.ID, be.BootEpoch); ok && last.(uint64) < be.BootEpoch {
+	if last, ok := b.bootEpochs.Load(be.ID); !ok || last.(uint64) < be.BootEpoch { // a ping may have failed before the first call
 		b.pool.Restarted(node(be))
+		b.bootEpochs.Store(be.ID, be.BootEpoch) // only now, or a concurrent call would get the failed connection
 	}
 	return b.pool.Backend(node(be))
 }

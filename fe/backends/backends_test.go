@@ -131,3 +131,25 @@ func TestARestartedBackendIsDialledAtOnce(t *testing.T) {
 		}
 	})
 }
+
+// Pings bypass Dial, so one may have begun the pause between dials before Dial has seen any boot epoch.
+func TestTheFirstCallAfterAFailedPing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		self, pipes := being("other"), &peer.Pipes{}
+		srv := peer.NewServer(self)
+		bepb.RegisterBackendServer(srv, bepb.UnimplementedBackendServer{})
+		go srv.Serve(pipes.Listen("be:9060"))
+		defer srv.Stop()
+		pool := peer.NewPool(being("fe"), pipes)
+		defer pool.Close()
+		be := &meta.Backend{ID: 1, UUID: "be", Host: "be", RPCPort: 9060, BootEpoch: 2}
+		if _, err := pool.Ping(t.Context(), node(be)); err == nil || !strings.Contains(err.Error(), "node other is there") {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		self.Become(func() peer.Identity { return peer.Identity{UUID: "be", Cluster: "c", MetaEpoch: 1} })
+		if _, err := New(pool).CloneTablet(t.Context(), be, &bepb.CloneTabletRequest{}); err == nil || !strings.Contains(err.Error(), "not implemented") {
+			t.Errorf("the call has not reached the backend: %v", err)
+		}
+	})
+}
