@@ -38,7 +38,7 @@ api=http://127.0.0.1:$(port fe_http)/prometheus/metrics/api/v1
 
 sql -e "CREATE DATABASE metrics PROPERTIES ('ttl' = '400d');
   CREATE USER prometheus IDENTIFIED BY 'secret'; GRANT LOAD_PRIV, CREATE_PRIV ON metrics.* TO prometheus;
-  CREATE USER grafana IDENTIFIED BY 'secret'; GRANT SELECT_PRIV ON metrics.* TO grafana" >/dev/null
+  CREATE USER dashboards IDENTIFIED BY 'secret'; GRANT SELECT_PRIV ON metrics.* TO dashboards" >/dev/null
 
 cat >"$dir/prometheus.yml" <<END
 global: {scrape_interval: 5s}
@@ -55,7 +55,7 @@ END
 prometheus --config.file "$dir/prometheus.yml" --storage.tsdb.path "$dir/prometheus" --web.listen-address 127.0.0.1:0 2>"$dir/prometheus.log" &
 pids=($! "${pids[@]}") # Prometheus stops first, so that it can send its last samples
 
-promql() { curl -sS -u grafana:secret "$api/query" --data-urlencode "query=$1"; }
+promql() { curl -sS -u dashboards:secret "$api/query" --data-urlencode "query=$1"; }
 arrived() { [[ $(promql 'count(up == 1) == 2') == *'"value"'* ]]; }
 echo "Waiting for the first samples of both jobs…"
 await "the samples did not arrive" arrived

@@ -191,7 +191,7 @@ func TestBesidePrometheus(t *testing.T) {
 	sender.exe = flag.Arg(0)
 	sender.launch()
 
-	source := dataSource(fmt.Sprintf("http://grafana:secret@127.0.0.1:%d/prometheus/", front.http))
+	source := dataSource(fmt.Sprintf("http://dashboards:secret@127.0.0.1:%d/prometheus/", front.http))
 	v1, v2 := source+"v1", source+"v2"
 	v1.awaitScrape(t, "at first")
 	v2.awaitScrape(t, "at first")
