@@ -15,7 +15,7 @@ import (
 	"dorisgo/sql/partition"
 )
 
-// remoteWriteLevel is the feature level from which every frontend knows the tables' layout, and tells the backends of erased series.
+// remoteWriteLevel is the feature level from which every frontend knows the tables' layout, and notifies the backends when series are erased.
 const remoteWriteLevel = 6
 
 // seriesWrite is the part of a remote write that stores the labels of new series. It belongs to one goroutine.

@@ -179,6 +179,6 @@ func (q *request) warnOfTables() {
 
 // mayExpireFirst reports whether the retention of a may drop a day that b keeps.
 func mayExpireFirst(a, b *meta.Dynamic) bool {
-	shorter := func(x, y int64) bool { return x > 0 && (y <= 0 || x < y) } // 0 is no limit
+	shorter := func(x, y int64) bool { return x > 0 && (y <= 0 || x < y) } // 0 means unlimited
 	return a.RetentionBytes > 0 || shorter(int64(a.RetentionCount), int64(b.RetentionCount)) || shorter(int64(prop.TTLDuration(a.TTL)), int64(prop.TTLDuration(b.TTL)))
 }

@@ -131,7 +131,7 @@ func (d *decoder) readSeries(message []byte) error {
 	return nil
 }
 
-// readLabels returns the message from its first field that is no label.
+// readLabels returns the rest of the message, starting at the first field other than a label.
 func (d *decoder) readLabels(message []byte) (samples []byte, err error) {
 	d.labels.reset()
 	series := fields{rest: message}

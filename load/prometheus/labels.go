@@ -56,7 +56,7 @@ func (s *labelSet) id() uint64 {
 	return xxh3.Hash(b)
 }
 
-// fault says why the sorted labels are no valid series, or returns "".
+// fault says why the sorted labels do not form a valid series, or returns "".
 func (s *labelSet) fault() string {
 	switch {
 	case s.size > maxLabelBytes:

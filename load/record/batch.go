@@ -68,7 +68,7 @@ type Batch struct {
 	// Find, unless it is nil, gives a decoder the stored table of a name, or nil. Stored, likewise, gives all tables of the database.
 	Find   func(table string) *meta.Table
 	Stored func() []*meta.Table
-	// KnowsSeries tells the decoder of a remote write whether the labels of a series are stored for a day.
+	// KnowsSeries reports whether a series' labels are already stored for a day. It is set only for remote writes.
 	KnowsSeries func(id uint64, day int64) bool
 
 	texts  block.Cells

@@ -24,8 +24,8 @@ import (
 )
 
 const (
-	// A request has liveSeries series, of which one is replaced after each churnTime. A backend that wrongly takes a series
-	// for stored has little time to cover that up, as it would after a restart.
+	// A request has liveSeries series, of which one is replaced after each churnTime. A backend that wrongly assumes that a series
+	// is stored has little time to cover that up, as it would after a restart.
 	liveSeries = 4
 	churnTime  = 3 * time.Second
 	// metricsTTL is in days.
@@ -108,7 +108,7 @@ func sendSamples(ctx context.Context, a actor) {
 	m.writes = append(m.writes, w)
 }
 
-// postSamples returns the status 0 if there is no answer.
+// postSamples returns status 0 if the request gets no response.
 func (cl *client) postSamples(addr, db string, how mode, message []byte) (status int, text string) {
 	ctx, cancel := context.WithTimeout(cl.c.users.ctx, cl.maxWait)
 	defer cancel()
@@ -245,7 +245,7 @@ func TestErasedSeriesAreStoredAgain(t *testing.T) {
 	})
 }
 
-// An erasure of series waits for a backend that hears of it late, since that backend still takes the series for stored.
+// An erasure of series waits for a backend with a stale catalog, which still assumes that the series are stored.
 func TestAnErasureOfSeriesWaitsForBackends(t *testing.T) {
 	simulate(t, defaults, func(c *cluster) {
 		cl, away := c.client(), c.be[0]
