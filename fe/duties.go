@@ -5,6 +5,7 @@ import (
 	"runtime/pprof"
 	"sync"
 
+	"dorisgo/fe/admin"
 	"dorisgo/fe/locks"
 	"dorisgo/fe/tabletsched"
 	"dorisgo/meta"
@@ -40,6 +41,7 @@ func (n *Node) duties() []duty {
 		{"backups", n.Admin.Backups.Lead},
 		{"routine loads", n.Admin.Routines.Lead},
 		{"named locks", func(ctx context.Context, _ uint64) { locks.Expire(ctx, n.Raft, n.log) }},
+		{"erased series", func(ctx context.Context, _ uint64) { admin.WatchSeries(ctx, n.Raft) }},
 		{"metadata comparison", n.comparer().Lead},
 		{"feature level", levels.Lead},
 	}

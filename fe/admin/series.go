@@ -2,19 +2,68 @@ package admin
 
 import (
 	"context"
+	"slices"
+	"time"
 
 	"dorisgo/fe/access"
+	"dorisgo/fe/upkeep"
+	"dorisgo/internal/retry"
 	"dorisgo/load/prometheus"
 	"dorisgo/meta"
+	"dorisgo/meta/txn"
 )
 
 // ForgetSeries follows a statement that has erased rows of a table. Backends store the labels of a Prometheus series
 // once in each epoch, so a table of those gets a new epoch, and the statement waits until the backends know.
 func (s *Server) ForgetSeries(ctx context.Context, user *access.User, t *meta.Table) error {
-	if t.Claim.Sent != prometheus.SeriesTable { // not ClaimedBy, since a renamed table may get its name back
+	if !holdsSeries(t) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), ChangeTimeout)
 	defer cancel()
 	return (&request{s, user}).changeForLoads(ctx, &meta.RaiseTableEpoch{TableID: t.ID})
+}
+
+// holdsSeries does not use ClaimedBy, since a renamed table may get its name back.
+func holdsSeries(t *meta.Table) bool { return t.Claim.Sent == prometheus.SeriesTable }
+
+// seriesRound is short, because a busy database soon forgets its finished transactions.
+const seriesRound = 2 * time.Second
+
+// WatchSeries is a duty of the leader. It raises the epoch of a table of series after each statement that has written to
+// the table, because the frontend of a DELETE may die before ForgetSeries. A needless epoch costs one row for each series.
+func WatchSeries(ctx context.Context, node upkeep.Node) {
+	handled := map[int64]bool{} // by transaction id
+	for range retry.Every(ctx, seriesRound) {
+		var statements []*txn.Txn
+		node.View(func(st *meta.State) { statements = statementsOnSeries(st) })
+		earlier, raised := handled, map[int64]bool{}
+		handled = map[int64]bool{}
+		for _, t := range statements {
+			if !earlier[t.ID] && !raised[t.TableID] {
+				_, err := node.Propose(ctx, &meta.RaiseTableEpoch{TableID: t.TableID})
+				if err != nil {
+					continue // the next round tries again
+				}
+				raised[t.TableID] = true
+			}
+			handled[t.ID] = true
+		}
+	}
+}
+
+// statementsOnSeries returns the visible transactions of SQL statements on tables of series.
+func statementsOnSeries(st *meta.State) (found []*txn.Txn) {
+	for _, db := range st.Databases() {
+		if !slices.ContainsFunc(st.Tables(db.ID), holdsSeries) {
+			continue
+		}
+		for _, t := range st.Txns(db.ID) {
+			table := st.Table(t.TableID)
+			if t.State == txn.Visible && t.Source == txn.InsertStreaming && t.Group == nil && table != nil && holdsSeries(table) {
+				found = append(found, t)
+			}
+		}
+	}
+	return found
 }

@@ -20,6 +20,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/internal/retry"
 	"dorisgo/load/prometheus"
+	"dorisgo/rpc/peer"
 	"dorisgo/value"
 )
 
@@ -245,18 +246,51 @@ func TestErasedSeriesAreStoredAgain(t *testing.T) {
 	})
 }
 
+// mustSendUp sends a sample of the metric up to a backend.
+func (cl *client) mustSendUp(to *node) {
+	message, _ := (&prompb.WriteRequest{Timeseries: []prompb.TimeSeries{{
+		Labels: []prompb.Label{{Name: "__name__", Value: "up"}}, Samples: []prompb.Sample{{Timestamp: time.Now().UnixMilli()}},
+	}}}).Marshal()
+	if status, text := cl.postSamples(to.addr(beHTTPPort), "d", synced, message); status != http.StatusNoContent {
+		cl.c.t.Fatalf("the write gets %d %s", status, text)
+	}
+}
+
+// The frontend of a DELETE from series dies after the commit, and before it has notified the backends.
+func TestTheLeaderFinishesAnErasureOfSeries(t *testing.T) {
+	simulate(t, defaults, func(c *cluster) {
+		sender := c.client()
+		storesLabels := func() bool {
+			_, before := c.table(prometheus.SeriesTable)
+			sender.mustSendUp(c.be[0])
+			time.Sleep(15 * time.Second)
+			_, after := c.table(prometheus.SeriesTable)
+			return after > before
+		}
+		sender.mustSendUp(c.be[0]) // creates the tables
+		sender.mustSendUp(c.be[0])
+		for _, frontend := range []*node{c.followers()[0], c.leader()} {
+			c.before(1, event{kind: reply, peer: frontend, name: peer.LoadService}, func(*op) { frontend.kill() })
+			if err := c.clientOf(frontend).exec("DELETE FROM d.series WHERE name = 'up'"); err == nil {
+				c.t.Fatal("the DELETE was answered")
+			}
+			time.Sleep(15 * time.Second)
+			if !storesLabels() {
+				c.t.Errorf("the sample has no row of series after %s has died", frontend.name)
+			}
+			if storesLabels() {
+				c.t.Error("the backend keeps forgetting the series")
+			}
+			c.heal()
+		}
+	})
+}
+
 // An erasure of series waits for a backend with a stale catalog, which still assumes that the series are stored.
 func TestAnErasureOfSeriesWaitsForBackends(t *testing.T) {
 	simulate(t, defaults, func(c *cluster) {
 		cl, away := c.client(), c.be[0]
-		message, _ := (&prompb.WriteRequest{Timeseries: []prompb.TimeSeries{{
-			Labels: []prompb.Label{{Name: "__name__", Value: "up"}}, Samples: []prompb.Sample{{Timestamp: time.Now().UnixMilli()}},
-		}}}).Marshal()
-		send := func() {
-			if status, text := cl.postSamples(away.addr(beHTTPPort), "d", synced, message); status != http.StatusNoContent {
-				c.t.Fatalf("the write gets %d %s", status, text)
-			}
-		}
+		send := func() { cl.mustSendUp(away) }
 		send()
 		day := time.Now().UTC().Format(time.DateTime)
 		for _, statement := range []string{"TRUNCATE TABLE d.series", "DELETE FROM d.series WHERE name = 'up'", "INSERT OVERWRITE TABLE d.series VALUES ('other', 1, '" + day + "', '{}')"} {
