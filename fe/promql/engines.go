@@ -40,7 +40,7 @@ func (e *engines) get(maxPoints int, log *slog.Logger) enginePair {
 // needsCare reports whether a single series may take long: in a subquery, or if the windows of all steps add up to over a week.
 func needsCare(statement *parser.EvalStmt) (needs bool) {
 	const week = 7 * 24 * time.Hour
-	steps := statement.End.Sub(statement.Start)/max(statement.Interval, 1) + 1
+	steps := time.Duration(countSteps(statement))
 	parser.Inspect(statement.Expr, func(node parser.Node, _ []parser.Node) error {
 		switch n := node.(type) {
 		case *parser.SubqueryExpr:

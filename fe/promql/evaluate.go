@@ -21,7 +21,7 @@ func (q *request) evaluate(ctx context.Context, e enginePair, overRange bool) (p
 		return nil, err
 	}
 	statement := q.query.Statement().(*parser.EvalStmt)
-	if err := q.reserveSubqueries(statement); err != nil {
+	if err := q.reserveSteps(statement); err != nil {
 		return nil, err
 	}
 	q.madeBytes = madeLabelBytes(statement.Expr)
@@ -88,10 +88,17 @@ func (q *request) parse(ctx context.Context, e enginePair, text string, overRang
 	return nil
 }
 
-// reserveSubqueries takes the memory for one series of each subquery, since a subquery makes points even without samples.
-func (q *request) reserveSubqueries(statement *parser.EvalStmt) error {
-	points := 0.0
+func countSteps(statement *parser.EvalStmt) int {
+	return int(statement.End.Sub(statement.Start)/max(statement.Interval, 1) + 1)
+}
+
+// reserveSteps sets q.room. It takes the memory for one series of each subquery, since a subquery makes points even without samples.
+func (q *request) reserveSteps(statement *parser.EvalStmt) error {
+	points, countsValues := 0.0, false
 	parser.Inspect(statement.Expr, func(node parser.Node, path []parser.Node) error {
+		if aggregate, ok := node.(*parser.AggregateExpr); ok && aggregate.Op == parser.COUNT_VALUES {
+			countsValues = true
+		}
 		if sub, ok := node.(*parser.SubqueryExpr); ok {
 			seconds := statement.End.Sub(statement.Start).Seconds() + sub.Range.Seconds()
 			for _, parent := range path {
@@ -103,5 +110,9 @@ func (q *request) reserveSubqueries(statement *parser.EvalStmt) error {
 		}
 		return nil
 	})
+	q.room = int(min(max(points, float64(countSteps(statement))), maxRoom))
+	if countsValues && q.room > 1 { // each point may become a series
+		q.memory.atRisk.Add(endlessBytes)
+	}
 	return q.memory.take(int(min(points*pointBytes, 1<<62)))
 }

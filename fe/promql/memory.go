@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"runtime/metrics"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"dorisgo/fe/mysql"
@@ -23,6 +24,9 @@ const (
 type memory struct {
 	budget *mysql.Budget
 	held   int
+	// atRisk is what the engine may need beyond the estimates, because the engine makes room for all steps in each series
+	// that an operator or count_values returns. Most queries need far less, so those bytes are watched and not taken.
+	atRisk atomic.Int64
 }
 
 // limit leaves half of the budget to other statements.
@@ -52,10 +56,14 @@ const (
 	watchEvery = 10 * time.Millisecond
 	// minGrowth keeps the process' other work from ending a query under a small budget.
 	minGrowth = 256 << 20
+	// riskyShare divides a request's limit to give the bytes at risk that are harmless.
+	riskyShare = 16
+	// maxRoom is the most points for which the engine makes room in a new series.
+	maxRoom = 5000
 )
 
-// watchHeap returns a context that ends if the live heap grows by the whole budget. The estimates cannot foresee that the
-// engine makes room for all steps in each series of count_values, or of an operator. stop reports whether the heap has grown so.
+// watchHeap returns a context that ends if the live heap grows by the whole budget, and the request has enough
+// bytes at risk to be a cause. stop reports whether that has happened.
 func (m *memory) watchHeap(ctx context.Context) (_ context.Context, stop func() (outgrown bool)) {
 	ctx, cancel := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
@@ -69,7 +77,7 @@ func (m *memory) watchHeap(ctx context.Context) (_ context.Context, stop func() 
 			if most == 0 {
 				most = heap[0].Value.Uint64() + uint64(max(m.budget.Limit(), minGrowth))
 			}
-			if heap[1].Value.Uint64() > most {
+			if heap[1].Value.Uint64() > most && m.atRisk.Load() > int64(m.limit()/riskyShare) {
 				outgrown = true
 				return
 			}

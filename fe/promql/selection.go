@@ -107,27 +107,30 @@ func (s *series) Iterator(finished chunkenc.Iterator) chunkenc.Iterator {
 	}
 	found := &sel.batch.series[s.at-sel.batch.first]
 	found.settle()
-	if err := sel.memory.take(sel.resultBytes(found)); err != nil {
+	likely, atRisk := sel.resultBytes(found)
+	sel.memory.atRisk.Add(int64(atRisk))
+	if err := sel.memory.take(likely); err != nil {
 		return &iterator{err: err}
 	}
 	return &iterator{rest: *found}
 }
 
 // resultBytes estimates what the engine will make of a series. The engine's own limit knows nothing of other requests.
-func (sel *selection) resultBytes(s *samples) int {
+func (sel *selection) resultBytes(s *samples) (likely, atRisk int) {
 	points, size := len(s.floats)+len(s.histograms), pointBytes
 	if len(s.histograms) > 0 {
 		size += s.histograms[0].H.Size()
 	}
 	switch h := &sel.hints; {
 	case points == 0:
+		return 0, 0
 	case h.Step > 0:
 		window := cmp.Or(h.Range, lookback.Milliseconds())
 		points = int(max(0, min(s.span()+window, sel.period.length()-window))/h.Step + 1)
 	case h.Range == 0 || h.Func != "":
 		points = 1
 	}
-	return points * size
+	return points * size, max(0, sel.room-points) * pointBytes
 }
 
 func (sel *selection) batchBytes() int { return min(maxBatchBytes, sel.memory.limit()/8) }

@@ -39,6 +39,8 @@ type Storage struct {
 	comment string
 	// madeBytes is the query's madeLabelBytes.
 	madeBytes int
+	// room is the most points for which the engine makes room in a series of this query.
+	room int
 	// batch has the samples that were fetched last.
 	batch *batch
 	// hasRead says that a statement has succeeded, and missing that one has found no table.

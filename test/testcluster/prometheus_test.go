@@ -232,20 +232,28 @@ func promRefusals(m metrics) {
 	m.ask(422, "have the same id", "query", "query", "m")
 }
 
+// endlessPromQL takes hours, and little memory.
+const endlessPromQL = "max_over_time(quantile_over_time(0.5, (m or vector(time()))[3d:1s])[3d:1s])"
+
 func promKills(m metrics) {
-	const endless = "max_over_time(quantile_over_time(0.5, (m or vector(time()))[3d:1s])[3d:1s])"
 	m.write(204, "", m.series("m", map[int64]float64{0: 1}))
-	m.ask(503, "query timeout after 10ms", "query", "query", endless, "timeout", "10ms")
+	m.ask(503, "query timeout after 10ms", "query", "query", endlessPromQL, "timeout", "10ms")
+	m.killAfter(func() {})
+}
+
+// killAfter runs a query while meanwhile runs, and wants KILL to be what ends the query.
+func (m metrics) killAfter(meanwhile func()) {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		m.ask(499, "canceled", "query", "query", endless, "timeout", "1m")
+		m.ask(499, "canceled", "query", "query", endlessPromQL, "timeout", "1m")
 	}()
 	var ids []string
 	poll(m.t, time.Minute, func() bool {
 		ids, _ = m.rows("SELECT id FROM information_schema.processlist WHERE info LIKE '%PromQL: max_over_time%' AND id <> connection_id()")
 		return len(ids) > 0
 	})
+	meanwhile()
 	m.exec("KILL QUERY " + strings.Join(ids, ""))
 	<-ended
 }
@@ -269,9 +277,14 @@ func promErasures(m metrics, dir string) {
 	} {
 		sample := m.series("m", map[int64]float64{int64(i): -1})
 		m.write(204, "", sample)
-		rows := m.first("SELECT count(*) FROM series")
-		m.write(204, "", sample)
-		m.want("SELECT count(*) FROM series", rows)
+		isKnown := func() bool {
+			rows := m.first("SELECT count(*) FROM series")
+			m.write(204, "", sample)
+			return m.first("SELECT count(*) FROM series") == rows
+		}
+		if !poll(m.t, time.Minute, isKnown) { // the leader raises the epoch once more after a DELETE
+			m.t.Fatal("each write stores the labels again")
+		}
 		m.script(statements)
 		if strings.Contains(statements, "RESTORE") {
 			m.jobEnds("SHOW RESTORE", "[OK]")
@@ -307,14 +320,39 @@ func promBatches(m metrics, memory *atomic.Int64) {
 	}
 }
 
-// TestPromQLWatchesTheHeap runs alone, since all tests share the heap. Without the watch, its query takes over a gigabyte.
+// TestPromQLWatchesTheHeap runs alone, since all tests share the heap. Without the watch, each large query takes over a gigabyte.
 func TestPromQLWatchesTheHeap(t *testing.T) {
 	effort.Needs(t, effort.Full)
 	o := directOptions(1, 1)
 	o.TuneFrontend = func(c *fe.Config) { c.Protocol.StatementMem = func() int64 { return 64 << 20 } }
-	runtime.GC()
+	freeHeap := func() {
+		runtime.GC()
+		runtime.GC() // the engine's pools outlive one collection
+	}
+	freeHeap()
 	const values = `count(count_values("v", vector(time()) or label_replace(vector(-time()), "a", "b", "", "")))`
-	newMetrics(t, startWith(t, o), "d").ask(422, "mysql_statement_mem_limit", "query_range", "query", values, "start", "1", "end", "11000", "step", "1")
+	m := newMetrics(t, startWith(t, o), "d")
+	m.ask(422, "mysql_statement_mem_limit", "query_range", "query", values, "start", "1", "end", "11000", "step", "1")
+
+	var brief []prompb.TimeSeries
+	for i := range int64(15_000) {
+		brief = append(brief, m.series("brief", map[int64]float64{i / 3: 1}, "n", fmt.Sprint(i)))
+	}
+	for request := range slices.Chunk(brief, 2000) {
+		m.write(204, "", request...)
+	}
+	freeHeap()
+	m.ask(422, "mysql_statement_mem_limit", "query_range", "query", "count(count_over_time(brief[1s]) + 1)",
+		"start", fmt.Sprint(m.midnight), "end", fmt.Sprint(m.midnight+5000), "step", "1")
+
+	freeHeap()
+	m.killAfter(func() { // another request's memory must not end an ordinary query
+		time.Sleep(100 * time.Millisecond)
+		other := make([]byte, 512<<20)
+		runtime.GC()
+		time.Sleep(100 * time.Millisecond)
+		runtime.KeepAlive(other)
+	})
 }
 
 func TestPromQLOnColdPartitions(t *testing.T) {
