@@ -32,7 +32,10 @@ func (q *request) evaluate(ctx context.Context, e enginePair, overRange bool) (p
 	ctx, stop := q.memory.watchHeap(ctx)
 	result := q.query.Exec(ctx)
 	outgrown := stop()
-	if outgrown || errors.As(result.Err, new(engine.ErrTooManySamples)) {
+	if outgrown {
+		return nil, errOutgrown
+	}
+	if errors.As(result.Err, new(engine.ErrTooManySamples)) {
 		return nil, q.memory.tooLarge()
 	}
 	q.warnings, q.infos = result.Warnings.AsStrings(text, maxWarnings, maxWarnings)
@@ -94,11 +97,9 @@ func countSteps(statement *parser.EvalStmt) int {
 
 // reserveSteps sets q.room. It takes the memory for one series of each subquery, since a subquery makes points even without samples.
 func (q *request) reserveSteps(statement *parser.EvalStmt) error {
-	points, countsValues := 0.0, false
+	points, multiplies := 0.0, false
 	parser.Inspect(statement.Expr, func(node parser.Node, path []parser.Node) error {
-		if aggregate, ok := node.(*parser.AggregateExpr); ok && aggregate.Op == parser.COUNT_VALUES {
-			countsValues = true
-		}
+		multiplies = multiplies || multipliesSeries(node)
 		if sub, ok := node.(*parser.SubqueryExpr); ok {
 			seconds := statement.End.Sub(statement.Start).Seconds() + sub.Range.Seconds()
 			for _, parent := range path {
@@ -111,7 +112,7 @@ func (q *request) reserveSteps(statement *parser.EvalStmt) error {
 		return nil
 	})
 	q.room = int(min(max(points, float64(countSteps(statement))), maxRoom))
-	if countsValues && q.room > 1 { // each point may become a series
+	if multiplies && q.room > 1 {
 		q.memory.atRisk.Add(endlessBytes)
 	}
 	return q.memory.take(int(min(points*pointBytes, 1<<62)))

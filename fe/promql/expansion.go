@@ -72,6 +72,17 @@ func scaleToLabels(made int, set labels.Labels) int {
 	return int(min(float64(made)*float64(longest)/usualLabelBytes, endlessBytes))
 }
 
+// multipliesSeries reports whether a node can give each point of a series other labels, and so a series of its own.
+func multipliesSeries(node parser.Node) bool {
+	switch n := node.(type) {
+	case *parser.AggregateExpr:
+		return n.Op == parser.COUNT_VALUES
+	case *parser.BinaryExpr:
+		return n.VectorMatching != nil && len(n.VectorMatching.Include) > 0
+	}
+	return false
+}
+
 // patternLength is the length of a quoted regular expression, with repetitions and classes spelled out. It is 0 for other texts.
 func patternLength(quoted string) int {
 	text, err := strutil.Unquote(quoted)

@@ -2,6 +2,7 @@ package promql
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"runtime/metrics"
 	"sync"
@@ -52,12 +53,16 @@ func (m *memory) tooLarge() error {
 	return fmt.Errorf("the query needs more than %d MiB of memory, which is half of mysql_statement_mem_limit: select fewer series, or use a shorter range or a longer step", m.limit()>>20)
 }
 
+// errOutgrown does not claim that the query alone is too large, since other requests share the heap.
+var errOutgrown = errors.New("the frontend's memory grew by more than mysql_statement_mem_limit during the query: " +
+	"select fewer series or use a longer step, or try again if another query was the cause")
+
 const (
 	watchEvery = 10 * time.Millisecond
 	// minGrowth keeps the process' other work from ending a query under a small budget.
 	minGrowth = 256 << 20
 	// riskyShare divides a request's limit to give the bytes at risk that are harmless.
-	riskyShare = 16
+	riskyShare = 4
 	// maxRoom is the most points for which the engine makes room in a new series.
 	maxRoom = 5000
 )

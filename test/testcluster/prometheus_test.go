@@ -329,11 +329,7 @@ func TestPromQLWatchesTheHeap(t *testing.T) {
 		runtime.GC()
 		runtime.GC() // the engine's pools outlive one collection
 	}
-	freeHeap()
-	const values = `count(count_values("v", vector(time()) or label_replace(vector(-time()), "a", "b", "", "")))`
 	m := newMetrics(t, startWith(t, o), "d")
-	m.ask(422, "mysql_statement_mem_limit", "query_range", "query", values, "start", "1", "end", "11000", "step", "1")
-
 	var brief []prompb.TimeSeries
 	for i := range int64(15_000) {
 		brief = append(brief, m.series("brief", map[int64]float64{i / 3: 1}, "n", fmt.Sprint(i)))
@@ -341,9 +337,24 @@ func TestPromQLWatchesTheHeap(t *testing.T) {
 	for request := range slices.Chunk(brief, 2000) {
 		m.write(204, "", request...)
 	}
-	freeHeap()
-	m.ask(422, "mysql_statement_mem_limit", "query_range", "query", "count(count_over_time(brief[1s]) + 1)",
-		"start", fmt.Sprint(m.midnight), "end", fmt.Sprint(m.midnight+5000), "step", "1")
+	var steady []prompb.TimeSeries
+	for i := range int64(50) {
+		steady = append(steady, m.series("steady", map[int64]float64{0: float64(i)}, "n", fmt.Sprint(i)))
+	}
+	m.write(204, "", steady...)
+	// In each step, the two joins give all series of steady another pair of labels.
+	const steadily = "last_over_time(steady[2h])"
+	join := func(label, number string) string {
+		return fmt.Sprintf(` * on () group_left (%s) label_replace(%s == %s %% 50, %[1]q, "$1", "n", "(.*)")`, label, steadily, number)
+	}
+	for _, query := range []string{
+		`count_values("v", last_over_time(steady{n=~"[012]"}[2h]) * 5000 + time())`,
+		"count_over_time(brief[1s]) + 1",
+		steadily + join("a", "time()") + join("b", "time() % 7"),
+	} {
+		freeHeap()
+		m.ask(422, "memory grew", "query_range", "query", "count("+query+")", "start", fmt.Sprint(m.midnight), "end", fmt.Sprint(m.midnight+4999), "step", "1")
+	}
 
 	freeHeap()
 	m.killAfter(func() { // another request's memory must not end an ordinary query
