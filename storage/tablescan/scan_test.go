@@ -202,6 +202,28 @@ func TestPartsAreSearchedOnlyInFewUnits(t *testing.T) {
 	}
 }
 
+func TestTextsForAPatternAreCachedIfAllFit(t *testing.T) {
+	r, cols := newRig(t, maxCachedBytes*5/4), blocktest.Columns(text)
+	r.load(cols, r.rowsOf(cols, 24_000, func(i int) []any { return []any{fmt.Sprintf("%-1000d", i)} }))
+	pattern := fulltext.Field{Column: cols[0].UniqueID, Analyzer: fulltext.Default}.Regexp(" took [0-9]+ ms")
+	for _, tc := range []struct {
+		words  *fulltext.Condition
+		limit  int64
+		cached bool
+	}{
+		{pattern, 64 << 20, true},
+		{pattern, 32 << 20, false},
+		{nil, 64 << 20, false},
+	} {
+		r.cache = Cache{Limit: tc.limit}
+		s := r.open(r.pin(), Request{Columns: cols, Words: tc.words})
+		r.must(s.NewReader().ReadRows(t.Context(), s.Units[0], &block.Block{}, nil, []int32{7}))
+		if bytes := r.cache.Bytes(); (bytes > maxCachedBytes) != tc.cached {
+			t.Errorf("%+v: one row of %d units leaves %d bytes in the cache", tc, len(s.Units), bytes)
+		}
+	}
+}
+
 func TestOnlyKeysRuleOutUnfoldedRowsets(t *testing.T) {
 	r, cols := newRig(t, 4<<10), blocktest.Columns(bigint, bigint)
 	cols[0].Key, cols[0].Aggregation, cols[1].Aggregation = true, value.Group, value.Sum

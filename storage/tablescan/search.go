@@ -126,6 +126,15 @@ const fewUnits = 16
 // tests them again, which pays only while they are cached.
 func (s *Scan) searchesTexts() bool { return len(s.Units) <= fewUnits || s.Words.HasSearch() }
 
+// mayCacheForPattern reports whether the engine will match a column against a pattern, and the whole column fits
+// into half of the cache. Decompressing all texts takes far longer than matching the few that the index lets pass.
+func (s *Scan) mayCacheForPattern(c *column, chunk parquet.Chunk) bool {
+	if s.Words == nil || s.searchesTexts() || !s.Words.Mentions(c.wanted.UniqueID) {
+		return false
+	}
+	return chunk.PlainBytes()*int64(len(s.Units)) <= s.cache.limit()/2
+}
+
 // textBlocks spare a search the first use of fresh memory, which takes about as long as decompressing the texts.
 var textBlocks = sync.Pool{New: func() any { return new(block.Block) }}
 

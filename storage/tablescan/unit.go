@@ -197,7 +197,7 @@ func (u *Unit) gather(f *file, dst *block.Column, c *column, rows []int32) error
 		}
 		worthCaching := u.source.scan.cachesSets && c.stored.Type.IsSet()
 		if len(rows)*sparse <= u.Rows {
-			worthCaching = u.source.scan.mayCache(chunk)
+			worthCaching = u.source.scan.mayCache(chunk) || u.source.scan.mayCacheForPattern(c, chunk)
 		}
 		if !worthCaching {
 			u.count(c, nil)
