@@ -184,7 +184,7 @@ func cpuSeconds(tb testing.TB, all ...*process) (sum float64) {
 	return sum
 }
 
-// TestKafkaSpeed prints the figures of docs/benchmarks.md. It checks the rows, and no time.
+// TestKafkaSpeed prints the delay and the cost of Routine Load. It checks the rows, and no time.
 func TestKafkaSpeed(t *testing.T) {
 	const rows, rounds, idleJobs, idleTime = 3_000_000, 3, 100, 30 * time.Second
 	kafka, c := startBroker(t), startCluster(t, 1)

@@ -16,7 +16,7 @@ import (
 	"dorisgo/query/duck/ducktest"
 )
 
-// These benchmarks print the tables of docs/benchmarks.md. Run them with -benchtime 1x.
+// These benchmarks print tables. Run them with -benchtime 1x.
 
 var dataScale = flag.Float64("scale", 1, "size of the benchmarks' data: 1 is TPC-H scale 1, or 10,000,000 events")
 
