@@ -32,11 +32,11 @@ func init() {
 	} {
 		mutations = append(mutations, mutation{"sim: " + m.rule, m.file, m.old, m.new, "test/sim", "TestEveryFeatureActs"})
 	}
-	for _, m := range []struct{ rule, old, new string }{
-		{"a backend forgets deleted series", `seriesScope{day: day, epoch: t.Epoch}`, `seriesScope{day: day}`},
-		{"a backend forgets dropped series", `w.last.partition = p.ID`, `w.last.partition = 1`},
+	for _, m := range []struct{ rule, old, new, test string }{
+		{"a backend forgets deleted series", `seriesScope{day: day, epoch: t.Epoch}`, `seriesScope{day: day}`, "TestErasedSeriesAreStoredAgain"},
+		{"a backend forgets dropped series", `w.last.partition = p.ID`, `w.last.partition = 1`, "TestDroppedSeriesAreStoredAgain"},
 	} {
-		mutations = append(mutations, mutation{"sim: " + m.rule, "be/directwrite/series.go", m.old, m.new, "test/sim", "TestErasedSeriesAreStoredAgain"})
+		mutations = append(mutations, mutation{"sim: " + m.rule, "be/directwrite/series.go", m.old, m.new, "test/sim", m.test})
 	}
 	// Few random runs get this far: a group can be passed only if it has no witness.
 	mutations = append(mutations, mutation{"sim: the later write wins", "txnmgr/order.go", `CountsAs: pc.CountsAs, `, ``, "test/sim", "TestALaterWriteBeatsTheWALOfADeadBackend"})

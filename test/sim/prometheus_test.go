@@ -246,14 +246,30 @@ func TestErasedSeriesAreStoredAgain(t *testing.T) {
 	})
 }
 
-// mustSendUp sends a sample of the metric up to a backend.
-func (cl *client) mustSendUp(to *node) {
+// mustSendMetric sends one sample to a backend.
+func (cl *client) mustSendMetric(to *node, name string) {
 	message, _ := (&prompb.WriteRequest{Timeseries: []prompb.TimeSeries{{
-		Labels: []prompb.Label{{Name: "__name__", Value: "up"}}, Samples: []prompb.Sample{{Timestamp: time.Now().UnixMilli()}},
+		Labels: []prompb.Label{{Name: "__name__", Value: name}}, Samples: []prompb.Sample{{Timestamp: time.Now().UnixMilli()}},
 	}}}).Marshal()
 	if status, text := cl.postSamples(to.addr(beHTTPPort), "d", synced, message); status != http.StatusNoContent {
 		cl.c.t.Fatalf("the write gets %d %s", status, text)
 	}
+}
+
+// A backend notices that the table of series is a new one, also if a write of another series has created the table.
+func TestDroppedSeriesAreStoredAgain(t *testing.T) {
+	simulate(t, defaults, func(c *cluster) {
+		cl := c.client()
+		for drops := range 2 {
+			cl.mustSendMetric(c.be[0], "other")
+			_, before := c.table(prometheus.SeriesTable)
+			cl.mustSendMetric(c.be[0], "up")
+			if _, after := c.table(prometheus.SeriesTable); after == before {
+				c.t.Errorf("after %d drops, the sample has no row of series", drops)
+			}
+			cl.mustExec("DROP TABLE d.series")
+		}
+	})
 }
 
 // The frontend of a DELETE from series dies after the commit, and before it has notified the backends.
@@ -262,13 +278,13 @@ func TestTheLeaderFinishesAnErasureOfSeries(t *testing.T) {
 		sender := c.client()
 		storesLabels := func() bool {
 			_, before := c.table(prometheus.SeriesTable)
-			sender.mustSendUp(c.be[0])
+			sender.mustSendMetric(c.be[0], "up")
 			time.Sleep(15 * time.Second)
 			_, after := c.table(prometheus.SeriesTable)
 			return after > before
 		}
-		sender.mustSendUp(c.be[0]) // creates the tables
-		sender.mustSendUp(c.be[0])
+		sender.mustSendMetric(c.be[0], "up") // creates the tables
+		sender.mustSendMetric(c.be[0], "up")
 		for _, frontend := range []*node{c.followers()[0], c.leader()} {
 			c.before(1, event{kind: reply, peer: frontend, name: peer.LoadService}, func(*op) { frontend.kill() })
 			if err := c.clientOf(frontend).exec("DELETE FROM d.series WHERE name = 'up'"); err == nil {
@@ -290,7 +306,7 @@ func TestTheLeaderFinishesAnErasureOfSeries(t *testing.T) {
 func TestAnErasureOfSeriesWaitsForBackends(t *testing.T) {
 	simulate(t, defaults, func(c *cluster) {
 		cl, away := c.client(), c.be[0]
-		send := func() { cl.mustSendUp(away) }
+		send := func() { cl.mustSendMetric(away, "up") }
 		send()
 		day := time.Now().UTC().Format(time.DateTime)
 		for _, statement := range []string{"TRUNCATE TABLE d.series", "DELETE FROM d.series WHERE name = 'up'", "INSERT OVERWRITE TABLE d.series VALUES ('other', 1, '" + day + "', '{}')"} {
