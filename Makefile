@@ -308,12 +308,14 @@ mutations: compiler
 chart:
 	cd helm/test && $(GO_TEST) -count=1 .
 
-## kube-images: the images of kube-test. Number 2 stands for the next release.
+## kube-images: the images of kube-test; needs Debian. Number 2 stands for the next release.
 ## KUBE_LOAD='kind load docker-image' is a command that hands them to the cluster.
 kube-images: next
 	$(MAKE) image IMAGE=registry.example/dorisgo:1
 	$(MAKE) image IMAGE=registry.example/dorisgo:2 BINARY=bin/dorisgo-next
-	$(if $(KUBE_LOAD),$(KUBE_LOAD) registry.example/dorisgo:1 registry.example/dorisgo:2)
+	root=$$(tools/pinned deb busybox-static) && "$$root/bin/busybox" --install "$$root/bin" && \
+	  tar -C "$$root" -c bin | docker import - registry.example/busybox:1
+	$(if $(KUBE_LOAD),$(KUBE_LOAD) $(addprefix registry.example/,dorisgo:1 dorisgo:2 busybox:1))
 
 ## kube-test: the chart under load in the cluster that KUBECONFIG names, and what
 ## docs/kubernetes.md has a reader type. The cluster needs the images of make kube-images.

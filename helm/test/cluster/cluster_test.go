@@ -342,6 +342,21 @@ func TestLostQuorum(t *testing.T) {
 	ready(t)
 	awaitHealthy(t, db)
 	l.done()
+	time.Sleep(2 * time.Minute) // by then, the backends have quarantined the rows of any load that the stop interrupted
+	for i := range 3 {
+		removeQuarantined(t, fmt.Sprint(name, "-be-", i))
+	}
+	until(t, "the recovery has left a problem", checkHealth)
+}
+
+// removeQuarantined removes a backend's quarantined WAL files, in the way of docs/kubernetes.md.
+func removeQuarantined(t *testing.T, pod string) {
+	t.Helper()
+	run(t, "kubectl", "debug", pod, "-c", "files", "--target=be", "--profile=restricted", "--image=registry.example/busybox:1", "--", "sleep", "3600")
+	until(t, "the files of "+pod+" are out of reach", func(ctx context.Context) error {
+		_, err := try(ctx, "kubectl", "exec", pod, "-c", "files", "--", "sh", "-c", "cd /proc/1/root/disks/0/storage/wal && rm -f tmp/*")
+		return err
+	})
 }
 
 // onStopped runs a command on the disks of a stopped node.

@@ -52,7 +52,7 @@ func execute(ctx context.Context, command string, args ...string) (string, error
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	if err := cmd.Run(); err != nil {
-		return "", fmt.Errorf("%s: %w: %s", cmd, err, strings.TrimSpace(stderr.String()))
+		return "", fmt.Errorf("%s: %w: %s", cmd, err, strings.TrimSpace(stdout.String()+stderr.String()))
 	}
 	return strings.TrimSpace(stdout.String()), nil
 }
@@ -251,6 +251,11 @@ func awaitHealthy(t testing.TB, db *sql.DB) {
 		}
 		return err
 	})
+}
+
+func checkHealth(ctx context.Context) error {
+	_, err := try(ctx, "kubectl", "exec", name+"-fe-0", "--", "/dorisgo", "cluster", "health")
+	return err
 }
 
 func TestMain(m *testing.M) {

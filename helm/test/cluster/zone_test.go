@@ -171,8 +171,7 @@ func awaitSpread(t *testing.T, db *sql.DB) {
 				return fmt.Errorf("tablet %s has its replicas in %v", id, in)
 			}
 		}
-		_, err = try(ctx, "kubectl", "exec", name+"-fe-0", "--", "/dorisgo", "cluster", "health")
-		return err
+		return checkHealth(ctx)
 	})
 }
 
