@@ -4,7 +4,6 @@ package lint
 func init() {
 	for _, m := range []struct{ rule, file, old, new string }{
 		{"acknowledged rows are there", "groupcommit/wal/writer.go", `if w.m.opts.NoSync {`, `if true {`},
-		{"and only once", "groupcommit/replay.go", `owner.Claim = tokens.claim()`, ``},
 		{"refused loads are not", "fe/backends/backends.go", `	return nil, err
 }
 
@@ -38,6 +37,8 @@ func init() {
 	} {
 		mutations = append(mutations, mutation{"sim: " + m.rule, "be/directwrite/series.go", m.old, m.new, "test/sim", m.test})
 	}
+	// Few random runs commit a retry while the first try waits in a WAL.
+	mutations = append(mutations, mutation{"sim: rows are there only once", "groupcommit/replay.go", `owner.Claim = tokens.claim()`, ``, "test/sim", "TestARetryReachesAnotherBackend"})
 	// Few random runs get this far: a group can be passed only if it has no witness.
 	mutations = append(mutations, mutation{"sim: the later write wins", "txnmgr/order.go", `CountsAs: pc.CountsAs, `, ``, "test/sim", "TestALaterWriteBeatsTheWALOfADeadBackend"})
 }
