@@ -44,7 +44,8 @@ func TestARestartedBackendKnowsWhoLeads(t *testing.T) {
 		defer f.close()
 		defer kill(n)
 		be := peer.Node{UUID: n.identity.UUID, Addr: net.JoinHostPort("be", strconv.Itoa(firstPort))}
-		for term, stale := range map[uint64]bool{f.term - 1: true, f.term: false} {
+		for _, term := range []uint64{f.term - 1, f.term} { // the older one first, since an order teaches its term
+			stale := term < f.term
 			err := f.pools[0].Calls(be, peer.PublishService).Call(t.Context(), &bepb.PublishRequest{MetaEpoch: 1, Term: term}, nil)
 			if doriserr.Is(err, doriserr.StaleEpoch) != stale || !stale && err != nil {
 				t.Errorf("an order of term %d, registered in term %d: %v", term, f.term, err)
