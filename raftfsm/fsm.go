@@ -1,6 +1,7 @@
 package raftfsm
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"sync"
@@ -30,6 +31,8 @@ type fsm struct {
 	confirmedAt time.Time
 	// level is the feature level as of the last Apply, for raft's main loop, which must not wait for mu.
 	level atomic.Uint32
+	// onLevel, if set, is called without mu when level has changed.
+	onLevel func(uint32)
 	// halted is set when an entry could not be decoded: nothing is applied any
 	// more, since to skip it would let the FEs diverge.
 	halted atomic.Bool
@@ -60,6 +63,7 @@ func (f *fsm) Apply(l *raft.Log) any { return f.ApplyBatch([]*raft.Log{l})[0] }
 func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 	out := make([]any, len(logs))
 	var last uint64
+	oldLevel := f.level.Load()
 	f.mu.Lock()
 	for i, l := range logs {
 		if l.Type != raft.LogCommand || f.halted.Load() {
@@ -91,6 +95,9 @@ func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 	}
 	catalog := f.state.CatalogIndex()
 	f.mu.Unlock()
+	if level := f.level.Load(); level != oldLevel && f.onLevel != nil {
+		f.onLevel(level)
+	}
 	if last > 0 {
 		f.waits.wake(last, catalog)
 	}
@@ -119,6 +126,9 @@ func (f *fsm) wantSnapshot() {
 
 // Snapshot implements raft.FSM: it fixes the view, Persist writes just that.
 func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
+	if f.halted.Load() { // raft would give the snapshot the index of the last entry that it has handed over
+		return nil, errors.New("the state lacks the entries that this build could not apply")
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.grown = 0

@@ -25,11 +25,17 @@ const (
 	snapshotDir  = "snapshots"
 )
 
-// A directory has firstFormat until the cluster reaches tailLevel, so that an earlier release can open it.
+// A directory's format rises only with the cluster's feature level. Until then, an earlier release can open the directory.
 const (
-	firstFormat   = 1
-	formatVersion = 2
-	tailLevel     = 4
+	firstFormat = 1
+
+	tailFormat = 2
+	tailLevel  = 4
+
+	// formatVersion changes no file. It keeps out releases up to 0.6.0, which may take a snapshot that
+	// claims the entries that they could not apply.
+	formatVersion = 3
+	formatLevel   = 6
 )
 
 // identity is what a directory remembers of itself: who it is, never by name
@@ -84,6 +90,14 @@ func (d *directory) change(f func(*identity) error) error {
 	}
 	d.id = next
 	return nil
+}
+
+// raiseFormat closes the directory to the releases that do not know a format.
+func (d *directory) raiseFormat(format int) error {
+	return d.change(func(id *identity) error {
+		id.Format = max(id.Format, format)
+		return nil
+	})
 }
 
 // errIdentityLost is the error for an identity file that is missing or damaged.

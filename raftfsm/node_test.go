@@ -155,8 +155,8 @@ func TestDirectoriesThatAreRefused(t *testing.T) {
 		}
 	}
 	fields, _, _ := strings.Cut(string(good), `,"crc"`)
-	write(string(fsutil.WithChecksum([]byte(strings.Replace(fields, `"format": 1`, `"format": 3`, 1)))))
-	refused("has format 3, this build knows up to 2: start a newer build")
+	write(string(fsutil.WithChecksum([]byte(strings.Replace(fields, `"format": 1`, `"format": 4`, 1)))))
+	refused("has format 4, this build knows up to 3: start a newer build")
 	write(strings.Replace(fields, `"started"`, `"dropped": true, "started"`, 1) + "}") // as 0.5.0 writes it
 	refused("was dropped from its cluster")
 	write(strings.Replace(string(good), `"boot_epoch": 1`, `"boot_epoch": 3`, 1))
@@ -276,6 +276,9 @@ func TestAnUnknownLogEntryStopsTheNode(t *testing.T) {
 	}
 	if snapshotOf(t, n) != before {
 		t.Error("something was applied after the entry that was not understood")
+	}
+	if n.snapshot(t.Context()) == nil {
+		t.Error("a snapshot claims the entries that were not applied, so a newer build would skip them")
 	}
 }
 

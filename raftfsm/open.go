@@ -81,10 +81,17 @@ func (n *Node) allowTail() (bool, error) {
 	if n.fsm.level.Load() < tailLevel {
 		return false, nil
 	}
-	return true, n.dir.change(func(id *identity) error {
-		id.Format = formatVersion
-		return nil
-	})
+	return true, n.dir.raiseFormat(tailFormat)
+}
+
+// closeToOlderReleases gives the directory formatVersion, if the cluster's feature level allows that.
+func (n *Node) closeToOlderReleases(level uint32) {
+	if level < formatLevel {
+		return
+	}
+	if err := n.dir.raiseFormat(formatVersion); err != nil { // a full disk must not stop the node, and the next start tries again
+		n.cfg.Logger.Warn("cannot close meta_dir to releases up to 0.6.0: do not start one on it", "err", err)
+	}
 }
 
 func openLog(dir string) (*diskStore, error) {

@@ -85,7 +85,7 @@ var mutations = []mutation{
 	{"catalog-leases: a change waits for them", "raftfsm/catalog_lease.go", `return time.Until(g.until)`, `return 0`, "test/sim", "TestChangesHoldAtOnceOnLeasedFollowers"},
 	{"catalog-leases: a new leader waits for the old ones", "raftfsm/catalog_lease.go", `if leased {`, `if false {`, "test/sim", "TestChangesHoldAtOnceOnLeasedFollowers"},
 	{"small-commits: writers wait for far replicas that lag", "txnmgr/progress.go", `time.Since(owed.since) > maxLag`, `false`, "test/sim", "TestWritersWaitForFarReplicasThatLag"},
-	{"small-commits: the answer waits for the publish", "txnmgr/manager.go", `(!small || s.Readable(t, published.in(s, m.cfg.Zone)))`, `(!small || published != nil)`, "test/sim", "TestASmallLoadWaitsForItsPublish"},
+	{"small-commits: the answer waits for the publish", "txnmgr/manager.go", `(!small || s.Readable(t, published.in(s, m.cfg.Zone)))`, `len(published) >= 0`, "test/sim", "TestASmallLoadWaitsForItsPublish"},
 	{"small-commits: a full disk publishes what is visible", "storage/publish.go", ` && !p.readersAwait()`, ``, "storage", "TestAVisibleVersionIsPublishedOnAFullDisk"},
 	{"drafts: a request has one transaction", "meta/txn/draft.go", `b.requests[request] == 0 && labels[label] == 0`, `len(labels) >= 0`, "meta", "TestARefusedDraftChangesNothing"},
 	{"drafts: a forgotten request is not stored again", "meta/txn/draft.go", `max(b.forgottenBefore, b.clock-DraftLifeMs)`, `b.clock-DraftLifeMs`, "meta", "TestARefusedDraftChangesNothing"},
@@ -131,6 +131,7 @@ var mutations = []mutation{
 	{"odd-voters: up to a bound", "raftfsm/watch.go", `max(w.needed(keep), min(w.size.begin(), keep)) - 1`, `w.needed(keep) - 1`, "raftfsm", "TestHowMuchLogIsKept"},
 	{"odd-voters: each snapshot is counted", "raftfsm/progress.go", `m.snapshots++`, ``, "raftfsm", "TestTheLogIsKeptForLiveMembers"},
 
+	{"feature-levels: a halted frontend takes no snapshot", "raftfsm/fsm.go", `if f.halted.Load() {`, `if false {`, "raftfsm", "TestAnUnknownLogEntryStopsTheNode"},
 	{"feature-levels: a level that a build does not know is not applied", "meta/command_cluster.go", `	if err := checkLevel(c.Level); err != nil {
 		return Result{}, err
 	}`, ``, "meta", "TestWhatANewerClusterWroteIsRefused"},

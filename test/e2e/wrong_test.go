@@ -224,7 +224,7 @@ func TestWrongDirectories(t *testing.T) {
 	a.stop()
 	for _, c := range []struct{ file, old, new, word string }{
 		{"be/storage/IDENTITY", "format 1", "format 3", "format 3"},
-		{"fe/identity.json", `"format": 2`, `"format": 3`, "format 3"},
+		{"fe/identity.json", `"format": 3`, `"format": 4`, "format 4"},
 		{"be/storage/BACKEND", `"version":1`, `"version":2`, "version 2"},
 		{"be/storage/wal/IDENTITY", "directory 1", "directory 2", "be/storage/wal"},
 	} {
