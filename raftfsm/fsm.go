@@ -31,7 +31,7 @@ type fsm struct {
 	confirmedAt time.Time
 	// level is the feature level as of the last Apply, for raft's main loop, which must not wait for mu.
 	level atomic.Uint32
-	// onLevel, if set, is called without mu when level has changed.
+	// onLevel is called, without mu, with each new feature level and with that of a loaded snapshot.
 	onLevel func(uint32)
 	// halted is set when an entry could not be decoded: nothing is applied any
 	// more, since to skip it would let the FEs diverge.
@@ -53,7 +53,7 @@ type answer struct {
 }
 
 func newFSM(limit int64, fatal func(error)) *fsm {
-	return &fsm{state: meta.New(), fatal: fatal, limit: limit, full: make(chan struct{}, 1), compare: make(chan *meta.Snapshot, 1)}
+	return &fsm{state: meta.New(), fatal: fatal, onLevel: func(uint32) {}, limit: limit, full: make(chan struct{}, 1), compare: make(chan *meta.Snapshot, 1)}
 }
 
 // Apply implements raft.FSM.
@@ -95,7 +95,7 @@ func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 	}
 	catalog := f.state.CatalogIndex()
 	f.mu.Unlock()
-	if level := f.level.Load(); level != oldLevel && f.onLevel != nil {
+	if level := f.level.Load(); level != oldLevel {
 		f.onLevel(level)
 	}
 	if last > 0 {
@@ -127,7 +127,7 @@ func (f *fsm) wantSnapshot() {
 // Snapshot implements raft.FSM: it fixes the view, Persist writes just that.
 func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	if f.halted.Load() { // raft would give the snapshot the index of the last entry that it has handed over
-		return nil, errors.New("the state lacks the entries that this build could not apply")
+		return nil, errors.New("this build has stopped at a log entry that it cannot read")
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -142,6 +142,7 @@ func (f *fsm) Restore(in io.ReadCloser) error {
 	if err != nil {
 		return err
 	}
+	f.onLevel(s.FeatureLevel())
 	f.mu.Lock()
 	f.state, f.grown = s, 0
 	index, catalog := s.Index(), s.CatalogIndex()

@@ -25,18 +25,25 @@ const (
 	snapshotDir  = "snapshots"
 )
 
-// A directory's format rises only with the cluster's feature level. Until then, an earlier release can open the directory.
 const (
 	firstFormat = 1
-
-	tailFormat = 2
-	tailLevel  = 4
-
-	// formatVersion changes no file. It keeps out releases up to 0.6.0, which may take a snapshot that
-	// claims the entries that they could not apply.
+	// formatVersion is the newest format that this build opens.
 	formatVersion = 3
-	formatLevel   = 6
+	tailLevel     = 4
 )
+
+// formatAt is a directory's format at a feature level. The format waits for the level, so that a rollback works until then.
+func formatAt(level uint32) int {
+	switch {
+	case level >= 6:
+		// The layout is that of format 2. The number keeps out releases up to 0.6.0, which may take a
+		// snapshot after an entry that they could not apply.
+		return 3
+	case level >= tailLevel:
+		return 2
+	}
+	return firstFormat
+}
 
 // identity is what a directory remembers of itself: who it is, never by name
 // or address, and which cluster it belongs to.
@@ -92,10 +99,10 @@ func (d *directory) change(f func(*identity) error) error {
 	return nil
 }
 
-// raiseFormat closes the directory to the releases that do not know a format.
-func (d *directory) raiseFormat(format int) error {
+// raiseFormat closes the directory to the releases that do not know the format of a feature level.
+func (d *directory) raiseFormat(level uint32) error {
 	return d.change(func(id *identity) error {
-		id.Format = max(id.Format, format)
+		id.Format = max(id.Format, formatAt(level))
 		return nil
 	})
 }

@@ -81,16 +81,13 @@ func (n *Node) allowTail() (bool, error) {
 	if n.fsm.level.Load() < tailLevel {
 		return false, nil
 	}
-	return true, n.dir.raiseFormat(tailFormat)
+	return true, n.dir.raiseFormat(tailLevel)
 }
 
-// closeToOlderReleases gives the directory formatVersion, if the cluster's feature level allows that.
-func (n *Node) closeToOlderReleases(level uint32) {
-	if level < formatLevel {
-		return
-	}
-	if err := n.dir.raiseFormat(formatVersion); err != nil { // a full disk must not stop the node, and the next start tries again
-		n.cfg.Logger.Warn("cannot close meta_dir to releases up to 0.6.0: do not start one on it", "err", err)
+// followLevel raises the directory's format. A failure only warns, because a full disk must not stop the node.
+func (n *Node) followLevel(level uint32) {
+	if err := n.dir.raiseFormat(level); err != nil {
+		n.cfg.Logger.Warn("cannot record the new format in "+identityFile+", which keeps older releases out of meta_dir: remove the cause, and restart this frontend", "err", err)
 	}
 }
 

@@ -200,7 +200,7 @@ func (o *Offline) store(kept *keptFiles) error {
 		return err
 	}
 	id := identity{
-		Format: max(o.id.Format, firstFormat), ServerID: o.ServerID, ClusterID: o.ClusterID, Started: true, BootEpoch: max(o.id.BootEpoch, 1),
+		Format: max(o.id.Format, formatAt(o.State.FeatureLevel())), ServerID: o.ServerID, ClusterID: o.ClusterID, Started: true, BootEpoch: max(o.id.BootEpoch, 1),
 		RecoveredEpoch: o.State.MetaEpoch(), RecoveredIndex: index,
 	}
 	if f := o.State.Frontend(o.ServerID); f != nil {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -201,6 +202,30 @@ func TestDamageAfterARecovery(t *testing.T) {
 	n, refusal := startOn(t, recovered.with(filepath.Join(snapshotDir, names[0].id, "state.bin"), nil).write(t))
 	if next := propose(t, n, &meta.CreateDatabase{Name: "next"}).ID; refusal == nil || next <= given {
 		t.Errorf("the id %d follows %d; the start said %v", next, given, refusal)
+	}
+}
+
+// A feature level that comes from a snapshot or a recovery keeps older releases out, too.
+func TestTheFormatFollowsARestoredLevel(t *testing.T) {
+	newer := mustOpen(t, t.TempDir(), func(c *Config) { c.FeatureLevel = 6 })
+	defer mustClose(t, newer)
+	older := mustOpen(t, t.TempDir(), withTail)
+	defer mustClose(t, older)
+	leads(t, newer)
+	leads(t, older)
+	must(t, older.fsm.Restore(io.NopCloser(strings.NewReader(snapshotOf(t, newer)))))
+	if format := older.dir.identity().Format; format != 3 {
+		t.Errorf("the format is %d after a snapshot", format)
+	}
+
+	dir := filesOf(t, newer).with(identityFile, nil).write(t)
+	o, err := OpenOffline(dir, "", quiet())
+	must(t, err)
+	_, err = o.Recover(0)
+	must(t, err)
+	must(t, o.Close())
+	if id, err := readIdentity(dir); id.Format != 3 {
+		t.Errorf("the format is %d after a recovery: %v", id.Format, err)
 	}
 }
 
