@@ -73,12 +73,12 @@ var mutations = []mutation{
 	{"linearizable-reads: the index changes with the state", "raftfsm/fsm.go", `		f.applied.Store(last)
 	}
 	catalog := f.state.CatalogIndex()
-	f.mu.Unlock()
-	if last > 0 {`, `	}
+	f.mu.Unlock()`, `	}
 	catalog := f.state.CatalogIndex()
 	f.mu.Unlock()
 	if last > 0 {
-		f.applied.Store(last)`, "raftfsm", "TestTheIndexIsNotBehindTheState"},
+		f.applied.Store(last)
+	}`, "raftfsm", "TestTheIndexIsNotBehindTheState"},
 
 	{"linearizable-reads: a later leader's index says nothing of these entries", "raftfsm/committed.go", `c.stored.Term < c.known.Term`, `false`, "raftfsm", "TestCommitNotices"},
 
