@@ -229,10 +229,12 @@ func TestKafkaSpeed(t *testing.T) {
 			create(table)
 			start, cpu := time.Now(), cpuSeconds(t, nodes...)
 			way.load(table)
+			// A job counts a batch at its commit, which is before the rows are visible.
+			eventually(t, writerTime, "all rows of the "+way.name+" are visible", func() (bool, string) {
+				got := s.value("SELECT count(*) FROM db." + table)
+				return got == strconv.Itoa(rows), got + " rows"
+			})
 			t.Logf("%s: %.0f rows/s, %.2f µs of CPU time a row", way.name, rows/time.Since(start).Seconds(), (cpuSeconds(t, nodes...)-cpu)*1e6/rows)
-			if got := s.value("SELECT count(*) FROM db." + table); got != strconv.Itoa(rows) {
-				t.Fatalf("%s stored %s rows", way.name, got)
-			}
 			s.run("DROP TABLE db." + table + " FORCE")
 		}
 	}
