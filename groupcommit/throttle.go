@@ -224,7 +224,8 @@ func (th *throttle) finish(s sample, committed bool) {
 	took := max(time.Since(s.sealedAt), time.Millisecond).Seconds()
 	switch rate := float64(th.committed-s.committed) / took * contention; {
 	case rate > th.capacity:
-		th.capacity = min((th.capacity+rate)/2, 2*th.capacity)
+		// Among many busy tables, a commit may be quick only because it came first.
+		th.capacity = min((th.capacity+rate)/2, th.capacity*(1+1/contention))
 	case took > th.horizon/3: // a quicker commit shows its fixed cost, and not the capacity
 		// One election delays many groups. Together they lower the capacity only once.
 		th.capacity = min(th.capacity, max(rate, s.capacity/4))
