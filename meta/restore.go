@@ -51,6 +51,16 @@ func Restore(in io.Reader) (*State, error) {
 	return s, nil
 }
 
+// SnapshotIndex returns the Index of the State in a snapshot, and reads no further than its first record.
+func SnapshotIndex(in io.Reader) (index uint64, ok bool) {
+	r := &recordReader{r: bufio.NewReader(in)}
+	if r.header() != nil {
+		return 0, false
+	}
+	rec, err := r.next()
+	return rec.GetHead().GetIndex(), err == nil && rec.GetHead() != nil
+}
+
 // restoreRecord takes one record into s, or into img if it is of transactions.
 func (s *State) restoreRecord(rec *metapb.SnapshotRecord, img *txn.Image, first bool) error {
 	if first != (rec.GetHead() != nil) {

@@ -62,7 +62,7 @@ func (n *Node) checkFiles(snaps *snapshots) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, unlock()) }()
-	s, err := takeSurvey(n.cfg.Dir, snaps, false)
+	s, err := takeSurvey(n.cfg.Dir, snaps)
 	if err != nil {
 		return err
 	}

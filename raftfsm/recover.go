@@ -72,7 +72,7 @@ func OpenOffline(dir, cluster string, logger *slog.Logger) (_ *Offline, err erro
 	if o.snaps, err = openSnapshots(dir, &logWriter{logger: logger}); err != nil {
 		return nil, err
 	}
-	if o.found, err = takeSurvey(dir, o.snaps, true); err != nil {
+	if o.found, err = takeSurvey(dir, o.snaps); err != nil {
 		return nil, err
 	}
 	if err := o.replay(); err != nil {
@@ -104,6 +104,9 @@ func (o *Offline) replay() error {
 		}
 		if err == nil {
 			o.Term, o.Index = name.term, name.index
+			if o.found.skipsCommands(name, f.state.Index()) {
+				o.Index = f.state.Index()
+			}
 			break
 		}
 		if name == o.found.snapshot {

@@ -19,6 +19,7 @@ import (
 
 	"dorisgo/internal/fsutil"
 	"dorisgo/internal/logmark"
+	"dorisgo/meta"
 )
 
 // survey is what can be read in a directory whose files may be damaged. Taking it changes nothing.
@@ -40,12 +41,12 @@ type survey struct {
 	unsure bool
 }
 
-// takeSurvey reads a directory. Entries that the snapshot covers are checked, but kept only if all is set.
-func takeSurvey(dir string, snaps *snapshots, all bool) (*survey, error) {
+// takeSurvey reads a directory.
+func takeSurvey(dir string, snaps *snapshots) (*survey, error) {
 	s := &survey{dir: dir, entries: map[uint64]*raft.Log{}, votes: map[string][]byte{}}
 	mark, marked := logmark.Read(vfs.Default, filepath.Join(dir, markFile))
 	s.reached, s.marked = mark.Index, marked
-	for _, read := range []func() error{func() error { return s.readSnapshots(snaps) }, func() error { return s.readBolt(all) }, s.readTail} {
+	for _, read := range []func() error{s.readBolt, s.readTail, func() error { return s.readSnapshots(snaps) }} {
 		if err := read(); err != nil {
 			return nil, err
 		}
@@ -65,7 +66,7 @@ func (s *survey) readSnapshots(snaps *snapshots) error {
 	}
 	for _, name := range names {
 		s.reached, s.term = max(s.reached, name.index), max(s.term, name.term)
-		err := snaps.check(name)
+		err := s.checkSnapshot(snaps, name)
 		if err == nil {
 			s.snapshot = name
 			break
@@ -79,7 +80,37 @@ func (s *survey) readSnapshots(snaps *snapshots) error {
 	return nil
 }
 
-func (s *survey) readBolt(all bool) error {
+// checkSnapshot says why a snapshot cannot be used. The log has been read.
+func (s *survey) checkSnapshot(snaps *snapshots, name snapshotName) error {
+	if err := snaps.check(name); err != nil {
+		return err
+	}
+	state, err := os.Open(snaps.statePath(name.id))
+	if err != nil {
+		return err
+	}
+	defer state.Close()
+	// An intact state that this build cannot read is no damage. Loading it fails later, and names the cause.
+	if applied, ok := meta.SnapshotIndex(state); ok && s.skipsCommands(name, applied) {
+		return fmt.Errorf("it lacks the commands after entry %d, which an older release could not read", applied)
+	}
+	return nil
+}
+
+// skipsCommands reports whether the log has a command that a snapshot's name covers, and that its state has not applied.
+// Releases up to 0.6.0 can take such a snapshot after they have stopped at an entry of a newer release.
+func (s *survey) skipsCommands(name snapshotName, applied uint64) bool {
+	e := s.entries[name.index]
+	if e == nil || e.Term != name.term { // the snapshot has replaced this log
+		return false
+	}
+	for e != nil && e.Type != raft.LogCommand {
+		e = s.entries[e.Index-1]
+	}
+	return e != nil && e.Index > applied
+}
+
+func (s *survey) readBolt() error {
 	f, err := os.Open(filepath.Join(s.dir, logFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		s.noteBolt("it is missing")
@@ -101,7 +132,7 @@ func (s *survey) readBolt(all bool) error {
 			switch {
 			case err != nil && badEntry == nil:
 				badEntry = err
-			case err == nil && (all || e.Index > s.snapshot.index):
+			case err == nil:
 				s.add(e)
 			}
 		},

@@ -240,7 +240,7 @@ func TestTheMarkFollowsATruncation(t *testing.T) {
 	must(t, log.Close())
 	snaps, err := openSnapshots(dir, &logWriter{logger: quiet()})
 	must(t, err)
-	s, err := takeSurvey(dir, snaps, false)
+	s, err := takeSurvey(dir, snaps)
 	if err != nil || s.reached != 1 || s.loss() != "" {
 		t.Errorf("%+v, %v", s, err)
 	}
@@ -256,7 +256,7 @@ func TestATermBelowTheLogIsRefused(t *testing.T) {
 	must(t, log.Close())
 	snaps, err := openSnapshots(dir, &logWriter{logger: quiet()})
 	must(t, err)
-	s, err := takeSurvey(dir, snaps, false)
+	s, err := takeSurvey(dir, snaps)
 	must(t, err)
 	if loss := s.loss(); !strings.Contains(loss, "older than the log") {
 		t.Errorf("the loss is %q", loss)
@@ -361,4 +361,47 @@ func FuzzBoltFile(f *testing.F) {
 			t.Errorf("%d entries", len(got))
 		}
 	})
+}
+
+// A release up to 0.6.0 that stops at an unknown entry can still take a snapshot, which raft labels with a later index.
+func TestASnapshotThatSkipsCommands(t *testing.T) {
+	for name, tc := range map[string]struct{ barrier, trimmed bool }{
+		"labeled with a command":   {},
+		"labeled with a barrier":   {barrier: true},
+		"the log has been trimmed": {trimmed: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			old := mustOpen(t, t.TempDir(), withTail)
+			defer mustClose(t, old)
+			leads(t, old)
+			applied := propose(t, old, &meta.CreateDatabase{Name: "applied"}).Index
+			var halted bytes.Buffer
+			old.View(func(s *meta.State) { must(t, s.Snapshot().Write(&halted)) })
+			propose(t, old, &meta.CreateDatabase{Name: "skipped"})
+			if tc.barrier {
+				must(t, old.raft.Barrier(time.Minute).Error())
+			}
+			if tc.trimmed {
+				disk, _ := old.disk.(*diskStore)
+				must(t, disk.DeleteRange(1, applied))
+			}
+			dir := filesOf(t, old).write(t)
+			o, err := OpenOffline(dir, "", quiet())
+			must(t, err)
+			o.State, err = meta.Restore(&halted)
+			must(t, err)
+			must(t, o.writeSnapshot(o.found.term, o.found.reached))
+			must(t, o.Close())
+
+			n, refusal := startOn(t, dir)
+			if (refusal != nil) != tc.trimmed {
+				t.Errorf("the start says %v", refusal)
+			}
+			n.View(func(s *meta.State) {
+				if s.DatabaseByName("applied") == nil || s.DatabaseByName("skipped") == nil {
+					t.Errorf("the databases are %v", s.Databases())
+				}
+			})
+		})
+	}
 }

@@ -132,6 +132,7 @@ var mutations = []mutation{
 	{"odd-voters: each snapshot is counted", "raftfsm/progress.go", `m.snapshots++`, ``, "raftfsm", "TestTheLogIsKeptForLiveMembers"},
 
 	{"feature-levels: a halted frontend takes no snapshot", "raftfsm/fsm.go", `if f.halted.Load() {`, `if false {`, "raftfsm", "TestAnUnknownLogEntryStopsTheNode"},
+	{"feature-levels: a snapshot that skips commands is set aside", "raftfsm/survey.go", `e != nil && e.Index > applied`, `false`, "raftfsm", "TestASnapshotThatSkipsCommands"},
 	{"feature-levels: a level that a build does not know is not applied", "meta/command_cluster.go", `	if err := checkLevel(c.Level); err != nil {
 		return Result{}, err
 	}`, ``, "meta", "TestWhatANewerClusterWroteIsRefused"},
