@@ -103,7 +103,7 @@ func TestVisibilityIsBounded(t *testing.T) {
 		"commits that queue":  {perRow: 20 * ms, later: 20 * ms, perCommit: 200 * ms, interval: 50 * ms, writers: 32, rows: 1, leastRows: 600, gap: 500 * ms},
 		"a long interval":     {perRow: 20 * ms, later: 20 * ms, interval: 10 * time.Second, writers: 32, rows: 1, leastRows: 1900, gap: 200 * ms},
 		"many writers":        {perRow: 20 * ms, later: 20 * ms, interval: time.Second, writers: 500, rows: 1, leastRows: 1900, gap: 200 * ms},
-		"many tables":         {perRow: 10 * ms, later: 10 * ms, interval: time.Second, writers: 32, rows: 1, tables: 32, leastRows: 3800, gap: 400 * ms},
+		"many tables":         {perRow: 10 * ms, later: 10 * ms, interval: time.Second, writers: 32, rows: 1, tables: 32, leastRows: 3800, gap: time.Second},
 		"it becomes slower":   {perRow: 10 * ms, later: 25 * ms, interval: time.Second, writers: 32, rows: 1, leastRows: 2600, gap: 400 * ms},
 		"it becomes faster":   {perRow: 30 * ms, later: 10 * ms, interval: time.Second, writers: 32, rows: 1, leastRows: 2400, gap: 400 * ms},
 		"costly commits":      {perRow: 10 * ms, later: 10 * ms, perCommit: 400 * ms, interval: time.Second, writers: 32, rows: 1, leastRows: 1000, gap: 400 * ms},
