@@ -84,6 +84,19 @@ func roomyTable(id int64) *meta.Table {
 	return tb
 }
 
+func TestAQuickCommitProvesLessAmongBusyTables(t *testing.T) {
+	for others, want := range map[int64]float64{0: 2, 1: 2, 3: 1.5, 7: 1.25} {
+		synctest.Test(t, func(t *testing.T) {
+			th := newThrottle(new(atomic.Int64))
+			th.busy.Store(others)
+			th.finish(th.seal(1<<20), true)
+			if got := th.capacity / firstCapacity; got != want {
+				t.Errorf("beside %d busy tables the capacity grows by a factor of %v, want %v", others, got, want)
+			}
+		})
+	}
+}
+
 func TestVisibilityIsBounded(t *testing.T) {
 	const ms, run = time.Millisecond, 40 * time.Second
 	for name, tc := range map[string]struct {
