@@ -90,7 +90,7 @@ func (s *survey) checkSnapshot(snaps *snapshots, name snapshotName) error {
 		return err
 	}
 	defer state.Close()
-	// An intact state that this build cannot read is no damage. Loading it fails later, and names the cause.
+	// A snapshot in a newer format is not damaged, so keep it. Restore then reports why it cannot be loaded.
 	if applied, ok := meta.SnapshotIndex(state); ok && s.skipsCommands(name, applied) {
 		return fmt.Errorf("it lacks the commands after entry %d, which an older release could not read", applied)
 	}
