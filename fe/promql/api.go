@@ -180,5 +180,12 @@ func (q *request) warnOfTables() {
 // mayExpireFirst reports whether the retention of a may drop a day that b keeps.
 func mayExpireFirst(a, b *meta.Dynamic) bool {
 	shorter := func(x, y int64) bool { return x > 0 && (y <= 0 || x < y) } // 0 means unlimited
+	samePeriods := a.Unit == b.Unit && a.WeekOffset == b.WeekOffset && a.MonthOffset == b.MonthOffset
+	switch {
+	case a.Enable && a.Start < 0 && (!b.Enable || !samePeriods || shorter(-int64(a.Start), -int64(b.Start))):
+		return true
+	case a.Expires() && b.Reserved != "" && b.Reserved != a.Reserved:
+		return true
+	}
 	return a.RetentionBytes > 0 || shorter(int64(a.RetentionCount), int64(b.RetentionCount)) || shorter(int64(prop.TTLDuration(a.TTL)), int64(prop.TTLDuration(b.TTL)))
 }
