@@ -12,11 +12,12 @@ const (
 	scopeIdle = time.Hour
 )
 
-// seriesScope identifies the rows of a table series for one day. Whatever erases rows of that table either
-// replaces their partition or raises the table's epoch, and so begins a new scope.
+// seriesScope identifies the rows of a table series for one day. Whatever erases rows or columns of that table
+// replaces their partition, or raises the table's epoch or schema version, and so begins a new scope.
 type seriesScope struct {
 	partition int64
 	epoch     uint64
+	schema    int32
 	day       int64
 }
 

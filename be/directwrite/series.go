@@ -52,7 +52,7 @@ func (w *seriesWrite) scope(day int64) seriesScope {
 	if t == nil || w.last.day == day {
 		return w.last
 	}
-	w.last = seriesScope{day: day, epoch: t.Epoch}
+	w.last = seriesScope{day: day, epoch: t.Epoch, schema: t.SchemaVersion}
 	if !isPartitionedBy(t, prometheus.SeriesLayout.Time) {
 		for _, p := range t.Partitions { // any partition may hold the rows, so any replacement must change the scope
 			w.last.partition = w.last.partition*1_000_003 + p.ID

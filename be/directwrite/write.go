@@ -40,6 +40,9 @@ func (s *Service) Write(ctx context.Context, r *Request) (err error) {
 		}
 		if series != nil {
 			b.KnowsSeries = series.knows
+			if d, ok := s.writer.Tables.Catalog.Database(db); ok {
+				b.DatabaseTTL = d.TTL
+			}
 		}
 		return r.Decode(b)
 	})

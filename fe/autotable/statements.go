@@ -30,6 +30,10 @@ const (
 // hashedInterval is the group commit interval of a table in which each commit writes to every bucket, in milliseconds.
 const hashedInterval = "1000"
 
+// utcDays is for the hashed tables, which are Prometheus'. Labels are stored for each day in UTC, so only in that
+// zone does a partition of series match the partition of samples with the same name.
+const utcDays = `, 'partition.time_zone' = 'UTC'`
+
 const newTable = `CREATE TABLE IF NOT EXISTS %s.%s (%s) %s BUCKETS AUTO ` +
 	`PROPERTIES ('group_commit_mode' = 'async_mode', 'group_commit_interval_ms' = '%s', 'bad_rows_table' = 'true', 'estimate_partition_size' = '1G'%s)`
 
@@ -97,6 +101,7 @@ func createTable(r *fepb.EnsureTableRequest, db *meta.Database, level uint32) st
 	interval := "auto"
 	if r.Hashed != "" {
 		interval = hashedInterval
+		properties += utcDays
 		layout += "HASH(" + quoted(r.Hashed) + ")"
 	} else if r.Time != "" {
 		layout += "RANDOM"

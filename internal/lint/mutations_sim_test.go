@@ -32,7 +32,7 @@ func init() {
 		mutations = append(mutations, mutation{"sim: " + m.rule, m.file, m.old, m.new, "test/sim", "TestEveryFeatureActs"})
 	}
 	for _, m := range []struct{ rule, old, new, test string }{
-		{"a backend forgets deleted series", `seriesScope{day: day, epoch: t.Epoch}`, `seriesScope{day: day}`, "TestErasedSeriesAreStoredAgain"},
+		{"a backend forgets deleted series", `seriesScope{day: day, epoch: t.Epoch,`, `seriesScope{day: day,`, "TestErasedSeriesAreStoredAgain"},
 		{"a backend forgets dropped series", `w.last.partition = p.ID`, `w.last.partition = 1`, "TestDroppedSeriesAreStoredAgain"},
 	} {
 		mutations = append(mutations, mutation{"sim: " + m.rule, "be/directwrite/series.go", m.old, m.new, "test/sim", m.test})

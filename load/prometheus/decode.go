@@ -52,8 +52,12 @@ func Decode(b *record.Batch, v2 bool, now time.Time) error {
 		if err := CheckTable(t); err != nil {
 			return err
 		}
-		if t != nil && t.Props.Dynamic.TTL != "" {
-			d.expired = max(d.expired, now.Add(-prop.TTLDuration(t.Props.Dynamic.TTL)).UnixMilli())
+		ttl := b.DatabaseTTL
+		if t != nil {
+			ttl = t.Props.Dynamic.TTL
+		}
+		if ttl != "" {
+			d.expired = max(d.expired, now.Add(-prop.TTLDuration(ttl)).UnixMilli())
 		}
 	}
 	if err := d.readSymbols(); err != nil {

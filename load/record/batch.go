@@ -70,6 +70,8 @@ type Batch struct {
 	Stored func() []*meta.Table
 	// KnowsSeries reports whether a series' labels are already stored for a day. It is set only for remote writes.
 	KnowsSeries func(id uint64, day int64) bool
+	// DatabaseTTL is the ttl that a new table would get. It is set only for remote writes.
+	DatabaseTTL string
 
 	texts  block.Cells
 	values []Value

@@ -87,6 +87,7 @@ func TestPrometheus(t *testing.T) {
 	c := startWith(t, o)
 	for name, run := range map[string]func(metrics){
 		"samples": promSamples, "matchers": promMatchers, "parameters": promParameters, "privileges": promPrivileges, "refusals": promRefusals, "kills": promKills,
+		"zones":    promZones,
 		"erasures": func(m metrics) { promErasures(m, dir) },
 		"batches":  func(m metrics) { promBatches(m, &memory) },
 	} {
@@ -214,6 +215,7 @@ func promRefusals(m metrics) {
 	m.write(400, "cannot hold Prometheus' metrics", m.series("m", map[int64]float64{0: 1}))
 	m.ask(422, "cannot hold Prometheus' metrics", "query", "query", "m")
 	m.script("DROP TABLE series\nALTER DATABASE prom_refusals SET PROPERTIES ('ttl' = '10d')")
+	m.write(400, "older than the table's ttl", m.series("m", map[int64]float64{-9 * 86400: 1})) // before the tables exist
 	m.write(400, "1 of 2 samples rejected", m.series("m", map[int64]float64{0: 1}), m.series(strings.Repeat("n", 2000), map[int64]float64{0: 1}))
 	m.write(400, "older than the table's ttl", m.series("m", map[int64]float64{-9 * 86400: 1, 1: 1}))
 	m.is("count_over_time(m[1y])", 2)
@@ -230,6 +232,23 @@ func promRefusals(m metrics) {
 	m.is("later", 3)
 	m.exec(`INSERT INTO series SELECT name, id, day, '{"a":"b"}' FROM series`)
 	m.ask(422, "have the same id", "query", "query", "m")
+}
+
+// promZones drops one day from both tables, and wants the other days' samples to keep their labels.
+func promZones(m metrics) {
+	defer m.exec("SET GLOBAL time_zone = 'UTC'")
+	day := time.Unix(m.midnight, 0).UTC().Format("p20060102150405")
+	for _, zone := range []string{"Europe/Berlin", "America/Los_Angeles"} {
+		m.exec("SET GLOBAL time_zone = '" + zone + "'")
+		var hourly []prompb.TimeSeries
+		for hour := int64(-24); hour < 48; hour++ {
+			hourly = append(hourly, m.series("m", map[int64]float64{hour * 3600: 1}, "hour", fmt.Sprint(hour)))
+		}
+		m.write(204, "", hourly...)
+		m.script("ALTER TABLE series DROP PARTITION " + day + "\nALTER TABLE samples DROP PARTITION " + day)
+		m.is("sum(count_over_time(m[9d] offset -3d))", 48)
+		m.script("DROP TABLE series\nDROP TABLE samples")
+	}
 }
 
 // endlessPromQL takes hours, and little memory.
@@ -271,11 +290,12 @@ func promErasures(m metrics, dir string) {
 		"INSERT OVERWRITE TABLE series SELECT * FROM series WHERE name <> 'm'",
 		"ALTER TABLE series DROP PARTITION " + day,
 		"ALTER TABLE series RENAME aside\nDELETE FROM aside WHERE name = 'm'\nALTER TABLE aside RENAME series",
+		"ALTER TABLE series DROP COLUMN labels\nALTER TABLE series ADD COLUMN labels VARIANT",
 		"ALTER TABLE series RENAME earlier",
 		"DROP TABLE series\nRESTORE SNAPSHOT prom_erasures.s FROM r ON (series)",
 		"DROP DATABASE prom_erasures\nCREATE DATABASE prom_erasures",
 	} {
-		sample := m.series("m", map[int64]float64{int64(i): -1})
+		sample := m.series("m", map[int64]float64{int64(i): -1}, "a", "b")
 		m.write(204, "", sample)
 		isKnown := func() bool {
 			rows := m.first("SELECT count(*) FROM series")
@@ -289,8 +309,8 @@ func promErasures(m metrics, dir string) {
 		if strings.Contains(statements, "RESTORE") {
 			m.jobEnds("SHOW RESTORE", "[OK]")
 		}
-		m.write(204, "", m.series("m", map[int64]float64{int64(i): float64(i)}))
-		m.is("m", i)
+		m.write(204, "", m.series("m", map[int64]float64{int64(i): float64(i)}, "a", "b"))
+		m.is(`m{a="b"}`, i)
 	}
 }
 
