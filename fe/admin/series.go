@@ -3,8 +3,11 @@ package admin
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
+	"dorisgo/block"
+	"dorisgo/doriserr"
 	"dorisgo/fe/access"
 	"dorisgo/fe/upkeep"
 	"dorisgo/internal/retry"
@@ -26,6 +29,26 @@ func (s *Server) ForgetSeries(ctx context.Context, user *access.User, t *meta.Ta
 
 // holdsSeries does not use ClaimedBy, since a renamed table may get its name back.
 func holdsSeries(t *meta.Table) bool { return t.Claim.Sent == prometheus.SeriesTable }
+
+// CheckSeriesDelete refuses a DELETE from Prometheus' table series whose period begins within a day in UTC. A row
+// carries the end of its day, so the samples before the period would lose their labels too.
+func CheckSeriesDelete(t *meta.Table, predicate block.Predicate, zone *time.Location) error {
+	if isPrometheus := holdsSeries(t) && prometheus.CheckTable(t) == nil; !isPrometheus {
+		return nil
+	}
+	for _, test := range predicate {
+		if !strings.EqualFold(test.Column.Name, prometheus.SeriesLayout.Time) || test.Op != block.Greater && test.Op != block.GreaterEqual {
+			continue
+		}
+		start := time.UnixMicro(test.Values.Col(0).Int64(0))
+		midnight := start.Add(time.Millisecond).Truncate(24 * time.Hour) // the end of a day is a valid bound too
+		if midnight.Before(start) {
+			return doriserr.New(doriserr.Analysis, "this DELETE would hide the samples since %s from PromQL, because a row of series holds the labels "+
+				"for a whole day in UTC: delete the period only from samples, or begin the period at that time", midnight.In(zone).Format(time.DateTime))
+		}
+	}
+	return nil
+}
 
 // seriesRound is short, because a busy database soon forgets its finished transactions.
 const seriesRound = 2 * time.Second

@@ -7,6 +7,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/fe/admin"
 	"dorisgo/fe/change"
 	"dorisgo/fe/dispatch"
 	"dorisgo/meta"
@@ -49,6 +50,9 @@ func (up *updater) deleteWhere(ctx context.Context, u *boundUpdate, w *output) e
 	if t.Keys == meta.AggregateKeys && u.stmt.Where != nil && slices.ContainsFunc(predicate, func(test block.Term) bool { return !test.Column.Key }) {
 		return doriserr.New(doriserr.Analysis, "delete predicate on value column only supports Unique table with merge-on-write enabled "+
 			"and Duplicate table, but Table[%s] is an Aggregate table.", t.Name)
+	}
+	if err := admin.CheckSeriesDelete(t, predicate, up.vars.Location()); err != nil {
+		return err
 	}
 	item := &bepb.LoadItem{
 		RequestId: id[:], TableId: t.ID, SchemaVersion: t.SchemaVersion, Label: txn.InsertLabel(id),

@@ -56,6 +56,20 @@ func (m metrics) write(status int, answer string, all ...prompb.TimeSeries) {
 	m.to.want("/prometheus/"+m.db+"/api/v1/write", string(s2.EncodeSnappy(nil, message)), status, answer)
 }
 
+// writeUntilKnown repeats a write until the backend no longer stores the series' labels.
+func (m metrics) writeUntilKnown(s prompb.TimeSeries) {
+	m.t.Helper()
+	m.write(204, "", s)
+	isKnown := func() bool {
+		rows := m.first("SELECT count(*) FROM series")
+		m.write(204, "", s)
+		return m.first("SELECT count(*) FROM series") == rows
+	}
+	if !poll(m.t, time.Minute, isKnown) { // the leader raises the epoch once more after a DELETE
+		m.t.Fatal("each write stores the labels again")
+	}
+}
+
 func (m metrics) post(path string, pairs ...string) *httptest.ResponseRecorder {
 	form := url.Values{}
 	for pair := range slices.Chunk(append(pairs, "time", fmt.Sprint(m.midnight+100)), 2) {
@@ -87,7 +101,7 @@ func TestPrometheus(t *testing.T) {
 	c := startWith(t, o)
 	for name, run := range map[string]func(metrics){
 		"samples": promSamples, "matchers": promMatchers, "parameters": promParameters, "privileges": promPrivileges, "refusals": promRefusals, "kills": promKills,
-		"zones":    promZones,
+		"zones": promZones, "order": promErasureOrder, "periods": promPeriods,
 		"erasures": func(m metrics) { promErasures(m, dir) },
 		"batches":  func(m metrics) { promBatches(m, &memory) },
 	} {
@@ -232,6 +246,13 @@ func promRefusals(m metrics) {
 	m.is("later", 3)
 	m.exec(`INSERT INTO series SELECT name, id, day, '{"a":"b"}' FROM series`)
 	m.ask(422, "have the same id", "query", "query", "m")
+	m.script("ALTER TABLE series DROP COLUMN labels\nALTER TABLE series ADD COLUMN labels VARIANT")
+	m.write(204, "", m.series("m", map[int64]float64{2: 4}))
+	const cure = "DELETE FROM series WHERE labels IS NULL"
+	m.ask(422, cure, "query", "query", "m")
+	m.ask(422, cure, "query", "query", "m[9d]")
+	m.exec(cure)
+	m.is("m", 4)
 }
 
 // promZones drops one day from both tables, and wants the other days' samples to keep their labels.
@@ -249,6 +270,42 @@ func promZones(m metrics) {
 		m.is("sum(count_over_time(m[9d] offset -3d))", 48)
 		m.script("DROP TABLE series\nDROP TABLE samples")
 	}
+}
+
+// promPeriods deletes the same period from both tables, and wants the other samples to keep their labels.
+func promPeriods(m metrics) {
+	var hourly []prompb.TimeSeries
+	for hour := int64(-24); hour < 48; hour++ {
+		hourly = append(hourly, m.series("m", map[int64]float64{hour * 3600: 1}, "hour", fmt.Sprint(hour)))
+	}
+	day := time.Unix(m.midnight, 0).UTC().Format(time.DateOnly)
+	for _, c := range []struct {
+		zone, condition, refusal string
+		left                     int
+	}{
+		{"UTC", ">= '{day}'", "", 24},
+		{"UTC", "> '{day} 23:59:59.999'", "", 48},
+		{"UTC", "> '{day} 23:59:59'", "since {day} 00:00:00", 48},
+		{"UTC", ">= '{day} 12:00:00'", "since {day} 00:00:00", 36},
+		{"UTC", "< '{day} 12:00:00'", "", 36},
+		{"Asia/Tokyo", ">= '{day}'", " 09:00:00", 15},
+		{"Asia/Tokyo", ">= '{day} 09:00:00'", "", 24},
+		{"Asia/Tokyo", "BETWEEN '{day}' AND '{day} 23:59:59'", " 09:00:00", 48},
+		{"-08:00", ">= '{day}'", " 16:00:00", 32},
+	} {
+		m.write(204, "", hourly...)
+		m.exec("SET time_zone = '" + c.zone + "'")
+		condition, refusal := strings.ReplaceAll(c.condition, "{day}", day), strings.ReplaceAll(c.refusal, "{day}", day)
+		_, err := m.rows("DELETE FROM series WHERE day " + condition)
+		if (err == nil) != (refusal == "") || !strings.Contains(fmt.Sprint(err), refusal) {
+			m.t.Errorf("day %s in %s: got %v, want %q", condition, c.zone, err, refusal)
+		}
+		m.exec("DELETE FROM samples WHERE time " + condition)
+		m.is("sum(count_over_time(m[9d] offset -3d))", c.left)
+		m.script("DROP TABLE series\nDROP TABLE samples")
+	}
+	m.exec("CREATE TABLE series (name VARCHAR(9), id BIGINT, day DATETIME(3), labels VARIANT) DUPLICATE KEY (name)")
+	m.exec("DELETE FROM series WHERE day > '" + day + " 12:00:00'") // no Prometheus writes to this table
 }
 
 // endlessPromQL takes hours, and little memory.
@@ -295,22 +352,36 @@ func promErasures(m metrics, dir string) {
 		"DROP TABLE series\nRESTORE SNAPSHOT prom_erasures.s FROM r ON (series)",
 		"DROP DATABASE prom_erasures\nCREATE DATABASE prom_erasures",
 	} {
-		sample := m.series("m", map[int64]float64{int64(i): -1}, "a", "b")
-		m.write(204, "", sample)
-		isKnown := func() bool {
-			rows := m.first("SELECT count(*) FROM series")
-			m.write(204, "", sample)
-			return m.first("SELECT count(*) FROM series") == rows
-		}
-		if !poll(m.t, time.Minute, isKnown) { // the leader raises the epoch once more after a DELETE
-			m.t.Fatal("each write stores the labels again")
-		}
+		m.writeUntilKnown(m.series("m", map[int64]float64{int64(i): -1}, "a", "b"))
 		m.script(statements)
 		if strings.Contains(statements, "RESTORE") {
 			m.jobEnds("SHOW RESTORE", "[OK]")
 		}
 		m.write(204, "", m.series("m", map[int64]float64{int64(i): float64(i)}, "a", "b"))
 		m.is(`m{a="b"}`, i)
+	}
+}
+
+// promErasureOrder erases series before samples, as the manual advises, while series send their last samples.
+// PromQL must find every sample that remains.
+func promErasureOrder(m metrics) {
+	sample := func(pod string, second int64) prompb.TimeSeries {
+		return m.series("m", map[int64]float64{second: 1}, "pod", pod)
+	}
+	for _, statements := range []string{
+		"TRUNCATE TABLE {t}",
+		"DELETE FROM {t} WHERE name = 'm'",
+		"INSERT OVERWRITE TABLE {t} SELECT * FROM {t} WHERE name <> 'm'",
+		"CREATE TABLE fresh LIKE {t}\nALTER TABLE {t} REPLACE WITH TABLE fresh PROPERTIES ('swap' = 'false')",
+		"DROP TABLE {t}",
+	} {
+		m.writeUntilKnown(sample("steady", 0))
+		m.script(strings.ReplaceAll(statements, "{t}", "series"))
+		m.write(204, "", sample("steady", 1), sample("brief", 1))
+		m.is("count(m)", 2)
+		m.script(strings.ReplaceAll(statements, "{t}", "samples"))
+		m.write(204, "", sample("steady", 2))
+		m.is("sum(count_over_time(m[1h]))", m.first("SELECT count(*) FROM samples"))
 	}
 }
 
