@@ -32,22 +32,26 @@ func holdsSeries(t *meta.Table) bool { return t.Claim.Sent == prometheus.SeriesT
 
 // CheckSeriesDelete refuses a DELETE from Prometheus' table series whose period begins within a day in UTC. A row
 // carries the end of its day, so the samples before the period would lose their labels too.
-func CheckSeriesDelete(t *meta.Table, predicate block.Predicate, zone *time.Location) error {
-	if isPrometheus := holdsSeries(t) && prometheus.CheckTable(t) == nil; !isPrometheus {
-		return nil
-	}
-	for _, test := range predicate {
-		if !strings.EqualFold(test.Column.Name, prometheus.SeriesLayout.Time) || test.Op != block.Greater && test.Op != block.GreaterEqual {
-			continue
-		}
-		start := time.UnixMicro(test.Values.Col(0).Int64(0))
-		midnight := start.Add(time.Millisecond).Truncate(24 * time.Hour) // the end of a day is a valid bound too
-		if midnight.Before(start) {
-			return doriserr.New(doriserr.Analysis, "this DELETE would hide the samples since %s from PromQL, because a row of series holds the labels "+
-				"for a whole day in UTC: delete the period only from samples, or begin the period at that time", midnight.In(zone).Format(time.DateTime))
-		}
+func CheckSeriesDelete(t *meta.Table, predicate block.Predicate) error {
+	asSeries := *t
+	asSeries.Name = prometheus.SeriesTable // a renamed table may get its name back
+	if holdsSeries(t) && prometheus.CheckTable(&asSeries) == nil && slices.ContainsFunc(predicate, beginsWithinDay) {
+		return doriserr.New(doriserr.Analysis, "this DELETE could hide earlier samples from PromQL, because a row of %s holds the labels for a whole day in UTC: "+
+			"delete the period only from samples, or delete whole days in UTC from both tables", t.Name)
 	}
 	return nil
+}
+
+// beginsWithinDay reports whether a term is a lower bound of the column day, other than a midnight in UTC.
+func beginsWithinDay(term block.Term) bool {
+	if !strings.EqualFold(term.Column.Name, prometheus.SeriesLayout.Time) || term.Op != block.Greater && term.Op != block.GreaterEqual {
+		return false
+	}
+	first := time.UnixMicro(term.Values.Col(0).Int64(0)).UnixMilli()
+	if term.Op == block.Greater {
+		first++
+	}
+	return first%prometheus.Day != 0
 }
 
 // seriesRound is short, because a busy database soon forgets its finished transactions.

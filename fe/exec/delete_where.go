@@ -51,7 +51,7 @@ func (up *updater) deleteWhere(ctx context.Context, u *boundUpdate, w *output) e
 		return doriserr.New(doriserr.Analysis, "delete predicate on value column only supports Unique table with merge-on-write enabled "+
 			"and Duplicate table, but Table[%s] is an Aggregate table.", t.Name)
 	}
-	if err := admin.CheckSeriesDelete(t, predicate, up.vars.Location()); err != nil {
+	if err := admin.CheckSeriesDelete(t, predicate); err != nil {
 		return err
 	}
 	item := &bepb.LoadItem{

@@ -74,7 +74,8 @@ func (q *querier) findSeries(matchers []*labels.Matcher, limit int) (found []*se
 		for row := range b.Rows() {
 			id := b.Col(1).Int64(row)
 			if b.Col(2).IsNull(row) {
-				return fmt.Errorf("a row of id %d in the table series has no labels: restore the table, or run DELETE FROM series WHERE labels IS NULL", id)
+				return fmt.Errorf("a row of id %d in the table series has no labels: restore the table, "+
+					"or give up the samples of such rows with DELETE FROM series WHERE labels IS NULL", id)
 			}
 			if err := parseLabels(&builder, b.Col(0).Raw(row), b.Col(2).Raw(row)); err != nil {
 				return fmt.Errorf("the labels of id %d in the table series are not an object of strings: %w", id, err)

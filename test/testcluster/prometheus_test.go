@@ -280,25 +280,31 @@ func promPeriods(m metrics) {
 	}
 	day := time.Unix(m.midnight, 0).UTC().Format(time.DateOnly)
 	for _, c := range []struct {
-		zone, condition, refusal string
-		left                     int
+		zone, condition string
+		refused         bool
+		left            int
 	}{
-		{"UTC", ">= '{day}'", "", 24},
-		{"UTC", "> '{day} 23:59:59.999'", "", 48},
-		{"UTC", "> '{day} 23:59:59'", "since {day} 00:00:00", 48},
-		{"UTC", ">= '{day} 12:00:00'", "since {day} 00:00:00", 36},
-		{"UTC", "< '{day} 12:00:00'", "", 36},
-		{"Asia/Tokyo", ">= '{day}'", " 09:00:00", 15},
-		{"Asia/Tokyo", ">= '{day} 09:00:00'", "", 24},
-		{"Asia/Tokyo", "BETWEEN '{day}' AND '{day} 23:59:59'", " 09:00:00", 48},
-		{"-08:00", ">= '{day}'", " 16:00:00", 32},
+		{"UTC", ">= '{day}'", false, 24},
+		{"UTC", "> '{day} 23:59:59.999'", false, 48},
+		{"UTC", "> '{day} 23:59:59'", true, 48},
+		{"UTC", ">= '{day} 12:00:00'", true, 36},
+		{"UTC", ">= '{day} 23:59:59.999'", true, 48},
+		{"UTC", "> '{day}'", true, 25},
+		{"UTC", "< '{day} 12:00:00'", false, 36},
+		{"Asia/Tokyo", ">= '{day}'", true, 15},
+		{"Asia/Tokyo", ">= '{day} 09:00:00'", false, 24},
+		{"Asia/Tokyo", "BETWEEN '{day}' AND '{day} 23:59:59'", true, 48},
+		{"-08:00", ">= '{day}'", true, 32},
 	} {
 		m.write(204, "", hourly...)
 		m.exec("SET time_zone = '" + c.zone + "'")
-		condition, refusal := strings.ReplaceAll(c.condition, "{day}", day), strings.ReplaceAll(c.refusal, "{day}", day)
-		_, err := m.rows("DELETE FROM series WHERE day " + condition)
-		if (err == nil) != (refusal == "") || !strings.Contains(fmt.Sprint(err), refusal) {
-			m.t.Errorf("day %s in %s: got %v, want %q", condition, c.zone, err, refusal)
+		condition := strings.ReplaceAll(c.condition, "{day}", day)
+		for _, table := range []struct{ name, next string }{{"series", "aside"}, {"aside", "series"}} {
+			_, err := m.rows("DELETE FROM " + table.name + " WHERE day " + condition)
+			if (err != nil) != c.refused || c.refused && !strings.Contains(err.Error(), "could hide earlier samples") {
+				m.t.Errorf("%s.day %s in %s: got %v, want refused = %t", table.name, condition, c.zone, err, c.refused)
+			}
+			m.exec("ALTER TABLE " + table.name + " RENAME " + table.next)
 		}
 		m.exec("DELETE FROM samples WHERE time " + condition)
 		m.is("sum(count_over_time(m[9d] offset -3d))", c.left)
