@@ -37,6 +37,10 @@ func (f *fragment) addWhole(ctx context.Context, in *duck.TableInput, s *storage
 			f.countInline(rs)
 			continue
 		}
+		if rs.Rows == 0 { // a scan without units cannot tell whether the file is split
+			files = files[1:]
+			continue
+		}
 		scan, err := tablescan.OpenRowsets(ctx, cache, []tablescan.Rowset{rs}, tablescan.Request{Columns: in.Columns})
 		if err != nil {
 			return f.blame(f.pins, err)

@@ -119,6 +119,9 @@ func (c *Checker) Check(q Query) {
 	got, err := c.ask(c.fast, q.sql) // first, so that it meets cold caches
 	want, refusal := c.ask(c.plain, cmp.Or(q.reference, q.sql))
 	if refusal != nil { // such as an overflow, which a shortcut need not meet
+		if strings.Contains(refusal.Error(), "BUG: ") {
+			c.t.Fatalf("%s: %v", q.sql, refusal)
+		}
 		c.t.Logf("%.300s: %.300s", q.sql, refusal)
 		c.seen[refused]++
 		return

@@ -73,3 +73,28 @@ func TestSplitDocuments(t *testing.T) {
 		}
 	}
 }
+
+// A compaction that drops every row leaves a split file without rows.
+func TestSplitFileWithoutRows(t *testing.T) {
+	t.Parallel()
+	for model, aggregation := range map[string]string{"DUPLICATE": "", "UNIQUE": "", "AGGREGATE": " REPLACE"} {
+		c, s := startForBackups(t, Options{Frontends: 1, Backends: 1}, "")
+		created(s, "d", "k INT, v VARIANT"+aggregation, model+` KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 1 PROPERTIES ("split_variants" = "true")`)
+		const insert = `INSERT INTO t SELECT number, concat('{"a":', number, '}') FROM numbers("number" = "3000")`
+		s.exec(insert)
+		s.exec("DELETE FROM t WHERE k >= 0")
+		engine := c.BEs[0].Node.Engine
+		for _, r := range engine.Replicas() {
+			must(t, engine.Flush(t.Context(), r.TabletID))
+			_, err := engine.Compact(t.Context(), r.TabletID)
+			must(t, err)
+		}
+		for _, want := range []string{"0,0", "3000,3000", "3000,3000"} {
+			for _, shortcuts := range []string{"false", "true"} {
+				s.exec("SET enable_scan_shortcuts = " + shortcuts)
+				s.want("SELECT count(DISTINCT v), count(DISTINCT v['a']) FROM t", want)
+			}
+			s.exec(insert)
+		}
+	}
+}
