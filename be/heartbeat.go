@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"sync"
 	"time"
 
 	"dorisgo/be/catalog"
@@ -159,14 +160,25 @@ func (n *Node) beatWhileStalled(ctx context.Context) error {
 	return err
 }
 
-// reportStopping tells the leader at once that this BE takes no more loads, so that they
-// are routed elsewhere. Without an answer in time they are refused here, and the
-// next heartbeat tells it.
+// reportStopping tells all frontends at once that this BE takes no more loads, so that loads are routed
+// elsewhere. The leader alone would not do: it may stop at the same time, as when a machine is drained.
+// A frontend that misses the report learns of the stop from the leader's hints, after the next heartbeat.
 func (n *Node) reportStopping(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	r := &fepb.HeartbeatRequest{BackendId: n.ID, BootEpoch: n.Epoch, Stopping: true}
 	n.addUsage(r)
+	var reports sync.WaitGroup
+	defer reports.Wait()
+	if addrs := n.lastReply.Load().GetFrontends(); len(addrs) > 1 {
+		for _, addr := range addrs {
+			reports.Go(func() {
+				if fe, err := n.cfg.Pool.Frontend(peer.Node{Addr: addr}); err == nil {
+					_, _ = fe.Heartbeat(ctx, r) // a follower notes the stop, and answers NotLeader
+				}
+			})
+		}
+	}
 	_, err := peer.Ask(ctx, n.cfg.Leader, fepb.FrontendClient.Heartbeat, r)
 	if err != nil {
 		n.log.Warn("cannot report to the frontend that this backend stops", "err", err)

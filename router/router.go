@@ -15,6 +15,7 @@ import (
 // Backend is what a choice needs to know of a BE.
 type Backend struct {
 	ID             int64
+	BootEpoch      uint64
 	Alive          bool
 	Decommissioned bool
 	Zone           string
@@ -35,6 +36,7 @@ type Table struct {
 type Router struct {
 	hints      atomic.Pointer[fepb.Hints]
 	suspicions suspicions
+	stops      stops
 	busy       atomic.Pointer[[]int64]
 	next       atomic.Uint64
 }
@@ -45,11 +47,6 @@ func (r *Router) Hint(h *fepb.Hints) { r.merge(func(*suspicions) { r.hints.Store
 // Full reports whether a BE has little disk left.
 func (r *Router) Full(backendID int64) bool {
 	return slices.Contains(r.hints.Load().GetFull(), backendID)
-}
-
-// Stopping reports whether a BE has announced that it takes no more loads.
-func (r *Router) Stopping(backendID int64) bool {
-	return slices.Contains(r.hints.Load().GetStopping(), backendID)
 }
 
 // Flight is where a BE serves Arrow Flight, nil if that is not known. It must not be changed.
@@ -92,6 +89,7 @@ func (r *Router) Any(zone string, backends []Backend) (int64, error) {
 
 // candidates are the BEs that take loads and have the least drawback.
 type candidates struct {
+	router   *Router
 	hints    *fepb.Hints
 	suspects Suspects
 	backends []Backend
@@ -109,7 +107,7 @@ const (
 )
 
 func (r *Router) among(backends []Backend) (candidates, error) {
-	c := candidates{hints: r.hints.Load(), suspects: r.Suspects(), backends: backends}
+	c := candidates{router: r, hints: r.hints.Load(), suspects: r.Suspects(), backends: backends}
 	alive := false
 	for ; c.drawback <= worst; c.drawback++ {
 		for _, b := range backends {
@@ -154,7 +152,7 @@ func (c *candidates) drawbackOf(b Backend) drawback {
 }
 
 func (c *candidates) leaves(b Backend) bool {
-	return b.Decommissioned || slices.Contains(c.hints.GetStopping(), b.ID)
+	return b.Decommissioned || c.router.Stopping(b.ID, b.BootEpoch)
 }
 
 // best is the first BE in a table's rank. Nearly every load asks for no more than

@@ -53,6 +53,7 @@ func TestLossOfABackendMovesItsTablesAlone(t *testing.T) {
 		"dead":     func(_ *Router, b *Backend) { b.Alive = false },
 		"draining": func(_ *Router, b *Backend) { b.Decommissioned = true },
 		"stopping": func(r *Router, _ *Backend) { r.Hint(&fepb.Hints{Stopping: []int64{lost}}) },
+		"told":     func(r *Router, b *Backend) { r.NoteStopping(lost, b.BootEpoch) },
 		"full":     func(r *Router, _ *Backend) { r.Hint(&fepb.Hints{Full: []int64{lost}}) },
 		"silent":   func(r *Router, _ *Backend) { r.Avoid(Suspects{lost: fepb.Suspicion_SILENT}) },
 	} {
@@ -79,6 +80,21 @@ func TestLossOfABackendMovesItsTablesAlone(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// TestAStopEndsWithItsIncarnation: neither a new leader's hints nor a late report of an earlier stop lift it.
+func TestAStopEndsWithItsIncarnation(t *testing.T) {
+	const id = 10001
+	var r Router
+	r.NoteStopping(id, 5)
+	r.NoteStopping(id, 4)
+	r.Hint(&fepb.Hints{})
+	for epoch, want := range map[uint64]bool{4: false, 5: false, 6: true} {
+		_, err := r.Group(Table{ID: 1}, []Backend{{ID: id, BootEpoch: epoch, Alive: true}})
+		if got := err == nil; got != want {
+			t.Errorf("in boot epoch %d the backend gets loads: %t, want %t", epoch, got, want)
+		}
 	}
 }
 

@@ -52,7 +52,7 @@ type Server struct {
 	// HasRows runs a query, and reports whether its result has a row.
 	HasRows func(context.Context, *translate.Translated) (bool, error)
 	// Stopping is router.Router.Stopping.
-	Stopping func(backendID int64) bool
+	Stopping func(backendID int64, bootEpoch uint64) bool
 	// UseResource is cooling.Cooler.Use.
 	UseResource func(context.Context, *meta.Resource, *bepb.ResourceRequest) (*bepb.ResourceReply, error)
 	// ClaimResource is cooling.Cooler.Claim.
@@ -278,7 +278,7 @@ func (s *Server) awaitBackend(ctx context.Context, be *meta.Backend, index uint6
 		if err == nil || be == nil || !be.Alive {
 			return nil
 		}
-		if s.Stopping(be.ID) || !backoff.Wait(ctx) {
+		if s.Stopping(be.ID, be.BootEpoch) || !backoff.Wait(ctx) {
 			return err
 		}
 	}

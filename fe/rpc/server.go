@@ -57,7 +57,7 @@ type Config struct {
 	Reports    *reports.Store
 	Partitions Partitions
 	Logger     *slog.Logger
-	// Router gets the hints of this FE's own terms.
+	// Router gets the hints of this FE's own terms, and the stops that BEs announce.
 	Router *router.Router
 	// LeaderAddr is where the leader takes calls, empty while nobody knows.
 	LeaderAddr func() string
@@ -293,6 +293,9 @@ func (s *Server) replicaIDs(r *fepb.RegisterRequest) (ids []int64) {
 
 // Heartbeat implements fepb.FrontendServer.
 func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb.HeartbeatReply, error) {
+	if r.Stopping { // followers route loads too
+		s.cfg.Router.NoteStopping(r.BackendId, r.BootEpoch)
+	}
 	if err := s.lead(); err != nil {
 		return nil, err
 	}
