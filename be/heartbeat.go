@@ -162,7 +162,7 @@ func (n *Node) beatWhileStalled(ctx context.Context) error {
 
 // reportStopping tells all frontends at once that this BE takes no more loads, so that loads are routed
 // elsewhere. The leader alone would not do: it may stop at the same time, as when a machine is drained.
-// A frontend that misses the report learns of the stop from the leader's hints, after the next heartbeat.
+// A frontend that misses the report learns of the stop from the leader's hints.
 func (n *Node) reportStopping(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()

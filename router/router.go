@@ -30,9 +30,9 @@ type Table struct {
 	Zone string
 }
 
-// Router chooses BEs by the catalog and the leader's newest hints. Without hints, or
-// with old ones, its choices are worse and not wrong: a BE refuses what it cannot
-// take. It is safe for concurrent use; its zero value is ready.
+// Router chooses BEs by the catalog, the leader's newest hints and the stops that BEs announce.
+// Without hints, or with old ones, its choices are worse and not wrong: a BE refuses what it
+// cannot take. It is safe for concurrent use; its zero value is ready.
 type Router struct {
 	hints      atomic.Pointer[fepb.Hints]
 	suspicions suspicions
@@ -87,10 +87,11 @@ func (r *Router) Any(zone string, backends []Backend) (int64, error) {
 	return 0, doriserr.New(doriserr.Internal, "BUG: fewer backends take loads than were counted")
 }
 
-// candidates are the BEs that take loads and have the least drawback.
+// candidates are the BEs that take loads and have the least drawback. A choice tests
+// each BE several times, so all fields are snapshots.
 type candidates struct {
-	router   *Router
 	hints    *fepb.Hints
+	stops    stopEpochs
 	suspects Suspects
 	backends []Backend
 	drawback drawback
@@ -107,7 +108,7 @@ const (
 )
 
 func (r *Router) among(backends []Backend) (candidates, error) {
-	c := candidates{router: r, hints: r.hints.Load(), suspects: r.Suspects(), backends: backends}
+	c := candidates{hints: r.hints.Load(), stops: r.stops.load(), suspects: r.Suspects(), backends: backends}
 	alive := false
 	for ; c.drawback <= worst; c.drawback++ {
 		for _, b := range backends {
@@ -152,7 +153,7 @@ func (c *candidates) drawbackOf(b Backend) drawback {
 }
 
 func (c *candidates) leaves(b Backend) bool {
-	return b.Decommissioned || c.router.Stopping(b.ID, b.BootEpoch)
+	return b.Decommissioned || stopping(c.hints, c.stops, b.ID, b.BootEpoch)
 }
 
 // best is the first BE in a table's rank. Nearly every load asks for no more than

@@ -98,6 +98,26 @@ func TestAStopEndsWithItsIncarnation(t *testing.T) {
 	}
 }
 
+// TestAChoiceIgnoresLaterNews: a choice tests each backend several times, and would otherwise find fewer than it has counted.
+func TestAChoiceIgnoresLaterNews(t *testing.T) {
+	const id = 10001
+	for name, tell := range map[string]func(*Router){
+		"stop":    func(r *Router) { r.NoteStopping(id, 0) },
+		"hints":   func(r *Router) { r.Hint(&fepb.Hints{Stopping: []int64{id}}) },
+		"suspect": func(r *Router) { r.Doubt(id) },
+	} {
+		var r Router
+		c, err := r.among(bes(1))
+		if err != nil {
+			t.Fatal(err)
+		}
+		tell(&r)
+		if best, rank := c.best(1), c.rank(1); best != id || len(rank) != 1 {
+			t.Errorf("%s: the best backend is %d, and the rank %v", name, best, rank)
+		}
+	}
+}
+
 // TestTheBestThatIsLeft: full backends take loads if there is no other one, and silent
 // ones if there is none at all.
 func TestTheBestThatIsLeft(t *testing.T) {

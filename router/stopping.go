@@ -5,15 +5,20 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+
+	"dorisgo/rpc/fepb"
 )
 
-// stops has the boot epoch in which each BE last told this FE that it stops.
+// stopEpochs maps a BE's id to the boot epoch in which the BE last told this FE that it stops.
+type stopEpochs map[int64]uint64
+
+// stops is copied on write, since every load reads it.
 type stops struct {
 	mu     sync.Mutex
-	epochs atomic.Pointer[map[int64]uint64]
+	epochs atomic.Pointer[stopEpochs]
 }
 
-func (s *stops) load() map[int64]uint64 {
+func (s *stops) load() stopEpochs {
 	if epochs := s.epochs.Load(); epochs != nil {
 		return *epochs
 	}
@@ -24,7 +29,7 @@ func (s *stops) load() map[int64]uint64 {
 func (r *Router) NoteStopping(backendID int64, bootEpoch uint64) {
 	r.stops.mu.Lock()
 	defer r.stops.mu.Unlock()
-	epochs := map[int64]uint64{}
+	epochs := stopEpochs{}
 	maps.Copy(epochs, r.stops.load())
 	epochs[backendID] = max(epochs[backendID], bootEpoch)
 	r.stops.epochs.Store(&epochs)
@@ -32,6 +37,10 @@ func (r *Router) NoteStopping(backendID int64, bootEpoch uint64) {
 
 // Stopping reports whether a BE has told this FE or the leader that it takes no more loads.
 func (r *Router) Stopping(backendID int64, bootEpoch uint64) bool {
-	last, told := r.stops.load()[backendID]
-	return told && bootEpoch <= last || slices.Contains(r.hints.Load().GetStopping(), backendID)
+	return stopping(r.hints.Load(), r.stops.load(), backendID, bootEpoch)
+}
+
+func stopping(hints *fepb.Hints, epochs stopEpochs, backendID int64, bootEpoch uint64) bool {
+	last, told := epochs[backendID]
+	return told && bootEpoch <= last || slices.Contains(hints.GetStopping(), backendID)
 }
