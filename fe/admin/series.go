@@ -30,28 +30,35 @@ func (s *Server) ForgetSeries(ctx context.Context, user *access.User, t *meta.Ta
 // holdsSeries does not use ClaimedBy, since a renamed table may get its name back.
 func holdsSeries(t *meta.Table) bool { return t.Claim.Sent == prometheus.SeriesTable }
 
-// CheckSeriesDelete refuses a DELETE from Prometheus' table series whose period begins within a day in UTC. A row
-// carries the end of its day, so the samples before the period would lose their labels too.
+// CheckSeriesDelete refuses a DELETE from Prometheus' table series whose condition matches the end of a day in UTC but not
+// the whole day. A row carries the end of its day, so the other samples of that day would lose their labels too.
 func CheckSeriesDelete(t *meta.Table, predicate block.Predicate) error {
 	asSeries := *t
 	asSeries.Name = prometheus.SeriesTable // a renamed table may get its name back
-	if holdsSeries(t) && prometheus.CheckTable(&asSeries) == nil && slices.ContainsFunc(predicate, beginsWithinDay) {
+	if holdsSeries(t) && prometheus.CheckTable(&asSeries) == nil && slices.ContainsFunc(predicate, splitsDay) {
 		return doriserr.New(doriserr.Analysis, "this DELETE could hide earlier samples from PromQL, because a row of %s holds the labels for a whole day in UTC: "+
-			"delete the period only from samples, or delete whole days in UTC from both tables", t.Name)
+			"delete the period only from samples, or delete whole days from both tables, with >= and < at midnight in UTC", t.Name)
 	}
 	return nil
 }
 
-// beginsWithinDay reports whether a term is a lower bound of the column day, other than a midnight in UTC.
-func beginsWithinDay(term block.Term) bool {
-	if !strings.EqualFold(term.Column.Name, prometheus.SeriesLayout.Time) || term.Op != block.Greater && term.Op != block.GreaterEqual {
+// splitsDay reports whether a test of the column day may match the end of a day in UTC without matching the whole day.
+func splitsDay(term block.Term) (splits bool) {
+	if !strings.EqualFold(term.Column.Name, prometheus.SeriesLayout.Time) {
 		return false
 	}
-	first := time.UnixMicro(term.Values.Col(0).Int64(0)).UnixMilli()
-	if term.Op == block.Greater {
-		first++
+	for row := 0; row < term.Values.Rows() && !splits; row++ {
+		ms := time.UnixMicro(term.Values.Col(0).Int64(row)).UnixMilli()
+		switch term.Op {
+		case block.GreaterEqual:
+			splits = ms%prometheus.Day != 0
+		case block.Greater, block.NotIn:
+			splits = ms != prometheus.DayEnd(ms)
+		case block.In:
+			splits = ms == prometheus.DayEnd(ms)
+		}
 	}
-	return first%prometheus.Day != 0
+	return splits
 }
 
 // seriesRound is short, because a busy database soon forgets its finished transactions.

@@ -291,6 +291,16 @@ func promPeriods(m metrics) {
 		{"UTC", ">= '{day} 23:59:59.999'", true, 48},
 		{"UTC", "> '{day}'", true, 25},
 		{"UTC", "< '{day} 12:00:00'", false, 36},
+		{"UTC", "<= '{day} 23:59:59.999'", false, 24},
+		{"UTC", "!= '{day}'", true, 1},
+		{"UTC", "NOT IN ('{day} 12:00:00', '{day} 13:00:00')", true, 2},
+		{"UTC", "NOT IN ('2001-01-01 23:59:59.999', '{day} 12:00:00')", true, 1},
+		{"UTC", "!= '2001-01-01 23:59:59.999'", false, 0},
+		{"UTC", "IS NULL", false, 72},
+		{"UTC", "IS NOT NULL", false, 0},
+		{"UTC", "= '{day}'", false, 71},
+		{"UTC", "= '{day} 23:59:59.999'", true, 72},
+		{"UTC", "IN ('{day} 12:00:00', '{day} 23:59:59.999')", true, 71},
 		{"Asia/Tokyo", ">= '{day}'", true, 15},
 		{"Asia/Tokyo", ">= '{day} 09:00:00'", false, 24},
 		{"Asia/Tokyo", "BETWEEN '{day}' AND '{day} 23:59:59'", true, 48},
@@ -307,7 +317,7 @@ func promPeriods(m metrics) {
 			m.exec("ALTER TABLE " + table.name + " RENAME " + table.next)
 		}
 		m.exec("DELETE FROM samples WHERE time " + condition)
-		m.is("sum(count_over_time(m[9d] offset -3d))", c.left)
+		m.is("sum(count_over_time(m[9d] offset -3d)) or vector(0)", c.left)
 		m.script("DROP TABLE series\nDROP TABLE samples")
 	}
 	m.exec("CREATE TABLE series (name VARCHAR(9), id BIGINT, day DATETIME(3), labels VARIANT) DUPLICATE KEY (name)")
