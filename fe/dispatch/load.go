@@ -3,7 +3,6 @@ package dispatch
 import (
 	"cmp"
 	"context"
-	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -12,7 +11,6 @@ import (
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
-	"dorisgo/router"
 	"dorisgo/rpc/bepb"
 )
 
@@ -29,7 +27,7 @@ func (d *Dispatcher) Load(ctx context.Context, t *meta.Table, item *bepb.LoadIte
 	first, reply, err := d.offer(ctx, t, item, tried)
 	for n, be := 0, first; n < detours && be != nil && doriserr.Is(err, doriserr.NoBackend); n++ {
 		tried[be.ID] = true
-		if !slices.ContainsFunc(d.Catalog.Snapshot().Routes, func(b router.Backend) bool { return b.Alive && !tried[b.ID] }) {
+		if _, noOther := d.routeAround(aim{table: t}, tried); noOther != nil {
 			break
 		}
 		if renewed := d.renew(ctx, item); !renewed {

@@ -1,7 +1,9 @@
 package dispatch
 
 import (
+	"errors"
 	"testing"
+	"testing/synctest"
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/upkeep/upkeeptest"
@@ -50,5 +52,45 @@ func TestOnlyALoadThatStoredNothingIsSentAgain(t *testing.T) {
 				t.Errorf("sent %d times, want %d; the suspects are %v: %v", w.loads, tt.sent, d.Router.Suspects(), err)
 			}
 		})
+	}
+}
+
+func TestALoadReturnsToTheOnlyBackendThatTakesLoads(t *testing.T) {
+	for state, leave := range map[string]func(*upkeeptest.Leader, *Dispatcher, int64){
+		"dead": func(l *upkeeptest.Leader, _ *Dispatcher, id int64) {
+			l.Do(&meta.SetBackendAlive{ID: id, BootEpoch: 1})
+		},
+		"stopping": func(_ *upkeeptest.Leader, d *Dispatcher, id int64) { d.Router.NoteStopping(id, 1) },
+	} {
+		for name, tt := range map[string]struct {
+			kind           doriserr.Kind
+			failures, sent int
+		}{
+			"refused once":   {doriserr.NotAdmitted, 1, 2},
+			"refused always": {doriserr.NotAdmitted, 99, loadTries},
+			"no majority":    {doriserr.NoBackend, 1, 1},
+		} {
+			t.Run(name+", the others are "+state, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					l := upkeeptest.New(t, meta.FeatureLevel)
+					table := l.Create(meta.DuplicateKeys, meta.Properties{}, 0, 0)
+					failure := doriserr.New(tt.kind, "failed")
+					w := &world{state: l.State, load: func(n int, _ *bepb.LoadItem) (*bepb.LoadReply, error) {
+						if n <= tt.failures {
+							return nil, failure
+						}
+						return &bepb.LoadReply{}, nil
+					}}
+					d, id := newDispatcher(w), [16]byte{1}
+					for _, other := range l.BackendIDs[1:] {
+						leave(l, d, other)
+					}
+					_, err := d.Load(t.Context(), table, &bepb.LoadItem{RequestId: id[:], Mode: int32(meta.SyncMode)})
+					if stored := tt.sent > tt.failures; w.loads != tt.sent || stored && err != nil || !stored && !errors.Is(err, failure) {
+						t.Errorf("sent %d times, want %d: %v", w.loads, tt.sent, err)
+					}
+				})
+			})
+		}
 	}
 }

@@ -43,16 +43,21 @@ func (d *Dispatcher) aimMode(t *meta.Table, mode meta.CommitMode) aim {
 func (d *Dispatcher) leaderZone() string { return d.Catalog.Snapshot().Zones[d.Catalog.Leader()] }
 
 // route chooses the BE of a load. A BE that has already refused the load is the last resort.
-func (d *Dispatcher) route(to aim, tried map[int64]bool) (_ *meta.Backend, err error) {
+func (d *Dispatcher) route(to aim, tried map[int64]bool) (*meta.Backend, error) {
+	be, err := d.routeAround(to, tried)
+	if err != nil && len(tried) > 0 {
+		clear(tried)
+		return d.routeAround(to, tried)
+	}
+	return be, err
+}
+
+// routeAround chooses among the BEs that have not been tried, and fails if none of those takes loads.
+func (d *Dispatcher) routeAround(to aim, tried map[int64]bool) (_ *meta.Backend, err error) {
 	set := d.Catalog.Snapshot()
 	list := set.Routes
 	if len(tried) > 0 {
-		left := slices.DeleteFunc(slices.Clone(list), func(b router.Backend) bool { return tried[b.ID] })
-		if len(left) > 0 {
-			list = left
-		} else {
-			clear(tried)
-		}
+		list = slices.DeleteFunc(slices.Clone(list), func(b router.Backend) bool { return tried[b.ID] })
 	}
 	var id int64
 	if t := to.table; t != nil {
