@@ -31,7 +31,7 @@ func (s *Server) hint() {
 	s.hints.mu.Lock()
 	defer s.hints.mu.Unlock()
 	for id, b := range s.cfg.Reports.LastBeats() {
-		if b.Stopping {
+		if b.Stopping && !s.hasRestarted(id, b.BootEpoch) {
 			next.Stopping = append(next.Stopping, id)
 		} else if b.Flight != nil {
 			next.Flight[id] = b.Flight
@@ -49,6 +49,13 @@ func (s *Server) hint() {
 	s.hints.now = next
 	close(s.hints.changed)
 	s.hints.changed = make(chan struct{})
+}
+
+// hasRestarted reports whether a BE has registered again since a boot epoch, perhaps with another leader.
+func (s *Server) hasRestarted(backendID int64, bootEpoch uint64) bool {
+	var be *meta.Backend
+	s.node.View(func(st *meta.State) { be = st.Backend(backendID) })
+	return be != nil && be.BootEpoch > bootEpoch
 }
 
 // notePressure counts what a committed group or draft brought.
@@ -69,6 +76,9 @@ const hintEvery = time.Second
 
 // WatchHints implements fepb.FrontendServer: until the stream or the leader's term ends.
 func (s *Server) WatchHints(_ *fepb.WatchHintsRequest, stream fepb.Frontend_WatchHintsServer) error {
+	if now, _ := s.hints.get(); len(now.GetStopping()) > 0 && s.lead() == nil {
+		s.hint() // the hints may be from an earlier term, and name a BE that is back
+	}
 	ticks := time.Tick(hintEvery)
 	for {
 		if err := s.lead(); err != nil {
