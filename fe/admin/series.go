@@ -35,7 +35,9 @@ func holdsSeries(t *meta.Table) bool { return t.Claim.Sent == prometheus.SeriesT
 func CheckSeriesDelete(t *meta.Table, predicate block.Predicate) error {
 	asSeries := *t
 	asSeries.Name = prometheus.SeriesTable // a renamed table may get its name back
-	if holdsSeries(t) && prometheus.CheckTable(&asSeries) == nil && slices.ContainsFunc(predicate, splitsDay) {
+	// PromQL also reads a table that no remote write has claimed, such as a restored dump.
+	isSeries := holdsSeries(t) || t.Name == prometheus.SeriesTable
+	if isSeries && prometheus.CheckTable(&asSeries) == nil && slices.ContainsFunc(predicate, splitsDay) {
 		return doriserr.New(doriserr.Analysis, "this DELETE could hide earlier samples from PromQL, because a row of %s holds the labels for a whole day in UTC: "+
 			"delete the period only from samples, or delete whole days from both tables, with >= and < at midnight in UTC", t.Name)
 	}
@@ -48,14 +50,15 @@ func splitsDay(term block.Term) (splits bool) {
 		return false
 	}
 	for row := 0; row < term.Values.Rows() && !splits; row++ {
-		ms := time.UnixMicro(term.Values.Col(0).Int64(row)).UnixMilli()
+		bound := time.UnixMicro(term.Values.Col(0).Int64(row))
+		end := time.UnixMilli(prometheus.DayEnd(bound.UnixMilli()))
 		switch term.Op {
 		case block.GreaterEqual:
-			splits = ms%prometheus.Day != 0
+			splits = !bound.Equal(bound.Truncate(24 * time.Hour))
 		case block.Greater, block.NotIn:
-			splits = ms != prometheus.DayEnd(ms)
+			splits = !bound.Equal(end)
 		case block.In:
-			splits = ms == prometheus.DayEnd(ms)
+			splits = bound.Equal(end)
 		}
 	}
 	return splits

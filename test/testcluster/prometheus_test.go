@@ -279,6 +279,13 @@ func promPeriods(m metrics) {
 		hourly = append(hourly, m.series("m", map[int64]float64{hour * 3600: 1}, "hour", fmt.Sprint(hour)))
 	}
 	day := time.Unix(m.midnight, 0).UTC().Format(time.DateOnly)
+	deleteFrom := func(table, condition string, refused bool) {
+		m.t.Helper()
+		_, err := m.rows("DELETE FROM " + table + " WHERE day " + strings.ReplaceAll(condition, "{day}", day))
+		if (err != nil) != refused || refused && !strings.Contains(err.Error(), "could hide earlier samples") {
+			m.t.Errorf("%s.day %s in %v: got %v, want refused = %t", table, condition, m.first("SELECT @@time_zone"), err, refused)
+		}
+	}
 	for _, c := range []struct {
 		zone, condition string
 		refused         bool
@@ -308,20 +315,31 @@ func promPeriods(m metrics) {
 	} {
 		m.write(204, "", hourly...)
 		m.exec("SET time_zone = '" + c.zone + "'")
-		condition := strings.ReplaceAll(c.condition, "{day}", day)
 		for _, table := range []struct{ name, next string }{{"series", "aside"}, {"aside", "series"}} {
-			_, err := m.rows("DELETE FROM " + table.name + " WHERE day " + condition)
-			if (err != nil) != c.refused || c.refused && !strings.Contains(err.Error(), "could hide earlier samples") {
-				m.t.Errorf("%s.day %s in %s: got %v, want refused = %t", table.name, condition, c.zone, err, c.refused)
-			}
+			deleteFrom(table.name, c.condition, c.refused)
 			m.exec("ALTER TABLE " + table.name + " RENAME " + table.next)
 		}
-		m.exec("DELETE FROM samples WHERE time " + condition)
+		m.exec("DELETE FROM samples WHERE time " + strings.ReplaceAll(c.condition, "{day}", day))
 		m.is("sum(count_over_time(m[9d] offset -3d)) or vector(0)", c.left)
 		m.script("DROP TABLE series\nDROP TABLE samples")
 	}
-	m.exec("CREATE TABLE series (name VARCHAR(9), id BIGINT, day DATETIME(3), labels VARIANT) DUPLICATE KEY (name)")
-	m.exec("DELETE FROM series WHERE day > '" + day + " 12:00:00'") // no Prometheus writes to this table
+	// No Prometheus has written to these tables. PromQL reads only a series whose day is an instant, as in a restored dump.
+	m.exec("SET time_zone = 'UTC'")
+	for _, c := range []struct {
+		table, dayType, condition string
+		refused                   bool
+	}{
+		{"series", "DATETIME(3)", "> '{day} 12:00:00'", false},
+		{"other", "DATETIME(3) WITH LOCAL TIME ZONE", "> '{day} 12:00:00'", false},
+		{"series", "DATETIME(3) WITH LOCAL TIME ZONE", "> '{day} 12:00:00'", true},
+		{"series", "DATETIME(6) WITH LOCAL TIME ZONE", ">= '{day}'", false},
+		{"series", "DATETIME(6) WITH LOCAL TIME ZONE", ">= '{day} 00:00:00.0005'", true},
+		{"series", "DATETIME(6) WITH LOCAL TIME ZONE", "!= '{day} 23:59:59.9995'", true},
+	} {
+		m.exec("CREATE TABLE " + c.table + " (name VARCHAR(9), id BIGINT, day " + c.dayType + ", labels VARIANT) DUPLICATE KEY (name)")
+		deleteFrom(c.table, c.condition, c.refused)
+		m.exec("DROP TABLE " + c.table)
+	}
 }
 
 // endlessPromQL takes hours, and little memory.
