@@ -37,7 +37,7 @@ func (d *Dispatcher) Load(ctx context.Context, t *meta.Table, item *bepb.LoadIte
 		if be, reply, err = d.offer(ctx, t, item, tried); be == nil {
 			return nil, before
 		}
-		if err == nil {
+		if err == nil && be.ID != first.ID {
 			d.Router.Doubt(first.ID) // so the table was not to blame
 		}
 	}

@@ -94,3 +94,17 @@ func TestALoadReturnsToTheOnlyBackendThatTakesLoads(t *testing.T) {
 		}
 	}
 }
+
+func TestADetourDoesNotBlameTheBackendThatStoresTheLoad(t *testing.T) {
+	l := upkeeptest.New(t, meta.FeatureLevel)
+	table := l.Create(meta.DuplicateKeys, meta.Properties{}, 0, 0)
+	l.Do(&meta.SetBackendAlive{ID: l.BackendIDs[2], BootEpoch: 1})
+	// The second backend refuses, so the load returns to the first.
+	answers := []error{doriserr.New(doriserr.NoBackend, "no majority"), doriserr.New(doriserr.NotAdmitted, "refused"), nil}
+	w := &world{state: l.State, load: func(n int, _ *bepb.LoadItem) (*bepb.LoadReply, error) { return &bepb.LoadReply{}, answers[n-1] }}
+	d, id := newDispatcher(w), [16]byte{1}
+	_, err := d.Load(t.Context(), table, &bepb.LoadItem{RequestId: id[:], Mode: int32(meta.SyncMode)})
+	if err != nil || w.loads != len(answers) || len(d.Router.Suspects()) > 0 {
+		t.Errorf("sent %d times; the suspects are %v: %v", w.loads, d.Router.Suspects(), err)
+	}
+}
