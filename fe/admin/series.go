@@ -55,7 +55,9 @@ func splitsDay(term block.Term) (splits bool) {
 		switch term.Op {
 		case block.GreaterEqual:
 			splits = !bound.Equal(bound.Truncate(24 * time.Hour))
-		case block.Greater, block.NotIn:
+		case block.Greater:
+			splits = bound.Before(end)
+		case block.NotIn:
 			splits = !bound.Equal(end)
 		case block.In:
 			splits = bound.Equal(end)

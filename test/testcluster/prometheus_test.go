@@ -333,6 +333,7 @@ func promPeriods(m metrics) {
 		{"other", "DATETIME(3) WITH LOCAL TIME ZONE", "> '{day} 12:00:00'", false},
 		{"series", "DATETIME(3) WITH LOCAL TIME ZONE", "> '{day} 12:00:00'", true},
 		{"series", "DATETIME(6) WITH LOCAL TIME ZONE", ">= '{day}'", false},
+		{"series", "DATETIME(6) WITH LOCAL TIME ZONE", "> '{day} 23:59:59.999999'", false},
 		{"series", "DATETIME(6) WITH LOCAL TIME ZONE", ">= '{day} 00:00:00.0005'", true},
 		{"series", "DATETIME(6) WITH LOCAL TIME ZONE", "!= '{day} 23:59:59.9995'", true},
 	} {
