@@ -23,6 +23,8 @@ type Checker struct {
 	seen        Coverage
 	// Cold says that some rows are in S3. Not even a plain scan leaves those to DuckDB.
 	Cold bool
+	// split says that a table splits its documents, which DuckDB cannot read.
+	split bool
 }
 
 // NewChecker turns off the shortcuts of the session plain.
@@ -74,6 +76,7 @@ func (c *Checker) must(conn *sql.Conn, statement string) rows {
 // Table looks at a table as it is now.
 func (c *Checker) Table(rng *rand.Rand, name string) *Table {
 	t := &Table{rng: rng, name: name}
+	c.split = c.split || strings.Contains(c.must(c.plain, "SHOW CREATE TABLE "+name)[0][1], `"split_variants" = "true"`)
 	var sampled []string
 	for _, r := range c.must(c.plain, "DESC "+name) {
 		col := column{name: "`" + r[0] + "`", literals: []string{"NULL"}}
@@ -150,6 +153,9 @@ func (c *Checker) countShortcuts(q Query) {
 			continue
 		}
 		if c.seen[name] == 0 && s.MatchString(c.profile(c.plain, q)) {
+			if name == withoutDuckDB && c.split {
+				continue // a plain scan also reads split documents itself, so this query shows no shortcut
+			}
 			c.t.Errorf("%s\nthe plain scan takes a shortcut too: %s", q.sql, name)
 		}
 		c.seen[name]++
