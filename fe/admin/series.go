@@ -32,16 +32,23 @@ func holdsSeries(t *meta.Table) bool { return t.Claim.Sent == prometheus.SeriesT
 
 // CheckSeriesDelete refuses a DELETE from Prometheus' table series whose condition matches the end of a day in UTC but not
 // the whole day. A row carries the end of its day, so the other samples of that day would lose their labels too.
-func CheckSeriesDelete(t *meta.Table, predicate block.Predicate) error {
+func (s *Server) CheckSeriesDelete(t *meta.Table, predicate block.Predicate) error {
 	asSeries := *t
 	asSeries.Name = prometheus.SeriesTable // a renamed table may get its name back
-	// PromQL also reads a table that no remote write has claimed, such as a restored dump.
-	isSeries := holdsSeries(t) || t.Name == prometheus.SeriesTable
+	// PromQL also reads a table that no remote write has claimed, such as a restored dump, if it has samples beside it.
+	isSeries := holdsSeries(t) || t.Name == prometheus.SeriesTable && s.hasSamples(t.DBID)
 	if isSeries && prometheus.CheckTable(&asSeries) == nil && slices.ContainsFunc(predicate, splitsDay) {
 		return doriserr.New(doriserr.Analysis, "this DELETE could hide earlier samples from PromQL, because a row of %s holds the labels for a whole day in UTC: "+
 			"delete the period only from samples, or delete whole days from both tables, with >= and < at midnight in UTC", t.Name)
 	}
 	return nil
+}
+
+// hasSamples reports whether a database has a table of samples that PromQL can read.
+func (s *Server) hasSamples(dbID int64) bool {
+	var samples *meta.Table
+	s.Catalog.View(func(st *meta.State) { samples = st.TableByName(dbID, prometheus.SamplesTable) })
+	return samples != nil && prometheus.CheckTable(samples) == nil
 }
 
 // splitsDay reports whether a test of the column day may match the end of a day in UTC without matching the whole day.

@@ -7,7 +7,6 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
-	"dorisgo/fe/admin"
 	"dorisgo/fe/change"
 	"dorisgo/fe/dispatch"
 	"dorisgo/meta"
@@ -51,7 +50,7 @@ func (up *updater) deleteWhere(ctx context.Context, u *boundUpdate, w *output) e
 		return doriserr.New(doriserr.Analysis, "delete predicate on value column only supports Unique table with merge-on-write enabled "+
 			"and Duplicate table, but Table[%s] is an Aggregate table.", t.Name)
 	}
-	if err := admin.CheckSeriesDelete(t, predicate); err != nil {
+	if err := up.srv.Admin.CheckSeriesDelete(t, predicate); err != nil {
 		return err
 	}
 	item := &bepb.LoadItem{

@@ -338,8 +338,10 @@ func promPeriods(m metrics) {
 		{"series", "DATETIME(6) WITH LOCAL TIME ZONE", "!= '{day} 23:59:59.9995'", true},
 	} {
 		m.exec("CREATE TABLE " + c.table + " (name VARCHAR(9), id BIGINT, day " + c.dayType + ", labels VARIANT) DUPLICATE KEY (name)")
+		deleteFrom(c.table, c.condition, false) // without samples, the table is the user's own
+		m.exec("CREATE TABLE samples (name VARCHAR(9), id BIGINT, time DATETIME(3) WITH LOCAL TIME ZONE, value DOUBLE, histogram STRING) DUPLICATE KEY (name)")
 		deleteFrom(c.table, c.condition, c.refused)
-		m.exec("DROP TABLE " + c.table)
+		m.script("DROP TABLE samples\nDROP TABLE " + c.table)
 	}
 }
 
