@@ -22,7 +22,7 @@ import (
 //
 // A text that the State keeps is part of it: the reason of an abort, why a backend counts as dead. That of an error is not.
 //
-// Levels 1 to 5 are released, and so frozen (docs/releases.md): new rules take level 6.
+// Levels 1 to 6 are released, and so frozen (docs/releases.md): new rules take level 7.
 // Level 1 is that of 0.1.0 and 0.2.0. Level 2 is that of 0.3.0, and brings:
 //
 //   - BUILD INDEX;
@@ -77,7 +77,7 @@ import (
 //   - a draft is begun and committed by one command, and may have several members;
 //   - resources and storage policies.
 //
-// Level 6 is not released yet, and brings:
+// Level 6 is that of 0.7.0, and brings:
 //
 //   - a quota of replicas covers more buckets, and the hidden tables that follow their table;
 //   - a table records that its dynamic partitions are held back;

@@ -24,7 +24,7 @@ import (
 var record = flag.Bool("record", false, "record logs at the newest feature level, unless a release has it")
 
 // releasedLevel is the newest feature level that a release has.
-const releasedLevel = 5
+const releasedLevel = 6
 
 // A file of recorded logs is compressed; each log is the number of its entries, these
 // with their lengths, and the hash of what they came to.
@@ -171,6 +171,7 @@ func recordLogs(t *testing.T) {
 	logs = append(logs, walkRequired(t), walkQuotas(t), walkWholeQuota(t), walkAccounts(t), walkCold(t))
 	logs = append(logs, walkRestoresInto(t)...)
 	logs = append(logs, level5EdgeLogs(t)...)
+	logs = append(logs, level6EdgeLogs(t)...)
 	for _, log := range append(logs, level3Logs(t)...) {
 		b := binary.AppendUvarint(nil, uint64(len(log)))
 		for _, data := range log {

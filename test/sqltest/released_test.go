@@ -27,26 +27,11 @@ var recordBackend = flag.Bool("record-backend", false, "record what this build's
 // releasedBackend is what the backends of the last release know, which run at releasedLevel.
 const (
 	releasedBackend = "released/backend.txt"
-	releasedLevel   = 5
+	releasedLevel   = 6
 )
 
 // optional are the additions that need no feature level, each with the reason. A call or a message stands for its fields too.
-var optional = map[string]string{
-	"DuckDB": "both versions read the same SQL, and below level 6 the translation still avoids the top-N of 2.0.0",
-
-	"variant_fill": "only backends wrote calls of it, for their own engine",
-
-	"dorisgo.bepb.QueryRequest.sorted_picks": "an older backend runs the SQL",
-	"dorisgo.bepb.QueryTable.prefilter":      "the statement has the same conditions",
-	"dorisgo.bepb.QueryTable.null_tested":    "an older backend reads the values",
-
-	"dorisgo.bepb.ResourceRequest.token":     "only PLACE_TOKEN has it, which is sent from level 6 on",
-	"dorisgo.bepb.ResourceRequest.replaced":  "the same",
-	"dorisgo.bepb.ResourceRequest.census":    "only COLLECT and FIND_UNUSED have it, which are sent from level 6 on",
-	"dorisgo.bepb.CoolTabletRequest.census":  "it is sent from level 6 on",
-	"dorisgo.bepb.CoolTabletRequest.compact": "the same",
-	"dorisgo.bepb.StatusRequest.ping":        "an older backend sends its WAL counts, which is an answer too",
-}
+var optional = map[string]string{}
 
 // vocabulary is what a backend of this build can be sent: a name on each line, and after a space
 // what must not change about it.
