@@ -85,7 +85,11 @@ import (
 //   - RESTORE adds partitions to an existing table;
 //   - the types BITMAP and HLL, and their functions;
 //   - frontends may have leases on the catalog.
-var FeatureLevel = 6 + uint32(len(trial))
+//
+// Level 7 is not released yet, and brings:
+//
+//   - nothing so far.
+var FeatureLevel = 7 + uint32(len(trial))
 
 // CatalogLeaseLevel is the feature level from which every leader respects leases on the catalog.
 const CatalogLeaseLevel = 6
