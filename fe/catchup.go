@@ -21,14 +21,14 @@ func (n *Node) askLease(ctx context.Context) (_ raftfsm.Committed, granted bool)
 	return raftfsm.Committed{Index: r.GetIndex(), Term: r.GetTerm()}, err == nil && r.Leased
 }
 
-// Without a leader, a frontend asks backendsAsked backends for their catalog, and waits up to backendsWait for most of them.
+// Without a leader, a frontend asks backendsAsked backends for their catalog, and waits up to backendsWait for one that has a lease.
 const (
 	backendsAsked = 3
 	backendsWait  = 500 * time.Millisecond
 )
 
-// askBackends is raftfsm.Config.AskBackends. A few backends are enough, since DDL waits for all live ones.
-func (n *Node) askBackends(ctx context.Context) (newest uint64) {
+// askBackends is raftfsm.Config.AskBackends. One backend with a lease is enough, since DDL waits for all of those.
+func (n *Node) askBackends(ctx context.Context) (newest uint64, leased bool) {
 	ctx, cancel := context.WithTimeout(ctx, backendsWait)
 	defer cancel()
 	replies, asked := make(chan *bepb.StatusReply, backendsAsked), 0
@@ -46,11 +46,9 @@ func (n *Node) askBackends(ctx context.Context) (newest uint64) {
 			break
 		}
 	}
-	for heard, left := 0, asked; heard <= asked/2 && left > 0; left-- {
-		if reply := <-replies; reply != nil {
-			heard++
-			newest = max(newest, reply.CatalogIndex)
-		}
+	for ; asked > 0 && !leased; asked-- {
+		reply := <-replies
+		newest, leased = max(newest, reply.GetCatalogIndex()), reply.GetCatalogLeased()
 	}
-	return newest
+	return newest, leased
 }

@@ -42,9 +42,13 @@ func (f frontend) Authenticate(ctx context.Context, c fehttp.Credentials) (user 
 	return user, err
 }
 
-// logIn returns the user whose password it is.
+// logIn returns the user whose password it is. Its caller may write at once, and no backend checks the password again.
 func (n *Node) logIn(ctx context.Context, name, password string) (*meta.User, error) {
-	if err := n.prepareLogin(ctx, true); err != nil {
+	err := n.readiness.open()
+	if err == nil && !n.catalog.HasLease() {
+		err = n.Raft.ConfirmCatalog(ctx, closedAfter)
+	}
+	if err != nil {
 		return nil, err
 	}
 	_, u, err := n.guard.LogIn(ctx, priv.Login{User: name, Password: password})
@@ -77,7 +81,7 @@ func (n *Node) reportLogin(ctx context.Context, user string, failed bool) error 
 
 // currentUser sees what another frontend has just done to the user. It is nil if there is none.
 func (n *Node) currentUser(ctx context.Context, name string) (*meta.User, error) {
-	if err := n.Raft.TryCatchUp(ctx); err != nil {
+	if err := n.Raft.ConfirmCatalog(ctx, closedAfter); err != nil {
 		return nil, err
 	}
 	return n.guard.User(name), nil

@@ -39,8 +39,9 @@ type Config struct {
 	// AskLeader calls ReadIndex, and then Term, at the node that leads. Without it CatchUp works
 	// on the leader alone.
 	AskLeader func(ctx context.Context, strong bool) (Committed, error)
-	// AskBackends returns the newest catalog index that backends know, within a bound of its own. It may be nil.
-	AskBackends func(context.Context) uint64
+	// AskBackends returns the newest catalog index that backends know, within a bound of its own. Only if one
+	// of them is leased does that index cover all acknowledged changes. It may be nil.
+	AskBackends func(context.Context) (index uint64, leased bool)
 	// AskLease is AskLeader after a call of GrantLease there. Without it, this node has no catalog lease.
 	AskLease func(ctx context.Context) (c Committed, granted bool)
 	// Missing, if it is set, says what keeps the group from having a leader; it is empty if

@@ -32,6 +32,8 @@ type Node struct {
 	shared *sharedEntries
 	// confirmations are the rounds of ReadIndex, readIndexes those of CatchUp.
 	confirmations, readIndexes *rounds
+	// unconfirmed is what CatalogUnconfirmed reports.
+	unconfirmed atomic.Bool
 	// backendIndexes are the rounds of Config.AskBackends.
 	backendIndexes *rounds
 	// grants are the catalog leases that this node has given out, and holder has its own.

@@ -3,6 +3,7 @@ package raftfsm
 import (
 	"cmp"
 	"context"
+	"errors"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -79,6 +80,8 @@ const (
 	// askBound is how long one question to the leader may take: it may be gone, and
 	// another one lead.
 	askBound = time.Second
+	// confirmBound is how long a write waits for a leader, as it does at a backend.
+	confirmBound = 30 * time.Second
 )
 
 // CatchUp waits until this node's State shows all that was acknowledged before the
@@ -87,19 +90,51 @@ const (
 // NotCurrent.
 func (n *Node) CatchUp(ctx context.Context, strong bool) error { return n.catchUp(ctx, strong, false) }
 
-// TryCatchUp is CatchUp for what continues without a leader. A node that is cut off, or was paused, cannot tell
-// that from an election. So it asks backends, and the error is NotCurrent only if it lacks a change that those know.
+// errUnconfirmed says that neither the leader nor a backend with a lease has answered.
+var errUnconfirmed = errors.New("nobody can confirm the catalog")
+
+// TryCatchUp is CatchUp for what continues without a leader, and changes nothing. The error is NotCurrent only
+// if this node lacks a change that backends know.
 func (n *Node) TryCatchUp(ctx context.Context) error {
-	err := n.catchUp(ctx, false, true)
-	if !doriserr.Is(err, doriserr.NotCurrent) {
+	if err := n.tryConfirm(ctx); !errors.Is(err, errUnconfirmed) {
 		return err
 	}
+	return nil
+}
+
+// ConfirmCatalog waits until this node's State has all acknowledged changes of tables and users, for up to limit or 30 s.
+// Unlike CatchUp, it needs no leader during an election.
+func (n *Node) ConfirmCatalog(ctx context.Context, limit time.Duration) error {
+	err := n.tryConfirm(ctx)
+	for start := time.Now(); errors.Is(err, errUnconfirmed); err = n.tryConfirm(ctx) {
+		if time.Since(start) >= min(limit, confirmBound) || !retry.Sleep(ctx, retryPause) {
+			return doriserr.Wrap(doriserr.NotCurrent, n.leaderless(), "this frontend may have missed a change of tables or users, and has stored nothing: ask again, or connect to another frontend")
+		}
+	}
+	return err
+}
+
+// CatalogUnconfirmed reports whether nobody could confirm the catalog when this node last asked.
+func (n *Node) CatalogUnconfirmed() bool { return n.unconfirmed.Load() }
+
+// tryConfirm catches up with the leader, or else with backends. A node that is cut off, or was paused, cannot tell that from an election.
+// A backend can: its lease outlasts an election, and ends before a change may skip it.
+func (n *Node) tryConfirm(ctx context.Context) error {
+	err := n.catchUp(ctx, false, true)
+	if doriserr.Is(err, doriserr.NotCurrent) {
+		err = n.catchUpWithBackends(ctx)
+	}
+	if failed := err != nil; failed != n.CatalogUnconfirmed() && ctx.Err() == nil { // each INSERT comes here, and should write no shared memory
+		n.unconfirmed.Store(failed)
+	}
+	return err
+}
+
+func (n *Node) catchUpWithBackends(ctx context.Context) error {
 	bound, cancel := context.WithTimeout(ctx, catchUpBound)
 	defer cancel()
 	index, err := n.backendIndexes.join(bound, false)
-	if err == nil {
-		err = n.WaitApplied(bound, index)
-	}
+	err = cmp.Or(n.WaitApplied(bound, index), err)
 	if doriserr.Is(err, doriserr.Timeout) {
 		err = doriserr.New(doriserr.NotCurrent, "this frontend has missed a change of tables or users, and cannot catch up with the leader: connect to another frontend")
 	}
@@ -108,9 +143,13 @@ func (n *Node) TryCatchUp(ctx context.Context) error {
 
 func (n *Node) askBackends(bool) (uint64, error) {
 	if n.cfg.AskBackends == nil {
-		return 0, nil
+		return 0, errUnconfirmed
 	}
-	return n.cfg.AskBackends(n.ctx), nil
+	index, leased := n.cfg.AskBackends(n.ctx)
+	if !leased {
+		return index, errUnconfirmed
+	}
+	return index, nil
 }
 
 func (n *Node) catchUp(ctx context.Context, strong, try bool) error {

@@ -205,8 +205,9 @@ func (s *Server) store(ctx context.Context, r *bepb.WriteRowsetsRequest) (*bepb.
 // Status implements bepb.BackendServer.
 func (s *Server) Status(_ context.Context, r *bepb.StatusRequest) (*bepb.StatusReply, error) {
 	if r.Ping {
+		leased := s.Catalog.Leased() // first, since the lease covers only an index that is read after it
 		index, _ := s.Catalog.Index()
-		return &bepb.StatusReply{Vitals: s.Vitals(), CatalogIndex: index}, nil
+		return &bepb.StatusReply{Vitals: s.Vitals(), CatalogIndex: index, CatalogLeased: leased}, nil
 	}
 	reply := &bepb.StatusReply{Wals: map[int64]int64{}}
 	for table, n := range s.WALs.Counts() {

@@ -26,6 +26,10 @@ type Node interface {
 	// whatever FE; strong relies on no clock. TryCatchUp works without a leader.
 	CatchUp(ctx context.Context, strong bool) error
 	TryCatchUp(ctx context.Context) error
+	// ConfirmCatalog is TryCatchUp for writes, which must not miss a change of tables or users.
+	// CatalogUnconfirmed reports whether TryCatchUp may have just missed one.
+	ConfirmCatalog(ctx context.Context, limit time.Duration) error
+	CatalogUnconfirmed() bool
 	Leader() string
 	IsLeader() bool
 	// HandOverTo has another frontend lead, if this one does.
@@ -50,11 +54,14 @@ type Catalog struct {
 
 // RefreshDefinitions is TryCatchUp for accounts, settings and the definitions of tables. Versions and transactions may still lag.
 func (c *Catalog) RefreshDefinitions(ctx context.Context) error {
-	if c.Leased != nil && c.Leased() {
+	if c.HasLease() {
 		return nil
 	}
 	return c.TryCatchUp(ctx)
 }
+
+// HasLease reports whether accounts, settings and the definitions of tables are current by a catalog lease.
+func (c *Catalog) HasLease() bool { return c.Leased != nil && c.Leased() }
 
 type globals struct {
 	index  uint64

@@ -6,8 +6,10 @@ import (
 	"slices"
 	"time"
 
+	"dorisgo/doriserr"
 	"dorisgo/fe/session"
 	"dorisgo/meta"
+	"dorisgo/meta/priv"
 	"dorisgo/sql/ddl"
 	"dorisgo/sql/expr"
 	"dorisgo/sql/translate"
@@ -21,6 +23,9 @@ type User struct {
 	Vars *session.Session
 	// Warnings are those of the current statement, Earlier those of the one before.
 	Warnings, Earlier []string
+
+	// unconfirmed is the account as it was at a login whose catalog may have been outdated, or else nil.
+	unconfirmed *meta.User
 }
 
 // NewUser returns the view of a user who has authenticated from a host.
@@ -39,6 +44,26 @@ func (u *User) ApplyLimits() *meta.User {
 	return account
 }
 
+// NoteLogin follows a login to an account. A frontend without a leader lets users in, so that they can see what is wrong.
+func (u *User) NoteLogin(account *meta.User) {
+	u.unconfirmed = nil
+	if u.Catalog.CatalogUnconfirmed() && !u.Catalog.HasLease() {
+		u.unconfirmed = account
+	}
+}
+
+// confirmLogin checks such a login again, once the catalog is current.
+func (u *User) confirmLogin() error {
+	if u.unconfirmed == nil {
+		return nil
+	}
+	if now := u.Catalog.Snapshot().User(u.Vars.User); now == nil || now.Stamp() != u.unconfirmed.Stamp() || priv.CheckLock(now) != nil {
+		return doriserr.New(doriserr.AccessDenied, "Access denied for user '%s': the account has changed while this frontend had no leader. Log in again", u.Vars.User)
+	}
+	u.unconfirmed = nil
+	return nil
+}
+
 // NextStatement starts a new list of warnings.
 func (u *User) NextStatement() { u.Earlier, u.Warnings = u.Warnings, nil }
 
@@ -55,7 +80,20 @@ func (u *User) WarnOnce(text string) {
 // CatchUp precedes a read of the catalog, privileges included, so that the user sees what was
 // acknowledged before on any frontend.
 func (u *User) CatchUp(ctx context.Context) error {
-	return u.Catalog.CatchUp(ctx, u.Vars.Bool("enable_strong_consistency_read"))
+	if err := u.Catalog.CatchUp(ctx, u.Vars.Bool("enable_strong_consistency_read")); err != nil {
+		return err
+	}
+	return u.confirmLogin()
+}
+
+// CatchUpToWrite precedes a statement that stores or changes something. With byLease, a catalog lease is enough.
+func (u *User) CatchUpToWrite(ctx context.Context, byLease bool) error {
+	if !byLease || !u.Catalog.HasLease() {
+		if err := u.Catalog.ConfirmCatalog(ctx, u.Vars.InsertTimeout()); err != nil {
+			return err
+		}
+	}
+	return u.confirmLogin()
 }
 
 // ReadIndex is CatchUp that relies on no clock, for labels: a client that does not find its

@@ -104,8 +104,10 @@ func authorize(ctx context.Context, user *access.User, stmt ddl.Statement) (err 
 	case *ddl.Set, *ddl.Do, *ddl.Begin, *ddl.Commit, *ddl.Rollback, *ddl.Savepoint, *ddl.LockTables, *ddl.UnlockTables, *ddl.Sync, *ddl.Switch, *ddl.LeftOut, *ddl.Kill, *ddl.Explain:
 	case *ddl.Use, *ddl.Describe:
 		err = user.CatchUp(ctx)
-	default: // the log checks again what changes it, and waits for a leader
+	case *ddl.AdminSetConfig, *ddl.DescribeFunction: // a frontend's own keys can be set without a leader
 		err = user.TryCatchUp(ctx)
+	default:
+		err = user.CatchUpToWrite(ctx, false)
 	}
 	if err != nil {
 		return err

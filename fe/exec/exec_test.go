@@ -89,10 +89,13 @@ func (w *world) CatchUp(_ context.Context, strong bool) error {
 	w.strong = strong
 	return w.unknown
 }
-func (w *world) TryCatchUp(context.Context) error { return nil }
-func (w *world) Leader() string                   { return "fe" }
-func (w *world) IsLeader() bool                   { return !w.follows }
-func (w *world) List() [][2]string                { return w.settings }
+
+func (w *world) ConfirmCatalog(context.Context, time.Duration) error { return nil }
+func (w *world) CatalogUnconfirmed() bool                            { return false }
+func (w *world) TryCatchUp(context.Context) error                    { return nil }
+func (w *world) Leader() string                                      { return "fe" }
+func (w *world) IsLeader() bool                                      { return !w.follows }
+func (w *world) List() [][2]string                                   { return w.settings }
 func (w *world) Set(key, val string) error {
 	w.settings = append(w.settings, [2]string{key, strings.ToLower(val)})
 	return nil

@@ -27,7 +27,7 @@ type insertPlan struct {
 }
 
 // plan finds the table of a header and maps its columns. For the header of the last statement, plan makes only a few
-// comparisons, unless the table has changed. It works without a leader.
+// comparisons, unless the table has changed. It works during an election.
 func (in *inserter) plan(ctx context.Context, h *insert.Header, hasToken bool) (*insertPlan, error) {
 	if err := in.catchUp(ctx, h, hasToken); err != nil {
 		return nil, err
@@ -77,10 +77,8 @@ func (in *inserter) plan(ctx context.Context, h *insert.Header, hasToken bool) (
 
 // catchUp relies on a catalog lease only for plain INSERTs, since commits change tokens, labels and overwritten partitions in spite of leases.
 func (in *inserter) catchUp(ctx context.Context, h *insert.Header, hasToken bool) error {
-	if hasToken || h.Label != "" || h.Select || h.Overwrite || len(h.Partitions) > 0 || in.vars.Bool("enable_strong_consistency_read") {
-		return in.srv.Catalog.TryCatchUp(ctx)
-	}
-	return in.srv.Catalog.RefreshDefinitions(ctx)
+	needsLeader := hasToken || h.Label != "" || h.Select || h.Overwrite || len(h.Partitions) > 0 || in.vars.Bool("enable_strong_consistency_read")
+	return in.user.CatchUpToWrite(ctx, !needsLeader)
 }
 
 // checkOmitted checks the columns that an INSERT into a UNIQUE KEY table leaves out.

@@ -68,6 +68,7 @@ func (s *Server) Connect(_ context.Context, info *mysql.ConnInfo) (mysql.Session
 func (s *Session) SetUser(_ context.Context, user, db string) error {
 	s.vars.User, s.vars.DB = user, ""
 	u := s.user.ApplyLimits()
+	s.user.NoteLogin(u)
 	s.expired = u != nil && priv.Expired(u)
 	if db == "" {
 		return nil

@@ -30,6 +30,8 @@ type node struct {
 	unready bool
 	// deposed: another one leads, and it has not heard of it.
 	deposed bool
+	// lapsed: its read lease has ended too.
+	lapsed bool
 
 	log Log
 	Partitions
@@ -125,7 +127,7 @@ func (n *node) Term() uint64 { return 7 }
 // ReadIndex implements Node.
 func (n *node) ReadIndex(_ context.Context, strong bool) (uint64, error) {
 	index, ok := n.Ready()
-	if !ok || strong && n.deposed {
+	if !ok || n.deposed && (strong || n.lapsed) {
 		return 0, doriserr.New(doriserr.NotLeader, "FE is not master")
 	}
 	return index, nil

@@ -342,6 +342,10 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 			return nil, s.fail(err)
 		}
 	}
+	// The reply is a lease on the catalog, which a leader that has been replaced must not grant.
+	if _, err := s.node.ReadIndex(ctx, false); err != nil {
+		return nil, s.fail(err)
+	}
 	reply := &fepb.HeartbeatReply{Visible: map[int64]int64{}, Term: s.node.Term(), FeatureLevel: level, RoomReturns: s.roomReturns.Load()}
 	reply.DeadAfterMs, reply.Suspects = s.cfg.DeadAfter.Milliseconds(), s.cfg.Router.Pinged()
 	// The index is read only now, so that it has each change that was made while the backend counted as dead.
@@ -518,9 +522,9 @@ func (s *Server) ReadIndex(ctx context.Context, r *fepb.ReadIndexRequest) (*fepb
 }
 
 // CatalogIndex implements fepb.FrontendServer.
-func (s *Server) CatalogIndex(context.Context, *fepb.CatalogIndexRequest) (*fepb.CatalogIndexReply, error) {
-	if err := s.lead(); err != nil {
-		return nil, err
+func (s *Server) CatalogIndex(ctx context.Context, _ *fepb.CatalogIndexRequest) (*fepb.CatalogIndexReply, error) {
+	if _, err := s.node.ReadIndex(ctx, false); err != nil { // a backend without a lease takes loads by this answer
+		return nil, s.fail(err)
 	}
 	reply := &fepb.CatalogIndexReply{}
 	s.node.View(func(st *meta.State) { reply.Index = st.CatalogIndex() })

@@ -118,6 +118,24 @@ func TestADeposedLeaderHasNoLastWord(t *testing.T) {
 	}
 }
 
+// A backend takes loads by these answers, and a leader that was paused still believes that it leads.
+func TestADeposedLeaderConfirmsNoCatalog(t *testing.T) {
+	n := newNode(t)
+	s := newServer(n)
+	be := n.do(&meta.RegisterBackend{UUID: "u", Host: "h"}).ID
+	n.deposed = true
+	for _, n.lapsed = range []bool{false, true} {
+		errs := map[string]error{}
+		_, errs["Heartbeat"] = s.Heartbeat(t.Context(), &fepb.HeartbeatRequest{BackendId: be, BootEpoch: 1})
+		_, errs["CatalogIndex"] = s.CatalogIndex(t.Context(), &fepb.CatalogIndexRequest{})
+		for name, err := range errs {
+			if (err != nil) != n.lapsed || n.lapsed && !doriserr.Is(doriserr.FromStatus(err), doriserr.NotLeader) {
+				t.Errorf("%s with a lapsed read lease %t: %v", name, n.lapsed, err)
+			}
+		}
+	}
+}
+
 // TestRegister starts incarnations of a BE.
 func TestRegister(t *testing.T) {
 	n := newNode(t)

@@ -84,6 +84,10 @@ var mutations = []mutation{
 
 	{"catalog-leases: a change waits for them", "raftfsm/catalog_lease.go", `return time.Until(g.until)`, `return 0`, "test/sim", "TestChangesHoldAtOnceOnLeasedFollowers"},
 	{"catalog-leases: a new leader waits for the old ones", "raftfsm/catalog_lease.go", `if leased {`, `if false {`, "test/sim", "TestChangesHoldAtOnceOnLeasedFollowers"},
+	{"a-frontend-without-a-leader: only a lease confirms the catalog", "be/rpc/server.go", `CatalogLeased: leased`, `CatalogLeased: leased || true`, "test/sim", "TestACutOffFrontendTakesNoLoad"},
+	{"a-frontend-without-a-leader: silence confirms nothing", "fe/catchup.go", `return newest, leased`, `return newest, leased || newest == 0`, "test/sim", "TestACutOffFrontendTakesNoLoad"},
+	{"a-frontend-without-a-leader: a lease is enough", "be/rpc/server.go", `CatalogLeased: leased`, `CatalogLeased: leased && false`, "test/sim", "TestInsertsGoOnDuringAnElection"},
+	{"a-frontend-without-a-leader: a login is checked again", "fe/access/user.go", `u.unconfirmed = account`, `_ = account`, "test/sim", "TestACutOffFrontendTakesNoLoad"},
 	{"small-commits: writers wait for far replicas that lag", "txnmgr/progress.go", `time.Since(owed.since) > maxLag`, `false`, "test/sim", "TestWritersWaitForFarReplicasThatLag"},
 	{"small-commits: the answer waits for the publish", "txnmgr/manager.go", `(!small || s.Readable(t, published.in(s, m.cfg.Zone)))`, `len(published) >= 0`, "test/sim", "TestASmallLoadWaitsForItsPublish"},
 	{"small-commits: a full disk publishes what is visible", "storage/publish.go", ` && !p.readersAwait()`, ``, "storage", "TestAVisibleVersionIsPublishedOnAFullDisk"},

@@ -13,6 +13,7 @@ func init() {
 // Lookup`},
 		{"no group record is left", "groupcommit/claim.go", "p.t.m.release(p.group)\n\tp.on(walGone)", "p.t.forget(p.group)\n\tp.on(walGone)"},
 		{"replicas are equal", "storage/publish.go", `s.holed = append(s.holed, state)`, ``},
+		{"no load goes into a table that was swapped away", "raftfsm/read.go", `if !leased {`, `if !leased && false {`},
 		{"metadata are equal", "raftfsm/fsm.go", `f.state, f.grown = s, 0`, `_, _ = s.Apply(s.Index(), &meta.CreateDatabase{Name: "stray"})
 	f.state, f.grown = s, 0`},
 	} {

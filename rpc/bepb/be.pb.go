@@ -6976,7 +6976,9 @@ type StatusReply struct {
 	// Releases up to 0.6.0 send none.
 	Vitals *Vitals `protobuf:"bytes,4,opt,name=vitals,proto3" json:"vitals,omitempty"`
 	// That of the BE's copy of the catalog, in the answer to a ping.
-	CatalogIndex  uint64 `protobuf:"varint,5,opt,name=catalog_index,json=catalogIndex,proto3" json:"catalog_index,omitempty"`
+	CatalogIndex uint64 `protobuf:"varint,5,opt,name=catalog_index,json=catalogIndex,proto3" json:"catalog_index,omitempty"`
+	// The BE has a lease on that copy. Releases up to 0.7.0 never say so.
+	CatalogLeased bool `protobuf:"varint,6,opt,name=catalog_leased,json=catalogLeased,proto3" json:"catalog_leased,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7044,6 +7046,13 @@ func (x *StatusReply) GetCatalogIndex() uint64 {
 		return x.CatalogIndex
 	}
 	return 0
+}
+
+func (x *StatusReply) GetCatalogLeased() bool {
+	if x != nil {
+		return x.CatalogLeased
+	}
+	return false
 }
 
 type TableActivity struct {
@@ -8510,13 +8519,14 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\v2\x13.dorisgo.bepb.ProbeR\x05value:\x028\x01\"C\n" +
 	"\x05Probe\x12\x16\n" +
 	"\x06silent\x18\x01 \x01(\bR\x06silent\x12\"\n" +
-	"\rround_trip_us\x18\x02 \x01(\x03R\vroundTripUs\"\xbb\x02\n" +
+	"\rround_trip_us\x18\x02 \x01(\x03R\vroundTripUs\"\xe2\x02\n" +
 	"\vStatusReply\x127\n" +
 	"\x04wals\x18\x01 \x03(\v2#.dorisgo.bepb.StatusReply.WalsEntryR\x04wals\x123\n" +
 	"\x06tables\x18\x02 \x03(\v2\x1b.dorisgo.bepb.TableActivityR\x06tables\x122\n" +
 	"\aseconds\x18\x03 \x03(\v2\x18.dorisgo.bepb.LoadSecondR\aseconds\x12,\n" +
 	"\x06vitals\x18\x04 \x01(\v2\x14.dorisgo.bepb.VitalsR\x06vitals\x12#\n" +
-	"\rcatalog_index\x18\x05 \x01(\x04R\fcatalogIndex\x1a7\n" +
+	"\rcatalog_index\x18\x05 \x01(\x04R\fcatalogIndex\x12%\n" +
+	"\x0ecatalog_leased\x18\x06 \x01(\bR\rcatalogLeased\x1a7\n" +
 	"\tWalsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xae\x01\n" +

@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// influx sends a line to a backend, and returns the status of the answer.
-func (cl *client) influx(at *node, user, line string) int {
-	r, err := http.NewRequestWithContext(cl.c.t.Context(), http.MethodPost, "http://"+at.addr(beHTTPPort)+"/write?db=other&u="+user, strings.NewReader(line))
+// influx sends a line to an HTTP port, and returns the status of the answer.
+func (cl *client) influx(addr, db, user, line string) int {
+	r, err := http.NewRequestWithContext(cl.c.t.Context(), http.MethodPost, "http://"+addr+"/write?db="+db+"&u="+user, strings.NewReader(line))
 	if err != nil {
 		return 0
 	}
@@ -62,7 +62,7 @@ func TestABackendThatWasCutOffCatchesUp(t *testing.T) {
 			}
 		}
 		loads.Go(func() {
-			if status := c.client().influx(away, "renewed", "cpu load=1"); status != http.StatusUnauthorized {
+			if status := c.client().influx(away.addr(beHTTPPort), "other", "renewed", "cpu load=1"); status != http.StatusUnauthorized {
 				c.t.Errorf("a direct write with an old password gets %d", status)
 			}
 		})
