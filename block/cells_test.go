@@ -72,15 +72,22 @@ func TestCellsEqualTexts(t *testing.T) {
 			if got.Col(0).Len() != got.Rows()+stop-i {
 				t.Fatalf("seed %d: %d values after rows %d to %d", seed, got.Col(0).Len()-got.Rows(), i, stop)
 			}
+			for _, text := range texts[i:stop] {
+				if !types[0].IsVar() && value.DoubtOf(&types[0], []byte(text), o.Loc, false) != 0 {
+					t.Fatalf("seed %d: %s: %q was taken", seed, types[0], text)
+				}
+			}
 			got.EndRows(stop - i)
 			if i = stop; i == rows {
 				break
 			}
 			cell := cs.At[i*3+1]
-			if f := cs.Field(cell); cell.Start <= MissingCell || got.Col(0).AppendText(f, o) != nil {
+			if cell.Start <= MissingCell {
 				got.Col(0).AppendNull()
-			} else if !got.Col(0).Doubtful(f) {
-				t.Fatalf("seed %d: %s: %q was left", seed, types[0], f)
+			} else if found, err := got.Col(0).Convert(cs.Field(cell), o); err != nil {
+				got.Col(0).AppendNull()
+			} else if found.Doubt == 0 && !types[0].IsNested() {
+				t.Fatalf("seed %d: %s: %q was left", seed, types[0], cs.Field(cell))
 			}
 			got.EndRow()
 			i++

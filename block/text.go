@@ -24,6 +24,8 @@ type ConvertOptions struct {
 	StringLimit int
 	// ByPosition is that of value.NestedOptions.
 	ByPosition bool
+	// NoRounding is that of value.DoubtOf, for a column whose rounding is already known.
+	NoRounding bool
 }
 
 // Fits reports whether n more bytes of a value fit the column.
@@ -35,6 +37,68 @@ func (c *Column) Fits(n int) bool { return c.width > 0 || len(c.data)+n <= math.
 // has no text: see AppendNull. Except for nested types and sets, it does not allocate once the
 // column has grown.
 func (c *Column) AppendText(b []byte, o *ConvertOptions) error {
+	if c.width > 0 && c.appendShort(b) {
+		return nil
+	}
+	return c.appendParsed(b, o)
+}
+
+// Convert is AppendText that also tells how the stored value may differ from its text, which the result may alias.
+func (c *Column) Convert(b []byte, o *ConvertOptions) (found value.Misreading, err error) {
+	switch {
+	case c.width > 0 && c.appendShort(b):
+	case c.typ.IsNested():
+		var data []byte
+		data, found, err = c.nestedShape().Convert(c.data, b, o.nested())
+		err = c.appendMade(data, err)
+	default:
+		if err = c.appendParsed(b, o); err == nil && c.width > 0 {
+			found = value.Misreading{Doubt: c.doubt(b, o), Text: b, Type: &c.typ}
+		}
+	}
+	return found, err
+}
+
+func (c *Column) doubt(b []byte, o *ConvertOptions) value.Doubt {
+	return value.DoubtOf(&c.typ, b, o.Loc, o.NoRounding)
+}
+
+// appendShort appends a value in a common spelling, which leaves no doubt, or returns false.
+func (c *Column) appendShort(b []byte) (ok bool) {
+	var v int64
+	switch k := c.typ.Kind; k {
+	case value.TinyInt, value.SmallInt, value.Int, value.BigInt:
+		v, ok = value.ShortInteger(b, 0, len(b))
+		ok = ok && value.InIntegerRange(v, k)
+	case value.Date:
+		var days int32
+		days, ok = value.ShortDate(b, 0, len(b))
+		v = int64(days)
+	case value.DateTime:
+		if !c.typ.IsInstant() {
+			v, ok = value.ShortDateTime(b, 0, len(b), c.typ.Scale)
+		}
+	case value.Float, value.Double:
+		f, ok := value.ShortFloat(b, 0, len(b), k)
+		if ok {
+			c.AppendFloat64(f)
+		}
+		return ok
+	case value.Decimal:
+		v, ok = value.ShortDecimal(b, 0, len(b), c.typ.Scale)
+		if ok = ok && max(v, -v) <= value.MaxDecimal64(c.typ.Precision); ok {
+			c.AppendInt128(value.Int128{Lo: uint64(v), Hi: v >> 63})
+		}
+		return ok
+	}
+	if ok {
+		c.AppendInt64(v)
+	}
+	return ok
+}
+
+// appendParsed reads the full grammar of the column's type.
+func (c *Column) appendParsed(b []byte, o *ConvertOptions) error {
 	switch k := c.typ.Kind; k {
 	case value.TinyInt, value.SmallInt, value.Int, value.BigInt:
 		v, err := value.ParseInteger(b, k)
@@ -71,21 +135,12 @@ func (c *Column) AppendText(b []byte, o *ConvertOptions) error {
 		}
 		c.AppendFloat64(v)
 	case value.Decimal:
-		limit := value.MaxDecimal64(c.typ.Precision)
-		if v, ok := value.ShortDecimal(b, 0, len(b), c.typ.Scale); ok && -limit <= v && v <= limit {
-			c.AppendInt128(value.Int128{Lo: uint64(v), Hi: v >> 63})
-			break
-		}
 		v, err := value.ParseDecimal(b, c.typ.Precision, c.typ.Scale)
 		if err != nil {
 			return err
 		}
 		c.AppendInt128(v)
 	case value.Date:
-		if v, ok := value.ShortDate(b, 0, len(b)); ok {
-			c.AppendInt64(int64(v))
-			break
-		}
 		v, err := value.ParseDateIn(b, o.Loc)
 		if err != nil {
 			return err
@@ -94,10 +149,6 @@ func (c *Column) AppendText(b []byte, o *ConvertOptions) error {
 	case value.DateTime:
 		if c.typ.Precision != 0 {
 			return c.appendInstant(b, o)
-		}
-		if v, ok := value.ShortDateTime(b, 0, len(b), c.typ.Scale); ok {
-			c.AppendInt64(v)
-			break
 		}
 		v, err := value.ParseDateTime(b, c.typ.Scale, o.Loc)
 		if err != nil {
@@ -111,7 +162,7 @@ func (c *Column) AppendText(b []byte, o *ConvertOptions) error {
 		}
 		c.AppendInt64(v)
 	case value.Array, value.Map, value.Struct:
-		return c.appendNested(b, o)
+		return c.appendMade(c.nestedShape().Append(c.data, b, o.nested()))
 	default:
 		return value.NewConvError(value.Malformed, c.typ, b)
 	}
@@ -152,11 +203,15 @@ func (c *Column) appendJSON(b []byte, o *ConvertOptions) error {
 	return c.appendMade(value.AppendCompactJSON(c.data, b), nil)
 }
 
-func (c *Column) appendNested(b []byte, o *ConvertOptions) error {
+func (c *Column) nestedShape() *value.Shape {
 	if c.shape == nil {
 		c.shape = value.ShapeOf(c.typ)
 	}
-	return c.appendMade(c.shape.Append(c.data, b, value.NestedOptions{Loc: o.Loc, Limit: o.StringLimit, ByPosition: o.ByPosition}))
+	return c.shape
+}
+
+func (o *ConvertOptions) nested() value.NestedOptions {
+	return value.NestedOptions{Loc: o.Loc, Limit: o.StringLimit, ByPosition: o.ByPosition, NoRounding: o.NoRounding}
 }
 
 // appendMade takes c.data with one more value, unless there was an error.

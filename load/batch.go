@@ -223,13 +223,7 @@ func (r *Rows) appendField(b *block.Block, cs *block.Cells, t target, n int) boo
 		return true
 	}
 	for i := 0; ; i++ {
-		from := i
-		if i = c.AppendCells(cs, t.field, i, n, &r.opts); c.Type().IsNested() {
-			for ; from < i; from++ {
-				r.checkMembers(b.Rows()+from, t.col, cs.Field(cs.At[from*cs.Stride+t.field]))
-			}
-		}
-		if i == n {
+		if i = c.AppendCells(cs, t.field, i, n, r.optionsOf(t.col)); i == n {
 			return true
 		}
 		cell := cs.At[i*cs.Stride+t.field]

@@ -1,6 +1,7 @@
 package load
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -120,8 +121,13 @@ func (m *Mapping) constant(col int, v eval.Value) error {
 		v.Type.Scale = value.MaxDateTimeScale // a string gets all digits, as from a default
 	}
 	b := block.New([]value.Type{c.Type})
-	if err := b.Col(0).AppendText(v.For(c.Type).AppendText(nil), &m.opts); err != nil {
+	found, err := b.Col(0).Convert(v.For(c.Type).AppendText(nil), &m.opts)
+	if err != nil {
 		return err
+	}
+	if found.Doubt != 0 && v.Type.Kind != value.DateTime { // whoever asks for now() has given no digits
+		what, advice := found.Explain()
+		m.misreadConstants = append(m.misreadConstants, fmt.Sprintf("Column %s: the constant '%.64s' %s. %s.", c.Name, found.Text, what, advice))
 	}
 	b.EndRow()
 	m.fills = append(m.fills, fill{col, b.Col(0)})

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dorisgo/doriserr"
+	"dorisgo/value"
 )
 
 // Locate finds the source fields among the named columns of a body, in any case. It returns the
@@ -38,8 +39,36 @@ func (r *Rows) WarnUnread(names []string, found []int, what string) {
 		}
 	}
 	unread = slices.DeleteFunc(unread, func(name string) bool { return name == "" })
-	text := fmt.Sprintf("The load has no field for %d of the columns of %s, which are left out: %.1000s.", len(unread), what, strings.Join(unread, ", "))
-	if len(unread) > 0 && len(r.warnings) < maxWarnings && !slices.Contains(r.warnings, text) {
-		r.warnings = append(r.warnings, text)
+	if len(unread) > 0 {
+		r.WarnOnce(fmt.Sprintf("The load has no field for %d of the columns of %s, which are left out: %.1000s.", len(unread), what, strings.Join(unread, ", ")))
 	}
+}
+
+// maxUnread is how many keys a warning names.
+const maxUnread = 10
+
+// UnreadKeys begins the warning about the keys of NoteUnread.
+const UnreadKeys = "The load has no field for these keys"
+
+// NoteUnread notes a key that is no field of the load. text is where it stands in the body.
+func (r *Rows) NoteUnread(key, text []byte) {
+	key = value.TruncateUTF8(key, maxFlawText)
+	if len(r.unread) > maxUnread || slices.Contains(r.unread, string(key)) {
+		return
+	}
+	if r.unread == nil {
+		r.firstUnread = r.nameOf(place{line: r.lineOf(text)})
+	}
+	r.unread = append(r.unread, string(key))
+}
+
+func (r *Rows) unreadWarnings() []string {
+	if r.unread == nil {
+		return nil
+	}
+	keys := strings.Join(r.unread[:min(len(r.unread), maxUnread)], ", ")
+	if len(r.unread) > maxUnread {
+		keys += " and others"
+	}
+	return []string{UnreadKeys + ", whose values are left out, first in " + r.firstUnread + ": " + keys + ". Add columns, or choose the keys with " + r.Setting("jsonpaths", "…") + "."}
 }

@@ -34,8 +34,8 @@ type Mapping struct {
 	opts      block.ConvertOptions
 	// These are the options of the same names.
 	strict, lossless, jsonStrings bool
-	// memberCheckers has an entry for each nested column.
-	memberCheckers map[int]*memberChecker
+	// misreadConstants are the warnings about constants that their columns do not store as they are written.
+	misreadConstants []string
 	// steps are the expressions, nil for a load without any.
 	steps []*step
 	// omitted are the columns that rows keep in a partial update.
@@ -153,14 +153,6 @@ func NewMapping(t *meta.Table, o MappingOptions) (*Mapping, error) {
 	m.templates, m.renewable = block.New(m.types), len(o.Derived) == 0 && o.Filter == "" && o.Where == ""
 	if err := m.evaluate(o.Now); err != nil {
 		return nil, err
-	}
-	for col, typ := range m.types {
-		if typ.IsNested() {
-			if m.memberCheckers == nil {
-				m.memberCheckers = map[int]*memberChecker{}
-			}
-			m.memberCheckers[col] = newMemberChecker("", typ)
-		}
 	}
 	given := make([]bool, len(m.types))
 	if o.Flexible || o.Partial && o.Sparse {

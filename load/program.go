@@ -68,9 +68,11 @@ type Misread uint8
 const (
 	// Unreadable values become NULL, in the result or on the way to it.
 	Unreadable Misread = iota
-	// ShortYear and Fraction are the doubts of block.Column.Doubtful.
+	// ShortYear and Fraction are the kinds of value.Doubt.
 	ShortYear
 	Fraction
+	// Rounded results may differ from their column's values. They are Hidden, and value.DoubtOf has the last word.
+	Rounded
 )
 
 // Probe looks for one kind of misread value in one expression. An expression's probes are

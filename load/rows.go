@@ -82,9 +82,14 @@ type Rows struct {
 	in        *Input
 	firstLine int64
 	warnings  []string
+	// unread are the keys that are no fields, and firstUnread names the place of the first.
+	unread      []string
+	firstUnread string
 	// flaws are those of the rows that are not counted yet.
 	flaws   []flaw
 	tallies map[flawKey]*tally
+	// rounds marks the columns that have a tally of rounded values. It is nil if none has.
+	rounds []bool
 }
 
 // NewRows makes the row writer of one load.

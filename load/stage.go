@@ -274,6 +274,10 @@ func (r *Rows) misread(row, col int, found misreading, null bool) (reason string
 	case found.how == Unreadable && c.Name == meta.DeleteSignColumn:
 		return fmt.Sprintf("cannot tell whether the row is a delete: the condition cannot read the value '%s'; compare a text with a text in quotes",
 			value.TruncateUTF8(found.text, maxFlawText))
+	case found.how == Rounded:
+		if doubt := value.DoubtOf(&c.Type, found.text, r.opts.Loc, r.optionsOf(col).NoRounding); doubt != 0 && !null {
+			r.noteDoubt(row, col, value.Misreading{Doubt: doubt, Text: found.text, Type: &c.Type})
+		}
 	case !null:
 		r.note(row, col, found.how.flaw(), found.text)
 	case found.how == Unreadable && c.TakesNull():

@@ -18,6 +18,8 @@ type flaw struct {
 	// row is the index in the block that the value went to.
 	row  int
 	text string
+	// typ is that of the column or the member that has rounded the text.
+	typ *value.Type
 }
 
 type flawKey struct {
@@ -37,9 +39,10 @@ const (
 	blank
 	// hiddenByExpression became NULL on the way to a result that has a value.
 	hiddenByExpression
-	// These have a value; see block.Column.Doubtful.
+	// These have a value, and are the kinds of value.Doubt in their order.
 	shortYear
 	fraction
+	rounded
 	// These are a key column that a row lacks, and a sequence value that a delete lacks.
 	keyless
 	unorderedDelete
@@ -63,18 +66,10 @@ const maxFlawText = 64
 // appendText appends the value of a text to the table's column col, or gives the reason to
 // filter the row and appends nothing.
 func (r *Rows) appendText(c *block.Column, col int, text []byte, strict bool) (reason string) {
-	if c.Type().Kind == value.Double { // most values of metrics
-		if v, ok := value.ShortFloat(text, 0, len(text), value.Double); ok {
-			c.AppendFloat64(v)
-			return ""
-		}
-	}
-	err := c.AppendText(text, &r.opts)
+	found, err := c.Convert(text, r.optionsOf(col))
 	if err == nil {
-		if c.Doubtful(text) {
-			r.note(c.Len()-1, col, doubtOf(c.Type()).flaw(), text)
-		} else if c.Type().IsNested() {
-			r.checkMembers(c.Len()-1, col, text)
+		if found.Doubt != 0 {
+			r.noteDoubt(c.Len()-1, col, found)
 		}
 		return ""
 	}
@@ -95,6 +90,18 @@ func (r *Rows) appendText(c *block.Column, col int, text []byte, strict bool) (r
 		c.AppendNull()
 	}
 	return reason
+}
+
+// optionsOf are those for the next values of a column. Only its first rounded value is looked for, since
+// counting the others would slow down a load that rounds each one.
+func (r *Rows) optionsOf(col int) *block.ConvertOptions {
+	r.opts.NoRounding = r.rounds != nil && r.rounds[col]
+	return &r.opts
+}
+
+func (r *Rows) noteDoubt(row, col int, found value.Misreading) {
+	r.note(row, col, shortYear+flawKind(found.Doubt-value.ShortYear), found.Text)
+	r.flaws[len(r.flaws)-1].typ = found.Type
 }
 
 func appendSign(c *block.Column, on bool) {
@@ -186,6 +193,10 @@ func (r *Rows) count(placeOf func(row int) place) {
 			}
 			t = &tally{flaw: f, at: placeOf(f.row)}
 			t.where, r.tallies[f.flawKey] = r.nameOf(t.at), t
+			if f.kind == rounded {
+				r.rounds = append(r.rounds, make([]bool, len(r.m.types)-len(r.rounds))...)
+				r.rounds[f.col] = true
+			}
 		}
 		if t.n++; f.kind < shortYear {
 			r.counts.Unconverted++
@@ -206,7 +217,10 @@ func (r *Rows) describe(t *tally) string {
 	if t.kind == unorderedDelete {
 		return fmt.Sprintf("%s is missing in %d of the deletes, first in %s. They delete no row with a higher sequence value: read it from a field that deletes have too.", subject, t.n, t.where)
 	}
-	what, advice := r.explain(t.flawKey)
+	what, advice := r.explain(t.flaw)
+	if t.kind == rounded {
+		return fmt.Sprintf("%s: the value '%s' in %s is the first that %s. %s.", subject, t.text, t.where, what, advice)
+	}
 	if t.n == 1 {
 		return fmt.Sprintf("%s: the value '%s' in %s %s. %s.", subject, t.text, t.where, what, advice)
 	}
@@ -214,12 +228,10 @@ func (r *Rows) describe(t *tally) string {
 }
 
 // explain says what happened to the values with a flaw, and what to do about it.
-func (r *Rows) explain(f flawKey) (what, advice string) {
+func (r *Rows) explain(f flaw) (what, advice string) {
 	switch f.kind {
-	case shortYear:
-		return "had the first two digits read as the year", "Write the year with four digits, or compute the column with str_to_date"
-	case fraction:
-		return "lost the digits behind the point", "Write whole numbers without thousands separators, or make the column a DECIMAL"
+	case shortYear, fraction, rounded:
+		return value.Misreading{Doubt: value.ShortYear + value.Doubt(f.kind-shortYear), Text: []byte(f.text), Type: f.typ}.Explain()
 	case failedExpression:
 		return "could not be converted by its expression and became NULL", "Correct the value or the expression"
 	case hiddenByExpression:

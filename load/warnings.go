@@ -83,6 +83,13 @@ func (r *Rows) warn(line int64, format string, args ...any) {
 	}
 }
 
+// WarnOnce notes a whole sentence, unless it is there already.
+func (r *Rows) WarnOnce(text string) {
+	if len(r.warnings) < maxWarnings && !slices.Contains(r.warnings, text) {
+		r.warnings = append(r.warnings, text)
+	}
+}
+
 // nameOf is a place as the load's client can find it. Nobody sees the lines of a batch of messages.
 func (r *Rows) nameOf(at place) string {
 	if r.o.Locate == nil || at.line == 0 {
@@ -103,7 +110,7 @@ func (r *Rows) Setting(header, value string) string {
 // Warnings are sentences about what the load has read in another way than its client may
 // expect: first about the form of the body, then about values, the earliest first.
 func (r *Rows) Warnings() []string {
-	if r.warnings == nil && r.tallies == nil && len(r.unseen) == 0 && r.counts.Expired == 0 {
+	if r.warnings == nil && r.tallies == nil && len(r.unseen) == 0 && r.counts.Expired == 0 && r.m.misreadConstants == nil && r.unread == nil {
 		return nil
 	}
 	tallies := make([]*tally, 0, len(r.tallies))
@@ -113,7 +120,7 @@ func (r *Rows) Warnings() []string {
 	slices.SortFunc(tallies, func(a, b *tally) int {
 		return cmp.Or(cmp.Compare(a.at.row, b.at.row), cmp.Compare(a.col, b.col), cmp.Compare(a.kind, b.kind))
 	})
-	all := slices.Concat(r.unseenWarnings(), r.warnings, r.expiredWarnings())
+	all := slices.Concat(r.unseenWarnings(), r.warnings, r.expiredWarnings(), r.m.misreadConstants, r.unreadWarnings())
 	for i, t := range tallies {
 		if len(all) >= maxWarnings {
 			all = append(all, fmt.Sprintf("%d more warnings about values are not shown.", len(tallies)-i))

@@ -6,7 +6,7 @@ import (
 )
 
 func TestWarningsNameMessages(t *testing.T) {
-	r := &Rows{o: RowOptions{Locate: func(line int64) (string, int64) { return "t[0]", 100 + line }}}
+	r := &Rows{m: &Mapping{}, o: RowOptions{Locate: func(line int64) (string, int64) { return "t[0]", 100 + line }}}
 	in := InputOf([]byte("a\nb\n"), 7)
 	if err := r.Begin(in); err != nil {
 		t.Fatal(err)

@@ -42,7 +42,7 @@
 //     a value of the string types only.
 //
 // What a refusal leads to (an error, a NULL, a filtered row) is the caller's
-// to decide; errors are *ConvError.
+// to decide; errors are *ConvError. DoubtOf tells whether an accepted text has lost something.
 //
 // Functions are pure and safe for concurrent use. Except for nested types, they do not
 // allocate unless they return an error. Start with type.go, then number.go (decimal digits) and

@@ -48,15 +48,29 @@ type NestedOptions struct {
 	// Lenient makes NULL of a member that does not convert: the rule of CAST. Without ByPosition it also
 	// passes over names that a STRUCT lacks.
 	Lenient bool
+	// NoRounding is that of DoubtOf.
+	NoRounding bool
 }
 
 // Append appends the canonical token of the value that a text spells (docs/internals/format/block.md).
 // That of a nested type is the stored value. On error, a *ConvError, dst comes back unchanged.
 func (s *Shape) Append(dst, text []byte, o NestedOptions) ([]byte, error) {
+	c := converter{NestedOptions: o}
+	return c.append(s, dst, text)
+}
+
+// Convert is Append, and also returns the first member that gives rise to a doubt.
+func (s *Shape) Convert(dst, text []byte, o NestedOptions) ([]byte, Misreading, error) {
+	c := converter{NestedOptions: o, judges: true}
+	out, err := c.append(s, dst, text)
+	return out, c.found, err
+}
+
+func (c *converter) append(s *Shape, dst, text []byte) ([]byte, error) {
 	if !utf8.Valid(text) {
 		return dst, NewConvError(BadUTF8, s.typ, text)
 	}
-	c := converter{NestedOptions: o, out: dst, end: len(dst) + cmp.Or(o.Limit, MaxStringLength)}
+	c.out, c.end = dst, len(dst)+cmp.Or(c.Limit, MaxStringLength)
 	err := c.value(s, text)
 	if len(c.out) > c.end {
 		err = NewConvError(TooLong, s.typ, text)
@@ -72,6 +86,9 @@ type converter struct {
 	NestedOptions
 	out []byte
 	end int
+	// found is set only if the converter judges the members.
+	judges bool
+	found  Misreading
 }
 
 func (c *converter) value(s *Shape, text []byte) error {
@@ -79,7 +96,10 @@ func (c *converter) value(s *Shape, text []byte) error {
 	e := Entries{}
 	switch k := s.typ.Kind; {
 	case !s.typ.IsNested():
-		return c.scalar(s.typ, text)
+		if err = c.scalar(s.typ, text); err == nil && c.judges {
+			c.judge(s, text)
+		}
+		return err
 	case len(s.members) == 0:
 		e.bad = true
 	case k == Array:
@@ -101,6 +121,12 @@ func (c *converter) value(s *Shape, text []byte) error {
 		return conv
 	}
 	return nil
+}
+
+func (c *converter) judge(s *Shape, text []byte) {
+	if doubt := DoubtOf(&s.typ, text, c.Loc, c.NoRounding); doubt != 0 {
+		c.found, c.judges = Misreading{doubt, bytes.Clone(text), &s.typ}, false
+	}
 }
 
 // member converts a token. The error names the innermost value that is to blame.

@@ -1,11 +1,14 @@
 package value
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"math"
+)
 
 // The functions of this file read the common spellings of numbers and dates
 // eight bytes at a time. They say no to every other text, valid or not, and
 // leave it to the readers of the full grammar: what they accept, those read as
-// the same value. All take the text as b[start:end], so that a whole word can be
+// the same value, without a Doubt. All take the text as b[start:end], so that a whole word can be
 // loaded that ends with it.
 
 const (
@@ -202,11 +205,8 @@ func ShortDateTime(b []byte, start, end int, scale uint8) (micros int64, ok bool
 	return micros + int64(f*pow10[MaxDateTimeScale-fraction]), ok
 }
 
-// exactPow10 are the powers of ten that a double holds.
-var exactPow10 = [...]float64{1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15}
-
-// ShortFloat reads an optional minus, digits and a point with digits after it, at
-// most 15 digits in all, as the nearest value of the kind.
+// ShortFloat reads an optional minus, digits and a point with digits after it, as the nearest value of the
+// kind. It reads only numbers of which that value gives back every digit.
 func ShortFloat(b []byte, start, end int, k Kind) (v float64, ok bool) {
 	if start >= end {
 		return 0, false
@@ -220,29 +220,35 @@ func ShortFloat(b []byte, start, end int, k Kind) (v float64, ok bool) {
 		point++
 	}
 	fraction := max(0, end-1-point)
-	if end-start > 16 || point == start || point < end && fraction == 0 {
+	if end-start > 20 || point == start || point < end && fraction == 0 {
 		return 0, false
 	}
 	m, ok := shortDigits(b, start, point)
 	if ok && fraction > 0 {
 		var part uint64
-		part, ok = shortDigits(b, point+1, end)
+		if part, ok = shortDigits(b, max(point+1, end-16), end); ok && fraction > 16 {
+			var first uint64
+			first, ok = shortDigits(b, point+1, end-16)
+			part += first * 1e16
+		}
 		m = m*pow10[fraction] + part
 	}
-	// One rounding of two numbers that are held exactly gives the nearest value.
-	switch {
-	case !ok || m >= 1e15:
+	if !ok || m >= 1e17 || k == Float && (m >= 1e9 || fraction > 10) {
 		return 0, false
-	case k == Float:
-		if m >= 1<<24 || fraction > 10 {
-			return 0, false
-		}
-		v = float64(float32(m) / float32(exactPow10[fraction]))
-	default:
-		v = float64(m) / exactPow10[fraction]
+	}
+	// One rounding of two numbers that are held exactly gives the nearest value.
+	digits, unit := float64(int64(m)), float64(int64(pow10[fraction]))
+	v = digits / unit
+	rest := func() float64 { return math.FMA(-v, unit, digits) + float64(int64(m)-int64(digits)) }
+	if k == Float {
+		v = float64(float32(v)) // so few digits cannot lie close enough to a tie for two roundings to matter
+		ok = m < 1<<23 || math.Abs(rest()) < 0.5
+	} else if m >= 1e15 {
+		v += rest() / unit // m may have been rounded, but the remainder is exact
+		ok = math.Abs(rest()) < 0.5
 	}
 	if neg {
 		v = -v
 	}
-	return v, true
+	return v, ok
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"dorisgo/be/ingest"
 	"dorisgo/be/sink"
@@ -215,5 +216,10 @@ func (d *partSource) warn(ctx context.Context) {
 	// The part's plan is older than the load's, and lacks the partitions that addDistantPartitions has made.
 	if text := d.load.ReloadWarning(ctx, d.plan.Table); text != "" {
 		add(&d.s.reloads, "direct writes may count twice in a materialized view", "the "+text)
+	}
+	for _, text := range result.Warnings {
+		if about, ok := strings.CutPrefix(text, "Column "); ok {
+			result.Message += ", but column " + strings.TrimSuffix(about, ".")
+		}
 	}
 }

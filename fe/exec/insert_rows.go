@@ -100,6 +100,9 @@ func (in *inserter) checkKept(res *insert.Result) error {
 func (in *inserter) warnOfLosses(res *insert.Result) {
 	const cure = "With enable_insert_strict the statement would fail instead"
 	in.warnShortYear(res.ShortYear)
+	for _, text := range res.Rounded {
+		in.user.WarnOnce(text)
+	}
 	for _, m := range res.Mended {
 		in.user.WarnOnce(m.String())
 	}

@@ -359,3 +359,19 @@ func TestWarnings(t *testing.T) {
 		}
 	}
 }
+
+func TestUnreadKeys(t *testing.T) {
+	for _, tt := range []struct{ body, paths, want string }{
+		{body: `{"id":1,"S":"a"}`},
+		{body: `{"id":1,"x":2}`, paths: `["$.id", "$.s", "$.x"]`, want: "nothing at the jsonpaths of s"},
+		{body: "{\"id\":1}\n{\"id\":2,\"city\":1}\n{\"zip\":1,\"id\":3,\"city\":1}", want: "are left out, first in line 2: city, zip. Add columns"},
+		{body: `{"id":1,"a":0,"b":0,"c":0,"d":0,"e":0,"f":0,"g":0,"h":0,"i":0,"j":0,"k":0,"l":0}`, want: "i, j and others."},
+	} {
+		for _, slow := range []bool{false, true} {
+			got := (&testCase{paths: tt.paths, body: tt.body, noFastPath: slow}).run(t, 7).Warnings
+			if len(got) != min(len(tt.want), 1) || !strings.Contains(strings.Join(got, ""), tt.want) {
+				t.Errorf("%s: %q, want %q", tt.body, got, tt.want)
+			}
+		}
+	}
+}

@@ -39,22 +39,23 @@ func near(b []byte) string {
 	return fmt.Sprintf(" near '%s'", bytes.ToValidUTF8(types.TruncateUTF8(b, 16), []byte("?")))
 }
 
-// checkIgnored warns of a key that is no field of the load, if its sender means it to delete rows.
+// checkIgnored warns of a key that is no field of the load, in other words if its sender means it to delete rows.
 func (rr *rowReader) checkIgnored(name []byte, key value) {
-	if rr.warned || !bytes.HasPrefix(name, []byte("__")) || rr.rows.Mapping().Table().Keys != meta.UniqueKeys {
-		return
-	}
 	var advice string
 	switch {
+	case !bytes.HasPrefix(name, []byte("__")) || rr.rows.Mapping().Table().Keys != meta.UniqueKeys:
 	case bytes.EqualFold(name, []byte(meta.DeleteSignColumn)):
 		advice = "use " + rr.rows.Setting("hidden_columns", meta.DeleteSignColumn)
 	case string(name) == "__op", string(name) == "__deleted" && !rr.rows.Mapping().Deletes(): // StarRocks' and Debezium's
 		advice = "use " + rr.rows.Setting("columns", "…,"+string(name)) + " with " + rr.rows.Setting("merge_type", "MERGE") + " and " + rr.rows.Setting("delete", "…")
-	default:
-		return
 	}
-	rr.warned = true
-	rr.rows.Warn(key.raw, "has the key %s, which was ignored and deletes no row: %s.", name, advice)
+	switch {
+	case advice != "" && !rr.warned:
+		rr.warned = true
+		rr.rows.Warn(key.raw, "has the key %s, which was ignored and deletes no row: %s.", name, advice)
+	case advice == "" && rr.paths == nil: // paths choose among the keys on purpose
+		rr.rows.NoteUnread(name, key.raw)
+	}
 }
 
 // checkUnmatched warns, at the end of a body, of the entries of jsonpaths that no row has had.

@@ -4,6 +4,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -40,7 +41,11 @@ func TestRepeatedKeysAgreeWithTheSlowPath(t *testing.T) {
 		cut := r.IntN(300)
 		got := tt.run(t, cut)
 		tt.noFastPath = true
-		if want := tt.run(t, cut); !reflect.DeepEqual(got, want) {
+		want := tt.run(t, cut)
+		if got.Counts.Filtered > 0 || got.Err != nil { // only the fast path sees the keys before the damage of a line
+			got.Warnings, want.Warnings = slices.DeleteFunc(append([]string{}, got.Warnings...), isUnread), slices.DeleteFunc(append([]string{}, want.Warnings...), isUnread)
+		}
+		if !reflect.DeepEqual(got, want) {
 			t.Fatalf("seed %d: %s\n got %+v\nwant %+v", seed, tt.body, got, want)
 		}
 	}
@@ -65,3 +70,5 @@ func TestRowsAllocateNothing(t *testing.T) {
 		t.Errorf("%v allocations for %d rows", allocations, rows)
 	}
 }
+
+func isUnread(warning string) bool { return strings.HasPrefix(warning, load.UnreadKeys) }

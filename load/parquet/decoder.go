@@ -11,6 +11,8 @@ import (
 type File interface {
 	// Columns are the names of its columns.
 	Columns() []string
+	// FirstCut is the first time of a column whose nanoseconds Read cuts off, or "".
+	FirstCut(column int) (string, error)
 	// Read starts reading columns by their index.
 	Read(columns []int) (Rows, error)
 	Close() error
@@ -82,9 +84,15 @@ func (d *Decoder) start(r *load.Rows) (err error) {
 	d.fields = make([][]byte, len(d.cols))
 	var wanted []int
 	for i, at := range d.cols {
-		if at >= 0 {
-			d.cols[i] = len(wanted)
-			wanted = append(wanted, at)
+		if at < 0 {
+			continue
+		}
+		d.cols[i] = len(wanted)
+		wanted = append(wanted, at)
+		if cut, err := d.file.FirstCut(at); err != nil {
+			return err
+		} else if cut != "" {
+			r.WarnOnce("Column " + d.m.FieldName(i) + ": the value '" + cut + "' is the first that was cut to microseconds. To keep all digits, write the file with a string or an integer there.")
 		}
 	}
 	d.rows, err = d.file.Read(wanted)

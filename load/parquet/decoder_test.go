@@ -26,6 +26,8 @@ type fakeFile struct {
 
 func (f *fakeFile) Columns() []string { return f.names }
 
+func (f *fakeFile) FirstCut(int) (string, error) { return "", nil }
+
 func (f *fakeFile) Close() error {
 	f.closed++
 	return nil

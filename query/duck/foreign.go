@@ -111,6 +111,19 @@ func (f *ForeignFile) ReadAs(ctx context.Context, columns []int, wanted []value.
 	return &ForeignRows{file: file, rows: rows, columns: columns}, nil
 }
 
+// FirstCut is the first time of a column whose nanoseconds Read cuts off, or "".
+func (f *ForeignFile) FirstCut(ctx context.Context, column int) (text string, err error) {
+	c := f.cols[column]
+	if c.nested() || !strings.HasPrefix(c.typ, "TIMESTAMP") || !strings.HasSuffix(c.typ, "_NS") {
+		return "", nil
+	}
+	nanos := "epoch_ns(" + quoteIdent(c.name) + ")"
+	err = f.each(ctx, "SELECT CAST(make_timestamp_ns("+nanos+") AS VARCHAR) FROM "+f.scan()+" WHERE "+nanos+" % 1000 <> 0 LIMIT 1", func(b *block.Block, i int) {
+		text = string(b.Col(0).Raw(i))
+	})
+	return text, f.blameValues(ctx, []int{column}, err)
+}
+
 // text is SQL for a column as a text.
 func (c foreignColumn) text() string {
 	name := quoteIdent(c.name)

@@ -188,3 +188,18 @@ func TestForeignDamage(t *testing.T) {
 		t.Errorf("a file outside: %v", err)
 	}
 }
+
+func TestForeignNanoseconds(t *testing.T) {
+	d, dir := open(t)
+	const query = "SELECT CAST(a AS TIMESTAMP_NS) AS a, CAST(b AS TIMESTAMP_NS) AS b, 1 AS n FROM (VALUES " +
+		"('2025-10-01 00:00:00', '2025-10-01 00:00:00.123456'), ('2025-10-01 10:00:00.123456789', NULL)) AS v(a, b)"
+	f, err := d.OpenForeign(t.Context(), foreign(t, d, dir, "times.parquet", query), "the body")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for column, want := range []string{"2025-10-01 10:00:00.123456789", "", ""} {
+		if got, err := f.FirstCut(t.Context(), column); got != want || err != nil {
+			t.Errorf("column %d: %q, %v, want %q", column, got, err, want)
+		}
+	}
+}

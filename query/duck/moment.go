@@ -13,7 +13,6 @@ import (
 
 	"github.com/duckdb/duckdb-go/v2/mapping"
 
-	"dorisgo/block"
 	"dorisgo/value"
 )
 
@@ -53,7 +52,7 @@ func parseEach(info, input, output unsafe.Pointer, parse func(text []byte, scale
 	doubted := false
 	eachWord(input, output, func(text []byte) (int64, bool) {
 		v, err := parse(text, value.MaxDateTimeScale)
-		if err == nil && !doubted && block.MayBeginWithDay(text) {
+		if err == nil && !doubted && value.MayBeginWithDay(text) {
 			doubted = true
 			shortYears.LoadOrStore(callerOf(mapping.FunctionInfo{Ptr: info}), string(text))
 		}

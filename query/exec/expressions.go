@@ -231,13 +231,13 @@ func (p *program) listProbes(s *load.ProgramSpec, scalars []*translate.Scalar, e
 				probe.Inputs = append(probe.Inputs, slices.Index(p.Sources, i))
 			}
 		}
-		for finds, sql := range []string{load.Unreadable: x.Unreadable, load.ShortYear: x.ShortYear, load.Fraction: x.Fraction} {
+		for finds, sql := range []string{load.Unreadable: x.Unreadable, load.ShortYear: x.ShortYear, load.Fraction: x.Fraction, load.Rounded: x.Rounded} {
 			if sql == "" {
 				continue
 			}
 			probe.Finds = load.Misread(finds)
 			into := &later
-			if probe.Hidden = x.Hidden && probe.Finds == load.Unreadable; probe.Hidden {
+			if probe.Hidden = x.Hidden && probe.Finds == load.Unreadable || probe.Finds == load.Rounded; probe.Hidden {
 				into = &exprs
 			}
 			probe.Result = len(*into)

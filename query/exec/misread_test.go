@@ -111,6 +111,32 @@ func TestMisreadValues(t *testing.T) {
 		{"MAP<INT,DOUBLE>", "k", `{1.5:1}`, "", `{1:1}`, fraction},
 		{"STRUCT<a:DOUBLE,b:INT>", "k", `{"B":1, "a":1.5}`, "", `{"a":1.5, "b":1}`, ""},
 		{"STRUCT<a:DOUBLE,b:INT>", "k", `{1, 1.5}`, "", `{"a":1, "b":1}`, fraction},
+
+		{"DECIMAL(9,1)", "k", "19.99", "", "20.0", "Column v: the value '19.99' in line 1 is the first that was rounded to decimal(9,1)."},
+		{"DECIMAL(2,1)", "k", "1.50", "", "1.5", ""},
+		{"DECIMAL(9,1)", "trim(k)", "19.99", "", "20.0", "'19.99'"},
+		{"DECIMAL(9,1)", "k/100", "1999", "", "20.0", "'19.99'"},
+		{"DECIMAL(9,2)", "k/100", "1999", "", "19.99", ""},
+		{"DECIMAL(9,1)", "round(k/100,1)", "1999", "", "20.0", ""},
+		{"DECIMAL(9,1)", "cast(k as decimal(9,1))", "19.99", "", "20.0", ""},
+		{"DECIMAL(9,1)", "cast(k as decimal(9,2))", "19.99", "", "20.0", "'19.99'"},
+		{"DECIMAL(9,1)", "19.99", "x", "", "20.0", "the constant '19.99' was rounded"},
+		{"INT", "k/2", "3", "", "1", "'1.5' in line 1 " + fraction},
+		{"INT", "k/2", "4", "", "2", ""},
+		{"BOOLEAN", "k+1", "1", "", "1", "'2' in line 1 is the first that became true"},
+		{"FLOAT", "k+0", "0.1", "", "0.1", ""},
+		{"FLOAT", "k+0", "16777217", "", "1.6777216e+07", "was rounded to a FLOAT"},
+		{"DOUBLE", "cast(k as bigint)", "9007199254740993", "", "9007199254740992", "was rounded to a DOUBLE"},
+		{"DATE", "k", "2025-10-02 23:30:00", "", "2025-10-02", "lost its time of day"},
+		{"DATE", "str_to_date(k,'%d.%m.%Y %H:%i')", "02.10.2025 23:30", "", "2025-10-02", "lost its time of day"},
+		{"DATE", "date(k)", "2025-10-02 23:30:00", "", "2025-10-02", ""},
+		{"DATE", "now()", "x", "", "2024-05-06", ""},
+		{"DATETIME", "from_millisecond(k)", "1500", "", "1970-01-01 00:00:02", "was rounded to datetime"},
+		{"DATETIME", "from_millisecond(k)", "1000", "", "1970-01-01 00:00:01", ""},
+		{"TIMESTAMPTZ", "from_millisecond(k)", "1500", "", "1970-01-01 00:00:02+00:00", "was rounded to"},
+		{"TIME", "k", "2025-10-02 23:30:00", "", "23:30:00", "was cut to a time"},
+		{"TIME", "from_second(k)", "61", "", "00:01:01", "was cut to a time"},
+		{"ARRAY<DECIMAL(9,1)>", "k", "[1.50, 1.25]", "", "[1.5, 1.3]", "'1.25' in line 1 is the first that was rounded to decimal(9,1)"},
 	} {
 		res := throughExpression(t, e, tt.typ, tt.k+"\t"+tt.j+"\n", load.MappingOptions{Derived: []load.Derived{{Column: "v", Expr: tt.expr}}})
 		warnings := strings.Join(res.Warnings, "\n")
@@ -184,5 +210,14 @@ func TestLongExpressionsAreProbed(t *testing.T) {
 		if res.Err != nil || res.Counts.Unconverted != 1 {
 			t.Errorf("%.40s: %+v, %v", expr, res.Counts, res.Err)
 		}
+	}
+}
+
+// TestRoundingIsToldOnce: the example is the first in a row that is loaded, however many batches follow.
+func TestRoundingIsToldOnce(t *testing.T) {
+	body := "1.11\tno\n1.5\tyes\n" + strings.Repeat("2.22\tyes\n", 2*load.MaxBatch)
+	res := throughExpression(t, newExpressions(t), "DECIMAL(9,1)", body, load.MappingOptions{Derived: []load.Derived{{Column: "v", Expr: "k"}}, Filter: "j = 'yes'"})
+	if len(res.Warnings) != 1 || !strings.Contains(res.Warnings[0], "'2.22' in line 3") || res.Rows[len(res.Rows)-1] != "2.2" || res.Counts.Unconverted != 0 {
+		t.Errorf("%q, %+v", res.Warnings, res.Counts)
 	}
 }

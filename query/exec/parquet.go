@@ -45,6 +45,11 @@ type parquetFile struct {
 
 func (p *parquetFile) Columns() []string { return p.f.Columns() }
 
+func (p *parquetFile) FirstCut(column int) (string, error) {
+	text, err := p.f.FirstCut(p.ctx, column)
+	return text, advised(err)
+}
+
 func (p *parquetFile) Read(columns []int) (parquet.Rows, error) {
 	rows, err := p.f.Read(p.ctx, columns)
 	if err != nil {

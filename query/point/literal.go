@@ -40,7 +40,7 @@ func appendString(c *block.Column, text []byte, loc *time.Location) bool {
 	case value.Char, value.VarChar, value.String:
 		return utf8.Valid(text) && c.AppendText(text, &block.ConvertOptions{}) == nil && bytes.Equal(c.Raw(c.Len()-1), text)
 	case value.Date, value.DateTime:
-		return !c.Doubtful(text) && appendMoment(c, text, loc) // the translator warns
+		return !value.MayBeginWithDay(text) && appendMoment(c, text, loc) // the translator warns
 	case value.Time:
 		micros, err := value.ParseTime(text, value.MaxDateTimeScale)
 		c.AppendInt64(micros)

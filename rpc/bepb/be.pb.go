@@ -853,8 +853,10 @@ type InsertReply struct {
 	ShortYear string `protobuf:"bytes,33,opt,name=short_year,json=shortYear,proto3" json:"short_year,omitempty"`
 	// The deletes that were left out because their keys have no partition.
 	SkippedDeletes int64 `protobuf:"varint,34,opt,name=skipped_deletes,json=skippedDeletes,proto3" json:"skipped_deletes,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// A warning for each column that has rounded a value.
+	Rounded       []string `protobuf:"bytes,35,rep,name=rounded,proto3" json:"rounded,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *InsertReply) Reset() {
@@ -948,6 +950,13 @@ func (x *InsertReply) GetSkippedDeletes() int64 {
 		return x.SkippedDeletes
 	}
 	return 0
+}
+
+func (x *InsertReply) GetRounded() []string {
+	if x != nil {
+		return x.Rounded
+	}
+	return nil
 }
 
 type DirectWriteRequest struct {
@@ -7944,7 +7953,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\acolumns\x18\x03 \x03(\tR\acolumns\x12\x15\n" +
 	"\x06now_us\x18\x04 \x01(\x03R\x05nowUs\x12\x12\n" +
 	"\x04zone\x18\x05 \x01(\tR\x04zone\x12\x16\n" +
-	"\x06strict\x18\x06 \x01(\bR\x06strict\"\xc7\x02\n" +
+	"\x06strict\x18\x06 \x01(\bR\x06strict\"\xe1\x02\n" +
 	"\vInsertReply\x12\x16\n" +
 	"\x06loaded\x18\x01 \x01(\x03R\x06loaded\x12\x1a\n" +
 	"\bfiltered\x18\x02 \x01(\x03R\bfiltered\x12\x1f\n" +
@@ -7956,7 +7965,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x11first_unconverted\x18  \x01(\fR\x10firstUnconverted\x12\x1d\n" +
 	"\n" +
 	"short_year\x18! \x01(\tR\tshortYear\x12'\n" +
-	"\x0fskipped_deletes\x18\" \x01(\x03R\x0eskippedDeletes\"h\n" +
+	"\x0fskipped_deletes\x18\" \x01(\x03R\x0eskippedDeletes\x12\x18\n" +
+	"\arounded\x18# \x03(\tR\arounded\"h\n" +
 	"\x12DirectWriteRequest\x12,\n" +
 	"\x04head\x18\x01 \x01(\v2\x18.dorisgo.bepb.DirectHeadR\x04head\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x10\n" +

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/sql/expr"
 	"dorisgo/value"
@@ -86,7 +85,7 @@ var shortYears = regexp.MustCompile(`(?:^|[\["',]) *([0-9]{2}[/-][0-9]+[/-][0-9]
 
 // warnOfShortYear warns of a literal that was read as a date, if its writer may have meant another.
 func (t *Translator) warnOfShortYear(text string) {
-	if len(t.Warnings) < maxWarnings && block.MayBeginWithDay([]byte(text)) {
+	if len(t.Warnings) < maxWarnings && value.MayBeginWithDay([]byte(text)) {
 		t.Warn(ShortYearWarning(text))
 	}
 }

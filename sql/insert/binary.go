@@ -38,6 +38,12 @@ func (d *Decoder) convertParam(c *block.Column, t ParamType, b []byte) error {
 		}
 	case t.Type == typeDouble, t.Type == typeFloat:
 		if v := floatParam(t.Type, b); d.appendFloat(c, v) {
+			if c.Kind() == value.Float && float64(float32(v)) != v && !d.hasRounded() {
+				d.params.text = appendParam(d.params.text[:0], t, b)
+				if typ := &d.target.table.Columns[d.at].Type; value.DoubtOf(typ, d.params.text, nil, false) != 0 {
+					d.noteDoubt(value.Misreading{Doubt: value.Rounded, Text: d.params.text, Type: typ})
+				}
+			}
 			return nil
 		}
 	case t.Type == typeDate, t.Type == typeDateTime, t.Type == typeTimestamp:

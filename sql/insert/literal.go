@@ -48,10 +48,7 @@ func (d *Decoder) ends(p int) bool {
 // text appends b by the rules of the column's type. What is too long for a CHAR
 // or VARCHAR is cut at a character's edge unless the target is strict.
 func (d *Decoder) text(c *block.Column, b []byte) error {
-	err := c.AppendText(b, &d.target.opts)
-	if k := c.Kind(); err == nil && (k == value.Date || k == value.DateTime) && d.res.ShortYear == "" && c.Doubtful(b) {
-		d.res.ShortYear = string(b)
-	}
+	err := d.judged(c, b, d.options())
 	if err != nil {
 		err = d.mend(c, b, err)
 	}

@@ -26,9 +26,9 @@ func (d *Decoder) nested(c *block.Column) error {
 // typed appends the text of a nested value of SQL, whose fields may have other names than
 // the column's.
 func (d *Decoder) typed(c *block.Column, text []byte) error {
-	opts := d.target.opts
+	opts := d.options()
 	opts.ByPosition = true
-	return c.AppendText(text, &opts)
+	return d.judged(c, text, opts)
 }
 
 // nestedReader turns SQL into a text that package value reads.

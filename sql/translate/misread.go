@@ -25,6 +25,8 @@ type Probes struct {
 	Hidden bool
 	// ShortYear finds a date such as 03/09/24, Fraction an integer such as 1.200.
 	ShortYear, Fraction string
+	// Rounded finds a result that its column's type changes. A CAST that is written out is meant to do so.
+	Rounded string
 }
 
 // operation is a node of an expression with its translation.
@@ -118,14 +120,14 @@ type prober struct {
 	hidden bool
 }
 
-// The patterns are the rules of block.Column.Doubtful, for the elements of an array too.
+// The patterns are the rules of value.DoubtOf, for the elements of an array too.
 const (
 	shortYearPattern = `(^|[\["',]) *(0[1-9]|[12][0-9]|3[01])[/-]`
 	fractionPattern  = `\.[0-9]*[1-9][0-9]*([^0-9eE]|$)`
 )
 
 // probes are those of an expression whose last operation is root.
-func (b *binder) probes(root *operation) Probes {
+func (b *binder) probes(root *operation, condition bool) Probes {
 	write := func(p *prober) string { return printer.String(b.rules.Tried(p.of(root))) }
 	lost := &prober{binder: b}
 	out := Probes{
@@ -134,7 +136,26 @@ func (b *binder) probes(root *operation) Probes {
 		Fraction:   write(&prober{binder: b, doubt: func(op *operation) *expr.Node { return matching(op.Integers, fractionPattern) }}),
 	}
 	out.Hidden = lost.hidden
+	if !root.x.Type.IsVar() && !condition {
+		out.Rounded = printer.String(b.rules.Tried(b.rounding(root.args[0].x, root.x)))
+	}
 	return out
+}
+
+// rounding is the probe of the conversion of a number or a time x to its column's value.
+func (b *binder) rounding(x, stored function.Value) *expr.Node {
+	from, to := x.Class(), stored.Class()
+	exact := x.Type == stored.Type || x.Null || from == function.BooleanClass || x.Type.Kind == value.Date ||
+		from == function.IntegerClass && to != function.FloatClass && to != function.BooleanClass ||
+		x.Type.Kind == stored.Type.Kind && x.Type.Scale <= stored.Type.Scale
+	switch {
+	case from == function.DateClass && to == function.TimeClass:
+		return function.AsText(x)
+	case exact, from != to && !(from.Numeric() && (to.Numeric() || to == function.BooleanClass)):
+		return nil
+	}
+	back, _ := b.rules.Cast(stored, x.Type) // within a class, or between numbers, none is refused
+	return when(expr.SQL("$1 <> $2", back.Node, x.Node), function.AsText(x))
 }
 
 func matching(texts []function.Value, pattern string) *expr.Node {

@@ -75,7 +75,7 @@ func NewScalar(text string, inputs []Input, o ScalarOptions, env *Env) (_ *Scala
 	if o.Want.IsNested() && root.args[0].x.Class() == function.NestedClass {
 		root.x.Type = o.Want
 	}
-	out.Probes = b.probes(root)
+	out.Probes = b.probes(root, o.Condition)
 	if b.budget.Bytes < 0 {
 		return nil, expr.TooComplex("the checks of what its conversions cannot read are repeated too often")
 	}
