@@ -15,6 +15,7 @@ import (
 	"dorisgo/internal/tcp"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
+	"dorisgo/meta/txn"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
 	"dorisgo/value"
@@ -209,8 +210,26 @@ func (f frontend) LoadState(ctx context.Context, db, label string) (string, erro
 
 // LoadLabel implements fehttp.Frontend.
 func (f frontend) LoadLabel(ctx context.Context, db, table, label string) (advice reload.Advice, err error) {
+	err = f.withLoads(ctx, db, table, label, func(t *meta.Table, txns []*txn.Txn) (err error) {
+		advice, err = reload.Advise(t, label, txns)
+		return err
+	})
+	return advice, err
+}
+
+// LoadLabels implements fehttp.Frontend.
+func (f frontend) LoadLabels(ctx context.Context, db, table, prefix string) (list []reload.Finished, err error) {
+	err = f.withLoads(ctx, db, table, prefix, func(t *meta.Table, txns []*txn.Txn) error {
+		list = reload.List(t, txns)
+		return nil
+	})
+	return list, err
+}
+
+// withLoads calls use with a table and the transactions of its database whose labels begin with label.
+func (f frontend) withLoads(ctx context.Context, db, table, label string, use func(*meta.Table, []*txn.Txn) error) (err error) {
 	if err := f.n.Raft.CatchUp(ctx, true); err != nil {
-		return advice, doriserr.Wrap(doriserr.NotCurrent, err, "cannot look up label %s", label)
+		return doriserr.Wrap(doriserr.NotCurrent, err, "cannot look up label %s", label)
 	}
 	f.n.Raft.View(func(st *meta.State) {
 		d := st.DatabaseByName(db)
@@ -223,9 +242,9 @@ func (f frontend) LoadLabel(ctx context.Context, db, table, label string) (advic
 			err = doriserr.New(doriserr.UnknownTable, "unknown table, table=%s", table)
 			return
 		}
-		advice, err = reload.Advise(t, label, st.TxnsByPrefix(d.ID, label))
+		err = use(t, st.TxnsByPrefix(d.ID, label))
 	})
-	return advice, err
+	return err
 }
 
 // backends are those that operators name, all if they name none.

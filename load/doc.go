@@ -23,7 +23,8 @@
 // cannot be converted becomes NULL and is counted, and a warning names the first of
 // its column. Its row is filtered only if the column is NOT NULL or that NULL would
 // destroy other data (unconverted.go). In strict mode its row is filtered. Text that
-// is not UTF-8 always filters its row. keys.go decides about rows that lack their key.
+// is not UTF-8 always filters its row. A value that is rounded or cut is stored, with a warning.
+// keys.go decides about rows that lack their key.
 //
 // Rows that need no second look are collected in a Batch and converted column by
 // column; a batch in which a row is to be filtered is done again row by row, so

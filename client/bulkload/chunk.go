@@ -16,6 +16,7 @@ import (
 // chunk is a part of a source that is loaded by one request.
 type chunk struct {
 	source *Source
+	form   *form
 	// offset is that of the first byte in the source's unpacked bytes, size the
 	// number of bytes.
 	offset, size int64
@@ -33,8 +34,11 @@ type chunk struct {
 	table string
 	sum   []byte
 	// spool holds the bytes of a source that cannot be read twice; it belongs to
-	// the chunk.
-	spool *os.File
+	// the chunk, which begins at spooledAt.
+	spool     *os.File
+	spooledAt int64
+	// compared says that skipLoaded is done with it.
+	compared bool
 	// bad is why the chunk must not be sent.
 	bad error
 }
@@ -54,16 +58,29 @@ func (c *chunk) close() {
 // open starts to read the chunk's bytes for a request.
 func (c *chunk) open(sent func(int)) (io.ReadCloser, error) {
 	v := &verified{hash: newHash(c.table), sum: c.sum, left: c.size, name: c.source.Name, sent: sent}
-	if c.spool != nil {
-		v.r, v.closer = io.NewSectionReader(c.spool, 0, c.size), io.NopCloser(nil)
-		return v, nil
-	}
-	f, err := os.Open(c.source.Name)
-	if err != nil {
+	var err error
+	if v.r, v.closer, err = c.section(); err != nil {
 		return nil, err
 	}
-	v.r, v.closer = io.NewSectionReader(f, c.offset, c.size), f
 	return v, nil
+}
+
+func (c *chunk) section() (io.Reader, io.Closer, error) {
+	if c.spool != nil {
+		return io.NewSectionReader(c.spool, c.spooledAt, c.size), io.NopCloser(nil), nil
+	}
+	f, err := os.Open(c.source.Name)
+	return io.NewSectionReader(f, c.offset, c.size), f, err
+}
+
+// read shows the chunk's bytes as they are now.
+func (c *chunk) read(use func(io.Reader) error) error {
+	r, closer, err := c.section()
+	if err != nil {
+		return err
+	}
+	defer closer.Close()
+	return use(r)
 }
 
 // body is what a request sends: the bytes, converted and in an LZ4 frame if need be.

@@ -71,7 +71,8 @@ func (c *cutter) cut(ctx context.Context, s *Source) error {
 
 // one emits the chunk at an offset and returns its size, 0 at the source's end.
 func (c *cutter) one(ctx context.Context, r io.Reader, s *Source, split splitter, offset int64, again bool) (size int64, err error) {
-	p := &part{hash: newHash(c.table), eol: c.form.delimiter}
+	table := c.table + c.form.reading.Constants
+	p := &part{hash: newHash(table), eol: c.form.delimiter}
 	if !again {
 		if p.spool, err = spoolFile(c.dir); err != nil {
 			return 0, err
@@ -114,7 +115,7 @@ func (c *cutter) one(ctx context.Context, r io.Reader, s *Source, split splitter
 	if p.size == 0 {
 		return 0, nil
 	}
-	ch := &chunk{source: s, offset: offset, size: p.size, headers: c.form.first, table: c.table, sum: p.hash.Sum(nil), spool: p.spool}
+	ch := &chunk{source: s, form: c.form, offset: offset, size: p.size, headers: c.form.first, table: table, sum: p.hash.Sum(nil), spool: p.spool}
 	if offset > 0 {
 		ch.headers = c.form.rest
 	}
@@ -126,7 +127,7 @@ func (c *cutter) one(ctx context.Context, r io.Reader, s *Source, split splitter
 		ch.bad = fmt.Errorf("not valid UTF-8 at byte %d of %s (--encoding names another encoding, such as windows-1252; --check_utf8=false sends it anyway)", offset+at, s.Name)
 	}
 	p.spool = nil // the chunk's from here on
-	return ch.size, c.emit(ctx, ch)
+	return p.size, c.emit(ctx, ch)
 }
 
 // part is a chunk that grows.

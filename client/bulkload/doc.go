@@ -6,6 +6,7 @@
 // chunk is loaded once, however often it is sent: after a lost answer, a killed
 // client, or by a second run from another machine. There is no local state. Whether
 // the table still has the rows of a finished label, the server is asked (earlier.go).
+// Of a file that has grown, only the new lines are sent (grown.go).
 //
 // Invariants:
 //   - A retry of a chunk has the same label and the same bytes. Bytes that

@@ -49,9 +49,13 @@ type labelKey struct {
 func (l *labels) next(sum []byte, offset int64) string {
 	k := labelKey{[16]byte(sum[:16]), offset}
 	l.seen[k]++
-	label := l.prefix + "_" + hex.EncodeToString(k.sum[:]) + "_" + strconv.FormatInt(offset, 10)
+	label := labelOf(l.prefix, sum, offset)
 	if n := l.seen[k]; n > 1 {
 		label += "_" + strconv.Itoa(n)
 	}
 	return label
+}
+
+func labelOf(prefix string, sum []byte, offset int64) string {
+	return prefix + "_" + hex.EncodeToString(sum[:16]) + "_" + strconv.FormatInt(offset, 10)
 }

@@ -168,6 +168,9 @@ type run struct {
 	// counted guards empty: the table had no rows when the first finished label was met.
 	counted sync.Once
 	empty   bool
+	// listing guards earlier, which is nil until the server has answered.
+	listing sync.Mutex
+	earlier map[int64][]earlierChunk
 }
 
 // all cuts and sends.
@@ -330,6 +333,9 @@ func (r *run) attempt(ctx context.Context, c *chunk) (*streamload.Reply, error) 
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, r.o.Timeout)
 		defer cancel()
+	}
+	if err := r.skipLoaded(ctx, c); err != nil {
+		return nil, fmt.Errorf("%w: %w", errNoAdvice, err)
 	}
 	headers, reply, err := r.advise(ctx, c)
 	if reply != nil || err != nil {

@@ -22,6 +22,8 @@ type Reading struct {
 	// Encoded says that the bytes are UTF-8 only after Convert, and Whole that they cannot be
 	// cut before it.
 	Encoded, Whole bool
+	// Constants are what the Headers add to each row from outside the bytes. They are part of the labels.
+	Constants string
 	// Found and Warnings are for the report.
 	Found    string
 	Warnings []string

@@ -4,10 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
 	"dorisgo/client/streamload"
+	"dorisgo/load"
 )
 
 // The statuses of a report.
@@ -18,6 +20,9 @@ const (
 	// Failed: no chunk is loaded.
 	Failed = "Failed"
 )
+
+// NoColumn begins a Reading's warning of fields that are left out, which makes the server's needless.
+const NoColumn = "the table has no "
 
 // result is what became of a chunk.
 type result uint8
@@ -184,6 +189,9 @@ func (r *Report) finish(took time.Duration, interrupted bool) {
 		if r.unread[s] {
 			r.UnreadFiles = append(r.UnreadFiles, s.Name)
 		}
+	}
+	if slices.ContainsFunc(r.Warnings, func(x Remark) bool { return strings.HasPrefix(x.Text, NoColumn) }) {
+		r.Warnings = slices.DeleteFunc(r.Warnings, func(x Remark) bool { return strings.HasPrefix(x.Text, load.UnreadKeys) })
 	}
 	done := r.Chunks.Loaded + r.Chunks.AlreadyLoaded
 	switch {

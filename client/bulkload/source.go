@@ -32,6 +32,8 @@ type Source struct {
 
 	// held is what Peek has opened for Stream.
 	held io.Closer
+	// saved has the bytes of a stream, after Save.
+	saved *io.SectionReader
 }
 
 // packed are the endings of files that are unpacked here, and how.
@@ -165,11 +167,34 @@ func (s *Source) Open(ctx context.Context) (io.ReadCloser, error) {
 
 // Once reports whether the source is a stream, a pipe or a device.
 func (s *Source) Once() bool {
-	if s.Stream != nil {
-		return true
+	if s.Stream != nil || s.saved != nil {
+		return s.saved == nil
 	}
 	info, err := os.Stat(s.Name)
 	return err == nil && !info.Mode().IsRegular()
+}
+
+// IsFile reports whether the bytes to load lie under the source's name.
+func (s *Source) IsFile() bool { return !s.Once() && s.saved == nil && s.Unpack == "" }
+
+// Save reads a stream to its end, so that it can be read again from a temporary file in dir. That lasts as long as the Source.
+func (s *Source) Save(ctx context.Context, dir string) error {
+	r, err := s.Open(ctx)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	f, err := spoolFile(dir)
+	if err != nil {
+		return err
+	}
+	size, err := io.Copy(f, r)
+	if err != nil {
+		f.Close()
+		return fmt.Errorf("cannot save %s in a temporary file (TMPDIR names another directory for it): %w", s.Name, err)
+	}
+	s.Stream, s.Unpack, s.saved = nil, "", io.NewSectionReader(f, 0, size)
+	return nil
 }
 
 // Peek returns the first n unpacked bytes, or all if there are fewer. They are still there
@@ -194,7 +219,9 @@ func (s *Source) Peek(ctx context.Context, n int) ([]byte, error) {
 // open starts to read the bytes to load. again says that they can be read a
 // second time, at their offsets in the file. Streams are read by size bytes.
 func (s *Source) open(ctx context.Context, size int) (r io.Reader, closer io.Closer, again bool, err error) {
-	if s.Stream != nil {
+	if s.saved != nil {
+		r, closer = io.NewSectionReader(s.saved, 0, s.saved.Size()), io.NopCloser(nil)
+	} else if s.Stream != nil {
 		if r, closer = newPump(ctx, s.Stream, size), s.held; closer == nil {
 			closer = io.NopCloser(nil)
 		}

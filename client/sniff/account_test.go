@@ -276,8 +276,8 @@ func TestStored(t *testing.T) {
 		{"", `{"id":1,"v":` + strings.Repeat("[", 101) + strings.Repeat("]", 101) + "}", "id INT,v VARIANT", "nests deeper than 100 levels"},
 		{"", `{"ts":1,"level":"x"}`, "ts INT,fields VARIANT", `-H 'jsonpaths: ["$.ts", "$"]'`},
 		{"", "app,version\nalpha,1.1\nbeta,1.10\ngamma,2.0\n", "", `["alpha | 1.1" "beta | 1.10" "gamma | 2.0"] 0 filtered: column version is made a STRING`},
-		{"", "id,n\n1,\"1,000\"\n2,1\n3,\"2,000.5\"\n", "", `"2 | 1.0" "3 | 2000.5"] 0 filtered: .`},
-		{"", "item,price\ntea,1.5\nrice,1.25\noil,4.00\nsalt,4\n", "", `{price DECIMAL(18,2)}]`},
+		{"", "id,n\n1,\"1,000\"\n2,1\n3,\"2,000.5\"\n", "", `"2 | 1.0000" "3 | 2000.5000"] 0 filtered: .`},
+		{"", "item,price\ntea,1.5\nrice,1.25\noil,4.00\nsalt,4\n", "", `{price DECIMAL(18,4)}]`},
 
 		{"", "starting server\nlistening on port 80\nGET /a 200\n\nGET /b 404\n", "", log + `["starting server" "listening on port 80" "GET /a 200" "GET /b 404"] 0 filtered: line 4 is empty`},
 		{"", nginx + "\"curl\"\n" + strings.Repeat(nginx+"\"Mozilla (X11; Linux) (KHTML, like Gecko)\"\n", 3), "", log + `["192.0.2.1 - - [09`},
@@ -311,7 +311,7 @@ func TestStored(t *testing.T) {
 		{"a.txt", "level|message\nINFO|server is up\nWARN|slow query\n", "", "[{level STRING} {message STRING}]"},
 		{"a.txt", "sev,what happened\nERROR,disk is very full\nWARN,disk is nearly full\nINFO,disk has room again\n", "", "STRING} {"},
 		{"a.txt", "done\ntrue\nfalse\n", "", "[{done BOOLEAN}]"},
-		{"a.txt", "Closing price\n1.5\n2.5\n", "", "[{Closing price DECIMAL(18,1)}]"},
+		{"a.txt", "Closing price\n1.5\n2.5\n", "", "[{Closing price DECIMAL(18,4)}]"},
 		{"a.txt", "status\nfailed\ndone\ndone\n", "", "[{status STRING}]"},
 		{"a.txt", "Building 1, 200\nBuilding 2, 300\n", "", "[{c1 STRING} {c2 BIGINT}]"},
 		{"a.csv", "[a] x,1\n[b] y,2\n", "", "[{c1 STRING} {c2 BIGINT}]"},
@@ -329,7 +329,7 @@ func TestStored(t *testing.T) {
 		{"app.log", "id,name\n1,Ann\n", "", "[{id BIGINT} {name STRING}]"},
 		{"app.log", "up\tand\nrunning\n", "line STRING", `["up\tand" "running"] 0 filtered`},
 		{"app.log", "up\ndown\n", "ts DATETIME,host STRING,message STRING", "-H 'columns: `message`, `ts` = now()'"},
-		{"", "2024-03-09 10:00:00,5,up and running\n2024-03-09 10:00:01,6,down for now\n", "", "[{c1 DATETIME} {c2 BIGINT} {c3 STRING}]"},
+		{"", "2024-03-09 10:00:00,5,up and running\n2024-03-09 10:00:01,6,down for now\n", "", "[{c1 DATETIME(6)} {c2 BIGINT} {c3 STRING}]"},
 		{"", "question,answer\nwhat is it,a long text\nwhy is that,no one knows\n", "", "[{question STRING} {answer STRING}]"},
 		{"", "remark\nall is well\nnot so well\n", "", "[{remark STRING}]"},
 

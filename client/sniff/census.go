@@ -49,6 +49,8 @@ type census struct {
 	empty, pending tally
 	// values are those of each field.
 	values []tally
+	// codes are the first of each field with a leading zero.
+	codes []witness
 	// top are the first two rows, and bottom is the last.
 	top    []record
 	bottom record
@@ -91,10 +93,11 @@ func (c *census) add(s *sheet, r *record) {
 	c.empty, c.pending = tally{n: c.empty.n + c.pending.n, line: cmp.Or(c.empty.line, c.pending.line)}, tally{}
 	for i, cell := range r.cells[:min(len(r.cells), maxKeys+1)] {
 		if i == len(c.values) {
-			c.values = append(c.values, tally{})
+			c.values, c.codes = append(c.values, tally{}), append(c.codes, witness{})
 		}
 		if !cell.empty() {
 			c.values[i].add(r)
+			noteCode(&c.codes[i], r.line, cell.text)
 		}
 	}
 	switch {

@@ -166,26 +166,85 @@ func (x *field) typeName() string {
 		return "BIGINT"
 	case scale == 0:
 		return "LARGEINT"
-	case digits+scale <= bigintDigits-3: // with room for later files
-		return fmt.Sprintf("DECIMAL(%d,%d)", bigintDigits, scale)
-	default:
-		return fmt.Sprintf("DECIMAL(%d,%d)", value.MaxDecimalPrecision, scale)
 	}
+	return decimalType(x.digits[mark], x.scale[mark])
 }
 
-// withLocalZone makes a DATETIME keep instants.
-const withLocalZone = " WITH LOCAL TIME ZONE"
+// decimalType holds so many digits before and after the point, and has room on both sides for later files.
+func decimalType(digits, scale int) string {
+	precision := bigintDigits
+	if scale > 0 {
+		scale = max(scale, min(max(scale+2, 4), value.MaxDecimalPrecision-3-digits))
+	}
+	if digits+scale > bigintDigits-3 {
+		precision = value.MaxDecimalPrecision
+	}
+	return fmt.Sprintf("DECIMAL(%d,%d)", precision, scale)
+}
+
+const (
+	// dateTime has all digits of a second, which later files may need.
+	dateTime = "DATETIME(6)"
+	// withLocalZone makes a DATETIME keep instants.
+	withLocalZone = " WITH LOCAL TIME ZONE"
+)
 
 // timeType is the type of dates with times.
 func (s *shape) timeType() string {
-	typ := "DATETIME"
-	if s.seconds > 0 {
-		typ += fmt.Sprintf("(%d)", min(s.seconds, value.MaxDateTimeScale))
-	}
 	if s.zoned {
-		typ += withLocalZone
+		return dateTime + withLocalZone
 	}
-	return typ
+	return dateTime
+}
+
+// integerDigits are the most that each type's values have.
+var integerDigits = map[string]int{"BOOLEAN": 1, "TINYINT": 3, "SMALLINT": 5, "INT": 10, "BIGINT": 19, "LARGEINT": 39}
+
+// digitsOf are those of an integer or DECIMAL type before and after the point.
+func digitsOf(typ string) (digits, scale int, ok bool) {
+	if _, err := fmt.Sscanf(typ, "DECIMAL(%d,%d)", &digits, &scale); err == nil {
+		return digits - scale, scale, true
+	}
+	digits, ok = integerDigits[typ]
+	return digits, 0, ok
+}
+
+// commonType holds the values of two types.
+func commonType(a, b string) string {
+	digitsA, scaleA, exactA := digitsOf(a)
+	digitsB, scaleB, exactB := digitsOf(b)
+	both := func(types ...string) bool { return slices.Contains(types, a) && slices.Contains(types, b) }
+	switch digits, scale := max(digitsA, digitsB), max(scaleA, scaleB); {
+	case a == b, exactA && exactB && digits == digitsA && scale == scaleA:
+		return a
+	case exactA && exactB && digits == digitsB && scale == scaleB:
+		return b
+	case exactA && exactB && digits+scale <= value.MaxDecimalPrecision:
+		return fmt.Sprintf("DECIMAL(%d,%d)", digits+scale, scale)
+	case both("FLOAT", "DOUBLE"), exactA && (b == "FLOAT" || b == "DOUBLE"), exactB && (a == "FLOAT" || a == "DOUBLE"):
+		return "DOUBLE"
+	case both("DATE", dateTime):
+		return dateTime
+	case both("DATE", dateTime, dateTime+withLocalZone):
+		return dateTime + withLocalZone
+	}
+	return "STRING"
+}
+
+// merged adds columns to some others. One whose name is there gets a type for the values of both.
+func merged(columns []streamload.Column, more ...streamload.Column) []streamload.Column {
+	for _, c := range more {
+		if i := indexOf(columns, c.Name); i >= 0 {
+			columns[i].Type = commonType(columns[i].Type, c.Type)
+		} else {
+			columns = append(columns, c)
+		}
+	}
+	return columns
+}
+
+func indexOf(columns []streamload.Column, name string) int {
+	return slices.IndexFunc(columns, func(c streamload.Column) bool { return strings.EqualFold(c.Name, name) })
 }
 
 // Quoted is a name in SQL.

@@ -17,6 +17,7 @@
 //   - Each line and key is stored, or counted and named in a warning; what looks like a row is never
 //     a title (title.go). What the sample of a stream does not show, an audit finds during the load.
 //   - A new table keeps apart the names and the values that differ (name.go, merge.go).
+//   - A folder such as day=2025-10-01 fills a column that the file lacks (folder.go).
 //   - A text that is not a table is a log, with a row for each line (logs.go), or is refused by its kind (kinds.go).
 //
 // Start reading at file.go, then layout.go.

@@ -16,8 +16,8 @@ import (
 type Draft struct {
 	first *File
 	all   plan
-	// typed are the columns of a file that has its own types.
-	typed []streamload.Column
+	// typed are the columns of the files that have their own types, and folders those of their paths.
+	typed, folders []streamload.Column
 	// places are those of the fields by their names, also by the other spellings that files have.
 	places map[string]int
 }
@@ -39,12 +39,18 @@ func (d *Draft) Add(ctx context.Context, f *File) (err error) {
 	if f.o.NewTable = true; d.first == nil {
 		d.first, d.places = f, map[string]int{}
 	}
+	for _, x := range foldersOf(f.source.Name) {
+		if typ := x.typeName(); typ != "" {
+			d.folders = merged(d.folders, streamload.Column{Name: x.name, Type: typ})
+		}
+	}
 	switch {
-	case d.typed != nil:
-		return nil
 	case f.format() == "parquet":
-		d.typed, err = f.parquetColumns(ctx)
+		columns, err := f.parquetColumns(ctx)
+		d.typed = merged(d.typed, columns...)
 		return err
+	case d.typed != nil && !f.isText():
+		return nil
 	case !f.isText():
 		return fmt.Errorf("a table cannot be made from format %s: write its CREATE TABLE", f.format())
 	}
@@ -57,7 +63,7 @@ func (d *Draft) Add(ctx context.Context, f *File) (err error) {
 		return err
 	}
 	if log, ok := t.(*timedLog); ok {
-		d.typed = log.columns()
+		d.typed = merged(d.typed, log.columns()...)
 		return nil
 	}
 	rows, all := t.plan(), &d.all
@@ -164,10 +170,7 @@ func freshTable(headers map[string]string) (*table, error) {
 // Columns resolves the types, after the last Add.
 func (d *Draft) Columns() ([]streamload.Column, error) {
 	all := &d.all
-	if d.typed != nil {
-		return d.typed, nil
-	}
-	if len(all.fields) == 0 {
+	if len(all.fields)+len(d.typed) == 0 {
 		return nil, errors.New("there are no columns to make a table of: the file is empty")
 	}
 	d.name()
@@ -187,6 +190,17 @@ func (d *Draft) Columns() ([]streamload.Column, error) {
 	columns := make([]streamload.Column, len(all.fields))
 	for i, x := range all.fields {
 		columns[i] = streamload.Column{Name: x.column, Type: x.typeName()}
+	}
+	for _, c := range d.typed {
+		if digits, scale, _ := digitsOf(c.Type); scale > 0 { // some writers choose the scale for each file
+			c.Type = decimalType(digits, scale)
+		}
+		columns = merged(columns, c)
+	}
+	for _, c := range d.folders {
+		if indexOf(columns, c.Name) < 0 {
+			columns = append(columns, c)
+		}
 	}
 	return columns, nil
 }

@@ -87,11 +87,32 @@ func sniffSeparator(ctx context.Context, sample []byte) string {
 	return *rows[0][0]
 }
 
-// onDisk reports whether DuckDB can read the file where it lies.
-func (f *File) onDisk() bool { return !f.source.Once() && f.source.Unpack == "" }
+// bindParquet fills the columns that a Parquet file lacks from its folders, and warns of the others.
+func (p *Plan) bindParquet(columns []streamload.Column) error {
+	t, err := newTable(columns, p.Headers)
+	if err != nil {
+		return err
+	}
+	var names []string
+	if p.file.source.IsFile() {
+		names = duck.ForeignColumns(p.file.source.Name)
+	}
+	p.addFolders(columns, names)
+	rows := plan{headers: p.Headers}
+	for _, name := range names {
+		if c := t.folded[strings.ToLower(name)]; c != nil {
+			rows.fields = append(rows.fields, &field{column: c.name})
+		}
+	}
+	if rows.fields != nil {
+		rows.lacking(t)
+	}
+	p.Warnings = append(p.Warnings, rows.warnings...)
+	return nil
+}
 
 func (f *File) parquetColumns(ctx context.Context) (columns []streamload.Column, _ error) {
-	if !f.onDisk() {
+	if !f.source.IsFile() {
 		return nil, errors.New("a table is made from Parquet only if that is a plain file: save or unpack it first")
 	}
 	err := f.readParquet(ctx, func(file *duck.ForeignFile, _ *duck.ForeignRows) error {
@@ -111,7 +132,7 @@ func (f *File) parquetColumns(ctx context.Context) (columns []streamload.Column,
 }
 
 func (f *File) parquetRows(ctx context.Context, n int) (names []string, rows [][]*string, err error) {
-	if !f.onDisk() {
+	if !f.source.IsFile() {
 		return nil, nil, nil
 	}
 	err = f.readParquet(ctx, func(file *duck.ForeignFile, result *duck.ForeignRows) (err error) {

@@ -19,6 +19,22 @@ type field struct {
 	// row is the last object of JSON that had it, and spelling its key there.
 	row      int
 	spelling string
+	// firstCode is its first string there with a leading zero.
+	firstCode witness
+}
+
+// noteCode keeps the first of some texts that are digits with a leading zero, such as the postcode 01067.
+func noteCode(first *witness, line int, text string) {
+	if len(text) > 1 && text[0] == '0' && first.line == 0 && isDigits(text) {
+		first.note(line, text)
+	}
+}
+
+// warnOfCode tells of a code in a numeric column. The server does not, since it is the same number.
+func (n *notes) warnOfCode(x *field, code witness) {
+	if code.line != 0 && (x.kind == integer || x.kind == fraction) {
+		n.warn("column %s is numeric, so %s loses its leading zeros: if it is a code, make the column a STRING", x.column, code)
+	}
 }
 
 // evidence is what a field's values have shown.

@@ -224,11 +224,12 @@ func (f *File) Into(ctx context.Context, columns []streamload.Column) (*Plan, er
 	switch {
 	case f.format() == "parquet":
 		p.Headers["format"], p.Found = "parquet", strings.Join(append([]string{"Parquet"}, f.found...), ", ")
-		return p, nil
+		return p, p.bindParquet(columns)
 	case f.format() == "arrow":
 		p.Headers["format"], p.Found = "arrow", strings.Join(append([]string{"an Arrow stream"}, f.found...), ", ")
-		return p, nil
+		fallthrough
 	case !f.isText():
+		p.addFolders(columns, nil)
 		return p, nil
 	case f.whole && len(bytes.TrimSpace(f.sample)) == 0:
 		p.Warnings = append(p.Warnings, "the file is empty")
@@ -238,7 +239,8 @@ func (f *File) Into(ctx context.Context, columns []streamload.Column) (*Plan, er
 	if err != nil {
 		return nil, err
 	}
-	if p.text, err = f.lay(ctx, t); err != nil {
+	t.folders = foldersOf(f.source.Name)
+	if p.text, err = f.layInFolders(ctx, t); err != nil {
 		return nil, err
 	}
 	rows := p.text.plan()
@@ -252,6 +254,11 @@ func (f *File) Into(ctx context.Context, columns []streamload.Column) (*Plan, er
 	}
 	p.Headers, p.Found = rows.headers, strings.Join(slices.Concat(rows.found, f.found), ", ")
 	p.Warnings = append(p.Warnings, rows.warnings...)
+	var fields []string
+	for _, x := range rows.fields {
+		fields = append(fields, x.column)
+	}
+	p.addFolders(columns, fields)
 	p.convertIfNeeded()
 	if rows.partly {
 		p.Audit = p.audit

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"dorisgo/client/bulkload"
 )
 
 // maxKeys is how many columns a table may have, and bounds the other keys that are told apart.
@@ -82,6 +84,9 @@ func (o *objects) note(line int, m member) {
 		return
 	}
 	k.values.note(line)
+	if bytes.HasPrefix(m.value, []byte(`"0`)) {
+		noteCode(&k.firstCode, line, string(unquoted(m.value)))
+	}
 	if k.row == o.keyring.rows && k.column != "" {
 		o.clashes.note(line)
 		if o.clashes.n == 1 {
@@ -119,11 +124,14 @@ func (o *objects) omissions() (n notes) {
 	if c := o.clashes; c.n > 0 {
 		n.warn("%s has %s: only one value is loaded, and the others are left out (%d in all)", o.place(c.line), o.clash, c.n)
 	}
+	for _, x := range o.rows.fields {
+		n.warnOfCode(x, x.firstCode)
+	}
 	if names, values := o.extra(); names != nil && o.table.sources != nil && !o.table.fresh {
 		if o.others > 0 {
 			names = append(names, "…")
 		}
-		n.warn("the table has no %s: left out (%s, from %s)%s", listOf("column", names), counted(values.n, "value"), o.place(values.line), o.wholeObjects())
+		n.warn(bulkload.NoColumn+"%s: left out (%s, from %s)%s", listOf("column", names), counted(values.n, "value"), o.place(values.line), o.wholeObjects())
 	}
 	return n
 }

@@ -89,6 +89,7 @@ func (s *sheet) omissions(c *census, converted bool) (n notes) {
 	var names []string
 	var values tally
 	for i, x := range s.rows.fields[:min(len(s.rows.fields), len(c.values))] {
+		n.warnOfCode(x, c.codes[i])
 		if v := c.values[i]; x.column == "" && v.n > 0 {
 			names = append(names, strings.Replace(x.name, unusedPrefix+strconv.Itoa(i), "for field "+strconv.Itoa(i+1), 1))
 			values = tally{n: values.n + v.n, line: min(cmp.Or(values.line, v.line), v.line)}

@@ -156,9 +156,9 @@ func TestInto(t *testing.T) {
 
 func TestColumns(t *testing.T) {
 	for text, want := range map[string]string{
-		"List\n\nid;zip;price;seen;ok\n1;01067;1.234,50;31.01.2024 14:05;TRUE\n":        "[{id BIGINT} {zip STRING} {price DECIMAL(18,2)} {seen DATETIME} {ok BOOLEAN}]1|01067|1234.50|2024-01-31 14:05|TRUE|",
-		"a,b\n2025-10-26 02:30:00,2025-10-26T00:30:00.5Z\n2025-10-26 02:30:00+01:00,\n": "[{a DATETIME WITH LOCAL TIME ZONE} {b DATETIME(1) WITH LOCAL TIME ZONE}]",
-		`{"at":"Sun, 26 Oct 2025 02:30:00 +0100"}`:                                      "[{at DATETIME WITH LOCAL TIME ZONE}]",
+		"List\n\nid;zip;price;seen;ok\n1;01067;1.234,50;31.01.2024 14:05;TRUE\n":        "[{id BIGINT} {zip STRING} {price DECIMAL(18,4)} {seen DATETIME(6)} {ok BOOLEAN}]1|01067|1234.50|2024-01-31 14:05|TRUE|",
+		"a,b\n2025-10-26 02:30:00,2025-10-26T00:30:00.5Z\n2025-10-26 02:30:00+01:00,\n": "[{a DATETIME(6) WITH LOCAL TIME ZONE} {b DATETIME(6) WITH LOCAL TIME ZONE}]",
+		`{"at":"Sun, 26 Oct 2025 02:30:00 +0100"}`:                                      "[{at DATETIME(6) WITH LOCAL TIME ZONE}]",
 		"1|a\n2|b\n": "[{c1 BIGINT} {c2 STRING}]1|a|2|b|",
 		`{"a":1.5e3,"b":[1],"c":"2024-01-31","d":"7"}`: "[{a DOUBLE} {b JSON} {c DATE} {d STRING}]",
 	} {
@@ -209,12 +209,12 @@ func TestHeaderOfANewTable(t *testing.T) {
 		{"Ann,\nBob,2\n", "", "[{c1 STRING} {c2 BIGINT}]Ann||Bob|2| ", none},
 		{"Ann,Lee,\nBob,Ray,2\n", "", "[{c1 STRING} {c2 STRING} {c3 BIGINT}]Ann|Lee||Bob|Ray|2| ", none},
 		{"1,,\n2,x,y\n", "", "[{c1 BIGINT} {c2 STRING} {c3 STRING}]1|||2|x|y| ", none},
-		{"1\t2,50\n3\t4,75\n", "", "[{c1 BIGINT} {c2 DECIMAL(18,2)}]1|2.50|3|4.75| ", none},
-		{"1;2,5\n3;4,5\n", "", "[{c1 BIGINT} {c2 DECIMAL(18,1)}]1|2.5|3|4.5| ", none},
+		{"1\t2,50\n3\t4,75\n", "", "[{c1 BIGINT} {c2 DECIMAL(18,4)}]1|2.50|3|4.75| ", none},
+		{"1;2,5\n3;4,5\n", "", "[{c1 BIGINT} {c2 DECIMAL(18,4)}]1|2.5|3|4.5| ", none},
 		{"10,50\n7,8\n", "skip_lines:1", "[{10 BIGINT} {50 BIGINT}]7|8| ", ""},
 		{"x,1\ny,2\n", "columns:a,b", ab, ""},
 		{"x,1\ny,2\n", "columns:a,b,c=b+1", "a table cannot be made for expressions", ""},
-		{"v\n1,5\n2,5\n", "", "[{v DECIMAL(18,1)}]1.5|2.5| ", ""},
+		{"v\n1,5\n2,5\n", "", "[{v DECIMAL(18,4)}]1.5|2.5| ", ""},
 		{"Report\n1,x\n2,y\n", "", "line 1 has the wrong number of fields: 1, not 2, so no table is made", ""},
 		{"Report\t\t\n1\tx\t5\n2\ty\t6\n", "", "line 1 looks like a title", ""},
 		{"Report\t\t\n1\tx\t5\n2\ty\t6\n", "skip_lines:1", "[{c1 BIGINT} {c2 STRING} {c3 BIGINT}]1|x|5|2|y|6| ", none},
@@ -246,10 +246,10 @@ func TestCodesStayText(t *testing.T) {
 			"12-|13-", "1|12-", "(1)|(2)", "1E5|2E3", "7|12e3", "1,2|3,4", "1,2|3", "10,12|7,8", "1.|2.", "+4930123|+4930124", "+49.301234",
 			"-007", "007", "123.456.789", "1.2.3", "10.0.0.1", "2024-01-31-07", "1.5e3|12345678901234567891",
 		},
-		"DECIMAL(18,2)":  {"12.50-|3-", "(1.50)|(2)", "+12.50|-3", "19,99|12,50", "0,25|1,5", "1.234,56|7,5", "-7,25|1,2"},
+		"DECIMAL(18,4)":  {"12.50-|3-", "(1.50)|(2)", "+12.50|-3", "19,99|12,50", "0,25|1,5", "1.234,56|7,5", "-7,25|1,2"},
 		"BIGINT":         {"($5)|$7", "1,234,567", "-5|7"},
 		"DOUBLE":         {"1e-05|1e+05", "1.5E3|2E3", "0.30000000000000004", "1.000000000000000056e-01"},
-		"DECIMAL(38,18)": {"1.123456789012345678"},
+		"DECIMAL(38,20)": {"1.123456789012345678"},
 	} {
 		for _, values := range columns {
 			text := "id,v\n1,\"" + strings.ReplaceAll(values, "|", "\"\n2,\"") + "\"\n"
@@ -258,7 +258,7 @@ func TestCodesStayText(t *testing.T) {
 			}
 		}
 	}
-	for mark, want := range map[string]string{"": "give --decimal ,", ",": "{v DECIMAL(18,1)}]1|1.2|", ".": "{v STRING}]1|1,2|"} {
+	for mark, want := range map[string]string{"": "give --decimal ,", ",": "{v DECIMAL(18,4)}]1|1.2|", ".": "{v STRING}]1|1,2|"} {
 		if got := outcome(t, "id,v\n1,\"1,2\"\n", Options{Decimal: mark}, nil); !strings.Contains(got, want) {
 			t.Errorf("--decimal %s: %q, want %q", mark, got, want)
 		}
@@ -307,7 +307,7 @@ func TestColumnsOfSeveralFiles(t *testing.T) {
 		}
 		files = append(files, f)
 	}
-	if columns, err := Columns(t.Context(), files); fmt.Sprint(columns) != "[{a STRING} {b DECIMAL(18,1)} {c BOOLEAN}]" {
+	if columns, err := Columns(t.Context(), files); fmt.Sprint(columns) != "[{a STRING} {b DECIMAL(18,4)} {c BOOLEAN}]" {
 		t.Errorf("%v, %v", columns, err)
 	}
 }

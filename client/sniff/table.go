@@ -115,6 +115,8 @@ type table struct {
 	known []column
 	// named says that the header columns names the sources; fresh that the table is yet to be made.
 	named, fresh bool
+	// folders are those of the file's path.
+	folders []folder
 	// folded are the known columns by their names in lower case, and spelled by their names as
 	// they are. There Id_2 is also found as Id, if another column is id.
 	folded, spelled map[string]*column
@@ -232,7 +234,7 @@ func essence(name string) string {
 // lacking warns of the columns that no field goes to.
 func (p *plan) lacking(t *table) {
 	var names []string
-	for _, c := range t.sources {
+	for _, c := range t.without(t.folders).sources {
 		if !slices.ContainsFunc(p.fields, func(x *field) bool { return x.column == c.name }) && !mentions(p.headers["columns"], c.name) {
 			names = append(names, c.name)
 		}

@@ -107,7 +107,7 @@ func lineStart(line string) string {
 }
 
 func (l *timedLog) columns() []streamload.Column {
-	times := shape{seconds: value.MaxDateTimeScale, zoned: value.NamesZone([]byte(l.start))}
+	times := shape{zoned: value.NamesZone([]byte(l.start))}
 	return []streamload.Column{{Name: timeName, Type: times.timeType()}, levelColumn, logColumn}
 }
 

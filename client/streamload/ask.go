@@ -52,6 +52,18 @@ func (c *Client) Advise(ctx context.Context, label string) (*Advice, error) {
 	return a, nil
 }
 
+// Finished is a load that has been committed. Rows counts those that it has loaded or filtered.
+type Finished struct {
+	Label string
+	Rows  int64
+}
+
+// Finished lists the table's loads whose labels begin with a prefix and are still remembered, oldest first.
+func (c *Client) Finished(ctx context.Context, prefix string) (loads []Finished, _ error) {
+	err := c.ask(ctx, c.path()+"_load_labels?prefix="+url.QueryEscape(prefix), &loads)
+	return loads, err
+}
+
 // Count is the number of the table's rows. It takes SELECT_PRIV.
 func (c *Client) Count(ctx context.Context) (int64, error) {
 	var data struct{ Size *int64 }

@@ -76,6 +76,15 @@ func (l *loadFiles) draft(ctx context.Context) error {
 	var d sniff.Draft
 	var first *sniff.File
 	for i, s := range l.sources {
+		// Who asks for tiny chunks wants the rows of a stream as they come, and it may never end.
+		if s.Once() && l.options.ChunkBytes >= sniff.SampleBytes {
+			if note := l.options.Note; note != nil {
+				note("reading " + s.Name + " to its end, to find the types of the new table")
+			}
+			if err := s.Save(ctx, l.options.SpoolDir); err != nil {
+				return err
+			}
+		}
 		if i > 0 && s.Once() { // its writer may wait for those before it to be read
 			continue
 		}

@@ -19,3 +19,12 @@ func (s *Server) loadLabel(w http.ResponseWriter, r *http.Request) {
 	}
 	ok(w, advice)
 }
+
+func (s *Server) loadLabels(w http.ResponseWriter, r *http.Request) {
+	list, err := s.o.Frontend.LoadLabels(r.Context(), r.PathValue("db"), r.PathValue("table"), r.URL.Query().Get("prefix"))
+	if err != nil {
+		fail(w, err)
+		return
+	}
+	ok(w, list)
+}

@@ -108,6 +108,10 @@ func (f *fakeFrontend) LoadLabel(_ context.Context, _, _, label string) (reload.
 	return reload.Advice{Label: label + "-rh"}, nil
 }
 
+func (f *fakeFrontend) LoadLabels(_ context.Context, _, _, prefix string) ([]reload.Finished, error) {
+	return []reload.Finished{{Label: prefix, Rows: 2}}, nil
+}
+
 func (f *fakeFrontend) CheckDecommission(_ context.Context, want []HostPort) error {
 	if len(want) > 1 {
 		return doriserr.New(doriserr.Analysis, "After decommission, too few are left")

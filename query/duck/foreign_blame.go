@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"io"
 	"os"
+	"slices"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
@@ -87,24 +88,43 @@ func footerOf(file *os.File) *compactReader {
 
 // refusedColumn is the first column with a value whose converted type the engine refuses.
 func refusedColumn(r *compactReader) (column string, converted int64) {
+	r.eachLeaf(func(name string, numbers [7]int64) {
+		if physical := numbers[1]; column == "" && numbers[6] >= 0 && !annotates(numbers[6], physical) {
+			column, converted = name, numbers[6]
+		}
+	})
+	return column, converted
+}
+
+// ForeignColumns names the columns of a Parquet file without starting an engine. It names none if the file cannot be read.
+func ForeignColumns(path string) (names []string) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil
+	}
+	defer file.Close()
+	footerOf(file).eachLeaf(func(column string, _ [7]int64) { names = append(names, column) })
+	return slices.Compact(names)
+}
+
+// eachLeaf visits the elements of a footer's schema that have no children, with the name of their column.
+func (r *compactReader) eachLeaf(visit func(column string, numbers [7]int64)) {
 	const schema = 2
 	// Elements come depth first, after the root; missing is how many the present column still has.
 	present, missing := "", int64(0)
 	r.eachOfField(nil, schema, func(i int) {
 		name, numbers := r.element()
-		if i == 0 || column != "" || r.failed {
+		if i == 0 || r.failed {
 			return
 		}
 		if missing == 0 {
 			present, missing = name, 1
 		}
-		physical, children := numbers[1], numbers[5]
-		if children <= 0 && numbers[6] >= 0 && !annotates(numbers[6], physical) {
-			column, converted = present, numbers[6]
+		children := max(numbers[5], 0)
+		if missing += children - 1; children == 0 {
+			visit(present, numbers)
 		}
-		missing += max(children, 0) - 1
 	})
-	return column, converted
 }
 
 // compactReader reads Thrift's compact protocol. Once it has failed it gives zeros.

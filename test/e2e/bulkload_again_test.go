@@ -66,7 +66,7 @@ func TestLoadCommandMakesTheTable(t *testing.T) {
 	}{
 		{load, 1, "--create makes table db.people"},
 		{append(load, "--create", "-H", "skip_lines: 0"), 1, "so no table is made"},
-		{append(load, "--dry-run"), 0, "`price` DECIMAL(18,2)"},
+		{append(load, "--dry-run"), 0, "`price` DECIMAL(18,4)"},
 		{append(load, "--create"), 0, "'n/a' in line 5 "},
 		{[]string{"load", "-P", fmt.Sprint(a.mysql), "--max_byte_per_task", "1", "-H", "encolse:'", file}, 0, "did you mean enclose?"},
 	} {
@@ -74,7 +74,7 @@ func TestLoadCommandMakesTheTable(t *testing.T) {
 			t.Errorf("%q: exit code %d, want %d and %q in\n%s%s", tt.args, code, tt.code, tt.want, out, told)
 		}
 	}
-	if got := fmt.Sprint(connect(t, a.address("db")).run("SELECT `Full Name`, born, ifnull(price, 0) FROM people ORDER BY id")); got != "[[Lee; Zoë 1990-05-17 1234.50] [Bob 2001-02-01 0.00]]" {
+	if got := fmt.Sprint(connect(t, a.address("db")).run("SELECT `Full Name`, born, ifnull(price, 0) FROM people ORDER BY id")); got != "[[Lee; Zoë 1990-05-17 1234.5000] [Bob 2001-02-01 0.0000]]" {
 		t.Errorf("the rows are %s", got)
 	}
 }
