@@ -16,7 +16,7 @@ import (
 // direct is what the node does for the direct writes that come to its own port.
 func (n *Node) direct() *direct.Node {
 	databases := func(user string) []string { return priv.Of(n.Catalog, user).Seen(n.Catalog.Databases()) }
-	return &direct.Node{Host: n.cfg.Host, Audit: n.audit, Ready: n.ready, Databases: databases, Write: n.WriteDirect, LogIn: func(ctx context.Context, user, password string) error {
+	return &direct.Node{Host: n.cfg.Host, Audit: n.audit, Refusals: n.refusals, Ready: n.ready, Databases: databases, Write: n.WriteDirect, LogIn: func(ctx context.Context, user, password string) error {
 		if err := n.Resolver.Refresh(ctx, 0); err != nil {
 			return err
 		}

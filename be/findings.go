@@ -38,7 +38,7 @@ func (n *Node) findings() *fepb.Findings {
 	found := n.failures.Load()
 	return &fepb.Findings{
 		Orphans: n.orphans.report(), Failures: found.GetFailures(), OldestInvisibleMs: found.GetOldestInvisibleMs(),
-		Jobs: n.backgroundJobs(), Overwrites: n.directWrites.Overwrites(),
+		Jobs: n.backgroundJobs(), Overwrites: n.directWrites.Overwrites(), SenderNotices: n.refusals.Notices(),
 	}
 }
 

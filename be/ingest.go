@@ -15,6 +15,7 @@ import (
 	berpc "dorisgo/be/rpc"
 	"dorisgo/be/write"
 	"dorisgo/block"
+	"dorisgo/direct"
 	"dorisgo/internal/audit"
 	"dorisgo/internal/forward"
 	"dorisgo/internal/tcp"
@@ -71,6 +72,8 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 	}
 	n.Pipeline = ingest.NewPipeline(o)
 	n.directWrites = directwrite.NewService(n.Pipeline, n.Writer, cfg.MemoryLimit)
+	n.refusals = direct.NewRefusals(n.log)
+	n.Metrics.Registry().MustRegister(n.refusals.Counter)
 	n.kafka = &kafka.Service{
 		Pipeline: n.Pipeline, Tables: n.Resolver, Running: &n.inflight, Stopping: n.stopping.Done(), Dial: cfg.DialKafka,
 		BatchMemory: cfg.KafkaBatchBytes, MaxRowBytes: n.Writer.MaxRowBytes, Logger: n.log,

@@ -35,6 +35,7 @@ import (
 	"dorisgo/be/streamload"
 	"dorisgo/be/write"
 	"dorisgo/conf"
+	"dorisgo/direct"
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
 	"dorisgo/groupcommit/wal"
@@ -167,6 +168,7 @@ type Node struct {
 	rpc          *peer.Server
 	http         *http.Server
 	directWrites *directwrite.Service
+	refusals     *direct.Refusals
 	kafka        *kafka.Service
 	s3           http.Handler
 	flight       *flight.Server

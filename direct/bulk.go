@@ -18,7 +18,7 @@ import (
 var bulkProtocol = &Protocol{
 	name:    "bulk",
 	headers: http.Header{"X-Elastic-Product": {"Elasticsearch"}}, // its clients refuse to go on without
-	Decode:  decodeBulk, Answer: answerBulk, failure: bulkFailure, shorten: shortenBulk,
+	Decode:  decodeBulk, answer: answerBulk, failure: bulkFailure, shorten: shortenBulk,
 }
 
 var bulkRoutes = []Route{
@@ -81,7 +81,7 @@ func answerBulk(h *bepb.DirectHead, b *record.Batch) *bepb.DirectReply {
 		}
 		switch {
 		case r.Reason != "":
-			text = append(text, itemError(r.Outcome)...)
+			text = append(text, itemError(r)...)
 			text = append(value.AppendQuoted(text, []byte(valid(r.Reason))), "}}}"...)
 		case r.Action == record.Delete, r.Outcome == record.Updated:
 			text = append(text, `"status":200}}`...)
@@ -92,12 +92,15 @@ func answerBulk(h *bepb.DirectHead, b *record.Batch) *bepb.DirectReply {
 	return &bepb.DirectReply{Status: http.StatusOK, ContentType: jsonType, Body: append(text, "]}\n"...)}
 }
 
-// itemError is the item of a bad row, up to its reason.
-func itemError(o record.Outcome) string {
-	switch o {
-	case record.Exists:
+// itemError is the item of a bad row, up to its reason. 429 is the one status for which every shipper that retries
+// single items does so.
+func itemError(r *record.Row) string {
+	switch {
+	case r.Blocked():
+		return `"status":429,"error":{"type":"cluster_block_exception","reason":`
+	case r.Outcome == record.Exists:
 		return `"status":409,"error":{"type":"version_conflict_engine_exception","reason":`
-	case record.NotFound:
+	case r.Outcome == record.NotFound:
 		return `"status":404,"error":{"type":"document_missing_exception","reason":`
 	}
 	return `"status":400,"error":{"type":"document_parsing_exception","reason":`

@@ -21,7 +21,7 @@ const influxVersion = "1.8.0"
 var influxProtocol = &Protocol{
 	name:    "influx",
 	headers: http.Header{"X-Influxdb-Version": {influxVersion}, "X-Influxdb-Build": {"dorisgo"}},
-	Decode:  decodeInflux, Answer: answerInflux, failure: influxFailure,
+	Decode:  decodeInflux, answer: answerInflux, failure: influxFailure,
 }
 
 var influxRoutes = []Route{

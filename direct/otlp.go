@@ -19,7 +19,7 @@ import (
 
 const protobufType = "application/x-protobuf"
 
-var otlpProtocol = &Protocol{name: "otlp", Decode: decodeOTLP, Answer: answerOTLP, failure: otlpFailure}
+var otlpProtocol = &Protocol{name: "otlp", Decode: decodeOTLP, answer: answerOTLP, failure: otlpFailure}
 
 var otlpRoutes = []Route{
 	{Doc: route.Doc{

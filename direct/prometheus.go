@@ -22,7 +22,7 @@ const (
 	remoteWriteV2 = "io.prometheus.write.v2.Request"
 )
 
-var prometheusProtocol = &Protocol{name: prometheus.Protocol, Decode: decodePrometheus, Answer: answerPrometheus, failure: prometheusFailure}
+var prometheusProtocol = &Protocol{name: prometheus.Protocol, Decode: decodePrometheus, answer: answerPrometheus, failure: prometheusFailure}
 
 var prometheusRoutes = []Route{
 	{Doc: route.Doc{

@@ -30,8 +30,8 @@ type Protocol struct {
 	headers http.Header
 	// Decode reads the body of a batch. A bad row is no error.
 	Decode func(*bepb.DirectHead, *record.Batch) error
-	// Answer says what has become of a batch whose loads have ended.
-	Answer func(*bepb.DirectHead, *record.Batch) *bepb.DirectReply
+	// answer words what has become of a batch whose loads have ended.
+	answer func(*bepb.DirectHead, *record.Batch) *bepb.DirectReply
 	// failure words an error.
 	failure func(h *bepb.DirectHead, status int, text string) *bepb.DirectReply
 	// shorten, unless it is nil, cuts an answer down to what the client can read.

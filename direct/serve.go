@@ -7,6 +7,7 @@ import (
 	"io"
 	"maps"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -33,6 +34,8 @@ type Node struct {
 	Host string
 	// Audit may be nil.
 	Audit *audit.Events
+	// Refusals is told the outcome of each write.
+	Refusals *Refusals
 	// LogIn checks a password.
 	LogIn func(ctx context.Context, user, password string) error
 	// Ready says why it should get no requests, if so.
@@ -64,6 +67,9 @@ func (rt *Route) Handler(n *Node) http.HandlerFunc {
 		if rt.describe != nil { // first, since it may say in which form a refusal is wanted
 			wrong = rt.describe(r, h)
 		}
+		if plain := record.PlainName(h.Db); plain != h.Db && h.Db != "" {
+			h.Db, h.SentDb = plain, []byte(h.Db)
+		}
 		if !open {
 			h.User, err = n.logIn(ctx, r)
 			n.Audit.HTTPLogin("http", r, h.User, err)
@@ -78,6 +84,9 @@ func (rt *Route) Handler(n *Node) http.HandlerFunc {
 		}
 		if err != nil {
 			reply = rt.protocol.Refuse(h, err)
+		}
+		if rt.describe != nil {
+			n.note(h, reply, writes)
 		}
 		if r.Header.Get("Expect") == "" { // a read would ask such a client for its body
 			_, _ = io.CopyN(io.Discard, body, drainBytes)
@@ -95,9 +104,6 @@ func (rt *Route) serve(ctx context.Context, n *Node, r *http.Request, h *bepb.Di
 	}
 	if rt.ask != nil {
 		return rt.ask(n, h.User, r), nil
-	}
-	if plain := record.PlainName(h.Db); plain != h.Db {
-		h.Db, h.SentDb = plain, []byte(h.Db)
 	}
 	h.Option = valid(h.Option)
 	if ddl.CheckDatabaseName(h.Db) != nil {
@@ -138,9 +144,29 @@ func credentials(r *http.Request) (user, password string) {
 	return query.Get("u"), query.Get("p")
 }
 
+// note passes the outcome of a write on to Refusals.
+func (n *Node) note(h *bepb.DirectHead, reply *bepb.DirectReply, loggedIn bool) {
+	db := h.Db
+	// Whoever cannot log in must not crowd out the real databases with made-up names.
+	if !loggedIn && !slices.Contains(n.Databases(priv.Root), db) || ddl.CheckDatabaseName(db) != nil {
+		db = ""
+	}
+	n.Refusals.note(db, h, reply)
+}
+
+// Answer says what has become of a batch whose loads have ended.
+func (p *Protocol) Answer(h *bepb.DirectHead, b *record.Batch) *bepb.DirectReply {
+	reply := p.answer(h, b)
+	reply.Accepted, reply.Refusals = outcomesOf(b)
+	return reply
+}
+
 // Refuse answers a request that has failed as a whole.
 func (p *Protocol) Refuse(h *bepb.DirectHead, err error) *bepb.DirectReply {
-	return p.failure(h, statusOf(err), valid(err.Error()))
+	reply := p.failure(h, statusOf(err), valid(err.Error()))
+	in, _ := errors.AsType[record.TableError](err)
+	reply.Refusals = []*bepb.DirectRefusal{newRefusal(in.Table, reasonOf(err), err.Error())}
+	return reply
 }
 
 // Refused describes such a request for the audit log.

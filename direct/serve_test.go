@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -29,11 +30,13 @@ type server struct {
 	// head and batch are those of the last write.
 	head  *bepb.DirectHead
 	batch *record.Batch
+
+	refusals *Refusals
 }
 
 func newServer() *server {
-	s := &server{ServeMux: http.NewServeMux(), tableErr: errors.New("no quorum")}
-	n := &Node{Host: "db1", Write: s.write, LogIn: func(_ context.Context, user, password string) error {
+	s := &server{ServeMux: http.NewServeMux(), tableErr: errors.New("no quorum"), refusals: NewRefusals(slog.New(slog.DiscardHandler))}
+	n := &Node{Host: "db1", Refusals: s.refusals, Write: s.write, LogIn: func(_ context.Context, user, password string) error {
 		if login := user + "/" + password; login != "root/" && login != "ann/p:w" {
 			return doriserr.New(doriserr.AccessDenied, "Access denied for user '%s'", user)
 		}

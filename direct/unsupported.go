@@ -16,8 +16,17 @@ const (
 )
 
 // Unsupported returns the handler for a request in a protocol that needs a relay or another path, and nil for any other request.
-// The end of the path decides, since users put a database or a tenant before it.
-func Unsupported(r *http.Request) http.Handler {
+// n may be nil.
+func (n *Node) Unsupported(r *http.Request) http.Handler {
+	h := adviceFor(r)
+	if h != nil && n != nil {
+		n.Refusals.Counter.WithLabelValues("other", reasonWrongPath).Inc()
+	}
+	return h
+}
+
+// adviceFor goes by the end of the path, since users put a database or a tenant before it.
+func adviceFor(r *http.Request) http.Handler {
 	if r.Method != http.MethodPost {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package direct
 
 import (
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -24,7 +25,7 @@ func TestUnsupported(t *testing.T) {
 				name, value, _ := strings.Cut(header, "=")
 				r.Header.Set(name, value)
 			}
-			h := Unsupported(r)
+			h := (&Node{Refusals: NewRefusals(slog.Default())}).Unsupported(r)
 			if (h == nil) != (want == "") {
 				t.Errorf("%s: the answer is %q, want one that names %q", request, h, want)
 			} else if h != nil {

@@ -64,7 +64,7 @@ Metrics that begin with ` + "`process_` and `go_`" + ` are the standard ones of 
 	for _, part := range []struct {
 		title string
 		list  metric.List
-	}{{"Frontend", fe.MetricList}, {"Backend", metrics.List}, {"Stream Load, on backends", ingest.Metrics}, {"S3, on frontends and backends", s3serve.Metrics}} {
+	}{{"Frontend", fe.MetricList}, {"Backend", metrics.List}, {"Stream Load, on backends", ingest.Metrics}, {"Direct writes, on frontends and backends", direct.Metrics}, {"S3, on frontends and backends", s3serve.Metrics}} {
 		fmt.Fprintf(&b, "\n## %s\n\n| metric | type | meaning |\n|---|---|---|\n", part.title)
 		var lists strings.Builder
 		for _, m := range part.list {

@@ -32,7 +32,7 @@ func (n *Node) Direct() *direct.Node {
 		n.Raft.View(func(st *meta.State) { names = priv.Of(st, user).Seen(st.Databases()) })
 		return names
 	}
-	return &direct.Node{Host: n.cfg.Host, Audit: n.audit, Ready: n.readiness.ready, Databases: databases, Write: n.passDirect, LogIn: func(ctx context.Context, user, password string) error {
+	return &direct.Node{Host: n.cfg.Host, Audit: n.audit, Refusals: n.refusals, Ready: n.readiness.ready, Databases: databases, Write: n.passDirect, LogIn: func(ctx context.Context, user, password string) error {
 		_, err := n.logIn(ctx, user, password)
 		return err
 	}}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"dorisgo/direct"
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
 	"dorisgo/fe/admin"
@@ -138,6 +139,7 @@ type Node struct {
 	steps        steps
 	doris        *dorisMetrics
 	autoTables   *autotable.Maker
+	refusals     *direct.Refusals
 	capacity     *capacity.Guard
 	checker      *tabletsched.Checker
 	partitions   *partitions.Maker
@@ -298,6 +300,7 @@ func (n *Node) wire(members *member.Members) {
 		hours = func() (start, end int) { return 0, 0 }
 	}
 	n.health = n.newHealth()
+	n.refusals = direct.NewRefusals(n.log)
 	n.fitness = n.newFitness()
 	n.checker = tabletsched.NewChecker(tabletsched.CheckConfig{Node: n.Raft, Orders: n.Backends, Logger: n.log, Hours: hours})
 	n.sched = tabletsched.New(tabletsched.Config{
@@ -329,6 +332,7 @@ func (n *Node) wire(members *member.Members) {
 		Catalog: n.catalog, ID: n.Raft.ID(), Host: cfg.Host, Members: members, Frontends: otherFrontends{n},
 		Reports: n.Reports, Repairs: n.sched, Checks: checks{n}, LowOnSpace: n.Raft.LowOnSpace, Full: n.router.Full, Metadata: n.capacity.Usage,
 		Router: &n.router, Faults: func() []backends.Fault { return slices.Concat(n.fitness.Faults(), n.health.Faults()) },
+		SenderNotices: n.fitness.SenderNotices,
 	}
 	n.dispatch = &dispatch.Dispatcher{
 		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Pins: n.Backends, Router: &n.router, IDs: ids, Zone: cfg.Site.GetZone(), Logger: n.log,

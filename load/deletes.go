@@ -36,12 +36,19 @@ func (r *Rows) Skip() {
 // checkPartition gives the reason to filter a row that has no partition, or unselected if that row is a delete.
 func (r *Rows) checkPartition(b *block.Block, row int) (reason string) {
 	reason = r.o.Partitions.Refuses(b, row, 1)
-	if reason != "" && r.o.Partitions.Skips(b, row) {
+	if reason == "" {
+		return ""
+	}
+	if r.o.Partitions.Skips(b, row) {
 		r.counts.Expired++
 		return unselected
 	}
+	r.unplaced++
 	return reason
 }
+
+// Unplaced returns how many rows were filtered for lack of a partition.
+func (r *Rows) Unplaced() int64 { return r.unplaced }
 
 // expiredWarnings tell of the deletes that checkPartition has left out.
 func (r *Rows) expiredWarnings() []string {

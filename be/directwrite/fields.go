@@ -59,7 +59,7 @@ func (f *fieldFiller) fill(row *record.Row) (reason string) {
 			continue
 		}
 		if at < 0 || !v.Kind.Fits(f.columns[at].Type) {
-			return f.explainMisfit(values, v)
+			return f.explainMisfit(row, v)
 		}
 		f.fields[at] = f.records.Bytes(v.Text)
 		if at == f.timeAt {
@@ -79,10 +79,15 @@ func (f *fieldFiller) fill(row *record.Row) (reason string) {
 
 // explainMisfit returns the reason to filter a row whose value v has no column of its type. It prefers to name a type
 // conflict, since a conflict keeps the row's new columns from being added.
-func (f *fieldFiller) explainMisfit(values []record.Value, v record.Value) string {
+func (f *fieldFiller) explainMisfit(row *record.Row, v record.Value) string {
+	values := f.records.Values(row)
 	i := slices.IndexFunc(values, f.conflicts)
 	if i < 0 {
+		row.Outcome = record.NotCreated
 		return fmt.Sprintf("cannot add column %s: %s", f.Name(f.stored, int(v.Column)), cmp.Or(f.refusal, "it was dropped meanwhile"))
+	}
+	if int(values[i].Column) < len(f.table.Layout.Columns) { // the protocol has chosen the value's type, not the sender
+		row.Outcome = record.Mismatched
 	}
 	c := &f.columns[f.Places[values[i].Column]]
 	return fmt.Sprintf("column_name[%s], field type conflict: the value is %s, and the column is %s", c.Name, values[i].Kind, strings.ToUpper(c.Type.String()))

@@ -36,34 +36,48 @@ func (p *tablePart) store(ctx context.Context) {
 		}
 		rest = rest[len(piece.rows):]
 		piece.storeRows(ctx)
+		p.held = piece.held
 	}
 }
 
-// storeRows loads the part's rows, and tries again without the rows that fail the load. The load joins a group unless the request
-// itself asks for off_mode, since off_mode is merely the default of tables.
+// storeRows loads the part's rows, and tries again without the rows that fail the load.
 func (p *tablePart) storeRows(ctx context.Context) {
-	mode := p.plan.Table.Props.CommitModeOf(p.head.Mode, false)
-	if mode == meta.OffMode && p.head.Mode == "" {
-		mode = meta.AsyncMode
-	}
+	mode := p.commitMode()
 	err := p.runLoad(ctx, mode)
 	if errors.Is(err, write.ErrLateSchema) {
 		_ = p.s.writer.Tables.CatchUp(ctx) // if this fails, so does the load
 		err = p.runLoad(ctx, mode)
 	}
-	for err != nil && p.isPermanent(err) {
+	for err != nil && !errors.Is(err, errBlocked) && p.isPermanent(err) {
 		if !p.badKept {
 			p.forgetOutcomes()
 		} else {
 			p.rows, p.badKept = slices.DeleteFunc(slices.Clone(p.rows), func(i int32) bool { return p.records.Rows[i].Reason != "" }), false
 		}
 		if retry := p.narrow(err); !retry {
-			p.rejectAll(err.Error())
-			err = p.report(ctx, mode)
+			p.rejectAll(p.outcomeOf(err), err.Error())
+			err = errBlocked
 			break
 		}
 		err = p.runLoad(ctx, mode)
 	}
+	if errors.Is(err, errBlocked) {
+		p.held = append(p.held, p.rows...)
+	} else {
+		p.noteError(err)
+	}
+}
+
+// commitMode makes the load join a group unless the request itself asks for off_mode, since off_mode is merely the default of tables.
+func (p *tablePart) commitMode() meta.CommitMode {
+	mode := p.plan.Table.Props.CommitModeOf(p.head.Mode, false)
+	if mode == meta.OffMode && p.head.Mode == "" {
+		return meta.AsyncMode
+	}
+	return mode
+}
+
+func (p *tablePart) noteError(err error) {
 	if err != nil && p.table.Good > 0 {
 		p.table.Err = asRetryable(p, err)
 	}
@@ -118,7 +132,7 @@ func (p *tablePart) isPermanent(err error) bool {
 // forgetOutcomes lets a retry decide again: a create may have conflicted with a row that was never stored.
 func (p *tablePart) forgetOutcomes() {
 	for _, i := range p.rows {
-		if row := &p.records.Rows[i]; row.Outcome != 0 {
+		if row := &p.records.Rows[i]; row.Outcome != 0 && !row.Blocked() {
 			row.Outcome, row.Reason = 0, ""
 		}
 	}
@@ -130,7 +144,7 @@ func (p *tablePart) narrow(err error) bool {
 	case !p.begun || p.noPartitions != "":
 		return false
 	case p.checksAlone, errors.As(err, &sink.PartitionLimitError{}):
-		p.noPartitions = err.Error()
+		p.noPartitions, p.partitionLimit = err.Error(), errors.As(err, &sink.PartitionLimitError{})
 	}
 	p.checksAlone = true
 	return true
@@ -140,12 +154,14 @@ func (p *tablePart) narrow(err error) bool {
 // body of the wrong format each line may seem to name a table.
 const reportedTables = 16
 
-// reportTableless reports the rows that have no table to go to.
-func (s *Service) reportTableless(ctx context.Context, h *bepb.DirectHead, b *record.Batch, parts []tablePart) {
+// reportUnloaded reports the rows that no load has taken, and those that have no table to go to.
+func (s *Service) reportUnloaded(ctx context.Context, h *bepb.DirectHead, b *record.Batch, parts []tablePart) {
 	rest, reported := b.Nameless, 0
 	for i := range parts {
 		switch p := &parts[i]; {
 		case p.plan != nil:
+			p.rows = p.held
+			p.noteError(p.report(ctx, p.commitMode()))
 		case reported < reportedTables:
 			reported++
 			_ = p.report(ctx, meta.AsyncMode) // the answer has the reasons even if this fails
@@ -201,6 +217,9 @@ func (d *partSource) warn(ctx context.Context) {
 	}
 	if d.documents != nil && d.documents.Unsuited != "" {
 		result.Message += ", but some fields are only in doc, since they do not suit the column " + d.documents.Unsuited
+	}
+	if text := d.table.ExpiryWarning(); text != "" {
+		result.Message += ", but some rows are already expired, and retention will erase them: " + text
 	}
 	add := func(logged *hourlyTables, event, text string) {
 		result.Message += ", but " + text

@@ -3,7 +3,6 @@ package directwrite
 import (
 	"cmp"
 	"context"
-	"errors"
 	"net"
 	"slices"
 	"time"
@@ -46,13 +45,17 @@ type tablePart struct {
 	// noPartitions, unless it is empty, is the reason to filter the rows that need a new partition.
 	checksAlone  bool
 	noPartitions string
+	// partitionLimit says that a limit on the table's partitions is the cause of noPartitions.
+	partitionLimit bool
+	// held lists the rows that no load has taken. They are reported as bad rows unless the sender is told to retry.
+	held []int32
 }
 
-// rejectAll marks the remaining good rows as bad, for a reason.
-func (p *tablePart) rejectAll(reason string) {
+// rejectAll marks the remaining good rows as bad, for a reason. outcome is 0 unless they are blocked.
+func (p *tablePart) rejectAll(outcome record.Outcome, reason string) {
 	for _, i := range p.rows {
 		if row := &p.records.Rows[i]; row.Reason == "" {
-			row.Reason = reason
+			row.Outcome, row.Reason = outcome, reason
 		}
 	}
 }
@@ -64,9 +67,13 @@ func (p *tablePart) readsTable() bool {
 
 func (p *tablePart) mayLease() bool { return p.s.writer.Sink.FeatureLevel() >= write.LeaseLevel }
 
-// asRetryable strips err of its kind, so that the client is told to retry.
+// asRetryable gives err a kind for which the client is told to retry.
 func asRetryable(p *tablePart, err error) error {
-	return errors.New("cannot write to table " + p.table.Name + ": " + err.Error())
+	kind := doriserr.NotAdmitted
+	if doriserr.Is(err, doriserr.OverQuota) {
+		kind = doriserr.OverQuota
+	}
+	return doriserr.New(kind, "cannot write to table %s: %s", p.table.Name, err)
 }
 
 // leaderTries bounds how often a part asks the leader for its table, or for partitions. A part asks again if another
@@ -142,13 +149,13 @@ func (p *tablePart) rejectActions() {
 		if !p.table.Has(action) || p.getsKeyedTable() {
 			continue
 		}
-		reason := p.key.RefusesAction(action)
+		reason, outcome := p.key.RefusesAction(action), record.Outcome(0)
 		if action == record.Update && !p.mayLease() {
-			reason = "the action update needs feature level 4: finish the cluster's upgrade"
+			reason, outcome = "the action update needs feature level 4: finish the cluster's upgrade", record.Mismatched
 		}
 		for _, i := range p.rows {
 			if row := &p.records.Rows[i]; row.Action == action && row.Reason == "" && reason != "" {
-				row.Reason = reason
+				row.Outcome, row.Reason = outcome, reason
 				p.table.Good--
 			}
 		}

@@ -60,6 +60,29 @@ func (s *Service) addDistantPartitions(ctx context.Context, p *tablePart) (err e
 	return nil
 }
 
+// findExpired sets Expired if the table's retention would not keep the part's oldest row.
+func (p *tablePart) findExpired() {
+	t := p.plan.Table
+	if !t.Props.Dynamic.Expires() || !p.isPartitionedByTime() {
+		return
+	}
+	now := time.Now().In(cmp.Or(p.plan.Location, time.UTC))
+	oldest := now.UnixMicro()
+	for _, i := range p.rows {
+		if row := &p.records.Rows[i]; row.Reason == "" && row.Action < record.Update {
+			oldest = min(oldest, row.Micros)
+		}
+	}
+	at, zone := time.UnixMicro(oldest), p.partitionZone()
+	if now.Sub(at) < time.Hour { // no rule keeps less, and most requests end here
+		return
+	}
+	probe := newProbe(t)
+	if err := appendTime(probe, t, oldest, zone); err == nil && partition.ExpiresAtOnce(t, probe, at.In(zone), now) {
+		p.table.Expired = at
+	}
+}
+
 // reservePartitions fails if a quota or metadata_memory_limit refuses a partition that the part's rows need. Such a refusal
 // lasts, so each retry would store the rows of the request's other tables again.
 func (s *Service) reservePartitions(ctx context.Context, p *tablePart) error {

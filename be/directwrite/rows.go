@@ -3,6 +3,7 @@ package directwrite
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -111,14 +112,15 @@ func (d *partSource) Decode(rows *load.Rows, maxBytes int) error {
 	for d.done < len(d.rows) {
 		row := &d.records.Rows[d.rows[d.done]]
 		d.done++
-		if row.Reason == "" {
+		wasGood, unplaced := row.Reason == "", rows.Unplaced()
+		if wasGood {
 			row.Reason = d.fill(row)
 		}
 		if row.Reason == "" && row.Action == record.Update {
 			row.Reason = d.change.update(row)
 		}
 		if row.Reason == "" && d.trial != nil {
-			row.Reason = d.checkAlone()
+			row.Reason = d.checkAlone(row)
 		}
 		d.lastReason = ""
 		switch {
@@ -131,9 +133,15 @@ func (d *partSource) Decode(rows *load.Rows, maxBytes int) error {
 			rows.Append(d.fields, nil)
 			row.Reason = d.lastReason
 		}
+		if wasGood && row.Reason != "" {
+			d.markBlocked(row, rows.Unplaced() > unplaced)
+		}
 		if isFull := full.Add(rows, 1, d.size); isFull && d.done < len(d.rows) {
 			return nil
 		}
+	}
+	if row := firstBlocked(d.records, d.rows); row != nil {
+		return fmt.Errorf("%w: %s", errBlocked, row.Reason)
 	}
 	return io.EOF
 }
@@ -198,7 +206,7 @@ func (d *partSource) redact(reason string) string {
 }
 
 // checkAlone puts the fields of one row through the checks that fail a whole load. It returns the reason to filter the row, or "".
-func (d *partSource) checkAlone() (reason string) {
+func (d *partSource) checkAlone(row *record.Row) (reason string) {
 	t, b := d.stored, d.trial.Block()
 	b.Reset()
 	d.trial.Append(d.fields, nil)
@@ -206,8 +214,11 @@ func (d *partSource) checkAlone() (reason string) {
 	if err := cmp.Or(err, d.s.writer.CheckRows(t, b)); err != nil {
 		return err.Error()
 	}
-	if len(needed) > 0 {
-		return d.noPartitions
+	if len(needed) == 0 {
+		return ""
 	}
-	return ""
+	if d.partitionLimit && d.deservesPartition(row) {
+		row.Outcome = record.NoPartition
+	}
+	return d.noPartitions
 }

@@ -71,23 +71,35 @@ func (w *seriesWrite) scope(day int64) seriesScope {
 
 func (w *seriesWrite) knows(id uint64, day int64) bool { return w.known.has(w.scope(day), id, w.began) }
 
-// store loads the rows of series, and returns the parts that remain to be loaded. Those rows are committed first, in
+// store loads the rows of series, and reports whether the samples may follow. The labels are committed first, in
 // sync_mode, so that no sample is visible before its labels, and a failure leaves no sample for the retry to repeat.
-func (w *seriesWrite) store(ctx context.Context, b *record.Batch, parts []tablePart) []tablePart {
-	if i := slices.IndexFunc(parts, func(p tablePart) bool { return p.table.Layout == prometheus.SeriesLayout }); i >= 0 {
-		p := &parts[i]
+func (w *seriesWrite) store(ctx context.Context, b *record.Batch, parts []tablePart) bool {
+	i := slices.IndexFunc(parts, func(p tablePart) bool { return p.isSeries() })
+	if i < 0 {
+		return true
+	}
+	p := &parts[i]
+	if p.plan != nil {
 		p.head = proto.CloneOf(p.head)
 		p.head.Mode = meta.SyncMode.String()
 		p.store(ctx)
-		if p.table.Err != nil {
-			return nil
+	}
+	for _, i := range p.table.Rows {
+		if row := &b.Rows[i]; row.Blocked() {
+			askToRetry(row)
 		}
+	}
+	if p.table.Err != nil {
+		return false
+	}
+	if p.plan != nil {
 		w.remember(p)
-		parts = slices.Delete(parts, i, i+1)
 	}
 	prometheus.RejectOrphans(b)
-	return parts
+	return true
 }
+
+func (p *tablePart) isSeries() bool { return p.table.Layout == prometheus.SeriesLayout }
 
 func (w *seriesWrite) remember(p *tablePart) {
 	if w.table == nil || w.table.ID != p.stored.ID { // after a rename, the rows went to another table

@@ -5,6 +5,7 @@
 // tables, columns and partitions (part.go, partitions.go). Each table's part then becomes one load (load.go, rows.go,
 // fields.go). A load that creates or updates documents by their ids, or whose rows do not fit the table's key, runs
 // under a table lease (change.go). A remote write first stores the labels of its new series (series.go, known_series.go).
+// If rows cannot be stored until an operator acts, their sender may be told to retry (blocked.go).
 package directwrite
 
 import (

@@ -3,6 +3,7 @@ package directwrite
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
 
@@ -54,23 +55,34 @@ func (s *Service) Write(ctx context.Context, r *Request) (err error) {
 	if err != nil {
 		return err
 	}
-	s.reportTableless(ctx, r.Head, b, parts)
-	parts = slices.DeleteFunc(parts, func(p tablePart) bool { return p.plan == nil })
-	if series != nil {
-		parts = series.store(ctx, b, parts)
+	if proceed := series == nil || series.store(ctx, b, parts); proceed {
+		storeAll(ctx, parts)
+		retryIfBlocked(b)
 	}
-	if len(parts) == 1 {
-		parts[0].store(ctx)
-	} else {
-		var loads errgroup.Group
-		loads.SetLimit(tablesAtOnce)
-		for i := range parts {
-			loads.Go(func() error { parts[i].store(ctx); return nil })
-		}
-		_ = loads.Wait() // each table has its own error
+	if b.Err() == nil { // or else each retry would report the rows again
+		s.reportUnloaded(ctx, r.Head, b, parts)
 	}
 	r.Done(b)
 	return nil
+}
+
+// storeAll loads the parts that have a table, except for the series of a remote write.
+func storeAll(ctx context.Context, parts []tablePart) {
+	store := func(p *tablePart) {
+		if p.plan != nil && !p.isSeries() {
+			p.store(ctx)
+		}
+	}
+	if len(parts) == 1 {
+		store(&parts[0])
+		return
+	}
+	var loads errgroup.Group
+	loads.SetLimit(tablesAtOnce)
+	for i := range parts {
+		loads.Go(func() error { store(&parts[i]); return nil })
+	}
+	_ = loads.Wait() // each table has its own error
 }
 
 // prepareAll makes all tables ready before any table gets a row. Otherwise a client that retries after an error would
@@ -86,20 +98,23 @@ func (s *Service) prepareAll(ctx context.Context, h *bepb.DirectHead, b *record.
 		case doriserr.Is(err, doriserr.NoPrivilege), doriserr.Is(err, doriserr.NoDatabasePrivilege):
 			denied++
 			if denied == len(parts) {
-				return nil, err
+				return nil, record.TableError{Table: t.Name, Err: err}
 			}
-			p.rejectAll(err.Error())
+			p.rejectAll(record.Denied, err.Error())
 		case err != nil:
-			return nil, err
+			return nil, record.TableError{Table: t.Name, Err: err}
+		case p.plan == nil && strings.EqualFold(h.Db, meta.InformationSchema): // where nobody can create a table
+			p.rejectAll(0, p.refusal)
 		case p.plan == nil:
-			p.rejectAll(p.refusal)
+			p.rejectAll(record.NotCreated, p.refusal)
 		default:
+			p.findExpired()
 			err := s.addDistantPartitions(ctx, p)
 			if err == nil && len(parts) > 1 {
 				err = s.reservePartitions(ctx, p)
 			}
 			if err != nil {
-				return nil, asRetryable(p, err)
+				return nil, record.TableError{Table: t.Name, Err: asRetryable(p, err)}
 			}
 		}
 	}

@@ -67,6 +67,8 @@ func (m *Maker) Ensure(ctx context.Context, r *fepb.EnsureTableRequest) (*fepb.E
 	case err == nil:
 	case denied, p.alters && (doriserr.Is(err, doriserr.Analysis) || doriserr.Is(err, doriserr.Unsupported)):
 		p.refusal = err.Error() // the rows that fit the table are still stored
+	case doriserr.Is(err, doriserr.OverQuota):
+		return nil, doriserr.Wrap(doriserr.OverQuota, err, "cannot create or alter table %s.%s", r.Db, r.Table)
 	default:
 		return nil, doriserr.New(doriserr.NotAdmitted, "cannot create or alter table %s.%s: %s", r.Db, r.Table, err)
 	}

@@ -12,6 +12,7 @@ import (
 	"dorisgo/fe/tabletsched"
 	"dorisgo/meta"
 	"dorisgo/router"
+	"dorisgo/rpc/fepb"
 )
 
 // Facts are this frontend's sources of knowledge. They are safe for concurrent use.
@@ -39,6 +40,8 @@ type Facts struct {
 	Repairs Repairs
 	// Faults are the links and disks of nodes that fail or are slow; it may be nil.
 	Faults func() []backends.Fault
+	// SenderNotices are the frontends' notices of direct writes; it may be nil.
+	SenderNotices func() []*fepb.SenderNotice
 	// Metadata is the memory that the catalog takes; it may be nil.
 	Metadata func() capacity.Usage
 	// Checks compares replicas; nil if this frontend cannot.

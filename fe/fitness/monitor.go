@@ -48,6 +48,8 @@ type Node interface {
 type Monitor struct {
 	Node  Node
 	Reach func() backends.Reach
+	// Notices, unless it is nil, gives this frontend's notices of direct writes, which travel with its health.
+	Notices func() []*fepb.SenderNotice
 	// Ask calls Hear and Health on another frontend.
 	Ask func(context.Context, peer.Node) (*fepb.FrontendHealth, error)
 	// Disk is that of the raft log.
@@ -105,6 +107,15 @@ func (m *Monitor) Outdone() error {
 
 // Faults are the links and disks of frontends that fail or are slow, except for this frontend's links to single backends.
 func (m *Monitor) Faults() []backends.Fault { return m.survey().faults }
+
+// SenderNotices are those of all frontends.
+func (m *Monitor) SenderNotices() []*fepb.SenderNotice {
+	list := m.Notices()
+	for _, other := range m.survey().others {
+		list = append(list, other.GetSenderNotices()...)
+	}
+	return list
+}
 
 // GivesWayFor reports whether this frontend would hand over its leadership if it lost a backend.
 func (m *Monitor) GivesWayFor(backendID int64) bool {
@@ -207,6 +218,9 @@ func (m *Monitor) measure(links map[peer.Node]probe.Reading[*fepb.FrontendHealth
 	own := &fepb.FrontendHealth{
 		Usable: reach.Usable, Mutual: reach.Mutual, BackendDelayUs: reach.Delay.Microseconds(), DiskUs: disk.RoundTrip.Microseconds(), DiskHangs: disk.Silent,
 		SlowBackends: reach.Slow, SlowFrontends: slowLinks(links),
+	}
+	if m.Notices != nil {
+		own.SenderNotices = m.Notices()
 	}
 	s := &survey{own: own, others: map[string]*fepb.FrontendHealth{}}
 	trips := map[string]time.Duration{self: 0}

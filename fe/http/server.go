@@ -88,7 +88,7 @@ func New(o Options) *Server {
 
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if h := direct.Unsupported(r); h != nil {
+	if h := s.o.Direct.Unsupported(r); h != nil {
 		h.ServeHTTP(w, r)
 		return
 	}

@@ -47,13 +47,15 @@ const (
 	problemFolderOwner    = "folder_owner"
 	problemLink           = "link"
 	problemDisk           = "disk"
+	problemRefusedWrites  = "refused_writes"
+	problemExpiredRows    = "expired_rows"
 )
 
 // ProblemKinds are all values of Problem.Kind.
 var ProblemKinds = []string{
 	problemUpgrade, problemInvisible, problemLag, problemPublish, problemFlush, problemCompaction, problemReplay, problemWALQuarantined, problemDamaged, problemUnreconciled, problemErased, problemOrphans, problemHistory,
 	problemDiskFull, problemOpenFiles, problemRoutineLoad, problemRetention, problemExpiredEarly, problemPartitionLimit, problemMetadataLimit, problemQuota,
-	problemCooling, problemObjectLost, problemFolderOwner, problemLink, problemDisk,
+	problemCooling, problemObjectLost, problemFolderOwner, problemLink, problemDisk, problemRefusedWrites, problemExpiredRows,
 }
 
 // Problem is something that needs an operator, and that no client may hear of.
@@ -75,7 +77,7 @@ const invisibleAfter = time.Minute
 func (s *Server) Problems() []Problem {
 	_, unclaimed := s.doubtedFolders()
 	_, slow := s.nodeFaults()
-	return slices.Concat(s.problems(nil), s.reachedLimits(), unclaimed, slow)
+	return slices.Concat(s.problems(nil), s.reachedLimits(), s.senderNotices(), unclaimed, slow)
 }
 
 // problems quotes only messages that the user may see, and none if that is nil.

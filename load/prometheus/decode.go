@@ -50,7 +50,7 @@ func Decode(b *record.Batch, v2 bool, now time.Time) error {
 	for _, name := range []string{SamplesTable, SeriesTable} {
 		t := b.Find(name)
 		if err := CheckTable(t); err != nil {
-			return err
+			return record.TableError{Table: name, Err: err}
 		}
 		ttl := b.DatabaseTTL
 		if t != nil {
@@ -254,6 +254,9 @@ func (d *decoder) addSample(ms int64, column string, kind record.Kind, text reco
 	}
 	d.begin(SamplesTable, samplesLayout, min(max(ms, MinTime), MaxTime))
 	b.Open().Note = note
+	if MinTime <= ms && ms < d.expired {
+		b.Open().Table.Expired = time.UnixMilli(ms)
+	}
 	if text != (record.Text{}) {
 		b.Put([]byte(column), kind, text)
 	}

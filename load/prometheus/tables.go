@@ -44,11 +44,11 @@ var (
 	nameColumn = record.Column{Name: "name", Type: "VARCHAR(1024) NOT NULL"}
 	idColumn   = record.Column{Name: "id", Type: "BIGINT NOT NULL"}
 
-	samplesLayout = &record.Layout{Key: 3, Time: "time", Hashed: "id", Columns: []record.Column{
+	samplesLayout = &record.Layout{Key: 3, Time: "time", Hashed: "id", Fixed: true, Columns: []record.Column{
 		nameColumn, idColumn, {Name: "time", Type: "DATETIME(3) NOT NULL"}, {Name: "value", Type: "DOUBLE"}, {Name: "histogram", Type: "STRING"},
 	}}
 	// SeriesLayout is the layout of the table series.
-	SeriesLayout = &record.Layout{Key: 2, Time: "day", Hashed: "id", Columns: []record.Column{
+	SeriesLayout = &record.Layout{Key: 2, Time: "day", Hashed: "id", Fixed: true, Columns: []record.Column{
 		nameColumn, idColumn, {Name: "day", Type: "DATETIME(3) NOT NULL"}, {Name: "labels", Type: "VARIANT"},
 	}}
 )
@@ -65,7 +65,7 @@ func CheckTable(t *meta.Table) error {
 		return nil
 	}
 	refuse := func(cause string) error {
-		return doriserr.New(doriserr.DataQuality, "table %s cannot hold Prometheus' metrics, since %s: rename the table, or use another database", t.Name, cause)
+		return doriserr.New(doriserr.WrongObject, "table %s cannot hold Prometheus' metrics, since %s: alter the table to fit, rename it, or use another database", t.Name, cause)
 	}
 	layout := samplesLayout
 	if t.Name == SeriesTable {

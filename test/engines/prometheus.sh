@@ -75,6 +75,27 @@ row 'prometheus, remote write, kills' 3.16.0 beside_prometheus \
 prometheus_example() { examples/prometheus/run.sh; }
 row 'prometheus, the example' "Debian's" prometheus_example
 
+# Prometheus must keep the samples of the time in which their table lacks a column.
+altered_table() {
+  local own
+  workplace "$1"
+  sender "$1"
+  own=$(free_ports 1)
+  prometheus_on "$own" <<END
+scrape_configs: [{job_name: shop, scrape_interval: 1s, static_configs: [{targets: ['127.0.0.1:$own']}], metric_relabel_configs: [{action: drop}]}]
+remote_write: [{url: '$url/prometheus/$1/api/v1/write', basic_auth: {username: sender, password: secret}, queue_config: {batch_send_deadline: 1s}}]
+END
+  arrives "$1" "SELECT count(*) > 0 FROM samples" 1
+  direct_sql "ALTER TABLE $1.samples DROP COLUMN histogram"
+  soon 60 status_says "table $1.samples keep being refused"
+  sleep 10
+  direct_sql "ALTER TABLE $1.samples ADD COLUMN histogram STRING"
+  arrives "$1" "SELECT max(time) > now() - INTERVAL 3 SECOND, count(*) > 10, max(gap) < 5
+    FROM (SELECT time, timestampdiff(SECOND, lag(time, 1, NULL) OVER (ORDER BY time), time) AS gap FROM samples WHERE name = 'up') t" 1,1,1
+}
+status_says() { [[ $("$DORISGO_BIN" cluster status --host 127.0.0.1 --port "$(port mysql)") == *"$1"* ]]; }
+row 'prometheus, an altered table' "Debian's" altered_table
+
 # vmagent sends what it scrapes. vmalert reads that by PromQL, and writes the result of a recording rule back.
 victoria() {
   workplace "$1"

@@ -23,7 +23,7 @@ func TestDocumentsFillColumnsByName(t *testing.T) {
 	s.exec("GRANT LOAD_PRIV ON d.orders TO shop")
 	w.user = "shop"
 	send("orders", "", stored, `{"id":1,"total":5}`, `{"ID":"2"}`, `{"Id":7,"total":null}`+strings.Repeat(" ", 20_000))
-	send("orders", "", "cannot add column", `{"id":3,"note":"has no column"}`)
+	w.want("/elasticsearch/d/orders/_bulk", "{\"index\":{}}\n"+`{"id":3,"note":"has no column"}`, 503, "cannot add column")
 	w.user = "root"
 	send("orders", "", stored, `{"Id":8,"id":4.0,"total":"","note":"kept"}`)
 	for _, doc := range []string{`{"total":1}`, `{"id":null}`, `{"id":""}`, `{"id":1.5}`, `{"id":"one"}`} {

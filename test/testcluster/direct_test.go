@@ -175,7 +175,7 @@ func influxOwnTables(s *session, w sender) {
 	w.want("/write?db=own", "sums v=1i 0\nsums v=2i 0\nsums w=1 0", 400, "line 3: cannot add column w: a new column of table sums needs an aggregation")
 	s.want("SELECT v FROM own.sums", "3")
 	s.exec("CREATE VIEW own.seen AS SELECT 1 AS v")
-	w.want("/write?db=own", "seen v=1", 400, "seen is a view")
+	w.want("/write?db=own", "seen v=1", 503, "seen is a view")
 }
 
 func influxBodies(s *session, w sender) {

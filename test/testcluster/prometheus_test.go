@@ -211,7 +211,7 @@ func promPrivileges(m metrics) {
 	m.script("CREATE USER half\nGRANT LOAD_PRIV, SELECT_PRIV ON prom_privileges.samples TO half")
 	half := m
 	half.to.user = "half"
-	half.write(400, "1 of 1 samples rejected", m.series("new", map[int64]float64{0: 1}))
+	half.write(503, "LOAD command denied", m.series("new", map[int64]float64{0: 1}))
 	m.want("SELECT name FROM samples", "old")
 	m.write(204, "", m.series("new", map[int64]float64{0: 2}))
 	m.is("new", 2)
@@ -226,7 +226,7 @@ func promPrivileges(m metrics) {
 
 func promRefusals(m metrics) {
 	m.exec("CREATE TABLE series (k INT)")
-	m.write(400, "cannot hold Prometheus' metrics", m.series("m", map[int64]float64{0: 1}))
+	m.write(503, "cannot hold Prometheus' metrics", m.series("m", map[int64]float64{0: 1}))
 	m.ask(422, "cannot hold Prometheus' metrics", "query", "query", "m")
 	m.script("DROP TABLE series\nALTER DATABASE prom_refusals SET PROPERTIES ('ttl' = '10d')")
 	m.write(400, "older than the table's ttl", m.series("m", map[int64]float64{-9 * 86400: 1})) // before the tables exist

@@ -54,12 +54,13 @@ function shown(event, draw) {
   return [warnings.map(text => notice('warn', text)), draw(event.value), total > items?.length && empty(`${count(total - items.length)} more are not shown.`)];
 }
 
-const sentence = text => text[0].toUpperCase() + text.slice(1);
+const sentence = text => text.charAt(0).toUpperCase() + text.slice(1);
 const matches = (name, filter) => name.toLowerCase().includes(filter.trim().toLowerCase());
 
 function verdict(c) {
-  if (c.healthy) return notice('ok', h('b.dot', 'All is well.'), ' Every node answers and every tablet has its replicas.');
-  return c.problems.map(p => notice('warn', h('b', sentence(p.problem)), '\n', sentence(p.cure)));
+  const listed = (tone, list) => (list ?? []).map(p => notice(tone, h('b', sentence(p.problem)), '\n', sentence(p.cure)));
+  const well = notice('ok', h('b.dot', c.notices ? 'The cluster is healthy.' : 'All is well.'), ' Every node answers and every tablet has its replicas.');
+  return [c.healthy ? well : listed('warn', c.problems), listed('accent', c.notices)];
 }
 
 function figures(c, activity) {

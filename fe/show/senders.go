@@ -1,0 +1,71 @@
+package show
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"dorisgo/direct"
+	"dorisgo/meta"
+	"dorisgo/rpc/fepb"
+)
+
+const cureRefused = "remove the reason soon: senders retry only for a limited time, and a request that stores other rows is not retried"
+
+// senderCures has the reasons for which cureRefused is not the cure.
+var senderCures = map[string]string{
+	direct.ReasonLogin:      "correct the sender's user and password. Most senders drop these rows",
+	direct.ReasonPrivilege:  "grant the sender's user LOAD_PRIV. Most senders drop these rows",
+	direct.ReasonTooLarge:   "have the sender send smaller batches. Most senders drop these rows",
+	direct.ReasonBadRequest: "correct the sender's settings. Senders drop these rows",
+	direct.ReasonBadRows:    "correct the sender or the table. Senders drop these rows, but SHOW STREAM LOAD lists them, and the table may keep them as bad rows",
+	direct.ReasonExpired: "check the sender's clock and the unit of its timestamps: Influx lines in seconds need precision=s, OTLP takes nanoseconds, and Prometheus milliseconds. " +
+		"To keep such old rows, lengthen the table's retention",
+}
+
+// senderNotices lists the tables and databases whose direct writes keep being refused on any node, and the tables
+// whose rows arrive already expired. They are notices, so that no sender can make the cluster count as unhealthy.
+func (s *Server) senderNotices() (list []Problem) {
+	var all []*fepb.SenderNotice
+	if s.Cluster.SenderNotices != nil {
+		all = s.Cluster.SenderNotices()
+	}
+	beats := s.Cluster.Reports.Beats()
+	s.Catalog.View(func(st *meta.State) {
+		for _, b := range st.Backends() {
+			if b.Alive {
+				all = append(all, beats[b.ID].Findings.GetSenderNotices()...)
+			}
+		}
+	})
+	slices.SortFunc(all, func(a, b *fepb.SenderNotice) int {
+		return cmp.Or(cmp.Compare(a.Db, b.Db), cmp.Compare(a.Table, b.Table), cmp.Compare(b.LastMs, a.LastMs))
+	})
+	for _, n := range all {
+		p := describeSender(n)
+		if !slices.ContainsFunc(list, func(newer Problem) bool { return newer.Kind == p.Kind && newer.On == p.On }) {
+			list = append(list, p)
+		}
+	}
+	return list
+}
+
+func describeSender(n *fepb.SenderNotice) Problem {
+	target := "table " + n.Db + "." + n.Table
+	if n.Db == "" {
+		target = "an unknown database"
+	} else if n.Table == "" {
+		target = "database " + n.Db
+	}
+	p := Problem{Kind: problemRefusedWrites, On: meta.Scope{DB: n.Db, Table: n.Table}, Cure: cmp.Or(senderCures[n.Reason], cureRefused)}
+	what := "direct writes to " + target + " keep being refused"
+	switch n.Reason {
+	case direct.ReasonExpired:
+		p.Kind, what = problemExpiredRows, "rows arrive in "+target+" already expired, and are not kept"
+	case direct.ReasonBadRows:
+		what += ", in whole or in part"
+	}
+	p.What = fmt.Sprintf("%s (last from %s, %s ago): %s", what, n.Host, max(0, time.Since(time.UnixMilli(n.LastMs))).Round(time.Second), n.Text)
+	return p
+}
