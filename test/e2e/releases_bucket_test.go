@@ -2,12 +2,16 @@ package e2e
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"io/fs"
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"dorisgo/internal/filestore/s3test"
 )
@@ -29,8 +33,8 @@ func startBucket(t *testing.T, base string) *releasedBucket {
 	return b
 }
 
-// env makes the mock a backend's proxy. A stored resource cannot change its endpoint, and the mock's port differs
-// in each run, so the scripts name a host that does not exist.
+// env makes the mock a backend's proxy. The mock's port differs in each run,
+// so the scripts name a host that does not exist.
 func (b *releasedBucket) env() []string {
 	return []string{"HTTP_PROXY=http://" + b.Endpoint, "NO_PROXY=localhost"}
 }
@@ -49,6 +53,30 @@ func (b *releasedBucket) load() {
 	for key, data := range b.saved() {
 		b.request(http.MethodPut, key, data)
 	}
+}
+
+// unusedMark is in the name of the object that marks a replaced one.
+const unusedMark = ".unused-"
+
+// awaitMark waits until all replicas of a partition have given up one of its objects.
+func (b *releasedBucket) awaitMark(partitionID string) {
+	b.t.Helper()
+	eventually(b.t, 2*time.Minute, "a mark in the folder of partition "+partitionID, func() (bool, string) {
+		keys := slices.DeleteFunc(b.Keys(b.t), func(key string) bool { return !strings.Contains(key, "/"+partitionID+"/") })
+		return strings.Contains(fmt.Sprint(keys), unusedMark), fmt.Sprint(keys)
+	})
+}
+
+// checkContents wants the saved objects to have what no answer shows.
+func (b *releasedBucket) checkContents() {
+	b.t.Helper()
+	saved, c := b.saved(), contents{}
+	for key := range saved {
+		id, _, marks := strings.Cut(key, unusedMark)
+		c.note("an object that a compaction has replaced, with its mark", marks && saved[id+".parquet"] != nil)
+		c.note("the token of the folder's owner", strings.Contains(key, "/owners/"))
+	}
+	c.check(b.t)
 }
 
 // checkKept fails unless the mock still has all saved rows. Even an erased partition keeps its objects for a day of uptime.

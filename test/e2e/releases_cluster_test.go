@@ -62,6 +62,7 @@ func recordCluster(t *testing.T, exe, dir string) {
 	c.player.bucket.save()
 	runTar(t, "-czf", archive, "-C", c.player.base, "meta", "be1", "be2", "be3", bucketDir)
 	checkContents(t, c.player.metaDir, c.be[0].root, c.be[1].root, c.be[2].root)
+	c.player.bucket.checkContents()
 
 	c = openCluster(t, exe, archive)
 	c.start()

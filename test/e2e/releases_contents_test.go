@@ -51,6 +51,11 @@ func checkContents(t *testing.T, metaDir string, roots ...string) {
 		c.noteKeyRuns(t, root, db)
 		must(t, db.Close())
 	}
+	c.check(t)
+}
+
+func (c contents) check(t *testing.T) {
+	t.Helper()
 	for what, found := range c {
 		if !found {
 			t.Errorf("the archive lacks %s", what)
@@ -128,6 +133,8 @@ func (c contents) noteEntries(where string, entries [][]meta.Command) {
 		c.note("a batch of a job "+where, ok && commit.Progress != nil)
 		_, ok = command.(*meta.ClaimNames)
 		c.note("a claim on names "+where, ok)
+		_, ok = command.(*meta.ClaimFolder)
+		c.note("a claim on a folder "+where, ok)
 		backup, ok := command.(*meta.BeginBackupJob)
 		if ok {
 			c.note("the partitions of a backup", len(backup.Job.PartitionIDs) > 0)
@@ -137,6 +144,10 @@ func (c contents) noteEntries(where string, entries [][]meta.Command) {
 
 func (c contents) noteState(where string, s *meta.State) {
 	c.note("an erased partition with objects "+where, hasErased(s))
+	c.note("an owned folder with tokens "+where, slices.ContainsFunc(s.Resources(), func(r *meta.Resource) bool {
+		return r.Ownership == meta.FolderOwned && len(r.Tokens) > 0
+	}))
+	c.note("the fingerprint of a frontend's directory "+where, s.Frontends()[0].Directory != "")
 	c.note("a named lock "+where, len(s.NamedLocks().Requests) > 0)
 	c.note("the zones of nodes "+where, s.Frontends()[0].Site.Zone != "" && s.Backends()[0].Site.Zone != "")
 	c.note("a database at its quota "+where, s.DatabaseByName("limited").Full)
@@ -151,6 +162,7 @@ func (c contents) noteState(where string, s *meta.State) {
 			}
 		}
 		c.note("a table with claims "+where, table.ClaimedBy() != "" && len(table.ColumnClaims) > 0)
+		c.note("a table whose partitions are held back "+where, table.HeldBack)
 		c.note("a table with a series_key "+where, table.Props.SeriesKey != "")
 		c.note("a history with rows "+where, table.IsHistory && len(table.Partitions) > 0)
 		c.note("an expired partition with its copy "+where, slices.ContainsFunc(table.Dropped, func(d *meta.DroppedPartition) bool {
@@ -170,6 +182,7 @@ func (c contents) noteRowsets(t *testing.T, root string, db *pebble.DB) {
 		r, err := rowset.DecodeRecord(it.Value())
 		must(t, err)
 		c.note("a cold rowset in "+root, r.Object != nil)
+		c.note("a compacted cold rowset in "+root, r.Object != nil && r.Merges > 0)
 		c.note("a rowset of a draft in "+root, txn.IsDraftID(r.TxnID))
 		tablet := record.KeyNum(it.Key(), 0)
 		mixed = mixed || files[tablet] && r.Kind == rowset.Inline

@@ -69,14 +69,19 @@ func (p *player) produce(target, messages string) {
 	must(p.t, producer.ProduceSync(ctx, records...).FirstErr())
 }
 
-// post answers with the status alone: the wording of a body may change.
 func (p *player) post(path, text string) string {
 	p.t.Helper()
 	mode, body, _ := strings.Cut(text, " ")
+	return p.send(path, mode, strings.ReplaceAll(body, `\n`, "\n"))
+}
+
+// send answers with the status alone: the wording of a body may change.
+func (p *player) send(path, mode, body string) string {
+	p.t.Helper()
 	ctx, cancel := context.WithTimeout(p.t.Context(), statementTime)
 	defer cancel()
 	url := "http://" + net.JoinHostPort(p.beHost, strconv.Itoa(p.beHTTP)) + path
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, url, strings.NewReader(strings.ReplaceAll(body, `\n`, "\n")))
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, url, strings.NewReader(body))
 	must(p.t, err)
 	r.SetBasicAuth("root", "")
 	r.Header.Set("group_commit", mode)

@@ -92,6 +92,10 @@ func TestAddRelease(t *testing.T) {
 			t.Parallel()
 			recordStandalone(t, old, dir)
 		})
+		t.Run("recovered", func(t *testing.T) {
+			t.Parallel()
+			recordRecovered(t, old, dir)
+		})
 	})
 	if !t.Failed() {
 		must(t, os.CopyFS(out, os.DirFS(dir)))
@@ -111,6 +115,7 @@ func recordStandalone(t *testing.T, old, dir string) {
 	p.bucket.save()
 	runTar(t, "-czf", filepath.Join(dir, "data.tar.gz"), "-C", p.base, "data", "files", bucketDir)
 	checkContents(t, p.metaDir, filepath.Join(p.dir, "be", "storage"))
+	p.bucket.checkContents()
 
 	p = openArchive(t, old, dir)
 	p.start()
@@ -238,11 +243,16 @@ func (p *player) expect(path string) {
 //	columns NAME,… SQL          some columns of the answer
 //	lines SQL                   the statement, in which \n ends a line
 //	cold TABLE                  wait until all replicas of the table have objects in S3
+//	compacted TABLE             wait until a compaction has replaced an object of the table, which has one partition
 //	burst MODE SQL              the statement 30 times, from several sessions in a mode of group commit; $N counts them
 //	post PATH MODE BODY         a direct write; \n in the body ends a line
+//	remote DB MODE SERIES T=V…  a remote write of Prometheus; V may be stale or histogram
+//	promql DB T QUERY           an instant query
 //	produce [TOPIC/]N MESSAGE…  append to partition N of the broker at $BROKER; KEY=> is a tombstone
 //	stored PART [TEXT]          wait for a file that has the part in its path, and the text in its bytes
 //	snapshot SQL                wait for a snapshot of the metadata, and repeat the INSERT meanwhile
+//	save, recover               copy the frontend's directory; go back to that copy by `fe recover`
+//	doubtful N                  wait for N files with rows in doubt, and export them
 func (p *player) play(text string) string {
 	t := p.t
 	t.Helper()
@@ -275,6 +285,21 @@ func (p *player) play(text string) string {
 	case "cold":
 		p.root.awaitCold(arg)
 		return ""
+	case "compacted":
+		p.bucket.awaitMark(p.root.column("SHOW PARTITIONS FROM "+arg, "PartitionId"))
+		return ""
+	case "remote":
+		return p.remoteWrite(arg, rest)
+	case "promql":
+		return p.promQL(arg, rest)
+	case "save":
+		p.saveMeta()
+		return ""
+	case "recover":
+		p.recoverMeta()
+		return ""
+	case "doubtful":
+		return p.exportDoubtful(arg)
 	case "burst":
 		p.burst(arg, rest)
 		return ""
