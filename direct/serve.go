@@ -205,7 +205,10 @@ func (p *Protocol) send(w http.ResponseWriter, reply *bepb.DirectReply) {
 	case http.StatusUnauthorized:
 		header.Set("WWW-Authenticate", `Basic realm="dorisgo"`)
 	case http.StatusServiceUnavailable:
-		header.Set("Retry-After", "1")
+		// An operator takes longer, and senders would use up their retries if this replaced their own backoff.
+		if len(reply.Refusals) == 0 || reply.Refusals[0].Reason == ReasonUnavailable {
+			header.Set("Retry-After", "1")
+		}
 	}
 	if reply.ContentType != "" {
 		header.Set("Content-Type", reply.ContentType)

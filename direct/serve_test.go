@@ -172,7 +172,8 @@ func TestOnlyTheRequestsFaultStopsClients(t *testing.T) {
 	for kind := doriserr.Internal; kind.String() != ""; kind++ {
 		s.err = doriserr.New(kind, "why")
 		w := s.ask("POST /write?db=d", "m v=1")
-		if w.Code != cmp.Or(final[kind], 503) || (w.Header().Get("Retry-After") != "") != (w.Code == 503) || !strings.Contains(w.Body.String(), "why") {
+		passing := w.Code == 503 && kind != doriserr.OverQuota && kind != doriserr.WrongObject // those two need an operator
+		if w.Code != cmp.Or(final[kind], 503) || (w.Header().Get("Retry-After") != "") != passing || !strings.Contains(w.Body.String(), "why") {
 			t.Errorf("%s: %d %v %s", kind, w.Code, w.Header(), w.Body)
 		}
 	}
