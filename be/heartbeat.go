@@ -280,6 +280,7 @@ const keyRunsLevel = 4
 
 func (n *Node) setFeatureLevel(level uint32) {
 	n.Sink.SetFeatureLevel(level)
+	n.policies.level.Store(level)
 	if level >= keyRunsLevel {
 		n.Engine.AllowKeyRuns()
 	}

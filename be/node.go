@@ -348,7 +348,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	so.FS, so.AcceptLoss = n.cfg.FS, acceptedRoots(n.cfg.AcceptLoss)
 	n.policies = newPolicies(n.Catalog)
 	so.TimeSeries, so.FieldsOf, so.SeriesOf, so.OnlyReplica = n.policies.of, n.policies.fieldsOf, n.policies.seriesOf, n.onlyReplica
-	so.Splits = n.policies.splits
+	so.Splits, so.RecordsGrowth = n.policies.splits, n.policies.recordsGrowth
 	so.Files, so.Fetch = n.cfg.files(), n.executor.Cache.Fetch
 	n.buckets.byLocation = map[string]openBucket{}
 	so.Objects = &cold.Client{Find: n.findBucket, CacheBytes: min(n.cfg.ScanCache, maxColdCache)}

@@ -2,6 +2,7 @@ package be
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"dorisgo/be/catalog"
@@ -17,6 +18,8 @@ import (
 // copy of the catalog. It is safe for concurrent use.
 type policies struct {
 	catalog *catalog.Catalog
+	// level is the cluster's feature level, 0 until the leader has said it.
+	level atomic.Uint32
 
 	mu    sync.Mutex
 	index uint64
@@ -32,6 +35,8 @@ type policy struct {
 	fields     []fulltext.Field
 	key        parquet.SeriesKey
 	splits     bool
+	// bounded says that the table has partition.retention_bytes.
+	bounded bool
 }
 
 func newPolicies(c *catalog.Catalog) *policies {
@@ -51,6 +56,10 @@ func (p *policies) fieldsOf(partitionID int64) []fulltext.Field { return p.find(
 func (p *policies) seriesOf(partitionID int64) parquet.SeriesKey { return p.find(partitionID).key }
 
 func (p *policies) splits(partitionID int64) bool { return p.find(partitionID).splits }
+
+func (p *policies) recordsGrowth(partitionID int64) bool {
+	return p.level.Load() >= meta.ExemptionLevel && p.find(partitionID).bounded
+}
 
 func (p *policies) find(partitionID int64) policy {
 	p.mu.Lock()
@@ -90,7 +99,7 @@ func (p *policies) refresh() {
 }
 
 func policyOf(t *meta.Table) *policy {
-	p := &policy{fields: inverted.Fields(t), splits: t.Props.SplitVariants}
+	p := &policy{fields: inverted.Fields(t), splits: t.Props.SplitVariants, bounded: t.Props.Dynamic.RetentionBytes != 0}
 	if t.Props.CompactionPolicy == "time_series" {
 		p.timeSeries = &compaction.TimeSeries{
 			GoalBytes: t.Props.TimeSeriesGoalSizeMB << 20, FileCount: int(t.Props.TimeSeriesFileCount),

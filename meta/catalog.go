@@ -267,7 +267,8 @@ type Partition struct {
 	Name string
 	Bounds
 	// Kept spares a recovered partition from retention until the table's Dynamic changes.
-	Kept bool
+	Kept      bool
+	Exemption Exemption
 	// StoragePolicy, unless empty, takes the place of the table's: see Table.PolicyOf.
 	StoragePolicy string
 	// Epoch is the oldest table epoch whose rows it takes: that of its last TRUNCATE, if any.
@@ -303,7 +304,7 @@ type PartitionVersion struct {
 	// Visible is what queries read; Committed is the last version given out.
 	Visible   int64
 	Committed int64
-	// VisibleTimeMs is the wall clock of the last publish, for SHOW only.
+	// VisibleTimeMs is the wall clock of the last publish, for SHOW and for cooling.
 	VisibleTimeMs int64
 }
 

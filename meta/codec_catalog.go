@@ -119,8 +119,10 @@ func each[A, B any](in []A, f func(A) B) []B {
 }
 
 func partitionToPB(p *Partition) *metapb.Partition {
+	e := p.Exemption
 	return &metapb.Partition{
 		Id: p.ID, Name: p.Name, Epoch: p.Epoch, Tablets: each(p.Tablets, tabletToPB),
+		Refilled: e.Refilled, ExemptionPending: e.Pending, CountedBytes: e.Counted, ExemptBytes: e.Bytes,
 		Lower: tupleToPB(p.Lower), Upper: tupleToPB(p.Upper), Values: each(p.Values, tupleToPB), Kept: p.Kept, StoragePolicy: p.StoragePolicy,
 	}
 }
@@ -128,7 +130,8 @@ func partitionToPB(p *Partition) *metapb.Partition {
 func partitionFromPB(p *metapb.Partition) *Partition {
 	return &Partition{
 		ID: p.GetId(), Name: p.GetName(), Epoch: p.GetEpoch(), Tablets: each(p.GetTablets(), tabletFromPB),
-		Bounds: Bounds{tupleFromPB(p.GetLower()), tupleFromPB(p.GetUpper()), each(p.GetValues(), tupleFromPB)}, Kept: p.GetKept(), StoragePolicy: p.GetStoragePolicy(),
+		Exemption: Exemption{Refilled: p.GetRefilled(), Pending: p.GetExemptionPending(), Counted: p.GetCountedBytes(), Bytes: p.GetExemptBytes()},
+		Bounds:    Bounds{tupleFromPB(p.GetLower()), tupleFromPB(p.GetUpper()), each(p.GetValues(), tupleFromPB)}, Kept: p.GetKept(), StoragePolicy: p.GetStoragePolicy(),
 	}
 }
 

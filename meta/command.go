@@ -29,7 +29,7 @@ var commandTypes = slices.Concat(
 	clusterCommands, frontendCommands, backendCommands, userCommands,
 	databaseCommands, quotaCommands, tableCommands, viewCommands, partitionCommands, alterCommands, rewriteCommands, replaceCommands,
 	indexCommands, replicaCommands, backupCommands, txnCommands, twoPhaseCommands, routineCommands, claimCommands, historyCommands,
-	lockCommands, coldCommands, folderCommands,
+	lockCommands, coldCommands, folderCommands, exemptionCommands,
 )
 
 // commandFlags say how Apply and the codec treat a type of command.

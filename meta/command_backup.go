@@ -227,6 +227,9 @@ func (s *State) CheckRestore(db string, tables []*Table) error {
 	return cmp.Or(s.DatabaseByName(db).CheckNotFull(), s.checkReplicaQuota(s.dbNames[db], replicas))
 }
 
+// RestoredTimeLevel is the feature level from which a restored partition keeps the time of its last write, by which it cools.
+const RestoredTimeLevel = 7
+
 // CommitRestore adds the tables and views of an attempt, whose replicas are filled.
 type CommitRestore struct {
 	JobID, FirstID, WallMs int64
@@ -234,6 +237,8 @@ type CommitRestore struct {
 	Tables []*Table
 	// Versions and Forgotten (see ForgottenDeletes) are by partition.
 	Versions, Forgotten map[int64]int64
+	// WrittenMs has the time of each partition's last write, from RestoredTimeLevel on.
+	WrittenMs map[int64]int64
 	// BootEpochs are those that the backends had before they filled the replicas.
 	BootEpochs map[int64]uint64
 	// RoutineLoads are the saved jobs, with the new ids of their tables.
@@ -276,7 +281,7 @@ func (c *CommitRestore) apply(s *State) (Result, error) {
 			continue
 		}
 		for _, p := range t.KeptPartitions() {
-			s.book.AddPartitionAt(p.ID, holdersOf(p), c.Versions[p.ID])
+			s.book.AddPartitionAt(p.ID, holdersOf(p), c.Versions[p.ID], c.WrittenMs[p.ID])
 			s.book.ForgetDeletes(p.ID, c.Forgotten[p.ID])
 		}
 		if target := s.RestoreTarget(j.DB, given); target != nil {

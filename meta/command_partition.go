@@ -174,6 +174,7 @@ func (c *RecoverPartition) apply(s *State) (Result, error) {
 		}
 		p := *d.Partition
 		p.Name, p.Kept = cmp.Or(c.As, p.Name), true
+		s.refill(t, &p, 0)
 		next, err := t.WithPartitions(&p)
 		if err == nil {
 			err = cmp.Or(s.checkColocation(next), s.checkNotReloaded(t, d), s.checkPartitionQuota(t, []*Partition{&p}))

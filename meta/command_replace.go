@@ -187,6 +187,11 @@ func (c *ReplacePartitions) apply(s *State) (Result, error) {
 	}
 	for _, p := range added {
 		p.Epoch = c.Epoch
+		var counted int64
+		if i, ok := Alike(t.Partitions, p); ok {
+			counted = t.Partitions[i].Exemption.Counted
+		}
+		s.refill(t, p, counted)
 	}
 	next.Dropped, next.ModIndex = slices.Clip(t.Dropped), s.index
 	for _, p := range old {

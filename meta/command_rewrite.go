@@ -204,6 +204,7 @@ func (s *State) switchShadows(t *Table, wallMs int64) {
 	replace := func(p *Partition) *Partition {
 		sh, next := j.ShadowOf(p.ID), *p
 		next.ID, next.Tablets = sh.ID, sh.Tablets
+		s.refill(t, &next, p.Exemption.Counted)
 		s.erasePartition(p.ID, wallMs)
 		return &next
 	}

@@ -318,6 +318,10 @@ func (c *AlterTableProps) apply(s *State) (Result, error) {
 	if next.Props.Dynamic != t.Props.Dynamic {
 		next.Partitions = each(next.Partitions, released)
 	}
+	// Who lowers the bound asks for an erasure. Raising it must not cause one.
+	if c.Props.Dynamic.RetentionBytes < t.Props.Dynamic.RetentionBytes {
+		next.Partitions = each(next.Partitions, unexempt)
+	}
 	if next.Props.ReplicationNum < 1 {
 		next.Props.ReplicationNum = t.Props.ReplicationNum
 	}

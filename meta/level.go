@@ -88,7 +88,8 @@ import (
 //
 // Level 7 is not released yet, and brings:
 //
-//   - nothing so far.
+//   - partition.retention_bytes does not count what statements and compactions add (Exemption);
+//   - a restored partition keeps the time of its last write.
 var FeatureLevel = 7 + uint32(len(trial))
 
 // CatalogLeaseLevel is the feature level from which every leader respects leases on the catalog.
@@ -211,6 +212,8 @@ func (s *State) MayPropose(c Command) error {
 		if s.featureLevel < HeldBackLevel {
 			return doriserr.New(doriserr.Unsupported, "a record of refused partitions needs feature level %d, and this cluster is at %d", HeldBackLevel, s.featureLevel)
 		}
+	case *RecordSizes:
+		return s.checkExemptionLevel()
 	case *SetSite:
 		if s.featureLevel < SiteLevel {
 			return doriserr.New(doriserr.Unsupported, "zones need feature level %d, and this cluster is at %d", SiteLevel, s.featureLevel)

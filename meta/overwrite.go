@@ -163,6 +163,7 @@ func (s *State) switchStaged(t *Table, o *Overwrite, wallMs int64) {
 		switch i, staged := Alike(o.Staged, old); {
 		case staged:
 			p, used = *o.Staged[i], append(used, o.Staged[i])
+			s.refill(t, &p, old.Exemption.Counted)
 		case o.Whole:
 			p = *s.newPartitions([]*Partition{old}, 0)[0]
 		default:

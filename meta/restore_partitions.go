@@ -148,8 +148,13 @@ func (s *State) checkOlderLoads(t, saved *Table) error {
 
 // restoreInto adds the partitions that checkRestoreInto has accepted.
 func (s *State) restoreInto(t, saved *Table) {
+	added := each(saved.Partitions, func(p *Partition) *Partition {
+		p = new(*p)
+		s.refill(t, p, 0)
+		return p
+	})
 	next := *t
-	next.Partitions, next.ModIndex = slices.Concat(t.Partitions, saved.Partitions), s.index
+	next.Partitions, next.ModIndex = slices.Concat(t.Partitions, added), s.index
 	slices.SortFunc(next.Partitions, ByBounds)
 	// Later schemas must outrank those of the saved rows, and must not reuse the ids of their dropped columns.
 	next.SchemaVersion = max(t.SchemaVersion, saved.SchemaVersion)

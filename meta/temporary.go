@@ -69,6 +69,11 @@ func covered(parts []*Partition) (joined []Span) {
 	return joined
 }
 
+// CoverAll reports whether some partitions have all the keys of others.
+func CoverAll(parts, others []*Partition) bool {
+	return slices.Equal(covered(parts), covered(slices.Concat(parts, others)))
+}
+
 // uncovered are the parts of p's range for which t has no partition. A list has none.
 func (t *Table) uncovered(p *Partition) (gaps []Bounds) {
 	from := p.Lower

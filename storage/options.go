@@ -47,6 +47,8 @@ type Options struct {
 	SeriesOf func(partitionID int64) parquet.SeriesKey
 	// Splits reports whether a partition's files get split VARIANT columns; nil for never.
 	Splits func(partitionID int64) bool
+	// RecordsGrowth reports whether a partition's compactions set rowset.Record.Grown; nil for never.
+	RecordsGrowth func(partitionID int64) bool
 	// Objects reaches the files of cold rowsets. By default it knows no resource.
 	Objects *cold.Client
 	Logger  *slog.Logger

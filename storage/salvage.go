@@ -144,7 +144,7 @@ func (s salvageEngine) EmptyWaiting(was *tablet.Rowset, setAside func() error) e
 		return err
 	}
 	rec, data := rs.Record, block.AppendEncoded(nil, block.New(value.Types(rs.Columns)))
-	rec.Kind, rec.FileBytes, rec.FileChecksum = rowset.Inline, 0, 0
+	rec.Kind, rec.FileBytes, rec.FileChecksum, rec.Grown = rowset.Inline, 0, 0, 0
 	rec.Rows, rec.Bytes, rec.Checksum = 0, int64(len(data)), rowset.Checksum(data)
 	return s.t.Root.WriteSync(func(b *record.Batch) {
 		b.PutPending(&rec, data)

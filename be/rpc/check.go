@@ -28,7 +28,7 @@ func (s *Server) MeasureTablet(ctx context.Context, r *bepb.MeasureTabletRequest
 	c, err := storage.WhenPublished(ctx, s.Engine, storage.PublishWait(true), func() (tablet.Contents, error) {
 		return s.Engine.Measure(ctx, r.PartitionId, r.TabletId, r.Version, r.Shrink)
 	})
-	return &bepb.MeasureTabletReply{Bytes: c.Bytes, HasRows: c.HasRows, Empty: c.Empty, Local: !c.Cold}, doriserr.ToStatus(err)
+	return &bepb.MeasureTabletReply{Bytes: c.Bytes, GrownBytes: c.Grown, MostBytes: c.MostBytes, HasRows: c.HasRows, Empty: c.Empty, Local: !c.Cold}, doriserr.ToStatus(err)
 }
 
 // DistrustReplica implements bepb.BackendServer.

@@ -107,7 +107,9 @@ func (s *request) prepareJob(ctx context.Context, j *meta.BackupJob) (err error)
 		if err := ddl.CheckDatabaseName(j.DB); err != nil {
 			return err
 		}
-		return s.Backups.CheckRestore(ctx, j)
+		warnings, err := s.Backups.CheckRestore(ctx, j)
+		s.user.Warnings = append(s.user.Warnings, warnings...)
+		return err
 	}
 	tables, err := s.Backups.PrepareBackup(ctx, j)
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"dorisgo/doriserr"
+	"dorisgo/fe/access"
 	"dorisgo/meta"
 	"dorisgo/sql/ddl"
 )
@@ -71,6 +72,9 @@ func (s *request) replacePartitions(ctx context.Context, st *ddl.ReplacePartitio
 	if err == nil {
 		err = s.checkReplacedOnce(ctx, t, added)
 	}
+	if err == nil {
+		err = s.PrepareRefill(ctx, s.user, t)
+	}
 	if err != nil {
 		return err
 	}
@@ -90,6 +94,18 @@ func (s *request) replacePartitions(ctx context.Context, st *ddl.ReplacePartitio
 	}
 	s.awaitBackends(ctx)
 	return nil
+}
+
+// PrepareRefill precedes a statement that replaces partitions of t, so that partition.retention_bytes erases nothing because of it.
+func (s *Server) PrepareRefill(ctx context.Context, user *access.User, t *meta.Table) error {
+	switch {
+	case t.Props.Dynamic.RetentionBytes == 0:
+		return nil
+	case s.Catalog.FeatureLevel() < meta.ExemptionLevel:
+		user.Warn(fmt.Sprintf("in table %s, %s", t.Name, meta.NoExemption))
+		return nil
+	}
+	return s.RecordCounted(ctx, t)
 }
 
 // EndGroups returns when the table's present groups take no more loads. An INSERT OVERWRITE that

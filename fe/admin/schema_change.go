@@ -24,6 +24,9 @@ func (s *request) alterDefinition(ctx context.Context, st *ddl.AlterTable) error
 	s.Catalog.View(func(state *meta.State) {
 		st.SpellsKeys = s.mayBeMigrationTool() && state.FeatureLevel() >= meta.KeySpellingLevel
 	})
+	if err := s.prepareRewrite(ctx, st); err != nil {
+		return err
+	}
 	var t, def *meta.Table
 	var warnings []string
 	res, err := s.changeNewest(ctx, func() (_ meta.Command, err error) {
@@ -57,6 +60,24 @@ func (s *request) alterDefinition(ctx context.Context, st *ddl.AlterTable) error
 	s.user.Warnings = append(s.user.Warnings, warnings...)
 	s.awaitBackends(ctx)
 	return nil
+}
+
+// needsRewrite is false for a change that the command will refuse.
+func needsRewrite(t, def *meta.Table, distributed bool) bool {
+	next, err := t.Altered(def, meta.FeatureLevel)
+	return err == nil && (distributed || t.NeedsRewrite(next))
+}
+
+// prepareRewrite calls PrepareRefill for a change that rewrites a table with a bound in bytes. That changes the
+// table, so it comes before the command is built.
+func (s *request) prepareRewrite(ctx context.Context, st *ddl.AlterTable) error {
+	t, err := s.user.TableOf(st.Name)
+	if err == nil && t.Props.Dynamic.RetentionBytes != 0 && t.Rewrite == nil {
+		if def, _, err := st.Build(t, time.Now().In(s.user.Vars.Location())); err == nil && needsRewrite(t, def, st.Distribution != nil) {
+			return s.PrepareRefill(ctx, s.user, t)
+		}
+	}
+	return nil // the statement reports its own errors
 }
 
 func (s *request) renameTables(st *ddl.RenameTables) (meta.Command, error) {

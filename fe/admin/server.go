@@ -51,6 +51,8 @@ type Server struct {
 	AwaitAcknowledged func(ctx context.Context, limit time.Duration, tables ...*meta.Table) error
 	// HasRows runs a query, and reports whether its result has a row.
 	HasRows func(context.Context, *translate.Translated) (bool, error)
+	// RecordCounted is retention.Keeper.RecordCounted.
+	RecordCounted func(context.Context, *meta.Table) error
 	// Stopping is router.Router.Stopping.
 	Stopping func(backendID int64, bootEpoch uint64) bool
 	// UseResource is cooling.Cooler.Use.

@@ -188,7 +188,7 @@ func (r *run) moment(st *meta.State) (*bepb.Manifest, map[*meta.Backend][]*bepb.
 	}
 	m := &bepb.Manifest{
 		Job: identity(st, r.job), FeatureLevel: st.FeatureLevel(), Database: r.job.DB, MomentMs: time.Now().UnixMilli(),
-		Versions: map[int64]int64{}, Forgotten: map[int64]int64{}, DatabaseTtl: st.DatabaseByName(r.job.DB).TTL,
+		Versions: map[int64]int64{}, Forgotten: map[int64]int64{}, WrittenMs: map[int64]int64{}, DatabaseTtl: st.DatabaseByName(r.job.DB).TTL,
 	}
 	work := map[*meta.Backend][]*bepb.TabletToSave{}
 	for _, t := range tables {
@@ -204,6 +204,9 @@ func (r *run) moment(st *meta.State) (*bepb.Manifest, map[*meta.Backend][]*bepb.
 		for _, p := range t.Partitions {
 			v, _ := st.PartitionVersion(p.ID)
 			m.Versions[p.ID], m.Forgotten[p.ID] = v.Visible, st.ForgottenDeletes(p.ID)
+			if m.FeatureLevel >= meta.RestoredTimeLevel {
+				m.WrittenMs[p.ID] = v.VisibleTimeMs
+			}
 		}
 		tablets, err := new(plan.Query).Tablets(st, t)
 		if err != nil {

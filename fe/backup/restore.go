@@ -37,15 +37,19 @@ type restoration struct {
 	routineLoads map[int64][]*meta.RoutineLoad
 	// ids is how many new ones they need.
 	ids int64
+	// level is the cluster's feature level.
+	level     uint32
+	omissions []omission
 }
 
-// CheckRestore refuses a restore that is bound to fail, and fills in its Timestamp.
-func (j *Jobs) CheckRestore(ctx context.Context, job *meta.BackupJob) error {
+// CheckRestore refuses a restore that is bound to fail, and fills in its Timestamp. The warnings say what it will leave out.
+func (j *Jobs) CheckRestore(ctx context.Context, job *meta.BackupJob) (warnings []string, _ error) {
 	p, err := j.plan(ctx, job)
-	if err == nil {
-		job.Timestamp = Timestamp(p.manifest)
+	if err != nil {
+		return nil, err
 	}
-	return err
+	job.Timestamp = Timestamp(p.manifest)
+	return p.warnings(), nil
 }
 
 func (j *Jobs) plan(ctx context.Context, job *meta.BackupJob) (*restoration, error) {
@@ -76,10 +80,8 @@ func (j *Jobs) plan(ctx context.Context, job *meta.BackupJob) (*restoration, err
 	if err != nil {
 		return nil, err
 	}
-	for _, t := range p.tables {
-		renew(t, job)
-	}
 	j.Node.View(func(st *meta.State) {
+		p.level = st.FeatureLevel()
 		p.findExisting(st, job)
 		err = p.place(st, job.DB, j.Router.Pinged())
 	})
@@ -106,6 +108,24 @@ func renew(t *meta.Table, job *meta.BackupJob) {
 	}
 }
 
+// create prepares a saved table that does not exist.
+func (p *restoration) create(st *meta.State, t *meta.Table, job *meta.BackupJob) {
+	if !job.KeepDynamic && !t.Hidden() && (t.HasRetention() || t.Props.Dynamic.Enable) {
+		p.omit(t, `retention and dynamic partitions are switched off: set them again, or restore with "reserve_dynamic_partition_enable" = "true"`)
+	}
+	renew(t, job)
+	for _, part := range t.KeptPartitions() {
+		switch mayBeCold := t.PolicyOf(part) != ""; {
+		case t.Props.Dynamic.RetentionBytes == 0:
+			part.Exemption = meta.Exemption{}
+		case mayBeCold && st.HasExemptions(t): // it comes back to the disks
+			part.Exemption = meta.Refill(0)
+		case mayBeCold:
+			p.omit(t, meta.NoExemption)
+		}
+	}
+}
+
 // findExisting reduces the tables that exist to their partitions. An existing table keeps its own properties, views and bad rows.
 func (p *restoration) findExisting(st *meta.State, job *meta.BackupJob) {
 	p.into = map[*meta.Table]*meta.Table{}
@@ -119,8 +139,15 @@ func (p *restoration) findExisting(st *meta.State, job *meta.BackupJob) {
 		}
 		kept = append(kept, t)
 		if target == nil {
+			p.create(st, t, job)
 			continue
 		}
+		named := slices.ContainsFunc(job.Tables, func(n meta.BackupTable) bool { return cmp.Or(n.Alias, n.Name) == t.Name && len(n.Partitions) > 0 })
+		p.omitFromExisting(st, t, target, !named)
+		if job.KeepDynamic && target.Props.Dynamic.RetentionBytes != 0 && !st.HasExemptions(target) {
+			p.omit(t, meta.NoExemption)
+		}
+		renew(t, job)
 		p.into[t] = target
 		t.Views, t.Dropped = nil, nil
 		t.Props.ReplicationNum, t.Props.ColocateWith = target.Props.ReplicationNum, target.Props.ColocateWith
@@ -144,7 +171,18 @@ func (p *restoration) place(st *meta.State, db string, suspects router.Suspects)
 	for _, t := range p.tables {
 		p.ids++
 		t.DBID = cmp.Or(st.DatabaseByName(db), &meta.Database{}).ID
-		if _, err := st.StoragePolicy(t.Props.StoragePolicy); err != nil { // the snapshot has all rows, so the table needs none
+		checkPolicy := func(name *string) {
+			if _, err := st.StoragePolicy(*name); err != nil && *name != "" { // the snapshot has all rows, so the table needs none
+				p.omit(t, "storage policy %s is left out, because this cluster lacks it: create it, and set it again", *name)
+				*name = ""
+			}
+		}
+		if p.level < meta.RestoredTimeLevel && cmp.Or(p.into[t], t).Cools() {
+			p.omit(t, "the restored partitions move to S3 at once, whatever their cooldown_ttl: finish the upgrade to feature level %d first", meta.RestoredTimeLevel)
+		}
+		if p.into[t] == nil {
+			checkPolicy(&t.Props.StoragePolicy)
+		} else {
 			t.Props.StoragePolicy = ""
 		}
 		n, group := int(t.Props.ReplicationNum), t.Colocation()
@@ -152,9 +190,7 @@ func (p *restoration) place(st *meta.State, db string, suspects router.Suspects)
 			return doriserr.New(doriserr.NoBackend, "table %s needs %d backends, and %d are available: start more, or restore with a lower replication_num", t.Name, n, len(nodes))
 		}
 		for _, part := range t.KeptPartitions() {
-			if _, err := st.StoragePolicy(part.StoragePolicy); err != nil {
-				part.StoragePolicy = ""
-			}
+			checkPolicy(&part.StoragePolicy)
 			p.ids += int64(1 + len(part.Tablets)*(1+n))
 			places := placement.Choose(nodes, guides[group], len(part.Tablets), n)
 			if guides[group] == nil && group.Name != "" {
@@ -188,7 +224,7 @@ func (p *restoration) targets(nodes []placement.Node, suspects router.Suspects) 
 // that follows it.
 func (p *restoration) number(jobID, first int64) (map[int64][]*bepb.RestoreTabletRequest, *meta.CommitRestore) {
 	c := &meta.CommitRestore{JobID: jobID, FirstID: first, Tables: p.tables, Versions: map[int64]int64{}, Forgotten: map[int64]int64{}, BootEpochs: map[int64]uint64{}}
-	c.DatabaseTTL = p.manifest.DatabaseTtl
+	c.DatabaseTTL, c.WrittenMs = p.manifest.DatabaseTtl, map[int64]int64{}
 	saved, work := map[int64]*bepb.SavedTablet{}, map[int64][]*bepb.RestoreTabletRequest{}
 	for _, t := range p.manifest.Tablets {
 		saved[t.Id] = t
@@ -215,6 +251,9 @@ func (p *restoration) number(jobID, first int64) (map[int64][]*bepb.RestoreTable
 		for _, part := range t.KeptPartitions() {
 			old := renumber(&part.ID)
 			c.Versions[part.ID], c.Forgotten[part.ID] = p.manifest.Versions[old], p.manifest.Forgotten[old]
+			if p.level >= meta.RestoredTimeLevel && c.Versions[part.ID] > txn.FirstVersion {
+				c.WrittenMs[part.ID] = cmp.Or(p.manifest.WrittenMs[old], p.manifest.MomentMs)
+			}
 			for _, tablet := range part.Tablets {
 				from := saved[renumber(&tablet.ID)]
 				for i := range tablet.Replicas {

@@ -64,6 +64,9 @@ func (in *inserter) endGroups(ctx context.Context, p *insertPlan) error {
 	if !p.header.Overwrite {
 		return nil
 	}
+	if err := in.srv.Admin.PrepareRefill(ctx, in.user, p.table); err != nil {
+		return dispatch.NotStored(err)
+	}
 	return dispatch.NotStored(in.srv.Admin.EndGroups(ctx, p.table))
 }
 

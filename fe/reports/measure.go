@@ -65,11 +65,12 @@ func (s *Store) Measure(ctx context.Context, via Measurer, parts []*meta.Partiti
 }
 
 // smaller returns the reply with fewer bytes, which stays Local only if both are: replicas cool one after the other.
+// Its MostBytes holds for both, since either may be lost.
 func smaller(a, b *bepb.MeasureTabletReply) *bepb.MeasureTabletReply {
 	if b.Bytes < a.Bytes {
 		a, b = b, a
 	}
-	a.Local = a.Local && b.Local
+	a.Local, a.MostBytes = a.Local && b.Local, max(a.MostBytes, b.MostBytes)
 	return a
 }
 

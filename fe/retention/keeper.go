@@ -1,6 +1,6 @@
 // Package retention drops the partitions that a table's properties give up (docs/internals/protocol/tables.md#safe-retention).
 //
-// A rule only chooses partitions: by their age or number (rules.go), or by their size (size.go). A rule that depends on
+// A rule only chooses partitions: by their age or number (rules.go), or by their size (size.go), of which some may be exempt (exempt.go). A rule that depends on
 // what partitions hold has the replicas measured first (measure.go). Each choice then passes the guards in remove.go, the
 // only place that drops a partition. Whatever is unknown or in doubt makes retention remove less.
 //
@@ -33,9 +33,10 @@ type Keeper struct {
 	// AddDue is partitions.Maker.AddDue.
 	AddDue func(ctx context.Context, tableID int64, now time.Time) error
 
-	// measuring and statuses go by the id of a table, and sightings by that of a partition.
+	// measuring, statuses and excesses go by the id of a table, and sightings by that of a partition.
 	measuring upkeep.Busy
 	statuses  upkeep.Notes[int64, Status]
+	excesses  upkeep.Notes[int64, int64]
 	sightings upkeep.Notes[int64, sighting]
 }
 
@@ -45,6 +46,8 @@ type Status struct {
 	Add, Drop error
 	// Failures counts the rounds in a row that have failed.
 	Failures int
+	// Excess is by how many exempt bytes the table exceeds partition.retention_bytes.
+	Excess int64
 }
 
 // Status is zero for a table that has had no round in this term.
@@ -82,11 +85,13 @@ func (k *Keeper) Round(ctx context.Context, now time.Time) {
 		kept[t.ID] = true
 		s := Status{At: now, Add: k.AddDue(ctx, t.ID, now)}
 		tables.Go(func() {
-			s.Drop = k.retain(ctx, t.ID, now, k.byTTLOfViews, k.byTTL, k.byAge, k.byCount, k.bySize)
+			s.Drop = k.retain(ctx, t.ID, now, k.byTTLOfViews, k.byTTL, k.byAge, k.byCount, k.settle, k.bySize)
+			s.Excess = k.excesses.Get(t.ID)
 			k.note(ctx, t.ID, t.Name, s)
 		})
 	}
 	k.statuses.Prune(func(id int64) bool { return !kept[id] })
+	k.excesses.Prune(func(id int64) bool { return !kept[id] })
 	k.View(func(st *meta.State) { k.sightings.Prune(func(id int64) bool { return st.Partition(id) == nil }) })
 }
 

@@ -12,8 +12,9 @@ import (
 
 // contents are what one replica of a partition is sure to hold. The zero value says that nothing is known.
 type contents struct {
-	bytes          int64
-	hasRows, empty bool
+	// grown is what compactions have added to bytes, and most is what bytes can become without new rows.
+	bytes, grown, most int64
+	hasRows, empty     bool
 	// local says that every tablet has answered, and that no answering replica has rows in S3.
 	local bool
 	// version was visible when the replicas were asked.
@@ -97,7 +98,7 @@ func (k *Keeper) measure(ctx context.Context, m *measurement, parts []*meta.Part
 			if r == nil && m.gap == nil {
 				m.gap = fmt.Errorf("retention does not count tablet %d, which cannot be measured: %w", tablet.ID, cmp.Or(failure, errors.New("no replica is up to date")))
 			}
-			c.bytes += r.GetBytes()
+			c.bytes, c.grown, c.most = c.bytes+r.GetBytes(), c.grown+r.GetGrownBytes(), c.most+r.GetMostBytes()
 			c.hasRows = c.hasRows || r.GetHasRows()
 			c.empty = c.empty && r.GetEmpty()
 			c.local = c.local && r.GetLocal()

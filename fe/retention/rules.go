@@ -112,7 +112,7 @@ func (b badRowRules) byAge(ctx context.Context, t *meta.Table, now time.Time) er
 func (b badRowRules) bySize(ctx context.Context, t *meta.Table, now time.Time) error {
 	known := !b.Reports.Size(t.Partitions...).Unknown
 	left, err := b.eraseExcess(ctx, t, now, removal{rule: "bad_rows_max_bytes", limit: b.limits.Bytes()}, partition.Ended)
-	full := left > b.limits.Bytes()
+	full := left.counted > b.limits.Bytes()
 	if err != nil || full == t.Props.BadRows.Full || !full && !known {
 		return err
 	}

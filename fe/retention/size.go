@@ -14,14 +14,16 @@ import (
 func (k *Keeper) bySize(ctx context.Context, t *meta.Table, now time.Time) error {
 	limit := t.Props.Dynamic.RetentionBytes
 	if limit == 0 {
+		k.excesses.Set(t.ID, 0)
 		return nil
 	}
 	left, err := k.eraseExcess(ctx, t, now, removal{rule: "partition.retention_bytes", limit: limit}, k.Past)
 	if err != nil {
 		return err
 	}
-	if left > limit {
-		return doriserr.New(doriserr.ExceededLimit, "the table is %d bytes above partition.retention_bytes, and has no past partition to erase: raise the property, or use shorter partitions", left-limit)
+	k.excesses.Set(t.ID, min(left.exempt, max(left.counted+left.exempt-limit, 0)))
+	if left.counted > limit {
+		return doriserr.New(doriserr.ExceededLimit, "the table is %d bytes above partition.retention_bytes, and has no past partition to erase: raise the property, or use shorter partitions", left.counted-limit)
 	}
 	_, cold := k.splitCold(t.Partitions)
 	if bytes := k.Reports.Size(cold...).LiveOne; bytes > limit {
@@ -31,34 +33,51 @@ func (k *Keeper) bySize(ctx context.Context, t *meta.Table, now time.Time) error
 	return nil
 }
 
-// eraseExcess erases the oldest past partitions of a table that exceeds r.limit even after its flushes
+// usage divides the bytes of local partitions into those that count against a bound, and the rest.
+type usage struct{ counted, exempt int64 }
+
+func usageOf(t *meta.Table, parts []*meta.Partition, of map[int64]contents) (u usage) {
+	for _, p := range parts {
+		c := of[p.ID]
+		n := counted(t, p, c.bytes)
+		u.counted, u.exempt = u.counted+n, u.exempt+c.bytes+c.grown-n
+	}
+	return u
+}
+
+// eraseExcess erases the oldest past partitions of a table whose loads exceed r.limit even after its flushes
 // and merges. It returns the size of the others.
 //
 // Partitions with rows in S3 are left out. Erasing one would free next to nothing, and counting what it keeps on
 // the disks would cost newer partitions their place.
-func (k *Keeper) eraseExcess(ctx context.Context, t *meta.Table, now time.Time, r removal, pastOf func(*meta.Table, time.Time) ([]*meta.Partition, error)) (left int64, _ error) {
-	local := *t
-	local.Partitions, _ = k.splitCold(t.Partitions)
-	left = k.Reports.Size(local.Partitions...).LiveOne
-	past, err := pastOf(&local, now)
-	if err != nil || left <= r.limit || len(past) == 0 {
+func (k *Keeper) eraseExcess(ctx context.Context, t *meta.Table, now time.Time, r removal, pastOf func(*meta.Table, time.Time) ([]*meta.Partition, error)) (left usage, _ error) {
+	erasable := func(t *meta.Table, local []*meta.Partition) ([]*meta.Partition, error) {
+		rest := *t
+		rest.Partitions = slices.DeleteFunc(slices.Clone(local), func(p *meta.Partition) bool { return spared(t, p) })
+		return pastOf(&rest, now)
+	}
+	local, _ := k.splitCold(t.Partitions)
+	reported := map[int64]contents{}
+	for _, p := range local {
+		reported[p.ID] = contents{bytes: k.Reports.Size(p).LiveOne}
+	}
+	left = usageOf(t, local, reported)
+	past, err := erasable(t, local)
+	if err != nil || left.counted+left.exempt <= r.limit || len(past) == 0 && left.exempt == 0 {
 		return left, err
 	}
 	var doubt error
-	err = k.removeMeasured(ctx, t, now, local.Partitions, true, func(m *measurement) (removal, error) {
-		local := *m.table
-		local.Partitions, doubt = k.surelyLocal(m)
-		var total int64
-		for _, p := range local.Partitions {
-			total += m.of[p.ID].bytes
-		}
-		past, err := pastOf(&local, now)
+	err = k.removeMeasured(ctx, t, now, local, true, func(m *measurement) (removal, error) {
+		local, doubt = k.surelyLocal(m)
+		total := usageOf(m.table, local, m.of)
+		past, err := erasable(m.table, local)
 		n := 0
-		for left = total; n < len(past) && left > r.limit; n++ {
-			left -= m.of[past[n].ID].bytes
+		for left = total; n < len(past) && left.counted > r.limit; n++ {
+			freed := usageOf(m.table, past[n:n+1], m.of)
+			left = usage{left.counted - freed.counted, left.exempt - freed.exempt}
 		}
 		r.parts, r.erase = past[:n], true
-		r.figures = []any{"table_bytes", total, "kept_bytes", left}
+		r.figures = []any{"table_bytes", total.counted, "kept_bytes", left.counted, "exempt_bytes", left.exempt}
 		return r, err
 	})
 	return left, cmp.Or(err, doubt)

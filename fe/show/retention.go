@@ -40,6 +40,7 @@ func (s *Server) reportRetention(now time.Time) (problems, notices []Problem) {
 		r.checkRounds(tables, s.Retention, !limits.KeepPartitions)
 		for _, t := range tables {
 			r.checkBudget(t, limits.MaxAutoPartitions)
+			r.checkExcess(t, s.Retention.Status(t.ID).Excess)
 			r.checkBin(t, t)
 			for _, h := range t.Histories {
 				dated := *t
@@ -99,6 +100,23 @@ func (r *retentionReport) checkRounds(tables []*meta.Table, keeper *retention.Ke
 		}
 		r.add(true, Problem{Kind: problemRetention, On: on, What: fmt.Sprintf("retention or dynamic partitioning cannot run for %s: %s", table, f.reason), Cure: f.cure, Intended: f.intended})
 	}
+}
+
+// excessPercent is by how much a table may exceed its bound in bytes before that is a problem.
+const excessPercent = 10
+
+// checkExcess lists a table that exceeds its bound by bytes for which nothing is erased.
+func (r *retentionReport) checkExcess(t *meta.Table, excess int64) {
+	limit := t.Props.Dynamic.RetentionBytes
+	if excess == 0 || limit == 0 {
+		return
+	}
+	on, table := namedTable(r.st, t.ID)
+	r.add(excess > limit/100*excessPercent, Problem{
+		Kind: problemRetention, On: on,
+		What: fmt.Sprintf("%s is %d bytes above partition.retention_bytes. Nothing is erased for them, because they came from a RESTORE, a RECOVER, an overwrite, a schema change or a compaction", table, excess),
+		Cure: "raise the property if the disks have room, or drop the partitions that you no longer need",
+	})
 }
 
 // nearPercent is the share of its limit from which a table's partitions are listed.

@@ -22,7 +22,12 @@ func init() {
 	// Not every seed draws these features.
 	for _, m := range []struct{ rule, file, old, new string }{
 		{"retention drops no partition too many", "fe/retention/rules.go", `k.Past(dated, now.Add(-ttl))`, `k.Past(dated, now.Add(24*time.Hour-ttl))`},
-		{"a bound in bytes counts no dead rows", "fe/retention/size.go", `total += m.of[p.ID].bytes`, `total += k.Reports.Size(p).Bytes / int64(t.Props.ReplicationNum)`},
+		{"a bound in bytes counts no dead rows", "fe/retention/size.go", `total := usageOf(m.table, local, m.of)`,
+			`total := usage{counted: k.Reports.Size(local...).Bytes / int64(t.Props.ReplicationNum)}`},
+		{"nor restored and recovered rows", "fe/retention/exempt.go", `case spared(t, p):
+		return 0`, `case p.Kept:
+		return bytes`},
+		{"nor what an overwrite has added", "meta/overwrite.go", `s.refill(t, &p, old.Exemption.Counted)`, ``},
 		{"no live cold object is deleted", "be/resources.go", `folder := b.FolderOf(r.PartitionId)`, `for _, id := range n.Engine.LivePartitions() {
 			if live, _ := filestore.List(ctx, b.Store, b.FolderOf(id)); len(live) > 0 {
 				r.PartitionId = id

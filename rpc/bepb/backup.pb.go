@@ -94,7 +94,9 @@ type Manifest struct {
 	// The jobs of the tables, each an encoded metapb.RoutineLoad. From feature level 3 on.
 	RoutineLoads [][]byte `protobuf:"bytes,9,rep,name=routine_loads,json=routineLoads,proto3" json:"routine_loads,omitempty"`
 	// From feature level 4 on.
-	DatabaseTtl   string `protobuf:"bytes,10,opt,name=database_ttl,json=databaseTtl,proto3" json:"database_ttl,omitempty"`
+	DatabaseTtl string `protobuf:"bytes,10,opt,name=database_ttl,json=databaseTtl,proto3" json:"database_ttl,omitempty"`
+	// By partition: the wall clock of its last write. From feature level 7 on.
+	WrittenMs     map[int64]int64 `protobuf:"bytes,11,rep,name=written_ms,json=writtenMs,proto3" json:"written_ms,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -197,6 +199,13 @@ func (x *Manifest) GetDatabaseTtl() string {
 		return x.DatabaseTtl
 	}
 	return ""
+}
+
+func (x *Manifest) GetWrittenMs() map[int64]int64 {
+	if x != nil {
+		return x.WrittenMs
+	}
+	return nil
 }
 
 type SavedTablet struct {
@@ -708,7 +717,7 @@ var File_bepb_backup_proto protoreflect.FileDescriptor
 
 const file_bepb_backup_proto_rawDesc = "" +
 	"\n" +
-	"\x11bepb/backup.proto\x12\fdorisgo.bepb\"\x91\x04\n" +
+	"\x11bepb/backup.proto\x12\fdorisgo.bepb\"\x95\x05\n" +
 	"\bManifest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12#\n" +
 	"\rfeature_level\x18\x02 \x01(\rR\ffeatureLevel\x12\x1a\n" +
@@ -720,11 +729,16 @@ const file_bepb_backup_proto_rawDesc = "" +
 	"\atablets\x18\b \x03(\v2\x19.dorisgo.bepb.SavedTabletR\atablets\x12#\n" +
 	"\rroutine_loads\x18\t \x03(\fR\froutineLoads\x12!\n" +
 	"\fdatabase_ttl\x18\n" +
-	" \x01(\tR\vdatabaseTtl\x1a;\n" +
+	" \x01(\tR\vdatabaseTtl\x12D\n" +
+	"\n" +
+	"written_ms\x18\v \x03(\v2%.dorisgo.bepb.Manifest.WrittenMsEntryR\twrittenMs\x1a;\n" +
 	"\rVersionsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1a<\n" +
 	"\x0eForgottenEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1a<\n" +
+	"\x0eWrittenMsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"R\n" +
 	"\vSavedTablet\x12\x0e\n" +
@@ -791,7 +805,7 @@ func file_bepb_backup_proto_rawDescGZIP() []byte {
 }
 
 var file_bepb_backup_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_bepb_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_bepb_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_bepb_backup_proto_goTypes = []any{
 	(RepositoryRequest_Action)(0), // 0: dorisgo.bepb.RepositoryRequest.Action
 	(*Manifest)(nil),              // 1: dorisgo.bepb.Manifest
@@ -806,27 +820,29 @@ var file_bepb_backup_proto_goTypes = []any{
 	(*RestoreTabletReply)(nil),    // 10: dorisgo.bepb.RestoreTabletReply
 	nil,                           // 11: dorisgo.bepb.Manifest.VersionsEntry
 	nil,                           // 12: dorisgo.bepb.Manifest.ForgottenEntry
-	nil,                           // 13: dorisgo.bepb.RepositoryAddress.PropertiesEntry
+	nil,                           // 13: dorisgo.bepb.Manifest.WrittenMsEntry
+	nil,                           // 14: dorisgo.bepb.RepositoryAddress.PropertiesEntry
 }
 var file_bepb_backup_proto_depIdxs = []int32{
 	11, // 0: dorisgo.bepb.Manifest.versions:type_name -> dorisgo.bepb.Manifest.VersionsEntry
 	12, // 1: dorisgo.bepb.Manifest.forgotten:type_name -> dorisgo.bepb.Manifest.ForgottenEntry
 	2,  // 2: dorisgo.bepb.Manifest.tablets:type_name -> dorisgo.bepb.SavedTablet
-	3,  // 3: dorisgo.bepb.SavedTablet.objects:type_name -> dorisgo.bepb.SavedObject
-	13, // 4: dorisgo.bepb.RepositoryAddress.properties:type_name -> dorisgo.bepb.RepositoryAddress.PropertiesEntry
-	4,  // 5: dorisgo.bepb.RepositoryRequest.repository:type_name -> dorisgo.bepb.RepositoryAddress
-	0,  // 6: dorisgo.bepb.RepositoryRequest.action:type_name -> dorisgo.bepb.RepositoryRequest.Action
-	1,  // 7: dorisgo.bepb.RepositoryRequest.manifest:type_name -> dorisgo.bepb.Manifest
-	1,  // 8: dorisgo.bepb.RepositoryReply.manifest:type_name -> dorisgo.bepb.Manifest
-	4,  // 9: dorisgo.bepb.SaveTabletsRequest.repository:type_name -> dorisgo.bepb.RepositoryAddress
-	8,  // 10: dorisgo.bepb.SaveTabletsRequest.tablets:type_name -> dorisgo.bepb.TabletToSave
-	4,  // 11: dorisgo.bepb.RestoreTabletRequest.repository:type_name -> dorisgo.bepb.RepositoryAddress
-	2,  // 12: dorisgo.bepb.RestoreTabletRequest.saved:type_name -> dorisgo.bepb.SavedTablet
-	13, // [13:13] is the sub-list for method output_type
-	13, // [13:13] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	13, // 3: dorisgo.bepb.Manifest.written_ms:type_name -> dorisgo.bepb.Manifest.WrittenMsEntry
+	3,  // 4: dorisgo.bepb.SavedTablet.objects:type_name -> dorisgo.bepb.SavedObject
+	14, // 5: dorisgo.bepb.RepositoryAddress.properties:type_name -> dorisgo.bepb.RepositoryAddress.PropertiesEntry
+	4,  // 6: dorisgo.bepb.RepositoryRequest.repository:type_name -> dorisgo.bepb.RepositoryAddress
+	0,  // 7: dorisgo.bepb.RepositoryRequest.action:type_name -> dorisgo.bepb.RepositoryRequest.Action
+	1,  // 8: dorisgo.bepb.RepositoryRequest.manifest:type_name -> dorisgo.bepb.Manifest
+	1,  // 9: dorisgo.bepb.RepositoryReply.manifest:type_name -> dorisgo.bepb.Manifest
+	4,  // 10: dorisgo.bepb.SaveTabletsRequest.repository:type_name -> dorisgo.bepb.RepositoryAddress
+	8,  // 11: dorisgo.bepb.SaveTabletsRequest.tablets:type_name -> dorisgo.bepb.TabletToSave
+	4,  // 12: dorisgo.bepb.RestoreTabletRequest.repository:type_name -> dorisgo.bepb.RepositoryAddress
+	2,  // 13: dorisgo.bepb.RestoreTabletRequest.saved:type_name -> dorisgo.bepb.SavedTablet
+	14, // [14:14] is the sub-list for method output_type
+	14, // [14:14] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_bepb_backup_proto_init() }
@@ -840,7 +856,7 @@ func file_bepb_backup_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_backup_proto_rawDesc), len(file_bepb_backup_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   13,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

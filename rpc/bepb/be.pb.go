@@ -7900,7 +7900,11 @@ type MeasureTabletReply struct {
 	HasRows bool `protobuf:"varint,2,opt,name=has_rows,json=hasRows,proto3" json:"has_rows,omitempty"`
 	Empty   bool `protobuf:"varint,3,opt,name=empty,proto3" json:"empty,omitempty"`
 	// No row is in S3. 0.6.0 never says so, and adds the size of its objects to bytes.
-	Local         bool `protobuf:"varint,4,opt,name=local,proto3" json:"local,omitempty"`
+	Local bool `protobuf:"varint,4,opt,name=local,proto3" json:"local,omitempty"`
+	// What compactions have added to its files. That is not part of bytes.
+	GrownBytes int64 `protobuf:"varint,5,opt,name=grown_bytes,json=grownBytes,proto3" json:"grown_bytes,omitempty"`
+	// The most that bytes can become without new rows. 0.7.0 does not say.
+	MostBytes     int64 `protobuf:"varint,6,opt,name=most_bytes,json=mostBytes,proto3" json:"most_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7961,6 +7965,20 @@ func (x *MeasureTabletReply) GetLocal() bool {
 		return x.Local
 	}
 	return false
+}
+
+func (x *MeasureTabletReply) GetGrownBytes() int64 {
+	if x != nil {
+		return x.GrownBytes
+	}
+	return 0
+}
+
+func (x *MeasureTabletReply) GetMostBytes() int64 {
+	if x != nil {
+		return x.MostBytes
+	}
+	return 0
 }
 
 var File_bepb_be_proto protoreflect.FileDescriptor
@@ -8692,12 +8710,16 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x1b\n" +
 	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\x03R\aversion\x12\x16\n" +
-	"\x06shrink\x18\x04 \x01(\bR\x06shrink\"q\n" +
+	"\x06shrink\x18\x04 \x01(\bR\x06shrink\"\xb1\x01\n" +
 	"\x12MeasureTabletReply\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\x12\x19\n" +
 	"\bhas_rows\x18\x02 \x01(\bR\ahasRows\x12\x14\n" +
 	"\x05empty\x18\x03 \x01(\bR\x05empty\x12\x14\n" +
-	"\x05local\x18\x04 \x01(\bR\x05local2\xf2\x11\n" +
+	"\x05local\x18\x04 \x01(\bR\x05local\x12\x1f\n" +
+	"\vgrown_bytes\x18\x05 \x01(\x03R\n" +
+	"grownBytes\x12\x1d\n" +
+	"\n" +
+	"most_bytes\x18\x06 \x01(\x03R\tmostBytes2\xf2\x11\n" +
 	"\aBackend\x12T\n" +
 	"\fWriteRowsets\x12!.dorisgo.bepb.WriteRowsetsRequest\x1a\x1f.dorisgo.bepb.WriteRowsetsReply(\x01\x12?\n" +
 	"\x05Query\x12\x1a.dorisgo.bepb.QueryRequest\x1a\x18.dorisgo.bepb.QueryChunk0\x01\x12@\n" +

@@ -509,7 +509,9 @@ type CommitRestore struct {
 	// From feature level 3 on.
 	RoutineLoads []*RoutineLoad `protobuf:"bytes,7,rep,name=routine_loads,json=routineLoads,proto3" json:"routine_loads,omitempty"`
 	// From feature level 4 on.
-	DatabaseTtl   string `protobuf:"bytes,8,opt,name=database_ttl,json=databaseTtl,proto3" json:"database_ttl,omitempty"`
+	DatabaseTtl string `protobuf:"bytes,8,opt,name=database_ttl,json=databaseTtl,proto3" json:"database_ttl,omitempty"`
+	// By partition. From feature level 7 on.
+	WrittenMs     map[int64]int64 `protobuf:"bytes,9,rep,name=written_ms,json=writtenMs,proto3" json:"written_ms,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -600,6 +602,13 @@ func (x *CommitRestore) GetDatabaseTtl() string {
 	return ""
 }
 
+func (x *CommitRestore) GetWrittenMs() map[int64]int64 {
+	if x != nil {
+		return x.WrittenMs
+	}
+	return nil
+}
+
 var File_metapb_backup_proto protoreflect.FileDescriptor
 
 const file_metapb_backup_proto_rawDesc = "" +
@@ -655,7 +664,7 @@ const file_metapb_backup_proto_rawDesc = "" +
 	"\x05error\x18\x02 \x01(\tR\x05error\"7\n" +
 	"\fStageRestore\x12\x15\n" +
 	"\x06job_id\x18\x01 \x01(\x03R\x05jobId\x12\x10\n" +
-	"\x03ids\x18\x02 \x01(\x03R\x03ids\"\xf4\x04\n" +
+	"\x03ids\x18\x02 \x01(\x03R\x03ids\"\xff\x05\n" +
 	"\rCommitRestore\x12\x15\n" +
 	"\x06job_id\x18\x01 \x01(\x03R\x05jobId\x12\x19\n" +
 	"\bfirst_id\x18\x02 \x01(\x03R\afirstId\x12-\n" +
@@ -665,7 +674,9 @@ const file_metapb_backup_proto_rawDesc = "" +
 	"\vboot_epochs\x18\x06 \x03(\v2-.dorisgo.metapb.CommitRestore.BootEpochsEntryR\n" +
 	"bootEpochs\x12@\n" +
 	"\rroutine_loads\x18\a \x03(\v2\x1b.dorisgo.metapb.RoutineLoadR\froutineLoads\x12!\n" +
-	"\fdatabase_ttl\x18\b \x01(\tR\vdatabaseTtl\x1a;\n" +
+	"\fdatabase_ttl\x18\b \x01(\tR\vdatabaseTtl\x12K\n" +
+	"\n" +
+	"written_ms\x18\t \x03(\v2,.dorisgo.metapb.CommitRestore.WrittenMsEntryR\twrittenMs\x1a;\n" +
 	"\rVersionsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1a<\n" +
@@ -674,7 +685,10 @@ const file_metapb_backup_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1a=\n" +
 	"\x0fBootEpochsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01B\x1bZ\x19dorisgo/rpc/metapb;metapbb\x06proto3"
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1a<\n" +
+	"\x0eWrittenMsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01B\x1bZ\x19dorisgo/rpc/metapb;metapbb\x06proto3"
 
 var (
 	file_metapb_backup_proto_rawDescOnce sync.Once
@@ -688,7 +702,7 @@ func file_metapb_backup_proto_rawDescGZIP() []byte {
 	return file_metapb_backup_proto_rawDescData
 }
 
-var file_metapb_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_metapb_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_metapb_backup_proto_goTypes = []any{
 	(*Repository)(nil),     // 0: dorisgo.metapb.Repository
 	(*BackupJob)(nil),      // 1: dorisgo.metapb.BackupJob
@@ -701,22 +715,24 @@ var file_metapb_backup_proto_goTypes = []any{
 	nil,                    // 8: dorisgo.metapb.CommitRestore.VersionsEntry
 	nil,                    // 9: dorisgo.metapb.CommitRestore.ForgottenEntry
 	nil,                    // 10: dorisgo.metapb.CommitRestore.BootEpochsEntry
-	(*Table)(nil),          // 11: dorisgo.metapb.Table
-	(*RoutineLoad)(nil),    // 12: dorisgo.metapb.RoutineLoad
+	nil,                    // 11: dorisgo.metapb.CommitRestore.WrittenMsEntry
+	(*Table)(nil),          // 12: dorisgo.metapb.Table
+	(*RoutineLoad)(nil),    // 13: dorisgo.metapb.RoutineLoad
 }
 var file_metapb_backup_proto_depIdxs = []int32{
 	7,  // 0: dorisgo.metapb.Repository.properties:type_name -> dorisgo.metapb.Repository.PropertiesEntry
 	2,  // 1: dorisgo.metapb.BackupJob.tables:type_name -> dorisgo.metapb.BackupTable
-	11, // 2: dorisgo.metapb.CommitRestore.tables:type_name -> dorisgo.metapb.Table
+	12, // 2: dorisgo.metapb.CommitRestore.tables:type_name -> dorisgo.metapb.Table
 	8,  // 3: dorisgo.metapb.CommitRestore.versions:type_name -> dorisgo.metapb.CommitRestore.VersionsEntry
 	9,  // 4: dorisgo.metapb.CommitRestore.forgotten:type_name -> dorisgo.metapb.CommitRestore.ForgottenEntry
 	10, // 5: dorisgo.metapb.CommitRestore.boot_epochs:type_name -> dorisgo.metapb.CommitRestore.BootEpochsEntry
-	12, // 6: dorisgo.metapb.CommitRestore.routine_loads:type_name -> dorisgo.metapb.RoutineLoad
-	7,  // [7:7] is the sub-list for method output_type
-	7,  // [7:7] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	13, // 6: dorisgo.metapb.CommitRestore.routine_loads:type_name -> dorisgo.metapb.RoutineLoad
+	11, // 7: dorisgo.metapb.CommitRestore.written_ms:type_name -> dorisgo.metapb.CommitRestore.WrittenMsEntry
+	8,  // [8:8] is the sub-list for method output_type
+	8,  // [8:8] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_metapb_backup_proto_init() }
@@ -732,7 +748,7 @@ func file_metapb_backup_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_backup_proto_rawDesc), len(file_metapb_backup_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

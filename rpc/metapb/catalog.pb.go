@@ -1793,8 +1793,13 @@ type Partition struct {
 	Values        []*Tuple               `protobuf:"bytes,102,rep,name=values,proto3" json:"values,omitempty"`
 	Kept          bool                   `protobuf:"varint,103,opt,name=kept,proto3" json:"kept,omitempty"`
 	StoragePolicy string                 `protobuf:"bytes,104,opt,name=storage_policy,json=storagePolicy,proto3" json:"storage_policy,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// meta.Exemption, from feature level 7 on.
+	Refilled         bool  `protobuf:"varint,105,opt,name=refilled,proto3" json:"refilled,omitempty"`
+	ExemptionPending bool  `protobuf:"varint,106,opt,name=exemption_pending,json=exemptionPending,proto3" json:"exemption_pending,omitempty"`
+	CountedBytes     int64 `protobuf:"varint,107,opt,name=counted_bytes,json=countedBytes,proto3" json:"counted_bytes,omitempty"`
+	ExemptBytes      int64 `protobuf:"varint,108,opt,name=exempt_bytes,json=exemptBytes,proto3" json:"exempt_bytes,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Partition) Reset() {
@@ -1888,6 +1893,34 @@ func (x *Partition) GetStoragePolicy() string {
 		return x.StoragePolicy
 	}
 	return ""
+}
+
+func (x *Partition) GetRefilled() bool {
+	if x != nil {
+		return x.Refilled
+	}
+	return false
+}
+
+func (x *Partition) GetExemptionPending() bool {
+	if x != nil {
+		return x.ExemptionPending
+	}
+	return false
+}
+
+func (x *Partition) GetCountedBytes() int64 {
+	if x != nil {
+		return x.CountedBytes
+	}
+	return 0
+}
+
+func (x *Partition) GetExemptBytes() int64 {
+	if x != nil {
+		return x.ExemptBytes
+	}
+	return 0
 }
 
 type Table struct {
@@ -3868,7 +3901,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"droppedFsm\x123\n" +
 	"\x06copies\x18\x05 \x03(\v2\x1b.dorisgo.metapb.HistoryCopyR\x06copies\x12\x14\n" +
 	"\x05erase\x18\x06 \x01(\bR\x05erase\x12\x18\n" +
-	"\aexpired\x18\a \x01(\bR\aexpired\"\xbb\x02\n" +
+	"\aexpired\x18\a \x01(\bR\aexpired\"\xcc\x03\n" +
 	"\tPartition\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3878,7 +3911,11 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\x05upper\x18e \x01(\v2\x15.dorisgo.metapb.TupleR\x05upper\x12-\n" +
 	"\x06values\x18f \x03(\v2\x15.dorisgo.metapb.TupleR\x06values\x12\x12\n" +
 	"\x04kept\x18g \x01(\bR\x04kept\x12%\n" +
-	"\x0estorage_policy\x18h \x01(\tR\rstoragePolicy\"\x9f\v\n" +
+	"\x0estorage_policy\x18h \x01(\tR\rstoragePolicy\x12\x1a\n" +
+	"\brefilled\x18i \x01(\bR\brefilled\x12+\n" +
+	"\x11exemption_pending\x18j \x01(\bR\x10exemptionPending\x12#\n" +
+	"\rcounted_bytes\x18k \x01(\x03R\fcountedBytes\x12!\n" +
+	"\fexempt_bytes\x18l \x01(\x03R\vexemptBytes\"\x9f\v\n" +
 	"\x05Table\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x13\n" +
 	"\x05db_id\x18\x02 \x01(\x03R\x04dbId\x12\x12\n" +

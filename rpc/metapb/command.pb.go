@@ -120,6 +120,7 @@ type Command struct {
 	//	*Command_SetQuota
 	//	*Command_MarkFull
 	//	*Command_MarkHeldBack
+	//	*Command_RecordSizes
 	//	*Command_PutResource
 	//	*Command_DropResource
 	//	*Command_PutStoragePolicy
@@ -956,6 +957,15 @@ func (x *Command) GetMarkHeldBack() *MarkHeldBack {
 	return nil
 }
 
+func (x *Command) GetRecordSizes() *RecordSizes {
+	if x != nil {
+		if x, ok := x.Body.(*Command_RecordSizes); ok {
+			return x.RecordSizes
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetPutResource() *PutResource {
 	if x != nil {
 		if x, ok := x.Body.(*Command_PutResource); ok {
@@ -1400,6 +1410,10 @@ type Command_MarkHeldBack struct {
 	MarkHeldBack *MarkHeldBack `protobuf:"bytes,242,opt,name=mark_held_back,json=markHeldBack,proto3,oneof"`
 }
 
+type Command_RecordSizes struct {
+	RecordSizes *RecordSizes `protobuf:"bytes,243,opt,name=record_sizes,json=recordSizes,proto3,oneof"`
+}
+
 type Command_PutResource struct {
 	PutResource *PutResource `protobuf:"bytes,250,opt,name=put_resource,json=putResource,proto3,oneof"`
 }
@@ -1613,6 +1627,8 @@ func (*Command_SetQuota) isCommand_Body() {}
 func (*Command_MarkFull) isCommand_Body() {}
 
 func (*Command_MarkHeldBack) isCommand_Body() {}
+
+func (*Command_RecordSizes) isCommand_Body() {}
 
 func (*Command_PutResource) isCommand_Body() {}
 
@@ -2088,6 +2104,68 @@ func (x *MarkHeldBack) GetHeldBack() bool {
 	return false
 }
 
+// From feature level 7 on.
+type RecordSizes struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	TableId int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	// Bytes by partition.
+	Counted       map[int64]int64 `protobuf:"bytes,2,rep,name=counted,proto3" json:"counted,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	Refilled      map[int64]int64 `protobuf:"bytes,3,rep,name=refilled,proto3" json:"refilled,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordSizes) Reset() {
+	*x = RecordSizes{}
+	mi := &file_metapb_command_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordSizes) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordSizes) ProtoMessage() {}
+
+func (x *RecordSizes) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordSizes.ProtoReflect.Descriptor instead.
+func (*RecordSizes) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *RecordSizes) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *RecordSizes) GetCounted() map[int64]int64 {
+	if x != nil {
+		return x.Counted
+	}
+	return nil
+}
+
+func (x *RecordSizes) GetRefilled() map[int64]int64 {
+	if x != nil {
+		return x.Refilled
+	}
+	return nil
+}
+
 type DropDatabase struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -2099,7 +2177,7 @@ type DropDatabase struct {
 
 func (x *DropDatabase) Reset() {
 	*x = DropDatabase{}
-	mi := &file_metapb_command_proto_msgTypes[8]
+	mi := &file_metapb_command_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2111,7 +2189,7 @@ func (x *DropDatabase) String() string {
 func (*DropDatabase) ProtoMessage() {}
 
 func (x *DropDatabase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[8]
+	mi := &file_metapb_command_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2124,7 +2202,7 @@ func (x *DropDatabase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDatabase.ProtoReflect.Descriptor instead.
 func (*DropDatabase) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{8}
+	return file_metapb_command_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *DropDatabase) GetName() string {
@@ -2159,7 +2237,7 @@ type CreateTable struct {
 
 func (x *CreateTable) Reset() {
 	*x = CreateTable{}
-	mi := &file_metapb_command_proto_msgTypes[9]
+	mi := &file_metapb_command_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2171,7 +2249,7 @@ func (x *CreateTable) String() string {
 func (*CreateTable) ProtoMessage() {}
 
 func (x *CreateTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[9]
+	mi := &file_metapb_command_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2184,7 +2262,7 @@ func (x *CreateTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTable.ProtoReflect.Descriptor instead.
 func (*CreateTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{9}
+	return file_metapb_command_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CreateTable) GetDb() string {
@@ -2221,7 +2299,7 @@ type DropTable struct {
 
 func (x *DropTable) Reset() {
 	*x = DropTable{}
-	mi := &file_metapb_command_proto_msgTypes[10]
+	mi := &file_metapb_command_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2233,7 +2311,7 @@ func (x *DropTable) String() string {
 func (*DropTable) ProtoMessage() {}
 
 func (x *DropTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[10]
+	mi := &file_metapb_command_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2246,7 +2324,7 @@ func (x *DropTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropTable.ProtoReflect.Descriptor instead.
 func (*DropTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{10}
+	return file_metapb_command_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *DropTable) GetDb() string {
@@ -2297,7 +2375,7 @@ type PutView struct {
 
 func (x *PutView) Reset() {
 	*x = PutView{}
-	mi := &file_metapb_command_proto_msgTypes[11]
+	mi := &file_metapb_command_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2309,7 +2387,7 @@ func (x *PutView) String() string {
 func (*PutView) ProtoMessage() {}
 
 func (x *PutView) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[11]
+	mi := &file_metapb_command_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2322,7 +2400,7 @@ func (x *PutView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutView.ProtoReflect.Descriptor instead.
 func (*PutView) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{11}
+	return file_metapb_command_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PutView) GetDb() string {
@@ -2372,7 +2450,7 @@ type SetHistory struct {
 
 func (x *SetHistory) Reset() {
 	*x = SetHistory{}
-	mi := &file_metapb_command_proto_msgTypes[12]
+	mi := &file_metapb_command_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2384,7 +2462,7 @@ func (x *SetHistory) String() string {
 func (*SetHistory) ProtoMessage() {}
 
 func (x *SetHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[12]
+	mi := &file_metapb_command_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2397,7 +2475,7 @@ func (x *SetHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHistory.ProtoReflect.Descriptor instead.
 func (*SetHistory) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{12}
+	return file_metapb_command_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SetHistory) GetTableId() int64 {
@@ -2441,7 +2519,7 @@ type CommitHistory struct {
 
 func (x *CommitHistory) Reset() {
 	*x = CommitHistory{}
-	mi := &file_metapb_command_proto_msgTypes[13]
+	mi := &file_metapb_command_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2453,7 +2531,7 @@ func (x *CommitHistory) String() string {
 func (*CommitHistory) ProtoMessage() {}
 
 func (x *CommitHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[13]
+	mi := &file_metapb_command_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2466,7 +2544,7 @@ func (x *CommitHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitHistory.ProtoReflect.Descriptor instead.
 func (*CommitHistory) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{13}
+	return file_metapb_command_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CommitHistory) GetTableId() int64 {
@@ -2514,7 +2592,7 @@ type AbandonHistory struct {
 
 func (x *AbandonHistory) Reset() {
 	*x = AbandonHistory{}
-	mi := &file_metapb_command_proto_msgTypes[14]
+	mi := &file_metapb_command_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2526,7 +2604,7 @@ func (x *AbandonHistory) String() string {
 func (*AbandonHistory) ProtoMessage() {}
 
 func (x *AbandonHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[14]
+	mi := &file_metapb_command_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2539,7 +2617,7 @@ func (x *AbandonHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonHistory.ProtoReflect.Descriptor instead.
 func (*AbandonHistory) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{14}
+	return file_metapb_command_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *AbandonHistory) GetTableId() int64 {
@@ -2567,7 +2645,7 @@ type DropView struct {
 
 func (x *DropView) Reset() {
 	*x = DropView{}
-	mi := &file_metapb_command_proto_msgTypes[15]
+	mi := &file_metapb_command_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2579,7 +2657,7 @@ func (x *DropView) String() string {
 func (*DropView) ProtoMessage() {}
 
 func (x *DropView) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[15]
+	mi := &file_metapb_command_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2592,7 +2670,7 @@ func (x *DropView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropView.ProtoReflect.Descriptor instead.
 func (*DropView) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{15}
+	return file_metapb_command_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DropView) GetDb() string {
@@ -2628,7 +2706,7 @@ type AddPartitions struct {
 
 func (x *AddPartitions) Reset() {
 	*x = AddPartitions{}
-	mi := &file_metapb_command_proto_msgTypes[16]
+	mi := &file_metapb_command_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2640,7 +2718,7 @@ func (x *AddPartitions) String() string {
 func (*AddPartitions) ProtoMessage() {}
 
 func (x *AddPartitions) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[16]
+	mi := &file_metapb_command_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2653,7 +2731,7 @@ func (x *AddPartitions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddPartitions.ProtoReflect.Descriptor instead.
 func (*AddPartitions) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{16}
+	return file_metapb_command_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AddPartitions) GetTableId() int64 {
@@ -2697,7 +2775,7 @@ type DropPartitions struct {
 
 func (x *DropPartitions) Reset() {
 	*x = DropPartitions{}
-	mi := &file_metapb_command_proto_msgTypes[17]
+	mi := &file_metapb_command_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2709,7 +2787,7 @@ func (x *DropPartitions) String() string {
 func (*DropPartitions) ProtoMessage() {}
 
 func (x *DropPartitions) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[17]
+	mi := &file_metapb_command_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2722,7 +2800,7 @@ func (x *DropPartitions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropPartitions.ProtoReflect.Descriptor instead.
 func (*DropPartitions) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{17}
+	return file_metapb_command_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DropPartitions) GetTableId() int64 {
@@ -2772,7 +2850,7 @@ type RecoverPartition struct {
 
 func (x *RecoverPartition) Reset() {
 	*x = RecoverPartition{}
-	mi := &file_metapb_command_proto_msgTypes[18]
+	mi := &file_metapb_command_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2784,7 +2862,7 @@ func (x *RecoverPartition) String() string {
 func (*RecoverPartition) ProtoMessage() {}
 
 func (x *RecoverPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[18]
+	mi := &file_metapb_command_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2797,7 +2875,7 @@ func (x *RecoverPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverPartition.ProtoReflect.Descriptor instead.
 func (*RecoverPartition) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{18}
+	return file_metapb_command_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RecoverPartition) GetTableId() int64 {
@@ -2839,7 +2917,7 @@ type RecoverDatabase struct {
 
 func (x *RecoverDatabase) Reset() {
 	*x = RecoverDatabase{}
-	mi := &file_metapb_command_proto_msgTypes[19]
+	mi := &file_metapb_command_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2851,7 +2929,7 @@ func (x *RecoverDatabase) String() string {
 func (*RecoverDatabase) ProtoMessage() {}
 
 func (x *RecoverDatabase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[19]
+	mi := &file_metapb_command_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2864,7 +2942,7 @@ func (x *RecoverDatabase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverDatabase.ProtoReflect.Descriptor instead.
 func (*RecoverDatabase) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{19}
+	return file_metapb_command_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RecoverDatabase) GetId() int64 {
@@ -2897,7 +2975,7 @@ type EraseRecycled struct {
 
 func (x *EraseRecycled) Reset() {
 	*x = EraseRecycled{}
-	mi := &file_metapb_command_proto_msgTypes[20]
+	mi := &file_metapb_command_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2909,7 +2987,7 @@ func (x *EraseRecycled) String() string {
 func (*EraseRecycled) ProtoMessage() {}
 
 func (x *EraseRecycled) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[20]
+	mi := &file_metapb_command_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2922,7 +3000,7 @@ func (x *EraseRecycled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRecycled.ProtoReflect.Descriptor instead.
 func (*EraseRecycled) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{20}
+	return file_metapb_command_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *EraseRecycled) GetId() int64 {
@@ -2944,7 +3022,7 @@ type RecoverTable struct {
 
 func (x *RecoverTable) Reset() {
 	*x = RecoverTable{}
-	mi := &file_metapb_command_proto_msgTypes[21]
+	mi := &file_metapb_command_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2956,7 +3034,7 @@ func (x *RecoverTable) String() string {
 func (*RecoverTable) ProtoMessage() {}
 
 func (x *RecoverTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[21]
+	mi := &file_metapb_command_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2969,7 +3047,7 @@ func (x *RecoverTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverTable.ProtoReflect.Descriptor instead.
 func (*RecoverTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{21}
+	return file_metapb_command_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RecoverTable) GetDb() string {
@@ -3011,7 +3089,7 @@ type AlterTableProps struct {
 
 func (x *AlterTableProps) Reset() {
 	*x = AlterTableProps{}
-	mi := &file_metapb_command_proto_msgTypes[22]
+	mi := &file_metapb_command_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3023,7 +3101,7 @@ func (x *AlterTableProps) String() string {
 func (*AlterTableProps) ProtoMessage() {}
 
 func (x *AlterTableProps) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[22]
+	mi := &file_metapb_command_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3036,7 +3114,7 @@ func (x *AlterTableProps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterTableProps.ProtoReflect.Descriptor instead.
 func (*AlterTableProps) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{22}
+	return file_metapb_command_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *AlterTableProps) GetTableId() int64 {
@@ -3072,7 +3150,7 @@ type AlterTable struct {
 
 func (x *AlterTable) Reset() {
 	*x = AlterTable{}
-	mi := &file_metapb_command_proto_msgTypes[23]
+	mi := &file_metapb_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3084,7 +3162,7 @@ func (x *AlterTable) String() string {
 func (*AlterTable) ProtoMessage() {}
 
 func (x *AlterTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[23]
+	mi := &file_metapb_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3097,7 +3175,7 @@ func (x *AlterTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterTable.ProtoReflect.Descriptor instead.
 func (*AlterTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{23}
+	return file_metapb_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *AlterTable) GetTable() *Table {
@@ -3141,7 +3219,7 @@ type AdvanceRewrite struct {
 
 func (x *AdvanceRewrite) Reset() {
 	*x = AdvanceRewrite{}
-	mi := &file_metapb_command_proto_msgTypes[24]
+	mi := &file_metapb_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3153,7 +3231,7 @@ func (x *AdvanceRewrite) String() string {
 func (*AdvanceRewrite) ProtoMessage() {}
 
 func (x *AdvanceRewrite) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[24]
+	mi := &file_metapb_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3166,7 +3244,7 @@ func (x *AdvanceRewrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRewrite.ProtoReflect.Descriptor instead.
 func (*AdvanceRewrite) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{24}
+	return file_metapb_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AdvanceRewrite) GetTableId() int64 {
@@ -3215,7 +3293,7 @@ type CancelRewrite struct {
 
 func (x *CancelRewrite) Reset() {
 	*x = CancelRewrite{}
-	mi := &file_metapb_command_proto_msgTypes[25]
+	mi := &file_metapb_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3227,7 +3305,7 @@ func (x *CancelRewrite) String() string {
 func (*CancelRewrite) ProtoMessage() {}
 
 func (x *CancelRewrite) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[25]
+	mi := &file_metapb_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3240,7 +3318,7 @@ func (x *CancelRewrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRewrite.ProtoReflect.Descriptor instead.
 func (*CancelRewrite) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{25}
+	return file_metapb_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *CancelRewrite) GetTableId() int64 {
@@ -3277,7 +3355,7 @@ type ReplaceTable struct {
 
 func (x *ReplaceTable) Reset() {
 	*x = ReplaceTable{}
-	mi := &file_metapb_command_proto_msgTypes[26]
+	mi := &file_metapb_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3289,7 +3367,7 @@ func (x *ReplaceTable) String() string {
 func (*ReplaceTable) ProtoMessage() {}
 
 func (x *ReplaceTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[26]
+	mi := &file_metapb_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3302,7 +3380,7 @@ func (x *ReplaceTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceTable.ProtoReflect.Descriptor instead.
 func (*ReplaceTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{26}
+	return file_metapb_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ReplaceTable) GetDb() string {
@@ -3351,7 +3429,7 @@ type AddTemporary struct {
 
 func (x *AddTemporary) Reset() {
 	*x = AddTemporary{}
-	mi := &file_metapb_command_proto_msgTypes[27]
+	mi := &file_metapb_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3363,7 +3441,7 @@ func (x *AddTemporary) String() string {
 func (*AddTemporary) ProtoMessage() {}
 
 func (x *AddTemporary) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[27]
+	mi := &file_metapb_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3376,7 +3454,7 @@ func (x *AddTemporary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTemporary.ProtoReflect.Descriptor instead.
 func (*AddTemporary) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{27}
+	return file_metapb_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *AddTemporary) GetTableId() int64 {
@@ -3411,7 +3489,7 @@ type DropTemporary struct {
 
 func (x *DropTemporary) Reset() {
 	*x = DropTemporary{}
-	mi := &file_metapb_command_proto_msgTypes[28]
+	mi := &file_metapb_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3423,7 +3501,7 @@ func (x *DropTemporary) String() string {
 func (*DropTemporary) ProtoMessage() {}
 
 func (x *DropTemporary) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[28]
+	mi := &file_metapb_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3436,7 +3514,7 @@ func (x *DropTemporary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropTemporary.ProtoReflect.Descriptor instead.
 func (*DropTemporary) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{28}
+	return file_metapb_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DropTemporary) GetTableId() int64 {
@@ -3474,7 +3552,7 @@ type ReplacePartitions struct {
 
 func (x *ReplacePartitions) Reset() {
 	*x = ReplacePartitions{}
-	mi := &file_metapb_command_proto_msgTypes[29]
+	mi := &file_metapb_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3486,7 +3564,7 @@ func (x *ReplacePartitions) String() string {
 func (*ReplacePartitions) ProtoMessage() {}
 
 func (x *ReplacePartitions) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[29]
+	mi := &file_metapb_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3499,7 +3577,7 @@ func (x *ReplacePartitions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplacePartitions.ProtoReflect.Descriptor instead.
 func (*ReplacePartitions) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{29}
+	return file_metapb_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReplacePartitions) GetTableId() int64 {
@@ -3556,7 +3634,7 @@ type StageOverwrite struct {
 
 func (x *StageOverwrite) Reset() {
 	*x = StageOverwrite{}
-	mi := &file_metapb_command_proto_msgTypes[30]
+	mi := &file_metapb_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3568,7 +3646,7 @@ func (x *StageOverwrite) String() string {
 func (*StageOverwrite) ProtoMessage() {}
 
 func (x *StageOverwrite) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[30]
+	mi := &file_metapb_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3581,7 +3659,7 @@ func (x *StageOverwrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StageOverwrite.ProtoReflect.Descriptor instead.
 func (*StageOverwrite) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{30}
+	return file_metapb_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *StageOverwrite) GetTableId() int64 {
@@ -3625,7 +3703,7 @@ type LockRequest struct {
 
 func (x *LockRequest) Reset() {
 	*x = LockRequest{}
-	mi := &file_metapb_command_proto_msgTypes[31]
+	mi := &file_metapb_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3637,7 +3715,7 @@ func (x *LockRequest) String() string {
 func (*LockRequest) ProtoMessage() {}
 
 func (x *LockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[31]
+	mi := &file_metapb_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3650,7 +3728,7 @@ func (x *LockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LockRequest.ProtoReflect.Descriptor instead.
 func (*LockRequest) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{31}
+	return file_metapb_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *LockRequest) GetFrontend() string {
@@ -3693,7 +3771,7 @@ type SetLocks struct {
 
 func (x *SetLocks) Reset() {
 	*x = SetLocks{}
-	mi := &file_metapb_command_proto_msgTypes[32]
+	mi := &file_metapb_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3705,7 +3783,7 @@ func (x *SetLocks) String() string {
 func (*SetLocks) ProtoMessage() {}
 
 func (x *SetLocks) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[32]
+	mi := &file_metapb_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3718,7 +3796,7 @@ func (x *SetLocks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLocks.ProtoReflect.Descriptor instead.
 func (*SetLocks) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{32}
+	return file_metapb_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *SetLocks) GetFrontend() string {
@@ -3759,7 +3837,7 @@ type ExpireLocks struct {
 
 func (x *ExpireLocks) Reset() {
 	*x = ExpireLocks{}
-	mi := &file_metapb_command_proto_msgTypes[33]
+	mi := &file_metapb_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3771,7 +3849,7 @@ func (x *ExpireLocks) String() string {
 func (*ExpireLocks) ProtoMessage() {}
 
 func (x *ExpireLocks) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[33]
+	mi := &file_metapb_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3784,7 +3862,7 @@ func (x *ExpireLocks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireLocks.ProtoReflect.Descriptor instead.
 func (*ExpireLocks) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{33}
+	return file_metapb_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ExpireLocks) GetFrontend() string {
@@ -3812,7 +3890,7 @@ type ClaimNames struct {
 
 func (x *ClaimNames) Reset() {
 	*x = ClaimNames{}
-	mi := &file_metapb_command_proto_msgTypes[34]
+	mi := &file_metapb_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3824,7 +3902,7 @@ func (x *ClaimNames) String() string {
 func (*ClaimNames) ProtoMessage() {}
 
 func (x *ClaimNames) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[34]
+	mi := &file_metapb_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3837,7 +3915,7 @@ func (x *ClaimNames) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNames.ProtoReflect.Descriptor instead.
 func (*ClaimNames) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{34}
+	return file_metapb_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ClaimNames) GetTableId() int64 {
@@ -3872,7 +3950,7 @@ type BuildIndex struct {
 
 func (x *BuildIndex) Reset() {
 	*x = BuildIndex{}
-	mi := &file_metapb_command_proto_msgTypes[35]
+	mi := &file_metapb_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3884,7 +3962,7 @@ func (x *BuildIndex) String() string {
 func (*BuildIndex) ProtoMessage() {}
 
 func (x *BuildIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[35]
+	mi := &file_metapb_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3897,7 +3975,7 @@ func (x *BuildIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BuildIndex.ProtoReflect.Descriptor instead.
 func (*BuildIndex) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{35}
+	return file_metapb_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *BuildIndex) GetTableId() int64 {
@@ -3932,7 +4010,7 @@ type EndIndexBuild struct {
 
 func (x *EndIndexBuild) Reset() {
 	*x = EndIndexBuild{}
-	mi := &file_metapb_command_proto_msgTypes[36]
+	mi := &file_metapb_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3944,7 +4022,7 @@ func (x *EndIndexBuild) String() string {
 func (*EndIndexBuild) ProtoMessage() {}
 
 func (x *EndIndexBuild) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[36]
+	mi := &file_metapb_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3957,7 +4035,7 @@ func (x *EndIndexBuild) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndIndexBuild.ProtoReflect.Descriptor instead.
 func (*EndIndexBuild) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{36}
+	return file_metapb_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *EndIndexBuild) GetTableId() int64 {
@@ -3990,7 +4068,7 @@ type RenameTables struct {
 
 func (x *RenameTables) Reset() {
 	*x = RenameTables{}
-	mi := &file_metapb_command_proto_msgTypes[37]
+	mi := &file_metapb_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4002,7 +4080,7 @@ func (x *RenameTables) String() string {
 func (*RenameTables) ProtoMessage() {}
 
 func (x *RenameTables) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[37]
+	mi := &file_metapb_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4015,7 +4093,7 @@ func (x *RenameTables) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenameTables.ProtoReflect.Descriptor instead.
 func (*RenameTables) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{37}
+	return file_metapb_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RenameTables) GetRenames() []*Rename {
@@ -4036,7 +4114,7 @@ type Rename struct {
 
 func (x *Rename) Reset() {
 	*x = Rename{}
-	mi := &file_metapb_command_proto_msgTypes[38]
+	mi := &file_metapb_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4048,7 +4126,7 @@ func (x *Rename) String() string {
 func (*Rename) ProtoMessage() {}
 
 func (x *Rename) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[38]
+	mi := &file_metapb_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4061,7 +4139,7 @@ func (x *Rename) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rename.ProtoReflect.Descriptor instead.
 func (*Rename) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{38}
+	return file_metapb_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Rename) GetDb() string {
@@ -4095,7 +4173,7 @@ type ReserveIDs struct {
 
 func (x *ReserveIDs) Reset() {
 	*x = ReserveIDs{}
-	mi := &file_metapb_command_proto_msgTypes[39]
+	mi := &file_metapb_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4107,7 +4185,7 @@ func (x *ReserveIDs) String() string {
 func (*ReserveIDs) ProtoMessage() {}
 
 func (x *ReserveIDs) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[39]
+	mi := &file_metapb_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4120,7 +4198,7 @@ func (x *ReserveIDs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveIDs.ProtoReflect.Descriptor instead.
 func (*ReserveIDs) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{39}
+	return file_metapb_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ReserveIDs) GetTableId() int64 {
@@ -4146,7 +4224,7 @@ type RaiseTableEpoch struct {
 
 func (x *RaiseTableEpoch) Reset() {
 	*x = RaiseTableEpoch{}
-	mi := &file_metapb_command_proto_msgTypes[40]
+	mi := &file_metapb_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4158,7 +4236,7 @@ func (x *RaiseTableEpoch) String() string {
 func (*RaiseTableEpoch) ProtoMessage() {}
 
 func (x *RaiseTableEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[40]
+	mi := &file_metapb_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4171,7 +4249,7 @@ func (x *RaiseTableEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseTableEpoch.ProtoReflect.Descriptor instead.
 func (*RaiseTableEpoch) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{40}
+	return file_metapb_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RaiseTableEpoch) GetTableId() int64 {
@@ -4192,7 +4270,7 @@ type TruncateTable struct {
 
 func (x *TruncateTable) Reset() {
 	*x = TruncateTable{}
-	mi := &file_metapb_command_proto_msgTypes[41]
+	mi := &file_metapb_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4204,7 +4282,7 @@ func (x *TruncateTable) String() string {
 func (*TruncateTable) ProtoMessage() {}
 
 func (x *TruncateTable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[41]
+	mi := &file_metapb_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4217,7 +4295,7 @@ func (x *TruncateTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TruncateTable.ProtoReflect.Descriptor instead.
 func (*TruncateTable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{41}
+	return file_metapb_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *TruncateTable) GetTableId() int64 {
@@ -4251,7 +4329,7 @@ type SetGlobalVar struct {
 
 func (x *SetGlobalVar) Reset() {
 	*x = SetGlobalVar{}
-	mi := &file_metapb_command_proto_msgTypes[42]
+	mi := &file_metapb_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4263,7 +4341,7 @@ func (x *SetGlobalVar) String() string {
 func (*SetGlobalVar) ProtoMessage() {}
 
 func (x *SetGlobalVar) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[42]
+	mi := &file_metapb_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4276,7 +4354,7 @@ func (x *SetGlobalVar) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGlobalVar.ProtoReflect.Descriptor instead.
 func (*SetGlobalVar) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{42}
+	return file_metapb_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SetGlobalVar) GetName() string {
@@ -4303,7 +4381,7 @@ type SetConfig struct {
 
 func (x *SetConfig) Reset() {
 	*x = SetConfig{}
-	mi := &file_metapb_command_proto_msgTypes[43]
+	mi := &file_metapb_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4315,7 +4393,7 @@ func (x *SetConfig) String() string {
 func (*SetConfig) ProtoMessage() {}
 
 func (x *SetConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[43]
+	mi := &file_metapb_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4328,7 +4406,7 @@ func (x *SetConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetConfig.ProtoReflect.Descriptor instead.
 func (*SetConfig) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{43}
+	return file_metapb_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SetConfig) GetKey() string {
@@ -4355,7 +4433,7 @@ type CreateUser struct {
 
 func (x *CreateUser) Reset() {
 	*x = CreateUser{}
-	mi := &file_metapb_command_proto_msgTypes[44]
+	mi := &file_metapb_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4367,7 +4445,7 @@ func (x *CreateUser) String() string {
 func (*CreateUser) ProtoMessage() {}
 
 func (x *CreateUser) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[44]
+	mi := &file_metapb_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4380,7 +4458,7 @@ func (x *CreateUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateUser.ProtoReflect.Descriptor instead.
 func (*CreateUser) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{44}
+	return file_metapb_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *CreateUser) GetUser() *User {
@@ -4410,7 +4488,7 @@ type AlterUser struct {
 
 func (x *AlterUser) Reset() {
 	*x = AlterUser{}
-	mi := &file_metapb_command_proto_msgTypes[45]
+	mi := &file_metapb_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4422,7 +4500,7 @@ func (x *AlterUser) String() string {
 func (*AlterUser) ProtoMessage() {}
 
 func (x *AlterUser) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[45]
+	mi := &file_metapb_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4435,7 +4513,7 @@ func (x *AlterUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterUser.ProtoReflect.Descriptor instead.
 func (*AlterUser) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{45}
+	return file_metapb_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *AlterUser) GetName() string {
@@ -4485,7 +4563,7 @@ type UserOption struct {
 
 func (x *UserOption) Reset() {
 	*x = UserOption{}
-	mi := &file_metapb_command_proto_msgTypes[46]
+	mi := &file_metapb_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4497,7 +4575,7 @@ func (x *UserOption) String() string {
 func (*UserOption) ProtoMessage() {}
 
 func (x *UserOption) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[46]
+	mi := &file_metapb_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4510,7 +4588,7 @@ func (x *UserOption) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserOption.ProtoReflect.Descriptor instead.
 func (*UserOption) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{46}
+	return file_metapb_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *UserOption) GetKind() uint32 {
@@ -4544,7 +4622,7 @@ type DropUser struct {
 
 func (x *DropUser) Reset() {
 	*x = DropUser{}
-	mi := &file_metapb_command_proto_msgTypes[47]
+	mi := &file_metapb_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4556,7 +4634,7 @@ func (x *DropUser) String() string {
 func (*DropUser) ProtoMessage() {}
 
 func (x *DropUser) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[47]
+	mi := &file_metapb_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4569,7 +4647,7 @@ func (x *DropUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropUser.ProtoReflect.Descriptor instead.
 func (*DropUser) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{47}
+	return file_metapb_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *DropUser) GetName() string {
@@ -4597,7 +4675,7 @@ type SetPassword struct {
 
 func (x *SetPassword) Reset() {
 	*x = SetPassword{}
-	mi := &file_metapb_command_proto_msgTypes[48]
+	mi := &file_metapb_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4609,7 +4687,7 @@ func (x *SetPassword) String() string {
 func (*SetPassword) ProtoMessage() {}
 
 func (x *SetPassword) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[48]
+	mi := &file_metapb_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4622,7 +4700,7 @@ func (x *SetPassword) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPassword.ProtoReflect.Descriptor instead.
 func (*SetPassword) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{48}
+	return file_metapb_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SetPassword) GetName() string {
@@ -4663,7 +4741,7 @@ type SetGrants struct {
 
 func (x *SetGrants) Reset() {
 	*x = SetGrants{}
-	mi := &file_metapb_command_proto_msgTypes[49]
+	mi := &file_metapb_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4675,7 +4753,7 @@ func (x *SetGrants) String() string {
 func (*SetGrants) ProtoMessage() {}
 
 func (x *SetGrants) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[49]
+	mi := &file_metapb_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4688,7 +4766,7 @@ func (x *SetGrants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGrants.ProtoReflect.Descriptor instead.
 func (*SetGrants) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{49}
+	return file_metapb_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SetGrants) GetName() string {
@@ -4743,7 +4821,7 @@ type CreateRole struct {
 
 func (x *CreateRole) Reset() {
 	*x = CreateRole{}
-	mi := &file_metapb_command_proto_msgTypes[50]
+	mi := &file_metapb_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4755,7 +4833,7 @@ func (x *CreateRole) String() string {
 func (*CreateRole) ProtoMessage() {}
 
 func (x *CreateRole) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[50]
+	mi := &file_metapb_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4768,7 +4846,7 @@ func (x *CreateRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRole.ProtoReflect.Descriptor instead.
 func (*CreateRole) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{50}
+	return file_metapb_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *CreateRole) GetName() string {
@@ -4795,7 +4873,7 @@ type DropRole struct {
 
 func (x *DropRole) Reset() {
 	*x = DropRole{}
-	mi := &file_metapb_command_proto_msgTypes[51]
+	mi := &file_metapb_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4807,7 +4885,7 @@ func (x *DropRole) String() string {
 func (*DropRole) ProtoMessage() {}
 
 func (x *DropRole) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[51]
+	mi := &file_metapb_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4820,7 +4898,7 @@ func (x *DropRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRole.ProtoReflect.Descriptor instead.
 func (*DropRole) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{51}
+	return file_metapb_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *DropRole) GetName() string {
@@ -4849,7 +4927,7 @@ type SetRoles struct {
 
 func (x *SetRoles) Reset() {
 	*x = SetRoles{}
-	mi := &file_metapb_command_proto_msgTypes[52]
+	mi := &file_metapb_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4861,7 +4939,7 @@ func (x *SetRoles) String() string {
 func (*SetRoles) ProtoMessage() {}
 
 func (x *SetRoles) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[52]
+	mi := &file_metapb_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4874,7 +4952,7 @@ func (x *SetRoles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoles.ProtoReflect.Descriptor instead.
 func (*SetRoles) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{52}
+	return file_metapb_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SetRoles) GetUser() string {
@@ -4928,7 +5006,7 @@ type RegisterBackend struct {
 
 func (x *RegisterBackend) Reset() {
 	*x = RegisterBackend{}
-	mi := &file_metapb_command_proto_msgTypes[53]
+	mi := &file_metapb_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4940,7 +5018,7 @@ func (x *RegisterBackend) String() string {
 func (*RegisterBackend) ProtoMessage() {}
 
 func (x *RegisterBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[53]
+	mi := &file_metapb_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4953,7 +5031,7 @@ func (x *RegisterBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterBackend.ProtoReflect.Descriptor instead.
 func (*RegisterBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{53}
+	return file_metapb_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RegisterBackend) GetUuid() string {
@@ -5080,7 +5158,7 @@ type SetBackendAlive struct {
 
 func (x *SetBackendAlive) Reset() {
 	*x = SetBackendAlive{}
-	mi := &file_metapb_command_proto_msgTypes[54]
+	mi := &file_metapb_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5092,7 +5170,7 @@ func (x *SetBackendAlive) String() string {
 func (*SetBackendAlive) ProtoMessage() {}
 
 func (x *SetBackendAlive) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[54]
+	mi := &file_metapb_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5105,7 +5183,7 @@ func (x *SetBackendAlive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackendAlive.ProtoReflect.Descriptor instead.
 func (*SetBackendAlive) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{54}
+	return file_metapb_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SetBackendAlive) GetId() int64 {
@@ -5149,7 +5227,7 @@ type SetSite struct {
 
 func (x *SetSite) Reset() {
 	*x = SetSite{}
-	mi := &file_metapb_command_proto_msgTypes[55]
+	mi := &file_metapb_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5161,7 +5239,7 @@ func (x *SetSite) String() string {
 func (*SetSite) ProtoMessage() {}
 
 func (x *SetSite) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[55]
+	mi := &file_metapb_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5174,7 +5252,7 @@ func (x *SetSite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSite.ProtoReflect.Descriptor instead.
 func (*SetSite) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{55}
+	return file_metapb_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *SetSite) GetFrontend() string {
@@ -5215,7 +5293,7 @@ type DecommissionBackend struct {
 
 func (x *DecommissionBackend) Reset() {
 	*x = DecommissionBackend{}
-	mi := &file_metapb_command_proto_msgTypes[56]
+	mi := &file_metapb_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5227,7 +5305,7 @@ func (x *DecommissionBackend) String() string {
 func (*DecommissionBackend) ProtoMessage() {}
 
 func (x *DecommissionBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[56]
+	mi := &file_metapb_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5240,7 +5318,7 @@ func (x *DecommissionBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionBackend.ProtoReflect.Descriptor instead.
 func (*DecommissionBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{56}
+	return file_metapb_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *DecommissionBackend) GetId() int64 {
@@ -5268,7 +5346,7 @@ type ModifyBackend struct {
 
 func (x *ModifyBackend) Reset() {
 	*x = ModifyBackend{}
-	mi := &file_metapb_command_proto_msgTypes[57]
+	mi := &file_metapb_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5280,7 +5358,7 @@ func (x *ModifyBackend) String() string {
 func (*ModifyBackend) ProtoMessage() {}
 
 func (x *ModifyBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[57]
+	mi := &file_metapb_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5293,7 +5371,7 @@ func (x *ModifyBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModifyBackend.ProtoReflect.Descriptor instead.
 func (*ModifyBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{57}
+	return file_metapb_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ModifyBackend) GetId() int64 {
@@ -5320,7 +5398,7 @@ type DropBackend struct {
 
 func (x *DropBackend) Reset() {
 	*x = DropBackend{}
-	mi := &file_metapb_command_proto_msgTypes[58]
+	mi := &file_metapb_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5332,7 +5410,7 @@ func (x *DropBackend) String() string {
 func (*DropBackend) ProtoMessage() {}
 
 func (x *DropBackend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[58]
+	mi := &file_metapb_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5345,7 +5423,7 @@ func (x *DropBackend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropBackend.ProtoReflect.Descriptor instead.
 func (*DropBackend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{58}
+	return file_metapb_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *DropBackend) GetId() int64 {
@@ -5371,7 +5449,7 @@ type RegisterFrontend struct {
 
 func (x *RegisterFrontend) Reset() {
 	*x = RegisterFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[59]
+	mi := &file_metapb_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5383,7 +5461,7 @@ func (x *RegisterFrontend) String() string {
 func (*RegisterFrontend) ProtoMessage() {}
 
 func (x *RegisterFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[59]
+	mi := &file_metapb_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5396,7 +5474,7 @@ func (x *RegisterFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterFrontend.ProtoReflect.Descriptor instead.
 func (*RegisterFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{59}
+	return file_metapb_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RegisterFrontend) GetFrontend() *Frontend {
@@ -5416,7 +5494,7 @@ type AddFrontend struct {
 
 func (x *AddFrontend) Reset() {
 	*x = AddFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[60]
+	mi := &file_metapb_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5428,7 +5506,7 @@ func (x *AddFrontend) String() string {
 func (*AddFrontend) ProtoMessage() {}
 
 func (x *AddFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[60]
+	mi := &file_metapb_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5441,7 +5519,7 @@ func (x *AddFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddFrontend.ProtoReflect.Descriptor instead.
 func (*AddFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{60}
+	return file_metapb_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *AddFrontend) GetRaftAddr() string {
@@ -5474,7 +5552,7 @@ type SettlePartition struct {
 
 func (x *SettlePartition) Reset() {
 	*x = SettlePartition{}
-	mi := &file_metapb_command_proto_msgTypes[61]
+	mi := &file_metapb_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5486,7 +5564,7 @@ func (x *SettlePartition) String() string {
 func (*SettlePartition) ProtoMessage() {}
 
 func (x *SettlePartition) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[61]
+	mi := &file_metapb_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5499,7 +5577,7 @@ func (x *SettlePartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlePartition.ProtoReflect.Descriptor instead.
 func (*SettlePartition) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{61}
+	return file_metapb_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *SettlePartition) GetPartitionId() int64 {
@@ -5554,7 +5632,7 @@ type WholeTablet struct {
 
 func (x *WholeTablet) Reset() {
 	*x = WholeTablet{}
-	mi := &file_metapb_command_proto_msgTypes[62]
+	mi := &file_metapb_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5566,7 +5644,7 @@ func (x *WholeTablet) String() string {
 func (*WholeTablet) ProtoMessage() {}
 
 func (x *WholeTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[62]
+	mi := &file_metapb_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5579,7 +5657,7 @@ func (x *WholeTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WholeTablet.ProtoReflect.Descriptor instead.
 func (*WholeTablet) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{62}
+	return file_metapb_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *WholeTablet) GetTabletId() int64 {
@@ -5605,7 +5683,7 @@ type DropFrontend struct {
 
 func (x *DropFrontend) Reset() {
 	*x = DropFrontend{}
-	mi := &file_metapb_command_proto_msgTypes[63]
+	mi := &file_metapb_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5617,7 +5695,7 @@ func (x *DropFrontend) String() string {
 func (*DropFrontend) ProtoMessage() {}
 
 func (x *DropFrontend) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[63]
+	mi := &file_metapb_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5630,7 +5708,7 @@ func (x *DropFrontend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropFrontend.ProtoReflect.Descriptor instead.
 func (*DropFrontend) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{63}
+	return file_metapb_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *DropFrontend) GetId() string {
@@ -5649,7 +5727,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_metapb_command_proto_msgTypes[64]
+	mi := &file_metapb_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5661,7 +5739,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[64]
+	mi := &file_metapb_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5674,7 +5752,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{64}
+	return file_metapb_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -5693,7 +5771,7 @@ type CompareState struct {
 
 func (x *CompareState) Reset() {
 	*x = CompareState{}
-	mi := &file_metapb_command_proto_msgTypes[65]
+	mi := &file_metapb_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5705,7 +5783,7 @@ func (x *CompareState) String() string {
 func (*CompareState) ProtoMessage() {}
 
 func (x *CompareState) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[65]
+	mi := &file_metapb_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5718,7 +5796,7 @@ func (x *CompareState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareState.ProtoReflect.Descriptor instead.
 func (*CompareState) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{65}
+	return file_metapb_command_proto_rawDescGZIP(), []int{66}
 }
 
 type BeginTxn struct {
@@ -5742,7 +5820,7 @@ type BeginTxn struct {
 
 func (x *BeginTxn) Reset() {
 	*x = BeginTxn{}
-	mi := &file_metapb_command_proto_msgTypes[66]
+	mi := &file_metapb_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5754,7 +5832,7 @@ func (x *BeginTxn) String() string {
 func (*BeginTxn) ProtoMessage() {}
 
 func (x *BeginTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[66]
+	mi := &file_metapb_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5767,7 +5845,7 @@ func (x *BeginTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTxn.ProtoReflect.Descriptor instead.
 func (*BeginTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{66}
+	return file_metapb_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *BeginTxn) GetDbId() int64 {
@@ -5892,7 +5970,7 @@ type CommitTxn struct {
 
 func (x *CommitTxn) Reset() {
 	*x = CommitTxn{}
-	mi := &file_metapb_command_proto_msgTypes[67]
+	mi := &file_metapb_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5904,7 +5982,7 @@ func (x *CommitTxn) String() string {
 func (*CommitTxn) ProtoMessage() {}
 
 func (x *CommitTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[67]
+	mi := &file_metapb_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5917,7 +5995,7 @@ func (x *CommitTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitTxn.ProtoReflect.Descriptor instead.
 func (*CommitTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{67}
+	return file_metapb_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *CommitTxn) GetTxnId() int64 {
@@ -6078,7 +6156,7 @@ type Draft struct {
 
 func (x *Draft) Reset() {
 	*x = Draft{}
-	mi := &file_metapb_command_proto_msgTypes[68]
+	mi := &file_metapb_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6090,7 +6168,7 @@ func (x *Draft) String() string {
 func (*Draft) ProtoMessage() {}
 
 func (x *Draft) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[68]
+	mi := &file_metapb_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6103,7 +6181,7 @@ func (x *Draft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draft.ProtoReflect.Descriptor instead.
 func (*Draft) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{68}
+	return file_metapb_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Draft) GetId() int64 {
@@ -6173,7 +6251,7 @@ type Naming struct {
 
 func (x *Naming) Reset() {
 	*x = Naming{}
-	mi := &file_metapb_command_proto_msgTypes[69]
+	mi := &file_metapb_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6185,7 +6263,7 @@ func (x *Naming) String() string {
 func (*Naming) ProtoMessage() {}
 
 func (x *Naming) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[69]
+	mi := &file_metapb_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6198,7 +6276,7 @@ func (x *Naming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Naming.ProtoReflect.Descriptor instead.
 func (*Naming) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{69}
+	return file_metapb_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Naming) GetRequestId() []byte {
@@ -6234,7 +6312,7 @@ type FinishTwoPhase struct {
 
 func (x *FinishTwoPhase) Reset() {
 	*x = FinishTwoPhase{}
-	mi := &file_metapb_command_proto_msgTypes[70]
+	mi := &file_metapb_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6246,7 +6324,7 @@ func (x *FinishTwoPhase) String() string {
 func (*FinishTwoPhase) ProtoMessage() {}
 
 func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[70]
+	mi := &file_metapb_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6259,7 +6337,7 @@ func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhase.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhase) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{70}
+	return file_metapb_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *FinishTwoPhase) GetDbId() int64 {
@@ -6302,7 +6380,7 @@ type AbortTxn struct {
 
 func (x *AbortTxn) Reset() {
 	*x = AbortTxn{}
-	mi := &file_metapb_command_proto_msgTypes[71]
+	mi := &file_metapb_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6314,7 +6392,7 @@ func (x *AbortTxn) String() string {
 func (*AbortTxn) ProtoMessage() {}
 
 func (x *AbortTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[71]
+	mi := &file_metapb_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6327,7 +6405,7 @@ func (x *AbortTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortTxn.ProtoReflect.Descriptor instead.
 func (*AbortTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{71}
+	return file_metapb_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *AbortTxn) GetTxnId() int64 {
@@ -6372,7 +6450,7 @@ type TakeOver struct {
 
 func (x *TakeOver) Reset() {
 	*x = TakeOver{}
-	mi := &file_metapb_command_proto_msgTypes[72]
+	mi := &file_metapb_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6384,7 +6462,7 @@ func (x *TakeOver) String() string {
 func (*TakeOver) ProtoMessage() {}
 
 func (x *TakeOver) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[72]
+	mi := &file_metapb_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6397,7 +6475,7 @@ func (x *TakeOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOver.ProtoReflect.Descriptor instead.
 func (*TakeOver) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{72}
+	return file_metapb_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *TakeOver) GetTxnId() int64 {
@@ -6448,7 +6526,7 @@ type BuryGroup struct {
 
 func (x *BuryGroup) Reset() {
 	*x = BuryGroup{}
-	mi := &file_metapb_command_proto_msgTypes[73]
+	mi := &file_metapb_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6460,7 +6538,7 @@ func (x *BuryGroup) String() string {
 func (*BuryGroup) ProtoMessage() {}
 
 func (x *BuryGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[73]
+	mi := &file_metapb_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6473,7 +6551,7 @@ func (x *BuryGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BuryGroup.ProtoReflect.Descriptor instead.
 func (*BuryGroup) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{73}
+	return file_metapb_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *BuryGroup) GetDbId() int64 {
@@ -6521,7 +6599,7 @@ type PublishDone struct {
 
 func (x *PublishDone) Reset() {
 	*x = PublishDone{}
-	mi := &file_metapb_command_proto_msgTypes[74]
+	mi := &file_metapb_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6533,7 +6611,7 @@ func (x *PublishDone) String() string {
 func (*PublishDone) ProtoMessage() {}
 
 func (x *PublishDone) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[74]
+	mi := &file_metapb_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6546,7 +6624,7 @@ func (x *PublishDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishDone.ProtoReflect.Descriptor instead.
 func (*PublishDone) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{74}
+	return file_metapb_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *PublishDone) GetTxnId() int64 {
@@ -6574,7 +6652,7 @@ type ReleaseGroups struct {
 
 func (x *ReleaseGroups) Reset() {
 	*x = ReleaseGroups{}
-	mi := &file_metapb_command_proto_msgTypes[75]
+	mi := &file_metapb_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6586,7 +6664,7 @@ func (x *ReleaseGroups) String() string {
 func (*ReleaseGroups) ProtoMessage() {}
 
 func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[75]
+	mi := &file_metapb_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6599,7 +6677,7 @@ func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseGroups.ProtoReflect.Descriptor instead.
 func (*ReleaseGroups) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{75}
+	return file_metapb_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ReleaseGroups) GetBackendId() int64 {
@@ -6632,7 +6710,7 @@ type ReleaseLost struct {
 
 func (x *ReleaseLost) Reset() {
 	*x = ReleaseLost{}
-	mi := &file_metapb_command_proto_msgTypes[76]
+	mi := &file_metapb_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6644,7 +6722,7 @@ func (x *ReleaseLost) String() string {
 func (*ReleaseLost) ProtoMessage() {}
 
 func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[76]
+	mi := &file_metapb_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6657,7 +6735,7 @@ func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLost.ProtoReflect.Descriptor instead.
 func (*ReleaseLost) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{76}
+	return file_metapb_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ReleaseLost) GetTxnId() int64 {
@@ -6677,7 +6755,7 @@ type DurableVersion struct {
 
 func (x *DurableVersion) Reset() {
 	*x = DurableVersion{}
-	mi := &file_metapb_command_proto_msgTypes[77]
+	mi := &file_metapb_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6689,7 +6767,7 @@ func (x *DurableVersion) String() string {
 func (*DurableVersion) ProtoMessage() {}
 
 func (x *DurableVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[77]
+	mi := &file_metapb_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6702,7 +6780,7 @@ func (x *DurableVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DurableVersion.ProtoReflect.Descriptor instead.
 func (*DurableVersion) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{77}
+	return file_metapb_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *DurableVersion) GetPartitionId() int64 {
@@ -6731,7 +6809,7 @@ type ReportDurable struct {
 
 func (x *ReportDurable) Reset() {
 	*x = ReportDurable{}
-	mi := &file_metapb_command_proto_msgTypes[78]
+	mi := &file_metapb_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6743,7 +6821,7 @@ func (x *ReportDurable) String() string {
 func (*ReportDurable) ProtoMessage() {}
 
 func (x *ReportDurable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[78]
+	mi := &file_metapb_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6756,7 +6834,7 @@ func (x *ReportDurable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportDurable.ProtoReflect.Descriptor instead.
 func (*ReportDurable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{78}
+	return file_metapb_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ReportDurable) GetBackendId() int64 {
@@ -6803,7 +6881,7 @@ type ReportReplica struct {
 
 func (x *ReportReplica) Reset() {
 	*x = ReportReplica{}
-	mi := &file_metapb_command_proto_msgTypes[79]
+	mi := &file_metapb_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6815,7 +6893,7 @@ func (x *ReportReplica) String() string {
 func (*ReportReplica) ProtoMessage() {}
 
 func (x *ReportReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[79]
+	mi := &file_metapb_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6828,7 +6906,7 @@ func (x *ReportReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportReplica.ProtoReflect.Descriptor instead.
 func (*ReportReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{79}
+	return file_metapb_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ReportReplica) GetEvent() uint32 {
@@ -6897,7 +6975,7 @@ type AddReplica struct {
 
 func (x *AddReplica) Reset() {
 	*x = AddReplica{}
-	mi := &file_metapb_command_proto_msgTypes[80]
+	mi := &file_metapb_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6909,7 +6987,7 @@ func (x *AddReplica) String() string {
 func (*AddReplica) ProtoMessage() {}
 
 func (x *AddReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[80]
+	mi := &file_metapb_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6922,7 +7000,7 @@ func (x *AddReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddReplica.ProtoReflect.Descriptor instead.
 func (*AddReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{80}
+	return file_metapb_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *AddReplica) GetTabletId() int64 {
@@ -6949,7 +7027,7 @@ type DropReplica struct {
 
 func (x *DropReplica) Reset() {
 	*x = DropReplica{}
-	mi := &file_metapb_command_proto_msgTypes[81]
+	mi := &file_metapb_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6961,7 +7039,7 @@ func (x *DropReplica) String() string {
 func (*DropReplica) ProtoMessage() {}
 
 func (x *DropReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[81]
+	mi := &file_metapb_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6974,7 +7052,7 @@ func (x *DropReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropReplica.ProtoReflect.Descriptor instead.
 func (*DropReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{81}
+	return file_metapb_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *DropReplica) GetTabletId() int64 {
@@ -7001,7 +7079,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_metapb_command_proto_msgTypes[82]
+	mi := &file_metapb_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7013,7 +7091,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[82]
+	mi := &file_metapb_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7026,7 +7104,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{82}
+	return file_metapb_command_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Tick) GetDeltaMs() int64 {
@@ -7053,7 +7131,7 @@ type CleanLabel struct {
 
 func (x *CleanLabel) Reset() {
 	*x = CleanLabel{}
-	mi := &file_metapb_command_proto_msgTypes[83]
+	mi := &file_metapb_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7065,7 +7143,7 @@ func (x *CleanLabel) String() string {
 func (*CleanLabel) ProtoMessage() {}
 
 func (x *CleanLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[83]
+	mi := &file_metapb_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7078,7 +7156,7 @@ func (x *CleanLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CleanLabel.ProtoReflect.Descriptor instead.
 func (*CleanLabel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{83}
+	return file_metapb_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *CleanLabel) GetDbId() int64 {
@@ -7111,7 +7189,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_metapb_command_proto_msgTypes[84]
+	mi := &file_metapb_command_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7123,7 +7201,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[84]
+	mi := &file_metapb_command_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7136,7 +7214,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{84}
+	return file_metapb_command_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Result) GetIndex() uint64 {
@@ -7192,7 +7270,7 @@ var File_metapb_command_proto protoreflect.FileDescriptor
 
 const file_metapb_command_proto_rawDesc = "" +
 	"\n" +
-	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x11metapb/cold.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xf74\n" +
+	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x11metapb/cold.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xba5\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1d\n" +
 	"\n" +
@@ -7299,6 +7377,7 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\tset_quota\x18\xf0\x01 \x01(\v2\x18.dorisgo.metapb.SetQuotaH\x00R\bsetQuota\x128\n" +
 	"\tmark_full\x18\xf1\x01 \x01(\v2\x18.dorisgo.metapb.MarkFullH\x00R\bmarkFull\x12E\n" +
 	"\x0emark_held_back\x18\xf2\x01 \x01(\v2\x1c.dorisgo.metapb.MarkHeldBackH\x00R\fmarkHeldBack\x12A\n" +
+	"\frecord_sizes\x18\xf3\x01 \x01(\v2\x1b.dorisgo.metapb.RecordSizesH\x00R\vrecordSizes\x12A\n" +
 	"\fput_resource\x18\xfa\x01 \x01(\v2\x1b.dorisgo.metapb.PutResourceH\x00R\vputResource\x12D\n" +
 	"\rdrop_resource\x18\xfb\x01 \x01(\v2\x1c.dorisgo.metapb.DropResourceH\x00R\fdropResource\x12Q\n" +
 	"\x12put_storage_policy\x18\xfc\x01 \x01(\v2 .dorisgo.metapb.PutStoragePolicyH\x00R\x10putStoragePolicy\x12T\n" +
@@ -7352,7 +7431,17 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x04full\x18\x03 \x01(\bR\x04full\"F\n" +
 	"\fMarkHeldBack\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x1b\n" +
-	"\theld_back\x18\x02 \x01(\bR\bheldBack\"U\n" +
+	"\theld_back\x18\x02 \x01(\bR\bheldBack\"\xac\x02\n" +
+	"\vRecordSizes\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\x12B\n" +
+	"\acounted\x18\x02 \x03(\v2(.dorisgo.metapb.RecordSizes.CountedEntryR\acounted\x12E\n" +
+	"\brefilled\x18\x03 \x03(\v2).dorisgo.metapb.RecordSizes.RefilledEntryR\brefilled\x1a:\n" +
+	"\fCountedEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1a;\n" +
+	"\rRefilledEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"U\n" +
 	"\fDropDatabase\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1b\n" +
 	"\tif_exists\x18\x02 \x01(\bR\bifExists\x12\x14\n" +
@@ -7792,7 +7881,7 @@ func file_metapb_command_proto_rawDescGZIP() []byte {
 	return file_metapb_command_proto_rawDescData
 }
 
-var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 87)
+var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 90)
 var file_metapb_command_proto_goTypes = []any{
 	(*Command)(nil),             // 0: dorisgo.metapb.Command
 	(*Request)(nil),             // 1: dorisgo.metapb.Request
@@ -7802,260 +7891,266 @@ var file_metapb_command_proto_goTypes = []any{
 	(*SetQuota)(nil),            // 5: dorisgo.metapb.SetQuota
 	(*MarkFull)(nil),            // 6: dorisgo.metapb.MarkFull
 	(*MarkHeldBack)(nil),        // 7: dorisgo.metapb.MarkHeldBack
-	(*DropDatabase)(nil),        // 8: dorisgo.metapb.DropDatabase
-	(*CreateTable)(nil),         // 9: dorisgo.metapb.CreateTable
-	(*DropTable)(nil),           // 10: dorisgo.metapb.DropTable
-	(*PutView)(nil),             // 11: dorisgo.metapb.PutView
-	(*SetHistory)(nil),          // 12: dorisgo.metapb.SetHistory
-	(*CommitHistory)(nil),       // 13: dorisgo.metapb.CommitHistory
-	(*AbandonHistory)(nil),      // 14: dorisgo.metapb.AbandonHistory
-	(*DropView)(nil),            // 15: dorisgo.metapb.DropView
-	(*AddPartitions)(nil),       // 16: dorisgo.metapb.AddPartitions
-	(*DropPartitions)(nil),      // 17: dorisgo.metapb.DropPartitions
-	(*RecoverPartition)(nil),    // 18: dorisgo.metapb.RecoverPartition
-	(*RecoverDatabase)(nil),     // 19: dorisgo.metapb.RecoverDatabase
-	(*EraseRecycled)(nil),       // 20: dorisgo.metapb.EraseRecycled
-	(*RecoverTable)(nil),        // 21: dorisgo.metapb.RecoverTable
-	(*AlterTableProps)(nil),     // 22: dorisgo.metapb.AlterTableProps
-	(*AlterTable)(nil),          // 23: dorisgo.metapb.AlterTable
-	(*AdvanceRewrite)(nil),      // 24: dorisgo.metapb.AdvanceRewrite
-	(*CancelRewrite)(nil),       // 25: dorisgo.metapb.CancelRewrite
-	(*ReplaceTable)(nil),        // 26: dorisgo.metapb.ReplaceTable
-	(*AddTemporary)(nil),        // 27: dorisgo.metapb.AddTemporary
-	(*DropTemporary)(nil),       // 28: dorisgo.metapb.DropTemporary
-	(*ReplacePartitions)(nil),   // 29: dorisgo.metapb.ReplacePartitions
-	(*StageOverwrite)(nil),      // 30: dorisgo.metapb.StageOverwrite
-	(*LockRequest)(nil),         // 31: dorisgo.metapb.LockRequest
-	(*SetLocks)(nil),            // 32: dorisgo.metapb.SetLocks
-	(*ExpireLocks)(nil),         // 33: dorisgo.metapb.ExpireLocks
-	(*ClaimNames)(nil),          // 34: dorisgo.metapb.ClaimNames
-	(*BuildIndex)(nil),          // 35: dorisgo.metapb.BuildIndex
-	(*EndIndexBuild)(nil),       // 36: dorisgo.metapb.EndIndexBuild
-	(*RenameTables)(nil),        // 37: dorisgo.metapb.RenameTables
-	(*Rename)(nil),              // 38: dorisgo.metapb.Rename
-	(*ReserveIDs)(nil),          // 39: dorisgo.metapb.ReserveIDs
-	(*RaiseTableEpoch)(nil),     // 40: dorisgo.metapb.RaiseTableEpoch
-	(*TruncateTable)(nil),       // 41: dorisgo.metapb.TruncateTable
-	(*SetGlobalVar)(nil),        // 42: dorisgo.metapb.SetGlobalVar
-	(*SetConfig)(nil),           // 43: dorisgo.metapb.SetConfig
-	(*CreateUser)(nil),          // 44: dorisgo.metapb.CreateUser
-	(*AlterUser)(nil),           // 45: dorisgo.metapb.AlterUser
-	(*UserOption)(nil),          // 46: dorisgo.metapb.UserOption
-	(*DropUser)(nil),            // 47: dorisgo.metapb.DropUser
-	(*SetPassword)(nil),         // 48: dorisgo.metapb.SetPassword
-	(*SetGrants)(nil),           // 49: dorisgo.metapb.SetGrants
-	(*CreateRole)(nil),          // 50: dorisgo.metapb.CreateRole
-	(*DropRole)(nil),            // 51: dorisgo.metapb.DropRole
-	(*SetRoles)(nil),            // 52: dorisgo.metapb.SetRoles
-	(*RegisterBackend)(nil),     // 53: dorisgo.metapb.RegisterBackend
-	(*SetBackendAlive)(nil),     // 54: dorisgo.metapb.SetBackendAlive
-	(*SetSite)(nil),             // 55: dorisgo.metapb.SetSite
-	(*DecommissionBackend)(nil), // 56: dorisgo.metapb.DecommissionBackend
-	(*ModifyBackend)(nil),       // 57: dorisgo.metapb.ModifyBackend
-	(*DropBackend)(nil),         // 58: dorisgo.metapb.DropBackend
-	(*RegisterFrontend)(nil),    // 59: dorisgo.metapb.RegisterFrontend
-	(*AddFrontend)(nil),         // 60: dorisgo.metapb.AddFrontend
-	(*SettlePartition)(nil),     // 61: dorisgo.metapb.SettlePartition
-	(*WholeTablet)(nil),         // 62: dorisgo.metapb.WholeTablet
-	(*DropFrontend)(nil),        // 63: dorisgo.metapb.DropFrontend
-	(*RaiseFeatureLevel)(nil),   // 64: dorisgo.metapb.RaiseFeatureLevel
-	(*CompareState)(nil),        // 65: dorisgo.metapb.CompareState
-	(*BeginTxn)(nil),            // 66: dorisgo.metapb.BeginTxn
-	(*CommitTxn)(nil),           // 67: dorisgo.metapb.CommitTxn
-	(*Draft)(nil),               // 68: dorisgo.metapb.Draft
-	(*Naming)(nil),              // 69: dorisgo.metapb.Naming
-	(*FinishTwoPhase)(nil),      // 70: dorisgo.metapb.FinishTwoPhase
-	(*AbortTxn)(nil),            // 71: dorisgo.metapb.AbortTxn
-	(*TakeOver)(nil),            // 72: dorisgo.metapb.TakeOver
-	(*BuryGroup)(nil),           // 73: dorisgo.metapb.BuryGroup
-	(*PublishDone)(nil),         // 74: dorisgo.metapb.PublishDone
-	(*ReleaseGroups)(nil),       // 75: dorisgo.metapb.ReleaseGroups
-	(*ReleaseLost)(nil),         // 76: dorisgo.metapb.ReleaseLost
-	(*DurableVersion)(nil),      // 77: dorisgo.metapb.DurableVersion
-	(*ReportDurable)(nil),       // 78: dorisgo.metapb.ReportDurable
-	(*ReportReplica)(nil),       // 79: dorisgo.metapb.ReportReplica
-	(*AddReplica)(nil),          // 80: dorisgo.metapb.AddReplica
-	(*DropReplica)(nil),         // 81: dorisgo.metapb.DropReplica
-	(*Tick)(nil),                // 82: dorisgo.metapb.Tick
-	(*CleanLabel)(nil),          // 83: dorisgo.metapb.CleanLabel
-	(*Result)(nil),              // 84: dorisgo.metapb.Result
-	nil,                         // 85: dorisgo.metapb.InitCluster.ConfigEntry
-	nil,                         // 86: dorisgo.metapb.CommitHistory.VersionsEntry
-	(*Repository)(nil),          // 87: dorisgo.metapb.Repository
-	(*DropRepository)(nil),      // 88: dorisgo.metapb.DropRepository
-	(*BackupJob)(nil),           // 89: dorisgo.metapb.BackupJob
-	(*EndBackupJob)(nil),        // 90: dorisgo.metapb.EndBackupJob
-	(*StageRestore)(nil),        // 91: dorisgo.metapb.StageRestore
-	(*CommitRestore)(nil),       // 92: dorisgo.metapb.CommitRestore
-	(*PutRoutineLoad)(nil),      // 93: dorisgo.metapb.PutRoutineLoad
-	(*SetRoutineState)(nil),     // 94: dorisgo.metapb.SetRoutineState
-	(*PutResource)(nil),         // 95: dorisgo.metapb.PutResource
-	(*DropResource)(nil),        // 96: dorisgo.metapb.DropResource
-	(*PutStoragePolicy)(nil),    // 97: dorisgo.metapb.PutStoragePolicy
-	(*DropStoragePolicy)(nil),   // 98: dorisgo.metapb.DropStoragePolicy
-	(*SetDatabasePolicy)(nil),   // 99: dorisgo.metapb.SetDatabasePolicy
-	(*MarkErased)(nil),          // 100: dorisgo.metapb.MarkErased
-	(*SetPartitionPolicy)(nil),  // 101: dorisgo.metapb.SetPartitionPolicy
-	(*ForgetErased)(nil),        // 102: dorisgo.metapb.ForgetErased
-	(*RenewFolderToken)(nil),    // 103: dorisgo.metapb.RenewFolderToken
-	(*MarkFolderShared)(nil),    // 104: dorisgo.metapb.MarkFolderShared
-	(*ClaimFolder)(nil),         // 105: dorisgo.metapb.ClaimFolder
-	(*SetDirectory)(nil),        // 106: dorisgo.metapb.SetDirectory
-	(*Table)(nil),               // 107: dorisgo.metapb.Table
-	(*History)(nil),             // 108: dorisgo.metapb.History
-	(*Partition)(nil),           // 109: dorisgo.metapb.Partition
-	(*Properties)(nil),          // 110: dorisgo.metapb.Properties
-	(*Claim)(nil),               // 111: dorisgo.metapb.Claim
-	(*Index)(nil),               // 112: dorisgo.metapb.Index
-	(*User)(nil),                // 113: dorisgo.metapb.User
-	(*BackendDir)(nil),          // 114: dorisgo.metapb.BackendDir
-	(*Site)(nil),                // 115: dorisgo.metapb.Site
-	(*Tag)(nil),                 // 116: dorisgo.metapb.Tag
-	(*Frontend)(nil),            // 117: dorisgo.metapb.Frontend
-	(*Owner)(nil),               // 118: dorisgo.metapb.Owner
-	(*GroupRecord)(nil),         // 119: dorisgo.metapb.GroupRecord
-	(*Use)(nil),                 // 120: dorisgo.metapb.Use
-	(*PartitionCommit)(nil),     // 121: dorisgo.metapb.PartitionCommit
-	(*Base)(nil),                // 122: dorisgo.metapb.Base
-	(*Progress)(nil),            // 123: dorisgo.metapb.Progress
-	(*Txn)(nil),                 // 124: dorisgo.metapb.Txn
+	(*RecordSizes)(nil),         // 8: dorisgo.metapb.RecordSizes
+	(*DropDatabase)(nil),        // 9: dorisgo.metapb.DropDatabase
+	(*CreateTable)(nil),         // 10: dorisgo.metapb.CreateTable
+	(*DropTable)(nil),           // 11: dorisgo.metapb.DropTable
+	(*PutView)(nil),             // 12: dorisgo.metapb.PutView
+	(*SetHistory)(nil),          // 13: dorisgo.metapb.SetHistory
+	(*CommitHistory)(nil),       // 14: dorisgo.metapb.CommitHistory
+	(*AbandonHistory)(nil),      // 15: dorisgo.metapb.AbandonHistory
+	(*DropView)(nil),            // 16: dorisgo.metapb.DropView
+	(*AddPartitions)(nil),       // 17: dorisgo.metapb.AddPartitions
+	(*DropPartitions)(nil),      // 18: dorisgo.metapb.DropPartitions
+	(*RecoverPartition)(nil),    // 19: dorisgo.metapb.RecoverPartition
+	(*RecoverDatabase)(nil),     // 20: dorisgo.metapb.RecoverDatabase
+	(*EraseRecycled)(nil),       // 21: dorisgo.metapb.EraseRecycled
+	(*RecoverTable)(nil),        // 22: dorisgo.metapb.RecoverTable
+	(*AlterTableProps)(nil),     // 23: dorisgo.metapb.AlterTableProps
+	(*AlterTable)(nil),          // 24: dorisgo.metapb.AlterTable
+	(*AdvanceRewrite)(nil),      // 25: dorisgo.metapb.AdvanceRewrite
+	(*CancelRewrite)(nil),       // 26: dorisgo.metapb.CancelRewrite
+	(*ReplaceTable)(nil),        // 27: dorisgo.metapb.ReplaceTable
+	(*AddTemporary)(nil),        // 28: dorisgo.metapb.AddTemporary
+	(*DropTemporary)(nil),       // 29: dorisgo.metapb.DropTemporary
+	(*ReplacePartitions)(nil),   // 30: dorisgo.metapb.ReplacePartitions
+	(*StageOverwrite)(nil),      // 31: dorisgo.metapb.StageOverwrite
+	(*LockRequest)(nil),         // 32: dorisgo.metapb.LockRequest
+	(*SetLocks)(nil),            // 33: dorisgo.metapb.SetLocks
+	(*ExpireLocks)(nil),         // 34: dorisgo.metapb.ExpireLocks
+	(*ClaimNames)(nil),          // 35: dorisgo.metapb.ClaimNames
+	(*BuildIndex)(nil),          // 36: dorisgo.metapb.BuildIndex
+	(*EndIndexBuild)(nil),       // 37: dorisgo.metapb.EndIndexBuild
+	(*RenameTables)(nil),        // 38: dorisgo.metapb.RenameTables
+	(*Rename)(nil),              // 39: dorisgo.metapb.Rename
+	(*ReserveIDs)(nil),          // 40: dorisgo.metapb.ReserveIDs
+	(*RaiseTableEpoch)(nil),     // 41: dorisgo.metapb.RaiseTableEpoch
+	(*TruncateTable)(nil),       // 42: dorisgo.metapb.TruncateTable
+	(*SetGlobalVar)(nil),        // 43: dorisgo.metapb.SetGlobalVar
+	(*SetConfig)(nil),           // 44: dorisgo.metapb.SetConfig
+	(*CreateUser)(nil),          // 45: dorisgo.metapb.CreateUser
+	(*AlterUser)(nil),           // 46: dorisgo.metapb.AlterUser
+	(*UserOption)(nil),          // 47: dorisgo.metapb.UserOption
+	(*DropUser)(nil),            // 48: dorisgo.metapb.DropUser
+	(*SetPassword)(nil),         // 49: dorisgo.metapb.SetPassword
+	(*SetGrants)(nil),           // 50: dorisgo.metapb.SetGrants
+	(*CreateRole)(nil),          // 51: dorisgo.metapb.CreateRole
+	(*DropRole)(nil),            // 52: dorisgo.metapb.DropRole
+	(*SetRoles)(nil),            // 53: dorisgo.metapb.SetRoles
+	(*RegisterBackend)(nil),     // 54: dorisgo.metapb.RegisterBackend
+	(*SetBackendAlive)(nil),     // 55: dorisgo.metapb.SetBackendAlive
+	(*SetSite)(nil),             // 56: dorisgo.metapb.SetSite
+	(*DecommissionBackend)(nil), // 57: dorisgo.metapb.DecommissionBackend
+	(*ModifyBackend)(nil),       // 58: dorisgo.metapb.ModifyBackend
+	(*DropBackend)(nil),         // 59: dorisgo.metapb.DropBackend
+	(*RegisterFrontend)(nil),    // 60: dorisgo.metapb.RegisterFrontend
+	(*AddFrontend)(nil),         // 61: dorisgo.metapb.AddFrontend
+	(*SettlePartition)(nil),     // 62: dorisgo.metapb.SettlePartition
+	(*WholeTablet)(nil),         // 63: dorisgo.metapb.WholeTablet
+	(*DropFrontend)(nil),        // 64: dorisgo.metapb.DropFrontend
+	(*RaiseFeatureLevel)(nil),   // 65: dorisgo.metapb.RaiseFeatureLevel
+	(*CompareState)(nil),        // 66: dorisgo.metapb.CompareState
+	(*BeginTxn)(nil),            // 67: dorisgo.metapb.BeginTxn
+	(*CommitTxn)(nil),           // 68: dorisgo.metapb.CommitTxn
+	(*Draft)(nil),               // 69: dorisgo.metapb.Draft
+	(*Naming)(nil),              // 70: dorisgo.metapb.Naming
+	(*FinishTwoPhase)(nil),      // 71: dorisgo.metapb.FinishTwoPhase
+	(*AbortTxn)(nil),            // 72: dorisgo.metapb.AbortTxn
+	(*TakeOver)(nil),            // 73: dorisgo.metapb.TakeOver
+	(*BuryGroup)(nil),           // 74: dorisgo.metapb.BuryGroup
+	(*PublishDone)(nil),         // 75: dorisgo.metapb.PublishDone
+	(*ReleaseGroups)(nil),       // 76: dorisgo.metapb.ReleaseGroups
+	(*ReleaseLost)(nil),         // 77: dorisgo.metapb.ReleaseLost
+	(*DurableVersion)(nil),      // 78: dorisgo.metapb.DurableVersion
+	(*ReportDurable)(nil),       // 79: dorisgo.metapb.ReportDurable
+	(*ReportReplica)(nil),       // 80: dorisgo.metapb.ReportReplica
+	(*AddReplica)(nil),          // 81: dorisgo.metapb.AddReplica
+	(*DropReplica)(nil),         // 82: dorisgo.metapb.DropReplica
+	(*Tick)(nil),                // 83: dorisgo.metapb.Tick
+	(*CleanLabel)(nil),          // 84: dorisgo.metapb.CleanLabel
+	(*Result)(nil),              // 85: dorisgo.metapb.Result
+	nil,                         // 86: dorisgo.metapb.InitCluster.ConfigEntry
+	nil,                         // 87: dorisgo.metapb.RecordSizes.CountedEntry
+	nil,                         // 88: dorisgo.metapb.RecordSizes.RefilledEntry
+	nil,                         // 89: dorisgo.metapb.CommitHistory.VersionsEntry
+	(*Repository)(nil),          // 90: dorisgo.metapb.Repository
+	(*DropRepository)(nil),      // 91: dorisgo.metapb.DropRepository
+	(*BackupJob)(nil),           // 92: dorisgo.metapb.BackupJob
+	(*EndBackupJob)(nil),        // 93: dorisgo.metapb.EndBackupJob
+	(*StageRestore)(nil),        // 94: dorisgo.metapb.StageRestore
+	(*CommitRestore)(nil),       // 95: dorisgo.metapb.CommitRestore
+	(*PutRoutineLoad)(nil),      // 96: dorisgo.metapb.PutRoutineLoad
+	(*SetRoutineState)(nil),     // 97: dorisgo.metapb.SetRoutineState
+	(*PutResource)(nil),         // 98: dorisgo.metapb.PutResource
+	(*DropResource)(nil),        // 99: dorisgo.metapb.DropResource
+	(*PutStoragePolicy)(nil),    // 100: dorisgo.metapb.PutStoragePolicy
+	(*DropStoragePolicy)(nil),   // 101: dorisgo.metapb.DropStoragePolicy
+	(*SetDatabasePolicy)(nil),   // 102: dorisgo.metapb.SetDatabasePolicy
+	(*MarkErased)(nil),          // 103: dorisgo.metapb.MarkErased
+	(*SetPartitionPolicy)(nil),  // 104: dorisgo.metapb.SetPartitionPolicy
+	(*ForgetErased)(nil),        // 105: dorisgo.metapb.ForgetErased
+	(*RenewFolderToken)(nil),    // 106: dorisgo.metapb.RenewFolderToken
+	(*MarkFolderShared)(nil),    // 107: dorisgo.metapb.MarkFolderShared
+	(*ClaimFolder)(nil),         // 108: dorisgo.metapb.ClaimFolder
+	(*SetDirectory)(nil),        // 109: dorisgo.metapb.SetDirectory
+	(*Table)(nil),               // 110: dorisgo.metapb.Table
+	(*History)(nil),             // 111: dorisgo.metapb.History
+	(*Partition)(nil),           // 112: dorisgo.metapb.Partition
+	(*Properties)(nil),          // 113: dorisgo.metapb.Properties
+	(*Claim)(nil),               // 114: dorisgo.metapb.Claim
+	(*Index)(nil),               // 115: dorisgo.metapb.Index
+	(*User)(nil),                // 116: dorisgo.metapb.User
+	(*BackendDir)(nil),          // 117: dorisgo.metapb.BackendDir
+	(*Site)(nil),                // 118: dorisgo.metapb.Site
+	(*Tag)(nil),                 // 119: dorisgo.metapb.Tag
+	(*Frontend)(nil),            // 120: dorisgo.metapb.Frontend
+	(*Owner)(nil),               // 121: dorisgo.metapb.Owner
+	(*GroupRecord)(nil),         // 122: dorisgo.metapb.GroupRecord
+	(*Use)(nil),                 // 123: dorisgo.metapb.Use
+	(*PartitionCommit)(nil),     // 124: dorisgo.metapb.PartitionCommit
+	(*Base)(nil),                // 125: dorisgo.metapb.Base
+	(*Progress)(nil),            // 126: dorisgo.metapb.Progress
+	(*Txn)(nil),                 // 127: dorisgo.metapb.Txn
 }
 var file_metapb_command_proto_depIdxs = []int32{
 	1,   // 0: dorisgo.metapb.Command.request:type_name -> dorisgo.metapb.Request
 	2,   // 1: dorisgo.metapb.Command.init_cluster:type_name -> dorisgo.metapb.InitCluster
 	3,   // 2: dorisgo.metapb.Command.create_database:type_name -> dorisgo.metapb.CreateDatabase
 	4,   // 3: dorisgo.metapb.Command.alter_database:type_name -> dorisgo.metapb.AlterDatabase
-	12,  // 4: dorisgo.metapb.Command.set_history:type_name -> dorisgo.metapb.SetHistory
-	13,  // 5: dorisgo.metapb.Command.commit_history:type_name -> dorisgo.metapb.CommitHistory
-	14,  // 6: dorisgo.metapb.Command.abandon_history:type_name -> dorisgo.metapb.AbandonHistory
-	8,   // 7: dorisgo.metapb.Command.drop_database:type_name -> dorisgo.metapb.DropDatabase
-	9,   // 8: dorisgo.metapb.Command.create_table:type_name -> dorisgo.metapb.CreateTable
-	10,  // 9: dorisgo.metapb.Command.drop_table:type_name -> dorisgo.metapb.DropTable
-	21,  // 10: dorisgo.metapb.Command.recover_table:type_name -> dorisgo.metapb.RecoverTable
-	22,  // 11: dorisgo.metapb.Command.alter_table_props:type_name -> dorisgo.metapb.AlterTableProps
-	40,  // 12: dorisgo.metapb.Command.raise_table_epoch:type_name -> dorisgo.metapb.RaiseTableEpoch
-	41,  // 13: dorisgo.metapb.Command.truncate_table:type_name -> dorisgo.metapb.TruncateTable
-	16,  // 14: dorisgo.metapb.Command.add_partitions:type_name -> dorisgo.metapb.AddPartitions
-	17,  // 15: dorisgo.metapb.Command.drop_partitions:type_name -> dorisgo.metapb.DropPartitions
-	18,  // 16: dorisgo.metapb.Command.recover_partition:type_name -> dorisgo.metapb.RecoverPartition
-	19,  // 17: dorisgo.metapb.Command.recover_database:type_name -> dorisgo.metapb.RecoverDatabase
-	20,  // 18: dorisgo.metapb.Command.erase_recycled:type_name -> dorisgo.metapb.EraseRecycled
-	42,  // 19: dorisgo.metapb.Command.set_global_var:type_name -> dorisgo.metapb.SetGlobalVar
-	43,  // 20: dorisgo.metapb.Command.set_config:type_name -> dorisgo.metapb.SetConfig
-	44,  // 21: dorisgo.metapb.Command.create_user:type_name -> dorisgo.metapb.CreateUser
-	47,  // 22: dorisgo.metapb.Command.drop_user:type_name -> dorisgo.metapb.DropUser
-	48,  // 23: dorisgo.metapb.Command.set_password:type_name -> dorisgo.metapb.SetPassword
-	49,  // 24: dorisgo.metapb.Command.set_grants:type_name -> dorisgo.metapb.SetGrants
-	53,  // 25: dorisgo.metapb.Command.register_backend:type_name -> dorisgo.metapb.RegisterBackend
-	54,  // 26: dorisgo.metapb.Command.set_backend_alive:type_name -> dorisgo.metapb.SetBackendAlive
-	56,  // 27: dorisgo.metapb.Command.decommission_backend:type_name -> dorisgo.metapb.DecommissionBackend
-	58,  // 28: dorisgo.metapb.Command.drop_backend:type_name -> dorisgo.metapb.DropBackend
-	59,  // 29: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
-	63,  // 30: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
-	64,  // 31: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
-	66,  // 32: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
-	67,  // 33: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
-	70,  // 34: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
-	71,  // 35: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
-	72,  // 36: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
-	73,  // 37: dorisgo.metapb.Command.bury_group:type_name -> dorisgo.metapb.BuryGroup
-	74,  // 38: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
-	75,  // 39: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
-	76,  // 40: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
-	78,  // 41: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
-	79,  // 42: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
-	82,  // 43: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
-	83,  // 44: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
-	57,  // 45: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
-	80,  // 46: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
-	81,  // 47: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
-	50,  // 48: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
-	51,  // 49: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
-	52,  // 50: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
-	45,  // 51: dorisgo.metapb.Command.alter_user:type_name -> dorisgo.metapb.AlterUser
-	60,  // 52: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
-	65,  // 53: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
-	61,  // 54: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
-	11,  // 55: dorisgo.metapb.Command.put_view:type_name -> dorisgo.metapb.PutView
-	15,  // 56: dorisgo.metapb.Command.drop_view:type_name -> dorisgo.metapb.DropView
-	23,  // 57: dorisgo.metapb.Command.alter_table:type_name -> dorisgo.metapb.AlterTable
-	24,  // 58: dorisgo.metapb.Command.advance_rewrite:type_name -> dorisgo.metapb.AdvanceRewrite
-	25,  // 59: dorisgo.metapb.Command.cancel_rewrite:type_name -> dorisgo.metapb.CancelRewrite
-	26,  // 60: dorisgo.metapb.Command.replace_table:type_name -> dorisgo.metapb.ReplaceTable
-	27,  // 61: dorisgo.metapb.Command.add_temporary:type_name -> dorisgo.metapb.AddTemporary
-	28,  // 62: dorisgo.metapb.Command.drop_temporary:type_name -> dorisgo.metapb.DropTemporary
-	29,  // 63: dorisgo.metapb.Command.replace_partitions:type_name -> dorisgo.metapb.ReplacePartitions
-	30,  // 64: dorisgo.metapb.Command.stage_overwrite:type_name -> dorisgo.metapb.StageOverwrite
-	35,  // 65: dorisgo.metapb.Command.build_index:type_name -> dorisgo.metapb.BuildIndex
-	36,  // 66: dorisgo.metapb.Command.end_index_build:type_name -> dorisgo.metapb.EndIndexBuild
-	37,  // 67: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
-	39,  // 68: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
-	87,  // 69: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
-	88,  // 70: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
-	89,  // 71: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
-	90,  // 72: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
-	91,  // 73: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
-	92,  // 74: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
-	93,  // 75: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
-	94,  // 76: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
-	34,  // 77: dorisgo.metapb.Command.claim_names:type_name -> dorisgo.metapb.ClaimNames
-	55,  // 78: dorisgo.metapb.Command.set_site:type_name -> dorisgo.metapb.SetSite
-	32,  // 79: dorisgo.metapb.Command.set_locks:type_name -> dorisgo.metapb.SetLocks
-	33,  // 80: dorisgo.metapb.Command.expire_locks:type_name -> dorisgo.metapb.ExpireLocks
+	13,  // 4: dorisgo.metapb.Command.set_history:type_name -> dorisgo.metapb.SetHistory
+	14,  // 5: dorisgo.metapb.Command.commit_history:type_name -> dorisgo.metapb.CommitHistory
+	15,  // 6: dorisgo.metapb.Command.abandon_history:type_name -> dorisgo.metapb.AbandonHistory
+	9,   // 7: dorisgo.metapb.Command.drop_database:type_name -> dorisgo.metapb.DropDatabase
+	10,  // 8: dorisgo.metapb.Command.create_table:type_name -> dorisgo.metapb.CreateTable
+	11,  // 9: dorisgo.metapb.Command.drop_table:type_name -> dorisgo.metapb.DropTable
+	22,  // 10: dorisgo.metapb.Command.recover_table:type_name -> dorisgo.metapb.RecoverTable
+	23,  // 11: dorisgo.metapb.Command.alter_table_props:type_name -> dorisgo.metapb.AlterTableProps
+	41,  // 12: dorisgo.metapb.Command.raise_table_epoch:type_name -> dorisgo.metapb.RaiseTableEpoch
+	42,  // 13: dorisgo.metapb.Command.truncate_table:type_name -> dorisgo.metapb.TruncateTable
+	17,  // 14: dorisgo.metapb.Command.add_partitions:type_name -> dorisgo.metapb.AddPartitions
+	18,  // 15: dorisgo.metapb.Command.drop_partitions:type_name -> dorisgo.metapb.DropPartitions
+	19,  // 16: dorisgo.metapb.Command.recover_partition:type_name -> dorisgo.metapb.RecoverPartition
+	20,  // 17: dorisgo.metapb.Command.recover_database:type_name -> dorisgo.metapb.RecoverDatabase
+	21,  // 18: dorisgo.metapb.Command.erase_recycled:type_name -> dorisgo.metapb.EraseRecycled
+	43,  // 19: dorisgo.metapb.Command.set_global_var:type_name -> dorisgo.metapb.SetGlobalVar
+	44,  // 20: dorisgo.metapb.Command.set_config:type_name -> dorisgo.metapb.SetConfig
+	45,  // 21: dorisgo.metapb.Command.create_user:type_name -> dorisgo.metapb.CreateUser
+	48,  // 22: dorisgo.metapb.Command.drop_user:type_name -> dorisgo.metapb.DropUser
+	49,  // 23: dorisgo.metapb.Command.set_password:type_name -> dorisgo.metapb.SetPassword
+	50,  // 24: dorisgo.metapb.Command.set_grants:type_name -> dorisgo.metapb.SetGrants
+	54,  // 25: dorisgo.metapb.Command.register_backend:type_name -> dorisgo.metapb.RegisterBackend
+	55,  // 26: dorisgo.metapb.Command.set_backend_alive:type_name -> dorisgo.metapb.SetBackendAlive
+	57,  // 27: dorisgo.metapb.Command.decommission_backend:type_name -> dorisgo.metapb.DecommissionBackend
+	59,  // 28: dorisgo.metapb.Command.drop_backend:type_name -> dorisgo.metapb.DropBackend
+	60,  // 29: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
+	64,  // 30: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
+	65,  // 31: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
+	67,  // 32: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
+	68,  // 33: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
+	71,  // 34: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
+	72,  // 35: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
+	73,  // 36: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
+	74,  // 37: dorisgo.metapb.Command.bury_group:type_name -> dorisgo.metapb.BuryGroup
+	75,  // 38: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
+	76,  // 39: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
+	77,  // 40: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
+	79,  // 41: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
+	80,  // 42: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
+	83,  // 43: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
+	84,  // 44: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
+	58,  // 45: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
+	81,  // 46: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
+	82,  // 47: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
+	51,  // 48: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
+	52,  // 49: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
+	53,  // 50: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
+	46,  // 51: dorisgo.metapb.Command.alter_user:type_name -> dorisgo.metapb.AlterUser
+	61,  // 52: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
+	66,  // 53: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
+	62,  // 54: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
+	12,  // 55: dorisgo.metapb.Command.put_view:type_name -> dorisgo.metapb.PutView
+	16,  // 56: dorisgo.metapb.Command.drop_view:type_name -> dorisgo.metapb.DropView
+	24,  // 57: dorisgo.metapb.Command.alter_table:type_name -> dorisgo.metapb.AlterTable
+	25,  // 58: dorisgo.metapb.Command.advance_rewrite:type_name -> dorisgo.metapb.AdvanceRewrite
+	26,  // 59: dorisgo.metapb.Command.cancel_rewrite:type_name -> dorisgo.metapb.CancelRewrite
+	27,  // 60: dorisgo.metapb.Command.replace_table:type_name -> dorisgo.metapb.ReplaceTable
+	28,  // 61: dorisgo.metapb.Command.add_temporary:type_name -> dorisgo.metapb.AddTemporary
+	29,  // 62: dorisgo.metapb.Command.drop_temporary:type_name -> dorisgo.metapb.DropTemporary
+	30,  // 63: dorisgo.metapb.Command.replace_partitions:type_name -> dorisgo.metapb.ReplacePartitions
+	31,  // 64: dorisgo.metapb.Command.stage_overwrite:type_name -> dorisgo.metapb.StageOverwrite
+	36,  // 65: dorisgo.metapb.Command.build_index:type_name -> dorisgo.metapb.BuildIndex
+	37,  // 66: dorisgo.metapb.Command.end_index_build:type_name -> dorisgo.metapb.EndIndexBuild
+	38,  // 67: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
+	40,  // 68: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
+	90,  // 69: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
+	91,  // 70: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
+	92,  // 71: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
+	93,  // 72: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
+	94,  // 73: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
+	95,  // 74: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
+	96,  // 75: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
+	97,  // 76: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
+	35,  // 77: dorisgo.metapb.Command.claim_names:type_name -> dorisgo.metapb.ClaimNames
+	56,  // 78: dorisgo.metapb.Command.set_site:type_name -> dorisgo.metapb.SetSite
+	33,  // 79: dorisgo.metapb.Command.set_locks:type_name -> dorisgo.metapb.SetLocks
+	34,  // 80: dorisgo.metapb.Command.expire_locks:type_name -> dorisgo.metapb.ExpireLocks
 	5,   // 81: dorisgo.metapb.Command.set_quota:type_name -> dorisgo.metapb.SetQuota
 	6,   // 82: dorisgo.metapb.Command.mark_full:type_name -> dorisgo.metapb.MarkFull
 	7,   // 83: dorisgo.metapb.Command.mark_held_back:type_name -> dorisgo.metapb.MarkHeldBack
-	95,  // 84: dorisgo.metapb.Command.put_resource:type_name -> dorisgo.metapb.PutResource
-	96,  // 85: dorisgo.metapb.Command.drop_resource:type_name -> dorisgo.metapb.DropResource
-	97,  // 86: dorisgo.metapb.Command.put_storage_policy:type_name -> dorisgo.metapb.PutStoragePolicy
-	98,  // 87: dorisgo.metapb.Command.drop_storage_policy:type_name -> dorisgo.metapb.DropStoragePolicy
-	99,  // 88: dorisgo.metapb.Command.set_database_policy:type_name -> dorisgo.metapb.SetDatabasePolicy
-	100, // 89: dorisgo.metapb.Command.mark_erased:type_name -> dorisgo.metapb.MarkErased
-	101, // 90: dorisgo.metapb.Command.set_partition_policy:type_name -> dorisgo.metapb.SetPartitionPolicy
-	102, // 91: dorisgo.metapb.Command.forget_erased:type_name -> dorisgo.metapb.ForgetErased
-	103, // 92: dorisgo.metapb.Command.renew_folder_token:type_name -> dorisgo.metapb.RenewFolderToken
-	104, // 93: dorisgo.metapb.Command.mark_folder_shared:type_name -> dorisgo.metapb.MarkFolderShared
-	105, // 94: dorisgo.metapb.Command.claim_folder:type_name -> dorisgo.metapb.ClaimFolder
-	106, // 95: dorisgo.metapb.Command.set_directory:type_name -> dorisgo.metapb.SetDirectory
-	85,  // 96: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
-	107, // 97: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
-	107, // 98: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
-	108, // 99: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
-	86,  // 100: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
-	109, // 101: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
-	110, // 102: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
-	107, // 103: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
-	109, // 104: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
-	109, // 105: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
-	31,  // 106: dorisgo.metapb.SetLocks.add:type_name -> dorisgo.metapb.LockRequest
-	111, // 107: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
-	112, // 108: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
-	38,  // 109: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
-	113, // 110: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
-	46,  // 111: dorisgo.metapb.AlterUser.options:type_name -> dorisgo.metapb.UserOption
-	114, // 112: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
-	77,  // 113: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
-	115, // 114: dorisgo.metapb.SetSite.site:type_name -> dorisgo.metapb.Site
-	116, // 115: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
-	117, // 116: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
-	62,  // 117: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
-	118, // 118: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
-	119, // 119: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
-	120, // 120: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
-	118, // 121: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
-	121, // 122: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
-	122, // 123: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
-	69,  // 124: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
-	123, // 125: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
-	68,  // 126: dorisgo.metapb.CommitTxn.draft:type_name -> dorisgo.metapb.Draft
-	118, // 127: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
-	77,  // 128: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
-	124, // 129: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
-	130, // [130:130] is the sub-list for method output_type
-	130, // [130:130] is the sub-list for method input_type
-	130, // [130:130] is the sub-list for extension type_name
-	130, // [130:130] is the sub-list for extension extendee
-	0,   // [0:130] is the sub-list for field type_name
+	8,   // 84: dorisgo.metapb.Command.record_sizes:type_name -> dorisgo.metapb.RecordSizes
+	98,  // 85: dorisgo.metapb.Command.put_resource:type_name -> dorisgo.metapb.PutResource
+	99,  // 86: dorisgo.metapb.Command.drop_resource:type_name -> dorisgo.metapb.DropResource
+	100, // 87: dorisgo.metapb.Command.put_storage_policy:type_name -> dorisgo.metapb.PutStoragePolicy
+	101, // 88: dorisgo.metapb.Command.drop_storage_policy:type_name -> dorisgo.metapb.DropStoragePolicy
+	102, // 89: dorisgo.metapb.Command.set_database_policy:type_name -> dorisgo.metapb.SetDatabasePolicy
+	103, // 90: dorisgo.metapb.Command.mark_erased:type_name -> dorisgo.metapb.MarkErased
+	104, // 91: dorisgo.metapb.Command.set_partition_policy:type_name -> dorisgo.metapb.SetPartitionPolicy
+	105, // 92: dorisgo.metapb.Command.forget_erased:type_name -> dorisgo.metapb.ForgetErased
+	106, // 93: dorisgo.metapb.Command.renew_folder_token:type_name -> dorisgo.metapb.RenewFolderToken
+	107, // 94: dorisgo.metapb.Command.mark_folder_shared:type_name -> dorisgo.metapb.MarkFolderShared
+	108, // 95: dorisgo.metapb.Command.claim_folder:type_name -> dorisgo.metapb.ClaimFolder
+	109, // 96: dorisgo.metapb.Command.set_directory:type_name -> dorisgo.metapb.SetDirectory
+	86,  // 97: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
+	87,  // 98: dorisgo.metapb.RecordSizes.counted:type_name -> dorisgo.metapb.RecordSizes.CountedEntry
+	88,  // 99: dorisgo.metapb.RecordSizes.refilled:type_name -> dorisgo.metapb.RecordSizes.RefilledEntry
+	110, // 100: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
+	110, // 101: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
+	111, // 102: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
+	89,  // 103: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
+	112, // 104: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
+	113, // 105: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
+	110, // 106: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
+	112, // 107: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
+	112, // 108: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
+	32,  // 109: dorisgo.metapb.SetLocks.add:type_name -> dorisgo.metapb.LockRequest
+	114, // 110: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
+	115, // 111: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
+	39,  // 112: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
+	116, // 113: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
+	47,  // 114: dorisgo.metapb.AlterUser.options:type_name -> dorisgo.metapb.UserOption
+	117, // 115: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
+	78,  // 116: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
+	118, // 117: dorisgo.metapb.SetSite.site:type_name -> dorisgo.metapb.Site
+	119, // 118: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
+	120, // 119: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
+	63,  // 120: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
+	121, // 121: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
+	122, // 122: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
+	123, // 123: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
+	121, // 124: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
+	124, // 125: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
+	125, // 126: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
+	70,  // 127: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
+	126, // 128: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
+	69,  // 129: dorisgo.metapb.CommitTxn.draft:type_name -> dorisgo.metapb.Draft
+	121, // 130: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
+	78,  // 131: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
+	127, // 132: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
+	133, // [133:133] is the sub-list for method output_type
+	133, // [133:133] is the sub-list for method input_type
+	133, // [133:133] is the sub-list for extension type_name
+	133, // [133:133] is the sub-list for extension extendee
+	0,   // [0:133] is the sub-list for field type_name
 }
 
 func init() { file_metapb_command_proto_init() }
@@ -8152,6 +8247,7 @@ func file_metapb_command_proto_init() {
 		(*Command_SetQuota)(nil),
 		(*Command_MarkFull)(nil),
 		(*Command_MarkHeldBack)(nil),
+		(*Command_RecordSizes)(nil),
 		(*Command_PutResource)(nil),
 		(*Command_DropResource)(nil),
 		(*Command_PutStoragePolicy)(nil),
@@ -8171,7 +8267,7 @@ func file_metapb_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_command_proto_rawDesc), len(file_metapb_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   87,
+			NumMessages:   90,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

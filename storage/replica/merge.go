@@ -64,7 +64,19 @@ func (t *Replica) merge(ctx context.Context, inputs []*tablet.Rowset, out *table
 	if err != nil {
 		return false, t.NoteDamage(err)
 	}
+	if t.env.RecordsGrowth != nil && t.env.RecordsGrowth(t.PartitionID) {
+		out.Grown = growth(inputs, out)
+	}
 	return t.switchOrRemove(inputs, out, sums)
+}
+
+// growth is by how much a merge's file exceeds what loads have put into its inputs.
+func growth(inputs []*tablet.Rowset, out *tablet.Rowset) int64 {
+	n := out.FileBytes
+	for _, in := range inputs {
+		n -= in.DiskBytes() - in.Grown
+	}
+	return max(n, 0)
 }
 
 // switchOrRemove is switchInputs, and removes the file of out if the replica has changed.

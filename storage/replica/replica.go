@@ -42,6 +42,7 @@ type Env struct {
 	Keys       Keys
 	Objects    *cold.Client
 
+	RecordsGrowth             func(partitionID int64) bool
 	Policy                    compaction.Policy
 	FlushRowsets              int
 	FlushBytes, FlushMaxBytes int64

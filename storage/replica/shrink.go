@@ -16,6 +16,7 @@ func (t *Replica) Contents(version int64) (tablet.Contents, error) {
 	if t.keys.version >= min(version, t.graph.Last()) {
 		c.Bytes += t.keys.bytes
 	}
+	c.MostBytes += t.keys.bytes
 	return c, t.checkReadable(version)
 }
 
@@ -79,7 +80,8 @@ func (t *Replica) shrinkKeys(ctx context.Context, version int64) error {
 		return err
 	}
 	// Pebble must never meet a full disk. Without room, the replaced entries cannot be freed, and count.
-	if bytes > 0 && bytes <= t.mergeRoom(tablet.Sizes{}) && !t.Root.Full() {
+	compacts := bytes <= t.mergeRoom(tablet.Sizes{}) && !t.Root.Full()
+	if compacts {
 		if err := t.inTurn(ctx, func() error { return x.CompactKeys(ctx) }); err != nil {
 			return err
 		}
@@ -89,7 +91,7 @@ func (t *Replica) shrinkKeys(ctx context.Context, version int64) error {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if bytes > 0 { // else the entries may still be in Pebble's log, and the next Shrink has to look again
+	if bytes > 0 || compacts { // else the entries may still be in Pebble's log, and the next Shrink has to look again
 		t.keys = keysSize{version, bytes}
 	}
 	return t.measureIndex()

@@ -49,7 +49,7 @@ func (s *Store) Upload(ctx context.Context, rs *tablet.Rowset, out *rowset.Recor
 		return nil, err
 	}
 	stub, size := cold.NewStub(object, sums, reader.Metadata(rs.FileBytes/filterShare))
-	out.FileBytes, out.FileChecksum = size, 0
+	out.FileBytes, out.FileChecksum, out.Grown = size, 0, 0
 	if err := s.Root.CheckSpace(size, true); err != nil {
 		return nil, err
 	}

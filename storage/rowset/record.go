@@ -39,6 +39,9 @@ type Record struct {
 	// it, 0 if it is not known.
 	FileBytes    int64
 	FileChecksum uint32
+	// Grown is the part of FileBytes that compactions have added, for example with a new index.
+	// Only tables with partition.retention_bytes record it, and cold rowsets have none.
+	Grown int64
 	// Object is set for a cold rowset. Its local file, which FileBytes and FileChecksum then describe, is a stub.
 	Object *Object
 	// OwnerEpoch is the owner of the transaction that wrote it: a later owner
@@ -89,8 +92,8 @@ func (r *Record) DiskBytes() int64 {
 
 // recordVersion starts a record. Version 1 had no FileChecksum. Version 2 has no
 // Purged, and is still written where that is 0. Version 4 is written only with a Delete,
-// version 5 only with CountsAs, and version 6 only with an Object.
-const recordVersion = 6
+// version 5 only with CountsAs, version 6 only with an Object, and version 7 only with Grown.
+const recordVersion = 7
 
 // AppendRecord appends the encoding of a record (docs/internals/format/rowset.md).
 func AppendRecord(dst []byte, r *Record) []byte {
@@ -100,6 +103,8 @@ func AppendRecord(dst []byte, r *Record) []byte {
 		version = 4
 	case r.Cold():
 		version = 6
+	case r.Grown != 0:
+		version = 7
 	case r.CountsAs != 0:
 		version = 5
 	case r.Purged != 0:
@@ -133,6 +138,9 @@ func AppendRecord(dst []byte, r *Record) []byte {
 		dst = append(binary.AppendUvarint(dst, uint64(len(o.Location))), o.Location...)
 		dst = binary.AppendUvarint(append(dst, o.ID[:]...), uint64(o.Bytes))
 		dst = binary.LittleEndian.AppendUint32(dst, o.Checksum)
+	}
+	if version == 7 {
+		dst = binary.AppendUvarint(dst, uint64(r.Grown))
 	}
 	return block.AppendPredicate(dst, r.Delete)
 }
@@ -178,6 +186,9 @@ func DecodeRecord(src []byte) (Record, error) {
 		r.Object = &Object{Location: in.Text()}
 		copy(r.Object.ID[:], in.Bytes(len(r.Object.ID)))
 		r.Object.Bytes, r.Object.Checksum = in.Int64(), in.Uint32()
+	}
+	if version == 7 {
+		r.Grown = in.Int64()
 	}
 	if version == 4 {
 		var err error

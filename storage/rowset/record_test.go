@@ -85,6 +85,15 @@ func TestColdRecord(t *testing.T) {
 	}
 }
 
+func TestGrownRecord(t *testing.T) {
+	want := records()[5]
+	want.Grown = 1 << 33
+	encoded := AppendRecord(nil, &want)
+	if got, err := DecodeRecord(encoded); err != nil || !reflect.DeepEqual(got, want) || encoded[0] != 7 || !strings.HasSuffix(fmt.Sprintf("%x", encoded), "9601"+"00"+"8080808020") {
+		t.Errorf("%x gives %+v, %v", encoded, got, err)
+	}
+}
+
 func TestRoundTrip(t *testing.T) {
 	for _, want := range [][]value.Column{columns(), aggregateColumns()} {
 		if got, err := DecodeColumns(AppendColumns(nil, want)); err != nil || !reflect.DeepEqual(got, want) {

@@ -46,8 +46,9 @@ func (rs *Rowset) LiveShare(bytes int64) int64 {
 
 // Contents are what a tablet is sure to keep through all flushes and merges.
 type Contents struct {
-	// Bytes are those of live rows on the disk.
-	Bytes int64
+	// Bytes are those of live rows on the disk, without the Grown ones that compactions have added.
+	// MostBytes is what Bytes can become without new rows.
+	Bytes, Grown, MostBytes int64
 	// Cold says that some rows are in S3. Neither their objects nor their stubs count in Bytes.
 	Cold bool
 	// Neither HasRows nor Empty is set while a DELETE may or may not have left some rows.
@@ -62,13 +63,19 @@ func (g *Graph) Contents(p CompactPolicy) Contents {
 		rows := rs.Rows - rs.Dead
 		c.Empty = c.Empty && rows <= 0
 		c.Cold = c.Cold || rs.Cold()
-		if rows <= 0 || rs.Start > p.UpTo || rs.cleanThrough() < deleted {
+		if rows <= 0 || rs.Start > p.UpTo {
+			continue
+		}
+		bytes := rs.DiskBytes() - rs.Grown
+		c.MostBytes += bytes
+		if rs.cleanThrough() < deleted {
 			continue
 		}
 		c.HasRows = true
-		bytes := rs.FileBytes
 		if rs.Bytes < TinyBytes { // its flush may have made it larger
 			bytes = min(bytes, rs.Bytes)
+		} else {
+			c.Grown += rs.LiveShare(rs.Grown)
 		}
 		switch {
 		case rs.Kind != rowset.File || rs.Cold() || rs.Merging || rs.shrinks(p.UpTo):

@@ -51,7 +51,7 @@
 // # Features
 //
 // A seed also draws the features of two more tables from the list in features_test.go: table models,
-// partitions, retention, cooling, quotas, deletes, overwrites, schema changes and remote write. One model (model_test.go) says
+// partitions, retention, cooling, quotas, deletes, overwrites, restores, schema changes and remote write. One model (model_test.go) says
 // which of their rows must be there, and which may be gone. The test prints how often each feature has acted.
 // A new feature is an entry in that list, and a name in TestEveryFeatureActs:
 //
@@ -64,8 +64,8 @@
 //
 // # Limits
 //
-// The model excuses a past day for good once that day may have exceeded a bound in bytes, and treats
-// retention by count as an age. The tests of fe/retention are exact.
+// The model knows only upper bounds on sizes, and a day that may have exceeded a bound in bytes may go until
+// the next night. It treats retention by count as an age. The tests of fe/retention are exact.
 //
 // Backends run without DuckDB, so clients read by key only, and the checks read the storage
 // engines. The histories of views, gossip, TLS, bbolt, clock skew and paused processes are left to test/e2e and

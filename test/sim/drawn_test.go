@@ -36,6 +36,11 @@ type drawnTable struct {
 	expiresAfter day
 	// chores are statements for the operator of a calm cluster. They may fail, as below their feature level.
 	chores []string
+	// pause is the longest time between two loads of new rows.
+	pause time.Duration
+	// prepare, unless it is nil, runs in the empty database. archive is the load that it has saved.
+	prepare func(admin *client)
+	archive *change
 	// metrics is nil without remote write.
 	metrics *metricTables
 
@@ -44,6 +49,8 @@ type drawnTable struct {
 	keys []key
 	// reused counts the times that newKey has returned an old key.
 	reused int
+	// bulked counts the keys that bulk has returned.
+	bulked int64
 	// demanded adds up the rows that audits have demanded.
 	demanded int
 }
@@ -61,7 +68,7 @@ func (c *cluster) createDrawn(modes []mode) (steps []step) {
 	admin.mustExec("SET GLOBAL time_zone = 'UTC'")
 	admin.close()
 	for i, names := range c.features {
-		d := &drawnTable{c: c, name: fmt.Sprint("drawn", i+1), modes: modes, keyKind: "DUPLICATE", values: "change_id BIGINT, n BIGINT, pad STRING"}
+		d := &drawnTable{c: c, name: fmt.Sprint("drawn", i+1), modes: modes, pause: time.Second, keyKind: "DUPLICATE", values: "change_id BIGINT, n BIGINT, pad STRING"}
 		rng := c.random("table")
 		for _, name := range names {
 			f := featureNamed(name)
@@ -85,11 +92,18 @@ func (c *cluster) createDrawn(modes []mode) (steps []step) {
 	return steps
 }
 
+func (d *drawnTable) definition(partitioning string, properties []string) string {
+	return d.expand(fmt.Sprintf("CREATE TABLE $table (day DATE NOT NULL, k BIGINT NOT NULL, part BIGINT NOT NULL, %s) %s KEY(day, k, part) %s DISTRIBUTED BY HASH(k, part) %s)",
+		d.values, d.keyKind, partitioning, strings.Join(append([]string{d.c.tableProperties()}, properties...), ", ")))
+}
+
 func (d *drawnTable) create(admin *client) {
-	create := d.expand(fmt.Sprintf("CREATE TABLE $table (day DATE NOT NULL, k BIGINT NOT NULL, part BIGINT NOT NULL, %s) %s KEY(day, k, part) %s DISTRIBUTED BY HASH(k, part) %s)",
-		d.values, d.keyKind, d.partitioning, strings.Join(append([]string{d.c.tableProperties()}, d.properties...), ", ")))
-	d.c.note(d.name, "%s", create)
 	admin.mustExec("CREATE DATABASE " + d.name)
+	if d.prepare != nil {
+		d.prepare(admin)
+	}
+	create := d.definition(d.partitioning, d.properties)
+	d.c.note(d.name, "%s", create)
 	admin.mustExec(create)
 	d.tidyUp(admin)
 }
@@ -124,7 +138,7 @@ func (d *drawnTable) addRows(ctx context.Context, cl *client, rng *rand.Rand) {
 		keys = append(keys, d.newKey(today()-day(1+rng.IntN(oldestRow))))
 	}
 	d.load(ctx, cl, d.anyLoad(rng), &change{what: "new rows", writes: keys})
-	retry.Sleep(ctx, upTo(rng, time.Second))
+	retry.Sleep(ctx, upTo(rng, d.pause))
 }
 
 func (d *drawnTable) anyLoad(rng *rand.Rand) *load {
@@ -142,6 +156,17 @@ func (d *drawnTable) newKey(of day) key {
 	k := key{of, int64(len(d.keys))}
 	d.keys = append(d.keys, k)
 	return k
+}
+
+// bulk returns many new keys, which no later change names. Their k is negative.
+func (d *drawnTable) bulk(of day) (keys []key) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for range bulkKeys {
+		d.bulked++
+		keys = append(keys, key{of, -d.bulked})
+	}
+	return keys
 }
 
 // oldKeys are a few keys in a row, mostly recent ones.
@@ -266,7 +291,7 @@ func (d *drawnTable) audit(report reporter) {
 		report("%s: %s", d.name, w)
 	}
 	d.demanded += demanded
-	d.c.note(d.name, "an audit has found %d rows, and demanded %d", len(rows), demanded)
+	d.c.note(d.name, "an audit has found %d rows, and demanded %d. Keys that retention has taken: %v", len(rows), demanded, d.model.losses())
 }
 
 // checkService wants the table to take rows, and to drop the expired ones.
@@ -279,7 +304,9 @@ func (d *drawnTable) checkService() {
 	if d.expiresAfter == 0 {
 		return
 	}
-	expired := func(r reader[storedRow]) bool { return r.partition.Name < d.partition(today()-d.expiresAfter) }
+	expired := func(r reader[storedRow]) bool {
+		return !r.partition.Kept && r.partition.Name < d.partition(today()-d.expiresAfter)
+	}
 	d.c.until(2*calm, d.name+" has no expired partition", func() bool {
 		readers, found := readersOf(d, d.name, decodeDrawn)
 		return found && !slices.ContainsFunc(readers, expired)

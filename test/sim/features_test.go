@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dorisgo/internal/retry"
+	"dorisgo/meta"
 )
 
 // feature is something that a drawn table may have, or that may happen to it. Whatever stores or erases rows belongs here.
@@ -29,7 +30,11 @@ type feature struct {
 
 var partitioned = []string{"automatic partitions", "dynamic partitions"}
 
-const loadsTrace = `$name +change \d+, new rows, acknowledged true`
+const (
+	loadsTrace        = `$name +change \d+, new rows, acknowledged true`
+	autoPartitions    = "AUTO PARTITION BY RANGE (date_trunc(day, 'day')) ()"
+	autoPartitionName = "20060102150405"
+)
 
 var features = []*feature{
 	{name: "unique key", percent: 33, trace: loadsTrace, define: func(d *drawnTable, _ *rand.Rand) {
@@ -43,7 +48,7 @@ var features = []*feature{
 	{name: "sets", percent: 70, needs: []string{"aggregate key"}, trace: `$name .*BITMAP_UNION`, define: defineSets},
 	{name: "few keys", percent: 25, trace: loadsTrace, define: func(d *drawnTable, _ *rand.Rand) { d.keysPerDay = 3 }},
 	{name: "automatic partitions", percent: 70, trace: loadsTrace, define: func(d *drawnTable, _ *rand.Rand) {
-		d.partitioning, d.partitionName = "AUTO PARTITION BY RANGE (date_trunc(day, 'day')) ()", "20060102150405"
+		d.partitioning, d.partitionName = autoPartitions, autoPartitionName
 	}},
 	{name: "dynamic partitions", percent: 70, excludes: partitioned, trace: expiryTrace("dynamic_partition.start"), define: func(d *drawnTable, _ *rand.Rand) {
 		d.partitioning, d.partitionName = "PARTITION BY RANGE (day) ()", "20060102"
@@ -68,6 +73,8 @@ var features = []*feature{
 		d.model.maxBytes = oneOf[int64](rng, 160<<10, 240<<10)
 		d.set("partition.retention_bytes", d.model.maxBytes)
 	}},
+	// A table that its loads do not fill is the one in which nothing may be erased.
+	{name: "rare loads", percent: 50, needs: []string{"bound in bytes"}, trace: loadsTrace, define: func(d *drawnTable, _ *rand.Rand) { d.pause = 20 * time.Second }},
 	{name: "storage policy", percent: 50, trace: `PUT /lake/$name/.*\.parquet`, define: func(d *drawnTable, rng *rand.Rand) {
 		d.chores = append(d.chores,
 			d.c.s3.createResource("$name"),
@@ -114,9 +121,11 @@ var features = []*feature{
 		a.erase(chosen, "TRUNCATE TABLE $table %s", clause)
 	}},
 	{name: "INSERT OVERWRITE", percent: 40, every: 12 * time.Second, act: func(_ context.Context, a actor) {
-		of, clause, chosen := a.somePartition()
-		a.table.run(a.client, &change{what: a.feature, writes: []key{a.table.newKey(of)}, erases: chosen}, "INSERT OVERWRITE TABLE $table "+clause+" $rows")
+		a.overwrite(func(of day) []key { return []key{a.table.newKey(of)} })
 	}},
+	{name: "growing overwrite", percent: 50, needs: []string{"bound in bytes"}, every: 20 * time.Second, act: func(_ context.Context, a actor) { a.overwrite(a.table.bulk) }},
+	{name: "RESTORE", percent: 30, needs: partitioned, every: 15 * time.Second, define: defineArchive, act: restoreArchive},
+	{name: "RECOVER PARTITION", percent: 60, needs: []string{"RESTORE"}, every: 15 * time.Second, trace: `$name .*RECOVER PARTITION: ok`, act: recoverArchive},
 	{name: "light schema change", percent: 40, every: 5 * time.Second, act: func(_ context.Context, a actor) {
 		column := "extra INT"
 		if a.table.keyKind == "AGGREGATE" {
@@ -166,6 +175,17 @@ func (a actor) run(format string, args ...any) { a.erase(nil, format, args...) }
 
 func (a actor) erase(chosen func(key) bool, format string, args ...any) {
 	a.table.run(a.client, &change{what: a.feature, erases: chosen}, fmt.Sprintf(format, args...))
+}
+
+func (a actor) overwrite(keys func(day) []key) {
+	of, clause, chosen := a.somePartition()
+	d, c := a.table, &change{what: a.feature, writes: keys(of), erases: chosen}
+	d.c.view(func(st *meta.State) {
+		if t := st.TableByName(st.DatabaseByName(d.name).ID, d.name); t != nil && st.FeatureLevel() >= meta.ExemptionLevel {
+			c.refills, c.spared = true, t.Props.StoragePolicy != ""
+		}
+	})
+	d.run(a.client, c, "INSERT OVERWRITE TABLE $table "+clause+" $rows")
 }
 
 func among(keys []key) func(key) bool { return func(k key) bool { return slices.Contains(keys, k) } }

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -41,11 +42,22 @@ type change struct {
 	writes []key
 	// erases chooses among the keys that other changes have written. It may be nil.
 	erases func(key) bool
+	// copies, unless it is 0, is the id of the change whose rows a RESTORE or RECOVER brings back. Retention
+	// neither counts nor removes them.
+	copies int64
+	// refills says that the writes, which are of one day, count only as much as the rows that they replace.
+	// spared says that no bound in bytes erases them.
+	refills, spared bool
 
 	// The rest is the model's. If the change takes effect, it does so between the times id and ended.
 	id, ended      int64
 	acked, refused bool
+	// replaced is the most that the day of a refill may have counted.
+	replaced int64
 }
+
+// rows names what the change writes for a key.
+func (c *change) rows(k key) written { return written{k, cmp.Or(c.copies, c.id)} }
 
 // never is the end of a change whose outcome is in doubt.
 const never = math.MaxInt64
@@ -65,21 +77,42 @@ const (
 	either fate = "there or gone"
 )
 
+// or is the fate of rows that either of two changes may have written.
+func (f fate) or(other fate) fate {
+	if other == kept || f == "" || f == gone {
+		return other
+	}
+	return f
+}
+
+// cause is a rule by which retention may take rows.
+type cause string
+
+const (
+	byAge  cause = "age"
+	bySize cause = "size"
+)
+
 // model says which rows a drawn table must have, and which it may have. It goes by the manual
 // and by what clients have heard, and asks no node. It is safe for concurrent use once its rules are set.
 type model struct {
 	// merges says that a write replaces the rows of its keys, and sums that it adds to their count.
 	merges, sums bool
-	// Retention may drop a day that is more than keepsDays before today. It may erase a past day that exceeds
-	// maxBytes together with the later days. 0 is no such rule.
+	// Retention may drop a day that is more than keepsDays before today. It may erase a past day whose loads exceed
+	// maxBytes together with those of the later days. 0 is no such rule.
 	keepsDays day
 	maxBytes  int64
+	// fixedDay, unless it is 0, takes the place of the clock.
+	fixedDay day
 
 	mu      sync.Mutex
 	clock   int64
 	changes []*change
-	// excess is the newest day that may ever have exceeded maxBytes.
-	excess day
+	// excess is the newest day that may have exceeded maxBytes while it was past, since all nodes were last down:
+	// an erasure may come some time after its measurement. weighed is the day on which it was last computed.
+	excess, weighed day
+	// lost are the rows that an audit has missed, and why retention could take them. All others have to stay.
+	lost map[written]cause
 	// cold are rows that were seen in a cold partition, which no bound in bytes erases.
 	cold map[written]bool
 }
@@ -91,15 +124,18 @@ func (m *model) begin(c *change) {
 	m.clock++
 	c.id, c.ended = m.clock, never
 	m.changes = append(m.changes, c)
-	if m.maxBytes > 0 {
-		m.excess = max(m.excess, m.newestExcess())
-	}
+	m.weigh(m.today())
 }
+
+func (m *model) today() day { return cmp.Or(m.fixedDay, today()) }
 
 // end follows the last try of a change. inDoubt says that some try got no clear answer.
 func (m *model) end(c *change, acked, inDoubt bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if m.weighed != m.today() { // midnight has come before the change has freed anything
+		m.weigh(m.today())
+	}
 	m.clock++
 	c.acked, c.refused = acked, !acked && !inDoubt
 	if !inDoubt {
@@ -107,13 +143,18 @@ func (m *model) end(c *change, acked, inDoubt bool) {
 	}
 }
 
-// endDoubts is for a cluster that has restarted and replayed its WALs: no earlier change can still take effect.
+// endDoubts is for a cluster that has restarted, replayed its WALs and been audited: no earlier change can still
+// take effect, except for the job of a RESTORE, and no earlier measurement either.
 func (m *model) endDoubts() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, c := range m.changes {
-		c.ended = min(c.ended, m.clock)
+		if c.copies == 0 {
+			c.ended = min(c.ended, m.clock)
+		}
 	}
+	m.excess = 0
+	m.weigh(m.today())
 }
 
 // fate leaves retention out. replaces says whether other writes of the key count as erasing it.
@@ -138,29 +179,98 @@ func (m *model) fate(write *change, k key, replaces bool) fate {
 	return f
 }
 
-// newestExcess counts all rows that may be live.
-func (m *model) newestExcess() day {
-	bytes, seen := map[day]int64{}, map[key]bool{}
+// weigh brings excess up to date.
+func (m *model) weigh(today day) {
+	if m.maxBytes == 0 {
+		return
+	}
+	m.weighed = today
+	days := map[day]*dayRows{}
 	for _, c := range m.changes {
 		for _, k := range c.writes {
-			if !(m.merges && seen[k]) && m.fate(c, k, m.merges) != gone {
-				seen[k] = true
-				bytes[k.day] += keyBytes
+			if c.copies != 0 || m.lost[c.rows(k)] != "" || m.fate(c, k, m.merges && !c.refills) == gone {
+				continue
 			}
+			days[k.day] = cmp.Or(days[k.day], &dayRows{merges: m.merges})
+			d := days[k.day]
+			if c.refills {
+				d.refills = append(d.refills, c)
+				break
+			}
+			d.loads = append(d.loads, loadedKey{k, c.ended})
 		}
 	}
 	var sum int64
-	for _, d := range slices.Backward(slices.Sorted(maps.Keys(bytes))) {
-		sum += bytes[d] + dayBytes
-		if sum > m.maxBytes {
-			return d
+	for _, of := range slices.Backward(slices.Sorted(maps.Keys(days))) {
+		d := days[of]
+		for _, c := range d.refills {
+			if c.ended == never {
+				c.replaced = min(max(c.replaced, d.counted(c)), int64(len(c.writes))*keyBytes)
+			}
+		}
+		if sum += d.counted(nil) + dayBytes; sum > m.maxBytes {
+			m.excess = max(m.excess, min(of, today-1))
 		}
 	}
-	return 0
 }
 
-func (m *model) mayExpire(w written, today day) bool {
-	return m.keepsDays > 0 && w.day < today-m.keepsDays || w.day <= m.excess && w.day < today && !m.cold[w]
+// dayRows are the rows of a day that may be live.
+type dayRows struct {
+	merges  bool
+	loads   []loadedKey
+	refills []*change
+}
+
+type loadedKey struct {
+	key
+	ended int64
+}
+
+// counted is the most that the day counts against a bound: its loads, or one refill and the loads that may have followed it.
+func (d *dayRows) counted(without *change) int64 {
+	loadsAfter := func(time int64) (bytes int64) {
+		seen := map[key]bool{}
+		for _, l := range d.loads {
+			if l.ended > time && !(d.merges && seen[l.key]) {
+				seen[l.key] = true
+				bytes += keyBytes
+			}
+		}
+		return bytes
+	}
+	most := loadsAfter(0)
+	for _, c := range d.refills {
+		if c != without {
+			most = max(most, c.replaced+loadsAfter(c.id))
+		}
+	}
+	return most
+}
+
+// mayExpire returns the rule by which retention may have taken some rows, or nothing.
+func (m *model) mayExpire(write *change, k key, today day) cause {
+	switch w := write.rows(k); {
+	case write.copies != 0:
+		return ""
+	case m.lost[w] != "":
+		return m.lost[w]
+	case m.keepsDays > 0 && k.day < today-m.keepsDays:
+		return byAge
+	case k.day <= m.excess && !m.cold[w] && !write.spared:
+		return bySize
+	}
+	return ""
+}
+
+// losses counts the keys that are lost, by their cause.
+func (m *model) losses() map[cause]int {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	n := map[cause]int{}
+	for _, why := range m.lost {
+		n[why]++
+	}
+	return n
 }
 
 // storedRow is a row of a drawn table.
@@ -188,7 +298,7 @@ func (m *model) sawCold(rows []storedRow) {
 // demand is fate with retention.
 func (m *model) demand(write *change, k key, replaces bool, today day) fate {
 	f := m.fate(write, k, replaces)
-	if f == kept && m.mayExpire(written{k, write.id}, today) {
+	if f == kept && m.mayExpire(write, k, today) != "" {
 		return either
 	}
 	return f
@@ -207,17 +317,32 @@ func (m *model) check(rows []storedRow, today day) (wrong []string, demanded int
 	for _, c := range m.changes { // a change in doubt that has shown a row must have its whole effect, for good
 		c.acked = c.acked || stored[c.id] && !c.refused
 	}
+	m.weigh(today)
+	fates := map[written]fate{}
 	for _, c := range m.changes {
 		for _, k := range c.writes {
-			w, f := written{k, c.id}, m.demand(c, k, m.merges, today)
+			fates[c.rows(k)] = fates[c.rows(k)].or(m.demand(c, k, m.merges, today))
+		}
+	}
+	if m.lost == nil {
+		m.lost = map[written]cause{}
+	}
+	for _, c := range m.changes {
+		if c.copies != 0 { // its rows are those of an earlier change
+			continue
+		}
+		for _, k := range c.writes {
+			w, f := c.rows(k), fates[c.rows(k)]
 			if f == kept {
 				demanded += keyRows
 			}
-			switch have := parts[w]; {
+			switch have, why := parts[w], m.mayExpire(c, k, today); {
 			case have == nil && f == kept, have != nil && f == gone:
 				report("key %d of %s from change %d (%s) should be %s on %s", k.k, k.day, c.id, c.what, f, today)
 			case have != nil && (len(have) != keyRows || len(counted(have)) != keyRows):
 				report("key %d of %s from change %d (%s) has the parts %v", k.k, k.day, c.id, c.what, have)
+			case have == nil && why != "" && m.fate(c, k, false) != gone:
+				m.lost[w] = why
 			}
 			delete(parts, w)
 		}
@@ -243,7 +368,7 @@ func (m *model) checkMerged(rows []storedRow, today day, report reporter) {
 			if writes[k] == nil {
 				writes[k] = map[int64]fate{}
 			}
-			writes[k][c.id] = f
+			writes[k][c.rows(k).by] = writes[k][c.rows(k).by].or(f)
 			if f == kept {
 				least[k]++
 			}
@@ -272,11 +397,13 @@ func (m *model) checkMerged(rows []storedRow, today day, report reporter) {
 func TestModel(t *testing.T) {
 	const now day = 10
 	old, fresh := key{now - 3, 1}, key{now, 2}
-	// A script has a letter for each change. The capital letter is that change in doubt, and ! after it a refusal.
+	// A script has a letter for each change. The capital letter is that change in doubt, and ! after it a refusal. * is a night.
 	changes := map[string]change{
 		"w": {writes: []key{old}},
 		"f": {writes: []key{fresh}},
 		"b": {writes: []key{old, fresh}},
+		"o": {writes: []key{fresh, {now, 3}, {now, 4}}, erases: func(k key) bool { return k.day == now }, refills: true},
+		"r": {writes: []key{old}, copies: 1},
 		"d": {erases: func(k key) bool { return k == old }},
 		"e": {erases: func(k key) bool { return k == fresh }},
 	}
@@ -310,9 +437,19 @@ func TestModel(t *testing.T) {
 		{"today is above the bound", "f", &model{maxBytes: 1}, nil, "should be there"},
 		{"replaced rows are not counted", "w f f", &model{maxBytes: twoKeys, merges: true}, []int{2}, "should be there"},
 		{"nor are deleted rows", "w f e f", &model{maxBytes: twoKeys}, []int{3}, "should be there"},
+		{"an overwrite counts what it has replaced", "w f o", &model{maxBytes: twoKeys}, nil, "key 1 of 1970-01-08 from change 1 () should be there"},
+		{"and the loads after it count", "w f o f", &model{maxBytes: twoKeys}, []int{2, 3}, ""},
+		{"an excess ends with the night", "w f f e *", &model{maxBytes: twoKeys}, nil, "should be there"},
+		{"restored", "w d r", &model{}, []int{0}, ""},
+		{"restored rows do not expire", "w d r", &model{keepsDays: 1, maxBytes: 1}, nil, "should be there"},
 		{"cold rows stay", "w", &model{maxBytes: 1, cold: map[written]bool{{old, 1}: true}}, nil, "should be there"},
 	} {
+		c.model.fixedDay = now
 		for word := range strings.FieldsSeq(c.script) {
+			if word == "*" {
+				c.model.endDoubts()
+				continue
+			}
 			letter := strings.ToLower(word[:1])
 			next := new(changes[letter])
 			c.model.begin(next)
@@ -320,8 +457,15 @@ func TestModel(t *testing.T) {
 		}
 		var rows []storedRow
 		for _, i := range c.stored {
-			for part := range int64(keyRows) {
-				rows = append(rows, storedRow{written: written{c.model.changes[i].writes[0], c.model.changes[i].id}, part: part, count: 1})
+			write := c.model.changes[i]
+			keys := write.writes[:1]
+			if write.refills {
+				keys = write.writes
+			}
+			for _, k := range keys {
+				for part := range int64(keyRows) {
+					rows = append(rows, storedRow{written: write.rows(k), part: part, count: 1})
+				}
 			}
 		}
 		wrong, _ := c.model.check(rows, now)

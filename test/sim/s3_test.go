@@ -61,6 +61,12 @@ func (s *objectStore) createResource(name string) string {
 		`"s3.bucket" = %q, "s3.root.path" = %q, "s3.access_key" = "key", "s3.secret_key" = "secret")`, name, s.host.addr(s3Port), s3Bucket, name)
 }
 
+// createRepository is the statement for a repository in a folder of its name.
+func (s *objectStore) createRepository(name string) string {
+	return fmt.Sprintf(`CREATE REPOSITORY %s WITH S3 ON LOCATION "s3://%s/%[1]s" PROPERTIES ("s3.endpoint" = "http://%[3]s", "s3.region" = "here", `+
+		`"s3.access_key" = "key", "s3.secret_key" = "secret", "use_path_style" = "true")`, name, s3Bucket, s.host.addr(s3Port))
+}
+
 // objects returns what S3 holds, by name.
 func (c *cluster) objects() map[string][]byte {
 	list, err := c.s3.objects.ListBucket(s3Bucket, nil, gofakes3.ListBucketPage{})

@@ -194,6 +194,10 @@ func (m *retentionModel) step() {
 		m.forget(year)
 		m.lastID++
 		m.put("INSERT OVERWRITE TABLE t PARTITION (*)", year, m.lastID)
+		if limit := m.cluster.table(m.t, "d", "t").Props.Dynamic.RetentionBytes; limit != 0 { // the new row counts once the bound is lowered
+			m.exec(fmt.Sprintf(`ALTER TABLE t SET ("partition.retention_bytes" = "%d")`, limit+1))
+			m.exec(fmt.Sprintf(`ALTER TABLE t SET ("partition.retention_bytes" = "%d")`, limit))
+		}
 	default:
 		m.add(year)
 	}
