@@ -189,6 +189,9 @@ func (e *encoder) integers(c *block.Column, t value.Type, rows []int32) {
 	if t.Kind == value.DateTime && limit > maxRegularTimes && hasRegularSteps(e.words) {
 		limit = maxRegularTimes
 	}
+	// The last doubling has gone beyond what pays. That is worth it only in a small chunk, or if values repeat.
+	pays := (len(e.packed) - n*bits.Len(uint(limit-1))/8) / size
+	limit = min(limit, max(pays, distinctLimit(n), smallDictionary))
 	if !e.dict.ofWords(e.words, least, most, limit) {
 		e.data, e.encoding = append(e.data, e.packed...), format.DeltaBinaryPacked
 		return
@@ -202,6 +205,9 @@ func (e *encoder) integers(c *block.Column, t value.Type, rows []int32) {
 		e.hashes = append(e.hashes, xxhash.Sum64(p))
 	}
 }
+
+// smallDictionary is a number of integers whose size does not matter.
+const smallDictionary = 128
 
 // maxRegularTimes bounds the dictionary of times that come at regular steps. Their differences may pack badly, because
 // of the jump back at each new series, but they compress far better than the places in a large dictionary.
