@@ -67,9 +67,9 @@ func TestKeyRuns(t *testing.T) {
 		if !runs.Complete() || runs.Len() > 10 || len(r.runFiles()) != runs.Len() {
 			t.Errorf("%d runs, complete: %t, in the files %v", runs.Len(), runs.Complete(), r.runFiles())
 		}
-		before, estimate := runs.Bytes()
+		before, estimate := runs.Bytes().Files, runs.Bytes().Live
 		r.inBackground(func() { time.Sleep(time.Minute) })
-		if after, _ := runs.Bytes(); after > before/2 || estimate > 2*after || estimate < after/2 {
+		if after := runs.Bytes().Files; after > before/2 || estimate > 2*after || estimate < after/2 {
 			t.Errorf("%d bytes have become %d without their history; the estimate was %d", before, after, estimate)
 		}
 		r.state(60, 60)
@@ -187,8 +187,8 @@ func TestInlineRunsShareABatch(t *testing.T) {
 	write(t, e, 1, rowsets...)
 	publish(t, e, order(2, 1, rowsets...))
 	for _, rs := range rowsets {
-		if files, all := storage.KeyRuns(e, rs.TabletID).Bytes(); files == 0 {
-			t.Errorf("tablet %d has %d of %d bytes in files", rs.TabletID, files, all)
+		if size := storage.KeyRuns(e, rs.TabletID).Bytes(); size.Files == 0 {
+			t.Errorf("tablet %d has %d of %d bytes in files", rs.TabletID, size.Files, size.Live)
 		}
 	}
 }

@@ -277,6 +277,7 @@ func (tx *txn) publish(b *record.Batch, rowsets []*pendingRowset, version, count
 		} else if p != nil {
 			node.Seq = 0
 			b.Check(p.Finish(b))
+			b.Then(func() { rs.tablet.NoteKeys(p.Grown()) })
 		}
 		if rs.Partial() {
 			whole := u[rs.tablet].whole

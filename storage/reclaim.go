@@ -68,7 +68,7 @@ func (r *reclaimer) purge(ctx context.Context) error {
 		if live := t.Live(); t.Root == r.root && tablet.AnyCold(live) && pk.Unique(live[0].Columns) {
 			indexes = append(indexes, t.TabletID)
 			if runs := t.Index().Runs; runs != nil && slices.ContainsFunc(live, func(rs *tablet.Rowset) bool { return pk.HasRowStore(rs.Columns) }) {
-				runs.Purge()
+				runs.Purge(0)
 			}
 		}
 	}

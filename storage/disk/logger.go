@@ -47,6 +47,7 @@ func pebbleEvents(r *Root) *pebble.EventListener {
 				log.Error("pebble: background error", "err", err)
 			}
 		},
+		FlushEnd: func(pebble.FlushInfo) { r.Flushes.Add(1) },
 		DiskSlow: func(i pebble.DiskSlowInfo) { log.Warn("pebble: disk is slow", "info", i.String()) },
 		WriteStallBegin: func(i pebble.WriteStallBeginInfo) {
 			r.stalledSince.Store(new(r.opts.Now()))

@@ -95,6 +95,8 @@ type Root struct {
 	waiting atomic.Int64
 	// waitsFor is the last error of such a write.
 	waitsFor atomic.Pointer[error]
+	// Flushes counts the memtables that Pebble has written to its files.
+	Flushes atomic.Int64
 	// stalledSince is when Pebble began to hold back writes, nil while it does not.
 	stalledSince atomic.Pointer[time.Time]
 	// refusal is the last write of new rows that was refused for lack of space, nil before.

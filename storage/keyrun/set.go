@@ -108,26 +108,20 @@ func (s *Set) Len() int { return len(s.current()) }
 // Complete is List.Complete.
 func (s *Set) Complete() bool { return s.current().Complete() }
 
-// Bytes are the size of the files, and an estimate of what all runs would take without replaced entries and deletes.
-func (s *Set) Bytes() (files, current int64) {
-	l := s.current()
-	for _, r := range l {
+// Sizes are those of all runs, of those that are files, and an estimate of all without replaced entries and deletes.
+type Sizes struct{ All, Files, Live int64 }
+
+// Bytes counts an inline run as it is before Pebble compresses it, so that a merge into a file adds nothing.
+func (s *Set) Bytes() (n Sizes) {
+	var raw, dead int64
+	for _, r := range s.current() {
+		n.All, raw, dead = n.All+r.size, raw+r.raw, dead+r.replaced+r.deletes
 		if !r.inline() {
-			files += r.size
+			n.Files += r.size
 		}
 	}
-	return files, l.liveShare(l.size())
-}
-
-// LiveShare is the part of some bytes of the runs that falls neither to replaced entries nor to deletes.
-func (s *Set) LiveShare(bytes int64) int64 { return s.current().liveShare(bytes) }
-
-func (l List) liveShare(bytes int64) int64 {
-	var raw, dead int64
-	for _, r := range l {
-		raw, dead = raw+r.raw, dead+r.replaced+r.deletes
-	}
-	return int64(float64(bytes) * float64(max(raw-dead, 0)) / float64(raw+1))
+	n.Live = int64(float64(n.All) * float64(max(raw-dead, 0)) / float64(raw+1))
+	return n
 }
 
 // Pin keeps the present runs readable until List.Release.
@@ -155,11 +149,12 @@ func (s *Set) Trimmed(oldest int64) {
 	s.wantMerges()
 }
 
-// Purge asks for a merge that drops all replaced entries which can no longer be read.
-func (s *Set) Purge() {
+// Purge asks for a merge that drops all replaced entries which can no longer be read, and for
+// another once that is true of those which the versions through one have replaced.
+func (s *Set) Purge(through int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.horizon.purge = s.horizon.oldest
+	s.horizon.purge = max(s.horizon.purge, s.horizon.oldest, through)
 	s.wantMerges()
 }
 

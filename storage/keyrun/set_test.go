@@ -124,8 +124,8 @@ func TestModel(t *testing.T) {
 			r.publish(keyrun.Entry{1, 41}, sortedKeys(c.format, c.keys, func(i int) int { return i })...)
 			r.Trimmed(41)
 			r.merge()
-			if files, current := r.Bytes(); r.Len() != 1 || files+current > 10 || len(r.files()) > 1 {
-				t.Errorf("deleted keys leave %d runs, %d and %d bytes, and the files %v", r.Len(), files, current, r.files())
+			if size := r.Bytes(); r.Len() != 1 || size.Files+size.Live > 10 || len(r.files()) > 1 {
+				t.Errorf("deleted keys leave %d runs, %d and %d bytes, and the files %v", r.Len(), size.Files, size.Live, r.files())
 			}
 		})
 	}
@@ -220,5 +220,22 @@ func BenchmarkUpserts(b *testing.B) {
 				r.merge()
 			}
 		})
+	}
+}
+
+// Too few entries are replaced for an ordinary merge.
+func TestPurgeWaitsForReaders(t *testing.T) {
+	r, keys := newRig(t, inMemory(), 1<<20, 0), sortedKeys("%d", 1000, func(i int) int { return i })
+	r.publish(entry(1, 20), keys...)
+	r.merge()
+	loaded := r.Bytes().All
+	r.publish(keyrun.Entry{1, 2}, keys[:100]...)
+	r.Purge(2)
+	for oldest, shrinks := range []bool{false, false, true} {
+		r.Trimmed(int64(oldest))
+		r.merge()
+		if size := r.Bytes().All; size < loaded != shrinks {
+			t.Errorf("%d bytes have become %d while version %d can be read", loaded, size, oldest)
+		}
 	}
 }

@@ -82,24 +82,26 @@ func (x Index) setNumber(b *pebble.Batch, section byte, n int64) error {
 	return b.Set(x.key(section, nil), binary.AppendUvarint(nil, uint64(n)), nil)
 }
 
-// DiskBytes estimates the size of the index, without what is still in Pebble's log.
-func (x Index) DiskBytes() (int64, error) {
-	n, err := x.DB.EstimateDiskUsage(x.Prefix, x.key(0xff, nil))
-	files, _ := x.Runs.Bytes()
-	return int64(n) + files, err
-}
-
 // roundingBytes is by how much Pebble may overestimate a range, since it counts whole blocks on each level.
 const roundingBytes = 32 << 10
 
-// KeyBytes is a low estimate of DiskBytes without the history and the delete marks, which sweeps remove.
-func (x Index) KeyBytes() (int64, error) {
-	_, inRuns := x.Runs.Bytes()
-	if x.Runs.Complete() {
-		return inRuns, nil
+// PebbleBytes estimates what the index takes in Pebble's files, and gives a low estimate of the part that has
+// live rows' entries outside runs. Neither includes what is still in a memtable.
+func (x Index) PebbleBytes() (all, entries int64, _ error) {
+	n, err := x.DB.EstimateDiskUsage(x.Prefix, x.key(0xff, nil))
+	if n <= roundingBytes || err != nil || x.Runs.Complete() {
+		return int64(n), 0, err
 	}
-	n, err := x.DB.EstimateDiskUsage(x.key(sectionKeys, nil), x.key(sectionKeys+1, nil))
-	return max(int64(n)-roundingBytes, 0) + inRuns, err
+	keys, err := x.DB.EstimateDiskUsage(x.key(sectionKeys, nil), x.key(sectionKeys+1, nil))
+	// A delete takes about as much among the entries as in its own section.
+	deletes, errDeletes := x.DB.EstimateDiskUsage(x.key(sectionDeletes, nil), x.key(sectionDeletes+1, nil))
+	return int64(n), max(int64(keys)-int64(deletes)-roundingBytes, 0), errors.Join(err, errDeletes)
+}
+
+// KeyBytes is a low estimate of the index's size without the history and the delete marks, which sweeps remove.
+func (x Index) KeyBytes() (int64, error) {
+	_, entries, err := x.PebbleBytes()
+	return entries + x.Runs.Bytes().Live, err
 }
 
 // CompactKeys has Pebble drop the entries that were overwritten. Runs drop theirs when they are merged.

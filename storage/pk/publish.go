@@ -118,6 +118,8 @@ type Publish struct {
 	marks [][]byte
 	dead  []Row
 	ahead bool
+	// grown is the result of Grown.
+	grown int64
 	// key is the memory for a key of Pebble.
 	key []byte
 }
@@ -399,6 +401,7 @@ func (p *Publish) writeChanges(b *pebble.Batch) error {
 	for i := range list {
 		c := &list[i]
 		buf = c.to.appendTo(buf[:0])
+		p.grown += liveBytes(c.key, buf) - liveBytes(c.key, c.from)
 		err := b.Set(p.entryKey(c.key), buf, nil)
 		if err == nil && c.to.deleted {
 			err = b.Set(append(p.x.versionKey(sectionDeletes, p.v.Number), c.key...), nil, nil)
@@ -409,6 +412,17 @@ func (p *Publish) writeChanges(b *pebble.Batch) error {
 	}
 	return nil
 }
+
+// liveBytes is the size of a key with its encoded entry, or 0 if that is none or a delete.
+func liveBytes(key, encoded []byte) int64 {
+	if len(encoded) == 0 || encoded[0] == 1 {
+		return 0
+	}
+	return int64(len(key) + len(encoded))
+}
+
+// Grown is by how many bytes a finished publish has changed the entries of live rows in Pebble, before compression.
+func (p *Publish) Grown() int64 { return p.grown }
 
 // Finish adds the rest of the publish to a batch.
 func (p *Publish) Finish(b *record.Batch) error {

@@ -136,8 +136,7 @@ type Replica struct {
 	// runs are those of that generation, nil before its first. indexedRows counts the rows that it got since the start.
 	runs        *keyrun.Set
 	indexedRows int64
-	// indexBytes is the size of the index at the last sweep or Shrink, and deadIndexBytes the part that no live row needs.
-	indexBytes, deadIndexBytes int64
+	indexSize   indexSize
 	// visibleSince has the visible versions at recent sweeps.
 	visibleSince []visibleAt
 	// marksSwept says that no rowset was removed since the delete marks were last swept.

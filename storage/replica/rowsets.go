@@ -111,9 +111,10 @@ func (t *Replica) Info() (_ Info, ok bool) {
 	published, _ := t.env.Versions(t.PartitionID)
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	index, live := t.indexBytes()
 	info := Info{
 		PartitionID: t.PartitionID, TabletID: t.TabletID, ReplicaID: t.rec.Replica, Hole: t.rec.Hole, Through: t.rec.GapFree(published),
-		Bytes: t.indexBytes, DeadBytes: t.deadIndexBytes, Cold: t.coldState(), Sequence: t.env.Sequence.Add(1),
+		Bytes: index, DeadBytes: index - live, Cold: t.coldState(), Sequence: t.env.Sequence.Add(1),
 	}
 	for rs := range t.graph.Live() {
 		info.Rows += rs.Rows - rs.Dead

@@ -75,6 +75,9 @@ func (t *Replica) shrinkKeys(ctx context.Context, version int64) error {
 	if !due {
 		return nil
 	}
+	if runs := x.Runs.Bytes(); 100*runs.Live < 99*runs.All { // as for a file, less is not worth a merge
+		x.Runs.Purge(version)
+	}
 	bytes, err := x.KeyBytes()
 	if err != nil {
 		return err

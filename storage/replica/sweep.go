@@ -82,24 +82,3 @@ func (t *Replica) sweepIndex() error {
 	}
 	return err
 }
-
-// measureIndex updates the sizes of the key index that Info reports. t.mu is held.
-func (t *Replica) measureIndex() error {
-	x := t.index(t.indexGen)
-	var live int64
-	all, err := x.DiskBytes()
-	if all > 0 && err == nil {
-		live, err = x.KeyBytes()
-	}
-	if err != nil {
-		return err
-	}
-	if x.Runs.Complete() { // KeyBytes does not know how well Pebble has compressed the small runs
-		live = min(live, x.Runs.LiveShare(all))
-	}
-	if dead := max(all-live, 0); all != t.indexBytes || dead != t.deadIndexBytes {
-		t.indexBytes, t.deadIndexBytes = all, dead
-		t.noteChange()
-	}
-	return nil
-}

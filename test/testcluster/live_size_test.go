@@ -93,3 +93,43 @@ func TestDeleteMakesRoomInAQuota(t *testing.T) {
 		})
 	}
 }
+
+// A quota is often set by the size that a load has left. That size must have the key index, wherever that is kept.
+func TestKeyIndexCountsAtOnce(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		key         string
+		rows, loads int
+	}{
+		"run_in_a_file": {"number", 60_000, 1},
+		"long_keys":     {"sha2(-number, 256)", 10_000, 1},
+		"run_in_pebble": {"number", 20_000, 1},
+		"memtable":      {"sha2(-number, 256)", 8000, 4},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := start(t, 1, 1)
+			s, engine := connect(t, c, 0), c.BEs[0].Node.Engine
+			created(s, "d", "k VARCHAR(64), s STRING, n INT", "UNIQUE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 1")
+			for i := range test.loads {
+				s.exec(fmt.Sprintf("INSERT INTO t SELECT %s, sha2(number, 256), number FROM numbers('number' = '%d') WHERE number %% %d = %d", test.key, test.rows, test.loads, i))
+			}
+			part := c.table(t, "d", "t").Partitions[0]
+			live := func() int64 {
+				must(t, engine.WaitPublished(t.Context(), part.ID, c.version(t, "d", "t")))
+				return engine.Replicas()[0].Bytes - engine.Replicas()[0].DeadBytes
+			}
+			c.mergeSets(t, 0)
+			quota := live() * 97 / 100
+			s.exec("DELETE FROM t WHERE n % 8 = 0")
+			if size := live(); size >= quota {
+				t.Errorf("%d bytes after the DELETE, with a quota of %d", size, quota)
+			}
+			must(t, engine.DiskRoots()[0].DB.Flush())
+			_, err := engine.Measure(t.Context(), part.ID, part.Tablets[0].ID, c.version(t, "d", "t"), true)
+			must(t, err)
+			if size := live(); size >= quota {
+				t.Errorf("%d bytes after the compaction, with a quota of %d", size, quota)
+			}
+		})
+	}
+}
