@@ -218,7 +218,9 @@ func (r *Rows) appendField(b *block.Block, cs *block.Cells, t target, n int) boo
 	c := b.Col(t.col)
 	if t.maker != nil {
 		for i := range n {
-			r.appendSet(c, t, cs.Field(cs.At[i*cs.Stride+t.field]))
+			if r.appendSet(c, t, cs.Field(cs.At[i*cs.Stride+t.field])) != "" {
+				return false
+			}
 		}
 		return true
 	}

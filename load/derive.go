@@ -33,6 +33,8 @@ type step struct {
 type derivedColumn struct {
 	col, output int
 	condition   bool
+	// marked is the output of markEmptyBranches, or 0.
+	marked int
 }
 
 // shown is the part of an expression that an error quotes: a header may have a
@@ -88,6 +90,7 @@ func (m *Mapping) bindSimple(col int, d Derived, now time.Time) (simple bool, er
 		m.target(field, col)
 		return true, nil
 	}
+	m.findMembers(e)
 	if bound := m.bindMaker(col, e); bound {
 		return true, nil
 	}
@@ -181,6 +184,12 @@ func (m *Mapping) step(o *MappingOptions, list []computed, filter, where string)
 				return doriserr.New(doriserr.Analysis, "unknown reference column, column=%s, reference=%s", name, ref)
 			},
 		})
+		if text := m.markEmptyBranches(c); text != "" {
+			marked := spec.Outputs[len(spec.Outputs)-1]
+			marked.Text = text
+			s.derived[len(s.derived)-1].marked = len(spec.Outputs)
+			spec.Outputs = append(spec.Outputs, marked)
+		}
 	}
 	if filter != "" {
 		s.filter = len(spec.Outputs)

@@ -27,6 +27,8 @@ type Mapping struct {
 	sourceNames, columnNames map[string]int
 	// targets are the fields that are loaded as they are.
 	targets []target
+	// memberFields are those that expressions make members of a BITMAP.
+	memberFields []int
 	// fills are the columns that are the same in every row.
 	fills []fill
 	// templates has one row: the evaluated default of each column that has one.

@@ -94,7 +94,7 @@ func (r *Rows) appendOmitted(b *block.Block, lacks func(field int) bool) (reason
 }
 
 // omitsDerived decides whether a staged row omits a computed column: it does if it lacks a
-// field of the expression, and the result is NULL.
+// field of the expression, and the result is NULL or a set without members.
 func (r *Rows) omitsDerived(row, col int, null bool) bool {
 	if !r.m.keeps(col) {
 		return false

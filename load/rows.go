@@ -79,6 +79,8 @@ type Rows struct {
 	surveyed bool
 	// omitted is the memory of appendOmitted.
 	omitted []byte
+	// floats are set by NoteKinds.
+	floats []floatField
 
 	// in is the body of a format with lines, and firstLine the number of its first.
 	in        *Input
@@ -214,6 +216,11 @@ func (r *Rows) convert(b *block.Block, fields [][]byte) (reason string) {
 			return reason
 		}
 	}
+	if r.floats != nil {
+		if reason := r.checkFloats(fields); reason != "" {
+			return reason
+		}
+	}
 	size := 0
 	for _, t := range r.m.targets {
 		f := fields[t.field]
@@ -221,7 +228,9 @@ func (r *Rows) convert(b *block.Block, fields [][]byte) (reason string) {
 		switch hasValue := f != nil && !IsMissing(f); {
 		case r.deleting && r.appendToDelete(c, t.col, hasValue):
 		case t.maker != nil:
-			r.appendSet(c, t, f)
+			if reason := r.appendSet(c, t, f); reason != "" && !r.deleting {
+				return reason
+			}
 		case hasValue:
 			if reason := r.appendText(c, t.col, f, r.m.strict); reason != "" && !r.appendInstead(c, t.col) {
 				return reason

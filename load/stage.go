@@ -200,7 +200,8 @@ func (r *Rows) evaluate() error {
 				choose(i, step.filter)
 			}
 			for _, d := range step.derived {
-				r.appendDerived(row, d, out.Col(d.output), i, found[result{i, d.output}])
+				f := found[result{i, d.output}]
+				r.appendDerived(row, d, out.Col(d.output), i, f, r.hasNoSet(step.prog, d, out, i, f.text != nil && f.how == Unreadable))
 			}
 			if row.reason == "" && step.where >= 0 && !row.passesWhere {
 				choose(i, step.where)
@@ -237,18 +238,22 @@ func (r *Rows) programInput(n int, step *step) *block.Block {
 }
 
 // appendDerived converts a result to its column. Strict mode does not
-// apply: a computed value is not malformed input.
-func (r *Rows) appendDerived(row *stagedRow, d derivedColumn, from *block.Column, i int, found misreading) {
+// apply: a computed value is not malformed input. noSet is that of hasNoSet.
+func (r *Rows) appendDerived(row *stagedRow, d derivedColumn, from *block.Column, i int, found misreading, noSet bool) {
 	c := r.stage.cols.Col(d.col)
 	if row.deletes && r.appendToDelete(c, d.col, !from.IsNull(i)) {
 		return
 	}
-	if row.reason == "" && found.text != nil {
+	switch {
+	case row.reason != "" || found.text == nil:
+	case noSet && found.how == Unreadable && !row.deletes:
+		row.reason = r.loseMember(i, d.col, found.text)
+	default:
 		row.reason = r.misread(i, d.col, found, from.IsNull(i))
 	}
 	switch {
-	case row.reason != "":
-	case r.omitsDerived(i, d.col, from.IsNull(i)):
+	case row.reason != "", noSet && r.m.skipsNull(d.col):
+	case r.omitsDerived(i, d.col, from.IsNull(i) || noSet):
 		c.AppendFrom(r.m.templates.Col(d.col), 0)
 		return
 	case d.condition:

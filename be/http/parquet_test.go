@@ -43,7 +43,8 @@ func openText(path string) (parquet.File, error) {
 func (f *textFile) Columns() []string { return f.names }
 
 func (f *textFile) FirstCut(int) (string, error) { return "", nil }
-func (f *textFile) Close() error      { return nil }
+func (f *textFile) Close() error                 { return nil }
+func (f *textFile) Kind(int) value.Kind          { return value.String }
 
 func (f *textFile) Read(columns []int) (parquet.Rows, error) { return &textRows{f, columns}, nil }
 

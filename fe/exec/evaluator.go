@@ -79,9 +79,9 @@ func (ev *evaluator) compute(ctx context.Context, exprs []insert.Deferred, now t
 		if err != nil {
 			return nil, from, err
 		}
-		env.Instants = make([]bool, len(some))
-		for i := range some {
-			env.Instants[i] = exprs[len(values)+i].Instant
+		env.Instants, env.Replaces = make([]bool, len(some)), make([]string, len(some))
+		for i, e := range exprs[len(values):][:len(some)] {
+			env.Instants[i], env.Replaces[i] = e.Instant, e.Replaces
 		}
 		tr, err := ev.translator.translate(ctx, text, selectOf(some...), env)
 		if err != nil {

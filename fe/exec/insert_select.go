@@ -32,7 +32,7 @@ func (in *inserter) insertSelect(ctx context.Context, p *insertPlan, st *stateme
 		return 0, err
 	}
 	env := in.translator.env()
-	env.Instants = p.target.Instants()
+	env.Instants, env.Replaces = p.target.Instants(), replacedSets(p, st)
 	tr, err := in.translator.translate(ctx, st.text, q, env)
 	if err == nil {
 		err = p.target.CheckWidth(len(tr.Columns))

@@ -255,3 +255,18 @@ func FuzzDecode(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, body string) { survive(t, body) })
 }
+
+func TestRoundedMembers(t *testing.T) {
+	for _, c := range []column{{"x", ints.Float32, "[7, 16777216]"}, {"x", ints.Float64, "[7, 9007199254740992]"}, {"x", apache.ListOf(ints.Float64), "[[7], [7, 9007199254740992]]"}} {
+		m, err := load.NewMapping(loadtest.Table(t, "b BITMAP"), load.MappingOptions{Columns: []string{"x"}, Derived: []load.Derived{{Column: "b", Expr: "to_bitmap(x)"}}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		in := load.NewInput(strings.NewReader(stream(t, []column{c})), 0, 0)
+		got := loadtest.Run(t, m, NewDecoder(in, m, Options{MaxBytes: 1 << 20, Canceled: t.Context().Err}), 1, false)
+		in.Close()
+		if len(got.Rows) != 1 || len(got.Errors) != 1 || !strings.Contains(got.Errors[0], "may be a rounded member") {
+			t.Errorf("%s: %+v", c.typ, got)
+		}
+	}
+}

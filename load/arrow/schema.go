@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/value"
 )
 
 // Limits of a schema. maxFields includes the members of nested types.
@@ -53,6 +54,19 @@ type field struct {
 	isFlightTime bool
 
 	array
+}
+
+// floatKind is FLOAT or DOUBLE for floats and lists of them, and otherwise value.Invalid.
+func (f *field) floatKind() value.Kind {
+	switch {
+	case len(f.children) == 1:
+		return f.children[0].floatKind()
+	case f.kind != float:
+		return value.Invalid
+	case f.width == 4:
+		return value.Float
+	}
+	return value.Double
 }
 
 // The members of the union Type in Schema.fbs.

@@ -5,6 +5,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/load"
+	"dorisgo/value"
 )
 
 // File is an open Parquet file.
@@ -13,6 +14,8 @@ type File interface {
 	Columns() []string
 	// FirstCut is the first time of a column whose nanoseconds Read cuts off, or "".
 	FirstCut(column int) (string, error)
+	// Kind is that of a column, or of its elements if it is a list.
+	Kind(column int) value.Kind
 	// Read starts reading columns by their index.
 	Read(columns []int) (Rows, error)
 	Close() error
@@ -81,6 +84,7 @@ func (d *Decoder) start(r *load.Rows) (err error) {
 		return err
 	}
 	r.WarnUnread(d.file.Columns(), d.cols, "the Parquet file")
+	r.NoteKinds(d.cols, d.file.Kind)
 	d.fields = make([][]byte, len(d.cols))
 	var wanted []int
 	for i, at := range d.cols {

@@ -24,6 +24,8 @@ type fakeFile struct {
 	closed int
 }
 
+func (f *fakeFile) Kind(int) value.Kind { return value.String }
+
 func (f *fakeFile) Columns() []string { return f.names }
 
 func (f *fakeFile) FirstCut(int) (string, error) { return "", nil }

@@ -190,6 +190,11 @@ func (f *ForeignFile) Schema() []value.Column {
 	return cols
 }
 
+// ScalarKind is the kind of a column of numbers, or of lists of them.
+func (f *ForeignFile) ScalarKind(column int) value.Kind {
+	return foreignKinds[strings.TrimSuffix(f.cols[column].typ, "[]")]
+}
+
 var foreignKinds = map[string]value.Kind{
 	"BOOLEAN": value.Boolean, "TINYINT": value.TinyInt, "SMALLINT": value.SmallInt, "INTEGER": value.Int, "BIGINT": value.BigInt,
 	"UTINYINT": value.SmallInt, "USMALLINT": value.Int, "UINTEGER": value.BigInt, "UBIGINT": value.LargeInt,

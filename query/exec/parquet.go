@@ -8,6 +8,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/load/parquet"
 	"dorisgo/query/duck"
+	"dorisgo/value"
 )
 
 // ParquetReads is how many Parquet bodies are read at a time, besides the spare slot for another user. The engine of loads
@@ -49,6 +50,8 @@ func (p *parquetFile) FirstCut(column int) (string, error) {
 	text, err := p.f.FirstCut(p.ctx, column)
 	return text, advised(err)
 }
+
+func (p *parquetFile) Kind(column int) value.Kind { return p.f.ScalarKind(column) }
 
 func (p *parquetFile) Read(columns []int) (parquet.Rows, error) {
 	rows, err := p.f.Read(p.ctx, columns)

@@ -30,7 +30,7 @@ func setFuncs() map[string]entry {
 		"bitmap_from_base64":   bare(BitmapType, setCall("bitmap", 1), aText).with(Parses),
 		"bitmap_from_array":    takes(1, 1, bitmapOfArray).with(Parses),
 
-		"bitmap_and": leftToRight("and", "$1"), "bitmap_xor": leftToRight("xor", "$1"), "bitmap_or": leftToRight("or", orEmpty),
+		"bitmap_and": leftToRight("and", "$1"), "bitmap_xor": leftToRight("xor", "$1"), "bitmap_or": unlessAllNull(leftToRight("or", orEmpty)),
 		"bitmap_not":             bare(BitmapType, andNot, aBitmap, aBitmap),
 		"bitmap_and_not":         bare(BitmapType, andNot, aBitmap, aBitmap),
 		"bitmap_andnot":          bare(BitmapType, andNot, aBitmap, aBitmap),
@@ -140,6 +140,18 @@ func leftToRight(operation string, operand expr.Template) entry {
 	})
 }
 
+// unlessAllNull has a function that skips NULLs give NULL if it gets nothing else.
+func unlessAllNull(f entry) entry {
+	return takes(f.min, f.max, func(t *Translator, a []Value) (Value, error) {
+		set, err := f.build(t, a)
+		operands := make([]*expr.Node, len(a))
+		for i, x := range a {
+			operands[i] = AsText(x)
+		}
+		return Typed(set.Type, "(CASE WHEN COALESCE($1) IS NOT NULL THEN $2 END)", operands, set.Node), err
+	})
+}
+
 func countOfResult(f entry) entry {
 	return takes(f.min, f.max, func(t *Translator, a []Value) (Value, error) {
 		set, _ := f.build(t, a) // its errors are in t.Refusal
@@ -156,7 +168,7 @@ func withExactMembers(f entry) entry {
 		if typ.Kind == value.Array {
 			typ = typ.Members()[0].Type
 		}
-		inexact, isFloat := map[value.Kind]int{value.Float: 1 << 24, value.Double: 1 << 53}[typ.Kind]
+		inexact, isFloat := sets.RoundedFrom[typ.Kind]
 		if err == nil && isFloat && typ != x.Type {
 			x, err = t.Call("array_max", []Value{x})
 		}

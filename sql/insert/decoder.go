@@ -35,6 +35,8 @@ type Decoder struct {
 	// Dump, if it is set, reports whether the statement is one of a dump, whose zero dates and
 	// bytes get stand-ins (dump.go). It is asked only about such values.
 	Dump func() bool
+	// Replaces, unless it is nil, has the name of the column for each value of a row that replaces a stored set in an update.
+	Replaces []string
 
 	src    []byte
 	pos    int

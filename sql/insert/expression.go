@@ -116,10 +116,12 @@ func (d *Decoder) resolve(e syntax.Expr) (eval.Value, bool) {
 	}
 }
 
-// Deferred is an expression for Decoder.Compute. Instant says that its column holds instants.
+// Deferred is an expression for Decoder.Compute. Instant says that its column holds instants,
+// and Replaces is its entry in Decoder.Replaces.
 type Deferred struct {
-	SQL     []byte
-	Instant bool
+	SQL      []byte
+	Instant  bool
+	Replaces string
 }
 
 // maxDeferred bounds the work that one statement gives to Compute.
@@ -141,7 +143,7 @@ func (d *Decoder) delegate(c *block.Column, start place) error {
 	case len(d.deferred) == maxDeferred:
 		return doriserr.New(doriserr.ExceededLimit, "VALUES has more than %d expressions: split the statement", maxDeferred)
 	}
-	d.deferred = append(d.deferred, Deferred{expr, c.Type().IsInstant()})
+	d.deferred = append(d.deferred, Deferred{expr, c.Type().IsInstant(), d.replaces()})
 	c.AppendNull()
 	return nil
 }

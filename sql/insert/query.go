@@ -113,6 +113,12 @@ func (d *Decoder) convert(dst, src *block.Column, row int) error {
 		return d.text(dst, src.Raw(row))
 	case t.Kind == value.Boolean && dst.Type().IsJSON():
 		return d.truth(dst, src.Raw(row)[0] != 0)
+	case t.IsSet() && t == dst.Type(): // it is canonical already, and may be larger than a client's value
+		if !dst.Fits(len(src.Raw(row))) {
+			return block.ErrFull
+		}
+		dst.AppendFrom(src, row)
+		return nil
 	case t.IsVar():
 		return d.text(dst, value.Text(t, src.Raw(row)))
 	case t.IsInstant() && !dst.Type().IsInstant():

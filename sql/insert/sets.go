@@ -1,6 +1,8 @@
 package insert
 
 import (
+	"slices"
+
 	"dorisgo/block"
 	"dorisgo/sql/eval"
 	"dorisgo/sql/syntax"
@@ -43,7 +45,18 @@ func (d *Decoder) simpleSet(call *syntax.Call, t value.Type) []byte {
 	case v.Null:
 		return []byte(sets.Empty)
 	default:
-		d.scratch, _ = maker.Append(d.scratch[:0], v.AppendText(nil))
-		return d.scratch
+		set, ok := maker.Append(d.scratch[:0], v.AppendText(nil))
+		if d.scratch = set; !ok && d.replaces() != "" {
+			return nil // the engine checks it as in an UPDATE
+		}
+		return set
 	}
+}
+
+// replaces is the entry of Decoder.Replaces for the value being read.
+func (d *Decoder) replaces() string {
+	if d.Replaces == nil {
+		return ""
+	}
+	return d.Replaces[slices.Index(d.target.cols, d.at)]
 }

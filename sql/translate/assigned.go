@@ -74,6 +74,11 @@ func (b *binder) guarded(e syntax.Expr, x function.Value, args []function.Value)
 		}
 		operands, given = append(operands, o), append(given, expr.SQL("trim($1) <> ''", function.AsText(o))) // a blank text says NULL, as in a load
 	}
+	if b.replacing[e] {
+		failure := b.rules.FailureAbout("cannot compute the new value of column '"+column+"' from '", shown[0],
+			"': to_bitmap takes integers from 0 to 18446744073709551615. Correct the value, or use bitmap_hash64")
+		return x.With(expr.SQL("(CASE WHEN $1 AND $2 THEN $3 ELSE $4 END)", given[0], function.IsEmptySet(x), failure, x.Node))
+	}
 	lost := b.conversionLoses(e, operands)
 	if lost == nil {
 		return x
@@ -98,8 +103,12 @@ func (b *binder) conversionLoses(e syntax.Expr, operands []function.Value) *expr
 		if function.Is(e.Name, function.ParsesNumber) {
 			return b.anyNotNumber(operands)
 		}
-		if len(operands) > 0 && operands[0].Class() == function.TextClass && (e.Unit != "" || function.Is(e.Name, function.Parses)) {
+		ofSets := function.Is(e.Name, function.OfSets)
+		if len(operands) > 0 && (ofSets || operands[0].Class() == function.TextClass) && (e.Unit != "" || function.Is(e.Name, function.Parses)) {
 			return expr.Raw("TRUE")
+		}
+		if ofSets && len(operands) > 0 && operands[0].Type.IsSet() {
+			return b.anyNotNumber(slices.DeleteFunc(slices.Clone(operands), func(x function.Value) bool { return x.Type.IsSet() }))
 		}
 	case *syntax.Binary, *syntax.Unary:
 		return b.anyNotNumber(operands)

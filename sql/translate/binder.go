@@ -40,6 +40,8 @@ type binder struct {
 	calls map[*syntax.TableFunc]*logical.FileCall
 	// assigned has the column for each node whose NULL an UPDATE may store in it.
 	assigned map[syntax.Expr]string
+	// replacing has those of them that call to_bitmap, and whose empty set may replace a stored one.
+	replacing map[syntax.Expr]bool
 	// The statement has so far had an outer join, and a UNION in which an arm may widen an integer.
 	outerJoins, widenedArms bool
 	// operation is the node of a load's expression that is being translated.
@@ -66,7 +68,7 @@ func newBinder(env *Env, root syntax.Node) *binder {
 	tree := &logical.Tree{Budget: budget, NoIndexes: env.NoIndexes, Shortcuts: env.Shortcuts, Zone: env.Now.Location(), Fold: env.Fold}
 	b := &binder{
 		budget: budget, tree: tree, rules: &function.Translator{Budget: budget, MemberColumn: tree.Member},
-		nodes: map[syntax.Expr]*expr.Node{}, aliased: map[*syntax.Column]bool{}, assigned: map[syntax.Expr]string{},
+		nodes: map[syntax.Expr]*expr.Node{}, aliased: map[*syntax.Column]bool{}, assigned: map[syntax.Expr]string{}, replacing: map[syntax.Expr]bool{},
 	}
 	if env.Shortcuts && env.MatchViews {
 		tree.RollupOf = b.cachedRollup

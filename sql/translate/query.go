@@ -107,6 +107,7 @@ func (b *binder) selectQuery(s *syntax.Select, parent *scope) *logical.Query {
 func (b *binder) item(se *syntax.Item, sc *scope) logical.Item {
 	if se.Assigns != "" {
 		b.assign(se.Expr, se.Assigns)
+		b.assignSet(se.Expr, se.Assigns)
 	}
 	e := b.expr(se.Expr, sc)
 	if se.Instant {

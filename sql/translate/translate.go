@@ -65,6 +65,8 @@ type Env struct {
 	Changes bool
 	// Instants says which columns of the result go to columns of instants, and so must not pass through a local time.
 	Instants []bool
+	// Replaces has, for each column of the result, the name of the column whose stored set it replaces, or "".
+	Replaces []string
 	// ShowHidden makes * include hidden columns.
 	ShowHidden bool
 	// NoIndexes makes scans read all row groups, whatever their word filters say.
@@ -178,6 +180,7 @@ func Query(stmt syntax.Query, env *Env) (*Translated, error) {
 	b := newBinder(env, stmt)
 	var madeInstants []bool
 	bind := func() (q *logical.Query) {
+		b.assignSets(stmt)
 		q, madeInstants = b.keepInstants(b.query(stmt, nil))
 		return q
 	}

@@ -3,6 +3,8 @@ package testcluster
 import (
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -195,7 +197,16 @@ func TestASetOutgrowsItsLimit(t *testing.T) {
 	}
 	s.exec("INSERT INTO t (k, u) VALUES (1, to_bitmap(1))")
 	s.want("SELECT count(DISTINCT u) FROM t", fmt.Sprint(loads*members+1))
-	s.refused("INSERT INTO t SELECT * FROM t", "longer than 32 MB")
+	s.exec("INSERT OVERWRITE TABLE t SELECT * FROM t")
+	w := &historyWorld{s, t, c}
+	w.run("CREATE TABLE days (at DATETIME NOT NULL, dev INT, u BITMAP)"+byDay+`1 PROPERTIES ("ttl" = "1d")`,
+		`CREATE MATERIALIZED VIEW v PROPERTIES ("ttl" = "199y") AS SELECT dev, bitmap_union(u) AS u FROM days GROUP BY 1`,
+		"INSERT INTO days SELECT '2020-01-01', k, u FROM t", "RENAME TABLE t TO sums, days TO t")
+	w.expire()
+	w.copyAll()
+	w.want("SELECT count(*) FROM v$history", "1")
+	w.want("SELECT bitmap_count(u) FROM v", fmt.Sprint(loads*members+1))
+	w.run("DROP TABLE t FORCE", "RENAME TABLE sums TO t")
 	s.exec("ALTER TABLE t DISTRIBUTED BY HASH(k) BUCKETS 2")
 	if !poll(t, time.Minute, func() bool { return c.table(t, "d", "t").Buckets == 2 }) {
 		t.Errorf("the table is not rewritten: %s", s.text(lastJob))
@@ -233,4 +244,105 @@ func TestASetOutgrowsTheMemory(t *testing.T) {
 	s.exec("DELETE FROM t WHERE k = 1")
 	s.want("SELECT k, bitmap_to_string(u) FROM t ORDER BY k", "0,1", "2,2")
 	w.compactCold("t")
+}
+
+func TestUpdatesKeepSets(t *testing.T) {
+	t.Parallel()
+	c := start(t, 1, 1)
+	s := connect(t, c, 0)
+	created(s, "d", "k INT, v INT, b BITMAP, h HLL, n BITMAP NULL", "UNIQUE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 1")
+	const (
+		stored = "REPLACE INTO t VALUES (1, 1, bitmap_from_string('1,2'), hll_hash('a'), to_bitmap(3))"
+		ask    = "SELECT bitmap_to_string(b), hll_cardinality(h), bitmap_count(n) FROM t"
+		kept   = "1,2,1,1"
+		empty  = ",1,1"
+		fine   = `"Success"`
+		erases = "the empty set in a partial update erases the stored one"
+	)
+	for _, l := range []struct{ columns, fields, reply, want string }{
+		{"b = to_bitmap(id), h = hll_hash(id)", "", fine, kept},
+		{"b = to_bitmap(CAST(id AS BIGINT)), h = hll_hash(lower(id)), n = bitmap_hash64(trim(id))", "", fine, kept},
+		{"b = to_bitmap_with_check(id), n = bitmap_or(to_bitmap(id), bitmap_hash(id))", "", fine, kept},
+		{"b = if(id > 0, to_bitmap(id), bitmap_empty()), h = ifnull(hll_from_base64(id), hll_empty())", "", fine, kept},
+		{"b = if(v = 0, bitmap_empty(), to_bitmap(id))", "", fine, kept},
+		{"b = if(v = 5, bitmap_empty(), to_bitmap(id))", "", fine, empty},
+		{"b = bitmap_empty()", "", fine, empty},
+		{"b = to_bitmap(id)", `, "id": null`, fine, empty},
+		{"b = to_bitmap(trim(id))", `, "id": null`, fine, empty},
+		{"b = to_bitmap(trim(id))", `, "id": 7`, fine, "7,1,1"},
+		{"b = to_bitmap(id)", `, "id": "u-17"`, erases, kept},
+		{"b = to_bitmap(trim(id))", `, "id": -1`, erases, kept},
+		{"h = hll_hash(CAST(id AS BIGINT))", `, "id": "u-17"`, erases, kept},
+		{"b = ifnull(bitmap_from_string(id), bitmap_empty())", `, "id": "u-17"`, fine, empty},
+	} {
+		s.exec(stored)
+		got := c.askLoadAPI(t, "t/_stream_load", `{"k": 1, "v": 5`+l.fields+"}", "format", "json", "partial_columns", "true", "columns", "k, v, id, "+l.columns)
+		if now := s.text(ask); !strings.Contains(got, l.reply) || now != l.want {
+			t.Errorf("%s with %q: the row has %s, want %s, after %s", l.columns, l.fields, now, l.want, got)
+		}
+	}
+	s.script(stored + `
+		UPDATE t SET b = to_bitmap('u-17') WHERE k = 1 !! from 'u-17'
+		UPDATE t SET b = ifnull(to_bitmap(-v), b) !! from '-1'
+		UPDATE t SET b = bitmap_and(b, to_bitmap(concat('u', v))) !! from 'u1'
+		UPDATE t SET h = coalesce(hll_hash(CAST('x' AS INT)), h) !! from 'x'
+		UPDATE t SET n = bitmap_from_array([-1]) !! column 'n'
+		UPDATE t SET n = bitmap_remove(n, 'x') !! column 'n'
+		INSERT INTO t (k) VALUES (1) ON DUPLICATE KEY UPDATE b = to_bitmap('u-17') !! from 'u-17'
+		INSERT INTO t (k, b) VALUES (1, to_bitmap('u-17')) ON DUPLICATE KEY UPDATE b = VALUES(b) !! from 'u-17'
+		INSERT INTO t (k, b) VALUES (1, to_bitmap(trim('u-17'))) AS new ON DUPLICATE KEY UPDATE b = new.b !! from 'u-17'
+		INSERT INTO t (k, b) SELECT 1, to_bitmap('u-17') ON DUPLICATE KEY UPDATE b = VALUES(b) !! from 'u-17'
+		INSERT INTO t (k, b) VALUES (1, to_bitmap('u-17')) ON DUPLICATE KEY UPDATE b = bitmap_or(b, VALUES(b))
+		UPDATE t SET b = bitmap_or(b, to_bitmap('u-17')), v = bitmap_count(to_bitmap('u-17'))
+		UPDATE t SET b = if(v < 0, to_bitmap('u-17'), b)
+		SET enable_unique_key_partial_update = true
+		INSERT INTO t (k, b) VALUES (1, to_bitmap('u-17')) !! from 'u-17'
+		INSERT INTO t (k, h) VALUES (1, hll_hash(CAST('x' AS INT))) !! 'x'
+		INSERT INTO t (k, b) SELECT k, to_bitmap(-k) FROM t !! from '-1'
+		` + ask + ` => ` + kept + `
+		INSERT INTO t (k, b, h) VALUES (1, bitmap_empty(), hll_hash(NULL))
+		UPDATE t SET n = to_bitmap(TRY_CAST('u-17' AS BIGINT))
+		` + ask + ` => ,0,0
+		DROP TABLE t
+		CREATE TABLE t (k INT, b BITMAP REPLACE_IF_NOT_NULL NULL) ` + setLayout + `
+		INSERT INTO t VALUES (1, to_bitmap(7))`)
+	for _, set := range []string{"to_bitmap(id)", "to_bitmap(trim(id))"} {
+		c.streamLoader(t, 0)(strings.NewReader("1\t\\N\n1\tu-17\n"), "columns", "k, id, b = "+set)
+		s.want("SELECT bitmap_to_string(b) FROM t", "7")
+	}
+	c.streamLoader(t, 0)(strings.NewReader("1\tAA==\n"), "columns", "k, x, b = bitmap_from_base64(x)")
+	s.want("SELECT bitmap_count(b) FROM t", "0")
+}
+
+func TestRoundedMembersAreBadRows(t *testing.T) {
+	t.Parallel()
+	o, dir := Options{Frontends: 1, Backends: 1}, t.TempDir()
+	o.DefaultLimits = directOptions(1, 1).DefaultLimits
+	o.DefaultLimits.OutfileToLocal = true
+	o.TuneBackend = func(c *be.Config) {
+		c.UserFiles, c.ResultFiles = dir, func() int64 { return 1 << 30 }
+		c.SpoolLimit = c.ResultFiles
+	}
+	c := startWith(t, o)
+	s := connect(t, c, 0)
+	created(s, "d", setColumns, setLayout)
+	for typ, first := range map[string]int{"FLOAT": 1 << 24, "DOUBLE": 1 << 53} {
+		s.exec(fmt.Sprintf(`SELECT 1 AS k, CAST(number + %d AS %s) AS x FROM numbers("number" = "2") INTO OUTFILE 'file://%s/%[2]s_' FORMAT AS parquet`, first-1, typ, dir))
+		names, _ := filepath.Glob(filepath.Join(dir, typ+"_*"))
+		body, err := os.ReadFile(names[0])
+		must(t, err)
+		for set, rounded := range map[string]bool{
+			"to_bitmap(x)": true, "to_bitmap_with_check(x)": true, "bitmap_or(to_bitmap(ifnull(x, 0)), bitmap_empty())": true, "to_bitmap(CAST(x AS LARGEINT))": false,
+		} {
+			s.exec("TRUNCATE TABLE t")
+			got := c.askLoadAPI(t, "t/_stream_load", string(body), "format", "parquet", "columns", "k, x, u = "+set, "max_filter_ratio", "0.5")
+			want := fmt.Sprint(first - 1)
+			if !rounded {
+				want += fmt.Sprint(",", first)
+			}
+			if now := s.text("SELECT bitmap_to_string(u) FROM t"); now != want || strings.Contains(got, `"NumberFilteredRows": 1`) != rounded {
+				t.Errorf("%s of a %s is %s, want %s, after %s", set, typ, now, want, got)
+			}
+		}
+	}
 }

@@ -39,6 +39,9 @@ func (m *Maker) Append(dst, text []byte) (_ []byte, ok bool) {
 	return encode(dst, raw[:]), true
 }
 
+// RoundedFrom has the first number of each floating-point type that several integers are rounded to.
+var RoundedFrom = map[value.Kind]int{value.Float: 1 << 24, value.Double: 1 << 53}
+
 // ParseMember reads an unsigned 64-bit integer, which may have a fraction of zeros.
 func ParseMember(text []byte) (uint64, bool) {
 	if n, ok := value.ShortInteger(text, 0, len(text)); ok {

@@ -23,7 +23,8 @@ import (
 // Empty is the empty value of both types.
 const Empty = "AA=="
 
-// MaxBytes bounds a value that a client writes. A union may be larger, since a merge can neither fail nor drop members.
+// MaxBytes bounds a value that a client sends. A union may be larger, since a merge can neither fail nor drop members,
+// and so may the result of a query.
 const MaxBytes = 32 << 20
 
 var (
