@@ -72,7 +72,13 @@ func (n *Node) findFailures() func(context.Context) error {
 		for _, d := range n.Engine.Disks() {
 			starved = cmp.Or(starved, d.Starved)
 			if d.Shortage != disk.NoShortage && d.Starved == nil {
-				add(&fepb.Failure{Kind: fepb.Failure_DISK_FULL, Path: d.Path, Reason: fmt.Sprintf("it has %d MB free, and %d MB must stay free", d.Avail>>20, d.Floor>>20)})
+				why := cmp.Or(d.NoInodes, fmt.Errorf("it has %d MB free, and %d MB must stay free", d.Avail>>20, d.Floor>>20))
+				add(&fepb.Failure{Kind: fepb.Failure_DISK_FULL, Path: d.Path, Reason: why.Error()})
+			}
+			if !d.InService {
+				add(&fepb.Failure{Kind: fepb.Failure_ROOT_FAILED, Path: d.Path, Reason: d.Fault.Error()})
+			} else if d.Fault != nil {
+				add(&fepb.Failure{Kind: fepb.Failure_UNREADABLE, Path: d.Path, Reason: d.Fault.Error()})
 			}
 		}
 		erased := n.orphans.erased()
@@ -110,6 +116,9 @@ func (n *Node) findFailures() func(context.Context) error {
 			case time.Since(waitsSince[id]) >= replayGrace:
 				add(&fepb.Failure{Kind: fepb.Failure_REPLAY, TableId: id, Reason: t.LastError.Error()})
 			}
+		}
+		for _, f := range n.WALs.Failures() {
+			add(&fepb.Failure{Kind: fepb.Failure_WAL_DISK, Path: f.Path, Reason: f.Err.Error()})
 		}
 		err := n.WALs.EachWaiting(ctx, func(path string, tableID int64, reason wal.Reason) {
 			if reason != wal.Empty { // it has nothing to save, and its group is reported as lost

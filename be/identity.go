@@ -124,6 +124,11 @@ func writeIdentity(fsys vfs.FS, roots []string, id identity) error {
 		if err == nil && bytes.Equal(old, content) {
 			continue
 		}
+		if _, unread := readIdentityFile(fsys, path); errors.Is(unread, errIdentityDamaged) {
+			if err := fsutil.KeepDamaged(fsys, path); err != nil {
+				return err
+			}
+		}
 		lacksOnlyChecksum := bytes.Equal(bytes.TrimSpace(old), b)
 		err = fsutil.WriteFile(fsys, path, bytes.Clone(content))
 		if err != nil && !lacksOnlyChecksum { // an upgrade starts on a full disk too

@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"os"
 	"slices"
 	"strconv"
 	"sync"
@@ -204,7 +205,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 			return ctx.Err()
 		}
 	}
-	rc.Find, rc.AskLeader, rc.Missing, rc.Self, rc.Logger, rc.Fatal = n.find, n.askLeader, n.missing, n.cfg.Pool.Self(), n.log, n.fail
+	rc.Find, rc.AskLeader, rc.Missing, rc.Self, rc.Logger, rc.Fatal = n.find, n.askLeader, n.missing, n.cfg.Pool.Self(), n.log, n.raftFailed
 	rc.ClusterConfig, rc.FeatureLevel, rc.ConfFile, rc.AwaitBackend = n.cfg.ClusterConfig, meta.FeatureLevel, n.cfg.ConfFile, true
 	rc.AskLease, rc.AskBackends = n.askLease, n.askBackends
 	rc.Self.SetZone(n.cfg.Site.GetZone())
@@ -551,6 +552,15 @@ func (n *Node) run(what string, f func() error) {
 			n.fail(fmt.Errorf("%s: %w", what, err))
 		}
 	})
+}
+
+// raftFailed ends the process if the log's disk has failed, as a backend's storage does. Otherwise it begins an orderly stop.
+func (n *Node) raftFailed(err error) {
+	if errors.Is(err, raftfsm.ErrStore) && !n.cfg.Raft.InMemory {
+		fmt.Fprintf(os.Stderr, "FATAL: meta_dir %s: %s\n", n.cfg.Raft.Dir, err)
+		os.Exit(3)
+	}
+	n.fail(err)
 }
 
 func (n *Node) fail(err error) {

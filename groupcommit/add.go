@@ -225,7 +225,8 @@ func (j *joined) wait(ctx context.Context) (Ack, error) {
 // the deadline comes first, the group's outcome counts.
 func (j *joined) awaitFrame(ctx context.Context) (durable bool) {
 	if j.pending == nil {
-		return true // found on disk by a recovery
+		// A start has found the frame. Its fsync may have failed, so that it is only in the page cache.
+		return j.g.resolved() && j.g.err == nil
 	}
 	select {
 	case <-j.pending.Done():

@@ -177,7 +177,7 @@ func TestRepeatedRequest(t *testing.T) {
 		n.die()
 		n = start(t, crashed, f, nil)
 		defer n.end()
-		if again := n.mustAdd(newLoad(tb, true, 200, 2)); again.Label != last.Label || again.Rows != 2 || !again.Async {
+		if again := n.mustAdd(newLoad(tb, true, 200, 2)); again.Label != last.Label || again.Rows != 2 || !again.Visible {
 			t.Fatalf("after a restart: %+v, want %+v", again, last)
 		}
 		time.Sleep(10 * time.Second)

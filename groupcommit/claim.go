@@ -3,6 +3,7 @@ package groupcommit
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit/wal"
@@ -126,7 +127,11 @@ func (p *parked) quarantine(reason wal.Reason, detail error) error {
 	if err != nil {
 		return err
 	}
-	p.t.m.counters.Quarantined.Add(1)
-	p.logger().Error(quarantineText(reason), "path", to, "reason", reason, "err", detail)
+	level := slog.LevelInfo // any power cut may tear a frame
+	if reason != wal.Torn || p.lost != "" {
+		level = slog.LevelError
+		p.t.m.counters.Quarantined.Add(1)
+	}
+	p.logger().Log(p.t.m.ctx, level, quarantineText(reason), "path", to, "reason", reason, "err", detail)
 	return nil
 }

@@ -80,7 +80,7 @@ func (p *parked) noteTorn(torn *wal.TornError) {
 		p.lost = fmt.Sprintf("the WAL was cut off behind byte %d", torn.Offset)
 		p.logger().Error("a WAL file was cut off: rows acknowledged from its end are LOST, replaying everything before it", "path", p.path, "err", torn)
 	} else {
-		p.logger().Warn("WAL file ends in an unfinished frame, replaying everything before it", "path", p.path, "err", torn)
+		p.logger().Info("WAL file ends in an unfinished frame, as is normal after a crash: replaying everything before it", "path", p.path, "err", torn)
 	}
 }
 

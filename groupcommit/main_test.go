@@ -86,6 +86,11 @@ func unscanned(t testing.TB, fs vfs.FS, register func(*wal.Manager) *sink, setup
 	if err != nil {
 		t.Fatal(err)
 	}
+	return nodeOn(t, wals, register, setup)
+}
+
+func nodeOn(t testing.TB, wals *wal.Manager, register func(*wal.Manager) *sink, setup func(*node, *Options)) *node {
+	t.Helper()
 	n := &node{t: t, sink: register(wals), wals: wals}
 	rand := &countRand{}
 	rand.n.Store(n.sink.incarnation << 20)
@@ -96,6 +101,7 @@ func unscanned(t testing.TB, fs vfs.FS, register func(*wal.Manager) *sink, setup
 	if setup != nil {
 		setup(n, &opts)
 	}
+	var err error
 	if n.Manager, err = New(opts); err != nil {
 		t.Fatal(err)
 	}

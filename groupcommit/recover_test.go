@@ -170,7 +170,8 @@ func TestRecoverStates(t *testing.T) {
 					t.Errorf("quarantined as %q, want %q", in, tc.quarantined)
 				}
 				told := lines(quarantineText(tc.quarantined))
-				if n := n.Counters().Quarantined.Load(); int(n) != len(told) || (n == 1) != (tc.quarantined != "") {
+				alarms := tc.quarantined != "" && (tc.quarantined != wal.Torn || tc.lost != "")
+				if n := n.Counters().Quarantined.Load(); (len(told) == 1) != (tc.quarantined != "") || (n == 1) != alarms || len(told) == 1 && (told[0]["level"] == "ERROR") != alarms {
 					t.Errorf("told %v, want %q; %d are counted", told, tc.quarantined, n)
 				}
 				for _, line := range told {

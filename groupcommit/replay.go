@@ -311,7 +311,9 @@ func (p *parked) load() (rows *block.Block, k tokens, err error) {
 	}
 	rows = block.New(value.Types(p.header.Columns))
 	seen := map[[16]byte]bool{}
+	var found int64
 	_, err = p.t.m.eachRecord(p.path, func(rec wal.Record) error {
+		found += int64(rec.Rows)
 		if seen[rec.RequestID] {
 			return nil
 		}
@@ -327,6 +329,13 @@ func (p *parked) load() (rows *block.Block, k tokens, err error) {
 	})
 	if err != nil && !errors.Is(err, wal.ErrTorn) {
 		return nil, k, err
+	}
+	if found < p.rows {
+		// The commit will lack some loads, so it must not answer their repeats. The next inspection reports them.
+		p.resolve(Outcome{}, unknownAsync())
+		p.read = false
+		p.on(spent)
+		return nil, k, fmt.Errorf("the WAL has lost %d rows since it was read", p.rows-found)
 	}
 	return rows, k, nil
 }

@@ -2,12 +2,14 @@ package raftfsm
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/fnv"
 	"io"
 	"os"
+	"syscall"
 )
 
 // The layout of bbolt's files, version 2.
@@ -39,11 +41,12 @@ type boltFile struct {
 type boltVisitor func(key, value []byte)
 
 // readBolt visits the keys of the named buckets that can be reached, and returns the first damage that it passed.
+// An I/O error takes precedence.
 func readBolt(file io.ReaderAt, size int64, buckets map[string]boltVisitor) error {
 	f := &boltFile{file: file, pageSize: uint64(os.Getpagesize()), seen: map[uint64]bool{}}
 	root, ok := f.readMeta()
 	if !ok {
-		return errors.New("it has no valid header")
+		return cmp.Or(f.damage, errors.New("it has no valid header"))
 	}
 	if have := uint64(size) / f.pageSize; have < f.pages {
 		f.fail("it has %d of its %d pages", have, f.pages)
@@ -70,8 +73,8 @@ func readBolt(file io.ReaderAt, size int64, buckets map[string]boltVisitor) erro
 }
 
 func (f *boltFile) fail(format string, args ...any) {
-	if f.damage == nil {
-		f.damage = fmt.Errorf(format, args...)
+	if err := fmt.Errorf(format, args...); f.damage == nil || errors.Is(err, syscall.EIO) {
+		f.damage = err
 	}
 }
 
@@ -81,6 +84,9 @@ func (f *boltFile) readMeta() (root uint64, ok bool) {
 	for page := range uint64(2) {
 		m := make([]byte, boltMetaBytes+8)
 		if _, err := f.file.ReadAt(m, int64(page*f.pageSize+boltPageHeader)); err != nil {
+			if !errors.Is(err, io.EOF) {
+				f.fail("page %d cannot be read: %w", page, err)
+			}
 			continue
 		}
 		sum := fnv.New64a()

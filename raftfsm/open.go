@@ -3,6 +3,7 @@ package raftfsm
 import (
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 
@@ -66,13 +67,19 @@ func (n *Node) checkFiles(snaps *snapshots) (err error) {
 	if err != nil {
 		return err
 	}
-	if loss := s.loss(); loss != "" {
+	if loss := s.loss(); loss != "" && s.ioError != nil {
+		return fmt.Errorf("cannot read %s: %w. Start again once the disk works. If the error stays, %w", n.cfg.Dir, s.ioError, n.Lost(loss))
+	} else if loss != "" {
 		return n.Lost(loss)
 	}
 	if len(s.damage) > 0 {
 		n.cfg.Logger.Warn("meta_dir has damage, but no acknowledged entry is known to be lost: the frontend continues without the damaged parts", "damage", strings.Join(s.damage, "; "))
 	}
-	return s.heal(keepIn(n.cfg.Dir))
+	if err := errors.Join(s.heal(keepIn(n.cfg.Dir)), snaps.removeUnfinished()); err != nil {
+		return err
+	}
+	// bbolt commits by writing one of these two pages, and the fsync of that may have failed.
+	return fsutil.Rewrite(vfs.Default, filepath.Join(n.cfg.Dir, logFile), 2*int64(os.Getpagesize()))
 }
 
 // allowTail reports whether the log may have a tail. If so, it first closes the directory to

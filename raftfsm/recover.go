@@ -199,7 +199,7 @@ func (o *Offline) store(kept *keptFiles) error {
 		return err
 	}
 	mark := logmark.File{FS: vfs.Default, Path: filepath.Join(kept.dir, markFile)}
-	if err := errors.Join(mark.Lower(logmark.Mark{Index: index}), mark.Close(), kept.copy(identityFile)); err != nil {
+	if err := errors.Join(mark.Lower(logmark.Mark{Index: index}), mark.Close(), kept.link(identityFile)); err != nil {
 		return err
 	}
 	id := identity{

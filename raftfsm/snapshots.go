@@ -95,6 +95,17 @@ func (s *snapshots) names() ([]snapshotName, error) {
 	return names, nil
 }
 
+// removeUnfinished removes the snapshots that a crash has cut off, and makes the names of the others durable.
+func (s *snapshots) removeUnfinished() error {
+	folders, err := os.ReadDir(s.dir)
+	for _, folder := range folders {
+		if strings.HasSuffix(folder.Name(), ".tmp") {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(s.dir, folder.Name())))
+		}
+	}
+	return errors.Join(err, fsutil.SyncDir(vfs.Default, s.dir))
+}
+
 // check reads a snapshot's files, and returns their damage.
 func (s *snapshots) check(name snapshotName) error {
 	m, state, err := s.FileSnapshotStore.Open(name.id)

@@ -72,7 +72,7 @@ func (s *diskStore) load() error {
 		return err
 	}
 	s.generation = generation
-	return s.file.SyncData() // the process may have died between a write and its fsync
+	return fsutil.Rewrite(s.fs, s.path, int64(s.end)) // the last frame's fsync may have failed, or never come
 }
 
 // StoreLog implements raft.LogStore.
@@ -130,7 +130,12 @@ func (s *diskStore) startTail() error {
 			return err
 		}
 	}
-	if err := errors.Join(s.file.Sync(), fsutil.SyncDir(s.fs, s.fs.PathDir(s.path))); err != nil {
+	// Without a durable mark, a start could not tell these zeros from a tail that was wiped.
+	last, err := s.LastIndex()
+	if err == nil {
+		err = s.mark.Lower(logmark.Mark{Index: last})
+	}
+	if err := errors.Join(err, s.file.Sync(), fsutil.SyncDir(s.fs, s.fs.PathDir(s.path))); err != nil {
 		return err
 	}
 	return s.switchTo(newGeneration())

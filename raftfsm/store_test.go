@@ -5,10 +5,12 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/hashicorp/raft"
 
 	"dorisgo/internal/fsutil"
@@ -185,5 +187,45 @@ func TestAFrameKeepsNothingOfTheLastOne(t *testing.T) {
 	small := []*raft.Log{{Index: 2, Data: []byte("ab")}}
 	if got := encodeFrame(large, 1, small); len(got) != pageBytes || !slices.Equal(got, encodeFrame(nil, 1, small)) {
 		t.Errorf("a frame of %d bytes in used memory differs from one in new memory", len(got))
+	}
+}
+
+// A frame whose fsync has failed is only in the page cache, where a restart finds it. Later frames must not depend on it.
+func TestAFailedFsyncIsNotBelievedAfterARestart(t *testing.T) {
+	mem, fails, onlyCached := vfs.NewCrashableMem(), false, false
+	fs := errorfs.Wrap(mem, errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if op.Path == "/tail" && op.Kind == errorfs.OpFileWriteAt && op.Offset == pageBytes {
+			onlyCached = fails
+		}
+		if op.Path == "/tail" && op.Kind == errorfs.OpFileSyncData && fails {
+			return syscall.EIO
+		}
+		return nil
+	}))
+	base := steppedBase{raft.NewInmemStore(), func() {}}
+	entries := []*raft.Log{{Index: 1}, {Index: 2}, {Index: 3}}
+	s := storeOn(base, fs)
+	must(t, s.StoreLog(entries[0]))
+	if fails = true; s.StoreLog(entries[1]) == nil {
+		t.Fatal("the fsync has not failed")
+	}
+	fails, s = false, storeOn(base, fs)
+	must(t, s.load())
+	must(t, s.StoreLog(entries[2]))
+	s = storeOn(base, mem.CrashClone(vfs.CrashCloneCfg{}))
+	if onlyCached {
+		must(t, fsutil.Overwrite(s.fs, "/tail", pageBytes, make([]byte, pageBytes)))
+	}
+	if must(t, s.load()); !holds(s, entries) {
+		t.Error("a power cut has changed the log")
+	}
+}
+
+// Without a mark, a start refuses a tail of zeros, which is what a power cut before the first frame leaves.
+func TestTheMarkIsDurableBeforeTheTailCounts(t *testing.T) {
+	fs, marked := vfs.NewCrashableMem(), false
+	base := steppedBase{raft.NewInmemStore(), func() { _, marked = logmark.Read(fs.CrashClone(vfs.CrashCloneCfg{}), "/mark") }}
+	if must(t, storeOn(base, fs).startTail()); !marked {
+		t.Error("a power cut leaves no mark")
 	}
 }

@@ -39,6 +39,10 @@ type survey struct {
 	// damage lists all that was found. unsure is set if some of it may hide entries or votes.
 	damage []string
 	unsure bool
+	// ioError is set if some of the damage may only be a disk that fails for a moment.
+	ioError error
+	// torn says that the tail ends in an incomplete frame, as it may after a power cut.
+	torn bool
 }
 
 // takeSurvey reads a directory.
@@ -57,6 +61,9 @@ func takeSurvey(dir string, snaps *snapshots) (*survey, error) {
 
 func (s *survey) note(file string, damage any) {
 	s.damage = append(s.damage, fmt.Sprintf("%s: %v", file, damage))
+	if err, ok := damage.(error); ok && errors.Is(err, syscall.EIO) {
+		s.ioError = fmt.Errorf("%s: %w", file, err)
+	}
 }
 
 func (s *survey) readSnapshots(snaps *snapshots) error {
@@ -148,7 +155,7 @@ func (s *survey) readBolt() error {
 // noteBolt records damage in raft.db. Only the mark can show that it has hit no entry that is needed.
 func (s *survey) noteBolt(damage any) {
 	s.note(logFile, damage)
-	s.badBolt, s.unsure = true, s.unsure || !s.marked
+	s.badBolt, s.unsure = true, s.unsure || !s.marked || s.ioError != nil // an unread page may have a newer vote
 }
 
 func (s *survey) add(e *raft.Log) {
@@ -170,7 +177,9 @@ func (s *survey) readTail() error {
 		return nil
 	}
 	data, err := os.ReadFile(filepath.Join(s.dir, tailFile))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, syscall.EIO) {
+		s.note(tailFile, err) // and it is too short now
+	} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	entries, end, err := decodeTail(data, generation)
@@ -185,7 +194,7 @@ func (s *survey) readTail() error {
 		s.note(tailFile, "it has nothing but zeros")
 		s.unsure = true
 	case end < len(data) && frameGeneration(data[end:]) == generation:
-		s.note(tailFile, "its last frame is incomplete or damaged")
+		s.torn = true
 	}
 	return nil
 }
@@ -217,7 +226,11 @@ func (s *survey) findings(last uint64) []string {
 	if last >= s.reached {
 		return s.damage
 	}
-	return append(slices.Clip(s.damage), fmt.Sprintf("the log in %s and %s ends at entry %d, but it had reached entry %d", logFile, tailFile, last, s.reached))
+	damage := slices.Clone(s.damage)
+	if s.torn {
+		damage = append(damage, tailFile+": its last frame is incomplete or damaged")
+	}
+	return append(damage, fmt.Sprintf("the log in %s and %s ends at entry %d, but it had reached entry %d", logFile, tailFile, last, s.reached))
 }
 
 // loss says why the directory may lack something that the node has promised to keep. It is empty if nothing is lost.
@@ -260,10 +273,13 @@ func replaceBolt(kept *keptFiles, votes map[string][]byte, entries []*raft.Log) 
 			errs = append(errs, db.Set([]byte(key), votes[key]))
 		}
 	}
-	if err := errors.Join(append(errs, db.Close(), kept.copy(logFile), kept.copy(tailFile))...); err != nil {
+	if err := errors.Join(append(errs, db.Close(), kept.link(logFile), kept.link(tailFile))...); err != nil {
 		return fmt.Errorf("cannot replace %s: %w", path, err)
 	}
-	return fsutil.Rename(vfs.Default, path+".tmp", path)
+	if err := fsutil.Rename(vfs.Default, path+".tmp", path); err != nil {
+		return err
+	}
+	return os.RemoveAll(filepath.Join(kept.dir, tailFile)) // the next tail must not overwrite the one that was kept
 }
 
 // keptFiles is a folder in the node's directory for the files that a repair or a recovery replaces.
@@ -274,19 +290,23 @@ func keepIn(dir string) *keptFiles {
 	return &keptFiles{dir, filepath.Join(dir, fmt.Sprintf("replaced-%d", time.Now().UnixMilli()))}
 }
 
-// copy keeps a file, if it exists.
-func (k *keptFiles) copy(name string) error {
-	if err := os.MkdirAll(k.folder, 0o700); err != nil {
+func (k *keptFiles) create() error {
+	return errors.Join(os.MkdirAll(k.folder, 0o700), fsutil.SyncDir(vfs.Default, k.dir))
+}
+
+// link keeps a file, if it exists.
+func (k *keptFiles) link(name string) error {
+	if err := k.create(); err != nil {
 		return err
 	}
-	if err := vfs.Copy(vfs.Default, filepath.Join(k.dir, name), filepath.Join(k.folder, name)); !errors.Is(err, fs.ErrNotExist) {
+	if err := fsutil.Keep(vfs.Default, filepath.Join(k.dir, name), filepath.Join(k.folder, name)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil
 }
 
 func (k *keptFiles) moveSnapshot(name snapshotName) error {
-	if err := os.MkdirAll(k.folder, 0o700); err != nil {
+	if err := k.create(); err != nil {
 		return err
 	}
 	return fsutil.Rename(vfs.Default, filepath.Join(k.dir, snapshotDir, name.id), filepath.Join(k.folder, name.id))

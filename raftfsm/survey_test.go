@@ -3,6 +3,7 @@ package raftfsm
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -12,6 +13,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -403,5 +405,47 @@ func TestASnapshotThatSkipsCommands(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// A torn frame and an unfinished snapshot are what a power cut leaves.
+func TestAPowerCutIsNoDamage(t *testing.T) {
+	now, _, _ := killedNode(t)
+	torn := slices.Clone(now[tailFile])
+	last := bytes.Index(torn, []byte("last_frame")) / pageBytes * pageBytes
+	copy(torn[last+pageBytes:], torn[last:last+frameHeader+4])
+	unfinished := filepath.Join(snapshotDir, "2-99-1.tmp")
+	dir := now.with(tailFile, torn).with(filepath.Join(unfinished, "state.bin"), []byte("half")).write(t)
+	o, err := OpenOffline(dir, "", quiet())
+	must(t, err)
+	must(t, o.Close())
+	_, refusal := startOn(t, dir)
+	if _, err := os.Stat(filepath.Join(dir, unfinished)); err == nil || refusal != nil || len(o.Damage) > 0 {
+		t.Errorf("damage %q, refusal %v, and the unfinished snapshot: %v", o.Damage, refusal, err)
+	}
+}
+
+type badPage struct {
+	io.ReaderAt
+	page int64
+}
+
+func (f badPage) ReadAt(p []byte, off int64) (int, error) {
+	if off/int64(os.Getpagesize()) == f.page {
+		return 0, syscall.EIO
+	}
+	return f.ReaderAt.ReadAt(p, off)
+}
+
+// The header that cannot be read may be the newer one, so the other must not pass for the truth.
+func TestAnUnreadableBoltHeaderIsAnIOError(t *testing.T) {
+	data, _ := boltSample(t)
+	for page := range int64(2) {
+		ignore := func(_, _ []byte) {}
+		err := readBolt(badPage{bytes.NewReader(data), page}, int64(len(data)), map[string]boltVisitor{votesBucket: ignore, entriesBucket: ignore})
+		s := survey{marked: true}
+		if s.noteBolt(err); !errors.Is(s.ioError, syscall.EIO) || s.loss() == "" {
+			t.Errorf("page %d: %v, and the survey finds %q", page, err, s.loss())
+		}
 	}
 }

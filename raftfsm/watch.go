@@ -22,6 +22,10 @@ type store interface {
 	raft.StableStore
 }
 
+// ErrStore is in the error that Config.Fatal gets when the disk has failed. The process must then end before Fatal
+// returns: raft would try the disk again, and panics if it cannot store its term.
+var ErrStore = errors.New("raft store")
+
 // watchedStore watches each call of the store. Raft calls it on its main loop
 // while heartbeats continue beside, so a leader with a hung disk would keep the
 // lead: a call that lasts silences the node, one that fails or takes longer than the
@@ -54,14 +58,14 @@ type watchedStore struct {
 func (w *watchedStore) do(name string, f func() error) error {
 	start := time.Now()
 	back := afterRunning(realTimer, w.bound, func() {
-		w.fail(fmt.Errorf("raft store: %s has been stuck for %s: the disk hangs", name, time.Since(start).Round(time.Millisecond)))
+		w.fail(fmt.Errorf("%w: %s has been stuck for %s: the disk hangs", ErrStore, name, time.Since(start).Round(time.Millisecond)))
 	})
 	ended := w.watchdog.watch(name)
 	err := f()
 	ended()
 	back()
 	if err != nil && !absent(err) && !noSpace(err) {
-		w.fail(fmt.Errorf("raft store: %s: %w", name, err))
+		w.fail(fmt.Errorf("%w: %s: %w", ErrStore, name, err))
 	}
 	return err
 }

@@ -161,7 +161,7 @@ func openOnce(ctx context.Context, opts Options) (e *Engine, err error) {
 	}
 	for _, r := range e.roots {
 		if err := e.recover(ctx, r); err != nil {
-			return e, fmt.Errorf("cannot recover storage root %s: %w", r.Path, err)
+			return e, fmt.Errorf("cannot recover storage root %s: %w", r.Path, r.ExplainIOError(err))
 		}
 	}
 	if err := e.finishRecovery(ctx); err != nil {

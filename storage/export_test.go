@@ -195,3 +195,12 @@ func (e *Engine) LostIndexes() (ids []int64) {
 func Purge(ctx context.Context, e *Engine) error {
 	return (&reclaimer{tablets: &e.tablets, root: e.roots[0]}).purge(ctx)
 }
+
+// CompactPebble flushes and merges the tables of the last root, unless that has failed.
+func CompactPebble(ctx context.Context, e *Engine) error {
+	r := e.roots[len(e.roots)-1]
+	if err := r.Err(); err != nil {
+		return err
+	}
+	return errors.Join(r.DB.Flush(), r.DB.Compact(ctx, mend.Everything.From, mend.Everything.To, false))
+}

@@ -2,9 +2,11 @@ package storage
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"dorisgo/internal/retry"
+	"dorisgo/storage/disk"
 	"dorisgo/storage/replica"
 )
 
@@ -14,9 +16,12 @@ const (
 	healShare = 50
 )
 
-// runHeal looks again at the tablets that are damaged.
+// runHeal looks again at the tablets that are damaged, and at the files that could not be read.
 func (e *Engine) runHeal(ctx context.Context) error {
 	for due := map[int64]time.Time{}; retry.Sleep(ctx, healEvery); {
+		for _, r := range e.roots {
+			_ = r.RecheckUnreadable(func() bool { return e.replicatedElsewhere(r) }) // the root reports what it finds
+		}
 		next := map[int64]time.Time{}
 		for _, t := range e.tablets.sorted() {
 			if t.Hole() == 0 {
@@ -39,6 +44,13 @@ func (e *Engine) runHeal(ctx context.Context) error {
 		due = next
 	}
 	return nil
+}
+
+// replicatedElsewhere reports whether other backends have replicas of all tablets of a root.
+func (e *Engine) replicatedElsewhere(r *disk.Root) bool {
+	return e.opts.OnlyReplica != nil && !slices.ContainsFunc(e.tablets.sorted(), func(t *replica.Replica) bool {
+		return t.Root == r && e.opts.OnlyReplica(t.TabletID)
+	})
 }
 
 // heal puts a tablet back into service whose damaged rowsets are sound again, and publishes what

@@ -45,6 +45,7 @@ func runBE(cmd *cobra.Command, src conf.Source, accept []string) error {
 	defer started()
 	stopping := &stopWatch{abandon: abandonStop}
 	defer stopping.cancel()
+	abortOnPanic()
 	spareProcs()
 	machine.FloorHeap()
 	c, warnings, err := loadConf(conf.DefaultBE(), src)

@@ -39,6 +39,7 @@ func runFE(cmd *cobra.Command, src conf.Source, newCluster bool) (err error) {
 	defer started()
 	stopping := &stopWatch{abandon: abandonStop}
 	defer stopping.cancel()
+	abortOnPanic()
 	spareProcs()
 	machine.FloorHeap()
 	c, warnings, err := loadConf(conf.DefaultFE(), src)

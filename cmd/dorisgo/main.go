@@ -58,6 +58,9 @@ func (e unfitError) Unwrap() error { return e.error }
 // startError is the error of a node that did not become ready. A node that is stopped
 // meanwhile has none.
 func startError(ctx context.Context, log *slog.Logger, err error) error {
+	if errors.Is(err, syscall.EIO) {
+		err = unfitError{err}
+	}
 	if ctx.Err() == nil {
 		return err
 	}

@@ -91,6 +91,7 @@ func runStandalone(cmd *cobra.Command, f *standaloneFlags) error {
 	defer started()
 	stopping := &stopWatch{abandon: abandonStop}
 	defer stopping.cancel()
+	abortOnPanic()
 	spareProcs()
 	machine.FloorHeap()
 	dir, err := filepath.Abs(f.dir)

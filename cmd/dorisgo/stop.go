@@ -3,6 +3,8 @@ package main
 import (
 	"fmt"
 	"os"
+	"runtime/debug"
+	"syscall"
 	"time"
 )
 
@@ -31,6 +33,15 @@ func (w *stopWatch) cancel() {
 	if w.timer != nil {
 		w.timer.Stop()
 	}
+}
+
+// abortOnPanic has a panic end the process with SIGABRT. Go would exit with 2, which supervisors take for a wrong
+// configuration and do not restart. A core file would hold rows and secrets, so one is written only if GOTRACEBACK asks for it.
+func abortOnPanic() {
+	if os.Getenv("GOTRACEBACK") != "crash" {
+		_ = syscall.Setrlimit(syscall.RLIMIT_CORE, &syscall.Rlimit{}) // lowering a limit cannot fail
+	}
+	debug.SetTraceback("crash")
 }
 
 // abandonStop ends the process. That is as safe as a crash.

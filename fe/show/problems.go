@@ -276,6 +276,14 @@ func backendFailures(st *meta.State, b *meta.Backend, failures []*fepb.Failure) 
 			add(problemWALQuarantined, what, cureQuarantined(f))
 		case f.Kind == fepb.Failure_DISK_FULL:
 			add(problemDiskFull, fmt.Sprintf("%s refuses loads for lack of space in %s: %s", backend, f.Path, f.Reason), cureFull)
+		case f.Kind == fepb.Failure_ROOT_FAILED:
+			add(problemDisk, fmt.Sprintf("%s continues without a disk: %s", backend, f.Reason),
+				"restart the backend once that disk works again, or remove the disk from storage_root_path")
+		case f.Kind == fepb.Failure_UNREADABLE:
+			add(problemDisk, fmt.Sprintf("%s has a read error on the disk of %s: %s", backend, f.Path, f.Reason), cureDisk)
+		case f.Kind == fepb.Failure_WAL_DISK:
+			add(problemDisk, fmt.Sprintf("%s cannot write to its WAL directory %s, so async loads wait for their commits: %s", backend, f.Path, f.Reason),
+				"repair that disk, or make room on it. The backend uses it again by itself")
 		case f.Kind == fepb.Failure_STARVED:
 			add(problemOpenFiles, fmt.Sprintf("%s cannot open or write files: %s", backend, f.Reason), cureOpenFiles)
 		case f.Kind == fepb.Failure_LAG && on.Table != "":

@@ -42,6 +42,7 @@ type dir struct {
 	copies  atomic.Int64
 	polling sync.Mutex
 	limit   limit
+	failure atomic.Pointer[Failure]
 }
 
 type identity struct {
@@ -140,6 +141,11 @@ func (d *dir) identify(opts Options) error {
 	if damaged || slices.ContainsFunc(names, func(name string) bool { _, isID := number(name); return isID }) {
 		opts.Logger.Error("a WAL directory has lost its identity, and gets a new one. Accepting the loss of the earlier one gives up none of its files: they are replayed",
 			"path", d.path, "err", err)
+	}
+	if damaged {
+		if err := fsutil.KeepDamaged(d.fs, d.fs.PathJoin(d.path, identityFile)); err != nil {
+			return err
+		}
 	}
 	fresh, err := uuid.NewRandomFromReader(opts.Rand)
 	if err != nil {

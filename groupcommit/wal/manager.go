@@ -168,6 +168,7 @@ func (m *Manager) create(ctx context.Context, h *Header, hooks hooks) (*Writer, 
 		if err == nil {
 			return w, nil
 		}
+		d.fail(err)
 		errs = append(errs, err)
 	}
 	return nil, fmt.Errorf("cannot create wal file for group %s: %w", h.Label, errors.Join(errs...))

@@ -8,6 +8,7 @@ import (
 	"hash/crc32"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -138,6 +139,9 @@ func TestIdentity(t *testing.T) {
 	}
 	writeFile(t, fs, "/a/IDENTITY", []byte("dorisgo wal directory 1\nuuid x\nboot_epoch 5\ncrc32c 00000000\n"))
 	wantNew("a damaged identity", "/a")
+	if names, err := fs.List("/a"); err != nil || !slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, ".damaged") }) {
+		t.Errorf("the damaged identity is not among %v: %v", names, err)
+	}
 	// A newer format is named, and needs no damage to be refused.
 	text := "dorisgo wal directory 2\nwhatever comes then\n"
 	newer := text + fmt.Sprintf("crc32c %08x\n", crc32.Checksum([]byte(text), castagnoli))

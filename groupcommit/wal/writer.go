@@ -230,6 +230,9 @@ func (w *Writer) write(p *Pending) {
 		return
 	}
 	w.noteLength()
+	if w.dir.failure.Load() != nil {
+		w.dir.failure.Store(nil)
+	}
 	if !w.isCopy() {
 		w.gatherer.Done(int(p.n))
 		w.m.counters.frames.Add(1)
@@ -316,6 +319,9 @@ func (w *Writer) padded(buf *buffer.Buffer) []byte {
 func (w *Writer) die(p *Pending, err error) {
 	if !errors.Is(err, ErrMirror) {
 		w.m.counters.failures.Add(1)
+	}
+	if !errors.Is(err, ErrMirror) && !errors.Is(err, ErrDamaged) { // those are another backend's faults
+		w.dir.fail(err)
 	}
 	w.mu.Lock()
 	w.err = err

@@ -29,13 +29,16 @@ type Source struct {
 	Expand func(context.Context, File) (File, error)
 }
 
+// Unreadable is how a file is damaged whose disk fails a read.
+const Unreadable = "unreadable"
+
 // Blame replaces an error of the file system that says that the file is lost by that of Damaged.
 func (s *Source) Blame(err error) error {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return s.Damaged("missing")
 	case errors.Is(err, syscall.EIO):
-		return s.Damaged("unreadable")
+		return s.Damaged(Unreadable)
 	}
 	return err
 }

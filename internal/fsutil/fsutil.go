@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"syscall"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
@@ -116,6 +118,51 @@ func Rename(fs vfs.FS, from, to string) (err error) {
 		}
 	}
 	return nil
+}
+
+// Keep gives a file that is about to be replaced or removed a second name, unless that name exists. It makes
+// the directory if needed. Where the file system has hard links, the file need not be readable.
+func Keep(fs vfs.FS, path, as string) error {
+	err := fs.MkdirAll(fs.PathDir(as), 0o755)
+	if err == nil {
+		err = fs.Link(path, as)
+	}
+	if err != nil && !errors.Is(err, os.ErrExist) {
+		// A copy that fails halfway must not pass for the file.
+		if err = vfs.Copy(fs, path, as+".tmp"); err == nil {
+			err = fs.Rename(as+".tmp", as)
+		}
+	}
+	if err != nil && !errors.Is(err, os.ErrExist) {
+		return fmt.Errorf("cannot keep %s as %s: %w", path, as, err)
+	}
+	return SyncDir(fs, fs.PathDir(as))
+}
+
+// KeepDamaged is Keep under a name that ends in the time and ".damaged".
+func KeepDamaged(fs vfs.FS, path string) error {
+	return Keep(fs, path, fmt.Sprintf("%s.%d.damaged", path, time.Now().Unix()))
+}
+
+// Rewrite makes the first bytes of a file durable as they now read. An fsync alone would not: after one has failed,
+// Linux keeps its pages in the cache but marks them as written. A disk without room for that gets only the fsync.
+func Rewrite(fs vfs.FS, path string, bytes int64) error {
+	f, err := fs.OpenReadWrite(path, vfs.WriteCategoryUnspecified)
+	if err != nil {
+		return err
+	}
+	// Larger writes would be cached in larger pieces, which are slower to sync later.
+	page := make([]byte, 4<<10)
+	for at := int64(0); at < bytes && err == nil; at += int64(len(page)) {
+		var n int
+		if n, err = f.ReadAt(page, at); n > 0 && (err == nil || errors.Is(err, io.EOF)) {
+			_, err = f.WriteAt(page[:n], at)
+		}
+	}
+	if err == nil || errors.Is(err, io.EOF) || NoSpace(err) {
+		err = f.SyncData()
+	}
+	return errors.Join(err, f.Close())
 }
 
 // SyncDir makes the entries of a directory durable.

@@ -20,7 +20,7 @@ type mutation struct {
 var runMutations = flag.Bool("mutations", false, "run TestMutations, which takes a while")
 
 func allMutations() []mutation {
-	return slices.Concat(mutations, copyMutations, witnessMutations, tokenMutations, backupMutations, routineMutations, directMutations, pinMutations, tableMutations, rewriteMutations, partitionMutations, replaceMutations, changeMutations, uniqueMutations, leaseMutations, readMutations, viewMutations, partialMutations, coldMutations)
+	return slices.Concat(mutations, copyMutations, witnessMutations, tokenMutations, backupMutations, routineMutations, directMutations, pinMutations, tableMutations, rewriteMutations, partitionMutations, replaceMutations, changeMutations, uniqueMutations, leaseMutations, readMutations, viewMutations, partialMutations, coldMutations, diskMutations)
 }
 
 // TestEditsStillApply: a single outdated edit keeps TestMutations from running any mutant.

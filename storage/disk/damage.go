@@ -4,10 +4,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"strings"
+	"syscall"
 
 	"github.com/cockroachdb/pebble/v2"
-	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/internal/fsutil"
 	"dorisgo/storage/mend"
@@ -30,6 +31,8 @@ type Damage struct {
 	Behind bool `json:"behind,omitempty"`
 	// Gaps are the keys that were lost.
 	Gaps mend.Gaps `json:"gaps,omitempty"`
+	// BadSectors names a table whose unreadable parts may be given up.
+	BadSectors string `json:"bad_sectors,omitempty"`
 }
 
 // Damage describes the repairs since LossReported. It is zero if there were none.
@@ -79,21 +82,29 @@ func (r *Root) checkTable(path string, live func() bool) error {
 	if err := r.Err(); err != nil {
 		return err
 	}
-	flips, err := mend.Check(r.options, path)
+	flips, err := mend.Check(r.mendOptions(path), path)
 	r.noteFlips(path, flips)
-	if !errors.Is(err, mend.ErrDamaged) {
-		return err
-	}
-	if !live() {
+	switch {
+	case err == nil || !live():
+		r.NoteRead(path)
 		return nil
+	case errors.Is(err, mend.ErrDamaged):
+		return r.awaitRepair(err, Damage{})
+	case mend.IOError(err):
+		r.NoteReadError(path, syscall.EIO)
 	}
+	return err
+}
+
+// awaitRepair takes the root out of service, and has the next Open find a note. mendMu is held.
+func (r *Root) awaitRepair(cause error, note Damage) error {
 	if r.damage == nil {
-		if err := r.NoteDamage(Damage{}); err != nil {
+		if err := r.NoteDamage(note); err != nil {
 			return r.Fail(err.Error())
 		}
 	}
 	if r.failure.CompareAndSwap(nil, new(fmt.Errorf("storage root %s is out of service: %w", r.Path, ErrDamaged))) {
-		r.Log.Error("a file of the key-value store is damaged", "root", r.Path, "err", err)
+		r.Log.Error("a file of the key-value store is damaged", "root", r.Path, "err", cause)
 		r.opts.Damaged()
 	}
 	return r.Err()
@@ -109,7 +120,7 @@ func (r *Root) noteFlips(path string, flips int) {
 // openStored opens the Pebble of a root that was formatted, after a repair if it needs one.
 func (r *Root) openStored() (err error) {
 	r.damage, err = readDamageNote(r)
-	if errors.Is(err, errContent) {
+	if errors.Is(err, errContent) || mend.IOError(err) && r.lossAccepted() {
 		return r.giveUpStore(err)
 	}
 	startingOver := r.damage != nil && r.damage.Gaps.Touch(record.Key(record.KeyIdentity))
@@ -134,6 +145,9 @@ func (r *Root) openStored() (err error) {
 	err = r.repairLogs(desc.ManifestFilename)
 	if errors.Is(err, mend.ErrNoManifest) {
 		return r.giveUpStore(err)
+	}
+	if err == nil {
+		err = r.rewrite(desc.ManifestFilename)
 	}
 	if err == nil && r.damage == nil {
 		if err := r.chooseReadOnly(); err != nil {
@@ -162,9 +176,13 @@ func (r *Root) openStored() (err error) {
 	return r.openPebble(false)
 }
 
+// rewrite makes a file of Pebble as durable as it seems to be. Pebble deletes what its MANIFEST calls obsolete,
+// although the fsync of that change may have failed.
+func (r *Root) rewrite(path string) error { return fsutil.Rewrite(r.FS, path, math.MaxInt64) }
+
 // repairLogs takes a Pebble back to where its logs can be read.
 func (r *Root) repairLogs(manifest string) error {
-	logs, err := mend.CheckLogs(r.options, r.MetaDir(), manifest)
+	logs, err := mend.CheckLogs(r.mendOptions(manifest), r.MetaDir(), manifest)
 	r.noteFlips(r.MetaDir(), logs.Flips)
 	if err != nil || logs.Lost == "" {
 		return err
@@ -194,19 +212,21 @@ func (r *Root) repairTables() error {
 		return fmt.Errorf("cannot open its Pebble: %w", err)
 	}
 	for _, t := range tables {
-		flips, bad := mend.Check(r.options, t.Path)
+		o := r.mendOptions(t.Path)
+		flips, bad := mend.Check(o, t.Path)
 		r.noteFlips(t.Path, flips)
-		if bad == nil {
+		if bad == nil || mend.IOError(bad) { // Open reports the latter
 			continue
 		}
 		if !errors.Is(bad, mend.ErrDamaged) {
 			return bad
 		}
-		file, gaps, err := mend.Salvage(r.options, t)
+		file, gaps, err := mend.Salvage(o, t)
 		if err == nil && len(gaps) > 0 {
 			err = r.noteLoss(bad.Error(), gaps...)
 		} else if err == nil {
 			r.Log.Error("a damaged file of the key-value store is written again: nothing is lost, but check the disk", "root", r.Path, "err", bad)
+			err = r.keepReplaced(t.Path)
 		}
 		if err == nil {
 			err = fsutil.WriteFile(r.patientFS, t.Path, file)
@@ -218,7 +238,7 @@ func (r *Root) repairTables() error {
 	return nil
 }
 
-// dropBadOptions removes a damaged OPTIONS file. Pebble only compares it, and writes a new one.
+// dropBadOptions sets aside an OPTIONS file that is damaged or cannot be read. Pebble only compares it, and writes a new one.
 func (r *Root) dropBadOptions() error {
 	names, err := r.FS.List(r.MetaDir())
 	if err != nil {
@@ -232,8 +252,10 @@ func (r *Root) dropBadOptions() error {
 		}
 		path := r.FS.PathJoin(r.MetaDir(), name)
 		b, err := fsutil.ReadFile(r.FS, path)
-		if err == nil && o.CheckCompatibility(r.MetaDir(), string(b)) != nil {
-			err = r.FS.Remove(path)
+		if mend.IOError(err) || err == nil && o.CheckCompatibility(r.MetaDir(), string(b)) != nil {
+			if err = r.keepReplaced(path); err == nil {
+				err = r.FS.Remove(path)
+			}
 		}
 		if err != nil {
 			return err
@@ -251,9 +273,9 @@ func (r *Root) noteLoss(why string, gaps ...mend.Gap) error {
 	if r.damage.Kept == "" {
 		// Nothing expires under a name that does not begin with a time.
 		r.damage.Kept = r.KeptName()
-		if err := r.keepPebble(); err != nil {
-			return fmt.Errorf("cannot keep its damaged Pebble: %w", err)
-		}
+	}
+	if err := r.keepPebble(); err != nil {
+		return fmt.Errorf("cannot keep its damaged Pebble: %w", err)
 	}
 	r.damage.Gaps, r.damage.Behind = append(r.damage.Gaps, gaps...), r.damage.Behind || len(gaps) == 0
 	r.Log.Error("a part of the key-value store is lost: the replicas that it touches are copied or rebuilt",
@@ -266,7 +288,7 @@ func (r *Root) KeptName() string { return fmt.Sprintf("damaged-%d", r.opts.Now()
 
 func (r *Root) keptDir() string { return r.TrashPath(r.damage.Kept) }
 
-// keepPebble links the tables, which takes no space, and copies what Pebble writes over.
+// keepPebble links all files, which takes neither space nor a read. Pebble changes none that it finds at a start.
 func (r *Root) keepPebble() error {
 	to := r.FS.PathJoin(r.keptDir(), dirMeta)
 	if err := r.FS.MkdirAll(to, 0o755); err != nil {
@@ -277,16 +299,16 @@ func (r *Root) keepPebble() error {
 		return err
 	}
 	for _, name := range names {
-		keep := vfs.Copy
-		if isTable(name) {
-			keep = vfs.LinkOrCopy
-		}
-		// The repair needs none of them, and some cannot be read.
-		if err := keep(r.FS, r.FS.PathJoin(r.MetaDir(), name), r.FS.PathJoin(to, name)); err != nil {
-			r.Log.Warn("cannot keep a file of the damaged key-value store", "root", r.Path, "file", name, "err", err)
+		if err := fsutil.Keep(r.FS, r.FS.PathJoin(r.MetaDir(), name), r.FS.PathJoin(to, name)); err != nil {
+			return err
 		}
 	}
-	return errors.Join(fsutil.SyncDir(r.FS, to), fsutil.SyncDir(r.FS, r.keptDir()), fsutil.SyncDir(r.FS, r.TrashPath()))
+	return errors.Join(fsutil.SyncDir(r.FS, r.keptDir()), fsutil.SyncDir(r.FS, r.TrashPath()))
+}
+
+// keepReplaced links a file into the trash before a repair that loses nothing replaces it.
+func (r *Root) keepReplaced(path string) error {
+	return fsutil.Keep(r.FS, path, r.TrashPath(fmt.Sprintf("%d-replaced-%s", r.opts.Now().UnixMilli(), r.FS.PathBase(path))))
 }
 
 // LossReported ends a repair, once the frontends know what it has cost.

@@ -1,7 +1,7 @@
 package disk
 
 import (
-	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -64,6 +64,18 @@ func (r *Root) starved() error {
 	return nil
 }
 
+// noInodes is the error of a call that waits for space although bytes are free, nil if none does.
+func (r *Root) noInodes() error {
+	err := r.waitsFor.Load()
+	if !r.WritesWait() || err == nil || !fsutil.NoSpace(*err) {
+		return nil
+	}
+	if free, known := r.free(); known && free > max(r.floor(), openMargin) {
+		return fmt.Errorf("%w, although %d MB are free: its inodes or a quota may be used up", *err, free>>20)
+	}
+	return nil
+}
+
 // Full reports whether nothing can be written to a root now.
 func (r *Root) Full() bool { return r.ReadOnly || r.waiting.Load() > 0 }
 
@@ -85,10 +97,13 @@ func (r *Root) ErrFull() error {
 	if err := r.starved(); err != nil {
 		return errNoSpace("storage root %s takes no writes for now: %v; raise the backend's limit on open files or give its machine more memory, then try again", r.Path, err)
 	}
+	if err := r.noInodes(); err != nil {
+		return errNoSpace("disk %s exceed capacity limit, path: %s: %v", r.UUID, r.Path, err)
+	}
 	return errNoSpace("disk %s exceed capacity limit, path: %s: it is full; free disk space, then try again", r.UUID, r.Path)
 }
 
-// chooseReadOnly decides whether a root's Pebble is opened read-only. Its logs are then synced, since
+// chooseReadOnly decides whether a root's Pebble is opened read-only. Its logs are then rewritten, since
 // recovery counts as durable what it finds.
 func (r *Root) chooseReadOnly() error {
 	names, err := r.FS.List(r.MetaDir())
@@ -119,11 +134,7 @@ func (r *Root) chooseReadOnly() error {
 	}
 	r.Log.Error("storage root is opened read-only until its disk has room; queries continue", "root", r.Path, "bytes_needed", r.openBytes)
 	for _, path := range logs {
-		f, err := r.FS.Open(path)
-		if err == nil {
-			err = errors.Join(f.Sync(), f.Close())
-		}
-		if err != nil {
+		if err := r.rewrite(path); err != nil {
 			return err
 		}
 	}

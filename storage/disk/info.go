@@ -1,6 +1,9 @@
 package disk
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 const (
 	// refusalCounts is how long a root counts as refusing loads after it has refused one, unless
@@ -55,7 +58,10 @@ type Info struct {
 	Trash, Floor int64
 	Shortage     Shortage
 	// Starved is the error of a call that waits for file descriptors or memory. That is then the reason for the Shortage.
-	Starved error
+	// So is NoInodes, the error of a call that finds no space although bytes are free.
+	Starved, NoInodes error
+	// Fault is why the root is out of service, or else a recent error of a read.
+	Fault error
 }
 
 // Info describes the root's disk.
@@ -63,11 +69,12 @@ func (r *Root) Info() Info {
 	info := Info{
 		Path: r.Path, InService: r.Err() == nil,
 		Ballast: r.ballast.held.Load(), BallastDrops: r.ballast.drops.Load(), Refused: r.ballast.refused.Load(),
-		Trash: r.trash.bytes.Load(), Floor: r.floor(), Starved: r.starved(),
+		Trash: r.trash.bytes.Load(), Floor: r.floor(), Starved: r.starved(), Fault: cmp.Or(r.Err(), r.lastReadError()),
 	}
 	if !info.InService {
 		return info
 	}
+	info.NoInodes = r.noInodes()
 	if u, err := r.FS.GetDiskUsage(r.Path); err == nil {
 		info.Total, info.Avail, info.Shortage = capacity(u), u.AvailBytes, r.shortage(int64(min(u.AvailBytes, 1<<62)))
 	}

@@ -6,6 +6,8 @@ import (
 	"log/slog"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"dorisgo/storage/mend"
 )
 
 // pebbleLogger sends Pebble's log lines to slog: its running commentary as
@@ -27,8 +29,8 @@ func (l pebbleLogger) Errorf(format string, args ...any) {
 	l.log.Error("pebble: " + fmt.Sprintf(format, args...))
 }
 
-// Fatalf implements pebble.Logger. Pebble continues as if nothing had happened
-// when it returns, so the root must be out of service by then.
+// Fatalf implements pebble.Logger. Pebble continues when it returns, so the root
+// must be out of service by then, and fencedFS must keep Pebble away from its files.
 func (l pebbleLogger) Fatalf(format string, args ...any) {
 	l.fail("pebble: " + fmt.Sprintf(format, args...))
 }
@@ -38,12 +40,12 @@ func pebbleEvents(r *Root) *pebble.EventListener {
 	return &pebble.EventListener{
 		// Without it, damage is fatal.
 		DataCorruption: func(i pebble.DataCorruptionInfo) {
-			if err := r.checkTable(i.Path, func() bool { return true }); err != nil && r.Err() == nil {
+			if err := r.checkTable(i.Path, func() bool { return true }); err != nil && r.Err() == nil && !mend.IOError(err) {
 				log.Error("cannot check a file of the key-value store", "path", i.Path, "err", err)
 			}
 		},
 		BackgroundError: func(err error) {
-			if !pebble.IsCorruptionError(err) { // checkTable has spoken; Pebble tries again without a pause
+			if !pebble.IsCorruptionError(err) && r.Err() == nil { // otherwise the cause is in the log already
 				log.Error("pebble: background error", "err", err)
 			}
 		},

@@ -2,6 +2,7 @@ package disk
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,10 +49,8 @@ func Open(ctx context.Context, path string, o Options) (r *Root, err error) {
 	}
 	defer func() {
 		if err != nil {
-			if failure := r.Err(); errors.Is(failure, ErrDamaged) {
-				err = failure
-			}
-			err = fmt.Errorf("cannot open storage root %s: %w", path, err)
+			err = cmp.Or(r.Err(), err)
+			err = fmt.Errorf("cannot open storage root %s: %w", path, r.ExplainIOError(err))
 			if cerr := r.Close(); cerr != nil {
 				r.Log.Warn("cannot close storage root", "root", path, "err", cerr)
 			}
@@ -81,7 +80,7 @@ func Open(ctx context.Context, path string, o Options) (r *Root, err error) {
 		err = r.openStored()
 	}
 	if err == nil {
-		err = r.checkTables(ctx, startCheckBytes)
+		err = r.checkTables(ctx)
 	}
 	if err == nil {
 		err = o.Repair(ctx, r)
@@ -168,7 +167,7 @@ func (r *Root) pebbleOptions() *pebble.Options {
 }
 
 func (r *Root) pebbleFS(base vfs.FS) vfs.FS {
-	return mend.Strict(bufferedTables{paddedLogs{waitingFS{base, r.awaitRoom}, &r.freshLogs}})
+	return bufferedTables{paddedLogs{waitingFS{base, r.awaitRoom}, &r.freshLogs}}
 }
 
 // slowDisk is how long a write or an fsync of Pebble may take before it is logged.
@@ -176,14 +175,16 @@ const slowDisk = 5 * time.Second
 
 func (r *Root) openPebble(create bool) error {
 	o := r.options.Clone()
-	o.FS = r.pebbleFS(r.watchedFS)
+	fenced := &fencedFS{FS: mend.Strict(r.pebbleFS(r.watchedFS)), root: r}
+	o.FS = fenced
 	o.ErrorIfNotExists, o.ErrorIfExists, o.ReadOnly = !create, create, r.ReadOnly
 	db, err := pebble.Open(r.MetaDir(), o)
 	if err != nil {
 		return fmt.Errorf("cannot open its Pebble: %w", err)
 	}
 	r.DB = db
-	return nil
+	fenced.endOpen()
+	return r.Err()
 }
 
 // checkPebble compares Pebble's identity with the directory's: with an empty or foreign Pebble

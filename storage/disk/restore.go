@@ -3,7 +3,6 @@ package disk
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -26,6 +25,11 @@ func (r *Root) restoreIdentity(cause error) error {
 			"or move its content elsewhere and start again", cause, r.MetaDir(), err)
 	}
 	r.Log.Error("the identity of a storage root was restored from its key-value store: nothing is lost, but check the disk", "root", r.Path, "err", cause)
+	if !isNotExist(cause) {
+		if err := r.keepReplaced(r.FS.PathJoin(r.Path, identityFile)); err != nil {
+			return err
+		}
+	}
 	r.id = identity{uuid: id, ready: true}
 	return writeIdentity(r.FS, r.Path, r.id)
 }
@@ -87,7 +91,7 @@ func (r *Root) restoreMarker(name, value string) error {
 // giveUpStore continues with an empty Pebble if the operator has accepted the root's loss. Otherwise
 // it refuses, because the missing files may still be found.
 func (r *Root) giveUpStore(cause error) error {
-	if !slices.Contains(r.opts.AcceptLoss, r.UUID) {
+	if !r.lossAccepted() {
 		return corrupt("%s: put the files back, or give up this root's replicas with --accept-loss=%s (what is left of them is kept in %s)",
 			cause, r.UUID, r.TrashPath())
 	}

@@ -89,6 +89,9 @@ type Root struct {
 	id   identity
 
 	failure atomic.Pointer[error]
+	// unreadable is nil while the disk reads all files.
+	unreadable atomic.Pointer[readError]
+
 	ballast ballast
 	trash   trashDirectory
 	// waiting counts the writes that wait for room.
@@ -175,7 +178,7 @@ func (r *Root) commit(b *pebble.Batch, o *pebble.WriteOptions) error {
 	if err := r.DB.Apply(b, o); err != nil {
 		return r.Fail(err.Error())
 	}
-	// Pebble reports success after a fatal error whose handler returned.
+	// Pebble does not hear of a failed write: see fencedFS.
 	return r.Err()
 }
 

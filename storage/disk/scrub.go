@@ -3,6 +3,7 @@ package disk
 import (
 	"cmp"
 	"context"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -15,12 +16,18 @@ import (
 // What is found then interrupts nobody.
 const startCheckBytes = 64 << 20
 
-// checkTables reads the tables of a root's Pebble, the newest first, up to so many bytes.
-func (r *Root) checkTables(ctx context.Context, bytes int64) error {
+// checkTables reads the newest tables of a root's Pebble, or all if it may give up what it cannot read.
+func (r *Root) checkTables(ctx context.Context) error {
+	bytes := int64(startCheckBytes)
+	if r.lossAccepted() {
+		bytes = math.MaxInt64
+	}
 	tables, err := mend.Tables(r.FS, r.MetaDir(), r.DB)
 	for i := 0; i < len(tables) && tables[i].Size <= bytes && err == nil; i++ {
 		bytes -= tables[i].Size
-		err = cmp.Or(ctx.Err(), r.scrubTable(tables[i].Path))
+		if err = cmp.Or(ctx.Err(), r.scrubTable(tables[i].Path)); mend.IOError(err) {
+			err = nil // it is reported, and most tablets do not need that part
+		}
 	}
 	return err
 }

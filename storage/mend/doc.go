@@ -9,7 +9,8 @@
 //   - Any other damage to a table becomes a Gap. Outside the gaps every key has its value;
 //     inside it may be missing, or have an older value.
 //   - Any other damage to a log takes the Pebble back to an earlier state, as a whole.
-//   - An error that does not come from the file's content or medium is never taken for damage.
+//   - An error that does not come from the file's content is never taken for damage, unless the caller
+//     asks for that with AcceptBadSectors.
 //
 // Start with table.go, then logs.go.
 package mend

@@ -6,6 +6,7 @@ import (
 	"io"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -13,34 +14,90 @@ import (
 
 const tableSuffix = ".sst"
 
-// Strict is a file system on which a table that is cut short or has a bad sector is corrupt.
-// Pebble would take that for an error that may pass, and try again for ever.
-func Strict(fs vfs.FS) vfs.FS { return strictFS{fs} }
+// IOError reports whether the disk has failed a call. That may pass, so it is no damage.
+func IOError(err error) bool { return errors.Is(err, syscall.EIO) }
 
-type strictFS struct{ vfs.FS }
+// errorPause keeps Pebble from spinning: it repeats some reads of its background work at once, however often they fail.
+const errorPause = 100 * time.Millisecond
+
+// Strict is a file system for Pebble on which a table that is cut short or cannot be read is corrupt,
+// so that Pebble reports it. IOError still tells the two apart.
+func Strict(fs vfs.FS) vfs.FS {
+	return readErrorFS{fs, func(name string, err error) error {
+		if err == nil || !strings.HasSuffix(name, tableSuffix) {
+			return err
+		}
+		time.Sleep(errorPause)
+		switch {
+		case IOError(err):
+			return fmt.Errorf("%w: %w", pebble.ErrCorruption, err)
+		case errors.Is(err, io.EOF): // not wrapped: nobody may take it for the end of a stream
+			return fmt.Errorf("%w: %s is cut short", pebble.ErrCorruption, name)
+		}
+		return err
+	}}
+}
+
+var errBadSector = errors.New("bad sector")
+
+// AcceptBadSectors returns options with which this package takes what cannot be read for damage.
+func AcceptBadSectors(o *pebble.Options) *pebble.Options {
+	o = o.Clone()
+	o.FS = readErrorFS{o.FS, func(_ string, err error) error {
+		if IOError(err) {
+			return fmt.Errorf("%w: %s", errBadSector, err.Error())
+		}
+		return err
+	}}
+	return o
+}
+
+func unreadable(err error) bool { return errors.Is(err, io.EOF) || errors.Is(err, errBadSector) }
+
+// readErrorFS changes the errors of reads.
+type readErrorFS struct {
+	vfs.FS
+	change func(name string, err error) error
+}
 
 // Open implements vfs.FS.
-func (fs strictFS) Open(name string, opts ...vfs.OpenOption) (vfs.File, error) {
+func (fs readErrorFS) Open(name string, opts ...vfs.OpenOption) (vfs.File, error) {
 	f, err := fs.FS.Open(name, opts...)
-	if err != nil || !strings.HasSuffix(name, tableSuffix) {
-		return f, err
+	if err != nil {
+		return nil, fs.change(name, err)
 	}
-	return strictFile{f}, nil
+	return readErrorFile{f, name, fs.change}, nil
 }
 
 // Unwrap implements vfs.FS.
-func (fs strictFS) Unwrap() vfs.FS { return fs.FS }
+func (fs readErrorFS) Unwrap() vfs.FS { return fs.FS }
 
-type strictFile struct{ vfs.File }
+type readErrorFile struct {
+	vfs.File
+	name   string
+	change func(name string, err error) error
+}
 
-// ReadAt implements io.ReaderAt.
-func (f strictFile) ReadAt(p []byte, off int64) (int, error) {
-	n, err := f.File.ReadAt(p, off)
-	if err != nil && n < len(p) && unreadable(err) {
-		// Not wrapped: nobody may take it for the end of a stream.
-		err = fmt.Errorf("%w: cannot read byte %d: %s", pebble.ErrCorruption, off+int64(n), err.Error())
+// Stat implements vfs.File.
+func (f readErrorFile) Stat() (vfs.FileInfo, error) {
+	info, err := f.File.Stat()
+	return info, f.change(f.name, err)
+}
+
+// Read implements io.Reader.
+func (f readErrorFile) Read(p []byte) (int, error) {
+	n, err := f.File.Read(p)
+	if err != nil && !errors.Is(err, io.EOF) {
+		err = f.change(f.name, err)
 	}
 	return n, err
 }
 
-func unreadable(err error) bool { return errors.Is(err, io.EOF) || errors.Is(err, syscall.EIO) }
+// ReadAt implements io.ReaderAt.
+func (f readErrorFile) ReadAt(p []byte, off int64) (int, error) {
+	n, err := f.File.ReadAt(p, off)
+	if err != nil && n < len(p) {
+		err = f.change(f.name, err)
+	}
+	return n, err
+}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"syscall"
 
 	"dorisgo/doriserr"
 	"dorisgo/internal/filesum"
@@ -91,10 +92,15 @@ func (s *Store) Sums(ctx context.Context, rs *tablet.Rowset) (filesum.Sums, erro
 // source is for the readers of a rowset's file.
 func (s *Store) source(rs *tablet.Rowset) *filesum.Source {
 	return &filesum.Source{
-		Open:    func(path string) (filesum.File, error) { return s.Root.FS.Open(path) },
-		Sums:    func(ctx context.Context) (filesum.Sums, error) { return s.Sums(ctx, rs) },
-		Damaged: func(how string) error { return damaged(rs, how) },
-		Expand:  s.expand(rs),
+		Open: func(path string) (filesum.File, error) { return s.Root.FS.Open(path) },
+		Sums: func(ctx context.Context) (filesum.Sums, error) { return s.Sums(ctx, rs) },
+		Damaged: func(how string) error {
+			if how == filesum.Unreadable {
+				s.Root.NoteReadError(s.Path(rs.ID), syscall.EIO)
+			}
+			return damaged(rs, how)
+		},
+		Expand: s.expand(rs),
 	}
 }
 
@@ -103,6 +109,9 @@ func (s *Store) CheckFile(ctx context.Context, rs *tablet.Rowset) (filesum.Sums,
 	sums, whole, err := rowfile.Sum(ctx, s.Root.FS, s.Path(rs.ID))
 	if err == nil && (sums.Size != rs.FileBytes || rs.FileChecksum != 0 && whole != rs.FileChecksum) {
 		return sums, damaged(rs, "damaged")
+	}
+	if err == nil {
+		s.Root.NoteRead(s.Path(rs.ID))
 	}
 	return sums, s.source(rs).Blame(err)
 }

@@ -10,6 +10,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"dorisgo/block"
+	"dorisgo/internal/filesum"
+	"dorisgo/storage/mend"
 	"dorisgo/storage/pk"
 	"dorisgo/storage/record"
 	"dorisgo/storage/rowfile"
@@ -207,7 +209,9 @@ func (r *Reader) eachInline(ctx context.Context, rowsets []*tablet.Rowset, visit
 		// The second seek finds the block mended, if it can be: see disk.Root.checkTable.
 		found := it.SeekGE(k) || pebble.IsCorruptionError(it.Error()) && it.SeekGE(k)
 		if !found || string(it.Key()) != string(k) {
-			if err := it.Error(); err != nil {
+			if err := it.Error(); mend.IOError(err) {
+				return damaged(rs, filesum.Unreadable)
+			} else if err != nil {
 				return err
 			}
 			return damaged(rs, "missing")

@@ -331,6 +331,7 @@ func (c *cluster) heal() {
 	c.mend()
 	for _, n := range c.nodes() {
 		c.slow.mend(n)
+		n.ioErrors.set(0, 0)
 		n.start()
 	}
 }

@@ -26,7 +26,7 @@
 //   - all replicas of a tablet have the same rows, and all frontends the same metadata;
 //   - if the nodes have zones, each tablet is in as many of them as it can be;
 //   - no WAL file, group record, open transaction or pending rowset is left;
-//   - no node has ended by itself, and every kind of load succeeds.
+//   - no node has ended by itself, unless its disk failed, and every kind of load succeeds.
 //
 // With -short or -race, a named case ends as soon as its rows are right and nothing is left. It then
 // neither compares the metadata nor sends the last loads (effort_test.go).

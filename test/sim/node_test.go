@@ -2,15 +2,18 @@ package sim
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"net/netip"
 	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"dorisgo/be"
 	"dorisgo/conf"
@@ -60,6 +63,8 @@ type node struct {
 	leaving atomic.Bool
 	// saturated has a backend's processors work all the time.
 	saturated atomic.Bool
+	// ioErrors says which calls of a backend's storage root fail.
+	ioErrors ioErrors
 }
 
 // incarnation is a process from its start to its end.
@@ -72,6 +77,8 @@ type incarnation struct {
 	// term is SIGTERM, and ended is closed when no goroutine is left.
 	term, ended chan struct{}
 	disk        *disk
+	// metIOError excuses a backend that gives up.
+	metIOError atomic.Bool
 	// One of these is set once the process is ready.
 	fe atomic.Pointer[fe.Node]
 	be atomic.Pointer[be.Node]
@@ -229,7 +236,7 @@ func (l *incarnation) run() {
 	}
 }
 
-// exit is the end of a process that gives up. Of the faults here, only a disk that hangs for good is a reason.
+// exit is the end of a process that gives up. Of the faults here, only a disk that fails, or hangs for good, is a reason.
 func (l *incarnation) exit(err error) {
 	switch {
 	case l.over():
@@ -237,6 +244,8 @@ func (l *incarnation) exit(err error) {
 		l.node.destroy()
 	case l.node.c.slow.hangs(l.node) && strings.Contains(err.Error(), "the disk hangs"):
 		l.end("exits, since its disk hangs", false)
+	case l.metIOError.Load() && strings.Contains(err.Error(), syscall.EIO.Error()):
+		l.end("exits, since its disk fails", false)
 	default:
 		l.node.c.problem("%s ends by itself: %v", l.node.name, err)
 		l.end("exits", false)
@@ -288,7 +297,7 @@ func (l *incarnation) startBackend(pool *peer.Pool, log *slog.Logger) (process, 
 	if err != nil {
 		return nil, err
 	}
-	cfg.FS, cfg.NoQueries = l.disk, true
+	cfg.FS, cfg.NoQueries = errorfs.Wrap(l.disk, errorfs.InjectorFunc(l.injectIOError)), true
 	cfg.DialKafka, cfg.DialS3 = l.dial, l.dial
 	cfg.CPUTime = func() time.Duration {
 		if n.saturated.Load() {
@@ -299,7 +308,7 @@ func (l *incarnation) startBackend(pool *peer.Pool, log *slog.Logger) (process, 
 	s := &cfg.Storage
 	s.BallastBytes, s.MemTableBytes, s.CacheBytes = -1, 256<<10, 1<<20
 	s.SyncAtOnce = true
-	s.Fatal = func(_, msg string) { c.problem("the storage of %s fails: %s", n.name, msg) }
+	s.Fatal = func(_, msg string) { l.exit(fmt.Errorf("its storage fails: %s", msg)) }
 	started, err := be.Start(l.ctx, cfg)
 	l.be.Store(started)
 	return started, err

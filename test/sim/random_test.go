@@ -268,7 +268,7 @@ var faults = []func(*cluster, *rand.Rand){
 	func(c *cluster, rng *rand.Rand) { c.victim(rng).powerOff() },
 	func(c *cluster, rng *rand.Rand) { c.victim(rng).stop() },
 	func(c *cluster, rng *rand.Rand) { c.isolate(c.victim(rng)) },
-	crashAtEvent, crashAtEvent, crashAtEvent, crashWithRows, crashWithRows, loseZone, loseS3,
+	crashAtEvent, crashAtEvent, crashAtEvent, crashWithRows, crashWithRows, loseZone, loseS3, failStorage,
 	func(c *cluster, rng *rand.Rand) { // one direction, or one link
 		n := c.victim(rng)
 		switch other := oneOf(rng, c.others(n)...); rng.IntN(4) {
