@@ -18,7 +18,8 @@ type result struct{ row, output int }
 
 // probe finds what a program has misread in the staged rows, the worst for each result. It runs
 // the Prober only over rows that give cause, which a clean load seldom has.
-func (r *Rows) probe(prog *Program, in, out *block.Block) (found map[result]misreading, err error) {
+func (r *Rows) probe(s *step, in, out *block.Block) (found map[result]misreading, err error) {
+	prog := s.prog
 	var suspects []int32
 	for i := 0; prog.Prober != nil && i < len(r.stage.rows); i++ {
 		if r.stage.rows[i].reason == "" && slices.ContainsFunc(prog.Probes, func(p Probe) bool { return p.suspects(in, out.Col(p.Output), i) }) {
@@ -39,6 +40,9 @@ func (r *Rows) probe(prog *Program, in, out *block.Block) (found map[result]misr
 				}
 				found[result{row, p.Output}] = misreading{p.Finds, c.Raw(i)}
 			}
+		}
+		if p.Finds == Rounded && r.optionsOf(s.derived[p.Output].col).NoRounding {
+			continue
 		}
 		if p.Hidden {
 			for row := range out.Rows() {

@@ -181,7 +181,7 @@ func (r *Rows) evaluate() error {
 		if err != nil {
 			return err
 		}
-		found, err := r.probe(step.prog, in, out)
+		found, err := r.probe(step, in, out)
 		if err != nil {
 			return err
 		}
@@ -280,8 +280,8 @@ func (r *Rows) misread(row, col int, found misreading, null bool) (reason string
 		return fmt.Sprintf("cannot tell whether the row is a delete: the condition cannot read the value '%s'; compare a text with a text in quotes",
 			value.TruncateUTF8(found.text, maxFlawText))
 	case found.how == Rounded:
-		if doubt := value.DoubtOf(&c.Type, found.text, r.opts.Loc, r.optionsOf(col).NoRounding); doubt != 0 && !null {
-			r.noteDoubt(row, col, value.Misreading{Doubt: doubt, Text: found.text, Type: &c.Type})
+		if !null && value.DoubtOf(&c.Type, found.text, r.opts.Loc, false) != 0 {
+			r.noteDoubt(row, col, value.Misreading{Doubt: value.Rounded, Text: found.text, Type: &c.Type})
 		}
 	case !null:
 		r.note(row, col, found.how.flaw(), found.text)

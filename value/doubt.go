@@ -56,6 +56,9 @@ func MayBeginWithDay(date []byte) bool {
 func rounds(t *Type, b []byte, loc *time.Location) bool {
 	switch t.Kind {
 	case Boolean:
+		if len(b) == 0 || len(b) == 1 && b[0] <= '1' || isLetter(b[0]) {
+			return false
+		}
 		n, ok := scanNumber(b)
 		whole, _, fits := n.scaled(0)
 		return ok && (n.lastDigit() < 0 || !fits || whole.hi > 0 || whole.lo > 1 || n.neg && whole.lo == 1)
@@ -70,8 +73,12 @@ func rounds(t *Type, b []byte, loc *time.Location) bool {
 		local, day := int(s.seconds(loc)), int(DaysFromCivil(s.year, s.month, s.day))
 		return hasDigitsAfter(s.frac, 0) || local%86400 != 0 && (s.hour+s.minute+s.second > 0 || floorDiv(local, 86400) != day)
 	case DateTime:
-		if !hasLongFraction(b, '.', t.Scale) && !hasLongFraction(b, ',', t.Scale) {
-			return false
+		if len(b) >= len(time.DateTime) && b[4] == '-' && b[13] == ':' && b[16] == ':' && b[18]-'0' < 10 && (b[10] == 'T' || b[10] == ' ') {
+			// In the usual spelling, a digit that is lost has its place.
+			at := len(time.DateTime) + 1 + int(t.Scale)
+			if len(b) <= at || b[at]-'0' > 9 || b[19] != '.' && b[19] != ',' {
+				return false
+			}
 		}
 		s, _ := scanStamp(b)
 		return hasDigitsAfter(s.frac, t.Scale)
@@ -85,16 +92,6 @@ func rounds(t *Type, b []byte, loc *time.Location) bool {
 
 func hasDigitsAfter(fraction []byte, scale uint8) bool {
 	return len(withoutZeros(fraction)) > int(scale)
-}
-
-// hasLongFraction is a quick look at a date, in which the mark may be other punctuation too.
-func hasLongFraction(b []byte, mark byte, scale uint8) bool {
-	for i := bytes.IndexByte(b, mark); i >= 0; i = bytes.IndexByte(b, mark) {
-		if b = b[i+1:]; hasDigitsAfter(b[:digitRun(b)], scale) {
-			return true
-		}
-	}
-	return false
 }
 
 func withoutZeros(digits []byte) []byte {
@@ -160,6 +157,8 @@ func (m Misreading) Explain() (what, advice string) {
 	switch k := m.Type.Kind; {
 	case k == Boolean:
 		return "became true", "Write 0 or 1, or give the column a numeric type"
+	case k <= LargeInt:
+		return "lost the digits behind the point", "To keep them, make the column a DECIMAL"
 	case k == Date:
 		return "lost its time of day", "To keep that, make the column a DATETIME"
 	case k == Float:

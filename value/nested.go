@@ -285,8 +285,10 @@ func (c *converter) scalar(t Type, text []byte) (err error) {
 		wide, err = ParseDecimal(text, t.Precision, t.Scale)
 		c.out = AppendDecimal(c.out, wide, t.Scale)
 	case Float, Double:
-		var v float64
-		v, err = ParseFloat(text, t.Kind)
+		v, ok := ShortFloat(text, 0, len(text), t.Kind)
+		if !ok {
+			v, err = ParseFloat(text, t.Kind)
+		}
 		c.out = AppendFloat(c.out, v, t.Kind)
 	case Date:
 		var days int32

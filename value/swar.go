@@ -1,6 +1,7 @@
 package value
 
 import (
+	"bytes"
 	"encoding/binary"
 	"math"
 )
@@ -94,6 +95,14 @@ func ShortDecimal(b []byte, start, end int, scale uint8) (v int64, ok bool) {
 		start++
 	}
 	m, ok := shortFixed(b, start, end, int(scale))
+	if !ok && b[end-1] == '0' { // zeros beyond the scale need no rounding
+		point := start + bytes.IndexByte(b[start:end], '.')
+		if last := start + len(withoutZeros(b[start:end])); point > start && last == point+1 {
+			m, ok = shortFixed(b, start, point, int(scale))
+		} else if point > start {
+			m, ok = shortFixed(b, start, last, int(scale))
+		}
+	}
 	if v = int64(m); neg {
 		v = -v
 	}
@@ -215,12 +224,15 @@ func ShortFloat(b []byte, start, end int, k Kind) (v float64, ok bool) {
 	if neg {
 		start++
 	}
+	if end-start > 20 || k == Float && end-start > 12 {
+		return 0, false
+	}
 	point := start
 	for point < end && b[point] != '.' {
 		point++
 	}
 	fraction := max(0, end-1-point)
-	if end-start > 20 || point == start || point < end && fraction == 0 {
+	if point == start || point < end && fraction == 0 {
 		return 0, false
 	}
 	m, ok := shortDigits(b, start, point)
@@ -233,7 +245,7 @@ func ShortFloat(b []byte, start, end int, k Kind) (v float64, ok bool) {
 		}
 		m = m*pow10[fraction] + part
 	}
-	if !ok || m >= 1e17 || k == Float && (m >= 1e9 || fraction > 10) {
+	if !ok || m >= 1e17 || k == Float && m >= 1e9 {
 		return 0, false
 	}
 	// One rounding of two numbers that are held exactly gives the nearest value.

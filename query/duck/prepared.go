@@ -21,6 +21,8 @@ type Prepared struct {
 	cols  []value.Column
 	exprs string
 	types []value.Type
+	// operands are computed once, before the expressions.
+	operands []string
 
 	mu     sync.Mutex
 	conn   *conn
@@ -36,8 +38,8 @@ const smallRun = 512
 // Prepare makes a Prepared of expressions, in DuckDB's dialect, over columns
 // that they call by their names; types are the wanted types of the results (as
 // Query.Types). Nothing is checked before the first Run. The caller closes it
-// before the DB.
-func (d *DB) Prepare(cols []value.Column, exprs []string, types []value.Type) *Prepared {
+// before the DB. operands, each `expression AS name`, are further columns.
+func (d *DB) Prepare(cols []value.Column, exprs []string, types []value.Type, operands ...string) *Prepared {
 	var sb strings.Builder
 	for i, e := range exprs {
 		if i > 0 {
@@ -45,7 +47,15 @@ func (d *DB) Prepare(cols []value.Column, exprs []string, types []value.Type) *P
 		}
 		fmt.Fprintf(&sb, "%s AS r%d", e, i)
 	}
-	return &Prepared{db: d, cols: cols, exprs: sb.String(), types: types}
+	return &Prepared{db: d, cols: cols, exprs: sb.String(), types: types, operands: operands}
+}
+
+// selectFrom is the statement over a relation with the columns.
+func (p *Prepared) selectFrom(relation string) string {
+	if p.operands != nil {
+		relation = "(SELECT *, " + strings.Join(p.operands, ", ") + " FROM " + relation + ")"
+	}
+	return "SELECT " + p.exprs + " FROM " + relation
 }
 
 // Run computes the expressions for the rows of in, at least one, which has the
@@ -146,7 +156,7 @@ func (p *Prepared) parameterSQL() string {
 		fmt.Fprintf(&typed, "CAST(%s AS %s) AS %s", name, c.Type.EngineName(), name)
 		fmt.Fprintf(&lists, "unnest(CAST($%d AS VARCHAR[])) AS %s", i+1, name)
 	}
-	return fmt.Sprintf("SELECT %s FROM (SELECT %s FROM (SELECT %s))", p.exprs, &typed, &lists)
+	return p.selectFrom(fmt.Sprintf("(SELECT %s FROM (SELECT %s))", &typed, &lists))
 }
 
 func (p *Prepared) withParameters(ctx context.Context, in *block.Block) (out *block.Block, err error) {
@@ -202,7 +212,7 @@ func (p *Prepared) withTable(ctx context.Context, in *block.Block) (out *block.B
 		return nil, err
 	}
 	r := &Rows{conn: p.conn, ctx: ctx}
-	if r.res, err = p.conn.query(ctx, "SELECT "+p.exprs+" FROM "+quoteIdent(table)); err != nil {
+	if r.res, err = p.conn.query(ctx, p.selectFrom(quoteIdent(table))); err != nil {
 		return nil, err
 	}
 	out, err = p.collect(ctx, r, in.Rows())

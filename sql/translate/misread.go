@@ -127,7 +127,7 @@ const (
 )
 
 // probes are those of an expression whose last operation is root.
-func (b *binder) probes(root *operation, condition bool) Probes {
+func (b *binder) probes(root *operation) Probes {
 	write := func(p *prober) string { return printer.String(b.rules.Tried(p.of(root))) }
 	lost := &prober{binder: b}
 	out := Probes{
@@ -136,26 +136,32 @@ func (b *binder) probes(root *operation, condition bool) Probes {
 		Fraction:   write(&prober{binder: b, doubt: func(op *operation) *expr.Node { return matching(op.Integers, fractionPattern) }}),
 	}
 	out.Hidden = lost.hidden
-	if !root.x.Type.IsVar() && !condition {
-		out.Rounded = printer.String(b.rules.Tried(b.rounding(root.args[0].x, root.x)))
-	}
 	return out
 }
 
-// rounding is the probe of the conversion of a number or a time x to its column's value.
-func (b *binder) rounding(x, stored function.Value) *expr.Node {
-	from, to := x.Class(), stored.Class()
-	exact := x.Type == stored.Type || x.Null || from == function.BooleanClass || x.Type.Kind == value.Date ||
-		from == function.IntegerClass && to != function.FloatClass && to != function.BooleanClass ||
-		x.Type.Kind == stored.Type.Kind && x.Type.Scale <= stored.Type.Scale
-	switch {
-	case from == function.DateClass && to == function.TimeClass:
-		return function.AsText(x)
-	case exact, from != to && !(from.Numeric() && (to.Numeric() || to == function.BooleanClass)):
-		return nil
+// mayRound reports whether a number or a time may change when it gets a column's type.
+func mayRound(x function.Value, typ value.Type) bool {
+	switch from, to := x.Class(), function.ClassOf(typ); {
+	case x.Null, x.Type.Kind == value.Date, x.Type.Kind == typ.Kind && x.Type.Scale <= typ.Scale:
+		return false
+	case to == function.BooleanClass, to == function.FloatClass:
+		return from.Numeric()
+	case to.Numeric():
+		return from == function.DecimalClass || from == function.FloatClass
+	default:
+		return (to == function.DateClass || to == function.TimeClass) && (from == to || from == function.DateClass)
 	}
-	back, _ := b.rules.Cast(stored, x.Type) // within a class, or between numbers, none is refused
-	return when(expr.SQL("$1 <> $2", back.Node, x.Node), function.AsText(x))
+}
+
+// rounding is the probe of such a value and what is stored of it.
+func (b *binder) rounding(x, stored function.Value) *expr.Node {
+	text := function.AsText(x)
+	if x.Class() == function.FloatClass {
+		text = expr.SQL("CAST($1 AS VARCHAR)", x.Node) // which is faster
+	} else if x.Class() == function.DateClass && stored.Class() == function.TimeClass {
+		return text
+	}
+	return when(expr.SQL("$1 <> $2", must(b.rules.Cast(stored, x.Type)).Node, x.Node), text)
 }
 
 func matching(texts []function.Value, pattern string) *expr.Node {

@@ -27,6 +27,8 @@ type Scalar struct {
 	// SQL is NULL where the expression fails, so that one row's values never
 	// fail the rows beside it.
 	SQL string
+	// Operand, unless it is empty, is the value that SQL and the probe Rounded call by ScalarOptions.Operand.
+	Operand string
 	// Type is the wanted one, or String where the value is still to be
 	// converted by the rules for texts (package value).
 	Type value.Type
@@ -46,6 +48,8 @@ type ScalarOptions struct {
 	Condition bool
 	// Unknown is the error about a name that is not an input; nil for MySQL's.
 	Unknown func(name string) error
+	// Operand, unless it is empty, is a name for the result before it gets the wanted type, so that the engine computes it only once.
+	Operand string
 }
 
 // NewScalar translates one expression. It may use the inputs and functions, but
@@ -75,9 +79,16 @@ func NewScalar(text string, inputs []Input, o ScalarOptions, env *Env) (_ *Scala
 	if o.Want.IsNested() && root.args[0].x.Class() == function.NestedClass {
 		root.x.Type = o.Want
 	}
-	out.Probes = b.probes(root, o.Condition)
+	out.Probes = b.probes(root)
 	if b.budget.Bytes < 0 {
 		return nil, expr.TooComplex("the checks of what its conversions cannot read are repeated too often")
+	}
+	if x := root.args[0].x; !o.Condition && mayRound(x, out.Type) {
+		if o.Operand != "" && x.Literal == nil && !x.Type.IsInstant() && !out.Type.IsInstant() { // an instant is found from the parts of x
+			out.Operand, x.Node = printer.String(b.rules.Tried(x.Node)), expr.Raw(o.Operand)
+			sql = must(b.rules.Cast(x, out.Type)).Node
+		}
+		out.Rounded = printer.String(b.rules.Tried(b.rounding(x, function.Value{Node: sql, Type: out.Type})))
 	}
 	p := printer.Printer{Limit: math.MaxInt}
 	out.SQL, out.Timed = p.Print(b.rules.Tried(sql)), b.rules.Timed
