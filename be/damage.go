@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"dorisgo/meta"
@@ -110,10 +111,13 @@ func (n *Node) freshCatalog(ctx context.Context) error {
 	return n.Catalog.Wait(ctx, reply.CatalogIndex)
 }
 
-// onlyReplica reports whether the catalog has no replica of a tablet but the one here.
-func (n *Node) onlyReplica(tabletID int64) (only bool) {
+// onlyReplicas are the tablets that have no replica but the one here, and those that are being cloned from it.
+func (n *Node) onlyReplicas() map[int64]bool {
+	only := map[int64]bool{}
 	n.eachReplica(func(_ *meta.Partition, t *meta.Tablet, _ meta.Replica) {
-		only = only || t.ID == tabletID && len(t.Replicas) == 1
+		if !slices.ContainsFunc(t.Replicas, func(r meta.Replica) bool { return r.BackendID != n.ID && !r.Cloning }) {
+			only[t.ID] = true
+		}
 	})
 	return only
 }

@@ -204,3 +204,16 @@ func CompactPebble(ctx context.Context, e *Engine) error {
 	}
 	return errors.Join(r.DB.Flush(), r.DB.Compact(ctx, mend.Everything.From, mend.Everything.To, false))
 }
+
+// PublishOnFirstRoot is a publish that is cut off between two roots.
+func PublishOnFirstRoot(e *Engine, order Publish) error {
+	p := &publisher{Publish: order, e: e, part: e.partition(order.PartitionID)}
+	defer p.part.lockWithIndex()()
+	steps, _, err := p.plan()
+	if err != nil {
+		return err
+	}
+	tx := e.lockTxn(order.TxnID)
+	defer tx.unlock()
+	return errors.Join(p.findRowsets(steps[0], tx, nil), p.applyOn(steps[0], tx, nil))
+}

@@ -2,11 +2,9 @@ package storage
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"dorisgo/internal/retry"
-	"dorisgo/storage/disk"
 	"dorisgo/storage/replica"
 )
 
@@ -20,7 +18,7 @@ const (
 func (e *Engine) runHeal(ctx context.Context) error {
 	for due := map[int64]time.Time{}; retry.Sleep(ctx, healEvery); {
 		for _, r := range e.roots {
-			_ = r.RecheckUnreadable(func() bool { return e.replicatedElsewhere(r) }) // the root reports what it finds
+			_ = r.RecheckUnreadable(func() bool { return len(e.onlyReplicasOn(r)) == 0 }) // the root reports what it finds
 		}
 		next := map[int64]time.Time{}
 		for _, t := range e.tablets.sorted() {
@@ -44,13 +42,6 @@ func (e *Engine) runHeal(ctx context.Context) error {
 		due = next
 	}
 	return nil
-}
-
-// replicatedElsewhere reports whether other backends have replicas of all tablets of a root.
-func (e *Engine) replicatedElsewhere(r *disk.Root) bool {
-	return e.opts.OnlyReplica != nil && !slices.ContainsFunc(e.tablets.sorted(), func(t *replica.Replica) bool {
-		return t.Root == r && e.opts.OnlyReplica(t.TabletID)
-	})
 }
 
 // heal puts a tablet back into service whose damaged rowsets are sound again, and publishes what

@@ -92,6 +92,7 @@ func flakyOptions(fs vfs.FS, roots int) storage.Options {
 	o := options(fs)
 	o.Roots = []storage.Root{{Path: "/sound"}, {Path: "/r1"}}[2-roots:]
 	o.StaleSweep, o.CompactMinFiles = -1, 3
+	o.OnlyReplicas = func() map[int64]bool { return map[int64]bool{11: true, 12: true, 13: true} }
 	return o
 }
 
@@ -127,6 +128,12 @@ func (p *promises) stumble(t *testing.T, o storage.Options) {
 		if e.SyncPublished(ctx) == nil {
 			p.durable = e.DurableVersion(part)
 		}
+	}
+	_ = storage.AbandonRoots(ctx, e)
+	_ = e.WritePending(ctx, 77, 1, []storage.PendingRowset{many(1000, 77, 12, 0)})
+	_ = e.Abort(ctx, 77)
+	if e.SyncPublished(ctx) == nil {
+		p.durable = e.DurableVersion(part)
 	}
 	_ = storage.CompactPebble(ctx, e) // this leaves the next start nothing to flush
 	synctest.Wait()
@@ -256,7 +263,7 @@ func TestBadSectorInATable(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c, d := f.on(t, f.disk), newFlakyDisk(f.disk)
 				c.disk, c.o.FS, c.o.Now = d.mem, d.fs(), time.Now
-				c.o.OnlyReplica = func(int64) bool { return way != "other replicas" }
+				c.o.OnlyReplicas = func() map[int64]bool { return map[int64]bool{uniqueTablet: way != "other replicas"} }
 				c.start()
 				noError(t, storage.FlushPebble(c.Engine, true))
 				path, err := storage.FirstTable(c.Engine)

@@ -3,6 +3,7 @@ package storage
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -56,15 +57,17 @@ func (e *Engine) runRoots(ctx context.Context) error {
 // clone, on another root. The other roots note it first, with how far each
 // partition was published on it, so that what it claims is judged when it comes
 // back (rejoinRoots). What it had is not touched.
+//
+// A partition with a tablet that no other backend has waits for the root instead. No clone could rebuild
+// that tablet, and the frontends must keep the publishes that the root may have lost.
 func (e *Engine) abandonRoot(ctx context.Context, r *disk.Root) error {
 	parts := e.partitionsSorted()
 	note := record.Lost{AtMs: e.opts.Now().UnixMilli()}
+	irreplaceable := e.onlyReplicasOn(r)
 	for _, p := range parts {
-		p.mu.Lock()
-		if h := p.homes[r.Index]; h != nil {
-			note.Partitions = append(note.Partitions, record.Published{PartitionID: p.id, Version: h.through})
+		if version, ok := p.leave(r, irreplaceable[p.id]); ok {
+			note.Partitions = append(note.Partitions, record.Published{PartitionID: p.id, Version: version})
 		}
-		p.mu.Unlock()
 	}
 	if err := e.roots.NoteLost(r.UUID, note); err != nil {
 		return err
@@ -84,6 +87,38 @@ func (e *Engine) abandonRoot(ctx context.Context, r *disk.Root) error {
 	e.opts.Logger.Error("storage root offline, continuing with the remaining roots; its tablets must be cloned from other backends",
 		"root", r.Path, "tablets", r.Tablets.Load(), "err", r.Err())
 	return ctx.Err()
+}
+
+// onlyReplicasOn has the partitions with a tablet on a root that no other backend has.
+func (e *Engine) onlyReplicasOn(r *disk.Root) map[int64]bool {
+	partitions, only := map[int64]bool{}, e.opts.OnlyReplicas()
+	for _, t := range e.tablets.sorted() {
+		if t.Root == r && only[t.TabletID] {
+			partitions[t.PartitionID] = true
+		}
+	}
+	return partitions
+}
+
+// leave returns the last version that may have brought rows to a failed root, or 0 if the partition
+// is to wait for it. ok is false if the root has no part of the partition.
+func (p *partition) leave(r *disk.Root, wait bool) (version int64, ok bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.homes[r.Index] == nil {
+		return 0, false
+	}
+	if wait || p.awaits != nil {
+		p.awaits = fmt.Errorf("%w. Partition %d has a tablet only there, and takes no rows until that disk is back", r.Err(), p.id)
+		p.awaitsAt = p.durableLocked()
+		return 0, true
+	}
+	for _, h := range p.homes { // a publish may have reached only the others
+		if h != nil {
+			version = max(version, h.through)
+		}
+	}
+	return version, true
 }
 
 // abandonHome takes a root's part of a partition and its tablets out of memory.

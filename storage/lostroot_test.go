@@ -2,6 +2,7 @@ package storage_test
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -207,4 +208,72 @@ func TestNewerReplicaWins(t *testing.T) {
 	wantHole(t, e, 11, 211, 0)
 	wantRows(t, mem, e, 11, 3, 3)
 	wantRows(t, mem, e, 12, 3, 2, 4)
+}
+
+// lostPublish has a root fail after version 3 was published on the other one only.
+func lostPublish(t *testing.T, only bool) (e *storage.Engine, o storage.Options, orders []storage.Publish) {
+	o, b := twoRoots(vfs.NewMem())
+	o.Roots[0], o.Roots[1] = o.Roots[1], o.Roots[0] // a publish goes through them in order
+	o.OnlyReplicas = func() map[int64]bool { return map[int64]bool{11: only} }
+	e = open(t, o)
+	for v := int64(2); v <= 3; v++ {
+		rowsets := []storage.PendingRowset{asReplica(rows(10*v, v, 12, v), 112), asReplica(rows(10*v+1, v, 11, v), 111)}
+		write(t, e, v, rowsets...)
+		orders = append(orders, order(v, v, rowsets...))
+	}
+	publish(t, e, orders[0])
+	noError(t, e.SyncPublished(t.Context()))
+	noError(t, storage.PublishOnFirstRoot(e, orders[1]))
+	loseRoot(t, e, b)
+	return e, o, orders
+}
+
+// A version that reached only the sound root must not pass for one without rows on the other.
+func TestAPublishThatAFailedRootMissed(t *testing.T) {
+	e, o, _ := lostPublish(t, false)
+	_ = e.Close() // the failed root has nothing to add
+	e = opened(t, o)
+	wantHole(t, e, 11, 111, 3)
+}
+
+// Nothing could rebuild a tablet's only replica, so its partition waits for the failed root.
+func TestAnOnlyReplicaWaitsForItsRoot(t *testing.T) {
+	e, o, orders := lostPublish(t, true)
+	if err := e.WritePending(t.Context(), 9, 1, []storage.PendingRowset{asReplica(rows(90, 9, 11, 9), 111)}); !strings.Contains(fmt.Sprint(err), "until that disk is back") {
+		t.Errorf("a write: %v", err)
+	}
+	other := rows(91, 9, 21, 9)
+	other.PartitionID++
+	write(t, e, 9, other)
+	if _, err := e.Publish(t.Context(), orders[1]); err == nil || e.SyncPublished(t.Context()) != nil || e.DurableVersion(part) != 2 {
+		t.Errorf("a publish: %v, durable through %d", err, e.DurableVersion(part))
+	}
+	_ = e.Close()
+	e = opened(t, o)
+	publish(t, e, orders[1])
+	wantRows(t, o.FS, e, 11, 3, 2, 3)
+	wantRows(t, o.FS, e, 12, 3, 2, 3)
+}
+
+// If the disks of all replicas fail together, no clone comes, and the returned copies are all that is left.
+func TestAReturnedTabletWinsOverAnEmptyOne(t *testing.T) {
+	for _, commits := range []bool{false, true} {
+		mem := vfs.NewMem()
+		o, b := twoRoots(mem)
+		e := open(t, o)
+		load(t, e, 2, 1, asReplica(rows(1, 1, 11, 1), 111), asReplica(rows(2, 1, 12, 2), 112))
+		noError(t, e.SyncPublished(t.Context()))
+		loseRoot(t, e, b)
+		next, hole := asReplica(rows(3, 2, 11, 3), 111), int64(0)
+		write(t, e, 2, next)
+		if commits {
+			_, err := e.Publish(t.Context(), order(3, 2, next))
+			noError(t, err)
+			hole = 3
+		}
+		_ = e.Close()
+		e = opened(t, o)
+		wantRows(t, mem, e, 11, 2, 1)
+		wantHole(t, e, 11, 111, hole)
+	}
 }

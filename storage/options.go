@@ -110,9 +110,9 @@ type Options struct {
 	// by size as the two options above say; nil for never. It may be asked often and
 	// change its answers.
 	TimeSeries func(partitionID int64) (compaction.TimeSeries, bool)
-	// OnlyReplica reports whether a tablet has no replica elsewhere; nil for never. It is asked
-	// only of damaged ones.
-	OnlyReplica func(tabletID int64) bool
+	// OnlyReplicas returns the tablets that have no replica elsewhere; nil for none. It is called
+	// only after damage or a disk's error.
+	OnlyReplicas func() map[int64]bool
 	// MaxVersions is max_tablet_version_num: how many rowsets a tablet may have
 	// before writes to it are refused; default 2000.
 	MaxVersions int
@@ -160,6 +160,9 @@ func (o Options) withDefaults() (Options, error) {
 	}
 	if o.Now == nil {
 		o.Now = time.Now
+	}
+	if o.OnlyReplicas == nil {
+		o.OnlyReplicas = func() map[int64]bool { return nil }
 	}
 	if o.Fatal == nil {
 		o.Fatal = func(root, msg string) {

@@ -89,6 +89,9 @@ func (p *partition) placeable(replicas []TabletReplica, version int64) []TabletR
 // published now. The records are durable on return if synced is set, else with
 // what the roots sync next.
 func (p *partition) place(replicas []TabletReplica, synced bool) error {
+	if p.awaits != nil {
+		return p.awaits
+	}
 	fresh := make([][]*replica.Replica, len(p.e.roots))
 	homes := make([]*home, len(p.e.roots))
 	for _, r := range replicas {

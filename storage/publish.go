@@ -172,6 +172,9 @@ func (p *publisher) plan() (steps []*publishStep, known bool, err error) {
 		return nil, false, &HoleError{PartitionID: p.PartitionID, Version: p.Version, Have: published}
 	}
 	for _, h := range p.part.homes {
+		if h != nil && h.root.Err() != nil { // abandonRoot must know all versions that the root may lack
+			return nil, false, h.root.Err()
+		}
 		if h != nil && p.Version <= h.through {
 			if err := p.verify(h); err != nil {
 				return nil, false, err

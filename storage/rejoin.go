@@ -62,6 +62,9 @@ func (p *partition) catchUp(r *disk.Root, note record.Lost) error {
 			left = min(left, v.Version)
 		}
 	}
+	if left == 0 {
+		return nil // the partition has waited, so the frontends publish again what the root lacks
+	}
 	if left > h.through {
 		p.e.dropMu.RLock()
 		err := p.jumpOn(h, left, nil)

@@ -31,7 +31,7 @@ func (p *partition) durableVersion() int64 {
 }
 
 func (p *partition) durableLocked() int64 {
-	least := int64(0)
+	least := p.awaitsAt
 	for _, h := range p.homes {
 		if h != nil && (least == 0 || h.durable.Load() < least) {
 			least = h.durable.Load()

@@ -184,8 +184,8 @@ type Published struct{ PartitionID, Version int64 }
 // Lost says that the others continued without a root.
 type Lost struct {
 	AtMs int64
-	// Partitions are those that had a part there, with the version through which
-	// they were published on it; none is named if that is not known.
+	// Partitions are those that had a part there, with the last version that may have brought it rows,
+	// or 0 for one that has waited for the root. None is named if that is not known.
 	Partitions []Published
 }
 

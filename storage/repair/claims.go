@@ -17,7 +17,7 @@ import (
 // one root only: the newest replica has it (replica ids grow), of one replica
 // the higher generation, since what is rebuilt for a lost tablet has a higher
 // one; else the root that the others did not note. What another root claims goes
-// to its trash.
+// to its trash. But what no clone has filled yet gives way to the returned copy, which may be the last one with rows.
 
 // claim is what a root says of a tablet.
 type claim struct {
@@ -37,6 +37,20 @@ func (c claim) newer(o claim, noted map[disk.UUID]record.Lost) (newer, ok bool) 
 	_, mine := noted[c.root.UUID]
 	_, others := noted[o.root.UUID]
 	return others, mine != others
+}
+
+// awaitsCloneFor reports whether c only stands in for a copy that its root took with it.
+func (c claim) awaitsCloneFor(o claim) bool {
+	return c.Replica == o.Replica && c.Added && c.Cloned == 0 && !c.Superseded() && !c.Dropped() && !o.Added && !o.Dropped()
+}
+
+// forgetProgress notes durably that any version since the root of a claim was lost may have brought rows to its partition.
+func forgetProgress(roots disk.Set, lost map[disk.UUID]record.Lost, c claim) error {
+	note := lost[c.root.UUID]
+	note.AtMs++ // it is newer than each copy of the earlier note
+	note.Partitions = slices.DeleteFunc(note.Partitions, func(p record.Published) bool { return p.PartitionID == c.PartitionID })
+	lost[c.root.UUID] = note
+	return roots.NoteLost(c.root.UUID, note)
 }
 
 // LostRoots finds which roots were noted as lost by any other.
@@ -90,6 +104,12 @@ func ResolveClaims(ctx context.Context, roots []*disk.Root, lost map[disk.UUID]r
 			loser := c
 			if newer {
 				best, loser = c, best
+			}
+			if best.awaitsCloneFor(loser) {
+				if err := forgetProgress(roots, lost, loser); err != nil {
+					return err
+				}
+				best, loser = loser, best
 			}
 			if err := discard(ctx, loser.root, id); err != nil {
 				return err
