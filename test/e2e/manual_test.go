@@ -15,7 +15,7 @@ var guides = []string{
 	"README.md", "docs/group-commit.md", "docs/insert.md", "docs/stream-load.md", "docs/contract.md", "docs/changes.md",
 	"docs/table-models.md", "docs/tables.md", "docs/partitions.md", "docs/types.md", "docs/search.md", "docs/materialized-views.md",
 	"docs/lakehouse.md", "docs/security.md", "docs/backup.md", "docs/direct-writes.md", "docs/change-feeds.md", "docs/time-series.md",
-	"docs/time-zones.md", "docs/from-doris.md", "docs/prometheus.md",
+	"docs/time-zones.md", "docs/from-doris.md", "docs/prometheus.md", "docs/table-design.md", "docs/logs.md", "docs/production.md",
 }
 
 // example is a block of SQL or shell commands and, if the page shows it, what they print.
