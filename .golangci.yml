@@ -1,7 +1,7 @@
 version: "2"
 run:
   timeout: 30m
-  build-tags: [netgo, osusergo, grpcnotrace, engines]
+  build-tags: [netgo, osusergo, grpcnotrace, engines, powercut]
 linters:
   default: none
   enable:
