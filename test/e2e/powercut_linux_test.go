@@ -149,8 +149,8 @@ func TestPowerCut(t *testing.T) {
 		{"raft-writes", func(o *outage) { o.failUnderLoad(Fault{Writes: true}, true, "data/fe/raft.tail", "data/fe/raft.db") }},
 		{"manifest-reads", func(o *outage) { o.failStart(pebble + "MANIFEST-*") }},
 		{"log-reads", func(o *outage) { o.failStart(pebble + "*.log") }},
-		{"recovery", func(o *outage) { o.cutUnderLoad(); o.cutStart(); o.cutStart() }},
-		{"first-start", (*outage).cutStart},
+		{"recovery", (*outage).cutRecovery},
+		{"first-start", (*outage).cutFirstStarts},
 	}
 	s := seed(t)
 	for round := range rounds(t) {
@@ -238,17 +238,36 @@ func (o *outage) cutUnderLoad() {
 	w.wait(o.tb)
 }
 
-// cutStart cuts the power during a start, or right after one that needs fewer flushes.
-func (o *outage) cutStart() {
-	spare := o.rand.IntN(startFlushes)
-	o.disk.order("Fail", Fault{Flushes: true, Spare: spare, Cut: true})
+// cutStart cuts the power during a start, after some flushes. If the node serves before that, it
+// cuts the power then and returns false.
+func (o *outage) cutStart(flushes int) bool {
+	o.disk.order("Fail", Fault{Flushes: true, Spare: flushes, Cut: true})
 	o.attempt()
-	o.tb.Logf("the power is to go after %d flushes of a start: %d failed", spare, o.disk.order("Failed", 0))
+	during := o.disk.order("Failed", 0) > 0
+	o.tb.Logf("a start with power for %d flushes; cut short: %t", flushes, during)
 	o.reboot()
+	return during
 }
 
-// startFlushes is about how many flushes a start takes.
-const startFlushes = 150
+// cutRecovery cuts the power under load, and again during the next two starts.
+func (o *outage) cutRecovery() {
+	o.cutUnderLoad()
+	for range 2 {
+		o.cutStart(o.rand.IntN(60)) // about as many as a start has
+	}
+}
+
+// cutFirstStarts cuts a very first start at every tenth flush, each time in a new directory.
+func (o *outage) cutFirstStarts() {
+	for flushes := o.rand.IntN(10); flushes < 300 && o.cutStart(flushes); flushes += 10 {
+		o.start()
+		o.kill()
+		if err := os.RemoveAll(o.dir); err != nil {
+			o.tb.Fatal(err)
+		}
+		o.disk.order("Remount", 0) // so that no cut brings the directory back
+	}
+}
 
 // attempt starts the node, and waits until it serves or has given up.
 func (o *outage) attempt() {
