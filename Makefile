@@ -265,9 +265,9 @@ smalldisk:
 
 .PHONY: powercut
 ## powercut: a standalone on ext4, whose drive fails for a while and loses power; needs root, FUSE and a loop device.
-## E2E_CRASH_ROUNDS=30 runs ten times as long, and E2E_SEED draws the same faults again.
+## E2E_CRASH_ROUNDS=40 runs ten times as long, and E2E_SEED draws the same faults again.
 # In a mount namespace of their own, no container that starts meanwhile keeps the tests' mounts busy.
-powercut: export E2E_CRASH_ROUNDS ?= 3
+powercut: export E2E_CRASH_ROUNDS ?= 4
 powercut: build
 	@unshare --mount true || { echo "make powercut needs root on Linux" >&2; exit 1; }
 	$(E2E_TEST) -tags netgo,osusergo,grpcnotrace,powercut -exec '$(RETRY) unshare --mount' -count 1 -v -run TestPowerCut
