@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"strings"
-	"syscall"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -91,7 +90,7 @@ func (r *Root) checkTable(path string, live func() bool) error {
 	case errors.Is(err, mend.ErrDamaged):
 		return r.awaitRepair(err, Damage{})
 	case mend.IOError(err):
-		r.NoteReadError(path, syscall.EIO)
+		r.NoteReadError(path)
 	}
 	return err
 }

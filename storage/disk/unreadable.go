@@ -3,6 +3,7 @@ package disk
 import (
 	"fmt"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -27,17 +28,17 @@ type readError struct {
 	since, last time.Time
 }
 
-// NoteReadError has Info report that the disk cannot read a file. A table of Pebble takes precedence over other files.
-func (r *Root) NoteReadError(path string, err error) {
+// NoteReadError has Info report that the read of a file has failed with EIO. A table of Pebble takes precedence over other files.
+func (r *Root) NoteReadError(path string) {
 	now, old := r.opts.Now(), r.unreadable.Load()
-	next := &readError{path, fmt.Errorf("cannot read %s: %w", path, err), now, now}
+	next := &readError{path, fmt.Errorf("cannot read %s: %w", path, syscall.EIO), now, now}
 	switch {
 	case old != nil && old.path == path:
 		next.since = old.since
 	case old != nil && isTable(old.path):
 		return
 	default:
-		r.Log.Error("a file cannot be read: check the disk", "root", r.Path, "path", path, "err", err)
+		r.Log.Error("a file cannot be read: check the disk", "root", r.Path, "err", next.err)
 	}
 	r.unreadable.Store(next)
 }

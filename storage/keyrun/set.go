@@ -27,6 +27,8 @@ type Disk interface {
 	SyncDir() error
 	Open(rowset.ID) (vfs.File, error)
 	Remove(rowset.ID)
+	// NoteReadError reports that the disk cannot read a file.
+	NoteReadError(rowset.ID)
 	// AfterDurable calls a function once all batches so far are durable.
 	AfterDurable(func())
 }

@@ -9,10 +9,14 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"syscall"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"dorisgo/internal/fsutil"
 	"dorisgo/storage/keyrun"
@@ -238,4 +242,30 @@ func TestPurgeWaitsForReaders(t *testing.T) {
 			t.Errorf("%d bytes have become %d while version %d can be read", loaded, size, oldest)
 		}
 	}
+}
+
+// A disk that fails for a moment must not cost the index.
+func TestOnlyALastingReadErrorIsDamage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir, fails := inMemory(), false
+		dir.FS = errorfs.Wrap(dir.FS, errorfs.InjectorFunc(func(op errorfs.Op) error {
+			if fails && op.Kind == errorfs.OpFileReadAt {
+				return syscall.EIO
+			}
+			return nil
+		}))
+		r := newRig(t, dir, 1<<20, 0)
+		r.publish(entry(2, 0), sortedKeys("%d", 3000, func(i int) int { return i })...)
+		l := r.Pin()
+		fails = true
+		for _, step := range []struct {
+			after  time.Duration
+			damage bool
+		}{{0, false}, {30 * time.Second, false}, {2 * time.Hour, false}, {time.Minute, true}} {
+			time.Sleep(step.after)
+			if err := l.Each(func([]byte, keyrun.Entry, int64) error { return nil }); err == nil || (r.Damage() != nil) != step.damage {
+				t.Errorf("%s later: %v, and the damage is %v", step.after, err, r.Damage())
+			}
+		}
+	})
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"syscall"
 
 	"dorisgo/doriserr"
 	"dorisgo/internal/filesum"
@@ -96,7 +95,7 @@ func (s *Store) source(rs *tablet.Rowset) *filesum.Source {
 		Sums: func(ctx context.Context) (filesum.Sums, error) { return s.Sums(ctx, rs) },
 		Damaged: func(how string) error {
 			if how == filesum.Unreadable {
-				s.Root.NoteReadError(s.Path(rs.ID), syscall.EIO)
+				s.Root.NoteReadError(s.Path(rs.ID))
 			}
 			return damaged(rs, how)
 		},

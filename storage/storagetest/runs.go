@@ -43,5 +43,8 @@ func (d RunDir) Open(id rowset.ID) (vfs.File, error) { return d.FS.Open(d.file(i
 // Remove implements keyrun.Disk.
 func (d RunDir) Remove(id rowset.ID) { _ = d.FS.Remove(d.file(id)) }
 
+// NoteReadError implements keyrun.Disk.
+func (RunDir) NoteReadError(rowset.ID) {}
+
 // AfterDurable implements keyrun.Disk.
 func (RunDir) AfterDurable(fn func()) { fn() }
