@@ -15,6 +15,7 @@ import (
 
 	behttp "dorisgo/be/http"
 	"dorisgo/fe/admin"
+	"dorisgo/load"
 )
 
 // send produces lines of the form key|value, in which null is a tombstone, and waits until the job has read them.
@@ -102,7 +103,7 @@ func feedRecipes(t *testing.T, c *Cluster) {
 			}
 			f.exec("TRUNCATE TABLE order_copy")
 			values := regexp.MustCompile(`(?m)^.*?\|`).ReplaceAllString(test.messages, "")
-			if reply := put(t, c, db+"/order_copy", "group_commit:async_mode;source_table:shop.ord*;format:"+test.job+"_json", values); !isClean(reply) {
+			if reply := put(t, c, db+"/order_copy", "group_commit:async_mode;source_table:shop.ord*;format:"+test.job+"_json", values); !isClean(reply) || !strings.Contains(reply, ": note. Add columns") {
 				t.Fatal(reply)
 			}
 			f.eventually(time.Minute, all, test.rows...)
@@ -110,7 +111,9 @@ func feedRecipes(t *testing.T, c *Cluster) {
 	}
 }
 
+// isClean allows one warning, since many of the tables have only some of their source's columns.
 func isClean(reply string) bool {
+	reply = regexp.MustCompile(`"Warnings": \[\s*"`+load.UnreadKeys+`.*"\s*\]`).ReplaceAllString(reply, "")
 	return strings.Contains(reply, `"Success"`) && !strings.Contains(reply, `"Warnings"`)
 }
 
