@@ -12,6 +12,8 @@ import (
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
+
+	"dorisgo/internal/fsutil"
 )
 
 // The buckets of raft.db, and the keys that raft keeps in the second.
@@ -31,6 +33,9 @@ type boltStore struct{ *raftboltdb.BoltStore }
 func openBolt(path string) (boltStore, error) {
 	opts := &bbolt.Options{Timeout: time.Second, NoFreelistSync: true, FreelistType: bbolt.FreelistMapType}
 	s, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: opts})
+	if fsutil.DiskFailed(err) {
+		return boltStore{}, fmt.Errorf("cannot open %s: %w", path, err)
+	}
 	if err != nil {
 		return boltStore{}, fmt.Errorf("cannot open %s (is another process using it?): %w", path, err)
 	}

@@ -21,6 +21,7 @@ import (
 	"dorisgo/client"
 	"dorisgo/cmd/dorisgo/output"
 	"dorisgo/cmd/dorisgo/shell"
+	"dorisgo/internal/fsutil"
 	"dorisgo/internal/version"
 )
 
@@ -55,14 +56,18 @@ type unfitError struct{ error }
 
 func (e unfitError) Unwrap() error { return e.error }
 
+func unfitIfDisk(err error) error {
+	if fsutil.DiskFailed(err) {
+		return unfitError{err}
+	}
+	return err
+}
+
 // startError is the error of a node that did not become ready. A node that is stopped
 // meanwhile has none.
 func startError(ctx context.Context, log *slog.Logger, err error) error {
-	if errors.Is(err, syscall.EIO) {
-		err = unfitError{err}
-	}
 	if ctx.Err() == nil {
-		return err
+		return unfitIfDisk(err)
 	}
 	log.Info("stopped before it was ready", "err", err)
 	return nil

@@ -104,7 +104,7 @@ func runStandalone(cmd *cobra.Command, f *standaloneFlags) error {
 	}
 	if files := filesDir(dir); bc.UserFiles.Get() == files {
 		if err := os.MkdirAll(files, 0o755); err != nil {
-			return fmt.Errorf("cannot make the data directory: %w: choose another with --data-dir", err)
+			return unfitIfDisk(fmt.Errorf("cannot make the data directory: %w: choose another with --data-dir", err))
 		}
 	}
 	defer be.LimitMemory(bc)()

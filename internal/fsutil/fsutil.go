@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -19,6 +20,12 @@ import (
 func Starved(err error) bool {
 	errno, _ := errors.AsType[syscall.Errno](err)
 	return errno == syscall.EMFILE || errno == syscall.ENFILE || errno == syscall.ENOMEM || errno == syscall.ENOBUFS
+}
+
+// DiskFailed reports whether an error is that of a disk that fails, or that the kernel has made read-only.
+// It goes by the text, since some libraries do not wrap their errors.
+func DiskFailed(err error) bool {
+	return err != nil && (strings.Contains(err.Error(), syscall.EIO.Error()) || strings.Contains(err.Error(), syscall.EROFS.Error()))
 }
 
 // NoSpace reports whether an error is that of a full disk, or of a quota that is used up.

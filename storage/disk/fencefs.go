@@ -31,9 +31,11 @@ type fencedFS struct {
 	opened  bool
 }
 
+func (fs *fencedFS) closed() bool { return fs.root.Err() != nil }
+
 // change runs a call that changes a file, unless the root has failed.
 func (fs *fencedFS) change(name string, call func() error) error {
-	if fs.root.Err() != nil {
+	if fs.closed() {
 		return nil
 	}
 	err := call()
@@ -82,7 +84,7 @@ func (fs *fencedFS) Rename(old, name string) error {
 
 // Remove implements vfs.FS. An error only leaves a file that the next start removes.
 func (fs *fencedFS) Remove(name string) error {
-	if fs.root.Err() != nil {
+	if fs.closed() {
 		return nil
 	}
 	fs.mu.Lock()
