@@ -15,7 +15,7 @@ import (
 
 	behttp "dorisgo/be/http"
 	"dorisgo/fe/admin"
-	"dorisgo/load"
+	decode "dorisgo/load"
 )
 
 // send produces lines of the form key|value, in which null is a tombstone, and waits until the job has read them.
@@ -113,7 +113,7 @@ func feedRecipes(t *testing.T, c *Cluster) {
 
 // isClean allows one warning, since many of the tables have only some of their source's columns.
 func isClean(reply string) bool {
-	reply = regexp.MustCompile(`"Warnings": \[\s*"`+load.UnreadKeys+`.*"\s*\]`).ReplaceAllString(reply, "")
+	reply = regexp.MustCompile(`"Warnings": \[\s*"`+decode.UnreadKeys+`.*"\s*\]`).ReplaceAllString(reply, "")
 	return strings.Contains(reply, `"Success"`) && !strings.Contains(reply, `"Warnings"`)
 }
 
