@@ -97,6 +97,7 @@ const retryPause = 50 * time.Millisecond
 func (n *Node) beginTerm(ctx context.Context) {
 	for {
 		err := n.barrier(ctx)
+		n.noteRefusal(err)
 		if err == nil {
 			n.grants.inherit(n.Term(), n.hasLeases())
 			if err = n.initCluster(ctx); err == nil {

@@ -29,7 +29,9 @@ type way struct{ from, to raft.ServerAddress }
 type condition struct {
 	lost  bool
 	delay time.Duration
-	held  chan struct{} // closed when messages may continue
+	// narrow loses the messages that have entries.
+	narrow bool
+	held   chan struct{} // closed when messages may continue
 }
 
 // set changes a way and returns how it was. Messages that are on it stay as they are.
@@ -85,6 +87,13 @@ func over[M, A any](l *linked, to raft.ServerAddress, m *M, answer *A, send func
 
 // AppendEntries implements raft.Transport.
 func (l *linked) AppendEntries(id raft.ServerID, to raft.ServerAddress, m *raft.AppendEntriesRequest, answer *raft.AppendEntriesResponse) error {
+	l.links.mu.Lock()
+	narrow := l.links.ways[way{l.LocalAddr(), to}].narrow
+	l.links.mu.Unlock()
+	if narrow && len(m.Entries) > 0 {
+		time.Sleep(rpcTime)
+		return os.ErrDeadlineExceeded
+	}
 	return over(l, to, m, answer, func(m *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
 		return l.InmemTransport.AppendEntries(id, to, m, a)
 	})

@@ -47,6 +47,8 @@ type Node struct {
 	leading atomic.Bool
 	// handingOver counts the handovers under way, during which nothing is proposed.
 	handingOver atomic.Int32
+	// refusedSince is when raft began to refuse entries for a handover that has ended, or nil.
+	refusedSince atomic.Pointer[time.Time]
 	// lowOn is why nothing is proposed: the directory's disk has too little
 	// space. Nil if it has enough.
 	lowOn atomic.Pointer[error]
@@ -132,6 +134,7 @@ func (n *Node) start() error {
 	n.spawn(n.takeSnapshots)
 	n.spawn(n.hashStates)
 	n.spawn(n.watchSpace)
+	n.spawn(n.watchLeadership)
 	n.spawn(n.learnCluster)
 	return nil
 }
@@ -146,7 +149,7 @@ func (n *Node) participate() {
 		}
 	}
 	n.transport.admitted.Store(true)
-	n.transport.receive(n.ctx, n.cfg.startSilence)
+	n.transport.receive(n.ctx, n.cfg.startSilence, n.raft)
 }
 
 func (n *Node) openTransport() {

@@ -2,17 +2,11 @@ package raftfsm
 
 import (
 	"cmp"
-	"context"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
-
-	"dorisgo/doriserr"
-	"dorisgo/internal/retry"
-	"dorisgo/meta"
 )
 
 const (
@@ -41,6 +35,8 @@ type member struct {
 	loads uint64
 	// snapshots counts those that it was sent.
 	snapshots int64
+	// failsSince is when the messages with entries began to go unanswered, zero if the last one was answered.
+	failsSince time.Time
 }
 
 func newProgress() *progress { return &progress{members: map[raft.ServerID]*member{}} }
@@ -50,6 +46,9 @@ func (p *progress) begin() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.since = time.Now()
+	for _, m := range p.members {
+		m.failsSince = time.Time{}
+	}
 }
 
 // of is a member's entry. p.mu is held.
@@ -69,6 +68,9 @@ func (p *progress) answered(id raft.ServerID, r *raft.AppendEntriesRequest, a *r
 	defer p.mu.Unlock()
 	m := p.of(id)
 	m.heard = time.Now()
+	if len(r.Entries) > 0 {
+		m.failsSince = time.Time{}
+	}
 	switch {
 	case !a.Success:
 		m.has = min(m.has, a.LastLog)
@@ -77,6 +79,34 @@ func (p *progress) answered(id raft.ServerID, r *raft.AppendEntriesRequest, a *r
 	case r.PrevLogEntry > 0:
 		m.has = r.PrevLogEntry
 	}
+}
+
+// unanswered notes that entries which were sent at a time got no answer.
+func (p *progress) unanswered(id raft.ServerID, sent time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if m := p.of(id); m.failsSince.IsZero() {
+		m.failsSince = sent
+	}
+}
+
+// blocked counts the members that answer heartbeats, but have answered no entries for so long.
+func (p *progress) blocked(members []raft.Server, since time.Duration) (n int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, s := range members {
+		if m := p.members[s.ID]; m != nil && time.Since(m.heard) < aliveFor && !m.failsSince.IsZero() && time.Since(m.failsSince) >= since {
+			n++
+		}
+	}
+	return n
+}
+
+// has reports whether a member is known to have the log through an index.
+func (p *progress) has(id raft.ServerID, index uint64) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.of(id).has >= index
 }
 
 // sends notes that a snapshot through an index is on its way to a member, until done
@@ -169,66 +199,3 @@ func (n *Node) needed(to uint64) uint64 {
 // Snapshots is how many snapshots this node has sent to each other member, by server
 // id: one that gets them again and again never catches up.
 func (n *Node) Snapshots() map[string]int64 { return n.transport.progress.snapshots() }
-
-const (
-	// handOvers is how many times a member is asked to take leadership.
-	handOvers = 3
-	// handOverTime bounds that where nothing else does.
-	handOverTime = 2 * time.Second
-)
-
-// HandOver gives leadership to a live voter that has the log, to the first one by the name
-// of its host: a StatefulSet restarts that one last, so leadership moves twice at most. It does
-// nothing if this node does not lead or there is nobody else. Proposals are answered
-// NotLeader from then on.
-func (n *Node) HandOver(ctx context.Context) error {
-	return n.handOver(ctx, func() []raft.Server {
-		hosts := map[raft.ServerID]string{}
-		n.View(func(s *meta.State) {
-			for _, f := range s.Frontends() {
-				hosts[raft.ServerID(f.ID)] = f.Host
-			}
-		})
-		voters := n.voters()
-		last := func(s raft.Server) string { return cmp.Or(hosts[s.ID], "~") } // who was dropped has no host
-		slices.SortFunc(voters, func(a, b raft.Server) int { return cmp.Compare(last(a), last(b)) })
-		return voters
-	})
-}
-
-// HandOverTo gives leadership to one voter that an operator chose.
-func (n *Node) HandOverTo(ctx context.Context, id string) error {
-	if !n.IsLeader() {
-		return n.notLeader()
-	}
-	chosen := func() []raft.Server {
-		return slices.DeleteFunc(n.voters(), func(s raft.Server) bool { return string(s.ID) != id })
-	}
-	if len(n.transport.progress.successors(chosen())) == 0 {
-		return doriserr.New(doriserr.Blocked, "it does not answer, or does not vote yet")
-	}
-	return n.handOver(ctx, chosen)
-}
-
-func (n *Node) handOver(ctx context.Context, candidates func() []raft.Server) error {
-	err := error(nil)
-	for i := range handOvers {
-		successors := n.transport.progress.successors(candidates())
-		if !n.IsLeader() || len(successors) == 0 {
-			return err
-		}
-		if i == 0 {
-			// Raft takes entries again between the tries, and over a slow link the successor would never have them all.
-			n.handingOver.Add(1)
-			defer n.handingOver.Add(-1)
-		} else if !retry.Sleep(ctx, retryPause) { // raft may not have ended the last one yet
-			return err
-		}
-		to := successors[i%len(successors)]
-		if err = wait(ctx, n.untilClosed(n.raft.LeadershipTransferToServer(to.ID, to.Address))); err == nil {
-			return nil
-		}
-		err = fmt.Errorf("%s did not become the leader: %w", to.ID, err)
-	}
-	return err
-}

@@ -127,6 +127,7 @@ func (n *Node) submit(proposals []*proposal, enqueueBound time.Duration) []answe
 		if err = n.untilClosed(f).Error(); err == nil {
 			answers, _ = f.Response().([]answer)
 		}
+		n.noteRefusal(err)
 	}
 	if err == nil && answers == nil {
 		err = errHalted

@@ -55,7 +55,36 @@ type transport struct {
 	notifying sync.WaitGroup
 	// admitted is set once this member may take part, and so may be elected.
 	admitted atomic.Bool
+	// steppedDown is when this member last gave up a leadership that did not work, or nil.
+	steppedDown atomic.Pointer[time.Time]
 }
+
+var errSteppedDown = errors.New("this frontend has stepped down, and leaves the election to the others")
+
+// mayLead is nil if this member may send heartbeats and ask for votes. One that has stepped down would often win
+// the next election, since its log is the longest.
+func (t *transport) mayLead() error {
+	if at := t.steppedDown.Load(); at != nil && time.Since(*at) < stalledAfter {
+		return errSteppedDown
+	}
+	return nil
+}
+
+func (t *transport) mayStand() error {
+	if !t.admitted.Load() {
+		return errNotAdmitted
+	}
+	return t.mayLead()
+}
+
+// raftState is what the transport asks of raft.
+type raftState interface {
+	State() raft.RaftState
+	CurrentTerm() uint64
+	LeaderWithID() (raft.ServerAddress, raft.ServerID)
+}
+
+var errNotFromLeader = errors.New("only the leader may hand its role over")
 
 // errNotAdmitted is why this member asks for no votes.
 var errNotAdmitted = errors.New("this frontend does not know yet whether it may take part")
@@ -75,11 +104,22 @@ func (t *transport) SetHeartbeatHandler(f func(raft.RPC)) { t.heartbeat = f }
 
 // receive gives raft what others say, from silence after the start on, until ctx ends. It
 // begins when raft has set its heartbeat handler.
-func (t *transport) receive(ctx context.Context, silence time.Duration) {
+func (t *transport) receive(ctx context.Context, silence time.Duration, r raftState) {
 	if !retry.Sleep(ctx, silence) {
 		return
 	}
-	t.wire.SetHeartbeatHandler(t.heartbeat)
+	// Raft handles heartbeats beside its main loop, so one that changes the term or the role would race with that loop.
+	t.wire.SetHeartbeatHandler(func(m raft.RPC) {
+		if h, ok := m.Command.(*raft.AppendEntriesRequest); ok && h.Term == r.CurrentTerm() && r.State() == raft.Follower {
+			t.heartbeat(m)
+			return
+		}
+		select {
+		case t.heard <- m:
+		case <-ctx.Done():
+			m.Respond(nil, raft.ErrRaftShutdown)
+		}
+	})
 	var notices commitNotices
 	for {
 		m, due := notices.next()
@@ -91,6 +131,13 @@ func (t *transport) receive(ctx context.Context, silence time.Duration) {
 				continue
 			case <-ctx.Done():
 				return
+			}
+		}
+		// This message has no term, and overrides the promise on which a later leader's read lease rests.
+		if now, ok := m.Command.(*raft.TimeoutNowRequest); ok {
+			if _, leader := r.LeaderWithID(); string(leader) != string(now.ID) {
+				m.Respond(nil, errNotFromLeader)
+				continue
 			}
 		}
 		select {
@@ -111,6 +158,9 @@ func (t *transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (ra
 func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, m *raft.AppendEntriesRequest, answer *raft.AppendEntriesResponse) error {
 	if !t.watchdog.wait(rpcTime) {
 		return errDiskHangs
+	}
+	if err := t.mayLead(); err != nil {
+		return err
 	}
 	known, due := t.agreements.vouch(id, m)
 	if due {
@@ -134,6 +184,9 @@ func (t *transport) send(id raft.ServerID, to raft.ServerAddress, m *raft.Append
 	err := t.wire.AppendEntries(id, to, m, answer)
 	t.agreements.note(id, m, err == nil && answer.Success)
 	if err != nil {
+		if len(m.Entries) > 0 {
+			t.progress.unanswered(id, sent)
+		}
 		return err
 	}
 	t.unreachable.answered(id)
@@ -146,16 +199,16 @@ func (t *transport) send(id raft.ServerID, to raft.ServerAddress, m *raft.Append
 
 // RequestPreVote implements raft.WithPreVote.
 func (t *transport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, m *raft.RequestPreVoteRequest, answer *raft.RequestPreVoteResponse) error {
-	if !t.admitted.Load() {
-		return errNotAdmitted
+	if err := t.mayStand(); err != nil {
+		return err
 	}
 	return resendIfStale(func() error { return t.wire.RequestPreVote(id, to, m, answer) })
 }
 
 // RequestVote implements raft.Transport.
 func (t *transport) RequestVote(id raft.ServerID, to raft.ServerAddress, m *raft.RequestVoteRequest, answer *raft.RequestVoteResponse) error {
-	if !t.admitted.Load() {
-		return errNotAdmitted
+	if err := t.mayStand(); err != nil {
+		return err
 	}
 	return resendIfStale(func() error { return t.wire.RequestVote(id, to, m, answer) })
 }

@@ -29,7 +29,7 @@ func voting(t *testing.T, tr *transport, reading chan<- struct{}) (end func()) {
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	tr.SetHeartbeatHandler(nil)
-	go tr.receive(ctx, 0)
+	go tr.receive(ctx, 0, follower{})
 	go func() {
 		defer close(done)
 		for {
