@@ -672,3 +672,26 @@ func TestATwin(t *testing.T) {
 		})
 	}
 }
+
+// The others have only its old address, and their seeds do not name the new one.
+func TestOneFrontendMoves(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 0)
+		fes := w.frontends(3, 3)
+		for _, f := range fes {
+			f.start()
+		}
+		w.until("one cluster", func() bool {
+			return w.voters() == 3 && fes[0].registered() && fes[1].registered() && fes[2].registered()
+		})
+		f := fes[2]
+		f.stop()
+		if err := os.Rename(filepath.Join(w.dir, f.name), filepath.Join(w.dir, "elsewhere")); err != nil {
+			t.Fatal(err)
+		}
+		f.name = "elsewhere"
+		w.put(f)
+		f.start()
+		w.until("the leader reaches it", func() bool { return f.node.Leader() != "" })
+	})
+}

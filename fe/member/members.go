@@ -81,6 +81,8 @@ type Members struct {
 	begun time.Time
 	// admitted is closed once Admit has let this frontend take part.
 	admitted chan struct{}
+	// reached says that a leader has been heard since the start. Only Run uses it.
+	reached bool
 
 	mu   sync.Mutex
 	seen map[string]*Seen
@@ -157,14 +159,19 @@ func (m *Members) Run(ctx context.Context) error {
 		dropped := m.dropped(m.cfg.Node.ID())
 		if !dropped {
 			found, _ := m.poll(ctx)
+			var members []*Seen
 			for _, s := range found {
 				if s.ClusterId != m.cfg.Node.Membership().Cluster {
 					continue
 				}
+				members = append(members, s)
 				dropped = dropped || s.Dropped
 				if s.BootEpoch > m.cfg.Node.BootEpoch() {
 					return doriserr.New(doriserr.Conflict, "another process has started as this frontend, in boot epoch %d after %d: this one must stop", s.BootEpoch, m.cfg.Node.BootEpoch())
 				}
+			}
+			if !dropped {
+				m.announce(ctx, members)
 			}
 		}
 		if dropped {
@@ -172,6 +179,24 @@ func (m *Members) Run(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// announce gives the leader the address of a frontend that it has not reached since its start. The frontend
+// may have moved, and could not register the new address without first catching up.
+func (m *Members) announce(ctx context.Context, members []*Seen) {
+	node := m.cfg.Node
+	select {
+	case <-m.admitted:
+	default:
+		return
+	}
+	m.reached = m.reached || node.Leader() != ""
+	hasLeader := slices.ContainsFunc(members, func(s *Seen) bool { return s.LeaderAddr != "" })
+	if is := node.Membership(); is.Member && !m.reached && hasLeader && time.Since(m.begun) >= aliveFor {
+		if _, err := m.join(ctx, is.Cluster, members, nil); err != nil {
+			m.cfg.Logger.Warn("cannot give the leader this frontend's address", "err", err)
+		}
+	}
 }
 
 // twin is where another process answered with this one's id, empty if none did.
