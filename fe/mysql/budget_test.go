@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -118,4 +119,22 @@ func TestPreparedStatementsLeaveRoomForOtherUsers(t *testing.T) {
 			t.Errorf("one statement more: %q", a)
 		}
 	}
+}
+
+// When more clients connect at once than may be logging in, the others wait, and nobody is dropped.
+func TestAFleetReconnects(t *testing.T) {
+	const clients = 2 * maxPending
+	inBubble(t, newFake(), Options{MaxConnections: func() int { return 2 * clients }}, func(t *testing.T, s *Server, p *pipes) {
+		var wg sync.WaitGroup
+		for range clients {
+			nc := p.dial(t)
+			wg.Go(func() {
+				time.Sleep(time.Second)
+				logIn(t, nc, 0)
+			})
+		}
+		if wg.Wait(); s.Connections() != clients {
+			t.Errorf("%d connections", s.Connections())
+		}
+	})
 }

@@ -37,7 +37,7 @@ type fake struct {
 
 func newFake() *fake {
 	f := &fake{
-		ended:   make(chan struct{}, 1000),
+		ended:   make(chan struct{}, 4*maxPending),
 		users:   map[string]Credential{"root": {}, "ann": hashed("secret"), "old": {Native: hashed("secret").Native}},
 		queries: map[string]func(context.Context, *fakeSession, *ResultWriter) error{},
 	}

@@ -201,6 +201,8 @@ func (s *Server) newConn(nc net.Conn) *conn {
 
 // add starts the goroutine of a new connection.
 func (s *Server) add(nc net.Conn) {
+	for !s.makeRoomToLogIn() && retry.Sleep(s.ctx, pendingPoll) {
+	}
 	c := s.newConn(nc)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -210,19 +212,25 @@ func (s *Server) add(nc net.Conn) {
 		return
 	}
 	c.id = s.newID()
-	s.dropPending()
 	s.conns[c.id] = c
 	s.wg.Go(func() { s.serve(c) })
 }
 
-// maxPending is how many connections may be between greeting and login.
-const maxPending = 1024
+const (
+	// maxPending is how many connections may be between greeting and login.
+	maxPending = 1024
+	// pendingGrace is how long one of them is safe from newer ones. When a fleet reconnects, the oldest is the nearest to finishing.
+	pendingGrace = 2 * time.Second
+	pendingPoll  = 5 * time.Millisecond
+)
 
-// dropPending makes room for a new connection by ending the one that takes
-// longest to log in: clients need milliseconds for it. s.mu is held.
-func (s *Server) dropPending() {
-	if len(s.conns)-s.places.limited()-s.places[exempt] < maxPending {
-		return
+// makeRoomToLogIn reports whether one more connection may begin to log in. At the limit, it ends the one
+// that takes longest, once that has had its time.
+func (s *Server) makeRoomToLogIn() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.stopping || len(s.conns)-s.places.limited()-s.places[exempt] < maxPending {
+		return true
 	}
 	var oldest *conn
 	for _, c := range s.conns {
@@ -230,9 +238,11 @@ func (s *Server) dropPending() {
 			oldest = c
 		}
 	}
-	if oldest != nil {
-		oldest.close()
+	if oldest == nil || time.Since(oldest.since) < pendingGrace {
+		return false
 	}
+	oldest.close()
+	return true
 }
 
 // serve runs a connection from its greeting to its end.
