@@ -441,7 +441,12 @@ type Tick struct {
 	DeltaMs int64
 	Term    uint64
 	WallMs  int64
+	// ShortenLogs says that the publish logs take too much of the leader's memory. It needs ShortLogsLevel.
+	ShortenLogs bool
 }
+
+// ShortLogsLevel is the feature level from which the publish logs have a common limit.
+const ShortLogsLevel = 7
 
 func (c *Tick) apply(s *State) (Result, error) {
 	s.book.Tick(c.DeltaMs, c.Term, c.WallMs, &s.limits)
@@ -454,7 +459,10 @@ func (c *Tick) apply(s *State) (Result, error) {
 			s.book.EndOwner(b.ID, b.BootEpoch+1, txn.ReasonDown, c.WallMs)
 		}
 	}
-	s.book.TrimLagging(&s.limits, func(id int64) bool { return s.backends[id] != nil && s.backends[id].Alive }, placement{s})
+	s.book.TrimLagging(&s.limits, s.alive, placement{s})
+	if c.ShortenLogs {
+		s.book.ShortenLogs(c.WallMs, s.alive, placement{s})
+	}
 	s.sweepPartitions(c.WallMs)
 	if s.sweepRecycled(c.WallMs) {
 		s.catalogIndex = s.index

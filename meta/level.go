@@ -212,6 +212,10 @@ func (s *State) MayPropose(c Command) error {
 		if s.featureLevel < HeldBackLevel {
 			return doriserr.New(doriserr.Unsupported, "a record of refused partitions needs feature level %d, and this cluster is at %d", HeldBackLevel, s.featureLevel)
 		}
+	case *Tick:
+		if c.ShortenLogs && s.featureLevel < ShortLogsLevel {
+			return doriserr.New(doriserr.Unsupported, "a common limit on publish logs needs feature level %d, and this cluster is at %d", ShortLogsLevel, s.featureLevel)
+		}
 	case *RecordSizes:
 		return s.checkExemptionLevel()
 	case *SetSite:

@@ -150,8 +150,11 @@ func (s *State) Lacks(partitionID, tabletID, backendID, version int64) bool {
 	return s.book.Lacks(partitionID, tabletID, backendID, version)
 }
 
-// AnyMissing reports whether some replica lacks a committed version. It walks all partitions.
-func (s *State) AnyMissing() bool { return s.book.AnyMissing() }
+// AnyMissing reports whether a replica on a live backend lacks a committed version. It walks all partitions.
+func (s *State) AnyMissing() bool { return s.book.AnyMissing(s.alive) }
+
+// PublishLogBytes estimates the memory of all publish logs.
+func (s *State) PublishLogBytes() int64 { return s.book.LoggedBytes() }
 
 // Clock is the FSM's time in milliseconds.
 func (s *State) Clock() int64 { return s.book.Clock() }

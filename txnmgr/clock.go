@@ -55,7 +55,7 @@ func (m *Manager) tick(ctx context.Context) {
 		if !due {
 			pause = maxTickPause
 		}
-		if wanted := m.clock.wanted.Swap(false); wanted {
+		if wanted := m.clock.wanted.Swap(false); wanted || m.logsTooLong() {
 			pause = 0
 		}
 		if err := m.advance(ctx, pause); err != nil && ctx.Err() == nil {
@@ -81,14 +81,14 @@ func (m *Manager) advance(ctx context.Context, pause time.Duration) error {
 	if term == 0 || delta < max(pause, m.cfg.Tick) {
 		return nil
 	}
-	due := false
+	due, shorten := false, m.logsTooLong()
 	m.cfg.Node.View(func(s *meta.State) { _, due = s.NextDeadline() })
-	if !due {
+	if !due && !shorten {
 		// No one waits for this time: it passes without an entry in the log.
 		c.told(term, delta)
 		return nil
 	}
-	_, err := m.cfg.Node.Propose(ctx, &meta.Tick{DeltaMs: delta.Milliseconds(), Term: term})
+	_, err := m.cfg.Node.Propose(ctx, &meta.Tick{DeltaMs: delta.Milliseconds(), Term: term, ShortenLogs: shorten})
 	if err == nil || doriserr.Is(err, doriserr.Unknown) {
 		// A tick that may have been applied is not repeated: time that the FSM
 		// misses lets things expire later, time counted twice too early.
@@ -98,6 +98,14 @@ func (m *Manager) advance(ctx context.Context, pause time.Duration) error {
 		m.notify()
 	}
 	return err
+}
+
+// logsTooLong reports whether the publish logs take more than half as much memory as the finished transactions may.
+func (m *Manager) logsTooLong() (long bool) {
+	m.cfg.Node.View(func(s *meta.State) {
+		long = m.cfg.Memory > 0 && s.PublishLogBytes() > m.cfg.Memory/2 && s.FeatureLevel() >= meta.ShortLogsLevel
+	})
+	return long
 }
 
 // passed is the time since the last tick and the term, 0 if this node does not

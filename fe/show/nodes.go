@@ -72,8 +72,8 @@ func showBackends(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 		"Alive", "SystemDecommissioned", "TabletNum", "DataUsedCapacity", "TrashUsedCapacity", "AvailCapacity", "TotalCapacity", "UsedPct", "MaxDiskUsedPct",
 		"RemoteUsedCapacity", "Tag", "ErrMsg", "Version", "Status", "HeartbeatFailureCounter", "NodeRole", "CpuCores", "Memory", "LiveSince", "RunningTasks", "Zone", "Machine"}}
 	beats := s.Cluster.Reports.Beats()
+	stored := s.storedOn(meta.CopyOf(s.Catalog))
 	s.Catalog.View(func(st *meta.State) {
-		stored := s.storedOn(st)
 		for _, b := range st.Backends() {
 			beat := result.Null
 			told, ok := beats[b.ID]

@@ -143,7 +143,7 @@ type planner struct {
 	queue []queuedClone
 }
 
-// Make plans the next steps. It reads the state alone and is called in a View.
+// Make plans the next steps. It only reads the state.
 func Make(s *meta.State, in *Input) Plan { return makePlan(s, in).out }
 
 func makePlan(s *meta.State, in *Input) *planner {

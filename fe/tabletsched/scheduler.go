@@ -62,50 +62,68 @@ type Scheduler struct {
 	stats          Stats
 	wake           chan struct{}
 	// calm is what the last plan was made of, if it had nothing to do or to wait for. seen is
-	// the index of the log at the last poll, and served is Input.Served. All belong to Lead.
-	calm   *basis
-	seen   uint64
-	served map[int64]int
+	// the index of the log at the last poll, unhealthy is from the last plan, and served is Input.Served. All belong to Lead.
+	calm      *basis
+	seen      uint64
+	unhealthy int
+	served    map[int64]int
 }
 
-// basis is all that a plan depends on while every replica is complete and every backend in service.
+// basis is all that a plan depends on while every replica on a live backend is complete.
 type basis struct {
-	catalog uint64
-	limits  Limits
-	full    []int64
+	catalog  uint64
+	limits   Limits
+	backends []backendBasis
+	outages  []string
 }
 
-// basisOf is nil while a clone runs or a backend is out of service. A plan then also depends on the time, and on loads.
+type backendBasis struct {
+	id                  int64
+	alive, broken, full bool
+	// These say that it has been dead for the two delays of Limits.
+	gone, goneWithZone bool
+}
+
+// basisOf is nil while a clone runs or a backend is decommissioned. A plan then also depends on the time, and on loads.
 func basisOf(st *meta.State, in *Input) *basis {
 	if len(in.Busy) > 0 {
 		return nil
 	}
-	b := &basis{catalog: st.CatalogIndex(), limits: in.Limits}
+	b := &basis{catalog: st.CatalogIndex(), limits: in.Limits, outages: slices.Sorted(maps.Keys(in.OutageSeen))}
 	for _, be := range st.Backends() {
-		if !be.Alive || be.Decommissioned || in.Suspects.Broken(be.ID) {
+		if be.Decommissioned {
 			return nil
 		}
-		if in.Beats[be.ID].Full(in.Limits.HighWatermark) {
-			b.full = append(b.full, be.ID)
+		x := backendBasis{id: be.ID, alive: be.Alive, broken: in.Suspects.Broken(be.ID), full: in.Beats[be.ID].Full(in.Limits.HighWatermark)}
+		if !be.Alive {
+			down := in.NowMs - since(in.DownSeen, be.ID, in.NowMs)
+			x.gone, x.goneWithZone = down >= in.Limits.RepairDelayMs, down >= in.Limits.ZoneDelayMs
 		}
+		b.backends = append(b.backends, x)
 	}
 	return b
 }
 
-// plan is Make, but visits no tablet while a healthy cluster stays as it is.
-func (s *Scheduler) plan(st *meta.State, in *Input) Plan {
-	now := basisOf(st, in)
-	if (s.calm == nil || st.Index() != s.seen) && st.AnyMissing() {
-		now = nil
-	}
-	s.seen = st.Index()
+// plan is Make on a copy of the state. It visits no tablet while a cluster that it cannot improve stays as it is.
+func (s *Scheduler) plan(node meta.Viewer, in *Input) Plan {
+	var now *basis
+	node.View(func(st *meta.State) {
+		in.OutageSeen = outages(st, in)
+		now = basisOf(st, in)
+		if now != nil && (s.calm == nil || st.Index() != s.seen) && st.AnyMissing() {
+			now = nil
+		}
+		s.seen = st.Index()
+	})
 	if now != nil && reflect.DeepEqual(now, s.calm) {
-		return Plan{}
+		return Plan{Unhealthy: s.unhealthy}
 	}
+	st := meta.CopyOf(node)
 	p := makePlan(st, in)
-	s.calm = nil
-	if p.moving == 0 && reflect.ValueOf(p.out).IsZero() {
-		s.calm = now
+	s.calm, s.unhealthy = nil, p.out.Unhealthy
+	// The copy may be newer than the basis.
+	if now != nil && p.moving == 0 && len(p.seen) == 0 && reflect.DeepEqual(p.out, Plan{Unhealthy: s.unhealthy}) && !st.AnyMissing() {
+		s.calm = basisOf(st, in)
 	}
 	return p.out
 }
@@ -241,7 +259,6 @@ func (s *Scheduler) schedule(ctx context.Context, term uint64, wg *sync.WaitGrou
 	in.Writers, in.Asked, in.Served = recent(s.writers, writersLast), recent(s.asked, askedLasts), s.served
 	fails := maps.Clone(s.fails)
 	s.mu.Unlock()
-	var plan Plan
 	s.cfg.Node.View(func(st *meta.State) {
 		for id, f := range fails {
 			if be := st.Backend(f.backend); be != nil && be.BootEpoch == f.boot {
@@ -249,8 +266,8 @@ func (s *Scheduler) schedule(ctx context.Context, term uint64, wg *sync.WaitGrou
 				in.FailedMs[id] = f.last.Sub(s.start).Milliseconds()
 			}
 		}
-		plan = s.plan(st, in)
 	})
+	plan := s.plan(s.cfg.Node, in)
 	s.mu.Lock()
 	s.holes, s.down, s.bare, s.outages = in.HoleSeen, in.DownSeen, in.EmptySeen, in.OutageSeen
 	s.served = in.Served

@@ -159,15 +159,34 @@ func TestCalmEnds(t *testing.T) {
 	} {
 		c, s := newCluster(t, 3), New(Config{})
 		table := c.table("t", c.backends(), c.backends(), c.backends())
-		plan := func() (p Plan) {
-			c.View(func(st *meta.State) { p = s.plan(st, &Input{Limits: DefaultLimits()}) })
-			return p
-		}
+		plan := func() Plan { return s.plan(c, &Input{Limits: DefaultLimits()}) }
 		plan()
 		calm := s.calm != nil
 		change(c, table.ID)
 		if p := plan(); !calm || p.Unhealthy+p.steps() == 0 {
 			t.Errorf("%s: calm before is %v, and the plan %+v", name, calm, p)
 		}
+	}
+}
+
+// While a backend is down and no other can take its replicas, commits cause no new plans. The end of the repair delay does.
+func TestADeadBackendCausesFewPlans(t *testing.T) {
+	c, s := newCluster(t, 3), New(Config{})
+	table := c.table("t", c.backends(), c.backends())
+	c.setAlive(c.backends()[0], false)
+	in, plans := &Input{Limits: DefaultLimits()}, 0
+	for in.NowMs = 0; in.NowMs < 2*in.Limits.RepairDelayMs; in.NowMs += 1000 {
+		c.commit(table.ID, c.backends()[0])
+		before := s.calm
+		if p := s.plan(c, in); p.Unhealthy != 2 || p.steps() > 0 {
+			t.Fatalf("after %d ms: %+v", in.NowMs, p)
+		}
+		if s.calm == nil || s.calm != before {
+			plans++
+		}
+	}
+	c.join("spare")
+	if p := s.plan(c, in); plans != 2 || len(p.Adds) != 2 {
+		t.Errorf("%d plans, and with a spare backend %+v", plans, p)
 	}
 }

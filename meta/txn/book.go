@@ -37,8 +37,10 @@ type Book struct {
 	open map[tableBackend][]int64
 	// pins counts for each transaction the partitions whose publish log names
 	// it.
-	pins  map[int64]int
-	parts map[int64]*partition
+	pins map[int64]pin
+	// logged is the sum of their bytes.
+	logged int64
+	parts  map[int64]*partition
 	// unreconciled counts those that wait for Reconcile.
 	unreconciled int
 	// windows are by table, and have so many tokens in all.
@@ -131,7 +133,7 @@ func NewBook() *Book {
 	return &Book{
 		nextID: 1, txns: map[int64]*Txn{}, requests: map[[16]byte]int64{}, dbs: map[int64]*dbBook{},
 		undecided: map[int64]struct{}{}, committed: map[int64]struct{}{}, groups: map[int64]map[int64]struct{}{},
-		open: map[tableBackend][]int64{}, pins: map[int64]int{}, parts: map[int64]*partition{}, leases: map[int64]struct{}{},
+		open: map[tableBackend][]int64{}, pins: map[int64]pin{}, parts: map[int64]*partition{}, leases: map[int64]struct{}{},
 		windows: map[int64]*window{}, inWAL: map[int64]map[int64]struct{}{}, drafts: map[int64]int64{},
 	}
 }

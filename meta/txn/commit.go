@@ -266,7 +266,7 @@ func (b *Book) giveVersions(t *Txn, place Placement) {
 		p.committed++
 		pc.Version = p.committed
 		p.log = append(p.log, t.ID)
-		b.pins[t.ID]++
+		b.pin(t)
 		for j := range pc.Tablets {
 			tc := &pc.Tablets[j]
 			holders, _ := place.Holders(pc.PartitionID, tc.TabletID)

@@ -149,7 +149,7 @@ func (b *Book) restorePartition(img *PartitionImage) error {
 		if b.txns[id] == nil {
 			return fmt.Errorf("its log names the unknown transaction %d", id)
 		}
-		b.pins[id]++
+		b.pin(b.txns[id])
 	}
 	for _, d := range img.Durable {
 		p.durable[d.BackendID] = d.Version

@@ -70,7 +70,7 @@ func (b *Book) forget(q *queue, t *Txn, lim *Limits) {
 	q.labels -= t.size()
 	b.unname(t)
 	b.noteForgotten(t, lim)
-	if b.pins[t.ID] == 0 {
+	if b.pins[t.ID].partitions == 0 {
 		b.remove(t)
 		return
 	}

@@ -185,11 +185,13 @@ func (b *Book) Missing(partitionID, tabletID, backendID int64) int64 {
 	return 0
 }
 
-// AnyMissing reports whether some replica lacks a committed version.
-func (b *Book) AnyMissing() bool {
+// AnyMissing reports whether a replica on one of some backends lacks a committed version.
+func (b *Book) AnyMissing(on func(backend int64) bool) bool {
 	for _, p := range b.parts {
-		if len(p.missing) > 0 {
-			return true
+		for r := range p.missing {
+			if on(r.backend) {
+				return true
+			}
 		}
 	}
 	return false
@@ -282,15 +284,38 @@ func (b *Book) trimTo(p *partition, through int64) {
 	}
 }
 
+// pin says how many partitions name a transaction in their publish logs, and about how much memory it takes.
+type pin struct{ partitions, bytes int32 }
+
+const loggedTxnBytes, loggedTabletBytes = 600, 160
+
+func (b *Book) pin(t *Txn) {
+	p, pinned := b.pins[t.ID]
+	if !pinned {
+		p.bytes = loggedTxnBytes
+		for i := range t.Partitions {
+			p.bytes += loggedTabletBytes * int32(len(t.Partitions[i].Tablets))
+		}
+		b.logged += int64(p.bytes)
+	}
+	p.partitions++
+	b.pins[t.ID] = p
+}
+
+// LoggedBytes estimates the memory of all publish logs.
+func (b *Book) LoggedBytes() int64 { return b.logged }
+
 // unpin gives up one partition's claim on a transaction. After the last one no
 // replica needs its publish list, which is most of a transaction's size: only
 // its label, state and versions stay, for clients that ask.
 func (b *Book) unpin(id int64) {
-	b.pins[id]--
-	if b.pins[id] > 0 {
+	p := b.pins[id]
+	if p.partitions > 1 {
+		b.pins[id] = pin{p.partitions - 1, p.bytes}
 		return
 	}
 	delete(b.pins, id)
+	b.logged -= int64(p.bytes)
 	t := b.txns[id]
 	if t.Forgotten {
 		b.remove(t)

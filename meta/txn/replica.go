@@ -153,29 +153,51 @@ func (b *Book) DropReplica(partitionID, tabletID, backendID int64, last bool, wa
 // there is no one to clone from.
 func (b *Book) TrimLagging(lim *Limits, alive func(backend int64) bool, place Placement) {
 	for id, p := range b.parts {
-		n := len(p.log)
-		if n <= lim.PublishLogMax {
+		if n := len(p.log); n > lim.PublishLogMax {
+			b.trimSlow(id, func(h int64) bool { return !alive(h) || n > 4*lim.PublishLogMax && p.durable[h] < p.visible }, place)
+		}
+	}
+}
+
+// longestLagMs is how long a live holder may hold up a publish log while memory is short. It usually takes a second or two.
+const longestLagMs = 30_000
+
+// ShortenLogs is TrimLagging for when all logs together are too long: none waits for a holder that is dead, or far behind.
+func (b *Book) ShortenLogs(wallMs int64, alive func(backend int64) bool, place Placement) {
+	for id, p := range b.parts {
+		if len(p.log) == 0 {
 			continue
 		}
-		slow := func(h int64) bool { return !alive(h) || n > 4*lim.PublishLogMax && p.durable[h] < p.visible }
-		lags := func(h int64) bool {
-			return slow(h) && !slices.ContainsFunc(place.Tablets(id, h), func(t int64) bool {
-				holders, _ := place.Holders(id, t)
-				return p.lastComplete(t, h, holders, slow)
-			})
+		slow := func(h int64) bool {
+			durable := max(p.durable[h], p.base)
+			return !alive(h) || durable < p.visible && wallMs-b.at(p, durable+1).CommitMs > longestLagMs
 		}
-		through := b.keeps(id, func(h int64) bool { return !lags(h) }, place)
-		for _, h := range p.holders {
-			d, needs := b.needsLogAfter(id, h, place)
-			if !needs || d >= through {
-				continue
-			}
-			for _, t := range place.Tablets(id, h) {
-				p.addMissing(replica{t, h}, d+1)
-			}
+		if slices.ContainsFunc(p.holders, slow) {
+			b.trimSlow(id, slow, place)
 		}
-		b.trimTo(p, through)
 	}
+}
+
+// trimSlow trims a partition's log as if the slow holders had no use for it, unless they have a last complete replica.
+func (b *Book) trimSlow(id int64, slow func(backend int64) bool, place Placement) {
+	p := b.parts[id]
+	lags := func(h int64) bool {
+		return slow(h) && !slices.ContainsFunc(place.Tablets(id, h), func(t int64) bool {
+			holders, _ := place.Holders(id, t)
+			return p.lastComplete(t, h, holders, slow)
+		})
+	}
+	through := b.keeps(id, func(h int64) bool { return !lags(h) }, place)
+	for _, h := range p.holders {
+		d, needs := b.needsLogAfter(id, h, place)
+		if !needs || d >= through {
+			continue
+		}
+		for _, t := range place.Tablets(id, h) {
+			p.addMissing(replica{t, h}, d+1)
+		}
+	}
+	b.trimTo(p, through)
 }
 
 // lastComplete reports whether a holder's replica of a tablet lacks nothing of what it

@@ -1,6 +1,7 @@
 package txn
 
 import (
+	"slices"
 	"testing"
 
 	"dorisgo/doriserr"
@@ -109,5 +110,34 @@ func TestAnOlderCopyIsIncomplete(t *testing.T) {
 	d.ReportRepaired(100, 1, 2, 5, 5, d.place)
 	if complete := d.GapFree(100, 1, 2); complete != 5 {
 		t.Errorf("after a clone it is complete through %d", complete)
+	}
+}
+
+// When memory is short, a log of any length waits neither for the dead, nor for long for the living.
+func TestShortenLogs(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		laterMs int64
+		dead    []int64
+		base    int64
+	}{
+		{"all live", 1000, nil, 2},
+		{"one is dead", 1000, []int64{1}, 5},
+		{"one is far behind", 2 * longestLagMs, nil, 5},
+		{"all are dead", 1000, []int64{1, 2, 3}, 2},
+	} {
+		d := newDesk(t, 1, 2, 3)
+		for _, label := range []string{"a", "b", "c", "d"} {
+			d.publish(d.commit(d.begin(label, nil), rows(100, 1, 2, 3)), 1, 2, 3)
+		}
+		for backend, version := range map[int64]int64{1: 2, 2: 5, 3: 5} {
+			d.ReportDurable(backend, 100, version)
+		}
+		now := d.at(d.parts[100], 5).CommitMs + c.laterMs
+		d.ShortenLogs(now, func(b int64) bool { return !slices.Contains(c.dead, b) }, d.place)
+		base, missing := d.LogBase(100), d.Missing(100, 1, 1)
+		if base != c.base || (missing == 3) != (base == 5) || d.LoggedBytes() != (5-base)*(loggedTxnBytes+loggedTabletBytes) {
+			t.Errorf("%s: the log begins after version %d and has %d bytes, and version %d is missing", c.name, base, d.LoggedBytes(), missing)
+		}
 	}
 }

@@ -7070,9 +7070,11 @@ func (x *DropReplica) GetReplicaId() int64 {
 }
 
 type Tick struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	DeltaMs       int64                  `protobuf:"varint,1,opt,name=delta_ms,json=deltaMs,proto3" json:"delta_ms,omitempty"`
-	Term          uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	DeltaMs int64                  `protobuf:"varint,1,opt,name=delta_ms,json=deltaMs,proto3" json:"delta_ms,omitempty"`
+	Term    uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
+	// From feature level 7 on.
+	ShortenLogs   bool `protobuf:"varint,3,opt,name=shorten_logs,json=shortenLogs,proto3" json:"shorten_logs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7119,6 +7121,13 @@ func (x *Tick) GetTerm() uint64 {
 		return x.Term
 	}
 	return 0
+}
+
+func (x *Tick) GetShortenLogs() bool {
+	if x != nil {
+		return x.ShortenLogs
+	}
+	return false
 }
 
 type CleanLabel struct {
@@ -7851,10 +7860,11 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\vDropReplica\x12\x1b\n" +
 	"\ttablet_id\x18\x01 \x01(\x03R\btabletId\x12\x1d\n" +
 	"\n" +
-	"replica_id\x18\x02 \x01(\x03R\treplicaId\"5\n" +
+	"replica_id\x18\x02 \x01(\x03R\treplicaId\"X\n" +
 	"\x04Tick\x12\x19\n" +
 	"\bdelta_ms\x18\x01 \x01(\x03R\adeltaMs\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\"7\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\x12!\n" +
+	"\fshorten_logs\x18\x03 \x01(\bR\vshortenLogs\"7\n" +
 	"\n" +
 	"CleanLabel\x12\x13\n" +
 	"\x05db_id\x18\x01 \x01(\x03R\x04dbId\x12\x14\n" +
