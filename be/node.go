@@ -548,7 +548,7 @@ func (n *Node) serve() error {
 	n.run("group commit recovery", func() error { return n.Groups.Recover(n.ctx) })
 	n.run("storage background work", func() error { return n.Engine.Run(n.ctx) })
 	n.startPeriodicTasks()
-	n.wg.Go(func() { n.watchVitals(n.ctx, peers.Ping) })
+	n.wg.Go(func() { n.watchVitals(n.ctx, peers) })
 	n.wg.Go(func() { n.advanceBootEpoch(n.ctx) })
 	n.wg.Go(func() { n.Catalog.OnChange(n.ctx, newSealer(n.Catalog, n.Groups.Seal).poll) })
 	n.wg.Go(func() { retryWALs(n.ctx, n.Catalog, n.Groups.Retry) })

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	berpc "dorisgo/be/rpc"
 	"dorisgo/internal/probe"
 	"dorisgo/internal/retry"
 	"dorisgo/rpc/bepb"
@@ -24,10 +25,15 @@ const (
 )
 
 // watchVitals probes the links and disks of this backend until ctx ends. The frontends fetch the result with their pings.
-func (n *Node) watchVitals(ctx context.Context, ping func(context.Context, int64) (*bepb.Vitals, error)) {
+func (n *Node) watchVitals(ctx context.Context, backends *berpc.Peers) {
 	dirs := n.probedDirs()
-	peers := probe.Prober[int64, *bepb.Vitals]{MinPolls: linkPolls, MaxPolls: linkPolls, Ask: ping}
-	frontends := probe.Prober[string, *fepb.StatusReply]{MinPolls: linkPolls, MaxPolls: linkPolls, Ask: n.pingFrontend}
+	peers := probe.Prober[int64, *bepb.Vitals]{MinPolls: linkPolls, MaxPolls: linkPolls, Ask: backends.Ping, AskLarge: backends.PingLarge}
+	frontends := probe.Prober[string, *fepb.StatusReply]{
+		MinPolls: linkPolls, MaxPolls: linkPolls, Ask: n.pingFrontend,
+		AskLarge: func(ctx context.Context, addr string, padding []byte) error {
+			return n.cfg.Pool.PingFrontendLarge(ctx, peer.Node{Addr: addr}, padding)
+		},
+	}
 	disks := probe.Prober[*probe.Disk, struct{}]{MinPolls: diskPolls, MaxPolls: diskPolls, Ask: probe.Touch}
 	stuck := map[int64]bool{}
 	var work workload

@@ -18,7 +18,7 @@ func (n *Node) newFitness() *fitness.Monitor {
 		disk = &probe.Disk{FS: cmp.Or[vfs.FS](n.cfg.ProbedFS, vfs.NewMem())}
 	}
 	return &fitness.Monitor{
-		Node: n.Raft, Reach: n.health.Reach, Notices: n.refusals.Notices, Disk: disk, Logger: n.log,
+		Node: n.Raft, Reach: n.health.Reach, Notices: n.refusals.Notices, Disk: disk, Logger: n.log, AskLarge: n.cfg.Pool.PingFrontendLarge,
 		Ask: func(ctx context.Context, to peer.Node) (*fepb.FrontendHealth, error) {
 			fe, err := n.cfg.Pool.Membership(to)
 			if err != nil {

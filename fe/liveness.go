@@ -92,6 +92,6 @@ func (n *Node) newHealth() *backends.Health {
 			})
 			return all, self
 		},
-		GiveUp: n.Backends.GiveUp, Ping: n.cfg.Pool.Ping, Tell: n.router.Avoid, TellBusy: n.router.SetBusy, Logger: n.log,
+		GiveUp: n.Backends.GiveUp, Ping: n.cfg.Pool.Ping, PingLarge: n.cfg.Pool.PingLarge, Tell: n.router.Avoid, TellBusy: n.router.SetBusy, Logger: n.log,
 	}
 }

@@ -83,6 +83,15 @@ func (p *Peers) Ping(ctx context.Context, id int64) (*bepb.Vitals, error) {
 	return p.Pool.Ping(ctx, to)
 }
 
+// PingLarge sends another backend some padding.
+func (p *Peers) PingLarge(ctx context.Context, id int64, padding []byte) error {
+	to, err := p.node(id)
+	if err != nil {
+		return err
+	}
+	return p.Pool.PingLarge(ctx, to, padding)
+}
+
 // WriteRowsets stores rowsets on a backend, durably.
 func (p *Peers) WriteRowsets(ctx context.Context, id int64, r *bepb.WriteRowsetsRequest) (*bepb.WriteRowsetsReply, error) {
 	if id == p.Self {

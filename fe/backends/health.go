@@ -30,6 +30,8 @@ const (
 // (docs/internals/protocol/cluster.md#suspects). It is safe for concurrent use.
 type Health struct {
 	Ping func(ctx context.Context, be peer.Node) (*bepb.Vitals, error)
+	// PingLarge sends padding on another connection. It may be nil.
+	PingLarge func(ctx context.Context, be peer.Node, padding []byte) error
 	// Cluster returns the backends to ping, and the address by which they know this frontend.
 	Cluster func() (backends []*meta.Backend, self string)
 	// Tell gets the suspects after each poll.
@@ -77,6 +79,11 @@ func (h *Health) Run(ctx context.Context) {
 	prober := probe.Prober[incarnation, *bepb.Vitals]{
 		MinPolls: minPolls, MaxPolls: maxPolls,
 		Ask: func(ctx context.Context, be incarnation) (*bepb.Vitals, error) { return h.Ping(ctx, be.Node) },
+	}
+	if h.PingLarge != nil {
+		prober.AskLarge = func(ctx context.Context, be incarnation, padding []byte) error {
+			return h.PingLarge(ctx, be.Node, padding)
+		}
 	}
 	defer prober.Wait()
 	var before map[incarnation]sighting

@@ -232,6 +232,8 @@ func (v *verdict) judgeOwnLinks(all []sighting, self string) {
 	for _, s := range all {
 		reaches := func(o sighting) bool { return o.settled() && o.Answer != nil && !o.Answer.Peers[s.ID].GetSilent() }
 		switch took := s.tripTo(self); {
+		case s.Narrow && s.Quiet > lostPolls:
+			v.blame(s, fepb.Suspicion_BROKEN, Fault{}, "answers pings, but larger messages from frontend %s do not reach it", self)
 		case s.Quiet > lostPolls+awayPolls && slices.ContainsFunc(all, reaches): // by now the others would have noticed a crash
 			v.blame(s, fepb.Suspicion_BROKEN, Fault{}, "runs, but cannot be reached by frontend %s", self)
 		case s.Quiet > lostPolls:

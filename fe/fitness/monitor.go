@@ -52,6 +52,8 @@ type Monitor struct {
 	Notices func() []*fepb.SenderNotice
 	// Ask calls Hear and Health on another frontend.
 	Ask func(context.Context, peer.Node) (*fepb.FrontendHealth, error)
+	// AskLarge is that of a probe.Prober.
+	AskLarge func(context.Context, peer.Node, []byte) error
 	// Disk is that of the raft log.
 	Disk   *probe.Disk
 	Logger *slog.Logger
@@ -142,7 +144,7 @@ func (m *Monitor) Run(ctx context.Context) {
 	var confirming sync.WaitGroup
 	defer confirming.Wait()
 	confirming.Go(func() { m.confirm(ctx) })
-	links := probe.Prober[peer.Node, *fepb.FrontendHealth]{MinPolls: silentPolls, MaxPolls: silentPolls, Ask: m.Ask}
+	links := probe.Prober[peer.Node, *fepb.FrontendHealth]{MinPolls: silentPolls, MaxPolls: silentPolls, Ask: m.Ask, AskLarge: m.AskLarge}
 	defer links.Wait()
 	disk := probe.Prober[*probe.Disk, struct{}]{MinPolls: silentPolls, MaxPolls: silentPolls, Ask: probe.Touch}
 	var past history

@@ -2,7 +2,7 @@ package show
 
 // The cures of links and disks, whichever node has them.
 const (
-	cureLink = "check the firewalls, network policies and routes between these nodes. Dropping a node does not help"
+	cureLink = "check the firewalls, network policies, routes and MTUs between these nodes. Dropping a node does not help"
 	cureDisk = "check that disk and the kernel's log. If the disk fails, replace it"
 )
 

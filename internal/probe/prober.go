@@ -34,6 +34,8 @@ func Best(a, b time.Duration) time.Duration { return min(cmp.Or(a, b), cmp.Or(b,
 type Prober[K comparable, A any] struct {
 	// Ask returns without an error if the target has answered.
 	Ask func(ctx context.Context, target K) (A, error)
+	// AskLarge, unless it is nil, sends padding to the target. It needs a connection of its own, which it may block.
+	AskLarge func(ctx context.Context, target K, padding []byte) error
 	// A target is silent after twice as many polls as its slowest recent answer took, within these limits.
 	MinPolls, MaxPolls int
 
@@ -46,6 +48,8 @@ type Reading[A any] struct {
 	// Quiet counts the polls since the last answer, and Silent says that they are too many.
 	Quiet  int
 	Silent bool
+	// Narrow says that only small questions are answered. Those answers do not count for Quiet.
+	Narrow bool
 	// RoundTrip is 0 until enough answers have come.
 	RoundTrip time.Duration
 	// Answer is the last one.
@@ -62,6 +66,7 @@ type tracker[A any] struct {
 	// connected says that the last question was answered, so the next answer waits for no connection.
 	connected bool
 	samples   []sample
+	large     largeTracker
 }
 
 type answer[A any] struct {
@@ -87,6 +92,9 @@ func (s *Prober[K, A]) Poll(ctx context.Context, targets []K) map[K]Reading[A] {
 			p = &tracker[A]{}
 		}
 		s.listen(p)
+		if s.AskLarge != nil {
+			s.pollLarge(ctx, target, p)
+		}
 		if p.pending == nil {
 			p.pending = s.ask(ctx, target)
 		}
@@ -104,13 +112,19 @@ func (s *Prober[K, A]) listen(p *tracker[A]) {
 	}
 	select {
 	case a := <-p.pending:
-		if n := min(2*p.Quiet, s.MaxPolls); p.connected && a.err == nil && n >= p.patience {
+		if n := min(2*p.Quiet, s.MaxPolls); p.connected && a.err == nil && n >= p.patience && !p.Narrow {
 			p.patience, p.patientUntil = n, time.Now().Add(remember)
 		}
 		p.pending, p.connected = nil, a.err == nil
 		if p.connected {
-			p.Quiet, p.Answer = 0, a.value
+			p.Answer = a.value
 			p.measure(a.sample)
+			if p.large.answers >= 0 {
+				p.large.answers++
+			}
+		}
+		if p.Narrow = p.Narrow && p.connected; p.connected && !p.Narrow {
+			p.Quiet = 0
 		}
 	default:
 	}

@@ -132,3 +132,35 @@ func TestADiskKeepsNoFile(t *testing.T) {
 		t.Errorf("the directory has %v, %v", names, err)
 	}
 }
+
+// Only a link that drops large messages alone is narrow, and it is sound again as soon as they pass.
+func TestNarrow(t *testing.T) {
+	for name, c := range map[string]struct {
+		// limit is the first size that does not pass while the fault lasts.
+		limit  int
+		within time.Duration
+	}{
+		"cut": {0, 0}, "a small MTU": {1400, 9 * time.Second}, "no jumbo frames": {9000, 25 * time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			begin := time.Now().Add(10 * time.Second)
+			end := begin.Add(time.Minute)
+			send := func(ctx context.Context, _ int, padding []byte) error {
+				if now := time.Now(); now.After(begin) && now.Before(end) && len(padding) >= c.limit {
+					<-ctx.Done()
+				}
+				return ctx.Err()
+			}
+			p := Prober[int, bool]{MinPolls: 4, MaxPolls: 16, AskLarge: send, Ask: func(ctx context.Context, to int) (bool, error) { return true, send(ctx, to, nil) }}
+			defer p.Wait()
+			for ; time.Since(end) < 30*time.Second; time.Sleep(250 * time.Millisecond) {
+				r := p.Poll(t.Context(), []int{1})[1]
+				must := c.within > 0 && time.Since(begin) > c.within && time.Now().Before(end)
+				mustNot := time.Now().Before(begin) || time.Since(end) > 6*time.Second
+				if must && !(r.Narrow && r.Silent) || mustNot && (r.Narrow || r.Silent) || c.within == 0 && r.Narrow {
+					t.Fatalf("%s, %s after the fault began: %+v", name, time.Since(begin), r)
+				}
+			}
+		})
+	}
+}

@@ -6862,7 +6862,9 @@ type StatusRequest struct {
 	// The tables whose activity is asked for.
 	TableIds []int64 `protobuf:"varint,1,rep,packed,name=table_ids,json=tableIds,proto3" json:"table_ids,omitempty"`
 	// Asks for the vitals alone.
-	Ping          bool `protobuf:"varint,2,opt,name=ping,proto3" json:"ping,omitempty"`
+	Ping bool `protobuf:"varint,2,opt,name=ping,proto3" json:"ping,omitempty"`
+	// Ignored. It shows that full packets arrive.
+	Padding       []byte `protobuf:"bytes,3,opt,name=padding,proto3" json:"padding,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6909,6 +6911,13 @@ func (x *StatusRequest) GetPing() bool {
 		return x.Ping
 	}
 	return false
+}
+
+func (x *StatusRequest) GetPadding() []byte {
+	if x != nil {
+		return x.Padding
+	}
+	return nil
 }
 
 // Vitals are what a BE's own probes have found.
@@ -8608,10 +8617,11 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\tSealReply\"+\n" +
 	"\x13AwaitCatalogRequest\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\"\x13\n" +
-	"\x11AwaitCatalogReply\"@\n" +
+	"\x11AwaitCatalogReply\"Z\n" +
 	"\rStatusRequest\x12\x1b\n" +
 	"\ttable_ids\x18\x01 \x03(\x03R\btableIds\x12\x12\n" +
-	"\x04ping\x18\x02 \x01(\bR\x04ping\"\xf6\x03\n" +
+	"\x04ping\x18\x02 \x01(\bR\x04ping\x12\x18\n" +
+	"\apadding\x18\x03 \x01(\fR\apadding\"\xf6\x03\n" +
 	"\x06Vitals\x125\n" +
 	"\x05peers\x18\x01 \x03(\v2\x1f.dorisgo.bepb.Vitals.PeersEntryR\x05peers\x12A\n" +
 	"\tfrontends\x18\x02 \x03(\v2#.dorisgo.bepb.Vitals.FrontendsEntryR\tfrontends\x125\n" +

@@ -756,7 +756,9 @@ type StatusRequest struct {
 	// The caller's server id.
 	ServerId string `protobuf:"bytes,1,opt,name=server_id,json=serverId,proto3" json:"server_id,omitempty"`
 	// The caller's, for a frontend that cannot dial it.
-	Health        *FrontendHealth `protobuf:"bytes,2,opt,name=health,proto3" json:"health,omitempty"`
+	Health *FrontendHealth `protobuf:"bytes,2,opt,name=health,proto3" json:"health,omitempty"`
+	// Ignored. It shows that full packets arrive.
+	Padding       []byte `protobuf:"bytes,3,opt,name=padding,proto3" json:"padding,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -801,6 +803,13 @@ func (x *StatusRequest) GetServerId() string {
 func (x *StatusRequest) GetHealth() *FrontendHealth {
 	if x != nil {
 		return x.Health
+	}
+	return nil
+}
+
+func (x *StatusRequest) GetPadding() []byte {
+	if x != nil {
+		return x.Padding
 	}
 	return nil
 }
@@ -7288,10 +7297,11 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x18\n" +
 	"\arefusal\x18\x02 \x01(\tR\arefusal\x12\x1f\n" +
 	"\vmax_columns\x18\x03 \x01(\x05R\n" +
-	"maxColumns\"b\n" +
+	"maxColumns\"|\n" +
 	"\rStatusRequest\x12\x1b\n" +
 	"\tserver_id\x18\x01 \x01(\tR\bserverId\x124\n" +
-	"\x06health\x18\x02 \x01(\v2\x1c.dorisgo.fepb.FrontendHealthR\x06health\"\xd5\x04\n" +
+	"\x06health\x18\x02 \x01(\v2\x1c.dorisgo.fepb.FrontendHealthR\x06health\x12\x18\n" +
+	"\apadding\x18\x03 \x01(\fR\apadding\"\xd5\x04\n" +
 	"\vStatusReply\x12\x1b\n" +
 	"\tserver_id\x18\x01 \x01(\tR\bserverId\x12\x1d\n" +
 	"\n" +

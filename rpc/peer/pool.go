@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -53,6 +54,9 @@ type service struct {
 	Node
 	name string
 }
+
+// largePings ends the name of a service in the pool, to give it a second connection.
+const largePings = " for large pings"
 
 // NewPool returns the pool of a node. Addresses that pipes knows are dialled
 // in-process; pipes may be nil.
@@ -124,6 +128,24 @@ func (p *Pool) Ping(ctx context.Context, n Node) (*bepb.Vitals, error) {
 	return reply.GetVitals(), err
 }
 
+// PingLarge sends a backend some padding, on a connection that nothing else waits for.
+func (p *Pool) PingLarge(ctx context.Context, n Node, padding []byte) error {
+	c, err := p.conn(service{n, bepb.Backend_ServiceDesc.ServiceName + largePings})
+	if err == nil {
+		_, err = bepb.NewBackendClient(c).Status(ctx, &bepb.StatusRequest{Ping: true, Padding: padding})
+	}
+	return err
+}
+
+// PingFrontendLarge is PingLarge for a frontend.
+func (p *Pool) PingFrontendLarge(ctx context.Context, n Node, padding []byte) error {
+	c, err := p.conn(service{n, membership + largePings})
+	if err == nil {
+		_, err = fepb.NewMembershipClient(c).Status(ctx, &fepb.StatusRequest{Padding: padding})
+	}
+	return err
+}
+
 // Restarted ends the pause after failed dials to a backend, in which calls fail at once.
 func (p *Pool) Restarted(n Node) {
 	to := service{n, bepb.Backend_ServiceDesc.ServiceName}
@@ -173,7 +195,7 @@ func (p *Pool) dial(ctx context.Context, to service) (net.Conn, error) {
 	if l := p.pipes.find(to.Addr); l != nil {
 		connect = func(ctx context.Context, _, _ string) (net.Conn, error) { return l.DialContext(ctx) }
 	}
-	conn, there, err := p.self.dial(ctx, to, connect)
+	conn, there, err := p.self.dial(ctx, service{to.Node, strings.TrimSuffix(to.name, largePings)}, connect)
 	if err != nil {
 		return nil, err
 	}

@@ -30,6 +30,8 @@ var linkFaults = []linkFault{
 	{"silent", func(c *cluster, sick, other *node) { c.cut(sick, other); c.cut(other, sick) }},
 	{"silent-out", func(c *cluster, sick, other *node) { c.cut(sick, other) }},
 	{"silent-in", func(c *cluster, sick, other *node) { c.cut(other, sick) }},
+	{"narrow", func(c *cluster, sick, other *node) { c.narrow(sick, other); c.narrow(other, sick) }},
+	{"narrow-out", func(c *cluster, sick, other *node) { c.narrow(sick, other) }},
 	{"slow", func(c *cluster, sick, other *node) { c.stall(slowness, sick, other); c.stall(slowness, other, sick) }},
 }
 

@@ -48,6 +48,8 @@ type link struct {
 	distance time.Duration
 	// cut holds back what is sent, since TCP repeats it until the link is mended.
 	cut bool
+	// narrow is cut from the first write that needs a full packet on.
+	narrow bool
 	// refuses fails the dials in this direction. Connections that the other host has dialled still work.
 	refuses bool
 	// allows is a port that refuses leaves open.
@@ -55,6 +57,11 @@ type link struct {
 }
 
 func (l *link) admits(port uint16) bool { return !l.refuses || port == l.allows }
+
+// packetBytes is the most that passes a narrow link.
+const packetBytes = 1400
+
+func (l *link) holds(s segment) bool { return l.cut || l.narrow && len(s.data) > packetBytes }
 
 func (l *link) mend() { *l = link{delay: l.delay, distance: l.distance} }
 
@@ -93,6 +100,12 @@ func (c *cluster) cut(from *node, to ...*node) {
 		c.note("fault", "%s does not reach %s", from.name, n.name)
 		c.net.change(from, n, func(l *link) { l.cut = true })
 	}
+}
+
+// narrow drops the large packets that one node sends to another, as a wrong MTU does.
+func (c *cluster) narrow(from, to *node) {
+	c.note("fault", "large packets of %s do not reach %s", from.name, to.name)
+	c.net.change(from, to, func(l *link) { l.narrow = true })
 }
 
 // deafen stops what a node is sent by the other nodes. Clients still reach it.
@@ -343,7 +356,7 @@ func (c *conn) receive(s segment, late time.Duration) {
 // wake sets the timer to when a read has something to return.
 func (c *conn) wake() {
 	at := c.readBy
-	if len(c.queue) > 0 && !c.from.cut && (at.IsZero() || c.queue[0].at.Before(at)) {
+	if len(c.queue) > 0 && !c.from.holds(c.queue[0]) && (at.IsZero() || c.queue[0].at.Before(at)) {
 		at = c.queue[0].at
 	}
 	switch {
@@ -370,7 +383,7 @@ func (c *conn) Read(b []byte) (int, error) {
 			return 0, failed("read", c.err)
 		case passed(c.readBy):
 			return 0, failed("read", os.ErrDeadlineExceeded)
-		case len(c.queue) > 0 && !c.from.cut && passed(c.queue[0].at):
+		case len(c.queue) > 0 && !c.from.holds(c.queue[0]) && passed(c.queue[0].at):
 			return c.take(b)
 		}
 		c.wake()

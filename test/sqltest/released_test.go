@@ -32,7 +32,8 @@ const (
 
 // optional are the additions that need no feature level, each with the reason. A call or a message stands for its fields too.
 var optional = map[string]string{
-	"dorisgo.bepb.Manifest.written_ms": "sent from meta.RestoredTimeLevel on",
+	"dorisgo.bepb.Manifest.written_ms":   "sent from meta.RestoredTimeLevel on",
+	"dorisgo.bepb.StatusRequest.padding": "every backend ignores it",
 }
 
 // vocabulary is what a backend of this build can be sent: a name on each line, and after a space
