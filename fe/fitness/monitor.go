@@ -39,6 +39,7 @@ type Node interface {
 	View(func(*meta.State))
 	Members() []raftfsm.Member
 	IsLeader() bool
+	Leader() string
 	LowOnSpace() error
 	CatchUp(ctx context.Context, strong bool) error
 	HandOverTo(ctx context.Context, id string) error
@@ -157,10 +158,11 @@ func (m *Monitor) Run(ctx context.Context) {
 			retry.Sleep(ctx, 3*pollInterval) // spares the disk of an idle standalone
 			continue
 		}
-		s := m.measure(links.Poll(ctx, others), disk.Poll(ctx, []*probe.Disk{m.Disk})[m.Disk])
+		readings := links.Poll(ctx, others)
+		s := m.measure(readings, disk.Poll(ctx, []*probe.Disk{m.Disk})[m.Disk])
 		s.layout = m.layout()
 		s.own.Unready = past.unready(s)
-		if m.unconfirmed.Add(1) > stalePolls {
+		if m.unconfirmed.Add(1) > stalePolls || m.narrowToLeader(readings) {
 			s.own.Unready = stale
 		}
 		s.faults = past.lasting(s.findFaults(m.Node.ID(), names))
@@ -176,6 +178,17 @@ func (m *Monitor) Run(ctx context.Context) {
 }
 
 const stale = "cannot keep up with the leader's metadata"
+
+// narrowToLeader reports whether large messages do not pass between this frontend and a leader that is sound otherwise.
+// Until there is a large entry, the log would seem to move.
+func (m *Monitor) narrowToLeader(links map[peer.Node]probe.Reading[*fepb.FrontendHealth]) bool {
+	for to, r := range links {
+		if r.Narrow && to.UUID == m.Node.Leader() && r.Answer.GetCanLead() {
+			return true
+		}
+	}
+	return false
+}
 
 // confirm does what each statement does first. That takes the links to and from the leader, and a log that moves.
 func (m *Monitor) confirm(ctx context.Context) {
