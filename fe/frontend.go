@@ -327,7 +327,7 @@ func (f frontend) Backends(context.Context) ([]fehttp.BackendInfo, error) {
 	var out []fehttp.BackendInfo
 	f.n.Raft.View(func(st *meta.State) {
 		for _, b := range st.Backends() {
-			out = append(out, fehttp.BackendInfo{Host: b.Host, HTTPPort: b.HTTPPort, Alive: b.Alive && !f.n.router.Suspects().Broken(b.ID)})
+			out = append(out, fehttp.BackendInfo{Host: b.Host, HTTPPort: b.HTTPPort, Alive: f.n.router.Health().MayRunJob(b)})
 		}
 	})
 	return out, nil

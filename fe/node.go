@@ -107,6 +107,8 @@ type Config struct {
 	RedirectPolicy func() string
 	// KafkaBrokers is kafka_broker_white_list.
 	KafkaBrokers string
+	// TxnMemory is txnmgr.Config.Memory; 0 is a quarter of the machine's.
+	TxnMemory int64
 	// ProbedFS stands in for the disk if Raft.InMemory is set; nil is one that is never slow.
 	ProbedFS vfs.FS
 	// NewHTTP makes the HTTP handler over the node.
@@ -291,10 +293,11 @@ func (n *Node) wire(members *member.Members) {
 	cfg := n.cfg
 	n.Backends = backends.New(cfg.Pool)
 	n.Reports = reports.New(n.Raft)
+	n.Reports.Router = &n.router
 	n.doris = newDorisMetrics(n)
 	n.steps = newSteps(n.doris.logWrites)
 	n.txns = txnmgr.New(txnmgr.Config{
-		Node: n.Raft, Orders: n.Backends, Seal: n.Backends.Seal, Zone: cfg.Site.GetZone(), Memory: machine.Memory() / 4, Logger: n.log, Observe: n.steps.observe,
+		Node: n.Raft, Orders: n.Backends, Seal: n.Backends.Seal, Zone: cfg.Site.GetZone(), Memory: cmp.Or(cfg.TxnMemory, machine.Memory()/4), Logger: n.log, Observe: n.steps.observe,
 	})
 	hours := cfg.CheckHours
 	if hours == nil {
@@ -317,7 +320,7 @@ func (n *Node) wire(members *member.Members) {
 	routines := &routineload.Jobs{Node: n.Raft, Dial: n.Backends.Dial, WhiteList: cfg.KafkaBrokers, Router: &n.router, Logger: n.log}
 	n.catalog = &access.Catalog{Node: n.Raft, Leased: n.Raft.HasCatalogLease, SchemaTable: show.SchemaTable, Variables: variables, Logger: n.log}
 	env := upkeep.Env{Catalog: n.catalog, Changer: n.changer, Reports: n.Reports, Limits: func() upkeep.Limits { return cfg.Limits().Upkeep() }, Logger: n.log}
-	n.partitions = partitions.New(env, func(id int64) bool { return n.router.Full(id) || n.router.Suspects().Broken(id) })
+	n.partitions = partitions.New(env, func(id int64) bool { return !n.router.Health().HasRoom(id) })
 	n.Retention = &retention.Keeper{Env: env, Backends: n.Backends, Clock: &wallclock.Clock{Node: n.Raft, Logger: n.log}, AddDue: n.partitions.AddDue}
 	n.Histories = &history.Keeper{Env: env, Place: n.partitions.Place, Every: cmp.Or(cfg.HistoryEvery, time.Second)}
 	n.Quotas = &capacity.Quotas{Env: env, Backends: n.Backends}

@@ -1,4 +1,4 @@
-// Package router chooses which BE takes a load (Router), and opens no socket.
+// Package router chooses which BE takes a load (Router) or a job (Health), and opens no socket.
 //
 // All loads of a table go to one BE while it is healthy, so that they merge.
 // Every FE ranks the BEs of a table by the same hash, so that FEs agree

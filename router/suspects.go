@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 )
 
@@ -32,15 +31,6 @@ func (s Suspects) Least(ids []int64) []int64 {
 	}
 	least := s[slices.MinFunc(ids, func(a, b int64) int { return cmp.Compare(s[a], s[b]) })]
 	return slices.DeleteFunc(ids, func(id int64) bool { return s[id] > least })
-}
-
-// Unbroken removes the broken backends from a list, unless that would leave none. Long jobs stay on other suspects.
-func (s Suspects) Unbroken(list []*meta.Backend) []*meta.Backend {
-	left := slices.DeleteFunc(slices.Clone(list), func(b *meta.Backend) bool { return s.Broken(b.ID) })
-	if len(left) == 0 {
-		return list
-	}
-	return left
 }
 
 // doubtFor is how long a backend is avoided after it has failed a load or a query. By then pings have found a lasting cause.

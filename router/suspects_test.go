@@ -2,12 +2,10 @@ package router
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 )
 
@@ -30,10 +28,6 @@ func TestOneListOfSuspects(t *testing.T) {
 			}
 			time.Sleep(doubtFor)
 			r.Avoid(pinged)
-		}
-		both := []*meta.Backend{{ID: 10001}, {ID: 10002}}
-		if s := r.Suspects(); !slices.Equal(s.Unbroken(both), both[:1]) || !slices.Equal(s.Unbroken(both[1:]), both[1:]) {
-			t.Error("a job must leave a broken backend, unless that is the last one")
 		}
 	})
 }

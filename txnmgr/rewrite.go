@@ -240,10 +240,8 @@ func (j *rewrite) copyTablet(ctx context.Context, r *bepb.CopyTabletRequest) err
 				backends, r.Forgotten = s.Copiers(r.PartitionId, r.TabletId, r.Version), s.ForgottenDeletes(r.PartitionId)
 			}
 		})
-		suspects := j.Router.Pinged()
-		slices.SortStableFunc(backends, func(a, b *meta.Backend) int { return cmp.Compare(suspects[a.ID], suspects[b.ID]) })
 		var errs []error
-		for _, be := range backends {
+		for _, be := range j.Router.Health().Ranked(backends) {
 			err := j.Copy(ctx, be, r)
 			if err == nil || doriserr.Is(err, doriserr.DataQuality) {
 				return err

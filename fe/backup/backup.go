@@ -214,8 +214,8 @@ func (r *run) moment(st *meta.State) (*bepb.Manifest, map[*meta.Backend][]*bepb.
 		}
 		for _, v := range tablets {
 			// A source that is only slow stays, since another replica's files would all be uploaded again.
-			if unbroken := slices.DeleteFunc(slices.Clone(v.Holders), r.Router.Pinged().Broken); len(unbroken) > 0 {
-				v.Holders = unbroken
+			if able := slices.DeleteFunc(slices.Clone(v.Holders), func(id int64) bool { return !r.Router.Health().MayRunJob(st.Backend(id)) }); len(able) > 0 {
+				v.Holders = able
 			}
 			be := st.Backend(r.source(v.Holders))
 			work[be] = append(work[be], &bepb.TabletToSave{PartitionId: v.Partition.ID, TabletId: v.Tablet.ID, Version: v.Version})

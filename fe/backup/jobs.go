@@ -182,7 +182,7 @@ func (r *run) attempts(ctx context.Context, log *slog.Logger) (err error) {
 	backoff := retry.Backoff{Min: r.Every, Max: 16 * r.Every}
 	for failures := 0; ; {
 		err := attempt(ctx)
-		if waiting := doriserr.Is(err, doriserr.Blocked) || unanswered(err) && r.Progress(r.job.ID).Done == 0; !waiting {
+		if waiting := doriserr.Is(err, doriserr.Blocked) || router.Unanswered(err) && r.Progress(r.job.ID).Done == 0; !waiting {
 			failures++
 		}
 		if _, hopeless := errors.AsType[final](err); err == nil || hopeless || failures == maxFailures {
@@ -217,7 +217,3 @@ func (j *Jobs) call(be *meta.Backend, f func(bepb.BackendClient) error) error {
 	return nil
 }
 
-// unanswered reports whether a call ended without the backend's verdict.
-func unanswered(err error) bool {
-	return slices.Contains([]doriserr.Kind{doriserr.Unknown, doriserr.Canceled, doriserr.Timeout, doriserr.NoBackend}, doriserr.KindOf(err))
-}

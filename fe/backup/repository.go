@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 )
@@ -49,15 +48,13 @@ func (j *Jobs) writable(name string) (*meta.Repository, error) {
 func (j *Jobs) use(ctx context.Context, repo *meta.Repository, q *bepb.RepositoryRequest) (reply *bepb.RepositoryReply, err error) {
 	var backends []*meta.Backend
 	j.Node.View(func(st *meta.State) { backends = st.Backends() })
-	q.Repository, err = address(repo), doriserr.New(doriserr.NoBackend, "No alive backend")
-	for _, be := range j.Router.Pinged().Unbroken(backends) {
-		if be.Alive && err != nil && unanswered(err) {
-			err = j.call(be, func(c bepb.BackendClient) (err error) {
-				reply, err = c.UseRepository(ctx, q)
-				return err
-			})
-		}
-	}
+	q.Repository = address(repo)
+	err = j.Router.Health().Ask(ctx, backends, func(be *meta.Backend) error {
+		return j.call(be, func(c bepb.BackendClient) (err error) {
+			reply, err = c.UseRepository(ctx, q)
+			return err
+		})
+	})
 	return reply, err
 }
 

@@ -83,7 +83,7 @@ func (j *Jobs) plan(ctx context.Context, job *meta.BackupJob) (*restoration, err
 	j.Node.View(func(st *meta.State) {
 		p.level = st.FeatureLevel()
 		p.findExisting(st, job)
-		err = p.place(st, job.DB, j.Router.Pinged())
+		err = p.place(st, job.DB, j.Router.Health())
 	})
 	return p, err
 }
@@ -160,11 +160,11 @@ func (p *restoration) findExisting(st *meta.State, job *meta.BackupJob) {
 }
 
 // place fits the tables into a cluster.
-func (p *restoration) place(st *meta.State, db string, suspects router.Suspects) error {
+func (p *restoration) place(st *meta.State, db string, health router.Health) error {
 	if p.manifest.FeatureLevel > st.FeatureLevel() {
 		return refuse("the snapshot needs feature level %d, and this cluster is at %d: finish its upgrade", p.manifest.FeatureLevel, st.FeatureLevel())
 	}
-	nodes, guides := p.targets(placement.Nodes(st), suspects), map[meta.Colocation]*meta.Partition{}
+	nodes, guides := p.targets(placement.Nodes(st), health), map[meta.Colocation]*meta.Partition{}
 	for group, tables := range st.Colocations() {
 		guides[group] = meta.Guide(tables)
 	}
@@ -211,9 +211,9 @@ func (p *restoration) place(st *meta.State, db string, suspects router.Suspects)
 	return err
 }
 
-// targets leaves out the broken backends, unless a table has too many replicas for the others.
-func (p *restoration) targets(nodes []placement.Node, suspects router.Suspects) []placement.Node {
-	sound := slices.DeleteFunc(slices.Clone(nodes), func(n placement.Node) bool { return suspects.Broken(n.ID) })
+// targets leaves out the broken and the full backends, unless a table has too many replicas for the others.
+func (p *restoration) targets(nodes []placement.Node, health router.Health) []placement.Node {
+	sound := slices.DeleteFunc(slices.Clone(nodes), func(n placement.Node) bool { return !health.HasRoom(n.ID) })
 	if slices.ContainsFunc(p.tables, func(t *meta.Table) bool { return int(t.Props.ReplicationNum) > len(sound) }) {
 		return nodes
 	}
@@ -339,7 +339,7 @@ func (r *run) fill(ctx context.Context, be *meta.Backend, q *bepb.RestoreTabletR
 			r.note(func(p *Progress) { p.Done++ })
 			return nil
 		case try < downloadTries && retry.Sleep(ctx, r.Every<<try):
-		case unanswered(err):
+		case router.Unanswered(err):
 			return err
 		default:
 			return final{err}

@@ -11,17 +11,26 @@ import (
 )
 
 func TestARestoreAvoidsABrokenBackend(t *testing.T) {
+	restoreBeside(t, func(r *router.Router, id int64) { r.Avoid(router.Suspects{id: fepb.Suspicion_BROKEN}) })
+}
+
+func TestARestoreAvoidsAFullBackend(t *testing.T) {
+	restoreBeside(t, func(r *router.Router, id int64) { r.Hint(&fepb.Hints{Full: []int64{id}}) })
+}
+
+func restoreBeside(t *testing.T, harm func(*router.Router, int64)) {
 	for replicas, needed := range map[int32]bool{2: false, 3: true} {
 		l := upkeeptest.New(t, meta.FeatureLevel)
 		saved := upkeeptest.New(t, meta.FeatureLevel).Create(meta.DuplicateKeys, meta.Properties{}, -2, 0)
 		saved.Props.ReplicationNum = replicas
 		p := &restoration{manifest: &bepb.Manifest{}, tables: []*meta.Table{saved}, backends: map[int64]*meta.Backend{}}
-		broken := l.BackendIDs[0]
-		if err := p.place(l.State, "restored", router.Suspects{broken: fepb.Suspicion_BROKEN}); err != nil {
+		broken, r := l.BackendIDs[0], &router.Router{}
+		harm(r, broken)
+		if err := p.place(l.State, "restored", r.Health()); err != nil {
 			t.Fatal(err)
 		}
 		if used := p.backends[broken] != nil; used != needed {
-			t.Errorf("with %d replicas, the broken backend is used: %v", replicas, used)
+			t.Errorf("with %d replicas, that backend is used: %v", replicas, used)
 		}
 	}
 }

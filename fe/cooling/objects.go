@@ -22,20 +22,20 @@ func (c *Cooler) Use(ctx context.Context, r *meta.Resource, q *bepb.ResourceRequ
 	defer cancel()
 	var backends []*meta.Backend
 	c.Node.View(func(st *meta.State) { backends = st.Backends() })
-	q.Resource, err = &bepb.RepositoryAddress{Location: r.Location, Properties: r.Properties}, doriserr.New(doriserr.NoBackend, "No alive backend")
-	backends = c.Router.Pinged().Unbroken(slices.DeleteFunc(slices.Clone(backends), func(be *meta.Backend) bool { return !be.Alive }))
-	if q.Action == bepb.ResourceRequest_PROBE && len(backends) > 0 {
-		return &bepb.ResourceReply{}, c.probe(ctx, backends, q)
+	q.Resource = &bepb.RepositoryAddress{Location: r.Location, Properties: r.Properties}
+	health := c.Router.Health()
+	if workers := health.Workers(backends); q.Action == bepb.ResourceRequest_PROBE && len(workers) > 0 {
+		return &bepb.ResourceReply{}, c.probe(ctx, workers, q)
 	}
-	for _, be := range backends {
-		if unanswered(err) {
-			reply, err = c.Backends.UseResource(ctx, be, q)
-		}
-	}
+	err = health.Ask(ctx, backends, func(be *meta.Backend) (err error) {
+		reply, err = c.Backends.UseResource(ctx, be, q)
+		return err
+	})
 	return reply, err
 }
 
-func unanswered(err error) bool {
+// backendGone leaves out timeouts, which may be those of S3.
+func backendGone(err error) bool {
 	return doriserr.Is(err, doriserr.NoBackend) || doriserr.Is(err, doriserr.Unknown)
 }
 
@@ -51,8 +51,8 @@ func (c *Cooler) probe(ctx context.Context, backends []*meta.Backend, q *bepb.Re
 		})
 	}
 	probes.Wait()
-	if ctx.Err() == nil && slices.ContainsFunc(failures, func(err error) bool { return !unanswered(err) }) {
-		failures = slices.DeleteFunc(failures, unanswered)
+	if ctx.Err() == nil && slices.ContainsFunc(failures, func(err error) bool { return !backendGone(err) }) {
+		failures = slices.DeleteFunc(failures, backendGone)
 	}
 	return cmp.Or(failures...)
 }

@@ -107,7 +107,7 @@ func (c *Cooler) drain(ctx context.Context, l lane) {
 		err := t.run(limited)
 		cancel()
 		// One backend that is down would have each partition logged.
-		waits := awaitsReplicas(err) || l.work == collecting && (unanswered(err) || doriserr.Is(err, doriserr.Blocked))
+		waits := awaitsReplicas(err) || l.work == collecting && (backendGone(err) || doriserr.Is(err, doriserr.Blocked))
 		if err != nil && ctx.Err() == nil && !waits {
 			c.Logger.Warn("cannot "+string(l.work)+" of a table, will try again", "table_id", t.tableID, "partition_id", t.partitionID, "err", err)
 		}

@@ -15,7 +15,6 @@ import (
 	"dorisgo/meta"
 	"dorisgo/query/plan"
 	"dorisgo/rpc/bepb"
-	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/schema"
 	"dorisgo/sql/logical"
 	"dorisgo/sql/translate"
@@ -216,23 +215,12 @@ func (d *Dispatcher) Plan(r *Query) (err error) {
 func (d *Dispatcher) FileColumns(ctx context.Context, id string, call *logical.FileCall) ([]*bepb.ColumnDesc, error) {
 	ctx, cancel := context.WithCancel(ctx) // ends the stream
 	defer cancel()
-	var good, doubtful []*meta.Backend
-	suspects := d.Router.Suspects()
-	for _, be := range d.Catalog.Snapshot().Backends {
-		switch {
-		case !be.Alive || call.Backend != 0 && call.Backend != be.ID:
-		case suspects[be.ID] != fepb.Suspicion_SOUND:
-			doubtful = append(doubtful, be)
-		default:
-			good = append(good, be)
-		}
-	}
+	all := slices.DeleteFunc(d.Router.Health().Ranked(d.Catalog.LiveBackends()), func(be *meta.Backend) bool { return call.Backend != 0 && call.Backend != be.ID })
 	last := doriserr.New(doriserr.NoBackend, "No alive backend")
 	if call.Backend != 0 {
 		last = doriserr.New(doriserr.NoBackend, "backend %d does not exist or is not alive: see SHOW BACKENDS", call.Backend)
 	}
 	r := &bepb.QueryRequest{QueryId: id, User: share.User(ctx), Part: true, Files: &bepb.FileScan{Function: call.Function, Properties: call.Properties, TimeZone: call.TimeZone}}
-	all := slices.Concat(good, doubtful)
 	for _, be := range all[:min(len(all), maxLost)] {
 		stream, err := d.Backends.Query(ctx, be, r)
 		if err == nil {

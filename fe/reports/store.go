@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dorisgo/meta"
+	"dorisgo/router"
 	"dorisgo/rpc/fepb"
 )
 
@@ -21,6 +22,9 @@ type Node interface {
 
 // Store has the newest reports. It is safe for concurrent use.
 type Store struct {
+	// Router knows the unhealthy backends. It may be set before the first call.
+	Router *router.Router
+
 	node Node
 	// mu may be taken inside a View, but not the other way round.
 	mu       sync.Mutex

@@ -191,7 +191,7 @@ func (js *Jobs) check(ctx context.Context, job *meta.RoutineLoad, r *bepb.CheckJ
 	var live []*meta.Backend
 	js.Node.View(func(st *meta.State) { live = liveBackends(st) })
 	err = doriserr.New(doriserr.NoBackend, "no backend is alive to check the job")
-	for _, be := range js.Router.Pinged().Unbroken(live) {
+	for _, be := range js.Router.Health().Workers(live) {
 		topic, err = js.ask(ctx, be, job, r)
 		if kind := doriserr.KindOf(err); err == nil || kind == doriserr.SourceUnavailable || slices.Contains(needsUser, kind) {
 			return topic, err

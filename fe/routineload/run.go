@@ -71,7 +71,7 @@ func (r *run) noteFailure(text string) {
 
 // usable leaves out the broken backends and those that the job avoids, unless that leaves none.
 func (r *run) usable(live []*meta.Backend) []*meta.Backend {
-	live = r.Router.Pinged().Unbroken(live)
+	live = r.Router.Health().Workers(live)
 	left := slices.DeleteFunc(slices.Clone(live), func(b *meta.Backend) bool { return time.Since(r.avoided[incarnationOf(b)]) < avoidFor })
 	if len(left) == 0 {
 		return live

@@ -116,18 +116,18 @@ func (c *Checker) inHours(now time.Time) bool {
 // next compares one tablet whose turn it is, if there is any.
 func (c *Checker) next(ctx context.Context, now time.Time) {
 	var due []int64
+	var tables []*meta.Table
+	c.cfg.Node.View(func(st *meta.State) { tables = st.Tables(0) })
 	c.mu.Lock()
-	c.cfg.Node.View(func(st *meta.State) {
-		for _, t := range st.Tables(0) {
-			for _, p := range t.Partitions {
-				for _, tablet := range p.Tablets {
-					if l, ok := c.last[tablet.ID]; len(tablet.Replicas) > 1 && (!ok || now.Sub(l.At) >= c.cfg.Again) {
-						due = append(due, tablet.ID)
-					}
+	for _, t := range tables {
+		for _, p := range t.Partitions {
+			for _, tablet := range p.Tablets {
+				if l, ok := c.last[tablet.ID]; len(tablet.Replicas) > 1 && (!ok || now.Sub(l.At) >= c.cfg.Again) {
+					due = append(due, tablet.ID)
 				}
 			}
 		}
-	})
+	}
 	c.mu.Unlock()
 	if len(due) == 0 {
 		return
@@ -205,24 +205,23 @@ type comparison struct {
 
 func (c *Checker) plan(tabletID int64) (*comparison, error) {
 	k := &comparison{tablet: tabletID, damage: map[int64]error{}}
-	c.cfg.Node.View(func(st *meta.State) {
-		for _, t := range st.Tables(0) {
-			for _, p := range t.Partitions {
-				for _, tablet := range p.Tablets {
-					if tablet.ID != tabletID {
-						continue
-					}
-					v, _ := st.PartitionVersion(p.ID)
-					k.partition, k.version, k.all = p.ID, v.Visible, len(tablet.Replicas)
-					for _, r := range tablet.Replicas {
-						if b := st.Backend(r.BackendID); b != nil && b.Alive && !r.Cloning && st.GapFree(p.ID, tabletID, b.ID) >= v.Visible {
-							k.replicas, k.backends = append(k.replicas, r), append(k.backends, b)
-						}
+	st := meta.CopyOf(c.cfg.Node)
+	for _, t := range st.Tables(0) {
+		for _, p := range t.Partitions {
+			for _, tablet := range p.Tablets {
+				if tablet.ID != tabletID {
+					continue
+				}
+				v, _ := st.PartitionVersion(p.ID)
+				k.partition, k.version, k.all = p.ID, v.Visible, len(tablet.Replicas)
+				for _, r := range tablet.Replicas {
+					if b := st.Backend(r.BackendID); b != nil && b.Alive && !r.Cloning && st.GapFree(p.ID, tabletID, b.ID) >= v.Visible {
+						k.replicas, k.backends = append(k.replicas, r), append(k.backends, b)
 					}
 				}
 			}
 		}
-	})
+	}
 	if k.all == 0 {
 		return nil, doriserr.New(doriserr.Conflict, "Unknown tablet: %d", tabletID)
 	}

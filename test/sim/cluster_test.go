@@ -42,6 +42,8 @@ type settings struct {
 	zones string
 	// apart is what a message between zones takes in addition.
 	apart time.Duration
+	// txnMemory is that of the frontends; 0 leaves the default, which no run reaches.
+	txnMemory int64
 	// brief ends the run once the cluster has recovered, at any level of effort.
 	brief bool
 

@@ -273,7 +273,7 @@ func (l *incarnation) startFrontend(pool *peer.Pool, log *slog.Logger) (process,
 	if err != nil {
 		return nil, err
 	}
-	cfg.ProbedFS = l.probedFS()
+	cfg.ProbedFS, cfg.TxnMemory = l.probedFS(), c.txnMemory
 	r := &cfg.Raft
 	r.InMemory, r.Memory, r.ServerID, r.CommitTimeout = true, n.metaDir, n.name, c.commitTimeout
 	if c.snapshotEvery > 0 {
