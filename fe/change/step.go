@@ -44,8 +44,8 @@ type Step struct {
 	size int
 }
 
-// ShortYear is the first date such as 03/09/24 that the step has read. The step must have run.
-func (s *Step) ShortYear() string { return s.conv.Result().ShortYear }
+// Converted says which values the step has rounded, or may have misread. The step must have run.
+func (s *Step) Converted() insert.Result { return s.conv.Result() }
 
 // outcome is one run of a step.
 type outcome struct {

@@ -99,10 +99,7 @@ func (in *inserter) checkKept(res *insert.Result) error {
 // warnOfLosses tells the user of the values and rows that an INSERT does not store as they were given.
 func (in *inserter) warnOfLosses(res *insert.Result) {
 	const cure = "With enable_insert_strict the statement would fail instead"
-	in.warnShortYear(res.ShortYear)
-	for _, text := range res.Rounded {
-		in.user.WarnOnce(text)
-	}
+	in.warnOfValues(*res)
 	for _, m := range res.Mended {
 		in.user.WarnOnce(m.String())
 	}
